@@ -135,7 +135,7 @@ deps:
 
 demo: deps
 	$(Q)$(MAKE) all
-	$(Q)tests/lab/demo
+	$(Q)$(if $(KUBERNETES),LAB_KUBERNETES=$(abspath $(KUBERNETES))) tests/lab/demo
 
 check-all: deps
 	$(Q)$(MAKE) check

@@ -3,25 +3,35 @@
 # `build` makes those whose recipe has changed.
 
 SUITE=bookworm
-# The release of Kubernetes: a current one where micromamba can install it, otherwise what Debian's source package builds.
+# The release of Kubernetes: that of the user's programs, else a current one where micromamba can install it, else what
+# Debian's source package builds.
 OLD=1.20.2
-K8S=${LAB_K8S:-$(command -v micromamba >/dev/null && echo 1.34.3 || echo $OLD)}
+RELABELED=1.20.9          # the same programs under another version, to upgrade to
+given=${LAB_KUBERNETES:+$("$LAB_KUBERNETES/bin/kubeadm" version -o short)} || die "LAB_KUBERNETES: cannot run bin/kubeadm"
+given=${given#v}
+choose() {
+  K8S=$1
+  KUBE=$CACHE/$K8S        # its programs, its images, and containerd's directory with them
+  if [ "$K8S" = "$given" ]; then GIVEN=$LAB_KUBERNETES; else GIVEN=; fi
+}
+choose "${LAB_K8S:-${given:-$(command -v micromamba >/dev/null && echo 1.34.3 || echo $OLD)}}"
 NEXT=${LAB_NEXT:-}        # a release to upgrade to: nodes have its images, too
-KUBE=$CACHE/$K8S          # its programs, its images, and containerd's directory with them
 CGROUPS="cpu cpuacct cpuset memory devices freezer blkio pids"
 
 # The packages that building and running the laboratory needs on this machine.
 LAB_PACKAGES="debootstrap systemd-container iproute2 openssh-client gcc libc6-dev"
 [ "$K8S" != "$OLD" ] || LAB_PACKAGES+=" golang-go dpkg-dev golang-github-modern-go-reflect2-dev"
 
-PARTS="rootfs pause kubernetes images disk"
+# with_next CMD...: runs CMD for the release to upgrade to.
+with_next() { (choose "$NEXT"; "$@"); }
+
 # made_by PART: its recipe, and those of what it is made from.
 made_by() {
   recipe() { declare -f "$@" | sha256sum | cut -c1-16; }
   case $1 in
-    kubernetes) recipe build_kubernetes install_kubernetes compile_kubernetes;;
-    images) echo "$(recipe build_images image libs reference) $(cat "$HERE/etcd.c" "$HERE/dns.c" | cksum) $(for p in rootfs pause kubernetes; do made_by $p; done)";;
-    disk) echo "$(recipe build_disk) $(made_by images)${NEXT:+ $NEXT $(cat "$CACHE/$NEXT/images.done")}";;
+    kubernetes) recipe build_kubernetes "$(way)"; [ -z "$GIVEN" ] || find -L "$GIVEN" -type f -printf '%P %s %T@\n' | sort | cksum;;
+    images) echo "$(recipe build_images etcd_image image libs reference given_or) $(cat "$HERE/etcd.c" "$HERE/dns.c" | cksum) $(for p in rootfs pause kubernetes; do made_by $p; done)";;
+    disk) echo "$(recipe build_disk) $(made_by images)${NEXT:+ $NEXT $(with_next made_by images)}";;
     *) recipe "build_$1";;
   esac
 }
@@ -163,11 +173,32 @@ compile_kubernetes() {
   rm -rf "$d"
 }
 
+# A program that comes as an image is not needed.
+copy_kubernetes() {
+  say "Kubernetes $K8S from $GIVEN"
+  for c in $PROGRAMS; do
+    [[ $c = kube-* && -e $GIVEN/images/$c.tar ]] || install "$GIVEN/bin/$c" "$KUBE/bin/" || die "LAB_KUBERNETES: bin/$c is missing"
+  done
+}
+
+relabel_kubernetes() {
+  say "Kubernetes $OLD with the label $K8S"
+  for c in $PROGRAMS; do LC_ALL=C sed "s/v${OLD//./\\.}/v$K8S/g" "$CACHE/$OLD/bin/$c" >"$KUBE/bin/$c"; done
+  chmod 755 "$KUBE"/bin/*
+}
+
+way() {
+  case $K8S in
+    "$given") echo copy_kubernetes;;
+    "$OLD") echo compile_kubernetes;;
+    "$RELABELED") echo relabel_kubernetes;;
+    *) echo install_kubernetes;;
+  esac
+}
+
 build_kubernetes() {
-  local way=install_kubernetes
-  [ "$K8S" != "$OLD" ] || way=compile_kubernetes
   mkdir -p "$KUBE/bin"
-  $way
+  "$(way)"
 }
 
 # What holds a pod's namespaces: waits for its end and buries orphans. kubeadm upgrade starts it with -v, which
@@ -185,8 +216,11 @@ C
 }
 
 # image REF FILE=PATH...: a one-layer image archive that `ctr images import` takes. ENTRY: its entry point.
+# The user's own archive of that name takes its place.
 image() {
-  local ref=$1 d; shift
+  local ref=$1 d name; shift
+  name=images/$(basename "${ref%%:*}").tar
+  if [ -n "$GIVEN" ] && [ -e "$GIVEN/$name" ]; then cp "$GIVEN/$name" "$KUBE/$name"; return; fi
   d=$(mktemp -d); mkdir -p "$d/l"/{tmp,etc,var,run,usr/local/bin,usr/sbin,lib64}
   echo 'root:x:0:0:root:/:/bin/sh' >"$d/l/etc/passwd"
   for f; do mkdir -p "$d/l$(dirname "${f#*=}")"; cp -L "${f%%=*}" "$d/l${f#*=}"; done
@@ -194,7 +228,7 @@ image() {
   printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=/usr/local/bin:/usr/sbin:/usr/bin"]%s},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
     "${ENTRY:+,\"Entrypoint\":[\"$ENTRY\"]}" "$(sha256sum <"$d/layer.tar" | cut -d' ' -f1)" >"$d/config.json"
   printf '[{"Config":"config.json","RepoTags":["%s"],"Layers":["layer.tar"]}]' "$ref" >"$d/manifest.json"
-  tar -C "$d" -cf "$KUBE/images/$(basename "${ref%%:*}").tar" manifest.json config.json layer.tar
+  tar -C "$d" -cf "$KUBE/$name" manifest.json config.json layer.tar
   rm -rf "$d"
 }
 # libs PROGRAM...: the shared libraries of the node image's PROGRAMs, as FILE=PATH for image().
@@ -202,6 +236,18 @@ libs() { chroot "$CACHE/rootfs" ldd "$@" | grep -v ":$" | grep -o '/[^ ]*' | sed
 
 # reference NAME: the image NAME as kubeadm asks for it, with its tag.
 reference() { grep "/$1:" "$KUBE/references"; }
+
+# given_or NAME FILE: the user's program NAME, if there is one.
+given_or() { if [ -n "$GIVEN" ] && [ -e "$GIVEN/bin/$1" ]; then echo "$GIVEN/bin/$1"; else echo "$2"; fi; }
+
+# shellcheck disable=SC2046 # libs prints a list of words
+etcd_image() {
+  local debian=$CACHE/rootfs/usr/bin etcdutl
+  etcdutl=$(given_or etcdutl "")
+  gcc -Os -o "$KUBE/etcd" "$HERE/etcd.c"
+  image "$(reference etcd)" "$(given_or etcd "$KUBE/etcd")=/usr/local/bin/etcd" "$debian/etcd=/usr/local/lib/etcd/etcd" \
+    "$(given_or etcdctl "$debian/etcdctl")=/usr/local/bin/etcdctl" ${etcdutl:+"$etcdutl=/usr/local/bin/etcdutl"} $(libs /usr/bin/etcd)
+}
 
 # shellcheck disable=SC2046 # libs prints a list of words
 build_images() {
@@ -212,11 +258,10 @@ build_images() {
   for c in kube-apiserver kube-controller-manager kube-scheduler; do
     image "$(reference $c)" "$b/$c=/usr/local/bin/$c" $(libs /usr/bin/etcd)
   done
-  ENTRY=/pause image "$(reference pause)" "$CACHE/pause=/pause"
+  ENTRY=/pause image "$(reference pause)" "$(given_or pause "$CACHE/pause")=/pause"
   gcc -Os -static -o "$KUBE/dns" "$HERE/dns.c"
-  ENTRY=/coredns image "$(reference coredns)" "$KUBE/dns=/coredns"
-  gcc -Os -o "$KUBE/etcd" "$HERE/etcd.c"
-  image "$(reference etcd)" "$KUBE/etcd=/usr/local/bin/etcd" "$r/usr/bin/etcd=/usr/local/lib/etcd/etcd" "$r/usr/bin/etcdctl=/usr/local/bin/etcdctl" $(libs /usr/bin/etcd)
+  ENTRY=/coredns image "$(reference coredns)" "$(given_or coredns "$KUBE/dns")=/coredns"
+  etcd_image
   local x="$r/usr/sbin/xtables-legacy-multi" f=()
   for n in iptables ip6tables; do for s in "" -save -restore; do f+=("$x=/usr/sbin/$n$s"); done; done
   for l in "$r"/usr/lib/x86_64-linux-gnu/xtables/*.so; do f+=("$l=${l#"$r"}"); done
@@ -237,6 +282,9 @@ build_disk() {
     while ! chroot . ctr version >/dev/null 2>&1; do kill -0 $!; sleep 0.1; done
     shift 2
     for f; do chroot . ctr -n k8s.io images import - <"$f"; done
+    for i in $(chroot . ctr -n k8s.io images ls -q | grep -e -amd64:); do   # as a release names them
+      chroot . ctr -n k8s.io images tag --force "$i" "${i%-amd64:*}:${i##*:}"
+    done
   ' - "$CACHE/rootfs" "$d" "$KUBE/images"/*.tar ${NEXT:+"$CACHE/$NEXT/images"/*.tar} >"$KUBE/images.log" 2>&1 || die "images are not loaded: $KUBE/images.log"
   rm -rf "$d/io.containerd.grpc.v1.introspection"
 }
@@ -258,21 +306,27 @@ lacking() {   # the packages that are not installed
 all_built() {
   local p
   [ -z "$(lacking)" ] || return
-  for p in $PARTS; do built "$p" || return; done
+  for p in rootfs pause kubernetes images disk; do built "$p" || return; done
+}
+
+build_parts() {
+  local part
+  mkdir -p "$KUBE"
+  for part; do
+    built "$part" && continue
+    "build_$part"
+    made_by "$part" >"$(stamp "$part")"
+  done
 }
 
 # shellcheck disable=SC2046 # a list of words
 build() {
-  local part
   [ -z "$(lacking)" ] || {
     say "apt-get install" $(lacking)
     apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(lacking) >/dev/null
   }
-  mkdir -p "$KUBE"
-  for part in $PARTS; do
-    built "$part" && continue
-    "build_$part"
-    made_by "$part" >"$(stamp "$part")"
-  done
+  build_parts rootfs pause kubernetes images
+  [ -z "$NEXT" ] || with_next build_parts kubernetes images
+  build_parts disk
 }

@@ -38,7 +38,6 @@ follow() {
 works() { at_home hactl status && at_home hactl kubeconfig --out admin.conf && nodes_ready 4 && members_started 3; }
 page_done() { holds "    the cluster is whole" within 120 works; }
 
-must "Kubernetes $LAB_NEXT is built" env LAB_K8S="$LAB_NEXT" LAB_NEXT= LAB_WAIT=1 "$LAB" build
 fresh 3 1
 install -d -m 700 "$W/home/.ssh"
 install -m 600 "$LAB_RUN/id_ed25519" "$W/home/.ssh/"

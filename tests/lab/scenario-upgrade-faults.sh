@@ -15,7 +15,6 @@ mkdir "$W/images"
 ln -s "$new/images/coredns.tar" "$W/images/"
 U=("v$NEXT" --binaries "$new/bin" --images "$W/images" "${C[@]}")
 
-must "Kubernetes $NEXT is built" env LAB_K8S="$NEXT" LAB_NEXT= LAB_WAIT=1 "$LAB" build
 fresh 3 1
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 must "which clients use" admin

@@ -37,7 +37,6 @@ killed_when() {
 step_done() { grep -E '^[mw][0-9].*: (copied|upgraded|drained|handed)' "$W/killed"; }
 unchanged() { "$@" 2>&1 | tee "$W/again" && grep -q "all nodes already run v$NEXT" "$W/again"; }
 
-must "Kubernetes $NEXT is built" env LAB_K8S="$NEXT" LAB_NEXT= LAB_WAIT=1 "$LAB" build
 fresh 3 1
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 must "which clients use" admin
