@@ -5,6 +5,10 @@ say() { printf 'status_%s=%s\n' "$1" "$2"; }
 read -r load _ </proc/loadavg
 cpus=$(nproc)
 say load "$load on $cpus CPU$([ "$cpus" = 1 ] || echo s)"
+# Whether keepalived's check has found this node healthy in the last seconds, if it can write files at all.
+read -r now _ </proc/uptime
+read -r served 2>/dev/null </run/hactl-vip.served || served=0
+[ ! -e /run/hactl-vip.run ] || [ $((${now%.*} - served)) -le 5 ] || say check_fails yes
 [ ! -e /run/hactl-vip.rival ] || say vip_rival yes
 # keepalived's state, if this node has the virtual IP.
 if [ -n "$vip" ] && ip -o addr show to "$vip" | grep -q .; then

@@ -54,6 +54,7 @@ int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, str
 /* Appends the check script. Install it as HA_CHECK_SCRIPT, owned by root, with mode 0755. */
 int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err) MUST_CHECK;
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
+#define HA_CHECK_SERVED "/run/hactl-vip.served" /* when it last found its node healthy, in seconds since boot */
 
 /* Appends haproxy.cfg: all API servers, behind v->balancer_port of every node. */
 int ha_haproxy_cfg(const struct ha_vip *v, struct buf *out, struct err *err) MUST_CHECK;

@@ -48,6 +48,16 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			(long long)status_lag(st, n));
 }
 
+/* If the check fails on all nodes, they are alike, and the VIP stays on a node whose API server has stopped. */
+static void judge_check(const struct status_node *n)
+{
+	if (n->check_fails && n->node->facts.curl)
+		PROBLEM(n->node, "vip-check-fails",
+			"keepalived's check does not reach the API server, which is healthy\n%s",
+			cluster_selinux_denies(n->node) ? "run 'hactl apply --install' to let SELinux allow it" :
+							  "check 'journalctl -u keepalived' and the firewall on the node");
+}
+
 static void judge_control_plane(struct status *st, const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
@@ -73,6 +83,8 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 		PROBLEM(n->node, "haproxy-stopped",
 			"HAProxy is not running\n"
 			"run 'systemctl start haproxy' on the node, or 'hactl apply'");
+	else if (run_has_vip(st->run))
+		judge_check(n);
 }
 
 static void judge_certs(const struct status *st, const struct status_node *n)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ha/ha.h"
 #include "status/status.h"
 #include "tmpl/tmpl.h"
 
@@ -72,6 +73,8 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		n->vip_stays = true;
 	else if (!strcmp(key, "api_no_delay"))
 		n->api_no_delay = true;
+	else if (!strcmp(key, "check_fails"))
+		n->check_fails = true;
 	else if (!strcmp(key, "vip_rival"))
 		n->vip_rival = true;
 	for (int i = 0; i < 4; i++)
@@ -238,6 +241,26 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 		ask_etcd(n, deadline_ms);
 }
 
+/* The API server may have become healthy just now, so keepalived's check gets 3 s to agree. A check from an earlier
+ * hactl does not report. */
+static void confirm_check(struct status_node *n)
+{
+	const struct facts *f = &n->node->facts;
+	const struct remote_cmd cmd = {
+		.script = "served() { cat " HA_CHECK_SERVED " 2>/dev/null; }\n"
+			  "before=$(served)\n"
+			  "for _ in $(seq 15); do sleep 0.2; [ \"$(served)\" = \"$before\" ] || exit 0; done\n"
+			  "echo fails",
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	n->check_fails &= n->api.answer == STATUS_OK && f->keepalived_active && !n->vip_rival &&
+			  strstr(buf_str(&f->check_script), HA_CHECK_SERVED);
+	if (n->check_fails)
+		n->check_fails = remote_check(n->node->remote, &cmd, &res, &ignored) == 0 && res.out.len;
+}
+
 /* Looks for the likely cause if a node in the cluster has a problem and there is time left. */
 static void ask_cause(struct status_node *n, int64_t deadline_ms)
 {
@@ -261,6 +284,7 @@ int status_ask_node(struct node *node, struct err *err)
 	}
 	ask_control_plane(n, n->deadline_ms);
 	ask_cause(n, n->deadline_ms);
+	confirm_check(n);
 	return 0;
 }
 

@@ -39,6 +39,7 @@ struct status_node {
 	char *hosts[4];              /* IDs of the underlying machine; may be NULL or "" */
 	bool is_backup;              /* keepalived's own state; only set if the node has the VIP */
 	bool api_no_delay;           /* its API server shuts down without a delay */
+	bool check_fails;            /* keepalived's check has not found it healthy lately */
 	bool vip_rival;              /* took the VIP from it while it served, because it did not hear VRRP */
 	bool vip_stays;              /* although another node is better, because it has moved too often */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */

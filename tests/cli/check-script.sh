@@ -14,22 +14,27 @@ controlPlane:
 vip: {interface: eth0}
 END
 hactl config render check m1 --out rendered >list 2>&1
-mkdir bin answers etc
-touch etc/kubelet.conf
+mkdir bin answers etc etc/pki
+touch etc/kubelet.conf etc/pki/ca.crt
 # A host answers what its file has: the status of /readyz and of an object from etcd. Without a file, it is
 # cut off. Time is not waited for, but the next run may begin meanwhile.
-# One that has "slow" as its first word answers only within 3 seconds.
+# One that has "slow" as its first word answers only within 3 seconds. One with "cert=N" has this error of OpenSSL.
 cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
 *" --max-time 3 "*) patient=yes ;;
 esac
+case " $* " in *" --cacert "*) verifies=yes ;; esac
 while [ $# -gt 1 ]; do shift; done
 host=${1#https://}
 [ -e "answers/${host%%:*}" ] || exit 28
 read -r first rest <"answers/${host%%:*}"
 [ "$first" != slow ] || [ "${patient:-}" ] || exit 28
-[ "$first" = slow ] || rest="$first $rest"
+case $first in
+slow) ;;
+cert=*) [ ! "${verifies:-}" ] || { echo " 000/${first#*=}"; exit 60; } ;;
+*) rest="$first $rest" ;;
+esac
 case $1 in */*) echo " $rest" ;; esac
 case $1 in *readyz*) ;; *) echo Connected >&2 ;; esac
 END
@@ -72,15 +77,21 @@ answer() {
 }
 keeps() { run || die "$1"; }
 gives_up() { ! run || die "$1"; }
-good='200 200' slow='slow 200 200' no_etcd='200 500' hangs='200 000' leaves='500 200' dead='000'
+good='200 200' slow='slow 200 200' no_etcd='200 500' hangs='200 000' leaves='500 200' dead='000' expired='cert=10 200 200'
 
+answer "$dead" "$dead" "$dead"
+keeps "a node whose check reaches no API server"
+[ ! -e vip.served ] || die "'hactl status' is told that the check succeeds"
+answer "cert=20 $good" "$good" "$good"
+keeps "a server whose certificate is from another CA"
+[ -s vip.served ] || die "'hactl status' is not told that the check succeeds"
 answer "$good" "$good" "$good"
 keeps "a healthy node"
 answer "401 401" "$good" "$good"
 keeps "a server that refuses the request, but runs"
 answer "$good" - -
 keeps "a node with a quorum that reaches no other API server"
-for own in "$no_etcd" "$hangs" "$leaves" "$dead" -; do
+for own in "$no_etcd" "$hangs" "$leaves" "$expired" "$dead" -; do
 	answer "$own" "$dead" "$good"
 	gives_up "another node is better than '$own'"
 	answer "$own" "$own" "$own"

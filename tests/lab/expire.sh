@@ -10,6 +10,12 @@ ended='ended() {
     openssl x509 -req -copy_extensions copyall -CA "/etc/kubernetes/pki/$1.crt" -CAkey "/etc/kubernetes/pki/$1.key" -days -1 2>/dev/null
 }'
 
+# Only the one that its API server shows.
+expire_api() {
+  { echo "$ended"; echo 'cd /etc/kubernetes/pki; cp -p apiserver.crt /root; new=$(cat apiserver.crt apiserver.key | ended ca); echo "$new" >apiserver.crt'; } | lab ssh "$1" bash -e
+}
+restore_api() { lab ssh "$1" "cat /root/apiserver.crt >/etc/kubernetes/pki/apiserver.crt"; }
+
 expire_control_plane() {
   { echo "$ended"; cat <<'N'; } | lab ssh "$1" bash -e
 cd /etc/kubernetes/pki

@@ -1,12 +1,14 @@
 #!/bin/bash
 # The API stays reachable while the node that holds the VIP is slow, half cut off or restarts, and an etcd
 # without a quorum moves nothing. `hactl drill` breaks the rest; tests/bench/failover measures that.
-#   RUNS=1 LOST=60 scenario-serves.sh [peers|leader|slow|keepalived|manifest|reboot|vrrp|quorum...]     only these parts
+#   RUNS=1 LOST=60 scenario-serves.sh [peers|leader|slow|keepalived|manifest|reboot|expired|blind|vrrp|quorum...]     only these parts
 # RUNS says how often each is done, and the median counts. LOST is for how many seconds the quorum is lost.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=expire.sh
+. "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
 RUNS=${RUNS:-1} LOST=${LOST:-60}
-parts=" ${*:-peers leader slow keepalived manifest reboot vrrp quorum} "
+parts=" ${*:-peers leader slow keepalived manifest reboot expired blind vrrp quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -70,6 +72,30 @@ costs keepalived 0 "keepalived hangs"
 costs manifest 0 "the API server's manifest is edited"
 costs reboot 0 "systemctl reboot"
 
+# part NAME: runs the function of that name, if it was chosen.
+part() { [[ $parts != *" $1 "* ]] || { holds "all is well before" within 300 well && "$1"; }; }
+
+has_left() { one_holder && [ "$(holder)" != "$1" ]; }
+expired() {
+  local at
+  at=$(holder)
+  expire_api "$at"
+  holds "the VIP leaves an API server whose certificate has expired" within 10 has_left "$at"
+  restore_api "$at"
+}
+part expired
+
+# As SELinux would, a firewall keeps the check from every API server.
+blind() {
+  local at rule='OUTPUT -p tcp --syn --dport 6443 -m owner --uid-owner 0 -j REJECT --reject-with tcp-reset'
+  at=$(another "$(holder)")
+  lab ssh "$at" "iptables -w -I $rule"
+  sleep 6
+  refuses 7 "status names a check that cannot connect" "$at: keepalived's check does not reach" -- well
+  lab ssh "$at" "iptables -w -D $rule"
+}
+part blind
+
 # A firewall that drops VRRP packets everywhere makes every node take the VIP. One must remain. Clients may follow
 # one that gives way until the other announces itself again.
 vrrp() {
@@ -83,10 +109,7 @@ vrrp() {
   holds "    and the API is unreachable for at most 1 s" no_more "$total" 1000
   for n in m1 m2 m3; do lab ssh "$n" iptables -w -D INPUT -p vrrp -j DROP; done
 }
-if [[ $parts = *" vrrp "* ]]; then
-  holds "all is well before" within 300 well
-  vrrp
-fi
+part vrrp
 
 # Without two of three members there is no quorum. The VIP stays, and the API is back soon after the quorum.
 quorum() {
@@ -109,8 +132,5 @@ quorum() {
   if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
 }
 leads() { member "$at" | grep -qv ' 0$'; }
-if [[ $parts = *" quorum "* ]]; then
-  holds "all is well before" within 300 well
-  quorum
-fi
+part quorum
 holds "all is well at the end" within 300 well

@@ -128,9 +128,9 @@ memory 170Mi
 
 # a client that came to the VIP would be refused
 sick=$(another "$(holder)")
-{ echo "$ended"; echo 'cd /etc/kubernetes/pki; cp -p apiserver.crt /root; new=$(cat apiserver.crt apiserver.key | ended ca); echo "$new" >apiserver.crt'; } | lab ssh "$sick" bash -e
+expire_api "$sick"
 stops 7 "a certificate that has expired" "$sick: .*certificate .*has expired; run .hactl certs renew"
-lab ssh "$sick" "mv /root/apiserver.crt /etc/kubernetes/pki/"
+restore_api "$sick"
 
 lab kill w1
 stops 4 "a node that is off" "w1.*(connect|reach|answer)"

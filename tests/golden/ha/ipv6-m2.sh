@@ -20,20 +20,28 @@ set -f # URLs are not file name patterns
 question='{readyz?exclude=etcd&exclude=etcd-readiness,api/v1/namespaces/default/services/kubernetes}'
 cert=/var/lib/kubelet/pki/kubelet-client-current.pem
 if [ -r $cert ]; then cert="--cert $cert"; else cert=; fi
+ca=/etc/kubernetes/pki/ca.crt
+if [ -r $ca ]; then trust="--cacert $ca"; else trust=-k; fi
 own='[fd00:10:230:255::12]:6443' others='[fd00:10:230:255::13]:6443 [fd00:10:230:255::11]:6443'
 
+# shellcheck disable=SC2086 # an option and its file
+get() { exec curl -q -s --noproxy '*' --fail-early $cert -o /dev/null -w ' %{http_code}/%{ssl_verify_result}' "$@"; }
+
 # ask SECONDS HOST:PORT: prints 2 if the server reads from etcd, 1 if it only answers, else 0.
-# 401 and 403 count as healthy: the server runs, but refuses the request. The certificate is not
-# verified: anything that can answer here already controls the node.
+# 401 and 403 count as healthy: the server runs, but refuses the request. Clients refuse a certificate that has
+# expired (10). Its other faults do not count, because clients may use another name or CA.
 ask() {
 	case $2 in
-	/*) set -- "$1" --unix-socket "$2" http://localhost/alive ;; # asks HAProxy for its own verdict
-	*) set -- "$1" "https://$2/$question" ;;
+	/*) set -- --max-time "$1" --unix-socket "$2" http://localhost/alive ;; # asks HAProxy for its own verdict
+	*) set -- --max-time "$1" "https://$2/$question" ;;
 	esac
-	seconds=$1
-	shift
 	# shellcheck disable=SC2086 # an option and its file
-	case $(curl -q -ks --noproxy '*' --fail-early --max-time "$seconds" $cert -o /dev/null -w ' %{http_code}' "$@") in
+	codes=$(get $trust "$@")
+	case $?$codes in
+	'60 000/10') echo 1 && return ;;
+	35* | 51* | 60* | 77*) codes=$(get -k "$@") ;;
+	esac
+	case $codes in
 	'' | ' 000'*) echo 0 ;;
 	*' 000'* | *' 5'*) echo 1 ;;
 	*) echo 2 ;;
@@ -207,6 +215,7 @@ if has_vip; then look_for_rival & fi
 sleep 0.4
 serves || compare
 [ ! -e $rival ] || exit 1
+read -r now _ </proc/uptime && echo "${now%.*}" 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || rm -f $stays
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
