@@ -20,6 +20,7 @@ if [ "$verb" = init ]; then
 fi
 # The mark is in the PKI directory, so that every 'kubeadm reset' deletes it, too.
 if [ "$verb" = upgrade ]; then
+	[ ! -e "$dir/upgrading" ] || had=upgrading
 	echo "$part $version" >"$dir/upgrading" || exit 1
 	sync "$dir/upgrading" 2>/dev/null
 elif [ "$part" != etcd ]; then
@@ -112,6 +113,8 @@ echo "$id $begin" >"$dir/run" || exit 1
 		if [ $rc = 0 ]; then
 			rm -f "$dir/upgrading"
 			ls -dt /etc/kubernetes/tmp/kubeadm-backup-etcd-* 2>/dev/null | tail -n +2 | xargs -r rm -rf # copies of all its data
+		elif [ -z "$had" ] && ! grep -qE '^\[(upgrade/staticpods|kubelet-start)\]' "$log"; then
+			rm -f "$dir/upgrading"
 		fi
 	elif [ $rc = 0 ]; then
 		[ "$part" = prepare ] || rm -f "$begun"

@@ -1,5 +1,5 @@
 # Installs packages of a certain Kubernetes release with the system's package manager.
-# In: names, version (such as v1.34.3). Comes after apt-update.sh and fetch.sh.
+# In: names, version (such as v1.34.3). Comes after apt-update.sh, apt-install.sh and fetch.sh.
 set -eu
 version=${version#v}
 release=${version%.*}
@@ -27,7 +27,7 @@ renew_apt_key() {
 	source=$(grep -ls '/core:/stable:/v1\.' /etc/apt/sources.list.d/* | head -n 1) || :
 	key=$(grep -ios 'signed-by[=:] *[^] ]*' "$source" | head -n 1 | sed 's/.*[=: ]//')
 	[ -f "$key" ] && has_ended "$key" || return 0
-	fetch_key "$key" "$(grep -o 'https://[^ ]*/core:/stable:/v1\.[0-9]*/deb' "$source" | head -n 1)/Release.key" || return 0
+	fetch_key "$key" "$(grep -o 'https\{0,1\}://[^ ]*/core:/stable:/v1\.[0-9]*/deb' "$source" | head -n 1)/Release.key" || return 0
 	case $key in
 	*.asc) cat "$home/new" >"$key.new" ;; # apt goes by the name
 	*) gpg --homedir "$home" --batch --dearmor <"$home/new" >"$key.new" ;;
@@ -47,9 +47,8 @@ exec 3>&1
 if command -v apt-get; then
 	renew_apt_key
 	apt_update || : # another source may have failed
-	held=$(apt-mark showhold $names)
-	apt-get install -y -o DPkg::Lock::Timeout=600 --allow-change-held-packages --allow-downgrades $(list '%s=%s-*')
-	[ -z "$held" ] || apt-mark hold $held
+	apt_finish
+	apt_install $(list '%s=%s-*')
 elif command -v dnf; then
 	renew_rpm_key
 	locked= # by a plugin, as apt-mark does with 'hold'

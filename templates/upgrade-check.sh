@@ -1,9 +1,11 @@
 # Looks for what an upgrade would remove, not start with, or not have room for. Changes nothing.
 # In: version (of the control plane; empty: do not look for edits), patches (kubeadm's directory, which may be missing),
-# pki (directory), extra (MB that hactl will copy), settings (the KubeletConfiguration that kubeadm writes to each node).
+# pki and etcd (directories; no etcd if kubeadm has finished here), extra (MB that hactl will copy),
+# settings (the KubeletConfiguration that kubeadm writes to each node).
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
 # that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
-# LEFT' in MB, and 'api RELEASE NAME' for each API that clients have used and that RELEASE removes.
+# LEFT' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes, and
+# 'moved DIRECTORY' if etcd's data is not there.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
 written='--pod-infra-container-image=|--container-runtime='
@@ -21,19 +23,24 @@ plain() { sed "s/ #.*//; s/[\"']//g; s/^[- ]*//; s/:  */: /; s/ *\$//; s/\([hm]\
 }
 
 # kubeadm copies etcd's data before it upgrades etcd.
-data=$(sed -n 's/^ *- --data-dir=//p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null)
+[ -f /etc/kubernetes/manifests/etcd.yaml ] || etcd=
 [ ! -s /var/lib/hactl/upgrade/imported ] || extra=0 # copied by an earlier run
 [ "$(stat -c %d /etc/kubernetes)" = "$(stat -c %d /var/lib)" ] || extra=0
-[ -z "$data" ] || extra=$((extra + $(du -smL "$data" | cut -f 1)))
+[ ! -d "$etcd" ] || extra=$((extra + $(du -smL "$etcd" | cut -f 1)))
 echo "room ${extra:-0} $(df -mP /etc/kubernetes | awk 'END { print $4 }')"
 
-# The API server counts them.
+# Guides to a restore by hand let the manifest point at another directory.
+[ -z "$etcd" ] || grep -qs hostPath "$patches"/etcd* ||
+	plain </etc/kubernetes/manifests/etcd.yaml | grep -qxF -e "path: ${etcd%/}" -e "path: ${etcd%/}/" || echo "moved $etcd"
+
+# The API server counts them since its start.
+hours=$(ps -C kube-apiserver -o etimes= | awk '{ seconds = $1 } END { print int(seconds / 3600) + 1 }')
 option() { sed -n "s/^ *- --$1=//p" /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null; }
 address=$(option advertise-address)
 case $address in *:*) address="[$address]" ;; esac
 [ -z "$address" ] || curl -q -s --noproxy '*' --max-time 10 --cacert "$pki/ca.crt" --cert "$pki/apiserver-kubelet-client.crt" \
 	--key "$pki/apiserver-kubelet-client.key" "https://$address:$(option secure-port)/metrics" |
-	sed -n 's/^apiserver_requested_deprecated_apis{group="\([^"]*\)",removed_release="\([0-9.]*\)",resource="\([^"]*\)",.*version="\([^"]*\)"} .*/api \2 \3.\4.\1/p'
+	sed -n 's/^apiserver_requested_deprecated_apis{group="\([^"]*\)",removed_release="\([0-9.]*\)",resource="\([^"]*\)",.*version="\([^"]*\)"} .*/api \2 '"$hours"' \3.\4.\1/p'
 
 [ -n "$version" ] || exit 0
 
@@ -46,7 +53,7 @@ for kubeadm in kubeadm kubeadm.old newer; do
 done
 [ $kubeadm != newer ] || { only_options=yes && diff=$(compare kubeadm) || echo unknown; }
 {
-	sed -n 's/^ *- --/edited etcd.yaml --/p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | grep -vE -e '--(name|data-dir|snapshot-count=10000$|client-cert-auth)' \
+	sed -n 's/^ *- --/edited etcd.yaml --/p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | grep -vE -e "--data-dir=${etcd:-.*}/?\$" -e '--(name|snapshot-count=10000$|client-cert-auth)' \
 		-e '--(peer-)?(trusted-ca|cert|key)-file|--peer-client-cert-auth|--initial-|--(advertise|listen)-(client|peer)-urls' \
 		-e '--listen-metrics-urls=http://(127.0.0.1|\[::1\]):2381$|--(experimental-)?(initial-corrupt-check|watch-progress-notify)|InitialCorruptCheck'
 	echo "$diff" | awk -v patches="$(ls "$patches" 2>/dev/null)" -v only_options=$only_options '

@@ -75,8 +75,8 @@ void kubeadm_list_removed(const struct kubeadm_config *c, const char *version, s
  * lines, and those of an etcd that kubeadm did not choose. c may be NULL. */
 void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out);
 
-/* Returns true if etcd.local.extraArgs has this option. c may be NULL. */
-bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option);
+/* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
+bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);
 
 /* Lists what one document of a file sets and a running cluster does not have, one line each:
  * "networking.podSubnet is '10.0.0.0/16', not '10.1.0.0/16'". kind is "ClusterConfiguration" or

@@ -247,9 +247,13 @@ bool releases_allows_runtime(const char *version, const char *runtime)
 
 bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix)
 {
-	int patch;
+	static const struct { int minor, patch; } fixed[] = {
+		[RELEASES_ETCD_LEARNERS] = { 5, 24 }, [RELEASES_ETCD_REMOVED] = { 5, 26 }, [RELEASES_ETCD_3_7] = { 6, 11 },
+	};
+	int minor, patch, next;
 
-	return strcmp(releases_get(version)->etcd, "3.6") >= 0 && sscanf(etcd, "3.5.%d", &patch) == 1 && patch < (int)fix;
+	return sscanf(releases_get(version)->etcd, "3.%d", &next) == 1 && sscanf(etcd, "3.%d.%d", &minor, &patch) == 2 &&
+	       minor < next && minor == fixed[fix].minor && patch < fixed[fix].patch;
 }
 
 char *releases_text(const char *version, struct err *err)

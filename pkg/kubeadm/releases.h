@@ -60,10 +60,10 @@ bool releases_allows_kubelet(const char *version, const char *kubelet);
 bool releases_allows_runtime(const char *version, const char *runtime);
 
 /* etcd 3.6 reads its members from another place, where earlier patch releases of 3.5 left voting members as learners
- * (etcd's issue 20793), or members that had been removed (20967). */
-enum releases_etcd_fix { RELEASES_ETCD_LEARNERS = 24, RELEASES_ETCD_REMOVED = 26 };
+ * (etcd's issue 20793), or members that had been removed (20967). etcd's guide to 3.7 asks for a patch release of 3.6. */
+enum releases_etcd_fix { RELEASES_ETCD_LEARNERS, RELEASES_ETCD_REMOVED, RELEASES_ETCD_3_7 };
 
-/* Returns whether this release has etcd 3.6, and the present etcd ("3.5.21") is older than the fix. */
+/* Returns whether the present etcd ("3.5.21") lacks the fix, and this release has a later minor release of etcd. */
 bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix);
 
 /* Returns the version in kubeadm's form, "v1.34.3". The caller frees it. */

@@ -89,9 +89,12 @@ void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out)
 	}
 }
 
-bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option)
+bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
+	const struct yaml_node *set = d ? args_find(yaml_find(d->root, "etcd.local.extraArgs"), option) : NULL;
 
-	return d && args_find(yaml_find(d->root, "etcd.local.extraArgs"), option);
+	if (set && set->type == YAML_MAP)
+		set = yaml_get(set, "value");
+	return set && set->value && !strcmp(set->value, value);
 }

@@ -38,6 +38,7 @@ struct node {
 	bool may_reset;   /* the user agreed to a reset, or none was needed */
 	bool left_etcd;   /* verified before a reset: etcd has no member for it */
 	bool settings_upgraded; /* of its kubelet, by this run */
+	bool images_left; /* for kubeadm to pull */
 	bool certs_renewed, kubelet_renewed; /* its certificates, by this run */
 	bool vip_staged;  /* new keepalived files are on it, tested but not active */
 };

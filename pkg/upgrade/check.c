@@ -290,7 +290,7 @@ int upgrade_try_options(struct run *r, struct err *err)
 {
 	static const struct step step = { .name = "options", .doing = "trying the cluster's options with the new release", .check = look_options };
 
-	return r->dry_run ? 0 : run_step(r->now->seed, &step, err);
+	return run_step(r->now->seed, &step, err);
 }
 
 int upgrade_check(struct run *r, struct err *err)

@@ -20,9 +20,11 @@ static bool is_lost(const struct node *n, const char *component, const char *lin
 
 	if (!option)
 		return true;
+	const char *value = option + strlen(name) + (option[strlen(name)] == '=');
+
 	if (!strcmp(component, "etcd"))
-		return !kubeadm_sets_etcd(n->run->now->documents, name);
-	return !releases_gone(releases_get(n->run->opt.upgrade.last), component, name, option + strlen(name) + (option[strlen(name)] == '='));
+		return !kubeadm_sets_etcd(n->run->now->documents, name, value);
+	return !releases_gone(releases_get(n->run->opt.upgrade.last), component, name, value);
 }
 
 static void tell_unknown(const struct node *n)
@@ -52,7 +54,7 @@ static void judge(const struct node *n, const char *line)
 	const struct releases_option *gone;
 	char name[64], next[32];
 	auto_err struct err ignored = ERR_INIT;
-	int needed, left, end = 0;
+	int needed, left, hours, end = 0;
 
 	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end && (gone = releases_gone(to, "kubelet", name, line + end)))
 		PROBLEM(n, "kubelet-flag-removed", "the kubelet has the option --%s, and Kubernetes 1.%d does not start with it\n"
@@ -63,8 +65,11 @@ static void judge(const struct node *n, const char *line)
 	else if (sscanf(line, "room %d %d", &needed, &left) == 2 && left <= needed)
 		PROBLEM(n, "disk-too-full", "the disk of /etc/kubernetes has %d MB left; copies of etcd's data and of the new release need %d MB\n"
 			"free some space; earlier copies are in /etc/kubernetes/tmp, and 'hactl etcd defrag' shrinks etcd's data", left, needed);
-	else if (sscanf(line, "api %63s %n", name, &end) == 1 && end && releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
-		run_warn(n, "since this API server started, clients have used the API %s, which Kubernetes %s does not have; its audit log names them", line + end, name);
+	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
+		run_warn(n, "in the last %d h, clients have used the API %s, which Kubernetes %s does not have; the audit log names them", hours, line + end, name);
+	else if (!strncmp(line, "moved ", 6))
+		PROBLEM(n, "etcd-data-moved", "kubeadm would start etcd with the data in %s, but its manifest names another directory\n"
+			"move the data back, or set etcd.local.dataDir in the ConfigMap kubeadm-config in kube-system", line + 6);
 	else if (!strcmp(line, "unknown") && !n->run->opt.upgrade.discard_edits)
 		tell_unknown(n);
 }
@@ -81,6 +86,16 @@ int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
+/* Returns the directory that kubeadm will copy and give to etcd, or "" if it has finished on this node. */
+static const char *find_etcd_dir(const struct node *n)
+{
+	const struct run *r = n->run;
+	struct kubeadm_facts cluster;
+
+	kubeadm_facts(r->now->documents, &cluster);
+	return upgrade_has_control_plane(n) && upgrade_is_at(r->opt.upgrade.last, r) ? "" : cluster.etcd_dir;
+}
+
 static int look_node(struct node *n, struct err *err)
 {
 	bool matters = n->inv->control_plane && !*n->facts.upgrading;
@@ -91,8 +106,11 @@ static int look_node(struct node *n, struct err *err)
 	if (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0)
 		return -1;
 	snprintf(extra, sizeof(extra), "%d", programs_size_mb(n->run));
-	const struct remote_var vars[] = { { "version", matters ? n->facts.control_plane : "" }, { "patches", steps_patches(n->run) },
-					   { "pki", n->run->kubeadm.certificates_dir }, { "settings", buf_str(&settings) }, { "extra", extra }, { NULL, NULL } };
+	const struct remote_var vars[] = {
+		{ "version", matters ? n->facts.control_plane : "" }, { "patches", steps_patches(n->run) },
+		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", find_etcd_dir(n) },
+		{ "settings", buf_str(&settings) }, { "extra", extra }, { NULL, NULL },
+	};
 	const struct remote_cmd cmd = { .script = tmpl_text("upgrade-check.sh"), .vars = vars, .timeout_ms = CHECK_MS };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	char *rest;
@@ -136,6 +154,9 @@ static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
 	if (e->members.n > 1 && lacks_fix(r, e, RELEASES_ETCD_LEARNERS))
 		PROBLEM(&r->all, "etcd-too-old", "after the upgrade, etcd can take members of etcd 3.5.23 and older for learners, and then does not start\n"
 			"run 'hactl upgrade --install 1.33' first, for the newest patch release");
+	else if (lacks_fix(r, e, RELEASES_ETCD_3_7))
+		PROBLEM(&r->all, "etcd-needs-patch", "an upgrade to etcd 3.7 needs etcd 3.6.11 or newer on all members\n"
+			"run 'hactl upgrade --install 1.36' first, for the newest patch release");
 	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
 		run_warn(&r->all, "if etcd was ever restored from a snapshot, members that were removed can return with etcd 3.6, and stop it; "
 			 "read https://etcd.io/blog/2025/zombie_members_upgrade/ first");

@@ -14,6 +14,7 @@
 #define STAGE "/var/lib/hactl/upgrade/"
 #define IMPORTED STAGE "imported"
 #define PIECE ((size_t)16 << 20) /* remote_put() holds it in memory three times */
+#define PACKAGES_MB 300 /* of kubeadm, kubelet and kubectl 1.34, downloaded and unpacked */
 #define FILES_MS (10 * 60 * 1000) /* for a node with slow disks */
 
 /* What --binaries has. */
@@ -146,7 +147,8 @@ static int copy_program(struct node *n, const char *name, struct err *err)
 
 static int install_packages(struct node *n, const char *names, struct err *err)
 {
-	auto_free char *script = buf_text("%s%s%s", tmpl_text("apt-update.sh"), tmpl_text("fetch.sh"), tmpl_text("packages-upgrade.sh"));
+	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"), tmpl_text("apt-install.sh"), tmpl_text("fetch.sh"),
+					  tmpl_text("packages-upgrade.sh"));
 	const struct remote_var vars[] = {
 		{ "names", names }, { "version", n->run->opt.upgrade.version }, { NULL, NULL },
 	};
@@ -169,6 +171,33 @@ int programs_install(struct node *n, const char *names, struct err *err)
 	if (n->run->opt.upgrade.binaries)
 		return run_programs(n, "install", names, "", &res, err);
 	return n->run->opt.install ? install_packages(n, names, err) : 0;
+}
+
+static int check_finished(struct node *n, struct err *err)
+{
+	const struct remote_cmd cmd = { .script = "ls /var/lib/hactl/installing 2>/dev/null || :" };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
+}
+
+static int finish_packages(struct node *n, struct err *err)
+{
+	auto_free char *script = buf_text("%sapt_finish\n", tmpl_text("apt-install.sh"));
+	const struct remote_cmd cmd = { .script = script, .timeout_ms = n->run->inv->timeouts.install_ms, .survives = true };
+
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
+int programs_finish(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "install-finish", .doing = "completing an interrupted installation",
+		.action = "complete an interrupted installation", .done = "completed an interrupted installation",
+		.check = check_finished, .apply = finish_packages,
+	};
+
+	return n->run->opt.install ? run_step(n, &step, err) : 0;
 }
 
 static int copy_programs(struct node *n, struct err *err)
@@ -284,7 +313,7 @@ int programs_size_mb(const struct run *r)
 	AUTO(globfree) glob_t found = { 0 };
 	auto_err struct err ignored = ERR_INIT;
 	struct stat st;
-	off_t size = 0;
+	off_t size = r->opt.install ? PACKAGES_MB << 20 : 0;
 
 	for (size_t i = 0; i < PROGRAMS && r->opt.upgrade.binaries; i++) {
 		auto_free char *path = buf_text("%s/%s", r->opt.upgrade.binaries, programs[i]);
@@ -326,8 +355,15 @@ static int run_pull(struct node *n, const char *how, struct remote_result *res, 
 static int check_pulled(struct node *n, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	char *save = NULL;
 
-	return run_pull(n, "list", &res, err) < 0 ? -1 : !res.out.len;
+	if (n->images_left)
+		return 1;
+	if (run_pull(n, "list", &res, err) < 0)
+		return -1;
+	for (char *p = res.out.len ? strtok_r(res.out.data, "\n", &save) : NULL; p; p = strtok_r(NULL, "\n", &save))
+		run_todo(n, "%s", p);
+	return !res.out.len;
 }
 
 static int pull(struct node *n, struct err *err)
@@ -336,7 +372,8 @@ static int pull(struct node *n, struct err *err)
 
 	if (run_pull(n, "pull", &res, err) < 0)
 		return err_wrap(err, "cannot pull images; --images copies them from this machine");
-	if (res.out.len)
+	n->images_left = res.out.len;
+	if (n->images_left)
 		run_warn(n, "cannot pull %.*s without crictl, so kubeadm does it later", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
 	return 0;
 }
@@ -347,6 +384,7 @@ STEP(pull_images,
 
 int programs_pull(struct node *n, struct err *err)
 {
+	n->images_left = false; /* of an earlier release */
 	return pull_images(n, err);
 }
 

@@ -53,6 +53,19 @@ static bool has_kubelet_too_old_for(const struct run *r, const char *version)
 	return false;
 }
 
+/* kubeadm has more to do after it has replaced the manifests. */
+static bool is_unfinished(const struct run *r, const char *version)
+{
+	for (size_t i = 0; i < r->n; i++) {
+		const struct node *n = &r->nodes[i];
+		const char *begun = n->inv->control_plane && n->remote ? strchr(n->facts.upgrading, ' ') : NULL;
+
+		if (begun && !strcmp(begun + 1, version))
+			return true;
+	}
+	return false;
+}
+
 int upgrade_next_release(struct run *r, const char *target, char version[32], bool *kubelets, struct err *err)
 {
 	char oldest[32], next[32];
@@ -61,7 +74,8 @@ int upgrade_next_release(struct run *r, const char *target, char version[32], bo
 	find_oldest(r, oldest);
 	rc = r->opt.install && *oldest ? releases_next(oldest, target, next, err) : 0;
 	*kubelets = true;
-	if (rc > 0 && has_kubelet_too_old_for(r, next)) { /* a run was interrupted before these */
+	if (rc > 0 && (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) { /* a run was interrupted */
+		*kubelets = has_kubelet_too_old_for(r, next);
 		strcpy(version, oldest);
 		return 1;
 	}

@@ -173,32 +173,31 @@ static int restart_kubelet(struct node *n, struct err *err)
 }
 
 /* kubeadm removes options that it has written itself, but only with the release that drops them, which a worker's
- * kubelet may skip. Returns orders for sed; the caller frees them. */
-static char *dropped_flags(const struct node *n)
+ * kubelet may skip. They go before the new kubelet is installed, which would start with them after a power cut. */
+static int drop_flags(struct node *n, struct err *err)
 {
 	static const char *const written[] = { "container-runtime", "pod-infra-container-image" };
-	struct buf orders = BUF_INIT;
+	auto_buf struct buf orders = BUF_INIT;
 
 	for (size_t i = 0; i < sizeof(written) / sizeof(*written); i++)
 		if (releases_gone(releases_get(n->run->opt.upgrade.version), "kubelet", written[i], ""))
 			buf_printf(&orders, "s/--%s=[^ \"]* *//;", written[i]);
-	buf_puts(&orders, "");
-	return orders.data;
+	const struct remote_var vars[] = { { "orders", buf_str(&orders) }, { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.vars = vars,
+		.script = "flags=/var/lib/kubelet/kubeadm-flags.env\n"
+			  "[ ! -f $flags ] || { sed -i \"$orders\" $flags && sync $flags; }",
+	};
+
+	return orders.len ? remote_check(n->remote, &cmd, NULL, err) : 0;
 }
 
 static int upgrade_kubelet(struct node *n, struct err *err)
 {
-	auto_free char *orders = dropped_flags(n);
-	const struct remote_var vars[] = { { "orders", orders }, { NULL, NULL } };
-	const struct remote_cmd clean = {
-		.vars = vars,
-		.script = "flags=/var/lib/kubelet/kubeadm-flags.env\n"
-			  "[ ! -f $flags ] || sed -i \"$orders\" $flags || exit\n"
-			  "rm -rf /var/lib/hactl/upgrade\n"
-			  "systemctl daemon-reload",
-	};
+	const struct remote_cmd clean = { .script = "rm -rf /var/lib/hactl/upgrade; systemctl daemon-reload" };
 
-	if (programs_install(n, "kubelet kubectl", err) < 0 || look_installed(n, err) < 0 || remote_check(n->remote, &clean, NULL, err) < 0)
+	if (drop_flags(n, err) < 0 || programs_install(n, "kubelet kubectl", err) < 0 || look_installed(n, err) < 0 ||
+	    remote_check(n->remote, &clean, NULL, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {
 		err_wrap(err, "cannot restart the kubelet");
@@ -295,7 +294,7 @@ static int open_cluster(struct run *r, struct err *err)
 {
 	if (node_connect_all(r, err) < 0)
 		return tell_absent(r);
-	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
+	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
 	    run_each(r, was_begun, 0, settle, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);

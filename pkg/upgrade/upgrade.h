@@ -31,7 +31,8 @@ int upgrade_check(struct run *r, struct err *err);
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 /* Adds problems for options that the new kubelet does not know or kubeadm would remove, for a full disk, and for cgroup v1. */
 int upgrade_check_node(struct node *n, struct err *err);
-/* Starts the new components with the cluster's options, as far as to print their version. Needs their images. */
+/* Starts the new components with the cluster's options, as far as to print their version. Skips those whose
+ * image is missing. */
 int upgrade_try_options(struct run *r, struct err *err) MUST_CHECK;
 /* kubeadm waits in vain for a member that cannot vote yet. Adds a problem if the new etcd may take others for such members. */
 int upgrade_check_learners(struct run *r, struct err *err) MUST_CHECK;
@@ -46,8 +47,10 @@ int programs_check(const struct run *r, struct err *err) MUST_CHECK;
 int programs_provide(struct node *n, struct err *err);
 /* Installs the others from the same source, if there is one. names have spaces between them. */
 int programs_install(struct node *n, const char *names, struct err *err) MUST_CHECK;
+/* Completes an installation of packages during which the node lost power. */
+int programs_finish(struct node *n, struct err *err);
 
-/* Returns how many MB this machine's programs and images need on a node. */
+/* Returns how many MB the new programs and this machine's images need on a node. */
 int programs_size_mb(const struct run *r);
 /* Imports the images into containerd. */
 int programs_import(struct node *n, struct err *err);

@@ -27,7 +27,7 @@ refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test
 mkdir -p bin kubernetes/manifests state sources
-for script in programs packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull newest-patch kubelet-server; do
+for script in programs apt-install packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull newest-patch kubelet-server; do
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
@@ -35,7 +35,7 @@ PATH=$work/bin:$PATH
 export PATH
 
 # program VERSION: a kubeadm of that version, which writes down how it was called
-program() { printf '#!/bin/sh\ncase $1 in version) echo %s ;; *) echo "$*" >>%s/called; exit "$(cat %s/fails)" ;; esac\n' "$1" "$work" "$work"; }
+program() { printf '#!/bin/sh\ncase $1 in version) echo %s ;; *) cat prints 2>/dev/null; echo "$*" >>%s/called; exit "$(cat %s/fails)" ;; esac\n' "$1" "$work" "$work"; }
 program v1.33.4 >bin/kubeadm
 chmod +x bin/kubeadm
 # split VERSION: its pieces
@@ -58,6 +58,10 @@ upgrade() { verb=upgrade part=$1 config=none pki=$work/kubernetes/pki limit=20 i
 printf '#!/bin/sh\n' >bin/systemctl
 chmod +x bin/systemctl
 echo 3 >fails
+! upgrade apply && [ ! -e state/upgrading ] || die "kubeadm failed in its checks, but the upgrade counts as begun"
+echo '[upgrade/staticpods] Writing new Static Pod manifests' >prints
+! upgrade apply || die "kubeadm's failure is not noticed"
+rm prints called
 status=0
 upgrade apply || status=$?
 [ $status = 3 ] && [ "$(cat state/upgrading)" = 'apply v1.34.3' ] || die "exit $status: $(cat out)"
@@ -119,7 +123,7 @@ case $* in *'https://[fd00::1]:6443/metrics') ;; *) exit 1 ;; esac
 echo 'apiserver_requested_deprecated_apis{group="policy",removed_release="1.25",resource="podsecuritypolicies",subresource="",version="v1beta1"} 1'
 END
 chmod +x bin/curl
-[ "$(version= patches= pki= sh upgrade-check | grep ^api)" = 'api 1.25 podsecuritypolicies.v1beta1.policy' ] || die "$(version= patches= pki= sh upgrade-check)"
+[ "$(version= patches= pki= sh upgrade-check | grep ^api | cut -d ' ' -f 1,2,4)" = 'api 1.25 podsecuritypolicies.v1beta1.policy' ] || die "$(version= patches= pki= sh upgrade-check)"
 rm bin/curl kubernetes/manifests/kube-apiserver.yaml
 
 # ---- etcd's manifest is not in kubeadm's comparison
@@ -133,6 +137,14 @@ cat >kubernetes/manifests/etcd.yaml <<'END'
 END
 [ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep etcd.yaml)" = 'edited etcd.yaml --quota-backend-bytes=8589934592' ] ||
 	die "$(version=v1.34.3 patches= pki= sh upgrade-check)"
+# its data is elsewhere, after a restore by hand
+mkdir etcd
+moved() { version= patches= pki= etcd=$work/etcd sh upgrade-check | grep -qx "moved $work/etcd"; }
+echo "      path: $work/etcd-restored" >>kubernetes/manifests/etcd.yaml
+moved || die "kubeadm would start etcd with old data"
+sed -i s/-restored// kubernetes/manifests/etcd.yaml
+! moved || die "etcd's data is where kubeadm expects it"
+version= patches= pki= etcd= extra=0 sh upgrade-check | grep -q '^room 0 ' || die "a finished node needs room"
 # a newer kubeadm can compare options
 sed 's/v1.34.1/v1.35.0/' bin/kubeadm.old >bin/kubeadm
 rm bin/kubeadm.old
@@ -188,14 +200,23 @@ sh manifests-restore
 [ "$(ls -A kubernetes/manifests | wc -l)" = 2 ] || die "$(ls -A kubernetes/manifests)"
 
 # ---- packages come from the repository of their minor release
-cat "$templates/apt-update.sh" "$templates/fetch.sh" packages-upgrade >upgrade-packages
+cat "$templates/apt-update.sh" apt-install "$templates/fetch.sh" packages-upgrade >upgrade-packages
 # (a source of something else does not answer)
-printf '#!/bin/sh\n[ $1 != showhold ] || { echo kubelet; exit; }\n[ $1 != update ] || exit 100\necho "$*" >>%s/installed\n' "$work" | tee bin/apt-get >bin/apt-mark
+printf '#!/bin/sh\n[ $1 != showhold ] || { [ $2 != kubelet ] || echo $2; exit; }\n[ $1 != update ] || exit 100\necho "$*" >>%s/installed\n' "$work" | tee bin/apt-get >bin/apt-mark
 chmod +x bin/apt-*
 echo 'deb [signed-by=/k.gpg] https://example.org/core:/stable:/v1.33/deb/ /' >sources/kubernetes.list
 names='kubelet kubectl' version=v1.34.3 sh upgrade-packages 2>errors || die "$(cat errors)"
 grep -q '/stable:/v1.34/deb/ /$' sources/kubernetes.list || die "$(cat sources/*)"
 grep -q 'install .*Lock::Timeout=.* kubelet=1.34.3-\* kubectl=1.34.3-\*' installed && grep -qx 'hold kubelet' installed || die "$(cat installed)"
+
+# ---- they stay on hold if apt fails, and after a power cut
+printf '#!/bin/sh\n[ $1 != install ] || { cp state/installing begun; exit 100; }\n' >bin/apt-get
+rm installed
+! names=kubelet version=v1.34.3 sh upgrade-packages 2>errors && [ "$(cat installed)" = 'hold kubelet' ] || die "$(cat errors installed)"
+cp bin/apt-mark bin/apt-get && cp bin/apt-mark bin/dpkg
+mv begun state/installing && rm installed
+sh -c '. ./apt-install && apt_finish' && [ ! -e state/installing ] || die "the installation is not completed"
+paste -s installed | grep -q 'configure -a.install .* kubelet=1.34.3-\*.hold kubelet$' || die "$(cat installed)"
 
 # ---- an expired signing key is fetched again
 printf '#!/bin/sh\n[ "$1" != update ] || ! cmp %s/k.gpg renewed || : >updated\n' "$work" >bin/apt-get

@@ -144,7 +144,9 @@ stops 5 "an image that cannot be pulled" "m[123]: cannot pull images; .*kube-api
 # without a kubelet, etcd does not start again
 lab ssh m2 "systemctl stop kubelet; sed -i 's/^\( *\)- --name=.*/&\n\1- --quota-backend-bytes=8589934592/' /etc/kubernetes/manifests/etcd.yaml"
 stops 1 "an option of etcd that was added by hand" "m2: the manifest of etcd was edited, .*--quota-backend-bytes=8589934592"
-lab ssh m2 "sed -i /quota-backend-bytes/d /etc/kubernetes/manifests/etcd.yaml; systemctl start kubelet"
+lab ssh m2 "sed -i '/quota-backend-bytes/d; s#path: /var/lib/etcd#&-restored#' /etc/kubernetes/manifests/etcd.yaml"
+stops 1 "etcd's data in another directory" "m2: kubeadm would start etcd with the data in /var/lib/etcd,"
+lab ssh m2 "sed -i s/-restored// /etc/kubernetes/manifests/etcd.yaml; systemctl start kubelet"
 within 60 nodes_ready 4
 
 gone_since "$from"

@@ -101,9 +101,27 @@ static void components_are_compared_too(void **state)
 	assert_differs(V1BETA2, has, "KubeletConfiguration", "");
 }
 
+static void an_option_of_etcd_counts_with_its_value(void **state)
+{
+	static const char *const texts[] = {
+		V1BETA2 "etcd: {local: {extraArgs: {quota: '4'}}}\n",
+		"apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\netcd: {local: {extraArgs: [{name: quota, value: '4'}]}}\n",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		auto_err struct err err = ERR_INIT;
+		auto_kubeadm struct kubeadm_config *c = kubeadm_load("in", texts[i], strlen(texts[i]), &err);
+
+		assert_true(kubeadm_sets_etcd(c, "quota", "4"));
+		assert_false(kubeadm_sets_etcd(c, "quota", "8"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_option_of_etcd_counts_with_its_value),
 		cmocka_unit_test(the_file_that_made_the_cluster_does_not_differ),
 		cmocka_unit_test(other_api_versions_are_understood),
 		cmocka_unit_test(each_difference_is_named),

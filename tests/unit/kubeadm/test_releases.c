@@ -68,6 +68,9 @@ static void an_old_etcd_confuses_only_the_releases_with_etcd_3_6(void **state)
 	assert_false(releases_confuses_etcd("v1.34.1", "3.5.26", RELEASES_ETCD_REMOVED));
 	assert_false(releases_confuses_etcd("v1.34.1", "3.4.23", RELEASES_ETCD_LEARNERS));
 	assert_false(releases_confuses_etcd("v1.34.1", "3.6.4", RELEASES_ETCD_LEARNERS));
+	assert_true(releases_confuses_etcd("v1.37.0", "3.6.8", RELEASES_ETCD_3_7));
+	assert_false(releases_confuses_etcd("v1.37.0", "3.6.11", RELEASES_ETCD_3_7));
+	assert_false(releases_confuses_etcd("v1.36.4", "3.6.8", RELEASES_ETCD_3_7));
 	assert_false(releases_confuses_etcd("v1.33.6", "3.5.21", RELEASES_ETCD_LEARNERS));
 }
 

@@ -384,9 +384,10 @@ static inline int sim_upgrade(struct sim_node *n, const char *script)
 	s->applied = *part == 'a' ? release : s->applied;
 	assert_int_equal(s->applied, release);
 	n->upgraded = n->apiserver ? release : 0;
-	snprintf(n->upgrading, sizeof(n->upgrading), "%s", s->breaks_upgrade ? part : "");
+	*n->upgrading = '\0';
 	if (!s->breaks_upgrade)
 		return 0;
+	snprintf(n->upgrading, sizeof(n->upgrading), "%s %s", part, sim_releases[release]);
 	s->breaks_upgrade = false;
 	return SIM_BREAKS;
 }

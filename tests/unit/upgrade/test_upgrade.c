@@ -165,6 +165,34 @@ static void kubelets_that_may_not_lag_behind_follow_on_the_way(void **state)
 	sim_stop(&s);
 }
 
+static void a_release_on_the_way_is_finished_first(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	assert_upgrades(&s, true);
+	strcpy(s.nodes[0].upgrading, "node " SIM_NEXT);
+	*s.upgrades = '\0';
+	options.version = SIM_LATER;
+	installs = true;
+	assert_upgrades(&s, true);
+	installs = false;
+	assert_int_equal(strncmp(s.upgrades, "node1 apply", 11), 0);
+	sim_stop(&s);
+}
+
+static void an_image_that_only_kubeadm_can_pull_stops_nothing(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	remote_fake_answer(s.nodes[0].fake, "crictl ${socket", 0, "r.io/kube-proxy:" SIM_NEXT "\n", "");
+	assert_upgrades(&s, true);
+	sim_stop(&s);
+}
+
 static void no_node_is_drained_before_all_kubelets_are_installed(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -363,6 +391,8 @@ int main(void)
 		cmocka_unit_test(it_continues_where_kubeadm_failed),
 		cmocka_unit_test(copied_programs_are_also_installed),
 		cmocka_unit_test(kubelets_that_may_not_lag_behind_follow_on_the_way),
+		cmocka_unit_test(a_release_on_the_way_is_finished_first),
+		cmocka_unit_test(an_image_that_only_kubeadm_can_pull_stops_nothing),
 		cmocka_unit_test(no_node_is_drained_before_all_kubelets_are_installed),
 		cmocka_unit_test(a_kubelet_may_be_several_releases_behind),
 		cmocka_unit_test(cgroup_v1_is_refused_where_the_new_release_needs_v2),
