@@ -65,7 +65,8 @@ static const struct inv_key ssh_keys[] = {
 	  .offset = offsetof(struct inv_ssh, connect_timeout_ms),
 	  .min = 100, .max = 600000, .example = "10s", .otherwise = "ConnectTimeout in "
 	  	"ssh_config, else 10s",
-	  .help = "How long to wait for a node to answer: 10s, 1500ms, or a number of seconds." },
+	  .help = "How long to wait for a node to answer: 10s, 1500ms, or a number of seconds. "
+		"The login has at least three times as long. Above 10s, 'hactl status' also waits longer." },
 	{ .type = INV_END },
 };
 

@@ -41,6 +41,17 @@ void remote_quote(struct buf *b, const char *s)
 	buf_puts(b, "'");
 }
 
+/* Every distribution for Kubernetes has bash, but not nc or socat. The command ends when either side has. */
+char *remote_relay(const char *host, int port)
+{
+	struct buf b = BUF_INIT;
+
+	buf_puts(&b, "exec bash -c 'exec 2>/dev/null 3<>\"/dev/tcp/$0/$1\" || exit; cat <&3 & cat <&0 >&3 & wait -n; kill $(jobs -p)' ");
+	remote_quote(&b, host);
+	buf_printf(&b, " %d", port);
+	return buf_detach(&b);
+}
+
 void remote_result_release(struct remote_result *res)
 {
 	buf_wipe(&res->out);

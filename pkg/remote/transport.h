@@ -51,6 +51,10 @@ struct remote_ops {
 	void (*close)(struct remote *r);  /* calls remote_release() last */
 };
 
+/* Returns a command that connects its stdin and stdout to host:port, for an sshd that forwards nothing. The caller
+ * frees it. */
+char *remote_relay(const char *host, int port);
+
 /* Frees the remote's own data. */
 void remote_release(struct remote *r);
 

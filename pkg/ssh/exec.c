@@ -18,35 +18,34 @@ struct command {
 	bool late; /* timed out; its stdin is closed */
 };
 
-static int try_open(struct command *c)
+int ssh_open_channel(struct ssh_session *s, LIBSSH2_CHANNEL **channel)
 {
-	struct ssh_session *s = c->s;
 	int rc;
 
 	do {
-		c->channel = libssh2_channel_open_session(s->lib);
-		rc = c->channel ? 0 : libssh2_session_last_errno(s->lib);
+		*channel = s->first ? TAKE(s->first) : libssh2_channel_open_session(s->lib);
+		rc = *channel ? 0 : libssh2_session_last_errno(s->lib);
 	} while (ssh_again(rc) && !ssh_wait(s));
 	return rc;
 }
 
 /* Retries, because sshd counts a closed session for a moment longer. This matters if its
  * MaxSessions is small. */
-static int open_channel(struct command *c, struct err *err)
+int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel, struct err *err)
 {
 	struct clock_poll p = clock_poll_start(OPEN_RETRY_MS, 200);
 	int rc;
 
-	while ((rc = try_open(c)) == LIBSSH2_ERROR_CHANNEL_FAILURE && !remote_interrupted() &&
+	while ((rc = ssh_open_channel(s, channel)) == LIBSSH2_ERROR_CHANNEL_FAILURE && !remote_interrupted() &&
 	       clock_poll_pause(&p))
 		;
-	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && c->s->end == SSH_ALIVE)
+	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && s->end == SSH_ALIVE)
 		return err_set(err, ERR_CONNECT, "%s: sshd does not open a shell; check "
-			"MaxSessions in its sshd_config", c->s->name);
+			"MaxSessions in its sshd_config", s->name);
 	if (rc)
-		return ssh_fail(c->s, rc, "opening a channel", err);
-	rc = (int)SSH_RETRY(c->s, libssh2_channel_exec(c->channel, c->e->command));
-	return rc ? ssh_fail(c->s, rc, "starting a shell", err) : 0;
+		return ssh_fail(s, rc, "opening a channel", err);
+	rc = (int)SSH_RETRY(s, libssh2_channel_exec(*channel, command));
+	return rc ? ssh_fail(s, rc, "starting a shell", err) : 0;
 }
 
 /* Sends what the window allows. Returns 1 if data was sent. A command that ends without reading all
@@ -184,7 +183,7 @@ static int run(struct command *c, struct err *err)
 	if (ssh_acquire(c->s, c->e->timeout_ms, err) < 0)
 		return -1;
 	c->deadline_ms = c->s->deadline_ms;
-	rc = open_channel(c, err);
+	rc = ssh_begin(c->s, c->e->command, &c->channel, err);
 	if (!rc)
 		rc = talk(c, err);
 	if (!rc)

@@ -21,6 +21,7 @@ struct ssh_session {
 	pid_t stream;             /* the command that connects to the host; 0: none */
 	char *name;               /* user@host:port */
 	bool ready;               /* logged in */
+	LIBSSH2_CHANNEL *first;   /* opened by the login, for the first command; or NULL */
 	bool broken;              /* cannot be used any more */
 	bool closing;             /* do not read any more */
 	int ask_ms, silence_ms;

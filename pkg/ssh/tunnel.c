@@ -176,6 +176,26 @@ int ssh_acquire(struct ssh_session *s, int timeout_ms, struct err *err)
 	return 0;
 }
 
+static bool is_prohibited(struct ssh_session *s)
+{
+	char *text = NULL;
+
+	libssh2_session_last_error(s->lib, &text, NULL, 0);
+	return text && strstr(text, "prohibited");
+}
+
+static LIBSSH2_CHANNEL *open_relay(struct ssh_session *s, const char *host, int port, struct err *err)
+{
+	auto_free char *command = remote_relay(host, port);
+	LIBSSH2_CHANNEL *channel = NULL;
+
+	if (ssh_begin(s, command, &channel, err) < 0)
+		ssh_leave(s, TAKE(channel));
+	else /* unread, it would hide the end of the stream */
+		SSH_RETRY(s, libssh2_channel_handle_extended_data2(channel, LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE));
+	return channel;
+}
+
 static LIBSSH2_CHANNEL *open_direct(struct ssh_session *s, const char *host, int port,
 				    struct err *err)
 {
@@ -186,11 +206,10 @@ static LIBSSH2_CHANNEL *open_direct(struct ssh_session *s, const char *host, int
 		channel = libssh2_channel_direct_tcpip_ex(s->lib, host, port, "127.0.0.1", 0);
 		rc = channel ? 0 : libssh2_session_last_errno(s->lib);
 	} while (ssh_again(rc) && !ssh_wait(s));
+	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && is_prohibited(s))
+		return open_relay(s, host, port, err);
 	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && s->end == SSH_ALIVE)
-		err_set(err, ERR_CONNECT,
-			"%s: cannot open a tunnel to '%s' port %d; nothing listens there, or "
-			"sshd does not allow it (AllowTcpForwarding)",
-			s->name, host, port);
+		err_set(err, ERR_CONNECT, "%s: cannot open a tunnel to '%s' port %d: nothing listens there", s->name, host, port);
 	else if (rc)
 		ssh_fail(s, rc, "opening a tunnel", err);
 	return channel;

@@ -52,6 +52,11 @@ int ssh_wait_many(struct ssh_session *s, struct pollfd *fds, size_t n, bool list
 /* Sets err from s->end or libssh2's error. doing: "key exchange", "opening a channel". */
 int ssh_fail(struct ssh_session *s, long rc, const char *doing, struct err *err);
 
+/* Opens a channel for a command. Returns libssh2's error. */
+int ssh_open_channel(struct ssh_session *s, LIBSSH2_CHANNEL **channel);
+/* Starts a command. The caller leaves *channel, also after a failure. */
+int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel, struct err *err) MUST_CHECK;
+
 /* Closes and frees a channel, which may be NULL. Keeps s->end. */
 void ssh_leave(struct ssh_session *s, LIBSSH2_CHANNEL *channel);
 

@@ -86,7 +86,8 @@ void status_look(struct status *st)
 	problem_forget(st->run);
 	kube_nodes_release(&st->run->now->members);
 	st->now = (int64_t)time(NULL);
-	ask_nodes(st, since + nodes_ms);
+	status_log_in_slowly(st);
+	ask_nodes(st, clock_ms() + nodes_ms);
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;

@@ -10,6 +10,7 @@
 #include "tmpl/tmpl.h"
 
 #define CONNECT_MS 4000
+#define USUAL_CONNECT_MS 10000 /* the default of ssh.connectTimeout */
 #define REQUEST_MS 2000 /* for one answer of an API server or etcd */
 #define ANONYMOUS_MS 1000 /* for an API server if SSH took all the time */
 #define CAUSE_LEAST_MS 1500 /* with less time, do not look for a cause */
@@ -33,20 +34,40 @@ static void settle(struct status_reply *r, int rc, int64_t since, struct err *er
 	err_clear(err);
 }
 
+static bool is_patient(const struct node *n)
+{
+	return n->inv->ssh.connect_timeout_ms > USUAL_CONNECT_MS;
+}
+
 static int connect_node(struct status_node *n, int64_t deadline_ms, struct err *err)
 {
 	struct run *run = n->node->run;
 	struct inv_node capped = *n->inv;
-	enum remote_contact contact = REMOTE_SILENT;
 
 	if (n->node->remote)
 		return 0;
 	if (!n->node->address && node_resolve(n->node, err) < 0)
 		return -1;
-	if (!capped.ssh.connect_timeout_ms || capped.ssh.connect_timeout_ms > CONNECT_MS)
+	if (!is_patient(n->node) && (!capped.ssh.connect_timeout_ms || capped.ssh.connect_timeout_ms > CONNECT_MS))
 		capped.ssh.connect_timeout_ms = clock_timeout(deadline_ms, CONNECT_MS);
-	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address, &contact, err);
+	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address, &n->node->contact, err);
 	return n->node->remote ? 0 : -1;
+}
+
+static int log_in(struct node *node, struct err *err)
+{
+	int64_t since = clock_ms();
+
+	if (connect_node(node->status, 0, err) < 0)
+		settle(&node->status->ssh, -1, since, err);
+	return 0;
+}
+
+void status_log_in_slowly(struct status *st)
+{
+	auto_err struct err none = ERR_INIT;
+
+	(void)!run_each(st->run, is_patient, (int)st->n, log_in, &none);
 }
 
 static void set_text(char **field, const char *value)
@@ -125,8 +146,9 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 {
 	struct err err = ERR_INIT;
 	int64_t since = clock_ms();
-	bool kept = n->node->remote; /* and the machine may be gone */
+	bool kept = n->node->remote && n->node->facts.hostname; /* from an earlier check, and the machine may be gone */
 	int rc = connect_node(n, deadline_ms, &err);
+	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
 
 	if (rc == 0)
 		rc = gather(n, deadline_ms, &err);
@@ -137,7 +159,7 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 	}
 	if (rc < 0 && err.kind == ERR_INTERRUPTED) { /* at the deadline of the check */
 		err_clear(&err);
-		err_set(&err, ERR_CONNECT, "no answer in time");
+		err_set(&err, ERR_CONNECT, "no answer in time%s", logs_in ? " (for slow logins, set ssh.connectTimeout to 30s)" : "");
 	}
 	settle(&n->ssh, rc, since, &err);
 	return rc;
@@ -278,7 +300,7 @@ int status_ask_node(struct node *node, struct err *err)
 	struct status_node *n = node->status;
 
 	(void)err;
-	if (reach(n, n->deadline_ms) < 0) {
+	if (n->ssh.answer == STATUS_BAD || reach(n, n->deadline_ms) < 0) {
 		ask_anonymously(n);
 		return 0;
 	}

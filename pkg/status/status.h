@@ -91,15 +91,15 @@ bool status_is_ca(const struct facts_cert *c);
 
 /* Returns true if neither a node nor the endpoint has answered. */
 bool status_is_silent(const struct status *st);
-
 /* Returns how many changes the node's etcd member has not received yet. */
 int64_t status_lag(const struct status *st, const struct status_node *n);
-
 /* Returns how many more failures etcd survives now; -1 without a quorum, or if unknown. */
 int status_survives(const struct status *st);
 
 /* ---- for the files of this module ---- */
 
+/* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit begins. */
+void status_log_in_slowly(struct status *st);
 /* Asks a node everything that it can answer alone. Never fails. */
 int status_ask_node(struct node *n, struct err *err);
 /* Opens the API with the node's admin.conf: directly or, if this machine cannot reach it, through

@@ -25,6 +25,7 @@ static const char asking_sudo[] =
 	"#!/bin/sh\n"
 	"echo \"sudo $*\" >>^/calls\n"
 	"while :; do case $1 in -n) n=1;; -k) ;; -S) s=1;; -p) shift;; *) break;; esac; shift; done\n"
+	"[ -z \"$n\" ] || [ \"$LC_ALL\" = C ] || { echo 'sudo: Ein Passwort ist notwendig' >&2; exit 1; }\n"
 	"[ -z \"$n\" ] || { echo 'sudo: a password is required' >&2; exit 1; }\n"
 	"echo 'We trust you have received the usual lecture' >&2\n"
 	"for i in 1 2 3; do\n"

@@ -62,6 +62,28 @@ static void a_port_is_reached_as_seen_from_the_node(void **state)
 	assert_node_works();
 }
 
+static void so_it_is_where_sshd_forwards_nothing(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct sshd strict;
+	struct remote *r;
+	char text[200] = "";
+	int fd;
+
+	(void)state;
+	sshd_prepare(&strict);
+	sshd_start(&strict, "AllowTcpForwarding no");
+	sshd_know(&strict, "ed25519");
+	assert_non_null(r = sshd_connect(&strict, "id", &err));
+	assert_int_equal(r->ops->tunnel(r, "127.0.0.1", sshd.port, &fd, &err), 0);
+	assert_int_equal(send(fd, "hello\n", 6, 0), 6);
+	assert_true(recv(fd, text, sizeof(text) - 1, MSG_WAITALL) > 0);
+	assert_non_null(strstr(text, "Invalid SSH identification")); /* both ways work, and the stream ends */
+	close(fd);
+	remote_close(r);
+	sshd_remove(&strict);
+}
+
 /* Sends back all it gets, once it has got the end. */
 static void *echo(void *arg)
 {
@@ -220,6 +242,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_port_is_reached_as_seen_from_the_node),
+		cmocka_unit_test(so_it_is_where_sshd_forwards_nothing),
 		cmocka_unit_test(much_goes_both_ways_at_once),
 		cmocka_unit_test(a_port_nobody_listens_on_is_an_error),
 #ifdef OVER_OPENSSH
