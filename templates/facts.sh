@@ -12,7 +12,14 @@ trap 'rm -rf "$work"' EXIT
 { have kubeadm && kubeadm version -o short; } >"$work/kubeadm" 2>/dev/null &
 { have kubelet && kubelet --version; } >"$work/kubelet" 2>/dev/null &
 # Only matters until the node has joined.
-[ -s /etc/kubernetes/kubelet.conf ] || ! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
+if [ ! -s /etc/kubernetes/kubelet.conf ]; then
+	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
+	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
+	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox 'containerd|crio' 2>/dev/null || echo none)/environ" | awk -F = '
+		tolower($1) == "https_proxy" && $2 != "" { used = 1 }
+		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
+		END { if (used) print "," direct }')"
+fi
 mac_of() { [ -z "$1" ] || ip neigh show to "$1" 2>/dev/null | sed -n 's/.* lladdr \([0-9a-f:]*\) .*/\1/p' | head -n 1; }
 # Prints the link-layer address of the host that has an address. Nothing if the default gateway answered: it may do so
 # for all addresses (proxy ARP).
@@ -39,6 +46,7 @@ esac
 
 put hostname "$(uname -n)"
 put machine_id "$(first_line /etc/machine-id)"
+[ -e /run/systemd/container ] || put product_uuid "$(first_line /sys/class/dmi/id/product_uuid)" # containers show the host's
 (. /etc/os-release 2>/dev/null && put os "$PRETTY_NAME" && put os_id "$ID $ID_LIKE")
 [ ! -d /run/systemd/system ] || put systemd yes
 
@@ -118,9 +126,14 @@ done
 # Prints the base names of the files that exist.
 names() { for f; do [ ! -e "$f" ] || printf '%s ' "${f##*/}"; done; }
 put cni "$(names /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist)"
+# With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
+provided=
+[ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] || [ -e "$pki_dir/ca.key" ] ||
+	[ -n "$(names /etc/kubernetes/manifests/*)" ] || ! grep -q client-certificate-data /etc/kubernetes/kubelet.conf || provided=kubelet.conf
+[ -z "$provided" ] || put external_ca yes
 # -s: after a power cut, a file that kubeadm had just written may be empty.
 for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.yaml; do
-	[ -s "/etc/kubernetes/$f" ] && put has "$f"
+	[ -s "/etc/kubernetes/$f" ] && [ $f != "$provided" ] && put has "$f"
 done
 put manifests "$(names /etc/kubernetes/manifests/*)"
 put etcd_disk_empty "$([ "$(ls -A "$etcd_dir" 2>/dev/null)" = lost+found ] && echo yes || echo no)"

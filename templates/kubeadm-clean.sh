@@ -46,6 +46,9 @@ elif [ "$how" = reset ]; then
 		data=$(head -n 1 "$resetting")
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
 	fi
+	if [ -d "$dir/conf-before" ]; then
+		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync && rm -rf "$dir/conf-before" || exit 1
+	fi
 	if [ -d "$dir/pki-before" ]; then
 		mkdir -p "$pki" && cp -a "$dir/pki-before/." "$pki/" && sync && rm -rf "$dir/pki-before" || exit 1
 	fi

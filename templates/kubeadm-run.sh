@@ -2,7 +2,7 @@
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade, direct (hosts,
-# networks and domains of the cluster).
+# networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs).
 # kubeadm survives a lost connection: this script follows its output in a file, and
 # kubeadm-follow.sh can do so later. It also holds a lock, so that the next run notices it.
 umask 077
@@ -13,9 +13,10 @@ flock -n 9 || exit 75
 
 # Keep old PKI files, to restore them when the node is reset: kubeadm deletes them, and a CA may be the only copy.
 had=
-if [ "$verb" = init ]; then
-	[ ! -d "$etcd/member" ] || had=' etcd-data'
-	rm -rf "$dir/pki-before"
+[ "$verb" != init ] || [ ! -d "$etcd/member" ] || had=' etcd-data'
+if [ "$verb" = init ] || [ "$external_ca" ]; then
+	rm -rf "$dir/pki-before" "$dir/conf-before"
+	[ ! "$external_ca" ] || { mkdir "$dir/conf-before" && cp -a /etc/kubernetes/*.conf "$dir/conf-before"; } || exit 1
 	[ -z "$(find "$pki" -type f 2>/dev/null | head -n 1)" ] || cp -a "$pki" "$dir/pki-before" || exit 1
 fi
 # The mark is in the PKI directory, so that every 'kubeadm reset' deletes it, too.
@@ -88,6 +89,16 @@ upgrade() {
 	return $rc
 }
 
+# kubeadm waits for minutes if the kubelet cannot start a pod, and does not print why.
+watch_images() {
+	while sleep 15; do
+		image=$(journalctl -q -u kubelet -o cat --since=-15s | grep -E 'ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
+			grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
+		[ -z "$image" ] || break
+	done 2>/dev/null
+	[ -z "$image" ] || echo "hactl: cannot pull image $image, and kubeadm waits for it; check that the node can reach the registry"
+}
+
 log=$dir/kubeadm.log
 [ "$part" = etcd ] || : >"$log"
 begin=$(($(wc -c <"$log") + 1))
@@ -97,6 +108,8 @@ echo "$id $begin" >"$dir/run" || exit 1
 	exec </dev/null >>"$log" 2>&1
 	set -- --ignore-preflight-errors="$ignored"
 	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
+	watch_images 9>&- &
+	watcher=$!
 	case $verb-$part in
 	init-*) in_time kubeadm init --config "$config" --skip-token-print ;;
 	join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
@@ -106,6 +119,7 @@ echo "$id $begin" >"$dir/run" || exit 1
 	*) in_time kubeadm join --config "$config" ;;
 	esac
 	rc=$?
+	kill $watcher 2>/dev/null
 	# a join's configuration contains a token
 	[ "$verb" = init ] || rm -f "$config"
 	# If kubeadm failed in its own checks, it left nothing, so clean up here, too.
@@ -117,7 +131,7 @@ echo "$id $begin" >"$dir/run" || exit 1
 			rm -f "$dir/upgrading"
 		fi
 	elif [ $rc = 0 ]; then
-		[ "$part" = prepare ] || rm -f "$begun"
+		[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
 	elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A /etc/kubernetes/manifests 2>/dev/null)" ]; then
 		rm -rf "$begun" "$dir/pki-before"
 		rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null

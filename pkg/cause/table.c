@@ -39,6 +39,8 @@ const struct cause_rule cause_rules[] = {
 	{ "swap-on", NULL, "\\[ERROR Swap\\]|running with swap on is not supported", "swap is "
 		"on, and the kubelet does not start with swap", "run "
 		"'swapoff -a' and remove the swap entry from /etc/fstab" },
+	{ "cgroup-v1", "kubelet", "configured to not run on a host using cgroup v1", "the kubelet does not start with cgroup v1",
+		"switch the node to cgroup v2, or set 'failCgroupV1: false' in the KubeletConfiguration" },
 	{ "cgroup-driver", NULL, "kubelet cgroup driver: \\\\?\"?([a-z]+)\\\\?\"? is different from|expected cgroupsPath to be of format", "the kubelet and the container runtime use different cgroup drivers", "make "
 		"them match: SystemdCgroup in containerd's config.toml, cgroupDriver in the "
 		"KubeletConfiguration" },
@@ -185,6 +187,12 @@ const struct cause_rule cause_rules[] = {
 		"node cannot reach etcd on {1}", "check "
 		"that the other node is up, and that ports 2379 and 2380 are open between "
 		"control-plane nodes" },
+	{ "etcd-learner-behind", "kubeadm", "^error.*can only promote a learner member which is in sync", "the node's etcd member has not caught up with the leader",
+		"run 'hactl preflight' to check its disk and the network, then run hactl again" },
+	{ "webhook", "kubeadm", "failed calling webhook \\\\?\"([^\"\\]+)", "the admission webhook {1} does not answer",
+		"start its pods, or set its failurePolicy to Ignore, then run hactl again" },
+	{ "webhook", "kubeadm", "admission webhook \\\\?\"([^\"\\]+)\\\\?\" denied", "the admission webhook {1} refuses kubeadm's changes",
+		"exempt nodes and the namespace kube-system from it, then run hactl again" },
 	{ "vip-unreachable", "route", "^unreachable ([^ ]+)", "the node has no route to the VIP "
 		"{1}", "check "
 		"the node's routes and firewall, and that the VIP is in its subnet" },
@@ -194,7 +202,7 @@ const struct cause_rule cause_rules[] = {
 	{ "name-unknown", NULL, "dial tcp: lookup ([^ :]+).*: no such host", "the node cannot "
 		"resolve {1}", "add "
 		"the name to DNS, or to /etc/hosts on every node" },
-	{ "proxy", NULL, "proxyconnect tcp|Proxy Error|Bad Gateway", "the node connects to the "
+	{ "proxy", NULL, "proxyconnect tcp|Proxy Error|Bad Gateway|/apis?/[^ ]*\": (Forbidden|Proxy Authentication Required|Service Unavailable)$", "the node connects to the "
 		"API through an HTTP proxy", "add "
 		"the nodes' addresses and the VIP to no_proxy" },
 	{ "vip-unanswered", "kubeadm", "dial tcp ([^ :]+|\\[[^] ]+\\]):[0-9]+: connect: connection refused", "nothing "

@@ -52,6 +52,12 @@ int cluster_open(struct run *r, struct err *err);
  * takes seconds, so it only runs if a node will join, or always. */
 int cluster_preflight(struct run *r, bool always, struct err *err);
 
+/* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the node lacks. */
+int cluster_try_options(struct node *n, const char *version, const char *repository, const struct strs *options,
+			struct strs *errors, struct err *err) MUST_CHECK;
+
+/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the cluster. */
+void cluster_check_identity(const struct node *n);
 /* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
 void cluster_check_stale_keepalived(const struct node *n);
 

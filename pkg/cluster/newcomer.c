@@ -182,6 +182,22 @@ static void check_runtime(struct node *n)
 			"/etc/containerd/config.toml, and restart containerd");
 }
 
+/* Network plugins run with the runtime's environment, and call the API at the first address of the services. */
+static void check_runtime_proxy(const struct node *n)
+{
+	const char *services = n->run->kubeadm.service_subnet;
+	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))), *list = MUST(strdup(n->facts.runtime_no_proxy));
+
+	for (char *rest = list, *prefix; (prefix = strsep(&rest, ","));) {
+		const char *address = strsep(&prefix, "/");
+
+		if (!strcmp(address, "*") || address_same_subnet(address, first, prefix ? atoi(prefix) : 31))
+			return;
+	}
+	if (*n->facts.runtime_no_proxy)
+		run_warn(n, "network plugins would call the API through the container runtime's proxy; add %s to its NO_PROXY", services);
+}
+
 /* Both kubeadm and the kubelet refuse cgroup v1. A node that is not in a cluster has no kubelet's configuration yet. */
 void newcomer_check_cgroups(struct node *n, const char *release)
 {
@@ -243,6 +259,7 @@ void newcomer_check(struct node *n)
 		return;
 	}
 	check_runtime(n);
+	check_runtime_proxy(n);
 	newcomer_check_cgroups(n, n->facts.kubelet);
 	check_release(n);
 	check_address(n);

@@ -6,6 +6,8 @@
 
 /* Adds a problem for each obstacle. */
 void newcomer_check(struct node *n);
+/* Adds problems for options that its programs refuse, and for missing files. Thread-safe. */
+int newcomer_try_documents(struct node *n, struct err *err);
 
 /* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
 void newcomer_check_cgroups(struct node *n, const char *release);

@@ -263,30 +263,37 @@ static void check_vip_free(struct run *run)
 		check_free(run, run->inv->vip.second, true);
 }
 
-static void check_unique(struct run *run)
+/* Some mainboards have the same UUID, and nothing can change it. */
+static void check_clone(const struct node *n, const struct node *other)
 {
-	for (size_t i = 0; i < run->n; i++) {
-		const struct facts *a = &run->nodes[i].facts;
+	const struct facts *a = &n->facts, *b = &other->facts;
+	bool same_uuid = *a->product_uuid && !strcmp(a->product_uuid, b->product_uuid) && !newcomer_ignores(n->run, "ProductUUID");
 
-		for (size_t j = 0; j < i && node_is_seen(&run->nodes[i]); j++) {
-			const struct facts *b = &run->nodes[j].facts;
+	if (*a->hostname && !strcmp(a->hostname, b->hostname))
+		PROBLEM(n, "same-hostname",
+			"has the same host name as %s: '%s'\n"
+			"run 'hostnamectl set-hostname NAME' on one of them", other->name, a->hostname);
+	if (*a->machine_id && !strcmp(a->machine_id, b->machine_id))
+		PROBLEM(n, "same-machine-id",
+			"has the same machine ID as %s; one may be a clone of the other\n"
+			"run 'rm /etc/machine-id; systemd-machine-id-setup; reboot' on one of them", other->name);
+	if (same_uuid)
+		PROBLEM(n, "same-product-uuid",
+			"has the same product_uuid as %s; one may be a clone of the other\n"
+			"give the virtual machine a new UUID, or add ProductUUID to kubeadm.ignorePreflightErrors", other->name);
+}
 
-			if (!node_is_seen(&run->nodes[j]))
-				continue;
-			if (!strcmp(a->hostname, b->hostname))
-				PROBLEM(&run->nodes[i], "same-hostname",
-					"has the same host name as %s: '%s'\n"
-					"run 'hostnamectl set-hostname NAME' on one of them",
-					run->nodes[j].name, a->hostname);
-			if (*a->machine_id && !strcmp(a->machine_id, b->machine_id))
-				PROBLEM(&run->nodes[i], "same-machine-id",
-					"has the same machine ID as %s; one may be a clone of the "
-					"other\n"
-					"run 'rm /etc/machine-id; systemd-machine-id-setup; "
-					"reboot' on one of them",
-					run->nodes[j].name);
-		}
-	}
+void cluster_check_identity(const struct node *n)
+{
+	const struct kube_node *k = n->facts.has_kubelet_conf ? cluster_member(n->run, n->name) : NULL;
+
+	for (const struct node *other = n->run->nodes; other < n; other++)
+		if (node_is_seen(other))
+			check_clone(n, other);
+	if (k && n->target && *k->internal_ip && !facts_addr(&n->facts, k->internal_ip))
+		PROBLEM(n, "address-changed",
+			"no longer has its address in the cluster, %s\n"
+			"give it that address again, or run 'hactl remove %s' and join it again", k->internal_ip, n->name);
 }
 
 /* Nodes get these files when they join. If one is lost, the node fails only later. */
@@ -387,7 +394,9 @@ static int look_preflight(struct node *all, struct err *err)
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]) && run->nodes[i].target)
 			check_node(&run->nodes[i]);
-	check_unique(run);
+	for (size_t i = 0; i < run->n; i++)
+		if (node_is_seen(&run->nodes[i]))
+			cluster_check_identity(&run->nodes[i]);
 	cluster_check_clocks(run);
 	if (run_has_vip(run))
 		check_keepalived(run);
@@ -404,10 +413,15 @@ static int look_preflight(struct node *all, struct err *err)
 		       found == 1 ? "" : "s", run->changed ? "but packages " : "");
 }
 
+static bool is_newcomer(const struct node *n)
+{
+	return node_is_seen(n) && n->target && !cluster_has(n);
+}
+
 static bool will_join(const struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
-		if (node_is_seen(&run->nodes[i]) && run->nodes[i].target && !cluster_has(&run->nodes[i]))
+		if (is_newcomer(&run->nodes[i]))
 			return true;
 	return false;
 }
@@ -426,6 +440,8 @@ int cluster_preflight(struct run *r, bool always, struct err *err)
 
 	run_phase(r, "preflight");
 	if ((always || will_join(r)) && run_step(&r->all, &probe, err) < 0)
+		return -1;
+	if (r->documents && run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)
 		return -1;
 	return run_step(&r->all, &preflight, err);
 }

@@ -287,6 +287,15 @@ const struct yaml_node *args_find(const struct yaml_node *args, const char *name
 	return NULL;
 }
 
+const char *args_value(const struct yaml_node *args, const char *name)
+{
+	const struct yaml_node *n = args_find(args, name);
+
+	if (n && n->type == YAML_MAP)
+		n = yaml_get(n, "value");
+	return n ? n->value : NULL;
+}
+
 bool args_is_off(const char *value)
 {
 	return !strcasecmp(value, "false") || !strcasecmp(value, "f") || !strcmp(value, "0");

@@ -14,6 +14,8 @@ void args_to_list(struct yaml_edit *e, const struct yaml_stream *s, const struct
 
 /* Finds an argument in a map, or in a list of names and values. Returns the map's value or the list's item, or NULL. */
 const struct yaml_node *args_find(const struct yaml_node *args, const char *name);
+/* Returns its value, or NULL. */
+const char *args_value(const struct yaml_node *args, const char *name);
 
 /* Returns true if a component reads this value as false. */
 bool args_is_off(const char *value);

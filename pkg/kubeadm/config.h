@@ -36,6 +36,13 @@ int kubeadm_explain_empty(const struct kubeadm_config *c, struct err *err);
 
 /* Returns NULL if the file has no such document. */
 const struct kubeadm_doc *kubeadm_doc(const struct kubeadm_config *c, enum kubeadm_kind kind);
+/* Returns the KubeletConfiguration, or NULL. c may be NULL. */
+const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c);
+
+/* Returns true if the API server does not start without the file that this option names. */
+bool kubeadm_names_file(const char *option);
+/* Returns where the node has a file of the API server's container, or NULL if no known volume has it. The caller frees it. */
+char *kubeadm_host_path(const struct kubeadm_config *c, const char *path);
 
 const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubeadm_api api);
 

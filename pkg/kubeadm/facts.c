@@ -20,15 +20,14 @@ static const struct yaml_node *root_of(const struct kubeadm_config *c, enum kube
 	return d ? d->root : NULL;
 }
 
-/* Returns a setting of the kubelets' own document, or NULL. */
-static const char *kubelet_text(const struct kubeadm_config *c, const char *key)
+const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c)
 {
 	for (size_t i = 0; c && i < yaml_count(c->stream); i++) {
 		const struct yaml_node *root = yaml_root(c->stream, i);
 		const char *kind = text(root, "kind");
 
 		if (kind && !strcmp(kind, "KubeletConfiguration"))
-			return text(root, key);
+			return root;
 	}
 	return NULL;
 }
@@ -83,12 +82,12 @@ void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out)
 
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 {
-	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT);
+	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT), *kubelet = kubeadm_kubelet_root(c);
 	const struct yaml_node *port = init ? yaml_find(init, "localAPIEndpoint.bindPort") : NULL;
 	const char *services = text(cluster, "networking.serviceSubnet"), *domain = text(cluster, "networking.dnsDomain");
 	const char *patches = text(init, "patches.directory");
-	const char *dir = text(cluster, "certificatesDir"), *etcd_dir = text(cluster, "etcd.local.dataDir"), *driver = kubelet_text(c, "cgroupDriver");
-	const char *fail_swap = kubelet_text(c, "failSwapOn"), *images = text(cluster, "imageRepository");
+	const char *dir = text(cluster, "certificatesDir"), *etcd_dir = text(cluster, "etcd.local.dataDir"), *driver = text(kubelet, "cgroupDriver");
+	const char *fail_swap = text(kubelet, "failSwapOn"), *images = text(cluster, "imageRepository");
 	long bind_port = 0;
 
 	if (yaml_int(port, &bind_port) < 0 || bind_port == 0)
@@ -107,7 +106,7 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.bind_port = (int)bind_port,
 		.cri_socket = text(init, "nodeRegistration.criSocket"),
 		.patience_ms = patience_ms(c),
-		.resolv_conf = kubelet_text(c, "resolvConf"),
+		.resolv_conf = text(kubelet, "resolvConf"),
 		.patches_dir = patches ? patches : text(root_of(c, JOIN), "patches.directory"),
 		.cgroupfs = driver && !strcmp(driver, "cgroupfs"),
 		.swap = fail_swap && !strcmp(fail_swap, "false"),

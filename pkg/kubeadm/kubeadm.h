@@ -74,6 +74,12 @@ void kubeadm_list_removed(const struct kubeadm_config *c, const char *version, s
 /* Lists the options that the file sets for the control plane: "kube-scheduler --v=2". Leaves out values of several
  * lines, and those of an etcd that kubeadm did not choose. c may be NULL. */
 void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out);
+/* The same for kubeletExtraArgs, "kubelet --v=2", and the KubeletConfiguration, "gates --feature-gates=NAME=true". */
+void kubeadm_list_kubelet_options(const struct kubeadm_config *c, struct strs *out);
+void kubeadm_list_kubelet_gates(const struct kubeadm_config *c, struct strs *out);
+
+/* Lists the user's files and directories without which a node's control plane does not start. c may be NULL. */
+void kubeadm_list_files(const struct kubeadm_config *c, struct strs *out);
 
 /* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);

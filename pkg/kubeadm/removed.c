@@ -73,28 +73,44 @@ static void add_option(const char *component, const struct yaml_node *name, cons
 		strs_printf(out, "%s --%s=%s", component, name->value, value->value);
 }
 
+static void add_options(const char *component, const struct yaml_node *all, struct strs *out)
+{
+	for (const struct yaml_node *n = all ? all->child : NULL; n; n = n->next)
+		if (all->type == YAML_MAP)
+			add_option(component, n->key, n, out);
+		else
+			add_option(component, yaml_get(n, "name"), yaml_get(n, "value"), out);
+}
+
 void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
 
-	for (size_t i = 0; d && i < CLUSTER_PLACES; i++) {
-		bool other = !strcmp(places[i].component, "etcd") && yaml_find(d->root, "etcd.local.imageTag"); /* than kubeadm's */
-		const struct yaml_node *all = other ? NULL : yaml_find(d->root, places[i].path);
+	for (size_t i = 0; d && i < CLUSTER_PLACES; i++)
+		if (strcmp(places[i].component, "etcd") || !yaml_find(d->root, "etcd.local.imageTag"))
+			add_options(places[i].component, yaml_find(d->root, places[i].path), out);
+}
 
-		for (const struct yaml_node *n = all ? all->child : NULL; n; n = n->next)
-			if (all->type == YAML_MAP)
-				add_option(places[i].component, n->key, n, out);
-			else
-				add_option(places[i].component, yaml_get(n, "name"), yaml_get(n, "value"), out);
-	}
+void kubeadm_list_kubelet_options(const struct kubeadm_config *c, struct strs *out)
+{
+	for (size_t i = 0; c && i < c->ndocs; i++)
+		add_options("kubelet", yaml_find(c->docs[i].root, "nodeRegistration.kubeletExtraArgs"), out);
+}
+
+void kubeadm_list_kubelet_gates(const struct kubeadm_config *c, struct strs *out)
+{
+	const struct yaml_node *root = kubeadm_kubelet_root(c), *gates = root ? yaml_get(root, "featureGates") : NULL;
+	bool on;
+
+	for (const struct yaml_node *n = gates && gates->type == YAML_MAP ? gates->child : NULL; n; n = n->next)
+		if (n->key->value && yaml_bool(n, &on) == 0)
+			strs_printf(out, "gates --feature-gates=%s=%s", n->key->value, on ? "true" : "false");
 }
 
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
-	const struct yaml_node *set = d ? args_find(yaml_find(d->root, "etcd.local.extraArgs"), option) : NULL;
+	const char *set = d ? args_value(yaml_find(d->root, "etcd.local.extraArgs"), option) : NULL;
 
-	if (set && set->type == YAML_MAP)
-		set = yaml_get(set, "value");
-	return set && set->value && !strcmp(set->value, value);
+	return set && !strcmp(set, value);
 }

@@ -135,45 +135,23 @@ static int check_fitness(const struct look *l, const char *component, const char
 	return 0;
 }
 
-/* Returns true if path is dir, or below it. */
-static bool is_in(const char *path, const char *dir)
-{
-	size_t len = strlen(dir);
-
-	len -= len && dir[len - 1] == '/';
-	return !strncmp(path, dir, len) && (!path[len] || path[len] == '/');
-}
-
-/* Returns true if the API server's container has the file. kubeadm mounts some directories itself; patches can add others. */
+/* Returns true if the API server's container has the file. Patches can add volumes, and an external etcd does. */
 static bool is_mounted(const struct look *l, const char *path)
 {
 	const struct kubeadm_doc *init = kubeadm_doc(l->config, INIT);
-	const struct yaml_node *volumes = yaml_find(kubeadm_doc(l->config, CLUSTER)->root, "apiServer.extraVolumes");
+	auto_free char *on_node = kubeadm_host_path(l->config, path);
 	struct kubeadm_facts f;
 
-	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next) {
-		const struct yaml_node *mount = yaml_get(v, "mountPath");
-
-		if (mount && mount->value && is_in(path, mount->value))
-			return true;
-	}
 	kubeadm_facts(l->config, &f);
-	return f.external_etcd || is_in(path, f.certificates_dir) || is_in(path, "/etc/ssl/certs") || is_in(path, "/etc/pki") ||
-	       (init && init->root && yaml_get(init->root, "patches"));
+	return on_node || f.external_etcd || (init && init->root && yaml_get(init->root, "patches"));
 }
 
-/* The API server does not start without these files. */
 static int check_file(const struct look *l, const char *name, const struct yaml_node *value)
 {
-	static const char *const names[] = { "audit-policy-file", "encryption-provider-config", "admission-control-config-file",
-					     "authentication-config", "authorization-config", "authentication-token-webhook-config-file",
-					     "authorization-webhook-config-file", "audit-webhook-config-file", "token-auth-file" };
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (!strcmp(name, names[i]) && *value->value == '/' && !is_mounted(l, value->value))
-			return yaml_error(l->config->stream, value, l->err, "the API server cannot read '%.200s', because its container does not "
-				"have it; add the file or its directory to apiServer.extraVolumes", value->value);
-	return 0;
+	if (!kubeadm_names_file(name) || *value->value != '/' || is_mounted(l, value->value))
+		return 0;
+	return yaml_error(l->config->stream, value, l->err, "the API server cannot read '%.200s', because its container does not "
+		"have it; add the file or its directory to apiServer.extraVolumes", value->value);
 }
 
 static int check_component(const struct look *l, const char *component, const char *name, const struct yaml_node *value)

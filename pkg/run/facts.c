@@ -192,6 +192,9 @@ static const struct key {
 } keys[] = {
 	{ "hostname", TEXT, offsetof(struct facts, hostname), NULL, NULL },
 	{ "machine_id", TEXT, offsetof(struct facts, machine_id), NULL, NULL },
+	{ "product_uuid", TEXT, offsetof(struct facts, product_uuid), NULL, NULL },
+	{ "runtime_no_proxy", TEXT, offsetof(struct facts, runtime_no_proxy), NULL, NULL },
+	{ "external_ca", FLAG, offsetof(struct facts, external_ca), "yes", NULL },
 	{ "os", TEXT, offsetof(struct facts, os), NULL, NULL },
 	{ "os_id", TEXT, offsetof(struct facts, os_id), NULL, NULL },
 	{ "systemd", FLAG, offsetof(struct facts, systemd), "yes", NULL },

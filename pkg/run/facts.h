@@ -28,7 +28,7 @@ struct facts_cert {
 };
 
 struct facts {
-	char *hostname, *machine_id, *os, *os_id, *keepalived, *haproxy, *kubelet, *kubeadm_text;
+	char *hostname, *machine_id, *product_uuid, *os, *os_id, *keepalived, *haproxy, *kubelet, *kubeadm_text;
 	bool systemd, keepalived_enabled, keepalived_active, kubelet_enabled;
 	bool haproxy_enabled, haproxy_active, haproxy_cfg_packaged;
 	bool etcd_disk_empty;       /* etcd's directory is a file system with only lost+found */
@@ -55,6 +55,8 @@ struct facts {
 	char *cgroup_v1;       /* whether its kubelet is told to accept that: "allowed" or "refused"; "" with cgroup v2 */
 	char *containerd;      /* why a new kubelet cannot use it: "without-cri", "cgroupfs", or "" */
 	char *selinux_denies;  /* booleans that are off, so that keepalived or HAProxy cannot reach API servers; or "" */
+	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node has joined */
+	bool external_ca;      /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;             /* names of CNI configurations, or "" */
 	char *manifests;       /* names of static pod manifests */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest, has_etcd_data;

@@ -138,6 +138,7 @@ static void judge_node(struct status *st, const struct status_node *n)
 	}
 	if (n->listed && !cluster_check_member(n->node, n->listed, &st->run->now->members))
 		return; /* the rest would be about the wrong node */
+	cluster_check_identity(n->node);
 	if (n->cause.text)
 		PROBLEM(n->node, "likely-cause",
 			"likely cause: %s\n%s",

@@ -89,6 +89,8 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	fprintf(l->log, "%s\n", safe.data);
 	note_phase(l, safe.data);
 	note_cause(l, safe.data);
+	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
+		run_warn(l->node, "%.300s", safe.data + 7);
 }
 
 #define MARGIN_MS 60000 /* for the rest of kubeadm's work */
@@ -116,6 +118,10 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 		strs_add(out, given->v[i]);
 	if (n->facts.etcd_disk_empty) /* a separate disk, as etcd's documentation recommends */
 		strs_add(out, etcd);
+	if (n->facts.external_ca && !strs_has(out, "all")) {
+		strs_add(out, "FileAvailable--etc-kubernetes-kubelet.conf");
+		strs_add(out, "FileAvailable--etc-kubernetes-pki-ca.crt");
+	}
 	if (n->facts.swaps && n->run->kubeadm.swap && !strs_has(out, "Swap") && !strs_has(out, "all"))
 		strs_add(out, "Swap"); /* older kubeadms refuse it in any case */
 }
@@ -265,7 +271,8 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const struct remote_var vars[] = {
 		{ "verb", verb }, { "part", part }, { "config", path }, { "limit", limit }, { "id", id },
 		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", n->run->kubeadm.etcd_dir }, { "version", version ? version : "" },
-		{ "ignored", ignored }, { "direct", direct }, { "patches", steps_patches(n->run) }, { NULL, NULL },
+		{ "ignored", ignored }, { "direct", direct }, { "patches", steps_patches(n->run) },
+		{ "external_ca", n->facts.external_ca ? "yes" : "" }, { NULL, NULL },
 	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
 	const struct remote_cmd cmd = {

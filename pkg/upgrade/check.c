@@ -6,11 +6,9 @@
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
 #include "steps/kubeadm.h"
-#include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
 
 #define HEALTHY_MS 30000
-#define TRY_MS 90000
 #define START_MS (4 * 60 * 1000) /* for a node whose upgrade was interrupted */
 
 bool upgrade_concerns(const struct node *n)
@@ -256,33 +254,32 @@ static int look_plan(struct node *all, struct err *err)
 
 /* ---- with the new images ---- */
 
+static int list_options(struct run *r, struct strs *options, struct err *err)
+{
+	auto_buf struct buf settings = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+	auto_kubeadm struct kubeadm_config *kubelets = NULL;
+
+	if (upgrade_read_settings(r, &settings, err) < 0)
+		return -1;
+	kubelets = kubeadm_load("kubelet-config", buf_str(&settings), settings.len, &ignored);
+	kubeadm_list_options(r->now->documents, options);
+	kubeadm_list_kubelet_gates(kubelets, options);
+	return 0;
+}
+
 static int look_options(struct node *n, struct err *err)
 {
-	auto_strs struct strs options = STRS_INIT;
-	auto_buf struct buf settings = BUF_INIT;
-	auto_free char *lines = NULL;
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_strs struct strs options = STRS_INIT, errors = STRS_INIT;
 	struct kubeadm_facts cluster;
-	char *rest;
 
 	kubeadm_facts(n->run->now->documents, &cluster);
-	kubeadm_list_options(n->run->now->documents, &options);
-	if (upgrade_read_settings(n->run, &settings, err) < 0)
+	if (list_options(n->run, &options, err) < 0 ||
+	    cluster_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors, err) < 0)
 		return -1;
-	if (!options.n && !strstr(buf_str(&settings), "featureGates"))
-		return 0;
-	lines = strs_join(&options, "\n");
-	const struct remote_var vars[] = { { "version", target_of(n->run) }, { "repository", cluster.image_repository }, { "options", lines },
-					   { "settings", buf_str(&settings) }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("components-try.sh"), .vars = vars, .timeout_ms = TRY_MS };
-
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
-		return -1;
-	rest = res.out.len ? res.out.data : NULL;
-	for (char *line; (line = strsep(&rest, "\n"));)
-		if (*line)
-			PROBLEM(&n->run->all, "option-unknown", "the new release does not start with the cluster's options: %s\n"
-				"remove it from the ConfigMap kubeadm-config (kubelet: kubelet-config) in kube-system, and use --discard-edits", line);
+	for (size_t i = 0; i < errors.n; i++)
+		PROBLEM(&n->run->all, "option-unknown", "the new release does not start with the cluster's options: %s\n"
+			"remove it from the ConfigMap kubeadm-config (kubelet: kubelet-config) in kube-system, and use --discard-edits", errors.v[i]);
 	return tell_problems(n->run, err);
 }
 

@@ -28,11 +28,17 @@ sandbox-image|blank|init|5|m1|sandbox-image|sandbox \(pause\) image|sandbox_imag
 runtime-stopped|blank|init|1|m1|-|no container runtime|start containerd
 kubelet-masked|blank|init|5|m1|kubelet-masked|kubelet service is masked|unmask
 kubelet-option|blank|init|5|m1|unknown-option|kubelet does not know the flag --no-such-option|/etc/default/kubelet
-kubelet-gate|blank|init|5|m1|unknown-gate|feature gate NoSuchGate|configuration
+kubelet-gate|blank|init|1|m1|-|feature gate: NoSuchGate|kubeadm.yaml
 disk-full|blank|init|5|m1|disk-full|the file system of /var/lib/etcd is full|free some space
 read-only|blank|init|5|m1|read-only|the file system of /etc/kubernetes is read-only|remount
 memory|blank|init|5|m1|out-of-memory|ran out of memory|more memory
-option|blank|init|5|m1|unknown-option|does not know the flag --no-such-option|extraArgs
+option|blank|init|1|m1|-|unknown flag: --no-such-option|kubeadm.yaml
+kubelet-argument|blank|init|1|m1|-|unknown flag: --no-such-option|kubeadm.yaml
+audit-policy|blank|init|1|m1|-|needs /etc/kubernetes/pki/audit.yaml|kubeadm.files
+two-runtimes|blank|init|1|m1|-|several container runtimes|criSocket
+without-cri|blank|init|1|m1|-|plugin 'cri' is disabled|--install
+machine-id|both|init|1|m2|-|has the same machine ID as m1|systemd-machine-id-setup
+cert-empty|blank|init|5|m1|certificate-damaged|apiserver.crt does not contain a certificate|restore it
 #quota|blank|init|5|m1|etcd-no-space|etcd's database has reached its quota|quota-backend-bytes
 name|blank|init|1|m1|-|cannot resolve the endpoint's name 'api.lab.invalid'|/etc/hosts
 hostname|both|init|1|m2|-|has the same host name as m1|hostnamectl
@@ -204,6 +210,17 @@ mend_read_only() { m1 'umount /etc/kubernetes'; }
 break_memory() { echo 260M >"/sys/fs/cgroup/memory/hactl-lab${LAB_ID:-}-m1/memory.limit_in_bytes"; }
 mend_memory() { echo -1 >"/sys/fs/cgroup/memory/hactl-lab${LAB_ID:-}-m1/memory.limit_in_bytes"; }
 break_option() { documents '' '  extraArgs: {no-such-option: "1"}' >"$W/kubeadm.yaml"; }
+break_kubelet_argument() { more "apiVersion: kubeadm.k8s.io/v1beta2
+kind: InitConfiguration
+nodeRegistration: {kubeletExtraArgs: {no-such-option: '1'}}"; }
+break_audit_policy() { documents '' '  extraArgs: {audit-policy-file: /etc/kubernetes/pki/audit.yaml}' >"$W/kubeadm.yaml"; }
+break_two_runtimes() { m1 'ln /run/containerd/containerd.sock /run/cri-dockerd.sock'; }
+mend_two_runtimes() { m1 rm /run/cri-dockerd.sock; }
+break_without_cri() { toml "echo 'disabled_plugins = [\"cri\"]' >/etc/containerd/config.toml"; }
+mend_without_cri() { mend_toml; }
+break_machine_id() { m1 cat /etc/machine-id | m2 'cat >/run/clone && mount --bind /run/clone /etc/machine-id'; }
+mend_machine_id() { m2 umount /etc/machine-id; }
+break_cert_empty() { ca -1 400 && put_ca && api_cert "$W/ca" 300 "$SANS,IP:$VIP" && : >"$W/apiserver.crt" && put_api_cert; }
 break_quota() { documents 'etcd: {local: {extraArgs: {quota-backend-bytes: "200000"}}}' | sed 's/timeoutForControlPlane: .*/timeoutForControlPlane: 60s/' >"$W/kubeadm.yaml"; }
 break_name() { sed -i "s/^endpoint: .*/endpoint: api.lab.invalid:6443/; s/^vip: {/vip: {address: $VIP, /" "$C"; }
 break_hostname() { m2 hostname m1; }

@@ -4,6 +4,7 @@
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 fresh 1 2
+[[ $K8S != 1.20.* ]] || { holds "kubelets of $K8S use cgroupfs, as containerd does" hactl preflight --config "$W/hactl.yaml"; exit; }
 C=(--config "$W/hactl.yaml")
 toml() { lab ssh "$1" "cd /etc/containerd && cp config.toml /root && $2 && systemctl restart containerd"; }
 toml w1 'printf "disabled_plugins = [\"cri\"]\n" >config.toml'

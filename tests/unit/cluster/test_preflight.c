@@ -53,11 +53,13 @@ static enum run_part everyone(const void *ctx, const struct inv_node *n)
 }
 
 static int impatient; /* warnings of a timeout */
+static int proxied; /* warnings of a proxy */
 static int newer; /* warnings of a release that hactl does not have yet */
 
 static void collect(void *ctx, const struct run_event *e)
 {
 	impatient += e->type == RUN_WARNING && strstr(e->text, "timeouts.kubeadm in ") && strstr(e->text, " is 300 s, but kubeadm may wait for 2400 s");
+	proxied += e->type == RUN_WARNING && strstr(e->text, "add 10.96.0.0/12 to its NO_PROXY");
 	newer += e->type == RUN_WARNING && strstr(e->text, "Kubernetes 1.99 is newer");
 	if (e->type == RUN_PROBLEM)
 		strs_printf(ctx, "%s: %s (%s)", e->node, e->text, e->more);
@@ -97,6 +99,9 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 		buf_printf(&facts, "clock_begin=%lld.%03d000000\nclock=%lld.%03d000000\n%send=1\n", (long long)(now / 1000),
 			   (int)(now % 1000), (long long)(now / 1000), (int)(now % 1000), extra[i]);
 		remote_fake_answer(fakes[i], "put end 1", strcmp(extra[i], "SILENT") ? 0 : 1, buf_str(&facts), "no\n");
+		remote_fake_answer(fakes[i], "options='kube", 0, "", "");
+		remote_fake_answer(fakes[i], "options='kubelet --odd=1'", 0, "kubelet: unknown flag: --odd\n", "");
+		remote_fake_answer(fakes[i], "paths='/srv/audit.yaml\n'", 0, i ? "/srv/audit.yaml\n" : "", "");
 	}
 	assert_int_equal(inventory_load(path, &inv, err), 0);
 	unlink(path);
@@ -333,13 +338,60 @@ static void a_node_that_tells_nothing_does_not_hide_the_problems_of_the_others(v
 	assert_non_null(strstr(problems.v[0], "m1: swap is on"));
 }
 
+/* Returns the problems with this kubeadm file, one per line. The caller frees them. */
+static char *check_documents(const char *text, const char *facts)
+{
+	char file[] = "/tmp/kubeadm-XXXXXX";
+	auto_close int fd = mkstemp(file);
+	auto_free char *more = buf_text("kubeadm: {config: %s}\n", file);
+
+	assert_true(dprintf(fd, "apiVersion: kubeadm.k8s.io/v1beta3\n%s", text) > 0);
+	vip = more;
+	CHECK(facts, facts, facts);
+
+	vip = "";
+	unlink(file);
+	assert_int_equal(rc, -1);
+	return strs_join(&problems, "\n");
+}
+
+static void options_that_went_are_found_before_a_node_changes(void **state)
+{
+	auto_free char *by_table = check_documents("kind: ClusterConfiguration\nscheduler: {extraArgs: {port: '0'}}\n", "kubeadm=v1.34.3\n");
+	auto_free char *by_program = check_documents("kind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {odd: '1'}}\n", "");
+
+	(void)state;
+	assert_non_null(strstr(by_table, "Kubernetes dropped 'port'"));
+	assert_non_null(strstr(by_program, "m3: kubelet: unknown flag: --odd"));
+}
+
+static void a_file_that_only_the_first_node_has_is_a_problem(void **state)
+{
+	auto_free char *found = check_documents("kind: ClusterConfiguration\napiServer:\n  extraArgs: {audit-policy-file: /in/audit.yaml}\n"
+		"  extraVolumes: [{name: a, hostPath: /srv, mountPath: /in}, {name: b, hostPath: /var/log/a, mountPath: /log}]\n", "");
+
+	(void)state;
+	assert_null(strstr(found, "m1:"));
+	assert_non_null(strstr(found, "m2: the control plane needs /srv/audit.yaml"));
+}
+
+static void a_proxy_of_the_runtime_must_leave_out_the_services(void **state)
+{
+	CHECK("runtime_no_proxy=,localhost,\n", "runtime_no_proxy=,.svc,10.0.0.0/8,\n", "runtime_no_proxy=,10.96.0.1,\n");
+	(void)state;
+
+	assert_int_equal(rc, 0);
+	assert_int_equal(proxied, 1);
+}
+
 static void a_cloned_machine_is_found(void **state)
 {
-	CHECK("", "hostname=m1\nmachine_id=id1\n", "");
+	CHECK("product_uuid=7\n", "hostname=m1\nmachine_id=id1\n", "product_uuid=7\n");
 	(void)state;
 
 	assert_int_equal(rc, -1);
-	assert_int_equal(problems.n, 2);
+	assert_int_equal(problems.n, 3);
+	assert_non_null(strstr(problems.v[2], "m3: has the same product_uuid as m1"));
 	assert_non_null(strstr(problems.v[0], "m2: has the same host name as m1: 'm1'"));
 	assert_non_null(strstr(problems.v[1], "m2: has the same machine ID as m1"));
 }
@@ -534,6 +586,9 @@ int main(void)
 		cmocka_unit_test(a_node_out_of_reach_does_not_hide_the_problems_of_the_others),
 		cmocka_unit_test(no_script_runs_anywhere_once_a_host_key_is_refused),
 		cmocka_unit_test(a_node_that_tells_nothing_does_not_hide_the_problems_of_the_others),
+		cmocka_unit_test(options_that_went_are_found_before_a_node_changes),
+		cmocka_unit_test(a_file_that_only_the_first_node_has_is_a_problem),
+		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),
 		cmocka_unit_test(a_cloned_machine_is_found),
 		cmocka_unit_test(a_clock_that_is_off_is_found_whichever_it_is),
 		cmocka_unit_test(a_vip_that_cannot_move_is_told),

@@ -1,0 +1,102 @@
+#!/bin/bash
+# Machines as people have them: hardened, slow, behind a proxy, with an external CA, without an image.
+#   scenario-field.sh [hardened|external_ca...]     only these parts
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+C=(--config "$W/hactl.yaml")
+
+has_said() { grep -E -- "$1" "$W/applied"; }
+sshd_option() { lab ssh "$1" "echo '$2' >>/etc/ssh/sshd_config.d/lab.conf && systemctl reload ssh"; }
+proxy=http://127.0.0.1:9   # nothing listens there
+
+prepare_hardened() {
+  # SSH is the operator's only way to m1, and it forwards nothing.
+  sshd_option m1 'AllowTcpForwarding no'
+  lab ssh m1 iptables -I INPUT -s 10.230.255.1 -p tcp -m multiport --dports 6443,2379 -j REJECT --reject-with tcp-reset
+  lab ssh m1 "echo https_proxy=$proxy >>/etc/environment"
+  lab ssh w1 "systemctl set-environment HTTPS_PROXY=$proxy && systemctl restart containerd && systemctl unset-environment HTTPS_PROXY"
+  lab ssh w1 'mkdir -p /opt/bin && mv /usr/bin/kubeadm /opt/bin/'
+  image=$(lab ssh m1 ctr -n k8s.io images ls -q | grep "kube-apiserver:v$K8S")
+  lab ssh m1 "ctr -n k8s.io images tag $image lab.invalid/kept:1 && ctr -n k8s.io images rm $image && echo 127.0.0.1 ${image%%/*} >>/etc/hosts"
+  cat >>"$LAB_RUN/kubeadm.yaml" <<K
+---
+apiVersion: kubeadm.k8s.io/v1beta2
+kind: InitConfiguration
+nodeRegistration:
+  criSocket: unix:///var/run/containerd/containerd.sock
+  kubeletExtraArgs: {max-pods: "77"}
+  ignorePreflightErrors: [ImagePull]
+K
+}
+get() { lab ssh m1 "https_proxy= kubectl --kubeconfig /etc/kubernetes/admin.conf get $1 -o jsonpath='$2'" | tee /dev/stderr | grep -Eq -- "$3"; }
+slow_login() { lab ssh w1 "sed -i '/pam_exec/d; \$a $1 optional pam_exec.so type=$2 /bin/sleep 20' /etc/pam.d/sshd"; }
+
+hardened() {
+  local run
+  fresh 1 1
+  prepare_hardened >/dev/null
+  https_proxy=$proxy hactl apply "${C[@]}" >"$W/applied" 2>&1 &
+  run=$!
+  holds "an image that the kubelet cannot pull is named within 60 s" within 60 has_said "m1: cannot pull image $image"
+  lab ssh m1 "ctr -n k8s.io images tag lab.invalid/kept:1 $image" >/dev/null
+  wait $run
+  must "a cluster without TCP forwarding, with proxies, and with kubeadm in /opt/bin" has_said 'Cluster lab is ready'
+  holds "the runtime's proxy is named" has_said "w1: .*add 10.96.0.0/12 to its NO_PROXY"
+  holds "the control plane does not use the proxy for the cluster" lab ssh m1 "grep '$VIP,.*,.svc' /etc/kubernetes/manifests/kube-apiserver.yaml"
+  holds "a worker has the kubelet's options of the InitConfiguration" get 'node w1' '{.status.capacity.pods}' '^77$'
+  holds "status reaches the API and etcd" hactl status "${C[@]}"
+  sed 's/^ssh: {/&transport: openssh, /' "$W/hactl.yaml" >"$W/openssh.yaml"
+  holds "also over OpenSSH" hactl status --config "$W/openssh.yaml"
+
+  lab ssh w1 'echo KUBELET_EXTRA_ARGS=--odd >/etc/default/kubelet; systemctl restart kubelet; sleep 1'
+  refuses 7 "status has the last words of a kubelet that crashes" 'w1: .*flag:? --odd' -- hactl status "${C[@]}"
+  lab ssh w1 'rm /etc/default/kubelet; systemctl restart kubelet'
+  lab ssh m1 cat /etc/machine-id | lab ssh w1 'cat >/run/clone && mount --bind /run/clone /etc/machine-id'
+  refuses 7 "status names a clone" 'w1: has the same machine ID as m1' -- hactl status "${C[@]}"
+  lab ssh w1 umount /etc/machine-id
+  moved
+
+  slow_login account account
+  holds "a login whose account check takes 20 s" hactl exec "${C[@]}" -- true
+  slow_login session open_session
+  holds "a login whose session begins after 20 s" hactl exec "${C[@]}" -- true
+  refuses 7 "status names the field that lets it wait" 'w1: .*ssh.connectTimeout' -- hactl status "${C[@]}"
+  sed -i 's/^ssh: {/&connectTimeout: 30s, /' "$W/hactl.yaml"
+  holds "and then waits" hactl status "${C[@]}"
+}
+
+readdress() { ip -n "hl${LAB_ID:-}-w1" -batch - <<<"addr del 10.230.255.$1/24 dev eth0"$'\n'"addr add 10.230.255.$2/24 dev eth0"; }
+moved() {
+  sed -i 's/^w1,/&10.230.255.61,/' "$LAB_RUN/known_hosts"
+  sed 's/255\.51/255.61/' "$W/hactl.yaml" >"$W/moved.yaml"
+  readdress 51 61
+  refuses 7 "status names a node whose address has changed" 'w1: no longer has its address' -- hactl status --config "$W/moved.yaml"
+  refuses 1 "and so does apply" 'w1: no longer has its address' -- hactl apply --config "$W/moved.yaml"
+  readdress 61 51
+}
+
+# Each node gets its certificates and kubeconfigs, but not the key that has signed them.
+provide() {
+  local n options="--control-plane-endpoint $VIP:6443 --kubernetes-version v$K8S"
+  for n in m1 m2 w1; do
+    [ $n = m1 ] || lab ssh m1 'cd / && tar c etc/kubernetes/pki/{ca,sa,front-proxy-ca,etcd/ca}.*' | lab ssh $n tar xC / || return
+    lab ssh $n "kubeadm init phase certs all $options && kubeadm init phase kubeconfig all $options" || return
+  done
+  for n in m1 m2; do lab ssh $n rm /etc/kubernetes/pki/ca.key; done
+  lab ssh w1 'find /etc/kubernetes -type f ! -name kubelet.conf ! -path "*/pki/ca.crt" -delete'
+}
+external_ca() {
+  fresh 2 1
+  must "nodes have certificates of an external CA" provide
+  lab ssh m2 'echo KUBELET_EXTRA_ARGS=--odd >/etc/default/kubelet'
+  exec_op "$HACTL" apply "${C[@]}" </dev/null >"$W/applied" 2>&1 &
+  must "the second node begins to join" within 120 lab ssh m2 'test -e /var/lib/kubelet/config.yaml && pkill -x kubeadm'
+  wait $!
+  lab ssh m2 rm /etc/default/kubelet
+  holds "after that join has failed, apply completes the cluster" hactl apply "${C[@]}"
+  holds "which is healthy" hactl status "${C[@]}"
+  holds "without the CA's key" lab ssh m2 test ! -e /etc/kubernetes/pki/ca.key
+}
+
+[ $# != 0 ] || set -- hardened external_ca
+for part; do "$part"; done
