@@ -128,8 +128,9 @@ names() { for f; do [ ! -e "$f" ] || printf '%s ' "${f##*/}"; done; }
 put cni "$(names /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist)"
 # With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
 provided=
-[ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] || [ -e "$pki_dir/ca.key" ] ||
-	[ -n "$(names /etc/kubernetes/manifests/*)" ] || ! grep -q client-certificate-data /etc/kubernetes/kubelet.conf || provided=kubelet.conf
+[ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
+	[ -n "$(names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/*)" ] ||
+	! grep -q client-certificate-data /etc/kubernetes/kubelet.conf || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
 # -s: after a power cut, a file that kubeadm had just written may be empty.
 for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.yaml; do

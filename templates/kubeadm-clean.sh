@@ -47,12 +47,12 @@ elif [ "$how" = reset ]; then
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
 	fi
 	if [ -d "$dir/conf-before" ]; then
-		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync && rm -rf "$dir/conf-before" || exit 1
+		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync || exit 1
 	fi
 	if [ -d "$dir/pki-before" ]; then
 		mkdir -p "$pki" && cp -a "$dir/pki-before/." "$pki/" && sync && rm -rf "$dir/pki-before" || exit 1
 	fi
 fi
-rm -f "$begun"
+rm -rf "$begun" "$dir/conf-before"
 rm -f "$dir/kubelet-server" "$dir/member" # for keepalived's check script: the node was in the cluster
 rm -f "$resetting"

@@ -41,7 +41,7 @@ before() {
 	# Files that appeared after the node had joined are from the network plugin.
 	[ ! -f /etc/kubernetes/kubelet.conf ] ||
 		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf >"$dir/cni-files" 2>/dev/null || :
-	[ "$keep" != yes ] || rm -rf "$dir/pki-before" # the CA of a cluster that still exists
+	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
 	[ ! -s "$dir/resetting" ] || return 0
 	data=$(sed -n 's/^ *- --data-dir=//p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | head -n 1)
 	echo "${data:--}" >"$dir/resetting" && sync "$dir/resetting"

@@ -1,6 +1,7 @@
 /* Tries the kubeadm file on a node before the node changes: its options, and the files that it names. */
 #define _GNU_SOURCE
 #include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -62,13 +63,14 @@ static int find_refused(struct node *n, struct strs *refused, struct err *err)
 static bool will_exist(const struct run *r, const char *path)
 {
 	auto_free char *local = r->inv->kubeadm.files ? buf_text("%s%s", r->inv->kubeadm.files, path) : NULL;
-	const char *pki = r->kubeadm.certificates_dir, *dot = strrchr(path, '.');
+	const char *const dirs[] = { "/etc/kubernetes", r->kubeadm.certificates_dir };
+	const char *const created[] = { "", "/", "/etcd", "/etcd/", "/*.conf", "/*.crt", "/*.key", "/*.pub", NULL };
 
-	if (local && access(local, F_OK) == 0)
-		return true;
-	if (strncmp(path, "/etc/kubernetes", 15) && strncmp(path, pki, strlen(pki)))
-		return false;
-	return !dot || !strcmp(dot, ".conf") || !strcmp(dot, ".crt") || !strcmp(dot, ".key") || !strcmp(dot, ".pub");
+	for (size_t i = 0; i < 2; i++)
+		for (const char *const *pattern = created; *pattern; pattern++)
+			if (!strncmp(path, dirs[i], strlen(dirs[i])) && !fnmatch(*pattern, path + strlen(dirs[i]), 0))
+				return true;
+	return local && access(local, F_OK) == 0;
 }
 
 static int find_missing(struct node *n, struct strs *missing, struct err *err)

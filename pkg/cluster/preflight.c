@@ -277,7 +277,9 @@ static void check_clone(const struct node *n, const struct node *other)
 		PROBLEM(n, "same-machine-id",
 			"has the same machine ID as %s; one may be a clone of the other\n"
 			"run 'rm /etc/machine-id; systemd-machine-id-setup; reboot' on one of them", other->name);
-	if (same_uuid)
+	if (same_uuid && a->has_kubelet_conf && b->has_kubelet_conf)
+		RISK(n, "members-share-product-uuid", "has the same product_uuid as %s; storage and cloud plugins may confuse them", other->name);
+	else if (same_uuid)
 		PROBLEM(n, "same-product-uuid",
 			"has the same product_uuid as %s; one may be a clone of the other\n"
 			"give the virtual machine a new UUID, or add ProductUUID to kubeadm.ignorePreflightErrors", other->name);

@@ -155,8 +155,8 @@ static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
 		PROBLEM(&r->all, "etcd-too-old", "after the upgrade, etcd can take members of etcd 3.5.23 and older for learners, and then does not start\n"
 			"run 'hactl upgrade --install 1.33' first, for the newest patch release");
 	else if (lacks_fix(r, e, RELEASES_ETCD_3_7))
-		PROBLEM(&r->all, "etcd-needs-patch", "an upgrade to etcd 3.7 needs etcd 3.6.11 or newer on all members\n"
-			"run 'hactl upgrade --install 1.36' first, for the newest patch release");
+		run_warn(&r->all, "etcd's guide asks for 3.6.11 or newer before an upgrade to 3.7; check whether a later patch "
+			 "release of Kubernetes 1.36 has it");
 	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
 		run_warn(&r->all, "if etcd was ever restored from a snapshot, members that were removed can return with etcd 3.6, and stop it; "
 			 "read https://etcd.io/blog/2025/zombie_members_upgrade/ first");

@@ -29,7 +29,11 @@ nodeRegistration:
 K
 }
 get() { lab ssh m1 "https_proxy= kubectl --kubeconfig /etc/kubernetes/admin.conf get $1 -o jsonpath='$2'" | tee /dev/stderr | grep -Eq -- "$3"; }
-slow_login() { lab ssh w1 "sed -i '/pam_exec/d; \$a $1 optional pam_exec.so type=$2 /bin/sleep 20' /etc/pam.d/sshd"; }
+slow_login() {
+  local pam=$LAB_RUN/nodes/w1/root/etc/pam.d/sshd begun=$SECONDS
+  sed -i /pam_exec/d "$pam" && echo "$1 optional pam_exec.so type=$2 /bin/sleep 20" >>"$pam" &&
+    hactl exec "${C[@]}" -- true && [ $((SECONDS - begun)) -ge 20 ]
+}
 
 hardened() {
   local run
@@ -56,10 +60,8 @@ hardened() {
   lab ssh w1 umount /etc/machine-id
   moved
 
-  slow_login account account
-  holds "a login whose account check takes 20 s" hactl exec "${C[@]}" -- true
-  slow_login session open_session
-  holds "a login whose session begins after 20 s" hactl exec "${C[@]}" -- true
+  holds "a login whose account check takes 20 s" slow_login account account
+  holds "a login whose session begins after 20 s" slow_login session open_session
   refuses 7 "status names the field that lets it wait" 'w1: .*ssh.connectTimeout' -- hactl status "${C[@]}"
   sed -i 's/^ssh: {/&connectTimeout: 30s, /' "$W/hactl.yaml"
   holds "and then waits" hactl status "${C[@]}"
@@ -83,6 +85,7 @@ provide() {
     lab ssh $n "kubeadm init phase certs all $options && kubeadm init phase kubeconfig all $options" || return
   done
   for n in m1 m2; do lab ssh $n rm /etc/kubernetes/pki/ca.key; done
+  lab ssh w1 "sed -i 's#server: .*#server: https://$VIP:6443#' /etc/kubernetes/kubelet.conf"
   lab ssh w1 'find /etc/kubernetes -type f ! -name kubelet.conf ! -path "*/pki/ca.crt" -delete'
 }
 external_ca() {
