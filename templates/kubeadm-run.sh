@@ -2,7 +2,8 @@
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade, direct (hosts,
-# networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs).
+# networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs),
+# control_planes (how many nodes have one).
 # kubeadm survives a lost connection: this script follows its output in a file, and
 # kubeadm-follow.sh can do so later. It also holds a lock, so that the next run notices it.
 umask 077
@@ -71,6 +72,11 @@ hurry() {
 		[ "$name" != "$hurried" ] && ! pgrep -f "^$name " >/dev/null || continue
 		[ "$(readlink "/proc/$(pgrep -ox kubelet)/exe")" = "$(readlink -f "$(command -v kubelet)")" ] || return # a newer one was installed: not yet
 		hurried=$name
+		# Without a quorum, API servers hang, and a new kubelet waits minutes for them, but not for one that has ended.
+		case $name-$control_planes in
+		etcd-1) pkill -KILL -x kube-apiserver ;;
+		etcd-2) continue ;;
+		esac
 		sleep 0.5 # for the pod's sandbox to end
 		systemctl restart kubelet
 	done

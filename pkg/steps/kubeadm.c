@@ -266,13 +266,13 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const char *path = strcmp(verb, "init") ? STEPS_JOIN_CONFIG : STEPS_INIT_CONFIG;
 	int limit_ms = steps_kubeadm_ms(n->run);
 	const char *version = n->run->opt.upgrade.version;
-	auto_free char *ignored = join_ignored(n), *direct = list_direct(n->run);
+	auto_free char *ignored = join_ignored(n), *direct = list_direct(n->run), *count = buf_text("%zu", n->run->inv->ncontrol_plane);
 	char limit[16], id[48], what[32];
 	const struct remote_var vars[] = {
 		{ "verb", verb }, { "part", part }, { "config", path }, { "limit", limit }, { "id", id },
 		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", n->run->kubeadm.etcd_dir }, { "version", version ? version : "" },
 		{ "ignored", ignored }, { "direct", direct }, { "patches", steps_patches(n->run) },
-		{ "external_ca", n->facts.external_ca ? "yes" : "" }, { NULL, NULL },
+		{ "external_ca", n->facts.external_ca ? "yes" : "" }, { "control_planes", count }, { NULL, NULL },
 	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
 	const struct remote_cmd cmd = {

@@ -100,6 +100,12 @@ while ! grep -q 'restart kubelet' systemctl; do sleep 0.1; done
 END
 upgrade node || die "$(cat out)"
 [ "$(grep -c 'restart kubelet' systemctl)" = 1 ] || die "$(cat systemctl)"
+# the only API server ends first if it has lost its etcd
+cp bin/systemctl bin/pkill
+sed -i s/no-such-pod/etcd/ bin/kubeadm
+: >systemctl
+(export control_planes=1 && upgrade node) && paste -s systemctl | grep -q 'kube-apiserver.restart kubelet' || die "$(cat out systemctl)"
+rm bin/pkill
 program v1.34.3 >bin/kubeadm
 
 # ---- what a patch has set is no edit; only a kubeadm of the same minor release can compare all
