@@ -95,14 +95,26 @@ upgrade() {
 	return $rc
 }
 
-# kubeadm waits for minutes if the kubelet cannot start a pod, and does not print why.
-watch_images() {
-	while sleep 15; do
-		image=$(journalctl -q -u kubelet -o cat --since=-15s | grep -E 'ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
-			grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
-		[ -z "$image" ] || break
-	done 2>/dev/null
+# kubeadm waits for minutes if the kubelet cannot start, or cannot start a pod, and does not print why.
+name_image() {
+	image=$(journalctl -q -u kubelet -o cat --since=-15s | grep -E 'ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
+		grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
 	[ -z "$image" ] || echo "hactl: cannot pull image $image, and kubeadm waits for it; check that the node can reach the registry"
+}
+# Its package restarts it after 10 s. Until kubeadm has configured it, that is normal.
+has_crashed() {
+	before=$restarts
+	grep -q 'Starting the kubelet' "$log" && restarts=$(systemctl show -p NRestarts --value kubelet) && [ "$restarts" -gt "${before:-$restarts}" ]
+}
+watch_kubelet() {
+	image='' restarts='' crashes=0
+	while [ $crashes -lt 2 ]; do
+		sleep 12 || return
+		[ "$image" ] || name_image
+		if [ "$verb" != upgrade ] && has_crashed; then crashes=$((crashes + 1)); else crashes=0; fi
+	done 2>/dev/null
+	echo "error: the kubelet crashes again and again"
+	pkill -f "^kubeadm $verb .*$config"
 }
 
 log=$dir/kubeadm.log
@@ -114,7 +126,7 @@ echo "$id $begin" >"$dir/run" || exit 1
 	exec </dev/null >>"$log" 2>&1
 	set -- --ignore-preflight-errors="$ignored"
 	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
-	watch_images 9>&- &
+	watch_kubelet 9>&- &
 	watcher=$!
 	case $verb-$part in
 	init-*) in_time kubeadm init --config "$config" --skip-token-print ;;

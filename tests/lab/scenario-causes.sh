@@ -123,6 +123,7 @@ check_row() {
   op setsid -w timeout 240 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 || status=$?
   got=$(first_cause)
   [ $status = "$want" ] || why="exit $status, wanted $want"
+  [ $((SECONDS - begun)) -le 60 ] || why+="; not within 60 s"
   grep -Eq "^$node: " <<<"$got" || why+="; not '$node:'"
   # what comes before the remedy is the cause
   grep -Eq -- "^$node: [^;]*$cause" <<<"$got" || why+="; not '$cause'"

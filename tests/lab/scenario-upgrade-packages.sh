@@ -44,12 +44,14 @@ must "Kubernetes $BETWEEN is built" env LAB_K8S=$BETWEEN LAB_WAIT=1 "$LAB" build
 fresh 1 1
 must "a repository for each release" repository
 exec_op python3 -m http.server -d "$W/www" 80 >/dev/null 2>&1 &
+disown   # it ends with the laboratory
 for n in m1 w1; do must "$n has packages from it" subscribe $n; done
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 
 lab ssh w1 touch /run/stall-kubelet
 exec_op "$HACTL" upgrade "${U[@]}" </dev/null >"$W/first" 2>&1 &
 run=$!
+disown
 stalls() { lab ssh w1 test -e /run/stalled || ! kill -0 $run; }
 within 600 stalls
 sed 's/^/      | /' "$W/first"

@@ -1,0 +1,19 @@
+# While kubeadm waits, a missing image is named, and a kubelet that crashes again and again ends the wait.
+templates=$(cd "$(dirname "$0")/../../templates" && pwd)
+. "$(dirname "$0")/lib.sh"
+
+mkdir bin
+program() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
+program sleep 'echo >>rounds'
+program kubeadm 'cat prints; until [ -e ended ] || [ "$(wc -l <rounds)" -gt "$patience" ]; do /bin/sleep 0.05; done; [ ! -e ended ]'
+program pkill ': >ended'
+program systemctl 'wc -l <rounds'
+program journalctl 'echo "ErrImagePull: failed to pull image \"r.io/etcd:3.6.5-0\": not found"'
+sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" >run
+init() { : >rounds && PATH=$work/bin:$PATH patience=$1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
+
+echo '[preflight] Pulling images' >prints
+init 5 || die "a kubelet without a configuration ends kubeadm: $(cat out)"
+[ "$(grep -c '^hactl: cannot pull image r.io/etcd:3.6.5-0, ' out)" = 1 ] || die "$(cat out)"
+echo '[kubelet-start] Starting the kubelet' >prints
+! init 1000 && grep -q '^error: the kubelet crashes' out || die "$(cat out)"
