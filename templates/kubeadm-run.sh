@@ -95,9 +95,9 @@ upgrade() {
 	return $rc
 }
 
-# kubeadm waits for minutes if the kubelet cannot start, or cannot start a pod, and does not print why.
+# kubeadm waits for minutes if an image cannot be pulled or the kubelet cannot start, and does not print why.
 name_image() {
-	image=$(journalctl -q -u kubelet -o cat --since=-15s | grep -E 'ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
+	image=$(journalctl -q -u kubelet -u containerd -o cat --since=-15s | grep -E 'PullImage .* failed|ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
 		grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
 	[ -z "$image" ] || echo "hactl: cannot pull image $image, and kubeadm waits for it; check that the node can reach the registry"
 }

@@ -118,12 +118,13 @@ status_names() {
 
 # check_row NAME WHERE COMMAND STATUS NODE RULE CAUSE REMEDY
 check_row() {
-  local name=$1 command=$3 want=$4 node=$5 cause=$7 remedy=$8 status=0 begun=$SECONDS got why=''
+  local name=$1 command=$3 want=$4 node=$5 cause=$7 remedy=$8 status=0 begun=$SECONDS got why='' limit=60
   "break_${name//-/_}" >"$W/break" 2>&1 || { fail "$name: it is broken"; shown <"$W/break"; return; }
-  op setsid -w timeout 240 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 || status=$?
+  op setsid -w timeout -k 5 120 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 || status=$?
   got=$(first_cause)
   [ $status = "$want" ] || why="exit $status, wanted $want"
-  [ $((SECONDS - begun)) -le 60 ] || why+="; not within 60 s"
+  [ "$name" != cert-san ] || limit=100   # kubeadm alone tries the API for 60 s
+  [ $((SECONDS - begun)) -le $limit ] || why+="; not within $limit s"
   grep -Eq "^$node: " <<<"$got" || why+="; not '$node:'"
   # what comes before the remedy is the cause
   grep -Eq -- "^$node: [^;]*$cause" <<<"$got" || why+="; not '$cause'"
