@@ -21,7 +21,7 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct upgrade_opts, upgrade.images, 0, "images", "DIR",
 		"import the container images DIR/*.tar on the nodes"),
 	OPT_STR(struct upgrade_opts, check, 0, "check", "COMMAND",
-		"run COMMAND on this machine after each node, and stop if it fails"),
+		"run COMMAND on this machine first and after each node, and stop if it fails"),
 	OPT_INT(struct upgrade_opts, upgrade.pause_after, 0, "pause-after", "N",
 		"stop after N nodes; the same command continues"),
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
@@ -81,6 +81,8 @@ static int run(const void *data, char **operands, struct err *err)
 	struct upgrade_opts o = *(const struct upgrade_opts *)data;
 	const struct session s = { .command = "upgrade", .data = &o, .recipe = upgrade, .changes = true };
 
+	if (o.run.install && o.upgrade.binaries)
+		return err_set(err, ERR_USAGE, "upgrade: use either --install or --binaries");
 	o.operands = operands;
 	return session(&o.run, &s, err);
 }

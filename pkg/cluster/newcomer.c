@@ -97,12 +97,12 @@ static bool check_upgrade(struct node *n)
 		if (r->nodes[i].remote && r->nodes[i].facts.has_kubelet_conf && *r->nodes[i].facts.upgrading)
 			half = &r->nodes[i];
 	if (half == n) {
-		const char *version = strchr(n->facts.upgrading, ' ');
+		const char *version = facts_upgrading_to(&n->facts);
 
 		PROBLEM(n, "upgrade-interrupted",
 			"an upgrade was interrupted\n"
 			"run 'hactl upgrade %s' again",
-			version ? version + 1 : "VERSION");
+			version ? version : "VERSION");
 	}
 	return half != NULL;
 }

@@ -242,6 +242,8 @@ static int rehearse_all(struct run *r, const struct round *round, struct err *er
 		strs_add(&names, list[i].node->name);
 	if (n > 1)
 		run_note(&r->all, "in this order: %s", text = strs_join(&names, ", "));
+	if (r->opt.upgrade.pause_after)
+		run_note(&r->all, "would pause after %d of them; these are the steps of the whole upgrade", r->opt.upgrade.pause_after);
 	for (; round; round = round->next)
 		for (size_t i = 0; i < n && rc == 0; i++)
 			rc = round->work(list[i].node, err);

@@ -405,6 +405,13 @@ void facts_set_socket(struct facts *f, const char *socket)
 	set_text(&f->cri_socket, socket + (strncmp(socket, scheme, strlen(scheme)) ? 0 : strlen(scheme)));
 }
 
+const char *facts_upgrading_to(const struct facts *f)
+{
+	const char *space = strchr(f->upgrading, ' ');
+
+	return space ? space + 1 : NULL;
+}
+
 const struct facts_addr *facts_addr(const struct facts *f, const char *address)
 {
 	for (size_t i = 0; i < f->naddrs; i++)

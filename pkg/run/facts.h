@@ -100,6 +100,8 @@ void facts_release(struct facts *f);
 /* Takes a path or a URL such as "unix:///run/crio/crio.sock". */
 void facts_set_socket(struct facts *f, const char *socket);
 
+/* Returns the version of an upgrade that kubeadm did not finish, or NULL. */
+const char *facts_upgrading_to(const struct facts *f);
 /* Returns the entry with this address, or NULL. Compares numerically. */
 const struct facts_addr *facts_addr(const struct facts *f, const char *address);
 const struct facts_file *facts_pki(const struct facts *f, const char *name);

@@ -230,9 +230,13 @@ static bool is_older(const char *version, const char *than)
 	return releases_next(version, than, next, &ignored) > 0;
 }
 
-/* Adds the versions that a node runs. */
+/* Adds the versions that a node runs, and the one that kubeadm was to install. */
 static void add_versions(const struct status_node *n, struct strs *out)
 {
+	const char *begun = n->ssh.answer == STATUS_OK ? facts_upgrading_to(&n->node->facts) : NULL;
+
+	if (begun)
+		strs_add(out, begun);
 	if (n->listed)
 		strs_add(out, n->listed->version);
 	if (n->ssh.answer == STATUS_OK && n->inv->control_plane && n->node->facts.control_plane)

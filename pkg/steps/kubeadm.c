@@ -91,6 +91,9 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	note_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
+	else if (!strncmp(safe.data, "error", 5) && strstr(safe.data, "recover everything into the earlier state"))
+		run_warn(l->node, "kubeadm has tried to put the earlier %s back; check 'hactl status'",
+			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
 }
 
 #define MARGIN_MS 60000 /* for the rest of kubeadm's work */

@@ -195,10 +195,11 @@ static void check_options(struct run *r)
 static void tell_versions(struct node *n)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
+	const char *from = n->inv->control_plane && !upgrade_is_at(n->facts.control_plane, n->run) ? n->facts.control_plane :
+			   k ? k->version : NULL;
 
-	if (n->target && k)
-		run_todo(n, "would go from %s to %s", n->inv->control_plane && !upgrade_is_at(n->facts.control_plane, n->run) ?
-			 n->facts.control_plane : k->version, target_of(n->run));
+	if (n->target && from)
+		run_todo(n, "would go from %.*s to %s", (int)strcspn(from, " "), from, target_of(n->run));
 }
 
 /* Of its Deployment, kubeadm keeps only the number of replicas. */

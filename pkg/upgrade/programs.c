@@ -362,7 +362,7 @@ static int check_pulled(struct node *n, struct err *err)
 	if (run_pull(n, "list", &res, err) < 0)
 		return -1;
 	for (char *p = res.out.len ? strtok_r(res.out.data, "\n", &save) : NULL; p; p = strtok_r(NULL, "\n", &save))
-		run_todo(n, "%s", p);
+		run_todo(n, "lacks the image %s", p);
 	return !res.out.len;
 }
 

@@ -58,9 +58,9 @@ static bool is_unfinished(const struct run *r, const char *version)
 {
 	for (size_t i = 0; i < r->n; i++) {
 		const struct node *n = &r->nodes[i];
-		const char *begun = n->inv->control_plane && n->remote ? strchr(n->facts.upgrading, ' ') : NULL;
+		const char *begun = n->inv->control_plane && n->remote ? facts_upgrading_to(&n->facts) : NULL;
 
-		if (begun && !strcmp(begun + 1, version))
+		if (begun && !strcmp(begun, version))
 			return true;
 	}
 	return false;

@@ -109,7 +109,7 @@ static int check_kubelet(struct node *n, struct err *err)
 	int rc = ask_kubelet(n, &ready, err);
 
 	if (!rc && needs_drain(n))
-		run_todo(n, "would drain the node first");
+		run_todo(n, "would drain the node for the new kubelet");
 	return rc <= 0 ? rc : ready;
 }
 

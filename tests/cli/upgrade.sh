@@ -23,6 +23,7 @@ refused "'1.34' does not name a patch release; use a version such as v1.34.0, or
 refused "'new' is not a Kubernetes version" new
 hactl upgrade new 2>out || [ $? = 2 ] || die "a wrong version on the command line: exit $?"
 refused "binaries/kubeadm: No such file" --binaries binaries v1.34.3
+refused 'either --install or --binaries' --install --binaries . v1.34.3
 refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test

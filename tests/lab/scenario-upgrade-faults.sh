@@ -155,6 +155,10 @@ holds "and never gone altogether" no_more "$silent" 500
 
 # ---- seen at the first node only
 ln -s "$new/images/kube-apiserver.tar" "$W/images/"
+key=/etc/kubernetes/pki/etcd/server.key
+for n in m1 m2 m3; do lab ssh $n "mount --bind -o ro $key $key"; done
+stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only"
+for n in m1 m2 m3; do lab ssh $n "umount $key"; done
 holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after 1
 sed 's/^/      | /' "$W/said" | tail -4
 holds "and from these mixed versions two more" hactl upgrade "${U[@]}" --pause-after 2

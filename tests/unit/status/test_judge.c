@@ -516,6 +516,11 @@ static void nodes_that_an_upgrade_has_not_reached_are_named(void **state)
 	assert_said(c, false, NULL);
 	assert_said(c, true, "m2, m3, w1: not completely upgraded to v1.34.3; run 'hactl upgrade v1.34.3'", NULL);
 	end(c);
+	c = healthy(3);
+	c->steps[1].facts.upgrading = (char *)"apply v1.34.3"; /* and rolled back */
+	status_judge(&c->st);
+	assert_said(c, true, "m1, m2, m3, w1: not completely upgraded to v1.34.3", NULL);
+	end(c);
 }
 
 static void a_kubelet_that_uses_the_api_server_beside_it_is_no_risk(void **state)
