@@ -104,7 +104,8 @@ name_image() {
 # Its package restarts it after 10 s. Until kubeadm has configured it, that is normal.
 has_crashed() {
 	before=$restarts
-	grep -q 'Starting the kubelet' "$log" && restarts=$(systemctl show -p NRestarts --value kubelet) && [ "$restarts" -gt "${before:-$restarts}" ]
+	grep -q 'Starting the kubelet' "$log" && restarts=$(systemctl show -p NRestarts --value kubelet) && [ "$before" ] || return
+	[ "$restarts" -gt "$before" ] || ! systemctl -q is-active kubelet
 }
 watch_kubelet() {
 	image='' restarts='' crashes=0
@@ -113,7 +114,7 @@ watch_kubelet() {
 		[ "$image" ] || name_image
 		if [ "$verb" != upgrade ] && has_crashed; then crashes=$((crashes + 1)); else crashes=0; fi
 	done 2>/dev/null
-	echo "error: the kubelet crashes again and again"
+	echo "error: the kubelet does not keep running"
 	pkill -f "^kubeadm $verb .*$config"
 }
 

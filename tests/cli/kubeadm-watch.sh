@@ -16,4 +16,4 @@ echo '[preflight] Pulling images' >prints
 init 5 || die "a kubelet without a configuration ends kubeadm: $(cat out)"
 [ "$(grep -c '^hactl: cannot pull image r.io/etcd:3.6.5-0, ' out)" = 1 ] || die "$(cat out)"
 echo '[kubelet-start] Starting the kubelet' >prints
-! init 1000 && grep -q '^error: the kubelet crashes' out || die "$(cat out)"
+! init 1000 && grep -q '^error: the kubelet does not keep running' out || die "$(cat out)"
