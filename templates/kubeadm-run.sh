@@ -82,7 +82,7 @@ hurry() {
 	done
 }
 upgrade() {
-	hurry 9>&- &
+	(exec 9>&-; hurry) &
 	in_time kubeadm upgrade "$@"
 	rc=$?
 	# its test pod has 15 s to start, and etcd may rename a file while it is copied
@@ -127,7 +127,7 @@ echo "$id $begin" >"$dir/run" || exit 1
 	exec </dev/null >>"$log" 2>&1
 	set -- --ignore-preflight-errors="$ignored"
 	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
-	watch_kubelet 9>&- &
+	(exec 9>&-; watch_kubelet) & # without exec, the shell keeps a copy of the lock
 	watcher=$!
 	case $verb-$part in
 	init-*) in_time kubeadm init --config "$config" --skip-token-print ;;
