@@ -240,8 +240,9 @@ static int rehearse_all(struct run *r, const struct round *round, struct err *er
 
 	for (size_t i = 0; i < n; i++)
 		strs_add(&names, list[i].node->name);
+	text = strs_join(&names, ", ");
 	if (n > 1)
-		run_note(&r->all, "in this order: %s", text = strs_join(&names, ", "));
+		run_note(&r->all, "in this order: %s", text);
 	if (r->opt.upgrade.pause_after)
 		run_note(&r->all, "would pause after %d of them; these are the steps of the whole upgrade", r->opt.upgrade.pause_after);
 	for (; round; round = round->next)

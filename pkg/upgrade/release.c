@@ -37,7 +37,7 @@ static void find_oldest(const struct run *r, char oldest[32])
 			char next[32];
 
 			if (strlen(one) < 32 && releases_next(one, *oldest ? oldest : one, next, &ignored) >= 0)
-				strcpy(oldest, one);
+				snprintf(oldest, 32, "%s", one);
 		}
 	}
 }
@@ -76,7 +76,7 @@ int upgrade_next_release(struct run *r, const char *target, char version[32], bo
 	*kubelets = true;
 	if (rc > 0 && (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) { /* a run was interrupted */
 		*kubelets = has_kubelet_too_old_for(r, next);
-		strcpy(version, oldest);
+		snprintf(version, 32, "%s", oldest);
 		return 1;
 	}
 	if (rc > 0 && !releases_is_exact(next)) {

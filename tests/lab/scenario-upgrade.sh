@@ -62,7 +62,9 @@ saved() { ls -l "$W"/home/.local/state/hactl/lab/etcd-v"$K8S".db; }
 holds "etcd's state before it is saved" saved
 holds "all nodes are Ready with $NEXT" all_run "$NEXT"
 fingerprint >"$W/before"
+begun=$(date +%s%N)
 holds "another upgrade does nothing" unchanged hactl upgrade "${U[@]}"
+echo "      in $((($(date +%s%N) - begun) / 1000000)) ms"
 fingerprint >"$W/after"
 holds "and touches no file" cmp "$W/before" "$W/after"
 holds "status finds the cluster healthy" hactl status "${C[@]}"
