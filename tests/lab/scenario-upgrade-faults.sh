@@ -122,9 +122,11 @@ stops 1 "settings of a kubelet that were edited" "w1: /var/lib/kubelet/config.ya
 lab ssh w1 "sed -i /maxPods/d /var/lib/kubelet/config.yaml"
 
 memory() { kubectl -n kube-system set resources deployment coredns --limits=memory="$1" >/dev/null; }
+kubectl -n kube-system rollout pause deployment coredns >/dev/null   # new pods would take the processors that all hosts share
 memory 512Mi
 stops 1 "a Deployment of DNS that was edited" "coredns .*was edited: resources.limits.memory: 512Mi"
 memory 170Mi
+kubectl -n kube-system rollout resume deployment coredns >/dev/null
 
 # a client that came to the VIP would be refused
 sick=$(another "$(holder)")
