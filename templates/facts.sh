@@ -1,16 +1,30 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
-# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir. Changes nothing.
-# Starts as few programs as possible: a small, busy machine starts only 50 per second.
+# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir. Changes only its cache in /run.
+# Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
 put() { printf '%s=%s\n' "$1" "$2"; }
-put clock_begin "$(date +%s.%N)"
+date +clock_begin=%s.%N
 have() { command -v "$1" >/dev/null 2>&1; }
-first_line() { [ ! -r "$1" ] || { read -r line <"$1" && printf '%s' "$line"; }; }
+# Sets line to the first one of a file. Fails if it is empty or missing.
+first_line() { line= && read -r line 2>/dev/null <"$1"; [ -n "$line" ]; }
+put_line() { ! first_line "$2" || put "$1" "$line"; }
+# Sets found to the base names of the files that exist. Fails if there are none.
+names() { found= && for f; do [ ! -e "$f" ] || found="$found${f##*/} "; done; [ -n "$found" ]; }
 
 # Slow commands run in the background, and their results are read at the end.
 work=$(mktemp -d) || { echo "cannot create a temporary directory" >&2; exit 1; }
 trap 'rm -rf "$work"' EXIT
-{ have kubeadm && kubeadm version -o short; } >"$work/kubeadm" 2>/dev/null &
-{ have kubelet && kubelet --version; } >"$work/kubelet" 2>/dev/null &
+# ask_version PROGRAM ARGUMENT...: these two take longer to start than the rest of this script, so /run keeps the answer
+# until the file changes. A small file may be a script that starts another program each time.
+ask_version() {
+	file=$(stat -Lc '%s %i %z' "$(command -v "$1")") || return
+	if ! { read -r known && read -r version; } <"/run/hactl-version.$1" || [ "$known" != "$file" ]; then
+		version=$("$@") || return
+		[ "${file%% *}" -lt 1000000 ] || printf '%s\n' "$file" "$version" >"/run/hactl-version.$1"
+	fi
+	printf '%s\n' "$version"
+}
+ask_version kubeadm version -o short >"$work/kubeadm" 2>/dev/null &
+ask_version kubelet --version >"$work/kubelet" 2>/dev/null &
 # Only matters until the node has joined.
 if [ ! -s /etc/kubernetes/kubelet.conf ]; then
 	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
@@ -20,33 +34,41 @@ if [ ! -s /etc/kubernetes/kubelet.conf ]; then
 		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
 		END { if (used) print "," direct }')"
 fi
-mac_of() { [ -z "$1" ] || ip neigh show to "$1" 2>/dev/null | sed -n 's/.* lladdr \([0-9a-f:]*\) .*/\1/p' | head -n 1; }
-# Prints the link-layer address of the host that has an address. Nothing if the default gateway answered: it may do so
+# after WORD TEXT: sets word to the one that follows. Fails if there is none.
+after() { case $2 in *"$1"*) word=${2#*"$1"} && word=${word%%[[:space:]]*} ;; *) false ;; esac; }
+# Sets mac to the link-layer address of the host that has an address. Fails if the default gateway answered: it may do so
 # for all addresses (proxy ARP).
-owner_mac() {
-	mac=$(mac_of "$1") && [ -n "$mac" ] || return 0
+find_owner() {
+	after ' lladdr ' "$(ip neigh show to "$1")" && mac=$word || return
 	case $1 in *:*) family=-6 ;; *) family=-4 ;; esac
-	gateway=$(ip $family route show default 2>/dev/null | sed -n 's/^default via \([^ ]*\).*/\1/p' | head -n 1)
-	[ "$mac" = "$(mac_of "$gateway")" ] || echo "$mac"
+	! { after 'default via ' "$(ip $family route show default)" && after ' lladdr ' "$(ip neigh show to "$word")" && [ "$word" = "$mac" ]; }
 }
-# -W 1: takes 1 s for an unused address, and no time for one that answers.
+# ask KEY ADDRESS. -W 1: takes 1 s for an unused address, and no time for one that answers.
 # A host that drops echo requests still answers ARP, which leaves a link-layer address. Flush first,
 # to ignore the address of an earlier holder.
-answers() {
-	have ping || { echo unknown; return; }
-	ip neigh flush to "$1" >/dev/null 2>&1
-	ping -n -c 1 -W 1 "$1" >/dev/null || [ -n "$(owner_mac "$1")" ] && echo yes || echo no
+ask() {
+	answers=unknown
+	if have ping; then
+		ip neigh flush to "$2" >/dev/null
+		ping -n -c 1 -W 1 "$2" >/dev/null && answers=yes || answers=no
+	fi
+	if find_owner "$2"; then
+		put "$1_mac" "$mac"
+		[ $answers != no ] || answers=yes
+	fi
+	put "$1_answers" $answers
 }
-[ -z "$vip" ] || answers "$vip" >"$work/answers" 2>/dev/null &
-[ -z "$second_vip" ] || answers "$second_vip" >"$work/second_answers" 2>/dev/null &
+: >"$work/answers"
+[ -z "$vip" ] || ask vip "$vip" >>"$work/answers" 2>/dev/null &
+[ -z "$second_vip" ] || ask second_vip "$second_vip" >>"$work/answers" 2>/dev/null &
 case $endpoint_host in
 '' | *:*) ;;
 *[!0-9.]*) { getent ahosts "$endpoint_host" | awk '{ print $1 }' | sort -u; } >"$work/endpoint" 2>/dev/null & ;;
 esac
 
 put hostname "$(uname -n)"
-put machine_id "$(first_line /etc/machine-id)"
-[ -e /run/systemd/container ] || put product_uuid "$(first_line /sys/class/dmi/id/product_uuid)" # containers show the host's
+put_line machine_id /etc/machine-id
+[ -e /run/systemd/container ] || put_line product_uuid /sys/class/dmi/id/product_uuid # containers show the host's
 (. /etc/os-release 2>/dev/null && put os "$PRETTY_NAME" && put os_id "$ID $ID_LIKE")
 [ ! -d /run/systemd/system ] || put systemd yes
 
@@ -64,23 +86,27 @@ systemctl show -p Id,ActiveState,UnitFileState keepalived haproxy kubelet system
 }
 
 # Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only.
-ip -o addr show 2>/dev/null | grep -v ' temporary ' | while read -r _ name _ cidr _; do put addr "$name $cidr"; done
-put macs "$(ip -o link show 2>/dev/null | sed -n 's/.* link\/ether \([0-9a-f:]*\).*/\1/p' | tr '\n' ' ')"
+ip addr show 2>/dev/null | awk '
+	/^[0-9]/ { name = $2; sub(/(@.*)?:$/, "", name) }
+	$1 == "link/ether" { macs = macs $2 " " }
+	$1 ~ /^inet6?$/ && !/ temporary / { print "addr=" name " " $2 }
+	END { print "macs=" macs }'
 # Who is changing the cluster now; see lock.sh.
-[ ! -e /run/hactl.lock ] || flock -n /run/hactl.lock true || put locked_by "$(first_line /run/hactl.holder)"
-put swap "$(awk 'NR > 1 { n++ } END { print n + 0 }' /proc/swaps 2>/dev/null)"
+[ ! -e /run/hactl.lock ] || flock -n /run/hactl.lock true || put_line locked_by /run/hactl.holder
+awk 'END { print "swap=" (NR ? NR - 1 : 0) }' /proc/swaps 2>/dev/null
 
-# Kernel settings that kubeadm needs and that are off. A shell that reads single bytes gets no newline, so read fails.
-put forwarding_off "$(for s in ipv4/ip_forward ipv6/conf/default/forwarding; do
-	value= && read -r value 2>/dev/null <"/proc/sys/net/$s"
-	[ "$value" != 0 ] || printf '%s ' "$s"
-done)"
+# Kernel settings that kubeadm needs and that are off.
+off=
+for s in ipv4/ip_forward ipv6/conf/default/forwarding; do
+	first_line "/proc/sys/net/$s" && [ "$line" = 0 ] && off="$off$s "
+done
+put forwarding_off "$off"
 
 # Listening TCP ports and their programs, "port name".
 ss -Hltnp 2>/dev/null | awk '{ n = split($4, a, ":"); p = a[n]; w = $6
 	sub(/^users:\(\("/, "", w); sub(/".*/, "", w); if (!seen[p]++) print "listen=" p " " w }'
 
-put keepalived "$(keepalived --version 2>&1 | sed -n 's/^Keepalived v\([0-9.]*\).*/\1/p')"
+! after 'Keepalived v' "$(keepalived --version 2>&1)" || put keepalived "${word%%[!0-9.]*}"
 # hactl writes keepalived.conf. If that file is not from hactl and includes *.conf of a directory,
 # hactl writes hactl.conf there.
 conf=$keepalived_dir/keepalived.conf
@@ -97,9 +123,9 @@ own() {
 own "$conf" keepalived.conf
 own "$keepalived_dir/check_apiserver.sh" check_apiserver.sh
 own /etc/haproxy/haproxy.cfg haproxy.cfg
-put curl "$(have curl && echo yes)"
-put arping "$(arping -V 2>&1 | grep -q iputils && echo yes)" # another program has this name
-put haproxy "$(haproxy -v 2>/dev/null | sed -n '1s/.*version \([0-9.]*\).*/\1/p')"
+! have curl || put curl yes
+! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
+! after 'version ' "$(haproxy -v 2>/dev/null)" || put haproxy "${word%%[!0-9.]*}"
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.
 untouched() {
 	[ -f "$1" ] && ! is_ours "$1" || return 1
@@ -111,55 +137,48 @@ untouched() {
 		return 1
 	fi
 }
-put keepalived_untouched "$(untouched "$conf" keepalived && echo yes || echo no)"
+! untouched "$conf" keepalived || put keepalived_untouched yes
+! untouched /etc/haproxy/haproxy.cfg haproxy || put haproxy_untouched yes
 # Without these booleans, SELinux does not let them connect to API servers.
-put selinux_denies "$([ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" != 1 ] || for name in keepalived_connect_any haproxy_connect_any; do
+! first_line /sys/fs/selinux/enforce || [ "$line" != 1 ] || put selinux_denies "$(for name in keepalived_connect_any haproxy_connect_any; do
 	case $(cat "/sys/fs/selinux/booleans/$name" 2>/dev/null) in 0*) printf '%s ' "$name" ;; esac
 done)"
-put haproxy_untouched "$(untouched /etc/haproxy/haproxy.cfg haproxy && echo yes || echo no)"
 
 set --
 for s in /run/containerd/containerd.sock /run/crio/crio.sock /run/cri-dockerd.sock /var/run/dockershim.sock; do
 	[ ! -S "$s" ] || set -- "$@" "$s"
 done
 [ $# = 0 ] || { put cri_socket "$1" && shift && put cri_others "$*"; }
-# Prints the base names of the files that exist.
-names() { for f; do [ ! -e "$f" ] || printf '%s ' "${f##*/}"; done; }
-put cni "$(names /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist)"
+! names /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist || put cni "$found"
 # With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
 provided=
 [ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
-	[ -n "$(names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/*)" ] ||
+	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
 	! grep -q client-certificate-data /etc/kubernetes/kubelet.conf || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
 # -s: after a power cut, a file that kubeadm had just written may be empty.
 for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.yaml; do
 	[ -s "/etc/kubernetes/$f" ] && [ $f != "$provided" ] && put has "$f"
 done
-put manifests "$(names /etc/kubernetes/manifests/*)"
-put etcd_disk_empty "$([ "$(ls -A "$etcd_dir" 2>/dev/null)" = lost+found ] && echo yes || echo no)"
-# option_of POD OPTION
-option_of() {
-	sed -n "s/.*--$2=\([^\"' ]*\).*/\1/p" "/etc/kubernetes/manifests/$1.yaml" 2>/dev/null
-}
-put etcd_quota "$(option_of etcd quota-backend-bytes)"
-put encryption_config "$(option_of kube-apiserver encryption-provider-config)"
-# The releases of the three pods whose images have Kubernetes' own version.
-put control_plane "$(cd /etc/kubernetes/manifests 2>/dev/null && [ -n "$(names kube-* etcd.yaml)" ] &&
-	cat kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml 2>/dev/null | awk '
-		/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) { printf "%s%s", space, $0; space = " " } }
-		END { if (pods < 3) printf "%snone", space }')"
+! names /etc/kubernetes/manifests/* || put manifests "$found"
+[ ! -d "$etcd_dir/lost+found" ] || [ "$(ls -A "$etcd_dir")" != lost+found ] || put etcd_disk_empty yes
+# Two options, and the releases of the three pods whose images have Kubernetes' own version.
+(cd /etc/kubernetes/manifests 2>/dev/null && names kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml etcd.yaml && exec awk '
+	function option(key, name) { if (sub(".*--" name "=", "")) { sub(/["\047 ].*/, ""); print key "=" $0 } }
+	FILENAME == "etcd.yaml" { option("etcd_quota", "quota-backend-bytes"); next }
+	{ option("encryption_config", "encryption-provider-config") }
+	/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) releases = releases " " $0 }
+	END { print "control_plane=" substr(releases (pods < 3 ? " none" : ""), 2) }' $found)
 # The kubelets' resolv.conf: what the cluster says, and what this one uses if it does not exist.
 if [ -s /var/lib/kubelet/config.yaml ]; then
 	resolv=$(sed -n 's/^resolvConf: *"*\([^"]*\)"*$/\1/p' /var/lib/kubelet/config.yaml)
 	resolv=${resolv:-/etc/resolv.conf}
 	put resolv_conf "$resolv"
-	flags=$(first_line /var/lib/kubelet/kubeadm-flags.env)
-	case $flags in *--resolv-conf=*) resolv=${flags#*--resolv-conf=} && resolv=${resolv%%[ \"]*} ;; esac
+	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
 	[ -e "$resolv" ] || put resolv_missing "$resolv"
 fi
-put upgrading "$(first_line /var/lib/hactl/upgrading)"
-put etcd_data "$([ -d "$etcd_dir/member" ] && echo yes || echo no)"
+put_line upgrading /var/lib/hactl/upgrading
+[ ! -d "$etcd_dir/member" ] || put etcd_data yes
 begun=/etc/kubernetes/pki/.hactl-begun
 if [ -d /var/lib/hactl/restore/manifests ]; then
 	put begun restore # of etcd
@@ -183,7 +202,7 @@ done
 	}'
 
 wait
-put kubeadm "$(first_line "$work/kubeadm")"
+put_line kubeadm "$work/kubeadm"
 # From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
 [ ! -s "$work/containerd" ] || put containerd "$(awk '
 	/^ *disabled_plugins = .*["\047.]cri["\047]/ { print "without-cri"; found = 1; exit }
@@ -191,13 +210,9 @@ put kubeadm "$(first_line "$work/kubeadm")"
 	END { if (!found) print "cgroupfs" }' "$work/containerd")"
 [ -e /sys/fs/cgroup/cgroup.controllers ] ||
 	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
-kubelet=$(first_line "$work/kubelet")
-put kubelet "${kubelet#Kubernetes }"
-[ -z "$vip" ] || put vip_answers "$(first_line "$work/answers")"
-vip_mac=$(owner_mac "$vip")
-[ -z "$vip_mac" ] || put vip_mac "$vip_mac"
-[ -z "$second_vip" ] || put second_vip_answers "$(first_line "$work/second_answers")"
+! first_line "$work/kubelet" || put kubelet "${line#Kubernetes }"
+while read -r line; do echo "$line"; done <"$work/answers"
 [ ! -f "$work/endpoint" ] || put endpoint_addresses "$(tr '\n' ' ' <"$work/endpoint")"
 # Last, to be close to the time when hactl receives it.
-put clock "$(date +%s.%N)"
+date +clock=%s.%N
 put end 1

@@ -257,8 +257,7 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 /* The first script finds the way to become root, and this may be the first. */
 static int find_way(struct remote *r, struct err *err)
 {
-	return r->way == REMOTE_UNKNOWN ? remote_check(r, &(struct remote_cmd){ .script = ":", .name = "cannot "
-		"become root" }, NULL, err) : 0;
+	return r->way == REMOTE_UNKNOWN ? remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" }, NULL, err) : 0;
 }
 
 static int hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)

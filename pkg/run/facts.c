@@ -350,12 +350,14 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 	int64_t before = clock_wall_ms(), after;
 
 	buf_printf(&script, "%s\n%s\n%s", ask->also ? ask->also : "",
-		   ask->certs ? tmpl_text("certs.sh") : "", tmpl_text("facts.sh"));
+		   ask->certs ? tmpl_text("certs.sh") : "", ask->adds ? "echo end=1" : tmpl_text("facts.sh"));
 	const struct remote_cmd cmd = { .script = buf_str(&script), .vars = vars, .name = "facts.sh", .private = true,
 					.timeout_ms = ask->timeout_ms ? ask->timeout_ms : GATHER_TIMEOUT_MS,
 					.silence_ms = GATHER_SILENCE_MS };
 
-	facts_release(f);
+	if (!ask->adds)
+		facts_release(f);
+	f->has_certs = ask->certs;
 	int rc = remote_check(r, &cmd, &res, err);
 
 	after = clock_wall_ms();
@@ -365,8 +367,10 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		return res.late ? explain_late(&cmd, res.late, err) : -1;
 	if (facts_parse(buf_str(&res.out), f, err) < 0)
 		return -1;
-	f->clock_early_ms -= after;
-	f->clock_late_ms -= before;
+	if (!ask->adds) {
+		f->clock_early_ms -= after;
+		f->clock_late_ms -= before;
+	}
 	return 0;
 }
 

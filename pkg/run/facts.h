@@ -42,6 +42,7 @@ struct facts {
 	bool keepalived_conf_packaged; /* keepalived.conf is as its package installed it */
 	int swaps;
 	char *forwarding_off; /* settings below /proc/sys/net that are 0: "ipv4/ip_forward ", or "" */
+	bool has_certs;  /* they were asked for */
 	char *locked_by; /* describes the run that holds the node's lock, or "" */
 	char *vip_answers, *second_vip_answers; /* yes, no, unknown, or "" if there is no VIP */
 	char *macs;    /* the node's own MAC addresses */
@@ -85,6 +86,7 @@ struct facts_ask {
 	const char *pki_dir, *etcd_dir;
 	const struct strs *pki_files; /* relative to pki_dir */
 	bool certs;          /* read all certificates, too */
+	bool adds;           /* f is up to date: keep it, and only run also and read the certificates */
 	int timeout_ms;      /* 0 means 2 min */
 	const char *also;    /* script to run first, in the same round trip; may be NULL */
 	struct buf *text;    /* gets the output, also an incomplete one, and that of also; may be NULL */

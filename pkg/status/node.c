@@ -130,6 +130,7 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 		.etcd_dir = run->kubeadm.etcd_dir,
 		.pki_files = &run->pki_names, .also = tmpl_text("status.sh"), .text = &text,
 		.certs = true, .timeout_ms = clock_timeout(deadline_ms, INT_MAX),
+		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs, /* this run has just read the rest */
 	};
 	int rc = facts_gather(n->node->remote, &ask, &n->node->facts, err);
 

@@ -22,3 +22,13 @@ grep -qx vip_answers=no facts && grep -qx second_vip_answers=no facts && ! grep 
 echo 02:00:00:00:00:07 >owner
 facts
 grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep -qx vip_mac=02:00:00:00:00:07 facts || die "$(grep vip facts)"
+
+# ---- a large program is asked for its version once, until its file changes
+sed "s#/run/hactl-version#$work/version#g" "$templates/facts.sh" >facts.sh
+templates=$work
+kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
+for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
+	kubeadm $program
+	for _ in 1 2; do facts && grep -qx "kubeadm=${program% *}" facts || die "$program: $(grep kubeadm facts)"; done
+done
+[ "$(xargs <asked)" = 'v1.34.1 v1.34.2 v1.34.3 v1.34.3' ] || die "$(cat asked)"
