@@ -193,7 +193,7 @@ static char *summary_of(const struct told *t, const struct run *run)
 	size_t workers = inv ? inv->nnodes - inv->ncontrol_plane : 0;
 	char *s = NULL;
 
-	if (spec->completes && run->changed && !run->unapplied) {
+	if (spec->completes && inv && run->changed && !run->unapplied) {
 		s = buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s", inv->name,
 			     inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s", workers, workers == 1 ? "" : "s");
 		return s;

@@ -123,7 +123,7 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 	struct ha_vip vip = describe_vip(run, peers);
 	size_t self = 0;
 
-	while (strcmp(peers[self].name, n->inv->name))
+	while (self < vip.npeers && strcmp(peers[self].name, n->inv->name))
 		self++;
 	add_interface(n, &vip);
 	vip.included = is_included(&n->facts);

@@ -137,9 +137,9 @@ static int check_subnets(const struct look *l)
 	n = add_subnets(f.pod_subnet, "podSubnet", pods, subnets, n);
 	for (size_t i = 0; i < n && rc == 0; i++)
 		rc = check_subnet(l, &subnets[i], subnets, i);
-	for (size_t i = 0; i < n && rc == 0; i++)
+	for (size_t i = 0; root && i < n && rc == 0; i++)
 		rc = strcmp(subnets[i].field, "podSubnet") ? 0 : check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
-	if (rc == 0)
+	if (rc == 0 && n)
 		rc = check_family(l, &subnets[0]);
 	while (n)
 		free(subnets[--n].address);
