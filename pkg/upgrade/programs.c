@@ -13,7 +13,7 @@
 
 #define STAGE "/var/lib/hactl/upgrade/"
 #define IMPORTED STAGE "imported"
-#define PIECE ((size_t)16 << 20) /* remote_put() holds it in memory three times */
+#define PIECE ((size_t)16 << 20) /* remote_put_piece() holds it in memory twice */
 #define PACKAGES_MB 300 /* of kubeadm, kubelet and kubectl 1.34, downloaded and unpacked */
 #define FILES_MS (10 * 60 * 1000) /* for a node with slow disks */
 
@@ -54,21 +54,9 @@ static int open_source(const char *path, struct source *s, struct err *err)
 static int send_piece(struct node *n, const struct source *s, off_t at, struct err *err)
 {
 	size_t len = s->size - at < (off_t)PIECE ? (size_t)(s->size - at) : PIECE;
-	auto_buf struct buf data = BUF_INIT;
-	auto_free char *path = NULL;
+	auto_free char *path = buf_text("%s/%06d", s->pieces, (int)(at / (off_t)PIECE));
 
-	buf_reserve(&data, len + 1);
-	while (data.len < len) {
-		ssize_t got = pread(s->fd, data.data + data.len, len - data.len, at + (off_t)data.len);
-
-		if (got <= 0)
-			return err_set(err, ERR_FAILED, "cannot read all of %s", s->id);
-		data.len += (size_t)got;
-	}
-	path = buf_text("%s/%06d", s->pieces, (int)(at / (off_t)PIECE));
-	const struct remote_file file = { path, data.data, len, 0600 };
-
-	return remote_put(n->remote, &file, 1, NULL, err);
+	return remote_put_piece(n->remote, path, s->fd, at, len, err) < 0 ? err_wrap(err, "cannot copy %s", s->id) : 0;
 }
 
 /* The node keeps the pieces that it has, so an interrupted copy continues. */
