@@ -42,12 +42,24 @@ def write(turn):
     return f"PATCH {OBJECT % (turn // OTHERS % OBJECTS)}Content-Type: application/merge-patch+json\r\nContent-Length: {len(PATCH % turn)}\r\n\r\n{PATCH % turn}"
 
 
+class Context(ssl.SSLContext):
+    """Resumes TLS sessions. Full handshakes take a third of a processor, which all hosts of the lab share."""
+    sessions = {}
+
+    def wrap_bio(self, incoming, outgoing, server_side=False, server_hostname=None, session=None):
+        return super().wrap_bio(incoming, outgoing, server_side, server_hostname, self.sessions.get(server_hostname))
+
+
 async def ask(address, context, text):
     host, _, port = address.partition("/")
     reader, writer = await asyncio.open_connection(host, port or 6443, ssl=context)
+    tls = writer.get_extra_info("ssl_object")
     try:
         writer.write(text.encode())
-        return (await reader.readline())[9:12].decode()
+        line = await reader.readline()
+        if line and not tls.session_reused:
+            context.sessions[host] = tls.session
+        return line[9:12].decode()
     finally:
         writer.transport.abort()
 
@@ -61,7 +73,7 @@ async def probe(log, start, address, context, text):
 
 
 async def watch(path, addresses):
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context = Context(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     if CLIENT:
