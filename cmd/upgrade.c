@@ -93,7 +93,8 @@ const struct cli_cmd cmd_upgrade = {
 	.description =
 		"Saves a snapshot of etcd on this machine. Then upgrades the control-plane nodes with kubeadm, the one "
 		"with the VIP last, and then all kubelets. One node at a time: before kubeadm starts, the node hands over "
-		"etcd's leadership and, without HAProxy, the VIP. Only a new minor release drains the nodes. Without VERSION, takes "
+		"etcd's leadership and, without HAProxy, the VIP. Nodes are drained for a new minor release and, before 1.31, "
+		"for any release. Without VERSION, takes "
 		"kubernetesVersion from hactl.yaml.\n\n"
 		"Kubernetes is upgraded through every minor release: from 1.33 to 1.34, then to 1.35. With "
 		"--install, one command does that: all control planes first, and the kubelets as rarely as possible. "

@@ -3,7 +3,7 @@
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade, direct (hosts,
 # networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs),
-# control_planes (how many nodes have one).
+# control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts).
 # kubeadm survives a lost connection: this script follows its output in a file, and
 # kubeadm-follow.sh can do so later. It also holds a lock, so that the next run notices it.
 umask 077
@@ -65,7 +65,7 @@ wait_for_its_disk() {
 
 # When the old pod of a new manifest has ended, a kubelet waits another 7 to 15 s. A restart skips that.
 hurry() {
-	case $(kubelet --version) in *' v1.1'[0-9].* | *' v1.20.'*) return ;; esac # see kubelet_knows_its_disk
+	[ "$stays_ready" ] || return
 	hurried=
 	while sleep 0.5; do
 		name=$(sed -n 's#.*Mov[a-z]* new manifest to "[^"]*/\([a-z-]*\)\.yaml.*#\1#p' "$log" | tail -n 1)
@@ -91,7 +91,7 @@ upgrade() {
 		in_time kubeadm upgrade "$@"
 		rc=$?
 	fi
-	kill $!
+	kill $! 2>/dev/null
 	return $rc
 }
 

@@ -79,6 +79,9 @@ int kube_watch_lease(struct kube *k, const char *space, const char *name, int si
  * run on this node. */
 int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struct err *err) MUST_CHECK;
 
+/* Asks the API whether it would create a pod in kube-system. If a webhook fails to answer, appends the error to why. */
+int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err) MUST_CHECK;
+
 /* Lists what CoreDNS's Deployment has and kubeadm's does not: "resources.limits.memory: 512Mi". */
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err) MUST_CHECK;
 

@@ -5,6 +5,7 @@
 #include "kube/client.h"
 
 #define CONFIGURATIONS "/apis/admissionregistration.k8s.io/v1/"
+#define ADMISSION_MS 35000 /* the API server waits up to 30 s for a webhook */
 
 /* Returns true if all ready pods of the service run on the node. */
 static bool runs_only_on(const json_t *endpoints, const char *node)
@@ -61,5 +62,24 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 				if (check_webhook(k, hook, node, out, err) < 0)
 					return -1;
 	}
+	return 0;
+}
+
+/* A refusal does not count: a policy may accept other pods than this one. */
+int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
+{
+	static const char pod[] = "{\"metadata\":{\"generateName\":\"hactl-\",\"labels\":{\"tier\":\"control-plane\"}},"
+				  "\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":\"pause\"}]}}";
+	const struct kube_request q = { .method = "POST", .path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
+					.body = pod, .len = strlen(pod), .timeout_ms = ADMISSION_MS };
+	auto_answer struct kube_answer a = { 0 };
+
+	if (kube_request(k, &q, &a, err) < 0)
+		return -1;
+	auto_json json_t *status = json_loadb(buf_str(&a.body), a.body.len, 0, NULL);
+	const char *failure = strstr(kube_text(status, "message"), "failed calling webhook");
+
+	if (failure)
+		buf_printf(why, "%.300s", failure);
 	return 0;
 }

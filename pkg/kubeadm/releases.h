@@ -20,6 +20,7 @@ struct release {
 	bool needs_cgroup_v2;       /* the kubelet does not start with cgroup v1 */
 	bool systemd_cgroups;       /* kubeadm configures kubelets for systemd's control groups */
 	bool ends_watches;          /* an API server that shuts down can end its watches */
+	bool stays_ready;           /* a kubelet that starts does not report NotReady (pull request 124430) */
 	int kubelet_skew;           /* how many releases behind kubelets can be when kubeadm upgrades a cluster */
 };
 

@@ -251,7 +251,7 @@ static bool is_server(const struct node *n)
 
 int round_renew_certs(struct run *r, struct err *err)
 {
-	const struct round round = { .work = renew_node, .serves = true };
+	const struct round round = { .work = renew_node, .serves = run_target };
 	int patience_ms = r->opt.patience_ms;
 	bool expired = false;
 

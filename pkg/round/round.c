@@ -181,26 +181,31 @@ static int give_back(struct node *n, bool drained, struct err *err)
 	return (drained && round_uncordon(n, err) < 0) || rc < 0 ? -1 : 0;
 }
 
+/* Returns 1 if the node needed anything. */
 static int work_on(struct node *n, const struct round *round, struct err *err)
 {
 	static const struct step healthy = {
 		.name = "healthy", .doing = "waiting until the control plane is healthy", .check = look_all,
 	};
-	bool drains = round->drains && round->drains(n);
+	bool drains = round->drains && round->drains(n), serves = round->serves && round->serves(n);
 	auto_err struct err later = ERR_INIT;
-	int rc;
+	int rc = run_rehearse(n, round->work, err);
 
-	if (round->serves && !drains)
-		return round->work(n, err);
-	rc = prepare(n, drains, err);
+	if (rc <= 0)
+		return rc;
+	if (serves && !drains)
+		return round->work(n, err) < 0 ? -1 : 1;
+	rc = serves ? round_drain(n, err) : prepare(n, drains, err);
 	if (rc == 0)
 		rc = round->work(n, err);
+	if (rc == 0 && round->overlaps && work_on(n, round->next, err) < 0)
+		rc = -1;
 	if (rc == 0 && n->inv->control_plane)
 		rc = run_step(n, &healthy, err);
 	if (rc == 0 && *n->started && cluster_lists(n)) /* its kubelet */
 		rc = steps_wait_ready(n, err);
 	if (rc == 0)
-		return give_back(n, drains, err);
+		return give_back(n, drains, err) < 0 ? -1 : 1;
 	(void)!give_back(n, drains, &later);
 	return -1;
 }
@@ -221,8 +226,8 @@ static int go_round(struct run *r, const struct round *round, int *left, struct 
 	int todo = 0;
 
 	for (size_t i = 0; i < n && todo >= 0 && !paused; i++) {
-		todo = run_rehearse(list[i].node, round->work, err);
-		if (todo > 0 && (work_on(list[i].node, round, err) < 0 || round_run_check(list[i].node, err) < 0))
+		todo = work_on(list[i].node, round, err);
+		if (todo > 0 && round_run_check(list[i].node, err) < 0)
 			todo = -1;
 		paused = todo > 0 && *left && !--*left;
 	}
@@ -245,9 +250,12 @@ static int rehearse_all(struct run *r, const struct round *round, struct err *er
 		run_note(&r->all, "in this order: %s", text);
 	if (r->opt.upgrade.pause_after)
 		run_note(&r->all, "would pause after %d of them; these are the steps of the whole upgrade", r->opt.upgrade.pause_after);
-	for (; round; round = round->next)
-		for (size_t i = 0; i < n && rc == 0; i++)
+	for (; round; round = round->overlaps ? round->next->next : round->next)
+		for (size_t i = 0; i < n && rc == 0; i++) {
 			rc = round->work(list[i].node, err);
+			if (rc == 0 && round->overlaps)
+				rc = round->next->work(list[i].node, err);
+		}
 	free(list);
 	return rc;
 }

@@ -10,8 +10,9 @@ struct round {
 	int (*begin)(struct run *r, struct err *err); /* checks the targets before the first one; or NULL */
 	run_work *work;   /* everything that is done to one node, as steps */
 	run_pick *drains; /* nodes whose pods are evicted before, and that are schedulable again after; or NULL */
-	bool serves;      /* unless drained, nodes keep serving, and hand nothing over */
+	run_pick *serves; /* nodes whose control plane keeps running, so that they hand nothing over; or NULL */
 	const struct round *next; /* follows once this one is complete; or NULL */
+	bool overlaps;    /* next also works on each node of this one, while its control plane starts */
 };
 
 /*

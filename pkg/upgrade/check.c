@@ -207,13 +207,8 @@ static int check_dns(struct run *r, struct err *err)
 {
 	auto_strs struct strs edits = STRS_INIT;
 	auto_free char *list = NULL;
-	size_t done = 0;
 	int rc;
 
-	for (size_t i = 0; i < r->n; i++)
-		done += upgrade_has_control_plane(&r->nodes[i]);
-	if (done == r->inv->ncontrol_plane)
-		return 0;
 	pthread_mutex_lock(&r->lock);
 	rc = kube_dns_edits(r->now->api, &edits, err);
 	pthread_mutex_unlock(&r->lock);
@@ -224,6 +219,29 @@ static int check_dns(struct run *r, struct err *err)
 		PROBLEM(&r->all, "dns-edited", "kubeadm replaces the Deployment coredns in kube-system, which was edited: %s\n"
 			"use --discard-edits, and set it again after the upgrade", list);
 	return rc;
+}
+
+/* kubeadm waits for the API to list each new static pod, and rolls back after 5 minutes. */
+static int check_webhooks(struct run *r, struct err *err)
+{
+	auto_buf struct buf why = BUF_INIT;
+	int rc;
+
+	pthread_mutex_lock(&r->lock);
+	rc = kube_try_webhooks(r->now->api, &why, err);
+	pthread_mutex_unlock(&r->lock);
+	if (why.len)
+		PROBLEM(&r->all, "webhook-blocks-pods", "the API cannot create pods in kube-system, and kubeadm would wait for them: %s\n"
+			"repair the webhook, or exclude kube-system with its namespaceSelector", buf_str(&why));
+	return rc;
+}
+
+static bool has_control_planes(const struct run *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->nodes[i].inv->control_plane && !upgrade_has_control_plane(&r->nodes[i]))
+			return false;
+	return true;
 }
 
 /* Ends the upgrade if there are problems. */
@@ -245,7 +263,7 @@ static int look_plan(struct node *all, struct err *err)
 	for (size_t i = 0; i < r->n; i++)
 		if (check_node(&r->nodes[i], err) < 0)
 			return -1;
-	if (check_dns(r, err) < 0)
+	if (!has_control_planes(r) && (check_dns(r, err) < 0 || check_webhooks(r, err) < 0))
 		return -1;
 	r->opt.force = r->opt.upgrade.allow_outage; /* for round_each() */
 	for (size_t i = 0; i < r->n; i++)

@@ -1,6 +1,7 @@
 /*
  * Upgrades a cluster to another release of Kubernetes: first all control planes, then the kubelets,
- * because a kubelet must not be newer than an API server. Each step finds out from the node and the
+ * because a kubelet must not be of a newer minor release than an API server.
+ * Each step finds out from the node and the
  * API whether it is done, so the same command continues an interrupted upgrade.
  */
 #define _GNU_SOURCE
@@ -72,19 +73,33 @@ static int do_control_plane(struct node *n, struct err *err)
 
 /* ---- the kubelet ---- */
 
-/* A new minor release of the kubelet may start containers again. */
-static bool needs_drain(const struct node *n)
+/* A new minor release of the kubelet may start containers again. One that reports NotReady at its start takes
+ * all pods of the node out of their Services for 10 s. */
+static bool disturbs_pods(const struct node *n, const char *version)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
 
-	return n->target && k && !releases_same_minor(k->version, n->run->opt.upgrade.version);
+	return k && strcmp(k->version, version) &&
+	       (!releases_same_minor(k->version, version) || !releases_get(version)->stays_ready);
+}
+
+static bool needs_drain(const struct node *n)
+{
+	return n->target && disturbs_pods(n, n->run->opt.upgrade.version);
 }
 
 static bool will_need_drain(const struct node *n)
 {
+	return upgrade_concerns(n) && disturbs_pods(n, n->run->opt.upgrade.last);
+}
+
+/* A kubelet of another minor release replaces static pods at some time after its start, while the next node may
+ * already be without its API server. So they end before it starts. */
+static bool keeps_static_pods(const struct node *n)
+{
 	const struct kube_node *k = cluster_member(n->run, n->name);
 
-	return upgrade_concerns(n) && k && !releases_same_minor(k->version, n->run->opt.upgrade.last);
+	return !k || releases_same_minor(k->version, n->run->opt.upgrade.version);
 }
 
 /* Sets *ready if the node also is Ready. Returns 1 if its kubelet has reported the new version. */
@@ -113,18 +128,31 @@ static int check_kubelet(struct node *n, struct err *err)
 	return rc <= 0 ? rc : ready;
 }
 
+static bool keeps_crashing(struct node *n)
+{
+	const struct remote_cmd cmd = { .script = "systemctl -q is-active kubelet || systemctl show -p NRestarts --value kubelet" };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	return remote_check(n->remote, &cmd, &res, &ignored) == 0 && atoi(buf_str(&res.out)) >= 2;
+}
+
 static int wait_for_kubelet(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, n->run->inv->timeouts.ready_ms, 1000);
 	bool ready = false;
-	int rc;
+	int rc, tries = 0;
 
 	pthread_mutex_lock(&n->run->lock);
 	n->run->now->members_ms = 0;
 	pthread_mutex_unlock(&n->run->lock);
-	do
+	do {
+		if (++tries % 10 == 0 && keeps_crashing(n)) {
+			err_set(err, ERR_REMOTE, "the kubelet does not run");
+			return node_explain(n, err);
+		}
 		rc = ask_kubelet(n, &ready, err);
-	while (rc >= 0 && !(rc && ready) && run_pause(n->run, &poll));
+	} while (rc >= 0 && !(rc && ready) && run_pause(n->run, &poll));
 	if (rc < 0 || (rc && ready))
 		return rc < 0 ? -1 : 0;
 	if (run_stopped(n->run))
@@ -163,13 +191,11 @@ static int begin_kubelets(struct run *r, struct err *err)
 	return r->opt.install || r->opt.upgrade.binaries ? 0 : run_each(r, has_old_kubelet, 0, check_installed, err);
 }
 
-/* A kubelet of another minor release replaces static pods at some time after its start, while the next node may
- * already be without its API server. So they end before it starts. */
 static int restart_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
 
-	return n->rests && needs_drain(n) ? round_restart_pods(n, true, err) : remote_check(n->remote, &cmd, NULL, err);
+	return n->rests && !keeps_static_pods(n) ? round_restart_pods(n, true, err) : remote_check(n->remote, &cmd, NULL, err);
 }
 
 /* kubeadm removes options that it has written itself, but only with the release that drops them, which a worker's
@@ -366,11 +392,22 @@ static void tell_end(struct run *r, int nodes, int64_t ms)
 		 r->opt.upgrade.version, (int)(ms / 1000));
 }
 
+/* A kubelet may be a patch release ahead of API servers. That saves time where it needs a drain. */
+static bool can_overlap(const struct run *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->nodes[i].inv->control_plane && !keeps_static_pods(&r->nodes[i]))
+			return false;
+	return (r->opt.install || r->opt.upgrade.binaries) && !releases_get(r->opt.upgrade.version)->stays_ready;
+}
+
 /* Returns 1 if it paused. */
 static int upgrade_to(struct run *r, bool first, bool with_kubelets, struct err *err)
 {
-	static const struct round kubelets = { .begin = begin_kubelets, .work = do_kubelet, .drains = needs_drain, .serves = true };
-	const struct round control_planes = { .work = do_control_plane, .next = with_kubelets ? &kubelets : NULL };
+	static const struct round kubelets = { .begin = begin_kubelets, .work = do_kubelet, .drains = needs_drain,
+					       .serves = keeps_static_pods };
+	const struct round control_planes = { .work = do_control_plane, .next = with_kubelets ? &kubelets : NULL,
+					      .overlaps = with_kubelets && can_overlap(r) };
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
 

@@ -89,6 +89,7 @@ uses ''
 cmp before kubernetes/kubelet.conf && [ ! -e state/kubelet-server ] || die "$(cat kubernetes/kubelet.conf)"
 
 # ---- during an upgrade, it starts again for each new manifest, once the old pod has ended
+export stays_ready=yes
 # the kubelet that runs is the installed one: both are readlink
 printf '#!/bin/sh\n[ "$1" = -ox ] && echo self\n' >bin/pgrep
 chmod +x bin/pgrep

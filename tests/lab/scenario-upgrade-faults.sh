@@ -15,7 +15,7 @@ mkdir "$W/images"
 ln -s "$new/images/coredns.tar" "$W/images/"
 U=("v$NEXT" --binaries "$new/bin" --images "$W/images" "${C[@]}")
 
-fresh 3 1
+fresh 3 2
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 must "which clients use" admin
 image=$(lab ssh w1 "ctr -n k8s.io images ls -q" | grep -m1 'pause:')
@@ -30,19 +30,22 @@ versions >"$W/versions"
 # stops STATUS SENTENCE REGEX...: the upgrade does, and no version has changed.
 stops() {
   refuses "$@" -- hactl upgrade "${U[@]}"
+  tail -3 "$W/said" | sed 's/^/      | /'
   versions | cmp -s - "$W/versions" || fail "  and changes nothing"
 }
 
 # ---- found before anything changes
 cm() { kubectl -n kube-system get configmap kubeadm-config -o yaml; }
 cm >"$W/cm.yaml"
-sed 's/^\(  *\)kind: ClusterConfiguration/&\n\1featureGates: {EtcdLearnerMode: true}/' "$W/cm.yaml" | kubectl replace -f - >/dev/null
-stops 1 "a feature gate that kubeadm does not know any more" "EtcdLearnerMode.* 1\.33"
-kubectl replace --force -f "$W/cm.yaml" >/dev/null
+if [ "${K8S%.*}" != "${NEXT%.*}" ]; then   # options only go with a minor release
+  sed 's/^\(  *\)kind: ClusterConfiguration/&\n\1featureGates: {EtcdLearnerMode: true}/' "$W/cm.yaml" | kubectl replace -f - >/dev/null
+  stops 1 "a feature gate that kubeadm does not know any more" "EtcdLearnerMode.* 1\.33"
+  kubectl replace --force -f "$W/cm.yaml" >/dev/null
 
-lab ssh w1 "echo KUBELET_EXTRA_ARGS=--cloud-config= >/etc/default/kubelet; systemctl restart kubelet"
-stops 1 "a flag that the new kubelet does not know" "w1: the kubelet has the option --cloud-config"
-lab ssh w1 "rm /etc/default/kubelet; systemctl restart kubelet"
+  lab ssh w1 "echo KUBELET_EXTRA_ARGS=--cloud-config= >/etc/default/kubelet; systemctl restart kubelet"
+  stops 1 "a flag that the new kubelet does not know" "w1: the kubelet has the option --cloud-config"
+  lab ssh w1 "rm /etc/default/kubelet; systemctl restart kubelet"
+fi
 
 lab ssh m2 "cp /etc/kubernetes/manifests/kube-scheduler.yaml /root; sed -i 's/^\( *\)- --leader-elect=true/&\n\1- --v=3/' /etc/kubernetes/manifests/kube-scheduler.yaml"
 stops 1 "a manifest that was edited by hand" "m2: the manifest of kube-scheduler was edited, .*--v=3"
@@ -68,7 +71,7 @@ spec:
     metadata: {labels: {app: web}}
     spec: {containers: [{name: c, image: "$image", imagePullPolicy: Never}], nodeName: w1}
 ---
-apiVersion: policy/v1
+apiVersion: $(kubectl api-versions | grep -m 1 ^policy/)
 kind: PodDisruptionBudget
 metadata: {name: web}
 spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}
@@ -80,24 +83,30 @@ spec: {selector: {app: web}, ports: [{port: 443}]}
 K
 kubectl apply -f "$W/work.yaml" >/dev/null
 within 60 kubectl wait --for=condition=Available deployment/web --timeout=1s
-stops 1 "a budget that forbids to drain a node" "w1: .*pod default/web-.* cannot be evicted: .*budget"
-sed 's/^/      | /' "$W/said" | tail -4
-kubectl delete pdb web >/dev/null
-kubectl apply -f - >/dev/null <<K
+# webhook NAME RESOURCE: one that does not answer is asked before such an object is created.
+webhook() {
+  kubectl apply -f - >/dev/null <<K
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
-metadata: {name: nobody}
+metadata: {name: $1}
 webhooks:
-- name: nobody.example.com
+- name: $1.example.com
   clientConfig: {url: "https://127.0.0.1:1/"}
-  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction]}]
+  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [$2]}]
   sideEffects: None
   admissionReviewVersions: [v1]
 K
-stops 1 "a webhook that does not answer" 'w1: .*pod default/web-.* cannot be evicted: .*webhook "nobody'
-sed 's/^/      | /' "$W/said" | tail -4
-kubectl delete validatingwebhookconfiguration nobody >/dev/null
+}
+stops 1 "a budget that forbids to drain a node" "w1: .*pod default/web-.* cannot be evicted: .*budget"
+kubectl delete pdb web >/dev/null
+webhook evictions pods/eviction
+stops 1 "a webhook that forbids to drain a node" 'w1: .*pod default/web-.* cannot be evicted: .*webhook "evictions'
+kubectl delete validatingwebhookconfiguration evictions >/dev/null
 kubectl delete -f "$W/work.yaml" --ignore-not-found >/dev/null
+
+webhook pods pods
+stops 1 "a webhook that forbids new pods" 'kube-system.*webhook "pods'
+kubectl delete validatingwebhookconfiguration pods >/dev/null
 
 mkdir "$W/bin"
 ln -s "$new"/bin/* "$W/bin/"
@@ -106,15 +115,17 @@ refuses 5 "a program of the wrong release" "the new kubelet is v$K8S, not v$NEXT
 
 for option in "feature-gates Gone=true: unrecognized feature gate: Gone" "gone 1: unknown flag: --gone"; do
   read -r name value error <<<"$option"
-  sed "s/^    scheduler: {}/    scheduler: {extraArgs: [{name: $name, value: '${value%:}'}]}/" "$W/cm.yaml" | kubectl replace --force -f - >/dev/null
-  stops 1 "an option that only the new scheduler can judge" "the new release does not start with .*: kube-scheduler: $error"
+  args="{$name: '${value%:}'}"
+  ! grep -q kubeadm.k8s.io/v1beta4 "$W/cm.yaml" || args="[{name: $name, value: '${value%:}'}]"
+  sed "s/^    scheduler: {}/    scheduler: {extraArgs: $args}/" "$W/cm.yaml" | kubectl replace --force -f - >/dev/null
+  stops 1 "an option that only the new scheduler can judge" "the new release does not start with .*: kube-scheduler: .*$error"
 done
 kubectl replace --force -f "$W/cm.yaml" >/dev/null
 
-settings() { kubectl -n kube-system get configmap kubelet-config -o yaml; }
+settings() { kubectl -n kube-system get "$(kubectl -n kube-system get configmap -o name | grep kubelet-config)" -o yaml; }
 settings >"$W/settings.yaml"
 sed "s/^    kind: KubeletConfiguration/&\n    featureGates:\n      GoneToo: true/" "$W/settings.yaml" | kubectl replace --force -f - >/dev/null
-stops 1 "a feature gate that the new kubelet does not know" "kubelet: unrecognized feature gate: GoneToo"
+stops 1 "a feature gate that the new kubelet does not know" "kubelet: .*unrecognized feature gate: GoneToo"
 kubectl replace --force -f "$W/settings.yaml" >/dev/null
 
 lab ssh w1 "echo 'maxPods: 200' >>/var/lib/kubelet/config.yaml"
@@ -136,9 +147,8 @@ restore_api "$sick"
 
 lab kill w1
 stops 4 "a node that is off" "w1.*(connect|reach|answer)"
-sed 's/^/      | /' "$W/said" | tail -4
 lab boot w1
-within 60 nodes_ready 4
+within 60 nodes_ready 5
 
 for n in m1 m2 m3; do lab ssh $n "ctr -n k8s.io images rm \$(ctr -n k8s.io images ls -q | grep kube-apiserver:v$NEXT)" >/dev/null; done
 stops 5 "an image that cannot be pulled" "m[123]: cannot pull images; .*kube-apiserver:v$NEXT"
@@ -149,7 +159,7 @@ stops 1 "an option of etcd that was added by hand" "m2: the manifest of etcd was
 lab ssh m2 "sed -i '/quota-backend-bytes/d; s#path: /var/lib/etcd#&-restored#' /etc/kubernetes/manifests/etcd.yaml"
 stops 1 "etcd's data in another directory" "m2: kubeadm would start etcd with the data in /var/lib/etcd,"
 lab ssh m2 "sed -i s/-restored// /etc/kubernetes/manifests/etcd.yaml; systemctl start kubelet"
-within 60 nodes_ready 4
+within 60 nodes_ready 5
 
 gone_since "$from"
 holds "the API was always reachable" no_more "$total" 500
@@ -164,16 +174,14 @@ for n in m1 m2 m3; do lab ssh $n "umount $key"; done
 holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after 1
 sed 's/^/      | /' "$W/said" | tail -4
 holds "and from these mixed versions two more" hactl upgrade "${U[@]}" --pause-after 2
-for n in m1 m2 m3 w1; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
-refuses 5 "a kubelet that does not come back" "m[123]: .*the kubelet does not run; likely cause: .*no-such-flag" -- hactl upgrade "${U[@]}"
-sed 's/^/      | /' "$W/said" | tail -4
-all_old() { kubectl get nodes --no-headers | tee /dev/stderr | grep -c " v$K8S *$" | grep -x 4; }
-holds "and no node has the new one" all_old
-for n in m1 m2 m3 w1; do lab ssh $n "rm /etc/default/kubelet; systemctl is-active kubelet || systemctl restart kubelet"; done
+for n in m1 m2 m3 w1 w2; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
+versions >"$W/versions"
+stops 5 "a kubelet that does not come back" "[mw][123]: .*the kubelet does not run; likely cause: .*no-such-flag"
+for n in m1 m2 m3 w1 w2; do lab ssh $n "rm /etc/default/kubelet; systemctl is-active kubelet || systemctl restart kubelet"; done
 holds "the same command finishes" hactl upgrade "${U[@]}"
-all_new() { kubectl get nodes --no-headers >"$W/nodes" && cat "$W/nodes" && [ "$(grep -c " Ready .* v$NEXT *$" "$W/nodes")" = 4 ]; }
+all_new() { kubectl get nodes --no-headers >"$W/nodes" && cat "$W/nodes" && [ "$(grep -c " Ready .* v$NEXT *$" "$W/nodes")" = 5 ]; }
 holds "all nodes are Ready with $NEXT" within 60 all_new
 gone_since "$from"
-holds "the API was always reachable" no_more "$total" 1000
+holds "the API was always reachable" no_more "$total" 500
 holds "and never gone altogether" no_more "$silent" 500
 watch_end

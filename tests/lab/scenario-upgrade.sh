@@ -1,5 +1,5 @@
 #!/bin/bash
-# A cluster is upgraded to another minor release while clients use the API. The upgrade is killed after ten of its
+# A cluster is upgraded to another release while clients use the API. The upgrade is killed after ten of its
 # steps, and its node loses power while kubeadm works there. The same command continues.
 # LAB_K8S is the release it begins with, LAB_NEXT the one it gets.
 export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
@@ -17,7 +17,7 @@ U=("v$NEXT" --binaries "$new/bin" --images "$W/images" "${C[@]}")
 # all_run VERSION: every kubelet reports it, and every pod of the control planes has its image.
 all_run() {
   local n
-  kubectl get nodes --no-headers >"$W/nodes" && cat "$W/nodes" && [ "$(grep -c " Ready .* v$1 *$" "$W/nodes")" = 4 ] || return
+  kubectl get nodes --no-headers >"$W/nodes" && cat "$W/nodes" && [ "$(grep -c " Ready .* v$1 *$" "$W/nodes")" = 5 ] || return
   for n in m1 m2 m3; do
     [ "$(lab ssh $n "grep -h 'image: .*/kube-.*:v$1$' /etc/kubernetes/manifests/*" | wc -l)" = 3 ] || return
   done
@@ -37,7 +37,7 @@ killed_when() {
 step_done() { grep -E '^[mw][0-9].*: (copied|upgraded|drained|handed)' "$W/killed"; }
 unchanged() { "$@" 2>&1 | tee "$W/again" && grep -q "all nodes already run v$NEXT" "$W/again"; }
 
-fresh 3 1
+fresh 3 2
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 must "which clients use" admin
 refuses 6 "a dry run shows what would change" 'm1.*: would upgrade the control plane' 'w1.*: would upgrade the kubelet' -- hactl upgrade --dry-run "${U[@]}"

@@ -91,6 +91,7 @@ struct sim {
 	int leader;            /* of etcd; 0 is m1 */
 	const char *etcd;      /* its version; NULL: 3.4.23 */
 	bool dry_run;
+	const char *admission; /* the API's error for a new pod */
 	bool two_budgets;      /* for the same pod: the API does not evict it */
 	int evicted;
 	char restarted[64];    /* numbers of the nodes whose pods were restarted, in their order */
@@ -246,6 +247,9 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	} else if (strstr(request, "/eviction ") && s->two_budgets) {
 		works = false;
 		buf_puts(&body, "{\"message\":\"This pod has more than one PodDisruptionBudget\"}");
+	} else if (strstr(request, "/pods?dryRun=All ") && s->admission) {
+		works = false;
+		buf_printf(&body, "{\"message\":\"%s\"}", s->admission);
 	} else if (strstr(request, "/eviction ")) {
 		s->evicted += !strstr(request, "dryRun");
 		s->pods = strstr(request, "dryRun") ? s->pods : NULL;

@@ -226,6 +226,25 @@ static void a_kubelet_may_be_several_releases_behind(void **state)
 	sim_stop(&s);
 }
 
+static void an_old_kubelet_needs_a_drain_for_a_patch_release(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	assert_upgrades(&s, true);
+	s.nodes[2].kubelet = "v1.21.0";
+	s.nodes[2].kubelet_upgraded = 0;
+	s.pods = "{\"metadata\":{\"name\":\"web\",\"namespace\":\"default\","
+		 "\"ownerReferences\":[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}";
+	*s.restarted = '\0';
+	assert_upgrades(&s, true);
+	assert_int_equal(s.evicted, 1);
+	assert_false(s.nodes[2].cordoned);
+	assert_string_equal(s.restarted, ""); /* its control plane */
+	sim_stop(&s);
+}
+
 static char found[64]; /* codes of problems */
 
 static int look_at_nodes(struct run *r, struct err *err)
@@ -302,6 +321,8 @@ static void what_cannot_work_is_refused_first(void **state)
 	options.version = "v1.21.9";
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.version = SIM_NEXT;
+	s.admission = "Internal error occurred: failed calling webhook";
+	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.images = "/nonexistent";
 	assert_refuses(&s, ERR_USAGE, "has no *.tar files");
 	sim_stop(&s);
@@ -330,6 +351,7 @@ static void a_dry_run_changes_nothing(void **state)
 	(void)state;
 	begin(&s, false);
 	s.dry_run = true;
+	s.admission = "admission webhook denied the request"; /* it may accept kubeadm's pods */
 	remote_fake_answer(s.nodes[0].fake, "version='v1.20.2'", 0, "unknown\n", ""); /* whether manifests were edited */
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
 	assert_string_equal(s.upgrades, "");
@@ -395,6 +417,7 @@ int main(void)
 		cmocka_unit_test(an_image_that_only_kubeadm_can_pull_stops_nothing),
 		cmocka_unit_test(no_node_is_drained_before_all_kubelets_are_installed),
 		cmocka_unit_test(a_kubelet_may_be_several_releases_behind),
+		cmocka_unit_test(an_old_kubelet_needs_a_drain_for_a_patch_release),
 		cmocka_unit_test(cgroup_v1_is_refused_where_the_new_release_needs_v2),
 		cmocka_unit_test(an_etcd_that_may_lose_its_voters_is_a_problem),
 		cmocka_unit_test(what_cannot_work_is_refused_first),
