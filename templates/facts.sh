@@ -165,6 +165,7 @@ done
 # Two options, and the releases of the three pods whose images have Kubernetes' own version.
 (cd /etc/kubernetes/manifests 2>/dev/null && names kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml etcd.yaml && exec awk '
 	function option(key, name) { if (sub(".*--" name "=", "")) { sub(/["\047 ].*/, ""); print key "=" $0 } }
+	/^ *#/ { next }
 	FILENAME == "etcd.yaml" { option("etcd_quota", "quota-backend-bytes"); next }
 	{ option("encryption_config", "encryption-provider-config") }
 	/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) releases = releases " " $0 }

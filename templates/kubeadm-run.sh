@@ -82,7 +82,7 @@ hurry() {
 	done
 }
 upgrade() {
-	(exec 9>&-; hurry) &
+	(exec 9>&-; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
 	in_time kubeadm upgrade "$@"
 	rc=$?
 	# its test pod has 15 s to start, and etcd may rename a file while it is copied
@@ -91,7 +91,7 @@ upgrade() {
 		in_time kubeadm upgrade "$@"
 		rc=$?
 	fi
-	kill $! 2>/dev/null
+	kill $!
 	return $rc
 }
 

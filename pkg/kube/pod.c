@@ -30,10 +30,21 @@ static bool has_empty_dir(const json_t *spec)
 	return false;
 }
 
+static bool has_running(const json_t *status, const char *list)
+{
+	json_t *container;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, list), i, container)
+		if (json_object_get(json_object_get(container, "state"), "running"))
+			return true;
+	return false;
+}
+
 static void read_pod(const json_t *pod, struct kube_pod *out)
 {
-	const json_t *metadata = json_object_get(pod, "metadata");
-	const char *phase = kube_text(json_object_get(pod, "status"), "phase"), *controller = controller_of(metadata);
+	const json_t *metadata = json_object_get(pod, "metadata"), *status = json_object_get(pod, "status");
+	const char *phase = kube_text(status, "phase"), *controller = controller_of(metadata);
 
 	*out = (struct kube_pod){
 		.space = strs_copy(kube_text(metadata, "namespace")), .name = strs_copy(kube_text(metadata, "name")),
@@ -42,6 +53,7 @@ static void read_pod(const json_t *pod, struct kube_pod *out)
 		.of_daemon_set = !strcmp(controller, "DaemonSet"), .controlled = *controller,
 		.local_data = has_empty_dir(json_object_get(pod, "spec")),
 		.ends = json_object_get(metadata, "deletionTimestamp"),
+		.runs = has_running(status, "containerStatuses") || has_running(status, "initContainerStatuses"),
 		.finished = !strcmp(phase, "Succeeded") || !strcmp(phase, "Failed"),
 	};
 }
@@ -168,18 +180,27 @@ int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct bu
 	return a.status == 201 || a.status == 200 || a.status == 404 || a.status == 409 ? 1 : kube_refused(k, &q, &a, err);
 }
 
+/* Returns NULL if there is none. The caller frees it. */
+static json_t *get_budget(struct kube *k, const char *api, const struct kube_pod *p, const char *budget)
+{
+	auto_free char *space = kube_path("/namespaces/", p->space), *name = kube_path("/poddisruptionbudgets/", budget);
+	auto_free char *path = buf_text("/apis/policy/%s%s%s", api, space, name);
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *o = kube_get(k, path, &ignored);
+
+	return json_object_size(o) ? TAKE(o) : NULL;
+}
+
 bool kube_budget_is_tight(struct kube *k, const struct kube_pod *p, const char *why)
 {
-	auto_free char *space = kube_path("/apis/policy/v1/namespaces/", p->space), *path = NULL, *name = NULL;
-	auto_err struct err ignored = ERR_INIT;
 	auto_json json_t *o = NULL;
 	char budget[254];
 
 	if (sscanf(why, "The disruption budget %253s needs", budget) != 1)
 		return strstr(why, "more than one PodDisruptionBudget") != NULL;
-	name = kube_path("/poddisruptionbudgets/", budget);
-	path = buf_text("%s%s", space, name);
-	o = kube_get(k, path, &ignored);
+	o = get_budget(k, "v1", p, budget);
+	if (!o)
+		o = get_budget(k, "v1beta1", p, budget); /* up to 1.20 */
 	const json_t *status = json_object_get(o, "status");
 
 	return status && json_integer_value(json_object_get(status, "currentHealthy")) >= json_integer_value(json_object_get(status, "expectedPods"));

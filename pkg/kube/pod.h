@@ -14,6 +14,7 @@ struct kube_pod {
 	bool is_static;     /* from a manifest on the node; the API server only shows it */
 	bool of_daemon_set;
 	bool ends; /* it was deleted, or its namespace */
+	bool runs; /* at least one of its containers */
 	bool controlled;    /* something will create it again elsewhere */
 	bool local_data;    /* has an emptyDir volume, which is deleted with it */
 	bool finished;

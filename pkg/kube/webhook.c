@@ -73,8 +73,9 @@ int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
 	const struct kube_request q = { .method = "POST", .path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
 					.body = pod, .len = strlen(pod), .timeout_ms = ADMISSION_MS };
 	auto_answer struct kube_answer a = { 0 };
+	int tries;
 
-	if (kube_request(k, &q, &a, err) < 0)
+	if (kube_send_patiently(k, &q, &a, &tries, err) < 0) /* its pod may just be starting */
 		return -1;
 	auto_json json_t *status = json_loadb(buf_str(&a.body), a.body.len, 0, NULL);
 	const char *failure = strstr(kube_text(status, "message"), "failed calling webhook");

@@ -167,6 +167,12 @@ static int cordon(struct node *n, bool cordoned, struct err *err)
 	return rc;
 }
 
+/* A kubelet 1.20 removes a pod up to a minute after its containers have ended. A new kubelet can do that as well. */
+static bool is_in_the_way(const struct node *n, const struct kube_pod *p)
+{
+	return !stays(p) && (!p->ends || p->runs || !n->run->opt.upgrade.version);
+}
+
 static int check_drained(struct node *n, struct err *err)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
@@ -181,7 +187,7 @@ static int check_drained(struct node *n, struct err *err)
 	cordoned = !k || k->cordoned; /* a node that was removed needs no drain */
 	pthread_mutex_unlock(&n->run->lock);
 	for (size_t i = 0; i < pods.n; i++)
-		left += !stays(&pods.v[i]);
+		left += is_in_the_way(n, &pods.v[i]);
 	if (left)
 		run_todo(n, "would evict %zu pod%s", left, left == 1 ? "" : "s");
 	return !left && cordoned;
@@ -200,7 +206,7 @@ static int evict_all(struct node *n, struct buf *why, struct err *err)
 		const struct kube_pod *p = &pods.v[i];
 		auto_buf struct buf budget = BUF_INIT;
 
-		if (stays(p))
+		if (!is_in_the_way(n, p))
 			continue;
 		left++;
 		if (evict(n, p, false, &budget, err) < 0)

@@ -129,7 +129,7 @@ static int look_all(struct node *n, struct err *err)
 {
 	if (cluster_wait_healthy(n->run, NULL, err) < 0)
 		return -1;
-	return run_has_haproxy(n->run) ? wait_until_calm(n, err) : 0;
+	return run_has_haproxy(n->run) && n->rests ? wait_until_calm(n, err) : 0;
 }
 
 static int check_others(struct node *n, struct err *err)

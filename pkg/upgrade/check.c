@@ -253,6 +253,11 @@ static int tell_problems(struct run *r, struct err *err)
 	return err_set(err, ERR_FAILED, r->changed ? "the upgrade has stopped" : "nothing was changed");
 }
 
+int upgrade_check_webhooks(struct run *r, struct err *err)
+{
+	return check_webhooks(r, err) < 0 ? -1 : tell_problems(r, err);
+}
+
 static int look_plan(struct node *all, struct err *err)
 {
 	struct run *r = all->run;

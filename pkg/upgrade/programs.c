@@ -47,7 +47,7 @@ static int open_source(const char *path, struct source *s, struct err *err)
 		return err_errno(err, "%s", path);
 	s->size = st.st_size;
 	s->id = buf_text("%s-%lld-%lld", strrchr(path, '/') + 1, (long long)st.st_size, (long long)st.st_mtime);
-	s->pieces = buf_text(STAGE "%s", s->id);
+	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime); /* a new download has the same id */
 	return 0;
 }
 

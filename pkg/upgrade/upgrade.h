@@ -57,4 +57,14 @@ int programs_import(struct node *n, struct err *err);
 /* Pulls the images that the node needs. */
 int programs_pull(struct node *n, struct err *err);
 
+/* Reports a webhook that keeps the API from creating kubeadm's pods, and then fails. */
+int upgrade_check_webhooks(struct run *r, struct err *err) MUST_CHECK;
+
+/* The round that follows the control planes. */
+extern const struct round upgrade_kubelets;
+/* Returns whether it can begin before all of them are upgraded. */
+bool upgrade_can_overlap(const struct run *r);
+/* Returns whether the node is drained on the way to the last release. */
+bool upgrade_will_drain(const struct node *n);
+
 #endif

@@ -30,7 +30,6 @@ versions >"$W/versions"
 # stops STATUS SENTENCE REGEX...: the upgrade does, and no version has changed.
 stops() {
   refuses "$@" -- hactl upgrade "${U[@]}"
-  tail -3 "$W/said" | sed 's/^/      | /'
   versions | cmp -s - "$W/versions" || fail "  and changes nothing"
 }
 

@@ -226,21 +226,28 @@ static void a_kubelet_may_be_several_releases_behind(void **state)
 	sim_stop(&s);
 }
 
-static void an_old_kubelet_needs_a_drain_for_a_patch_release(void **state)
+#define ENDING_POD(state) \
+	"{\"metadata\":{\"name\":\"web\",\"namespace\":\"default\",\"deletionTimestamp\":\"now\"," \
+	"\"ownerReferences\":[{\"kind\":\"ReplicaSet\",\"controller\":true}]}," \
+	"\"status\":{\"containerStatuses\":[{\"state\":{\"" state "\":{}}}]}}"
+
+static void before_1_31_a_patch_release_drains_until_containers_have_ended(void **state)
 {
+	static const char *const pods[] = { ENDING_POD("terminated"), ENDING_POD("running") };
 	struct sim s;
 
 	(void)state;
 	begin(&s, false);
 	assert_upgrades(&s, true);
-	s.nodes[2].kubelet = "v1.21.0";
-	s.nodes[2].kubelet_upgraded = 0;
-	s.pods = "{\"metadata\":{\"name\":\"web\",\"namespace\":\"default\","
-		 "\"ownerReferences\":[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}";
 	*s.restarted = '\0';
-	assert_upgrades(&s, true);
-	assert_int_equal(s.evicted, 1);
-	assert_false(s.nodes[2].cordoned);
+	s.nodes[2].kubelet = "v1.21.0";
+	for (int runs = 0; runs < 2; runs++) {
+		s.nodes[2].kubelet_upgraded = 0;
+		s.pods = pods[runs];
+		assert_upgrades(&s, true);
+		assert_int_equal(s.evicted, runs);
+		assert_false(s.nodes[2].cordoned);
+	}
 	assert_string_equal(s.restarted, ""); /* its control plane */
 	sim_stop(&s);
 }
@@ -322,6 +329,7 @@ static void what_cannot_work_is_refused_first(void **state)
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.version = SIM_NEXT;
 	s.admission = "Internal error occurred: failed calling webhook";
+	s.patience_ms = 1;
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.images = "/nonexistent";
 	assert_refuses(&s, ERR_USAGE, "has no *.tar files");
@@ -417,7 +425,7 @@ int main(void)
 		cmocka_unit_test(an_image_that_only_kubeadm_can_pull_stops_nothing),
 		cmocka_unit_test(no_node_is_drained_before_all_kubelets_are_installed),
 		cmocka_unit_test(a_kubelet_may_be_several_releases_behind),
-		cmocka_unit_test(an_old_kubelet_needs_a_drain_for_a_patch_release),
+		cmocka_unit_test(before_1_31_a_patch_release_drains_until_containers_have_ended),
 		cmocka_unit_test(cgroup_v1_is_refused_where_the_new_release_needs_v2),
 		cmocka_unit_test(an_etcd_that_may_lose_its_voters_is_a_problem),
 		cmocka_unit_test(what_cannot_work_is_refused_first),
