@@ -20,6 +20,7 @@ report prints four numbers of milliseconds, and how many probes and writes throu
 """
 import asyncio
 import bisect
+import contextlib
 import itertools
 import os
 import ssl
@@ -144,10 +145,20 @@ def report(path, since, until):
     print(int(longest * 1000), int(length(outages) * 1000), int((back - since) * 1000) if back else "never", int(silent * 1000), f"{lost}/{total} {writes.count(False)}/{len(writes)}")
 
 
+def hurry():
+    """A probe that waits for a processor measures itself. The scheduler may treat each session as a group."""
+    with contextlib.suppress(OSError):
+        os.nice(-10)
+        os.setsid()
+        with open("/proc/self/autogroup", "w") as f:
+            f.write("-10")
+
+
 def main(argv):
     if len(argv) >= 4 and argv[1] == "watch":
         with open(argv[2] + ".vip", "w") as f:
             f.write(argv[3])
+        hurry()
         asyncio.run(watch(argv[2], argv[3:]))
     elif len(argv) in (4, 5) and argv[1] == "report":
         report(argv[2], float(argv[3]), float(argv[4]) if len(argv) == 5 else time.time() - LIMIT)

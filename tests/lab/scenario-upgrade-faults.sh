@@ -30,7 +30,7 @@ versions >"$W/versions"
 # stops STATUS SENTENCE REGEX...: the upgrade does, and no version has changed.
 stops() {
   refuses "$@" -- hactl upgrade "${U[@]}"
-  versions | cmp -s - "$W/versions" || fail "  and changes nothing"
+  versions | cmp -s - "$W/versions" || { fail "  and changes nothing"; exit; }
 }
 
 # ---- found before anything changes
@@ -140,9 +140,13 @@ kubectl -n kube-system rollout resume deployment coredns >/dev/null
 
 # a client that came to the VIP would be refused
 sick=$(another "$(holder)")
+has_expired() { op openssl s_client -connect "$(address "$sick"):6443" </dev/null | openssl x509 -checkend 0 | grep "will expire"; }
+is_valid() { ! has_expired; }
 expire_api "$sick"
+must "an API server shows a certificate that has expired" within 70 has_expired   # 1.20 reads it once a minute
 stops 7 "a certificate that has expired" "$sick: .*certificate .*has expired; run .hactl certs renew"
 restore_api "$sick"
+within 70 is_valid
 
 lab kill w1
 stops 4 "a node that is off" "w1.*(connect|reach|answer)"
