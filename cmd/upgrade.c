@@ -10,6 +10,7 @@ struct upgrade_opts {
 	struct run_drain drain;
 	struct run_upgrade upgrade;
 	const char *check;
+	bool allow_unknown;
 	char *const *operands;
 };
 
@@ -28,12 +29,15 @@ static const struct cli_opt opts[] = {
 		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the Deployment coredns"),
 	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
 		 "upgrade a cluster with one or two control-plane nodes"),
+	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
+		 "upgrade to a release that is newer than this version of hactl knows"),
 	OPT_FLAG(struct upgrade_opts, drain.force, 0, "force",
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct upgrade_opts, drain.delete_local_data, 0, "delete-emptydir-data",
 		 "also evict pods with local data"),
 	OPT_FLAG(struct upgrade_opts, run.dry_run, 'n', "dry-run",
 		 "show what would change on each node; exit status 6 if anything would"),
+	OPT_FLAG(struct upgrade_opts, run.dry_run, 0, "plan", "the same as --dry-run"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -47,6 +51,20 @@ static const char *find_version(const struct run *r)
 	return version && isdigit((unsigned char)version[*version == 'v']) ? version : NULL;
 }
 
+static int check_version(const struct upgrade_opts *o, const char *version, struct err *err)
+{
+	auto_free char *unknown = releases_warning(version);
+
+	if (!releases_is_exact(version) && !o->run.install)
+		return err_set(err, ERR_USAGE, "'%s' does not name a patch release; use a version such "
+			"as %s.0, or --install for the newest one", version + 1, version);
+	if (unknown && !o->allow_unknown)
+		return err_set(err, ERR_USAGE, "this version of hactl does not know what Kubernetes %s "
+			"removes, and you cannot undo an upgrade; install a newer hactl, or use "
+			"--allow-unknown", version);
+	return 0;
+}
+
 static int upgrade(struct run *r, struct err *err)
 {
 	const struct upgrade_opts *o = r->data;
@@ -58,12 +76,7 @@ static int upgrade(struct run *r, struct err *err)
 		return err_set(err, ERR_USAGE, "upgrade: name a version, or set kubernetesVersion "
 			"in %s", r->inv->path);
 	version = releases_text(wanted, err);
-	if (version && !releases_is_exact(version) && !o->run.install) {
-		err_set(err, ERR_USAGE, "'%s' does not name a patch release; use a version such as %s.0, or --install for the newest one",
-			wanted, version);
-		free(TAKE(version));
-	}
-	if (!version) {
+	if (!version || check_version(o, version, err) < 0) {
 		err->kind = *o->operands ? ERR_USAGE : ERR_CONFIG;
 		return -1;
 	}

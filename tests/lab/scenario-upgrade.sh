@@ -208,7 +208,7 @@ stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the ear
 for n in m1 m2 m3; do lab ssh $n "umount $key"; done
 holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after 1
 sed 's/^/      | /' "$W/said" | tail -4
-refuses 6 "mixed versions are named" "w1: would go from v$K8S to v$NEXT" -- hactl upgrade --dry-run "${U[@]}"
+refuses 6 "mixed versions are named" "w1: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
 # ---- interrupted
 holds "it is killed while kubeadm works" killed_when begun_on
