@@ -3,7 +3,8 @@
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade, direct (hosts,
 # networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs),
-# control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts).
+# control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
+# endpoint (its host).
 # kubeadm survives a lost connection: this script follows its output in a file, and
 # kubeadm-follow.sh can do so later. It also holds a lock, so that the next run notices it.
 umask 077
@@ -43,6 +44,13 @@ date +%s >"$dir/started"
 # Limits the time, because the next run waits for this one. kubeadm 1.20 has waited 8 minutes when
 # the machine of another etcd member failed during a join.
 in_time() { timeout -k 10 "$limit" "$@"; }
+
+# kubeadm init keeps a certificate that it finds. It checks its names, but not its addresses, and then waits for minutes.
+has_wrong_certificate() {
+	case $endpoint in *:*) ;; '' | *[!0-9.]*) return 1 ;; esac
+	openssl x509 -in "$pki/apiserver.crt" -noout -checkip "$endpoint" 2>/dev/null | grep -q 'does NOT' &&
+		echo "error: $pki/apiserver.crt is not valid for $endpoint"
+}
 
 # A kubelet 1.20 that has just started may not know its disk yet. It then rejects etcd's pod ("no
 # set of running pods found to reclaim resources: ephemeral-storage") and does not retry: etcd stays
@@ -130,7 +138,7 @@ echo "$id $begin" >"$dir/run" || exit 1
 	(exec 9>&-; watch_kubelet) & # without exec, the shell keeps a copy of the lock
 	watcher=$!
 	case $verb-$part in
-	init-*) in_time kubeadm init --config "$config" --skip-token-print ;;
+	init-*) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
 	join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
 	join-etcd) wait_for_its_disk; in_time kubeadm join phase control-plane-join all --config "$config" ;;
 	upgrade-apply) upgrade apply "$version" --yes "$@" ;;

@@ -276,7 +276,8 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", n->run->kubeadm.etcd_dir }, { "version", version ? version : "" },
 		{ "ignored", ignored }, { "direct", direct }, { "patches", steps_patches(n->run) },
 		{ "external_ca", n->facts.external_ca ? "yes" : "" }, { "control_planes", count },
-		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" }, { NULL, NULL },
+		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },
+		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" }, { NULL, NULL },
 	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
 	const struct remote_cmd cmd = {
