@@ -172,7 +172,7 @@ kubectl -n kube-system rollout resume deployment coredns >/dev/null
 
 # a client that came to the VIP would be refused
 sick=$(another "$(holder)")
-has_expired() { op openssl s_client -connect "$(address "$sick"):6443" </dev/null | openssl x509 -checkend 0 | grep "will expire"; }
+has_expired() { op openssl s_client -connect "$(address "$sick"):6443" </dev/null &>"$W/handshake"; grep "has expired" "$W/handshake"; }
 is_valid() { ! has_expired; }
 expire_api "$sick"
 must "an API server shows a certificate that has expired" within 70 has_expired   # 1.20 reads it once a minute
