@@ -9,7 +9,7 @@ struct upgrade_opts {
 	struct run_opts run;
 	struct run_drain drain;
 	struct run_upgrade upgrade;
-	const char *check;
+	const char *check, *pause_after;
 	bool allow_unknown;
 	char *const *operands;
 };
@@ -23,8 +23,8 @@ static const struct cli_opt opts[] = {
 		"import the container images DIR/*.tar on the nodes"),
 	OPT_STR(struct upgrade_opts, check, 0, "check", "COMMAND",
 		"run COMMAND on this machine first and after each node, and stop if it fails"),
-	OPT_INT(struct upgrade_opts, upgrade.pause_after, 0, "pause-after", "N",
-		"stop after N nodes; the same command continues"),
+	OPT_STR(struct upgrade_opts, pause_after, 0, "pause-after", "first|N",
+		"stop after the first node, or after N nodes; the same command continues"),
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
 		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the Deployment coredns"),
 	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
@@ -89,6 +89,14 @@ static int upgrade(struct run *r, struct err *err)
 	return rc;
 }
 
+/* Returns the number of nodes, or -1 if text is not valid. */
+static int count_nodes(const char *text)
+{
+	if (!strcmp(text, "first"))
+		return 1;
+	return strlen(text) < 6 && !text[strspn(text, "0123456789")] && atoi(text) ? atoi(text) : -1;
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
 	struct upgrade_opts o = *(const struct upgrade_opts *)data;
@@ -96,6 +104,9 @@ static int run(const void *data, char **operands, struct err *err)
 
 	if (o.run.install && o.upgrade.binaries)
 		return err_set(err, ERR_USAGE, "upgrade: use either --install or --binaries");
+	if (o.pause_after && (o.upgrade.pause_after = count_nodes(o.pause_after)) < 0)
+		return err_set(err, ERR_USAGE, "upgrade: --pause-after: '%s' is not valid; use 'first' or a number "
+			"of nodes", o.pause_after);
 	o.operands = operands;
 	return session(&o.run, &s, err);
 }

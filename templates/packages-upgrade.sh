@@ -1,5 +1,5 @@
 # Installs packages of a certain Kubernetes release with the system's package manager.
-# In: names, version (such as v1.34.3). Comes after apt-update.sh, apt-install.sh and fetch.sh.
+# In: names, version (such as v1.34.3). Comes after apt-update.sh, packages.sh and fetch.sh.
 set -eu
 version=${version#v}
 release=${version%.*}
@@ -36,29 +36,20 @@ renew_apt_key() {
 	mv "$key.new" "$key"
 }
 renew_rpm_key() {
-	old=gpg-pubkey-9a296436
-	rpm -q $old --qf '%{description}\n' >"$home/old" && has_ended "$home/old" || return 0
+	old=$(rpm -q gpg-pubkey --qf '%{name}-%{version}-%{release} %{summary}\n' | awk '/isv:kubernetes / { print $1; exit }')
+	rpm -q "$old" --qf '%{description}\n' >"$home/old" 2>&1 && has_ended "$home/old" || return 0
 	fetch_key "$home/old" "$(cat /etc/yum.repos.d/* /etc/zypp/repos.d/* 2>/dev/null | sed -n 's#^gpgkey=\(.*/core:/stable:/v1\..*\)#\1#p' | head -n 1)" || return 0
-	rpm -e $old
+	rpm -e "$old"
 	rpm --import "$home/new"
 }
-list() { for name in $names; do printf "$1 " "$name" "$version"; done; }
 exec 3>&1
-if command -v apt-get; then
+if has apt-get; then
 	renew_apt_key
 	apt_update || : # another source may have failed
-	apt_finish
-	apt_install $(list '%s=%s-*')
-elif command -v dnf; then
+elif has dnf || has zypper; then
 	renew_rpm_key
-	locked= # by a plugin, as apt-mark does with 'hold'
-	! grep -qsv '^ *#' /etc/dnf/plugins/versionlock.list || locked=--disableplugin=versionlock
-	set -- $locked install -y --setopt='disable_excludes=all,*' $(list '%s-%s')
-	dnf "$@" || dnf --refresh "$@" # its lists may be two days old
-elif command -v zypper; then
-	renew_rpm_key
-	zypper --non-interactive install --force $(list '%s=%s')
 else
 	echo "hactl cannot install packages on this system; use --binaries" >&2
 	exit 1
 fi >&2
+{ finish_packages && install_packages "$version" $names; } >&2

@@ -4,8 +4,8 @@
 # settings (the KubeletConfiguration that kubeadm writes to each node).
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
 # that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
-# LEFT' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes, and
-# 'moved DIRECTORY' if etcd's data is not there.
+# LEFT' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
+# 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the manifests that have no patch.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
 written='--pod-infra-container-image=|--container-runtime='
@@ -67,3 +67,6 @@ done
 	while read -r edited file option; do
 		grep -rqsFe "$option" "$patches" </dev/null || echo "$edited $file $option"
 	done
+echo "$diff" | awk -v patches="$(ls "$patches" 2>/dev/null)" '
+	/^--- / { name = $2; gsub(/.*\/|\.yaml$/, "", name); shown = !index(patches, name) }
+	shown && NF { print "diff " $0 }'

@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mask.h"
 #include "cluster/etcd.h"
 #include "cluster/newcomer.h"
 #include "kubeadm/releases.h"
+#include "run/event.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
@@ -48,7 +50,8 @@ static void tell_edit(const struct node *n, const char *component, const char *e
 			"kubeadm file); otherwise use --discard-edits", component, edit);
 }
 
-static void judge(const struct node *n, const char *line)
+/* Returns whether the line is an edit that kubeadm would remove. */
+static bool judge(const struct node *n, const char *line)
 {
 	const struct release *to = releases_get(n->run->opt.upgrade.last);
 	const struct releases_option *gone;
@@ -56,12 +59,14 @@ static void judge(const struct node *n, const char *line)
 	auto_err struct err ignored = ERR_INIT;
 	int needed, left, hours, end = 0;
 
+	if (sscanf(line, "edited %63[^.].yaml %n", name, &end) == 1 && end && is_lost(n, name, line + end)) {
+		tell_edit(n, name, line + end);
+		return true;
+	}
 	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end && (gone = releases_gone(to, "kubelet", name, line + end)))
 		PROBLEM(n, "kubelet-flag-removed", "the kubelet has the option --%s, and Kubernetes 1.%d does not start with it\n"
 			"%s: look in /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and the unit kubelet.service", name, gone->gone,
 			gone->instead);
-	else if (sscanf(line, "edited %63[^.].yaml %n", name, &end) == 1 && end && is_lost(n, name, line + end))
-		tell_edit(n, name, line + end);
 	else if (sscanf(line, "room %d %d", &needed, &left) == 2 && left <= needed)
 		PROBLEM(n, "disk-too-full", "the disk of /etc/kubernetes has %d MB left; copies of etcd's data and of the new release need %d MB\n"
 			"free some space; earlier copies are in /etc/kubernetes/tmp, and 'hactl etcd defrag' shrinks etcd's data", left, needed);
@@ -72,6 +77,27 @@ static void judge(const struct node *n, const char *line)
 			"move the data back, or set etcd.local.dataDir in the ConfigMap kubeadm-config in kube-system", line + 6);
 	else if (!strcmp(line, "unknown") && !n->run->opt.upgrade.discard_edits)
 		tell_unknown(n);
+	return false;
+}
+
+/* lines: the output of upgrade-check.sh, or NULL. A plan shows edited manifests as a diff. */
+static void judge_all(const struct node *n, char *lines)
+{
+	auto_wipe struct buf diff = BUF_INIT;
+	bool edited = false;
+
+	for (char *line; (line = strsep(&lines, "\n"));) {
+		if (!strncmp(line, "diff --- ", 9))
+			buf_printf(&diff, "--- %s:%s\n", n->name, line + 9);
+		else if (!strncmp(line, "diff ", 5))
+			buf_printf(&diff, "%s\n", line + 5);
+		else
+			edited |= judge(n, line);
+	}
+	if (!edited || !diff.len || !n->run->dry_run)
+		return;
+	mask_secrets(diff.data);
+	run_tell(n->run, &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff.data });
 }
 
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
@@ -113,15 +139,12 @@ static int look_node(struct node *n, struct err *err)
 	};
 	const struct remote_cmd cmd = { .script = tmpl_text("upgrade-check.sh"), .vars = vars, .timeout_ms = CHECK_MS };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	char *rest;
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
-	rest = res.out.len ? res.out.data : NULL;
 	pthread_mutex_lock(&n->run->lock);
 	newcomer_check_cgroups(n, n->run->opt.upgrade.last);
-	for (char *line; (line = strsep(&rest, "\n"));)
-		judge(n, line);
+	judge_all(n, res.out.len ? res.out.data : NULL);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;
 }

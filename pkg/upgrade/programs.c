@@ -135,7 +135,7 @@ static int copy_program(struct node *n, const char *name, struct err *err)
 
 static int install_packages(struct node *n, const char *names, struct err *err)
 {
-	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"), tmpl_text("apt-install.sh"), tmpl_text("fetch.sh"),
+	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"), tmpl_text("packages.sh"), tmpl_text("fetch.sh"),
 					  tmpl_text("packages-upgrade.sh"));
 	const struct remote_var vars[] = {
 		{ "names", names }, { "version", n->run->opt.upgrade.version }, { NULL, NULL },
@@ -171,7 +171,7 @@ static int check_finished(struct node *n, struct err *err)
 
 static int finish_packages(struct node *n, struct err *err)
 {
-	auto_free char *script = buf_text("%sapt_finish\n", tmpl_text("apt-install.sh"));
+	auto_free char *script = buf_text("%sfinish_packages\n", tmpl_text("packages.sh"));
 	const struct remote_cmd cmd = { .script = script, .timeout_ms = n->run->inv->timeouts.install_ms, .survives = true };
 
 	return remote_check(n->remote, &cmd, NULL, err);

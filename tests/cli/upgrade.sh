@@ -25,12 +25,13 @@ refused 'binaries/kubeadm: No such file' --binaries binaries --plan --allow-unkn
 refused "'new' is not a Kubernetes version" new
 hactl upgrade new 2>out || [ $? = 2 ] || die "a wrong version on the command line: exit $?"
 refused "binaries/kubeadm: No such file" --binaries binaries v1.34.3
+refused "'0' is not valid; use 'first' or a number" --pause-after 0 v1.34.3
 refused 'either --install or --binaries' --install --binaries . v1.34.3
 refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test
 mkdir -p bin kubernetes/manifests state sources
-for script in programs apt-install packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull newest-patch kubelet-server; do
+for script in programs packages packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull newest-patch kubelet-server; do
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
@@ -124,6 +125,8 @@ printf '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--v=4"}
 [ "$(version=v1.34.3 patches=$work/patches pki= sh upgrade-check | grep edited)" = 'edited kube-apiserver.yaml --profiling=false' ] ||
 	die "$(version=v1.34.3 patches=$work/patches pki= sh upgrade-check)"
 [ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep edited | cut -d ' ' -f 3- | xargs)" = '--v=4 --profiling=false cpu: 100m' ] || die "without patches, an edit is missing"
+[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep -c '^diff -')" = 5 ] || die "the diff is not complete"
+! version=v1.34.3 patches=$work/patches pki= sh upgrade-check | grep '^diff' || die "a patch looks like an edit"
 
 # ---- APIs that go
 printf '%s\n' '    - --advertise-address=fd00::1' '    - --secure-port=6443' >kubernetes/manifests/kube-apiserver.yaml
@@ -210,7 +213,7 @@ sh manifests-restore
 [ "$(ls -A kubernetes/manifests | wc -l)" = 2 ] || die "$(ls -A kubernetes/manifests)"
 
 # ---- packages come from the repository of their minor release
-cat "$templates/apt-update.sh" apt-install "$templates/fetch.sh" packages-upgrade >upgrade-packages
+cat "$templates/apt-update.sh" packages "$templates/fetch.sh" packages-upgrade >upgrade-packages
 # (a source of something else does not answer)
 printf '#!/bin/sh\n[ $1 != showhold ] || { [ $2 != kubelet ] || echo $2; exit; }\n[ $1 != update ] || exit 100\necho "$*" >>%s/installed\n' "$work" | tee bin/apt-get >bin/apt-mark
 chmod +x bin/apt-*
@@ -225,7 +228,7 @@ rm installed
 ! names=kubelet version=v1.34.3 sh upgrade-packages 2>errors && [ "$(cat installed)" = 'hold kubelet' ] || die "$(cat errors installed)"
 cp bin/apt-mark bin/apt-get && cp bin/apt-mark bin/dpkg
 mv begun state/installing && rm installed
-sh -c '. ./apt-install && apt_finish' && [ ! -e state/installing ] || die "the installation is not completed"
+sh -c '. ./packages && finish_packages' && [ ! -e state/installing ] || die "the installation is not completed"
 paste -s installed | grep -q 'configure -a.install .* kubelet=1.34.3-\*.hold kubelet$' || die "$(cat installed)"
 
 # ---- an expired signing key is fetched again
@@ -259,13 +262,23 @@ mkdir rpm
 printf '#!/bin/sh\necho "$*" >>%s/installed\n' "$work" >bin/dnf
 cat >bin/rpm <<'END'
 #!/bin/sh
-case $1 in -q) cat old.asc ;; --import) cp "$2" imported ;; -e) echo "$2" >erased ;; esac
+case "$1 $2" in
+'-q gpg-pubkey') printf '%s\n' 'gpg-pubkey-1 Rocky public key' 'gpg-pubkey-9a296436 isv:kubernetes OBS Project public key' ;;
+'-q gpg-pubkey-9a296436') cat old.asc ;;
+'-q kubelet') printf 'kubelet-1.%s-1.x86_64\n' 34.3 9.1 ;;
+--import*) cp "$2" imported ;;
+-e*) shift && echo "$*" >erased ;;
+esac
 END
 chmod +x bin/dnf bin/rpm
 printf 'baseurl=https://example.org/core:/stable:/v1.33/rpm/\ngpgkey=https://example.org/core:/stable:/v1.33/rpm/repodata/repomd.xml.key\n' >rpm/kubernetes.repo
-sed "s#/etc/yum.repos.d#$work/rpm#g; s#command -v apt-get#false#" upgrade-packages >upgrade-rpms
+sed "s#/etc/yum.repos.d#$work/rpm#g; s#has apt-get#false#" upgrade-packages >upgrade-rpms
 names=kubelet version=v1.34.3 sh upgrade-rpms >out 2>errors || die "$(cat errors)"
 cmp imported published && grep -qx gpg-pubkey-9a296436 erased && grep -q '^install .* kubelet-1.34.3$' installed || die "$(cat out errors installed)"
+# after a power cut, rpm lists both versions
+echo '1.34.3 kubelet kubectl' >state/installing && rm installed
+sed 's#has apt-get#false#; $a finish_packages' packages | sh && [ ! -e state/installing ] || die "the installation is not completed"
+grep -qx -e '--nodeps kubelet-1.9.1-1.x86_64' erased && grep -q ' kubelet-1.34.3 kubectl-1.34.3$' installed || die "$(cat erased installed)"
 gpgconf --kill gpg-agent
 unset GNUPGHOME
 

@@ -81,8 +81,10 @@ async def watch(path, addresses):
         context.load_cert_chain(CLIENT)
     tasks = set()
     with open(path, "w", buffering=1) as log:
+        due = time.time()
         for turn in itertools.count():
             start = time.time()
+            due = max(due + EVERY, start)  # a late round does not delay the next one
             now = [(a, READ) for a in (addresses[:1] if turn % OTHERS else addresses)]
             if CLIENT and not turn % OTHERS:
                 now.append((addresses[0], write(turn)))
@@ -90,7 +92,7 @@ async def watch(path, addresses):
                 task = asyncio.ensure_future(probe(log, start, address, context, text))
                 tasks.add(task)
                 task.add_done_callback(tasks.discard)
-            await asyncio.sleep(max(0, start + EVERY - time.time()))
+            await asyncio.sleep(max(0, due - time.time()))
 
 
 def length(times):

@@ -1,6 +1,7 @@
 #!/bin/bash
-# `upgrade --install` through two minor releases, with real apt and a signed repository on the operator's host. The
-# nodes' copy of its key has expired, their packages are on hold, and the worker loses power while dpkg works.
+# `upgrade --install` through two minor releases, with signed repositories on the operator's host. m1 and w1 have apt and
+# hold their packages, w2 has dnf and excludes them. The nodes' copy of the key has expired, the package managers are
+# locked at first, and each worker loses power while its kubelet is installed.
 export LAB_K8S=1.32.3 LAB_NEXT=1.34.3
 BETWEEN=1.33.4
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -8,60 +9,120 @@ BETWEEN=1.33.4
 cache=${LAB_CACHE:-/var/cache/hactl-lab}
 C=(--config "$W/hactl.yaml")
 U=(--install "${LAB_NEXT%.*}" --allow-outage "${C[@]}")
+SOURCE=http://10.230.255.1/core:/stable:/v${K8S%.*}
 export GNUPGHOME=$W/gnupg
+
+# ---- the repositories
 
 make_key() {
   install -d -m 700 "$GNUPGHOME"
-  gpg --faked-system-time 20240101T000000 --batch --passphrase '' --quick-gen-key lab ed25519 sign 1d && gpg --export >"$W/expired.gpg" &&
+  gpg --faked-system-time 20240101T000000 --batch --passphrase '' --quick-gen-key 'isv:kubernetes lab' rsa2048 sign 1d &&
+    gpg --export --armor >"$W/expired.asc" &&
     gpg --batch --quick-set-expire "$(gpg --with-colons -k | sed -n 's/^fpr:*\([^:]*\).*/\1/p')" 5y
 }
-package() {   # package NAME VERSION; its installation waits while /run/stall-NAME exists
+# A package's installation waits while /run/stall-NAME exists.
+stall() { echo "while [ -e /run/stall-$1 ]; do touch /run/stalled; sleep 1; done"; }
+deb() {   # deb NAME VERSION
   install -D "$cache/$2/bin/$1" "$W/deb/usr/bin/$1" && mkdir -m 755 "$W/deb/DEBIAN"
   printf 'Package: %s\nVersion: %s-1.1\nArchitecture: all\nMaintainer: lab\nDescription: lab\n' "$1" "$2" >"$W/deb/DEBIAN/control"
-  install <(printf '#!/bin/sh\nwhile [ -e /run/stall-%s ]; do touch /run/stalled; sleep 1; done\n' "$1") "$W/deb/DEBIAN/postinst"
+  install <(echo '#!/bin/sh' && stall "$1") "$W/deb/DEBIAN/postinst"
   dpkg-deb -Znone --build "$W/deb" . && rm -r "$W/deb"
 }
-publish() (
-  mkdir -p "$W/www/core:/stable:/v${1%.*}/deb" && cd "$_" || exit
-  package kubeadm "$1" && package kubelet "$1" && package kubectl "$1" && dpkg-scanpackages . >Packages || exit
-  printf 'Date: %s\nSHA256:\n %s %d Packages\n' "$(date -Ru)" "$(sha256sum <Packages | cut -c-64)" "$(wc -c <Packages)" | gpg --clearsign >InRelease
-  gpg --export --armor >Release.key
-)
-repository() { make_key && publish "$K8S" && publish $BETWEEN && publish "$LAB_NEXT" && gpgconf --kill gpg-agent; }
-subscribe() {
-  local image
-  # shellcheck disable=SC2046 # a list of files
-  tar ch /usr/bin/gpg $(ldd /usr/bin/gpg | grep -o '/lib/[^ ]*' | sed 's#^#/usr#') | lab ssh "$1" tar xC / --skip-old-files
-  for image in "$cache/$BETWEEN"/images/*.tar; do lab ssh "$1" ctr -n k8s.io images import - <"$image" || return; done
-  gpg --export | lab ssh "$1" "cat >/etc/apt/keyrings/lab.gpg; rm /etc/apt/sources.list
-    echo 'deb [signed-by=/etc/apt/keyrings/lab.gpg] http://10.230.255.1/core:/stable:/v${K8S%.*}/deb/ /' >/etc/apt/sources.list.d/kubernetes.list
-    apt-get update && apt-get install -y kubeadm kubelet kubectl && apt-mark hold kubeadm kubelet" &&
-    lab ssh "$1" 'cat >/etc/apt/keyrings/lab.gpg' <"$W/expired.gpg"
+rpm() {   # rpm NAME VERSION
+  printf '%s\n' "Name: $1" "Version: $2" 'Release: 1.1' 'License: lab' 'Summary: lab' 'AutoReqProv: no' 'Provides: /bin/sh' \
+    %description lab %install "install -D $cache/$2/bin/$1 %{buildroot}/usr/bin/$1" %post "$(stall "$1")" %files "/usr/bin/$1" >"$W/spec"
+  HOME=$W rpmbuild -bb --quiet -D "_rpmdir $PWD" -D '_binary_payload w0.ufdio' -D '__os_install_post %nil' -D '_build_id_links none' "$W/spec"
 }
-has_packages() { [ "$(lab ssh "$1" "dpkg-query -W -f '\${db:Status-Abbrev}\${Version} ' 'kube*'" | tee /dev/stderr)" = "hi $LAB_NEXT-1.1 ii $LAB_NEXT-1.1 hi $LAB_NEXT-1.1 " ]; }
+publish() (
+  local p
+  mkdir -p "$W/www/core:/stable:/v${1%.*}/"{deb,rpm} && cd "$W/www/core:/stable:/v${1%.*}/deb" || exit
+  for p in kubeadm kubelet kubectl; do deb $p "$1" && (cd ../rpm && rpm $p "$1") || exit; done
+  dpkg-scanpackages . >Packages
+  printf 'Date: %s\nSHA256:\n %s %d Packages\n' "$(date -Ru)" "$(sha256sum <Packages | cut -c-64)" "$(wc -c <Packages)" | gpg --clearsign >InRelease
+  cd ../rpm && HOME=$W rpmsign -D '_gpg_name isv:kubernetes' -D "__gpg $(command -v gpg)" --addsign ./*/*.rpm && createrepo_c . || exit
+  gpg --export --armor | tee ../deb/Release.key >repodata/repomd.xml.key
+)
+repositories() { make_key && publish "$K8S" && publish $BETWEEN && publish "$LAB_NEXT" && gpgconf --kill gpg-agent; }
 
+# ---- the nodes
+
+# equip NODE PACKAGE...: it gets these of Debian's packages, and the images of the release on the way.
+equip() {
+  local node=$1 image
+  shift
+  rm -rf "$W/debs" && mkdir -p "$W/debs/partial"
+  apt-get install -y -qq --download-only --no-install-recommends -o APT::Sandbox::User=root -o Dir::Cache="$W/debs" -o Dir::Cache::archives=. \
+    -o Dir::State::status="$cache/rootfs/var/lib/dpkg/status" "$@" || return
+  (cd "$W/debs" && tar c ./*.deb) | lab ssh "$node" 'cd /var/cache/apt/archives && apt-get install -y -qq --no-install-recommends $(tar xv)' || return
+  for image in "$cache/$BETWEEN"/images/*.tar; do lab ssh "$node" ctr -n k8s.io images import - <"$image" || return; done
+}
+with_apt() {
+  equip "$1" gpg && gpg --export | lab ssh "$1" "cat >/etc/apt/keyrings/lab.gpg; rm /etc/apt/sources.list
+    echo 'deb [signed-by=/etc/apt/keyrings/lab.gpg] $SOURCE/deb/ /' >/etc/apt/sources.list.d/kubernetes.list
+    apt-get update && apt-get install -y kubeadm kubelet kubectl && apt-mark hold kubeadm kubelet" &&
+    gpg --dearmor <"$W/expired.asc" | lab ssh "$1" 'cat >/etc/apt/keyrings/lab.gpg'
+}
+with_dnf() {
+  equip "$1" gpg dnf && lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,yum.repos.d,dnf/vars}
+    echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros; echo 9 >/etc/dnf/vars/releasever
+    printf '%s\n' [kubernetes] name=lab baseurl=$SOURCE/rpm/ gpgcheck=1 gpgkey=$SOURCE/rpm/repodata/repomd.xml.key \
+      'exclude=kubeadm kubelet kubectl' >/etc/yum.repos.d/kubernetes.repo
+    dnf install -y --disableexcludes=all kubeadm kubelet kubectl
+    cat >/root/key; rpm -e gpg-pubkey; rpm --import /root/key" <"$W/expired.asc"
+}
+has_debs() { [ "$(lab ssh "$1" "dpkg-query -W -f '\${db:Status-Abbrev}\${Version} ' 'kube*'" | tee /dev/stderr)" = "hi $LAB_NEXT-1.1 ii $LAB_NEXT-1.1 hi $LAB_NEXT-1.1 " ]; }
+has_rpms() { [ "$(lab ssh "$1" "rpm -V kubeadm kubelet kubectl; rpm -qa --qf '%{version} ' 'kube*'" | tee /dev/stderr)" = "$LAB_NEXT $LAB_NEXT $LAB_NEXT " ]; }
+
+# cut_off NODE: upgrades until its kubelet is being installed. Then the node loses power.
+cut_off() {
+  local run
+  lab ssh "$1" touch /run/stall-kubelet
+  exec_op "$HACTL" upgrade "${U[@]}" </dev/null >"$W/to-$1" 2>&1 &
+  run=$!
+  disown
+  within 600 stalls "$1" $run
+  sed 's/^/      | /' "$W/to-$1"
+  must "the upgrade gets as far as the kubelet of $1" kill -KILL $run
+  lab kill "$1"
+  lab boot "$1"
+}
+stalls() { lab ssh "$1" test -e /run/stalled || ! kill -0 "$2"; }
+
+must "tools for RPMs are installed" "$TOP/.ci/deps" rpm createrepo-c
 must "Kubernetes $BETWEEN is built" env LAB_K8S=$BETWEEN LAB_WAIT=1 "$LAB" build
-fresh 1 1
-must "a repository for each release" repository
+fresh 1 2
+must "repositories for each release" repositories
 exec_op python3 -m http.server -d "$W/www" 80 >/dev/null 2>&1 &
 disown   # it ends with the laboratory
-for n in m1 w1; do must "$n has packages from it" subscribe $n; done
+for n in m1 w1; do must "$n has packages from apt" with_apt $n; done
+must "w2 has packages from dnf" with_dnf w2
+cat >>"$LAB_RUN/kubeadm.yaml" <<K
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+apiServer: {extraArgs: [{name: runtime-config, value: admissionregistration.k8s.io/v1beta1=true}]}
+K
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 
-lab ssh w1 touch /run/stall-kubelet
-exec_op "$HACTL" upgrade "${U[@]}" </dev/null >"$W/first" 2>&1 &
-run=$!
-disown
-stalls() { lab ssh w1 test -e /run/stalled || ! kill -0 $run; }
-within 600 stalls
-sed 's/^/      | /' "$W/first"
-must "the upgrade gets as far as the worker's kubelet" kill -KILL $run
-lab kill w1
-lab boot w1
-holds "the expired key was fetched again" grep 'key .*had expired' "$W/first"
-holds "the control plane went through $BETWEEN" grep "upgraded .* to v$BETWEEN" "$W/first"
+lab ssh m1 kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /apis/admissionregistration.k8s.io/v1beta1/validatingadmissionpolicies &>/dev/null
+refuses 6 "the plan names an API that a client has used and that goes" \
+  'clients have used the API validatingadmissionpolicies.v1beta1.*1\.34' "then the same steps for v$LAB_NEXT" -- hactl upgrade --plan "${U[@]}"
+
+# Both locks end 10 s after a package manager has begun to wait for them.
+lab ssh m1 "systemd-run -q perl -e 'use Fcntl; open F, q(>/var/lib/dpkg/lock-frontend); fcntl F, F_SETLK, \$_ = pack q(s x30), F_WRLCK or die;
+  sleep 1 while system q(pgrep -f ^apt-get.install); sleep 10; system q(pgrep -f ^apt-get.install >/root/waited)'"
+lab ssh w2 "systemd-run -q perl -e 'system qq(echo \$\$ >/var/lib/dnf/rpmdb_lock.pid);
+  sleep 1 while system q(pgrep -x dnf); sleep 10; system q(pgrep -x dnf >/root/waited)'"
+cut_off w1
+for n in m1 w2; do holds "$n has waited for the lock of its packages" lab ssh $n test -s /root/waited; done
+for n in m1 w1 w2; do holds "$n has fetched the expired key again" grep -E "^(.*, )?${n}[,:].*key .*had expired" "$W/to-w1"; done
+holds "the control plane went through $BETWEEN" grep "upgraded .* to v$BETWEEN" "$W/to-w1"
+cut_off w2
 holds "after a power cut, the same command finishes" hactl upgrade "${U[@]}"
 sed 's/^/      | /' "$W/said"
-for n in m1 w1; do holds "$n has all packages of $LAB_NEXT, on hold as before" has_packages $n; done
-holds "the worker's kubelet skipped $BETWEEN" lab ssh w1 "! grep 'kubelet.* $BETWEEN' /var/log/dpkg.log"
+for n in m1 w1; do holds "$n has all packages of $LAB_NEXT, on hold as before" has_debs $n; done
+holds "w2 has all packages of $LAB_NEXT, and no others" has_rpms w2
+holds "the workers' kubelets skipped $BETWEEN" lab ssh w1 "! grep 'kubelet.* $BETWEEN' /var/log/dpkg.log"
 holds "status finds the cluster healthy" within 60 hactl status "${C[@]}"
+refuses 1 "the plan for a release that needs cgroup v2 names the nodes" 'w2.*cgroup v1' -- \
+  hactl upgrade --plan v1.35.0 --binaries "$cache/$LAB_NEXT/bin" --allow-outage "${C[@]}"

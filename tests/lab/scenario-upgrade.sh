@@ -48,6 +48,8 @@ image=$(lab ssh w1 "ctr -n k8s.io images ls -q" | grep -m1 'pause:')
 refuses 6 "a dry run shows what would change" 'm1.*: would upgrade the control plane' 'w1.*: would upgrade the kubelet' -- hactl upgrade --dry-run "${U[@]}"
 refuses 3 "a minor release cannot be left out" 'upgrade to a release of v1\.[0-9]+ first' -- hactl upgrade v1.36.0 "${C[@]}"
 refuses 1 "nodes without the new kubeadm are named" "m2.*: kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" "${C[@]}"
+sed "\$a kubernetesVersion: v$NEXT" "$W/hactl.yaml" >"$W/next.yaml"
+refuses 6 "apply does not upgrade, and names the command that does" "run 'hactl upgrade v$NEXT'" -- hactl apply --config "$W/next.yaml"
 
 watch
 from=$(now)
@@ -78,6 +80,7 @@ fi
 
 lab ssh m2 "cp /etc/kubernetes/manifests/kube-scheduler.yaml /root; sed -i 's/^\( *\)- --leader-elect=true/&\n\1- --v=3/' /etc/kubernetes/manifests/kube-scheduler.yaml"
 stops 1 "a manifest that was edited by hand" "m2: the manifest of kube-scheduler was edited, .*--v=3"
+refuses 1 "which the plan shows as a diff" '^ *--- m2:/etc/kubernetes/manifests/kube-scheduler' '^ *- +- --v=3' -- hactl upgrade --plan "${U[@]}"
 lab ssh m2 "mv /root/kube-scheduler.yaml /etc/kubernetes/manifests/"
 
 etcd() { lab ssh m1 "cd /etc/kubernetes/pki/etcd && ETCDCTL_API=3 etcdctl --cacert ca.crt --cert server.crt --key server.key $*"; }
@@ -206,8 +209,9 @@ key=/etc/kubernetes/pki/etcd/server.key
 for n in m1 m2 m3; do lab ssh $n "mount --bind -o ro $key $key"; done
 stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only"
 for n in m1 m2 m3; do lab ssh $n "umount $key"; done
-holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after 1
+holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after first
 sed 's/^/      | /' "$W/said" | tail -4
+refuses 0 "status names the nodes that are left" "w1, w2: not completely upgraded to v$NEXT" -- hactl status "${C[@]}"
 refuses 6 "mixed versions are named" "w1: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
 # ---- interrupted
@@ -215,6 +219,8 @@ holds "it is killed while kubeadm works" killed_when begun_on
 lab kill "$node"
 lab boot "$node"
 within 60 lab ssh "$node" true
+refuses 5 "it stops after a node when --check fails there" "m[123]: .*--check.*the shop is down" -- \
+  hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
 kills 5 6 7 8 9 10
 
 for n in w1 w2; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
