@@ -58,6 +58,9 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 	if (!releases_is_exact(version) && !o->run.install)
 		return err_set(err, ERR_USAGE, "'%s' does not name a patch release; use a version such "
 			"as %s.0, or --install for the newest one", version + 1, version);
+	if (o->run.install && version[strspn(version, "v0123456789.")])
+		return err_set(err, ERR_USAGE, "--install needs a version without a suffix; use %.*s",
+			       (int)strspn(version, "v0123456789."), version);
 	if (unknown && !o->allow_unknown)
 		return err_set(err, ERR_USAGE, "this version of hactl does not know what Kubernetes %s "
 			"removes, and you cannot undo an upgrade; install a newer hactl, or use "
@@ -116,9 +119,9 @@ const struct cli_cmd cmd_upgrade = {
 	.summary = "upgrade Kubernetes without an outage",
 	.description =
 		"Saves a snapshot of etcd on this machine. Then upgrades the control-plane nodes with kubeadm, the one "
-		"with the VIP last, and then all kubelets. One node at a time: before kubeadm starts, the node hands over "
-		"etcd's leadership and, without HAProxy, the VIP. Nodes are drained for a new minor release and, before 1.31, "
-		"for any release. Without VERSION, takes "
+		"with the VIP last, and the kubelets. One node at a time: before kubeadm starts, the node hands over "
+		"etcd's leadership and, without HAProxy, the VIP. Nodes are drained for a new minor release. Before 1.31, they "
+		"are also drained for a patch release, if another node can run their pods. Without VERSION, takes "
 		"kubernetesVersion from hactl.yaml.\n\n"
 		"Kubernetes is upgraded through every minor release: from 1.33 to 1.34, then to 1.35. With "
 		"--install, one command does that: all control planes first, and the kubelets as rarely as possible. "

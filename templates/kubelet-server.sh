@@ -8,5 +8,5 @@ elif [ ! -s "$own" ]; then
 	mkdir -p -m 700 "${own%/*}" && sed -n 's/^ *server: *//p' "$conf" >"$own" || exit
 fi
 umask 077
-sed "s#^\( *server: \).*#\1$server#" "$conf" >"$conf.hactl" && mv "$conf.hactl" "$conf" || exit
+sed "s#^\( *server: \).*#\1$server#" "$conf" >"$conf.hactl" && sync "$conf.hactl" "$own" && mv "$conf.hactl" "$conf" || exit
 [ "$(cat "$own")" != "$server" ] || rm -f "$own"

@@ -5,7 +5,7 @@ version=${version#v}
 release=${version%.*}
 # Each minor release has a repository of its own.
 for f in /etc/apt/sources.list.d/* /etc/yum.repos.d/* /etc/zypp/repos.d/*; do
-	! grep -qs '/core:/stable:/v1\.' "$f" || sed -i "s#\(/core:/stable:/v\)1\.[0-9]*/#\1$release/#" "$f"
+	! grep -qs '/core:/stable:/v1\.' "$f" || { sed -i "s#\(/core:/stable:/v\)1\.[0-9]*/#\1$release/#" "$f" && sync "$f"; }
 done
 # The repository's signing key ends every few years, and is then published again with a later date. No package manager
 # fetches it.
@@ -21,6 +21,7 @@ fetch_key() {
 		echo "$2 is not the key that signed Kubernetes' packages before" >&2
 		exit 1
 	}
+	! has_ended "$home/new" || { echo "the signing key of Kubernetes' packages has expired, also at $2" >&2; return 1; }
 	echo "the signing key of Kubernetes' packages had expired, and was fetched again" >&3
 }
 renew_apt_key() {
@@ -33,6 +34,7 @@ renew_apt_key() {
 	*) gpg --homedir "$home" --batch --dearmor <"$home/new" >"$key.new" ;;
 	esac
 	chmod 644 "$key.new" # apt reads it as another user
+	sync "$key.new"
 	mv "$key.new" "$key"
 }
 renew_rpm_key() {

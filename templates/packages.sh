@@ -16,7 +16,11 @@ with_dnf() {
 	locked= # by a plugin, as apt-mark does with 'hold'
 	! grep -qsv '^ *#' /etc/dnf/plugins/versionlock.list || locked=--disableplugin=versionlock
 	set -- $locked install -y --setopt='disable_excludes=all,*' $(list '%s-%s')
-	dnf "$@" || dnf --refresh "$@" # its lists may be two days old
+	for try in $(seq 120); do # dnf 5 does not wait for another one
+		said=$(dnf "$@" 2>&1) && return
+		case $said in *'transaction lock'*) sleep 5 ;; *) break ;; esac
+	done
+	dnf --refresh "$@" # its lists may be two days old
 }
 # complete [OPTION of apt]
 complete() {

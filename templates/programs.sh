@@ -8,7 +8,7 @@ version_of() {
 	case $name in
 	kubeadm) "$1" version -o short ;;
 	kubelet) "$1" --version | sed 's/.* //' ;;
-	*) echo "$version" ;;
+	kubectl) "$1" version --client -o yaml | sed -n 's/^ *gitVersion: //p' ;;
 	esac
 }
 prepare() {
@@ -16,7 +16,7 @@ prepare() {
 	cat "$pieces"/* >"$new.part"
 	chmod 755 "$new.part"
 	has=$(version_of "$new.part")
-	[ "${has%%+*}" = "$version" ] || { echo "the new $name is $has, not $version" >&2; exit 1; }
+	[ "${has%%+*}" = "$version" ] || { echo "the new $name is ${has:-not a program}, not $version" >&2; exit 1; }
 	sync "$new.part" 2>/dev/null || :
 	mv -f "$new.part" "$new"
 	rm -rf "$pieces"

@@ -4,7 +4,7 @@
 # settings (the KubeletConfiguration that kubeadm writes to each node).
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
 # that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
-# LEFT' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
+# LEFT DIRECTORY' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
 # 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the manifests that have no patch.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
@@ -16,18 +16,27 @@ written='--pod-infra-container-image=|--container-runtime='
 
 # Both are YAML, but a user may have written one of them: 5m is 5m0s.
 plain() { sed "s/ #.*//; s/[\"']//g; s/^[- ]*//; s/:  */: /; s/ *\$//; s/\([hm]\)0s\$/\1/; s/h0m\$/h/"; }
+# Prints each line with its parents, as in 'authentication.anonymous.enabled: true'.
+with_parents() {
+	awk '{ sub(/ *(#.*)?$/, ""); match($0, /^[- ]*/); while (n && depth[n] >= RLENGTH) n--; $0 = parents[n] substr($0, RLENGTH + 1) }
+		sub(/:$/, ".") { depth[++n] = RLENGTH; parents[n] = $0; next } NF'
+}
 [ -z "$settings" ] || ls "$patches"/kubeletconfiguration* >/dev/null 2>&1 || {
-	own=$(plain </var/lib/kubelet/config.yaml | grep -vxFe "$(echo "$settings" | plain)" |
-		grep -vE '^(resolvConf|containerRuntimeEndpoint):|:$|: (0s?|\{\}|null)$' | paste -sd ' ')
+	# kubeadm writes a zero for some fields that are not set
+	own=$({ echo "$settings" | with_parents && echo @node && with_parents </var/lib/kubelet/config.yaml; } | plain | awk '
+		$1 == "@node" { node = 1; next }
+		!node { has[$0]; sets[$1]; next }
+		$0 in has || /^(resolvConf|containerRuntimeEndpoint):/ || (/: (0s?|\{\}|null)$/ && !($1 in sets)) { next } 1' | paste -sd ' ')
 	[ -z "$own" ] || echo "edited kubelet.yaml $own"
 }
 
 # kubeadm copies etcd's data before it upgrades etcd.
 [ -f /etc/kubernetes/manifests/etcd.yaml ] || etcd=
 [ ! -s /var/lib/hactl/upgrade/imported ] || extra=0 # copied by an earlier run
-[ "$(stat -c %d /etc/kubernetes)" = "$(stat -c %d /var/lib)" ] || extra=0
+room() { echo "room ${extra:-0} $(df -mP "$1" | awk 'END { print $4 }') $1"; }
+[ "$(stat -c %d /etc/kubernetes)" = "$(stat -c %d /var/lib)" ] || { room /var/lib && extra=0; }
 [ ! -d "$etcd" ] || extra=$((extra + $(du -smL "$etcd" | cut -f 1)))
-echo "room ${extra:-0} $(df -mP /etc/kubernetes | awk 'END { print $4 }')"
+room /etc/kubernetes
 
 # Guides to a restore by hand let the manifest point at another directory.
 [ -z "$etcd" ] || grep -qs hostPath "$patches"/etcd* ||
@@ -54,7 +63,7 @@ done
 [ $kubeadm != newer ] || { only_options=yes && diff=$(compare kubeadm) || echo unknown; }
 {
 	sed -n 's/^ *- --/edited etcd.yaml --/p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | grep -vE -e "--data-dir=${etcd:-.*}/?\$" -e '--(name|snapshot-count=10000$|client-cert-auth)' \
-		-e '--(peer-)?(trusted-ca|cert|key)-file|--peer-client-cert-auth|--initial-|--(advertise|listen)-(client|peer)-urls' \
+		-e '--(peer-)?(trusted-ca|cert|key)-file|--peer-client-cert-auth|--initial-(advertise|cluster)|--(advertise|listen)-(client|peer)-urls=[^,]*(,[^,]*)?$' \
 		-e '--listen-metrics-urls=http://(127.0.0.1|\[::1\]):2381$|--(experimental-)?(initial-corrupt-check|watch-progress-notify)|InitialCorruptCheck'
 	echo "$diff" | awk -v patches="$(ls "$patches" 2>/dev/null)" -v only_options=$only_options '
 		/^--- / { sub(".*/", "", $2); file = $2; next }

@@ -85,18 +85,20 @@ static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
 	int64_t end_ms = clock_ms();
 	struct probe_counts counts;
 
-	if (!p)
-		return;
-	probe_read(p, since_ms, &log);
+	if (p)
+		probe_read(p, since_ms, &log);
 	probe_close(p);
 	counts = probe_count(&log, 0, since_ms, end_ms);
-	if (counts.requests == counts.failed)
-		return; /* it does not answer this machine, which says nothing about others */
+	if (counts.requests == counts.failed) { /* which says nothing about other clients */
+		if (r->changed)
+			run_note(&r->all, "this machine does not reach the endpoint, so outages were not measured");
+		return;
+	}
 	probe_outages(&log, since_ms, end_ms, PROBE_GONE, &gone);
 	probe_outages(&log, since_ms, end_ms, PROBE_SILENT, &silent);
 	if (silent.longest_ms < SILENT_MS)
 		silent.longest_ms = 0;
-	r->api_gone_ms = (int)(silent.longest_ms + gone.sum_ms);
+	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) + (int)(silent.longest_ms + gone.sum_ms);
 	if (silent.longest_ms)
 		run_note(&r->all, "no API server answered this machine for %d ms", (int)silent.longest_ms);
 	if (gone.sum_ms)
@@ -217,22 +219,22 @@ int round_run_check(struct node *n, struct err *err)
 	return n->run->opt.check ? run_step(n, &check, err) : 0;
 }
 
-/* Works on at most *left nodes, unless that is 0. Returns 1 if there may be more. */
+/* Counts *left down to -1, unless it is 0. Returns 1 if a node needs work after that. */
 static int go_round(struct run *r, const struct round *round, int *left, struct err *err)
 {
 	size_t n = 0;
 	struct place *list = order(r, &n);
-	bool paused = false;
-	int todo = 0;
+	int rc = 0;
 
-	for (size_t i = 0; i < n && todo >= 0 && !paused; i++) {
-		todo = work_on(list[i].node, round, err);
-		if (todo > 0 && round_run_check(list[i].node, err) < 0)
-			todo = -1;
-		paused = todo > 0 && *left && !--*left;
+	for (size_t i = 0; i < n && !rc; i++) {
+		int todo = *left < 0 ? run_rehearse(list[i].node, round->work, err) : work_on(list[i].node, round, err);
+
+		rc = todo <= 0 ? todo : *left < 0 ? 1 : round_run_check(list[i].node, err);
+		if (todo > 0 && *left > 0 && !--*left)
+			*left = -1;
 	}
 	free(list);
-	return todo < 0 ? -1 : paused;
+	return rc;
 }
 
 static int rehearse_all(struct run *r, const struct round *round, struct err *err)

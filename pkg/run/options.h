@@ -20,7 +20,7 @@ struct run_upgrade {
 	const char *binaries, *images; /* local directories to copy to the nodes; or NULL */
 	bool allow_outage;             /* also if the API cannot stay reachable */
 	bool discard_edits;            /* of manifests on the nodes */
-	int pause_after;               /* stop after so many nodes; 0 means never */
+	int pause_after;               /* stop after so many nodes; 0 means never, -1 now */
 };
 
 struct run_options {

@@ -43,7 +43,7 @@ struct run {
 	struct strs pki_names;       /* shared by control-plane nodes, relative to certificates_dir */
 
 	bool changed, would_change;  /* results */
-	int api_gone_ms;             /* during planned work; -1 if there was none */
+	int api_gone_ms;             /* during planned work; -1 if it was not measured */
 	int unapplied;               /* settings that the cluster did not get */
 	bool release_warned;         /* that a node's kubeadm is newer than hactl supports */
 	bool untrusted;              /* a host key was refused: do nothing on any node */

@@ -5,6 +5,7 @@
 
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
+#include "round/round.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
 
@@ -130,10 +131,10 @@ static int check_outage(struct run *r, struct err *err)
 	return 0;
 }
 
-static bool any_was_begun(const struct run *r)
+static bool any_was_interrupted(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].remote && *r->nodes[i].facts.upgrading)
+		if (upgrade_was_interrupted(&r->nodes[i]))
 			return true;
 	return false;
 }
@@ -141,7 +142,7 @@ static bool any_was_begun(const struct run *r)
 static int look_health(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll = run_poll(r, any_was_begun(r) ? START_MS : HEALTHY_MS, 1000);
+	struct clock_poll poll = run_poll(r, any_was_interrupted(r) ? START_MS : HEALTHY_MS, 1000);
 
 	if (upgrade_check_learners(r, err) < 0)
 		return -1;
@@ -273,7 +274,7 @@ static int look_plan(struct node *all, struct err *err)
 	r->opt.force = r->opt.upgrade.allow_outage; /* for round_each() */
 	for (size_t i = 0; i < r->n; i++)
 		tell_versions(&r->nodes[i]);
-	return tell_problems(r, err);
+	return 0;
 }
 
 /* ---- with the new images ---- */
@@ -301,6 +302,8 @@ static int look_options(struct node *n, struct err *err)
 	if (list_options(n->run, &options, err) < 0 ||
 	    cluster_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors, err) < 0)
 		return -1;
+	if (options.n && !errors.n)
+		run_todo(n, "would try the cluster's options and feature gates with the new images");
 	for (size_t i = 0; i < errors.n; i++)
 		PROBLEM(&n->run->all, "option-unknown", "the new release does not start with the cluster's options: %s\n"
 			"remove it from the ConfigMap kubeadm-config (kubelet: kubelet-config) in kube-system, and use --discard-edits", errors.v[i]);
@@ -323,7 +326,11 @@ int upgrade_check(struct run *r, struct err *err)
 		.name = "plan", .doing = "planning the upgrade", .check = look_plan,
 	};
 
-	if (run_step(&r->all, &health, err) < 0 || run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0)
+	if (run_step(&r->all, &health, err) < 0)
 		return -1;
-	return run_step(&r->all, &plan, err);
+	if (run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 || run_step(&r->all, &plan, err) < 0) {
+		problem_tell(r);
+		return -1;
+	}
+	return round_check_drain(r, upgrade_will_drain, err) < 0 ? -1 : tell_problems(r, err);
 }

@@ -31,9 +31,12 @@ static bool is_lost(const struct node *n, const char *component, const char *lin
 
 static void tell_unknown(const struct node *n)
 {
-	PROBLEM(n, "manifests-not-compared", "kubeadm %s cannot tell whether manifests of %s were edited, and would remove such edits\n"
-		"run 'kubeadm upgrade diff' on the node to see why; if no one has edited them, use --discard-edits", n->facts.kubeadm_text,
-		n->facts.control_plane);
+	if (n->run->opt.upgrade.discard_edits)
+		run_warn(n, "cannot compare the manifests, so they may lose edits (--discard-edits)");
+	else
+		PROBLEM(n, "manifests-not-compared", "kubeadm %s cannot tell whether manifests of %s were edited, and would remove such edits\n"
+			"run 'kubeadm upgrade diff' on the node to see why; if no one has edited them, use --discard-edits", n->facts.kubeadm_text,
+			n->facts.control_plane);
 }
 
 static void tell_edit(const struct node *n, const char *component, const char *edit)
@@ -67,15 +70,15 @@ static bool judge(const struct node *n, const char *line)
 		PROBLEM(n, "kubelet-flag-removed", "the kubelet has the option --%s, and Kubernetes 1.%d does not start with it\n"
 			"%s: look in /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and the unit kubelet.service", name, gone->gone,
 			gone->instead);
-	else if (sscanf(line, "room %d %d", &needed, &left) == 2 && left <= needed)
-		PROBLEM(n, "disk-too-full", "the disk of /etc/kubernetes has %d MB left; copies of etcd's data and of the new release need %d MB\n"
-			"free some space; earlier copies are in /etc/kubernetes/tmp, and 'hactl etcd defrag' shrinks etcd's data", left, needed);
+	else if (sscanf(line, "room %d %d %63s", &needed, &left, name) == 3 && left <= needed)
+		PROBLEM(n, "disk-too-full", "the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
+			"free some space; copies of etcd's data are in /etc/kubernetes/tmp, and 'hactl etcd defrag' shrinks it", name, left, needed);
 	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
 		run_warn(n, "in the last %d h, clients have used the API %s, which Kubernetes %s does not have; the audit log names them", hours, line + end, name);
 	else if (!strncmp(line, "moved ", 6))
 		PROBLEM(n, "etcd-data-moved", "kubeadm would start etcd with the data in %s, but its manifest names another directory\n"
 			"move the data back, or set etcd.local.dataDir in the ConfigMap kubeadm-config in kube-system", line + 6);
-	else if (!strcmp(line, "unknown") && !n->run->opt.upgrade.discard_edits)
+	else if (!strcmp(line, "unknown"))
 		tell_unknown(n);
 	return false;
 }
@@ -126,12 +129,13 @@ static int look_node(struct node *n, struct err *err)
 {
 	bool matters = n->inv->control_plane && !*n->facts.upgrading;
 	auto_buf struct buf settings = BUF_INIT;
+	int size_mb = programs_size_mb(n->run, err);
 	char extra[16];
 
 	/* on the others, kubeadm does not write them again */
-	if (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0)
+	if (size_mb < 0 || (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
 		return -1;
-	snprintf(extra, sizeof(extra), "%d", programs_size_mb(n->run));
+	snprintf(extra, sizeof(extra), "%d", size_mb);
 	const struct remote_var vars[] = {
 		{ "version", matters ? n->facts.control_plane : "" }, { "patches", steps_patches(n->run) },
 		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", find_etcd_dir(n) },

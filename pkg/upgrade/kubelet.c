@@ -167,7 +167,8 @@ static int upgrade_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd clean = { .script = "rm -rf /var/lib/hactl/upgrade; systemctl daemon-reload" };
 
-	if (drop_flags(n, err) < 0 || programs_install(n, "kubelet kubectl", err) < 0 || look_installed(n, err) < 0 ||
+	/* kubectl comes first, because a node that has the new kubelet after a power cut is complete */
+	if (drop_flags(n, err) < 0 || programs_install(n, "kubectl kubelet", err) < 0 || look_installed(n, err) < 0 ||
 	    remote_check(n->remote, &clean, NULL, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {

@@ -42,11 +42,15 @@ static int open_source(const char *path, struct source *s, struct err *err)
 {
 	struct stat st;
 
-	*s = (struct source){ .fd = open(path, O_RDONLY | O_CLOEXEC) };
+	*s = (struct source){ .fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) };
 	if (s->fd < 0 || fstat(s->fd, &st) < 0)
 		return err_errno(err, "%s", path);
+	if (!S_ISREG(st.st_mode) || !st.st_size)
+		return err_set(err, ERR_USAGE, "%s is %s", path, S_ISREG(st.st_mode) ? "empty" : "not a file");
 	s->size = st.st_size;
 	s->id = buf_text("%s-%lld-%lld", strrchr(path, '/') + 1, (long long)st.st_size, (long long)st.st_mtime);
+	for (char *c = s->id; (c = strpbrk(c, " \t\n"));) /* scripts read it as one word */
+		*c = '_';
 	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime); /* a new download has the same id */
 	return 0;
 }
@@ -232,9 +236,12 @@ int programs_provide(struct node *n, struct err *err)
 static int list_images(const struct run *r, glob_t *found, struct err *err)
 {
 	const char *dir = r->opt.upgrade.images;
-	auto_free char *pattern = buf_text("%s/*.tar", dir);
+	auto_buf struct buf pattern = BUF_INIT;
 
-	if (glob(pattern, 0, NULL, found) == 0)
+	for (const char *c = dir; *c; c++)
+		buf_printf(&pattern, "%s%c", is_any_of(*c, "*?[\\") ? "\\" : "", *c);
+	buf_puts(&pattern, "/*.tar");
+	if (glob(pattern.data, 0, NULL, found) == 0)
 		return 0;
 	return err_set(err, ERR_USAGE, "--images: %s has no *.tar files", dir);
 }
@@ -294,24 +301,6 @@ static int check_images(struct node *n, struct err *err)
 static int import_images(struct node *n, struct err *err)
 {
 	return each_image(n, import, err) < 0 ? -1 : 0;
-}
-
-int programs_size_mb(const struct run *r)
-{
-	AUTO(globfree) glob_t found = { 0 };
-	auto_err struct err ignored = ERR_INIT;
-	struct stat st;
-	off_t size = r->opt.install ? PACKAGES_MB << 20 : 0;
-
-	for (size_t i = 0; i < PROGRAMS && r->opt.upgrade.binaries; i++) {
-		auto_free char *path = buf_text("%s/%s", r->opt.upgrade.binaries, programs[i]);
-
-		size += stat(path, &st) == 0 ? st.st_size : 0;
-	}
-	if (r->opt.upgrade.images && list_images(r, &found, &ignored) == 0)
-		for (size_t i = 0; i < found.gl_pathc; i++)
-			size += stat(found.gl_pathv[i], &st) == 0 ? 3 * st.st_size : 0; /* compressed, unpacked, and the copy */
-	return (int)(size >> 20);
 }
 
 int programs_import(struct node *n, struct err *err)
@@ -378,23 +367,32 @@ int programs_pull(struct node *n, struct err *err)
 
 /* ---- this machine ---- */
 
-static int check_binaries(const char *dir, struct err *err)
+static int add_size(const char *option, const char *path, int copies, off_t *sum, struct err *err)
 {
-	for (size_t i = 0; i < PROGRAMS; i++) {
-		auto_free char *path = buf_text("%s/%s", dir, programs[i]);
+	AUTO(release_source) struct source s = { .fd = -1 };
 
-		if (access(path, R_OK) < 0)
-			return err_errno(err, "--binaries: %s", path);
-	}
+	if (open_source(path, &s, err) < 0)
+		return err_wrap(err, "%s", option);
+	*sum += copies * s.size;
 	return 0;
 }
 
-int programs_check(const struct run *r, struct err *err)
+int programs_size_mb(const struct run *r, struct err *err)
 {
 	const struct run_upgrade *u = &r->opt.upgrade;
 	AUTO(globfree) glob_t found = { 0 };
+	off_t size = r->opt.install ? PACKAGES_MB << 20 : 0;
 
-	if (u->binaries && check_binaries(u->binaries, err) < 0)
+	for (size_t i = 0; i < PROGRAMS && u->binaries; i++) {
+		auto_free char *path = buf_text("%s/%s", u->binaries, programs[i]);
+
+		if (add_size("--binaries", path, 1, &size, err) < 0)
+			return -1;
+	}
+	if (u->images && list_images(r, &found, err) < 0)
 		return -1;
-	return u->images ? list_images(r, &found, err) : 0;
+	for (size_t i = 0; i < found.gl_pathc; i++) /* compressed, unpacked, and the copy */
+		if (add_size("--images", found.gl_pathv[i], 3, &size, err) < 0)
+			return -1;
+	return (int)(size >> 20);
 }

@@ -8,20 +8,39 @@
 #include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
 
-int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
+/* Lists the patch releases of a minor one that the nodes can install, the newest first. */
+static int list_patches(struct run *r, const char *version, struct strs *out, struct err *err)
 {
-	const struct remote_var vars[] = { { "release", label + 1 }, { NULL, NULL } };
-	auto_free char *script = buf_text("%s%s", tmpl_text("fetch.sh"), tmpl_text("newest-patch.sh"));
+	auto_free char *release = buf_text("1.%d", atoi(version + strlen("v1.")));
+	const struct remote_var vars[] = { { "release", release }, { NULL, NULL } };
+	auto_free char *script = buf_text("%s%s", tmpl_text("fetch.sh"), tmpl_text("list-patches.sh"));
 	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = r->inv->timeouts.install_ms };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 	char found[31];
+	int len;
 
 	if (remote_check(r->now->seed->remote, &cmd, &res, err) < 0)
 		return err_wrap(err, "%s", r->now->seed->name);
-	if (sscanf(buf_str(&res.out), "%30s", found) != 1 || releases_check(found, &ignored) < 0)
-		return err_set(err, ERR_FAILED, "%s: its package source has no kubeadm %s", r->now->seed->name, label);
-	snprintf(version, 32, "v%s", found);
+	for (const char *at = buf_str(&res.out); sscanf(at, "%30s%n", found, &len) == 1; at += len)
+		if (releases_check(found, &ignored) == 0)
+			strs_printf(out, "v%s", found);
+	return out->n ? 0 : err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s", r->now->seed->name, release);
+}
+
+int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
+{
+	auto_strs struct strs patches = STRS_INIT;
+	auto_err struct err unread = ERR_INIT; /* the package manager may read a source that hactl cannot */
+	bool exact = releases_is_exact(label);
+
+	if (!exact && list_patches(r, label, &patches, err) < 0)
+		return -1;
+	if (exact && r->opt.install && !upgrade_has_begun(r) && list_patches(r, label, &patches, &unread) == 0 &&
+	    !strs_has(&patches, label))
+		return err_set(err, ERR_FAILED, "%s: its package source has no kubeadm %s; use one that it has, such as %s",
+			       r->now->seed->name, label, patches.v[0]);
+	snprintf(version, 32, "%s", exact ? label : patches.v[0]);
 	return 0;
 }
 

@@ -73,7 +73,7 @@ static int do_control_plane(struct node *n, struct err *err)
 
 /* ---- what an interrupted upgrade left ---- */
 
-static bool was_begun(const struct node *n)
+bool upgrade_was_interrupted(const struct node *n)
 {
 	return n->remote && *n->facts.upgrading;
 }
@@ -126,7 +126,7 @@ static int open_cluster(struct run *r, struct err *err)
 	if (node_connect_all(r, err) < 0)
 		return tell_absent(r);
 	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
-	    run_each(r, was_begun, 0, settle, err) < 0 || cluster_find(r, err) < 0)
+	    run_each(r, upgrade_was_interrupted, 0, settle, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
 }
@@ -158,15 +158,18 @@ static int choose_targets(struct run *r, bool kubelets, struct err *err)
 	return left;
 }
 
+/* A worker whose kubelet skips this release still runs its kube-proxy. */
 static int provide(struct node *n, struct err *err)
 {
-	return programs_provide(n, err) < 0 || programs_import(n, err) < 0 ? -1 : programs_pull(n, err);
+	if (n->target && programs_provide(n, err) < 0)
+		return -1;
+	return programs_import(n, err) < 0 ? -1 : programs_pull(n, err);
 }
 
 bool upgrade_has_begun(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && (was_begun(&r->nodes[i]) || upgrade_is_at(r->nodes[i].facts.control_plane, r)))
+		if (r->nodes[i].inv->control_plane && (upgrade_was_interrupted(&r->nodes[i]) || upgrade_is_at(r->nodes[i].facts.control_plane, r)))
 			return true;
 	return false;
 }
@@ -198,7 +201,7 @@ static void tell_end(struct run *r, int nodes, int64_t ms)
 }
 
 /* Returns 1 if it paused. */
-static int upgrade_to(struct run *r, bool first, bool with_kubelets, struct err *err)
+static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 {
 	const struct round control_planes = { .work = do_control_plane, .next = with_kubelets ? &upgrade_kubelets : NULL,
 					      .overlaps = with_kubelets && upgrade_can_overlap(r) };
@@ -207,14 +210,16 @@ static int upgrade_to(struct run *r, bool first, bool with_kubelets, struct err 
 
 	if (n <= 0)
 		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err); /* it may have failed after the last node */
-	if (upgrade_check(r, err) < 0 || round_check_drain(r, upgrade_will_drain, err) < 0)
+	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
+		return 1;
+	if (upgrade_check(r, err) < 0)
 		return -1;
-	if (first && r->kubeadm.external_etcd && !upgrade_has_begun(r))
+	if (r->kubeadm.external_etcd && !upgrade_has_begun(r))
 		run_warn(&r->all, "etcd is external, so hactl saves no snapshot of it");
-	else if (first && !upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
+	else if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
 	/* several copies would not be faster, because they all come from here, and would disturb the API servers */
-	if (run_each(r, run_target, r->opt.upgrade.binaries || r->opt.upgrade.images ? 1 : INSTALLS, provide, err) < 0)
+	if (run_each(r, upgrade_concerns, r->opt.upgrade.binaries || r->opt.upgrade.images ? 1 : INSTALLS, provide, err) < 0)
 		return -1;
 	if (upgrade_try_options(r, err) < 0)
 		return -1;
@@ -224,37 +229,42 @@ static int upgrade_to(struct run *r, bool first, bool with_kubelets, struct err 
 	return paused;
 }
 
+static void tell_result(struct run *r, int releases)
+{
+	const char *target = r->opt.upgrade.last, *listed = r->inv->kubernetes_version;
+
+	if (releases > 1 && r->api_gone_ms >= 0)
+		run_note(&r->all, "through all %d releases, the API was unreachable for %d ms", releases, r->api_gone_ms);
+	if (!r->changed && !r->would_change)
+		run_note(&r->all, "all nodes already run %s", target);
+	else if (r->changed && listed && !upgrade_is_at(listed, r))
+		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s", r->inv->path, listed, target);
+}
+
 static int upgrade_through(struct run *r, const char *given, struct err *err)
 {
 	auto_free char *unknown = releases_warning(given);
 	char target[32], version[32];
+	int more, rc, releases = 0;
 	bool kubelets;
-	int more, rc;
 
-	if (releases_is_exact(given))
-		snprintf(target, sizeof(target), "%s", given);
-	else if (upgrade_find_patch(r, given, target, err) < 0)
+	if (upgrade_find_patch(r, given, target, err) < 0)
 		return -1;
 	if (unknown)
 		run_warn(&r->all, "%s", unknown);
 	r->opt.upgrade.version = version;
 	r->opt.upgrade.last = target;
-	for (bool first = true;; first = false) {
+	do {
 		more = upgrade_next_release(r, target, version, &kubelets, err);
-		rc = more < 0 ? -1 : upgrade_to(r, first, kubelets, err);
-		if (rc || more <= 0)
-			break;
-		if (r->dry_run) {
-			run_note(&r->all, "then the same steps for %s", target);
-			break;
-		}
-	}
+		rc = more < 0 ? -1 : upgrade_to(r, kubelets, err);
+		releases++;
+	} while (!rc && more && !r->dry_run);
 	if (rc > 0)
 		run_note(&r->all, "paused; run the same command again to continue");
-	else if (!rc && !r->changed && !r->would_change)
-		run_note(&r->all, "all nodes already run %s", target);
-	else if (!rc && r->changed && r->inv->kubernetes_version && !upgrade_is_at(r->inv->kubernetes_version, r))
-		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s", r->inv->path, r->inv->kubernetes_version, target);
+	else if (!rc && more)
+		run_note(&r->all, "then the same steps for %s", target);
+	else if (!rc)
+		tell_result(r, releases);
 	return rc < 0 ? -1 : 0;
 }
 
@@ -263,7 +273,7 @@ int upgrade_cluster(struct run *r, struct err *err)
 	const char *given = r->opt.upgrade.version;
 	int rc;
 
-	if (programs_check(r, err) < 0 || open_cluster(r, err) < 0)
+	if (programs_size_mb(r, err) < 0 || open_cluster(r, err) < 0)
 		return -1;
 	run_phase(r, "upgrade");
 	if (run_each(r, NULL, 0, release, err) < 0 || steps_balance(r, err) < 0)

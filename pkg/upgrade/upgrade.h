@@ -12,7 +12,8 @@ int upgrade_cluster(struct run *r, struct err *err);
 /* Returns whether this is the version of the upgrade. version may be NULL or no version. */
 bool upgrade_is_at(const char *version, const struct run *r);
 
-/* Sets version to the newest patch release of a minor one ("v1.34") that the nodes can install. */
+/* Sets version to the newest patch release of a minor one ("v1.34") that the nodes can install. If label names a
+ * patch release, refuses one that their package source does not list. */
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err) MUST_CHECK;
 /* Sets version to the target, or to a release on the way there. Returns 1 if that is not the last one. Sets
  * *kubelets if these must follow before the release after it. */
@@ -20,6 +21,8 @@ int upgrade_next_release(struct run *r, const char *target, char version[32], bo
 
 /* Returns whether kubeadm has nothing left to do for the node's control plane. */
 bool upgrade_has_control_plane(const struct node *n);
+/* Returns whether kubeadm has begun an upgrade of the node, and not finished it. */
+bool upgrade_was_interrupted(const struct node *n);
 /* Returns whether a control-plane node has this version, or an interrupted upgrade. */
 bool upgrade_has_begun(const struct run *r);
 /* Returns whether the node changes before the upgrade ends, now or on the way to a later release. */
@@ -39,8 +42,8 @@ int upgrade_check_learners(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- programs and images of the new release ---- */
 
-/* Checks opt.upgrade.binaries and opt.upgrade.images. */
-int programs_check(const struct run *r, struct err *err) MUST_CHECK;
+/* Returns how many MB the new programs and this machine's images need on a node. Fails if one cannot be read. */
+int programs_size_mb(const struct run *r, struct err *err) MUST_CHECK;
 
 /* Copies all programs to the node (opt.upgrade.binaries), but installs only kubeadm. With
  * opt.install, it comes as a package. */
@@ -50,8 +53,6 @@ int programs_install(struct node *n, const char *names, struct err *err) MUST_CH
 /* Completes an installation of packages during which the node lost power. */
 int programs_finish(struct node *n, struct err *err);
 
-/* Returns how many MB the new programs and this machine's images need on a node. */
-int programs_size_mb(const struct run *r);
 /* Imports the images into containerd. */
 int programs_import(struct node *n, struct err *err);
 /* Pulls the images that the node needs. */

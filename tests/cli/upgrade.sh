@@ -27,12 +27,15 @@ hactl upgrade new 2>out || [ $? = 2 ] || die "a wrong version on the command lin
 refused "binaries/kubeadm: No such file" --binaries binaries v1.34.3
 refused "'0' is not valid; use 'first' or a number" --pause-after 0 v1.34.3
 refused 'either --install or --binaries' --install --binaries . v1.34.3
+refused 'without a suffix; use v1.34.3$' --install 1.34.3-1.1
+mkdir 'i[1]' && : >'i[1]/a.tar'
+refused 'images: i.1./a.tar is empty' --images 'i[1]' v1.34.3
 refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test
 mkdir -p bin kubernetes/manifests state sources
-for script in programs packages packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull newest-patch kubelet-server; do
-	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/etc/apt/sources.list.d#$work/sources#g" \
+for script in programs packages packages-upgrade manifests-restore kubeadm-run upgrade-check images-pull list-patches kubelet-server; do
+	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/lib/kubelet#$work#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
 PATH=$work/bin:$PATH
@@ -50,6 +53,8 @@ programs() { how=$1 names=$2 version=v1.34.3 pieces=$work/pieces sh programs; }
 split v1.34.2
 ! programs prepare kubeadm 2>errors || die "another version was accepted"
 grep -q 'the new kubeadm is v1.34.2, not v1.34.3' errors || die "$(cat errors)"
+echo '<Error/>' >pieces/000000
+! programs prepare kubectl 2>errors && grep -q 'the new kubectl is not a program' errors || die "$(cat errors)"
 split v1.34.3
 programs prepare kubeadm
 [ -z "$(programs missing kubeadm)" ] && [ ! -e pieces ] && [ "$(kubeadm version)" = v1.33.4 ] || die "$(ls -A . bin)"
@@ -127,6 +132,14 @@ printf '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--v=4"}
 [ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep edited | cut -d ' ' -f 3- | xargs)" = '--v=4 --profiling=false cpu: 100m' ] || die "without patches, an edit is missing"
 [ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep -c '^diff -')" = 5 ] || die "the diff is not complete"
 ! version=v1.34.3 patches=$work/patches pki= sh upgrade-check | grep '^diff' || die "a patch looks like an edit"
+
+# ---- a kubelet's field has its parents, and a zero is an edit only where the cluster has another value
+cluster=$(printf '%s\n' 'authentication:' '  anonymous:' '    enabled: false' '  webhook:' '    enabled: true' 'clusterDNS:' '  - "10.96.0.10"' 'healthzPort: 1' 'syncFrequency: 5m')
+edits() { settings=$cluster version= patches= pki= sh upgrade-check | sed -n 's/^edited kubelet.yaml //p'; }
+echo "$cluster" | sed 's/^  - "\(.*\)"/- \1/; s/5m/5m0s/; $a logging:\n  verbosity: 0' >config.yaml
+[ -z "$(edits)" ] || die "$(edits)"
+sed -i 's/false/true/; s/Port: 1/Port: 0/' config.yaml
+[ "$(edits)" = 'authentication.anonymous.enabled: true healthzPort: 0' ] || die "$(edits)"
 
 # ---- APIs that go
 printf '%s\n' '    - --advertise-address=fd00::1' '    - --secure-port=6443' >kubernetes/manifests/kube-apiserver.yaml
@@ -252,6 +265,8 @@ cp k.gpg old.gpg
 # A second key in the same file would sign packages, too.
 gpg --export --armor >published
 ! names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'is not the key that signed' errors && cmp k.gpg old.gpg || die "$(cat errors)"
+cp old.asc published
+names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'has expired, also at' errors && [ ! -s out ] || die "$(cat out errors)"
 gpg --export --armor kubernetes >published
 names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors || die "$(cat errors)"
 grep -q 'key .*had expired' out && [ -e updated ] || die "$(cat out errors)"
@@ -282,8 +297,8 @@ grep -qx -e '--nodeps kubelet-1.9.1-1.x86_64' erased && grep -q ' kubelet-1.34.3
 gpgconf --kill gpg-agent
 unset GNUPGHOME
 
-# ---- the newest patch release
-cat "$templates/fetch.sh" newest-patch >both && mv both newest-patch
+# ---- patch releases, the newest first
+cat "$templates/fetch.sh" list-patches >both && mv both list-patches
 mkdir -p repodata
 printf 'Package: kubeadm\nVersion: 1.34.%s-1.1\n\n' 9 10 2 >Packages
 printf 'Package: kubelet\nVersion: 1.34.11-1.1\n' >>Packages
@@ -293,17 +308,17 @@ for url; do [ "$before" != -o ] || out=$url; before=$url; done
 case $url in *:/v1.34/*) cat "$(echo "$url" | sed 's#.*/v1.34/[a-z]*/##')" >"$out" ;; *) exit 22 ;; esac
 END
 chmod +x bin/curl
-[ "$(release=1.34 sh newest-patch)" = 1.34.10 ] || die "$(release=1.34 sh newest-patch)"
+[ "$(release=1.34 sh list-patches | xargs)" = "1.34.10 1.34.9 1.34.2" ] || die "$(release=1.34 sh list-patches)"
 # through the proxy that apt uses
 printf '#!/bin/sh\necho '"'"'Acquire::http::Proxy "http://u:secret@proxy:3128";'"'"'\n' >bin/apt-config
 sed -i '1a cat >config; echo "$*" >arguments' bin/curl
 chmod +x bin/apt-config
-release=1.34 sh newest-patch >out && [ "$(cat config)" = 'proxy = "http://u:secret@proxy:3128"' ] && ! grep secret arguments || die "$(cat config arguments)"
+release=1.34 sh list-patches >out && [ "$(cat config)" = 'proxy = "http://u:secret@proxy:3128"' ] && ! grep secret arguments || die "$(cat config arguments)"
 rm bin/apt-config
 echo 'baseurl=https://example.org/core:/stable:/v1.33/rpm/' >sources/kubernetes.list
 echo '<data type="primary"><location href="repodata/7-primary.xml.gz"/>' >repodata/repomd.xml
 for v in 2 12 9; do
 	printf '<package type="rpm">\n  <name>kubeadm</name>\n  <arch>x86_64</arch>\n  <version epoch="0" ver="1.34.%s" rel="150500.1.1"/>\n' $v
 done | gzip >repodata/7-primary.xml.gz
-[ "$(release=1.34 sh newest-patch)" = 1.34.12 ] || die "$(release=1.34 sh newest-patch)"
-[ -z "$(release=1.35 sh newest-patch 2>/dev/null)" ] || die "a release that does not exist: $(release=1.35 sh newest-patch)"
+[ "$(release=1.34 sh list-patches | xargs)" = "1.34.12 1.34.9 1.34.2" ] || die "$(release=1.34 sh list-patches)"
+[ -z "$(release=1.35 sh list-patches 2>/dev/null)" ] || die "a release that does not exist: $(release=1.35 sh list-patches)"

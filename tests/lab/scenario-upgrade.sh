@@ -130,6 +130,9 @@ webhooks:
 K
 }
 stops 1 "a budget that forbids to drain a node" "w1: .*pod default/web-.* cannot be evicted: .*budget"
+lab ssh w2 "echo 'maxPods: 200' >>/var/lib/kubelet/config.yaml"
+refuses 1 "the plan names it together with other problems" "w1: .*cannot be evicted" "w2: .*maxPods" -- hactl upgrade --plan "${U[@]}"
+lab ssh w2 "sed -i /maxPods/d /var/lib/kubelet/config.yaml"
 kubectl delete pdb web >/dev/null
 webhook evictions pods/eviction
 stops 1 "a webhook that forbids to drain a node" 'w1: .*pod default/web-.* cannot be evicted: .*webhook "evictions'

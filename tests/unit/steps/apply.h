@@ -25,7 +25,7 @@ struct told {
 	char node[8], step[32]; /* of the first failure */
 	int unapplied;
 	char problem[32];       /* the code of the last one */
-	char warned[300];       /* the last time */
+	char warned[300], noted[300]; /* the last time */
 };
 
 static inline void hear(void *ctx, const struct run_event *e)
@@ -34,6 +34,8 @@ static inline void hear(void *ctx, const struct run_event *e)
 
 	if (e->type == RUN_WARNING)
 		snprintf(t->warned, sizeof(t->warned), "%s", e->text);
+	if (e->type == RUN_NOTE)
+		snprintf(t->noted, sizeof(t->noted), "%s", e->text);
 	if (e->type == RUN_PROBLEM)
 		snprintf(t->problem, sizeof(t->problem), "%s", e->code);
 	if (e->type != RUN_STEP || e->state != RUN_FAILED || *t->step)

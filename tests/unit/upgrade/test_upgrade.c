@@ -94,8 +94,11 @@ static void after_a_pause_the_same_command_continues(void **state)
 	options.pause_after = 1;
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
 	assert_string_equal(s.upgrades, "apply2 ");
-	options.pause_after = 0;
-	assert_upgrades(&s, true);
+	assert_non_null(strstr(told.noted, "paused"));
+	options.pause_after = 5; /* two control planes and three kubelets are left */
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
+	assert_non_null(strstr(told.noted, "upgraded 3 nodes"));
+	assert_upgrades(&s, false);
 	assert_string_equal(s.upgrades, "apply2 node3 node1 ");
 	sim_stop(&s);
 }
@@ -130,7 +133,7 @@ static void copied_programs_are_also_installed(void **state)
 	for (size_t i = 0; i < 3; i++) {
 		auto_free char *path = buf_text("%s/%s", dir, names[i]);
 
-		fclose(fopen(path, "w"));
+		assert_int_equal(symlink("/bin/sh", path), 0);
 	}
 	assert_upgrades(&s, true);
 	for (int i = 0; i < SIM_NODES; i++)
@@ -155,11 +158,16 @@ static void kubelets_that_may_not_lag_behind_follow_on_the_way(void **state)
 		remote_fake_answer(s.nodes[i].fake, "release='1.21'", 0, &SIM_NEXT[1], "");
 		remote_fake_answer(s.nodes[i].fake, "release='1.22'", 0, &SIM_LATER[1], "");
 	}
-	options.version = "v1.22";
 	installs = true;
+	options.version = "v1.22.30";
+	assert_refuses(&s, ERR_FAILED, "has no kubeadm v1.22.30; use one that it has, such as " SIM_LATER);
+	options.version = "v1.22";
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_string_equal(s.upgrades, "apply2 node3 node1 apply2 node3 node1 ");
+	auto_free char *saved = buf_text("%s/etcd-" SIM_NEXT ".db", dir);
+
+	assert_int_equal(unlink(saved), 0);
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_true(s.nodes[i].upgraded == 2 && s.nodes[i].kubelet_upgraded == 2);
 	sim_stop(&s);
@@ -179,6 +187,9 @@ static void a_release_on_the_way_is_finished_first(void **state)
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_int_equal(strncmp(s.upgrades, "node1 apply", 11), 0);
+	auto_free char *saved = buf_text("%s/etcd-" SIM_NEXT ".db", dir);
+
+	assert_int_equal(unlink(saved), 0);
 	sim_stop(&s);
 }
 
@@ -367,7 +378,7 @@ static void a_dry_run_changes_nothing(void **state)
 	err_clear(&err);
 	options.discard_edits = true;
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
-	assert_string_equal(told.warned, "");
+	assert_non_null(strstr(told.warned, "may lose edits"));
 	sim_stop(&s);
 }
 

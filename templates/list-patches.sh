@@ -1,4 +1,4 @@
-# Prints the newest patch release of a minor one that the node's package source has.
+# Prints the patch releases of a minor one that the node's package source has, the newest first.
 # In: release (such as 1.34). Comes after fetch.sh.
 set -eu
 hint="run 'hactl upgrade --install $release.N' with the number of a patch release"
@@ -18,4 +18,4 @@ case $url in
 	get "$(grep -o 'repodata/[^"]*-primary.xml.gz' "$list")"
 	gzip -dc <"$list" | tr '\n' ' ' | grep -o '<name>kubeadm</name>[^/]*</arch>[^/]*ver="[^"]*' | sed 's/.*"//'
 	;;
-esac | sed 's/-.*//' | sort -V | tail -n 1 | grep . || { echo "cannot find kubeadm at $url; $hint" >&2; exit 1; }
+esac | sed 's/-.*//' | sort -urV | grep . || { echo "cannot find kubeadm at $url; $hint" >&2; exit 1; }
