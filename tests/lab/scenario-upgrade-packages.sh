@@ -63,7 +63,7 @@ with_apt() {
     gpg --dearmor <"$W/expired.asc" | lab ssh "$1" 'cat >/etc/apt/keyrings/lab.gpg'
 }
 with_dnf() {
-  equip "$1" gpg dnf && lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,yum.repos.d,dnf/vars}
+  equip "$1" gpg dnf rpm && lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,yum.repos.d,dnf/vars}
     echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros; echo 9 >/etc/dnf/vars/releasever
     printf '%s\n' [kubernetes] name=lab baseurl=$SOURCE/rpm/ gpgcheck=1 gpgkey=$SOURCE/rpm/repodata/repomd.xml.key \
       'exclude=kubeadm kubelet kubectl' >/etc/yum.repos.d/kubernetes.repo
