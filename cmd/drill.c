@@ -4,6 +4,7 @@
 #include "ask.h"
 #include "cmd.h"
 #include "drill_report.h"
+#include "drill/holder.h"
 #include "inventory/inventory.h"
 #include "session.h"
 

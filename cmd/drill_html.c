@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/safe.h"
 #include "drill_report.h"
+#include "drill/holder.h"
 #include "tmpl/tmpl.h"
 
 /* Sizes in units of the viewBox, which is as wide as the page on a large screen. */

@@ -18,10 +18,6 @@
 #include "term/term.h"
 #include "yaml/edit.h"
 
-#define MAX_KUBECONFIG (4 << 20)
-
-static const struct yaml_limits limits = { .bytes = MAX_KUBECONFIG, .depth = 64 };
-
 struct kubeconfig_opts {
 	struct run_opts run;
 	const char *out, *context, *user, *group, *valid;
@@ -94,33 +90,7 @@ static int make_config(struct run *run, struct kube_config *out, struct err *err
 	return sign(run, &who, days, out, err);
 }
 
-/* Returns kubectl's file: the first one in $KUBECONFIG, or ~/.kube/config. The caller frees it. */
-static char *usual_file(void)
-{
-	const char *list = getenv("KUBECONFIG");
-
-	list += list ? strspn(list, ":") : 0;
-	if (!list || !*list)
-		return file_resolve("~/.kube/config", NULL);
-	return MUST(strndup(list, strcspn(list, ":")));
-}
-
 /* ---- names ---- */
-
-/* Returns an empty stream if there is no such file. */
-static struct yaml_stream *read_old(const char *path, struct err *err)
-{
-	auto_wipe struct buf text = BUF_INIT;
-	struct stat st;
-
-	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
-		err_set(err, ERR_FAILED, "%s: not a regular file", path);
-		return NULL;
-	}
-	if (access(path, F_OK) == 0 && file_read(path, MAX_KUBECONFIG, &text, err) < 0)
-		return NULL;
-	return yaml_parse(path, buf_str(&text), text.len, &limits, err);
-}
 
 /* Appends the name of this cluster's entries: that of the cluster, or else with a number. */
 static void find_name(const struct run *run, const struct yaml_node *root, struct buf *name)
@@ -137,7 +107,7 @@ static void find_name(const struct run *run, const struct yaml_node *root, struc
 /* Runs a command on this machine. */
 static int run_here(const char *command, struct remote_result *res, struct err *err)
 {
-	const struct remote_exec e = { .command = command, .max_output = MAX_KUBECONFIG, .timeout_ms = 60000 };
+	const struct remote_exec e = { .command = command, .max_output = KUBECONFIG_MAX, .timeout_ms = 60000 };
 	struct remote *here = remote_local();
 	int rc = here->ops->exec(here, &e, res, err);
 
@@ -159,7 +129,7 @@ static struct yaml_stream *read_all(struct err *err)
 		err_set(err, ERR_FAILED, "kubectl cannot read the files in KUBECONFIG: %s", buf_str(&said));
 		return NULL;
 	}
-	return yaml_parse("kubectl config view", buf_str(&all.out), all.out.len, &limits, err);
+	return yaml_parse("kubectl config view", buf_str(&all.out), all.out.len, &kubeconfig_limits, err);
 }
 
 /* Chooses the name of the new entries, and keeps the namespace of an earlier context. Fails if a name
@@ -167,7 +137,7 @@ static struct yaml_stream *read_all(struct err *err)
 static int choose_name(const struct run *run, const char *path, const char *context, struct buf *name,
 		       struct buf *namespace, struct err *err)
 {
-	auto_yaml struct yaml_stream *old = read_old(path, err), *all = old ? read_all(err) : NULL;
+	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err), *all = old ? read_all(err) : NULL;
 	const struct yaml_node *root = all && yaml_count(all) ? yaml_root(all, 0) : NULL;
 	auto_free char *server = kubeconfig_server(run->now->api);
 	const struct yaml_node *before;
@@ -193,19 +163,6 @@ static int choose_name(const struct run *run, const char *path, const char *cont
 }
 
 /* ---- files ---- */
-
-/* Follows symbolic links, which are common for dotfiles, and keeps the owner. The mode becomes 0600,
- * because the file now contains a key. */
-static int write_private(const char *path, const struct buf *text, struct err *err)
-{
-	struct stat st;
-
-	if (stat(path, &st) == 0 && !(st.st_mode & 0200))
-		return err_set(err, ERR_FAILED, "%s: read-only; make it writable, or use --out FILE", path);
-	if (access(path, F_OK) == 0 && chmod(path, 0600) < 0)
-		return err_errno(err, "%s", path);
-	return file_replace(path, NULL, text->data, text->len, err);
-}
 
 /* Prints both files as one. Entries of the first one win. */
 static int run_kubectl(const char *first, const char *second, struct remote_result *res, struct err *err)
@@ -256,20 +213,11 @@ static int merge(const struct run *run, const struct kube_config *conf, const ch
 	unlink(tmp);
 	if (rc == 0) /* before it replaces the user's file */
 		rc = kube_config_read("kubectl's output", buf_str(&merged.out), merged.out.len, &check, err);
-	if (rc < 0 || write_private(path, &merged.out, err) < 0)
+	if (rc < 0 || kubeconfig_write(path, &merged.out, err) < 0)
 		return -1;
 	term_printf(stderr, "%s: switched to context '%s'\n", path, buf_str(&name));
 	tell_scripts(run, path, buf_str(&name));
 	return 0;
-}
-
-/* Returns the separate file of a cluster, ~/.kube/NAME.yaml. The caller frees it. */
-static char *file_beside(const char *usual, const char *name)
-{
-	auto_buf struct buf file = BUF_INIT;
-
-	buf_printf(&file, "%s.yaml", name);
-	return file_resolve(buf_str(&file), usual);
 }
 
 /* Writes a file for this cluster alone. Does not replace one with other clusters. */
@@ -279,21 +227,21 @@ static int write_alone(const struct run *run, const struct kube_config *conf, co
 	const struct kubeconfig_opts *o = run->data;
 	auto_wipe struct buf new = BUF_INIT;
 	auto_free char *server = kubeconfig_server(run->now->api);
-	auto_yaml struct yaml_stream *old = read_old(path, err);
+	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err);
 
 	if (!old)
 		return -1;
 	if (yaml_count(old) && !kubeconfig_is_alone(old, server))
 		return err_set(err, ERR_FAILED, "%s: exists, and is not a kubeconfig of this cluster; choose another name with %s", path, option);
 	kube_config_write(conf, o->context ? o->context : run->inv->name, &new);
-	return write_private(path, &new, err);
+	return kubeconfig_write(path, &new, err);
 }
 
 /* Without kubectl, the cluster gets a separate file beside the usual one. */
 static int write_beside(const struct run *run, const struct kube_config *conf, const char *usual,
 			const char *context, struct err *err)
 {
-	auto_free char *path = file_beside(usual, context ? context : run->inv->name);
+	auto_free char *path = kubeconfig_beside(usual, context ? context : run->inv->name);
 
 	if (write_alone(run, conf, path, "--context", err) < 0)
 		return -1;
@@ -306,7 +254,7 @@ static int write_usual(const struct run *run, const struct kube_config *conf, co
 		       struct err *err)
 {
 	auto_remote_result struct remote_result found = REMOTE_RESULT_INIT;
-	auto_free char *path = usual_file(), *dir = file_resolve(".", path);
+	auto_free char *path = kubeconfig_usual(), *dir = file_resolve(".", path);
 	auto_close int lock = -1;
 
 	if (file_make_room(path, err) < 0 || run_here("command -v kubectl", &found, err) < 0)
@@ -364,7 +312,7 @@ static int renew_user(struct run *run, const char *path, const struct yaml_node 
 	if (rc)
 		return rc < 0 ? -1 : 0;
 	kube_config_write(&conf, user, &text);
-	auto_yaml struct yaml_stream *new = yaml_parse(path, buf_str(&text), text.len, &limits, err);
+	auto_yaml struct yaml_stream *new = yaml_parse(path, buf_str(&text), text.len, &kubeconfig_limits, err);
 
 	if (!new)
 		return -1;
@@ -377,7 +325,7 @@ static int renew_user(struct run *run, const char *path, const struct yaml_node 
 /* Renews all users with a context for the cluster of this server. */
 static int renew_file(struct run *run, const char *path, struct err *err)
 {
-	auto_yaml struct yaml_stream *old = read_old(path, err);
+	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err);
 	const struct yaml_node *root = old && yaml_count(old) ? yaml_root(old, 0) : NULL, *contexts = yaml_find(root, "contexts");
 	auto_free char *server = kubeconfig_server(run->now->api);
 	auto_yaml_edit struct yaml_edit edit = YAML_EDIT_INIT;
@@ -397,12 +345,12 @@ static int renew_file(struct run *run, const char *path, struct err *err)
 	if (!old || !edit.n)
 		return old ? 0 : -1;
 	yaml_edit_apply(old, &edit, &result);
-	return write_private(path, &result, err);
+	return kubeconfig_write(path, &result, err);
 }
 
 int kubeconfig_renew(struct run *run, struct err *err)
 {
-	auto_free char *usual = usual_file(), *beside = file_beside(usual, run->inv->name);
+	auto_free char *usual = kubeconfig_usual(), *beside = kubeconfig_beside(usual, run->inv->name);
 
 	return renew_file(run, usual, err) < 0 ? -1 : renew_file(run, beside, err);
 }

@@ -10,6 +10,19 @@
  * if it expires within opt.renew_days. Nothing else in the file changes. */
 int kubeconfig_renew(struct run *run, struct err *err) MUST_CHECK;
 
+#define KUBECONFIG_MAX (4 << 20)
+extern const struct yaml_limits kubeconfig_limits;
+
+/* Returns kubectl's file: the first one in $KUBECONFIG, or ~/.kube/config. The caller frees it. */
+char *kubeconfig_usual(void);
+/* Returns the separate file of a cluster, ~/.kube/NAME.yaml. The caller frees it. */
+char *kubeconfig_beside(const char *usual, const char *name);
+/* Returns an empty stream if there is no such file. */
+struct yaml_stream *kubeconfig_read(const char *path, struct err *err) MUST_CHECK;
+/* Follows symbolic links, which are common for dotfiles, and keeps the owner. The mode becomes 0600,
+ * because the file now contains a key. */
+int kubeconfig_write(const char *path, const struct buf *text, struct err *err) MUST_CHECK;
+
 /* ---- entries of a kubeconfig. server: its URL ---- */
 
 /* Returns the URL of the API; the caller frees it. */

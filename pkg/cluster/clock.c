@@ -1,4 +1,5 @@
 /* Checks the nodes' clocks, and this machine's clock, because certificates are checked with it. */
+#include "cluster/clock.h"
 #include "cluster/cluster.h"
 
 #define MAX_SKEW_MS 2000

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "cluster/clock.h"
 #include "cluster/etcd.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"

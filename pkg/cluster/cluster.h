@@ -103,16 +103,6 @@ bool cluster_lists(const struct node *n);
 bool cluster_check_member(const struct node *n, const struct kube_node *k,
 			  const struct kube_nodes *all) MUST_CHECK;
 
-/* ---- clocks ---- */
-
-/* Adds a problem for each node whose clock differs. */
-void cluster_check_clocks(struct run *r);
-/* Returns how far this machine's clock is ahead of all nodes' clocks, if it is off by more than an
- * hour; or else 0. Negative if it is behind. */
-int64_t cluster_own_clock_ms(const struct run *r);
-/* If this machine's clock is too wrong to check certificates, adds a problem and returns false. */
-bool cluster_check_own_clock(const struct run *r) MUST_CHECK;
-
 /* Returns the command that installs packages on such a system. The caller frees it. */
 char *cluster_install_command(const struct facts *f, const char *packages);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cluster/clock.h"
 #include "ha/ha.h"
 #include "cluster/net.h"
 #include "cluster/newcomer.h"

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "drill/break.h"
 #include "drill/client.h"
+#include "drill/holder.h"
 #include "drill/look.h"
 #include "drill/watch.h"
 

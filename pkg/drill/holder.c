@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "drill/drill.h"
+#include "drill/holder.h"
 
 #define NODES_MAX PROBE_TARGETS_MAX
 

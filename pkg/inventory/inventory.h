@@ -81,14 +81,14 @@ struct inventory {
 	} vip;
 	struct {
 		const char *config; /* resolved path, or NULL */
-		const char *files;  /* directory that stands for the root of the control-plane nodes; or NULL */
+		const char *files;  /* stands for / of the control-plane nodes; or NULL */
 		struct strs ignore_preflight_errors;
 	} kubeadm;
 	struct {
 		const char *power_command; /* NULL if hactl drill must not cut the power */
 	} drill;
 	struct {
-		int kubeadm_ms, silence_ms, install_ms, ready_ms, drain_ms; /* default: 15, 10, 15, 3, 10 min */
+		int kubeadm_ms, silence_ms, install_ms, ready_ms, drain_ms;
 	} timeouts;
 	struct strs warnings; /* "file:line:column: ...", for example about quorum */
 	void *owner;          /* holds the strings */
@@ -104,7 +104,7 @@ void inventory_release(struct inventory *inv);
 
 /* Returns the node of that name, or NULL. */
 const struct inv_node *inventory_node(const struct inventory *inv, const char *name);
-/* The same for a name that the user typed: another name is an error, which suggests the right one. */
+/* The same for a name that the user typed. The error suggests a similar one. */
 const struct inv_node *inventory_named(const struct inventory *inv, const char *name, struct err *err) MUST_CHECK;
 
 /* Parses "10s", "1500ms", "2m" or a number of seconds, as in hactl.yaml. Returns -1 on error. */

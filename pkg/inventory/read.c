@@ -386,3 +386,23 @@ void inv_defaults(const struct inv_key *keys, void *base)
 			*(int *)field = (int)ms;
 	}
 }
+
+const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct inventory *inv,
+				       size_t i, const char *key)
+{
+	bool control_plane = i < inv->ncontrol_plane;
+	const struct yaml_node *y = yaml_find(root, control_plane ? "controlPlane" : "workers")->child, *value;
+
+	for (i -= control_plane ? 0 : inv->ncontrol_plane; i; i--)
+		y = y->next;
+	value = yaml_find(y, key);
+	return value ? value : y;
+}
+
+void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inventory *inv,
+		 const char *message)
+{
+	at = at->key;
+	strs_printf(&inv->warnings, "%s:%d:%d: %s", !strcmp(r->path, "-") ? "standard input" : r->path,
+		    at->line, at->column, message);
+}

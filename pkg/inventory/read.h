@@ -3,6 +3,7 @@
 #define INVENTORY_READ_H
 
 #include "base/strs.h"
+#include "inventory/inventory.h"
 #include "inventory/keys.h"
 #include "yaml/yaml.h"
 
@@ -35,5 +36,15 @@ void inv_defaults(const struct inv_key *keys, void *base);
 /* Counts the items of a list, which may be NULL. name and items are for messages. */
 int inv_count(const struct inv_reader *r, const struct yaml_node *list, const char *name,
 	      const char *items, size_t *n, struct err *err) MUST_CHECK;
+
+/* Returns the i-th node's value for a key, or the node itself if the value is missing. */
+const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct inventory *inv,
+				       size_t i, const char *key);
+/* Adds a warning about the field whose value is at. */
+void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inventory *inv,
+		 const char *message);
+
+/* Completes and checks the endpoint and the VIPs, once the nodes are read. */
+int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv, struct err *err) MUST_CHECK;
 
 #endif

@@ -469,10 +469,3 @@ bool kube_pause(const struct kube *k, struct clock_poll *poll)
 {
 	return !(k->stop && __atomic_load_n(k->stop, __ATOMIC_RELAXED)) && clock_poll_pause(poll);
 }
-
-const char *kube_text(const json_t *object, const char *key)
-{
-	const char *s = json_string_value(json_object_get(object, key));
-
-	return s ? s : "";
-}

@@ -57,7 +57,12 @@ json_t *kube_parse(struct kube *k, const struct kube_request *q, const struct ku
 		   struct err *err) MUST_CHECK;
 
 /* Returns a text of a JSON object, or "" if there is none. Borrowed. */
-const char *kube_text(const json_t *object, const char *key);
+static inline const char *kube_text(const json_t *object, const char *key)
+{
+	const char *s = json_string_value(json_object_get(object, key));
+
+	return s ? s : "";
+}
 
 /* Returns true if the request may succeed when repeated: after a write conflict, during an etcd
  * election, or while the server is busy or starting. */

@@ -422,3 +422,30 @@ const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs, const s
 	pthread_mutex_unlock(&confs->lock);
 	return conf;
 }
+
+int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, struct err *err)
+{
+	if (strpbrk(value, "\"\n\r") || strstr(value, "${"))
+		return err_set(err, ERR_CONFIG, "'%s' cannot be passed to ssh; use a name without \", ${ and newlines", value);
+	buf_printf(conf, "%s \"", keyword);
+	for (; *value; value++)
+		buf_add(conf, *value == '%' ? "%%" : value, *value == '%' ? 2 : 1);
+	buf_puts(conf, "\"\n");
+	return 0;
+}
+
+int openssh_conf_put_all(struct buf *conf, const char *keyword, const char *const *values, struct err *err)
+{
+	for (; values && *values; values++)
+		if (openssh_conf_put(conf, keyword, *values, err) < 0)
+			return -1;
+	return 0;
+}
+
+void openssh_conf_put_proxy(struct buf *conf, const char *command)
+{
+	buf_puts(conf, "ProxyCommand ");
+	for (; *command; command++) /* not quoted: the rest of the line */
+		buf_add(conf, *command == '%' ? "%%" : command, *command == '%' ? 2 : 1);
+	buf_puts(conf, "\n");
+}

@@ -35,13 +35,13 @@ struct facts {
 	char *etcd_quota;           /* in bytes, or "" for the default */
 	char *encryption_config;    /* the API server's file with the keys for Secrets, or "" */
 	bool resolved;              /* systemd-resolved is running; it has its own resolv.conf */
-	char *resolv_conf;          /* in the cluster's KubeletConfiguration; "" before the node has joined */
+	char *resolv_conf;          /* in the cluster's KubeletConfiguration; "" before a join */
 	char *resolv_missing;       /* the kubelet's resolv.conf if it does not exist, else "" */
 	char *kubelet_unit;         /* "active", "activating" (retrying), "failed", "inactive" */
 	char *keepalived_conf_path; /* keepalived.conf, or hactl's file that it includes */
 	bool keepalived_conf_packaged; /* keepalived.conf is as its package installed it */
 	int swaps;
-	char *forwarding_off; /* settings below /proc/sys/net that are 0: "ipv4/ip_forward ", or "" */
+	char *forwarding_off; /* what is 0 below /proc/sys/net: "ipv4/ip_forward ", or "" */
 	bool has_certs;  /* they were asked for */
 	char *locked_by; /* describes the run that holds the node's lock, or "" */
 	char *vip_answers, *second_vip_answers; /* yes, no, unknown, or "" if there is no VIP */
@@ -53,9 +53,9 @@ struct facts {
 	struct strs listening; /* "6443 kube-apiserver" */
 	char *cri_socket;      /* the first one found, or NULL */
 	char *cri_others;      /* all others, or "" */
-	char *cgroup_v1;       /* whether its kubelet is told to accept that: "allowed" or "refused"; "" with cgroup v2 */
+	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
 	char *containerd;      /* why a new kubelet cannot use it: "without-cri", "cgroupfs", or "" */
-	char *selinux_denies;  /* booleans that are off, so that keepalived or HAProxy cannot reach API servers; or "" */
+	char *selinux_denies;  /* booleans that keepalived or HAProxy lack, or "" */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node has joined */
 	bool external_ca;      /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;             /* names of CNI configurations, or "" */
@@ -89,7 +89,7 @@ struct facts_ask {
 	bool adds;           /* f is up to date: keep it, and only run also and read the certificates */
 	int timeout_ms;      /* 0 means 2 min */
 	const char *also;    /* script to run first, in the same round trip; may be NULL */
-	struct buf *text;    /* gets the output, also an incomplete one, and that of also; may be NULL */
+	struct buf *text;    /* gets all output, even if it is incomplete; may be NULL */
 };
 
 /* Replaces the contents of f. Takes one round trip. */

@@ -2,7 +2,9 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/clock.h"
 #include "ha/ha.h"
+#include "status/look.h"
 #include "status/status.h"
 
 /* etcd keeps that many changes for slow members (3.4: DefaultSnapshotCatchUpEntries). */

@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cluster/clock.h"
+#include "status/look.h"
 #include "status/status.h"
 
 void status_init(struct status *st, struct run *run)

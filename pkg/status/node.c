@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "ha/ha.h"
+#include "status/look.h"
 #include "status/status.h"
 #include "tmpl/tmpl.h"
 

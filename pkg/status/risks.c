@@ -6,6 +6,7 @@
 
 #include "ha/ha.h"
 #include "kubeadm/releases.h"
+#include "status/look.h"
 #include "status/status.h"
 
 #define SOON_DAYS 30

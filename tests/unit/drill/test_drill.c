@@ -11,6 +11,7 @@
 #include "../fake.h"
 #include "drill/drill.h"
 #include "drill/break.h"
+#include "drill/holder.h"
 
 static void assert_refused(enum drill_kind kind, int members, int healthy, enum err_kind as)
 {

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "status/look.h"
 #include "status/status.h"
 
 #define NOW 1800000000

@@ -1,10 +1,14 @@
-/* Finds out whose the entries of a kubeconfig are. */
+/* Reads and writes the user's kubeconfig, and finds out which cluster its entries belong to. */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "base/file.h"
 #include "kubeconfig.h"
+
+const struct yaml_limits kubeconfig_limits = { .bytes = KUBECONFIG_MAX, .depth = 64 };
 
 char *kubeconfig_server(const struct kube *api)
 {
@@ -80,4 +84,47 @@ bool kubeconfig_is_alone(const struct yaml_stream *file, const char *server)
 
 	return yaml_count(file) == 1 && has_one(root, "clusters") && has_one(root, "contexts") && has_one(root, "users") &&
 	       kubeconfig_is_server(yaml_find(root, "clusters")->child, server);
+}
+
+char *kubeconfig_usual(void)
+{
+	const char *list = getenv("KUBECONFIG");
+
+	list += list ? strspn(list, ":") : 0;
+	if (!list || !*list)
+		return file_resolve("~/.kube/config", NULL);
+	return MUST(strndup(list, strcspn(list, ":")));
+}
+
+char *kubeconfig_beside(const char *usual, const char *name)
+{
+	auto_buf struct buf file = BUF_INIT;
+
+	buf_printf(&file, "%s.yaml", name);
+	return file_resolve(buf_str(&file), usual);
+}
+
+struct yaml_stream *kubeconfig_read(const char *path, struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT;
+	struct stat st;
+
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
+		err_set(err, ERR_FAILED, "%s: not a regular file", path);
+		return NULL;
+	}
+	if (access(path, F_OK) == 0 && file_read(path, KUBECONFIG_MAX, &text, err) < 0)
+		return NULL;
+	return yaml_parse(path, buf_str(&text), text.len, &kubeconfig_limits, err);
+}
+
+int kubeconfig_write(const char *path, const struct buf *text, struct err *err)
+{
+	struct stat st;
+
+	if (stat(path, &st) == 0 && !(st.st_mode & 0200))
+		return err_set(err, ERR_FAILED, "%s: read-only; make it writable, or use --out FILE", path);
+	if (access(path, F_OK) == 0 && chmod(path, 0600) < 0)
+		return err_errno(err, "%s", path);
+	return file_replace(path, NULL, text->data, text->len, err);
 }

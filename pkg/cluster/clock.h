@@ -1,0 +1,15 @@
+/* Compares the nodes' clocks with each other, and with that of this machine. */
+#ifndef CLUSTER_CLOCK_H
+#define CLUSTER_CLOCK_H
+
+#include "run/run.h"
+
+/* Adds a problem for each node whose clock differs. */
+void cluster_check_clocks(struct run *r);
+/* Returns how far this machine's clock is ahead of all nodes' clocks, if it is off by more than an
+ * hour; or else 0. Negative if it is behind. */
+int64_t cluster_own_clock_ms(const struct run *r);
+/* If this machine's clock is too wrong to check certificates, adds a problem and returns false. */
+bool cluster_check_own_clock(const struct run *r) MUST_CHECK;
+
+#endif
