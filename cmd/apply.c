@@ -18,7 +18,9 @@ static const struct cli_opt opts[] = {
 static int look_health(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll = clock_poll_start(r->changed ? r->inv->timeouts.ready_ms : PASSING_MS, PAUSE_MS);
+	struct clock_poll poll = clock_poll_start(r->changed ? r->inv->timeouts.ready_ms :
+							       PASSING_MS,
+						  PAUSE_MS);
 	auto_status struct status st = { 0 };
 
 	poll.pause_ms = PAUSE_MS;
@@ -31,17 +33,22 @@ static int look_health(struct node *all, struct err *err)
 		run_progress(all, "health", first);
 	}
 	if (run_stopped(r))
-		return err_set(err, ERR_INTERRUPTED, "interrupted while checking the cluster's "
-			"health");
+		return err_set(err, ERR_INTERRUPTED,
+			       "interrupted while checking the cluster's health");
 	problem_tell(r);
-	return problem_count(r) ? err_set(err, ERR_UNHEALTHY, "the cluster is not healthy; check "
-		"'hactl status'") : 0;
+	return problem_count(r) ? err_set(err, ERR_UNHEALTHY,
+					  "the cluster is not healthy; check 'hactl status'") :
+				  0;
 }
 
 /* Checks the cluster's health like `hactl status`, even if there was nothing to change. */
 static int check_health(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "health", .doing = "checking the cluster's health", .check = look_health };
+	static const struct step step = {
+		.name = "health",
+		.doing = "checking the cluster's health",
+		.check = look_health,
+	};
 
 	if (r->dry_run && (r->would_change || !r->now->api))
 		return 0;
@@ -60,8 +67,12 @@ static int apply(struct run *r, struct err *err)
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
-		.command = "apply", .names = operands, .part = run_ask_control_plane, .recipe = apply,
-		.changes = true, .completes = true,
+		.command = "apply",
+		.names = operands,
+		.part = run_ask_control_plane,
+		.recipe = apply,
+		.changes = true,
+		.completes = true,
 	};
 
 	return session(data, &s, err);
@@ -70,23 +81,21 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_apply = {
 	.name = "apply",
 	.summary = "create or complete the cluster described in hactl.yaml",
-	.description =
-		"Checks every node, configures the VIP, runs kubeadm init on the first "
-		"control-plane node, copies the PKI to the others, joins them and the workers, "
-		"and waits until every node is Ready through the VIP.\n\n"
-		"Run it again at any time: it skips what is done and continues an interrupted "
-		"run. Name nodes to work only on those.\n\n"
-		"Once there is a cluster, a node that is off does not stop the others. Exit status 4 "
-		"means that such a node is left.\n\n"
-		"At the end it checks the cluster's health. Exit status 7 means that the cluster "
-		"is not healthy, even if nothing was changed.\n\n"
-		"kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
-	.examples =
-		"# create a cluster in one line\n"
-		"hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 | hactl apply --config "
-		"-\n"
-		"# show what would change\n"
-		"hactl apply --dry-run",
+	.description = "Checks every node, configures the VIP, runs kubeadm init on the first "
+		       "control-plane node, copies the PKI to the others, joins them and the "
+		       "workers, and waits until every node is Ready through the VIP.\n\n"
+		       "Run it again at any time: it skips what is done and continues an "
+		       "interrupted run. Name nodes to work only on those.\n\n"
+		       "Once there is a cluster, a node that is off does not stop the others. Exit "
+		       "status 4 means that such a node is left.\n\n"
+		       "At the end it checks the cluster's health. Exit status 7 means that the "
+		       "cluster is not healthy, even if nothing was changed.\n\n"
+		       "kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
+	.examples = "# create a cluster in one line\n"
+		    "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 | hactl apply "
+		    "--config -\n"
+		    "# show what would change\n"
+		    "hactl apply --dry-run",
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,

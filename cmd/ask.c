@@ -118,7 +118,8 @@ static int wait_for_line(int fd, const char *prompt, bool echo, struct err *err)
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 
 	while (poll(&p, 1, SLICE_MS) <= 0) {
-		if (caught || remote_interrupted() || (stop_asked && __atomic_load_n(stop_asked, __ATOMIC_RELAXED)))
+		if (caught || remote_interrupted() ||
+		    (stop_asked && __atomic_load_n(stop_asked, __ATOMIC_RELAXED)))
 			return err_set(err, ERR_INTERRUPTED, "interrupted");
 		if (!echo && typing_is_shown(fd)) {
 			hide_typing(fd);
@@ -142,7 +143,8 @@ static int read_line(int fd, const char *prompt, bool echo, struct buf *answer, 
 	if (n <= 0)
 		rc = err_set(err, ERR_CONNECT, "no answer to '%s'", prompt);
 	else if (line[n - 1] != '\n')
-		rc = err_set(err, ERR_CONNECT, "the answer is longer than %d characters", MAX_LINE - 1);
+		rc = err_set(err, ERR_CONNECT, "the answer is longer than %d characters",
+			     MAX_LINE - 1);
 	else
 		buf_add(answer, line, (size_t)n - 1);
 	explicit_bzero(line, sizeof(line));
@@ -186,7 +188,8 @@ bool ask_yes(const char *question)
 {
 	auto_buf struct buf answer = BUF_INIT;
 
-	return ask_terminal(question, &answer) && (*buf_str(&answer) == 'y' || *buf_str(&answer) == 'Y');
+	return ask_terminal(question, &answer) &&
+	       (*buf_str(&answer) == 'y' || *buf_str(&answer) == 'Y');
 }
 
 bool ask_word(const char *question, const char *word)
@@ -202,11 +205,14 @@ int ask_destroy(const char *yes_destroy, const struct inventory *inv, const char
 	auto_buf struct buf question = BUF_INIT;
 
 	if (yes_destroy && strcmp(yes_destroy, inv->name))
-		return err_set(err, ERR_USAGE, "--yes-destroy: the cluster in %s is '%s', not '%s'", inv->path, inv->name, yes_destroy);
+		return err_set(err, ERR_USAGE, "--yes-destroy: the cluster in %s is '%s', not '%s'",
+			       inv->path, inv->name, yes_destroy);
 	buf_printf(&question, "%s\nType the cluster's name to continue: ", what);
 	if (yes_destroy || ask_word(buf_str(&question), inv->name))
 		return 0;
-	return err_set(err, ERR_USAGE, "cancelled; nothing was changed (without a terminal, use --yes-destroy %s)", inv->name);
+	return err_set(err, ERR_USAGE,
+		       "cancelled; nothing was changed (without a terminal, use --yes-destroy %s)",
+		       inv->name);
 }
 
 struct login_secrets *ask_secrets_new(void)

@@ -25,8 +25,8 @@ static int take(const char *name, struct err *err)
 	if (ask_from_environment(name))
 		return 0;
 	if (!value || !*value)
-		return err_set(err, ERR_CONFIG, "ssh.passwordEnv: environment variable '%s' is "
-			"not set", name);
+		return err_set(err, ERR_CONFIG,
+			       "ssh.passwordEnv: environment variable '%s' is not set", name);
 	t = MUST(calloc(1, sizeof(*t)));
 	t->name = MUST(strdup(name));
 	buf_reserve(&t->value, strlen(value));

@@ -10,8 +10,8 @@ struct bundle_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct bundle_opts, out, 0, "out", "FILE", "write to FILE (default: "
-		"./hactl-bundle-TIME.tar)"),
+	OPT_STR(struct bundle_opts, out, 0, "out", "FILE",
+		"write to FILE (default: ./hactl-bundle-TIME.tar)"),
 	OPT_END,
 };
 
@@ -20,10 +20,12 @@ static int save(struct run *run, struct err *err)
 	const struct bundle_opts *o = run->data;
 	char stamp[CLOCK_TEXT];
 	auto_free char *path = o->out ? MUST(strdup(o->out)) :
-				 buf_text("hactl-bundle-%s.tar", clock_stamp(time(NULL), stamp));
+					buf_text("hactl-bundle-%s.tar",
+						 clock_stamp(time(NULL), stamp));
 	bool written;
 
-	if (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0 || node_report_all(run, err) < 0)
+	if (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0 ||
+	    node_report_all(run, err) < 0)
 		return -1;
 	run_flush(run);
 	if (node_write_bundle(run, path, NULL, &written, err) < 0)
@@ -40,7 +42,9 @@ static int save(struct run *run, struct err *err)
 static int run(const void *data, char **operands, struct err *err)
 {
 	struct bundle_opts o = *(const struct bundle_opts *)data;
-	const struct session s = { .command = "bundle", .part = run_ask_all, .recipe = save, .data = &o, .quiet = true };
+	const struct session s = {
+		.command = "bundle", .part = run_ask_all, .recipe = save, .data = &o, .quiet = true
+	};
 
 	(void)operands;
 	return session(&o.run, &s, err);
@@ -49,12 +53,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_bundle = {
 	.name = "bundle",
 	.summary = "collect logs and diagnostics from all nodes in one tar file",
-	.description =
-		"Includes the logs of the kubelet, keepalived, the container runtime and the "
-		"control plane's containers, static pods, ports, routes, disks, memory, expired "
-		"certificates, and kubeadm's output. Keys and tokens are masked; addresses and "
-		"host names are not. Prints the name of the file.\n\n"
-		"hactl also writes a bundle when kubeadm fails.",
+	.description = "Includes the logs of the kubelet, keepalived, the container runtime and "
+		       "the control plane's containers, static pods, ports, routes, disks, memory, "
+		       "expired certificates, and kubeadm's output. Keys and tokens are masked; "
+		       "addresses and host names are not. Prints the name of the file.\n\n"
+		       "hactl also writes a bundle when kubeadm fails.",
 	.examples = "hactl bundle\nhactl bundle --out /tmp/problem.tar",
 	.opts = opts,
 	.common = run_common_opts,

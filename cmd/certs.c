@@ -12,8 +12,8 @@
 /* ---- push ---- */
 
 static const struct cli_opt push_options[] = {
-	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run", "show what would change; exit "
-		"status 6 if anything would"),
+	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run",
+		 "show what would change; exit status 6 if anything would"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -38,7 +38,8 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 		if (!n)
 			return -1;
 		if (!n->control_plane)
-			return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s", *name, inv->path);
+			return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s",
+				       *name, inv->path);
 	}
 	return 0;
 }
@@ -51,7 +52,12 @@ static int push(struct run *r, struct err *err)
 static int run_push(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
-		.command = "certs push", .part = part, .accept = accept, .data = operands, .recipe = push, .changes = true,
+		.command = "certs push",
+		.part = part,
+		.accept = accept,
+		.data = operands,
+		.recipe = push,
+		.changes = true,
 	};
 
 	return session(data, &s, err);
@@ -60,11 +66,10 @@ static int run_push(const void *data, char **operands, struct err *err)
 static const struct cli_cmd certs_push = {
 	.name = "push",
 	.summary = "copy the cluster's certificates to control-plane nodes",
-	.description =
-		"Copies the PKI and admin.conf from the first control-plane node to the others. "
-		"Checks that each key matches its certificate, sends all files of a node in one "
-		"stream, compares SHA-256 sums, and moves the files into place together, with "
-		"mode 0600. Identical files are not touched.",
+	.description = "Copies the PKI and admin.conf from the first control-plane node to the "
+		       "others. Checks that each key matches its certificate, sends all files of a "
+		       "node in one stream, compares SHA-256 sums, and moves the files into place "
+		       "together, with mode 0600. Identical files are not touched.",
 	.examples = "hactl certs push\nhactl certs push m3",
 	.operands = "[NODE...]",
 	.max_operands = -1,
@@ -82,8 +87,8 @@ int certs_days(const char *option, const char *text, int *days, struct err *err)
 	long n = strtol(text, &end, 10);
 
 	if (end == text || n < 0 || n > 36500 || (*end && strcmp(end, "d")))
-		return err_set(err, ERR_USAGE,
-			       "%s: '%s' is not a number of days, such as 30d", option, text);
+		return err_set(err, ERR_USAGE, "%s: '%s' is not a number of days, such as 30d",
+			       option, text);
 	*days = (int)n;
 	return 0;
 }
@@ -112,7 +117,8 @@ static int renew(struct run *r, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	r->opt.renew_all = o->all;
-	if (certs_days("--within", o->within, &r->opt.renew_days, err) < 0 || round_renew_certs(r, err) < 0)
+	if (certs_days("--within", o->within, &r->opt.renew_days, err) < 0 ||
+	    round_renew_certs(r, err) < 0)
 		return -1;
 	if (!r->dry_run && kubeconfig_renew(r, &why) < 0)
 		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
@@ -123,8 +129,12 @@ static int run_renew(const void *data, char **operands, struct err *err)
 {
 	const struct renew_opts *o = data;
 	const struct session s = {
-		.command = "certs renew", .names = operands, .part = run_ask_control_plane,
-		.data = (void *)data, .recipe = renew, .changes = true,
+		.command = "certs renew",
+		.names = operands,
+		.part = run_ask_control_plane,
+		.data = (void *)data,
+		.recipe = renew,
+		.changes = true,
 	};
 
 	return session(&o->run, &s, err);
@@ -133,15 +143,15 @@ static int run_renew(const void *data, char **operands, struct err *err)
 static const struct cli_cmd certs_renew = {
 	.name = "renew",
 	.summary = "renew certificates, expired or not, without an outage",
-	.description =
-		"kubeadm renews the certificates of one control-plane node after the other, with the "
-		"cluster's own configuration. hactl continues when the API server of the node uses "
-		"its new certificate. Only the controller manager and the scheduler restart. Kubelets "
-		"get new certificates, too, if theirs expire within the time.\n\n"
-		"Expired certificates are renewed on all nodes at once, without the API, and the "
-		"control planes restart.\n\n"
-		"Also renews the certificate that 'hactl kubeconfig' has put into ~/.kube/config. "
-		"Never renews CAs.",
+	.description = "kubeadm renews the certificates of one control-plane node after the other, "
+		       "with the cluster's own configuration. hactl continues when the API server "
+		       "of the node uses its new certificate. Only the controller manager and the "
+		       "scheduler restart. Kubelets get new certificates, too, if theirs expire "
+		       "within the time.\n\n"
+		       "Expired certificates are renewed on all nodes at once, without the API, "
+		       "and the control planes restart.\n\n"
+		       "Also renews the certificate that 'hactl kubeconfig' has put into "
+		       "~/.kube/config. Never renews CAs.",
 	.examples = "hactl certs renew\nhactl certs renew --all",
 	.operands = "[NODE...]",
 	.max_operands = -1,

@@ -43,7 +43,8 @@ static void list_missing(const struct inventory *inv, const struct buf *pem, str
 	const char *const names[] = { inv->endpoint_host, inv->vip.address, inv->vip.second };
 
 	for (size_t i = 0; i < 3; i++)
-		if (names[i] && !strs_has(out, names[i]) && !pki_is_for(buf_str(pem), pem->len, names[i]))
+		if (names[i] && !strs_has(out, names[i]) &&
+		    !pki_is_for(buf_str(pem), pem->len, names[i]))
 			strs_add(out, names[i]);
 }
 
@@ -60,7 +61,8 @@ static struct line describe(const struct status *st, const struct facts_cert *c)
 
 /* ---- text ---- */
 
-static void print_cert(const struct status *st, const char *node, int width, const struct facts_cert *c)
+static void print_cert(const struct status *st, const char *node, int width,
+		       const struct facts_cert *c)
 {
 	AUTO(release_line) struct line l = describe(st, c);
 	auto_free char *missing = strs_join(&l.missing, ", ");
@@ -68,8 +70,8 @@ static void print_cert(const struct status *st, const char *node, int width, con
 
 	if (c->expires > st->now)
 		snprintf(left, sizeof(left), "%lld day%s", l.days, l.days == 1 ? "" : "s");
-	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s\n", width, node, c->name, l.expires, left, l.issuer,
-		    *missing ? "; not valid for " : "", missing);
+	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s\n", width, node, c->name, l.expires,
+		    left, l.issuer, *missing ? "; not valid for " : "", missing);
 }
 
 static void print_node(const struct status_node *n)
@@ -77,10 +79,12 @@ static void print_node(const struct status_node *n)
 	auto_free char *outdated = strs_join(&n->node->facts.outdated, ", ");
 
 	if (n->ssh.answer != STATUS_OK) {
-		term_printf(stderr, "%s: unreachable: %s\n", n->inv->name, n->ssh.why ? n->ssh.why : "not checked");
+		term_printf(stderr, "%s: unreachable: %s\n", n->inv->name,
+			    n->ssh.why ? n->ssh.why : "not checked");
 	} else if (*outdated) {
-		term_printf(stdout, "%s: %s: still using an earlier certificate; run 'hactl restart %s'\n", n->inv->name,
-			    outdated, n->inv->name);
+		term_printf(stdout,
+			    "%s: %s: still using an earlier certificate; run 'hactl restart %s'\n",
+			    n->inv->name, outdated, n->inv->name);
 	}
 }
 
@@ -91,7 +95,8 @@ static void print_text(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		if ((int)strlen(st->nodes[i].inv->name) > width)
 			width = (int)strlen(st->nodes[i].inv->name);
-	printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE", "EXPIRES", "LEFT");
+	printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE", "EXPIRES",
+	       "LEFT");
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts *f = &st->nodes[i].node->facts;
 
@@ -108,9 +113,9 @@ static json_t *cert(const struct status *st, const struct facts_cert *c)
 {
 	AUTO(release_line) struct line l = describe(st, c);
 
-	return json_pack("{s:o, s:s, s:I, s:o, s:o}", "name", term_json_string(c->name), "expires", l.expires,
-			 "days", (json_int_t)l.days, "signedBy", term_json_string(l.issuer),
-			 "notValidFor", term_json_list(&l.missing));
+	return json_pack("{s:o, s:s, s:I, s:o, s:o}", "name", term_json_string(c->name), "expires",
+			 l.expires, "days", (json_int_t)l.days, "signedBy",
+			 term_json_string(l.issuer), "notValidFor", term_json_list(&l.missing));
 }
 
 static json_t *node(const struct status *st, const struct status_node *n)
@@ -121,8 +126,8 @@ static json_t *node(const struct status *st, const struct status_node *n)
 	for (size_t i = 0; i < f->ncerts; i++)
 		json_array_append_new(certs, cert(st, &f->certs[i]));
 	return json_pack("{s:s, s:b, s:o, s:o}", "name", n->inv->name, "reached",
-			 n->ssh.answer == STATUS_OK, "certificates", certs,
-			 "outdated", term_json_list(&f->outdated));
+			 n->ssh.answer == STATUS_OK, "certificates", certs, "outdated",
+			 term_json_list(&f->outdated));
 }
 
 static void print_json(const struct status *st)
@@ -173,7 +178,10 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct check_opts *o = data;
 	const struct session s = {
-		.command = "certs check", .names = operands, .data = (void *)data, .recipe = check,
+		.command = "certs check",
+		.names = operands,
+		.data = (void *)data,
+		.recipe = check,
 		.quiet = true,
 	};
 
@@ -183,12 +191,12 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd certs_check = {
 	.name = "check",
 	.summary = "list all certificates and when they expire",
-	.description =
-		"Lists the certificates on the disks of the nodes, also those in kubeconfigs, and "
-		"the names of the endpoint that the API server's certificate lacks. Also names "
-		"processes that still use an earlier certificate than the one on the disk.\n\n"
-		"Exit status: 7 if there is such a process, or if a certificate expires within the "
-		"time; 4 if a node could not be checked.",
+	.description = "Lists the certificates on the disks of the nodes, also those in "
+		       "kubeconfigs, and the names of the endpoint that the API server's "
+		       "certificate lacks. Also names processes that still use an earlier "
+		       "certificate than the one on the disk.\n\n"
+		       "Exit status: 7 if there is such a process, or if a certificate expires "
+		       "within the time; 4 if a node could not be checked.",
 	.examples = "hactl certs check\nhactl certs check --within 90d || hactl certs renew",
 	.operands = "[NODE...]",
 	.max_operands = -1,

@@ -16,10 +16,10 @@ struct explain_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct explain_opts, config, 'c', "config", "FILE", "cluster description; '-' "
-		"reads stdin (default: ./hactl.yaml)"),
-	OPT_CHOICE(struct explain_opts, output, 'o', "output", run_outputs, "output format "
-		"(default: text)"),
+	OPT_STR(struct explain_opts, config, 'c', "config", "FILE",
+		"cluster description; '-' reads stdin (default: ./hactl.yaml)"),
+	OPT_CHOICE(struct explain_opts, output, 'o', "output", run_outputs,
+		   "output format (default: text)"),
 	OPT_END,
 };
 
@@ -71,12 +71,14 @@ static void print_settings(const struct proof *p)
 	const struct ha_timing *t = &p->t;
 
 	printf("VRRP version 3, virtual router ID %d, one advert every %d ms over %s\n",
-	       p->inv->vip.virtual_router_id, t->advert_ms, p->inv->vip.unicast ? "unicast" : "multicast");
-	printf("every node asks its %s every %d ms, and gives the VIP up if another node is better\n",
+	       p->inv->vip.virtual_router_id, t->advert_ms,
+	       p->inv->vip.unicast ? "unicast" : "multicast");
+	printf("every node asks its %s every %d ms, and gives the VIP up if another node is "
+	       "better\n",
 	       has_haproxy(p) ? "HAProxy" : "API server", HA_LOOK_MS);
 	if (has_haproxy(p))
-		puts("if an API server or etcd stops, HAProxy sends clients to the others and the VIP "
-			"stays where it is");
+		puts("if an API server or etcd stops, HAProxy sends clients to the others and the "
+		     "VIP stays where it is");
 	puts(t->preempt ? "the first healthy node in hactl.yaml takes the VIP back" :
 			  "the VIP stays on its node while no other node is better");
 }
@@ -88,8 +90,8 @@ static void print_priorities(const struct proof *p)
 		printf("%-16s %8d\n", name_of(p, (int)i), ha_priority(p->n, i));
 }
 
-/* Returns the outage if the holder is also the etcd leader. If only its etcd fails, the nodes are alike
- * until the election is over. */
+/* Returns the outage if the holder is also the etcd leader. If only its etcd fails, the nodes are
+ * alike until the election is over. */
 static struct ha_outage with_election(enum ha_event e, struct ha_outage o)
 {
 	bool alike = e == HA_ETCD_STOPS || e == HA_ETCD_HANGS;
@@ -122,19 +124,21 @@ static void print_event(const struct proof *p, const char *text, struct ha_outag
 static void print_notes(const struct proof *p)
 {
 	if (p->n > 1 && !p->t.preempt)
-		printf("network restored: if the node was cut off for less than %d s, %s takes "
-			"the VIP back (higher priority)\n", HA_CUT_OFF_MS / 1000, name_of(p, 0));
+		printf("network restored: if the node was cut off for less than %d s, %s takes the "
+		       "VIP back (higher priority)\n",
+		       HA_CUT_OFF_MS / 1000, name_of(p, 0));
 	if (has_haproxy(p))
-		puts("HAProxy: takes up to 6 s to notice a dead node, a hanging API server or etcd; until then, new "
-			"connections to a dead node wait 0.5 s for the next one, and requests to a server that hangs get no answer");
+		puts("HAProxy: takes up to 6 s to notice a dead node, a hanging API server or "
+		     "etcd; until then, new connections to a dead node wait 0.5 s for the next "
+		     "one, and requests to a server that hangs get no answer");
 }
 
 static void print_events(const struct proof *p)
 {
 	const enum ha_state healthy[HA_PEERS_MAX] = { HA_HEALTHY };
 
-	printf("\n%-24s %-16s %-16s %s\n", "EVENT ON THE HOLDER", "HOLDER", "THEN", "API "
-		"UNREACHABLE FOR");
+	printf("\n%-24s %-16s %-16s %s\n", "EVENT ON THE HOLDER", "HOLDER", "THEN",
+	       "API UNREACHABLE FOR");
 	for (enum ha_event e = 0; e < HA_EVENTS; e++) {
 		struct ha_outage o = ha_predict(&p->t, e, healthy, p->n, 0);
 
@@ -152,11 +156,12 @@ static void print_verdict(const struct proof *p)
 	const char *advice = ha_advice((int)p->n);
 
 	if (p->n > HA_PROOF_MAX)
-		printf("\nCombinations of failures are not checked for more than %d nodes.\n", HA_PROOF_MAX);
+		printf("\nCombinations of failures are not checked for more than %d nodes.\n",
+		       HA_PROOF_MAX);
 	else
 		printf("\n"
-			"Checked all %ld combinations of failures: no other node is ever better "
-			"than the one with the VIP.\n",
+		       "Checked all %ld combinations of failures: no other node is ever better "
+		       "than the one with the VIP.\n",
 		       ha_prove(p->n, p->t.preempt));
 	if (advice)
 		printf("%s\n", advice);
@@ -174,8 +179,8 @@ static json_t *json_settings(const struct proof *p)
 		json_array_append_new(addresses, json_string(p->inv->vip.second));
 	return json_pack("{s:o, s:s, s:i, s:i, s:i, s:i, s:b, s:b}", "addresses", addresses,
 			 "checked", has_haproxy(p) ? "haproxy" : "apiServer", "vrrpVersion", 3,
-			 "virtualRouterID", p->inv->vip.virtual_router_id, "advertIntervalMs", t->advert_ms,
-			 "checkIntervalMs", HA_LOOK_MS, "preempt", t->preempt,
+			 "virtualRouterID", p->inv->vip.virtual_router_id, "advertIntervalMs",
+			 t->advert_ms, "checkIntervalMs", HA_LOOK_MS, "preempt", t->preempt,
 			 "unicast", p->inv->vip.unicast);
 }
 
@@ -189,8 +194,8 @@ static json_t *json_nodes(const struct proof *p)
 	json_t *list = json_array();
 
 	for (size_t i = 0; i < p->n; i++)
-		json_array_append_new(list, json_pack("{s:s, s:i}", "name", name_of(p, (int)i), "priority",
-						      ha_priority(p->n, i)));
+		json_array_append_new(list, json_pack("{s:s, s:i}", "name", name_of(p, (int)i),
+						      "priority", ha_priority(p->n, i)));
 	return list;
 }
 
@@ -203,12 +208,13 @@ static json_t *json_event(const struct proof *p, enum ha_event e, int holder)
 {
 	const enum ha_state healthy[HA_PEERS_MAX] = { HA_HEALTHY };
 	struct ha_outage o = ha_predict(&p->t, e, healthy, p->n, holder);
-	json_t *one = json_pack("{s:s, s:s, s:o, s:o, s:o}", "event", ha_event_name(e), "holder", name_of(p, holder),
-				"then", json_holder(p, o.holder), "minMs", json_ms(o, o.min_ms), "maxMs",
-				json_ms(o, o.max_ms));
+	json_t *one = json_pack("{s:s, s:s, s:o, s:o, s:o}", "event", ha_event_name(e), "holder",
+				name_of(p, holder), "then", json_holder(p, o.holder), "minMs",
+				json_ms(o, o.min_ms), "maxMs", json_ms(o, o.max_ms));
 
 	if (ha_stops_etcd(e) && ends(o))
-		json_object_set_new(one, "etcdLeaderMaxMs", json_integer(with_election(e, o).max_ms));
+		json_object_set_new(one, "etcdLeaderMaxMs",
+				    json_integer(with_election(e, o).max_ms));
 	return one;
 }
 
@@ -223,8 +229,10 @@ static json_t *json_events(const struct proof *p)
 	return list;
 }
 
-/* Adds which node gets the VIP from each holder if node a fails in one way and node b in another. */
-static void add_combination(const struct proof *p, size_t a, enum ha_state x, size_t b, enum ha_state y, json_t *list)
+/* Adds which node gets the VIP from each holder if node a fails in one way and node b in another.
+ */
+static void add_combination(const struct proof *p, size_t a, enum ha_state x, size_t b,
+			    enum ha_state y, json_t *list)
 {
 	enum ha_state states[HA_PEERS_MAX] = { HA_HEALTHY };
 
@@ -235,13 +243,15 @@ static void add_combination(const struct proof *p, size_t a, enum ha_state x, si
 
 		if (a != b)
 			json_object_set_new(failed, name_of(p, (int)b), json_string(failure(y)));
-		json_array_append_new(list, json_pack("{s:o, s:s, s:o}", "failed", failed, "holder", name_of(p, (int)i),
-						      "then", json_holder(p, holder_after(p, states, (int)i))));
+		json_array_append_new(list,
+				      json_pack("{s:o, s:s, s:o}", "failed", failed, "holder",
+						name_of(p, (int)i), "then",
+						json_holder(p, holder_after(p, states, (int)i))));
 	}
 }
 
-/* Lists all combinations of one or two failures. With HAProxy, a node whose etcd fails is as good as the
- * others. */
+/* Lists all combinations of one or two failures. With HAProxy, a node whose etcd fails is as good
+ * as the others. */
 static json_t *json_combinations(const struct proof *p)
 {
 	const enum ha_state mildest = has_haproxy(p) ? HA_API_DOWN : HA_ETCD_DOWN;
@@ -259,12 +269,14 @@ static json_t *json_combinations(const struct proof *p)
 
 static void print_json(const struct proof *p)
 {
-	json_t *o = json_pack("{s:o, s:o, s:o, s:o}", "settings", json_settings(p), "nodes", json_nodes(p), "events",
-			      json_events(p), "combinations", json_combinations(p));
+	json_t *o = json_pack("{s:o, s:o, s:o, s:o}", "settings", json_settings(p), "nodes",
+			      json_nodes(p), "events", json_events(p), "combinations",
+			      json_combinations(p));
 	long checked = p->n > HA_PROOF_MAX ? 0 : ha_prove(p->n, p->t.preempt);
 
 	json_object_set_new(o, "combinationsChecked", json_integer(checked));
-	json_object_set_new(o, "healthyAlwaysWins", p->n > HA_PROOF_MAX ? json_null() : json_boolean(checked > 0));
+	json_object_set_new(o, "healthyAlwaysWins",
+			    p->n > HA_PROOF_MAX ? json_null() : json_boolean(checked > 0));
 	term_print_json(stdout, o);
 }
 
@@ -275,12 +287,15 @@ static int run(const void *data, char **operands, struct err *err)
 	struct proof p = { .inv = &inv };
 
 	if (*operands && strcmp(*operands, "vip"))
-		return err_set(err, ERR_USAGE, "unknown topic '%s'; the only one is vip", *operands);
+		return err_set(err, ERR_USAGE, "unknown topic '%s'; the only one is vip",
+			       *operands);
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0)
 		return -1;
 	if (inv.vip.provider == INV_VIP_NONE)
-		return err_set(err, ERR_CONFIG, "%s has vip.provider: none; hactl cannot predict "
-			"how an external load balancer fails over", inv.path);
+		return err_set(err, ERR_CONFIG,
+			       "%s has vip.provider: none; hactl cannot predict how an external "
+			       "load balancer fails over",
+			       inv.path);
 	p.n = inv.ncontrol_plane;
 	p.t = vip_timing(&inv);
 	if (o->output == RUN_JSON) {
@@ -297,12 +312,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_explain = {
 	.name = "explain",
 	.summary = "show how the VIP fails over, and how long it takes",
-	.description =
-		"Prints the VRRP settings and priorities that follow from hactl.yaml and, for "
-		"each failure of the node that holds the VIP, which node takes over and how long "
-		"the API is unreachable. Contacts no node.\n\n"
-		"With -o json, lists every event for every holder, and every combination of up "
-		"to two failures.",
+	.description = "Prints the VRRP settings and priorities that follow from hactl.yaml and, "
+		       "for each failure of the node that holds the VIP, which node takes over and "
+		       "how long the API is unreachable. Contacts no node.\n\n"
+		       "With -o json, lists every event for every holder, and every combination of "
+		       "up to two failures.",
 	.examples = "hactl config explain vip",
 	.operands = "[vip]",
 	.max_operands = 1,

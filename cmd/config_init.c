@@ -12,13 +12,14 @@ struct init_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct init_opts, vip, 0, "vip", "ADDRESS", "the virtual IP (VIP): an unused "
-		"address in the nodes' subnet"),
-	OPT_STR(struct init_opts, workers, 0, "workers", "LIST", "workers, as a comma-separated "
-		"list of [USER@]HOST[:PORT]"),
-	OPT_STR(struct init_opts, name, 0, "name", "NAME", "name of the cluster (default: "
-		"kubernetes)"),
-	OPT_STR(struct init_opts, pod_subnet, 0, "pod-subnet", "SUBNET", "address range for pods, which most network plugins need"),
+	OPT_STR(struct init_opts, vip, 0, "vip", "ADDRESS",
+		"the virtual IP (VIP): an unused address in the nodes' subnet"),
+	OPT_STR(struct init_opts, workers, 0, "workers", "LIST",
+		"workers, as a comma-separated list of [USER@]HOST[:PORT]"),
+	OPT_STR(struct init_opts, name, 0, "name", "NAME",
+		"name of the cluster (default: kubernetes)"),
+	OPT_STR(struct init_opts, pod_subnet, 0, "pod-subnet", "SUBNET",
+		"address range for pods, which most network plugins need"),
 	OPT_FLAG(struct init_opts, full, 0, "full", "describe every field"),
 	OPT_END,
 };
@@ -42,8 +43,12 @@ static int run(const void *data, char **operands, struct err *err)
 
 	split(o->workers, &workers);
 	const struct inventory_init in = {
-		.vip = o->vip, .name = o->name, .pod_subnet = o->pod_subnet, .control_plane = (const char *const *)operands,
-		.workers = (const char *const *)workers.v, .full = o->full,
+		.vip = o->vip,
+		.name = o->name,
+		.pod_subnet = o->pod_subnet,
+		.control_plane = (const char *const *)operands,
+		.workers = (const char *const *)workers.v,
+		.full = o->full,
 	};
 	int n = 0;
 
@@ -60,10 +65,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_init = {
 	.name = "init",
 	.summary = "print a hactl.yaml for the hosts you name",
-	.description =
-		"Name the nodes' own addresses, which the cluster uses. If SSH reaches a node at another one, "
-		"for example through NAT, add it to the node in the file: sshAddress: ADDRESS.",
-	.examples = "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 >hactl.yaml\nhactl config init --vip 10.0.0.9 --workers w1,w2 ops@m1 ops@m2 ops@m3",
+	.description = "Name the nodes' own addresses, which the cluster uses. If SSH reaches a "
+		       "node at another one, for example through NAT, add it to the node in the "
+		       "file: sshAddress: ADDRESS.",
+	.examples = "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 >hactl.yaml\nhactl "
+		    "config init --vip 10.0.0.9 --workers w1,w2 ops@m1 ops@m2 ops@m3",
 	.operands = "[USER@HOST...]",
 	.max_operands = -1,
 	.opts = opts,

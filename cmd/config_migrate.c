@@ -21,22 +21,22 @@ struct migrate_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct migrate_opts, old_config, 0, "old-config", "FILE", "file to migrate; '-' "
-		"reads stdin (required)"),
-	OPT_STR(struct migrate_opts, new_config, 0, "new-config", "FILE", "write the result to "
-		"FILE (default: stdout)"),
-	OPT_STR(struct migrate_opts, to, 0, "to", "VERSION", "API version to write: v1beta2, "
-		"v1beta3, v1beta4 (default) or v1 (experimental)"),
-	OPT_STR(struct migrate_opts, kubernetes_version, 0, "kubernetes-version", "VERSION", "write "
-		"the newest API version that kubeadm of this release can read"),
-	OPT_FLAG(struct migrate_opts, in_place, 0, "in-place", "replace the file; the old one is "
-		"kept as FILE.bak"),
-	OPT_FLAG(struct migrate_opts, diff, 0, "diff", "print a unified diff instead of the "
-		"result, with secrets masked"),
-	OPT_FLAG(struct migrate_opts, check, 0, "check", "write nothing; exit status 6 if the "
-		"file needs migrating"),
-	OPT_CHOICE(struct migrate_opts, output, 'o', "output", run_outputs, "output format; json "
-		"lists changes and notices"),
+	OPT_STR(struct migrate_opts, old_config, 0, "old-config", "FILE",
+		"file to migrate; '-' reads stdin (required)"),
+	OPT_STR(struct migrate_opts, new_config, 0, "new-config", "FILE",
+		"write the result to FILE (default: stdout)"),
+	OPT_STR(struct migrate_opts, to, 0, "to", "VERSION",
+		"API version to write: v1beta2, v1beta3, v1beta4 (default) or v1 (experimental)"),
+	OPT_STR(struct migrate_opts, kubernetes_version, 0, "kubernetes-version", "VERSION",
+		"write the newest API version that kubeadm of this release can read"),
+	OPT_FLAG(struct migrate_opts, in_place, 0, "in-place",
+		 "replace the file; the old one is kept as FILE.bak"),
+	OPT_FLAG(struct migrate_opts, diff, 0, "diff",
+		 "print a unified diff instead of the result, with secrets masked"),
+	OPT_FLAG(struct migrate_opts, check, 0, "check",
+		 "write nothing; exit status 6 if the file needs migrating"),
+	OPT_CHOICE(struct migrate_opts, output, 'o', "output", run_outputs,
+		   "output format; json lists changes and notices"),
 	OPT_END,
 };
 
@@ -47,11 +47,12 @@ static int check_usage(const struct migrate_opts *o, struct err *err)
 	if (!o->old_config)
 		return err_set(err, ERR_USAGE, "migrate: --old-config FILE is required");
 	if (o->to && o->kubernetes_version)
-		return err_set(err, ERR_USAGE, "migrate: use either --to or "
-			"--kubernetes-version, not both");
+		return err_set(err, ERR_USAGE,
+			       "migrate: use either --to or --kubernetes-version, not both");
 	if (targets > 1 && !(targets == 2 && o->check && o->diff))
-		return err_set(err, ERR_USAGE, "migrate: use only one of --new-config, "
-			"--in-place, and --diff or --check");
+		return err_set(err, ERR_USAGE,
+			       "migrate: use only one of --new-config, --in-place, and --diff or "
+			       "--check");
 	if (o->in_place && !strcmp(o->old_config, "-"))
 		return err_set(err, ERR_USAGE, "migrate: cannot replace stdin; use --new-config");
 	return 0;
@@ -67,8 +68,9 @@ static int api_named(const char *name, enum kubeadm_api *api, struct err *err)
 	for (*api = KUBEADM_V1BETA1; *api <= KUBEADM_V1; ++*api)
 		if (!strcmp(kubeadm_api_name(*api), name))
 			return 0;
-	return err_set(err, ERR_USAGE, "--to: unknown version '%s'; use v1beta1, v1beta2, "
-		"v1beta3, v1beta4 or v1", name);
+	return err_set(err, ERR_USAGE,
+		       "--to: unknown version '%s'; use v1beta1, v1beta2, v1beta3, v1beta4 or v1",
+		       name);
 }
 
 static int choose_api(const struct migrate_opts *o, enum kubeadm_api *api, struct err *err)
@@ -90,8 +92,8 @@ static int choose_api(const struct migrate_opts *o, enum kubeadm_api *api, struc
 }
 
 /* Masks secrets in both texts. */
-static int diff_of(const char *name, const struct buf *old_text, const struct buf *new_text, int context,
-		   struct buf *out, struct err *err)
+static int diff_of(const char *name, const struct buf *old_text, const struct buf *new_text,
+		   int context, struct buf *out, struct err *err)
 {
 	auto_buf struct buf a = BUF_INIT, b = BUF_INIT;
 
@@ -124,8 +126,8 @@ static int write_in_place(const char *path, const struct buf *text, struct err *
 }
 
 /* Writes the result where the options ask for it. Sets *shown to what belongs on stdout. */
-static int deliver(const struct migrate_opts *o, bool changed, const struct buf *result, const struct buf *diff,
-		   const struct buf **shown, struct err *err)
+static int deliver(const struct migrate_opts *o, bool changed, const struct buf *result,
+		   const struct buf *diff, const struct buf **shown, struct err *err)
 {
 	static const struct buf nothing = BUF_INIT;
 
@@ -133,7 +135,8 @@ static int deliver(const struct migrate_opts *o, bool changed, const struct buf 
 	if (o->in_place)
 		return changed ? write_in_place(o->old_config, result, err) : 0;
 	if (o->new_config && strcmp(o->new_config, "-"))
-		return file_replace(o->new_config, o->old_config, buf_str(result), result->len, err);
+		return file_replace(o->new_config, o->old_config, buf_str(result), result->len,
+				    err);
 	*shown = o->diff ? diff : o->check ? &nothing : result;
 	return 0;
 }
@@ -160,10 +163,12 @@ static int migrate_text(const struct migrate_opts *o, const struct buf *text, st
 	if (newer)
 		strs_add(&notices, newer);
 	config = kubeadm_load(name, buf_str(text), text->len, err);
-	if (!config || kubeadm_migrate(config, api, o->to ? NULL : o->kubernetes_version, &result, &notices, err) < 0)
+	if (!config || kubeadm_migrate(config, api, o->to ? NULL : o->kubernetes_version, &result,
+				       &notices, err) < 0)
 		return -1;
 	changed = result.len != text->len || memcmp(buf_str(&result), buf_str(text), text->len);
-	if (changed && (o->diff || o->output == RUN_JSON) && diff_of(name, text, &result, o->output == RUN_JSON ? 0 : 3, &diff, err) < 0)
+	if (changed && (o->diff || o->output == RUN_JSON) &&
+	    diff_of(name, text, &result, o->output == RUN_JSON ? 0 : 3, &diff, err) < 0)
 		return -1;
 	if (deliver(o, changed, &result, &diff, &shown, err) < 0)
 		return -1;
@@ -205,17 +210,15 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_migrate = {
 	.name = "migrate",
 	.summary = "convert kubeadm files to a newer API version",
-	.description =
-		"Changes only what the API changed: comments, order, quoting, line endings and "
-		"documents of other API groups stay as they are. The result goes to stdout. "
-		"Fields that are dropped, or that will stop working later, are reported on "
-		"stderr with their line.",
-	.examples =
-		"hactl config migrate --old-config kubeadm.yaml --new-config new.yaml\n"
-		"hactl config migrate --old-config kubeadm.yaml --diff\n"
-		"# in CI: fail if the file needs migrating\n"
-		"hactl config migrate --old-config kubeadm.yaml --kubernetes-version v1.31 "
-		"--check",
+	.description = "Changes only what the API changed: comments, order, quoting, line endings "
+		       "and documents of other API groups stay as they are. The result goes to "
+		       "stdout. Fields that are dropped, or that will stop working later, are "
+		       "reported on stderr with their line.",
+	.examples = "hactl config migrate --old-config kubeadm.yaml --new-config new.yaml\n"
+		    "hactl config migrate --old-config kubeadm.yaml --diff\n"
+		    "# in CI: fail if the file needs migrating\n"
+		    "hactl config migrate --old-config kubeadm.yaml --kubernetes-version v1.31 "
+		    "--check",
 	.opts = opts,
 	.opts_size = sizeof(struct migrate_opts),
 	.run = run,

@@ -20,12 +20,13 @@ struct render_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct render_opts, out, 0, "out", "DIR", "write the files to DIR/NODE/ with "
-		"mode 0600, secrets included, instead of printing them"),
-	OPT_STR(struct render_opts, kubeadm_version, 0, "kubeadm-version", "VERSION", "kubeadm "
-		"version on the nodes (default: kubernetesVersion)"),
-	OPT_FLAG(struct render_opts, from_nodes, 0, "from-nodes", "read what hactl.yaml leaves "
-		"open from the nodes, without changing them"),
+	OPT_STR(struct render_opts, out, 0, "out", "DIR",
+		"write the files to DIR/NODE/ with mode 0600, secrets included, instead of "
+		"printing them"),
+	OPT_STR(struct render_opts, kubeadm_version, 0, "kubeadm-version", "VERSION",
+		"kubeadm version on the nodes (default: kubernetesVersion)"),
+	OPT_FLAG(struct render_opts, from_nodes, 0, "from-nodes",
+		 "read what hactl.yaml leaves open from the nodes, without changing them"),
 	OPT_END,
 };
 
@@ -38,11 +39,13 @@ struct render_request {
 	bool printed;
 };
 
-static int write_out(struct render_request *w, const struct node *n, const char *name, const struct buf *text, struct err *err)
+static int write_out(struct render_request *w, const struct node *n, const char *name,
+		     const struct buf *text, struct err *err)
 {
 	auto_free char *dir = NULL, *path = NULL;
 
-	if (asprintf(&path, "%s/%s/%s", w->opts->out, n->name, name) < 0 || !(dir = strndup(path, (size_t)(strrchr(path, '/') - path))))
+	if (asprintf(&path, "%s/%s/%s", w->opts->out, n->name, name) < 0 ||
+	    !(dir = strndup(path, (size_t)(strrchr(path, '/') - path))))
 		abort();
 	if (file_mkdirs(dir, 0700, err) < 0)
 		return -1;
@@ -50,12 +53,14 @@ static int write_out(struct render_request *w, const struct node *n, const char 
 	if (file_write(path, buf_str(text), text->len, 0600, err) < 0)
 		return -1;
 	if (run_is_json(&w->opts->run))
-		term_print_json(stdout, json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name, "file", term_json_string(path)));
+		term_print_json(stdout, json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name,
+						  "file", term_json_string(path)));
 	return 0;
 }
 
 /* Writes the file to --out, or prints it below its node and name, with secrets masked. */
-static int emit(struct render_request *w, const struct node *n, const char *name, struct buf *text, struct err *err)
+static int emit(struct render_request *w, const struct node *n, const char *name, struct buf *text,
+		struct err *err)
 {
 	auto_buf struct buf safe = BUF_INIT;
 
@@ -65,7 +70,9 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 	if (safe.len)
 		mask_secrets(safe.data);
 	if (run_is_json(&w->opts->run)) {
-		term_print_json(stdout, json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name, "text", term_json_text(buf_str(&safe), safe.len)));
+		term_print_json(stdout,
+				json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name, "text",
+					  term_json_text(buf_str(&safe), safe.len)));
 		return 0;
 	}
 	printf("%s# %s: %s\n", w->printed ? "\n" : "", n->name, name);
@@ -73,7 +80,8 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 	return term_print_file(stdout, &safe) ? 0 : err_errno(err, "standard output");
 }
 
-static int render_keepalived(struct render_request *w, const struct run *run, const struct node *n, struct err *err)
+static int render_keepalived(struct render_request *w, const struct run *run, const struct node *n,
+			     struct err *err)
 {
 	auto_buf struct buf conf = BUF_INIT, check = BUF_INIT;
 
@@ -82,14 +90,16 @@ static int render_keepalived(struct render_request *w, const struct run *run, co
 	if (vip_render_keepalived(run, n, &conf, &check, err) < 0)
 		return -1;
 	if (w->opts->out && strstr(buf_str(&conf), VIP_NO_INTERFACE))
-		return err_set(err, ERR_USAGE, "cannot tell which interface takes the VIP; set "
-			"vip.interface in hactl.yaml, or use --from-nodes");
+		return err_set(err, ERR_USAGE,
+			       "cannot tell which interface takes the VIP; set vip.interface in "
+			       "hactl.yaml, or use --from-nodes");
 	if (w->parts & KEEPALIVED && emit(w, n, "keepalived.conf", &conf, err) < 0)
 		return -1;
 	return w->parts & CHECK ? emit(w, n, "check_apiserver.sh", &check, err) : 0;
 }
 
-static int render_haproxy(struct render_request *w, const struct run *run, const struct node *n, struct err *err)
+static int render_haproxy(struct render_request *w, const struct run *run, const struct node *n,
+			  struct err *err)
 {
 	auto_buf struct buf cfg = BUF_INIT;
 
@@ -98,9 +108,11 @@ static int render_haproxy(struct render_request *w, const struct run *run, const
 	return vip_render_haproxy(run, &cfg, err) < 0 ? -1 : emit(w, n, "haproxy.cfg", &cfg, err);
 }
 
-static int render_kubeadm(struct render_request *w, const struct run *run, struct node *n, struct err *err)
+static int render_kubeadm(struct render_request *w, const struct run *run, struct node *n,
+			  struct err *err)
 {
-	const char *version = w->opts->kubeadm_version ? w->opts->kubeadm_version : run->inv->kubernetes_version;
+	const char *version = w->opts->kubeadm_version ? w->opts->kubeadm_version :
+							 run->inv->kubernetes_version;
 	bool first = n->inv == &run->inv->nodes[0];
 	auto_wipe struct buf text = BUF_INIT;
 
@@ -114,7 +126,8 @@ static int render_kubeadm(struct render_request *w, const struct run *run, struc
 		free(n->facts.kubeadm_text);
 		n->facts.kubeadm_text = strdup(version);
 	}
-	if ((first ? steps_render_init(run, n, NULL, &text, err) : steps_render_join(n, NULL, &text, err)) < 0)
+	if ((first ? steps_render_init(run, n, NULL, &text, err) :
+		     steps_render_join(n, NULL, &text, err)) < 0)
 		return -1;
 	return emit(w, n, first ? "kubeadm-init.yaml" : "kubeadm-join.yaml", &text, err);
 }
@@ -127,9 +140,12 @@ static void print_source(struct render_request *w, const struct node *n, const c
 	if (asprintf(&source, "%s%s", n->run->inv->kubeadm.files, path) < 0)
 		abort();
 	if (run_is_json(&w->opts->run))
-		term_print_json(stdout, json_pack("{s:s, s:o, s:o}", "node", n->name, "name", term_json_string(path), "file", term_json_string(source)));
+		term_print_json(stdout, json_pack("{s:s, s:o, s:o}", "node", n->name, "name",
+						  term_json_string(path), "file",
+						  term_json_string(source)));
 	else
-		term_printf(stdout, "%s# %s: %s is a copy of %s\n", w->printed ? "\n" : "", n->name, path, source);
+		term_printf(stdout, "%s# %s: %s is a copy of %s\n", w->printed ? "\n" : "", n->name,
+			    path, source);
 	w->printed = true;
 }
 
@@ -152,15 +168,17 @@ static int render_files(struct render_request *w, const struct node *n, struct e
 
 static int check_version(const struct render_request *w, const struct run *run, struct err *err)
 {
-	const char *version = w->opts->kubeadm_version ? w->opts->kubeadm_version : run->inv->kubernetes_version;
+	const char *version = w->opts->kubeadm_version ? w->opts->kubeadm_version :
+							 run->inv->kubernetes_version;
 	auto_free char *newer = releases_warning(version);
 
 	if (newer)
 		fprintf(stderr, "hactl: note: %s\n", newer);
 	if (version && strncmp(version, "stable", 6) && strncmp(version, "latest", 6))
 		return 0;
-	return err_set(err, ERR_USAGE, "cannot tell which kubeadm the nodes have; use "
-		"--kubeadm-version vX.Y.Z or --from-nodes");
+	return err_set(err, ERR_USAGE,
+		       "cannot tell which kubeadm the nodes have; use --kubeadm-version vX.Y.Z or "
+		       "--from-nodes");
 }
 
 static int render(struct run *run, struct err *err)
@@ -177,10 +195,11 @@ static int render(struct run *run, struct err *err)
 		return -1;
 	if (w->parts & KUBEADM && !w->opts->from_nodes && check_version(w, run, err) < 0)
 		return -1;
-	if (w->parts & KEEPALIVED && !w->opts->from_nodes && !w->opts->out && !run->inv->vip.interface &&
-	    run_has_vip(run))
-		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE " and the VIP's prefix length "
-			"are placeholders; use --from-nodes for the real values\n");
+	if (w->parts & KEEPALIVED && !w->opts->from_nodes && !w->opts->out &&
+	    !run->inv->vip.interface && run_has_vip(run))
+		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE " and the VIP's prefix length are "
+				"placeholders; use --from-nodes "
+				"for the real values\n");
 	for (size_t i = 0; i < run->n; i++) {
 		struct node *n = &run->nodes[i];
 
@@ -202,22 +221,32 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 
 static enum part part_named(const char *word)
 {
-	return !strcmp(word, "haproxy") ? HAPROXY : !strcmp(word, "keepalived") ? KEEPALIVED :
-	       !strcmp(word, "check") ? CHECK : !strcmp(word, "kubeadm") ? KUBEADM : !strcmp(word, "files") ? FILES : 0;
+	return !strcmp(word, "haproxy")    ? HAPROXY :
+	       !strcmp(word, "keepalived") ? KEEPALIVED :
+	       !strcmp(word, "check")      ? CHECK :
+	       !strcmp(word, "kubeadm")    ? KUBEADM :
+	       !strcmp(word, "files")      ? FILES :
+					     0;
 }
 
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct render_opts *o = data;
 	struct render_request wish = { .opts = o, .parts = ALL };
-	const struct session s = { .command = "config render", .accept = accept, .recipe = render, .data = &wish, .quiet = true };
+	const struct session s = {
+		.command = "config render",
+		.accept = accept,
+		.recipe = render,
+		.data = &wish,
+		.quiet = true,
+	};
 
 	if (*operands && part_named(*operands))
 		wish.parts = part_named(*operands++);
 	wish.node = *operands ? *operands++ : NULL;
 	if (*operands)
-		return err_set(err, ERR_USAGE, "'%s' is not one of keepalived, check, haproxy, "
-			"kubeadm, files",
+		return err_set(err, ERR_USAGE,
+			       "'%s' is not one of keepalived, check, haproxy, kubeadm, files",
 			       wish.parts == ALL ? wish.node : *operands);
 	return session(&o->run, &s, err);
 }
@@ -225,10 +254,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_render = {
 	.name = "render",
 	.summary = "print the files that hactl would write to each node",
-	.description =
-		"Masks secrets, unless you write files with --out. Use --from-nodes for values "
-		"that only a node knows, such as its network interface or its kubeadm version.",
-	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out rendered",
+	.description = "Masks secrets, unless you write files with --out. Use --from-nodes for "
+		       "values that only a node knows, such as its network interface or its "
+		       "kubeadm version.",
+	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
+		    "rendered",
 	.operands = "[keepalived|check|haproxy|kubeadm|files] [NODE]",
 	.max_operands = 2,
 	.opts = opts,

@@ -14,7 +14,8 @@ struct validate_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct validate_opts, config, 'c', "config", "FILE", "cluster description (default: ./hactl.yaml)"),
+	OPT_STR(struct validate_opts, config, 'c', "config", "FILE",
+		"cluster description (default: ./hactl.yaml)"),
 	OPT_END,
 };
 
@@ -118,7 +119,8 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_validate = {
 	.name = "validate",
 	.summary = "check hactl.yaml or kubeadm files for errors",
-	.description = "Without a FILE, checks ./hactl.yaml together with the kubeadm file that it names.",
+	.description = "Without a FILE, checks ./hactl.yaml together with the kubeadm file that it "
+		       "names.",
 	.operands = "[FILE...]",
 	.max_operands = -1,
 	.examples = "hactl config validate\nhactl config validate prod.yaml kubeadm.yaml",

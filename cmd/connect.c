@@ -28,8 +28,10 @@ void connect_init(struct connect *c, bool accept_new_host_keys, bool asks)
 {
 	*c = (struct connect){ .accept_new_host_keys = accept_new_host_keys,
 			       .known_hosts = file_resolve("~/.ssh/known_hosts", NULL),
-			       .known = login_known_new(), .confs = openssh_confs_new(),
-			       .secrets = asks ? ask_secrets_new() : login_secrets_new(NULL), .bastions = openssh_bastions_new() };
+			       .known = login_known_new(),
+			       .confs = openssh_confs_new(),
+			       .secrets = asks ? ask_secrets_new() : login_secrets_new(NULL),
+			       .bastions = openssh_bastions_new() };
 	if (getifaddrs(&c->own) < 0)
 		c->own = NULL;
 }
@@ -54,7 +56,8 @@ static bool is_address(const struct sockaddr *sa, const char *address)
 	if (sa && sa->sa_family == AF_INET && inet_pton(AF_INET, address, bytes) == 1)
 		return !memcmp(bytes, &((const struct sockaddr_in *)(const void *)sa)->sin_addr, 4);
 	if (sa && sa->sa_family == AF_INET6 && inet_pton(AF_INET6, address, bytes) == 1)
-		return !memcmp(bytes, &((const struct sockaddr_in6 *)(const void *)sa)->sin6_addr, 16);
+		return !memcmp(bytes, &((const struct sockaddr_in6 *)(const void *)sa)->sin6_addr,
+			       16);
 	return false;
 }
 
@@ -69,14 +72,16 @@ static bool is_this_machine(const struct connect *c, const char *address)
 	return false;
 }
 
-/* Returns false if SSH goes elsewhere: the node may have the same private address as this machine. */
+/* Returns false if SSH goes elsewhere: the node may have the same private address as this machine.
+ */
 static bool is_direct(const struct connect *c, const struct inv_node *n, const struct login *l)
 {
-	return !l->via && !l->stream && (!strcmp(l->host, n->address) || is_this_machine(c, l->host));
+	return !l->via && !l->stream &&
+	       (!strcmp(l->host, n->address) || is_this_machine(c, l->host));
 }
 
-struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact,
-			    struct err *err)
+struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address,
+			    enum remote_contact *contact, struct err *err)
 {
 	return connect_node_as(ctx, n, address, &(struct connect_how){ 0 }, contact, err);
 }
@@ -89,16 +94,22 @@ const char *connect_hostname(void *ctx, const struct inv_node *n)
 }
 
 struct remote *connect_node_as(struct connect *c, const struct inv_node *n, const char *address,
-			       const struct connect_how *how, enum remote_contact *contact, struct err *err)
+			       const struct connect_how *how, enum remote_contact *contact,
+			       struct err *err)
 {
 	const char *const usual[] = { c->known_hosts, "/etc/ssh/ssh_known_hosts", NULL };
 	const struct login base = {
-		.user = how->user, .known_hosts = usual,
+		.user = how->user,
+		.known_hosts = usual,
 		.accept_new_host_key = c->accept_new_host_keys,
-		.contact = contact, .keys_only = how->keys_only, .refusal = how->refusal,
+		.contact = contact,
+		.keys_only = how->keys_only,
+		.refusal = how->refusal,
 		.password_file = n->ssh.password_file,
 		.password = n->ssh.password_env ? ask_from_environment(n->ssh.password_env) : NULL,
-		.secrets = c->secrets, .host_key = n->ssh_host_key, .known = c->known,
+		.secrets = c->secrets,
+		.host_key = n->ssh_host_key,
+		.known = c->known,
 	};
 	auto_way struct way way = { 0 };
 	struct remote *r;
@@ -112,7 +123,8 @@ struct remote *connect_node_as(struct connect *c, const struct inv_node *n, cons
 		return NULL;
 	r->name = n->name;
 	r->log = c->log;
-	sudo_prepare(r, n, !here && way.login.user ? way.login.user : "this user", c->secrets, &c->sudo);
+	sudo_prepare(r, n, !here && way.login.user ? way.login.user : "this user", c->secrets,
+		     &c->sudo);
 	return r;
 }
 
@@ -127,7 +139,10 @@ static int forget_name(const char *name, const char *file, struct err *err)
 	buf_puts(&script, " -f ");
 	remote_quote(&script, file);
 	here->root = REMOTE_ROOT_NONE;
-	rc = remote_check(here, &(struct remote_cmd){ .script = buf_str(&script), .timeout_ms = FORGET_MS }, NULL, err);
+	rc = remote_check(here,
+			  &(struct remote_cmd){ .script = buf_str(&script),
+						.timeout_ms = FORGET_MS },
+			  NULL, err);
 	remote_close(here);
 	return rc;
 }

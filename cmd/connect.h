@@ -34,16 +34,18 @@ void connect_release(struct connect *c);
 /* Changes to the login in hactl.yaml. All zero means none. */
 struct connect_how {
 	const char *user;
-	bool keys_only;              /* never use a password */
-	struct login_refusal *refusal; /* see login/login.h; if set, adds no host key; may be NULL */
+	bool keys_only;                /* never use a password */
+	struct login_refusal *refusal; /* see login/login.h; if set, adds no host key; may be NULL
+					*/
 };
 
 struct remote *connect_node_as(struct connect *c, const struct inv_node *n, const char *address,
-			       const struct connect_how *how, enum remote_contact *contact, struct err *err);
+			       const struct connect_how *how, enum remote_contact *contact,
+			       struct err *err);
 
 /* For run_options.connect. ctx is a struct connect; address is numeric. */
-struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact,
-			    struct err *err);
+struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address,
+			    enum remote_contact *contact, struct err *err);
 
 /* Removes the node's host keys from the user's known_hosts file. */
 int connect_forget_key(const struct inv_node *n, struct err *err) MUST_CHECK;

@@ -11,8 +11,9 @@
 #define EVERY_MS 40 /* 25 requests per second */
 
 /* Those between all and return are in the order of enum drill_kind. */
-static const char *const scenarios[] = { "all", "stop", "api", "api-hang", "restart", "etcd", "etcd-hang", "vrrp", "isolate",
-					 "network", "power", "return", NULL };
+static const char *const scenarios[] = { "all",   "stop",      "api",  "api-hang", "restart",
+					 "etcd",  "etcd-hang", "vrrp", "isolate",  "network",
+					 "power", "return",    NULL };
 enum { ALL, FIRST, RETURN = FIRST + DRILL_KINDS };
 static const char *const powers[] = { "command", "sysrq", NULL };
 
@@ -24,26 +25,28 @@ struct drill_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_CHOICE(struct drill_opts, scenario, 0, "scenario", scenarios, "what to break "
-		"(default: all; power only if it is configured)"),
-	OPT_STR(struct drill_opts, budget, 0, "budget", "TIME", "longest acceptable outage per "
-		"scenario (default: 2s)"),
-	OPT_STR(struct drill_opts, hold, 0, "hold", "TIME", "restore the node at the latest "
-		"after this long (default: 20s)"),
-	OPT_STR(struct drill_opts, settle, 0, "settle", "TIME", "keep measuring for this long "
-		"after recovery (default: 8s)"),
-	OPT_INT(struct drill_opts, repeat, 0, "repeat", "N", "do everything N times, and print the median and "
-		"the worst outage"),
-	OPT_CHOICE(struct drill_opts, power, 0, "power", powers, "cut power with "
-		"drill.powerCommand, or reset the node through its kernel"),
-	OPT_STR(struct drill_opts, report, 0, "report", "FILE", "write an HTML report with "
-		"timelines"),
-	OPT_FLAG(struct drill_opts, yes, 'y', "yes", "do not ask for confirmation; required "
-		"without a terminal"),
+	OPT_CHOICE(struct drill_opts, scenario, 0, "scenario", scenarios,
+		   "what to break (default: all; power only if it is configured)"),
+	OPT_STR(struct drill_opts, budget, 0, "budget", "TIME",
+		"longest acceptable outage per scenario (default: 2s)"),
+	OPT_STR(struct drill_opts, hold, 0, "hold", "TIME",
+		"restore the node at the latest after this long (default: 20s)"),
+	OPT_STR(struct drill_opts, settle, 0, "settle", "TIME",
+		"keep measuring for this long after recovery (default: 8s)"),
+	OPT_INT(struct drill_opts, repeat, 0, "repeat", "N",
+		"do everything N times, and print the median and the worst outage"),
+	OPT_CHOICE(struct drill_opts, power, 0, "power", powers,
+		   "cut power with drill.powerCommand, or reset the node through its kernel"),
+	OPT_STR(struct drill_opts, report, 0, "report", "FILE",
+		"write an HTML report with timelines"),
+	OPT_FLAG(struct drill_opts, yes, 'y', "yes",
+		 "do not ask for confirmation; required without a terminal"),
 	OPT_END,
 };
 
-static const struct drill_opts defaults = { .budget = "2s", .hold = "20s", .settle = "8s", .repeat = 1 };
+static const struct drill_opts defaults = {
+	.budget = "2s", .hold = "20s", .settle = "8s", .repeat = 1
+};
 
 struct drill_request {
 	const struct drill_opts *opts;
@@ -56,10 +59,12 @@ static int read_time(const char *option, const char *text, long max, long *ms, s
 {
 	/* hactl would read 1500 as 25 minutes, but the user probably meant 1.5 s. */
 	if (*text && strcmp(text, "0") && !text[strspn(text, "0123456789.")])
-		return err_set(err, ERR_USAGE, "--%s: '%s' needs a unit: %sms or %ss", option, text, text, text);
+		return err_set(err, ERR_USAGE, "--%s: '%s' needs a unit: %sms or %ss", option, text,
+			       text, text);
 	if (inventory_duration_ms(text, ms) < 0 || *ms < 0 || *ms > max)
-		return err_set(err, ERR_USAGE, "--%s: '%s' is not a duration from 0 to %lds, "
-			"such as 2s or 1500ms", option, text, max / 1000);
+		return err_set(err, ERR_USAGE,
+			       "--%s: '%s' is not a duration from 0 to %lds, such as 2s or 1500ms",
+			       option, text, max / 1000);
 	return 0;
 }
 
@@ -84,11 +89,15 @@ static int accept_wish(const void *ctx, const struct inventory *inv, struct err 
 {
 	const struct drill_request *w = ctx;
 
-	if (w->opts->scenario == FIRST + DRILL_POWER && !w->opts->power && !inv->drill.power_command)
-		return err_set(err, ERR_CONFIG, "%s: scenario 'power' needs drill.powerCommand, or --power sysrq", inv->path);
+	if (w->opts->scenario == FIRST + DRILL_POWER && !w->opts->power &&
+	    !inv->drill.power_command)
+		return err_set(err, ERR_CONFIG,
+			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
+			       inv->path);
 	if (!w->opts->yes && (!isatty(0) || !isatty(2)))
-		return err_set(err, ERR_USAGE, "drill interrupts the API; confirm with --yes "
-			"when there is no terminal");
+		return err_set(err, ERR_USAGE,
+			       "drill interrupts the API; confirm with --yes when there is no "
+			       "terminal");
 	return 0;
 }
 
@@ -104,11 +113,15 @@ static int confirm(const struct drill_request *w, const struct inventory *inv, s
 
 	if (w->opts->yes)
 		return 0;
-	buf_printf(&question, "On the node that holds the VIP %s, this breaks and restores:", inv->vip.address);
+	buf_printf(&question, "On the node that holds the VIP %s, this breaks and restores:",
+		   inv->vip.address);
 	for (size_t i = 0; i < w->n; i++)
 		buf_printf(&question, "%s %s", i ? "," : "", drill_kind_name(w->kinds[i]));
-	buf_printf(&question, ".\n"
-		"The API of cluster '%s' will be unreachable for a few seconds. Continue? [y/N] ", inv->name);
+	buf_printf(&question,
+		   ".\n"
+		   "The API of cluster '%s' will be unreachable for a few seconds. Continue? "
+		   "[y/N] ",
+		   inv->name);
 	if (ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
@@ -122,13 +135,15 @@ static int judge(const struct drill_report *r, struct err *err)
 
 	for (size_t i = 0; i < r->n; i++)
 		if (drill_holder_problem(&r->v[i]))
-			return err_set(err, ERR_UNHEALTHY, "scenario '%s': %s; run 'hactl "
-				"preflight' to check that the nodes receive each other's VRRP "
-				"adverts",
-				       drill_kind_name(r->v[i].kind), drill_holder_problem(&r->v[i]));
+			return err_set(err, ERR_UNHEALTHY,
+				       "scenario '%s': %s; run 'hactl preflight' to check that the "
+				       "nodes receive each other's VRRP adverts",
+				       drill_kind_name(r->v[i].kind),
+				       drill_holder_problem(&r->v[i]));
 	for (size_t i = 0; i < r->n; i++)
 		if (drill_report_cost(r, &r->v[i]) > r->budget_ms)
-			strs_printf(&over, "%s (%jd ms)", drill_kind_name(r->v[i].kind), (intmax_t)drill_report_cost(r, &r->v[i]));
+			strs_printf(&over, "%s (%jd ms)", drill_kind_name(r->v[i].kind),
+				    (intmax_t)drill_report_cost(r, &r->v[i]));
 	if (!over.n)
 		return 0;
 	names = strs_join(&over, ", ");
@@ -142,8 +157,9 @@ static void warn_of_noise(const struct drill_report *r)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->v[i].counts.median_ms > BUSY_MS)
-			fprintf(stderr, "hactl: note: %s: the API usually took %d ms to answer; "
-				"the nodes or this machine are too busy for meaningful figures\n",
+			fprintf(stderr,
+				"hactl: note: %s: the API usually took %d ms to answer; the nodes "
+				"or this machine are too busy for meaningful figures\n",
 				drill_kind_name(r->v[i].kind), r->v[i].counts.median_ms);
 }
 
@@ -160,8 +176,8 @@ static int tell(const struct drill_request *w, const struct drill_report *r, str
 	return w->opts->report ? drill_report_html(r, w->opts->report, err) : 0;
 }
 
-static int rehearse(struct drill *d, const struct drill_request *w, struct drill_report *report, struct drill_result *results,
-		    struct err *err)
+static int rehearse(struct drill *d, const struct drill_request *w, struct drill_report *report,
+		    struct drill_result *results, struct err *err)
 {
 	for (size_t i = 0; i < w->n; i++)
 		if (drill_check(d, w->kinds[i], err) < 0)
@@ -181,11 +197,21 @@ static int rehearse(struct drill *d, const struct drill_request *w, struct drill
 static int drill(struct run *run, struct err *err)
 {
 	struct drill_request *w = run->data;
-	const struct drill_options o = { .every_ms = EVERY_MS, .hold_ms = (int)w->hold_ms, .settle_ms = (int)w->settle_ms,
-					 .sysrq = w->opts->power, .say = say };
-	auto_free struct drill_result *results = MUST(calloc(DRILL_KINDS * (size_t)w->opts->repeat, sizeof(*results)));
-	struct drill_report report = { .inv = run->inv, .budget_ms = (int)w->budget_ms, .v = results,
-				       .only_return = w->opts->scenario == RETURN };
+	const struct drill_options o = {
+		.every_ms = EVERY_MS,
+		.hold_ms = (int)w->hold_ms,
+		.settle_ms = (int)w->settle_ms,
+		.sysrq = w->opts->power,
+		.say = say,
+	};
+	auto_free struct drill_result *results = MUST(
+		calloc(DRILL_KINDS * (size_t)w->opts->repeat, sizeof(*results)));
+	struct drill_report report = {
+		.inv = run->inv,
+		.budget_ms = (int)w->budget_ms,
+		.v = results,
+		.only_return = w->opts->scenario == RETURN,
+	};
 	auto_err struct err why = ERR_INIT;
 	int rc;
 
@@ -212,13 +238,19 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct drill_opts *o = data;
 	struct drill_request wish = { .opts = o };
 	const struct session s = {
-		.command = "drill", .part = run_ask_control_plane, .accept = accept_wish, .recipe = drill, .data = &wish,
-		.changes = true, .quiet = !run_is_json(&o->run),
+		.command = "drill",
+		.part = run_ask_control_plane,
+		.accept = accept_wish,
+		.recipe = drill,
+		.data = &wish,
+		.changes = true,
+		.quiet = !run_is_json(&o->run),
 	};
 
 	(void)operands;
 	if (o->repeat < 1 || o->repeat > 1000)
-		return err_set(err, ERR_USAGE, "--repeat: %d is not a number from 1 to 1000", o->repeat);
+		return err_set(err, ERR_USAGE, "--repeat: %d is not a number from 1 to 1000",
+			       o->repeat);
 	if (read_time("budget", o->budget, 3600000, &wish.budget_ms, err) < 0 ||
 	    read_time("hold", o->hold, 600000, &wish.hold_ms, err) < 0 ||
 	    read_time("settle", o->settle, 600000, &wish.settle_ms, err) < 0)
@@ -229,24 +261,25 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_drill = {
 	.name = "drill",
 	.summary = "rehearse a failover and measure the outage",
-	.description =
-		"Rehearses a failover on the running cluster. hactl breaks one thing on the node "
-		"that holds the VIP, restores it, and measures for how long the API was "
-		"unreachable. Scenarios: stop (stops keepalived), api (moves the API "
-		"server's manifest away), api-hang (freezes the API server), restart (restarts it), etcd "
-		"(stops etcd), etcd-hang (freezes it), vrrp (drops VRRP packets), isolate (cuts the node "
-		"off the other control-plane nodes), network (cuts it off the whole network), power (cuts "
-		"its power; needs drill.powerCommand or --power sysrq), return (counts only the "
-		"outage when the node returns).\n\n"
-		"The API counts as unreachable while the endpoint does not answer but some "
-		"node's own API server does. 'no write' is the longest time without a successful "
-		"write, and 'no event' the longest time without an event for a client that "
-		"watches. Exit status 7 means that a scenario was over budget, or that no node "
-		"or several nodes hold the VIP at its end.\n\n"
-		"hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
-		"something is already broken. A timer on the node restores it even if hactl is "
-		"killed.",
-	.examples = "hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms --yes",
+	.description = "Rehearses a failover on the running cluster. hactl breaks one thing on the "
+		       "node that holds the VIP, restores it, and measures for how long the API "
+		       "was unreachable. Scenarios: stop (stops keepalived), api (moves the API "
+		       "server's manifest away), api-hang (freezes the API server), restart "
+		       "(restarts it), etcd (stops etcd), etcd-hang (freezes it), vrrp (drops VRRP "
+		       "packets), isolate (cuts the node off the other control-plane nodes), "
+		       "network (cuts it off the whole network), power (cuts its power; needs "
+		       "drill.powerCommand or --power sysrq), return (counts only the outage when "
+		       "the node returns).\n\n"
+		       "The API counts as unreachable while the endpoint does not answer but some "
+		       "node's own API server does. 'no write' is the longest time without a "
+		       "successful write, and 'no event' the longest time without an event for a "
+		       "client that watches. Exit status 7 means that a scenario was over budget, "
+		       "or that no node or several nodes hold the VIP at its end.\n\n"
+		       "hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
+		       "something is already broken. A timer on the node restores it even if hactl "
+		       "is killed.",
+	.examples = "hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms "
+		    "--yes",
 	.opts = opts,
 	.common = run_common_opts,
 	.opts_size = sizeof(struct drill_opts),

@@ -1,4 +1,5 @@
-/* The HTML report of `hactl drill`, with a timeline of each scenario. The colors come from the page. */
+/* The HTML report of `hactl drill`, with a timeline of each scenario. The colors come from the
+ * page. */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
@@ -52,28 +53,34 @@ static void add_text(struct buf *out, double x, double y, const char *class, con
 	buf_puts(out, "</text>\n");
 }
 
-static void add_bar(const struct picture *p, int64_t from_ms, int64_t to_ms, double y, double height, const char *class)
+static void add_bar(const struct picture *p, int64_t from_ms, int64_t to_ms, double y,
+		    double height, const char *class)
 {
 	double x = x_of(p, from_ms);
 
-	buf_printf(p->out, "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" class=\"%s\"/>\n", x, y,
-		   x_of(p, to_ms) - x, height, class);
+	buf_printf(p->out,
+		   "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" class=\"%s\"/>\n", x,
+		   y, x_of(p, to_ms) - x, height, class);
 }
 
 /* Draws a line at a moment, with its label beside it. */
-static void add_mark(const struct picture *p, int64_t ms, double bottom, const char *label, bool left)
+static void add_mark(const struct picture *p, int64_t ms, double bottom, const char *label,
+		     bool left)
 {
 	double x = x_of(p, ms);
 
 	if (!ms)
 		return;
-	buf_printf(p->out, "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"16\" y2=\"%.0f\" class=\"mark\"/>\n", x, x, bottom);
+	buf_printf(p->out, "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"16\" y2=\"%.0f\" class=\"mark\"/>\n",
+		   x, x, bottom);
 	add_text(p->out, left ? x - 4 : x + 4, 14, left ? "t e" : "t", label);
 }
 
 static void add_seconds(const struct picture *p, int64_t zero_ms, double bottom)
 {
-	int64_t span = p->to_ms - p->from_ms, tick = span < 15000 ? 1000 : span < 75000 ? 5000 : 30000;
+	int64_t span = p->to_ms - p->from_ms, tick = span < 15000 ? 1000 :
+						     span < 75000 ? 5000 :
+								    30000;
 
 	for (int64_t at = 0; zero_ms + at <= p->to_ms; at += tick) {
 		char label[32];
@@ -89,7 +96,8 @@ static const char *class_of(const struct probe_sample *s)
 }
 
 /* Draws consecutive requests of the same kind as one bar. */
-static void add_answers(const struct picture *p, const struct probe_log *log, unsigned target, double y)
+static void add_answers(const struct picture *p, const struct probe_log *log, unsigned target,
+			double y)
 {
 	const char *class = "none";
 	int64_t since = p->from_ms;
@@ -97,7 +105,8 @@ static void add_answers(const struct picture *p, const struct probe_log *log, un
 	for (size_t i = 0; i < log->n; i++) {
 		const struct probe_sample *s = &log->v[i];
 
-		if (s->target != target || s->ms < p->from_ms || s->ms > p->to_ms || !strcmp(class_of(s), class))
+		if (s->target != target || s->ms < p->from_ms || s->ms > p->to_ms ||
+		    !strcmp(class_of(s), class))
 			continue;
 		add_bar(p, since, s->ms, y, BAR, class);
 		since = s->ms;
@@ -106,7 +115,8 @@ static void add_answers(const struct picture *p, const struct probe_log *log, un
 	add_bar(p, since, p->to_ms, y, BAR, class);
 }
 
-static void add_holder(const struct picture *p, const struct drill_report *r, int holder, int64_t from_ms, int64_t to_ms, double y)
+static void add_holder(const struct picture *p, const struct drill_report *r, int holder,
+		       int64_t from_ms, int64_t to_ms, double y)
 {
 	const char *name = drill_report_holder(r, holder);
 	char class[16] = "none";
@@ -117,11 +127,12 @@ static void add_holder(const struct picture *p, const struct drill_report *r, in
 		snprintf(class, sizeof(class), "bad");
 	add_bar(p, from_ms, to_ms, y, BAR, class);
 	if (x_of(p, to_ms) - x_of(p, from_ms) > 8 * (double)strlen(name))
-		add_text(p->out, x_of(p, from_ms) + 4, y + 13, holder == DRILL_UNKNOWN ? "t" : "w", name);
+		add_text(p->out, x_of(p, from_ms) + 4, y + 13, holder == DRILL_UNKNOWN ? "t" : "w",
+			 name);
 }
 
-static void add_holders(const struct picture *p, const struct drill_report *r, const struct drill_result *one,
-			const struct drill_holdings *h, double y)
+static void add_holders(const struct picture *p, const struct drill_report *r,
+			const struct drill_result *one, const struct drill_holdings *h, double y)
 {
 	size_t nodes = drill_nodes(r->drill);
 	int64_t since = p->from_ms;
@@ -129,7 +140,8 @@ static void add_holders(const struct picture *p, const struct drill_report *r, c
 
 	for (size_t i = 0; i < h->n; i++) {
 		int64_t ms = h->v[i].ms;
-		bool cut = ms > one->break_ms && ms < one->restore_ms && drill_traits[one->kind].cuts_off;
+		bool cut = ms > one->break_ms && ms < one->restore_ms &&
+			   drill_traits[one->kind].cuts_off;
 		int is = drill_holder_at(h, nodes, cut ? one->node : DRILL_NOBODY, ms);
 
 		if (ms <= since || ms > p->to_ms || is == was)
@@ -141,7 +153,8 @@ static void add_holders(const struct picture *p, const struct drill_report *r, c
 	add_holder(p, r, was, since, p->to_ms, y);
 }
 
-static void add_timeline(const struct drill_report *r, const struct drill_result *one, const struct drill_holdings *h, struct buf *out)
+static void add_timeline(const struct drill_report *r, const struct drill_result *one,
+			 const struct drill_holdings *h, struct buf *out)
 {
 	const struct picture p = { out, one->break_ms - LEAD_MS, one->end_ms };
 	auto_probe_log struct probe_log log = { 0 };
@@ -149,8 +162,10 @@ static void add_timeline(const struct drill_report *r, const struct drill_result
 	double bottom = TOP + (double)(nodes + 2) * LANE, y = TOP;
 
 	drill_read(r->drill, p.from_ms, &log);
-	buf_printf(out, "<svg viewBox=\"0 0 %d %.0f\" role=\"img\" aria-label=\"Timeline of scenario %s\">\n", WIDTH, bottom + 20,
-		   drill_kind_name(one->kind));
+	buf_printf(out,
+		   "<svg viewBox=\"0 0 %d %.0f\" role=\"img\" aria-label=\"Timeline of scenario "
+		   "%s\">\n",
+		   WIDTH, bottom + 20, drill_kind_name(one->kind));
 	add_bar(&p, one->break_ms, one->restore_ms, 20, bottom - 20, "broken");
 	add_seconds(&p, one->break_ms, bottom);
 	add_text(out, LEFT - 10, y + 13, "e s", "VIP");
@@ -158,7 +173,8 @@ static void add_timeline(const struct drill_report *r, const struct drill_result
 	add_text(out, LEFT - 10, (y += LANE) + 13, "e", "holder");
 	add_holders(&p, r, one, h, y);
 	for (size_t i = 0; i < nodes; i++) {
-		add_text(out, LEFT - 10, (y += LANE) + 13, (int)i == one->node ? "e s" : "e", drill_node_name(r->drill, (int)i));
+		add_text(out, LEFT - 10, (y += LANE) + 13, (int)i == one->node ? "e s" : "e",
+			 drill_node_name(r->drill, (int)i));
 		add_answers(&p, &log, (unsigned)i + 1, y);
 	}
 	add_mark(&p, one->break_ms, bottom, "broken", false);
@@ -176,8 +192,11 @@ static void add_sections(const struct drill_report *r, struct buf *out)
 
 		buf_printf(out, "<section id=\"%s\">\n<h2>", drill_kind_name(one->kind));
 		escape(out, drill_node_name(r->drill, one->node));
-		buf_printf(out, ": %s</h2>\n<p class=\"soft\">unreachable for %jd ms while broken, %jd ms after restore</p>\n",
-			   drill_traits[one->kind].doing, (intmax_t)one->broken.sum_ms, (intmax_t)one->restored.sum_ms);
+		buf_printf(out,
+			   ": %s</h2>\n<p class=\"soft\">unreachable for %jd ms while broken, %jd "
+			   "ms after restore</p>\n",
+			   drill_traits[one->kind].doing, (intmax_t)one->broken.sum_ms,
+			   (intmax_t)one->restored.sum_ms);
 		add_timeline(r, one, &h, out);
 		buf_puts(out, "</section>\n");
 	}
@@ -201,7 +220,8 @@ static void add_table(const struct drill_report *r, struct buf *out)
 
 int drill_report_html(const struct drill_report *r, const char *path, struct err *err)
 {
-	auto_buf struct buf name = BUF_INIT, endpoint = BUF_INIT, table = BUF_INIT, sections = BUF_INIT, page = BUF_INIT;
+	auto_buf struct buf name = BUF_INIT, endpoint = BUF_INIT, table = BUF_INIT,
+			    sections = BUF_INIT, page = BUF_INIT;
 	bool good = true;
 	char slow[16], limit[16], budget[16], when[40] = "";
 	time_t now = time(NULL);
@@ -218,9 +238,18 @@ int drill_report_html(const struct drill_report *r, const char *path, struct err
 	add_table(r, &table);
 	add_sections(r, &sections);
 	const struct tmpl_var vars[] = {
-		{ "name", buf_str(&name) }, { "endpoint", buf_str(&endpoint) }, { "when", when }, { "budget", budget },
-		{ "verdict", good ? "within" : "over" }, { "verdict-class", good ? "good" : "bad" }, { "table", buf_str(&table) },
-		{ "sections", buf_str(&sections) }, { "slow", slow }, { "limit", limit }, { "version", HACTL_VERSION }, { NULL, NULL },
+		{ "name", buf_str(&name) },
+		{ "endpoint", buf_str(&endpoint) },
+		{ "when", when },
+		{ "budget", budget },
+		{ "verdict", good ? "within" : "over" },
+		{ "verdict-class", good ? "good" : "bad" },
+		{ "table", buf_str(&table) },
+		{ "sections", buf_str(&sections) },
+		{ "slow", slow },
+		{ "limit", limit },
+		{ "version", HACTL_VERSION },
+		{ NULL, NULL },
 	};
 
 	if (tmpl_render("drill-report.html", vars, &page, err) < 0)

@@ -12,14 +12,10 @@ int64_t drill_report_cost(const struct drill_report *r, const struct drill_resul
 const char *drill_report_holder(const struct drill_report *r, int node)
 {
 	switch (node) {
-	case DRILL_NOBODY:
-		return "no node";
-	case DRILL_SEVERAL:
-		return "several";
-	case DRILL_UNKNOWN:
-		return "?";
-	default:
-		return drill_node_name(r->drill, node);
+	case DRILL_NOBODY: return "no node";
+	case DRILL_SEVERAL: return "several";
+	case DRILL_UNKNOWN: return "?";
+	default: return drill_node_name(r->drill, node);
 	}
 }
 
@@ -31,16 +27,18 @@ static const char *time_text(int64_t ms, char text[16])
 
 void drill_report_text(const struct drill_report *r, FILE *out)
 {
-	fprintf(out, "%-9s %-12s %14s %14s %7s %9s %9s  %s\n", "scenario", "node", "while broken", "after restore", "failed",
-		"no write", "no event", "VIP holder");
+	fprintf(out, "%-9s %-12s %14s %14s %7s %9s %9s  %s\n", "scenario", "node", "while broken",
+		"after restore", "failed", "no write", "no event", "VIP holder");
 	for (size_t i = 0; i < r->n; i++) {
 		const struct drill_result *one = &r->v[i];
 
-		fprintf(out, "%-9s %-12s %11jd ms %11jd ms %7d %9s %9s  %s > %s > %s%s\n", drill_kind_name(one->kind),
-			drill_node_name(r->drill, one->node), (intmax_t)one->broken.sum_ms, (intmax_t)one->restored.sum_ms,
+		fprintf(out, "%-9s %-12s %11jd ms %11jd ms %7d %9s %9s  %s > %s > %s%s\n",
+			drill_kind_name(one->kind), drill_node_name(r->drill, one->node),
+			(intmax_t)one->broken.sum_ms, (intmax_t)one->restored.sum_ms,
 			one->counts.failed, time_text(one->unwritten_ms, (char[16]){ "" }),
-			time_text(one->unseen_ms, (char[16]){ "" }), drill_report_holder(r, one->before),
-			drill_report_holder(r, one->during), drill_report_holder(r, one->after),
+			time_text(one->unseen_ms, (char[16]){ "" }),
+			drill_report_holder(r, one->before), drill_report_holder(r, one->during),
+			drill_report_holder(r, one->after),
 			one->leads_etcd > 0 ? "  (led etcd)" : "");
 	}
 }
@@ -65,8 +63,9 @@ void drill_report_medians(const struct drill_report *r, FILE *out)
 				costs[n++] = drill_report_cost(r, &r->v[i]);
 		qsort(costs, n, sizeof(*costs), by_cost);
 		if (n)
-			fprintf(out, "%-9s %5zu %7jd ms %7jd ms\n", drill_kind_name((enum drill_kind)kind), n,
-				(intmax_t)costs[n / 2], (intmax_t)costs[n - 1]);
+			fprintf(out, "%-9s %5zu %7jd ms %7jd ms\n",
+				drill_kind_name((enum drill_kind)kind), n, (intmax_t)costs[n / 2],
+				(intmax_t)costs[n - 1]);
 	}
 }
 
@@ -75,33 +74,43 @@ static json_t *gaps_json(const struct drill_result *one, const struct probe_gaps
 	json_t *list = json_array();
 
 	for (size_t i = 0; i < g->n; i++)
-		json_array_append_new(list, json_pack("{s:I, s:I, s:b}", "atMs", (json_int_t)(g->v[i].from_ms - one->break_ms),
-						      "ms", (json_int_t)(g->v[i].to_ms - g->v[i].from_ms), "open", g->v[i].open));
-	return json_pack("{s:I, s:I, s:o}", "longestMs", (json_int_t)g->longest_ms, "sumMs", (json_int_t)g->sum_ms, "gaps", list);
+		json_array_append_new(list,
+				      json_pack("{s:I, s:I, s:b}", "atMs",
+						(json_int_t)(g->v[i].from_ms - one->break_ms), "ms",
+						(json_int_t)(g->v[i].to_ms - g->v[i].from_ms),
+						"open", g->v[i].open));
+	return json_pack("{s:I, s:I, s:o}", "longestMs", (json_int_t)g->longest_ms, "sumMs",
+			 (json_int_t)g->sum_ms, "gaps", list);
 }
 
 static json_t *node_json(const struct drill_report *r, int node)
 {
-	return node >= 0 ? json_string(drill_node_name(r->drill, node)) :
-	       node == DRILL_SEVERAL ? json_string("several") : json_null();
+	return node >= 0             ? json_string(drill_node_name(r->drill, node)) :
+	       node == DRILL_SEVERAL ? json_string("several") :
+				       json_null();
 }
 
 void drill_report_json(const struct drill_report *r, const struct drill_result *one, FILE *out)
 {
 	const struct probe_counts *c = &one->counts;
-	json_t *o = json_pack("{s:s, s:s, s:s, s:o, s:b, s:o, s:o, s:I, s:I, s:I, s:{s:i, s:i, s:i, s:i, s:i}, s:{s:o, s:o, s:o, s:i}, s:{s:I, s:I, s:I}}",
-		"event", "scenario", "scenario", drill_kind_name(one->kind), "node", drill_node_name(r->drill, one->node),
-		"ledEtcd", one->leads_etcd < 0 ? json_null() : json_boolean(one->leads_etcd),
-		"withinBudget", drill_report_cost(r, one) <= r->budget_ms,
-		"broken", gaps_json(one, &one->broken), "restored", gaps_json(one, &one->restored),
-		"longestSilenceMs", (json_int_t)one->silent_ms,
-		"longestWithoutWriteMs", (json_int_t)one->unwritten_ms, "longestWithoutEventMs", (json_int_t)one->unseen_ms,
-		"requests", "sent", c->requests, "failed", c->failed, "slow", c->slow, "medianMs", c->median_ms, "maxMs", c->max_ms,
-		"holder", "before", node_json(r, one->before), "during", node_json(r, one->during),
-		"after", node_json(r, one->after), "switches", one->switches,
-		"times", "struckMs", (json_int_t)(one->struck_ms ? one->struck_ms - one->break_ms : -1),
-		"restoreMs", (json_int_t)(one->restore_ms - one->break_ms),
-		"wholeMs", (json_int_t)(one->whole_ms ? one->whole_ms - one->break_ms : -1));
+	json_t *o = json_pack("{s:s, s:s, s:s, s:o, s:b, s:o, s:o, s:I, s:I, s:I, s:{s:i, s:i, "
+			      "s:i, s:i, s:i}, s:{s:o, s:o, s:o, s:i}, s:{s:I, s:I, s:I}}",
+			      "event", "scenario", "scenario", drill_kind_name(one->kind), "node",
+			      drill_node_name(r->drill, one->node), "ledEtcd",
+			      one->leads_etcd < 0 ? json_null() : json_boolean(one->leads_etcd),
+			      "withinBudget", drill_report_cost(r, one) <= r->budget_ms, "broken",
+			      gaps_json(one, &one->broken), "restored",
+			      gaps_json(one, &one->restored), "longestSilenceMs",
+			      (json_int_t)one->silent_ms, "longestWithoutWriteMs",
+			      (json_int_t)one->unwritten_ms, "longestWithoutEventMs",
+			      (json_int_t)one->unseen_ms, "requests", "sent", c->requests, "failed",
+			      c->failed, "slow", c->slow, "medianMs", c->median_ms, "maxMs",
+			      c->max_ms, "holder", "before", node_json(r, one->before), "during",
+			      node_json(r, one->during), "after", node_json(r, one->after),
+			      "switches", one->switches, "times", "struckMs",
+			      (json_int_t)(one->struck_ms ? one->struck_ms - one->break_ms : -1),
+			      "restoreMs", (json_int_t)(one->restore_ms - one->break_ms), "wholeMs",
+			      (json_int_t)(one->whole_ms ? one->whole_ms - one->break_ms : -1));
 
 	term_print_json(out, o);
 }

@@ -28,8 +28,8 @@ static const struct cli_opt snapshot_options[] = {
 		 "also save the cluster's keys, certificates and encryption configuration, in "
 		 "FILE.pki.tar"),
 	OPT_INT(struct snapshot_opts, keep, 0, "keep", "N",
-		"keep only the newest N snapshots of this cluster in the directory FILE "
-		"(default: all)"),
+		"keep only the newest N snapshots of this cluster in the directory FILE (default: "
+		"all)"),
 	OPT_END,
 };
 
@@ -123,15 +123,13 @@ static int run_snapshot(const void *data, char **operands, struct err *err)
 static const struct cli_cmd etcd_snapshot_cmd = {
 	.name = "snapshot",
 	.summary = "save etcd's data to a file on this machine",
-	.description =
-		"Copies the database from a healthy member that does not lead, checks its "
-		"SHA-256, and only then gives the file its name. etcdutl and etcdctl can restore "
-		"it. If FILE is a directory, the name is CLUSTER-TIME.db.\n\n"
-		"The file contains all Secrets, and has mode 0600. A restore on new machines also "
-		"needs what --with-pki saves.",
-	.examples =
-		"hactl etcd snapshot prod.db\n"
-		"hactl etcd snapshot /var/backups/prod --with-pki --keep 14",
+	.description = "Copies the database from a healthy member that does not lead, checks its "
+		       "SHA-256, and only then gives the file its name. etcdutl and etcdctl can "
+		       "restore it. If FILE is a directory, the name is CLUSTER-TIME.db.\n\n"
+		       "The file contains all Secrets, and has mode 0600. A restore on new "
+		       "machines also needs what --with-pki saves.",
+	.examples = "hactl etcd snapshot prod.db\n"
+		    "hactl etcd snapshot /var/backups/prod --with-pki --keep 14",
 	.operands = "FILE",
 	.min_operands = 1,
 	.max_operands = 1,
@@ -188,12 +186,11 @@ static int run_verify(const void *data, char **operands, struct err *err)
 static const struct cli_cmd etcd_verify_cmd = {
 	.name = "verify",
 	.summary = "restore a snapshot into a temporary etcd and count its objects",
-	.description =
-		"Checks the SHA-256, then restores the file on this machine into an etcd that no "
-		"other program can reach, and prints how many objects of each kind it has. Also "
-		"checks FILE.pki.tar, if it exists. Contacts no node.\n\n"
-		"Needs etcd and etcdctl of the cluster's minor release, etcdutl for etcd 3.6 and "
-		"newer, and twice the size of the file in $TMPDIR (default: /tmp).",
+	.description = "Checks the SHA-256, then restores the file on this machine into an etcd "
+		       "that no other program can reach, and prints how many objects of each kind "
+		       "it has. Also checks FILE.pki.tar, if it exists. Contacts no node.\n\n"
+		       "Needs etcd and etcdctl of the cluster's minor release, etcdutl for etcd "
+		       "3.6 and newer, and twice the size of the file in $TMPDIR (default: /tmp).",
 	.examples = "hactl etcd verify prod.db",
 	.operands = "FILE",
 	.min_operands = 1,
@@ -247,14 +244,13 @@ static int run_defrag(const void *data, char **operands, struct err *err)
 static const struct cli_cmd etcd_defrag_cmd = {
 	.name = "defrag",
 	.summary = "return unused space of etcd's database to the disks",
-	.description =
-		"A member does not answer while it is defragmented, for some seconds per GB. So "
-		"hactl works on one at a time, the leader and the holder of the VIP last, after "
-		"they have handed over. 'hactl etcd status' shows how much space is in use.",
-	.examples =
-		"hactl etcd defrag\n"
-		"# when etcd refuses writes: \"database space exceeded\"\n"
-		"hactl etcd defrag --disarm",
+	.description = "A member does not answer while it is defragmented, for some seconds per "
+		       "GB. So hactl works on one at a time, the leader and the holder of the VIP "
+		       "last, after they have handed over. 'hactl etcd status' shows how much "
+		       "space is in use.",
+	.examples = "hactl etcd defrag\n"
+		    "# when etcd refuses writes: \"database space exceeded\"\n"
+		    "hactl etcd defrag --disarm",
 	.opts = defrag_options,
 	.common = run_common_opts,
 	.opts_size = sizeof(struct defrag_opts),

@@ -36,7 +36,8 @@ static char *source_of(const struct restore_opts *o)
 
 	if (o->file && stat(o->file, &st) == 0)
 		strftime(saved, sizeof(saved), "%Y-%m-%d %H:%M", localtime_r(&st.st_mtime, &tm));
-	return o->from ? MUST(strdup(o->from)) : buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
+	return o->from ? MUST(strdup(o->from)) :
+			 buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
 }
 
 static int accept(const void *data, const struct inventory *inv, struct err *err)
@@ -48,11 +49,13 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 	if (o->from && !n)
 		return err_wrap(err, "--from-member");
 	if (n && !n->control_plane)
-		return err_set(err, ERR_USAGE, "--from-member: '%s' is not a control-plane node in %s",
-			       o->from, inv->path);
+		return err_set(err, ERR_USAGE,
+			       "--from-member: '%s' is not a control-plane node in %s", o->from,
+			       inv->path);
 	if (o->run.dry_run)
 		return 0;
-	what = buf_text("This stops the API of cluster '%s', and replaces all its objects with those of %s.",
+	what = buf_text("This stops the API of cluster '%s', and replaces all its objects with "
+			"those of %s.",
 			inv->name, source);
 	return ask_destroy(o->yes_destroy, inv, what, err);
 }
@@ -69,8 +72,12 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	struct restore_opts o = *(const struct restore_opts *)data;
 	const struct session s = {
-		.command = "etcd restore", .part = run_ask_all, .accept = accept, .data = &o,
-		.recipe = restore, .changes = true,
+		.command = "etcd restore",
+		.part = run_ask_all,
+		.accept = accept,
+		.data = &o,
+		.recipe = restore,
+		.changes = true,
 	};
 	int64_t size;
 
@@ -89,20 +96,20 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_etcd_restore = {
 	.name = "restore",
 	.summary = "restore etcd from a snapshot or from its last member",
-	.description =
-		"With FILE, replaces etcd's data with a snapshot. With --from-member, continues with "
-		"the data of one member after the others are lost for good; refuses while etcd "
-		"has a quorum. Afterwards one control-plane node serves the cluster, and 'hactl "
-		"apply' joins the others again.\n\n"
-		"Everything is checked and prepared before the control plane stops. If the command "
-		"is interrupted, run it again. The old data stays in /var/lib/hactl/etcd-TIME on "
-		"each node; delete it when you no longer need it.\n\n"
-		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the image of "
-		"etcd; until etcd 3.5, etcdctl is enough. --from-member needs nothing.",
-	.examples =
-		"hactl etcd restore prod.db\n"
-		"# after all machines but m1 have died\n"
-		"hactl etcd restore --from-member m1",
+	.description = "With FILE, replaces etcd's data with a snapshot. With --from-member, "
+		       "continues with the data of one member after the others are lost for good; "
+		       "refuses while etcd has a quorum. Afterwards one control-plane node serves "
+		       "the cluster, and 'hactl apply' joins the others again.\n\n"
+		       "Everything is checked and prepared before the control plane stops. If the "
+		       "command is interrupted, run it again. The old data stays in "
+		       "/var/lib/hactl/etcd-TIME on each node; delete it when you no longer need "
+		       "it.\n\n"
+		       "FILE needs etcdutl of etcd's minor release on the node, in its PATH or in "
+		       "the image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs "
+		       "nothing.",
+	.examples = "hactl etcd restore prod.db\n"
+		    "# after all machines but m1 have died\n"
+		    "hactl etcd restore --from-member m1",
 	.operands = "[FILE]",
 	.max_operands = 1,
 	.opts = opts,

@@ -24,9 +24,12 @@ static void print_member(const struct status *st, const struct status_node *n, i
 	if (n->etcd_reply.answer != STATUS_OK)
 		term_printf(stdout, "%-*s  ?\n", width, n->inv->name);
 	else
-		term_printf(stdout, "%-*s  %-9s  %-7s  %7.1f MB  %7.1f MB  %7.1f MB  %6lld  %16" PRIx64 "\n", width,
-			    n->inv->name, role_of(e), e->version, (double)e->db_size / 1e6, (double)e->db_used / 1e6,
-			    (double)cluster_etcd_quota(n->node) / 1e6, (long long)status_lag(st, n), e->cluster);
+		term_printf(stdout,
+			    "%-*s  %-9s  %-7s  %7.1f MB  %7.1f MB  %7.1f MB  %6lld  %16" PRIx64
+			    "\n",
+			    width, n->inv->name, role_of(e), e->version, (double)e->db_size / 1e6,
+			    (double)e->db_used / 1e6, (double)cluster_etcd_quota(n->node) / 1e6,
+			    (long long)status_lag(st, n), e->cluster);
 }
 
 static void print_text(const struct status *st)
@@ -64,7 +67,7 @@ static void print_json(const struct status *st)
 /* Keeps the reasons why etcd may be unknown, too. */
 static bool is_about_etcd(const struct problem *p)
 {
-	static const char *const others[] = { "unreachable", "all-unreachable", "no-cluster",
+	static const char *const others[] = { "unreachable",     "all-unreachable", "no-cluster",
 					      "own-clock-wrong", "one-clock-wrong", NULL };
 
 	for (const char *const *code = others; *code; code++)
@@ -109,11 +112,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_etcd_status = {
 	.name = "status",
 	.summary = "show the etcd members, their size and their health",
-	.description =
-		"Asks every member for its role, version and database size, for how many changes "
-		"it is behind the others, and for its cluster's ID, which must be the same on all "
-		"nodes. Lists alarms, learners and other problems below the table.\n\n"
-		"Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
+	.description = "Asks every member for its role, version and database size, for how many "
+		       "changes it is behind the others, and for its cluster's ID, which must be "
+		       "the same on all nodes. Lists alarms, learners and other problems below the "
+		       "table.\n\n"
+		       "Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
 	.examples = "hactl etcd status\nhactl etcd status -o json | jq '.nodes[].etcd.dbSize'",
 	.common = run_common_opts,
 	.opts_size = sizeof(struct run_opts),

@@ -12,7 +12,8 @@
 #include "session.h"
 #include "term/term.h"
 
-/* After the last node has connected or failed: for host keys of nodes that answer, and for others. */
+/* After the last node has connected or failed: for host keys of nodes that answer, and for others.
+ */
 #define KEY_PATIENCE_MS 2000
 #define ANSWER_PATIENCE_MS 250
 /* What the guard prints on a wrong machine, before the machine's name. */
@@ -27,15 +28,15 @@ struct exec_opts {
 
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct exec_opts, no_sudo, 0, "no-sudo", "run as the login user, not as root"),
-	OPT_INT(struct exec_opts, timeout_s, 0, "timeout", "SECONDS", "stop the command on a "
-		"node after this many seconds (default: no limit)"),
+	OPT_INT(struct exec_opts, timeout_s, 0, "timeout", "SECONDS",
+		"stop the command on a node after this many seconds (default: no limit)"),
 	OPT_END,
 };
 
 /* One node's part. Its own thread writes it; others read it after the run. */
 struct job {
 	enum { WAITING, CONNECTING, SETTLED } state; /* atomic */
-	bool reached;         /* connected and logged in */
+	bool reached;                                /* connected and logged in */
 	bool held_back;       /* because another node's host key was refused */
 	enum err_kind failed; /* ERR_NONE if the command finished */
 	int status;
@@ -44,9 +45,9 @@ struct job {
 struct exec {
 	const struct exec_opts *opts;
 	const char *script;
-	struct job *jobs;     /* parallel to run.nodes */
-	int64_t settled_ms;   /* when a node last connected or failed; atomic */
-	bool safe[3]; /* stdout and stderr are terminals, which get no control characters */
+	struct job *jobs;   /* parallel to run.nodes */
+	int64_t settled_ms; /* when a node last connected or failed; atomic */
+	bool safe[3];       /* stdout and stderr are terminals, which get no control characters */
 };
 
 static struct job *job_of(const struct node *n)
@@ -79,7 +80,8 @@ static void add_guard(const struct node *n, struct buf *script)
 	buf_printf(script, "case $(uname -n) in %s | %s.*) ;; ", n->name, n->name);
 	for (size_t i = 0, k = 0; i < inv->nnodes; i++)
 		if (&inv->nodes[i] != n->inv)
-			buf_printf(script, "%s%s | %s.*", k++ ? " | " : "", inv->nodes[i].name, inv->nodes[i].name);
+			buf_printf(script, "%s%s | %s.*", k++ ? " | " : "", inv->nodes[i].name,
+				   inv->nodes[i].name);
 	buf_puts(script, ") echo \"" WRONG_NODE "$(uname -n)\" >&2; exit 125 ;; esac\n");
 }
 
@@ -109,7 +111,8 @@ static void print_line(void *ctx, int fd, const char *line, size_t len)
 	fflush(out);
 }
 
-static void print_json(const char *node, const struct remote_result *res, const char *error, int64_t ms)
+static void print_json(const char *node, const struct remote_result *res, const char *error,
+		       int64_t ms)
 {
 	json_t *o = json_object();
 
@@ -159,8 +162,10 @@ static int patience(const struct run *r)
 
 	for (size_t i = 0; i < r->n && ms < KEY_PATIENCE_MS; i++)
 		if (__atomic_load_n(&x->jobs[i].state, __ATOMIC_ACQUIRE) == CONNECTING)
-			ms = __atomic_load_n(&r->nodes[i].contact, __ATOMIC_RELAXED) == REMOTE_SILENT ?
-			     ANSWER_PATIENCE_MS : KEY_PATIENCE_MS;
+			ms = __atomic_load_n(&r->nodes[i].contact, __ATOMIC_RELAXED) ==
+					     REMOTE_SILENT ?
+				     ANSWER_PATIENCE_MS :
+				     KEY_PATIENCE_MS;
 	return ms;
 }
 
@@ -171,7 +176,8 @@ static bool all_are_trusted(struct run *r)
 	struct clock_poll poll = clock_poll_start(INT_MAX, 50);
 	const struct exec *x = r->data;
 
-	for (int ms; (ms = patience(r)) && !__atomic_load_n(&r->untrusted, __ATOMIC_RELAXED) && !remote_interrupted();
+	for (int ms; (ms = patience(r)) && !__atomic_load_n(&r->untrusted, __ATOMIC_RELAXED) &&
+		     !remote_interrupted();
 	     clock_poll_pause(&poll))
 		if (clock_ms() >= __atomic_load_n(&x->settled_ms, __ATOMIC_RELAXED) + ms)
 			break;
@@ -189,20 +195,27 @@ static int run_command(struct node *n, struct err *err)
 	add_guard(n, &script);
 	buf_puts(&script, x->script);
 	const struct remote_cmd cmd = {
-		.script = buf_str(&script), .max_output = MAX_OUTPUT, .ctx = n,
-		.timeout_ms = x->opts->timeout_s > 0 ? x->opts->timeout_s * 1000 : REMOTE_NO_TIMEOUT,
+		.script = buf_str(&script),
+		.max_output = MAX_OUTPUT,
+		.ctx = n,
+		.timeout_ms = x->opts->timeout_s > 0 ? x->opts->timeout_s * 1000 :
+						       REMOTE_NO_TIMEOUT,
 		.on_line = json ? NULL : print_line,
-		.name = "exec", .private = true, /* only the user knows what is secret in it */
+		.name = "exec",
+		.private = true, /* only the user knows what is secret in it */
 	};
 	int64_t since = clock_ms();
 	int rc;
 
 	j->held_back = !all_are_trusted(n->run);
-	rc = j->held_back ? err_set(err, ERR_CONNECT, "command not run: the host key of another node was refused") :
+	rc = j->held_back ? err_set(err, ERR_CONNECT,
+				    "command not run: the host key of another node was refused") :
 			    remote_run(n->remote, &cmd, &res, err);
 	if (rc == 0 && res.status == 125 && is_wrong_node(buf_str(&res.err)))
-		rc = err_set(err, ERR_CONFIG, "command not run: its address in %s belongs to %.*s", n->run->inv->path,
-			     (int)strcspn(buf_str(&res.err) + sizeof(WRONG_NODE) - 1, "\n"), buf_str(&res.err) + sizeof(WRONG_NODE) - 1);
+		rc = err_set(err, ERR_CONFIG, "command not run: its address in %s belongs to %.*s",
+			     n->run->inv->path,
+			     (int)strcspn(buf_str(&res.err) + sizeof(WRONG_NODE) - 1, "\n"),
+			     buf_str(&res.err) + sizeof(WRONG_NODE) - 1);
 	j->failed = rc < 0 ? err->kind : ERR_NONE;
 	j->status = res.status;
 	if (json)
@@ -215,7 +228,11 @@ static int run_command(struct node *n, struct err *err)
 /* Each node runs the command soon after it has connected. None waits for a dead node. */
 static int run_on(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "run", .doing = "running the command", .apply = run_command };
+	static const struct step step = {
+		.name = "run",
+		.doing = "running the command",
+		.apply = run_command,
+	};
 	struct exec *x = n->run->data;
 	int rc = connect_one(n, err);
 
@@ -258,12 +275,15 @@ static int judge_connections(const struct run *r, struct err *err)
 		lost += j->failed == ERR_CONNECT && j->reached && !j->held_back;
 	}
 	if (held)
-		return err_set(err, ERR_CONNECT, "command not run on %d of %zu nodes: a host key "
-			"was refused", held, r->n);
+		return err_set(err, ERR_CONNECT,
+			       "command not run on %d of %zu nodes: a host key was refused", held,
+			       r->n);
 	if (unreached)
 		return err_set(err, ERR_CONNECT, "cannot reach %d of %zu nodes", unreached, r->n);
-	return lost ? err_set(err, ERR_CONNECT, "lost the connection to %d of %zu nodes while "
-		"the command ran", lost, r->n) : 0;
+	return lost ? err_set(err, ERR_CONNECT,
+			      "lost the connection to %d of %zu nodes while the command ran", lost,
+			      r->n) :
+		      0;
 }
 
 /* Returns the command's exit status in err->kind if all nodes agree. */
@@ -278,8 +298,9 @@ static int judge(const struct run *r, struct err *err)
 		agree &= x->jobs[i].status == status;
 	}
 	if (run_stopped(r))
-		return err_set(err, ERR_INTERRUPTED, "interrupted; stopped the command on %d of "
-			"%zu nodes", count(r, ERR_INTERRUPTED, false), r->n);
+		return err_set(err, ERR_INTERRUPTED,
+			       "interrupted; stopped the command on %d of %zu nodes",
+			       count(r, ERR_INTERRUPTED, false), r->n);
 	if (judge_connections(r, err) < 0)
 		return -1;
 	if (unended || !agree)
@@ -297,7 +318,8 @@ static int exec(struct run *r, struct err *err)
 	x->jobs = MUST(calloc(r->n, sizeof(*x->jobs)));
 	for (size_t i = 0; i < r->n; i++)
 		x->jobs[i].failed = ERR_INTERRUPTED;
-	(void)run_each(r, NULL, x->opts->run.parallel > 0 ? x->opts->run.parallel : (int)r->n, run_on, &ignored);
+	(void)run_each(r, NULL, x->opts->run.parallel > 0 ? x->opts->run.parallel : (int)r->n,
+		       run_on, &ignored);
 	run_flush(r);
 	return judge(r, err);
 }
@@ -308,8 +330,13 @@ static int run(const void *data, char **operands, struct err *err)
 	auto_buf struct buf script = BUF_INIT;
 	struct exec x = { .opts = o, .safe = { false, isatty(1), isatty(2) } };
 	const struct session s = {
-		.command = "exec", .names = operands, .recipe = exec, .hear = hear, .data = &x,
-		.quiet = true, .hasty = true,
+		.command = "exec",
+		.names = operands,
+		.recipe = exec,
+		.hear = hear,
+		.data = &x,
+		.quiet = true,
+		.hasty = true,
 	};
 	char **dashes = operands;
 	int rc;
@@ -317,8 +344,8 @@ static int run(const void *data, char **operands, struct err *err)
 	while (*dashes && strcmp(*dashes, "--"))
 		dashes++;
 	if (!*dashes || !dashes[1])
-		return err_set(err, ERR_USAGE, "exec: missing command; use 'hactl exec [NODE...] "
-			"-- COMMAND'");
+		return err_set(err, ERR_USAGE,
+			       "exec: missing command; use 'hactl exec [NODE...] -- COMMAND'");
 	*dashes = NULL;
 	write_script(dashes + 1, &script);
 	x.script = buf_str(&script);
@@ -330,19 +357,21 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_exec = {
 	.name = "exec",
 	.summary = "run a command on nodes as root",
-	.description =
-		"Runs on all nodes, or on those you name; 'control-plane' and 'workers' stand "
-		"for all nodes of that role. A single argument is a shell command line; several "
-		"are a program and its arguments, passed unchanged. Standard input is empty. "
-		"Users other than root use sudo or doas, unless --no-sudo is given.\n\n"
-		"Each line of output starts with 'NODE: ' and goes to the stream that the "
-		"command wrote it to; hactl's own messages go to stderr. Lines longer than 64 "
-		"KiB are cut. With -o json, prints one object per node with node, status, "
-		"stdout, stderr, seconds and, if the command did not finish, error.\n\n"
-		"Exit status: the command's own if all nodes agree, 4 if a node could not be "
-		"reached, otherwise 5. Ctrl-C stops the command on the nodes. If a host key is "
-		"refused, the command starts on no other node. hactl waits 2 seconds for the host keys "
-		"of slow nodes, and with --parallel only for nodes whose turn it is.",
+	.description = "Runs on all nodes, or on those you name; 'control-plane' and 'workers' "
+		       "stand for all nodes of that role. A single argument is a shell command "
+		       "line; several are a program and its arguments, passed unchanged. Standard "
+		       "input is empty. Users other than root use sudo or doas, unless --no-sudo "
+		       "is given.\n\n"
+		       "Each line of output starts with 'NODE: ' and goes to the stream that the "
+		       "command wrote it to; hactl's own messages go to stderr. Lines longer than "
+		       "64 KiB are cut. With -o json, prints one object per node with node, "
+		       "status, stdout, stderr, seconds and, if the command did not finish, "
+		       "error.\n\n"
+		       "Exit status: the command's own if all nodes agree, 4 if a node could not "
+		       "be reached, otherwise 5. Ctrl-C stops the command on the nodes. If a host "
+		       "key is refused, the command starts on no other node. hactl waits 2 seconds "
+		       "for the host keys of slow nodes, and with --parallel only for nodes whose "
+		       "turn it is.",
 	.examples = "hactl exec -- uptime\n"
 		    "hactl exec control-plane -- 'crictl ps | grep etcd'\n"
 		    "hactl exec --parallel 1 m1 m2 -- systemctl restart kubelet",

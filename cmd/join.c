@@ -20,10 +20,10 @@ struct join_opts {
 
 static const struct cli_opt opts[] = {
 	RUN_OPTS_CHANGE,
-	OPT_FLAG(struct join_opts, control_plane, 0, "control-plane", "join control-plane nodes; "
-		"copies the PKI and admin.conf to them first"),
-	OPT_FLAG(struct join_opts, print, 0, "print", "print a kubeadm join command instead, "
-		"with a token that is valid for 2 hours"),
+	OPT_FLAG(struct join_opts, control_plane, 0, "control-plane",
+		 "join control-plane nodes; copies the PKI and admin.conf to them first"),
+	OPT_FLAG(struct join_opts, print, 0, "print",
+		 "print a kubeadm join command instead, with a token that is valid for 2 hours"),
 	OPT_END,
 };
 
@@ -60,10 +60,13 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 		if (!n)
 			return -1;
 		if (n->control_plane && !w->opts->control_plane)
-			return err_set(err, ERR_USAGE, "'%s' is a control-plane node; use 'hactl "
-				"join --control-plane %s'", *name, *name);
+			return err_set(err, ERR_USAGE,
+				       "'%s' is a control-plane node; use 'hactl join "
+				       "--control-plane %s'",
+				       *name, *name);
 		if (!n->control_plane && w->opts->control_plane)
-			return err_set(err, ERR_USAGE, "'%s' is a worker; use 'hactl join %s'", *name, *name);
+			return err_set(err, ERR_USAGE, "'%s' is a worker; use 'hactl join %s'",
+				       *name, *name);
 	}
 	return 0;
 }
@@ -72,12 +75,15 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 
 #define UNNAMED "the node joins under its hostname, with the address of its default route; use --node-name and node-ip in KUBELET_EXTRA_ARGS for others"
 
-static void print_json(const struct run *run, const struct join_opts *o, const char *command, const struct strs *ignored)
+static void print_json(const struct run *run, const struct join_opts *o, const char *command,
+		       const struct strs *ignored)
 {
-	json_t *j = json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:o, s:s?}", "command", command, "endpoint", run->inv->endpoint,
-			      "token", run->now->token, "caCertHash", buf_str(&run->now->ca_hash), "controlPlane",
+	json_t *j = json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:o, s:s?}", "command", command,
+			      "endpoint", run->inv->endpoint, "token", run->now->token,
+			      "caCertHash", buf_str(&run->now->ca_hash), "controlPlane",
 			      o->control_plane, "ttlSeconds", PRINTED_TTL_S,
-			      "ignorePreflightErrors", term_json_list(ignored), "criSocket", run->kubeadm.cri_socket);
+			      "ignorePreflightErrors", term_json_list(ignored), "criSocket",
+			      run->kubeadm.cri_socket);
 
 	if (o->control_plane)
 		json_object_set_new(j, "first", json_string(PKI_FIRST));
@@ -112,8 +118,8 @@ static int join(struct run *r, struct err *err)
 
 	if (steps_prepare(r, err) < 0 || cluster_need(r, err) < 0 || steps_settle(r, err) < 0)
 		return -1;
-	if (w->opts->control_plane &&
-	    (steps_make_room(r, err) < 0 || steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 || steps_files(r, err) < 0))
+	if (w->opts->control_plane && (steps_make_room(r, err) < 0 || steps_haproxy(r, err) < 0 ||
+				       steps_vip(r, err) < 0 || steps_files(r, err) < 0))
 		return -1;
 	if (steps_join(r, err) < 0 || steps_ready(r, err) < 0)
 		return -1;
@@ -124,32 +130,41 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct join_opts *o = data;
 	struct join_request wish = { o, operands };
-	struct session s = { .command = "join", .part = part, .accept = accept, .data = &wish, .recipe = join, .changes = true };
+	struct session s = {
+		.command = "join",
+		.part = part,
+		.accept = accept,
+		.data = &wish,
+		.recipe = join,
+		.changes = true,
+	};
 
 	if (o->print && *operands)
-		return err_set(err, ERR_USAGE, "join --print takes no NODE; the command works on "
-			"every machine");
+		return err_set(err, ERR_USAGE,
+			       "join --print takes no NODE; the command works on every machine");
 	if (o->print && o->run.dry_run)
-		return err_set(err, ERR_USAGE, "join --print creates a token, so it cannot be a "
-			"dry run");
+		return err_set(err, ERR_USAGE,
+			       "join --print creates a token, so it cannot be a dry run");
 	if (o->print)
-		s = (struct session){ .command = "join", .part = run_ask_control_plane, .data = &wish, .recipe = print_command, .quiet = true };
+		s = (struct session){ .command = "join",
+				      .part = run_ask_control_plane,
+				      .data = &wish,
+				      .recipe = print_command,
+				      .quiet = true };
 	return session(&o->run, &s, err);
 }
 
 const struct cli_cmd cmd_join = {
 	.name = "join",
 	.summary = "add control-plane nodes or workers to the cluster",
-	.description =
-		"Joins the workers in hactl.yaml or, with --control-plane, its control-plane "
-		"nodes; name nodes to join only those. Nodes join in parallel, as far as etcd "
-		"allows, with a bootstrap token that is valid for 15 minutes and deleted "
-		"afterwards. Every node verifies the cluster's CA.",
-	.examples =
-		"hactl join --control-plane\n"
-		"hactl join w3 w4\n"
-		"# for a machine that hactl cannot reach\n"
-		"hactl join --print -o json",
+	.description = "Joins the workers in hactl.yaml or, with --control-plane, its "
+		       "control-plane nodes; name nodes to join only those. Nodes join in "
+		       "parallel, as far as etcd allows, with a bootstrap token that is valid for "
+		       "15 minutes and deleted afterwards. Every node verifies the cluster's CA.",
+	.examples = "hactl join --control-plane\n"
+		    "hactl join w3 w4\n"
+		    "# for a machine that hactl cannot reach\n"
+		    "hactl join --print -o json",
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,

@@ -26,16 +26,16 @@ struct kubeconfig_opts {
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct kubeconfig_opts, out, 0, "out", "FILE", "write to FILE instead of merging"),
-	OPT_STR(struct kubeconfig_opts, context, 0, "context", "NAME", "context name (default: "
-		"the name of the cluster)"),
-	OPT_STR(struct kubeconfig_opts, user, 0, "user", "NAME", "for this user instead of you; "
-		"needs --group and --out"),
-	OPT_STR(struct kubeconfig_opts, group, 0, "group", "GROUP,...", "the user's groups (default: "
-		"those of admin.conf, with all rights)"),
-	OPT_STR(struct kubeconfig_opts, valid, 0, "valid", "DAYS", "how long it is valid (default: a "
-		"year); needs --out"),
-	OPT_FLAG(struct kubeconfig_opts, admin, 0, "admin", "use the certificate of admin.conf "
-		"instead of a new one"),
+	OPT_STR(struct kubeconfig_opts, context, 0, "context", "NAME",
+		"context name (default: the name of the cluster)"),
+	OPT_STR(struct kubeconfig_opts, user, 0, "user", "NAME",
+		"for this user instead of you; needs --group and --out"),
+	OPT_STR(struct kubeconfig_opts, group, 0, "group", "GROUP,...",
+		"the user's groups (default: those of admin.conf, with all rights)"),
+	OPT_STR(struct kubeconfig_opts, valid, 0, "valid", "DAYS",
+		"how long it is valid (default: a year); needs --out"),
+	OPT_FLAG(struct kubeconfig_opts, admin, 0, "admin",
+		 "use the certificate of admin.conf instead of a new one"),
 	OPT_END,
 };
 
@@ -53,8 +53,8 @@ static int choose_client(const struct kubeconfig_opts *o, const struct kube_conf
 }
 
 /* Signs a certificate for access to the same server as api. */
-static int sign(const struct run *run, const struct pki_client *who, int days, struct kube_config *out,
-		struct err *err)
+static int sign(const struct run *run, const struct pki_client *who, int days,
+		struct kube_config *out, struct err *err)
 {
 	AUTO(kube_config_release) struct kube_config new = { 0 };
 	const char *host;
@@ -63,7 +63,8 @@ static int sign(const struct run *run, const struct pki_client *who, int days, s
 	kube_server(run->now->api, &host, &port);
 	if (steps_sign_client(run->now->seed, who, days, &new, err) < 0)
 		return -1;
-	return kube_config_make(new.name, host, port, kube_ca(run->now->api), &new.cert, &new.key, out, err);
+	return kube_config_make(new.name, host, port, kube_ca(run->now->api), &new.cert, &new.key,
+				out, err);
 }
 
 static int make_config(struct run *run, struct kube_config *out, struct err *err)
@@ -82,9 +83,12 @@ static int make_config(struct run *run, struct kube_config *out, struct err *err
 		return 0;
 	}
 	if (!facts_pki(&run->now->seed->facts, "ca.key"))
-		return err_set(err, ERR_FAILED, "the cluster cannot sign a certificate, because ca.key is not on "
-			"%s; use --admin for the certificate of admin.conf", run->now->seed->name);
-	if (choose_client(o, &admin, &who, err) < 0 || (o->valid && certs_days("--valid", o->valid, &days, err) < 0) ||
+		return err_set(err, ERR_FAILED,
+			       "the cluster cannot sign a certificate, because ca.key is not on "
+			       "%s; use --admin for the certificate of admin.conf",
+			       run->now->seed->name);
+	if (choose_client(o, &admin, &who, err) < 0 ||
+	    (o->valid && certs_days("--valid", o->valid, &days, err) < 0) ||
 	    cluster_read_documents(run, err) < 0)
 		return -1;
 	return sign(run, &who, days, out, err);
@@ -107,7 +111,11 @@ static void find_name(const struct run *run, const struct yaml_node *root, struc
 /* Runs a command on this machine. */
 static int run_here(const char *command, struct remote_result *res, struct err *err)
 {
-	const struct remote_exec e = { .command = command, .max_output = KUBECONFIG_MAX, .timeout_ms = 60000 };
+	const struct remote_exec e = {
+		.command = command,
+		.max_output = KUBECONFIG_MAX,
+		.timeout_ms = 60000,
+	};
 	struct remote *here = remote_local();
 	int rc = here->ops->exec(here, &e, res, err);
 
@@ -126,18 +134,21 @@ static struct yaml_stream *read_all(struct err *err)
 		auto_buf struct buf said = BUF_INIT;
 
 		frame_last_lines(&all.err, &said);
-		err_set(err, ERR_FAILED, "kubectl cannot read the files in KUBECONFIG: %s", buf_str(&said));
+		err_set(err, ERR_FAILED, "kubectl cannot read the files in KUBECONFIG: %s",
+			buf_str(&said));
 		return NULL;
 	}
-	return yaml_parse("kubectl config view", buf_str(&all.out), all.out.len, &kubeconfig_limits, err);
+	return yaml_parse("kubectl config view", buf_str(&all.out), all.out.len, &kubeconfig_limits,
+			  err);
 }
 
-/* Chooses the name of the new entries, and keeps the namespace of an earlier context. Fails if a name
- * from --context is taken. */
-static int choose_name(const struct run *run, const char *path, const char *context, struct buf *name,
-		       struct buf *namespace, struct err *err)
+/* Chooses the name of the new entries, and keeps the namespace of an earlier context. Fails if a
+ * name from --context is taken. */
+static int choose_name(const struct run *run, const char *path, const char *context,
+		       struct buf *name, struct buf *namespace, struct err *err)
 {
-	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err), *all = old ? read_all(err) : NULL;
+	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err),
+				     *all = old ? read_all(err) : NULL;
 	const struct yaml_node *root = all && yaml_count(all) ? yaml_root(all, 0) : NULL;
 	auto_free char *server = kubeconfig_server(run->now->api);
 	const struct yaml_node *before;
@@ -145,17 +156,23 @@ static int choose_name(const struct run *run, const char *path, const char *cont
 	if (!all)
 		return -1;
 	if (yaml_count(old) > 1)
-		return err_set(err, ERR_FAILED, "%s: has several documents, of which kubectl reads only the first; "
-			"use --out FILE", path);
+		return err_set(err, ERR_FAILED,
+			       "%s: has several documents, of which kubectl reads only the first; "
+			       "use --out FILE",
+			       path);
 	if (context && !kubeconfig_may_use(root, context, server))
-		return err_set(err, ERR_FAILED, "%s: '%s' is the name of another "
-			"cluster; choose a name with --context", path, context);
+		return err_set(err, ERR_FAILED,
+			       "%s: '%s' is the name of another cluster; choose a name with "
+			       "--context",
+			       path, context);
 	if (context)
 		buf_puts(name, context);
 	else
 		find_name(run, root, name);
 	if (!context && strcmp(buf_str(name), run->inv->name))
-		term_printf(stderr, "%s: '%s' is the name of another cluster; this one is named '%s'\n", path, run->inv->name, buf_str(name));
+		term_printf(stderr,
+			    "%s: '%s' is the name of another cluster; this one is named '%s'\n",
+			    path, run->inv->name, buf_str(name));
 	before = kubeconfig_find(root, "contexts", buf_str(name));
 	before = before ? yaml_find(before, "context.namespace") : NULL;
 	buf_puts(namespace, before && before->value ? before->value : "");
@@ -165,7 +182,8 @@ static int choose_name(const struct run *run, const char *path, const char *cont
 /* ---- files ---- */
 
 /* Prints both files as one. Entries of the first one win. */
-static int run_kubectl(const char *first, const char *second, struct remote_result *res, struct err *err)
+static int run_kubectl(const char *first, const char *second, struct remote_result *res,
+		       struct err *err)
 {
 	auto_buf struct buf command = BUF_INIT, said = BUF_INIT;
 
@@ -177,7 +195,9 @@ static int run_kubectl(const char *first, const char *second, struct remote_resu
 	if (run_here(buf_str(&command), res, err) < 0)
 		return -1;
 	frame_last_lines(&res->err, &said);
-	return res->status ? err_set(err, ERR_FAILED, "%s: kubectl cannot add to this file: %s", second, buf_str(&said)) : 0;
+	return res->status ? err_set(err, ERR_FAILED, "%s: kubectl cannot add to this file: %s",
+				     second, buf_str(&said)) :
+			     0;
 }
 
 /* Tells scripts which file has the cluster, and under which name. */
@@ -186,7 +206,8 @@ static void tell_scripts(const struct run *run, const char *path, const char *co
 	const struct kubeconfig_opts *o = run->data;
 
 	if (run_is_json(&o->run))
-		term_print_json(stdout, json_pack("{s:o, s:o}", "file", term_json_string(path), "context", term_json_string(context)));
+		term_print_json(stdout, json_pack("{s:o, s:o}", "file", term_json_string(path),
+						  "context", term_json_string(context)));
 }
 
 static int merge(const struct run *run, const struct kube_config *conf, const char *path,
@@ -201,7 +222,8 @@ static int merge(const struct run *run, const struct kube_config *conf, const ch
 	int rc;
 
 	if (strchr(path, ':'))
-		return err_set(err, ERR_FAILED, "%s: kubectl cannot read a path with ':'; use --out FILE", path);
+		return err_set(err, ERR_FAILED,
+			       "%s: kubectl cannot read a path with ':'; use --out FILE", path);
 	tmp = buf_text("%s.hactl-%d", path, (int)getpid());
 	if (choose_name(run, path, context, &name, &namespace, err) < 0)
 		return -1;
@@ -212,7 +234,8 @@ static int merge(const struct run *run, const struct kube_config *conf, const ch
 	rc = run_kubectl(tmp, path, &merged, err);
 	unlink(tmp);
 	if (rc == 0) /* before it replaces the user's file */
-		rc = kube_config_read("kubectl's output", buf_str(&merged.out), merged.out.len, &check, err);
+		rc = kube_config_read("kubectl's output", buf_str(&merged.out), merged.out.len,
+				      &check, err);
 	if (rc < 0 || kubeconfig_write(path, &merged.out, err) < 0)
 		return -1;
 	term_printf(stderr, "%s: switched to context '%s'\n", path, buf_str(&name));
@@ -232,7 +255,10 @@ static int write_alone(const struct run *run, const struct kube_config *conf, co
 	if (!old)
 		return -1;
 	if (yaml_count(old) && !kubeconfig_is_alone(old, server))
-		return err_set(err, ERR_FAILED, "%s: exists, and is not a kubeconfig of this cluster; choose another name with %s", path, option);
+		return err_set(err, ERR_FAILED,
+			       "%s: exists, and is not a kubeconfig of this cluster; choose "
+			       "another name with %s",
+			       path, option);
 	kube_config_write(conf, o->context ? o->context : run->inv->name, &new);
 	return kubeconfig_write(path, &new, err);
 }
@@ -262,7 +288,8 @@ static int write_usual(const struct run *run, const struct kube_config *conf, co
 	lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock >= 0)
 		flock(lock, LOCK_EX); /* other runs merge after this one */
-	return found.status ? write_beside(run, conf, path, context, err) : merge(run, conf, path, context, err);
+	return found.status ? write_beside(run, conf, path, context, err) :
+			      merge(run, conf, path, context, err);
 }
 
 /* ---- renewal ---- */
@@ -271,7 +298,8 @@ static int write_usual(const struct run *run, const struct kube_config *conf, co
 static void replace(struct yaml_edit *e, const struct yaml_node *old, const struct yaml_node *new,
 		    const char *user, const char *field)
 {
-	const struct yaml_node *to = kubeconfig_find(old, "users", user), *from = kubeconfig_find(new, "users", user);
+	const struct yaml_node *to = kubeconfig_find(old, "users", user),
+			       *from = kubeconfig_find(new, "users", user);
 
 	to = to ? yaml_find(to, field) : NULL;
 	from = from ? yaml_find(from, field) : NULL;
@@ -280,8 +308,8 @@ static void replace(struct yaml_edit *e, const struct yaml_node *old, const stru
 }
 
 /* Signs a new certificate for the same user if the old one is due. Returns 1 if it is not. */
-static int renew_client(struct run *run, const char *path, const struct yaml_node *old, struct kube_config *new,
-			struct err *err)
+static int renew_client(struct run *run, const char *path, const struct yaml_node *old,
+			struct kube_config *new, struct err *err)
 {
 	const struct yaml_node *data = old ? yaml_find(old, "user.client-certificate-data") : NULL;
 	auto_buf struct buf pem = BUF_INIT;
@@ -302,8 +330,8 @@ static int renew_client(struct run *run, const char *path, const struct yaml_nod
 }
 
 /* Adds the renewal of one user to edit, if it is due. */
-static int renew_user(struct run *run, const char *path, const struct yaml_node *old, const char *user,
-		      struct yaml_edit *edit, struct err *err)
+static int renew_user(struct run *run, const char *path, const struct yaml_node *old,
+		      const char *user, struct yaml_edit *edit, struct err *err)
 {
 	AUTO(kube_config_release) struct kube_config conf = { 0 };
 	auto_wipe struct buf text = BUF_INIT;
@@ -312,7 +340,8 @@ static int renew_user(struct run *run, const char *path, const struct yaml_node 
 	if (rc)
 		return rc < 0 ? -1 : 0;
 	kube_config_write(&conf, user, &text);
-	auto_yaml struct yaml_stream *new = yaml_parse(path, buf_str(&text), text.len, &kubeconfig_limits, err);
+	auto_yaml struct yaml_stream *new = yaml_parse(path, buf_str(&text), text.len,
+						       &kubeconfig_limits, err);
 
 	if (!new)
 		return -1;
@@ -326,17 +355,21 @@ static int renew_user(struct run *run, const char *path, const struct yaml_node 
 static int renew_file(struct run *run, const char *path, struct err *err)
 {
 	auto_yaml struct yaml_stream *old = kubeconfig_read(path, err);
-	const struct yaml_node *root = old && yaml_count(old) ? yaml_root(old, 0) : NULL, *contexts = yaml_find(root, "contexts");
+	const struct yaml_node *root = old && yaml_count(old) ? yaml_root(old, 0) : NULL,
+			       *contexts = yaml_find(root, "contexts");
 	auto_free char *server = kubeconfig_server(run->now->api);
 	auto_yaml_edit struct yaml_edit edit = YAML_EDIT_INIT;
 	auto_strs struct strs done = STRS_INIT;
 	auto_wipe struct buf result = BUF_INIT;
 
 	for (const struct yaml_node *n = contexts ? contexts->child : NULL; n; n = n->next) {
-		const struct yaml_node *cluster = yaml_find(n, "context.cluster"), *user = yaml_find(n, "context.user");
+		const struct yaml_node *cluster = yaml_find(n, "context.cluster"),
+				       *user = yaml_find(n, "context.user");
 
-		if (!cluster || !cluster->value || !user || !user->value || strs_has(&done, user->value) ||
-		    !kubeconfig_is_server(kubeconfig_find(root, "clusters", cluster->value), server))
+		if (!cluster || !cluster->value || !user || !user->value ||
+		    strs_has(&done, user->value) ||
+		    !kubeconfig_is_server(kubeconfig_find(root, "clusters", cluster->value),
+					  server))
 			continue;
 		strs_add(&done, user->value);
 		if (renew_user(run, path, root, user->value, &edit, err) < 0)
@@ -350,7 +383,8 @@ static int renew_file(struct run *run, const char *path, struct err *err)
 
 int kubeconfig_renew(struct run *run, struct err *err)
 {
-	auto_free char *usual = kubeconfig_usual(), *beside = kubeconfig_beside(usual, run->inv->name);
+	auto_free char *usual = kubeconfig_usual(),
+		       *beside = kubeconfig_beside(usual, run->inv->name);
 
 	return renew_file(run, usual, err) < 0 ? -1 : renew_file(run, beside, err);
 }
@@ -383,26 +417,35 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct kubeconfig_opts *o = data;
 	const struct session s = {
-		.command = "kubeconfig", .part = run_ask_control_plane, .recipe = write_config, .data = (void *)data, .quiet = true,
+		.command = "kubeconfig",
+		.part = run_ask_control_plane,
+		.recipe = write_config,
+		.data = (void *)data,
+		.quiet = true,
 	};
 	int days;
 
 	(void)operands;
 	if (o->admin && (o->user || o->group || o->valid))
-		return err_set(err, ERR_USAGE, "--admin uses the certificate that admin.conf has; "
-			"leave out --user, --group and --valid");
+		return err_set(err, ERR_USAGE,
+			       "--admin uses the certificate that admin.conf has; leave out "
+			       "--user, --group and --valid");
 	if ((o->user || o->valid) && !o->out)
-		return err_set(err, ERR_USAGE, "%s needs --out FILE; your own kubeconfig is for you, and 'hactl "
-			"certs renew' renews it for a year", o->user ? "--user" : "--valid");
+		return err_set(err, ERR_USAGE,
+			       "%s needs --out FILE; your own kubeconfig is for you, and 'hactl "
+			       "certs renew' renews it for a year",
+			       o->user ? "--user" : "--valid");
 	if (o->context && (!*o->context || strchr(o->context, '/')))
 		return err_set(err, ERR_USAGE, "--context: '%s' is not a name", o->context);
 	if (o->user && !o->group)
-		return err_set(err, ERR_USAGE, "--user needs --group; the default group has all rights");
+		return err_set(err, ERR_USAGE,
+			       "--user needs --group; the default group has all rights");
 	if (o->group && strlen(o->group) >= sizeof(((struct pki_client *)0)->groups))
 		return err_set(err, ERR_USAGE, "--group: too long");
 	if (o->out && !strcmp(o->out, "-"))
-		return err_set(err, ERR_USAGE, "--out: a kubeconfig contains a private key and is "
-			"never printed; name a file");
+		return err_set(err, ERR_USAGE,
+			       "--out: a kubeconfig contains a private key and is never printed; "
+			       "name a file");
 	if (o->valid && certs_days("--valid", o->valid, &days, err) < 0)
 		return -1;
 	if (o->valid && !days)
@@ -413,18 +456,17 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_kubeconfig = {
 	.name = "kubeconfig",
 	.summary = "create a kubeconfig and merge it into ~/.kube/config",
-	.description =
-		"A control-plane node signs a certificate with your name, which the API server's audit "
-		"log shows. admin.conf stays on the nodes. With --user and --group, others get access; "
-		"grant rights to the user or to a group with RBAC. A certificate cannot be revoked, so "
-		"give it a short life.\n\n"
-		"The file gets mode 0600 and is never printed. kubectl merges it: all other "
-		"clusters, users and contexts stay, but comments do not. The new context becomes "
-		"the current one. If another cluster already has its name, the new name ends in "
-		"'-2'. Without kubectl on this machine, the cluster gets a separate file: "
-		"~/.kube/NAME.yaml.",
+	.description = "A control-plane node signs a certificate with your name, which the API "
+		       "server's audit log shows. admin.conf stays on the nodes. With --user and "
+		       "--group, others get access; grant rights to the user or to a group with "
+		       "RBAC. A certificate cannot be revoked, so give it a short life.\n\n"
+		       "The file gets mode 0600 and is never printed. kubectl merges it: all other "
+		       "clusters, users and contexts stay, but comments do not. The new context "
+		       "becomes the current one. If another cluster already has its name, the new "
+		       "name ends in '-2'. Without kubectl on this machine, the cluster gets a "
+		       "separate file: ~/.kube/NAME.yaml.",
 	.examples = "hactl kubeconfig\n"
-		"hactl kubeconfig --user jane --group developers --valid 30d --out jane.conf",
+		    "hactl kubeconfig --user jane --group developers --valid 30d --out jane.conf",
 	.opts = opts,
 	.common = run_common_opts,
 	.opts_size = sizeof(struct kubeconfig_opts),

@@ -6,8 +6,8 @@
 #include "run/run.h"
 #include "yaml/yaml.h"
 
-/* Renews the client certificate that 'hactl kubeconfig' has put there, for the same user and groups,
- * if it expires within opt.renew_days. Nothing else in the file changes. */
+/* Renews the client certificate that 'hactl kubeconfig' has put there, for the same user and
+ * groups, if it expires within opt.renew_days. Nothing else in the file changes. */
 int kubeconfig_renew(struct run *run, struct err *err) MUST_CHECK;
 
 #define KUBECONFIG_MAX (4 << 20)
@@ -19,8 +19,8 @@ char *kubeconfig_usual(void);
 char *kubeconfig_beside(const char *usual, const char *name);
 /* Returns an empty stream if there is no such file. */
 struct yaml_stream *kubeconfig_read(const char *path, struct err *err) MUST_CHECK;
-/* Follows symbolic links, which are common for dotfiles, and keeps the owner. The mode becomes 0600,
- * because the file now contains a key. */
+/* Follows symbolic links, which are common for dotfiles, and keeps the owner. The mode becomes
+ * 0600, because the file now contains a key. */
 int kubeconfig_write(const char *path, const struct buf *text, struct err *err) MUST_CHECK;
 
 /* ---- entries of a kubeconfig. server: its URL ---- */
@@ -28,7 +28,8 @@ int kubeconfig_write(const char *path, const struct buf *text, struct err *err) 
 /* Returns the URL of the API; the caller frees it. */
 char *kubeconfig_server(const struct kube *api);
 /* Returns the entry of this name in clusters, contexts or users, or NULL. */
-const struct yaml_node *kubeconfig_find(const struct yaml_node *root, const char *list, const char *name);
+const struct yaml_node *kubeconfig_find(const struct yaml_node *root, const char *list,
+					const char *name);
 bool kubeconfig_is_server(const struct yaml_node *cluster, const char *server);
 /* Returns true if the name is unused, or if its entries belong to the cluster of this server. */
 bool kubeconfig_may_use(const struct yaml_node *root, const char *name, const char *server);

@@ -26,7 +26,8 @@ static bool is(const struct yaml_node *item, const char *path, const char *value
 	return n && n->value && !strcmp(n->value, value);
 }
 
-const struct yaml_node *kubeconfig_find(const struct yaml_node *root, const char *list, const char *name)
+const struct yaml_node *kubeconfig_find(const struct yaml_node *root, const char *list,
+					const char *name)
 {
 	const struct yaml_node *items = yaml_find(root, list), *i = items ? items->child : NULL;
 
@@ -40,20 +41,24 @@ bool kubeconfig_is_server(const struct yaml_node *cluster, const char *server)
 	const struct yaml_node *n = cluster ? yaml_find(cluster, "cluster.server") : NULL;
 	size_t len = strlen(server);
 
-	return n && n->value && !strncmp(n->value, server, len) && (!n->value[len] || !strcmp(n->value + len, "/"));
+	return n && n->value && !strncmp(n->value, server, len) &&
+	       (!n->value[len] || !strcmp(n->value + len, "/"));
 }
 
-/* Returns true if the user is unused, or only has a certificate for the cluster of the same name. */
+/* Returns true if the user is unused, or only has a certificate for the cluster of the same name.
+ */
 static bool may_replace_user(const struct yaml_node *root, const char *name)
 {
-	const struct yaml_node *user = kubeconfig_find(root, "users", name), *login = user ? yaml_get(user, "user") : NULL;
+	const struct yaml_node *user = kubeconfig_find(root, "users", name),
+			       *login = user ? yaml_get(user, "user") : NULL;
 	const struct yaml_node *contexts = yaml_find(root, "contexts");
 	bool used = false;
 
 	for (const struct yaml_node *n = login ? login->child : NULL; n; n = n->next)
 		if (!n->key || !n->key->value || strncmp(n->key->value, "client-", 7))
 			return false;
-	for (const struct yaml_node *n = contexts && user ? contexts->child : NULL; n; n = n->next) {
+	for (const struct yaml_node *n = contexts && user ? contexts->child : NULL; n;
+	     n = n->next) {
 		if (!is(n, "context.user", name))
 			continue;
 		if (!is(n, "context.cluster", name))
@@ -65,10 +70,11 @@ static bool may_replace_user(const struct yaml_node *root, const char *name)
 
 bool kubeconfig_may_use(const struct yaml_node *root, const char *name, const char *server)
 {
-	const struct yaml_node *cluster = kubeconfig_find(root, "clusters", name), *context = kubeconfig_find(root, "contexts", name);
+	const struct yaml_node *cluster = kubeconfig_find(root, "clusters", name),
+			       *context = kubeconfig_find(root, "contexts", name);
 
-	return (!cluster || kubeconfig_is_server(cluster, server)) && (!context || is(context, "context.cluster", name)) &&
-	       may_replace_user(root, name);
+	return (!cluster || kubeconfig_is_server(cluster, server)) &&
+	       (!context || is(context, "context.cluster", name)) && may_replace_user(root, name);
 }
 
 static bool has_one(const struct yaml_node *root, const char *list)
@@ -82,7 +88,8 @@ bool kubeconfig_is_alone(const struct yaml_stream *file, const char *server)
 {
 	const struct yaml_node *root = yaml_root(file, 0);
 
-	return yaml_count(file) == 1 && has_one(root, "clusters") && has_one(root, "contexts") && has_one(root, "users") &&
+	return yaml_count(file) == 1 && has_one(root, "clusters") && has_one(root, "contexts") &&
+	       has_one(root, "users") &&
 	       kubeconfig_is_server(yaml_find(root, "clusters")->child, server);
 }
 
@@ -123,7 +130,8 @@ int kubeconfig_write(const char *path, const struct buf *text, struct err *err)
 	struct stat st;
 
 	if (stat(path, &st) == 0 && !(st.st_mode & 0200))
-		return err_set(err, ERR_FAILED, "%s: read-only; make it writable, or use --out FILE", path);
+		return err_set(err, ERR_FAILED,
+			       "%s: read-only; make it writable, or use --out FILE", path);
 	if (access(path, F_OK) == 0 && chmod(path, 0600) < 0)
 		return err_errno(err, "%s", path);
 	return file_replace(path, NULL, text->data, text->len, err);

@@ -37,8 +37,9 @@ static int tell(struct run *run, struct err *err)
 		if (run_lock_holder(n, &who, err) < 0)
 			return err_wrap(err, "%s", n->name);
 		if (who.len)
-			return err_set(err, ERR_LOCKED, "%s: another run is changing this "
-				"cluster: %s", n->name, buf_str(&who));
+			return err_set(err, ERR_LOCKED,
+				       "%s: another run is changing this cluster: %s", n->name,
+				       buf_str(&who));
 	}
 	if (!reached)
 		return err_set(err, ERR_CONNECT, "cannot reach any control-plane node");
@@ -90,7 +91,8 @@ static int await(const struct run *run, pid_t pid)
 	for (;;) {
 		siginfo_t end = { .si_pid = 0 };
 
-		if (waitid(P_PID, (id_t)pid, &end, WEXITED | WNOWAIT | WNOHANG) < 0 && errno != EINTR)
+		if (waitid(P_PID, (id_t)pid, &end, WEXITED | WNOWAIT | WNOHANG) < 0 &&
+		    errno != EINTR)
 			return -1;
 		if (end.si_pid)
 			return 0;
@@ -105,10 +107,10 @@ static int tell_end(const char *command, int status, struct err *err)
 {
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
-	return WIFEXITED(status) ? err_set(err, (enum err_kind)WEXITSTATUS(status), "%s: exit "
-		"status %d", command, WEXITSTATUS(status)) :
-				   err_set(err, (enum err_kind)(128 + WTERMSIG(status)), "%s: "
-				   	"killed by signal %d", command, WTERMSIG(status));
+	return WIFEXITED(status) ? err_set(err, (enum err_kind)WEXITSTATUS(status),
+					   "%s: exit status %d", command, WEXITSTATUS(status)) :
+				   err_set(err, (enum err_kind)(128 + WTERMSIG(status)),
+					   "%s: killed by signal %d", command, WTERMSIG(status));
 }
 
 /* With a command: runs it while holding the lock. */
@@ -123,8 +125,10 @@ static int hold(struct run *run, struct err *err)
 		return -1;
 	run_flush(run);
 	if (!run_lock_guards(run, 0))
-		return err_set(err, ERR_CONNECT, "%s was not run: cannot reach any control-plane "
-			"node to lock the cluster", words[0]);
+		return err_set(err, ERR_CONNECT,
+			       "%s was not run: cannot reach any control-plane node to lock the "
+			       "cluster",
+			       words[0]);
 	rc = start(words, &pid);
 	if (rc)
 		return err_set(err, ERR_FAILED, "%s: %s", words[0], strerror(rc));
@@ -135,16 +139,22 @@ static int hold(struct run *run, struct err *err)
 	if (waitpid(pid, &status, 0) < 0)
 		return err_errno(err, "%s", words[0]);
 	if (!locked)
-		return err_set(err, ERR_CONNECT, "stopped %s: the lock was lost, because no "
-			"control-plane node can be reached", words[0]);
+		return err_set(err, ERR_CONNECT,
+			       "stopped %s: the lock was lost, because no control-plane node can "
+			       "be reached",
+			       words[0]);
 	return tell_end(words[0], status, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
-		.command = *operands ? operands[0] : "lock", .part = run_ask_control_plane, .recipe = *operands ? hold : tell,
-		.data = operands, .changes = *operands, .quiet = true,
+		.command = *operands ? operands[0] : "lock",
+		.part = run_ask_control_plane,
+		.recipe = *operands ? hold : tell,
+		.data = operands,
+		.changes = *operands,
+		.quiet = true,
 	};
 
 	return session(data, &s, err);
@@ -153,17 +163,17 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_lock = {
 	.name = "lock",
 	.summary = "lock the cluster while a command runs",
-	.description =
-		"hactl locks the control-plane nodes while it changes a cluster, so that two "
-		"runs cannot collide. Without a command, prints 'free', or who holds the lock "
-		"(exit status 8). With a command, takes the lock, runs the command on this "
-		"machine, and releases the lock; the exit status is the command's.\n\n"
-		"A lock ends at the latest 15 seconds after its owner disconnects.",
+	.description = "hactl locks the control-plane nodes while it changes a cluster, so that "
+		       "two runs cannot collide. Without a command, prints 'free', or who holds "
+		       "the lock (exit status 8). With a command, takes the lock, runs the command "
+		       "on this machine, and releases the lock; the exit status is the "
+		       "command's.\n\n"
+		       "A lock ends at the latest 15 seconds after its owner disconnects.",
 	.operands = "[-- COMMAND [ARGUMENT...]]",
 	.max_operands = -1,
 	.examples = "hactl lock\n"
-		"# keep other runs out during a backup\n"
-		"hactl lock --wait -- ./backup-etcd.sh",
+		    "# keep other runs out during a backup\n"
+		    "hactl lock --wait -- ./backup-etcd.sh",
 	.opts = opts,
 	.common = run_common_opts,
 	.opts_size = sizeof(struct run_opts),

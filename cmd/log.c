@@ -104,7 +104,8 @@ void log_line(struct log *l, const char *node, const char *fmt, ...)
 /* Opens the user's file, which keeps its mode. A pipe without a reader is an error, not a wait. */
 static int open_given(const char *path, struct err *err)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, 0600);
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
+		      0600);
 
 	if (fd < 0)
 		return err_errno(err, "%s", path);
@@ -128,7 +129,8 @@ static int open_new(struct log *l, const struct log_options *o, const char *pref
 	char when[CLOCK_TEXT];
 	int fd;
 
-	l->path = buf_text("%s/%s%s-%d.log", o->dir, prefix, clock_stamp(time(NULL), when), (int)getpid());
+	l->path = buf_text("%s/%s%s-%d.log", o->dir, prefix, clock_stamp(time(NULL), when),
+			   (int)getpid());
 	if (file_mkdirs(o->dir, 0700, err) < 0)
 		return -1;
 	fd = open(l->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -166,7 +168,8 @@ struct log *log_open(const struct log_options *o, struct err *err)
 		log_close(l);
 		return NULL;
 	}
-	log_line(l, NULL, "hactl %s: process %d, user %d, %s", o->command, (int)getpid(), (int)getuid(), o->config);
+	log_line(l, NULL, "hactl %s: process %d, user %d, %s", o->command, (int)getpid(),
+		 (int)getuid(), o->config);
 	return l;
 }
 

@@ -15,7 +15,7 @@
 struct log;
 
 struct log_options {
-	const char *file;    /* "-" for stderr, "none" for no log, NULL for a new file in dir */
+	const char *file; /* "-" for stderr, "none" for no log, NULL for a new file in dir */
 	const char *dir;
 	const char *command; /* such as "ssh setup" */
 	const char *config;  /* path of hactl.yaml, for the first line */

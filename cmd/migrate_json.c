@@ -16,10 +16,12 @@ static json_t *changes_of(const char *diff)
 			long line = strtol(s + 5, &end, 10);
 
 			line += !strncmp(end, ",0 ", 3); /* it names the line before an insertion */
-			change = json_pack("{s:I, s:[], s:[]}", "line", (json_int_t)line, "removed", "added");
+			change = json_pack("{s:I, s:[], s:[]}", "line", (json_int_t)line, "removed",
+					   "added");
 			json_array_append_new(list, change);
 		} else if (s[1] != '\\') {
-			json_array_append_new(json_object_get(change, s[1] == '-' ? "removed" : "added"),
+			json_array_append_new(json_object_get(change,
+							      s[1] == '-' ? "removed" : "added"),
 					      term_json_text(s + 2, strcspn(s + 2, "\r\n")));
 		}
 	}
@@ -32,7 +34,8 @@ static void set_message(json_t *o, const char *name, const char *text)
 	size_t len = strlen(name);
 	int line = 0, column = 0, used = 0;
 
-	if (!strncmp(text, name, len) && sscanf(text + len, ":%d:%d: %n", &line, &column, &used) == 2 && used)
+	if (!strncmp(text, name, len) &&
+	    sscanf(text + len, ":%d:%d: %n", &line, &column, &used) == 2 && used)
 		text += len + (size_t)used;
 	else if (!strncmp(text, name, len) && !strncmp(text + len, ": ", 2))
 		text += len + 2;
@@ -54,9 +57,10 @@ void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, con
 		set_message(notice, name, notices->v[i]);
 		json_array_append_new(list, notice);
 	}
-	term_print_json(stdout, json_pack("{s:b, s:o, s:s, s:b, s:o, s:o}", "ok", true, "file", term_json_string(name),
-					  "to", kubeadm_api_name(to), "changed", changed, "changes", changes_of(diff),
-					  "notices", list));
+	term_print_json(stdout,
+			json_pack("{s:b, s:o, s:s, s:b, s:o, s:o}", "ok", true, "file",
+				  term_json_string(name), "to", kubeadm_api_name(to), "changed",
+				  changed, "changes", changes_of(diff), "notices", list));
 }
 
 void migrate_print_error(const char *name, const struct err *err)
@@ -64,6 +68,7 @@ void migrate_print_error(const char *name, const struct err *err)
 	json_t *e = json_object();
 
 	set_message(e, name, err->msg);
-	term_print_json(stdout, json_pack("{s:b, s:o, s:i, s:o}", "ok", false, "file", term_json_string(name),
-					  "exitStatus", (int)err->kind, "error", e));
+	term_print_json(stdout, json_pack("{s:b, s:o, s:i, s:o}", "ok", false, "file",
+					  term_json_string(name), "exitStatus", (int)err->kind,
+					  "error", e));
 }

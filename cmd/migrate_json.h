@@ -5,9 +5,10 @@
 #include "kubeadm/kubeadm.h"
 #include "session.h"
 
-/* Prints {ok, file, to, changed, changes, notices}. diff has no context lines. Each block of changed
- * lines in it becomes a change {line, removed, added}. Notices start with "name:line:column: " or
- * "name: ", and become {line, column, message}, without line and column if they have none. */
+/* Prints {ok, file, to, changed, changes, notices}. diff has no context lines. Each block of
+ * changed lines in it becomes a change {line, removed, added}. Notices start with
+ * "name:line:column: " or "name: ", and become {line, column, message}, without line and column if
+ * they have none. */
 void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, const char *diff,
 			const struct strs *notices);
 

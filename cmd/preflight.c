@@ -51,7 +51,8 @@ static char *pair(const struct node *from, const struct node *to)
 	return strdup(!n ? "-" : tried ? "ok" : "?");
 }
 
-static void print_row(const struct run *run, const struct node *from, int name_width, const int *width)
+static void print_row(const struct run *run, const struct node *from, int name_width,
+		      const int *width)
 {
 	printf("  %-*s", name_width, from->inv->name);
 	for (size_t j = 0; j < run->n; j++) {
@@ -93,14 +94,15 @@ static void print_disks(const struct run *run)
 
 		if (p && p->writes)
 			printf("  %s: etcd disk writes take %.1f ms (median), %.1f ms (99th "
-				"percentile)\n", run->nodes[i].name, p->write_ms, p->write_p99_ms);
+			       "percentile)\n",
+			       run->nodes[i].name, p->write_ms, p->write_p99_ms);
 	}
 }
 
 static void print_finding(const char *label, const char *node, const char *text, const char *fix)
 {
-	term_printf(stdout, "%s%s%s%s%s%s\n", label, node ? node : "", node && *node ? ": " : "", text, fix ? "\n    " : "",
-		    fix ? fix : "");
+	term_printf(stdout, "%s%s%s%s%s%s\n", label, node ? node : "", node && *node ? ": " : "",
+		    text, fix ? "\n    " : "", fix ? fix : "");
 }
 
 static void print_text(const struct run *run, const struct warnings *w)
@@ -135,11 +137,16 @@ static void add_pair(json_t *list, const struct node *from, const struct node *t
 	size_t n = net_ports(from, to, ports);
 
 	for (size_t i = 0; i < n; i++)
-		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i, s:s}", "from", from->inv->name, "to", to->inv->name, "protocol", "tcp",
-						      "port", ports[i], "result", word_of(net_port(from, to, ports[i]))));
-	if (from != to && from->inv->control_plane && to->inv->control_plane && run_has_vip(from->run))
-		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:n, s:s}", "from", from->inv->name, "to", to->inv->name, "protocol", "112",
-						      "port", "result", word_of(net_vrrp(from, to))));
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i, s:s}", "from",
+						      from->inv->name, "to", to->inv->name,
+						      "protocol", "tcp", "port", ports[i], "result",
+						      word_of(net_port(from, to, ports[i]))));
+	if (from != to && from->inv->control_plane && to->inv->control_plane &&
+	    run_has_vip(from->run))
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:n, s:s}", "from",
+						      from->inv->name, "to", to->inv->name,
+						      "protocol", "112", "port", "result",
+						      word_of(net_vrrp(from, to))));
 }
 
 static json_t *disks(const struct run *run)
@@ -150,8 +157,10 @@ static json_t *disks(const struct run *run)
 		const struct net_test *p = run->nodes[i].net;
 
 		if (p && p->writes)
-			json_array_append_new(list, json_pack("{s:s, s:i, s:f, s:f}", "node", run->nodes[i].name, "writes", p->writes,
-							      "medianMs", p->write_ms, "p99Ms", p->write_p99_ms));
+			json_array_append_new(list, json_pack("{s:s, s:i, s:f, s:f}", "node",
+							      run->nodes[i].name, "writes",
+							      p->writes, "medianMs", p->write_ms,
+							      "p99Ms", p->write_p99_ms));
 	}
 	return list;
 }
@@ -184,10 +193,10 @@ static void print_json(const struct run *run, const struct warnings *w)
 	for (size_t i = 0; i < run->n; i++)
 		for (size_t j = 0; j < run->n; j++)
 			add_pair(network, &run->nodes[i], &run->nodes[j]);
-	o = json_pack("{s:s, s:b, s:i, s:o, s:o, s:o, s:o}", "cluster", run->inv->name,
-		      "ok", !problem_count(run), "exitStatus", (int)verdict(run),
-		      "problems", status_findings(run), "warnings", warnings(w),
-		      "network", network, "disks", disks(run));
+	o = json_pack("{s:s, s:b, s:i, s:o, s:o, s:o, s:o}", "cluster", run->inv->name, "ok",
+		      !problem_count(run), "exitStatus", (int)verdict(run), "problems",
+		      status_findings(run), "warnings", warnings(w), "network", network, "disks",
+		      disks(run));
 	term_print_json(stdout, o);
 }
 
@@ -238,8 +247,14 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct run_opts *o = data;
 	struct warnings w = { .opts = o };
-	const struct session s = { .command = "preflight", .part = run_ask_all, .recipe = check, .hear = hear,
-				   .data = &w, .quiet = true };
+	const struct session s = {
+		.command = "preflight",
+		.part = run_ask_all,
+		.recipe = check,
+		.hear = hear,
+		.data = &w,
+		.quiet = true,
+	};
 	int rc = session(o, &s, err);
 
 	(void)operands;
@@ -251,19 +266,19 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_preflight = {
 	.name = "preflight",
 	.summary = "check the nodes and the network between them",
-	.description =
-		"Changes nothing. Runs the checks that init, join and apply start with, and "
-		"lists every problem on every node with its fix. Checks programs, ports, swap, "
-		"clocks, host names, machine IDs and leftovers of other clusters. The VIP must "
-		"be unused and in the nodes' subnet, and no other cluster may use its virtual "
-		"router ID.\n\n"
-		"Tests the network for real: for a few seconds, each node listens on the ports "
-		"that a cluster needs (6443, 2379, 2380, 10250), connects to the other nodes, "
-		"and sends them VRRP packets (IP protocol 112). Also measures how fast etcd's "
-		"disk writes. Needs perl or python3 on the nodes; checks that cannot run are "
-		"listed.\n\n"
-		"Exit status: 0 no problems, 1 problems, 4 no node reachable.",
-	.examples = "hactl preflight\nhactl preflight -o json | jq '.network[] | select(.result != \"open\")'",
+	.description = "Changes nothing. Runs the checks that init, join and apply start with, and "
+		       "lists every problem on every node with its fix. Checks programs, ports, "
+		       "swap, clocks, host names, machine IDs and leftovers of other clusters. The "
+		       "VIP must be unused and in the nodes' subnet, and no other cluster may use "
+		       "its virtual router ID.\n\n"
+		       "Tests the network for real: for a few seconds, each node listens on the "
+		       "ports that a cluster needs (6443, 2379, 2380, 10250), connects to the "
+		       "other nodes, and sends them VRRP packets (IP protocol 112). Also measures "
+		       "how fast etcd's disk writes. Needs perl or python3 on the nodes; checks "
+		       "that cannot run are listed.\n\n"
+		       "Exit status: 0 no problems, 1 problems, 4 no node reachable.",
+	.examples = "hactl preflight\nhactl preflight -o json | jq '.network[] | select(.result != "
+		    "\"open\")'",
 	.common = run_common_opts,
 	.opts_size = sizeof(struct run_opts),
 	.run = run,

@@ -17,10 +17,10 @@ struct quorum_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct quorum_opts, config, 'c', "config", "FILE", "count the control-plane "
-		"nodes in FILE (default: ./hactl.yaml if it exists)"),
-	OPT_CHOICE(struct quorum_opts, output, 'o', "output", run_outputs, "output format "
-		"(default: text)"),
+	OPT_STR(struct quorum_opts, config, 'c', "config", "FILE",
+		"count the control-plane nodes in FILE (default: ./hactl.yaml if it exists)"),
+	OPT_CHOICE(struct quorum_opts, output, 'o', "output", run_outputs,
+		   "output format (default: text)"),
 	OPT_END,
 };
 
@@ -30,7 +30,8 @@ static int parse_count(const char *text, int *n, struct err *err)
 	long value = strtol(text, &end, 10);
 
 	if (end == text || *end || value < 1 || value > MOST_MEMBERS)
-		return err_set(err, ERR_USAGE, "quorum: '%s' is not a number from 1 to %d", text, MOST_MEMBERS);
+		return err_set(err, ERR_USAGE, "quorum: '%s' is not a number from 1 to %d", text,
+			       MOST_MEMBERS);
 	*n = (int)value;
 	return 0;
 }
@@ -56,22 +57,27 @@ static void print_table(int n)
 	int rows = n > TABLE_ROWS ? n : TABLE_ROWS;
 
 	if (n)
-		printf("%d control-plane node%s %d failure%s\n\n", n, n == 1 ? " survives" : "s survive", ha_survives(n), ha_survives(n) == 1 ? "" : "s");
+		printf("%d control-plane node%s %d failure%s\n\n", n,
+		       n == 1 ? " survives" : "s survive", ha_survives(n),
+		       ha_survives(n) == 1 ? "" : "s");
 	puts("  NODES  MAJORITY  SURVIVES");
 	for (int i = 1; i <= rows; i++)
 		if (i <= TABLE_ROWS || i == n)
-			printf("  %5d  %8d  %d failure%s\n", i, ha_majority(i), ha_survives(i), ha_survives(i) == 1 ? "" : "s");
+			printf("  %5d  %8d  %d failure%s\n", i, ha_majority(i), ha_survives(i),
+			       ha_survives(i) == 1 ? "" : "s");
 	if (!n) {
 		puts("\nuse 3 nodes to survive 1 failure, or 5 to survive 2");
 		return;
 	}
-	printf("\n%s\n", ha_advice(n) ? ha_advice(n) : "a good number: odd, and small enough for "
-		"etcd to stay fast");
+	printf("\n%s\n", ha_advice(n) ? ha_advice(n) :
+					"a good number: odd, and small enough for etcd to stay "
+					"fast");
 }
 
 static json_t *row(int n)
 {
-	json_t *o = json_pack("{s:i, s:i, s:i}", "controlPlaneNodes", n, "majority", ha_majority(n), "survives", ha_survives(n));
+	json_t *o = json_pack("{s:i, s:i, s:i}", "controlPlaneNodes", n, "majority", ha_majority(n),
+			      "survives", ha_survives(n));
 
 	json_object_set_new(o, "advice", ha_advice(n) ? json_string(ha_advice(n)) : json_null());
 	return o;
@@ -104,10 +110,9 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_quorum = {
 	.name = "quorum",
 	.summary = "show how many control-plane nodes can fail",
-	.description =
-		"N is the number of control-plane nodes (default: those in hactl.yaml). Contacts "
-		"no node; 'hactl status' shows how many more failures the running cluster "
-		"survives.",
+	.description = "N is the number of control-plane nodes (default: those in hactl.yaml). "
+		       "Contacts no node; 'hactl status' shows how many more failures the running "
+		       "cluster survives.",
 	.examples = "hactl quorum 5\nhactl quorum -o json",
 	.operands = "[N]",
 	.max_operands = 1,

@@ -20,10 +20,14 @@ struct remove_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_FLAG(struct remove_opts, dead, 0, "dead", "the machines are gone for good; do not contact them"),
-	OPT_FLAG(struct remove_opts, drain.force, 0, "force", "also evict pods that nothing will create again"),
-	OPT_FLAG(struct remove_opts, drain.delete_local_data, 0, "delete-emptydir-data", "also evict pods with local data"),
-	OPT_FLAG(struct remove_opts, yes, 'y', "yes", "do not ask for confirmation; required without a terminal"),
+	OPT_FLAG(struct remove_opts, dead, 0, "dead",
+		 "the machines are gone for good; do not contact them"),
+	OPT_FLAG(struct remove_opts, drain.force, 0, "force",
+		 "also evict pods that nothing will create again"),
+	OPT_FLAG(struct remove_opts, drain.delete_local_data, 0, "delete-emptydir-data",
+		 "also evict pods with local data"),
+	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
+		 "do not ask for confirmation; required without a terminal"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -42,10 +46,12 @@ static int confirm(const struct remove_opts *o, const struct run *r, struct err 
 		else
 			any_left |= r->nodes[i].inv->control_plane;
 	if (!any_left)
-		return err_set(err, ERR_QUORUM, "no control-plane node would be left; use 'hactl reset' to delete the cluster");
+		return err_set(err, ERR_QUORUM,
+			       "no control-plane node would be left; use 'hactl reset' to delete "
+			       "the cluster");
 	list = strs_join(&names, ", ");
-	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list, r->inv->name,
-		   o->dead ? "" : " and resets the machine");
+	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list,
+		   r->inv->name, o->dead ? "" : " and resets the machine");
 	if (o->yes || ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
@@ -64,7 +70,9 @@ static int remove_nodes(struct run *r, struct err *err)
 	o->has_left = r->changed;
 	for (size_t i = 0; i < r->n && !o->comes_back; i++)
 		if (r->nodes[i].target)
-			run_note(&r->nodes[i], "has left the cluster; delete it from %s, or the next 'hactl apply' adds it again",
+			run_note(&r->nodes[i],
+				 "has left the cluster; delete it from %s, or the next 'hactl "
+				 "apply' adds it again",
 				 r->inv->path);
 	return 0;
 }
@@ -80,8 +88,13 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	struct remove_opts o = *(const struct remove_opts *)data;
 	const struct session s = {
-		.command = "remove", .names = operands, .dead = o.dead, .part = run_ask_control_plane, .data = &o,
-		.recipe = remove_nodes, .changes = true,
+		.command = "remove",
+		.names = operands,
+		.dead = o.dead,
+		.part = run_ask_control_plane,
+		.data = &o,
+		.recipe = remove_nodes,
+		.changes = true,
 	};
 
 	return check_terminal(&o, "remove", err) < 0 ? -1 : session(&o.run, &s, err);
@@ -90,46 +103,61 @@ static int run(const void *data, char **operands, struct err *err)
 /* ---- replace ---- */
 
 static const struct cli_opt replace_opts[] = {
-	OPT_FLAG(struct remove_opts, dead, 0, "dead", "OLD's machine is gone for good; do not contact it"),
-	OPT_FLAG(struct remove_opts, run.install, 0, "install", "install keepalived, kubeadm and kubelet on NEW if they are missing"),
-	OPT_FLAG(struct remove_opts, drain.force, 0, "force", "also evict pods that nothing will create again"),
-	OPT_FLAG(struct remove_opts, drain.delete_local_data, 0, "delete-emptydir-data", "also evict pods with local data"),
-	OPT_FLAG(struct remove_opts, yes, 'y', "yes", "do not ask for confirmation; required without a terminal"),
+	OPT_FLAG(struct remove_opts, dead, 0, "dead",
+		 "OLD's machine is gone for good; do not contact it"),
+	OPT_FLAG(struct remove_opts, run.install, 0, "install",
+		 "install keepalived, kubeadm and kubelet on NEW if they are missing"),
+	OPT_FLAG(struct remove_opts, drain.force, 0, "force",
+		 "also evict pods that nothing will create again"),
+	OPT_FLAG(struct remove_opts, drain.delete_local_data, 0, "delete-emptydir-data",
+		 "also evict pods with local data"),
+	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
+		 "do not ask for confirmation; required without a terminal"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
 
 struct exchange {
-	struct remove_opts o; /* first, for remove_nodes() */
-	char *old[2], *new[2]; /* lists of one node; the same if the new machine has the old one's address */
+	struct remove_opts o;  /* first, for remove_nodes() */
+	char *old[2], *new[2]; /* lists of one node; the same if the new machine has the old one's
+				  address */
 };
 
 /* Both nodes must be known before the first of them is changed. */
 static int accept_exchange(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct exchange *x = data;
-	const struct inv_node *old = inventory_named(inv, *x->old, err), *new = old ? inventory_named(inv, *x->new, err) : NULL;
+	const struct inv_node *old = inventory_named(inv, *x->old, err),
+			      *new = old ? inventory_named(inv, *x->new, err) : NULL;
 	auto_buf struct buf question = BUF_INIT;
 
 	if (!new)
 		return err_wrap(err, "both nodes must be listed until the old one has left");
 	if (old->control_plane != new->control_plane)
-		return err_set(err, ERR_USAGE, "%s cannot replace %s: only one of them is a control-plane node", new->name, old->name);
+		return err_set(err, ERR_USAGE,
+			       "%s cannot replace %s: only one of them is a control-plane node",
+			       new->name, old->name);
 	if (x->o.yes || x->o.dead) /* then it leaves first, and remove_nodes() asks */
 		return 0;
-	buf_printf(&question, "This joins %s, then removes %s from cluster '%s' and resets its machine. Continue? [y/N] ",
+	buf_printf(&question,
+		   "This joins %s, then removes %s from cluster '%s' and resets its machine. "
+		   "Continue? [y/N] ",
 		   new->name, old->name, inv->name);
-	return ask_yes(buf_str(&question)) ? 0 : err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
+	return ask_yes(buf_str(&question)) ?
+		       0 :
+		       err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
 
-/* Only now is it certain that the old machine is off. A second run keeps the key that the user has added. */
+/* Only now is it certain that the old machine is off. A second run keeps the key that the user has
+ * added. */
 static int forget_host_key(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct exchange *x = data;
 	auto_err struct err why = ERR_INIT;
 
 	(void)err;
-	if (x->o.comes_back && x->o.has_left && connect_forget_key(inventory_node(inv, *x->new), &why) < 0)
+	if (x->o.comes_back && x->o.has_left &&
+	    connect_forget_key(inventory_node(inv, *x->new), &why) < 0)
 		term_printf(stderr, "hactl: %s\n", why.msg);
 	return 0;
 }
@@ -137,11 +165,25 @@ static int forget_host_key(const void *data, const struct inventory *inv, struct
 /* A running node leaves last, so that the cluster survives a failure throughout. */
 static int run_replace(const void *data, char **operands, struct err *err)
 {
-	struct exchange x = { *(const struct remove_opts *)data, { operands[0] }, { operands[1] ? operands[1] : operands[0] } };
-	struct session join = { .command = "replace", .names = x.new, .part = run_ask_control_plane, .data = &x,
-				.recipe = steps_apply, .changes = true };
-	struct session leave = { .command = "replace", .names = x.old, .part = run_ask_control_plane, .data = &x,
-				 .recipe = remove_nodes, .changes = true };
+	struct exchange x = { *(const struct remove_opts *)data,
+			      { operands[0] },
+			      { operands[1] ? operands[1] : operands[0] } };
+	struct session join = {
+		.command = "replace",
+		.names = x.new,
+		.part = run_ask_control_plane,
+		.data = &x,
+		.recipe = steps_apply,
+		.changes = true,
+	};
+	struct session leave = {
+		.command = "replace",
+		.names = x.old,
+		.part = run_ask_control_plane,
+		.data = &x,
+		.recipe = remove_nodes,
+		.changes = true,
+	};
 
 	if (check_terminal(&x.o, "replace", err) < 0)
 		return -1;
@@ -164,13 +206,12 @@ static int run_replace(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_remove = {
 	.name = "remove",
 	.summary = "take nodes out of the cluster for good",
-	.description =
-		"One node at a time: drains it, hands over the VIP and etcd's leadership, removes its "
-		"etcd member, resets the machine, and deletes the Node. Refuses if etcd would lose its "
-		"quorum (exit status 9). Pods that block the drain are listed before anything is "
-		"changed.\n\n"
-		"hactl.yaml is not changed: delete the node there, too. Removing a node that has already "
-		"left does nothing.",
+	.description = "One node at a time: drains it, hands over the VIP and etcd's leadership, "
+		       "removes its etcd member, resets the machine, and deletes the Node. Refuses "
+		       "if etcd would lose its quorum (exit status 9). Pods that block the drain "
+		       "are listed before anything is changed.\n\n"
+		       "hactl.yaml is not changed: delete the node there, too. Removing a node "
+		       "that has already left does nothing.",
 	.examples = "hactl remove w3\n# after a machine has died\nhactl remove --dead m2",
 	.operands = "NODE...",
 	.min_operands = 1,
@@ -184,14 +225,16 @@ const struct cli_cmd cmd_remove = {
 const struct cli_cmd cmd_replace = {
 	.name = "replace",
 	.summary = "put one machine in the place of another",
-	.description =
-		"Joins NEW, then removes OLD as 'hactl remove' does, so that the cluster survives a "
-		"failure throughout. Both must be in hactl.yaml; delete OLD there afterwards.\n\n"
-		"Without NEW, the new machine has OLD's name and address. hactl makes sure that the old "
-		"one is off, removes it from the cluster, forgets its host key and joins the new one. "
-		"If OLD has sshHostKey in hactl.yaml, first set it to the new machine's key.",
+	.description = "Joins NEW, then removes OLD as 'hactl remove' does, so that the cluster "
+		       "survives a failure throughout. Both must be in hactl.yaml; delete OLD "
+		       "there afterwards.\n\n"
+		       "Without NEW, the new machine has OLD's name and address. hactl makes sure "
+		       "that the old one is off, removes it from the cluster, forgets its host key "
+		       "and joins the new one. If OLD has sshHostKey in hactl.yaml, first set it "
+		       "to the new machine's key.",
 	.examples = "hactl replace m2 m4\n# m2 has died\nhactl replace --dead m2 m4\n"
-		"# m2 has died, and a new machine has its address\nhactl replace m2 --accept-new-host-keys",
+		    "# m2 has died, and a new machine has its address\nhactl replace m2 "
+		    "--accept-new-host-keys",
 	.operands = "OLD [NEW]",
 	.min_operands = 1,
 	.max_operands = 2,

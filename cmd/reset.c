@@ -15,7 +15,8 @@ struct reset_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_STR(struct reset_opts, yes_destroy, 0, "yes-destroy", "NAME", "the cluster's name, as confirmation"),
+	OPT_STR(struct reset_opts, yes_destroy, 0, "yes-destroy", "NAME",
+		"the cluster's name, as confirmation"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -25,7 +26,10 @@ static int reset(struct run *r, struct err *err)
 {
 	if (node_connect_all(r, err) < 0) {
 		if (!r->untrusted)
-			run_note(&r->all, "machines that are gone for good cannot be reset; delete them from %s first", r->inv->path);
+			run_note(&r->all,
+				 "machines that are gone for good cannot be reset; delete them "
+				 "from %s first",
+				 r->inv->path);
 		return -1;
 	}
 	return run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ? -1 : steps_reset_all(r, err);
@@ -34,7 +38,9 @@ static int reset(struct run *r, struct err *err)
 static int accept(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct reset_opts *o = data;
-	auto_free char *what = buf_text("This deletes cluster '%s' with all its data, and resets %zu machines.", inv->name, inv->nnodes);
+	auto_free char *what = buf_text("This deletes cluster '%s' with all its data, and resets "
+					"%zu machines.",
+					inv->name, inv->nnodes);
 
 	return ask_destroy(o->yes_destroy, inv, what, err);
 }
@@ -42,7 +48,13 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct reset_opts *o = data;
-	const struct session s = { .command = "reset", .accept = accept, .data = (void *)data, .recipe = reset, .changes = true };
+	const struct session s = {
+		.command = "reset",
+		.accept = accept,
+		.data = (void *)data,
+		.recipe = reset,
+		.changes = true,
+	};
 
 	(void)operands;
 	return session(&o->run, &s, err);
@@ -51,10 +63,10 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_reset = {
 	.name = "reset",
 	.summary = "delete the cluster and reset all its machines",
-	.description =
-		"Deletes everything that kubeadm and hactl have put on the nodes in hactl.yaml, etcd's data "
-		"included: workers first. Works without an API, too. Packages, images and your own files "
-		"stay. Then 'hactl apply' creates a new cluster on the same machines.",
+	.description = "Deletes everything that kubeadm and hactl have put on the nodes in "
+		       "hactl.yaml, etcd's data included: workers first. Works without an API, "
+		       "too. Packages, images and your own files stay. Then 'hactl apply' creates "
+		       "a new cluster on the same machines.",
 	.examples = "hactl reset\nhactl reset --yes-destroy prod",
 	.opts = opts,
 	.common = run_common_opts,

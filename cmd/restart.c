@@ -11,11 +11,16 @@ struct restart_opts {
 
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct restart_opts, all, 0, "all", "restart all nodes"),
-	OPT_FLAG(struct restart_opts, reboot, 0, "reboot", "drain each node and reboot its machine"),
-	OPT_STR(struct restart_opts, check, 0, "check", "COMMAND", "run COMMAND on this machine after each node, and stop if it fails"),
-	OPT_FLAG(struct restart_opts, allow_outage, 0, "allow-outage", "also restart a cluster with one or two control-plane nodes"),
-	OPT_FLAG(struct restart_opts, drain.force, 0, "force", "also evict pods that nothing will create again"),
-	OPT_FLAG(struct restart_opts, drain.delete_local_data, 0, "delete-emptydir-data", "also evict pods with local data"),
+	OPT_FLAG(struct restart_opts, reboot, 0, "reboot",
+		 "drain each node and reboot its machine"),
+	OPT_STR(struct restart_opts, check, 0, "check", "COMMAND",
+		"run COMMAND on this machine after each node, and stop if it fails"),
+	OPT_FLAG(struct restart_opts, allow_outage, 0, "allow-outage",
+		 "also restart a cluster with one or two control-plane nodes"),
+	OPT_FLAG(struct restart_opts, drain.force, 0, "force",
+		 "also evict pods that nothing will create again"),
+	OPT_FLAG(struct restart_opts, drain.delete_local_data, 0, "delete-emptydir-data",
+		 "also evict pods with local data"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -23,12 +28,16 @@ static const struct cli_opt opts[] = {
 static int restart(struct run *r, struct err *err)
 {
 	const struct restart_opts *o = r->data;
-	const struct round round = { .work = o->reboot ? round_reboot : round_restart, .drains = o->reboot ? run_target : NULL };
+	const struct round round = {
+		.work = o->reboot ? round_reboot : round_restart,
+		.drains = o->reboot ? run_target : NULL,
+	};
 
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
 	r->opt.force = o->allow_outage;
-	if (cluster_open(r, err) < 0 || (o->reboot && (round_check_reboot(r, err) < 0 || round_check_drain(r, run_target, err) < 0)))
+	if (cluster_open(r, err) < 0 || (o->reboot && (round_check_reboot(r, err) < 0 ||
+						       round_check_drain(r, run_target, err) < 0)))
 		return -1;
 	return round_each(r, &round, err);
 }
@@ -37,7 +46,11 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct restart_opts *o = data;
 	const struct session s = {
-		.command = "restart", .names = operands, .part = run_ask_control_plane, .data = (void *)o, .recipe = restart,
+		.command = "restart",
+		.names = operands,
+		.part = run_ask_control_plane,
+		.data = (void *)o,
+		.recipe = restart,
 		.changes = true,
 	};
 
@@ -49,14 +62,16 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_restart = {
 	.name = "restart",
 	.summary = "restart nodes one by one, without an outage",
-	.description =
-		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, drains "
-		"each node, reboots its machine and waits until it is healthy: for kernel updates.\n\n"
-		"One node at a time, the one with the VIP last. Before each, all other control-plane "
-		"nodes must be healthy and etcd's quorum must allow it (exit status 9 if not), and the "
-		"node hands over the VIP and etcd's leadership. Stops at the first failure. At the end, "
-		"prints for how long the API was unreachable.",
-	.examples = "hactl restart control-plane\nhactl restart --all --reboot --check './smoke-test.sh'",
+	.description = "Restarts the control plane's pods and, on workers, the kubelet. With "
+		       "--reboot, drains each node, reboots its machine and waits until it is "
+		       "healthy: for kernel updates.\n\n"
+		       "One node at a time, the one with the VIP last. Before each, all other "
+		       "control-plane nodes must be healthy and etcd's quorum must allow it (exit "
+		       "status 9 if not), and the node hands over the VIP and etcd's leadership. "
+		       "Stops at the first failure. At the end, prints for how long the API was "
+		       "unreachable.",
+	.examples = "hactl restart control-plane\nhactl restart --all --reboot --check "
+		    "'./smoke-test.sh'",
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,

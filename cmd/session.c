@@ -21,15 +21,19 @@
 const char *const run_outputs[] = { "text", "json", NULL };
 
 const struct cli_opt run_common_opts[] = {
-	OPT_STR(struct run_opts, config, 'c', "config", "FILE", "cluster description (default: ./hactl.yaml)"),
+	OPT_STR(struct run_opts, config, 'c', "config", "FILE",
+		"cluster description (default: ./hactl.yaml)"),
 	OPT_CHOICE(struct run_opts, output, 'o', "output", run_outputs, "output format"),
-	OPT_FLAG(struct run_opts, accept_new_host_keys, 0, "accept-new-host-keys", "add unknown "
-		"host keys to known_hosts; changed keys are always refused"),
-	OPT_STR(struct run_opts, log_file, 0, "log-file", "FILE", "append the log to FILE; '-' "
-		"is stderr, 'none' is no log (default: a new file in ~/.local/state/hactl)"),
-	OPT_FLAG(struct run_opts, verbose, 'v', "verbose", "print more: progress, new files, and where the log is"),
-	OPT_INT(struct run_opts, parallel, 0, "parallel", "N", "work on N nodes at a time "
-		"(default: 32 or more, depending on cores and open files)"),
+	OPT_FLAG(struct run_opts, accept_new_host_keys, 0, "accept-new-host-keys",
+		 "add unknown host keys to known_hosts; changed keys are always refused"),
+	OPT_STR(struct run_opts, log_file, 0, "log-file", "FILE",
+		"append the log to FILE; '-' is stderr, 'none' is no log (default: a new file in "
+		"~/.local/state/hactl)"),
+	OPT_FLAG(struct run_opts, verbose, 'v', "verbose",
+		 "print more: progress, new files, and where the log is"),
+	OPT_INT(struct run_opts, parallel, 0, "parallel", "N",
+		"work on N nodes at a time (default: 32 or more, depending on cores and open "
+		"files)"),
 	OPT_END,
 };
 
@@ -61,7 +65,8 @@ static bool is_named(const struct strs *yes, const char *node)
 	size_t len = strlen(node);
 
 	for (size_t i = 0; i < yes->n; i++)
-		for (const char *at = yes->v[i]; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL)
+		for (const char *at = yes->v[i]; at;
+		     at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL)
 			if (strcspn(at, ",") == len && !strncmp(at, node, len))
 				return true;
 	return false;
@@ -87,7 +92,8 @@ static int check_yes(const struct run_opts *o, const struct inventory *inv, stru
 		auto_free char *list = MUST(strdup(o->yes.v[i]));
 		char *save = NULL;
 
-		for (char *name = strtok_r(list, ",", &save); name; name = strtok_r(NULL, ",", &save))
+		for (char *name = strtok_r(list, ",", &save); name;
+		     name = strtok_r(NULL, ",", &save))
 			if (!inventory_named(inv, name, err))
 				return err_wrap(err, "--yes");
 	}
@@ -96,7 +102,8 @@ static int check_yes(const struct run_opts *o, const struct inventory *inv, stru
 
 static bool is_meant(const struct inv_node *n, const char *name)
 {
-	return !strcmp(name, n->name) || !strcmp(name, n->control_plane ? "control-plane" : "workers");
+	return !strcmp(name, n->name) ||
+	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
 }
 
 static enum run_part part(const void *session, const struct inv_node *n)
@@ -127,8 +134,8 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 }
 
 /* Prepares the run, and opens the display once the nodes are known. */
-static int prepare(struct told *told, const struct inventory *inv, const struct run_options *opt, struct run *run,
-		   struct err *err)
+static int prepare(struct told *told, const struct inventory *inv, const struct run_options *opt,
+		   struct run *run, struct err *err)
 {
 	auto_err struct err no_log = ERR_INIT;
 	int rc;
@@ -148,20 +155,29 @@ static int prepare(struct told *told, const struct inventory *inv, const struct 
 	return rc < 0 ? -1 : run_raise_limits(run->n, err);
 }
 
-static int run_nodes(struct told *told, const struct inventory *inv, struct run *run, struct err *err)
+static int run_nodes(struct told *told, const struct inventory *inv, struct run *run,
+		     struct err *err)
 {
 	const struct run_opts *o = told->opts;
 	const struct session *s = told->session;
 	auto_free char *who = lock_owner(s->command);
 	auto_connect struct connect connect = { 0 };
 	const struct run_options opt = {
-		.force = o->force, .install = o->install, .who = s->changes ? who : NULL, .wait = o->wait,
-		.reconnects = s->changes, .connect = connect_node, .hostname = connect_hostname,
-		.ctx = &connect, .confirm_reset = confirm_reset, .yes_ctx = (void *)o,
+		.force = o->force,
+		.install = o->install,
+		.who = s->changes ? who : NULL,
+		.wait = o->wait,
+		.reconnects = s->changes,
+		.connect = connect_node,
+		.hostname = connect_hostname,
+		.ctx = &connect,
+		.confirm_reset = confirm_reset,
+		.yes_ctx = (void *)o,
 	};
 	int rc;
 
-	if (check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 || (s->accept && s->accept(s->data, inv, err) < 0))
+	if (check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
+	    (s->accept && s->accept(s->data, inv, err) < 0))
 		return -1;
 	connect_init(&connect, o->accept_new_host_keys, !run_is_json(o));
 	rc = prepare(told, inv, &opt, run, err);
@@ -189,9 +205,12 @@ static void sum_up(const struct session *s, const struct run *run, struct err *e
 	if (!failed)
 		return;
 	free(err->msg);
-	err->msg = buf_text(run->changed ? "%s %zu of %zu nodes; fix the cause, then run 'hactl %s' again to continue" :
-			    "%s %zu of %zu nodes; nothing was changed",
-			    err->kind == ERR_CONNECT && !reached ? "cannot connect to" : "failed on", failed, run->n, s->command);
+	err->msg = buf_text(run->changed ? "%s %zu of %zu nodes; fix the cause, then run 'hactl "
+					   "%s' again to continue" :
+					   "%s %zu of %zu nodes; nothing was changed",
+			    err->kind == ERR_CONNECT && !reached ? "cannot connect to" :
+								   "failed on",
+			    failed, run->n, s->command);
 }
 
 int session(const struct run_opts *o, const struct session *s, struct err *err)

@@ -24,8 +24,8 @@ struct setup_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_FLAG(struct setup_opts, generate, 0, "generate", "create an ed25519 key without a "
-		"passphrase if you have no key"),
+	OPT_FLAG(struct setup_opts, generate, 0, "generate",
+		 "create an ed25519 key without a passphrase if you have no key"),
 	OPT_FLAG(struct setup_opts, root, 0, "root", "also let the key log in as root, using sudo"),
 	OPT_END,
 };
@@ -36,7 +36,7 @@ enum who { LOGIN_USER, LOGIN_ROOT, NLOGINS };
 struct logins {
 	struct login_refusal refusal; /* from the first attempt; may have an unknown host key */
 	bool works[NLOGINS], added;
-	struct buf key;             /* the line for authorized_keys */
+	struct buf key; /* the line for authorized_keys */
 };
 
 /* Global, because steps only get a node. A process runs only one command. */
@@ -68,11 +68,15 @@ static const char *address_of(const struct node *n)
  * unknown host key. */
 static int try_keys(struct node *n, enum who login, struct login_refusal *refusal, struct err *err)
 {
-	const struct connect_how how = { .user = login == LOGIN_ROOT ? "root" : NULL, .keys_only = true,
-					 .refusal = refusal };
+	const struct connect_how how = {
+		.user = login == LOGIN_ROOT ? "root" : NULL,
+		.keys_only = true,
+		.refusal = refusal,
+	};
 	struct logins *node = node_of(n);
 	enum remote_contact contact = REMOTE_SILENT;
-	struct remote *r = connect_node_as(connect_of(n->run), n->inv, address_of(n), &how, &contact, err);
+	struct remote *r = connect_node_as(connect_of(n->run), n->inv, address_of(n), &how,
+					   &contact, err);
 
 	node->works[login] = r;
 	if (r && r->root == REMOTE_ROOT_NONE)
@@ -130,16 +134,18 @@ static int refuse_unknown(struct run *run, size_t n, struct err *err)
 	problem_tell(run);
 	return err_set(err, ERR_CONNECT,
 		       "%zu host key%s unknown, and there is no terminal to ask on; compare with "
-		       "'" HOW_TO_COMPARE
-		       "' on the nodes, then use --accept-new-host-keys", n, n == 1 ? " is" : "s are");
+		       "'" HOW_TO_COMPARE "' on the nodes, then use --accept-new-host-keys",
+		       n, n == 1 ? " is" : "s are");
 }
 
 static int ask_for_host_keys(struct connect *c, const char *list, struct err *err)
 {
 	auto_buf struct buf prompt = BUF_INIT, answer = BUF_INIT;
 
-	buf_printf(&prompt, "Unknown host keys:\n%sCompare them with the output of '" HOW_TO_COMPARE
-		   "' on each machine.\nTrust these keys? [y/N] ", list);
+	buf_printf(&prompt,
+		   "Unknown host keys:\n%sCompare them with the output of '" HOW_TO_COMPARE
+		   "' on each machine.\nTrust these keys? [y/N] ",
+		   list);
 	if (login_secrets_ask(c->secrets, buf_str(&prompt), true, &answer, err) < 0)
 		return -1;
 	if (strcasecmp(buf_str(&answer), "y") && strcasecmp(buf_str(&answer), "yes"))
@@ -158,12 +164,13 @@ static int record(struct run *run, struct err *err)
 		if (!r->fingerprint.len)
 			continue;
 		if (!r->file)
-			return err_set(err, ERR_CONFIG, "there is no known_hosts file to add "
-				"'%s' to", buf_str(&r->line));
+			return err_set(err, ERR_CONFIG,
+				       "there is no known_hosts file to add '%s' to",
+				       buf_str(&r->line));
 		if (known_hosts_append(r->file, buf_str(&r->line), err) < 0)
 			return -1;
 		run_note(&run->nodes[i], "added host key %s to '%s'", buf_str(&r->fingerprint),
-			  r->file);
+			 r->file);
 		login_refusal_release(r);
 	}
 	login_known_free(c->known); /* it caches the old files */
@@ -202,10 +209,11 @@ static int generate(const struct node *n, const char *path, struct buf *key, str
 	int rc;
 
 	if (!setup.o->generate)
-		return err_set(err, ERR_FAILED, "no SSH key found: '%s' does not exist%s; use "
-			"--generate to create it",
-			       path, strcmp(path, USUAL_KEY) ? "" : ", and the SSH agent has no "
-			       	"keys");
+		return err_set(err, ERR_FAILED,
+			       "no SSH key found: '%s' does not exist%s; use --generate to create "
+			       "it",
+			       path,
+			       strcmp(path, USUAL_KEY) ? "" : ", and the SSH agent has no keys");
 	if (login_public_generate(path, who, err) < 0)
 		return -1;
 	run_note(n, "created key '%s'", path);
@@ -228,10 +236,15 @@ static int find_keys(struct node *all, struct err *err)
 	for (size_t i = 0; i < run->n; i++) {
 		const struct node *n = &run->nodes[i];
 		struct buf *key = &node_of(n)->key;
-		int rc = is_complete(n) || key->len ? 0 : login_public_find(n->inv->ssh.identity_file, key, err);
+		int rc = is_complete(n) || key->len ?
+				 0 :
+				 login_public_find(n->inv->ssh.identity_file, key, err);
 
 		if (rc == 1)
-			rc = generate(all, n->inv->ssh.identity_file ? n->inv->ssh.identity_file : USUAL_KEY, key, err);
+			rc = generate(all,
+				      n->inv->ssh.identity_file ? n->inv->ssh.identity_file :
+								  USUAL_KEY,
+				      key, err);
 		if (rc < 0)
 			return -1;
 	}
@@ -254,23 +267,27 @@ static int check_login(struct node *n, enum who login, struct err *err)
 		rc = err_set(err, why.kind, "%s", why.msg);
 	else if (!node->works[login] && node->added)
 		rc = err_set(err, ERR_CONNECT,
-			     "added the key to authorized_keys, but sshd does not accept it; "
-			     "check AuthorizedKeysFile, PubkeyAuthentication and PermitRootLogin "
-			     "in sshd_config, and sshd's log (%s)", why.msg);
+			     "added the key to authorized_keys, but sshd does not accept it; check "
+			     "AuthorizedKeysFile, PubkeyAuthentication and PermitRootLogin in "
+			     "sshd_config, and sshd's log (%s)",
+			     why.msg);
 	login_refusal_release(&refusal);
 	return rc;
 }
 
 static int check_keys(struct node *n, struct err *err)
 {
-	if (check_login(n, LOGIN_USER, err) < 0 || (setup.o->root && check_login(n, LOGIN_ROOT, err) < 0))
+	if (check_login(n, LOGIN_USER, err) < 0 ||
+	    (setup.o->root && check_login(n, LOGIN_ROOT, err) < 0))
 		return -1;
 	return is_complete(n);
 }
 
 static int add_key(struct node *n, enum who login, struct err *err)
 {
-	const struct remote_var vars[] = { { "key", buf_str(&node_of(n)->key) }, { "home", "" }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "key", buf_str(&node_of(n)->key) },
+					   { "home", "" },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("authorized-keys.sh"), .vars = vars };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	struct remote *r = connect_node(connect_of(n->run), n->inv, address_of(n), NULL, err);
@@ -283,8 +300,9 @@ static int add_key(struct node *n, enum who login, struct err *err)
 	rc = remote_check(r, &cmd, &res, err);
 	if (rc == 0 && strstr(buf_str(&res.out), "changed"))
 		run_note(n, "added your key to authorized_keys of %s",
-			  login == LOGIN_ROOT ? "root" : n->inv->ssh.user ? n->inv->ssh.user : "the "
-			  	"login user");
+			 login == LOGIN_ROOT ? "root" :
+			 n->inv->ssh.user    ? n->inv->ssh.user :
+					       "the login user");
 	remote_close(r);
 	return rc;
 }
@@ -293,7 +311,8 @@ static int apply_keys(struct node *n, struct err *err)
 {
 	struct logins *node = node_of(n);
 
-	for (enum who login = LOGIN_USER; login <= (setup.o->root ? LOGIN_ROOT : LOGIN_USER); login++)
+	for (enum who login = LOGIN_USER; login <= (setup.o->root ? LOGIN_ROOT : LOGIN_USER);
+	     login++)
 		if (!node->works[login] && add_key(n, login, err) < 0)
 			return -1;
 	node->added = true;
@@ -304,17 +323,25 @@ static int apply_keys(struct node *n, struct err *err)
 
 STEP(test_login, .name = "key-login", .doing = "testing the login", .check = look);
 
-STEP(install_key,
-	.name = "authorized-keys", .doing = "installing your SSH key", .action = "install your SSH key",
-	.done = "installed your SSH key", .check = check_keys, .apply = apply_keys);
+STEP(install_key, .name = "authorized-keys", .doing = "installing your SSH key",
+     .action = "install your SSH key", .done = "installed your SSH key", .check = check_keys,
+     .apply = apply_keys);
 
 static int set_up(struct run *r, struct err *err)
 {
 	static const struct step host_keys = {
-		.name = "host-keys", .doing = "recording host keys", .action = "record host keys", .done = "recorded host keys",
-		.check = check_host_keys, .apply = apply_host_keys,
+		.name = "host-keys",
+		.doing = "recording host keys",
+		.action = "record host keys",
+		.done = "recorded host keys",
+		.check = check_host_keys,
+		.apply = apply_host_keys,
 	};
-	static const struct step own_key = { .name = "own-key", .doing = "looking for your SSH key", .check = find_keys };
+	static const struct step own_key = {
+		.name = "own-key",
+		.doing = "looking for your SSH key",
+		.check = find_keys,
+	};
 
 	run_phase(r, "look");
 	if (run_each(r, NULL, (int)r->n, test_login, err) < 0)
@@ -329,7 +356,10 @@ static int set_up(struct run *r, struct err *err)
 static int begin(const void *ctx, const struct inventory *inv, struct err *err)
 {
 	(void)err;
-	setup = (struct setup){ .o = ctx, .inv = inv, .n = inv->nnodes, .nodes = MUST(calloc(inv->nnodes + 1, sizeof(*setup.nodes))) };
+	setup = (struct setup){ .o = ctx,
+				.inv = inv,
+				.n = inv->nnodes,
+				.nodes = MUST(calloc(inv->nnodes + 1, sizeof(*setup.nodes))) };
 	return 0;
 }
 
@@ -346,7 +376,13 @@ static void release(void)
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct setup_opts *o = data;
-	const struct session s = { .command = "ssh setup", .names = operands, .accept = begin, .data = (void *)o, .recipe = set_up };
+	const struct session s = {
+		.command = "ssh setup",
+		.names = operands,
+		.accept = begin,
+		.data = (void *)o,
+		.recipe = set_up,
+	};
 	int rc = session(&o->run, &s, err);
 
 	release();
@@ -356,15 +392,14 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_ssh_setup = {
 	.name = "setup",
 	.summary = "install your SSH key on the nodes",
-	.description =
-		"Use it where nodes only accept a password. Shows the fingerprints of unknown "
-		"host keys and records them if you confirm; without a terminal, use "
-		"--accept-new-host-keys. Asks for the password once, or reads it from "
-		"ssh.passwordFile or ssh.passwordEnv. Then adds your key to the user's "
-		"authorized_keys and tests the login. Nodes that already accept your key are not "
-		"changed.\n\n"
-		"Uses the key in ssh.identityFile, else the first key in the SSH agent, else the "
-		"first of ~/.ssh/id_ed25519, id_ecdsa and id_rsa.",
+	.description = "Use it where nodes only accept a password. Shows the fingerprints of "
+		       "unknown host keys and records them if you confirm; without a terminal, use "
+		       "--accept-new-host-keys. Asks for the password once, or reads it from "
+		       "ssh.passwordFile or ssh.passwordEnv. Then adds your key to the user's "
+		       "authorized_keys and tests the login. Nodes that already accept your key "
+		       "are not changed.\n\n"
+		       "Uses the key in ssh.identityFile, else the first key in the SSH agent, "
+		       "else the first of ~/.ssh/id_ed25519, id_ecdsa and id_rsa.",
 	.examples = "hactl ssh setup\nhactl ssh setup --generate m3\nhactl ssh setup --root",
 	.operands = "[NODE...]",
 	.max_operands = -1,

@@ -18,11 +18,11 @@ struct status_opts {
 static const struct status_opts defaults = { .interval = 2 };
 
 static const struct cli_opt opts[] = {
-	OPT_FLAG(struct status_opts, watch, 'w', "watch", "refresh continuously; without a "
-		"terminal, print only what changes"),
+	OPT_FLAG(struct status_opts, watch, 'w', "watch",
+		 "refresh continuously; without a terminal, print only what changes"),
 	OPT_FLAG(struct status_opts, metrics, 0, "metrics", "print metrics for Prometheus"),
-	OPT_INT(struct status_opts, interval, 0, "interval", "SECONDS", "seconds between "
-		"refreshes with --watch (default: 2)"),
+	OPT_INT(struct status_opts, interval, 0, "interval", "SECONDS",
+		"seconds between refreshes with --watch (default: 2)"),
 	OPT_END,
 };
 
@@ -132,7 +132,8 @@ static bool has_reader(void)
 {
 	struct pollfd out = { .fd = 1 };
 
-	return !fflush(stdout) && !ferror(stdout) && (poll(&out, 1, 0) <= 0 || !(out.revents & (POLLERR | POLLNVAL)));
+	return !fflush(stdout) && !ferror(stdout) &&
+	       (poll(&out, 1, 0) <= 0 || !(out.revents & (POLLERR | POLLNVAL)));
 }
 
 static bool pause_between(const struct run *run, int seconds)
@@ -161,32 +162,37 @@ static int look(struct run *run, struct err *err)
 		first = false;
 	} while (o->watch && has_reader() && pause_between(run, o->interval));
 	if (o->watch && !has_reader())
-		return err_set(err, ERR_FAILED, "cannot write all output to standard output; it may have been closed");
-	err->kind = o->watch ? ERR_INTERRUPTED : status_verdict(&st); /* the output is the message */
+		return err_set(err, ERR_FAILED,
+			       "cannot write all output to standard output; it may have been "
+			       "closed");
+	err->kind = o->watch ? ERR_INTERRUPTED : status_verdict(&st); /* the output is the message
+								       */
 	return 0;
 }
 
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct status_opts *o = data;
-	const struct session s = { .command = "status", .recipe = look, .data = (void *)data, .quiet = true };
+	const struct session s = {
+		.command = "status", .recipe = look, .data = (void *)data, .quiet = true
+	};
 
 	(void)operands;
 	if (o->interval < 1)
-		return err_set(err, ERR_USAGE, "status: --interval is %d; it must be at least 1", o->interval);
+		return err_set(err, ERR_USAGE, "status: --interval is %d; it must be at least 1",
+			       o->interval);
 	return session(&o->run, &s, err);
 }
 
 const struct cli_cmd cmd_status = {
 	.name = "status",
 	.summary = "show the health of nodes, API, etcd, VIP and certificates",
-	.description =
-		"Checks all nodes in parallel: API server, etcd member, keepalived "
-		"and certificates, and which node holds the VIP. Takes at most 10 seconds, even "
-		"if nodes are down; '?' marks what could not be checked. Problems and remaining "
-		"single points of failure are listed below the table.\n\n"
-		"Exit status: 0 healthy, 7 unhealthy, 4 neither a node nor the endpoint answers. "
-		"With --watch and -o json, prints one object per refresh.",
+	.description = "Checks all nodes in parallel: API server, etcd member, keepalived and "
+		       "certificates, and which node holds the VIP. Takes at most 10 seconds, even "
+		       "if nodes are down; '?' marks what could not be checked. Problems and "
+		       "remaining single points of failure are listed below the table.\n\n"
+		       "Exit status: 0 healthy, 7 unhealthy, 4 neither a node nor the endpoint "
+		       "answers. With --watch and -o json, prints one object per refresh.",
 	.examples = "hactl status\nhactl status --watch\nhactl status -o json | jq .etcd.survives",
 	.opts = opts,
 	.common = run_common_opts,

@@ -50,8 +50,9 @@ json_t *status_findings(const struct run *r)
 
 	for (size_t i = 0; i < r->now->nproblems; i++) {
 		const struct problem *p = &r->now->problems[i];
-		json_t *o = json_pack("{s:s, s:o, s:o, s:o, s:b}", "code", p->code, "node", text(p->node->name),
-				      "text", text(p->text), "fix", text(p->fix), "risk", p->risk);
+		json_t *o = json_pack("{s:s, s:o, s:o, s:o, s:b}", "code", p->code, "node",
+				      text(p->node->name), "text", text(p->text), "fix",
+				      text(p->fix), "risk", p->risk);
 
 		json_array_append_new(a, o);
 	}
@@ -63,8 +64,11 @@ static json_t *reply(const struct status_reply *r)
 {
 	json_t *o = json_object();
 
-	json_object_set_new(o, "ok", r->answer == STATUS_UNASKED ? json_null() : json_boolean(r->answer == STATUS_OK));
-	json_object_set_new(o, "ms", r->answer == STATUS_UNASKED ? json_null() : json_integer(r->ms));
+	json_object_set_new(o, "ok",
+			    r->answer == STATUS_UNASKED ? json_null() :
+							  json_boolean(r->answer == STATUS_OK));
+	json_object_set_new(o, "ms",
+			    r->answer == STATUS_UNASKED ? json_null() : json_integer(r->ms));
 	json_object_set_new(o, "error", text(r->why));
 	return o;
 }
@@ -77,7 +81,8 @@ json_t *status_etcd_of(const struct status *st, const struct status_node *n)
 		return o;
 	json_object_set_new(o, "id", hex(n->etcd.id));
 	json_object_set_new(o, "version", text(n->etcd.version));
-	json_object_set_new(o, "leader", json_boolean(n->etcd.leader && n->etcd.leader == n->etcd.id));
+	json_object_set_new(o, "leader",
+			    json_boolean(n->etcd.leader && n->etcd.leader == n->etcd.id));
 	json_object_set_new(o, "hasLeader", json_boolean(n->etcd.leader != 0));
 	json_object_set_new(o, "learner", json_boolean(n->etcd.learner));
 	json_object_set_new(o, "dbSize", json_integer(n->etcd.db_size));
@@ -91,11 +96,13 @@ json_t *status_etcd_of(const struct status *st, const struct status_node *n)
 
 static json_t *keepalived_of(const struct status_node *n)
 {
-	static const char *const confs[] = { "unknown", "as-rendered", "differs", "foreign", "missing" };
+	static const char *const confs[] = { "unknown", "as-rendered", "differs", "foreign",
+					     "missing" };
 	const struct facts *f = &n->node->facts;
 
-	return json_pack("{s:b, s:b, s:o, s:s}", "active", f->keepalived_active, "enabled", f->keepalived_enabled,
-			 "version", text(f->keepalived), "configuration", confs[n->keepalived_conf]);
+	return json_pack("{s:b, s:b, s:o, s:s}", "active", f->keepalived_active, "enabled",
+			 f->keepalived_enabled, "version", text(f->keepalived), "configuration",
+			 confs[n->keepalived_conf]);
 }
 
 static json_t *certs_of(const struct status_node *n)
@@ -104,7 +111,8 @@ static json_t *certs_of(const struct status_node *n)
 	json_t *a = json_array();
 
 	for (size_t i = 0; i < f->ncerts; i++)
-		json_array_append_new(a, json_pack("{s:o, s:o}", "name", text(f->certs[i].name), "expires", date(f->certs[i].expires)));
+		json_array_append_new(a, json_pack("{s:o, s:o}", "name", text(f->certs[i].name),
+						   "expires", date(f->certs[i].expires)));
 	return a;
 }
 
@@ -113,23 +121,28 @@ static void set_seen(json_t *o, const struct status *st, const struct status_nod
 {
 	const struct facts *f = &n->node->facts;
 
-	json_object_set_new(o, "kubelet", json_pack("{s:b, s:o, s:o}", "active", n->kubelet_active, "version", text(f->kubelet),
-						    "server", text(n->kubelet_server)));
+	json_object_set_new(o, "kubelet",
+			    json_pack("{s:b, s:o, s:o}", "active", n->kubelet_active, "version",
+				      text(f->kubelet), "server", text(n->kubelet_server)));
 	json_object_set_new(o, "certificates", certs_of(n));
 	if (n->inv->control_plane && run_has_vip(st->run))
 		json_object_set_new(o, "holdsVip", json_boolean(n->holds_vip));
 	if (n->inv->control_plane && run_has_vip(st->run))
 		json_object_set_new(o, "keepalived", keepalived_of(n));
 	if (n->inv->control_plane && run_has_haproxy(st->run))
-		json_object_set_new(o, "haproxy", json_pack("{s:b, s:b, s:o}", "active", f->haproxy_active, "enabled",
-							    f->haproxy_enabled, "version", text(f->haproxy)));
+		json_object_set_new(o, "haproxy",
+				    json_pack("{s:b, s:b, s:o}", "active", f->haproxy_active,
+					      "enabled", f->haproxy_enabled, "version",
+					      text(f->haproxy)));
 }
 
 static json_t *node(const struct status *st, const struct status_node *n)
 {
 	const struct kube_node *k = n->listed;
-	json_t *o = json_pack("{s:s, s:s, s:s, s:b, s:o}", "name", n->inv->name, "address", n->inv->address, "role",
-			      n->inv->control_plane ? "control-plane" : "worker", "reached", n->ssh.answer == STATUS_OK, "ssh", reply(&n->ssh));
+	json_t *o = json_pack("{s:s, s:s, s:s, s:b, s:o}", "name", n->inv->name, "address",
+			      n->inv->address, "role",
+			      n->inv->control_plane ? "control-plane" : "worker", "reached",
+			      n->ssh.answer == STATUS_OK, "ssh", reply(&n->ssh));
 
 	json_object_set_new(o, "listed", st->listed_known ? json_boolean(k != NULL) : json_null());
 	json_object_set_new(o, "ready", k ? json_boolean(k->ready) : json_null());
@@ -151,8 +164,8 @@ static json_t *vip(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		if (st->nodes[i].holds_vip)
 			json_array_append_new(holders, json_string(st->nodes[i].inv->name));
-	return json_pack("{s:o, s:o, s:o}", "address", text(st->inv->vip.address), "second", text(st->inv->vip.second),
-			 "holders", holders);
+	return json_pack("{s:o, s:o, s:o}", "address", text(st->inv->vip.address), "second",
+			 text(st->inv->vip.second), "holders", holders);
 }
 
 json_t *status_etcd(const struct status *st)
@@ -164,15 +177,20 @@ json_t *status_etcd(const struct status *st)
 	for (size_t i = 0; i < e->members.n; i++) {
 		const struct etcd_member *m = &e->members.v[i];
 
-		json_array_append_new(members, json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:b}", "id", hex(m->id), "name", text(m->name),
-			"peerUrl", text(m->peer_url), "started", *m->name != '\0', "learner", m->learner, "answers", m->answers,
-			"leader", st->leader && !strcmp(st->leader, m->name)));
+		json_array_append_new(members,
+				      json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:b}", "id",
+						hex(m->id), "name", text(m->name), "peerUrl",
+						text(m->peer_url), "started", *m->name != '\0',
+						"learner", m->learner, "answers", m->answers,
+						"leader",
+						st->leader && !strcmp(st->leader, m->name)));
 	}
 	if (!e->members.n)
 		return json_pack("{s:n, s:o}", "survives", "members", members);
-	return json_pack("{s:i, s:i, s:i, s:i, s:b, s:o, s:o}", "voting", e->voting, "answering", e->running, "majority",
-			 ha_majority(e->voting), "survives", survives < 0 ? 0 : survives, "quorum", survives >= 0,
-			 "leader", text(st->leader), "members", members);
+	return json_pack("{s:i, s:i, s:i, s:i, s:b, s:o, s:o}", "voting", e->voting, "answering",
+			 e->running, "majority", ha_majority(e->voting), "survives",
+			 survives < 0 ? 0 : survives, "quorum", survives >= 0, "leader",
+			 text(st->leader), "members", members);
 }
 
 static json_t *nearest(const struct status *st)
@@ -182,8 +200,9 @@ static json_t *nearest(const struct status *st)
 
 	if (!c)
 		return json_null();
-	return json_pack("{s:s, s:o, s:o, s:I}", "node", whose->inv->name, "name", text(c->name), "expires", date(c->expires),
-			 "days", (json_int_t)((c->expires - st->now) / 86400));
+	return json_pack("{s:s, s:o, s:o, s:I}", "node", whose->inv->name, "name", text(c->name),
+			 "expires", date(c->expires), "days",
+			 (json_int_t)((c->expires - st->now) / 86400));
 }
 
 void status_print_json(const struct status *st)
@@ -193,11 +212,12 @@ void status_print_json(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		json_array_append_new(nodes, node(st, &st->nodes[i]));
 	json_object_set_new(endpoint, "address", text(st->inv->endpoint));
-	o = json_pack("{s:s, s:o, s:b, s:i, s:f, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", st->inv->name, "time", date(st->now),
-		      "healthy", !problem_count(st->run), "exitStatus", (int)status_verdict(st), "seconds", st->took_ms / 1000.0,
-		      "endpoint", endpoint, "vip", vip(st), "nodes", nodes, "etcd", status_etcd(st),
-		      "firstCertificate", nearest(st),
-		      "problems", lines(st->run, false), "risks", lines(st->run, true),
-		      "findings", status_findings(st->run));
+	o = json_pack("{s:s, s:o, s:b, s:i, s:f, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+		      "cluster", st->inv->name, "time", date(st->now), "healthy",
+		      !problem_count(st->run), "exitStatus", (int)status_verdict(st), "seconds",
+		      st->took_ms / 1000.0, "endpoint", endpoint, "vip", vip(st), "nodes", nodes,
+		      "etcd", status_etcd(st), "firstCertificate", nearest(st), "problems",
+		      lines(st->run, false), "risks", lines(st->run, true), "findings",
+		      status_findings(st->run));
 	term_print_json(stdout, o);
 }

@@ -34,7 +34,8 @@ static void put_node(const char *metric, const struct status_node *n, int64_t va
 
 static void put_problems(const struct run *r)
 {
-	describe("hactl_problem", "A problem (risk=\"0\") or a risk (risk=\"1\") that hactl status reports.");
+	describe("hactl_problem", "A problem (risk=\"0\") or a risk (risk=\"1\") that hactl status "
+				  "reports.");
 	for (size_t i = 0; i < r->now->nproblems; i++) {
 		const struct problem *p = &r->now->problems[i];
 
@@ -50,7 +51,8 @@ static void put_nodes(const struct status *st)
 {
 	describe("hactl_node_ready", "Whether the API lists the node as Ready.");
 	for (size_t i = 0; i < st->n; i++)
-		put_node("hactl_node_ready", &st->nodes[i], st->nodes[i].listed && st->nodes[i].listed->ready);
+		put_node("hactl_node_ready", &st->nodes[i],
+			 st->nodes[i].listed && st->nodes[i].listed->ready);
 	describe("hactl_vip_held", "Whether the node has the virtual IP.");
 	for (size_t i = 0; i < st->n; i++)
 		if (st->nodes[i].inv->control_plane)
@@ -61,7 +63,8 @@ static void put_etcd(const struct status *st)
 {
 	if (!st->etcd.voting && st->run->kubeadm.external_etcd)
 		return;
-	describe("hactl_etcd_survives", "How many more etcd members may fail; -1 without a quorum.");
+	describe("hactl_etcd_survives", "How many more etcd members may fail; -1 without a "
+					"quorum.");
 	printf("hactl_etcd_survives %d\n", status_survives(st));
 	describe("hactl_etcd_size_bytes", "Size of the member's database.");
 	for (size_t i = 0; i < st->n; i++)
@@ -70,7 +73,8 @@ static void put_etcd(const struct status *st)
 	describe("hactl_etcd_quota_bytes", "Size at which the member stops accepting writes.");
 	for (size_t i = 0; i < st->n; i++)
 		if (st->nodes[i].etcd_reply.answer == STATUS_OK)
-			put_node("hactl_etcd_quota_bytes", &st->nodes[i], cluster_etcd_quota(st->nodes[i].node));
+			put_node("hactl_etcd_quota_bytes", &st->nodes[i],
+				 cluster_etcd_quota(st->nodes[i].node));
 }
 
 /* Cron jobs that fail are seldom noticed. */
@@ -81,13 +85,15 @@ static void put_snapshot(const struct run *run)
 
 	if (stat(path, &st) < 0)
 		return;
-	describe("hactl_etcd_snapshot_seconds", "When this user last ran hactl etcd snapshot, in seconds since 1970.");
+	describe("hactl_etcd_snapshot_seconds", "When this user last ran hactl etcd snapshot, in "
+						"seconds since 1970.");
 	printf("hactl_etcd_snapshot_seconds %jd\n", (intmax_t)st.st_mtime);
 }
 
 static void put_certificates(const struct status *st)
 {
-	describe("hactl_certificate_expiry_seconds", "When the node's first certificate expires, in seconds since 1970.");
+	describe("hactl_certificate_expiry_seconds", "When the node's first certificate expires, "
+						     "in seconds since 1970.");
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts_cert *c = status_first_cert(&st->nodes[i]);
 

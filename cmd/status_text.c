@@ -17,7 +17,8 @@ struct cell {
 
 enum { NODE, ROLE, READY, KUBELET, API, ETCD, VIP, KEEPALIVED, CERTS, COLUMNS };
 
-static const char *const heads[COLUMNS] = { "NODE", "ROLE", "READY", "KUBELET", "API", "ETCD", "VIP", "KEEPALIVED", "CERTS" };
+static const char *const heads[COLUMNS] = { "NODE", "ROLE", "READY",      "KUBELET", "API",
+					    "ETCD", "VIP",  "KEEPALIVED", "CERTS" };
 
 static struct cell cell(enum tone tone, const char *fmt, ...) PRINTF(2, 3);
 static struct cell cell(enum tone tone, const char *fmt, ...)
@@ -68,12 +69,16 @@ static struct cell etcd_cell(const struct status_node *n)
 	if (!n->inv->control_plane)
 		return none;
 	if (n->etcd_reply.answer == STATUS_UNASKED)
-		return n->ssh.answer == STATUS_OK && !n->node->facts.has_etcd_manifest ? none : unknown;
+		return n->ssh.answer == STATUS_OK && !n->node->facts.has_etcd_manifest ? none :
+											 unknown;
 	if (n->etcd_reply.answer == STATUS_BAD)
 		return cell(BAD, "no");
 	if (!n->etcd.leader)
 		return cell(BAD, "no leader");
-	return cell(n->alarms.n ? BAD : GOOD, "%s %.1f MB", n->etcd.learner ? "learner" : n->etcd.leader == n->etcd.id ? "leader" : "member",
+	return cell(n->alarms.n ? BAD : GOOD, "%s %.1f MB",
+		    n->etcd.learner              ? "learner" :
+		    n->etcd.leader == n->etcd.id ? "leader" :
+						   "member",
 		    (double)n->etcd.db_size / 1e6);
 }
 
@@ -88,7 +93,8 @@ static struct cell vip_cell(const struct status *st, const struct status_node *n
 
 static struct cell keepalived_cell(const struct status *st, const struct status_node *n)
 {
-	static const char *const confs[] = { "", "", " (config differs)", " (foreign)", " (no config)" };
+	static const char *const confs[] = { "", "", " (config differs)", " (foreign)",
+					     " (no config)" };
 
 	if (!n->inv->control_plane || !run_has_vip(st->run))
 		return none;
@@ -96,7 +102,8 @@ static struct cell keepalived_cell(const struct status *st, const struct status_
 		return unknown;
 	if (!n->node->facts.keepalived_active)
 		return cell(BAD, "stopped");
-	return cell(n->keepalived_conf <= STATUS_CONF_SAME ? GOOD : POOR, "runs%s", confs[n->keepalived_conf]);
+	return cell(n->keepalived_conf <= STATUS_CONF_SAME ? GOOD : POOR, "runs%s",
+		    confs[n->keepalived_conf]);
 }
 
 static struct cell cert_cell(const struct status *st, const struct status_node *n)
@@ -106,7 +113,8 @@ static struct cell cert_cell(const struct status *st, const struct status_node *
 
 	if (!c)
 		return n->ssh.answer == STATUS_OK ? none : unknown;
-	return c->expires <= st->now ? cell(BAD, "expired") : cell(days < 30 ? POOR : PLAIN, "%lld days", days);
+	return c->expires <= st->now ? cell(BAD, "expired") :
+				       cell(days < 30 ? POOR : PLAIN, "%lld days", days);
 }
 
 static void fill_row(const struct status *st, const struct status_node *n, struct cell *row)
@@ -137,7 +145,7 @@ static void print_toned(const char *text, int width, enum tone tone, bool colour
 
 static void print_table(const struct status *st, bool colour, FILE *out)
 {
-	struct cell (*rows)[COLUMNS] = calloc(st->n + 1, sizeof(*rows));
+	struct cell(*rows)[COLUMNS] = calloc(st->n + 1, sizeof(*rows));
 	int width[COLUMNS];
 
 	if (!rows)
@@ -147,14 +155,17 @@ static void print_table(const struct status *st, bool colour, FILE *out)
 	for (int c = 0; c < COLUMNS; c++) {
 		width[c] = (int)strlen(heads[c]);
 		for (size_t i = 0; i < st->n; i++)
-			width[c] = (int)strlen(rows[i][c].text) > width[c] ? (int)strlen(rows[i][c].text) : width[c];
+			width[c] = (int)strlen(rows[i][c].text) > width[c] ?
+					   (int)strlen(rows[i][c].text) :
+					   width[c];
 	}
 	for (int c = 0; c < COLUMNS; c++)
 		print_toned(heads[c], c + 1 < COLUMNS ? width[c] + 2 : 0, FAINT, colour, out);
 	fputc('\n', out);
 	for (size_t i = 0; i < st->n; i++) {
 		for (int c = 0; c < COLUMNS; c++)
-			print_toned(rows[i][c].text, c + 1 < COLUMNS ? width[c] + 2 : 0, rows[i][c].tone, colour, out);
+			print_toned(rows[i][c].text, c + 1 < COLUMNS ? width[c] + 2 : 0,
+				    rows[i][c].tone, colour, out);
 		fputc('\n', out);
 	}
 	free(rows);
@@ -183,13 +194,18 @@ void status_print_etcd(const struct status *st, FILE *out)
 
 	if (!st->etcd.members.n) {
 		fputs(st->run->kubeadm.external_etcd ? "external, not checked\n" :
-						       "unknown: no member answered\n", out);
+						       "unknown: no member answered\n",
+		      out);
 		return;
 	}
-	term_printf(out, "%d of %d voting members answer, %s%s; ", st->etcd.running, st->etcd.voting,
-		    st->leader ? "leader " : "no leader", st->leader ? st->leader : "");
+	term_printf(out, "%d of %d voting members answer, %s%s; ", st->etcd.running,
+		    st->etcd.voting, st->leader ? "leader " : "no leader",
+		    st->leader ? st->leader : "");
 	if (survives < 0)
-		fputs(st->endpoint.answer == STATUS_OK ? "the API answers, so the others have a quorum\n" : "no quorum\n", out);
+		fputs(st->endpoint.answer == STATUS_OK ? "the API answers, so the others have a "
+							 "quorum\n" :
+							 "no quorum\n",
+		      out);
 	else
 		fprintf(out, "survives %d more failure%s\n", survives, survives == 1 ? "" : "s");
 }
@@ -201,8 +217,8 @@ static void print_certs(const struct status *st, FILE *out)
 	char date[CLOCK_TEXT];
 
 	if (c)
-		term_printf(out, "certificates  first to expire: %s on %s, %.10s\n", c->name, whose->inv->name,
-			    clock_date((time_t)c->expires, date));
+		term_printf(out, "certificates  first to expire: %s on %s, %.10s\n", c->name,
+			    whose->inv->name, clock_date((time_t)c->expires, date));
 }
 
 /* Prints the problems, or else the risks. */
@@ -270,14 +286,21 @@ void status_list_states(const struct status *st, struct strs *out)
 		fill_row(st, n, row);
 		add_state(out, n, NODE, n->ssh.answer == STATUS_OK ? "reached" : "unreachable");
 		for (int c = READY; c < CERTS; c++)
-			add_state(out, n, c, c == API ? state_of(&row[c]) : c == VIP || c == READY ? row[c].text : state_of(&row[c]));
+			add_state(out, n, c,
+				  c == API               ? state_of(&row[c]) :
+				  c == VIP || c == READY ? row[c].text :
+							   state_of(&row[c]));
 		if (n->etcd_reply.answer == STATUS_OK)
-			add_state(out, n, ETCD, n->etcd.leader == n->etcd.id ? "leader" : "follows");
+			add_state(out, n, ETCD,
+				  n->etcd.leader == n->etcd.id ? "leader" : "follows");
 	}
-	strs_printf(out, "endpoint: %s", st->endpoint.answer == STATUS_OK ? "answers" : "does not answer");
+	strs_printf(out, "endpoint: %s",
+		    st->endpoint.answer == STATUS_OK ? "answers" : "does not answer");
 }
 
 enum err_kind status_verdict(const struct status *st)
 {
-	return status_is_silent(st) ? ERR_CONNECT : problem_count(st->run) ? ERR_UNHEALTHY : ERR_NONE;
+	return status_is_silent(st)   ? ERR_CONNECT :
+	       problem_count(st->run) ? ERR_UNHEALTHY :
+					ERR_NONE;
 }

@@ -18,7 +18,8 @@ static int64_t deadline_ms;
 static void on_signal(int number)
 {
 	static const char text[] = "\n"
-		"hactl: finishing the current steps; press Ctrl-C again to stop now\n";
+				   "hactl: finishing the current steps; press Ctrl-C again to stop "
+				   "now\n";
 
 	if (!stop_signal)
 		stop_signal = number;
@@ -35,9 +36,7 @@ static void on_signal(int number)
 			break;
 		}
 		/* fall through */
-	default:
-		ask_restore();
-		_exit(ERR_INTERRUPTED);
+	default: ask_restore(); _exit(ERR_INTERRUPTED);
 	}
 }
 

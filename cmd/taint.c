@@ -14,8 +14,8 @@ struct taint_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_FLAG(struct taint_opts, remove, 0, "remove", "remove the taint, so that pods can run "
-		"on control-plane nodes"),
+	OPT_FLAG(struct taint_opts, remove, 0, "remove",
+		 "remove the taint, so that pods can run on control-plane nodes"),
 	RUN_OPTS_LOCK,
 	OPT_END,
 };
@@ -39,13 +39,16 @@ static char *taints_of(const struct run *run, const char *node)
 	return l.n ? strs_join(&l, ",") : strdup("none");
 }
 
-static void print_change(const struct taint_request *w, const char *node, const char *before, const char *after, bool changed)
+static void print_change(const struct taint_request *w, const char *node, const char *before,
+			 const char *after, bool changed)
 {
 	if (!run_is_json(&w->opts->run)) {
-		term_printf(stdout, "%s: %s%s%s\n", node, before, changed ? " -> " : " (unchanged)", changed ? after : "");
+		term_printf(stdout, "%s: %s%s%s\n", node, before, changed ? " -> " : " (unchanged)",
+			    changed ? after : "");
 		return;
 	}
-	term_print_json(stdout, json_pack("{s:s, s:s, s:s, s:b}", "node", node, "before", before, "after", after, "changed", changed));
+	term_print_json(stdout, json_pack("{s:s, s:s, s:s, s:b}", "node", node, "before", before,
+					  "after", after, "changed", changed));
 }
 
 static int change(struct run *run, const struct taint_request *w, const char *node, struct err *err)
@@ -53,7 +56,8 @@ static int change(struct run *run, const struct taint_request *w, const char *no
 	auto_free char *before = taints_of(run, node), *after = NULL;
 	bool changed = false;
 
-	if (steps_set_taints(run, node, !w->opts->remove, &changed, err) < 0 || cluster_read_members(run, err) < 0)
+	if (steps_set_taints(run, node, !w->opts->remove, &changed, err) < 0 ||
+	    cluster_read_members(run, err) < 0)
 		return err_wrap(err, "%s", node);
 	after = taints_of(run, node);
 	print_change(w, node, before, after, changed);
@@ -74,8 +78,9 @@ static int change_all(struct run *run, struct err *err)
 		if (!k)
 			return err_set(err, ERR_FAILED, "node '%s' is not in the cluster", *name);
 		if (!k->control_plane)
-			return err_set(err, ERR_FAILED, "'%s' is a worker; only control-plane "
-				"nodes have this taint", *name);
+			return err_set(err, ERR_FAILED,
+				       "'%s' is a worker; only control-plane nodes have this taint",
+				       *name);
 		strs_add(&names, *name);
 	}
 	for (size_t i = 0; i < run->now->members.n && !*w->names; i++)
@@ -85,9 +90,10 @@ static int change_all(struct run *run, struct err *err)
 		if (change(run, w, names.v[i], err) < 0)
 			return -1;
 	if (run->inv->schedulable != w->opts->remove)
-		fprintf(stderr, "hactl: note: %s has schedulable: %s, so the next 'hactl apply' "
-			"reverts this\n", run->inv->path,
-			run->inv->schedulable ? "true" : "false");
+		fprintf(stderr,
+			"hactl: note: %s has schedulable: %s, so the next 'hactl apply' reverts "
+			"this\n",
+			run->inv->path, run->inv->schedulable ? "true" : "false");
 	return 0;
 }
 
@@ -96,7 +102,12 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct taint_opts *o = data;
 	struct taint_request wish = { o, operands };
 	const struct session s = {
-		.command = "taint", .part = run_ask_control_plane, .recipe = change_all, .data = &wish, .changes = true, .quiet = true,
+		.command = "taint",
+		.part = run_ask_control_plane,
+		.recipe = change_all,
+		.data = &wish,
+		.changes = true,
+		.quiet = true,
 	};
 
 	return session(&o->run, &s, err);
@@ -105,11 +116,10 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_taint = {
 	.name = "taint",
 	.summary = "add or remove the control-plane taint",
-	.description =
-		"Changes all control-plane nodes, or those you name, through the API. Sets the "
-		"same taint as kubeadm of the node's release: "
-		"node-role.kubernetes.io/control-plane, or node-role.kubernetes.io/master in older "
-		"ones. --remove removes both.",
+	.description = "Changes all control-plane nodes, or those you name, through the API. Sets "
+		       "the same taint as kubeadm of the node's release: "
+		       "node-role.kubernetes.io/control-plane, or node-role.kubernetes.io/master "
+		       "in older ones. --remove removes both.",
 	.examples = "hactl taint --remove\nhactl taint m2",
 	.operands = "[NODE...]",
 	.max_operands = -1,

@@ -17,14 +17,16 @@
 
 static const char *kind_of(enum run_event_type type)
 {
-	static const char *const names[] = { "phase", "step", "progress", "problem", "warning", "note", "diff" };
+	static const char *const names[] = { "phase",   "step", "progress", "problem",
+					     "warning", "note", "diff" };
 
 	return names[type];
 }
 
 static enum term_mark mark_of(enum run_state state)
 {
-	static const enum term_mark marks[] = { TERM_RUNNING, TERM_SAME, TERM_CHANGED, TERM_WOULD, TERM_FAILED, TERM_LOOKED };
+	static const enum term_mark marks[] = { TERM_RUNNING, TERM_SAME,   TERM_CHANGED,
+						TERM_WOULD,   TERM_FAILED, TERM_LOOKED };
 
 	return marks[state];
 }
@@ -34,10 +36,12 @@ static void log_event(struct log *log, const struct run_event *e)
 	if (e->type == RUN_STEP && e->state == RUN_RUNNING)
 		log_line(log, e->node, "step '%s' started", e->step);
 	else if (e->type == RUN_STEP)
-		log_line(log, e->node, "step '%s' %s (%d.%03d s)%s%s", e->step, run_state_name(e->state), e->step_ms / 1000,
-			 e->step_ms % 1000, e->text ? ": " : "", e->text ? e->text : "");
+		log_line(log, e->node, "step '%s' %s (%d.%03d s)%s%s", e->step,
+			 run_state_name(e->state), e->step_ms / 1000, e->step_ms % 1000,
+			 e->text ? ": " : "", e->text ? e->text : "");
 	else if (e->type != RUN_DIFF)
-		log_line(log, e->node, "%s: %s%s%s", kind_of(e->type), e->text, e->more ? "; " : "", e->more ? e->more : "");
+		log_line(log, e->node, "%s: %s%s%s", kind_of(e->type), e->text, e->more ? "; " : "",
+			 e->more ? e->more : "");
 }
 
 /* Shows only the name and size of a new file. With --verbose, the whole file is shown instead. */
@@ -73,11 +77,20 @@ static void show(void *ctx, const struct run_event *e)
 	if (diff && e->more && !is_verbose(told))
 		show_new_file(told, e);
 	else
-		term_event(told->display, &(struct term_event){
-			.kind = kind_of(e->type), .phase = e->phase, .node = e->node, .step = e->step,
-			.title = e->title, .code = e->code, .text = e->text, .more = diff ? NULL : e->more,
-			.mark = mark_of(e->state), .state = e->type == RUN_STEP ? run_state_name(e->state) : NULL,
-			.ms = e->ms, .step_ms = e->step_ms });
+		term_event(told->display,
+			   &(struct term_event){
+				   .kind = kind_of(e->type),
+				   .phase = e->phase,
+				   .node = e->node,
+				   .step = e->step,
+				   .title = e->title,
+				   .code = e->code,
+				   .text = e->text,
+				   .more = diff ? NULL : e->more,
+				   .mark = mark_of(e->state),
+				   .state = e->type == RUN_STEP ? run_state_name(e->state) : NULL,
+				   .ms = e->ms,
+				   .step_ms = e->step_ms });
 	ask_unlock();
 }
 
@@ -98,14 +111,19 @@ static void tick(void *ctx)
 static char *state_dir(const struct inventory *inv)
 {
 	const char *state = getenv("XDG_STATE_HOME");
-	auto_free char *base = file_resolve(state && *state == '/' ? state : "~/.local/state", NULL);
+	auto_free char *base = file_resolve(state && *state == '/' ? state : "~/.local/state",
+					    NULL);
 
 	return buf_text("%s/hactl/%s", base, inv->name);
 }
 
 int told_open_log(struct told *t, const struct inventory *inv, struct err *why, struct err *err)
 {
-	struct log_options o = { .file = t->opts->log_file, .command = t->session->command, .config = inv->path };
+	struct log_options o = {
+		.file = t->opts->log_file,
+		.command = t->session->command,
+		.config = inv->path,
+	};
 	auto_free char *dir = NULL;
 
 	t->dir = state_dir(inv);
@@ -128,7 +146,9 @@ static struct term *open_display(const struct told *t, const struct run *run, bo
 
 	for (size_t i = 0; i < run->n; i++)
 		rows[i] = run->nodes[i].name;
-	display = term_new(run_is_json(t->opts) && !quiet ? TERM_JSON : quiet || log_on_terminal(t->log) ? TERM_PLAIN : TERM_AUTO,
+	display = term_new(run_is_json(t->opts) && !quiet   ? TERM_JSON :
+			   quiet || log_on_terminal(t->log) ? TERM_PLAIN :
+							      TERM_AUTO,
 			   t->session->command, rows, t->opts->verbose);
 	free(rows);
 	return display;
@@ -137,12 +157,15 @@ static struct term *open_display(const struct told *t, const struct run *run, bo
 static void warn_of_inventory(struct term *t, const struct inventory *inv)
 {
 	for (size_t i = 0; i < inv->warnings.n; i++)
-		term_event(t, &(struct term_event){ .kind = "warning", .text = inv->warnings.v[i] });
+		term_event(t,
+			   &(struct term_event){ .kind = "warning", .text = inv->warnings.v[i] });
 }
 
 static void warn_of_log(struct term *t, const struct err *why)
 {
-	auto_free char *text = buf_text("this run is not logged: %s; use --log-file FILE for another place", why->msg);
+	auto_free char *text = buf_text("this run is not logged: %s; use --log-file FILE for "
+					"another place",
+					why->msg);
 
 	term_event(t, &(struct term_event){ .kind = "warning", .text = text });
 }
@@ -173,11 +196,11 @@ void told_save_reports(const struct told *told, struct run *run)
 	path = buf_text("%s/bundle-%s.tar", told->dir, clock_stamp(time(NULL), stamp));
 	if (log_path(told->log) && file_read(log_path(told->log), MAX_LOG, &log, &no_log) == 0)
 		more[0].text = buf_str(&log);
-	if (node_write_bundle(run, path, more[0].text ? more : NULL, &written, &why) == 0 && !written)
+	if (node_write_bundle(run, path, more[0].text ? more : NULL, &written, &why) == 0 &&
+	    !written)
 		return;
 	file_keep_newest(told->dir, "bundle-[0-9]*.tar", LOG_KEPT);
-	text = buf_text(written ? "saved diagnostics to %s" : "cannot "
-			"save diagnostics: %s",
+	text = buf_text(written ? "saved diagnostics to %s" : "cannot save diagnostics: %s",
 			written ? path : why.msg);
 	log_line(told->log, NULL, "%s", text);
 	term_event(told->display, &(struct term_event){ .kind = "note", .text = text });
@@ -194,45 +217,60 @@ static char *summary_of(const struct told *t, const struct run *run)
 	char *s = NULL;
 
 	if (spec->completes && inv && run->changed && !run->unapplied) {
-		s = buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s", inv->name,
-			     inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s", workers, workers == 1 ? "" : "s");
+		s = buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s",
+			     inv->name, inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s",
+			     workers, workers == 1 ? "" : "s");
 		return s;
 	}
 	if (t->opts->dry_run)
-		return strdup(run->would_change ? "dry run: nothing was changed" : "dry run: nothing to change");
+		return strdup(run->would_change ? "dry run: nothing was changed" :
+						  "dry run: nothing to change");
 	if (run->unapplied)
-		return strdup(run->changed ? "done, but some settings in hactl.yaml were not applied" :
-					   "nothing changed; some settings in hactl.yaml were not applied");
+		return strdup(run->changed ? "done, but some settings in hactl.yaml were not "
+					     "applied" :
+					     "nothing changed; some settings in hactl.yaml were "
+					     "not applied");
 	return strdup(run->changed ? "done" : "nothing to change");
 }
 
 static void log_result(struct log *log, int rc, const struct err *err, int64_t since_ms)
 {
-	log_line(log, NULL, "exit status %d after %.1f s%s%s", (int)err->kind, (double)(clock_ms() - since_ms) / 1000,
-		 rc < 0 && err->msg ? ": " : "", rc < 0 && err->msg ? err->msg : "");
+	log_line(log, NULL, "exit status %d after %.1f s%s%s", (int)err->kind,
+		 (double)(clock_ms() - since_ms) / 1000, rc < 0 && err->msg ? ": " : "",
+		 rc < 0 && err->msg ? err->msg : "");
 }
 
-static void show_result(const struct told *t, const struct run *run, int rc, const struct err *err, int64_t since_ms)
+static void show_result(const struct told *t, const struct run *run, int rc, const struct err *err,
+			int64_t since_ms)
 {
 	auto_free char *summary = summary_of(t, run);
 
-	term_result(t->display, &(struct term_result){
-		.err = rc < 0 ? err : NULL, .changed = run->changed,
-		.would_change = run->would_change, .dry_run = t->opts->dry_run,
-		.problems = (int)problem_count(run), .exit_status = (int)err->kind,
-		.seconds = (double)(clock_ms() - since_ms) / 1000, .summary = summary,
-		.next = t->session->completes && run->changed ? AFTER_APPLY : NULL,
-		.log = log_path(t->log) });
+	term_result(t->display,
+		    &(struct term_result){
+			    .err = rc < 0 ? err : NULL,
+			    .changed = run->changed,
+			    .would_change = run->would_change,
+			    .dry_run = t->opts->dry_run,
+			    .problems = (int)problem_count(run),
+			    .exit_status = (int)err->kind,
+			    .seconds = (double)(clock_ms() - since_ms) / 1000,
+			    .summary = summary,
+			    .next = t->session->completes && run->changed ? AFTER_APPLY : NULL,
+			    .log = log_path(t->log) });
 }
 
-void told_end(struct told *t, const struct run *run, int rc, const struct err *err, int64_t since_ms)
+void told_end(struct told *t, const struct run *run, int rc, const struct err *err,
+	      int64_t since_ms)
 {
 	bool json = run_is_json(t->opts), quiet = t->session->quiet;
 
 	if (run->lock_lost)
-		term_event(t->display, &(struct term_event){ .kind = "warning", .node = run->lock_lost,
-			.text = "lost the lock on this node before the run ended; another run "
-				"may have changed the cluster" });
+		term_event(t->display, &(struct term_event){ .kind = "warning",
+							     .node = run->lock_lost,
+							     .text = "lost the lock on this node "
+								     "before the run ended; "
+								     "another run may have changed "
+								     "the cluster" });
 	if (!t->display || (rc < 0 && quiet && json)) {
 		term_free(t->display);
 		t->display = open_display(t, run, quiet && !json);

@@ -20,6 +20,7 @@ void told_follow(struct told *t, struct run *run, const struct err *no_log);
 /* Saves the diagnostics collected after kubeadm failed, together with the log of this run. */
 void told_save_reports(const struct told *t, struct run *run);
 /* Prints the result, even if there was no display. Closes it and the log. */
-void told_end(struct told *t, const struct run *run, int rc, const struct err *err, int64_t since_ms);
+void told_end(struct told *t, const struct run *run, int rc, const struct err *err,
+	      int64_t since_ms);
 
 #endif

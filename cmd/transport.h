@@ -10,6 +10,7 @@ struct remote;
 
 /* Connects through the node's bastion, if it has one. Uses libssh2, or OpenSSH if hactl.yaml asks
  * for it or libssh2 cannot connect. With a bastion, l->stream is ignored. */
-struct remote *transport_connect(struct openssh_bastions *bastions, const struct inv_node *n, const struct login *l, struct err *err) MUST_CHECK;
+struct remote *transport_connect(struct openssh_bastions *bastions, const struct inv_node *n,
+				 const struct login *l, struct err *err) MUST_CHECK;
 
 #endif

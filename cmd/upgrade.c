@@ -26,7 +26,8 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct upgrade_opts, pause_after, 0, "pause-after", "first|N",
 		"stop after the first node, or after N nodes; the same command continues"),
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
-		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the Deployment coredns"),
+		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the "
+		 "Deployment coredns"),
 	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
 		 "upgrade a cluster with one or two control-plane nodes"),
 	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
@@ -56,15 +57,20 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 	auto_free char *unknown = releases_warning(version);
 
 	if (!releases_is_exact(version) && !o->run.install)
-		return err_set(err, ERR_USAGE, "'%s' does not name a patch release; use a version such "
-			"as %s.0, or --install for the newest one", version + 1, version);
+		return err_set(err, ERR_USAGE,
+			       "'%s' does not name a patch release; use a version such as %s.0, or "
+			       "--install for the newest one",
+			       version + 1, version);
 	if (o->run.install && version[strspn(version, "v0123456789.")])
-		return err_set(err, ERR_USAGE, "--install needs a version without a suffix; use %.*s",
+		return err_set(err, ERR_USAGE,
+			       "--install needs a version without a suffix; use %.*s",
 			       (int)strspn(version, "v0123456789."), version);
 	if (unknown && !o->allow_unknown)
-		return err_set(err, ERR_USAGE, "this version of hactl does not know what Kubernetes %s "
-			"removes, and you cannot undo an upgrade; install a newer hactl, or use "
-			"--allow-unknown", version);
+		return err_set(err, ERR_USAGE,
+			       "this version of hactl does not know what Kubernetes %s removes, "
+			       "and you cannot undo an upgrade; install a newer hactl, or use "
+			       "--allow-unknown",
+			       version);
 	return 0;
 }
 
@@ -76,8 +82,9 @@ static int upgrade(struct run *r, struct err *err)
 	int rc;
 
 	if (!wanted)
-		return err_set(err, ERR_USAGE, "upgrade: name a version, or set kubernetesVersion "
-			"in %s", r->inv->path);
+		return err_set(err, ERR_USAGE,
+			       "upgrade: name a version, or set kubernetesVersion in %s",
+			       r->inv->path);
 	version = releases_text(wanted, err);
 	if (!version || check_version(o, version, err) < 0) {
 		err->kind = *o->operands ? ERR_USAGE : ERR_CONFIG;
@@ -97,19 +104,24 @@ static int count_nodes(const char *text)
 {
 	if (!strcmp(text, "first"))
 		return 1;
-	return strlen(text) < 6 && !text[strspn(text, "0123456789")] && atoi(text) ? atoi(text) : -1;
+	return strlen(text) < 6 && !text[strspn(text, "0123456789")] && atoi(text) ? atoi(text) :
+										     -1;
 }
 
 static int run(const void *data, char **operands, struct err *err)
 {
 	struct upgrade_opts o = *(const struct upgrade_opts *)data;
-	const struct session s = { .command = "upgrade", .data = &o, .recipe = upgrade, .changes = true };
+	const struct session s = {
+		.command = "upgrade", .data = &o, .recipe = upgrade, .changes = true
+	};
 
 	if (o.run.install && o.upgrade.binaries)
 		return err_set(err, ERR_USAGE, "upgrade: use either --install or --binaries");
 	if (o.pause_after && (o.upgrade.pause_after = count_nodes(o.pause_after)) < 0)
-		return err_set(err, ERR_USAGE, "upgrade: --pause-after: '%s' is not valid; use 'first' or a number "
-			"of nodes", o.pause_after);
+		return err_set(err, ERR_USAGE,
+			       "upgrade: --pause-after: '%s' is not valid; use 'first' or a number "
+			       "of nodes",
+			       o.pause_after);
 	o.operands = operands;
 	return session(&o.run, &s, err);
 }
@@ -117,21 +129,24 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_upgrade = {
 	.name = "upgrade",
 	.summary = "upgrade Kubernetes without an outage",
-	.description =
-		"Saves a snapshot of etcd on this machine. Then upgrades the control-plane nodes with kubeadm, the one "
-		"with the VIP last, and the kubelets. One node at a time: before kubeadm starts, the node hands over "
-		"etcd's leadership and, without HAProxy, the VIP. Nodes are drained for a new minor release. Before 1.31, they "
-		"are also drained for a patch release, if another node can run their pods. Without VERSION, takes "
-		"kubernetesVersion from hactl.yaml.\n\n"
-		"Kubernetes is upgraded through every minor release: from 1.33 to 1.34, then to 1.35. With "
-		"--install, one command does that: all control planes first, and the kubelets as rarely as possible. "
-		"It takes the newest patch releases, also of a VERSION such as 1.35. "
-		"Nodes get kubeadm, kubelet and kubectl from the package sources with --install, or from "
-		"this machine with --binaries, which keeps the earlier ones as NAME.old. Otherwise install the new "
-		"kubeadm on all nodes first; when the control planes are complete, hactl asks for the new kubelet. "
-		"--images is for nodes without a registry.\n\n"
-		"If it is interrupted, run the same command again to continue. At the end, prints for how "
-		"long the API was unreachable.",
+	.description = "Saves a snapshot of etcd on this machine. Then upgrades the control-plane "
+		       "nodes with kubeadm, the one with the VIP last, and the kubelets. One node "
+		       "at a time: before kubeadm starts, the node hands over etcd's leadership "
+		       "and, without HAProxy, the VIP. Nodes are drained for a new minor release. "
+		       "Before 1.31, they are also drained for a patch release, if another node "
+		       "can run their pods. Without VERSION, takes kubernetesVersion from "
+		       "hactl.yaml.\n\n"
+		       "Kubernetes is upgraded through every minor release: from 1.33 to 1.34, "
+		       "then to 1.35. With --install, one command does that: all control planes "
+		       "first, and the kubelets as rarely as possible. It takes the newest patch "
+		       "releases, also of a VERSION such as 1.35. Nodes get kubeadm, kubelet and "
+		       "kubectl from the package sources with --install, or from this machine with "
+		       "--binaries, which keeps the earlier ones as NAME.old. Otherwise install "
+		       "the new kubeadm on all nodes first; when the control planes are complete, "
+		       "hactl asks for the new kubelet. --images is for nodes without a "
+		       "registry.\n\n"
+		       "If it is interrupted, run the same command again to continue. At the end, "
+		       "prints for how long the API was unreachable.",
 	.examples = "hactl upgrade --install 1.34\n"
 		    "hactl upgrade v1.34.3 --binaries ./bin --images ./images",
 	.operands = "[VERSION]",

@@ -6,8 +6,8 @@ struct version_opts {
 };
 
 static const struct cli_opt opts[] = {
-	OPT_CHOICE(struct version_opts, output, 'o', "output", run_outputs, "output format "
-		"(default: text)"),
+	OPT_CHOICE(struct version_opts, output, 'o', "output", run_outputs,
+		   "output format (default: text)"),
 	OPT_END,
 };
 
@@ -17,7 +17,8 @@ static int run(const void *data, char **operands, struct err *err)
 
 	(void)operands;
 	(void)err;
-	puts(o->output == RUN_JSON ? "{\"version\":\"" HACTL_VERSION "\"}" : "hactl " HACTL_VERSION);
+	puts(o->output == RUN_JSON ? "{\"version\":\"" HACTL_VERSION "\"}" :
+				     "hactl " HACTL_VERSION);
 	return 0;
 }
 

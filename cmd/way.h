@@ -10,9 +10,9 @@
 #include "openssh/conf.h"
 
 struct way {
-	struct login login; /* its strings belong to the inventory, to confs or to this struct */
-	struct strs names;          /* from a list of hops */
-	const char **lists[2];      /* key files, known_hosts files */
+	struct login login;    /* its strings belong to the inventory, to confs or to this struct */
+	struct strs names;     /* from a list of hops */
+	const char **lists[2]; /* key files, known_hosts files */
 	struct way *via;
 };
 

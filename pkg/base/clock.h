@@ -12,7 +12,8 @@ int64_t clock_ms(void);
 /* Returns the wall-clock time in milliseconds since 1970. */
 int64_t clock_wall_ms(void);
 
-/* Write a time in UTC, as 2026-01-31T23:59:59Z or, for file names, as 20260131T235959Z. Return text. */
+/* Write a time in UTC, as 2026-01-31T23:59:59Z or, for file names, as 20260131T235959Z. Return
+ * text. */
 #define CLOCK_TEXT 32
 const char *clock_date(time_t when, char text[CLOCK_TEXT]);
 const char *clock_stamp(time_t when, char text[CLOCK_TEXT]);

@@ -37,8 +37,8 @@ static int in_memory(const struct buf *text)
 static int spawn_diff(const char *name, int old_fd, int new_fd, int context, int out_fd, pid_t *pid)
 {
 	char lines[16];
-	const char *const argv[] = { "diff", lines, "--label", name, "--label", name,
-				     "/dev/fd/3", "/dev/fd/4", NULL };
+	const char *const argv[] = { "diff", lines,       "--label",   name, "--label",
+				     name,   "/dev/fd/3", "/dev/fd/4", NULL };
 	posix_spawn_file_actions_t actions;
 	auto_close int a = fcntl(old_fd, F_DUPFD_CLOEXEC, 10);
 	auto_close int b = fcntl(new_fd, F_DUPFD_CLOEXEC, 10);
@@ -69,8 +69,8 @@ static int read_all(int fd, struct buf *out)
 	return 0;
 }
 
-int diff_unified(const char *name, const struct buf *old_text, const struct buf *new_text, int context,
-		 struct buf *out, struct err *err)
+int diff_unified(const char *name, const struct buf *old_text, const struct buf *new_text,
+		 int context, struct buf *out, struct err *err)
 {
 	auto_close int old_fd = in_memory(old_text), new_fd = in_memory(new_text);
 	int ends[2], status = -1, rc;

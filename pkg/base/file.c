@@ -100,7 +100,8 @@ static int dress(int fd, const struct looks *looks)
 	return fchmod(fd, mode);
 }
 
-/* Returns true for a device, a pipe, a socket or a directory: another file must not take its place. */
+/* Returns true for a device, a pipe, a socket or a directory: another file must not take its place.
+ */
 static bool is_special(const char *path)
 {
 	struct stat st;
@@ -111,7 +112,8 @@ static bool is_special(const char *path)
 int file_begin(struct file_new *f, const char *path, struct err *err)
 {
 	if (is_special(path))
-		return err_set(err, ERR_FAILED, "%s: is not a regular file; use another name", path);
+		return err_set(err, ERR_FAILED, "%s: is not a regular file; use another name",
+			       path);
 	*f = (struct file_new){ .path = MUST(strdup(path)), .tmp = buf_text("%s.XXXXXX", path) };
 	f->fd = mkostemp(f->tmp, O_CLOEXEC);
 	return f->fd < 0 ? err_errno(err, "%s", path) : 0;
@@ -160,8 +162,9 @@ static int write_direct(const char *path, const void *data, size_t len, struct e
 
 int file_write(const char *path, const void *data, size_t len, mode_t mode, struct err *err)
 {
-	return is_special(path) ? write_direct(path, data, len, err) :
-				  write_renamed(path, &(struct looks){ mode, NULL }, data, len, err);
+	return is_special(path) ?
+		       write_direct(path, data, len, err) :
+		       write_renamed(path, &(struct looks){ mode, NULL }, data, len, err);
 }
 
 int file_replace(const char *path, const char *like, const void *data, size_t len, struct err *err)
@@ -179,7 +182,8 @@ int file_replace(const char *path, const char *like, const void *data, size_t le
 	if (there || (like && stat(like, &st) == 0 && S_ISREG(st.st_mode)))
 		looks = (struct looks){ st.st_mode & 07777, &st };
 	if (!there && lstat(path, &(struct stat){ 0 }) == 0)
-		return err_set(err, ERR_FAILED, "%s: symbolic link to a file that does not exist", path);
+		return err_set(err, ERR_FAILED, "%s: symbolic link to a file that does not exist",
+			       path);
 	return write_renamed(real ? real : path, &looks, data, len, err);
 }
 
@@ -190,7 +194,8 @@ int file_backup(const char *path, char **name, struct err *err)
 	if (!real)
 		return err_errno(err, "%s", path);
 	for (int i = 0; i < 1000; i++) {
-		auto_free char *other = i ? buf_text("%s.bak.%d", real, i) : buf_text("%s.bak", real);
+		auto_free char *other = i ? buf_text("%s.bak.%d", real, i) :
+					    buf_text("%s.bak", real);
 
 		if (link(real, other) == 0) {
 			*name = TAKE(other);
@@ -213,7 +218,8 @@ int file_mkdirs(const char *path, mode_t mode, struct err *err)
 		if (c && c != '/')
 			continue;
 		*s = '\0';
-		if (mkdir(p, mode) < 0 && (errno != EEXIST || stat(p, &st) < 0 || !S_ISDIR(st.st_mode)))
+		if (mkdir(p, mode) < 0 &&
+		    (errno != EEXIST || stat(p, &st) < 0 || !S_ISDIR(st.st_mode)))
 			return err_errno(err, "%s", p);
 		*s = c;
 		if (!c)
@@ -241,7 +247,9 @@ static char *home(void)
 	char space[4096];
 
 	if (!dir || !*dir)
-		dir = getpwuid_r(getuid(), &pw, space, sizeof(space), &found) == 0 && found ? pw.pw_dir : "/";
+		dir = getpwuid_r(getuid(), &pw, space, sizeof(space), &found) == 0 && found ?
+			      pw.pw_dir :
+			      "/";
 	return MUST(strdup(dir));
 }
 

@@ -12,8 +12,8 @@ int file_read(const char *path, size_t max, struct buf *b, struct err *err) MUST
 
 /* Creates or replaces path atomically. The file has its mode from the start. On failure, the old
  * file is unchanged and no temporary file remains. Devices and pipes are written directly. */
-int file_write(const char *path, const void *data, size_t len, mode_t mode,
-	       struct err *err) MUST_CHECK;
+int file_write(const char *path, const void *data, size_t len, mode_t mode, struct err *err)
+	MUST_CHECK;
 
 /*
  * Writes a file piece by piece. It has mode 0600, and a temporary name until file_finish().
@@ -34,8 +34,8 @@ void file_release(struct file_new *f);
  * and owner; a new one gets those of the file like, or mode 0600 if like is NULL or does not exist.
  * Pipes, terminals and the like are written directly.
  */
-int file_replace(const char *path, const char *like, const void *data, size_t len,
-		 struct err *err) MUST_CHECK;
+int file_replace(const char *path, const char *like, const void *data, size_t len, struct err *err)
+	MUST_CHECK;
 
 /* Keeps the old file under a free name (a hard link): path.bak, path.bak.1, and so on. The caller
  * frees *name. */

@@ -170,7 +170,8 @@ static size_t base64_lines(const char *s)
 {
 	size_t len = run_of(s, is_base64), more;
 
-	while (s[len] == '\n' && (more = run_of(s + len + 1, is_base64)) && (!s[len + 1 + more] || s[len + 1 + more] == '\n'))
+	while (s[len] == '\n' && (more = run_of(s + len + 1, is_base64)) &&
+	       (!s[len + 1 + more] || s[len + 1 + more] == '\n'))
 		len += 1 + more;
 	return len;
 }
@@ -179,7 +180,8 @@ static size_t base64_lines(const char *s)
 static void mask_base64_keys(char *text)
 {
 	/* "PRIVATE KEY--" after 0, 1 and 2 bytes of a group of three */
-	static const char *const marks[] = { "UFJJVkFURSBLRVkt", "QUklWQVRFIEtFWS0t", "BSSVZBVEUgS0VZLS", NULL };
+	static const char *const marks[] = { "UFJJVkFURSBLRVkt", "QUklWQVRFIEtFWS0t",
+					     "BSSVZBVEUgS0VZLS", NULL };
 
 	for (const char *const *m = marks; *m; m++)
 		for (char *at = text; (at = strstr(at, *m));) {
@@ -192,7 +194,8 @@ static void mask_base64_keys(char *text)
 static void mask_web_tokens(char *text)
 {
 	for (char *at = text; (at = strstr(at, "eyJ"));) {
-		size_t head = run_of(at, is_base64), body = at[head] == '.' ? run_of(at + head + 1, is_base64) : 0;
+		size_t head = run_of(at, is_base64),
+		       body = at[head] == '.' ? run_of(at + head + 1, is_base64) : 0;
 		size_t len = head + 1 + body;
 
 		if (head < 16 || body < 16) {
@@ -208,9 +211,11 @@ static void mask_web_tokens(char *text)
 
 void mask_secrets(char *text)
 {
-	static const char *const words[] = { "auth_pass", "token:", "\"token\"", "tlsBootstrapToken",
-					     "certificateKey", "--token ", "--token=", "--certificate-key",
-					     "client-key-data", "Bearer ", NULL };
+	static const char *const words[] = {
+		"auth_pass",       "token:",   "\"token\"", "tlsBootstrapToken",
+		"certificateKey",  "--token ", "--token=",  "--certificate-key",
+		"client-key-data", "Bearer ",  NULL
+	};
 
 	for (const char *const *w = words; *w; w++)
 		mask_after(text, *w);

@@ -73,7 +73,8 @@ static struct question *ask(const char *host, const char *service)
 	return NULL;
 }
 
-static int await(struct question *q, int64_t deadline_ms, bool (*stop)(void), struct addrinfo **list)
+static int await(struct question *q, int64_t deadline_ms, bool (*stop)(void),
+		 struct addrinfo **list)
 {
 	int rc = EAI_AGAIN;
 	bool ready;

@@ -63,7 +63,8 @@ static bool next_line(const char **report, size_t *left, struct line *l)
 {
 	while (*left) {
 		const char *start = *report, *nl = memchr(start, '\n', *left);
-		size_t len = nl ? (size_t)(nl - start) : *left, kept = len < LINE_MAX_LEN - 1 ? len : LINE_MAX_LEN - 1;
+		size_t len = nl ? (size_t)(nl - start) : *left,
+		       kept = len < LINE_MAX_LEN - 1 ? len : LINE_MAX_LEN - 1;
 
 		*report += nl ? len + 1 : len;
 		*left -= nl ? len + 1 : len;
@@ -82,7 +83,8 @@ static bool next_line(const char **report, size_t *left, struct line *l)
 
 static bool is_section(const struct cause_rule *r, const struct line *l)
 {
-	return !r->section || (strlen(r->section) == l->section_len && !strncmp(r->section, l->section, l->section_len));
+	return !r->section || (strlen(r->section) == l->section_len &&
+			       !strncmp(r->section, l->section, l->section_len));
 }
 
 static bool try_rule(const struct cause_rule *r, const char *report, size_t len, struct cause *c)
@@ -97,8 +99,11 @@ static bool try_rule(const struct cause_rule *r, const char *report, size_t len,
 	while (rc == 0 && !found && next_line(&report, &len, &l)) {
 		found = is_section(r, &l) && regexec(&re, l.text, GROUPS, groups, 0) == 0;
 		if (found)
-			*c = (struct cause){ .id = r->id, .text = fill(r->text, l.text, groups), .remedy = r->remedy,
-					     .section = copy(l.section, l.section_len), .evidence = copy(l.text, EVIDENCE_MAX) };
+			*c = (struct cause){ .id = r->id,
+					     .text = fill(r->text, l.text, groups),
+					     .remedy = r->remedy,
+					     .section = copy(l.section, l.section_len),
+					     .evidence = copy(l.text, EVIDENCE_MAX) };
 	}
 	regfree(&re);
 	return found;

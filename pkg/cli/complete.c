@@ -11,12 +11,14 @@ static const struct cli_opt *find_option(const struct cli_cmd *c, const char *wo
 	for (int i = 0; i < 2; i++)
 		for (const struct cli_opt *o = lists[i]; o && o->type; o++)
 			if (len == 2 ? word[1] == o->short_name :
-				       len > 2 && strlen(o->long_name) == len - 2 && !strncmp(word + 2, o->long_name, len - 2))
+				       len > 2 && strlen(o->long_name) == len - 2 &&
+					       !strncmp(word + 2, o->long_name, len - 2))
 				return o;
 	return NULL;
 }
 
-static void offer(const char *begun, const char *word, const char *more, const char *help, FILE *out)
+static void offer(const char *begun, const char *word, const char *more, const char *help,
+		  FILE *out)
 {
 	if (!strncmp(word, begun, strlen(begun)))
 		fprintf(out, "%s%s\t%s\n", word, more, help);
@@ -76,7 +78,8 @@ const char *cli_complete(const struct cli_cmd *root, char **words, FILE *out)
 		if (!strcmp(word, "--"))
 			return "FILE";
 		if (option)
-			option = strcmp(word, "=") ? NULL : option; /* bash takes --name=value for three words */
+			option = strcmp(word, "=") ? NULL : option; /* bash takes --name=value for
+								       three words */
 		else if (*word == '-')
 			option = find_option(c, word, strlen(word));
 		else if (c->subs && strcmp(word, "help") && !(c = cli_find_sub(c, word)))

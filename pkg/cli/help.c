@@ -59,7 +59,8 @@ static char *option(const struct cli_opt *o)
 
 	if (o->short_name)
 		buf_printf(&b, "-%c, ", o->short_name);
-	buf_printf(&b, "%s--%s%s%s", o->short_name ? "" : "    ", o->long_name, *arg ? "=" : "", arg);
+	buf_printf(&b, "%s--%s%s%s", o->short_name ? "" : "    ", o->long_name, *arg ? "=" : "",
+		   arg);
 	return buf_detach(&b);
 }
 
@@ -186,9 +187,11 @@ static void group_help(const struct cli_cmd *cmd, const char *path, FILE *out)
 static void leaf_help(const struct cli_cmd *cmd, FILE *out)
 {
 	static const struct cli_opt help[] = {
-		{ CLI_FLAG, 'h', "help", NULL, "show this help", 0, NULL }, OPT_END,
+		{ CLI_FLAG, 'h', "help", NULL, "show this help", 0, NULL },
+		OPT_END,
 	};
-	size_t column = widest_option(cmd->opts, widest_option(cmd->common, widest_option(help, 0)));
+	size_t column = widest_option(cmd->opts,
+				      widest_option(cmd->common, widest_option(help, 0)));
 
 	options("Options", cmd->opts, column, out);
 	options("Common options", cmd->common, column, out);
@@ -204,8 +207,9 @@ void cli_help(const struct cli_cmd *cmd, const char *path, FILE *out)
 	auto_free char *sentence = cli_sentence(cmd->summary);
 
 	wrap(sentence, 0, out);
-	fprintf(out, "\nUsage: %s %s%s%s\n", path, cmd->subs ? "COMMAND [OPTION...]" : "[OPTION...]",
-		cmd->operands ? " " : "", cmd->operands ? cmd->operands : "");
+	fprintf(out, "\nUsage: %s %s%s%s\n", path,
+		cmd->subs ? "COMMAND [OPTION...]" : "[OPTION...]", cmd->operands ? " " : "",
+		cmd->operands ? cmd->operands : "");
 	if (cmd->description) {
 		fputc('\n', out);
 		wrap(cmd->description, 0, out);

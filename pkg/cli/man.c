@@ -99,7 +99,8 @@ void cli_man(const struct cli_cmd *cmd, const char *path, FILE *out)
 {
 	below(cmd, path, out);
 	if (cmd->common && cmd->common->type) {
-		fputs(".SS \"Common options\"\nThey can also stand before the command's name.\n", out);
+		fputs(".SS \"Common options\"\nThey can also stand before the command's name.\n",
+		      out);
 		options(cmd->common, out);
 	}
 }

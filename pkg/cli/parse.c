@@ -24,7 +24,9 @@ static const struct cli_opt *nth(const struct cli_cmd *cmd, size_t i)
 {
 	size_t own = count(cmd->opts);
 
-	return i < own ? &cmd->opts[i] : i < own + count(cmd->common) ? &cmd->common[i - own] : NULL;
+	return i < own                      ? &cmd->opts[i] :
+	       i < own + count(cmd->common) ? &cmd->common[i - own] :
+					      NULL;
 }
 
 /* Tables for getopt_long. The mode character, '-' or '+', overrides POSIXLY_CORRECT. */
@@ -42,8 +44,9 @@ static void make_tables(const struct cli_cmd *cmd, const char *mode, struct tabl
 	t->longs = MUST(calloc(t->n + 2, sizeof(*t->longs)));
 	buf_printf(&t->shorts, "%s:h", mode);
 	for (size_t i = 0; (o = nth(cmd, i)); i++) {
-		t->longs[i] = (struct option){ o->long_name, o->arg ? required_argument : no_argument,
-					       NULL, LONG + (int)i };
+		t->longs[i] = (struct option){ o->long_name,
+					       o->arg ? required_argument : no_argument, NULL,
+					       LONG + (int)i };
 		if (o->short_name)
 			buf_printf(&t->shorts, "%c%s", o->short_name, o->arg ? ":" : "");
 	}
@@ -88,8 +91,8 @@ static int unknown(const struct cli_cmd *cmd, const char *word, struct err *err)
 		return err_set(err, ERR_USAGE, "%s: '%s' matches several options; write it out",
 			       cmd->name, name);
 	meant = near_match(name, (const char *const *)names.v);
-	return meant ? err_set(err, ERR_USAGE, "%s: unknown option '%s'; did you mean '%s'?", cmd->name,
-			       name, meant) :
+	return meant ? err_set(err, ERR_USAGE, "%s: unknown option '%s'; did you mean '%s'?",
+			       cmd->name, name, meant) :
 		       err_set(err, ERR_USAGE, "%s: unknown option '%s'", cmd->name, name);
 }
 
@@ -100,8 +103,8 @@ static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err
 	auto_free char *arg = NULL;
 
 	if (c == ':' && o)
-		return err_set(err, ERR_USAGE, "--%s needs a value%s%s", o->long_name, *o->arg ? ": " : "",
-			       o->arg);
+		return err_set(err, ERR_USAGE, "--%s needs a value%s%s", o->long_name,
+			       *o->arg ? ": " : "", o->arg);
 	if (o || optopt == 'h')
 		return err_set(err, ERR_USAGE, "--%s takes no value", o ? o->long_name : "help");
 	if (optopt)
@@ -145,23 +148,16 @@ static int store(const struct cli_opt *o, void *opts, const char *arg, struct er
 	void *field = (char *)opts + o->offset;
 
 	switch (o->type) {
-	case CLI_FLAG:
-		*(bool *)field = true;
-		return 0;
+	case CLI_FLAG: *(bool *)field = true; return 0;
 	case CLI_STR:
 		if (!*arg) /* as in --out "$UNSET" */
 			return err_set(err, ERR_USAGE, "--%s needs a value, not ''", o->long_name);
 		*(const char **)field = arg;
 		return 0;
-	case CLI_INT:
-		return store_int(o, field, arg, err);
-	case CLI_STRS:
-		strs_add(field, arg);
-		return 0;
-	case CLI_CHOICE:
-		return store_choice(o, field, arg, err);
-	case CLI_END:
-		break;
+	case CLI_INT: return store_int(o, field, arg, err);
+	case CLI_STRS: strs_add(field, arg); return 0;
+	case CLI_CHOICE: return store_choice(o, field, arg, err);
+	case CLI_END: break;
 	}
 	abort();
 }
@@ -174,7 +170,8 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 	int c, rc = 0;
 
 	make_tables(cmd, "-", &t);
-	while (!rc && !out->help && (c = getopt_long(argc, argv, buf_str(&t.shorts), t.longs, NULL)) != -1) {
+	while (!rc && !out->help &&
+	       (c = getopt_long(argc, argv, buf_str(&t.shorts), t.longs, NULL)) != -1) {
 		if (c == 1)
 			out->operands[out->noperands++] = optarg;
 		else if (c == 'h')
@@ -188,14 +185,16 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 	return rc;
 }
 
-int cli_parse(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out, struct err *err)
+int cli_parse(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
+	      struct err *err)
 {
 	size_t size = cmd->opts_size ? cmd->opts_size : 1;
 	auto_free char **words = MUST(calloc((size_t)argc + 2, sizeof(*words)));
 	int n = 0;
 
 	*out = (struct cli_parsed){ .opts = MUST(calloc(1, size)),
-				    .operands = MUST(calloc((size_t)argc + 1, sizeof(*out->operands))) };
+				    .operands = MUST(
+					    calloc((size_t)argc + 1, sizeof(*out->operands))) };
 	if (cmd->defaults)
 		memcpy(out->opts, cmd->defaults, cmd->opts_size);
 	for (; n < argc && strcmp(argv[n], "--"); n++)

@@ -5,10 +5,10 @@
 #include "cli/cli.h"
 
 struct cli_parsed {
-	void *opts;         /* opts_size bytes */
-	char **operands;    /* ends in NULL */
+	void *opts;      /* opts_size bytes */
+	char **operands; /* ends in NULL */
 	int noperands;
-	bool help;          /* -h was given; the rest was not parsed */
+	bool help; /* -h was given; the rest was not parsed */
 };
 
 /* argv has no program name. Call cli_parsed_release even after a failure. */

@@ -24,10 +24,13 @@ static struct node *median_clock(struct run *run)
 		size_t before = 0, same = 0;
 
 		for (size_t j = 0; j < run->n && node_is_seen(&run->nodes[i]); j++) {
-			before += node_is_seen(&run->nodes[j]) && clock_middle(&run->nodes[j]) < mine;
-			same += node_is_seen(&run->nodes[j]) && clock_middle(&run->nodes[j]) == mine;
+			before += node_is_seen(&run->nodes[j]) &&
+				  clock_middle(&run->nodes[j]) < mine;
+			same += node_is_seen(&run->nodes[j]) &&
+				clock_middle(&run->nodes[j]) == mine;
 		}
-		if (node_is_seen(&run->nodes[i]) && before <= (seen - 1) / 2 && before + same > (seen - 1) / 2)
+		if (node_is_seen(&run->nodes[i]) && before <= (seen - 1) / 2 &&
+		    before + same > (seen - 1) / 2)
 			return &run->nodes[i];
 	}
 	return NULL;
@@ -87,7 +90,8 @@ static const struct node *only_clock(const struct run *run)
 
 bool cluster_check_own_clock(const struct run *run)
 {
-	int64_t off_ms = cluster_own_clock_ms(run), minutes = (off_ms < 0 ? -off_ms : off_ms) / 60000, hours = minutes / 60;
+	int64_t off_ms = cluster_own_clock_ms(run),
+		minutes = (off_ms < 0 ? -off_ms : off_ms) / 60000, hours = minutes / 60;
 	long long count = !hours ? minutes : hours < 48 ? hours : hours / 24;
 	const char *unit = !hours ? "min" : hours < 48 ? "h" : "days";
 	const struct node *one = only_clock(run);

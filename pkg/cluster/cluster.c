@@ -73,15 +73,18 @@ struct kube_dial cluster_dial(struct node *n)
 /* Not through a tunnel: sshd would block the session until its own connection attempt has ended. */
 bool cluster_reaches(const struct node *from, const char *address, int port)
 {
-	static const char script[] = "LC_ALL=C curl -q -ks --noproxy '*' --max-time 3 -o /dev/null -w '%{time_connect}' \"$url\" || :";
+	static const char script[] = "LC_ALL=C curl -q -ks --noproxy '*' --max-time 3 -o /dev/null "
+				     "-w '%{time_connect}' \"$url\" || :";
 	char url[100];
 	const struct remote_var vars[] = { { "url", url }, { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = 10000 };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	snprintf(url, sizeof(url), strchr(address, ':') ? "https://[%s]:%d" : "https://%s:%d", address, port);
-	return remote_run(from->remote, &cmd, &res, &ignored) == 0 && strtod(buf_str(&res.out), NULL) > 0;
+	snprintf(url, sizeof(url), strchr(address, ':') ? "https://[%s]:%d" : "https://%s:%d",
+		 address, port);
+	return remote_run(from->remote, &cmd, &res, &ignored) == 0 &&
+	       strtod(buf_str(&res.out), NULL) > 0;
 }
 
 int cluster_open_api(struct run *run, struct err *err)
@@ -94,15 +97,18 @@ int cluster_open_api(struct run *run, struct err *err)
 		return 0;
 	buf_wipe(&run->now->admin_conf);
 	buf_reserve(&run->now->admin_conf, 64 << 10);
-	if (remote_get(run->now->seed->remote, &path, 1, &run->now->admin_conf, &found, MAX_ADMIN_CONF, err) < 0)
+	if (remote_get(run->now->seed->remote, &path, 1, &run->now->admin_conf, &found,
+		       MAX_ADMIN_CONF, err) < 0)
 		return -1;
 	if (!found)
-		return err_set(err, ERR_FAILED, "%s does not exist; 'hactl init' creates it", ADMIN_CONF);
-	run->now->api = kube_open(ADMIN_CONF, buf_str(&run->now->admin_conf), run->now->admin_conf.len,
-			     &session, err);
+		return err_set(err, ERR_FAILED, "%s does not exist; 'hactl init' creates it",
+			       ADMIN_CONF);
+	run->now->api = kube_open(ADMIN_CONF, buf_str(&run->now->admin_conf),
+				  run->now->admin_conf.len, &session, err);
 	if (!run->now->api)
 		return -1;
-	kube_write_config(run->now->api, NULL, &run->now->admin_conf); /* for other nodes and for the user */
+	kube_write_config(run->now->api, NULL, &run->now->admin_conf); /* for other nodes and for
+									  the user */
 	kube_set_patience(run->now->api, run->opt.patience_ms, run->stop);
 	return 0;
 }
@@ -169,12 +175,12 @@ static int check_endpoint(const struct run *run, struct err *err)
 	int port;
 
 	kube_server(run->now->api, &host, &port);
-	if (port == run->inv->endpoint_port &&
-	    (!strcasecmp(host, run->inv->endpoint_host) || address_same(host, run->inv->endpoint_host)))
+	if (port == run->inv->endpoint_port && (!strcasecmp(host, run->inv->endpoint_host) ||
+						address_same(host, run->inv->endpoint_host)))
 		return 0;
 	return err_set(err, ERR_CONFIG,
-		       "%s belongs to the cluster at '%s:%d', but the endpoint in %s is '%s'; "
-		       "the endpoint of a running cluster cannot change",
+		       "%s belongs to the cluster at '%s:%d', but the endpoint in %s is '%s'; the "
+		       "endpoint of a running cluster cannot change",
 		       run->now->seed->inv->name, host, port, run->inv->path, run->inv->endpoint);
 }
 
@@ -198,9 +204,9 @@ static int wait_for_api(struct run *run, struct err *err)
 		err_clear(&why);
 		if (cluster_read_members(run, &why) == 0) {
 			if (run->now->direct)
-				run_warn(&run->all, "the API does not answer on %s; "
-					"connecting to %s directly",
-					  run->inv->endpoint, run->now->seed->inv->name);
+				run_warn(&run->all,
+					 "the API does not answer on %s; connecting to %s directly",
+					 run->inv->endpoint, run->now->seed->inv->name);
 			return 0;
 		}
 		run->now->direct = !run->now->direct;
@@ -213,11 +219,13 @@ static int wait_for_api(struct run *run, struct err *err)
 	}
 	if (cluster_need_quorum(run, err) < 0) {
 		err_clear(&why);
-		return err_wrap(err, "%s has a cluster, but its API does not answer", run->now->seed->inv->name);
+		return err_wrap(err, "%s has a cluster, but its API does not answer",
+				run->now->seed->inv->name);
 	}
 	*err = why;
-	err_wrap(err, "%s has a cluster, but its API answers neither on %s nor on the node "
-		"itself; check 'journalctl -u kubelet' on the node",
+	err_wrap(err,
+		 "%s has a cluster, but its API answers neither on %s nor on the node itself; "
+		 "check 'journalctl -u kubelet' on the node",
 		 run->now->seed->inv->name, run->inv->endpoint);
 	return node_explain(run->now->seed, err);
 }
@@ -271,8 +279,10 @@ static void warn_of_strangers(struct run *run)
 		const struct kube_node *k = &run->now->members.v[i];
 
 		if (k->control_plane && !inventory_node(run->inv, k->name))
-			run_warn(&run->all, "%s is a control-plane node of the cluster, but not in %s; "
-				"add it there; to take it out of the cluster, run 'hactl remove %s' afterwards",
+			run_warn(&run->all,
+				 "%s is a control-plane node of the cluster, but not in %s; add it "
+				 "there; to take it out of the cluster, run 'hactl remove %s' "
+				 "afterwards",
 				 k->name, run->inv->path, k->name);
 	}
 }
@@ -281,7 +291,8 @@ static void warn_of_strangers(struct run *run)
 static bool check_role(const struct node *n, const struct kube_node *k)
 {
 	const struct facts *f = &n->facts;
-	bool worker = !k->control_plane && f->has_kubelet_conf && !f->has_apiserver_manifest && !f->interrupted;
+	bool worker = !k->control_plane && f->has_kubelet_conf && !f->has_apiserver_manifest &&
+		      !f->interrupted;
 
 	if (n->inv->control_plane ? !worker : !k->control_plane)
 		return true;
@@ -362,7 +373,11 @@ static int look_for_cluster(struct node *all, struct err *err)
 
 int cluster_find(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "cluster", .doing = "looking for the cluster", .check = look_for_cluster };
+	static const struct step step = {
+		.name = "cluster",
+		.doing = "looking for the cluster",
+		.check = look_for_cluster,
+	};
 
 	run_phase(r, "cluster");
 	return run_step(&r->all, &step, err);
@@ -375,14 +390,19 @@ static int look_need_cluster(struct node *all, struct err *err)
 	if (c->api)
 		return 0;
 	if (!c->certain)
-		return err_set(err, ERR_CONNECT, "no cluster found on the nodes that could be "
-			"reached; it may be on the others");
+		return err_set(err, ERR_CONNECT,
+			       "no cluster found on the nodes that could be reached; it may be on "
+			       "the others");
 	return err_set(err, ERR_FAILED, "there is no cluster to join; create it with 'hactl init'");
 }
 
 int cluster_need(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "need-cluster", .doing = "looking for the cluster", .check = look_need_cluster };
+	static const struct step step = {
+		.name = "need-cluster",
+		.doing = "looking for the cluster",
+		.check = look_need_cluster,
+	};
 
 	return run_step(&r->all, &step, err);
 }
@@ -391,7 +411,8 @@ int cluster_open(struct run *r, struct err *err)
 {
 	int rc = node_connect_all(r, err);
 
-	if (rc < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || cluster_find(r, err) < 0)
+	if (rc < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
+	    cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
 }
@@ -414,7 +435,9 @@ int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, s
 {
 	int rc = kube_config_map(r->now->api, "kubelet-config", "kubelet", out, err);
 
-	return rc || !version ? rc : kube_config_map(r->now->api, releases_get(version)->kubelet_config, "kubelet", out, err);
+	return rc || !version ? rc :
+				kube_config_map(r->now->api, releases_get(version)->kubelet_config,
+						"kubelet", out, err);
 }
 
 /* ---- memory ---- */

@@ -19,19 +19,19 @@ struct cluster_file {
 #define CLUSTER_MAX_PKI 16
 
 struct cluster {
-	struct node *seed;   /* control-plane node that has the cluster, or will create it */
-	bool certain;        /* it is certain whether there is a cluster */
-	struct kube *api;    /* NULL until there is a cluster */
-	bool direct;         /* api uses the seed's own address, because the endpoint does not answer */
+	struct node *seed; /* control-plane node that has the cluster, or will create it */
+	bool certain;      /* it is certain whether there is a cluster */
+	struct kube *api;  /* NULL until there is a cluster */
+	bool direct; /* api uses the seed's own address, because the endpoint does not answer */
 	struct kube_nodes members; /* as last listed */
-	int64_t members_ms;  /* when that was; 0 to list them again */
-	struct strs strangers; /* addresses of control-plane nodes that are not in hactl.yaml */
+	int64_t members_ms;        /* when that was; 0 to list them again */
+	struct strs strangers;     /* addresses of control-plane nodes that are not in hactl.yaml */
 	struct buf admin_conf;
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;
-	char token[24];      /* this run's bootstrap token; empty if there is none */
-	bool token_used;     /* a running kubeadm still needs it */
+	char token[24];  /* this run's bootstrap token; empty if there is none */
+	bool token_used; /* a running kubeadm still needs it */
 	struct problem *problems;
 	size_t nproblems;
 };
@@ -52,16 +52,20 @@ int cluster_open(struct run *r, struct err *err);
  * takes seconds, so it only runs if a node will join, or always. */
 int cluster_preflight(struct run *r, bool always, struct err *err);
 
-/* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the node lacks. */
-int cluster_try_options(struct node *n, const char *version, const char *repository, const struct strs *options,
-			struct strs *errors, struct err *err) MUST_CHECK;
+/* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the
+ * node lacks. */
+int cluster_try_options(struct node *n, const char *version, const char *repository,
+			const struct strs *options, struct strs *errors, struct err *err)
+	MUST_CHECK;
 
-/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the cluster. */
+/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the cluster.
+ */
 void cluster_check_identity(const struct node *n);
 /* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
 void cluster_check_stale_keepalived(const struct node *n);
 
-/* Returns why a new kubelet could not use this node's containerd, "without-cri" or "cgroupfs", or NULL. */
+/* Returns why a new kubelet could not use this node's containerd, "without-cri" or "cgroupfs", or
+ * NULL. */
 const char *cluster_containerd_fault(const struct node *n);
 
 /* Returns the SELinux boolean that the node's keepalived or HAProxy lacks, or NULL. */
@@ -84,9 +88,10 @@ void cluster_end_direct(struct run *r);
 
 /* Sets now->documents to kubeadm's configuration in the cluster, or to NULL if it has none. */
 int cluster_read_documents(struct run *r, struct err *err) MUST_CHECK;
-/* Appends the KubeletConfiguration that kubeadm writes to all nodes. Returns 1, or 0 if there is none. version is the
- * cluster's: the ConfigMap's name may contain it; may be NULL. */
-int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, struct err *err) MUST_CHECK;
+/* Appends the KubeletConfiguration that kubeadm writes to all nodes. Returns 1, or 0 if there is
+ * none. version is the cluster's: the ConfigMap's name may contain it; may be NULL. */
+int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, struct err *err)
+	MUST_CHECK;
 
 /* Lists the cluster's nodes, unless that has just been done. */
 int cluster_read_members(struct run *r, struct err *err) MUST_CHECK;

@@ -35,7 +35,8 @@ int etcd_read_keys(struct node *n, struct etcd_keys *out, struct err *err)
 	rc = remote_get(n->remote, paths, 3, texts, found, MAX_PEM, err);
 	*out = (struct etcd_keys){ texts[0], texts[1], texts[2] };
 	if (rc == 0 && (!found[0] || !found[1] || !found[2]))
-		rc = err_set(err, ERR_FAILED, "'%s' does not exist", found[0] ? found[1] ? key : cert : ca);
+		rc = err_set(err, ERR_FAILED, "'%s' does not exist",
+			     found[0] ? found[1] ? key : cert : ca);
 	return rc;
 }
 
@@ -162,8 +163,8 @@ int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 		return 0;
 	}
 	if (!why.msg)
-		return err_set(err, ERR_CONNECT, "no etcd member found on the nodes that could "
-			"be reached");
+		return err_set(err, ERR_CONNECT,
+			       "no etcd member found on the nodes that could be reached");
 	*err = why;
 	return -1;
 }
@@ -191,7 +192,8 @@ static bool is_at(const char *url, const char *address)
 
 const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e, const struct node *n)
 {
-	const char *address = n->address ? n->address : n->inv->address; /* a dead node's name is not resolved */
+	const char *address = n->address ? n->address : n->inv->address; /* a dead node's name is
+									    not resolved */
 
 	for (size_t i = 0; i < e->members.n; i++)
 		if (is_at(e->members.v[i].peer_url, address))
@@ -252,8 +254,8 @@ int cluster_remove_member(struct run *run, uint64_t id, struct err *err)
 		return 0;
 	}
 	if (!why.msg)
-		return err_set(err, ERR_CONNECT, "no etcd member found on the nodes that could "
-			"be reached");
+		return err_set(err, ERR_CONNECT,
+			       "no etcd member found on the nodes that could be reached");
 	*err = why;
 	return -1;
 }
@@ -270,8 +272,8 @@ static void list_missing(struct run *run, const struct cluster_etcd *e, struct b
 		for (size_t j = 0; j < run->n; j++)
 			if (cluster_etcd_member(e, &run->nodes[j]) == m)
 				name = run->nodes[j].name;
-		buf_printf(out, "%s%s%s", out->len ? ", " : "", name, *m->name ? "" : " (added, "
-			"but never started)");
+		buf_printf(out, "%s%s%s", out->len ? ", " : "", name,
+			   *m->name ? "" : " (added, but never started)");
 	}
 }
 
@@ -281,12 +283,14 @@ int cluster_need_quorum(struct run *run, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 	auto_buf struct buf missing = BUF_INIT;
 
-	if (run->kubeadm.external_etcd || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running || ha_survives_now(e.voting, e.answering) >= 0)
+	if (run->kubeadm.external_etcd || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+	    ha_survives_now(e.voting, e.answering) >= 0)
 		return 0;
 	list_missing(run, &e, &missing);
-	return err_set(err, ERR_QUORUM, "etcd has no quorum: %d of %d members are running, %d "
-		"are needed; stopped: %s; start these nodes, or run 'hactl etcd restore' if they "
-		"are lost for good",
+	return err_set(err, ERR_QUORUM,
+		       "etcd has no quorum: %d of %d members are running, %d are needed; stopped: "
+		       "%s; start these nodes, or run 'hactl etcd restore' if they are lost for "
+		       "good",
 		       e.answering, e.voting, ha_majority(e.voting), buf_str(&missing));
 }
 
@@ -307,9 +311,9 @@ static int look_for_room(struct run *run, struct err *err)
 	}
 	if (state.leader)
 		return ha_can_add_member(voting, started, err);
-	return err_set(err, ERR_QUORUM, "etcd has no leader: a new member was added but is not "
-		"running, and no other can join until it does; start its node, then run hactl "
-		"again");
+	return err_set(err, ERR_QUORUM,
+		       "etcd has no leader: a new member was added but is not running, and no "
+		       "other can join until it does; start its node, then run hactl again");
 }
 
 int cluster_need_leader(struct run *run, struct err *err)
@@ -347,7 +351,11 @@ static int look_quorum(struct node *all, struct err *err)
 
 int cluster_check_quorum(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "quorum", .doing = "checking etcd's quorum", .check = look_quorum };
+	static const struct step step = {
+		.name = "quorum",
+		.doing = "checking etcd's quorum",
+		.check = look_quorum,
+	};
 
 	return run_step(&r->all, &step, err);
 }

@@ -20,12 +20,12 @@ int etcd_read_keys(struct node *n, struct etcd_keys *out, struct err *err) MUST_
 /* Asks the node's own member: through the session, or directly if the node's sshd does not forward
  * ports. Returns the connection that worked, for more requests. */
 struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t deadline_ms,
-		      struct etcd_state *state, struct etcd_members *members,
-		      struct err *err) MUST_CHECK;
+		      struct etcd_state *state, struct etcd_members *members, struct err *err)
+	MUST_CHECK;
 
 /* Does the same with the keys from the node, for requests that a stopped run ends. */
-struct kube *cluster_open_member(struct node *n, struct etcd_state *state,
-				 struct err *err) MUST_CHECK;
+struct kube *cluster_open_member(struct node *n, struct etcd_state *state, struct err *err)
+	MUST_CHECK;
 
 /* The state of etcd: voting members, how many of them answer, and how many of these know a leader
  * (running). members has the same for each one: answers, and runs if it also votes and knows a
@@ -34,7 +34,7 @@ struct cluster_etcd {
 	struct etcd_members members; /* from a member with a leader, if possible */
 	uint64_t leader;             /* 0 if there is none */
 	int voting, running, answering;
-	bool split;                  /* a node's member is in another etcd cluster */
+	bool split; /* a node's member is in another etcd cluster */
 	struct etcd_state *answers;
 	size_t nanswers;
 };
@@ -49,7 +49,8 @@ void cluster_etcd_release(struct cluster_etcd *e);
 /* Returns the node's member, by its announced address or else by name. NULL if there is none. */
 const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, const struct node *n);
 /* Finds it by address only, because another machine may have the same name. */
-const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e, const struct node *n);
+const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e,
+						 const struct node *n);
 
 /* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible. */
 struct node *cluster_choose_member(struct run *r, struct err *err) MUST_CHECK;

@@ -54,7 +54,8 @@ size_t net_ports(const struct node *from, const struct node *to, int ports[NET_P
 	if (from->inv->control_plane)
 		ports[n++] = KUBELET_PORT;
 	/* the VIP leads to this port on its holder */
-	if (to->inv->control_plane && run_has_haproxy(from->run) && from->run->inv->endpoint_port != k->bind_port)
+	if (to->inv->control_plane && run_has_haproxy(from->run) &&
+	    from->run->inv->endpoint_port != k->bind_port)
 		ports[n++] = from->run->inv->endpoint_port;
 	return n;
 }
@@ -92,7 +93,8 @@ static void list_targets(const struct node *n, struct strs *out)
 
 	for (size_t i = 0; i < run->n; i++) {
 		int ports[NET_PORTS];
-		size_t count = node_is_seen(&run->nodes[i]) ? net_ports(n, &run->nodes[i], ports) : 0;
+		size_t count = node_is_seen(&run->nodes[i]) ? net_ports(n, &run->nodes[i], ports) :
+							      0;
 
 		for (size_t p = 0; p < count; p++)
 			strs_printf(out, "%s/%d", run->nodes[i].address, ports[p]);
@@ -148,7 +150,8 @@ static void parse_line(struct net_test *p, const char *key, const char *value)
 		set_why(p, value);
 	else if (!strcmp(key, "net_end"))
 		set_why(p, NULL);
-	else if (!strcmp(key, "disk") && sscanf(value, "%d %lf %lf", &p->writes, &p->write_ms, &p->write_p99_ms) != 3)
+	else if (!strcmp(key, "disk") &&
+		 sscanf(value, "%d %lf %lf", &p->writes, &p->write_ms, &p->write_p99_ms) != 3)
 		p->writes = 0;
 }
 
@@ -192,14 +195,26 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 	list_peers(n, &peers);
 	snprintf(seconds, sizeof(seconds), "%d.%d", a->window_ms / 1000, a->window_ms % 1000 / 100);
 	const struct facts_addr *own = facts_addr(&n->facts, n->address);
-	auto_free char *port_list = strs_join(&ports, ","), *target_list = strs_join(&targets, ","), *peer_list = strs_join(&peers, ",");
+	auto_free char *port_list = strs_join(&ports, ","), *target_list = strs_join(&targets, ","),
+		       *peer_list = strs_join(&peers, ",");
 	const struct remote_var vars[] = {
-		{ "perl", tmpl_text("netprobe.pl") }, { "python", tmpl_text("netprobe.py") }, { "seconds", seconds },
-		{ "own", n->address }, { "interface", own ? own->interface : "" }, { "ports", port_list },
-		{ "targets", target_list }, { "peers", peer_list }, { "word", a->word },
-		{ "etcd", net_tests_disk(n) && !n->net ? n->run->kubeadm.etcd_dir : "" }, { NULL, NULL },
+		{ "perl", tmpl_text("netprobe.pl") },
+		{ "python", tmpl_text("netprobe.py") },
+		{ "seconds", seconds },
+		{ "own", n->address },
+		{ "interface", own ? own->interface : "" },
+		{ "ports", port_list },
+		{ "targets", target_list },
+		{ "peers", peer_list },
+		{ "word", a->word },
+		{ "etcd", net_tests_disk(n) && !n->net ? n->run->kubeadm.etcd_dir : "" },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("probe.sh"), .vars = vars, .timeout_ms = a->window_ms + SLACK_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("probe.sh"),
+		.vars = vars,
+		.timeout_ms = a->window_ms + SLACK_MS,
+	};
 
 	return remote_check(n->remote, &cmd, &res, err) < 0 ? NULL : net_parse(buf_str(&res.out));
 }
@@ -245,7 +260,9 @@ static void try_all(struct run *run, const char *word, int window_ms)
 	struct attempt *all = MUST(calloc(run->n + 1, sizeof(*all)));
 
 	for (size_t i = 0; i < run->n; i++) {
-		all[i] = (struct attempt){ .node = &run->nodes[i], .word = word, .window_ms = window_ms };
+		all[i] = (struct attempt){ .node = &run->nodes[i],
+					   .word = word,
+					   .window_ms = window_ms };
 		if (node_is_seen(&run->nodes[i]))
 			start(&all[i]);
 	}

@@ -15,7 +15,10 @@
 
 static enum net_result result_of(const char *word)
 {
-	return !strcmp(word, "ok") ? NET_OPEN : !strcmp(word, "refused") ? NET_REFUSED : !strcmp(word, "timeout") ? NET_SILENT : NET_ERROR;
+	return !strcmp(word, "ok")      ? NET_OPEN :
+	       !strcmp(word, "refused") ? NET_REFUSED :
+	       !strcmp(word, "timeout") ? NET_SILENT :
+					  NET_ERROR;
 }
 
 static enum net_result opened(const struct net_test *p, const char *address, int port)
@@ -59,8 +62,9 @@ enum net_result net_port(const struct node *from, const struct node *to, int por
 
 enum net_result net_vrrp(const struct node *from, const struct node *to)
 {
-	if (from == to || !from->inv->control_plane || !to->inv->control_plane || !run_has_vip(from->run) || !made(from) ||
-	    !made(to) || !from->net->speaks_vrrp || !to->net->speaks_vrrp)
+	if (from == to || !from->inv->control_plane || !to->inv->control_plane ||
+	    !run_has_vip(from->run) || !made(from) || !made(to) || !from->net->speaks_vrrp ||
+	    !to->net->speaks_vrrp)
 		return NET_NOT_MADE;
 	for (size_t i = 0; i < to->net->heard.n; i++)
 		if (address_same(to->net->heard.v[i], from->address))
@@ -72,15 +76,17 @@ static enum net_result endpoint_result(const struct node *from)
 {
 	const struct inventory *inv = from->run->inv;
 
-	return made(from) ? opened(from->net, inv->vip.address ? inv->vip.address : inv->endpoint_host, inv->endpoint_port) : NET_NOT_MADE;
+	return made(from) ?
+		       opened(from->net, inv->vip.address ? inv->vip.address : inv->endpoint_host,
+			      inv->endpoint_port) :
+		       NET_NOT_MADE;
 }
 
 /* ---- ports ---- */
 
 static const char *word_of(enum net_result r)
 {
-	return r == NET_REFUSED ? "rejected" : r == NET_SILENT ? "no answer" : "no "
-		"route";
+	return r == NET_REFUSED ? "rejected" : r == NET_SILENT ? "no answer" : "no route";
 }
 
 /* Returns the nodes whose connections to a port of `to` failed in this way. The caller frees it. */
@@ -115,7 +121,8 @@ static void judge_port(struct run *run, const struct node *to, int port)
 
 static void judge_ports(struct run *run)
 {
-	const int ports[NET_PORTS] = { run->kubeadm.bind_port, 2379, 2380, 10250, run->inv->endpoint_port };
+	const int ports[NET_PORTS] = { run->kubeadm.bind_port, 2379, 2380, 10250,
+				       run->inv->endpoint_port };
 
 	size_t n = NET_PORTS - (run->inv->endpoint_port == run->kubeadm.bind_port);
 
@@ -153,7 +160,8 @@ static bool is_ours(const struct run *run, const char *address)
 	for (size_t i = 0; i < run->n; i++) {
 		const struct node *n = &run->nodes[i];
 
-		if ((n->address && address_same(n->address, address)) || (node_is_seen(n) && facts_addr(&n->facts, address)))
+		if ((n->address && address_same(n->address, address)) ||
+		    (node_is_seen(n) && facts_addr(&n->facts, address)))
 			return true;
 	}
 	return false;
@@ -166,7 +174,8 @@ static void note_ids(const struct run *run, bool used[256])
 		for (size_t v = 0; run->nodes[i].net && v < run->nodes[i].net->vrrp.n; v++) {
 			int id;
 
-			if (sscanf(run->nodes[i].net->vrrp.v[v], "%*s %d", &id) == 1 && id > 0 && id < 256)
+			if (sscanf(run->nodes[i].net->vrrp.v[v], "%*s %d", &id) == 1 && id > 0 &&
+			    id < 256)
 				used[id] = true;
 		}
 }
@@ -194,7 +203,8 @@ static void judge_router_id(struct run *run)
 			int id = 0;
 
 			if (sscanf(run->nodes[i].net->vrrp.v[v], "%63s %d", from, &id) != 2 ||
-			    id != run->inv->vip.virtual_router_id || is_ours(run, from) || strs_has(&told, from))
+			    id != run->inv->vip.virtual_router_id || is_ours(run, from) ||
+			    strs_has(&told, from))
 				continue;
 			strs_add(&told, from);
 			PROBLEM(&run->nodes[i], "router-id-in-use",
@@ -240,9 +250,10 @@ static void judge_disk(struct node *n)
 			"put %s on a separate disk, preferably an SSD",
 			p->write_p99_ms, n->run->kubeadm.etcd_dir);
 	else if (p->write_p99_ms > SLOW_WRITE_MS)
-		run_warn(n, "etcd's disk is slow: 1%% of writes take "
-			"%.0f ms or more; etcd needs less than %d ms (median %.1f ms, %d writes)",
-			  p->write_p99_ms, SLOW_WRITE_MS, p->write_ms, p->writes);
+		run_warn(n,
+			 "etcd's disk is slow: 1%% of writes take %.0f ms or more; etcd needs less "
+			 "than %d ms (median %.1f ms, %d writes)",
+			 p->write_p99_ms, SLOW_WRITE_MS, p->write_ms, p->writes);
 }
 
 static void judge_missing(struct node *n)
@@ -250,14 +261,11 @@ static void judge_missing(struct node *n)
 	if (!n->net)
 		return;
 	if (n->net->why_not)
-		run_warn(n, "cannot test the network to and from this "
-			"node: %s", n->net->why_not);
+		run_warn(n, "cannot test the network to and from this node: %s", n->net->why_not);
 	else if (!n->net->speaks_vrrp && n->inv->control_plane && run_has_vip(n->run))
-		run_warn(n, "cannot test VRRP (IP protocol 112): no "
-			"permission to open a socket");
+		run_warn(n, "cannot test VRRP (IP protocol 112): no permission to open a socket");
 	if (net_tests_disk(n) && !n->net->writes)
-		run_warn(n, "cannot measure the speed of etcd's disk: "
-			"writes timed out");
+		run_warn(n, "cannot measure the speed of etcd's disk: writes timed out");
 }
 
 void net_judge(struct run *run)

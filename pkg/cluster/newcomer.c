@@ -68,7 +68,11 @@ static const char *other_name(const struct node *n)
 static void check_remains(struct node *n)
 {
 	const char *what = remains_of(n);
-	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ? "FileAvailable" : "DirAvailable", what) : NULL;
+	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
+								  "FileAvailable" :
+								  "DirAvailable",
+							  what) :
+				       NULL;
 
 	if (!what || newcomer_ignores(n->run, check))
 		return;
@@ -84,8 +88,8 @@ static void check_remains(struct node *n)
 			what);
 }
 
-/* After a power cut, the only API server may have no manifest. Only 'hactl upgrade' restores it. Returns whether the
- * node is in such a cluster. */
+/* After a power cut, the only API server may have no manifest. Only 'hactl upgrade' restores it.
+ * Returns whether the node is in such a cluster. */
 static bool check_upgrade(struct node *n)
 {
 	const struct run *r = n->run;
@@ -94,7 +98,8 @@ static bool check_upgrade(struct node *n)
 	if (r->now->api || !n->facts.has_kubelet_conf)
 		return false;
 	for (size_t i = 0; i < r->n && !half; i++)
-		if (r->nodes[i].remote && r->nodes[i].facts.has_kubelet_conf && *r->nodes[i].facts.upgrading)
+		if (r->nodes[i].remote && r->nodes[i].facts.has_kubelet_conf &&
+		    *r->nodes[i].facts.upgrading)
 			half = &r->nodes[i];
 	if (half == n) {
 		const char *version = facts_upgrading_to(&n->facts);
@@ -113,8 +118,8 @@ static void check_address(struct node *n)
 	if (!facts_addr(&n->facts, n->address))
 		PROBLEM(n, "address-not-on-node",
 			"no network interface has the address %s\n"
-			"use the node's own address in hactl.yaml, and set sshAddress if SSH "
-			"needs another one",
+			"use the node's own address in hactl.yaml, and set sshAddress if SSH needs "
+			"another one",
 			n->address);
 }
 
@@ -150,8 +155,10 @@ static void check_endpoint(struct node *n)
 const char *cluster_containerd_fault(const struct node *n)
 {
 	const struct kubeadm_facts *k = &n->run->kubeadm;
-	const char *socket = k->cri_socket ? k->cri_socket : n->facts.cri_socket, *fault = n->facts.containerd;
-	bool fits = !strcmp(fault, "cgroupfs") && (k->cgroupfs || !releases_get(n->facts.kubeadm_text)->systemd_cgroups);
+	const char *socket = k->cri_socket ? k->cri_socket : n->facts.cri_socket,
+		   *fault = n->facts.containerd;
+	bool fits = !strcmp(fault, "cgroupfs") &&
+		    (k->cgroupfs || !releases_get(n->facts.kubeadm_text)->systemd_cgroups);
 
 	return *fault && !fits && socket && strstr(socket, "containerd") ? fault : NULL;
 }
@@ -172,33 +179,41 @@ static void check_runtime(struct node *n)
 			n->facts.cri_socket, n->facts.cri_others);
 	else if (fault && !strcmp(fault, "without-cri"))
 		PROBLEM(n, "containerd-without-cri",
-			"containerd does not work for Kubernetes: its plugin 'cri' is disabled\n"
-			BY_INSTALL "remove 'cri' from disabled_plugins in /etc/containerd/config.toml, "
-			"and restart containerd");
+			"containerd does not work for Kubernetes: its plugin 'cri' is "
+			"disabled\n" BY_INSTALL "remove 'cri' from disabled_plugins in "
+			"/etc/containerd/config.toml, and restart "
+			"containerd");
 	else if (fault)
 		PROBLEM(n, "containerd-cgroupfs",
-			"containerd does not use systemd's control groups, but the kubelet will\n"
-			BY_INSTALL "set 'SystemdCgroup = true' for runc in "
+			"containerd does not use systemd's control groups, but the kubelet "
+			"will\n" BY_INSTALL "set 'SystemdCgroup = true' for runc in "
 			"/etc/containerd/config.toml, and restart containerd");
 }
 
-/* Network plugins run with the runtime's environment, and call the API at the first address of the services. */
+/* Network plugins run with the runtime's environment, and call the API at the first address of the
+ * services. */
 static void check_runtime_proxy(const struct node *n)
 {
 	const char *services = n->run->kubeadm.service_subnet;
-	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))), *list = MUST(strdup(n->facts.runtime_no_proxy));
+	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))),
+		       *list = MUST(strdup(n->facts.runtime_no_proxy));
 
 	for (char *rest = list, *prefix; (prefix = strsep(&rest, ","));) {
 		const char *address = strsep(&prefix, "/");
 
-		if (!strcmp(address, "*") || address_same_subnet(address, first, prefix ? atoi(prefix) : 31))
+		if (!strcmp(address, "*") ||
+		    address_same_subnet(address, first, prefix ? atoi(prefix) : 31))
 			return;
 	}
 	if (*n->facts.runtime_no_proxy)
-		run_warn(n, "network plugins would call the API through the container runtime's proxy; add %s to its NO_PROXY", services);
+		run_warn(n,
+			 "network plugins would call the API through the container runtime's "
+			 "proxy; add %s to its NO_PROXY",
+			 services);
 }
 
-/* Both kubeadm and the kubelet refuse cgroup v1. A node that is not in a cluster has no kubelet's configuration yet. */
+/* Both kubeadm and the kubelet refuse cgroup v1. A node that is not in a cluster has no kubelet's
+ * configuration yet. */
 void newcomer_check_cgroups(struct node *n, const char *release)
 {
 	bool accepts = newcomer_ignores(n->run, "SystemVerification") &&
@@ -207,19 +222,23 @@ void newcomer_check_cgroups(struct node *n, const char *release)
 	if (*n->facts.cgroup_v1 && releases_get(release)->needs_cgroup_v2 && !accepts)
 		PROBLEM(n, "old-cgroups",
 			"the node uses cgroup v1, and Kubernetes %s needs cgroup v2\n"
-			"switch the node to cgroup v2; or set 'failCgroupV1: false' in the kubelet's configuration, "
-			"and add SystemVerification to kubeadm.ignorePreflightErrors in hactl.yaml", release);
+			"switch the node to cgroup v2; or set 'failCgroupV1: false' in the "
+			"kubelet's configuration, and add SystemVerification to "
+			"kubeadm.ignorePreflightErrors in hactl.yaml",
+			release);
 }
 
 /* kubeadm joins such a node, although Kubernetes does not support it. */
 static void check_release(struct node *n)
 {
 	const struct cluster *now = n->run->now;
-	const char *cluster = now->api ? now->seed->facts.control_plane : NULL, *kubelet = n->facts.kubelet;
+	const char *cluster = now->api ? now->seed->facts.control_plane : NULL,
+		   *kubelet = n->facts.kubelet;
 	auto_err struct err ignored = ERR_INIT;
 	char next[32];
 
-	if (cluster && !releases_same_minor(cluster, kubelet) && releases_next(cluster, kubelet, next, &ignored) > 0 &&
+	if (cluster && !releases_same_minor(cluster, kubelet) &&
+	    releases_next(cluster, kubelet, next, &ignored) > 0 &&
 	    !newcomer_ignores(n->run, "KubeletVersion"))
 		PROBLEM(n, "kubelet-newer",
 			"kubelet %s is newer than the cluster's control plane, %s\n"
@@ -233,14 +252,17 @@ static void check_forwarding(struct node *n)
 	bool six = strchr(n->address, ':'), installs = n->run->opt.install && n->run->dry_run;
 	const char *off = n->facts.forwarding_off;
 
-	if (six && strstr(off, "ipv6") && !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv6-conf-default-forwarding"))
+	if (six && strstr(off, "ipv6") &&
+	    !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv6-conf-default-forwarding"))
 		PROBLEM(n, "forwarding-off",
 			"IPv6 forwarding is off\n"
-			"run 'sysctl -w net.ipv6.conf.all.forwarding=1', and add the setting to /etc/sysctl.d");
-	if (!six && strstr(off, "ipv4") && !installs && !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv4-ip_forward"))
+			"run 'sysctl -w net.ipv6.conf.all.forwarding=1', and add the setting to "
+			"/etc/sysctl.d");
+	if (!six && strstr(off, "ipv4") && !installs &&
+	    !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv4-ip_forward"))
 		PROBLEM(n, "ip-forward-off",
-			"IPv4 forwarding is off\n"
-			BY_INSTALL "'sysctl -w net.ipv4.ip_forward=1', and add the setting to /etc/sysctl.d");
+			"IPv4 forwarding is off\n" BY_INSTALL
+			"'sysctl -w net.ipv4.ip_forward=1', and add the setting to /etc/sysctl.d");
 }
 
 void newcomer_check(struct node *n)

@@ -1,4 +1,5 @@
-/* Tries the kubeadm file on a node before the node changes: its options, and the files that it names. */
+/* Tries the kubeadm file on a node before the node changes: its options, and the files that it
+ * names. */
 #define _GNU_SOURCE
 #include <ctype.h>
 #include <fnmatch.h>
@@ -12,7 +13,8 @@
 
 #define TRY_MS 90000
 
-static int read_lines(struct node *n, const struct remote_cmd *cmd, struct strs *lines, struct err *err)
+static int read_lines(struct node *n, const struct remote_cmd *cmd, struct strs *lines,
+		      struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
@@ -24,12 +26,19 @@ static int read_lines(struct node *n, const struct remote_cmd *cmd, struct strs 
 	return 0;
 }
 
-int cluster_try_options(struct node *n, const char *version, const char *repository, const struct strs *options,
-			struct strs *errors, struct err *err)
+int cluster_try_options(struct node *n, const char *version, const char *repository,
+			const struct strs *options, struct strs *errors, struct err *err)
 {
 	auto_free char *lines = strs_join(options, "\n");
-	const struct remote_var vars[] = { { "version", version }, { "repository", repository }, { "options", lines }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("components-try.sh"), .vars = vars, .timeout_ms = TRY_MS };
+	const struct remote_var vars[] = { { "version", version },
+					   { "repository", repository },
+					   { "options", lines },
+					   { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("components-try.sh"),
+		.vars = vars,
+		.timeout_ms = TRY_MS,
+	};
 
 	return options->n ? read_lines(n, &cmd, errors, err) : 0;
 }
@@ -37,9 +46,11 @@ int cluster_try_options(struct node *n, const char *version, const char *reposit
 static const char *version_for(const struct node *n)
 {
 	const struct run *r = n->run;
-	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version : r->kubeadm.kubernetes_version;
+	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
+							  r->kubeadm.kubernetes_version;
 
-	return wanted && isdigit((unsigned char)wanted[*wanted == 'v']) ? wanted : n->facts.kubeadm_text;
+	return wanted && isdigit((unsigned char)wanted[*wanted == 'v']) ? wanted :
+									  n->facts.kubeadm_text;
 }
 
 /* Nodes that join take only the kubelet's options from the file, and the rest from the cluster. */
@@ -56,19 +67,25 @@ static int find_refused(struct node *n, struct strs *refused, struct err *err)
 		kubeadm_list_kubelet_gates(r->documents, &options);
 	}
 	kubeadm_list_kubelet_options(r->documents, &options);
-	return refused->n ? 0 : cluster_try_options(n, version_for(n), r->kubeadm.image_repository, &options, refused, err);
+	return refused->n ? 0 :
+			    cluster_try_options(n, version_for(n), r->kubeadm.image_repository,
+						&options, refused, err);
 }
 
 /* Returns true if kubeadm.files has it, or if hactl or kubeadm creates it. */
 static bool will_exist(const struct run *r, const char *path)
 {
-	auto_free char *local = r->inv->kubeadm.files ? buf_text("%s%s", r->inv->kubeadm.files, path) : NULL;
+	auto_free char *local = r->inv->kubeadm.files ?
+					buf_text("%s%s", r->inv->kubeadm.files, path) :
+					NULL;
 	const char *const dirs[] = { "/etc/kubernetes", r->kubeadm.certificates_dir };
-	const char *const created[] = { "", "/", "/etcd", "/etcd/", "/*.conf", "/*.crt", "/*.key", "/*.pub", NULL };
+	const char *const created[] = { "",       "/",      "/etcd",  "/etcd/", "/*.conf",
+					"/*.crt", "/*.key", "/*.pub", NULL };
 
 	for (size_t i = 0; i < 2; i++)
 		for (const char *const *pattern = created; *pattern; pattern++)
-			if (!strncmp(path, dirs[i], strlen(dirs[i])) && !fnmatch(*pattern, path + strlen(dirs[i]), 0))
+			if (!strncmp(path, dirs[i], strlen(dirs[i])) &&
+			    !fnmatch(*pattern, path + strlen(dirs[i]), 0))
 				return true;
 	return local && access(local, F_OK) == 0;
 }
@@ -85,7 +102,9 @@ static int find_missing(struct node *n, struct strs *missing, struct err *err)
 			buf_printf(&paths, "%s\n", needed.v[i]);
 	const struct remote_var vars[] = { { "paths", buf_str(&paths) }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
-		.script = "printf %s \"$paths\" | while read -r path; do [ -e \"$path\" ] || echo \"$path\"; done", .vars = vars,
+		.script = "printf %s \"$paths\" | while read -r path; do [ -e \"$path\" ] || echo "
+			  "\"$path\"; done",
+		.vars = vars,
 	};
 
 	return paths.len ? read_lines(n, &cmd, missing, err) : 0;
@@ -99,18 +118,26 @@ static int look_documents(struct node *n, struct err *err)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	for (size_t i = 0; i < refused.n; i++)
-		PROBLEM(n, "option-refused", "%s\n"
-			"correct or remove it in %s", refused.v[i], n->run->inv->kubeadm.config);
+		PROBLEM(n, "option-refused",
+			"%s\n"
+			"correct or remove it in %s",
+			refused.v[i], n->run->inv->kubeadm.config);
 	for (size_t i = 0; i < missing.n; i++)
-		PROBLEM(n, "file-missing", "the control plane needs %s, which does not exist\n"
-			"copy it to the node, or add it to the directory kubeadm.files", missing.v[i]);
+		PROBLEM(n, "file-missing",
+			"the control plane needs %s, which does not exist\n"
+			"copy it to the node, or add it to the directory kubeadm.files",
+			missing.v[i]);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;
 }
 
 int newcomer_try_documents(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "documents", .doing = "trying the kubeadm file", .check = look_documents };
+	static const struct step step = {
+		.name = "documents",
+		.doing = "trying the kubeadm file",
+		.check = look_documents,
+	};
 
 	return run_step(n, &step, err);
 }

@@ -23,20 +23,26 @@ char *cluster_install_command(const struct facts *f, const char *packages)
 {
 	const char *tool = os_is(f, "debian") || os_is(f, "ubuntu") ? "apt-get install -y" :
 			   os_is(f, "suse") ? "zypper --non-interactive install" :
-			   os_is(f, "fedora") || os_is(f, "rhel") ? "dnf install -y" : NULL;
+			   os_is(f, "fedora") || os_is(f, "rhel") ? "dnf install -y" :
+								    NULL;
 
 	/* version 7 of Red Hat's family has only yum */
 	if (tool && os_is(f, "rhel") && strstr(f->os, " 7"))
 		tool = "yum install -y";
-	/* Kubernetes' repository excludes its packages from updates; dnf 4 reads 'all', and dnf 5 '*' */
+	/* Kubernetes' repository excludes its packages from updates; dnf 4 reads 'all', and dnf 5
+	 * '*' */
 	const char *excluded = !tool || !strstr(packages, "kube") ? "" :
 			       *tool == 'd' ? " --setopt='disable_excludes=all,*'" :
-			       *tool == 'y' ? " --disableexcludes=all" : "";
+			       *tool == 'y' ? " --disableexcludes=all" :
+					      "";
 
 	/* Debian has arping, which keepalived's check uses, in a package of its own */
-	const char *arping = tool && *tool == 'a' && strstr(packages, "keepalived") ? " iputils-arping" : "";
+	const char *arping = tool && *tool == 'a' && strstr(packages, "keepalived") ?
+				     " iputils-arping" :
+				     "";
 
-	return buf_text("%s%s %s%s", tool ? tool : "install the package", excluded, packages, arping);
+	return buf_text("%s%s %s%s", tool ? tool : "install the package", excluded, packages,
+			arping);
 }
 
 /* Of keepalived's check. */
@@ -45,11 +51,17 @@ static void check_tools(struct node *n)
 	const struct inventory *inv = n->run->inv;
 
 	if (!n->facts.curl)
-		run_warn(n, "curl is not installed, so the VIP stays on this node if its %s fails; install curl",
+		run_warn(n,
+			 "curl is not installed, so the VIP stays on this node if its %s fails; "
+			 "install curl",
 			 run_has_haproxy(n->run) ? "HAProxy" : "API server");
 	else if (!n->facts.arping && inv->ncontrol_plane > 1 && !strchr(inv->vip.address, ':'))
-		run_warn(n, "arping is not installed, so two nodes keep the VIP if VRRP packets between them are lost; install %s",
-			 os_is(&n->facts, "debian") || os_is(&n->facts, "ubuntu") ? "iputils-arping" : "iputils");
+		run_warn(n,
+			 "arping is not installed, so two nodes keep the VIP if VRRP packets "
+			 "between them are lost; install %s",
+			 os_is(&n->facts, "debian") || os_is(&n->facts, "ubuntu") ? "iputils-"
+										    "arping" :
+										    "iputils");
 }
 
 static void check_programs(struct node *n)
@@ -92,9 +104,12 @@ static void check_second_vip(struct node *n)
 {
 	const struct inventory *inv = n->run->inv;
 	const struct facts_addr *own = vip_neighbour(n);
-	const char *interface = inv->vip.interface ? inv->vip.interface : own ? own->interface : NULL;
+	const char *interface = inv->vip.interface ? inv->vip.interface :
+				own                ? own->interface :
+						     NULL;
 
-	if (inv->vip.second && interface && !inv->vip.second_prefix && !vip_second_neighbour(n, interface))
+	if (inv->vip.second && interface && !inv->vip.second_prefix &&
+	    !vip_second_neighbour(n, interface))
 		PROBLEM(n, "vip-second-subnet-wrong",
 			"interface '%s' has no address in the subnet of the VIP %s\n"
 			"add such an address, or give the VIP a prefix length of its own: "
@@ -118,9 +133,12 @@ static const struct node *other_network(const struct node *n, const struct facts
 	const struct run *run = n->run;
 
 	for (const struct node *other = run->nodes; other < n; other++) {
-		const struct facts_addr *a = other->inv->control_plane && node_is_seen(other) ? network_of(other) : NULL;
+		const struct facts_addr *a = other->inv->control_plane && node_is_seen(other) ?
+						     network_of(other) :
+						     NULL;
 
-		if (a && !strchr(a->address, ':') == !strchr(own->address, ':') && !address_same_subnet(a->address, own->address, own->prefix))
+		if (a && !strchr(a->address, ':') == !strchr(own->address, ':') &&
+		    !address_same_subnet(a->address, own->address, own->prefix))
 			return other;
 	}
 	return NULL;
@@ -161,7 +179,8 @@ static void check_vip(struct node *n)
 			"interface '%s' has no address in the subnet of the VIP %s\n"
 			"correct vip.interface or vip.address in hactl.yaml",
 			inv->vip.interface, inv->vip.address);
-	else if (own && !inv->vip.prefix && !address_same_subnet(own->address, inv->vip.address, own->prefix))
+	else if (own && !inv->vip.prefix &&
+		 !address_same_subnet(own->address, inv->vip.address, own->prefix))
 		PROBLEM(n, "vip-subnet-wrong",
 			"the VIP %s is not in the subnet %s/%d of interface %s\n"
 			"choose a VIP in that subnet, or give it a prefix length of its own: "
@@ -203,8 +222,8 @@ static void check_holder(struct node *n, const char *vip)
 	if (!n->run->now->api && !n->facts.keepalived_active)
 		PROBLEM(n, "vip-configured",
 			"has the VIP %s already\n"
-			"remove the address from the node's network configuration, then run "
-			"'ip addr del'",
+			"remove the address from the node's network configuration, then run 'ip "
+			"addr del'",
 			vip);
 }
 
@@ -231,8 +250,8 @@ static void check_free(struct run *run, const char *vip, bool second)
 	if (held)
 		return;
 	if (unknown && !asked)
-		run_warn(&run->all, "cannot tell whether the VIP %s is unused: a node "
-			"has no ping", vip);
+		run_warn(&run->all, "cannot tell whether the VIP %s is unused: a node has no ping",
+			 vip);
 	if (asked && !run->now->api)
 		PROBLEM(asked, "vip-in-use",
 			"the VIP %s is already in use by another machine\n"
@@ -268,27 +287,35 @@ static void check_vip_free(struct run *run)
 static void check_clone(const struct node *n, const struct node *other)
 {
 	const struct facts *a = &n->facts, *b = &other->facts;
-	bool same_uuid = *a->product_uuid && !strcmp(a->product_uuid, b->product_uuid) && !newcomer_ignores(n->run, "ProductUUID");
+	bool same_uuid = *a->product_uuid && !strcmp(a->product_uuid, b->product_uuid) &&
+			 !newcomer_ignores(n->run, "ProductUUID");
 
 	if (*a->hostname && !strcmp(a->hostname, b->hostname))
 		PROBLEM(n, "same-hostname",
 			"has the same host name as %s: '%s'\n"
-			"run 'hostnamectl set-hostname NAME' on one of them", other->name, a->hostname);
+			"run 'hostnamectl set-hostname NAME' on one of them",
+			other->name, a->hostname);
 	if (*a->machine_id && !strcmp(a->machine_id, b->machine_id))
 		PROBLEM(n, "same-machine-id",
 			"has the same machine ID as %s; one may be a clone of the other\n"
-			"run 'rm /etc/machine-id; systemd-machine-id-setup; reboot' on one of them", other->name);
+			"run 'rm /etc/machine-id; systemd-machine-id-setup; reboot' on one of them",
+			other->name);
 	if (same_uuid && a->has_kubelet_conf && b->has_kubelet_conf)
-		RISK(n, "members-share-product-uuid", "has the same product_uuid as %s; storage and cloud plugins may confuse them", other->name);
+		RISK(n, "members-share-product-uuid",
+		     "has the same product_uuid as %s; storage and cloud plugins may confuse them",
+		     other->name);
 	else if (same_uuid)
 		PROBLEM(n, "same-product-uuid",
 			"has the same product_uuid as %s; one may be a clone of the other\n"
-			"give the virtual machine a new UUID, or add ProductUUID to kubeadm.ignorePreflightErrors", other->name);
+			"give the virtual machine a new UUID, or add ProductUUID to "
+			"kubeadm.ignorePreflightErrors",
+			other->name);
 }
 
 void cluster_check_identity(const struct node *n)
 {
-	const struct kube_node *k = n->facts.has_kubelet_conf ? cluster_member(n->run, n->name) : NULL;
+	const struct kube_node *k = n->facts.has_kubelet_conf ? cluster_member(n->run, n->name) :
+								NULL;
 
 	for (const struct node *other = n->run->nodes; other < n; other++)
 		if (node_is_seen(other))
@@ -296,7 +323,8 @@ void cluster_check_identity(const struct node *n)
 	if (k && n->target && *k->internal_ip && !facts_addr(&n->facts, k->internal_ip))
 		PROBLEM(n, "address-changed",
 			"no longer has its address in the cluster, %s\n"
-			"give it that address again, or run 'hactl remove %s' and join it again", k->internal_ip, n->name);
+			"give it that address again, or run 'hactl remove %s' and join it again",
+			k->internal_ip, n->name);
 }
 
 /* Nodes get these files when they join. If one is lost, the node fails only later. */
@@ -310,7 +338,8 @@ static void check_member(struct node *n)
 	if (k && !k->control_plane) /* workers have none, whatever their role in hactl.yaml */
 		return;
 	for (size_t i = 0; i < run->pki_names.n; i++) {
-		const struct facts_file *ours = facts_pki(&run->now->seed->facts, run->pki_names.v[i]);
+		const struct facts_file *ours = facts_pki(&run->now->seed->facts,
+							  run->pki_names.v[i]);
 		const struct facts_file *its = facts_pki(&n->facts, run->pki_names.v[i]);
 
 		if (ours && (!its || strcmp(ours->sha256, its->sha256)))
@@ -318,9 +347,10 @@ static void check_member(struct node *n)
 	}
 	list = strs_join(&differ, ", ");
 	if (differ.n)
-		run_warn(n, "its certificates differ from those on %s "
-			"(%s); run 'hactl certs push %s' to copy them",
-			  run->now->seed->inv->name, list, n->name);
+		run_warn(n,
+			 "its certificates differ from those on %s (%s); run 'hactl certs push %s' "
+			 "to copy them",
+			 run->now->seed->inv->name, list, n->name);
 }
 
 void cluster_check_stale_keepalived(const struct node *n)
@@ -338,8 +368,9 @@ const char *cluster_selinux_denies(const struct node *n)
 
 	if (!n->inv->control_plane || !run_has_vip(n->run))
 		return NULL;
-	return strstr(off, "keepalived") ? "keepalived_connect_any" :
-	       run_has_haproxy(n->run) && strstr(off, "haproxy") ? "haproxy_connect_any" : NULL;
+	return strstr(off, "keepalived")                         ? "keepalived_connect_any" :
+	       run_has_haproxy(n->run) && strstr(off, "haproxy") ? "haproxy_connect_any" :
+								   NULL;
 }
 
 static void check_selinux(const struct node *n)
@@ -384,9 +415,11 @@ static void check_patience(struct run *run)
 	int given = silence ? inv->timeouts.silence_ms : inv->timeouts.kubeadm_ms;
 
 	if (given < run->kubeadm.patience_ms && given != DEFAULT_SILENCE_MS)
-		run_warn(&run->all, "timeouts.%s in %s is %d s, but kubeadm may wait for %d s "
-			"(timeouts in %s); hactl waits as long as kubeadm does",
-			 silence ? "silence" : "kubeadm", inv->path, given / 1000, run->kubeadm.patience_ms / 1000, inv->kubeadm.config);
+		run_warn(&run->all,
+			 "timeouts.%s in %s is %d s, but kubeadm may wait for %d s (timeouts in "
+			 "%s); hactl waits as long as kubeadm does",
+			 silence ? "silence" : "kubeadm", inv->path, given / 1000,
+			 run->kubeadm.patience_ms / 1000, inv->kubeadm.config);
 }
 
 static int look_preflight(struct node *all, struct err *err)
@@ -438,8 +471,16 @@ static int look_network(struct node *all, struct err *err)
 
 int cluster_preflight(struct run *r, bool always, struct err *err)
 {
-	static const struct step probe = { .name = "probe", .doing = "testing the network and disks", .check = look_network };
-	static const struct step preflight = { .name = "preflight", .doing = "checking the nodes", .check = look_preflight };
+	static const struct step probe = {
+		.name = "probe",
+		.doing = "testing the network and disks",
+		.check = look_network,
+	};
+	static const struct step preflight = {
+		.name = "preflight",
+		.doing = "checking the nodes",
+		.check = look_preflight,
+	};
 
 	run_phase(r, "preflight");
 	if ((always || will_join(r)) && run_step(&r->all, &probe, err) < 0)

@@ -41,9 +41,8 @@ size_t problem_count(const struct run *r)
 
 char *problem_line(const struct problem *p)
 {
-	return buf_text("%s%s%s%s%s", p->node->name ? p->node->name : "",
-			p->node->name ? ": " : "", p->text, p->fix ? "; " : "",
-			p->fix ? p->fix : "");
+	return buf_text("%s%s%s%s%s", p->node->name ? p->node->name : "", p->node->name ? ": " : "",
+			p->text, p->fix ? "; " : "", p->fix ? p->fix : "");
 }
 
 void problem_tell(struct run *r)
@@ -52,9 +51,11 @@ void problem_tell(struct run *r)
 		const struct problem *p = &r->now->problems[i];
 
 		if (!p->risk)
-			run_tell(r, &(struct run_event){
-				.type = RUN_PROBLEM, .code = p->code, .node = p->node->name,
-				.text = p->text, .more = p->fix });
+			run_tell(r, &(struct run_event){ .type = RUN_PROBLEM,
+							 .code = p->code,
+							 .node = p->node->name,
+							 .text = p->text,
+							 .more = p->fix });
 	}
 }
 

@@ -22,7 +22,8 @@ static void release_api(struct run *r)
 {
 	const struct cluster *c = r->now;
 
-	kube_connect_to(c->api, c->direct ? c->seed->address : NULL, c->direct ? r->kubeadm.bind_port : 0);
+	kube_connect_to(c->api, c->direct ? c->seed->address : NULL,
+			c->direct ? r->kubeadm.bind_port : 0);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -64,13 +65,15 @@ static int count_serving(struct run *r, const struct node *but, struct strs *sic
 	return serving;
 }
 
-/* Returns a control-plane node that this run could not connect to and that serves no API, or NULL. */
+/* Returns a control-plane node that this run could not connect to and that serves no API, or NULL.
+ */
 static const struct node *find_off(struct run *r, const struct node *but)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		auto_err struct err ignored = ERR_INIT;
 
-		if (n->inv->control_plane && n != but && !n->leaving && !n->remote && (!n->address || cluster_check_api(n, &ignored) < 0))
+		if (n->inv->control_plane && n != but && !n->leaving && !n->remote &&
+		    (!n->address || cluster_check_api(n, &ignored) < 0))
 			return n;
 	}
 	return NULL;
@@ -81,7 +84,8 @@ static bool is_served(struct run *r, struct node *but, struct strs *sick)
 {
 	auto_err struct err ignored = ERR_INIT;
 
-	return count_serving(r, but, sick) || (but && but->address && cluster_check_api(but, &ignored) == 0);
+	return count_serving(r, but, sick) ||
+	       (but && but->address && cluster_check_api(but, &ignored) == 0);
 }
 
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
@@ -91,14 +95,20 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 	auto_strs struct strs sick = STRS_INIT;
 
 	if (off)
-		return err_set(err, ERR_UNHEALTHY, "%s is unreachable; start it first or, if it is gone for good, run 'hactl "
-			       "remove --dead %s'", off->name, off->name);
+		return err_set(err, ERR_UNHEALTHY,
+			       "%s is unreachable; start it first or, if it is gone for good, run "
+			       "'hactl remove --dead %s'",
+			       off->name, off->name);
 	while (is_served(r, but, &sick) && sick.n)
 		if (!run_pause(r, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
-			return run_stopped(r) ? err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the other nodes") :
-						err_set(err, ERR_UNHEALTHY, "not all other control-plane nodes are healthy: %s", list);
+			return run_stopped(r) ?
+				       err_set(err, ERR_INTERRUPTED,
+					       "interrupted while waiting for the other nodes") :
+				       err_set(err, ERR_UNHEALTHY,
+					       "not all other control-plane nodes are healthy: %s",
+					       list);
 		}
 	return 0;
 }
@@ -123,8 +133,9 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 		return ha_can_remove_member(e.voting, e.running, runs, err);
 	if (ha_survives_now(e.voting, e.running - runs) >= 0)
 		return 0;
-	return err_set(err, ERR_QUORUM, "%d of %d etcd members answer, and without %s etcd would lose its quorum; "
-			       "use --allow-outage to accept that",
+	return err_set(err, ERR_QUORUM,
+		       "%d of %d etcd members answer, and without %s etcd would lose its quorum; "
+		       "use --allow-outage to accept that",
 		       e.running, e.voting, n->name);
 }
 
@@ -148,7 +159,9 @@ static int check_quorum(const struct node *n, bool lasting, struct err *err)
 int cluster_can_spare(const struct node *n, struct err *err)
 {
 	if (n->run->inv->ncontrol_plane == 1 && n->inv->control_plane)
-		return err_set(err, ERR_QUORUM, "%s is the only control-plane node; without it, there is no API; use --allow-outage to accept that",
+		return err_set(err, ERR_QUORUM,
+			       "%s is the only control-plane node; without it, there is no API; "
+			       "use --allow-outage to accept that",
 			       n->name);
 	return n->inv->control_plane ? check_quorum(n, false, err) : 0;
 }
@@ -163,7 +176,9 @@ static int check_others(const struct node *n, struct err *err)
 		if (!run_pause(n->run, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
-			return err_set(err, ERR_UNHEALTHY, "without %s, no API server would be left: %s", n->name, list);
+			return err_set(err, ERR_UNHEALTHY,
+				       "without %s, no API server would be left: %s", n->name,
+				       list);
 		}
 	return 0;
 }

@@ -9,8 +9,8 @@ int cluster_check_api(struct node *n, struct err *err) MUST_CHECK;
 /* Sets *expires to the end of the certificate that the node's API server presents. */
 int cluster_served(struct node *n, int64_t *expires, struct err *err) MUST_CHECK;
 
-/* Waits until all control-plane nodes but one (NULL: all) serve. If none does, not even that one, there
- * is nothing to protect, and it returns at once. */
+/* Waits until all control-plane nodes but one (NULL: all) serve. If none does, not even that one,
+ * there is nothing to protect, and it returns at once. */
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err) MUST_CHECK;
 
 /* May its pods stop for a while? May it leave for good? Sets ERR_QUORUM if not. */

@@ -14,8 +14,10 @@ const struct facts_addr *vip_neighbour(const struct node *n)
 	for (size_t i = 0; i < n->facts.naddrs; i++) {
 		const struct facts_addr *a = &n->facts.addrs[i];
 
-		if (!strcmp(a->interface, inv->vip.interface) && !address_same(a->address, inv->vip.address) &&
-		    (inv->vip.prefix || address_same_subnet(a->address, inv->vip.address, a->prefix)))
+		if (!strcmp(a->interface, inv->vip.interface) &&
+		    !address_same(a->address, inv->vip.address) &&
+		    (inv->vip.prefix ||
+		     address_same_subnet(a->address, inv->vip.address, a->prefix)))
 			return a;
 	}
 	return NULL;
@@ -68,13 +70,22 @@ static struct ha_vip describe_vip(const struct run *run, struct ha_peer peers[HA
 		const struct node *n = node_of(run, &inv->nodes[i]);
 
 		if (!n || !n->leaving)
-			peers[count++] = (struct ha_peer){ inv->nodes[i].name, n && n->address ? n->address : inv->nodes[i].address };
+			peers[count++] = (struct ha_peer){ inv->nodes[i].name,
+							   n && n->address ?
+								   n->address :
+								   inv->nodes[i].address };
 	}
 	return (struct ha_vip){
-		.address = inv->vip.address, .second = inv->vip.second,
-		.virtual_router_id = inv->vip.virtual_router_id, .unicast = inv->vip.unicast, .notify = inv->vip.notify,
-		.timing = vip_timing(inv), .api_port = run->kubeadm.bind_port,
-		.peers = peers, .npeers = count, .strangers = &run->now->strangers,
+		.address = inv->vip.address,
+		.second = inv->vip.second,
+		.virtual_router_id = inv->vip.virtual_router_id,
+		.unicast = inv->vip.unicast,
+		.notify = inv->vip.notify,
+		.timing = vip_timing(inv),
+		.api_port = run->kubeadm.bind_port,
+		.peers = peers,
+		.npeers = count,
+		.strangers = &run->now->strangers,
 		.balancer_port = run_has_haproxy(run) ? inv->endpoint_port : 0,
 	};
 }
@@ -97,11 +108,14 @@ static int prefix_of(const char *vip, int prefix, const struct facts_addr *own)
 static void add_interface(const struct node *n, struct ha_vip *vip)
 {
 	const struct inventory *inv = n->run->inv;
-	const struct facts_addr *own = vip_neighbour(n), *address = facts_addr(&n->facts, n->address);
+	const struct facts_addr *own = vip_neighbour(n),
+				*address = facts_addr(&n->facts, n->address);
 
-	vip->adverts = address ? address->interface : NULL; /* keepalived receives nothing through another one */
+	vip->adverts = address ? address->interface : NULL; /* keepalived receives nothing through
+							       another one */
 	vip->interface = inv->vip.interface ? inv->vip.interface :
-			 own ? own->interface : VIP_NO_INTERFACE;
+			 own                ? own->interface :
+					      VIP_NO_INTERFACE;
 	vip->prefix = prefix_of(vip->address, inv->vip.prefix, own);
 	if (vip->second)
 		vip->second_prefix = prefix_of(vip->second, inv->vip.second_prefix,
@@ -117,7 +131,7 @@ static bool is_included(const struct facts *f)
 }
 
 int vip_render_keepalived(const struct run *run, const struct node *n, struct buf *conf,
-			    struct buf *check, struct err *err)
+			  struct buf *check, struct err *err)
 {
 	struct ha_peer peers[HA_PEERS_MAX];
 	struct ha_vip vip = describe_vip(run, peers);
@@ -127,7 +141,9 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 		self++;
 	add_interface(n, &vip);
 	vip.included = is_included(&n->facts);
-	return ha_keepalived_conf(&vip, self, conf, err) < 0 ? -1 : ha_check_script(&vip, self, check, err);
+	return ha_keepalived_conf(&vip, self, conf, err) < 0 ?
+		       -1 :
+		       ha_check_script(&vip, self, check, err);
 }
 
 /* ---- files that are there ---- */
@@ -145,7 +161,8 @@ char *vip_foreign_files(const struct node *n)
 	const struct facts *f = &n->facts;
 	auto_strs struct strs l = STRS_INIT;
 
-	if (f->has_keepalived_conf && !f->keepalived_conf_packaged && !ha_is_ours(buf_str(&f->keepalived_conf)))
+	if (f->has_keepalived_conf && !f->keepalived_conf_packaged &&
+	    !ha_is_ours(buf_str(&f->keepalived_conf)))
 		strs_add(&l, "keepalived.conf");
 	if (f->has_check_script && !strstr(buf_str(&f->check_script), "\n# Written by hactl"))
 		strs_add(&l, "check_apiserver.sh");
@@ -156,5 +173,6 @@ bool vip_foreign_haproxy(const struct node *n)
 {
 	const struct facts *f = &n->facts;
 
-	return f->has_haproxy_cfg && !f->haproxy_cfg_packaged && !ha_is_ours(buf_str(&f->haproxy_cfg));
+	return f->has_haproxy_cfg && !f->haproxy_cfg_packaged &&
+	       !ha_is_ours(buf_str(&f->haproxy_cfg));
 }

@@ -12,8 +12,8 @@ struct ha_timing vip_timing(const struct inventory *inv);
 
 /* Renders a node's keepalived.conf and check script. Interface and prefix lengths are from
  * hactl.yaml, or else from the node's facts. */
-int vip_render_keepalived(const struct run *r, const struct node *n, struct buf *conf, struct buf *check,
-			  struct err *err) MUST_CHECK;
+int vip_render_keepalived(const struct run *r, const struct node *n, struct buf *conf,
+			  struct buf *check, struct err *err) MUST_CHECK;
 int vip_render_haproxy(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 
 /* Fills now->strangers. These nodes can hold the VIP, too, until they have left the cluster. */

@@ -17,7 +17,9 @@
 static void add_vip(struct buf *out, const char *vip)
 {
 	uint32_t words[4];
-	int n = inet_pton(AF_INET, vip, words) == 1 ? 1 : inet_pton(AF_INET6, vip, words) == 1 ? 4 : 0;
+	int n = inet_pton(AF_INET, vip, words) == 1  ? 1 :
+		inet_pton(AF_INET6, vip, words) == 1 ? 4 :
+						       0;
 
 	buf_printf(out, "%s%s", out->len ? "\n" : "", vip);
 	for (int i = 0; i < n; i++)
@@ -54,8 +56,11 @@ static int run_break(struct drill_damage *dm, struct err *err)
 		{ "peers", peers },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("drill-break.sh"), .vars = vars,
-					.timeout_ms = COMMAND_TIMEOUT_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("drill-break.sh"),
+		.vars = vars,
+		.timeout_ms = COMMAND_TIMEOUT_MS,
+	};
 
 	dm->armed_ms = clock_ms();
 	if (remote_check(dm->node->remote, &cmd, &res, err) < 0)
@@ -70,10 +75,10 @@ static int run_break(struct drill_damage *dm, struct err *err)
 /* Resets the node without writing anything to disk. The pause lets this command finish first. */
 static int reset(struct drill_damage *dm, struct err *err)
 {
-	static const char script[] =
-		"[ -w /proc/sysrq-trigger ] || { echo 'this kernel has no sysrq' >&2; exit 1; }\n"
-		"echo 1 >/proc/sys/kernel/sysrq || exit 1\n"
-		"(sleep 0.5; echo b >/proc/sysrq-trigger) >/dev/null 2>&1 &\n";
+	static const char script[] = "[ -w /proc/sysrq-trigger ] || { echo 'this kernel has no "
+				     "sysrq' >&2; exit 1; }\n"
+				     "echo 1 >/proc/sys/kernel/sysrq || exit 1\n"
+				     "(sleep 0.5; echo b >/proc/sysrq-trigger) >/dev/null 2>&1 &\n";
 	const struct remote_cmd cmd = { .script = script, .timeout_ms = COMMAND_TIMEOUT_MS };
 
 	return remote_check(dm->node->remote, &cmd, NULL, err);
@@ -95,7 +100,10 @@ int drill_break(struct drill_damage *dm, struct err *err)
 
 static int run_restore(struct node *n, bool reconnect, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = tmpl_text("drill-restore.sh"), .timeout_ms = COMMAND_TIMEOUT_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("drill-restore.sh"),
+		.timeout_ms = COMMAND_TIMEOUT_MS,
+	};
 
 	if (reconnect && node_renew(n, err) < 0)
 		return -1;
@@ -117,8 +125,9 @@ static int restore_node(struct drill_damage *dm, struct err *err)
 			return 0;
 	} while (why.kind != ERR_INTERRUPTED && clock_poll_pause(&poll));
 	*err = why;
-	return err_wrap(err, "cannot restore %s yet; it restores itself within %d s, or run 'sh "
-		"/run/hactl-drill/undo' on it now",
+	return err_wrap(err,
+			"cannot restore %s yet; it restores itself within %d s, or run 'sh "
+			"/run/hactl-drill/undo' on it now",
 			dm->node->name, dm->seconds);
 }
 

@@ -73,7 +73,8 @@ static void *write_all(void *arg)
 		char holder[24];
 
 		snprintf(holder, sizeof(holder), "%d", n);
-		if (kube_write_lease(c->writer, SPACE, LEASE, holder, DRILL_LIMIT_MS, &ignored) == 0)
+		if (kube_write_lease(c->writer, SPACE, LEASE, holder, DRILL_LIMIT_MS, &ignored) ==
+		    0)
 			note(&c->written);
 		usleep(EVERY_MS * 1000);
 	}
@@ -87,7 +88,8 @@ static void *watch(void *arg)
 	while (!stopped(c)) {
 		auto_err struct err ignored = ERR_INIT;
 
-		if (kube_watch_lease(c->watcher, SPACE, LEASE, SILENCE_MS, note, &c->seen, &ignored) < 0)
+		if (kube_watch_lease(c->watcher, SPACE, LEASE, SILENCE_MS, note, &c->seen,
+				     &ignored) < 0)
 			usleep(EVERY_MS * 1000);
 	}
 	return NULL;
@@ -136,7 +138,10 @@ void drill_client_close(struct drill_client *c)
 	while (c->nthreads)
 		pthread_join(c->threads[--c->nthreads], NULL);
 	if (c->written.n && kube_delete_lease(c->run->now->api, SPACE, LEASE, &err) < 0)
-		run_warn(&c->run->all, "run 'kubectl -n " SPACE " delete lease " LEASE "', which the drill could not: %s", err.msg);
+		run_warn(&c->run->all,
+			 "run 'kubectl -n " SPACE " delete lease " LEASE "', which the drill could "
+			 "not: %s",
+			 err.msg);
 	kube_close(c->writer);
 	kube_close(c->watcher);
 	free(c->written.v);
@@ -144,7 +149,8 @@ void drill_client_close(struct drill_client *c)
 	free(c);
 }
 
-void drill_client_read(struct drill_client *c, int64_t from_ms, int64_t to_ms, int64_t *unwritten_ms, int64_t *unseen_ms)
+void drill_client_read(struct drill_client *c, int64_t from_ms, int64_t to_ms,
+		       int64_t *unwritten_ms, int64_t *unseen_ms)
 {
 	*unwritten_ms = longest_gap(&c->written, from_ms, to_ms);
 	*unseen_ms = longest_gap(&c->seen, from_ms, to_ms);

@@ -10,7 +10,9 @@ struct drill_client *drill_client_open(struct run *run, struct err *err) MUST_CH
 /* Takes up to a second, or longer if the API does not answer. c may be NULL. */
 void drill_client_close(struct drill_client *c);
 
-/* Sets the longest times without an accepted write, and without an event; -1 if there never was one. */
-void drill_client_read(struct drill_client *c, int64_t from_ms, int64_t to_ms, int64_t *unwritten_ms, int64_t *unseen_ms);
+/* Sets the longest times without an accepted write, and without an event; -1 if there never was
+ * one. */
+void drill_client_read(struct drill_client *c, int64_t from_ms, int64_t to_ms,
+		       int64_t *unwritten_ms, int64_t *unseen_ms);
 
 #endif

@@ -32,7 +32,8 @@ const struct drill_trait drill_traits[DRILL_KINDS] = {
 	[DRILL_ETCD] = { "etcd", "stopping etcd", true, false, false },
 	[DRILL_ETCD_HANG] = { "etcd-hang", "freezing etcd", true, false, false },
 	[DRILL_VRRP] = { "vrrp", "dropping VRRP packets", false, false, false },
-	[DRILL_ISOLATE] = { "isolate", "cutting it off the other control-plane nodes", true, false, false },
+	[DRILL_ISOLATE] = { "isolate", "cutting it off the other control-plane nodes", true, false,
+			    false },
 	[DRILL_NETWORK] = { "network", "cutting the node off the network", true, true, true },
 	[DRILL_POWER] = { "power", "cutting its power", true, true, true },
 };
@@ -48,10 +49,16 @@ static int open_probe(struct drill *d, struct err *err)
 		{ inv->vip.address, inv->endpoint_port, "/livez", d->opt.every_ms },
 	};
 	for (size_t i = 0; i < d->n; i++)
-		targets[i + 1] = (struct probe_target){ d->nodes[i]->address, d->run->kubeadm.bind_port,
-							"/livez?exclude=etcd", d->opt.every_ms * OWN_SHARE };
-	d->probe = probe_open(&(struct probe_options){ .targets = targets, .n = d->n + 1, .name = host,
-						       .ca = kube_ca(d->run->now->api), .limit_ms = DRILL_LIMIT_MS }, err);
+		targets[i + 1] = (struct probe_target){ d->nodes[i]->address,
+							d->run->kubeadm.bind_port,
+							"/livez?exclude=etcd",
+							d->opt.every_ms * OWN_SHARE };
+	d->probe = probe_open(&(struct probe_options){ .targets = targets,
+						       .n = d->n + 1,
+						       .name = host,
+						       .ca = kube_ca(d->run->now->api),
+						       .limit_ms = DRILL_LIMIT_MS },
+			      err);
 	return d->probe ? 0 : -1;
 }
 
@@ -64,8 +71,9 @@ static int take_nodes(struct drill *d, struct err *err)
 		if (!n->inv->control_plane)
 			continue;
 		if (d->n == PROBE_TARGETS_MAX - 1)
-			return err_set(err, ERR_CONFIG, "drill supports at most %d control-plane "
-				"nodes", PROBE_TARGETS_MAX - 1);
+			return err_set(err, ERR_CONFIG,
+				       "drill supports at most %d control-plane nodes",
+				       PROBE_TARGETS_MAX - 1);
 		if (!n->address && node_resolve(n, err) < 0)
 			return -1;
 		d->nodes[d->n++] = n;
@@ -81,7 +89,8 @@ struct drill *drill_open(struct run *run, const struct drill_options *o, struct 
 	if (run->inv->vip.provider == INV_VIP_NONE) {
 		err_set(err, ERR_CONFIG, "%s has vip.provider: none; drill needs a VIP",
 			run->inv->path);
-	} else if (take_nodes(d, err) == 0 && open_probe(d, err) == 0 && (d->client = drill_client_open(run, err))) {
+	} else if (take_nodes(d, err) == 0 && open_probe(d, err) == 0 &&
+		   (d->client = drill_client_open(run, err))) {
 		d->watch = drill_watch_open(run, d->nodes, d->n);
 		return d;
 	}
@@ -119,7 +128,8 @@ struct drill_holdings drill_holdings(struct drill *d)
 	return drill_watch_read(d->watch);
 }
 
-static void say(const struct drill *d, const struct drill_result *r, const char *node, const char *text)
+static void say(const struct drill *d, const struct drill_result *r, const char *node,
+		const char *text)
 {
 	if (d->opt.say)
 		d->opt.say(d->opt.ctx, drill_kind_name(r->kind), node, text);
@@ -154,7 +164,8 @@ static bool has_failed(struct drill *d, unsigned target, int64_t since_ms)
 
 static int interrupted(const struct drill_result *r, struct err *err)
 {
-	return err_set(err, ERR_INTERRUPTED, "interrupted in scenario '%s'", drill_kind_name(r->kind));
+	return err_set(err, ERR_INTERRUPTED, "interrupted in scenario '%s'",
+		       drill_kind_name(r->kind));
 }
 
 static int wait_for_calm(struct drill *d, const struct drill_result *r, struct err *err)
@@ -162,7 +173,8 @@ static int wait_for_calm(struct drill *d, const struct drill_result *r, struct e
 	struct clock_poll poll = clock_poll_start(WHOLE_MS / 8, 100);
 
 	do {
-		if (clock_ms() - d->open_ms > STEADY_MS && all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY))
+		if (clock_ms() - d->open_ms > STEADY_MS &&
+		    all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY))
 			return 0;
 	} while (run_pause(d->run, &poll));
 	if (run_stopped(d->run))
@@ -176,7 +188,8 @@ static int wait_for_calm(struct drill *d, const struct drill_result *r, struct e
 /* Returns true once the broken part no longer answers. */
 static bool has_struck(struct drill *d, const struct drill_result *r)
 {
-	return !drill_traits[r->kind].takes_api || has_failed(d, (unsigned)r->node + 1, r->break_ms);
+	return !drill_traits[r->kind].takes_api ||
+	       has_failed(d, (unsigned)r->node + 1, r->break_ms);
 }
 
 static int wait_for_strike(struct drill *d, struct drill_result *r, struct err *err)
@@ -188,8 +201,8 @@ static int wait_for_strike(struct drill *d, struct drill_result *r, struct err *
 			continue;
 		if (run_stopped(d->run))
 			return interrupted(r, err);
-		return err_set(err, ERR_FAILED, "the API server on %s still works %d s after it "
-			"was stopped",
+		return err_set(err, ERR_FAILED,
+			       "the API server on %s still works %d s after it was stopped",
 			       d->nodes[r->node]->name, STRIKE_MS / 1000);
 	}
 	r->struck_ms = clock_ms();
@@ -222,8 +235,9 @@ static bool is_whole(struct drill *d, struct drill_result *r)
 	if (r->kind == DRILL_POWER && !d->booted && node_renew(n, &err) < 0)
 		return false;
 	d->booted = true;
-	return all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY) && drill_look(n, &look, &err) == 0 &&
-	       look.keepalived && drill_api_is_well(d, r->node, &err);
+	return all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY) &&
+	       drill_look(n, &look, &err) == 0 && look.keepalived &&
+	       drill_api_is_well(d, r->node, &err);
 }
 
 static int watch_restored(struct drill *d, struct drill_result *r, struct err *err)
@@ -235,9 +249,11 @@ static int watch_restored(struct drill *d, struct drill_result *r, struct err *e
 	while (!(whole = is_whole(d, r)) && run_pause(d->run, &poll))
 		;
 	if (!whole && !run_stopped(d->run))
-		return err_set(err, ERR_UNHEALTHY, "%s was restored, but is not healthy after %d "
-			"s; check 'hactl status'",
-			       d->nodes[r->node]->name, (r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS) / 1000);
+		return err_set(err, ERR_UNHEALTHY,
+			       "%s was restored, but is not healthy after %d s; check 'hactl "
+			       "status'",
+			       d->nodes[r->node]->name,
+			       (r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS) / 1000);
 	if (whole) {
 		r->whole_ms = clock_ms();
 		run_lock_again(d->nodes[r->node]);
@@ -288,9 +304,13 @@ void drill_result_release(struct drill_result *r)
 static int break_and_restore(struct drill *d, struct drill_result *r, struct err *err)
 {
 	struct drill_damage dm = {
-		.node = d->nodes[r->node], .kind = r->kind, .sysrq = d->opt.sysrq,
+		.node = d->nodes[r->node],
+		.kind = r->kind,
+		.sysrq = d->opt.sysrq,
 		/* the API server takes a while to stop */
-		.seconds = (d->opt.hold_ms + (drill_traits[r->kind].takes_api ? STRIKE_MS : 0)) / 1000 + SPARE_S,
+		.seconds = (d->opt.hold_ms + (drill_traits[r->kind].takes_api ? STRIKE_MS : 0)) /
+				   1000 +
+			   SPARE_S,
 	};
 	auto_err struct err why = ERR_INIT;
 	int rc;
@@ -307,7 +327,8 @@ static int break_and_restore(struct drill *d, struct drill_result *r, struct err
 	r->restore_ms = clock_ms();
 	say(d, r, dm.node->name, "restoring");
 	if (drill_restore(&dm, &why) < 0)
-		rc = rc < 0 ? err_wrap(err, "%s; before that", why.msg) : (*err = why, why = (struct err)ERR_INIT, -1);
+		rc = rc < 0 ? err_wrap(err, "%s; before that", why.msg) :
+			      (*err = why, why = (struct err)ERR_INIT, -1);
 	if (rc == 0)
 		rc = watch_restored(d, r, err);
 	return rc;

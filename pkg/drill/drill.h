@@ -14,7 +14,15 @@
 #include "run/node.h"
 
 enum drill_kind {
-	DRILL_STOP, DRILL_API, DRILL_API_HANG, DRILL_RESTART, DRILL_ETCD, DRILL_ETCD_HANG, DRILL_VRRP, DRILL_ISOLATE, DRILL_NETWORK,
+	DRILL_STOP,
+	DRILL_API,
+	DRILL_API_HANG,
+	DRILL_RESTART,
+	DRILL_ETCD,
+	DRILL_ETCD_HANG,
+	DRILL_VRRP,
+	DRILL_ISOLATE,
+	DRILL_NETWORK,
 	DRILL_POWER,
 	DRILL_KINDS
 };
@@ -26,7 +34,10 @@ struct drill_trait {
 	bool takes_api;    /* its own API server stops answering, after a while */
 };
 extern const struct drill_trait drill_traits[DRILL_KINDS];
-static inline const char *drill_kind_name(enum drill_kind kind) { return drill_traits[kind].name; }
+static inline const char *drill_kind_name(enum drill_kind kind)
+{
+	return drill_traits[kind].name;
+}
 
 /* Special values where the index of a node is expected. */
 enum { DRILL_NOBODY = -1, DRILL_SEVERAL = -2, DRILL_UNKNOWN = -3 };
@@ -44,26 +55,26 @@ struct drill_holdings {
 /* The result of one scenario. Times are clock_ms(). */
 struct drill_result {
 	enum drill_kind kind;
-	int node;              /* the broken one, as an index of the drill's nodes */
-	int leads_etcd;        /* whether it led etcd: 1, 0, or -1 if unknown */
+	int node;       /* the broken one, as an index of the drill's nodes */
+	int leads_etcd; /* whether it led etcd: 1, 0, or -1 if unknown */
 	int64_t begin_ms, break_ms;
-	int64_t struck_ms;     /* when the broken part stopped answering */
+	int64_t struck_ms;            /* when the broken part stopped answering */
 	int64_t restore_ms, whole_ms; /* restoring began; all nodes answered again; 0 if never */
 	int64_t end_ms;
 	struct probe_gaps broken, restored; /* outages that began before and after restore_ms */
-	int64_t silent_ms;     /* longest time without an answer, even if no node answered */
+	int64_t silent_ms; /* longest time without an answer, even if no node answered */
 	int64_t unwritten_ms, unseen_ms; /* see drill_client_read() */
-	struct probe_counts counts; /* requests to the endpoint from break_ms to end_ms */
-	int before, during, after;  /* holder at break_ms, restore_ms and end_ms */
-	int switches;          /* how often the VIP moved to another node */
+	struct probe_counts counts;      /* requests to the endpoint from break_ms to end_ms */
+	int before, during, after;       /* holder at break_ms, restore_ms and end_ms */
+	int switches;                    /* how often the VIP moved to another node */
 };
 void drill_result_release(struct drill_result *r);
 
 struct drill_options {
-	int every_ms;          /* between requests to the endpoint */
-	int hold_ms;           /* longest time to keep a part broken after it stopped answering */
-	int settle_ms;         /* how long to keep watching after recovery */
-	bool sysrq;            /* power: reset through the kernel, not with drill.powerCommand */
+	int every_ms;  /* between requests to the endpoint */
+	int hold_ms;   /* longest time to keep a part broken after it stopped answering */
+	int settle_ms; /* how long to keep watching after recovery */
+	bool sysrq;    /* power: reset through the kernel, not with drill.powerCommand */
 	/* Reports progress in words. node may be NULL. Called on the calling thread. */
 	void (*say)(void *ctx, const char *scenario, const char *node, const char *text);
 	void *ctx;
@@ -72,7 +83,8 @@ struct drill_options {
 struct drill;
 
 /* Starts to watch. run must have a cluster. Only its control-plane nodes are used. */
-struct drill *drill_open(struct run *run, const struct drill_options *o, struct err *err) MUST_CHECK;
+struct drill *drill_open(struct run *run, const struct drill_options *o, struct err *err)
+	MUST_CHECK;
 void drill_close(struct drill *d); /* d may be NULL */
 
 /* Checks whether a scenario is safe now. Sets ERR_QUORUM if the cluster would lose its quorum,
@@ -82,11 +94,13 @@ int drill_check(struct drill *d, enum drill_kind kind, struct err *err) MUST_CHE
 
 /* The rule for control-plane nodes in drill_check(). Returns NULL if one of them may fail, or else
  * the reason to refuse, with its error kind in *as. */
-const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool external_etcd, enum err_kind *as);
+const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool external_etcd,
+			  enum err_kind *as);
 
 /* Checks, breaks and restores. After a failure, r is still valid if break_ms is not 0. If
  * interrupted, restores the node and sets ERR_INTERRUPTED. */
-int drill_run(struct drill *d, enum drill_kind kind, struct drill_result *r, struct err *err) MUST_CHECK;
+int drill_run(struct drill *d, enum drill_kind kind, struct drill_result *r, struct err *err)
+	MUST_CHECK;
 
 size_t drill_nodes(const struct drill *d);
 const char *drill_node_name(const struct drill *d, int node);

@@ -34,7 +34,8 @@ int drill_holder_at(const struct drill_holdings *h, size_t nnodes, int except, i
 	return holder_of(holds, nnodes);
 }
 
-int drill_switches(const struct drill_holdings *h, size_t nnodes, int except, int64_t from_ms, int64_t to_ms)
+int drill_switches(const struct drill_holdings *h, size_t nnodes, int except, int64_t from_ms,
+		   int64_t to_ms)
 {
 	int was = drill_holder_at(h, nnodes, except, from_ms), n = 0;
 
@@ -54,7 +55,8 @@ int drill_switches(const struct drill_holdings *h, size_t nnodes, int except, in
 
 const char *drill_holder_problem(const struct drill_result *r)
 {
-	if (r->during == DRILL_SEVERAL && r->kind != DRILL_VRRP) /* which makes others believe that there is none */
+	if (r->during == DRILL_SEVERAL && r->kind != DRILL_VRRP) /* which makes others believe that
+								    there is none */
 		return "several nodes held the VIP while the node was broken";
 	if (r->after == DRILL_SEVERAL)
 		return "several nodes hold the VIP at the end";

@@ -26,10 +26,14 @@ static bool is_yes(const char *text, const char *key)
 int drill_look(struct node *n, struct drill_look *look, struct err *err)
 {
 	const struct remote_var vars[] = {
-		{ "vip", n->run->inv->vip.address }, { NULL, NULL },
+		{ "vip", n->run->inv->vip.address },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("drill-look.sh"), .vars = vars,
-					.timeout_ms = COMMAND_TIMEOUT_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("drill-look.sh"),
+		.vars = vars,
+		.timeout_ms = COMMAND_TIMEOUT_MS,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const char *text;
 
@@ -37,8 +41,11 @@ int drill_look(struct node *n, struct drill_look *look, struct err *err)
 		return -1;
 	text = buf_str(&res.out);
 	*look = (struct drill_look){ .keepalived = is_yes(text, "keepalived"),
-				     .holds = is_yes(text, "holds"), .drill = is_yes(text, "drill"),
-				     .leads = strstr(text, "leads=unknown") ? -1 : is_yes(text, "leads") };
+				     .holds = is_yes(text, "holds"),
+				     .drill = is_yes(text, "drill"),
+				     .leads = strstr(text, "leads=unknown") ? -1 :
+									      is_yes(text, "lead"
+											   "s") };
 	return 0;
 }
 
@@ -52,7 +59,8 @@ bool drill_api_is_well(struct drill *d, int node, struct err *err)
 	return rc == 0;
 }
 
-const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool external_etcd, enum err_kind *as)
+const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool external_etcd,
+			  enum err_kind *as)
 {
 	*as = ERR_QUORUM;
 	if (members < 2)
@@ -88,8 +96,8 @@ static int wait_for_members(struct drill *d, enum drill_kind kind, struct strs *
 	int healthy = count_healthy(d, sick);
 
 	if (sick->n && d->opt.say)
-		d->opt.say(d->opt.ctx, drill_kind_name(kind), NULL, "waiting for unhealthy API "
-			"servers");
+		d->opt.say(d->opt.ctx, drill_kind_name(kind), NULL,
+			   "waiting for unhealthy API servers");
 	while (sick->n && run_pause(d->run, &poll))
 		healthy = count_healthy(d, sick);
 	return healthy;
@@ -100,15 +108,18 @@ static int check_members(struct drill *d, enum drill_kind kind, struct err *err)
 	auto_strs struct strs sick = STRS_INIT;
 	int healthy = wait_for_members(d, kind, &sick);
 	enum err_kind as;
-	const char *why = drill_refusal(kind, (int)d->n, healthy, d->run->kubeadm.external_etcd, &as);
+	const char *why = drill_refusal(kind, (int)d->n, healthy, d->run->kubeadm.external_etcd,
+					&as);
 	auto_free char *names = NULL;
 
 	if (!why)
 		return 0;
 	names = sick.n ? strs_join(&sick, ", ") : NULL;
-	return err_set(err, as, "scenario '%s' refused: %d of %zu control-plane nodes are "
-		"healthy, and %s%s%s",
-		       drill_kind_name(kind), healthy, d->n, why, names ? "; unhealthy: " : "", names ? names : "");
+	return err_set(err, as,
+		       "scenario '%s' refused: %d of %zu control-plane nodes are healthy, and "
+		       "%s%s%s",
+		       drill_kind_name(kind), healthy, d->n, why, names ? "; unhealthy: " : "",
+		       names ? names : "");
 }
 
 static int check_node(struct drill *d, size_t i, struct strs *holders, struct err *err)
@@ -122,9 +133,8 @@ static int check_node(struct drill *d, size_t i, struct strs *holders, struct er
 		return err_wrap(err, "%s", n->name);
 	if (look.drill)
 		return err_set(err, ERR_UNHEALTHY,
-			       "%s: an earlier drill has not been undone; the node restores "
-			       "itself within minutes, or run 'sh /run/hactl-drill/undo' on it "
-			       "now",
+			       "%s: an earlier drill has not been undone; the node restores itself "
+			       "within minutes, or run 'sh /run/hactl-drill/undo' on it now",
 			       n->name);
 	if (!look.keepalived)
 		return err_set(err, ERR_UNHEALTHY, "%s: keepalived is not running", n->name);
@@ -171,13 +181,14 @@ static int check_quorum(struct drill *d, enum drill_kind kind, struct err *err)
 			return 0;
 	}
 	if (!voting)
-		return err_wrap(err, "scenario '%s' refused: cannot tell whether etcd survives "
-			"without %s", drill_kind_name(kind),
-				n->name);
+		return err_wrap(err,
+				"scenario '%s' refused: cannot tell whether etcd survives without "
+				"%s",
+				drill_kind_name(kind), n->name);
 	err_clear(err);
 	return err_set(err, ERR_QUORUM,
-		       "scenario '%s' refused: %d of %d voting etcd members answer, and without "
-		       "%s etcd would lose its quorum; check 'hactl status'",
+		       "scenario '%s' refused: %d of %d voting etcd members answer, and without %s "
+		       "etcd would lose its quorum; check 'hactl status'",
 		       drill_kind_name(kind), running, voting, n->name);
 }
 
@@ -193,17 +204,19 @@ static int check_elsewhere(struct drill *d, enum drill_kind kind, struct err *er
 	if (!theirs || !*theirs || file_read("/etc/machine-id", 128, &own, &none) < 0 ||
 	    strncmp(buf_str(&own), theirs, strlen(theirs)))
 		return 0;
-	return err_set(err, ERR_USAGE, "scenario '%s' would break this machine, %s; run the "
-		"drill from another one",
+	return err_set(err, ERR_USAGE,
+		       "scenario '%s' would break this machine, %s; run the drill from another one",
 		       drill_kind_name(kind), d->nodes[d->holder]->name);
 }
 
 int drill_check(struct drill *d, enum drill_kind kind, struct err *err)
 {
 	if (kind == DRILL_POWER && !d->opt.sysrq && !d->run->inv->drill.power_command)
-		return err_set(err, ERR_CONFIG, "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
+		return err_set(err, ERR_CONFIG,
+			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
 			       d->run->inv->path);
-	if (check_members(d, kind, err) < 0 || check_holder(d, err) < 0 || check_quorum(d, kind, err) < 0)
+	if (check_members(d, kind, err) < 0 || check_holder(d, err) < 0 ||
+	    check_quorum(d, kind, err) < 0)
 		return -1;
 	return check_elsewhere(d, kind, err);
 }

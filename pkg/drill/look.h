@@ -13,16 +13,16 @@ struct drill {
 	struct drill_watch *watch;
 	struct drill_client *client;
 	int64_t open_ms;
-	int holder; /* as drill_check() found it */
-	int leads;  /* whether the holder leads etcd; -1 if unknown */
+	int holder;  /* as drill_check() found it */
+	int leads;   /* whether the holder leads etcd; -1 if unknown */
 	bool booted; /* the node can be reached again after its power was cut */
 };
 
 /* The state of one node. */
 struct drill_look {
-	bool keepalived; /* it is running */
+	bool keepalived;   /* it is running */
 	bool holds, drill; /* drill: an earlier drill has not been undone */
-	int leads; /* whether it leads etcd; -1 if unknown */
+	int leads;         /* whether it leads etcd; -1 if unknown */
 };
 int drill_look(struct node *n, struct drill_look *look, struct err *err) MUST_CHECK;
 

@@ -56,8 +56,8 @@ int drill_power_run(const char *command, const char *what, const char *node, str
 	if (!res.status)
 		return 0;
 	add_last_words(&res, &said);
-	return err_set(err, ERR_FAILED, "drill.powerCommand '%s' failed with status %d%s", e.command, res.status,
-		       buf_str(&said));
+	return err_set(err, ERR_FAILED, "drill.powerCommand '%s' failed with status %d%s",
+		       e.command, res.status, buf_str(&said));
 }
 
 /* Starts it in a new session, so that neither Ctrl-C nor a closed terminal reaches it. */

@@ -76,11 +76,16 @@ static int look(struct watcher *w, struct remote *r)
 	auto_free char *turns = buf_text("%d", TURNS);
 
 	const struct remote_var vars[] = {
-		{ "vip", w->watch->run->inv->vip.address }, { "turns", turns }, { NULL, NULL },
+		{ "vip", w->watch->run->inv->vip.address },
+		{ "turns", turns },
+		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("drill-watch.sh"), .vars = vars, .timeout_ms = TURN_TIMEOUT_MS,
-		.on_line = on_line, .ctx = w,
+		.script = tmpl_text("drill-watch.sh"),
+		.vars = vars,
+		.timeout_ms = TURN_TIMEOUT_MS,
+		.on_line = on_line,
+		.ctx = w,
 	};
 
 	return remote_check(r, &cmd, NULL, &err);
@@ -119,7 +124,9 @@ struct drill_watch *drill_watch_open(struct run *run, struct node **nodes, size_
 	for (size_t i = 0; i < n; i++) {
 		struct watcher *one = &w->watchers[i];
 
-		*one = (struct watcher){ .watch = w, .node = nodes[i], .number = (int)i, .holds = -2 };
+		*one = (struct watcher){
+			.watch = w, .node = nodes[i], .number = (int)i, .holds = -2
+		};
 		one->started = pthread_create(&one->thread, NULL, watch, one) == 0;
 	}
 	return w;

@@ -9,8 +9,8 @@
 
 /* Asked at the same time. Without this node and four others, etcd has no quorum among up to 9. */
 enum { MAX_OTHERS = 4 };
-/* A node that has just taken the VIP keeps it for so long, and two more seconds for each node before it. Meanwhile
- * a keepalived that hung on the earlier holder is restarted. */
+/* A node that has just taken the VIP keeps it for so long, and two more seconds for each node
+ * before it. Meanwhile a keepalived that hung on the earlier holder is restarted. */
 enum { HA_SETTLED_S = 6 };
 
 bool ha_is_host(const char *s)
@@ -28,10 +28,12 @@ static int check_input(const struct ha_vip *v, int port, struct err *err)
 {
 	for (size_t i = 0; i < v->npeers; i++)
 		if (!ha_is_host(v->peers[i].address))
-			return err_set(err, ERR_CONFIG, "cannot check an API server on '%s': not a valid host",
+			return err_set(err, ERR_CONFIG,
+				       "cannot check an API server on '%s': not a valid host",
 				       v->peers[i].address);
 	if (port < 1 || port > 65535)
-		return err_set(err, ERR_CONFIG, "cannot check an API server on port %d: not a valid port", port);
+		return err_set(err, ERR_CONFIG,
+			       "cannot check an API server on port %d: not a valid port", port);
 	return 0;
 }
 
@@ -40,15 +42,20 @@ static void add_server(struct buf *out, const char *host, int port)
 	buf_printf(out, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
 }
 
-/* With HAProxy, a node is healthy as long as its HAProxy reaches a healthy API server on any node. */
+/* With HAProxy, a node is healthy as long as its HAProxy reaches a healthy API server on any node.
+ */
 int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
 {
 	int port = v->balancer_port ? v->balancer_port : v->api_port;
-	auto_buf struct buf own = BUF_INIT, itself = BUF_INIT, others = BUF_INIT, entry = BUF_INIT, notify = BUF_INIT;
-	const struct tmpl_var program[] = { { "program", v->notify }, { "vip", v->address }, { NULL, NULL } };
+	auto_buf struct buf own = BUF_INIT, itself = BUF_INIT, others = BUF_INIT, entry = BUF_INIT,
+			    notify = BUF_INIT;
+	const struct tmpl_var program[] = { { "program", v->notify },
+					    { "vip", v->address },
+					    { NULL, NULL } };
 	char hex[16], hex_api[16], settled[16], advert[16];
 
-	if (check_input(v, port, err) < 0 || (v->notify && tmpl_render("vip-notify.sh", program, &notify, err) < 0))
+	if (check_input(v, port, err) < 0 ||
+	    (v->notify && tmpl_render("vip-notify.sh", program, &notify, err) < 0))
 		return -1;
 	snprintf(hex, sizeof(hex), "%04X", (unsigned)port);
 	snprintf(hex_api, sizeof(hex_api), "%04X", (unsigned)v->api_port);

@@ -42,14 +42,17 @@ static int check_peer(const struct ha_vip *v, const struct ha_peer *p, struct er
 	int af = family(v->address);
 
 	if (!*p->name || !plain_word(p->name))
-		return err_set(err, ERR_CONFIG, "'%s' cannot be a node name in keepalived.conf", p->name);
+		return err_set(err, ERR_CONFIG, "'%s' cannot be a node name in keepalived.conf",
+			       p->name);
 	if (family(p->address) != af)
-		return err_set(err, ERR_CONFIG, "node %s: address '%s' is not an %s address, but "
-			"the VIP '%s' is; keepalived needs the same kind for both", p->name,
-			       p->address, af == AF_INET ? "IPv4" : "IPv6", v->address);
+		return err_set(err, ERR_CONFIG,
+			       "node %s: address '%s' is not an %s address, but the VIP '%s' is; "
+			       "keepalived needs the same kind for both",
+			       p->name, p->address, af == AF_INET ? "IPv4" : "IPv6", v->address);
 	if (!strcmp(p->address, v->address))
-		return err_set(err, ERR_CONFIG, "node %s: '%s' is the VIP and cannot be a node's "
-			"address", p->name, p->address);
+		return err_set(err, ERR_CONFIG,
+			       "node %s: '%s' is the VIP and cannot be a node's address", p->name,
+			       p->address);
 	return 0;
 }
 
@@ -59,8 +62,9 @@ static int check_timing(const struct ha_vip *v, struct err *err)
 	const struct ha_timing *t = &v->timing;
 
 	if (t->advert_ms < HA_ADVERT_MIN_MS || t->advert_ms > HA_ADVERT_MAX_MS || t->advert_ms % 10)
-		return err_set(err, ERR_CONFIG, "advert interval %d ms is not valid; use %d to "
-			"%d ms in steps of 10", t->advert_ms, HA_ADVERT_MIN_MS, HA_ADVERT_MAX_MS);
+		return err_set(err, ERR_CONFIG,
+			       "advert interval %d ms is not valid; use %d to %d ms in steps of 10",
+			       t->advert_ms, HA_ADVERT_MIN_MS, HA_ADVERT_MAX_MS);
 	return 0;
 }
 
@@ -79,8 +83,8 @@ static int check_second(const struct ha_vip *v, struct err *err)
 	if (!v->second)
 		return 0;
 	if (!af || af == family(v->address))
-		return err_set(err, ERR_CONFIG, "the VIPs '%s' and '%s' must be one IPv4 and one "
-			"IPv6 address",
+		return err_set(err, ERR_CONFIG,
+			       "the VIPs '%s' and '%s' must be one IPv4 and one IPv6 address",
 			       v->address, v->second);
 	return check_prefix(v->second, v->second_prefix, err);
 }
@@ -90,7 +94,8 @@ static int check_vip(const struct ha_vip *v, struct err *err)
 	int af = family(v->address);
 
 	if (!af)
-		return err_set(err, ERR_CONFIG, "the VIP '%s' is not an IPv4 or IPv6 address", v->address);
+		return err_set(err, ERR_CONFIG, "the VIP '%s' is not an IPv4 or IPv6 address",
+			       v->address);
 	if (v->virtual_router_id < 1 || v->virtual_router_id > 255)
 		return err_set(err, ERR_CONFIG, "virtualRouterID %d must be from 1 to 255",
 			       v->virtual_router_id);
@@ -133,8 +138,8 @@ static const char *lifetime(const char *address)
 static void add_second(const struct ha_vip *v, struct buf *out)
 {
 	if (v->second)
-		buf_printf(out, "\tvirtual_ipaddress_excluded {\n\t\t%s/%d dev %s%s\n\t}\n", v->second,
-			   v->second_prefix, v->interface, lifetime(v->second));
+		buf_printf(out, "\tvirtual_ipaddress_excluded {\n\t\t%s/%d dev %s%s\n\t}\n",
+			   v->second, v->second_prefix, v->interface, lifetime(v->second));
 }
 
 static int add_global(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
@@ -153,9 +158,9 @@ static const char *number(char text[12], int n)
 	return text;
 }
 
-static const char nopreempt[] =
-	"\t# The holder keeps the VIP when the first node comes back: each move breaks open connections.\n"
-	"\tnopreempt\n";
+static const char nopreempt[] = "\t# The holder keeps the VIP when the first node comes back: each "
+				"move breaks open connections.\n"
+				"\tnopreempt\n";
 
 int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
 {
@@ -182,7 +187,9 @@ int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, str
 		{ "vip", v->address },
 		{ "lifetime", lifetime(v->address) },
 		{ "second", buf_str(&second) },
-		{ "notify", v->notify ? "\tnotify " HA_CHECK_SCRIPT " root\n" : "" }, /* runs v->notify */
+		{ "notify", v->notify ? "\tnotify " HA_CHECK_SCRIPT " root\n" : "" }, /* runs
+											 v->notify
+										       */
 		{ NULL, NULL },
 	};
 

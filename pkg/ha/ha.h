@@ -19,40 +19,47 @@ struct ha_peer {
 
 struct ha_timing {
 	int advert_ms;
-	bool preempt;  /* the first healthy node takes the VIP back; otherwise the holder keeps it */
+	bool preempt; /* the first healthy node takes the VIP back; otherwise the holder keeps it */
 };
 enum {
-	HA_ADVERT_MIN_MS = 50, HA_ADVERT_MAX_MS = 40000,
-	/* Of the check script: the time between two questions, until a server that does not answer counts
-	 * as worse than another one, and until a node that reaches no other one gives the VIP up. */
-	HA_LOOK_MS = 500, HA_DOUBT_MS = 850, HA_CUT_OFF_MS = 3000,
+	HA_ADVERT_MIN_MS = 50,
+	HA_ADVERT_MAX_MS = 40000,
+	/* Of the check script: the time between two questions, until a server that does not answer
+	 * counts as worse than another one, and until a node that reaches no other one gives the
+	 * VIP up. */
+	HA_LOOK_MS = 500,
+	HA_DOUBT_MS = 850,
+	HA_CUT_OFF_MS = 3000,
 };
 /* Returns the time within which a running holder has sent an advert. */
 int ha_holder_timeout_ms(const struct ha_timing *t);
 
 struct ha_vip {
-	const char *address; /* numeric */
-	const char *second;  /* of the other family, moves along with address; may be NULL */
+	const char *address;   /* numeric */
+	const char *second;    /* of the other family, moves along with address; may be NULL */
 	const char *interface; /* of this node, for the VIP */
-	const char *adverts;   /* interface with the node's own address, for unicast; NULL: the same */
+	const char *adverts;   /* interface with the node's own address, for unicast; NULL: the same
+				*/
 	int prefix, second_prefix; /* prefix lengths of the two addresses */
 	int virtual_router_id;
 	bool unicast;
-	const char *notify;   /* program that keepalived runs on each change; may be NULL */
+	const char *notify; /* program that keepalived runs on each change; may be NULL */
 	struct ha_timing timing;
 	int api_port;
-	int balancer_port;   /* port of HAProxy on each node, checked instead; 0 if there is none */
-	bool included;       /* the file is included by the user's own keepalived.conf */
+	int balancer_port; /* port of HAProxy on each node, checked instead; 0 if there is none */
+	bool included;     /* the file is included by the user's own keepalived.conf */
 	const struct ha_peer *peers; /* all control-plane nodes, in the order of hactl.yaml */
 	size_t npeers;
 	const struct strs *strangers; /* more nodes that may hold the VIP; may be NULL */
 };
 
 /* Appends the keepalived.conf of peers[self]. Fails if the priorities do not work out. */
-int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, struct err *err) MUST_CHECK;
+int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
+	MUST_CHECK;
 
 /* Appends the check script. Install it as HA_CHECK_SCRIPT, owned by root, with mode 0755. */
-int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err) MUST_CHECK;
+int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
+	MUST_CHECK;
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
 #define HA_CHECK_SERVED "/run/hactl-vip.served" /* when it last found its node healthy, in seconds since boot */
 
@@ -73,8 +80,8 @@ int ha_priority(size_t npeers, size_t self);
 
 /* What a node can do, best first: serve objects from etcd, answer without etcd, or neither. */
 enum ha_state { HA_HEALTHY, HA_ETCD_DOWN, HA_API_DOWN, HA_NODE_DOWN };
-/* Returns the node that will hold the VIP in these states, or -1 if none will. current is the holder
- * now, or -1. */
+/* Returns the node that will hold the VIP in these states, or -1 if none will. current is the
+ * holder now, or -1. */
 int ha_holder(const enum ha_state *states, size_t npeers, int current);
 
 enum { HA_PEERS_MAX = 60 }; /* control-plane nodes */

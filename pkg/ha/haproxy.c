@@ -13,10 +13,11 @@ static bool is_port(int port)
 static int check_ports(const struct ha_vip *v, struct err *err)
 {
 	if (!is_port(v->balancer_port) || !is_port(v->api_port))
-		return err_set(err, ERR_CONFIG, "%d is not a port", is_port(v->api_port) ? v->balancer_port : v->api_port);
+		return err_set(err, ERR_CONFIG, "%d is not a port",
+			       is_port(v->api_port) ? v->balancer_port : v->api_port);
 	if (v->balancer_port == v->api_port)
-		return err_set(err, ERR_CONFIG, "HAProxy and the API server cannot both use port "
-			"%d on a node",
+		return err_set(err, ERR_CONFIG,
+			       "HAProxy and the API server cannot both use port %d on a node",
 			       v->api_port);
 	return 0;
 }
@@ -28,7 +29,8 @@ static int add_servers(const struct ha_vip *v, struct buf *out, struct err *err)
 		const struct ha_peer *p = &v->peers[i];
 
 		if (!ha_is_host(p->name) || !ha_is_host(p->address))
-			return err_set(err, ERR_CONFIG, "'%s' at '%s' cannot be a server in haproxy.cfg", p->name,
+			return err_set(err, ERR_CONFIG,
+				       "'%s' at '%s' cannot be a server in haproxy.cfg", p->name,
 				       p->address);
 		buf_printf(out, "\tserver %s %s:%d\n", p->name, p->address, v->api_port);
 	}

@@ -47,8 +47,8 @@ static int skew_ms(const struct ha_timing *t, size_t npeers, int self)
 	return ((256 - ha_priority(npeers, (size_t)self)) * t->advert_ms + 255) / 256;
 }
 
-/* A node that returns takes nothing, or takes the VIP from a holder that works until then. A node that
- * was cut off has given the VIP up. */
+/* A node that returns takes nothing, or takes the VIP from a holder that works until then. A node
+ * that was cut off has given the VIP up. */
 static struct ha_outage predict_return(const struct ha_timing *t, enum ha_event e,
 				       const enum ha_state *states, size_t npeers, int holder)
 {
@@ -63,7 +63,8 @@ static struct ha_outage predict_return(const struct ha_timing *t, enum ha_event 
 				   .max_ms = t->preempt ? HA_SLACK_MS : 0 };
 }
 
-/* Sets when the check script on the holder gives the VIP up. A server that stops refuses connections. */
+/* Sets when the check script on the holder gives the VIP up. A server that stops refuses
+ * connections. */
 static void add_check(enum ha_event e, struct ha_outage *o)
 {
 	bool hangs = e == HA_API_HANGS || e == HA_ETCD_HANGS;
@@ -110,14 +111,16 @@ static enum ha_state best_state(const enum ha_state *states, size_t npeers)
 	return best;
 }
 
-/* Returns true if no node gets the VIP: all are down, or only one is left, without etcd's quorum. */
+/* Returns true if no node gets the VIP: all are down, or only one is left, without etcd's quorum.
+ */
 static bool may_be_nowhere(const enum ha_state *states, size_t npeers)
 {
 	size_t down = 0;
 
 	for (size_t i = 0; i < npeers; i++)
 		down += states[i] == HA_NODE_DOWN;
-	return down == npeers || (down == npeers - 1 && npeers > 1 && best_state(states, npeers) != HA_HEALTHY);
+	return down == npeers ||
+	       (down == npeers - 1 && npeers > 1 && best_state(states, npeers) != HA_HEALTHY);
 }
 
 /* Sets the next combination, like a counter. Returns false after the last one. */
@@ -140,7 +143,8 @@ static bool is_proved(const enum ha_state *states, size_t npeers, int before, bo
 
 	if (holder < 0)
 		return may_be_nowhere(states, npeers);
-	return states[holder] == best && (preempt || before < 0 || states[before] != best || holder == before);
+	return states[holder] == best &&
+	       (preempt || before < 0 || states[before] != best || holder == before);
 }
 
 long ha_prove(size_t npeers, bool preempt)

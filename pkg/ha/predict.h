@@ -4,17 +4,25 @@
 
 #include "ha/ha.h"
 
-/* Checks every combination of states of up to HA_PROOF_MAX nodes, with every possible holder: one of
- * the best nodes gets the VIP and, without preempt, the holder keeps it if no other node is better.
- * Returns the number of combinations, or 0 if one of them fails. */
+/* Checks every combination of states of up to HA_PROOF_MAX nodes, with every possible holder: one
+ * of the best nodes gets the VIP and, without preempt, the holder keeps it if no other node is
+ * better. Returns the number of combinations, or 0 if one of them fails. */
 long ha_prove(size_t npeers, bool preempt);
 enum { HA_PROOF_MAX = 7 };
 
 /* What can happen to the holder or, for HA_NETWORK_MENDED and HA_NODE_RETURNS, to a former
  * holder. */
 enum ha_event {
-	HA_KEEPALIVED_STOPS, HA_API_STOPS, HA_API_HANGS, HA_ETCD_STOPS, HA_ETCD_HANGS, HA_POWER_CUT,
-	HA_NETWORK_CUT, HA_NETWORK_MENDED, HA_NODE_RETURNS, HA_EVENTS
+	HA_KEEPALIVED_STOPS,
+	HA_API_STOPS,
+	HA_API_HANGS,
+	HA_ETCD_STOPS,
+	HA_ETCD_HANGS,
+	HA_POWER_CUT,
+	HA_NETWORK_CUT,
+	HA_NETWORK_MENDED,
+	HA_NODE_RETURNS,
+	HA_EVENTS
 };
 const char *ha_event_text(enum ha_event e); /* "the API server stops" */
 const char *ha_event_name(enum ha_event e); /* "apiStops": stable, for scripts */

@@ -3,13 +3,13 @@
 #include <assert.h>
 
 /*
- * The check script decides who may hold the VIP: a node gives way if another one is better, or if it
- * was cut off. VRRP decides among those that are left. The holder keeps the VIP, because each move
- * breaks open connections. If there is none, the highest priority wins.
+ * The check script decides who may hold the VIP: a node gives way if another one is better, or if
+ * it was cut off. VRRP decides among those that are left. The holder keeps the VIP, because each
+ * move breaks open connections. If there is none, the highest priority wins.
  *
- * A backup waits for three adverts and (256 - priority) / 256 of an advert interval. High priorities
- * keep this short. A wide step gives the first backup time to be heard before the next one takes
- * over. If two take over at the same moment, they hear each other with the first advert.
+ * A backup waits for three adverts and (256 - priority) / 256 of an advert interval. High
+ * priorities keep this short. A wide step gives the first backup time to be heard before the next
+ * one takes over. If two take over at the same moment, they hear each other with the first advert.
  */
 enum { TOP = 254, LOWEST = 1, WIDEST_STEP = 29 };
 

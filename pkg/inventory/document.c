@@ -9,31 +9,19 @@
 static const char *type_of(const struct inv_key *k)
 {
 	switch (k->type) {
-	case INV_STR:
-		return k->choices ? "word" : "string";
-	case INV_PATH:
-		return "path";
-	case INV_CHOICE:
-		return "word";
-	case INV_BOOL:
-		return "true or false";
-	case INV_INT:
-		return "number";
-	case INV_DURATION:
-		return "duration";
-	case INV_STRS:
-		return "list of words";
-	case INV_HOPS:
-		return "word or list of words";
+	case INV_STR: return k->choices ? "word" : "string";
+	case INV_PATH: return "path";
+	case INV_CHOICE: return "word";
+	case INV_BOOL: return "true or false";
+	case INV_INT: return "number";
+	case INV_DURATION: return "duration";
+	case INV_STRS: return "list of words";
+	case INV_HOPS: return "word or list of words";
 	case INV_LABELS:
-	case INV_MAP:
-		return "map";
-	case INV_TAINTS:
-		return "list";
-	case INV_NODES:
-		return "list of nodes";
-	case INV_END:
-		break;
+	case INV_MAP: return "map";
+	case INV_TAINTS: return "list";
+	case INV_NODES: return "list of nodes";
+	case INV_END: break;
 	}
 	abort();
 }
@@ -46,11 +34,13 @@ static void add_allowed(const struct inv_key *k, struct buf *out)
 	if (k->type == INV_INT)
 		buf_printf(out, " From %ld to %ld.", k->min, k->max);
 	if (k->type == INV_DURATION)
-		buf_printf(out, " From %s to %s.", inv_duration_text(k->min, min), inv_duration_text(k->max, max));
+		buf_printf(out, " From %s to %s.", inv_duration_text(k->min, min),
+			   inv_duration_text(k->max, max));
 	if (k->rule && k->type != INV_PATH)
 		buf_printf(out, " Valid: %s.", k->rule->allowed);
 	for (int i = 0; k->choices && k->choices[i]; i++)
-		buf_printf(out, "%s%s%s", i ? ", " : " One of: ", k->choices[i], k->choices[i + 1] ? "" : ".");
+		buf_printf(out, "%s%s%s", i ? ", " : " One of: ", k->choices[i],
+			   k->choices[i + 1] ? "" : ".");
 }
 
 static void add_default(const struct inv_key *k, struct buf *out)
@@ -108,27 +98,31 @@ static json_t *schema_choices(const char *const *choices)
 static json_t *schema_value(const struct inv_key *k)
 {
 	switch (k->type) {
-	case INV_BOOL:
-		return json_pack("{s:s}", "type", "boolean");
+	case INV_BOOL: return json_pack("{s:s}", "type", "boolean");
 	case INV_INT:
-		return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)k->min, "maximum", (json_int_t)k->max);
+		return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum",
+				 (json_int_t)k->min, "maximum", (json_int_t)k->max);
 	case INV_DURATION:
-		return json_pack("{s:[s, s], s:s}", "type", "integer", "string", "pattern", "^[0-9]+(ms|s|m)?$");
+		return json_pack("{s:[s, s], s:s}", "type", "integer", "string", "pattern",
+				 "^[0-9]+(ms|s|m)?$");
 	case INV_STRS:
 		return json_pack("{s:s, s:o}", "type", "array", "items", schema_string(k->rule));
 	case INV_HOPS:
-		return json_pack("{s:[s, s], s:o}", "type", "string", "array", "items", schema_string(k->rule));
+		return json_pack("{s:[s, s], s:o}", "type", "string", "array", "items",
+				 schema_string(k->rule));
 	case INV_LABELS:
-		return json_pack("{s:s, s:{s:s}}", "type", "object", "additionalProperties", "type", "string");
+		return json_pack("{s:s, s:{s:s}}", "type", "object", "additionalProperties", "type",
+				 "string");
 	case INV_TAINTS:
-		return json_pack("{s:s, s:{s:[{s:s, s:s}, o]}}", "type", "array", "items", "anyOf", "type", "string",
-				 "pattern", ":(NoSchedule|PreferNoSchedule|NoExecute)$", schema_object(k->keys));
+		return json_pack("{s:s, s:{s:[{s:s, s:s}, o]}}", "type", "array", "items", "anyOf",
+				 "type", "string", "pattern",
+				 ":(NoSchedule|PreferNoSchedule|NoExecute)$",
+				 schema_object(k->keys));
 	case INV_NODES:
-		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required, "items", schema_object(k->keys));
-	case INV_MAP:
-		return schema_object(k->keys);
-	default:
-		return k->choices ? schema_choices(k->choices) : schema_string(k->rule);
+		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
+				 "items", schema_object(k->keys));
+	case INV_MAP: return schema_object(k->keys);
+	default: return k->choices ? schema_choices(k->choices) : schema_string(k->rule);
 	}
 }
 
@@ -142,22 +136,24 @@ static json_t *schema_object(const struct inv_key *keys)
 
 		json_object_set_new(field, "description", json_string(k->help));
 		if (k->fallback)
-			json_object_set_new(field, "default", bare ? json_loads(k->fallback, JSON_DECODE_ANY, NULL) :
-								     json_string(k->fallback));
+			json_object_set_new(field, "default",
+					    bare ? json_loads(k->fallback, JSON_DECODE_ANY, NULL) :
+						   json_string(k->fallback));
 		if (k->required)
 			json_array_append_new(required, json_string(k->name));
 		json_object_set_new(fields, k->name, field);
 	}
 	/* A map whose fields are all commented out is null. */
-	return json_pack("{s:[s, s], s:b, s:o, s:o}", "type", "object", "null", "additionalProperties", 0,
-			 "required", required, "properties", fields);
+	return json_pack("{s:[s, s], s:b, s:o, s:o}", "type", "object", "null",
+			 "additionalProperties", 0, "required", required, "properties", fields);
 }
 
 void inventory_schema(FILE *out)
 {
 	json_t *schema = schema_object(inv_root_keys);
 
-	json_object_set_new(schema, "$schema", json_string("http://json-schema.org/draft-07/schema#"));
+	json_object_set_new(schema, "$schema",
+			    json_string("http://json-schema.org/draft-07/schema#"));
 	json_object_set_new(schema, "title", json_string("hactl.yaml"));
 	json_dumpf(schema, out, JSON_INDENT(2));
 	fputc('\n', out);

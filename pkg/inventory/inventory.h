@@ -19,15 +19,15 @@ enum inv_transport { INV_TRANSPORT_AUTO, INV_TRANSPORT_LIBSSH2, INV_TRANSPORT_OP
 
 /* Values that are not set here may still be set in ssh_config. */
 struct inv_ssh {
-	const char *user;             /* NULL if not set */
-	int port;                     /* 0 if not set */
-	const char *identity_file;    /* resolved path, or NULL */
-	const char *password_file;    /* resolved path, or NULL; never with password_env */
-	const char *password_env;     /* name of a variable, or NULL */
+	const char *user;          /* NULL if not set */
+	int port;                  /* 0 if not set */
+	const char *identity_file; /* resolved path, or NULL */
+	const char *password_file; /* resolved path, or NULL; never with password_env */
+	const char *password_env;  /* name of a variable, or NULL */
 	enum inv_sudo sudo;
 	const char *sudo_password_file; /* resolved path, or NULL */
-	const char *bastion;          /* like ProxyJump: [user@]host[:port] of each hop, in
-				       * order, separated by commas; "none"; or NULL if not set */
+	const char *bastion;            /* like ProxyJump: [user@]host[:port] of each hop, in
+					 * order, separated by commas; "none"; or NULL if not set */
 	enum inv_transport transport;
 	const char *config_file;      /* resolved path, "none", or NULL for ssh's default */
 	const char *known_hosts_file; /* resolved path, or NULL for the user's and the system's */
@@ -42,10 +42,10 @@ struct inv_node {
 	const char *name;
 	const char *address; /* IPv4, IPv6 or a host name */
 	bool control_plane;
-	struct inv_ssh ssh;  /* includes the cluster's settings */
-	const char *ssh_address; /* if SSH does not use address; or NULL */
+	struct inv_ssh ssh;       /* includes the cluster's settings */
+	const char *ssh_address;  /* if SSH does not use address; or NULL */
 	const char *ssh_host_key; /* "TYPE BASE64": the only accepted key; or NULL */
-	struct strs labels;  /* "key=value" */
+	struct strs labels;       /* "key=value" */
 	struct inv_taint *taints;
 	size_t ntaints;
 };
@@ -58,11 +58,11 @@ struct inventory {
 	const char *name;
 	const char *endpoint; /* host:port, always with the port */
 	const char *endpoint_host;
-	int endpoint_port; /* default: 6443 */
+	int endpoint_port;              /* default: 6443 */
 	const char *kubernetes_version; /* NULL for the version of kubeadm on the nodes */
-	const char *pod_subnet; /* "10.244.0.0/16,fd01::/48"; may be NULL */
+	const char *pod_subnet;         /* "10.244.0.0/16,fd01::/48"; may be NULL */
 	bool schedulable;
-	struct inv_ssh ssh; /* of the cluster; each node's ssh includes it */
+	struct inv_ssh ssh;     /* of the cluster; each node's ssh includes it */
 	struct inv_node *nodes; /* control plane first, both in the file's order */
 	size_t nnodes, ncontrol_plane;
 	enum inv_load_balancer load_balancer;
@@ -105,7 +105,8 @@ void inventory_release(struct inventory *inv);
 /* Returns the node of that name, or NULL. */
 const struct inv_node *inventory_node(const struct inventory *inv, const char *name);
 /* The same for a name that the user typed. The error suggests a similar one. */
-const struct inv_node *inventory_named(const struct inventory *inv, const char *name, struct err *err) MUST_CHECK;
+const struct inv_node *inventory_named(const struct inventory *inv, const char *name,
+				       struct err *err) MUST_CHECK;
 
 /* Parses "10s", "1500ms", "2m" or a number of seconds, as in hactl.yaml. Returns -1 on error. */
 int inventory_duration_ms(const char *s, long *ms);

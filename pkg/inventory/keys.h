@@ -15,8 +15,8 @@ struct inv_rule {
 enum inv_type {
 	INV_END,
 	INV_STR,
-	INV_PATH,     /* resolved against the file's directory */
-	INV_CHOICE,   /* an enum: the index in choices */
+	INV_PATH,   /* resolved against the file's directory */
+	INV_CHOICE, /* an enum: the index in choices */
 	INV_BOOL,
 	INV_INT,
 	INV_DURATION, /* int, milliseconds */
@@ -31,18 +31,18 @@ enum inv_type {
 struct inv_key {
 	const char *name;
 	enum inv_type type;
-	size_t offset;        /* INV_NOWHERE to only check the value (INV_CHOICE) */
+	size_t offset; /* INV_NOWHERE to only check the value (INV_CHOICE) */
 	bool required, secret;
-	const char *fallback; /* the fixed default as written in the file, or NULL */
+	const char *fallback;  /* the fixed default as written in the file, or NULL */
 	const char *otherwise; /* the default in words, if it is not a fixed value */
-	const char *word;     /* special value: not a path (INV_PATH), or no hops (INV_HOPS) */
+	const char *word;      /* special value: not a path (INV_PATH), or no hops (INV_HOPS) */
 	const struct inv_rule *rule; /* for a string, or each item of a list */
 	const char *const *choices;  /* ends in NULL */
-	long min, max;        /* INV_INT; INV_DURATION in ms */
-	const struct inv_key *keys; /* of a map, or of each node in a list */
-	const char *like;     /* the key that documents the same keys, or NULL */
-	const char *example;  /* a value as written in the file */
-	const char *help;     /* full sentences */
+	long min, max;               /* INV_INT; INV_DURATION in ms */
+	const struct inv_key *keys;  /* of a map, or of each node in a list */
+	const char *like;            /* the key that documents the same keys, or NULL */
+	const char *example;         /* a value as written in the file */
+	const char *help;            /* full sentences */
 };
 
 #define INV_NOWHERE ((size_t)-1)
@@ -51,20 +51,20 @@ extern const struct inv_key inv_root_keys[];
 extern const struct inv_key inv_node_keys[];
 extern const struct inv_key inv_taint_keys[];
 
-extern const struct inv_rule inv_name_rule;       /* for nodes and clusters: RFC 1123 */
-extern const struct inv_rule inv_host_rule;       /* address or DNS name */
-extern const struct inv_rule inv_endpoint_rule;   /* HOST[:PORT] */
-extern const struct inv_rule inv_subnets_rule;    /* ADDRESS/PREFIX[,ADDRESS/PREFIX] */
-extern const struct inv_rule inv_vip_rule;        /* ADDRESS[/PREFIX] */
+extern const struct inv_rule inv_name_rule;     /* for nodes and clusters: RFC 1123 */
+extern const struct inv_rule inv_host_rule;     /* address or DNS name */
+extern const struct inv_rule inv_endpoint_rule; /* HOST[:PORT] */
+extern const struct inv_rule inv_subnets_rule;  /* ADDRESS/PREFIX[,ADDRESS/PREFIX] */
+extern const struct inv_rule inv_vip_rule;      /* ADDRESS[/PREFIX] */
 extern const struct inv_rule inv_version_rule;
 extern const struct inv_rule inv_user_rule;
 extern const struct inv_rule inv_interface_rule;
 extern const struct inv_rule inv_path_rule;
-extern const struct inv_rule inv_program_rule;    /* path on a node */
+extern const struct inv_rule inv_program_rule; /* path on a node */
 extern const struct inv_rule inv_command_rule;
-extern const struct inv_rule inv_variable_rule;   /* name of an environment variable */
-extern const struct inv_rule inv_hop_rule;        /* [USER@]HOST[:PORT] */
-extern const struct inv_rule inv_host_key_rule;   /* TYPE BASE64 [COMMENT] */
+extern const struct inv_rule inv_variable_rule; /* name of an environment variable */
+extern const struct inv_rule inv_hop_rule;      /* [USER@]HOST[:PORT] */
+extern const struct inv_rule inv_host_key_rule; /* TYPE BASE64 [COMMENT] */
 extern const struct inv_rule inv_preflight_rule;
 extern const struct inv_rule inv_label_key_rule, inv_label_value_rule;
 
@@ -82,7 +82,8 @@ int inv_split_host(const char *s, char host[INV_HOST_MAX], int *port);
 /* Parses "10s", "1500ms", "2m" or a number of seconds. */
 int inv_duration_ms(const char *s, long *ms);
 
-/* Writes a duration of at most 24 h as hactl.yaml has it, such as 1500ms, 10s or 24h. Returns text. */
+/* Writes a duration of at most 24 h as hactl.yaml has it, such as 1500ms, 10s or 24h. Returns text.
+ */
 const char *inv_duration_text(long ms, char text[16]);
 
 #endif

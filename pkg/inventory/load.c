@@ -35,15 +35,21 @@ static int read_node(struct inv_reader *r, const struct yaml_node *y, const stru
 		node->ssh.password_env = ssh->password_env;
 	}
 	if (!node->name && !inv_name_rule.ok(node->address))
-		return yaml_error(r->stream, y, err, "field 'name' is missing, and address '%s' "
-			"cannot be the node's name; use %s", node->address, inv_name_rule.allowed);
+		return yaml_error(r->stream, y, err,
+				  "field 'name' is missing, and address '%s' cannot be the node's "
+				  "name; use %s",
+				  node->address, inv_name_rule.allowed);
 	if (!node->name && !inv_is_dns_name(node->address))
-		return yaml_error(r->stream, y, err, "field 'name' is missing, for example name: m1");
+		return yaml_error(r->stream, y, err,
+				  "field 'name' is missing, for example name: m1");
 	if (!node->name)
 		node->name = node->address;
 	if (strlen(node->name) > LABEL_MAX)
-		return yaml_error(r->stream, yaml_find(y, yaml_find(y, "name") ? "name" : "address"), err, "Kubernetes accepts "
-			"node names of at most %d characters, not %zu; set a shorter 'name'", LABEL_MAX, strlen(node->name));
+		return yaml_error(r->stream,
+				  yaml_find(y, yaml_find(y, "name") ? "name" : "address"), err,
+				  "Kubernetes accepts node names of at most %d characters, not "
+				  "%zu; set a shorter 'name'",
+				  LABEL_MAX, strlen(node->name));
 	return 0;
 }
 
@@ -51,22 +57,27 @@ static int read_node(struct inv_reader *r, const struct yaml_node *y, const stru
 static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err)
 {
-	const struct yaml_node *lists[] = { yaml_find(root, "controlPlane"), yaml_find(root, "workers") };
+	const struct yaml_node *lists[] = { yaml_find(root, "controlPlane"),
+					    yaml_find(root, "workers") };
 	size_t n[2], before;
 
-	if (inv_count(r, lists[0], "controlPlane", "nodes: - {name: m1, address: 192.0.2.11}", &n[0], err) < 0 ||
-	    inv_count(r, lists[1], "workers", "nodes: - {name: w1, address: 192.0.2.21}", &n[1], err) < 0)
+	if (inv_count(r, lists[0], "controlPlane", "nodes: - {name: m1, address: 192.0.2.11}",
+		      &n[0], err) < 0 ||
+	    inv_count(r, lists[1], "workers", "nodes: - {name: w1, address: 192.0.2.21}", &n[1],
+		      err) < 0)
 		return -1;
 	if (!n[0])
 		return yaml_error(r->stream, lists[0], err, "controlPlane needs at least one node");
 	if (n[0] > HA_PEERS_MAX)
-		return yaml_error(r->stream, lists[0], err, "controlPlane has %zu nodes; "
-			"hactl supports at most %d", n[0], HA_PEERS_MAX);
+		return yaml_error(r->stream, lists[0], err,
+				  "controlPlane has %zu nodes; hactl supports at most %d", n[0],
+				  HA_PEERS_MAX);
 	inv->nodes = MUST(calloc(n[0] + n[1], sizeof(*inv->nodes)));
 	inv->ncontrol_plane = n[0];
 	before = r->errors.n;
 	for (int l = 0; l < 2; l++)
-		for (const struct yaml_node *y = n[l] ? lists[l]->child : NULL; y && r->errors.n < INV_ERRORS_MAX; y = y->next) {
+		for (const struct yaml_node *y = n[l] ? lists[l]->child : NULL;
+		     y && r->errors.n < INV_ERRORS_MAX; y = y->next) {
 			struct inv_node *node = &inv->nodes[inv->nnodes++];
 
 			node->control_plane = l == 0;
@@ -79,7 +90,8 @@ static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct
 /* Returns true if SSH reaches both nodes at the same place. */
 static bool same_way(const struct inv_node *a, const struct inv_node *b)
 {
-	const char *one = a->ssh_address ? a->ssh_address : a->address, *other = b->ssh_address ? b->ssh_address : b->address;
+	const char *one = a->ssh_address ? a->ssh_address : a->address,
+		   *other = b->ssh_address ? b->ssh_address : b->address;
 
 	return inv_same_host(one, other) && a->ssh.port == b->ssh.port &&
 	       !strcmp(a->ssh.bastion ? a->ssh.bastion : "", b->ssh.bastion ? b->ssh.bastion : "");
@@ -93,7 +105,9 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 
 		if (!strcmp(a->name, "control-plane") || !strcmp(a->name, "workers"))
 			return yaml_error(r->stream, inv_node_at(root, inv, i, "name"), err,
-					  "in commands, '%s' means several nodes; choose another name", a->name);
+					  "in commands, '%s' means several nodes; choose another "
+					  "name",
+					  a->name);
 		for (size_t j = 0; j < i; j++) {
 			const struct inv_node *b = &inv->nodes[j];
 
@@ -101,11 +115,15 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 				return yaml_error(r->stream, inv_node_at(root, inv, i, "name"), err,
 						  "two nodes are named '%s'", a->name);
 			if (inv_same_host(a->address, b->address))
-				return yaml_error(r->stream, inv_node_at(root, inv, i, "address"), err,
-						  "'%s' is already the address of node %s", a->address, b->name);
+				return yaml_error(r->stream, inv_node_at(root, inv, i, "address"),
+						  err, "'%s' is already the address of node %s",
+						  a->address, b->name);
 			if (same_way(a, b))
-				return yaml_error(r->stream, inv_node_at(root, inv, i, "sshAddress"), err,
-						  "SSH reaches node %s at the same address and port", b->name);
+				return yaml_error(r->stream,
+						  inv_node_at(root, inv, i, "sshAddress"), err,
+						  "SSH reaches node %s at the same address and "
+						  "port",
+						  b->name);
 		}
 	}
 	return 0;
@@ -140,7 +158,9 @@ static int check_unsupported(struct inv_reader *r, const struct yaml_node *root,
 	static const struct {
 		const char *field, *value, *advice; /* no value: any */
 	} unsupported[] = {
-		{ "vip.provider", "kube-vip", "kube-vip is not supported; use keepalived, or none with an external load balancer" },
+		{ "vip.provider", "kube-vip",
+		  "kube-vip is not supported; use keepalived, or none with an external load "
+		  "balancer" },
 		{ "vip.image", NULL, "keepalived needs no image; remove this field" },
 		{ "vip.password", NULL, "VRRP 3 has no passwords; remove this field" },
 		{ "vip.checkInterval", NULL, "the check has no settings; remove this field" },
@@ -154,7 +174,8 @@ static int check_unsupported(struct inv_reader *r, const struct yaml_node *root,
 
 		if (!at || (value && (!at->value || strcmp(at->value, value))))
 			continue;
-		yaml_error(r->stream, at->key, err, "%s: %s", unsupported[i].field, unsupported[i].advice);
+		yaml_error(r->stream, at->key, err, "%s: %s", unsupported[i].field,
+			   unsupported[i].advice);
 		inv_keep_error(r, err);
 	}
 	return r->errors.n ? all_errors(r, err) : 0;
@@ -162,11 +183,15 @@ static int check_unsupported(struct inv_reader *r, const struct yaml_node *root,
 
 static int check_type(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
 {
-	const struct yaml_node *version = yaml_find(root, "apiVersion"), *kind = yaml_find(root, "kind");
+	const struct yaml_node *version = yaml_find(root, "apiVersion"),
+			       *kind = yaml_find(root, "kind");
 
-	if (!version || !version->value || !kind || !kind->value || !strncmp(version->value, "hactl", 5) || !strcmp(kind->value, "Cluster"))
+	if (!version || !version->value || !kind || !kind->value ||
+	    !strncmp(version->value, "hactl", 5) || !strcmp(kind->value, "Cluster"))
 		return 0;
-	return yaml_error(r->stream, kind, err, "this is a %.40s, not a hactl.yaml; 'hactl config init' prints one", kind->value);
+	return yaml_error(r->stream, kind, err,
+			  "this is a %.40s, not a hactl.yaml; 'hactl config init' prints one",
+			  kind->value);
 }
 
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
@@ -175,15 +200,19 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	const char *advice;
 
 	if (!root)
-		return err_set(err, ERR_CONFIG, "%s: the file is empty; 'hactl config init' prints an example", yaml_name(r->stream));
+		return err_set(err, ERR_CONFIG,
+			       "%s: the file is empty; 'hactl config init' prints an example",
+			       yaml_name(r->stream));
 	if (yaml_count(r->stream) > 1 && yaml_root(r->stream, 1))
-		return yaml_error(r->stream, yaml_root(r->stream, 1), err, "more than one document; the file describes one cluster");
+		return yaml_error(r->stream, yaml_root(r->stream, 1), err,
+				  "more than one document; the file describes one cluster");
 	if (check_type(r, root, err) < 0 || check_unsupported(r, root, err) < 0)
 		return -1;
 	inv_defaults(inv_root_keys, inv);
 	if (inv_read_map(r, root, inv_root_keys, inv, err) < 0) {
 		inv_keep_error(r, err);
-		if (root->type == YAML_MAP && !yaml_is_null(yaml_find(root, "controlPlane")) && read_nodes(r, root, inv, err) < 0)
+		if (root->type == YAML_MAP && !yaml_is_null(yaml_find(root, "controlPlane")) &&
+		    read_nodes(r, root, inv, err) < 0)
 			inv_keep_error(r, err);
 		return all_errors(r, err);
 	}
@@ -211,10 +240,14 @@ static void free_reader(struct inv_reader *r)
 	free(r);
 }
 
-int inventory_parse(const char *path, const char *text, size_t len, struct inventory *inv, struct err *err)
+int inventory_parse(const char *path, const char *text, size_t len, struct inventory *inv,
+		    struct err *err)
 {
-	const struct yaml_limits limits = { .bytes = BYTES_MAX, .depth = DEPTH_MAX,
-					    .plain_only = true };
+	const struct yaml_limits limits = {
+		.bytes = BYTES_MAX,
+		.depth = DEPTH_MAX,
+		.plain_only = true,
+	};
 	const char *name = strcmp(path, "-") ? path : "standard input";
 	struct inv_reader *r = MUST(calloc(1, sizeof(*r)));
 
@@ -238,8 +271,10 @@ int inventory_load(const char *path, struct inventory *inv, struct err *err)
 	err->kind = ERR_CONFIG;
 	if (strcmp(path, "-") && access(path, F_OK) < 0) {
 		err_clear(err);
-		err_set(err, ERR_CONFIG, "%s: no such file; create it with 'hactl config init', "
-			"or name another with -c FILE", path);
+		err_set(err, ERR_CONFIG,
+			"%s: no such file; create it with 'hactl config init', or name another "
+			"with -c FILE",
+			path);
 	}
 	return -1;
 }

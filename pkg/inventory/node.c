@@ -12,7 +12,8 @@ const struct inv_node *inventory_node(const struct inventory *inv, const char *n
 	return NULL;
 }
 
-const struct inv_node *inventory_named(const struct inventory *inv, const char *name, struct err *err)
+const struct inv_node *inventory_named(const struct inventory *inv, const char *name,
+				       struct err *err)
 {
 	const struct inv_node *found = inventory_node(inv, name);
 	auto_strs struct strs names = STRS_INIT;
@@ -24,7 +25,8 @@ const struct inv_node *inventory_named(const struct inventory *inv, const char *
 		strs_add(&names, inv->nodes[i].name);
 	meant = near_match(name, (const char *const *)names.v);
 	if (meant)
-		err_set(err, ERR_USAGE, "'%s' is not a node in %s; did you mean '%s'?", name, inv->path, meant);
+		err_set(err, ERR_USAGE, "'%s' is not a node in %s; did you mean '%s'?", name,
+			inv->path, meant);
 	else
 		err_set(err, ERR_USAGE, "'%s' is not a node in %s", name, inv->path);
 	return NULL;

@@ -38,7 +38,8 @@ static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
 	if (meant)
 		return yaml_error(r->stream, key, err, "unknown field '%s'; did you mean '%s'?",
 				  key->value, meant);
-	return yaml_error(r->stream, key, err, "unknown field '%s'; known fields: %s", key->value, all);
+	return yaml_error(r->stream, key, err, "unknown field '%s'; known fields: %s", key->value,
+			  all);
 }
 
 void inv_keep_error(struct inv_reader *r, struct err *err)
@@ -68,17 +69,19 @@ static void check_map(struct inv_reader *r, const struct yaml_node *map, const s
 	auto_err struct err err = ERR_INIT;
 
 	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX; n = n->next)
-		if (!is_known(n->key, keys) &&
-		    (n->key->value ? unknown_key(r, n->key, keys, &err) :
-				     yaml_error(r->stream, n->key, &err, "a field name must be a "
-				     	"word")) < 0)
+		if (!is_known(n->key, keys) && (n->key->value ? unknown_key(r, n->key, keys, &err) :
+								yaml_error(r->stream, n->key, &err,
+									   "a field name must be a "
+									   "word")) < 0)
 			inv_keep_error(r, &err);
 	for (const struct inv_key *k = keys; k->type; k++) {
 		const struct yaml_node *n = yaml_find(map, k->name);
 
 		if (k->required && yaml_is_null(n) &&
-		    yaml_error(r->stream, n && n->key ? n->key : map, &err, "field '%s' is %s%s%s%s%s", k->name, n ? "empty" : "missing",
-			       k->example ? ", for example " : "", k->example ? k->name : "", k->example ? ": " : "", k->example ? k->example : "") < 0)
+		    yaml_error(r->stream, n && n->key ? n->key : map, &err,
+			       "field '%s' is %s%s%s%s%s", k->name, n ? "empty" : "missing",
+			       k->example ? ", for example " : "", k->example ? k->name : "",
+			       k->example ? ": " : "", k->example ? k->example : "") < 0)
 			inv_keep_error(r, &err);
 	}
 }
@@ -102,16 +105,17 @@ static int read_text(const struct inv_reader *r, const struct yaml_node *n, cons
 		     const struct inv_rule *rule, bool secret, const char **value, struct err *err)
 {
 	if (n->type != YAML_SCALAR)
-		return yaml_error(r->stream, n, err, "%s must be a single value: %s", what, rule->allowed);
-	if (has_control(n->value, n->len))
-		return yaml_error(r->stream, n, err, "%s contains a control character; use %s", what,
+		return yaml_error(r->stream, n, err, "%s must be a single value: %s", what,
 				  rule->allowed);
+	if (has_control(n->value, n->len))
+		return yaml_error(r->stream, n, err, "%s contains a control character; use %s",
+				  what, rule->allowed);
 	if (n->len > STRING_MAX || (secret && !rule->ok(n->value)))
 		return yaml_error(r->stream, n, err, "this %s is not valid; use %s", what,
 				  rule->allowed);
 	if (!rule->ok(n->value))
-		return yaml_error(r->stream, n, err, "%s '%s' is not valid; use %s", what,
-				  n->value, rule->allowed);
+		return yaml_error(r->stream, n, err, "%s '%s' is not valid; use %s", what, n->value,
+				  rule->allowed);
 	*value = n->value;
 	return 0;
 }
@@ -124,8 +128,8 @@ static int choice_of(const char *const *choices, const char *value)
 	return -1;
 }
 
-static int read_choice(const struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
-		       int *index, struct err *err)
+static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
+		       const struct inv_key *k, int *index, struct err *err)
 {
 	auto_strs struct strs all = STRS_INIT;
 	auto_free char *words = NULL;
@@ -160,16 +164,19 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	return 0;
 }
 
-static int read_number(const struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
-		       int *value, struct err *err)
+static int read_number(const struct inv_reader *r, const struct yaml_node *n,
+		       const struct inv_key *k, int *value, struct err *err)
 {
 	char min[16], max[16];
 	long v;
 
 	if (k->type == INV_DURATION) {
-		if (n->type != YAML_SCALAR || inv_duration_ms(n->value, &v) < 0 || v < k->min || v > k->max)
-			return yaml_error(r->stream, n, err, "%s must be a duration from %s to "
-				"%s, such as 10s or 1500ms", k->name, inv_duration_text(k->min, min),
+		if (n->type != YAML_SCALAR || inv_duration_ms(n->value, &v) < 0 || v < k->min ||
+		    v > k->max)
+			return yaml_error(r->stream, n, err,
+					  "%s must be a duration from %s to %s, such as 10s or "
+					  "1500ms",
+					  k->name, inv_duration_text(k->min, min),
 					  inv_duration_text(k->max, max));
 	} else if (yaml_int(n, &v) < 0 || v < k->min || v > k->max) {
 		return yaml_error(r->stream, n, err, "%s must be a number from %ld to %ld", k->name,
@@ -189,7 +196,8 @@ int inv_count(const struct inv_reader *r, const struct yaml_node *list, const ch
 		return yaml_error(r->stream, list, err, "%s must be a list of %s", name, items);
 	for (const struct yaml_node *i = list->child; i; i = i->next)
 		if (++*n > INV_ITEMS_MAX)
-			return yaml_error(r->stream, i, err, "%s has more than %d items", name, INV_ITEMS_MAX);
+			return yaml_error(r->stream, i, err, "%s has more than %d items", name,
+					  INV_ITEMS_MAX);
 	return 0;
 }
 
@@ -219,12 +227,14 @@ static int read_hops(struct inv_reader *r, const struct yaml_node *n, const stru
 	int count = 0;
 
 	for (const struct yaml_node *i = first; i; i = n->type == YAML_SEQ ? i->next : NULL) {
-		bool none = i == n && i->type == YAML_SCALAR && k->word && !strcmp(i->value, k->word);
+		bool none = i == n && i->type == YAML_SCALAR && k->word &&
+			    !strcmp(i->value, k->word);
 
 		if (!none && read_text(r, i, k->name, k->rule, false, &value, err) < 0)
 			return -1;
 		if (++count > HOPS_MAX)
-			return yaml_error(r->stream, i, err, "%s has more than %d items", k->name, HOPS_MAX);
+			return yaml_error(r->stream, i, err, "%s has more than %d items", k->name,
+					  HOPS_MAX);
 		if (!none)
 			buf_printf(&all, "%s%s", all.len ? "," : "", value);
 	}
@@ -238,7 +248,8 @@ static int read_labels(struct inv_reader *r, const struct yaml_node *n, const st
 	const char *key = NULL, *value = NULL;
 
 	if (n->type != YAML_MAP)
-		return yaml_error(r->stream, n, err, "%s must be a map, such as {zone: a}", k->name);
+		return yaml_error(r->stream, n, err, "%s must be a map, such as {zone: a}",
+				  k->name);
 	for (const struct yaml_node *i = n->child; i; i = i->next) {
 		if (read_text(r, i->key, "label key", &inv_label_key_rule, false, &key, err) < 0 ||
 		    read_text(r, i, "label value", &inv_label_value_rule, false, &value, err) < 0)
@@ -261,16 +272,18 @@ static int split_taint(struct inv_reader *r, const struct yaml_node *n, struct i
 	int index;
 
 	colon = strrchr(text, ':');
-	if (has_control(n->value, n->len) || !colon || (index = choice_of(effect->choices, colon + 1)) < 0)
-		return yaml_error(r->stream, n, err, "a taint must be KEY[=VALUE]:EFFECT, with "
-			"the effect NoSchedule, PreferNoSchedule or NoExecute");
+	if (has_control(n->value, n->len) || !colon ||
+	    (index = choice_of(effect->choices, colon + 1)) < 0)
+		return yaml_error(r->stream, n, err,
+				  "a taint must be KEY[=VALUE]:EFFECT, with the effect NoSchedule, "
+				  "PreferNoSchedule or NoExecute");
 	*colon = '\0';
 	equals = strchr(text, '=');
 	if (equals)
 		*equals++ = '\0';
 	if (!inv_label_key_rule.ok(text))
-		return yaml_error(r->stream, n, err, "taint key '%s' is not valid; use %s",
-				  text, inv_label_key_rule.allowed);
+		return yaml_error(r->stream, n, err, "taint key '%s' is not valid; use %s", text,
+				  inv_label_key_rule.allowed);
 	if (equals && !inv_label_value_rule.ok(equals))
 		return yaml_error(r->stream, n, err, "taint value '%s' is not valid; use %s",
 				  equals, inv_label_value_rule.allowed);
@@ -295,7 +308,8 @@ static int read_taints(struct inv_reader *r, const struct yaml_node *n, const st
 		inv_defaults(k->keys, t);
 		if (i->type == YAML_SEQ)
 			return yaml_error(r->stream, i, err, "a taint must be KEY[=VALUE]:EFFECT");
-		rc = i->type == YAML_MAP ? inv_read_map(r, i, k->keys, t, err) : split_taint(r, i, t, err);
+		rc = i->type == YAML_MAP ? inv_read_map(r, i, k->keys, t, err) :
+					   split_taint(r, i, t, err);
 		if (rc < 0)
 			return -1;
 	}
@@ -311,31 +325,21 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	assert(k->offset != INV_NOWHERE || k->type == INV_CHOICE); /* nowhere is only an int */
 	switch (k->type) {
 	case INV_STR:
-	case INV_PATH:
-		return read_string(r, n, k, (const char **)field, err);
-	case INV_CHOICE:
-		return read_choice(r, n, k, (int *)field, err);
+	case INV_PATH: return read_string(r, n, k, (const char **)field, err);
+	case INV_CHOICE: return read_choice(r, n, k, (int *)field, err);
 	case INV_BOOL:
 		if (yaml_bool(n, (bool *)field) < 0)
 			return yaml_error(r->stream, n, err, "%s must be true or false", k->name);
 		return 0;
 	case INV_INT:
-	case INV_DURATION:
-		return read_number(r, n, k, (int *)field, err);
-	case INV_STRS:
-		return read_strs(r, n, k, (struct strs *)field, err);
-	case INV_HOPS:
-		return read_hops(r, n, k, (const char **)field, err);
-	case INV_LABELS:
-		return read_labels(r, n, k, (struct strs *)field, err);
-	case INV_TAINTS:
-		return read_taints(r, n, k, (struct inv_node *)field, err);
-	case INV_MAP:
-		return inv_read_map(r, n, k->keys, field, err);
-	case INV_NODES:
-		return 0;
-	case INV_END:
-		break;
+	case INV_DURATION: return read_number(r, n, k, (int *)field, err);
+	case INV_STRS: return read_strs(r, n, k, (struct strs *)field, err);
+	case INV_HOPS: return read_hops(r, n, k, (const char **)field, err);
+	case INV_LABELS: return read_labels(r, n, k, (struct strs *)field, err);
+	case INV_TAINTS: return read_taints(r, n, k, (struct inv_node *)field, err);
+	case INV_MAP: return inv_read_map(r, n, k->keys, field, err);
+	case INV_NODES: return 0;
+	case INV_END: break;
 	}
 	abort();
 }
@@ -388,10 +392,12 @@ void inv_defaults(const struct inv_key *keys, void *base)
 }
 
 const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct inventory *inv,
-				       size_t i, const char *key)
+				    size_t i, const char *key)
 {
 	bool control_plane = i < inv->ncontrol_plane;
-	const struct yaml_node *y = yaml_find(root, control_plane ? "controlPlane" : "workers")->child, *value;
+	const struct yaml_node *y = yaml_find(root, control_plane ? "controlPlane" : "workers")
+					    ->child,
+			       *value;
 
 	for (i -= control_plane ? 0 : inv->ncontrol_plane; i; i--)
 		y = y->next;
@@ -400,9 +406,10 @@ const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct i
 }
 
 void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inventory *inv,
-		 const char *message)
+	      const char *message)
 {
 	at = at->key;
-	strs_printf(&inv->warnings, "%s:%d:%d: %s", !strcmp(r->path, "-") ? "standard input" : r->path,
-		    at->line, at->column, message);
+	strs_printf(&inv->warnings, "%s:%d:%d: %s",
+		    !strcmp(r->path, "-") ? "standard input" : r->path, at->line, at->column,
+		    message);
 }

@@ -39,12 +39,13 @@ int inv_count(const struct inv_reader *r, const struct yaml_node *list, const ch
 
 /* Returns the i-th node's value for a key, or the node itself if the value is missing. */
 const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct inventory *inv,
-				       size_t i, const char *key);
+				    size_t i, const char *key);
 /* Adds a warning about the field whose value is at. */
 void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inventory *inv,
-		 const char *message);
+	      const char *message);
 
 /* Completes and checks the endpoint and the VIPs, once the nodes are read. */
-int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv, struct err *err) MUST_CHECK;
+int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
+		      struct err *err) MUST_CHECK;
 
 #endif

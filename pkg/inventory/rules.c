@@ -73,10 +73,8 @@ static bool is_unicast(const char *s)
 	unsigned char bytes[16];
 
 	switch (inv_address(s, bytes)) {
-	case AF_INET:
-		return bytes[0] != 0 && bytes[0] < 224;
-	case AF_INET6:
-		return bytes[0] != 0xff && memcmp(bytes, zero, 16);
+	case AF_INET: return bytes[0] != 0 && bytes[0] < 224;
+	case AF_INET6: return bytes[0] != 0xff && memcmp(bytes, zero, 16);
 	}
 	return false;
 }
@@ -92,7 +90,8 @@ static int number(const char *s, long min, long max, long *value)
 
 	errno = 0;
 	*value = strtol(s, &end, 10);
-	return isdigit((unsigned char)*s) && !*end && !errno && *value >= min && *value <= max ? 0 : -1;
+	return isdigit((unsigned char)*s) && !*end && !errno && *value >= min && *value <= max ? 0 :
+												 -1;
 }
 
 static bool is_vip(const char *s)
@@ -107,16 +106,17 @@ static bool is_vip(const char *s)
 	memcpy(address, s, len);
 	address[len] = '\0';
 	return is_unicast(address) &&
-	       (!s[len] || !number(s + len + 1, 1, inv_address(address, bytes) == AF_INET ? 32 : 128,
-				   &prefix));
+	       (!s[len] || !number(s + len + 1, 1,
+				   inv_address(address, bytes) == AF_INET ? 32 : 128, &prefix));
 }
 
 int inv_split_host(const char *s, char host[INV_HOST_MAX], int *port)
 {
 	unsigned char bytes[16];
 	bool bracket = *s == '[';
-	size_t len = bracket ? strcspn(++s, "]") :
-		     inv_address(s, bytes) == AF_INET6 ? strlen(s) : strcspn(s, ":");
+	size_t len = bracket                           ? strcspn(++s, "]") :
+		     inv_address(s, bytes) == AF_INET6 ? strlen(s) :
+							 strcspn(s, ":");
 	const char *rest = s + len;
 	long n;
 
@@ -169,7 +169,8 @@ static bool is_version(const char *s)
 
 static bool is_user(const char *s)
 {
-	return *s && *s != '-' && strlen(s) <= 64 && !s[strspn(s, LETTERS CAPITALS DIGITS "._@\\-")];
+	return *s && *s != '-' && strlen(s) <= 64 &&
+	       !s[strspn(s, LETTERS CAPITALS DIGITS "._@\\-")];
 }
 
 static bool is_path(const char *s)
@@ -233,8 +234,9 @@ static bool decode(const char *s, unsigned char *out, size_t n)
 /* The type appears twice: in front, and inside the key after its length (RFC 4253). */
 static bool is_host_key(const char *s)
 {
-	static const char *const types[] = { "ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384",
-					     "ecdsa-sha2-nistp521", "ssh-rsa" };
+	static const char *const types[] = { "ssh-ed25519", "ecdsa-sha2-nistp256",
+					     "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521",
+					     "ssh-rsa" };
 	size_t len = strcspn(s, " "), digits, pad;
 	const char *text = s + len + strspn(s + len, " ");
 	unsigned char head[4 + 32];
@@ -245,13 +247,15 @@ static bool is_host_key(const char *s)
 		return false;
 	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
 		if (strlen(types[i]) == len && !memcmp(s, types[i], len))
-			return decode(text, head, 4 + len) && head[3] == len && !memcmp(head + 4, s, len);
+			return decode(text, head, 4 + len) && head[3] == len &&
+			       !memcmp(head + 4, s, len);
 	return false;
 }
 
 static bool is_program(const char *s)
 {
-	return *s == '/' && s[1] && strlen(s) <= 255 && !s[strspn(s, LETTERS CAPITALS DIGITS "._-/")];
+	return *s == '/' && s[1] && strlen(s) <= 255 &&
+	       !s[strspn(s, LETTERS CAPITALS DIGITS "._-/")];
 }
 
 static bool is_preflight(const char *s)
@@ -321,63 +325,86 @@ static bool is_subnets(const char *s)
 	char first[64], second[64] = "";
 	int n = sscanf(s, "%63[^,],%63s", first, second);
 
-	return strlen(s) < 120 && n >= 1 && strchr(first, '/') && is_vip(first) && (n == 1 ? !strchr(s, ',') : strchr(second, '/') && is_vip(second));
+	return strlen(s) < 120 && n >= 1 && strchr(first, '/') && is_vip(first) &&
+	       (n == 1 ? !strchr(s, ',') : strchr(second, '/') && is_vip(second));
 }
 
 const struct inv_rule inv_name_rule = {
 	"lower-case letters, digits, '-' and '.', with a letter or digit at both ends",
-	"^" LABEL "(\\." LABEL ")*$", is_name,
+	"^" LABEL "(\\." LABEL ")*$",
+	is_name,
 };
 const struct inv_rule inv_host_rule = {
-	"an IPv4 or IPv6 address, or a DNS name", NULL, is_host,
+	"an IPv4 or IPv6 address, or a DNS name",
+	NULL,
+	is_host,
 };
 const struct inv_rule inv_endpoint_rule = {
-	"HOST or HOST:PORT, with HOST an address (IPv6 in brackets) or a DNS name", NULL,
+	"HOST or HOST:PORT, with HOST an address (IPv6 in brackets) or a DNS name",
+	NULL,
 	is_endpoint,
 };
 const struct inv_rule inv_vip_rule = {
-	"an IPv4 or IPv6 address, with or without a prefix length, such as 10.0.0.9 or "
-	"10.0.0.9/24", NULL,
+	"an IPv4 or IPv6 address, with or without a prefix length, such as 10.0.0.9 or 10.0.0.9/24",
+	NULL,
 	is_vip,
 };
 const struct inv_rule inv_subnets_rule = {
-	"a subnet such as 10.244.0.0/16, or one of each family with a comma between them", NULL, is_subnets,
+	"a subnet such as 10.244.0.0/16, or one of each family with a comma between them",
+	NULL,
+	is_subnets,
 };
 const struct inv_rule inv_version_rule = {
 	"a version such as v1.31.0, stable for the newest release, or stable-1.31 for the newest "
-	"patch of 1.31", NULL, is_version,
+	"patch of 1.31",
+	NULL,
+	is_version,
 };
 const struct inv_rule inv_user_rule = {
 	"1 to 64 letters, digits and . _ @ \\ -, not starting with '-'",
-	"^[A-Za-z0-9._@\\\\][A-Za-z0-9._@\\\\-]{0,63}$", is_user,
+	"^[A-Za-z0-9._@\\\\][A-Za-z0-9._@\\\\-]{0,63}$",
+	is_user,
 };
 const struct inv_rule inv_interface_rule = {
 	"1 to 15 characters, without spaces, quotes and / : # ! $ @ ~ \\ { }",
-	"^[^-\\s/:\"'#!$@~\\\\{}][^\\s/:\"'#!$@~\\\\{}]{0,14}$", ha_interface_valid,
+	"^[^-\\s/:\"'#!$@~\\\\{}][^\\s/:\"'#!$@~\\\\{}]{0,14}$",
+	ha_interface_valid,
 };
 const struct inv_rule inv_path_rule = { "a file path", "^.+$", is_path };
 const struct inv_rule inv_program_rule = {
-	"an absolute path of letters, digits and any of . _ - /", "^/[A-Za-z0-9._/-]{1,254}$", is_program,
+	"an absolute path of letters, digits and any of . _ - /",
+	"^/[A-Za-z0-9._/-]{1,254}$",
+	is_program,
 };
 const struct inv_rule inv_command_rule = { "a command on one line", "^.+$", is_command };
 const struct inv_rule inv_variable_rule = {
-	"the name of an environment variable, not the password itself", "^[A-Za-z_][A-Za-z0-9_]{0,127}$", is_variable,
+	"the name of an environment variable, not the password itself",
+	"^[A-Za-z_][A-Za-z0-9_]{0,127}$",
+	is_variable,
 };
 const struct inv_rule inv_hop_rule = {
-	"[USER@]HOST[:PORT], where HOST is a name or an address (IPv6 in brackets)", NULL, is_hop,
+	"[USER@]HOST[:PORT], where HOST is a name or an address (IPv6 in brackets)",
+	NULL,
+	is_hop,
 };
 const struct inv_rule inv_host_key_rule = {
 	"a public host key on one line, such as ssh-ed25519 AAAA..., from ssh-keyscan or the "
-	"node's ssh_host_ed25519_key.pub", "^(ssh|ecdsa)-[a-z0-9-]+ +[A-Za-z0-9+/]+=*( .*)?$", is_host_key,
+	"node's ssh_host_ed25519_key.pub",
+	"^(ssh|ecdsa)-[a-z0-9-]+ +[A-Za-z0-9+/]+=*( .*)?$",
+	is_host_key,
 };
 const struct inv_rule inv_preflight_rule = {
-	"the name of a kubeadm check, such as Swap or Port-6443", "^[A-Za-z0-9._][A-Za-z0-9._-]*$", is_preflight,
+	"the name of a kubeadm check, such as Swap or Port-6443",
+	"^[A-Za-z0-9._][A-Za-z0-9._-]*$",
+	is_preflight,
 };
 const struct inv_rule inv_label_key_rule = {
 	"[PREFIX/]NAME, with NAME at most 63 letters, digits, '-', '_' and '.'",
-	NULL, is_label_key,
+	NULL,
+	is_label_key,
 };
 const struct inv_rule inv_label_value_rule = {
-	"at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends", NULL,
+	"at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends",
+	NULL,
 	is_label_value,
 };

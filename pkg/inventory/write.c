@@ -38,11 +38,14 @@ static int parse_host(const char *text, struct host *h, struct err *err)
 	if (at)
 		memcpy(h->user, text, len);
 	if (at && !inv_user_rule.ok(h->user))
-		return err_set(err, ERR_USAGE, "'%s': '%s' is not a user name; use %s", text, h->user,
-			       inv_user_rule.allowed);
-	if (inv_split_host(at ? at + 1 : text, h->address, &h->port) < 0 || !inv_host_rule.ok(h->address))
-		return err_set(err, ERR_USAGE, "'%s' is not [USER@]HOST[:PORT]; HOST must be %s, "
-			"with IPv6 in brackets", text, inv_host_rule.allowed);
+		return err_set(err, ERR_USAGE, "'%s': '%s' is not a user name; use %s", text,
+			       h->user, inv_user_rule.allowed);
+	if (inv_split_host(at ? at + 1 : text, h->address, &h->port) < 0 ||
+	    !inv_host_rule.ok(h->address))
+		return err_set(err, ERR_USAGE,
+			       "'%s' is not [USER@]HOST[:PORT]; HOST must be %s, with IPv6 in "
+			       "brackets",
+			       text, inv_host_rule.allowed);
 	return 0;
 }
 
@@ -91,15 +94,21 @@ static int check_host(const struct draft *d, const struct host *h, struct err *e
 
 	for (size_t i = 0; i < d->nhosts; i++)
 		if (inv_same_host(d->hosts[i].address, h->address))
-			return err_set(err, ERR_USAGE, d->hosts[i].port == h->port ? "'%s' is listed twice" : "'%s' is listed twice; name the "
-				"nodes' own addresses, and use sshAddress in the file if SSH reaches them through NAT", h->address);
+			return err_set(err, ERR_USAGE,
+				       d->hosts[i].port == h->port ?
+					       "'%s' is listed twice" :
+					       "'%s' is listed twice; name the nodes' own "
+					       "addresses, and use sshAddress in the file if SSH "
+					       "reaches them through NAT",
+				       h->address);
 	if (inv_same_host(vip, h->address))
-		return err_set(err, ERR_USAGE, "'%s' is the VIP; it must be an address that no "
-			"node has", h->address);
+		return err_set(err, ERR_USAGE,
+			       "'%s' is the VIP; it must be an address that no node has",
+			       h->address);
 	if (d->nhosts < d->ncontrol_plane && own && own != inv_address(vip, bytes))
-		return err_set(err, ERR_USAGE, "'%s' and the VIP '%s' must both be IPv4, or both "
-			"IPv6",
-			       h->address, vip);
+		return err_set(err, ERR_USAGE,
+			       "'%s' and the VIP '%s' must both be IPv4, or both IPv6", h->address,
+			       vip);
 	return 0;
 }
 
@@ -136,7 +145,8 @@ static void share(struct draft *d)
 /* Appends s without quotes if every YAML reader sees a string, also inside braces. */
 static void add_scalar(struct buf *out, const char *s)
 {
-	static const char *const other[] = { "null", "true", "false", "yes", "no", "on", "off", "y", "n" };
+	static const char *const other[] = { "null", "true", "false", "yes", "no",
+					     "on",   "off",  "y",     "n" };
 	bool quote = !isalnum((unsigned char)*s) || strchr(s, ':') != strrchr(s, ':');
 	char *end;
 
@@ -181,8 +191,8 @@ static void add_comment(struct buf *out, int depth, const char *text)
 static void add_help(struct buf *out, int depth, const struct inv_key *k)
 {
 	const char *fallback = k->fallback ? k->fallback : k->otherwise;
-	auto_free char *text = buf_text("%s%s%s%s", k->help, fallback ? " Default: " : "", fallback ? fallback : "",
-					fallback ? "." : "");
+	auto_free char *text = buf_text("%s%s%s%s", k->help, fallback ? " Default: " : "",
+					fallback ? fallback : "", fallback ? "." : "");
 
 	add_comment(out, depth, text);
 }
@@ -305,13 +315,15 @@ static int check_init(const struct inventory_init *o, struct err *err)
 		return err_set(err, ERR_USAGE, "--name '%s' is not valid; use %s", o->name,
 			       inv_name_rule.allowed);
 	if (o->pod_subnet && !inv_subnets_rule.ok(o->pod_subnet))
-		return err_set(err, ERR_USAGE, "--pod-subnet '%s' is not valid; use %s", o->pod_subnet, inv_subnets_rule.allowed);
+		return err_set(err, ERR_USAGE, "--pod-subnet '%s' is not valid; use %s",
+			       o->pod_subnet, inv_subnets_rule.allowed);
 	if (hosts && !o->vip)
-		return err_set(err, ERR_USAGE, "missing --vip; choose an unused address in the "
-			"nodes' subnet");
+		return err_set(err, ERR_USAGE,
+			       "missing --vip; choose an unused address in the nodes' subnet");
 	if (!hosts && o->workers && o->workers[0])
-		return err_set(err, ERR_USAGE, "there are workers but no control-plane nodes; "
-			"name at least one, preferably three");
+		return err_set(err, ERR_USAGE,
+			       "there are workers but no control-plane nodes; name at least one, "
+			       "preferably three");
 	return 0;
 }
 
@@ -327,11 +339,18 @@ static const char *const example[] = { "192.0.2.11", "192.0.2.12", "192.0.2.13",
 
 int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
 {
-	const char *const *hosts = o->control_plane && o->control_plane[0] ? o->control_plane : example;
+	const char *const *hosts = o->control_plane && o->control_plane[0] ? o->control_plane :
+									     example;
 	const char *vip = o->vip ? o->vip : "192.0.2.9";
 	auto_free char *endpoint = endpoint_of(vip);
-	struct draft d = { .cluster = o->name, .endpoint = endpoint, .vip = vip, .pod_subnet = o->pod_subnet,
-			   .ncontrol_plane = SIZE_MAX, .full = o->full };
+	struct draft d = {
+		.cluster = o->name,
+		.endpoint = endpoint,
+		.vip = vip,
+		.pod_subnet = o->pod_subnet,
+		.ncontrol_plane = SIZE_MAX,
+		.full = o->full,
+	};
 	int rc = check_init(o, err);
 
 	if (!rc)

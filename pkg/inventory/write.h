@@ -11,8 +11,9 @@ struct inventory_init {
 	const char *pod_subnet;
 	const char *const *control_plane; /* ends in NULL */
 	const char *const *workers;       /* ends in NULL; may be NULL */
-	bool full;                        /* describe every field, also those that have their default */
+	bool full; /* describe every field, also those that have their default */
 };
-int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err) MUST_CHECK;
+int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
+	MUST_CHECK;
 
 #endif

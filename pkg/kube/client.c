@@ -22,13 +22,14 @@ struct kube {
 	CURL *curl;
 	struct kube_config config;
 	struct kube_dial dial;
-	bool tunnel;        /* a direct connection failed, and the tunnel worked */
+	bool tunnel; /* a direct connection failed, and the tunnel worked */
 	bool tunnel_only;
 	int dialled, placeholder; /* sockets of the request through the tunnel */
-	bool anonymous;     /* sends no client certificate, and does not check the server's */
-	bool answered;      /* to some request, so this is the right server */
-	bool lost;          /* the last request got no connection or no answer */
-	struct buf *served; /* kube_served() is looking at the server's certificate, and nothing else */
+	bool anonymous;           /* sends no client certificate, and does not check the server's */
+	bool answered;            /* to some request, so this is the right server */
+	bool lost;                /* the last request got no connection or no answer */
+	struct buf *served; /* kube_served() is looking at the server's certificate, and nothing
+			       else */
 	const int *stop;    /* from kube_set_patience, or NULL */
 	int patience_ms;    /* 0 means RETRY_MS */
 	char *to_host;      /* from kube_connect_to, or NULL */
@@ -84,7 +85,9 @@ struct kube *kube_open(const char *name, const char *text, size_t len, const str
 {
 	struct kube_config config;
 
-	return kube_config_read(name, text, len, &config, err) < 0 ? NULL : kube_open_config(&config, dial);
+	return kube_config_read(name, text, len, &config, err) < 0 ?
+		       NULL :
+		       kube_open_config(&config, dial);
 }
 
 struct kube *kube_open_anonymous(const char *host, int port)
@@ -200,7 +203,8 @@ static void set_trust(struct kube *k)
 static struct curl_slist *set_target(struct kube *k)
 {
 	const char *host = k->tunnel ? "127.0.0.1" : target_host(k);
-	auto_free char *to = buf_text(strchr(host, ':') ? "::[%s]:%d" : "::%s:%d", host, target_port(k));
+	auto_free char *to = buf_text(strchr(host, ':') ? "::[%s]:%d" : "::%s:%d", host,
+				      target_port(k));
 	struct curl_slist *list = MUST(curl_slist_append(NULL, to));
 
 	curl_easy_setopt(k->curl, CURLOPT_CONNECT_TO, list);
@@ -221,9 +225,11 @@ static struct curl_slist *set_request(CURL *c, const struct kube_request *q)
 	struct curl_slist *list;
 	auto_free char *type = buf_text("Content-Type: %s", q->type ? q->type : "application/json");
 
-	list = curl_slist_append(NULL, q->metadata_only ?
-		"Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1" :
-		"Accept: application/json");
+	list = curl_slist_append(NULL, q->metadata_only ? "Accept: "
+							  "application/"
+							  "json;as=PartialObjectMetadata;g=meta."
+							  "k8s.io;v=v1" :
+							  "Accept: application/json");
 	if (!list || !curl_slist_append(list, "Expect:"))
 		abort();
 	if (q->type && !strcmp(q->type, KUBE_GRPC)) {
@@ -248,7 +254,8 @@ static void note_served(const struct kube *k)
 	struct curl_certinfo *info = NULL;
 
 	curl_easy_getinfo(k->curl, CURLINFO_CERTINFO, &info);
-	for (struct curl_slist *l = info && info->num_of_certs ? info->certinfo[0] : NULL; l; l = l->next)
+	for (struct curl_slist *l = info && info->num_of_certs ? info->certinfo[0] : NULL; l;
+	     l = l->next)
 		if (!strncmp(l->data, "Cert:", 5))
 			buf_puts(k->served, l->data + 5);
 }
@@ -361,12 +368,19 @@ const char *kube_header(const struct kube *k, const char *name)
 {
 	struct curl_header *h;
 
-	return curl_easy_header(k->curl, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &h) == CURLHE_OK ? h->value : "";
+	return curl_easy_header(k->curl, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &h) ==
+			       CURLHE_OK ?
+		       h->value :
+		       "";
 }
 
 int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)
 {
-	const struct kube_request q = { .method = "GET", .path = "/livez", .timeout_ms = timeout_ms };
+	const struct kube_request q = {
+		.method = "GET",
+		.path = "/livez",
+		.timeout_ms = timeout_ms,
+	};
 	auto_answer struct kube_answer a = { 0 };
 	auto_buf struct buf pem = BUF_INIT;
 	auto_err struct err why = ERR_INIT;
@@ -378,7 +392,8 @@ int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *er
 	k->answered = answered;
 	if (pem.len)
 		return pki_expiry(k->where, buf_str(&pem), pem.len, expires, err);
-	return err_set(err, ERR_CONNECT, "%s", why.msg ? why.msg : "the server presents no certificate");
+	return err_set(err, ERR_CONNECT, "%s",
+		       why.msg ? why.msg : "the server presents no certificate");
 }
 
 void kube_answer_release(struct kube_answer *a)
@@ -395,11 +410,15 @@ json_t *kube_parse(struct kube *k, const struct kube_request *q, const struct ku
 	if (json_is_object(root))
 		return root;
 	if (root)
-		err_set(err, ERR_FAILED, "%s: %s %s: the answer is not a JSON object; check that "
-			"this is an API server", k->where, q->method, q->path);
+		err_set(err, ERR_FAILED,
+			"%s: %s %s: the answer is not a JSON object; check that this is an API "
+			"server",
+			k->where, q->method, q->path);
 	else
-		err_set(err, ERR_FAILED, "%s: %s %s: the answer is not JSON (line %d: %s); check "
-			"that this is an API server", k->where, q->method, q->path, where.line, where.text);
+		err_set(err, ERR_FAILED,
+			"%s: %s %s: the answer is not JSON (line %d: %s); check that this is an "
+			"API server",
+			k->where, q->method, q->path, where.line, where.text);
 	json_decref(root);
 	return NULL;
 }
@@ -424,11 +443,14 @@ static int refused_login(struct kube *k, struct err *err)
 	struct tm tm;
 
 	if (when > time(NULL) || !gmtime_r(&when, &tm))
-		return err_set(err, ERR_CONNECT, "%s: the client certificate in '%s' was "
-			"refused; check that it belongs to this cluster", k->where, k->config.name);
+		return err_set(err, ERR_CONNECT,
+			       "%s: the client certificate in '%s' was refused; check that it "
+			       "belongs to this cluster",
+			       k->where, k->config.name);
 	strftime(text, sizeof(text), "%Y-%m-%d", &tm);
-	return err_set(err, ERR_CONNECT, "%s: the client certificate in '%s' expired on %s; "
-		"run 'hactl certs renew'", k->where, k->config.name, text);
+	return err_set(err, ERR_CONNECT,
+		       "%s: the client certificate in '%s' expired on %s; run 'hactl certs renew'",
+		       k->where, k->config.name, text);
 }
 
 int kube_refused(struct kube *k, const struct kube_request *q, const struct kube_answer *a,
@@ -441,8 +463,9 @@ int kube_refused(struct kube *k, const struct kube_request *q, const struct kube
 	if (a->status == 401)
 		return refused_login(k, err);
 	if (a->status >= 300 && a->status < 400)
-		return err_set(err, ERR_FAILED, "%s: %s %s: the answer is a redirect (HTTP %d), "
-			"which an API server never sends; check the address",
+		return err_set(err, ERR_FAILED,
+			       "%s: %s %s: the answer is a redirect (HTTP %d), which an API server "
+			       "never sends; check the address",
 			       k->where, q->method, q->path, a->status);
 	quote_status(a, &why);
 	return err_set(err, ERR_FAILED, "%s: %s %s: %s%sHTTP %d", k->where, q->method, q->path,

@@ -7,7 +7,10 @@
 #include "base/clock.h"
 #include "kube/kube.h"
 
-static inline void free_json_(json_t **j) { json_decref(*j); }
+static inline void free_json_(json_t **j)
+{
+	json_decref(*j);
+}
 #define auto_json AUTO(free_json_)
 
 struct kube_config;
@@ -26,8 +29,8 @@ struct kube_request {
 	const char *type;          /* of body; NULL means JSON */
 	const char *body;          /* NULL if there is none */
 	size_t len;
-	bool metadata_only;        /* leaves out the object's content: for secrets */
-	int timeout_ms;            /* 0 means 15 s */
+	bool metadata_only; /* leaves out the object's content: for secrets */
+	int timeout_ms;     /* 0 means 15 s */
 	/* Receives the body of an answer with status 200 as it arrives, whatever its size. Returns
 	 * -1 to end the request. timeout_ms is then the limit without any data. May be NULL. */
 	int (*take)(void *ctx, const char *data, size_t len, struct err *err);
@@ -35,7 +38,7 @@ struct kube_request {
 };
 
 struct kube_answer {
-	int status;  /* HTTP status */
+	int status; /* HTTP status */
 	struct buf body;
 };
 void kube_answer_release(struct kube_answer *a); /* wipes the body */
@@ -45,7 +48,8 @@ void kube_answer_release(struct kube_answer *a); /* wipes the body */
 int kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a,
 		 struct err *err) MUST_CHECK;
 
-/* Returns a header or trailer of the last answer, or "" if it has none. Valid until the next request. */
+/* Returns a header or trailer of the last answer, or "" if it has none. Valid until the next
+ * request. */
 const char *kube_header(const struct kube *k, const char *name);
 
 /* Sets err from an unsuccessful answer. Returns -1. */
@@ -85,8 +89,8 @@ char *kube_path(const char *prefix, const char *name);
 
 /* Sends q until the server can answer it, or the time for retries is up. If *tries is more than 1,
  * an earlier attempt may already have made the change. */
-int kube_send_patiently(struct kube *k, const struct kube_request *q, struct kube_answer *a, int *tries,
-			struct err *err) MUST_CHECK;
+int kube_send_patiently(struct kube *k, const struct kube_request *q, struct kube_answer *a,
+			int *tries, struct err *err) MUST_CHECK;
 
 /* Returns an object of the API, or an empty one if it does not exist. The caller frees it. */
 json_t *kube_get(struct kube *k, const char *path, struct err *err) MUST_CHECK;

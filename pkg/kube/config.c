@@ -28,7 +28,8 @@ static struct yaml_node *named(const struct yaml_stream *s, const char *list, co
 	struct yaml_node *seq = yaml_find(root, list);
 	struct yaml_node *map;
 
-	for (struct yaml_node *i = seq && seq->type == YAML_SEQ ? seq->child : NULL; i; i = i->next) {
+	for (struct yaml_node *i = seq && seq->type == YAML_SEQ ? seq->child : NULL; i;
+	     i = i->next) {
 		const char *is = i->type == YAML_MAP ? scalar(i, "name") : NULL;
 
 		if (!is || strcmp(is, name))
@@ -54,9 +55,10 @@ static int refuse_keys(const struct yaml_stream *s, const struct yaml_node *map,
 
 		if (!n || yaml_is_null(n) || (yaml_bool(n, &yes) == 0 && !yes))
 			continue;
-		return yaml_error(s, n->key ? n->key : n, err, "'%s' is not supported; use a "
-			"kubeconfig with inline data ('kubectl config view --raw --minify "
-			"--flatten')", *keys);
+		return yaml_error(s, n->key ? n->key : n, err,
+				  "'%s' is not supported; use a kubeconfig with inline data "
+				  "('kubectl config view --raw --minify --flatten')",
+				  *keys);
 	}
 	return 0;
 }
@@ -168,8 +170,10 @@ static int read_current(const struct yaml_stream *s, struct kube_config *c, stru
 	if (!root || root->type != YAML_MAP)
 		return err_set(err, ERR_FAILED, "'%s' is not a kubeconfig", c->name);
 	if (!current)
-		return err_set(err, ERR_FAILED, "'%s' has no current-context; set one with "
-			       "'kubectl config use-context NAME'", c->name);
+		return err_set(err, ERR_FAILED,
+			       "'%s' has no current-context; set one with 'kubectl config "
+			       "use-context NAME'",
+			       c->name);
 	context = named(s, "contexts", "context", current, err);
 	if (!context)
 		return -1;
@@ -220,7 +224,10 @@ static void copy_buf(struct buf *to, const struct buf *from)
 
 void kube_config_at(const char *name, const char *host, int port, struct kube_config *out)
 {
-	*out = (struct kube_config){ .name = strs_copy(name), .verify_name = strs_copy(host), .host = strs_copy(host), .port = port };
+	*out = (struct kube_config){ .name = strs_copy(name),
+				     .verify_name = strs_copy(host),
+				     .host = strs_copy(host),
+				     .port = port };
 	out->base = buf_text(strchr(host, ':') ? "https://[%s]:%d" : "https://%s:%d", host, port);
 }
 
@@ -241,7 +248,8 @@ int kube_config_make(const char *name, const char *host, int port, const struct 
 void kube_config_write(const struct kube_config *c, const char *name, struct buf *out)
 {
 	auto_buf struct buf quoted = BUF_INIT, namespace = BUF_INIT;
-	const char *cluster = "kubernetes", *user = "kubernetes-admin", *context = "kubernetes-admin@kubernetes";
+	const char *cluster = "kubernetes", *user = "kubernetes-admin",
+		   *context = "kubernetes-admin@kubernetes";
 
 	if (name) {
 		yaml_quote(&quoted, name, false);
@@ -253,13 +261,21 @@ void kube_config_write(const struct kube_config *c, const char *name, struct buf
 		buf_puts(&namespace, "\n");
 	}
 	buf_wipe(out);
-	buf_reserve(out, 2 * (c->ca.len + c->cert.len + c->key.len) + strlen(c->host) + 6 * quoted.len + namespace.len + 1024);
+	buf_reserve(out, 2 * (c->ca.len + c->cert.len + c->key.len) + strlen(c->host) +
+				 6 * quoted.len + namespace.len + 1024);
 	buf_puts(out, "apiVersion: v1\nclusters:\n- cluster:\n    certificate-authority-data: ");
 	pki_base64_encode(c->ca.data, c->ca.len, out);
-	buf_printf(out, strchr(c->host, ':') ? "\n    server: https://[%s]:%d\n" : "\n    server: https://%s:%d\n", c->host, c->port);
-	buf_printf(out, "  name: %s\ncontexts:\n- context:\n    cluster: %s\n%s    user: %s\n  name: %s\n"
-		   "current-context: %s\nkind: Config\npreferences: {}\nusers:\n- name: %s\n  user:\n"
-		   "    client-certificate-data: ", cluster, cluster, buf_str(&namespace), user, context, context, user);
+	buf_printf(out,
+		   strchr(c->host, ':') ? "\n    server: https://[%s]:%d\n" :
+					  "\n    server: https://%s:%d\n",
+		   c->host, c->port);
+	buf_printf(out,
+		   "  name: %s\ncontexts:\n- context:\n    cluster: %s\n%s    user: %s\n  name: "
+		   "%s\n"
+		   "current-context: %s\nkind: Config\npreferences: {}\nusers:\n- name: %s\n  "
+		   "user:\n"
+		   "    client-certificate-data: ",
+		   cluster, cluster, buf_str(&namespace), user, context, context, user);
 	pki_base64_encode(c->cert.data, c->cert.len, out);
 	buf_puts(out, "\n    client-key-data: ");
 	pki_base64_encode(c->key.data, c->key.len, out);

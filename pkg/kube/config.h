@@ -9,15 +9,15 @@
 #define KUBE_CONFIG_MAX (4 * 1024 * 1024)
 
 struct kube_config {
-	char *name;             /* file name, for messages */
-	char *base;             /* "https://host:port/prefix", without a final slash; the
-				 * certificate is checked for this host */
-	char *verify_name;      /* that host, without brackets */
-	char *host;             /* host to connect to; differs with tls-server-name */
+	char *name;        /* file name, for messages */
+	char *base;        /* "https://host:port/prefix", without a final slash; the
+			    * certificate is checked for this host */
+	char *verify_name; /* that host, without brackets */
+	char *host;        /* host to connect to; differs with tls-server-name */
 	int port;
 	struct buf ca, cert, key; /* PEM */
-	int64_t cert_expires;   /* seconds since 1970 */
-	const char *namespace;  /* of the context to write; borrowed; may be NULL */
+	int64_t cert_expires;     /* seconds since 1970 */
+	const char *namespace;    /* of the context to write; borrowed; may be NULL */
 };
 
 int kube_config_read(const char *name, const char *text, size_t len, struct kube_config *out,

@@ -3,7 +3,8 @@
 
 #include "kube/client.h"
 
-int kube_config_map(struct kube *k, const char *name, const char *key, struct buf *out, struct err *err)
+int kube_config_map(struct kube *k, const char *name, const char *key, struct buf *out,
+		    struct err *err)
 {
 	auto_free char *path = kube_path("/api/v1/namespaces/kube-system/configmaps/", name);
 	auto_json json_t *map = kube_get(k, path, err);
@@ -16,12 +17,14 @@ int kube_config_map(struct kube *k, const char *name, const char *key, struct bu
 	return text ? 1 : 0;
 }
 
-int kube_replace_config_map(struct kube *k, const char *name, const char *key, const struct buf *old, const struct buf *text,
-			    struct err *err)
+int kube_replace_config_map(struct kube *k, const char *name, const char *key,
+			    const struct buf *old, const struct buf *text, struct err *err)
 {
-	auto_free char *path = kube_path("/api/v1/namespaces/kube-system/configmaps/", name), *member = kube_path("/data/", key);
-	auto_json json_t *patch = json_pack("[{s:s, s:s, s:s}, {s:s, s:s, s:s}]", "op", "test", "path", member, "value", buf_str(old),
-					    "op", "replace", "path", member, "value", buf_str(text));
+	auto_free char *path = kube_path("/api/v1/namespaces/kube-system/configmaps/", name),
+		       *member = kube_path("/data/", key);
+	auto_json json_t *patch = json_pack("[{s:s, s:s, s:s}, {s:s, s:s, s:s}]", "op", "test",
+					    "path", member, "value", buf_str(old), "op", "replace",
+					    "path", member, "value", buf_str(text));
 	auto_free char *body = patch ? json_dumps(patch, JSON_COMPACT) : NULL;
 	auto_answer struct kube_answer a = { 0 };
 	int tries;
@@ -29,7 +32,11 @@ int kube_replace_config_map(struct kube *k, const char *name, const char *key, c
 	if (!body)
 		return err_set(err, ERR_REMOTE, "%s is not UTF-8", name);
 	const struct kube_request q = {
-		.method = "PATCH", .path = path, .type = "application/json-patch+json", .body = body, .len = strlen(body),
+		.method = "PATCH",
+		.path = path,
+		.type = "application/json-patch+json",
+		.body = body,
+		.len = strlen(body),
 	};
 
 	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)

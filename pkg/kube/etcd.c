@@ -21,7 +21,8 @@ struct kube *etcd_open(const char *host, int port, const struct buf *ca, const s
 	struct kube_config config;
 	struct kube *k;
 
-	if (kube_config_make("etcd's client certificate", host, port, ca, cert, key, &config, err) < 0)
+	if (kube_config_make("etcd's client certificate", host, port, ca, cert, key, &config, err) <
+	    0)
 		return NULL;
 	k = kube_open_config(&config, dial);
 	kube_tunnel_only(k);
@@ -47,10 +48,16 @@ static int check_status(struct kube *k, const struct kube_request *q, const stru
 
 /* Sends a request to the gateway, which etcd serves under /v3 since 3.4. If the object does not
  * exist, sets *absent and returns NULL. With absent NULL, that is an error. */
-static json_t *ask(struct kube *k, const char *path, const char *body, int timeout_ms, bool *absent, struct err *err)
+static json_t *ask(struct kube *k, const char *path, const char *body, int timeout_ms, bool *absent,
+		   struct err *err)
 {
-	const struct kube_request q = { .method = "POST", .path = path, .body = body, .len = strlen(body),
-					.timeout_ms = timeout_ms };
+	const struct kube_request q = {
+		.method = "POST",
+		.path = path,
+		.body = body,
+		.len = strlen(body),
+		.timeout_ms = timeout_ms,
+	};
 	auto_answer struct kube_answer a = { 0 };
 
 	if (kube_request(k, &q, &a, err) < 0)
@@ -75,7 +82,8 @@ static uint64_t number(const json_t *o, const char *key)
 {
 	const json_t *v = json_object_get(o, key);
 
-	return json_is_string(v) ? strtoull(json_string_value(v), NULL, 10) : (uint64_t)json_integer_value(v);
+	return json_is_string(v) ? strtoull(json_string_value(v), NULL, 10) :
+				   (uint64_t)json_integer_value(v);
 }
 
 static char *text(const json_t *v)
@@ -93,10 +101,12 @@ int etcd_state(struct kube *k, int timeout_ms, struct etcd_state *out, struct er
 	if (!o)
 		return -1;
 	*out = (struct etcd_state){
-		.id = number(json_object_get(o, "header"), "member_id"), .leader = number(o, "leader"),
+		.id = number(json_object_get(o, "header"), "member_id"),
+		.leader = number(o, "leader"),
 		.cluster = number(json_object_get(o, "header"), "cluster_id"),
 		.learner = json_is_true(json_object_get(o, "isLearner")),
-		.db_size = (int64_t)number(o, "dbSize"), .db_used = (int64_t)number(o, "dbSizeInUse"),
+		.db_size = (int64_t)number(o, "dbSize"),
+		.db_used = (int64_t)number(o, "dbSizeInUse"),
 		.revision = number(json_object_get(o, "header"), "revision"),
 		.raft_index = (int64_t)number(o, "raftIndex"),
 	};
@@ -107,7 +117,8 @@ int etcd_state(struct kube *k, int timeout_ms, struct etcd_state *out, struct er
 int etcd_list_members(struct kube *k, int timeout_ms, struct etcd_members *out, struct err *err)
 {
 	/* by default, etcd 3.5 asks the leader */
-	auto_json json_t *o = ask(k, "/v3/cluster/member/list", "{\"linearizable\":false}", timeout_ms, NULL, err);
+	auto_json json_t *o = ask(k, "/v3/cluster/member/list", "{\"linearizable\":false}",
+				  timeout_ms, NULL, err);
 	const json_t *list = json_object_get(o, "members");
 	size_t n = json_array_size(list);
 
@@ -121,7 +132,8 @@ int etcd_list_members(struct kube *k, int timeout_ms, struct etcd_members *out, 
 		const json_t *m = json_array_get(list, i);
 
 		out->v[i] = (struct etcd_member){
-			.id = number(m, "ID"), .name = text(json_object_get(m, "name")),
+			.id = number(m, "ID"),
+			.name = text(json_object_get(m, "name")),
 			.peer_url = text(json_array_get(json_object_get(m, "peerURLs"), 0)),
 			.client_url = text(json_array_get(json_object_get(m, "clientURLs"), 0)),
 			.learner = json_is_true(json_object_get(m, "isLearner")),
@@ -151,7 +163,8 @@ int etcd_move_leader(struct kube *k, int timeout_ms, uint64_t to, struct err *er
 
 int etcd_list_alarms(struct kube *k, int timeout_ms, struct strs *out, struct err *err)
 {
-	auto_json json_t *o = ask(k, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", timeout_ms, NULL, err);
+	auto_json json_t *o = ask(k, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", timeout_ms,
+				  NULL, err);
 	const json_t *list = json_object_get(o, "alarms");
 
 	if (!o)
@@ -177,8 +190,10 @@ int etcd_disarm(struct kube *k, int timeout_ms, struct err *err)
 
 		if (sscanf(alarms.v[i], "NOSPACE %" SCNx64, &id) != 1)
 			continue;
-		buf_printf(&body, "{\"action\":\"DEACTIVATE\",\"alarm\":\"NOSPACE\","
-				  "\"memberID\":\"%" PRIu64 "\"}", id);
+		buf_printf(&body,
+			   "{\"action\":\"DEACTIVATE\",\"alarm\":\"NOSPACE\","
+			   "\"memberID\":\"%" PRIu64 "\"}",
+			   id);
 		rc = order(k, "/v3/maintenance/alarm", buf_str(&body), timeout_ms, err);
 	}
 	return rc;
@@ -197,7 +212,8 @@ int etcd_defragment(struct kube *k, int timeout_ms, struct err *err)
 	return order(k, "/v3/maintenance/defragment", "{}", timeout_ms, err);
 }
 
-/* ---- snapshots: over gRPC, because the gateway takes three times as long and four times the CPU ---- */
+/* ---- snapshots: over gRPC, because the gateway takes three times as long and four times the CPU
+ * ---- */
 
 #define GRPC_HEAD 5 /* of each message: whether it is compressed, and its length */
 #define BLOB 3      /* in SnapshotResponse (etcd's rpc.proto) */
@@ -258,7 +274,8 @@ static int take(void *ctx, const char *data, size_t len, struct err *err)
 	struct stream *s = ctx;
 
 	while (len) {
-		size_t missing = message_len(&s->message) - s->message.len, n = len < missing ? len : missing;
+		size_t missing = message_len(&s->message) - s->message.len,
+		       n = len < missing ? len : missing;
 
 		buf_add(&s->message, data, n);
 		data += n;
@@ -279,8 +296,14 @@ int etcd_snapshot(struct kube *k, etcd_write *write, void *ctx, struct err *err)
 	static const char empty[GRPC_HEAD];
 	struct stream s = { BUF_INIT, write, ctx };
 	const struct kube_request q = {
-		.method = "POST", .path = "/etcdserverpb.Maintenance/Snapshot", .type = KUBE_GRPC, .body = empty,
-		.len = sizeof(empty), .timeout_ms = SILENCE_MS, .take = take, .ctx = &s,
+		.method = "POST",
+		.path = "/etcdserverpb.Maintenance/Snapshot",
+		.type = KUBE_GRPC,
+		.body = empty,
+		.len = sizeof(empty),
+		.timeout_ms = SILENCE_MS,
+		.take = take,
+		.ctx = &s,
 	};
 	auto_answer struct kube_answer a = { 0 };
 	auto_buf struct buf why = BUF_INIT;
@@ -292,7 +315,8 @@ int etcd_snapshot(struct kube *k, etcd_write *write, void *ctx, struct err *err)
 	if (a.status != 200)
 		return kube_refused(k, &q, &a, err);
 	transfer_quote(&why, kube_header(k, "grpc-message"), 1000);
-	return err_set(err, ERR_FAILED, "etcd ended the snapshot: %s", why.len ? buf_str(&why) : "unexpected answer");
+	return err_set(err, ERR_FAILED, "etcd ended the snapshot: %s",
+		       why.len ? buf_str(&why) : "unexpected answer");
 }
 
 void etcd_members_release(struct etcd_members *l)

@@ -11,7 +11,7 @@
 
 struct etcd_member {
 	uint64_t id;
-	char *name;       /* "" until it has started once */
+	char *name;                  /* "" until it has started once */
 	char *peer_url, *client_url; /* the first of each, or "" */
 	bool learner;
 	bool answers, runs; /* false unless it was asked, too: see cluster/etcd.h */
@@ -37,10 +37,12 @@ struct etcd_state {
 /* Opens one member's client port. ca and cert are PEM texts of etcd's CA and a client certificate.
  * The member's certificate is checked for host. If dial is set, all connections go through it. */
 struct kube *etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
-		       const struct buf *key, const struct kube_dial *dial, struct err *err) MUST_CHECK;
+		       const struct buf *key, const struct kube_dial *dial, struct err *err)
+	MUST_CHECK;
 
 int etcd_state(struct kube *k, int timeout_ms, struct etcd_state *out, struct err *err) MUST_CHECK;
-int etcd_list_members(struct kube *k, int timeout_ms, struct etcd_members *out, struct err *err) MUST_CHECK;
+int etcd_list_members(struct kube *k, int timeout_ms, struct etcd_members *out, struct err *err)
+	MUST_CHECK;
 
 /* Asks this member to remove another from the cluster. etcd refuses if the quorum would be lost.
  * Succeeds if there is no such member. */

@@ -38,6 +38,6 @@ int kube_healthy(struct kube *k, int timeout_ms, struct err *err)
 	if (a.status != 200 && a.status != 500)
 		return kube_refused(k, &q, &a, err);
 	quote_checks(buf_str(&a.body), &why);
-	return err_set(err, ERR_UNHEALTHY, "the API server answers on %s, but is not healthy%s", q.path,
-		       buf_str(&why));
+	return err_set(err, ERR_UNHEALTHY, "the API server answers on %s, but is not healthy%s",
+		       q.path, buf_str(&why));
 }

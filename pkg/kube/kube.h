@@ -29,10 +29,14 @@ int kube_init(struct err *err) MUST_CHECK;
 /* Opens a kubeconfig with inline data (admin.conf). name is for messages. dial may be NULL. */
 struct kube *kube_open(const char *name, const char *text, size_t len, const struct kube_dial *dial,
 		       struct err *err) MUST_CHECK;
-/* Opens a server for kube_healthy() without a login. Any server can answer: its certificate is not checked. */
+/* Opens a server for kube_healthy() without a login. Any server can answer: its certificate is not
+ * checked. */
 struct kube *kube_open_anonymous(const char *host, int port) MUST_CHECK;
 void kube_close(struct kube *k); /* wipes keys */
-static inline void auto_kube_(struct kube **k) { kube_close(*k); }
+static inline void auto_kube_(struct kube **k)
+{
+	kube_close(*k);
+}
 #define auto_kube AUTO(auto_kube_)
 
 /* Returns the address of the kubeconfig's server. *host is borrowed. */
@@ -63,34 +67,40 @@ int kube_healthy(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
  * if that is not valid. Sends neither the client certificate nor anything else of value. */
 int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err) MUST_CHECK;
 
-/* Appends when a lease was last renewed, in RFC 3339. Kubelets renew theirs, in the namespace kube-node-lease,
- * every 10 s. */
-int kube_lease(struct kube *k, const char *space, const char *name, struct buf *when, struct err *err) MUST_CHECK;
+/* Appends when a lease was last renewed, in RFC 3339. Kubelets renew theirs, in the namespace
+ * kube-node-lease, every 10 s. */
+int kube_lease(struct kube *k, const char *space, const char *name, struct buf *when,
+	       struct err *err) MUST_CHECK;
 /* Creates the lease, or changes its holder. */
-int kube_write_lease(struct kube *k, const char *space, const char *name, const char *holder, int timeout_ms,
-		     struct err *err) MUST_CHECK;
-int kube_delete_lease(struct kube *k, const char *space, const char *name, struct err *err) MUST_CHECK;
-/* Reports each change until the server ends the watch, nothing has come for silence_ms, or the flag of
- * kube_set_patience() is set. */
-int kube_watch_lease(struct kube *k, const char *space, const char *name, int silence_ms, void (*changed)(void *ctx),
-		     void *ctx, struct err *err) MUST_CHECK;
+int kube_write_lease(struct kube *k, const char *space, const char *name, const char *holder,
+		     int timeout_ms, struct err *err) MUST_CHECK;
+int kube_delete_lease(struct kube *k, const char *space, const char *name, struct err *err)
+	MUST_CHECK;
+/* Reports each change until the server ends the watch, nothing has come for silence_ms, or the flag
+ * of kube_set_patience() is set. */
+int kube_watch_lease(struct kube *k, const char *space, const char *name, int silence_ms,
+		     void (*changed)(void *ctx), void *ctx, struct err *err) MUST_CHECK;
 
-/* Lists the admission webhooks that the API cannot do without (failurePolicy Fail), and whose pods all
- * run on this node. */
-int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struct err *err) MUST_CHECK;
+/* Lists the admission webhooks that the API cannot do without (failurePolicy Fail), and whose pods
+ * all run on this node. */
+int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struct err *err)
+	MUST_CHECK;
 
-/* Asks the API whether it would create a pod in kube-system. If a webhook fails to answer, appends the error to why. */
+/* Asks the API whether it would create a pod in kube-system. If a webhook fails to answer, appends
+ * the error to why. */
 int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err) MUST_CHECK;
 
 /* Lists what CoreDNS's Deployment has and kubeadm's does not: "resources.limits.memory: 512Mi". */
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err) MUST_CHECK;
 
 /* Appends the value of a key in a ConfigMap of kube-system. Returns 1, or 0 if there is none. */
-int kube_config_map(struct kube *k, const char *name, const char *key, struct buf *out, struct err *err) MUST_CHECK;
+int kube_config_map(struct kube *k, const char *name, const char *key, struct buf *out,
+		    struct err *err) MUST_CHECK;
 
 /* Replaces the value old. Fails if it has changed in the meantime. */
-int kube_replace_config_map(struct kube *k, const char *name, const char *key, const struct buf *old, const struct buf *text,
-			    struct err *err) MUST_CHECK;
+int kube_replace_config_map(struct kube *k, const char *name, const char *key,
+			    const struct buf *old, const struct buf *text, struct err *err)
+	MUST_CHECK;
 
 /* Creates a bootstrap token for joining nodes (Secret bootstrap-token-ID in kube-system). It
  * expires after ttl_s seconds. */

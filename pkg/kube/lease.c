@@ -12,7 +12,8 @@ static char *path_of(const char *space, const char *name)
 	return kube_path(leases, name);
 }
 
-int kube_lease(struct kube *k, const char *space, const char *name, struct buf *when, struct err *err)
+int kube_lease(struct kube *k, const char *space, const char *name, struct buf *when,
+	       struct err *err)
 {
 	auto_free char *path = path_of(space, name);
 	auto_json json_t *lease = kube_get(k, path, err);
@@ -23,14 +24,22 @@ int kube_lease(struct kube *k, const char *space, const char *name, struct buf *
 }
 
 /* Server-side apply, which creates what does not exist. */
-int kube_write_lease(struct kube *k, const char *space, const char *name, const char *holder, int timeout_ms,
-		     struct err *err)
+int kube_write_lease(struct kube *k, const char *space, const char *name, const char *holder,
+		     int timeout_ms, struct err *err)
 {
-	auto_free char *path = path_of(space, name), *whole = buf_text("%s?fieldManager=hactl&force=true", path);
-	auto_free char *body = buf_text("{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\","
-					"\"metadata\":{\"name\":\"%s\"},\"spec\":{\"holderIdentity\":\"%s\"}}", name, holder);
+	auto_free char *path = path_of(space, name),
+		       *whole = buf_text("%s?fieldManager=hactl&force=true", path);
+	auto_free char *body = buf_text("{\"apiVersion\":\"coordination.k8s.io/"
+					"v1\",\"kind\":\"Lease\","
+					"\"metadata\":{\"name\":\"%s\"},\"spec\":{"
+					"\"holderIdentity\":\"%s\"}}",
+					name, holder);
 	const struct kube_request q = {
-		.method = "PATCH", .path = whole, .type = "application/apply-patch+yaml", .body = body, .len = strlen(body),
+		.method = "PATCH",
+		.path = whole,
+		.type = "application/apply-patch+yaml",
+		.body = body,
+		.len = strlen(body),
 		.timeout_ms = timeout_ms,
 	};
 	auto_answer struct kube_answer a = { 0 };
@@ -72,12 +81,15 @@ static int take(void *ctx, const char *data, size_t len, struct err *err)
 	return 0;
 }
 
-int kube_watch_lease(struct kube *k, const char *space, const char *name, int silence_ms, void (*changed)(void *ctx),
-		     void *ctx, struct err *err)
+int kube_watch_lease(struct kube *k, const char *space, const char *name, int silence_ms,
+		     void (*changed)(void *ctx), void *ctx, struct err *err)
 {
 	struct watch w = { changed, ctx, false };
-	auto_free char *path = buf_text(LEASES "?watch=true&fieldSelector=metadata.name%%3D%s", space, name);
-	const struct kube_request q = { .method = "GET", .path = path, .timeout_ms = silence_ms, .take = take, .ctx = &w };
+	auto_free char *path = buf_text(LEASES "?watch=true&fieldSelector=metadata.name%%3D%s",
+					space, name);
+	const struct kube_request q = {
+		.method = "GET", .path = path, .timeout_ms = silence_ms, .take = take, .ctx = &w
+	};
 	auto_answer struct kube_answer a = { 0 };
 
 	if (kube_request(k, &q, &a, err) < 0)

@@ -13,9 +13,7 @@ static json_t *item_where(const json_t *array, const char *key, const char *valu
 	json_t *item;
 	size_t i;
 
-	json_array_foreach(array, i, item)
-		if (!strcmp(kube_text(item, key), value))
-			return item;
+	json_array_foreach(array, i, item) if (!strcmp(kube_text(item, key), value)) return item;
 	return NULL;
 }
 
@@ -25,17 +23,17 @@ static void read_taints(const json_t *taints, struct kube_node *out)
 	size_t i;
 
 	out->taints = MUST(calloc(json_array_size(taints) + 1, sizeof(*out->taints)));
-	json_array_foreach(taints, i, item)
-		out->taints[out->ntaints++] = (struct kube_taint){
-			.key = strs_copy(kube_text(item, "key")),
-			.value = strs_copy(kube_text(item, "value")),
-			.effect = strs_copy(kube_text(item, "effect")),
-		};
+	json_array_foreach(taints, i, item) out->taints[out->ntaints++] = (struct kube_taint){
+		.key = strs_copy(kube_text(item, "key")),
+		.value = strs_copy(kube_text(item, "value")),
+		.effect = strs_copy(kube_text(item, "effect")),
+	};
 }
 
 static char *why_not_ready(const json_t *condition)
 {
-	const char *reason = kube_text(condition, "reason"), *message = kube_text(condition, "message");
+	const char *reason = kube_text(condition, "reason"), *message = kube_text(condition, "messa"
+											     "ge");
 
 	return buf_text("%s%s%s", reason, *reason && *message ? ": " : "", message);
 }
@@ -46,7 +44,8 @@ static void read_labels(const json_t *labels, struct kube_node *out)
 	json_t *value;
 
 	json_object_foreach((json_t *)labels, key, value)
-		strs_printf(&out->labels, "%s=%s", key, json_string_value(value) ? json_string_value(value) : "");
+		strs_printf(&out->labels, "%s=%s", key,
+			    json_string_value(value) ? json_string_value(value) : "");
 }
 
 static void read_node(const json_t *node, struct kube_node *out)
@@ -55,16 +54,21 @@ static void read_node(const json_t *node, struct kube_node *out)
 	const json_t *labels = json_object_get(metadata, "labels");
 	const json_t *status = json_object_get(node, "status");
 	const json_t *ready = item_where(json_object_get(status, "conditions"), "type", "Ready");
-	const json_t *address = item_where(json_object_get(status, "addresses"), "type", "InternalIP");
+	const json_t *address = item_where(json_object_get(status, "addresses"), "type",
+					   "InternalIP");
 
 	*out = (struct kube_node){
 		.name = strs_copy(kube_text(metadata, "name")),
-		.version = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "kubeletVersion")),
-		.runtime = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "containerRuntimeVersion")),
+		.version = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "kubeletVersio"
+										    "n")),
+		.runtime = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "containerRunti"
+										    "meVersion")),
 		.internal_ip = strs_copy(kube_text(address, "address")),
 		.ready = !strcmp(kube_text(ready, "status"), "True"),
-		.cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulable")),
-		.cordoned_by_hactl = json_object_get(json_object_get(metadata, "annotations"), "hactl-cordoned"),
+		.cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedula"
+											"ble")),
+		.cordoned_by_hactl = json_object_get(json_object_get(metadata, "annotations"),
+						     "hactl-cordoned"),
 		.volumes = json_array_size(json_object_get(status, "volumesAttached")),
 		.heartbeat = strs_copy(kube_text(ready, "lastHeartbeatTime")),
 		.control_plane = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
@@ -120,8 +124,7 @@ static int list_page(struct kube *k, const char *path, struct kube_nodes *out, c
 		return -1;
 	items = json_object_get(root, "items");
 	out->v = MUST(realloc(out->v, (out->n + json_array_size(items) + 1) * sizeof(*out->v)));
-	json_array_foreach(items, i, item)
-		read_node(item, &out->v[out->n++]);
+	json_array_foreach(items, i, item) read_node(item, &out->v[out->n++]);
 	token = kube_text(json_object_get(root, "metadata"), "continue");
 	*more = NULL;
 	if (*token && json_array_size(items)) {
@@ -139,9 +142,9 @@ int kube_list_nodes(struct kube *k, struct kube_nodes *out, struct err *err)
 
 	path = buf_text("/api/v1/nodes?limit=%d", PAGE);
 	for (int pages = 0; path; pages++) {
-		int rc = pages < MAX_PAGES ? list_page(k, path, &all, &more, err) :
-					     err_set(err, ERR_REMOTE, "the API's list of nodes "
-					     	"does not end");
+		int rc = pages < MAX_PAGES ?
+				 list_page(k, path, &all, &more, err) :
+				 err_set(err, ERR_REMOTE, "the API's list of nodes does not end");
 
 		free(path);
 		if (rc < 0)
@@ -177,7 +180,8 @@ static json_t *get_node(struct kube *k, const char *path, bool *again, struct er
 static int patch_node(struct kube *k, const char *path, const json_t *node, json_t *patch,
 		      bool *again, struct err *err)
 {
-	const json_t *version = json_object_get(json_object_get(node, "metadata"), "resourceVersion");
+	const json_t *version = json_object_get(json_object_get(node, "metadata"), "resourceVersio"
+										   "n");
 	auto_answer struct kube_answer a = { 0 };
 	auto_free char *body = NULL;
 	json_t *metadata = json_object_get(patch, "metadata");
@@ -191,8 +195,11 @@ static int patch_node(struct kube *k, const char *path, const json_t *node, json
 	if (!body)
 		abort();
 	const struct kube_request q = {
-		.method = "PATCH", .path = path, .type = "application/merge-patch+json",
-		.body = body, .len = strlen(body),
+		.method = "PATCH",
+		.path = path,
+		.type = "application/merge-patch+json",
+		.body = body,
+		.len = strlen(body),
 	};
 
 	if (kube_request(k, &q, &a, err) < 0) {
@@ -246,7 +253,8 @@ struct wanted_taint {
 /* The API identifies a taint by key and effect. */
 static bool is_taint(const json_t *item, const struct wanted_taint *w)
 {
-	return !strcmp(kube_text(item, "key"), w->key) && !strcmp(kube_text(item, "effect"), w->effect);
+	return !strcmp(kube_text(item, "key"), w->key) &&
+	       !strcmp(kube_text(item, "effect"), w->effect);
 }
 
 static bool as_wanted(const json_t *item, const struct wanted_taint *w)
@@ -262,7 +270,8 @@ static json_t *edit_taints(const json_t *node, const void *wanted)
 	bool found = false, good = false;
 	size_t i;
 
-	json_array_foreach(old, i, item) {
+	json_array_foreach(old, i, item)
+	{
 		bool it = is_taint(item, w);
 
 		found |= it;
@@ -322,17 +331,22 @@ int kube_set_labels(struct kube *k, const char *node, const char *const *pairs, 
 
 static bool is_ours(const json_t *node)
 {
-	return json_object_get(json_object_get(json_object_get(node, "metadata"), "annotations"), CORDONED);
+	return json_object_get(json_object_get(json_object_get(node, "metadata"), "annotations"),
+			       CORDONED);
 }
 
 static json_t *edit_cordon(const json_t *node, const void *wanted)
 {
-	bool cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulable"));
+	bool cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulabl"
+										    "e"));
 
 	if (*(const bool *)wanted)
-		return cordoned ? NULL : json_pack("{s:{s:b}, s:{s:{s:s}}}", "spec", "unschedulable", 1,
-						   "metadata", "annotations", CORDONED, "true");
-	return is_ours(node) ? json_pack("{s:{s:n}, s:{s:{s:n}}}", "spec", "unschedulable", "metadata", "annotations", CORDONED) : NULL;
+		return cordoned ? NULL :
+				  json_pack("{s:{s:b}, s:{s:{s:s}}}", "spec", "unschedulable", 1,
+					    "metadata", "annotations", CORDONED, "true");
+	return is_ours(node) ? json_pack("{s:{s:n}, s:{s:{s:n}}}", "spec", "unschedulable",
+					 "metadata", "annotations", CORDONED) :
+			       NULL;
 }
 
 int kube_cordon(struct kube *k, const char *node, bool cordoned, bool *changed, struct err *err)

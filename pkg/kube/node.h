@@ -44,14 +44,16 @@ int kube_set_taint(struct kube *k, const char *node, const char *key, const char
 
 /* Same for a taint with a value. NULL accepts any value. */
 int kube_set_taint_value(struct kube *k, const char *node, const char *key, const char *value,
-			 const char *effect, bool present, bool *changed, struct err *err) MUST_CHECK;
+			 const char *effect, bool present, bool *changed, struct err *err)
+	MUST_CHECK;
 
 /* Sets labels from pairs of key and value; the list ends in NULL. Sends only what differs. */
 int kube_set_labels(struct kube *k, const char *node, const char *const *pairs, bool *changed,
 		    struct err *err) MUST_CHECK;
 
 /* cordoned false: makes the node schedulable again, but only if hactl had cordoned it. */
-int kube_cordon(struct kube *k, const char *node, bool cordoned, bool *changed, struct err *err) MUST_CHECK;
+int kube_cordon(struct kube *k, const char *node, bool cordoned, bool *changed, struct err *err)
+	MUST_CHECK;
 
 /* Succeeds if there is none. */
 int kube_delete_node(struct kube *k, const char *name, struct err *err) MUST_CHECK;

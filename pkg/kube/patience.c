@@ -17,21 +17,23 @@ bool kube_is_young(const struct kube_request *q, const struct kube_answer *a)
 
 char *kube_path(const char *prefix, const char *name)
 {
-	char *encoded = MUST(curl_easy_escape(NULL, name, 0)), *path = buf_text("%s%s", prefix, encoded);
+	char *encoded = MUST(curl_easy_escape(NULL, name, 0)),
+	     *path = buf_text("%s%s", prefix, encoded);
 
 	curl_free(encoded);
 	return path;
 }
 
 int kube_send_patiently(struct kube *k, const struct kube_request *q, struct kube_answer *a,
-			  int *tries, struct err *err)
+			int *tries, struct err *err)
 {
 	struct clock_poll poll = kube_patience(k);
 
 	for (*tries = 1;; ++*tries) {
 		int rc = kube_request(k, q, a, err);
 		bool again = rc < 0 ? kube_may_return(k) :
-				      a->status != 409 && (kube_passing(a->status) || kube_is_young(q, a));
+				      a->status != 409 &&
+					      (kube_passing(a->status) || kube_is_young(q, a));
 
 		if (!again || !kube_pause(k, &poll))
 			return rc;

@@ -13,9 +13,12 @@ static const char *controller_of(const json_t *metadata)
 	json_t *owner;
 	size_t i;
 
-	json_array_foreach(json_object_get(metadata, "ownerReferences"), i, owner)
-		if (json_is_true(json_object_get(owner, "controller")))
-			return kube_text(owner, "kind");
+	json_array_foreach(json_object_get(metadata, "ownerReferences"), i,
+			   owner) if (json_is_true(json_object_get(owner,
+								   "controlle"
+								   "r"))) return kube_text(owner,
+											   "kin"
+											   "d");
 	return "";
 }
 
@@ -24,9 +27,8 @@ static bool has_empty_dir(const json_t *spec)
 	json_t *volume;
 	size_t i;
 
-	json_array_foreach(json_object_get(spec, "volumes"), i, volume)
-		if (json_object_get(volume, "emptyDir"))
-			return true;
+	json_array_foreach(json_object_get(spec, "volumes"), i,
+			   volume) if (json_object_get(volume, "emptyDir")) return true;
 	return false;
 }
 
@@ -35,25 +37,30 @@ static bool has_running(const json_t *status, const char *list)
 	json_t *container;
 	size_t i;
 
-	json_array_foreach(json_object_get(status, list), i, container)
-		if (json_object_get(json_object_get(container, "state"), "running"))
-			return true;
+	json_array_foreach(json_object_get(status, list), i,
+			   container) if (json_object_get(json_object_get(container, "state"),
+							  "running")) return true;
 	return false;
 }
 
 static void read_pod(const json_t *pod, struct kube_pod *out)
 {
-	const json_t *metadata = json_object_get(pod, "metadata"), *status = json_object_get(pod, "status");
+	const json_t *metadata = json_object_get(pod, "metadata"),
+		     *status = json_object_get(pod, "status");
 	const char *phase = kube_text(status, "phase"), *controller = controller_of(metadata);
 
 	*out = (struct kube_pod){
-		.space = strs_copy(kube_text(metadata, "namespace")), .name = strs_copy(kube_text(metadata, "name")),
+		.space = strs_copy(kube_text(metadata, "namespace")),
+		.name = strs_copy(kube_text(metadata, "name")),
 		.uid = strs_copy(kube_text(metadata, "uid")),
-		.is_static = json_object_get(json_object_get(metadata, "annotations"), "kubernetes.io/config.mirror"),
-		.of_daemon_set = !strcmp(controller, "DaemonSet"), .controlled = *controller,
+		.is_static = json_object_get(json_object_get(metadata, "annotations"),
+					     "kubernetes.io/config.mirror"),
+		.of_daemon_set = !strcmp(controller, "DaemonSet"),
+		.controlled = *controller,
 		.local_data = has_empty_dir(json_object_get(pod, "spec")),
 		.ends = json_object_get(metadata, "deletionTimestamp"),
-		.runs = has_running(status, "containerStatuses") || has_running(status, "initContainerStatuses"),
+		.runs = has_running(status, "containerStatuses") ||
+			has_running(status, "initContainerStatuses"),
 		.finished = !strcmp(phase, "Succeeded") || !strcmp(phase, "Failed"),
 	};
 }
@@ -70,9 +77,11 @@ void kube_pods_release(struct kube_pods *l)
 }
 
 /* Adds one page. *more is the token of the next one, or NULL. The caller frees it. */
-static int list_page(struct kube *k, const char *node, const char *token, struct kube_pods *out, char **more, struct err *err)
+static int list_page(struct kube *k, const char *node, const char *token, struct kube_pods *out,
+		     char **more, struct err *err)
 {
-	auto_free char *first = kube_path("/api/v1/pods?fieldSelector=spec.nodeName%3D", node), *path = NULL;
+	auto_free char *first = kube_path("/api/v1/pods?fieldSelector=spec.nodeName%3D", node),
+		       *path = NULL;
 	auto_free char *next = kube_path("&continue=", token ? token : "");
 	auto_answer struct kube_answer a = { 0 };
 	auto_json json_t *root = NULL;
@@ -92,8 +101,7 @@ static int list_page(struct kube *k, const char *node, const char *token, struct
 		return -1;
 	items = json_object_get(root, "items");
 	out->v = MUST(reallocarray(out->v, out->n + json_array_size(items) + 1, sizeof(*out->v)));
-	json_array_foreach(items, i, item)
-		read_pod(item, &out->v[out->n++]);
+	json_array_foreach(items, i, item) read_pod(item, &out->v[out->n++]);
 	token = kube_text(json_object_get(root, "metadata"), "continue");
 	*more = *token && json_array_size(items) ? strs_copy(token) : NULL;
 	return 0;
@@ -106,8 +114,9 @@ int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, stru
 
 	do {
 		char *more = NULL;
-		int rc = all.n < MAX_PODS ? list_page(k, node, token, &all, &more, err) :
-					    err_set(err, ERR_REMOTE, "the API's list of pods does not end");
+		int rc = all.n < MAX_PODS ?
+				 list_page(k, node, token, &all, &more, err) :
+				 err_set(err, ERR_REMOTE, "the API's list of pods does not end");
 
 		free(token);
 		token = more;
@@ -122,7 +131,8 @@ int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, stru
 
 static char *pod_path(const struct kube_pod *p, const char *sub)
 {
-	auto_free char *space = kube_path("/api/v1/namespaces/", p->space), *name = kube_path("/pods/", p->name);
+	auto_free char *space = kube_path("/api/v1/namespaces/", p->space),
+		       *name = kube_path("/pods/", p->name);
 
 	return buf_text("%s%s%s", space, name, sub);
 }
@@ -134,12 +144,15 @@ int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)
 	int tries;
 
 	body = buf_text("{\"gracePeriodSeconds\":0,\"preconditions\":{\"uid\":\"%s\"}}", p->uid);
-	const struct kube_request q = { .method = "DELETE", .path = path, .body = body, .len = strlen(body) };
+	const struct kube_request q = {
+		.method = "DELETE", .path = path, .body = body, .len = strlen(body)
+	};
 
 	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)
 		return -1;
 	/* 404, 409: the pod is gone, or another one has its name */
-	return a.status == 200 || a.status == 404 || a.status == 409 ? 0 : kube_refused(k, &q, &a, err);
+	return a.status == 200 || a.status == 404 || a.status == 409 ? 0 :
+								       kube_refused(k, &q, &a, err);
 }
 
 /* Returns the API's words for why a budget forbids the eviction: "The disruption budget web needs 2
@@ -147,43 +160,57 @@ int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)
 static void add_budget(const struct kube_answer *a, struct buf *why)
 {
 	auto_json json_t *o = json_loadb(buf_str(&a->body), a->body.len, 0, NULL);
-	const json_t *cause = json_array_get(json_object_get(json_object_get(o, "details"), "causes"), 0);
-	const char *text = *kube_text(cause, "message") ? kube_text(cause, "message") : kube_text(o, "message");
+	const json_t *cause = json_array_get(json_object_get(json_object_get(o, "details"), "cause"
+											    "s"),
+					     0);
+	const char *text = *kube_text(cause, "message") ? kube_text(cause, "message") :
+							  kube_text(o, "message");
 
 	buf_printf(why, "%.200s", text);
 }
 
 /* The API server accepts both names of this object, whatever its release (policy/v1 since 1.22). */
-int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why, struct err *err)
+int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why,
+	       struct err *err)
 {
 	auto_free char *path = pod_path(p, "/eviction"), *body = NULL;
-	auto_json json_t *o = json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:{s:s}}}", "apiVersion", "policy/v1beta1", "kind", "Eviction",
-					"metadata", "name", p->name, "namespace", p->space,
-					"deleteOptions", "preconditions", "uid", p->uid);
+	auto_json json_t *o = json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:{s:s}}}", "apiVersion",
+					"policy/v1beta1", "kind", "Eviction", "metadata", "name",
+					p->name, "namespace", p->space, "deleteOptions",
+					"preconditions", "uid", p->uid);
 	auto_answer struct kube_answer a = { 0 };
 
 	if (dry_run)
-		json_object_set_new(json_object_get(o, "deleteOptions"), "dryRun", json_pack("[s]", "All"));
+		json_object_set_new(json_object_get(o, "deleteOptions"), "dryRun",
+				    json_pack("[s]", "All"));
 	body = json_dumps(o, JSON_COMPACT);
 	if (!body)
 		return err_set(err, ERR_REMOTE, "%s is not UTF-8", path);
-	const struct kube_request q = { .method = "POST", .path = path, .body = body, .len = strlen(body) };
+	const struct kube_request q = {
+		.method = "POST", .path = path, .body = body, .len = strlen(body)
+	};
 
 	if (kube_request(k, &q, &a, err) < 0)
 		return -1;
-	/* 500: the pod has two budgets, or it is a failure that passes; 403: its namespace is being deleted, and it as well */
-	if ((a.status != 409 && kube_passing(a.status)) || (a.status == 403 && strstr(buf_str(&a.body), "NamespaceTerminating"))) {
+	/* 500: the pod has two budgets, or it is a failure that passes; 403: its namespace is being
+	 * deleted, and it as well */
+	if ((a.status != 409 && kube_passing(a.status)) ||
+	    (a.status == 403 && strstr(buf_str(&a.body), "NamespaceTerminating"))) {
 		add_budget(&a, why);
 		return 0;
 	}
 	/* 404, 409: the pod is gone, or another one has its name */
-	return a.status == 201 || a.status == 200 || a.status == 404 || a.status == 409 ? 1 : kube_refused(k, &q, &a, err);
+	return a.status == 201 || a.status == 200 || a.status == 404 || a.status == 409 ?
+		       1 :
+		       kube_refused(k, &q, &a, err);
 }
 
 /* Returns NULL if there is none. The caller frees it. */
-static json_t *get_budget(struct kube *k, const char *api, const struct kube_pod *p, const char *budget)
+static json_t *get_budget(struct kube *k, const char *api, const struct kube_pod *p,
+			  const char *budget)
 {
-	auto_free char *space = kube_path("/namespaces/", p->space), *name = kube_path("/poddisruptionbudgets/", budget);
+	auto_free char *space = kube_path("/namespaces/", p->space),
+		       *name = kube_path("/poddisruptionbudgets/", budget);
 	auto_free char *path = buf_text("/apis/policy/%s%s%s", api, space, name);
 	auto_err struct err ignored = ERR_INIT;
 	auto_json json_t *o = kube_get(k, path, &ignored);
@@ -203,5 +230,6 @@ bool kube_budget_is_tight(struct kube *k, const struct kube_pod *p, const char *
 		o = get_budget(k, "v1beta1", p, budget); /* up to 1.20 */
 	const json_t *status = json_object_get(o, "status");
 
-	return status && json_integer_value(json_object_get(status, "currentHealthy")) >= json_integer_value(json_object_get(status, "expectedPods"));
+	return status && json_integer_value(json_object_get(status, "currentHealthy")) >=
+				 json_integer_value(json_object_get(status, "expectedPods"));
 }

@@ -11,12 +11,12 @@ struct kube;
 
 struct kube_pod {
 	char *space, *name, *uid; /* space: its namespace */
-	bool is_static;     /* from a manifest on the node; the API server only shows it */
+	bool is_static;           /* from a manifest on the node; the API server only shows it */
 	bool of_daemon_set;
-	bool ends; /* it was deleted, or its namespace */
-	bool runs; /* at least one of its containers */
-	bool controlled;    /* something will create it again elsewhere */
-	bool local_data;    /* has an emptyDir volume, which is deleted with it */
+	bool ends;       /* it was deleted, or its namespace */
+	bool runs;       /* at least one of its containers */
+	bool controlled; /* something will create it again elsewhere */
+	bool local_data; /* has an emptyDir volume, which is deleted with it */
 	bool finished;
 };
 
@@ -26,12 +26,15 @@ struct kube_pods {
 };
 void kube_pods_release(struct kube_pods *l);
 #define auto_kube_pods AUTO(kube_pods_release)
-int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, struct err *err) MUST_CHECK;
+int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, struct err *err)
+	MUST_CHECK;
 
 /* Returns 1 if the pod is going or gone. Returns 0 if a disruption budget forbids it now, and
  * appends which one to why. A dry run only asks. */
-int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why, struct err *err) MUST_CHECK;
-/* why is what kube_evict() has said. Returns true if that budget allows no pod to be missing, although all are healthy. */
+int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why,
+	       struct err *err) MUST_CHECK;
+/* why is what kube_evict() has said. Returns true if that budget allows no pod to be missing,
+ * although all are healthy. */
 bool kube_budget_is_tight(struct kube *k, const struct kube_pod *p, const char *why);
 
 /* Deletes the pod without waiting for its kubelet: for nodes that are gone for good. */

@@ -45,7 +45,6 @@ static void token_body(const char *token, int ttl_s, struct buf *out)
 	buf_puts(out, "\"}}");
 }
 
-
 int kube_create_token(struct kube *k, const char *token, int ttl_s, struct err *err)
 {
 	auto_wipe struct buf body = BUF_INIT;
@@ -53,11 +52,15 @@ int kube_create_token(struct kube *k, const char *token, int ttl_s, struct err *
 	int tries;
 
 	if (!is_token(token))
-		return err_set(err, ERR_FAILED, "not a bootstrap token; use 6 and 16 characters "
-			"of [a-z0-9], separated by a dot");
+		return err_set(err, ERR_FAILED,
+			       "not a bootstrap token; use 6 and 16 characters of [a-z0-9], "
+			       "separated by a dot");
 	token_body(token, ttl_s, &body);
 	const struct kube_request q = {
-		.method = "POST", .path = secrets, .body = buf_str(&body), .len = body.len,
+		.method = "POST",
+		.path = secrets,
+		.body = buf_str(&body),
+		.len = body.len,
 		.metadata_only = true,
 	};
 
@@ -76,8 +79,8 @@ int kube_delete_token(struct kube *k, const char *token_id, struct err *err)
 	int tries;
 
 	if (strspn(token_id, set) != ID_LEN || token_id[ID_LEN])
-		return err_set(err, ERR_FAILED, "not a bootstrap token ID; use 6 characters of "
-			"[a-z0-9]");
+		return err_set(err, ERR_FAILED,
+			       "not a bootstrap token ID; use 6 characters of [a-z0-9]");
 	path = buf_text("%s/bootstrap-token-%s", secrets, token_id);
 	const struct kube_request q = { .method = "DELETE", .path = path, .metadata_only = true };
 

@@ -51,7 +51,8 @@ void transfer_setup(CURL *c, struct transfer *t, const char *url)
 	t->curl = c;
 }
 
-static int on_progress(void *arg, curl_off_t total, curl_off_t got, curl_off_t to_send, curl_off_t sent)
+static int on_progress(void *arg, curl_off_t total, curl_off_t got, curl_off_t to_send,
+		       curl_off_t sent)
 {
 	struct transfer *t = arg;
 
@@ -106,8 +107,10 @@ enum {
 
 static int foreign_ca(const struct transfer_words *w, struct err *err)
 {
-	return err_set(err, ERR_CONNECT, "%s: the server's certificate is not signed by %s; another "
-		       "cluster or server answers at this address", w->where, w->trust);
+	return err_set(err, ERR_CONNECT,
+		       "%s: the server's certificate is not signed by %s; another cluster or "
+		       "server answers at this address",
+		       w->where, w->trust);
 }
 
 static int not_trusted(CURL *c, const struct transfer *t, const struct transfer_words *w,
@@ -119,24 +122,28 @@ static int not_trusted(CURL *c, const struct transfer *t, const struct transfer_
 	switch (result) {
 	case V_OK:
 	case V_UNSPECIFIED: /* the chain is valid, so the name is wrong */
-		return err_set(err, ERR_CONNECT, "%s: the server's certificate is not valid for "
-			"'%s'; add the name to the API server's certSANs", w->where, w->name);
+		return err_set(err, ERR_CONNECT,
+			       "%s: the server's certificate is not valid for '%s'; add the name "
+			       "to the API server's certSANs",
+			       w->where, w->name);
 	case V_NOT_YET_VALID:
-		return err_set(err, ERR_CONNECT, "%s: the server's certificate is not valid yet; "
-			       "compare the clocks of both machines", w->where);
+		return err_set(err, ERR_CONNECT,
+			       "%s: the server's certificate is not valid yet; compare the clocks "
+			       "of both machines",
+			       w->where);
 	case V_HAS_EXPIRED:
-		return err_set(err, ERR_CONNECT, "%s: the certificate of the server or its CA "
-			"has expired; run 'hactl certs renew'", w->where);
+		return err_set(err, ERR_CONNECT,
+			       "%s: the certificate of the server or its CA has expired; run "
+			       "'hactl certs renew'",
+			       w->where);
 	case V_UNABLE_TO_GET_ISSUER:
 	case V_SIGNATURE_FAILURE:
 	case V_SELF_SIGNED:
 	case V_SELF_SIGNED_IN_CHAIN:
 	case V_UNABLE_TO_GET_ISSUER_LOCALLY:
-	case V_UNABLE_TO_VERIFY_LEAF:
-		return foreign_ca(w, err);
+	case V_UNABLE_TO_VERIFY_LEAF: return foreign_ca(w, err);
 	}
-	return err_set(err, ERR_CONNECT, "%s: server certificate refused: %s", w->where,
-		       t->text);
+	return err_set(err, ERR_CONNECT, "%s: server certificate refused: %s", w->where, t->text);
 }
 
 static int not_reached(CURL *c, const struct transfer *t, CURLcode code,
@@ -148,13 +155,18 @@ static int not_reached(CURL *c, const struct transfer *t, CURLcode code,
 	curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connected);
 	curl_easy_getinfo(c, CURLINFO_OS_ERRNO, &saved);
 	if (code == CURLE_OPERATION_TIMEDOUT && connected)
-		return err_set(err, ERR_CONNECT, "%s: connected, but no answer; the server may "
-			"be overloaded or stopped", w->where);
+		return err_set(err, ERR_CONNECT,
+			       "%s: connected, but no answer; the server may be overloaded or "
+			       "stopped",
+			       w->where);
 	if (code == CURLE_OPERATION_TIMEDOUT)
-		return err_set(err, ERR_CONNECT, "%s: cannot connect: timed out; check the address, "
-			       "routes and firewalls", w->where);
-	return err_set(err, ERR_CONNECT, "%s: cannot connect: %s; check the address, and that "
-		"the server is running", w->where, saved ? strerror((int)saved) : t->text);
+		return err_set(err, ERR_CONNECT,
+			       "%s: cannot connect: timed out; check the address, routes and "
+			       "firewalls",
+			       w->where);
+	return err_set(err, ERR_CONNECT,
+		       "%s: cannot connect: %s; check the address, and that the server is running",
+		       w->where, saved ? strerror((int)saved) : t->text);
 }
 
 /* Recognizes another CA with the same name, which all CAs of kubeadm have. OpenSSL then reports an
@@ -177,14 +189,11 @@ bool transfer_lost(const struct transfer *t, CURLcode code)
 	case CURLE_OPERATION_TIMEDOUT:
 	case CURLE_GOT_NOTHING:
 	case CURLE_SEND_ERROR:
-	case CURLE_PARTIAL_FILE:
-		return true;
-	case CURLE_RECV_ERROR:
-		return !refused_by_alert(t, code);
+	case CURLE_PARTIAL_FILE: return true;
+	case CURLE_RECV_ERROR: return !refused_by_alert(t, code);
 	case CURLE_SSL_CONNECT_ERROR: /* closed by a server that is stopping or starting */
 		return !strstr(t->text, " routines::") && !strstr(t->text, " alert ");
-	default:
-		return false;
+	default: return false;
 	}
 }
 
@@ -201,17 +210,18 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 		return err_set(err, ERR_FAILED, "%s: the answer is larger than %zu bytes", w->where,
 			       t->max);
 	if (refused_by_alert(t, code))
-		return err_set(err, ERR_CONNECT, "%s: the server refused the client certificate "
-			"in '%s': %s", w->where, w->login, text);
+		return err_set(err, ERR_CONNECT,
+			       "%s: the server refused the client certificate in '%s': %s",
+			       w->where, w->login, text);
 	switch (code) {
 	case CURLE_COULDNT_RESOLVE_HOST:
-		return err_set(err, ERR_CONNECT, "%s: cannot resolve the name; check its "
-			"spelling and this machine's DNS settings", w->where);
+		return err_set(err, ERR_CONNECT,
+			       "%s: cannot resolve the name; check its spelling and this machine's "
+			       "DNS settings",
+			       w->where);
 	case CURLE_COULDNT_CONNECT:
-	case CURLE_OPERATION_TIMEDOUT:
-		return not_reached(c, t, code, w, err);
-	case CURLE_PEER_FAILED_VERIFICATION:
-		return not_trusted(c, t, w, err);
+	case CURLE_OPERATION_TIMEDOUT: return not_reached(c, t, code, w, err);
+	case CURLE_PEER_FAILED_VERIFICATION: return not_trusted(c, t, w, err);
 	case CURLE_GOT_NOTHING:
 	case CURLE_RECV_ERROR:
 	case CURLE_SEND_ERROR:
@@ -220,9 +230,10 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 	case CURLE_SSL_CONNECT_ERROR:
 		if (bad_signature(text))
 			return foreign_ca(w, err);
-		return err_set(err, ERR_CONNECT, "%s: no TLS connection: %s; check that an API "
-			"server listens on this port", w->where, text);
-	default:
-		return err_set(err, ERR_CONNECT, "%s: %s", w->where, text);
+		return err_set(err, ERR_CONNECT,
+			       "%s: no TLS connection: %s; check that an API server listens on "
+			       "this port",
+			       w->where, text);
+	default: return err_set(err, ERR_CONNECT, "%s: %s", w->where, text);
 	}
 }

@@ -10,17 +10,17 @@
 
 struct transfer {
 	struct buf body;
-	size_t max;         /* of body; set by the caller */
+	size_t max; /* of body; set by the caller */
 	/* Receives the body of a successful answer as it arrives; see kube_request. */
 	int (*take)(void *ctx, const char *data, size_t len, struct err *err);
 	void *ctx;
-	struct err why;     /* from take */
+	struct err why; /* from take */
 	CURL *curl;
 	size_t header_bytes;
-	const int *stop;    /* these five: see transfer_watch */
+	const int *stop; /* these five: see transfer_watch */
 	int silence_ms;
-	curl_off_t got;     /* bytes so far, */
-	int64_t got_ms;     /* and when the last of them came */
+	curl_off_t got; /* bytes so far, */
+	int64_t got_ms; /* and when the last of them came */
 	bool silent;
 	bool too_big;
 	char text[CURL_ERROR_SIZE];
@@ -28,7 +28,8 @@ struct transfer {
 
 /* Resets c and sets the common options. t and url must stay valid until the transfer ends. */
 void transfer_setup(CURL *c, struct transfer *t, const char *url);
-/* Ends the transfer when nothing has come for silence_ms, which sets t->silent, or once *stop is set. stop may be NULL. */
+/* Ends the transfer when nothing has come for silence_ms, which sets t->silent, or once *stop is
+ * set. stop may be NULL. */
 void transfer_watch(struct transfer *t, int silence_ms, const int *stop);
 void transfer_release(struct transfer *t); /* wipes */
 #define auto_transfer AUTO(transfer_release)

@@ -14,17 +14,19 @@ static bool runs_only_on(const json_t *endpoints, const char *node)
 	size_t i, j, n = 0;
 
 	json_array_foreach(json_object_get(endpoints, "subsets"), i, subset)
-		json_array_foreach(json_object_get(subset, "addresses"), j, address) {
-			const char *on = json_string_value(json_object_get(address, "nodeName"));
+		json_array_foreach(json_object_get(subset, "addresses"), j, address)
+	{
+		const char *on = json_string_value(json_object_get(address, "nodeName"));
 
-			if (!on || strcmp(on, node))
-				return false;
-			n++;
-		}
+		if (!on || strcmp(on, node))
+			return false;
+		n++;
+	}
 	return n;
 }
 
-static int check_webhook(struct kube *k, const json_t *hook, const char *node, struct strs *out, struct err *err)
+static int check_webhook(struct kube *k, const json_t *hook, const char *node, struct strs *out,
+			 struct err *err)
 {
 	const json_t *service = json_object_get(json_object_get(hook, "clientConfig"), "service");
 	const char *policy = json_string_value(json_object_get(hook, "failurePolicy"));
@@ -35,7 +37,8 @@ static int check_webhook(struct kube *k, const json_t *hook, const char *node, s
 	if (!name || !space || !of || (policy && !strcmp(policy, "Ignore")) || strs_has(out, name))
 		return 0;
 
-	auto_free char *spaces = kube_path("/api/v1/namespaces/", space), *object = kube_path("/endpoints/", of), *path = NULL;
+	auto_free char *spaces = kube_path("/api/v1/namespaces/", space),
+		       *object = kube_path("/endpoints/", of), *path = NULL;
 
 	path = buf_text("%s%s", spaces, object);
 	auto_json json_t *endpoints = kube_get(k, path, err);
@@ -58,9 +61,9 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 		if (!list)
 			return -1;
 		json_array_foreach(json_object_get(list, "items"), j, configuration)
-			json_array_foreach(json_object_get(configuration, "webhooks"), h, hook)
-				if (check_webhook(k, hook, node, out, err) < 0)
-					return -1;
+			json_array_foreach(json_object_get(configuration, "webhooks"), h,
+					   hook) if (check_webhook(k, hook, node, out, err) <
+						     0) return -1;
 	}
 	return 0;
 }
@@ -68,10 +71,17 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 /* A refusal does not count: a policy may accept other pods than this one. */
 int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
 {
-	static const char pod[] = "{\"metadata\":{\"generateName\":\"hactl-\",\"labels\":{\"tier\":\"control-plane\"}},"
-				  "\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":\"pause\"}]}}";
-	const struct kube_request q = { .method = "POST", .path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
-					.body = pod, .len = strlen(pod), .timeout_ms = ADMISSION_MS };
+	static const char pod[] = "{\"metadata\":{\"generateName\":\"hactl-\",\"labels\":{\"tier\":"
+				  "\"control-plane\"}},"
+				  "\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":"
+				  "\"pause\"}]}}";
+	const struct kube_request q = {
+		.method = "POST",
+		.path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
+		.body = pod,
+		.len = strlen(pod),
+		.timeout_ms = ADMISSION_MS,
+	};
 	auto_answer struct kube_answer a = { 0 };
 	int tries;
 

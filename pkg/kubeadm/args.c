@@ -42,9 +42,9 @@ static int check_key(const struct yaml_stream *s, const struct yaml_node *key, s
 	if (key->explicit_key || key->anchored || key->tagged)
 		return yaml_error(s, key, err, "write the argument as 'name: value'");
 	if (!yaml_is_string(key) && !same_as_string(key))
-		return yaml_error(s, key, err, "argument '%s' would be read as %s; put it in "
-			"quotes",
-				  key->value, yaml_describe(key));
+		return yaml_error(s, key, err,
+				  "argument '%s' would be read as %s; put it in quotes", key->value,
+				  yaml_describe(key));
 	return 0;
 }
 
@@ -53,7 +53,8 @@ static int check_merged(const struct yaml_stream *s, const struct yaml_node *mer
 {
 	int rc = merge->type == YAML_MAP ? args_check(s, merge, err) : 0;
 
-	for (const struct yaml_node *m = merge->type == YAML_SEQ ? merge->child : NULL; m && rc == 0; m = m->next)
+	for (const struct yaml_node *m = merge->type == YAML_SEQ ? merge->child : NULL;
+	     m && rc == 0; m = m->next)
 		rc = args_check(s, m, err);
 	return rc;
 }
@@ -166,8 +167,14 @@ static void add_merged(struct merging *m, const struct yaml_node *from)
 static void write_merged_out(struct yaml_edit *e, const struct yaml_stream *s,
 			     const struct yaml_node *map, const struct yaml_node *merge, bool json)
 {
-	struct merging m = { .text = BUF_INIT, .s = s, .map = map, .flow = map->flow, .json = json,
-			     .indent = merge->key->column - 1 };
+	struct merging m = {
+		.text = BUF_INIT,
+		.s = s,
+		.map = map,
+		.flow = map->flow,
+		.json = json,
+		.indent = merge->key->column - 1,
+	};
 
 	yaml_keep_comments(s, merge, &m.text);
 	add_merged(&m, merge);
@@ -194,8 +201,8 @@ static void quote_key(struct yaml_edit *e, const struct yaml_node *key, const ch
 }
 
 /* Gives an argument without a value an empty string. An anchor stays, a tag does not. */
-static void fill_empty(struct yaml_edit *e, const struct yaml_stream *s, const struct yaml_node *value,
-		       size_t behind_colon)
+static void fill_empty(struct yaml_edit *e, const struct yaml_stream *s,
+		       const struct yaml_node *value, size_t behind_colon)
 {
 	size_t start = value->tagged ? value->start : yaml_content_start(s, value);
 

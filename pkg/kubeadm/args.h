@@ -6,13 +6,15 @@
 
 /* Checks that a map can be converted. It cannot if kubeadm reads a key as something other than the
  * text that it shows (on, 0x10). */
-int args_check(const struct yaml_stream *s, const struct yaml_node *map, struct err *err) MUST_CHECK;
+int args_check(const struct yaml_stream *s, const struct yaml_node *map, struct err *err)
+	MUST_CHECK;
 
 /* Converts a map that args_check has accepted. Every entry becomes an item at the same place, with
  * its comments. Entries from merge keys are written out. */
 void args_to_list(struct yaml_edit *e, const struct yaml_stream *s, const struct yaml_node *map);
 
-/* Finds an argument in a map, or in a list of names and values. Returns the map's value or the list's item, or NULL. */
+/* Finds an argument in a map, or in a list of names and values. Returns the map's value or the
+ * list's item, or NULL. */
 const struct yaml_node *args_find(const struct yaml_node *args, const char *name);
 /* Returns its value, or NULL. */
 const char *args_value(const struct yaml_node *args, const char *name);

@@ -49,14 +49,15 @@ static int check_tag(struct checking *c, const struct yaml_node *n)
 static int check_strings(struct checking *c, const struct yaml_node *n, enum yaml_type type)
 {
 	if (n->type != type)
-		return wrong_type(c, n, name_of(n), type == YAML_SEQ ? "a list of strings"
-								      : "a map of strings");
+		return wrong_type(c, n, name_of(n),
+				  type == YAML_SEQ ? "a list of strings" : "a map of strings");
 	for (const struct yaml_node *item = n->child; item; item = item->next) {
 		if (check_tag(c, item) < 0)
 			return -1;
 		if (item->merge) {
-			for (const struct yaml_node *m = item->type == YAML_SEQ ? item->child : item; m;
-			     m = item->type == YAML_SEQ ? m->next : NULL)
+			for (const struct yaml_node *m = item->type == YAML_SEQ ? item->child :
+										  item;
+			     m; m = item->type == YAML_SEQ ? m->next : NULL)
 				if (check_strings(c, m, type) < 0)
 					return -1;
 		} else if (!yaml_is_null(item) && !yaml_is_string(item)) {
@@ -109,20 +110,19 @@ static int check_scalar(struct checking *c, const struct kubeadm_field *f,
 	if ((f->type == STRING || f->type == TIME) && !yaml_is_string(n))
 		return wrong_type(c, n, name_of(n), "a string");
 	if (f->type == DURATION && kubeadm_duration(n->value, &ns) < 0)
-		return yaml_error(c->config->stream, n, c->err, "'%s' must be a duration such as "
-			"4m0s",
-				  name_of(n));
+		return yaml_error(c->config->stream, n, c->err,
+				  "'%s' must be a duration such as 4m0s", name_of(n));
 	return 0;
 }
 
 static int check_items(struct checking *c, const struct kubeadm_field *f, const struct yaml_node *n)
 {
 	if (n->type != YAML_SEQ)
-		return wrong_type(c, n, name_of(n), n->type == YAML_MAP && kubeadm_field(f, "value", 5) &&
-						    kubeadm_field(f, "name", 4)
-						    ? "a list of maps with name and value in "
-						    	"this API version"
-						    : "a list");
+		return wrong_type(c, n, name_of(n),
+				  n->type == YAML_MAP && kubeadm_field(f, "value", 5) &&
+						  kubeadm_field(f, "name", 4) ?
+					  "a list of maps with name and value in this API version" :
+					  "a list");
 	for (const struct yaml_node *item = n->child; item; item = item->next)
 		if (!yaml_is_null(item) && check_map(c, f, item) < 0)
 			return -1;
@@ -136,19 +136,13 @@ static int check_value(struct checking *c, const struct kubeadm_field *f, const 
 	if (f->type == ANY || yaml_is_null(n))
 		return 0;
 	switch (f->type) {
-	case STRINGS:
-		return check_strings(c, n, YAML_SEQ);
-	case STRING_MAP:
-		return check_strings(c, n, YAML_MAP);
-	case BOOL_MAP:
-		return check_bools(c, n);
+	case STRINGS: return check_strings(c, n, YAML_SEQ);
+	case STRING_MAP: return check_strings(c, n, YAML_MAP);
+	case BOOL_MAP: return check_bools(c, n);
 	case STRUCT:
-	case STRUCT_MAP:
-		return check_map(c, f, n);
-	case ITEMS:
-		return check_items(c, f, n);
-	default:
-		return check_scalar(c, f, n);
+	case STRUCT_MAP: return check_map(c, f, n);
+	case ITEMS: return check_items(c, f, n);
+	default: return check_scalar(c, f, n);
 	}
 }
 
@@ -202,20 +196,22 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 	auto_free char *near = nearest_field(parent, key->value);
 
 	if (other != KUBEADM_NONE)
-		return yaml_error(s, key, c->err, "%s has no field '%.100s' here, but %s does", here,
-				  key->value, kubeadm_api_name(other));
+		return yaml_error(s, key, c->err, "%s has no field '%.100s' here, but %s does",
+				  here, key->value, kubeadm_api_name(other));
 	if (near && !strcasecmp(near, key->value))
-		return yaml_error(s, key, c->err, "unknown field '%.100s'; field names are "
-			"case-sensitive: use '%s'",
+		return yaml_error(s, key, c->err,
+				  "unknown field '%.100s'; field names are case-sensitive: use "
+				  "'%s'",
 				  key->value, near);
 	if (near)
-		return yaml_error(s, key, c->err, "unknown field '%.100s'; did you mean '%s'?", key->value,
-				  near);
+		return yaml_error(s, key, c->err, "unknown field '%.100s'; did you mean '%s'?",
+				  key->value, near);
 	return yaml_error(s, key, c->err, "unknown field '%.100s' in %s", key->value, here);
 }
 
 /* Checks the value of a merge key (<<). Its entries count as entries of the surrounding map. */
-static int check_merged(struct checking *c, const struct kubeadm_field *f, const struct yaml_node *n)
+static int check_merged(struct checking *c, const struct kubeadm_field *f,
+			const struct yaml_node *n)
 {
 	const struct yaml_node *list = n->type == YAML_SEQ ? n->child : NULL;
 	int rc = 0;
@@ -236,8 +232,9 @@ static int check_entry(struct checking *c, const struct kubeadm_field *f, const 
 	if (n->merge)
 		return check_merged(c, f, n);
 	if (n->key->explicit_key)
-		return yaml_error(c->config->stream, n->key, c->err, "write '%.100s: ...' instead of '? %.100s'",
-				  n->key->value, n->key->value);
+		return yaml_error(c->config->stream, n->key, c->err,
+				  "write '%.100s: ...' instead of '? %.100s'", n->key->value,
+				  n->key->value);
 	field = kubeadm_field(f, n->key->value, n->key->len);
 	return field ? check_value(c, field, n) : unknown_field(c, f, n->key);
 }

@@ -13,7 +13,7 @@
 #define KUBEADM_GROUP "kubeadm.k8s.io/"
 
 struct kubeadm_doc {
-	size_t index;          /* in the stream */
+	size_t index; /* in the stream */
 	enum kubeadm_api api;
 	enum kubeadm_kind kind;
 	struct yaml_node *root;
@@ -41,13 +41,15 @@ const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c);
 
 /* Returns true if the API server does not start without the file that this option names. */
 bool kubeadm_names_file(const char *option);
-/* Returns where the node has a file of the API server's container, or NULL if no known volume has it. The caller frees it. */
+/* Returns where the node has a file of the API server's container, or NULL if no known volume has
+ * it. The caller frees it. */
 char *kubeadm_host_path(const struct kubeadm_config *c, const char *path);
 
 const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubeadm_api api);
 
 /* Checks a document's fields against the tables. */
-int kubeadm_check(struct kubeadm_config *c, const struct kubeadm_doc *d, struct err *err) MUST_CHECK;
+int kubeadm_check(struct kubeadm_config *c, const struct kubeadm_doc *d, struct err *err)
+	MUST_CHECK;
 
 /* Parses a duration like Go's time.ParseDuration, into nanoseconds. Returns -1 on error. */
 int kubeadm_duration(const char *text, long long *ns);

@@ -10,7 +10,8 @@
 
 #define MAX_VALUE 80 /* bytes shown of a value */
 
-static void differ(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out);
+static void differ(const struct yaml_node *want, const struct yaml_node *have, const char *path,
+		   struct strs *out);
 
 /* kubeadm adds the "v". */
 static bool is_same_version(const char *a, const char *b)
@@ -36,14 +37,19 @@ static bool same_scalar(const struct yaml_node *a, const struct yaml_node *b)
  * render_keep_etcd add them. value may be NULL. */
 static bool is_added(const char *name, const char *value)
 {
-	static const struct { const char *name, *value; } added[] = {
-		{ "authorization-mode", "Node,RBAC" }, { "pre-vote", "true" },
-		{ "initial-cluster-state", NULL }, { "shutdown-delay-duration", "3s" },
+	static const struct {
+		const char *name, *value;
+	} added[] = {
+		{ "authorization-mode", "Node,RBAC" },
+		{ "pre-vote", "true" },
+		{ "initial-cluster-state", NULL },
+		{ "shutdown-delay-duration", "3s" },
 		{ "shutdown-watch-termination-grace-period", "5s" },
 	};
 
 	for (size_t i = 0; i < sizeof(added) / sizeof(*added); i++)
-		if (!strcmp(name, added[i].name) && (!value || !added[i].value || !strcmp(value, added[i].value)))
+		if (!strcmp(name, added[i].name) &&
+		    (!value || !added[i].value || !strcmp(value, added[i].value)))
 			return true;
 	return false;
 }
@@ -65,7 +71,8 @@ static bool is_same_name(const struct yaml_node *a, const struct yaml_node *b)
 
 static const struct yaml_node *find_same(const struct yaml_node *list, const struct yaml_node *item)
 {
-	for (const struct yaml_node *n = list && list->type == YAML_SEQ ? list->child : NULL; n; n = n->next)
+	for (const struct yaml_node *n = list && list->type == YAML_SEQ ? list->child : NULL; n;
+	     n = n->next)
 		if (is_same_name(item, n) || is_there(item, n))
 			return n;
 	return NULL;
@@ -79,23 +86,30 @@ static const char *name_of(const struct yaml_node *n)
 	return name && name->type == YAML_SCALAR ? name->value : "an entry";
 }
 
-static const struct yaml_node *find_named(const struct yaml_node *list, const struct yaml_node *item)
+static const struct yaml_node *find_named(const struct yaml_node *list,
+					  const struct yaml_node *item)
 {
-	for (const struct yaml_node *n = list && list->type == YAML_SEQ ? list->child : NULL; n; n = n->next)
-		if (n->type == YAML_MAP && item->type == YAML_MAP && yaml_get(n, "name") && !strcmp(name_of(n), name_of(item)))
+	for (const struct yaml_node *n = list && list->type == YAML_SEQ ? list->child : NULL; n;
+	     n = n->next)
+		if (n->type == YAML_MAP && item->type == YAML_MAP && yaml_get(n, "name") &&
+		    !strcmp(name_of(n), name_of(item)))
 			return n;
 	return NULL;
 }
 
 static const char *value_of(const struct yaml_node *n)
 {
-	return n->key ? n->value : n->type == YAML_MAP && yaml_get(n, "value") ? yaml_get(n, "value")->value : NULL;
+	return n->key                                      ? n->value :
+	       n->type == YAML_MAP && yaml_get(n, "value") ? yaml_get(n, "value")->value :
+							     NULL;
 }
 
-static void find_left(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out);
+static void find_left(const struct yaml_node *want, const struct yaml_node *have, const char *path,
+		      struct strs *out);
 
 /* Looks in the maps that only the cluster has. */
-static void find_below(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out)
+static void find_below(const struct yaml_node *want, const struct yaml_node *have, const char *path,
+		       struct strs *out)
 {
 	for (const struct yaml_node *n = have->child; n; n = n->next) {
 		auto_free char *below = NULL;
@@ -108,17 +122,22 @@ static void find_below(const struct yaml_node *want, const struct yaml_node *hav
 }
 
 /* Reports entries that only the cluster has, in lists and maps that only users fill. */
-static void find_left(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out)
+static void find_left(const struct yaml_node *want, const struct yaml_node *have, const char *path,
+		      struct strs *out)
 {
-	static const char *const filled[] = { "extraArgs", "certSANs", "extraVolumes", "featureGates" };
+	static const char *const filled[] = { "extraArgs", "certSANs", "extraVolumes",
+					      "featureGates" };
 	const char *last = strrchr(path, '.') ? strrchr(path, '.') + 1 : path;
 	bool ours = false;
 
 	for (size_t i = 0; i < sizeof(filled) / sizeof(*filled); i++)
 		ours |= !strcmp(last, filled[i]);
-	for (const struct yaml_node *n = ours && have && have->type != YAML_SCALAR ? have->child : NULL; n; n = n->next) {
+	for (const struct yaml_node *n = ours && have && have->type != YAML_SCALAR ? have->child :
+										     NULL;
+	     n; n = n->next) {
 		const char *name = n->key ? n->key->value : name_of(n);
-		bool wanted = n->key ? yaml_get(want, name) != NULL : find_same(want, n) || find_named(want, n);
+		bool wanted = n->key ? yaml_get(want, name) != NULL :
+				       find_same(want, n) || find_named(want, n);
 
 		if (!wanted && !is_added(name, value_of(n)))
 			strs_printf(out, "%s still has '%.*s'", path, MAX_VALUE, name);
@@ -128,7 +147,8 @@ static void find_left(const struct yaml_node *want, const struct yaml_node *have
 }
 
 /* part: want, or a map that is merged into it. */
-static void differ_map(const struct yaml_node *want, const struct yaml_node *part, const struct yaml_node *have, const char *path, struct strs *out)
+static void differ_map(const struct yaml_node *want, const struct yaml_node *part,
+		       const struct yaml_node *have, const char *path, struct strs *out)
 {
 	for (const struct yaml_node *n = part->child; n; n = n->next) {
 		auto_free char *below = NULL;
@@ -156,15 +176,18 @@ static bool is_endpoint(const struct yaml_node *item)
 	if (item->type != YAML_SCALAR || !item->len || !endpoint || endpoint->type != YAML_SCALAR)
 		return false;
 	host = endpoint->value + (*endpoint->value == '[');
-	return !strncasecmp(host, item->value, item->len) && strspn(host + item->len, ":]") == !!host[item->len];
+	return !strncasecmp(host, item->value, item->len) &&
+	       strspn(host + item->len, ":]") == !!host[item->len];
 }
 
-static void differ_item(const struct yaml_node *want, const struct yaml_node *list, const char *path, struct strs *out)
+static void differ_item(const struct yaml_node *want, const struct yaml_node *list,
+			const char *path, struct strs *out)
 {
 	const struct yaml_node *named = find_named(list, want);
 	auto_free char *below = NULL;
 
-	if (find_same(list, want) || is_endpoint(want) || (!named && is_added(name_of(want), value_of(want))))
+	if (find_same(list, want) || is_endpoint(want) ||
+	    (!named && is_added(name_of(want), value_of(want))))
 		return;
 	below = buf_text("%s.%s", path, name_of(want));
 	if (named)
@@ -173,29 +196,36 @@ static void differ_item(const struct yaml_node *want, const struct yaml_node *li
 		strs_printf(out, "%s lacks '%.*s'", path, MAX_VALUE, name_of(want));
 }
 
-/* kubeadm does not store fields with Go's zero value. Arguments and feature gates are maps, which it stores. */
+/* kubeadm does not store fields with Go's zero value. Arguments and feature gates are maps, which
+ * it stores. */
 static bool is_omitted(const char *value, const char *path)
 {
-	return (!strcmp(value, "false") || !strcmp(value, "0")) && !strstr(path, "xtraArgs") && !strstr(path, "featureGates");
+	return (!strcmp(value, "false") || !strcmp(value, "0")) && !strstr(path, "xtraArgs") &&
+	       !strstr(path, "featureGates");
 }
 
-static void differ_scalar(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out)
+static void differ_scalar(const struct yaml_node *want, const struct yaml_node *have,
+			  const char *path, struct strs *out)
 {
 	if (!have && is_omitted(want->value, path))
 		return;
 	if (!have || have->type != YAML_SCALAR)
-		strs_printf(out, "%s is not set, and should be '%.*s'", path, MAX_VALUE, want->value);
+		strs_printf(out, "%s is not set, and should be '%.*s'", path, MAX_VALUE,
+			    want->value);
 	else if (!same_scalar(want, have))
-		strs_printf(out, "%s is '%.*s', not '%.*s'", path, MAX_VALUE, have->value, MAX_VALUE, want->value);
+		strs_printf(out, "%s is '%.*s', not '%.*s'", path, MAX_VALUE, have->value,
+			    MAX_VALUE, want->value);
 }
 
-static void differ(const struct yaml_node *want, const struct yaml_node *have, const char *path, struct strs *out)
+static void differ(const struct yaml_node *want, const struct yaml_node *have, const char *path,
+		   struct strs *out)
 {
 	if (yaml_is_null(want) || (want->type == YAML_SCALAR && !*want->value))
 		return;
 	if (want->type == YAML_MAP)
 		differ_map(want, want, have, path, out);
-	for (const struct yaml_node *n = want->type == YAML_SEQ ? want->child : NULL; n; n = n->next)
+	for (const struct yaml_node *n = want->type == YAML_SEQ ? want->child : NULL; n;
+	     n = n->next)
 		differ_item(n, have, path, out);
 	if (want->type == YAML_SCALAR)
 		differ_scalar(want, have, path, out);
@@ -205,7 +235,8 @@ static void differ(const struct yaml_node *want, const struct yaml_node *have, c
 static const struct yaml_node *find_kind(const struct yaml_stream *s, const char *kind)
 {
 	for (size_t i = 0; i < yaml_count(s); i++) {
-		const struct yaml_node *root = yaml_root(s, i), *k = root ? yaml_get(root, "kind") : NULL;
+		const struct yaml_node *root = yaml_root(s, i),
+				       *k = root ? yaml_get(root, "kind") : NULL;
 
 		if (k && k->type == YAML_SCALAR && !strcmp(k->value, kind))
 			return root;
@@ -221,10 +252,14 @@ static int to_one_version(struct buf *a, struct buf *b, struct err *err)
 
 	for (int round = 0; round < 2; round++)
 		for (int i = 0; i < 2; i++) {
-			auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm's configuration", buf_str(texts[i]), texts[i]->len, err);
+			auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm's "
+									     "configuration",
+									     buf_str(texts[i]),
+									     texts[i]->len, err);
 			auto_buf struct buf moved = BUF_INIT;
 
-			if (!c || (round && kubeadm_migrate(c, newest, NULL, &moved, NULL, err) < 0))
+			if (!c ||
+			    (round && kubeadm_migrate(c, newest, NULL, &moved, NULL, err) < 0))
 				return -1;
 			for (size_t d = 0; d < c->ndocs && !round; d++)
 				newest = c->docs[d].api > newest ? c->docs[d].api : newest;
@@ -236,9 +271,14 @@ static int to_one_version(struct buf *a, struct buf *b, struct err *err)
 	return 0;
 }
 
-int kubeadm_differ(const struct buf *wanted, const struct buf *cluster, const char *kind, struct strs *out, struct err *err)
+int kubeadm_differ(const struct buf *wanted, const struct buf *cluster, const char *kind,
+		   struct strs *out, struct err *err)
 {
-	static const struct yaml_limits limits = { .bytes = KUBEADM_EDITED_MAX, .depth = KUBEADM_DEPTH_MAX, .nodes = KUBEADM_EDITED_NODES };
+	static const struct yaml_limits limits = {
+		.bytes = KUBEADM_EDITED_MAX,
+		.depth = KUBEADM_DEPTH_MAX,
+		.nodes = KUBEADM_EDITED_NODES,
+	};
 	auto_wipe struct buf a = BUF_INIT;
 	auto_buf struct buf b = BUF_INIT;
 
@@ -246,8 +286,11 @@ int kubeadm_differ(const struct buf *wanted, const struct buf *cluster, const ch
 	buf_add(&b, buf_str(cluster), cluster->len);
 	if (!strcmp(kind, "ClusterConfiguration") && to_one_version(&a, &b, err) < 0)
 		return -1;
-	auto_yaml struct yaml_stream *want = yaml_parse("kubeadm's configuration", buf_str(&a), a.len, &limits, err);
-	auto_yaml struct yaml_stream *have = want ? yaml_parse("the cluster's configuration", buf_str(&b), b.len, &limits, err) : NULL;
+	auto_yaml struct yaml_stream *want = yaml_parse("kubeadm's configuration", buf_str(&a),
+							a.len, &limits, err);
+	auto_yaml struct yaml_stream *have = want ? yaml_parse("the cluster's configuration",
+							       buf_str(&b), b.len, &limits, err) :
+						    NULL;
 
 	if (!have)
 		return -1;

@@ -44,12 +44,16 @@ static long long longer(long long most, const char *duration)
 static int patience_ms(const struct kubeadm_config *c)
 {
 	static const enum kubeadm_kind kinds[] = { INIT, JOIN, UPGRADE };
-	long long most = longer(240 * 1000000000ll, text(root_of(c, CLUSTER), "apiServer.timeoutForControlPlane"));
+	long long most = longer(240 * 1000000000ll,
+				text(root_of(c, CLUSTER), "apiServer.timeoutForControlPlane"));
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		const struct yaml_node *root = root_of(c, kinds[i]), *timeouts = root ? yaml_get(root, "timeouts") : NULL;
+		const struct yaml_node *root = root_of(c, kinds[i]),
+				       *timeouts = root ? yaml_get(root, "timeouts") : NULL;
 
-		for (const struct yaml_node *n = timeouts && timeouts->type == YAML_MAP ? timeouts->child : NULL; n; n = n->next)
+		for (const struct yaml_node *n =
+			     timeouts && timeouts->type == YAML_MAP ? timeouts->child : NULL;
+		     n; n = n->next)
 			most = longer(most, n->value);
 	}
 	return most / 1000000 > INT_MAX / 2 ? INT_MAX / 2 : (int)(most / 1000000);
@@ -72,7 +76,10 @@ void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out)
 	static const enum kubeadm_kind kinds[] = { INIT, JOIN };
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		const struct yaml_node *root = root_of(c, kinds[i]), *list = root ? yaml_find(root, "nodeRegistration.ignorePreflightErrors") : NULL;
+		const struct yaml_node *root = root_of(c, kinds[i]),
+				       *list = root ? yaml_find(root, "nodeRegistration."
+								      "ignorePreflightErrors") :
+						      NULL;
 
 		for (const struct yaml_node *n = list ? list->child : NULL; n; n = n->next)
 			if (n->value && !strs_has(out, n->value))
@@ -82,12 +89,17 @@ void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out)
 
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 {
-	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT), *kubelet = kubeadm_kubelet_root(c);
+	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT),
+			       *kubelet = kubeadm_kubelet_root(c);
 	const struct yaml_node *port = init ? yaml_find(init, "localAPIEndpoint.bindPort") : NULL;
-	const char *services = text(cluster, "networking.serviceSubnet"), *domain = text(cluster, "networking.dnsDomain");
+	const char *services = text(cluster, "networking.serviceSubnet"),
+		   *domain = text(cluster, "networking.dnsDomain");
 	const char *patches = text(init, "patches.directory");
-	const char *dir = text(cluster, "certificatesDir"), *etcd_dir = text(cluster, "etcd.local.dataDir"), *driver = text(kubelet, "cgroupDriver");
-	const char *fail_swap = text(kubelet, "failSwapOn"), *images = text(cluster, "imageRepository");
+	const char *dir = text(cluster, "certificatesDir"),
+		   *etcd_dir = text(cluster, "etcd.local.dataDir"),
+		   *driver = text(kubelet, "cgroupDriver");
+	const char *fail_swap = text(kubelet, "failSwapOn"), *images = text(cluster, "imageReposito"
+										     "ry");
 	long bind_port = 0;
 
 	if (yaml_int(port, &bind_port) < 0 || bind_port == 0)
@@ -96,7 +108,11 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.certificates_dir = dir ? dir : "/etc/kubernetes/pki",
 		.control_plane_endpoint = text(cluster, "controlPlaneEndpoint"),
 		.kubernetes_version = text(cluster, "kubernetesVersion"),
-		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images : "", /* the default until 1.24 */
+		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images :
+									     "", /* the
+										    default
+										    until 1.24
+										  */
 		.etcd_dir = etcd_dir ? etcd_dir : "/var/lib/etcd",
 		.etcd_tag = text(cluster, "etcd.local.imageTag"),
 		.external_etcd = cluster && !yaml_is_null(yaml_find(cluster, "etcd.external")),

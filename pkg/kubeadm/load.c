@@ -32,11 +32,12 @@ static int unknown_version(const struct yaml_stream *s, const struct yaml_node *
 
 	for (size_t i = 0; i < sizeof(old) / sizeof(*old); i++)
 		if (!strcmp(name, old[i].api))
-			return yaml_error(s, n, err, "'%s' is too old for hactl; convert it "
-				"first with 'kubeadm config migrate' of kubeadm %s", n->value,
-					  old[i].kubeadm);
-	return yaml_error(s, n, err, "unknown kubeadm API version '%.100s'; supported are "
-		"v1beta1 to %s",
+			return yaml_error(s, n, err,
+					  "'%s' is too old for hactl; convert it first with "
+					  "'kubeadm config migrate' of kubeadm %s",
+					  n->value, old[i].kubeadm);
+	return yaml_error(s, n, err,
+			  "unknown kubeadm API version '%.100s'; supported are v1beta1 to %s",
 			  n->value, kubeadm_api_name(KUBEADM_NEWEST - 1));
 }
 
@@ -49,11 +50,12 @@ static int unknown_kind(const struct yaml_stream *s, const struct yaml_node *n,
 		names[i] = kubeadm_kind_name((enum kubeadm_kind)i);
 	near = near_match(n->value, names);
 	if (near && !strcasecmp(near, n->value))
-		return yaml_error(s, n, err, "unknown kind '%.100s'; kinds are case-sensitive: "
-			"use '%s'",
+		return yaml_error(s, n, err,
+				  "unknown kind '%.100s'; kinds are case-sensitive: use '%s'",
 				  n->value, near);
 	if (near)
-		return yaml_error(s, n, err, "unknown kind '%.100s'; did you mean '%s'?", n->value, near);
+		return yaml_error(s, n, err, "unknown kind '%.100s'; did you mean '%s'?", n->value,
+				  near);
 	return yaml_error(s, n, err, "%s has no kind '%.100s'", kubeadm_api_name(api), n->value);
 }
 
@@ -68,8 +70,8 @@ static int kind_of_other_version(struct kubeadm_config *c, const struct yaml_nod
 	if (other > KUBEADM_NEWEST)
 		for (other = api - 1; !kubeadm_schema(c, other)->kinds[kind];)
 			other--;
-	return yaml_error(c->stream, n, err, "%s has no kind '%s', but %s does", kubeadm_api_name(api),
-			  n->value, kubeadm_api_name(other));
+	return yaml_error(c->stream, n, err, "%s has no kind '%s', but %s does",
+			  kubeadm_api_name(api), n->value, kubeadm_api_name(other));
 }
 
 static int add_document(struct kubeadm_config *c, size_t index, const struct yaml_node *version,
@@ -88,8 +90,7 @@ static int add_document(struct kubeadm_config *c, size_t index, const struct yam
 		return kind_of_other_version(c, kind, d.api, d.kind, err);
 	twice = kubeadm_doc(c, d.kind);
 	if (twice)
-		return yaml_error(c->stream, kind, err, "kind '%s' appears twice, first on line "
-			"%d",
+		return yaml_error(c->stream, kind, err, "kind '%s' appears twice, first on line %d",
 				  kind->value, yaml_get(twice->root, "kind")->line);
 	if (kubeadm_check(c, &d, err) < 0)
 		return -1;
@@ -106,12 +107,14 @@ static bool meant_for_kubeadm(const char *version, const char *kind)
 }
 
 /* Reports a missing apiVersion or kind, or one that is written in the wrong case. */
-static int missing(const struct yaml_stream *s, const struct yaml_node *root, const char *key, struct err *err)
+static int missing(const struct yaml_stream *s, const struct yaml_node *root, const char *key,
+		   struct err *err)
 {
 	for (const struct yaml_node *n = root->child; n; n = n->next)
 		if (strcmp(n->key->value, key) && !strcasecmp(n->key->value, key))
-			return yaml_error(s, n->key, err, "unknown field '%s'; field names are "
-				"case-sensitive: use '%s'",
+			return yaml_error(s, n->key, err,
+					  "unknown field '%s'; field names are case-sensitive: use "
+					  "'%s'",
 					  n->key->value, key);
 	return yaml_error(s, root, err, "the document has no field '%s'", key);
 }
@@ -124,8 +127,9 @@ static int read_document(struct kubeadm_config *c, size_t index, struct err *err
 	if (yaml_is_null(root))
 		return 0;
 	if (root->type != YAML_MAP)
-		return yaml_error(c->stream, root, err, "the document is %s, not a map with "
-			"apiVersion and kind", yaml_describe(root));
+		return yaml_error(c->stream, root, err,
+				  "the document is %s, not a map with apiVersion and kind",
+				  yaml_describe(root));
 	version = yaml_get(root, "apiVersion");
 	kind = yaml_get(root, "kind");
 	if (yaml_is_null(version) || yaml_is_null(kind))
@@ -136,8 +140,10 @@ static int read_document(struct kubeadm_config *c, size_t index, struct err *err
 	if (!strncmp(version->value, KUBEADM_GROUP, strlen(KUBEADM_GROUP)))
 		return add_document(c, index, version, kind, err);
 	if (meant_for_kubeadm(version->value, kind->value))
-		return yaml_error(c->stream, version, err, "'%.100s' is not a kubeadm API "
-			"version; use one such as '" KUBEADM_GROUP "v1beta3'", version->value);
+		return yaml_error(c->stream, version, err,
+				  "'%.100s' is not a kubeadm API version; use one such as "
+				  "'" KUBEADM_GROUP "v1beta3'",
+				  version->value);
 	return 0;
 }
 
@@ -158,13 +164,16 @@ static bool has_component(const struct kubeadm_config *c)
 /* Reports another API group, often the ConfigMap of `kubectl get cm kubeadm-config -o yaml`. */
 static int other_group(const struct yaml_stream *s, const struct yaml_node *root, struct err *err)
 {
-	const struct yaml_node *kind = yaml_get(root, "kind"), *version = yaml_get(root, "apiVersion");
+	const struct yaml_node *kind = yaml_get(root, "kind"), *version = yaml_get(root, "apiVersio"
+											 "n");
 	const struct yaml_node *part = yaml_find(root, "data.ClusterConfiguration");
 
 	if (part && kind->value && !strcmp(kind->value, "ConfigMap"))
-		return yaml_error(s, part->key, err, "this is a ConfigMap, not a kubeadm "
-			"document; convert only the text under data.ClusterConfiguration");
-	return yaml_error(s, version, err, "'%.100s' belongs to another API group: " WANTED, version->value);
+		return yaml_error(s, part->key, err,
+				  "this is a ConfigMap, not a kubeadm document; convert only the "
+				  "text under data.ClusterConfiguration");
+	return yaml_error(s, version, err, "'%.100s' belongs to another API group: " WANTED,
+			  version->value);
 }
 
 int kubeadm_explain_empty(const struct kubeadm_config *c, struct err *err)
@@ -184,14 +193,18 @@ int kubeadm_explain_empty(const struct kubeadm_config *c, struct err *err)
 	if (first)
 		return other_group(c->stream, first, err);
 	return yaml_error(c->stream, NULL, err, "%s: " WANTED,
-			  memchr(text, '#', len) ? "the file has only comments" : "the file is empty");
+			  memchr(text, '#', len) ? "the file has only comments" :
+						   "the file is empty");
 }
 
 struct kubeadm_config *kubeadm_read(const char *name, const char *text, size_t len, size_t max,
 				    struct err *err)
 {
-	const struct yaml_limits limits = { .bytes = max, .depth = KUBEADM_DEPTH_MAX,
-					    .nodes = max > KUBEADM_BYTES_MAX ? KUBEADM_EDITED_NODES : 0 };
+	const struct yaml_limits limits = {
+		.bytes = max,
+		.depth = KUBEADM_DEPTH_MAX,
+		.nodes = max > KUBEADM_BYTES_MAX ? KUBEADM_EDITED_NODES : 0,
+	};
 	auto_kubeadm struct kubeadm_config *c = MUST(calloc(1, sizeof(*c)));
 
 	c->stream = yaml_parse(name, text, len, &limits, err);

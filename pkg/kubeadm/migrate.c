@@ -34,7 +34,8 @@ struct kubeadm_config *kubeadm_edited(const struct kubeadm_config *c, struct yam
 	auto_wipe struct buf text = BUF_INIT;
 
 	yaml_edit_apply(c->stream, e, &text);
-	return kubeadm_read(yaml_name(c->stream), buf_str(&text), text.len, KUBEADM_EDITED_MAX, err);
+	return kubeadm_read(yaml_name(c->stream), buf_str(&text), text.len, KUBEADM_EDITED_MAX,
+			    err);
 }
 
 bool kubeadm_harmless(const struct kubeadm_change *change, const struct yaml_node *n)
@@ -113,8 +114,10 @@ static void move_field(struct hop *h, const struct kubeadm_change *c, const stru
 	bool comment = wanted && c->op == OP_MOVE && takes_comment(h->config, c, n);
 
 	if (wanted && h->nmoves < MOVES_MAX)
-		h->moves[h->nmoves++] = (struct move){ c, scalar_text(h->config->stream, n, comment),
-						       comment ? text_above(h->config->stream, n) : NULL };
+		h->moves[h->nmoves++] = (struct move){ c,
+						       scalar_text(h->config->stream, n, comment),
+						       comment ? text_above(h->config->stream, n) :
+								 NULL };
 	if (c->op == OP_MOVE)
 		yaml_edit_remove(&h->edit, h->config->stream, n, comment);
 }
@@ -208,12 +211,16 @@ static int make_moves(struct hop *h, struct kubeadm_config **c)
 		const struct kubeadm_change *change = h->moves[i].change;
 		const struct kubeadm_doc *d = kubeadm_doc(*c, change->to_kind);
 		const struct yaml_node *there = d ? yaml_find(d->root, change->to_path) : NULL;
-		const struct yaml_new value = { .raw = h->moves[i].text, .above = h->moves[i].above };
+		const struct yaml_new value = {
+			.raw = h->moves[i].text,
+			.above = h->moves[i].above,
+		};
 
 		/* kubeadm_migrate_check has made sure that both values are the same. */
 		if (!yaml_is_null(there))
 			continue;
-		if (kubeadm_set(c, h->table->api, change->to_kind, change->to_path, &value, h->err) < 0)
+		if (kubeadm_set(c, h->table->api, change->to_kind, change->to_path, &value,
+				h->err) < 0)
 			return -1;
 	}
 	return 0;
@@ -280,8 +287,8 @@ struct kubeadm_config *kubeadm_moved(const struct kubeadm_config *c, enum kubead
 	return moved ? TAKE(moved) : kubeadm_edited(c, &none, err);
 }
 
-int kubeadm_migrate(const struct kubeadm_config *c, enum kubeadm_api to, const char *version, struct buf *out,
-		    struct strs *notices, struct err *err)
+int kubeadm_migrate(const struct kubeadm_config *c, enum kubeadm_api to, const char *version,
+		    struct buf *out, struct strs *notices, struct err *err)
 {
 	auto_kubeadm struct kubeadm_config *moved = NULL;
 	const char *text;
@@ -290,7 +297,8 @@ int kubeadm_migrate(const struct kubeadm_config *c, enum kubeadm_api to, const c
 	if (!c->ndocs)
 		return kubeadm_explain_empty(c, err);
 	if (notices)
-		kubeadm_notices(c, to, version ? releases_get(version) : releases_first(to), notices);
+		kubeadm_notices(c, to, version ? releases_get(version) : releases_first(to),
+				notices);
 	moved = kubeadm_moved(c, to, notices, err);
 	if (!moved)
 		return -1;

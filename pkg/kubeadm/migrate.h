@@ -23,7 +23,8 @@ int kubeadm_migrate_check(const struct kubeadm_config *c, enum kubeadm_api to, s
 			  struct err *err) MUST_CHECK;
 
 /* Adds notices about values that will fail later with the new version's kubeadm. */
-void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const struct release *r, struct strs *notices);
+void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const struct release *r,
+		     struct strs *notices);
 
 /* Adds notices about options in one document that the release's components no longer accept. */
 struct release;

@@ -38,7 +38,9 @@ static const struct yaml_node *alias_into(const struct yaml_node *from, const st
 
 	if (from->alias)
 		return from->alias->start >= n->start && from->alias->end <= n->end &&
-		       !(from->start >= n->start && from->end <= n->end) ? from : NULL;
+				       !(from->start >= n->start && from->end <= n->end) ?
+			       from :
+			       NULL;
 	for (const struct yaml_node *c = from->child; c && !found; c = c->next)
 		found = alias_into(c, n);
 	return found;
@@ -50,8 +52,11 @@ static int check_gone(const struct look *l, const struct kubeadm_doc *d, const s
 {
 	const struct yaml_node *alias = alias_into(d->root, n);
 
-	return alias ? yaml_error(l->config->stream, alias, l->err, "'%s', which holds the "
-		"anchor of this alias, does not exist in %s; write the value out here", n->key->value, t->name) : 0;
+	return alias ? yaml_error(l->config->stream, alias, l->err,
+				  "'%s', which holds the anchor of this alias, does not exist in "
+				  "%s; write the value out here",
+				  n->key->value, t->name) :
+		       0;
 }
 
 /* Checks that a document has room for a value at this path. */
@@ -75,16 +80,19 @@ static int check_meeting(const struct look *l, const struct kubeadm_change *c,
 		return 0;
 	if (yaml_is_null(there))
 		return check_place(l, d, c->to_path);
-	if (kubeadm_duration(n->value, &a) == 0 && kubeadm_duration(there->value, &b) == 0 && a == b)
+	if (kubeadm_duration(n->value, &a) == 0 && kubeadm_duration(there->value, &b) == 0 &&
+	    a == b)
 		return 0;
-	return yaml_error(l->config->stream, n, l->err, "'%s: %s' becomes %s of %s, but line %d "
-		"already sets '%s' there; remove one of them", n->key->value, n->value, c->to_path,
-			  kubeadm_kind_name(c->to_kind), there->line, there->value);
+	return yaml_error(l->config->stream, n, l->err,
+			  "'%s: %s' becomes %s of %s, but line %d already sets '%s' there; remove "
+			  "one of them",
+			  n->key->value, n->value, c->to_path, kubeadm_kind_name(c->to_kind),
+			  there->line, there->value);
 }
 
 /* Checks a map of arguments that becomes a list. */
-static int look_at_args(const struct look *l, const struct kubeadm_doc *d, const struct yaml_node *map,
-			const struct kubeadm_table *t)
+static int look_at_args(const struct look *l, const struct kubeadm_doc *d,
+			const struct yaml_node *map, const struct kubeadm_table *t)
 {
 	if (map->alias)
 		return 0; /* checked where the anchor is */
@@ -94,21 +102,21 @@ static int look_at_args(const struct look *l, const struct kubeadm_doc *d, const
 		if (n->merge && check_gone(l, d, n, t) < 0)
 			return -1;
 		if (!n->merge && !yaml_is_string(n->key))
-			kubeadm_notice(l->config, n->key, l->notices, "added quotes to argument "
-				"name %s", n->key->value);
+			kubeadm_notice(l->config, n->key, l->notices,
+				       "added quotes to argument name %s", n->key->value);
 	}
 	return 0;
 }
 
-static int look_at(const struct look *l, const struct kubeadm_doc *d, const struct kubeadm_change *c,
-		   const struct kubeadm_table *t)
+static int look_at(const struct look *l, const struct kubeadm_doc *d,
+		   const struct kubeadm_change *c, const struct kubeadm_table *t)
 {
 	const struct yaml_node *n = c->path ? yaml_find(d->root, c->path) : NULL;
 
 	if (c->op == OP_DROP_KIND)
-		kubeadm_notice(l->config, d->root, l->notices, "dropped %s: %s has no such kind, "
-			"%s",
-			       kubeadm_kind_name(d->kind), t->name, c->note);
+		kubeadm_notice(l->config, d->root, l->notices,
+			       "dropped %s: %s has no such kind, %s", kubeadm_kind_name(d->kind),
+			       t->name, c->note);
 	if (!n)
 		return 0;
 	if ((c->op == OP_DROP || c->op == OP_MOVE) && check_gone(l, d, n, t) < 0)
@@ -159,8 +167,8 @@ int kubeadm_migrate_check(const struct kubeadm_config *c, enum kubeadm_api to, s
 		if (look_at_document(&l, &c->docs[i]) < 0)
 			return -1;
 	if (c->ndocs == 1 && !has_kind(to, c->docs[0].kind))
-		return yaml_error(c->stream, yaml_get(c->docs[0].root, "kind"), err, "no kubeadm "
-			"document would be left: %s has no kind '%s'",
+		return yaml_error(c->stream, yaml_get(c->docs[0].root, "kind"), err,
+				  "no kubeadm document would be left: %s has no kind '%s'",
 				  kubeadm_api_name(to), kubeadm_kind_name(c->docs[0].kind));
 	return 0;
 }
@@ -182,27 +190,31 @@ static void look_at_cluster(const struct kubeadm_config *c, const struct yaml_no
 	auto_err struct err old = ERR_INIT;
 
 	if (n && to == KUBEADM_V1BETA4)
-		kubeadm_notice(c, n, notices, "kubeadm 1.37 drops the feature gate "
-			"PublicKeysECDSA; use encryptionAlgorithm: ECDSA-P256");
+		kubeadm_notice(c, n, notices,
+			       "kubeadm 1.37 drops the feature gate PublicKeysECDSA; use "
+			       "encryptionAlgorithm: ECDSA-P256");
 	for (size_t i = 0; i < sizeof(repositories) / sizeof(*repositories); i++) {
 		n = scalar(root, repositories[i]);
 		if (n && to >= KUBEADM_V1BETA3 && !strncmp(n->value, "k8s.gcr.io", 10))
-			kubeadm_notice(c, n, notices, "k8s.gcr.io gets no new images since April "
-				"2023; use registry.k8s.io");
+			kubeadm_notice(c, n, notices,
+				       "k8s.gcr.io gets no new images since April 2023; use "
+				       "registry.k8s.io");
 	}
 	n = scalar(root, "kubernetesVersion");
 	if (n && releases_check_api(to, n->value, &old) < 0)
 		kubeadm_notice(c, n, notices, "%s", old.msg);
 }
 
-static void look_at_socket(const struct kubeadm_config *c, const struct yaml_node *socket, enum kubeadm_api to,
-			   struct strs *notices)
+static void look_at_socket(const struct kubeadm_config *c, const struct yaml_node *socket,
+			   enum kubeadm_api to, struct strs *notices)
 {
 	if (socket && to >= KUBEADM_V1BETA3 && strstr(socket->value, "dockershim"))
-		kubeadm_notice(c, socket, notices, "Kubernetes 1.24 dropped dockershim; use "
-			"another runtime's socket, such as unix:///run/containerd/containerd.sock");
+		kubeadm_notice(c, socket, notices,
+			       "Kubernetes 1.24 dropped dockershim; use another runtime's socket, "
+			       "such as unix:///run/containerd/containerd.sock");
 	else if (socket && to >= KUBEADM_V1BETA3 && *socket->value == '/')
-		kubeadm_notice(c, socket, notices, "kubeadm 1.24 and newer need 'unix://%s'", socket->value);
+		kubeadm_notice(c, socket, notices, "kubeadm 1.24 and newer need 'unix://%s'",
+			       socket->value);
 }
 
 static void look_at_registration(const struct kubeadm_config *c, const struct yaml_node *root,
@@ -214,13 +226,16 @@ static void look_at_registration(const struct kubeadm_config *c, const struct ya
 	for (const struct yaml_node *t = taints ? taints->child : NULL; t; t = t->next) {
 		const struct yaml_node *key = scalar(t, "key");
 
-		if (key && to >= KUBEADM_V1BETA3 && !strcmp(key->value, "node-role.kubernetes.io/master"))
-			kubeadm_notice(c, key, notices, "since Kubernetes 1.24, the taint is "
-				"node-role.kubernetes.io/control-plane");
+		if (key && to >= KUBEADM_V1BETA3 &&
+		    !strcmp(key->value, "node-role.kubernetes.io/master"))
+			kubeadm_notice(c, key, notices,
+				       "since Kubernetes 1.24, the taint is "
+				       "node-role.kubernetes.io/control-plane");
 	}
 }
 
-void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const struct release *r, struct strs *notices)
+void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const struct release *r,
+		     struct strs *notices)
 {
 	if (kubeadm_table(to)->notice)
 		strs_printf(notices, "%s: %s", yaml_name(c->stream), kubeadm_table(to)->notice);

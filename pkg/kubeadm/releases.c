@@ -81,14 +81,23 @@ static const struct releases_option options[] = {
 	{ "kubelet", "keep-terminated-pod-volumes", NULL, 31, "remove it" },
 	{ "kubelet", "cloud-config", NULL, 34, "remove it" },
 	{ "kubelet", "pod-infra-container-image", NULL, 35, RUNTIME },
-	CADVISOR("application-metrics-count-limit"), CADVISOR("boot-id-file"),
-	CADVISOR("container-hints"), CADVISOR("containerd"), CADVISOR("containerd-namespace"),
-	CADVISOR("enable-load-reader"), CADVISOR("event-storage-age-limit"),
-	CADVISOR("event-storage-event-limit"), CADVISOR("global-housekeeping-interval"),
-	CADVISOR("log-cadvisor-usage"), CADVISOR("machine-id-file"),
-	CADVISOR("storage-driver-buffer-duration"), CADVISOR("storage-driver-db"),
-	CADVISOR("storage-driver-host"), CADVISOR("storage-driver-password"),
-	CADVISOR("storage-driver-secure"), CADVISOR("storage-driver-table"),
+	CADVISOR("application-metrics-count-limit"),
+	CADVISOR("boot-id-file"),
+	CADVISOR("container-hints"),
+	CADVISOR("containerd"),
+	CADVISOR("containerd-namespace"),
+	CADVISOR("enable-load-reader"),
+	CADVISOR("event-storage-age-limit"),
+	CADVISOR("event-storage-event-limit"),
+	CADVISOR("global-housekeeping-interval"),
+	CADVISOR("log-cadvisor-usage"),
+	CADVISOR("machine-id-file"),
+	CADVISOR("storage-driver-buffer-duration"),
+	CADVISOR("storage-driver-db"),
+	CADVISOR("storage-driver-host"),
+	CADVISOR("storage-driver-password"),
+	CADVISOR("storage-driver-secure"),
+	CADVISOR("storage-driver-table"),
 	CADVISOR("storage-driver-user"),
 	{ "kubeadm", "IPv6DualStack", NULL, 24, "remove it; dual stack is always available" },
 	{ "kubeadm", "UnversionedKubeletConfigMap", NULL, 26, "remove it" },
@@ -128,8 +137,10 @@ static bool parse(const char *text, struct version *v)
 
 static int read_version(const char *text, struct version *v, struct err *err)
 {
-	return parse(text, v) ? 0 : err_set(err, ERR_FAILED, "'%.40s' is not a Kubernetes "
-		"version such as v1.31.0", text ? text : "");
+	return parse(text, v) ? 0 :
+				err_set(err, ERR_FAILED,
+					"'%.40s' is not a Kubernetes version such as v1.31.0",
+					text ? text : "");
 }
 
 int releases_check(const char *version, struct err *err)
@@ -176,8 +187,9 @@ char *releases_warning(const char *version)
 
 	if (!parse(version, &v) || v.minor <= NEWEST)
 		return NULL;
-	return buf_text("Kubernetes 1.%d is newer than this version of hactl supports; "
-			"treating it as 1.%d", v.minor, NEWEST);
+	return buf_text("Kubernetes 1.%d is newer than this version of hactl supports; treating it "
+			"as 1.%d",
+			v.minor, NEWEST);
 }
 
 int releases_check_install(const char *kubeadm, const char *version, struct err *err)
@@ -188,8 +200,9 @@ int releases_check_install(const char *kubeadm, const char *version, struct err 
 		return -1;
 	if (want.minor == have.minor || want.minor == have.minor - 1)
 		return 0;
-	return err_set(err, ERR_CONFIG, "kubernetesVersion is '%s', but kubeadm %s installs only "
-		"v1.%d and v1.%d", version, kubeadm, have.minor - 1, have.minor);
+	return err_set(err, ERR_CONFIG,
+		       "kubernetesVersion is '%s', but kubeadm %s installs only v1.%d and v1.%d",
+		       version, kubeadm, have.minor - 1, have.minor);
 }
 
 int releases_check_api(enum kubeadm_api api, const char *version, struct err *err)
@@ -199,9 +212,10 @@ int releases_check_api(enum kubeadm_api api, const char *version, struct err *er
 
 	if (!parse(version, &v) || v.minor >= first - 1)
 		return 0;
-	return err_set(err, ERR_CONFIG, "kubeadm 1.%d, the first that reads %s, does not install "
-		"Kubernetes %s; it needs at least 1.%d", first, kubeadm_api_name(api), version,
-		first - 1);
+	return err_set(err, ERR_CONFIG,
+		       "kubeadm 1.%d, the first that reads %s, does not install Kubernetes %s; it "
+		       "needs at least 1.%d",
+		       first, kubeadm_api_name(api), version, first - 1);
 }
 
 int releases_next(const char *from, const char *to, char next[32], struct err *err)
@@ -211,8 +225,9 @@ int releases_next(const char *from, const char *to, char next[32], struct err *e
 	if (read_version(from, &a, err) < 0 || read_version(to, &b, err) < 0)
 		return -1;
 	if (b.minor < a.minor || (b.minor == a.minor && b.patch < a.patch))
-		return err_set(err, ERR_CONFIG, "cannot downgrade Kubernetes from %s to %s; use %s "
-			"or newer", from, to, from);
+		return err_set(err, ERR_CONFIG,
+			       "cannot downgrade Kubernetes from %s to %s; use %s or newer", from,
+			       to, from);
 	if (b.minor == a.minor && b.patch == a.patch)
 		return 0;
 	if (b.minor > a.minor + 1)
@@ -233,34 +248,43 @@ bool releases_allows_kubelet(const char *version, const char *kubelet)
 {
 	struct version v, k;
 
-	return !parse(version, &v) || !parse(kubelet, &k) || v.minor - k.minor <= releases_get(version)->kubelet_skew;
+	return !parse(version, &v) || !parse(kubelet, &k) ||
+	       v.minor - k.minor <= releases_get(version)->kubelet_skew;
 }
 
-/* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to have. */
+/* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to have.
+ */
 bool releases_allows_runtime(const char *version, const char *runtime)
 {
 	struct version v;
 	int minor;
 
-	return !parse(version, &v) || v.minor < 26 || sscanf(runtime, "containerd://1.%d", &minor) != 1 || minor >= 6;
+	return !parse(version, &v) || v.minor < 26 ||
+	       sscanf(runtime, "containerd://1.%d", &minor) != 1 || minor >= 6;
 }
 
 bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix)
 {
-	static const struct { int minor, patch; } fixed[] = {
-		[RELEASES_ETCD_LEARNERS] = { 5, 24 }, [RELEASES_ETCD_REMOVED] = { 5, 26 }, [RELEASES_ETCD_3_7] = { 6, 11 },
+	static const struct {
+		int minor, patch;
+	} fixed[] = {
+		[RELEASES_ETCD_LEARNERS] = { 5, 24 },
+		[RELEASES_ETCD_REMOVED] = { 5, 26 },
+		[RELEASES_ETCD_3_7] = { 6, 11 },
 	};
 	int minor, patch, next;
 
-	return sscanf(releases_get(version)->etcd, "3.%d", &next) == 1 && sscanf(etcd, "3.%d.%d", &minor, &patch) == 2 &&
-	       minor < next && minor == fixed[fix].minor && patch < fixed[fix].patch;
+	return sscanf(releases_get(version)->etcd, "3.%d", &next) == 1 &&
+	       sscanf(etcd, "3.%d.%d", &minor, &patch) == 2 && minor < next &&
+	       minor == fixed[fix].minor && patch < fixed[fix].patch;
 }
 
 char *releases_text(const char *version, struct err *err)
 {
 	struct version v;
 
-	return read_version(version, &v, err) < 0 ? NULL : buf_text("v%s", version + (*version == 'v'));
+	return read_version(version, &v, err) < 0 ? NULL :
+						    buf_text("v%s", version + (*version == 'v'));
 }
 
 bool releases_is_exact(const char *version)

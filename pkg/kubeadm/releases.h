@@ -14,14 +14,15 @@ struct release {
 	const char *etcd;           /* "3.5": what kubeadm runs, without the patch release */
 	const char *kubelet_config; /* the ConfigMap with the kubelets' settings */
 	bool master_taint, control_plane_taint; /* what kubeadm sets on control-plane nodes */
-	bool socket_url;            /* criSocket is a URL, not a path */
-	bool learners;              /* kubeadm adds etcd members as learners */
-	bool super_admin_conf;      /* until init has finished, only super-admin.conf has rights */
-	bool needs_cgroup_v2;       /* the kubelet does not start with cgroup v1 */
-	bool systemd_cgroups;       /* kubeadm configures kubelets for systemd's control groups */
-	bool ends_watches;          /* an API server that shuts down can end its watches */
-	bool stays_ready;           /* a kubelet that starts does not report NotReady (pull request 124430) */
-	int kubelet_skew;           /* how many releases behind kubelets can be when kubeadm upgrades a cluster */
+	bool socket_url;                        /* criSocket is a URL, not a path */
+	bool learners;                          /* kubeadm adds etcd members as learners */
+	bool super_admin_conf; /* until init has finished, only super-admin.conf has rights */
+	bool needs_cgroup_v2;  /* the kubelet does not start with cgroup v1 */
+	bool systemd_cgroups;  /* kubeadm configures kubelets for systemd's control groups */
+	bool ends_watches;     /* an API server that shuts down can end its watches */
+	bool stays_ready; /* a kubelet that starts does not report NotReady (pull request 124430) */
+	int kubelet_skew; /* how many releases behind kubelets can be when kubeadm upgrades a
+			     cluster */
 };
 
 /* Never returns NULL. What is not a version counts as the newest release. */
@@ -54,17 +55,20 @@ int releases_next(const char *from, const char *to, char next[32], struct err *e
 /* Returns whether two versions belong to the same minor release. */
 bool releases_same_minor(const char *a, const char *b);
 
-/* Returns whether kubeadm upgrades a control plane to this version while a node has this kubelet. */
+/* Returns whether kubeadm upgrades a control plane to this version while a node has this kubelet.
+ */
 bool releases_allows_kubelet(const char *version, const char *kubelet);
 
 /* runtime is what a Node reports: "containerd://1.6.20". */
 bool releases_allows_runtime(const char *version, const char *runtime);
 
-/* etcd 3.6 reads its members from another place, where earlier patch releases of 3.5 left voting members as learners
- * (etcd's issue 20793), or members that had been removed (20967). etcd's guide to 3.7 asks for a patch release of 3.6. */
+/* etcd 3.6 reads its members from another place, where earlier patch releases of 3.5 left voting
+ * members as learners (etcd's issue 20793), or members that had been removed (20967). etcd's guide
+ * to 3.7 asks for a patch release of 3.6. */
 enum releases_etcd_fix { RELEASES_ETCD_LEARNERS, RELEASES_ETCD_REMOVED, RELEASES_ETCD_3_7 };
 
-/* Returns whether the present etcd ("3.5.21") lacks the fix, and this release has a later minor release of etcd. */
+/* Returns whether the present etcd ("3.5.21") lacks the fix, and this release has a later minor
+ * release of etcd. */
 bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix);
 
 /* Returns the version in kubeadm's form, "v1.34.3". The caller frees it. */

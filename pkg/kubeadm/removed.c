@@ -34,8 +34,9 @@ static void look_at_entry(const struct removed *r, const struct yaml_node *name,
 	if (name && name->value)
 		o = releases_gone(r->release, r->component, name->value, text);
 	if (o && o->value)
-		kubeadm_notice(r->config, value, r->notices, "'%s' in %s was dropped in Kubernetes "
-			"1.%d: %s", o->value, o->name, o->gone, o->instead);
+		kubeadm_notice(r->config, value, r->notices,
+			       "'%s' in %s was dropped in Kubernetes 1.%d: %s", o->value, o->name,
+			       o->gone, o->instead);
 	else if (o)
 		kubeadm_notice(r->config, name, r->notices, "Kubernetes dropped '%s' in 1.%d: %s",
 			       o->name, o->gone, o->instead);
@@ -67,9 +68,11 @@ void kubeadm_list_removed(const struct kubeadm_config *c, const char *version, s
 		kubeadm_notice_removed(c, c->docs[i].root, releases_get(version), notices);
 }
 
-static void add_option(const char *component, const struct yaml_node *name, const struct yaml_node *value, struct strs *out)
+static void add_option(const char *component, const struct yaml_node *name,
+		       const struct yaml_node *value, struct strs *out)
 {
-	if (name && name->value && value && value->value && !strpbrk(name->value, " \n") && !strchr(value->value, '\n'))
+	if (name && name->value && value && value->value && !strpbrk(name->value, " \n") &&
+	    !strchr(value->value, '\n'))
 		strs_printf(out, "%s --%s=%s", component, name->value, value->value);
 }
 
@@ -87,24 +90,29 @@ void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out)
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
 
 	for (size_t i = 0; d && i < CLUSTER_PLACES; i++)
-		if (strcmp(places[i].component, "etcd") || !yaml_find(d->root, "etcd.local.imageTag"))
+		if (strcmp(places[i].component, "etcd") || !yaml_find(d->root, "etcd.local."
+									       "imageTag"))
 			add_options(places[i].component, yaml_find(d->root, places[i].path), out);
 }
 
 void kubeadm_list_kubelet_options(const struct kubeadm_config *c, struct strs *out)
 {
 	for (size_t i = 0; c && i < c->ndocs; i++)
-		add_options("kubelet", yaml_find(c->docs[i].root, "nodeRegistration.kubeletExtraArgs"), out);
+		add_options("kubelet",
+			    yaml_find(c->docs[i].root, "nodeRegistration.kubeletExtraArgs"), out);
 }
 
 void kubeadm_list_kubelet_gates(const struct kubeadm_config *c, struct strs *out)
 {
-	const struct yaml_node *root = kubeadm_kubelet_root(c), *gates = root ? yaml_get(root, "featureGates") : NULL;
+	const struct yaml_node *root = kubeadm_kubelet_root(c),
+			       *gates = root ? yaml_get(root, "featureGates") : NULL;
 	bool on;
 
-	for (const struct yaml_node *n = gates && gates->type == YAML_MAP ? gates->child : NULL; n; n = n->next)
+	for (const struct yaml_node *n = gates && gates->type == YAML_MAP ? gates->child : NULL; n;
+	     n = n->next)
 		if (n->key->value && yaml_bool(n, &on) == 0)
-			strs_printf(out, "gates --feature-gates=%s=%s", n->key->value, on ? "true" : "false");
+			strs_printf(out, "gates --feature-gates=%s=%s", n->key->value,
+				    on ? "true" : "false");
 }
 
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value)

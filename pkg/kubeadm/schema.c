@@ -5,9 +5,9 @@
 #include <string.h>
 
 static const char *const kind_names[KINDS + 1] = {
-	[INIT] = "InitConfiguration", [CLUSTER] = "ClusterConfiguration", [STATUS] = "ClusterStatus",
-	[JOIN] = "JoinConfiguration", [RESET] = "ResetConfiguration",
-	[UPGRADE] = "UpgradeConfiguration",
+	[INIT] = "InitConfiguration",   [CLUSTER] = "ClusterConfiguration",
+	[STATUS] = "ClusterStatus",     [JOIN] = "JoinConfiguration",
+	[RESET] = "ResetConfiguration", [UPGRADE] = "UpgradeConfiguration",
 };
 
 const char *kubeadm_kind_name(enum kubeadm_kind kind)
@@ -28,7 +28,8 @@ const struct kubeadm_field *kubeadm_field(const struct kubeadm_field *parent, co
 					  size_t len)
 {
 	for (const struct kubeadm_field *f = parent->child; f; f = f->next)
-		if ((f->len == len && !memcmp(f->name, name, len)) || (f->len == 1 && *f->name == '*'))
+		if ((f->len == len && !memcmp(f->name, name, len)) ||
+		    (f->len == 1 && *f->name == '*'))
 			return f;
 	return NULL;
 }

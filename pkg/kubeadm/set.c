@@ -32,9 +32,11 @@ int kubeadm_set(struct kubeadm_config **c, enum kubeadm_api api, enum kubeadm_ki
 	if (!kubeadm_doc(*c, kind) && append_document(c, api, kind, err) < 0)
 		return -1;
 	if (value->strings || value->pairs) {
-		if (yaml_edit_append(&e, (*c)->stream, kubeadm_doc(*c, kind)->root, path, value, err) < 0)
+		if (yaml_edit_append(&e, (*c)->stream, kubeadm_doc(*c, kind)->root, path, value,
+				     err) < 0)
 			return -1;
-	} else if (yaml_edit_set(&e, (*c)->stream, kubeadm_doc(*c, kind)->root, path, value, err) < 0) {
+	} else if (yaml_edit_set(&e, (*c)->stream, kubeadm_doc(*c, kind)->root, path, value, err) <
+		   0) {
 		return -1;
 	}
 	return replace(c, &e, err);

@@ -8,13 +8,15 @@
 
 #include "kubeadm/kubeadm.h"
 
-enum kubeadm_kind {
-	INIT, CLUSTER, STATUS, JOIN, RESET, UPGRADE,
-	KINDS
-};
+enum kubeadm_kind { INIT, CLUSTER, STATUS, JOIN, RESET, UPGRADE, KINDS };
 
 enum kubeadm_type {
-	STRING, INT, BOOL, DURATION, TIME, ANY,
+	STRING,
+	INT,
+	BOOL,
+	DURATION,
+	TIME,
+	ANY,
 	STRINGS,    /* list of strings */
 	STRING_MAP, /* map of strings */
 	BOOL_MAP,
@@ -52,7 +54,7 @@ struct kubeadm_table {
 	const char *name;
 	const struct kubeadm_change *changes; /* since the version before */
 	size_t nchanges;
-	const char *notice;      /* for users who convert to it, or NULL */
+	const char *notice; /* for users who convert to it, or NULL */
 };
 
 extern const struct kubeadm_table kubeadm_v1beta1, kubeadm_v1beta2, kubeadm_v1beta3,

@@ -10,8 +10,7 @@ static const struct kubeadm_change changes[] = {
 	ADD(JOIN, "skipPhases", STRINGS),
 	ADD(JOIN, "patches.directory", STRING),
 
-	DROP(CLUSTER, "useHyperKubeImage", "false",
-	     "hyperkube images no longer exist"),
+	DROP(CLUSTER, "useHyperKubeImage", "false", "hyperkube images no longer exist"),
 	DROP(CLUSTER, "dns.type", "CoreDNS", "CoreDNS is the only DNS server"),
 	DROP_KIND(STATUS, "kubeadm keeps it in the cluster, not in files"),
 };

@@ -84,13 +84,12 @@ static const struct kubeadm_change changes[] = {
 	LIST(CLUSTER, "etcd.local.extraArgs"),
 	/* From v1beta3/conversion.go. Since 1.35, kubeadm also copies it to a JoinConfiguration in
 	 * the same file (PR 133513). It ignores 0. */
-	COPY(CLUSTER, "apiServer.timeoutForControlPlane",
-	     JOIN, "timeouts.controlPlaneComponentHealthCheck", "0s"),
-	MOVE(CLUSTER, "apiServer.timeoutForControlPlane",
-	     INIT, "timeouts.controlPlaneComponentHealthCheck", "0s"),
+	COPY(CLUSTER, "apiServer.timeoutForControlPlane", JOIN,
+	     "timeouts.controlPlaneComponentHealthCheck", "0s"),
+	MOVE(CLUSTER, "apiServer.timeoutForControlPlane", INIT,
+	     "timeouts.controlPlaneComponentHealthCheck", "0s"),
 	/* From PR 125480. cluster-api uses timeouts.tlsBootstrap instead. */
-	MOVE(JOIN, "discovery.timeout",
-	     JOIN, "timeouts.discovery", NULL),
+	MOVE(JOIN, "discovery.timeout", JOIN, "timeouts.discovery", NULL),
 };
 
 const struct kubeadm_table kubeadm_v1beta4 = {

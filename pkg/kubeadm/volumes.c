@@ -5,9 +5,16 @@
 #include "kubeadm/config.h"
 
 static const char *const file_options[] = {
-	"admission-control-config-file", "audit-policy-file", "audit-webhook-config-file",
-	"authentication-config", "authentication-token-webhook-config-file", "authorization-config",
-	"authorization-webhook-config-file", "encryption-provider-config", "token-auth-file", NULL,
+	"admission-control-config-file",
+	"audit-policy-file",
+	"audit-webhook-config-file",
+	"authentication-config",
+	"authentication-token-webhook-config-file",
+	"authorization-config",
+	"authorization-webhook-config-file",
+	"encryption-provider-config",
+	"token-auth-file",
+	NULL,
 };
 
 bool kubeadm_names_file(const char *option)
@@ -31,17 +38,20 @@ static const char *below(const char *path, const char *dir)
 	size_t len = strlen(dir);
 
 	len -= len && dir[len - 1] == '/';
-	return *dir && !strncmp(path, dir, len) && (!path[len] || path[len] == '/') ? path + len : NULL;
+	return *dir && !strncmp(path, dir, len) && (!path[len] || path[len] == '/') ? path + len :
+										      NULL;
 }
 
 char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)
 {
-	const struct yaml_node *volumes = yaml_find(kubeadm_doc(c, CLUSTER)->root, "apiServer.extraVolumes");
+	const struct yaml_node *volumes = yaml_find(kubeadm_doc(c, CLUSTER)->root, "apiServer."
+										   "extraVolumes");
 	const char *host = "", *rest = NULL;
 	struct kubeadm_facts f;
 
 	kubeadm_facts(c, &f);
-	if (below(path, f.certificates_dir) || below(path, "/etc/ssl/certs") || below(path, "/etc/pki"))
+	if (below(path, f.certificates_dir) || below(path, "/etc/ssl/certs") ||
+	    below(path, "/etc/pki"))
 		rest = path; /* kubeadm mounts these itself */
 	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next) {
 		const char *inner = below(path, field(v, "mountPath"));
@@ -64,7 +74,8 @@ static void add_path(struct strs *out, const char *path)
 static void add_volumes(struct strs *out, const struct yaml_node *volumes)
 {
 	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next)
-		if (!strcmp(field(v, "pathType"), "File") || !strcmp(field(v, "pathType"), "Directory"))
+		if (!strcmp(field(v, "pathType"), "File") || !strcmp(field(v, "pathType"), "Directo"
+											   "ry"))
 			add_path(out, field(v, "hostPath"));
 }
 

@@ -108,8 +108,8 @@ static int ask(struct login_agent *a, const struct buf *request, struct buf *ans
 	w = wire_from(head.data, head.len);
 	len = wire_u32(&w);
 	if (len > MAX_ANSWER)
-		return err_set(err, ERR_CONNECT, "the SSH agent sent an invalid answer of %u "
-			"bytes", len);
+		return err_set(err, ERR_CONNECT, "the SSH agent sent an invalid answer of %u bytes",
+			       len);
 	return receive_exactly(a->fd, len, answer, deadline_ms, err);
 }
 
@@ -149,8 +149,8 @@ int login_agent_open(struct login_agent *a, const char *given, int64_t deadline_
 		return -1;
 	w = wire_from(buf_str(&answer), answer.len);
 	if (wire_byte(&w) != IDENTITIES_ANSWER)
-		return err_set(err, ERR_CONNECT, "the SSH agent does not list its keys; it may "
-			"be locked");
+		return err_set(err, ERR_CONNECT,
+			       "the SSH agent does not list its keys; it may be locked");
 	n = wire_u32(&w);
 	for (uint32_t i = 0; i < n && i < MAX_KEYS; i++) {
 		struct wire_string blob = wire_string(&w), comment = wire_string(&w);
@@ -183,8 +183,8 @@ static bool is_rsa(const struct buf *blob)
 	return type.len >= 7 && !memcmp(type.data, "ssh-rsa", 7);
 }
 
-int login_agent_sign(struct login_agent *a, const struct buf *blob, int rsa_bits, const void *data, size_t len,
-		   int64_t deadline_ms, struct buf *sig, struct err *err)
+int login_agent_sign(struct login_agent *a, const struct buf *blob, int rsa_bits, const void *data,
+		     size_t len, int64_t deadline_ms, struct buf *sig, struct err *err)
 {
 	auto_buf struct buf request = BUF_INIT, answer = BUF_INIT;
 	struct wire_string signature;

@@ -21,8 +21,9 @@ static struct wire_string type_of(const struct buf *blob)
 
 const char *login_key_type(const struct buf *blob)
 {
-	static const char *const types[] = { "ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384",
-					     "ecdsa-sha2-nistp521", "ssh-rsa" };
+	static const char *const types[] = { "ssh-ed25519", "ecdsa-sha2-nistp256",
+					     "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521",
+					     "ssh-rsa" };
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
 		if (wire_is(type_of(blob), types[i]))
@@ -54,7 +55,8 @@ int login_public_load(const char *path, struct buf *blob, struct err *err)
 		return -1;
 	start = strchr(buf_str(&text), ' ');
 	buf_clear(blob);
-	if (start && !pki_base64_decode(start + 1, strcspn(start + 1, " \r\n"), blob, &ignored) && blob->len)
+	if (start && !pki_base64_decode(start + 1, strcspn(start + 1, " \r\n"), blob, &ignored) &&
+	    blob->len)
 		return 0;
 	buf_clear(blob);
 	return err_set(err, ERR_CONNECT, "'%s' is not a public key", path);
@@ -65,12 +67,15 @@ static bool read_head(const struct buf *text, struct login_key *k)
 {
 	auto_err struct err ignored = ERR_INIT;
 	auto_wipe struct buf binary = BUF_INIT;
-	const char *begin = strstr(buf_str(text), BEGIN), *end = begin ? strstr(begin + 1, "-----END") : NULL;
+	const char *begin = strstr(buf_str(text), BEGIN),
+		   *end = begin ? strstr(begin + 1, "-----END") : NULL;
 	struct wire_string cipher, blob;
 	struct wire w;
 
 	buf_reserve(&binary, text->len);
-	if (!end || pki_base64_decode(begin + strlen(BEGIN), (size_t)(end - begin) - strlen(BEGIN), &binary, &ignored) < 0 ||
+	if (!end ||
+	    pki_base64_decode(begin + strlen(BEGIN), (size_t)(end - begin) - strlen(BEGIN), &binary,
+			      &ignored) < 0 ||
 	    binary.len < sizeof(MAGIC) || memcmp(binary.data, MAGIC, sizeof(MAGIC)))
 		return false;
 	w = wire_from(binary.data + sizeof(MAGIC), binary.len - sizeof(MAGIC));
@@ -133,7 +138,9 @@ static void add(struct login_keys *keys, struct login_key *k)
 	if (is_on_device(&k->blob) || login_key_is_certificate(&k->blob)) {
 		keys->openssh = true;
 	} else if (k->blob.len && !login_key_type(&k->blob)) {
-		strs_printf(&keys->unusable, "'%s' has a type that is not supported; make a key with 'ssh-keygen -t ed25519'",
+		strs_printf(&keys->unusable,
+			    "'%s' has a type that is not supported; make a key with 'ssh-keygen -t "
+			    "ed25519'",
 			    k->name);
 	} else if (!is_listed(keys, &k->blob)) {
 		keys->v = MUST(reallocarray(keys->v, keys->n + 1, sizeof(*keys->v)));
@@ -174,8 +181,9 @@ static void add_agents_keys(struct login_keys *keys)
 
 void login_keys_find(struct login_keys *keys, const struct login *l, int64_t deadline_ms)
 {
-	static const char *const usual[] = { "~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa",
-					     "~/.ssh/id_ed25519_sk", "~/.ssh/id_ecdsa_sk", NULL };
+	static const char *const usual[] = { "~/.ssh/id_ed25519",  "~/.ssh/id_ecdsa",
+					     "~/.ssh/id_rsa",      "~/.ssh/id_ed25519_sk",
+					     "~/.ssh/id_ecdsa_sk", NULL };
 	auto_err struct err why = ERR_INIT;
 
 	if (login_agent_open(&keys->agent, l->identity_agent, deadline_ms, &why) < 0)

@@ -59,7 +59,9 @@ static int start_agent(struct login_keyring *r, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_buf struct buf command = BUF_INIT;
-	struct remote_exec e = { .hold_input = true, .timeout_ms = AGENT_MS, .max_output = 4096, .until = "up.\n" };
+	struct remote_exec e = {
+		.hold_input = true, .timeout_ms = AGENT_MS, .max_output = 4096, .until = "up.\n"
+	};
 
 	if (r->life)
 		return 0;
@@ -87,7 +89,9 @@ static int answer(void *ctx, const char *prompt, struct buf *out)
 	auto_err struct err ignored = ERR_INIT;
 	struct question *q = ctx;
 
-	return q->asked++ == MAX_ANSWERS ? -1 : login_secrets_ask(q->r->secrets, prompt, false, out, &ignored);
+	return q->asked++ == MAX_ANSWERS ?
+		       -1 :
+		       login_secrets_ask(q->r->secrets, prompt, false, out, &ignored);
 }
 
 static int add(struct login_keyring *r, const char *path, const char *provider, struct err *err)
@@ -95,7 +99,13 @@ static int add(struct login_keyring *r, const char *path, const char *provider, 
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_buf struct buf command = BUF_INIT, said = BUF_INIT;
 	struct question q = { r, 0 };
-	struct remote_exec e = { .hold_input = true, .timeout_ms = MAX_ASKING_MS, .max_output = 65536, .answer = answer, .ctx = &q };
+	struct remote_exec e = {
+		.hold_input = true,
+		.timeout_ms = MAX_ASKING_MS,
+		.max_output = 65536,
+		.answer = answer,
+		.ctx = &q,
+	};
 
 	if (start_agent(r, err) < 0)
 		return -1;
@@ -113,8 +123,10 @@ static int add(struct login_keyring *r, const char *path, const char *provider, 
 	if (!res.status)
 		return 0;
 	if (q.asked && !login_secrets_can_ask(r->secrets))
-		return err_set(err, ERR_CONNECT, "'%s' is encrypted, and there is no terminal to "
-			"ask for the passphrase; run 'ssh-add %s'", path, path);
+		return err_set(err, ERR_CONNECT,
+			       "'%s' is encrypted, and there is no terminal to ask for the "
+			       "passphrase; run 'ssh-add %s'",
+			       path, path);
 	if (q.asked)
 		return err_set(err, ERR_CONNECT, "wrong passphrase for '%s'", path);
 	return err_set(err, ERR_CONNECT, "ssh-add refuses '%s': %s", path, buf_str(&said));
@@ -133,7 +145,8 @@ static void find_public(const struct login_keyring *r, const char *path, struct 
 	login_agent_close(&a);
 }
 
-int login_keyring_unlock(const struct login *l, const char *path, struct login_key *k, const char **agent, struct err *err)
+int login_keyring_unlock(const struct login *l, const char *path, struct login_key *k,
+			 const char **agent, struct err *err)
 {
 	struct login_keyring *r = login_secrets_keyring(l->secrets);
 	struct added *a;

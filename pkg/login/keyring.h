@@ -14,6 +14,7 @@ struct login_keyring *login_secrets_keyring(struct login_secrets *s);
 
 /* Adds the key in path to the agent, or waits until another thread has done so. Sets *agent to the
  * agent's socket, and k->blob if it is empty. A file that has failed before fails at once. */
-int login_keyring_unlock(const struct login *l, const char *path, struct login_key *k, const char **agent, struct err *err) MUST_CHECK;
+int login_keyring_unlock(const struct login *l, const char *path, struct login_key *k,
+			 const char **agent, struct err *err) MUST_CHECK;
 
 #endif

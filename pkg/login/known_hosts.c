@@ -58,8 +58,9 @@ static bool parse_line(const char *at, const char *end, struct known_line *l, st
 		return false;
 	l->marker = PLAIN;
 	if (word.data[0] == '@') {
-		l->marker = wire_is(word, "@revoked") ? REVOKED :
-			    wire_is(word, "@cert-authority") ? AUTHORITY : MALFORMED;
+		l->marker = wire_is(word, "@revoked")        ? REVOKED :
+			    wire_is(word, "@cert-authority") ? AUTHORITY :
+							       MALFORMED;
 		word = next_word(&at, end);
 	}
 	l->names = word;
@@ -108,7 +109,8 @@ int known_hosts_read(struct known_hosts *k, const char *const *paths, struct err
 
 		if (access(path, F_OK) == 0 && file_read(path, MAX_FILE, &text, err) < 0)
 			return -1;
-		for (char *nul = text.data; text.len && (nul = memchr(nul, '\0', text.len - (size_t)(nul - text.data)));)
+		for (char *nul = text.data;
+		     text.len && (nul = memchr(nul, '\0', text.len - (size_t)(nul - text.data)));)
 			*nul = ' '; /* as a crash leaves them; the lines behind them count, too */
 		known_hosts_add_text(k, path, buf_str(&text));
 	}
@@ -139,13 +141,15 @@ static bool any_matches(const struct strs *names, struct wire_string listed)
 /* Returns the next line that counts for a host, starting at *next. If the port is not 22, a line
  * must name it, because port 22 of a gateway does not belong to a node behind it. Revoked keys are
  * revoked on all ports. */
-static const struct known_line *next_line(const struct known_hosts *k, const struct known_names *names, size_t *next)
+static const struct known_line *next_line(const struct known_hosts *k,
+					  const struct known_names *names, size_t *next)
 {
 	while (*next < k->nlines) {
 		const struct known_line *line = &k->lines[(*next)++];
 
-		if (line->marker != MALFORMED && (any_matches(&names->exact, line->names) ||
-						  (line->marker == REVOKED && any_matches(&names->plain, line->names))))
+		if (line->marker != MALFORMED &&
+		    (any_matches(&names->exact, line->names) ||
+		     (line->marker == REVOKED && any_matches(&names->plain, line->names))))
 			return line;
 	}
 	return NULL;
@@ -177,7 +181,9 @@ static enum known_verdict judge(const struct known_line *l, const char *key, siz
 		return is_key(l, key, len) ? KNOWN_REVOKED : KNOWN_NOT_FOUND;
 	if (is_key(l, key, len))
 		return KNOWN_MATCH;
-	return l->type.len == type.len && !memcmp(l->type.data, type.data, type.len) ? KNOWN_CHANGED : KNOWN_OTHER_TYPE;
+	return l->type.len == type.len && !memcmp(l->type.data, type.data, type.len) ?
+		       KNOWN_CHANGED :
+		       KNOWN_OTHER_TYPE;
 }
 
 void known_hosts_check(const struct known_hosts *k, const struct known_names *names,
@@ -187,7 +193,8 @@ void known_hosts_check(const struct known_hosts *k, const struct known_names *na
 
 	*res = (struct known_result){ KNOWN_NOT_FOUND, BUF_INIT, BUF_INIT };
 	for (const struct known_line *l; (l = next_line(k, names, &next));) {
-		enum known_verdict verdict = l->marker == AUTHORITY ? KNOWN_NOT_FOUND : judge(l, key, len);
+		enum known_verdict verdict = l->marker == AUTHORITY ? KNOWN_NOT_FOUND :
+								      judge(l, key, len);
 
 		if (verdict > res->verdict) {
 			res->verdict = verdict;
@@ -205,7 +212,8 @@ void known_result_release(struct known_result *res)
 	buf_release(&res->malformed);
 }
 
-bool known_hosts_types(const struct known_hosts *k, const struct known_names *names, struct strs *types)
+bool known_hosts_types(const struct known_hosts *k, const struct known_names *names,
+		       struct strs *types)
 {
 	size_t next = 0;
 	bool authority = false;
@@ -220,23 +228,25 @@ bool known_hosts_types(const struct known_hosts *k, const struct known_names *na
 	return authority;
 }
 
-void known_hosts_lines(const struct known_hosts *k, const struct known_names *names, const char *name, bool revoked_only,
-		       struct buf *out)
+void known_hosts_lines(const struct known_hosts *k, const struct known_names *names,
+		       const char *name, bool revoked_only, struct buf *out)
 {
-	static const char *const markers[] = { [PLAIN] = "", [AUTHORITY] = "@cert-authority ", [REVOKED] = "@revoked " };
+	static const char *const markers[] = {
+		[PLAIN] = "", [AUTHORITY] = "@cert-authority ", [REVOKED] = "@revoked "
+	};
 	size_t next = 0;
 
 	for (const struct known_line *l; (l = next_line(k, names, &next));) {
 		if (revoked_only && l->marker != REVOKED)
 			continue;
-		buf_printf(out, "%s%s %.*s ", markers[l->marker], name, (int)l->type.len, l->type.data);
+		buf_printf(out, "%s%s %.*s ", markers[l->marker], name, (int)l->type.len,
+			   l->type.data);
 		pki_base64_encode(l->file->keys.data + l->key, l->key_len, out);
 		buf_puts(out, "\n");
 	}
 }
 
-void known_hosts_line(const struct known_names *names, const char *key, size_t len,
-		      struct buf *out)
+void known_hosts_line(const struct known_names *names, const char *key, size_t len, struct buf *out)
 {
 	struct wire_string type = type_of(key, len);
 	auto_free char *list = strs_join(&names->exact, ",");

@@ -58,11 +58,12 @@ void known_hosts_check(const struct known_hosts *k, const struct known_names *na
 void known_result_release(struct known_result *res);
 
 /* Adds the types of the host's known keys. Returns true if a @cert-authority may sign its key. */
-bool known_hosts_types(const struct known_hosts *k, const struct known_names *names, struct strs *types);
+bool known_hosts_types(const struct known_hosts *k, const struct known_names *names,
+		       struct strs *types);
 
 /* Appends the host's known keys, or only revoked ones, as known_hosts lines for a single name. */
-void known_hosts_lines(const struct known_hosts *k, const struct known_names *names, const char *name, bool revoked_only,
-		       struct buf *out);
+void known_hosts_lines(const struct known_hosts *k, const struct known_names *names,
+		       const char *name, bool revoked_only, struct buf *out);
 
 /* Appends the line that adds a key to known_hosts, without a newline. */
 void known_hosts_line(const struct known_names *names, const char *key, size_t len,

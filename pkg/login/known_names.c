@@ -19,7 +19,8 @@ static bool hash_matches(const char *listed, size_t len, const char *name)
 	unsigned char mac[EVP_MAX_MD_SIZE];
 	unsigned int mac_len = 0;
 
-	if (!bar || pki_base64_decode(listed + 3, (size_t)(bar - listed - 3), &salt, &ignored) < 0 ||
+	if (!bar ||
+	    pki_base64_decode(listed + 3, (size_t)(bar - listed - 3), &salt, &ignored) < 0 ||
 	    pki_base64_decode(bar + 1, len - (size_t)(bar + 1 - listed), &hash, &ignored) < 0)
 		return false;
 	return HMAC(EVP_sha1(), buf_str(&salt), (int)salt.len, (const unsigned char *)name,
@@ -88,7 +89,9 @@ static char *normalize(const char *host)
 	char text[INET6_ADDRSTRLEN];
 	struct in6_addr bytes;
 
-	return lower(inet_pton(AF_INET6, host, &bytes) == 1 ? inet_ntop(AF_INET6, &bytes, text, sizeof(text)) : host);
+	return lower(inet_pton(AF_INET6, host, &bytes) == 1 ?
+			     inet_ntop(AF_INET6, &bytes, text, sizeof(text)) :
+			     host);
 }
 
 void known_names_add(struct known_names *names, const char *host, int port)

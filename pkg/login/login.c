@@ -10,7 +10,8 @@ char *login_name(const struct login *l)
 	bool bare = !strchr(l->host, ':');
 	struct buf b = BUF_INIT;
 
-	buf_printf(&b, "%s@%s%s%s:%d", l->user, bare ? "" : "[", l->host, bare ? "" : "]", l->port ? l->port : 22);
+	buf_printf(&b, "%s@%s%s%s:%d", l->user, bare ? "" : "[", l->host, bare ? "" : "]",
+		   l->port ? l->port : 22);
 	return buf_detach(&b);
 }
 
@@ -25,7 +26,10 @@ void login_advise(const struct login *l, struct buf *out)
 
 	buf_puts(out, "; check that the node is up, its address is right, and sshd is running");
 	if (bastion)
-		buf_printf(out, ", as seen from the bastion %s, which must allow forwarding (AllowTcpForwarding)", bastion);
+		buf_printf(out,
+			   ", as seen from the bastion %s, which must allow forwarding "
+			   "(AllowTcpForwarding)",
+			   bastion);
 }
 
 void login_set_contact(const struct login *l, enum remote_contact contact)

@@ -27,14 +27,14 @@ struct login {
 	const char *host, *user; /* required; host: a name or an IP address */
 	int port;                /* 0: 22 */
 
-	const char *const *identity_files; /* NULL: the agent's keys, then those in ~/.ssh */
+	const char *const *identity_files;    /* NULL: the agent's keys, then those in ~/.ssh */
 	const char *const *certificate_files; /* KEY-cert.pub is found without it */
-	bool identities_only;       /* use only agent keys that are in identity_files */
+	bool identities_only;                 /* use only agent keys that are in identity_files */
 	const char *identity_agent; /* a socket, "$NAME" or "none"; NULL: $SSH_AUTH_SOCK */
 	const char *password, *password_file; /* password wins; only the file's first line counts */
-	bool keys_only, no_keys;       /* try no password; try no key */
-	bool own_password;             /* do not share typed passwords with other logins */
-	struct login_secrets *secrets; /* required */
+	bool keys_only, no_keys;              /* try no password; try no key */
+	bool own_password;                    /* do not share typed passwords with other logins */
+	struct login_secrets *secrets;        /* required */
 
 	/* Required. known_hosts files; new host keys are added to the first one. */
 	const char *const *known_hosts;

@@ -37,8 +37,8 @@ static int read_pub(const char *path, struct buf *line, struct err *err)
 	if (login_public_load(path, &blob, err) < 0 || file_read(path, MAX_LINE, &text, err) < 0)
 		return -1;
 	if (login_key_is_certificate(&blob))
-		return err_set(err, ERR_FAILED, "'%s' is a certificate; authorized_keys needs a "
-			"key", path);
+		return err_set(err, ERR_FAILED,
+			       "'%s' is a certificate; authorized_keys needs a key", path);
 	buf_add(line, buf_str(&text), strcspn(buf_str(&text), "\r\n"));
 	return 0;
 }
@@ -49,8 +49,10 @@ static int read_private(const char *path, struct buf *line, struct err *err)
 	int rc = login_key_load(path, &key, err);
 
 	if (rc == 0 && !key.blob.len)
-		rc = err_set(err, ERR_FAILED, "'%s' is encrypted and has no .pub file; create it "
-			"with 'ssh-keygen -y -f '%s' >'%s.pub''", path, path, path);
+		rc = err_set(err, ERR_FAILED,
+			     "'%s' is encrypted and has no .pub file; create it with 'ssh-keygen "
+			     "-y -f '%s' >'%s.pub''",
+			     path, path, path);
 	else if (rc == 0)
 		write_line(&key.blob, "", line);
 	buf_release(&key.blob);
@@ -85,7 +87,8 @@ static int read_agent(struct buf *line)
 
 int login_public_find(const char *identity_file, struct buf *line, struct err *err)
 {
-	static const char *const usual[] = { "~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa", NULL };
+	static const char *const usual[] = { "~/.ssh/id_ed25519", "~/.ssh/id_ecdsa",
+					     "~/.ssh/id_rsa", NULL };
 	int rc;
 
 	if (identity_file)
@@ -116,6 +119,7 @@ int login_public_generate(const char *path, const char *comment, struct err *err
 	if (!rc)
 		rc = here->ops->exec(here, &e, &res, err);
 	remote_close(here);
-	return rc || !res.status ? rc : err_set(err, ERR_FAILED, "ssh-keygen cannot create '%s': "
-		"%s%s", path, buf_str(&res.out), buf_str(&res.err));
+	return rc || !res.status ? rc :
+				   err_set(err, ERR_FAILED, "ssh-keygen cannot create '%s': %s%s",
+					   path, buf_str(&res.out), buf_str(&res.err));
 }

@@ -24,8 +24,8 @@ struct shared {
 	unsigned int pending; /* places that are trying this version */
 	bool taken;           /* accepted by a place; no other version will be asked for */
 	bool asking;
-	char *refuser;        /* the first place that refused this version */
-	struct err none;      /* why there is no password */
+	char *refuser;   /* the first place that refused this version */
+	struct err none; /* why there is no password */
 };
 
 /* A password for one place only. */
@@ -110,7 +110,8 @@ bool login_secrets_can_ask(const struct login_secrets *s)
 	return s->asker.ask;
 }
 
-int login_secrets_ask(struct login_secrets *s, const char *prompt, bool echo, struct buf *answer, struct err *err)
+int login_secrets_ask(struct login_secrets *s, const char *prompt, bool echo, struct buf *answer,
+		      struct err *err)
 {
 	int rc;
 
@@ -156,7 +157,8 @@ static struct own *find_own(struct login_secrets *s, const struct login_password
 	return o;
 }
 
-static void keep_own(struct login_secrets *s, const struct login_password *p, const struct buf *value)
+static void keep_own(struct login_secrets *s, const struct login_password *p,
+		     const struct buf *value)
 {
 	struct own *o = find_own(s, p);
 
@@ -171,7 +173,8 @@ static void keep_own(struct login_secrets *s, const struct login_password *p, co
 }
 
 /* Releases the lock while asking. An empty answer means that the user has no password. */
-static int ask(struct login_secrets *s, const struct buf *prompt, struct buf *answer, struct err *err)
+static int ask(struct login_secrets *s, const struct buf *prompt, struct buf *answer,
+	       struct err *err)
 {
 	int rc;
 
@@ -191,8 +194,8 @@ static void ask_shared(struct login_secrets *s, struct shared *e, const struct l
 	struct err why = ERR_INIT; /* other threads read e meanwhile */
 
 	if (!s->asker.ask) {
-		err_set(&e->none, ERR_CONNECT, "%s needed, but there is no terminal to ask on; %s", p->what,
-			p->hint);
+		err_set(&e->none, ERR_CONNECT, "%s needed, but there is no terminal to ask on; %s",
+			p->what, p->hint);
 		return;
 	}
 	if (e->refuser)
@@ -209,13 +212,15 @@ static void ask_shared(struct login_secrets *s, struct shared *e, const struct l
 	pthread_cond_broadcast(&s->changed);
 }
 
-static int ask_own(struct login_secrets *s, struct login_password *p, struct buf *out, struct err *err)
+static int ask_own(struct login_secrets *s, struct login_password *p, struct buf *out,
+		   struct err *err)
 {
 	auto_buf struct buf prompt = BUF_INIT;
 
 	if (p->tries >= MAX_ANSWERS)
 		return err_set(err, ERR_CONNECT, "all %d passwords were wrong", MAX_ANSWERS);
-	buf_printf(&prompt, "%s refused it; %s for this node (empty to skip the node): ", p->place, p->what);
+	buf_printf(&prompt, "%s refused it; %s for this node (empty to skip the node): ", p->place,
+		   p->what);
 	if (ask(s, &prompt, out, err) < 0)
 		return -1;
 	p->own = true;
@@ -241,7 +246,8 @@ static int wait_for_others(struct login_secrets *s, struct err *err)
 
 /* Waits until all places have tried the current version. Only then is it clear whether the password
  * was mistyped or only differs for this place. */
-static int next_password(struct login_secrets *s, struct login_password *p, struct buf *out, struct err *err)
+static int next_password(struct login_secrets *s, struct login_password *p, struct buf *out,
+			 struct err *err)
 {
 	struct shared *e = find_shared(s, p->what);
 
@@ -261,7 +267,8 @@ static int next_password(struct login_secrets *s, struct login_password *p, stru
 			if (wait_for_others(s, err) < 0)
 				return -1;
 		} else if (e->round == MAX_ANSWERS) {
-			return err_set(err, ERR_CONNECT, "all %d passwords were wrong", MAX_ANSWERS);
+			return err_set(err, ERR_CONNECT, "all %d passwords were wrong",
+				       MAX_ANSWERS);
 		} else {
 			ask_shared(s, e, p);
 		}
@@ -279,15 +286,16 @@ static int read_first_line(const char *path, struct buf *out, struct err *err)
 	if (!n)
 		return err_set(err, ERR_CONNECT, "the first line of '%s' has no password", path);
 	if (n > MAX_PASSWORD)
-		return err_set(err, ERR_CONNECT, "the first line of '%s' has more than %d "
-			"characters", path,
+		return err_set(err, ERR_CONNECT,
+			       "the first line of '%s' has more than %d characters", path,
 			       MAX_PASSWORD);
 	buf_add(out, buf_str(&text), n);
 	return 0;
 }
 
 /* Reads the file once for all places, because it may be a pipe. */
-static int password_of_file(struct login_secrets *s, const struct login_password *p, struct buf *out, struct err *err)
+static int password_of_file(struct login_secrets *s, const struct login_password *p,
+			    struct buf *out, struct err *err)
 {
 	struct shared *e = find_shared(s, p->file);
 
@@ -301,7 +309,8 @@ static int password_of_file(struct login_secrets *s, const struct login_password
 	return 0;
 }
 
-static int given_password(struct login_secrets *s, const struct login_password *p, struct buf *out, struct err *err)
+static int given_password(struct login_secrets *s, const struct login_password *p, struct buf *out,
+			  struct err *err)
 {
 	if (p->tries && p->value)
 		return err_set(err, ERR_CONNECT, "the password was refused");
@@ -313,7 +322,8 @@ static int given_password(struct login_secrets *s, const struct login_password *
 	return 0;
 }
 
-int login_secrets_password(struct login_secrets *s, struct login_password *p, struct buf *out, struct err *err)
+int login_secrets_password(struct login_secrets *s, struct login_password *p, struct buf *out,
+			   struct err *err)
 {
 	const struct own *o;
 	int rc = 0;
@@ -333,7 +343,8 @@ int login_secrets_password(struct login_secrets *s, struct login_password *p, st
 	return rc;
 }
 
-static void settle_shared(struct login_secrets *s, struct login_password *p, enum login_verdict verdict)
+static void settle_shared(struct login_secrets *s, struct login_password *p,
+			  enum login_verdict verdict)
 {
 	struct shared *e = find_shared(s, p->what);
 
@@ -348,7 +359,8 @@ static void settle_shared(struct login_secrets *s, struct login_password *p, enu
 	pthread_cond_broadcast(&s->changed);
 }
 
-void login_secrets_settle(struct login_secrets *s, struct login_password *p, enum login_verdict verdict)
+void login_secrets_settle(struct login_secrets *s, struct login_password *p,
+			  enum login_verdict verdict)
 {
 	pthread_mutex_lock(&s->lock);
 	if (verdict == LOGIN_PASSWORD_REFUSED)

@@ -47,16 +47,17 @@ struct login_password {
  * not the place.
  */
 int login_secrets_password(struct login_secrets *s, struct login_password *p, struct buf *out,
-			 struct err *err) MUST_CHECK;
+			   struct err *err) MUST_CHECK;
 
 enum login_verdict { LOGIN_PASSWORD_REFUSED, LOGIN_PASSWORD_TAKEN, LOGIN_PASSWORD_UNTRIED };
 
 /* Reports the result. A password that was not tried is returned again. */
-void login_secrets_settle(struct login_secrets *s, struct login_password *p, enum login_verdict verdict);
+void login_secrets_settle(struct login_secrets *s, struct login_password *p,
+			  enum login_verdict verdict);
 
 /* Asks for something that is not stored, such as a one-time code. echo: show what is typed. */
 int login_secrets_ask(struct login_secrets *s, const char *prompt, bool echo, struct buf *answer,
-		    struct err *err) MUST_CHECK;
+		      struct err *err) MUST_CHECK;
 
 bool login_secrets_can_ask(const struct login_secrets *s);
 

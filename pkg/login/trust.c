@@ -61,7 +61,8 @@ static struct known_file_list *list_new(const char *key, const char *const *path
 	return NULL;
 }
 
-static struct known_file_list *find_list(struct login_known *known, const char *const *paths, struct err *err)
+static struct known_file_list *find_list(struct login_known *known, const char *const *paths,
+					 struct err *err)
 {
 	auto_buf struct buf key = BUF_INIT;
 	struct known_file_list *l;
@@ -144,7 +145,8 @@ char *login_trust_order(const struct login_trust *t, const char *names)
 		auto_free char *copy = MUST(strdup(names));
 		char *place;
 
-		for (char *name = strtok_r(copy, ",", &place); name; name = strtok_r(NULL, ",", &place))
+		for (char *name = strtok_r(copy, ",", &place); name;
+		     name = strtok_r(NULL, ",", &place))
 			if (is_of_known_type(t, name) == known)
 				strs_add(&order, name);
 	}
@@ -175,8 +177,8 @@ static void fingerprint(const char *key, size_t len, struct buf *out)
 		out->data[--out->len] = '\0';
 }
 
-static int refuse_unknown(const struct login_trust *t, const struct shown_key *shown, const struct known_result *found,
-			  struct err *err)
+static int refuse_unknown(const struct login_trust *t, const struct shown_key *shown,
+			  const struct known_result *found, struct err *err)
 {
 	const struct login *l = t->login;
 	auto_buf struct buf note = BUF_INIT;
@@ -196,10 +198,12 @@ static int refuse_unknown(const struct login_trust *t, const struct shown_key *s
 		       "'%s'%s: %s",
 		       shown->host, buf_str(&shown->print), buf_str(&note),
 		       l->known_hosts[0] ? l->known_hosts[0] : "~/.ssh/known_hosts",
-		       t->authority ? "" : ", or use --accept-new-host-keys", buf_str(&shown->line));
+		       t->authority ? "" : ", or use --accept-new-host-keys",
+		       buf_str(&shown->line));
 }
 
-static int refuse_changed(const struct shown_key *shown, const struct known_result *found, struct err *err)
+static int refuse_changed(const struct shown_key *shown, const struct known_result *found,
+			  struct err *err)
 {
 	if (found->verdict == KNOWN_REVOKED)
 		return err_set(err, ERR_CONNECT,
@@ -210,18 +214,21 @@ static int refuse_changed(const struct shown_key *shown, const struct known_resu
 		return err_set(err, ERR_CONNECT,
 			       "%s: the node has host key %s, but a key of another type is known "
 			       "(%s); if this is expected, add this line to the file: %s",
-			       shown->host, buf_str(&shown->print), buf_str(&found->place), buf_str(&shown->line));
+			       shown->host, buf_str(&shown->print), buf_str(&found->place),
+			       buf_str(&shown->line));
 	return err_set(err, ERR_CONNECT,
-		       "%s: the host key has changed to %s and no longer matches %s; someone may be intercepting the "
-		       "connection; only if you know that the node was reinstalled, remove that line and run hactl again",
+		       "%s: the host key has changed to %s and no longer matches %s; someone may "
+		       "be intercepting the connection; only if you know that the node was "
+		       "reinstalled, remove that line and run hactl again",
 		       shown->host, buf_str(&shown->print), buf_str(&found->place));
 }
 
 static int refuse_pinned(const struct shown_key *shown, struct err *err)
 {
 	return err_set(err, ERR_CONNECT,
-		       "%s: host key %s does not match the node's sshHostKey; someone may be intercepting the connection; "
-		       "only if you know that the node was reinstalled, set sshHostKey: %s",
+		       "%s: host key %s does not match the node's sshHostKey; someone may be "
+		       "intercepting the connection; only if you know that the node was "
+		       "reinstalled, set sshHostKey: %s",
 		       shown->host, buf_str(&shown->print), strchr(buf_str(&shown->line), ' ') + 1);
 }
 
@@ -266,7 +273,8 @@ static int remember(struct login_trust *t, const struct shown_key *shown)
 	return 0;
 }
 
-static int judge(struct login_trust *t, const struct shown_key *shown, const struct known_result *found, struct err *err)
+static int judge(struct login_trust *t, const struct shown_key *shown,
+		 const struct known_result *found, struct err *err)
 {
 	const struct login *l = t->login;
 	struct known_result pinned;
@@ -278,19 +286,28 @@ static int judge(struct login_trust *t, const struct shown_key *shown, const str
 		known_result_release(&pinned);
 		return pinned.verdict == KNOWN_MATCH ? 0 : refuse_pinned(shown, err);
 	}
-	if (found->verdict == KNOWN_MATCH || (t->accepted.len == shown->len && !memcmp(buf_str(&t->accepted), shown->key, shown->len)))
+	if (found->verdict == KNOWN_MATCH ||
+	    (t->accepted.len == shown->len &&
+	     !memcmp(buf_str(&t->accepted), shown->key, shown->len)))
 		return 0;
 	if (found->verdict != KNOWN_NOT_FOUND || t->accepted.len)
 		return refuse_changed(shown, found, err);
 	if (strpbrk(t->names.exact.v[0], "*?!,|#@ \t\r\n"))
-		return err_set(err, ERR_CONNECT, "%s: unknown host key %s; it cannot be added: '%s' is not the name of one host", shown->host,
-			       buf_str(&shown->print), t->names.exact.v[0]);
-	if (!l->accept_new_host_key || l->refusal || !l->known_hosts[0] || t->authority) /* which would have signed it */
+		return err_set(err, ERR_CONNECT,
+			       "%s: unknown host key %s; it cannot be added: '%s' is not the name "
+			       "of one host",
+			       shown->host, buf_str(&shown->print), t->names.exact.v[0]);
+	if (!l->accept_new_host_key || l->refusal || !l->known_hosts[0] || t->authority) /* which
+											    would
+											    have
+											    signed
+											    it */
 		return refuse_unknown(t, shown, found, err);
 	return t->unproven ? remember(t, shown) : accept(t, shown, err);
 }
 
-static struct shown_key show_key(const struct login_trust *t, const char *host, const char *key, size_t len)
+static struct shown_key show_key(const struct login_trust *t, const char *host, const char *key,
+				 size_t len)
 {
 	struct shown_key shown = { host, key, len, BUF_INIT, BUF_INIT };
 

@@ -15,9 +15,10 @@ struct login_trust {
 	struct known_names names;
 	struct known_file_list *files;
 	struct known_hosts pinned; /* login->host_key; if set, the files only revoke keys */
-	struct strs types;  /* of these keys */
-	bool authority;     /* a @cert-authority may sign its key; only OpenSSH can check that */
-	bool unproven;      /* set it if the host has not signed with its key yet when the key is judged */
+	struct strs types;         /* of these keys */
+	bool authority; /* a @cert-authority may sign its key; only OpenSSH can check that */
+	bool unproven;  /* set it if the host has not signed with its key yet when the key is judged
+			 */
 	struct buf accepted; /* a new key that waits for login_trust_save() */
 };
 
@@ -27,9 +28,11 @@ void login_trust_release(struct login_trust *t);
 
 /* Returns 0 if the host's key is valid. Adds an unknown key to known_hosts if
  * l->accept_new_host_key is set. key: in wire format. */
-int login_trust_judge(struct login_trust *t, const char *key, size_t len, struct err *err) MUST_CHECK;
+int login_trust_judge(struct login_trust *t, const char *key, size_t len, struct err *err)
+	MUST_CHECK;
 
-/* Adds a key that was unproven to known_hosts. Call it once the host has proved that it has the key. */
+/* Adds a key that was unproven to known_hosts. Call it once the host has proved that it has the
+ * key. */
 int login_trust_save(struct login_trust *t, struct err *err) MUST_CHECK;
 
 /* Appends the same keys as known_hosts lines for OpenSSH, under a single name. */

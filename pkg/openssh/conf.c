@@ -96,9 +96,22 @@ static const struct keyword {
 
 /* GSSAPIKeyExchange is not in the list, because it would skip the check of the host key. */
 static const char *const passed_on[] = {
-	"addressfamily", "bindaddress", "bindinterface", "casignaturealgorithms", "ciphers", "compression",
-	"gssapiauthentication", "gssapiclientidentity", "gssapiserveridentity",
-	"hostkeyalgorithms", "ipqos", "kexalgorithms", "macs", "pkcs11provider", "pubkeyacceptedalgorithms", "requiredrsasize",
+	"addressfamily",
+	"bindaddress",
+	"bindinterface",
+	"casignaturealgorithms",
+	"ciphers",
+	"compression",
+	"gssapiauthentication",
+	"gssapiclientidentity",
+	"gssapiserveridentity",
+	"hostkeyalgorithms",
+	"ipqos",
+	"kexalgorithms",
+	"macs",
+	"pkcs11provider",
+	"pubkeyacceptedalgorithms",
+	"requiredrsasize",
 	"revokedhostkeys",
 	"securitykeyprovider",
 };
@@ -137,8 +150,10 @@ static void parse(char *text, struct openssh_conf *c)
 
 static void conf_release(struct openssh_conf *c)
 {
-	char **strings[] = { &c->hostname, &c->user, &c->identity_agent, &c->host_key_alias, &c->proxy_jump, &c->proxy_command };
-	struct strs *lists[] = { &c->identity_files, &c->certificate_files, &c->known_hosts, &c->lines };
+	char **strings[] = { &c->hostname,       &c->user,       &c->identity_agent,
+			     &c->host_key_alias, &c->proxy_jump, &c->proxy_command };
+	struct strs *lists[] = { &c->identity_files, &c->certificate_files, &c->known_hosts,
+				 &c->lines };
 
 	for (size_t i = 0; i < sizeof(strings) / sizeof(*strings); i++)
 		free(TAKE(*strings[i]));
@@ -149,16 +164,23 @@ static void conf_release(struct openssh_conf *c)
 /* ---- one host ---- */
 
 /* Returns ssh's exit status, or -1. config: text of an ssh_config, or "" for ssh's defaults. */
-static int run_ssh(const struct openssh_ask *ask, const char *config, struct openssh_conf *c, struct err *err)
+static int run_ssh(const struct openssh_ask *ask, const char *config, struct openssh_conf *c,
+		   struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	struct remote *here = remote_local();
 	auto_buf struct buf command = BUF_INIT, said = BUF_INIT;
-	struct remote_exec e = { .timeout_ms = TIMEOUT_MS, .max_output = MAX_OUTPUT, .input = config, .input_len = strlen(config) };
+	struct remote_exec e = {
+		.timeout_ms = TIMEOUT_MS,
+		.max_output = MAX_OUTPUT,
+		.input = config,
+		.input_len = strlen(config),
+	};
 	int rc;
 
 	/* A file, because ssh reads it twice for 'Match final'. */
-	buf_puts(&command, "f=$(mktemp) || exit; trap 'rm -f \"$f\"' EXIT; trap 'exit 143' HUP INT TERM; cat >\"$f\"; ssh -G -T -F \"$f\"");
+	buf_puts(&command, "f=$(mktemp) || exit; trap 'rm -f \"$f\"' EXIT; trap 'exit 143' HUP INT "
+			   "TERM; cat >\"$f\"; ssh -G -T -F \"$f\"");
 	if (ask->port)
 		buf_printf(&command, " -p %d", ask->port);
 	if (ask->user) {
@@ -171,49 +193,37 @@ static int run_ssh(const struct openssh_ask *ask, const char *config, struct ope
 	rc = here->ops->exec(here, &e, &res, err);
 	remote_close(here);
 	if (rc < 0)
-		return err_wrap(err, "cannot read ssh_config; check that no 'Match exec' in it hangs");
+		return err_wrap(err, "cannot read ssh_config; check that no 'Match exec' in it "
+				     "hangs");
 	if (!res.status && res.out.len)
 		parse(res.out.data, c);
 	frame_last_lines(&res.err, &said);
 	if (res.status && res.status != NOT_FOUND)
-		return err_set(err, ERR_CONNECT, "ssh cannot read its configuration: %s", buf_str(&said));
+		return err_set(err, ERR_CONNECT, "ssh cannot read its configuration: %s",
+			       buf_str(&said));
 	return res.status;
 }
 
 /* Expands the tokens that ssh -G does not expand. Unknown tokens stay. */
-static void add_token(char token, const struct openssh_ask *ask, const struct openssh_conf *c, const char *local_user,
-		      struct buf *out)
+static void add_token(char token, const struct openssh_ask *ask, const struct openssh_conf *c,
+		      const char *local_user, struct buf *out)
 {
 	const char *home = getenv("HOME");
 
 	switch (token) {
-	case '%':
-		buf_puts(out, "%");
-		break;
-	case 'd':
-		buf_puts(out, home ? home : "~");
-		break;
-	case 'h':
-		buf_puts(out, c->hostname ? c->hostname : ask->host);
-		break;
-	case 'n':
-		buf_puts(out, ask->host);
-		break;
-	case 'p':
-		buf_printf(out, "%d", c->port ? c->port : 22);
-		break;
-	case 'r':
-		buf_puts(out, ask->user ? ask->user : c->user ? c->user : "root");
-		break;
-	case 'u':
-		buf_puts(out, local_user);
-		break;
-	default:
-		buf_printf(out, "%%%c", token);
+	case '%': buf_puts(out, "%"); break;
+	case 'd': buf_puts(out, home ? home : "~"); break;
+	case 'h': buf_puts(out, c->hostname ? c->hostname : ask->host); break;
+	case 'n': buf_puts(out, ask->host); break;
+	case 'p': buf_printf(out, "%d", c->port ? c->port : 22); break;
+	case 'r': buf_puts(out, ask->user ? ask->user : c->user ? c->user : "root"); break;
+	case 'u': buf_puts(out, local_user); break;
+	default: buf_printf(out, "%%%c", token);
 	}
 }
 
-static void expand(const struct openssh_ask *ask, const struct openssh_conf *c, const char *local_user, char **text)
+static void expand(const struct openssh_ask *ask, const struct openssh_conf *c,
+		   const char *local_user, char **text)
 {
 	struct buf out = BUF_INIT;
 
@@ -245,7 +255,8 @@ static void expand_variables(char **text)
 	*text = buf_detach(&out);
 }
 
-static void expand_paths(const struct openssh_ask *ask, const struct openssh_conf *c, const char *local_user, struct strs *paths)
+static void expand_paths(const struct openssh_ask *ask, const struct openssh_conf *c,
+			 const char *local_user, struct strs *paths)
 {
 	for (size_t i = 0; i < paths->n; i++) {
 		auto_free char *path = NULL;
@@ -285,14 +296,16 @@ static void add_include(struct buf *config, const char *path)
 	buf_puts(config, "\"\n");
 }
 
-static int ask_one(const struct openssh_ask *ask, const struct openssh_conf *defaults, struct openssh_conf *c, struct err *err)
+static int ask_one(const struct openssh_ask *ask, const struct openssh_conf *defaults,
+		   struct openssh_conf *c, struct err *err)
 {
 	const char *me = defaults->user ? defaults->user : "root";
 	auto_free char *path = ask->config_file ? realpath(ask->config_file, NULL) : NULL;
 	auto_buf struct buf config = BUF_INIT;
 
 	if (*ask->host == '-' || (ask->user && *ask->user == '-'))
-		return err_set(err, ERR_CONNECT, "'%s' is not a host that ssh can reach", ask->host);
+		return err_set(err, ERR_CONNECT, "'%s' is not a host that ssh can reach",
+			       ask->host);
 	if (ask->config_file && !path)
 		return err_errno(err, "%s", ask->config_file);
 	if (path) /* ssh looks for relative paths in ~/.ssh */
@@ -360,7 +373,8 @@ void openssh_confs_free(struct openssh_confs *confs)
 }
 
 /* The caller holds the lock, which is released while ssh runs. */
-static struct answer *ask_ssh(struct openssh_confs *confs, const char *key, const struct openssh_ask *ask)
+static struct answer *ask_ssh(struct openssh_confs *confs, const char *key,
+			      const struct openssh_ask *ask)
 {
 	struct answer *a = MUST(calloc(1, sizeof(*a)));
 
@@ -382,7 +396,9 @@ static struct answer *ask_ssh(struct openssh_confs *confs, const char *key, cons
 /* The caller holds the lock. */
 static int ask_defaults(struct openssh_confs *confs, struct err *err)
 {
-	int status = confs->ssh == UNKNOWN ? run_ssh(&(struct openssh_ask){ .host = "localhost" }, "", &confs->defaults, err) : 0;
+	int status = confs->ssh == UNKNOWN ? run_ssh(&(struct openssh_ask){ .host = "localhost" },
+						     "", &confs->defaults, err) :
+					     0;
 
 	if (status >= 0 && confs->ssh == UNKNOWN)
 		confs->ssh = status ? ABSENT : PRESENT;
@@ -398,14 +414,16 @@ static struct answer *find(const struct openssh_confs *confs, const char *key)
 	return a;
 }
 
-const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs, const struct openssh_ask *ask, struct err *err)
+const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs,
+					    const struct openssh_ask *ask, struct err *err)
 {
 	static const struct openssh_conf nothing;
 	const struct openssh_conf *conf = NULL;
 	auto_buf struct buf key = BUF_INIT;
 	struct answer *a;
 
-	buf_printf(&key, "%s\n%s\n%s\n%d", ask->config_file ? ask->config_file : "", ask->host, ask->user ? ask->user : "", ask->port);
+	buf_printf(&key, "%s\n%s\n%s\n%d", ask->config_file ? ask->config_file : "", ask->host,
+		   ask->user ? ask->user : "", ask->port);
 	pthread_mutex_lock(&confs->lock);
 	if (ask_defaults(confs, err) == 0 && confs->ssh == ABSENT) {
 		conf = &nothing;
@@ -426,7 +444,10 @@ const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs, const s
 int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, struct err *err)
 {
 	if (strpbrk(value, "\"\n\r") || strstr(value, "${"))
-		return err_set(err, ERR_CONFIG, "'%s' cannot be passed to ssh; use a name without \", ${ and newlines", value);
+		return err_set(err, ERR_CONFIG,
+			       "'%s' cannot be passed to ssh; use a name without \", ${ and "
+			       "newlines",
+			       value);
 	buf_printf(conf, "%s \"", keyword);
 	for (; *value; value++)
 		buf_add(conf, *value == '%' ? "%%" : value, *value == '%' ? 2 : 1);
@@ -434,7 +455,8 @@ int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, s
 	return 0;
 }
 
-int openssh_conf_put_all(struct buf *conf, const char *keyword, const char *const *values, struct err *err)
+int openssh_conf_put_all(struct buf *conf, const char *keyword, const char *const *values,
+			 struct err *err)
 {
 	for (; values && *values; values++)
 		if (openssh_conf_put(conf, keyword, *values, err) < 0)

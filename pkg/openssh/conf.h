@@ -39,14 +39,17 @@ struct openssh_confs *openssh_confs_new(void);
 void openssh_confs_free(struct openssh_confs *confs); /* may be NULL */
 
 /* Returns settings that belong to confs. If ssh is not installed, nothing is set. */
-const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs, const struct openssh_ask *ask,
-					    struct err *err) MUST_CHECK;
+const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs,
+					    const struct openssh_ask *ask, struct err *err)
+	MUST_CHECK;
 
 /* ---- the configuration of hactl's own ssh ---- */
 
 /* Adds a setting with a quoted value, in which ssh expands nothing. */
-int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, struct err *err) MUST_CHECK;
-int openssh_conf_put_all(struct buf *conf, const char *keyword, const char *const *values, struct err *err) MUST_CHECK;
+int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, struct err *err)
+	MUST_CHECK;
+int openssh_conf_put_all(struct buf *conf, const char *keyword, const char *const *values,
+			 struct err *err) MUST_CHECK;
 void openssh_conf_put_proxy(struct buf *conf, const char *command);
 
 #endif

@@ -10,9 +10,18 @@
 
 #define PEM_MAX (1024 * 1024)
 
-static void free_x509(X509 **p) { X509_free(*p); }
-static void free_pkey(EVP_PKEY **p) { EVP_PKEY_free(*p); }
-static void free_bio(BIO **p) { BIO_free(*p); }
+static void free_x509(X509 **p)
+{
+	X509_free(*p);
+}
+static void free_pkey(EVP_PKEY **p)
+{
+	EVP_PKEY_free(*p);
+}
+static void free_bio(BIO **p)
+{
+	BIO_free(*p);
+}
 #define auto_x509 AUTO(free_x509)
 #define auto_pkey AUTO(free_pkey)
 #define auto_bio AUTO(free_bio)
@@ -56,8 +65,9 @@ static int check_kind(const char *name, const EVP_PKEY *key, struct err *err)
 	int id = EVP_PKEY_base_id(key);
 
 	if (id != EVP_PKEY_RSA && id != EVP_PKEY_EC) /* as in kubeadm 1.31's pki_helpers.go */
-		return err_set(err, ERR_FAILED, "'%s' is neither an RSA nor an ECDSA key, which "
-			"kubeadm needs", name);
+		return err_set(err, ERR_FAILED,
+			       "'%s' is neither an RSA nor an ECDSA key, which kubeadm needs",
+			       name);
 	return 0;
 }
 
@@ -65,14 +75,16 @@ static EVP_PKEY *read_key(const char *name, const char *pem, size_t len, struct 
 {
 	auto_bio BIO *bio = open_pem(name, pem, len, err);
 	int encrypted = 0;
-	auto_pkey EVP_PKEY *key =
-		bio ? PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, &encrypted) : NULL;
+	auto_pkey EVP_PKEY *key = bio ? PEM_read_bio_PrivateKey(bio, NULL, no_passphrase,
+								&encrypted) :
+					NULL;
 
 	ERR_clear_error();
 	if (!bio)
 		return NULL;
 	if (!key && encrypted)
-		err_set(err, ERR_FAILED, "'%s' is encrypted; kubeadm needs an unencrypted key", name);
+		err_set(err, ERR_FAILED, "'%s' is encrypted; kubeadm needs an unencrypted key",
+			name);
 	else if (!key)
 		err_set(err, ERR_FAILED, "'%s' has no readable private key (PEM)", name);
 	else if (check_kind(name, key, err) == 0)
@@ -110,20 +122,23 @@ int pki_check_pair(const char *cert_name, const char *cert_pem, size_t cert_len,
 	ERR_clear_error();
 	if (!key)
 		return -1;
-	return equal ? 0 : err_set(err, ERR_FAILED, "'%s' does not match '%s'", key_name, cert_name);
+	return equal ? 0 :
+		       err_set(err, ERR_FAILED, "'%s' does not match '%s'", key_name, cert_name);
 }
 
-/* Returns 1 if one of the public keys matches key, 0 if none does, and -1 if there are none. While the
- * service account key is being replaced, the file has the old and the new one. The API server also
- * reads them from certificates. */
+/* Returns 1 if one of the public keys matches key, 0 if none does, and -1 if there are none. While
+ * the service account key is being replaced, the file has the old and the new one. The API server
+ * also reads them from certificates. */
 static int has_public(BIO *bio, const EVP_PKEY *key)
 {
 	int found = -1;
 
-	for (EVP_PKEY *pub; found != 1 && (pub = PEM_read_bio_PUBKEY(bio, NULL, NULL, NULL)); EVP_PKEY_free(pub))
+	for (EVP_PKEY *pub; found != 1 && (pub = PEM_read_bio_PUBKEY(bio, NULL, NULL, NULL));
+	     EVP_PKEY_free(pub))
 		found = EVP_PKEY_eq(pub, key) == 1;
 	(void)BIO_reset(bio);
-	for (X509 *cert; found != 1 && (cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)); X509_free(cert))
+	for (X509 *cert; found != 1 && (cert = PEM_read_bio_X509(bio, NULL, NULL, NULL));
+	     X509_free(cert))
 		found = EVP_PKEY_eq(X509_get0_pubkey(cert), key) == 1;
 	ERR_clear_error();
 	return found;
@@ -157,7 +172,8 @@ int pki_expiry(const char *name, const char *cert_pem, size_t len, int64_t *when
 	ASN1_TIME_free(epoch);
 	ERR_clear_error();
 	if (!ok)
-		return err_set(err, ERR_FAILED, "'%s': cannot read the certificate's expiry date", name);
+		return err_set(err, ERR_FAILED, "'%s': cannot read the certificate's expiry date",
+			       name);
 	*when = (int64_t)days * 86400 + seconds;
 	return 0;
 }
@@ -169,7 +185,9 @@ bool pki_signed_by(const struct buf *cert, const struct buf *cas)
 	auto_bio BIO *bio = open_pem("CA", buf_str(cas), cas->len, &ignored);
 	bool found = false;
 
-	for (X509 *ca; signed_one && bio && !found && (ca = PEM_read_bio_X509(bio, NULL, NULL, NULL)); X509_free(ca))
+	for (X509 *ca;
+	     signed_one && bio && !found && (ca = PEM_read_bio_X509(bio, NULL, NULL, NULL));
+	     X509_free(ca))
 		found = X509_verify(signed_one, X509_get0_pubkey(ca)) == 1;
 	ERR_clear_error();
 	return found;
@@ -195,7 +213,8 @@ static bool list_groups(const X509_NAME *subject, char *out, size_t size)
 		const ASN1_STRING *s = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i));
 
 		len += (size_t)snprintf(out + len, size - len, "%s%.*s", len ? "," : "",
-					ASN1_STRING_length(s), (const char *)ASN1_STRING_get0_data(s));
+					ASN1_STRING_length(s),
+					(const char *)ASN1_STRING_get0_data(s));
 		if (len >= size)
 			return false;
 	}
@@ -240,7 +259,8 @@ int pki_check_ca(const char *name, const char *cert_pem, size_t len, struct err 
 	if (!is_ca)
 		return err_set(err, ERR_FAILED, "'%s' is not a CA certificate", name);
 	if (expired)
-		return err_set(err, ERR_FAILED, "the CA certificate '%s' has expired; the "
-			"cluster needs a new CA", name);
+		return err_set(err, ERR_FAILED,
+			       "the CA certificate '%s' has expired; the cluster needs a new CA",
+			       name);
 	return 0;
 }

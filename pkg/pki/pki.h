@@ -9,13 +9,16 @@
 
 /* Appends a CA's discovery hash ("sha256:<hex>"): the SHA-256 of the first certificate's public key
  * (DER SubjectPublicKeyInfo), as in kubeadm's pubkeypin. */
-int pki_discovery_hash(const char *cert_pem, size_t len, struct buf *out, struct err *err) MUST_CHECK;
+int pki_discovery_hash(const char *cert_pem, size_t len, struct buf *out, struct err *err)
+	MUST_CHECK;
 
 /* Check that a key belongs to a certificate or public key (sa.pub). The names are for messages. */
 int pki_check_pair(const char *cert_name, const char *cert_pem, size_t cert_len,
-		   const char *key_name, const char *key_pem, size_t key_len, struct err *err) MUST_CHECK;
+		   const char *key_name, const char *key_pem, size_t key_len, struct err *err)
+	MUST_CHECK;
 int pki_check_public(const char *pub_name, const char *pub_pem, size_t pub_len,
-		     const char *key_name, const char *key_pem, size_t key_len, struct err *err) MUST_CHECK;
+		     const char *key_name, const char *key_pem, size_t key_len, struct err *err)
+	MUST_CHECK;
 
 /* Checks that the first certificate is a CA's and has not expired. */
 int pki_check_ca(const char *name, const char *cert_pem, size_t len, struct err *err) MUST_CHECK;
@@ -31,7 +34,8 @@ struct pki_file {
 int pki_check_set(const struct pki_file *files, size_t n, struct err *err) MUST_CHECK;
 
 /* Sets *when to the first certificate's expiry (notAfter), in seconds since 1970. */
-int pki_expiry(const char *name, const char *cert_pem, size_t len, int64_t *when, struct err *err) MUST_CHECK;
+int pki_expiry(const char *name, const char *cert_pem, size_t len, int64_t *when, struct err *err)
+	MUST_CHECK;
 
 /* Returns true if one of the CA certificates has signed the certificate. */
 bool pki_signed_by(const struct buf *cert, const struct buf *cas);

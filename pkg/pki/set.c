@@ -38,9 +38,11 @@ static int check_key(const struct pki_file *files, size_t n, const struct pki_fi
 	if (!crt && !pub)
 		return err_set(err, ERR_FAILED, "'%s' has no matching certificate or public key",
 			       key->name);
-	if (crt && pki_check_pair(crt->name, crt->pem, crt->len, key->name, key->pem, key->len, err) < 0)
+	if (crt &&
+	    pki_check_pair(crt->name, crt->pem, crt->len, key->name, key->pem, key->len, err) < 0)
 		return -1;
-	if (pub && pki_check_public(pub->name, pub->pem, pub->len, key->name, key->pem, key->len, err) < 0)
+	if (pub &&
+	    pki_check_public(pub->name, pub->pem, pub->len, key->name, key->pem, key->len, err) < 0)
 		return -1;
 	return 0;
 }

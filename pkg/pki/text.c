@@ -84,8 +84,7 @@ int pki_token(char token[24], struct err *err)
 
 int pki_random_text(char *out, size_t n, struct err *err)
 {
-	static const char set[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+	static const char set[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 	if (random_from(set, out, n, err) < 0)
 		return -1;
@@ -93,8 +92,7 @@ int pki_random_text(char *out, size_t n, struct err *err)
 	return 0;
 }
 
-static const char base64_set[] =
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+static const char base64_set[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 static int base64_value(char c)
 {
@@ -120,8 +118,8 @@ int pki_base64_decode(const char *text, size_t len, struct buf *out, struct err 
 			continue;
 		}
 		if (value < 0 || pad)
-			return err_set(err, ERR_FAILED, "not valid base64: bad character at byte "
-				"%zu", i + 1);
+			return err_set(err, ERR_FAILED,
+				       "not valid base64: bad character at byte %zu", i + 1);
 		bits = bits << 6 | (unsigned)value;
 		if (++digits < 4)
 			continue;

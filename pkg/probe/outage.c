@@ -60,7 +60,8 @@ static size_t lower_bound(const struct probe_log *l, int64_t ms)
 
 static bool another_answered(const struct probe_log *l, int64_t ms)
 {
-	for (size_t i = lower_bound(l, ms - SAME_MOMENT_MS); i < l->n && l->v[i].ms <= ms + SAME_MOMENT_MS; i++)
+	for (size_t i = lower_bound(l, ms - SAME_MOMENT_MS);
+	     i < l->n && l->v[i].ms <= ms + SAME_MOMENT_MS; i++)
 		if (l->v[i].target && l->v[i].result == PROBE_OK)
 			return true;
 	return false;
@@ -75,7 +76,8 @@ static int64_t first_answer(const struct probe_log *l, size_t i)
 	for (; i < l->n && (first < 0 || l->v[i].ms < first); i++) {
 		const struct probe_sample *s = &l->v[i];
 
-		if (!s->target && s->result == PROBE_OK && (first < 0 || s->ms + s->took_ms < first))
+		if (!s->target && s->result == PROBE_OK &&
+		    (first < 0 || s->ms + s->took_ms < first))
 			first = s->ms + s->took_ms;
 	}
 	return first;
@@ -95,7 +97,8 @@ static void add_gap(struct probe_gaps *out, int64_t from_ms, int64_t answer_ms, 
 		return;
 	}
 	out->v = MUST(reallocarray(out->v, out->n + 1, sizeof(*out->v)));
-	out->v[out->n++] = (struct probe_gap){ from_ms, to_ms > from_ms ? to_ms : from_ms, answer_ms < 0 };
+	out->v[out->n++] = (struct probe_gap){ from_ms, to_ms > from_ms ? to_ms : from_ms,
+					       answer_ms < 0 };
 }
 
 static void add_up(struct probe_gaps *g)
@@ -110,8 +113,8 @@ static void add_up(struct probe_gaps *g)
 	}
 }
 
-void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms, enum probe_judge judge,
-		   struct probe_gaps *out)
+void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms,
+		   enum probe_judge judge, struct probe_gaps *out)
 {
 	int64_t end_ms = l->n && l->v[l->n - 1].ms > to_ms ? l->v[l->n - 1].ms : to_ms;
 
@@ -150,7 +153,8 @@ static int by_int(const void *a, const void *b)
 	return *(const int *)a - *(const int *)b;
 }
 
-struct probe_counts probe_count(const struct probe_log *l, unsigned target, int64_t from_ms, int64_t to_ms)
+struct probe_counts probe_count(const struct probe_log *l, unsigned target, int64_t from_ms,
+				int64_t to_ms)
 {
 	struct probe_counts c = { 0 };
 	int *took = MUST(calloc(l->n + 1, sizeof(*took)));

@@ -21,8 +21,8 @@ enum probe_result {
 };
 
 struct probe_sample {
-	int64_t ms;    /* clock_ms() at its start */
-	int took_ms;   /* until the answer or the failure */
+	int64_t ms;  /* clock_ms() at its start */
+	int took_ms; /* until the answer or the failure */
 	uint8_t target;
 	uint8_t result; /* enum probe_result */
 };
@@ -60,8 +60,8 @@ enum probe_judge {
 };
 
 /* Finds the outages that begin in [from_ms, to_ms). Replaces the contents of out. */
-void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms, enum probe_judge judge,
-		   struct probe_gaps *out);
+void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms,
+		   enum probe_judge judge, struct probe_gaps *out);
 
 /* Moves the gaps that begin at ms or later to later. */
 void probe_gaps_split(struct probe_gaps *g, int64_t ms, struct probe_gaps *later);
@@ -71,7 +71,8 @@ struct probe_counts {
 	int median_ms, max_ms;      /* of answered requests; 0 if there are none */
 };
 #define PROBE_SLOW_MS 250
-struct probe_counts probe_count(const struct probe_log *l, unsigned target, int64_t from_ms, int64_t to_ms);
+struct probe_counts probe_count(const struct probe_log *l, unsigned target, int64_t from_ms,
+				int64_t to_ms);
 
 /* Returns true if target answered all requests since from_ms, the last one not before fresh_ms. */
 bool probe_steady(const struct probe_log *l, unsigned target, int64_t from_ms, int64_t fresh_ms);

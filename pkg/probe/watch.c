@@ -135,15 +135,11 @@ static enum probe_result result_of(CURL *c, CURLcode code)
 	case CURLE_OK:
 		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
 		return status == 200 || status == 401 || status == 403 ? PROBE_OK : PROBE_SICK;
-	case CURLE_OPERATION_TIMEDOUT:
-		return PROBE_TIMEOUT;
+	case CURLE_OPERATION_TIMEDOUT: return PROBE_TIMEOUT;
 	case CURLE_COULDNT_CONNECT:
-	case CURLE_COULDNT_RESOLVE_HOST:
-		return PROBE_REFUSED;
-	case CURLE_PEER_FAILED_VERIFICATION:
-		return PROBE_FOREIGN;
-	default:
-		return PROBE_LOST;
+	case CURLE_COULDNT_RESOLVE_HOST: return PROBE_REFUSED;
+	case CURLE_PEER_FAILED_VERIFICATION: return PROBE_FOREIGN;
+	default: return PROBE_LOST;
 	}
 }
 
@@ -155,8 +151,9 @@ static void finish(struct probe *p, CURL *c, CURLcode code)
 	curl_multi_remove_handle(p->multi, c);
 	pthread_mutex_lock(&p->lock);
 	if (p->log.n < SAMPLES_MAX)
-		probe_log_add(&p->log, (struct probe_sample){ r->begun_ms, (int)(clock_ms() - r->begun_ms),
-							      r->lane->number, (uint8_t)result_of(c, code) });
+		probe_log_add(&p->log, (struct probe_sample){
+					       r->begun_ms, (int)(clock_ms() - r->begun_ms),
+					       r->lane->number, (uint8_t)result_of(c, code) });
 	pthread_mutex_unlock(&p->lock);
 	r->next = r->lane->free;
 	r->lane->free = r;
@@ -198,10 +195,13 @@ static void open_lane(struct lane *l, struct probe *p, const struct probe_option
 	const struct probe_target *t = &o->targets[i];
 	auto_free char *to = NULL;
 
-	*l = (struct lane){ .probe = p, .number = (uint8_t)i, .every_ms = t->every_ms,
+	*l = (struct lane){ .probe = p,
+			    .number = (uint8_t)i,
+			    .every_ms = t->every_ms,
 			    .due_ms = clock_ms() + t->every_ms * (int)i / (int)o->n };
 	to = buf_text(strchr(t->host, ':') ? "::[%s]:%d" : "::%s:%d", t->host, t->port);
-	l->url = buf_text(strchr(o->name, ':') ? "https://[%s]:%d%s" : "https://%s:%d%s", o->name, t->port, t->path);
+	l->url = buf_text(strchr(o->name, ':') ? "https://[%s]:%d%s" : "https://%s:%d%s", o->name,
+			  t->port, t->path);
 	l->to = curl_slist_append(NULL, to);
 }
 

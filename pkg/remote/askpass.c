@@ -49,7 +49,9 @@ void remote_askpass(int argc, char **argv)
 	if (kind && !strcmp(kind, "none")) /* a key must be touched; ssh ends this process */
 		poll(NULL, 0, -1);
 	/* Stdin is not hactl's socket if the user's ProxyCommand has started this ssh. */
-	if (kind || getsockopt(0, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }) < 0 || peer.pid != atoi(asks) ||
+	if (kind ||
+	    getsockopt(0, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }) < 0 ||
+	    peer.pid != atoi(asks) ||
 	    send(0, argv[1], strnlen(argv[1], MAX_TEXT - 2) + 1, MSG_NOSIGNAL) < 0)
 		_exit(1);
 	while (read(0, &c, 1) == 1 && c)

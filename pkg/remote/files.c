@@ -23,8 +23,8 @@ static int check_path(const char *path, struct err *err)
 
 	if (path[0] != '/' || len > MAX_PATH || path[len - 1] == '/' || strchr(path, '\n'))
 		return err_set(err, ERR_FAILED,
-			       "'%s' is not a file path; it must start with '/', not end with "
-			       "it, and have no newline",
+			       "'%s' is not a file path; it must start with '/', not end with it, "
+			       "and have no newline",
 			       path);
 	return 0;
 }
@@ -89,7 +89,8 @@ static void stage_name(const char *path, const char *root, const char *nonce, st
 	buf_printf(out, ".hactl.%s/%s", nonce, path + len);
 }
 
-static void write_script(const char *nonce, const struct remote_file *files, size_t n, struct buf *out)
+static void write_script(const char *nonce, const struct remote_file *files, size_t n,
+			 struct buf *out)
 {
 	auto_buf struct buf manifest = BUF_INIT, roots = BUF_INIT;
 
@@ -103,8 +104,8 @@ static void write_script(const char *nonce, const struct remote_file *files, siz
 }
 
 /* Writes the script and the tar stream. Reserves the size first, because they contain secrets. */
-static void write_stream(const char *script, const char *nonce, const struct remote_file *files, size_t n,
-			 struct buf *out)
+static void write_stream(const char *script, const char *nonce, const struct remote_file *files,
+			 size_t n, struct buf *out)
 {
 	size_t size = strlen(script) + TAR_SIZE_END;
 	auto_buf struct buf name = BUF_INIT;
@@ -151,8 +152,9 @@ static void list_files(const struct remote_file *files, size_t n, struct buf *ou
 }
 
 /* Runs root_exec for remote_put, and logs the call. */
-static int exec_put(struct remote *r, const struct remote_file *files, size_t n, const struct frame *frame,
-		    const struct buf *stream, size_t script_len, struct remote_result *res, struct err *err)
+static int exec_put(struct remote *r, const struct remote_file *files, size_t n,
+		    const struct frame *frame, const struct buf *stream, size_t script_len,
+		    struct remote_result *res, struct err *err)
 {
 	struct remote_exec e = { .timeout_ms = PUT_TIMEOUT_MS, .max_output = PUT_MAX_OUTPUT };
 	auto_buf struct buf what = BUF_INIT;
@@ -180,13 +182,15 @@ int remote_put(struct remote *r, const struct remote_file *files, size_t n, stru
 		return -1;
 	write_script(frame.nonce, files, n, &script);
 	write_stream(buf_str(&script), frame.nonce, files, n, &stream);
-	if (exec_put(r, files, n, &frame, &stream, script.len, &res, err) < 0 || put_result(&res, err) < 0)
+	if (exec_put(r, files, n, &frame, &stream, script.len, &res, err) < 0 ||
+	    put_result(&res, err) < 0)
 		return -1;
 	note_changed(buf_str(&res.out), files, n, changed);
 	return 0;
 }
 
-int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_t len, struct err *err)
+int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_t len,
+		     struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_file file = { .path = path, .len = len };
@@ -203,7 +207,9 @@ int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_
 		return err_set(err, ERR_FAILED, "cannot read all of the file on this machine");
 	stream.len += len;
 	stream.data[stream.len] = '\0';
-	return exec_put(r, &file, 1, &frame, &stream, stream.len - len, &res, err) < 0 ? -1 : put_result(&res, err);
+	return exec_put(r, &file, 1, &frame, &stream, stream.len - len, &res, err) < 0 ?
+		       -1 :
+		       put_result(&res, err);
 }
 
 /* Reads one answer of remote-get.sh, and moves *at behind it. */
@@ -219,14 +225,15 @@ static int read_answer(const char *path, const char **at, const char *end, struc
 		*at += 5;
 		return 0;
 	}
-	if (sscanf(*at, "file %zu %64[0-9a-f]%n", &size, expected, &head) != 2 || (*at)[head] != '\n' ||
-	    size > left - (size_t)head - 1)
-		return err_set(err, ERR_REMOTE, "could not read all of '%s'; run hactl again", path);
+	if (sscanf(*at, "file %zu %64[0-9a-f]%n", &size, expected, &head) != 2 ||
+	    (*at)[head] != '\n' || size > left - (size_t)head - 1)
+		return err_set(err, ERR_REMOTE, "could not read all of '%s'; run hactl again",
+			       path);
 	*at += head + 1;
 	pki_sha256(*at, size, sum);
 	if (strcmp(sum, expected))
-		return err_set(err, ERR_REMOTE, "'%s' changed while hactl was reading it; run "
-			"hactl again", path);
+		return err_set(err, ERR_REMOTE,
+			       "'%s' changed while hactl was reading it; run hactl again", path);
 	buf_reserve(content, content->len + size);
 	buf_add(content, *at, size);
 	*at += size;

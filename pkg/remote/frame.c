@@ -44,39 +44,35 @@ void frame_last_lines(const struct buf *text, struct buf *out)
 static const struct refusal {
 	const char *said, *means;
 } refusals[] = {
-	{ "must have a tty",
-	  "sudo needs a terminal; remove 'requiretty' for the user from sudoers, or log in as "
-	  "root" },
-	{ "not in the sudoers", "the user may not use sudo; add the user to sudoers, or log in "
-		"as root" },
-	{ "not allowed to execute", "sudo does not allow the user to run 'sh'; change sudoers, "
-		"or log in as root" },
+	{ "must have a tty", "sudo needs a terminal; remove 'requiretty' for the user from "
+			     "sudoers, or log in as root" },
+	{ "not in the sudoers", "the user may not use sudo; add the user to sudoers, or log in as "
+				"root" },
+	{ "not allowed to execute", "sudo does not allow the user to run 'sh'; change sudoers, or "
+				    "log in as root" },
 	{ "may not run sudo", "the user may not use sudo; add the user to sudoers, or log in as "
-		"root" },
-	{ "password is expired",
-	  "sudo refuses the user because the password or account has expired; log in by hand and "
-	  "renew it" },
-	{ "is your account locked",
-	  "sudo refuses the user because the account is locked; unlock it, or log in as root" },
-	{ "incorrect password attempt", "wrong sudo password; check that it is the user's "
-		"password on this node" },
+			      "root" },
+	{ "password is expired", "sudo refuses the user because the password or account has "
+				 "expired; log in by hand and renew it" },
+	{ "is your account locked", "sudo refuses the user because the account is locked; unlock "
+				    "it, or log in as root" },
+	{ "incorrect password attempt", "wrong sudo password; check that it is the user's password "
+					"on this node" },
 	{ "a password is required", SUDO_PASSWORD },
 	{ "interactive authentication is required", SUDO_PASSWORD }, /* sudo-rs */
 	{ "sudo: not found", "sudo is not installed; install it, or log in as root" },
 	{ "doas: not found", "doas is not installed; install it, or log in as root" },
-	{ "neither sudo nor doas", "the user is not root, and neither sudo nor doas is "
-		"installed; install sudo, or log in as root" },
+	{ "neither sudo nor doas", "the user is not root, and neither sudo nor doas is installed; "
+				   "install sudo, or log in as root" },
 	{ "doas: Authorization required", DOAS_PASSWORD },
 	{ "doas: Authentication required", DOAS_PASSWORD }, /* opendoas 6.8 */
-	{ "doas: Operation not permitted",
-	  "doas does not allow the user to become root; add the user to doas.conf, or log in as "
-	  "root" },
+	{ "doas: Operation not permitted", "doas does not allow the user to become root; add the "
+					   "user to doas.conf, or log in as root" },
 	{ "doas is not enabled", "doas has no configuration; create doas.conf, or log in as root" },
-	{ "account is currently not available",
-	  "the user may not log in (the shell is nologin); use another user, or change the shell" },
-	{ "allows sftp connections only",
-	  "the user may only use SFTP; remove ForceCommand for the user in sshd_config, or use "
-	  "another user" },
+	{ "account is currently not available", "the user may not log in (the shell is nologin); "
+						"use another user, or change the shell" },
+	{ "allows sftp connections only", "the user may only use SFTP; remove ForceCommand for the "
+					  "user in sshd_config, or use another user" },
 	{ "password has expired", "the user's password has expired; log in by hand and change it" },
 };
 
@@ -87,12 +83,13 @@ static int explain_no_start(const struct remote_result *res, struct err *err)
 	frame_last_lines(res->err.len ? &res->err : &res->out, &said);
 	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
 		if (strstr(buf_str(&said), refusals[i].said))
-			return err_set(err, ERR_CONNECT, "%s (node: '%s')",
-				       refusals[i].means, buf_str(&said));
+			return err_set(err, ERR_CONNECT, "%s (node: '%s')", refusals[i].means,
+				       buf_str(&said));
 	if (!said.len)
 		return err_set(err, ERR_CONNECT,
-			       "cannot run commands: the login ended with status %d and no "
-			       "output; check the user's shell, and ForceCommand in sshd_config", res->status);
+			       "cannot run commands: the login ended with status %d and no output; "
+			       "check the user's shell, and ForceCommand in sshd_config",
+			       res->status);
 	return err_set(err, ERR_CONNECT,
 		       "cannot run commands: status %d and '%s' instead of a shell; check the "
 		       "user's shell, and ForceCommand in sshd_config",
@@ -113,8 +110,8 @@ static int explain_no_end(const struct remote_result *res, struct err *err)
 
 	frame_last_lines(&res->err, &said);
 	return err_set(err, ERR_REMOTE,
-		       "the shell ended before its script, with status %d%s%s%s; it may have "
-		       "been killed, or the node may be out of memory",
+		       "the shell ended before its script, with status %d%s%s%s; it may have been "
+		       "killed, or the node may be out of memory",
 		       res->status, said.len ? " and '" : "", buf_str(&said), said.len ? "'" : "");
 }
 

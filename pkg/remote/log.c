@@ -17,8 +17,11 @@
 void log_begin(struct log_call *c, struct remote *r, const char *what, const struct remote_cmd *cmd)
 {
 	*c = (struct log_call){ .remote = r, .since_ms = clock_ms() };
-	c->record = (struct remote_record){ .node = r->name ? r->name : "this machine", .what = what, .cmd = cmd,
-					    .begun_ms = clock_wall_ms(), .ms = -1 };
+	c->record = (struct remote_record){ .node = r->name ? r->name : "this machine",
+					    .what = what,
+					    .cmd = cmd,
+					    .begun_ms = clock_wall_ms(),
+					    .ms = -1 };
 	if (r->log)
 		r->log->record(r->log->ctx, &c->record);
 }
@@ -78,7 +81,8 @@ static void add_lines(struct buf *out, const char *mark, const char *text, size_
 	const char *end = text + len;
 
 	while (text < end) {
-		const char *newline = memchr(text, '\n', (size_t)(end - text)), *stop = newline ? newline : end;
+		const char *newline = memchr(text, '\n', (size_t)(end - text)),
+			   *stop = newline ? newline : end;
 
 		buf_printf(out, "    %s| ", mark);
 		buf_add(out, text, (size_t)(stop - text));
@@ -124,7 +128,8 @@ static bool quotes_output(const struct remote_record *rec)
 		return false;
 	frame_last_lines(&rec->res->out, &out);
 	frame_last_lines(&rec->res->err, &err);
-	return (out.len && strstr(rec->error, out.data)) || (err.len && strstr(rec->error, err.data));
+	return (out.len && strstr(rec->error, out.data)) ||
+	       (err.len && strstr(rec->error, err.data));
 }
 
 static void add_end(struct buf *out, const struct remote_record *rec)
@@ -141,7 +146,8 @@ static void add_end(struct buf *out, const struct remote_record *rec)
 	}
 	buf_printf(out, " (%d.%03d s)", rec->ms / 1000, rec->ms % 1000);
 	if (rec->cmd && rec->cmd->private && rec->res)
-		buf_printf(out, ", output of %zu and %zu bytes not logged", rec->res->out.len, rec->res->err.len);
+		buf_printf(out, ", output of %zu and %zu bytes not logged", rec->res->out.len,
+			   rec->res->err.len);
 }
 
 void remote_record_text(const struct remote_record *rec, size_t max_output, struct buf *out)

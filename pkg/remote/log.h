@@ -37,7 +37,8 @@ struct log_call {
 	struct remote_record record;
 	int64_t since_ms;
 };
-void log_begin(struct log_call *c, struct remote *r, const char *what, const struct remote_cmd *cmd);
+void log_begin(struct log_call *c, struct remote *r, const char *what,
+	       const struct remote_cmd *cmd);
 int log_end(struct log_call *c, int rc, const struct remote_result *res, const struct err *err);
 
 /* Appends the script's name: cmd->name, else the template's name, else the script's first line. */

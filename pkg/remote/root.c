@@ -28,8 +28,8 @@ void remote_release(struct remote *r)
 static void add_eval(struct buf *command, size_t len)
 {
 	buf_printf(command,
-		   "sh -c 'hactl=$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null) || "
-		   "hactl=$(dd bs=1 count=%zu 2>/dev/null); eval \"$hactl\"'",
+		   "sh -c 'hactl=$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null) || hactl=$(dd "
+		   "bs=1 count=%zu 2>/dev/null); eval \"$hactl\"'",
 		   len, len);
 }
 
@@ -43,14 +43,16 @@ static void add_password(struct buf *input, const struct buf *password, int time
 }
 
 /* password: the one to try, or NULL. */
-static void compose_search(const struct remote *r, const struct frame *f, const struct buf *password,
-			   size_t script_len, struct buf *command, struct buf *input)
+static void compose_search(const struct remote *r, const struct frame *f,
+			   const struct buf *password, size_t script_len, struct buf *command,
+			   struct buf *input)
 {
 	static const char *const hows[] = { "none", "auto", "sudo", "doas" };
 	auto_buf struct buf search = BUF_INIT;
 
-	buf_printf(&search, "hactl_nonce=%s hactl_how=%s hactl_password=%zu hactl_script=%zu\n%s", f->nonce,
-		   hows[r->root], password ? password->len + 1 : 0, script_len, tmpl_text("remote-root.sh"));
+	buf_printf(&search, "hactl_nonce=%s hactl_how=%s hactl_password=%zu hactl_script=%zu\n%s",
+		   f->nonce, hows[r->root], password ? password->len + 1 : 0, script_len,
+		   tmpl_text("remote-root.sh"));
 	buf_puts(command, "exec ");
 	add_eval(command, search.len);
 	buf_puts(input, buf_str(&search));
@@ -69,15 +71,15 @@ static void compose_known(const struct remote *r, size_t script_len, struct buf 
 }
 
 /* Returns 1 if sudo needs a password, or 0 if the command ran (frame_strip checks its output). */
-static int attempt(struct remote *r, const struct frame *f, struct remote_exec *e, const struct buf *body,
-		   size_t script_len, const struct buf *password, struct remote_result *res,
-		   struct err *err)
+static int attempt(struct remote *r, const struct frame *f, struct remote_exec *e,
+		   const struct buf *body, size_t script_len, const struct buf *password,
+		   struct remote_result *res, struct err *err)
 {
 	auto_buf struct buf command = BUF_INIT;
 	auto_wipe struct buf input = BUF_INIT;
 
 	buf_reserve(&input, body->len + strlen(tmpl_text("remote-root.sh")) + 256 +
-		    2 * (password ? password->len + 1 : 0) + r->taken.len + 1);
+				    2 * (password ? password->len + 1 : 0) + r->taken.len + 1);
 	if (r->way == REMOTE_UNKNOWN)
 		compose_search(r, f, password, script_len, &command, &input);
 	else
@@ -92,15 +94,16 @@ static int attempt(struct remote *r, const struct frame *f, struct remote_exec *
 	if (r->way != REMOTE_UNKNOWN)
 		return 0;
 	for (enum remote_way way = REMOTE_PLAIN; way <= REMOTE_DOAS; way++)
-		if ((way == REMOTE_SUDO_PASSWORD) == !!password && frame_contains(f, res, ways[way].word))
+		if ((way == REMOTE_SUDO_PASSWORD) == !!password &&
+		    frame_contains(f, res, ways[way].word))
 			r->way = way;
 	return r->way == REMOTE_UNKNOWN && frame_contains(f, res, "password");
 }
 
 /* Tries one password. Sets *again if it was refused and another one may be right. */
 static int try_password(struct remote *r, const struct frame *f, struct remote_exec *e,
-			const struct buf *body, size_t script_len, struct remote_result *res, bool *again,
-			struct err *err)
+			const struct buf *body, size_t script_len, struct remote_result *res,
+			bool *again, struct err *err)
 {
 	auto_wipe struct buf password = BUF_INIT;
 	int rc;
@@ -115,13 +118,14 @@ static int try_password(struct remote *r, const struct frame *f, struct remote_e
 		r->taken = password;
 		password = (struct buf)BUF_INIT;
 	}
-	*again = rc >= 0 && r->way == REMOTE_UNKNOWN && memmem(buf_str(&res->err), res->err.len, "incorrect password", 18);
+	*again = rc >= 0 && r->way == REMOTE_UNKNOWN &&
+		 memmem(buf_str(&res->err), res->err.len, "incorrect password", 18);
 	r->password->settle(r->password->ctx, r->way == REMOTE_SUDO_PASSWORD);
 	return rc < 0 ? -1 : 0;
 }
 
-int root_exec(struct remote *r, const struct frame *f, struct remote_exec *e, const struct buf *body,
-	      size_t script_len, struct remote_result *res, struct err *err)
+int root_exec(struct remote *r, const struct frame *f, struct remote_exec *e,
+	      const struct buf *body, size_t script_len, struct remote_result *res, struct err *err)
 {
 	bool again;
 	int rc;

@@ -15,8 +15,9 @@
  * A remote's first call also finds the way to become root. If that needs a password, it takes one
  * more exec.
  */
-int root_exec(struct remote *r, const struct frame *f, struct remote_exec *e, const struct buf *body,
-	      size_t script_len, struct remote_result *res, struct err *err) MUST_CHECK;
+int root_exec(struct remote *r, const struct frame *f, struct remote_exec *e,
+	      const struct buf *body, size_t script_len, struct remote_result *res, struct err *err)
+	MUST_CHECK;
 
 /* Does the same for a script that is held. r->way must be known. */
 int root_hold(struct remote *r, struct remote_exec *e, const struct buf *script,

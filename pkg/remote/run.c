@@ -41,12 +41,14 @@ void remote_quote(struct buf *b, const char *s)
 	buf_puts(b, "'");
 }
 
-/* Every distribution for Kubernetes has bash, but not nc or socat. The command ends when either side has. */
+/* Every distribution for Kubernetes has bash, but not nc or socat. The command ends when either
+ * side has. */
 char *remote_relay(const char *host, int port)
 {
 	struct buf b = BUF_INIT;
 
-	buf_puts(&b, "exec bash -c 'exec 2>/dev/null 3<>\"/dev/tcp/$0/$1\" || exit; cat <&3 & cat <&0 >&3 & wait -n; kill $(jobs -p)' ");
+	buf_puts(&b, "exec bash -c 'exec 2>/dev/null 3<>\"/dev/tcp/$0/$1\" || exit; cat <&3 & cat "
+		     "<&0 >&3 & wait -n; kill $(jobs -p)' ");
 	remote_quote(&b, host);
 	buf_printf(&b, " %d", port);
 	return buf_detach(&b);
@@ -84,17 +86,19 @@ static int check_redirection(const struct buf *said, struct err *err)
 	const char *text = buf_str(said), *user;
 	auto_buf struct buf name = BUF_INIT;
 
-	if (strncmp(text, "Please log", 10) || said->len > 1000 || !strstr(text, "rather than the user"))
+	if (strncmp(text, "Please log", 10) || said->len > 1000 ||
+	    !strstr(text, "rather than the user"))
 		return 0;
 	user = text + strcspn(text, "\"");
 	user += *user == '"';
 	safe_add(&name, user, strcspn(user, "\"\r\n"), "");
-	return err_set(err, ERR_CONNECT, "the node accepts only another user; set ssh.user to "
-		"'%s' in hactl.yaml", buf_str(&name));
+	return err_set(err, ERR_CONNECT,
+		       "the node accepts only another user; set ssh.user to '%s' in hactl.yaml",
+		       buf_str(&name));
 }
 
-int remote_collect(const struct remote_exec *e, struct remote_result *res, int fd,
-		   const char *data, size_t len, struct err *err)
+int remote_collect(const struct remote_exec *e, struct remote_result *res, int fd, const char *data,
+		   size_t len, struct err *err)
 {
 	struct buf *b = fd == 1 ? &res->out : &res->err;
 
@@ -116,20 +120,22 @@ int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res, 
 		return deadline_ms;
 	if (!res->heard_ms)
 		res->heard_ms = clock_ms();
-	return res->heard_ms + e->silence_ms < deadline_ms ? res->heard_ms + e->silence_ms : deadline_ms;
+	return res->heard_ms + e->silence_ms < deadline_ms ? res->heard_ms + e->silence_ms :
+							     deadline_ms;
 }
 
 int remote_timed_out(const struct remote_exec *e, struct remote_result *res, const char *name,
-		   const char *fate, struct err *err)
+		     const char *fate, struct err *err)
 {
 	bool silent = e->silence_ms && res->heard_ms && clock_ms() - res->heard_ms >= e->silence_ms;
 
 	res->late = silent ? REMOTE_TOO_SILENT : REMOTE_TOO_LONG;
 	if (silent)
-		return err_set(err, ERR_REMOTE, "%sa command printed nothing for %d s; it %s", name, e->silence_ms / 1000, fate);
+		return err_set(err, ERR_REMOTE, "%sa command printed nothing for %d s; it %s", name,
+			       e->silence_ms / 1000, fate);
 	return err_set(err, ERR_REMOTE,
-		       "%sa command did not finish within %d s; it may be waiting for input, or "
-		       "a background process may hold its output open; it %s",
+		       "%sa command did not finish within %d s; it may be waiting for input, or a "
+		       "background process may hold its output open; it %s",
 		       name, e->timeout_ms / 1000, fate);
 }
 
@@ -161,7 +167,8 @@ static int add_variables(const struct remote_cmd *cmd, struct buf *script, struc
 	buf_reserve(script, size);
 	for (const struct remote_var *v = cmd->vars; v && v->name; v++) {
 		if (!is_shell_name(v->name))
-			return err_set(err, ERR_FAILED, "'%s' is not a valid shell variable name", v->name);
+			return err_set(err, ERR_FAILED, "'%s' is not a valid shell variable name",
+				       v->name);
 		buf_printf(script, "%s=", v->name);
 		remote_quote(script, v->value);
 		buf_puts(script, "\n");
@@ -179,8 +186,8 @@ static void add_limit(const struct remote_cmd *cmd, int timeout_ms, struct buf *
 	buf_puts(input, "\n");
 }
 
-static int compose(const struct remote *r, const struct frame *f, const struct remote_cmd *cmd, int timeout_ms,
-		   struct buf *input, struct err *err)
+static int compose(const struct remote *r, const struct frame *f, const struct remote_cmd *cmd,
+		   int timeout_ms, struct buf *input, struct err *err)
 {
 	const char *runner = tmpl_text("remote-run.sh");
 	auto_wipe struct buf script = BUF_INIT;
@@ -203,11 +210,14 @@ static int timeout_of(const struct remote_cmd *cmd)
 	return cmd->timeout_ms ? cmd->timeout_ms : DEFAULT_TIMEOUT_MS;
 }
 
-static int run(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)
+static int run(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res,
+	       struct err *err)
 {
 	struct frame frame;
-	struct frame_lines lines = { &frame, cmd->on_line, cmd->ctx, { { BUF_INIT, false, false },
-								       { BUF_INIT, false, false } } };
+	struct frame_lines lines = { &frame,
+				     cmd->on_line,
+				     cmd->ctx,
+				     { { BUF_INIT, false, false }, { BUF_INIT, false, false } } };
 	auto_wipe struct buf input = BUF_INIT;
 	struct remote_exec e = {
 		.timeout_ms = timeout_of(cmd),
@@ -257,19 +267,28 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 /* The first script finds the way to become root, and this may be the first. */
 static int find_way(struct remote *r, struct err *err)
 {
-	return r->way == REMOTE_UNKNOWN ? remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" }, NULL, err) : 0;
+	return r->way == REMOTE_UNKNOWN ?
+		       remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" },
+				    NULL, err) :
+		       0;
 }
 
-static int hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)
+static int hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res,
+		struct err *err)
 {
 	struct frame frame;
 	auto_buf struct buf until = BUF_INIT;
 	auto_wipe struct buf script = BUF_INIT, whole = BUF_INIT;
-	struct remote_exec e = { .timeout_ms = timeout_of(cmd), .hold_input = true, .max_output = NOISE };
+	struct remote_exec e = {
+		.timeout_ms = timeout_of(cmd),
+		.hold_input = true,
+		.max_output = NOISE,
+	};
 
 	if (!r->ops->hold)
 		return err_set(err, ERR_FAILED, "cannot hold a command open on this machine");
-	if (frame_init(&frame, err) < 0 || find_way(r, err) < 0 || add_variables(cmd, &script, err) < 0)
+	if (frame_init(&frame, err) < 0 || find_way(r, err) < 0 ||
+	    add_variables(cmd, &script, err) < 0)
 		return -1;
 	buf_printf(&until, "\n%s held\n", frame.nonce);
 	buf_reserve(&whole, script.len + sizeof(frame.nonce) + 32);
@@ -281,7 +300,8 @@ static int hold(struct remote *r, const struct remote_cmd *cmd, struct remote_re
 	return strstr(buf_str(&res->out), buf_str(&until)) != NULL;
 }
 
-int remote_hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)
+int remote_hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res,
+		struct err *err)
 {
 	auto_buf struct buf name = BUF_INIT;
 	struct log_call call;

@@ -40,7 +40,8 @@ static unsigned int checksum_of(const struct header *h)
 	unsigned int sum = 0;
 
 	for (size_t i = 0; i < BLOCK; i++) {
-		bool own = i >= offsetof(struct header, checksum) && i < offsetof(struct header, type);
+		bool own = i >= offsetof(struct header, checksum) &&
+			   i < offsetof(struct header, type);
 
 		sum += own ? ' ' : bytes[i];
 	}

@@ -10,17 +10,17 @@
 
 /* One command line for a transport to run, with its input and output. */
 struct remote_exec {
-	const char *command;     /* all that the login shell sees; under 32 KiB, no secrets */
-	const void *input;       /* sent to stdin; may be NULL */
+	const char *command; /* all that the login shell sees; under 32 KiB, no secrets */
+	const void *input;   /* sent to stdin; may be NULL */
 	size_t input_len;
 	/* Keeps stdin open after the input. Closing it makes the command end. Over libssh2, a
 	 * command that has timed out gets REMOTE_END_MS to do so. */
 	bool hold_input;
-	bool survives;           /* keep the command running if hactl stops waiting for it */
-	int timeout_ms;          /* 0: none */
-	int silence_ms;          /* time limit without any output; 0: none */
-	size_t max_output;       /* for stdout and stderr each; more is an error */
-	const char *until;       /* for hold: text on stdout that means the command is ready */
+	bool survives;     /* keep the command running if hactl stops waiting for it */
+	int timeout_ms;    /* 0: none */
+	int silence_ms;    /* time limit without any output; 0: none */
+	size_t max_output; /* for stdout and stderr each; more is an error */
+	const char *until; /* for hold: text on stdout that means the command is ready */
 	/* Answers questions of a local ssh or ssh-add. Returns -1 for no answer. Called on the
 	 * calling thread. May be NULL. */
 	int (*answer)(void *ctx, const char *question, struct buf *answer);
@@ -51,8 +51,8 @@ struct remote_ops {
 	void (*close)(struct remote *r);  /* calls remote_release() last */
 };
 
-/* Returns a command that connects its stdin and stdout to host:port, for an sshd that forwards nothing. The caller
- * frees it. */
+/* Returns a command that connects its stdin and stdout to host:port, for an sshd that forwards
+ * nothing. The caller frees it. */
 char *remote_relay(const char *host, int port);
 
 /* Frees the remote's own data. */
@@ -60,11 +60,12 @@ void remote_release(struct remote *r);
 
 /* Appends output of fd 1 or 2 to res and passes it to on_output. Fails with ERR_REMOTE if a stream
  * exceeds max_output bytes. Wipes buffers that it replaces. */
-int remote_collect(const struct remote_exec *e, struct remote_result *res, int fd,
-		   const char *data, size_t len, struct err *err) MUST_CHECK;
+int remote_collect(const struct remote_exec *e, struct remote_result *res, int fd, const char *data,
+		   size_t len, struct err *err) MUST_CHECK;
 
 /* Returns when to give up on a command: at deadline_ms, or earlier if it is silent. */
-int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res, int64_t deadline_ms);
+int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res,
+			int64_t deadline_ms);
 /* Sets err and returns -1. name: "NODE: ", or "". fate: what happened to the command, such as "was
  * stopped". */
 int remote_timed_out(const struct remote_exec *e, struct remote_result *res, const char *name,

@@ -22,15 +22,17 @@ static int check_newer(const struct kubeadm_config *user, const char *kubeadm, e
 {
 	for (size_t i = 0; i < user->ndocs; i++)
 		if (user->docs[i].api > api)
-			return yaml_error(user->stream, yaml_get(user->docs[i].root, "apiVersion"), err,
-					  "the document is %s, but kubeadm %s on the nodes "
-					  "reads %s at most", kubeadm_api_name(user->docs[i].api),
-					  kubeadm, kubeadm_api_name(api));
+			return yaml_error(user->stream, yaml_get(user->docs[i].root, "apiVersion"),
+					  err,
+					  "the document is %s, but kubeadm %s on the nodes reads "
+					  "%s at most",
+					  kubeadm_api_name(user->docs[i].api), kubeadm,
+					  kubeadm_api_name(api));
 	return 0;
 }
 
-int completion_start(struct completion *c, const struct kubeadm_config *user,
-		     const char *kubeadm, struct err *err)
+int completion_start(struct completion *c, const struct kubeadm_config *user, const char *kubeadm,
+		     struct err *err)
 {
 	*c = (struct completion){ .kubeadm = kubeadm, .err = err };
 	c->release = releases_find(kubeadm, err);
@@ -61,8 +63,10 @@ int completion_check(const struct kubeadm_config *user, enum kubeadm_kind kind, 
 
 	if (!n || same(n->value, ours))
 		return 0;
-	return yaml_error(user->stream, n, err, "'%s' is '%s' here, but %s is '%s'; remove it "
-		"here, or use the same value in both places", path, n->value, what, ours);
+	return yaml_error(user->stream, n, err,
+			  "'%s' is '%s' here, but %s is '%s'; remove it here, or use the same "
+			  "value in both places",
+			  path, n->value, what, ours);
 }
 
 int completion_check_node(const struct kubeadm_config *user, const struct completion_node *n,
@@ -70,16 +74,16 @@ int completion_check_node(const struct kubeadm_config *user, const struct comple
 {
 	auto_free char *address = NULL;
 
-	if (completion_check(user, n->kind, "nodeRegistration.name", n->name, "the node's name", same_name,
-			     err) < 0 ||
+	if (completion_check(user, n->kind, "nodeRegistration.name", n->name, "the node's name",
+			     same_name, err) < 0 ||
 	    completion_check(user, n->kind, "nodeRegistration.criSocket", n->cri_socket,
 			     "the node's CRI socket", same_socket, err) < 0)
 		return -1;
 	if (!n->endpoint_path)
 		return 0;
 	address = buf_text("%s.advertiseAddress", n->endpoint_path);
-	return completion_check(user, n->kind, address, n->address, "the node's address", same_address,
-				err);
+	return completion_check(user, n->kind, address, n->address, "the node's address",
+				same_address, err);
 }
 
 int completion_set(struct completion *c, enum kubeadm_kind kind, const char *path,
@@ -158,7 +162,8 @@ int completion_argument(struct completion *c, enum kubeadm_kind kind, const char
 	return completion_set(c, kind, key, value);
 }
 
-int completion_change_argument(struct completion *c, enum kubeadm_kind kind, const char *path, const char *name, const char *value)
+int completion_change_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
+			       const char *name, const char *value)
 {
 	const struct yaml_node *args = given(c->config, kind, path), *n = args_find(args, name);
 	const struct yaml_new new = { .string = value };
@@ -166,22 +171,30 @@ int completion_change_argument(struct completion *c, enum kubeadm_kind kind, con
 
 	if (!n)
 		return 0;
-	return yaml_edit_set(&e, c->config->stream, n->key ? args : n, n->key ? name : "value", &new, c->err) < 0 ? -1 : edited(c, &e);
+	return yaml_edit_set(&e, c->config->stream, n->key ? args : n, n->key ? name : "value",
+			     &new, c->err) < 0 ?
+		       -1 :
+		       edited(c, &e);
 }
 
 /* By default, the kubelet takes the address of the default route. */
 static int add_node_ip(struct completion *c, const struct completion_node *n)
 {
-	const struct yaml_node *args = given(c->config, n->kind, "nodeRegistration.kubeletExtraArgs");
+	const struct yaml_node *args = given(c->config, n->kind,
+					     "nodeRegistration.kubeletExtraArgs");
 	/* with a cloud provider, older kubelets accept only one, and it tells them the others */
 	const char *ip = n->node_ip && !args_find(args, "cloud-provider") ? n->node_ip : n->address;
 
-	return ip ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs", "node-ip", ip) : 0;
+	return ip ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs", "node-ip",
+					ip) :
+		    0;
 }
 
 static int add_resolv_conf(struct completion *c, const struct completion_node *n)
 {
-	return n->resolv_conf ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs", "resolv-conf", n->resolv_conf) : 0;
+	return n->resolv_conf ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs",
+						    "resolv-conf", n->resolv_conf) :
+				0;
 }
 
 static int set_socket(struct completion *c, const struct completion_node *n)
@@ -218,7 +231,8 @@ int completion_node(struct completion *c, const struct completion_node *n)
 			return -1;
 	}
 	if (completion_default(c, n->kind, "nodeRegistration.name", n->name) < 0 ||
-	    set_socket(c, n) < 0 || add_node_ip(c, n) < 0 || add_resolv_conf(c, n) < 0 || set_no_taints(c, n) < 0)
+	    set_socket(c, n) < 0 || add_node_ip(c, n) < 0 || add_resolv_conf(c, n) < 0 ||
+	    set_no_taints(c, n) < 0)
 		return -1;
 	if (c->api < KUBEADM_V1BETA2)
 		return 0;

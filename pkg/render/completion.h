@@ -16,7 +16,7 @@ struct completion {
 /* The node that a file is for. */
 struct completion_node {
 	enum kubeadm_kind kind;
-	const char *endpoint_path;  /* path of localAPIEndpoint, or NULL if the node has none */
+	const char *endpoint_path; /* path of localAPIEndpoint, or NULL if the node has none */
 	const char *name, *address, *node_ip, *cri_socket, *resolv_conf;
 	const char *const *ignore_preflight_errors;
 	bool untainted;
@@ -24,8 +24,8 @@ struct completion_node {
 
 /* Starts from the user's documents, or from those in templates/ if user is NULL, and converts them
  * to the API version of this kubeadm. Refuses newer ones. */
-int completion_start(struct completion *c, const struct kubeadm_config *user,
-		     const char *kubeadm, struct err *err) MUST_CHECK;
+int completion_start(struct completion *c, const struct kubeadm_config *user, const char *kubeadm,
+		     struct err *err) MUST_CHECK;
 
 /* Compare a value in the user's file with hactl's. */
 bool same_endpoint(const char *user, const char *ours);
@@ -57,8 +57,8 @@ int completion_argument(struct completion *c, enum kubeadm_kind kind, const char
 			const char *name, const char *value) MUST_CHECK;
 
 /* Changes an argument if the file has it. */
-int completion_change_argument(struct completion *c, enum kubeadm_kind kind, const char *path, const char *name,
-			       const char *value) MUST_CHECK;
+int completion_change_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
+			       const char *name, const char *value) MUST_CHECK;
 
 int completion_node(struct completion *c, const struct completion_node *n) MUST_CHECK;
 

@@ -13,7 +13,8 @@ static int check(const struct kubeadm_config *user, const struct render_init *in
 			     "the endpoint in hactl.yaml", same_endpoint, err) < 0 ||
 	    completion_check(user, CLUSTER, "kubernetesVersion", in->kubernetes_version,
 			     "the Kubernetes version to install", same_version, err) < 0 ||
-	    completion_check(user, CLUSTER, "networking.podSubnet", in->pod_subnet, "podSubnet in hactl.yaml", same_name, err) < 0)
+	    completion_check(user, CLUSTER, "networking.podSubnet", in->pod_subnet,
+			     "podSubnet in hactl.yaml", same_name, err) < 0)
 		return -1;
 	return completion_check_node(user, n, err);
 }
@@ -43,15 +44,18 @@ static int set_pre_vote(struct completion *c)
 	return completion_argument(c, CLUSTER, "etcd.local.extraArgs", "pre-vote", "true");
 }
 
-/* A server that shuts down answers for 3 s, while /readyz already fails: the VIP leaves before clients
- * notice. The check asks twice a second. Then it ends its watches; otherwise it would wait for them until
- * the kubelet kills it, after 30 s. */
+/* A server that shuts down answers for 3 s, while /readyz already fails: the VIP leaves before
+ * clients notice. The check asks twice a second. Then it ends its watches; otherwise it would wait
+ * for them until the kubelet kills it, after 30 s. */
 static int set_shutdown(struct completion *c)
 {
-	if (completion_argument(c, CLUSTER, "apiServer.extraArgs", "shutdown-delay-duration", "3s") < 0)
+	if (completion_argument(c, CLUSTER, "apiServer.extraArgs", "shutdown-delay-duration",
+				"3s") < 0)
 		return -1;
 	return c->release->ends_watches ?
-		completion_argument(c, CLUSTER, "apiServer.extraArgs", "shutdown-watch-termination-grace-period", "5s") : 0;
+		       completion_argument(c, CLUSTER, "apiServer.extraArgs",
+					   "shutdown-watch-termination-grace-period", "5s") :
+		       0;
 }
 
 static int complete(struct completion *c, const struct render_init *in,
@@ -59,19 +63,22 @@ static int complete(struct completion *c, const struct render_init *in,
 {
 	if (completion_node(c, n) < 0 ||
 	    completion_default(c, CLUSTER, "clusterName", in->cluster_name) < 0 ||
-	    completion_default(c, CLUSTER, "networking.podSubnet", in->pod_subnet) < 0 || set_version(c, in->kubernetes_version) < 0 ||
+	    completion_default(c, CLUSTER, "networking.podSubnet", in->pod_subnet) < 0 ||
+	    set_version(c, in->kubernetes_version) < 0 ||
 	    completion_set(c, CLUSTER, "controlPlaneEndpoint", in->endpoint) < 0)
 		return -1;
-	if (completion_add(c, CLUSTER, "apiServer.certSANs", in->cert_sans) < 0 || set_shutdown(c) < 0)
+	if (completion_add(c, CLUSTER, "apiServer.certSANs", in->cert_sans) < 0 ||
+	    set_shutdown(c) < 0)
 		return -1;
 	/* "existing" if the document was copied from a cluster: see render_keep_etcd */
-	if (set_pre_vote(c) < 0 || completion_change_argument(c, CLUSTER, "etcd.local.extraArgs", "initial-cluster-state", "new") < 0)
+	if (set_pre_vote(c) < 0 || completion_change_argument(c, CLUSTER, "etcd.local.extraArgs",
+							      "initial-cluster-state", "new") < 0)
 		return -1;
 	return completion_keep(c, 1u << INIT | 1u << CLUSTER, true);
 }
 
-int render_init(const struct kubeadm_config *user, const struct render_init *in,
-		struct buf *out, struct err *err)
+int render_init(const struct kubeadm_config *user, const struct render_init *in, struct buf *out,
+		struct err *err)
 {
 	const struct completion_node n = {
 		.kind = INIT,
@@ -97,15 +104,20 @@ int render_init(const struct kubeadm_config *user, const struct render_init *in,
 
 int render_keep_etcd(const struct buf *cluster, struct buf *out, struct err *err)
 {
-	struct completion c = { .config = kubeadm_load("kubeadm-config", buf_str(cluster), cluster->len, err), .err = err };
+	struct completion c = {
+		.config = kubeadm_load("kubeadm-config", buf_str(cluster), cluster->len, err),
+		.err = err,
+	};
 	const struct kubeadm_doc *d = c.config ? kubeadm_doc(c.config, CLUSTER) : NULL;
 	int rc = c.config ? 0 : -1;
 
 	if (d && !yaml_find(d->root, "etcd.external")) {
 		c.api = d->api;
-		rc = completion_change_argument(&c, CLUSTER, "etcd.local.extraArgs", "initial-cluster-state", "existing");
+		rc = completion_change_argument(&c, CLUSTER, "etcd.local.extraArgs",
+						"initial-cluster-state", "existing");
 		if (rc == 0)
-			rc = completion_argument(&c, CLUSTER, "etcd.local.extraArgs", "initial-cluster-state", "existing");
+			rc = completion_argument(&c, CLUSTER, "etcd.local.extraArgs",
+						 "initial-cluster-state", "existing");
 	}
 	if (rc == 0)
 		rc = completion_finish(&c, out);

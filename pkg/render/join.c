@@ -14,8 +14,9 @@ static int check(const struct kubeadm_config *user, const struct render_join *in
 	const struct yaml_node *file = d ? yaml_find(d->root, "discovery.file") : NULL;
 
 	if (!yaml_is_null(file))
-		return yaml_error(user->stream, file->key, err, "hactl creates a token for each "
-			"join and does not use discovery.file; remove it");
+		return yaml_error(user->stream, file->key, err,
+				  "hactl creates a token for each join and does not use "
+				  "discovery.file; remove it");
 	if (completion_check(user, JOIN, "discovery.bootstrapToken.apiServerEndpoint", in->endpoint,
 			     "the endpoint in hactl.yaml", same_endpoint, err) < 0)
 		return -1;
@@ -35,14 +36,16 @@ static int remove_credentials(struct completion *c, bool control_plane)
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
 		if (completion_unset(c, JOIN, paths[i]) < 0)
 			return -1;
-	return completion_unset(c, JOIN, control_plane ? "controlPlane.certificateKey" : "controlPlane");
+	return completion_unset(c, JOIN,
+				control_plane ? "controlPlane.certificateKey" : "controlPlane");
 }
 
 static int set_discovery(struct completion *c, const struct render_join *in)
 {
 	const char *const hashes[] = { in->ca_hash, NULL };
 
-	if (completion_set(c, JOIN, "discovery.bootstrapToken.apiServerEndpoint", in->endpoint) < 0 ||
+	if (completion_set(c, JOIN, "discovery.bootstrapToken.apiServerEndpoint", in->endpoint) <
+		    0 ||
 	    completion_add(c, JOIN, "discovery.bootstrapToken.caCertHashes", hashes) < 0)
 		return -1;
 	return completion_set(c, JOIN, "discovery.bootstrapToken.token", in->token);
@@ -76,9 +79,11 @@ static const char *scalar(const struct yaml_node *map, const char *path)
 static int inherit_arguments(struct completion *c, const struct yaml_node *args)
 {
 	for (const struct yaml_node *n = args ? args->child : NULL; n; n = n->next) {
-		const char *name = n->key ? n->key->value : scalar(n, "name"), *value = n->key ? n->value : scalar(n, "value");
+		const char *name = n->key ? n->key->value : scalar(n, "name"),
+			   *value = n->key ? n->value : scalar(n, "value");
 
-		if (!name || !value || !strcmp(name, "node-ip") || !strcmp(name, "hostname-override") || !strcmp(name, "provider-id"))
+		if (!name || !value || !strcmp(name, "node-ip") ||
+		    !strcmp(name, "hostname-override") || !strcmp(name, "provider-id"))
 			continue;
 		if (completion_argument(c, JOIN, ARGS, name, value) < 0)
 			return -1;
@@ -93,13 +98,15 @@ static int inherit_ignored(struct completion *c, const struct yaml_node *list)
 	for (const struct yaml_node *n = list ? list->child : NULL; n; n = n->next)
 		if (n->value)
 			strs_add(&values, n->value);
-	return completion_add(c, JOIN, "nodeRegistration.ignorePreflightErrors", (const char *const *)values.v);
+	return completion_add(c, JOIN, "nodeRegistration.ignorePreflightErrors",
+			      (const char *const *)values.v);
 }
 
 /* Without the node's name, its taints, and phases to skip. */
 static int inherit(struct completion *c, const struct kubeadm_config *user, bool control_plane)
 {
-	static const char *const strings[] = { "nodeRegistration.imagePullPolicy", "nodeRegistration.criSocket", "patches.directory" };
+	static const char *const strings[] = { "nodeRegistration.imagePullPolicy",
+					       "nodeRegistration.criSocket", "patches.directory" };
 	size_t n = control_plane ? 3 : 2; /* workers have nothing to patch */
 	const struct yaml_node *first;
 	struct completion init;
@@ -120,8 +127,8 @@ static int inherit(struct completion *c, const struct kubeadm_config *user, bool
 	return rc;
 }
 
-static int complete(struct completion *c, const struct kubeadm_config *user, const struct render_join *in,
-		    const struct completion_node *n)
+static int complete(struct completion *c, const struct kubeadm_config *user,
+		    const struct render_join *in, const struct completion_node *n)
 {
 	if (!kubeadm_doc(c->config, JOIN)) {
 		kubeadm_free(c->config);
@@ -131,11 +138,13 @@ static int complete(struct completion *c, const struct kubeadm_config *user, con
 	if (completion_keep(c, 1u << JOIN, false) < 0 ||
 	    remove_credentials(c, in->control_plane) < 0 || completion_node(c, n) < 0)
 		return -1;
-	return inherit(c, user, in->control_plane) < 0 || set_bind_port(c, in) < 0 ? -1 : set_discovery(c, in);
+	return inherit(c, user, in->control_plane) < 0 || set_bind_port(c, in) < 0 ?
+		       -1 :
+		       set_discovery(c, in);
 }
 
-int render_join(const struct kubeadm_config *user, const struct render_join *in,
-		struct buf *out, struct err *err)
+int render_join(const struct kubeadm_config *user, const struct render_join *in, struct buf *out,
+		struct err *err)
 {
 	const struct completion_node n = {
 		.kind = JOIN,

@@ -9,16 +9,16 @@
 struct kubeadm_config;
 
 struct render_init {
-	const char *kubeadm;             /* version on the first node; decides the API version */
-	const char *kubernetes_version;  /* "v1.20.2", or a label such as "stable-1" */
-	const char *cluster_name;        /* may be NULL */
-	const char *endpoint;            /* host:port */
-	const char *const *cert_sans;    /* ends in NULL; existing ones are not repeated */
+	const char *kubeadm;            /* version on the first node; decides the API version */
+	const char *kubernetes_version; /* "v1.20.2", or a label such as "stable-1" */
+	const char *cluster_name;       /* may be NULL */
+	const char *endpoint;           /* host:port */
+	const char *const *cert_sans;   /* ends in NULL; existing ones are not repeated */
 	const char *node_name, *advertise_address, *cri_socket; /* of the first node */
-	const char *node_ip;             /* "10.0.0.1,fd00::1" for two families; NULL: advertise_address */
-	bool schedulable;                /* no control-plane taint (taints: []) */
+	const char *node_ip; /* "10.0.0.1,fd00::1" for two families; NULL: advertise_address */
+	bool schedulable;    /* no control-plane taint (taints: []) */
 	const char *const *ignore_preflight_errors; /* ends in NULL; may be NULL */
-	const char *pod_subnet;          /* may be NULL */
+	const char *pod_subnet;                     /* may be NULL */
 };
 
 /*
@@ -28,8 +28,8 @@ struct render_init {
  * documents, such as JoinConfiguration, are left out. The only secrets in it are the user's own.
  *
  * Adds these values if they are missing, empty or null:
- *   ClusterConfiguration: clusterName, kubernetesVersion, controlPlaneEndpoint, networking.podSubnet
- *   InitConfiguration: localAPIEndpoint.advertiseAddress
+ *   ClusterConfiguration: clusterName, kubernetesVersion, controlPlaneEndpoint,
+ * networking.podSubnet InitConfiguration: localAPIEndpoint.advertiseAddress
  *   InitConfiguration.nodeRegistration: name, criSocket (a URL since kubeadm 1.24, before that a
  *     path), node-ip in kubeletExtraArgs, taints (an empty list if schedulable)
  *
@@ -41,18 +41,18 @@ struct render_init {
  * kubernetesVersion, advertiseAddress, name or criSocket differs from the value given here. The
  * error names both.
  */
-int render_init(const struct kubeadm_config *c, const struct render_init *in,
-		struct buf *out, struct err *err) MUST_CHECK;
+int render_init(const struct kubeadm_config *c, const struct render_init *in, struct buf *out,
+		struct err *err) MUST_CHECK;
 
 struct render_join {
-	const char *resolv_conf; /* for this node only; NULL if the cluster's fits */
-	const char *kubeadm;     /* its version on this node */
+	const char *resolv_conf;                /* for this node only; NULL if the cluster's fits */
+	const char *kubeadm;                    /* its version on this node */
 	const char *endpoint, *token, *ca_hash; /* "sha256:..." */
 	const char *node_name, *advertise_address, *cri_socket;
-	const char *node_ip;     /* as in struct render_init */
+	const char *node_ip; /* as in struct render_init */
 	bool control_plane;
 	bool schedulable; /* a control-plane node without its taint (taints: []) */
-	int bind_port; /* default: 6443 */
+	int bind_port;    /* default: 6443 */
 	const char *const *ignore_preflight_errors;
 };
 /*
@@ -67,8 +67,8 @@ struct render_join {
  *
  * Sets ERR_CONFIG for the same contradictions as init, and for discovery.file.
  */
-int render_join(const struct kubeadm_config *c, const struct render_join *in,
-		struct buf *out, struct err *err) MUST_CHECK;
+int render_join(const struct kubeadm_config *c, const struct render_join *in, struct buf *out,
+		struct err *err) MUST_CHECK;
 
 /* Adds the argument to a running cluster's ClusterConfiguration that keeps an etcd member without
  * data from starting a new cluster. Returns 1 if out has the changed document, or 0 if nothing

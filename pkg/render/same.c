@@ -13,7 +13,8 @@ static size_t host_len(const char *endpoint)
 	if (*endpoint == '[')
 		return strcspn(endpoint, "]") + 1;
 	/* More than one colon: an IPv6 address without a port. */
-	return colon && strchr(endpoint, ':') == colon ? (size_t)(colon - endpoint) : strlen(endpoint);
+	return colon && strchr(endpoint, ':') == colon ? (size_t)(colon - endpoint) :
+							 strlen(endpoint);
 }
 
 /* A missing port matches every port, because hactl adds its own. */
@@ -21,7 +22,8 @@ bool same_endpoint(const char *user, const char *ours)
 {
 	size_t a = host_len(user), b = host_len(ours);
 
-	return a == b && !strncasecmp(user, ours, a) && (!user[a] || !strcmp(user + a, ours[b] ? ours + b : ":6443"));
+	return a == b && !strncasecmp(user, ours, a) &&
+	       (!user[a] || !strcmp(user + a, ours[b] ? ours + b : ":6443"));
 }
 
 /* A label ("stable-1") in the user's document matches every version. */

@@ -25,14 +25,18 @@ enum receivers { FIRST, JOINING, CONTROL_PLANE, EVERY };
 
 static bool receives(const struct site *s, enum receivers who, size_t i)
 {
-	return who == FIRST ? i == 0 : who == JOINING ? s->nodes[i].joins : who == CONTROL_PLANE ? i < s->ncontrol_plane : true;
+	return who == FIRST         ? i == 0 :
+	       who == JOINING       ? s->nodes[i].joins :
+	       who == CONTROL_PLANE ? i < s->ncontrol_plane :
+				      true;
 }
 
 /* Returns true for settings with a name or address of the node itself. */
 static bool is_own(const char *name)
 {
 	static const char *const parts[] = { "listen-", "advertise", "bind", "hostname" };
-	static const char *const names[] = { "address", "name", "node-ip", "provider-id", "providerID" };
+	static const char *const names[] = { "address", "name", "node-ip", "provider-id",
+					     "providerID" };
 
 	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
 		if (strcasestr(name, parts[i]))
@@ -43,11 +47,12 @@ static bool is_own(const char *name)
 	return false;
 }
 
-/* The issuer of tokens may run on one of the nodes. Clients read external-hostname; nothing listens there. */
+/* The issuer of tokens may run on one of the nodes. Clients read external-hostname; nothing listens
+ * there. */
 static bool is_for_clients(const char *name)
 {
-	return !strncmp(name, "oidc-", 5) || !strcmp(name, "service-account-issuer") || !strcmp(name, "service-account-jwks-uri") ||
-	       !strcmp(name, "external-hostname");
+	return !strncmp(name, "oidc-", 5) || !strcmp(name, "service-account-issuer") ||
+	       !strcmp(name, "service-account-jwks-uri") || !strcmp(name, "external-hostname");
 }
 
 /* Returns true if an item of a value is this address or name: "m1", "10.0.0.1:2379",
@@ -64,7 +69,8 @@ static bool is_host(const char *item, const char *address, const char *name)
 }
 
 /* Returns the node that a value refers to, or NULL. If own, the first of several. */
-static const struct site_machine *find_node(const struct site *s, size_t n, const char *value, bool own)
+static const struct site_machine *find_node(const struct site *s, size_t n, const char *value,
+					    bool own)
 {
 	const struct site_machine *found = NULL;
 	auto_free char *list = MUST(strdup(value));
@@ -74,7 +80,8 @@ static const struct site_machine *find_node(const struct site *s, size_t n, cons
 		for (size_t i = 0; i < n; i++) {
 			const struct site_machine *m = &s->nodes[i];
 
-			if (m == found || !is_host(item, m->address, own || strstr(item, "://") ? m->name : NULL))
+			if (m == found ||
+			    !is_host(item, m->address, own || strstr(item, "://") ? m->name : NULL))
 				continue;
 			if (found)
 				return own ? found : NULL;
@@ -86,16 +93,22 @@ static const struct site_machine *find_node(const struct site *s, size_t n, cons
 static int check_vips(const struct look *l, const char *name, const struct yaml_node *value)
 {
 	for (int i = 0; i < 2; i++)
-		if (l->site->vips[i] && is_own(name) && is_host(value->value, l->site->vips[i], NULL))
-			return yaml_error(l->config->stream, value, l->err, "'%.100s' is the VIP, which only "
-				"one node has at a time; remove it", name);
+		if (l->site->vips[i] && is_own(name) &&
+		    is_host(value->value, l->site->vips[i], NULL))
+			return yaml_error(l->config->stream, value, l->err,
+					  "'%.100s' is the VIP, which only one node has at a time; "
+					  "remove it",
+					  name);
 	return 0;
 }
 
-static int check_own(const struct look *l, enum receivers who, const char *name, const struct yaml_node *value)
+static int check_own(const struct look *l, enum receivers who, const char *name,
+		     const struct yaml_node *value)
 {
 	const struct site *s = l->site;
-	const struct site_machine *fits = find_node(s, who == CONTROL_PLANE ? s->ncontrol_plane : s->n, value->value, is_own(name));
+	const struct site_machine *fits = find_node(s,
+						    who == CONTROL_PLANE ? s->ncontrol_plane : s->n,
+						    value->value, is_own(name));
 	bool unique = !strcmp(name, "provider-id") || !strcmp(name, "providerID");
 
 	if (is_for_clients(name))
@@ -104,38 +117,50 @@ static int check_own(const struct look *l, enum receivers who, const char *name,
 		if (!receives(s, who, i))
 			continue;
 		if (unique && n++)
-			return yaml_error(l->config->stream, value, l->err, "%s gets the same '%s' as "
-				"other nodes; remove it", s->nodes[i].name, name);
+			return yaml_error(l->config->stream, value, l->err,
+					  "%s gets the same '%s' as other nodes; remove it",
+					  s->nodes[i].name, name);
 		if (fits && fits != &s->nodes[i])
-			return yaml_error(l->config->stream, value, l->err, "'%.100s' only works on %s, "
-				"but %s gets it, too; remove it", name, fits->name, s->nodes[i].name);
+			return yaml_error(l->config->stream, value, l->err,
+					  "'%.100s' only works on %s, but %s gets it, too; remove "
+					  "it",
+					  name, fits->name, s->nodes[i].name);
 	}
 	return check_vips(l, name, value);
 }
 
 /* ---- arguments ---- */
 
-typedef int check_argument(const struct look *l, const char *of, const char *name, const struct yaml_node *value);
+typedef int check_argument(const struct look *l, const char *of, const char *name,
+			   const struct yaml_node *value);
 
 /* Arguments that a cluster of several nodes needs, and that are off. */
 static const struct {
 	const char *component, *name, *why;
 	size_t ncontrol_plane; /* only with this many control-plane nodes or more */
 } unfit[] = {
-	{ "apiServer", "anonymous-auth", "kubeadm cannot join nodes, and the kubelet restarts the API server", 1 },
-	{ "controllerManager", "leader-elect", "the controller managers of all control-plane nodes work against each other", 2 },
-	{ "scheduler", "leader-elect", "the schedulers of all control-plane nodes work against each other", 2 },
+	{ "apiServer", "anonymous-auth",
+	  "kubeadm cannot join nodes, and the kubelet restarts the API server", 1 },
+	{ "controllerManager", "leader-elect",
+	  "the controller managers of all control-plane nodes work against each other", 2 },
+	{ "scheduler", "leader-elect",
+	  "the schedulers of all control-plane nodes work against each other", 2 },
 };
 
-static int check_fitness(const struct look *l, const char *component, const char *name, const struct yaml_node *value)
+static int check_fitness(const struct look *l, const char *component, const char *name,
+			 const struct yaml_node *value)
 {
 	for (size_t i = 0; args_is_off(value->value) && i < sizeof(unfit) / sizeof(*unfit); i++)
-		if (!strcmp(component, unfit[i].component) && !strcmp(name, unfit[i].name) && l->site->ncontrol_plane >= unfit[i].ncontrol_plane)
-			return yaml_error(l->config->stream, value, l->err, "with '%s: %s', %s; remove it", name, value->value, unfit[i].why);
+		if (!strcmp(component, unfit[i].component) && !strcmp(name, unfit[i].name) &&
+		    l->site->ncontrol_plane >= unfit[i].ncontrol_plane)
+			return yaml_error(l->config->stream, value, l->err,
+					  "with '%s: %s', %s; remove it", name, value->value,
+					  unfit[i].why);
 	return 0;
 }
 
-/* Returns true if the API server's container has the file. Patches can add volumes, and an external etcd does. */
+/* Returns true if the API server's container has the file. Patches can add volumes, and an external
+ * etcd does. */
 static bool is_mounted(const struct look *l, const char *path)
 {
 	const struct kubeadm_doc *init = kubeadm_doc(l->config, INIT);
@@ -143,33 +168,42 @@ static bool is_mounted(const struct look *l, const char *path)
 	struct kubeadm_facts f;
 
 	kubeadm_facts(l->config, &f);
-	return on_node || f.external_etcd || (init && init->root && yaml_get(init->root, "patches"));
+	return on_node || f.external_etcd ||
+	       (init && init->root && yaml_get(init->root, "patches"));
 }
 
 static int check_file(const struct look *l, const char *name, const struct yaml_node *value)
 {
 	if (!kubeadm_names_file(name) || *value->value != '/' || is_mounted(l, value->value))
 		return 0;
-	return yaml_error(l->config->stream, value, l->err, "the API server cannot read '%.200s', because its container does not "
-		"have it; add the file or its directory to apiServer.extraVolumes", value->value);
+	return yaml_error(l->config->stream, value, l->err,
+			  "the API server cannot read '%.200s', because its container does not "
+			  "have it; add the file or its directory to apiServer.extraVolumes",
+			  value->value);
 }
 
-static int check_component(const struct look *l, const char *component, const char *name, const struct yaml_node *value)
+static int check_component(const struct look *l, const char *component, const char *name,
+			   const struct yaml_node *value)
 {
 	bool server = !strcmp(component, "apiServer");
 	struct kubeadm_facts f;
 
 	if (check_fitness(l, component, name, value) < 0)
 		return -1;
-	if (check_own(l, CONTROL_PLANE, name, value) < 0 || (server && check_file(l, name, value) < 0))
+	if (check_own(l, CONTROL_PLANE, name, value) < 0 ||
+	    (server && check_file(l, name, value) < 0))
 		return -1;
-	if (server && !strcmp(name, "bind-address") && l->site->vips[0] && strcmp(value->value, "0.0.0.0") && strcmp(value->value, "::"))
-		return yaml_error(l->config->stream, value, l->err, "with this 'bind-address', "
-			"no API server answers on the VIP %s; remove it", l->site->vips[0]);
+	if (server && !strcmp(name, "bind-address") && l->site->vips[0] &&
+	    strcmp(value->value, "0.0.0.0") && strcmp(value->value, "::"))
+		return yaml_error(l->config->stream, value, l->err,
+				  "with this 'bind-address', no API server answers on the VIP %s; "
+				  "remove it",
+				  l->site->vips[0]);
 	kubeadm_facts(l->config, &f);
 	if (server && !strcmp(name, "secure-port") && atoi(value->value) != f.bind_port)
-		return yaml_error(l->config->stream, value, l->err, "kubeadm does not see this port; "
-			"set localAPIEndpoint.bindPort in an InitConfiguration instead");
+		return yaml_error(l->config->stream, value, l->err,
+				  "kubeadm does not see this port; set localAPIEndpoint.bindPort "
+				  "in an InitConfiguration instead");
 	return 0;
 }
 
@@ -178,16 +212,25 @@ static bool is_below(const char *label, const char *domain)
 {
 	size_t len = strcspn(label, "/"), n = strlen(domain);
 
-	return label[len] && len >= n && !memcmp(label + len - n, domain, n) && (len == n || label[len - n - 1] == '.');
+	return label[len] && len >= n && !memcmp(label + len - n, domain, n) &&
+	       (len == n || label[len - n - 1] == '.');
 }
 
-/* Returns true if a kubelet may give itself this label. It does not start with others of Kubernetes. */
+/* Returns true if a kubelet may give itself this label. It does not start with others of
+ * Kubernetes. */
 static bool is_free_label(const char *label)
 {
 	static const char *const known[] = {
-		"kubernetes.io/hostname", "kubernetes.io/os", "kubernetes.io/arch", "topology.kubernetes.io/zone", "topology.kubernetes.io/region",
-		"failure-domain.beta.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/region",
-		"beta.kubernetes.io/instance-type", "beta.kubernetes.io/os", "beta.kubernetes.io/arch",
+		"kubernetes.io/hostname",
+		"kubernetes.io/os",
+		"kubernetes.io/arch",
+		"topology.kubernetes.io/zone",
+		"topology.kubernetes.io/region",
+		"failure-domain.beta.kubernetes.io/zone",
+		"failure-domain.beta.kubernetes.io/region",
+		"beta.kubernetes.io/instance-type",
+		"beta.kubernetes.io/os",
+		"beta.kubernetes.io/arch",
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
@@ -202,17 +245,21 @@ static int check_labels(const struct look *l, const struct yaml_node *value)
 	auto_free char *list = MUST(strdup(value->value));
 	char *save = NULL;
 
-	for (char *label = strtok_r(list, ", ", &save); label; label = strtok_r(NULL, ", ", &save)) {
+	for (char *label = strtok_r(list, ", ", &save); label;
+	     label = strtok_r(NULL, ", ", &save)) {
 		label[strcspn(label, "=")] = '\0';
 		if (!is_free_label(label))
-			return yaml_error(l->config->stream, value, l->err, "the kubelet does not start with the label '%.200s'; "
-				"use 'labels' of the node in hactl.yaml", label);
+			return yaml_error(l->config->stream, value, l->err,
+					  "the kubelet does not start with the label '%.200s'; use "
+					  "'labels' of the node in hactl.yaml",
+					  label);
 	}
 	return 0;
 }
 
 /* Nodes that join inherit most arguments of the first node's kubelet. */
-static int check_kubelet(const struct look *l, const char *kind, const char *name, const struct yaml_node *value)
+static int check_kubelet(const struct look *l, const char *kind, const char *name,
+			 const struct yaml_node *value)
 {
 	static const char *const unlike[] = { "node-ip", "hostname-override", "provider-id" };
 	enum receivers who = !strcmp(kind, "JoinConfiguration") ? JOINING : EVERY;
@@ -226,14 +273,19 @@ static int check_kubelet(const struct look *l, const char *kind, const char *nam
 }
 
 /* Checks arguments: a map of names and values or, since v1beta4, a list of both. */
-static int check_each(const struct look *l, const struct yaml_node *args, const char *of, check_argument *check)
+static int check_each(const struct look *l, const struct yaml_node *args, const char *of,
+		      check_argument *check)
 {
-	for (const struct yaml_node *n = args && args->type != YAML_SCALAR ? args->child : NULL; n; n = n->next) {
-		const struct yaml_node *name = n->key ? n->key : yaml_get(n, "name"), *value = n->key ? n : yaml_get(n, "value");
+	for (const struct yaml_node *n = args && args->type != YAML_SCALAR ? args->child : NULL; n;
+	     n = n->next) {
+		const struct yaml_node *name = n->key ? n->key : yaml_get(n, "name"),
+				       *value = n->key ? n : yaml_get(n, "value");
 
-		if (n->key && n->key->value && !strcmp(n->key->value, "<<") && check_each(l, n, of, check) < 0)
+		if (n->key && n->key->value && !strcmp(n->key->value, "<<") &&
+		    check_each(l, n, of, check) < 0)
 			return -1;
-		if (name && name->value && value && value->value && check(l, of, name->value, value) < 0)
+		if (name && name->value && value && value->value &&
+		    check(l, of, name->value, value) < 0)
 			return -1;
 	}
 	return 0;
@@ -241,12 +293,14 @@ static int check_each(const struct look *l, const struct yaml_node *args, const 
 
 static int check_components(const struct look *l, const struct yaml_node *root)
 {
-	static const char *const components[] = { "apiServer", "controllerManager", "scheduler", "etcd.local" };
+	static const char *const components[] = { "apiServer", "controllerManager", "scheduler",
+						  "etcd.local" };
 
 	for (size_t i = 0; i < sizeof(components) / sizeof(*components); i++) {
 		const struct yaml_node *component = yaml_find(root, components[i]);
 
-		if (component && check_each(l, yaml_get(component, "extraArgs"), components[i], check_component) < 0)
+		if (component && check_each(l, yaml_get(component, "extraArgs"), components[i],
+					    check_component) < 0)
 			return -1;
 	}
 	return 0;
@@ -278,13 +332,17 @@ static int check_document(const struct look *l, const struct yaml_node *root)
 	if (!kind || !kind->value)
 		return 0;
 	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
-		const struct yaml_node *value = strcmp(kind->value, fields[i].kind) ? NULL : yaml_find(root, fields[i].path);
+		const struct yaml_node *value = strcmp(kind->value, fields[i].kind) ?
+							NULL :
+							yaml_find(root, fields[i].path);
 		const char *dot = strrchr(fields[i].path, '.');
 
-		if (value && value->value && *value->value && check_own(l, fields[i].who, dot ? dot + 1 : fields[i].path, value) < 0)
+		if (value && value->value && *value->value &&
+		    check_own(l, fields[i].who, dot ? dot + 1 : fields[i].path, value) < 0)
 			return -1;
 	}
-	return check_each(l, yaml_find(root, "nodeRegistration.kubeletExtraArgs"), kind->value, check_kubelet);
+	return check_each(l, yaml_find(root, "nodeRegistration.kubeletExtraArgs"), kind->value,
+			  check_kubelet);
 }
 
 /* ---- the whole ---- */
@@ -294,11 +352,16 @@ static int check_first(const struct look *l)
 {
 	const struct site_machine *m = l->site->nodes;
 	const struct completion_node first = {
-		.kind = INIT, .endpoint_path = "localAPIEndpoint", .name = m->name,
-		.address = address_same(m->address, m->address) ? m->address : NULL, /* not yet known for a DNS name */
+		.kind = INIT,
+		.endpoint_path = "localAPIEndpoint",
+		.name = m->name,
+		.address = address_same(m->address, m->address) ? m->address : NULL, /* not yet
+											known for a
+											DNS name */
 	};
 
-	if (completion_check(l->config, CLUSTER, "controlPlaneEndpoint", l->site->endpoint, "the endpoint in hactl.yaml", same_endpoint, l->err) < 0)
+	if (completion_check(l->config, CLUSTER, "controlPlaneEndpoint", l->site->endpoint,
+			     "the endpoint in hactl.yaml", same_endpoint, l->err) < 0)
 		return -1;
 	return completion_check_node(l->config, &first, l->err);
 }

@@ -11,13 +11,14 @@ struct site_machine {
 struct site {
 	const struct site_machine *nodes; /* control-plane nodes first */
 	size_t n, ncontrol_plane;
-	const char *vips[2]; /* of both IP families; NULL for none */
-	bool has_cluster;    /* check only what matters for nodes that join */
+	const char *vips[2];  /* of both IP families; NULL for none */
+	bool has_cluster;     /* check only what matters for nodes that join */
 	const char *endpoint; /* host:port */
 };
-/* Refuses settings that cannot work on these machines: arguments that fit only one node, an API server that does not
- * listen on the VIP, subnets of pods or services that contain a machine, subnets of pods that are too small, and
- * kubelets that do not start or do not find the DNS server. Sets ERR_CONFIG with the position in the file. c may be NULL. */
+/* Refuses settings that cannot work on these machines: arguments that fit only one node, an API
+ * server that does not listen on the VIP, subnets of pods or services that contain a machine,
+ * subnets of pods that are too small, and kubelets that do not start or do not find the DNS server.
+ * Sets ERR_CONFIG with the position in the file. c may be NULL. */
 int site_check(const struct kubeadm_config *c, const struct site *site, struct err *err) MUST_CHECK;
 
 #endif

@@ -1,4 +1,5 @@
-/* Finds subnets that cannot work on these machines, and copies of another cluster's DNS settings. */
+/* Finds subnets that cannot work on these machines, and copies of another cluster's DNS settings.
+ */
 #define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
@@ -26,7 +27,8 @@ struct subnet {
 	const struct yaml_node *at; /* NULL: kubeadm's default */
 };
 
-static int refuse_subnet(const struct look *l, const struct subnet *s, const char *fmt, ...) PRINTF(3, 4);
+static int refuse_subnet(const struct look *l, const struct subnet *s, const char *fmt, ...)
+	PRINTF(3, 4);
 static int refuse_subnet(const struct look *l, const struct subnet *s, const char *fmt, ...)
 {
 	auto_free char *text = NULL;
@@ -36,32 +38,43 @@ static int refuse_subnet(const struct look *l, const struct subnet *s, const cha
 	text = buf_vtext(fmt, ap);
 	va_end(ap);
 	if (s->at)
-		return yaml_error(l->config->stream, s->at, l->err, "%s; choose an unused range", text);
-	return err_set(l->err, ERR_CONFIG, "%s; set networking.%s in the kubeadm file to an unused range", text, s->field);
+		return yaml_error(l->config->stream, s->at, l->err, "%s; choose an unused range",
+				  text);
+	return err_set(l->err, ERR_CONFIG,
+		       "%s; set networking.%s in the kubeadm file to an unused range", text,
+		       s->field);
 }
 
-/* Kubernetes' example for dual stack has the services in a /56 of pods. That works: no node gets the part with the services. */
+/* Kubernetes' example for dual stack has the services in a /56 of pods. That works: no node gets
+ * the part with the services. */
 static bool overlap(const struct subnet *services, const struct subnet *pods)
 {
 	if (strchr(pods->address, ':') && pods->prefix < services->prefix)
 		return false;
-	return address_same_subnet(services->address, pods->address, services->prefix < pods->prefix ? services->prefix : pods->prefix);
+	return address_same_subnet(services->address, pods->address,
+				   services->prefix < pods->prefix ? services->prefix :
+								     pods->prefix);
 }
 
-static int check_subnet(const struct look *l, const struct subnet *s, const struct subnet *others, size_t n)
+static int check_subnet(const struct look *l, const struct subnet *s, const struct subnet *others,
+			size_t n)
 {
 	const struct site *site = l->site;
 
 	if (!address_same_subnet(s->address, s->address, s->prefix))
-		return refuse_subnet(l, s, "this %s is not a list of subnets such as 10.244.0.0/16", s->field);
+		return refuse_subnet(l, s, "this %s is not a list of subnets such as 10.244.0.0/16",
+				     s->field);
 	for (size_t i = 0; i < site->n; i++)
 		if (address_same_subnet(site->nodes[i].address, s->address, s->prefix))
-			return refuse_subnet(l, s, "the address of %s, %s, is in %s %s %s/%d", site->nodes[i].name, site->nodes[i].address,
-					     s->at ? "this" : "kubeadm's default", s->field, s->address, s->prefix);
+			return refuse_subnet(l, s, "the address of %s, %s, is in %s %s %s/%d",
+					     site->nodes[i].name, site->nodes[i].address,
+					     s->at ? "this" : "kubeadm's default", s->field,
+					     s->address, s->prefix);
 	for (size_t i = 0; i < 2; i++)
 		if (site->vips[i] && address_same_subnet(site->vips[i], s->address, s->prefix))
-			return refuse_subnet(l, s, "the VIP %s is in %s %s %s/%d", site->vips[i], s->at ? "this" : "kubeadm's default",
-					     s->field, s->address, s->prefix);
+			return refuse_subnet(l, s, "the VIP %s is in %s %s %s/%d", site->vips[i],
+					     s->at ? "this" : "kubeadm's default", s->field,
+					     s->address, s->prefix);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(others[i].field, s->field) && overlap(&others[i], s))
 			return refuse_subnet(l, s, "%s and %s overlap", others[i].field, s->field);
@@ -69,29 +82,38 @@ static int check_subnet(const struct look *l, const struct subnet *s, const stru
 }
 
 /* Adds one subnet, or one of each IP family, separated by a comma. */
-static size_t add_subnets(const char *list, const char *field, const struct yaml_node *at, struct subnet *out, size_t n)
+static size_t add_subnets(const char *list, const char *field, const struct yaml_node *at,
+			  struct subnet *out, size_t n)
 {
-	for (const char *one = list; one && *one && n < SUBNETS_MAX; one += strcspn(one, ","), one += *one == ',') {
+	for (const char *one = list; one && *one && n < SUBNETS_MAX;
+	     one += strcspn(one, ","), one += *one == ',') {
 		size_t len = strcspn(one, ",/");
-		bool ends = one[len] == '/' && one[len + 1] && strspn(one + len + 1, "0123456789") == strcspn(one + len + 1, ",");
+		bool ends = one[len] == '/' && one[len + 1] &&
+			    strspn(one + len + 1, "0123456789") == strcspn(one + len + 1, ",");
 
-		out[n] = (struct subnet){ strndup(one, len), ends ? atoi(one + len + 1) : -1, field, at };
+		out[n] = (struct subnet){ strndup(one, len), ends ? atoi(one + len + 1) : -1, field,
+					  at };
 		if (!out[n++].address)
 			abort();
 	}
 	return n;
 }
 
-/* The API server does not start if its own address is of another family than the first service subnet. */
+/* The API server does not start if its own address is of another family than the first service
+ * subnet. */
 static int check_family(const struct look *l, const struct subnet *services)
 {
 	const char *own = l->site->nodes[0].address;
 
 	if (!address_same(own, own) || !strchr(own, ':') == !strchr(services->address, ':'))
 		return 0;
-	return refuse_subnet(l, services, "%s has the address %s, but the first subnet of %s is %s/%d, and the API server needs "
-		"the same IP family for both", l->site->nodes[0].name, own, services->at ? "this serviceSubnet" :
-		"kubeadm's default serviceSubnet", services->address, services->prefix);
+	return refuse_subnet(l, services,
+			     "%s has the address %s, but the first subnet of %s is %s/%d, and the "
+			     "API server needs the same IP family for both",
+			     l->site->nodes[0].name, own,
+			     services->at ? "this serviceSubnet" :
+					    "kubeadm's default serviceSubnet",
+			     services->address, services->prefix);
 }
 
 /* Returns the value of an argument of the controller manager, or NULL. */
@@ -105,20 +127,26 @@ static const char *manager_argument(const struct yaml_node *root, const char *na
 }
 
 /* The controller manager gives each node a part of the pods' subnet. */
-static int check_room(const struct look *l, const struct yaml_node *root, const struct subnet *pods, bool dual)
+static int check_room(const struct look *l, const struct yaml_node *root, const struct subnet *pods,
+		      bool dual)
 {
 	bool ipv6 = strchr(pods->address, ':');
-	const char *name = !dual ? "node-cidr-mask-size" : ipv6 ? "node-cidr-mask-size-ipv6" : "node-cidr-mask-size-ipv4";
-	const char *given = manager_argument(root, name), *allocates = manager_argument(root, "allocate-node-cidrs");
+	const char *name = !dual ? "node-cidr-mask-size" :
+			   ipv6  ? "node-cidr-mask-size-ipv6" :
+				   "node-cidr-mask-size-ipv4";
+	const char *given = manager_argument(root, name),
+		   *allocates = manager_argument(root, "allocate-node-cidrs");
 	int prefix = given ? atoi(given) : ipv6 ? 64 : 24, bits = prefix - pods->prefix;
 	size_t room = bits < 0 ? 0 : bits > 16 ? SIZE_MAX : (size_t)1 << bits;
 
 	if (room >= l->site->n || (allocates && args_is_off(allocates)))
 		return 0;
-	return yaml_error(l->config->stream, pods->at, l->err, "each node gets a /%d of %s/%d, which is enough for %zu nodes, "
-		"not for %zu; use a larger podSubnet, or set %s in controllerManager.extraArgs, or "
-		"'allocate-node-cidrs: \"false\"' if your network add-on has its own ranges", prefix, pods->address,
-		pods->prefix, room, l->site->n, name);
+	return yaml_error(l->config->stream, pods->at, l->err,
+			  "each node gets a /%d of %s/%d, which is enough for %zu nodes, not for "
+			  "%zu; use a larger podSubnet, or set %s in controllerManager.extraArgs, "
+			  "or 'allocate-node-cidrs: \"false\"' if your network add-on has its own "
+			  "ranges",
+			  prefix, pods->address, pods->prefix, room, l->site->n, name);
 }
 
 static int check_subnets(const struct look *l)
@@ -126,19 +154,23 @@ static int check_subnets(const struct look *l)
 	const struct kubeadm_doc *d = l->config ? kubeadm_doc(l->config, CLUSTER) : NULL;
 	const struct yaml_node *root = d ? d->root : NULL;
 	const struct yaml_node *pods = root ? yaml_find(root, "networking.podSubnet") : NULL;
-	const struct yaml_node *services = root ? yaml_find(root, "networking.serviceSubnet") : NULL;
+	const struct yaml_node *services = root ? yaml_find(root, "networking.serviceSubnet") :
+						  NULL;
 	struct subnet subnets[SUBNETS_MAX];
 	struct kubeadm_facts f;
 	size_t n;
 	int rc = 0;
 
 	kubeadm_facts(l->config, &f);
-	n = add_subnets(f.service_subnet, "serviceSubnet", yaml_is_null(services) || !*services->value ? NULL : services, subnets, 0);
+	n = add_subnets(f.service_subnet, "serviceSubnet",
+			yaml_is_null(services) || !*services->value ? NULL : services, subnets, 0);
 	n = add_subnets(f.pod_subnet, "podSubnet", pods, subnets, n);
 	for (size_t i = 0; i < n && rc == 0; i++)
 		rc = check_subnet(l, &subnets[i], subnets, i);
 	for (size_t i = 0; root && i < n && rc == 0; i++)
-		rc = strcmp(subnets[i].field, "podSubnet") ? 0 : check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
+		rc = strcmp(subnets[i].field, "podSubnet") ?
+			     0 :
+			     check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
 	if (rc == 0 && n)
 		rc = check_family(l, &subnets[0]);
 	while (n)
@@ -160,7 +192,8 @@ static bool has_address(const char *subnets, const char *address)
 	return found;
 }
 
-/* kubeadm fills these fields from the ClusterConfiguration. Copies from another cluster leave pods without DNS. */
+/* kubeadm fills these fields from the ClusterConfiguration. Copies from another cluster leave pods
+ * without DNS. */
 static int check_dns(const struct look *l, const struct yaml_node *root)
 {
 	const struct yaml_node *kind = root ? yaml_get(root, "kind") : NULL, *domain, *servers;
@@ -176,13 +209,18 @@ static int check_dns(const struct look *l, const struct yaml_node *root)
 
 		len -= domain->value[len - 1] == '.';
 		if (strlen(f.dns_domain) != len || strncasecmp(domain->value, f.dns_domain, len))
-			return yaml_error(l->config->stream, domain, l->err, "pods would look for services in '%.100s', but "
-				"networking.dnsDomain is '%.100s'; remove clusterDomain", domain->value, f.dns_domain);
+			return yaml_error(l->config->stream, domain, l->err,
+					  "pods would look for services in '%.100s', but "
+					  "networking.dnsDomain is '%.100s'; remove clusterDomain",
+					  domain->value, f.dns_domain);
 	}
 	for (const struct yaml_node *n = servers ? servers->child : NULL; n; n = n->next)
-		if (n->value && !strcmp(n->value, DEFAULT_DNS) && !has_address(f.service_subnet, DEFAULT_DNS))
-			return yaml_error(l->config->stream, n, l->err, "no DNS server gets the address %s, because "
-				"serviceSubnet is %.100s; remove clusterDNS", n->value, f.service_subnet);
+		if (n->value && !strcmp(n->value, DEFAULT_DNS) &&
+		    !has_address(f.service_subnet, DEFAULT_DNS))
+			return yaml_error(l->config->stream, n, l->err,
+					  "no DNS server gets the address %s, because "
+					  "serviceSubnet is %.100s; remove clusterDNS",
+					  n->value, f.service_subnet);
 	return 0;
 }
 

@@ -5,7 +5,9 @@
 #include "kubeadm/config.h"
 #include "render/site.h"
 
-/* Refuses subnets that overlap, have a node's address or the VIP, or are too small. c may be NULL: kubeadm's defaults. */
-int subnets_check(const struct kubeadm_config *c, const struct site *site, struct err *err) MUST_CHECK;
+/* Refuses subnets that overlap, have a node's address or the VIP, or are too small. c may be NULL:
+ * kubeadm's defaults. */
+int subnets_check(const struct kubeadm_config *c, const struct site *site, struct err *err)
+	MUST_CHECK;
 
 #endif

@@ -16,12 +16,8 @@ static int defragment(struct node *n, struct err *err)
 	return k ? etcd_defragment(k, DEFRAGMENT_MS, err) : -1;
 }
 
-STEP(work,
-	.name = "defragment",
-	.doing = "defragmenting etcd",
-	.action = "defragment etcd",
-	.done = "defragmented etcd",
-	.apply = defragment);
+STEP(work, .name = "defragment", .doing = "defragmenting etcd", .action = "defragment etcd",
+     .done = "defragmented etcd", .apply = defragment);
 
 /* ---- the alarm ---- */
 

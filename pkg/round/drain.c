@@ -1,4 +1,5 @@
-/* Drains a node as `kubectl drain` does: through the eviction API, so that budgets are respected. */
+/* Drains a node as `kubectl drain` does: through the eviction API, so that budgets are respected.
+ */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +26,8 @@ static int list_pods(struct node *n, struct kube_pods *out, struct err *err)
 	return rc;
 }
 
-static int evict(struct node *n, const struct kube_pod *p, bool dry_run, struct buf *why, struct err *err)
+static int evict(struct node *n, const struct kube_pod *p, bool dry_run, struct buf *why,
+		 struct err *err)
 {
 	int rc;
 
@@ -45,7 +47,8 @@ static bool would_be_lost(const struct node *n, const struct kube_pod *p)
 
 static bool would_lose_data(const struct node *n, const struct kube_pod *p)
 {
-	return !stays(p) && !p->finished && !p->ends && p->local_data && !n->run->opt.drain.delete_local_data;
+	return !stays(p) && !p->finished && !p->ends && p->local_data &&
+	       !n->run->opt.drain.delete_local_data;
 }
 
 static bool is_tight(struct node *n, const struct kube_pod *p, const char *why)
@@ -63,8 +66,10 @@ static bool is_of_webhook(const char *why)
 	return strstr(why, "webhook \"");
 }
 
-/* Returns false once the pod could be evicted. Otherwise why is what forbids it; passes: it may not do so later. */
-static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct clock_poll *poll, struct buf *why, bool *passes)
+/* Returns false once the pod could be evicted. Otherwise why is what forbids it; passes: it may not
+ * do so later. */
+static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct clock_poll *poll,
+			      struct buf *why, bool *passes)
 {
 	for (;;) {
 		auto_err struct err refused = ERR_INIT;
@@ -74,7 +79,8 @@ static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct c
 			return false;
 		if (refused.msg)
 			buf_puts(why, refused.msg);
-		*passes = !refused.msg && !is_of_webhook(buf_str(why)) && !is_tight(n, p, buf_str(why));
+		*passes = !refused.msg && !is_of_webhook(buf_str(why)) &&
+			  !is_tight(n, p, buf_str(why));
 		if (!*passes || n->run->dry_run || !run_pause(n->run, poll))
 			return true;
 		run_progress(n, "drain-check", buf_str(why));
@@ -84,13 +90,18 @@ static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct c
 static void tell_blocked(struct node *n, const struct kube_pod *p, const char *why, bool passes)
 {
 	if (is_of_webhook(why))
-		PROBLEM(n, "webhook-blocks-eviction", "pod %s/%s cannot be evicted: %s\n"
-			"repair the webhook", p->space, p->name, why);
+		PROBLEM(n, "webhook-blocks-eviction",
+			"pod %s/%s cannot be evicted: %s\n"
+			"repair the webhook",
+			p->space, p->name, why);
 	else if (passes && n->run->dry_run)
 		run_warn(n, "pod %s/%s cannot be evicted yet: %s", p->space, p->name, why);
 	else
-		PROBLEM(n, "budget-exhausted", "pod %s/%s cannot be evicted: %s\n"
-			"start one more of these pods, or let its PodDisruptionBudget allow one to be missing", p->space, p->name, why);
+		PROBLEM(n, "budget-exhausted",
+			"pod %s/%s cannot be evicted: %s\n"
+			"start one more of these pods, or let its PodDisruptionBudget allow one to "
+			"be missing",
+			p->space, p->name, why);
 }
 
 static void check_pod(struct node *n, const struct kube_pod *p, struct clock_poll *poll)
@@ -101,20 +112,27 @@ static void check_pod(struct node *n, const struct kube_pod *p, struct clock_pol
 	if (stays(p) || p->finished || p->ends)
 		return;
 	if (!p->controlled && n->run->opt.drain.force)
-		run_warn(n, "pod %s/%s ends, and nothing creates it again (--force)", p->space, p->name);
+		run_warn(n, "pod %s/%s ends, and nothing creates it again (--force)", p->space,
+			 p->name);
 	if (p->local_data && n->run->opt.drain.delete_local_data)
-		run_warn(n, "pod %s/%s loses its local data (--delete-emptydir-data)", p->space, p->name);
+		run_warn(n, "pod %s/%s loses its local data (--delete-emptydir-data)", p->space,
+			 p->name);
 	if (would_be_lost(n, p))
-		PROBLEM(n, "pod-unmanaged", "nothing will create pod %s/%s again elsewhere\n"
-			"delete it, or use --force", p->space, p->name);
+		PROBLEM(n, "pod-unmanaged",
+			"nothing will create pod %s/%s again elsewhere\n"
+			"delete it, or use --force",
+			p->space, p->name);
 	else if (would_lose_data(n, p))
-		PROBLEM(n, "pod-has-data", "pod %s/%s has local data (emptyDir)\n"
-			"use --delete-emptydir-data if it can be lost", p->space, p->name);
+		PROBLEM(n, "pod-has-data",
+			"pod %s/%s has local data (emptyDir)\n"
+			"use --delete-emptydir-data if it can be lost",
+			p->space, p->name);
 	else if (wait_for_eviction(n, p, poll, &why, &passes))
 		tell_blocked(n, p, buf_str(&why), passes);
 }
 
-/* Until such a webhook runs elsewhere, the API refuses all that it checks: maybe its own new pod, too. */
+/* Until such a webhook runs elsewhere, the API refuses all that it checks: maybe its own new pod,
+ * too. */
 static int check_webhooks(struct node *n, struct err *err)
 {
 	auto_strs struct strs hooks = STRS_INIT;
@@ -124,7 +142,10 @@ static int check_webhooks(struct node *n, struct err *err)
 	rc = kube_list_webhooks(n->run->now->api, n->name, &hooks, err);
 	pthread_mutex_unlock(&n->run->lock);
 	for (size_t i = 0; rc == 0 && i < hooks.n; i++)
-		run_warn(n, "all pods of the webhook %s run here; the API depends on it, so run it on two nodes", hooks.v[i]);
+		run_warn(n,
+			 "all pods of the webhook %s run here; the API depends on it, so run it on "
+			 "two nodes",
+			 hooks.v[i]);
 	return rc;
 }
 
@@ -138,11 +159,14 @@ static int look_blockers(struct node *n, struct err *err)
 		return -1;
 	for (size_t i = 0; i < pods.n; i++)
 		check_pod(n, &pods.v[i], &poll);
-	return problem_count(n->run) == before ? 0 : err_set(err, ERR_FAILED, "cannot drain the node%s", n->run->changed ? "" : "; nothing was changed");
+	return problem_count(n->run) == before ?
+		       0 :
+		       err_set(err, ERR_FAILED, "cannot drain the node%s",
+			       n->run->changed ? "" : "; nothing was changed");
 }
 
-STEP(check_drain,
-	.name = "drain-check", .doing = "looking for pods that block a drain", .check = look_blockers);
+STEP(check_drain, .name = "drain-check", .doing = "looking for pods that block a drain",
+     .check = look_blockers);
 
 int round_check_drain(struct run *r, run_pick *drains, struct err *err)
 {
@@ -167,7 +191,8 @@ static int cordon(struct node *n, bool cordoned, struct err *err)
 	return rc;
 }
 
-/* A kubelet 1.20 removes a pod up to a minute after its containers have ended. A new kubelet can do that as well. */
+/* A kubelet 1.20 removes a pod up to a minute after its containers have ended. A new kubelet can do
+ * that as well. */
 static bool is_in_the_way(const struct node *n, const struct kube_pod *p)
 {
 	return !stays(p) && (!p->ends || p->runs || !n->run->opt.upgrade.version);
@@ -193,7 +218,8 @@ static int check_drained(struct node *n, struct err *err)
 	return !left && cordoned;
 }
 
-/* Evicts what is left. Returns how many pods that was, and appends why one cannot go yet, or which one takes long. */
+/* Evicts what is left. Returns how many pods that was, and appends why one cannot go yet, or which
+ * one takes long. */
 static int evict_all(struct node *n, struct buf *why, struct err *err)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
@@ -229,8 +255,11 @@ static int check_again(struct node *n, struct err *err)
 		return -1;
 	for (size_t i = 0; i < pods.n; i++)
 		if (would_be_lost(n, &pods.v[i]) || would_lose_data(n, &pods.v[i]))
-			return err_set(err, ERR_FAILED, "pod %s/%s has started on the node meanwhile, and needs %s",
-				       pods.v[i].space, pods.v[i].name, would_be_lost(n, &pods.v[i]) ? "--force" : "--delete-emptydir-data");
+			return err_set(err, ERR_FAILED,
+				       "pod %s/%s has started on the node meanwhile, and needs %s",
+				       pods.v[i].space, pods.v[i].name,
+				       would_be_lost(n, &pods.v[i]) ? "--force" :
+								      "--delete-emptydir-data");
 	return 0;
 }
 
@@ -255,8 +284,8 @@ static int drain(struct node *n, struct err *err)
 	if (left > 0 && run_stopped(n->run))
 		err_set(err, ERR_INTERRUPTED, "interrupted while draining the node");
 	else if (left > 0)
-		err_set(err, ERR_UNHEALTHY, "%d pod%s did not leave the node in time%s%s", left, left == 1 ? "" : "s",
-			why.len ? "; " : "", buf_str(&why));
+		err_set(err, ERR_UNHEALTHY, "%d pod%s did not leave the node in time%s%s", left,
+			left == 1 ? "" : "s", why.len ? "; " : "", buf_str(&why));
 	(void)!cordon(n, false, &ignored);
 	return -1;
 }
@@ -264,8 +293,12 @@ static int drain(struct node *n, struct err *err)
 int round_drain(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "drain", .doing = "draining the node", .action = "drain the node", .done = "drained the node",
-		.check = check_drained, .apply = drain,
+		.name = "drain",
+		.doing = "draining the node",
+		.action = "drain the node",
+		.done = "drained the node",
+		.check = check_drained,
+		.apply = drain,
 	};
 
 	return run_step(n, &step, err);
@@ -293,8 +326,12 @@ static int uncordon(struct node *n, struct err *err)
 int round_uncordon(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "uncordon", .doing = "making the node schedulable", .action = "make the node schedulable",
-		.check = check_uncordoned, .apply = uncordon, .cleanup = true,
+		.name = "uncordon",
+		.doing = "making the node schedulable",
+		.action = "make the node schedulable",
+		.check = check_uncordoned,
+		.apply = uncordon,
+		.cleanup = true,
 	};
 
 	return run_step(n, &step, err);

@@ -44,8 +44,8 @@ static int restart_kubelet(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
-/* Both end when they find no API. Then the kubelet waits for up to 5 minutes before it starts them again, unless it
- * was restarted itself. */
+/* Both end when they find no API. Then the kubelet waits for up to 5 minutes before it starts them
+ * again, unless it was restarted itself. */
 static int await_managers(struct node *all, struct err *err)
 {
 	if (all->run->dry_run || work(all->run))
@@ -55,14 +55,17 @@ static int await_managers(struct node *all, struct err *err)
 	if (run_each(all->run, is_server, 0, restart_kubelet, err) < 0)
 		return -1;
 	if (!work(all->run))
-		run_warn(all, "the controller manager or the scheduler does not work yet; run 'hactl status'");
+		run_warn(all, "the controller manager or the scheduler does not work yet; run "
+			      "'hactl status'");
 	return 0;
 }
 
 int round_wait_managers(struct run *r, struct err *err)
 {
 	static const struct step step = {
-		.name = "managers", .doing = "waiting for the controller manager and the scheduler", .check = await_managers,
+		.name = "managers",
+		.doing = "waiting for the controller manager and the scheduler",
+		.check = await_managers,
 	};
 
 	return run_step(&r->all, &step, err);

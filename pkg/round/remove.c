@@ -35,11 +35,16 @@ static int remove_member(struct node *n, struct err *err)
 static int leave_etcd(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "etcd-leave", .doing = "removing its etcd member", .action = "remove its etcd member",
-		.done = "removed its etcd member", .check = check_member, .apply = remove_member,
+		.name = "etcd-leave",
+		.doing = "removing its etcd member",
+		.action = "remove its etcd member",
+		.done = "removed its etcd member",
+		.check = check_member,
+		.apply = remove_member,
 	};
 
-	return n->inv->control_plane && !n->run->kubeadm.external_etcd ? run_step(n, &step, err) : 0;
+	return n->inv->control_plane && !n->run->kubeadm.external_etcd ? run_step(n, &step, err) :
+									 0;
 }
 
 /* ---- the Node object ---- */
@@ -59,9 +64,9 @@ static int delete_node(struct node *n, struct err *err)
 	return rc;
 }
 
-STEP(leave_api,
-	.name = "node-delete", .doing = "removing it from the cluster", .action = "remove it from the cluster",
-	.done = "removed it from the cluster", .check = check_node, .apply = delete_node);
+STEP(leave_api, .name = "node-delete", .doing = "removing it from the cluster",
+     .action = "remove it from the cluster", .done = "removed it from the cluster",
+     .check = check_node, .apply = delete_node);
 
 /* ---- a dead machine ---- */
 
@@ -93,8 +98,8 @@ static int read_lease(struct node *n, struct buf *when, struct err *err)
 	return rc;
 }
 
-/* Returns true if something listens at the kubelet's port, as seen from another node. A busy kubelet may
- * renew its lease late. */
+/* Returns true if something listens at the kubelet's port, as seen from another node. A busy
+ * kubelet may renew its lease late. */
 static bool has_kubelet(struct node *n)
 {
 	const struct kube_node *k;
@@ -102,18 +107,21 @@ static bool has_kubelet(struct node *n)
 
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
-	found = k && *k->internal_ip && cluster_reaches(n->run->now->seed, k->internal_ip, KUBELET_PORT);
+	found = k && *k->internal_ip &&
+		cluster_reaches(n->run->now->seed, k->internal_ip, KUBELET_PORT);
 	pthread_mutex_unlock(&n->run->lock);
 	return found;
 }
 
 static int refuse_living(struct err *err)
 {
-	return err_set(err, ERR_FAILED, "its kubelet is still running; turn the machine off, or remove it without --dead");
+	return err_set(err, ERR_FAILED,
+		       "its kubelet is still running; turn the machine off, or remove it without "
+		       "--dead");
 }
 
-/* A machine that still runs would write to the same data as the new pods. The API calls a node Ready for
- * most of a minute after a power cut. */
+/* A machine that still runs would write to the same data as the new pods. The API calls a node
+ * Ready for most of a minute after a power cut. */
 static int look_dead(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, LEASE_MS, 1000);
@@ -169,8 +177,8 @@ static int move_pods(struct node *n, struct err *err)
 	int rc;
 
 	pthread_mutex_lock(&n->run->lock);
-	rc = kube_set_taint_value(n->run->now->api, n->name, "node.kubernetes.io/out-of-service", "nodeshutdown", "NoExecute", true,
-				  &changed, err);
+	rc = kube_set_taint_value(n->run->now->api, n->name, "node.kubernetes.io/out-of-service",
+				  "nodeshutdown", "NoExecute", true, &changed, err);
 	pthread_mutex_unlock(&n->run->lock);
 	if (rc < 0 || delete_pods(n, false, err) < 0)
 		return -1;
@@ -179,9 +187,8 @@ static int move_pods(struct node *n, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
-STEP(leave_behind,
-	.name = "out-of-service", .doing = "moving its pods to other nodes", .action = "move its pods to other nodes",
-	.check = check_pods, .apply = move_pods);
+STEP(leave_behind, .name = "out-of-service", .doing = "moving its pods to other nodes",
+     .action = "move its pods to other nodes", .check = check_pods, .apply = move_pods);
 
 /* ---- all of it ---- */
 
@@ -190,7 +197,8 @@ static int make_way(struct node *n, struct err *err)
 {
 	auto_err struct err later = ERR_INIT;
 
-	if (round_drain(n, err) == 0 && round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 && leave_etcd(n, err) == 0)
+	if (round_drain(n, err) == 0 && round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
+	    leave_etcd(n, err) == 0)
 		return 0;
 	(void)!round_claim(n, &later);
 	(void)!round_uncordon(n, &later);
@@ -205,12 +213,17 @@ static int leave_dead(struct node *n, struct err *err)
 
 static int leave(struct node *n, struct err *err)
 {
-	static const struct step dead = { .name = "dead", .doing = "checking that the machine is off", .check = look_dead };
+	static const struct step dead = {
+		.name = "dead",
+		.doing = "checking that the machine is off",
+		.check = look_dead,
+	};
 
 	n->leaving = true;
 	if ((n->dead && run_step(n, &dead, err) < 0) || cluster_can_lose(n, err) < 0)
 		return -1;
-	if ((n->dead ? leave_dead(n, err) : make_way(n, err)) < 0 || (!n->dead && steps_reset(n, err) < 0))
+	if ((n->dead ? leave_dead(n, err) : make_way(n, err)) < 0 ||
+	    (!n->dead && steps_reset(n, err) < 0))
 		return -1;
 	return leave_api(n, err);
 }

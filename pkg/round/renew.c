@@ -24,9 +24,17 @@
 /* What kubeadm renews: neither CAs nor certificates of others. */
 static const char *const names[] = {
 	/* without these, the node takes no part in the cluster */
-	"apiserver.crt", "apiserver-etcd-client.crt", "etcd/server.crt", "etcd/peer.crt",
-	"etcd/healthcheck-client.crt", "apiserver-kubelet-client.crt", "front-proxy-client.crt",
-	"admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf",
+	"apiserver.crt",
+	"apiserver-etcd-client.crt",
+	"etcd/server.crt",
+	"etcd/peer.crt",
+	"etcd/healthcheck-client.crt",
+	"apiserver-kubelet-client.crt",
+	"front-proxy-client.crt",
+	"admin.conf",
+	"super-admin.conf",
+	"controller-manager.conf",
+	"scheduler.conf",
 };
 #define VITAL 4
 #define ALL (sizeof(names) / sizeof(*names))
@@ -74,7 +82,8 @@ static int check_certs(struct node *n, struct err *err)
 	return !due.n;
 }
 
-/* If the pods must restart, the same script does it: a later run could not tell that they did not. */
+/* If the pods must restart, the same script does it: a later run could not tell that they did not.
+ */
 static int renew_certs(struct node *n, struct err *err)
 {
 	auto_wipe struct buf config = BUF_INIT;
@@ -89,8 +98,12 @@ static int renew_certs(struct node *n, struct err *err)
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
-		.script = buf_str(&script), .vars = vars, .timeout_ms = RENEW_MS,
-		.survives = true, .name = "certs-renew.sh", .private = true,
+		.script = buf_str(&script),
+		.vars = vars,
+		.timeout_ms = RENEW_MS,
+		.survives = true,
+		.name = "certs-renew.sh",
+		.private = true,
 	};
 
 	if (remote_check(n->remote, &cmd, NULL, err) < 0)
@@ -107,7 +120,9 @@ static int check_managers(struct node *n, struct err *err)
 static int restart_managers(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("managers-restart.sh"), .timeout_ms = RENEW_MS, .survives = true,
+		.script = tmpl_text("managers-restart.sh"),
+		.timeout_ms = RENEW_MS,
+		.survives = true,
 	};
 
 	return remote_check(n->remote, &cmd, NULL, err);
@@ -127,8 +142,8 @@ static int wait_until_served(struct node *n, struct err *err)
 	c = facts_cert(&n->facts, "apiserver.crt");
 	do {
 		err_clear(err);
-		if (cluster_check_api(n, err) == 0 && cluster_served(n, &served, err) == 0 &&
-		    c && served == c->expires)
+		if (cluster_check_api(n, err) == 0 && cluster_served(n, &served, err) == 0 && c &&
+		    served == c->expires)
 			return 0;
 	} while (run_pause(n->run, &poll));
 	if (err->msg)
@@ -177,7 +192,10 @@ static int renew_kubelet(struct node *n, struct err *err)
 	buf_add(&pem, buf_str(&new.cert), new.cert.len);
 	buf_add(&pem, buf_str(&new.key), new.key.len);
 	const struct remote_file file = {
-		KUBELET_DIR "kubelet-client-hactl.pem", buf_str(&pem), pem.len, 0600,
+		KUBELET_DIR "kubelet-client-hactl.pem",
+		buf_str(&pem),
+		pem.len,
+		0600,
 	};
 
 	if (remote_put(n->remote, &file, 1, NULL, err) < 0 ||
@@ -189,21 +207,16 @@ static int renew_kubelet(struct node *n, struct err *err)
 
 /* ---- all of it ---- */
 
-STEP(do_kubelet,
-	.name = "renew-kubelet", .doing = "renewing the kubelet's certificate",
-	.action = "renew the kubelet's certificate",
-	.done = "renewed the kubelet's certificate",
-	.check = check_kubelet, .apply = renew_kubelet);
+STEP(do_kubelet, .name = "renew-kubelet", .doing = "renewing the kubelet's certificate",
+     .action = "renew the kubelet's certificate", .done = "renewed the kubelet's certificate",
+     .check = check_kubelet, .apply = renew_kubelet);
 
-STEP(do_certs,
-	.name = "renew-certs", .doing = "renewing certificates",
-	.action = "renew certificates", .done = "renewed certificates",
-	.check = check_certs, .apply = renew_certs);
+STEP(do_certs, .name = "renew-certs", .doing = "renewing certificates",
+     .action = "renew certificates", .done = "renewed certificates", .check = check_certs,
+     .apply = renew_certs);
 
-STEP(wait_served,
-	.name = "certs-served",
-	.doing = "waiting until the API server uses its new certificate",
-	.check = wait_until_served);
+STEP(wait_served, .name = "certs-served",
+     .doing = "waiting until the API server uses its new certificate", .check = wait_until_served);
 
 /* One node of the round. */
 static int renew_node(struct node *n, struct err *err)
@@ -212,7 +225,8 @@ static int renew_node(struct node *n, struct err *err)
 		.name = "restart-managers",
 		.doing = "restarting the controller manager and the scheduler",
 		.action = "restart the controller manager and the scheduler",
-		.check = check_managers, .apply = restart_managers,
+		.check = check_managers,
+		.apply = restart_managers,
 	};
 
 	if (!n->inv->control_plane)
@@ -233,8 +247,8 @@ static int renew_expired(struct node *n, struct err *err)
 	return do_kubelet(n, err) < 0 ? -1 : do_certs(n, err);
 }
 
-/* Needs no API. Works on all these nodes at once, because they may need each other to start. Sets *any if there
- * are any. */
+/* Needs no API. Works on all these nodes at once, because they may need each other to start. Sets
+ * *any if there are any. */
 static int renew_all_expired(struct run *r, bool *any, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)

@@ -14,7 +14,12 @@
 int round_restart_pods(struct node *n, bool kubelet, struct err *err)
 {
 	const struct remote_var vars[] = { { "kubelet", kubelet ? "yes" : "" }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("pods-restart.sh"), .vars = vars, .timeout_ms = RESTART_MS, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("pods-restart.sh"),
+		.vars = vars,
+		.timeout_ms = RESTART_MS,
+		.survives = true,
+	};
 
 	return remote_check(n->remote, &cmd, NULL, err);
 }
@@ -32,7 +37,8 @@ static int note_start(struct node *n, const char *script, struct err *err)
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
-	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
+	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"),
+		 buf_str(&res.out));
 	return 0;
 }
 
@@ -44,12 +50,18 @@ static int restart_kubelet(struct node *n, struct err *err)
 int round_restart(struct node *n, struct err *err)
 {
 	static const struct step pods = {
-		.name = "restart-pods", .doing = "restarting the control plane", .action = "restart the control plane",
-		.done = "restarted the control plane", .apply = restart_pods,
+		.name = "restart-pods",
+		.doing = "restarting the control plane",
+		.action = "restart the control plane",
+		.done = "restarted the control plane",
+		.apply = restart_pods,
 	};
 	static const struct step kubelet = {
-		.name = "restart-kubelet", .doing = "restarting the kubelet", .action = "restart the kubelet",
-		.done = "restarted the kubelet", .apply = restart_kubelet,
+		.name = "restart-kubelet",
+		.doing = "restarting the kubelet",
+		.action = "restart the kubelet",
+		.done = "restarted the kubelet",
+		.apply = restart_kubelet,
 	};
 
 	return run_step(n, n->inv->control_plane ? &pods : &kubelet, err);
@@ -60,7 +72,8 @@ int round_restart(struct node *n, struct err *err)
 /* Two boots differ in the kernel's ID or, in a container, in the start of process 1. */
 static int read_boot(struct node *n, struct buf *out, struct err *err)
 {
-	static const char script[] = "cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat";
+	static const char script[] = "cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 "
+				     "/proc/1/stat";
 	const struct remote_cmd cmd = { .script = script };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
@@ -77,14 +90,15 @@ static bool is_back(struct node *n, const struct buf *before, struct err *err)
 	auto_buf struct buf now = BUF_INIT;
 
 	err_clear(err);
-	return node_renew(n, err) == 0 && read_boot(n, &now, err) == 0 && strcmp(buf_str(&now), buf_str(before));
+	return node_renew(n, err) == 0 && read_boot(n, &now, err) == 0 &&
+	       strcmp(buf_str(&now), buf_str(before));
 }
 
 static int reboot(struct node *n, struct err *err)
 {
-	static const char booted[] =
-		"s=$(($(sed -n 's/^btime //p' /proc/stat) + $(cut -d ' ' -f 22 /proc/1/stat) / $(getconf CLK_TCK))) || exit\n"
-		"date -u -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
+	static const char booted[] = "s=$(($(sed -n 's/^btime //p' /proc/stat) + $(cut -d ' ' -f "
+				     "22 /proc/1/stat) / $(getconf CLK_TCK))) || exit\n"
+				     "date -u -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
 	/* the pause lets this command finish first */
 	const struct remote_cmd cmd = { .script = "(sleep 1; systemctl reboot) >/dev/null 2>&1 &" };
 	struct clock_poll poll = run_poll(n->run, BOOT_MS, 1000);
@@ -100,10 +114,12 @@ static int reboot(struct node *n, struct err *err)
 		if (!run_pause(n->run, &poll)) {
 			if (run_stopped(n->run)) {
 				err_clear(&why);
-				return err_set(err, ERR_INTERRUPTED, "interrupted while the machine was rebooting");
+				return err_set(err, ERR_INTERRUPTED,
+					       "interrupted while the machine was rebooting");
 			}
 			*err = why;
-			return err->msg ? err_wrap(err, "the machine did not come back after its reboot") :
+			return err->msg ? err_wrap(err, "the machine did not come back after its "
+							"reboot") :
 					  err_set(err, ERR_CONNECT, "the machine did not reboot");
 		}
 	err_clear(&why);
@@ -114,7 +130,11 @@ static int reboot(struct node *n, struct err *err)
 int round_reboot(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "reboot", .doing = "rebooting", .action = "reboot", .done = "rebooted", .apply = reboot,
+		.name = "reboot",
+		.doing = "rebooting",
+		.action = "reboot",
+		.done = "rebooted",
+		.apply = reboot,
 	};
 
 	return round_yield_vip(n, err) < 0 ? -1 : run_step(n, &step, err);
@@ -124,7 +144,9 @@ int round_check_reboot(const struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].target && r->nodes[i].remote && remote_is_local(r->nodes[i].remote))
-			return err_set(err, ERR_USAGE, "%s: hactl runs on this machine, and would end with its reboot; name the other "
-				       "nodes, or run it elsewhere", r->nodes[i].name);
+			return err_set(err, ERR_USAGE,
+				       "%s: hactl runs on this machine, and would end with its "
+				       "reboot; name the other nodes, or run it elsewhere",
+				       r->nodes[i].name);
 	return 0;
 }

@@ -53,7 +53,9 @@ static struct place *order(struct run *r, size_t *n)
 		(void)!cluster_ask_etcd(r, &e, &ignored);
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].target && r->nodes[i].remote)
-			list[(*n)++] = (struct place){ &r->nodes[i], r->now->api ? rank_of(&r->nodes[i], &e) : 0 };
+			list[(*n)++] = (struct place){ &r->nodes[i],
+						       r->now->api ? rank_of(&r->nodes[i], &e) :
+								     0 };
 	qsort(list, *n, sizeof(*list), by_rank);
 	return list;
 }
@@ -70,12 +72,19 @@ static struct probe *watch(struct run *r)
 	int port;
 
 	kube_server(r->now->api, &host, &port);
-	targets[0] = (struct probe_target){ run_has_vip(r) ? r->inv->vip.address : host, port, "/livez", EVERY_MS };
+	targets[0] = (struct probe_target){ run_has_vip(r) ? r->inv->vip.address : host, port,
+					    "/livez", EVERY_MS };
 	for (size_t i = 0; i < r->n && n < PROBE_TARGETS_MAX; i++)
 		if (r->nodes[i].inv->control_plane && r->nodes[i].address)
-			targets[n++] = (struct probe_target){ r->nodes[i].address, r->kubeadm.bind_port, "/livez", 2 * EVERY_MS };
-	return probe_open(&(struct probe_options){ .targets = targets, .n = n, .name = host, .ca = kube_ca(r->now->api),
-						   .limit_ms = LIMIT_MS }, &ignored);
+			targets[n++] = (struct probe_target){ r->nodes[i].address,
+							      r->kubeadm.bind_port, "/livez",
+							      2 * EVERY_MS };
+	return probe_open(&(struct probe_options){ .targets = targets,
+						   .n = n,
+						   .name = host,
+						   .ca = kube_ca(r->now->api),
+						   .limit_ms = LIMIT_MS },
+			  &ignored);
 }
 
 static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
@@ -91,16 +100,19 @@ static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
 	counts = probe_count(&log, 0, since_ms, end_ms);
 	if (counts.requests == counts.failed) { /* which says nothing about other clients */
 		if (r->changed)
-			run_note(&r->all, "this machine does not reach the endpoint, so outages were not measured");
+			run_note(&r->all, "this machine does not reach the endpoint, so outages "
+					  "were not measured");
 		return;
 	}
 	probe_outages(&log, since_ms, end_ms, PROBE_GONE, &gone);
 	probe_outages(&log, since_ms, end_ms, PROBE_SILENT, &silent);
 	if (silent.longest_ms < SILENT_MS)
 		silent.longest_ms = 0;
-	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) + (int)(silent.longest_ms + gone.sum_ms);
+	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) +
+			 (int)(silent.longest_ms + gone.sum_ms);
 	if (silent.longest_ms)
-		run_note(&r->all, "no API server answered this machine for %d ms", (int)silent.longest_ms);
+		run_note(&r->all, "no API server answered this machine for %d ms",
+			 (int)silent.longest_ms);
 	if (gone.sum_ms)
 		run_note(&r->all, "the API was unreachable for %d ms in all", (int)gone.sum_ms);
 	else if (r->changed && !silent.longest_ms)
@@ -114,15 +126,16 @@ static int look_others(struct node *n, struct err *err)
 	return cluster_wait_healthy(n->run, n, err);
 }
 
-/* An API server that has just started is slow until it has read everything. HAProxy would already use it. */
+/* An API server that has just started is slow until it has read everything. HAProxy would already
+ * use it. */
 static int wait_until_calm(struct node *n, struct err *err)
 {
-	static const char script[] =
-		"idle() { read -r _ _ _ _ idle _ </proc/stat; }\n"
-		"for try in 1 2 3 4 5 6 7 8 9 10; do\n"
-		"	idle && before=$idle && sleep 1 && idle\n"
-		"	[ $((idle - before)) -lt $((10 * $(nproc))) ] || break # a tenth of its time\n"
-		"done\n";
+	static const char script[] = "idle() { read -r _ _ _ _ idle _ </proc/stat; }\n"
+				     "for try in 1 2 3 4 5 6 7 8 9 10; do\n"
+				     "	idle && before=$idle && sleep 1 && idle\n"
+				     "	[ $((idle - before)) -lt $((10 * $(nproc))) ] || break # a "
+				     "tenth of its time\n"
+				     "done\n";
 
 	return remote_check(n->remote, &(struct remote_cmd){ .script = script }, NULL, err);
 }
@@ -137,7 +150,9 @@ static int look_all(struct node *n, struct err *err)
 static int check_others(struct node *n, struct err *err)
 {
 	static const struct step others = {
-		.name = "others-healthy", .doing = "checking that the other control-plane nodes are healthy", .check = look_others,
+		.name = "others-healthy",
+		.doing = "checking that the other control-plane nodes are healthy",
+		.check = look_others,
 	};
 
 	if (n->inv->control_plane && run_step(n, &others, err) < 0)
@@ -149,7 +164,8 @@ static int prepare(struct node *n, bool drains, struct err *err)
 {
 	if (check_others(n, err) < 0)
 		return -1;
-	/* while pods leave, a kubelet that was just upgraded may have restarted another API server */
+	/* while pods leave, a kubelet that was just upgraded may have restarted another API server
+	 */
 	if (drains && (round_drain(n, err) < 0 || check_others(n, err) < 0))
 		return -1;
 	if (n->run->inv->ncontrol_plane < 2)
@@ -161,13 +177,20 @@ static int prepare(struct node *n, bool drains, struct err *err)
 static int look_check(struct node *n, struct err *err)
 {
 	/* that of a node's shell does not have all */
-	auto_free char *path = buf_text("%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", getenv("PATH") ? getenv("PATH") : "/bin");
+	auto_free char *path = buf_text("%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/"
+					"sbin:/bin",
+					getenv("PATH") ? getenv("PATH") : "/bin");
 	const struct remote_var vars[] = { { "PATH", path }, { NULL, NULL } };
 	struct remote *here = remote_local();
 	int rc;
 
 	here->root = REMOTE_ROOT_NONE;
-	rc = remote_check(here, &(struct remote_cmd){ .script = n->run->opt.check, .vars = vars, .timeout_ms = REMOTE_NO_TIMEOUT, .name = "check" }, NULL, err);
+	rc = remote_check(here,
+			  &(struct remote_cmd){ .script = n->run->opt.check,
+						.vars = vars,
+						.timeout_ms = REMOTE_NO_TIMEOUT,
+						.name = "check" },
+			  NULL, err);
 	remote_close(here);
 	return rc < 0 ? err_wrap(err, "--check") : 0;
 }
@@ -187,7 +210,9 @@ static int give_back(struct node *n, bool drained, struct err *err)
 static int work_on(struct node *n, const struct round *round, struct err *err)
 {
 	static const struct step healthy = {
-		.name = "healthy", .doing = "waiting until the control plane is healthy", .check = look_all,
+		.name = "healthy",
+		.doing = "waiting until the control plane is healthy",
+		.check = look_all,
 	};
 	bool drains = round->drains && round->drains(n), serves = round->serves && round->serves(n);
 	auto_err struct err later = ERR_INIT;
@@ -214,7 +239,11 @@ static int work_on(struct node *n, const struct round *round, struct err *err)
 
 int round_run_check(struct node *n, struct err *err)
 {
-	static const struct step check = { .name = "check", .doing = "running --check", .check = look_check };
+	static const struct step check = {
+		.name = "check",
+		.doing = "running --check",
+		.check = look_check,
+	};
 
 	return n->run->opt.check ? run_step(n, &check, err) : 0;
 }
@@ -227,7 +256,8 @@ static int go_round(struct run *r, const struct round *round, int *left, struct 
 	int rc = 0;
 
 	for (size_t i = 0; i < n && !rc; i++) {
-		int todo = *left < 0 ? run_rehearse(list[i].node, round->work, err) : work_on(list[i].node, round, err);
+		int todo = *left < 0 ? run_rehearse(list[i].node, round->work, err) :
+				       work_on(list[i].node, round, err);
 
 		rc = todo <= 0 ? todo : *left < 0 ? 1 : round_run_check(list[i].node, err);
 		if (todo > 0 && *left > 0 && !--*left)
@@ -251,7 +281,9 @@ static int rehearse_all(struct run *r, const struct round *round, struct err *er
 	if (n > 1)
 		run_note(&r->all, "in this order: %s", text);
 	if (r->opt.upgrade.pause_after)
-		run_note(&r->all, "would pause after %d of them; these are the steps of the whole upgrade", r->opt.upgrade.pause_after);
+		run_note(&r->all,
+			 "would pause after %d of them; these are the steps of the whole upgrade",
+			 r->opt.upgrade.pause_after);
 	for (; round; round = round->overlaps ? round->next->next : round->next)
 		for (size_t i = 0; i < n && rc == 0; i++) {
 			rc = round->work(list[i].node, err);
@@ -275,7 +307,9 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 		return -1;
 	p = watch(r);
 	for (; round && rc == 0; round = round->next)
-		rc = round->begin && round->begin(r, err) < 0 ? -1 : go_round(r, round, &r->opt.upgrade.pause_after, err);
+		rc = round->begin && round->begin(r, err) < 0 ?
+			     -1 :
+			     go_round(r, round, &r->opt.upgrade.pause_after, err);
 	tell_outage(r, p, since_ms);
 	return rc;
 }

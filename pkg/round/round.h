@@ -7,28 +7,32 @@
 #include "cluster/cluster.h"
 
 struct round {
-	int (*begin)(struct run *r, struct err *err); /* checks the targets before the first one; or NULL */
+	int (*begin)(struct run *r, struct err *err); /* checks the targets before the first one; or
+							 NULL */
 	run_work *work;   /* everything that is done to one node, as steps */
-	run_pick *drains; /* nodes whose pods are evicted before, and that are schedulable again after; or NULL */
-	run_pick *serves; /* nodes whose control plane keeps running, so that they hand nothing over; or NULL */
+	run_pick *drains; /* nodes whose pods are evicted before, and that are schedulable again
+			     after; or NULL */
+	run_pick *serves; /* nodes whose control plane keeps running, so that they hand nothing
+			     over; or NULL */
 	const struct round *next; /* follows once this one is complete; or NULL */
-	bool overlaps;    /* next also works on each node of this one, while its control plane starts */
+	bool overlaps; /* next also works on each node of this one, while its control plane starts
+			*/
 };
 
 /*
  * Works on all targets: broken control-plane nodes first, then the others, etcd's leader and the
  * holder of the VIP last, then workers. Before each, all others must serve, etcd's quorum must
- * allow it, and the node hands over etcd's leadership and the VIP. Before the first and after each, runs
- * opt.check. Skips nodes that need nothing, stops at the first failure, and reports for how long the
- * API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after).
+ * allow it, and the node hands over etcd's leadership and the VIP. Before the first and after each,
+ * runs opt.check. Skips nodes that need nothing, stops at the first failure, and reports for how
+ * long the API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after).
  */
 int round_each(struct run *r, const struct round *round, struct err *err);
 /* Runs opt.check, if there is one. n is a node or &r->all. */
 int round_run_check(struct node *n, struct err *err);
 
-/* Hands over etcd's leadership and, without HAProxy, the VIP. round_yield_vip() does that with HAProxy, too, for a node
- * that will be gone altogether. round_claim() lets the node take the VIP again; a timer
- * on the node does so after half an hour. */
+/* Hands over etcd's leadership and, without HAProxy, the VIP. round_yield_vip() does that with
+ * HAProxy, too, for a node that will be gone altogether. round_claim() lets the node take the VIP
+ * again; a timer on the node does so after half an hour. */
 int round_yield(struct node *n, struct err *err);
 int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
@@ -46,10 +50,12 @@ int round_restart(struct node *n, struct err *err);
 int round_restart_pods(struct node *n, bool kubelet, struct err *err) MUST_CHECK;
 /* Reboots the machine and waits until it is back. */
 int round_reboot(struct node *n, struct err *err);
-/* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of reboots. */
+/* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of
+ * reboots. */
 int round_check_reboot(const struct run *r, struct err *err);
 
-/* Waits until the controller manager and the scheduler do their work again after the API was gone. */
+/* Waits until the controller manager and the scheduler do their work again after the API was gone.
+ */
 int round_wait_managers(struct run *r, struct err *err);
 
 /* ---- whole rounds ---- */
@@ -57,8 +63,8 @@ int round_wait_managers(struct run *r, struct err *err);
 /* Takes the targets out of the cluster, one after the other, and resets their machines unless these
  * are dead. The others forget them as peers. */
 int round_remove(struct run *r, struct err *err);
-/* Connects, and renews the certificates that end within opt.renew_days, on one node after the other.
- * If they have expired, on all nodes at once: then there is no API to wait for. */
+/* Connects, and renews the certificates that end within opt.renew_days, on one node after the
+ * other. If they have expired, on all nodes at once: then there is no API to wait for. */
 int round_renew_certs(struct run *r, struct err *err);
 /* Returns unused space of the database to the file systems, one member at a time. With disarm, also
  * makes a member writable that had reached its quota. */

@@ -70,8 +70,11 @@ static int move_vip(struct node *n, struct err *err)
 {
 	static const char script[] =
 		"systemctl stop hactl-keepalived.timer 2>/dev/null\n"
-		"systemctl reset-failed hactl-keepalived.service 2>/dev/null\n" /* or systemd-run refuses the name */
-		"systemd-run -q --unit=hactl-keepalived --on-active=" TIMER " systemctl start keepalived || exit\n"
+		"systemctl reset-failed hactl-keepalived.service 2>/dev/null\n" /* or systemd-run
+										   refuses the name
+										 */
+		"systemd-run -q --unit=hactl-keepalived --on-active=" TIMER
+		" systemctl start keepalived || exit\n"
 		"systemctl stop keepalived\n";
 	struct clock_poll poll = run_poll(n->run, MOVE_MS, 100);
 	const struct remote_cmd cmd = { .script = script };
@@ -98,7 +101,8 @@ static int check_keepalived(struct node *n, struct err *err)
 
 static int start_keepalived(struct node *n, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = "systemctl stop hactl-keepalived.timer 2>/dev/null; systemctl start keepalived" };
+	const struct remote_cmd cmd = { .script = "systemctl stop hactl-keepalived.timer "
+						  "2>/dev/null; systemctl start keepalived" };
 
 	return remote_check(n->remote, &cmd, NULL, err);
 }
@@ -123,7 +127,10 @@ static int use_endpoint(struct node *n, struct err *err)
 
 static int check_own(struct node *n, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = "cat /var/lib/hactl/kubelet-server 2>/dev/null || :" };
+	const struct remote_cmd cmd = {
+		.script = "cat /var/lib/hactl/kubelet-server 2>/dev/null "
+			  "|| :",
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
@@ -134,19 +141,23 @@ static int use_own(struct node *n, struct err *err)
 	return use_server(n, "", err);
 }
 
-STEP(lend_kubelet,
-	.name = "kubelet-endpoint", .doing = "connecting the kubelet to other API servers",
-	.action = "connect the kubelet to other API servers", .apply = use_endpoint);
+STEP(lend_kubelet, .name = "kubelet-endpoint",
+     .doing = "connecting the kubelet to other API servers",
+     .action = "connect the kubelet to other API servers", .apply = use_endpoint);
 
-STEP(return_kubelet,
-	.name = "kubelet-own", .doing = "connecting the kubelet to its own API server",
-	.action = "connect the kubelet to its own API server", .check = check_own, .apply = use_own, .cleanup = true);
+STEP(return_kubelet, .name = "kubelet-own", .doing = "connecting the kubelet to its own API server",
+     .action = "connect the kubelet to its own API server", .check = check_own, .apply = use_own,
+     .cleanup = true);
 
 int round_yield_vip(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "yield-vip", .doing = "handing over the VIP", .action = "hand over the VIP", .done = "handed over the VIP",
-		.check = check_vip, .apply = move_vip,
+		.name = "yield-vip",
+		.doing = "handing over the VIP",
+		.action = "hand over the VIP",
+		.done = "handed over the VIP",
+		.check = check_vip,
+		.apply = move_vip,
 	};
 
 	return n->inv->control_plane && run_has_vip(n->run) ? run_step(n, &step, err) : 0;
@@ -155,15 +166,19 @@ int round_yield_vip(struct node *n, struct err *err)
 int round_yield(struct node *n, struct err *err)
 {
 	static const struct step leader = {
-		.name = "yield-etcd", .doing = "handing over etcd's leadership", .action = "hand over etcd's leadership",
-		.check = check_leader, .apply = move_leader,
+		.name = "yield-etcd",
+		.doing = "handing over etcd's leadership",
+		.action = "hand over etcd's leadership",
+		.check = check_leader,
+		.apply = move_leader,
 	};
 
 	if (!n->inv->control_plane)
 		return 0;
 	if (!n->run->kubeadm.external_etcd && run_step(n, &leader, err) < 0)
 		return -1;
-	/* HAProxy on this node passes requests on to the others. A move would cost those that are under way. */
+	/* HAProxy on this node passes requests on to the others. A move would cost those that are
+	 * under way. */
 	if (!run_has_haproxy(n->run) && round_yield_vip(n, err) < 0)
 		return -1;
 	return lend_kubelet(n, err);
@@ -172,8 +187,12 @@ int round_yield(struct node *n, struct err *err)
 int round_claim(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "keepalived-start", .doing = "starting keepalived", .action = "start keepalived",
-		.check = check_keepalived, .apply = start_keepalived, .cleanup = true,
+		.name = "keepalived-start",
+		.doing = "starting keepalived",
+		.action = "start keepalived",
+		.check = check_keepalived,
+		.apply = start_keepalived,
+		.cleanup = true,
 	};
 
 	if (!n->inv->control_plane)

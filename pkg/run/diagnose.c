@@ -32,11 +32,17 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 	const struct remote_var vars[] = {
 		{ "vip", n->run->inv->vip.address ? n->run->inv->vip.address : "" },
 		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" },
-		{ "pki_dir", n->run->kubeadm.certificates_dir }, { "lines", count }, { "recent_s", recent },
+		{ "pki_dir", n->run->kubeadm.certificates_dir },
+		{ "lines", count },
+		{ "recent_s", recent },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("diagnose.sh"), .vars = vars,
-					.timeout_ms = timeout_ms, .max_output = MAX_REPORT };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("diagnose.sh"),
+		.vars = vars,
+		.timeout_ms = timeout_ms,
+		.max_output = MAX_REPORT,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	snprintf(count, sizeof(count), "%d", lines);
@@ -52,7 +58,9 @@ int node_find_cause(struct node *n, int timeout_ms, struct cause *c)
 	auto_err struct err none = ERR_INIT;
 
 	return diagnose(n, CAUSE_LINES, CAUSE_RECENT, timeout_ms, &none) == 0 &&
-		       cause_find(buf_str(&n->report), n->report.len, c) ? 0 : -1;
+			       cause_find(buf_str(&n->report), n->report.len, c) ?
+		       0 :
+		       -1;
 }
 
 int node_explain(struct node *n, struct err *err)
@@ -107,7 +115,7 @@ static void add_node(struct buf *tar, const struct node *n, const char *log_dir,
 }
 
 int node_write_bundle(const struct run *run, const char *path, const struct node_bundle_file *more,
-		       bool *written, struct err *err)
+		      bool *written, struct err *err)
 {
 	auto_buf struct buf tar = BUF_INIT;
 

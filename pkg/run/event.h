@@ -12,19 +12,26 @@ enum run_event_type {
 	RUN_PROGRESS, /* text: how far a long step is ("certs") */
 	RUN_PROBLEM,  /* text: what is wrong; more: how to fix it */
 	RUN_WARNING,
-	RUN_NOTE,     /* information for the user */
-	RUN_DIFF,     /* text: a unified diff; more: the path if the file is new */
+	RUN_NOTE, /* information for the user */
+	RUN_DIFF, /* text: a unified diff; more: the path if the file is new */
 };
 
-enum run_state { RUN_RUNNING, RUN_UNCHANGED, RUN_CHANGED, RUN_WOULD_CHANGE, RUN_FAILED, RUN_LOOKED };
+enum run_state {
+	RUN_RUNNING,
+	RUN_UNCHANGED,
+	RUN_CHANGED,
+	RUN_WOULD_CHANGE,
+	RUN_FAILED,
+	RUN_LOOKED
+};
 const char *run_state_name(enum run_state s);
 
 struct run_event {
 	enum run_event_type type;
 	enum run_state state;            /* only for RUN_STEP */
 	const char *phase, *node, *step; /* may be NULL */
-	const char *title;       /* the step in words that fit its state; may be NULL */
-	const char *code;        /* only for RUN_PROBLEM: see cluster/problem.h */
+	const char *title;               /* the step in words that fit its state; may be NULL */
+	const char *code;                /* only for RUN_PROBLEM: see cluster/problem.h */
 	const char *text, *more; /* may be NULL; text is the error if the state is RUN_FAILED */
 	int64_t ms;              /* since the run began */
 	int step_ms;             /* duration of the step, with its final state */

@@ -55,7 +55,8 @@ static int parse_pki(struct facts *f, const char *value, struct err *err)
 	unsigned mode;
 
 	if (sscanf(value, "%255s %64s %o", name, sha, &mode) != 3)
-		return err_set(err, ERR_REMOTE, "facts: 'pki=%s' is not a name, a checksum and a mode", value);
+		return err_set(err, ERR_REMOTE,
+			       "facts: 'pki=%s' is not a name, a checksum and a mode", value);
 	if (f->npki >= MAX_ENTRIES)
 		return 0;
 	f->pki = grow(f->pki, f->npki, sizeof(*f->pki));
@@ -219,7 +220,8 @@ static const struct key {
 	{ "mode_haproxy.cfg", MODE, offsetof(struct facts, haproxy_cfg_mode), NULL, NULL },
 	{ "curl", FLAG, offsetof(struct facts, curl), "yes", NULL },
 	{ "arping", FLAG, offsetof(struct facts, arping), "yes", NULL },
-	{ "keepalived_untouched", FLAG, offsetof(struct facts, keepalived_conf_packaged), "yes", NULL },
+	{ "keepalived_untouched", FLAG, offsetof(struct facts, keepalived_conf_packaged), "yes",
+	  NULL },
 	{ "cri_socket", FUNCTION, 0, NULL, parse_cri },
 	{ "cri_others", TEXT, offsetof(struct facts, cri_others), NULL, NULL },
 	{ "containerd", TEXT, offsetof(struct facts, containerd), NULL, NULL },
@@ -254,7 +256,8 @@ static const struct key {
 	{ "clock", FUNCTION, 0, NULL, parse_clock },
 };
 
-static int parse_key(struct facts *f, const char *name, size_t len, const char *value, struct err *err)
+static int parse_key(struct facts *f, const char *name, size_t len, const char *value,
+		     struct err *err)
 {
 	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++) {
 		void *field = (char *)f + k->offset;
@@ -262,20 +265,11 @@ static int parse_key(struct facts *f, const char *name, size_t len, const char *
 		if (strncmp(k->name, name, len) || k->name[len])
 			continue;
 		switch (k->type) {
-		case TEXT:
-			set_text(field, value);
-			return 0;
-		case FLAG:
-			*(bool *)field = !strcmp(value, k->yes);
-			return 0;
-		case NUMBER:
-			*(int *)field = atoi(value);
-			return 0;
-		case MODE:
-			*(unsigned *)field = (unsigned)strtoul(value, NULL, 8);
-			return 0;
-		case FUNCTION:
-			return k->parse(f, value, err);
+		case TEXT: set_text(field, value); return 0;
+		case FLAG: *(bool *)field = !strcmp(value, k->yes); return 0;
+		case NUMBER: *(int *)field = atoi(value); return 0;
+		case MODE: *(unsigned *)field = (unsigned)strtoul(value, NULL, 8); return 0;
+		case FUNCTION: return k->parse(f, value, err);
 		}
 	}
 	return 0; /* a key for people only */
@@ -328,8 +322,10 @@ static int explain_late(const struct remote_cmd *cmd, enum remote_late late, str
 	int limit_ms = late == REMOTE_TOO_SILENT ? cmd->silence_ms : cmd->timeout_ms;
 
 	err_clear(err);
-	return err_set(err, ERR_REMOTE, "the node did not report its state within %d s; it may "
-		"be overloaded, or a disk may hang", (limit_ms + 999) / 1000);
+	return err_set(err, ERR_REMOTE,
+		       "the node did not report its state within %d s; it may be overloaded, or a "
+		       "disk may hang",
+		       (limit_ms + 999) / 1000);
 }
 
 int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)
@@ -350,10 +346,16 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 	int64_t before = clock_wall_ms(), after;
 
 	buf_printf(&script, "%s\n%s\n%s", ask->also ? ask->also : "",
-		   ask->certs ? tmpl_text("certs.sh") : "", ask->adds ? "echo end=1" : tmpl_text("facts.sh"));
-	const struct remote_cmd cmd = { .script = buf_str(&script), .vars = vars, .name = "facts.sh", .private = true,
-					.timeout_ms = ask->timeout_ms ? ask->timeout_ms : GATHER_TIMEOUT_MS,
-					.silence_ms = GATHER_SILENCE_MS };
+		   ask->certs ? tmpl_text("certs.sh") : "",
+		   ask->adds ? "echo end=1" : tmpl_text("facts.sh"));
+	const struct remote_cmd cmd = {
+		.script = buf_str(&script),
+		.vars = vars,
+		.name = "facts.sh",
+		.private = true,
+		.timeout_ms = ask->timeout_ms ? ask->timeout_ms : GATHER_TIMEOUT_MS,
+		.silence_ms = GATHER_SILENCE_MS,
+	};
 
 	if (!ask->adds)
 		facts_release(f);
@@ -406,7 +408,8 @@ void facts_set_socket(struct facts *f, const char *socket)
 {
 	static const char scheme[] = "unix://";
 
-	set_text(&f->cri_socket, socket + (strncmp(socket, scheme, strlen(scheme)) ? 0 : strlen(scheme)));
+	set_text(&f->cri_socket,
+		 socket + (strncmp(socket, scheme, strlen(scheme)) ? 0 : strlen(scheme)));
 }
 
 const char *facts_upgrading_to(const struct facts *f)

@@ -28,24 +28,25 @@ struct facts_cert {
 };
 
 struct facts {
-	char *hostname, *machine_id, *product_uuid, *os, *os_id, *keepalived, *haproxy, *kubelet, *kubeadm_text;
+	char *hostname, *machine_id, *product_uuid, *os, *os_id, *keepalived, *haproxy, *kubelet,
+		*kubeadm_text;
 	bool systemd, keepalived_enabled, keepalived_active, kubelet_enabled;
 	bool haproxy_enabled, haproxy_active, haproxy_cfg_packaged;
-	bool etcd_disk_empty;       /* etcd's directory is a file system with only lost+found */
-	char *etcd_quota;           /* in bytes, or "" for the default */
-	char *encryption_config;    /* the API server's file with the keys for Secrets, or "" */
-	bool resolved;              /* systemd-resolved is running; it has its own resolv.conf */
-	char *resolv_conf;          /* in the cluster's KubeletConfiguration; "" before a join */
-	char *resolv_missing;       /* the kubelet's resolv.conf if it does not exist, else "" */
-	char *kubelet_unit;         /* "active", "activating" (retrying), "failed", "inactive" */
-	char *keepalived_conf_path; /* keepalived.conf, or hactl's file that it includes */
+	bool etcd_disk_empty;          /* etcd's directory is a file system with only lost+found */
+	char *etcd_quota;              /* in bytes, or "" for the default */
+	char *encryption_config;       /* the API server's file with the keys for Secrets, or "" */
+	bool resolved;                 /* systemd-resolved is running; it has its own resolv.conf */
+	char *resolv_conf;             /* in the cluster's KubeletConfiguration; "" before a join */
+	char *resolv_missing;          /* the kubelet's resolv.conf if it does not exist, else "" */
+	char *kubelet_unit;            /* "active", "activating" (retrying), "failed", "inactive" */
+	char *keepalived_conf_path;    /* keepalived.conf, or hactl's file that it includes */
 	bool keepalived_conf_packaged; /* keepalived.conf is as its package installed it */
 	int swaps;
 	char *forwarding_off; /* what is 0 below /proc/sys/net: "ipv4/ip_forward ", or "" */
-	bool has_certs;  /* they were asked for */
-	char *locked_by; /* describes the run that holds the node's lock, or "" */
+	bool has_certs;       /* they were asked for */
+	char *locked_by;      /* describes the run that holds the node's lock, or "" */
 	char *vip_answers, *second_vip_answers; /* yes, no, unknown, or "" if there is no VIP */
-	char *macs;    /* the node's own MAC addresses */
+	char *macs;                             /* the node's own MAC addresses */
 	char *vip_mac; /* MAC address that has the VIP; "" for this node, a router, or none */
 	char *endpoint_addresses; /* of the endpoint's name, as resolved here; NULL if numeric */
 	struct facts_addr *addrs;
@@ -54,18 +55,20 @@ struct facts {
 	char *cri_socket;      /* the first one found, or NULL */
 	char *cri_others;      /* all others, or "" */
 	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
-	char *containerd;      /* why a new kubelet cannot use it: "without-cri", "cgroupfs", or "" */
-	char *selinux_denies;  /* booleans that keepalived or HAProxy lack, or "" */
-	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node has joined */
-	bool external_ca;      /* the user has provided kubelet.conf, and kubeadm has not run yet */
-	char *cni;             /* names of CNI configurations, or "" */
-	char *manifests;       /* names of static pod manifests */
-	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest, has_etcd_data;
+	char *containerd; /* why a new kubelet cannot use it: "without-cri", "cgroupfs", or "" */
+	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
+	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node
+				   has joined */
+	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
+	char *cni;        /* names of CNI configurations, or "" */
+	char *manifests;  /* names of static pod manifests */
+	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest,
+		has_etcd_data;
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */
-	char *upgrading;   /* what kubeadm upgrade began here and did not finish, or "" */
-	char *interrupted; /* what hactl began here and did not finish: "init", "join", "reset" or
-			    * "restore", with " etcd-data" if there was etcd data before; or NULL */
+	char *upgrading;     /* what kubeadm upgrade began here and did not finish, or "" */
+	char *interrupted;   /* what hactl began here and did not finish: "init", "join", "reset" or
+			      * "restore", with " etcd-data" if there was etcd data before; or NULL */
 	struct buf keepalived_conf, check_script; /* file contents; the first may have a secret */
 	bool has_keepalived_conf, has_check_script;
 	unsigned keepalived_conf_mode, check_script_mode;
@@ -76,7 +79,7 @@ struct facts {
 	size_t npki;
 	struct facts_cert *certs; /* only with facts_ask.certs, as is outdated */
 	size_t ncerts;
-	struct strs outdated;  /* processes that still use an earlier certificate */
+	struct strs outdated;                  /* processes that still use an earlier certificate */
 	int64_t clock_early_ms, clock_late_ms; /* the node's clock minus ours is between these */
 };
 
@@ -85,15 +88,16 @@ struct facts_ask {
 	const char *endpoint_host;
 	const char *pki_dir, *etcd_dir;
 	const struct strs *pki_files; /* relative to pki_dir */
-	bool certs;          /* read all certificates, too */
-	bool adds;           /* f is up to date: keep it, and only run also and read the certificates */
-	int timeout_ms;      /* 0 means 2 min */
-	const char *also;    /* script to run first, in the same round trip; may be NULL */
-	struct buf *text;    /* gets all output, even if it is incomplete; may be NULL */
+	bool certs;                   /* read all certificates, too */
+	bool adds;      /* f is up to date: keep it, and only run also and read the certificates */
+	int timeout_ms; /* 0 means 2 min */
+	const char *also; /* script to run first, in the same round trip; may be NULL */
+	struct buf *text; /* gets all output, even if it is incomplete; may be NULL */
 };
 
 /* Replaces the contents of f. Takes one round trip. */
-int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err) MUST_CHECK;
+int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)
+	MUST_CHECK;
 
 /* Parses the output of the script. */
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;

@@ -31,8 +31,10 @@ static int load_documents(struct run *r, struct err *err)
 /* Lists the files that control-plane nodes share, as in kubeadm's documentation of certificates. */
 static void list_pki(struct run *r)
 {
-	static const char *const shared[] = { "ca.crt", "ca.key", "sa.key", "sa.pub",
-					      "front-proxy-ca.crt", "front-proxy-ca.key", NULL };
+	static const char *const shared[] = {
+		"ca.crt", "ca.key", "sa.key", "sa.pub", "front-proxy-ca.crt", "front-proxy-ca.key",
+		NULL
+	};
 	const struct kubeadm_facts *k = &r->kubeadm;
 	const char *const etcd[] = { k->etcd_ca_file, k->etcd_cert_file, k->etcd_key_file };
 
@@ -66,14 +68,16 @@ static int check_port(const struct run *r, struct err *err)
 		       "the endpoint '%s' in %s has port %d, but the API servers use port %d "
 		       "(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: "
 		       "haproxy",
-		       r->inv->endpoint, r->inv->path, r->inv->endpoint_port, r->kubeadm.bind_port, whose);
+		       r->inv->endpoint, r->inv->path, r->inv->endpoint_port, r->kubeadm.bind_port,
+		       whose);
 }
 
 static int check_ssh_config(const struct inventory *inv, const char *path, struct err *err)
 {
 	if (!path || !strcmp(path, "none") || access(path, R_OK) == 0)
 		return 0;
-	return err_set(err, ERR_CONFIG, "ssh.config in %s: cannot read '%s': %s", inv->path, path, strerror(errno));
+	return err_set(err, ERR_CONFIG, "ssh.config in %s: cannot read '%s': %s", inv->path, path,
+		       strerror(errno));
 }
 
 int run_init(struct run *r, const struct inventory *inv, const struct run_options *opt,
@@ -97,8 +101,12 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 		if (check_ssh_config(inv, inv->nodes[i].ssh.config_file, err) < 0)
 			return -1;
 		if (takes != RUN_ABSENT)
-			r->nodes[r->n++] = (struct node){ .name = inv->nodes[i].name, .inv = &inv->nodes[i], .run = r,
-							  .stale = true, .target = takes >= RUN_TARGET, .dead = takes == RUN_DEAD };
+			r->nodes[r->n++] = (struct node){ .name = inv->nodes[i].name,
+							  .inv = &inv->nodes[i],
+							  .run = r,
+							  .stale = true,
+							  .target = takes >= RUN_TARGET,
+							  .dead = takes == RUN_DEAD };
 	}
 	return 0;
 }
@@ -109,18 +117,26 @@ static int check_files(const struct inventory *inv, struct err *err)
 
 	if (!inv->kubeadm.files || (stat(inv->kubeadm.files, &st) == 0 && S_ISDIR(st.st_mode)))
 		return 0;
-	return err_set(err, ERR_CONFIG, "kubeadm.files in %s: there is no directory '%s'", inv->path, inv->kubeadm.files);
+	return err_set(err, ERR_CONFIG, "kubeadm.files in %s: there is no directory '%s'",
+		       inv->path, inv->kubeadm.files);
 }
 
 int run_check_site(const struct run *r, bool has_cluster, struct err *err)
 {
 	const struct inventory *inv = r->inv;
 	struct site_machine *nodes = MUST(calloc(inv->nnodes + 1, sizeof(*nodes)));
-	struct site site = { .nodes = nodes, .n = inv->nnodes, .ncontrol_plane = inv->ncontrol_plane, .has_cluster = has_cluster, .endpoint = inv->endpoint };
+	struct site site = {
+		.nodes = nodes,
+		.n = inv->nnodes,
+		.ncontrol_plane = inv->ncontrol_plane,
+		.has_cluster = has_cluster,
+		.endpoint = inv->endpoint,
+	};
 	int rc;
 
 	for (size_t i = 0; i < inv->nnodes; i++)
-		nodes[i] = (struct site_machine){ inv->nodes[i].name, inv->nodes[i].address, i && !has_cluster };
+		nodes[i] = (struct site_machine){ inv->nodes[i].name, inv->nodes[i].address,
+						  i && !has_cluster };
 	for (size_t i = 0; i < r->n; i++) {
 		struct site_machine *m = &nodes[r->nodes[i].inv - inv->nodes];
 
@@ -138,7 +154,8 @@ int run_check_site(const struct run *r, bool has_cluster, struct err *err)
 
 char *run_pki_path(const struct run *r, const char *name)
 {
-	return buf_text("%s%s%s", *name == '/' ? "" : r->kubeadm.certificates_dir, *name == '/' ? "" : "/", name);
+	return buf_text("%s%s%s", *name == '/' ? "" : r->kubeadm.certificates_dir,
+			*name == '/' ? "" : "/", name);
 }
 
 static void release_node(struct node *n)

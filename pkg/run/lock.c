@@ -65,7 +65,8 @@ static void *keep(void *arg)
 	while (!l->ending) {
 		int64_t wake = clock_wall_ms() + BEAT_MS;
 
-		pthread_cond_timedwait(&l->end, &l->mutex, &(struct timespec){ wake / 1000, wake % 1000 * 1000000 });
+		pthread_cond_timedwait(&l->end, &l->mutex,
+				       &(struct timespec){ wake / 1000, wake % 1000 * 1000000 });
 		if (!l->ending)
 			beat_all(l);
 	}
@@ -183,7 +184,11 @@ static void add_holder(const struct buf *out, struct buf *who)
 static int hold_node(struct node *n, struct remote *remote, struct buf *who, struct err *err)
 {
 	const struct remote_var vars[] = { { "who", n->run->opt.who }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("lock.sh"), .vars = vars, .timeout_ms = LOCK_TIMEOUT_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("lock.sh"),
+		.vars = vars,
+		.timeout_ms = LOCK_TIMEOUT_MS,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int rc = remote_hold(remote, &cmd, &res, err);
 
@@ -225,7 +230,9 @@ static int start_keeper(struct run_lock *l, struct err *err)
 	int rc = pthread_create(&l->keeper, NULL, keep, l);
 
 	l->keeping = rc == 0;
-	return rc ? err_set(err, ERR_FAILED, "cannot start a thread for the lock: %s", strerror(rc)) : 0;
+	return rc ? err_set(err, ERR_FAILED, "cannot start a thread for the lock: %s",
+			    strerror(rc)) :
+		    0;
 }
 
 static int take(struct run *run, struct err *err)
@@ -241,14 +248,16 @@ static int take(struct run *run, struct err *err)
 		if (rc)
 			return rc < 0 ? -1 : start_keeper(run->held, err);
 		if (!run->opt.wait)
-			return err_set(err, ERR_LOCKED, "%s: another run is changing this "
-				"cluster: %s; use --wait to wait for it",
+			return err_set(err, ERR_LOCKED,
+				       "%s: another run is changing this cluster: %s; use --wait "
+				       "to wait for it",
 				       busy->name, buf_str(&who));
 		if (!said)
 			run_note(busy, "waiting for another run: %s", buf_str(&who));
 		said = true;
 		if (!run_pause(run, &poll))
-			return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the lock");
+			return err_set(err, ERR_INTERRUPTED,
+				       "interrupted while waiting for the lock");
 	}
 }
 
@@ -291,9 +300,10 @@ int run_lock_move(struct node *n, struct remote *fresh, struct err *err)
 		if (rc)
 			return rc < 0 ? -1 : 0;
 		if (!run_pause(n->run, &poll))
-			return err_set(err, ERR_LOCKED, "another run has taken over this cluster "
-				"since the connection was lost: %s; wait until it has finished, "
-				"then run hactl again",
+			return err_set(err, ERR_LOCKED,
+				       "another run has taken over this cluster since the "
+				       "connection was lost: %s; wait until it has finished, then "
+				       "run hactl again",
 				       buf_str(&who));
 	}
 }
@@ -352,7 +362,11 @@ static int look_lock(struct node *all, struct err *err)
 
 int run_lock(struct run *run, struct err *err)
 {
-	static const struct step step = { .name = "lock", .doing = "locking the cluster", .check = look_lock };
+	static const struct step step = {
+		.name = "lock",
+		.doing = "locking the cluster",
+		.check = look_lock,
+	};
 
 	if (!run->opt.who || run->dry_run)
 		return 0;
@@ -362,7 +376,10 @@ int run_lock(struct run *run, struct err *err)
 
 int run_lock_holder(struct node *n, struct buf *who, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = tmpl_text("lock-holder.sh"), .timeout_ms = LOCK_TIMEOUT_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("lock-holder.sh"),
+		.timeout_ms = LOCK_TIMEOUT_MS,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)

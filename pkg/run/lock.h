@@ -7,8 +7,8 @@
 
 #include "run/run.h"
 
-/* Locks all control-plane nodes or none. Does nothing without opt.who, and in a dry run. ERR_LOCKED:
- * another run is changing the cluster. */
+/* Locks all control-plane nodes or none. Does nothing without opt.who, and in a dry run.
+ * ERR_LOCKED: another run is changing the cluster. */
 int run_lock(struct run *r, struct err *err);
 /* Releases the lock, if there is one. */
 void run_unlock(struct run *r);
@@ -19,8 +19,8 @@ bool run_lock_guards(struct run *r, pid_t pid);
 /* Appends the description of the run that holds the node's lock; nothing if it is not locked. */
 int run_lock_holder(struct node *n, struct buf *who, struct err *err) MUST_CHECK;
 
-/* Takes the lock on this node again if no node has it any longer, as after hactl was stopped for a while.
- * ERR_LOCKED: another run has it. */
+/* Takes the lock on this node again if no node has it any longer, as after hactl was stopped for a
+ * while. ERR_LOCKED: another run has it. */
 int run_lock_confirm(struct node *n, struct err *err) MUST_CHECK;
 
 /* Releases the node's lock. Call it before closing or cutting a session during the run. The locks

@@ -56,17 +56,21 @@ int node_resolve(struct node *n, struct err *err)
 	if (rc && remote_interrupted())
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	if (rc)
-		return err_set(err, ERR_CONNECT, "cannot resolve '%s': %s; check the name, or use an IP address", name, gai_strerror(rc));
+		return err_set(err, ERR_CONNECT,
+			       "cannot resolve '%s': %s; check the name, or use an IP address",
+			       name, gai_strerror(rc));
 	for (struct addrinfo *a = list; a && !n->address; a = a->ai_next) {
-		bool numeric = getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0;
+		bool numeric = getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0,
+					   NI_NUMERICHOST) == 0;
 
 		if (numeric && (!strcmp(text, name) || is_usable(a, n->run, text)))
 			n->address = strdup(text);
 	}
 	freeaddrinfo(list);
 	if (!n->address)
-		return err_set(err, ERR_CONFIG, "'%s' resolves to %s, which only works on this "
-			"machine; use the node's real address in %s",
+		return err_set(err, ERR_CONFIG,
+			       "'%s' resolves to %s, which only works on this machine; use the "
+			       "node's real address in %s",
 			       n->inv->address, text, n->run->inv->path);
 	return 0;
 }
@@ -114,7 +118,11 @@ static int look_facts(struct node *n, struct err *err)
 
 int node_connect(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "connect", .doing = "connecting", .check = look_session };
+	static const struct step step = {
+		.name = "connect",
+		.doing = "connecting",
+		.check = look_session,
+	};
 
 	return run_step(n, &step, err);
 }

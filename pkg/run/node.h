@@ -10,26 +10,26 @@
 struct run;
 
 struct node {
-	const char *name;  /* NULL: it stands for the whole cluster, and has only run (run.all) */
+	const char *name; /* NULL: it stands for the whole cluster, and has only run (run.all) */
 	const struct inv_node *inv;
 	struct run *run;
-	struct remote *remote; /* its session, or NULL */
-	char *address;         /* numeric */
+	struct remote *remote;       /* its session, or NULL */
+	char *address;               /* numeric */
 	enum remote_contact contact; /* how far node_connect() has come */
-	struct facts facts;    /* see node_facts() */
-	bool stale;            /* a step has changed the node since then */
-	bool target;           /* this run is about the node; others only help */
-	bool failed;           /* run_each() skips it from now on */
-	bool dead;             /* the machine is gone for good, and is not contacted */
-	bool rests;            /* HAProxy sends it no new connections */
-	bool leaving;          /* being removed: no longer a peer, a member or a backend */
+	struct facts facts;          /* see node_facts() */
+	bool stale;                  /* a step has changed the node since then */
+	bool target;                 /* this run is about the node; others only help */
+	bool failed;                 /* run_each() skips it from now on */
+	bool dead;                   /* the machine is gone for good, and is not contacted */
+	bool rests;                  /* HAProxy sends it no new connections */
+	bool leaving;                /* being removed: no longer a peer, a member or a backend */
 	bool changed;
-	struct buf report;     /* diagnostics with secrets masked; or empty */
-	char *log_path;        /* the output of its kubeadm */
+	struct buf report;                         /* diagnostics with secrets masked; or empty */
+	char *log_path;                            /* the output of its kubeadm */
 	bool lock_broken, again, lost, rehearsing; /* private to run/, as is todo */
 	int todo;
 
-	struct net_test *net; /* results of the network test (cluster/net.h), or NULL */
+	struct net_test *net;       /* results of the network test (cluster/net.h), or NULL */
 	struct status_node *status; /* results of the health check (status/status.h), or NULL */
 
 	/* What the steps of this run know about the node. */
@@ -37,14 +37,17 @@ struct node {
 	char started[24]; /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
 	bool may_reset;   /* the user agreed to a reset, or none was needed */
 	bool left_etcd;   /* verified before a reset: etcd has no member for it */
-	bool settings_upgraded; /* of its kubelet, by this run */
-	bool images_left; /* for kubeadm to pull */
+	bool settings_upgraded;              /* of its kubelet, by this run */
+	bool images_left;                    /* for kubeadm to pull */
 	bool certs_renewed, kubelet_renewed; /* its certificates, by this run */
-	bool vip_staged;  /* new keepalived files are on it, tested but not active */
+	bool vip_staged; /* new keepalived files are on it, tested but not active */
 };
 
 /* Connected, and the facts are up to date. */
-static inline bool node_is_seen(const struct node *n) { return n->remote && !n->stale; }
+static inline bool node_is_seen(const struct node *n)
+{
+	return n->remote && !n->stale;
+}
 
 /* Resolves the node's address, for its session and for its peers. */
 int node_resolve(struct node *n, struct err *err) MUST_CHECK;
@@ -77,7 +80,7 @@ struct node_job {
 
 /* Like remote_run(), but if only the connection is lost, it reconnects and follows the script over
  * the new session, which becomes the node's. what is for the warning: "kubeadm join". */
-int node_run_job(struct node *n, const char *what, const struct node_job *job, struct remote_result *res,
-		 struct err *err) MUST_CHECK;
+int node_run_job(struct node *n, const char *what, const struct node_job *job,
+		 struct remote_result *res, struct err *err) MUST_CHECK;
 
 #endif

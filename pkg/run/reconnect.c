@@ -47,7 +47,8 @@ static struct remote *try_for_a_while(struct node *n, enum remote_contact *conta
 	do {
 		err_clear(why);
 		fresh = opt->connect(opt->ctx, n->inv, n->address, contact, why);
-	} while (!fresh && *contact != REMOTE_UNTRUSTED && !remote_interrupted() && run_pause(n->run, &poll));
+	} while (!fresh && *contact != REMOTE_UNTRUSTED && !remote_interrupted() &&
+		 run_pause(n->run, &poll));
 	return fresh;
 }
 
@@ -68,7 +69,8 @@ static int give_up(struct node *n, bool untrusted, struct err *why, struct err *
 		auto_free char *first = strdup(err->msg);
 
 		err_clear(err);
-		err_set(err, ERR_CONNECT, "%s; reconnecting failed: %s", first ? first : "", why->msg);
+		err_set(err, ERR_CONNECT, "%s; reconnecting failed: %s", first ? first : "",
+			why->msg);
 	}
 	err_clear(why);
 	return -1;
@@ -97,7 +99,8 @@ static int connect_again(struct node *n, struct err *err)
 int node_renew(struct node *n, struct err *err)
 {
 	enum remote_contact contact = REMOTE_SILENT;
-	struct remote *fresh = n->run->opt.connect(n->run->opt.ctx, n->inv, n->address, &contact, err);
+	struct remote *fresh = n->run->opt.connect(n->run->opt.ctx, n->inv, n->address, &contact,
+						   err);
 
 	if (!fresh)
 		return -1;
@@ -160,10 +163,12 @@ bool node_reconnect(struct node *n, struct err *err)
 
 static bool only_lost(const struct node *n, const struct remote_result *res, const struct err *err)
 {
-	return err->kind == ERR_CONNECT && res->late == REMOTE_IN_TIME && !run_stopped(n->run) && !remote_interrupted();
+	return err->kind == ERR_CONNECT && res->late == REMOTE_IN_TIME && !run_stopped(n->run) &&
+	       !remote_interrupted();
 }
 
-static int run(struct node *n, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)
+static int run(struct node *n, const struct remote_cmd *cmd, struct remote_result *res,
+	       struct err *err)
 {
 	remote_result_release(res);
 	*res = (struct remote_result)REMOTE_RESULT_INIT;
@@ -181,19 +186,22 @@ static int judge(struct node *n, struct remote_result *res, struct err *err)
 		res->late = REMOTE_TOO_LONG;
 		return err_set(err, ERR_REMOTE, "still running");
 	case ENDED_IN_THE_MIDDLE:
-		return err_set(err, ERR_REMOTE, "stopped unexpectedly; the node may have "
-			"rebooted, or its disk may be full; log: %s; run hactl again to continue",
+		return err_set(err, ERR_REMOTE,
+			       "stopped unexpectedly; the node may have rebooted, or its disk may "
+			       "be full; log: %s; run hactl again to continue",
 			       n->log_path);
-	default:
-		return 0;
+	default: return 0;
 	}
 }
 
 /* The time limit starts again, because the time without a connection was not counted. */
-static int follow(struct node *n, const struct node_job *job, struct remote_result *res, struct err *err)
+static int follow(struct node *n, const struct node_job *job, struct remote_result *res,
+		  struct err *err)
 {
 	char heard[24];
-	const struct remote_var vars[] = { { "id", job->id }, { "heard", heard }, { "limit", job->limit }, { NULL, NULL } };
+	const struct remote_var vars[] = {
+		{ "id", job->id }, { "heard", heard }, { "limit", job->limit }, { NULL, NULL }
+	};
 	struct remote_cmd cmd = *job->cmd;
 
 	cmd.script = tmpl_text("kubeadm-follow.sh");
@@ -202,8 +210,8 @@ static int follow(struct node *n, const struct node_job *job, struct remote_resu
 	return run(n, &cmd, res, err) < 0 ? -1 : judge(n, res, err);
 }
 
-int node_run_job(struct node *n, const char *what, const struct node_job *job, struct remote_result *res,
-		 struct err *err)
+int node_run_job(struct node *n, const char *what, const struct node_job *job,
+		 struct remote_result *res, struct err *err)
 {
 	auto_free char *goes_on = NULL;
 	int rc;

@@ -12,8 +12,8 @@
 
 const char *run_state_name(enum run_state s)
 {
-	static const char *const names[] = { "running", "unchanged", "changed", "would-change",
-					     "failed", "looked" };
+	static const char *const names[] = { "running",      "unchanged", "changed",
+					     "would-change", "failed",    "looked" };
 
 	return names[s];
 }
@@ -57,11 +57,16 @@ static const char *title_of(const struct step *s, enum run_state state)
 	}
 }
 
-static void tell_step(const struct node *n, const struct step *s, enum run_state state, const char *text, int64_t since)
+static void tell_step(const struct node *n, const struct step *s, enum run_state state,
+		      const char *text, int64_t since)
 {
-	run_tell(n->run, &(struct run_event){
-		.type = RUN_STEP, .state = state, .step = s->name, .node = n->name,
-		.title = title_of(s, state), .text = text, .step_ms = since ? (int)(clock_ms() - since) : 0 });
+	run_tell(n->run, &(struct run_event){ .type = RUN_STEP,
+					      .state = state,
+					      .step = s->name,
+					      .node = n->name,
+					      .title = title_of(s, state),
+					      .text = text,
+					      .step_ms = since ? (int)(clock_ms() - since) : 0 });
 }
 
 static struct run_place *place_of(struct run *r, const struct step *s)
@@ -101,7 +106,9 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_lock_confirm(n, err) < 0)
 		return -1;
 	enter(n->run, s);
-	rc = run_stopped(n->run) && !s->cleanup ? err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing) : s->apply(n, err);
+	rc = run_stopped(n->run) && !s->cleanup ?
+		     err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing) :
+		     s->apply(n, err);
 	n->stale = true;
 	if (rc == 0 && s->check)
 		rc = s->check(n, err);
@@ -145,7 +152,8 @@ static bool is_back(struct node *n, struct err *err)
 
 /* Repeats the step once after a lost connection. If the first attempt made the change, the second
  * one finds nothing to do, but the node still counts as changed. */
-static int do_or_reconnect(struct node *n, const struct step *s, enum run_state *state, struct err *err)
+static int do_or_reconnect(struct node *n, const struct step *s, enum run_state *state,
+			   struct err *err)
 {
 	int rc = do_step(n, s, state, err);
 	bool changed = *state == RUN_CHANGED;
@@ -273,7 +281,10 @@ int run_each(struct run *r, run_pick *pick, int at_once, run_work *function, str
 {
 	struct err first = ERR_INIT;
 	struct crew c = { .run = r, .pick = pick, .work = function, .err = &first };
-	size_t wanted = (size_t)(at_once ? at_once : r->parallel > 0 ? r->parallel : run_parallel()), n = 0;
+	size_t wanted = (size_t)(at_once         ? at_once :
+				 r->parallel > 0 ? r->parallel :
+						   run_parallel()),
+	       n = 0;
 	pthread_t *threads = MUST(calloc(r->n + 1, sizeof(*threads)));
 	pthread_attr_t attr;
 
@@ -319,7 +330,9 @@ static int result(const struct run *r, int rc, struct err *err)
 		return 0;
 	if (err->kind != ERR_INTERRUPTED || strchr(err->msg, ';')) /* the recipe has said more */
 		return -1;
-	msg = buf_text("%s; %s", err->msg, r->changed ? "run the same command again to continue" : "nothing was changed");
+	msg = buf_text("%s; %s", err->msg,
+		       r->changed ? "run the same command again to continue" :
+				    "nothing was changed");
 	free(err->msg);
 	err->msg = TAKE(msg);
 	return -1;

@@ -28,35 +28,38 @@ struct run {
 	struct cluster *now;         /* the cluster as it is: cluster/cluster.h */
 	struct run_options opt;
 	struct run_observer observer;
-	void *data;                  /* the command's own */
-	struct node *nodes;          /* those that take part, in the order of hactl.yaml */
+	void *data;         /* the command's own */
+	struct node *nodes; /* those that take part, in the order of hactl.yaml */
 	size_t n;
 	struct node all;
-	int parallel;                /* nodes at a time; 0 means run_parallel() */
+	int parallel; /* nodes at a time; 0 means run_parallel() */
 	bool dry_run;
-	bool reads_certs;            /* node_facts() also reads certificates */
-	const int *stop;             /* set by a signal handler to start no more steps; may be NULL */
-	pthread_mutex_t lock;        /* for the API and the seed's session, while nodes run in parallel */
+	bool reads_certs;     /* node_facts() also reads certificates */
+	const int *stop;      /* set by a signal handler to start no more steps; may be NULL */
+	pthread_mutex_t lock; /* for the API and the seed's session, while nodes run in parallel */
 
 	struct kubeadm_config *documents; /* kubeadm.config, or NULL */
 	struct kubeadm_facts kubeadm;
-	struct strs pki_names;       /* shared by control-plane nodes, relative to certificates_dir */
+	struct strs pki_names; /* shared by control-plane nodes, relative to certificates_dir */
 
-	bool changed, would_change;  /* results */
-	int api_gone_ms;             /* during planned work; -1 if it was not measured */
-	int unapplied;               /* settings that the cluster did not get */
-	bool release_warned;         /* that a node's kubeadm is newer than hactl supports */
-	bool untrusted;              /* a host key was refused: do nothing on any node */
-	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
-	struct run_lock *held;       /* see run/lock.h; NULL if there is none */
-	const char *lock_lost;       /* a node that lost its lock; read it after run_unlock() */
+	bool changed, would_change; /* results */
+	int api_gone_ms;            /* during planned work; -1 if it was not measured */
+	int unapplied;              /* settings that the cluster did not get */
+	bool release_warned;        /* that a node's kubeadm is newer than hactl supports */
+	bool untrusted;             /* a host key was refused: do nothing on any node */
+	size_t nfailed;             /* nodes; steps of the whole cluster count as one each */
+	struct run_lock *held;      /* see run/lock.h; NULL if there is none */
+	const char *lock_lost;      /* a node that lost its lock; read it after run_unlock() */
 
-	const char *phase;           /* private, as are the fields below */
+	const char *phase; /* private, as are the fields below */
 	struct run_queue *queue;
 	int64_t start_ms;
-	pthread_mutex_t counting;    /* for the results and the places */
-	struct run_place { const struct step *step; int taken; } places[4];
-	pthread_cond_t left;         /* a place */
+	pthread_mutex_t counting; /* for the results and the places */
+	struct run_place {
+		const struct step *step;
+		int taken;
+	} places[4];
+	pthread_cond_t left; /* a place */
 };
 
 /* How a node takes part. ABSENT: not at all. HELPER: used if it can be reached. TARGET: the run
@@ -71,8 +74,14 @@ void run_release(struct run *r);
 /* Refuses kubeadm settings that cannot work on these machines (site_check). */
 int run_check_site(const struct run *r, bool has_cluster, struct err *err) MUST_CHECK;
 
-static inline bool run_has_vip(const struct run *r) { return r->inv->vip.provider == INV_VIP_KEEPALIVED; }
-static inline bool run_has_haproxy(const struct run *r) { return r->inv->load_balancer == INV_LB_HAPROXY; }
+static inline bool run_has_vip(const struct run *r)
+{
+	return r->inv->vip.provider == INV_VIP_KEEPALIVED;
+}
+static inline bool run_has_haproxy(const struct run *r)
+{
+	return r->inv->load_balancer == INV_LB_HAPROXY;
+}
 
 /* Returns the path of a PKI file on a node. The caller frees it. */
 char *run_pki_path(const struct run *r, const char *name);

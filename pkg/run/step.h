@@ -41,7 +41,7 @@ int run_step(struct node *n, const struct step *s, struct err *err);
 	}
 
 typedef bool run_pick(const struct node *n); /* NULL means every node */
-bool run_target(const struct node *n); /* a run_pick: the nodes that the run is about */
+bool run_target(const struct node *n);       /* a run_pick: the nodes that the run is about */
 typedef int run_work(struct node *n, struct err *err);
 
 /* Runs work, made of steps, on every node that pick accepts and that has not failed. at_once: how

@@ -28,7 +28,9 @@ void run_phase(struct run *r, const char *name)
 
 void run_progress(const struct node *n, const char *step, const char *text)
 {
-	run_tell(n->run, &(struct run_event){ .type = RUN_PROGRESS, .node = n->name, .step = step, .text = text });
+	run_tell(n->run,
+		 &(struct run_event){
+			 .type = RUN_PROGRESS, .node = n->name, .step = step, .text = text });
 }
 
 void run_warn(const struct node *n, const char *fmt, ...)
@@ -65,14 +67,16 @@ static void add_masked(struct buf *out, const struct buf *in)
 	mask_secrets(out->data);
 }
 
-void run_todo_file(const struct node *n, const char *path, const struct buf *old, const struct buf *new)
+void run_todo_file(const struct node *n, const char *path, const struct buf *old,
+		   const struct buf *new)
 {
 	auto_wipe struct buf a = BUF_INIT, b = BUF_INIT;
 	auto_buf struct buf diff = BUF_INIT;
 	auto_err struct err err = ERR_INIT;
 	auto_free char *name = NULL;
 
-	if (!n->run->dry_run || (old->len == new->len && !memcmp(buf_str(old), buf_str(new), old->len)))
+	if (!n->run->dry_run ||
+	    (old->len == new->len && !memcmp(buf_str(old), buf_str(new), old->len)))
 		return;
 	name = buf_text("%s:%s", n->name, path);
 	add_masked(&a, old);
@@ -80,7 +84,10 @@ void run_todo_file(const struct node *n, const char *path, const struct buf *old
 	if (diff_unified(name, &a, &b, 3, &diff, &err) < 0)
 		run_warn(n, "%s: cannot show the difference: %s", path, err.msg);
 	else if (diff.len)
-		run_tell(n->run, &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = buf_str(&diff), .more = old->len ? NULL : path });
+		run_tell(n->run, &(struct run_event){ .type = RUN_DIFF,
+						      .node = n->name,
+						      .text = buf_str(&diff),
+						      .more = old->len ? NULL : path });
 	else
 		run_note(n, "%s: only a secret differs", path);
 }

@@ -1,8 +1,9 @@
 /*
  * Gives etcd other data: that of its last member, or of a snapshot.
  *
- * One node starts with the data, as the only member. The others stop before that, and give up their own
- * data only once it has started. They keep a mark, which makes the next 'hactl apply' reset them and join them again.
+ * One node starts with the data, as the only member. The others stop before that, and give up their
+ * own data only once it has started. They keep a mark, which makes the next 'hactl apply' reset
+ * them and join them again.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -43,13 +44,13 @@ static int look_room(struct node *n, struct err *err)
 
 		if (fd < 0)
 			return -1;
-		size = 3 * size + (128 << 20); /* with two copies of the restored data and its log */
+		size = 3 * size + (128 << 20); /* with two copies of the restored data and its log
+						*/
 	}
 	return steps_restore_part(n, "check", size, &res, err);
 }
 
-STEP(check_room,
-	.name = "room", .doing = "checking the room for etcd's data", .check = look_room);
+STEP(check_room, .name = "room", .doing = "checking the room for etcd's data", .check = look_room);
 
 static int send(struct node *n, int fd, int64_t size, struct err *err)
 {
@@ -97,13 +98,13 @@ static int stop(struct node *n, struct err *err)
 	return do_part(n, "stop", err);
 }
 
-STEP(stop_control_plane,
-	.name = "control-plane-stop", .doing = "stopping the control plane", .action = "stop the control plane",
-	.done = "stopped the control plane", .apply = stop);
+STEP(stop_control_plane, .name = "control-plane-stop", .doing = "stopping the control plane",
+     .action = "stop the control plane", .done = "stopped the control plane", .apply = stop);
 
 static bool has_etcd(const struct node *n)
 {
-	return n->remote && n->inv->control_plane && (n->facts.has_etcd_manifest || steps_is_restoring(n));
+	return n->remote && n->inv->control_plane &&
+	       (n->facts.has_etcd_manifest || steps_is_restoring(n));
 }
 
 static bool is_other(const struct node *n)
@@ -160,17 +161,22 @@ static int finish(struct node *n, struct err *err)
 static int replace_data(struct run *r, struct err *err)
 {
 	static const struct step begin = {
-		.name = "etcd-restore", .doing = "starting etcd with the restored data",
+		.name = "etcd-restore",
+		.doing = "starting etcd with the restored data",
 		.action = "start etcd with the restored data",
-		.done = "started etcd with the restored data", .apply = start,
+		.done = "started etcd with the restored data",
+		.apply = start,
 	};
 	static const struct step end = {
-		.name = "control-plane-start", .doing = "starting the control plane",
-		.action = "start the control plane", .done = "started the control plane",
+		.name = "control-plane-start",
+		.doing = "starting the control plane",
+		.action = "start the control plane",
+		.done = "started the control plane",
 		.apply = finish,
 	};
 
-	if (run_step(r->now->seed, &begin, err) < 0 || run_each(r, is_other, 0, steps_leave_cluster, err) < 0)
+	if (run_step(r->now->seed, &begin, err) < 0 ||
+	    run_each(r, is_other, 0, steps_leave_cluster, err) < 0)
 		return -1;
 	return run_step(r->now->seed, &end, err);
 }
@@ -210,7 +216,8 @@ static int check_newest(struct run *r, const struct cluster_etcd *e, struct err 
 			newest = &r->nodes[i];
 	if (newest == r->now->seed)
 		return 0;
-	return err_set(err, ERR_FAILED, "%s has newer data than %s; use --from-member %s", newest->name, r->now->seed->name, newest->name);
+	return err_set(err, ERR_FAILED, "%s has newer data than %s; use --from-member %s",
+		       newest->name, r->now->seed->name, newest->name);
 }
 
 /* Members that hactl cannot stop would continue as a second cluster if they are a quorum. */
@@ -226,8 +233,10 @@ static int check_absent(struct run *r, struct err *err)
 		return 0;
 	auto_free char *list = strs_join(&running, ", ");
 
-	return err_set(err, ERR_CONNECT, "etcd still runs on %s, which hactl cannot reach by SSH; turn these machines off, "
-		       "or make them reachable", list);
+	return err_set(err, ERR_CONNECT,
+		       "etcd still runs on %s, which hactl cannot reach by SSH; turn these "
+		       "machines off, or make them reachable",
+		       list);
 }
 
 /* A snapshot can replace data that etcd still serves. The data of one member cannot, because the
@@ -243,8 +252,9 @@ static int check_state(struct run *r, struct err *err)
 		return 0;
 	if (!e.running)
 		return check_newest(r, &e, err);
-	return err_set(err, ERR_FAILED, "etcd has a quorum, so there is nothing to restore; run "
-		       "'hactl apply' to complete the cluster");
+	return err_set(err, ERR_FAILED,
+		       "etcd has a quorum, so there is nothing to restore; run 'hactl apply' to "
+		       "complete the cluster");
 }
 
 /* Enough of them would form the old cluster again, beside the new one. */
@@ -258,10 +268,12 @@ static void warn_of_absent(struct run *r)
 		if (!r->nodes[i].inv->control_plane || r->nodes[i].remote)
 			continue;
 		if (ha_survives_now((int)r->inv->ncontrol_plane, absent) < 0)
-			run_warn(&r->nodes[i], "may return with etcd's old data; run 'hactl apply' as soon as it is back");
+			run_warn(&r->nodes[i], "may return with etcd's old data; run 'hactl apply' "
+					       "as soon as it is back");
 		else
-			run_warn(&r->nodes[i], "may return with the old cluster; keep it off the network, run 'kubeadm reset' on it, "
-				 "then 'hactl apply'");
+			run_warn(&r->nodes[i], "may return with the old cluster; keep it off the "
+					       "network, run 'kubeadm reset' on it, then 'hactl "
+					       "apply'");
 	}
 }
 
@@ -280,16 +292,19 @@ static int replace_all(struct run *r, struct err *err)
 static int prepare(struct run *r, const char *from, struct err *err)
 {
 	static const struct step snapshot = {
-		.name = "unpack", .doing = "unpacking the snapshot", .action = "unpack the snapshot",
-		.done = "unpacked the snapshot", .apply = unpack,
+		.name = "unpack",
+		.doing = "unpacking the snapshot",
+		.action = "unpack the snapshot",
+		.done = "unpacked the snapshot",
+		.apply = unpack,
 	};
 
 	r->now->seed = choose(r, from);
 	if (!r->now->seed)
 		return err_set(err, ERR_CONNECT, "cannot reach %s, or it has no etcd",
 			       from ? from : "a control-plane node");
-	if (check_absent(r, err) < 0 || check_state(r, err) < 0 || run_each(r, is_other, 0, check_room, err) < 0 ||
-	    check_room(r->now->seed, err) < 0)
+	if (check_absent(r, err) < 0 || check_state(r, err) < 0 ||
+	    run_each(r, is_other, 0, check_room, err) < 0 || check_room(r->now->seed, err) < 0)
 		return -1;
 	return r->opt.snapshot ? run_step(r->now->seed, &snapshot, err) : 0;
 }
@@ -301,12 +316,15 @@ static void tell_differences(const struct run *r)
 		const struct kube_node *k = &r->now->members.v[i];
 
 		if (!k->control_plane && !inventory_node(r->inv, k->name))
-			run_note(&r->all, "%s is in the snapshot, but not in %s; if it has left, run 'kubectl delete node %s'",
+			run_note(&r->all,
+				 "%s is in the snapshot, but not in %s; if it has left, run "
+				 "'kubectl delete node %s'",
 				 k->name, r->inv->path, k->name);
 	}
 	for (size_t i = 0; i < r->n; i++)
 		if (!r->nodes[i].listed)
-			run_note(&r->nodes[i], "is not in the snapshot; 'hactl apply' adds it again");
+			run_note(&r->nodes[i], "is not in the snapshot; 'hactl apply' adds it "
+					       "again");
 }
 
 int snapshot_restore(struct run *r, const char *from, struct err *err)
@@ -324,7 +342,7 @@ int snapshot_restore(struct run *r, const char *from, struct err *err)
 	if (r->opt.snapshot)
 		tell_differences(r);
 	if (r->inv->ncontrol_plane > 1)
-		run_note(r->now->seed, "is the only control-plane node now; run 'hactl apply' to join "
-			 "the others again");
+		run_note(r->now->seed, "is the only control-plane node now; run 'hactl apply' to "
+				       "join the others again");
 	return 0;
 }

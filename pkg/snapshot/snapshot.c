@@ -75,7 +75,8 @@ static int save_pki(struct node *n, const char *snapshot, struct err *err)
 
 struct copy {
 	struct file_new *file;
-	int64_t room; /* a snapshot is as large as the database, and a little larger if that grows meanwhile */
+	int64_t room; /* a snapshot is as large as the database, and a little larger if that grows
+			 meanwhile */
 };
 
 static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
@@ -83,7 +84,9 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 	struct copy *c = ctx;
 
 	c->room -= (int64_t)len;
-	return c->room < 0 ? err_set(err, ERR_REMOTE, "the snapshot is much larger than the database") : file_add(c->file, data, len, err);
+	return c->room < 0 ?
+		       err_set(err, ERR_REMOTE, "the snapshot is much larger than the database") :
+		       file_add(c->file, data, len, err);
 }
 
 static int copy(struct node *n, struct file_new *f, struct err *err)
@@ -130,9 +133,11 @@ static int restore(const char *path, struct remote_result *res, struct err *err)
 	const struct remote_var vars[] = { { "file", path },
 					   { "PATH", programs ? programs : "/usr/bin:/bin" },
 					   { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("etcd-verify.sh"),
-					.vars = vars,
-					.timeout_ms = VERIFY_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("etcd-verify.sh"),
+		.vars = vars,
+		.timeout_ms = VERIFY_MS,
+	};
 	struct remote *here = remote_local();
 	int rc;
 

@@ -9,7 +9,8 @@
  * before the file gets its name. with_pki adds a tar beside it, with what else a restore on new
  * machines needs.
  */
-int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err) MUST_CHECK;
+int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err)
+	MUST_CHECK;
 #define SNAPSHOT_PKI_SUFFIX ".pki.tar"
 
 /* Opens such a file and checks it. The caller closes it. */
@@ -20,10 +21,10 @@ int snapshot_open(const char *path, int64_t *size, struct err *err) MUST_CHECK;
 int snapshot_verify(const char *path, struct buf *counts, struct err *err) MUST_CHECK;
 
 /*
- * Connects, and restores a cluster whose etcd has lost its quorum or its data: from opt.snapshot or,
- * if that is NULL, from the member on the node `from`. One control-plane node is left, and the next
- * steps_apply() joins the others again. Old data is kept on the nodes. Can be repeated after an
- * interruption.
+ * Connects, and restores a cluster whose etcd has lost its quorum or its data: from opt.snapshot
+ * or, if that is NULL, from the member on the node `from`. One control-plane node is left, and the
+ * next steps_apply() joins the others again. Old data is kept on the nodes. Can be repeated after
+ * an interruption.
  */
 int snapshot_restore(struct run *r, const char *from, struct err *err);
 

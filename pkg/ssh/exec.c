@@ -31,17 +31,20 @@ int ssh_open_channel(struct ssh_session *s, LIBSSH2_CHANNEL **channel)
 
 /* Retries, because sshd counts a closed session for a moment longer. This matters if its
  * MaxSessions is small. */
-int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel, struct err *err)
+int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel,
+	      struct err *err)
 {
 	struct clock_poll p = clock_poll_start(OPEN_RETRY_MS, 200);
 	int rc;
 
-	while ((rc = ssh_open_channel(s, channel)) == LIBSSH2_ERROR_CHANNEL_FAILURE && !remote_interrupted() &&
-	       clock_poll_pause(&p))
+	while ((rc = ssh_open_channel(s, channel)) == LIBSSH2_ERROR_CHANNEL_FAILURE &&
+	       !remote_interrupted() && clock_poll_pause(&p))
 		;
 	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && s->end == SSH_ALIVE)
-		return err_set(err, ERR_CONNECT, "%s: sshd does not open a shell; check "
-			"MaxSessions in its sshd_config", s->name);
+		return err_set(err, ERR_CONNECT,
+			       "%s: sshd does not open a shell; check MaxSessions in its "
+			       "sshd_config",
+			       s->name);
 	if (rc)
 		return ssh_fail(s, rc, "opening a channel", err);
 	rc = (int)SSH_RETRY(s, libssh2_channel_exec(*channel, command));
@@ -107,8 +110,10 @@ static int out_of_time(struct command *c, bool ended, struct err *err)
 		return ssh_fail(c->s, 0, "waiting for a command", err);
 	name = buf_text("%s: ", c->s->name);
 	return remote_timed_out(c->e, c->res, name,
-			   ended ? "was stopped" : c->e->survives ? "is still running" : "may "
-			   	"still be running", err);
+				ended          ? "was stopped" :
+				c->e->survives ? "is still running" :
+						 "may still be running",
+				err);
 }
 
 /* Closes the stdin of a command that has timed out, and gives it REMOTE_END_MS to end. Returns
@@ -137,8 +142,8 @@ static int talk(struct command *c, struct err *err)
 			return 1;
 		if (!c->late)
 			c->s->deadline_ms = remote_deadline(c->e, c->res, c->deadline_ms);
-		if (!fed && !out && !errs && !libssh2_channel_eof(c->channel) && ssh_wait(c->s) < 0 &&
-		    !lets_know(c))
+		if (!fed && !out && !errs && !libssh2_channel_eof(c->channel) &&
+		    ssh_wait(c->s) < 0 && !lets_know(c))
 			return out_of_time(c, false, err);
 	}
 	return c->late ? out_of_time(c, true, err) : 0;
@@ -146,10 +151,13 @@ static int talk(struct command *c, struct err *err)
 
 static int signal_number(const char *name)
 {
-	static const struct { const char *name; int number; } signals[] = {
-		{ "HUP", 1 }, { "INT", 2 }, { "QUIT", 3 }, { "ILL", 4 }, { "ABRT", 6 }, { "FPE", 8 },
-		{ "KILL", 9 }, { "USR1", 10 }, { "SEGV", 11 }, { "USR2", 12 }, { "PIPE", 13 },
-		{ "ALRM", 14 }, { "TERM", 15 },
+	static const struct {
+		const char *name;
+		int number;
+	} signals[] = {
+		{ "HUP", 1 },   { "INT", 2 },   { "QUIT", 3 },  { "ILL", 4 },   { "ABRT", 6 },
+		{ "FPE", 8 },   { "KILL", 9 },  { "USR1", 10 }, { "SEGV", 11 }, { "USR2", 12 },
+		{ "PIPE", 13 }, { "ALRM", 14 }, { "TERM", 15 },
 	};
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
@@ -169,7 +177,8 @@ static int finish(struct command *c, struct err *err)
 	if (rc)
 		return ssh_fail(c->s, rc, "waiting for a command", err);
 	libssh2_channel_get_exit_signal(c->channel, &name, NULL, NULL, NULL, NULL, NULL);
-	c->res->status = name ? 128 + signal_number(name) : libssh2_channel_get_exit_status(c->channel);
+	c->res->status = name ? 128 + signal_number(name) :
+				libssh2_channel_get_exit_status(c->channel);
 	if (name)
 		libssh2_free(c->s->lib, name);
 	return 0;

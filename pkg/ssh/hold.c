@@ -73,7 +73,8 @@ static void beat(struct ssh_session *s)
 	if (rc < 0 && s->end == SSH_INTERRUPTED)
 		return;
 	s->held.gone = rc < 0 || libssh2_channel_eof(s->held.channel) || is_silent(s);
-	if (ssh_again(rc) && libssh2_session_block_directions(s->lib) & LIBSSH2_SESSION_BLOCK_OUTBOUND)
+	if (ssh_again(rc) &&
+	    libssh2_session_block_directions(s->lib) & LIBSSH2_SESSION_BLOCK_OUTBOUND)
 		s->broken = true; /* as in ssh_leave */
 }
 
@@ -85,7 +86,8 @@ int ssh_beat(struct remote *r)
 
 	if (pthread_mutex_trylock(&s->use))
 		return 0;
-	if (!has_tunnel(s) && s->held.channel && !s->held.gone && !s->broken && clock_ms() >= s->held.due_ms)
+	if (!has_tunnel(s) && s->held.channel && !s->held.gone && !s->broken &&
+	    clock_ms() >= s->held.due_ms)
 		beat(s);
 	gone = !s->held.channel || s->held.gone || s->broken;
 	pthread_mutex_unlock(&s->use);

@@ -18,20 +18,20 @@ struct ssh_session {
 	struct remote remote; /* must be first, for casts from struct remote */
 	LIBSSH2_SESSION *lib;
 	int fd;
-	pid_t stream;             /* the command that connects to the host; 0: none */
-	char *name;               /* user@host:port */
-	bool ready;               /* logged in */
-	LIBSSH2_CHANNEL *first;   /* opened by the login, for the first command; or NULL */
-	bool broken;              /* cannot be used any more */
-	bool closing;             /* do not read any more */
+	pid_t stream;           /* the command that connects to the host; 0: none */
+	char *name;             /* user@host:port */
+	bool ready;             /* logged in */
+	LIBSSH2_CHANNEL *first; /* opened by the login, for the first command; or NULL */
+	bool broken;            /* cannot be used any more */
+	bool closing;           /* do not read any more */
 	int ask_ms, silence_ms;
-	int64_t deadline_ms;      /* of the current operation; INT64_MAX: none */
-	unsigned long received;   /* number of bytes, to notice new ones */
-	unsigned long used;       /* bytes of commands' output and tunnels among them */
-	bool dropped;             /* the peer ended the connection */
+	int64_t deadline_ms;        /* of the current operation; INT64_MAX: none */
+	unsigned long received;     /* number of bytes, to notice new ones */
+	unsigned long used;         /* bytes of commands' output and tunnels among them */
+	bool dropped;               /* the peer ended the connection */
 	int64_t heard_ms, asked_ms; /* when the peer last sent data, and was last probed */
-	int64_t listened_ms;      /* when hactl last waited for data */
-	enum ssh_end end;         /* why the last wait has ended */
+	int64_t listened_ms;        /* when hactl last waited for data */
+	enum ssh_end end;           /* why the last wait has ended */
 
 	/* Held by the thread that uses the session, in exec.c or hold.c. */
 	pthread_mutex_t use;
@@ -51,16 +51,20 @@ struct ssh_session {
 };
 
 /* tcp.c: connects before deadline_ms. Tries another address every 250 ms until one answers. */
-int ssh_tcp_connect(const char *host, int port, int64_t deadline_ms, int silence_ms, struct err *err);
+int ssh_tcp_connect(const char *host, int port, int64_t deadline_ms, int silence_ms,
+		    struct err *err);
 
 /* algorithms.c: sets what to offer. Returns -1 if libssh2 has nothing that ssh_config allows. */
-int ssh_prefer(struct ssh_session *s, const struct login *l, const struct login_trust *t, struct err *err);
+int ssh_prefer(struct ssh_session *s, const struct login *l, const struct login_trust *t,
+	       struct err *err);
 
 /* Connects and checks the host key. Closes the previous connection, if there is one. */
-int ssh_open(struct ssh_session *s, const struct login *l, enum ssh_remedy *remedy, struct err *err);
+int ssh_open(struct ssh_session *s, const struct login *l, enum ssh_remedy *remedy,
+	     struct err *err);
 
 /* login.c: connects and logs in. */
-int ssh_log_in(struct ssh_session *s, const struct login *l, enum ssh_remedy *remedy, struct err *err);
+int ssh_log_in(struct ssh_session *s, const struct login *l, enum ssh_remedy *remedy,
+	       struct err *err);
 
 /* hold.c: sends the held command a line if one is due. Called by every wait. */
 void ssh_beat_if_due(struct ssh_session *s, int64_t now);

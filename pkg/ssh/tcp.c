@@ -40,10 +40,11 @@ static int find_addresses(const char *host, int port, int64_t deadline_ms, struc
 	if (rc == EAI_AGAIN && clock_ms() >= deadline_ms)
 		return err_set(err, ERR_CONNECT,
 			       "timed out resolving '%s'; check /etc/resolv.conf, or use an IP "
-			       "address", host);
+			       "address",
+			       host);
 	return err_set(err, ERR_CONNECT,
-		       "cannot resolve '%s': %s; check the name, or use an IP address",
-		       host, rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc));
+		       "cannot resolve '%s': %s; check the name, or use an IP address", host,
+		       rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc));
 }
 
 /* Alternates between address families, each in the resolver's order. */
@@ -74,8 +75,9 @@ static void give_up(struct race *r, int i, int error)
 	char text[NI_MAXHOST] = "?";
 
 	getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST);
-	buf_printf(&r->failures, "%s%s%s%s", r->failures.len ? ", " : "", strcmp(text, r->host) ? text : "",
-		   strcmp(text, r->host) ? ": " : "", strerror(error));
+	buf_printf(&r->failures, "%s%s%s%s", r->failures.len ? ", " : "",
+		   strcmp(text, r->host) ? text : "", strcmp(text, r->host) ? ": " : "",
+		   strerror(error));
 	if (r->fds[i].fd >= 0)
 		close(r->fds[i].fd);
 	r->fds[i].fd = -1;
@@ -116,7 +118,8 @@ static int poll_started(struct race *r)
 
 		if (r->fds[i].fd < 0 || !r->fds[i].revents)
 			continue;
-		getsockopt(r->fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof(error) });
+		getsockopt(r->fds[i].fd, SOL_SOCKET, SO_ERROR, &error,
+			   &(socklen_t){ sizeof(error) });
 		if (!error)
 			return i;
 		give_up(r, i, error);
@@ -133,8 +136,8 @@ static int run_race(struct race *r, struct err *err)
 			return err_set(err, ERR_INTERRUPTED, "interrupted");
 		if (clock_ms() >= r->deadline_ms)
 			return err_set(err, ERR_CONNECT,
-				       "no answer%s%s; check that the node is "
-				       "up, its address is right, and no firewall blocks SSH",
+				       "no answer%s%s; check that the node is up, its address is "
+				       "right, and no firewall blocks SSH",
 				       r->failures.len ? "; " : "", buf_str(&r->failures));
 		if (r->started < r->n && clock_ms() >= r->next_ms)
 			start_next(r);
@@ -142,8 +145,8 @@ static int run_race(struct race *r, struct err *err)
 	}
 	if (winner < 0)
 		return err_set(err, ERR_CONNECT,
-			       "cannot connect: %s; check that the node is up, its "
-			       "address is right, and sshd is running",
+			       "cannot connect: %s; check that the node is up, its address is "
+			       "right, and sshd is running",
 			       buf_str(&r->failures));
 	return winner;
 }
@@ -153,20 +156,20 @@ static int run_race(struct race *r, struct err *err)
 static void set_options(int fd, int silence_ms)
 {
 	int idle = silence_ms / 3000 > 0 ? silence_ms / 3000 : 1;
-	const struct { int level, name, value; } options[] = {
-		{ IPPROTO_TCP, TCP_NODELAY, 1 },
-		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
-		{ IPPROTO_TCP, TCP_KEEPIDLE, idle },
-		{ IPPROTO_TCP, TCP_KEEPINTVL, idle },
-		{ IPPROTO_TCP, TCP_KEEPCNT, 2 },
-		{ IPPROTO_TCP, TCP_USER_TIMEOUT, silence_ms },
+	const struct {
+		int level, name, value;
+	} options[] = {
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },     { SOL_SOCKET, SO_KEEPALIVE, 1 },
+		{ IPPROTO_TCP, TCP_KEEPIDLE, idle }, { IPPROTO_TCP, TCP_KEEPINTVL, idle },
+		{ IPPROTO_TCP, TCP_KEEPCNT, 2 },     { IPPROTO_TCP, TCP_USER_TIMEOUT, silence_ms },
 	};
 
 	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
 		setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 
-int ssh_tcp_connect(const char *host, int port, int64_t deadline_ms, int silence_ms, struct err *err)
+int ssh_tcp_connect(const char *host, int port, int64_t deadline_ms, int silence_ms,
+		    struct err *err)
 {
 	struct race r = { .host = host, .deadline_ms = deadline_ms, .failures = BUF_INIT };
 	struct addrinfo *list;

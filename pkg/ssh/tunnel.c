@@ -107,7 +107,8 @@ static bool must_stop(struct tunnel *t)
 /* Returns what to wait for on the local socket. The channel's data arrives on the session's. */
 static short events_of(const struct tunnel *t)
 {
-	return (short)((holds(&t->up) || t->local_ended ? 0 : POLLIN) | (holds(&t->down) ? POLLOUT : 0));
+	return (short)((holds(&t->up) || t->local_ended ? 0 : POLLIN) |
+		       (holds(&t->down) ? POLLOUT : 0));
 }
 
 /* Ends when either side has closed, and at once if the caller closes its end. */
@@ -123,7 +124,8 @@ static void pump(struct tunnel *t)
 		if (moved)
 			continue;
 		p[1].events = events_of(t);
-		if (ssh_wait_many(t->s, p, 2, holds(&t->up) || (!holds(&t->down) && !t->remote_ended)) < 0)
+		if (ssh_wait_many(t->s, p, 2,
+				  holds(&t->up) || (!holds(&t->down) && !t->remote_ended)) < 0)
 			return;
 	}
 }
@@ -168,7 +170,8 @@ int ssh_acquire(struct ssh_session *s, int timeout_ms, struct err *err)
 	if (remote_interrupted())
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	if (open)
-		return err_set(err, ERR_CONNECT, "%s: the connection is in use by a tunnel", s->name);
+		return err_set(err, ERR_CONNECT, "%s: the connection is in use by a tunnel",
+			       s->name);
 	join_pump(s);
 	if (ssh_usable(s, err) < 0)
 		return -1;
@@ -184,7 +187,8 @@ static bool is_prohibited(struct ssh_session *s)
 	return text && strstr(text, "prohibited");
 }
 
-static LIBSSH2_CHANNEL *open_relay(struct ssh_session *s, const char *host, int port, struct err *err)
+static LIBSSH2_CHANNEL *open_relay(struct ssh_session *s, const char *host, int port,
+				   struct err *err)
 {
 	auto_free char *command = remote_relay(host, port);
 	LIBSSH2_CHANNEL *channel = NULL;
@@ -192,7 +196,8 @@ static LIBSSH2_CHANNEL *open_relay(struct ssh_session *s, const char *host, int 
 	if (ssh_begin(s, command, &channel, err) < 0)
 		ssh_leave(s, TAKE(channel));
 	else /* unread, it would hide the end of the stream */
-		SSH_RETRY(s, libssh2_channel_handle_extended_data2(channel, LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE));
+		SSH_RETRY(s, libssh2_channel_handle_extended_data2(
+				     channel, LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE));
 	return channel;
 }
 
@@ -209,7 +214,9 @@ static LIBSSH2_CHANNEL *open_direct(struct ssh_session *s, const char *host, int
 	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && is_prohibited(s))
 		return open_relay(s, host, port, err);
 	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && s->end == SSH_ALIVE)
-		err_set(err, ERR_CONNECT, "%s: cannot open a tunnel to '%s' port %d: nothing listens there", s->name, host, port);
+		err_set(err, ERR_CONNECT,
+			"%s: cannot open a tunnel to '%s' port %d: nothing listens there", s->name,
+			host, port);
 	else if (rc)
 		ssh_fail(s, rc, "opening a tunnel", err);
 	return channel;

@@ -137,7 +137,8 @@ int ssh_fail(struct ssh_session *s, long rc, const char *doing, struct err *err)
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	if (s->end == SSH_TIMEOUT)
 		return err_set(err, ERR_CONNECT, "%s: timed out (%s); %s", s->name, doing,
-			       s->ready ? "the node may be slow, or sshd may hang" : "if the node is only slow, raise ssh.connectTimeout");
+			       s->ready ? "the node may be slow, or sshd may hang" :
+					  "if the node is only slow, raise ssh.connectTimeout");
 	if (s->end == SSH_SILENT || is_lost(rc))
 		return lost(s, doing, err);
 	libssh2_session_last_error(s->lib, &text, NULL, 0);

@@ -1,7 +1,8 @@
 /*
- * Internal to pkg/ssh: waits for the peer. libssh2 runs in non-blocking mode. SSH_RETRY repeats each
- * call until it has a result, the deadline has passed, the peer has been silent for too long, or
- * hactl is interrupted. libssh2's blocking mode is not usable, because any signal ends its waits.
+ * Internal to pkg/ssh: waits for the peer. libssh2 runs in non-blocking mode. SSH_RETRY repeats
+ * each call until it has a result, the deadline has passed, the peer has been silent for too long,
+ * or hactl is interrupted. libssh2's blocking mode is not usable, because any signal ends its
+ * waits.
  */
 #ifndef SSH_WAIT_H
 #define SSH_WAIT_H
@@ -55,7 +56,8 @@ int ssh_fail(struct ssh_session *s, long rc, const char *doing, struct err *err)
 /* Opens a channel for a command. Returns libssh2's error. */
 int ssh_open_channel(struct ssh_session *s, LIBSSH2_CHANNEL **channel);
 /* Starts a command. The caller leaves *channel, also after a failure. */
-int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel, struct err *err) MUST_CHECK;
+int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **channel,
+	      struct err *err) MUST_CHECK;
 
 /* Closes and frees a channel, which may be NULL. Keeps s->end. */
 void ssh_leave(struct ssh_session *s, LIBSSH2_CHANNEL *channel);

@@ -24,7 +24,8 @@ static int64_t renewed(struct kube *k, const char *lease)
 	auto_err struct err ignored = ERR_INIT;
 	struct tm tm = { .tm_year = 0 };
 
-	if (kube_lease(k, "kube-system", lease, &when, &ignored) < 0 || !strptime(buf_str(&when), "%Y-%m-%dT%H:%M:%S", &tm))
+	if (kube_lease(k, "kube-system", lease, &when, &ignored) < 0 ||
+	    !strptime(buf_str(&when), "%Y-%m-%dT%H:%M:%S", &tm))
 		return 0;
 	return timegm(&tm);
 }
@@ -48,15 +49,21 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 	int64_t since = clock_ms();
 
 	if (!first && st->reached == (int)st->n) {
-		status_reply_set(&st->endpoint, STATUS_UNASKED, 0, "found no admin.conf on the "
-			"nodes that could be reached");
+		status_reply_set(&st->endpoint, STATUS_UNASKED, 0,
+				 "found no admin.conf on the nodes that could be reached");
 		return;
 	}
-	auto_kube struct kube *k = first ? status_open_api(first, &err) : kube_open_anonymous(st->inv->endpoint_host, st->inv->endpoint_port);
+	auto_kube struct kube *k = first ? status_open_api(first, &err) :
+					   kube_open_anonymous(st->inv->endpoint_host,
+							       st->inv->endpoint_port);
 	int rc = k ? kube_healthy(k, clock_timeout(deadline_ms, INT_MAX), &err) : -1;
 
 	/* without a node's admin.conf, a firewall may be all that is in between */
-	status_reply_set(&st->endpoint, rc == 0 ? STATUS_OK : first ? STATUS_BAD : STATUS_UNASKED, (int)(clock_ms() - since), err.msg);
+	status_reply_set(&st->endpoint,
+			 rc == 0 ? STATUS_OK :
+			 first   ? STATUS_BAD :
+				   STATUS_UNASKED,
+			 (int)(clock_ms() - since), err.msg);
 	if (rc == 0 && first)
 		list_nodes(st, k);
 	for (size_t i = 0; i < st->n && !st->listed_known; i++) {
@@ -79,10 +86,12 @@ static void find_holders(struct status *st)
 	for (size_t i = 0; i < st->n && run_has_vip(st->run); i++) {
 		struct status_node *n = &st->nodes[i];
 
-		if (n->ssh.answer != STATUS_OK || (!n->inv->control_plane && !facts_addr(&n->node->facts, st->inv->vip.address)))
+		if (n->ssh.answer != STATUS_OK ||
+		    (!n->inv->control_plane && !facts_addr(&n->node->facts, st->inv->vip.address)))
 			continue; /* a worker has the VIP only by mistake */
 		n->holds_vip = facts_addr(&n->node->facts, st->inv->vip.address) != NULL;
-		n->holds_second = st->inv->vip.second && facts_addr(&n->node->facts, st->inv->vip.second);
+		n->holds_second = st->inv->vip.second &&
+				  facts_addr(&n->node->facts, st->inv->vip.second);
 		st->holders = (st->holders < 0 ? 0 : st->holders) + n->holds_vip;
 	}
 }
@@ -140,7 +149,9 @@ static enum status_conf compare_conf(const struct status *st, const struct statu
 		return STATUS_CONF_FOREIGN;
 	if (vip_render_keepalived(st->run, n->node, &conf, &check, &err) < 0)
 		return STATUS_CONF_UNKNOWN;
-	return same(&conf, &f->keepalived_conf) && same(&check, &f->check_script) ? STATUS_CONF_SAME : STATUS_CONF_DIFFERS;
+	return same(&conf, &f->keepalived_conf) && same(&check, &f->check_script) ?
+		       STATUS_CONF_SAME :
+		       STATUS_CONF_DIFFERS;
 }
 
 void status_combine(struct status *st)

@@ -20,7 +20,8 @@ static void judge_listed(struct status *st, const struct status_node *n)
 	if (!k && n->kubelet_server)
 		PROBLEM(n->node, "not-listed",
 			"not in the cluster, although it has a kubelet configuration");
-	else if (k && !k->ready && !(st->without_network && n->ssh.answer == STATUS_OK && !*n->node->facts.cni))
+	else if (k && !k->ready &&
+		 !(st->without_network && n->ssh.answer == STATUS_OK && !*n->node->facts.cni))
 		PROBLEM(n->node, "not-ready", "not Ready: %s",
 			*k->not_ready_reason ? k->not_ready_reason : "unknown reason");
 }
@@ -35,11 +36,13 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 	else if (n->etcd_reply.answer == STATUS_BAD)
 		PROBLEM(n->node, "etcd-down",
 			"etcd: %s\n"
-			"if no other problem explains it, run 'hactl restart %s'", n->etcd_reply.why, n->inv->name);
+			"if no other problem explains it, run 'hactl restart %s'",
+			n->etcd_reply.why, n->inv->name);
 	else if (n->etcd_reply.answer == STATUS_OK && !n->etcd.leader)
 		PROBLEM(n->node, "etcd-no-leader",
 			"etcd has no leader\n"
-			"start the stopped control-plane nodes, or run 'hactl preflight' to check the network between them");
+			"start the stopped control-plane nodes, or run 'hactl preflight' to check "
+			"the network between them");
 	else if (f->has_etcd_manifest && n->etcd_reply.answer == STATUS_UNASKED &&
 		 n->api.answer != STATUS_UNASKED)
 		PROBLEM(n->node, "etcd-not-checked", "cannot check etcd: %s", n->etcd_reply.why);
@@ -50,14 +53,16 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			(long long)status_lag(st, n));
 }
 
-/* If the check fails on all nodes, they are alike, and the VIP stays on a node whose API server has stopped. */
+/* If the check fails on all nodes, they are alike, and the VIP stays on a node whose API server has
+ * stopped. */
 static void judge_check(const struct status_node *n)
 {
 	if (n->check_fails && n->node->facts.curl)
 		PROBLEM(n->node, "vip-check-fails",
 			"keepalived's check does not reach the API server, which is healthy\n%s",
-			cluster_selinux_denies(n->node) ? "run 'hactl apply --install' to let SELinux allow it" :
-							  "check 'journalctl -u keepalived' and the firewall on the node");
+			cluster_selinux_denies(n->node) ?
+				"run 'hactl apply --install' to let SELinux allow it" :
+				"check 'journalctl -u keepalived' and the firewall on the node");
 }
 
 static void judge_control_plane(struct status *st, const struct status_node *n)
@@ -67,7 +72,8 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 	if (n->api.answer == STATUS_BAD)
 		PROBLEM(n->node, "api-server-down",
 			"API server: %s\n"
-			"if no other problem explains it, run 'hactl restart %s'", n->api.why, n->inv->name);
+			"if no other problem explains it, run 'hactl restart %s'",
+			n->api.why, n->inv->name);
 	else if (n->api.answer == STATUS_UNASKED && n->api.why)
 		PROBLEM(n->node, "api-server-not-checked", "cannot check the API server: %s",
 			n->api.why);
@@ -120,14 +126,18 @@ static void judge_certs(const struct status *st, const struct status_node *n)
 static void judge_node(struct status *st, const struct status_node *n)
 {
 	if (n->slow) {
-		PROBLEM(n->node, "slow", "does not report its state in time; its load is %s\n"
-			"check 'top' on the node", n->load ? n->load : "unknown");
+		PROBLEM(n->node, "slow",
+			"does not report its state in time; its load is %s\n"
+			"check 'top' on the node",
+			n->load ? n->load : "unknown");
 		judge_listed(st, n);
 		return;
 	}
 	if (n->ssh.answer != STATUS_OK) {
-		PROBLEM(n->node, "unreachable", "unreachable: %s\n"
-			"start the machine or correct the SSH login; only if the machine is gone for good, run 'hactl remove --dead %s'",
+		PROBLEM(n->node, "unreachable",
+			"unreachable: %s\n"
+			"start the machine or correct the SSH login; only if the machine is gone "
+			"for good, run 'hactl remove --dead %s'",
 			n->ssh.why ? n->ssh.why : "not checked", n->inv->name);
 		judge_listed(st, n);
 		return;
@@ -142,9 +152,8 @@ static void judge_node(struct status *st, const struct status_node *n)
 		return; /* the rest would be about the wrong node */
 	cluster_check_identity(n->node);
 	if (n->cause.text)
-		PROBLEM(n->node, "likely-cause",
-			"likely cause: %s\n%s",
-			n->cause.text, n->cause.remedy);
+		PROBLEM(n->node, "likely-cause", "likely cause: %s\n%s", n->cause.text,
+			n->cause.remedy);
 	if (n->last_words)
 		PROBLEM(n->node, "kubelet-crashes",
 			"the kubelet crashes again and again: %s\n"
@@ -158,8 +167,8 @@ static void judge_node(struct status *st, const struct status_node *n)
 	if (*n->node->facts.resolv_missing)
 		PROBLEM(n->node, "resolv-conf-missing",
 			"no pod can start: the kubelet's resolvConf %s does not exist\n"
-			"add --resolv-conf=/etc/resolv.conf to "
-			"/var/lib/kubelet/kubeadm-flags.env, then restart the kubelet",
+			"add --resolv-conf=/etc/resolv.conf to /var/lib/kubelet/kubeadm-flags.env, "
+			"then restart the kubelet",
 			n->node->facts.resolv_missing);
 	judge_listed(st, n);
 	if (n->inv->control_plane)
@@ -196,8 +205,7 @@ static void report_stray(const struct status_node *n, const char *vip)
 {
 	PROBLEM(n->node, "vip-not-from-keepalived",
 		"has the VIP %s, but not from keepalived\n"
-		"remove the address from the node's network configuration, then "
-		"run 'ip addr del'",
+		"remove the address from the node's network configuration, then run 'ip addr del'",
 		vip);
 }
 
@@ -216,7 +224,8 @@ static void judge_vip(struct status *st)
 			"run 'hactl preflight' to check that they receive each other's VRRP "
 			"adverts",
 			st->inv->vip.address, st->holders, names);
-	else if (!st->holders && ((saw_control_plane(st) && !st->run->now->strangers.n) || st->endpoint.answer != STATUS_OK))
+	else if (!st->holders && ((saw_control_plane(st) && !st->run->now->strangers.n) ||
+				  st->endpoint.answer != STATUS_OK))
 		PROBLEM(&st->run->all, "vip-no-holder",
 			"the VIP %s is on no reachable node\n"
 			"check 'journalctl -u keepalived' on the control-plane nodes",
@@ -226,7 +235,8 @@ static void judge_vip(struct status *st)
 static const char *owner_of(const struct status *st, const char *mac)
 {
 	for (size_t i = 0; i < st->n; i++)
-		if (st->nodes[i].ssh.answer == STATUS_OK && strstr(st->nodes[i].node->facts.macs, mac))
+		if (st->nodes[i].ssh.answer == STATUS_OK &&
+		    strstr(st->nodes[i].node->facts.macs, mac))
 			return st->nodes[i].inv->name;
 	return NULL;
 }
@@ -239,14 +249,16 @@ static void judge_answers(struct status *st)
 
 	for (size_t i = 0; i < st->n && run_has_vip(st->run); i++) {
 		const struct status_node *n = &st->nodes[i];
-		const char *mac = n->ssh.answer == STATUS_OK ? n->node->facts.vip_mac : "", *owner = *mac ? owner_of(st, mac) : NULL;
+		const char *mac = n->ssh.answer == STATUS_OK ? n->node->facts.vip_mac : "",
+			   *owner = *mac ? owner_of(st, mac) : NULL;
 
 		if (!*mac || (first && !strcmp(mac, first->node->facts.vip_mac)))
 			continue;
-		if (!owner && saw_control_plane(st) && (st->holders > 0 || !st->run->now->strangers.n))
+		if (!owner && saw_control_plane(st) &&
+		    (st->holders > 0 || !st->run->now->strangers.n))
 			PROBLEM(&st->run->all, "vip-foreign-holder",
-				"a machine that is not in %s answers for the VIP %s, "
-				"as seen from %s; its MAC address is %s",
+				"a machine that is not in %s answers for the VIP %s, as seen from "
+				"%s; its MAC address is %s",
 				st->inv->path, st->inv->vip.address, n->inv->name, mac);
 		else if (first)
 			PROBLEM(&st->run->all, "vip-two-answers",
@@ -285,7 +297,8 @@ static void judge_managers(struct status *st)
 			"check 'kubectl -n kube-system logs -l component=kube-scheduler'");
 	if (st->manager_s && st->now - st->manager_s > IDLE_S)
 		PROBLEM(all, "controller-manager-stopped",
-			"kube-controller-manager works on no node, so nothing replaces failed pods\n"
+			"kube-controller-manager works on no node, so nothing replaces failed "
+			"pods\n"
 			"check 'kubectl -n kube-system logs -l component=kube-controller-manager'");
 }
 
@@ -302,7 +315,8 @@ static void judge_etcd_clusters(struct status *st)
 		if (first && n->etcd.cluster != first->etcd.cluster)
 			PROBLEM(&st->run->all, "etcd-two-clusters",
 				"etcd: %s and %s are in different etcd clusters\n"
-				"run 'kubeadm reset' on the nodes whose data is old or empty, then 'hactl apply'",
+				"run 'kubeadm reset' on the nodes whose data is old or empty, then "
+				"'hactl apply'",
 				first->inv->name, n->inv->name);
 		first = first ? first : n;
 	}
@@ -333,7 +347,8 @@ static void judge_members(struct status *st)
 	if (st->etcd.voting && status_survives(st) < 0 && st->endpoint.answer != STATUS_OK)
 		PROBLEM(all, "etcd-no-quorum",
 			"etcd may have no quorum: %d of %d members answer, %d are needed\n"
-			"start the stopped nodes, or run 'hactl etcd restore' if they are lost for good",
+			"start the stopped nodes, or run 'hactl etcd restore' if they are lost for "
+			"good",
 			st->etcd.running, st->etcd.voting, ha_majority(st->etcd.voting));
 }
 
@@ -415,7 +430,7 @@ void status_judge(struct status *st)
 	judge_members(st);
 	judge_alarms(st);
 	if (other_run(st))
-		RISK(&st->run->all, "being-changed",
-		     "another run is changing this cluster: %s", other_run(st));
+		RISK(&st->run->all, "being-changed", "another run is changing this cluster: %s",
+		     other_run(st));
 	status_judge_risks(st);
 }

@@ -15,7 +15,8 @@ void status_init(struct status *st, struct run *run)
 	if (!st->nodes)
 		abort();
 	for (size_t i = 0; i < run->n; i++) {
-		st->nodes[i] = (struct status_node){ .node = &run->nodes[i], .inv = run->nodes[i].inv };
+		st->nodes[i] = (struct status_node){ .node = &run->nodes[i],
+						     .inv = run->nodes[i].inv };
 		run->nodes[i].status = &st->nodes[i];
 	}
 }
@@ -93,7 +94,8 @@ void status_look(struct status *st)
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;
-	status_ask_endpoint(st, clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms / STATUS_NODES_MS);
+	status_ask_endpoint(st,
+			    clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms / STATUS_NODES_MS);
 	for (size_t i = 0; i < st->n; i++)
 		buf_wipe(&st->nodes[i].admin_conf);
 	status_combine(st);

@@ -4,15 +4,16 @@
 
 #include "status/status.h"
 
-/* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit begins. */
+/* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit
+ * begins. */
 void status_log_in_slowly(struct status *st);
 /* Asks a node everything that it can answer alone. Never fails. */
 int status_ask_node(struct node *n, struct err *err);
 /* Opens the API with the node's admin.conf: directly or, if this machine cannot reach it, through
  * the node's session. */
 struct kube *status_open_api(const struct status_node *n, struct err *err) MUST_CHECK;
-/* Checks /livez through the endpoint, without a login if no admin.conf was read. Lists the nodes through it or a
- * node's API server. */
+/* Checks /livez through the endpoint, without a login if no admin.conf was read. Lists the nodes
+ * through it or a node's API server. */
 void status_ask_endpoint(struct status *st, int64_t deadline_ms);
 /* Sets what depends on several nodes: the VIP's holders, etcd's members, and keepalived's files. */
 void status_combine(struct status *st);

@@ -29,9 +29,13 @@ void status_reply_set(struct status_reply *r, enum status_answer answer, int ms,
 
 static void settle(struct status_reply *r, int rc, int64_t since, struct err *err)
 {
-	const char *why = err->kind == ERR_INTERRUPTED ? "no answer in time" : err->msg; /* see status_look() */
+	const char *why = err->kind == ERR_INTERRUPTED ? "no answer in time" :
+							 err->msg; /* see
+								      status_look()
+								    */
 
-	status_reply_set(r, rc == 0 ? STATUS_OK : STATUS_BAD, (int)(clock_ms() - since), rc == 0 ? NULL : why);
+	status_reply_set(r, rc == 0 ? STATUS_OK : STATUS_BAD, (int)(clock_ms() - since),
+			 rc == 0 ? NULL : why);
 	err_clear(err);
 }
 
@@ -49,9 +53,11 @@ static int connect_node(struct status_node *n, int64_t deadline_ms, struct err *
 		return 0;
 	if (!n->node->address && node_resolve(n->node, err) < 0)
 		return -1;
-	if (!is_patient(n->node) && (!capped.ssh.connect_timeout_ms || capped.ssh.connect_timeout_ms > CONNECT_MS))
+	if (!is_patient(n->node) &&
+	    (!capped.ssh.connect_timeout_ms || capped.ssh.connect_timeout_ms > CONNECT_MS))
 		capped.ssh.connect_timeout_ms = clock_timeout(deadline_ms, CONNECT_MS);
-	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address, &n->node->contact, err);
+	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address,
+					   &n->node->contact, err);
 	return n->node->remote ? 0 : -1;
 }
 
@@ -81,7 +87,8 @@ static void set_text(char **field, const char *value)
 
 static void parse_line(struct status_node *n, const char *key, const char *value)
 {
-	static const char *const hosts[] = { "host_boot", "host_serial", "host_chassis", "host_name" };
+	static const char *const hosts[] = { "host_boot", "host_serial", "host_chassis",
+					     "host_name" };
 
 	if (!strcmp(key, "server") && *value)
 		set_text(&n->kubelet_server, value);
@@ -127,11 +134,18 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 	auto_buf struct buf text = BUF_INIT;
 	const struct facts_ask ask = {
 		.vip = run_has_vip(run) ? run->inv->vip.address : NULL,
-		.endpoint_host = run->inv->endpoint_host, .pki_dir = run->kubeadm.certificates_dir,
+		.endpoint_host = run->inv->endpoint_host,
+		.pki_dir = run->kubeadm.certificates_dir,
 		.etcd_dir = run->kubeadm.etcd_dir,
-		.pki_files = &run->pki_names, .also = tmpl_text("status.sh"), .text = &text,
-		.certs = true, .timeout_ms = clock_timeout(deadline_ms, INT_MAX),
-		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs, /* this run has just read the rest */
+		.pki_files = &run->pki_names,
+		.also = tmpl_text("status.sh"),
+		.text = &text,
+		.certs = true,
+		.timeout_ms = clock_timeout(deadline_ms, INT_MAX),
+		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs, /* this run
+											  has just
+											  read the
+											  rest */
 	};
 	int rc = facts_gather(n->node->remote, &ask, &n->node->facts, err);
 
@@ -148,7 +162,8 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 {
 	struct err err = ERR_INIT;
 	int64_t since = clock_ms();
-	bool kept = n->node->remote && n->node->facts.hostname; /* from an earlier check, and the machine may be gone */
+	bool kept = n->node->remote && n->node->facts.hostname; /* from an earlier check, and the
+								   machine may be gone */
 	int rc = connect_node(n, deadline_ms, &err);
 	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
 
@@ -161,7 +176,8 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 	}
 	if (rc < 0 && err.kind == ERR_INTERRUPTED) { /* at the deadline of the check */
 		err_clear(&err);
-		err_set(&err, ERR_CONNECT, "no answer in time%s", logs_in ? " (for slow logins, set ssh.connectTimeout to 30s)" : "");
+		err_set(&err, ERR_CONNECT, "no answer in time%s",
+			logs_in ? " (for slow logins, set ssh.connectTimeout to 30s)" : "");
 	}
 	settle(&n->ssh, rc, since, &err);
 	return rc;
@@ -184,7 +200,8 @@ struct kube *status_open_api(const struct status_node *n, struct err *err)
 }
 
 /* Notes a server that has not loaded its new certificate. */
-static void compare_served(struct status_node *n, struct kube *k, const char *file, const char *server)
+static void compare_served(struct status_node *n, struct kube *k, const char *file,
+			   const char *server)
 {
 	const struct facts_cert *c = facts_cert(&n->node->facts, file);
 	auto_err struct err ignored = ERR_INIT;
@@ -218,7 +235,8 @@ static void ask_anonymously(struct status_node *n)
 
 	if (!n->inv->control_plane || !n->node->address)
 		return;
-	auto_kube struct kube *k = kube_open_anonymous(n->node->address, n->node->run->kubeadm.bind_port);
+	auto_kube struct kube *k = kube_open_anonymous(n->node->address,
+						       n->node->run->kubeadm.bind_port);
 
 	if (kube_healthy(k, ANONYMOUS_MS, &ignored) == 0)
 		status_reply_set(&n->api, STATUS_OK, (int)(clock_ms() - since), NULL);
@@ -237,8 +255,8 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 		return;
 	}
 	since = clock_ms();
-	auto_kube struct kube *k =
-		etcd_ask(n->node, &keys, deadline_ms, &n->etcd, &n->members, &err);
+	auto_kube struct kube *k = etcd_ask(n->node, &keys, deadline_ms, &n->etcd, &n->members,
+					    &err);
 
 	rc = k ? 0 : -1;
 	if (k && n->etcd.leader) /* etcd lists alarms only with a quorum */
@@ -254,7 +272,8 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 	auto_err struct err err = ERR_INIT;
 
 	/* hactl.yaml may call it a worker, and etcd still needs its answer */
-	if ((!n->inv->control_plane && !f->has_apiserver_manifest) || !f->has_admin_conf || !f->has_kubelet_conf)
+	if ((!n->inv->control_plane && !f->has_apiserver_manifest) || !f->has_admin_conf ||
+	    !f->has_kubelet_conf)
 		return;
 	if (read_admin_conf(n, &err) < 0) {
 		status_reply_set(&n->api, STATUS_UNASKED, 0, err.msg);
@@ -265,15 +284,16 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 		ask_etcd(n, deadline_ms);
 }
 
-/* The API server may have become healthy just now, so keepalived's check gets 3 s to agree. A check from an earlier
- * hactl does not report. */
+/* The API server may have become healthy just now, so keepalived's check gets 3 s to agree. A check
+ * from an earlier hactl does not report. */
 static void confirm_check(struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
 	const struct remote_cmd cmd = {
 		.script = "served() { cat " HA_CHECK_SERVED " 2>/dev/null; }\n"
 			  "before=$(served)\n"
-			  "for _ in $(seq 15); do sleep 0.2; [ \"$(served)\" = \"$before\" ] || exit 0; done\n"
+			  "for _ in $(seq 15); do sleep 0.2; [ \"$(served)\" = \"$before\" ] || "
+			  "exit 0; done\n"
 			  "echo fails",
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -282,7 +302,8 @@ static void confirm_check(struct status_node *n)
 	n->check_fails &= n->api.answer == STATUS_OK && f->keepalived_active && !n->vip_rival &&
 			  strstr(buf_str(&f->check_script), HA_CHECK_SERVED);
 	if (n->check_fails)
-		n->check_fails = remote_check(n->node->remote, &cmd, &res, &ignored) == 0 && res.out.len;
+		n->check_fails = remote_check(n->node->remote, &cmd, &res, &ignored) == 0 &&
+				 res.out.len;
 }
 
 /* Looks for the likely cause if a node in the cluster has a problem and there is time left. */
@@ -291,7 +312,8 @@ static void ask_cause(struct status_node *n, int64_t deadline_ms)
 	int left_ms = clock_timeout(deadline_ms, STATUS_NODES_MS);
 
 	if (!n->kubelet_server || left_ms < CAUSE_LEAST_MS ||
-	    (n->kubelet_active && n->api.answer != STATUS_BAD && n->etcd_reply.answer != STATUS_BAD))
+	    (n->kubelet_active && n->api.answer != STATUS_BAD &&
+	     n->etcd_reply.answer != STATUS_BAD))
 		return;
 	(void)!node_find_cause(n->node, left_ms, &n->cause);
 	buf_wipe(&n->node->report);

@@ -31,7 +31,8 @@ const struct facts_cert *status_first_cert(const struct status_node *n)
 	return first;
 }
 
-const struct facts_cert *status_first_of_all(const struct status *st, const struct status_node **whose)
+const struct facts_cert *status_first_of_all(const struct status *st,
+					     const struct status_node **whose)
 {
 	const struct facts_cert *first = NULL;
 
@@ -90,8 +91,10 @@ static void risk_certs(struct status *st)
 	if (!c || c->expires <= st->now || days >= SOON_DAYS)
 		return;
 	if (status_is_ca(c))
-		RISK(whose->node, "ca-expires-soon", "certificate %s expires in %lld day%s\n"
-		     "create a new CA before then", c->name, (long long)days, s);
+		RISK(whose->node, "ca-expires-soon",
+		     "certificate %s expires in %lld day%s\n"
+		     "create a new CA before then",
+		     c->name, (long long)days, s);
 	else if (strcmp(c->name, STATUS_SERVING))
 		RISK(whose->node, "certificate-expires-soon",
 		     "certificate %s expires in %lld day%s\n"
@@ -119,8 +122,8 @@ static void risk_balancer(struct status *st)
 {
 	if (!run_has_vip(st->run))
 		RISK(&st->run->all, "load-balancer-not-checked",
-		     "endpoint: all traffic goes through the load balancer at %s, "
-		     "which hactl cannot check\n"
+		     "endpoint: all traffic goes through the load balancer at %s, which hactl "
+		     "cannot check\n"
 		     "make sure that it is redundant",
 		     st->inv->endpoint);
 }
@@ -137,8 +140,8 @@ static void risk_conf(const struct status_node *n)
 		     "run 'hactl apply' to write it");
 	else if (n->keepalived_conf == STATUS_CONF_FOREIGN)
 		RISK(n->node, "keepalived-conf-foreign",
-		     "hactl did not write keepalived.conf, so it cannot tell "
-		     "whether the VIP fails over");
+		     "hactl did not write keepalived.conf, so it cannot tell whether the VIP fails "
+		     "over");
 }
 
 static void risk_keepalived(struct status *st)
@@ -149,19 +152,22 @@ static void risk_keepalived(struct status *st)
 	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
 
-		if (n->ssh.answer != STATUS_OK || !n->inv->control_plane || (n->listed && !n->listed->control_plane))
+		if (n->ssh.answer != STATUS_OK || !n->inv->control_plane ||
+		    (n->listed && !n->listed->control_plane))
 			continue;
 		if (n->node->facts.keepalived_active && ++active)
 			last = n->inv->name;
 		risk_conf(n);
 		if (n->vip_rival)
 			RISK(n->node, "vrrp-lost",
-			     "another node did not get this node's VRRP packets, and has taken the VIP\n"
-			     "allow IP protocol 112 between the control-plane nodes; this node takes the VIP again within an hour");
+			     "another node did not get this node's VRRP packets, and has taken the "
+			     "VIP\n"
+			     "allow IP protocol 112 between the control-plane nodes; this node "
+			     "takes the VIP again within an hour");
 		if (n->vip_stays)
 			RISK(n->node, "vip-restless",
-			     "the VIP stays here although another node serves better, because it has moved "
-			     "3 times in 10 minutes\n"
+			     "the VIP stays here although another node serves better, because it "
+			     "has moved 3 times in 10 minutes\n"
 			     "check the load and the disks of the control-plane nodes");
 		if (n->node->facts.keepalived_active && !n->node->facts.keepalived_enabled)
 			RISK(n->node, "keepalived-disabled",
@@ -185,9 +191,11 @@ static void risk_restarts(struct status *st)
 
 	if (sudden.n && st->inv->ncontrol_plane > 1)
 		RISK(&st->run->all, "api-server-ends-at-once",
-		     "%s: the API server shuts down without a delay, so a planned restart costs requests\n"
-		     "add shutdown-delay-duration with the value 3s to apiServer.extraArgs in the ConfigMap kubeadm-config in "
-		     "kube-system; the next 'hactl upgrade' to another release sets it",
+		     "%s: the API server shuts down without a delay, so a planned restart costs "
+		     "requests\n"
+		     "add shutdown-delay-duration with the value 3s to apiServer.extraArgs in the "
+		     "ConfigMap kubeadm-config in kube-system; the next 'hactl upgrade' to another "
+		     "release sets it",
 		     names);
 }
 
@@ -214,7 +222,8 @@ static void risk_haproxy(struct status *st)
 		const struct status_node *n = &st->nodes[i];
 		const struct facts *f = &n->node->facts;
 
-		if (n->ssh.answer == STATUS_OK && n->inv->control_plane && f->haproxy_active && !f->haproxy_enabled)
+		if (n->ssh.answer == STATUS_OK && n->inv->control_plane && f->haproxy_active &&
+		    !f->haproxy_enabled)
 			RISK(n->node, "haproxy-disabled",
 			     "HAProxy does not start at boot\n"
 			     "run 'systemctl enable haproxy' on the node");
@@ -269,7 +278,8 @@ static void risk_upgrade(struct status *st)
 	if (behind.n)
 		RISK(&st->run->all, "upgrade-incomplete",
 		     "%s: not completely upgraded to %s\n"
-		     "run 'hactl upgrade %s'", names, newest, newest);
+		     "run 'hactl upgrade %s'",
+		     names, newest, newest);
 }
 
 /* ---- kubelets that depend on one node ---- */
@@ -302,10 +312,11 @@ static void risk_kubelets(struct status *st)
 		const struct status_node *n = &st->nodes[i];
 		auto_free char *host = host_of(n->kubelet_server ? n->kubelet_server : "");
 
-		if (*host && strcasecmp(host, st->inv->endpoint_host) && !address_same(host, st->inv->endpoint_host) && !is_own(n, host))
+		if (*host && strcasecmp(host, st->inv->endpoint_host) &&
+		    !address_same(host, st->inv->endpoint_host) && !is_own(n, host))
 			RISK(n->node, "kubelet-without-endpoint",
-			     "its kubelet uses %s instead of the endpoint %s, "
-			     "and stops working if that machine fails",
+			     "its kubelet uses %s instead of the endpoint %s, and stops working if "
+			     "that machine fails",
 			     n->kubelet_server, st->inv->endpoint);
 	}
 }
@@ -315,8 +326,18 @@ static void risk_kubelets(struct status *st)
 /* Returns true for placeholders that manufacturers use instead of a serial number. */
 static bool says_nothing(const char *id)
 {
-	static const char *const words[] = { "", "0", "None", "Not Specified", "Not Available", "Default string", "System Serial Number",
-					     "To Be Filled By O.E.M.", "To be filled by O.E.M.", "N/A", "Unknown", NULL };
+	static const char *const words[] = { "",
+					     "0",
+					     "None",
+					     "Not Specified",
+					     "Not Available",
+					     "Default string",
+					     "System Serial Number",
+					     "To Be Filled By O.E.M.",
+					     "To be filled by O.E.M.",
+					     "N/A",
+					     "Unknown",
+					     NULL };
 
 	for (const char *const *w = words; *w; w++)
 		if (!strcasecmp(id, *w))
@@ -327,7 +348,8 @@ static bool says_nothing(const char *id)
 static bool same_host(const struct status_node *a, const struct status_node *b)
 {
 	for (int i = 0; i < 4; i++)
-		if (a->hosts[i] && b->hosts[i] && !says_nothing(a->hosts[i]) && !strcmp(a->hosts[i], b->hosts[i]))
+		if (a->hosts[i] && b->hosts[i] && !says_nothing(a->hosts[i]) &&
+		    !strcmp(a->hosts[i], b->hosts[i]))
 			return true;
 	return false;
 }
@@ -339,7 +361,8 @@ static int count_neighbours(const struct status *st, size_t first, struct strs *
 	int n = 0;
 
 	for (size_t i = 0; i < st->n; i++) {
-		if (!st->nodes[i].inv->control_plane || (i != first && !same_host(&st->nodes[first], &st->nodes[i])))
+		if (!st->nodes[i].inv->control_plane ||
+		    (i != first && !same_host(&st->nodes[first], &st->nodes[i])))
 			continue;
 		if (i < first)
 			return 0; /* counted there */

@@ -24,34 +24,40 @@ struct status_reply {
 	char *why; /* reason for BAD or UNASKED; may be NULL */
 };
 
-enum status_conf { STATUS_CONF_UNKNOWN, STATUS_CONF_SAME, STATUS_CONF_DIFFERS, STATUS_CONF_FOREIGN, STATUS_CONF_MISSING };
+enum status_conf {
+	STATUS_CONF_UNKNOWN,
+	STATUS_CONF_SAME,
+	STATUS_CONF_DIFFERS,
+	STATUS_CONF_FOREIGN,
+	STATUS_CONF_MISSING
+};
 
 struct status_node {
-	struct node *node;     /* session and facts, kept between checks */
-	int64_t deadline_ms;   /* for its answers; a time of clock_ms() */
+	struct node *node;   /* session and facts, kept between checks */
+	int64_t deadline_ms; /* for its answers; a time of clock_ms() */
 	const struct inv_node *inv;
 	struct status_reply ssh;
-	char *load;                  /* "60.12 on 2 CPUs"; NULL if unknown */
-	bool slow;                   /* connected, but did not report its state in time */
+	char *load; /* "60.12 on 2 CPUs"; NULL if unknown */
+	bool slow;  /* connected, but did not report its state in time */
 	bool kubelet_active;
-	char *last_words;            /* of a kubelet that crashes again and again; otherwise NULL */
-	char *kubelet_server;        /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
-	char *hosts[4];              /* IDs of the underlying machine; may be NULL or "" */
-	bool is_backup;              /* keepalived's own state; only set if the node has the VIP */
-	bool api_no_delay;           /* its API server shuts down without a delay */
-	bool check_fails;            /* keepalived's check has not found it healthy lately */
-	bool vip_rival;              /* took the VIP from it while it served, because it did not hear VRRP */
-	bool vip_stays;              /* although another node is better, because it has moved too often */
+	char *last_words;     /* of a kubelet that crashes again and again; otherwise NULL */
+	char *kubelet_server; /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
+	char *hosts[4];       /* IDs of the underlying machine; may be NULL or "" */
+	bool is_backup;       /* keepalived's own state; only set if the node has the VIP */
+	bool api_no_delay;    /* its API server shuts down without a delay */
+	bool check_fails;     /* keepalived's check has not found it healthy lately */
+	bool vip_rival; /* took the VIP from it while it served, because it did not hear VRRP */
+	bool vip_stays; /* although another node is better, because it has moved too often */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */
 	enum status_conf keepalived_conf;
-	struct status_reply api;     /* its own API server; without SSH, only an answer counts */
+	struct status_reply api; /* its own API server; without SSH, only an answer counts */
 	struct status_reply etcd_reply;
 	struct etcd_state etcd;      /* only if etcd_reply is STATUS_OK */
 	struct etcd_members members; /* as this member lists them */
 	struct strs alarms;
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
-	struct buf admin_conf;       /* wiped after each check */
+	struct buf admin_conf;          /* wiped after each check */
 };
 
 struct status {
@@ -60,17 +66,18 @@ struct status {
 	struct status_node *nodes; /* run->n of them */
 	size_t n;
 	struct status_reply endpoint;
-	bool has_cluster;            /* a node is in a cluster, or could not be asked */
-	bool listed_known;           /* run->now->members is what the API lists now */
-	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970; 0: unknown */
-	int holders;                 /* nodes that have the VIP; -1 if none was asked */
+	bool has_cluster;               /* a node is in a cluster, or could not be asked */
+	bool listed_known;              /* run->now->members is what the API lists now */
+	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970;
+					   0: unknown */
+	int holders;                    /* nodes that have the VIP; -1 if none was asked */
 	struct cluster_etcd etcd;
-	const char *leader;          /* name of etcd's leader; NULL if unknown */
-	int64_t now;                 /* seconds since 1970 */
+	const char *leader; /* name of etcd's leader; NULL if unknown */
+	int64_t now;        /* seconds since 1970 */
 	int took_ms;
-	int reached;                 /* number of nodes */
-	int nodes_ms;                /* time limit for the nodes; 0 means STATUS_NODES_MS */
-	bool without_network;        /* nodes without a CNI configuration need not be Ready */
+	int reached;          /* number of nodes */
+	int nodes_ms;         /* time limit for the nodes; 0 means STATUS_NODES_MS */
+	bool without_network; /* nodes without a CNI configuration need not be Ready */
 };
 
 /* run must be initialized by run_init and outlive st. */
@@ -84,7 +91,8 @@ void status_look(struct status *st);
 
 /* Returns the certificate that expires first, CAs included. NULL if none is known. */
 const struct facts_cert *status_first_cert(const struct status_node *n);
-const struct facts_cert *status_first_of_all(const struct status *st, const struct status_node **whose);
+const struct facts_cert *status_first_of_all(const struct status *st,
+					     const struct status_node **whose);
 /* The kubelet requests a new one itself, and someone approves it. */
 #define STATUS_SERVING "kubelet-server-current.pem"
 bool status_is_ca(const struct facts_cert *c);

@@ -13,5 +13,6 @@ int steps_apply(struct run *r, struct err *err)
 		return -1;
 	if (steps_files(r, err) < 0 || steps_init(r, err) < 0 || steps_join(r, err) < 0)
 		return -1;
-	return steps_ready(r, err) < 0 || steps_settings(r, err) < 0 ? -1 : steps_check_absent(r, err);
+	return steps_ready(r, err) < 0 || steps_settings(r, err) < 0 ? -1 :
+								       steps_check_absent(r, err);
 }

@@ -59,7 +59,8 @@ static const char *membership_evidence(const struct node *n)
 	if (k && k->ready && k->control_plane && n->inv->control_plane)
 		return "the API lists it as a Ready control-plane node";
 	for (size_t i = 0; i < run->n && !strncmp(n->facts.interrupted, "init", 4); i++)
-		if (&run->nodes[i] != n && run->nodes[i].facts.has_kubelet_conf && !run->nodes[i].facts.interrupted)
+		if (&run->nodes[i] != n && run->nodes[i].facts.has_kubelet_conf &&
+		    !run->nodes[i].facts.interrupted)
 			return "other nodes have joined its cluster";
 	return NULL;
 }
@@ -69,16 +70,22 @@ static int ask_first(struct node *n, struct err *err)
 {
 	const struct run_options *opt = &n->run->opt;
 	bool last_copy = left_for_restore(n) && !n->run->now->api;
-	const char *why = last_copy ? "it may have the last copy of its cluster's keys and data" : membership_evidence(n);
+	const char *why = last_copy ? "it may have the last copy of its cluster's keys and data" :
+				      membership_evidence(n);
 
-	n->may_reset = !why || (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why));
+	n->may_reset = !why ||
+		       (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why));
 	if (n->may_reset)
 		return 0;
 	if (last_copy)
-		return err_set(err, ERR_FAILED, "the cluster that 'hactl etcd restore' made without this node cannot be found; start "
-			       "its node first, or use --yes %s to reset this one for a new cluster", n->name);
-	return err_set(err, ERR_FAILED, "an earlier kubeadm %.*s was interrupted, but the node "
-		"is part of a running cluster (%s); to reset it and join it again, use --yes %s",
+		return err_set(err, ERR_FAILED,
+			       "the cluster that 'hactl etcd restore' made without this node "
+			       "cannot be found; start its node first, or use --yes %s to reset "
+			       "this one for a new cluster",
+			       n->name);
+	return err_set(err, ERR_FAILED,
+		       "an earlier kubeadm %.*s was interrupted, but the node is part of a running "
+		       "cluster (%s); to reset it and join it again, use --yes %s",
 		       (int)strcspn(n->facts.interrupted, " "), n->facts.interrupted, why, n->name);
 }
 
@@ -102,21 +109,24 @@ static void say(const struct node *n, const char *how)
 	if (left_for_restore(n))
 		run_note(n, "the cluster went on without this node; resetting it to join again");
 	else if (!strcmp(how, "reset"))
-		run_note(n, "an earlier kubeadm %.*s was interrupted; resetting "
-			"the node to start over", len, begun);
+		run_note(n,
+			 "an earlier kubeadm %.*s was interrupted; resetting the node to start "
+			 "over",
+			 len, begun);
 	else if (!strcmp(how, "finish-init"))
-		run_note(n, "an earlier kubeadm init was interrupted, but its "
-			"API server works; repeating the last phases");
+		run_note(n, "an earlier kubeadm init was interrupted, but its API server works; "
+			    "repeating the last phases");
 	else
-		run_note(n, "an earlier kubeadm %.*s had finished; continuing "
-			"from there", len, begun);
+		run_note(n, "an earlier kubeadm %.*s had finished; continuing from there", len,
+			 begun);
 }
 
 /* A node that leaves the cluster is also cleaned of what kubeadm does not remove. */
 static void add_script(const struct node *n, struct buf *out)
 {
 	if (n->leaving)
-		buf_printf(out, "%s\nbefore || exit\n(\n%s\n) || exit\nafter\n", tmpl_text("node-reset.sh"), tmpl_text("kubeadm-clean.sh"));
+		buf_printf(out, "%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
+			   tmpl_text("node-reset.sh"), tmpl_text("kubeadm-clean.sh"));
 	else
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
 }
@@ -126,26 +136,39 @@ static int run_clean(struct node *n, const char *how, struct err *err)
 	auto_buf struct buf script = BUF_INIT;
 	char wait[16];
 	const struct remote_var vars[] = {
-		{ "how", how }, { "wait", strcmp(how, "wait") ? "0" : wait }, { "config", STEPS_INIT_CONFIG },
-		{ "pki", n->run->kubeadm.certificates_dir }, { "member", n->left_etcd ? "gone" : "" },
-		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" }, { "keep", n->run->now->api ? "yes" : "" },
-		{ "keepalived_conf", n->facts.keepalived_conf_path ? n->facts.keepalived_conf_path : "" }, { NULL, NULL },
+		{ "how", how },
+		{ "wait", strcmp(how, "wait") ? "0" : wait },
+		{ "config", STEPS_INIT_CONFIG },
+		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "member", n->left_etcd ? "gone" : "" },
+		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
+		{ "keep", n->run->now->api ? "yes" : "" },
+		{ "keepalived_conf",
+		  n->facts.keepalived_conf_path ? n->facts.keepalived_conf_path : "" },
+		{ NULL, NULL },
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	add_script(n, &script);
-	const struct remote_cmd cmd = { .script = buf_str(&script), .vars = vars, .name = "kubeadm-clean.sh",
-					.timeout_ms = steps_kubeadm_ms(n->run) + CLEAN_MS, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = buf_str(&script),
+		.vars = vars,
+		.name = "kubeadm-clean.sh",
+		.timeout_ms = steps_kubeadm_ms(n->run) + CLEAN_MS,
+		.survives = true,
+	};
 
 	snprintf(wait, sizeof(wait), "%d", steps_kubeadm_ms(n->run) / 1000);
 	n->stale = true;
 	if (remote_run(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.status == NODE_LOCKED)
-		return err_set(err, ERR_LOCKED, "kubeadm of another run is still working on the "
-			"node; wait until it has finished, then run hactl again");
+		return err_set(err, ERR_LOCKED,
+			       "kubeadm of another run is still working on the node; wait until it "
+			       "has finished, then run hactl again");
 	if (res.status)
-		return err_set(err, ERR_REMOTE, "cannot clean up after the interrupted run: %s", buf_str(&res.err));
+		return err_set(err, ERR_REMOTE, "cannot clean up after the interrupted run: %s",
+			       buf_str(&res.err));
 	return node_facts(n, err);
 }
 
@@ -159,7 +182,9 @@ static int forget_node(struct node *n, struct err *err)
 	do {
 		err_clear(&why);
 		pthread_mutex_lock(&n->run->lock);
-		rc = n->run->now->api && cluster_member(n->run, n->name) ? kube_delete_node(n->run->now->api, n->name, &why) : 0;
+		rc = n->run->now->api && cluster_member(n->run, n->name) ?
+			     kube_delete_node(n->run->now->api, n->name, &why) :
+			     0;
 		n->run->now->members_ms = 0;
 		pthread_mutex_unlock(&n->run->lock);
 		if (rc == 0)
@@ -187,7 +212,8 @@ static int see_what_it_costs(struct node *n, struct err *err)
 /* kubeadm survives the connection of the run that started it, and may still succeed. */
 static int look_wait(struct node *n, struct err *err)
 {
-	if (run_clean(n, "wait", err) < 0 || (n == n->run->now->seed && cluster_adopt(n->run, err) < 0))
+	if (run_clean(n, "wait", err) < 0 ||
+	    (n == n->run->now->seed && cluster_adopt(n->run, err) < 0))
 		return -1;
 	if (!n->facts.interrupted)
 		run_note(n, "kubeadm of an earlier run has finished");
@@ -216,22 +242,27 @@ static int apply_clean(struct node *n, struct err *err)
 
 int steps_wait_for_kubeadm(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "wait", .doing = "waiting for kubeadm of an earlier run", .check = look_wait };
+	static const struct step step = {
+		.name = "wait",
+		.doing = "waiting for kubeadm of an earlier run",
+		.check = look_wait,
+	};
 
 	return run_step(n, &step, err);
 }
 
 STEP(ask, .name = "ask", .doing = "checking an interrupted run", .check = see_what_it_costs);
 
-STEP(clean,
-	.name = "clean", .doing = "cleaning up after an interrupted run", .action = "clean up after an interrupted run",
-	.done = "cleaned up after an interrupted run", .check = check_clean, .apply = apply_clean);
+STEP(clean, .name = "clean", .doing = "cleaning up after an interrupted run",
+     .action = "clean up after an interrupted run", .done = "cleaned up after an interrupted run",
+     .check = check_clean, .apply = apply_clean);
 
 /* Asks only when all nodes have waited, because the answer depends on the others. */
 int steps_settle(struct run *r, struct err *err)
 {
 	run_phase(r, "clean");
-	if (!r->dry_run && (run_each(r, was_begun, 0, steps_wait_for_kubeadm, err) < 0 || run_each(r, was_begun, 0, ask, err) < 0))
+	if (!r->dry_run && (run_each(r, was_begun, 0, steps_wait_for_kubeadm, err) < 0 ||
+			    run_each(r, was_begun, 0, ask, err) < 0))
 		return -1;
 	if (steps_leave_etcd(r, err) < 0)
 		return -1;
@@ -243,11 +274,15 @@ int steps_settle(struct run *r, struct err *err)
 static int check_bare(struct node *n, struct err *err)
 {
 	const struct facts *f = &n->facts;
-	bool has_member = n->inv->control_plane && !n->run->kubeadm.external_etcd; /* otherwise the data is not the cluster's */
+	bool has_member = n->inv->control_plane && !n->run->kubeadm.external_etcd; /* otherwise the
+										      data is not
+										      the cluster's
+										    */
 
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !f->has_kubelet_conf && !f->interrupted && !(has_member && f->has_etcd_data) && !*f->manifests;
+	return !f->has_kubelet_conf && !f->interrupted && !(has_member && f->has_etcd_data) &&
+	       !*f->manifests;
 }
 
 static int reset_machine(struct node *n, struct err *err)
@@ -259,8 +294,12 @@ static int reset_machine(struct node *n, struct err *err)
 int steps_reset(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "reset", .doing = "resetting the machine", .action = "reset the machine", .done = "reset the machine",
-		.check = check_bare, .apply = reset_machine,
+		.name = "reset",
+		.doing = "resetting the machine",
+		.action = "reset the machine",
+		.done = "reset the machine",
+		.check = check_bare,
+		.apply = reset_machine,
 	};
 
 	return run_step(n, &step, err);
@@ -284,8 +323,9 @@ int steps_check_one_cluster(const struct run *r, struct err *err)
 		const struct node *n = &r->nodes[i];
 
 		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
-			return err_set(err, ERR_CONFIG, "%s and %s are in different clusters; correct the "
-				"addresses in %s, or run 'kubeadm reset' on a node that may go",
+			return err_set(err, ERR_CONFIG,
+				       "%s and %s are in different clusters; correct the addresses "
+				       "in %s, or run 'kubeadm reset' on a node that may go",
 				       first->name, n->name, r->inv->path);
 		first = first || !ca_of(n) ? first : n;
 	}
@@ -307,5 +347,7 @@ int steps_reset_all(struct run *r, struct err *err)
 	if (steps_check_one_cluster(r, err) < 0)
 		return -1;
 	run_phase(r, "reset");
-	return run_each(r, is_worker, 0, steps_reset, err) < 0 ? -1 : run_each(r, is_control_plane, 0, steps_reset, err);
+	return run_each(r, is_worker, 0, steps_reset, err) < 0 ?
+		       -1 :
+		       run_each(r, is_control_plane, 0, steps_reset, err);
 }

@@ -29,7 +29,8 @@ static int add_file(struct steps_tree *t, const char *dir, const FTSENT *e, stru
 	if (e->fts_info != FTS_F)
 		return 0;
 	if (n == STEPS_FILES_MAX)
-		return err_set(err, ERR_CONFIG, "kubeadm.files: '%s' has more than %d files", dir, STEPS_FILES_MAX);
+		return err_set(err, ERR_CONFIG, "kubeadm.files: '%s' has more than %d files", dir,
+			       STEPS_FILES_MAX);
 	strs_add(&t->paths, e->fts_path + strlen(dir));
 	return file_read(e->fts_path, MAX_SIZE, &t->data[n], err);
 }
@@ -56,15 +57,19 @@ int steps_read_tree(const char *path, struct steps_tree *t, struct err *err)
 
 enum state { SAME, MISSING, DIFFERENT };
 
-static int compare(struct node *n, const struct steps_tree *want, enum state is[STEPS_FILES_MAX], struct err *err)
+static int compare(struct node *n, const struct steps_tree *want, enum state is[STEPS_FILES_MAX],
+		   struct err *err)
 {
 	struct buf data[STEPS_FILES_MAX] = { 0 };
 	bool found[STEPS_FILES_MAX];
-	int rc = want->paths.n ? remote_get(n->remote, (const char *const *)want->paths.v, want->paths.n, data, found, MAX_SIZE, err) : 0;
+	int rc = want->paths.n ? remote_get(n->remote, (const char *const *)want->paths.v,
+					    want->paths.n, data, found, MAX_SIZE, err) :
+				 0;
 
 	for (size_t i = 0; i < want->paths.n; i++) {
 		const struct buf *new = &want->data[i];
-		bool same = rc == 0 && found[i] && data[i].len == new->len && !memcmp(buf_str(&data[i]), buf_str(new), new->len);
+		bool same = rc == 0 && found[i] && data[i].len == new->len &&
+			    !memcmp(buf_str(&data[i]), buf_str(new), new->len);
 
 		is[i] = same ? SAME : rc == 0 && found[i] ? DIFFERENT : MISSING;
 		buf_wipe(&data[i]);
@@ -79,12 +84,15 @@ static int check_files(struct node *n, struct err *err)
 	enum state is[STEPS_FILES_MAX];
 	int same = 1;
 
-	if (steps_read_tree(n->run->inv->kubeadm.files, &want, err) < 0 || compare(n, &want, is, err) < 0)
+	if (steps_read_tree(n->run->inv->kubeadm.files, &want, err) < 0 ||
+	    compare(n, &want, is, err) < 0)
 		return -1;
 	for (size_t i = 0; i < want.paths.n; i++) {
 		if (is[i] == DIFFERENT && cluster_has(n) && !n->run->opt.force)
-			return err_set(err, ERR_FAILED, "'%s' differs from the one in kubeadm.files; copy it there or, to replace it on "
-				       "the node, use --force", want.paths.v[i]);
+			return err_set(err, ERR_FAILED,
+				       "'%s' differs from the one in kubeadm.files; copy it there "
+				       "or, to replace it on the node, use --force",
+				       want.paths.v[i]);
 		if (is[i] != SAME)
 			run_todo(n, "would write %s", want.paths.v[i]);
 		same &= is[i] == SAME;
@@ -92,7 +100,8 @@ static int check_files(struct node *n, struct err *err)
 	return same;
 }
 
-static int keep_old(struct node *n, const struct steps_tree *new, const enum state is[STEPS_FILES_MAX], struct err *err)
+static int keep_old(struct node *n, const struct steps_tree *new,
+		    const enum state is[STEPS_FILES_MAX], struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
 
@@ -103,7 +112,10 @@ static int keep_old(struct node *n, const struct steps_tree *new, const enum sta
 			remote_quote(&script, new->paths.v[i]);
 		}
 	buf_puts(&script, "; do cp -p \"$f\" \"$f.before-hactl\" || exit; done");
-	return remote_check(n->remote, &(struct remote_cmd){ .script = buf_str(&script), .timeout_ms = KEEP_MS }, NULL, err);
+	return remote_check(n->remote,
+			    &(struct remote_cmd){ .script = buf_str(&script),
+						  .timeout_ms = KEEP_MS },
+			    NULL, err);
 }
 
 static int apply_files(struct node *n, struct err *err)
@@ -112,10 +124,12 @@ static int apply_files(struct node *n, struct err *err)
 	struct remote_file files[STEPS_FILES_MAX];
 	enum state is[STEPS_FILES_MAX];
 
-	if (steps_read_tree(n->run->inv->kubeadm.files, &t, err) < 0 || compare(n, &t, is, err) < 0 || keep_old(n, &t, is, err) < 0)
+	if (steps_read_tree(n->run->inv->kubeadm.files, &t, err) < 0 ||
+	    compare(n, &t, is, err) < 0 || keep_old(n, &t, is, err) < 0)
 		return -1;
 	for (size_t i = 0; i < t.paths.n; i++)
-		files[i] = (struct remote_file){ t.paths.v[i], buf_str(&t.data[i]), t.data[i].len, 0600 };
+		files[i] = (struct remote_file){ t.paths.v[i], buf_str(&t.data[i]), t.data[i].len,
+						 0600 };
 	if (remote_put(n->remote, files, t.paths.n, NULL, err) < 0)
 		return -1;
 	if (cluster_has(n))
@@ -123,9 +137,8 @@ static int apply_files(struct node *n, struct err *err)
 	return 0;
 }
 
-STEP(copy_files,
-	.name = "files", .doing = "copying files", .action = "copy files", .done = "copied the files of kubeadm.files",
-	.check = check_files, .apply = apply_files);
+STEP(copy_files, .name = "files", .doing = "copying files", .action = "copy files",
+     .done = "copied the files of kubeadm.files", .check = check_files, .apply = apply_files);
 
 static bool gets_files(const struct node *n)
 {

@@ -16,8 +16,9 @@
 
 static bool resets_member(const struct node *n)
 {
-	return n->target && n->remote && n->run->now->api && n->facts.interrupted && n->facts.has_etcd_manifest &&
-	       !n->run->kubeadm.external_etcd && (n->may_reset || n->run->dry_run) && steps_would_reset(n);
+	return n->target && n->remote && n->run->now->api && n->facts.interrupted &&
+	       n->facts.has_etcd_manifest && !n->run->kubeadm.external_etcd &&
+	       (n->may_reset || n->run->dry_run) && steps_would_reset(n);
 }
 
 static bool some_member_is_reset(const struct run *run)
@@ -30,8 +31,10 @@ static bool some_member_is_reset(const struct run *run)
 
 static int cannot(struct node *n, struct err *err)
 {
-	return err_wrap(err, "%s: the join was interrupted, and its etcd member cannot be "
-		"removed to start over", n->name);
+	return err_wrap(err,
+			"%s: the join was interrupted, and its etcd member cannot be removed to "
+			"start over",
+			n->name);
 }
 
 /* Retries, because etcd holds elections while members are added and removed. */
@@ -95,7 +98,11 @@ static int look_guard(struct node *all, struct err *err)
 
 int steps_leave_etcd(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "guard", .doing = "removing its etcd member", .check = look_guard };
+	static const struct step step = {
+		.name = "guard",
+		.doing = "removing its etcd member",
+		.check = look_guard,
+	};
 
 	return some_member_is_reset(r) ? run_step(&r->all, &step, err) : 0;
 }

@@ -28,7 +28,7 @@ static bool is_left_alone(struct node *n)
 	if (n->target || (*n->facts.haproxy && (!vip_foreign_haproxy(n) || n->run->opt.force)))
 		return false;
 	run_warn(n, *n->facts.haproxy ? "skipped: hactl did not write " CFG ", so it is unchanged" :
-						      "skipped: haproxy is not installed");
+					"skipped: haproxy is not installed");
 	return true;
 }
 
@@ -40,7 +40,8 @@ static int check_haproxy(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0 || vip_render_haproxy(n->run, &cfg, err) < 0)
 		return -1;
-	same = f->has_haproxy_cfg && is_same(&cfg, &f->haproxy_cfg) && f->haproxy_cfg_mode == CFG_MODE;
+	same = f->has_haproxy_cfg && is_same(&cfg, &f->haproxy_cfg) &&
+	       f->haproxy_cfg_mode == CFG_MODE;
 	if ((same && f->haproxy_enabled && f->haproxy_active) || is_left_alone(n))
 		return 1;
 	run_todo_file(n, CFG, &f->haproxy_cfg, &cfg);
@@ -53,9 +54,14 @@ static int apply_haproxy(struct node *n, struct err *err)
 {
 	auto_buf struct buf cfg = BUF_INIT;
 	const struct remote_var vars[] = {
-		{ "keep", vip_foreign_haproxy(n) ? "yes" : "" }, { NULL, NULL },
+		{ "keep", vip_foreign_haproxy(n) ? "yes" : "" },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("haproxy-apply.sh"), .vars = vars, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("haproxy-apply.sh"),
+		.vars = vars,
+		.survives = true,
+	};
 
 	if (vip_render_haproxy(n->run, &cfg, err) < 0)
 		return -1;
@@ -67,9 +73,8 @@ static int apply_haproxy(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
-STEP(haproxy,
-	.name = "haproxy", .doing = "configuring HAProxy", .action = "configure HAProxy", .done = "configured HAProxy",
-	.check = check_haproxy, .apply = apply_haproxy);
+STEP(haproxy, .name = "haproxy", .doing = "configuring HAProxy", .action = "configure HAProxy",
+     .done = "configured HAProxy", .check = check_haproxy, .apply = apply_haproxy);
 
 int steps_haproxy(struct run *r, struct err *err)
 {
@@ -82,11 +87,13 @@ int steps_haproxy(struct run *r, struct err *err)
 /* Returns 1 if HAProxy has these states, or takes no orders because its configuration is older. */
 static int check_balance(struct node *n, struct err *err)
 {
-	static const char script[] =
-		"[ -S " HA_HAPROXY_ADMIN " ] || exit 0\n"
-		"said=$(echo 'show servers state api_servers' | curl -q -sS -m 5 --unix-socket " HA_HAPROXY_ADMIN " telnet://haproxy 2>&1) ||\n"
-		"	{ echo \"$said\" >&2; exit 0; }\n"
-		"echo \"$said\" | awk '$1 ~ /^[0-9]+$/ && NF > 6 { print ($7 % 16 >= 8 ? \"drain\" : \"ready\"), $4 }'\n";
+	static const char script[] = "[ -S " HA_HAPROXY_ADMIN " ] || exit 0\n"
+				     "said=$(echo 'show servers state api_servers' | curl -q -sS "
+				     "-m 5 --unix-socket " HA_HAPROXY_ADMIN
+				     " telnet://haproxy 2>&1) ||\n"
+				     "	{ echo \"$said\" >&2; exit 0; }\n"
+				     "echo \"$said\" | awk '$1 ~ /^[0-9]+$/ && NF > 6 { print ($7 "
+				     "% 16 >= 8 ? \"drain\" : \"ready\"), $4 }'\n";
 	const struct remote_cmd cmd = { .script = script };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct run *r = n->run;
@@ -95,9 +102,11 @@ static int check_balance(struct node *n, struct err *err)
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.err.len)
-		run_warn(n, "cannot tell HAProxy which nodes serve, so it finds out itself: %.100s", buf_str(&res.err));
+		run_warn(n, "cannot tell HAProxy which nodes serve, so it finds out itself: %.100s",
+			 buf_str(&res.err));
 	for (size_t i = 0; i < r->n; i++) {
-		auto_free char *wrong = buf_text("%s %s\n", r->nodes[i].rests ? "ready" : "drain", r->nodes[i].name);
+		auto_free char *wrong = buf_text("%s %s\n", r->nodes[i].rests ? "ready" : "drain",
+						 r->nodes[i].name);
 
 		same &= !strstr(buf_str(&res.out), wrong);
 	}
@@ -107,29 +116,35 @@ static int check_balance(struct node *n, struct err *err)
 /* If hactl does not end the drain, a timer on the node does. */
 static int set_balance(struct node *n, struct err *err)
 {
-	static const char script[] =
-		"systemctl stop hactl-haproxy.timer 2>/dev/null\n"
-		"systemctl reset-failed hactl-haproxy.service 2>/dev/null\n"
-		"tell='curl -q -s -m 5 --unix-socket " HA_HAPROXY_ADMIN " telnet://haproxy'\n"
-		"case $orders in *drain*) systemd-run -q --unit=hactl-haproxy --on-active=1800 sh -c \"echo '$undo' | $tell\" || exit ;; esac\n"
-		"echo \"$orders\" | $tell\n";
+	static const char script[] = "systemctl stop hactl-haproxy.timer 2>/dev/null\n"
+				     "systemctl reset-failed hactl-haproxy.service 2>/dev/null\n"
+				     "tell='curl -q -s -m 5 --unix-socket " HA_HAPROXY_ADMIN
+				     " telnet://haproxy'\n"
+				     "case $orders in *drain*) systemd-run -q --unit=hactl-haproxy "
+				     "--on-active=1800 sh -c \"echo '$undo' | $tell\" || exit ;; "
+				     "esac\n"
+				     "echo \"$orders\" | $tell\n";
 	auto_buf struct buf orders = BUF_INIT, undo = BUF_INIT;
 	const struct run *r = n->run;
 
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].inv->control_plane) {
-			buf_printf(&orders, "set server api_servers/%s state %s;", r->nodes[i].name, r->nodes[i].rests ? "drain" : "ready");
-			buf_printf(&undo, "set server api_servers/%s state ready;", r->nodes[i].name);
+			buf_printf(&orders, "set server api_servers/%s state %s;", r->nodes[i].name,
+				   r->nodes[i].rests ? "drain" : "ready");
+			buf_printf(&undo, "set server api_servers/%s state ready;",
+				   r->nodes[i].name);
 		}
-	const struct remote_var vars[] = { { "orders", buf_str(&orders) }, { "undo", buf_str(&undo) }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "orders", buf_str(&orders) },
+					   { "undo", buf_str(&undo) },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = script, .vars = vars };
 
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
-STEP(balance,
-	.name = "balance", .doing = "telling HAProxy which nodes serve", .action = "tell HAProxy which nodes serve",
-	.check = check_balance, .apply = set_balance, .cleanup = true);
+STEP(balance, .name = "balance", .doing = "telling HAProxy which nodes serve",
+     .action = "tell HAProxy which nodes serve", .check = check_balance, .apply = set_balance,
+     .cleanup = true);
 
 int steps_balance(struct run *r, struct err *err)
 {

@@ -13,16 +13,17 @@
  * kubeadm. Borrowed. kubeadm itself looks up a label such as stable-1. */
 static const char *choose_version(const struct run *run, const struct node *n, struct err *err)
 {
-	const char *wanted = run->inv->kubernetes_version ? run->inv->kubernetes_version :
+	const char *wanted = run->inv->kubernetes_version    ? run->inv->kubernetes_version :
 			     run->kubeadm.kubernetes_version ? run->kubeadm.kubernetes_version :
 							       n->facts.kubeadm_text;
 	bool label = !isdigit((unsigned char)wanted[*wanted == 'v']);
 
-	return label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0 ? wanted : NULL;
+	return label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0 ? wanted :
+											  NULL;
 }
 
-int steps_render_init(const struct run *run, const struct node *n, const char *given, struct buf *out,
-		      struct err *err)
+int steps_render_init(const struct run *run, const struct node *n, const char *given,
+		      struct buf *out, struct err *err)
 {
 	const char *version = given ? given : choose_version(run, n, err);
 	auto_free char *node_ip = steps_node_ip(n);
@@ -37,16 +38,22 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		strs_add(&sans, run->inv->vip.second);
 	steps_list_ignored(n, &ignored);
 	const struct render_init in = {
-		.kubeadm = n->facts.kubeadm_text, .kubernetes_version = version,
-		.cluster_name = run->inv->name, .endpoint = run->inv->endpoint,
+		.kubeadm = n->facts.kubeadm_text,
+		.kubernetes_version = version,
+		.cluster_name = run->inv->name,
+		.endpoint = run->inv->endpoint,
 		.pod_subnet = run->inv->pod_subnet,
-		.cert_sans = (const char *const *)sans.v, .node_name = n->name,
+		.cert_sans = (const char *const *)sans.v,
+		.node_name = n->name,
 		.advertise_address = n->address ? n->address : n->inv->address,
-		.node_ip = node_ip, .cri_socket = n->facts.cri_socket, .schedulable = run->inv->schedulable,
+		.node_ip = node_ip,
+		.cri_socket = n->facts.cri_socket,
+		.schedulable = run->inv->schedulable,
 		.ignore_preflight_errors = (const char *const *)ignored.v,
 	};
 
-	return render_init(run->now->documents ? run->now->documents : run->documents, &in, out, err);
+	return render_init(run->now->documents ? run->now->documents : run->documents, &in, out,
+			   err);
 }
 
 static int check_init(struct node *n, struct err *err)
@@ -62,7 +69,8 @@ static int check_init(struct node *n, struct err *err)
 	if (n->run->now->api && n->listed && !n->facts.interrupted)
 		return 1;
 	if (n->run->now->api && !n->facts.interrupted)
-		return err_set(err, ERR_FAILED, "there is a cluster, but '%s' is not in it", n->name);
+		return err_set(err, ERR_FAILED, "there is a cluster, but '%s' is not in it",
+			       n->name);
 	/* report errors in the documents before anything runs */
 	if (steps_render_init(n->run, n, NULL, &config, err) < 0)
 		return -1;
@@ -87,8 +95,12 @@ static int apply_init(struct node *n, struct err *err)
 int steps_init(struct run *r, struct err *err)
 {
 	static const struct step step = {
-		.name = "kubeadm-init", .doing = "creating the control plane", .action = "create the control plane",
-		.done = "created the control plane", .check = check_init, .apply = apply_init,
+		.name = "kubeadm-init",
+		.doing = "creating the control plane",
+		.action = "create the control plane",
+		.done = "created the control plane",
+		.check = check_init,
+		.apply = apply_init,
 	};
 
 	run_phase(r, "init");

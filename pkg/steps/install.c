@@ -43,15 +43,22 @@ static int apply_install(struct node *n, struct err *err)
 {
 	auto_free char *packages = missing(n);
 	auto_free char *command = cluster_install_command(&n->facts, packages);
-	auto_free char *script = buf_text("%s%s", tmpl_text("apt-update.sh"), tmpl_text("install-packages.sh"));
-	const struct remote_var vars[] = { { "command", command }, { "packages", packages }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = script, .vars = vars,
-					.timeout_ms = n->run->inv->timeouts.install_ms, .survives = true };
+	auto_free char *script = buf_text("%s%s", tmpl_text("apt-update.sh"),
+					  tmpl_text("install-packages.sh"));
+	const struct remote_var vars[] = { { "command", command },
+					   { "packages", packages },
+					   { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script = script,
+		.vars = vars,
+		.timeout_ms = n->run->inv->timeouts.install_ms,
+		.survives = true,
+	};
 
 	if (!strncmp(command, "install ", 8))
-		return err_set(err, ERR_FAILED, "cannot install packages on '%s'; install %s by "
-			"hand",
-			       n->facts.os, packages);
+		return err_set(err, ERR_FAILED,
+			       "cannot install packages on '%s'; install %s by hand", n->facts.os,
+			       packages);
 	n->stale = true;
 	if (remote_check(n->remote, &cmd, NULL, err) < 0)
 		return err_wrap(err, "cannot install %s", packages);
@@ -69,7 +76,9 @@ static int check_containerd(struct node *n, struct err *err)
 static int repair_containerd(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("containerd-repair.sh"), .timeout_ms = n->run->inv->timeouts.install_ms, .survives = true,
+		.script = tmpl_text("containerd-repair.sh"),
+		.timeout_ms = n->run->inv->timeouts.install_ms,
+		.survives = true,
 	};
 
 	n->stale = true;
@@ -84,7 +93,8 @@ static int check_selinux(struct node *n, struct err *err)
 static int allow_connections(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = run_has_haproxy(n->run) ? "setsebool -P keepalived_connect_any=1 haproxy_connect_any=1" :
+		.script = run_has_haproxy(n->run) ? "setsebool -P keepalived_connect_any=1 "
+						    "haproxy_connect_any=1" :
 						    "setsebool -P keepalived_connect_any=1",
 		.timeout_ms = n->run->inv->timeouts.install_ms,
 	};
@@ -103,8 +113,8 @@ static int check_forwarding(struct node *n, struct err *err)
 static int allow_forwarding(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = "mkdir -p /etc/sysctl.d && echo 'net.ipv4.ip_forward = 1' >/etc/sysctl.d/hactl.conf && "
-			  "echo 1 >/proc/sys/net/ipv4/ip_forward",
+		.script = "mkdir -p /etc/sysctl.d && echo 'net.ipv4.ip_forward = 1' "
+			  ">/etc/sysctl.d/hactl.conf && echo 1 >/proc/sys/net/ipv4/ip_forward",
 	};
 
 	n->stale = true;
@@ -114,25 +124,42 @@ static int allow_forwarding(struct node *n, struct err *err)
 static int install(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "install", .doing = "installing packages", .action = "install packages", .done = "installed packages",
-		.check = check_install, .apply = apply_install,
+		.name = "install",
+		.doing = "installing packages",
+		.action = "install packages",
+		.done = "installed packages",
+		.check = check_install,
+		.apply = apply_install,
 	};
 	static const struct step containerd = {
-		.name = "containerd", .doing = "configuring containerd", .action = "configure containerd for Kubernetes",
-		.done = "configured containerd for Kubernetes", .check = check_containerd, .apply = repair_containerd,
+		.name = "containerd",
+		.doing = "configuring containerd",
+		.action = "configure containerd for Kubernetes",
+		.done = "configured containerd for Kubernetes",
+		.check = check_containerd,
+		.apply = repair_containerd,
 	};
 
 	static const struct step selinux = {
-		.name = "selinux", .doing = "configuring SELinux", .action = "let keepalived connect to API servers with SELinux",
-		.done = "SELinux lets keepalived connect to API servers", .check = check_selinux, .apply = allow_connections,
+		.name = "selinux",
+		.doing = "configuring SELinux",
+		.action = "let keepalived connect to API servers with SELinux",
+		.done = "SELinux lets keepalived connect to API servers",
+		.check = check_selinux,
+		.apply = allow_connections,
 	};
 
 	static const struct step forwarding = {
-		.name = "forwarding", .doing = "turning on IPv4 forwarding", .action = "turn on IPv4 forwarding",
-		.done = "turned on IPv4 forwarding", .check = check_forwarding, .apply = allow_forwarding,
+		.name = "forwarding",
+		.doing = "turning on IPv4 forwarding",
+		.action = "turn on IPv4 forwarding",
+		.done = "turned on IPv4 forwarding",
+		.check = check_forwarding,
+		.apply = allow_forwarding,
 	};
 
-	if (run_step(n, &step, err) < 0 || run_step(n, &containerd, err) < 0 || run_step(n, &forwarding, err) < 0)
+	if (run_step(n, &step, err) < 0 || run_step(n, &containerd, err) < 0 ||
+	    run_step(n, &forwarding, err) < 0)
 		return -1;
 	return run_step(n, &selinux, err);
 }

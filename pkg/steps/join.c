@@ -39,7 +39,9 @@ static bool somebody_is_missing(const struct run *run)
 /* The cluster's clock decides when the token expires, so this adds its difference from ours. */
 static int make_token(struct run *run, int ttl_s, struct err *err)
 {
-	int64_t ahead_ms = (run->now->seed->facts.clock_early_ms + run->now->seed->facts.clock_late_ms) / 2;
+	int64_t ahead_ms = (run->now->seed->facts.clock_early_ms +
+			    run->now->seed->facts.clock_late_ms) /
+			   2;
 	char token[24];
 
 	if (pki_token(token, err) < 0)
@@ -67,10 +69,13 @@ static int end_token(struct node *all, struct err *err)
 	remote_interrupt(false);
 	snprintf(id, sizeof(id), "%.6s", c->token);
 	if (__atomic_load_n(&c->token_used, __ATOMIC_RELAXED))
-		run_note(all, "kept bootstrap token '%s', which kubeadm on a node "
-			"still needs; it expires in 15 minutes", id);
+		run_note(all,
+			 "kept bootstrap token '%s', which kubeadm on a node still needs; it "
+			 "expires in 15 minutes",
+			 id);
 	else if (kube_delete_token(c->api, id, &why) < 0)
-		run_warn(all, "cannot delete bootstrap token '%s'; it expires in 15 minutes: %s", id, why.msg);
+		run_warn(all, "cannot delete bootstrap token '%s'; it expires in 15 minutes: %s",
+			 id, why.msg);
 	explicit_bzero(c->token, sizeof(c->token));
 	return 0;
 }
@@ -92,8 +97,11 @@ static const char *own_resolv_conf(const struct node *n)
 	if (!seed || !node_is_seen(seed) || !node_is_seen(n))
 		return NULL;
 	if (user) /* missing without systemd-resolved */
-		return !strcmp(user, "/run/systemd/resolve/resolv.conf") && !n->facts.resolved ? "/etc/resolv.conf" : NULL;
-	clusters = *seed->facts.resolv_conf ? seed->facts.resolv_conf : resolv_conf_of(seed); /* the seed is the first node */
+		return !strcmp(user, "/run/systemd/resolve/resolv.conf") && !n->facts.resolved ?
+			       "/etc/resolv.conf" :
+			       NULL;
+	clusters = *seed->facts.resolv_conf ? seed->facts.resolv_conf :
+					      resolv_conf_of(seed); /* the seed is the first node */
 	return strcmp(clusters, resolv_conf_of(n)) ? resolv_conf_of(n) : NULL;
 }
 
@@ -105,13 +113,21 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 
 	steps_list_ignored(n, &ignored);
 	const struct render_join in = {
-		.kubeadm = n->facts.kubeadm_text, .endpoint = run->inv->endpoint,
+		.kubeadm = n->facts.kubeadm_text,
+		.endpoint = run->inv->endpoint,
 		.token = token ? token : "xxxxxx.xxxxxxxxxxxxxxxx",
-		.ca_hash = run->now->ca_hash.len ? buf_str(&run->now->ca_hash) : "sha256:0000000000000000000000000000000000000000000000000000000000000000",
-		.node_name = n->name, .advertise_address = n->address ? n->address : n->inv->address,
+		.ca_hash = run->now->ca_hash.len ? buf_str(&run->now->ca_hash) :
+						   "sha256:"
+						   "00000000000000000000000000000000000000000000000"
+						   "00000000000000000",
+		.node_name = n->name,
+		.advertise_address = n->address ? n->address : n->inv->address,
 		.resolv_conf = own_resolv_conf(n),
-		.node_ip = node_ip, .cri_socket = n->facts.cri_socket, .control_plane = n->inv->control_plane,
-		.schedulable = run->inv->schedulable, .bind_port = run->kubeadm.bind_port,
+		.node_ip = node_ip,
+		.cri_socket = n->facts.cri_socket,
+		.control_plane = n->inv->control_plane,
+		.schedulable = run->inv->schedulable,
+		.bind_port = run->kubeadm.bind_port,
 		.ignore_preflight_errors = (const char *const *)ignored.v,
 	};
 
@@ -125,7 +141,8 @@ static int look_lack(struct node *n, enum lack *lack, struct err *err)
 {
 	const struct kube_node *k;
 
-	if (node_facts(n, err) < 0 || (n->run->now->api && cluster_read_members_patiently(n->run, err) < 0))
+	if (node_facts(n, err) < 0 ||
+	    (n->run->now->api && cluster_read_members_patiently(n->run, err) < 0))
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
@@ -173,8 +190,8 @@ static int check_etcd(struct node *n, struct err *err)
 	return lack == NOTHING;
 }
 
-/* kubeadm does not join a node that the API lists as Ready. If a machine without a kubelet.conf has the
- * same address, it has taken the place of that node. */
+/* kubeadm does not join a node that the API lists as Ready. If a machine without a kubelet.conf has
+ * the same address, it has taken the place of that node. */
 static int forget_predecessor(struct node *n, struct err *err)
 {
 	const struct kube_node *old;
@@ -193,7 +210,8 @@ static int run_join(struct node *n, const char *step, const char *part, struct e
 	auto_wipe struct buf config = BUF_INIT;
 
 	buf_reserve(&config, 64 << 10);
-	if (forget_predecessor(n, err) < 0 || steps_render_join(n, n->run->now->token, &config, err) < 0)
+	if (forget_predecessor(n, err) < 0 ||
+	    steps_render_join(n, n->run->now->token, &config, err) < 0)
 		return -1;
 	if (steps_run_kubeadm(n, step, "join", part, &config, err) < 0)
 		return -1;
@@ -258,8 +276,9 @@ int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct st
 	checks = strs_join(ignored, ",");
 	if (make_token(run, ttl_s, err) < 0)
 		return -1;
-	buf_printf(out, "kubeadm join %s --token %s --discovery-token-ca-cert-hash %s%s", run->inv->endpoint,
-		   run->now->token, buf_str(&run->now->ca_hash), control_plane ? " --control-plane" : "");
+	buf_printf(out, "kubeadm join %s --token %s --discovery-token-ca-cert-hash %s%s",
+		   run->inv->endpoint, run->now->token, buf_str(&run->now->ca_hash),
+		   control_plane ? " --control-plane" : "");
 	add_option(out, " --ignore-preflight-errors ", checks);
 	add_option(out, " --cri-socket ", run->kubeadm.cri_socket);
 	return 0;
@@ -270,30 +289,56 @@ int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct st
 static int join(struct node *n, struct err *err)
 {
 	static const struct step part = {
-		.name = "join-control-plane", .doing = "preparing to join the control plane", .action = "join the control plane",
-		.check = check_join, .apply = apply_control_plane, .at_once = JOINS_AT_ONCE,
+		.name = "join-control-plane",
+		.doing = "preparing to join the control plane",
+		.action = "join the control plane",
+		.check = check_join,
+		.apply = apply_control_plane,
+		.at_once = JOINS_AT_ONCE,
 	};
 	static const struct step whole = {
-		.name = "join-control-plane", .doing = "joining the control plane", .action = "join the control plane",
-		.done = "joined the control plane", .check = check_join, .apply = apply_control_plane, .at_once = JOINS_AT_ONCE,
+		.name = "join-control-plane",
+		.doing = "joining the control plane",
+		.action = "join the control plane",
+		.done = "joined the control plane",
+		.check = check_join,
+		.apply = apply_control_plane,
+		.at_once = JOINS_AT_ONCE,
 	};
 	static const struct step worker = {
-		.name = "join-worker", .doing = "joining the cluster", .action = "join the cluster", .done = "joined the cluster",
-		.check = check_join, .apply = apply_worker,
+		.name = "join-worker",
+		.doing = "joining the cluster",
+		.action = "join the cluster",
+		.done = "joined the cluster",
+		.check = check_join,
+		.apply = apply_worker,
 	};
 
-	return run_step(n, !n->inv->control_plane ? &worker : in_two_parts(n) ? &part : &whole, err);
+	return run_step(n,
+			!n->inv->control_plane ? &worker :
+			in_two_parts(n)        ? &part :
+						 &whole,
+			err);
 }
 
-STEP(join_etcd,
-	.name = "join-etcd", .doing = "joining the control plane", .action = "join the control plane",
-	.done = "joined the control plane", .check = check_etcd, .apply = apply_etcd);
+STEP(join_etcd, .name = "join-etcd", .doing = "joining the control plane",
+     .action = "join the control plane", .done = "joined the control plane", .check = check_etcd,
+     .apply = apply_etcd);
 
 /* Nodes that fail do not keep the others from joining etcd. */
 int steps_join(struct run *r, struct err *err)
 {
-	static const struct step token = { .name = "token", .doing = "creating a bootstrap token", .check = look_token };
-	static const struct step end = { .name = "token-end", .doing = "deleting the bootstrap token", .check = end_token, .cleanup = true };
+	static const struct step token = {
+		.name = "token",
+		.doing = "creating a bootstrap token",
+		.check = look_token,
+	};
+	static const struct step end = {
+		.name = "token-end",
+		.doing = "deleting the bootstrap token",
+		.check = end_token,
+		.cleanup = true,
+	};
 	int rc;
 
 	if (!somebody_is_missing(r))

@@ -52,8 +52,12 @@ static int apply_keep(struct node *n, struct err *err)
 int steps_keep_etcd(struct run *r, struct err *err)
 {
 	static const struct step step = {
-		.name = "etcd-data", .doing = "protecting etcd's data during upgrades", .action = "protect etcd's data during upgrades",
-		.done = "protected etcd's data during upgrades", .check = check_keep, .apply = apply_keep,
+		.name = "etcd-data",
+		.doing = "protecting etcd's data during upgrades",
+		.action = "protect etcd's data during upgrades",
+		.done = "protected etcd's data during upgrades",
+		.check = check_keep,
+		.apply = apply_keep,
 	};
 
 	return r->now->api && r->now->seed->listed ? run_step(r->now->seed, &step, err) : 0;

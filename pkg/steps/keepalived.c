@@ -61,9 +61,10 @@ static bool is_left_alone(struct node *n)
 
 	if (n->target || (*n->facts.keepalived && (!*foreign || n->run->opt.force)))
 		return false;
-	run_warn(n, *foreign ? "skipped: hactl did not write %s in "
-		"/etc/keepalived" :
-					       "skipped: keepalived is not installed%s", foreign);
+	run_warn(n,
+		 *foreign ? "skipped: hactl did not write %s in /etc/keepalived" :
+			    "skipped: keepalived is not installed%s",
+		 foreign);
 	return true;
 }
 
@@ -97,13 +98,17 @@ static int apply_keepalived(struct node *n, struct err *err)
 		{ STAGED_CHECK, script.data, script.len, CHECK_MODE },
 		{ STAGED, conf.data, conf.len, CONF_MODE },
 	};
-	const struct remote_var vars[] = { { "dir", DIR }, { "conf", conf_path(&n->facts) }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "dir", DIR },
+					   { "conf", conf_path(&n->facts) },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("keepalived-stage.sh"), .vars = vars };
 
-	if (remote_put(n->remote, files, 2, NULL, err) < 0 || remote_check(n->remote, &cmd, &res, err) < 0)
+	if (remote_put(n->remote, files, 2, NULL, err) < 0 ||
+	    remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.out.len)
-		run_warn(n, "keepalived reports about the new configuration: %.*s", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
+		run_warn(n, "keepalived reports about the new configuration: %.*s",
+			 (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
 	n->vip_staged = true;
 	return 0;
 }
@@ -123,9 +128,16 @@ static int apply_switch(struct node *n, struct err *err)
 {
 	auto_free char *foreign = vip_foreign_files(n);
 	const struct remote_var vars[] = {
-		{ "dir", DIR }, { "foreign", foreign }, { "conf", conf_path(&n->facts) }, { NULL, NULL },
+		{ "dir", DIR },
+		{ "foreign", foreign },
+		{ "conf", conf_path(&n->facts) },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("keepalived-switch.sh"), .vars = vars, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("keepalived-switch.sh"),
+		.vars = vars,
+		.survives = true,
+	};
 
 	n->stale = true;
 	if (remote_check(n->remote, &cmd, NULL, err) < 0)
@@ -137,11 +149,12 @@ static int apply_switch(struct node *n, struct err *err)
 /* ---- the holder ---- */
 
 /* Prints whether the node has the VIP, and for how many ms keepalived has been running. */
-static const char holder_script[] =
-	"ip -o addr show to \"$vip\" | grep -q . && echo yes || echo no\n"
-	"since=$(systemctl show -p ActiveEnterTimestampMonotonic --value keepalived)\n"
-	"read -r up _ </proc/uptime\n"
-	"echo $(( ${up%.*} * 1000 - ${since:-0} / 1000 ))\n";
+static const char holder_script[] = "ip -o addr show to \"$vip\" | grep -q . && echo yes || echo "
+				    "no\n"
+				    "since=$(systemctl show -p ActiveEnterTimestampMonotonic "
+				    "--value keepalived)\n"
+				    "read -r up _ </proc/uptime\n"
+				    "echo $(( ${up%.*} * 1000 - ${since:-0} / 1000 ))\n";
 
 struct holders {
 	int n;
@@ -174,7 +187,8 @@ static int look_holders(struct run *run, struct holders *h, struct err *err)
 	return 0;
 }
 
-/* If none of the nodes that were asked has the VIP, but the API answers there, returns who may have it. */
+/* If none of the nodes that were asked has the VIP, but the API answers there, returns who may have
+ * it. */
 static const char *unseen_holder(const struct run *run)
 {
 	const char *who = run->now->strangers.n ? "a node that is not in hactl.yaml" : NULL;
@@ -183,7 +197,10 @@ static const char *unseen_holder(const struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		if (run->nodes[i].inv->control_plane && !run->nodes[i].remote)
 			who = "a node that hactl cannot reach";
-	return who && !run->now->direct && kube_healthy(run->now->api, VIP_ANSWER_MS, &ignored) == 0 ? who : NULL;
+	return who && !run->now->direct &&
+			       kube_healthy(run->now->api, VIP_ANSWER_MS, &ignored) == 0 ?
+		       who :
+		       NULL;
 }
 
 /* Waits until exactly one node holds the VIP. A keepalived that has been running for less than
@@ -204,7 +221,8 @@ static int look_vip(struct node *all, struct err *err)
 		unseen = h.n ? NULL : unseen_holder(run);
 		if ((h.n == 1 || unseen) && h.youngest_ms >= settled_ms) {
 			if (run->changed || unseen)
-				run_note(unseen ? all : h.one, "%s%sholds the VIP %s", unseen ? unseen : "", unseen ? " " : "",
+				run_note(unseen ? all : h.one, "%s%sholds the VIP %s",
+					 unseen ? unseen : "", unseen ? " " : "",
 					 run->inv->vip.address);
 			cluster_end_direct(run);
 			return 0;
@@ -217,26 +235,30 @@ static int look_vip(struct node *all, struct err *err)
 		       "on the nodes shows more",
 		       run->inv->vip.address, h.n,
 		       h.n ? "check that VRRP (IP protocol 112) gets through between them, and "
-		       	"that no other cluster uses the same virtualRouterID" :
+			     "that no other cluster uses the same virtualRouterID" :
 			     "check that keepalived is running on them");
 }
 
-STEP(stage,
-	.name = "keepalived", .doing = "preparing keepalived's configuration", .action = "configure keepalived",
-	.check = check_keepalived, .apply = apply_keepalived);
+STEP(stage, .name = "keepalived", .doing = "preparing keepalived's configuration",
+     .action = "configure keepalived", .check = check_keepalived, .apply = apply_keepalived);
 
-STEP(activate,
-	.name = "keepalived-switch", .doing = "configuring keepalived", .action = "configure keepalived",
-	.done = "configured keepalived", .check = check_switched, .apply = apply_switch);
+STEP(activate, .name = "keepalived-switch", .doing = "configuring keepalived",
+     .action = "configure keepalived", .done = "configured keepalived", .check = check_switched,
+     .apply = apply_switch);
 
 int steps_vip(struct run *r, struct err *err)
 {
-	static const struct step wait = { .name = "vip", .doing = "waiting for the VIP", .check = look_vip };
+	static const struct step wait = {
+		.name = "vip",
+		.doing = "waiting for the VIP",
+		.check = look_vip,
+	};
 
 	if (!run_has_vip(r))
 		return 0;
 	run_phase(r, "keepalived");
-	if (run_each(r, runs_keepalived, 0, stage, err) < 0 || run_each(r, is_staged, (int)r->n, activate, err) < 0)
+	if (run_each(r, runs_keepalived, 0, stage, err) < 0 ||
+	    run_each(r, is_staged, (int)r->n, activate, err) < 0)
 		return -1;
 	run_phase(r, "vip");
 	return r->dry_run ? 0 : run_step(&r->all, &wait, err);

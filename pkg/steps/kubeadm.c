@@ -69,7 +69,8 @@ static void note_cause(struct listener *l, const char *line)
 
 	while (isspace((unsigned char)*line))
 		line++;
-	if (!(details && *line == '-') && strncmp(line, "[ERROR ", 7) && strncmp(line, "error", 5) && strncmp(line, "Error", 5) && !strstr(line, "] FATAL: "))
+	if (!(details && *line == '-') && strncmp(line, "[ERROR ", 7) &&
+	    strncmp(line, "error", 5) && strncmp(line, "Error", 5) && !strstr(line, "] FATAL: "))
 		return;
 	if (l->cause.len + strlen(line) > MAX_CAUSE)
 		return;
@@ -91,8 +92,10 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	note_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
-	else if (!strncmp(safe.data, "error", 5) && strstr(safe.data, "recover everything into the earlier state"))
-		run_warn(l->node, "kubeadm has tried to put the earlier %s back; check 'hactl status'",
+	else if (!strncmp(safe.data, "error", 5) && strstr(safe.data, "recover everything into the "
+								      "earlier state"))
+		run_warn(l->node,
+			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
 			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
 }
 
@@ -125,7 +128,8 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 		strs_add(out, "FileAvailable--etc-kubernetes-kubelet.conf");
 		strs_add(out, "FileAvailable--etc-kubernetes-pki-ca.crt");
 	}
-	if (n->facts.swaps && n->run->kubeadm.swap && !strs_has(out, "Swap") && !strs_has(out, "all"))
+	if (n->facts.swaps && n->run->kubeadm.swap && !strs_has(out, "Swap") &&
+	    !strs_has(out, "all"))
 		strs_add(out, "Swap"); /* older kubeadms refuse it in any case */
 }
 
@@ -160,11 +164,13 @@ static int explain(struct node *n, const char *verb, int status, const struct li
 	auto_buf struct buf cause = BUF_INIT;
 
 	if (status == NODE_LOCKED)
-		return err_set(err, ERR_LOCKED, "kubeadm of another run is still working on the "
-			"node; wait until it has finished, then run hactl again");
+		return err_set(err, ERR_LOCKED,
+			       "kubeadm of another run is still working on the node; wait until it "
+			       "has finished, then run hactl again");
 	add_cause(n, &cause);
-	return err_set(err, ERR_REMOTE, "kubeadm %s failed%s; kubeadm (status %d): %s; log: %s", verb, buf_str(&cause),
-		       status, l->cause.len ? buf_str(&l->cause) : "no reason given", n->log_path);
+	return err_set(err, ERR_REMOTE, "kubeadm %s failed%s; kubeadm (status %d): %s; log: %s",
+		       verb, buf_str(&cause), status,
+		       l->cause.len ? buf_str(&l->cause) : "no reason given", n->log_path);
 }
 
 /* Replaces err, which is only the timeout, with the full message. */
@@ -176,25 +182,30 @@ static int explain_late(struct node *n, const char *verb, const struct remote_re
 
 	err_clear(err);
 	add_cause(n, &cause);
-	return err_set(err, ERR_REMOTE, "kubeadm %s %s %d s (timeouts.%s)%s%s%s; kubeadm: %s; it "
-		"keeps running on the node, and the next run waits for it; log: %s",
+	return err_set(err, ERR_REMOTE,
+		       "kubeadm %s %s %d s (timeouts.%s)%s%s%s; kubeadm: %s; it keeps running on "
+		       "the node, and the next run waits for it; log: %s",
 		       verb, silent ? "printed nothing for" : "did not finish within",
-		       (silent ? steps_silence_ms(n->run) : steps_kubeadm_ms(n->run)) / 1000, silent ? "silence" : "kubeadm",
-		       *l->phase ? ", in phase " : "", l->phase, buf_str(&cause),
-		       l->cause.len ? buf_str(&l->cause) : "no reason given", n->log_path);
+		       (silent ? steps_silence_ms(n->run) : steps_kubeadm_ms(n->run)) / 1000,
+		       silent ? "silence" : "kubeadm", *l->phase ? ", in phase " : "", l->phase,
+		       buf_str(&cause), l->cause.len ? buf_str(&l->cause) : "no reason given",
+		       n->log_path);
 }
 
 /* Reports how kubeadm ended. rc is 0 if it finished. If it is still running, it needs the token. */
-static int tell_end(struct node *n, const char *verb, int rc, const struct remote_result *res, const struct listener *l,
-		    struct err *err)
+static int tell_end(struct node *n, const char *verb, int rc, const struct remote_result *res,
+		    const struct listener *l, struct err *err)
 {
-	bool left = rc < 0 && !n->again && (err->kind == ERR_INTERRUPTED || err->kind == ERR_CONNECT);
+	bool left = rc < 0 && !n->again &&
+		    (err->kind == ERR_INTERRUPTED || err->kind == ERR_CONNECT);
 
 	if (left || (rc < 0 && res->late))
 		__atomic_store_n(&n->run->now->token_used, true, __ATOMIC_RELAXED);
 	if (left)
-		return err_wrap(err, "kubeadm %s keeps running on the node, and the next run "
-			"waits for it", verb);
+		return err_wrap(err,
+				"kubeadm %s keeps running on the node, and the next run waits for "
+				"it",
+				verb);
 	if (rc < 0 && res->late)
 		return explain_late(n, verb, res, l, err);
 	if (rc < 0)
@@ -204,7 +215,8 @@ static int tell_end(struct node *n, const char *verb, int rc, const struct remot
 
 static bool is_vip(const struct inventory *inv, const char *address)
 {
-	return (inv->vip.address && address_same(address, inv->vip.address)) || (inv->vip.second && address_same(address, inv->vip.second));
+	return (inv->vip.address && address_same(address, inv->vip.address)) ||
+	       (inv->vip.second && address_same(address, inv->vip.second));
 }
 
 /* Returns the address of the other family on the same interface, or NULL. */
@@ -215,7 +227,8 @@ static const char *second_address(const struct node *n, const char *first)
 	for (size_t i = 0; own && i < n->facts.naddrs; i++) {
 		const struct facts_addr *a = &n->facts.addrs[i];
 
-		if (!strcmp(a->interface, own->interface) && !strchr(a->address, ':') != !strchr(first, ':') &&
+		if (!strcmp(a->interface, own->interface) &&
+		    !strchr(a->address, ':') != !strchr(first, ':') &&
 		    strncmp(a->address, "fe80:", 5) && !is_vip(n->run->inv, a->address))
 			return a->address;
 	}
@@ -225,7 +238,9 @@ static const char *second_address(const struct node *n, const char *first)
 char *steps_node_ip(const struct node *n)
 {
 	const char *first = n->address ? n->address : n->inv->address;
-	const char *second = strchr(n->run->kubeadm.service_subnet, ',') ? second_address(n, first) : NULL;
+	const char *second = strchr(n->run->kubeadm.service_subnet, ',') ?
+				     second_address(n, first) :
+				     NULL;
 
 	return buf_text("%s%s%s", first, second ? "," : "", second ? second : "");
 }
@@ -269,21 +284,37 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const char *path = strcmp(verb, "init") ? STEPS_JOIN_CONFIG : STEPS_INIT_CONFIG;
 	int limit_ms = steps_kubeadm_ms(n->run);
 	const char *version = n->run->opt.upgrade.version;
-	auto_free char *ignored = join_ignored(n), *direct = list_direct(n->run), *count = buf_text("%zu", n->run->inv->ncontrol_plane);
+	auto_free char *ignored = join_ignored(n), *direct = list_direct(n->run),
+		       *count = buf_text("%zu", n->run->inv->ncontrol_plane);
 	char limit[16], id[48], what[32];
 	const struct remote_var vars[] = {
-		{ "verb", verb }, { "part", part }, { "config", path }, { "limit", limit }, { "id", id },
-		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", n->run->kubeadm.etcd_dir }, { "version", version ? version : "" },
-		{ "ignored", ignored }, { "direct", direct }, { "patches", steps_patches(n->run) },
-		{ "external_ca", n->facts.external_ca ? "yes" : "" }, { "control_planes", count },
+		{ "verb", verb },
+		{ "part", part },
+		{ "config", path },
+		{ "limit", limit },
+		{ "id", id },
+		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "etcd", n->run->kubeadm.etcd_dir },
+		{ "version", version ? version : "" },
+		{ "ignored", ignored },
+		{ "direct", direct },
+		{ "patches", steps_patches(n->run) },
+		{ "external_ca", n->facts.external_ca ? "yes" : "" },
+		{ "control_planes", count },
 		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },
-		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" }, { NULL, NULL },
+		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" },
+		{ NULL, NULL },
 	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("kubeadm-run.sh"), .vars = vars, .on_line = hear, .ctx = &l,
-		.timeout_ms = limit_ms, .silence_ms = steps_silence_ms(n->run),
-		.max_output = 8 << 20, .survives = true,
+		.script = tmpl_text("kubeadm-run.sh"),
+		.vars = vars,
+		.on_line = hear,
+		.ctx = &l,
+		.timeout_ms = limit_ms,
+		.silence_ms = steps_silence_ms(n->run),
+		.max_output = 8 << 20,
+		.survives = true,
 	};
 	const struct node_job job = { &cmd, id, limit, &l.heard };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;

@@ -12,10 +12,11 @@
 /* Uses the documents of the cluster, if now->documents has them, or else those of the user.
  * version is that of Kubernetes. NULL takes it from hactl.yaml, the kubeadm file, or the node's
  * kubeadm, in this order. */
-int steps_render_init(const struct run *r, const struct node *n, const char *version, struct buf *out,
-		      struct err *err) MUST_CHECK;
+int steps_render_init(const struct run *r, const struct node *n, const char *version,
+		      struct buf *out, struct err *err) MUST_CHECK;
 /* If token is NULL, the output has a placeholder instead, and can be shown. */
-int steps_render_join(const struct node *n, const char *token, struct buf *out, struct err *err) MUST_CHECK;
+int steps_render_join(const struct node *n, const char *token, struct buf *out, struct err *err)
+	MUST_CHECK;
 
 /* Runs kubeadm with a configuration file. Its output goes to the node's log, its phases are
  * reported as progress. part is "all" or, for a join, "prepare" or "etcd". An upgrade has no file
@@ -26,8 +27,8 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 /* Returns the directory on the nodes with patches for an upgrade, or "". */
 const char *steps_patches(const struct run *r);
 
-/* Returns the addresses that the node's kubelet reports: one or, in a dual-stack cluster, one of each
- * family. The caller frees them. */
+/* Returns the addresses that the node's kubelet reports: one or, in a dual-stack cluster, one of
+ * each family. The caller frees them. */
 char *steps_node_ip(const struct node *n);
 
 /* Time limits for kubeadm, in total and without output. From hactl.yaml, but raised if kubeadm
@@ -37,8 +38,8 @@ int steps_silence_ms(const struct run *r);
 /* Lists the kubeadm preflight checks to ignore on a node. */
 void steps_list_ignored(const struct node *n, struct strs *out);
 
-/* Renders the configuration with which kubeadm signs certificates. Without one, and without an API, it
- * would use defaults. Fails if the node does not have the CA's key. */
+/* Renders the configuration with which kubeadm signs certificates. Without one, and without an API,
+ * it would use defaults. Fails if the node does not have the CA's key. */
 int steps_render_signer(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
 /* Creates a client certificate on a control-plane node, with kubeadm. days 0 is a year. */
 int steps_sign_client(const struct node *signer, const struct pki_client *who, int days,

@@ -26,7 +26,8 @@ static int check_found(const struct run *run, struct err *err)
 			      !strcmp(name, "etcd/ca.key");
 
 		if (!run->now->pki[i].found && !ca_key)
-			return err_set(err, ERR_FAILED, "%s is missing from %s", name, run->kubeadm.certificates_dir);
+			return err_set(err, ERR_FAILED, "%s is missing from %s", name,
+				       run->kubeadm.certificates_dir);
 	}
 	return 0;
 }
@@ -37,8 +38,10 @@ static int check_pairs(const struct run *run, struct err *err)
 	size_t n = 0;
 
 	for (size_t i = 0; i < CLUSTER_MAX_PKI && run->now->pki[i].name; i++)
-		if (run->now->pki[i].found && *run->now->pki[i].name != '/') /* not an external etcd's */
-			files[n++] = (struct pki_file){ run->now->pki[i].name, buf_str(&run->now->pki[i].data),
+		if (run->now->pki[i].found && *run->now->pki[i].name != '/') /* not an external
+										etcd's */
+			files[n++] = (struct pki_file){ run->now->pki[i].name,
+							buf_str(&run->now->pki[i].data),
 							run->now->pki[i].data.len };
 	return pki_check_set(files, n, err);
 }
@@ -57,10 +60,12 @@ static int read_pki(struct run *run, struct err *err)
 		strs_add(&paths, path);
 		buf_reserve(&contents[i], MAX_PKI_FILE);
 	}
-	rc = remote_get(run->now->seed->remote, (const char *const *)paths.v, n, contents, found, MAX_PKI_FILE, err);
+	rc = remote_get(run->now->seed->remote, (const char *const *)paths.v, n, contents, found,
+			MAX_PKI_FILE, err);
 	for (size_t i = 0; i < n; i++) {
 		buf_wipe(&run->now->pki[i].data);
-		run->now->pki[i] = (struct cluster_file){ run->pki_names.v[i], contents[i], found[i] };
+		run->now->pki[i] = (struct cluster_file){ run->pki_names.v[i], contents[i],
+							  found[i] };
 	}
 	return rc;
 }
@@ -82,7 +87,8 @@ static int look_pki(struct node *all, struct err *err)
 static unsigned mode_of(const char *name)
 {
 	size_t len = strlen(name);
-	bool public = len > 4 && (!strcmp(name + len - 4, ".crt") || !strcmp(name + len - 4, ".pub"));
+	bool public = len > 4 && (!strcmp(name + len - 4, ".crt") || !strcmp(name + len - 4, ".pu"
+											     "b"));
 
 	return public && *name != '/' ? 0644 : 0600;
 }
@@ -108,8 +114,9 @@ static int refuse_other_ca(const struct node *n, struct err *err)
 	pki_sha256(buf_str(&ca->data), ca->data.len, sha);
 	if (!strcmp(sha, there->sha256))
 		return 0;
-	return err_set(err, ERR_FAILED, "%s/ca.crt belongs to another cluster; if you no longer "
-		"need it, run 'kubeadm reset' on the node",
+	return err_set(err, ERR_FAILED,
+		       "%s/ca.crt belongs to another cluster; if you no longer need it, run "
+		       "'kubeadm reset' on the node",
 		       n->run->kubeadm.certificates_dir);
 }
 
@@ -151,20 +158,27 @@ static int apply_pki(struct node *n, struct err *err)
 	}
 	for (size_t i = 0; i < run->pki_names.n; i++)
 		if (run->now->pki[i].found)
-			files[count++] = (struct remote_file){ paths.v[i], buf_str(&run->now->pki[i].data),
-							       run->now->pki[i].data.len, mode_of(run->now->pki[i].name) };
-	files[count++] = (struct remote_file){ ADMIN_CONF, buf_str(&run->now->admin_conf), run->now->admin_conf.len, 0600 };
+			files[count++] = (struct remote_file){ paths.v[i],
+							       buf_str(&run->now->pki[i].data),
+							       run->now->pki[i].data.len,
+							       mode_of(run->now->pki[i].name) };
+	files[count++] = (struct remote_file){ ADMIN_CONF, buf_str(&run->now->admin_conf),
+					       run->now->admin_conf.len, 0600 };
 	n->stale = true;
 	return remote_put(n->remote, files, count, NULL, err);
 }
 
-STEP(copy,
-	.name = "pki", .doing = "copying the cluster's certificates", .action = "copy the cluster's certificates",
-	.done = "copied the cluster's certificates", .check = check_pki, .apply = apply_pki);
+STEP(copy, .name = "pki", .doing = "copying the cluster's certificates",
+     .action = "copy the cluster's certificates", .done = "copied the cluster's certificates",
+     .check = check_pki, .apply = apply_pki);
 
 int steps_read_pki(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "read-pki", .doing = "reading the cluster's certificates", .check = look_pki };
+	static const struct step step = {
+		.name = "read-pki",
+		.doing = "reading the cluster's certificates",
+		.check = look_pki,
+	};
 
 	run_phase(r, "pki");
 	return run_step(&r->all, &step, err);
@@ -182,5 +196,7 @@ static bool gets_pki(const struct node *n)
 
 int steps_copy_pki(struct run *r, bool members, struct err *err)
 {
-	return steps_read_pki(r, err) < 0 ? -1 : run_each(r, members ? is_other_control_plane : gets_pki, 0, copy, err);
+	return steps_read_pki(r, err) < 0 ?
+		       -1 :
+		       run_each(r, members ? is_other_control_plane : gets_pki, 0, copy, err);
 }

@@ -10,16 +10,22 @@ static int look(struct run *r, struct err *err)
 
 	if (steps_check_restore(r, err) < 0)
 		return -1;
-	if (rc == 0 && (steps_install(r, err) < 0 || steps_start_kubelets(r, err) < 0 || steps_revive_etcd(r, err) < 0))
+	if (rc == 0 && (steps_install(r, err) < 0 || steps_start_kubelets(r, err) < 0 ||
+			steps_revive_etcd(r, err) < 0))
 		rc = -1;
-	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 || steps_register(r, err) < 0 ? -1 : 0;
+	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 ||
+			      steps_register(r, err) < 0 ?
+		      -1 :
+		      0;
 	rc |= cluster_preflight(r, false, err);
 	return rc;
 }
 
 int steps_check_absent(const struct run *r, struct err *err)
 {
-	return r->nfailed ? err_set(err, ERR_CONNECT, "cannot connect to %zu of %zu nodes", r->nfailed, r->n) : 0;
+	return r->nfailed ? err_set(err, ERR_CONNECT, "cannot connect to %zu of %zu nodes",
+				    r->nfailed, r->n) :
+			    0;
 }
 
 int steps_prepare(struct run *r, struct err *err)
@@ -28,7 +34,8 @@ int steps_prepare(struct run *r, struct err *err)
 
 	if (node_connect_all(r, &absent) == 0)
 		return run_lock(r, err) < 0 ? -1 : look(r, err);
-	if (!r->untrusted && absent.kind == ERR_CONNECT && run_lock(r, err) == 0 && look(r, err) == 0 && r->now->api)
+	if (!r->untrusted && absent.kind == ERR_CONNECT && run_lock(r, err) == 0 &&
+	    look(r, err) == 0 && r->now->api)
 		return 0;
 	if (err->msg) { /* other nodes have problems, too */
 		err->kind = err->kind == ERR_FAILED && !r->now->api ? ERR_CONNECT : err->kind;

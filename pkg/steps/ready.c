@@ -28,8 +28,10 @@ static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 	silent = k && strcmp(k->heartbeat, n->started) < 0; /* from before the kubelet started */
 	*ready = k && k->ready && !silent;
 	free(*why);
-	*why = strdup(silent ? "its kubelet has not reported since it started" :
-		      k ? k->not_ready_reason : rc == 0 ? "the node is not in the cluster" : "");
+	*why = strdup(silent  ? "its kubelet has not reported since it started" :
+		      k       ? k->not_ready_reason :
+		      rc == 0 ? "the node is not in the cluster" :
+				"");
 	pthread_mutex_unlock(&n->run->lock);
 	if (!*why)
 		abort();
@@ -38,7 +40,9 @@ static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 
 static int look_ready(struct node *n, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(n->run->dry_run ? 0 : n->run->inv->timeouts.ready_ms, 500);
+	struct clock_poll poll = clock_poll_start(n->run->dry_run ? 0 :
+								    n->run->inv->timeouts.ready_ms,
+						  500);
 	auto_free char *why = NULL;
 	struct err last = ERR_INIT;
 	bool ready = false, said = false;
@@ -48,19 +52,19 @@ static int look_ready(struct node *n, struct err *err)
 		if (is_ready(n, &ready, &why, &last) == 0 && ready)
 			return 0;
 		if (!last.msg && !*n->facts.cni) {
-			run_warn(n, "no network plugin installed (/etc/cni/net.d "
-				"is empty); the node becomes Ready once you install one");
+			run_warn(n, "no network plugin installed (/etc/cni/net.d is empty); the "
+				    "node becomes Ready once you install one");
 			return 0;
 		}
 		if (!said)
-			run_progress(n, "ready", last.msg ? "waiting for the API" : "waiting "
-				"for the node");
+			run_progress(n, "ready",
+				     last.msg ? "waiting for the API" : "waiting for the node");
 		said = true;
 	} while (!n->run->dry_run && run_pause(n->run, &poll));
 	if (run_stopped(n->run)) {
 		err_clear(&last);
-		return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the node to "
-			"become Ready");
+		return err_set(err, ERR_INTERRUPTED,
+			       "interrupted while waiting for the node to become Ready");
 	}
 	if (last.msg) {
 		*err = last;
@@ -68,8 +72,9 @@ static int look_ready(struct node *n, struct err *err)
 	}
 	if (n->run->dry_run)
 		return 0;
-	err_set(err, ERR_UNHEALTHY, "not Ready after %d s (timeouts.ready): %s; check "
-		"'journalctl -u kubelet' on the node",
+	err_set(err, ERR_UNHEALTHY,
+		"not Ready after %d s (timeouts.ready): %s; check 'journalctl -u kubelet' on the "
+		"node",
 		n->run->inv->timeouts.ready_ms / 1000, why);
 	return node_explain(n, err);
 }
@@ -87,7 +92,8 @@ static bool has_control_plane_taint(const struct kube_node *k)
 	return has_taint(k, MASTER) || has_taint(k, CONTROL_PLANE);
 }
 
-int steps_set_taints(struct run *run, const char *node, bool present, bool *changed, struct err *err)
+int steps_set_taints(struct run *run, const char *node, bool present, bool *changed,
+		     struct err *err)
 {
 	const struct kube_node *k = cluster_member(run, node);
 	const struct release *release = releases_get(k ? k->version : NULL);
@@ -95,7 +101,8 @@ int steps_set_taints(struct run *run, const char *node, bool present, bool *chan
 		const char *key;
 		bool used;
 	} taints[] = {
-		{ CONTROL_PLANE, release->control_plane_taint }, { MASTER, release->master_taint },
+		{ CONTROL_PLANE, release->control_plane_taint },
+		{ MASTER, release->master_taint },
 	};
 
 	*changed = false;
@@ -143,14 +150,17 @@ static void list_lacks(const struct node *n, const struct kube_node *k, struct s
 
 	for (size_t i = 0; i < inv->labels.n; i++) {
 		const char *eq = strchr(inv->labels.v[i], '=');
-		const char *has = eq ? label_of(k, inv->labels.v[i], (size_t)(eq - inv->labels.v[i])) : NULL;
+		const char *has = eq ? label_of(k, inv->labels.v[i],
+						(size_t)(eq - inv->labels.v[i])) :
+				       NULL;
 
 		if (!has || strcmp(has, eq + 1))
 			strs_printf(lacks, "label %s", inv->labels.v[i]);
 	}
 	for (size_t i = 0; i < inv->ntaints; i++)
 		if (!has_own_taint(k, &inv->taints[i]))
-			strs_printf(lacks, "taint %s:%s", inv->taints[i].key, inv->taints[i].effect);
+			strs_printf(lacks, "taint %s:%s", inv->taints[i].key,
+				    inv->taints[i].effect);
 	if (lacks_role(n, k))
 		strs_add(lacks, "the control-plane role");
 	if (inv->control_plane && has_control_plane_taint(k) == schedulable)
@@ -202,7 +212,9 @@ static int set_labels(const struct node *n, struct err *err)
 		strs_printf(&pairs, "%.*s", (int)(eq - n->inv->labels.v[i]), n->inv->labels.v[i]);
 		strs_add(&pairs, eq + 1);
 	}
-	return pairs.n ? kube_set_labels(n->run->now->api, n->name, (const char *const *)pairs.v, &changed, err) : 0;
+	return pairs.n ? kube_set_labels(n->run->now->api, n->name, (const char *const *)pairs.v,
+					 &changed, err) :
+			 0;
 }
 
 static int set_marks(struct node *n, struct err *err)
@@ -217,7 +229,8 @@ static int set_marks(struct node *n, struct err *err)
 	for (size_t i = 0; i < n->inv->ntaints; i++) {
 		const struct inv_taint *t = &n->inv->taints[i];
 
-		if (kube_set_taint_value(n->run->now->api, n->name, t->key, t->value, t->effect, true, &changed, err) < 0)
+		if (kube_set_taint_value(n->run->now->api, n->name, t->key, t->value, t->effect,
+					 true, &changed, err) < 0)
 			return -1;
 	}
 	return 0;
@@ -236,7 +249,11 @@ static int apply_marks(struct node *n, struct err *err)
 
 int steps_wait_ready(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "ready", .doing = "waiting for the node to become Ready", .check = look_ready };
+	static const struct step step = {
+		.name = "ready",
+		.doing = "waiting for the node to become Ready",
+		.check = look_ready,
+	};
 
 	return run_step(n, &step, err);
 }
@@ -244,8 +261,12 @@ int steps_wait_ready(struct node *n, struct err *err)
 static int finish(struct node *n, struct err *err)
 {
 	static const struct step marks = {
-		.name = "labels-taints", .doing = "setting labels and taints", .action = "set labels and taints",
-		.done = "set labels and taints", .check = check_marks, .apply = apply_marks,
+		.name = "labels-taints",
+		.doing = "setting labels and taints",
+		.action = "set labels and taints",
+		.done = "set labels and taints",
+		.check = check_marks,
+		.apply = apply_marks,
 	};
 
 	return run_step(n, &marks, err) < 0 ? -1 : steps_wait_ready(n, err);

@@ -28,14 +28,19 @@ int steps_restore_part(struct node *n, const char *how, int64_t size, struct rem
 		{ "size", kb },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("etcd-restore.sh"), .vars = vars,
-					.timeout_ms = PART_MS, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("etcd-restore.sh"),
+		.vars = vars,
+		.timeout_ms = PART_MS,
+		.survives = true,
+	};
 
 	snprintf(kb, sizeof(kb), "%lld", (long long)(size / 1024));
 	if (remote_run(n->remote, &cmd, res, err) < 0)
 		return -1;
 	return res->status ? err_set(err, ERR_FAILED, "%.*s",
-				     (int)strcspn(buf_str(&res->err), "\n"), buf_str(&res->err)) : 0;
+				     (int)strcspn(buf_str(&res->err), "\n"), buf_str(&res->err)) :
+			     0;
 }
 
 static int check_left(struct node *n, struct err *err)
@@ -53,9 +58,12 @@ static int leave(struct node *n, struct err *err)
 int steps_leave_cluster(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "etcd-aside", .doing = "moving etcd's data aside",
-		.action = "move etcd's data to /var/lib/hactl", .done = "moved etcd's data to /var/lib/hactl",
-		.check = check_left, .apply = leave,
+		.name = "etcd-aside",
+		.doing = "moving etcd's data aside",
+		.action = "move etcd's data to /var/lib/hactl",
+		.done = "moved etcd's data to /var/lib/hactl",
+		.check = check_left,
+		.apply = leave,
 	};
 
 	return run_step(n, &step, err);
@@ -67,8 +75,10 @@ int steps_check_restore(const struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].remote && steps_is_restoring(&r->nodes[i]))
-			return err_set(err, ERR_FAILED, "%s: 'hactl etcd restore' was interrupted; run it "
-				       "again to continue", r->nodes[i].name);
+			return err_set(err, ERR_FAILED,
+				       "%s: 'hactl etcd restore' was interrupted; run it again to "
+				       "continue",
+				       r->nodes[i].name);
 	return 0;
 }
 
@@ -89,9 +99,11 @@ static bool seems_stopped(struct node *n)
 	const struct kube_node *k = cluster_member(n->run, n->name);
 	auto_err struct err ignored = ERR_INIT;
 
-	if (!n->target || !node_is_seen(n) || !n->inv->control_plane || !n->facts.has_etcd_manifest || n->facts.interrupted)
+	if (!n->target || !node_is_seen(n) || !n->inv->control_plane ||
+	    !n->facts.has_etcd_manifest || n->facts.interrupted)
 		return false;
-	return !k || !k->ready || !facts_listener(&n->facts, ETCD_PORT) || cluster_check_api(n, &ignored) < 0;
+	return !k || !k->ready || !facts_listener(&n->facts, ETCD_PORT) ||
+	       cluster_check_api(n, &ignored) < 0;
 }
 
 static bool has_leader(struct node *n)

@@ -29,7 +29,9 @@ static struct node *find_announced(struct run *run, const struct cluster_etcd *e
 {
 	for (size_t i = 0; i < run->n; i++) {
 		struct node *n = &run->nodes[i];
-		const struct etcd_member *m = n->inv->control_plane && node_is_seen(n) ? cluster_etcd_member_at(e, n) : NULL;
+		const struct etcd_member *m = n->inv->control_plane && node_is_seen(n) ?
+						      cluster_etcd_member_at(e, n) :
+						      NULL;
 
 		if (m && !*m->name && !m->learner && !m->answers && n->target &&
 		    n->facts.interrupted && !strncmp(n->facts.interrupted, "join", 4))
@@ -41,7 +43,9 @@ static struct node *find_announced(struct run *run, const struct cluster_etcd *e
 static struct node *find_answering(struct run *run, const struct cluster_etcd *e)
 {
 	for (size_t i = 0; i < run->n; i++) {
-		const struct etcd_member *m = node_is_seen(&run->nodes[i]) ? cluster_etcd_member(e, &run->nodes[i]) : NULL;
+		const struct etcd_member *m = node_is_seen(&run->nodes[i]) ?
+						      cluster_etcd_member(e, &run->nodes[i]) :
+						      NULL;
 
 		if (m && m->answers && !m->learner)
 			return &run->nodes[i];
@@ -54,7 +58,8 @@ static bool join_was_interrupted(const struct run *run)
 	for (size_t i = 0; i < run->n && run->held && !run->kubeadm.external_etcd; i++) {
 		const struct node *n = &run->nodes[i];
 
-		if (node_is_seen(n) && n->target && n->inv->control_plane && n->facts.interrupted && !strncmp(n->facts.interrupted, "join", 4))
+		if (node_is_seen(n) && n->target && n->inv->control_plane && n->facts.interrupted &&
+		    !strncmp(n->facts.interrupted, "join", 4))
 			return true;
 	}
 	return false;
@@ -68,19 +73,25 @@ static int check_quorum(struct node *all, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 
 	(void)err;
-	return cluster_ask_etcd(run, &e, &ignored) < 0 || e.running || ha_survives_now(e.voting, e.answering) >= 0 ||
-		ha_survives_now(e.voting, e.answering + 1) < 0 || !find_answering(run, &e) || !find_announced(run, &e);
+	return cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+	       ha_survives_now(e.voting, e.answering) >= 0 ||
+	       ha_survives_now(e.voting, e.answering + 1) < 0 || !find_answering(run, &e) ||
+	       !find_announced(run, &e);
 }
 
 /* Replaces only whole addresses, not parts of longer ones. */
-static void put_with_address(struct buf *out, const char *line, size_t len, const char *old, const char *new)
+static void put_with_address(struct buf *out, const char *line, size_t len, const char *old,
+			     const char *new)
 {
 	size_t n = strlen(old);
 
 	for (size_t i = 0; i < len;) {
-		bool begins = i + n <= len && !memcmp(line + i, old, n) && (i == 0 || (!isalnum((unsigned char)line[i - 1]) && line[i - 1] != '.'));
+		bool begins = i + n <= len && !memcmp(line + i, old, n) &&
+			      (i == 0 ||
+			       (!isalnum((unsigned char)line[i - 1]) && line[i - 1] != '.'));
 
-		if (begins && (i + n == len || (!isalnum((unsigned char)line[i + n]) && line[i + n] != '.'))) {
+		if (begins && (i + n == len ||
+			       (!isalnum((unsigned char)line[i + n]) && line[i + n] != '.'))) {
 			buf_puts(out, new);
 			i += n;
 		} else {
@@ -91,7 +102,8 @@ static void put_with_address(struct buf *out, const char *line, size_t len, cons
 }
 
 /* Names must be unique. Other members without a name get their ID, as with kubeadm. */
-static void put_cluster(struct buf *out, const struct cluster_etcd *e, const struct node *n, int indent)
+static void put_cluster(struct buf *out, const struct cluster_etcd *e, const struct node *n,
+			int indent)
 {
 	buf_printf(out, "%*s- --initial-cluster=", indent, "");
 	for (size_t i = 0; i < e->members.n; i++) {
@@ -111,8 +123,8 @@ static void put_cluster(struct buf *out, const struct cluster_etcd *e, const str
 
 /* Writes the manifest that kubeadm would have written: the running member's, with the new
  * member's name and address. */
-static int make_manifest(const struct cluster_etcd *e, const struct node *from, const struct node *n, const char *text,
-			 struct buf *out, struct err *err)
+static int make_manifest(const struct cluster_etcd *e, const struct node *from,
+			 const struct node *n, const char *text, struct buf *out, struct err *err)
 {
 	bool named = false, listed = false;
 
@@ -130,15 +142,18 @@ static int make_manifest(const struct cluster_etcd *e, const struct node *from, 
 			buf_printf(out, "%*s- --name=%s\n", (int)indent, "", n->name);
 			named = true;
 		} else {
-			put_with_address(out, line, (size_t)(end - line), from->address, n->address);
+			put_with_address(out, line, (size_t)(end - line), from->address,
+					 n->address);
 		}
 	}
-	return named && listed ? 0 : err_set(err, ERR_FAILED, "%s: '%s' was not written by "
-		"kubeadm", from->inv->name, MANIFEST);
+	return named && listed ? 0 :
+				 err_set(err, ERR_FAILED, "%s: '%s' was not written by kubeadm",
+					 from->inv->name, MANIFEST);
 }
 
 /* Leaves out empty if the node already has a manifest. */
-static int read_manifest(const struct cluster_etcd *e, struct node *from, const struct node *n, struct buf *out, struct err *err)
+static int read_manifest(const struct cluster_etcd *e, struct node *from, const struct node *n,
+			 struct buf *out, struct err *err)
 {
 	const char *const path = MANIFEST;
 	auto_buf struct buf text = BUF_INIT;
@@ -155,16 +170,22 @@ static int read_manifest(const struct cluster_etcd *e, struct node *from, const 
 
 static int start_member(struct node *n, const struct buf *manifest, struct err *err)
 {
-	const struct remote_var vars[] = { { "pki", n->run->kubeadm.certificates_dir }, { "manifest", buf_str(manifest) }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("etcd-start.sh"), .vars = vars, .timeout_ms = START_MS };
+	const struct remote_var vars[] = { { "pki", n->run->kubeadm.certificates_dir },
+					   { "manifest", buf_str(manifest) },
+					   { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("etcd-start.sh"),
+		.vars = vars,
+		.timeout_ms = START_MS,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	n->stale = true;
 	if (remote_run(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.status && res.status != NODE_LOCKED) /* a kubeadm there waits for the same */
-		return err_set(err, ERR_QUORUM, "%s: cannot start the etcd member that was added "
-			"for it: %s",
+		return err_set(err, ERR_QUORUM,
+			       "%s: cannot start the etcd member that was added for it: %s",
 			       n->name, buf_str(&res.err));
 	return node_facts(n, err);
 }
@@ -177,7 +198,8 @@ static int wait_for_leader(struct run *run, struct err *err)
 		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 		auto_err struct err ignored = ERR_INIT;
 
-		if (cluster_ask_etcd(run, &e, &ignored) == 0 && ha_survives_now(e.voting, e.running) >= 0)
+		if (cluster_ask_etcd(run, &e, &ignored) == 0 &&
+		    ha_survives_now(e.voting, e.running) >= 0)
 			return 0;
 	} while (run_pause(run, &poll));
 	if (run_stopped(run))
@@ -198,8 +220,8 @@ static int revive(struct node *all, struct err *err)
 	from = find_answering(run, &e);
 	if (!n || !from)
 		return 0;
-	run_note(n, "an earlier join was interrupted after it had added "
-		"this node to etcd, so etcd has no quorum; starting the member");
+	run_note(n, "an earlier join was interrupted after it had added this node to etcd, so etcd "
+		    "has no quorum; starting the member");
 	if (read_manifest(&e, from, n, &manifest, err) < 0 || start_member(n, &manifest, err) < 0)
 		return -1;
 	return wait_for_leader(run, err);
@@ -208,8 +230,12 @@ static int revive(struct node *all, struct err *err)
 int steps_revive_etcd(struct run *r, struct err *err)
 {
 	static const struct step step = {
-		.name = "etcd-start", .doing = "starting the etcd member", .action = "start the etcd member",
-		.done = "started the etcd member", .check = check_quorum, .apply = revive,
+		.name = "etcd-start",
+		.doing = "starting the etcd member",
+		.action = "start the etcd member",
+		.done = "started the etcd member",
+		.check = check_quorum,
+		.apply = revive,
 	};
 
 	return join_was_interrupted(r) ? run_step(&r->all, &step, err) : 0;

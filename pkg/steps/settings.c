@@ -15,19 +15,21 @@ static const struct document {
 	const char *kind, *map, *key; /* where the cluster keeps it */
 	const char *advice;
 } documents[] = {
-	{ "ClusterConfiguration", "kubeadm-config", "ClusterConfiguration", "kubeadm applies it "
-		"only when it creates or upgrades a control plane" },
-	{ "KubeletConfiguration", "kubelet-config", "kubelet", "the kubelets read it from the "
-		"ConfigMap kubelet-config and from /var/lib/kubelet/config.yaml" },
-	{ "KubeProxyConfiguration", "kube-proxy", "config.conf", "kube-proxy reads it from the "
-		"ConfigMap kube-proxy" },
+	{ "ClusterConfiguration", "kubeadm-config", "ClusterConfiguration",
+	  "kubeadm applies it only when it creates or upgrades a control plane" },
+	{ "KubeletConfiguration", "kubelet-config", "kubelet",
+	  "the kubelets read it from the ConfigMap kubelet-config and from "
+	  "/var/lib/kubelet/config.yaml" },
+	{ "KubeProxyConfiguration", "kube-proxy", "config.conf",
+	  "kube-proxy reads it from the ConfigMap kube-proxy" },
 };
 
 /* Returns why the cluster does not get the setting, or how to change it. upgrade is the advice for
  * another version. */
 static const char *advice_for(const struct document *d, const char *difference, const char *upgrade)
 {
-	static const char *const fixed[] = { "networking.", "clusterName", "certificatesDir", "etcd." };
+	static const char *const fixed[] = { "networking.", "clusterName", "certificatesDir",
+					     "etcd." };
 
 	if (!strncmp(difference, "kubernetesVersion", 17))
 		return upgrade;
@@ -37,7 +39,8 @@ static const char *advice_for(const struct document *d, const char *difference, 
 	return d->advice;
 }
 
-static int read_map(struct run *run, const struct document *d, const char *version, struct buf *out, struct err *err)
+static int read_map(struct run *run, const struct document *d, const char *version, struct buf *out,
+		    struct err *err)
 {
 	int rc;
 
@@ -59,7 +62,7 @@ static int compare(struct run *run, const struct document *d, const struct buf *
 		rc = kubeadm_differ(wanted, &has, d->kind, &differences, err);
 	for (size_t i = 0; i < differences.n; i++)
 		run_warn(&run->all, "not applied: the cluster's %s; %s", differences.v[i],
-			  advice_for(d, differences.v[i], upgrade));
+			 advice_for(d, differences.v[i], upgrade));
 	run->unapplied += (int)differences.n;
 	return rc;
 }
@@ -73,10 +76,13 @@ static char *copy(const char *s)
 
 /* Sets *has to the cluster's version, and *wanted to the requested one, else also to the cluster's.
  * A newer kubeadm on a node requests nothing. */
-static int find_versions(const struct run *run, const struct buf *cluster, char **has, char **wanted, struct err *err)
+static int find_versions(const struct run *run, const struct buf *cluster, char **has,
+			 char **wanted, struct err *err)
 {
-	const char *asked = run->inv->kubernetes_version ? run->inv->kubernetes_version : run->kubeadm.kubernetes_version;
-	auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm-config", buf_str(cluster), cluster->len, err);
+	const char *asked = run->inv->kubernetes_version ? run->inv->kubernetes_version :
+							   run->kubeadm.kubernetes_version;
+	auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm-config", buf_str(cluster),
+							     cluster->len, err);
 	struct kubeadm_facts facts;
 
 	if (!c)
@@ -94,9 +100,11 @@ static char *upgrade_advice(const char *has, const char *wanted)
 	char next[32] = "", *text;
 	bool older = releases_next(has, wanted, next, &why) < 0;
 
-	text = buf_text(older ? "use %s or newer" :
-			strcmp(next, wanted) ? "upgrade to a release of %s first, with 'hactl upgrade'" :
-			"run 'hactl upgrade %s'", older ? has : next);
+	text = buf_text(older                ? "use %s or newer" :
+			strcmp(next, wanted) ? "upgrade to a release of %s first, with 'hactl "
+					       "upgrade'" :
+					       "run 'hactl upgrade %s'",
+			older ? has : next);
 	return text;
 }
 
@@ -108,9 +116,11 @@ static int compare_all(struct run *run, struct err *err)
 	int rc = read_map(run, documents, "", &cluster, err);
 
 	if (rc <= 0)
-		return rc < 0 ? -1 : err_set(err, ERR_FAILED, "the ConfigMap kubeadm-config does "
-			"not exist");
-	if (find_versions(run, &cluster, &has, &version, err) < 0 || steps_render_init(run, run->now->seed, version, &wanted, err) < 0)
+		return rc < 0 ? -1 :
+				err_set(err, ERR_FAILED,
+					"the ConfigMap kubeadm-config does not exist");
+	if (find_versions(run, &cluster, &has, &version, err) < 0 ||
+	    steps_render_init(run, run->now->seed, version, &wanted, err) < 0)
 		return -1;
 	upgrade = upgrade_advice(has, version);
 	for (size_t i = 0; i < sizeof(documents) / sizeof(*documents); i++)
@@ -125,14 +135,17 @@ static int check_settings(struct node *all, struct err *err)
 
 	(void)err;
 	if (compare_all(all->run, &why) < 0)
-		run_warn(all, "cannot compare the cluster's settings with hactl.yaml: "
-			"%s", why.msg);
+		run_warn(all, "cannot compare the cluster's settings with hactl.yaml: %s", why.msg);
 	return 0;
 }
 
 int steps_settings(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "settings", .doing = "comparing the cluster's settings", .check = check_settings };
+	static const struct step step = {
+		.name = "settings",
+		.doing = "comparing the cluster's settings",
+		.check = check_settings,
+	};
 
 	if (!r->now->api || !r->now->seed->listed)
 		return 0;

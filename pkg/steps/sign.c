@@ -11,8 +11,9 @@ static int need_ca_key(const struct node *n, struct err *err)
 {
 	if (facts_pki(&n->facts, "ca.key"))
 		return 0;
-	return err_set(err, ERR_FAILED, "%s/ca.key is missing; sign new certificates where you keep "
-		       "it", n->run->kubeadm.certificates_dir);
+	return err_set(err, ERR_FAILED,
+		       "%s/ca.key is missing; sign new certificates where you keep it",
+		       n->run->kubeadm.certificates_dir);
 }
 
 int steps_render_signer(const struct node *n, struct buf *out, struct err *err)
@@ -43,11 +44,16 @@ int steps_sign_client(const struct node *signer, const struct pki_client *who, i
 	if (steps_render_signer(signer, &config, err) < 0)
 		return -1;
 	const struct remote_var vars[] = {
-		{ "config", buf_str(&config) }, { "user", who->user }, { "groups", who->groups },
-		{ "hours", hours }, { NULL, NULL },
+		{ "config", buf_str(&config) },
+		{ "user", who->user },
+		{ "groups", who->groups },
+		{ "hours", hours },
+		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("client-cert.sh"), .vars = vars, .private = true,
+		.script = tmpl_text("client-cert.sh"),
+		.vars = vars,
+		.private = true,
 	};
 
 	if (remote_check(signer->remote, &cmd, &res, err) < 0)

@@ -14,8 +14,9 @@
 /* Returns true if the node will join in this run and has nothing to start an etcd member from. */
 static bool is_bare(const struct node *n)
 {
-	return n->target && node_is_seen(n) && n->address && n->inv->control_plane && n != n->run->now->seed &&
-	       !n->facts.has_etcd_manifest && (!n->facts.has_kubelet_conf || n->facts.interrupted);
+	return n->target && node_is_seen(n) && n->address && n->inv->control_plane &&
+	       n != n->run->now->seed && !n->facts.has_etcd_manifest &&
+	       (!n->facts.has_kubelet_conf || n->facts.interrupted);
 }
 
 static const struct etcd_member *stale_member(const struct cluster_etcd *e, const struct node *n)
@@ -45,7 +46,9 @@ static bool someone_joins(const struct run *run)
 
 static const char *state_of(const struct etcd_member *m)
 {
-	return !*m->name ? "never started" : m->learner ? "is still a learner" : "has lost its data";
+	return !*m->name  ? "never started" :
+	       m->learner ? "is still a learner" :
+			    "has lost its data";
 }
 
 /* If etcd cannot be asked, the joins report it later. */
@@ -60,7 +63,8 @@ static int check_stale(struct node *all, struct err *err)
 		return 1;
 	for (size_t i = 0; i < run->n; i++)
 		if (stale_member(&e, &run->nodes[i]))
-			run_todo(&run->nodes[i], "its etcd member %s; would remove it", state_of(stale_member(&e, &run->nodes[i])));
+			run_todo(&run->nodes[i], "its etcd member %s; would remove it",
+				 state_of(stale_member(&e, &run->nodes[i])));
 	return 0;
 }
 
@@ -69,12 +73,14 @@ static int check_stale(struct node *all, struct err *err)
 static int allow_elsewhere(struct node *n, const struct etcd_member *m, struct err *err)
 {
 	const struct run_options *opt = &n->run->opt;
-	auto_free char *why = buf_text("etcd already has a member of this name at '%s', not at %s", m->peer_url, n->address);
+	auto_free char *why = buf_text("etcd already has a member of this name at '%s', not at %s",
+				       m->peer_url, n->address);
 
 	if (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why))
 		return 0;
-	return err_set(err, ERR_FAILED, "%s: %s; if that machine is gone for good, use --yes %s "
-		"to remove its member; otherwise rename one of the two",
+	return err_set(err, ERR_FAILED,
+		       "%s: %s; if that machine is gone for good, use --yes %s to remove its "
+		       "member; otherwise rename one of the two",
 		       n->name, why, n->name);
 }
 
@@ -85,9 +91,11 @@ static int take_out(const struct cluster_etcd *e, struct node *n, struct err *er
 	if (!cluster_etcd_member_at(e, n) && allow_elsewhere(n, m, err) < 0)
 		return -1;
 	if (!m->learner && ha_can_remove_member(e->voting, e->running, false, err) < 0)
-		return err_wrap(err, "%s: its etcd member %s, but cannot be removed safely", n->name, state_of(m));
+		return err_wrap(err, "%s: its etcd member %s, but cannot be removed safely",
+				n->name, state_of(m));
 	if (cluster_remove_member(n->run, m->id, err) < 0)
-		return err_wrap(err, "%s: its etcd member %s, but removing it failed", n->name, state_of(m));
+		return err_wrap(err, "%s: its etcd member %s, but removing it failed", n->name,
+				state_of(m));
 	run_note(n, "its etcd member %s; removed it, to join again", state_of(m));
 	return 0;
 }
@@ -115,8 +123,12 @@ static int apply_stale(struct node *all, struct err *err)
 int steps_make_room(struct run *r, struct err *err)
 {
 	static const struct step step = {
-		.name = "stale-members", .doing = "removing stale etcd members", .action = "remove stale etcd members",
-		.done = "removed stale etcd members", .check = check_stale, .apply = apply_stale,
+		.name = "stale-members",
+		.doing = "removing stale etcd members",
+		.action = "remove stale etcd members",
+		.done = "removed stale etcd members",
+		.check = check_stale,
+		.apply = apply_stale,
 	};
 
 	if (!someone_joins(r))

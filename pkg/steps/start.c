@@ -24,19 +24,20 @@ static int restart_kubelet(struct node *n, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_cmd cmd = {
-		.script = "date -u +%Y-%m-%dT%H:%M:%SZ; systemctl -q enable kubelet; systemctl restart kubelet",
+		.script = "date -u +%Y-%m-%dT%H:%M:%SZ; systemctl -q enable kubelet; systemctl "
+			  "restart kubelet",
 	};
 
 	n->stale = true;
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return node_explain(n, err);
-	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
+	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"),
+		 buf_str(&res.out));
 	return 0;
 }
 
-STEP(start,
-	.name = "kubelet", .doing = "starting the kubelet", .action = "start the kubelet", .done = "started the kubelet",
-	.check = check_kubelet, .apply = restart_kubelet);
+STEP(start, .name = "kubelet", .doing = "starting the kubelet", .action = "start the kubelet",
+     .done = "started the kubelet", .check = check_kubelet, .apply = restart_kubelet);
 
 int steps_start_kubelets(struct run *r, struct err *err)
 {
@@ -49,7 +50,8 @@ int steps_start_kubelets(struct run *r, struct err *err)
 static bool is_forgotten(const struct node *n)
 {
 	const struct node *seed = n->run->now->seed;
-	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt"), *ours = facts_pki(&seed->facts, "ca.crt");
+	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt"),
+				*ours = facts_pki(&seed->facts, "ca.crt");
 
 	return is_in_a_cluster(n) && !n->listed && ca && ours && !strcmp(ca->sha256, ours->sha256);
 }
@@ -65,9 +67,9 @@ static int check_registered(struct node *n, struct err *err)
 	return cluster_lists(n);
 }
 
-STEP(register_again,
-	.name = "register", .doing = "registering the node", .action = "register the node again",
-	.done = "registered the node again", .check = check_registered, .apply = restart_kubelet);
+STEP(register_again, .name = "register", .doing = "registering the node",
+     .action = "register the node again", .done = "registered the node again",
+     .check = check_registered, .apply = restart_kubelet);
 
 int steps_register(struct run *r, struct err *err)
 {

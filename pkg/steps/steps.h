@@ -36,7 +36,8 @@ bool steps_is_restoring(const struct node *n);
 /* Runs a part of templates/etcd-restore.sh. size is in bytes. */
 int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,
 		       struct err *err) MUST_CHECK;
-/* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the node. */
+/* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the
+ * node. */
 int steps_leave_cluster(struct node *n, struct err *err);
 /* Fails if 'hactl etcd restore' was interrupted. */
 int steps_check_restore(const struct run *r, struct err *err);
@@ -85,14 +86,15 @@ int steps_settings(struct run *r, struct err *err);
 
 /* Adds the control-plane taint to a node, under the names that kubeadm of its release uses, or
  * removes it. Removes all other names. The node must be in now->members. */
-int steps_set_taints(struct run *r, const char *node, bool present, bool *changed, struct err *err) MUST_CHECK;
+int steps_set_taints(struct run *r, const char *node, bool present, bool *changed, struct err *err)
+	MUST_CHECK;
 
 /* ---- leaving ---- */
 
 /* Resets a machine to what it was before it joined, as far as hactl and kubeadm have changed it. */
 int steps_reset(struct node *n, struct err *err);
-/* Refuses if a target is in another cluster than the other nodes: a wrong address in hactl.yaml must not cost
- * that cluster a node. */
+/* Refuses if a target is in another cluster than the other nodes: a wrong address in hactl.yaml
+ * must not cost that cluster a node. */
 int steps_check_one_cluster(const struct run *r, struct err *err);
 /* Resets all nodes, workers first. Refuses if they are in different clusters. */
 int steps_reset_all(struct run *r, struct err *err);

@@ -59,7 +59,8 @@ bool term_has_printed_json(void)
 
 void term_print_json(FILE *out, json_t *o)
 {
-	char *line = json_dumps(o, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(6));
+	char *line = json_dumps(o, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_ENSURE_ASCII |
+					   JSON_REAL_PRECISION(6));
 
 	if (!line)
 		abort();

@@ -47,16 +47,13 @@ static char *step_text(struct term *t, const struct term_event *e)
 	bool first = !t->failed;
 
 	switch (e->mark) {
-	case TERM_CHANGED:
-		return e->title ? strdup(e->title) : NULL;
-	case TERM_WOULD:
-		return buf_text("would %s", e->title);
+	case TERM_CHANGED: return e->title ? strdup(e->title) : NULL;
+	case TERM_WOULD: return buf_text("would %s", e->title);
 	case TERM_FAILED:
 		t->failed = true;
 		/* the final message has the first failure that concerns all nodes */
 		return e->node || !first ? strdup(e->text) : NULL;
-	default:
-		return NULL;
+	default: return NULL;
 	}
 }
 
@@ -76,21 +73,26 @@ static bool same(const char *a, const char *b)
 	return a && b ? !strcmp(a, b) : a == b;
 }
 
-static struct term_line *line_of(struct term *t, const char *label, char *text, const struct term_event *e)
+static struct term_line *line_of(struct term *t, const char *label, char *text,
+				 const struct term_event *e)
 {
 	struct term_line *l;
 
 	for (size_t i = 0; i < t->nlines && e->node; i++) {
 		l = &t->lines[i];
-		if (l->nodes.n && !strcmp(l->label, label) && !strcmp(l->text, text) && same(l->more, e->more)) {
+		if (l->nodes.n && !strcmp(l->label, label) && !strcmp(l->text, text) &&
+		    same(l->more, e->more)) {
 			free(text);
 			return l;
 		}
 	}
 	t->lines = MUST(realloc(t->lines, (t->nlines + 1) * sizeof(*t->lines)));
 	l = &t->lines[t->nlines++];
-	*l = (struct term_line){ .label = label, .text = text, .more = e->more ? strdup(e->more) : NULL,
-				 .nodes = STRS_INIT, .at_ms = t->now_ms };
+	*l = (struct term_line){ .label = label,
+				 .text = text,
+				 .more = e->more ? strdup(e->more) : NULL,
+				 .nodes = STRS_INIT,
+				 .at_ms = t->now_ms };
 	return l;
 }
 
@@ -185,7 +187,8 @@ static void plain_result(struct term *t, const struct term_result *r)
 {
 	term_lines_print(t);
 	if (!r->err || !r->err->msg)
-		fprintf(stderr, "%s (%.1f s)\n%s%s", r->summary, r->seconds, r->next ? "\n" : "", r->next ? r->next : "");
+		fprintf(stderr, "%s (%.1f s)\n%s%s", r->summary, r->seconds, r->next ? "\n" : "",
+			r->next ? r->next : "");
 }
 
 const struct term_view term_plain = { plain_event, plain_tick, plain_result, term_lines_print };

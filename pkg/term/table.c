@@ -29,8 +29,9 @@ static void draw_row(struct term *t, const struct term_row *r, int name_width, i
 
 	if (seconds > 0)
 		snprintf(time, sizeof(time), "  %lld s", seconds);
-	line = buf_text("%c %-*s  %s%s%s%s", "|/-\\"[t->now_ms / 100 % 4], name_width, r->node ? r->node : "all", r->doing,
-			r->text ? ": " : "", r->text ? r->text : "", time);
+	line = buf_text("%c %-*s  %s%s%s%s", "|/-\\"[t->now_ms / 100 % 4], name_width,
+			r -> node ? r -> node : "all", r->doing, r->text ? ": " : "",
+			r->text ? r->text : "", time);
 	if (strlen(line) >= (size_t)columns)
 		line[columns - 1] = '\0';
 	term_print_safe(stderr, line);
@@ -47,7 +48,9 @@ static void draw(struct term *t)
 	if (t->nlines)
 		term_lines_print(t);
 	for (size_t i = 0; i < t->n; i++)
-		name_width = (int)strlen(t->rows[i].node) > name_width ? (int)strlen(t->rows[i].node) : name_width;
+		name_width = (int)strlen(t->rows[i].node) > name_width ?
+				     (int)strlen(t->rows[i].node) :
+				     name_width;
 	if (t->all.doing)
 		draw_row(t, &t->all, name_width, w.ws_col);
 	for (size_t i = 0; i < t->n && t->drawn < w.ws_row - 2; i++)

@@ -15,7 +15,8 @@ static bool can_redraw(void)
 	return isatty(2) && term && *term && strcmp(term, "dumb");
 }
 
-struct term *term_new(enum term_format format, const char *command, const char *const *nodes, bool verbose)
+struct term *term_new(enum term_format format, const char *command, const char *const *nodes,
+		      bool verbose)
 {
 	struct term *t = calloc(1, sizeof(*t));
 	size_t n = 0;
@@ -23,8 +24,9 @@ struct term *term_new(enum term_format format, const char *command, const char *
 	while (nodes[n])
 		n++;
 	t = t ? t : (abort(), NULL);
-	t->view = format == TERM_JSON ? &term_json :
-		  format == TERM_AUTO && can_redraw() ? &term_table : &term_plain;
+	t->view = format == TERM_JSON                 ? &term_json :
+		  format == TERM_AUTO && can_redraw() ? &term_table :
+							&term_plain;
 	t->command = command;
 	t->verbose = verbose;
 	t->colour = can_redraw() && !getenv("NO_COLOR");

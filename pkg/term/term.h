@@ -22,7 +22,8 @@ struct term; /* the display of one run */
 /* nodes (NULL-terminated) are the rows of the table. They and command are borrowed. TERM_AUTO
  * shows the table if stderr is a terminal that can redraw, otherwise plain lines. Text goes to
  * stderr, JSON to stdout. verbose adds the progress of each step to plain lines. */
-struct term *term_new(enum term_format format, const char *command, const char *const *nodes, bool verbose);
+struct term *term_new(enum term_format format, const char *command, const char *const *nodes,
+		      bool verbose);
 void term_free(struct term *t);
 
 enum term_mark { TERM_RUNNING, TERM_SAME, TERM_CHANGED, TERM_WOULD, TERM_FAILED, TERM_LOOKED };
@@ -70,8 +71,8 @@ void term_print_safe(FILE *out, const char *text);
 /* Does the same. For every line with text from nodes, the API or files. */
 void term_printf(FILE *out, const char *fmt, ...) PRINTF(2, 3);
 
-/* Prints a file: unchanged to files and pipes, and like term_print_safe to a terminal. Returns false if it could
- * not write all. */
+/* Prints a file: unchanged to files and pipes, and like term_print_safe to a terminal. Returns
+ * false if it could not write all. */
 bool term_print_file(FILE *out, const struct buf *text);
 
 #endif

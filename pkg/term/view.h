@@ -21,9 +21,9 @@ struct term_line {
 
 /* A node in the table, or the cluster as a whole. */
 struct term_row {
-	const char *node;  /* NULL for the cluster */
-	const char *doing; /* the step that runs now, or NULL */
-	char *text;        /* how far it is; may be NULL */
+	const char *node;          /* NULL for the cluster */
+	const char *doing;         /* the step that runs now, or NULL */
+	char *text;                /* how far it is; may be NULL */
 	int64_t since_ms, told_ms; /* when the step began, and when a line last reported it */
 };
 

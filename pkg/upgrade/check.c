@@ -34,7 +34,8 @@ bool upgrade_is_at(const char *version, const struct run *r)
 
 bool upgrade_has_control_plane(const struct node *n)
 {
-	return n->inv->control_plane && !*n->facts.upgrading && upgrade_is_at(n->facts.control_plane, n->run);
+	return n->inv->control_plane && !*n->facts.upgrading &&
+	       upgrade_is_at(n->facts.control_plane, n->run);
 }
 
 /* from: a version, or several with spaces between them, or "none". */
@@ -51,14 +52,16 @@ static int check_control_plane(struct node *n, const char *from, struct err *err
 			return err_wrap(err, "%s: the control plane", n->name);
 		if (!releases_same_minor(one, target_of(n->run)) &&
 		    !releases_same_minor(next, target_of(n->run)))
-			return err_set(err, ERR_CONFIG, "%s: the control plane is %s, and an upgrade goes "
-				"through every minor release; upgrade to a release of %s first", n->name,
-				one, next);
+			return err_set(err, ERR_CONFIG,
+				       "%s: the control plane is %s, and an upgrade goes through "
+				       "every minor release; upgrade to a release of %s first",
+				       n->name, one, next);
 	}
 	return 0;
 }
 
-/* Kubelets can skip minor releases. Once the control plane has the new one, kubeadm accepts them all. */
+/* Kubelets can skip minor releases. Once the control plane has the new one, kubeadm accepts them
+ * all. */
 static int check_kubelet(struct node *n, const char *kubelet, struct err *err)
 {
 	struct kubeadm_facts cluster;
@@ -70,8 +73,10 @@ static int check_kubelet(struct node *n, const char *kubelet, struct err *err)
 	if (!cluster.kubernetes_version || upgrade_is_at(cluster.kubernetes_version, n->run) ||
 	    releases_allows_kubelet(target_of(n->run), kubelet))
 		return 0;
-	return err_set(err, ERR_CONFIG, "%s: kubelet %s is too old for an upgrade of the control plane to %s; run "
-		"'hactl upgrade %s' first", n->name, kubelet, target_of(n->run), cluster.kubernetes_version);
+	return err_set(err, ERR_CONFIG,
+		       "%s: kubelet %s is too old for an upgrade of the control plane to %s; run "
+		       "'hactl upgrade %s' first",
+		       n->name, kubelet, target_of(n->run), cluster.kubernetes_version);
 }
 
 static bool can_upgrade(const struct node *n)
@@ -90,17 +95,22 @@ static int check_node(struct node *n, struct err *err)
 	const struct kube_node *k = cluster_member(n->run, n->name);
 
 	if (!k || n->facts.interrupted)
-		return err_set(err, ERR_FAILED, "%s has not joined the cluster; run 'hactl apply' "
-			"first", n->name);
-	if (check_control_plane(n, n->facts.control_plane, err) < 0 || check_kubelet(n, k->version, err) < 0)
+		return err_set(err, ERR_FAILED,
+			       "%s has not joined the cluster; run 'hactl apply' first", n->name);
+	if (check_control_plane(n, n->facts.control_plane, err) < 0 ||
+	    check_kubelet(n, k->version, err) < 0)
 		return -1;
 	if (!releases_allows_runtime(n->run->opt.upgrade.last, k->runtime))
-		PROBLEM(n, "runtime-too-old", "Kubernetes %s does not work with %s\n"
-			"install containerd 1.6 or newer", n->run->opt.upgrade.last, k->runtime);
+		PROBLEM(n, "runtime-too-old",
+			"Kubernetes %s does not work with %s\n"
+			"install containerd 1.6 or newer",
+			n->run->opt.upgrade.last, k->runtime);
 	if (!can_upgrade(n))
-		PROBLEM(n, "kubeadm-release", "kubeadm is %s, not %s\n"
+		PROBLEM(n, "kubeadm-release",
+			"kubeadm is %s, not %s\n"
 			"use --install or --binaries, or install that version of kubeadm yourself",
-			*n->facts.kubeadm_text ? n->facts.kubeadm_text : "missing", target_of(n->run));
+			*n->facts.kubeadm_text ? n->facts.kubeadm_text : "missing",
+			target_of(n->run));
 	return 0;
 }
 
@@ -171,14 +181,19 @@ static int check_strangers(struct run *r, struct err *err)
 		if (inventory_node(r->inv, k->name))
 			continue;
 		if (k->control_plane)
-			return err_set(err, ERR_CONFIG, "%s is a control-plane node of the cluster, "
-				"but not in %s; add it there", k->name, r->inv->path);
-		if (upgrade_has_begun(r) || releases_allows_kubelet(r->opt.upgrade.last, k->version))
-			run_warn(&r->all, "%s is not in %s, and keeps kubelet %s", k->name, r->inv->path, k->version);
+			return err_set(err, ERR_CONFIG,
+				       "%s is a control-plane node of the cluster, but not in %s; "
+				       "add it there",
+				       k->name, r->inv->path);
+		if (upgrade_has_begun(r) ||
+		    releases_allows_kubelet(r->opt.upgrade.last, k->version))
+			run_warn(&r->all, "%s is not in %s, and keeps kubelet %s", k->name,
+				 r->inv->path, k->version);
 		else
-			PROBLEM(&r->all, "kubelet-too-old", "%s is not in %s, and its kubelet %s is too old for Kubernetes %s\n"
-				"add it there, or run 'kubectl delete node %s' if it is gone", k->name, r->inv->path, k->version,
-				r->opt.upgrade.last, k->name);
+			PROBLEM(&r->all, "kubelet-too-old",
+				"%s is not in %s, and its kubelet %s is too old for Kubernetes %s\n"
+				"add it there, or run 'kubectl delete node %s' if it is gone",
+				k->name, r->inv->path, k->version, r->opt.upgrade.last, k->name);
 	}
 	return 0;
 }
@@ -189,18 +204,23 @@ static void check_options(struct run *r)
 
 	kubeadm_list_removed(r->now->documents, r->opt.upgrade.last, &gone);
 	for (size_t i = 0; i < gone.n; i++)
-		PROBLEM(&r->all, "option-removed", "%s\n"
-			"edit the ConfigMap kubeadm-config in kube-system", gone.v[i]);
+		PROBLEM(&r->all, "option-removed",
+			"%s\n"
+			"edit the ConfigMap kubeadm-config in kube-system",
+			gone.v[i]);
 }
 
 static void tell_versions(struct node *n)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
-	const char *from = n->inv->control_plane && !upgrade_is_at(n->facts.control_plane, n->run) ? n->facts.control_plane :
-			   k ? k->version : NULL;
+	const char *from = n->inv->control_plane && !upgrade_is_at(n->facts.control_plane, n->run) ?
+				   n->facts.control_plane :
+			   k ? k->version :
+			       NULL;
 
 	if (n->target && from)
-		run_todo(n, "would go from %.*s to %s", (int)strcspn(from, " "), from, target_of(n->run));
+		run_todo(n, "would go from %.*s to %s", (int)strcspn(from, " "), from,
+			 target_of(n->run));
 }
 
 /* Of its Deployment, kubeadm keeps only the number of replicas. */
@@ -217,8 +237,11 @@ static int check_dns(struct run *r, struct err *err)
 	if (edits.n && (r->opt.upgrade.discard_edits || *steps_patches(r)))
 		run_warn(&r->all, "the Deployment coredns loses %s, unless a patch sets it", list);
 	else if (edits.n)
-		PROBLEM(&r->all, "dns-edited", "kubeadm replaces the Deployment coredns in kube-system, which was edited: %s\n"
-			"use --discard-edits, and set it again after the upgrade", list);
+		PROBLEM(&r->all, "dns-edited",
+			"kubeadm replaces the Deployment coredns in kube-system, which was edited: "
+			"%s\n"
+			"use --discard-edits, and set it again after the upgrade",
+			list);
 	return rc;
 }
 
@@ -232,8 +255,11 @@ static int check_webhooks(struct run *r, struct err *err)
 	rc = kube_try_webhooks(r->now->api, &why, err);
 	pthread_mutex_unlock(&r->lock);
 	if (why.len)
-		PROBLEM(&r->all, "webhook-blocks-pods", "the API cannot create pods in kube-system, and kubeadm would wait for them: %s\n"
-			"repair the webhook, or exclude kube-system with its namespaceSelector", buf_str(&why));
+		PROBLEM(&r->all, "webhook-blocks-pods",
+			"the API cannot create pods in kube-system, and kubeadm would wait for "
+			"them: %s\n"
+			"repair the webhook, or exclude kube-system with its namespaceSelector",
+			buf_str(&why));
 	return rc;
 }
 
@@ -251,7 +277,8 @@ static int tell_problems(struct run *r, struct err *err)
 	if (!problem_count(r))
 		return 0;
 	problem_tell(r);
-	return err_set(err, ERR_FAILED, r->changed ? "the upgrade has stopped" : "nothing was changed");
+	return err_set(err, ERR_FAILED,
+		       r->changed ? "the upgrade has stopped" : "nothing was changed");
 }
 
 int upgrade_check_webhooks(struct run *r, struct err *err)
@@ -300,19 +327,29 @@ static int look_options(struct node *n, struct err *err)
 
 	kubeadm_facts(n->run->now->documents, &cluster);
 	if (list_options(n->run, &options, err) < 0 ||
-	    cluster_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors, err) < 0)
+	    cluster_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors,
+				err) < 0)
 		return -1;
 	if (options.n && !errors.n)
-		run_todo(n, "would try the cluster's options and feature gates with the new images");
+		run_todo(n, "would try the cluster's options and feature gates with the new "
+			    "images");
 	for (size_t i = 0; i < errors.n; i++)
-		PROBLEM(&n->run->all, "option-unknown", "the new release does not start with the cluster's options: %s\n"
-			"remove it from the ConfigMap kubeadm-config (kubelet: kubelet-config) in kube-system, and use --discard-edits", errors.v[i]);
+		PROBLEM(&n->run->all, "option-unknown",
+			"the new release does not start with the cluster's options: %s\n"
+			"remove it from the ConfigMap kubeadm-config (kubelet: kubelet-config) in "
+			"kube-system, and use --discard-edits",
+			errors.v[i]);
 	return tell_problems(n->run, err);
 }
 
 int upgrade_try_options(struct run *r, struct err *err)
 {
-	static const struct step step = { .name = "options", .doing = "trying the cluster's options with the new release", .check = look_options };
+	static const struct step step = {
+		.name = "options",
+		.doing = "trying the cluster's options with the new "
+			 "release",
+		.check = look_options,
+	};
 
 	return run_step(r->now->seed, &step, err);
 }
@@ -320,15 +357,20 @@ int upgrade_try_options(struct run *r, struct err *err)
 int upgrade_check(struct run *r, struct err *err)
 {
 	static const struct step health = {
-		.name = "health", .doing = "checking the cluster", .check = look_health,
+		.name = "health",
+		.doing = "checking the cluster",
+		.check = look_health,
 	};
 	static const struct step plan = {
-		.name = "plan", .doing = "planning the upgrade", .check = look_plan,
+		.name = "plan",
+		.doing = "planning the upgrade",
+		.check = look_plan,
 	};
 
 	if (run_step(&r->all, &health, err) < 0)
 		return -1;
-	if (run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 || run_step(&r->all, &plan, err) < 0) {
+	if (run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 ||
+	    run_step(&r->all, &plan, err) < 0) {
 		problem_tell(r);
 		return -1;
 	}

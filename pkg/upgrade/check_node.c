@@ -14,7 +14,8 @@
 
 #define CHECK_MS 60000
 
-/* Returns false if the cluster's configuration has the option ("--name=value"), or the new release does not. */
+/* Returns false if the cluster's configuration has the option ("--name=value"), or the new release
+ * does not. */
 static bool is_lost(const struct node *n, const char *component, const char *line)
 {
 	const char *option = strncmp(line, "--", 2) ? NULL : line + 2;
@@ -32,11 +33,15 @@ static bool is_lost(const struct node *n, const char *component, const char *lin
 static void tell_unknown(const struct node *n)
 {
 	if (n->run->opt.upgrade.discard_edits)
-		run_warn(n, "cannot compare the manifests, so they may lose edits (--discard-edits)");
+		run_warn(n, "cannot compare the manifests, so they may lose edits "
+			    "(--discard-edits)");
 	else
-		PROBLEM(n, "manifests-not-compared", "kubeadm %s cannot tell whether manifests of %s were edited, and would remove such edits\n"
-			"run 'kubeadm upgrade diff' on the node to see why; if no one has edited them, use --discard-edits", n->facts.kubeadm_text,
-			n->facts.control_plane);
+		PROBLEM(n, "manifests-not-compared",
+			"kubeadm %s cannot tell whether manifests of %s were edited, and would "
+			"remove such edits\n"
+			"run 'kubeadm upgrade diff' on the node to see why; if no one has edited "
+			"them, use --discard-edits",
+			n->facts.kubeadm_text, n->facts.control_plane);
 }
 
 static void tell_edit(const struct node *n, const char *component, const char *edit)
@@ -44,13 +49,19 @@ static void tell_edit(const struct node *n, const char *component, const char *e
 	if (n->run->opt.upgrade.discard_edits)
 		run_warn(n, "the %s loses '%s' (--discard-edits)", component, edit);
 	else if (!strcmp(component, "kubelet"))
-		PROBLEM(n, "kubelet-edited", "/var/lib/kubelet/config.yaml differs from the ConfigMap kubelet-config in kube-system, and kubeadm would "
-			"remove '%s'\n"
-			"to keep it, add it to the ConfigMap, or as a patch; otherwise use --discard-edits", edit);
+		PROBLEM(n, "kubelet-edited",
+			"/var/lib/kubelet/config.yaml differs from the ConfigMap kubelet-config in "
+			"kube-system, and kubeadm would remove '%s'\n"
+			"to keep it, add it to the ConfigMap, or as a patch; otherwise use "
+			"--discard-edits",
+			edit);
 	else
-		PROBLEM(n, "manifest-edited", "the manifest of %s was edited, and kubeadm would remove '%s'\n"
-			"to keep it, add it to the ConfigMap kubeadm-config in kube-system, or as a patch (patches.directory in the "
-			"kubeadm file); otherwise use --discard-edits", component, edit);
+		PROBLEM(n, "manifest-edited",
+			"the manifest of %s was edited, and kubeadm would remove '%s'\n"
+			"to keep it, add it to the ConfigMap kubeadm-config in kube-system, or as "
+			"a patch (patches.directory in the kubeadm file); otherwise use "
+			"--discard-edits",
+			component, edit);
 }
 
 /* Returns whether the line is an edit that kubeadm would remove. */
@@ -62,22 +73,38 @@ static bool judge(const struct node *n, const char *line)
 	auto_err struct err ignored = ERR_INIT;
 	int needed, left, hours, end = 0;
 
-	if (sscanf(line, "edited %63[^.].yaml %n", name, &end) == 1 && end && is_lost(n, name, line + end)) {
+	if (sscanf(line, "edited %63[^.].yaml %n", name, &end) == 1 && end &&
+	    is_lost(n, name, line + end)) {
 		tell_edit(n, name, line + end);
 		return true;
 	}
-	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end && (gone = releases_gone(to, "kubelet", name, line + end)))
-		PROBLEM(n, "kubelet-flag-removed", "the kubelet has the option --%s, and Kubernetes 1.%d does not start with it\n"
-			"%s: look in /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and the unit kubelet.service", name, gone->gone,
-			gone->instead);
+	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end &&
+	    (gone = releases_gone(to, "kubelet", name, line + end)))
+		PROBLEM(n, "kubelet-flag-removed",
+			"the kubelet has the option --%s, and Kubernetes 1.%d does not start with "
+			"it\n"
+			"%s: look in /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and "
+			"the unit kubelet.service",
+			name, gone->gone, gone->instead);
 	else if (sscanf(line, "room %d %d %63s", &needed, &left, name) == 3 && left <= needed)
-		PROBLEM(n, "disk-too-full", "the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
-			"free some space; copies of etcd's data are in /etc/kubernetes/tmp, and 'hactl etcd defrag' shrinks it", name, left, needed);
-	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
-		run_warn(n, "in the last %d h, clients have used the API %s, which Kubernetes %s does not have; the audit log names them", hours, line + end, name);
+		PROBLEM(n, "disk-too-full",
+			"the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
+			"free some space; copies of etcd's data are in /etc/kubernetes/tmp, and "
+			"'hactl etcd defrag' shrinks it",
+			name, left, needed);
+	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end &&
+		 releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
+		run_warn(n,
+			 "in the last %d h, clients have used the API %s, which Kubernetes %s does "
+			 "not have; the audit log names them",
+			 hours, line + end, name);
 	else if (!strncmp(line, "moved ", 6))
-		PROBLEM(n, "etcd-data-moved", "kubeadm would start etcd with the data in %s, but its manifest names another directory\n"
-			"move the data back, or set etcd.local.dataDir in the ConfigMap kubeadm-config in kube-system", line + 6);
+		PROBLEM(n, "etcd-data-moved",
+			"kubeadm would start etcd with the data in %s, but its manifest names "
+			"another directory\n"
+			"move the data back, or set etcd.local.dataDir in the ConfigMap "
+			"kubeadm-config in kube-system",
+			line + 6);
 	else if (!strcmp(line, "unknown"))
 		tell_unknown(n);
 	return false;
@@ -100,7 +127,8 @@ static void judge_all(const struct node *n, char *lines)
 	if (!edited || !diff.len || !n->run->dry_run)
 		return;
 	mask_secrets(diff.data);
-	run_tell(n->run, &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff.data });
+	run_tell(n->run,
+		 &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff.data });
 }
 
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
@@ -115,14 +143,17 @@ int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
-/* Returns the directory that kubeadm will copy and give to etcd, or "" if it has finished on this node. */
+/* Returns the directory that kubeadm will copy and give to etcd, or "" if it has finished on this
+ * node. */
 static const char *find_etcd_dir(const struct node *n)
 {
 	const struct run *r = n->run;
 	struct kubeadm_facts cluster;
 
 	kubeadm_facts(r->now->documents, &cluster);
-	return upgrade_has_control_plane(n) && upgrade_is_at(r->opt.upgrade.last, r) ? "" : cluster.etcd_dir;
+	return upgrade_has_control_plane(n) && upgrade_is_at(r->opt.upgrade.last, r) ?
+		       "" :
+		       cluster.etcd_dir;
 }
 
 static int look_node(struct node *n, struct err *err)
@@ -133,15 +164,24 @@ static int look_node(struct node *n, struct err *err)
 	char extra[16];
 
 	/* on the others, kubeadm does not write them again */
-	if (size_mb < 0 || (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
+	if (size_mb < 0 ||
+	    (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
 		return -1;
 	snprintf(extra, sizeof(extra), "%d", size_mb);
 	const struct remote_var vars[] = {
-		{ "version", matters ? n->facts.control_plane : "" }, { "patches", steps_patches(n->run) },
-		{ "pki", n->run->kubeadm.certificates_dir }, { "etcd", find_etcd_dir(n) },
-		{ "settings", buf_str(&settings) }, { "extra", extra }, { NULL, NULL },
+		{ "version", matters ? n->facts.control_plane : "" },
+		{ "patches", steps_patches(n->run) },
+		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "etcd", find_etcd_dir(n) },
+		{ "settings", buf_str(&settings) },
+		{ "extra", extra },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("upgrade-check.sh"), .vars = vars, .timeout_ms = CHECK_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("upgrade-check.sh"),
+		.vars = vars,
+		.timeout_ms = CHECK_MS,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
@@ -155,7 +195,11 @@ static int look_node(struct node *n, struct err *err)
 
 int upgrade_check_node(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "upgrade-check", .doing = "checking what kubeadm would change", .check = look_node };
+	static const struct step step = {
+		.name = "upgrade-check",
+		.doing = "checking what kubeadm would change",
+		.check = look_node,
+	};
 
 	return run_step(n, &step, err);
 }
@@ -165,7 +209,8 @@ static bool lacks_fix(const struct run *r, const struct cluster_etcd *e, enum re
 	struct kubeadm_facts cluster;
 
 	kubeadm_facts(r->now->documents, &cluster);
-	if (cluster.etcd_tag && releases_confuses_etcd(r->opt.upgrade.version, cluster.etcd_tag, fix))
+	if (cluster.etcd_tag &&
+	    releases_confuses_etcd(r->opt.upgrade.version, cluster.etcd_tag, fix))
 		return false; /* it stays the same */
 	for (size_t i = 0; i < e->nanswers; i++)
 		if (releases_confuses_etcd(r->opt.upgrade.version, e->answers[i].version, fix))
@@ -179,14 +224,17 @@ static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
 	if (upgrade_has_begun(r))
 		return;
 	if (e->members.n > 1 && lacks_fix(r, e, RELEASES_ETCD_LEARNERS))
-		PROBLEM(&r->all, "etcd-too-old", "after the upgrade, etcd can take members of etcd 3.5.23 and older for learners, and then does not start\n"
+		PROBLEM(&r->all, "etcd-too-old",
+			"after the upgrade, etcd can take members of etcd 3.5.23 and older for "
+			"learners, and then does not start\n"
 			"run 'hactl upgrade --install 1.33' first, for the newest patch release");
 	else if (lacks_fix(r, e, RELEASES_ETCD_3_7))
-		run_warn(&r->all, "etcd's guide asks for 3.6.11 or newer before an upgrade to 3.7; check whether a later patch "
-			 "release of Kubernetes 1.36 has it");
+		run_warn(&r->all, "etcd's guide asks for 3.6.11 or newer before an upgrade to 3.7; "
+				  "check whether a later patch release of Kubernetes 1.36 has it");
 	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
-		run_warn(&r->all, "if etcd was ever restored from a snapshot, members that were removed can return with etcd 3.6, and stop it; "
-			 "read https://etcd.io/blog/2025/zombie_members_upgrade/ first");
+		run_warn(&r->all, "if etcd was ever restored from a snapshot, members that were "
+				  "removed can return with etcd 3.6, and stop it; read "
+				  "https://etcd.io/blog/2025/zombie_members_upgrade/ first");
 }
 
 int upgrade_check_learners(struct run *r, struct err *err)
@@ -199,8 +247,10 @@ int upgrade_check_learners(struct run *r, struct err *err)
 		return -1;
 	for (size_t i = 0; i < e.members.n; i++)
 		if (e.members.v[i].learner)
-			return err_set(err, ERR_UNHEALTHY, "the etcd member at %s is still a learner; run 'hactl apply' to complete "
-				       "or remove it", e.members.v[i].peer_url);
+			return err_set(err, ERR_UNHEALTHY,
+				       "the etcd member at %s is still a learner; run 'hactl "
+				       "apply' to complete or remove it",
+				       e.members.v[i].peer_url);
 	check_old_etcd(r, &e);
 	return 0;
 }

@@ -18,14 +18,15 @@ static bool has_substitute(const struct node *n)
 	return false;
 }
 
-/* A new minor release of the kubelet may start containers again. One that reports NotReady at its start takes
- * all pods of the node out of their Services for 10 s. */
+/* A new minor release of the kubelet may start containers again. One that reports NotReady at its
+ * start takes all pods of the node out of their Services for 10 s. */
 static bool disturbs_pods(const struct node *n, const char *version)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
 
 	return k && strcmp(k->version, version) &&
-	       (!releases_same_minor(k->version, version) || (!releases_get(version)->stays_ready && has_substitute(n)));
+	       (!releases_same_minor(k->version, version) ||
+		(!releases_get(version)->stays_ready && has_substitute(n)));
 }
 
 static bool needs_drain(const struct node *n)
@@ -38,8 +39,8 @@ bool upgrade_will_drain(const struct node *n)
 	return upgrade_concerns(n) && disturbs_pods(n, n->run->opt.upgrade.last);
 }
 
-/* A kubelet of another minor release replaces static pods at some time after its start, while the next node may
- * already be without its API server. So they end before it starts. */
+/* A kubelet of another minor release replaces static pods at some time after its start, while the
+ * next node may already be without its API server. So they end before it starts. */
 static bool keeps_static_pods(const struct node *n)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
@@ -75,7 +76,10 @@ static int check_kubelet(struct node *n, struct err *err)
 
 static bool keeps_crashing(struct node *n)
 {
-	const struct remote_cmd cmd = { .script = "systemctl -q is-active kubelet || systemctl show -p NRestarts --value kubelet" };
+	const struct remote_cmd cmd = {
+		.script = "systemctl -q is-active kubelet || systemctl "
+			  "show -p NRestarts --value kubelet",
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
@@ -102,9 +106,10 @@ static int wait_for_kubelet(struct node *n, struct err *err)
 		return rc < 0 ? -1 : 0;
 	if (run_stopped(n->run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the kubelet");
-	err_set(err, ERR_UNHEALTHY, "not Ready with kubelet %s after %d s (timeouts.ready); check "
-		"'journalctl -u kubelet' on the node", n->run->opt.upgrade.version,
-		n->run->inv->timeouts.ready_ms / 1000);
+	err_set(err, ERR_UNHEALTHY,
+		"not Ready with kubelet %s after %d s (timeouts.ready); check 'journalctl -u "
+		"kubelet' on the node",
+		n->run->opt.upgrade.version, n->run->inv->timeouts.ready_ms / 1000);
 	return node_explain(n, err);
 }
 
@@ -115,13 +120,14 @@ static int look_installed(struct node *n, struct err *err)
 		return -1;
 	if (upgrade_is_at(n->facts.kubelet, n->run))
 		return 0;
-	return err_set(err, ERR_FAILED, "kubelet is %s; the control plane is complete, so "
-		"install kubelet %s on all nodes, then run the same command again",
-		n->facts.kubelet, n->run->opt.upgrade.version);
+	return err_set(err, ERR_FAILED,
+		       "kubelet is %s; the control plane is complete, so install kubelet %s on all "
+		       "nodes, then run the same command again",
+		       n->facts.kubelet, n->run->opt.upgrade.version);
 }
 
-STEP(check_installed,
-	.name = "kubelet-installed", .doing = "checking the installed kubelet", .check = look_installed);
+STEP(check_installed, .name = "kubelet-installed", .doing = "checking the installed kubelet",
+     .check = look_installed);
 
 static bool has_old_kubelet(const struct node *n)
 {
@@ -133,25 +139,30 @@ static bool has_old_kubelet(const struct node *n)
 /* If users install the kubelets, finds those that are missing before any node is drained. */
 static int begin_kubelets(struct run *r, struct err *err)
 {
-	return r->opt.install || r->opt.upgrade.binaries ? 0 : run_each(r, has_old_kubelet, 0, check_installed, err);
+	return r->opt.install || r->opt.upgrade.binaries ?
+		       0 :
+		       run_each(r, has_old_kubelet, 0, check_installed, err);
 }
 
 static int restart_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
 
-	return n->rests && !keeps_static_pods(n) ? round_restart_pods(n, true, err) : remote_check(n->remote, &cmd, NULL, err);
+	return n->rests && !keeps_static_pods(n) ? round_restart_pods(n, true, err) :
+						   remote_check(n->remote, &cmd, NULL, err);
 }
 
-/* kubeadm removes options that it has written itself, but only with the release that drops them, which a worker's
- * kubelet may skip. They go before the new kubelet is installed, which would start with them after a power cut. */
+/* kubeadm removes options that it has written itself, but only with the release that drops them,
+ * which a worker's kubelet may skip. They go before the new kubelet is installed, which would start
+ * with them after a power cut. */
 static int drop_flags(struct node *n, struct err *err)
 {
 	static const char *const written[] = { "container-runtime", "pod-infra-container-image" };
 	auto_buf struct buf orders = BUF_INIT;
 
 	for (size_t i = 0; i < sizeof(written) / sizeof(*written); i++)
-		if (releases_gone(releases_get(n->run->opt.upgrade.version), "kubelet", written[i], ""))
+		if (releases_gone(releases_get(n->run->opt.upgrade.version), "kubelet", written[i],
+				  ""))
 			buf_printf(&orders, "s/--%s=[^ \"]* *//;", written[i]);
 	const struct remote_var vars[] = { { "orders", buf_str(&orders) }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
@@ -165,11 +176,13 @@ static int drop_flags(struct node *n, struct err *err)
 
 static int upgrade_kubelet(struct node *n, struct err *err)
 {
-	const struct remote_cmd clean = { .script = "rm -rf /var/lib/hactl/upgrade; systemctl daemon-reload" };
+	const struct remote_cmd clean = { .script = "rm -rf /var/lib/hactl/upgrade; systemctl "
+						    "daemon-reload" };
 
-	/* kubectl comes first, because a node that has the new kubelet after a power cut is complete */
-	if (drop_flags(n, err) < 0 || programs_install(n, "kubectl kubelet", err) < 0 || look_installed(n, err) < 0 ||
-	    remote_check(n->remote, &clean, NULL, err) < 0)
+	/* kubectl comes first, because a node that has the new kubelet after a power cut is
+	 * complete */
+	if (drop_flags(n, err) < 0 || programs_install(n, "kubectl kubelet", err) < 0 ||
+	    look_installed(n, err) < 0 || remote_check(n->remote, &clean, NULL, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {
 		err_wrap(err, "cannot restart the kubelet");
@@ -197,14 +210,19 @@ static int upgrade_settings(struct node *n, struct err *err)
 static int do_kubelet(struct node *n, struct err *err)
 {
 	static const struct step settings = {
-		.name = "kubelet-settings", .doing = "upgrading the kubelet's settings",
+		.name = "kubelet-settings",
+		.doing = "upgrading the kubelet's settings",
 		.action = "upgrade the kubelet's settings",
-		.check = check_settings, .apply = upgrade_settings,
+		.check = check_settings,
+		.apply = upgrade_settings,
 	};
 	static const struct step kubelet = {
-		.name = "upgrade-kubelet", .doing = "upgrading the kubelet",
-		.action = "upgrade the kubelet", .done = "upgraded the kubelet",
-		.check = check_kubelet, .apply = upgrade_kubelet,
+		.name = "upgrade-kubelet",
+		.doing = "upgrading the kubelet",
+		.action = "upgrade the kubelet",
+		.done = "upgraded the kubelet",
+		.check = check_kubelet,
+		.apply = upgrade_kubelet,
 	};
 
 	if (!n->inv->control_plane && run_step(n, &settings, err) < 0)
@@ -213,11 +231,14 @@ static int do_kubelet(struct node *n, struct err *err)
 }
 
 const struct round upgrade_kubelets = {
-	.begin = begin_kubelets, .work = do_kubelet, .drains = needs_drain, .serves = keeps_static_pods,
+	.begin = begin_kubelets,
+	.work = do_kubelet,
+	.drains = needs_drain,
+	.serves = keeps_static_pods,
 };
 
-/* A kubelet may be a patch release ahead of API servers. That saves time where it needs a drain. Other
- * API servers must answer meanwhile. */
+/* A kubelet may be a patch release ahead of API servers. That saves time where it needs a drain.
+ * Other API servers must answer meanwhile. */
 bool upgrade_can_overlap(const struct run *r)
 {
 	if (r->inv->ncontrol_plane < 3)
@@ -225,5 +246,6 @@ bool upgrade_can_overlap(const struct run *r)
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].inv->control_plane && !keeps_static_pods(&r->nodes[i]))
 			return false;
-	return (r->opt.install || r->opt.upgrade.binaries) && !releases_get(r->opt.upgrade.version)->stays_ready;
+	return (r->opt.install || r->opt.upgrade.binaries) &&
+	       !releases_get(r->opt.upgrade.version)->stays_ready;
 }

@@ -46,12 +46,15 @@ static int open_source(const char *path, struct source *s, struct err *err)
 	if (s->fd < 0 || fstat(s->fd, &st) < 0)
 		return err_errno(err, "%s", path);
 	if (!S_ISREG(st.st_mode) || !st.st_size)
-		return err_set(err, ERR_USAGE, "%s is %s", path, S_ISREG(st.st_mode) ? "empty" : "not a file");
+		return err_set(err, ERR_USAGE, "%s is %s", path,
+			       S_ISREG(st.st_mode) ? "empty" : "not a file");
 	s->size = st.st_size;
-	s->id = buf_text("%s-%lld-%lld", strrchr(path, '/') + 1, (long long)st.st_size, (long long)st.st_mtime);
+	s->id = buf_text("%s-%lld-%lld", strrchr(path, '/') + 1, (long long)st.st_size,
+			 (long long)st.st_mtime);
 	for (char *c = s->id; (c = strpbrk(c, " \t\n"));) /* scripts read it as one word */
 		*c = '_';
-	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime); /* a new download has the same id */
+	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime); /* a new download has
+										 the same id */
 	return 0;
 }
 
@@ -60,7 +63,9 @@ static int send_piece(struct node *n, const struct source *s, off_t at, struct e
 	size_t len = s->size - at < (off_t)PIECE ? (size_t)(s->size - at) : PIECE;
 	auto_free char *path = buf_text("%s/%06d", s->pieces, (int)(at / (off_t)PIECE));
 
-	return remote_put_piece(n->remote, path, s->fd, at, len, err) < 0 ? err_wrap(err, "cannot copy %s", s->id) : 0;
+	return remote_put_piece(n->remote, path, s->fd, at, len, err) < 0 ?
+		       err_wrap(err, "cannot copy %s", s->id) :
+		       0;
 }
 
 /* The node keeps the pieces that it has, so an interrupted copy continues. */
@@ -86,11 +91,15 @@ static int run_programs(struct node *n, const char *how, const char *names, cons
 			struct remote_result *res, struct err *err)
 {
 	const struct remote_var vars[] = {
-		{ "how", how }, { "names", names }, { "pieces", pieces },
-		{ "version", n->run->opt.upgrade.version }, { NULL, NULL },
+		{ "how", how },       { "names", names },
+		{ "pieces", pieces }, { "version", n->run->opt.upgrade.version },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("programs.sh"), .vars = vars,
-					.timeout_ms = FILES_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("programs.sh"),
+		.vars = vars,
+		.timeout_ms = FILES_MS,
+	};
 
 	return remote_check(n->remote, &cmd, res, err);
 }
@@ -139,13 +148,20 @@ static int copy_program(struct node *n, const char *name, struct err *err)
 
 static int install_packages(struct node *n, const char *names, struct err *err)
 {
-	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"), tmpl_text("packages.sh"), tmpl_text("fetch.sh"),
+	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"),
+					  tmpl_text("packages.sh"), tmpl_text("fetch.sh"),
 					  tmpl_text("packages-upgrade.sh"));
 	const struct remote_var vars[] = {
-		{ "names", names }, { "version", n->run->opt.upgrade.version }, { NULL, NULL },
+		{ "names", names },
+		{ "version", n->run->opt.upgrade.version },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = script, .vars = vars,
-					.timeout_ms = n->run->inv->timeouts.install_ms, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = script,
+		.vars = vars,
+		.timeout_ms = n->run->inv->timeouts.install_ms,
+		.survives = true,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
@@ -176,7 +192,11 @@ static int check_finished(struct node *n, struct err *err)
 static int finish_packages(struct node *n, struct err *err)
 {
 	auto_free char *script = buf_text("%sfinish_packages\n", tmpl_text("packages.sh"));
-	const struct remote_cmd cmd = { .script = script, .timeout_ms = n->run->inv->timeouts.install_ms, .survives = true };
+	const struct remote_cmd cmd = {
+		.script = script,
+		.timeout_ms = n->run->inv->timeouts.install_ms,
+		.survives = true,
+	};
 
 	return remote_check(n->remote, &cmd, NULL, err);
 }
@@ -184,9 +204,12 @@ static int finish_packages(struct node *n, struct err *err)
 int programs_finish(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "install-finish", .doing = "completing an interrupted installation",
-		.action = "complete an interrupted installation", .done = "completed an interrupted installation",
-		.check = check_finished, .apply = finish_packages,
+		.name = "install-finish",
+		.doing = "completing an interrupted installation",
+		.action = "complete an interrupted installation",
+		.done = "completed an interrupted installation",
+		.check = check_finished,
+		.apply = finish_packages,
 	};
 
 	return n->run->opt.install ? run_step(n, &step, err) : 0;
@@ -199,7 +222,8 @@ static int copy_programs(struct node *n, struct err *err)
 
 	if (list_missing(n, &missing, err) < 0)
 		return -1;
-	for (char *p = missing.len ? strtok_r(missing.data, "\n", &save) : NULL; p; p = strtok_r(NULL, "\n", &save))
+	for (char *p = missing.len ? strtok_r(missing.data, "\n", &save) : NULL; p;
+	     p = strtok_r(NULL, "\n", &save))
 		if (copy_program(n, p, err) < 0)
 			return -1;
 	return programs_install(n, "kubeadm", err);
@@ -218,12 +242,20 @@ static int install_kubeadm(struct node *n, struct err *err)
 int programs_provide(struct node *n, struct err *err)
 {
 	static const struct step copy = {
-		.name = "programs", .doing = "copying programs", .action = "copy programs",
-		.done = "copied programs", .check = check_programs, .apply = copy_programs,
+		.name = "programs",
+		.doing = "copying programs",
+		.action = "copy programs",
+		.done = "copied programs",
+		.check = check_programs,
+		.apply = copy_programs,
 	};
 	static const struct step install = {
-		.name = "install", .doing = "installing kubeadm", .action = "install kubeadm",
-		.done = "installed kubeadm", .check = check_kubeadm, .apply = install_kubeadm,
+		.name = "install",
+		.doing = "installing kubeadm",
+		.action = "install kubeadm",
+		.done = "installed kubeadm",
+		.check = check_kubeadm,
+		.apply = install_kubeadm,
 	};
 
 	if (n->run->opt.upgrade.binaries)
@@ -252,13 +284,13 @@ typedef int image_work(struct node *n, const struct source *s, struct err *err);
 static int each_image(struct node *n, image_work *work, struct err *err)
 {
 	/* a kubelet whose disk is nearly full removes unused images */
-	static const char script[] =
-		"[ -f " IMPORTED " ] || exit 0\n"
-		"all=$(ctr -n k8s.io images ls -q)\n"
-		"while read -r id names; do\n"
-		"	for name in $names; do echo \"$all\" | grep -qF \"$name\" || continue 2; done\n"
-		"	echo \"$id\"\n"
-		"done <" IMPORTED "\n";
+	static const char script[] = "[ -f " IMPORTED " ] || exit 0\n"
+				     "all=$(ctr -n k8s.io images ls -q)\n"
+				     "while read -r id names; do\n"
+				     "	for name in $names; do echo \"$all\" | grep -qF \"$name\" "
+				     "|| continue 2; done\n"
+				     "	echo \"$id\"\n"
+				     "done <" IMPORTED "\n";
 	const struct remote_cmd cmd = { .script = script };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	AUTO(globfree) glob_t found = { 0 };
@@ -283,10 +315,16 @@ static int each_image(struct node *n, image_work *work, struct err *err)
 static int import(struct node *n, const struct source *s, struct err *err)
 {
 	const struct remote_var vars[] = {
-		{ "pieces", s->pieces }, { "done", IMPORTED }, { "id", s->id }, { NULL, NULL },
+		{ "pieces", s->pieces },
+		{ "done", IMPORTED },
+		{ "id", s->id },
+		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("images-import.sh"), .vars = vars,
-					.timeout_ms = FILES_MS };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("images-import.sh"),
+		.vars = vars,
+		.timeout_ms = FILES_MS,
+	};
 
 	return send_file(n, "images", s, err) < 0 ? -1 : remote_check(n->remote, &cmd, NULL, err);
 }
@@ -306,8 +344,12 @@ static int import_images(struct node *n, struct err *err)
 int programs_import(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "images", .doing = "importing images", .action = "import images",
-		.done = "imported images", .check = check_images, .apply = import_images,
+		.name = "images",
+		.doing = "importing images",
+		.action = "import images",
+		.done = "imported images",
+		.check = check_images,
+		.apply = import_images,
 	};
 
 	return n->run->opt.upgrade.images ? run_step(n, &step, err) : 0;
@@ -320,11 +362,18 @@ static int run_pull(struct node *n, const char *how, struct remote_result *res, 
 
 	kubeadm_facts(r->now->documents, &cluster);
 	const struct remote_var vars[] = {
-		{ "how", how }, { "version", r->opt.upgrade.version }, { "repository", cluster.image_repository },
-		{ "socket", n->facts.cri_socket ? n->facts.cri_socket : "" }, { "names", n->inv->control_plane ? "kube-.*|etcd|pause" : "kube-proxy|pause" },
+		{ "how", how },
+		{ "version", r->opt.upgrade.version },
+		{ "repository", cluster.image_repository },
+		{ "socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
+		{ "names", n->inv->control_plane ? "kube-.*|etcd|pause" : "kube-proxy|pause" },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = { .script = tmpl_text("images-pull.sh"), .vars = vars, .timeout_ms = r->inv->timeouts.install_ms };
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("images-pull.sh"),
+		.vars = vars,
+		.timeout_ms = r->inv->timeouts.install_ms,
+	};
 
 	return remote_check(n->remote, &cmd, res, err);
 }
@@ -338,7 +387,8 @@ static int check_pulled(struct node *n, struct err *err)
 		return 1;
 	if (run_pull(n, "list", &res, err) < 0)
 		return -1;
-	for (char *p = res.out.len ? strtok_r(res.out.data, "\n", &save) : NULL; p; p = strtok_r(NULL, "\n", &save))
+	for (char *p = res.out.len ? strtok_r(res.out.data, "\n", &save) : NULL; p;
+	     p = strtok_r(NULL, "\n", &save))
 		run_todo(n, "lacks the image %s", p);
 	return !res.out.len;
 }
@@ -351,13 +401,13 @@ static int pull(struct node *n, struct err *err)
 		return err_wrap(err, "cannot pull images; --images copies them from this machine");
 	n->images_left = res.out.len;
 	if (n->images_left)
-		run_warn(n, "cannot pull %.*s without crictl, so kubeadm does it later", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
+		run_warn(n, "cannot pull %.*s without crictl, so kubeadm does it later",
+			 (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
 	return 0;
 }
 
-STEP(pull_images,
-	.name = "pull", .doing = "pulling images", .action = "pull images", .done = "pulled images",
-	.check = check_pulled, .apply = pull);
+STEP(pull_images, .name = "pull", .doing = "pulling images", .action = "pull images",
+     .done = "pulled images", .check = check_pulled, .apply = pull);
 
 int programs_pull(struct node *n, struct err *err)
 {

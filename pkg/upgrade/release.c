@@ -13,8 +13,13 @@ static int list_patches(struct run *r, const char *version, struct strs *out, st
 {
 	auto_free char *release = buf_text("1.%d", atoi(version + strlen("v1.")));
 	const struct remote_var vars[] = { { "release", release }, { NULL, NULL } };
-	auto_free char *script = buf_text("%s%s", tmpl_text("fetch.sh"), tmpl_text("list-patches.sh"));
-	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = r->inv->timeouts.install_ms };
+	auto_free char *script = buf_text("%s%s", tmpl_text("fetch.sh"),
+					  tmpl_text("list-patches.sh"));
+	const struct remote_cmd cmd = {
+		.script = script,
+		.vars = vars,
+		.timeout_ms = r->inv->timeouts.install_ms,
+	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 	char found[31];
@@ -25,37 +30,47 @@ static int list_patches(struct run *r, const char *version, struct strs *out, st
 	for (const char *at = buf_str(&res.out); sscanf(at, "%30s%n", found, &len) == 1; at += len)
 		if (releases_check(found, &ignored) == 0)
 			strs_printf(out, "v%s", found);
-	return out->n ? 0 : err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s", r->now->seed->name, release);
+	return out->n ? 0 :
+			err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s",
+				r->now->seed->name, release);
 }
 
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
 {
 	auto_strs struct strs patches = STRS_INIT;
-	auto_err struct err unread = ERR_INIT; /* the package manager may read a source that hactl cannot */
+	auto_err struct err unread = ERR_INIT; /* the package manager may read a source that hactl
+						  cannot */
 	bool exact = releases_is_exact(label);
 
 	if (!exact && list_patches(r, label, &patches, err) < 0)
 		return -1;
-	if (exact && r->opt.install && !upgrade_has_begun(r) && list_patches(r, label, &patches, &unread) == 0 &&
-	    !strs_has(&patches, label))
-		return err_set(err, ERR_FAILED, "%s: its package source has no kubeadm %s; use one that it has, such as %s",
+	if (exact && r->opt.install && !upgrade_has_begun(r) &&
+	    list_patches(r, label, &patches, &unread) == 0 && !strs_has(&patches, label))
+		return err_set(err, ERR_FAILED,
+			       "%s: its package source has no kubeadm %s; use one that it has, "
+			       "such as %s",
 			       r->now->seed->name, label, patches.v[0]);
 	snprintf(version, 32, "%s", exact ? label : patches.v[0]);
 	return 0;
 }
 
-/* Sets oldest to the oldest release that a control plane runs: after an interruption, there are several. */
+/* Sets oldest to the oldest release that a control plane runs: after an interruption, there are
+ * several. */
 static void find_oldest(const struct run *r, char oldest[32])
 {
 	*oldest = '\0';
 	for (size_t i = 0; i < r->n; i++) {
-		auto_free char *all = strs_copy(r->nodes[i].inv->control_plane && r->nodes[i].remote ? r->nodes[i].facts.control_plane : "");
+		auto_free char *all = strs_copy(r->nodes[i].inv->control_plane &&
+								r->nodes[i].remote ?
+							r->nodes[i].facts.control_plane :
+							"");
 
 		for (char *rest = all, *one; (one = strsep(&rest, " "));) {
 			auto_err struct err ignored = ERR_INIT;
 			char next[32];
 
-			if (strlen(one) < 32 && releases_next(one, *oldest ? oldest : one, next, &ignored) >= 0)
+			if (strlen(one) < 32 &&
+			    releases_next(one, *oldest ? oldest : one, next, &ignored) >= 0)
 				snprintf(oldest, 32, "%s", one);
 		}
 	}
@@ -77,7 +92,9 @@ static bool is_unfinished(const struct run *r, const char *version)
 {
 	for (size_t i = 0; i < r->n; i++) {
 		const struct node *n = &r->nodes[i];
-		const char *begun = n->inv->control_plane && n->remote ? facts_upgrading_to(&n->facts) : NULL;
+		const char *begun = n->inv->control_plane && n->remote ?
+					    facts_upgrading_to(&n->facts) :
+					    NULL;
 
 		if (begun && !strcmp(begun, version))
 			return true;
@@ -85,7 +102,8 @@ static bool is_unfinished(const struct run *r, const char *version)
 	return false;
 }
 
-int upgrade_next_release(struct run *r, const char *target, char version[32], bool *kubelets, struct err *err)
+int upgrade_next_release(struct run *r, const char *target, char version[32], bool *kubelets,
+			 struct err *err)
 {
 	char oldest[32], next[32];
 	int rc;
@@ -93,13 +111,17 @@ int upgrade_next_release(struct run *r, const char *target, char version[32], bo
 	find_oldest(r, oldest);
 	rc = r->opt.install && *oldest ? releases_next(oldest, target, next, err) : 0;
 	*kubelets = true;
-	if (rc > 0 && (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) { /* a run was interrupted */
+	if (rc > 0 &&
+	    (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) { /* a run was
+										 interrupted
+									       */
 		*kubelets = has_kubelet_too_old_for(r, next);
 		snprintf(version, 32, "%s", oldest);
 		return 1;
 	}
 	if (rc > 0 && !releases_is_exact(next)) {
-		if (upgrade_find_patch(r, next, version, err) < 0 || releases_next(version, target, next, err) < 0)
+		if (upgrade_find_patch(r, next, version, err) < 0 ||
+		    releases_next(version, target, next, err) < 0)
 			return -1;
 		*kubelets = has_kubelet_too_old_for(r, next);
 		return 1;

@@ -54,7 +54,8 @@ static int upgrade_control_plane(struct node *n, struct err *err)
 	int applied = is_applied(n, err);
 	bool again = !strncmp(n->facts.upgrading, "apply", 5);
 
-	if (applied < 0 || upgrade_check_webhooks(n->run, err) < 0) /* a drain may have ended one since the plan */
+	if (applied < 0 || upgrade_check_webhooks(n->run, err) < 0) /* a drain may have ended one
+								       since the plan */
 		return -1;
 	return steps_run_kubeadm(n, "upgrade", "upgrade", applied && !again ? "node" : "apply",
 				 NULL, err);
@@ -63,9 +64,12 @@ static int upgrade_control_plane(struct node *n, struct err *err)
 static int do_control_plane(struct node *n, struct err *err)
 {
 	static const struct step step = {
-		.name = "upgrade", .doing = "upgrading the control plane",
-		.action = "upgrade the control plane", .done = "upgraded the control plane",
-		.check = check_control_plane, .apply = upgrade_control_plane,
+		.name = "upgrade",
+		.doing = "upgrading the control plane",
+		.action = "upgrade the control plane",
+		.done = "upgraded the control plane",
+		.check = check_control_plane,
+		.apply = upgrade_control_plane,
 	};
 
 	return n->inv->control_plane ? run_step(n, &step, err) : 0;
@@ -99,9 +103,12 @@ static int restore_manifests(struct node *n, struct err *err)
 static int settle(struct node *n, struct err *err)
 {
 	static const struct step manifests = {
-		.name = "manifests", .doing = "restoring manifests", .action = "restore manifests",
+		.name = "manifests",
+		.doing = "restoring manifests",
+		.action = "restore manifests",
 		.done = "restored manifests of an interrupted upgrade",
-		.check = check_manifests, .apply = restore_manifests,
+		.check = check_manifests,
+		.apply = restore_manifests,
 	};
 
 	if (!n->run->dry_run && steps_wait_for_kubeadm(n, err) < 0)
@@ -116,7 +123,8 @@ static int tell_absent(struct run *r)
 	for (size_t i = 0; i < r->n; i++)
 		absent |= !r->nodes[i].remote && !r->nodes[i].inv->control_plane;
 	if (absent)
-		run_note(&r->all, "to upgrade without a worker that is off, remove it from %s", r->inv->path);
+		run_note(&r->all, "to upgrade without a worker that is off, remove it from %s",
+			 r->inv->path);
 	return -1;
 }
 
@@ -125,7 +133,8 @@ static int open_cluster(struct run *r, struct err *err)
 {
 	if (node_connect_all(r, err) < 0)
 		return tell_absent(r);
-	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
+	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, programs_finish, err) < 0 ||
+	    node_facts_all(r, err) < 0 ||
 	    run_each(r, upgrade_was_interrupted, 0, settle, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
@@ -148,7 +157,9 @@ static int choose_targets(struct run *r, bool kubelets, struct err *err)
 
 		n->settings_upgraded = false; /* to an earlier release */
 		int todo = run_rehearse(n, do_control_plane, err);
-		int more = todo < 0 ? -1 : kubelets ? run_rehearse(n, upgrade_kubelets.work, err) : 0;
+		int more = todo < 0 ? -1 :
+			   kubelets ? run_rehearse(n, upgrade_kubelets.work, err) :
+				      0;
 
 		if (more < 0)
 			return -1;
@@ -169,7 +180,9 @@ static int provide(struct node *n, struct err *err)
 bool upgrade_has_begun(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && (upgrade_was_interrupted(&r->nodes[i]) || upgrade_is_at(r->nodes[i].facts.control_plane, r)))
+		if (r->nodes[i].inv->control_plane &&
+		    (upgrade_was_interrupted(&r->nodes[i]) ||
+		     upgrade_is_at(r->nodes[i].facts.control_plane, r)))
 			return true;
 	return false;
 }
@@ -183,16 +196,18 @@ static int save_snapshot(struct node *all, struct err *err)
 
 	kubeadm_facts(r->now->documents, &cluster);
 	const char *version = cluster.kubernetes_version ? cluster.kubernetes_version : "unknown";
-	auto_free char *path = buf_text("%s/etcd-%.*s.db", r->opt.log_dir, (int)strcspn(version, "/"), version);
+	auto_free char *path = buf_text("%s/etcd-%.*s.db", r->opt.log_dir,
+					(int)strcspn(version, "/"), version);
 
-	if (!n || file_mkdirs(r->opt.log_dir, 0700, err) < 0 || snapshot_save(n, path, false, &size, err) < 0)
+	if (!n || file_mkdirs(r->opt.log_dir, 0700, err) < 0 ||
+	    snapshot_save(n, path, false, &size, err) < 0)
 		return err_wrap(err, "cannot save a snapshot of etcd");
 	run_note(all, "saved a snapshot of etcd to %s", path);
 	return 0;
 }
 
-STEP(take_snapshot,
-	.name = "snapshot", .doing = "saving a snapshot of etcd", .action = "save a snapshot of etcd", .apply = save_snapshot);
+STEP(take_snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",
+     .action = "save a snapshot of etcd", .apply = save_snapshot);
 
 static void tell_end(struct run *r, int nodes, int64_t ms)
 {
@@ -203,13 +218,18 @@ static void tell_end(struct run *r, int nodes, int64_t ms)
 /* Returns 1 if it paused. */
 static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 {
-	const struct round control_planes = { .work = do_control_plane, .next = with_kubelets ? &upgrade_kubelets : NULL,
-					      .overlaps = with_kubelets && upgrade_can_overlap(r) };
+	const struct round control_planes = {
+		.work = do_control_plane,
+		.next = with_kubelets ? &upgrade_kubelets : NULL,
+		.overlaps = with_kubelets && upgrade_can_overlap(r),
+	};
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
 
 	if (n <= 0)
-		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err); /* it may have failed after the last node */
+		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err); /* it may have
+										   failed after the
+										   last node */
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
 	if (upgrade_check(r, err) < 0)
@@ -218,8 +238,11 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		run_warn(&r->all, "etcd is external, so hactl saves no snapshot of it");
 	else if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
-	/* several copies would not be faster, because they all come from here, and would disturb the API servers */
-	if (run_each(r, upgrade_concerns, r->opt.upgrade.binaries || r->opt.upgrade.images ? 1 : INSTALLS, provide, err) < 0)
+	/* several copies would not be faster, because they all come from here, and would disturb
+	 * the API servers */
+	if (run_each(r, upgrade_concerns,
+		     r->opt.upgrade.binaries || r->opt.upgrade.images ? 1 : INSTALLS, provide,
+		     err) < 0)
 		return -1;
 	if (upgrade_try_options(r, err) < 0)
 		return -1;
@@ -234,11 +257,13 @@ static void tell_result(struct run *r, int releases)
 	const char *target = r->opt.upgrade.last, *listed = r->inv->kubernetes_version;
 
 	if (releases > 1 && r->api_gone_ms >= 0)
-		run_note(&r->all, "through all %d releases, the API was unreachable for %d ms", releases, r->api_gone_ms);
+		run_note(&r->all, "through all %d releases, the API was unreachable for %d ms",
+			 releases, r->api_gone_ms);
 	if (!r->changed && !r->would_change)
 		run_note(&r->all, "all nodes already run %s", target);
 	else if (r->changed && listed && !upgrade_is_at(listed, r))
-		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s", r->inv->path, listed, target);
+		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s", r->inv->path,
+			 listed, target);
 }
 
 static int upgrade_through(struct run *r, const char *given, struct err *err)

@@ -12,12 +12,14 @@ int upgrade_cluster(struct run *r, struct err *err);
 /* Returns whether this is the version of the upgrade. version may be NULL or no version. */
 bool upgrade_is_at(const char *version, const struct run *r);
 
-/* Sets version to the newest patch release of a minor one ("v1.34") that the nodes can install. If label names a
- * patch release, refuses one that their package source does not list. */
-int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err) MUST_CHECK;
-/* Sets version to the target, or to a release on the way there. Returns 1 if that is not the last one. Sets
- * *kubelets if these must follow before the release after it. */
-int upgrade_next_release(struct run *r, const char *target, char version[32], bool *kubelets, struct err *err) MUST_CHECK;
+/* Sets version to the newest patch release of a minor one ("v1.34") that the nodes can install. If
+ * label names a patch release, refuses one that their package source does not list. */
+int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
+	MUST_CHECK;
+/* Sets version to the target, or to a release on the way there. Returns 1 if that is not the last
+ * one. Sets *kubelets if these must follow before the release after it. */
+int upgrade_next_release(struct run *r, const char *target, char version[32], bool *kubelets,
+			 struct err *err) MUST_CHECK;
 
 /* Returns whether kubeadm has nothing left to do for the node's control plane. */
 bool upgrade_has_control_plane(const struct node *n);
@@ -25,24 +27,29 @@ bool upgrade_has_control_plane(const struct node *n);
 bool upgrade_was_interrupted(const struct node *n);
 /* Returns whether a control-plane node has this version, or an interrupted upgrade. */
 bool upgrade_has_begun(const struct run *r);
-/* Returns whether the node changes before the upgrade ends, now or on the way to a later release. */
+/* Returns whether the node changes before the upgrade ends, now or on the way to a later release.
+ */
 bool upgrade_concerns(const struct node *n);
 /* Checks the cluster and the nodes before anything changes. */
 int upgrade_check(struct run *r, struct err *err);
 
-/* Appends the KubeletConfiguration that kubeadm writes to all nodes, or nothing if there is none. */
+/* Appends the KubeletConfiguration that kubeadm writes to all nodes, or nothing if there is none.
+ */
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err) MUST_CHECK;
-/* Adds problems for options that the new kubelet does not know or kubeadm would remove, for a full disk, and for cgroup v1. */
+/* Adds problems for options that the new kubelet does not know or kubeadm would remove, for a full
+ * disk, and for cgroup v1. */
 int upgrade_check_node(struct node *n, struct err *err);
-/* Starts the new components with the cluster's options, as far as to print their version. Skips those whose
- * image is missing. */
+/* Starts the new components with the cluster's options, as far as to print their version. Skips
+ * those whose image is missing. */
 int upgrade_try_options(struct run *r, struct err *err) MUST_CHECK;
-/* kubeadm waits in vain for a member that cannot vote yet. Adds a problem if the new etcd may take others for such members. */
+/* kubeadm waits in vain for a member that cannot vote yet. Adds a problem if the new etcd may take
+ * others for such members. */
 int upgrade_check_learners(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- programs and images of the new release ---- */
 
-/* Returns how many MB the new programs and this machine's images need on a node. Fails if one cannot be read. */
+/* Returns how many MB the new programs and this machine's images need on a node. Fails if one
+ * cannot be read. */
 int programs_size_mb(const struct run *r, struct err *err) MUST_CHECK;
 
 /* Copies all programs to the node (opt.upgrade.binaries), but installs only kubeadm. With

@@ -7,7 +7,7 @@
 
 struct comments {
 	const struct yaml_stream *s;
-	size_t at; /* read up to here */
+	size_t at;       /* read up to here */
 	const char *end; /* appended after each comment */
 	struct buf *out;
 };
@@ -52,8 +52,8 @@ static void take_around(struct comments *c, const struct yaml_node *n)
 	}
 }
 
-void comments_of_document(const struct yaml_stream *s, const struct yaml_doc *d, size_t start, size_t end,
-			  struct buf *out)
+void comments_of_document(const struct yaml_stream *s, const struct yaml_doc *d, size_t start,
+			  size_t end, struct buf *out)
 {
 	struct comments c = { s, start, yaml_line_end(s), out };
 
@@ -63,8 +63,8 @@ void comments_of_document(const struct yaml_stream *s, const struct yaml_doc *d,
 	take(&c, end);
 }
 
-void yaml_comments_inside(const struct yaml_stream *s, const struct yaml_node *value, const char *end,
-			  struct buf *out)
+void yaml_comments_inside(const struct yaml_stream *s, const struct yaml_node *value,
+			  const char *end, struct buf *out)
 {
 	struct comments c = { s, value->key->end, end, out };
 

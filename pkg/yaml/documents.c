@@ -80,7 +80,8 @@ void yaml_edit_split_documents(struct yaml_edit *e, const struct yaml_stream *s)
 
 		if (d->explicit_start && !(d->root && content))
 			yaml_edit_splice(e, document_start(d), mark_end(s, d), "");
-		else if (d->explicit_start && s->text[d->content + blanks] && !is_any_of(s->text[d->content + blanks], "\r\n"))
+		else if (d->explicit_start && s->text[d->content + blanks] &&
+			 !is_any_of(s->text[d->content + blanks], "\r\n"))
 			yaml_edit_splice(e, d->content, d->content + blanks, yaml_line_end(s));
 		content |= d->root != NULL;
 	}

@@ -42,19 +42,21 @@ void yaml_edit_remove(struct yaml_edit *e, const struct yaml_stream *s,
 
 /* Returns the comment after a value on its line, with the "#". NULL if there is none. Not
  * NUL-terminated. */
-const char *yaml_comment_behind(const struct yaml_stream *s, const struct yaml_node *n, size_t *len);
+const char *yaml_comment_behind(const struct yaml_stream *s, const struct yaml_node *n,
+				size_t *len);
 
 /* Returns the comment lines directly above an entry of a block-style map, with their line ends, as
  * far as they are indented like its key. NULL if there are none. Not NUL-terminated. */
 const char *yaml_comment_above(const struct yaml_stream *s, const struct yaml_node *n, size_t *len);
 
 /* Appends the comments between an entry's key and the end of its value, each followed by end. */
-void yaml_comments_inside(const struct yaml_stream *s, const struct yaml_node *value, const char *end,
-			  struct buf *out);
+void yaml_comments_inside(const struct yaml_stream *s, const struct yaml_node *value,
+			  const char *end, struct buf *out);
 
 /* Does the same for text that replaces the entry: adds a line end and the key's indentation to
  * each. */
-void yaml_keep_comments(const struct yaml_stream *s, const struct yaml_node *value, struct buf *out);
+void yaml_keep_comments(const struct yaml_stream *s, const struct yaml_node *value,
+			struct buf *out);
 
 /* A value to write. Set exactly one field, and above if needed. */
 struct yaml_new {

@@ -9,9 +9,9 @@
 /* How to write new lines. */
 struct style {
 	const char *line_end;
-	int step;          /* spaces of indentation per level */
-	bool list_step;    /* a list's dashes are indented deeper than its key */
-	bool json;         /* keys and strings in double quotes */
+	int step;       /* spaces of indentation per level */
+	bool list_step; /* a list's dashes are indented deeper than its key */
+	bool json;      /* keys and strings in double quotes */
 };
 
 /* Takes the indentation from the first block-style map and list below n. */
@@ -72,7 +72,10 @@ static bool looks_plain(const char *s)
 static const char *escape_of(const char *p)
 {
 	static const char *const odd[][2] = {
-		{ "\xc2\x85", "\\u0085" }, { "\xe2\x80\xa8", "\\u2028" }, { "\xe2\x80\xa9", "\\u2029" }, { "\xef\xbb\xbf", "\\ufeff" },
+		{ "\xc2\x85", "\\u0085" },
+		{ "\xe2\x80\xa8", "\\u2028" },
+		{ "\xe2\x80\xa9", "\\u2029" },
+		{ "\xef\xbb\xbf", "\\ufeff" },
 	};
 
 	for (size_t i = 0; i < sizeof(odd) / sizeof(*odd); i++)
@@ -159,7 +162,8 @@ static void add_key(struct buf *out, const char *key, size_t len, const struct s
 	buf_puts(out, ":");
 }
 
-static void add_comment_lines(struct buf *out, const char *lines, int indent, const struct style *style)
+static void add_comment_lines(struct buf *out, const char *lines, int indent,
+			      const struct style *style)
 {
 	for (size_t len; *lines; lines += len + 1) {
 		len = strcspn(lines, "\n");
@@ -229,8 +233,8 @@ static void insert_lines(struct yaml_edit *e, const struct yaml_stream *s, size_
 }
 
 /* Inserts an item into { } or [ ], after the last one. */
-static void insert_flow(struct yaml_edit *e, const struct yaml_stream *s,
-			const struct yaml_node *n, const struct buf *item)
+static void insert_flow(struct yaml_edit *e, const struct yaml_stream *s, const struct yaml_node *n,
+			const struct buf *item)
 {
 	auto_wipe struct buf text = BUF_INIT;
 	size_t at = n->last ? n->last->end : yaml_content_start(s, n) + 1;
@@ -313,7 +317,8 @@ static int fill_null(struct yaml_edit *e, const struct yaml_stream *s, const str
 		else
 			add_flow(&text, v, &style);
 		buf_puts(&text, *path ? "}" : "");
-		yaml_edit_splice(e, blank ? colon : n->start, blank ? colon : n->end, buf_str(&text));
+		yaml_edit_splice(e, blank ? colon : n->start, blank ? colon : n->end,
+				 buf_str(&text));
 		return 0;
 	}
 	if (!blank) {
@@ -324,7 +329,8 @@ static int fill_null(struct yaml_edit *e, const struct yaml_stream *s, const str
 	if (*path)
 		add_block(&text, path, v, n->key->column - 1 + style.step, &style);
 	else
-		add_block_items(&text, v, n->key->column - 1 + (style.list_step ? style.step : 0), &style);
+		add_block_items(&text, v, n->key->column - 1 + (style.list_step ? style.step : 0),
+				&style);
 	insert_lines(e, s, blank ? colon : n->end, &text, &style);
 	return 0;
 }
@@ -395,16 +401,17 @@ static const struct yaml_node *walk(const struct yaml_stream *s, const struct ya
 			return NULL;
 		}
 		if (map->alias) {
-			yaml_error(s, map, err, "cannot set '%s' in an alias; write the map out "
-				"here",
-				   *path);
+			yaml_error(s, map, err,
+				   "cannot set '%s' in an alias; write the map out here", *path);
 			return NULL;
 		}
 		len = strcspn(*path, ".");
 		n = own_entry(map, *path, len);
 		if (!n && merged_entry(map, *path, len)) {
-			yaml_error(s, map, err, "cannot set '%s' in values from a merge key "
-				"(<<); write them out here", *path);
+			yaml_error(s, map, err,
+				   "cannot set '%s' in values from a merge key (<<); write them "
+				   "out here",
+				   *path);
 			return NULL;
 		}
 		if (!n)

@@ -29,7 +29,8 @@ size_t yaml_byte_of(struct parse *p, size_t index)
 
 struct place yaml_mark_place(struct parse *p, const yaml_mark_t *mark)
 {
-	return (struct place){ p->s->name, p->s->text, p->s->len, yaml_byte_of(p, mark->index),
+	return (struct place){ p->s->name,          p->s->text,
+			       p->s->len,           yaml_byte_of(p, mark->index),
 			       (int)mark->line + 1, (int)mark->column + 1 };
 }
 
@@ -72,7 +73,8 @@ int yaml_syntax_error(struct parse *p)
 	if (at.byte > 0 && at.byte < at.len && !memcmp(at.text + at.byte - 1, "{%", 2))
 		return yaml_place_error(&at, p->err, TEMPLATE_MESSAGE);
 	if (lib->context)
-		return yaml_place_error(&at, p->err, "not valid YAML: %s %s", problem, lib->context);
+		return yaml_place_error(&at, p->err, "not valid YAML: %s %s", problem,
+					lib->context);
 	return yaml_place_error(&at, p->err, "not valid YAML: %s", problem);
 }
 
@@ -100,7 +102,8 @@ void yaml_trim_block_scalar(struct parse *p, struct yaml_node *n)
 	while (n->end > header) {
 		if (text[n->end - 1] == '\n')
 			n->end -= text[n->end - 2] == '\r' ? 2 : 1;
-		for (line = n->end; text[line - 1] != '\n' && is_any_of(text[line - 1], " \t"); line--)
+		for (line = n->end; text[line - 1] != '\n' && is_any_of(text[line - 1], " \t");
+		     line--)
 			;
 		if (n->end <= header || text[line - 1] != '\n' || n->end - line > indent)
 			return;
@@ -124,7 +127,8 @@ bool yaml_is_explicit_key(const struct parse *p, const struct yaml_node *n)
 {
 	const char *text = p->s->text;
 
-	return behind_question_mark(p, n) || (!p->open->flow && text[n->end + strspn(text + n->end, " \t")] != ':');
+	return behind_question_mark(p, n) ||
+	       (!p->open->flow && text[n->end + strspn(text + n->end, " \t")] != ':');
 }
 
 void yaml_place_missing_value(const struct parse *p, struct yaml_node *n)
@@ -134,8 +138,10 @@ void yaml_place_missing_value(const struct parse *p, struct yaml_node *n)
 
 	if (!n->key->explicit_key || n->end > n->start)
 		return;
-	for (at += strspn(text + at, " \t\r\n"); text[at] == '#'; at += strspn(text + at, " \t\r\n"))
+	for (at += strspn(text + at, " \t\r\n"); text[at] == '#'; at += strspn(text + at, " \t\r"
+											  "\n"))
 		at += strcspn(text + at, "\n");
-	if (text[at] != ':' || (!n->parent->flow && text[at + 1] && !is_any_of(text[at + 1], " \t\r\n")))
+	if (text[at] != ':' ||
+	    (!n->parent->flow && text[at + 1] && !is_any_of(text[at + 1], " \t\r\n")))
 		n->start = n->end = n->key->end;
 }

@@ -64,8 +64,8 @@ static int attach(struct parse *p, struct yaml_node *n)
 		if (n->type == YAML_MAP && n->flow && open->flow && p->s->text[n->start - 1] == '{')
 			return yaml_error(p->s, open, p->err, TEMPLATE_MESSAGE);
 		if (n->type != YAML_SCALAR || n->alias)
-			return yaml_error(p->s, n, p->err, "a field name must be a word or a "
-				"string");
+			return yaml_error(p->s, n, p->err,
+					  "a field name must be a word or a string");
 		n->explicit_key = yaml_is_explicit_key(p, n);
 		p->key = n;
 	} else {
@@ -85,8 +85,8 @@ static int check_merge(struct parse *p, const struct yaml_node *n)
 	if (p->limits->plain_only)
 		return yaml_error(p->s, n->key, p->err, "merge keys (<<) are not supported here");
 	if (n->type == YAML_SCALAR)
-		return yaml_error(p->s, n, p->err, "a merge key (<<) needs a map or a list of "
-			"maps");
+		return yaml_error(p->s, n, p->err,
+				  "a merge key (<<) needs a map or a list of maps");
 	for (const struct yaml_node *m = n->type == YAML_SEQ ? n->child : NULL; m; m = m->next)
 		if (m->type != YAML_MAP)
 			return yaml_error(p->s, m, p->err, "a merge key (<<) needs maps");
@@ -128,8 +128,8 @@ static int take_tag(struct parse *p, struct yaml_node *n, const unsigned char *t
 		    !strcmp(name + sizeof(core) - 1, known[i])) {
 			n->plain = n->type == YAML_SCALAR && i != 0;
 			if (!tag_fits(known[i], n))
-				return yaml_error(p->s, n, p->err, "the tag !!%s does not fit "
-					"this value", known[i]);
+				return yaml_error(p->s, n, p->err,
+						  "the tag !!%s does not fit this value", known[i]);
 			return 0;
 		}
 	n->odd_tag = true;
@@ -179,13 +179,15 @@ static int on_alias(struct parse *p, const yaml_event_t *event)
 		return yaml_error(p->s, n, p->err, "alias '*%s' has no anchor before it", name);
 	for (const struct yaml_node *up = p->open; up; up = up->parent)
 		if (up == to)
-			return yaml_error(p->s, n, p->err, "alias '*%s' is inside its own anchor", name);
+			return yaml_error(p->s, n, p->err, "alias '*%s' is inside its own anchor",
+					  name);
 	p->expanded += to->weight;
 	if (p->expanded > EXPANDED_MAX)
 		return yaml_error(p->s, n, p->err, "aliases expand to more than %u values",
 				  EXPANDED_MAX);
 	if (p->depth + to->height > p->limits->depth)
-		return yaml_error(p->s, n, p->err, "nested more than %u levels deep", p->limits->depth);
+		return yaml_error(p->s, n, p->err, "nested more than %u levels deep",
+				  p->limits->depth);
 	n->alias = to;
 	n->type = to->type;
 	n->plain = to->plain;
@@ -204,17 +206,21 @@ static int on_alias(struct parse *p, const yaml_event_t *event)
 static int on_open(struct parse *p, enum yaml_type type, const yaml_event_t *event)
 {
 	bool map = type == YAML_MAP;
-	const unsigned char *tag = map ? event->data.mapping_start.tag : event->data.sequence_start.tag;
+	const unsigned char *tag = map ? event->data.mapping_start.tag :
+					 event->data.sequence_start.tag;
 	struct yaml_node *n = new_node(p, type, event);
 
-	n->flow = map ? event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE
-		      : event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
+	n->flow = map ? event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE :
+			event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
 	if (p->depth == p->limits->depth)
-		return yaml_error(p->s, n, p->err, "nested more than %u levels deep", p->limits->depth);
+		return yaml_error(p->s, n, p->err, "nested more than %u levels deep",
+				  p->limits->depth);
 	if (take_tag(p, n, tag) < 0)
 		return -1;
-	if (take_anchor(p, n, map ? event->data.mapping_start.anchor
-				  : event->data.sequence_start.anchor) < 0 || attach(p, n) < 0)
+	if (take_anchor(p, n,
+			map ? event->data.mapping_start.anchor :
+			      event->data.sequence_start.anchor) < 0 ||
+	    attach(p, n) < 0)
 		return -1;
 	p->open = n;
 	p->depth++;
@@ -253,16 +259,17 @@ static int on_document_start(struct parse *p, const yaml_event_t *event)
 
 	if (event->data.document_start.version_directive ||
 	    event->data.document_start.tag_directives.start !=
-	    event->data.document_start.tag_directives.end)
-		return yaml_place_error(&at, p->err, "directives (%%YAML, %%TAG) are not "
-			"supported; remove the line");
+		    event->data.document_start.tag_directives.end)
+		return yaml_place_error(&at, p->err,
+					"directives (%%YAML, %%TAG) are not supported; remove the "
+					"line");
 	if (s->ndocs == YAML_DOCUMENTS_MAX)
 		return yaml_place_error(&at, p->err, "more than %d documents", YAML_DOCUMENTS_MAX);
 	s->docs = MUST(realloc(s->docs, (s->ndocs + 1) * sizeof(*s->docs)));
 	p->doc = &s->docs[s->ndocs++];
-	*p->doc = (struct yaml_doc){ .content = event->data.document_start.implicit
-						 ? at.byte
-						 : yaml_byte_of(p, event->end_mark.index),
+	*p->doc = (struct yaml_doc){ .content = event->data.document_start.implicit ?
+							at.byte :
+							yaml_byte_of(p, event->end_mark.index),
 				     .explicit_start = !event->data.document_start.implicit };
 	return 0;
 }
@@ -280,24 +287,15 @@ static void on_document_end(struct parse *p, const yaml_event_t *event)
 static int on_event(struct parse *p, const yaml_event_t *event)
 {
 	switch (event->type) {
-	case YAML_DOCUMENT_START_EVENT:
-		return on_document_start(p, event);
-	case YAML_DOCUMENT_END_EVENT:
-		on_document_end(p, event);
-		return 0;
-	case YAML_SCALAR_EVENT:
-		return on_scalar(p, event);
-	case YAML_ALIAS_EVENT:
-		return on_alias(p, event);
-	case YAML_MAPPING_START_EVENT:
-		return on_open(p, YAML_MAP, event);
-	case YAML_SEQUENCE_START_EVENT:
-		return on_open(p, YAML_SEQ, event);
+	case YAML_DOCUMENT_START_EVENT: return on_document_start(p, event);
+	case YAML_DOCUMENT_END_EVENT: on_document_end(p, event); return 0;
+	case YAML_SCALAR_EVENT: return on_scalar(p, event);
+	case YAML_ALIAS_EVENT: return on_alias(p, event);
+	case YAML_MAPPING_START_EVENT: return on_open(p, YAML_MAP, event);
+	case YAML_SEQUENCE_START_EVENT: return on_open(p, YAML_SEQ, event);
 	case YAML_MAPPING_END_EVENT:
-	case YAML_SEQUENCE_END_EVENT:
-		return on_close(p, event);
-	default:
-		return 0;
+	case YAML_SEQUENCE_END_EVENT: return on_close(p, event);
+	default: return 0;
 	}
 }
 

@@ -23,11 +23,11 @@ struct parse {
 	size_t characters;        /* in the text */
 	size_t at_index, at_byte; /* one position, in characters and in bytes */
 	struct yaml_doc *doc;
-	struct yaml_node *open;   /* innermost open collection */
-	struct yaml_node *key;    /* waiting for its value */
-	unsigned depth;           /* open collections */
+	struct yaml_node *open; /* innermost open collection */
+	struct yaml_node *key;  /* waiting for its value */
+	unsigned depth;         /* open collections */
 	uint64_t nodes, expanded;
-	struct anchor *anchors;   /* hash table; its size is a power of two */
+	struct anchor *anchors; /* hash table; its size is a power of two */
 	size_t nanchors, anchors_size;
 };
 

@@ -13,8 +13,9 @@
 static bool is_secret(const char *key, size_t len)
 {
 	static const char *const names[] = {
-		"token", "tlsBootstrapToken", "certificateKey", "password", "passwordEnv", "client-key-data",
-		"id-token", "refresh-token", "access-token", "auth_pass",
+		"token",        "tlsBootstrapToken", "certificateKey", "password",
+		"passwordEnv",  "client-key-data",   "id-token",       "refresh-token",
+		"access-token", "auth_pass",
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
@@ -84,7 +85,8 @@ static size_t secret_shape(const char *s, const char *end, bool after_colon_sign
 	while (s + n < end && (islower((unsigned char)s[n]) || isdigit((unsigned char)s[n])))
 		n++;
 	if (n == 6 && s + 23 <= end && s[6] == '.') {
-		for (n = 7; s + n < end && (islower((unsigned char)s[n]) || isdigit((unsigned char)s[n]));)
+		for (n = 7;
+		     s + n < end && (islower((unsigned char)s[n]) || isdigit((unsigned char)s[n]));)
 			n++;
 		return n == 23 ? n : 0;
 	}
@@ -143,8 +145,8 @@ struct masking {
 	const char *at;   /* the byte that the caret points to */
 	struct buf *out;
 	size_t *caret;
-	char quote;       /* of a secret that continues on the next line, or 0 */
-	bool named;       /* the last "name:" was a secret one; its "value:" follows (v1beta4) */
+	char quote; /* of a secret that continues on the next line, or 0 */
+	bool named; /* the last "name:" was a secret one; its "value:" follows (v1beta4) */
 };
 
 static void copy_to(struct masking *m, const char *to)
@@ -190,11 +192,13 @@ static const char *mask_word(struct masking *m, const char *s, const char *end, 
 	value = after_colon(stop, end);
 	if (value && is_word(s, stop, "name"))
 		note_name(m, value, end);
-	if (!value || !(is_secret(s, (size_t)(stop - s)) || (m->named && is_word(s, stop, "value"))))
+	if (!value ||
+	    !(is_secret(s, (size_t)(stop - s)) || (m->named && is_word(s, stop, "value"))))
 		return stop;
 	value = skip_blanks(value, end);
 	stop = value_end(value, end, in_flow);
-	if (stop == end && stop > value && is_any_of(*value, "\"'") && (end == value + 1 || end[-1] != *value))
+	if (stop == end && stop > value && is_any_of(*value, "\"'") &&
+	    (end == value + 1 || end[-1] != *value))
 		m->quote = *value;
 	if (stop > value) {
 		copy_to(m, value);

@@ -49,7 +49,8 @@ static bool find_open_scalar(const struct yaml_stream *s, size_t *start, size_t 
 
 	while (n && !n->alias && n->last)
 		n = n->last;
-	if (!n || n->alias || n->type != YAML_SCALAR || n->plain || !n->len || n->value[n->len - 1] == '\n')
+	if (!n || n->alias || n->type != YAML_SCALAR || n->plain || !n->len ||
+	    n->value[n->len - 1] == '\n')
 		return false;
 	*start = yaml_content_start(s, n);
 	if (!is_any_of(s->text[*start], "|>"))
@@ -65,7 +66,8 @@ static void close_scalar(const struct yaml_stream *s, struct yaml_edit *e)
 	size_t start, end;
 	bool appends = false;
 
-	if (!s->len || s->text[s->len - 1] == '\n' || !yaml_count(s) || !find_open_scalar(s, &start, &end) || end - start > 3)
+	if (!s->len || s->text[s->len - 1] == '\n' || !yaml_count(s) ||
+	    !find_open_scalar(s, &start, &end) || end - start > 3)
 		return;
 	for (size_t i = 0; i < e->n; i++) {
 		const struct yaml_splice *p = &e->splices[i];
@@ -130,11 +132,14 @@ static size_t skip_space(const struct yaml_stream *s, size_t at)
 static size_t properties_end(const struct yaml_stream *s, const struct yaml_node *n)
 {
 	/* the characters that libyaml allows in anchors */
-	static const char anchor[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+	static const char anchor[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345678"
+				     "9_-";
 	size_t at = n->start, end = at;
 
-	while ((n->anchored || n->tagged) && at < n->end && (s->text[at] == '&' || s->text[at] == '!')) {
-		end = at + (s->text[at] == '&' ? 1 + strspn(s->text + at + 1, anchor) : strcspn(s->text + at, " \t\r\n,[]{}"));
+	while ((n->anchored || n->tagged) && at < n->end &&
+	       (s->text[at] == '&' || s->text[at] == '!')) {
+		end = at + (s->text[at] == '&' ? 1 + strspn(s->text + at + 1, anchor) :
+						 strcspn(s->text + at, " \t\r\n,[]{}"));
 		at = skip_space(s, end);
 	}
 	return end;
@@ -173,8 +178,8 @@ static const struct yaml_node *entry_before(const struct yaml_node *value)
 
 /* Removes an entry's lines, or returns false if they contain more. end: after the entry and its
  * comma. */
-static bool take_lines(struct yaml_edit *e, const struct yaml_stream *s, const struct yaml_node *value,
-		       size_t end)
+static bool take_lines(struct yaml_edit *e, const struct yaml_stream *s,
+		       const struct yaml_node *value, size_t end)
 {
 	size_t line = yaml_line_start(s, value->key->start);
 
@@ -204,7 +209,8 @@ static void remove_flow_entry(struct yaml_edit *e, const struct yaml_stream *s,
 	if (before) {
 		comma = skip_space(s, before->end);
 		yaml_edit_splice(e, comma, comma + 1, "");
-		if (!kept.len && comma + 1 + strspn(s->text + comma + 1, " \t") == value->key->start) {
+		if (!kept.len &&
+		    comma + 1 + strspn(s->text + comma + 1, " \t") == value->key->start) {
 			yaml_edit_splice(e, comma + 1, end, "");
 			return;
 		}
@@ -235,7 +241,8 @@ static size_t end_before(const struct yaml_node *value)
 
 const char *yaml_comment_above(const struct yaml_stream *s, const struct yaml_node *n, size_t *len)
 {
-	size_t key_line = yaml_line_start(s, n->key->start), start = key_line, before = end_before(n);
+	size_t key_line = yaml_line_start(s, n->key->start), start = key_line,
+	       before = end_before(n);
 	size_t indent = n->key->start - key_line;
 
 	if (n->parent->flow || key_line + strspn(s->text + key_line, " ") != n->key->start)
@@ -243,7 +250,8 @@ const char *yaml_comment_above(const struct yaml_stream *s, const struct yaml_no
 	while (start > before) {
 		size_t line = yaml_line_start(s, start - 1);
 
-		if (line < before || strspn(s->text + line, " ") != indent || s->text[line + indent] != '#')
+		if (line < before || strspn(s->text + line, " ") != indent ||
+		    s->text[line + indent] != '#')
 			break;
 		start = line;
 	}
@@ -251,7 +259,8 @@ const char *yaml_comment_above(const struct yaml_stream *s, const struct yaml_no
 	return *len ? s->text + start : NULL;
 }
 
-/* Comment lines that are indented more than the key would become a part of a block scalar above them. */
+/* Comment lines that are indented more than the key would become a part of a block scalar above
+ * them. */
 static void align_comments(struct yaml_edit *e, const struct yaml_stream *s, size_t at, int column)
 {
 	auto_free char *indent = buf_text("%*s", column - 1, "");

@@ -17,8 +17,8 @@ void arena_release(struct arena *a);
 
 struct yaml_doc {
 	struct yaml_node *root;
-	size_t content; /* byte after "---", or the document's first byte */
-	size_t end;     /* byte of the next "---" or "...", or the text's length */
+	size_t content;      /* byte after "---", or the document's first byte */
+	size_t end;          /* byte of the next "---" or "...", or the text's length */
 	bool explicit_start; /* has a "---" */
 };
 
@@ -33,8 +33,8 @@ struct yaml_stream {
 
 /* Appends the comments of a document that lies between two bytes, each with a line end. Reserves
  * all memory first. */
-void comments_of_document(const struct yaml_stream *s, const struct yaml_doc *d, size_t start, size_t end,
-			  struct buf *out);
+void comments_of_document(const struct yaml_stream *s, const struct yaml_doc *d, size_t start,
+			  size_t end, struct buf *out);
 
 /* Returns true if the text may end after this node without a line end. Not for a block scalar,
  * whose value would change. n may be NULL. */
@@ -65,8 +65,8 @@ int text_check(const char *name, const char *text, size_t len, struct err *err) 
 
 /* Appends a line of the text with its secrets masked. Sets *caret to where the byte at offset at
  * appears in out. */
-void secret_mask_line(const char *text, size_t len, size_t line_start, size_t line_end,
-		      size_t at, struct buf *out, size_t *caret);
+void secret_mask_line(const char *text, size_t len, size_t line_start, size_t line_end, size_t at,
+		      struct buf *out, size_t *caret);
 
 int yaml_place_error(const struct place *at, struct err *err, const char *fmt, ...) PRINTF(3, 4);
 

@@ -9,7 +9,8 @@
 
 size_t text_bom(const char *text, size_t len)
 {
-	return len >= YAML_BOM_LEN && !memcmp(text, "\xef\xbb\xbf", YAML_BOM_LEN) ? YAML_BOM_LEN : 0;
+	return len >= YAML_BOM_LEN && !memcmp(text, "\xef\xbb\xbf", YAML_BOM_LEN) ? YAML_BOM_LEN :
+										    0;
 }
 
 struct place text_place(const char *name, const char *text, size_t len, size_t byte)
@@ -48,7 +49,8 @@ static bool printable(int32_t c)
 {
 	if (c < 0x20)
 		return c == '\t' || c == '\n' || c == '\r';
-	return c < 0x7F || (!odd_line_break(c) && c >= 0xA0 && c != 0xFEFF && c != 0xFFFE && c != 0xFFFF);
+	return c < 0x7F ||
+	       (!odd_line_break(c) && c >= 0xA0 && c != 0xFEFF && c != 0xFFFE && c != 0xFFFF);
 }
 
 static int check_encoding(const char *name, const char *text, size_t len, struct err *err)
@@ -57,7 +59,8 @@ static int check_encoding(const char *name, const char *text, size_t len, struct
 
 	if (len >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2) ||
 			 (!text[0] && text[1]) || (text[0] && !text[1])))
-		return yaml_place_error(&start, err, "the file is UTF-16; convert it to UTF-8 (iconv -t UTF-8)");
+		return yaml_place_error(&start, err,
+					"the file is UTF-16; convert it to UTF-8 (iconv -t UTF-8)");
 	return 0;
 }
 
@@ -67,15 +70,19 @@ static int bad_character(const char *name, const char *text, size_t len, size_t 
 	struct place at = text_place(name, text, len, byte);
 
 	if (c < 0)
-		return yaml_place_error(&at, err, "byte 0x%02x is not UTF-8", (unsigned char)text[byte]);
+		return yaml_place_error(&at, err, "byte 0x%02x is not UTF-8",
+					(unsigned char)text[byte]);
 	if (c == '\r')
-		return yaml_place_error(&at, err, "carriage return without a line feed; end "
-			"lines with LF or CRLF");
+		return yaml_place_error(&at, err,
+					"carriage return without a line feed; end lines with LF or "
+					"CRLF");
 	if (c == 0)
 		return yaml_place_error(&at, err, "NUL byte; this is not a text file");
 	if (odd_line_break(c))
-		return yaml_place_error(&at, err, "the line separator U+%04X; write \"\\u%04x\" in quotes, or end the line", (unsigned)c,
-				   (unsigned)c);
+		return yaml_place_error(&at, err,
+					"the line separator U+%04X; write \"\\u%04x\" in quotes, "
+					"or end the line",
+					(unsigned)c, (unsigned)c);
 	return yaml_place_error(&at, err, "control character U+%04X is not allowed", (unsigned)c);
 }
 
@@ -98,7 +105,8 @@ int text_check(const char *name, const char *text, size_t len, struct err *err)
 		if (c == '%' && (!i || text[i - 1] == '\n') && ++directives > DIRECTIVES_MAX) {
 			struct place at = text_place(name, text, len, i);
 
-			return yaml_place_error(&at, err, "more than %d directives", DIRECTIVES_MAX);
+			return yaml_place_error(&at, err, "more than %d directives",
+						DIRECTIVES_MAX);
 		}
 	}
 	return 0;

@@ -92,10 +92,10 @@ bool yaml_says_null(const struct yaml_node *n)
 
 int yaml_bool(const struct yaml_node *n, bool *value)
 {
-	static const char *const yes[] = { "y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE",
-					   "on", "On", "ON", NULL };
-	static const char *const no[] = { "n", "N", "no", "No", "NO", "false", "False", "FALSE",
-					  "off", "Off", "OFF", NULL };
+	static const char *const yes[] = { "y",    "Y",    "yes", "Yes", "YES", "true",
+					   "True", "TRUE", "on",  "On",  "ON",  NULL };
+	static const char *const no[] = { "n",     "N",     "no",  "No",  "NO",  "false",
+					  "False", "FALSE", "off", "Off", "OFF", NULL };
 
 	if (!n || n->type != YAML_SCALAR || !n->plain)
 		return -1;
@@ -155,10 +155,9 @@ int yaml_int(const struct yaml_node *n, long *value)
 /* Matches ^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$ from go-yaml's resolve.go. */
 static bool is_float(const struct yaml_node *n)
 {
-	static const char *const words[] = {
-		".nan", ".NaN", ".NAN", ".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF",
-		"-.inf", "-.Inf", "-.INF", NULL
-	};
+	static const char *const words[] = { ".nan",  ".NaN",  ".NAN",  ".inf",  ".Inf",
+					     ".INF",  "+.inf", "+.Inf", "+.INF", "-.inf",
+					     "-.Inf", "-.INF", NULL };
 	char digits[DIGITS_MAX + 1];
 	const char *s = digits;
 	size_t whole, part = 0;
@@ -192,8 +191,8 @@ bool yaml_is_string(const struct yaml_node *n)
 
 	if (!n || n->type != YAML_SCALAR)
 		return false;
-	return !n->plain || !(yaml_is_null(n) || yaml_bool(n, &b) == 0 || yaml_int(n, &i) == 0 ||
-			      is_float(n));
+	return !n->plain ||
+	       !(yaml_is_null(n) || yaml_bool(n, &b) == 0 || yaml_int(n, &i) == 0 || is_float(n));
 }
 
 const char *yaml_describe(const struct yaml_node *n)

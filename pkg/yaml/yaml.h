@@ -57,7 +57,10 @@ struct yaml_stream *yaml_parse(const char *name, const char *text, size_t len,
 			       const struct yaml_limits *limits, struct err *err) MUST_CHECK;
 /* Also wipes the text. Not named yaml_free, because libyaml exports that name. */
 void yaml_stream_free(struct yaml_stream *s);
-static inline void auto_yaml_(struct yaml_stream **s) { yaml_stream_free(*s); }
+static inline void auto_yaml_(struct yaml_stream **s)
+{
+	yaml_stream_free(*s);
+}
 #define auto_yaml AUTO(auto_yaml_)
 
 /* The documents in file order. The root of a document without content is NULL. */
@@ -79,7 +82,10 @@ struct yaml_node *yaml_find(const struct yaml_node *map, const char *path);
 /* Returns true for NULL, an empty value, and a plain ~ or null. Inline, so that compilers and
  * analyzers know that a node is not NULL if this returns false. */
 bool yaml_says_null(const struct yaml_node *n); /* n is not NULL */
-static inline bool yaml_is_null(const struct yaml_node *n) { return !n || yaml_says_null(n); }
+static inline bool yaml_is_null(const struct yaml_node *n)
+{
+	return !n || yaml_says_null(n);
+}
 
 /* Read a plain scalar as kubeadm's parser (go-yaml) does, with the types of YAML 1.1. */
 int yaml_bool(const struct yaml_node *n, bool *value); /* -1 if it is not a boolean */
