@@ -168,8 +168,16 @@ bench-failover: deps
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/failover --write README.md
 
+CLANG_FORMAT ?= clang-format-19
+FORMATTED = $(wildcard cmd/*.[ch] pkg/*/*.[ch])
+format:
+	$(Q)$(CLANG_FORMAT) -i $(FORMATTED)
+
+check-format:
+	$(Q)$(CLANG_FORMAT) --dry-run -Werror $(FORMATTED)
+
 # memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
-lint:
+lint: check-format
 	$(Q)cppcheck -q --enable=warning,performance,portability --error-exitcode=1 -Ipkg -Icmd \
 	-DHACTL_VERSION='""' --suppress=memleak --suppress=ctuuninitvar \
 	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/ssh/login.c \
@@ -250,6 +258,6 @@ check-packages: deb rpm dist
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all deb rpm dist check-packages check-scale deps demo bench bench-failover bench-upgrade check check-all check-lab check-layers check-tests check-libssh2-1.11 check-corpus check-san fuzz lint install clean FORCE
+.PHONY: all deb rpm dist check-packages check-scale deps demo bench bench-failover bench-upgrade check check-all check-lab check-layers check-tests check-libssh2-1.11 check-corpus check-san fuzz format check-format lint install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)

@@ -36,9 +36,10 @@ static int look_health(struct node *all, struct err *err)
 		return err_set(err, ERR_INTERRUPTED,
 			       "interrupted while checking the cluster's health");
 	problem_tell(r);
-	return problem_count(r) ? err_set(err, ERR_UNHEALTHY,
-					  "the cluster is not healthy; check 'hactl status'") :
-				  0;
+	if (problem_count(r))
+		return err_set(err, ERR_UNHEALTHY,
+			       "the cluster is not healthy; check 'hactl status'");
+	return 0;
 }
 
 /* Checks the cluster's health like `hactl status`, even if there was nothing to change. */

@@ -229,8 +229,8 @@ static json_t *json_events(const struct proof *p)
 	return list;
 }
 
-/* Adds which node gets the VIP from each holder if node a fails in one way and node b in another.
- */
+/* Adds which node gets the VIP from each holder if node a fails in one way and node b in
+ * another. */
 static void add_combination(const struct proof *p, size_t a, enum ha_state x, size_t b,
 			    enum ha_state y, json_t *list)
 {

@@ -72,8 +72,8 @@ static bool is_this_machine(const struct connect *c, const char *address)
 	return false;
 }
 
-/* Returns false if SSH goes elsewhere: the node may have the same private address as this machine.
- */
+/* Returns false if SSH goes elsewhere: the node may have the same private address as this
+ * machine. */
 static bool is_direct(const struct connect *c, const struct inv_node *n, const struct login *l)
 {
 	return !l->via && !l->stream &&

@@ -36,8 +36,9 @@ static char *source_of(const struct restore_opts *o)
 
 	if (o->file && stat(o->file, &st) == 0)
 		strftime(saved, sizeof(saved), "%Y-%m-%d %H:%M", localtime_r(&st.st_mtime, &tm));
-	return o->from ? MUST(strdup(o->from)) :
-			 buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
+	if (o->from)
+		return MUST(strdup(o->from));
+	return buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
 }
 
 static int accept(const void *data, const struct inventory *inv, struct err *err)

@@ -12,8 +12,8 @@
 #include "session.h"
 #include "term/term.h"
 
-/* After the last node has connected or failed: for host keys of nodes that answer, and for others.
- */
+/* After the last node has connected or failed: for host keys of nodes that answer, and for
+ * others. */
 #define KEY_PATIENCE_MS 2000
 #define ANSWER_PATIENCE_MS 250
 /* What the guard prints on a wrong machine, before the machine's name. */

@@ -71,9 +71,13 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 	return 0;
 }
 
-#define PKI_FIRST "copy the PKI to the node first: add the node to hactl.yaml and run 'hactl certs push NODE'"
+#define PKI_FIRST \
+	"copy the PKI to the node first: add the node to hactl.yaml and run 'hactl certs push " \
+	"NODE'"
 
-#define UNNAMED "the node joins under its hostname, with the address of its default route; use --node-name and node-ip in KUBELET_EXTRA_ARGS for others"
+#define UNNAMED \
+	"the node joins under its hostname, with the address of its default route; use " \
+	"--node-name and node-ip in KUBELET_EXTRA_ARGS for others"
 
 static void print_json(const struct run *run, const struct join_opts *o, const char *command,
 		       const struct strs *ignored)

@@ -195,9 +195,10 @@ static int run_kubectl(const char *first, const char *second, struct remote_resu
 	if (run_here(buf_str(&command), res, err) < 0)
 		return -1;
 	frame_last_lines(&res->err, &said);
-	return res->status ? err_set(err, ERR_FAILED, "%s: kubectl cannot add to this file: %s",
-				     second, buf_str(&said)) :
-			     0;
+	if (res->status)
+		return err_set(err, ERR_FAILED, "%s: kubectl cannot add to this file: %s", second,
+			       buf_str(&said));
+	return 0;
 }
 
 /* Tells scripts which file has the cluster, and under which name. */
@@ -288,8 +289,9 @@ static int write_usual(const struct run *run, const struct kube_config *conf, co
 	lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock >= 0)
 		flock(lock, LOCK_EX); /* other runs merge after this one */
-	return found.status ? write_beside(run, conf, path, context, err) :
-			      merge(run, conf, path, context, err);
+	if (found.status)
+		return write_beside(run, conf, path, context, err);
+	return merge(run, conf, path, context, err);
 }
 
 /* ---- renewal ---- */

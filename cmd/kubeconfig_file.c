@@ -45,8 +45,8 @@ bool kubeconfig_is_server(const struct yaml_node *cluster, const char *server)
 	       (!n->value[len] || !strcmp(n->value + len, "/"));
 }
 
-/* Returns true if the user is unused, or only has a certificate for the cluster of the same name.
- */
+/* Returns true if the user is unused, or only has a certificate for the cluster of the same
+ * name. */
 static bool may_replace_user(const struct yaml_node *root, const char *name)
 {
 	const struct yaml_node *user = kubeconfig_find(root, "users", name),

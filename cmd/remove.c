@@ -143,9 +143,9 @@ static int accept_exchange(const void *data, const struct inventory *inv, struct
 		   "This joins %s, then removes %s from cluster '%s' and resets its machine. "
 		   "Continue? [y/N] ",
 		   new->name, old->name, inv->name);
-	return ask_yes(buf_str(&question)) ?
-		       0 :
-		       err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
+	if (ask_yes(buf_str(&question)))
+		return 0;
+	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
 
 /* Only now is it certain that the old machine is off. A second run keeps the key that the user has

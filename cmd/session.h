@@ -21,17 +21,26 @@ extern const char *const run_outputs[];
 extern const struct cli_opt run_common_opts[];
 
 #define RUN_OPTS_CHANGE \
-	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run", "show what would change on each node, with diffs; exit status 6 if anything would"), \
-	OPT_FLAG(struct run_opts, force, 0, "force", "replace configuration files that hactl did not write, keeping a copy"), \
-	OPT_STRS(struct run_opts, yes, 'y', "yes", "NODE", "reset NODE and join it again after an interrupted run, even if it is already in the cluster"), \
-	OPT_FLAG(struct run_opts, install, 0, "install", "install keepalived, kubeadm and kubelet if they are missing"), \
+	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run", \
+		"show what would change on each node, with diffs; exit status 6 if anything " \
+		"would"), \
+	OPT_FLAG(struct run_opts, force, 0, "force", \
+		"replace configuration files that hactl did not write, keeping a copy"), \
+	OPT_STRS(struct run_opts, yes, 'y', "yes", "NODE", \
+		"reset NODE and join it again after an interrupted run, even if it is already" \
+		" in the cluster"), \
+	OPT_FLAG(struct run_opts, install, 0, "install", \
+		"install keepalived, kubeadm and kubelet if they are missing"), \
 	RUN_OPTS_LOCK
 /* For all commands that take the lock. */
 #define RUN_OPTS_LOCK \
-	OPT_FLAG(struct run_opts, wait, 0, "wait", "wait until other runs on this cluster have finished"), \
-	OPT_INT(struct run_opts, timeout_s, 0, "timeout", "SECONDS", "stop after this long, as Ctrl-C does (default: no limit)")
+	OPT_FLAG(struct run_opts, wait, 0, "wait", \
+		"wait until other runs on this cluster have finished"), \
+	OPT_INT(struct run_opts, timeout_s, 0, "timeout", "SECONDS", \
+		"stop after this long, as Ctrl-C does (default: no limit)")
 
-#define SESSION_SNAPSHOT "snapshot" /* in run.opt.log_dir; its time is when this user last saved a snapshot of etcd */
+/* In run.opt.log_dir; its time is when this user last saved a snapshot of etcd. */
+#define SESSION_SNAPSHOT "snapshot"
 
 struct session {
 	const char *command;

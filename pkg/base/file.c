@@ -100,8 +100,8 @@ static int dress(int fd, const struct looks *looks)
 	return fchmod(fd, mode);
 }
 
-/* Returns true for a device, a pipe, a socket or a directory: another file must not take its place.
- */
+/* Returns true for a device, a pipe, a socket or a directory: another file must not take its
+ * place. */
 static bool is_special(const char *path)
 {
 	struct stat st;
@@ -162,9 +162,9 @@ static int write_direct(const char *path, const void *data, size_t len, struct e
 
 int file_write(const char *path, const void *data, size_t len, mode_t mode, struct err *err)
 {
-	return is_special(path) ?
-		       write_direct(path, data, len, err) :
-		       write_renamed(path, &(struct looks){ mode, NULL }, data, len, err);
+	if (is_special(path))
+		return write_direct(path, data, len, err);
+	return write_renamed(path, &(struct looks){ mode, NULL }, data, len, err);
 }
 
 int file_replace(const char *path, const char *like, const void *data, size_t len, struct err *err)

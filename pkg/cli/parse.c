@@ -91,9 +91,10 @@ static int unknown(const struct cli_cmd *cmd, const char *word, struct err *err)
 		return err_set(err, ERR_USAGE, "%s: '%s' matches several options; write it out",
 			       cmd->name, name);
 	meant = near_match(name, (const char *const *)names.v);
-	return meant ? err_set(err, ERR_USAGE, "%s: unknown option '%s'; did you mean '%s'?",
-			       cmd->name, name, meant) :
-		       err_set(err, ERR_USAGE, "%s: unknown option '%s'", cmd->name, name);
+	if (meant)
+		return err_set(err, ERR_USAGE, "%s: unknown option '%s'; did you mean '%s'?",
+			       cmd->name, name, meant);
+	return err_set(err, ERR_USAGE, "%s: unknown option '%s'", cmd->name, name);
 }
 
 /* Explains why getopt returned '?' or ':' for the word before optind. */

@@ -435,9 +435,10 @@ int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, s
 {
 	int rc = kube_config_map(r->now->api, "kubelet-config", "kubelet", out, err);
 
-	return rc || !version ? rc :
-				kube_config_map(r->now->api, releases_get(version)->kubelet_config,
-						"kubelet", out, err);
+	if (rc || !version)
+		return rc;
+	return kube_config_map(r->now->api, releases_get(version)->kubelet_config, "kubelet", out,
+			       err);
 }
 
 /* ---- memory ---- */

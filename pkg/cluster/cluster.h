@@ -58,8 +58,8 @@ int cluster_try_options(struct node *n, const char *version, const char *reposit
 			const struct strs *options, struct strs *errors, struct err *err)
 	MUST_CHECK;
 
-/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the cluster.
- */
+/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the
+ * cluster. */
 void cluster_check_identity(const struct node *n);
 /* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
 void cluster_check_stale_keepalived(const struct node *n);

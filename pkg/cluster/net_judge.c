@@ -76,10 +76,10 @@ static enum net_result endpoint_result(const struct node *from)
 {
 	const struct inventory *inv = from->run->inv;
 
-	return made(from) ?
-		       opened(from->net, inv->vip.address ? inv->vip.address : inv->endpoint_host,
-			      inv->endpoint_port) :
-		       NET_NOT_MADE;
+	if (made(from))
+		return opened(from->net, inv->vip.address ? inv->vip.address : inv->endpoint_host,
+			      inv->endpoint_port);
+	return NET_NOT_MADE;
 }
 
 /* ---- ports ---- */

@@ -49,8 +49,9 @@ static const char *version_for(const struct node *n)
 	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
 							  r->kubeadm.kubernetes_version;
 
-	return wanted && isdigit((unsigned char)wanted[*wanted == 'v']) ? wanted :
-									  n->facts.kubeadm_text;
+	if (wanted && isdigit((unsigned char)wanted[*wanted == 'v']))
+		return wanted;
+	return n->facts.kubeadm_text;
 }
 
 /* Nodes that join take only the kubelet's options from the file, and the rest from the cluster. */
@@ -67,9 +68,10 @@ static int find_refused(struct node *n, struct strs *refused, struct err *err)
 		kubeadm_list_kubelet_gates(r->documents, &options);
 	}
 	kubeadm_list_kubelet_options(r->documents, &options);
-	return refused->n ? 0 :
-			    cluster_try_options(n, version_for(n), r->kubeadm.image_repository,
-						&options, refused, err);
+	if (refused->n)
+		return 0;
+	return cluster_try_options(n, version_for(n), r->kubeadm.image_repository, &options,
+				   refused, err);
 }
 
 /* Returns true if kubeadm.files has it, or if hactl or kubeadm creates it. */

@@ -65,8 +65,8 @@ static int count_serving(struct run *r, const struct node *but, struct strs *sic
 	return serving;
 }
 
-/* Returns a control-plane node that this run could not connect to and that serves no API, or NULL.
- */
+/* Returns a control-plane node that this run could not connect to and that serves no API, or
+ * NULL. */
 static const struct node *find_off(struct run *r, const struct node *but)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
@@ -103,12 +103,11 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 		if (!run_pause(r, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
-			return run_stopped(r) ?
-				       err_set(err, ERR_INTERRUPTED,
-					       "interrupted while waiting for the other nodes") :
-				       err_set(err, ERR_UNHEALTHY,
-					       "not all other control-plane nodes are healthy: %s",
-					       list);
+			if (run_stopped(r))
+				return err_set(err, ERR_INTERRUPTED,
+					       "interrupted while waiting for the other nodes");
+			return err_set(err, ERR_UNHEALTHY,
+				       "not all other control-plane nodes are healthy: %s", list);
 		}
 	return 0;
 }

@@ -141,9 +141,9 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 		self++;
 	add_interface(n, &vip);
 	vip.included = is_included(&n->facts);
-	return ha_keepalived_conf(&vip, self, conf, err) < 0 ?
-		       -1 :
-		       ha_check_script(&vip, self, check, err);
+	if (ha_keepalived_conf(&vip, self, conf, err) < 0)
+		return -1;
+	return ha_check_script(&vip, self, check, err);
 }
 
 /* ---- files that are there ---- */

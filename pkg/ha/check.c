@@ -42,8 +42,8 @@ static void add_server(struct buf *out, const char *host, int port)
 	buf_printf(out, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
 }
 
-/* With HAProxy, a node is healthy as long as its HAProxy reaches a healthy API server on any node.
- */
+/* With HAProxy, a node is healthy as long as its HAProxy reaches a healthy API server on any
+ * node. */
 int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
 {
 	int port = v->balancer_port ? v->balancer_port : v->api_port;

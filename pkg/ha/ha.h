@@ -61,12 +61,14 @@ int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, str
 int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
 	MUST_CHECK;
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
-#define HA_CHECK_SERVED "/run/hactl-vip.served" /* when it last found its node healthy, in seconds since boot */
+/* When it last found its node healthy, in seconds since boot. */
+#define HA_CHECK_SERVED "/run/hactl-vip.served"
 
 /* Appends haproxy.cfg: all API servers, behind v->balancer_port of every node. */
 int ha_haproxy_cfg(const struct ha_vip *v, struct buf *out, struct err *err) MUST_CHECK;
 #define HA_HAPROXY_SOCKET "/run/hactl-haproxy.sock" /* reports whether an API server is reachable */
-#define HA_HAPROXY_ADMIN "/run/hactl-haproxy-admin.sock" /* takes orders; see HAProxy's management guide */
+/* Takes orders; see HAProxy's management guide. */
+#define HA_HAPROXY_ADMIN "/run/hactl-haproxy-admin.sock"
 
 /* Returns true if hactl wrote this configuration of keepalived or HAProxy. */
 bool ha_is_ours(const char *conf);

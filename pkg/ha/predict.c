@@ -111,8 +111,8 @@ static enum ha_state best_state(const enum ha_state *states, size_t npeers)
 	return best;
 }
 
-/* Returns true if no node gets the VIP: all are down, or only one is left, without etcd's quorum.
- */
+/* Returns true if no node gets the VIP: all are down, or only one is left, without etcd's
+ * quorum. */
 static bool may_be_nowhere(const enum ha_state *states, size_t npeers)
 {
 	size_t down = 0;

@@ -90,8 +90,9 @@ static int number(const char *s, long min, long max, long *value)
 
 	errno = 0;
 	*value = strtol(s, &end, 10);
-	return isdigit((unsigned char)*s) && !*end && !errno && *value >= min && *value <= max ? 0 :
-												 -1;
+	if (isdigit((unsigned char)*s) && !*end && !errno && *value >= min && *value <= max)
+		return 0;
+	return -1;
 }
 
 static bool is_vip(const char *s)

@@ -85,9 +85,9 @@ struct kube *kube_open(const char *name, const char *text, size_t len, const str
 {
 	struct kube_config config;
 
-	return kube_config_read(name, text, len, &config, err) < 0 ?
-		       NULL :
-		       kube_open_config(&config, dial);
+	if (kube_config_read(name, text, len, &config, err) < 0)
+		return NULL;
+	return kube_open_config(&config, dial);
 }
 
 struct kube *kube_open_anonymous(const char *host, int port)
@@ -368,10 +368,9 @@ const char *kube_header(const struct kube *k, const char *name)
 {
 	struct curl_header *h;
 
-	return curl_easy_header(k->curl, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &h) ==
-			       CURLHE_OK ?
-		       h->value :
-		       "";
+	if (curl_easy_header(k->curl, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &h) == CURLHE_OK)
+		return h->value;
+	return "";
 }
 
 int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)

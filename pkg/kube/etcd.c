@@ -82,8 +82,9 @@ static uint64_t number(const json_t *o, const char *key)
 {
 	const json_t *v = json_object_get(o, key);
 
-	return json_is_string(v) ? strtoull(json_string_value(v), NULL, 10) :
-				   (uint64_t)json_integer_value(v);
+	if (json_is_string(v))
+		return strtoull(json_string_value(v), NULL, 10);
+	return (uint64_t)json_integer_value(v);
 }
 
 static char *text(const json_t *v)

@@ -151,8 +151,9 @@ int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)
 	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)
 		return -1;
 	/* 404, 409: the pod is gone, or another one has its name */
-	return a.status == 200 || a.status == 404 || a.status == 409 ? 0 :
-								       kube_refused(k, &q, &a, err);
+	if (a.status == 200 || a.status == 404 || a.status == 409)
+		return 0;
+	return kube_refused(k, &q, &a, err);
 }
 
 /* Returns the API's words for why a budget forbids the eviction: "The disruption budget web needs 2
@@ -200,9 +201,9 @@ int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct bu
 		return 0;
 	}
 	/* 404, 409: the pod is gone, or another one has its name */
-	return a.status == 201 || a.status == 200 || a.status == 404 || a.status == 409 ?
-		       1 :
-		       kube_refused(k, &q, &a, err);
+	if (a.status == 201 || a.status == 200 || a.status == 404 || a.status == 409)
+		return 1;
+	return kube_refused(k, &q, &a, err);
 }
 
 /* Returns NULL if there is none. The caller frees it. */

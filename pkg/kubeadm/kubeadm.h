@@ -61,8 +61,8 @@ struct kubeadm_facts {
 /* c may be NULL, for the defaults. The strings are borrowed from c. */
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
 
-/* Returns the name of kubeadm's check of a path: "DirAvailable--var-lib-etcd". The caller frees it.
- */
+/* Returns the name of kubeadm's check of a path: "DirAvailable--var-lib-etcd". The caller frees
+ * it. */
 char *kubeadm_path_check(const char *kind, const char *path);
 
 /* Adds the preflight checks that the file makes kubeadm join ignore. c may be NULL. */

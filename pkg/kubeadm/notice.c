@@ -52,11 +52,12 @@ static int check_gone(const struct look *l, const struct kubeadm_doc *d, const s
 {
 	const struct yaml_node *alias = alias_into(d->root, n);
 
-	return alias ? yaml_error(l->config->stream, alias, l->err,
+	if (alias)
+		return yaml_error(l->config->stream, alias, l->err,
 				  "'%s', which holds the anchor of this alias, does not exist in "
 				  "%s; write the value out here",
-				  n->key->value, t->name) :
-		       0;
+				  n->key->value, t->name);
+	return 0;
 }
 
 /* Checks that a document has room for a value at this path. */

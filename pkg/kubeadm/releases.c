@@ -137,10 +137,10 @@ static bool parse(const char *text, struct version *v)
 
 static int read_version(const char *text, struct version *v, struct err *err)
 {
-	return parse(text, v) ? 0 :
-				err_set(err, ERR_FAILED,
-					"'%.40s' is not a Kubernetes version such as v1.31.0",
-					text ? text : "");
+	if (parse(text, v))
+		return 0;
+	return err_set(err, ERR_FAILED, "'%.40s' is not a Kubernetes version such as v1.31.0",
+		       text ? text : "");
 }
 
 int releases_check(const char *version, struct err *err)
@@ -252,8 +252,8 @@ bool releases_allows_kubelet(const char *version, const char *kubelet)
 	       v.minor - k.minor <= releases_get(version)->kubelet_skew;
 }
 
-/* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to have.
- */
+/* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to
+ * have. */
 bool releases_allows_runtime(const char *version, const char *runtime)
 {
 	struct version v;
@@ -283,8 +283,9 @@ char *releases_text(const char *version, struct err *err)
 {
 	struct version v;
 
-	return read_version(version, &v, err) < 0 ? NULL :
-						    buf_text("v%s", version + (*version == 'v'));
+	if (read_version(version, &v, err) < 0)
+		return NULL;
+	return buf_text("v%s", version + (*version == 'v'));
 }
 
 bool releases_is_exact(const char *version)

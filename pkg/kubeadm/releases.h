@@ -55,8 +55,8 @@ int releases_next(const char *from, const char *to, char next[32], struct err *e
 /* Returns whether two versions belong to the same minor release. */
 bool releases_same_minor(const char *a, const char *b);
 
-/* Returns whether kubeadm upgrades a control plane to this version while a node has this kubelet.
- */
+/* Returns whether kubeadm upgrades a control plane to this version while a node has this
+ * kubelet. */
 bool releases_allows_kubelet(const char *version, const char *kubelet);
 
 /* runtime is what a Node reports: "containerd://1.6.20". */

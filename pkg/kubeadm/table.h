@@ -44,8 +44,10 @@ struct kubeadm_change {
  * strings that became a list of names and values. DROP_KIND: a removed document. */
 #define ADD(kind, path, type) { OP_ADD, kind, path, type, 0, NULL, NULL, NULL }
 #define DROP(kind, path, harmless, note) { OP_DROP, kind, path, 0, 0, NULL, harmless, note }
-#define MOVE(kind, path, to, to_path, harmless) { OP_MOVE, kind, path, 0, to, to_path, harmless, NULL }
-#define COPY(kind, path, to, to_path, harmless) { OP_COPY, kind, path, 0, to, to_path, harmless, NULL }
+#define MOVE(kind, path, to, to_path, harmless) \
+	{ OP_MOVE, kind, path, 0, to, to_path, harmless, NULL }
+#define COPY(kind, path, to, to_path, harmless) \
+	{ OP_COPY, kind, path, 0, to, to_path, harmless, NULL }
 #define LIST(kind, path) { OP_LIST, kind, path, 0, 0, NULL, NULL, NULL }
 #define DROP_KIND(kind, note) { OP_DROP_KIND, kind, NULL, 0, 0, NULL, NULL, note }
 

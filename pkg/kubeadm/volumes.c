@@ -38,8 +38,9 @@ static const char *below(const char *path, const char *dir)
 	size_t len = strlen(dir);
 
 	len -= len && dir[len - 1] == '/';
-	return *dir && !strncmp(path, dir, len) && (!path[len] || path[len] == '/') ? path + len :
-										      NULL;
+	if (*dir && !strncmp(path, dir, len) && (!path[len] || path[len] == '/'))
+		return path + len;
+	return NULL;
 }
 
 char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)

@@ -89,9 +89,9 @@ static int answer(void *ctx, const char *prompt, struct buf *out)
 	auto_err struct err ignored = ERR_INIT;
 	struct question *q = ctx;
 
-	return q->asked++ == MAX_ANSWERS ?
-		       -1 :
-		       login_secrets_ask(q->r->secrets, prompt, false, out, &ignored);
+	if (q->asked++ == MAX_ANSWERS)
+		return -1;
+	return login_secrets_ask(q->r->secrets, prompt, false, out, &ignored);
 }
 
 static int add(struct login_keyring *r, const char *path, const char *provider, struct err *err)

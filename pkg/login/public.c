@@ -119,7 +119,8 @@ int login_public_generate(const char *path, const char *comment, struct err *err
 	if (!rc)
 		rc = here->ops->exec(here, &e, &res, err);
 	remote_close(here);
-	return rc || !res.status ? rc :
-				   err_set(err, ERR_FAILED, "ssh-keygen cannot create '%s': %s%s",
-					   path, buf_str(&res.out), buf_str(&res.err));
+	if (rc || !res.status)
+		return rc;
+	return err_set(err, ERR_FAILED, "ssh-keygen cannot create '%s': %s%s", path,
+		       buf_str(&res.out), buf_str(&res.err));
 }

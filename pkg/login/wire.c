@@ -32,8 +32,9 @@ uint32_t wire_u32(struct wire *w)
 {
 	const unsigned char *at = (const unsigned char *)take(w, 4);
 
-	return at ? (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3] :
-		    0;
+	if (at)
+		return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
+	return 0;
 }
 
 struct wire_string wire_string(struct wire *w)

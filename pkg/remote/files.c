@@ -207,9 +207,9 @@ int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_
 		return err_set(err, ERR_FAILED, "cannot read all of the file on this machine");
 	stream.len += len;
 	stream.data[stream.len] = '\0';
-	return exec_put(r, &file, 1, &frame, &stream, stream.len - len, &res, err) < 0 ?
-		       -1 :
-		       put_result(&res, err);
+	if (exec_put(r, &file, 1, &frame, &stream, stream.len - len, &res, err) < 0)
+		return -1;
+	return put_result(&res, err);
 }
 
 /* Reads one answer of remote-get.sh, and moves *at behind it. */

@@ -37,8 +37,12 @@ void frame_last_lines(const struct buf *text, struct buf *out)
 	}
 }
 
-#define SUDO_PASSWORD "sudo needs a password; set ssh.sudoPasswordFile, allow the user NOPASSWD in sudoers, or log in as root"
-#define DOAS_PASSWORD "doas can ask for a password only on a terminal; allow the user 'nopass' in doas.conf, or log in as root"
+#define SUDO_PASSWORD \
+	"sudo needs a password; set ssh.sudoPasswordFile, allow the user NOPASSWD in sudoers, " \
+	"or log in as root"
+#define DOAS_PASSWORD \
+	"doas can ask for a password only on a terminal; allow the user 'nopass' in doas.conf, " \
+	"or log in as root"
 
 /* Messages of sudo, doas, templates/remote-root.sh and login shells. The first match counts. */
 static const struct refusal {

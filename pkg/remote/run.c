@@ -120,8 +120,9 @@ int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res, 
 		return deadline_ms;
 	if (!res->heard_ms)
 		res->heard_ms = clock_ms();
-	return res->heard_ms + e->silence_ms < deadline_ms ? res->heard_ms + e->silence_ms :
-							     deadline_ms;
+	if (res->heard_ms + e->silence_ms < deadline_ms)
+		return res->heard_ms + e->silence_ms;
+	return deadline_ms;
 }
 
 int remote_timed_out(const struct remote_exec *e, struct remote_result *res, const char *name,
@@ -267,10 +268,10 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 /* The first script finds the way to become root, and this may be the first. */
 static int find_way(struct remote *r, struct err *err)
 {
-	return r->way == REMOTE_UNKNOWN ?
-		       remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" },
-				    NULL, err) :
-		       0;
+	if (r->way == REMOTE_UNKNOWN)
+		return remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" },
+				    NULL, err);
+	return 0;
 }
 
 static int hold(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res,

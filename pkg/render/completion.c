@@ -185,16 +185,18 @@ static int add_node_ip(struct completion *c, const struct completion_node *n)
 	/* with a cloud provider, older kubelets accept only one, and it tells them the others */
 	const char *ip = n->node_ip && !args_find(args, "cloud-provider") ? n->node_ip : n->address;
 
-	return ip ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs", "node-ip",
-					ip) :
-		    0;
+	if (ip)
+		return completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs",
+					   "node-ip", ip);
+	return 0;
 }
 
 static int add_resolv_conf(struct completion *c, const struct completion_node *n)
 {
-	return n->resolv_conf ? completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs",
-						    "resolv-conf", n->resolv_conf) :
-				0;
+	if (n->resolv_conf)
+		return completion_argument(c, n->kind, "nodeRegistration.kubeletExtraArgs",
+					   "resolv-conf", n->resolv_conf);
+	return 0;
 }
 
 static int set_socket(struct completion *c, const struct completion_node *n)

@@ -13,8 +13,9 @@ static size_t host_len(const char *endpoint)
 	if (*endpoint == '[')
 		return strcspn(endpoint, "]") + 1;
 	/* More than one colon: an IPv6 address without a port. */
-	return colon && strchr(endpoint, ':') == colon ? (size_t)(colon - endpoint) :
-							 strlen(endpoint);
+	if (colon && strchr(endpoint, ':') == colon)
+		return (size_t)(colon - endpoint);
+	return strlen(endpoint);
 }
 
 /* A missing port matches every port, because hactl adds its own. */

@@ -1,5 +1,5 @@
-/* Finds subnets that cannot work on these machines, and copies of another cluster's DNS settings.
- */
+/* Finds subnets that cannot work on these machines, and copies of another cluster's DNS
+ * settings. */
 #define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* Drains a node as `kubectl drain` does: through the eviction API, so that budgets are respected.
- */
+/* Drains a node as `kubectl drain` does: through the eviction API, so that budgets are
+ * respected. */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
@@ -159,10 +159,10 @@ static int look_blockers(struct node *n, struct err *err)
 		return -1;
 	for (size_t i = 0; i < pods.n; i++)
 		check_pod(n, &pods.v[i], &poll);
-	return problem_count(n->run) == before ?
-		       0 :
-		       err_set(err, ERR_FAILED, "cannot drain the node%s",
-			       n->run->changed ? "" : "; nothing was changed");
+	if (problem_count(n->run) == before)
+		return 0;
+	return err_set(err, ERR_FAILED, "cannot drain the node%s",
+		       n->run->changed ? "" : "; nothing was changed");
 }
 
 STEP(check_drain, .name = "drain-check", .doing = "looking for pods that block a drain",

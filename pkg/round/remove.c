@@ -9,7 +9,8 @@
 #include "steps/steps.h"
 
 #define LEASE_MS 12000   /* kubelets renew their leases every 10 s */
-#define VOLUMES_MS (7 * 60 * 1000) /* before 1.26, the API detaches volumes of a silent kubelet after 6 min */
+/* Before 1.26, the API detaches volumes of a silent kubelet after 6 min. */
+#define VOLUMES_MS (7 * 60 * 1000)
 #define KUBELET_PORT 10250
 
 /* ---- etcd ---- */
@@ -43,8 +44,9 @@ static int leave_etcd(struct node *n, struct err *err)
 		.apply = remove_member,
 	};
 
-	return n->inv->control_plane && !n->run->kubeadm.external_etcd ? run_step(n, &step, err) :
-									 0;
+	if (n->inv->control_plane && !n->run->kubeadm.external_etcd)
+		return run_step(n, &step, err);
+	return 0;
 }
 
 /* ---- the Node object ---- */

@@ -82,8 +82,8 @@ static int check_certs(struct node *n, struct err *err)
 	return !due.n;
 }
 
-/* If the pods must restart, the same script does it: a later run could not tell that they did not.
- */
+/* If the pods must restart, the same script does it: a later run could not tell that they did
+ * not. */
 static int renew_certs(struct node *n, struct err *err)
 {
 	auto_wipe struct buf config = BUF_INIT;

@@ -118,9 +118,10 @@ static int reboot(struct node *n, struct err *err)
 					       "interrupted while the machine was rebooting");
 			}
 			*err = why;
-			return err->msg ? err_wrap(err, "the machine did not come back after its "
-							"reboot") :
-					  err_set(err, ERR_CONNECT, "the machine did not reboot");
+			if (err->msg)
+				return err_wrap(err, "the machine did not come back after its "
+						     "reboot");
+			return err_set(err, ERR_CONNECT, "the machine did not reboot");
 		}
 	err_clear(&why);
 	run_lock_again(n);

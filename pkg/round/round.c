@@ -164,8 +164,8 @@ static int prepare(struct node *n, bool drains, struct err *err)
 {
 	if (check_others(n, err) < 0)
 		return -1;
-	/* while pods leave, a kubelet that was just upgraded may have restarted another API server
-	 */
+	/* while pods leave, a kubelet that was just upgraded may have restarted another API
+	 * server */
 	if (drains && (round_drain(n, err) < 0 || check_others(n, err) < 0))
 		return -1;
 	if (n->run->inv->ncontrol_plane < 2)

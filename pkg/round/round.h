@@ -54,8 +54,8 @@ int round_reboot(struct node *n, struct err *err);
  * reboots. */
 int round_check_reboot(const struct run *r, struct err *err);
 
-/* Waits until the controller manager and the scheduler do their work again after the API was gone.
- */
+/* Waits until the controller manager and the scheduler do their work again after the API was
+ * gone. */
 int round_wait_managers(struct run *r, struct err *err);
 
 /* ---- whole rounds ---- */

@@ -57,10 +57,10 @@ int node_find_cause(struct node *n, int timeout_ms, struct cause *c)
 {
 	auto_err struct err none = ERR_INIT;
 
-	return diagnose(n, CAUSE_LINES, CAUSE_RECENT, timeout_ms, &none) == 0 &&
-			       cause_find(buf_str(&n->report), n->report.len, c) ?
-		       0 :
-		       -1;
+	if (diagnose(n, CAUSE_LINES, CAUSE_RECENT, timeout_ms, &none) == 0 &&
+	    cause_find(buf_str(&n->report), n->report.len, c))
+		return 0;
+	return -1;
 }
 
 int node_explain(struct node *n, struct err *err)

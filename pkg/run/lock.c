@@ -230,9 +230,10 @@ static int start_keeper(struct run_lock *l, struct err *err)
 	int rc = pthread_create(&l->keeper, NULL, keep, l);
 
 	l->keeping = rc == 0;
-	return rc ? err_set(err, ERR_FAILED, "cannot start a thread for the lock: %s",
-			    strerror(rc)) :
-		    0;
+	if (rc)
+		return err_set(err, ERR_FAILED, "cannot start a thread for the lock: %s",
+			       strerror(rc));
+	return 0;
 }
 
 static int take(struct run *run, struct err *err)

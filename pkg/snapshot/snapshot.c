@@ -84,9 +84,9 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 	struct copy *c = ctx;
 
 	c->room -= (int64_t)len;
-	return c->room < 0 ?
-		       err_set(err, ERR_REMOTE, "the snapshot is much larger than the database") :
-		       file_add(c->file, data, len, err);
+	if (c->room < 0)
+		return err_set(err, ERR_REMOTE, "the snapshot is much larger than the database");
+	return file_add(c->file, data, len, err);
 }
 
 static int copy(struct node *n, struct file_new *f, struct err *err)

@@ -347,7 +347,7 @@ int steps_reset_all(struct run *r, struct err *err)
 	if (steps_check_one_cluster(r, err) < 0)
 		return -1;
 	run_phase(r, "reset");
-	return run_each(r, is_worker, 0, steps_reset, err) < 0 ?
-		       -1 :
-		       run_each(r, is_control_plane, 0, steps_reset, err);
+	if (run_each(r, is_worker, 0, steps_reset, err) < 0)
+		return -1;
+	return run_each(r, is_control_plane, 0, steps_reset, err);
 }

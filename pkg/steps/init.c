@@ -18,8 +18,9 @@ static const char *choose_version(const struct run *run, const struct node *n, s
 							       n->facts.kubeadm_text;
 	bool label = !isdigit((unsigned char)wanted[*wanted == 'v']);
 
-	return label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0 ? wanted :
-											  NULL;
+	if (label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0)
+		return wanted;
+	return NULL;
 }
 
 int steps_render_init(const struct run *run, const struct node *n, const char *given,

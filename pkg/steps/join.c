@@ -96,10 +96,10 @@ static const char *own_resolv_conf(const struct node *n)
 
 	if (!seed || !node_is_seen(seed) || !node_is_seen(n))
 		return NULL;
-	if (user) /* missing without systemd-resolved */
-		return !strcmp(user, "/run/systemd/resolve/resolv.conf") && !n->facts.resolved ?
-			       "/etc/resolv.conf" :
-			       NULL;
+	if (user && !strcmp(user, "/run/systemd/resolve/resolv.conf") && !n->facts.resolved)
+		return "/etc/resolv.conf"; /* the user's is missing without systemd-resolved */
+	if (user)
+		return NULL;
 	clusters = *seed->facts.resolv_conf ? seed->facts.resolv_conf :
 					      resolv_conf_of(seed); /* the seed is the first node */
 	return strcmp(clusters, resolv_conf_of(n)) ? resolv_conf_of(n) : NULL;

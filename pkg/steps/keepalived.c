@@ -197,10 +197,9 @@ static const char *unseen_holder(const struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		if (run->nodes[i].inv->control_plane && !run->nodes[i].remote)
 			who = "a node that hactl cannot reach";
-	return who && !run->now->direct &&
-			       kube_healthy(run->now->api, VIP_ANSWER_MS, &ignored) == 0 ?
-		       who :
-		       NULL;
+	if (who && !run->now->direct && kube_healthy(run->now->api, VIP_ANSWER_MS, &ignored) == 0)
+		return who;
+	return NULL;
 }
 
 /* Waits until exactly one node holds the VIP. A keepalived that has been running for less than

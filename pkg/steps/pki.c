@@ -196,7 +196,7 @@ static bool gets_pki(const struct node *n)
 
 int steps_copy_pki(struct run *r, bool members, struct err *err)
 {
-	return steps_read_pki(r, err) < 0 ?
-		       -1 :
-		       run_each(r, members ? is_other_control_plane : gets_pki, 0, copy, err);
+	if (steps_read_pki(r, err) < 0)
+		return -1;
+	return run_each(r, members ? is_other_control_plane : gets_pki, 0, copy, err);
 }

@@ -23,9 +23,10 @@ static int look(struct run *r, struct err *err)
 
 int steps_check_absent(const struct run *r, struct err *err)
 {
-	return r->nfailed ? err_set(err, ERR_CONNECT, "cannot connect to %zu of %zu nodes",
-				    r->nfailed, r->n) :
-			    0;
+	if (r->nfailed)
+		return err_set(err, ERR_CONNECT, "cannot connect to %zu of %zu nodes", r->nfailed,
+			       r->n);
+	return 0;
 }
 
 int steps_prepare(struct run *r, struct err *err)

@@ -212,9 +212,10 @@ static int set_labels(const struct node *n, struct err *err)
 		strs_printf(&pairs, "%.*s", (int)(eq - n->inv->labels.v[i]), n->inv->labels.v[i]);
 		strs_add(&pairs, eq + 1);
 	}
-	return pairs.n ? kube_set_labels(n->run->now->api, n->name, (const char *const *)pairs.v,
-					 &changed, err) :
-			 0;
+	if (pairs.n)
+		return kube_set_labels(n->run->now->api, n->name, (const char *const *)pairs.v,
+				       &changed, err);
+	return 0;
 }
 
 static int set_marks(struct node *n, struct err *err)

@@ -146,9 +146,10 @@ static int make_manifest(const struct cluster_etcd *e, const struct node *from,
 					 n->address);
 		}
 	}
-	return named && listed ? 0 :
-				 err_set(err, ERR_FAILED, "%s: '%s' was not written by kubeadm",
-					 from->inv->name, MANIFEST);
+	if (named && listed)
+		return 0;
+	return err_set(err, ERR_FAILED, "%s: '%s' was not written by kubeadm", from->inv->name,
+		       MANIFEST);
 }
 
 /* Leaves out empty if the node already has a manifest. */

@@ -151,9 +151,9 @@ static const char *find_etcd_dir(const struct node *n)
 	struct kubeadm_facts cluster;
 
 	kubeadm_facts(r->now->documents, &cluster);
-	return upgrade_has_control_plane(n) && upgrade_is_at(r->opt.upgrade.last, r) ?
-		       "" :
-		       cluster.etcd_dir;
+	if (upgrade_has_control_plane(n) && upgrade_is_at(r->opt.upgrade.last, r))
+		return "";
+	return cluster.etcd_dir;
 }
 
 static int look_node(struct node *n, struct err *err)

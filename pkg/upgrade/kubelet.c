@@ -139,17 +139,18 @@ static bool has_old_kubelet(const struct node *n)
 /* If users install the kubelets, finds those that are missing before any node is drained. */
 static int begin_kubelets(struct run *r, struct err *err)
 {
-	return r->opt.install || r->opt.upgrade.binaries ?
-		       0 :
-		       run_each(r, has_old_kubelet, 0, check_installed, err);
+	if (r->opt.install || r->opt.upgrade.binaries)
+		return 0;
+	return run_each(r, has_old_kubelet, 0, check_installed, err);
 }
 
 static int restart_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
 
-	return n->rests && !keeps_static_pods(n) ? round_restart_pods(n, true, err) :
-						   remote_check(n->remote, &cmd, NULL, err);
+	if (n->rests && !keeps_static_pods(n))
+		return round_restart_pods(n, true, err);
+	return remote_check(n->remote, &cmd, NULL, err);
 }
 
 /* kubeadm removes options that it has written itself, but only with the release that drops them,

@@ -63,9 +63,9 @@ static int send_piece(struct node *n, const struct source *s, off_t at, struct e
 	size_t len = s->size - at < (off_t)PIECE ? (size_t)(s->size - at) : PIECE;
 	auto_free char *path = buf_text("%s/%06d", s->pieces, (int)(at / (off_t)PIECE));
 
-	return remote_put_piece(n->remote, path, s->fd, at, len, err) < 0 ?
-		       err_wrap(err, "cannot copy %s", s->id) :
-		       0;
+	if (remote_put_piece(n->remote, path, s->fd, at, len, err) < 0)
+		return err_wrap(err, "cannot copy %s", s->id);
+	return 0;
 }
 
 /* The node keeps the pieces that it has, so an interrupted copy continues. */

@@ -30,9 +30,10 @@ static int list_patches(struct run *r, const char *version, struct strs *out, st
 	for (const char *at = buf_str(&res.out); sscanf(at, "%30s%n", found, &len) == 1; at += len)
 		if (releases_check(found, &ignored) == 0)
 			strs_printf(out, "v%s", found);
-	return out->n ? 0 :
-			err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s",
-				r->now->seed->name, release);
+	if (out->n)
+		return 0;
+	return err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s",
+		       r->now->seed->name, release);
 }
 
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)

@@ -27,14 +27,14 @@ bool upgrade_has_control_plane(const struct node *n);
 bool upgrade_was_interrupted(const struct node *n);
 /* Returns whether a control-plane node has this version, or an interrupted upgrade. */
 bool upgrade_has_begun(const struct run *r);
-/* Returns whether the node changes before the upgrade ends, now or on the way to a later release.
- */
+/* Returns whether the node changes before the upgrade ends, now or on the way to a later
+ * release. */
 bool upgrade_concerns(const struct node *n);
 /* Checks the cluster and the nodes before anything changes. */
 int upgrade_check(struct run *r, struct err *err);
 
-/* Appends the KubeletConfiguration that kubeadm writes to all nodes, or nothing if there is none.
- */
+/* Appends the KubeletConfiguration that kubeadm writes to all nodes, or nothing if there is
+ * none. */
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 /* Adds problems for options that the new kubelet does not know or kubeadm would remove, for a full
  * disk, and for cgroup v1. */

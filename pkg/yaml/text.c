@@ -9,8 +9,9 @@
 
 size_t text_bom(const char *text, size_t len)
 {
-	return len >= YAML_BOM_LEN && !memcmp(text, "\xef\xbb\xbf", YAML_BOM_LEN) ? YAML_BOM_LEN :
-										    0;
+	if (len >= YAML_BOM_LEN && !memcmp(text, "\xef\xbb\xbf", YAML_BOM_LEN))
+		return YAML_BOM_LEN;
+	return 0;
 }
 
 struct place text_place(const char *name, const char *text, size_t len, size_t byte)
