@@ -63,14 +63,19 @@ static void note_phase(struct listener *l, const char *line)
 	run_progress(l->node, l->step, phase);
 }
 
+static bool is_error(const char *line)
+{
+	return !strncmp(line, "[ERROR ", 7) || !strncmp(line, "error", 5) ||
+	       !strncmp(line, "Error", 5) || strstr(line, "] FATAL: ");
+}
+
 static void note_cause(struct listener *l, const char *line)
 {
 	bool details = l->cause.len && l->cause.data[l->cause.len - 1] == ':';
 
 	while (isspace((unsigned char)*line))
 		line++;
-	if (!(details && *line == '-') && strncmp(line, "[ERROR ", 7) &&
-	    strncmp(line, "error", 5) && strncmp(line, "Error", 5) && !strstr(line, "] FATAL: "))
+	if (!(details && *line == '-') && !is_error(line))
 		return;
 	if (l->cause.len + strlen(line) > MAX_CAUSE)
 		return;
@@ -92,8 +97,8 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	note_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
-	else if (!strncmp(safe.data, "error", 5) && strstr(safe.data, "recover everything into the "
-								      "earlier state"))
+	else if (is_error(safe.data) && strstr(safe.data, "recover everything into the earlier "
+							  "state"))
 		run_warn(l->node,
 			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
 			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
