@@ -37,9 +37,17 @@ killed_when() {
   { kill -KILL $run; wait $run; } 2>/dev/null
   [ $? = 137 ]
 }
-step_done() { grep -E '^[mw][0-9].*: (copied|imported|upgraded|drained|handed)' "$W/killed"; }
+# step_done VERBS: the upgrade has finished such a step, and has not been killed after that one before.
+step_done() { grep -E "^[mw][0-9].*: ($1)" "$W/killed" | sed 's/ (.*//' | grep -m 1 -vxFf "$W/steps"; }
 unchanged() { "$@" 2>&1 | tee "$W/again" && grep -q "all nodes already run v$NEXT" "$W/again"; }
-kills() { local i; for i; do holds "it is killed after a step, $i of 10" killed_when step_done; sed 's/^/      | /' "$W/last"; done; }
+kills() {   # kills VERBS NUMBER...
+  local i
+  for i in "${@:2}"; do
+    holds "it is killed after a step, $i of 10" killed_when step_done "$1"
+    tee -a "$W/steps" <"$W/last" | sed 's/^/      | /'
+  done
+}
+: >"$W/steps"
 
 fresh 3 2
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
@@ -148,7 +156,7 @@ ln -s "$new"/bin/* "$W/bin/"
 ln -sf "${LAB_CACHE:-/var/cache/hactl-lab}/$K8S/bin/kubeadm" "$W/bin/kubeadm"
 refuses 5 "a program of the wrong release" "m1: .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
 
-kills 1 2 3 4
+kills 'copied|imported' 1 2 3 4
 
 for option in "feature-gates Gone=true: unrecognized feature gate: Gone" "gone 1: unknown flag: --gone"; do
   read -r name value error <<<"$option"
@@ -215,16 +223,16 @@ for n in m1 m2 m3; do lab ssh $n "umount $key"; done
 holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after first
 sed 's/^/      | /' "$W/said" | tail -4
 refuses 0 "status names the nodes that are left" "w1, w2: not completely upgraded to v$NEXT" -- hactl status "${C[@]}"
-refuses 6 "mixed versions are named" "w1: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
+refuses 6 "mixed versions are named" "w1.*: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
 # ---- interrupted
 holds "it is killed while kubeadm works" killed_when begun_on
 lab kill "$node"
 lab boot "$node"
 within 60 lab ssh "$node" true
+kills 'handed|upgraded|drained' 5 6 7 8 9 10
 refuses 5 "it stops after a node when --check fails there" "m[123]: .*--check.*the shop is down" -- \
   hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
-kills 5 6 7 8 9 10
 
 for n in w1 w2; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
 refuses 5 "a kubelet that does not come back" "w1: .*the kubelet does not run; likely cause: .*no-such-flag" -- hactl upgrade "${U[@]}"
