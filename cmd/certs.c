@@ -143,15 +143,15 @@ static int run_renew(const void *data, char **operands, struct err *err)
 static const struct cli_cmd certs_renew = {
 	.name = "renew",
 	.summary = "renew certificates, expired or not, without an outage",
-	.description = "kubeadm renews the certificates of one control-plane node after the other, "
-		       "with the cluster's own configuration. hactl continues when the API server "
-		       "of the node uses its new certificate. Only the controller manager and the "
-		       "scheduler restart. Kubelets get new certificates, too, if theirs expire "
-		       "within the time.\n\n"
-		       "Expired certificates are renewed on all nodes at once, without the API, "
-		       "and the control planes restart.\n\n"
-		       "Also renews the certificate that 'hactl kubeconfig' has put into "
-		       "~/.kube/config. Never renews CAs.",
+	.description =
+		"kubeadm renews the certificates of one control-plane node after the other, with "
+		"the cluster's own configuration. hactl continues when the API server of the node "
+		"uses its new certificate. Only the controller manager and the scheduler restart. "
+		"Kubelets get new certificates, too, if theirs expire within the time.\n\n"
+		"Expired certificates are renewed on all nodes at once, without the API, and the "
+		"control planes restart.\n\n"
+		"Also renews the certificate that 'hactl kubeconfig' has put into ~/.kube/config. "
+		"Never renews CAs.",
 	.examples = "hactl certs renew\nhactl certs renew --all",
 	.operands = "[NODE...]",
 	.max_operands = -1,

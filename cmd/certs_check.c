@@ -191,12 +191,12 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd certs_check = {
 	.name = "check",
 	.summary = "list all certificates and when they expire",
-	.description = "Lists the certificates on the disks of the nodes, also those in "
-		       "kubeconfigs, and the names of the endpoint that the API server's "
-		       "certificate lacks. Also names processes that still use an earlier "
-		       "certificate than the one on the disk.\n\n"
-		       "Exit status: 7 if there is such a process, or if a certificate expires "
-		       "within the time; 4 if a node could not be checked.",
+	.description =
+		"Lists the certificates on the disks of the nodes, also those in kubeconfigs, and "
+		"the names of the endpoint that the API server's certificate lacks. Also names "
+		"processes that still use an earlier certificate than the one on the disk.\n\n"
+		"Exit status: 7 if there is such a process, or if a certificate expires within the "
+		"time; 4 if a node could not be checked.",
 	.examples = "hactl certs check\nhactl certs check --within 90d || hactl certs renew",
 	.operands = "[NODE...]",
 	.max_operands = -1,

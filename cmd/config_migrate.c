@@ -50,9 +50,9 @@ static int check_usage(const struct migrate_opts *o, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "migrate: use either --to or --kubernetes-version, not both");
 	if (targets > 1 && !(targets == 2 && o->check && o->diff))
-		return err_set(err, ERR_USAGE,
-			       "migrate: use only one of --new-config, --in-place, and --diff or "
-			       "--check");
+		return err_set(
+			err, ERR_USAGE,
+			"migrate: use only one of --new-config, --in-place, and --diff or --check");
 	if (o->in_place && !strcmp(o->old_config, "-"))
 		return err_set(err, ERR_USAGE, "migrate: cannot replace stdin; use --new-config");
 	return 0;
@@ -214,11 +214,11 @@ const struct cli_cmd config_migrate = {
 		       "and documents of other API groups stay as they are. The result goes to "
 		       "stdout. Fields that are dropped, or that will stop working later, are "
 		       "reported on stderr with their line.",
-	.examples = "hactl config migrate --old-config kubeadm.yaml --new-config new.yaml\n"
-		    "hactl config migrate --old-config kubeadm.yaml --diff\n"
-		    "# in CI: fail if the file needs migrating\n"
-		    "hactl config migrate --old-config kubeadm.yaml --kubernetes-version v1.31 "
-		    "--check",
+	.examples =
+		"hactl config migrate --old-config kubeadm.yaml --new-config new.yaml\n"
+		"hactl config migrate --old-config kubeadm.yaml --diff\n"
+		"# in CI: fail if the file needs migrating\n"
+		"hactl config migrate --old-config kubeadm.yaml --kubernetes-version v1.31 --check",
 	.opts = opts,
 	.opts_size = sizeof(struct migrate_opts),
 	.run = run,

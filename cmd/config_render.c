@@ -197,8 +197,8 @@ static int render(struct run *run, struct err *err)
 		return -1;
 	if (w->parts & KEEPALIVED && !w->opts->from_nodes && !w->opts->out &&
 	    !run->inv->vip.interface && run_has_vip(run))
-		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE " and the VIP's prefix length are "
-				"placeholders; use --from-nodes "
+		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE
+				" and the VIP's prefix length are placeholders; use --from-nodes "
 				"for the real values\n");
 	for (size_t i = 0; i < run->n; i++) {
 		struct node *n = &run->nodes[i];
@@ -254,9 +254,9 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_render = {
 	.name = "render",
 	.summary = "print the files that hactl would write to each node",
-	.description = "Masks secrets, unless you write files with --out. Use --from-nodes for "
-		       "values that only a node knows, such as its network interface or its "
-		       "kubeadm version.",
+	.description =
+		"Masks secrets, unless you write files with --out. Use --from-nodes for values "
+		"that only a node knows, such as its network interface or its kubeadm version.",
 	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
 		    "rendered",
 	.operands = "[keepalived|check|haproxy|kubeadm|files] [NODE]",

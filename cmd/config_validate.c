@@ -119,8 +119,8 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd config_validate = {
 	.name = "validate",
 	.summary = "check hactl.yaml or kubeadm files for errors",
-	.description = "Without a FILE, checks ./hactl.yaml together with the kubeadm file that it "
-		       "names.",
+	.description =
+		"Without a FILE, checks ./hactl.yaml together with the kubeadm file that it names.",
 	.operands = "[FILE...]",
 	.max_operands = -1,
 	.examples = "hactl config validate\nhactl config validate prod.yaml kubeadm.yaml",

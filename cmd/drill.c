@@ -95,9 +95,9 @@ static int accept_wish(const void *ctx, const struct inventory *inv, struct err 
 			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
 			       inv->path);
 	if (!w->opts->yes && (!isatty(0) || !isatty(2)))
-		return err_set(err, ERR_USAGE,
-			       "drill interrupts the API; confirm with --yes when there is no "
-			       "terminal");
+		return err_set(
+			err, ERR_USAGE,
+			"drill interrupts the API; confirm with --yes when there is no terminal");
 	return 0;
 }
 
@@ -117,11 +117,11 @@ static int confirm(const struct drill_request *w, const struct inventory *inv, s
 		   inv->vip.address);
 	for (size_t i = 0; i < w->n; i++)
 		buf_printf(&question, "%s %s", i ? "," : "", drill_kind_name(w->kinds[i]));
-	buf_printf(&question,
-		   ".\n"
-		   "The API of cluster '%s' will be unreachable for a few seconds. Continue? "
-		   "[y/N] ",
-		   inv->name);
+	buf_printf(
+		&question,
+		".\n"
+		"The API of cluster '%s' will be unreachable for a few seconds. Continue? [y/N] ",
+		inv->name);
 	if (ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
@@ -261,25 +261,25 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_drill = {
 	.name = "drill",
 	.summary = "rehearse a failover and measure the outage",
-	.description = "Rehearses a failover on the running cluster. hactl breaks one thing on the "
-		       "node that holds the VIP, restores it, and measures for how long the API "
-		       "was unreachable. Scenarios: stop (stops keepalived), api (moves the API "
-		       "server's manifest away), api-hang (freezes the API server), restart "
-		       "(restarts it), etcd (stops etcd), etcd-hang (freezes it), vrrp (drops VRRP "
-		       "packets), isolate (cuts the node off the other control-plane nodes), "
-		       "network (cuts it off the whole network), power (cuts its power; needs "
-		       "drill.powerCommand or --power sysrq), return (counts only the outage when "
-		       "the node returns).\n\n"
-		       "The API counts as unreachable while the endpoint does not answer but some "
-		       "node's own API server does. 'no write' is the longest time without a "
-		       "successful write, and 'no event' the longest time without an event for a "
-		       "client that watches. Exit status 7 means that a scenario was over budget, "
-		       "or that no node or several nodes hold the VIP at its end.\n\n"
-		       "hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
-		       "something is already broken. A timer on the node restores it even if hactl "
-		       "is killed.",
-	.examples = "hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms "
-		    "--yes",
+	.description =
+		"Rehearses a failover on the running cluster. hactl breaks one thing on the node "
+		"that holds the VIP, restores it, and measures for how long the API was "
+		"unreachable. Scenarios: stop (stops keepalived), api (moves the API server's "
+		"manifest away), api-hang (freezes the API server), restart (restarts it), etcd "
+		"(stops etcd), etcd-hang (freezes it), vrrp (drops VRRP packets), isolate (cuts "
+		"the node off the other control-plane nodes), network (cuts it off the whole "
+		"network), power (cuts its power; needs drill.powerCommand or --power sysrq), "
+		"return (counts only the outage when the node returns).\n\n"
+		"The API counts as unreachable while the endpoint does not answer but some node's "
+		"own API server does. 'no write' is the longest time without a successful write, "
+		"and 'no event' the longest time without an event for a client that watches. Exit "
+		"status 7 means that a scenario was over budget, or that no node or several nodes "
+		"hold the VIP at its end.\n\n"
+		"hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
+		"something is already broken. A timer on the node restores it even if hactl is "
+		"killed.",
+	.examples =
+		"hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms --yes",
 	.opts = opts,
 	.common = run_common_opts,
 	.opts_size = sizeof(struct drill_opts),

@@ -244,10 +244,10 @@ static int run_defrag(const void *data, char **operands, struct err *err)
 static const struct cli_cmd etcd_defrag_cmd = {
 	.name = "defrag",
 	.summary = "return unused space of etcd's database to the disks",
-	.description = "A member does not answer while it is defragmented, for some seconds per "
-		       "GB. So hactl works on one at a time, the leader and the holder of the VIP "
-		       "last, after they have handed over. 'hactl etcd status' shows how much "
-		       "space is in use.",
+	.description =
+		"A member does not answer while it is defragmented, for some seconds per GB. So "
+		"hactl works on one at a time, the leader and the holder of the VIP last, after "
+		"they have handed over. 'hactl etcd status' shows how much space is in use.",
 	.examples = "hactl etcd defrag\n"
 		    "# when etcd refuses writes: \"database space exceeded\"\n"
 		    "hactl etcd defrag --disarm",

@@ -97,17 +97,16 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_etcd_restore = {
 	.name = "restore",
 	.summary = "restore etcd from a snapshot or from its last member",
-	.description = "With FILE, replaces etcd's data with a snapshot. With --from-member, "
-		       "continues with the data of one member after the others are lost for good; "
-		       "refuses while etcd has a quorum. Afterwards one control-plane node serves "
-		       "the cluster, and 'hactl apply' joins the others again.\n\n"
-		       "Everything is checked and prepared before the control plane stops. If the "
-		       "command is interrupted, run it again. The old data stays in "
-		       "/var/lib/hactl/etcd-TIME on each node; delete it when you no longer need "
-		       "it.\n\n"
-		       "FILE needs etcdutl of etcd's minor release on the node, in its PATH or in "
-		       "the image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs "
-		       "nothing.",
+	.description =
+		"With FILE, replaces etcd's data with a snapshot. With --from-member, continues "
+		"with the data of one member after the others are lost for good; refuses while "
+		"etcd has a quorum. Afterwards one control-plane node serves the cluster, and "
+		"'hactl apply' joins the others again.\n\n"
+		"Everything is checked and prepared before the control plane stops. If the command "
+		"is interrupted, run it again. The old data stays in /var/lib/hactl/etcd-TIME on "
+		"each node; delete it when you no longer need it.\n\n"
+		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the "
+		"image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs nothing.",
 	.examples = "hactl etcd restore prod.db\n"
 		    "# after all machines but m1 have died\n"
 		    "hactl etcd restore --from-member m1",

@@ -112,11 +112,11 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_etcd_status = {
 	.name = "status",
 	.summary = "show the etcd members, their size and their health",
-	.description = "Asks every member for its role, version and database size, for how many "
-		       "changes it is behind the others, and for its cluster's ID, which must be "
-		       "the same on all nodes. Lists alarms, learners and other problems below the "
-		       "table.\n\n"
-		       "Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
+	.description =
+		"Asks every member for its role, version and database size, for how many changes "
+		"it is behind the others, and for its cluster's ID, which must be the same on all "
+		"nodes. Lists alarms, learners and other problems below the table.\n\n"
+		"Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
 	.examples = "hactl etcd status\nhactl etcd status -o json | jq '.nodes[].etcd.dbSize'",
 	.common = run_common_opts,
 	.opts_size = sizeof(struct run_opts),

@@ -357,21 +357,19 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_exec = {
 	.name = "exec",
 	.summary = "run a command on nodes as root",
-	.description = "Runs on all nodes, or on those you name; 'control-plane' and 'workers' "
-		       "stand for all nodes of that role. A single argument is a shell command "
-		       "line; several are a program and its arguments, passed unchanged. Standard "
-		       "input is empty. Users other than root use sudo or doas, unless --no-sudo "
-		       "is given.\n\n"
-		       "Each line of output starts with 'NODE: ' and goes to the stream that the "
-		       "command wrote it to; hactl's own messages go to stderr. Lines longer than "
-		       "64 KiB are cut. With -o json, prints one object per node with node, "
-		       "status, stdout, stderr, seconds and, if the command did not finish, "
-		       "error.\n\n"
-		       "Exit status: the command's own if all nodes agree, 4 if a node could not "
-		       "be reached, otherwise 5. Ctrl-C stops the command on the nodes. If a host "
-		       "key is refused, the command starts on no other node. hactl waits 2 seconds "
-		       "for the host keys of slow nodes, and with --parallel only for nodes whose "
-		       "turn it is.",
+	.description =
+		"Runs on all nodes, or on those you name; 'control-plane' and 'workers' stand for "
+		"all nodes of that role. A single argument is a shell command line; several are a "
+		"program and its arguments, passed unchanged. Standard input is empty. Users other "
+		"than root use sudo or doas, unless --no-sudo is given.\n\n"
+		"Each line of output starts with 'NODE: ' and goes to the stream that the command "
+		"wrote it to; hactl's own messages go to stderr. Lines longer than 64 KiB are cut. "
+		"With -o json, prints one object per node with node, status, stdout, stderr, "
+		"seconds and, if the command did not finish, error.\n\n"
+		"Exit status: the command's own if all nodes agree, 4 if a node could not be "
+		"reached, otherwise 5. Ctrl-C stops the command on the nodes. If a host key is "
+		"refused, the command starts on no other node. hactl waits 2 seconds for the host "
+		"keys of slow nodes, and with --parallel only for nodes whose turn it is.",
 	.examples = "hactl exec -- uptime\n"
 		    "hactl exec control-plane -- 'crictl ps | grep etcd'\n"
 		    "hactl exec --parallel 1 m1 m2 -- systemctl restart kubelet",

@@ -60,10 +60,10 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 		if (!n)
 			return -1;
 		if (n->control_plane && !w->opts->control_plane)
-			return err_set(err, ERR_USAGE,
-				       "'%s' is a control-plane node; use 'hactl join "
-				       "--control-plane %s'",
-				       *name, *name);
+			return err_set(
+				err, ERR_USAGE,
+				"'%s' is a control-plane node; use 'hactl join --control-plane %s'",
+				*name, *name);
 		if (!n->control_plane && w->opts->control_plane)
 			return err_set(err, ERR_USAGE, "'%s' is a worker; use 'hactl join %s'",
 				       *name, *name);

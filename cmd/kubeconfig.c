@@ -161,10 +161,10 @@ static int choose_name(const struct run *run, const char *path, const char *cont
 			       "use --out FILE",
 			       path);
 	if (context && !kubeconfig_may_use(root, context, server))
-		return err_set(err, ERR_FAILED,
-			       "%s: '%s' is the name of another cluster; choose a name with "
-			       "--context",
-			       path, context);
+		return err_set(
+			err, ERR_FAILED,
+			"%s: '%s' is the name of another cluster; choose a name with --context",
+			path, context);
 	if (context)
 		buf_puts(name, context);
 	else

@@ -125,10 +125,10 @@ static int hold(struct run *run, struct err *err)
 		return -1;
 	run_flush(run);
 	if (!run_lock_guards(run, 0))
-		return err_set(err, ERR_CONNECT,
-			       "%s was not run: cannot reach any control-plane node to lock the "
-			       "cluster",
-			       words[0]);
+		return err_set(
+			err, ERR_CONNECT,
+			"%s was not run: cannot reach any control-plane node to lock the cluster",
+			words[0]);
 	rc = start(words, &pid);
 	if (rc)
 		return err_set(err, ERR_FAILED, "%s: %s", words[0], strerror(rc));
@@ -163,12 +163,12 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_lock = {
 	.name = "lock",
 	.summary = "lock the cluster while a command runs",
-	.description = "hactl locks the control-plane nodes while it changes a cluster, so that "
-		       "two runs cannot collide. Without a command, prints 'free', or who holds "
-		       "the lock (exit status 8). With a command, takes the lock, runs the command "
-		       "on this machine, and releases the lock; the exit status is the "
-		       "command's.\n\n"
-		       "A lock ends at the latest 15 seconds after its owner disconnects.",
+	.description =
+		"hactl locks the control-plane nodes while it changes a cluster, so that two runs "
+		"cannot collide. Without a command, prints 'free', or who holds the lock (exit "
+		"status 8). With a command, takes the lock, runs the command on this machine, and "
+		"releases the lock; the exit status is the command's.\n\n"
+		"A lock ends at the latest 15 seconds after its owner disconnects.",
 	.operands = "[-- COMMAND [ARGUMENT...]]",
 	.max_operands = -1,
 	.examples = "hactl lock\n"

@@ -266,17 +266,16 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_preflight = {
 	.name = "preflight",
 	.summary = "check the nodes and the network between them",
-	.description = "Changes nothing. Runs the checks that init, join and apply start with, and "
-		       "lists every problem on every node with its fix. Checks programs, ports, "
-		       "swap, clocks, host names, machine IDs and leftovers of other clusters. The "
-		       "VIP must be unused and in the nodes' subnet, and no other cluster may use "
-		       "its virtual router ID.\n\n"
-		       "Tests the network for real: for a few seconds, each node listens on the "
-		       "ports that a cluster needs (6443, 2379, 2380, 10250), connects to the "
-		       "other nodes, and sends them VRRP packets (IP protocol 112). Also measures "
-		       "how fast etcd's disk writes. Needs perl or python3 on the nodes; checks "
-		       "that cannot run are listed.\n\n"
-		       "Exit status: 0 no problems, 1 problems, 4 no node reachable.",
+	.description =
+		"Changes nothing. Runs the checks that init, join and apply start with, and lists "
+		"every problem on every node with its fix. Checks programs, ports, swap, clocks, "
+		"host names, machine IDs and leftovers of other clusters. The VIP must be unused "
+		"and in the nodes' subnet, and no other cluster may use its virtual router ID.\n\n"
+		"Tests the network for real: for a few seconds, each node listens on the ports "
+		"that a cluster needs (6443, 2379, 2380, 10250), connects to the other nodes, and "
+		"sends them VRRP packets (IP protocol 112). Also measures how fast etcd's disk "
+		"writes. Needs perl or python3 on the nodes; checks that cannot run are listed.\n\n"
+		"Exit status: 0 no problems, 1 problems, 4 no node reachable.",
 	.examples = "hactl preflight\nhactl preflight -o json | jq '.network[] | select(.result != "
 		    "\"open\")'",
 	.common = run_common_opts,

@@ -225,13 +225,13 @@ const struct cli_cmd cmd_remove = {
 const struct cli_cmd cmd_replace = {
 	.name = "replace",
 	.summary = "put one machine in the place of another",
-	.description = "Joins NEW, then removes OLD as 'hactl remove' does, so that the cluster "
-		       "survives a failure throughout. Both must be in hactl.yaml; delete OLD "
-		       "there afterwards.\n\n"
-		       "Without NEW, the new machine has OLD's name and address. hactl makes sure "
-		       "that the old one is off, removes it from the cluster, forgets its host key "
-		       "and joins the new one. If OLD has sshHostKey in hactl.yaml, first set it "
-		       "to the new machine's key.",
+	.description =
+		"Joins NEW, then removes OLD as 'hactl remove' does, so that the cluster survives "
+		"a failure throughout. Both must be in hactl.yaml; delete OLD there afterwards.\n\n"
+		"Without NEW, the new machine has OLD's name and address. hactl makes sure that "
+		"the old one is off, removes it from the cluster, forgets its host key and joins "
+		"the new one. If OLD has sshHostKey in hactl.yaml, first set it to the new "
+		"machine's key.",
 	.examples = "hactl replace m2 m4\n# m2 has died\nhactl replace --dead m2 m4\n"
 		    "# m2 has died, and a new machine has its address\nhactl replace m2 "
 		    "--accept-new-host-keys",

@@ -38,9 +38,9 @@ static int reset(struct run *r, struct err *err)
 static int accept(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct reset_opts *o = data;
-	auto_free char *what = buf_text("This deletes cluster '%s' with all its data, and resets "
-					"%zu machines.",
-					inv->name, inv->nnodes);
+	auto_free char *what =
+		buf_text("This deletes cluster '%s' with all its data, and resets %zu machines.",
+			 inv->name, inv->nnodes);
 
 	return ask_destroy(o->yes_destroy, inv, what, err);
 }

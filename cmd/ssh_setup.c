@@ -209,11 +209,10 @@ static int generate(const struct node *n, const char *path, struct buf *key, str
 	int rc;
 
 	if (!setup.o->generate)
-		return err_set(err, ERR_FAILED,
-			       "no SSH key found: '%s' does not exist%s; use --generate to create "
-			       "it",
-			       path,
-			       strcmp(path, USUAL_KEY) ? "" : ", and the SSH agent has no keys");
+		return err_set(
+			err, ERR_FAILED,
+			"no SSH key found: '%s' does not exist%s; use --generate to create it",
+			path, strcmp(path, USUAL_KEY) ? "" : ", and the SSH agent has no keys");
 	if (login_public_generate(path, who, err) < 0)
 		return -1;
 	run_note(n, "created key '%s'", path);

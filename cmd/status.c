@@ -162,9 +162,9 @@ static int look(struct run *run, struct err *err)
 		first = false;
 	} while (o->watch && has_reader() && pause_between(run, o->interval));
 	if (o->watch && !has_reader())
-		return err_set(err, ERR_FAILED,
-			       "cannot write all output to standard output; it may have been "
-			       "closed");
+		return err_set(
+			err, ERR_FAILED,
+			"cannot write all output to standard output; it may have been closed");
 	err->kind = o->watch ? ERR_INTERRUPTED : status_verdict(&st); /* the output is the message
 								       */
 	return 0;

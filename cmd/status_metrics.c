@@ -34,8 +34,8 @@ static void put_node(const char *metric, const struct status_node *n, int64_t va
 
 static void put_problems(const struct run *r)
 {
-	describe("hactl_problem", "A problem (risk=\"0\") or a risk (risk=\"1\") that hactl status "
-				  "reports.");
+	describe("hactl_problem",
+		 "A problem (risk=\"0\") or a risk (risk=\"1\") that hactl status reports.");
 	for (size_t i = 0; i < r->now->nproblems; i++) {
 		const struct problem *p = &r->now->problems[i];
 
@@ -63,8 +63,8 @@ static void put_etcd(const struct status *st)
 {
 	if (!st->etcd.voting && st->run->kubeadm.external_etcd)
 		return;
-	describe("hactl_etcd_survives", "How many more etcd members may fail; -1 without a "
-					"quorum.");
+	describe("hactl_etcd_survives",
+		 "How many more etcd members may fail; -1 without a quorum.");
 	printf("hactl_etcd_survives %d\n", status_survives(st));
 	describe("hactl_etcd_size_bytes", "Size of the member's database.");
 	for (size_t i = 0; i < st->n; i++)
@@ -85,15 +85,15 @@ static void put_snapshot(const struct run *run)
 
 	if (stat(path, &st) < 0)
 		return;
-	describe("hactl_etcd_snapshot_seconds", "When this user last ran hactl etcd snapshot, in "
-						"seconds since 1970.");
+	describe("hactl_etcd_snapshot_seconds",
+		 "When this user last ran hactl etcd snapshot, in seconds since 1970.");
 	printf("hactl_etcd_snapshot_seconds %jd\n", (intmax_t)st.st_mtime);
 }
 
 static void put_certificates(const struct status *st)
 {
-	describe("hactl_certificate_expiry_seconds", "When the node's first certificate expires, "
-						     "in seconds since 1970.");
+	describe("hactl_certificate_expiry_seconds",
+		 "When the node's first certificate expires, in seconds since 1970.");
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts_cert *c = status_first_cert(&st->nodes[i]);
 

@@ -202,9 +202,9 @@ void status_print_etcd(const struct status *st, FILE *out)
 		    st->etcd.voting, st->leader ? "leader " : "no leader",
 		    st->leader ? st->leader : "");
 	if (survives < 0)
-		fputs(st->endpoint.answer == STATUS_OK ? "the API answers, so the others have a "
-							 "quorum\n" :
-							 "no quorum\n",
+		fputs(st->endpoint.answer == STATUS_OK ?
+			      "the API answers, so the others have a quorum\n" :
+			      "no quorum\n",
 		      out);
 	else
 		fprintf(out, "survives %d more failure%s\n", survives, survives == 1 ? "" : "s");

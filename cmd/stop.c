@@ -17,9 +17,9 @@ static int64_t deadline_ms;
 
 static void on_signal(int number)
 {
-	static const char text[] = "\n"
-				   "hactl: finishing the current steps; press Ctrl-C again to stop "
-				   "now\n";
+	static const char text[] =
+		"\n"
+		"hactl: finishing the current steps; press Ctrl-C again to stop now\n";
 
 	if (!stop_signal)
 		stop_signal = number;

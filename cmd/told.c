@@ -163,9 +163,8 @@ static void warn_of_inventory(struct term *t, const struct inventory *inv)
 
 static void warn_of_log(struct term *t, const struct err *why)
 {
-	auto_free char *text = buf_text("this run is not logged: %s; use --log-file FILE for "
-					"another place",
-					why->msg);
+	auto_free char *text = buf_text(
+		"this run is not logged: %s; use --log-file FILE for another place", why->msg);
 
 	term_event(t, &(struct term_event){ .kind = "warning", .text = text });
 }
@@ -226,10 +225,10 @@ static char *summary_of(const struct told *t, const struct run *run)
 		return strdup(run->would_change ? "dry run: nothing was changed" :
 						  "dry run: nothing to change");
 	if (run->unapplied)
-		return strdup(run->changed ? "done, but some settings in hactl.yaml were not "
-					     "applied" :
-					     "nothing changed; some settings in hactl.yaml were "
-					     "not applied");
+		return strdup(
+			run->changed ?
+				"done, but some settings in hactl.yaml were not applied" :
+				"nothing changed; some settings in hactl.yaml were not applied");
 	return strdup(run->changed ? "done" : "nothing to change");
 }
 
@@ -265,12 +264,12 @@ void told_end(struct told *t, const struct run *run, int rc, const struct err *e
 	bool json = run_is_json(t->opts), quiet = t->session->quiet;
 
 	if (run->lock_lost)
-		term_event(t->display, &(struct term_event){ .kind = "warning",
-							     .node = run->lock_lost,
-							     .text = "lost the lock on this node "
-								     "before the run ended; "
-								     "another run may have changed "
-								     "the cluster" });
+		term_event(t->display,
+			   &(struct term_event){
+				   .kind = "warning",
+				   .node = run->lock_lost,
+				   .text = "lost the lock on this node before the run ended; "
+					   "another run may have changed the cluster" });
 	if (!t->display || (rc < 0 && quiet && json)) {
 		term_free(t->display);
 		t->display = open_display(t, run, quiet && !json);

@@ -66,11 +66,11 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 			       "--install needs a version without a suffix; use %.*s",
 			       (int)strspn(version, "v0123456789."), version);
 	if (unknown && !o->allow_unknown)
-		return err_set(err, ERR_USAGE,
-			       "this version of hactl does not know what Kubernetes %s removes, "
-			       "and you cannot undo an upgrade; install a newer hactl, or use "
-			       "--allow-unknown",
-			       version);
+		return err_set(
+			err, ERR_USAGE,
+			"this version of hactl does not know what Kubernetes %s removes, and you "
+			"cannot undo an upgrade; install a newer hactl, or use --allow-unknown",
+			version);
 	return 0;
 }
 
@@ -129,24 +129,23 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_upgrade = {
 	.name = "upgrade",
 	.summary = "upgrade Kubernetes without an outage",
-	.description = "Saves a snapshot of etcd on this machine. Then upgrades the control-plane "
-		       "nodes with kubeadm, the one with the VIP last, and the kubelets. One node "
-		       "at a time: before kubeadm starts, the node hands over etcd's leadership "
-		       "and, without HAProxy, the VIP. Nodes are drained for a new minor release. "
-		       "Before 1.31, they are also drained for a patch release, if another node "
-		       "can run their pods. Without VERSION, takes kubernetesVersion from "
-		       "hactl.yaml.\n\n"
-		       "Kubernetes is upgraded through every minor release: from 1.33 to 1.34, "
-		       "then to 1.35. With --install, one command does that: all control planes "
-		       "first, and the kubelets as rarely as possible. It takes the newest patch "
-		       "releases, also of a VERSION such as 1.35. Nodes get kubeadm, kubelet and "
-		       "kubectl from the package sources with --install, or from this machine with "
-		       "--binaries, which keeps the earlier ones as NAME.old. Otherwise install "
-		       "the new kubeadm on all nodes first; when the control planes are complete, "
-		       "hactl asks for the new kubelet. --images is for nodes without a "
-		       "registry.\n\n"
-		       "If it is interrupted, run the same command again to continue. At the end, "
-		       "prints for how long the API was unreachable.",
+	.description =
+		"Saves a snapshot of etcd on this machine. Then upgrades the control-plane nodes "
+		"with kubeadm, the one with the VIP last, and the kubelets. One node at a time: "
+		"before kubeadm starts, the node hands over etcd's leadership and, without "
+		"HAProxy, the VIP. Nodes are drained for a new minor release. Before 1.31, they "
+		"are also drained for a patch release, if another node can run their pods. Without "
+		"VERSION, takes kubernetesVersion from hactl.yaml.\n\n"
+		"Kubernetes is upgraded through every minor release: from 1.33 to 1.34, then to "
+		"1.35. With --install, one command does that: all control planes first, and the "
+		"kubelets as rarely as possible. It takes the newest patch releases, also of a "
+		"VERSION such as 1.35. Nodes get kubeadm, kubelet and kubectl from the package "
+		"sources with --install, or from this machine with --binaries, which keeps the "
+		"earlier ones as NAME.old. Otherwise install the new kubeadm on all nodes first; "
+		"when the control planes are complete, hactl asks for the new kubelet. --images is "
+		"for nodes without a registry.\n\n"
+		"If it is interrupted, run the same command again to continue. At the end, prints "
+		"for how long the API was unreachable.",
 	.examples = "hactl upgrade --install 1.34\n"
 		    "hactl upgrade v1.34.3 --binaries ./bin --images ./images",
 	.operands = "[VERSION]",

@@ -287,11 +287,11 @@ int cluster_need_quorum(struct run *run, struct err *err)
 	    ha_survives_now(e.voting, e.answering) >= 0)
 		return 0;
 	list_missing(run, &e, &missing);
-	return err_set(err, ERR_QUORUM,
-		       "etcd has no quorum: %d of %d members are running, %d are needed; stopped: "
-		       "%s; start these nodes, or run 'hactl etcd restore' if they are lost for "
-		       "good",
-		       e.answering, e.voting, ha_majority(e.voting), buf_str(&missing));
+	return err_set(
+		err, ERR_QUORUM,
+		"etcd has no quorum: %d of %d members are running, %d are needed; stopped: %s; "
+		"start these nodes, or run 'hactl etcd restore' if they are lost for good",
+		e.answering, e.voting, ha_majority(e.voting), buf_str(&missing));
 }
 
 /* A member without a name has not started yet, also for etcd (3.4: isReadyToAddVotingMember). */

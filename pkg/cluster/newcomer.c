@@ -180,9 +180,9 @@ static void check_runtime(struct node *n)
 	else if (fault && !strcmp(fault, "without-cri"))
 		PROBLEM(n, "containerd-without-cri",
 			"containerd does not work for Kubernetes: its plugin 'cri' is "
-			"disabled\n" BY_INSTALL "remove 'cri' from disabled_plugins in "
-			"/etc/containerd/config.toml, and restart "
-			"containerd");
+			"disabled\n" BY_INSTALL
+			"remove 'cri' from disabled_plugins in /etc/containerd/config.toml, and "
+			"restart containerd");
 	else if (fault)
 		PROBLEM(n, "containerd-cgroupfs",
 			"containerd does not use systemd's control groups, but the kubelet "

@@ -59,9 +59,9 @@ static void check_tools(struct node *n)
 		run_warn(n,
 			 "arping is not installed, so two nodes keep the VIP if VRRP packets "
 			 "between them are lost; install %s",
-			 os_is(&n->facts, "debian") || os_is(&n->facts, "ubuntu") ? "iputils-"
-										    "arping" :
-										    "iputils");
+			 os_is(&n->facts, "debian") || os_is(&n->facts, "ubuntu") ?
+				 "iputils-arping" :
+				 "iputils");
 }
 
 static void check_programs(struct node *n)

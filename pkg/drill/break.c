@@ -75,10 +75,10 @@ static int run_break(struct drill_damage *dm, struct err *err)
 /* Resets the node without writing anything to disk. The pause lets this command finish first. */
 static int reset(struct drill_damage *dm, struct err *err)
 {
-	static const char script[] = "[ -w /proc/sysrq-trigger ] || { echo 'this kernel has no "
-				     "sysrq' >&2; exit 1; }\n"
-				     "echo 1 >/proc/sys/kernel/sysrq || exit 1\n"
-				     "(sleep 0.5; echo b >/proc/sysrq-trigger) >/dev/null 2>&1 &\n";
+	static const char script[] =
+		"[ -w /proc/sysrq-trigger ] || { echo 'this kernel has no sysrq' >&2; exit 1; }\n"
+		"echo 1 >/proc/sys/kernel/sysrq || exit 1\n"
+		"(sleep 0.5; echo b >/proc/sysrq-trigger) >/dev/null 2>&1 &\n";
 	const struct remote_cmd cmd = { .script = script, .timeout_ms = COMMAND_TIMEOUT_MS };
 
 	return remote_check(dm->node->remote, &cmd, NULL, err);

@@ -249,11 +249,11 @@ static int watch_restored(struct drill *d, struct drill_result *r, struct err *e
 	while (!(whole = is_whole(d, r)) && run_pause(d->run, &poll))
 		;
 	if (!whole && !run_stopped(d->run))
-		return err_set(err, ERR_UNHEALTHY,
-			       "%s was restored, but is not healthy after %d s; check 'hactl "
-			       "status'",
-			       d->nodes[r->node]->name,
-			       (r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS) / 1000);
+		return err_set(
+			err, ERR_UNHEALTHY,
+			"%s was restored, but is not healthy after %d s; check 'hactl status'",
+			d->nodes[r->node]->name,
+			(r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS) / 1000);
 	if (whole) {
 		r->whole_ms = clock_ms();
 		run_lock_again(d->nodes[r->node]);

@@ -43,9 +43,9 @@ int drill_look(struct node *n, struct drill_look *look, struct err *err)
 	*look = (struct drill_look){ .keepalived = is_yes(text, "keepalived"),
 				     .holds = is_yes(text, "holds"),
 				     .drill = is_yes(text, "drill"),
-				     .leads = strstr(text, "leads=unknown") ? -1 :
-									      is_yes(text, "lead"
-											   "s") };
+				     .leads = strstr(text, "leads=unknown") ?
+						      -1 :
+						      is_yes(text, "leads") };
 	return 0;
 }
 
@@ -115,11 +115,11 @@ static int check_members(struct drill *d, enum drill_kind kind, struct err *err)
 	if (!why)
 		return 0;
 	names = sick.n ? strs_join(&sick, ", ") : NULL;
-	return err_set(err, as,
-		       "scenario '%s' refused: %d of %zu control-plane nodes are healthy, and "
-		       "%s%s%s",
-		       drill_kind_name(kind), healthy, d->n, why, names ? "; unhealthy: " : "",
-		       names ? names : "");
+	return err_set(
+		err, as,
+		"scenario '%s' refused: %d of %zu control-plane nodes are healthy, and %s%s%s",
+		drill_kind_name(kind), healthy, d->n, why, names ? "; unhealthy: " : "",
+		names ? names : "");
 }
 
 static int check_node(struct drill *d, size_t i, struct strs *holders, struct err *err)
@@ -181,10 +181,9 @@ static int check_quorum(struct drill *d, enum drill_kind kind, struct err *err)
 			return 0;
 	}
 	if (!voting)
-		return err_wrap(err,
-				"scenario '%s' refused: cannot tell whether etcd survives without "
-				"%s",
-				drill_kind_name(kind), n->name);
+		return err_wrap(
+			err, "scenario '%s' refused: cannot tell whether etcd survives without %s",
+			drill_kind_name(kind), n->name);
 	err_clear(err);
 	return err_set(err, ERR_QUORUM,
 		       "scenario '%s' refused: %d of %d voting etcd members answer, and without %s "

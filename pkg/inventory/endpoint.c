@@ -53,9 +53,9 @@ static int split_vip(struct inv_reader *r, const struct yaml_node *root, struct 
 	inv->vip.second = split_prefix(r, comma + 1, strlen(comma + 1), &inv->vip.second_prefix);
 	if (strchr(comma + 1, ',') ||
 	    inv_address(inv->vip.address, bytes) == inv_address(inv->vip.second, bytes))
-		return yaml_error(r->stream, yaml_find(root, "vip.address"), err,
-				  "address must be one VIP, or a list of one IPv4 and one IPv6 "
-				  "address");
+		return yaml_error(
+			r->stream, yaml_find(root, "vip.address"), err,
+			"address must be one VIP, or a list of one IPv4 and one IPv6 address");
 	if (own && own == inv_address(inv->vip.second, bytes)) {
 		prefix = inv->vip.prefix;
 		first = inv->vip.address;
@@ -100,10 +100,10 @@ static int check_usable(const struct inv_reader *r, const struct yaml_node *root
 		at = yaml_find(root, "endpoint");
 	if ((family == AF_INET && !memcmp(bytes, loopback, sizeof(loopback))) ||
 	    (family == AF_INET6 && !memcmp(bytes, loopback6, sizeof(bytes))))
-		return yaml_error(r->stream, at, err,
-				  "'%s' is a loopback address; choose an unused address in the "
-				  "nodes' subnet",
-				  address);
+		return yaml_error(
+			r->stream, at, err,
+			"'%s' is a loopback address; choose an unused address in the nodes' subnet",
+			address);
 	if (family == AF_INET && prefix > 0 && prefix < 31 && is_edge(bytes, prefix))
 		return yaml_error(r->stream, at, err,
 				  "'%s' is the first or last address of its /%d network, which no "

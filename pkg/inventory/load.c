@@ -104,10 +104,10 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 		const struct inv_node *a = &inv->nodes[i];
 
 		if (!strcmp(a->name, "control-plane") || !strcmp(a->name, "workers"))
-			return yaml_error(r->stream, inv_node_at(root, inv, i, "name"), err,
-					  "in commands, '%s' means several nodes; choose another "
-					  "name",
-					  a->name);
+			return yaml_error(
+				r->stream, inv_node_at(root, inv, i, "name"), err,
+				"in commands, '%s' means several nodes; choose another name",
+				a->name);
 		for (size_t j = 0; j < i; j++) {
 			const struct inv_node *b = &inv->nodes[j];
 
@@ -119,11 +119,10 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 						  err, "'%s' is already the address of node %s",
 						  a->address, b->name);
 			if (same_way(a, b))
-				return yaml_error(r->stream,
-						  inv_node_at(root, inv, i, "sshAddress"), err,
-						  "SSH reaches node %s at the same address and "
-						  "port",
-						  b->name);
+				return yaml_error(
+					r->stream, inv_node_at(root, inv, i, "sshAddress"), err,
+					"SSH reaches node %s at the same address and port",
+					b->name);
 		}
 	}
 	return 0;

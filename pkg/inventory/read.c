@@ -69,10 +69,10 @@ static void check_map(struct inv_reader *r, const struct yaml_node *map, const s
 	auto_err struct err err = ERR_INIT;
 
 	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX; n = n->next)
-		if (!is_known(n->key, keys) && (n->key->value ? unknown_key(r, n->key, keys, &err) :
-								yaml_error(r->stream, n->key, &err,
-									   "a field name must be a "
-									   "word")) < 0)
+		if (!is_known(n->key, keys) &&
+		    (n->key->value ? unknown_key(r, n->key, keys, &err) :
+				     yaml_error(r->stream, n->key, &err,
+						"a field name must be a word")) < 0)
 			inv_keep_error(r, &err);
 	for (const struct inv_key *k = keys; k->type; k++) {
 		const struct yaml_node *n = yaml_find(map, k->name);
@@ -173,11 +173,11 @@ static int read_number(const struct inv_reader *r, const struct yaml_node *n,
 	if (k->type == INV_DURATION) {
 		if (n->type != YAML_SCALAR || inv_duration_ms(n->value, &v) < 0 || v < k->min ||
 		    v > k->max)
-			return yaml_error(r->stream, n, err,
-					  "%s must be a duration from %s to %s, such as 10s or "
-					  "1500ms",
-					  k->name, inv_duration_text(k->min, min),
-					  inv_duration_text(k->max, max));
+			return yaml_error(
+				r->stream, n, err,
+				"%s must be a duration from %s to %s, such as 10s or 1500ms",
+				k->name, inv_duration_text(k->min, min),
+				inv_duration_text(k->max, max));
 	} else if (yaml_int(n, &v) < 0 || v < k->min || v > k->max) {
 		return yaml_error(r->stream, n, err, "%s must be a number from %ld to %ld", k->name,
 				  k->min, k->max);

@@ -42,10 +42,10 @@ static int parse_host(const char *text, struct host *h, struct err *err)
 			       h->user, inv_user_rule.allowed);
 	if (inv_split_host(at ? at + 1 : text, h->address, &h->port) < 0 ||
 	    !inv_host_rule.ok(h->address))
-		return err_set(err, ERR_USAGE,
-			       "'%s' is not [USER@]HOST[:PORT]; HOST must be %s, with IPv6 in "
-			       "brackets",
-			       text, inv_host_rule.allowed);
+		return err_set(
+			err, ERR_USAGE,
+			"'%s' is not [USER@]HOST[:PORT]; HOST must be %s, with IPv6 in brackets",
+			text, inv_host_rule.allowed);
 	return 0;
 }
 

@@ -225,11 +225,11 @@ static struct curl_slist *set_request(CURL *c, const struct kube_request *q)
 	struct curl_slist *list;
 	auto_free char *type = buf_text("Content-Type: %s", q->type ? q->type : "application/json");
 
-	list = curl_slist_append(NULL, q->metadata_only ? "Accept: "
-							  "application/"
-							  "json;as=PartialObjectMetadata;g=meta."
-							  "k8s.io;v=v1" :
-							  "Accept: application/json");
+	list = curl_slist_append(
+		NULL,
+		q->metadata_only ?
+			"Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1" :
+			"Accept: application/json");
 	if (!list || !curl_slist_append(list, "Expect:"))
 		abort();
 	if (q->type && !strcmp(q->type, KUBE_GRPC)) {

@@ -269,13 +269,12 @@ void kube_config_write(const struct kube_config *c, const char *name, struct buf
 		   strchr(c->host, ':') ? "\n    server: https://[%s]:%d\n" :
 					  "\n    server: https://%s:%d\n",
 		   c->host, c->port);
-	buf_printf(out,
-		   "  name: %s\ncontexts:\n- context:\n    cluster: %s\n%s    user: %s\n  name: "
-		   "%s\n"
-		   "current-context: %s\nkind: Config\npreferences: {}\nusers:\n- name: %s\n  "
-		   "user:\n"
-		   "    client-certificate-data: ",
-		   cluster, cluster, buf_str(&namespace), user, context, context, user);
+	buf_printf(
+		out,
+		"  name: %s\ncontexts:\n- context:\n    cluster: %s\n%s    user: %s\n  name: %s\n"
+		"current-context: %s\nkind: Config\npreferences: {}\nusers:\n- name: %s\n  user:\n"
+		"    client-certificate-data: ",
+		cluster, cluster, buf_str(&namespace), user, context, context, user);
 	pki_base64_encode(c->cert.data, c->cert.len, out);
 	buf_puts(out, "\n    client-key-data: ");
 	pki_base64_encode(c->key.data, c->key.len, out);

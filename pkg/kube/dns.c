@@ -15,10 +15,9 @@ static void compare_resources(const json_t *container, struct strs *out)
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++) {
-		const char *value = kube_text(json_object_get(json_object_get(container, "resource"
-											 "s"),
-							      known[i][0]),
-					      known[i][1]);
+		const char *value = kube_text(
+			json_object_get(json_object_get(container, "resources"), known[i][0]),
+			known[i][1]);
 
 		if (strcmp(value, known[i][2]))
 			strs_printf(out, "resources.%s.%s: %s", known[i][0], known[i][1],

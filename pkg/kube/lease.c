@@ -29,11 +29,10 @@ int kube_write_lease(struct kube *k, const char *space, const char *name, const 
 {
 	auto_free char *path = path_of(space, name),
 		       *whole = buf_text("%s?fieldManager=hactl&force=true", path);
-	auto_free char *body = buf_text("{\"apiVersion\":\"coordination.k8s.io/"
-					"v1\",\"kind\":\"Lease\","
-					"\"metadata\":{\"name\":\"%s\"},\"spec\":{"
-					"\"holderIdentity\":\"%s\"}}",
-					name, holder);
+	auto_free char *body =
+		buf_text("{\"apiVersion\":\"coordination.k8s.io/v1\",\"kind\":\"Lease\","
+			 "\"metadata\":{\"name\":\"%s\"},\"spec\":{\"holderIdentity\":\"%s\"}}",
+			 name, holder);
 	const struct kube_request q = {
 		.method = "PATCH",
 		.path = whole,

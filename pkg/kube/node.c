@@ -32,8 +32,8 @@ static void read_taints(const json_t *taints, struct kube_node *out)
 
 static char *why_not_ready(const json_t *condition)
 {
-	const char *reason = kube_text(condition, "reason"), *message = kube_text(condition, "messa"
-											     "ge");
+	const char *reason = kube_text(condition, "reason"),
+		   *message = kube_text(condition, "message");
 
 	return buf_text("%s%s%s", reason, *reason && *message ? ": " : "", message);
 }
@@ -59,14 +59,14 @@ static void read_node(const json_t *node, struct kube_node *out)
 
 	*out = (struct kube_node){
 		.name = strs_copy(kube_text(metadata, "name")),
-		.version = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "kubeletVersio"
-										    "n")),
-		.runtime = strs_copy(kube_text(json_object_get(status, "nodeInfo"), "containerRunti"
-										    "meVersion")),
+		.version = strs_copy(
+			kube_text(json_object_get(status, "nodeInfo"), "kubeletVersion")),
+		.runtime = strs_copy(
+			kube_text(json_object_get(status, "nodeInfo"), "containerRuntimeVersion")),
 		.internal_ip = strs_copy(kube_text(address, "address")),
 		.ready = !strcmp(kube_text(ready, "status"), "True"),
-		.cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedula"
-											"ble")),
+		.cordoned = json_is_true(
+			json_object_get(json_object_get(node, "spec"), "unschedulable")),
 		.cordoned_by_hactl = json_object_get(json_object_get(metadata, "annotations"),
 						     "hactl-cordoned"),
 		.volumes = json_array_size(json_object_get(status, "volumesAttached")),
@@ -180,8 +180,8 @@ static json_t *get_node(struct kube *k, const char *path, bool *again, struct er
 static int patch_node(struct kube *k, const char *path, const json_t *node, json_t *patch,
 		      bool *again, struct err *err)
 {
-	const json_t *version = json_object_get(json_object_get(node, "metadata"), "resourceVersio"
-										   "n");
+	const json_t *version = json_object_get(json_object_get(node, "metadata"),
+						"resourceVersion");
 	auto_answer struct kube_answer a = { 0 };
 	auto_free char *body = NULL;
 	json_t *metadata = json_object_get(patch, "metadata");
@@ -337,8 +337,8 @@ static bool is_ours(const json_t *node)
 
 static json_t *edit_cordon(const json_t *node, const void *wanted)
 {
-	bool cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulabl"
-										    "e"));
+	bool cordoned = json_is_true(
+		json_object_get(json_object_get(node, "spec"), "unschedulable"));
 
 	if (*(const bool *)wanted)
 		return cordoned ? NULL :

@@ -13,12 +13,11 @@ static const char *controller_of(const json_t *metadata)
 	json_t *owner;
 	size_t i;
 
-	json_array_foreach(json_object_get(metadata, "ownerReferences"), i,
-			   owner) if (json_is_true(json_object_get(owner,
-								   "controlle"
-								   "r"))) return kube_text(owner,
-											   "kin"
-											   "d");
+	json_array_foreach(
+		json_object_get(metadata, "ownerReferences"), i,
+		owner) if (json_is_true(json_object_get(owner,
+							"controller"))) return kube_text(owner,
+											 "kind");
 	return "";
 }
 
@@ -161,8 +160,8 @@ int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)
 static void add_budget(const struct kube_answer *a, struct buf *why)
 {
 	auto_json json_t *o = json_loadb(buf_str(&a->body), a->body.len, 0, NULL);
-	const json_t *cause = json_array_get(json_object_get(json_object_get(o, "details"), "cause"
-											    "s"),
+	const json_t *cause = json_array_get(json_object_get(json_object_get(o, "details"),
+							     "causes"),
 					     0);
 	const char *text = *kube_text(cause, "message") ? kube_text(cause, "message") :
 							  kube_text(o, "message");

@@ -155,15 +155,15 @@ static int not_reached(CURL *c, const struct transfer *t, CURLcode code,
 	curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connected);
 	curl_easy_getinfo(c, CURLINFO_OS_ERRNO, &saved);
 	if (code == CURLE_OPERATION_TIMEDOUT && connected)
-		return err_set(err, ERR_CONNECT,
-			       "%s: connected, but no answer; the server may be overloaded or "
-			       "stopped",
-			       w->where);
+		return err_set(
+			err, ERR_CONNECT,
+			"%s: connected, but no answer; the server may be overloaded or stopped",
+			w->where);
 	if (code == CURLE_OPERATION_TIMEDOUT)
-		return err_set(err, ERR_CONNECT,
-			       "%s: cannot connect: timed out; check the address, routes and "
-			       "firewalls",
-			       w->where);
+		return err_set(
+			err, ERR_CONNECT,
+			"%s: cannot connect: timed out; check the address, routes and firewalls",
+			w->where);
 	return err_set(err, ERR_CONNECT,
 		       "%s: cannot connect: %s; check the address, and that the server is running",
 		       w->where, saved ? strerror((int)saved) : t->text);
@@ -230,10 +230,10 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 	case CURLE_SSL_CONNECT_ERROR:
 		if (bad_signature(text))
 			return foreign_ca(w, err);
-		return err_set(err, ERR_CONNECT,
-			       "%s: no TLS connection: %s; check that an API server listens on "
-			       "this port",
-			       w->where, text);
+		return err_set(
+			err, ERR_CONNECT,
+			"%s: no TLS connection: %s; check that an API server listens on this port",
+			w->where, text);
 	default: return err_set(err, ERR_CONNECT, "%s: %s", w->where, text);
 	}
 }

@@ -71,10 +71,10 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 /* A refusal does not count: a policy may accept other pods than this one. */
 int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
 {
-	static const char pod[] = "{\"metadata\":{\"generateName\":\"hactl-\",\"labels\":{\"tier\":"
-				  "\"control-plane\"}},"
-				  "\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":"
-				  "\"pause\"}]}}";
+	static const char pod[] =
+		"{\"metadata\":{\"generateName\":\"hactl-\","
+		"\"labels\":{\"tier\":\"control-plane\"}},"
+		"\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":\"pause\"}]}}";
 	const struct kube_request q = {
 		.method = "POST",
 		.path = "/api/v1/namespaces/kube-system/pods?dryRun=All",

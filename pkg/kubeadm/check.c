@@ -199,10 +199,10 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 		return yaml_error(s, key, c->err, "%s has no field '%.100s' here, but %s does",
 				  here, key->value, kubeadm_api_name(other));
 	if (near && !strcasecmp(near, key->value))
-		return yaml_error(s, key, c->err,
-				  "unknown field '%.100s'; field names are case-sensitive: use "
-				  "'%s'",
-				  key->value, near);
+		return yaml_error(
+			s, key, c->err,
+			"unknown field '%.100s'; field names are case-sensitive: use '%s'",
+			key->value, near);
 	if (near)
 		return yaml_error(s, key, c->err, "unknown field '%.100s'; did you mean '%s'?",
 				  key->value, near);

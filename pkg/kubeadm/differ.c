@@ -252,10 +252,8 @@ static int to_one_version(struct buf *a, struct buf *b, struct err *err)
 
 	for (int round = 0; round < 2; round++)
 		for (int i = 0; i < 2; i++) {
-			auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm's "
-									     "configuration",
-									     buf_str(texts[i]),
-									     texts[i]->len, err);
+			auto_kubeadm struct kubeadm_config *c = kubeadm_load(
+				"kubeadm's configuration", buf_str(texts[i]), texts[i]->len, err);
 			auto_buf struct buf moved = BUF_INIT;
 
 			if (!c ||

@@ -76,10 +76,10 @@ void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out)
 	static const enum kubeadm_kind kinds[] = { INIT, JOIN };
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		const struct yaml_node *root = root_of(c, kinds[i]),
-				       *list = root ? yaml_find(root, "nodeRegistration."
-								      "ignorePreflightErrors") :
-						      NULL;
+		const struct yaml_node
+			*root = root_of(c, kinds[i]),
+			*list = root ? yaml_find(root, "nodeRegistration.ignorePreflightErrors") :
+				       NULL;
 
 		for (const struct yaml_node *n = list ? list->child : NULL; n; n = n->next)
 			if (n->value && !strs_has(out, n->value))
@@ -98,8 +98,8 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 	const char *dir = text(cluster, "certificatesDir"),
 		   *etcd_dir = text(cluster, "etcd.local.dataDir"),
 		   *driver = text(kubelet, "cgroupDriver");
-	const char *fail_swap = text(kubelet, "failSwapOn"), *images = text(cluster, "imageReposito"
-										     "ry");
+	const char *fail_swap = text(kubelet, "failSwapOn"),
+		   *images = text(cluster, "imageRepository");
 	long bind_port = 0;
 
 	if (yaml_int(port, &bind_port) < 0 || bind_port == 0)

@@ -112,10 +112,10 @@ static int missing(const struct yaml_stream *s, const struct yaml_node *root, co
 {
 	for (const struct yaml_node *n = root->child; n; n = n->next)
 		if (strcmp(n->key->value, key) && !strcasecmp(n->key->value, key))
-			return yaml_error(s, n->key, err,
-					  "unknown field '%s'; field names are case-sensitive: use "
-					  "'%s'",
-					  n->key->value, key);
+			return yaml_error(
+				s, n->key, err,
+				"unknown field '%s'; field names are case-sensitive: use '%s'",
+				n->key->value, key);
 	return yaml_error(s, root, err, "the document has no field '%s'", key);
 }
 
@@ -140,10 +140,11 @@ static int read_document(struct kubeadm_config *c, size_t index, struct err *err
 	if (!strncmp(version->value, KUBEADM_GROUP, strlen(KUBEADM_GROUP)))
 		return add_document(c, index, version, kind, err);
 	if (meant_for_kubeadm(version->value, kind->value))
-		return yaml_error(c->stream, version, err,
-				  "'%.100s' is not a kubeadm API version; use one such as "
-				  "'" KUBEADM_GROUP "v1beta3'",
-				  version->value);
+		return yaml_error(
+			c->stream, version, err,
+			"'%.100s' is not a kubeadm API version; use one such as '" KUBEADM_GROUP
+			"v1beta3'",
+			version->value);
 	return 0;
 }
 
@@ -164,8 +165,8 @@ static bool has_component(const struct kubeadm_config *c)
 /* Reports another API group, often the ConfigMap of `kubectl get cm kubeadm-config -o yaml`. */
 static int other_group(const struct yaml_stream *s, const struct yaml_node *root, struct err *err)
 {
-	const struct yaml_node *kind = yaml_get(root, "kind"), *version = yaml_get(root, "apiVersio"
-											 "n");
+	const struct yaml_node *kind = yaml_get(root, "kind"),
+			       *version = yaml_get(root, "apiVersion");
 	const struct yaml_node *part = yaml_find(root, "data.ClusterConfiguration");
 
 	if (part && kind->value && !strcmp(kind->value, "ConfigMap"))

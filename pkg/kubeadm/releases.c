@@ -187,9 +187,9 @@ char *releases_warning(const char *version)
 
 	if (!parse(version, &v) || v.minor <= NEWEST)
 		return NULL;
-	return buf_text("Kubernetes 1.%d is newer than this version of hactl supports; treating it "
-			"as 1.%d",
-			v.minor, NEWEST);
+	return buf_text(
+		"Kubernetes 1.%d is newer than this version of hactl supports; treating it as 1.%d",
+		v.minor, NEWEST);
 }
 
 int releases_check_install(const char *kubeadm, const char *version, struct err *err)

@@ -90,8 +90,8 @@ void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out)
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
 
 	for (size_t i = 0; d && i < CLUSTER_PLACES; i++)
-		if (strcmp(places[i].component, "etcd") || !yaml_find(d->root, "etcd.local."
-									       "imageTag"))
+		if (strcmp(places[i].component, "etcd") ||
+		    !yaml_find(d->root, "etcd.local.imageTag"))
 			add_options(places[i].component, yaml_find(d->root, places[i].path), out);
 }
 

@@ -45,8 +45,8 @@ static const char *below(const char *path, const char *dir)
 
 char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)
 {
-	const struct yaml_node *volumes = yaml_find(kubeadm_doc(c, CLUSTER)->root, "apiServer."
-										   "extraVolumes");
+	const struct yaml_node *volumes = yaml_find(kubeadm_doc(c, CLUSTER)->root,
+						    "apiServer.extraVolumes");
 	const char *host = "", *rest = NULL;
 	struct kubeadm_facts f;
 
@@ -75,8 +75,8 @@ static void add_path(struct strs *out, const char *path)
 static void add_volumes(struct strs *out, const struct yaml_node *volumes)
 {
 	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next)
-		if (!strcmp(field(v, "pathType"), "File") || !strcmp(field(v, "pathType"), "Directo"
-											   "ry"))
+		if (!strcmp(field(v, "pathType"), "File") ||
+		    !strcmp(field(v, "pathType"), "Directory"))
 			add_path(out, field(v, "hostPath"));
 }
 

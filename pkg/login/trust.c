@@ -192,14 +192,13 @@ static int refuse_unknown(const struct login_trust *t, const struct shown_key *s
 		buf_puts(&note, " without a certificate from the @cert-authority in known_hosts");
 	if (found->malformed.len)
 		buf_printf(&note, "; ignored malformed line %s", buf_str(&found->malformed));
-	return err_set(err, ERR_CONNECT,
-		       "%s: unknown host key %s%s; compare it with 'ssh-keygen -lf "
-		       "/etc/ssh/ssh_host_ed25519_key.pub' on the node, then add this line to "
-		       "'%s'%s: %s",
-		       shown->host, buf_str(&shown->print), buf_str(&note),
-		       l->known_hosts[0] ? l->known_hosts[0] : "~/.ssh/known_hosts",
-		       t->authority ? "" : ", or use --accept-new-host-keys",
-		       buf_str(&shown->line));
+	return err_set(
+		err, ERR_CONNECT,
+		"%s: unknown host key %s%s; compare it with 'ssh-keygen -lf "
+		"/etc/ssh/ssh_host_ed25519_key.pub' on the node, then add this line to '%s'%s: %s",
+		shown->host, buf_str(&shown->print), buf_str(&note),
+		l->known_hosts[0] ? l->known_hosts[0] : "~/.ssh/known_hosts",
+		t->authority ? "" : ", or use --accept-new-host-keys", buf_str(&shown->line));
 }
 
 static int refuse_changed(const struct shown_key *shown, const struct known_result *found,

@@ -193,8 +193,8 @@ static int run_ssh(const struct openssh_ask *ask, const char *config, struct ope
 	rc = here->ops->exec(here, &e, &res, err);
 	remote_close(here);
 	if (rc < 0)
-		return err_wrap(err, "cannot read ssh_config; check that no 'Match exec' in it "
-				     "hangs");
+		return err_wrap(err,
+				"cannot read ssh_config; check that no 'Match exec' in it hangs");
 	if (!res.status && res.out.len)
 		parse(res.out.data, c);
 	frame_last_lines(&res.err, &said);
@@ -444,10 +444,10 @@ const struct openssh_conf *openssh_conf_get(struct openssh_confs *confs,
 int openssh_conf_put(struct buf *conf, const char *keyword, const char *value, struct err *err)
 {
 	if (strpbrk(value, "\"\n\r") || strstr(value, "${"))
-		return err_set(err, ERR_CONFIG,
-			       "'%s' cannot be passed to ssh; use a name without \", ${ and "
-			       "newlines",
-			       value);
+		return err_set(
+			err, ERR_CONFIG,
+			"'%s' cannot be passed to ssh; use a name without \", ${ and newlines",
+			value);
 	buf_printf(conf, "%s \"", keyword);
 	for (; *value; value++)
 		buf_add(conf, *value == '%' ? "%%" : value, *value == '%' ? 2 : 1);

@@ -50,18 +50,18 @@ static const struct refusal {
 } refusals[] = {
 	{ "must have a tty", "sudo needs a terminal; remove 'requiretty' for the user from "
 			     "sudoers, or log in as root" },
-	{ "not in the sudoers", "the user may not use sudo; add the user to sudoers, or log in as "
-				"root" },
-	{ "not allowed to execute", "sudo does not allow the user to run 'sh'; change sudoers, or "
-				    "log in as root" },
-	{ "may not run sudo", "the user may not use sudo; add the user to sudoers, or log in as "
-			      "root" },
+	{ "not in the sudoers",
+	  "the user may not use sudo; add the user to sudoers, or log in as root" },
+	{ "not allowed to execute",
+	  "sudo does not allow the user to run 'sh'; change sudoers, or log in as root" },
+	{ "may not run sudo",
+	  "the user may not use sudo; add the user to sudoers, or log in as root" },
 	{ "password is expired", "sudo refuses the user because the password or account has "
 				 "expired; log in by hand and renew it" },
-	{ "is your account locked", "sudo refuses the user because the account is locked; unlock "
-				    "it, or log in as root" },
-	{ "incorrect password attempt", "wrong sudo password; check that it is the user's password "
-					"on this node" },
+	{ "is your account locked",
+	  "sudo refuses the user because the account is locked; unlock it, or log in as root" },
+	{ "incorrect password attempt",
+	  "wrong sudo password; check that it is the user's password on this node" },
 	{ "a password is required", SUDO_PASSWORD },
 	{ "interactive authentication is required", SUDO_PASSWORD }, /* sudo-rs */
 	{ "sudo: not found", "sudo is not installed; install it, or log in as root" },
@@ -73,8 +73,8 @@ static const struct refusal {
 	{ "doas: Operation not permitted", "doas does not allow the user to become root; add the "
 					   "user to doas.conf, or log in as root" },
 	{ "doas is not enabled", "doas has no configuration; create doas.conf, or log in as root" },
-	{ "account is currently not available", "the user may not log in (the shell is nologin); "
-						"use another user, or change the shell" },
+	{ "account is currently not available",
+	  "the user may not log in (the shell is nologin); use another user, or change the shell" },
 	{ "allows sftp connections only", "the user may only use SFTP; remove ForceCommand for the "
 					  "user in sshd_config, or use another user" },
 	{ "password has expired", "the user's password has expired; log in by hand and change it" },

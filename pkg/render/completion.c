@@ -22,12 +22,11 @@ static int check_newer(const struct kubeadm_config *user, const char *kubeadm, e
 {
 	for (size_t i = 0; i < user->ndocs; i++)
 		if (user->docs[i].api > api)
-			return yaml_error(user->stream, yaml_get(user->docs[i].root, "apiVersion"),
-					  err,
-					  "the document is %s, but kubeadm %s on the nodes reads "
-					  "%s at most",
-					  kubeadm_api_name(user->docs[i].api), kubeadm,
-					  kubeadm_api_name(api));
+			return yaml_error(
+				user->stream, yaml_get(user->docs[i].root, "apiVersion"), err,
+				"the document is %s, but kubeadm %s on the nodes reads %s at most",
+				kubeadm_api_name(user->docs[i].api), kubeadm,
+				kubeadm_api_name(api));
 	return 0;
 }
 

@@ -95,10 +95,10 @@ static int check_vips(const struct look *l, const char *name, const struct yaml_
 	for (int i = 0; i < 2; i++)
 		if (l->site->vips[i] && is_own(name) &&
 		    is_host(value->value, l->site->vips[i], NULL))
-			return yaml_error(l->config->stream, value, l->err,
-					  "'%.100s' is the VIP, which only one node has at a time; "
-					  "remove it",
-					  name);
+			return yaml_error(
+				l->config->stream, value, l->err,
+				"'%.100s' is the VIP, which only one node has at a time; remove it",
+				name);
 	return 0;
 }
 
@@ -121,10 +121,10 @@ static int check_own(const struct look *l, enum receivers who, const char *name,
 					  "%s gets the same '%s' as other nodes; remove it",
 					  s->nodes[i].name, name);
 		if (fits && fits != &s->nodes[i])
-			return yaml_error(l->config->stream, value, l->err,
-					  "'%.100s' only works on %s, but %s gets it, too; remove "
-					  "it",
-					  name, fits->name, s->nodes[i].name);
+			return yaml_error(
+				l->config->stream, value, l->err,
+				"'%.100s' only works on %s, but %s gets it, too; remove it", name,
+				fits->name, s->nodes[i].name);
 	}
 	return check_vips(l, name, value);
 }
@@ -195,10 +195,10 @@ static int check_component(const struct look *l, const char *component, const ch
 		return -1;
 	if (server && !strcmp(name, "bind-address") && l->site->vips[0] &&
 	    strcmp(value->value, "0.0.0.0") && strcmp(value->value, "::"))
-		return yaml_error(l->config->stream, value, l->err,
-				  "with this 'bind-address', no API server answers on the VIP %s; "
-				  "remove it",
-				  l->site->vips[0]);
+		return yaml_error(
+			l->config->stream, value, l->err,
+			"with this 'bind-address', no API server answers on the VIP %s; remove it",
+			l->site->vips[0]);
 	kubeadm_facts(l->config, &f);
 	if (server && !strcmp(name, "secure-port") && atoi(value->value) != f.bind_port)
 		return yaml_error(l->config->stream, value, l->err,

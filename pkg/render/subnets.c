@@ -141,12 +141,12 @@ static int check_room(const struct look *l, const struct yaml_node *root, const 
 
 	if (room >= l->site->n || (allocates && args_is_off(allocates)))
 		return 0;
-	return yaml_error(l->config->stream, pods->at, l->err,
-			  "each node gets a /%d of %s/%d, which is enough for %zu nodes, not for "
-			  "%zu; use a larger podSubnet, or set %s in controllerManager.extraArgs, "
-			  "or 'allocate-node-cidrs: \"false\"' if your network add-on has its own "
-			  "ranges",
-			  prefix, pods->address, pods->prefix, room, l->site->n, name);
+	return yaml_error(
+		l->config->stream, pods->at, l->err,
+		"each node gets a /%d of %s/%d, which is enough for %zu nodes, not for %zu; use a "
+		"larger podSubnet, or set %s in controllerManager.extraArgs, or "
+		"'allocate-node-cidrs: \"false\"' if your network add-on has its own ranges",
+		prefix, pods->address, pods->prefix, room, l->site->n, name);
 }
 
 static int check_subnets(const struct look *l)

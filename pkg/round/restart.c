@@ -72,8 +72,8 @@ int round_restart(struct node *n, struct err *err)
 /* Two boots differ in the kernel's ID or, in a container, in the start of process 1. */
 static int read_boot(struct node *n, struct buf *out, struct err *err)
 {
-	static const char script[] = "cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 "
-				     "/proc/1/stat";
+	static const char script[] =
+		"cat /proc/sys/kernel/random/boot_id; cut -d ' ' -f 22 /proc/1/stat";
 	const struct remote_cmd cmd = { .script = script };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
@@ -119,8 +119,8 @@ static int reboot(struct node *n, struct err *err)
 			}
 			*err = why;
 			if (err->msg)
-				return err_wrap(err, "the machine did not come back after its "
-						     "reboot");
+				return err_wrap(err,
+						"the machine did not come back after its reboot");
 			return err_set(err, ERR_CONNECT, "the machine did not reboot");
 		}
 	err_clear(&why);

@@ -177,9 +177,9 @@ static int prepare(struct node *n, bool drains, struct err *err)
 static int look_check(struct node *n, struct err *err)
 {
 	/* that of a node's shell does not have all */
-	auto_free char *path = buf_text("%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/"
-					"sbin:/bin",
-					getenv("PATH") ? getenv("PATH") : "/bin");
+	auto_free char *path =
+		buf_text("%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+			 getenv("PATH") ? getenv("PATH") : "/bin");
 	const struct remote_var vars[] = { { "PATH", path }, { NULL, NULL } };
 	struct remote *here = remote_local();
 	int rc;

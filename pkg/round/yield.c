@@ -68,14 +68,12 @@ static int check_vip(struct node *n, struct err *err)
 
 static int move_vip(struct node *n, struct err *err)
 {
-	static const char script[] =
-		"systemctl stop hactl-keepalived.timer 2>/dev/null\n"
-		"systemctl reset-failed hactl-keepalived.service 2>/dev/null\n" /* or systemd-run
-										   refuses the name
-										 */
-		"systemd-run -q --unit=hactl-keepalived --on-active=" TIMER
-		" systemctl start keepalived || exit\n"
-		"systemctl stop keepalived\n";
+	static const char script[] = "systemctl stop hactl-keepalived.timer 2>/dev/null\n"
+				     /* or systemd-run refuses the name */
+				     "systemctl reset-failed hactl-keepalived.service 2>/dev/null\n"
+				     "systemd-run -q --unit=hactl-keepalived --on-active=" TIMER
+				     " systemctl start keepalived || exit\n"
+				     "systemctl stop keepalived\n";
 	struct clock_poll poll = run_poll(n->run, MOVE_MS, 100);
 	const struct remote_cmd cmd = { .script = script };
 	struct err why = ERR_INIT;
@@ -128,8 +126,7 @@ static int use_endpoint(struct node *n, struct err *err)
 static int check_own(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = "cat /var/lib/hactl/kubelet-server 2>/dev/null "
-			  "|| :",
+		.script = "cat /var/lib/hactl/kubelet-server 2>/dev/null || :",
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 

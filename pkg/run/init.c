@@ -64,12 +64,11 @@ static int check_port(const struct run *r, struct err *err)
 			       "(endpoint in %s, localAPIEndpoint.bindPort in %s); use endpoint "
 			       "'%s:8443', or another bindPort",
 			       r->kubeadm.bind_port, r->inv->path, whose, r->inv->endpoint_host);
-	return err_set(err, ERR_CONFIG,
-		       "the endpoint '%s' in %s has port %d, but the API servers use port %d "
-		       "(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: "
-		       "haproxy",
-		       r->inv->endpoint, r->inv->path, r->inv->endpoint_port, r->kubeadm.bind_port,
-		       whose);
+	return err_set(
+		err, ERR_CONFIG,
+		"the endpoint '%s' in %s has port %d, but the API servers use port %d "
+		"(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: haproxy",
+		r->inv->endpoint, r->inv->path, r->inv->endpoint_port, r->kubeadm.bind_port, whose);
 }
 
 static int check_ssh_config(const struct inventory *inv, const char *path, struct err *err)

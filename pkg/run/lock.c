@@ -301,11 +301,11 @@ int run_lock_move(struct node *n, struct remote *fresh, struct err *err)
 		if (rc)
 			return rc < 0 ? -1 : 0;
 		if (!run_pause(n->run, &poll))
-			return err_set(err, ERR_LOCKED,
-				       "another run has taken over this cluster since the "
-				       "connection was lost: %s; wait until it has finished, then "
-				       "run hactl again",
-				       buf_str(&who));
+			return err_set(
+				err, ERR_LOCKED,
+				"another run has taken over this cluster since the connection was "
+				"lost: %s; wait until it has finished, then run hactl again",
+				buf_str(&who));
 	}
 }
 

@@ -271,9 +271,9 @@ static void warn_of_absent(struct run *r)
 			run_warn(&r->nodes[i], "may return with etcd's old data; run 'hactl apply' "
 					       "as soon as it is back");
 		else
-			run_warn(&r->nodes[i], "may return with the old cluster; keep it off the "
-					       "network, run 'kubeadm reset' on it, then 'hactl "
-					       "apply'");
+			run_warn(&r->nodes[i],
+				 "may return with the old cluster; keep it off the network, run "
+				 "'kubeadm reset' on it, then 'hactl apply'");
 	}
 }
 
@@ -323,8 +323,8 @@ static void tell_differences(const struct run *r)
 	}
 	for (size_t i = 0; i < r->n; i++)
 		if (!r->nodes[i].listed)
-			run_note(&r->nodes[i], "is not in the snapshot; 'hactl apply' adds it "
-					       "again");
+			run_note(&r->nodes[i],
+				 "is not in the snapshot; 'hactl apply' adds it again");
 }
 
 int snapshot_restore(struct run *r, const char *from, struct err *err)

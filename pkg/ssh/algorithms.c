@@ -16,21 +16,20 @@ static const struct list {
 	  { LIBSSH2_METHOD_KEX, -1 },
 	  "curve25519-sha256,curve25519-sha256@libssh.org,ecdh-sha2-nistp256,ecdh-sha2-nistp384,"
 	  "ecdh-sha2-nistp521,"
-	  "diffie-hellman-group-exchange-sha256,diffie-hellman-group16-sha512,diffie-hellman-"
-	  "group18-sha512,"
-	  "diffie-hellman-group14-sha256" },
+	  "diffie-hellman-group-exchange-sha256,diffie-hellman-group16-sha512,"
+	  "diffie-hellman-group18-sha512,diffie-hellman-group14-sha256" },
 	{ "hostkeyalgorithms",
 	  { LIBSSH2_METHOD_HOSTKEY, -1 },
 	  "ssh-ed25519,ecdsa-sha2-nistp256,ecdsa-sha2-nistp384,ecdsa-sha2-nistp521,rsa-sha2-512,"
 	  "rsa-sha2-256" },
 	{ "ciphers",
 	  { LIBSSH2_METHOD_CRYPT_CS, LIBSSH2_METHOD_CRYPT_SC },
-	  "aes256-ctr,aes192-ctr,aes128-ctr,aes256-gcm@openssh.com,aes128-gcm@openssh.com,chacha20-"
-	  "poly1305@openssh.com" },
+	  "aes256-ctr,aes192-ctr,aes128-ctr,aes256-gcm@openssh.com,aes128-gcm@openssh.com,"
+	  "chacha20-poly1305@openssh.com" },
 	{ "macs",
 	  { LIBSSH2_METHOD_MAC_CS, LIBSSH2_METHOD_MAC_SC },
-	  "hmac-sha2-256,hmac-sha2-512,hmac-sha2-256-etm@openssh.com,hmac-sha2-512-etm@openssh."
-	  "com" },
+	  "hmac-sha2-256,hmac-sha2-512,hmac-sha2-256-etm@openssh.com,"
+	  "hmac-sha2-512-etm@openssh.com" },
 };
 
 static bool has(const char *list, const char *name)

@@ -41,10 +41,10 @@ int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **chan
 	       !remote_interrupted() && clock_poll_pause(&p))
 		;
 	if (rc == LIBSSH2_ERROR_CHANNEL_FAILURE && s->end == SSH_ALIVE)
-		return err_set(err, ERR_CONNECT,
-			       "%s: sshd does not open a shell; check MaxSessions in its "
-			       "sshd_config",
-			       s->name);
+		return err_set(
+			err, ERR_CONNECT,
+			"%s: sshd does not open a shell; check MaxSessions in its sshd_config",
+			s->name);
 	if (rc)
 		return ssh_fail(s, rc, "opening a channel", err);
 	rc = (int)SSH_RETRY(s, libssh2_channel_exec(*channel, command));

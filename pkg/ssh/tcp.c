@@ -38,10 +38,10 @@ static int find_addresses(const char *host, int port, int64_t deadline_ms, struc
 	if (remote_interrupted())
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	if (rc == EAI_AGAIN && clock_ms() >= deadline_ms)
-		return err_set(err, ERR_CONNECT,
-			       "timed out resolving '%s'; check /etc/resolv.conf, or use an IP "
-			       "address",
-			       host);
+		return err_set(
+			err, ERR_CONNECT,
+			"timed out resolving '%s'; check /etc/resolv.conf, or use an IP address",
+			host);
 	return err_set(err, ERR_CONNECT,
 		       "cannot resolve '%s': %s; check the name, or use an IP address", host,
 		       rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc));

@@ -109,10 +109,10 @@ static void say(const struct node *n, const char *how)
 	if (left_for_restore(n))
 		run_note(n, "the cluster went on without this node; resetting it to join again");
 	else if (!strcmp(how, "reset"))
-		run_note(n,
-			 "an earlier kubeadm %.*s was interrupted; resetting the node to start "
-			 "over",
-			 len, begun);
+		run_note(
+			n,
+			"an earlier kubeadm %.*s was interrupted; resetting the node to start over",
+			len, begun);
 	else if (!strcmp(how, "finish-init"))
 		run_note(n, "an earlier kubeadm init was interrupted, but its API server works; "
 			    "repeating the last phases");

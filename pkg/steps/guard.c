@@ -31,10 +31,10 @@ static bool some_member_is_reset(const struct run *run)
 
 static int cannot(struct node *n, struct err *err)
 {
-	return err_wrap(err,
-			"%s: the join was interrupted, and its etcd member cannot be removed to "
-			"start over",
-			n->name);
+	return err_wrap(
+		err,
+		"%s: the join was interrupted, and its etcd member cannot be removed to start over",
+		n->name);
 }
 
 /* Retries, because etcd holds elections while members are added and removed. */

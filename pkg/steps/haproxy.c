@@ -116,14 +116,13 @@ static int check_balance(struct node *n, struct err *err)
 /* If hactl does not end the drain, a timer on the node does. */
 static int set_balance(struct node *n, struct err *err)
 {
-	static const char script[] = "systemctl stop hactl-haproxy.timer 2>/dev/null\n"
-				     "systemctl reset-failed hactl-haproxy.service 2>/dev/null\n"
-				     "tell='curl -q -s -m 5 --unix-socket " HA_HAPROXY_ADMIN
-				     " telnet://haproxy'\n"
-				     "case $orders in *drain*) systemd-run -q --unit=hactl-haproxy "
-				     "--on-active=1800 sh -c \"echo '$undo' | $tell\" || exit ;; "
-				     "esac\n"
-				     "echo \"$orders\" | $tell\n";
+	static const char script[] =
+		"systemctl stop hactl-haproxy.timer 2>/dev/null\n"
+		"systemctl reset-failed hactl-haproxy.service 2>/dev/null\n"
+		"tell='curl -q -s -m 5 --unix-socket " HA_HAPROXY_ADMIN " telnet://haproxy'\n"
+		"case $orders in *drain*) systemd-run -q --unit=hactl-haproxy --on-active=1800 sh "
+		"-c \"echo '$undo' | $tell\" || exit ;; esac\n"
+		"echo \"$orders\" | $tell\n";
 	auto_buf struct buf orders = BUF_INIT, undo = BUF_INIT;
 	const struct run *r = n->run;
 

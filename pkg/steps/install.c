@@ -93,9 +93,9 @@ static int check_selinux(struct node *n, struct err *err)
 static int allow_connections(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = run_has_haproxy(n->run) ? "setsebool -P keepalived_connect_any=1 "
-						    "haproxy_connect_any=1" :
-						    "setsebool -P keepalived_connect_any=1",
+		.script = run_has_haproxy(n->run) ?
+				  "setsebool -P keepalived_connect_any=1 haproxy_connect_any=1" :
+				  "setsebool -P keepalived_connect_any=1",
 		.timeout_ms = n->run->inv->timeouts.install_ms,
 	};
 

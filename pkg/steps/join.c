@@ -116,10 +116,11 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 		.kubeadm = n->facts.kubeadm_text,
 		.endpoint = run->inv->endpoint,
 		.token = token ? token : "xxxxxx.xxxxxxxxxxxxxxxx",
-		.ca_hash = run->now->ca_hash.len ? buf_str(&run->now->ca_hash) :
-						   "sha256:"
-						   "00000000000000000000000000000000000000000000000"
-						   "00000000000000000",
+		.ca_hash =
+			run->now->ca_hash.len ?
+				buf_str(&run->now->ca_hash) :
+				"sha256:"
+				"0000000000000000000000000000000000000000000000000000000000000000",
 		.node_name = n->name,
 		.advertise_address = n->address ? n->address : n->inv->address,
 		.resolv_conf = own_resolv_conf(n),

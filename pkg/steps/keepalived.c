@@ -149,12 +149,11 @@ static int apply_switch(struct node *n, struct err *err)
 /* ---- the holder ---- */
 
 /* Prints whether the node has the VIP, and for how many ms keepalived has been running. */
-static const char holder_script[] = "ip -o addr show to \"$vip\" | grep -q . && echo yes || echo "
-				    "no\n"
-				    "since=$(systemctl show -p ActiveEnterTimestampMonotonic "
-				    "--value keepalived)\n"
-				    "read -r up _ </proc/uptime\n"
-				    "echo $(( ${up%.*} * 1000 - ${since:-0} / 1000 ))\n";
+static const char holder_script[] =
+	"ip -o addr show to \"$vip\" | grep -q . && echo yes || echo no\n"
+	"since=$(systemctl show -p ActiveEnterTimestampMonotonic --value keepalived)\n"
+	"read -r up _ </proc/uptime\n"
+	"echo $(( ${up%.*} * 1000 - ${since:-0} / 1000 ))\n";
 
 struct holders {
 	int n;

@@ -97,8 +97,8 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	note_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
-	else if (is_error(safe.data) && strstr(safe.data, "recover everything into the earlier "
-							  "state"))
+	else if (is_error(safe.data) &&
+		 strstr(safe.data, "recover everything into the earlier state"))
 		run_warn(l->node,
 			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
 			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
@@ -207,10 +207,9 @@ static int tell_end(struct node *n, const char *verb, int rc, const struct remot
 	if (left || (rc < 0 && res->late))
 		__atomic_store_n(&n->run->now->token_used, true, __ATOMIC_RELAXED);
 	if (left)
-		return err_wrap(err,
-				"kubeadm %s keeps running on the node, and the next run waits for "
-				"it",
-				verb);
+		return err_wrap(
+			err, "kubeadm %s keeps running on the node, and the next run waits for it",
+			verb);
 	if (rc < 0 && res->late)
 		return explain_late(n, verb, res, l, err);
 	if (rc < 0)

@@ -87,8 +87,8 @@ static int look_pki(struct node *all, struct err *err)
 static unsigned mode_of(const char *name)
 {
 	size_t len = strlen(name);
-	bool public = len > 4 && (!strcmp(name + len - 4, ".crt") || !strcmp(name + len - 4, ".pu"
-											     "b"));
+	bool public = len > 4 &&
+		      (!strcmp(name + len - 4, ".crt") || !strcmp(name + len - 4, ".pub"));
 
 	return public && *name != '/' ? 0644 : 0600;
 }

@@ -100,10 +100,10 @@ static char *upgrade_advice(const char *has, const char *wanted)
 	char next[32] = "", *text;
 	bool older = releases_next(has, wanted, next, &why) < 0;
 
-	text = buf_text(older                ? "use %s or newer" :
-			strcmp(next, wanted) ? "upgrade to a release of %s first, with 'hactl "
-					       "upgrade'" :
-					       "run 'hactl upgrade %s'",
+	text = buf_text(older ? "use %s or newer" :
+			strcmp(next, wanted) ?
+				"upgrade to a release of %s first, with 'hactl upgrade'" :
+				"run 'hactl upgrade %s'",
 			older ? has : next);
 	return text;
 }

@@ -331,8 +331,8 @@ static int look_options(struct node *n, struct err *err)
 				err) < 0)
 		return -1;
 	if (options.n && !errors.n)
-		run_todo(n, "would try the cluster's options and feature gates with the new "
-			    "images");
+		run_todo(n,
+			 "would try the cluster's options and feature gates with the new images");
 	for (size_t i = 0; i < errors.n; i++)
 		PROBLEM(&n->run->all, "option-unknown",
 			"the new release does not start with the cluster's options: %s\n"
@@ -346,8 +346,7 @@ int upgrade_try_options(struct run *r, struct err *err)
 {
 	static const struct step step = {
 		.name = "options",
-		.doing = "trying the cluster's options with the new "
-			 "release",
+		.doing = "trying the cluster's options with the new release",
 		.check = look_options,
 	};
 

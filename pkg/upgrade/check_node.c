@@ -33,8 +33,8 @@ static bool is_lost(const struct node *n, const char *component, const char *lin
 static void tell_unknown(const struct node *n)
 {
 	if (n->run->opt.upgrade.discard_edits)
-		run_warn(n, "cannot compare the manifests, so they may lose edits "
-			    "(--discard-edits)");
+		run_warn(n,
+			 "cannot compare the manifests, so they may lose edits (--discard-edits)");
 	else
 		PROBLEM(n, "manifests-not-compared",
 			"kubeadm %s cannot tell whether manifests of %s were edited, and would "

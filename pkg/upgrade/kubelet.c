@@ -77,8 +77,8 @@ static int check_kubelet(struct node *n, struct err *err)
 static bool keeps_crashing(struct node *n)
 {
 	const struct remote_cmd cmd = {
-		.script = "systemctl -q is-active kubelet || systemctl "
-			  "show -p NRestarts --value kubelet",
+		.script = "systemctl -q is-active kubelet || systemctl show -p NRestarts --value "
+			  "kubelet",
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
@@ -177,8 +177,9 @@ static int drop_flags(struct node *n, struct err *err)
 
 static int upgrade_kubelet(struct node *n, struct err *err)
 {
-	const struct remote_cmd clean = { .script = "rm -rf /var/lib/hactl/upgrade; systemctl "
-						    "daemon-reload" };
+	const struct remote_cmd clean = {
+		.script = "rm -rf /var/lib/hactl/upgrade; systemctl daemon-reload"
+	};
 
 	/* kubectl comes first, because a node that has the new kubelet after a power cut is
 	 * complete */

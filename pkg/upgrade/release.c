@@ -47,10 +47,10 @@ int upgrade_find_patch(struct run *r, const char *label, char version[32], struc
 		return -1;
 	if (exact && r->opt.install && !upgrade_has_begun(r) &&
 	    list_patches(r, label, &patches, &unread) == 0 && !strs_has(&patches, label))
-		return err_set(err, ERR_FAILED,
-			       "%s: its package source has no kubeadm %s; use one that it has, "
-			       "such as %s",
-			       r->now->seed->name, label, patches.v[0]);
+		return err_set(
+			err, ERR_FAILED,
+			"%s: its package source has no kubeadm %s; use one that it has, such as %s",
+			r->now->seed->name, label, patches.v[0]);
 	snprintf(version, 32, "%s", exact ? label : patches.v[0]);
 	return 0;
 }

@@ -138,8 +138,8 @@ void yaml_place_missing_value(const struct parse *p, struct yaml_node *n)
 
 	if (!n->key->explicit_key || n->end > n->start)
 		return;
-	for (at += strspn(text + at, " \t\r\n"); text[at] == '#'; at += strspn(text + at, " \t\r"
-											  "\n"))
+	for (at += strspn(text + at, " \t\r\n"); text[at] == '#';
+	     at += strspn(text + at, " \t\r\n"))
 		at += strcspn(text + at, "\n");
 	if (text[at] != ':' ||
 	    (!n->parent->flow && text[at + 1] && !is_any_of(text[at + 1], " \t\r\n")))

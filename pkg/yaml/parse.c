@@ -260,9 +260,9 @@ static int on_document_start(struct parse *p, const yaml_event_t *event)
 	if (event->data.document_start.version_directive ||
 	    event->data.document_start.tag_directives.start !=
 		    event->data.document_start.tag_directives.end)
-		return yaml_place_error(&at, p->err,
-					"directives (%%YAML, %%TAG) are not supported; remove the "
-					"line");
+		return yaml_place_error(
+			&at, p->err,
+			"directives (%%YAML, %%TAG) are not supported; remove the line");
 	if (s->ndocs == YAML_DOCUMENTS_MAX)
 		return yaml_place_error(&at, p->err, "more than %d documents", YAML_DOCUMENTS_MAX);
 	s->docs = MUST(realloc(s->docs, (s->ndocs + 1) * sizeof(*s->docs)));

@@ -132,8 +132,8 @@ static size_t skip_space(const struct yaml_stream *s, size_t at)
 static size_t properties_end(const struct yaml_stream *s, const struct yaml_node *n)
 {
 	/* the characters that libyaml allows in anchors */
-	static const char anchor[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345678"
-				     "9_-";
+	static const char anchor[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
 	size_t at = n->start, end = at;
 
 	while ((n->anchored || n->tagged) && at < n->end &&

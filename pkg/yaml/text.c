@@ -74,16 +74,15 @@ static int bad_character(const char *name, const char *text, size_t len, size_t 
 		return yaml_place_error(&at, err, "byte 0x%02x is not UTF-8",
 					(unsigned char)text[byte]);
 	if (c == '\r')
-		return yaml_place_error(&at, err,
-					"carriage return without a line feed; end lines with LF or "
-					"CRLF");
+		return yaml_place_error(
+			&at, err, "carriage return without a line feed; end lines with LF or CRLF");
 	if (c == 0)
 		return yaml_place_error(&at, err, "NUL byte; this is not a text file");
 	if (odd_line_break(c))
-		return yaml_place_error(&at, err,
-					"the line separator U+%04X; write \"\\u%04x\" in quotes, "
-					"or end the line",
-					(unsigned)c, (unsigned)c);
+		return yaml_place_error(
+			&at, err,
+			"the line separator U+%04X; write \"\\u%04x\" in quotes, or end the line",
+			(unsigned)c, (unsigned)c);
 	return yaml_place_error(&at, err, "control character U+%04X is not allowed", (unsigned)c);
 }
 
