@@ -118,9 +118,9 @@ static const struct cli_opt replace_opts[] = {
 };
 
 struct exchange {
-	struct remove_opts o;  /* first, for remove_nodes() */
-	char *old[2], *new[2]; /* lists of one node; the same if the new machine has the old one's
-				  address */
+	struct remove_opts o; /* first, for remove_nodes() */
+	/* lists of one node; the same if the new machine has the old one's address */
+	char *old[2], *new[2];
 };
 
 /* Both nodes must be known before the first of them is changed. */

@@ -165,8 +165,8 @@ static int look(struct run *run, struct err *err)
 		return err_set(
 			err, ERR_FAILED,
 			"cannot write all output to standard output; it may have been closed");
-	err->kind = o->watch ? ERR_INTERRUPTED : status_verdict(&st); /* the output is the message
-								       */
+	/* the output is the message */
+	err->kind = o->watch ? ERR_INTERRUPTED : status_verdict(&st);
 	return 0;
 }
 

@@ -77,9 +77,9 @@ const char *cli_complete(const struct cli_cmd *root, char **words, FILE *out)
 
 		if (!strcmp(word, "--"))
 			return "FILE";
+		/* bash takes --name=value for three words */
 		if (option)
-			option = strcmp(word, "=") ? NULL : option; /* bash takes --name=value for
-								       three words */
+			option = strcmp(word, "=") ? NULL : option;
 		else if (*word == '-')
 			option = find_option(c, word, strlen(word));
 		else if (c->subs && strcmp(word, "help") && !(c = cli_find_sub(c, word)))

@@ -107,8 +107,8 @@ int cluster_open_api(struct run *run, struct err *err)
 				  run->now->admin_conf.len, &session, err);
 	if (!run->now->api)
 		return -1;
-	kube_write_config(run->now->api, NULL, &run->now->admin_conf); /* for other nodes and for
-									  the user */
+	/* for other nodes and for the user */
+	kube_write_config(run->now->api, NULL, &run->now->admin_conf);
 	kube_set_patience(run->now->api, run->opt.patience_ms, run->stop);
 	return 0;
 }

@@ -192,8 +192,8 @@ static bool is_at(const char *url, const char *address)
 
 const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e, const struct node *n)
 {
-	const char *address = n->address ? n->address : n->inv->address; /* a dead node's name is
-									    not resolved */
+	/* a dead node's name is not resolved */
+	const char *address = n->address ? n->address : n->inv->address;
 
 	for (size_t i = 0; i < e->members.n; i++)
 		if (is_at(e->members.v[i].peer_url, address))

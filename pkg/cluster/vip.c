@@ -111,8 +111,8 @@ static void add_interface(const struct node *n, struct ha_vip *vip)
 	const struct facts_addr *own = vip_neighbour(n),
 				*address = facts_addr(&n->facts, n->address);
 
-	vip->adverts = address ? address->interface : NULL; /* keepalived receives nothing through
-							       another one */
+	/* keepalived receives nothing through another one */
+	vip->adverts = address ? address->interface : NULL;
 	vip->interface = inv->vip.interface ? inv->vip.interface :
 			 own                ? own->interface :
 					      VIP_NO_INTERFACE;

@@ -55,8 +55,8 @@ int drill_switches(const struct drill_holdings *h, size_t nnodes, int except, in
 
 const char *drill_holder_problem(const struct drill_result *r)
 {
-	if (r->during == DRILL_SEVERAL && r->kind != DRILL_VRRP) /* which makes others believe that
-								    there is none */
+	/* which makes others believe that there is none */
+	if (r->during == DRILL_SEVERAL && r->kind != DRILL_VRRP)
 		return "several nodes held the VIP while the node was broken";
 	if (r->after == DRILL_SEVERAL)
 		return "several nodes hold the VIP at the end";

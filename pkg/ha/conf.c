@@ -187,9 +187,8 @@ int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, str
 		{ "vip", v->address },
 		{ "lifetime", lifetime(v->address) },
 		{ "second", buf_str(&second) },
-		{ "notify", v->notify ? "\tnotify " HA_CHECK_SCRIPT " root\n" : "" }, /* runs
-											 v->notify
-										       */
+		/* runs v->notify */
+		{ "notify", v->notify ? "\tnotify " HA_CHECK_SCRIPT " root\n" : "" },
 		{ NULL, NULL },
 	};
 

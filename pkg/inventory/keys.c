@@ -7,9 +7,9 @@ static const char *const api_versions[] = { "hactl/v1", NULL };
 static const char *const kinds[] = { "Cluster", NULL };
 static const char *const providers[] = { "keepalived", "none", NULL }; /* enum inv_vip_provider */
 static const char *const balancers[] = { "none", "haproxy", NULL };    /* enum inv_load_balancer */
-static const char *const sudos[] = { "auto", "sudo", "doas", "none", NULL };    /* enum inv_sudo */
-static const char *const transports[] = { "auto", "libssh2", "openssh", NULL }; /* enum
-										   inv_transport */
+static const char *const sudos[] = { "auto", "sudo", "doas", "none", NULL }; /* enum inv_sudo */
+/* enum inv_transport */
+static const char *const transports[] = { "auto", "libssh2", "openssh", NULL };
 static const char *const effects[] = { "NoSchedule", "PreferNoSchedule", "NoExecute", NULL };
 
 /* Offsets in struct inv_ssh. There are no fixed defaults for what ssh_config can set. */

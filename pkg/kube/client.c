@@ -28,11 +28,11 @@ struct kube {
 	bool anonymous;           /* sends no client certificate, and does not check the server's */
 	bool answered;            /* to some request, so this is the right server */
 	bool lost;                /* the last request got no connection or no answer */
-	struct buf *served; /* kube_served() is looking at the server's certificate, and nothing
-			       else */
-	const int *stop;    /* from kube_set_patience, or NULL */
-	int patience_ms;    /* 0 means RETRY_MS */
-	char *to_host;      /* from kube_connect_to, or NULL */
+	/* kube_served() is looking at the server's certificate, and nothing else */
+	struct buf *served;
+	const int *stop; /* from kube_set_patience, or NULL */
+	int patience_ms; /* 0 means RETRY_MS */
+	char *to_host;   /* from kube_connect_to, or NULL */
 	int to_port;
 	char *trust, *where; /* for messages */
 };

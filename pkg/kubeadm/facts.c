@@ -108,11 +108,8 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.certificates_dir = dir ? dir : "/etc/kubernetes/pki",
 		.control_plane_endpoint = text(cluster, "controlPlaneEndpoint"),
 		.kubernetes_version = text(cluster, "kubernetesVersion"),
-		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images :
-									     "", /* the
-										    default
-										    until 1.24
-										  */
+		/* the default until 1.24 */
+		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images : "",
 		.etcd_dir = etcd_dir ? etcd_dir : "/var/lib/etcd",
 		.etcd_tag = text(cluster, "etcd.local.imageTag"),
 		.external_etcd = cluster && !yaml_is_null(yaml_find(cluster, "etcd.external")),

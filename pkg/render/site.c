@@ -355,9 +355,8 @@ static int check_first(const struct look *l)
 		.kind = INIT,
 		.endpoint_path = "localAPIEndpoint",
 		.name = m->name,
-		.address = address_same(m->address, m->address) ? m->address : NULL, /* not yet
-											known for a
-											DNS name */
+		/* not yet known for a DNS name */
+		.address = address_same(m->address, m->address) ? m->address : NULL,
 	};
 
 	if (completion_check(l->config, CLUSTER, "controlPlaneEndpoint", l->site->endpoint,

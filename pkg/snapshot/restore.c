@@ -44,8 +44,8 @@ static int look_room(struct node *n, struct err *err)
 
 		if (fd < 0)
 			return -1;
-		size = 3 * size + (128 << 20); /* with two copies of the restored data and its log
-						*/
+		/* with two copies of the restored data and its log */
+		size = 3 * size + (128 << 20);
 	}
 	return steps_restore_part(n, "check", size, &res, err);
 }

@@ -75,8 +75,8 @@ static int save_pki(struct node *n, const char *snapshot, struct err *err)
 
 struct copy {
 	struct file_new *file;
-	int64_t room; /* a snapshot is as large as the database, and a little larger if that grows
-			 meanwhile */
+	/* a snapshot is as large as the database, and a little larger if that grows meanwhile */
+	int64_t room;
 };
 
 static int add_piece(void *ctx, const void *data, size_t len, struct err *err)

@@ -29,10 +29,8 @@ void status_reply_set(struct status_reply *r, enum status_answer answer, int ms,
 
 static void settle(struct status_reply *r, int rc, int64_t since, struct err *err)
 {
-	const char *why = err->kind == ERR_INTERRUPTED ? "no answer in time" :
-							 err->msg; /* see
-								      status_look()
-								    */
+	/* see status_look() */
+	const char *why = err->kind == ERR_INTERRUPTED ? "no answer in time" : err->msg;
 
 	status_reply_set(r, rc == 0 ? STATUS_OK : STATUS_BAD, (int)(clock_ms() - since),
 			 rc == 0 ? NULL : why);
@@ -142,10 +140,8 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 		.text = &text,
 		.certs = true,
 		.timeout_ms = clock_timeout(deadline_ms, INT_MAX),
-		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs, /* this run
-											  has just
-											  read the
-											  rest */
+		/* this run has just read the rest */
+		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs,
 	};
 	int rc = facts_gather(n->node->remote, &ask, &n->node->facts, err);
 
@@ -162,8 +158,8 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 {
 	struct err err = ERR_INIT;
 	int64_t since = clock_ms();
-	bool kept = n->node->remote && n->node->facts.hostname; /* from an earlier check, and the
-								   machine may be gone */
+	/* from an earlier check, and the machine may be gone */
+	bool kept = n->node->remote && n->node->facts.hostname;
 	int rc = connect_node(n, deadline_ms, &err);
 	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
 

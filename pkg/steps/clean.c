@@ -274,10 +274,8 @@ int steps_settle(struct run *r, struct err *err)
 static int check_bare(struct node *n, struct err *err)
 {
 	const struct facts *f = &n->facts;
-	bool has_member = n->inv->control_plane && !n->run->kubeadm.external_etcd; /* otherwise the
-										      data is not
-										      the cluster's
-										    */
+	/* otherwise the data is not the cluster's */
+	bool has_member = n->inv->control_plane && !n->run->kubeadm.external_etcd;
 
 	if (node_facts(n, err) < 0)
 		return -1;

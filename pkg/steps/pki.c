@@ -37,9 +37,9 @@ static int check_pairs(const struct run *run, struct err *err)
 	struct pki_file files[CLUSTER_MAX_PKI];
 	size_t n = 0;
 
+	/* not an external etcd's */
 	for (size_t i = 0; i < CLUSTER_MAX_PKI && run->now->pki[i].name; i++)
-		if (run->now->pki[i].found && *run->now->pki[i].name != '/') /* not an external
-										etcd's */
+		if (run->now->pki[i].found && *run->now->pki[i].name != '/')
 			files[n++] = (struct pki_file){ run->now->pki[i].name,
 							buf_str(&run->now->pki[i].data),
 							run->now->pki[i].data.len };

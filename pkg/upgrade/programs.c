@@ -53,8 +53,8 @@ static int open_source(const char *path, struct source *s, struct err *err)
 			 (long long)st.st_mtime);
 	for (char *c = s->id; (c = strpbrk(c, " \t\n"));) /* scripts read it as one word */
 		*c = '_';
-	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime); /* a new download has
-										 the same id */
+	/* a new download has the same id */
+	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime);
 	return 0;
 }
 

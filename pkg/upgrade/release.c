@@ -39,8 +39,8 @@ static int list_patches(struct run *r, const char *version, struct strs *out, st
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
 {
 	auto_strs struct strs patches = STRS_INIT;
-	auto_err struct err unread = ERR_INIT; /* the package manager may read a source that hactl
-						  cannot */
+	/* the package manager may read a source that hactl cannot */
+	auto_err struct err unread = ERR_INIT;
 	bool exact = releases_is_exact(label);
 
 	if (!exact && list_patches(r, label, &patches, err) < 0)
@@ -112,10 +112,8 @@ int upgrade_next_release(struct run *r, const char *target, char version[32], bo
 	find_oldest(r, oldest);
 	rc = r->opt.install && *oldest ? releases_next(oldest, target, next, err) : 0;
 	*kubelets = true;
-	if (rc > 0 &&
-	    (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) { /* a run was
-										 interrupted
-									       */
+	/* a run was interrupted */
+	if (rc > 0 && (is_unfinished(r, oldest) || has_kubelet_too_old_for(r, next))) {
 		*kubelets = has_kubelet_too_old_for(r, next);
 		snprintf(version, 32, "%s", oldest);
 		return 1;

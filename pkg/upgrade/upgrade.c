@@ -54,8 +54,8 @@ static int upgrade_control_plane(struct node *n, struct err *err)
 	int applied = is_applied(n, err);
 	bool again = !strncmp(n->facts.upgrading, "apply", 5);
 
-	if (applied < 0 || upgrade_check_webhooks(n->run, err) < 0) /* a drain may have ended one
-								       since the plan */
+	/* a drain may have ended one since the plan */
+	if (applied < 0 || upgrade_check_webhooks(n->run, err) < 0)
 		return -1;
 	return steps_run_kubeadm(n, "upgrade", "upgrade", applied && !again ? "node" : "apply",
 				 NULL, err);
@@ -226,10 +226,9 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
 
+	/* it may have failed after the last node */
 	if (n <= 0)
-		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err); /* it may have
-										   failed after the
-										   last node */
+		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err);
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
 	if (upgrade_check(r, err) < 0)
