@@ -3,10 +3,11 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
 example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/d;p}" "$top/CONTRIBUTING.md"; }
-example c >hello.c
-example sh >hello.sh
-grep -q cmd_hello hello.c && grep -q 'hactl hello' hello.sh || die "no example in CONTRIBUTING.md"
-sed 's/^static const struct cli_cmd .const commands.*/extern const struct cli_cmd cmd_hello;\n&\n\t\&cmd_hello,/' "$top/cmd/main.c" >main.c
+# Under another name, because a reader may have added the command.
+example c | sed s/hello/example/g >hello.c
+example sh | sed s/hello/example/g >hello.sh
+grep -q cmd_example hello.c && grep -q 'hactl example' hello.sh || die "no example in CONTRIBUTING.md"
+sed 's/^static const struct cli_cmd .const commands.*/extern const struct cli_cmd cmd_example;\n&\n\t\&cmd_example,/' "$top/cmd/main.c" >main.c
 
 build=$(dirname "$HACTL")
 sanitize=
