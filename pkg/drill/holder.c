@@ -55,7 +55,7 @@ int drill_switches(const struct drill_holdings *h, size_t nnodes, int except, in
 
 const char *drill_holder_problem(const struct drill_result *r)
 {
-	/* which makes others believe that there is none */
+	/* without VRRP, the others believe that there is no holder */
 	if (r->during == DRILL_SEVERAL && r->kind != DRILL_VRRP)
 		return "several nodes held the VIP while the node was broken";
 	if (r->after == DRILL_SEVERAL)

@@ -190,8 +190,13 @@ int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct bu
 		.method = "POST", .path = path, .body = body, .len = strlen(body)
 	};
 
-	if (kube_request(k, &q, &a, err) < 0)
-		return -1;
+	if (kube_request(k, &q, &a, err) < 0) {
+		if (!kube_may_return(k))
+			return -1;
+		buf_puts(why, err->msg);
+		err_clear(err);
+		return 0;
+	}
 	/* 500: the pod has two budgets, or it is a failure that passes; 403: its namespace is being
 	 * deleted, and it as well */
 	if ((a.status != 409 && kube_passing(a.status)) ||

@@ -29,8 +29,8 @@ void kube_pods_release(struct kube_pods *l);
 int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, struct err *err)
 	MUST_CHECK;
 
-/* Returns 1 if the pod is going or gone. Returns 0 if a disruption budget forbids it now, and
- * appends which one to why. A dry run only asks. */
+/* Returns 1 if the pod is going or gone. Returns 0 if a disruption budget forbids it now or
+ * the answer was lost, and appends that to why. A dry run only asks. */
 int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why,
 	       struct err *err) MUST_CHECK;
 /* why is what kube_evict() has said. Returns true if that budget allows no pod to be missing,

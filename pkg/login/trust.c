@@ -296,7 +296,7 @@ static int judge(struct login_trust *t, const struct shown_key *shown,
 			       "%s: unknown host key %s; it cannot be added: '%s' is not the name "
 			       "of one host",
 			       shown->host, buf_str(&shown->print), t->names.exact.v[0]);
-	/* which would have signed it */
+	/* a known authority would have signed it */
 	if (!l->accept_new_host_key || l->refusal || !l->known_hosts[0] || t->authority)
 		return refuse_unknown(t, shown, found, err);
 	return t->unproven ? remember(t, shown) : accept(t, shown, err);

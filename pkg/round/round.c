@@ -93,6 +93,7 @@ static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
 	auto_probe_gaps struct probe_gaps gone = { 0 }, silent = { 0 };
 	int64_t end_ms = clock_ms();
 	struct probe_counts counts;
+	int ms;
 
 	if (p)
 		probe_read(p, since_ms, &log);
@@ -106,16 +107,12 @@ static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
 	}
 	probe_outages(&log, since_ms, end_ms, PROBE_GONE, &gone);
 	probe_outages(&log, since_ms, end_ms, PROBE_SILENT, &silent);
-	if (silent.longest_ms < SILENT_MS)
-		silent.longest_ms = 0;
-	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) +
-			 (int)(silent.longest_ms + gone.sum_ms);
-	if (silent.longest_ms)
-		run_note(&r->all, "no API server answered this machine for %d ms",
-			 (int)silent.longest_ms);
-	if (gone.sum_ms)
-		run_note(&r->all, "the API was unreachable for %d ms in all", (int)gone.sum_ms);
-	else if (r->changed && !silent.longest_ms)
+	ms = (int)(silent.longest_ms < SILENT_MS ? gone.sum_ms : silent.sum_ms);
+	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) + ms;
+	if (ms)
+		run_note(&r->all, "the API was unreachable%s for %d ms in all",
+			 ms < gone.sum_ms + SILENT_MS ? "" : " from this machine", ms);
+	else if (r->changed)
 		run_note(&r->all, "the API was always reachable");
 }
 

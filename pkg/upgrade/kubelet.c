@@ -148,7 +148,7 @@ static int restart_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
 
-	if (n->rests && !keeps_static_pods(n))
+	if (n->inv->control_plane && !keeps_static_pods(n))
 		return round_restart_pods(n, true, err);
 	return remote_check(n->remote, &cmd, NULL, err);
 }

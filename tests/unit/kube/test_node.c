@@ -262,6 +262,22 @@ static void a_change_that_was_made_without_an_answer_is_a_change(void **state)
 	assert_int_equal(server.requests, 4);
 }
 
+static void an_eviction_without_an_answer_can_be_tried_again(void **state)
+{
+	char name[] = "web";
+	const struct kube_pod pod = { .space = name, .name = name, .uid = name };
+	auto_err struct err err = ERR_INIT;
+	auto_buf struct buf why = BUF_INIT;
+
+	(void)state;
+	server.answers[0] = server_json("201 Created", "{}");
+	server.answers[1] = server.answers[2] = ANSWER_HANG_UP;
+	assert_int_equal(kube_evict(kube, &pod, true, &why, &err), 1);
+	assert_int_equal(kube_evict(kube, &pod, false, &why, &err), 0);
+	assert_null(err.msg);
+	assert_true(why.len);
+}
+
 static void a_server_that_never_answered_is_not_waited_for(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -366,6 +382,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_conflict_with_another_writer_is_tried_again, start, stop),
 		cmocka_unit_test_setup_teardown(a_connection_that_is_lost_on_the_way_is_tried_again, start, stop),
 		cmocka_unit_test_setup_teardown(a_change_that_was_made_without_an_answer_is_a_change, start, stop),
+		cmocka_unit_test_setup_teardown(an_eviction_without_an_answer_can_be_tried_again, start, stop),
 		cmocka_unit_test_setup_teardown(a_server_that_never_answered_is_not_waited_for, start, stop),
 		cmocka_unit_test_setup_teardown(a_run_that_ends_does_not_wait_for_the_server, start, stop),
 		cmocka_unit_test_setup_teardown(a_node_that_does_not_exist_is_not_tried_again, start, stop),
