@@ -43,10 +43,11 @@ int upgrade_find_patch(struct run *r, const char *label, char version[32], struc
 	auto_err struct err unread = ERR_INIT;
 	bool exact = releases_is_exact(label);
 
-	if (!exact && list_patches(r, label, &patches, err) < 0)
+	if (!exact || (r->opt.install && !upgrade_has_begun(r)))
+		(void)list_patches(r, label, &patches, exact ? &unread : err);
+	if (!exact && !patches.n)
 		return -1;
-	if (exact && r->opt.install && !upgrade_has_begun(r) &&
-	    list_patches(r, label, &patches, &unread) == 0 && !strs_has(&patches, label))
+	if (exact && patches.n && !strs_has(&patches, label))
 		return err_set(
 			err, ERR_FAILED,
 			"%s: its package source has no kubeadm %s; use one that it has, such as %s",

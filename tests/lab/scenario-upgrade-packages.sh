@@ -110,10 +110,12 @@ refuses 6 "the plan names an API that a client has used and that goes" \
 refuses 1 "a patch release that does not exist is refused first" "has no kubeadm v1.34.30; .*v$LAB_NEXT" -- hactl upgrade --install 1.34.30 "${C[@]}"
 
 # Both locks end 10 s after a package manager has begun to wait for them.
-lab ssh m1 "systemd-run -q perl -e 'use Fcntl; open F, q(>/var/lib/dpkg/lock-frontend); fcntl F, F_SETLK, \$_ = pack q(s x30), F_WRLCK or die;
-  sleep 1 while system q(pgrep -f ^apt-get.install); sleep 10; system q(pgrep -f ^apt-get.install >/root/waited)'"
-lab ssh w2 "systemd-run -q perl -e 'system qq(echo \$\$ >/var/lib/dnf/rpmdb_lock.pid);
-  sleep 1 while system q(pgrep -x dnf); sleep 10; system q(pgrep -x dnf >/root/waited)'"
+lock() { lab ssh "$1" "setsid -f perl -e '$2; sleep 1 while system q(pgrep $3); sleep 10; system q(pgrep $3 >/root/waited)' &>/dev/null"; }
+# shellcheck disable=SC2016 # Perl expands them
+{
+  lock m1 'use Fcntl; open F, q(>/var/lib/dpkg/lock-frontend); fcntl F, F_SETLK, $_ = pack q(s x30), F_WRLCK or die' '-f ^apt-get.install'
+  lock w2 'system qq(echo $$ >/var/lib/dnf/rpmdb_lock.pid)' '-x dnf'
+}
 cut_off w1
 for n in m1 w2; do holds "$n has waited for the lock of its packages" lab ssh $n test -s /root/waited; done
 for n in m1 w1 w2; do holds "$n has fetched the expired key again" grep -E "^(.*, )?${n}[,:].*key .*had expired" "$W/to-w1"; done
