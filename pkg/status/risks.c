@@ -253,33 +253,46 @@ static void add_versions(const struct status_node *n, struct strs *out)
 		strs_add(out, n->node->facts.control_plane);
 }
 
-static void risk_upgrade(struct status *st)
+static const char *find_newest(const struct status *st, struct strs *all)
 {
-	auto_strs struct strs all = STRS_INIT, behind = STRS_INIT;
 	const char *newest = "v1.0.0";
 
 	for (size_t i = 0; i < st->n; i++)
-		add_versions(&st->nodes[i], &all);
-	for (size_t i = 0; i < all.n; i++)
-		newest = is_older(newest, all.v[i]) ? all.v[i] : newest;
+		add_versions(&st->nodes[i], all);
+	for (size_t i = 0; i < all->n; i++)
+		newest = is_older(newest, all->v[i]) ? all->v[i] : newest;
+	return newest;
+}
+
+static bool lacks_control_plane(const struct status_node *n, const char *version)
+{
+	const struct facts *f = &n->node->facts;
+
+	return n->ssh.answer == STATUS_OK && n->inv->control_plane &&
+	       (*f->upgrading || is_older(f->control_plane, version));
+}
+
+static void risk_upgrade(struct status *st)
+{
+	auto_strs struct strs all = STRS_INIT, planes = STRS_INIT, kubelets = STRS_INIT;
+	const char *newest = find_newest(st, &all);
+
 	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
-		auto_strs struct strs own = STRS_INIT;
-		bool old = n->ssh.answer == STATUS_OK && *n->node->facts.upgrading;
 
-		add_versions(n, &own);
-		for (size_t v = 0; v < own.n; v++)
-			old |= is_older(own.v[v], newest);
-		if (old)
-			strs_add(&behind, n->inv->name);
+		if (lacks_control_plane(n, newest))
+			strs_add(&planes, n->inv->name);
+		if (n->listed && is_older(n->listed->version, newest))
+			strs_add(&kubelets, n->inv->name);
 	}
-	auto_free char *names = strs_join(&behind, ", ");
+	auto_free char *first = strs_join(&planes, ", "), *then = strs_join(&kubelets, ", ");
 
-	if (behind.n)
+	if (planes.n || kubelets.n)
 		RISK(&st->run->all, "upgrade-incomplete",
-		     "%s: not completely upgraded to %s\n"
-		     "run 'hactl upgrade %s'",
-		     names, newest, newest);
+		     "the upgrade to %s is not complete (control planes left: %s; kubelets left: "
+		     "%s)\n"
+		     "run 'hactl upgrade %s' again, with the same options",
+		     newest, planes.n ? first : "none", kubelets.n ? then : "none", newest);
 }
 
 /* ---- kubelets that depend on one node ---- */

@@ -284,7 +284,8 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 		releases++;
 	} while (!rc && more && !r->dry_run);
 	if (rc > 0)
-		run_note(&r->all, "paused; run the same command again to continue");
+		run_note(&r->all,
+			 "paused; check 'hactl status', then continue without --pause-after");
 	else if (!rc && more)
 		run_note(&r->all, "then the same steps for %s", target);
 	else if (!rc)

@@ -222,7 +222,7 @@ stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the ear
 for n in m1 m2 m3; do lab ssh $n "umount $key"; done
 holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after first
 sed 's/^/      | /' "$W/said" | tail -4
-refuses 0 "status names the nodes that are left" "w1, w2: not completely upgraded to v$NEXT" -- hactl status "${C[@]}"
+refuses 0 "status names the nodes that are left" "upgrade to v$NEXT is not complete .control planes left: m., m.; kubelets left: .*w1, w2" -- hactl status "${C[@]}"
 refuses 6 "mixed versions are named" "w1.*: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
 # ---- interrupted

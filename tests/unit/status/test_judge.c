@@ -515,12 +515,12 @@ static void nodes_that_an_upgrade_has_not_reached_are_named(void **state)
 	c->listed[0].version = (char *)"v1.34.3";
 	status_judge(&c->st);
 	assert_said(c, false, NULL);
-	assert_said(c, true, "m2, m3, w1: not completely upgraded to v1.34.3; run 'hactl upgrade v1.34.3'", NULL);
+	assert_said(c, true, "the upgrade to v1.34.3 is not complete (control planes left: m3; kubelets left: m2, m3, w1); run 'hactl upgrade v1.34.3'", NULL);
 	end(c);
 	c = healthy(3);
 	c->steps[1].facts.upgrading = (char *)"apply v1.34.3"; /* and rolled back */
 	status_judge(&c->st);
-	assert_said(c, true, "m1, m2, m3, w1: not completely upgraded to v1.34.3", NULL);
+	assert_said(c, true, "v1.34.3 is not complete (control planes left: m1, m2, m3; kubelets left: m1, m2, m3, w1)", NULL);
 	end(c);
 }
 
