@@ -17,6 +17,7 @@ report prints four numbers of milliseconds, and how many probes and writes throu
     total    all such times together
     back     from FROM to the first answer of the VIP after which it was not gone any more
     silent   the longest time in which neither the VIP nor a node's own address answered
+It lists the first outages on standard error, with their times, to compare them with the nodes' journals.
 """
 import asyncio
 import bisect
@@ -105,7 +106,7 @@ def length(times):
 
 
 def report(path, since, until):
-    rounds, vip, writes = {}, None, []
+    rounds, vip, writes, errors = {}, None, [], []
     with open(path) as log:
         for line in log:
             start, end, address, status, method = line.split()
@@ -113,6 +114,7 @@ def report(path, since, until):
                 writes += [status == "200"] if since <= float(start) <= until else []
             else:
                 rounds.setdefault(float(start), {})[address] = (float(end), status == "200")
+                errors += [(float(start), address, status)] if status != "200" else []
     with open(path + ".vip") as f:
         vip = f.read().strip()
     answered = sorted(start for start, probes in rounds.items() if any(ok for a, (_, ok) in probes.items() if a != vip))
@@ -143,6 +145,9 @@ def report(path, since, until):
         back = None
     if not seen and not outages:
         sys.exit("probe.py: no probe between the two times")
+    for begin, end in outages[:10]:
+        how = {status for start, address, status in errors if address == vip and begin <= start <= end}
+        print(f"      gone at {time.strftime('%T', time.localtime(begin))} for {int((end - begin) * 1000)} ms: {' '.join(sorted(how))}", file=sys.stderr)
     longest = max((end - begin for begin, end in outages), default=0)
     print(int(longest * 1000), int(length(outages) * 1000), int((back - since) * 1000) if back else "never", int(silent * 1000), f"{lost}/{total} {writes.count(False)}/{len(writes)}")
 

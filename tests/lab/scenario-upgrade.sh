@@ -156,7 +156,7 @@ ln -s "$new"/bin/* "$W/bin/"
 ln -sf "${LAB_CACHE:-/var/cache/hactl-lab}/$K8S/bin/kubeadm" "$W/bin/kubeadm"
 refuses 5 "a program of the wrong release" "m1: .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
 
-kills 'copied|imported' 1 2 3 4
+kills 'copied|imported' 1 2 3 4 5
 
 for option in "feature-gates Gone=true: unrecognized feature gate: Gone" "gone 1: unknown flag: --gone"; do
   read -r name value error <<<"$option"
@@ -230,7 +230,7 @@ holds "it is killed while kubeadm works" killed_when begun_on
 lab kill "$node"
 lab boot "$node"
 within 60 lab ssh "$node" true
-kills 'handed|upgraded|drained' 5 6 7 8 9 10
+kills 'handed|upgraded|drained' 6 7 8 9 10
 refuses 5 "it stops after a node when --check fails there" "m[123]: .*--check.*the shop is down" -- \
   hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
 
