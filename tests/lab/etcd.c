@@ -2,6 +2,7 @@
  * and what asks for /livez or /readyz is answered with /health. As in 3.5 and later, a member that comes back
  * does not upset the leader. */
 #include <arpa/inet.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,20 +28,27 @@ static int open_port(int port, int (*use)(int, const struct sockaddr *, socklen_
 	return use(fd, (struct sockaddr *)&a, sizeof(a)) < 0 ? close(fd), -1 : fd;
 }
 
+/* Answers one client after the other, so none may stall or end it: the kubelet would restart etcd. */
 static void answer(int client)
 {
+	const struct timeval limit = { .tv_sec = 3 };
 	char buf[4096], path[200] = "";
-	ssize_t n = read(client, buf, sizeof(buf) - 1);
 	int etcd = open_port(2382, connect);
+	ssize_t n;
 
+	setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+	setsockopt(etcd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+	n = read(client, buf, sizeof(buf) - 1);
 	buf[n > 0 ? n : 0] = '\0';
 	sscanf(buf, "GET %199s", path);
 	if (!strcmp(path, "/livez") || !strcmp(path, "/readyz"))
 		strcpy(path, "/health");
-	if (etcd >= 0)
+	if (etcd >= 0 && n > 0)
 		dprintf(etcd, "GET %s HTTP/1.0\r\n\r\n", path);
-	while (etcd >= 0 && (n = read(etcd, buf, sizeof(buf))) > 0 && write(client, buf, (size_t)n) == n)
-		;
+	while (etcd >= 0 && n > 0 && (n = read(etcd, buf, sizeof(buf))) > 0)
+		n = write(client, buf, (size_t)n);
+	if (n < 0)
+		perror("etcd-health");
 	close(etcd);
 	close(client);
 }
@@ -61,6 +69,7 @@ int main(int argc, char **argv)
 		execv(REAL "/etcd", argv);
 		return 127;
 	}
+	signal(SIGPIPE, SIG_IGN);
 	prctl(PR_SET_NAME, "etcd-health");
 	for (int fd = open_port(2381, bind); fd >= 0 && listen(fd, 16) == 0;)
 		answer(accept(fd, NULL, NULL));
