@@ -56,6 +56,7 @@ static void answer(int client)
 int main(int argc, char **argv)
 {
 	bool chosen = false; /* etcd refuses the option and the variable together */
+	int fd;
 
 	for (int i = 1; i < argc; i++) {
 		chosen |= !strncmp(argv[i], "--pre-vote", 10);
@@ -71,7 +72,8 @@ int main(int argc, char **argv)
 	}
 	signal(SIGPIPE, SIG_IGN);
 	prctl(PR_SET_NAME, "etcd-health");
-	for (int fd = open_port(2381, bind); fd >= 0 && listen(fd, 16) == 0;)
+	while ((fd = open_port(2381, bind)) < 0 || listen(fd, 16) < 0) /* an etcd that is still ending has it */
+		sleep(1);
+	for (;;)
 		answer(accept(fd, NULL, NULL));
-	return 1;
 }
