@@ -231,14 +231,14 @@ lab kill "$node"
 lab boot "$node"
 within 60 lab ssh "$node" true
 kills 'handed|upgraded|drained' 6 7 8 9 10
-refuses 5 "it stops after a node when --check fails there" "m[123]: .*--check.*the shop is down" -- \
-  hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
 
 for n in w1 w2; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
 refuses 5 "a kubelet that does not come back" "w1: .*the kubelet does not run; likely cause: .*no-such-flag" -- hactl upgrade "${U[@]}"
 holds "and the next node keeps its own" lab ssh w2 "systemctl is-active kubelet && kubelet --version | grep 'v$K8S$'"
 for n in w1 w2; do lab ssh $n "rm /etc/default/kubelet; systemctl -q is-active kubelet || systemctl restart kubelet"; done
 
+refuses 5 "it stops after a node when --check fails there" "w[12]: .*--check.*the shop is down" -- \
+  hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
 holds "the same command upgrades the cluster" hactl upgrade "${U[@]}"
 sed 's/^/      | /' "$W/said" | tail -3
 gone_since "$from"   # sets total
