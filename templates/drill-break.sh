@@ -223,9 +223,11 @@ stop_pod() {   # stop_pod POD
 	mv "$1.yaml" ".hactl-drill-$1.yaml"
 }
 
-# send SIGNAL PROGRAM
+# send SIGNAL PROGRAM: pods with their own network may run the control planes of other clusters.
 send() {
-	pids=$(grep -lsze "^--$option" /proc/[0-9]*/cmdline | cut -d / -f 3)
+	pids=$(grep -lsze "^--$option" /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
+		[ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ] || echo "$pid"
+	done)
 	[ -n "$pids" ] || { echo "$2 is not running" >&2; return 1; }
 	# shellcheck disable=SC2086 # a list
 	kill -s "$1" $pids

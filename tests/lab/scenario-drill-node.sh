@@ -31,6 +31,7 @@ lab ssh m1 "mkdir -p /etc/kubernetes/manifests
   for option in --etcd-servers=x --data-dir=/var/lib/etcd --data-dir=/var/lib/other; do
     systemd-run -q -p Restart=always -p RestartSec=100ms /bin/sh -c 'while :; do sleep 1; done' x \$option
   done
+  systemd-run -q unshare -n /bin/sh -c 'while :; do sleep 1; done' x --etcd-servers=hosted
   touch -d 2020-01-01 /etc/kubernetes/manifests /etc/systemd/system /etc/systemd/system/multi-user.target.wants
   iptables -A INPUT -s 192.0.2.1 -j DROP
   cat >/etc/keepalived/keepalived.conf; systemctl enable --now keepalived" <<C
@@ -68,7 +69,7 @@ pings() { lab ssh m2 ping -n -c 1 -W 1 10.230.255.11; }
 is_stop() { ! runs; }
 is_api() { no_manifest; }
 running() { lab ssh m1 "ps -eo stat,pid,args | grep -e '[ ]--$1'"; }
-is_api-hang() { running etcd-servers=x | grep '^T'; }
+is_api-hang() { running etcd-servers=x | grep '^T' && running etcd-servers=hosted | grep -v '^T'; }
 is_etcd-hang() { running data-dir=/var/lib/etcd | grep '^T' && ! running data-dir=/var/lib/other | grep '^T'; }
 is_etcd() { ! lab ssh m1 test -e /etc/kubernetes/manifests/etcd.yaml; }
 api_pid() { running etcd-servers=x | awk '{print $2}'; }
