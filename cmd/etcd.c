@@ -72,7 +72,7 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 	term_printf(stdout, "%s: %.1f MB from %s\n", path, (double)size / 1e6, n->name);
 }
 
-/* For 'status --metrics'. */
+/* For 'status -o prometheus'. */
 static void note_time(const struct run *run)
 {
 	auto_free char *path = buf_text("%s/" SESSION_SNAPSHOT, run->opt.log_dir);

@@ -19,23 +19,25 @@
 /* ---- a run ---- */
 
 const char *const run_outputs[] = { "text", "json", NULL };
+static const char *const status_outputs[] = { "text", "json", "prometheus", NULL };
 
-const struct cli_opt run_common_opts[] = {
-	OPT_STR(struct run_opts, config, 'c', "config", "FILE",
-		"cluster description (default: ./hactl.yaml)"),
-	OPT_CHOICE(struct run_opts, output, 'o', "output", run_outputs, "output format"),
-	OPT_FLAG(struct run_opts, accept_new_host_keys, 0, "accept-new-host-keys",
-		 "add unknown host keys to known_hosts; changed keys are always refused"),
-	OPT_STR(struct run_opts, log_file, 0, "log-file", "FILE",
-		"append the log to FILE; '-' is stderr, 'none' is no log (default: a new file in "
-		"~/.local/state/hactl)"),
-	OPT_FLAG(struct run_opts, verbose, 'v', "verbose",
-		 "print more: progress, new files, and where the log is"),
-	OPT_INT(struct run_opts, parallel, 0, "parallel", "N",
-		"work on N nodes at a time (default: 32 or more, depending on cores and open "
-		"files)"),
-	OPT_END,
-};
+#define COMMON_OPTS(outputs) \
+	OPT_STR(struct run_opts, config, 'c', "config", "FILE", \
+		"cluster description (default: ./hactl.yaml)"), \
+	OPT_CHOICE(struct run_opts, output, 'o', "output", outputs, "output format"), \
+	OPT_FLAG(struct run_opts, accept_new_host_keys, 0, "accept-new-host-keys", \
+		 "add unknown host keys to known_hosts; changed keys are always refused"), \
+	OPT_STR(struct run_opts, log_file, 0, "log-file", "FILE", \
+		"append the log to FILE; '-' is stderr, 'none' is no log (default: a new file in " \
+		"~/.local/state/hactl)"), \
+	OPT_FLAG(struct run_opts, verbose, 'v', "verbose", \
+		 "print more: progress, new files, and where the log is"), \
+	OPT_INT(struct run_opts, parallel, 0, "parallel", "N", \
+		"work on N nodes at a time (default: 32 or more, depending on cores and open " \
+		"files)")
+
+const struct cli_opt run_common_opts[] = { COMMON_OPTS(run_outputs), OPT_END };
+const struct cli_opt run_status_opts[] = { COMMON_OPTS(status_outputs), OPT_END };
 
 bool run_is_json(const struct run_opts *o)
 {

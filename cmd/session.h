@@ -15,10 +15,11 @@ struct run_opts {
 	int timeout_s; /* for the whole run; 0 for no limit */
 };
 
-enum run_output { RUN_TEXT, RUN_JSON };
+enum run_output { RUN_TEXT, RUN_JSON, RUN_PROMETHEUS };
 extern const char *const run_outputs[];
 
 extern const struct cli_opt run_common_opts[];
+extern const struct cli_opt run_status_opts[]; /* the same, with -o prometheus */
 
 #define RUN_OPTS_CHANGE \
 	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run", \

@@ -11,7 +11,7 @@
 
 struct status_opts {
 	struct run_opts run;
-	bool watch, metrics;
+	bool watch;
 	int interval;
 };
 
@@ -20,7 +20,6 @@ static const struct status_opts defaults = { .interval = 2 };
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct status_opts, watch, 'w', "watch",
 		 "refresh continuously; without a terminal, print only what changes"),
-	OPT_FLAG(struct status_opts, metrics, 0, "metrics", "print metrics for Prometheus"),
 	OPT_INT(struct status_opts, interval, 0, "interval", "SECONDS",
 		"seconds between refreshes with --watch (default: 2)"),
 	OPT_END,
@@ -115,7 +114,7 @@ static void print_changes(const struct status *st, struct known *known, bool fir
 static void show(const struct status *st, const struct status_opts *o, struct known *known,
 		 bool first)
 {
-	if (o->metrics)
+	if (o->run.output == RUN_PROMETHEUS)
 		status_print_metrics(st);
 	else if (run_is_json(&o->run))
 		status_print_json(st);
@@ -193,9 +192,10 @@ const struct cli_cmd cmd_status = {
 		       "remaining single points of failure are listed below the table.\n\n"
 		       "Exit status: 0 healthy, 7 unhealthy, 4 neither a node nor the endpoint "
 		       "answers. With --watch and -o json, prints one object per refresh.",
-	.examples = "hactl status\nhactl status --watch\nhactl status -o json | jq .etcd.survives",
+	.examples = "hactl status\nhactl status --watch\nhactl status -o json | jq .etcd.survives\n"
+		    "hactl status -o prometheus >hactl.prom",
 	.opts = opts,
-	.common = run_common_opts,
+	.common = run_status_opts,
 	.opts_size = sizeof(struct status_opts),
 	.defaults = &defaults,
 	.run = run,

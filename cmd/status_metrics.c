@@ -32,6 +32,15 @@ static void put_node(const char *metric, const struct status_node *n, int64_t va
 	printf("} %" PRId64 "\n", value);
 }
 
+/* Prometheus refuses a second line with the same labels. */
+static bool is_repeated(const struct problem *first, const struct problem *p)
+{
+	for (const struct problem *q = first; q < p; q++)
+		if (q->node == p->node && q->risk == p->risk && !strcmp(q->code, p->code))
+			return true;
+	return false;
+}
+
 static void put_problems(const struct run *r)
 {
 	describe("hactl_problem",
@@ -39,6 +48,8 @@ static void put_problems(const struct run *r)
 	for (size_t i = 0; i < r->now->nproblems; i++) {
 		const struct problem *p = &r->now->problems[i];
 
+		if (is_repeated(r->now->problems, p))
+			continue;
 		printf("hactl_problem{");
 		put_label("code", p->code);
 		putchar(',');
@@ -63,6 +74,10 @@ static void put_etcd(const struct status *st)
 {
 	if (!st->etcd.voting && st->run->kubeadm.external_etcd)
 		return;
+	describe("hactl_etcd_members", "Number of voting members.");
+	printf("hactl_etcd_members %d\n", st->etcd.voting);
+	describe("hactl_etcd_members_up", "Number of voting members that answer.");
+	printf("hactl_etcd_members_up %d\n", st->etcd.running);
 	describe("hactl_etcd_survives",
 		 "How many more etcd members may fail; -1 without a quorum.");
 	printf("hactl_etcd_survives %d\n", status_survives(st));

@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Let node_exporter's textfile collector read the output of
-# 'hactl status --metrics', written every minute by a systemd timer or cron:
-#   cd /var/lib/node_exporter && { hactl status --metrics -c /etc/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
+# 'hactl status -o prometheus', written every minute by a systemd timer or cron:
+#   cd /var/lib/node_exporter && { hactl status -o prometheus -c /etc/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
 groups:
   - name: hactl
     rules:
@@ -14,6 +14,9 @@ groups:
         expr: hactl_etcd_size_bytes > 0.8 * hactl_etcd_quota_bytes
       - alert: SnapshotIsOld # if the same user runs 'hactl etcd snapshot' every day
         expr: time() - hactl_etcd_snapshot_seconds > 2 * 86400
+      - alert: SnapshotIsMissing
+        expr: absent(hactl_etcd_snapshot_seconds)
+        for: 2d
       - alert: CertificateExpires
         expr: hactl_certificate_expiry_seconds - time() < 14 * 86400
       - alert: ClusterProblem

@@ -165,7 +165,7 @@ for command in status 'status --log-file -' 'certs check' 'etcd status' taint 'a
 	'kubeconfig --out kubeconfig' 'bundle --out bundle.tar' 'config render --from-nodes'; do
 	says $command
 done
-hactl status --metrics >said/metrics 2>&1 || :
+hactl status -o prometheus >said/metrics 2>&1 || :
 touch api-fails
 n=api-fails
 for command in status 'etcd status'; do says $command; done

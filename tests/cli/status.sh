@@ -1,10 +1,10 @@
-# hactl status --metrics: what Prometheus reads.
+# hactl status -o prometheus: what Prometheus reads.
 . "$(dirname "$0")/lib.sh"
 
 cluster_of_one
 mkdir -p .state/hactl/prod
 touch .state/hactl/prod/snapshot
-hactl status --metrics >out 2>errors || [ $? = 7 ] || die "exit status $?: $(cat errors)"
+hactl status -o prometheus >out 2>errors || [ $? = 7 ] || die "exit status $?: $(cat errors)"
 grep -qx 'hactl_healthy 0' out || die "healthy: $(cat out)"
 grep -qx 'hactl_problem{code="no-cluster",node="",risk="0"} 1' out || die "no problem: $(cat out)"
 grep -qx 'hactl_node_ready{node="m1"} 0' out || die "no node: $(cat out)"
