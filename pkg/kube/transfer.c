@@ -149,21 +149,15 @@ static int not_trusted(CURL *c, const struct transfer *t, const struct transfer_
 static int not_reached(CURL *c, const struct transfer *t, CURLcode code,
 		       const struct transfer_words *w, struct err *err)
 {
-	curl_off_t connected = 0;
 	long saved = 0;
 
-	curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connected);
 	curl_easy_getinfo(c, CURLINFO_OS_ERRNO, &saved);
-	if (code == CURLE_OPERATION_TIMEDOUT && connected)
-		return err_set(
-			err, ERR_CONNECT,
-			"%s: connected, but no answer; the server may be overloaded or stopped",
-			w->where);
+	/* libcurl 7.88 does not tell whether a server that hangs has accepted the connection. */
 	if (code == CURLE_OPERATION_TIMEDOUT)
-		return err_set(
-			err, ERR_CONNECT,
-			"%s: cannot connect: timed out; check the address, routes and firewalls",
-			w->where);
+		return err_set(err, ERR_CONNECT,
+			       "%s: no answer in time; the server hangs, is overloaded, or is "
+			       "behind a firewall",
+			       w->where);
 	return err_set(err, ERR_CONNECT,
 		       "%s: cannot connect: %s; check the address, and that the server is running",
 		       w->where, saved ? strerror((int)saved) : t->text);

@@ -53,11 +53,13 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			(long long)status_lag(st, n));
 }
 
+#define CHECK_MS 200 /* how long the check waits at first */
+
 /* If the check fails on all nodes, they are alike, and the VIP stays on a node whose API server has
- * stopped. */
+ * stopped. A check that finds a slow server bad is right. */
 static void judge_check(const struct status_node *n)
 {
-	if (n->check_fails && n->node->facts.curl)
+	if (n->check_fails && n->node->facts.curl && n->api.ms < CHECK_MS && !n->vip_stays)
 		PROBLEM(n->node, "vip-check-fails",
 			"keepalived's check does not reach the API server, which is healthy\n%s",
 			cluster_selinux_denies(n->node) ?
@@ -123,6 +125,13 @@ static void judge_certs(const struct status *st, const struct status_node *n)
 			names);
 }
 
+/* Logs also tell of outages that have ended. A member that has a leader reaches the others. */
+static bool is_past(const struct status_node *n)
+{
+	return !strcmp(n->cause.id, "peer-unreachable") && n->etcd_reply.answer == STATUS_OK &&
+	       n->etcd.leader;
+}
+
 static void judge_node(struct status *st, const struct status_node *n)
 {
 	if (n->slow) {
@@ -151,7 +160,7 @@ static void judge_node(struct status *st, const struct status_node *n)
 	if (n->listed && !cluster_check_member(n->node, n->listed, &st->run->now->members))
 		return; /* the rest would be about the wrong node */
 	cluster_check_identity(n->node);
-	if (n->cause.text)
+	if (n->cause.text && !is_past(n))
 		PROBLEM(n->node, "likely-cause", "likely cause: %s\n%s", n->cause.text,
 			n->cause.remedy);
 	if (n->last_words)

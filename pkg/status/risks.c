@@ -163,7 +163,7 @@ static void risk_keepalived(struct status *st)
 			     "another node did not get this node's VRRP packets, and has taken the "
 			     "VIP\n"
 			     "allow IP protocol 112 between the control-plane nodes; this node "
-			     "takes the VIP again within an hour");
+			     "can hold the VIP again within an hour");
 		if (n->vip_stays)
 			RISK(n->node, "vip-restless",
 			     "the VIP stays here although another node serves better, because it "

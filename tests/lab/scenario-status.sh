@@ -76,7 +76,7 @@ must "apply makes a cluster" hactl apply --config "$W/hactl.yaml"
 healthy() { local rc=0; status >"$W/healthy" || rc=$?; cat "$W/healthy"; return $rc; }
 must "status: healthy" within 120 healthy
 holds "with a leader, one holder and one failure to survive" grep -Eq '3 of 3 voting members answer, leader m[123]; survives 1 more failure' "$W/healthy"
-holds "and keepalived as hactl would write it" grep -vq '(config differs)' "$W/healthy"
+refuses 1 "and keepalived as hactl would write it" -- grep '(config differs)' "$W/healthy"
 as_data() {
   status -o json >"$W/json" && op python3 - "$W/json" "$(holder)" <<'P'
 import json, sys
@@ -146,6 +146,6 @@ begun=$(date +%s%N)
 status >"$W/dead" 2>&1
 took=$((($(date +%s%N) - begun) / 1000000))
 holds "a node without power is named" grep -q "$first: unreachable" "$W/dead"
-holds "in less than 12 s ($took ms)" no_more "$took" 12000
+holds "in less than 10 s ($took ms)" no_more "$took" 10000
 for n in "$other" "$last" w1; do lab kill "$n"; done
 refuses 4 "nobody answers: status says so" 'cannot reach any node' -- status

@@ -267,7 +267,7 @@ static void a_server_that_does_not_answer_is_given_up_in_time(void **state)
 	assert_int_equal(kube_healthy(k, 300, &err), -1);
 	assert_in_range(clock_ms() - start, 250, 10000);
 	assert_int_equal(err.kind, ERR_CONNECT);
-	assert_non_null(strstr(err.msg, "connected"));
+	assert_non_null(strstr(err.msg, "no answer in time; the server hangs"));
 	kube_close(k);
 	server_stop(&s);
 }

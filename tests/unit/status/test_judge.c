@@ -293,13 +293,25 @@ static void a_kubelet_without_resolv_conf_is_a_problem(void **state)
 	end(c);
 }
 
+static void a_cause_that_has_ended_is_not_named(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[1].cause = (struct cause){ .id = "peer-unreachable", .text = strdup("m1 is gone"), .remedy = "start it" };
+	status_judge(&c->st);
+	assert_said(c, false, NULL);
+	end(c);
+}
+
 static void a_check_that_misjudges_its_node_is_a_problem(void **state)
 {
 	struct fixture *c = healthy(3);
 
 	(void)state;
-	for (int i = 1; i < 3; i++)
+	for (int i = 0; i < 3; i++)
 		c->st.nodes[i].check_fails = c->steps[i].facts.curl = true;
+	c->st.nodes[0].api.ms = 900; /* its check is right */
 	c->steps[1].facts.selinux_denies = (char *)"";
 	c->steps[2].facts.selinux_denies = (char *)"keepalived_connect_any ";
 	status_judge(&c->st);
@@ -618,6 +630,7 @@ int main(void)
 		cmocka_unit_test(two_holders_and_none_are_problems_of_their_own),
 		cmocka_unit_test(a_node_with_one_of_two_vips_is_a_problem),
 		cmocka_unit_test(a_kubelet_without_resolv_conf_is_a_problem),
+		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
 		cmocka_unit_test(a_check_that_misjudges_its_node_is_a_problem),
 		cmocka_unit_test(a_vip_that_has_moved_too_often_is_a_risk),
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
