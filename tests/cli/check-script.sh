@@ -23,8 +23,10 @@ cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
 *" --max-time 3 "*) patient=yes ;;
+*" --max-time 2.5 "*) [ ! -d elected ] || cp elected/* answers ;;
 esac
 case " $* " in *" --cacert "*) verifies=yes ;; esac
+[ ! -e crawls ] || echo '1001.20 900.09' >uptime
 while [ $# -gt 1 ]; do shift; done
 host=${1#https://}
 [ -e "answers/${host%%:*}" ] || exit 28
@@ -57,15 +59,20 @@ echo "$*" >>stopped
 END
 chmod +x bin/*
 # The script finds nothing but the stand-ins and these: it stops and restarts services.
-for tool in cat cut find grep mkdir rm tail touch; do ln -s "$(command -v $tool)" bin; done
+for tool in cat cp cut find grep mkdir rm tail touch; do ln -s "$(command -v $tool)" bin; done
 # run [ARGUMENT]: also waits for what the script leaves in the background.
 # shellcheck disable=SC2034 # the output is empty
 run() { output=$(PATH=$work/bin && exec /bin/sh script "$@"); }
 prepare() {
 	sed "/PATH=/d; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g; s|/run/hactl-vip|$work/vip|g
+		s|/proc/\$\$/stat|$work/stat|; s|/proc/uptime|$work/uptime|
 		s|^listens() .*|listens() { [ ! -e refuses ]; }|; s|^runs() .*|runs() { [ -e runs ]; }|" "${1:-rendered}/m1/check_apiserver.sh"
 }
 prepare >script
+echo '1 (sh) S 0 0 0 0 0 0 0 0 0 0 0 0 0 0 1 -19 1 0 100000 0' >stat # it began after 1000 s
+starves() { echo '1000.30 900.09' >uptime; }
+recovers() { echo '1000.01 900.09' >uptime; }
+recovers
 
 # answer M1 M2 M3: "-" if nothing comes back
 answer() {
@@ -102,6 +109,14 @@ gives_up "a node that answers is better than one that does not"
 echo false >answers/http
 keeps "its API server has ended because there is no etcd, as the others will"
 rm answers/http
+mkdir elected
+echo " $good" >elected/10.0.0.12
+answer "$hangs" "$hangs" "$hangs"
+gives_up "the others elect a leader during the run, without this node"
+echo " $good" >elected/10.0.0.11
+answer "$hangs" "$hangs" "$hangs"
+keeps "an election during the run"
+rm -r elected
 answer "$no_etcd" "$dead" "$dead"
 keeps "this node is the best of them"
 answer "$no_etcd" - -
@@ -134,6 +149,49 @@ touch holds
 answer "$no_etcd" "$good" "$good"
 gives_up "a holder whose moves are long ago"
 
+# ---- a holder with so little CPU time that it cannot ask anybody
+answer "$good" "$good" "$good"
+rm -f vip.moves
+keeps "a healthy holder"
+starves
+gives_up "a holder that gets no CPU time"
+keeps "a node that takes the VIP while it is starved: all nodes are"
+keeps "a node that has been starved since it took the VIP"
+recovers
+keeps "a healthy holder"
+touch crawls
+answer "$hangs" "$hangs" "$hangs"
+gives_up "a holder that starves while it asks"
+rm crawls vip.moves
+recovers
+answer "$good" "$good" "$good"
+keeps "a healthy holder"
+rm holds
+keeps "a node that has lost the VIP"
+starves
+keeps "a starved node that does not hold the VIP"
+recovers
+touch holds
+keeps "a healthy holder"
+for _ in 1 2 3; do run took-vip; done
+starves
+keeps "a starved holder after three moves"
+recovers
+rm -f vip.moves
+keeps "a healthy holder"
+answer "$no_etcd" "$no_etcd" "$no_etcd"
+keeps "a holder without a quorum"
+starves
+keeps "a starved holder without a quorum"
+recovers
+answer "$good" "$good" "$good"
+keeps "a healthy holder"
+prepare | sed "s/ others='.*'/ others=''/" >script
+starves
+keeps "the only control-plane node"
+recovers
+prepare >script
+
 # ---- VRRP packets are lost, and another node has taken the VIP
 cat >bin/arping <<'END'
 #!/bin/sh
@@ -143,7 +201,7 @@ END
 chmod +x bin/arping
 answer "$good" "$good" "$good"
 echo ' 200 200' >answers/10.0.0.9
-rm vip.moves
+rm -f vip.moves
 echo 02:00:00:00:00:0E >taken
 keeps "a holder where a stranger has its address"
 keeps "a holder where a stranger still has its address"
@@ -159,11 +217,10 @@ echo 02:00:00:00:00:0D >taken
 run took-vip
 keeps "a holder that has just taken the VIP"
 keeps "a new holder, beside another one"
-read -r now _ </proc/uptime
-for ago in 30 20 10; do echo $((${now%.*} - ago)); done >vip.moves
+printf '%s\n' 970 980 990 >vip.moves
 keeps "a holder beside another one"
 keeps "a holder after three moves"
-rm vip.moves
+rm -f vip.moves
 run || : # it may notice the other one only in the next run
 gives_up "a holder beside another one"
 rm holds taken

@@ -8,10 +8,11 @@
 #   without etcd, does not answer. If another node is better, this one gives the VIP up.
 # - If all are alike, nothing moves: etcd elects a leader, or has lost its quorum.
 # - If it cannot even reach another node, it was cut off, and gives the VIP up.
+# - If this node suddenly gets too little CPU time to ask the others, it gives the VIP up, too.
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
 # Run at high priority, so that a busy machine does not look like a failed API server. keepalived hands its own on.
-read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ nice _ </proc/$$/stat
+read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ nice _ _ started _ </proc/$$/stat
 [ "$nice" = -19 ] || renice -n -19 -p $$ $PPID >/dev/null 2>&1
 set -f # URLs are not file name patterns
 
@@ -48,12 +49,13 @@ ask() {
 	esac
 }
 
-# While many processes wait for a processor, a slow answer is no sign of a broken server.
-is_busy() {
-	read -r _ _ _ running _ </proc/loadavg
-	read -r cpus </sys/devices/system/cpu/online # such as 0-3
-	[ "${running%/*}" -ge $((4 * ${cpus##*[-,]} + 4)) ]
+# Sets now and idle, in hundredths of a second since the machine started.
+clock() {
+	read -r now idle </proc/uptime
+	now=$((${now%.*} * 100 + 1${now#*.} - 100)) idle=$((${idle%.*} * 100 + 1${idle#*.} - 100))
 }
+# If the processors had no rest since the last question, a slow answer is no sign of a broken server.
+is_busy() { clock && [ $((10 * (idle - idle_then))) -le $((now - asked)) ]; }
 
 # Prints what another node answers, and whether it neither takes a connection nor refuses it.
 ask_other() {
@@ -81,14 +83,24 @@ has_vip() { ip -o addr show to '10.230.255.168' | grep -q .; }
 # After 3 moves in 10 minutes, a holder that is only slow keeps the VIP: the load moves along with it, and
 # slows down the next node.
 moves=/run/hactl-vip.moves stays=/run/hactl-vip.stays
-note_move() { cut -d. -f1 /proc/uptime >>$moves; }
+note_move() { clock && echo $((now / 100)) >>$moves; }
 is_restless() {
-	read -r now _ </proc/uptime
+	clock
 	recent=0
-	for at in $(tail -n 3 $moves 2>/dev/null); do
-		[ $((${now%.*} - at)) -ge 600 ] || recent=$((recent + 1))
-	done
-	[ $recent = 3 ]
+	[ ! -e $moves ] || while read -r at; do
+		[ $((now / 100 - at)) -ge 600 ] || recent=$((recent + 1))
+	done <$moves
+	[ $recent -ge 3 ]
+}
+
+# leave_if_late TIME: a node that is starved of CPU time needs seconds to ask the others. Only a holder that was
+# healthy a moment ago gives way without asking: if all nodes starve, the VIP moves once.
+healthy_holder=/run/hactl-vip.healthy-holder
+leave_if_late() {
+	[ -s $healthy_holder ] && [ "$others" ] && clock && [ $now -ge "$1" ] && ! is_restless || return 0
+	true >$healthy_holder
+	note_move
+	exit 1
 }
 runs() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
 health() { curl -q -s --noproxy '*' --max-time 0.5 http://127.0.0.1:2381/health 'http://[::1]:2381/health'; }
@@ -117,9 +129,9 @@ hears_rival() {
 }
 # Two nodes that have taken the VIP at the same time must not give way at the same time.
 is_settled() {
-	read -r now _ </proc/uptime
+	clock
 	last=$(tail -n 1 $moves 2>/dev/null)
-	[ $((${now%.*} - ${last:--99})) -ge 6 ]
+	[ $((now / 100 - ${last:--99})) -ge 6 ]
 }
 # Within an interval between adverts, one of two holders gives way by itself.
 look_for_rival() {
@@ -165,10 +177,14 @@ start_api() {
 	return 1
 }
 
+# An election of etcd ends within 2.5 s.
+await_election() { for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
 compare() {
-	ask_all | judge
+	leave_if_late $((asked + 10 * tenths + 40))
+	ask_all | judge && if await_election; then ask_all | judge; fi
 	verdict=$?
 	[ $verdict != 2 ] || return
+	true >$healthy_holder
 	start_api &
 	exit $verdict
 }
@@ -188,14 +204,17 @@ fi
 # If keepalived hangs, another node takes the VIP, and this one still has it. So each run waits for the
 # next one, and restarts keepalived if there is none.
 run=/run/hactl-vip.run
-echo $$ >$run
+read -r _ asked idle_then 2>/dev/null <$run
+clock
+echo $$ $now $idle >$run
 await_next() {
 	sleep 1.5
 	sleep 0.5 # if the machine itself was paused, keepalived needs a moment
-	read -r last <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
+	read -r last _ <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
 		systemd-run -q sh -c 'systemctl kill -s KILL keepalived; systemctl restart keepalived'
 }
 trap 'await_next &' EXIT
+leave_if_late $((started + 20))
 
 command -v curl >/dev/null || exit 0 # without it, all nodes are alike
 if [ -e $rival ]; then # for an hour: VRRP may work again
@@ -207,15 +226,21 @@ if [ -e $rival ]; then # for an hour: VRRP may work again
 fi
 # To compare costs several times as much, which a busy machine cannot spare.
 serves() {
-	if is_busy; then patience=0.6; else patience=0.2; fi
-	[ "$(ask $patience "$own")" = 2 ]
+	if is_busy; then tenths=6; else tenths=2; fi
+	asked=$now idle_then=$idle
+	[ "$(ask 0.$tenths "$own")" = 2 ]
 }
 serves || compare
-if has_vip; then look_for_rival & fi
+if has_vip; then
+	[ $now -ge $((started + 20)) ] || echo yes 1<>$healthy_holder
+	look_for_rival &
+else
+	true >$healthy_holder
+fi
 sleep 0.4
 serves || compare
 [ ! -e $rival ] || exit 1
-read -r now _ </proc/uptime && echo "${now%.*}" 1<>/run/hactl-vip.served # for 'hactl status'; never empty
+echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || rm -f $stays
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
