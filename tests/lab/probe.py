@@ -120,6 +120,11 @@ def report(path, since, until):
     answered = sorted(start for start, probes in rounds.items() if any(ok for a, (_, ok) in probes.items() if a != vip))
     outages, begun, back, seen = [], None, None, 0
     silent, since_silent, total, lost = 0, None, 0, 0
+    # A probe that was sent to the old holder may succeed late, after TCP has sent it again.
+    next_answer, soonest = {}, float("inf")
+    for start in sorted(rounds, reverse=True):
+        end, ok = rounds[start].get(vip, (0, False))
+        next_answer[start] = soonest = min(soonest, end) if ok else soonest
     for start in sorted(rounds):
         if not since <= start <= until or vip not in rounds[start]:
             continue
@@ -127,7 +132,7 @@ def report(path, since, until):
         total, lost = total + 1, lost + (not ok)
         if ok:
             if begun is not None:
-                outages.append((begun, end))
+                outages.append((begun, next_answer[start]))
                 begun = back = None
             if since_silent is not None:
                 silent = max(silent, end - since_silent)

@@ -1,14 +1,16 @@
 #!/bin/bash
 # The API stays reachable while the node that holds the VIP is slow, half cut off or restarts, and an etcd
 # without a quorum moves nothing. `hactl drill` breaks the rest; tests/bench/failover measures that.
-#   RUNS=1 LOST=60 scenario-serves.sh [peers|leader|slow|keepalived|manifest|reboot|expired|blind|vrrp|quorum...]     only these parts
+#   RUNS=1 LOST=60 scenario-serves.sh [PART...]     only these parts
 # RUNS says how often each is done, and the median counts. LOST is for how many seconds the quorum is lost.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=expire.sh
 . "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
-RUNS=${RUNS:-1} LOST=${LOST:-60}
-parts=" ${*:-peers leader slow keepalived manifest reboot expired blind vrrp quorum} "
+# shellcheck source-path=SCRIPTDIR source=faults.sh
+. "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
+RUNS=${RUNS:-1}
+parts=" ${*:-peers leader slow keepalived manifest reboot expired blind vrrp alike named quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -16,7 +18,7 @@ worst() { sort -n | tail -1; }
 
 # costs PART LIMIT WORDS: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
 costs() {
-  local at from all=() both=()
+  local at from all=() both=() failures=()
   [[ $parts = *" $1 "* ]] || return
   for ((run = 1; run <= RUNS; run++)); do
     holds "all is well before" within 300 well || return
@@ -28,46 +30,21 @@ costs() {
     "$1_" "$at"
     gone_since "$from"
     holders_since "$from"
-    all+=("$total") both+=("$several")
+    all+=("$total") both+=("$several") failures+=("$((${lost%/*} + ${unwritten%/*}))")
   done
   holds "$3: unreachable for ${all[*]} ms" no_more "$(printf '%s\n' "${all[@]}" | median)" "$2"
   holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 2000
+  [ "$2" != 0 ] || holds "    ${failures[*]} requests failed" no_more "$(printf '%s\n' "${failures[@]}" | median)" 0
 }
-
-without_peers='-p tcp --dport 2380 -j DROP'
-cut_etcd() { lab ssh "$1" "iptables -w -I INPUT $without_peers; iptables -w -I OUTPUT $without_peers"; }
-mend_etcd() { lab ssh "$1" "iptables -w -D INPUT $without_peers; iptables -w -D OUTPUT $without_peers"; }
-peers_() { cut_etcd "$1"; sleep 10; mend_etcd "$1"; }
-leader_() { peers_ "$1"; }
-slow_() { lab slow "$1" 5; sleep 15; lab slow "$1" 0; }
-keepalived_() { lab ssh "$1" pkill -STOP -x keepalived; sleep 10; }
-
-# A kubelet restarts an API server whose manifest has changed.
-started() { lab ssh "$1" pgrep -xo kube-apiserver; }
-manifest_() {
-  local before
-  before=$(started "$1")
-  lab ssh "$1" "sed -i '/^    edited: /d; s/^  annotations:/&\n    edited: \"$RANDOM\"/' /etc/kubernetes/manifests/kube-apiserver.yaml"
-  within 120 restarted "$1" "$before" || fail "the API server restarts"
-}
-restarted() { [ "$(started "$1")" != "$2" ] && answers "$(address "$1")"; }
-
-boot_id() { lab ssh "$1" cat /proc/1/stat | cut -d' ' -f22; }
-reboot_() {
-  local before
-  before=$(boot_id "$1")
-  lab ssh "$1" systemctl reboot
-  within 120 rebooted "$1" "$before" || fail "the node reboots"
-}
-rebooted() { local id; id=$(boot_id "$1"); [ -n "$id" ] && [ "$id" != "$2" ] && answers "$(address "$1")"; }
 
 fresh 3
 must "apply makes a cluster" hactl apply --config "$W/hactl.yaml"
+must "the probe has objects to read and write" admin
 watch
 watch_holders
 costs peers 1500 "etcd is cut off from its peers"
 costs leader 2500 "etcd is cut off from its peers, and led them"
-costs slow 20000 "5 % of a CPU"   # too little for the check itself
+costs slow 2000 "5 % of a CPU"
 costs keepalived 0 "keepalived hangs"
 costs manifest 0 "the API server's manifest is edited"
 costs reboot 0 "systemctl reboot"
@@ -111,26 +88,79 @@ vrrp() {
 }
 part vrrp
 
-# Without two of three members there is no quorum. The VIP stays, and the API is back soon after the quorum.
-quorum() {
-  local at others from limit=1000
-  at=$(holder)
-  others=$(echo m1 m2 m3 | tr ' ' '\n' | grep -vx "$at")
-  for n in $others; do cut_etcd "$n"; done
+# What hits all nodes alike moves nothing.
+stays() {   # stays WORDS CMD...
+  local from
+  holds "all is well before" within 300 well || return
   from=$(now)
-  sleep "$LOST"
-  holds "the quorum is lost for $LOST s: the VIP stays on $at" [ "$(holders)" = "$at" ]
-  for n in $others; do mend_etcd "$n"; done
-  within 60 leads || fail "etcd has a leader again"
-  from=$(now)
-  [ "$LOST" -le 60 ] || limit=20000
-  within 120 answers $VIP
-  sleep 5
-  gone_since "$from"
-  holds "    and the API is back within $limit ms after the quorum" no_more "$back" $limit
-  # After a long time, all API servers restart, and the first one that serves may get the VIP.
-  if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
+  holds "$1" "${@:2}"
+  holds "    and the VIP stays" no_more "$(moves_since "$from")" 0
 }
-leads() { member "$at" | grep -qv ' 0$'; }
+election() {
+  local at
+  at=$(another "$(holder)")
+  within 30 lead "$at" && lab ssh "$at" 'pkill -STOP -x etcd; sleep 5; pkill -CONT -x etcd' && sleep 2
+}
+no_space() {
+  local n
+  # 1 is ACTIVATE, and NOSPACE.
+  for n in m1 m2 m3; do
+    lab ssh "$n" "cd /etc/kubernetes/pki/etcd && curl -sf --cacert ca.crt --cert server.crt --key server.key \
+      -d '{\"action\":1,\"alarm\":1,\"memberID\":\"$(printf %u "0x$(member "$n" | cut -d' ' -f1)")\"}' https://127.0.0.1:2379/v3/maintenance/alarm" || return
+  done
+  sleep 10
+  hactl status -o prometheus --config "$W/hactl.yaml" >"$W/metrics"
+  etcdctl m1 alarm disarm && [ "$(grep -c 'code="etcd-full"' "$W/metrics")" = 1 ]
+}
+limit_disks() {   # limit_disks WRITES_PER_SECOND
+  local pid group=/sys/fs/cgroup/blkio
+  for pid in $(pgrep -x etcd); do
+    grep -q ":blkio:/hactl-lab${LAB_ID:-}-" "/proc/$pid/cgroup" || continue
+    echo "$(lsblk -dnro MAJ:MIN "$(findmnt -nvo SOURCE -T "${LAB_CACHE:-/var/cache/hactl-lab}")") $1" \
+      >"$group$(sed -n 's/.*:blkio://p' "/proc/$pid/cgroup")/blkio.throttle.write_iops_device" || return
+  done
+}
+slow_disks() {
+  local begun
+  limit_disks 5 && sleep 15 && begun=$(date +%s%3N) && etcdctl m1 put /slow disk && echo "a write took $(($(date +%s%3N) - begun)) ms"
+  limit_disks 0 && ! no_more $(($(date +%s%3N) - begun)) 200
+}
+alike() {
+  stays "etcd elects another leader" election
+  stays "etcd is full, and the metrics say so once" no_space
+  stays "all disks are slow" slow_disks
+}
+part alike
+
+# names WORDS REGEX BREAK MEND: commands for the node that holds the VIP.
+names() {
+  local at begun
+  holds "all is well before" within 300 well || return
+  at=$(holder)
+  lab ssh "$at" "rm -f /run/hactl-vip.moves; $3"
+  sleep 4
+  begun=$(date +%s%3N)
+  hactl status --config "$W/hactl.yaml" >"$W/status" 2>&1
+  begun=$(($(date +%s%3N) - begun))
+  lab ssh "$at" "$4"
+  holds "status names $1" grep -E "$at: $2" "$W/status" || shown <"$W/status"
+  cat "$W/said"
+  holds "    in $begun ms" no_more $begun 10000
+}
+drop() { names "$1" "$2" "iptables -w -I INPUT $3 -j DROP; iptables -w -I OUTPUT $4 -j DROP" \
+  "iptables -w -D INPUT $3 -j DROP; iptables -w -D OUTPUT $4 -j DROP; rm -f /run/hactl-vip.rival"; }
+named() {
+  local n peers='--src-range 10.230.255.11-10.230.255.13' loss='INPUT -s 10.230.255.1 -m statistic --mode random --probability 0.05 -j DROP'
+  for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $loss"; done
+  names "an etcd that hangs" "etcd: " 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
+  names "an API server that hangs" "API server: " 'pkill -STOP -x kube-apiserver' 'pkill -CONT -x kube-apiserver'
+  drop "an etcd without peers" "etcd has no leader" '-p tcp --dport 2380' '-p tcp --dport 2380'
+  drop "a node that reaches no peer" "etcd has no leader" "-i eth0 -m iprange $peers" "-o eth0 -m iprange ${peers/src/dst}"
+  drop "lost VRRP packets" ".*VRRP packets" '-p vrrp' '-p vrrp'
+  for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
+}
+part named
+
+quorum() { quorum_ "$(holder)"; }
 part quorum
 holds "all is well at the end" within 300 well

@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2154
+# Faults that `hactl drill` does not have. NAME_ NODE breaks the node, and returns when the fault has ended.
+# They need lib.sh.
+
+without_peers='-p tcp --dport 2380 -j DROP'
+cut_etcd() { lab ssh "$1" "iptables -w -I INPUT $without_peers; iptables -w -I OUTPUT $without_peers"; }
+mend_etcd() { lab ssh "$1" "iptables -w -D INPUT $without_peers; iptables -w -D OUTPUT $without_peers"; }
+peers_() { cut_etcd "$1"; sleep 6; mend_etcd "$1"; }
+leader_() { peers_ "$1"; }
+slow_() { lab slow "$1" 5; sleep 8; lab slow "$1" 0; }
+keepalived_() { lab ssh "$1" pkill -STOP -x keepalived; sleep 6; }
+
+# A kubelet restarts an API server whose manifest has changed.
+started() { lab ssh "$1" pgrep -xo kube-apiserver; }
+manifest_() {
+  local before
+  before=$(started "$1")
+  lab ssh "$1" "sed -i '/^    edited: /d; s/^  annotations:/&\n    edited: \"$RANDOM\"/' /etc/kubernetes/manifests/kube-apiserver.yaml"
+  within 120 restarted "$1" "$before" || fail "the API server restarts"
+}
+restarted() { [ "$(started "$1")" != "$2" ] && answers "$(address "$1")"; }
+
+boot_id() { lab ssh "$1" cat /proc/1/stat | cut -d' ' -f22; }
+reboot_() {
+  local before
+  before=$(boot_id "$1")
+  lab ssh "$1" systemctl reboot
+  within 120 rebooted "$1" "$before" || fail "the node reboots"
+}
+rebooted() { local id; id=$(boot_id "$1"); [ -n "$id" ] && [ "$id" != "$2" ] && answers "$(address "$1")"; }
+
+# Without two of three members there is no quorum. The VIP stays, and the API is back soon after the quorum.
+LOST=${LOST:-60}
+quorum_() {   # needs `watch` and `watch_holders`
+  local at=$1 others from limit=1000
+  others=$(echo m1 m2 m3 | tr ' ' '\n' | grep -vx "$at")
+  for n in $others; do cut_etcd "$n"; done
+  from=$(now)
+  sleep "$LOST"
+  holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0
+  for n in $others; do mend_etcd "$n"; done
+  within 60 has_leader "$at" || fail "etcd has a leader again"
+  from=$(now)
+  [ "$LOST" -le 60 ] || limit=20000
+  within 120 answers "$VIP"
+  sleep 5
+  gone_since "$from"
+  holds "    and the API is back $back ms after the quorum" no_more "$back" $limit
+  # After a long time, all API servers restart, and the first one that serves may get the VIP.
+  if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
+}
+has_leader() { member "$1" | grep -qv ' 0$'; }
