@@ -23,7 +23,7 @@ cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
 *" --max-time 3 "*) patient=yes ;;
-*" --max-time 2.5 "*) [ ! -d elected ] || cp elected/* answers ;;
+*" --max-time 2.5 https://10.0.0.12:"*) [ ! -d elected ] || cp elected/* answers ;;
 esac
 case " $* " in *" --cacert "*) verifies=yes ;; esac
 [ ! -e crawls ] || echo '1001.20 900.09' >uptime
@@ -56,6 +56,10 @@ END
 cat >bin/systemctl <<'END'
 #!/bin/sh
 echo "$*" >>stopped
+END
+cat >bin/logger <<'END'
+#!/bin/sh
+echo "$*" >>logged
 END
 chmod +x bin/*
 # The script finds nothing but the stand-ins and these: it stops and restarts services.
@@ -104,6 +108,11 @@ for own in "$no_etcd" "$hangs" "$leaves" "$expired" "$dead" -; do
 	answer "$own" "$own" "$own"
 	[ "$own" = - ] || keeps "all nodes are alike: '$own'"
 done
+answer "$no_etcd" 200 "$no_etcd"
+keeps "the time ran out before another node was asked for an object"
+answer "$slow" "$good" "$good"
+keeps "the quorum is back, and this API server needs a little longer than the others"
+gives_up "a slow node"
 answer "$dead" "$no_etcd" "$dead"
 gives_up "a node that answers is better than one that does not"
 echo false >answers/http
@@ -130,6 +139,7 @@ touch holds
 answer "$no_etcd" "$good" "$good"
 run took-vip
 gives_up "the second move"
+grep -q "another node's API server is better" logged || die "the journal does not say why"
 gives_up "the third move"
 gives_up "a holder without etcd, even after three moves"
 answer "$slow" "$good" "$good"

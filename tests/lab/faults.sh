@@ -48,5 +48,6 @@ quorum_() {   # needs `watch` and `watch_holders`
   holds "    and the API is back $back ms after the quorum" no_more "$back" $limit
   # After a long time, all API servers restart, and the first one that serves may get the VIP.
   if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
+  return 0
 }
 has_leader() { member "$1" | grep -qv ' 0$'; }

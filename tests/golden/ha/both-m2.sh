@@ -59,7 +59,8 @@ ask() {
 	case $codes in
 	'' | ' 000'*) echo 0 ;;
 	*' 000'* | *' 5'*) echo 1 ;;
-	*) echo 2 ;;
+	' '*' '[0-9]*) echo 2 ;;
+	*) if [ "$3" = --unix-socket ]; then echo 2; else echo 1; fi ;; # the time ran out after the first answer
 	esac
 }
 
@@ -84,11 +85,12 @@ ask_other() {
 }
 
 # This node has three times as long as the others, so that of two slow nodes only one gives way. After an
-# election, an etcd follower needs up to 0.5 s more than the leader.
+# election, an etcd follower needs up to 0.5 s more than the leader. After a longer outage, API servers need seconds.
+none_served=/run/hactl-vip.none-served
 ask_all() {
 	for other in $others; do ask_other "$other" & done
-	if is_busy; then patience=1.5; else patience=0.6; fi
-	echo "own$(ask $patience '10.230.255.12:6443')" & # in the background, so that the pipeline ends with judge
+	if [ -e $none_served ]; then patience=3; elif is_busy; then patience=1.5; else patience=$1; fi
+	echo "own$(ask "$patience" '10.230.255.12:6443')" & # in the background, so that the pipeline ends with judge
 }
 
 listens() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
@@ -97,6 +99,7 @@ has_vip() { ip -o addr show to '10.230.255.168' | grep -q .; }
 # After 3 moves in 10 minutes, a holder that is only slow keeps the VIP: the load moves along with it, and
 # slows down the next node.
 moves=/run/hactl-vip.moves stays=/run/hactl-vip.stays
+tell() { logger -t hactl-vip "giving the VIP up: $1" & }
 note_move() { clock && echo $((now / 100)) >>$moves; }
 is_restless() {
 	clock
@@ -114,6 +117,7 @@ leave_if_late() {
 	[ -s $healthy_holder ] && [ "$others" ] && clock && [ $now -ge "$1" ] && ! is_restless || return 0
 	true >$healthy_holder
 	note_move
+	tell "this node gets almost no CPU time"
 	exit 1
 }
 runs() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
@@ -125,6 +129,7 @@ give_way() {
 	if listens && has_vip; then
 		is_restless && [ "$(ask 3 "$own")" = 2 ] && touch $stays && exit 0
 		note_move
+		tell "another node's API server is better (2 reads from etcd, 1 only answers, 0 does not): $best, here $own_answer"
 	fi
 	exit 1
 }
@@ -195,10 +200,11 @@ start_api() {
 await_election() { for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
-	ask_all | judge && if await_election; then ask_all | judge; fi
+	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else touch $none_served || :; fi
 	verdict=$?
 	[ $verdict != 2 ] || return
 	true >$healthy_holder
+	[ $verdict = 0 ] || rm -f $none_served
 	start_api &
 	exit $verdict
 }
@@ -256,5 +262,6 @@ serves || compare
 [ ! -e $rival ] || exit 1
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || rm -f $stays
+[ ! -e $none_served ] || rm -f $none_served
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
