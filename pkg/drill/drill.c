@@ -11,7 +11,8 @@
 #include "drill/look.h"
 #include "drill/watch.h"
 
-/* A request must end before TCP resends a lost packet, which is after 1 s. */
+/* Is read from etcd each time. /livez repeats its last answer while etcd hangs. */
+#define OBJECT "/api/v1/namespaces/default/services/kubernetes"
 /* The nodes' own API servers are asked half as often as the endpoint. */
 #define OWN_SHARE 2
 /* The endpoint has recovered once it has answered for this long. */
@@ -46,13 +47,19 @@ static int open_probe(struct drill *d, struct err *err)
 
 	kube_server(d->run->now->api, &host, &port);
 	struct probe_target targets[PROBE_TARGETS_MAX] = {
-		{ inv->vip.address, inv->endpoint_port, "/livez", d->opt.every_ms },
+		{ .host = inv->vip.address,
+		  .port = inv->endpoint_port,
+		  .path = OBJECT,
+		  .every_ms = d->opt.every_ms },
 	};
+	kube_identity(d->run->now->api, &targets[0].cert, &targets[0].key);
 	for (size_t i = 0; i < d->n; i++)
-		targets[i + 1] = (struct probe_target){ d->nodes[i]->address,
-							d->run->kubeadm.bind_port,
-							"/livez?exclude=etcd",
-							d->opt.every_ms * OWN_SHARE };
+		targets[i + 1] = (struct probe_target){
+			.host = d->nodes[i]->address,
+			.port = d->run->kubeadm.bind_port,
+			.path = "/livez?exclude=etcd",
+			.every_ms = d->opt.every_ms * OWN_SHARE,
+		};
 	d->probe = probe_open(&(struct probe_options){ .targets = targets,
 						       .n = d->n + 1,
 						       .name = host,

@@ -129,6 +129,12 @@ const struct buf *kube_ca(const struct kube *k)
 	return &k->config.ca;
 }
 
+void kube_identity(const struct kube *k, const struct buf **cert, const struct buf **key)
+{
+	*cert = &k->config.cert;
+	*key = &k->config.key;
+}
+
 void kube_connect_to(struct kube *k, const char *host, int port)
 {
 	free(k->to_host);

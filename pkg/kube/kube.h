@@ -50,6 +50,8 @@ void kube_write_config(const struct kube *k, const char *name, struct buf *out);
 
 /* Returns the CA certificates for the server, as PEM. Borrowed. */
 const struct buf *kube_ca(const struct kube *k);
+/* The same for the client's certificate and key. */
+void kube_identity(const struct kube *k, const struct buf **cert, const struct buf **key);
 
 /* Connects to host:port instead of the kubeconfig's server, but still checks the certificate for
  * the server's name. NULL and 0 undo this. */

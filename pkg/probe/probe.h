@@ -86,6 +86,7 @@ struct probe_target {
 	int port;
 	const char *path; /* "/livez" */
 	int every_ms;
+	const struct buf *cert, *key; /* PEM, borrowed until probe_close(); NULL to be anonymous */
 };
 
 struct probe_options {

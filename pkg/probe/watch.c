@@ -29,6 +29,7 @@ struct lane {
 	uint8_t number;
 	char *url;
 	struct curl_slist *to;
+	const struct buf *cert, *key;
 	int every_ms;
 	int64_t due_ms;
 	struct request requests[FLIGHT_MAX];
@@ -65,10 +66,16 @@ static int keep_private(void *arg, curl_socket_t fd, curlsocktype purpose)
 	return fcntl(fd, F_SETFD, FD_CLOEXEC) < 0 ? CURL_SOCKOPT_ERROR : CURL_SOCKOPT_OK;
 }
 
+static void set_blob(CURL *c, CURLoption option, const struct buf *b)
+{
+	if (b)
+		curl_easy_setopt(c, option,
+				 &((struct curl_blob){ b->data, b->len, CURL_BLOB_NOCOPY }));
+}
+
 /* Every request makes a new connection, as a new client would. */
 static bool make_request(struct lane *l, struct request *r)
 {
-	struct curl_blob ca = { l->probe->ca.data, l->probe->ca.len, CURL_BLOB_NOCOPY };
 	CURL *c = curl_easy_init();
 
 	if (!c)
@@ -79,7 +86,9 @@ static bool make_request(struct lane *l, struct request *r)
 	curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "https");
 	curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(c, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	curl_easy_setopt(c, CURLOPT_CAINFO_BLOB, &ca);
+	set_blob(c, CURLOPT_SSLCERT_BLOB, l->cert);
+	set_blob(c, CURLOPT_SSLKEY_BLOB, l->key);
+	set_blob(c, CURLOPT_CAINFO_BLOB, &l->probe->ca);
 	curl_easy_setopt(c, CURLOPT_CAPATH, NULL); /* else the system's CAs are trusted, too */
 	curl_easy_setopt(c, CURLOPT_PROXY, "");
 	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
@@ -127,14 +136,15 @@ static void start_due(struct probe *p, int64_t now_ms)
 	}
 }
 
-static enum probe_result result_of(CURL *c, CURLcode code)
+static enum probe_result result_of(const struct lane *l, CURL *c, CURLcode code)
 {
 	long status = 0;
 
 	switch (code) {
 	case CURLE_OK:
 		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
-		return status == 200 || status == 401 || status == 403 ? PROBE_OK : PROBE_SICK;
+		return status == 200 || (!l->cert && (status == 401 || status == 403)) ? PROBE_OK :
+											 PROBE_SICK;
 	case CURLE_OPERATION_TIMEDOUT: return PROBE_TIMEOUT;
 	case CURLE_COULDNT_CONNECT:
 	case CURLE_COULDNT_RESOLVE_HOST: return PROBE_REFUSED;
@@ -151,9 +161,10 @@ static void finish(struct probe *p, CURL *c, CURLcode code)
 	curl_multi_remove_handle(p->multi, c);
 	pthread_mutex_lock(&p->lock);
 	if (p->log.n < SAMPLES_MAX)
-		probe_log_add(&p->log, (struct probe_sample){
-					       r->begun_ms, (int)(clock_ms() - r->begun_ms),
-					       r->lane->number, (uint8_t)result_of(c, code) });
+		probe_log_add(&p->log,
+			      (struct probe_sample){ r->begun_ms, (int)(clock_ms() - r->begun_ms),
+						     r->lane->number,
+						     (uint8_t)result_of(r->lane, c, code) });
 	pthread_mutex_unlock(&p->lock);
 	r->next = r->lane->free;
 	r->lane->free = r;
@@ -197,6 +208,8 @@ static void open_lane(struct lane *l, struct probe *p, const struct probe_option
 
 	*l = (struct lane){ .probe = p,
 			    .number = (uint8_t)i,
+			    .cert = t->cert,
+			    .key = t->key,
 			    .every_ms = t->every_ms,
 			    .due_ms = clock_ms() + t->every_ms * (int)i / (int)o->n };
 	to = buf_text(strchr(t->host, ':') ? "::[%s]:%d" : "::%s:%d", t->host, t->port);

@@ -72,13 +72,20 @@ static struct probe *watch(struct run *r)
 	int port;
 
 	kube_server(r->now->api, &host, &port);
-	targets[0] = (struct probe_target){ run_has_vip(r) ? r->inv->vip.address : host, port,
-					    "/livez", EVERY_MS };
+	targets[0] = (struct probe_target){
+		.host = run_has_vip(r) ? r->inv->vip.address : host,
+		.port = port,
+		.path = "/livez",
+		.every_ms = EVERY_MS,
+	};
 	for (size_t i = 0; i < r->n && n < PROBE_TARGETS_MAX; i++)
 		if (r->nodes[i].inv->control_plane && r->nodes[i].address)
-			targets[n++] = (struct probe_target){ r->nodes[i].address,
-							      r->kubeadm.bind_port, "/livez",
-							      2 * EVERY_MS };
+			targets[n++] = (struct probe_target){
+				.host = r->nodes[i].address,
+				.port = r->kubeadm.bind_port,
+				.path = "/livez",
+				.every_ms = 2 * EVERY_MS,
+			};
 	return probe_open(&(struct probe_options){ .targets = targets,
 						   .n = n,
 						   .name = host,

@@ -49,6 +49,9 @@ for r in rows:
         assert r["holder"]["during"] not in (None, "several", r["node"]), "another node takes over"
     assert r["holder"]["after"] not in (None, "several"), "one holder at the end"
     assert r["requests"]["sent"] > 100
+    assert r["longestWithoutWriteMs"] >= 0 and r["longestWithoutEventMs"] >= 0, "a client wrote and watched"
+    if r["scenario"] == "etcd-hang":
+        assert r["broken"]["sumMs"] >= 600, "the drill sees it for as long as the check waits"
     assert r["times"]["struckMs"] >= 0 and r["times"]["wholeMs"] > r["times"]["restoreMs"] > 0
     for part in ("broken", "restored"):
         assert sum(g["ms"] for g in r[part]["gaps"]) == r[part]["sumMs"]
@@ -57,6 +60,7 @@ P
 }
 holds "and in each the virtual IP moves to another node, and is held by one at the end" scenario
 holds "the report is drawn by a browser, and refers to nothing outside" "$TOP/tests/lab/report" "$W/drill.html" 10
+refuses 0 "--repeat prints the median and the worst outage" '^stop +2 +[0-9]+ ms +[0-9]+ ms' -- drill --yes --scenario stop --repeat 2 --settle 1s
 within 120 well
 holds "the drill leaves no trace" same_state
 

@@ -17,7 +17,7 @@
 /* Asks 127.0.0.1:port until there are n results, or 15 s have passed. */
 static void ask(int port, const char *name, const struct cert *ca, size_t n, struct probe_log *out)
 {
-	const struct probe_target target = { "127.0.0.1", port, "/livez", EVERY_MS };
+	const struct probe_target target = { .host = "127.0.0.1", .port = port, .path = "/livez", .every_ms = EVERY_MS };
 	struct clock_poll poll = clock_poll_start(15000, 20);
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf pem = BUF_INIT;
