@@ -161,41 +161,50 @@ gives_up "a holder whose moves are long ago"
 
 # ---- a holder with so little CPU time that it cannot ask anybody
 answer "$good" "$good" "$good"
-rm -f vip.moves
-keeps "a healthy holder"
+held() { # for 10 s
+	keeps "a healthy holder"
+	[ -s vip.healthy-holder ] || die "a healthy holder is not noted"
+	echo 99000 >vip.healthy-holder
+}
+rm -f vip.moves vip.healthy-holder
+keeps "a new holder"
+starves
+keeps "a starved node that has only just become a healthy holder"
+recovers
+held
 starves
 gives_up "a holder that gets no CPU time"
 keeps "a node that takes the VIP while it is starved: all nodes are"
 keeps "a node that has been starved since it took the VIP"
 recovers
-keeps "a healthy holder"
+held
 touch crawls
 answer "$hangs" "$hangs" "$hangs"
 gives_up "a holder that starves while it asks"
 rm crawls vip.moves
 recovers
 answer "$good" "$good" "$good"
-keeps "a healthy holder"
+held
 rm holds
 keeps "a node that has lost the VIP"
 starves
 keeps "a starved node that does not hold the VIP"
 recovers
 touch holds
-keeps "a healthy holder"
+held
 for _ in 1 2 3; do run took-vip; done
 starves
 keeps "a starved holder after three moves"
 recovers
 rm -f vip.moves
-keeps "a healthy holder"
+held
 answer "$no_etcd" "$no_etcd" "$no_etcd"
 keeps "a holder without a quorum"
 starves
 keeps "a starved holder without a quorum"
 recovers
 answer "$good" "$good" "$good"
-keeps "a healthy holder"
+held
 prepare | sed "s/ others='.*'/ others=''/" >script
 starves
 keeps "the only control-plane node"

@@ -31,6 +31,7 @@ get() { exec curl -q -s --noproxy '*' --fail-early $cert -o /dev/null -w ' %{htt
 # ask SECONDS HOST:PORT: prints 2 if the server reads from etcd, 1 if it only answers, else 0.
 # 401 and 403 count as healthy: the server runs, but refuses the request. Clients refuse a certificate that has
 # expired (10). Its other faults do not count, because clients may use another name or CA.
+SHUTS_DOWN=3 # its exit status for a server that still reads from etcd, but not for long
 ask() {
 	case $2 in
 	/*) set -- --max-time "$1" --unix-socket "$2" http://localhost/alive ;; # asks HAProxy for its own verdict
@@ -44,6 +45,7 @@ ask() {
 	esac
 	case $codes in
 	'' | ' 000'*) echo 0 ;;
+	' 5'*' 200'*) echo 1 && return $SHUTS_DOWN ;;
 	*' 000'* | *' 5'*) echo 1 ;;
 	' '*' '[0-9]*) echo 2 ;;
 	*) if [ "$3" = --unix-socket ]; then echo 2; else echo 1; fi ;; # the time ran out after the first answer
@@ -96,11 +98,12 @@ is_restless() {
 	[ $recent -ge 3 ]
 }
 
-# leave_if_late TIME: a node that is starved of CPU time needs seconds to ask the others. Only a holder that was
-# healthy a moment ago gives way without asking: if all nodes starve, the VIP moves once.
+# leave_if_late TIME: a node that is starved of CPU time needs seconds to ask the others. Only a node that has been a
+# healthy holder for 10 s gives way without asking. If all nodes starve, or recover from an outage, the VIP must not wander.
 healthy_holder=/run/hactl-vip.healthy-holder
 leave_if_late() {
-	[ -s $healthy_holder ] && [ "$others" ] && clock && [ $now -ge "$1" ] && ! is_restless || return 0
+	[ "$others" ] && read -r since 2>/dev/null <$healthy_holder && clock || return 0
+	[ $now -ge "$1" ] && [ $now -ge $((since + 1000)) ] && ! is_restless || return 0
 	true >$healthy_holder
 	note_move
 	tell "this node gets almost no CPU time"
@@ -114,6 +117,7 @@ has_no_leader() { health | grep -q false; }
 give_way() {
 	if listens && has_vip; then
 		is_restless && [ "$(ask 3 "$own")" = 2 ] && touch $stays && exit 0
+		[ $state != $SHUTS_DOWN ] || sleep 0.4 # a move loses open requests, and comparing has delayed them
 		note_move
 		tell "another node's API server is better (2 reads from etcd, 1 only answers, 0 does not): $best, here $own_answer"
 	fi
@@ -234,11 +238,13 @@ fi
 serves() {
 	if is_busy; then tenths=6; else tenths=2; fi
 	asked=$now idle_then=$idle
-	[ "$(ask 0.$tenths "$own")" = 2 ]
+	answer=$(ask 0.$tenths "$own")
+	state=$?
+	[ "$answer" = 2 ]
 }
 serves || compare
 if has_vip; then
-	[ $now -ge $((started + 20)) ] || echo yes 1<>$healthy_holder
+	[ -s $healthy_holder ] || [ $now -ge $((started + 20)) ] || echo $now >$healthy_holder
 	look_for_rival &
 else
 	true >$healthy_holder
