@@ -32,7 +32,7 @@ rebooted() { local id; id=$(boot_id "$1"); [ -n "$id" ] && [ "$id" != "$2" ] && 
 # Without two of three members there is no quorum. The VIP stays, and the API is back soon after the quorum.
 LOST=${LOST:-60}
 quorum_() {   # needs `watch` and `watch_holders`
-  local at=$1 others from limit=1000
+  local at=$1 others from
   others=$(echo m1 m2 m3 | tr ' ' '\n' | grep -vx "$at")
   for n in $others; do cut_etcd "$n"; done
   from=$(now)
@@ -41,11 +41,12 @@ quorum_() {   # needs `watch` and `watch_holders`
   for n in $others; do mend_etcd "$n"; done
   within 60 has_leader "$at" || fail "etcd has a leader again"
   from=$(now)
-  [ "$LOST" -le 60 ] || limit=20000
   within 120 answers "$VIP"
   sleep 5
   gone_since "$from"
-  holds "    and the API is back $back ms after the quorum" no_more "$back" $limit
+  # The API servers need a moment themselves, which the VIP must not make much longer.
+  holds "    and the API is back $back ms after the quorum" no_more "$back" 20000
+  [ "$LOST" -gt 60 ] || holds "    $total ms after another API server" no_more "$total" 1000
   # After a long time, all API servers restart, and the first one that serves may get the VIP.
   if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
   return 0

@@ -74,7 +74,8 @@ is_etcd-hang() { running data-dir=/var/lib/etcd | grep '^T' && ! running data-di
 is_etcd() { ! lab ssh m1 test -e /etc/kubernetes/manifests/etcd.yaml; }
 api_pid() { running etcd-servers=x | awk '{print $2}'; }
 pid=$(api_pid)
-is_restart() { within 5 eval '[ "$(api_pid)" != "$pid" ]'; }
+restarted() { local new; new=$(api_pid) && [ "$new" != "$pid" ]; }
+is_restart() { within 5 restarted; }
 is_vrrp() { pings && lab ssh m1 nft list table inet hactl_drill | grep -c 'l4proto 112 drop\|l4proto vrrp drop' | grep -qx 2; }
 is_isolate() { ! pings && ! lab ssh m1 ping -n -c 1 -W 1 10.230.255.12 && lab ssh m1 true; }
 # ARP passes by the firewall: m2 must not learn where the virtual IP is from a node that is cut off.
