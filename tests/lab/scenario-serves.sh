@@ -120,10 +120,16 @@ limit_disks() {   # limit_disks WRITES_PER_SECOND
       >"$group$(sed -n 's/.*:blkio://p' "/proc/$pid/cgroup")/blkio.throttle.write_iops_device" || return
   done
 }
-slow_disks() {
+write_ms() {
   local begun
-  limit_disks 5 && sleep 15 && begun=$(date +%s%3N) && etcdctl m1 put /slow disk && echo "a write took $(($(date +%s%3N) - begun)) ms"
-  limit_disks 0 && ! no_more $(($(date +%s%3N) - begun)) 200
+  begun=$(date +%s%3N)
+  etcdctl m1 put /slow disk >/dev/null && echo $(($(date +%s%3N) - begun))
+}
+slow_disks() {
+  local usual slow=0
+  usual=$(write_ms) && limit_disks 5 && sleep 15 && slow=$(write_ms)
+  echo "a write took $slow ms instead of $usual"
+  limit_disks 0 && [ "$slow" -gt $((usual + 200)) ]
 }
 alike() {
   stays "etcd elects another leader" election
