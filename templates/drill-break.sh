@@ -196,8 +196,8 @@ isolate() {
 	cut_off
 }
 
-# Restores a manifest at the next boot, which the timer does not survive.
-restore_at_boot() {   # restore_at_boot POD
+# Restores the manifest at the next boot, which the timer does not survive.
+restore_at_boot() {
 	touch -r /etc/systemd/system "$dir/stamp-units"
 	touch -r /etc/systemd/system/multi-user.target.wants "$dir/stamp-wants" 2>/dev/null || :
 	(umask 022 && cat >/etc/systemd/system/hactl-drill-boot.service) <<U
@@ -206,7 +206,7 @@ Description=Puts back what a drill of hactl took away
 Before=kubelet.service
 [Service]
 Type=oneshot
-ExecStart=-/bin/mv -n /etc/kubernetes/manifests/.hactl-drill-$1.yaml /etc/kubernetes/manifests/$1.yaml
+ExecStart=-/bin/mv -n /etc/kubernetes/manifests/.hactl-drill-kube-apiserver.yaml /etc/kubernetes/manifests/kube-apiserver.yaml
 ExecStart=/bin/rm -f /etc/systemd/system/multi-user.target.wants/hactl-drill-boot.service /etc/systemd/system/hactl-drill-boot.service
 [Install]
 WantedBy=multi-user.target
@@ -215,12 +215,12 @@ U
 }
 
 # The kubelet ignores manifests whose names begin with a dot.
-stop_pod() {   # stop_pod POD
+stop_api() {
 	cd /etc/kubernetes/manifests
-	[ -f "$1.yaml" ] || { echo "/etc/kubernetes/manifests/$1.yaml does not exist" >&2; exit 1; }
+	[ -f kube-apiserver.yaml ] || { echo "/etc/kubernetes/manifests/kube-apiserver.yaml does not exist" >&2; exit 1; }
 	touch -r . "$dir/stamp"
-	restore_at_boot "$1"
-	mv "$1.yaml" ".hactl-drill-$1.yaml"
+	restore_at_boot
+	mv kube-apiserver.yaml .hactl-drill-kube-apiserver.yaml
 }
 
 # send SIGNAL PROGRAM: pods with their own network may run the control planes of other clusters.
@@ -233,13 +233,11 @@ send() {
 	kill -s "$1" $pids
 }
 
-# An etcd that has just been stopped may be started once more before the kubelet sees that its manifest has gone.
+# A frozen kubelet does not start etcd again. The manifest must stay: before a kubelet starts a pod that was removed, it
+# waits for its API server, which waits for etcd.
 stop_etcd() {
-	stop_pod etcd
-	for try in $(seq 50); do
-		send TERM etcd 2>/dev/null || [ "$try" -lt 10 ] || return 0
-		sleep 0.2
-	done
+	systemctl kill -s STOP kubelet
+	send TERM etcd
 }
 
 stop_keepalived() {
@@ -258,7 +256,7 @@ flock 9
 
 case $what in
 stop) stop_keepalived ;;
-api) stop_pod kube-apiserver ;;
+api) stop_api ;;
 api-hang) send STOP "the API server" ;;
 restart) send TERM "the API server" ;;
 etcd) stop_etcd ;;

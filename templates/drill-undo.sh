@@ -72,9 +72,7 @@ go_on() {
 
 join_manifest() {
 	cd /etc/kubernetes/manifests || return 1
-	for pod in kube-apiserver etcd; do
-		[ ! -e .hactl-drill-$pod.yaml ] || mv .hactl-drill-$pod.yaml $pod.yaml || return 1
-	done
+	[ ! -e .hactl-drill-kube-apiserver.yaml ] || mv .hactl-drill-kube-apiserver.yaml kube-apiserver.yaml || return 1
 	[ ! -e "$dir/stamp" ] || touch -r "$dir/stamp" .
 	units=/etc/systemd/system
 	[ -e "$units/hactl-drill-boot.service" ] || return 0
@@ -87,7 +85,8 @@ join_manifest() {
 
 case $what in
 stop) systemctl start keepalived ;;
-api | etcd) join_manifest ;;
+api) join_manifest ;;
+etcd) systemctl kill -s CONT kubelet || [ "$(systemctl show -p MainPID --value kubelet)" = 0 ] ;;
 api-hang | etcd-hang) go_on ;;
 network | isolate | vrrp) join_network && rm -f /run/hactl-vip.rival ;;
 esac || exit 1

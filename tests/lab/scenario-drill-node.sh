@@ -32,6 +32,9 @@ lab ssh m1 "mkdir -p /etc/kubernetes/manifests
     systemd-run -q -p Restart=always -p RestartSec=100ms /bin/sh -c 'while :; do sleep 1; done' x \$option
   done
   systemd-run -q unshare -n /bin/sh -c 'while :; do sleep 1; done' x --etcd-servers=hosted
+  mkdir -p /run/systemd/system/kubelet.service.d
+  printf '[Service]\\nExecStart=\\nExecStart=/bin/sh -c \"sleep infinity; :\" --kubelet\\n' >/run/systemd/system/kubelet.service.d/zz.conf
+  systemctl daemon-reload; systemctl restart kubelet
   touch -d 2020-01-01 /etc/kubernetes/manifests /etc/systemd/system /etc/systemd/system/multi-user.target.wants
   iptables -A INPUT -s 192.0.2.1 -j DROP
   cat >/etc/keepalived/keepalived.conf; systemctl enable --now keepalived" <<C
@@ -58,7 +61,7 @@ state() {
     { iptables-save; echo; ip6tables-save; } | sed "/^#/d; s/\[[0-9:]*\]//"
     PATH=$PATH:/root; nft list tables; command -v tc >/dev/null || echo no tc; tc qdisc show dev eth0; tc filter show dev eth0 egress
     systemctl list-units --all --plain --no-legend --type=timer,service | awk "{print \$1, \$3, \$4}" | grep -v "^\(session\|run-\|ssh@\|kubelet\|systemd-\)" | sort
-    ls /run/hactl-drill 2>/dev/null; find /run/systemd/transient -name "hactl*" 2>/dev/null; pgrep -af "[h]actl-drill"'
+    ls /run/hactl-drill 2>/dev/null; find /run/systemd/transient -name "hactl*" 2>/dev/null; pgrep -ar T; exec pgrep -af "[h]actl-drill"'
 }
 state >"$W/before"
 same_state() { state >"$W/after"; diff "$W/before" "$W/after"; }
@@ -71,7 +74,9 @@ is_api() { no_manifest; }
 running() { lab ssh m1 "ps -eo stat,pid,args | grep -e '[ ]--$1'"; }
 is_api-hang() { running etcd-servers=x | grep '^T' && running etcd-servers=hosted | grep -v '^T'; }
 is_etcd-hang() { running data-dir=/var/lib/etcd | grep '^T' && ! running data-dir=/var/lib/other | grep '^T'; }
-is_etcd() { ! lab ssh m1 test -e /etc/kubernetes/manifests/etcd.yaml; }
+etcd_pid() { running data-dir=/var/lib/etcd | awk '{print $2}'; }
+etcd=$(etcd_pid)
+is_etcd() { running kubelet | grep '^T' && [ "$(etcd_pid)" != "$etcd" ] && lab ssh m1 test -e /etc/kubernetes/manifests/etcd.yaml; }
 api_pid() { running etcd-servers=x | awk '{print $2}'; }
 pid=$(api_pid)
 restarted() { local new; new=$(api_pid) && [ "$new" != "$pid" ]; }
