@@ -57,16 +57,21 @@ cat >bin/systemctl <<'END'
 #!/bin/sh
 echo "$*" >>stopped
 END
+cat >bin/timeout <<'END'
+#!/bin/sh
+shift
+exec "$@"
+END
 cat >bin/logger <<'END'
 #!/bin/sh
 echo "$*" >>logged
 END
 chmod +x bin/*
 # The script finds nothing but the stand-ins and these: it stops and restarts services.
-for tool in cat cp cut find grep mkdir rm tail touch; do ln -s "$(command -v $tool)" bin; done
+for tool in cat cp cut find grep mkdir rm seq tail touch; do ln -s "$(command -v $tool)" bin; done
 # run [ARGUMENT]: also waits for what the script leaves in the background.
 # shellcheck disable=SC2034 # the output is empty
-run() { output=$(PATH=$work/bin && exec /bin/sh script "$@"); }
+run() { output=$(PATH=$work/bin && exec /bin/sh script "$@" 3>&1); }
 prepare() {
 	sed "/PATH=/d; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g; s|/run/hactl-vip|$work/vip|g
 		s|/proc/\$\$/stat|$work/stat|; s|/proc/uptime|$work/uptime|
@@ -214,8 +219,10 @@ prepare >script
 # ---- VRRP packets are lost, and another node has taken the VIP
 cat >bin/arping <<'END'
 #!/bin/sh
+[ "$*" != "-U -c 1 -I eth0 10.0.0.9" ] || touch announced
 [ "$*" = "-D -c 1 -w 1 -I eth0 10.0.0.9" ] || exit 2
 [ ! -e taken ] || echo "Unicast reply from 10.0.0.9 [$(cat taken)]  0.7ms"
+[ ! -e leaves ] || rm -f taken
 END
 chmod +x bin/arping
 answer "$good" "$good" "$good"
@@ -247,6 +254,19 @@ gives_up "the earlier holder, while the VIP answers"
 rm answers/10.0.0.9
 keeps "the earlier holder after the new one has failed"
 [ ! -e vip.rival ] || die "'hactl status' is told of a node that is gone"
+
+# ---- a new holder announces the VIP once more when the earlier one has gone
+announces() { rm -f announced && run took-vip && [ -e announced ]; }
+touch holds
+! announces || die "a new holder that was always alone announces the VIP"
+echo 02:00:00:00:00:0D >taken
+! announces || die "two holders compete for the clients"
+touch leaves
+announces || die "clients are left with the earlier holder"
+echo 02:00:00:00:00:0D >taken
+rm holds
+! announces || die "a node announces a VIP that it has lost"
+rm leaves vip.moves
 
 # ---- a keepalived that hangs starts no next run
 [ ! -e restarted ] || die "keepalived is restarted without a reason"
@@ -307,7 +327,7 @@ END
 chmod +x follow
 sed "s|^vip: {|&notify: $work/follow, |" hactl.yaml >notify.yaml
 hactl config render check m1 --config notify.yaml --out again >list 2>&1 || die "$(cat list)"
-for tool in flock timeout; do ln -s "$(command -v $tool)" bin; done
+for tool in flock timeout; do ln -sf "$(command -v $tool)" bin; done
 prepare again >script
 touch holds
 run INSTANCE control_plane MASTER 102 &

@@ -127,8 +127,9 @@ give_way() {
 # earlier holder gives way, until the new one fails. It asks by ARP who else has the VIP, and believes only the MAC
 # address of one other node, which serves: a router may answer for every address, a node that hangs for its own.
 rival=/run/hactl-vip.rival
+who_else() { timeout "$1" arping -D -c 1 -w 1 -I 'eth0' 'fd00:10:230:255::168' 2>/dev/null | grep -oE '(..:){5}..'; }
 hears_rival() {
-	mac=$(arping -D -c 1 -w 1 -I 'eth0' 'fd00:10:230:255::168' 2>/dev/null | grep -oE '(..:){5}..') || return
+	mac=$(who_else 2) || return
 	set --
 	for other in $others; do
 		host=${other%:*} host=${host#[} host=${host%]}
@@ -146,8 +147,16 @@ is_settled() {
 look_for_rival() {
 	hears_rival && is_settled && ! is_restless && sleep 0.2 && hears_rival && has_vip && touch $rival
 }
+# The earlier holder may take the clients back just before it gives way. keepalived would need up to a second to tell them.
+announce_when_alone() {
+	who_else 2 || return 0
+	for _ in $(seq 30); do
+		if who_else 0.05; then sleep 0.05; elif has_vip; then arping -U -c 1 -I 'eth0' 'fd00:10:230:255::168' & fi
+	done
+}
 if [ "${1:-}" = took-vip ]; then # notify_master in keepalived.conf
 	note_move
+	announce_when_alone >/dev/null
 	exit
 fi
 
