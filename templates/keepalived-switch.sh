@@ -18,6 +18,14 @@ if [ -e .keepalived.conf.hactl ]; then
 	fi
 	mv -f .keepalived.conf.hactl "$conf"
 fi
+# At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
+for runtime in cri-containerd crio; do
+	pods=/etc/systemd/system/$runtime-.scope.d
+	[ ! -e $pods/hactl.conf ] || continue
+	(umask 022 && mkdir -p $pods && printf '# Written by hactl.\n[Unit]\nBefore=keepalived.service\n' >$pods/hactl.conf)
+	reload=yes
+done
+[ ! "${reload:-}" ] || systemctl daemon-reload
 # A reload does not move the VIP, and keepalived reads all files again.
 if ! systemctl -q is-active keepalived; then
 	systemctl restart keepalived
