@@ -28,12 +28,13 @@ restored() { script "$1" <"$TOP/templates/drill-restore.sh"; }
 lab ssh m1 "mkdir -p /etc/kubernetes/manifests
   echo 'kind: Pod' >/etc/kubernetes/manifests/kube-apiserver.yaml
   echo '    - --data-dir=/var/lib/etcd' >/etc/kubernetes/manifests/etcd.yaml
+  echo 'while :; do sleep 1; done' >/root/loop
   for option in --etcd-servers=x --data-dir=/var/lib/etcd --data-dir=/var/lib/other; do
-    systemd-run -q -p Restart=always -p RestartSec=100ms /bin/sh -c 'while :; do sleep 1; done' x \$option
+    systemd-run -q -p Restart=always -p RestartSec=100ms /bin/sh /root/loop \$option
   done
-  systemd-run -q unshare -n /bin/sh -c 'while :; do sleep 1; done' x --etcd-servers=hosted
+  systemd-run -q unshare -n /bin/sh /root/loop --etcd-servers=hosted
   mkdir -p /run/systemd/system/kubelet.service.d
-  printf '[Service]\\nExecStart=\\nExecStart=/bin/sh -c \"sleep infinity; :\" --kubelet\\n' >/run/systemd/system/kubelet.service.d/zz.conf
+  printf '[Service]\\nExecStart=\\nExecStart=/bin/sh /root/loop --kubelet\\n' >/run/systemd/system/kubelet.service.d/zz.conf
   systemctl daemon-reload; systemctl restart kubelet
   touch -d 2020-01-01 /etc/kubernetes/manifests /etc/systemd/system /etc/systemd/system/multi-user.target.wants
   iptables -A INPUT -s 192.0.2.1 -j DROP
@@ -74,13 +75,11 @@ is_api() { no_manifest; }
 running() { lab ssh m1 "ps -eo stat,pid,args | grep -e '[ ]--$1'"; }
 is_api-hang() { running etcd-servers=x | grep '^T' && running etcd-servers=hosted | grep -v '^T'; }
 is_etcd-hang() { running data-dir=/var/lib/etcd | grep '^T' && ! running data-dir=/var/lib/other | grep '^T'; }
-etcd_pid() { running data-dir=/var/lib/etcd | awk '{print $2}'; }
-etcd=$(etcd_pid)
-is_etcd() { running kubelet | grep '^T' && [ "$(etcd_pid)" != "$etcd" ] && lab ssh m1 test -e /etc/kubernetes/manifests/etcd.yaml; }
-api_pid() { running etcd-servers=x | awk '{print $2}'; }
-pid=$(api_pid)
-restarted() { local new; new=$(api_pid) && [ "$new" != "$pid" ]; }
-is_restart() { within 5 restarted; }
+pid_of() { running "$1" | awk 'NR == 1 {print $2}'; }
+api=$(pid_of etcd-servers=x) etcd=$(pid_of data-dir=/var/lib/etcd)
+restarted() { local new; new=$(pid_of "$1") && [ "$new" != "$2" ]; }
+is_restart() { within 5 restarted etcd-servers=x "$api"; }
+is_etcd() { running kubelet | grep '^T' && within 5 restarted data-dir=/var/lib/etcd "$etcd"; }
 is_vrrp() { pings && lab ssh m1 nft list table inet hactl_drill | grep -c 'l4proto 112 drop\|l4proto vrrp drop' | grep -qx 2; }
 is_isolate() { ! pings && ! lab ssh m1 ping -n -c 1 -W 1 10.230.255.12 && lab ssh m1 true; }
 # ARP passes by the firewall: m2 must not learn where the virtual IP is from a node that is cut off.
