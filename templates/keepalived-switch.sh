@@ -18,13 +18,18 @@ if [ -e .keepalived.conf.hactl ]; then
 	fi
 	mv -f .keepalived.conf.hactl "$conf"
 fi
-# At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
-for runtime in cri-containerd crio; do
-	pods=/etc/systemd/system/$runtime-.scope.d
-	[ ! -e $pods/hactl.conf ] || continue
-	(umask 022 && mkdir -p $pods && printf '# Written by hactl.\n[Unit]\nBefore=keepalived.service\n' >$pods/hactl.conf)
+drop_in() { # drop_in UNIT LINE...
+	file=/etc/systemd/system/$1.d/hactl.conf
+	shift
+	text=$(printf '%s\n' '# Written by hactl.' "$@")
+	[ "$text" != "$(cat "$file" 2>/dev/null)" ] || return 0
+	(umask 022 && mkdir -p "${file%/*}" && printf '%s\n' "$text" >"$file")
 	reload=yes
-done
+}
+drop_in keepalived.service '[Service]' "ExecStop=-$dir/check_apiserver.sh stopping" "ExecStopPost=-$dir/check_apiserver.sh stopped"
+# At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
+drop_in cri-containerd-.scope '[Unit]' Before=keepalived.service
+drop_in crio-.scope '[Unit]' Before=keepalived.service
 [ ! "${reload:-}" ] || systemctl daemon-reload
 # A reload does not move the VIP, and keepalived reads all files again.
 if ! systemctl -q is-active keepalived; then

@@ -50,8 +50,12 @@ before() {
 after() {
 	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || :
 	if head -n 3 /etc/haproxy/haproxy.cfg 2>/dev/null | grep -q 'by hactl'; then stop haproxy; fi
-	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/* /etc/systemd/system/*-.scope.d/hactl.conf
-	rmdir /etc/systemd/system/cri-containerd-.scope.d /etc/systemd/system/crio-.scope.d 2>/dev/null || :
+	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/*
+	for unit in keepalived.service cri-containerd-.scope crio-.scope; do
+		remove_ours /etc/systemd/system/$unit.d/hactl.conf
+		rmdir /etc/systemd/system/$unit.d 2>/dev/null || :
+	done
+	systemctl daemon-reload
 	clean_rules iptables
 	clean_rules ip6tables
 	for i in kube-ipvs0 cni0 flannel.1; do ip link delete "$i" 2>/dev/null || :; done

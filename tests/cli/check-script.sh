@@ -22,7 +22,7 @@ touch etc/kubelet.conf etc/pki/ca.crt
 cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
-*" --max-time 3 "*) patient=yes ;;
+*" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
 *" --max-time 2.5 https://10.0.0.12:"*) [ ! -d elected ] || cp elected/* answers ;;
 esac
 case " $* " in *" --cacert "*) verifies=yes ;; esac
@@ -43,6 +43,7 @@ END
 cat >bin/ip <<'END'
 #!/bin/sh
 case $1 in neigh) echo "$4 dev eth0 lladdr 02:00:00:00:00:0$(printf %x "${4##*.}") REACHABLE" && exit ;; esac
+case $1 in route) echo "$2" >>routed && exit ;; esac
 [ -e holds ] && echo "2: eth0 inet 10.0.0.9/24"
 END
 cat >bin/sleep <<'END'
@@ -117,12 +118,15 @@ answer "$no_etcd" 200 "$no_etcd"
 keeps "the time ran out before another node was asked for an object"
 answer "$slow" "$good" "$good"
 keeps "the quorum is back, and this API server needs a little longer than the others"
+keeps "the quorum has just come back, and this API server is slow again"
+echo 99000 >vip.none-served
+keeps "the quorum came back 10 s ago"
 gives_up "a slow node"
 answer "$dead" "$no_etcd" "$dead"
 gives_up "a node that answers is better than one that does not"
 echo false >answers/http
 keeps "its API server has ended because there is no etcd, as the others will"
-rm answers/http
+rm answers/http vip.none-served
 mkdir elected
 echo " $good" >elected/10.0.0.12
 answer "$hangs" "$hangs" "$hangs"
@@ -138,6 +142,30 @@ gives_up "a node without etcd that was cut off"
 rm -r etc/kubelet.conf var
 keeps "a node before there is a cluster"
 touch etc/kubelet.conf
+
+# ---- after a planned move, the node answers open requests for a moment
+routed() { [ "$(xargs <routed)" = "$1" ] || die "$2: the route was changed with '$(xargs <routed)'"; }
+: >routed
+run stopping
+run stopped
+routed '' "keepalived stops on a node without the VIP"
+touch holds
+run stopping
+routed add "keepalived stops on the holder"
+run stopped
+routed 'add del' "keepalived has stopped"
+: >routed
+answer "$no_etcd" "$good" "$good"
+gives_up "a holder without etcd"
+routed '' "a holder without etcd"
+answer "$leaves" "$good" "$good"
+gives_up "a holder whose API server shuts down"
+routed 'add del' "a holder whose API server shuts down"
+run stopping
+answer "$good" "$good" "$good"
+keeps "a healthy node"
+routed 'add del add del' "a route that was left"
+rm vip.moves
 
 # ---- no more than three moves in ten minutes
 touch holds

@@ -172,7 +172,7 @@ holds "3 members, 5 Ready nodes" within 60 eval 'members_started 3 && nodes_read
 old=''
 for i in ${RESETS:-1 2}; do
   holds "reset, for the ${i}th time" hactl reset --yes-destroy lab "${C[@]}"
-  holds "    which leaves no drop-in of systemd" lab ssh m1 '! ls -d /etc/systemd/system/*.scope.d'
+  holds "    which leaves no drop-in of systemd" lab ssh m1 '! ls /etc/systemd/system/*.d/hactl.conf'
   holds "apply makes a new cluster" hactl apply "${C[@]}"
   new=$(lab ssh m1 sha256sum /etc/kubernetes/pki/ca.crt)
   holds "with another CA" [ "$new" != "$old" ]

@@ -11,6 +11,22 @@
 # - If this node suddenly gets too little CPU time to ask the others, it gives the VIP up, too.
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
+has_vip() { ip -o addr show to 'fd00:10:230:255::168' | grep -q .; }
+
+# Without the VIP, a node cannot send the answers to requests that are under way. With this route it can. It also answers
+# ARP requests, so the route must go again within a second.
+lingers=/run/hactl-vip.lingers
+linger() { true >$lingers && ip route add local 'fd00:10:230:255::168' dev lo metric 1 2>/dev/null; }
+let_go() {
+	[ -e $lingers ] || return 0
+	ip route del local 'fd00:10:230:255::168' dev lo metric 1 2>/dev/null
+	rm -f $lingers
+}
+case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
+stopping) ! has_vip || linger; exit 0 ;;
+stopped) let_go; exit 0 ;;
+esac
+
 # Run at high priority, so that a busy machine does not look like a failed API server. keepalived hands its own on.
 read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ nice _ _ started _ </proc/$$/stat
 [ "$nice" = -19 ] || renice -n -19 -p $$ $PPID >/dev/null 2>&1
@@ -73,7 +89,8 @@ ask_other() {
 }
 
 # This node has three times as long as the others, so that of two slow nodes only one gives way. After an
-# election, an etcd follower needs up to 0.5 s more than the leader. After a longer outage, API servers need seconds.
+# election, an etcd follower needs up to 0.5 s more than the leader. After a longer outage, API servers need
+# seconds for each answer, for up to 10 s.
 none_served=/run/hactl-vip.none-served
 ask_all() {
 	for other in $others; do ask_other "$other" & done
@@ -82,7 +99,6 @@ ask_all() {
 }
 
 listens() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
-has_vip() { ip -o addr show to 'fd00:10:230:255::168' | grep -q .; }
 
 # After 3 moves in 10 minutes, a holder that is only slow keeps the VIP: the load moves along with it, and
 # slows down the next node.
@@ -117,7 +133,11 @@ has_no_leader() { health | grep -q false; }
 give_way() {
 	if listens && has_vip; then
 		is_restless && [ "$(ask 3 "$own")" = 2 ] && touch $stays && exit 0
-		[ $state != $SHUTS_DOWN ] || sleep 0.4 # a move loses open requests, and comparing has delayed them
+		if [ $state = $SHUTS_DOWN ]; then
+			sleep 0.4 # a move breaks connections that are being opened, and comparing has delayed them
+			linger
+			sleep 0.5 && let_go &
+		fi
 		note_move
 		tell "another node's API server is better (2 reads from etcd, 1 only answers, 0 does not): $best, here $own_answer"
 	fi
@@ -196,10 +216,11 @@ start_api() {
 }
 
 # An election of etcd ends within 2.5 s.
-await_election() { for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
+await_election() { [ ! -e $none_served ] && for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
+note_none_served() { clock && echo $now >$none_served || :; }
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
-	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else touch $none_served || :; fi
+	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
 	verdict=$?
 	[ $verdict != 2 ] || return
 	true >$healthy_holder
@@ -227,7 +248,9 @@ read -r _ asked idle_then 2>/dev/null <$run
 clock
 echo $$ $now $idle >$run
 await_next() {
-	sleep 1.5
+	clock
+	[ $now -ge $((started + 45)) ] && [ $now -lt $((started + 75)) ] || sleep 0.5 # usually, the next run is half a second away
+	sleep 1
 	sleep 0.5 # if the machine itself was paused, keepalived needs a moment
 	read -r last _ <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
 		systemd-run -q sh -c 'systemctl kill -s KILL keepalived; systemctl restart keepalived'
@@ -246,8 +269,9 @@ fi
 # To compare costs several times as much, which a busy machine cannot spare.
 serves() {
 	if is_busy; then tenths=6; else tenths=2; fi
+	[ ! -e $none_served ] || tenths=30
 	asked=$now idle_then=$idle
-	answer=$(ask 0.$tenths "$own")
+	answer=$(ask $((tenths / 10)).$((tenths % 10)) "$own")
 	state=$?
 	[ "$answer" = 2 ]
 }
@@ -263,6 +287,7 @@ serves || compare
 [ ! -e $rival ] || exit 1
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || rm -f $stays
-[ ! -e $none_served ] || rm -f $none_served
+[ ! -e $none_served ] || { read -r since <$none_served && [ $now -lt $((since + 1000)) ]; } || rm -f $none_served
+let_go # if that was interrupted
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
