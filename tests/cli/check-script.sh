@@ -147,11 +147,12 @@ touch etc/kubelet.conf
 routed() { [ "$(xargs <routed)" = "$1" ] || die "$2: the route was changed with '$(xargs <routed)'"; }
 : >routed
 run stopping
-run stopped
 routed '' "keepalived stops on a node without the VIP"
+[ ! -e vip.run ] || die "a keepalived that stops is taken for one that hangs"
 touch holds
 run stopping
 routed add "keepalived stops on the holder"
+rm vip.lingers # a last check has removed it
 run stopped
 routed 'add del' "keepalived has stopped"
 : >routed

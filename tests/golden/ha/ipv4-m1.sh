@@ -18,12 +18,12 @@ has_vip() { ip -o addr show to '10.230.255.168' | grep -q .; }
 lingers=/run/hactl-vip.lingers
 linger() { true >$lingers && ip route add local '10.230.255.168' dev lo metric 1 2>/dev/null; }
 let_go() {
-	[ -e $lingers ] || return 0
 	ip route del local '10.230.255.168' dev lo metric 1 2>/dev/null
 	rm -f $lingers
 }
+run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
-stopping) ! has_vip || linger; exit 0 ;;
+stopping) rm -f $run; ! has_vip || linger; exit 0 ;;
 stopped) let_go; exit 0 ;;
 esac
 
@@ -243,7 +243,6 @@ fi
 
 # If keepalived hangs, another node takes the VIP, and this one still has it. So each run waits for the
 # next one, and restarts keepalived if there is none.
-run=/run/hactl-vip.run
 read -r _ asked idle_then 2>/dev/null <$run
 clock
 echo $$ $now $idle >$run
@@ -252,7 +251,7 @@ await_next() {
 	[ $now -ge $((started + 45)) ] && [ $now -lt $((started + 75)) ] || sleep 0.5 # usually, the next run is half a second away
 	sleep 1
 	sleep 0.5 # if the machine itself was paused, keepalived needs a moment
-	read -r last _ <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
+	read -r last _ 2>/dev/null <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
 		systemd-run -q sh -c 'systemctl kill -s KILL keepalived; systemctl restart keepalived'
 }
 trap 'await_next &' EXIT
@@ -288,6 +287,6 @@ serves || compare
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || rm -f $stays
 [ ! -e $none_served ] || { read -r since <$none_served && [ $now -lt $((since + 1000)) ]; } || rm -f $none_served
-let_go # if that was interrupted
+[ ! -e $lingers ] || let_go # if that was interrupted
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
