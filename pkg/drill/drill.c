@@ -310,19 +310,19 @@ void drill_result_release(struct drill_result *r)
 /* Always restores the node. If that fails, too, the message has both failures. */
 static int break_and_restore(struct drill *d, struct drill_result *r, struct err *err)
 {
+	const struct drill_trait *t = &drill_traits[r->kind];
+	/* An API server takes a while to stop, but a cut strikes at once. */
+	int strike_ms = t->takes_api && !t->cuts_off ? STRIKE_MS : 0;
 	struct drill_damage dm = {
 		.node = d->nodes[r->node],
 		.kind = r->kind,
 		.sysrq = d->opt.sysrq,
-		/* the API server takes a while to stop */
-		.seconds = (d->opt.hold_ms + (drill_traits[r->kind].takes_api ? STRIKE_MS : 0)) /
-				   1000 +
-			   SPARE_S,
+		.seconds = (d->opt.hold_ms + strike_ms) / 1000 + SPARE_S,
 	};
 	auto_err struct err why = ERR_INIT;
 	int rc;
 
-	say(d, r, dm.node->name, drill_traits[r->kind].doing);
+	say(d, r, dm.node->name, t->doing);
 	r->break_ms = clock_ms();
 	rc = drill_break(&dm, err);
 	if (*dm.note)
