@@ -28,10 +28,9 @@ reboot_() {
   within 120 rebooted "$1" "$before" || fail "the node reboots"
   left_first "$1" || fail "keepalived stops before the pods"
 }
-left_first() {   # only pods with systemd's cgroup driver are units
-  lab ssh "$1" systemctl list-units --type=scope | grep -c cri-containerd >/dev/null || return 0
+left_first() {   # pods that systemd does not stop as units are killed after all units
   lab ssh "$1" journalctl -b -1 -o cat _PID=1 |
-    awk '/^Stopped keepalived/ { vip = NR } /^Stopping cri-containerd/ { pods = NR } END { exit !vip || pods < vip }'
+    awk '/^Stopped keepalived/ { vip = NR } /^Stopping cri-containerd/ && !vip { exit } END { exit !vip }'
 }
 rebooted() { local id; id=$(boot_id "$1"); [ -n "$id" ] && [ "$id" != "$2" ] && answers "$(address "$1")"; }
 
