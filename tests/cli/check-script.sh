@@ -190,8 +190,8 @@ echo 1 >vip.moves
 echo 1 >>vip.moves
 echo "-600" >>vip.moves
 touch holds
-answer "$no_etcd" "$good" "$good"
-gives_up "a holder whose moves are long ago"
+answer "$slow" "$good" "$good"
+gives_up "a slow holder whose moves are long ago"
 
 # ---- a holder with so little CPU time that it cannot ask anybody
 answer "$good" "$good" "$good"

@@ -18,6 +18,13 @@ manifest_() {
   lab ssh "$1" "sed -i '/^    edited: /d; s/^  annotations:/&\n    edited: \"$RANDOM\"/' /etc/kubernetes/manifests/kube-apiserver.yaml"
   within 120 restarted "$1" "$before" || fail "the API server restarts"
 }
+# After a failed liveness probe, a kubelet sends this signal, and starts the server again.
+kubelet_() {
+  local before
+  before=$(started "$1")
+  lab ssh "$1" kill "$before"
+  within 330 restarted "$1" "$before" || fail "the API server restarts"
+}
 restarted() { [ "$(started "$1")" != "$2" ] && answers "$(address "$1")"; }
 
 boot_id() { lab ssh "$1" cat /proc/1/stat | cut -d' ' -f22; }

@@ -49,7 +49,8 @@ for r in rows:
         assert r["holder"]["during"] not in (None, "several", r["node"]), "another node takes over"
     assert r["holder"]["after"] not in (None, "several"), "one holder at the end"
     assert r["requests"]["sent"] > 100
-    assert r["longestWithoutWriteMs"] >= 0 and r["longestWithoutEventMs"] >= 0, "a client wrote and watched"
+    # The node is broken for 8 s at least.
+    assert 0 <= r["longestWithoutWriteMs"] < 7000 and 0 <= r["longestWithoutEventMs"] < 7000, "writes and events go on"
     if r["scenario"] == "etcd-hang":
         assert r["broken"]["sumMs"] >= 600, "the drill sees it for as long as the check waits"
     assert r["times"]["struckMs"] >= 0 and r["times"]["wholeMs"] > r["times"]["restoreMs"] > 0
@@ -60,7 +61,13 @@ P
 }
 holds "and in each the virtual IP moves to another node, and is held by one at the end" scenario
 holds "the report is drawn by a browser, and refers to nothing outside" "$TOP/tests/lab/report" "$W/drill.html" 10
-refuses 0 "--repeat prints the median and the worst outage" '^stop +2 +[0-9]+ ms +[0-9]+ ms' -- drill --yes --scenario stop --repeat 2 --settle 1s
+repeats() {
+  local costs
+  drill --yes --scenario api-hang --repeat 3 --hold 3s --settle 1s --budget 3600s | tee "$W/repeated" || return
+  mapfile -t costs < <(awk '$1 == "api-hang" && $2 ~ /^m/ { print $3 + $5 }' "$W/repeated" | sort -n)
+  grep -E "^api-hang +3 +${costs[1]} ms +${costs[2]} ms$" "$W/repeated"
+}
+holds "--repeat prints the median and the worst outage" repeats
 within 120 well
 holds "the drill leaves no trace" same_state
 

@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest reboot expired blind vrrp alike named quorum} "
+parts=" ${*:-peers leader slow keepalived manifest kubelet reboot expired blind vrrp alike restless named metrics sudden quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -47,6 +47,7 @@ costs leader 2500 "etcd is cut off from its peers, and led them"
 costs slow 2000 "5 % of a CPU"
 costs keepalived 0 "keepalived hangs"
 costs manifest 0 "the API server's manifest is edited"
+costs kubelet 0 "the kubelet restarts the API server"
 costs reboot 0 "systemctl reboot"
 
 # part NAME: runs the function of that name, if it was chosen.
@@ -138,6 +139,21 @@ alike() {
 }
 part alike
 
+# An API server that pauses again and again is slow, but serves.
+says() { grep -F "$1" <<<"$(well)"; }
+restless() {
+  local at from pauses
+  at=$(holder) from=$(now)
+  lab ssh "$at" 'for _ in 1 2 3; do cut -d. -f1 /proc/uptime; done >/run/hactl-vip.moves
+    for _ in $(seq 12); do pkill -STOP -x kube-apiserver; sleep 1.5; pkill -CONT -x kube-apiserver; sleep 0.25; done' &
+  pauses=$!
+  holds "after 3 moves, status says that the VIP stays on a slow holder" within 15 says "$at: the VIP stays here"
+  wait $pauses
+  holds "    and it does" no_more "$(moves_since "$from")" 0
+  lab ssh "$at" rm /run/hactl-vip.moves
+}
+part restless
+
 # names WORDS REGEX BREAK MEND: commands for the node that holds the VIP.
 names() {
   local at begun
@@ -166,6 +182,32 @@ named() {
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
 }
 part named
+
+# has_metric NAME LEAST MOST
+has_metric() { awk -v name="hactl_$1" -v a="$2" -v b="${3:-$2}" '$1 == name && $2 >= a && $2 <= b { ok = 1 } END { exit !ok }' "$W/metrics"; }
+metrics_are_true() {
+  local begun at day=86400
+  begun=$(date +%s) at=$(holder)
+  hactl etcd snapshot "$W/etcd.db" --config "$W/hactl.yaml" &&
+    hactl status -o prometheus --config "$W/hactl.yaml" | tee "$W/metrics" &&
+    has_metric healthy 1 && has_metric endpoint_up 1 &&
+    has_metric "vip_held{node=\"$at\"}" 1 && has_metric "vip_held{node=\"$(another "$at")\"}" 0 &&
+    has_metric etcd_members 3 && has_metric etcd_members_up 3 && has_metric etcd_survives 1 &&
+    has_metric 'etcd_size_bytes{node="m1"}' 100000 500000000 && has_metric 'etcd_quota_bytes{node="m1"}' $((2 << 30)) &&
+    has_metric 'certificate_expiry_seconds{node="m1"}' $((begun + 364 * day)) $((begun + 365 * day)) &&
+    has_metric etcd_snapshot_seconds "$begun" "$(date +%s)"
+}
+metrics() { holds "the metrics are those of this cluster" metrics_are_true; }
+part metrics
+
+sudden() {
+  local at manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
+  at=$(another "$(holder)")
+  lab ssh "$at" "cp -p $manifest /root/api.yaml; sed -i /--shutdown-delay-duration/d $manifest"
+  holds "status offers the shutdown delay to a node without it" within 30 says "$at: the API server shuts down without a delay"
+  lab ssh "$at" "cp -p /root/api.yaml $manifest"
+}
+part sudden
 
 quorum() { quorum_ "$(holder)"; }
 part quorum

@@ -62,6 +62,8 @@ median() { sort -n | sed -n 2p; }
 costs() {
   local what=$1 goal=$2 i first at limit all=()
   limit=$(grep -oE "\"event\":\"$what\",\"holder\":\"[a-z0-9]*\",\"then\":\"[a-z0-9]*\",\"minMs\":[0-9]*,\"maxMs\":[0-9]*" "$W/explained" | sed 's/.*://' | sort -n | tail -1)
+  # The probe asks every 40 ms, and needs some time for an answer.
+  [ -z "$limit" ] || goal=$((limit + 100 < goal ? limit + 100 : goal))
   for i in 1 2 3; do
     # A node that boots keeps a small machine busy, and the checks of all nodes slow.
     within 60 one_carrier && within 60 healthy || { fail "$what: all is well before"; return 1; }
@@ -75,7 +77,7 @@ costs() {
     all+=("$gone")
     "mend_$what" "$first"
   done
-  holds "$what: the median of ${all[*]} ms is at most $goal ms (predicted: at most $limit ms)" \
+  holds "$what: the median of ${all[*]} ms is at most $goal ms${limit:+ (predicted: $limit ms)}" \
     no_more "$(printf '%s\n' "${all[@]}" | median)" "$goal"
 }
 one_carrier() { [ "$(carriers | wc -w)" = 1 ]; }

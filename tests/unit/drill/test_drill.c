@@ -37,6 +37,9 @@ static void what_would_cost_the_quorum_is_refused(void **state)
 	assert_refused(DRILL_POWER, 3, 2, ERR_QUORUM);
 	assert_refused(DRILL_POWER, 5, 3, ERR_QUORUM);
 	assert_refused(DRILL_POWER, 4, 3, ERR_QUORUM);
+	assert_refused(DRILL_ETCD, 2, 2, ERR_QUORUM);
+	assert_refused(DRILL_ETCD_HANG, 2, 2, ERR_QUORUM);
+	assert_refused(DRILL_ISOLATE, 2, 2, ERR_QUORUM);
 }
 
 static void nothing_is_broken_when_no_api_server_would_be_left(void **state)

@@ -333,6 +333,17 @@ static void a_vip_that_has_moved_too_often_is_a_risk(void **state)
 	end(c);
 }
 
+static void api_servers_that_shut_down_without_a_delay_are_one_risk(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[0].api_no_delay = c->st.nodes[2].api_no_delay = true;
+	status_judge(&c->st);
+	assert_said(c, true, "m1, m3: the API server shuts down without a delay", NULL);
+	end(c);
+}
+
 static void an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -633,6 +644,7 @@ int main(void)
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
 		cmocka_unit_test(a_check_that_misjudges_its_node_is_a_problem),
 		cmocka_unit_test(a_vip_that_has_moved_too_often_is_a_risk),
+		cmocka_unit_test(api_servers_that_shut_down_without_a_delay_are_one_risk),
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
 		cmocka_unit_test(a_holder_that_was_not_reached_may_be_the_one),
 		cmocka_unit_test(a_node_that_is_down_is_named_and_so_is_what_is_left),
