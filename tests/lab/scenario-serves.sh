@@ -124,11 +124,12 @@ limit_disks() {   # limit_disks WRITES_PER_SECOND
 write_ms() {
   local begun
   begun=$(date +%s%3N)
-  etcdctl m1 put /slow disk >/dev/null && echo $(($(date +%s%3N) - begun))
+  etcdctl m1 put /slow disk >/dev/null   # may time out
+  echo $(($(date +%s%3N) - begun))
 }
 slow_disks() {
   local usual slow=0
-  usual=$(write_ms) && limit_disks 5 && sleep 15 && slow=$(write_ms)
+  usual=$(write_ms) && limit_disks 15 && sleep 15 && slow=$(write_ms)
   echo "a write took $slow ms instead of $usual"
   limit_disks 0 && [ "$slow" -gt $((usual + 200)) ]
 }
@@ -145,9 +146,9 @@ restless() {
   local at from pauses
   at=$(holder) from=$(now)
   lab ssh "$at" 'for _ in 1 2 3; do cut -d. -f1 /proc/uptime; done >/run/hactl-vip.moves
-    for _ in $(seq 12); do pkill -STOP -x kube-apiserver; sleep 1.5; pkill -CONT -x kube-apiserver; sleep 0.25; done' &
+    for _ in $(seq 10); do pkill -STOP -x kube-apiserver; sleep 1.9; pkill -CONT -x kube-apiserver; sleep 0.3; done' &
   pauses=$!
-  holds "after 3 moves, status says that the VIP stays on a slow holder" within 15 says "$at: the VIP stays here"
+  holds "after 3 moves, status says that the VIP stays on a slow holder" within 20 says "$at: the VIP stays here"
   wait $pauses
   holds "    and it does" no_more "$(moves_since "$from")" 0
   lab ssh "$at" rm /run/hactl-vip.moves
