@@ -145,13 +145,15 @@ says() { grep -F "$1" <<<"$(well)"; }
 restless() {
   local at from pauses
   at=$(holder) from=$(now)
+  watch_end   # the probe's requests would use up the time between the pauses
   lab ssh "$at" 'for _ in 1 2 3; do cut -d. -f1 /proc/uptime; done >/run/hactl-vip.moves
-    for _ in $(seq 10); do pkill -STOP -x kube-apiserver; sleep 1.9; pkill -CONT -x kube-apiserver; sleep 0.3; done' &
+    for _ in $(seq 10); do pkill -STOP -x kube-apiserver; sleep 1.9; pkill -CONT -x kube-apiserver; sleep 0.5; done' &
   pauses=$!
   holds "after 3 moves, status says that the VIP stays on a slow holder" within 20 says "$at: the VIP stays here"
   wait $pauses
   holds "    and it does" no_more "$(moves_since "$from")" 0
   lab ssh "$at" rm /run/hactl-vip.moves
+  watch
 }
 part restless
 
