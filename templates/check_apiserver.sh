@@ -21,10 +21,22 @@ let_go() {
 	ip route del local '{{arp}}' dev lo metric 1 2>/dev/null
 	rm -f $lingers
 }
+# At a shutdown, systemd kills etcd only after the network has gone, and the other members would need an election.
+# Only a leader obeys, so the first other member that can take over does.
+hand_over() {
+	etcd cluster/member/list {} | grep -oE '"ID": ?"[0-9]+"' | while IFS=: read -r _ id; do
+		etcd maintenance/transfer-leadership "{\"targetID\":$id}"
+	done
+}
+etcd() {
+	pki=/etc/kubernetes/pki/etcd self='{{self}}'
+	curl -q -sf --noproxy '*' --max-time 2 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
+		--key $pki/healthcheck-client.key -d "$2" "https://${self%:*}:2379/v3/$1"
+}
 run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
 stopping) rm -f $run; ! has_vip || linger; exit 0 ;;
-stopped) let_go; exit 0 ;;
+stopped) let_go; [ "$(systemctl is-system-running)" != stopping ] || hand_over >/dev/null; exit 0 ;;
 esac
 
 # Run at high priority, so that a busy machine does not look like a failed API server. keepalived hands its own on.

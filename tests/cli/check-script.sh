@@ -25,6 +25,10 @@ case " $* " in
 *" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
 *" --max-time 2.5 https://10.0.0.12:"*) [ ! -d elected ] || cp elected/* answers ;;
 esac
+case $* in
+*:2379/v3/cluster/member/list) echo '{"header":{"member_id":"7"},"members":[{"ID":"7"},{"ID":"18446744073709551615"}]}' && exit ;;
+*:2379/v3/*) echo "$*" | grep -o '{.*' >>transferred && exit ;;
+esac
 case " $* " in *" --cacert "*) verifies=yes ;; esac
 [ ! -e crawls ] || echo '1001.20 900.09' >uptime
 while [ $# -gt 1 ]; do shift; done
@@ -56,7 +60,7 @@ echo "$*" >>restarted
 END
 cat >bin/systemctl <<'END'
 #!/bin/sh
-echo "$*" >>stopped
+if [ "$1" = is-system-running ]; then cat system; else echo "$*" >>stopped; fi
 END
 cat >bin/timeout <<'END'
 #!/bin/sh
@@ -153,8 +157,14 @@ touch holds
 run stopping
 routed add "keepalived stops on the holder"
 rm vip.lingers # a last check has removed it
+echo running >system
 run stopped
 routed 'add del' "keepalived has stopped"
+[ ! -e transferred ] || die "etcd changes its leader although only keepalived stops"
+echo stopping >system
+run stopped
+grep -qxF '{"targetID":"18446744073709551615"} https://10.0.0.11:2379/v3/maintenance/transfer-leadership' transferred ||
+	die "etcd's leader does not hand over at a shutdown"
 : >routed
 answer "$no_etcd" "$good" "$good"
 gives_up "a holder without etcd"

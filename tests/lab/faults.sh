@@ -32,9 +32,10 @@ reboot_() {
   local before
   before=$(boot_id "$1")
   lab ssh "$1" systemctl reboot
-  within 120 rebooted "$1" "$before" || fail "the node reboots"
+  within 210 rebooted "$1" "$before" || fail "the node reboots"   # an API server that has lost its etcd may take systemd's 90 s to stop
   left_first "$1" || fail "keepalived stops before the pods"
 }
+reboot_leader_() { reboot_ "$1"; }
 left_first() {   # pods that systemd does not stop as units are killed after all units
   lab ssh "$1" journalctl -b -1 -o cat _PID=1 |
     awk '/^Stopped keepalived/ { vip = NR } /^Stopping cri-containerd/ && !vip { exit } END { exit !vip }'
