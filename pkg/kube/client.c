@@ -146,6 +146,11 @@ void kube_connect_to(struct kube *k, const char *host, int port)
 	name_target(k);
 }
 
+bool kube_is_tunnelled(const struct kube *k)
+{
+	return k->tunnel;
+}
+
 void kube_tunnel_only(struct kube *k)
 {
 	k->tunnel = k->tunnel_only = k->dial.dial != NULL;
@@ -399,11 +404,6 @@ int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *er
 		return pki_expiry(k->where, buf_str(&pem), pem.len, expires, err);
 	return err_set(err, ERR_CONNECT, "%s",
 		       why.msg ? why.msg : "the server presents no certificate");
-}
-
-void kube_answer_release(struct kube_answer *a)
-{
-	buf_wipe(&a->body);
 }
 
 json_t *kube_parse(struct kube *k, const struct kube_request *q, const struct kube_answer *a,

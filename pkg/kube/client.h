@@ -41,7 +41,10 @@ struct kube_answer {
 	int status; /* HTTP status */
 	struct buf body;
 };
-void kube_answer_release(struct kube_answer *a); /* wipes the body */
+static inline void kube_answer_release(struct kube_answer *a)
+{
+	buf_wipe(&a->body);
+}
 #define auto_answer AUTO(kube_answer_release)
 
 /* Returns 0 if the server answered, whatever the status. */

@@ -56,6 +56,8 @@ void kube_identity(const struct kube *k, const struct buf **cert, const struct b
 /* Connects to host:port instead of the kubeconfig's server, but still checks the certificate for
  * the server's name. NULL and 0 undo this. */
 void kube_connect_to(struct kube *k, const char *host, int port);
+/* Returns true if the server could only be reached through the dial function. */
+bool kube_is_tunnelled(const struct kube *k);
 
 /* Sets how long changes are retried if the server has answered before: the VIP may be moving, etcd
  * may be electing a leader, or the API server may be restarting. patience_ms 0 means 30 s. Retries

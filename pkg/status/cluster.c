@@ -42,6 +42,34 @@ static void list_nodes(struct status *st, struct kube *k)
 	st->manager_s = renewed(k, "kube-controller-manager");
 }
 
+const struct status_node *status_blocked_holder(const struct status *st)
+{
+	const struct status_node *blocked = NULL;
+	bool direct = false;
+
+	for (size_t i = 0; i < st->n && run_has_vip(st->run); i++) {
+		const struct status_node *n = &st->nodes[i];
+
+		direct |= n->api.answer == STATUS_OK && !n->api_tunnelled;
+		if (n->api_tunnelled && facts_addr(&n->node->facts, st->inv->vip.address))
+			blocked = n;
+	}
+	return direct ? blocked : NULL;
+}
+
+/* A tunnel would hide that the holder's port is closed to clients. */
+static struct kube *open_endpoint(const struct status *st, const struct status_node *n,
+				  struct err *err)
+{
+	const struct kube_dial direct = { NULL, NULL };
+
+	if (!n)
+		return kube_open_anonymous(st->inv->endpoint_host, st->inv->endpoint_port);
+	if (!status_blocked_holder(st))
+		return status_open_api(n, err);
+	return kube_open(ADMIN_CONF, buf_str(&n->admin_conf), n->admin_conf.len, &direct, err);
+}
+
 void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 {
 	const struct status_node *first = with_admin_conf(st);
@@ -53,9 +81,7 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 				 "found no admin.conf on the nodes that could be reached");
 		return;
 	}
-	auto_kube struct kube *k = first ? status_open_api(first, &err) :
-					   kube_open_anonymous(st->inv->endpoint_host,
-							       st->inv->endpoint_port);
+	auto_kube struct kube *k = open_endpoint(st, first, &err);
 	int rc = k ? kube_healthy(k, clock_timeout(deadline_ms, INT_MAX), &err) : -1;
 
 	/* without a node's admin.conf, a firewall may be all that is in between */

@@ -416,6 +416,21 @@ bool status_is_silent(const struct status *st)
 	return st->endpoint.answer != STATUS_OK;
 }
 
+static void judge_endpoint(struct status *st)
+{
+	const struct status_node *blocked = status_blocked_holder(st);
+
+	if (st->endpoint.answer != STATUS_BAD)
+		return;
+	if (blocked)
+		PROBLEM(blocked->node, "api-port-blocked",
+			"holds the VIP, but this machine cannot connect to its port %d\n"
+			"open the port in the node's firewall",
+			st->run->kubeadm.bind_port);
+	PROBLEM(&st->run->all, "endpoint-down", "endpoint %s: %s", st->inv->endpoint,
+		st->endpoint.why);
+}
+
 void status_judge(struct status *st)
 {
 	if (!cluster_check_own_clock(st->run))
@@ -431,9 +446,7 @@ void status_judge(struct status *st)
 	judge_vip(st);
 	judge_answers(st);
 	judge_second_vip(st);
-	if (st->endpoint.answer == STATUS_BAD)
-		PROBLEM(&st->run->all, "endpoint-down", "endpoint %s: %s", st->inv->endpoint,
-			st->endpoint.why);
+	judge_endpoint(st);
 	judge_managers(st);
 	judge_etcd_clusters(st);
 	judge_members(st);

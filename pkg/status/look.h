@@ -12,6 +12,9 @@ int status_ask_node(struct node *n, struct err *err);
 /* Opens the API with the node's admin.conf: directly or, if this machine cannot reach it, through
  * the node's session. */
 struct kube *status_open_api(const struct status_node *n, struct err *err) MUST_CHECK;
+/* Returns the VIP's holder if its API server answers only through SSH, although this machine
+ * reaches another one directly. Otherwise NULL. */
+const struct status_node *status_blocked_holder(const struct status *st);
 /* Checks /livez through the endpoint, without a login if no admin.conf was read. Lists the nodes
  * through it or a node's API server. */
 void status_ask_endpoint(struct status *st, int64_t deadline_ms);

@@ -218,6 +218,7 @@ static void ask_api(struct status_node *n, int64_t deadline_ms)
 		kube_connect_to(k, n->node->address, n->node->run->kubeadm.bind_port);
 	settle(&n->api, k ? kube_healthy(k, clock_timeout(deadline_ms, REQUEST_MS), &err) : -1,
 	       since, &err);
+	n->api_tunnelled = n->api.answer == STATUS_OK && kube_is_tunnelled(k);
 	if (k && n->api.ms < REQUEST_MS) /* do not wait for a slow one again */
 		compare_served(n, k, "apiserver.crt", "kube-apiserver");
 }

@@ -44,6 +44,7 @@ struct status_node {
 	char *kubelet_server; /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
 	char *hosts[4];       /* IDs of the underlying machine; may be NULL or "" */
 	bool is_backup;       /* keepalived's own state; only set if the node has the VIP */
+	bool api_tunnelled;   /* its API server answers only through SSH */
 	bool api_no_delay;    /* its API server shuts down without a delay */
 	bool check_fails;     /* keepalived's check has not found it healthy lately */
 	bool vip_rival; /* took the VIP from it while it served, because it did not hear VRRP */

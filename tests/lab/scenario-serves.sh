@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest kubelet reboot expired blind vrrp alike restless named metrics sudden quorum} "
+parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader expired blind vrrp alike restless named metrics sudden quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -23,7 +23,7 @@ costs() {
   for ((run = 1; run <= RUNS; run++)); do
     holds "all is well before" within 300 well || return
     at=$(holder)
-    within 30 lead "$([ "$1" = leader ] && echo "$at" || another "$at")" || { fail "etcd's leader is moved"; return; }
+    within 30 lead "$([[ $1 = *leader ]] && echo "$at" || another "$at")" || { fail "etcd's leader is moved"; return; }
     for n in m1 m2 m3; do lab ssh "$n" rm -f /run/hactl-vip.moves; done     # other runs must not keep the VIP here
     sleep 2
     from=$(now)
@@ -49,6 +49,7 @@ costs keepalived 0 "keepalived hangs"
 costs manifest 0 "the API server's manifest is edited"
 costs kubelet 0 "the kubelet restarts the API server"
 costs reboot 0 "systemctl reboot"
+costs reboot_leader 0 "systemctl reboot of etcd's leader"
 
 # part NAME: runs the function of that name, if it was chosen.
 part() { [[ $parts != *" $1 "* ]] || { holds "all is well before" within 300 well && "$1"; }; }
@@ -176,6 +177,7 @@ drop() { names "$1" "$2" "iptables -w -I INPUT $3 -j DROP; iptables -w -I OUTPUT
   "iptables -w -D INPUT $3 -j DROP; iptables -w -D OUTPUT $4 -j DROP; rm -f /run/hactl-vip.rival"; }
 named() {
   local n peers='--src-range 10.230.255.11-10.230.255.13' loss='INPUT -s 10.230.255.1 -m statistic --mode random --probability 0.05 -j DROP'
+  local closed='INPUT -i eth0 -p tcp --dport 6443 -j DROP'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $loss"; done
   names "an etcd that hangs" "etcd: " 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
   names "an API server that hangs" "API server: " 'pkill -STOP -x kube-apiserver' 'pkill -CONT -x kube-apiserver'
@@ -183,6 +185,7 @@ named() {
   drop "a node that reaches no peer" "etcd has no leader" "-i eth0 -m iprange $peers" "-o eth0 -m iprange ${peers/src/dst}"
   drop "lost VRRP packets" ".*VRRP packets" '-p vrrp' '-p vrrp'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
+  names "a holder behind a closed port" "holds the VIP, but this machine cannot connect" "iptables -w -I $closed" "iptables -w -D $closed"
 }
 part named
 

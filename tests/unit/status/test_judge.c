@@ -333,6 +333,26 @@ static void a_vip_that_has_moved_too_often_is_a_risk(void **state)
 	end(c);
 }
 
+static void a_holder_behind_a_closed_port_is_named(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->steps[0].facts.addrs = &(struct facts_addr){ .address = (char *)"10.0.0.9" };
+	c->steps[0].facts.naddrs = 1;
+	for (int i = 0; i < 3; i++)
+		c->st.nodes[i].api_tunnelled = true;
+	assert_null(status_blocked_holder(&c->st)); /* this machine is behind a bastion */
+	c->st.nodes[0].api_tunnelled = false;
+	assert_null(status_blocked_holder(&c->st));
+	c->st.nodes[0].api_tunnelled = true;
+	c->st.nodes[2].api_tunnelled = false;
+	c->st.endpoint = (struct status_reply){ STATUS_BAD, 0, strdup("no answer") };
+	status_judge(&c->st);
+	assert_said(c, false, "m1: holds the VIP, but this machine cannot connect", "endpoint 10.0.0.9:6443: no answer", NULL);
+	end(c);
+}
+
 static void api_servers_that_shut_down_without_a_delay_are_one_risk(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -644,6 +664,7 @@ int main(void)
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
 		cmocka_unit_test(a_check_that_misjudges_its_node_is_a_problem),
 		cmocka_unit_test(a_vip_that_has_moved_too_often_is_a_risk),
+		cmocka_unit_test(a_holder_behind_a_closed_port_is_named),
 		cmocka_unit_test(api_servers_that_shut_down_without_a_delay_are_one_risk),
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
 		cmocka_unit_test(a_holder_that_was_not_reached_may_be_the_one),
