@@ -179,7 +179,8 @@ static void print_endpoint(const struct status *st, FILE *out)
 
 	fprintf(out, "endpoint      %s %s", st->inv->endpoint, words[st->endpoint.answer]);
 	if (st->endpoint.answer == STATUS_OK)
-		fprintf(out, " in %d ms", st->endpoint.ms);
+		fprintf(out, " in %d ms%s", st->endpoint.ms,
+			st->endpoint_tunnelled ? ", but only through SSH" : "");
 	for (size_t i = 0; i < st->n && st->holders == 1; i++)
 		if (st->nodes[i].holds_vip)
 			fprintf(out, "; %s holds the VIP", st->nodes[i].inv->name);

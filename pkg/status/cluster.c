@@ -47,7 +47,9 @@ const struct status_node *status_blocked_holder(const struct status *st)
 	const struct status_node *blocked = NULL;
 	bool direct = false;
 
-	for (size_t i = 0; i < st->n && run_has_vip(st->run); i++) {
+	if (!run_has_vip(st->run) || run_has_haproxy(st->run))
+		return NULL; /* clients use another port */
+	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
 
 		direct |= n->api.answer == STATUS_OK && !n->api_tunnelled;
@@ -90,6 +92,7 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 			 first   ? STATUS_BAD :
 				   STATUS_UNASKED,
 			 (int)(clock_ms() - since), err.msg);
+	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0 && first)
 		list_nodes(st, k);
 	for (size_t i = 0; i < st->n && !st->listed_known; i++) {

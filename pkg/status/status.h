@@ -67,8 +67,9 @@ struct status {
 	struct status_node *nodes; /* run->n of them */
 	size_t n;
 	struct status_reply endpoint;
-	bool has_cluster;               /* a node is in a cluster, or could not be asked */
-	bool listed_known;              /* run->now->members is what the API lists now */
+	bool endpoint_tunnelled; /* it answers, but this machine cannot connect to it directly */
+	bool has_cluster;        /* a node is in a cluster, or could not be asked */
+	bool listed_known;       /* run->now->members is what the API lists now */
 	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970;
 					   0: unknown */
 	int holders;                    /* nodes that have the VIP; -1 if none was asked */

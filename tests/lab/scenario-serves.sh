@@ -186,6 +186,10 @@ named() {
   drop "lost VRRP packets" ".*VRRP packets" '-p vrrp' '-p vrrp'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
   names "a holder behind a closed port" "holds the VIP, but this machine cannot connect" "iptables -w -I $closed" "iptables -w -D $closed"
+  closed='INPUT -s 10.230.255.1 -p tcp --dport 6443 -j REJECT'
+  for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $closed"; done
+  holds "status says when the endpoint answers only through SSH" within 30 says "only through SSH"
+  for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $closed"; done
 }
 part named
 
