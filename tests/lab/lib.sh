@@ -12,7 +12,7 @@ VIP=10.230.255.168
 export OPENSSL_CONF=$TOP/tests/openssl.cnf   # probes cost twice as much where slow curves are preferred
 LAB_RUN=${LAB_RUN:-/run/hactl-lab${LAB_ID:-}}
 W=$(mktemp -d)
-passed=0 failed=0 ours='' prober='' gone='' total='' back='' silent='' lost='' unwritten='' watcher='' several='' cpu_times=''
+passed=0 failed=0 ours='' prober='' gone='' total='' back='' silent='' alone='' lost='' unwritten='' watcher='' several='' cpu_times=''
 exec 3>&1     # the last line goes here also when a command with redirected output was interrupted
 trap finish EXIT
 trap 'failed=$((failed + 1)); exit 130' INT TERM HUP
@@ -186,7 +186,7 @@ stolen() {
 # gone_since FROM: sets gone, total and back as probe.py says them.
 gone_since() {
   sleep 2.5   # the last probes that count have ended
-  read -r gone total back silent lost unwritten < <("$TOP/tests/lab/probe.py" report "$W/probes" "$1")
-  : "${gone:=?}" "${total:=?}" "${back:=?}" "${silent:=?}" "${lost:=?}" "${unwritten:=?}"   # no report: no_more refuses it
-  echo "      gone $gone ms at the longest, $total ms in all; back after $back ms; no API server answered for $silent ms; $lost reads and $unwritten writes failed; $(stolen) % of the processors' time was stolen"
+  read -r gone total back silent alone lost unwritten < <("$TOP/tests/lab/probe.py" report "$W/probes" "$1")
+  : "${gone:=?}" "${total:=?}" "${back:=?}" "${silent:=?}" "${alone:=?}" "${lost:=?}" "${unwritten:=?}"   # no report: no_more refuses it
+  echo "      gone $gone ms at the longest, $total ms in all, $alone ms while another node answered; back after $back ms; no API server answered for $silent ms; $lost reads and $unwritten writes failed; $(stolen) % of the processors' time was stolen"
 }

@@ -12,11 +12,12 @@ asked every 40 ms, whether earlier probes were answered or not, and the nodes' o
 server is *gone* while a probe of the VIP fails though one of a node's own address, started within 200 ms,
 succeeds: so a machine that is too slow for all of them is not counted.
 
-report prints four numbers of milliseconds, and how many probes and writes through the VIP failed, as 1/250:
+report prints five numbers of milliseconds, and how many probes and writes through the VIP failed, as 1/250:
     gone     the longest time from the start of a probe that found it gone to the next answer of the VIP
     total    all such times together
     back     from FROM to the first answer of the VIP after which it was not gone any more
     silent   the longest time in which neither the VIP nor a node's own address answered
+    alone    total without the pauses of over 0.5 s between any two answers at the nodes' own addresses
 It lists the first outages on standard error, with their times, to compare them with the nodes' journals.
 """
 import asyncio
@@ -118,6 +119,8 @@ def report(path, since, until):
     with open(path + ".vip") as f:
         vip = f.read().strip()
     answered = sorted(start for start, probes in rounds.items() if any(ok for a, (_, ok) in probes.items() if a != vip))
+    ends = sorted(end for probes in rounds.values() for a, (end, ok) in probes.items() if ok and a != vip)
+    pauses = [(last + EVERY * OTHERS, end) for last, end in zip(ends, ends[1:]) if end - last > 0.5]
     outages, begun, back, seen = [], None, None, 0
     silent, since_silent, total, lost = 0, None, 0, 0
     # A probe that was sent to the old holder may succeed late, after TCP has sent it again.
@@ -153,8 +156,9 @@ def report(path, since, until):
     for begin, end in outages[:10]:
         how = {status for start, address, status in errors if address == vip and begin <= start <= end}
         print(f"      gone at {time.strftime('%T', time.localtime(begin))} for {int((end - begin) * 1000)} ms: {' '.join(sorted(how))}", file=sys.stderr)
+    alone = length(sorted(outages + pauses)) - length(pauses)
     longest = max((end - begin for begin, end in outages), default=0)
-    print(int(longest * 1000), int(length(outages) * 1000), int((back - since) * 1000) if back else "never", int(silent * 1000), f"{lost}/{total} {writes.count(False)}/{len(writes)}")
+    print(int(longest * 1000), int(length(outages) * 1000), int((back - since) * 1000) if back else "never", int(silent * 1000), int(alone * 1000), f"{lost}/{total} {writes.count(False)}/{len(writes)}")
 
 
 def hurry():
