@@ -23,7 +23,9 @@ kubelet_() {
   local before
   before=$(started "$1")
   lab ssh "$1" kill "$before"
-  within 330 restarted "$1" "$before" || fail "the API server restarts"
+  within 30 restarted "$1" "$before" >/dev/null && return
+  lab ssh "$1" systemctl restart kubelet   # after earlier crashes, it would wait for up to 5 minutes
+  within 90 restarted "$1" "$before" || fail "the API server restarts"
 }
 restarted() { [ "$(started "$1")" != "$2" ] && answers "$(address "$1")"; }
 
