@@ -28,7 +28,7 @@ struct server {
 	int listen_fd, port;
 	const char *off; /* connections to this address are closed at once; or NULL */
 	pthread_t acceptor, threads[SERVER_MAX];
-	int connections;           /* all of them, dialled ones included */
+	int connections;           /* dialled ones included; at most SERVER_MAX */
 	pthread_mutex_t lock;
 	const char *answers[SERVER_MAX]; /* whole HTTP answers, one per request, then NULL */
 	/* Instead of answers: appends the whole answer to a request, which is not kept. */
@@ -154,21 +154,33 @@ static inline void *server_serve(void *arg)
 	return NULL;
 }
 
+/* Returns a free index. A probe connects many times a second, so a slow test needs the places of
+ * connections that have ended. */
+static inline int server_place(struct server *s)
+{
+	if (s->connections < SERVER_MAX)
+		return s->connections++;
+	for (int i = 0; i < SERVER_MAX; i++)
+		if (pthread_tryjoin_np(s->threads[i], NULL) == 0)
+			return close(s->fds[i]), i;
+	abort();
+}
+
 /* Serves a connected socket, which becomes the server's. */
 static inline void server_take(struct server *s, int fd)
 {
 	struct server_job *job = malloc(sizeof(*job));
 
 	pthread_mutex_lock(&s->lock);
-	int i = s->connections++;
-	pthread_mutex_unlock(&s->lock);
+	int i = server_place(s);
 
-	if (i >= SERVER_MAX || !job)
+	if (!job)
 		abort();
 	s->fds[i] = fd;
 	*job = (struct server_job){ s, fd, i };
 	if (pthread_create(&s->threads[i], NULL, server_serve, job))
 		abort();
+	pthread_mutex_unlock(&s->lock);
 }
 
 static inline bool server_is_off(const struct server *s, int fd)
