@@ -297,7 +297,7 @@ sleep 0.4
 serves || compare
 [ ! -e $rival ] || exit 1
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
-[ ! -e $stays ] || rm -f $stays
+[ ! -e $stays ] || { has_vip && [ "$(find $stays -mmin -1)" ]; } || rm -f $stays # a slow holder also has good moments
 [ ! -e $none_served ] || { read -r since <$none_served && [ $now -lt $((since + 1000)) ]; } || rm -f $none_served
 [ ! -e $lingers ] || let_go # if that was interrupted
 [ -e $no_etcd ] && start_api && rm -f $no_etcd

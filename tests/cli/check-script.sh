@@ -189,6 +189,10 @@ gives_up "a holder without etcd, even after three moves"
 answer "$slow" "$good" "$good"
 keeps "a holder that is only slow after three moves"
 [ -e vip.stays ] || die "'hactl status' is not told"
+answer "$good" "$good" "$good"
+keeps "a slow holder in a good moment"
+[ -e vip.stays ] || die "'hactl status' is told only in bad moments"
+answer "$slow" "$good" "$good"
 touch refuses
 gives_up "a holder whose API server has stopped"
 rm refuses holds
