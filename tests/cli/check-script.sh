@@ -15,6 +15,7 @@ vip: {interface: eth0}
 END
 hactl config render check m1 --out rendered >list 2>&1
 mkdir bin answers etc etc/pki
+echo '* Connected to a host' >connected
 touch etc/kubelet.conf etc/pki/ca.crt
 # A host answers what its file has: the status of /readyz and of an object from etcd. Without a file, it is
 # cut off. Time is not waited for, but the next run may begin meanwhile.
@@ -22,7 +23,7 @@ touch etc/kubelet.conf etc/pki/ca.crt
 cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
-*" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
+*" --max-time 2 https://"* | *" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
 *" --max-time 2.5 https://10.0.0.12:"*) [ ! -d elected ] || cp elected/* answers ;;
 esac
 case $* in
@@ -42,7 +43,7 @@ cert=*) [ ! "${verifies:-}" ] || { echo " 000/${first#*=}"; exit 60; } ;;
 *) rest="$first $rest" ;;
 esac
 case $1 in */*) echo " $rest" ;; esac
-case $1 in *readyz*) ;; *) echo Connected >&2 ;; esac
+case $1 in *readyz*) ;; *) cat connected >&2 ;; esac
 END
 cat >bin/ip <<'END'
 #!/bin/sh
@@ -130,7 +131,27 @@ answer "$dead" "$no_etcd" "$dead"
 gives_up "a node that answers is better than one that does not"
 echo false >answers/http
 keeps "its API server has ended because there is no etcd, as the others will"
-rm answers/http vip.none-served
+rm answers/http
+mkdir etc/manifests && touch etc/manifests/etcd.yaml
+keeps "its etcd does not answer either: without a quorum, the kubelet restarts it"
+echo true >answers/http
+gives_up "its etcd has a leader again, and only another API server answers"
+rm answers/http
+gives_up "its API server and its etcd have just ended, and another node answers"
+touch vip.none-served
+answer "$dead" "$slow" "$dead"
+gives_up "its API server and its etcd are down, and the quorum is back on a slow node"
+echo '* ALPN: curl offers h2,http/1.1' >connected
+answer "$dead" "$dead" "$dead"
+keeps "all API servers hang in the TLS handshake, as curl 8.23 tells it"
+touch holds
+answer "$no_etcd" - -
+gives_up "a holder that was cut off"
+grep -q "reaches no other" logged || die "the journal does not say why"
+rm -r etc/manifests holds
+touch vip.none-served
+answer "$dead" "$no_etcd" "$dead"
+gives_up "etcd runs elsewhere, and only another API server answers"
 mkdir elected
 echo " $good" >elected/10.0.0.12
 answer "$hangs" "$hangs" "$hangs"

@@ -52,7 +52,8 @@ quorum_() {   # needs `watch` and `watch_holders`
   for n in $others; do cut_etcd "$n"; done
   from=$(now)
   sleep "$LOST"
-  holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0
+  holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0 ||
+    lab ssh "$at" journalctl -t hactl-vip -t Keepalived_vrrp --since "@${from%.*}" | grep -v 'already running' | shown
   for n in $others; do mend_etcd "$n"; done
   within 60 has_leader "$at" || fail "etcd has a leader again"
   from=$(now)

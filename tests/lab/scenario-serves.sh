@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader expired blind vrrp alike restless named metrics sudden quorum} "
+parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader expired blind vrrp alike restless named metrics sudden silent_first quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -218,6 +218,20 @@ sudden() {
   lab ssh "$at" "cp -p /root/api.yaml $manifest"
 }
 part sudden
+
+# Without a quorum, the kubelets restart the API servers and may restart etcd. The holder's can be the first.
+silent_first() {
+  local at others n from
+  at=$(holder)
+  others=$(masters | tr ' ' '\n' | grep -vx "$at")
+  for n in $others; do cut_etcd "$n"; done
+  sleep 12
+  from=$(now)
+  lab ssh "$at" "pkill -STOP -x 'etcd|kube-apiserver'; sleep 12; pkill -CONT -x 'etcd|kube-apiserver'"
+  holds "without a quorum, the VIP stays on a node whose API server and etcd are silent" no_more "$(moves_since "$from")" 0
+  for n in $others; do mend_etcd "$n"; done
+}
+part silent_first
 
 quorum() { quorum_ "$(holder)"; }
 part quorum

@@ -90,12 +90,13 @@ is_busy() { clock && [ $((10 * (idle - idle_then))) -le $((now - asked)) ]; }
 
 # Prints what another node answers, and whether it neither takes a connection nor refuses it.
 ask_other() {
-	answer=$(ask 0.2 "$1")
+	if [ -e $none_served ] && has_etcd && ! runs; then patience=2; else patience=0.2; fi # a slow server is better than none
+	answer=$(ask $patience "$1")
 	echo "$answer"
 	[ "$answer" = 0 ] || return
 	if is_busy; then patience=1; else patience=0.4; fi
 	case $(curl -q -ksv --noproxy '*' --max-time $patience -o /dev/null "https://$1" 2>&1) in
-	*onnected* | *stablished* | *refused*) ;;
+	*onnected* | *stablished* | *ALPN* | *refused*) ;; # a new curl reports a connection only after the TLS handshake
 	*) echo lost ;;
 	esac
 }
@@ -139,8 +140,16 @@ leave_if_late() {
 }
 runs() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
 health() { curl -q -s --noproxy '*' --max-time 0.5 http://127.0.0.1:2381/health 'http://[::1]:2381/health'; }
-# Then no server reads from etcd, and exits after a minute, each at its own time. A move would gain nothing.
-has_no_leader() { health | grep -q false; }
+has_etcd() { [ -e /etc/kubernetes/manifests/etcd.yaml ]; }
+# Without a leader, the kubelets restart the API servers, each at its own time, and a move would gain nothing.
+# They may restart etcd, too.
+has_no_leader() {
+	case $(health) in
+	*false*) ;;
+	*true*) false ;;
+	*) [ -e $none_served ] && has_etcd ;;
+	esac
+}
 
 give_way() {
 	if listens && has_vip; then
@@ -203,7 +212,9 @@ judge() {
 		lost)
 			shift
 			# without them, etcd on this node has no quorum, whatever the own answer will be
-			[ $# = 0 ] && [ -e /etc/kubernetes/kubelet.conf ] && [ -e /etc/kubernetes/manifests/etcd.yaml ] && return 1
+			[ $# = 0 ] && [ -e /etc/kubernetes/kubelet.conf ] && has_etcd || continue
+			! has_vip || tell "this node reaches no other control-plane node"
+			return 1
 			;;
 		*) [ "$answer" -le "$best" ] || best=$answer ;;
 		esac
