@@ -23,8 +23,8 @@ touch etc/kubelet.conf etc/pki/ca.crt
 cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
-*" --max-time 2 https://"* | *" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
-*" --max-time 2.5 https://10.0.0.12:"*) [ ! -d elected ] || cp elected/* answers ;;
+*" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
+*" --max-time 2.5 https://10.0.0.12:"*) patient=yes && [ ! -d elected ] || cp elected/* answers ;;
 esac
 case $* in
 *:2379/v3/cluster/member/list) echo '{"header":{"member_id":"7"},"members":[{"ID":"7"},{"ID":"18446744073709551615"}]}' && exit ;;
@@ -139,8 +139,8 @@ gives_up "its etcd has a leader again, and only another API server answers"
 rm answers/http
 gives_up "its API server and its etcd have just ended, and another node answers"
 touch vip.none-served
-answer "$dead" "$slow" "$dead"
-gives_up "its API server and its etcd are down, and the quorum is back on a slow node"
+answer "$dead" "$slow" "$no_etcd"
+gives_up "its API server and its etcd are silent, and the quorum is back on a slow node"
 echo '* ALPN: curl offers h2,http/1.1' >connected
 answer "$dead" "$dead" "$dead"
 keeps "all API servers hang in the TLS handshake, as curl 8.23 tells it"

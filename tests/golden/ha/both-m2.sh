@@ -1,7 +1,8 @@
 #!/bin/sh
 # Written by hactl. 'hactl apply' overwrites your changes.
 #
-# Exits with 1 if this node must not hold the VIP. keepalived runs it every second.
+# Exits with 1 if this node must not hold the VIP. keepalived runs it every second. Version 2.2.7 does so even
+# while an earlier run continues, although it logs "skipping run".
 #
 # - Asks this node's API server every 0.5 s.
 # - If the answer is bad, asks the other control-plane nodes, too, and compares: reads from etcd, answers
@@ -104,8 +105,7 @@ is_busy() { clock && [ $((10 * (idle - idle_then))) -le $((now - asked)) ]; }
 
 # Prints what another node answers, and whether it neither takes a connection nor refuses it.
 ask_other() {
-	if [ -e $none_served ] && has_etcd && ! runs; then patience=2; else patience=0.2; fi # a slow server is better than none
-	answer=$(ask $patience "$1")
+	answer=$(ask 0.2 "$1")
 	echo "$answer"
 	[ "$answer" = 0 ] || return
 	if is_busy; then patience=1; else patience=0.4; fi
@@ -155,13 +155,15 @@ leave_if_late() {
 runs() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
 health() { curl -q -s --noproxy '*' --max-time 0.5 http://127.0.0.1:2381/health 'http://[::1]:2381/health'; }
 has_etcd() { [ -e /etc/kubernetes/manifests/etcd.yaml ]; }
+# An election of etcd ends within 2.5 s.
+another_serves() { for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
 # Without a leader, the kubelets restart the API servers, each at its own time, and a move would gain nothing.
 # They may restart etcd, too.
 has_no_leader() {
 	case $(health) in
 	*false*) ;;
 	*true*) false ;;
-	*) [ -e $none_served ] && has_etcd ;;
+	*) [ -e $none_served ] && has_etcd && ! another_serves ;;
 	esac
 }
 
@@ -252,8 +254,7 @@ start_api() {
 	return 1
 }
 
-# An election of etcd ends within 2.5 s.
-await_election() { [ ! -e $none_served ] && for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
+await_election() { [ ! -e $none_served ] && another_serves; }
 note_none_served() { clock && echo $now >$none_served || :; }
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
