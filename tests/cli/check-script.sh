@@ -24,7 +24,7 @@ cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
 *" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
-*" --max-time 2.5 https://10.0.0.12:"*) patient=yes && [ ! -d elected ] || cp elected/* answers ;;
+*" --max-time 2.5 https://10.0.0.12:"*) patient=yes; [ ! -d elected ] || cp elected/* answers ;;
 esac
 case $* in
 *:2379/v3/cluster/member/list) echo '{"header":{"member_id":"7"},"members":[{"ID":"7"},{"ID":"18446744073709551615"}]}' && exit ;;
@@ -143,7 +143,7 @@ answer "$dead" "$slow" "$no_etcd"
 gives_up "its API server and its etcd are silent, and the quorum is back on a slow node"
 echo '* ALPN: curl offers h2,http/1.1' >connected
 answer "$dead" "$dead" "$dead"
-keeps "all API servers hang in the TLS handshake, as curl 8.23 tells it"
+keeps "all API servers hang in the TLS handshake, and curl is recent"
 touch holds
 answer "$no_etcd" - -
 gives_up "a holder that was cut off"
