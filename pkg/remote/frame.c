@@ -37,6 +37,8 @@ void frame_last_lines(const struct buf *text, struct buf *out)
 	}
 }
 
+#define SUDO_REFUSED "the user may not use sudo; add the user to sudoers, or log in as root"
+#define SUDO_WRONG "wrong sudo password; check that it is the user's password on this node"
 #define SUDO_PASSWORD \
 	"sudo needs a password; set ssh.sudoPasswordFile, allow the user NOPASSWD in sudoers, " \
 	"or log in as root"
@@ -50,18 +52,17 @@ static const struct refusal {
 } refusals[] = {
 	{ "must have a tty", "sudo needs a terminal; remove 'requiretty' for the user from "
 			     "sudoers, or log in as root" },
-	{ "not in the sudoers",
-	  "the user may not use sudo; add the user to sudoers, or log in as root" },
+	{ "not in the sudoers", SUDO_REFUSED },
 	{ "not allowed to execute",
 	  "sudo does not allow the user to run 'sh'; change sudoers, or log in as root" },
-	{ "may not run sudo",
-	  "the user may not use sudo; add the user to sudoers, or log in as root" },
+	{ "may not run sudo", SUDO_REFUSED },
+	{ "I'm afraid I can't do that", SUDO_REFUSED }, /* sudo-rs */
 	{ "password is expired", "sudo refuses the user because the password or account has "
 				 "expired; log in by hand and renew it" },
 	{ "is your account locked",
 	  "sudo refuses the user because the account is locked; unlock it, or log in as root" },
-	{ "incorrect password attempt",
-	  "wrong sudo password; check that it is the user's password on this node" },
+	{ "incorrect password attempt", SUDO_WRONG },
+	{ "Authentication failed, try again", SUDO_WRONG }, /* sudo-rs */
 	{ "a password is required", SUDO_PASSWORD },
 	{ "interactive authentication is required", SUDO_PASSWORD }, /* sudo-rs */
 	{ "sudo: not found", "sudo is not installed; install it, or log in as root" },

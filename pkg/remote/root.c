@@ -119,7 +119,8 @@ static int try_password(struct remote *r, const struct frame *f, struct remote_e
 		password = (struct buf)BUF_INIT;
 	}
 	*again = rc >= 0 && r->way == REMOTE_UNKNOWN &&
-		 memmem(buf_str(&res->err), res->err.len, "incorrect password", 18);
+		 (strstr(buf_str(&res->err), "incorrect password") ||
+		  strstr(buf_str(&res->err), "Authentication failed, try again")); /* sudo-rs */
 	r->password->settle(r->password->ctx, r->way == REMOTE_SUDO_PASSWORD);
 	return rc < 0 ? -1 : 0;
 }

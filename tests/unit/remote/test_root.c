@@ -37,6 +37,15 @@ static const char asking_sudo[] =
 	"echo \"sudo: $((i - 1)) incorrect password attempts\" >&2\n"
 	"exit 1\n";
 
+/* sudo-rs has other words. */
+static const char asking_sudo_rs[] =
+	"#!/bin/sh\n"
+	"[ \"$1\" != -n ] || { echo 'sudo: interactive authentication is required' >&2; exit 1; }\n"
+	"shift 4\n"
+	"IFS= read -r p && [ \"$p\" = \"right one's\" ] && exec \"$@\"\n"
+	"echo 'sudo: Authentication failed, try again.' >&2\n"
+	"exit 1\n";
+
 struct world {
 	char dir[32];
 	char *path;
@@ -221,6 +230,18 @@ static void a_wrong_password_is_tried_once_and_the_next_is_asked_for(void **stat
 	assert_int_equal(w->taken, 1);
 }
 
+static void sudo_rs_gets_a_second_password_too(void **state)
+{
+	struct world *w = *state;
+
+	w->here->password = &w->source;
+	w->passwords[0] = "wrong";
+	w->passwords[1] = PASSWORD;
+	stand_in(w, "sudo", asking_sudo_rs);
+	assert_runs(w);
+	assert_int_equal(w->refused, 1);
+}
+
 static void without_a_right_password_nothing_runs(void **state)
 {
 	struct world *w = *state;
@@ -266,6 +287,7 @@ static void a_refusal_is_explained(void **state)
 		{ REMOTE_ROOT_SUDO, "sudo: a password is required", "set ssh.sudoPasswordFile" },
 		{ REMOTE_ROOT_SUDO, "sudo: interactive authentication is required", "set ssh.sudoPasswordFile" },
 		{ REMOTE_ROOT_AUTO, "sudo: sorry, you must have a tty to run sudo", "remove 'requiretty'" },
+		{ REMOTE_ROOT_AUTO, "sudo-rs: I'm sorry u. I'm afraid I can't do that", "add the user to sudoers" },
 		{ REMOTE_ROOT_AUTO, "u is not in the sudoers file.", "add the user to sudoers" },
 		{ REMOTE_ROOT_AUTO, "sudo: Account or password is expired, reset your password and try again", "has expired" },
 		{ REMOTE_ROOT_AUTO, "sudo: account validation failure, is your account locked?", "unlock it" },
@@ -278,7 +300,7 @@ static void a_refusal_is_explained(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		auto_free char *text = NULL;
 
-		assert_true(asprintf(&text, "#!/bin/sh\necho '%s' >&2; exit 1\n", cases[i].said) > 0);
+		assert_true(asprintf(&text, "#!/bin/sh\necho \"%s\" >&2; exit 1\n", cases[i].said) > 0);
 		stand_in(w, cases[i].root == REMOTE_ROOT_DOAS ? "doas" : "sudo", text);
 		w->here->root = cases[i].root;
 		assert_int_equal(run(w, "echo in"), -1);
@@ -309,6 +331,7 @@ int main(void)
 		TEST(files_may_be_the_first_that_is_sent),
 		TEST(a_password_is_given_when_it_is_wanted_and_kept),
 		TEST(a_wrong_password_is_tried_once_and_the_next_is_asked_for),
+		TEST(sudo_rs_gets_a_second_password_too),
 		TEST(without_a_right_password_nothing_runs),
 		TEST(doas_is_taken_where_there_is_no_sudo_or_it_is_asked_for),
 		TEST(no_root_is_no_sudo),
