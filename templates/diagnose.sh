@@ -4,6 +4,11 @@
 # older than this, in seconds; 0: no limit).
 now=$(date +%s) since=$(cat /var/lib/hactl/started 2>/dev/null) # when kubeadm last started
 [ "${recent_s:-0}" = 0 ] || [ "${since:-0}" -gt $((now - recent_s)) ] || since=$((now - recent_s))
+# Nor does what happened well before keepalived's check last found the node healthy, if it no longer does.
+if [ "${recent_s:-0}" != 0 ] && read -r served 2>/dev/null </run/hactl-vip.served && read -r up _ </proc/uptime; then
+	down_s=$((${up%.*} - served))
+	[ $down_s -le 3 ] || [ "$since" -gt $((now - down_s - 10)) ] || since=$((now - down_s - 10))
+fi
 have() { command -v "$1" >/dev/null 2>&1; }
 brief() { timeout 5 "$@" 2>&1; }
 section() { printf '== %s\n' "$1"; }
@@ -65,16 +70,30 @@ for u in $units; do
 	esac
 done
 
+section runtime
+# From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
+grep -qs '^cgroupDriver: systemd' /var/lib/kubelet/config.yaml && driver=systemd || driver=
+! systemctl -q is-active containerd 2>/dev/null || systemctl -q is-active crio cri-docker docker || brief containerd config dump | awk -v driver=$driver '
+	/^ *disabled_plugins = .*["\047.]cri["\047]/ { print "without-cri" }
+	/SystemdCgroup = true/ || /^version = [3-9]/ { fits = 1 }
+	/^version = / { read = 1 }
+	END { if (driver && read && !fits) print "cgroupfs" }'
+
 section certificates
+# Workers never have the CA's key, but their kubelets usually get their own certificates.
+if [ -f "$pki_dir/ca.crt" ] && [ ! -e "$pki_dir/ca.key" ]; then
+	if [ -f "$pki_dir/apiserver.crt" ] || grep -s client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current; then
+		echo "external CA"
+	fi
+fi
 if have openssl; then
 	for f in "$pki_dir"/ca.crt "$pki_dir"/*.crt "$pki_dir"/etcd/*.crt /var/lib/kubelet/pki/kubelet-client-current.pem; do
 		[ -f "$f" ] || continue
-		openssl x509 -in "$f" -noout 2>/dev/null || { echo "damaged $f"; continue; }
-		from=$(date -d "$(openssl x509 -in "$f" -noout -startdate 2>/dev/null | cut -d= -f2)" +%s 2>/dev/null)
+		dates=$(openssl x509 -in "$f" -noout -dates -checkend 0 2>/dev/null) && expired= || expired=yes
+		[ "$dates" ] || { echo "damaged $f"; continue; }
+		from=${dates#notBefore=} && from=$(date -d "${from%%GMT*}GMT" +%s 2>/dev/null)
 		[ "${from:-0}" -le "$now" ] || echo "early $f, by $((from - now)) s"
-		if ! openssl x509 -in "$f" -noout -checkend 0 >/dev/null 2>&1; then
-			echo "expired $f $(openssl x509 -in "$f" -noout -enddate 2>&1 | tail -n 1)"
-		fi
+		[ -z "$expired" ] || echo "expired $f $(echo "$dates" | grep notAfter)"
 	done
 	f=$pki_dir/apiserver.crt
 	if [ -f "$f" ]; then

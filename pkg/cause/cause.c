@@ -81,6 +81,17 @@ static bool next_line(const char **report, size_t *left, struct line *l)
 	return false;
 }
 
+/* Without the CA's key, kubeadm can delete certificates, but not create them. */
+static char *advise(const struct cause_rule *r, bool external_ca)
+{
+	if (external_ca && strstr(r->remedy, "'kubeadm ") && strstr(r->text, "certificate"))
+		return buf_text("get a new one from your external CA, and keep the other files");
+	if (external_ca && strstr(r->remedy, "kubeadm reset"))
+		return buf_text("first copy your external CA's files from /etc/kubernetes; %s",
+				r->remedy);
+	return buf_text("%s", r->remedy);
+}
+
 static bool is_section(const struct cause_rule *r, const struct line *l)
 {
 	return !r->section || (strlen(r->section) == l->section_len &&
@@ -91,7 +102,7 @@ static bool try_rule(const struct cause_rule *r, const char *report, size_t len,
 {
 	struct line l = { .section = "", .section_len = 0 };
 	regmatch_t groups[GROUPS];
-	bool found = false;
+	bool found = false, external_ca = memmem(report, len, "\nexternal CA\n", 13);
 	regex_t re;
 	int rc = regcomp(&re, r->pattern, REG_EXTENDED);
 
@@ -101,7 +112,7 @@ static bool try_rule(const struct cause_rule *r, const char *report, size_t len,
 		if (found)
 			*c = (struct cause){ .id = r->id,
 					     .text = fill(r->text, l.text, groups),
-					     .remedy = r->remedy,
+					     .remedy = advise(r, external_ca),
 					     .section = copy(l.section, l.section_len),
 					     .evidence = copy(l.text, EVIDENCE_MAX) };
 	}
@@ -120,6 +131,7 @@ bool cause_find(const char *report, size_t len, struct cause *c)
 void cause_release(struct cause *c)
 {
 	free(c->text);
+	free(c->remedy);
 	free(c->section);
 	free(c->evidence);
 	*c = (struct cause)CAUSE_INIT;

@@ -11,11 +11,11 @@
 
 /* A report has sections, each of which starts with a line "== NAME". */
 struct cause {
-	const char *id;     /* stable name for scripts, such as "swap-on" */
-	char *text;         /* what is wrong, in one line */
-	const char *remedy; /* what to do, in one line */
-	char *section;      /* section of the report that contains the evidence */
-	char *evidence;     /* the matching line, without control characters, up to 300 bytes */
+	const char *id; /* stable name for scripts, such as "swap-on" */
+	char *text;     /* what is wrong, in one line */
+	char *remedy;   /* what to do, in one line */
+	char *section;  /* section of the report that contains the evidence */
+	char *evidence; /* the matching line, without control characters, up to 300 bytes */
 };
 #define CAUSE_INIT { NULL, NULL, NULL, NULL, NULL }
 #define auto_cause AUTO(cause_release)

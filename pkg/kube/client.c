@@ -428,19 +428,6 @@ json_t *kube_parse(struct kube *k, const struct kube_request *q, const struct ku
 	return NULL;
 }
 
-/* Appends the message of the Status object in an answer, if there is one. */
-static void quote_status(const struct kube_answer *a, struct buf *out)
-{
-	auto_json json_t *root = json_loadb(buf_str(&a->body), a->body.len, JSON_ALLOW_NUL, NULL);
-	const char *message = json_string_value(json_object_get(root, "message"));
-	const char *reason = json_string_value(json_object_get(root, "reason"));
-
-	if (message && *message)
-		transfer_quote(out, message, 1000);
-	else if (reason)
-		transfer_quote(out, reason, 100);
-}
-
 static int refused_login(struct kube *k, struct err *err)
 {
 	time_t when = (time_t)k->config.cert_expires;
@@ -472,7 +459,11 @@ int kube_refused(struct kube *k, const struct kube_request *q, const struct kube
 			       "%s: %s %s: the answer is a redirect (HTTP %d), which an API server "
 			       "never sends; check the address",
 			       k->where, q->method, q->path, a->status);
-	quote_status(a, &why);
+	transfer_quote_status(&why, &a->body);
+	if (strstr(buf_str(&why), "database space exceeded"))
+		return err_set(
+			err, ERR_FAILED,
+			"etcd's database has reached its quota; run 'hactl etcd defrag --disarm'");
 	return err_set(err, ERR_FAILED, "%s: %s %s: %s%sHTTP %d", k->where, q->method, q->path,
 		       buf_str(&why), why.len ? ", " : "", a->status);
 }

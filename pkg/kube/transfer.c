@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "kube/transfer.h"
 
+#include <jansson.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -230,4 +231,17 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 			w->where, text);
 	default: return err_set(err, ERR_CONNECT, "%s: %s", w->where, text);
 	}
+}
+
+void transfer_quote_status(struct buf *out, const struct buf *body)
+{
+	json_t *root = json_loadb(buf_str(body), body->len, JSON_ALLOW_NUL, NULL);
+	const char *message = json_string_value(json_object_get(root, "message"));
+	const char *reason = json_string_value(json_object_get(root, "reason"));
+
+	if (message && *message)
+		transfer_quote(out, message, 1000);
+	else if (reason)
+		transfer_quote(out, reason, 100);
+	json_decref(root);
 }

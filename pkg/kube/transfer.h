@@ -52,5 +52,7 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 
 /* Appends at most max bytes of untrusted text, with spaces for control characters. */
 void transfer_quote(struct buf *out, const char *text, size_t max);
+/* Appends the message of the Status object in an answer, if there is one. */
+void transfer_quote_status(struct buf *out, const struct buf *body);
 
 #endif

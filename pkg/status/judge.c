@@ -59,12 +59,14 @@ static void judge_etcd(struct status *st, const struct status_node *n)
  * stopped. A check that finds a slow server bad is right. */
 static void judge_check(const struct status_node *n)
 {
-	if (n->check_fails && n->node->facts.curl && n->api.ms < CHECK_MS && !n->vip_stays)
+	bool denied = n->check_fails && cluster_selinux_denies(n->node);
+
+	if (n->check_fails && n->node->facts.curl && (denied || n->api.ms < CHECK_MS) &&
+	    !n->vip_stays)
 		PROBLEM(n->node, "vip-check-fails",
 			"keepalived's check does not reach the API server, which is healthy\n%s",
-			cluster_selinux_denies(n->node) ?
-				"run 'hactl apply --install' to let SELinux allow it" :
-				"check 'journalctl -u keepalived' and the firewall on the node");
+			denied ? "run 'hactl apply --install' to let SELinux allow it" :
+				 "check 'journalctl -u keepalived' and the firewall on the node");
 }
 
 static void judge_control_plane(struct status *st, const struct status_node *n)

@@ -239,6 +239,11 @@ static void ask_anonymously(struct status_node *n)
 		status_reply_set(&n->api, STATUS_OK, (int)(clock_ms() - since), NULL);
 }
 
+static const char *why_unasked(const struct err *err)
+{
+	return err->kind == ERR_INTERRUPTED ? "the node does not answer in time" : err->msg;
+}
+
 static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 {
 	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
@@ -247,7 +252,7 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 	int rc;
 
 	if (etcd_read_keys(n->node, &keys, &err) < 0) {
-		status_reply_set(&n->etcd_reply, STATUS_UNASKED, 0, err.msg);
+		status_reply_set(&n->etcd_reply, STATUS_UNASKED, 0, why_unasked(&err));
 		err_clear(&err);
 		return;
 	}
@@ -273,7 +278,7 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 	    !f->has_kubelet_conf)
 		return;
 	if (read_admin_conf(n, &err) < 0) {
-		status_reply_set(&n->api, STATUS_UNASKED, 0, err.msg);
+		status_reply_set(&n->api, STATUS_UNASKED, 0, why_unasked(&err));
 		return;
 	}
 	ask_api(n, deadline_ms);

@@ -17,7 +17,7 @@ chmod +x bin/*
 WORK=$work SSL_CERT_FILE=/dev/null SSL_CERT_DIR=/dev/null
 export WORK SSL_CERT_FILE SSL_CERT_DIR
 mkdir state
-sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g" "$top/templates/diagnose.sh" >script
+sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g" "$top/templates/diagnose.sh" >script
 # report ENDPOINT: what a node with that endpoint says
 report() {
 	PATH=$work/bin:$PATH vip='' endpoint=$1 pki_dir=$work/pki lines=20 recent_s=900 sh script >report 2>errors ||
@@ -39,6 +39,7 @@ sign ca above 'basicConstraints=critical,CA:TRUE'
 sign api ca 'subjectAltName=DNS:api.lan,IP:10.0.0.9'
 cp ca.crt pki/ca.crt
 cp api.crt pki/apiserver.crt
+touch pki/ca.key
 
 # ---- a pod at its own limit is no matter of the node's, the kernel without any memory is
 now=$(cut -d. -f1 /proc/uptime)
@@ -90,3 +91,18 @@ section certificates | grep -qx "lacks 10.0.0.8 in $work/pki/apiserver.crt" || d
 cp other.crt pki/ca.crt
 report 10.0.0.9
 section certificates | grep -qx "stranger $work/pki/apiserver.crt" || die "another authority: $(section certificates)"
+
+# ---- a fault that was over when the node last served does not explain the next one
+mkdir -p pods/kube-system_etcd-m1_1/etcd
+for age in 90 35; do echo "$(date -d "-$age sec" +%Y-%m-%dT%H:%M:%S) stderr F $age s ago"; done >pods/kube-system_etcd-m1_1/etcd/0.log
+rm -f state/started
+report 10.0.0.9
+section containers | grep -q '90 s ago' || die "without a check: $(section containers)"
+echo $(($(cut -d. -f1 /proc/uptime) - 40)) >vip.served
+report 10.0.0.9
+section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s ago' || die "$(section containers)"
+
+# ---- a control plane without the CA's key has an external CA
+rm pki/ca.key
+report 10.0.0.9
+section certificates | grep -qx 'external CA' || die "$(section certificates)"

@@ -298,7 +298,7 @@ static void a_cause_that_has_ended_is_not_named(void **state)
 	struct fixture *c = healthy(3);
 
 	(void)state;
-	c->st.nodes[1].cause = (struct cause){ .id = "peer-unreachable", .text = strdup("m1 is gone"), .remedy = "start it" };
+	c->st.nodes[1].cause = (struct cause){ .id = "peer-unreachable", .text = strdup("m1 is gone"), .remedy = strdup("start it") };
 	status_judge(&c->st);
 	assert_said(c, false, NULL);
 	end(c);
@@ -312,7 +312,8 @@ static void a_check_that_misjudges_its_node_is_a_problem(void **state)
 	for (int i = 0; i < 3; i++)
 		c->st.nodes[i].check_fails = c->steps[i].facts.curl = true;
 	c->st.nodes[0].api.ms = 900; /* its check is right */
-	c->steps[1].facts.selinux_denies = (char *)"";
+	c->st.nodes[2].api.ms = 900; /* the operator is far away */
+	c->steps[0].facts.selinux_denies = c->steps[1].facts.selinux_denies = (char *)"";
 	c->steps[2].facts.selinux_denies = (char *)"keepalived_connect_any ";
 	status_judge(&c->st);
 	assert_said(c, false, "m2: keepalived's check does not reach the API server, which is healthy; check 'journalctl",
