@@ -202,6 +202,8 @@ static int make_way(struct node *n, struct err *err)
 	if (round_drain(n, err) == 0 && round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
 	    leave_etcd(n, err) == 0)
 		return 0;
+	if (!n->facts.has_kubelet_conf)
+		return -1; /* an earlier run has reset it */
 	(void)!round_claim(n, &later);
 	(void)!round_uncordon(n, &later);
 	return -1;

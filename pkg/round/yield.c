@@ -178,7 +178,7 @@ int round_yield(struct node *n, struct err *err)
 	 * under way. */
 	if (!run_has_haproxy(n->run) && round_yield_vip(n, err) < 0)
 		return -1;
-	return lend_kubelet(n, err);
+	return n->leaving ? 0 : lend_kubelet(n, err);
 }
 
 int round_claim(struct node *n, struct err *err)
