@@ -87,7 +87,7 @@ static void print_json(const struct run *run, const struct join_opts *o, const c
 			      "caCertHash", buf_str(&run->now->ca_hash), "controlPlane",
 			      o->control_plane, "ttlSeconds", PRINTED_TTL_S,
 			      "ignorePreflightErrors", term_json_list(ignored), "criSocket",
-			      run->kubeadm.cri_socket);
+			      run->kubeadm.join_socket);
 
 	if (o->control_plane)
 		json_object_set_new(j, "first", json_string(PKI_FIRST));

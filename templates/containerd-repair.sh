@@ -6,7 +6,7 @@ mkdir -p /etc/containerd
 f=$(readlink -f /etc/containerd/config.toml)
 [ ! -e "$f" ] || cp -p --backup=numbered "$f" "$f.hactl-old"
 trap 'rm -f "$f.hactl" "$f.hactl-full"' EXIT
-[ ! -e "$f" ] || sed '/^ *disabled_plugins/s/"\(io\.containerd\.grpc\.v1\.\)\{0,1\}cri" *,\{0,1\} *//' "$f" >"$f.hactl"
+[ ! -e "$f" ] || sed -E "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" "$f" >"$f.hactl"
 [ -e "$f.hactl" ] || : >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
 # The dump contains what it imports, and names the file that it was made from as an import.

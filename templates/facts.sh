@@ -28,6 +28,7 @@ ask_version kubelet --version >"$work/kubelet" 2>/dev/null &
 # Only matters until the node has joined.
 if [ ! -s /etc/kubernetes/kubelet.conf ]; then
 	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
+	ss -Htnp state established 2>/dev/null | awk '/"sshd/ { print "sshd=" $3; exit }'
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox 'containerd|crio' 2>/dev/null || echo none)/environ" | awk -F = '
 		tolower($1) == "https_proxy" && $2 != "" { used = 1 }
@@ -154,7 +155,7 @@ done
 provided=
 [ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
 	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
-	! grep -q client-certificate-data /etc/kubernetes/kubelet.conf || provided=kubelet.conf
+	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
 # -s: after a power cut, a file that kubeadm had just written may be empty.
 for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.yaml; do
@@ -207,8 +208,9 @@ put_line kubeadm "$work/kubeadm"
 # From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
 [ ! -s "$work/containerd" ] || put containerd "$(awk '
 	/^ *disabled_plugins = .*["\047.]cri["\047]/ { print "without-cri"; found = 1; exit }
-	/SystemdCgroup = true/ || /^version = [3-9]/ { found = 1 }
-	END { if (!found) print "cgroupfs" }' "$work/containerd")"
+	/SystemdCgroup = true/ { found = 1 }
+	/^version = [3-9]/ { tells = "tells-" }
+	END { if (!found) print tells "cgroupfs" }' "$work/containerd")"
 [ -e /sys/fs/cgroup/cgroup.controllers ] ||
 	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
 ! first_line "$work/kubelet" || put kubelet "${line#Kubernetes }"

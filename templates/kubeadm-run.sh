@@ -1,8 +1,8 @@
 # Runs kubeadm with a configuration file, or upgrades the node.
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
-# (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade, direct (hosts,
-# networks and domains of the cluster), external_ca (the user has provided certificates and kubeconfigs),
+# (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
+# external_ca (the user has provided certificates and kubeconfigs),
 # control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
 # endpoint (its host).
 # kubeadm survives a lost connection: this script follows its output in a file, and
@@ -30,13 +30,6 @@ elif [ "$part" != etcd ]; then
 	echo "$verb$had" >"$begun" || exit 1
 	sync "$begun" 2>/dev/null # on disk before anything that kubeadm writes
 	rm -f "$dir/resetting"
-fi
-# kubeadm passes the proxy's variables on to the control plane's pods, which must not use it for the cluster.
-if [ -n "$http_proxy$https_proxy$HTTP_PROXY$HTTPS_PROXY" ]; then
-	no_proxy=${no_proxy:-$NO_PROXY}
-	no_proxy=${no_proxy:+$no_proxy,}$direct
-	NO_PROXY=$no_proxy
-	export no_proxy NO_PROXY
 fi
 systemctl -q enable kubelet
 date +%s >"$dir/started"
@@ -103,11 +96,15 @@ upgrade() {
 	return $rc
 }
 
-# kubeadm waits for minutes if an image cannot be pulled or the kubelet cannot start, and does not print why.
+# kubeadm waits for minutes if an image cannot be pulled or the kubelet cannot start or register, and does not print why.
 name_image() {
 	image=$(journalctl -q -u kubelet -u containerd -o cat --since=-15s | grep -E 'PullImage .* failed|ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
 		grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
 	[ -z "$image" ] || echo "hactl: cannot pull image $image, and kubeadm waits for it; check that the node can reach the registry"
+}
+name_webhook() {
+	webhook=$(journalctl -q -u kubelet -o cat --since=-15s | sed -n 's/.*Unable to register node.*webhook \\\{0,1\}"\([-a-z0-9.]*\).*/\1/p' | head -n 1)
+	[ -z "$webhook" ] || echo "hactl: the admission webhook $webhook keeps the node out, and kubeadm waits for it; check the webhook's pods"
 }
 # Its package restarts it after 10 s. Until kubeadm has configured it, that is normal.
 has_crashed() {
@@ -116,10 +113,11 @@ has_crashed() {
 	[ "$restarts" -gt "$before" ] || ! systemctl -q is-active kubelet
 }
 watch_kubelet() {
-	image='' restarts='' crashes=0
+	image='' webhook='' restarts='' crashes=0
 	while [ $crashes -lt 2 ]; do
 		sleep 12 || return
 		[ "$image" ] || name_image
+		[ "$webhook" ] || name_webhook
 		if [ "$verb" != upgrade ] && has_crashed; then crashes=$((crashes + 1)); else crashes=0; fi
 	done 2>/dev/null
 	echo "error: the kubelet does not keep running"

@@ -64,11 +64,12 @@ void cluster_check_identity(const struct node *n);
 /* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
 void cluster_check_stale_keepalived(const struct node *n);
 
-/* Returns why a new kubelet could not use this node's containerd, "without-cri" or "cgroupfs", or
- * NULL. */
+/* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
 const char *cluster_containerd_fault(const struct node *n);
-
-/* Returns the SELinux boolean that the node's keepalived or HAProxy lacks, or NULL. */
+/* Network plugins have the runtime's proxy, and call the API at the first address of the services.
+ */
+bool cluster_proxies_services(const struct node *n);
+/* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */
 const char *cluster_selinux_denies(const struct node *n);
 
 /* The node has a kubelet.conf, and the API lists it. */

@@ -1,11 +1,14 @@
 /* Finds what would make kubeadm fail on a node that is not in the cluster yet. */
 #include "cluster/newcomer.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "cluster/cluster.h"
 #include "kubeadm/releases.h"
 #include "run/node.h"
@@ -13,10 +16,11 @@
 /* Compares the names as kubeadm does, ignoring case. */
 bool newcomer_ignores(const struct run *run, const char *check)
 {
-	const struct strs *l = &run->inv->kubeadm.ignore_preflight_errors;
+	auto_strs struct strs l = STRS_INIT;
 
-	for (size_t i = 0; i < l->n; i++)
-		if (!strcasecmp(l->v[i], check) || !strcasecmp(l->v[i], "all"))
+	kubeadm_ignored(run->documents, &run->inv->kubeadm.ignore_preflight_errors, &l);
+	for (size_t i = 0; i < l.n; i++)
+		if (!strcasecmp(l.v[i], check) || !strcasecmp(l.v[i], "all"))
 			return true;
 	return false;
 }
@@ -64,10 +68,20 @@ static const char *other_name(const struct node *n)
 	return NULL;
 }
 
+/* Workers never have the CA's key. */
+static bool has_external_ca(const struct node *n)
+{
+	return n->facts.external_ca || (n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
+					!facts_pki(&n->facts, "ca.key"));
+}
+
 /* Only for nodes that are certainly not in the cluster: the fix would destroy a member. */
 static void check_remains(struct node *n)
 {
-	const char *what = remains_of(n);
+	const char *what = remains_of(n),
+		   *first = has_external_ca(n) ?
+				    "first copy your external CA's files from /etc/kubernetes; " :
+				    "";
 	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
 								  "FileAvailable" :
 								  "DirAvailable",
@@ -79,13 +93,13 @@ static void check_remains(struct node *n)
 	if (n->run->now->api && n->facts.has_kubelet_conf)
 		PROBLEM(n, "unknown-to-cluster",
 			"%s exists, but the cluster behind %s does not know this node\n"
-			"if you no longer need its data, run 'kubeadm reset' on the node",
-			what, n->run->inv->endpoint);
+			"%sif you no longer need its data, run 'kubeadm reset' on the node",
+			what, n->run->inv->endpoint, first);
 	else
 		PROBLEM(n, "files-of-other-cluster",
 			"%s contains files of another cluster\n"
-			"if you no longer need its data, run 'kubeadm reset' on the node",
-			what);
+			"%sif you no longer need its data, run 'kubeadm reset' on the node",
+			what, first);
 }
 
 /* After a power cut, the only API server may have no manifest. Only 'hactl upgrade' restores it.
@@ -154,11 +168,11 @@ static void check_endpoint(struct node *n)
 
 const char *cluster_containerd_fault(const struct node *n)
 {
-	const struct kubeadm_facts *k = &n->run->kubeadm;
-	const char *socket = k->cri_socket ? k->cri_socket : n->facts.cri_socket,
-		   *fault = n->facts.containerd;
-	bool fits = !strcmp(fault, "cgroupfs") &&
-		    (k->cgroupfs || !releases_get(n->facts.kubeadm_text)->systemd_cgroups);
+	const struct release *release = releases_get(n->facts.kubeadm_text);
+	const char *socket = n->facts.cri_socket, *fault = n->facts.containerd;
+	bool follows = !strcmp(fault, "tells-cgroupfs") && release->asks_cgroups;
+	bool fits = strstr(fault, "cgroupfs") &&
+		    (follows || n->run->kubeadm.cgroupfs || !release->systemd_cgroups);
 
 	return *fault && !fits && socket && strstr(socket, "containerd") ? fault : NULL;
 }
@@ -172,7 +186,7 @@ static void check_runtime(struct node *n)
 
 	if (newcomer_ignores(n->run, "CRI"))
 		return;
-	if (!n->run->kubeadm.cri_socket && *n->facts.cri_others)
+	if (*n->facts.cri_others)
 		PROBLEM(n, "several-runtimes",
 			"found several container runtimes: %s %s\n"
 			"choose one with nodeRegistration.criSocket in the kubeadm file",
@@ -190,9 +204,7 @@ static void check_runtime(struct node *n)
 			"/etc/containerd/config.toml, and restart containerd");
 }
 
-/* Network plugins run with the runtime's environment, and call the API at the first address of the
- * services. */
-static void check_runtime_proxy(const struct node *n)
+bool cluster_proxies_services(const struct node *n)
 {
 	const char *services = n->run->kubeadm.service_subnet;
 	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))),
@@ -203,21 +215,35 @@ static void check_runtime_proxy(const struct node *n)
 
 		if (!strcmp(address, "*") ||
 		    address_same_subnet(address, first, prefix ? atoi(prefix) : 31))
-			return;
+			return false;
 	}
-	if (*n->facts.runtime_no_proxy)
-		run_warn(n,
-			 "network plugins would call the API through the container runtime's "
-			 "proxy; add %s to its NO_PROXY",
-			 services);
+	return *n->facts.runtime_no_proxy;
 }
 
-/* Both kubeadm and the kubelet refuse cgroup v1. A node that is not in a cluster has no kubelet's
- * configuration yet. */
+static void check_runtime_proxy(const struct node *n)
+{
+	if (cluster_proxies_services(n) && !n->run->opt.install)
+		run_warn(n,
+			 "network plugins would call the API through the container runtime's "
+			 "proxy; " BY_INSTALL "add %s to its NO_PROXY",
+			 n->run->kubeadm.service_subnet);
+}
+
+/* A new kubelet is configured by the cluster or, if there is none, by the kubeadm file. Patches may
+ * change either. */
+static bool may_accept_cgroup_v1(const struct node *n)
+{
+	const struct run *r = n->run;
+
+	if (n->facts.has_kubelet_conf)
+		return !strcmp(n->facts.cgroup_v1, "allowed");
+	return r->now->api || r->kubeadm.cgroup_v1 || r->kubeadm.patches_dir;
+}
+
+/* Both kubeadm and the kubelet refuse cgroup v1. */
 void newcomer_check_cgroups(struct node *n, const char *release)
 {
-	bool accepts = newcomer_ignores(n->run, "SystemVerification") &&
-		       (!n->facts.has_kubelet_conf || !strcmp(n->facts.cgroup_v1, "allowed"));
+	bool accepts = newcomer_ignores(n->run, "SystemVerification") && may_accept_cgroup_v1(n);
 
 	if (*n->facts.cgroup_v1 && releases_get(release)->needs_cgroup_v2 && !accepts)
 		PROBLEM(n, "old-cgroups",
@@ -263,6 +289,39 @@ static void check_forwarding(struct node *n)
 		PROBLEM(n, "ip-forward-off",
 			"IPv4 forwarding is off\n" BY_INSTALL
 			"'sysctl -w net.ipv4.ip_forward=1', and add the setting to /etc/sysctl.d");
+}
+
+#define GREETING_MS 5000
+
+static int await_greeting(int fd, struct err *err)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	char first;
+
+	if (poll(&p, 1, GREETING_MS) == 1 && read(fd, &first, 1) == 1)
+		return 0;
+	return err_set(err, ERR_CONNECT, "nothing comes through it");
+}
+
+/* The tunnel leads to sshd, because nothing else listens yet. */
+void newcomer_try_tunnel(struct node *n)
+{
+	const struct kube_dial way = cluster_dial(n);
+	const char *sshd = n->facts.sshd, *port = strrchr(sshd, ':');
+	auto_err struct err why = ERR_INIT;
+	auto_close int fd = -1;
+
+	if (!way.dial || !port || port == sshd)
+		return;
+	size_t brackets = *sshd == '[';
+	auto_free char *host = MUST(strndup(sshd + brackets, (size_t)(port - sshd) - 2 * brackets));
+
+	if (way.dial(way.ctx, host, atoi(port + 1), &fd, &why) < 0 || await_greeting(fd, &why) < 0)
+		run_warn(n,
+			 "an SSH tunnel does not work (%s), so this machine must reach the API and "
+			 "etcd "
+			 "directly; allow TCP forwarding in sshd_config, or install bash",
+			 why.msg);
 }
 
 void newcomer_check(struct node *n)

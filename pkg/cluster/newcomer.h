@@ -8,6 +8,10 @@
 void newcomer_check(struct node *n);
 /* Adds problems for options that its programs refuse, and for missing files. Thread-safe. */
 int newcomer_try_documents(struct node *n, struct err *err);
+/* Adds problems for volumes that only some control-plane nodes have. all is the run's. */
+int newcomer_compare_volumes(struct node *all, struct err *err);
+/* Warns if hactl could not reach the API through this node. */
+void newcomer_try_tunnel(struct node *n);
 
 /* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
 void newcomer_check_cgroups(struct node *n, const char *release);

@@ -81,35 +81,46 @@ static bool will_exist(const struct run *r, const char *path)
 					buf_text("%s%s", r->inv->kubeadm.files, path) :
 					NULL;
 	const char *const dirs[] = { "/etc/kubernetes", r->kubeadm.certificates_dir };
-	const char *const created[] = { "",       "/",      "/etcd",  "/etcd/", "/*.conf",
-					"/*.crt", "/*.key", "/*.pub", NULL };
+	const char *const created[] = {
+		"?(/|/etcd|/etcd/*)",
+		"/@(admin|super-admin|kubelet|controller-manager|scheduler).conf",
+		"/@(ca|sa|front-proxy-ca|front-proxy-client|apiserver|apiserver-*-client).*",
+		NULL,
+	};
 
 	for (size_t i = 0; i < 2; i++)
 		for (const char *const *pattern = created; *pattern; pattern++)
 			if (!strncmp(path, dirs[i], strlen(dirs[i])) &&
-			    !fnmatch(*pattern, path + strlen(dirs[i]), 0))
+			    !fnmatch(*pattern, path + strlen(dirs[i]), FNM_EXTMATCH))
 				return true;
 	return local && access(local, F_OK) == 0;
 }
 
+/* Adds those paths for which a command of the shell succeeds, unless they will exist anyway. */
+static int find_paths(struct node *n, const struct strs *among, const char *test,
+		      struct strs *found, struct err *err)
+{
+	auto_buf struct buf paths = BUF_INIT;
+	auto_free char *script = buf_text("printf %%s \"$paths\" | while read -r path; do if %s; "
+					  "then echo \"$path\"; fi; done",
+					  test);
+
+	for (size_t i = 0; i < among->n; i++)
+		if (!will_exist(n->run, among->v[i]))
+			buf_printf(&paths, "%s\n", among->v[i]);
+	const struct remote_var vars[] = { { "paths", buf_str(&paths) }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = script, .vars = vars };
+
+	return paths.len ? read_lines(n, &cmd, found, err) : 0;
+}
+
 static int find_missing(struct node *n, struct strs *missing, struct err *err)
 {
-	auto_strs struct strs needed = STRS_INIT;
-	auto_buf struct buf paths = BUF_INIT;
+	auto_strs struct strs needed = STRS_INIT, read = STRS_INIT;
 
 	if (n->inv->control_plane)
-		kubeadm_list_files(n->run->documents, &needed);
-	for (size_t i = 0; i < needed.n; i++)
-		if (!will_exist(n->run, needed.v[i]))
-			buf_printf(&paths, "%s\n", needed.v[i]);
-	const struct remote_var vars[] = { { "paths", buf_str(&paths) }, { NULL, NULL } };
-	const struct remote_cmd cmd = {
-		.script = "printf %s \"$paths\" | while read -r path; do [ -e \"$path\" ] || echo "
-			  "\"$path\"; done",
-		.vars = vars,
-	};
-
-	return paths.len ? read_lines(n, &cmd, missing, err) : 0;
+		kubeadm_list_files(n->run->documents, &needed, &read);
+	return find_paths(n, &needed, "[ ! -e \"$path\" ]", missing, err);
 }
 
 static int look_documents(struct node *n, struct err *err)
@@ -142,4 +153,47 @@ int newcomer_try_documents(struct node *n, struct err *err)
 	};
 
 	return run_step(n, &step, err);
+}
+
+static bool is_control_plane(const struct node *n)
+{
+	return node_is_seen(n) && n->inv->control_plane;
+}
+
+/* filled has the volumes with content, for each node of the run. */
+static void compare_volume(const struct run *r, const struct strs *filled, const char *path)
+{
+	const struct node *owner = NULL;
+
+	for (size_t i = 0; i < r->n && !owner; i++)
+		owner = strs_has(&filled[i], path) ? &r->nodes[i] : NULL;
+	for (const struct node *n = r->nodes; owner && n < r->nodes + r->n; n++)
+		if (is_control_plane(n) && n->target && !cluster_has(n) &&
+		    !strs_has(&filled[n - r->nodes], path))
+			PROBLEM(n, "volume-missing",
+				"the volume %s is missing or empty, but not on %s\n"
+				"copy it to the node, add it to the directory kubeadm.files, or "
+				"add "
+				"Volumes to kubeadm.ignorePreflightErrors",
+				path, owner->name);
+}
+
+int newcomer_compare_volumes(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	auto_strs struct strs needed = STRS_INIT, read = STRS_INIT;
+	auto_free struct strs *filled = MUST(calloc(r->n, sizeof(*filled)));
+	int rc = 0;
+
+	if (!newcomer_ignores(r, "Volumes"))
+		kubeadm_list_files(r->documents, &needed, &read);
+	for (size_t i = 0; i < r->n && rc == 0; i++)
+		if (is_control_plane(&r->nodes[i]))
+			rc = find_paths(&r->nodes[i], &read,
+					"[ \"$(ls -A \"$path\" 2>/dev/null)\" ]", &filled[i], err);
+	for (size_t i = 0; i < read.n && rc == 0; i++)
+		compare_volume(r, filled, read.v[i]);
+	for (size_t i = 0; i < r->n; i++)
+		strs_release(&filled[i]);
+	return rc;
 }

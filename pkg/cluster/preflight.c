@@ -93,7 +93,7 @@ static void check_programs(struct node *n)
 		PROBLEM(n, "systemd-missing",
 			"systemd is not running\n"
 			"boot it with systemd");
-	if (!f->cri_socket && !n->run->kubeadm.cri_socket && !newcomer_ignores(n->run, "CRI"))
+	if (!f->cri_socket && !newcomer_ignores(n->run, "CRI"))
 		PROBLEM(n, "container-runtime-missing",
 			"found no container runtime (containerd or CRI-O)\n"
 			"install and start containerd or CRI-O");
@@ -368,20 +368,21 @@ const char *cluster_selinux_denies(const struct node *n)
 
 	if (!n->inv->control_plane || !run_has_vip(n->run))
 		return NULL;
-	return strstr(off, "keepalived")                         ? "keepalived_connect_any" :
-	       run_has_haproxy(n->run) && strstr(off, "haproxy") ? "haproxy_connect_any" :
-								   NULL;
+	if (run_has_haproxy(n->run) && *off)
+		return "keepalived_connect_any=1 haproxy_connect_any=1";
+	return strstr(off, "keepalived") ? "keepalived_connect_any=1" : NULL;
 }
 
 static void check_selinux(const struct node *n)
 {
-	const char *boolean = cluster_selinux_denies(n);
+	const char *booleans = cluster_selinux_denies(n);
 
-	if (boolean && !(n->run->opt.install && n->run->dry_run))
+	if (booleans && !(n->run->opt.install && n->run->dry_run))
 		PROBLEM(n, "selinux-denies",
 			"SELinux does not let %s connect to API servers\n"
-			"run hactl with --install, or 'setsebool -P %s on' on the node",
-			*boolean == 'k' ? "keepalived" : "HAProxy", boolean);
+			"run hactl with --install, or 'setsebool -P %s' on the node",
+			strstr(n->facts.selinux_denies, "keepalived") ? "keepalived" : "HAProxy",
+			booleans);
 }
 
 static void check_node(struct node *n)
@@ -464,9 +465,12 @@ static bool will_join(const struct run *run)
 
 static int look_network(struct node *all, struct err *err)
 {
-	(void)err;
+	struct node *seed = all->run->now->seed;
+
 	net_try(all->run);
-	return 0;
+	if (seed)
+		newcomer_try_tunnel(seed);
+	return newcomer_compare_volumes(all, err);
 }
 
 int cluster_preflight(struct run *r, bool always, struct err *err)

@@ -13,6 +13,13 @@ static const char *text(const struct yaml_node *root, const char *path)
 	return yaml_is_null(n) || n->type != YAML_SCALAR || !*n->value ? NULL : n->value;
 }
 
+static bool is_false(const struct yaml_node *root, const char *path)
+{
+	const char *value = text(root, path);
+
+	return value && !strcmp(value, "false");
+}
+
 static const struct yaml_node *root_of(const struct kubeadm_config *c, enum kubeadm_kind kind)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, kind) : NULL;
@@ -71,10 +78,14 @@ char *kubeadm_path_check(const char *kind, const char *path)
 	return name;
 }
 
-void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out)
+void kubeadm_ignored(const struct kubeadm_config *c, const struct strs *given, struct strs *out)
 {
 	static const enum kubeadm_kind kinds[] = { INIT, JOIN };
 
+	for (size_t i = 0; i < given->n; i++)
+		strs_add(out, given->v[i]);
+	if (strs_has(out, "all"))
+		return; /* kubeadm refuses others beside it */
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
 		const struct yaml_node
 			*root = root_of(c, kinds[i]),
@@ -98,8 +109,7 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 	const char *dir = text(cluster, "certificatesDir"),
 		   *etcd_dir = text(cluster, "etcd.local.dataDir"),
 		   *driver = text(kubelet, "cgroupDriver");
-	const char *fail_swap = text(kubelet, "failSwapOn"),
-		   *images = text(cluster, "imageRepository");
+	const char *images = text(cluster, "imageRepository");
 	long bind_port = 0;
 
 	if (yaml_int(port, &bind_port) < 0 || bind_port == 0)
@@ -118,12 +128,16 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.dns_domain = domain ? domain : "cluster.local",
 		.bind_port = (int)bind_port,
 		.cri_socket = text(init, "nodeRegistration.criSocket"),
+		.join_socket = text(root_of(c, JOIN), "nodeRegistration.criSocket"),
 		.patience_ms = patience_ms(c),
 		.resolv_conf = text(kubelet, "resolvConf"),
 		.patches_dir = patches ? patches : text(root_of(c, JOIN), "patches.directory"),
 		.cgroupfs = driver && !strcmp(driver, "cgroupfs"),
-		.swap = fail_swap && !strcmp(fail_swap, "false"),
+		.swap = is_false(kubelet, "failSwapOn"),
+		.cgroup_v1 = is_false(kubelet, "failCgroupV1"),
 	};
+	if (!out->join_socket)
+		out->join_socket = out->cri_socket;
 	if (out->external_etcd) {
 		out->etcd_ca_file = text(cluster, "etcd.external.caFile");
 		out->etcd_cert_file = text(cluster, "etcd.external.certFile");

@@ -51,12 +51,13 @@ struct kubeadm_facts {
 	const char *pod_subnet, *service_subnet; /* the former is NULL if not set */
 	const char *dns_domain;                  /* "cluster.local" */
 	int bind_port;                           /* default: 6443 */
-	const char *cri_socket;                  /* NULL if not set */
+	const char *cri_socket, *join_socket;    /* of the first node and the others, or NULL */
 	int patience_ms;         /* kubeadm's control-plane timeout; default: 4 min */
 	const char *resolv_conf; /* of the kubelets, or NULL */
 	const char *patches_dir; /* of the first node, or else of those that join; or NULL */
 	bool cgroupfs;           /* it sets their cgroupDriver to cgroupfs */
 	bool swap;               /* they start although swap is on (failSwapOn: false) */
+	bool cgroup_v1;          /* they start with cgroup v1 (failCgroupV1: false) */
 };
 /* c may be NULL, for the defaults. The strings are borrowed from c. */
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
@@ -65,8 +66,8 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
  * it. */
 char *kubeadm_path_check(const char *kind, const char *path);
 
-/* Adds the preflight checks that the file makes kubeadm join ignore. c may be NULL. */
-void kubeadm_ignored(const struct kubeadm_config *c, struct strs *out);
+/* Adds the given preflight checks, and those that the file ignores. c may be NULL. */
+void kubeadm_ignored(const struct kubeadm_config *c, const struct strs *given, struct strs *out);
 
 /* Converts all kubeadm documents to an API version. Other text stays, and a file that already has
  * this version stays byte for byte. Appends notices ("file:line:column: ...") about values that are
@@ -89,9 +90,9 @@ void kubeadm_list_options(const struct kubeadm_config *c, struct strs *out);
 void kubeadm_list_kubelet_options(const struct kubeadm_config *c, struct strs *out);
 void kubeadm_list_kubelet_gates(const struct kubeadm_config *c, struct strs *out);
 
-/* Lists the user's files and directories without which a node's control plane does not start. c may
- * be NULL. */
-void kubeadm_list_files(const struct kubeadm_config *c, struct strs *out);
+/* Lists the user's files and directories without which a node's control plane does not start, and
+ * other volumes that it only reads. c may be NULL. */
+void kubeadm_list_files(const struct kubeadm_config *c, struct strs *needed, struct strs *read);
 
 /* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);

@@ -13,6 +13,7 @@ static const char *const file_options[] = {
 	"authorization-config",
 	"authorization-webhook-config-file",
 	"encryption-provider-config",
+	"oidc-ca-file",
 	"token-auth-file",
 	NULL,
 };
@@ -52,7 +53,7 @@ char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)
 
 	kubeadm_facts(c, &f);
 	if (below(path, f.certificates_dir) || below(path, "/etc/ssl/certs") ||
-	    below(path, "/etc/pki"))
+	    below(path, "/etc/pki") || strstr(path, "/ca-certificates/"))
 		rest = path; /* kubeadm mounts these itself */
 	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next) {
 		const char *inner = below(path, field(v, "mountPath"));
@@ -72,15 +73,17 @@ static void add_path(struct strs *out, const char *path)
 }
 
 /* The kubelet or the container runtime creates volumes of the other types. */
-static void add_volumes(struct strs *out, const struct yaml_node *volumes)
+static void add_volumes(const struct yaml_node *volumes, struct strs *needed, struct strs *read)
 {
 	for (const struct yaml_node *v = volumes ? volumes->child : NULL; v; v = v->next)
 		if (!strcmp(field(v, "pathType"), "File") ||
 		    !strcmp(field(v, "pathType"), "Directory"))
-			add_path(out, field(v, "hostPath"));
+			add_path(needed, field(v, "hostPath"));
+		else if (!strcmp(field(v, "readOnly"), "true"))
+			add_path(read, field(v, "hostPath"));
 }
 
-void kubeadm_list_files(const struct kubeadm_config *c, struct strs *out)
+void kubeadm_list_files(const struct kubeadm_config *c, struct strs *needed, struct strs *read)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
 
@@ -90,9 +93,9 @@ void kubeadm_list_files(const struct kubeadm_config *c, struct strs *out)
 		const char *value = args_value(yaml_find(d->root, "apiServer.extraArgs"), *name);
 		auto_free char *path = value ? kubeadm_host_path(c, value) : NULL;
 
-		add_path(out, path);
+		add_path(needed, path);
 	}
-	add_volumes(out, yaml_find(d->root, "apiServer.extraVolumes"));
-	add_volumes(out, yaml_find(d->root, "controllerManager.extraVolumes"));
-	add_volumes(out, yaml_find(d->root, "scheduler.extraVolumes"));
+	add_volumes(yaml_find(d->root, "apiServer.extraVolumes"), needed, read);
+	add_volumes(yaml_find(d->root, "controllerManager.extraVolumes"), needed, read);
+	add_volumes(yaml_find(d->root, "scheduler.extraVolumes"), needed, read);
 }

@@ -35,14 +35,16 @@ bool same_version(const char *user, const char *ours)
 	return !isdigit((unsigned char)*user) || !strcmp(user, ours);
 }
 
+/* /var/run is a link to /run. */
+static const char *socket_path(const char *socket)
+{
+	socket += strncmp(socket, "unix://", 7) ? 0 : 7;
+	return socket + (strncmp(socket, "/var/run/", 9) ? 0 : 4);
+}
+
 bool same_socket(const char *user, const char *ours)
 {
-	static const char scheme[] = "unix://";
-	size_t len = sizeof(scheme) - 1;
-
-	user += strncmp(user, scheme, len) ? 0 : len;
-	ours += strncmp(ours, scheme, len) ? 0 : len;
-	return !strcmp(user, ours);
+	return !strcmp(socket_path(user), socket_path(ours));
 }
 
 bool same_address(const char *user, const char *ours)

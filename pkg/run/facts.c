@@ -194,6 +194,7 @@ static const struct key {
 	{ "hostname", TEXT, offsetof(struct facts, hostname), NULL, NULL },
 	{ "machine_id", TEXT, offsetof(struct facts, machine_id), NULL, NULL },
 	{ "product_uuid", TEXT, offsetof(struct facts, product_uuid), NULL, NULL },
+	{ "sshd", TEXT, offsetof(struct facts, sshd), NULL, NULL },
 	{ "runtime_no_proxy", TEXT, offsetof(struct facts, runtime_no_proxy), NULL, NULL },
 	{ "external_ca", FLAG, offsetof(struct facts, external_ca), "yes", NULL },
 	{ "os", TEXT, offsetof(struct facts, os), NULL, NULL },
@@ -404,12 +405,13 @@ void facts_release(struct facts *f)
 	memset(f, 0, sizeof(*f));
 }
 
-void facts_set_socket(struct facts *f, const char *socket)
+void facts_choose_socket(struct facts *f, const char *socket)
 {
 	static const char scheme[] = "unix://";
 
 	set_text(&f->cri_socket,
 		 socket + (strncmp(socket, scheme, strlen(scheme)) ? 0 : strlen(scheme)));
+	set_text(&f->cri_others, "");
 }
 
 const char *facts_upgrading_to(const struct facts *f)

@@ -51,11 +51,12 @@ struct facts {
 	char *endpoint_addresses; /* of the endpoint's name, as resolved here; NULL if numeric */
 	struct facts_addr *addrs;
 	size_t naddrs;
-	struct strs listening; /* "6443 kube-apiserver" */
-	char *cri_socket;      /* the first one found, or NULL */
-	char *cri_others;      /* all others, or "" */
-	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
-	char *containerd; /* why a new kubelet cannot use it: "without-cri", "cgroupfs", or "" */
+	struct strs listening;  /* "6443 kube-apiserver" */
+	char *cri_socket;       /* the first one found, or NULL */
+	char *cri_others;       /* all others, or "" */
+	char *cgroup_v1;        /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
+	char *containerd;       /* its fault: "without-cri", "cgroupfs", "tells-cgroupfs", "" */
+	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node
 				   has joined */
@@ -103,8 +104,8 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;
 void facts_release(struct facts *f);
 
-/* Takes a path or a URL such as "unix:///run/crio/crio.sock". */
-void facts_set_socket(struct facts *f, const char *socket);
+/* Takes a path or a URL such as "unix:///run/crio/crio.sock". Forgets the other runtimes. */
+void facts_choose_socket(struct facts *f, const char *socket);
 
 /* Returns the version of an upgrade that kubeadm did not finish, or NULL. */
 const char *facts_upgrading_to(const struct facts *f);

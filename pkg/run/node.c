@@ -23,13 +23,15 @@ int node_facts(struct node *n, struct err *err)
 		.pki_files = &r->pki_names,
 		.certs = r->reads_certs,
 	};
+	const char *chosen = n->inv == r->inv->nodes ? r->kubeadm.cri_socket :
+						       r->kubeadm.join_socket;
 
 	if (!n->stale)
 		return 0;
 	if (facts_gather(n->remote, &ask, &n->facts, err) < 0)
 		return -1;
-	if (r->kubeadm.cri_socket) /* the user's choice, if there are several */
-		facts_set_socket(&n->facts, r->kubeadm.cri_socket);
+	if (chosen)
+		facts_choose_socket(&n->facts, chosen);
 	n->stale = false;
 	return 0;
 }

@@ -134,11 +134,13 @@ static void add_script(const struct node *n, struct buf *out)
 static int run_clean(struct node *n, const char *how, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
+	auto_free char *direct = steps_no_proxy(n->run);
 	char wait[16];
 	const struct remote_var vars[] = {
 		{ "how", how },
 		{ "wait", strcmp(how, "wait") ? "0" : wait },
 		{ "config", STEPS_INIT_CONFIG },
+		{ "direct", direct },
 		{ "pki", n->run->kubeadm.certificates_dir },
 		{ "member", n->left_etcd ? "gone" : "" },
 		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
@@ -149,6 +151,7 @@ static int run_clean(struct node *n, const char *how, struct err *err)
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
+	buf_puts(&script, tmpl_text("no-proxy.sh"));
 	add_script(n, &script);
 	const struct remote_cmd cmd = {
 		.script = buf_str(&script),

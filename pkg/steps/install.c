@@ -1,8 +1,9 @@
-/* Installs missing packages, with --install. */
+/* Installs missing packages and prepares the machine for Kubernetes, with --install. */
 #define _GNU_SOURCE
 #include <string.h>
 
 #include "run/node.h"
+#include "steps/kubeadm.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
@@ -85,6 +86,25 @@ static int repair_containerd(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
+static int check_proxy(struct node *n, struct err *err)
+{
+	return node_facts(n, err) < 0 ? -1 : !cluster_proxies_services(n);
+}
+
+static int bypass_proxy(struct node *n, struct err *err)
+{
+	auto_free char *direct = steps_no_proxy(n->run);
+	bool crio = n->facts.cri_socket && strstr(n->facts.cri_socket, "crio");
+	const struct remote_var vars[] = { { "unit", crio ? "crio" : "containerd" },
+					   { "known", n->facts.runtime_no_proxy },
+					   { "direct", direct },
+					   { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = tmpl_text("runtime-no-proxy.sh"), .vars = vars };
+
+	n->stale = true;
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
 static int check_selinux(struct node *n, struct err *err)
 {
 	return node_facts(n, err) < 0 ? -1 : !cluster_selinux_denies(n);
@@ -92,10 +112,9 @@ static int check_selinux(struct node *n, struct err *err)
 
 static int allow_connections(struct node *n, struct err *err)
 {
+	auto_free char *script = buf_text("setsebool -P %s", cluster_selinux_denies(n));
 	const struct remote_cmd cmd = {
-		.script = run_has_haproxy(n->run) ?
-				  "setsebool -P keepalived_connect_any=1 haproxy_connect_any=1" :
-				  "setsebool -P keepalived_connect_any=1",
+		.script = script,
 		.timeout_ms = n->run->inv->timeouts.install_ms,
 	};
 
@@ -139,7 +158,14 @@ static int install(struct node *n, struct err *err)
 		.check = check_containerd,
 		.apply = repair_containerd,
 	};
-
+	static const struct step proxy = {
+		.name = "proxy",
+		.doing = "configuring the container runtime's proxy",
+		.action = "add the cluster to the container runtime's NO_PROXY",
+		.done = "added the cluster to the container runtime's NO_PROXY",
+		.check = check_proxy,
+		.apply = bypass_proxy,
+	};
 	static const struct step selinux = {
 		.name = "selinux",
 		.doing = "configuring SELinux",
@@ -148,7 +174,6 @@ static int install(struct node *n, struct err *err)
 		.check = check_selinux,
 		.apply = allow_connections,
 	};
-
 	static const struct step forwarding = {
 		.name = "forwarding",
 		.doing = "turning on IPv4 forwarding",
@@ -159,7 +184,7 @@ static int install(struct node *n, struct err *err)
 	};
 
 	if (run_step(n, &step, err) < 0 || run_step(n, &containerd, err) < 0 ||
-	    run_step(n, &forwarding, err) < 0)
+	    run_step(n, &proxy, err) < 0 || run_step(n, &forwarding, err) < 0)
 		return -1;
 	return run_step(n, &selinux, err);
 }

@@ -268,12 +268,9 @@ static void add_option(struct buf *out, const char *option, const char *value)
 int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct strs *ignored,
 		       struct buf *out, struct err *err)
 {
-	const struct strs *given = &run->inv->kubeadm.ignore_preflight_errors;
 	auto_free char *checks = NULL;
 
-	for (size_t i = 0; i < given->n; i++)
-		strs_add(ignored, given->v[i]);
-	kubeadm_ignored(run->documents, ignored);
+	kubeadm_ignored(run->documents, &run->inv->kubeadm.ignore_preflight_errors, ignored);
 	checks = strs_join(ignored, ",");
 	if (make_token(run, ttl_s, err) < 0)
 		return -1;
@@ -281,7 +278,7 @@ int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct st
 		   run->inv->endpoint, run->now->token, buf_str(&run->now->ca_hash),
 		   control_plane ? " --control-plane" : "");
 	add_option(out, " --ignore-preflight-errors ", checks);
-	add_option(out, " --cri-socket ", run->kubeadm.cri_socket);
+	add_option(out, " --cri-socket ", run->kubeadm.join_socket);
 	return 0;
 }
 

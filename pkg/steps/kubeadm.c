@@ -138,11 +138,13 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 		strs_add(out, "Swap"); /* older kubeadms refuse it in any case */
 }
 
-static char *join_ignored(const struct node *n)
+/* An upgrade does not read the kubeadm file. */
+static char *upgrade_ignores(const struct node *n)
 {
-	auto_strs struct strs list = STRS_INIT;
+	auto_strs struct strs ours = STRS_INIT, list = STRS_INIT;
 
-	steps_list_ignored(n, &list);
+	steps_list_ignored(n, &ours);
+	kubeadm_ignored(n->run->documents, &ours, &list);
 	return strs_join(&list, ",");
 }
 
@@ -255,8 +257,7 @@ static void add_once(struct strs *l, const char *text)
 		strs_add(l, text);
 }
 
-/* Lists what the control plane must reach without a proxy, as in no_proxy. */
-static char *list_direct(const struct run *r)
+char *steps_no_proxy(const struct run *r)
 {
 	const struct kubeadm_facts *k = &r->kubeadm;
 	auto_strs struct strs l = STRS_INIT;
@@ -288,8 +289,10 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const char *path = strcmp(verb, "init") ? STEPS_JOIN_CONFIG : STEPS_INIT_CONFIG;
 	int limit_ms = steps_kubeadm_ms(n->run);
 	const char *version = n->run->opt.upgrade.version;
-	auto_free char *ignored = join_ignored(n), *direct = list_direct(n->run),
+	auto_free char *ignored = upgrade_ignores(n), *direct = steps_no_proxy(n->run),
 		       *count = buf_text("%zu", n->run->inv->ncontrol_plane);
+	auto_free char *script = buf_text("%s%s", tmpl_text("no-proxy.sh"),
+					  tmpl_text("kubeadm-run.sh"));
 	char limit[16], id[48], what[32];
 	const struct remote_var vars[] = {
 		{ "verb", verb },
@@ -311,7 +314,8 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("kubeadm-run.sh"),
+		.script = script,
+		.name = "kubeadm-run.sh",
 		.vars = vars,
 		.on_line = hear,
 		.ctx = &l,

@@ -345,6 +345,7 @@ run || :
 rm hangs
 
 # ---- etcd was gone for so long that API servers have ended: the kubelet must start them at once
+rm -f vip.no-etcd
 answer "$dead" "$dead" "$dead"
 keeps "no node has etcd"
 echo true >answers/http

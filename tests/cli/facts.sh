@@ -32,3 +32,15 @@ for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
 	for _ in 1 2; do facts && grep -qx "kubeadm=${program% *}" facts || die "$program: $(grep kubeadm facts)"; done
 done
 [ "$(xargs <asked)" = 'v1.34.1 v1.34.2 v1.34.3 v1.34.3' ] || die "$(cat asked)"
+
+# ---- SELinux's booleans matter while it enforces
+mkdir -p selinux/booleans
+sed -i "s#/sys/fs/selinux#$work/selinux#g" facts.sh
+echo '0 0' >selinux/booleans/keepalived_connect_any
+echo '1 1' >selinux/booleans/haproxy_connect_any
+printf 0 >selinux/enforce
+facts
+! grep selinux facts || die "it is permissive"
+printf 1 >selinux/enforce
+facts
+grep -qx 'selinux_denies=keepalived_connect_any ' facts || die "$(grep selinux facts)"

@@ -102,6 +102,8 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 		remote_fake_answer(fakes[i], "options='kube", 0, "", "");
 		remote_fake_answer(fakes[i], "options='kubelet --odd=1'", 0, "kubelet: unknown flag: --odd\n", "");
 		remote_fake_answer(fakes[i], "paths='/srv/audit.yaml\n'", 0, i ? "/srv/audit.yaml\n" : "", "");
+		remote_fake_answer(fakes[i], "paths='/etc/kubernetes/pki/oidc.crt\n'", 0, "/etc/kubernetes/pki/oidc.crt\n", "");
+		remote_fake_answer(fakes[i], "paths='/srv/some\n/srv/none\n'", 0, i == 1 ? "/srv/some\n" : "", "");
 	}
 	assert_int_equal(inventory_load(path, &inv, err), 0);
 	unlink(path);
@@ -261,7 +263,7 @@ static void what_selinux_denies_is_told(void **state)
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
 	assert_string_equal(problems.v[0], "m1: SELinux does not let keepalived connect to API servers (run hactl with --install, or "
-		"'setsebool -P keepalived_connect_any on' on the node)");
+		"'setsebool -P keepalived_connect_any=1' on the node)");
 }
 
 static void one_of_several_runtimes_must_be_chosen(void **state)
@@ -351,7 +353,7 @@ static char *check_documents(const char *text, const char *facts)
 
 	vip = "";
 	unlink(file);
-	assert_int_equal(rc, -1);
+	assert_int_equal(rc, problems.n ? -1 : 0);
 	return strs_join(&problems, "\n");
 }
 
@@ -373,6 +375,79 @@ static void a_file_that_only_the_first_node_has_is_a_problem(void **state)
 	(void)state;
 	assert_null(strstr(found, "m1:"));
 	assert_non_null(strstr(found, "m2: the control plane needs /srv/audit.yaml"));
+}
+
+static void kubeadm_creates_only_its_own_certificates(void **state)
+{
+	auto_free char *found = check_documents("kind: ClusterConfiguration\napiServer:\n"
+		"  extraVolumes:\n  - {name: a, hostPath: /etc/kubernetes/pki/oidc.crt, mountPath: /a, pathType: File}\n"
+		"  - {name: b, hostPath: /etc/kubernetes/pki/etcd/ca.crt, mountPath: /b, pathType: File}\n"
+		"  - {name: c, hostPath: /etc/kubernetes/admin.conf, mountPath: /c, pathType: File}\n", "");
+
+	(void)state;
+	assert_non_null(strstr(found, "m1: the control plane needs /etc/kubernetes/pki/oidc.crt"));
+}
+
+static void a_volume_that_only_some_nodes_have_is_a_problem(void **state)
+{
+	auto_free char *found = check_documents("kind: ClusterConfiguration\nscheduler:\n"
+		"  extraVolumes:\n  - {name: a, hostPath: /srv/some, mountPath: /a, readOnly: true}\n"
+		"  - {name: b, hostPath: /srv/none, mountPath: /b, readOnly: true, pathType: DirectoryOrCreate}\n"
+		"  - {name: c, hostPath: /var/log/written, mountPath: /c}\n", "");
+
+	(void)state;
+	assert_non_null(strstr(found, "m1: the volume /srv/some is missing or empty, but not on m2"));
+	assert_non_null(strstr(found, "m3: the volume /srv/some"));
+	assert_null(strstr(found, "m2: "));
+	assert_null(strstr(found, "/srv/none"));
+}
+
+#define IGNORES "kind: InitConfiguration\nnodeRegistration: {ignorePreflightErrors: [Swap, SystemVerification]}\n"
+#define OLD_HOST "swap=1\ncgroup_v1=refused\nkubelet=v1.36.1\n"
+
+static void checks_that_the_kubeadm_file_ignores_are_ignored(void **state)
+{
+	auto_free char *half = check_documents(IGNORES, OLD_HOST);
+	auto_free char *none = check_documents(IGNORES "---\napiVersion: kubelet.config.k8s.io/v1beta1\n"
+		"kind: KubeletConfiguration\nfailCgroupV1: false\n", OLD_HOST);
+
+	(void)state;
+	assert_null(strstr(half, "swap"));
+	assert_non_null(strstr(half, "m1: the node uses cgroup v1"));
+	assert_string_equal(none, "");
+}
+
+static void each_document_chooses_the_runtime_of_its_nodes(void **state)
+{
+	const char *two = "cri_others=/run/crio/crio.sock\n";
+	auto_free char *all = check_documents("kind: InitConfiguration\nnodeRegistration: {criSocket: /run/crio/crio.sock}\n", two);
+	auto_free char *joins = check_documents("kind: JoinConfiguration\nnodeRegistration: {criSocket: /run/crio/crio.sock}\n", two);
+
+	(void)state;
+	assert_string_equal(all, "");
+	assert_non_null(strstr(joins, "m1: found several container runtimes"));
+	assert_null(strstr(joins, "m2: "));
+}
+
+static void only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver(void **state)
+{
+	CHECK("containerd=tells-cgroupfs\nkubeadm=v1.31.0\n", "containerd=tells-cgroupfs\nkubeadm=v1.30.9\n", "");
+	(void)state;
+
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 1);
+	assert_non_null(strstr(problems.v[0], "m2: containerd does not use systemd's control groups"));
+}
+
+static void files_of_an_external_ca_are_saved_before_a_reset(void **state)
+{
+	CHECK("etcd_data=yes\npki=ca.crt 1 644\npki=ca.key 2 600\n", "etcd_data=yes\nexternal_ca=yes\n", "");
+	(void)state;
+
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 2);
+	assert_null(strstr(problems.v[0], "external CA"));
+	assert_non_null(strstr(problems.v[1], "(first copy your external CA's files"));
 }
 
 static void a_proxy_of_the_runtime_must_leave_out_the_services(void **state)
@@ -588,6 +663,12 @@ int main(void)
 		cmocka_unit_test(a_node_that_tells_nothing_does_not_hide_the_problems_of_the_others),
 		cmocka_unit_test(options_that_went_are_found_before_a_node_changes),
 		cmocka_unit_test(a_file_that_only_the_first_node_has_is_a_problem),
+		cmocka_unit_test(kubeadm_creates_only_its_own_certificates),
+		cmocka_unit_test(a_volume_that_only_some_nodes_have_is_a_problem),
+		cmocka_unit_test(checks_that_the_kubeadm_file_ignores_are_ignored),
+		cmocka_unit_test(each_document_chooses_the_runtime_of_its_nodes),
+		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
+		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
 		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),
 		cmocka_unit_test(a_cloned_machine_is_found),
 		cmocka_unit_test(a_clock_that_is_off_is_found_whichever_it_is),

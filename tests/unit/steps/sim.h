@@ -43,7 +43,7 @@ struct sim_node {
 	bool waits;   /* its etcd listens, but finds no leader */
 	bool damaged; /* its etcd does not start again */
 	bool kubelet_stopped;
-	bool forwarding_off;
+	bool forwarding_off, selinux_denies;
 	enum sim_certs certs;   /* of its control plane */
 	bool kubelet_ended;     /* the certificate of its kubelet */
 	bool managers_outdated; /* they have not started since the certificates were renewed */
@@ -592,7 +592,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 	} else if (strstr(script, "read -r who begin"))
 		n->followed++;
 	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
-		return 0;
+		assert_true(n->kubelet_conf);
 	else if (strstr(script, "how='install'") || strstr(script, "--allow-change-held-packages"))
 		sim_install(n, script);
 	else if (strstr(script, "force-new-cluster"))
@@ -616,6 +616,8 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		sim_restart_kubelet(n);
 	else if (strstr(script, "/etc/sysctl.d/hactl.conf"))
 		n->forwarding_off = false;
+	else if (strstr(script, "setsebool -P keepalived_connect_any=1"))
+		n->selinux_denies = false;
 	else if (strstr(script, "finish-init"))
 		sim_clean(n, script);
 	else if (strstr(script, "mv -f .keepalived.conf.hactl \"$conf\"")) {
@@ -722,6 +724,8 @@ static inline void sim_facts(const struct sim_node *n, struct buf *out)
 		   n->number, n->number);
 	if (n->sim->bare || n->forwarding_off)
 		buf_puts(out, "forwarding_off=ipv4/ip_forward \n");
+	if (n->selinux_denies)
+		buf_puts(out, "selinux_denies=keepalived_connect_any \n");
 	if (n->cgroup_v1)
 		buf_puts(out, "cgroup_v1=refused\n");
 	if (!n->sim->bare)
