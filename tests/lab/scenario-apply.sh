@@ -45,7 +45,7 @@ P
 holds "every line of it is a JSON object" events_are_json
 must "kubeconfig" hactl kubeconfig --out "$W/admin.conf" --config "$W/hactl.yaml"
 holds "4 nodes are Ready through the VIP" nodes_ready 4
-document_arrived() { kubectl -n kube-system get configmap kubeadm-config -o yaml >"$W/cm" && cat "$W/cm" && grep -q 'podSubnet: 172.16.0.0/16' "$W/cm" && grep -q 'v: "2"' "$W/cm"; }
+document_arrived() { kubectl -n kube-system get configmap kubeadm-config -o yaml >"$W/cm" && cat "$W/cm" && grep -q 'podSubnet: 172.16.0.0/16' "$W/cm" && grep -Eq '(v|value): "2"' "$W/cm"; }
 holds "the user's own kubeadm document came into effect" document_arrived
 audited() { local n; for n in $(masters); do lab ssh "$n" "pgrep -af ^kube-apiserver" | grep -o 'audit-policy-file=[^ ]*' || return; done; }
 holds "every API server has the audit policy from kubeadm.files" audited

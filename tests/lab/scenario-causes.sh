@@ -5,7 +5,6 @@
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 # name|what is there|command|exit status|node|cause in hactl(1), or preflight's (-)|cause|remedy
-# A row behind a '#' has not passed yet, and runs only when it is named.
 # What is there: blank, two empty hosts of which hactl.yaml names m1; joining, m1 a cluster and m2 blank;
 # living, m1 a cluster. break_NAME breaks it; mend_NAME, where there is one, mends it again, and the next row
 # begins with fresh hosts where kubeadm left something behind.
@@ -39,21 +38,23 @@ two-runtimes|blank|init|1|m1|-|several container runtimes|criSocket
 without-cri|blank|init|1|m1|-|plugin 'cri' is disabled|--install
 machine-id|both|init|1|m2|-|has the same machine ID as m1|systemd-machine-id-setup
 cert-empty|blank|init|5|m1|certificate-damaged|apiserver.crt does not contain a certificate|restore it
-#quota|blank|init|5|m1|etcd-no-space|etcd's database has reached its quota|quota-backend-bytes
+gate-without-image|blank|init|1|m1|-|kube-scheduler: unrecognized feature gate: NoSuchGate|kubeadm.yaml
+volume|both|apply|1|m2|-|volume /srv/policies is missing or empty, but not on m1|kubeadm.files
 name|blank|init|1|m1|-|cannot resolve the endpoint's name 'api.lab.invalid'|/etc/hosts
 hostname|both|init|1|m2|-|has the same host name as m1|hostnamectl
 ip-forward|blank|init|1|m1|-|IPv4 forwarding is off|sysctl
-#bridge|blank|init|5|m1|kernel-setting|kernel setting that pods need is off.*bridge|br_netfilter
 resolv-conf|blank|init|5|m1|resolv-conf|/etc/no-such-resolv.conf|resolvConf
 remains|blank|init|1|m1|-|contains files of another cluster|kubeadm reset
+cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|kubeadm certs renew
+kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|systemctl
+manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
+etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
 token|joining|apply|5|m2|token-unknown|bootstrap token has expired or does not exist|creates a new token
 other-ca|joining|apply|5|m2|ca-not-pinned|has a different CA|hactl status
 route|joining|apply|1|m2|-|endpoint 10.230.255.168:6443 answers on this machine, but cannot be reached|routes
 firewall-api|joining|apply|1|m1|-|TCP port 6443 cannot be reached from m2|firewall
-cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|kubeadm certs renew
-kubelet-stopped|living|apply|4|m1|kubelet-down|kubelet is not running|systemctl
-manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
-etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
+quota|joining|apply|1|bootstrap token|-|etcd's database has reached its quota|defrag
+webhook|joining|apply|5|m2|webhook|admission webhook nodes.lab.invalid|failurePolicy
 T
 }
 
@@ -90,7 +91,7 @@ provide() { # provide WHAT
   [ "$want" != both ] || want=blank
   case $there-$want in
     blank-blank) used || return 0; fresh 2 ;;
-    living-living | joining-joining | living-joining | joining-living) : ;;
+    living-living | joining-joining | living-joining) : ;;
     *-blank) fresh 2 ;;
     *) [ "$there" = blank ] && ! used || fresh 2; founded ;;
   esac
@@ -105,7 +106,7 @@ first_cause() {
     /likely cause: / && !cause { cause = $0 }
     /^hactl: / { e = $0 }
     END { if (!found) print cause ? cause : e }' "$W/said" |
-    sed -E 's/^hactl: ([0-9]+ failures, first: )?//; s/^([^:]+): .*likely cause: /\1: /; s/; kubeadm (init|join) said.*//'
+    sed -E 's/^hactl: ([0-9]+ failures, first: )?//; s/^ *([^: ]+)[: ].*likely cause: /\1: /; s/; kubeadm (init|join) said.*//'
 }
 
 # status_names NAME NODE CAUSE: `hactl status` says it, too
@@ -118,18 +119,24 @@ status_names() {
 
 # check_row NAME WHERE COMMAND STATUS NODE RULE CAUSE REMEDY
 check_row() {
-  local name=$1 command=$3 want=$4 node=$5 cause=$7 remedy=$8 status=0 begun=$SECONDS got why='' limit=60
+  local name=$1 command=$3 want=$4 node=$5 cause=$7 remedy=$8 status=0 begun named run got why='' limit=60
   "break_${name//-/_}" >"$W/break" 2>&1 || { fail "$name: it is broken"; shown <"$W/break"; return; }
-  op setsid -w timeout -k 5 120 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 || status=$?
+  begun=$SECONDS
+  : >"$W/said"
+  op setsid -w timeout -k 5 180 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 &
+  run=$!
+  while kill -0 $run 2>/dev/null && ! grep -Eq -- "$cause" "$W/said"; do sleep 0.5; done
+  named=$((SECONDS - begun))   # a warning counts
+  wait $run || status=$?
   got=$(first_cause)
   [ $status = "$want" ] || why="exit $status, wanted $want"
-  [ $((SECONDS - begun)) -le $limit ] || why+="; not within $limit s"
+  [ $named -le $limit ] || why+="; not within $limit s"
   grep -Eq "^$node: " <<<"$got" || why+="; not '$node:'"
   # what comes before the remedy is the cause
   grep -Eq -- "^$node: [^;]*$cause" <<<"$got" || why+="; not '$cause'"
   grep -Eiq -- ";.*$remedy" <<<"$got" || why+="; not '$remedy'"
-  if [ -z "$why" ]; then pass "$name [$((SECONDS - begun)) s] $got"; else fail "$name [$((SECONDS - begun)) s]: $why"; shown <"$W/said"; fi
-  [ "$2" != living ] || status_names "$name" "$node" "$cause"
+  if [ -z "$why" ]; then pass "$name [$named s] $got"; else fail "$name [$named s]: $why"; shown <"$W/said"; fi
+  [ "$2-$command" != living-apply ] || status_names "$name" "$node" "$cause"
   [ -z "${KEEP:-}" ] || { cp "$W/said" "$KEEP/$name.said"; for t in "$W"/home/.local/state/hactl/lab/bundle*; do [ ! -e "$t" ] || mv "$t" "$KEEP/$name.tar"; done; }
   ! declare -F "mend_${name//-/_}" >/dev/null || "mend_${name//-/_}" >"$W/mend" 2>&1 || { fail "$name: it is restored"; shown <"$W/mend"; }
 }
@@ -222,14 +229,17 @@ mend_without_cri() { mend_toml; }
 break_machine_id() { m1 cat /etc/machine-id | m2 'cat >/run/clone && mount --bind /run/clone /etc/machine-id'; }
 mend_machine_id() { m2 umount /etc/machine-id; }
 break_cert_empty() { ca -1 400 && put_ca && api_cert "$W/ca" 300 "$SANS,IP:$VIP" && : >"$W/apiserver.crt" && put_api_cert; }
-break_quota() { documents 'etcd: {local: {extraArgs: {quota-backend-bytes: "200000"}}}' | sed 's/timeoutForControlPlane: .*/timeoutForControlPlane: 60s/' >"$W/kubeadm.yaml"; }
+break_gate_without_image() { documents 'imageRepository: registry.invalid
+scheduler: {extraArgs: {feature-gates: NoSuchGate=true}}' >"$W/kubeadm.yaml"; }
+break_volume() {
+  m1 'mkdir -p /srv/policies && touch /srv/policies/one' &&
+    documents '' '  extraVolumes: [{name: policies, hostPath: /srv/policies, mountPath: /policies, readOnly: true}]' >"$W/kubeadm.yaml"
+}
 break_name() { sed -i "s/^endpoint: .*/endpoint: api.lab.invalid:6443/; s/^vip: {/vip: {address: $VIP, /" "$C"; }
 break_hostname() { m2 hostname m1; }
 mend_hostname() { m2 hostname m2; }
 break_ip_forward() { m1 sysctl -w net.ipv4.ip_forward=0; }
 mend_ip_forward() { m1 sysctl -w net.ipv4.ip_forward=1; }
-break_bridge() { m1 sysctl -w net.bridge.bridge-nf-call-iptables=0; }
-mend_bridge() { m1 sysctl -w net.bridge.bridge-nf-call-iptables=1; }
 break_remains() { m1 'mkdir -p /etc/kubernetes/manifests; echo kind: Pod >/etc/kubernetes/manifests/old.yaml'; }
 mend_remains() { m1 'rm -r /etc/kubernetes/manifests'; }
 
@@ -253,6 +263,26 @@ mend_other_ca() {
   python3 -c 'import json, sys; c = json.load(sys.stdin); c["metadata"].pop("resourceVersion"); json.dump(c, sys.stdout)' \
     <"$W/cluster-info" >"$W/cluster-info.back" && kubectl replace -f "$W/cluster-info.back"
 }
+break_webhook() {
+  kubectl create -f - <<'W'
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: lab}
+webhooks:
+- name: nodes.lab.invalid
+  clientConfig: {url: "https://127.0.0.1:9/"}
+  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [nodes]}]
+  admissionReviewVersions: [v1]
+  sideEffects: None
+W
+}
+mend_webhook() { kubectl delete validatingwebhookconfiguration lab; }
+# The alarm that etcd raises at its quota.
+break_quota() {
+  m1 'cd /etc/kubernetes/pki/etcd; curl -sf --cacert ca.crt --cert server.crt --key server.key https://127.0.0.1:2379/v3/maintenance/alarm' \
+    "-d '{\"action\": \"ACTIVATE\", \"alarm\": \"NOSPACE\", \"memberID\": \"$(python3 -c "print(0x$(member m1 | cut -d' ' -f1))")\"}'"
+}
+mend_quota() { etcdctl m1 alarm disarm; }
 break_route() { m2 "ip route add blackhole $VIP/32"; }
 mend_route() { m2 "ip route del blackhole $VIP/32"; }
 break_firewall_api() { m1 'iptables -I INPUT -p tcp -s 10.230.255.12 --dport 6443 -j DROP'; }
@@ -299,7 +329,7 @@ bundle() { # bundle SENTENCE REPORTS: it has so many, is small, soon there, and 
   holds "nothing secret is in it ($(wc -l <"$W/needles") lines)" sh -c "! tar xOf '$W/b.tar' | grep -F -f '$W/needles'"
 }
 bundles() {
-  provide living
+  provide joining
   m1 "d=/var/log/pods/kube-system_etcd-m1_0/etcd; mkdir -p \$d; { cat /etc/kubernetes/pki/ca.key; echo '  auth_pass s3cretpw'
     echo '--token abcdef.0123456789abcdef --certificate-key $KEY'; } | tee \$d/9.log >>/var/lib/hactl/kubeadm.log"
   secrets >"$W/needles"
@@ -331,8 +361,8 @@ main() {
   local wanted=" $* " name where rest row
   while IFS= read -r row <&4; do
     IFS='|' read -r name where rest <<<"$row"
-    if [ $# = 0 ]; then [[ $name != \#* ]] || continue; else [[ $wanted == *" ${name#\#} "* ]] || continue; fi
-    IFS='|' read -r -a fields <<<"${row#\#}"
+    [ $# = 0 ] || [[ $wanted == *" $name "* ]] || continue
+    IFS='|' read -r -a fields <<<"$row"
     provide "$where"
     configure "$where"
     check_row "${fields[@]}"

@@ -6,7 +6,7 @@
 fresh 1 2
 C=(--config "$W/hactl.yaml")
 toml() { lab ssh "$1" "cd /etc/containerd && cp config.toml /root && $2 && systemctl restart containerd"; }
-toml w1 'printf "disabled_plugins = [\"cri\"]\n" >config.toml'
+toml w1 'printf "disabled_plugins = [\n  \47cri\47,\n]\n" >config.toml'
 toml w2 'sed -i "s/SystemdCgroup = true/SystemdCgroup = false/" config.toml && chmod 600 config.toml'
 faults=("w1: containerd does not work for Kubernetes" "w2: containerd does not use systemd") systemd=true
 [[ $K8S != 1.20.* ]] || faults=("${faults[0]}") systemd=false   # its kubelets use cgroupfs

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Machines as people have them: hardened, slow, behind a proxy, with an external CA, without an image.
-#   scenario-field.sh [hardened|external_ca...]     only these parts
+# Machines as people have them: hardened, slow, behind a proxy, with an external CA, without an image, dual-stack.
+#   scenario-field.sh [hardened|external_ca|dual_stack...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
@@ -46,14 +46,17 @@ hardened() {
   wait $run
   must "a cluster without TCP forwarding, with proxies, and with kubeadm in /opt/bin" has_said 'Cluster lab is ready'
   holds "the runtime's proxy is named" has_said "w1: .*add 10.96.0.0/12 to its NO_PROXY"
-  holds "the control plane does not use the proxy for the cluster" lab ssh m1 "grep '$VIP,.*,.svc' /etc/kubernetes/manifests/kube-apiserver.yaml"
+  holds "the control plane does not use the proxy for the cluster" lab ssh m1 \
+    "grep '$VIP,10.230.255.11,10.230.255.51,10.96.0.0/12,.svc,.cluster.local' /etc/kubernetes/manifests/kube-apiserver.yaml"
   holds "a worker has the kubelet's options of the InitConfiguration" get 'node w1' '{.status.capacity.pods}' '^77$'
+  holds "and its socket" lab ssh w1 'grep -r /var/run/containerd/containerd.sock /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/*.yaml'
+  holds "preflight has tried the way through sshd" test -z "$(has_said 'tunnel does not work')"
   holds "status reaches the API and etcd" hactl status "${C[@]}"
   sed 's/^ssh: {/&transport: openssh, /' "$W/hactl.yaml" >"$W/openssh.yaml"
   holds "also over OpenSSH" hactl status --config "$W/openssh.yaml"
 
   lab ssh w1 'echo KUBELET_EXTRA_ARGS=--odd >/etc/default/kubelet; systemctl restart kubelet; sleep 1'
-  refuses 7 "status has the last words of a kubelet that crashes" 'w1: .*flag:? --odd' -- hactl status "${C[@]}"
+  refuses 7 "status has the last words of a kubelet that crashes" 'w1: the kubelet crashes again and again: .*flag:? --odd' -- hactl status "${C[@]}"
   lab ssh w1 'rm /etc/default/kubelet; systemctl restart kubelet'
   lab ssh m1 cat /etc/machine-id | lab ssh w1 'cat >/run/clone && mount --bind /run/clone /etc/machine-id'
   refuses 7 "status names a clone" 'w1: has the same machine ID as m1' -- hactl status "${C[@]}"
@@ -99,5 +102,34 @@ external_ca() {
   holds "without the CA's key" lab ssh m2 test ! -e /etc/kubernetes/pki/ca.key
 }
 
-[ $# != 0 ] || set -- hardened external_ca
+without_tunnel() {
+  sshd_option m1 'AllowTcpForwarding no'
+  lab ssh m1 'chsh -s /bin/sh && mv /usr/bin/bash /root/'
+  hactl preflight "${C[@]}" 2>&1 | grep 'm1: an SSH tunnel does not work' && lab ssh m1 mv /root/bash /usr/bin/
+}
+runtime_env() { lab ssh "$1" 'tr "\0" "\n" </proc/$(pgrep -ox containerd)/environ'; }
+bypasses_proxy() { runtime_env w1 | grep "^NO_PROXY=example.com,$VIP,.*,10.96.0.0/12,fd00:10:96::/112,.*,.cluster.local$"; }
+dual_stack() {
+  local n gates=''
+  fresh 1 1
+  [[ $K8S != 1.20.* ]] || gates='featureGates: {IPv6DualStack: true}'
+  cat >>"$LAB_RUN/kubeadm.yaml" <<K
+---
+apiVersion: kubeadm.k8s.io/v1beta2
+kind: ClusterConfiguration
+networking: {podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96.0.0/12,fd00:10:96::/112"}
+$gates
+K
+  for n in m1 w1; do lab ssh $n sysctl -qw net.ipv6.conf.all.forwarding=1; done
+  lab ssh w1 "mkdir /etc/systemd/system/containerd.service.d && cd /etc/systemd/system/containerd.service.d &&
+    printf '[Service]\nEnvironment=HTTPS_PROXY=$proxy NO_PROXY=example.com\n' >proxy.conf && systemctl daemon-reload && systemctl restart containerd"
+  holds "preflight names an sshd through which nothing can be reached" without_tunnel
+  must "apply --install makes a dual-stack cluster" hactl apply --install "${C[@]}"
+  holds "the runtime's NO_PROXY has its own entries and the cluster's" bypasses_proxy
+  for n in m1:11 w1:51; do
+    holds "${n%:*} has an address of each family" get "node ${n%:*}" '{.status.addresses[*].address}' "^10.230.255.${n#*:} fd00:10:230:255::${n#*:} "
+  done
+}
+
+[ $# != 0 ] || set -- hardened external_ca dual_stack
 for part; do "$part"; done

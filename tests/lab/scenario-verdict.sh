@@ -63,7 +63,7 @@ lab ssh m3 mv /root/apiserver.crt /etc/kubernetes/pki/
 holds "with the valid one all is well" within 120 hactl status --config "$W/hactl.yaml"
 
 # ---- machines that have the virtual IP by mistake
-says() { hactl status --config "$1" >"$W/status" 2>&1; grep "$2" "$W/status"; }
+says() { hactl status --config "$1" >"$W/status" 2>&1; cat "$W/status"; grep -q "$2" "$W/status"; }
 backup=m2
 [ "$(holder)" != m2 ] || backup=m3
 lab ssh $backup "ip addr add $VIP/24 dev eth0"
