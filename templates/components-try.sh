@@ -25,7 +25,7 @@ END
 	gates) component=kubelet && set -- in_image kube-apiserver "$@" ;; # it has the same ones, and reads them earlier
 	*) set -- in_image $component "$@" ;;
 	esac
-	said=$("$@" --version 2>&1) && said=
+	said=$("$@" --version 2>&1) && { [ "$1" = kubelet ] || continue; } # it prints its version before it reads gates
 	error=$(echo "$said" | sed -n 's/^Error: //p; s/^flag provided .*/&/p; s/.* err="\(.*\)"$/\1/p; s/^F[0-9]\{4\} [^]]*] //p' | head -n 1) # not one of ctr
 	[ "$error" ] || [ $component = etcd ] || error=$(try_gates "$@")
 	[ -z "$error" ] || echo "$component: $error"

@@ -82,7 +82,7 @@ grep -qs '^cgroupDriver: systemd' /var/lib/kubelet/config.yaml && driver=systemd
 section certificates
 # Workers never have the CA's key, but their kubelets usually get their own certificates.
 if [ -f "$pki_dir/ca.crt" ] && [ ! -e "$pki_dir/ca.key" ]; then
-	if [ -f "$pki_dir/apiserver.crt" ] || grep -s client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current; then
+	if [ -f "$pki_dir/apiserver.crt" ] || { [ -s /etc/kubernetes/kubelet.conf ] && [ ! -L /var/lib/kubelet/pki/kubelet-client-current.pem ]; }; then
 		echo "external CA"
 	fi
 fi

@@ -28,7 +28,9 @@ ask_version kubelet --version >"$work/kubelet" 2>/dev/null &
 # Only matters until the node has joined.
 if [ ! -s /etc/kubernetes/kubelet.conf ]; then
 	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
-	ss -Htnp state established 2>/dev/null | awk '/"sshd/ { print "sshd=" $3; exit }'
+	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
+		$1 == "LISTEN" { listens[port] = 1 }
+		$1 == "ESTAB" && /"sshd/ && listens[port] { print "sshd=" $4; exit }'
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox 'containerd|crio' 2>/dev/null || echo none)/environ" | awk -F = '
 		tolower($1) == "https_proxy" && $2 != "" { used = 1 }

@@ -55,6 +55,7 @@ after() {
 		remove_ours /etc/systemd/system/$unit.d/hactl.conf
 		rmdir /etc/systemd/system/$unit.d 2>/dev/null || :
 	done
+	remove_ours /etc/systemd/system/*.service.d/*hactl-no-proxy.*
 	systemctl daemon-reload
 	clean_rules iptables
 	clean_rules ip6tables

@@ -150,7 +150,8 @@ const struct cause_rule cause_rules[] = {
 	  "run 'kubeadm reset' on the node, then join it again" },
 	{ "etcd-data-damaged", NULL,
 	  "(snap|wal): crc mismatch|failed to (read WAL|recover v3 backend)|walpb: crc mismatch|"
-	  "(C \\| etcd[a-z]+: |\"discovery failed\",\"error\":\").*(proto: |wal: |unexpected EOF)",
+	  "(C \\| etcd[a-z]+:|\"discovery failed\",\"error\":).*(proto: |[ \"]wal: |unexpected "
+	  "EOF)",
 	  "the node's etcd data is corrupt",
 	  "if other members are running, remove this one ('etcdctl member remove'), run 'kubeadm "
 	  "reset' on the node and join it again; if it is the only member, restore a snapshot" },
@@ -237,14 +238,14 @@ const struct cause_rule cause_rules[] = {
 	{ "webhook", "kubeadm", "admission webhook \\\\?\"([^\"\\]+)\\\\?\" denied",
 	  "the admission webhook {1} refuses kubeadm's changes",
 	  "exempt nodes and the namespace kube-system from it, then run hactl again" },
-	{ "proxy", NULL,
-	  "proxyconnect tcp|Proxy Error|Bad Gateway|/apis?/[^ ]*\": (Forbidden|Proxy "
-	  "Authentication Required|Service Unavailable)$",
-	  "the node connects to the API through an HTTP proxy",
-	  "add the nodes' addresses and the VIP to no_proxy" },
 	{ "vip-unreachable", "route", "^unreachable ([^ ]+)",
 	  "the node has no route to the VIP {1}",
 	  "check the node's routes and firewall, and that the VIP is in its subnet" },
+	{ "proxy", NULL,
+	  "/apis?/[^ ]*: (proxyconnect tcp|Proxy Error|Bad Gateway|(Forbidden|Proxy Authentication "
+	  "Required|Service Unavailable)$)",
+	  "the node connects to the API through an HTTP proxy",
+	  "add the nodes' addresses and the VIP to no_proxy" },
 	{ "vip-unreachable", NULL,
 	  "dial tcp ([^ :]+|\\[[^] ]+\\]):[0-9]+: (i/o timeout|connect: (no route to host|network "
 	  "is unreachable|connection timed out))",

@@ -234,10 +234,13 @@ static void check_runtime_proxy(const struct node *n)
 static bool may_accept_cgroup_v1(const struct node *n)
 {
 	const struct run *r = n->run;
+	auto_strs struct strs options = STRS_INIT;
 
 	if (n->facts.has_kubelet_conf)
 		return !strcmp(n->facts.cgroup_v1, "allowed");
-	return r->now->api || r->kubeadm.cgroup_v1 || r->kubeadm.patches_dir;
+	kubeadm_list_kubelet_options(r->documents, &options);
+	return r->now->api || r->kubeadm.cgroup_v1 || r->kubeadm.patches_dir ||
+	       strs_has(&options, "kubelet --fail-cgroupv1=false");
 }
 
 /* Both kubeadm and the kubelet refuse cgroup v1. */

@@ -11,6 +11,15 @@
 
 #define RESOLVE_MS 10000
 
+/* The JoinConfiguration is for new nodes, and for others only if they need a choice. */
+static const char *chosen_socket(const struct node *n)
+{
+	const struct kubeadm_facts *k = &n->run->kubeadm;
+	bool joins = n->inv != n->run->inv->nodes && !n->facts.has_kubelet_conf;
+
+	return joins || (!k->cri_socket && *n->facts.cri_others) ? k->join_socket : k->cri_socket;
+}
+
 int node_facts(struct node *n, struct err *err)
 {
 	const struct run *r = n->run;
@@ -23,15 +32,13 @@ int node_facts(struct node *n, struct err *err)
 		.pki_files = &r->pki_names,
 		.certs = r->reads_certs,
 	};
-	const char *chosen = n->inv == r->inv->nodes ? r->kubeadm.cri_socket :
-						       r->kubeadm.join_socket;
 
 	if (!n->stale)
 		return 0;
 	if (facts_gather(n->remote, &ask, &n->facts, err) < 0)
 		return -1;
-	if (chosen)
-		facts_choose_socket(&n->facts, chosen);
+	if (chosen_socket(n))
+		facts_choose_socket(&n->facts, chosen_socket(n));
 	n->stale = false;
 	return 0;
 }

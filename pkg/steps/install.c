@@ -162,7 +162,7 @@ static int install(struct node *n, struct err *err)
 		.name = "proxy",
 		.doing = "configuring the container runtime's proxy",
 		.action = "add the cluster to the container runtime's NO_PROXY",
-		.done = "added the cluster to the container runtime's NO_PROXY",
+		.done = "set the container runtime's NO_PROXY in its drop-in hactl-no-proxy.env",
 		.check = check_proxy,
 		.apply = bypass_proxy,
 	};

@@ -138,13 +138,16 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 		strs_add(out, "Swap"); /* older kubeadms refuse it in any case */
 }
 
-/* An upgrade does not read the kubeadm file. */
+/* Of what the kubeadm file ignores, only the check of the machine is meant for upgrades, too. */
 static char *upgrade_ignores(const struct node *n)
 {
-	auto_strs struct strs ours = STRS_INIT, list = STRS_INIT;
+	auto_strs struct strs list = STRS_INIT, all = STRS_INIT;
 
-	steps_list_ignored(n, &ours);
-	kubeadm_ignored(n->run->documents, &ours, &list);
+	steps_list_ignored(n, &list);
+	kubeadm_ignored(n->run->documents, &list, &all);
+	if (!strs_has(&list, "all") &&
+	    (strs_has(&all, "all") || strs_has(&all, "SystemVerification")))
+		strs_add(&list, "SystemVerification");
 	return strs_join(&list, ",");
 }
 

@@ -417,7 +417,7 @@ static void checks_that_the_kubeadm_file_ignores_are_ignored(void **state)
 	assert_string_equal(none, "");
 }
 
-static void each_document_chooses_the_runtime_of_its_nodes(void **state)
+static void either_document_chooses_the_runtime(void **state)
 {
 	const char *two = "cri_others=/run/crio/crio.sock\n";
 	auto_free char *all = check_documents("kind: InitConfiguration\nnodeRegistration: {criSocket: /run/crio/crio.sock}\n", two);
@@ -425,8 +425,7 @@ static void each_document_chooses_the_runtime_of_its_nodes(void **state)
 
 	(void)state;
 	assert_string_equal(all, "");
-	assert_non_null(strstr(joins, "m1: found several container runtimes"));
-	assert_null(strstr(joins, "m2: "));
+	assert_string_equal(joins, "");
 }
 
 static void only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver(void **state)
@@ -666,7 +665,7 @@ int main(void)
 		cmocka_unit_test(kubeadm_creates_only_its_own_certificates),
 		cmocka_unit_test(a_volume_that_only_some_nodes_have_is_a_problem),
 		cmocka_unit_test(checks_that_the_kubeadm_file_ignores_are_ignored),
-		cmocka_unit_test(each_document_chooses_the_runtime_of_its_nodes),
+		cmocka_unit_test(either_document_chooses_the_runtime),
 		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
 		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
 		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),
