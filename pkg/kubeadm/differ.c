@@ -41,6 +41,7 @@ static bool is_added(const char *name, const char *value)
 		const char *name, *value;
 	} added[] = {
 		{ "authorization-mode", "Node,RBAC" },
+		{ "IPv6DualStack", "true" }, /* to kube-proxy, from its own gates */
 		{ "pre-vote", "true" },
 		{ "initial-cluster-state", NULL },
 		{ "shutdown-delay-duration", "3s" },

@@ -86,6 +86,8 @@ static void other_spellings_are_no_differences(void **state)
 		       "  extraVolumes: [{name: a, hostPath: /a, mountPath: /a}]\n"
 		       "controllerManager: {extraArgs: {v: '2'}}\nscheduler: {extraArgs: {v: '2'}}\n",
 		       "ClusterConfiguration", "");
+	assert_differs("kind: KubeProxyConfiguration\n", "kind: KubeProxyConfiguration\nfeatureGates: {IPv6DualStack: true}\n",
+		       "KubeProxyConfiguration", "");
 	assert_differs("kind: KubeletConfiguration\nreadOnlyPort: 0\nfeatureGates: {A: false}\n", "kind: KubeletConfiguration\nmaxPods: 5\n",
 		       "KubeletConfiguration", "featureGates.A is not set, and should be 'false'");
 }
