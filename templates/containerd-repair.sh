@@ -1,5 +1,6 @@
-# Lets kubelets use containerd: enables its plugin 'cri', and systemd's control groups. Keeps all other
+# Lets kubelets use containerd: enables its plugin 'cri', and gives it their control groups. Keeps all other
 # settings, and the old file as config.toml.hactl-old.
+# In: systemd (true or false).
 set -eu
 umask 077
 mkdir -p /etc/containerd
@@ -10,8 +11,8 @@ trap 'rm -f "$f.hactl" "$f.hactl-full"' EXIT
 [ -e "$f.hactl" ] || : >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
 # The dump contains what it imports, and names the file that it was made from as an import.
-sed '/^ *imports = /d; s/SystemdCgroup = false/SystemdCgroup = true/' "$f.hactl-full" >"$f.hactl"
-grep -q 'SystemdCgroup = true' "$f.hactl" || { echo "$f has no SystemdCgroup for runc; set it to true" >&2; exit 1; }
+sed "/^ *imports = /d; s/SystemdCgroup = .*/SystemdCgroup = $systemd/" "$f.hactl-full" >"$f.hactl"
+[ "$systemd" = false ] || grep -q 'SystemdCgroup = true' "$f.hactl" || { echo "$f has no SystemdCgroup for runc; set it to true" >&2; exit 1; }
 if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
 mv "$f.hactl" "$f"
 systemctl restart containerd

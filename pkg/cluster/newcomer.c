@@ -168,11 +168,11 @@ static void check_endpoint(struct node *n)
 
 const char *cluster_containerd_fault(const struct node *n)
 {
-	const struct release *release = releases_get(n->facts.kubeadm_text);
-	const char *socket = n->facts.cri_socket, *fault = n->facts.containerd;
-	bool follows = !strcmp(fault, "tells-cgroupfs") && release->asks_cgroups;
+	const char *version = n->facts.kubeadm_text, *socket = n->facts.cri_socket,
+		   *fault = n->facts.containerd;
+	bool follows = !strcmp(fault, "tells-cgroupfs") && releases_get(version)->asks_cgroups;
 	bool fits = strstr(fault, "cgroupfs") &&
-		    (follows || n->run->kubeadm.cgroupfs || !release->systemd_cgroups);
+		    (follows || !kubeadm_uses_systemd(&n->run->kubeadm, version));
 
 	return *fault && !fits && socket && strstr(socket, "containerd") ? fault : NULL;
 }

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kubeadm/releases.h"
+
 /* Returns a string, or NULL if it is missing or empty. */
 static const char *text(const struct yaml_node *root, const char *path)
 {
@@ -107,8 +109,7 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		   *domain = text(cluster, "networking.dnsDomain");
 	const char *patches = text(init, "patches.directory");
 	const char *dir = text(cluster, "certificatesDir"),
-		   *etcd_dir = text(cluster, "etcd.local.dataDir"),
-		   *driver = text(kubelet, "cgroupDriver");
+		   *etcd_dir = text(cluster, "etcd.local.dataDir");
 	const char *images = text(cluster, "imageRepository");
 	long bind_port = 0;
 
@@ -132,7 +133,7 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.patience_ms = patience_ms(c),
 		.resolv_conf = text(kubelet, "resolvConf"),
 		.patches_dir = patches ? patches : text(root_of(c, JOIN), "patches.directory"),
-		.cgroupfs = driver && !strcmp(driver, "cgroupfs"),
+		.cgroup_driver = text(kubelet, "cgroupDriver"),
 		.swap = is_false(kubelet, "failSwapOn"),
 		.cgroup_v1 = is_false(kubelet, "failCgroupV1"),
 	};
@@ -143,4 +144,10 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		out->etcd_cert_file = text(cluster, "etcd.external.certFile");
 		out->etcd_key_file = text(cluster, "etcd.external.keyFile");
 	}
+}
+
+bool kubeadm_uses_systemd(const struct kubeadm_facts *f, const char *version)
+{
+	return f->cgroup_driver ? !strcmp(f->cgroup_driver, "systemd") :
+				  releases_get(version)->systemd_cgroups;
 }

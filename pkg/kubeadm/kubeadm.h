@@ -52,15 +52,17 @@ struct kubeadm_facts {
 	const char *dns_domain;                  /* "cluster.local" */
 	int bind_port;                           /* default: 6443 */
 	const char *cri_socket, *join_socket;    /* of the first node and the others, or NULL */
-	int patience_ms;         /* kubeadm's control-plane timeout; default: 4 min */
-	const char *resolv_conf; /* of the kubelets, or NULL */
-	const char *patches_dir; /* of the first node, or else of those that join; or NULL */
-	bool cgroupfs;           /* it sets their cgroupDriver to cgroupfs */
-	bool swap;               /* they start although swap is on (failSwapOn: false) */
-	bool cgroup_v1;          /* they start with cgroup v1 (failCgroupV1: false) */
+	int patience_ms;           /* kubeadm's control-plane timeout; default: 4 min */
+	const char *resolv_conf;   /* of the kubelets, or NULL */
+	const char *patches_dir;   /* of the first node, or else of those that join; or NULL */
+	const char *cgroup_driver; /* of the kubelets, or NULL */
+	bool swap;                 /* they start although swap is on (failSwapOn: false) */
+	bool cgroup_v1;            /* they start with cgroup v1 (failCgroupV1: false) */
 };
 /* c may be NULL, for the defaults. The strings are borrowed from c. */
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
+/* Returns whether the kubelets that this release of kubeadm configures use systemd's cgroups. */
+bool kubeadm_uses_systemd(const struct kubeadm_facts *f, const char *version);
 
 /* Returns the name of kubeadm's check of a path: "DirAvailable--var-lib-etcd". The caller frees
  * it. */

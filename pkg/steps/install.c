@@ -76,8 +76,12 @@ static int check_containerd(struct node *n, struct err *err)
 
 static int repair_containerd(struct node *n, struct err *err)
 {
+	bool systemd = kubeadm_uses_systemd(&n->run->kubeadm, n->facts.kubeadm_text);
+	const struct remote_var vars[] = { { "systemd", systemd ? "true" : "false" },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = {
 		.script = tmpl_text("containerd-repair.sh"),
+		.vars = vars,
 		.timeout_ms = n->run->inv->timeouts.install_ms,
 		.survives = true,
 	};
