@@ -148,10 +148,10 @@ part_sessions() {
   lost_while m1 "kubeadm init works" 'm1: creating the control plane: (certs|control-plane|wait-control-plane)'
   lost_while m2 "it is idle" 'm1: creating the control plane: (upload-config|addons)|m1: created'
   holds "the cable of m2 is out for 15 s while it joins" reaches 'm2(, m3)?: preparing to join the control plane: (control-plane|check-etcd|kubelet-start)' && cut_15s m2
-  lost_while m3 "it joined, or joins" 'm3: kubeadm join'
+  lost_while m3 "it joined, or joins" 'm3: (preparing to join|joining|joined) the control plane'
   holds "the run ends" ends
   holds "and is done" grep -q '^status 0' "$W/ended"
-  holds "by sessions that it made again" grep -q 'm1: reconnecting, because kubeadm init may still be running there: ' "$W/run"
+  holds "by sessions that it made again" grep -q 'm1: reconnecting, while kubeadm init may still be running there: ' "$W/run"
   holds "and held its lock meanwhile" not grep 'lost the lock on this node before the run ended' "$W/run"
   holds "the cluster is whole" whole 3
 }

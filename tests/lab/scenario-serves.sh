@@ -59,7 +59,9 @@ expired() {
   local at
   at=$(holder)
   expire_api "$at"
-  holds "the VIP leaves an API server whose certificate has expired" within 10 has_left "$at"
+  local reloads=10
+  [[ $K8S != 1.20.* ]] || reloads=70   # it reads its certificate once a minute
+  holds "the VIP leaves an API server whose certificate has expired" within "$reloads" has_left "$at"
   restore_api "$at"
 }
 part expired
