@@ -96,7 +96,8 @@ upgrade() {
 	return $rc
 }
 
-# kubeadm waits for minutes if an image cannot be pulled or the kubelet cannot start or register, and does not print why.
+# kubeadm waits for minutes if an image cannot be pulled, a pod crashes, or the kubelet cannot start or register.
+# It does not print why.
 name_image() {
 	image=$(journalctl -q -u kubelet -u containerd -o cat --since=-15s | grep -E 'PullImage .* failed|ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
 		grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
@@ -106,6 +107,16 @@ name_webhook() {
 	webhook=$(journalctl -q -u kubelet -o cat --since=-15s | sed -n 's/.*Unable to register node.*webhook \\\{0,1\}"\([-a-z0-9.]*\).*/\1/p' | head -n 1)
 	[ -z "$webhook" ] || echo "hactl: the admission webhook $webhook keeps the node out, and kubeadm waits for it; check the webhook's pods"
 }
+# The third log of a container is 2.log. On a node that joins, the API server ends until etcd runs.
+name_crash() {
+	for pod in etcd kube-apiserver; do
+		for f in $(find /var/log/pods/kube-system_$pod-*/$pod -name '[2-9].log' -newer "$dir/started"); do
+			crash=$(cat "${f%/*}"/*.log | sed -n 's/^[^ ]* std[a-z]* F //; /^Error: \| C | \|"level":"fatal"\|"command failed"/p' | tail -n 1 | cut -c 1-250)
+			[ -z "$crash" ] || { echo "hactl: $pod ends again and again, and kubeadm waits for it: $crash"; return; }
+		done
+		[ "$verb" = init ] || return
+	done
+}
 # Its package restarts it after 10 s. Until kubeadm has configured it, that is normal.
 has_crashed() {
 	before=$restarts
@@ -113,11 +124,12 @@ has_crashed() {
 	[ "$restarts" -gt "$before" ] || ! systemctl -q is-active kubelet
 }
 watch_kubelet() {
-	image='' webhook='' restarts='' crashes=0
+	image='' webhook='' crash='' restarts='' crashes=0
 	while [ $crashes -lt 2 ]; do
 		sleep 12 || return
 		[ "$image" ] || name_image
 		[ "$webhook" ] || name_webhook
+		[ "$crash" ] || [ "$verb" = upgrade ] || name_crash
 		if [ "$verb" != upgrade ] && has_crashed; then crashes=$((crashes + 1)); else crashes=0; fi
 	done 2>/dev/null
 	echo "error: the kubelet does not keep running"

@@ -46,7 +46,7 @@ ip-forward|blank|init|1|m1|-|IPv4 forwarding is off|sysctl
 resolv-conf|blank|init|5|m1|resolv-conf|/etc/no-such-resolv.conf|resolvConf
 remains|blank|init|1|m1|-|contains files of another cluster|kubeadm reset
 cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|kubeadm certs renew
-kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|systemctl
+kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|journalctl -u kubelet
 manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
 etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
 token|joining|apply|5|m2|token-unknown|bootstrap token has expired or does not exist|creates a new token
@@ -103,6 +103,7 @@ provide() { # provide WHAT
 # The first cause shown, as "NODE: cause; remedy": of the checks' first problem, else of the error.
 first_cause() {
   awk '/^problem: / { sub(/^problem: /, ""); text = $0; getline; sub(/^ +/, ""); print text "; " $0; found = 1; exit }
+    /^problems$/ { getline; sub(/^ +/, ""); print; found = 1; exit }
     /likely cause: / && !cause { cause = $0 }
     /^hactl: / { e = $0 }
     END { if (!found) print cause ? cause : e }' "$W/said" |

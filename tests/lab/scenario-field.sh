@@ -1,6 +1,6 @@
 #!/bin/bash
 # Machines as people have them: hardened, slow, behind a proxy, with an external CA, without an image, dual-stack.
-#   scenario-field.sh [hardened|external_ca|dual_stack...]     only these parts
+#   scenario-field.sh [hardened|external_ca|dual_stack|crash...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
@@ -131,5 +131,15 @@ K
   done
 }
 
-[ $# != 0 ] || set -- hardened external_ca dual_stack
+# kubeadm has its usual 4 minutes here.
+crash() {
+  fresh 1
+  lab ssh m1 systemd-run -q socat TCP-LISTEN:2379,fork,reuseaddr /dev/null
+  sed -i 's/^kubeadm:/&\n  ignorePreflightErrors: [Port-2379]/' "$W/hactl.yaml"
+  exec_op "$HACTL" apply "${C[@]}" </dev/null >"$W/applied" 2>&1 &
+  holds "an etcd that crashes is named within 60 s" within 60 has_said 'm1: etcd ends again and again.*address already in use'
+  { kill -KILL $!; wait $!; } 2>/dev/null
+}
+
+[ $# != 0 ] || set -- hardened external_ca dual_stack crash
 for part; do "$part"; done
