@@ -66,8 +66,7 @@ void cluster_check_stale_keepalived(const struct node *n);
 
 /* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
 const char *cluster_containerd_fault(const struct node *n);
-/* Network plugins have the runtime's proxy, and call the API at the first address of the services.
- */
+/* Returns true if network plugins would call the API through the runtime's proxy. */
 bool cluster_proxies_services(const struct node *n);
 /* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */
 const char *cluster_selinux_denies(const struct node *n);

@@ -322,8 +322,7 @@ void newcomer_try_tunnel(struct node *n)
 	if (way.dial(way.ctx, host, atoi(port + 1), &fd, &why) < 0 || await_greeting(fd, &why) < 0)
 		run_warn(n,
 			 "an SSH tunnel does not work (%s), so this machine must reach the API and "
-			 "etcd "
-			 "directly; allow TCP forwarding in sshd_config, or install bash",
+			 "etcd directly; allow TCP forwarding in sshd_config, or install bash",
 			 why.msg);
 }
 

@@ -173,8 +173,7 @@ static void compare_volume(const struct run *r, const struct strs *filled, const
 			PROBLEM(n, "volume-missing",
 				"the volume %s is missing or empty, but not on %s\n"
 				"copy it to the node, add it to the directory kubeadm.files, or "
-				"add "
-				"Volumes to kubeadm.ignorePreflightErrors",
+				"add Volumes to kubeadm.ignorePreflightErrors",
 				path, owner->name);
 }
 

@@ -21,8 +21,7 @@ struct release {
 	bool systemd_cgroups;  /* kubeadm configures kubelets for systemd's control groups */
 	bool ends_watches;     /* an API server that shuts down can end its watches */
 	bool stays_ready; /* a kubelet that starts does not report NotReady (pull request 124430) */
-	bool asks_cgroups; /* the kubelet takes the runtime's cgroup driver, if it tells (KEP 4033)
-			    */
+	bool asks_cgroups; /* the kubelet asks the runtime for its cgroup driver (KEP 4033) */
 	int kubelet_skew;  /* how many releases behind kubelets can be when kubeadm upgrades a
 			      cluster */
 };
