@@ -108,7 +108,7 @@ static const struct inv_key ssh_keys[] = {
 	  .otherwise = "ConnectTimeout in ssh_config, else 10s",
 	  .help = "How long to wait for a node to answer: 10s, 1500ms, or a number of seconds. The "
 		  "login has at least three times as long. Above 10s, 'hactl status' also waits "
-		  "longer." },
+		  "this long for a node's answers." },
 	{ .type = INV_END },
 };
 

@@ -82,15 +82,15 @@ static void ask_nodes(struct status *st, int64_t deadline_ms)
 
 void status_look(struct status *st)
 {
-	int nodes_ms = st->nodes_ms ? st->nodes_ms : STATUS_NODES_MS;
+	int nodes_ms = st->nodes_ms ? st->nodes_ms : STATUS_NODES_MS, slow_ms;
 	int64_t since = clock_ms();
 
 	forget(st);
 	problem_forget(st->run);
 	kube_nodes_release(&st->run->now->members);
 	st->now = (int64_t)time(NULL);
-	status_log_in_slowly(st);
-	ask_nodes(st, clock_ms() + nodes_ms);
+	slow_ms = status_log_in_slowly(st);
+	ask_nodes(st, clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms));
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;

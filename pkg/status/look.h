@@ -5,8 +5,8 @@
 #include "status/status.h"
 
 /* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit
- * begins. */
-void status_log_in_slowly(struct status *st);
+ * begins. Returns the longest of these timeouts in ms, or 0. */
+int status_log_in_slowly(struct status *st);
 /* Asks a node everything that it can answer alone. Never fails. */
 int status_ask_node(struct node *n, struct err *err);
 /* Opens the API with the node's admin.conf: directly or, if this machine cannot reach it, through

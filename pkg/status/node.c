@@ -68,11 +68,17 @@ static int log_in(struct node *node, struct err *err)
 	return 0;
 }
 
-void status_log_in_slowly(struct status *st)
+int status_log_in_slowly(struct status *st)
 {
 	auto_err struct err none = ERR_INIT;
+	int longest_ms = 0;
 
 	(void)!run_each(st->run, is_patient, (int)st->n, log_in, &none);
+	for (size_t i = 0; i < st->n; i++)
+		if (is_patient(st->nodes[i].node) &&
+		    st->nodes[i].inv->ssh.connect_timeout_ms > longest_ms)
+			longest_ms = st->nodes[i].inv->ssh.connect_timeout_ms;
+	return longest_ms;
 }
 
 static void set_text(char **field, const char *value)

@@ -193,7 +193,7 @@ done
 hostile check said/* || die "a command let it through"
 for name in alarm cert cri_others effect endpoint_addresses etcd-version holder hostname keepalived kubeadm kubelet listen locked_by member \
 	message node outdated peer pki pod reason refusal status_last_words status_server stranger taint taint-value; do
-	grep -qa "@$name@" said/*text || die "no command says the words of '$name'"
+	grep -qa "@$name@" said/*text || die "no command says the words of '$name': $(grep -a 'in time\|timed out' said/*text)"
 done
 
 # ---- what files say: on a terminal harmless, elsewhere as it is

@@ -21,9 +21,14 @@ grep -q "correct the SSH login; only if the machine is gone for good" out || die
 # A node that is too slow to report its state: the API servers are asked from here.
 printf '#!/bin/sh\nexec sleep 20\n' >"$tools/ip"
 chmod +x "$tools/ip"
+sed 's/connectTimeout: 60s/connectTimeout: 11s/' hactl.yaml >hasty.yaml
 status=0
-hactl status >out 2>errors || status=$?
+hactl status -c hasty.yaml >out 2>errors || status=$?
 [ "$status" = 7 ] || die "a slow node: exit status $status: $(cat errors out)"
 grep -Eq "^endpoint +127.0.0.1:$api answers in [0-9]+ ms" out || die "a slow node: $(cat out)"
 grep -Eq '^  m1: does not report its state in time; its load is [0-9.]+ on [0-9]+ CPUs?; ' out || die "a slow node: $(cat out)"
 ! grep -q unreachable out || die "a slow node is unreachable: $(cat out)"
+if [ "${FULL:-}" ]; then # it gets all of a raised ssh.connectTimeout
+	printf '#!/bin/sh\nrm "$0"\nexec sleep 8\n' >"$tools/ip"
+	hactl certs check --within 5d >out 2>&1 || die "with a timeout of 60 s: $(cat out)"
+fi
