@@ -64,7 +64,7 @@ part_power() {
   on m1
   holds "no file is there in part" pki_parses
 
-  broken "power cut of a node that joins" 'm3: preparing to join the control plane: (kubelet-start|control-plane|kubeconfig)' off m3
+  broken "power cut of a node that joins" 'm3: (preparing to join|joining) the control plane: (kubelet-start|control-plane|kubeconfig)' off m3
   holds "the run ends and names m3" ends 'm3'
   on m3
   holds "no file is there in part" pki_parses
@@ -127,7 +127,7 @@ part_vip() {
   local was=''
   fresh 3
   broken "sshd is restarted while the PKI is copied" 'm1: created the control plane' sshd_again
-  holds "the VIP moves while nodes join: it comes to that" reaches 'm[23]: preparing to join the control plane: control-plane' && vip_away
+  holds "the VIP moves while nodes join: it comes to that" reaches 'm[23]: (preparing to join|joining) the control plane: control-plane' && vip_away
   holds "the run ends" ends 'm[123]|API|endpoint'
   [ -z "$was" ] || lab ssh "$was" systemctl start keepalived
   holds "no file is there in part" pki_parses
@@ -147,7 +147,7 @@ part_sessions() {
   begin
   lost_while m1 "kubeadm init works" 'm1: creating the control plane: (certs|control-plane|wait-control-plane)'
   lost_while m2 "it is idle" 'm1: creating the control plane: (upload-config|addons)|m1: created'
-  holds "the cable of m2 is out for 15 s while it joins" reaches 'm2(, m3)?: preparing to join the control plane: (control-plane|check-etcd|kubelet-start)' && cut_15s m2
+  holds "the cable of m2 is out for 15 s while it joins" reaches 'm2(, m3)?: (preparing to join|joining) the control plane: (control-plane|check-etcd|kubelet-start)' && cut_15s m2
   lost_while m3 "it joined, or joins" 'm3: (preparing to join|joining|joined) the control plane'
   holds "the run ends" ends
   holds "and is done" grep -q '^status 0' "$W/ended"
