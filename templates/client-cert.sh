@@ -6,4 +6,5 @@ if [ "$hours" ]; then
 	kubeadm $alpha kubeconfig user --help | grep -q validity-period || { echo "this release of kubeadm signs for a year only" >&2; exit 1; }
 	set -- "$@" --validity-period "$hours"
 fi
-printf '%s\n' "$config" | kubeadm $alpha kubeconfig user --config /dev/stdin "$@"
+said=$(printf '%s\n' "$config" | kubeadm $alpha kubeconfig user --config /dev/stdin "$@")
+printf '%s\n' "$said" | sed '/^\[/d' # "[endpoint] WARNING: ..." if the endpoint has its own port

@@ -17,7 +17,7 @@ new=${LAB_CACHE:-/var/cache/hactl-lab}/$LAB_NEXT/bin
 
 # ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
 mkdir -p -m 700 ~root/.ssh
-at_home() { op env TERM=dumb PATH="$(dirname "$HACTL"):$PATH" unshare -m sh -c "mount --bind '$W/home/.ssh' ~root/.ssh; cd '$W' && exec \"\$@\"" - "$@"; }
+at_home() { PATH=$(dirname "$HACTL"):$PATH TERM=dumb op unshare -m sh -c "mount --bind '$W/home/.ssh' ~root/.ssh; cd '$W' && exec \"\$@\"" - "$@"; }
 # typed COMMAND: the operator types it, and confirms what hactl asks. `status` may find what the page is about.
 typed() {
   local status=0
