@@ -1,6 +1,7 @@
-# Follows a kubeadm whose connection was lost until it ends, and exits with its status.
-# In: id (of that run), heard (bytes of its output that were received), limit (seconds; 0: none).
-# 74: the run never started. 75: a kubeadm is still running. 76: the run ended without a status.
+# Prints the output of the kubeadm that kubeadm-run.sh has started until it ends, and exits with its status.
+# In: id (of that run), heard (bytes of its output that were received).
+# 74: the run never started. 75: another kubeadm is running. 76: the run ended without a status.
+# 77: it is still running, and has printed nothing for 15 s.
 dir=/var/lib/hactl log=/var/lib/hactl/kubeadm.log
 exec 9>"$dir/lock"
 is_ours() { read -r who begin 2>/dev/null <"$dir/run" && [ "$who" = "$id" ]; }
@@ -13,11 +14,20 @@ if ! is_ours; then
 	flock -n 9 || exit 75
 	exit 74
 fi
-if [ "$limit" = 0 ]; then flock 9 & else flock -w "$limit" 9 & fi
-waiter=$!
-followed=yes
-tail -c "+$((begin + heard))" -f -s 0.1 --pid=$waiter "$log" 2>/dev/null || followed=no
-wait $waiter || exit 75
-[ $followed = yes ] || tail -c "+$((begin + heard))" "$log" # this tail has no --pid
+await() {
+	size=$(wc -c <"$log")
+	until flock -w 15 9; do
+		before=$size size=$(wc -c <"$log")
+		[ "$size" != "$before" ] || return
+	done
+}
+await &
+waiter=$! from=$((begin + ${heard:-0})) followed=yes
+tail -c "+$from" -f -s 0.1 --pid=$waiter "$log" 2>/dev/null || followed=no
+wait $waiter
+running=$?
+[ $followed = yes ] || tail -c "+$from" "$log" # this tail has no --pid
+[ $running = 0 ] || exit 77
+[ -z "${child:-}" ] || { wait "$child"; exit; } # a full disk may lack the status
 read -r who rc 2>/dev/null <"$dir/ended" && [ "$who" = "$id" ] || exit 76
 exit "$rc"

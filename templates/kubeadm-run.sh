@@ -1,12 +1,12 @@
-# Runs kubeadm with a configuration file, or upgrades the node.
+# Starts kubeadm with a configuration file, or upgrades the node. kubeadm-follow.sh runs after this.
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
 # all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
 # external_ca (the user has provided certificates and kubeconfigs),
 # control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
 # endpoint (its host).
-# kubeadm survives a lost connection: this script follows its output in a file, and
-# kubeadm-follow.sh can do so later. It also holds a lock, so that the next run notices it.
+# kubeadm survives a lost connection: its output goes to a file. It also holds a lock, so that the
+# next run notices it.
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun
 mkdir -p "$dir" && (umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
@@ -96,17 +96,7 @@ upgrade() {
 	return $rc
 }
 
-# kubeadm waits for minutes if an image cannot be pulled, a pod crashes, or the kubelet cannot start or register.
-# It does not print why.
-name_image() {
-	image=$(journalctl -q -u kubelet -u containerd -o cat --since=-15s | grep -E 'PullImage .* failed|ErrImagePull|ImagePullBackOff|failed to get sandbox image' |
-		grep -oE '[^ "]*/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd|pause):[-A-Za-z0-9_.]*' | head -n 1)
-	[ -z "$image" ] || echo "hactl: cannot pull image $image, and kubeadm waits for it; check that the node can reach the registry"
-}
-name_webhook() {
-	webhook=$(journalctl -q -u kubelet -o cat --since=-15s | sed -n 's/.*Unable to register node.*webhook \\\{0,1\}"\([-a-z0-9.]*\).*/\1/p' | head -n 1)
-	[ -z "$webhook" ] || echo "hactl: the admission webhook $webhook keeps the node out, and kubeadm waits for it; check the webhook's pods"
-}
+# kubeadm waits for minutes if a pod crashes or the kubelet cannot start. It does not print why.
 # The third log of a container is 2.log. On a node that joins, the API server ends until etcd runs.
 name_crash() {
 	for pod in etcd kube-apiserver; do
@@ -124,11 +114,9 @@ has_crashed() {
 	[ "$restarts" -gt "$before" ] || ! systemctl -q is-active kubelet
 }
 watch_kubelet() {
-	image='' webhook='' crash='' restarts='' crashes=0
+	crash='' restarts='' crashes=0
 	while [ $crashes -lt 2 ]; do
 		sleep 12 || return
-		[ "$image" ] || name_image
-		[ "$webhook" ] || name_webhook
 		[ "$crash" ] || [ "$verb" = upgrade ] || name_crash
 		if [ "$verb" != upgrade ] && has_crashed; then crashes=$((crashes + 1)); else crashes=0; fi
 	done 2>/dev/null
@@ -176,10 +164,4 @@ echo "$id $begin" >"$dir/run" || exit 1
 	echo "$id $rc" >"$dir/ended"
 	exit $rc
 ) &
-pid=$!
-followed=yes
-tail -c +$begin -f -s 0.1 --pid=$pid "$log" 2>/dev/null || followed=no
-wait $pid
-rc=$?
-[ $followed = yes ] || tail -c +$begin "$log" # this tail has no --pid
-exit $rc
+child=$!

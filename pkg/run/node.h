@@ -72,9 +72,9 @@ bool node_reconnect(struct node *n, struct err *err);
 /* A script that survives its connection (templates/kubeadm-run.sh), and how to find it again. */
 struct node_job {
 	const struct remote_cmd *cmd;
-	const char *id;      /* of this execution; the script gets it, too */
-	const char *limit;   /* in seconds; "0" means none */
-	const size_t *heard; /* bytes of its output that on_line has received */
+	const char *id;              /* of this execution; the script gets it, too */
+	const size_t *heard;         /* bytes of its output that on_line has received */
+	void (*on_quiet)(void *ctx); /* called every 15 s without output; may use the session */
 };
 #define NODE_LOCKED 75 /* exit status of the scripts if kubeadm is still running */
 

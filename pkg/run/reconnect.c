@@ -6,6 +6,7 @@
  * on the node is found and followed to its end.
  */
 #define _GNU_SOURCE
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,9 +19,11 @@
 #define FIRST_PAUSE_MS 1000 /* a refused login must not be repeated thirty times */
 #define MAX_PAUSE_MS 5000
 #define ALIVE_MS 10000
+#define QUIET_MS 15000 /* as in templates/kubeadm-follow.sh */
 #define MAX_LOST 5 /* connections during one kubeadm */
 #define NEVER_BEGAN 74
 #define ENDED_IN_THE_MIDDLE 76
+#define QUIET 77
 
 /* Leaves out the next step after the semicolon, because hactl does it here. */
 static void say(const struct node *n, const char *why_again, const struct err *told)
@@ -194,31 +197,51 @@ static int judge(struct node *n, struct remote_result *res, struct err *err)
 	}
 }
 
-/* The time limit starts again, because the time without a connection was not counted. */
-static int follow(struct node *n, const struct node_job *job, struct remote_result *res,
-		  struct err *err)
+static int follow(struct node *n, const struct node_job *job, struct remote_cmd cmd,
+		  struct remote_result *res, struct err *err)
 {
 	char heard[24];
-	const struct remote_var vars[] = {
-		{ "id", job->id }, { "heard", heard }, { "limit", job->limit }, { NULL, NULL }
-	};
-	struct remote_cmd cmd = *job->cmd;
+	const struct remote_var vars[] = { { "id", job->id }, { "heard", heard }, { NULL, NULL } };
 
 	cmd.script = tmpl_text("kubeadm-follow.sh");
+	cmd.name = NULL;
 	cmd.vars = vars;
 	snprintf(heard, sizeof(heard), "%zu", *job->heard);
 	return run(n, &cmd, res, err) < 0 ? -1 : judge(n, res, err);
 }
 
+/* Runs the job or, if it has begun, follows it, with new time limits. They count across the pauses
+ * in which on_quiet has the session. */
+static int attend(struct node *n, const struct node_job *job, bool begun, struct remote_result *res,
+		  struct err *err)
+{
+	struct remote_cmd cmd = *job->cmd;
+	int64_t end_ms = clock_ms() + cmd.timeout_ms, heard_ms = clock_ms();
+	size_t heard = *job->heard;
+	int rc = begun ? follow(n, job, cmd, res, err) : run(n, &cmd, res, err);
+
+	while (rc == 0 && res->status == QUIET) {
+		heard_ms = heard == *job->heard ? heard_ms : clock_ms() - QUIET_MS;
+		heard = *job->heard;
+		job->on_quiet(cmd.ctx);
+		if (clock_ms() >= end_ms || clock_ms() >= heard_ms + cmd.silence_ms) {
+			res->late = clock_ms() >= end_ms ? REMOTE_TOO_LONG : REMOTE_TOO_SILENT;
+			return err_set(err, ERR_REMOTE, "still running");
+		}
+		cmd.timeout_ms = clock_timeout(end_ms, INT_MAX);
+		rc = follow(n, job, cmd, res, err);
+	}
+	return rc;
+}
+
 int node_run_job(struct node *n, const char *what, const struct node_job *job,
 		 struct remote_result *res, struct err *err)
 {
-	auto_free char *goes_on = NULL;
+	auto_free char *goes_on = buf_text(", while %s may still be running there", what);
 	int rc;
 
 	n->again = false;
-	rc = run(n, job->cmd, res, err);
-	goes_on = buf_text(", while %s may still be running there", what);
+	rc = attend(n, job, false, res, err);
 	for (int lost = 0; rc < 0 && !n->again && only_lost(n, res, err); lost++) {
 		n->lost = lost == MAX_LOST;
 		if (n->lost)
@@ -227,7 +250,7 @@ int node_run_job(struct node *n, const char *what, const struct node_job *job,
 		if (connect_again(n, err) < 0)
 			return -1;
 		err_clear(err);
-		rc = follow(n, job, res, err);
+		rc = attend(n, job, true, res, err);
 	}
 	return rc;
 }

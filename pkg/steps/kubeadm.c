@@ -29,6 +29,7 @@ struct listener {
 	char phase[32];
 	struct buf cause; /* its error lines */
 	size_t heard;     /* bytes of stdout so far */
+	const char *told; /* ID of the last cause that was reported while it waited */
 };
 
 static FILE *open_log(struct node *n, struct err *err)
@@ -102,6 +103,20 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 		run_warn(l->node,
 			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
 			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
+}
+
+/* kubeadm waits for minutes, and does not print for what. */
+static void tell_cause(void *ctx)
+{
+	struct listener *l = ctx;
+	auto_cause struct cause c = CAUSE_INIT;
+
+	if (node_find_cause(l->node, NODE_CAUSE_MS, &c) == 0 && !cause_may_pass(&c) &&
+	    (!l->told || strcmp(l->told, c.id))) {
+		run_warn(l->node, "kubeadm is waiting; likely cause: %s; %s", c.text, c.remedy);
+		l->told = c.id;
+	}
+	buf_wipe(&l->node->report);
 }
 
 #define MARGIN_MS 60000 /* for the rest of kubeadm's work */
@@ -294,8 +309,9 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const char *version = n->run->opt.upgrade.version;
 	auto_free char *ignored = upgrade_ignores(n), *direct = steps_no_proxy(n->run),
 		       *count = buf_text("%zu", n->run->inv->ncontrol_plane);
-	auto_free char *script = buf_text("%s%s", tmpl_text("no-proxy.sh"),
-					  tmpl_text("kubeadm-run.sh"));
+	auto_free char *script = buf_text("%s%s%s", tmpl_text("no-proxy.sh"),
+					  tmpl_text("kubeadm-run.sh"),
+					  tmpl_text("kubeadm-follow.sh"));
 	char limit[16], id[48], what[32];
 	const struct remote_var vars[] = {
 		{ "verb", verb },
@@ -327,7 +343,7 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 		.max_output = 8 << 20,
 		.survives = true,
 	};
-	const struct node_job job = { &cmd, id, limit, &l.heard };
+	const struct node_job job = { &cmd, id, &l.heard, tell_cause };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int rc;
 

@@ -18,9 +18,9 @@ echo "\$1" >>$work/order
 printf '{"status": {\n "capacity": {"ephemeral-storage": "9"},\n "allocatable": {\n  "cpu": "2",%s\n  "pods": "110"}}}\n' "\${disk:-}"
 END
 chmod +x bin/*
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" >run
+sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
 
-PATH=$work/bin:$PATH verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
+PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
 url=https://10.0.0.9:6443/api/v1/nodes/m2
 [ "$(cat order)" = "$(printf '%s\n' $url $url $url kubeadm)" ] || die "in this order: $(cat order)"
 [ ! -s told ] || die "it says: $(cat told)"

@@ -17,6 +17,9 @@ chmod +x bin/*
 for script in kubeadm-run kubeadm-follow; do
   sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/$script.sh" >$script
 done
+sed -i 's/flock -w 15/flock -w $quiet/' kubeadm-follow
+cat kubeadm-follow >>kubeadm-run
+export quiet=20
 export PATH="$work/bin:$PATH"
 
 # begin ID: a kubeadm init that has said two lines when what follows it is killed, as sshd's end would.
@@ -30,7 +33,7 @@ begin() {
   pkill -P $runner -x tail
   kill $runner
 }
-follow() { id=$1 heard=$2 limit=$3 sh kubeadm-follow >told 2>&1; }
+follow() { id=$1 heard=$2 quiet=$3 sh kubeadm-follow >told 2>&1; }
 ends() { exec 7>&-; wait; flock state/lock true; }
 
 begin first
@@ -57,7 +60,7 @@ wait
 
 begin third
 status=0; follow third 8 1 || status=$?
-[ $status = 75 ] || die "one that goes on: $status"
+[ $status = 77 ] || die "one that prints nothing: $status"
 printf '0\n' >&7
 ends
 

@@ -6,9 +6,9 @@ mkdir bin
 printf '#!/bin/sh\necho started\nexec /bin/sleep 1000\n' >bin/kubeadm
 printf '#!/bin/sh\n' | tee bin/systemctl >bin/sleep
 chmod +x bin/*
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" >run
+sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
 
 status=0
-PATH=$work/bin:$PATH verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=1 timeout 60 sh run >told 2>&1 || status=$?
+PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=1 timeout 60 sh run >told 2>&1 || status=$?
 [ "$status" = 124 ] || die "exit $status, not 124: $(cat told)"
 flock -n state/lock true || die "the lock is held still"

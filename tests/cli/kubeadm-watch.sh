@@ -1,5 +1,4 @@
-# While kubeadm waits, a missing image, a webhook and a pod that crashes are named,
-# and a kubelet that crashes again and again ends the wait.
+# While kubeadm waits, a pod that crashes is named, and a kubelet that crashes again and again ends the wait.
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
@@ -9,19 +8,15 @@ program sleep 'echo >>rounds'
 program kubeadm 'cat prints; until [ -e ended ] || [ "$(wc -l <rounds)" -gt "$patience" ]; do /bin/sleep 0.05; done; [ ! -e ended ]'
 program pkill ': >ended'
 program systemctl 'wc -l <rounds'
-program journalctl 'echo "ErrImagePull: failed to pull image \"r.io/etcd:3.6.5-0\": not found"; cat journal'
-echo 'E1 "Unable to register node with API server" err="failed calling webhook \"nodes.example.com\": refused"' >journal
 etcd=pods/kube-system_etcd-m1_1/etcd
 mkdir -p $etcd
 echo '2026-01-01T00:00:00Z stderr F {"level":"fatal","error":"no space left on device"}' >$etcd/1.log
 touch -d '+1 hour' $etcd/2.log
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/log/pods#$work/pods#g" "$templates/kubeadm-run.sh" >run
-init() { : >rounds && PATH=$work/bin:$PATH patience=$1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
+sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/log/pods#$work/pods#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
+init() { : >rounds && PATH=$work/bin:$PATH patience=$1 id=1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
 
 echo '[preflight] Pulling images' >prints
 init 5 || die "a kubelet without a configuration ends kubeadm: $(cat out)"
-[ "$(grep -c '^hactl: cannot pull image r.io/etcd:3.6.5-0, ' out)" = 1 ] || die "$(cat out)"
-[ "$(grep -c '^hactl: the admission webhook nodes.example.com keeps' out)" = 1 ] || die "$(cat out)"
 [ "$(grep -c '^hactl: etcd ends again and again.*: {.*no space left' out)" = 1 ] || die "$(cat out)"
 echo '[kubelet-start] Starting the kubelet' >prints
 ! init 1000 && grep -q '^error: the kubelet does not keep running' out || die "$(cat out)"

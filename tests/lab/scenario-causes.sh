@@ -62,9 +62,9 @@ there='' # what the laboratory holds: blank, joining, living
 
 # ---- hosts and configuration ----
 
-documents() { # the user's kubeadm documents, with short time-outs; what is given is added
+documents() { # the user's kubeadm documents, with kubeadm's own 4 minutes for the control plane; what is given is added
   "$LAB" op cat "$LAB_RUN/kubeadm.yaml"
-  printf -- '---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n%s\napiServer:\n  timeoutForControlPlane: 20s\n%s\n' "${1:-}" "${2:-}"
+  printf -- '---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n%s\napiServer:\n  timeoutForControlPlane: 4m0s\n%s\n' "${1:-}" "${2:-}"
   printf -- '---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: JoinConfiguration\ndiscovery: {timeout: 10s}\n'
 }
 more() { printf -- '---\n%s\n' "$1" >>"$W/kubeadm.yaml"; } # more DOCUMENT
@@ -81,7 +81,6 @@ m2() { lab ssh m2 "$@"; }
 used() { m1 'ls -A /etc/kubernetes/manifests /var/lib/etcd /etc/kubernetes/pki 2>/dev/null | grep -qv :'; }
 founded() { # m1 is a cluster
   configure blank
-  sed -i 's/timeoutForControlPlane: .*/timeoutForControlPlane: 4m0s/' "$W/kubeadm.yaml"
   must "a cluster to break: hactl init" hactl init --config "$C"
   must "kubeconfig" hactl kubeconfig --out "$W/admin.conf" --config "$C"
 }
@@ -107,7 +106,7 @@ first_cause() {
     /likely cause: / && !cause { cause = $0 }
     /^hactl: / { e = $0 }
     END { if (!found) print cause ? cause : e }' "$W/said" |
-    sed -E 's/^hactl: ([0-9]+ failures, first: )?//; s/^ *([^: ]+)[: ].*likely cause: /\1: /; s/; kubeadm (init|join) said.*//'
+    sed -E 's/^hactl: ([0-9]+ failures, first: )?//; s/^warning: //; s/^ *([^: ]+)[: ].*likely cause: /\1: /; s/; kubeadm (init|join) said.*//'
 }
 
 # status_names NAME NODE CAUSE: `hactl status` says it, too
@@ -127,7 +126,8 @@ check_row() {
   op setsid -w timeout -k 5 180 "$HACTL" "$command" --config "$C" </dev/null >"$W/said" 2>&1 &
   run=$!
   while kill -0 $run 2>/dev/null && ! grep -Eq -- "$cause" "$W/said"; do sleep 0.5; done
-  named=$((SECONDS - begun))   # a warning counts
+  named=$((SECONDS - begun))
+  ! grep -q 'kubeadm is waiting' "$W/said" || lab ssh "$node" pkill -x kubeadm   # it would wait for minutes
   wait $run || status=$?
   got=$(first_cause)
   [ $status = "$want" ] || why="exit $status, wanted $want"
@@ -351,6 +351,7 @@ healthy() {
   cc -I"$TOP/pkg" -o "$W/cause" "$TOP/tests/lab/cause.c" "${HACTL%/*}/libhactl.a" -lcrypto
   fresh 3 1
   must "a healthy cluster" hactl apply --config "$W/hactl.yaml"
+  holds "no cause was named meanwhile" test "$(grep -c 'likely cause' "$W/said")" = 0
   rm -f "$W/b.tar"
   must "and the reports of its nodes" hactl bundle --config "$W/hactl.yaml" --out "$W/b.tar"
   for n in $(everyone); do holds "no rule matches on $n" has_no_cause "$n"; done

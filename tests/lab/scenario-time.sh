@@ -111,6 +111,7 @@ lab mend m3
 lab kill m3
 refuses 4 "a rebooting node" 'm3: ' -- hactl "${A[@]}"
 lab boot m3
+holds "its API server is back" within 120 answers "$(address m3)"
 holds "the node is back" within 60 nodes_ready 4
 holds "the same command again is content" hactl "${A[@]}"
 

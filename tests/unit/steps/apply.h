@@ -24,6 +24,7 @@ struct told {
 	bool changed;
 	char node[8], step[32]; /* of the first failure */
 	int unapplied;
+	char causes[300];       /* that were named while kubeadm waited */
 	char problem[32];       /* the code of the last one */
 	char warned[300], noted[300]; /* the last time */
 };
@@ -34,6 +35,8 @@ static inline void hear(void *ctx, const struct run_event *e)
 
 	if (e->type == RUN_WARNING)
 		snprintf(t->warned, sizeof(t->warned), "%s", e->text);
+	if (e->type == RUN_WARNING && strstr(e->text, "kubeadm is waiting"))
+		strncat(t->causes, e->text, sizeof(t->causes) - strlen(t->causes) - 1);
 	if (e->type == RUN_NOTE)
 		snprintf(t->noted, sizeof(t->noted), "%s", e->text);
 	if (e->type == RUN_PROBLEM)

@@ -56,6 +56,7 @@ struct sim_node {
 	char interrupted[24];
 	char id[48];         /* of the kubeadm that ran last */
 	int kubeadms, followed;
+	int quiet;           /* scripts that the next kubeadm needs; all but the last find it waiting */
 };
 
 struct sim {
@@ -498,11 +499,15 @@ static inline void sim_follow(struct sim_node *n, const struct remote_exec *e)
 {
 	char last[sizeof(n->id)];
 
-	if (!memmem(e->input, e->input_len, "read -r who begin", 17))
+	if (n->quiet && memmem(e->input, e->input_len, "read -r who begin", 17)) {
+		remote_fake_answer(n->fake, "read -r who begin", --n->quiet ? 77 : 0, "", "");
+		return;
+	}
+	if (!memmem(e->input, e->input_len, "\nheard='", 8))
 		return;
 	strcpy(last, n->id);
 	sim_take_id(n, e->input, e->input_len);
-	remote_fake_answer(n->fake, "read -r who begin", strcmp(last, n->id) ? 74 : 0, "", "");
+	remote_fake_answer(n->fake, "\nheard='", strcmp(last, n->id) ? 74 : 0, "", "");
 }
 
 /* It registers the node if the API does not list it, but cannot give itself a role. */
@@ -589,7 +594,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		assert_true(status == 0 || status == SIM_BREAKS);
 		sim_take_id(n, script, strlen(script));
 		n->kubeadms++;
-	} else if (strstr(script, "read -r who begin"))
+	} else if (strstr(script, "\nheard='"))
 		n->followed++;
 	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
 		assert_true(n->kubelet_conf);

@@ -21,7 +21,8 @@ static void assert_each_kubeadm_ran_once(const struct sim *s, int followed)
 		assert_int_equal(s->nodes[i].kubeadms, 2); /* in two parts */
 	for (int i = 0; i < SIM_NODES; i++)
 		n += s->nodes[i].followed;
-	assert_true(followed < 0 || n == followed);
+	if (followed >= 0)
+		assert_int_equal(n, followed);
 }
 
 static void a_connection_that_is_lost_while_kubeadm_runs_is_made_again_and_kubeadm_followed(void **state)
@@ -40,6 +41,25 @@ static void a_connection_that_is_lost_while_kubeadm_runs_is_made_again_and_kubea
 		assert_applies(&s, false);
 		sim_stop(&s);
 	}
+}
+
+static void while_kubeadm_waits_a_lasting_cause_is_named_once(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.nodes[0].quiet = 4;
+	s.nodes[1].quiet = 2;
+	remote_fake_answer(s.nodes[0].fake, "section kubelet", 0, "== disk\nfull /var/lib/etcd (/, 0 KiB free)\n", "");
+	remote_fake_answer(s.nodes[1].fake, "section kubelet", 0, "== kubelet\ncni plugin not initialized\n", "");
+	assert_int_equal(apply(&s, &told, &err), 0);
+	assert_each_kubeadm_ran_once(&s, 4);
+	assert_string_equal(told.causes, "kubeadm is waiting; likely cause: the file system of /var/lib/etcd is full; "
+					 "free some space there, then run hactl again");
+	sim_stop(&s);
 }
 
 static void a_node_that_cannot_be_reached_again_is_named_and_its_kubeadm_said_to_go_on(void **state)
@@ -189,6 +209,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_connection_that_is_lost_while_kubeadm_runs_is_made_again_and_kubeadm_followed),
 		cmocka_unit_test(a_node_that_is_off_does_not_stop_the_others),
+		cmocka_unit_test(while_kubeadm_waits_a_lasting_cause_is_named_once),
 		cmocka_unit_test(a_node_that_cannot_be_reached_again_is_named_and_its_kubeadm_said_to_go_on),
 		cmocka_unit_test(whichever_connection_is_lost_the_same_run_completes),
 		cmocka_unit_test(whichever_call_fails_the_error_names_node_and_step_and_the_next_run_completes),
