@@ -160,11 +160,11 @@ const struct cause_rule cause_rules[] = {
 	  "if other members are running, remove this one ('etcdctl member remove'), run 'kubeadm "
 	  "reset' on the node and join it again; if it is the only member, restore a snapshot" },
 	{ "etcd-unhealthy", NULL,
-	  "etcd cluster is not healthy|etcdserver: unhealthy cluster|re-configuration failed due "
-	  "to not enough started members",
+	  "^error.*(etcd cluster is not healthy|etcdserver: unhealthy cluster|re-configuration "
+	  "failed due to not enough started members)",
 	  "etcd accepts no new member because some members do not answer",
 	  "find them with 'hactl status', restart or remove them, then run hactl again" },
-	{ "etcd-learners", NULL, "too many learner members in cluster",
+	{ "etcd-learners", NULL, "^error.*too many learner members in cluster",
 	  "another node is joining etcd", "wait until it has joined, then run hactl again" },
 	{ "node-name-taken", NULL,
 	  "a Node with name \"?([^\" ]+)\"? and status \"?Ready\"? already exists",
@@ -286,8 +286,8 @@ const size_t cause_nrules = sizeof(cause_rules) / sizeof(*cause_rules);
 bool cause_may_pass(const struct cause *c)
 {
 	static const char *const ids[] = {
-		"etcd-unhealthy", "etcd-learners", "peer-unreachable", "vip-unreachable",
-		"vip-unanswered", "mount-denied",  "cni-missing",
+		"peer-unreachable", "vip-unreachable", "vip-unanswered",
+		"mount-denied",     "cni-missing",
 	};
 
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
