@@ -1,7 +1,7 @@
 # Prints diagnostics of a failed node, in sections that start with "== NAME". Changes nothing and
 # prints no secrets. The reader masks those that logs contain by accident.
 # In: vip (may be empty), endpoint (its host), pki_dir, lines (of each log), recent_s (ignore logs
-# older than this, in seconds; 0: no limit).
+# older than this, in seconds; 0: no limit), hurried (leave out what is slow, and needed by no cause).
 now=$(date +%s) since=$(cat /var/lib/hactl/started 2>/dev/null) # when kubeadm last started
 [ "${recent_s:-0}" = 0 ] || [ "${since:-0}" -gt $((now - recent_s)) ] || since=$((now - recent_s))
 # Nor does what happened well before keepalived's check last found the node healthy, if it no longer does.
@@ -120,7 +120,7 @@ ss -Hltnp 2>/dev/null | awk '{ print $4, $6 }' | head -n 60
 
 section pods
 ls /etc/kubernetes/manifests 2>&1
-for i in $(brief crictl ps -a -q 2>/dev/null | head -n 20); do brief crictl inspect -o go-template --template '{{.status.metadata.name}} {{.status.state}} {{.status.exitCode}} {{.status.reason}}' "$i"; done 2>/dev/null
+[ "${hurried:-}" ] || for i in $(brief crictl ps -a -q 2>/dev/null | head -n 20); do brief crictl inspect -o go-template --template '{{.status.metadata.name}} {{.status.state}} {{.status.exitCode}} {{.status.reason}}' "$i"; done 2>/dev/null
 
 section kubeadm
 f=/var/lib/hactl/kubeadm.log

@@ -1,7 +1,7 @@
 # Prints the output of the kubeadm that kubeadm-run.sh has started until it ends, and exits with its status.
 # In: id (of that run), heard (bytes of its output that were received).
 # 74: the run never started. 75: another kubeadm is running. 76: the run ended without a status.
-# 77: it is still running, and has printed nothing for 15 s.
+# 77: it is still running, and has printed nothing for 15 to 30 s.
 dir=/var/lib/hactl log=/var/lib/hactl/kubeadm.log
 exec 9>"$dir/lock"
 is_ours() { read -r who begin 2>/dev/null <"$dir/run" && [ "$who" = "$id" ]; }
@@ -28,6 +28,5 @@ wait $waiter
 running=$?
 [ $followed = yes ] || tail -c "+$from" "$log" # this tail has no --pid
 [ $running = 0 ] || exit 77
-[ -z "${child:-}" ] || { wait "$child"; exit; } # a full disk may lack the status
 read -r who rc 2>/dev/null <"$dir/ended" && [ "$who" = "$id" ] || exit 76
 exit "$rc"

@@ -127,7 +127,7 @@ watch_kubelet() {
 log=$dir/kubeadm.log
 [ "$part" = etcd ] || : >"$log"
 begin=$(($(wc -c <"$log") + 1))
-rm -f "$dir/ended"
+echo >"$dir/ended" # takes its place on the disk, which may be full later
 echo "$id $begin" >"$dir/run" || exit 1
 (
 	exec </dev/null >>"$log" 2>&1
@@ -161,7 +161,6 @@ echo "$id $begin" >"$dir/run" || exit 1
 		rm -rf "$begun" "$dir/pki-before"
 		rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
 	fi
-	echo "$id $rc" >"$dir/ended"
+	echo "$id $rc" 1<>"$dir/ended"
 	exit $rc
 ) &
-child=$!

@@ -128,6 +128,22 @@ bool cause_find(const char *report, size_t len, struct cause *c)
 	return false;
 }
 
+static bool may_pass(const struct cause_rule *r)
+{
+	for (const char *const *id = cause_passing; *id; id++)
+		if (!strcmp(r->id, *id))
+			return true;
+	return false;
+}
+
+bool cause_find_lasting(const char *report, size_t len, struct cause *c)
+{
+	for (size_t i = 0; i < cause_nrules; i++)
+		if (!may_pass(&cause_rules[i]) && try_rule(&cause_rules[i], report, len, c))
+			return true;
+	return false;
+}
+
 void cause_release(struct cause *c)
 {
 	free(c->text);

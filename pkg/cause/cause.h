@@ -22,8 +22,8 @@ struct cause {
 
 /* Returns false if no rule matches. */
 bool cause_find(const char *report, size_t len, struct cause *c);
-/* Returns true if a healthy node that is slow to start may show this cause, too. */
-bool cause_may_pass(const struct cause *c);
+/* Does the same without the rules that a healthy node may match while it starts. */
+bool cause_find_lasting(const char *report, size_t len, struct cause *c);
 void cause_release(struct cause *c);
 
 #endif

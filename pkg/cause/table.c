@@ -4,10 +4,6 @@
  */
 #include "cause/table.h"
 
-#include <string.h>
-
-#include "cause/cause.h"
-
 const struct cause_rule cause_rules[] = {
 	{ "disk-full", "disk", "^full (/[^ ]*)", "the file system of {1} is full",
 	  "free some space there, then run hactl again" },
@@ -283,15 +279,12 @@ const struct cause_rule cause_rules[] = {
 
 const size_t cause_nrules = sizeof(cause_rules) / sizeof(*cause_rules);
 
-bool cause_may_pass(const struct cause *c)
-{
-	static const char *const ids[] = {
-		"peer-unreachable", "vip-unreachable", "vip-unanswered",
-		"mount-denied",     "cni-missing",
-	};
-
-	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
-		if (!strcmp(c->id, ids[i]))
-			return true;
-	return false;
-}
+const char *const cause_passing[] = {
+	"peer-unreachable",
+	"vip-unreachable",
+	"vip-unanswered",
+	"name-unknown",
+	"mount-denied",
+	"cni-missing",
+	NULL,
+};

@@ -14,5 +14,8 @@ struct cause_rule {
 
 extern const struct cause_rule cause_rules[];
 extern const size_t cause_nrules;
+/* IDs of rules that may also match on a node that is only slow, or because of any pod. Ends with
+ * NULL. */
+extern const char *const cause_passing[];
 
 #endif

@@ -15,6 +15,7 @@
 #define MAX_LOG (16 << 20)
 #define BUNDLE_LINES 400 /* of each log */
 #define CAUSE_LINES 150
+#define WAITING_MS 12000 /* meanwhile, nobody notices that kubeadm has ended */
 #define CAUSE_RECENT "900" /* seconds; older messages do not explain a failure now */
 
 /* Appends a report as text: makes other bytes visible, and masks secrets. */
@@ -35,6 +36,7 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 		{ "pki_dir", n->run->kubeadm.certificates_dir },
 		{ "lines", count },
 		{ "recent_s", recent },
+		{ "hurried", timeout_ms < NODE_CAUSE_MS ? "yes" : "" },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
@@ -61,6 +63,16 @@ int node_find_cause(struct node *n, int timeout_ms, struct cause *c)
 	    cause_find(buf_str(&n->report), n->report.len, c))
 		return 0;
 	return -1;
+}
+
+int node_find_lasting_cause(struct node *n, struct cause *c)
+{
+	auto_err struct err none = ERR_INIT;
+	bool found = diagnose(n, CAUSE_LINES, CAUSE_RECENT, WAITING_MS, &none) == 0 &&
+		     cause_find_lasting(buf_str(&n->report), n->report.len, c);
+
+	buf_wipe(&n->report);
+	return found ? 0 : -1;
 }
 
 int node_explain(struct node *n, struct err *err)

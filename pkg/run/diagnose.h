@@ -15,8 +15,10 @@ struct run;
  * no known cause matches. */
 #define NODE_CAUSE_MS 45000
 int node_find_cause(struct node *n, int timeout_ms, struct cause *c) MUST_CHECK;
-/* Does the same, and appends "; likely cause: ..." and the remedy to err, which must be set. Always
- * returns -1. */
+/* Does the same for a node that has not failed yet, and keeps no report. */
+int node_find_lasting_cause(struct node *n, struct cause *c) MUST_CHECK;
+/* Finds the cause, and appends "; likely cause: ..." and the remedy to err, which must be set.
+ * Always returns -1. */
 int node_explain(struct node *n, struct err *err);
 /* Collects diagnostics for a bundle from all nodes that were reached. */
 int node_report_all(struct run *r, struct err *err);

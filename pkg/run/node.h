@@ -73,8 +73,9 @@ bool node_reconnect(struct node *n, struct err *err);
 struct node_job {
 	const struct remote_cmd *cmd;
 	const char *id;              /* of this execution; the script gets it, too */
-	const size_t *heard;         /* bytes of its output that on_line has received */
-	void (*on_quiet)(void *ctx); /* called every 15 s without output; may use the session */
+	size_t *heard;               /* bytes of its output that on_line has received */
+	void (*on_quiet)(void *ctx); /* called when it prints nothing for a while; may use the
+					session */
 };
 #define NODE_LOCKED 75 /* exit status of the scripts if kubeadm is still running */
 

@@ -221,13 +221,14 @@ static int attend(struct node *n, const struct node_job *job, bool begun, struct
 	int rc = begun ? follow(n, job, cmd, res, err) : run(n, &cmd, res, err);
 
 	while (rc == 0 && res->status == QUIET) {
-		heard_ms = heard == *job->heard ? heard_ms : clock_ms() - QUIET_MS;
-		heard = *job->heard;
-		job->on_quiet(cmd.ctx);
+		heard += res->out.len;
+		*job->heard = heard; /* on_line cannot tell that the last line has not ended */
+		heard_ms = res->out.len ? clock_ms() - QUIET_MS : heard_ms;
 		if (clock_ms() >= end_ms || clock_ms() >= heard_ms + cmd.silence_ms) {
 			res->late = clock_ms() >= end_ms ? REMOTE_TOO_LONG : REMOTE_TOO_SILENT;
 			return err_set(err, ERR_REMOTE, "still running");
 		}
+		job->on_quiet(cmd.ctx);
 		cmd.timeout_ms = clock_timeout(end_ms, INT_MAX);
 		rc = follow(n, job, cmd, res, err);
 	}

@@ -111,12 +111,10 @@ static void tell_cause(void *ctx)
 	struct listener *l = ctx;
 	auto_cause struct cause c = CAUSE_INIT;
 
-	if (node_find_cause(l->node, NODE_CAUSE_MS, &c) == 0 && !cause_may_pass(&c) &&
-	    (!l->told || strcmp(l->told, c.id))) {
+	if (node_find_lasting_cause(l->node, &c) == 0 && (!l->told || strcmp(l->told, c.id))) {
 		run_warn(l->node, "kubeadm is waiting; likely cause: %s; %s", c.text, c.remedy);
 		l->told = c.id;
 	}
-	buf_wipe(&l->node->report);
 }
 
 #define MARGIN_MS 60000 /* for the rest of kubeadm's work */

@@ -1,5 +1,4 @@
 # A kubelet that does not know its disk yet would refuse etcd's pod for good: etcd is not joined before it does.
-templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p bin kubernetes state
@@ -18,7 +17,7 @@ echo "\$1" >>$work/order
 printf '{"status": {\n "capacity": {"ephemeral-storage": "9"},\n "allocatable": {\n  "cpu": "2",%s\n  "pods": "110"}}}\n' "\${disk:-}"
 END
 chmod +x bin/*
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
+kubeadm_script >run
 
 PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
 url=https://10.0.0.9:6443/api/v1/nodes/m2

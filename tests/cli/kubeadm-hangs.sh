@@ -1,12 +1,11 @@
 # A kubeadm that never ends is ended on its node, so that the next run finds the node free.
-templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir bin
 printf '#!/bin/sh\necho started\nexec /bin/sleep 1000\n' >bin/kubeadm
 printf '#!/bin/sh\n' | tee bin/systemctl >bin/sleep
 chmod +x bin/*
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
+kubeadm_script >run
 
 status=0
 PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=1 timeout 60 sh run >told 2>&1 || status=$?

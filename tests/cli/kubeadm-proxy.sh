@@ -6,7 +6,7 @@ mkdir -p bin kubernetes state
 printf '#!/bin/sh\n' >bin/systemctl
 printf '#!/bin/sh\necho "$no_proxy $NO_PROXY"\n' >bin/kubeadm
 chmod +x bin/*
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/no-proxy.sh" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
+kubeadm_script | cat "$templates/no-proxy.sh" - >run
 unset http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY
 
 # says NO_PROXY [VARIABLE...]

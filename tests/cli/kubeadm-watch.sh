@@ -1,5 +1,4 @@
 # While kubeadm waits, a pod that crashes is named, and a kubelet that crashes again and again ends the wait.
-templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir bin
@@ -12,7 +11,7 @@ etcd=pods/kube-system_etcd-m1_1/etcd
 mkdir -p $etcd
 echo '2026-01-01T00:00:00Z stderr F {"level":"fatal","error":"no space left on device"}' >$etcd/1.log
 touch -d '+1 hour' $etcd/2.log
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/log/pods#$work/pods#g" "$templates/kubeadm-run.sh" "$templates/kubeadm-follow.sh" >run
+kubeadm_script >run
 init() { : >rounds && PATH=$work/bin:$PATH patience=$1 id=1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
 
 echo '[preflight] Pulling images' >prints

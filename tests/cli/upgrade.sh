@@ -34,11 +34,11 @@ refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test
 mkdir -p bin kubernetes/manifests state sources
-for script in programs packages packages-upgrade manifests-restore kubeadm-run kubeadm-follow upgrade-check images-pull list-patches kubelet-server; do
+for script in programs packages packages-upgrade manifests-restore upgrade-check images-pull list-patches kubelet-server; do
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/lib/kubelet#$work#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
-cat kubeadm-follow >>kubeadm-run
+kubeadm_script >kubeadm-run
 PATH=$work/bin:$PATH
 export PATH
 

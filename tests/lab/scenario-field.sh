@@ -41,7 +41,7 @@ hardened() {
   prepare_hardened >/dev/null
   https_proxy=$proxy hactl apply "${C[@]}" >"$W/applied" 2>&1 &
   run=$!
-  holds "an image that the kubelet cannot pull is named within 60 s" within 60 has_said "m1: cannot pull image $image"
+  holds "an image that the kubelet cannot pull is named within 60 s" within 60 has_said "m1: .*cannot pull image $image"
   lab ssh m1 "ctr -n k8s.io images tag lab.invalid/kept:1 $image" >/dev/null
   wait $run
   must "a cluster without TCP forwarding, with proxies, and with kubeadm in /opt/bin" has_said 'Cluster lab is ready'

@@ -500,7 +500,7 @@ static inline void sim_follow(struct sim_node *n, const struct remote_exec *e)
 	char last[sizeof(n->id)];
 
 	if (n->quiet && memmem(e->input, e->input_len, "read -r who begin", 17)) {
-		remote_fake_answer(n->fake, "read -r who begin", --n->quiet ? 77 : 0, "", "");
+		remote_fake_answer(n->fake, "read -r who begin", --n->quiet ? 77 : 0, "ab", ""); /* no whole line */
 		return;
 	}
 	if (!memmem(e->input, e->input_len, "\nheard='", 8))

@@ -43,6 +43,16 @@ static void a_connection_that_is_lost_while_kubeadm_runs_is_made_again_and_kubea
 	}
 }
 
+static bool has_run(const struct sim_node *n, const char *text)
+{
+	const struct strs *scripts = remote_fake_scripts(n->fake);
+
+	for (size_t i = 0; i < scripts->n; i++)
+		if (strstr(scripts->v[i], text))
+			return true;
+	return false;
+}
+
 static void while_kubeadm_waits_a_lasting_cause_is_named_once(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -53,12 +63,13 @@ static void while_kubeadm_waits_a_lasting_cause_is_named_once(void **state)
 	sim_start(&s);
 	s.nodes[0].quiet = 4;
 	s.nodes[1].quiet = 2;
-	remote_fake_answer(s.nodes[0].fake, "section kubelet", 0, "== disk\nfull /var/lib/etcd (/, 0 KiB free)\n", "");
+	remote_fake_answer(s.nodes[0].fake, "section kubelet", 0, "== units\nfailed keepalived\n== kubelet\ndial tcp 10.0.0.9:6443: i/o timeout\n", "");
 	remote_fake_answer(s.nodes[1].fake, "section kubelet", 0, "== kubelet\ncni plugin not initialized\n", "");
 	assert_int_equal(apply(&s, &told, &err), 0);
 	assert_each_kubeadm_ran_once(&s, 4);
-	assert_string_equal(told.causes, "kubeadm is waiting; likely cause: the file system of /var/lib/etcd is full; "
-					 "free some space there, then run hactl again");
+	assert_true(has_run(&s.nodes[0], "\nheard='6'"));
+	assert_string_equal(told.causes, "kubeadm is waiting; likely cause: keepalived is not running; run hactl again to "
+					 "start it; if it stops, check 'journalctl -u keepalived' on the node");
 	sim_stop(&s);
 }
 
