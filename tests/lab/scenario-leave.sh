@@ -35,10 +35,11 @@ K
 runs_on() { kubectl get pods -l app="$1" --field-selector status.phase=Running -o jsonpath='{.items[*].spec.nodeName}'; }
 {
   workload StatefulSet db w1
+  echo '  serviceName: db'
   workload Deployment web w2
-  cat <<'K'
+  cat <<K
 ---
-apiVersion: policy/v1
+apiVersion: $(kubectl api-versions | grep -m1 ^policy/)
 kind: PodDisruptionBudget
 metadata: {name: web}
 spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}
