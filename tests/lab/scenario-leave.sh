@@ -62,6 +62,7 @@ K
 } >"$W/work.yaml"
 must "pods are made" kubectl apply -f "$W/work.yaml"
 must "and run where they should" within 60 eval '[ "$(runs_on db) $(runs_on web)" = "w1 w2" ]'
+must "the webhook's service has its pod" within 60 eval 'kubectl get endpoints web | grep :443'
 
 # ---- what blocks a drain
 refuses 1 "a budget that blocks for good is named at once" \
