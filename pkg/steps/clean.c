@@ -9,7 +9,7 @@
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
-#define API_PATIENCE_MS 30000
+#define API_PATIENCE_MS 90000 /* after etcd had lost its quorum, the API has hung for over 30 s */
 #define CLEAN_MS 60000 /* in addition to kubeadm's own time limit, as one may still be running */
 
 /* Returns true if the node has joined completely, although the run did not see the end. */
