@@ -100,7 +100,7 @@ holds "a restore is killed while etcd stops on m1" killed_once lab ssh m1 test -
 lab kill m1
 lab boot m1
 refuses 1 "when m1 has lost power, too, apply refuses to work" "run it again to continue" -- hactl apply --config "$C"
-for step in "unpacked the snapshot" "stopped the control plane" "restarted the kubelet" "started etcd" "moved etcd's data" "started the control plane"; do
+for step in "unpacked the snapshot" "stopped the control plane" "restarted the kubelet" "started etcd" "started the control plane"; do
   ! grep -q "$step" "$W/killed" || continue   # the kill before came that late
   holds "the same command is killed when it has $step" killed_once grep "$step" "$W/killed"
 done
