@@ -1,7 +1,7 @@
 # Prints the output of the kubeadm that kubeadm-run.sh has started until it ends, and exits with its status.
 # In: id (of that run), heard (bytes of its output that were received).
 # 74: the run never started. 75: another kubeadm is running. 76: the run ended without a status.
-# 77: it is still running, and has printed nothing for 15 to 30 s.
+# 77: it is still running, and has printed nothing for 15 s.
 dir=/var/lib/hactl log=/var/lib/hactl/kubeadm.log
 exec 9>"$dir/lock"
 is_ours() { read -r who begin 2>/dev/null <"$dir/run" && [ "$who" = "$id" ]; }
@@ -15,10 +15,12 @@ if ! is_ours; then
 	exit 74
 fi
 await() {
-	size=$(wc -c <"$log")
-	until flock -w 15 9; do
-		before=$size size=$(wc -c <"$log")
-		[ "$size" != "$before" ] || return
+	lines='' still=0
+	while :; do
+		before=$lines lines=$(grep -vc '^hactl: ' "$log")
+		if [ "$lines" = "$before" ]; then still=$((still + 1)); else still=0; fi
+		[ $still -lt 3 ] || return
+		! flock -w 5 9 || return 0
 	done
 }
 await &

@@ -17,7 +17,7 @@ chmod +x bin/*
 for script in kubeadm-run kubeadm-follow; do
   sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/$script.sh" >$script
 done
-sed -i 's/flock -w 15/flock -w $quiet/' kubeadm-follow
+sed -i 's/flock -w 5/flock -w $quiet/' kubeadm-follow
 cat kubeadm-follow >>kubeadm-run
 export quiet=20
 export PATH="$work/bin:$PATH"
