@@ -15,7 +15,7 @@
 #define MAX_LOG (16 << 20)
 #define BUNDLE_LINES 400 /* of each log */
 #define CAUSE_LINES 150
-#define WAITING_MS 12000 /* meanwhile, nobody notices that kubeadm has ended */
+#define WAITING_MS 12000 /* short, because kubeadm may end meanwhile */
 #define CAUSE_RECENT "900" /* seconds; older messages do not explain a failure now */
 
 /* Appends a report as text: makes other bytes visible, and masks secrets. */
