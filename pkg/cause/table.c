@@ -4,6 +4,11 @@
  */
 #include "cause/table.h"
 
+#define NEW_KUBELET_CONF \
+"on a control-plane node, create a new kubelet.conf with 'kubeadm kubeconfig user --org " \
+	  "system:nodes --client-name system:node:NODE'; copy it to the node and restart the " \
+	  "kubelet"
+
 const struct cause_rule cause_rules[] = {
 	{ "disk-full", "disk", "^full (/[^ ]*)", "the file system of {1} is full",
 	  "free some space there, then run hactl again" },
@@ -68,15 +73,18 @@ const struct cause_rule cause_rules[] = {
 	  "the CA certificate {1} has expired",
 	  "on a new cluster, create a new CA with 'kubeadm init phase certs'; on an existing one, "
 	  "rotate the CA" },
+	{ "certificate-damaged", "certificates", "^damaged ([^ ]*ca\\.crt)",
+	  "{1} does not contain a certificate",
+	  "copy it from another control-plane node, or restore it from a copy; do not create a new "
+	  "CA" },
+	{ "certificate-damaged", "certificates", "^damaged ([^ ]*kubelet-client-current\\.pem)",
+	  "{1} does not contain a certificate", NEW_KUBELET_CONF },
 	{ "certificate-damaged", "certificates", "^damaged ([^ ]*)",
 	  "{1} does not contain a certificate",
 	  "restore it from a copy; without one, move it and its key away, and run 'kubeadm init "
-	  "phase certs all' on the node" },
+	  "phase certs all --config FILE' on the node, with the cluster's kubeadm file" },
 	{ "certificate-expired", "certificates", "^expired ([^ ]*kubelet-client-current\\.pem)",
-	  "the kubelet's client certificate {1} has expired",
-	  "on a control-plane node, create a new kubelet.conf with 'kubeadm kubeconfig user --org "
-	  "system:nodes --client-name system:node:NODE'; copy it to the node and restart the "
-	  "kubelet" },
+	  "the kubelet's client certificate {1} has expired", NEW_KUBELET_CONF },
 	{ "certificate-expired", "certificates", "^expired ([^ ]*)",
 	  "the certificate {1} has expired",
 	  "run 'kubeadm certs renew all' on the node, then restart its control plane" },
@@ -207,13 +215,14 @@ const struct cause_rule cause_rules[] = {
 	  "the node ran out of file handles or inotify watches",
 	  "raise the limits: 'sysctl -w fs.inotify.max_user_instances=1024 "
 	  "fs.inotify.max_user_watches=524288'; add both to /etc/sysctl.d to make them permanent" },
-	{ "unknown-option", "containers", "unknown flag: (--[a-z-]+)",
+	{ "unknown-option", "containers", "unknown flag: (--[a-z0-9-]+)",
 	  "a control-plane component does not know the flag {1}",
 	  "remove it from extraArgs; 'hactl config migrate' lists flags that newer versions "
 	  "dropped" },
-	{ "unknown-option", "kubelet", "unknown flag: (--[a-z-]+)",
+	{ "unknown-option", "kubelet", "unknown flag: (--[a-z0-9-]+)",
 	  "the kubelet does not know the flag {1}",
-	  "remove it from kubeletExtraArgs and /etc/default/kubelet" },
+	  "remove it from kubeletExtraArgs, /etc/default/kubelet, /etc/sysconfig/kubelet and "
+	  "/var/lib/kubelet/kubeadm-flags.env" },
 	{ "resolv-conf", "kubelet", "open (/[^ :]*resolv[^ :]*): no such file",
 	  "the kubelet's resolvConf file {1} does not exist",
 	  "create it, or correct resolvConf in the KubeletConfiguration" },
@@ -244,7 +253,7 @@ const struct cause_rule cause_rules[] = {
 	  "check the node's routes and firewall, and that the VIP is in its subnet" },
 	{ "proxy", NULL,
 	  "/apis?/[^ ]*: (proxyconnect tcp|Proxy Error|Bad Gateway|(Forbidden|Proxy Authentication "
-	  "Required|Service Unavailable)$)",
+	  "Required|Service Unavailable)(\"|$))",
 	  "the node connects to the API through an HTTP proxy",
 	  "add the nodes' addresses and the VIP to no_proxy" },
 	{ "vip-unreachable", NULL,
