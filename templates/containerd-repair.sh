@@ -7,12 +7,17 @@ mkdir -p /etc/containerd
 f=$(readlink -f /etc/containerd/config.toml)
 [ ! -e "$f" ] || cp -p --backup=numbered "$f" "$f.hactl-old"
 trap 'rm -f "$f.hactl" "$f.hactl-full"' EXIT
-[ ! -e "$f" ] || sed -E "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" "$f" >"$f.hactl"
-[ -e "$f.hactl" ] || : >"$f.hactl"
+old() { [ ! -e "$f" ] || sed -E "$@" "$f"; }
+# A dump would contain the settings of imported files, and name the file that it was made from as an import.
+imports='/^ *imports *=/{:imports; /]/!{N; b imports}'
+old -e "$imports; d}" -e "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
-# The dump contains what it imports, and names the file that it was made from as an import.
-sed "/^ *imports = /d; s/SystemdCgroup = .*/SystemdCgroup = $systemd/" "$f.hactl-full" >"$f.hactl"
-[ "$systemd" = false ] || grep -q 'SystemdCgroup = true' "$f.hactl" || { echo "$f has no SystemdCgroup for runc; set it to true" >&2; exit 1; }
+# Early releases of containerd 2 leave the setting out.
+edit="s/SystemdCgroup = .*/SystemdCgroup = $systemd/"
+grep -q 'SystemdCgroup = ' "$f.hactl-full" || edit="/runtimes\.runc\.options]/a SystemdCgroup = $systemd"
+{ old -n "$imports; p}" && sed -e '/^ *imports = /d' -e "$edit" "$f.hactl-full"; } >"$f.hactl"
+[ "$systemd" = false ] || containerd -c "$f.hactl" config dump | grep -q 'SystemdCgroup = true' ||
+	{ echo "set 'SystemdCgroup = true' for runc in $f, and in the files that it imports" >&2; exit 1; }
 if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
 mv "$f.hactl" "$f"
 systemctl restart containerd

@@ -7,6 +7,7 @@ fresh 1 2
 C=(--config "$W/hactl.yaml")
 toml() { lab ssh "$1" "cd /etc/containerd && cp config.toml /root && $2 && systemctl restart containerd"; }
 toml w1 'printf "disabled_plugins = [\n  \47cri\47,\n]\n" >config.toml'
+lab ssh w2 'cd /etc/containerd && mkdir conf.d && sed -i "1i imports = [\"/etc/containerd/conf.d/*.toml\"]" config.toml'
 toml w2 'sed -i "s/SystemdCgroup = true/SystemdCgroup = false/" config.toml && chmod 600 config.toml'
 faults=("w1: containerd does not work for Kubernetes" "w2: containerd does not use systemd") systemd=true
 [[ $K8S != 1.20.* ]] || faults=("${faults[0]}") systemd=false   # its kubelets use cgroupfs
@@ -21,5 +22,7 @@ lab ssh w1 'cp /root/config.toml /etc/containerd/ && systemctl restart container
 must "apply --install repairs w2 and makes the cluster" hactl apply --install "${C[@]}"
 kept() { lab ssh w2 'cd /etc/containerd && systemctl restart containerd && [ "$(stat -c %a config.toml)" = 600 ] && cmp config.toml.hactl-old <(sed "s/SystemdCgroup = true/SystemdCgroup = false/" /root/config.toml)'; }
 [ $systemd = false ] || holds "with its old file beside the new one" kept
+imports() { lab ssh w2 'printf "version = 2\nroot = \"/imported\"\n" >/etc/containerd/conf.d/late.toml && containerd config dump' | grep /imported; }
+holds "and it still imports other files" imports
 hactl kubeconfig --out "$W/admin.conf" "${C[@]}"
 holds "3 nodes are Ready" within 60 nodes_ready 3

@@ -1,0 +1,31 @@
+# templates/containerd-repair.sh, with a containerd whose dump is its files.
+. "$(dirname "$0")/lib.sh"
+
+mkdir bin etc
+cat >bin/containerd <<'END'
+#!/bin/sh
+echo "imports = ['$2']"
+if grep -q conf.d "$2" && [ -e imported ]; then cat imported; else cat "$2"; fi
+grep -q runc.options "$2" || echo '[plugins.cri.containerd.runtimes.runc.options]'
+END
+printf '#!/bin/sh\necho "$*" >restarted\n' >bin/systemctl
+chmod +x bin/*
+sed "s#/etc/containerd#$work/etc#g" "$tests/../templates/containerd-repair.sh" >script
+options='[plugins.cri.containerd.runtimes.runc.options]'
+repair() { printf '%s\n' "$@" >etc/config.toml && rm -f restarted && PATH=$work/bin:$PATH systemd=true sh script; }
+becomes() {
+	printf '%s\n' "$@" | diff - etc/config.toml || die "config.toml"
+	[ "$(cat restarted)" = 'restart containerd' ] || die "containerd keeps its old settings"
+}
+
+repair 'disabled_plugins = ["cri", "zfs"]'
+becomes 'disabled_plugins = ["zfs"]' "$options" 'SystemdCgroup = true'
+grep -q '"cri"' etc/config.toml.hactl-old || die "the old file is gone"
+
+repair 'imports = [' '  "conf.d/*.toml",' ']' "$options" '  SystemdCgroup = false'
+becomes 'imports = [' '  "conf.d/*.toml",' ']' "$options" '  SystemdCgroup = true'
+
+echo 'SystemdCgroup = false' >imported
+! repair 'imports = ["conf.d/*.toml"]' 2>errors || die "an imported file undoes the repair"
+grep -q 'files that it imports' errors && [ ! -e restarted ] || die "$(cat errors)"
+prints 'imports = ["conf.d/*.toml"]' cat etc/config.toml
