@@ -21,3 +21,4 @@ says ' '
 says 'example.com example.com' no_proxy=example.com NO_PROXY=example.com
 says '10.0.0.9,.svc 10.0.0.9,.svc' https_proxy=http://proxy:3128
 says 'example.com,10.0.0.9,.svc example.com,10.0.0.9,.svc' HTTP_PROXY=http://proxy:3128 NO_PROXY=example.com
+says 'a,b,10.0.0.9,.svc a,b,10.0.0.9,.svc' HTTP_PROXY=http://proxy:3128 no_proxy=a NO_PROXY=b
