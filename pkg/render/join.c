@@ -83,7 +83,8 @@ static int inherit_arguments(struct completion *c, const struct yaml_node *args)
 			   *value = n->key ? n->value : scalar(n, "value");
 
 		if (!name || !value || !strcmp(name, "node-ip") ||
-		    !strcmp(name, "hostname-override") || !strcmp(name, "provider-id"))
+		    !strcmp(name, "hostname-override") || !strcmp(name, "provider-id") ||
+		    !strcmp(name, "register-with-taints"))
 			continue;
 		if (completion_argument(c, JOIN, ARGS, name, value) < 0)
 			return -1;
