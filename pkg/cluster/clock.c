@@ -37,7 +37,7 @@ static struct node *median_clock(struct run *run)
 }
 
 /* Offsets are known only as intervals. A difference counts if it holds for every value in them. */
-void cluster_check_clocks(struct run *run)
+static void compare_clocks(struct run *run, int64_t max_ms)
 {
 	const struct node *m = median_clock(run);
 
@@ -46,13 +46,29 @@ void cluster_check_clocks(struct run *run)
 		int64_t ahead = n->facts.clock_early_ms - m->facts.clock_late_ms;
 		int64_t behind = m->facts.clock_early_ms - n->facts.clock_late_ms;
 
-		if (node_is_seen(n) && (ahead > MAX_SKEW_MS || behind > MAX_SKEW_MS))
+		if (node_is_seen(n) && (ahead > max_ms || behind > max_ms))
 			PROBLEM(n, "clock-differs",
 				"the clock is %.1f s %s the clock of %s\n"
 				"synchronize it with chrony or systemd-timesyncd",
 				(double)(ahead > behind ? ahead : behind) / 1000,
 				ahead > behind ? "ahead of" : "behind", m->name);
 	}
+}
+
+void cluster_check_clocks(struct run *run)
+{
+	compare_clocks(run, MAX_SKEW_MS);
+}
+
+int cluster_check_signing_clocks(struct run *run, struct err *err)
+{
+	size_t known = problem_count(run);
+
+	compare_clocks(run, MAX_BEHIND_MS);
+	if (problem_count(run) == known)
+		return 0;
+	problem_tell(run);
+	return err_set(err, ERR_FAILED, "the nodes would refuse each other's new certificates");
 }
 
 int64_t cluster_own_clock_ms(const struct run *run)

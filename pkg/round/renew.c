@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "round/round.h"
 #include "run/lock.h"
@@ -270,7 +271,8 @@ int round_renew_certs(struct run *r, struct err *err)
 	bool expired = false;
 
 	r->reads_certs = true;
-	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
+	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
+	    cluster_check_signing_clocks(r, err) < 0)
 		return -1;
 	if (!r->dry_run && (renew_all_expired(r, &expired, err) < 0 || cluster_find(r, err) < 0 ||
 			    cluster_need(r, err) < 0 || cluster_read_documents(r, err) < 0))

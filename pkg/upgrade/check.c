@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
 #include "round/round.h"
@@ -366,7 +367,7 @@ int upgrade_check(struct run *r, struct err *err)
 		.check = look_plan,
 	};
 
-	if (run_step(&r->all, &health, err) < 0)
+	if (run_step(&r->all, &health, err) < 0 || cluster_check_signing_clocks(r, err) < 0)
 		return -1;
 	if (run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 ||
 	    run_step(&r->all, &plan, err) < 0) {

@@ -44,6 +44,7 @@ struct sim_node {
 	bool damaged; /* its etcd does not start again */
 	bool kubelet_stopped;
 	bool forwarding_off, selinux_denies;
+	int ahead_ms; /* of its clock */
 	enum sim_certs certs;   /* of its control plane */
 	bool kubelet_ended;     /* the certificate of its kubelet */
 	bool managers_outdated; /* they have not started since the certificates were renewed */
@@ -721,7 +722,7 @@ static inline void sim_tell_programs(const struct sim_node *n, struct buf *out)
 /* What templates/facts.sh would print now. */
 static inline void sim_facts(const struct sim_node *n, struct buf *out)
 {
-	long long now = clock_wall_ms();
+	long long now = clock_wall_ms() + n->ahead_ms;
 
 	buf_printf(out, "clock_begin=%lld.%03d\nhostname=m%d\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\n"
 		   "addr=lo0 127.0.1.1%d/24\nswap=0\ncni=10-net.conflist\n"

@@ -83,6 +83,23 @@ static void control_planes_come_first_and_the_leader_last(void **state)
 	sim_stop(&s);
 }
 
+static void clocks_must_agree_within_minutes(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	s.nodes[1].ahead_ms = 3600000;
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "would refuse each other's new certificates"));
+	assert_string_equal(s.upgrades, "");
+	s.nodes[1].ahead_ms = 60000;
+	assert_upgrades(&s, true);
+	sim_stop(&s);
+}
+
 static void after_a_pause_the_same_command_continues(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -428,6 +445,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(control_planes_come_first_and_the_leader_last),
+		cmocka_unit_test(clocks_must_agree_within_minutes),
 		cmocka_unit_test(after_a_pause_the_same_command_continues),
 		cmocka_unit_test(it_continues_where_kubeadm_failed),
 		cmocka_unit_test(copied_programs_are_also_installed),
