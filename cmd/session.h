@@ -32,7 +32,7 @@ extern const struct cli_opt run_status_opts[]; /* the same, with -o prometheus *
 		" in the cluster"), \
 	OPT_FLAG(struct run_opts, install, 0, "install", \
 		"install keepalived, kubeadm and kubelet if they are missing, and configure" \
-		" containerd, IP forwarding and SELinux"), \
+		" containerd, its NO_PROXY, IP forwarding and SELinux"), \
 	RUN_OPTS_LOCK
 /* For all commands that take the lock. */
 #define RUN_OPTS_LOCK \

@@ -1,5 +1,6 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
-# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir. Changes only its cache in /run.
+# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes).
+# Changes only its cache in /run.
 # Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
 put() { printf '%s=%s\n' "$1" "$2"; }
 date +clock_begin=%s.%N
@@ -25,8 +26,14 @@ ask_version() {
 }
 ask_version kubeadm version -o short >"$work/kubeadm" 2>/dev/null &
 ask_version kubelet --version >"$work/kubelet" 2>/dev/null &
+# With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
+provided=
+[ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
+	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
+	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
+[ -z "$provided" ] || put external_ca yes
 # Only matters until the node has joined.
-if [ ! -s /etc/kubernetes/kubelet.conf ]; then
+if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
 	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
 		$1 == "LISTEN" { listens[port] = 1 }
@@ -152,13 +159,10 @@ for s in /run/containerd/containerd.sock /run/crio/crio.sock /run/cri-dockerd.so
 	[ ! -S "$s" ] || set -- "$@" "$s"
 done
 [ $# = 0 ] || { put cri_socket "$1" && shift && put cri_others "$*"; }
+missing=
+for s in $sockets; do [ -S "${s#unix://}" ] || missing="$missing$s "; done
+put cri_missing "$missing"
 ! names /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist || put cni "$found"
-# With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
-provided=
-[ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
-	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
-	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
-[ -z "$provided" ] || put external_ca yes
 # -s: after a power cut, a file that kubeadm had just written may be empty.
 for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.yaml; do
 	[ -s "/etc/kubernetes/$f" ] && [ $f != "$provided" ] && put has "$f"

@@ -66,6 +66,10 @@ void cluster_check_stale_keepalived(const struct node *n);
 
 /* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
 const char *cluster_containerd_fault(const struct node *n);
+/* Returns the address of the other family on the interface that has first, or NULL. */
+const char *cluster_second_address(const struct node *n, const char *first);
+/* Returns what must come before the advice to run 'kubeadm reset' on such a node; may be "". */
+const char *cluster_before_reset(const struct node *n);
 /* Returns true if network plugins would call the API through the runtime's proxy. */
 bool cluster_proxies_services(const struct node *n);
 /* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */

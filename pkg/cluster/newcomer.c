@@ -69,19 +69,19 @@ static const char *other_name(const struct node *n)
 }
 
 /* Workers never have the CA's key. */
-static bool has_external_ca(const struct node *n)
+const char *cluster_before_reset(const struct node *n)
 {
-	return n->facts.external_ca || (n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
-					!facts_pki(&n->facts, "ca.key"));
+	bool external = n->facts.external_ca ||
+			(n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
+			 !facts_pki(&n->facts, "ca.key"));
+
+	return external ? "first copy your external CA's files from /etc/kubernetes; " : "";
 }
 
 /* Only for nodes that are certainly not in the cluster: the fix would destroy a member. */
 static void check_remains(struct node *n)
 {
-	const char *what = remains_of(n),
-		   *first = has_external_ca(n) ?
-				    "first copy your external CA's files from /etc/kubernetes; " :
-				    "";
+	const char *what = remains_of(n), *first = cluster_before_reset(n);
 	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
 								  "FileAvailable" :
 								  "DirAvailable",
@@ -126,6 +126,27 @@ static bool check_upgrade(struct node *n)
 	return half != NULL;
 }
 
+static bool is_vip(const struct inventory *inv, const char *address)
+{
+	return (inv->vip.address && address_same(address, inv->vip.address)) ||
+	       (inv->vip.second && address_same(address, inv->vip.second));
+}
+
+const char *cluster_second_address(const struct node *n, const char *first)
+{
+	const struct facts_addr *own = facts_addr(&n->facts, first);
+
+	for (size_t i = 0; own && i < n->facts.naddrs; i++) {
+		const struct facts_addr *a = &n->facts.addrs[i];
+
+		if (!strcmp(a->interface, own->interface) &&
+		    !strchr(a->address, ':') != !strchr(first, ':') &&
+		    strncmp(a->address, "fe80:", 5) && !is_vip(n->run->inv, a->address))
+			return a->address;
+	}
+	return NULL;
+}
+
 /* The address that the node and its API server will have in the cluster. */
 static void check_address(struct node *n)
 {
@@ -135,6 +156,12 @@ static void check_address(struct node *n)
 			"use the node's own address in hactl.yaml, and set sshAddress if SSH needs "
 			"another one",
 			n->address);
+	else if (strchr(n->run->kubeadm.service_subnet, ',') &&
+		 !cluster_second_address(n, n->address))
+		run_warn(n,
+			 "the cluster is dual-stack, but this node has no IPv%d address beside %s; "
+			 "add one to the same interface",
+			 strchr(n->address, ':') ? 4 : 6, n->address);
 }
 
 /* known is a list of addresses, each followed by a space. */
@@ -173,8 +200,9 @@ const char *cluster_containerd_fault(const struct node *n)
 	bool follows = !strcmp(fault, "tells-cgroupfs") && releases_get(version)->asks_cgroups;
 	bool fits = strstr(fault, "cgroupfs") &&
 		    (follows || !kubeadm_uses_systemd(&n->run->kubeadm, version));
+	bool chosen = socket && strstr(socket, "containerd") && !*n->facts.cri_others;
 
-	return *fault && !fits && socket && strstr(socket, "containerd") ? fault : NULL;
+	return *fault && !fits && chosen ? fault : NULL;
 }
 
 #define BY_INSTALL "run hactl with --install, or "
@@ -182,11 +210,18 @@ const char *cluster_containerd_fault(const struct node *n)
 /* kubeadm init would only fail after minutes. */
 static void check_runtime(struct node *n)
 {
-	const char *fault = cluster_containerd_fault(n);
+	bool repairs = n->run->opt.install && n->run->dry_run;
+	const char *fault = repairs ? NULL : cluster_containerd_fault(n),
+		   *socket = n->facts.cri_socket;
 
 	if (newcomer_ignores(n->run, "CRI"))
 		return;
-	if (*n->facts.cri_others)
+	if (socket && strstr(n->facts.cri_missing, socket))
+		PROBLEM(n, "cri-socket-missing",
+			"no container runtime listens on %s\n"
+			"start it, or correct nodeRegistration.criSocket in the kubeadm file",
+			socket);
+	else if (*n->facts.cri_others)
 		PROBLEM(n, "several-runtimes",
 			"found several container runtimes: %s %s\n"
 			"choose one with nodeRegistration.criSocket in the kubeadm file",
@@ -248,7 +283,7 @@ void newcomer_check_cgroups(struct node *n, const char *release)
 {
 	bool accepts = newcomer_ignores(n->run, "SystemVerification") && may_accept_cgroup_v1(n);
 
-	if (*n->facts.cgroup_v1 && releases_get(release)->needs_cgroup_v2 && !accepts)
+	if (*release && *n->facts.cgroup_v1 && releases_get(release)->needs_cgroup_v2 && !accepts)
 		PROBLEM(n, "old-cgroups",
 			"the node uses cgroup v1, and Kubernetes %s needs cgroup v2\n"
 			"switch the node to cgroup v2; or set 'failCgroupV1: false' in the "

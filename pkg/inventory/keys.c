@@ -287,7 +287,8 @@ static const struct inv_key kubeadm_keys[] = {
 	  .example = "[Swap]",
 	  .otherwise = "none",
 	  .help = "kubeadm checks to ignore. hactl skips its own checks of the same things, too. "
-		  "Network stands for hactl's tests of ports, VRRP and disks." },
+		  "Network stands for hactl's tests of ports, VRRP and disks; Volumes and "
+		  "ProductUUID for two others." },
 	{ .type = INV_END },
 };
 

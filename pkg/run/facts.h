@@ -54,12 +54,12 @@ struct facts {
 	struct strs listening;  /* "6443 kube-apiserver" */
 	char *cri_socket;       /* the first one found, or NULL */
 	char *cri_others;       /* all others, or "" */
+	char *cri_missing;      /* those of facts_ask.sockets that do not exist, or "" */
 	char *cgroup_v1;        /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
 	char *containerd;       /* its fault: "without-cri", "cgroupfs", "tells-cgroupfs", "" */
 	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
-	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" if the runtime has no proxy, or the node
-				   has joined */
+	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */
 	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;        /* names of CNI configurations, or "" */
 	char *manifests;  /* names of static pod manifests */
@@ -86,8 +86,8 @@ struct facts {
 
 struct facts_ask {
 	const char *vip, *second_vip; /* may be NULL */
-	const char *endpoint_host;
-	const char *pki_dir, *etcd_dir;
+	const char *sockets;          /* of container runtimes, between spaces; may be NULL */
+	const char *endpoint_host, *pki_dir, *etcd_dir;
 	const struct strs *pki_files; /* relative to pki_dir */
 	bool certs;                   /* read all certificates, too */
 	bool adds;      /* f is up to date: keep it, and only run also and read the certificates */

@@ -23,7 +23,10 @@ static const char *chosen_socket(const struct node *n)
 int node_facts(struct node *n, struct err *err)
 {
 	const struct run *r = n->run;
+	const char *init = r->kubeadm.cri_socket, *join = r->kubeadm.join_socket;
+	auto_free char *sockets = buf_text("%s %s", init ? init : "", join ? join : "");
 	const struct facts_ask ask = {
+		.sockets = sockets,
 		.endpoint_host = r->inv->endpoint_host,
 		.vip = run_has_vip(r) ? r->inv->vip.address : NULL,
 		.second_vip = run_has_vip(r) ? r->inv->vip.second : NULL,

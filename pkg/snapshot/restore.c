@@ -272,8 +272,9 @@ static void warn_of_absent(struct run *r)
 					       "as soon as it is back");
 		else
 			run_warn(&r->nodes[i],
-				 "may return with the old cluster; keep it off the network, run "
-				 "'kubeadm reset' on it, then 'hactl apply'");
+				 "may return with the old cluster; keep it off the network; %srun "
+				 "'kubeadm reset' on it, then 'hactl apply'",
+				 cluster_before_reset(r->now->seed));
 	}
 }
 

@@ -326,9 +326,10 @@ static void judge_etcd_clusters(struct status *st)
 		if (first && n->etcd.cluster != first->etcd.cluster)
 			PROBLEM(&st->run->all, "etcd-two-clusters",
 				"etcd: %s and %s are in different etcd clusters\n"
-				"run 'kubeadm reset' on the nodes whose data is old or empty, then "
+				"%srun 'kubeadm reset' on the nodes whose data is old or empty, "
+				"then "
 				"'hactl apply'",
-				first->inv->name, n->inv->name);
+				first->inv->name, n->inv->name, cluster_before_reset(n->node));
 		first = first ? first : n;
 	}
 }

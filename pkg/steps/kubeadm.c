@@ -140,14 +140,15 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 
 	for (size_t i = 0; i < given->n; i++)
 		strs_add(out, given->v[i]);
+	if (strs_has(out, "all"))
+		return;               /* kubeadm refuses names beside it */
 	if (n->facts.etcd_disk_empty) /* a separate disk, as etcd's documentation recommends */
 		strs_add(out, etcd);
-	if (n->facts.external_ca && !strs_has(out, "all")) {
+	if (n->facts.external_ca) {
 		strs_add(out, "FileAvailable--etc-kubernetes-kubelet.conf");
 		strs_add(out, "FileAvailable--etc-kubernetes-pki-ca.crt");
 	}
-	if (n->facts.swaps && n->run->kubeadm.swap && !strs_has(out, "Swap") &&
-	    !strs_has(out, "all"))
+	if (n->facts.swaps && n->run->kubeadm.swap && !strs_has(out, "Swap"))
 		strs_add(out, "Swap"); /* older kubeadms refuse it in any case */
 }
 
@@ -235,33 +236,11 @@ static int tell_end(struct node *n, const char *verb, int rc, const struct remot
 	return res->status ? explain(n, verb, res->status, l, err) : 0;
 }
 
-static bool is_vip(const struct inventory *inv, const char *address)
-{
-	return (inv->vip.address && address_same(address, inv->vip.address)) ||
-	       (inv->vip.second && address_same(address, inv->vip.second));
-}
-
-/* Returns the address of the other family on the same interface, or NULL. */
-static const char *second_address(const struct node *n, const char *first)
-{
-	const struct facts_addr *own = facts_addr(&n->facts, first);
-
-	for (size_t i = 0; own && i < n->facts.naddrs; i++) {
-		const struct facts_addr *a = &n->facts.addrs[i];
-
-		if (!strcmp(a->interface, own->interface) &&
-		    !strchr(a->address, ':') != !strchr(first, ':') &&
-		    strncmp(a->address, "fe80:", 5) && !is_vip(n->run->inv, a->address))
-			return a->address;
-	}
-	return NULL;
-}
-
 char *steps_node_ip(const struct node *n)
 {
 	const char *first = n->address ? n->address : n->inv->address;
 	const char *second = strchr(n->run->kubeadm.service_subnet, ',') ?
-				     second_address(n, first) :
+				     cluster_second_address(n, first) :
 				     NULL;
 
 	return buf_text("%s%s%s", first, second ? "," : "", second ? second : "");
@@ -287,6 +266,7 @@ char *steps_no_proxy(const struct run *r)
 		add_once(&l, r->nodes[i].address);
 	add_once(&l, k->service_subnet);
 	add_once(&l, k->pod_subnet);
+	add_once(&l, r->inv->pod_subnet);
 	strs_add(&l, ".svc");
 	strs_printf(&l, ".%s", k->dns_domain);
 	return strs_join(&l, ",");

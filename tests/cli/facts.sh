@@ -44,3 +44,21 @@ facts
 printf 1 >selinux/enforce
 facts
 grep -qx 'selinux_denies=keepalived_connect_any ' facts || die "$(grep selinux facts)"
+
+# ---- a node whose kubelet.conf comes from an external CA has not joined yet
+mkdir kubernetes
+sed -i "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/kubelet#$work/kubelet#g" facts.sh
+printf '#!/bin/sh\necho "disabled_plugins = [\\"cri\\"]"\n' >bin/containerd
+chmod +x bin/containerd
+echo 'client-certificate-data: x' >kubernetes/kubelet.conf
+facts
+grep -qx external_ca=yes facts && grep -qx containerd=without-cri facts || die "$(grep -e _ca -e containerd facts)"
+echo 'client-certificate: kubelet-client-current.pem' >kubernetes/kubelet.conf
+facts
+! grep -e ^external_ca= -e ^containerd= facts || die "it has joined"
+
+# ---- sockets that the kubeadm file names
+python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("crio.sock")'
+export sockets="unix://$work/crio.sock unix://$work/typo.sock"
+facts
+grep -qx "cri_missing=unix://$work/typo.sock " facts || die "$(grep cri_ facts)"

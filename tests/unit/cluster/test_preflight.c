@@ -428,6 +428,30 @@ static void either_document_chooses_the_runtime(void **state)
 	assert_string_equal(joins, "");
 }
 
+static void the_chosen_runtime_must_listen(void **state)
+{
+	auto_free char *told = check_documents("kind: InitConfiguration\nnodeRegistration: {criSocket: unix:///run/typo.sock}\n",
+		"cri_missing=unix:///run/typo.sock \n");
+
+	(void)state;
+	assert_non_null(strstr(told, "m1: no container runtime listens on /run/typo.sock"));
+}
+
+static void a_containerd_that_was_not_chosen_needs_no_repair(void **state)
+{
+	struct run run = { 0 };
+	struct node n = { .run = &run };
+	auto_err struct err err = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(facts_parse("containerd=without-cri\ncri_socket=/run/containerd/containerd.sock\n"
+		"cri_others=/run/crio/crio.sock\nkubeadm=v1.34.3\nend=1\n", &n.facts, &err), 0);
+	assert_null(cluster_containerd_fault(&n));
+	facts_choose_socket(&n.facts, "/run/containerd/containerd.sock");
+	assert_string_equal(cluster_containerd_fault(&n), "without-cri");
+	facts_release(&n.facts);
+}
+
 static void only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver(void **state)
 {
 	CHECK("containerd=tells-cgroupfs\nkubeadm=v1.31.0\n", "containerd=tells-cgroupfs\nkubeadm=v1.30.9\n", "");
@@ -666,6 +690,8 @@ int main(void)
 		cmocka_unit_test(a_volume_that_only_some_nodes_have_is_a_problem),
 		cmocka_unit_test(checks_that_the_kubeadm_file_ignores_are_ignored),
 		cmocka_unit_test(either_document_chooses_the_runtime),
+		cmocka_unit_test(the_chosen_runtime_must_listen),
+		cmocka_unit_test(a_containerd_that_was_not_chosen_needs_no_repair),
 		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
 		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
 		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),

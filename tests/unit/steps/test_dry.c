@@ -154,6 +154,16 @@ static void a_dual_stack_node_reports_an_address_of_each_family(void **state)
 	assert_string_equal(both, "10.0.0.11,fd00::11");
 }
 
+static void no_proxy_has_the_pods_of_either_file(void **state)
+{
+	const struct inventory inv = { .endpoint_host = (char *)"api", .pod_subnet = "10.244.0.0/16" };
+	const struct run run = { .inv = &inv, .kubeadm = { .service_subnet = "10.96.0.0/12", .dns_domain = "cluster.local" } };
+	auto_free char *direct = steps_no_proxy(&run);
+
+	(void)state;
+	assert_string_equal(direct, "api,10.96.0.0/12,10.244.0.0/16,.svc,.cluster.local");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -161,6 +171,7 @@ int main(void)
 		cmocka_unit_test(a_dry_run_on_a_cluster_changes_nothing),
 		cmocka_unit_test(the_users_own_files_are_on_all_nodes),
 		cmocka_unit_test(a_dual_stack_node_reports_an_address_of_each_family),
+		cmocka_unit_test(no_proxy_has_the_pods_of_either_file),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
