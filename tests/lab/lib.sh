@@ -123,7 +123,7 @@ lead() {   # lead NODE: it becomes etcd's leader
   local n id leader
   read -r id leader < <(member "$1")
   [ "$id" != "$leader" ] || return 0
-  for n in m1 m2 m3; do [ "$(member "$n" | cut -d' ' -f1)" != "$leader" ] || etcdctl "$n" move-leader "$id"; done
+  for n in $(masters); do [ "$(member "$n" | cut -d' ' -f1)" != "$leader" ] || etcdctl "$n" move-leader "$id"; done
 }
 another() { local n; for n in m1 m2 m3; do [ "$n" = "$1" ] || { echo "$n"; return; }; done; }
 

@@ -86,6 +86,7 @@ all_well() { local n; for n in "${ALL[@]}"; do answers "$(address "$n")" || { ec
 combination() {   # combination WANT FAILURE...
   local want=$1 f
   shift
+  within 30 lead "$want" || return   # after an election, the first node that serves again takes it, whatever its priority
   forget_moves
   for f; do break_it "$f" & done
   wait_all
