@@ -82,7 +82,8 @@ const struct cause_rule cause_rules[] = {
 	{ "certificate-damaged", "certificates", "^damaged ([^ ]*)",
 	  "{1} does not contain a certificate",
 	  "restore it from a copy; without one, move it and its key away, and run 'kubeadm init "
-	  "phase certs all --config FILE' on the node, with the cluster's kubeadm file" },
+	  "phase certs all --config FILE' on the node; FILE needs the cluster's "
+	  "ClusterConfiguration, and this node's name and address" },
 	{ "certificate-expired", "certificates", "^expired ([^ ]*kubelet-client-current\\.pem)",
 	  "the kubelet's client certificate {1} has expired", NEW_KUBELET_CONF },
 	{ "certificate-expired", "certificates", "^expired ([^ ]*)",
