@@ -37,7 +37,7 @@ static struct node *median_clock(struct run *run)
 }
 
 /* Offsets are known only as intervals. A difference counts if it holds for every value in them. */
-static void compare_clocks(struct run *run, int64_t max_ms)
+static void compare_clocks(struct run *run, bool (*counts)(const struct node *), int64_t max_ms)
 {
 	const struct node *m = median_clock(run);
 
@@ -46,7 +46,7 @@ static void compare_clocks(struct run *run, int64_t max_ms)
 		int64_t ahead = n->facts.clock_early_ms - m->facts.clock_late_ms;
 		int64_t behind = m->facts.clock_early_ms - n->facts.clock_late_ms;
 
-		if (node_is_seen(n) && (ahead > max_ms || behind > max_ms))
+		if (counts(n) && (ahead > max_ms || behind > max_ms))
 			PROBLEM(n, "clock-differs",
 				"the clock is %.1f s %s the clock of %s\n"
 				"synchronize it with chrony or systemd-timesyncd",
@@ -57,14 +57,19 @@ static void compare_clocks(struct run *run, int64_t max_ms)
 
 void cluster_check_clocks(struct run *run)
 {
-	compare_clocks(run, MAX_SKEW_MS);
+	compare_clocks(run, node_is_seen, MAX_SKEW_MS);
+}
+
+static bool signs(const struct node *n)
+{
+	return node_is_seen(n) && n->inv->control_plane;
 }
 
 int cluster_check_signing_clocks(struct run *run, struct err *err)
 {
 	size_t known = problem_count(run);
 
-	compare_clocks(run, MAX_BEHIND_MS);
+	compare_clocks(run, signs, MAX_BEHIND_MS / 2); /* on either side of the median */
 	if (problem_count(run) == known)
 		return 0;
 	problem_tell(run);

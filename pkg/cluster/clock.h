@@ -6,7 +6,7 @@
 
 /* Adds a problem for each node whose clock differs. */
 void cluster_check_clocks(struct run *r);
-/* Fails, and names the nodes, if clocks differ too much to make certificates. */
+/* Fails, and names the nodes, if control-plane clocks differ too much to make certificates. */
 int cluster_check_signing_clocks(struct run *r, struct err *err) MUST_CHECK;
 /* Returns how far this machine's clock is ahead of all nodes' clocks, if it is off by more than an
  * hour; or else 0. Negative if it is behind. */
