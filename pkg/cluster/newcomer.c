@@ -216,7 +216,8 @@ static void check_runtime(struct node *n)
 
 	if (newcomer_ignores(n->run, "CRI"))
 		return;
-	if (socket && strstr(n->facts.cri_missing, socket))
+	/* the kubelet itself creates dockershim.sock */
+	if (socket && strstr(n->facts.cri_missing, socket) && !strstr(socket, "dockershim"))
 		PROBLEM(n, "cri-socket-missing",
 			"no container runtime listens on %s\n"
 			"start it, or correct nodeRegistration.criSocket in the kubeadm file",

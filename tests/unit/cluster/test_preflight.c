@@ -432,8 +432,11 @@ static void the_chosen_runtime_must_listen(void **state)
 {
 	auto_free char *told = check_documents("kind: InitConfiguration\nnodeRegistration: {criSocket: unix:///run/typo.sock}\n",
 		"cri_missing=unix:///run/typo.sock \n");
+	auto_free char *docker = check_documents("kind: InitConfiguration\nnodeRegistration: {criSocket: /var/run/dockershim.sock}\n",
+		"cri_missing=/var/run/dockershim.sock \n");
 
 	(void)state;
+	assert_string_equal(docker, "");
 	assert_non_null(strstr(told, "m1: no container runtime listens on /run/typo.sock"));
 }
 
