@@ -287,8 +287,8 @@ static const struct inv_key kubeadm_keys[] = {
 	  .example = "[Swap]",
 	  .otherwise = "none",
 	  .help = "kubeadm checks to ignore. hactl skips its own checks of the same things, too. "
-		  "Network stands for hactl's tests of ports, VRRP and disks; Volumes and "
-		  "ProductUUID for two others." },
+		  "Network stands for hactl's tests of ports, VRRP and disks, Volumes for its "
+		  "comparison of extraVolumes, and ProductUUID for its search for equal UUIDs." },
 	{ .type = INV_END },
 };
 
