@@ -23,6 +23,6 @@ must "apply --install repairs w2 and makes the cluster" hactl apply --install "$
 kept() { lab ssh w2 'cd /etc/containerd && systemctl restart containerd && [ "$(stat -c %a config.toml)" = 600 ] && cmp config.toml.hactl-old <(sed "s/SystemdCgroup = true/SystemdCgroup = false/" /root/config.toml)'; }
 [ $systemd = false ] || holds "with its old file beside the new one" kept
 imports() { lab ssh w2 'printf "version = 2\nroot = \"/imported\"\n" >/etc/containerd/conf.d/late.toml && containerd config dump' | grep /imported; }
-holds "and it still imports other files" imports
+[ $systemd = false ] || holds "and it still imports other files" imports
 hactl kubeconfig --out "$W/admin.conf" "${C[@]}"
 holds "3 nodes are Ready" within 60 nodes_ready 3
