@@ -5,9 +5,9 @@
 #include "cause/table.h"
 
 #define NEW_KUBELET_CONF \
-"on a control-plane node, create a new kubelet.conf with 'kubeadm kubeconfig user --org " \
-	  "system:nodes --client-name system:node:NODE'; copy it to the node and restart the " \
-	  "kubelet"
+	"on a control-plane node, create a new kubelet.conf with 'kubeadm kubeconfig user " \
+	"--org system:nodes --client-name system:node:NODE'; copy it to the node and restart " \
+	"the kubelet"
 
 const struct cause_rule cause_rules[] = {
 	{ "disk-full", "disk", "^full (/[^ ]*)", "the file system of {1} is full",

@@ -327,8 +327,7 @@ static void judge_etcd_clusters(struct status *st)
 			PROBLEM(&st->run->all, "etcd-two-clusters",
 				"etcd: %s and %s are in different etcd clusters\n"
 				"%srun 'kubeadm reset' on the nodes whose data is old or empty, "
-				"then "
-				"'hactl apply'",
+				"then 'hactl apply'",
 				first->inv->name, n->inv->name, cluster_before_reset(n->node));
 		first = first ? first : n;
 	}
