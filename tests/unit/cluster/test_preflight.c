@@ -55,12 +55,15 @@ static enum run_part everyone(const void *ctx, const struct inv_node *n)
 static int impatient; /* warnings of a timeout */
 static int proxied; /* warnings of a proxy */
 static int newer; /* warnings of a release that hactl does not have yet */
+static int single_stack; /* warnings of a node without an IPv6 address */
+static bool install, dry_run;
 
 static void collect(void *ctx, const struct run_event *e)
 {
 	impatient += e->type == RUN_WARNING && strstr(e->text, "timeouts.kubeadm in ") && strstr(e->text, " is 300 s, but kubeadm may wait for 2400 s");
 	proxied += e->type == RUN_WARNING && strstr(e->text, "add 10.96.0.0/12 to its NO_PROXY");
 	newer += e->type == RUN_WARNING && strstr(e->text, "Kubernetes 1.99 is newer");
+	single_stack += e->type == RUN_WARNING && strstr(e->text, "has no IPv6 address beside 10.0.0.1");
 	if (e->type == RUN_PROBLEM)
 		strs_printf(ctx, "%s: %s (%s)", e->node, e->text, e->more);
 }
@@ -82,7 +85,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	char path[] = "/tmp/preflight-XXXXXX";
 	struct inventory inv = { 0 };
 	struct run run;
-	const struct run_options opt = { .connect = connect_fake, .log_dir = "/nonexistent" };
+	const struct run_options opt = { .connect = connect_fake, .log_dir = "/nonexistent", .install = install };
 	int fd = mkstemp(path), rc;
 
 	assert_true(write(fd, yaml, strlen(yaml)) == (ssize_t)strlen(yaml));
@@ -111,6 +114,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	cluster_new(&run);
 	run.observer = (struct run_observer){ .event = collect, .ctx = problems };
 	run.parallel = 1;
+	run.dry_run = dry_run;
 	rc = run_start(&run, look, err);
 	cluster_free(&run);
 	run_release(&run);
@@ -455,6 +459,33 @@ static void a_containerd_that_was_not_chosen_needs_no_repair(void **state)
 	facts_release(&n.facts);
 }
 
+static void a_dry_run_expects_install_to_repair_containerd(void **state)
+{
+	(void)state;
+	dry_run = true;
+	auto_free char *as_it_is = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
+	install = true;
+	auto_free char *repaired = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
+	dry_run = false;
+	auto_free char *repair_failed = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
+	install = false;
+
+	assert_non_null(strstr(as_it_is, "its plugin 'cri' is disabled"));
+	assert_string_equal(repaired, "");
+	assert_string_equal(repair_failed, as_it_is);
+}
+
+#define DUAL_STACK "kind: ClusterConfiguration\nnetworking: {serviceSubnet: '10.96.0.0/12,fd00:96::/112'}\n"
+
+static void a_dual_stack_node_with_one_address_is_warned_of(void **state)
+{
+	(void)state;
+	free(check_documents(DUAL_STACK, "addr=eth0 fd00::11/64\n"));
+	assert_int_equal(single_stack, 0);
+	free(check_documents(DUAL_STACK, "addr=eth0 fe80::11/64\naddr=eth1 fd00::11/64\n"));
+	assert_int_equal(single_stack, 3);
+}
+
 static void only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver(void **state)
 {
 	CHECK("containerd=tells-cgroupfs\nkubeadm=v1.31.0\n", "containerd=tells-cgroupfs\nkubeadm=v1.30.9\n", "");
@@ -695,6 +726,8 @@ int main(void)
 		cmocka_unit_test(either_document_chooses_the_runtime),
 		cmocka_unit_test(the_chosen_runtime_must_listen),
 		cmocka_unit_test(a_containerd_that_was_not_chosen_needs_no_repair),
+		cmocka_unit_test(a_dry_run_expects_install_to_repair_containerd),
+		cmocka_unit_test(a_dual_stack_node_with_one_address_is_warned_of),
 		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
 		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
 		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),

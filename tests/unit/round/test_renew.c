@@ -117,6 +117,23 @@ static void certificates_that_always_end_soon_are_renewed_once_in_a_run(void **s
 	sim_stop(&s);
 }
 
+static void clocks_must_agree_within_minutes(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, SIM_ENDS_SOON);
+	s.nodes[1].ahead_ms = 3600000;
+	assert_int_equal(run_recipe_on(&s, renew, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "would refuse each other's new certificates"));
+	assert_string_equal(s.renewed, "");
+	s.nodes[1].ahead_ms = 60000;
+	assert_renews(&s, SOMETHING);
+	sim_stop(&s);
+}
+
 static void a_dry_run_needs_no_api_and_changes_nothing(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -174,6 +191,7 @@ int main(void)
 		cmocka_unit_test(a_cluster_whose_certificates_have_expired_starts_again),
 		cmocka_unit_test(a_controller_manager_that_waits_is_started),
 		cmocka_unit_test(certificates_that_always_end_soon_are_renewed_once_in_a_run),
+		cmocka_unit_test(clocks_must_agree_within_minutes),
 		cmocka_unit_test(a_dry_run_needs_no_api_and_changes_nothing),
 		cmocka_unit_test(wherever_it_ends_the_same_command_completes_it),
 	};

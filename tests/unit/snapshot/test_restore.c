@@ -87,6 +87,21 @@ static void the_last_member_becomes_the_cluster_and_the_others_join_when_they_ar
 	sim_stop(&s);
 }
 
+static void files_of_an_external_ca_are_saved_before_a_reset(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	start_cluster(&s);
+	lose(&s, true);
+	s.dry_run = s.nodes[0].external_ca = true;
+	assert_int_equal(restore(&s, from_m1, &told, &err), 0);
+	assert_non_null(strstr(told.warned, "first copy your external CA's files from /etc/kubernetes; run 'kubeadm reset'"));
+	sim_stop(&s);
+}
+
 static void a_member_replaces_no_quorum(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -318,6 +333,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_last_member_becomes_the_cluster_and_the_others_join_when_they_are_back),
+		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
 		cmocka_unit_test(a_member_replaces_no_quorum),
 		cmocka_unit_test(of_the_members_that_are_left_the_newest_one_is_used),
 		cmocka_unit_test(no_member_gives_up_its_data_before_the_chosen_one_has_started),

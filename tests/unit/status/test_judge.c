@@ -210,7 +210,11 @@ static void a_second_etcd_cluster_is_a_problem(void **state)
 	(void)state;
 	c->st.nodes[2].etcd.cluster = 7;
 	status_judge(&c->st);
-	assert_said(c, false, "etcd: m1 and m3 are in different etcd clusters", NULL);
+	assert_said(c, false, "etcd: m1 and m3 are in different etcd clusters; run 'kubeadm reset'", NULL);
+	problem_forget(&c->run);
+	c->steps[2].facts.external_ca = true;
+	status_judge(&c->st);
+	assert_said(c, false, "first copy your external CA's files", NULL);
 	end(c);
 }
 

@@ -53,6 +53,7 @@ struct sim_node {
 	const char *kubelet; /* the version that the API lists until it is upgraded; NULL: v1.20.2 */
 	bool cordoned;
 	bool cgroup_v1;
+	bool external_ca; /* it has no ca.key */
 	char upgrading[32]; /* what a kubeadm upgrade that failed was to do */
 	char interrupted[24];
 	char id[48];         /* of the kubeadm that ran last */
@@ -660,7 +661,7 @@ static inline void sim_tell_pki(const struct sim_node *n, const char *name, stru
 
 	snprintf(path, sizeof(path), "%s%s", *name == '/' ? "" : SIM_PKI, name);
 	text = remote_fake_text(n->fake, path, &mode);
-	if (!text)
+	if (!text || (n->external_ca && !strcmp(name, "ca.key")))
 		return;
 	pki_sha256(text, strlen(text), sha);
 	buf_printf(out, "pki=%s %s %o\n", name, sha, mode);

@@ -164,6 +164,22 @@ static void no_proxy_has_the_pods_of_either_file(void **state)
 	assert_string_equal(direct, "api,10.96.0.0/12,10.244.0.0/16,.svc,.cluster.local");
 }
 
+static void kubeadm_gets_no_other_check_beside_all(void **state)
+{
+	struct inventory inv = { 0 };
+	struct run run = { .inv = &inv, .kubeadm.etcd_dir = "/var/lib/etcd" };
+	const struct node n = { .run = &run, .facts.etcd_disk_empty = true };
+	auto_strs struct strs usual = STRS_INIT, all = STRS_INIT;
+
+	(void)state;
+	steps_list_ignored(&n, &usual);
+	assert_true(strs_has(&usual, "DirAvailable--var-lib-etcd"));
+	strs_add(&inv.kubeadm.ignore_preflight_errors, "all");
+	steps_list_ignored(&n, &all);
+	assert_int_equal(all.n, 1);
+	strs_release(&inv.kubeadm.ignore_preflight_errors);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +188,7 @@ int main(void)
 		cmocka_unit_test(the_users_own_files_are_on_all_nodes),
 		cmocka_unit_test(a_dual_stack_node_reports_an_address_of_each_family),
 		cmocka_unit_test(no_proxy_has_the_pods_of_either_file),
+		cmocka_unit_test(kubeadm_gets_no_other_check_beside_all),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
