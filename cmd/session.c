@@ -207,9 +207,9 @@ static void sum_up(const struct session *s, const struct run *run, struct err *e
 	if (!failed)
 		return;
 	free(err->msg);
-	err->msg = buf_text(run->changed ? "%s %zu of %zu nodes; fix the cause, then run 'hactl "
-					   "%s' again to continue" :
-					   "%s %zu of %zu nodes; nothing was changed",
+	err->msg = buf_text(run->attempted ? "%s %zu of %zu nodes; fix the cause, then run 'hactl "
+					     "%s' again to continue" :
+					     "%s %zu of %zu nodes; nothing was changed",
 			    err->kind == ERR_CONNECT && !reached ? "cannot connect to" :
 								   "failed on",
 			    failed, run->n, s->command);

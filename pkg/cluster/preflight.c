@@ -447,7 +447,7 @@ static int look_preflight(struct node *all, struct err *err)
 	if (!found)
 		return 0;
 	return err_set(err, ERR_FAILED, "found %zu problem%s; nothing %swas changed", found,
-		       found == 1 ? "" : "s", run->changed ? "but packages " : "");
+		       found == 1 ? "" : "s", run->changed ? "else " : "");
 }
 
 static bool is_newcomer(const struct node *n)

@@ -106,9 +106,12 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_lock_confirm(n, err) < 0)
 		return -1;
 	enter(n->run, s);
-	rc = run_stopped(n->run) && !s->cleanup ?
-		     err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing) :
-		     s->apply(n, err);
+	if (run_stopped(n->run) && !s->cleanup) {
+		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
+	} else {
+		__atomic_store_n(&n->run->attempted, true, __ATOMIC_RELAXED);
+		rc = s->apply(n, err);
+	}
 	n->stale = true;
 	if (rc == 0 && s->check)
 		rc = s->check(n, err);
@@ -331,8 +334,8 @@ static int result(const struct run *r, int rc, struct err *err)
 	if (err->kind != ERR_INTERRUPTED || strchr(err->msg, ';')) /* the recipe has said more */
 		return -1;
 	msg = buf_text("%s; %s", err->msg,
-		       r->changed ? "run the same command again to continue" :
-				    "nothing was changed");
+		       r->attempted ? "run the same command again to continue" :
+				      "nothing was changed");
 	free(err->msg);
 	err->msg = TAKE(msg);
 	return -1;

@@ -43,6 +43,7 @@ struct run {
 	struct strs pki_names; /* shared by control-plane nodes, relative to certificates_dir */
 
 	bool changed, would_change; /* results */
+	bool attempted;             /* a change, even if it failed halfway */
 	int api_gone_ms;            /* during planned work; -1 if it was not measured */
 	int unapplied;              /* settings that the cluster did not get */
 	bool release_warned;        /* that a node's kubeadm is newer than hactl supports */

@@ -400,6 +400,27 @@ static void a_run_stopped_before_it_changed_anything_says_that(void **state)
 	assert_string_equal(err.msg, "interrupted; nothing was changed");
 }
 
+static int break_off(struct node *n, struct err *why)
+{
+	(void)n;
+	return err_set(why, ERR_INTERRUPTED, "interrupted");
+}
+
+static int half(struct run *r, struct err *why)
+{
+	static const struct step step = { .name = "half", .doing = "changing", .apply = break_off };
+
+	return run_step(&r->nodes[0], &step, why);
+}
+
+static void a_step_that_broke_off_may_have_changed_something(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(run_start(&run, half, &err), -1);
+	assert_string_equal(err.msg, "m1: interrupted; run the same command again to continue");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -421,6 +442,7 @@ int main(void)
 		TEST(a_stop_ends_the_run_before_the_next_step_but_not_the_cleanup),
 		TEST(a_run_that_was_stopped_after_a_change_can_continue),
 		TEST(a_run_stopped_before_it_changed_anything_says_that),
+		TEST(a_step_that_broke_off_may_have_changed_something),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
