@@ -43,9 +43,23 @@ static const struct release releases[] = {
 #define SCHEDULER "kube-scheduler"
 #define RUNTIME "set it in the container runtime's configuration"
 #define NETWORK "remove it; the container runtime handles this"
+#define KLOG(flag) { NULL, flag, NULL, 26, "remove it; components log to standard error" }
 #define CADVISOR(flag) { "kubelet", flag, NULL, 37, "remove it" }
 
 static const struct releases_option options[] = {
+	KLOG("add-dir-header"),
+	KLOG("alsologtostderr"),
+	KLOG("log-backtrace-at"),
+	KLOG("log-dir"),
+	KLOG("log-file"),
+	KLOG("log-file-max-size"),
+	KLOG("logtostderr"),
+	KLOG("one-output"),
+	KLOG("skip-headers"),
+	KLOG("skip-log-headers"),
+	KLOG("stderrthreshold"),
+	{ APISERVER, "enable-swagger-ui", NULL, 24, "remove it" },
+	{ APISERVER, "service-account-api-audiences", NULL, 25, "use api-audiences" },
 	{ APISERVER, "address", NULL, 24, "use bind-address" },
 	{ APISERVER, "insecure-bind-address", NULL, 24, "remove it" },
 	{ APISERVER, "insecure-port", NULL, 24, "remove it" },
@@ -310,9 +324,11 @@ const struct releases_option *releases_gone(const struct release *r, const char 
 {
 	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++) {
 		const struct releases_option *o = &options[i];
+		bool its = o->component ? !strcmp(o->component, component) :
+					  strcmp(component, "etcd");
 
-		if (r - releases >= o->gone && !strcmp(o->component, component) &&
-		    !strcmp(o->name, name) && (!o->value || (value && has_word(value, o->value))))
+		if (r - releases >= o->gone && its && !strcmp(o->name, name) &&
+		    (!o->value || (value && has_word(value, o->value))))
 			return o;
 	}
 	return NULL;

@@ -79,7 +79,7 @@ bool releases_is_exact(const char *version);
 
 /* An option with which newer components do not start. */
 struct releases_option {
-	const char *component; /* "kube-apiserver"; "kubeadm" for its feature gates */
+	const char *component; /* "kubelet"; "kubeadm" for its feature gates; NULL: all but etcd */
 	const char *name;      /* without dashes */
 	const char *value;     /* one of several, separated by commas; NULL means any */
 	int gone;              /* the first release without it: 24 for 1.24 */

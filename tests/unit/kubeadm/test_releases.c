@@ -175,6 +175,8 @@ static void options_are_gone_from_a_release_on(void **state)
 	assert_int_equal(o->gone, 35);
 	assert_null(releases_gone(after, "kube-apiserver", "pod-infra-container-image", NULL));
 	assert_null(releases_gone(after, "kubelet", "node-ip", "10.0.0.1"));
+	assert_int_equal(releases_gone(after, "kube-scheduler", "logtostderr", "true")->gone, 26);
+	assert_null(releases_gone(after, "etcd", "log-file", "x"));
 	assert_non_null(releases_gone(after, "kube-apiserver", "enable-admission-plugins", "A,PodSecurityPolicy"));
 	assert_null(releases_gone(after, "kube-apiserver", "enable-admission-plugins", "A,PodSecurity"));
 	assert_int_equal(releases_gone(after, "kube-apiserver", "enable-admission-plugins", "SecurityContextDeny")->gone, 30);
