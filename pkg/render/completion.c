@@ -146,19 +146,46 @@ int completion_add(struct completion *c, enum kubeadm_kind kind, const char *pat
 	return kubeadm_set(&c->config, c->api, kind, path, &new, c->err);
 }
 
-int completion_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
-			const char *name, const char *value)
+/* kubeadm refuses names beside 'all'. */
+int completion_ignore(struct completion *c, enum kubeadm_kind kind, const char *const *checks)
+{
+	static const char path[] = "nodeRegistration.ignorePreflightErrors";
+	static const char *const all[] = { "all", NULL };
+
+	if (has(given(c->config, kind, path), "all"))
+		return 0;
+	for (const char *const *check = checks; check && *check; check++)
+		if (!strcasecmp(*check, "all"))
+			return completion_unset(c, kind, path) < 0 ?
+				       -1 :
+				       completion_add(c, kind, path, all);
+	return completion_add(c, kind, path, checks);
+}
+
+int completion_append_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
+			       const char *name, const char *value)
 {
 	const char *const pairs[] = { "name", name, "value", value, NULL };
 	const struct yaml_new item = { .pairs = pairs };
-	auto_free char *key = NULL;
+	auto_free char *key = buf_text("%s.%s", path, name);
 
-	if (args_find(given(c->config, kind, path), name))
-		return 0;
 	if (c->api >= KUBEADM_V1BETA4)
 		return kubeadm_set(&c->config, c->api, kind, path, &item, c->err);
-	key = buf_text("%s.%s", path, name);
 	return completion_set(c, kind, key, value);
+}
+
+bool completion_has_argument(const struct completion *c, enum kubeadm_kind kind, const char *path,
+			     const char *name)
+{
+	return args_find(given(c->config, kind, path), name);
+}
+
+int completion_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
+			const char *name, const char *value)
+{
+	if (completion_has_argument(c, kind, path, name))
+		return 0;
+	return completion_append_argument(c, kind, path, name, value);
 }
 
 int completion_change_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
@@ -237,8 +264,7 @@ int completion_node(struct completion *c, const struct completion_node *n)
 		return -1;
 	if (c->api < KUBEADM_V1BETA2)
 		return 0;
-	return completion_add(c, n->kind, "nodeRegistration.ignorePreflightErrors",
-			      n->ignore_preflight_errors);
+	return completion_ignore(c, n->kind, n->ignore_preflight_errors);
 }
 
 int completion_keep(struct completion *c, unsigned kinds, bool foreign)

@@ -52,7 +52,16 @@ int completion_unset(struct completion *c, enum kubeadm_kind kind, const char *p
 int completion_add(struct completion *c, enum kubeadm_kind kind, const char *path,
 		   const char *const *values) MUST_CHECK;
 
-/* Sets an argument of a component, unless the file already has it. path is that of extraArgs. */
+/* Adds to ignorePreflightErrors. checks may be NULL. */
+int completion_ignore(struct completion *c, enum kubeadm_kind kind, const char *const *checks)
+	MUST_CHECK;
+
+/* path is that of a component's extraArgs. Since v1beta4, an argument may be repeated. */
+bool completion_has_argument(const struct completion *c, enum kubeadm_kind kind, const char *path,
+			     const char *name);
+int completion_append_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
+			       const char *name, const char *value) MUST_CHECK;
+/* Appends it unless the file already has it. */
 int completion_argument(struct completion *c, enum kubeadm_kind kind, const char *path,
 			const char *name, const char *value) MUST_CHECK;
 

@@ -78,6 +78,8 @@ static const char *scalar(const struct yaml_node *map, const char *path)
 
 static int inherit_arguments(struct completion *c, const struct yaml_node *args)
 {
+	auto_strs struct strs inherited = STRS_INIT;
+
 	for (const struct yaml_node *n = args ? args->child : NULL; n; n = n->next) {
 		const char *name = n->key ? n->key->value : scalar(n, "name"),
 			   *value = n->key ? n->value : scalar(n, "value");
@@ -86,8 +88,11 @@ static int inherit_arguments(struct completion *c, const struct yaml_node *args)
 		    !strcmp(name, "hostname-override") || !strcmp(name, "provider-id") ||
 		    !strcmp(name, "register-with-taints"))
 			continue;
-		if (completion_argument(c, JOIN, ARGS, name, value) < 0)
+		if (completion_has_argument(c, JOIN, ARGS, name) && !strs_has(&inherited, name))
+			continue;
+		if (completion_append_argument(c, JOIN, ARGS, name, value) < 0)
 			return -1;
+		strs_add(&inherited, name);
 	}
 	return 0;
 }
@@ -99,8 +104,7 @@ static int inherit_ignored(struct completion *c, const struct yaml_node *list)
 	for (const struct yaml_node *n = list ? list->child : NULL; n; n = n->next)
 		if (n->value)
 			strs_add(&values, n->value);
-	return completion_add(c, JOIN, "nodeRegistration.ignorePreflightErrors",
-			      (const char *const *)values.v);
+	return completion_ignore(c, JOIN, (const char *const *)values.v);
 }
 
 /* Without the node's name, its taints, and phases to skip. */
