@@ -279,7 +279,8 @@ static const struct inv_key kubeadm_keys[] = {
 	  .help = "A directory whose files are copied to all control-plane nodes before kubeadm "
 		  "runs: files/etc/kubernetes/audit.yaml becomes /etc/kubernetes/audit.yaml. Use "
 		  "it for an audit policy, an encryption configuration, and other files of "
-		  "extraVolumes." },
+		  "extraVolumes. Only root can read a new file; one that is replaced keeps its "
+		  "owner and mode." },
 	{ .name = "ignorePreflightErrors",
 	  .type = INV_STRS,
 	  .offset = offsetof(struct inventory, kubeadm.ignore_preflight_errors),

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fts.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "run/node.h"
@@ -18,20 +19,40 @@ void steps_release_tree(struct steps_tree *t)
 	strs_release(&t->paths);
 }
 
-static int add_file(struct steps_tree *t, const char *dir, const FTSENT *e, struct err *err)
+/* A directory is visited before and after its files. */
+static int check_entry(const struct steps_tree *t, FTSENT *e, struct err *err)
 {
-	size_t n = t->paths.n;
-
 	if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS) {
 		errno = e->fts_errno;
 		return err_errno(err, "%s", e->fts_path);
 	}
+	if (e->fts_info == FTS_SLNONE)
+		return err_set(err, ERR_CONFIG,
+			       "kubeadm.files: the link '%s' leads nowhere; correct or remove it",
+			       e->fts_path);
+	if (e->fts_info == FTS_D)
+		e->fts_number = (long)t->paths.n;
+	if (e->fts_info == FTS_DP && e->fts_level && e->fts_number == (long)t->paths.n)
+		return err_set(err, ERR_CONFIG,
+			       "kubeadm.files: '%s' is empty, and only files are copied; remove "
+			       "it, and give its volume 'pathType: DirectoryOrCreate'",
+			       e->fts_path);
+	return 0;
+}
+
+static int add_file(struct steps_tree *t, const char *dir, FTSENT *e, struct err *err)
+{
+	size_t n = t->paths.n;
+
+	if (check_entry(t, e, err) < 0)
+		return -1;
 	if (e->fts_info != FTS_F)
 		return 0;
 	if (n == STEPS_FILES_MAX)
 		return err_set(err, ERR_CONFIG, "kubeadm.files: '%s' has more than %d files", dir,
 			       STEPS_FILES_MAX);
 	strs_add(&t->paths, e->fts_path + strlen(dir));
+	t->modes[n] = e->fts_statp->st_mode & S_IXUSR ? 0700 : 0600;
 	return file_read(e->fts_path, MAX_SIZE, &t->data[n], err);
 }
 
@@ -50,7 +71,10 @@ int steps_read_tree(const char *path, struct steps_tree *t, struct err *err)
 	if (!fts)
 		return err_errno(err, "%s", dir);
 	while (rc == 0 && (e = fts_read(fts)))
-		rc = add_file(t, dir, e, err);
+		if (!strcmp(e->fts_name, ".git"))
+			fts_set(fts, e, FTS_SKIP);
+		else
+			rc = add_file(t, dir, e, err);
 	fts_close(fts);
 	return rc;
 }
@@ -100,8 +124,9 @@ static int check_files(struct node *n, struct err *err)
 	return same;
 }
 
-static int keep_old(struct node *n, const struct steps_tree *new,
-		    const enum state is[STEPS_FILES_MAX], struct err *err)
+/* Runs a command of the shell for each file $f that is replaced. */
+static int each_replaced(struct node *n, const struct steps_tree *new,
+			 const enum state is[STEPS_FILES_MAX], const char *command, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
 
@@ -111,26 +136,32 @@ static int keep_old(struct node *n, const struct steps_tree *new,
 			buf_puts(&script, " ");
 			remote_quote(&script, new->paths.v[i]);
 		}
-	buf_puts(&script, "; do cp -p \"$f\" \"$f.before-hactl\" || exit; done");
+	buf_printf(&script, "; do old=$f.before-hactl; %s || exit; done", command);
 	return remote_check(n->remote,
 			    &(struct remote_cmd){ .script = buf_str(&script),
 						  .timeout_ms = KEEP_MS },
 			    NULL, err);
 }
 
+#define KEEP_OLD "cp -p \"$f\" \"$old\""
+#define KEEP_ACCESS "chown --reference=\"$old\" \"$f\" && chmod --reference=\"$old\" \"$f\""
+
 static int apply_files(struct node *n, struct err *err)
 {
 	auto_tree struct steps_tree t = { .paths = STRS_INIT };
 	struct remote_file files[STEPS_FILES_MAX];
 	enum state is[STEPS_FILES_MAX];
+	size_t count = 0;
 
 	if (steps_read_tree(n->run->inv->kubeadm.files, &t, err) < 0 ||
-	    compare(n, &t, is, err) < 0 || keep_old(n, &t, is, err) < 0)
+	    compare(n, &t, is, err) < 0 || each_replaced(n, &t, is, KEEP_OLD, err) < 0)
 		return -1;
 	for (size_t i = 0; i < t.paths.n; i++)
-		files[i] = (struct remote_file){ t.paths.v[i], buf_str(&t.data[i]), t.data[i].len,
-						 0600 };
-	if (remote_put(n->remote, files, t.paths.n, NULL, err) < 0)
+		if (is[i] != SAME)
+			files[count++] = (struct remote_file){ t.paths.v[i], buf_str(&t.data[i]),
+							       t.data[i].len, t.modes[i] };
+	if (remote_put(n->remote, files, count, NULL, err) < 0 ||
+	    each_replaced(n, &t, is, KEEP_ACCESS, err) < 0)
 		return -1;
 	if (cluster_has(n))
 		run_note(n, "has new files; run 'hactl restart %s' to use them", n->name);

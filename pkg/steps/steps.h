@@ -60,6 +60,7 @@ int steps_vip(struct run *r, struct err *err);
 struct steps_tree {
 	struct strs paths; /* on a node */
 	struct buf data[STEPS_FILES_MAX];
+	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
 };
 #define auto_tree AUTO(steps_release_tree)
 int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;

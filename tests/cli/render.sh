@@ -62,6 +62,14 @@ prints '{"node":"alpha","name":"/etc/kubernetes/tokens.csv","file":"own/etc/kube
 hactl config render -c own.yaml --kubeadm-version v1.30.0 --out rendered 2>notes || die "files: $(cat notes)"
 prints SECRET cat rendered/gamma/etc/kubernetes/tokens.csv
 [ ! -e rendered/delta/etc ] || die "a worker gets files"
+mkdir own/.git own/etc/empty
+echo x >own/.git/config
+fails 3 "hactl: alpha: kubeadm.files: 'own/etc/empty' is empty, and only files are copied; remove it, and give its volume 'pathType: DirectoryOrCreate'" hactl config render files alpha -c own.yaml
+rmdir own/etc/empty
+ln -s gone own/etc/link
+fails 3 "hactl: alpha: kubeadm.files: the link 'own/etc/link' leads nowhere; correct or remove it" hactl config render files alpha -c own.yaml
+rm own/etc/link
+prints '# alpha: /etc/kubernetes/tokens.csv is a copy of own/etc/kubernetes/tokens.csv' hactl config render files alpha -c own.yaml
 
 # Names that only ssh_config knows: the peers are the addresses behind them.
 cat >ssh_config <<'EOF'

@@ -133,6 +133,13 @@ static void the_users_own_files_are_on_all_nodes(void **state)
 	}
 	assert_applies(&s, false);
 	sim_stop(&s);
+	assert_int_equal(chmod(policy, 0755), 0);
+	sim_start(&s);
+	s.files = files;
+	assert_applies(&s, true);
+	assert_non_null(remote_fake_text(s.nodes[0].fake, "/etc/audit.yaml", &mode));
+	assert_int_equal(mode, 0700);
+	sim_stop(&s);
 	assert_int_equal(unlink(policy) | rmdir(etc) | rmdir(files), 0);
 }
 
