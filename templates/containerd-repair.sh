@@ -12,11 +12,13 @@ old() { [ ! -e "$f" ] || sed -E "$@" "$f"; }
 imports='/^ *imports *=/{:imports; /]/!{N; b imports}'
 old -e "$imports; d}" -e "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
-# Early releases of containerd 2 leave the setting out.
-edit="s/SystemdCgroup = .*/SystemdCgroup = $systemd/"
-grep -q 'SystemdCgroup = ' "$f.hactl-full" || edit="/runtimes\.runc\.options]/a SystemdCgroup = $systemd"
-{ old -n "$imports; p}" && sed -e '/^ *imports = /d' -e "$edit" "$f.hactl-full"; } >"$f.hactl"
-[ "$systemd" = false ] || containerd -c "$f.hactl" config dump | grep -q 'SystemdCgroup = true' ||
+# The dump keeps the short names of version 1, which later ones refuse. It may lack runc's setting.
+{ old -n "$imports; p}" && sed -E -e '/^ *imports = /d' \
+	-e '/^ *disabled_plugins/s/"(aufs|btrfs|devmapper|zfs)"/"io.containerd.snapshotter.v1.\1"/g' \
+	-e '/runtimes\.runc\.options]/,/^ *\[/{/SystemdCgroup = /d}' -e "s/SystemdCgroup = .*/SystemdCgroup = $systemd/" \
+	-e "s/^( *)\[.*runtimes\.runc\.options]/&\n\1  SystemdCgroup = $systemd/" "$f.hactl-full"; } >"$f.hactl"
+containerd -c "$f.hactl" config dump >"$f.hactl-full"
+[ "$systemd" = false ] || grep -q 'SystemdCgroup = true' "$f.hactl-full" ||
 	{ echo "set 'SystemdCgroup = true' for runc in $f, and in the files that it imports" >&2; exit 1; }
 if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
 mv "$f.hactl" "$f"

@@ -4,6 +4,7 @@
 mkdir bin etc
 cat >bin/containerd <<'END'
 #!/bin/sh
+! grep -q '^disabled_plugins.*"opt"' "$2" || ! grep -q Systemd "$2" || exit 1
 echo "imports = ['$2']"
 if grep -q conf.d "$2" && [ -e imported ]; then cat imported; else cat "$2"; fi
 grep -q runc.options "$2" || echo '[plugins.cri.containerd.runtimes.runc.options]'
@@ -12,18 +13,24 @@ printf '#!/bin/sh\necho "$*" >restarted\n' >bin/systemctl
 chmod +x bin/*
 sed "s#/etc/containerd#$work/etc#g" "$tests/../templates/containerd-repair.sh" >script
 options='[plugins.cri.containerd.runtimes.runc.options]'
-repair() { printf '%s\n' "$@" >etc/config.toml && rm -f restarted && PATH=$work/bin:$PATH systemd=true sh script; }
+repair() { printf '%s\n' "$@" >etc/config.toml && rm -f restarted && PATH=$work/bin:$PATH systemd=${systemd:-true} sh script; }
 becomes() {
 	printf '%s\n' "$@" | diff - etc/config.toml || die "config.toml"
 	[ "$(cat restarted)" = 'restart containerd' ] || die "containerd keeps its old settings"
 }
 
 repair 'disabled_plugins = ["cri", "zfs"]'
-becomes 'disabled_plugins = ["zfs"]' "$options" 'SystemdCgroup = true'
+becomes 'disabled_plugins = ["io.containerd.snapshotter.v1.zfs"]' "$options" '  SystemdCgroup = true'
 grep -q '"cri"' etc/config.toml.hactl-old || die "the old file is gone"
 
 repair 'imports = [' '  "conf.d/*.toml",' ']' "$options" '  SystemdCgroup = false'
 becomes 'imports = [' '  "conf.d/*.toml",' ']' "$options" '  SystemdCgroup = true'
+
+nvidia=$(echo "$options" | sed s/runc/nvidia/)
+repair "$options" "$nvidia" '  SystemdCgroup = true'
+becomes "$options" '  SystemdCgroup = true' "$nvidia" '  SystemdCgroup = true'
+
+! (systemd=false && repair 'disabled_plugins = ["cri", "opt"]') && [ ! -e restarted ] || die "containerd cannot load the new file"
 
 echo 'SystemdCgroup = false' >imported
 ! repair 'imports = ["conf.d/*.toml"]' 2>errors || die "an imported file undoes the repair"
