@@ -34,12 +34,13 @@ provided=
 [ -z "$provided" ] || put external_ca yes
 # Only matters until the node has joined.
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
-	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null &
+	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null || echo broken >"$work/containerd" &
 	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
 		$1 == "LISTEN" { listens[port] = 1 }
 		$1 == "ESTAB" && /"sshd/ && listens[port] { print "sshd=" $4; exit }'
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
-	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox 'containerd|crio' 2>/dev/null || echo none)/environ" | awk -F = '
+	case $sockets in *crio*) runtime=crio ;; *containerd*) runtime=containerd ;; *) runtime='containerd|crio' ;; esac
+	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox "$runtime" 2>/dev/null || echo none)/environ" | awk -F = '
 		tolower($1) == "https_proxy" && $2 != "" { used = 1 }
 		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
 		END { if (used) print "," direct }')"
@@ -95,12 +96,16 @@ systemctl show -p Id,ActiveState,UnitFileState keepalived haproxy kubelet system
 	put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled"
 }
 
-# Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only.
+# Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only;
+# of the others, those that last longest come first.
 ip addr show 2>/dev/null | awk '
 	/^[0-9]/ { name = $2; sub(/(@.*)?:$/, "", name) }
 	$1 == "link/ether" { macs = macs $2 " " }
-	$1 ~ /^inet6?$/ && !/ temporary / { print "addr=" name " " $2 }
-	END { print "macs=" macs }'
+	$1 ~ /^inet6?$/ && !/ temporary / {
+		rank = $1 == "inet" ? 0 : / deprecated / ? 2 : / dynamic / ? 1 : 0
+		addrs[rank] = addrs[rank] "addr=" name " " $2 "\n"
+	}
+	END { print addrs[0] addrs[1] addrs[2] "macs=" macs }'
 # Who is changing the cluster now; see lock.sh.
 [ ! -e /run/hactl.lock ] || flock -n /run/hactl.lock true || put_line locked_by /run/hactl.holder
 awk 'END { print "swap=" (NR ? NR - 1 : 0) }' /proc/swaps 2>/dev/null
@@ -213,10 +218,14 @@ wait
 put_line kubeadm "$work/kubeadm"
 # From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
 [ ! -s "$work/containerd" ] || put containerd "$(awk '
-	/^ *disabled_plugins = .*["\047.]cri["\047]/ { print "without-cri"; found = 1; exit }
-	/SystemdCgroup = true/ { found = 1 }
+	{ gsub(/["\047]/, "") }
+	/^broken$/ { fault = $0 }
+	/^ *disabled_plugins = .*[[ .]cri[],]/ { fault = "without-cri" }
 	/^version = [3-9]/ { tells = "tells-" }
-	END { if (!found) print tells "cgroupfs" }' "$work/containerd")"
+	$1 == "default_runtime_name" { chosen = $3 }
+	/^ *\[/ { runtime = $1; sub(/.*\.runtimes\./, "", runtime); sub(/\.options]/, "", runtime) }
+	$1 == "SystemdCgroup" { systemd[runtime] = $3 }
+	END { print fault ? fault : systemd[chosen in systemd ? chosen : "runc"] == "true" ? "" : tells "cgroupfs" }' "$work/containerd")"
 [ -e /sys/fs/cgroup/cgroup.controllers ] ||
 	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
 ! first_line "$work/kubelet" || put kubelet "${line#Kubernetes }"

@@ -227,6 +227,10 @@ static void check_runtime(struct node *n)
 			"found several container runtimes: %s %s\n"
 			"choose one with nodeRegistration.criSocket in the kubeadm file",
 			n->facts.cri_socket, n->facts.cri_others);
+	else if (fault && !strcmp(fault, "broken"))
+		PROBLEM(n, "containerd-config-broken",
+			"containerd cannot load its configuration, and would not start again\n"
+			"run 'containerd config dump' on the node, and correct what it names");
 	else if (fault && !strcmp(fault, "without-cri"))
 		PROBLEM(n, "containerd-without-cri",
 			"containerd does not work for Kubernetes: its plugin 'cri' is "

@@ -56,7 +56,7 @@ struct facts {
 	char *cri_others;       /* all others, or "" */
 	char *cri_missing;      /* those of facts_ask.sockets that do not exist, or "" */
 	char *cgroup_v1;        /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
-	char *containerd;       /* its fault: "without-cri", "cgroupfs", "tells-cgroupfs", "" */
+	char *containerd;       /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
 	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */

@@ -57,6 +57,41 @@ echo 'client-certificate: kubelet-client-current.pem' >kubernetes/kubelet.conf
 facts
 ! grep -e ^external_ca= -e ^containerd= facts || die "it has joined"
 
+# ---- containerd's default runtime must use systemd's control groups
+rm kubernetes/kubelet.conf
+printf '#!/bin/sh\ncat dump\n' >bin/containerd
+runtime() { printf '  [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.%s.options]\n    SystemdCgroup = %s\n' "$@"; }
+for row in 'runc false true cgroupfs' 'runc true false' 'nvidia true false cgroupfs' 'nvidia false true' 'kata true false'; do
+	set -- $row
+	{ echo "default_runtime_name = \"$1\""; runtime runc $2; runtime nvidia $3; } >dump
+	facts
+	grep -qx "containerd=${4:-}" facts || die "$row: $(grep ^containerd facts)"
+done
+rm dump
+facts
+grep -qx containerd=broken facts || die "$(grep ^containerd facts)"
+
+# ---- IPv6 addresses that last come first
+cat >bin/ip <<'END'
+#!/bin/sh
+[ "$*" != 'addr show' ] || printf '%s\n' '2: eth0: <UP>' 'inet 10.0.0.11/24 scope global dynamic eth0' \
+	'inet6 fd00::3/64 scope global deprecated dynamic ' 'inet6 fd00::2/64 scope global dynamic ' 'inet6 fd00::1/64 scope global '
+END
+facts
+[ "$(sed -n 's/^addr=eth0 //p' facts | xargs)" = '10.0.0.11/24 fd00::1/64 fd00::2/64 fd00::3/64' ] || die "$(grep addr facts)"
+
+# ---- of two runtimes, the chosen one's proxy counts
+mkdir -p proc/containerd proc/crio
+sed -i "s#\"/proc/\$(pgrep#\"$work/proc/\$(pgrep#" facts.sh
+printf '#!/bin/sh\necho "${2%%%%|*}"\n' >bin/pgrep
+chmod +x bin/pgrep
+for name in containerd crio; do printf 'HTTPS_PROXY=p\0NO_PROXY=%s\0' $name >proc/$name/environ; done
+for name in containerd crio; do
+	export sockets=/run/$name/$name.sock
+	facts
+	grep -qx "runtime_no_proxy=,$name," facts || die "$name: $(grep proxy facts)"
+done
+
 # ---- sockets that the kubeadm file names
 python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("crio.sock")'
 export sockets="unix://$work/crio.sock unix://$work/typo.sock"
