@@ -112,7 +112,7 @@ static const struct node *only_clock(const struct run *run)
 bool cluster_check_own_clock(const struct run *run)
 {
 	int64_t off_ms = cluster_own_clock_ms(run),
-		minutes = (off_ms < 0 ? -off_ms : off_ms) / 60000, hours = minutes / 60;
+		minutes = ((off_ms < 0 ? -off_ms : off_ms) + 30000) / 60000, hours = minutes / 60;
 	long long count = !hours ? minutes : hours < 48 ? hours : hours / 24;
 	const char *unit = !hours ? "min" : hours < 48 ? "h" : "days";
 	const struct node *one = only_clock(run);
