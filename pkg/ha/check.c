@@ -52,13 +52,13 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 	const struct tmpl_var program[] = { { "program", v->notify },
 					    { "vip", v->address },
 					    { NULL, NULL } };
-	char hex[16], hex_api[16], settled[16], advert[16];
+	char port_text[16], api_port[16], settled[16], advert[16];
 
 	if (check_input(v, port, err) < 0 ||
 	    (v->notify && tmpl_render("vip-notify.sh", program, &notify, err) < 0))
 		return -1;
-	snprintf(hex, sizeof(hex), "%04X", (unsigned)port);
-	snprintf(hex_api, sizeof(hex_api), "%04X", (unsigned)v->api_port);
+	snprintf(port_text, sizeof(port_text), "%d", port);
+	snprintf(api_port, sizeof(api_port), "%d", v->api_port);
 	snprintf(settled, sizeof(settled), "%zu", HA_SETTLED_S + 2 * self);
 	snprintf(advert, sizeof(advert), "%g", v->timing.advert_ms / 1000.0);
 	add_server(&entry, v->address, port);
@@ -75,8 +75,8 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 		{ "others", buf_str(&others) },
 		{ "vip", v->address },
 		{ "entry", buf_str(&entry) },
-		{ "hex_port", hex },
-		{ "hex_api_port", hex_api },
+		{ "port", port_text },
+		{ "api_port", api_port },
 		{ "interface", v->interface },
 		{ "arp", strchr(v->address, ':') && v->second ? v->second : v->address },
 		{ "settled", settled },

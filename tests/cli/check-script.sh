@@ -34,6 +34,7 @@ case " $* " in *" --cacert "*) verifies=yes ;; esac
 [ ! -e crawls ] || echo '1001.20 900.09' >uptime
 while [ $# -gt 1 ]; do shift; done
 host=${1#https://}
+echo "${host%%:*}" >>asked
 [ -e "answers/${host%%:*}" ] || exit 28
 read -r first rest <"answers/${host%%:*}"
 [ "$first" != slow ] || [ "${patient:-}" ] || exit 28
@@ -166,7 +167,38 @@ answer "$no_etcd" - -
 gives_up "a node without etcd that was cut off"
 rm -r etc/kubelet.conf var
 keeps "a node before there is a cluster"
+
+# ---- nodes that wait for their API servers leave the processors to the others
+asked() { [ "$(grep -c "^$1$" asked)" = "$2" ] || die "$3 asks $1: $(xargs <asked)"; }
+touch refuses vip.none-served
+answer "$dead" "$dead" "$dead"
+: >asked
+keeps "a node before there is an API server"
+asked 10.0.0.12 1 "a node before there is an API server"
 touch etc/kubelet.conf
+answer "$dead" "$good" "$good"
+echo " $good" >answers/10.0.0.9
+: >asked
+gives_up "a node without an API server, beside a holder that serves"
+asked 10.0.0.12 0 "a node without an API server"
+touch holds
+gives_up "a holder without an API server"
+asked 10.0.0.9 1 "a holder without an API server"
+rm holds
+answer "$dead" "$dead" "$dead"
+echo " $no_etcd" >answers/10.0.0.9
+keeps "a node without an API server, beside a holder that does not serve"
+rm refuses
+answer "$slow" "$good" "$good"
+echo " $good" >answers/10.0.0.9
+rm vip.none-served
+: >asked
+gives_up "a slow node, beside a holder that serves"
+asked 10.0.0.12 0 "a slow node"
+answer "$good" "$good" "$good"
+: >asked
+keeps "a healthy node"
+asked 10.0.0.11 1 "a healthy node without the VIP"
 
 # ---- after a planned move, the node answers open requests for a moment
 routed() { [ "$(xargs <routed)" = "$1" ] || die "$2: the route was changed with '$(xargs <routed)'"; }

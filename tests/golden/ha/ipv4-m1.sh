@@ -4,7 +4,7 @@
 # Exits with 1 if this node must not hold the VIP. keepalived runs it every second. Version 2.2.7 does so even
 # while an earlier run continues, although it logs "skipping run".
 #
-# - Asks this node's API server every 0.5 s.
+# - Asks this node's API server every second, and twice as often while it holds the VIP.
 # - If the answer is bad, asks the other control-plane nodes, too, and compares: reads from etcd, answers
 #   without etcd, does not answer. If another node is better, this one gives the VIP up.
 # - If all are alike, nothing moves: etcd elects a leader, or has lost its quorum.
@@ -89,11 +89,11 @@ clock() {
 # If the processors had no rest since the last question, a slow answer is no sign of a broken server.
 is_busy() { clock && [ $((10 * (idle - idle_then))) -le $((now - asked)) ]; }
 
-# Prints what another node answers, and whether it neither takes a connection nor refuses it.
+# Prints what another node answers and, in a cluster, whether it neither takes a connection nor refuses it.
 ask_other() {
 	answer=$(ask 0.2 "$1")
 	echo "$answer"
-	[ "$answer" = 0 ] || return
+	[ "$answer" = 0 ] && [ -e /etc/kubernetes/kubelet.conf ] || return
 	if is_busy; then patience=1; else patience=0.4; fi
 	case $(curl -q -ksv --noproxy '*' --max-time $patience -o /dev/null "https://$1" 2>&1) in
 	*onnected* | *stablished* | *ALPN* | *refused*) ;; # a new curl reports a connection only after the TLS handshake
@@ -105,13 +105,14 @@ ask_other() {
 # election, an etcd follower needs up to 0.5 s more than the leader. After a longer outage, API servers need
 # seconds for each answer, for up to 10 s.
 none_served=/run/hactl-vip.none-served
+be_patient() { if [ -e $none_served ]; then patience=3; elif is_busy; then patience=1.5; else patience=$1; fi; }
 ask_all() {
 	for other in $others; do ask_other "$other" & done
-	if [ -e $none_served ]; then patience=3; elif is_busy; then patience=1.5; else patience=$1; fi
+	be_patient "$1"
 	echo "own$(ask "$patience" '10.230.255.11:6443')" & # in the background, so that the pipeline ends with judge
 }
 
-listens() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
+listens() { [ "$(ss -Hltn 'sport = :6443')" ]; }
 
 # After 3 moves in 10 minutes, a holder that is only slow keeps the VIP: the load moves along with it, and
 # slows down the next node.
@@ -138,7 +139,7 @@ leave_if_late() {
 	tell "this node gets almost no CPU time"
 	exit 1
 }
-runs() { grep -Eqsm1 ':192B 0+:0000 0A ' /proc/net/tcp6 /proc/net/tcp; }
+runs() { [ "$(ss -Hltn 'sport = :6443')" ]; }
 health() { curl -q -s --noproxy '*' --max-time 0.5 http://127.0.0.1:2381/health 'http://[::1]:2381/health'; }
 has_etcd() { [ -e /etc/kubernetes/manifests/etcd.yaml ]; }
 # An election of etcd ends within 2.5 s.
@@ -214,7 +215,7 @@ judge() {
 		lost)
 			shift
 			# without them, etcd on this node has no quorum, whatever the own answer will be
-			[ $# = 0 ] && [ -e /etc/kubernetes/kubelet.conf ] && has_etcd || continue
+			[ $# = 0 ] && has_etcd || continue
 			! has_vip || tell "this node reaches no other control-plane node"
 			return 1
 			;;
@@ -224,7 +225,7 @@ judge() {
 		[ "$own_answer" -lt 2 ] || return 2
 		[ "$best" -le "$own_answer" ] || { [ "$best" = 1 ] && has_no_leader; } || give_way
 	done
-	[ $# != 0 ] || [ -z "$others" ] || [ ! -e /etc/kubernetes/kubelet.conf ]
+	[ $# != 0 ] || [ -z "$others" ]
 }
 
 # The kubelet waits up to 5 minutes before it starts an API server again that has exited. Restarting the kubelet skips that wait.
@@ -242,9 +243,17 @@ start_api() {
 
 await_election() { [ ! -e $none_served ] && another_serves; }
 note_none_served() { clock && echo $now >$none_served || :; }
+# While the holder serves, the others only compare themselves with it. If all slow nodes asked all others, they would
+# get slower still. Returns what judge would, and 0 if it cannot tell.
+judge_by_holder() {
+	be_patient 0.6
+	! has_vip && [ "$(ask $patience '10.230.255.168:6443')" = 2 ] || return 0
+	listens && [ "$(ask $patience '10.230.255.11:6443')" = 2 ] || return 1
+	return 2
+}
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
-	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
+	judge_by_holder && ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
 	verdict=$?
 	[ $verdict != 2 ] || return
 	true >$healthy_holder
@@ -302,11 +311,11 @@ serves || compare
 if has_vip; then
 	[ -s $healthy_holder ] || [ $now -ge $((started + 20)) ] || echo $now >$healthy_holder
 	look_for_rival &
+	sleep 0.4
+	serves || compare
 else
 	true >$healthy_holder
 fi
-sleep 0.4
-serves || compare
 [ ! -e $rival ] || exit 1
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || { has_vip && [ "$(find $stays -mmin -1)" ]; } || rm -f $stays # a slow holder also has good moments
