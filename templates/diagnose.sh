@@ -144,6 +144,9 @@ done
 
 section kubelet
 systemctl is-active kubelet 2>/dev/null
+# A kubelet repeats what is still wrong. What it said about a manifest that has changed since is over.
+changed=$(stat -c %Z /etc/kubernetes/manifests /etc/kubernetes/manifests/* 2>/dev/null | sort -n | tail -n 1)
+[ "${recent_s:-0}" = 0 ] || [ "${changed:-0}" -le "$since" ] || [ "$changed" -gt "$now" ] || since=$changed
 log kubelet | cut_lines
 
 section containerd

@@ -17,7 +17,8 @@ chmod +x bin/*
 WORK=$work SSL_CERT_FILE=/dev/null SSL_CERT_DIR=/dev/null
 export WORK SSL_CERT_FILE SSL_CERT_DIR
 mkdir state
-sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g" "$top/templates/diagnose.sh" >script
+sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g
+	s#/etc/kubernetes/manifests#$work/manifests#g" "$top/templates/diagnose.sh" >script
 # report ENDPOINT: what a node with that endpoint says
 report() {
 	PATH=$work/bin:$PATH vip='' endpoint=$1 pki_dir=$work/pki lines=20 recent_s=900 sh script >report 2>errors ||
@@ -101,6 +102,13 @@ section containers | grep -q '90 s ago' || die "without a check: $(section conta
 echo $(($(cut -d. -f1 /proc/uptime) - 40)) >vip.served
 report 10.0.0.9
 section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s ago' || die "$(section containers)"
+
+# ---- nor does a manifest that has been corrected
+printf '#!/bin/sh\necho "$*"\n' >bin/journalctl
+mkdir manifests
+touch manifests/etcd.yaml
+report 10.0.0.9
+section kubelet | grep -q "since @$(stat -c %Z manifests/etcd.yaml)$" || die "$(section kubelet)"
 
 # ---- a control plane without the CA's key has an external CA
 rm pki/ca.key
