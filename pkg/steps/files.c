@@ -30,6 +30,11 @@ static int check_entry(const struct steps_tree *t, FTSENT *e, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "kubeadm.files: the link '%s' leads nowhere; correct or remove it",
 			       e->fts_path);
+	if (e->fts_info == FTS_F && e->fts_level == 1)
+		return err_set(err, ERR_CONFIG,
+			       "kubeadm.files: '%s' would become /%s; move it to a directory such "
+			       "as etc/kubernetes, or remove it",
+			       e->fts_path, e->fts_name);
 	if (e->fts_info == FTS_D)
 		e->fts_number = (long)t->paths.n;
 	if (e->fts_info == FTS_DP && e->fts_level && e->fts_number == (long)t->paths.n)
@@ -53,6 +58,7 @@ static int add_file(struct steps_tree *t, const char *dir, FTSENT *e, struct err
 			       STEPS_FILES_MAX);
 	strs_add(&t->paths, e->fts_path + strlen(dir));
 	t->modes[n] = e->fts_statp->st_mode & S_IXUSR ? 0700 : 0600;
+	t->is_public[n] = e->fts_statp->st_mode & S_IROTH;
 	return file_read(e->fts_path, MAX_SIZE, &t->data[n], err);
 }
 
@@ -71,7 +77,7 @@ int steps_read_tree(const char *path, struct steps_tree *t, struct err *err)
 	if (!fts)
 		return err_errno(err, "%s", dir);
 	while (rc == 0 && (e = fts_read(fts)))
-		if (!strcmp(e->fts_name, ".git"))
+		if (!strcmp(e->fts_name, ".git") || (e->fts_level == 1 && *e->fts_name == '.'))
 			fts_set(fts, e, FTS_SKIP);
 		else
 			rc = add_file(t, dir, e, err);
@@ -124,19 +130,19 @@ static int check_files(struct node *n, struct err *err)
 	return same;
 }
 
-/* Runs a command of the shell for each file $f that is replaced. */
+/* Runs a command of the shell for each file $f that is replaced. $mask has the permissions that it
+ * may get. */
 static int each_replaced(struct node *n, const struct steps_tree *new,
 			 const enum state is[STEPS_FILES_MAX], const char *command, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
 
-	buf_puts(&script, "for f in");
+	buf_printf(&script, "each() { mask=$1 f=$2 old=$2.before-hactl; %s || exit; }", command);
 	for (size_t i = 0; i < new->paths.n; i++)
 		if (is[i] == DIFFERENT) {
-			buf_puts(&script, " ");
+			buf_printf(&script, "\neach %s ", new->is_public[i] ? "0777" : "0770");
 			remote_quote(&script, new->paths.v[i]);
 		}
-	buf_printf(&script, "; do old=$f.before-hactl; %s || exit; done", command);
 	return remote_check(n->remote,
 			    &(struct remote_cmd){ .script = buf_str(&script),
 						  .timeout_ms = KEEP_MS },
@@ -144,7 +150,9 @@ static int each_replaced(struct node *n, const struct steps_tree *new,
 }
 
 #define KEEP_OLD "cp -p \"$f\" \"$old\""
-#define KEEP_ACCESS "chown --reference=\"$old\" \"$f\" && chmod --reference=\"$old\" \"$f\""
+#define KEEP_ACCESS \
+	"chown --reference=\"$old\" \"$f\" && " \
+	"chmod \"$(printf %o $((0$(stat -c %a \"$old\") & mask)))\" \"$f\""
 
 static int apply_files(struct node *n, struct err *err)
 {

@@ -53,6 +53,13 @@ no_secret_said() { ! grep -rE 'PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b' "$W/ev
 holds "no key and no token is said or logged" no_secret_said
 dry() { hactl apply --dry-run --config "$W/hactl.yaml"; }
 holds "apply --dry-run finds nothing left to do" dry
+replaced() {
+  lab ssh m2 'cd /etc/kubernetes && echo old | tee public secret && chown ops public secret && chmod 644 public secret' &&
+    (cd "$W/files/etc/kubernetes" && echo new | tee public secret && chmod 644 public && chmod 600 secret) &&
+    hactl apply --force --config "$W/hactl.yaml" &&
+    lab ssh m2 'cd /etc/kubernetes && cat public secret && stat -c "%U %a" public secret' | xargs | grep -x 'new new ops 644 ops 640'
+}
+holds "a replaced file keeps its owner and mode, but a secret stays one" replaced
 
 # ---- on m1 itself; its own key is unknown there, so a connection to itself would be refused
 fresh 3
