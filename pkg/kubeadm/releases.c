@@ -113,6 +113,7 @@ static const struct releases_option options[] = {
 	CADVISOR("storage-driver-secure"),
 	CADVISOR("storage-driver-table"),
 	CADVISOR("storage-driver-user"),
+	{ "kubeadm", "CoreDNS", NULL, 13, "remove it" },
 	{ "kubeadm", "IPv6DualStack", NULL, 24, "remove it; dual stack is always available" },
 	{ "kubeadm", "UnversionedKubeletConfigMap", NULL, 26, "remove it" },
 	{ "kubeadm", "UpgradeAddonsBeforeControlPlane", NULL, 31, "remove it" },
