@@ -21,6 +21,7 @@ finish() {
   watch_end
   watch_holders_end
   away
+  [ -z "${KEEP:-}" ] || [ "$failed" = 0 ] || cp -a "$W/home/.local/state/hactl" "$KEEP/${0##*/}.$$"
   rm -rf "$W"
   echo "$passed passed, $failed failed" >&3
   # with a number: a bare exit in a trap has the status from before the trap

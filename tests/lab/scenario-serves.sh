@@ -164,13 +164,13 @@ part restless
 names() {
   local at begun
   holds "all is well before" within 300 well || return
-  at=$(holder)
-  lab ssh "$at" "rm -f /run/hactl-vip.moves; $3"
+  for _ in 1 2 3; do at=$(holder) && [ "$at" ] && break; done   # packets are lost
+  within 10 lab ssh "$at" "rm -f /run/hactl-vip.moves; $3"
   sleep 4
   begun=$(date +%s%3N)
   hactl status --config "$W/hactl.yaml" >"$W/status" 2>&1
   begun=$(($(date +%s%3N) - begun))
-  lab ssh "$at" "$4"
+  within 10 lab ssh "$at" "$4"
   holds "status names $1" grep -E "$at: $2" "$W/status" || shown <"$W/status"
   cat "$W/said"
   holds "    in $begun ms" no_more $begun 10000

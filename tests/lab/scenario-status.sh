@@ -97,9 +97,9 @@ others() { for n in m1 m2 m3; do [ "$n" = "$(holder)" ] || echo "$n"; done; }
 first=$(holder)
 other=$(others | head -1)
 last=$(others | tail -1)
-on "$other" "ip addr add $VIP/32 dev eth0"
-refuses 7 "a second holder of the VIP is seen" "is on 2 nodes at once: .*$other" -- status
-on "$other" "ip addr del $VIP/32 dev eth0"
+on w1 "ip addr add $VIP/32 dev eth0"   # to a control-plane node, the holder would give way
+refuses 7 "a second holder of the VIP is seen" "is on 2 nodes at once: .*w1" -- status
+on w1 "ip addr del $VIP/32 dev eth0"
 
 exec_op setsid "$HACTL" status --watch --interval 1 --config "$W/hactl.yaml" >"$W/watched" 2>&1 </dev/null &
 watcher=$!
@@ -138,7 +138,7 @@ sed -e '/name: w2/d' -e '/name: m3/p;/name: m3/s/.*/  - {name: w2, address: 10.2
 refuses 9 "a fourth member is not added while that would cost the quorum" 'etcd would lose its quorum until the new member has started' -- hactl join --control-plane w2 --config "$W/four.yaml"
 holds "and was not begun" on w2 'test ! -e /etc/kubernetes/admin.conf'
 on "$last" 'mv /root/etcd.yaml /etc/kubernetes/manifests/'
-holds "healthy again" within 120 healthy
+holds "healthy again" within 300 healthy   # from 1.33, a kubelet waits for its own API server, which waits for etcd
 
 # ---- nodes that are gone
 lab kill "$first"
