@@ -98,8 +98,8 @@ answer() {
 		shift
 	done
 }
-keeps() { run || die "$1"; }
-gives_up() { ! run || die "$1"; }
+keeps() { rm -f vip.compared && run || die "$1"; }
+gives_up() { rm -f vip.compared && ! run || die "$1"; }
 good='200 200' slow='slow 200 200' no_etcd='200 500' hangs='200 000' leaves='500 200' dead='000' expired='cert=10 200 200'
 
 answer "$dead" "$dead" "$dead"
@@ -170,31 +170,25 @@ keeps "a node before there is a cluster"
 
 # ---- nodes that wait for their API servers leave the processors to the others
 asked() { [ "$(grep -c "^$1$" asked)" = "$2" ] || die "$3 asks $1: $(xargs <asked)"; }
-touch refuses vip.none-served
+touch vip.none-served
 answer "$dead" "$dead" "$dead"
 : >asked
 keeps "a node before there is an API server"
 asked 10.0.0.12 1 "a node before there is an API server"
 touch etc/kubelet.conf
+run || die "a node among its like, a second later"
+asked 10.0.0.12 1 "a node that has just compared"
 answer "$dead" "$good" "$good"
-echo " $good" >answers/10.0.0.9
-: >asked
-gives_up "a node without an API server, beside a holder that serves"
-asked 10.0.0.12 0 "a node without an API server"
+echo 99600 >vip.compared
+! run || die "a node that compared 4 s ago does not notice a better one"
+! run || die "a node that has failed, a second later"
+asked 10.0.0.12 2 "a node that has just failed"
+answer "$good" "$good" "$good"
+run || die "a node that serves again must wait"
 touch holds
-gives_up "a holder without an API server"
-asked 10.0.0.9 1 "a holder without an API server"
+answer "$dead" "$good" "$good"
+! run || die "a holder repeats its last verdict"
 rm holds
-answer "$dead" "$dead" "$dead"
-echo " $no_etcd" >answers/10.0.0.9
-keeps "a node without an API server, beside a holder that does not serve"
-rm refuses
-answer "$slow" "$good" "$good"
-echo " $good" >answers/10.0.0.9
-rm vip.none-served
-: >asked
-gives_up "a slow node, beside a holder that serves"
-asked 10.0.0.12 0 "a slow node"
 answer "$good" "$good" "$good"
 : >asked
 keeps "a healthy node"

@@ -105,10 +105,9 @@ ask_other() {
 # election, an etcd follower needs up to 0.5 s more than the leader. After a longer outage, API servers need
 # seconds for each answer, for up to 10 s.
 none_served=/run/hactl-vip.none-served
-be_patient() { if [ -e $none_served ]; then patience=3; elif is_busy; then patience=1.5; else patience=$1; fi; }
 ask_all() {
 	for other in $others; do ask_other "$other" & done
-	be_patient "$1"
+	if [ -e $none_served ]; then patience=3; elif is_busy; then patience=1.5; else patience=$1; fi
 	echo "own$(ask "$patience" '10.230.255.11:6443')" & # in the background, so that the pipeline ends with judge
 }
 
@@ -243,17 +242,18 @@ start_api() {
 
 await_election() { [ ! -e $none_served ] && another_serves; }
 note_none_served() { clock && echo $now >$none_served || :; }
-# While the holder serves, the others only compare themselves with it. If all slow nodes asked all others, they would
-# get slower still. Returns what judge would, and 0 if it cannot tell.
-judge_by_holder() {
-	be_patient 0.6
-	! has_vip && [ "$(ask $patience '10.230.255.168:6443')" = 2 ] || return 0
-	listens && [ "$(ask $patience '10.230.255.11:6443')" = 2 ] || return 1
-	return 2
+# A node without the VIP asks the others only every 4 s, and repeats its last exit status meanwhile. If all slow nodes
+# asked all others every second, they would get slower still.
+compared=/run/hactl-vip.compared ended=/run/hactl-vip.ended
+repeat_if_recent() {
+	clock
+	read -r at 2>/dev/null <$compared && [ $now -lt $((at + 400)) ] && read -r last 2>/dev/null <$ended && exit "$last"
+	echo $now 1<>$compared
 }
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
-	judge_by_holder && ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
+	has_vip || repeat_if_recent
+	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
 	verdict=$?
 	[ $verdict != 2 ] || return
 	true >$healthy_holder
@@ -287,7 +287,7 @@ await_next() {
 	read -r last _ 2>/dev/null <$run && [ "$last" = $$ ] && kill -0 $PPID 2>/dev/null && rm -f $rival &&
 		systemd-run -q sh -c 'systemctl kill -s KILL keepalived; systemctl restart keepalived'
 }
-trap 'await_next &' EXIT
+trap 'echo $? 1<>$ended; await_next &' EXIT
 leave_if_late $((started + 20))
 
 command -v curl >/dev/null || exit 0 # without it, all nodes are alike
