@@ -144,10 +144,14 @@ done
 
 section kubelet
 systemctl is-active kubelet 2>/dev/null
-# A kubelet repeats what is still wrong. What it said about a manifest that has changed since is over.
+# Ignore complaints about a manifest from before the last change of one. The kubelet repeats those that still apply.
 changed=$(stat -c %Z /etc/kubernetes/manifests /etc/kubernetes/manifests/* 2>/dev/null | sort -n | tail -n 1)
-[ "${recent_s:-0}" = 0 ] || [ "${changed:-0}" -le "$since" ] || [ "$changed" -gt "$now" ] || since=$changed
-log kubelet | cut_lines
+if [ "${recent_s:-0}" != 0 ] && [ "${changed:-0}" -gt "$since" ] && [ "$changed" -le "$now" ]; then
+	log kubelet | grep -v 'process manifest file'
+	(since=$changed && log kubelet | grep 'process manifest file')
+else
+	log kubelet
+fi | cut_lines
 
 section containerd
 systemctl is-active containerd 2>/dev/null

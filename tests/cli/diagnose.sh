@@ -104,11 +104,11 @@ report 10.0.0.9
 section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s ago' || die "$(section containers)"
 
 # ---- nor does a manifest that has been corrected
-printf '#!/bin/sh\necho "$*"\n' >bin/journalctl
+printf '#!/bin/sh\necho "process manifest file $*"; echo other\n' >bin/journalctl
 mkdir manifests
 touch manifests/etcd.yaml
 report 10.0.0.9
-section kubelet | grep -q "since @$(stat -c %Z manifests/etcd.yaml)$" || die "$(section kubelet)"
+[ "$(section kubelet | sed 's/.*since //' | xargs)" = "other @$(stat -c %Z manifests/etcd.yaml)" ] || die "$(section kubelet)"
 
 # ---- a control plane without the CA's key has an external CA
 rm pki/ca.key
