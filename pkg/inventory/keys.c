@@ -280,7 +280,8 @@ static const struct inv_key kubeadm_keys[] = {
 		  "runs: files/etc/kubernetes/audit.yaml becomes /etc/kubernetes/audit.yaml. Use "
 		  "it for an audit policy, an encryption configuration, and other files of "
 		  "extraVolumes. Only root can read a new file; one that is replaced keeps its "
-		  "owner and mode, but other users can read it only if they can read your copy." },
+		  "owner and mode, but is never more public than your copy. hactl skips .git, and "
+		  "top-level names that start with a dot." },
 	{ .name = "ignorePreflightErrors",
 	  .type = INV_STRS,
 	  .offset = offsetof(struct inventory, kubeadm.ignore_preflight_errors),

@@ -58,7 +58,8 @@ static int add_file(struct steps_tree *t, const char *dir, FTSENT *e, struct err
 			       STEPS_FILES_MAX);
 	strs_add(&t->paths, e->fts_path + strlen(dir));
 	t->modes[n] = e->fts_statp->st_mode & S_IXUSR ? 0700 : 0600;
-	t->is_public[n] = e->fts_statp->st_mode & S_IROTH;
+	t->masks[n] = S_IRWXU | (e->fts_statp->st_mode & S_IRGRP ? S_IRWXG : 0) |
+		      (e->fts_statp->st_mode & S_IROTH ? S_IRWXO : 0);
 	return file_read(e->fts_path, MAX_SIZE, &t->data[n], err);
 }
 
@@ -140,7 +141,7 @@ static int each_replaced(struct node *n, const struct steps_tree *new,
 	buf_printf(&script, "each() { mask=$1 f=$2 old=$2.before-hactl; %s || exit; }", command);
 	for (size_t i = 0; i < new->paths.n; i++)
 		if (is[i] == DIFFERENT) {
-			buf_printf(&script, "\neach %s ", new->is_public[i] ? "0777" : "0770");
+			buf_printf(&script, "\neach %#o ", (unsigned)new->masks[i]);
 			remote_quote(&script, new->paths.v[i]);
 		}
 	return remote_check(n->remote,

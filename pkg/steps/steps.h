@@ -60,8 +60,8 @@ int steps_vip(struct run *r, struct err *err);
 struct steps_tree {
 	struct strs paths; /* on a node */
 	struct buf data[STEPS_FILES_MAX];
-	mode_t modes[STEPS_FILES_MAX];   /* only for root: a file may be secret */
-	bool is_public[STEPS_FILES_MAX]; /* all users can read the operator's copy */
+	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
+	mode_t masks[STEPS_FILES_MAX]; /* the most that a replaced file may keep of its mode */
 };
 #define auto_tree AUTO(steps_release_tree)
 int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;
