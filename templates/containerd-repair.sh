@@ -12,14 +12,18 @@ old() { [ ! -e "$f" ] || sed -E "$@" "$f"; }
 imports='/^ *imports *=/{:imports; /]/!{N; b imports}'
 old -e "$imports; d}" -e "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
-# The dump keeps the short names of version 1, which later ones refuse. It may lack runc's setting.
+# Only runtimes of runc's type have the setting, and the dump may lack it.
+options=$(awk '{ gsub(/["\047]/, "") } /^ *\[/ { name = $1; sub(/.*\./, "", name); sub(/]/, "", name) }
+	$1 == "runtime_type" && $3 ~ /^io.containerd.runc/ && name ~ /^[A-Za-z0-9_-]+$/ { names = names "|" name }
+	END { print "runtimes\\.(runc" names ")\\.options]" }' "$f.hactl-full")
+# The dump keeps the short names of version 1, which later ones refuse.
 { old -n "$imports; p}" && sed -E -e '/^ *imports = /d' \
 	-e '/^ *disabled_plugins/s/"(aufs|btrfs|devmapper|zfs)"/"io.containerd.snapshotter.v1.\1"/g' \
-	-e '/runtimes\.runc\.options]/,/^ *\[/{/SystemdCgroup = /d}' -e "s/SystemdCgroup = .*/SystemdCgroup = $systemd/" \
-	-e "s/^( *)\[.*runtimes\.runc\.options]/&\n\1  SystemdCgroup = $systemd/" "$f.hactl-full"; } >"$f.hactl"
+	-e "/^ *\[/h; /SystemdCgroup = /{G; /$options/d; s/=.*/= $systemd/}" \
+	-e "s/^( *)\[.*$options/&\n\1  SystemdCgroup = $systemd/" "$f.hactl-full"; } >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
 [ "$systemd" = false ] || grep -q 'SystemdCgroup = true' "$f.hactl-full" ||
-	{ echo "set 'SystemdCgroup = true' for runc in $f, and in the files that it imports" >&2; exit 1; }
+	{ echo "set 'SystemdCgroup = true' for the default runtime in $f, and in the files that it imports" >&2; exit 1; }
 if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
 mv "$f.hactl" "$f"
 systemctl restart containerd

@@ -223,7 +223,8 @@ put_line kubeadm "$work/kubeadm"
 	/^ *disabled_plugins = .*[[ .]cri[],]/ { fault = "without-cri" }
 	/^version = [3-9]/ { tells = "tells-" }
 	$1 == "default_runtime_name" { chosen = $3 }
-	/^ *\[/ { runtime = $1; sub(/.*\.runtimes\./, "", runtime); sub(/\.options]/, "", runtime) }
+	/^ *\[/ { runtime = $1; sub(/.*\.runtimes\./, "", runtime); sub(/(\.options)?]/, "", runtime) }
+	$1 == "runtime_type" && $3 ~ /^io.containerd.runc/ { systemd[runtime] = "false" }
 	$1 == "SystemdCgroup" { systemd[runtime] = $3 }
 	END { print fault ? fault : systemd[chosen in systemd ? chosen : "runc"] == "true" ? "" : tells "cgroupfs" }' "$work/containerd")"
 [ -e /sys/fs/cgroup/cgroup.controllers ] ||

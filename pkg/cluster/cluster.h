@@ -66,6 +66,7 @@ void cluster_check_stale_keepalived(const struct node *n);
 
 /* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
 const char *cluster_containerd_fault(const struct node *n);
+bool cluster_can_repair_containerd(const struct node *n);
 /* Returns the address of the other family on the interface that has first, or NULL. */
 const char *cluster_second_address(const struct node *n, const char *first);
 /* Returns what must come before the advice to run 'kubeadm reset' on such a node; may be "". */

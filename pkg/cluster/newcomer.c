@@ -205,12 +205,19 @@ const char *cluster_containerd_fault(const struct node *n)
 	return *fault && !fits && chosen ? fault : NULL;
 }
 
+bool cluster_can_repair_containerd(const struct node *n)
+{
+	const char *fault = cluster_containerd_fault(n);
+
+	return fault && strcmp(fault, "broken");
+}
+
 #define BY_INSTALL "run hactl with --install, or "
 
 /* kubeadm init would only fail after minutes. */
 static void check_runtime(struct node *n)
 {
-	bool repairs = n->run->opt.install && n->run->dry_run;
+	bool repairs = n->run->opt.install && n->run->dry_run && cluster_can_repair_containerd(n);
 	const char *fault = repairs ? NULL : cluster_containerd_fault(n),
 		   *socket = n->facts.cri_socket;
 
@@ -240,7 +247,7 @@ static void check_runtime(struct node *n)
 	else if (fault)
 		PROBLEM(n, "containerd-cgroupfs",
 			"containerd does not use systemd's control groups, but the kubelet "
-			"will\n" BY_INSTALL "set 'SystemdCgroup = true' for runc in "
+			"will\n" BY_INSTALL "set 'SystemdCgroup = true' for the default runtime in "
 			"/etc/containerd/config.toml, and restart containerd");
 }
 

@@ -71,7 +71,7 @@ static int check_containerd(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !cluster_containerd_fault(n);
+	return !cluster_can_repair_containerd(n);
 }
 
 static int repair_containerd(struct node *n, struct err *err)

@@ -30,6 +30,10 @@ nvidia=$(echo "$options" | sed s/runc/nvidia/)
 repair "$options" "$nvidia" '  SystemdCgroup = true'
 becomes "$options" '  SystemdCgroup = true' "$nvidia" '  SystemdCgroup = true'
 
+runtime="${nvidia%.options]}]" type='  runtime_type = "io.containerd.runc.v2"'
+repair "$options" "$runtime" "$type" "$nvidia"
+becomes "$options" '  SystemdCgroup = true' "$runtime" "$type" "$nvidia" '  SystemdCgroup = true'
+
 ! (systemd=false && repair 'disabled_plugins = ["cri", "opt"]') && [ ! -e restarted ] || die "containerd cannot load the new file"
 
 echo 'SystemdCgroup = false' >imported

@@ -67,6 +67,9 @@ for row in 'runc false true cgroupfs' 'runc true false' 'nvidia true false cgrou
 	facts
 	grep -qx "containerd=${4:-}" facts || die "$row: $(grep ^containerd facts)"
 done
+{ echo 'default_runtime_name = "nvidia"'; runtime runc true; echo '[plugins.cri.containerd.runtimes.nvidia]'; echo 'runtime_type = "io.containerd.runc.v2"'; } >dump
+facts
+grep -qx containerd=cgroupfs facts || die "a runtime of runc's type without the setting: $(grep ^containerd facts)"
 rm dump
 facts
 grep -qx containerd=broken facts || die "$(grep ^containerd facts)"

@@ -466,12 +466,14 @@ static void a_dry_run_expects_install_to_repair_containerd(void **state)
 	auto_free char *as_it_is = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
 	install = true;
 	auto_free char *repaired = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
+	auto_free char *broken = check_documents("kind: InitConfiguration\n", "containerd=broken\n");
 	dry_run = false;
 	auto_free char *repair_failed = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
 	install = false;
 
 	assert_non_null(strstr(as_it_is, "its plugin 'cri' is disabled"));
 	assert_string_equal(repaired, "");
+	assert_non_null(strstr(broken, "containerd cannot load its configuration"));
 	assert_string_equal(repair_failed, as_it_is);
 }
 
