@@ -306,8 +306,9 @@ break_kubelet_stopped() { m1 'systemctl stop kubelet; pkill -x kube-apiserver; t
 mend_kubelet_stopped() { m1 systemctl start kubelet && within 120 answers 10.230.255.11; }
 break_manifest() { m1 'cp /etc/kubernetes/manifests/kube-apiserver.yaml /root; echo "} broken" >>/etc/kubernetes/manifests/kube-apiserver.yaml' && api_gone; }
 mend_manifest() { m1 'cp /root/kube-apiserver.yaml /etc/kubernetes/manifests/' && within 120 answers 10.230.255.11; }
+# While an API server hangs, a kubelet does not start etcd, which would find the damage.
 break_etcd_damaged() {
-  m1 'systemctl stop kubelet; pkill -x kube-apiserver; pkill -KILL -x etcd; sleep 1; f=$(ls /var/lib/etcd/member/wal/*.wal | tail -n 1)
+  m1 'systemctl stop kubelet; pkill -KILL -x "kube-apiserver|etcd"; sleep 1; f=$(ls /var/lib/etcd/member/wal/*.wal | tail -n 1)
     cp -a /var/lib/etcd/member /root/member; head -c 64 /dev/urandom | dd conv=notrunc of="$f" bs=1 seek=700; systemctl start kubelet; sleep 8' && api_gone
 }
 mend_etcd_damaged() { m1 'systemctl stop kubelet; pkill -KILL -x etcd; rm -rf /var/lib/etcd/member; cp -a /root/member /var/lib/etcd/; systemctl start kubelet' && within 120 answers 10.230.255.11; }
