@@ -138,7 +138,8 @@ static int run_clean(struct node *n, const char *how, struct err *err)
 	char wait[16];
 	const struct remote_var vars[] = {
 		{ "how", how },
-		{ "wait", strcmp(how, "wait") ? "0" : wait },
+		/* after a lost connection, the first reset may still be running */
+		{ "wait", !strcmp(how, "wait") || n->leaving ? wait : "0" },
 		{ "config", STEPS_INIT_CONFIG },
 		{ "direct", direct },
 		{ "pki", n->run->kubeadm.certificates_dir },

@@ -173,7 +173,9 @@ holds "3 members, 5 Ready nodes" within 60 eval 'members_started 3 && nodes_read
 # ---- from the beginning, again and again
 old=''
 for i in ${RESETS:-1 2}; do
+  lab ssh m1 systemd-run -q sh -c "'until pkill -STOP -f ^kubeadm.reset; do sleep 0.1; done; pkill -f ^sshd:.root; sleep 8; pkill -CONT -x kubeadm'"
   holds "reset, for the ${i}th time" hactl reset --yes-destroy lab "${C[@]}"
+  holds "    although it loses a connection" grep 'm1: reconnecting' "$W/said"
   holds "    which leaves no drop-in of systemd" lab ssh m1 '! ls /etc/systemd/system/*.d/hactl.conf'
   holds "apply makes a new cluster" hactl apply "${C[@]}"
   new=$(lab ssh m1 sha256sum /etc/kubernetes/pki/ca.crt)
