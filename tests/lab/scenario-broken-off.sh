@@ -7,19 +7,6 @@
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=whole.sh
 . "$TOP/tests/lab/whole.sh"
-runner=''
-
-begin() { exec_op setsid "$HACTL" apply --verbose --config "$W/hactl.yaml" </dev/null >"$W/run" 2>&1 & runner=$!; }
-runs() { kill -0 "$runner" 2>/dev/null; }
-
-# reaches REGEX: the run says it; not when the run ends before.
-reaches() {
-  local until=$((SECONDS + 300))
-  until grep -Eq -- "$1" "$W/run"; do
-    if ! runs || [ $SECONDS -ge $until ]; then tail -5 "$W/run"; return 1; fi
-    sleep 0.1
-  done
-}
 
 # ends [REGEX]: by itself; when it fails, it says why, and a line of it matches REGEX.
 ends() {

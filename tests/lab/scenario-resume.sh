@@ -3,22 +3,25 @@
 # that nobody holds, and takes no member apart for a mark that an unfinished run left.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=whole.sh
+. "$TOP/tests/lab/whole.sh"
 
-# killed SECONDS: hactl apply, and SIGKILL for it alone after that time.
-killed() { op timeout -s KILL "$1" "$HACTL" apply --config "$W/hactl.yaml" </dev/null >"$W/killed" 2>&1; [ $? = 137 ]; }
+# killed REGEX: hactl apply, and SIGKILL for it alone when it has said that.
+killed() {
+  begin
+  reaches "$1" || return
+  { kill -KILL "$runner"; wait "$runner"; } 2>/dev/null
+  [ $? = 137 ]
+}
 
 fresh 3
-holds "killed during kubeadm init" killed 14
-holds "killed while nodes join" killed 45
-holds "killed a little later" killed 20
+holds "killed during kubeadm init" killed 'm1: creating the control plane: wait-control-plane'
+holds "killed while a node joins" killed 'm[23]: joining the control plane: etcd'
+holds "killed when it has taken that up" killed 'm[23]: (kubeadm of an earlier run has finished|joining the control plane)'
 must "the same command makes the cluster" hactl apply --config "$W/hactl.yaml"
 must "the kubeconfig can be had" hactl kubeconfig --out "$W/admin.conf" --config "$W/hactl.yaml"
 holds "3 nodes are Ready through the VIP" nodes_ready 3
-members() {
-  lab ssh m1 'cd /etc/kubernetes/pki/etcd; ETCDCTL_API=3 etcdctl --cacert ca.crt --cert server.crt --key server.key --endpoints https://127.0.0.1:2379 member list' >"$W/members" &&
-    cat "$W/members" && [ "$(grep -c ' started,' "$W/members")" = 3 ] && [ "$(wc -l <"$W/members")" = 3 ]
-}
-holds "etcd has 3 members, all started" members
+holds "etcd has 3 members, all started" members_started 3
 fingerprint >"$W/before"
 holds "apply again changes nothing" hactl apply --config "$W/hactl.yaml"
 fingerprint >"$W/after"

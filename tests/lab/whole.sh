@@ -71,3 +71,20 @@ pki_parses() {
     [ ! -s "$W/partial" ] || { sed "s/^/in part on $n: /" "$W/partial"; return 1; }
   done
 }
+
+# ---- a run that is to be broken off
+
+runner=''
+
+# begin: hactl apply starts in the background, as $runner, and writes to $W/run.
+begin() { : >"$W/run"; exec_op setsid "$HACTL" apply --verbose --config "$W/hactl.yaml" </dev/null >"$W/run" 2>&1 & runner=$!; }
+runs() { kill -0 "$runner" 2>/dev/null; }
+
+# reaches REGEX: the run says it; not when the run ends before.
+reaches() {
+  local until=$((SECONDS + 300))
+  until grep -Eq -- "$1" "$W/run"; do
+    if ! runs || [ $SECONDS -ge $until ]; then tail -5 "$W/run"; return 1; fi
+    sleep 0.1
+  done
+}
