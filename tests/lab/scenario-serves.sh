@@ -55,7 +55,7 @@ costs reboot_leader 0 "systemctl reboot of etcd's leader"
 part() { [[ $parts != *" $1 "* ]] || { holds "all is well before" within 300 well && "$1"; }; }
 
 has_left() { one_holder && [ "$(holder)" != "$1" ]; }
-# A single move is likely to meet no connection that is being opened.
+# A move can only hurt a connection that is being opened at that moment. Ten moves make that likely.
 handover() {
   local from at n slowest
   from=$(now)
@@ -68,7 +68,7 @@ handover() {
   slowest=$(awk -v from="$from" -v vip=$VIP '$1 >= from && $3 == vip && $2 - $1 > s { s = $2 - $1 } END { printf "%d", 1000 * s }' "$W/probes")
   holds "    the slowest takes $slowest ms, so TCP has not tried again" no_more "$slowest" 999
   holds "    and the VIP has moved each time" [ "$(moves_since "$from")" -ge 20 ]
-  for n in m1 m2 m3; do holds "    and $n has no rule left" lab ssh $n '! nft list tables | grep hactl'; done
+  for n in m1 m2 m3; do holds "    and $n has no rule left" lab ssh $n 'nft list tables >/run/tables && ! grep hactl /run/tables'; done
 }
 part handover
 
