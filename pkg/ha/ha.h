@@ -47,7 +47,7 @@ struct ha_vip {
 	struct ha_timing timing;
 	int api_port;
 	int balancer_port; /* port of HAProxy on each node, checked instead; 0 if there is none */
-	const char *balancer;        /* its version on this node; if NULL or "", a current one */
+	const char *balancer;        /* HAProxy's version; NULL or "" means a current one */
 	bool included;               /* the file is included by the user's own keepalived.conf */
 	const struct ha_peer *peers; /* all control-plane nodes, in the order of hactl.yaml */
 	size_t npeers;

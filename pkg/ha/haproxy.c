@@ -39,7 +39,7 @@ static int add_servers(const struct ha_vip *v, struct buf *out, struct err *err)
 }
 
 /* Without this rule, HAProxy takes a server that shuts down for broken, and cuts its connections
- * while it still answers. Versions before 2.4 may reject the rule. */
+ * while it still answers. HAProxy accepts L7OKC as an error-status since 2.4. */
 static const char *drain_rule(const char *version)
 {
 	if (version && *version && strverscmp(version, "2.4") < 0)
