@@ -29,10 +29,16 @@ proxies_run() {
 holds "kube-proxy runs on all 4: its document survived" within 60 proxies_run
 untainted() { kubectl get nodes -o jsonpath='{.items[*].spec.taints[*].key}' >"$W/taints" && cat "$W/taints" && ! grep -q node-role "$W/taints"; }
 holds "no control-plane node is tainted" untainted
-taint=node-role.kubernetes.io/control-plane
-[[ $K8S != 1.20.* ]] || taint=node-role.kubernetes.io/master
-tainted() { hactl taint m2 --config "$W/hactl.yaml" && ! untainted && [ "$(grep -o 'node-role[^ ]*' "$W/taints")" = $taint ]; }
-holds "taint adds the name that kubeadm $K8S uses" tainted
+case $K8S in
+  1.2[0-3].*) taints=master;;
+  1.24.*) taints="control-plane master";;
+  *) taints=control-plane;;
+esac
+tainted() {
+  hactl taint m2 --config "$W/hactl.yaml" && ! untainted &&
+    [ "$(grep -o 'node-role[^ ]*' "$W/taints" | cut -d/ -f2 | sort | xargs)" = "$taints" ]
+}
+holds "taint adds what kubeadm $K8S adds: $taints" tainted
 holds "and removes it" eval 'hactl taint --remove --config "$W/hactl.yaml" && untainted'
 keys_are_private() {
   local n key
