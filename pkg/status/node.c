@@ -159,27 +159,38 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 	return 0;
 }
 
-/* Closes a session that failed, so that the next check connects again. */
+/* Closes a session that failed, so that the next try connects again. */
+static int try_to_reach(struct status_node *n, int64_t deadline_ms, struct err *err)
+{
+	/* from an earlier check, and the machine may be gone */
+	bool kept = n->node->remote && n->node->facts.hostname;
+	int rc = connect_node(n, deadline_ms, err);
+	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
+
+	if (rc == 0 && gather(n, deadline_ms, err) == 0)
+		return 0;
+	n->slow = n->node->remote && (n->load || !kept) && clock_ms() >= deadline_ms;
+	remote_close(TAKE(n->node->remote));
+	if (err->kind == ERR_INTERRUPTED) { /* at the deadline of the check */
+		err_clear(err);
+		err_set(err, ERR_CONNECT, "no answer in time%s",
+			logs_in ? " (for slow logins, set ssh.connectTimeout to 30s)" : "");
+	}
+	return -1;
+}
+
+/* An idle session may be lost, which says nothing about the node. */
 static int reach(struct status_node *n, int64_t deadline_ms)
 {
 	struct err err = ERR_INIT;
 	int64_t since = clock_ms();
-	/* from an earlier check, and the machine may be gone */
-	bool kept = n->node->remote && n->node->facts.hostname;
-	int rc = connect_node(n, deadline_ms, &err);
-	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
+	bool had_session = n->node->remote;
+	int rc = try_to_reach(n, deadline_ms, &err);
 
-	if (rc == 0)
-		rc = gather(n, deadline_ms, &err);
-	n->slow = rc < 0 && n->node->remote && (n->load || !kept) && clock_ms() >= deadline_ms;
-	if (rc < 0 && n->node->remote) {
-		remote_close(n->node->remote);
-		n->node->remote = NULL;
-	}
-	if (rc < 0 && err.kind == ERR_INTERRUPTED) { /* at the deadline of the check */
+	if (rc < 0 && had_session && err.kind == ERR_CONNECT &&
+	    clock_ms() + CONNECT_MS <= deadline_ms) {
 		err_clear(&err);
-		err_set(&err, ERR_CONNECT, "no answer in time%s",
-			logs_in ? " (for slow logins, set ssh.connectTimeout to 30s)" : "");
+		rc = try_to_reach(n, deadline_ms, &err);
 	}
 	settle(&n->ssh, rc, since, &err);
 	return rc;

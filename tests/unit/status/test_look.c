@@ -165,8 +165,6 @@ static void a_session_that_broke_is_opened_again(void **state)
 	status_look(&f.st);
 	remote_fake_fail(f.run.nodes[0].remote, 1);
 	status_look(&f.st);
-	assert_int_equal(f.st.reached, 2);
-	status_look(&f.st);
 	assert_int_equal(f.st.reached, 3);
 	assert_int_equal(connections, 4);
 	finish(&f);
