@@ -104,6 +104,21 @@ static void let_go(struct run_lock *l)
 	l->n = 0;
 }
 
+/* If one node was locked all the time, no other run can have changed the cluster. */
+static bool one_was_held(const struct run_lock *l)
+{
+	for (size_t i = 0; i < l->n; i++)
+		if (l->nodes[i] && !l->nodes[i]->lock_broken)
+			return true;
+	return false;
+}
+
+static void excuse_loss(const struct run_lock *l, const struct node *n)
+{
+	if (l->run->lock_lost == n->name && n->lock_broken && one_was_held(l))
+		l->run->lock_lost = NULL;
+}
+
 void run_unlock(struct run *run)
 {
 	struct run_lock *l = run->held;
@@ -116,6 +131,8 @@ void run_unlock(struct run *run)
 	pthread_mutex_unlock(&l->mutex);
 	if (l->keeping)
 		pthread_join(l->keeper, NULL);
+	for (size_t i = 0; i < run->n; i++)
+		excuse_loss(l, &run->nodes[i]);
 	let_go(l);
 	pthread_mutex_destroy(&l->mutex);
 	pthread_cond_destroy(&l->end);
@@ -309,15 +326,6 @@ int run_lock_move(struct node *n, struct remote *fresh, struct err *err)
 	}
 }
 
-/* If one node was locked all the time, no other run can have changed the cluster. */
-static bool one_was_held(const struct run_lock *l)
-{
-	for (size_t i = 0; i < l->n; i++)
-		if (l->nodes[i] && !l->nodes[i]->lock_broken)
-			return true;
-	return false;
-}
-
 void run_lock_moved(struct node *n)
 {
 	struct run_lock *l = n->run->held;
@@ -325,8 +333,7 @@ void run_lock_moved(struct node *n)
 	if (!l || !n->inv->control_plane)
 		return;
 	pthread_mutex_lock(&l->mutex);
-	if (n->run->lock_lost == n->name && one_was_held(l))
-		n->run->lock_lost = NULL;
+	excuse_loss(l, n);
 	add_node(l, n);
 	pthread_mutex_unlock(&l->mutex);
 }

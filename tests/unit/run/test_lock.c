@@ -87,11 +87,22 @@ static void a_lock_that_was_lost_is_no_matter_while_another_was_held(void **stat
 	assert_null(run.lock_lost);
 }
 
+static void nor_is_one_that_the_run_never_needed_again(void **state)
+{
+	(void)state;
+	run_lock_forget(&nodes[0]);
+	run.lock_lost = nodes[0].name;
+	nodes[0].lock_broken = true;
+	run_unlock(&run);
+	assert_null(run.lock_lost);
+}
+
 static void a_lock_that_was_lost_with_all_others_is_told(void **state)
 {
 	(void)state;
 	nodes[1].lock_broken = true;
 	lose_m1(session());
+	run_unlock(&run);
 	assert_string_equal(run.lock_lost, "m1");
 }
 
@@ -157,6 +168,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_node_that_is_back_is_locked_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lock_that_was_lost_is_no_matter_while_another_was_held, setup, teardown),
+		cmocka_unit_test_setup_teardown(nor_is_one_that_the_run_never_needed_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lock_that_was_lost_with_all_others_is_told, setup, teardown),
 		cmocka_unit_test_setup_teardown(nothing_changes_without_a_lock, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_command_under_the_lock_ends_with_it, setup, teardown),
