@@ -209,7 +209,13 @@ static bool saw_control_plane(const struct status *st)
 /* Returns true if keepalived did not put a VIP on the node. */
 static bool is_stray(const struct status_node *n)
 {
-	return n->is_backup || !n->inv->control_plane;
+	return n->is_backup || n->is_fault || !n->inv->control_plane;
+}
+
+/* A backup that is the only holder has just taken over, and its journal lags behind. */
+bool status_has_stray_vip(const struct status *st, const struct status_node *n)
+{
+	return n->holds_vip && (st->holders > 1 ? is_stray(n) : n->is_fault);
 }
 
 static void report_stray(const struct status_node *n, const char *vip)
@@ -226,8 +232,8 @@ static void judge_vip(struct status *st)
 
 	if (!run_has_vip(st->run) || st->holders < 0)
 		return;
-	for (size_t i = 0; i < st->n && st->holders > 1; i++)
-		if (st->nodes[i].holds_vip && is_stray(&st->nodes[i]))
+	for (size_t i = 0; i < st->n; i++)
+		if (status_has_stray_vip(st, &st->nodes[i]))
 			report_stray(&st->nodes[i], st->inv->vip.address);
 	if (st->holders > 1)
 		PROBLEM(&st->run->all, "vip-several-holders",

@@ -100,8 +100,10 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		set_text(&n->load, value);
 	else if (!strcmp(key, "last_words"))
 		set_text(&n->last_words, value);
-	else if (!strcmp(key, "vrrp"))
-		n->is_backup = !strcmp(value, "BACKUP");
+	else if (!strcmp(key, "vrrp") && !strcmp(value, "BACKUP"))
+		n->is_backup = true;
+	else if (!strcmp(key, "vrrp") && !strcmp(value, "FAULT"))
+		n->is_fault = true;
 	else if (!strcmp(key, "vip_stays"))
 		n->vip_stays = true;
 	else if (!strcmp(key, "api_no_delay"))

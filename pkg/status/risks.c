@@ -144,6 +144,15 @@ static void risk_conf(const struct status_node *n)
 		     "over");
 }
 
+/* Nodes also give way to an address that was added by hand. */
+static bool has_lost_adverts(const struct status *st, const struct status_node *n)
+{
+	for (size_t i = 0; i < st->n; i++)
+		if (status_has_stray_vip(st, &st->nodes[i]))
+			return false;
+	return n->vip_rival;
+}
+
 static void risk_keepalived(struct status *st)
 {
 	const char *last = NULL;
@@ -158,7 +167,7 @@ static void risk_keepalived(struct status *st)
 		if (n->node->facts.keepalived_active && ++active)
 			last = n->inv->name;
 		risk_conf(n);
-		if (n->vip_rival)
+		if (has_lost_adverts(st, n))
 			RISK(n->node, "vrrp-lost",
 			     "another node did not get this node's VRRP packets, and has taken the "
 			     "VIP\n"

@@ -40,13 +40,13 @@ struct status_node {
 	char *load; /* "60.12 on 2 CPUs"; NULL if unknown */
 	bool slow;  /* connected, but did not report its state in time */
 	bool kubelet_active;
-	char *last_words;     /* of a kubelet that crashes again and again; otherwise NULL */
-	char *kubelet_server; /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
-	char *hosts[4];       /* IDs of the underlying machine; may be NULL or "" */
-	bool is_backup;       /* keepalived's own state; only set if the node has the VIP */
-	bool api_tunnelled;   /* its API server answers only through SSH */
-	bool api_no_delay;    /* its API server shuts down without a delay */
-	bool check_fails;     /* keepalived's check has not found it healthy lately */
+	char *last_words;         /* of a kubelet that crashes again and again; otherwise NULL */
+	char *kubelet_server;     /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
+	char *hosts[4];           /* IDs of the underlying machine; may be NULL or "" */
+	bool is_backup, is_fault; /* keepalived's own state; only set if the node has the VIP */
+	bool api_tunnelled;       /* its API server answers only through SSH */
+	bool api_no_delay;        /* its API server shuts down without a delay */
+	bool check_fails;         /* keepalived's check has not found it healthy lately */
 	bool vip_rival; /* took the VIP from it while it served, because it did not hear VRRP */
 	bool vip_stays; /* although another node is better, because it has moved too often */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */

@@ -264,6 +264,21 @@ static void two_holders_and_none_are_problems_of_their_own(void **state)
 	end(none);
 }
 
+/* The others give way to it, as they do to a node that does not hear them. */
+static void a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[0].is_fault = true;
+	for (int i = 0; i < 3; i++)
+		c->st.nodes[i].vip_rival = true;
+	status_judge(&c->st);
+	assert_said(c, false, "m1: has the VIP 10.0.0.9, but not from keepalived;", NULL);
+	assert_said(c, true, NULL);
+	end(c);
+}
+
 static void a_node_with_one_of_two_vips_is_a_problem(void **state)
 {
 	struct fixture *both = healthy(3), *one = healthy(3), *stray = healthy(3);
@@ -664,6 +679,7 @@ int main(void)
 		cmocka_unit_test(a_node_under_the_wrong_heading_is_a_problem_and_all_that_is_said_of_it),
 		cmocka_unit_test(a_node_behind_the_address_of_another_is_a_problem),
 		cmocka_unit_test(two_holders_and_none_are_problems_of_their_own),
+		cmocka_unit_test(a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way),
 		cmocka_unit_test(a_node_with_one_of_two_vips_is_a_problem),
 		cmocka_unit_test(a_kubelet_without_resolv_conf_is_a_problem),
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
