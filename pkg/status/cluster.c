@@ -9,6 +9,8 @@
 #include "status/look.h"
 #include "status/status.h"
 
+#define TUNNEL_MS 2000 /* to open one and use it, after the direct way took all the time */
+
 static const struct status_node *with_admin_conf(const struct status *st)
 {
 	for (size_t i = 0; i < st->n; i++)
@@ -72,6 +74,25 @@ static struct kube *open_endpoint(const struct status *st, const struct status_n
 	return kube_open(ADMIN_CONF, buf_str(&n->admin_conf), n->admin_conf.len, &direct, err);
 }
 
+/* If a firewall drops packets, a tunnel would wait for as long as the node tries to connect. */
+static int ask_health(struct status *st, const struct status_node *through, struct kube *k,
+		      int64_t deadline_ms, struct err *err)
+{
+	struct status_watchdog w;
+	int rc;
+
+	status_watchdog_start(&w, st->run, deadline_ms + TUNNEL_MS);
+	rc = kube_healthy(k, clock_timeout(deadline_ms, INT_MAX), err);
+	status_watchdog_stop(&w);
+	if (rc == 0 || err->kind != ERR_INTERRUPTED || !through)
+		return rc;
+	remote_close(TAKE(through->node->remote)); /* sshd serves nothing else meanwhile */
+	err_clear(err);
+	return err_set(err, ERR_CONNECT,
+		       "neither this machine nor a node can connect to it; no machine has the "
+		       "address, or a firewall drops packets for it");
+}
+
 void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 {
 	const struct status_node *first = with_admin_conf(st);
@@ -84,7 +105,7 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 		return;
 	}
 	auto_kube struct kube *k = open_endpoint(st, first, &err);
-	int rc = k ? kube_healthy(k, clock_timeout(deadline_ms, INT_MAX), &err) : -1;
+	int rc = k ? ask_health(st, first, k, deadline_ms, &err) : -1;
 
 	/* without a node's admin.conf, a firewall may be all that is in between */
 	status_reply_set(&st->endpoint,

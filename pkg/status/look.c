@@ -42,16 +42,9 @@ void status_release(struct status *st)
 	*st = (struct status){ 0 };
 }
 
-struct watchdog {
-	const struct run *run;
-	int64_t deadline_ms;
-	int ended;
-};
-
-/* Interrupts all remote work at the deadline, or when the user stops the run. */
 static void *watch(void *data)
 {
-	struct watchdog *w = data;
+	struct status_watchdog *w = data;
 	struct clock_poll poll = clock_poll_start((int)(w->deadline_ms - clock_ms()), 20);
 
 	while (!__atomic_load_n(&w->ended, __ATOMIC_RELAXED))
@@ -62,22 +55,31 @@ static void *watch(void *data)
 	return NULL;
 }
 
+void status_watchdog_start(struct status_watchdog *w, const struct run *run, int64_t deadline_ms)
+{
+	*w = (struct status_watchdog){ .run = run, .deadline_ms = deadline_ms };
+	w->started = pthread_create(&w->thread, NULL, watch, w) == 0;
+}
+
+void status_watchdog_stop(struct status_watchdog *w)
+{
+	__atomic_store_n(&w->ended, 1, __ATOMIC_RELAXED);
+	if (w->started)
+		pthread_join(w->thread, NULL);
+	if (!run_stopped(w->run))
+		remote_interrupt(false);
+}
+
 static void ask_nodes(struct status *st, int64_t deadline_ms)
 {
-	struct watchdog w = { .run = st->run, .deadline_ms = deadline_ms };
 	auto_err struct err none = ERR_INIT;
-	pthread_t thread;
-	bool watched;
+	struct status_watchdog w;
 
 	for (size_t i = 0; i < st->n; i++)
 		st->nodes[i].deadline_ms = deadline_ms;
-	watched = pthread_create(&thread, NULL, watch, &w) == 0;
+	status_watchdog_start(&w, st->run, deadline_ms);
 	(void)!run_each(st->run, NULL, (int)st->n, status_ask_node, &none);
-	__atomic_store_n(&w.ended, 1, __ATOMIC_RELAXED);
-	if (watched)
-		pthread_join(thread, NULL);
-	if (!run_stopped(st->run))
-		remote_interrupt(false);
+	status_watchdog_stop(&w);
 }
 
 void status_look(struct status *st)

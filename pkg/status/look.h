@@ -4,6 +4,18 @@
 
 #include "status/status.h"
 
+/* Interrupts all remote work at the deadline, or when the user stops the run. */
+struct status_watchdog {
+	const struct run *run;
+	int64_t deadline_ms;
+	pthread_t thread;
+	bool started;
+	int ended;
+};
+
+void status_watchdog_start(struct status_watchdog *w, const struct run *run, int64_t deadline_ms);
+void status_watchdog_stop(struct status_watchdog *w);
+
 /* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit
  * begins. Returns the longest of these timeouts in ms, or 0. */
 int status_log_in_slowly(struct status *st);

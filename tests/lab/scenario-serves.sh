@@ -177,7 +177,7 @@ restless() {
 }
 part restless
 
-# names WORDS REGEX BREAK MEND: commands for the node that holds the VIP.
+# names WORDS REGEX BREAK MEND: commands for the node that holds the VIP. The line is about that node, or ABOUT.
 names() {
   local at begun
   holds "all is well before" within 300 well || return
@@ -188,7 +188,7 @@ names() {
   hactl status --config "$W/hactl.yaml" >"$W/status" 2>&1
   begun=$(($(date +%s%3N) - begun))
   within 10 lab ssh "$at" "$4"
-  holds "status names $1" grep -E "$at: $2" "$W/status" || shown <"$W/status"
+  holds "status names $1" grep -E "${ABOUT:-$at}: $2" "$W/status" || shown <"$W/status"
   cat "$W/said"
   holds "    in $begun ms" no_more $begun 10000
 }
@@ -205,6 +205,8 @@ named() {
   drop "lost VRRP packets" ".*VRRP packets" '-p vrrp' '-p vrrp'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
   names "a holder behind a closed port" "holds the VIP, but this machine cannot connect" "iptables -w -I $closed" "iptables -w -D $closed"
+  closed="INPUT -d $VIP -p tcp --dport 6443 -j DROP"
+  ABOUT=$VIP:6443 names "a firewall that drops only the VIP" ".*a firewall drops packets for it" "iptables -w -I $closed" "iptables -w -D $closed"
   closed='INPUT -s 10.230.255.1 -p tcp --dport 6443 -j REJECT'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $closed"; done
   holds "status says when the endpoint answers only through SSH" within 30 says "only through SSH"
