@@ -138,6 +138,9 @@ own() {
 own "$conf" keepalived.conf
 own "$keepalived_dir/check_apiserver.sh" check_apiserver.sh
 own /etc/haproxy/haproxy.cfg haproxy.cfg
+for unit in keepalived.service cri-containerd-.scope crio-.scope; do # see keepalived-switch.sh
+	[ -s /etc/systemd/system/$unit.d/hactl.conf ] || put drop_in_missing yes
+done
 ! have curl || put curl yes
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
 ! after 'version ' "$(haproxy -v 2>/dev/null)" || put haproxy "${word%%[!0-9.]*}"

@@ -199,7 +199,8 @@ static enum status_conf compare_conf(const struct status *st, const struct statu
 		return STATUS_CONF_FOREIGN;
 	if (vip_render_keepalived(st->run, n->node, &conf, &check, &err) < 0)
 		return STATUS_CONF_UNKNOWN;
-	return same(&conf, &f->keepalived_conf) && same(&check, &f->check_script) ?
+	return same(&conf, &f->keepalived_conf) && same(&check, &f->check_script) &&
+			       !f->drop_in_missing ?
 		       STATUS_CONF_SAME :
 		       STATUS_CONF_DIFFERS;
 }

@@ -50,6 +50,8 @@ static void show_changes(struct node *n, const struct buf *conf, const struct bu
 
 	run_todo_file(n, conf_path(f), &f->keepalived_conf, conf);
 	run_todo_file(n, CHECK, &f->check_script, script);
+	if (f->drop_in_missing)
+		run_todo(n, "would write keepalived's drop-ins for systemd");
 	if (!f->keepalived_enabled || !f->keepalived_active)
 		run_todo(n, "would enable and start keepalived");
 }
@@ -79,7 +81,8 @@ static int check_keepalived(struct node *n, struct err *err)
 		return -1;
 	if (f->has_keepalived_conf && same(&conf, &f->keepalived_conf) && f->has_check_script &&
 	    same(&script, &f->check_script) && f->keepalived_conf_mode == CONF_MODE &&
-	    f->check_script_mode == CHECK_MODE && f->keepalived_enabled && f->keepalived_active)
+	    f->check_script_mode == CHECK_MODE && f->keepalived_enabled && f->keepalived_active &&
+	    !f->drop_in_missing)
 		return 1;
 	if (is_left_alone(n))
 		return 1;

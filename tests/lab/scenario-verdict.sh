@@ -40,7 +40,13 @@ follows() { lab ssh "$(holder)" cat /run/follow | grep -x MASTER; }
 holds "and follows the address" within 20 follows
 holds "without it all is as before" hactl apply --config "$W/hactl.yaml"
 
-# ---- what only needs starting
+# ---- what only needs starting or writing
+says() { hactl status --config "$1" >"$W/status" 2>&1; cat "$W/status"; grep -q "$2" "$W/status"; }
+drop_in=/etc/systemd/system/keepalived.service.d/hactl.conf
+lab ssh m2 "rm $drop_in; systemctl daemon-reload"
+holds "status sees that keepalived's drop-in is gone" says "$W/hactl.yaml" "m2: keepalived is not configured as in hactl.yaml"
+holds "apply writes it again" hactl apply --config "$W/hactl.yaml"
+holds "and systemd has read it" lab ssh m2 'systemctl show -p ExecStop keepalived | grep check_apiserver'
 lab ssh w1 systemctl stop kubelet
 holds "apply starts the kubelet of w1" hactl apply --config "$W/hactl.yaml"
 holds "it runs" lab ssh w1 systemctl -q is-active kubelet
@@ -63,7 +69,6 @@ lab ssh m3 mv /root/apiserver.crt /etc/kubernetes/pki/
 holds "with the valid one all is well" within 120 hactl status --config "$W/hactl.yaml"
 
 # ---- machines that have the virtual IP by mistake
-says() { hactl status --config "$1" >"$W/status" 2>&1; cat "$W/status"; grep -q "$2" "$W/status"; }
 backup=m2
 [ "$(holder)" != m2 ] || backup=m3
 lab ssh $backup "ip addr add $VIP/24 dev eth0"
