@@ -334,6 +334,7 @@ void run_lock_moved(struct node *n)
 		return;
 	pthread_mutex_lock(&l->mutex);
 	excuse_loss(l, n);
+	n->lock_broken = !one_was_held(l); /* another lock may have covered the gap */
 	add_node(l, n);
 	pthread_mutex_unlock(&l->mutex);
 }

@@ -106,6 +106,22 @@ static void a_lock_that_was_lost_with_all_others_is_told(void **state)
 	assert_string_equal(run.lock_lost, "m1");
 }
 
+/* m1's session was busy, so the keeper only saw m2's end. */
+static void a_lock_that_was_taken_again_after_all_were_lost_excuses_nothing(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+
+	(void)state;
+	run_lock_forget(&nodes[1]);
+	run.lock_lost = nodes[1].name;
+	nodes[1].lock_broken = true;
+	run_lock_forget(&nodes[0]);
+	assert_int_equal(run_lock_move(&nodes[0], nodes[0].remote, &err), 0);
+	run_lock_moved(&nodes[0]);
+	run_unlock(&run);
+	assert_non_null(run.lock_lost);
+}
+
 static void a_lock_that_somebody_else_took_meanwhile_ends_the_run(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -172,6 +188,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_lock_that_was_lost_with_all_others_is_told, setup, teardown),
 		cmocka_unit_test_setup_teardown(nothing_changes_without_a_lock, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_command_under_the_lock_ends_with_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_lock_that_was_taken_again_after_all_were_lost_excuses_nothing, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lock_that_somebody_else_took_meanwhile_ends_the_run, setup, teardown),
 	};
 
