@@ -10,10 +10,10 @@ read -r now _ </proc/uptime
 read -r served 2>/dev/null </run/hactl-vip.served || served=0
 [ ! -e /run/hactl-vip.run ] || [ $((${now%.*} - served)) -le 5 ] || say check_fails yes
 [ ! -e /run/hactl-vip.rival ] || say vip_rival yes
-# keepalived's state, if this node has the virtual IP.
+# The state of hactl's VRRP instance, if this node has the virtual IP.
 if [ -n "$vip" ] && ip -o addr show to "$vip" | grep -q .; then
 	[ ! -e /run/hactl-vip.stays ] || say vip_stays yes
-	say vrrp "$(journalctl -q -u keepalived -o cat -r 2>/dev/null | sed -n '/Entering [A-Z]* STATE/{s/.*Entering \([A-Z]*\) STATE.*/\1/p;q;}')"
+	say vrrp "$(journalctl -q -u keepalived -o cat -r 2>/dev/null | sed -n '/control_plane) Entering [A-Z]* STATE/{s/.*Entering \([A-Z]*\) STATE.*/\1/p;q;}')"
 fi
 # A kubelet that crashes again and again runs for a moment each time.
 kubelet_state() { systemctl show -p ActiveState -p NRestarts -p ExecMainStartTimestampMonotonic kubelet 2>/dev/null; }

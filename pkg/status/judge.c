@@ -213,7 +213,7 @@ static bool is_stray(const struct status_node *n)
 }
 
 /* A backup that is the only holder has just taken over, and its journal lags behind. */
-bool status_has_stray_vip(const struct status *st, const struct status_node *n)
+static bool has_stray_vip(const struct status *st, const struct status_node *n)
 {
 	return n->holds_vip && (st->holders > 1 ? is_stray(n) : n->is_fault);
 }
@@ -233,7 +233,7 @@ static void judge_vip(struct status *st)
 	if (!run_has_vip(st->run) || st->holders < 0)
 		return;
 	for (size_t i = 0; i < st->n; i++)
-		if (status_has_stray_vip(st, &st->nodes[i]))
+		if (has_stray_vip(st, &st->nodes[i]))
 			report_stray(&st->nodes[i], st->inv->vip.address);
 	if (st->holders > 1)
 		PROBLEM(&st->run->all, "vip-several-holders",

@@ -32,8 +32,6 @@ const struct status_node *status_blocked_holder(const struct status *st);
 void status_ask_endpoint(struct status *st, int64_t deadline_ms);
 /* Sets what depends on several nodes: the VIP's holders, etcd's members, and keepalived's files. */
 void status_combine(struct status *st);
-/* Returns true if the node has the VIP, but not from keepalived. */
-bool status_has_stray_vip(const struct status *st, const struct status_node *n);
 /* Adds problems and risks. */
 void status_judge(struct status *st);
 void status_judge_risks(struct status *st);

@@ -89,6 +89,12 @@ static void set_text(char **field, const char *value)
 		abort();
 }
 
+static void set_vrrp_state(struct status_node *n, const char *state)
+{
+	n->is_backup = !strcmp(state, "BACKUP");
+	n->is_fault = !strcmp(state, "FAULT");
+}
+
 static void parse_line(struct status_node *n, const char *key, const char *value)
 {
 	static const char *const hosts[] = { "host_boot", "host_serial", "host_chassis",
@@ -100,10 +106,8 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		set_text(&n->load, value);
 	else if (!strcmp(key, "last_words"))
 		set_text(&n->last_words, value);
-	else if (!strcmp(key, "vrrp") && !strcmp(value, "BACKUP"))
-		n->is_backup = true;
-	else if (!strcmp(key, "vrrp") && !strcmp(value, "FAULT"))
-		n->is_fault = true;
+	else if (!strcmp(key, "vrrp"))
+		set_vrrp_state(n, value);
 	else if (!strcmp(key, "vip_stays"))
 		n->vip_stays = true;
 	else if (!strcmp(key, "api_no_delay"))

@@ -144,15 +144,6 @@ static void risk_conf(const struct status_node *n)
 		     "over");
 }
 
-/* Nodes also give way to an address that was added by hand. */
-static bool has_lost_adverts(const struct status *st, const struct status_node *n)
-{
-	for (size_t i = 0; i < st->n; i++)
-		if (status_has_stray_vip(st, &st->nodes[i]))
-			return false;
-	return n->vip_rival;
-}
-
 static void risk_keepalived(struct status *st)
 {
 	const char *last = NULL;
@@ -167,10 +158,10 @@ static void risk_keepalived(struct status *st)
 		if (n->node->facts.keepalived_active && ++active)
 			last = n->inv->name;
 		risk_conf(n);
-		if (has_lost_adverts(st, n))
+		if (n->vip_rival)
 			RISK(n->node, "vrrp-lost",
-			     "another node did not get this node's VRRP packets, and has taken the "
-			     "VIP\n"
+			     "another node did not get this node's VRRP packets and has taken the "
+			     "VIP, or was given it by hand\n"
 			     "allow IP protocol 112 between the control-plane nodes; this node "
 			     "can hold the VIP again within an hour");
 		if (n->vip_stays)

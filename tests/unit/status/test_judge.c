@@ -271,11 +271,8 @@ static void a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way(void
 
 	(void)state;
 	c->st.nodes[0].is_fault = true;
-	for (int i = 0; i < 3; i++)
-		c->st.nodes[i].vip_rival = true;
 	status_judge(&c->st);
 	assert_said(c, false, "m1: has the VIP 10.0.0.9, but not from keepalived;", NULL);
-	assert_said(c, true, NULL);
 	end(c);
 }
 
