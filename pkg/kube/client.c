@@ -344,8 +344,7 @@ static int through_tunnel(struct kube *k, const struct kube_request *q, int time
 	CURLcode code;
 
 	if (k->dial.dial(k->dial.ctx, target_host(k), target_port(k), &k->dialled, err) < 0) {
-		if (err->kind != ERR_INTERRUPTED)
-			err->kind = ERR_CONNECT;
+		err->kind = ERR_CONNECT;
 		k->lost = true;
 		return err_wrap(err, "%s: cannot connect through the SSH tunnel", k->where);
 	}

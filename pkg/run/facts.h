@@ -71,7 +71,7 @@ struct facts {
 	char *interrupted;   /* what hactl did not finish here: "init", "join", "reset", "restore";
 			      * with " etcd-data" if there was etcd data before; or NULL */
 	struct buf keepalived_conf, check_script; /* file contents; the first may have a secret */
-	bool has_keepalived_conf, has_check_script, drop_in_missing; /* keepalived's, for systemd */
+	bool has_keepalived_conf, has_check_script, drop_in_missing; /* see keepalived-switch.sh */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
 	bool has_haproxy_cfg, curl, arping;

@@ -6,10 +6,11 @@
 
 #include "base/clock.h"
 #include "ha/ha.h"
+#include "kube/client.h"
 #include "status/look.h"
 #include "status/status.h"
 
-#define TUNNEL_MS 2000 /* to open one and use it, after the direct way took all the time */
+#define TUNNEL_MS 2000 /* how long after the deadline a tunnel may still open */
 
 static const struct status_node *with_admin_conf(const struct status *st)
 {
@@ -75,22 +76,43 @@ static struct kube *open_endpoint(const struct status *st, const struct status_n
 }
 
 /* If a firewall drops packets, a tunnel would wait for as long as the node tries to connect. */
-static int ask_health(struct status *st, const struct status_node *through, struct kube *k,
+static int ask_health(const struct status *st, const struct status_node *through, struct kube *k,
 		      int64_t deadline_ms, struct err *err)
 {
 	struct status_watchdog w;
+	bool late;
 	int rc;
 
 	status_watchdog_start(&w, st->run, deadline_ms + TUNNEL_MS);
 	rc = kube_healthy(k, clock_timeout(deadline_ms, INT_MAX), err);
+	late = remote_interrupted();
 	status_watchdog_stop(&w);
-	if (rc == 0 || err->kind != ERR_INTERRUPTED || !through)
+	if (rc == 0 || !late || !through || kube_is_tunnelled(k))
 		return rc;
-	remote_close(TAKE(through->node->remote)); /* sshd serves nothing else meanwhile */
+	remote_close(TAKE(through->node->remote)); /* sshd blocks it while it tries to connect */
 	err_clear(err);
-	return err_set(err, ERR_CONNECT,
-		       "neither this machine nor a node can connect to it; no machine has the "
-		       "address, or a firewall drops packets for it");
+	return err_set(
+		err, ERR_CONNECT,
+		"cannot connect from this machine or through %s; check that a machine has the "
+		"address, and that no firewall drops packets for it",
+		through->inv->name);
+}
+
+static void list_nodes_at(struct status *st, const struct status_node *n)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	if (n->api.answer != STATUS_OK || !n->admin_conf.len ||
+	    (n->api_tunnelled && !n->node->remote))
+		return;
+	auto_kube struct kube *own = status_open_api(n, &ignored);
+
+	if (!own)
+		return;
+	kube_connect_to(own, n->node->address, st->run->kubeadm.bind_port);
+	if (n->api_tunnelled)
+		kube_tunnel_only(own);
+	list_nodes(st, own);
 }
 
 void status_ask_endpoint(struct status *st, int64_t deadline_ms)
@@ -116,19 +138,8 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0 && first)
 		list_nodes(st, k);
-	for (size_t i = 0; i < st->n && !st->listed_known; i++) {
-		struct status_node *n = &st->nodes[i];
-		auto_err struct err ignored = ERR_INIT;
-
-		if (n->api.answer != STATUS_OK || !n->admin_conf.len)
-			continue;
-		auto_kube struct kube *own = status_open_api(n, &ignored);
-
-		if (own) {
-			kube_connect_to(own, n->node->address, st->run->kubeadm.bind_port);
-			list_nodes(st, own);
-		}
-	}
+	for (size_t i = 0; i < st->n && !st->listed_known; i++)
+		list_nodes_at(st, &st->nodes[i]);
 }
 
 static void find_holders(struct status *st)

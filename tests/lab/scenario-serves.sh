@@ -206,7 +206,7 @@ named() {
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
   names "a holder behind a closed port" "holds the VIP, but this machine cannot connect" "iptables -w -I $closed" "iptables -w -D $closed"
   closed="INPUT -d $VIP -p tcp --dport 6443 -j DROP"
-  ABOUT=$VIP:6443 names "a firewall that drops only the VIP" ".*a firewall drops packets for it" "iptables -w -I $closed" "iptables -w -D $closed"
+  ABOUT=$VIP:6443 names "a firewall that drops only the VIP" ".*no firewall drops packets for it" "iptables -w -I $closed" "iptables -w -D $closed"
   closed='INPUT -s 10.230.255.1 -p tcp --dport 6443 -j REJECT'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $closed"; done
   holds "status says when the endpoint answers only through SSH" within 30 says "only through SSH"
