@@ -69,6 +69,12 @@ lab ssh m3 mv /root/apiserver.crt /etc/kubernetes/pki/
 holds "with the valid one all is well" within 120 hactl status --config "$W/hactl.yaml"
 
 # ---- machines that have the virtual IP by mistake
+# shellcheck disable=SC2016 # the node's shell expands it
+other_instance_fails() {
+  lab ssh "$(holder)" 'printf "MESSAGE=(web) Entering FAULT STATE\nOBJECT_PID=%s\n" "$(pgrep -o keepalived)" | logger --journald
+    journalctl --sync && journalctl -u keepalived | grep -F "(web)"' && hactl status --config "$W/hactl.yaml"
+}
+holds "the fault of another VRRP instance is not held against the holder" other_instance_fails
 backup=m2
 [ "$(holder)" != m2 ] || backup=m3
 lab ssh $backup "ip addr add $VIP/24 dev eth0"
