@@ -44,6 +44,7 @@ let_go() {
 	rm -f $lingers
 	timeout 0.5 nft delete table netdev hactl 2>/dev/null
 }
+unmute() { timeout 0.5 nft delete table netdev hactl_mute 2>/dev/null; }
 # At a shutdown, systemd kills etcd only after the network has gone, and the other members would need an election.
 # Only a leader obeys, so the first other member that can take over does.
 hand_over() {
@@ -59,7 +60,7 @@ etcd() {
 run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
 stopping) ! has_vip || drain; rm -f $run; exit 0 ;;
-stopped) let_go; [ "$(systemctl is-system-running)" != stopping ] || hand_over >/dev/null; exit 0 ;;
+stopped) let_go; unmute; [ "$(systemctl is-system-running)" != stopping ] || hand_over >/dev/null; exit 0 ;;
 esac
 
 # Run at high priority, so that a busy machine does not look like a failed API server. keepalived hands its own on.
@@ -188,16 +189,16 @@ give_way() {
 }
 # Where VRRP packets are lost between healthy nodes, a second one takes the VIP, and clients follow both in turn. So the
 # earlier holder gives way, until the new one fails. It asks by ARP who else has the VIP, and believes only the MAC
-# address of one other node, which serves: a router may answer for every address, a node that hangs for its own.
+# address of one other node, which must serve: a router may answer for every address, a node that hangs for its own.
 rival=/run/hactl-vip.rival
-hears_rival() {
-	mac=$(who_else 2) || return
+hears_rival() { # SECONDS: sets other
+	mac=$(who_else "$1") || return
 	set --
 	for other in $others; do
 		host=${other%:*} host=${host#[} host=${host%]}
 		! ip neigh show to "$host" | grep -iq "$mac" || set -- "$@" "$other"
 	done
-	[ $# = 1 ] && [ "$(ask 0.2 "$1")" = 2 ]
+	[ $# = 1 ] && other=$1
 }
 # Two nodes that have taken the VIP at the same time must not give way at the same time.
 is_settled() {
@@ -205,15 +206,35 @@ is_settled() {
 	last=$(tail -n 1 $moves 2>/dev/null)
 	[ $((now / 100 - ${last:--99})) -ge {{settled}} ]
 }
+announce() { has_vip && arping -U -c 1 -I '{{interface}}' '{{arp}}'; }
+# keepalived's announcements would take the clients back, and each change breaks the connections that are open.
+mute() {
+	timeout 0.5 nft 'table netdev hactl_mute {
+		set muted { type ipv4_addr; flags timeout; elements = { {{arp}} timeout 2s }; }
+		chain mute {
+			type filter hook egress device "{{interface}}" priority 0
+			arp saddr ip {{arp}} arp daddr ip @muted drop
+		}
+	}' 2>/dev/null # needs Linux 5.16
+}
 # Within an interval between adverts, one of two holders gives way by itself.
 look_for_rival() {
-	hears_rival && is_settled && ! is_restless && sleep {{advert}} && hears_rival && has_vip && touch $rival
+	hears_rival 2 && has_vip && is_settled && ! is_restless || return
+	mute &
+	sleep {{advert}}
+	if hears_rival 0.4 && [ "$(ask 0.4 "$other")" = 2 ] && has_vip; then
+		touch $rival
+		sleep 2 # until keepalived has given the VIP up
+	fi
+	wait
+	unmute
+	[ -e $rival ] || announce >/dev/null
 }
 # The earlier holder may take the clients back just before it gives way. keepalived would need up to a second to tell them.
 announce_when_alone() {
 	who_else 2 || return 0
 	for _ in $(seq 30); do
-		if who_else 0.05; then sleep 0.05; elif has_vip; then arping -U -c 1 -I '{{interface}}' '{{arp}}' & fi
+		if who_else 0.05; then sleep 0.05; else announce & fi
 	done
 }
 if [ "${1:-}" = took-vip ]; then # notify_master in keepalived.conf
@@ -316,6 +337,7 @@ if [ -e $rival ]; then # for an hour: VRRP may work again
 		exit 1
 	fi
 	rm -f $rival
+	unmute
 fi
 # To compare costs several times as much, which a busy machine cannot spare.
 serves() {

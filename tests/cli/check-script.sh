@@ -55,6 +55,7 @@ END
 cat >bin/nft <<'END'
 #!/bin/sh
 case $* in *'ip daddr 10.0.0.9 '*'fwd ip to 10.0.0.9 device "eth0"'*) echo forward >>routed ;; esac
+case $* in *'egress device "eth0"'*'arp saddr ip 10.0.0.9 '*) touch muted ;; delete*mute) [ ! -e muted ] || mv muted unmuted ;; esac
 END
 cat >bin/sleep <<'END'
 #!/bin/sh
@@ -79,7 +80,7 @@ echo "$*" >>logged
 END
 chmod +x bin/*
 # The script finds nothing but the stand-ins and these: it stops and restarts services.
-for tool in cat cp cut find grep mkdir rm seq tail touch; do ln -s "$(command -v $tool)" bin; done
+for tool in cat cp cut find grep mkdir mv rm seq tail touch; do ln -s "$(command -v $tool)" bin; done
 # run [ARGUMENT]: also waits for what the script leaves in the background.
 # shellcheck disable=SC2034 # the output is empty
 run() { output=$(PATH=$work/bin && exec /bin/sh script "$@" 3>&1); }
@@ -313,7 +314,7 @@ prepare >script
 # ---- VRRP packets are lost, and another node has taken the VIP
 cat >bin/arping <<'END'
 #!/bin/sh
-[ "$*" != "-U -c 1 -I eth0 10.0.0.9" ] || touch announced
+[ "$*" != "-U -c 1 -I eth0 10.0.0.9" ] || [ -e muted ] || touch announced
 [ "$*" = "-D -c 1 -w 1 -I eth0 10.0.0.9" ] || exit 2
 [ ! -e taken ] || echo "Unicast reply from 10.0.0.9 [$(cat taken)]  0.7ms"
 [ ! -e leaves ] || rm -f taken
@@ -332,6 +333,8 @@ echo 02:00:00:00:00:0D >taken
 answer "$good" "$good" "$hangs"
 keeps "a holder beside one that hangs"
 keeps "a holder beside one that still hangs"
+[ ! -e muted ] && [ -e announced ] || die "clients are left with a node that hangs"
+rm unmuted announced
 answer "$good" "$good" "$good"
 echo ' 200 200' >answers/10.0.0.9
 rm taken
@@ -343,13 +346,25 @@ keeps "a new holder, beside another one"
 printf '%s\n' 970 980 990 >vip.moves
 keeps "a holder beside another one"
 keeps "a holder after three moves"
-rm -f vip.moves
+[ ! -e muted ] && [ ! -e unmuted ] || die "a holder that stays does not announce the VIP"
+rm -f vip.moves announced
+touch leaves
+keeps "a holder beside one that gives way by itself"
+[ -e unmuted ] && [ -e announced ] || die "clients are left with a node that has given way"
+rm leaves unmuted announced
+echo 02:00:00:00:00:0D >taken
 run || : # it may notice the other one only in the next run
 gives_up "a holder beside another one"
+[ -e unmuted ] && [ ! -e announced ] || die "a holder that gives way takes the clients back first"
 rm holds taken
 gives_up "the earlier holder, while the VIP answers"
 rm answers/10.0.0.9
+touch muted
 keeps "the earlier holder after the new one has failed"
+[ ! -e muted ] || die "it cannot announce the VIP"
+touch muted
+run stopped
+[ ! -e muted ] || die "keepalived stops, and leaves a rule behind"
 [ ! -e vip.rival ] || die "'hactl status' is told of a node that is gone"
 
 # ---- a new holder announces the VIP once more when the earlier one has gone

@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader handover expired blind vrrp alike restless named metrics sudden silent_first quorum} "
+parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader handover expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -93,6 +93,25 @@ blind() {
   lab ssh "$at" "iptables -w -D $rule"
 }
 part blind
+
+# Each change of the VIP's MAC address breaks a client's connections. A holder of higher priority would take the clients
+# back before it gives way; two runs have one such holder.
+unheard() {
+  local at n changes
+  for _ in 1 2; do
+    for n in m1 m2 m3; do lab ssh "$n" rm -f /run/hactl-vip.moves /run/hactl-vip.rival; done
+    sleep 3
+    at=$(holder)
+    lab op timeout 5 ip monitor neigh >"$W/neighbors" &
+    lab ssh "$at" 'iptables -w -I OUTPUT -p vrrp -j DROP; sleep 4; iptables -w -D OUTPUT -p vrrp -j DROP'
+    wait $!
+    changes=$(grep "^$VIP " "$W/neighbors" | grep -o 'lladdr [^ ]*' | uniq | wc -l)
+    holds "the VRRP packets of $at are lost: a client changes nodes once ($changes)" [ "$changes" = 1 ]
+    holds "    and the VIP has left" has_left "$at"
+  done
+  lab ssh "$at" rm -f /run/hactl-vip.rival
+}
+part unheard
 
 # A firewall that drops VRRP packets everywhere makes every node take the VIP. One must remain. Clients may follow
 # one that gives way until the other announces itself again.
