@@ -49,7 +49,8 @@ def follow(log, vip, netns):
 
 def report(path, since):
     with open(path) as f:
-        changes = sorted((float(at), netns, has == "1") for at, netns, has in map(str.split, f))
+        changes = [(float(at), netns, has == "1") for at, netns, has in map(str.split, f)]
+    changes.sort(key=lambda change: change[0])  # stable: a node may take and leave the VIP within a millisecond
     holders, several, longest = set(), None, 0
     for at, netns, has in changes + [(time.time(), None, False)]:
         if several and at >= since:
