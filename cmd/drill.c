@@ -278,7 +278,11 @@ const struct cli_cmd cmd_drill = {
 		"hold the VIP at its end.\n\n"
 		"hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
 		"something is already broken. A timer on the node restores it even if hactl is "
-		"killed.",
+		"killed. The kubelet delays repeated restarts. If the program is not back 10 s "
+		"after "
+		"the scenario restart or etcd, hactl restarts the kubelet; after etcd, it also "
+		"kills "
+		"the API server, which hangs without etcd.",
 	.examples =
 		"hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms --yes",
 	.opts = opts,

@@ -229,6 +229,7 @@ send() {
 		[ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ] || echo "$pid"
 	done)
 	[ -n "$pids" ] || { echo "$2 is not running" >&2; return 1; }
+	echo "$pids" >"$dir/signaled"
 	# shellcheck disable=SC2086 # a list
 	kill -s "$1" $pids
 }

@@ -1,5 +1,6 @@
 # Restores what drill-break.sh broke. Can be run again. drill-break.sh puts lines before this that
 # set what, interfaces and option.
+# shellcheck disable=SC2154 # see above
 dir=/run/hactl-drill
 PATH=${PATH:-/usr/bin:/bin}:/usr/local/sbin:/usr/sbin:/sbin
 [ -d "$dir" ] || exit 0
@@ -65,10 +66,32 @@ join_network() {
 	return $rc
 }
 
-go_on() {
-	# shellcheck disable=SC2046,SC2154 # a list; drill-break.sh sets option
-	kill -s CONT $(grep -lsze "^--$option" /proc/[0-9]*/cmdline | cut -d / -f 3) 2>/dev/null || :
+# processes OPTION: prints their PIDs. Pods with their own network may run the control planes of other clusters.
+processes() {
+	grep -lsze "^--$1" /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
+		[ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ] || echo "$pid"
+	done
 }
+
+# shellcheck disable=SC2046 # a list
+signal() { kill -s "$1" $(processes "$2") 2>/dev/null || :; }   # signal SIGNAL OPTION
+
+# The kubelet waits up to 5 minutes before it starts a container that has ended several times, as in repeated drills.
+# Restarting the kubelet skips that wait. A new kubelet waits for a hanging API server, but not for a dead one.
+skip_backoff() {
+	[ -s "$dir/signaled" ] && systemctl -q is-active kubelet || return 0
+	end=$(($(date +%s) + 10))
+	while [ "$(date +%s)" -lt $end ]; do
+		! processes "$option" | grep -qvxFf "$dir/signaled" || return 0
+		sleep 0.5
+	done
+	[ -z "$(processes "$option")" ] || return 0 # it still shuts down
+	rm "$dir/signaled"
+	[ "$what" != etcd ] || signal KILL 'etcd-servers=https://\(127.0.0.1\|\[::1\]\):2379$'
+	systemctl try-restart kubelet
+}
+
+thaw_kubelet() { systemctl kill -s CONT kubelet || [ "$(systemctl show -p MainPID --value kubelet)" = 0 ]; }
 
 join_manifest() {
 	cd /etc/kubernetes/manifests || return 1
@@ -86,8 +109,9 @@ join_manifest() {
 case $what in
 stop) systemctl start keepalived ;;
 api) join_manifest ;;
-etcd) systemctl kill -s CONT kubelet || [ "$(systemctl show -p MainPID --value kubelet)" = 0 ] ;;
-api-hang | etcd-hang) go_on ;;
+restart) skip_backoff ;;
+etcd) thaw_kubelet && skip_backoff ;;
+api-hang | etcd-hang) signal CONT "$option" ;;
 network | isolate | vrrp) join_network && rm -f /run/hactl-vip.rival ;;
 esac || exit 1
 rm -rf "$dir"

@@ -76,7 +76,7 @@ running() { lab ssh m1 "ps -eo stat,pid,args | grep -e '[ ]--$1'"; }
 is_api-hang() { running etcd-servers=x | grep '^T' && running etcd-servers=hosted | grep -v '^T'; }
 is_etcd-hang() { running data-dir=/var/lib/etcd | grep '^T' && ! running data-dir=/var/lib/other | grep '^T'; }
 pid_of() { running "$1" | awk 'NR == 1 {print $2}'; }
-api=$(pid_of etcd-servers=x) etcd=$(pid_of data-dir=/var/lib/etcd)
+api=$(pid_of etcd-servers=x) etcd=$(pid_of data-dir=/var/lib/etcd) kubelet=$(pid_of kubelet)
 restarted() { local new; new=$(pid_of "$1") && [ "$new" != "$2" ]; }
 is_restart() { within 5 restarted etcd-servers=x "$api"; }
 is_etcd() { running kubelet | grep '^T' && within 5 restarted data-dir=/var/lib/etcd "$etcd"; }
@@ -94,7 +94,7 @@ gone() { ! lab ssh m1 test -e /run/hactl-drill; }
 
 is_iptables() { ! pings && ! resolves && lab ssh m1 iptables -S INPUT | grep DRILL; }
 
-is_tc() { is_network && lab ssh m1 tc filter show dev eth0 egress | grep -q bpf; }
+is_tc() { is_network && lab ssh m1 tc filter show dev eth0 egress | grep bpf; }
 
 for what in stop api api-hang restart etcd-hang etcd vrrp isolate network tc iptables; do
   # The tools of last resort. iptables speaks one family here: a table that it makes for the other would stay.
@@ -119,6 +119,28 @@ N
   holds "$what: without a trace" same_state
 done
 lab ssh m1 mv /root/nft "$NFT"
+holds "a kubelet that starts everything again is left alone" [ "$(pid_of kubelet)" = "$kubelet" ]
+
+# once OPTION [TRAP]: like a container in the kubelet's back-off, this program does not come back by itself.
+once() {
+  lab ssh m1 "for pid in \$(pgrep -f -- '[ ]--$1\$'); do systemctl stop \$(ps -o unit= -p \$pid); done
+    systemd-run -q /bin/sh -c '${2-} . /root/loop' sh --$1"
+}
+etcd_drill() { broken m1 etcd 60 && restored m1; }
+local_api=etcd-servers=https://127.0.0.1:2379
+once $local_api
+once data-dir=/var/lib/etcd 'trap : TERM;'
+api=$(pid_of etcd-servers=x)
+holds "a drill whose etcd is slow to stop" etcd_drill
+holds "    leaves the kubelet alone" [ "$(pid_of kubelet)" = "$kubelet" ]
+holds "    and the API server" running $local_api
+lab ssh m1 "pkill -KILL -f -- '[ ]--data-dir=/var/lib/etcd'"
+once data-dir=/var/lib/etcd
+holds "a drill whose etcd does not come back" etcd_drill
+holds "    restarts the kubelet" restarted kubelet "$kubelet"
+holds "    kills the API server that hangs" not running $local_api
+holds "    but not one that has another etcd" [ "$(pid_of etcd-servers=x)" = "$api" ]
+
 holds "api: m1 is broken, and loses its power" broken m1 api 100
 lab kill m1
 lab boot m1
