@@ -166,12 +166,12 @@ has_etcd() { [ -e /etc/kubernetes/manifests/etcd.yaml ]; }
 # An election of etcd ends within 2.5 s.
 another_serves() { for other in $others; do ask 2.5 "$other" & done | grep -q 2; }
 # Without a leader, the kubelets restart the API servers, each at its own time, and a move would gain nothing.
-# They may restart etcd, too.
+# They may restart etcd, too, and an etcd that is losing its leader does not answer.
 has_no_leader() {
 	case $(health) in
 	*false*) ;;
 	*true*) false ;;
-	*) [ -e $none_served ] && has_etcd && ! another_serves ;;
+	*) has_etcd && ! another_serves ;;
 	esac
 }
 

@@ -143,7 +143,12 @@ keeps "its etcd does not answer either: without a quorum, the kubelet restarts i
 echo true >answers/http
 gives_up "its etcd has a leader again, and only another API server answers"
 rm answers/http
-gives_up "its API server and its etcd have just ended, and another node answers"
+keeps "its API server and its etcd are silent as the quorum goes, and another node only answers"
+rm vip.none-served
+mkdir elected
+echo " $good" >elected/10.0.0.12
+gives_up "its API server and its etcd are silent, and the others elect a leader"
+rm -r elected
 touch vip.none-served
 answer "$dead" "$slow" "$no_etcd"
 gives_up "its API server and its etcd are silent, and the quorum is back on a slow node"
