@@ -122,19 +122,18 @@ lab ssh m1 mv /root/nft "$NFT"
 holds "a kubelet that starts everything again is left alone" [ "$(pid_of kubelet)" = "$kubelet" ]
 
 # once OPTION [TRAP]: like a container in the kubelet's back-off, this program does not come back by itself.
-once() {
-  lab ssh m1 "for pid in \$(pgrep -f -- '[ ]--$1\$'); do systemctl stop \$(ps -o unit= -p \$pid); done
-    systemd-run -q /bin/sh -c '${2-} . /root/loop' sh --$1"
-}
+once() { lab ssh m1 "systemd-run -q /bin/sh -c '${2-} . /root/loop' sh --$1"; }
+end_etcd() { lab ssh m1 "unit=\$(ps -o unit= -p $(pid_of data-dir=/var/lib/etcd)); systemctl stop --no-block \$unit; systemctl kill -s KILL \$unit 2>/dev/null"; }
 etcd_drill() { broken m1 etcd 60 && restored m1; }
 local_api=etcd-servers=https://127.0.0.1:2379
 once $local_api
+end_etcd
 once data-dir=/var/lib/etcd 'trap : TERM;'
 api=$(pid_of etcd-servers=x)
 holds "a drill whose etcd is slow to stop" etcd_drill
 holds "    leaves the kubelet alone" [ "$(pid_of kubelet)" = "$kubelet" ]
 holds "    and the API server" running $local_api
-lab ssh m1 "pkill -KILL -f -- '[ ]--data-dir=/var/lib/etcd'"
+end_etcd
 once data-dir=/var/lib/etcd
 holds "a drill whose etcd does not come back" etcd_drill
 holds "    restarts the kubelet" restarted kubelet "$kubelet"
