@@ -38,7 +38,10 @@ def follow(log, vip, netns):
         while seen == inode(netns):
             if not select.select([monitor.stdout], [], [], 0.1)[0]:
                 continue
-            for line in os.read(monitor.stdout.fileno(), 65536).splitlines():
+            lines = os.read(monitor.stdout.fileno(), 65536).splitlines()
+            if not lines:  # the namespace is gone
+                break
+            for line in lines:
                 if is_vip in line:
                     at = datetime.datetime.fromisoformat(re.match(rb"\[(.*?)\]", line)[1].decode()).timestamp()
                     log.write(f"{at:.3f} {netns} {int(b'Deleted' not in line)}\n")

@@ -175,7 +175,7 @@ now() { date +%s.%N; }
 
 watch_holders() {
   # shellcheck disable=SC2046 # one word per node
-  "$TOP/tests/lab/holders.py" watch "$W/holders" $VIP $(for n in $(masters); do echo "hl${LAB_ID:-}-$n"; done) 3>&- &
+  setpriv --pdeathsig TERM "$TOP/tests/lab/holders.py" watch "$W/holders" $VIP $(for n in $(masters); do echo "hl${LAB_ID:-}-$n"; done) 3>&- &
   watcher=$!
   within 10 test -s "$W/holders"
 }
