@@ -273,16 +273,13 @@ const struct cli_cmd cmd_drill = {
 		"The API counts as unreachable while no object can be read at the endpoint, but "
 		"some node's own API server answers. 'no write' is the longest time without a "
 		"successful write, and 'no event' the longest time without an event for a client "
-		"that watches. Exit "
-		"status 7 means that a scenario was over budget, or that no node or several nodes "
-		"hold the VIP at its end.\n\n"
+		"that watches. Exit status 7 means that a scenario was over budget, or that no "
+		"node or several nodes hold the VIP at its end.\n\n"
 		"hactl refuses to start if etcd would lose its quorum (exit status 9) or if "
 		"something is already broken. A timer on the node restores it even if hactl is "
 		"killed. The kubelet delays repeated restarts. If the program is not back 10 s "
-		"after "
-		"the scenario restart or etcd, hactl restarts the kubelet; after etcd, it also "
-		"kills "
-		"the API server, which hangs without etcd.",
+		"after the scenario restart or etcd, hactl restarts the kubelet; after etcd, it "
+		"also kills the API server, which hangs without etcd.",
 	.examples =
 		"hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms --yes",
 	.opts = opts,
