@@ -52,8 +52,7 @@ quorum_() {   # needs `watch` and `watch_holders`
   for n in $others; do cut_etcd "$n"; done
   from=$(now)
   sleep "$LOST"
-  holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0 ||
-    lab ssh "$at" journalctl -t hactl-vip -t Keepalived_vrrp --since "@${from%.*}" | grep -v 'already running' | shown
+  holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0 || why_moved "$at" "$from"
   for n in $others; do mend_etcd "$n"; done
   within 60 has_leader "$at" || fail "etcd has a leader again"
   from=$(now)
@@ -64,7 +63,12 @@ quorum_() {   # needs `watch` and `watch_holders`
   holds "    and the API is back $back ms after the quorum" no_more "$back" 20000
   [ "$LOST" -gt 60 ] || holds "    $total ms after another API server" no_more "$total" 1000
   # After a long time, all API servers restart, and the first one that serves may get the VIP.
-  if [ "$LOST" -le 60 ]; then holds "    with the VIP where it was" [ "$(holders)" = "$at" ]; else holds "    with one holder" one_holder; fi
+  if [ "$LOST" -le 60 ]; then
+    holds "    with the VIP where it was" [ "$(holders)" = "$at" ] || why_moved "$at" "$from"
+  else
+    holds "    with one holder" one_holder
+  fi
   return 0
 }
+why_moved() { lab ssh "$1" journalctl -t hactl-vip -t Keepalived_vrrp --since "@${2%.*}" | grep -v 'already running' | shown; }
 has_leader() { member "$1" | grep -qv ' 0$'; }
