@@ -19,12 +19,16 @@ echo '* Connected to a host' >connected
 touch etc/kubelet.conf etc/pki/ca.crt
 # A host answers what its file has: the status of /readyz and of an object from etcd. Without a file, it is
 # cut off. Time is not waited for, but the next run may begin meanwhile.
-# One that has "slow" as its first word answers only within 3 seconds. One with "cert=N" has this error of OpenSSL.
+# One that has "slow" as its first word answers only within 2.5 seconds. One with "cert=N" has this error of OpenSSL.
 cat >bin/curl <<'END'
 #!/bin/sh
 case " $* " in
-*" --max-time 3 "* | *" --max-time 3.0 "*) patient=yes ;;
+*" --max-time "[35]" "* | *" --max-time 3.0 "*) patient=yes ;;
 *" --max-time 2.5 https://10.0.0.12:"*) patient=yes; [ ! -d elected ] || cp elected/* answers ;;
+esac
+case $* in
+*" --max-time 2.5 "*) [ ! -s vip.healthy-holder ] || touch impatient ;;
+*" --max-time 5 "*) [ ! -d meanwhile ] || trap 'cp meanwhile/* answers' EXIT ;;
 esac
 case $* in
 *:2379/v3/cluster/member/list) echo '{"header":{"member_id":"7"},"members":[{"ID":"7"},{"ID":"18446744073709551615"}]}' && exit ;;
@@ -37,6 +41,7 @@ host=${1#https://}
 echo "${host%%:*}" >>asked
 [ -e "answers/${host%%:*}" ] || exit 28
 read -r first rest <"answers/${host%%:*}"
+case $1 in *readyz*) ;; *) cat connected >&2 ;; esac
 [ "$first" != slow ] || [ "${patient:-}" ] || exit 28
 case $first in
 slow) ;;
@@ -44,7 +49,6 @@ cert=*) [ ! "${verifies:-}" ] || { echo " 000/${first#*=}"; exit 60; } ;;
 *) rest="$first $rest" ;;
 esac
 case $1 in */*) echo " $rest" ;; esac
-case $1 in *readyz*) ;; *) cat connected >&2 ;; esac
 END
 cat >bin/ip <<'END'
 #!/bin/sh
@@ -178,21 +182,39 @@ gives_up "a node without etcd that was cut off"
 rm -r etc/kubelet.conf var
 keeps "a node before there is a cluster"
 
+# ---- the others serve, but slowly
+touch etc/kubelet.conf holds
+rm -f vip.none-served vip.moves
+answer "$slow" "$slow" "$slow"
+keeps "all nodes are slow"
+answer "$no_etcd" "$slow" "$no_etcd"
+gives_up "a holder without etcd, beside a slow node"
+touch vip.none-served
+gives_up "a holder without etcd, beside a slow node, after an outage"
+mkdir meanwhile
+echo " $no_etcd" >meanwhile/10.0.0.12
+keeps "the quorum goes while the holder waits for its own answer"
+answer "$no_etcd" "$slow" "$no_etcd"
+rm meanwhile/*
+echo " $good" >meanwhile/10.0.0.11
+keeps "the holder recovers, but the request that it waits for fails"
+rm -r meanwhile etc/kubelet.conf holds var vip.moves
+
 # ---- nodes that wait for their API servers leave the processors to the others
 asked() { [ "$(grep -c "^$1$" asked)" = "$2" ] || die "$3 asks $1: $(xargs <asked)"; }
 touch vip.none-served
 answer "$dead" "$dead" "$dead"
 : >asked
 keeps "a node before there is an API server"
-asked 10.0.0.12 1 "a node before there is an API server"
+asked 10.0.0.12 2 "a node before there is an API server"
 touch etc/kubelet.conf
 run || die "a node among its like, a second later"
-asked 10.0.0.12 1 "a node that has just compared"
+asked 10.0.0.12 2 "a node that has just compared"
 answer "$dead" "$good" "$good"
 echo 99600 >vip.compared
 ! run || die "a node that compared 4 s ago does not notice a better one"
 ! run || die "a node that has failed, a second later"
-asked 10.0.0.12 2 "a node that has just failed"
+asked 10.0.0.12 3 "a node that has just failed"
 answer "$good" "$good" "$good"
 run || die "a node that serves again must wait"
 touch holds
@@ -304,7 +326,9 @@ recovers
 rm -f vip.moves
 held
 answer "$no_etcd" "$no_etcd" "$no_etcd"
+rm -f vip.none-served impatient
 keeps "a holder without a quorum"
+[ ! -e impatient ] || die "while a holder waits for an election, a late run would give the VIP up"
 starves
 keeps "a starved holder without a quorum"
 recovers

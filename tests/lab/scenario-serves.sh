@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader handover expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
+parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -71,6 +71,28 @@ handover() {
   for n in m1 m2 m3; do holds "    and $n has no rule left" lab ssh $n 'nft list tables >/run/tables && ! grep hactl /run/tables'; done
 }
 part handover
+
+# The others drop the first data of each connection from the holder, so their answers take over 0.2 s.
+distant() {
+  local at n
+  at=$(holder)
+  for n in m1 m2 m3; do
+    [ "$n" = "$at" ] || lab ssh "$n" nft -f - <<N
+table ip distant {
+  set seen { type inet_service; flags dynamic, timeout; timeout 5s; }
+  chain input {
+    type filter hook input priority 0
+    ip saddr $(address "$at") tcp dport 6443 tcp flags & psh == psh tcp sport != @seen add @seen { tcp sport } drop
+  }
+}
+N
+  done
+  cut_etcd "$at"
+  holds "the VIP leaves a holder without etcd, although the others are slow" within 30 has_left "$at"
+  mend_etcd "$at"
+  for n in m1 m2 m3; do [ "$n" = "$at" ] || lab ssh "$n" nft delete table ip distant; done
+}
+part distant
 
 expired() {
   local at

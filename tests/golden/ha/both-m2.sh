@@ -295,7 +295,19 @@ start_api() {
 }
 
 await_election() { [ ! -e $none_served ] && another_serves; }
-note_none_served() { clock && echo $now >$none_served || :; }
+# No other node was better at once. It may be after an election, or it may serve slowly: then this node has twice as long.
+ask_again() {
+	true >$healthy_holder # the runs that pile up meanwhile may start late
+	if await_election; then
+		ask_all 0.7 | judge || return
+	else
+		clock && echo $now 1<>$none_served
+		another_serves || return 0
+	fi
+	best=2 own_answer=$(ask 5 '10.230.255.12:6443')
+	[ "$own_answer" != 2 ] && another_serves || return 0
+	[ "$(ask 1 '10.230.255.12:6443')" = 2 ] || (give_way) # a request from before a recovery may still fail
+}
 # A node without the VIP asks the others only every 4 s, and repeats its last exit status meanwhile. If all slow nodes
 # asked all others every second, they would get slower still.
 compared=/run/hactl-vip.compared ended=/run/hactl-vip.ended
@@ -307,7 +319,7 @@ repeat_if_recent() {
 compare() {
 	leave_if_late $((asked + 10 * tenths + 40))
 	has_vip || repeat_if_recent
-	ask_all 0.6 | judge && if await_election; then ask_all 0.7 | judge; else note_none_served; fi
+	ask_all 0.6 | judge && ask_again
 	verdict=$?
 	[ $verdict != 2 ] || return
 	true >$healthy_holder
