@@ -26,7 +26,9 @@ drop_in() { # drop_in UNIT LINE...
 	(umask 022 && mkdir -p "${file%/*}" && printf '%s\n' "$text" >"$file")
 	reload=yes
 }
-drop_in keepalived.service '[Service]' "ExecStop=-$dir/check_apiserver.sh stopping" "ExecStopPost=-$dir/check_apiserver.sh stopped"
+# A keepalived that was killed leaves the VIP behind, and a new one removes it.
+drop_in keepalived.service '[Service]' Restart=on-abnormal \
+	"ExecStop=-$dir/check_apiserver.sh stopping" "ExecStopPost=-$dir/check_apiserver.sh stopped"
 # At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
 drop_in cri-containerd-.scope '[Unit]' Before=keepalived.service
 drop_in crio-.scope '[Unit]' Before=keepalived.service

@@ -262,7 +262,7 @@ touch holds
 answer "$no_etcd" "$good" "$good"
 run took-vip
 gives_up "the second move"
-grep -q "another node's API server is better" logged || die "the journal does not say why"
+grep -q "another node's API server reads from etcd, and this node's [di]" logged || die "the journal does not say why"
 gives_up "the third move"
 gives_up "a holder without etcd, even after three moves"
 answer "$slow" "$good" "$good"
@@ -395,6 +395,19 @@ touch muted
 run stopped
 [ ! -e muted ] || die "keepalived stops, and leaves a rule behind"
 [ ! -e vip.rival ] || die "'hactl status' is told of a node that is gone"
+
+# ---- a firewall rejects this node's packets, so the others seem to have no API server
+echo '* Connection refused' >connected
+answer "$no_etcd" "$dead" "$dead"
+echo 02:00:00:00:00:0D >taken
+keeps "a node without the VIP that is better than the holder"
+touch holds
+gives_up "a holder that does not serve, beside another one"
+rm holds
+gives_up "the earlier holder, while the other one has the VIP"
+rm taken
+keeps "the earlier holder after the other one has gone"
+[ ! -e vip.shut-out ] || die "it stays out of service when another node takes the VIP"
 
 # ---- a new holder announces the VIP once more when the earlier one has gone
 announces() { rm -f announced && run took-vip && [ -e announced ]; }

@@ -7,6 +7,13 @@ cut_etcd() { lab ssh "$1" "iptables -w -I INPUT $without_peers; iptables -w -I O
 mend_etcd() { lab ssh "$1" "iptables -w -D INPUT $without_peers; iptables -w -D OUTPUT $without_peers"; }
 peers_() { cut_etcd "$1"; sleep 6; mend_etcd "$1"; }
 leader_() { peers_ "$1"; }
+# To the node, the others look as if their API servers had stopped.
+rejected_() {
+  local rule='-m iprange --src-range 10.230.255.11-10.230.255.13 -j REJECT'
+  lab ssh "$1" "iptables -w -I INPUT -i eth0 $rule; iptables -w -I OUTPUT -o eth0 ${rule/src/dst}; sleep 10
+    iptables -w -D INPUT -i eth0 $rule; iptables -w -D OUTPUT -o eth0 ${rule/src/dst}"
+}
+killed_() { lab ssh "$1" systemctl kill -s KILL keepalived; sleep 6; }
 slow_() { lab slow "$1" 5; sleep 8; lab slow "$1" 0; }
 keepalived_() { lab ssh "$1" pkill -STOP -x keepalived; sleep 6; }
 

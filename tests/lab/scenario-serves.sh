@@ -10,7 +10,7 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader slow keepalived manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
+parts=" ${*:-peers leader rejected slow keepalived killed manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
@@ -44,8 +44,10 @@ watch
 watch_holders
 costs peers 1500 "etcd is cut off from its peers"
 costs leader 2500 "etcd is cut off from its peers, and led them"
+costs rejected 1500 "a firewall rejects the other nodes' packets"
 costs slow 2000 "5 % of a CPU"
 costs keepalived 0 "keepalived hangs"
+costs killed 1000 "keepalived is killed"
 costs manifest 0 "the API server's manifest is edited"
 costs kubelet 0 "the kubelet restarts the API server"
 costs reboot 0 "systemctl reboot"

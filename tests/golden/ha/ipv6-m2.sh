@@ -175,6 +175,7 @@ has_no_leader() {
 	esac
 }
 
+grade() { case $1 in 2) echo reads from etcd ;; 1) echo is not ready ;; *) echo does not answer ;; esac; }
 give_way() {
 	if listens && has_vip; then
 		is_restless && [ "$(ask 3 "$own")" = 2 ] && touch $stays && exit 0
@@ -183,7 +184,7 @@ give_way() {
 			sleep 0.5 && let_go &
 		fi
 		note_move
-		tell "another node's API server is better (2 reads from etcd, 1 only answers, 0 does not): $best, here $own_answer"
+		tell "another node's API server $(grade "$best"), and this node's $(grade "$own_answer")"
 	fi
 	exit 1
 }
@@ -243,6 +244,14 @@ if [ "${1:-}" = took-vip ]; then # notify_master in keepalived.conf
 	exit
 fi
 
+# If a firewall rejects this node's packets, the other API servers seem to have stopped. But then another node takes the VIP.
+shut_out=/run/hactl-vip.shut-out
+is_shut_out() {
+	has_vip || [ -e $shut_out ] || return
+	hears_rival 0.2 || { rm -f $shut_out && return 1; }
+	[ -e $shut_out ] || tell "this node does not serve, and another one has the VIP, too"
+	touch $shut_out || :
+}
 # Reads the answers as they come, and decides as soon as they are enough. Returns 2 if this node serves after all.
 judge() {
 	own_answer='' best=0
@@ -264,7 +273,7 @@ judge() {
 		[ "$own_answer" -lt 2 ] || return 2
 		[ "$best" -le "$own_answer" ] || { [ "$best" = 1 ] && has_no_leader; } || give_way
 	done
-	[ $# != 0 ] || [ -z "$others" ]
+	[ -z "$others" ] || { [ $# != 0 ] && { [ "$best" != 0 ] || ! is_shut_out; }; }
 }
 
 # The kubelet waits up to 5 minutes before it starts an API server again that has exited. Restarting the kubelet skips that wait.
@@ -373,6 +382,7 @@ fi
 echo $((now / 100)) 1<>/run/hactl-vip.served # for 'hactl status'; never empty
 [ ! -e $stays ] || { has_vip && [ "$(find $stays -mmin -1)" ]; } || rm -f $stays # a slow holder also has good moments
 [ ! -e $none_served ] || { read -r since <$none_served && [ $now -lt $((since + 1000)) ]; } || rm -f $none_served
+[ ! -e $shut_out ] || rm -f $shut_out
 [ ! -e $lingers ] || let_go # if that was interrupted
 [ -e $no_etcd ] && start_api && rm -f $no_etcd
 exit 0
