@@ -64,7 +64,8 @@ void drill_report_medians(const struct drill_report *r, FILE *out)
 		qsort(costs, n, sizeof(*costs), by_cost);
 		if (n)
 			fprintf(out, "%-9s %5zu %7jd ms %7jd ms\n",
-				drill_kind_name((enum drill_kind)kind), n, (intmax_t)costs[n / 2],
+				drill_kind_name((enum drill_kind)kind), n,
+				(intmax_t)(costs[(n - 1) / 2] + costs[n / 2]) / 2,
 				(intmax_t)costs[n - 1]);
 	}
 }

@@ -18,10 +18,24 @@ static void a_report_has_neither_tags_nor_marks_of_others(void **state)
 	assert_string_equal(buf_str(&out), "&#60;b&#62;&#34;m1&#34; &#38; Zürich?[2J???");
 }
 
+static void the_median_of_two_runs_lies_between_them(void **state)
+{
+	struct drill_result runs[] = { { .broken.sum_ms = 3000 }, { .broken.sum_ms = 800 } };
+	auto_free char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	(void)state;
+	drill_report_medians(&(struct drill_report){ .v = runs, .n = 2 }, out);
+	fclose(out);
+	assert_non_null(strstr(text, " 2    1900 ms    3000 ms\n"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_report_has_neither_tags_nor_marks_of_others),
+		cmocka_unit_test(the_median_of_two_runs_lies_between_them),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
