@@ -73,7 +73,7 @@ static void print_settings(const struct proof *p)
 	printf("VRRP version 3, virtual router ID %d, one advert every %d ms over %s\n",
 	       p->inv->vip.virtual_router_id, t->advert_ms,
 	       p->inv->vip.unicast ? "unicast" : "multicast");
-	printf("every node asks its %s every %d ms, and gives the VIP up if another node is "
+	printf("the holder asks its %s every %d ms, and gives the VIP up if another node serves "
 	       "better\n",
 	       has_haproxy(p) ? "HAProxy" : "API server", HA_LOOK_MS);
 	if (has_haproxy(p))

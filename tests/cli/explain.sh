@@ -36,7 +36,7 @@ sed '/beta/d;/gamma/d' hactl.yaml >one.yaml
 hactl config explain vip -c one.yaml | grep -Eq '^power cut +alpha +no node +until a node recovers$' || die "one node fails over"
 sed 's/^endpoint: .*/endpoint: 192.0.2.9:8443\nloadBalancer: haproxy/' hactl.yaml >haproxy.yaml
 hactl config explain vip -c haproxy.yaml >text
-grep -q '^every node asks its HAProxy every 500 ms' text || die "what is checked is not told"
+grep -q '^the holder asks its HAProxy every 500 ms' text || die "what is checked is not told"
 grep -Eq '^HAProxy stops +alpha +beta +0 to 625 ms$' text || die "HAProxy may stop"
 ! grep -q '^the API server\|^etcd' text || die "an API server behind HAProxy moves the virtual IP"
 hactl config explain vip -c haproxy.yaml -o json | grep -q '"checked":"haproxy"' || die "scripts are not told what is checked"
