@@ -345,6 +345,7 @@ cat >bin/arping <<'END'
 #!/bin/sh
 [ "$*" != "-U -c 1 -I eth0 10.0.0.9" ] || [ -e muted ] || touch announced
 [ "$*" = "-D -c 1 -w 1 -I eth0 10.0.0.9" ] || exit 2
+[ ! -e misses ] || exec rm misses
 [ ! -e taken ] || echo "Unicast reply from 10.0.0.9 [$(cat taken)]  0.7ms"
 [ ! -e leaves ] || rm -f taken
 END
@@ -405,9 +406,20 @@ touch holds
 gives_up "a holder that does not serve, beside another one"
 rm holds
 gives_up "the earlier holder, while the other one has the VIP"
+touch misses
+gives_up "the earlier holder, after a lost ARP reply"
 rm taken
 keeps "the earlier holder after the other one has gone"
 [ ! -e vip.shut-out ] || die "it stays out of service when another node takes the VIP"
+touch holds
+echo 02:00:00:00:00:0C >taken
+answer "$slow" "$slow" "$slow"
+keeps "one of two holders that are both slow"
+answer "$no_etcd" "$dead" "$dead"
+prepare | sed "s/ others='.*'/ others='10.0.0.12:6443'/" >script
+keeps "one of two nodes, where a router may answer for the other one and the VIP"
+prepare >script
+rm holds taken
 
 # ---- a new holder announces the VIP once more when the earlier one has gone
 announces() { rm -f announced && run took-vip && [ -e announced ]; }

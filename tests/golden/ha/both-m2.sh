@@ -261,8 +261,10 @@ fi
 # If a firewall rejects this node's packets, the other API servers seem to have stopped. But then another node takes the VIP.
 shut_out=/run/hactl-vip.shut-out
 is_shut_out() {
+	case $others in *' '*) ;; *) return 1 ;; esac # a router that answers for every address would look like the only other node
 	has_vip || [ -e $shut_out ] || return
-	hears_rival 0.2 || { rm -f $shut_out && return 1; }
+	hears_rival 0.2 || { [ -e $shut_out ] && hears_rival 1; } || { rm -f $shut_out && return 1; }
+	[ -e $shut_out ] || ! another_serves || return # all may be slow
 	[ -e $shut_out ] || tell "this node does not serve, and another one has the VIP, too"
 	touch $shut_out || :
 }
