@@ -187,7 +187,7 @@ static int wait_for_calm(struct drill *d, const struct drill_result *r, struct e
 	if (run_stopped(d->run))
 		return interrupted(r, err);
 	return err_set(err, ERR_UNHEALTHY,
-		       "%s and the API servers never answered for %d s in a row, so the drill "
+		       "%s and the API servers never answered for %d s in a row, so this scenario "
 		       "has not begun; check 'hactl status'",
 		       d->run->inv->endpoint, STEADY_MS / 1000);
 }
