@@ -414,6 +414,7 @@ keeps "the earlier holder after the other one has gone"
 touch holds
 echo 02:00:00:00:00:0C >taken
 answer "$slow" "$slow" "$slow"
+rm -f vip.none-served # with it, this node would wait for its own answer
 keeps "one of two holders that are both slow"
 answer "$no_etcd" "$dead" "$dead"
 prepare | sed "s/ others='.*'/ others='10.0.0.12:6443'/" >script
