@@ -134,22 +134,30 @@ static bool is_past(const struct status_node *n)
 	       n->etcd.leader;
 }
 
-static void judge_node(struct status *st, const struct status_node *n)
+static void judge_unreached(const struct status_node *n)
 {
-	if (n->slow) {
+	if (n->slow)
 		PROBLEM(n->node, "slow",
 			"does not report its state in time; its load is %s\n"
 			"check 'top' on the node",
 			n->load ? n->load : "unknown");
-		judge_listed(st, n);
-		return;
-	}
-	if (n->ssh.answer != STATUS_OK) {
+	else if (n->slow_login)
+		PROBLEM(n->node, "slow-login",
+			"accepts connections, but the SSH login takes too long; it may be "
+			"overloaded\n"
+			"check 'top' on the node, or raise ssh.connectTimeout");
+	else
 		PROBLEM(n->node, "unreachable",
 			"unreachable: %s\n"
 			"start the machine or correct the SSH login; only if the machine is gone "
 			"for good, run 'hactl remove --dead %s'",
 			n->ssh.why ? n->ssh.why : "not checked", n->inv->name);
+}
+
+static void judge_node(struct status *st, const struct status_node *n)
+{
+	if (n->ssh.answer != STATUS_OK) {
+		judge_unreached(n);
 		judge_listed(st, n);
 		return;
 	}

@@ -54,8 +54,12 @@ static int connect_node(struct status_node *n, int64_t deadline_ms, struct err *
 	if (!is_patient(n->node) &&
 	    (!capped.ssh.connect_timeout_ms || capped.ssh.connect_timeout_ms > CONNECT_MS))
 		capped.ssh.connect_timeout_ms = clock_timeout(deadline_ms, CONNECT_MS);
+	int64_t late_ms = clock_ms() + capped.ssh.connect_timeout_ms;
+
 	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address,
 					   &n->node->contact, err);
+	n->slow_login = !n->node->remote && n->node->contact == REMOTE_ANSWERS &&
+			clock_ms() >= late_ms;
 	return n->node->remote ? 0 : -1;
 }
 
@@ -171,7 +175,7 @@ static int try_to_reach(struct status_node *n, int64_t deadline_ms, struct err *
 	/* from an earlier check, and the machine may be gone */
 	bool kept = n->node->remote && n->node->facts.hostname;
 	int rc = connect_node(n, deadline_ms, err);
-	bool logs_in = rc < 0 && n->node->contact == REMOTE_ANSWERS;
+	bool logs_in = rc < 0 && n->node->contact == REMOTE_INDIRECT;
 
 	if (rc == 0 && gather(n, deadline_ms, err) == 0)
 		return 0;

@@ -37,8 +37,9 @@ struct status_node {
 	int64_t deadline_ms; /* for its answers; a time of clock_ms() */
 	const struct inv_node *inv;
 	struct status_reply ssh;
-	char *load; /* "60.12 on 2 CPUs"; NULL if unknown */
-	bool slow;  /* connected, but did not report its state in time */
+	char *load;      /* "60.12 on 2 CPUs"; NULL if unknown */
+	bool slow;       /* connected, but did not report its state in time */
+	bool slow_login; /* accepted the connection, but the login did not end in time */
 	bool kubelet_active;
 	char *last_words;         /* of a kubelet that crashes again and again; otherwise NULL */
 	char *kubelet_server;     /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */

@@ -18,6 +18,19 @@ sed 's/identityFile: id,/identityFile: lost,/' hactl.yaml >lost.yaml
 hactl status -c lost.yaml >out 2>/dev/null && die "status 0 without a key"
 grep -q "correct the SSH login; only if the machine is gone for good" out || die "without a key: $(cat out)"
 
+# Nor because it starves: its kernel accepts connections, and sshd never gets to them.
+starved() {
+	python3 -c 'import os, re, socket, subprocess, sys
+s = socket.create_server(("127.0.0.1", 0))
+text = re.sub(r"port: \d+", "port: %d" % s.getsockname()[1], open("hactl.yaml").read())
+open("starved.yaml", "w").write(text.replace("60s", "300ms, transport: " + sys.argv[1]))
+subprocess.run([os.environ["HACTL"], "status", "-c", "starved.yaml"])' "$1" >out 2>&1
+}
+starved auto
+grep -q "m1: accepts connections, but .*; check 'top'" out && ! grep -q -e --dead out || die "a starved node: $(cat out)"
+starved openssh # which does not report that it has a connection
+grep -q "m1: unreachable" out || die "a silent node through ssh: $(cat out)"
+
 # A node that is too slow to report its state: the API servers are asked from here.
 printf '#!/bin/sh\nexec sleep 20\n' >"$tools/ip"
 chmod +x "$tools/ip"
