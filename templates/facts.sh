@@ -141,7 +141,7 @@ own /etc/haproxy/haproxy.cfg haproxy.cfg
 for unit in keepalived.service cri-containerd-.scope crio-.scope; do # see keepalived-switch.sh
 	[ -s /etc/systemd/system/$unit.d/hactl.conf ] || put drop_in_missing yes
 done
-! have curl || put curl yes
+for tool in curl nft; do ! have $tool || put $tool yes; done
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
 ! after 'version ' "$(haproxy -v 2>/dev/null)" || put haproxy "${word%%[!0-9.]*}"
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.

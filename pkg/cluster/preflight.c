@@ -14,9 +14,7 @@
 
 static bool os_is(const struct facts *f, const char *id)
 {
-	const char *at = strcasestr(f->os_id, id);
-
-	return at != NULL;
+	return strcasestr(f->os_id, id);
 }
 
 char *cluster_install_command(const struct facts *f, const char *packages)
@@ -36,32 +34,22 @@ char *cluster_install_command(const struct facts *f, const char *packages)
 			       *tool == 'y' ? " --disableexcludes=all" :
 					      "";
 
-	/* Debian has arping, which keepalived's check uses, in a package of its own */
-	const char *arping = tool && *tool == 'a' && strstr(packages, "keepalived") ?
-				     " iputils-arping" :
-				     "";
+	/* keepalived's check uses them; Debian has arping in a package of its own */
+	const char *tools = !tool || !strstr(packages, "keepalived") ? "" :
+			    *tool == 'a'                             ? " iputils-arping nftables" :
+								       " nftables";
 
 	return buf_text("%s%s %s%s", tool ? tool : "install the package", excluded, packages,
-			arping);
+			tools);
 }
 
-/* Of keepalived's check. */
 static void check_tools(struct node *n)
 {
-	const struct inventory *inv = n->run->inv;
+	struct vip_tool missing[VIP_TOOLS];
 
-	if (!n->facts.curl)
-		run_warn(n,
-			 "curl is not installed, so the VIP stays on this node if its %s fails; "
-			 "install curl",
-			 run_has_haproxy(n->run) ? "HAProxy" : "API server");
-	else if (!n->facts.arping && inv->ncontrol_plane > 1 && !strchr(inv->vip.address, ':'))
-		run_warn(n,
-			 "arping is not installed, so two nodes keep the VIP if VRRP packets "
-			 "between them are lost; install %s",
-			 os_is(&n->facts, "debian") || os_is(&n->facts, "ubuntu") ?
-				 "iputils-arping" :
-				 "iputils");
+	for (size_t i = 0, count = vip_missing_tools(n, missing); i < count; i++)
+		run_warn(n, "%s is not installed, so %s; install %s", missing[i].name,
+			 missing[i].harm, missing[i].package);
 }
 
 static void check_programs(struct node *n)
@@ -87,8 +75,7 @@ static void check_programs(struct node *n)
 				"run hactl with --install, or install it yourself: %s",
 				programs[i].name, command);
 	}
-	if (n->inv->control_plane && run_has_vip(n->run))
-		check_tools(n);
+	check_tools(n);
 	if (!f->systemd)
 		PROBLEM(n, "systemd-missing",
 			"systemd is not running\n"

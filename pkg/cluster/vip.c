@@ -149,6 +149,31 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 
 /* ---- files that are there ---- */
 
+size_t vip_missing_tools(const struct node *n, struct vip_tool missing[VIP_TOOLS])
+{
+	const struct inventory *inv = n->run->inv;
+	size_t count = 0;
+
+	if (!n->inv->control_plane || !run_has_vip(n->run))
+		return 0;
+	if (!n->facts.curl)
+		missing[count++] = (struct vip_tool){
+			"curl", "curl", "the VIP stays on this node if it stops serving"
+		};
+	if (inv->ncontrol_plane == 1 || strchr(inv->vip.address, ':'))
+		return count; /* the others rely on ARP */
+	if (!n->facts.arping)
+		missing[count++] = (struct vip_tool){
+			"arping", strstr(n->facts.os_id, "debian") ? "iputils-arping" : "iputils",
+			"two nodes keep the VIP if VRRP packets between them are lost"
+		};
+	if (!n->facts.nft)
+		missing[count++] = (struct vip_tool){
+			"nft", "nftables", "a planned move of the VIP can cost a request"
+		};
+	return count;
+}
+
 bool vip_is_stale(const struct node *n)
 {
 	const struct facts *f = &n->facts;

@@ -24,6 +24,14 @@ const struct facts_addr *vip_neighbour(const struct node *n);
 /* Returns the address in the subnet of the second VIP, or NULL. There must be a second VIP. */
 const struct facts_addr *vip_second_neighbour(const struct node *n, const char *interface);
 
+/* A program that keepalived's check uses. harm is what happens without it. */
+struct vip_tool {
+	const char *name, *package, *harm;
+};
+#define VIP_TOOLS 3
+/* Lists those that the node needs and lacks. Returns how many there are. */
+size_t vip_missing_tools(const struct node *n, struct vip_tool missing[VIP_TOOLS]);
+
 /* Returns true if keepalived still runs as hactl configured it, although vip.provider is none. */
 bool vip_is_stale(const struct node *n);
 /* Returns the names of files in /etc/keepalived that hactl would replace but did not write, or

@@ -221,6 +221,7 @@ static const struct key {
 	{ "mode_haproxy.cfg", MODE, offsetof(struct facts, haproxy_cfg_mode), NULL, NULL },
 	{ "drop_in_missing", FLAG, offsetof(struct facts, drop_in_missing), "yes", NULL },
 	{ "curl", FLAG, offsetof(struct facts, curl), "yes", NULL },
+	{ "nft", FLAG, offsetof(struct facts, nft), "yes", NULL },
 	{ "arping", FLAG, offsetof(struct facts, arping), "yes", NULL },
 	{ "keepalived_untouched", FLAG, offsetof(struct facts, keepalived_conf_packaged), "yes",
 	  NULL },

@@ -74,7 +74,7 @@ struct facts {
 	bool has_keepalived_conf, has_check_script, drop_in_missing; /* see keepalived-switch.sh */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
-	bool has_haproxy_cfg, curl, arping;
+	bool has_haproxy_cfg, curl, arping, nft;
 	unsigned haproxy_cfg_mode;
 	struct facts_file *pki;
 	size_t npki;

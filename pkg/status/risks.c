@@ -144,6 +144,17 @@ static void risk_conf(const struct status_node *n)
 		     "over");
 }
 
+static void risk_tools(const struct node *n)
+{
+	struct vip_tool missing[VIP_TOOLS];
+
+	for (size_t i = 0, count = vip_missing_tools(n, missing); i < count; i++)
+		RISK(n, "vip-tool-missing",
+		     "%s is not installed, so %s\n"
+		     "install %s",
+		     missing[i].name, missing[i].harm, missing[i].package);
+}
+
 static void risk_keepalived(struct status *st)
 {
 	const char *last = NULL;
@@ -158,6 +169,7 @@ static void risk_keepalived(struct status *st)
 		if (n->node->facts.keepalived_active && ++active)
 			last = n->inv->name;
 		risk_conf(n);
+		risk_tools(n->node);
 		if (n->vip_rival)
 			RISK(n->node, "vrrp-lost",
 			     "another node did not get this node's VRRP packets and has taken the "

@@ -20,7 +20,7 @@
 /* What a good node's facts are, but for %s: its number twice. */
 static const char good[] =
 	"hostname=m%d\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\n"
-	"addr=eth0 10.0.0.1%d/%d\nswap=0\nkeepalived=2.2.7\ncurl=yes\narping=yes\nkubeadm=v1.20.2\nkubelet=v1.20.2\n"
+	"addr=eth0 10.0.0.1%d/%d\nswap=0\nkeepalived=2.2.7\ncurl=yes\narping=yes\nnft=yes\nkubeadm=v1.20.2\nkubelet=v1.20.2\n"
 	"cri_socket=/run/containerd/containerd.sock\nvip_answers=no\n";
 
 static int prefix = 24;
@@ -179,7 +179,7 @@ static void every_problem_of_every_node_is_listed(void **state)
 		"swap entry from /etc/fstab)");
 	assert_string_equal(problems.v[1],
 			    "m2: keepalived is not installed (run hactl with --install, or install "
-			    "it yourself: apt-get install -y keepalived iputils-arping)");
+			    "it yourself: apt-get install -y keepalived iputils-arping nftables)");
 	assert_string_equal(problems.v[2], "m3: port 10250 is in use by 'other' (stop that "
 		"program, or let it use another port)");
 	assert_string_equal(problems.v[3], "m3: port 6443 is in use by 'nginx' (stop that "
@@ -196,7 +196,7 @@ static void packages_that_their_repository_excludes_are_installed_by_the_command
 	assert_int_equal(problems.n, 3);
 	assert_non_null(strstr(problems.v[0], "yourself: dnf install -y --setopt='disable_excludes=all,*' kubeadm)"));
 	assert_non_null(strstr(problems.v[1], "yourself: yum install -y --disableexcludes=all kubelet)"));
-	assert_non_null(strstr(problems.v[2], "yourself: dnf install -y keepalived)"));
+	assert_non_null(strstr(problems.v[2], "yourself: dnf install -y keepalived nftables)"));
 }
 
 static void cgroup_v1_is_told_where_the_kubelet_needs_v2(void **state)

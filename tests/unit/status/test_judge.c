@@ -39,6 +39,7 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 	c->steps[i] = (struct node){ .name = c->inv_nodes[i].name, .inv = &c->inv_nodes[i], .run = &c->run };
 	c->steps[i].facts = (struct facts){ .has_admin_conf = master, .has_kubelet_conf = true, .has_etcd_manifest = master,
 					    .keepalived_active = master, .keepalived_enabled = master,
+					    .curl = master, .arping = master, .nft = master, .os_id = (char *)"ubuntu debian",
 					    .macs = macs[i], .vip_mac = (char *)"", .resolv_missing = (char *)"", .upgrading = (char *)"",
 					    .control_plane = (char *)"v1.33.4" };
 	c->listed[i] = (struct kube_node){ .name = (char *)c->inv_nodes[i].name, .ready = true, .not_ready_reason = (char *)"",
@@ -326,7 +327,7 @@ static void a_check_that_misjudges_its_node_is_a_problem(void **state)
 
 	(void)state;
 	for (int i = 0; i < 3; i++)
-		c->st.nodes[i].check_fails = c->steps[i].facts.curl = true;
+		c->st.nodes[i].check_fails = true;
 	c->st.nodes[0].api.ms = 900; /* its check is right */
 	c->st.nodes[2].api.ms = 900; /* the operator is far away */
 	c->steps[0].facts.selinux_denies = c->steps[1].facts.selinux_denies = (char *)"";
@@ -347,6 +348,22 @@ static void a_vip_that_has_moved_too_often_is_a_risk(void **state)
 	status_judge(&c->st);
 	assert_said(c, true, "m2: the VIP stays here although another node serves better",
 		    "m3: another node did not get this node's VRRP packets", NULL);
+	end(c);
+}
+
+static void each_program_that_the_check_lacks_is_a_risk(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->steps[0].facts.curl = c->steps[2].facts.arping = c->steps[2].facts.nft = false;
+	status_judge(&c->st);
+	assert_said(c, true, "m1: curl is not installed, so the VIP stays", "are lost; install iputils-arping",
+		    "m3: nft is not installed, so a planned move of the VIP can cost a request; install nftables", NULL);
+	problem_forget(&c->run);
+	c->inv.vip.address = "fd00::9";
+	status_judge(&c->st);
+	assert_said(c, true, "m1: curl is not installed", NULL);
 	end(c);
 }
 
@@ -682,6 +699,7 @@ int main(void)
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
 		cmocka_unit_test(a_check_that_misjudges_its_node_is_a_problem),
 		cmocka_unit_test(a_vip_that_has_moved_too_often_is_a_risk),
+		cmocka_unit_test(each_program_that_the_check_lacks_is_a_risk),
 		cmocka_unit_test(a_holder_behind_a_closed_port_is_named),
 		cmocka_unit_test(api_servers_that_shut_down_without_a_delay_are_one_risk),
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),

@@ -35,7 +35,7 @@ static void teach(struct remote *r, int i)
 	buf_printf(&b, "kubelet_active=%s\nstatus_server=https://127.0.0.9:6443\nstatus_host_serial=None\ncert=apiserver.crt ",
 		   stopped[i] ? "inactive" : "active");
 	pki_base64_encode(ca.cert_pem, strlen(ca.cert_pem), &b);
-	buf_printf(&b, "\ncert=broken.crt AAAA\nhostname=m%d\nsystemd=yes\naddr=eth0 127.0.0.1%d/24\n%skeepalived=2.2.7\ncurl=yes\narping=yes\n"
+	buf_printf(&b, "\ncert=broken.crt AAAA\nhostname=m%d\nsystemd=yes\naddr=eth0 127.0.0.1%d/24\n%skeepalived=2.2.7\ncurl=yes\narping=yes\nnft=yes\n"
 		   "keepalived_active=active\nhas=kubelet.conf\nclock_begin=%lld.0\nclock=%lld.9\n%send=1\n", i + 1, i + 1,
 		   holds[i] ? "addr=eth0 127.0.0.9/32\n" : "", (long long)time(NULL) - slow_s, (long long)time(NULL) - slow_s,
 		   serves[i] ? "has=admin.conf\nhas=manifests/kube-apiserver.yaml\n" : "");
