@@ -186,7 +186,9 @@ static void print_endpoint(const struct status *st, FILE *out)
 	for (size_t i = 0; i < st->n && st->holders == 1; i++)
 		if (st->nodes[i].holds_vip)
 			fprintf(out, "; %s holds the VIP", st->nodes[i].inv->name);
-	if (st->holders == 0 || st->holders > 1)
+	if (st->holders == 0)
+		fputs("; no reachable node holds the VIP", out);
+	if (st->holders > 1)
 		fprintf(out, "; %d nodes hold the VIP", st->holders);
 	fputc('\n', out);
 }

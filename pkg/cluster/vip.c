@@ -152,6 +152,7 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 size_t vip_missing_tools(const struct node *n, struct vip_tool missing[VIP_TOOLS])
 {
 	const struct inventory *inv = n->run->inv;
+	bool is_debian = strstr(n->facts.os_id, "debian") || strstr(n->facts.os_id, "ubuntu");
 	size_t count = 0;
 
 	if (!n->inv->control_plane || !run_has_vip(n->run))
@@ -164,7 +165,7 @@ size_t vip_missing_tools(const struct node *n, struct vip_tool missing[VIP_TOOLS
 		return count; /* the others rely on ARP */
 	if (!n->facts.arping)
 		missing[count++] = (struct vip_tool){
-			"arping", strstr(n->facts.os_id, "debian") ? "iputils-arping" : "iputils",
+			"arping", is_debian ? "iputils-arping" : "iputils",
 			"two nodes keep the VIP if VRRP packets between them are lost"
 		};
 	if (!n->facts.nft)

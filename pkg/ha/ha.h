@@ -64,6 +64,7 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
 /* When it last found its node healthy, in seconds since boot. */
 #define HA_CHECK_SERVED "/run/hactl-vip.served"
+#define HA_CHECK_RUN "/run/hactl-vip.run" /* changes each time the check starts */
 
 /* Appends haproxy.cfg: all API servers, behind v->balancer_port of every node. */
 int ha_haproxy_cfg(const struct ha_vip *v, struct buf *out, struct err *err) MUST_CHECK;

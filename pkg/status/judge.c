@@ -38,6 +38,10 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			"etcd: %s\n"
 			"if no other problem explains it, run 'hactl restart %s'",
 			n->etcd_reply.why, n->inv->name);
+	else if (n->etcd_reply.answer == STATUS_OK && !n->etcd.leader && status_survives(st) >= 0)
+		PROBLEM(n->node, "etcd-cut-off",
+			"etcd is cut off from the other members, which have a leader\n"
+			"run 'hactl preflight' to check the network between them");
 	else if (n->etcd_reply.answer == STATUS_OK && !n->etcd.leader)
 		PROBLEM(n->node, "etcd-no-leader",
 			"etcd has no leader\n"
@@ -61,8 +65,12 @@ static void judge_check(const struct status_node *n)
 {
 	bool denied = n->check_fails && cluster_selinux_denies(n->node);
 
-	if (n->check_fails && n->node->facts.curl && (denied || n->api.ms < CHECK_MS) &&
-	    !n->vip_stays)
+	if (n->keepalived_hangs)
+		PROBLEM(n->node, "keepalived-hangs",
+			"keepalived hangs: it no longer runs its check\n"
+			"run 'systemctl restart keepalived' on the node");
+	else if (n->check_fails && n->node->facts.curl && (denied || n->api.ms < CHECK_MS) &&
+		 !n->vip_stays)
 		PROBLEM(n->node, "vip-check-fails",
 			"keepalived's check does not reach the API server, which is healthy\n%s",
 			denied ? "run 'hactl apply --install' to let SELinux allow it" :
@@ -145,7 +153,7 @@ static void judge_unreached(const struct status_node *n)
 		PROBLEM(n->node, "slow-login",
 			"accepts connections, but the SSH login takes too long; it may be "
 			"overloaded\n"
-			"check 'top' on the node, or raise ssh.connectTimeout");
+			"check 'top' on the node, or set ssh.connectTimeout to 30s or more");
 	else
 		PROBLEM(n->node, "unreachable",
 			"unreachable: %s\n"

@@ -48,6 +48,7 @@ struct status_node {
 	bool api_tunnelled;       /* its API server answers only through SSH */
 	bool api_no_delay;        /* its API server shuts down without a delay */
 	bool check_fails;         /* keepalived's check has not found it healthy lately */
+	bool keepalived_hangs;    /* and that is because the check does not start */
 	bool vip_rival; /* took the VIP from it while it served, because it did not hear VRRP */
 	bool vip_stays; /* although another node is better, because it has moved too often */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */

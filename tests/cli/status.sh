@@ -26,10 +26,10 @@ text = re.sub(r"port: \d+", "port: %d" % s.getsockname()[1], open("hactl.yaml").
 open("starved.yaml", "w").write(text.replace("60s", "300ms, transport: " + sys.argv[1]))
 subprocess.run([os.environ["HACTL"], "status", "-c", "starved.yaml"])' "$1" >out 2>&1
 }
-starved auto
-grep -q "m1: accepts connections, but .*; check 'top'" out && ! grep -q -e --dead out || die "a starved node: $(cat out)"
-starved openssh # which does not report that it has a connection
-grep -q "m1: unreachable" out || die "a silent node through ssh: $(cat out)"
+for transport in auto openssh; do
+	starved $transport
+	grep -q "m1: accepts connections, but .*; check 'top'" out && ! grep -q -e --dead out || die "starved, $transport: $(cat out)"
+done
 
 # A node that is too slow to report its state: the API servers are asked from here.
 printf '#!/bin/sh\nexec sleep 20\n' >"$tools/ip"

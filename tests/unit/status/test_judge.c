@@ -445,6 +445,18 @@ static void a_node_that_is_down_is_named_and_so_is_what_is_left(void **state)
 	end(c);
 }
 
+static void a_member_that_is_cut_off_is_no_lost_quorum(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[2].etcd.leader = 0;
+	c->st.etcd.running = 2;
+	status_judge(&c->st);
+	assert_said(c, false, "m3: etcd is cut off from the other members, which have a leader; run 'hactl preflight'", NULL);
+	end(c);
+}
+
 static void lost_quorum_is_said_once_with_the_numbers(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -705,6 +717,7 @@ int main(void)
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
 		cmocka_unit_test(a_holder_that_was_not_reached_may_be_the_one),
 		cmocka_unit_test(a_node_that_is_down_is_named_and_so_is_what_is_left),
+		cmocka_unit_test(a_member_that_is_cut_off_is_no_lost_quorum),
 		cmocka_unit_test(lost_quorum_is_said_once_with_the_numbers),
 		cmocka_unit_test(members_that_never_started_learners_and_strangers_are_problems),
 		cmocka_unit_test(an_alarm_is_told_once_although_each_member_knows_it),
