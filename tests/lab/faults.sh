@@ -16,6 +16,12 @@ rejected_() {
 killed_() { lab ssh "$1" systemctl kill -s KILL keepalived; sleep 6; }
 slow_() { lab slow "$1" 5; sleep 8; lab slow "$1" 0; }
 keepalived_() { lab ssh "$1" pkill -STOP -x keepalived; sleep 6; }
+# The child speaks VRRP. Its parent does not notice that it hangs.
+child_() {
+  local pid
+  pid=$(lab ssh "$1" cat /run/vrrp.pid)
+  lab ssh "$1" "kill -STOP $pid && sleep 6 && test ! -e /proc/$pid" || fail "keepalived's child hangs, and is killed"
+}
 
 # A kubelet restarts an API server whose manifest has changed.
 started() { lab ssh "$1" pgrep -xo kube-apiserver; }

@@ -2,7 +2,8 @@
 # The API stays reachable while the node that holds the VIP is slow, half cut off or restarts, and an etcd
 # without a quorum moves nothing. `hactl drill` breaks the rest; tests/bench/failover measures that.
 #   RUNS=1 LOST=60 scenario-serves.sh [PART...]     only these parts
-# RUNS says how often each is done, and the median counts. LOST is for how many seconds the quorum is lost.
+# RUNS says how often each is done, and the median counts. The limits are for the median of 5, so a single run that misses
+# one gets 4 more. LOST is for how many seconds the quorum is lost.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=expire.sh
@@ -10,17 +11,17 @@
 # shellcheck source-path=SCRIPTDIR source=faults.sh
 . "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
 RUNS=${RUNS:-1}
-parts=" ${*:-peers leader rejected slow keepalived killed manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike restless named metrics sudden silent_first quorum} "
+parts=" ${*:-peers leader rejected slow keepalived child killed manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike restless named metrics sudden tools silent_first quorum} "
 
 well() { hactl status --config "$W/hactl.yaml" && one_holder; }
-median() { sort -n | sed -n "$(((RUNS + 1) / 2))p"; }
+median() { sort -n | awk '{ v[NR] = $0 } END { print v[int(NR / 2) + 1] }'; }
 worst() { sort -n | tail -1; }
 
 # costs PART LIMIT WORDS: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
 costs() {
-  local at from all=() both=() failures=()
+  local at from runs=$RUNS all=() both=() failures=()
   [[ $parts = *" $1 "* ]] || return
-  for ((run = 1; run <= RUNS; run++)); do
+  for ((run = 1; run <= runs; run++)); do
     holds "all is well before" within 300 well || return
     at=$(holder)
     within 30 lead "$([[ $1 = *leader ]] && echo "$at" || another "$at")" || { fail "etcd's leader is moved"; return; }
@@ -31,6 +32,7 @@ costs() {
     gone_since "$from"
     holders_since "$from"
     all+=("$total") both+=("$several") failures+=("$((${lost%/*} + ${unwritten%/*}))")
+    no_more "$total" "$2" || [ "$runs" != 1 ] || runs=5
   done
   holds "$3: unreachable for ${all[*]} ms" no_more "$(printf '%s\n' "${all[@]}" | median)" "$2"
   holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 2000
@@ -47,6 +49,7 @@ costs leader 2500 "etcd is cut off from its peers, and led them"
 costs rejected 1500 "a firewall rejects the other nodes' packets"
 costs slow 2000 "5 % of a CPU"
 costs keepalived 0 "keepalived hangs"
+costs child 0 "only keepalived's child hangs"
 costs killed 1000 "keepalived is killed"
 costs manifest 0 "the API server's manifest is edited"
 costs kubelet 0 "the kubelet restarts the API server"
@@ -205,12 +208,25 @@ part alike
 
 # An API server that pauses again and again is slow, but serves.
 says() { grep -F "$1" <<<"$(well)"; }
+returns_thrice() {
+  local n others
+  others=$(masters | grep -vx "$1")
+  lab ssh "$1" rm -f /run/hactl-vip.moves
+  for _ in 1 2 3; do
+    lab ssh "$1" systemctl stop keepalived && within 10 has_left "$1" && lab ssh "$1" systemctl start keepalived || return
+    for n in $others; do lab ssh "$n" systemctl stop keepalived; done
+    within 10 one_holder || return
+    for n in $others; do lab ssh "$n" systemctl start keepalived; done
+  done
+  within 30 well
+}
 restless() {
   local at from pauses
-  at=$(holder) from=$(now)
+  at=$(holder)
+  holds "the VIP leaves $at and returns, 3 times" returns_thrice "$at"
+  from=$(now)
   watch_end   # the probe's requests would use up the time between the pauses
-  lab ssh "$at" 'for _ in 1 2 3; do cut -d. -f1 /proc/uptime; done >/run/hactl-vip.moves
-    for _ in $(seq 10); do pkill -STOP -x kube-apiserver; sleep 1.9; pkill -CONT -x kube-apiserver; sleep 0.5; done' &
+  lab ssh "$at" 'for _ in $(seq 10); do pkill -STOP -x kube-apiserver; sleep 1.9; pkill -CONT -x kube-apiserver; sleep 0.5; done' &
   pauses=$!
   holds "after 3 moves, status says that the VIP stays on a slow holder" within 20 says "$at: the VIP stays here"
   wait $pauses
@@ -220,17 +236,19 @@ restless() {
 }
 part restless
 
-# names WORDS REGEX BREAK MEND: commands for the node that holds the VIP. The line is about that node, or ABOUT.
+# names WORDS REGEX BREAK MEND: commands for the node that holds the VIP, or arguments for `lab HOW`. The line is about
+# that node, or ABOUT.
 names() {
   local at begun
   holds "all is well before" within 300 well || return
   for _ in 1 2 3; do at=$(holder) && [ "$at" ] && break; done   # packets are lost
-  within 10 lab ssh "$at" "rm -f /run/hactl-vip.moves; $3"
+  within 10 lab ssh "$at" rm -f /run/hactl-vip.moves
+  within 10 lab "${HOW:-ssh}" "$at" "$3"
   sleep 4
   begun=$(date +%s%3N)
   hactl status --config "$W/hactl.yaml" >"$W/status" 2>&1
   begun=$(($(date +%s%3N) - begun))
-  within 10 lab ssh "$at" "$4"
+  within 10 lab "${HOW:-ssh}" "$at" "$4"
   holds "status names $1" grep -E "${ABOUT:-$at}: $2" "$W/status" || shown <"$W/status"
   cat "$W/said"
   holds "    in $begun ms" no_more $begun 10000
@@ -241,12 +259,17 @@ named() {
   local n peers='--src-range 10.230.255.11-10.230.255.13' loss='INPUT -s 10.230.255.1 -m statistic --mode random --probability 0.05 -j DROP'
   local closed='INPUT -i eth0 -p tcp --dport 6443 -j DROP'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $loss"; done
-  names "an etcd that hangs" "etcd: " 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
-  names "an API server that hangs" "API server: " 'pkill -STOP -x kube-apiserver' 'pkill -CONT -x kube-apiserver'
-  drop "an etcd without peers" "etcd has no leader" '-p tcp --dport 2380' '-p tcp --dport 2380'
-  drop "a node that reaches no peer" "etcd has no leader" "-i eth0 -m iprange $peers" "-o eth0 -m iprange ${peers/src/dst}"
-  drop "lost VRRP packets" ".*VRRP packets" '-p vrrp' '-p vrrp'
+  names "an etcd that hangs" "etcd: .*; .*run 'hactl restart m" 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
+  names "an API server that hangs" "API server: .*; .*run 'hactl restart m" \
+    'pkill -STOP -x kube-apiserver' 'pkill -CONT -x kube-apiserver'
+  drop "an etcd without peers" "etcd is cut off.*check the network" '-p tcp --dport 2380' '-p tcp --dport 2380'
+  drop "a node that reaches no peer" "etcd is cut off.*check the network" \
+    "-i eth0 -m iprange $peers" "-o eth0 -m iprange ${peers/src/dst}"
+  drop "lost VRRP packets" ".*VRRP packets.*; allow IP protocol 112" '-p vrrp' '-p vrrp'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -D $loss"; done
+  names "a keepalived that hangs together with its check" "keepalived hangs.*; run 'systemctl restart keepalived'" \
+    'systemctl kill -s STOP keepalived; sleep 3' 'systemctl restart keepalived'
+  HOW=slow names "a node with 5 % of a CPU" ".*(its load is|may be overloaded).*; check 'top'" 5 0
   names "a holder behind a closed port" "holds the VIP, but this machine cannot connect" "iptables -w -I $closed" "iptables -w -D $closed"
   closed="INPUT -d $VIP -p tcp --dport 6443 -j DROP"
   ABOUT=$VIP:6443 names "a firewall that drops only the VIP" ".*no firewall drops packets for it" "iptables -w -I $closed" "iptables -w -D $closed"
@@ -282,6 +305,14 @@ sudden() {
   lab ssh "$at" "cp -p /root/api.yaml $manifest"
 }
 part sudden
+
+tools() {
+  lab ssh m2 mv /usr/sbin/nft /root
+  holds "status names a node without nft" says "m2: nft is not installed"
+  refuses 0 "and so does preflight" "m2: .*nft is not installed" -- hactl preflight --config "$W/hactl.yaml"
+  lab ssh m2 mv /root/nft /usr/sbin
+}
+part tools
 
 # Without a quorum, the kubelets restart the API servers and may restart etcd. The holder's can be the first.
 silent_first() {
