@@ -1,5 +1,7 @@
 #define _GNU_SOURCE
+#include <libgen.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ask.h"
 #include "cmd.h"
@@ -113,15 +115,15 @@ static int confirm(const struct drill_request *w, const struct inventory *inv, s
 
 	if (w->opts->yes)
 		return 0;
-	buf_printf(&question, "On the node that holds the VIP %s, this breaks and restores:",
+	buf_printf(&question,
+		   "On the node that holds the VIP %s, hactl will cause and undo these faults:",
 		   inv->vip.address);
 	for (size_t i = 0; i < w->n; i++)
 		buf_printf(&question, "%s %s", i ? "," : "", drill_kind_name(w->kinds[i]));
-	buf_printf(
-		&question,
-		".\n"
-		"The API of cluster '%s' will be unreachable for a few seconds. Continue? [y/N] ",
-		inv->name);
+	buf_printf(&question,
+		   ".\n"
+		   "The API of cluster '%s' may be unreachable for a few seconds. Continue? [y/N] ",
+		   inv->name);
 	if (ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
@@ -176,6 +178,16 @@ static int tell(const struct drill_request *w, const struct drill_report *r, str
 	return w->opts->report ? drill_report_html(r, w->opts->report, err) : 0;
 }
 
+/* Otherwise the run would add that nothing was changed. A failed restore has said more already. */
+static void note_restored(struct err *err)
+{
+	if (err->kind != ERR_INTERRUPTED || strchr(err->msg, ';'))
+		return;
+	auto_free char *msg = TAKE(err->msg);
+
+	err->msg = buf_text("%s; hactl has restored what it broke", msg);
+}
+
 static int rehearse(struct drill *d, const struct drill_request *w, struct drill_report *report,
 		    struct drill_result *results, struct err *err)
 {
@@ -222,6 +234,8 @@ static int drill(struct run *run, struct err *err)
 	if (confirm(w, run->inv, err) < 0 || !(report.drill = drill_open(run, &o, err)))
 		return -1;
 	rc = rehearse(report.drill, w, &report, results, err);
+	if (rc < 0 && report.n)
+		note_restored(err);
 	/* Print what was measured, even after a failure. */
 	if (tell(w, &report, rc < 0 ? &why : err) < 0)
 		rc = -1;
@@ -231,6 +245,16 @@ static int drill(struct run *run, struct err *err)
 	for (size_t i = 0; i < report.n; i++)
 		drill_result_release(&results[i]);
 	return rc;
+}
+
+/* A drill costs an outage, so its report must not fail afterwards. */
+static int check_report(const char *path, struct err *err)
+{
+	auto_free char *copy = MUST(strdup(path));
+
+	if (access(path, W_OK) == 0 || access(dirname(copy), W_OK) == 0)
+		return 0;
+	return err_errno(err, "--report: cannot write %s", path);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -255,6 +279,8 @@ static int run(const void *data, char **operands, struct err *err)
 	    read_time("hold", o->hold, 600000, &wish.hold_ms, err) < 0 ||
 	    read_time("settle", o->settle, 600000, &wish.settle_ms, err) < 0)
 		return -1;
+	if (o->report && check_report(o->report, err) < 0)
+		return -1;
 	return session(&o->run, &s, err);
 }
 
@@ -273,7 +299,8 @@ const struct cli_cmd cmd_drill = {
 		"The API counts as unreachable while no object can be read at the endpoint, but "
 		"some node's own API server answers. Only that time counts against the budget. A "
 		"read fails after 0.9 s. 'failed' counts requests. 'VIP holder' names the holder "
-		"before, during and after the fault. 'no write' is the longest time without a "
+		"before, during and after the fault; '?' is unknown. 'no write' is the longest "
+		"time without a "
 		"successful write, and 'no event' the longest time without an event for a client "
 		"that watches. Exit status 7 means that a scenario was over budget, or that no "
 		"node or several nodes hold the VIP at its end.\n\n"

@@ -139,8 +139,8 @@ void drill_client_close(struct drill_client *c)
 		pthread_join(c->threads[--c->nthreads], NULL);
 	if (c->written.n && kube_delete_lease(c->run->now->api, SPACE, LEASE, &err) < 0)
 		run_warn(&c->run->all,
-			 "run 'kubectl -n " SPACE " delete lease " LEASE
-			 "', which the drill could not: %s",
+			 "cannot delete the drill's lease: %s; run 'kubectl -n " SPACE
+			 " delete lease " LEASE "'",
 			 err.msg);
 	kube_close(c->writer);
 	kube_close(c->watcher);

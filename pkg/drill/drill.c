@@ -16,6 +16,7 @@
 /* The nodes' own API servers are asked half as often as the endpoint. */
 #define OWN_SHARE 2
 /* The endpoint has recovered once it has answered for this long. */
+#define HOLDER_TRIES 3
 #define STEADY_MS 3000
 #define FRESH_MS 600
 #define BROKEN_AT_LEAST_MS 8000
@@ -341,12 +342,35 @@ static int break_and_restore(struct drill *d, struct drill_result *r, struct err
 	return rc;
 }
 
+static bool has_moved(struct drill *d)
+{
+	struct drill_holdings h = drill_watch_read(d->watch);
+	int holder = drill_holder_at(&h, d->n, DRILL_NOBODY, clock_ms());
+
+	free(h.v);
+	return holder >= 0 && holder != d->holder;
+}
+
+/* The VIP may move during the wait, and breaking another node would prove nothing. */
+static int find_holder(struct drill *d, const struct drill_result *r, struct err *err)
+{
+	for (int tries = 0; tries < HOLDER_TRIES; tries++) {
+		if (drill_check(d, r->kind, err) < 0 || wait_for_calm(d, r, err) < 0)
+			return -1;
+		if (!has_moved(d))
+			return 0;
+	}
+	return err_set(
+		err, ERR_UNHEALTHY,
+		"the VIP keeps moving, so this scenario has not begun; check 'hactl status'");
+}
+
 int drill_run(struct drill *d, enum drill_kind kind, struct drill_result *r, struct err *err)
 {
 	int rc;
 
 	*r = (struct drill_result){ .kind = kind, .begin_ms = clock_ms() };
-	if (drill_check(d, kind, err) < 0 || wait_for_calm(d, r, err) < 0)
+	if (find_holder(d, r, err) < 0)
 		return -1;
 	r->node = d->holder;
 	r->leads_etcd = d->leads;

@@ -214,8 +214,12 @@ int drill_check(struct drill *d, enum drill_kind kind, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
 			       d->run->inv->path);
-	if (check_members(d, kind, err) < 0 || check_holder(d, err) < 0 ||
-	    check_quorum(d, kind, err) < 0)
+	if (check_members(d, kind, err) == 0 && check_holder(d, err) == 0 &&
+	    check_quorum(d, kind, err) == 0)
+		return check_elsewhere(d, kind, err);
+	if (!run_stopped(d->run))
 		return -1;
-	return check_elsewhere(d, kind, err);
+	err_clear(err); /* questions that were cut short say nothing about the cluster */
+	return err_set(err, ERR_INTERRUPTED, "interrupted before scenario '%s'",
+		       drill_kind_name(kind));
 }

@@ -53,6 +53,7 @@ for r in rows:
     assert 0 <= r["longestWithoutWriteMs"] < 7000 and 0 <= r["longestWithoutEventMs"] < 7000, "writes and events go on"
     if r["scenario"] == "etcd-hang":
         assert r["broken"]["sumMs"] >= 600, "the drill sees it for as long as the check waits"
+        assert min(r["longestWithoutWriteMs"], r["longestWithoutEventMs"]) >= 300, "and so do its writer and its watch"
     assert r["times"]["struckMs"] >= 0 and r["times"]["wholeMs"] > r["times"]["restoreMs"] > 0
     for part in ("broken", "restored"):
         assert sum(g["ms"] for g in r[part]["gaps"]) == r[part]["sumMs"]
@@ -71,7 +72,29 @@ holds "--repeat prints the median and the worst outage" repeats
 within 120 well
 holds "the drill leaves no trace" same_state
 
+# ---- the VIP moves while the drill waits for a node that refuses some connections
+follows_the_vip() {
+  local first other pid rule='INPUT -s 10.230.255.1 -p tcp --syn --dport 6443 -m statistic --mode nth --every 4 --packet 3 -j REJECT'
+  first=$(holder) other=$(another "$first")
+  lab ssh "$other" "iptables -w -I $rule"
+  drill --yes --scenario stop --settle 0s >"$W/moved" &
+  pid=$!
+  lab ssh "$first" 'sleep 5; systemctl stop keepalived; sleep 1; systemctl start keepalived; sleep 3'
+  lab ssh "$other" "iptables -w -D $rule"
+  wait $pid && cat "$W/moved" && grep -E "^stop +(m[^${first#m}]) .* \1 > m. > m." "$W/moved"
+}
+holds "the drill breaks the node that holds the VIP then" follows_the_vip
+
 # ---- interrupted, terminated, killed
+interrupted_early() {
+  local after
+  for after in 0.{3..9} 1.{0..4}; do
+    op timeout --foreground --preserve-status "$after" "$HACTL" drill --yes --scenario etcd-hang --config "$W/hactl.yaml"
+    [ $? = 130 ] || return
+  done
+}
+holds "a drill that is interrupted during its checks does not blame the cluster" interrupted_early
+
 # cut_short SIGNAL SCENARIO SECONDS: the drill gets the signal as soon as the node is broken.
 cut_short() {
   local node pid status=0
@@ -84,7 +107,7 @@ cut_short() {
   kill -"$1" $pid
   wait $pid || status=$?
   echo "status $status"
-  [ "$1" = KILL ] || [ $status = 130 ] || { cat "$W/cut"; return 1; }
+  [ "$1" = KILL ] || { [ $status = 130 ] && grep 'has restored what it broke' "$W/cut"; } || { cat "$W/cut"; return 1; }
   within "$3" gone_from "$node"
 }
 gone_from() { ! lab ssh "$1" test -e /run/hactl-drill; }
@@ -132,5 +155,5 @@ within 180 well
 # ---- a member is down
 lab kill m3
 refuses 9 "with a member down power is not cut: the quorum would be lost" "quorum" -- drill --yes --scenario power
-refuses 9 "nor the network" "quorum" -- drill --yes --scenario network
+for s in network isolate etcd etcd-hang; do refuses 9 "nor does the scenario '$s' run" "quorum" -- drill --yes --scenario $s; done
 refuses 7 "and nothing else is broken either" "m3" -- drill --yes --scenario api
