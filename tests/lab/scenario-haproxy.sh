@@ -95,16 +95,25 @@ within 60 fails "$first"
 must "it returns" within 120 answers "$(address "$first")"
 
 # ---- etcd stops on one node: its API server still answers, but clients go to the others
-reads_without_etcd() {
+reads_avoid() {
   local i
-  lab ssh "$1" mv /etc/kubernetes/manifests/etcd.yaml /root
   within 60 fails "$1" || return
   sleep 6
   for ((i = 0; i < 20; i++)); do kubectl get --raw /api/v1/namespaces/default --request-timeout=1s || return; done
 }
 etcd_returns() { lab ssh "$1" mv /root/etcd.yaml /etc/kubernetes/manifests; within 120 answers "$(address "$1")"; }
-holds "etcd stops on one node: 20 reads succeed" reads_without_etcd "$first"
+lab ssh "$first" mv /etc/kubernetes/manifests/etcd.yaml /root
+holds "etcd stops on one node: 20 reads succeed" reads_avoid "$first"
 must "it returns" etcd_returns "$first"
+
+signal_etcd() { local n; for n in "${@:2}"; do lab ssh "$n" pkill "-$1" -x etcd; done; }
+signal_etcd STOP "$first"
+holds "etcd hangs on one node: 20 reads succeed" reads_avoid "$first"
+signal_etcd STOP m1 m2 m3
+sleep 8
+holds "etcd hangs on all nodes: clients still reach an API server" kubectl get --raw /version --request-timeout=5s
+signal_etcd CONT m1 m2 m3
+must "all return" within 120 hactl status --config "$W/hactl.yaml"
 
 # ---- kubectl logs -f of a pod that says nothing for longer than usual time-outs
 quiet_watch() {
