@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Let node_exporter's textfile collector read the output of
 # 'hactl status -o prometheus', written every minute by a systemd timer or cron:
-#   cd /var/lib/node_exporter && { hactl status -o prometheus -c /etc/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
+#   cd /var/lib/node_exporter && { hactl status -o prometheus -c /etc/hactl/prod/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
 groups:
   - name: hactl
     rules:
