@@ -48,22 +48,27 @@ offers 'json' hactl join --output = j
 offers 'init' hactl config in
 offers '' hactl preflight ''
 
+mkdir bin
+ln -s "$HACTL" bin/hactl
+has_shell() {
+	! command -v "$1" >/dev/null || return 0
+	[ -z "${NO_SKIP:-}" ] || die "$1 is not installed"
+	echo "NOT TESTED: $1 is not installed"
+	return 1
+}
+
 # ---- fish
-if command -v fish >/dev/null; then
+if has_shell fish; then
 	hactl document fish >hactl.fish
-	mkdir -p bin
-	ln -s "$HACTL" bin/hactl
 	fish_offers() { prints "$1" env PATH="$PWD/bin:$PATH" fish --no-config -c "source hactl.fish; complete -C '$2' | cut -f 1 | string join ' '"; }
 	fish_offers 'alpha' 'hactl join al'
 	fish_offers '--output=json' 'hactl join --output=j'
 	fish_offers '--config=other.yaml' 'hactl join --config=oth'
 	fish_offers 'beta delta gamma' 'hactl join --config=other.yaml '
-elif [ "${NO_SKIP:-}" ]; then
-	die "fish is missing"
 fi
 
 # ---- zsh, on a terminal: what a tab makes of the line
-if command -v zsh >/dev/null; then
+if has_shell zsh; then
 	hactl document zsh >hactl.zsh
 	cat >type.zsh <<'EOF'
 zmodload zsh/zpty
@@ -80,6 +85,4 @@ EOF
 	zsh_makes 'hactl join --output=json' 'hactl join --output=j'
 	zsh_makes 'hactl join --config=other.yaml' 'hactl join --config=oth'
 	zsh_makes 'hactl join --timeout=' 'hactl join --timeo'
-elif [ "${NO_SKIP:-}" ]; then
-	die "zsh is missing"
 fi
