@@ -1,9 +1,9 @@
 #define _GNU_SOURCE
-#include <libgen.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "ask.h"
+#include "base/file.h"
 #include "cmd.h"
 #include "drill_report.h"
 #include "drill/holder.h"
@@ -178,14 +178,14 @@ static int tell(const struct drill_request *w, const struct drill_report *r, str
 	return w->opts->report ? drill_report_html(r, w->opts->report, err) : 0;
 }
 
-/* Otherwise the run would add that nothing was changed. A failed restore has said more already. */
+/* Keeps the run from adding that nothing was changed. A failed restore has its own message. */
 static void note_restored(struct err *err)
 {
 	if (err->kind != ERR_INTERRUPTED || strchr(err->msg, ';'))
 		return;
 	auto_free char *msg = TAKE(err->msg);
 
-	err->msg = buf_text("%s; hactl has restored what it broke", msg);
+	err->msg = buf_text("%s; the fault has ended, but check 'hactl status'", msg);
 }
 
 static int rehearse(struct drill *d, const struct drill_request *w, struct drill_report *report,
@@ -250,11 +250,12 @@ static int drill(struct run *run, struct err *err)
 /* A drill costs an outage, so its report must not fail afterwards. */
 static int check_report(const char *path, struct err *err)
 {
-	auto_free char *copy = MUST(strdup(path));
+	auto_file_new struct file_new trial = { .fd = -1 };
+	struct stat st;
 
-	if (access(path, W_OK) == 0 || access(dirname(copy), W_OK) == 0)
+	if (stat(path, &st) == 0 && (S_ISCHR(st.st_mode) || S_ISFIFO(st.st_mode)))
 		return 0;
-	return err_errno(err, "--report: cannot write %s", path);
+	return file_begin(&trial, path, err) < 0 ? err_wrap(err, "--report") : 0;
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -299,7 +300,7 @@ const struct cli_cmd cmd_drill = {
 		"The API counts as unreachable while no object can be read at the endpoint, but "
 		"some node's own API server answers. Only that time counts against the budget. A "
 		"read fails after 0.9 s. 'failed' counts requests. 'VIP holder' names the holder "
-		"before, during and after the fault; '?' is unknown. 'no write' is the longest "
+		"before, during and after the fault; '?' means unknown. 'no write' is the longest "
 		"time without a "
 		"successful write, and 'no event' the longest time without an event for a client "
 		"that watches. Exit status 7 means that a scenario was over budget, or that no "

@@ -16,7 +16,6 @@
 /* The nodes' own API servers are asked half as often as the endpoint. */
 #define OWN_SHARE 2
 /* The endpoint has recovered once it has answered for this long. */
-#define HOLDER_TRIES 3
 #define STEADY_MS 3000
 #define FRESH_MS 600
 #define BROKEN_AT_LEAST_MS 8000
@@ -25,6 +24,7 @@
 #define BOOT_MS 900000
 /* How much longer the timer on the node waits than hactl. */
 #define SPARE_S 15
+#define HOLDER_TRIES 3
 
 const struct drill_trait drill_traits[DRILL_KINDS] = {
 	[DRILL_STOP] = { "stop", "stopping keepalived", false, false, false },

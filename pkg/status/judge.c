@@ -65,7 +65,7 @@ static void judge_check(const struct status_node *n)
 {
 	bool denied = n->check_fails && cluster_selinux_denies(n->node);
 
-	if (n->keepalived_hangs)
+	if (n->keepalived_hangs && !denied)
 		PROBLEM(n->node, "keepalived-hangs",
 			"keepalived hangs: it no longer runs its check\n"
 			"run 'systemctl restart keepalived' on the node");
@@ -151,8 +151,8 @@ static void judge_unreached(const struct status_node *n)
 			n->load ? n->load : "unknown");
 	else if (n->slow_login)
 		PROBLEM(n->node, "slow-login",
-			"accepts connections, but the SSH login takes too long; it may be "
-			"overloaded\n"
+			"may be overloaded: it accepts connections, but the SSH login takes too "
+			"long\n"
 			"check 'top' on the node, or set ssh.connectTimeout to 30s or more");
 	else
 		PROBLEM(n->node, "unreachable",

@@ -175,7 +175,8 @@ static int try_to_reach(struct status_node *n, int64_t deadline_ms, struct err *
 	/* from an earlier check, and the machine may be gone */
 	bool kept = n->node->remote && n->node->facts.hostname;
 	int rc = connect_node(n, deadline_ms, err);
-	bool logs_in = rc < 0 && n->node->contact == REMOTE_INDIRECT;
+	bool logs_in = rc < 0 &&
+		       (n->node->contact == REMOTE_INDIRECT || n->node->contact == REMOTE_ANSWERS);
 
 	if (rc == 0 && gather(n, deadline_ms, err) == 0)
 		return 0;

@@ -28,7 +28,7 @@ subprocess.run([os.environ["HACTL"], "status", "-c", "starved.yaml"])' "$1" >out
 }
 for transport in auto openssh; do
 	starved $transport
-	grep -q "m1: accepts connections, but .*; check 'top'" out && ! grep -q -e --dead out || die "starved, $transport: $(cat out)"
+	grep -q "m1: may be overloaded: .*; check 'top'" out && ! grep -q -e --dead out || die "starved, $transport: $(cat out)"
 done
 
 # A node that is too slow to report its state: the API servers are asked from here.

@@ -83,15 +83,18 @@ follows_the_vip() {
   lab ssh "$other" "iptables -w -D $rule"
   wait $pid && cat "$W/moved" && grep -E "^stop +(m[^${first#m}]) .* \1 > m. > m." "$W/moved"
 }
-holds "the drill breaks the node that holds the VIP then" follows_the_vip
+holds "the drill breaks the node that holds the VIP at that moment" follows_the_vip
+within 120 well
 
 # ---- interrupted, terminated, killed
 interrupted_early() {
   local after
-  for after in 0.{3..9} 1.{0..4}; do
-    op timeout --foreground --preserve-status "$after" "$HACTL" drill --yes --scenario etcd-hang --config "$W/hactl.yaml"
+  for after in $(LC_ALL=C seq 0.3 0.05 3); do
+    op timeout --foreground --preserve-status "$after" "$HACTL" drill --yes --scenario etcd-hang --config "$W/hactl.yaml" 2>&1 | tee "$W/cut"
     [ $? = 130 ] || return
+    ! grep -q 'interrupted before scenario' "$W/cut" || return 0
   done
+  return 1
 }
 holds "a drill that is interrupted during its checks does not blame the cluster" interrupted_early
 
@@ -107,7 +110,7 @@ cut_short() {
   kill -"$1" $pid
   wait $pid || status=$?
   echo "status $status"
-  [ "$1" = KILL ] || { [ $status = 130 ] && grep 'has restored what it broke' "$W/cut"; } || { cat "$W/cut"; return 1; }
+  [ "$1" = KILL ] || { [ $status = 130 ] && grep 'the fault has ended' "$W/cut"; } || { cat "$W/cut"; return 1; }
   within "$3" gone_from "$node"
 }
 gone_from() { ! lab ssh "$1" test -e /run/hactl-drill; }
