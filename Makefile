@@ -94,10 +94,11 @@ check-layers: $(OBJ) $(CMD_OBJ)
 	$(Q)$(if $(SANFLAGS),,tests/symbols.sh $(B) $^)
 	$(Q)tests/ssh/check
 
-# Tests that wait for servers take longest, so they start first. Under sanitizers, 8 at once starve each other.
-SSH_TESTS := $(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
-check-tests: $(SSH_TESTS) $(UNIT_BIN) $(B)/hactl
-	$(Q)printf '%s\n' $(SSH_TESTS) $(filter-out $(SSH_TESTS),$(UNIT_BIN)) $(CLI) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,8) --process-slot-var=SLOT -n 1 tests/run.sh
+# The tests that take longest start first. Under sanitizers, 8 at once starve each other.
+SLOW := $(filter %/test_upgrade,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh,$(CLI)) \
+	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
+check-tests: $(UNIT_BIN) $(B)/hactl
+	$(Q)printf '%s\n' $(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI)) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,8) --process-slot-var=SLOT -n 1 tests/run.sh
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
