@@ -6,7 +6,7 @@ PREFIX ?= /usr/local
 CC ?= cc
 CFLAGS ?= -O2 -g
 PKGS := yaml-0.1 libssh2 openssl libcurl jansson
-NEEDS_DEPS := deps demo bench bench-failover bench-upgrade check-lab check-all
+NEEDS_DEPS := deps demo bench bench-failover bench-upgrade check-lab check-packages check-all
 ifneq ($(filter-out $(NEEDS_DEPS),$(or $(MAKECMDGOALS),all)),)
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS := $(shell pkg-config --libs $(PKGS)) -lpthread
@@ -142,6 +142,7 @@ check-all: deps
 	$(Q)$(MAKE) check
 	$(Q)$(MAKE) check-san
 	$(Q)$(MAKE) check-scale
+	$(Q)$(MAKE) check-packages
 	$(Q)$(MAKE) check-lab
 
 check-lab: deps
@@ -219,6 +220,9 @@ deb: all
 	$(Q)printf '%s\n' 'Copyright: 2025-2026 $(AUTHORS)' 'License: Apache-2.0' ' See /usr/share/common-licenses/Apache-2.0.' >$(DOC)/copyright
 	$(Q)printf '%s\n' 'hactl ($(VERSION)) stable; urgency=medium' '' '  * CHANGELOG.md lists the changes.' '' \
 		" -- $(AUTHORS) <$(MAIL)>  $$(date -R -r CHANGELOG.md)" | gzip -9n >$(DOC)/changelog.gz
+	$(Q)printf '%s\n' '# Only a script that runs on the nodes reads the database.' \
+		'hactl: uses-dpkg-database-directly [usr/bin/hactl]' | \
+		install -D -m 644 /dev/stdin $(D)/usr/share/lintian/overrides/hactl
 	$(Q)needs=$$(cd $(B) && dpkg-shlibdeps -O deb/usr/bin/hactl | sed 's/^shlibs:Depends=//') && \
 	printf '%s\n' 'Package: hactl' 'Version: $(VERSION)' "Architecture: $$(dpkg --print-architecture)" \
 		'Maintainer: $(AUTHORS) <$(MAIL)>' 'Section: admin' 'Priority: optional' \
@@ -244,7 +248,7 @@ rpm: all
 		'/usr/share/[!dl]*/*/*hactl*' '%doc /usr/share/doc/hactl' '%license /usr/share/licenses/hactl' \
 		'%changelog' "* $$(LC_ALL=C date -r CHANGELOG.md '+%a %b %d %Y') $(AUTHORS) <$(MAIL)> - $(VERSION)-1" \
 		'- CHANGELOG.md lists the changes.' >$(D)/hactl.spec
-	$(Q)rpmbuild -bb --quiet --define '_topdir $(abspath $(D))' --define '_rpmdir $(abspath $(B))/dist' $(D)/hactl.spec
+	$(Q)rpmbuild -bb --quiet --define '__brp_compress %{nil}' --define '_topdir $(abspath $(D))' --define '_rpmdir $(abspath $(B))/dist' $(D)/hactl.spec
 
 # The source of this version.
 dist:
@@ -253,8 +257,10 @@ dist:
 	git archive --prefix=hactl-$(VERSION)/ -o $(B)/dist/hactl-$(VERSION).tar.gz HEAD
 
 # Needs root: installs the package in a new Debian, and uses it there.
-check-packages: deb rpm dist
-	tests/package/check
+check-packages:
+	$(Q).ci/deps dpkg-dev lintian autopkgtest rpm rpmlint
+	$(Q)$(MAKE) deb rpm dist
+	$(Q)tests/package/check
 
 clean:
 	rm -rf build build-san build-tsan build-fuzz
