@@ -7,15 +7,16 @@
 #include "inventory/write.h"
 
 struct init_opts {
-	const char *vip, *workers, *name, *pod_subnet;
+	const char *vip, *name, *pod_subnet;
+	struct strs workers;
 	bool full;
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct init_opts, vip, 0, "vip", "ADDRESS",
 		"the virtual IP (VIP): an unused address in the nodes' subnet"),
-	OPT_STR(struct init_opts, workers, 0, "workers", "LIST",
-		"workers, as a comma-separated list of [USER@]HOST[:PORT]"),
+	OPT_STRS(struct init_opts, workers, 0, "workers", "USER@HOST...",
+		 "the workers, separated by spaces or commas"),
 	OPT_STR(struct init_opts, name, 0, "name", "NAME",
 		"name of the cluster (default: kubernetes)"),
 	OPT_STR(struct init_opts, pod_subnet, 0, "pod-subnet", "SUBNET",
@@ -26,11 +27,9 @@ static const struct cli_opt opts[] = {
 
 static void split(const char *list, struct strs *out)
 {
-	auto_free char *copy = strdup(list ? list : "");
+	auto_free char *copy = MUST(strdup(list));
 	char *save = NULL;
 
-	if (!copy)
-		abort();
 	for (char *word = strtok_r(copy, ",", &save); word; word = strtok_r(NULL, ",", &save))
 		strs_add(out, word);
 }
@@ -41,7 +40,12 @@ static int run(const void *data, char **operands, struct err *err)
 	auto_strs struct strs workers = STRS_INIT;
 	auto_buf struct buf out = BUF_INIT;
 
-	split(o->workers, &workers);
+	if (o->workers.n && !*operands)
+		return err_set(err, ERR_USAGE,
+			       "all hosts after --workers are workers; name the control-plane "
+			       "nodes first");
+	for (size_t i = 0; i < o->workers.n; i++)
+		split(o->workers.v[i], &workers);
 	const struct inventory_init in = {
 		.vip = o->vip,
 		.name = o->name,
@@ -68,8 +72,9 @@ const struct cli_cmd config_init = {
 	.description = "Name the nodes' own addresses, which the cluster uses. If SSH reaches a "
 		       "node at another one, for example through NAT, add it to the node in the "
 		       "file: sshAddress: ADDRESS.",
-	.examples = "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 >hactl.yaml\nhactl "
-		    "config init --vip 10.0.0.9 --workers w1,w2 ops@m1 ops@m2 ops@m3",
+	.examples =
+		"hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16 m1 m2 m3 >hactl.yaml\n"
+		"hactl config init --vip 10.0.0.9 ops@m1 ops@m2 ops@m3 --workers ops@w1 ops@w2",
 	.operands = "[USER@HOST...]",
 	.max_operands = -1,
 	.opts = opts,

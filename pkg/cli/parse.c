@@ -163,24 +163,31 @@ static int store(const struct cli_opt *o, void *opts, const char *arg, struct er
 	abort();
 }
 
+static bool takes_more(const struct cli_opt *o)
+{
+	return o && o->type == CLI_STRS && strstr(o->arg, "...");
+}
+
 /* Parses the words before --. argv[0] is a program name, because getopt expects one. */
 static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
 		       struct err *err)
 {
+	const struct cli_opt *last = NULL;
 	struct tables t;
 	int c, rc = 0;
 
 	make_tables(cmd, "-", &t);
 	while (!rc && !out->help &&
 	       (c = getopt_long(argc, argv, buf_str(&t.shorts), t.longs, NULL)) != -1) {
-		if (c == 1)
+		last = c == 1 ? last : find(cmd, c);
+		if (c == 1 && !takes_more(last))
 			out->operands[out->noperands++] = optarg;
 		else if (c == 'h')
 			out->help = true;
 		else if (c == '?' || c == ':')
 			rc = refuse(cmd, c, argv, err);
 		else
-			rc = store(find(cmd, c), out->opts, optarg, err);
+			rc = store(last, out->opts, optarg, err);
 	}
 	free_tables(&t);
 	return rc;
