@@ -24,8 +24,18 @@ struct subnet {
 	char *address;
 	int prefix;
 	const char *field;
-	const struct yaml_node *at; /* NULL: kubeadm's default */
+	const struct yaml_node *at; /* NULL if it is not in the kubeadm file */
 };
+
+static bool is_for_pods(const struct subnet *s)
+{
+	return !strcmp(s->field, "podSubnet");
+}
+
+static const char *whose(const struct subnet *s)
+{
+	return s->at ? "this" : is_for_pods(s) ? "the" : "kubeadm's default";
+}
 
 static int refuse_subnet(const struct look *l, const struct subnet *s, const char *fmt, ...)
 	PRINTF(3, 4);
@@ -40,6 +50,9 @@ static int refuse_subnet(const struct look *l, const struct subnet *s, const cha
 	if (s->at)
 		return yaml_error(l->config->stream, s->at, l->err, "%s; choose an unused range",
 				  text);
+	if (is_for_pods(s))
+		return err_set(l->err, ERR_CONFIG,
+			       "%s; set podSubnet in hactl.yaml to an unused range", text);
 	return err_set(l->err, ERR_CONFIG,
 		       "%s; set networking.%s in the kubeadm file to an unused range", text,
 		       s->field);
@@ -67,14 +80,12 @@ static int check_subnet(const struct look *l, const struct subnet *s, const stru
 	for (size_t i = 0; i < site->n; i++)
 		if (address_same_subnet(site->nodes[i].address, s->address, s->prefix))
 			return refuse_subnet(l, s, "the address of %s, %s, is in %s %s %s/%d",
-					     site->nodes[i].name, site->nodes[i].address,
-					     s->at ? "this" : "kubeadm's default", s->field,
-					     s->address, s->prefix);
+					     site->nodes[i].name, site->nodes[i].address, whose(s),
+					     s->field, s->address, s->prefix);
 	for (size_t i = 0; i < 2; i++)
 		if (site->vips[i] && address_same_subnet(site->vips[i], s->address, s->prefix))
 			return refuse_subnet(l, s, "the VIP %s is in %s %s %s/%d", site->vips[i],
-					     s->at ? "this" : "kubeadm's default", s->field,
-					     s->address, s->prefix);
+					     whose(s), s->field, s->address, s->prefix);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(others[i].field, s->field) && overlap(&others[i], s))
 			return refuse_subnet(l, s, "%s and %s overlap", others[i].field, s->field);
@@ -119,7 +130,9 @@ static int check_family(const struct look *l, const struct subnet *services)
 /* Returns the value of an argument of the controller manager, or NULL. */
 static const char *manager_argument(const struct yaml_node *root, const char *name)
 {
-	const struct yaml_node *n = args_find(yaml_find(root, "controllerManager.extraArgs"), name);
+	const struct yaml_node *n = root ? args_find(yaml_find(root, "controllerManager.extraArgs"),
+						     name) :
+					   NULL;
 
 	if (n && !n->key)
 		n = yaml_get(n, "value");
@@ -138,15 +151,17 @@ static int check_room(const struct look *l, const struct yaml_node *root, const 
 		   *allocates = manager_argument(root, "allocate-node-cidrs");
 	int prefix = given ? atoi(given) : ipv6 ? 64 : 24, bits = prefix - pods->prefix;
 	size_t room = bits < 0 ? 0 : bits > 16 ? SIZE_MAX : (size_t)1 << bits;
+	auto_free char *text = NULL;
 
 	if (room >= l->site->n || (allocates && args_is_off(allocates)))
 		return 0;
-	return yaml_error(
-		l->config->stream, pods->at, l->err,
+	text = buf_text(
 		"each node gets a /%d of %s/%d, which is enough for %zu nodes, not for %zu; use a "
 		"larger podSubnet, or set %s in controllerManager.extraArgs, or "
 		"'allocate-node-cidrs: \"false\"' if your network add-on has its own ranges",
 		prefix, pods->address, pods->prefix, room, l->site->n, name);
+	return l->config && pods->at ? yaml_error(l->config->stream, pods->at, l->err, "%s", text) :
+				       err_set(l->err, ERR_CONFIG, "%s", text);
 }
 
 static int check_subnets(const struct look *l)
@@ -162,15 +177,18 @@ static int check_subnets(const struct look *l)
 	int rc = 0;
 
 	kubeadm_facts(l->config, &f);
+	if (!f.pod_subnet) {
+		f.pod_subnet = l->site->pod_subnet;
+		pods = NULL;
+	}
 	n = add_subnets(f.service_subnet, "serviceSubnet",
 			yaml_is_null(services) || !*services->value ? NULL : services, subnets, 0);
 	n = add_subnets(f.pod_subnet, "podSubnet", pods, subnets, n);
 	for (size_t i = 0; i < n && rc == 0; i++)
 		rc = check_subnet(l, &subnets[i], subnets, i);
-	for (size_t i = 0; root && i < n && rc == 0; i++)
-		rc = strcmp(subnets[i].field, "podSubnet") ?
-			     0 :
-			     check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
+	for (size_t i = 0; i < n && rc == 0; i++)
+		if (is_for_pods(&subnets[i]))
+			rc = check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
 	if (rc == 0 && n)
 		rc = check_family(l, &subnets[0]);
 	while (n)

@@ -130,6 +130,7 @@ int run_check_site(const struct run *r, bool has_cluster, struct err *err)
 		.ncontrol_plane = inv->ncontrol_plane,
 		.has_cluster = has_cluster,
 		.endpoint = inv->endpoint,
+		.pod_subnet = inv->pod_subnet,
 	};
 	int rc;
 
