@@ -374,7 +374,6 @@ const struct cli_cmd cmd_exec = {
 		    "hactl exec control-plane -- 'crictl ps | grep etcd'\n"
 		    "hactl exec --parallel 1 m1 m2 -- systemctl restart kubelet",
 	.operands = "[NODE...] -- COMMAND...",
-	.min_operands = 1,
 	.max_operands = -1,
 	.keeps_dashes = true,
 	.opts = opts,

@@ -69,9 +69,8 @@ static void print_table(int n)
 		puts("\nuse 3 nodes to survive 1 failure, or 5 to survive 2");
 		return;
 	}
-	printf("\n%s\n", ha_advice(n) ?
-				 ha_advice(n) :
-				 "a good number: odd, and small enough for etcd to stay fast");
+	if (ha_advice(n))
+		printf("\n%s\n", ha_advice(n));
 }
 
 static json_t *row(int n)

@@ -121,7 +121,8 @@ static int store_int(const struct cli_opt *o, int *field, const char *arg, struc
 	errno = 0;
 	n = strtol(arg, &end, 10);
 	if (errno || end == arg || *end || n < INT_MIN || n > INT_MAX)
-		return err_set(err, ERR_USAGE, "--%s: '%s' is not a number", o->long_name, arg);
+		return err_set(err, ERR_USAGE, "--%s: '%s' is not a number%s", o->long_name, arg,
+			       strcmp(o->arg, "SECONDS") ? "" : " of seconds");
 	if (n < 0)
 		return err_set(err, ERR_USAGE, "--%s: %ld is less than 0", o->long_name, n);
 	*field = (int)n;

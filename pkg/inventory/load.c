@@ -271,9 +271,9 @@ int inventory_load(const char *path, struct inventory *inv, struct err *err)
 	if (strcmp(path, "-") && access(path, F_OK) < 0) {
 		err_clear(err);
 		err_set(err, ERR_CONFIG,
-			"%s: no such file; create it with 'hactl config init', or name another "
-			"with -c FILE",
-			path);
+			"%s: no such file; create it with 'hactl config init ... >%s', or name "
+			"another with -c FILE",
+			path, path);
 	}
 	return -1;
 }

@@ -173,11 +173,10 @@ static int read_number(const struct inv_reader *r, const struct yaml_node *n,
 	if (k->type == INV_DURATION) {
 		if (n->type != YAML_SCALAR || inv_duration_ms(n->value, &v) < 0 || v < k->min ||
 		    v > k->max)
-			return yaml_error(
-				r->stream, n, err,
-				"%s must be a duration from %s to %s, such as 10s or 1500ms",
-				k->name, inv_duration_text(k->min, min),
-				inv_duration_text(k->max, max));
+			return yaml_error(r->stream, n, err,
+					  "%s must be a duration from %s to %s, in ms, s, m or h",
+					  k->name, inv_duration_text(k->min, min),
+					  inv_duration_text(k->max, max));
 	} else if (yaml_int(n, &v) < 0 || v < k->min || v > k->max) {
 		return yaml_error(r->stream, n, err, "%s must be a number from %ld to %ld", k->name,
 				  k->min, k->max);
