@@ -95,8 +95,9 @@ static void print_text(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		if ((int)strlen(st->nodes[i].inv->name) > width)
 			width = (int)strlen(st->nodes[i].inv->name);
-	printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE", "EXPIRES",
-	       "LEFT");
+	if (st->reached)
+		printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE",
+		       "EXPIRES", "LEFT");
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts *f = &st->nodes[i].node->facts;
 

@@ -105,6 +105,23 @@ static void print_finding(const char *label, const char *node, const char *text,
 		    text, fix ? "\n    " : "", fix ? fix : "");
 }
 
+static enum err_kind verdict(const struct run *run)
+{
+	for (size_t i = 0; i < run->n; i++)
+		if (node_is_seen(&run->nodes[i]))
+			return problem_count(run) ? ERR_FAILED : ERR_NONE;
+	return ERR_CONNECT;
+}
+
+/* Without any node, the reasons are all there is to say. */
+static int print_unreachable(const struct warnings *w, struct err *err)
+{
+	for (size_t i = 0; i < w->texts.n; i++)
+		if (*w->nodes.v[i])
+			term_printf(stderr, "%s: %s\n", w->nodes.v[i], w->texts.v[i]);
+	return err_set(err, ERR_CONNECT, "cannot reach any node");
+}
+
 static void print_text(const struct run *run, const struct warnings *w)
 {
 	const struct cluster *c = run->now;
@@ -119,7 +136,8 @@ static void print_text(const struct run *run, const struct warnings *w)
 		print_finding("problem: ", c->problems[i].node->name, c->problems[i].text,
 			      c->problems[i].fix);
 	if (!c->nproblems)
-		puts("no problems found");
+		puts(w->texts.n ? "no problems found; warnings do not stop 'hactl apply'" :
+				  "no problems found");
 }
 
 /* ---- JSON ---- */
@@ -178,14 +196,6 @@ static json_t *warnings(const struct warnings *w)
 	return list;
 }
 
-static enum err_kind verdict(const struct run *run)
-{
-	for (size_t i = 0; i < run->n; i++)
-		if (node_is_seen(&run->nodes[i]))
-			return problem_count(run) ? ERR_FAILED : ERR_NONE;
-	return ERR_CONNECT;
-}
-
 static void print_json(const struct run *run, const struct warnings *w)
 {
 	json_t *network = json_array(), *o;
@@ -237,6 +247,8 @@ static int check(struct run *run, struct err *err)
 	run_flush(run);
 	if (run_is_json(w->opts))
 		print_json(run, w);
+	else if (verdict(run) == ERR_CONNECT)
+		return print_unreachable(w, err);
 	else
 		print_text(run, w);
 	err->kind = verdict(run); /* the list is the message */

@@ -120,8 +120,11 @@ static int tell_absent(struct run *r)
 {
 	bool absent = false;
 
-	for (size_t i = 0; i < r->n; i++)
-		absent |= !r->nodes[i].remote && !r->nodes[i].inv->control_plane;
+	for (size_t i = 0; i < r->n; i++) {
+		if (!r->nodes[i].remote && r->nodes[i].inv->control_plane)
+			return -1;
+		absent |= !r->nodes[i].remote;
+	}
 	if (absent)
 		run_note(&r->all, "to upgrade without a worker that is off, remove it from %s",
 			 r->inv->path);
