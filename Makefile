@@ -46,7 +46,8 @@ SETTINGS = $(CC) $(CFLAGS) $(CPPFLAGS) $(SRC) $(CMD) $(TMPL)
 Q := $(if $(V),,@)
 say = $(if $(V),,@echo '  $(1)' $(2);)
 
-all: $(B)/hactl $(B)/hactl.1 $(B)/hactl.yaml.5 $(B)/hactl-problems.7
+PAGES := $(patsubst man/%.in,$(B)/%,$(wildcard man/*.in))
+all: $(B)/hactl $(PAGES)
 
 $(B)/hactl: $(CMD_OBJ) $(LIB)
 	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(PKG_LIBS)
@@ -63,14 +64,11 @@ $(B)/templates.o: $(B)/templates.c
 $(B)/templates.c: templates/embed.sh $(TMPL) $(B)/flags
 	$(call say,EMBED,$@)mkdir -p $(@D) && templates/embed.sh $(TMPL) >$@.tmp && mv $@.tmp $@
 
-$(B)/hactl.1: man/hactl.1.in $(B)/hactl
-	$(call say,MAN,$@)$(B)/hactl document man >$@.part && $(B)/hactl document causes-man >$@.causes && \
-	sed -e 's/@VERSION@/$(VERSION)/' -e '/@COMMANDS@/{r $@.part' -e 'd;}' -e '/@CAUSES@/{r $@.causes' -e 'd;}' $< >$@.tmp && \
-	mv $@.tmp $@ && rm $@.part $@.causes
-
+$(B)/hactl.1: TABLE := man
+$(B)/hactl-causes.7: TABLE := causes-man
 $(B)/hactl.yaml.5: TABLE := config-man
 $(B)/hactl-problems.7: TABLE := problems-man
-$(B)/hactl.yaml.5 $(B)/hactl-problems.7: $(B)/%: man/%.in $(B)/hactl
+$(PAGES): $(B)/%: man/%.in $(B)/hactl
 	$(call say,MAN,$@)$(B)/hactl document $(TABLE) >$@.part && \
 	sed -e 's/@VERSION@/$(VERSION)/' -e '/@TABLE@/{r $@.part' -e 'd;}' $< >$@.tmp && \
 	mv $@.tmp $@ && rm $@.part
@@ -201,7 +199,7 @@ install: all
 	install -m 755 $(B)/hactl $(DESTDIR)$(PREFIX)/bin/hactl
 	install -m 644 $(B)/hactl.1 $(DESTDIR)$(PREFIX)/share/man/man1/hactl.1
 	install -m 644 $(B)/hactl.yaml.5 $(DESTDIR)$(PREFIX)/share/man/man5/hactl.yaml.5
-	install -m 644 $(B)/hactl-problems.7 $(DESTDIR)$(PREFIX)/share/man/man7/hactl-problems.7
+	install -m 644 $(filter %.7,$(PAGES)) $(DESTDIR)$(PREFIX)/share/man/man7
 	install -m 644 templates/completion.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hactl
 	install -m 644 templates/completion.zsh $(DESTDIR)$(ZSH_FUNCTIONS)/_hactl
 	install -m 644 templates/completion.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/hactl.fish
