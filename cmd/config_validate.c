@@ -80,10 +80,8 @@ static int validate_file(const char *path, struct err *err)
 	auto_wipe struct buf text = BUF_INIT;
 	auto_kubeadm struct kubeadm_config *config = NULL;
 
-	if (file_read(path, MAX_FILE, &text, err) < 0) {
-		err->kind = ERR_CONFIG;
-		return -1;
-	}
+	if (file_read(path, MAX_FILE, &text, err) < 0)
+		return inventory_unreadable(path, err);
 	if (is_ours(&text))
 		return validate_inventory(path, &text, err);
 	config = kubeadm_load(shown_name(path), buf_str(&text), text.len, err);
@@ -98,7 +96,7 @@ static void check(const char *path, struct err *err)
 	if (validate_file(path, &own) == 0) {
 		fprintf(stderr, "%s: valid\n", shown_name(path));
 	} else if (err->msg) {
-		fprintf(stderr, "hactl: %s\n", own.msg);
+		cmd_print_error(&own);
 	} else {
 		*err = own;
 		own = (struct err)ERR_INIT;

@@ -99,6 +99,8 @@ int inventory_load(const char *path, struct inventory *inv, struct err *err) MUS
 /* Same from text that was read from path. */
 int inventory_parse(const char *path, const char *text, size_t len, struct inventory *inv,
 		    struct err *err) MUST_CHECK;
+/* Turns err, from reading path, into the error that inventory_load() gives. Returns -1. */
+int inventory_unreadable(const char *path, struct err *err);
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
 

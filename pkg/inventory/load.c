@@ -2,6 +2,7 @@
 #include "inventory/inventory.h"
 
 #include <stdio.h>
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 #include <sys/socket.h>
@@ -260,22 +261,26 @@ int inventory_parse(const char *path, const char *text, size_t len, struct inven
 	return -1;
 }
 
+int inventory_unreadable(const char *path, struct err *err)
+{
+	err->kind = ERR_CONFIG;
+	if (!strcmp(path, "-") || access(path, F_OK) == 0 || errno != ENOENT)
+		return -1;
+	err_clear(err);
+	return err_set(err, ERR_CONFIG,
+		       "%s: no such file; create it with 'hactl config init ... >%s', or name "
+		       "another with -c FILE",
+		       path, path);
+}
+
 int inventory_load(const char *path, struct inventory *inv, struct err *err)
 {
 	auto_wipe struct buf text = BUF_INIT;
 
 	*inv = (struct inventory){ 0 };
-	if (file_read(path, BYTES_MAX, &text, err) == 0)
-		return inventory_parse(path, buf_str(&text), text.len, inv, err);
-	err->kind = ERR_CONFIG;
-	if (strcmp(path, "-") && access(path, F_OK) < 0) {
-		err_clear(err);
-		err_set(err, ERR_CONFIG,
-			"%s: no such file; create it with 'hactl config init ... >%s', or name "
-			"another with -c FILE",
-			path, path);
-	}
-	return -1;
+	if (file_read(path, BYTES_MAX, &text, err) < 0)
+		return inventory_unreadable(path, err);
+	return inventory_parse(path, buf_str(&text), text.len, inv, err);
 }
 
 void inventory_release(struct inventory *inv)
