@@ -252,12 +252,26 @@ void status_print_problems(const struct run *r, bool colour, FILE *out)
 	print_findings(r->now, true, colour, out);
 }
 
+/* A table would have nothing but question marks. */
+static void print_silence(const struct status *st, bool colour, FILE *out)
+{
+	print_toned("cannot reach any node", 0, BAD, colour, out);
+	fputs("\n\n", out);
+	for (size_t i = 0; i < st->n; i++)
+		term_printf(out, "%s: %s\n", st->nodes[i].inv->name,
+			    st->nodes[i].ssh.why ? st->nodes[i].ssh.why : "not checked");
+}
+
 void status_print_text(const struct status *st, bool colour, FILE *out)
 {
 	size_t problems = problem_count(st->run);
 	auto_free char *many = buf_text("%zu problem%s", problems, problems == 1 ? "" : "s");
 
 	fprintf(out, "%s at %s: ", st->inv->name, st->inv->endpoint);
+	if (status_is_silent(st)) {
+		print_silence(st, colour, out);
+		return;
+	}
 	print_toned(problems ? many : "healthy", 0, problems ? BAD : GOOD, colour, out);
 	fputs("\n\n", out);
 	print_table(st, colour, out);
