@@ -278,7 +278,8 @@ void told_end(struct told *t, const struct run *run, int rc, const struct err *e
 	if (rc < 0 || !quiet)
 		show_result(t, run, rc, err, since_ms);
 	term_free(t->display);
-	if (log_path(t->log) && !json && (t->opts->verbose || (rc < 0 && !quiet)))
+	if (log_path(t->log) && !json &&
+	    (t->opts->verbose || (rc < 0 && !quiet && err->kind != ERR_USAGE)))
 		fprintf(stderr, "log: %s\n", log_path(t->log));
 	log_close(t->log);
 	free(t->dir);

@@ -101,7 +101,6 @@ static int unknown(const struct cli_cmd *cmd, const char *word, struct err *err)
 static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err)
 {
 	const struct cli_opt *o = optopt ? find(cmd, optopt) : NULL;
-	auto_free char *arg = NULL;
 
 	if (c == ':' && o)
 		return err_set(err, ERR_USAGE, "--%s needs a value%s%s", o->long_name,
