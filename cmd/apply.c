@@ -60,6 +60,7 @@ static int check_health(struct run *r, struct err *err)
 
 static int apply(struct run *r, struct err *err)
 {
+	r->reads_health = true;
 	if (steps_apply(r, err) < 0)
 		return -1;
 	return check_health(r, err);

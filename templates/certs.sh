@@ -1,4 +1,4 @@
-# Prints the certificates of a node. facts.sh runs after this.
+# Prints the certificates of a node. Runs after facts.sh.
 # In: pki_dir. Changes nothing. From files that contain keys, prints only the certificates.
 
 # With | for line ends. Those in kubeconfigs stay base64.
@@ -22,9 +22,9 @@ done
 	END { tell() }' "$@"
 
 # These read their kubeconfig only when they start. Field 22 of stat is that time, in 1/100 s after boot.
-if times=$(stat -c %Y /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf 2>/dev/null); then
+if [ -e /etc/kubernetes/scheduler.conf ] && times=$(stat -c %Y /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf 2>/dev/null); then
 	set -- /proc/stat
-	for p in $(grep -lsEe '-[-]kubeconfig=/etc/kubernetes/(controller-manager|scheduler)\.conf' /proc/[0-9]*/cmdline); do
+	for p in $(timeout 3 grep -lsEe '-[-]kubeconfig=/etc/kubernetes/(controller-manager|scheduler)\.conf' /proc/[0-9]*/cmdline); do
 		set -- "$@" "${p%cmdline}stat"
 	done
 	times=$times awk '

@@ -1,31 +1,61 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
-# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes).
+# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes),
+# haproxy (its name if the node needs it), hurry.
 # Changes only its cache in /run.
 # Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
 put() { printf '%s=%s\n' "$1" "$2"; }
 date +clock_begin=%s.%N
+# Early, because a node with a high load may not get further.
+read -r load _ </proc/loadavg
+cpus=$(nproc)
+[ "$cpus" = 1 ] && put status_load "$load on 1 CPU" || put status_load "$load on $cpus CPUs"
 have() { command -v "$1" >/dev/null 2>&1; }
 # Sets line to the first one of a file. Fails if it is empty or missing.
 first_line() { line= && read -r line 2>/dev/null <"$1"; [ -n "$line" ]; }
 put_line() { ! first_line "$2" || put "$1" "$line"; }
 # Sets found to the base names of the files that exist. Fails if there are none.
 names() { found= && for f; do [ ! -e "$f" ] || found="$found${f##*/} "; done; [ -n "$found" ]; }
+# after WORD TEXT: sets word to the one that follows. Fails if there is none.
+after() { case $2 in *"$1"*) word=${2#*"$1"} && word=${word%%[[:space:]]*} ;; *) false ;; esac; }
 
-# Slow commands run in the background, and their results are read at the end.
-work=$(mktemp -d) || { echo "cannot create a temporary directory" >&2; exit 1; }
-trap 'rm -rf "$work"' EXIT
-# ask_version PROGRAM ARGUMENT...: these two take longer to start than the rest of this script, so /run keeps the answer
-# until the file changes. A small file may be a script that starts another program each time.
+# Slow commands run in the background. Until 'wait', all lines are short, so they do not mix.
+
+# ask_version BEFORE PROGRAM ARGUMENT...: prints the word after BEFORE. These programs take longer to start than the rest of
+# this script, so /run keeps the answer until the file changes. A small file may be a script that starts another program.
+# keepalived and HAProxy also break with their libraries, so they are asked each time, unless hurry is set.
 ask_version() {
-	file=$(stat -Lc '%s %i %z' "$(command -v "$1")") || return
-	if ! { read -r known && read -r version; } <"/run/hactl-version.$1" || [ "$known" != "$file" ]; then
-		version=$("$@") || return
-		[ "${file%% *}" -lt 1000000 ] || printf '%s\n' "$file" "$version" >"/run/hactl-version.$1"
+	before=$1 && shift
+	after "/$1 " "$programs" && file=$word || return 0
+	case $1 in kube*) trusted=yes ;; *) trusted=$hurry ;; esac
+	if [ "$trusted" ] && read -r known word 2>/dev/null <"/run/hactl-version.$1" && [ "$known" = "$file" ] && [ "$word" ]; then
+		put "$1" "$word"
+		return
 	fi
-	printf '%s\n' "$version"
+	{
+		case $1 in
+		kube*) said=$("$@") && after "$before" "$said" ;;
+		*) after "$before" "$("$@" 2>&1)" && word=${word%%[!0-9.]*} ;;
+		esac && put "$1" "$word" && [ "${file%%:*}" -ge 200000 ] && echo "$file $word" >"/run/hactl-version.$1"
+	} 2>/dev/null &
 }
-ask_version kubeadm version -o short >"$work/kubeadm" 2>/dev/null &
-ask_version kubelet --version >"$work/kubelet" 2>/dev/null &
+programs=$(exec stat -Lc '%n %s:%i:%.Z' $(for p in kubeadm kubelet keepalived $haproxy; do command -v "$p"; done) 2>/dev/null)
+ask_version '' kubeadm version -o short
+ask_version 'Kubernetes ' kubelet --version
+ask_version 'Keepalived v' keepalived --version
+ask_version 'Proxy version ' haproxy -v
+# From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
+ask_containerd() {
+	{ containerd config dump 2>/dev/null || printf '\nbroken\n'; } | awk '
+		{ gsub(/["\047]/, "") }
+		/^broken$/ { fault = $0 }
+		/^ *disabled_plugins = .*[[ .]cri[],]/ { fault = "without-cri" }
+		/^version = [3-9]/ { tells = "tells-" }
+		$1 == "default_runtime_name" { chosen = $3 }
+		/^ *\[/ { runtime = $1; sub(/.*\.runtimes\./, "", runtime); sub(/(\.options)?]/, "", runtime) }
+		$1 == "runtime_type" && $3 ~ /^io.containerd.runc/ { systemd[runtime] = "false" }
+		$1 == "SystemdCgroup" { systemd[runtime] = $3 }
+		END { if (NR) print "containerd=" (fault ? fault : systemd[chosen in systemd ? chosen : "runc"] == "true" ? "" : tells "cgroupfs") }'
+}
 # With an external CA, users provide kubelet.conf and the certificates before kubeadm runs.
 provided=
 [ ! -s /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ] ||
@@ -33,8 +63,10 @@ provided=
 	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
 # Only matters until the node has joined.
+new=
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
-	! have containerd || containerd config dump >"$work/containerd" 2>/dev/null || echo broken >"$work/containerd" &
+	new=yes
+	! have containerd || ask_containerd &
 	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
 		$1 == "LISTEN" { listens[port] = 1 }
 		$1 == "ESTAB" && /"sshd/ && listens[port] { print "sshd=" $4; exit }'
@@ -45,8 +77,6 @@ if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
 		END { if (used) print "," direct }')"
 fi
-# after WORD TEXT: sets word to the one that follows. Fails if there is none.
-after() { case $2 in *"$1"*) word=${2#*"$1"} && word=${word%%[[:space:]]*} ;; *) false ;; esac; }
 # Sets mac to the link-layer address of the host that has an address. Fails if the default gateway answered: it may do so
 # for all addresses (proxy ARP).
 find_owner() {
@@ -69,12 +99,11 @@ ask() {
 	fi
 	put "$1_answers" $answers
 }
-: >"$work/answers"
-[ -z "$vip" ] || ask vip "$vip" >>"$work/answers" 2>/dev/null &
-[ -z "$second_vip" ] || ask second_vip "$second_vip" >>"$work/answers" 2>/dev/null &
+[ -z "$vip" ] || ask vip "$vip" 2>/dev/null &
+[ -z "$second_vip" ] || ask second_vip "$second_vip" 2>/dev/null &
 case $endpoint_host in
 '' | *:*) ;;
-*[!0-9.]*) { getent ahosts "$endpoint_host" | awk '{ print $1 }' | sort -u; } >"$work/endpoint" 2>/dev/null & ;;
+*[!0-9.]*) put endpoint_addresses "$(getent ahosts "$endpoint_host" 2>/dev/null | awk '{ print $1 }' | sort -u | tr '\n' ' ')" & ;;
 esac
 
 put hostname "$(uname -n)"
@@ -83,32 +112,36 @@ put_line machine_id /etc/machine-id
 (. /etc/os-release 2>/dev/null && put os "$PRETTY_NAME" && put os_id "$ID $ID_LIKE")
 [ ! -d /run/systemd/system ] || put systemd yes
 
-# Prints "kubelet_active=active" and "kubelet_enabled=enabled". An empty line separates units.
-systemctl show -p Id,ActiveState,UnitFileState keepalived haproxy kubelet systemd-resolved 2>/dev/null | {
-	while IFS='=' read -r key value; do
-		case $key in
-		Id) unit=${value%.service} ;;
-		ActiveState) active=$value ;;
-		UnitFileState) enabled=$value ;;
-		'') put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled" ;;
-		esac
-	done
-	put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled"
-}
+# Prints "kubelet_active=active" and "kubelet_enabled=enabled". An empty line ends each unit. systemd needs time to look
+# for a unit that does not run. status.sh expects the kubelet last.
+[ -d /run/systemd/resolve ] && resolved=systemd-resolved || resolved=
+units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts keepalived $haproxy $resolved kubelet 2>/dev/null)
+printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
+	case $key in
+	Id) unit=${value%.service} ;;
+	ActiveState) active=$value ;;
+	UnitFileState) enabled=$value ;;
+	'') put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled" ;;
+	esac
+done
 
 # Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only;
 # of the others, those that last longest come first.
-ip addr show 2>/dev/null | awk '
+addresses=$(ip addr show 2>/dev/null | awk '
 	/^[0-9]/ { name = $2; sub(/(@.*)?:$/, "", name) }
 	$1 == "link/ether" { macs = macs $2 " " }
 	$1 ~ /^inet6?$/ && !/ temporary / {
 		rank = $1 == "inet" ? 0 : / deprecated / ? 2 : / dynamic / ? 1 : 0
 		addrs[rank] = addrs[rank] "addr=" name " " $2 "\n"
 	}
-	END { print addrs[0] addrs[1] addrs[2] "macs=" macs }'
+	END { print addrs[0] addrs[1] addrs[2] "macs=" macs }')
+wait
+printf '%s\n' "$addresses"
 # Who is changing the cluster now; see lock.sh.
 [ ! -e /run/hactl.lock ] || flock -n /run/hactl.lock true || put_line locked_by /run/hactl.holder
-awk 'END { print "swap=" (NR ? NR - 1 : 0) }' /proc/swaps 2>/dev/null
+swaps=0
+{ read -r line && while read -r line; do swaps=$((swaps + 1)); done; } 2>/dev/null </proc/swaps
+put swap $swaps
 
 # Kernel settings that kubeadm needs and that are off.
 off=
@@ -117,11 +150,11 @@ for s in ipv4/ip_forward ipv6/conf/default/forwarding; do
 done
 put forwarding_off "$off"
 
-# Listening TCP ports and their programs, "port name".
-ss -Hltnp 2>/dev/null | awk '{ n = split($4, a, ":"); p = a[n]; w = $6
+# Listening TCP ports and their programs, "port name". To find the programs, ss reads every open file of every process.
+[ "$new$haproxy" ] && named=-p || named=
+ss -Hltn $named 2>/dev/null | awk '{ n = split($4, a, ":"); p = a[n]; w = $6
 	sub(/^users:\(\("/, "", w); sub(/".*/, "", w); if (!seen[p]++) print "listen=" p " " w }'
 
-! after 'Keepalived v' "$(keepalived --version 2>&1)" || put keepalived "${word%%[!0-9.]*}"
 # hactl writes keepalived.conf. If that file is not from hactl and includes *.conf of a directory,
 # hactl writes hactl.conf there.
 conf=$keepalived_dir/keepalived.conf
@@ -133,17 +166,21 @@ fi
 put keepalived_conf "$conf"
 # own FILE NAME: prints the content and mode of a file that may be from hactl.
 own() {
-	[ -f "$1" ] && put "file_$2" "$(base64 -w 0 <"$1")" && put "mode_$2" "$(stat -c %a "$1")"
+	[ -f "$1" ] || return
+	printf 'file_%s=' "$2" && base64 -w 0 "$1"
+	echo
+	: "${modes:=$(exec stat -c '%n %a' "$conf" "$keepalived_dir/check_apiserver.sh" /etc/haproxy/haproxy.cfg 2>/dev/null)}"
+	! after "$1 " "$modes" || put "mode_$2" "$word"
 }
+modes=
 own "$conf" keepalived.conf
 own "$keepalived_dir/check_apiserver.sh" check_apiserver.sh
-own /etc/haproxy/haproxy.cfg haproxy.cfg
+[ -z "$haproxy" ] || own /etc/haproxy/haproxy.cfg haproxy.cfg
 for unit in keepalived.service cri-containerd-.scope crio-.scope; do # see keepalived-switch.sh
 	[ -s /etc/systemd/system/$unit.d/hactl.conf ] || put drop_in_missing yes
 done
 for tool in curl nft; do ! have $tool || put $tool yes; done
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
-! after 'version ' "$(haproxy -v 2>/dev/null)" || put haproxy "${word%%[!0-9.]*}"
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.
 untouched() {
 	[ -f "$1" ] && ! is_ours "$1" || return 1
@@ -156,7 +193,7 @@ untouched() {
 	fi
 }
 ! untouched "$conf" keepalived || put keepalived_untouched yes
-! untouched /etc/haproxy/haproxy.cfg haproxy || put haproxy_untouched yes
+[ -z "$haproxy" ] || ! untouched /etc/haproxy/haproxy.cfg haproxy || put haproxy_untouched yes
 # Without these booleans, SELinux does not let them connect to API servers.
 ! first_line /sys/fs/selinux/enforce || [ "$line" != 1 ] || put selinux_denies "$(for name in keepalived_connect_any haproxy_connect_any; do
 	case $(cat "/sys/fs/selinux/booleans/$name" 2>/dev/null) in 0*) printf '%s ' "$name" ;; esac
@@ -217,24 +254,5 @@ done
 		print "pki=" name " " $1 " " mode[$2]
 	}'
 
-wait
-put_line kubeadm "$work/kubeadm"
-# From version 3 of its configuration on, containerd tells kubelets which control groups it uses.
-[ ! -s "$work/containerd" ] || put containerd "$(awk '
-	{ gsub(/["\047]/, "") }
-	/^broken$/ { fault = $0 }
-	/^ *disabled_plugins = .*[[ .]cri[],]/ { fault = "without-cri" }
-	/^version = [3-9]/ { tells = "tells-" }
-	$1 == "default_runtime_name" { chosen = $3 }
-	/^ *\[/ { runtime = $1; sub(/.*\.runtimes\./, "", runtime); sub(/(\.options)?]/, "", runtime) }
-	$1 == "runtime_type" && $3 ~ /^io.containerd.runc/ { systemd[runtime] = "false" }
-	$1 == "SystemdCgroup" { systemd[runtime] = $3 }
-	END { print fault ? fault : systemd[chosen in systemd ? chosen : "runc"] == "true" ? "" : tells "cgroupfs" }' "$work/containerd")"
 [ -e /sys/fs/cgroup/cgroup.controllers ] ||
 	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
-! first_line "$work/kubelet" || put kubelet "${line#Kubernetes }"
-while read -r line; do echo "$line"; done <"$work/answers"
-[ ! -f "$work/endpoint" ] || put endpoint_addresses "$(tr '\n' ' ' <"$work/endpoint")"
-# Last, to be close to the time when hactl receives it.
-date +clock=%s.%N
-put end 1

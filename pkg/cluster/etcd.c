@@ -20,7 +20,8 @@ void etcd_keys_release(struct etcd_keys *k)
 	buf_wipe(&k->key);
 }
 
-int etcd_read_keys(struct node *n, struct etcd_keys *out, struct err *err)
+/* Reads the client certificate of kubeadm's etcd health check. */
+static int read_keys(struct node *n, struct etcd_keys *out, struct err *err)
 {
 	auto_free char *ca = run_pki_path(n->run, "etcd/ca.crt");
 	auto_free char *cert = run_pki_path(n->run, "etcd/healthcheck-client.crt");
@@ -80,7 +81,7 @@ static struct kube *ask(struct node *n, struct etcd_state *state, struct etcd_me
 {
 	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
 
-	if (etcd_read_keys(n, &keys, err) < 0)
+	if (read_keys(n, &keys, err) < 0)
 		return NULL;
 	return etcd_ask(n, &keys, clock_ms() + PATIENCE_MS, state, members, err);
 }

@@ -14,9 +14,6 @@ struct etcd_keys {
 void etcd_keys_release(struct etcd_keys *k);
 #define auto_etcd_keys AUTO(etcd_keys_release)
 
-/* Reads the client certificate of kubeadm's etcd health check from a control-plane node. */
-int etcd_read_keys(struct node *n, struct etcd_keys *out, struct err *err) MUST_CHECK;
-
 /* Asks the node's own member: through the session, or directly if the node's sshd does not forward
  * ports. Returns the connection that worked, for more requests. */
 struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t deadline_ms,

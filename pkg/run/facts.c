@@ -299,13 +299,14 @@ static void fill_texts(struct facts *f)
 
 int facts_parse(const char *text, struct facts *f, struct err *err)
 {
-	auto_free char *copy = strdup(text);
+	auto_wipe struct buf copy = BUF_INIT;
 	char *save = NULL;
 	bool end = false;
 
-	if (!copy)
-		abort();
-	for (char *line = strtok_r(copy, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
+	buf_reserve(&copy, strlen(text) + 1);
+	buf_puts(&copy, text);
+	for (char *line = strtok_r(copy.data, "\n", &save); line;
+	     line = strtok_r(NULL, "\n", &save)) {
 		char *eq = strchr(line, '=');
 
 		if (!eq)
@@ -314,7 +315,6 @@ int facts_parse(const char *text, struct facts *f, struct err *err)
 		if (parse_key(f, line, (size_t)(eq - line), eq + 1, err) < 0)
 			return -1;
 	}
-	explicit_bzero(copy, strlen(text));
 	fill_texts(f);
 	if (!end)
 		return err_set(err, ERR_REMOTE, "the fact-gathering script ended early");
@@ -332,6 +332,14 @@ static int explain_late(const struct remote_cmd *cmd, enum remote_late late, str
 		       (limit_ms + 999) / 1000);
 }
 
+/* A power cut can leave them in a file. They would hide all facts that follow. */
+static void replace_nuls(struct buf *text)
+{
+	for (size_t i = 0; i < text->len; i++)
+		if (!text->data[i])
+			text->data[i] = '?';
+}
+
 int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)
 {
 	auto_free char *files = strs_join(ask->pki_files, " ");
@@ -343,6 +351,8 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		{ "etcd_dir", ask->etcd_dir },
 		{ "pki_files", files },
 		{ "sockets", ask->sockets ? ask->sockets : "" },
+		{ "haproxy", ask->haproxy ? "haproxy" : "" },
+		{ "hurry", ask->health ? "yes" : "" },
 		{ "keepalived_dir", "/etc/keepalived" },
 		{ NULL, NULL },
 	};
@@ -350,9 +360,11 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int64_t before = clock_wall_ms(), after;
 
-	buf_printf(&script, "%s\n%s\n%s", ask->also ? ask->also : "",
-		   ask->certs ? tmpl_text("certs.sh") : "",
-		   ask->adds ? "echo end=1" : tmpl_text("facts.sh"));
+	buf_printf(&script, "%s\n%s\n%s", tmpl_text("facts.sh"),
+		   ask->certs || ask->health ? tmpl_text("certs.sh") : "",
+		   ask->health ? tmpl_text("status.sh") : "");
+	/* last, to be close to the time when hactl receives it */
+	buf_puts(&script, "date +clock=%s.%N\nput end 1\n");
 	const struct remote_cmd cmd = {
 		.script = buf_str(&script),
 		.vars = vars,
@@ -362,22 +374,20 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		.silence_ms = GATHER_SILENCE_MS,
 	};
 
-	if (!ask->adds)
-		facts_release(f);
-	f->has_certs = ask->certs;
+	facts_release(f);
+	f->asked_ms = clock_ms();
 	int rc = remote_check(r, &cmd, &res, err);
 
 	after = clock_wall_ms();
-	if (ask->text)
-		buf_puts(ask->text, buf_str(&res.out));
+	replace_nuls(&res.out);
+	if (ask->health)
+		buf_puts(&f->health, buf_str(&res.out));
 	if (rc < 0)
 		return res.late ? explain_late(&cmd, res.late, err) : -1;
 	if (facts_parse(buf_str(&res.out), f, err) < 0)
 		return -1;
-	if (!ask->adds) {
-		f->clock_early_ms -= after;
-		f->clock_late_ms -= before;
-	}
+	f->clock_early_ms -= after;
+	f->clock_late_ms -= before;
 	return 0;
 }
 
@@ -403,6 +413,7 @@ void facts_release(struct facts *f)
 	free(f->cri_socket);
 	strs_release(&f->listening);
 	strs_release(&f->outdated);
+	buf_wipe(&f->health);
 	buf_wipe(&f->keepalived_conf);
 	buf_release(&f->check_script);
 	buf_release(&f->haproxy_cfg);

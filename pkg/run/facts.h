@@ -43,7 +43,6 @@ struct facts {
 	bool keepalived_conf_packaged; /* keepalived.conf is as its package installed it */
 	int swaps;
 	char *forwarding_off; /* what is 0 below /proc/sys/net: "ipv4/ip_forward ", or "" */
-	bool has_certs;       /* they were asked for */
 	char *locked_by;      /* describes the run that holds the node's lock, or "" */
 	char *vip_answers, *second_vip_answers; /* yes, no, unknown, or "" if there is no VIP */
 	char *macs;                             /* the node's own MAC addresses */
@@ -51,7 +50,7 @@ struct facts {
 	char *endpoint_addresses; /* of the endpoint's name, as resolved here; NULL if numeric */
 	struct facts_addr *addrs;
 	size_t naddrs;
-	struct strs listening;  /* "6443 kube-apiserver" */
+	struct strs listening;  /* "6443 nginx"; names only before a join, or with HAProxy */
 	char *cri_socket;       /* the first one found, or NULL */
 	char *cri_others;       /* all others, or "" */
 	char *cri_missing;      /* those of facts_ask.sockets that do not exist, or "" */
@@ -78,9 +77,11 @@ struct facts {
 	unsigned haproxy_cfg_mode;
 	struct facts_file *pki;
 	size_t npki;
-	struct facts_cert *certs; /* only with facts_ask.certs, as is outdated */
+	struct facts_cert *certs; /* only with facts_ask.certs or health, as is outdated */
 	size_t ncerts;
-	struct strs outdated;                  /* processes that still use an earlier certificate */
+	struct strs outdated; /* processes that still use an earlier certificate */
+	struct buf health;    /* with facts_ask.health: all output, even if incomplete; has keys */
+	int64_t asked_ms;     /* a time of clock_ms() */
 	int64_t clock_early_ms, clock_late_ms; /* the node's clock minus ours is between these */
 };
 
@@ -90,10 +91,9 @@ struct facts_ask {
 	const char *endpoint_host, *pki_dir, *etcd_dir;
 	const struct strs *pki_files; /* relative to pki_dir */
 	bool certs;                   /* read all certificates, too */
-	bool adds;      /* f is up to date: keep it, and only run also and read the certificates */
-	int timeout_ms; /* 0 means 2 min */
-	const char *also; /* script to run first, in the same round trip; may be NULL */
-	struct buf *text; /* gets all output, even if it is incomplete; may be NULL */
+	bool health;                  /* the same, and run status.sh */
+	bool haproxy;                 /* otherwise, all facts about it are empty */
+	int timeout_ms;               /* 0 means 2 min */
 };
 
 /* Replaces the contents of f. Takes one round trip. */

@@ -20,7 +20,7 @@ static const char *chosen_socket(const struct node *n)
 	return joins || (!k->cri_socket && *n->facts.cri_others) ? k->join_socket : k->cri_socket;
 }
 
-int node_facts(struct node *n, struct err *err)
+int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err)
 {
 	const struct run *r = n->run;
 	const char *init = r->kubeadm.cri_socket, *join = r->kubeadm.join_socket;
@@ -34,16 +34,24 @@ int node_facts(struct node *n, struct err *err)
 		.etcd_dir = r->kubeadm.etcd_dir,
 		.pki_files = &r->pki_names,
 		.certs = r->reads_certs,
+		.health = health,
+		.haproxy = n->inv->control_plane && run_has_haproxy(r),
+		.timeout_ms = timeout_ms,
 	};
 
-	if (!n->stale)
-		return 0;
 	if (facts_gather(n->remote, &ask, &n->facts, err) < 0)
 		return -1;
 	if (chosen_socket(n))
 		facts_choose_socket(&n->facts, chosen_socket(n));
 	n->stale = false;
 	return 0;
+}
+
+int node_facts(struct node *n, struct err *err)
+{
+	bool first = !n->facts.asked_ms;
+
+	return n->stale ? node_read_facts(n, first && n->run->reads_health, 0, err) : 0;
 }
 
 /* keepalived's peers must have the VIP's address family. Other nodes cannot reach a loopback

@@ -54,6 +54,8 @@ int node_resolve(struct node *n, struct err *err) MUST_CHECK;
 
 /* Brings the facts up to date. Takes one round trip, or none if no step has changed the node. */
 int node_facts(struct node *n, struct err *err) MUST_CHECK;
+/* Reads them in any case. For health and timeout_ms, see struct facts_ask. */
+int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err) MUST_CHECK;
 
 int node_connect(struct node *n, struct err *err);
 /* Warns of helpers that cannot be reached, and leaves them out. After a refused host key

@@ -99,7 +99,7 @@ void status_look(struct status *st)
 	status_ask_endpoint(st,
 			    clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms / STATUS_NODES_MS);
 	for (size_t i = 0; i < st->n; i++)
-		buf_wipe(&st->nodes[i].admin_conf);
+		status_wipe_keys(&st->nodes[i]);
 	status_combine(st);
 	status_judge(st);
 	st->took_ms = (int)(clock_ms() - since);

@@ -36,6 +36,7 @@ void status_combine(struct status *st);
 void status_judge(struct status *st);
 void status_judge_risks(struct status *st);
 void status_reply_set(struct status_reply *r, enum status_answer answer, int ms, const char *why);
+void status_wipe_keys(struct status_node *n);
 void status_forget(struct status_node *n); /* frees the results of the last check */
 
 #endif

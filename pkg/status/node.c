@@ -8,14 +8,13 @@
 #include "ha/ha.h"
 #include "status/look.h"
 #include "status/status.h"
-#include "tmpl/tmpl.h"
 
 #define CONNECT_MS 4000
 #define USUAL_CONNECT_MS 10000 /* the default of ssh.connectTimeout */
 #define REQUEST_MS 2000 /* for one answer of an API server or etcd */
 #define ANONYMOUS_MS 1000 /* for an API server if SSH took all the time */
 #define CAUSE_LEAST_MS 1500 /* with less time, do not look for a cause */
-#define MAX_ADMIN_CONF (256 << 10)
+#define FRESH_MS 2000 /* facts of this age need not be read again */
 
 void status_reply_set(struct status_reply *r, enum status_answer answer, int ms, const char *why)
 {
@@ -99,11 +98,29 @@ static void set_vrrp_state(struct status_node *n, const char *state)
 	n->is_fault = !strcmp(state, "FAULT");
 }
 
+/* Reserves all room at once, because a buffer that grew would leave copies of keys behind. */
+static void add_key_line(struct status_node *n, const char *name, const char *line)
+{
+	static const char *const names[] = { "admin.conf", "ca.crt", "healthcheck-client.crt",
+					     "healthcheck-client.key" };
+	struct buf *const files[] = { &n->admin_conf, &n->etcd_keys.ca, &n->etcd_keys.cert,
+				      &n->etcd_keys.key };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		if (strcmp(name, names[i]))
+			continue;
+		buf_reserve(files[i], n->node->facts.health.len);
+		buf_puts(files[i], line);
+		buf_puts(files[i], "\n");
+	}
+}
+
 static void parse_line(struct status_node *n, const char *key, const char *value)
 {
 	static const char *const hosts[] = { "host_boot", "host_serial", "host_chassis",
 					     "host_name" };
 
+	add_key_line(n, key, value);
 	if (!strcmp(key, "server") && *value)
 		set_text(&n->kubelet_server, value);
 	else if (!strcmp(key, "load"))
@@ -125,14 +142,12 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 			set_text(&n->hosts[i], value);
 }
 
-static void parse_extra(struct status_node *n, const char *text)
+/* Parses what status.sh has printed, and wipes it. */
+static void take_health(struct status_node *n)
 {
 	static const char prefix[] = "status_";
-	auto_free char *copy = strdup(text);
 
-	if (!copy)
-		abort();
-	for (char *rest = copy, *line; (line = strsep(&rest, "\n"));) {
+	for (char *rest = n->node->facts.health.data, *line; (line = strsep(&rest, "\n"));) {
 		char *eq = strchr(line, '=');
 
 		if (!eq || strncmp(line, prefix, sizeof(prefix) - 1))
@@ -140,31 +155,26 @@ static void parse_extra(struct status_node *n, const char *text)
 		*eq = '\0';
 		parse_line(n, line + sizeof(prefix) - 1, eq + 1);
 	}
+	buf_wipe(&n->node->facts.health);
+}
+
+static bool was_just_asked(const struct node *n)
+{
+	return n->facts.health.len && !n->stale && !n->run->changed &&
+	       clock_ms() - n->facts.asked_ms < FRESH_MS;
 }
 
 static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 {
-	const struct run *run = n->node->run;
-	auto_buf struct buf text = BUF_INIT;
-	const struct facts_ask ask = {
-		.vip = run_has_vip(run) ? run->inv->vip.address : NULL,
-		.endpoint_host = run->inv->endpoint_host,
-		.pki_dir = run->kubeadm.certificates_dir,
-		.etcd_dir = run->kubeadm.etcd_dir,
-		.pki_files = &run->pki_names,
-		.also = tmpl_text("status.sh"),
-		.text = &text,
-		.certs = true,
-		.timeout_ms = clock_timeout(deadline_ms, INT_MAX),
-		/* this run has just read the rest */
-		.adds = !n->node->stale && !run->changed && !n->node->facts.has_certs,
-	};
-	int rc = facts_gather(n->node->remote, &ask, &n->node->facts, err);
+	int rc = 0;
 
-	parse_extra(n, buf_str(&text));
-	if (rc < 0)
+	if (!was_just_asked(n->node))
+		rc = node_read_facts(n->node, true, clock_timeout(deadline_ms, INT_MAX), err);
+	take_health(n);
+	if (rc < 0) {
+		status_wipe_keys(n);
 		return -1;
-	n->node->stale = false;
+	}
 	n->kubelet_active = !strcmp(n->node->facts.kubelet_unit, "active");
 	return 0;
 }
@@ -205,15 +215,6 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 	}
 	settle(&n->ssh, rc, since, &err);
 	return rc;
-}
-
-static int read_admin_conf(struct status_node *n, struct err *err)
-{
-	const char *const path = ADMIN_CONF;
-	bool found;
-
-	buf_reserve(&n->admin_conf, 32 << 10);
-	return remote_get(n->node->remote, &path, 1, &n->admin_conf, &found, MAX_ADMIN_CONF, err);
 }
 
 struct kube *status_open_api(const struct status_node *n, struct err *err)
@@ -267,25 +268,25 @@ static void ask_anonymously(struct status_node *n)
 		status_reply_set(&n->api, STATUS_OK, (int)(clock_ms() - since), NULL);
 }
 
-static const char *why_unasked(const struct err *err)
-{
-	return err->kind == ERR_INTERRUPTED ? "the node does not answer in time" : err->msg;
-}
-
 static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 {
-	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
+	const struct etcd_keys *keys = &n->etcd_keys;
 	struct err err = ERR_INIT;
-	int64_t since;
+	int64_t since = clock_ms();
 	int rc;
 
-	if (etcd_read_keys(n->node, &keys, &err) < 0) {
-		status_reply_set(&n->etcd_reply, STATUS_UNASKED, 0, why_unasked(&err));
-		err_clear(&err);
+	if (!keys->ca.len || !keys->cert.len || !keys->key.len) {
+		auto_free char *path = run_pki_path(n->node->run,
+						    !keys->ca.len ? "etcd/ca.crt" :
+						    !keys->cert.len ?
+								    "etcd/healthcheck-client.crt" :
+								    "etcd/healthcheck-client.key");
+		auto_free char *why = buf_text("'%s' does not exist or is empty", path);
+
+		status_reply_set(&n->etcd_reply, STATUS_UNASKED, 0, why);
 		return;
 	}
-	since = clock_ms();
-	auto_kube struct kube *k = etcd_ask(n->node, &keys, deadline_ms, &n->etcd, &n->members,
+	auto_kube struct kube *k = etcd_ask(n->node, keys, deadline_ms, &n->etcd, &n->members,
 					    &err);
 
 	rc = k ? 0 : -1;
@@ -299,17 +300,17 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 {
 	const struct facts *f = &n->node->facts;
-	auto_err struct err err = ERR_INIT;
 
 	/* hactl.yaml may call it a worker, and etcd still needs its answer */
 	if ((!n->inv->control_plane && !f->has_apiserver_manifest) || !f->has_admin_conf ||
-	    !f->has_kubelet_conf)
-		return;
-	if (read_admin_conf(n, &err) < 0) {
-		status_reply_set(&n->api, STATUS_UNASKED, 0, why_unasked(&err));
+	    !f->has_kubelet_conf) {
+		status_wipe_keys(n); /* the endpoint is not asked with these */
 		return;
 	}
-	ask_api(n, deadline_ms);
+	if (n->admin_conf.len)
+		ask_api(n, deadline_ms);
+	else
+		status_reply_set(&n->api, STATUS_UNASKED, 0, "cannot read " ADMIN_CONF);
 	if (f->has_etcd_manifest)
 		ask_etcd(n, deadline_ms);
 }
@@ -367,6 +368,12 @@ int status_ask_node(struct node *node, struct err *err)
 	return 0;
 }
 
+void status_wipe_keys(struct status_node *n)
+{
+	buf_wipe(&n->admin_conf);
+	etcd_keys_release(&n->etcd_keys);
+}
+
 void status_forget(struct status_node *n)
 {
 	struct status_node fresh = { .node = n->node, .inv = n->inv };
@@ -380,7 +387,7 @@ void status_forget(struct status_node *n)
 	cause_release(&n->cause);
 	for (int i = 0; i < 4; i++)
 		free(n->hosts[i]);
-	buf_wipe(&n->admin_conf);
+	status_wipe_keys(n);
 	etcd_members_release(&n->members);
 	strs_release(&n->alarms);
 	*n = fresh;

@@ -60,7 +60,8 @@ struct status_node {
 	struct strs alarms;
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
-	struct buf admin_conf;          /* wiped after each check */
+	struct buf admin_conf;          /* wiped after each check, as are etcd_keys */
+	struct etcd_keys etcd_keys;
 };
 
 struct status {

@@ -25,6 +25,7 @@ grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep 
 
 # ---- a large program is asked for its version once, until its file changes
 sed "s#/run/hactl-version#$work/version#g" "$templates/facts.sh" >facts.sh
+sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/certs.sh" "$templates/status.sh" >health.sh
 templates=$work
 kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
 for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
@@ -100,3 +101,34 @@ python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("crio.sock")'
 export sockets="unix://$work/crio.sock unix://$work/typo.sock"
 facts
 grep -qx "cri_missing=unix://$work/typo.sock " facts || die "$(grep cri_ facts)"
+
+# ---- HAProxy is asked only where it is needed
+printf '#!/bin/sh\necho "no version information available" >&2\necho "HAProxy version 2.6.12-1+deb12u1 2023/12/16"\n' >bin/haproxy
+chmod +x bin/haproxy
+facts
+! grep haproxy= facts || die "it is not needed"
+(export haproxy=haproxy && facts) && grep -qx haproxy=2.6.12 facts || die "$(grep haproxy facts)"
+
+# ---- status.sh gets the files to log in with, and no other key
+mkdir -p kubernetes/manifests pki/etcd
+cat health.sh >>facts.sh
+printf 'a: 1\n  b: c=d' >kubernetes/admin.conf
+printf '  server: https://10.0.0.9:6443\n  client-key-data: secret\n' >kubernetes/kubelet.conf
+echo '- kube-apiserver' >kubernetes/manifests/kube-apiserver.yaml
+echo key >pki/etcd/healthcheck-client.key
+echo secret >pki/etcd/ca.key
+export pki_dir=$work/pki
+facts
+for line in 'admin.conf=a: 1' 'admin.conf=  b: c=d' healthcheck-client.key=key server=https://10.0.0.9:6443 api_no_delay=yes; do
+	grep -qx "status_$line" facts || die "$line: $(grep ^status facts)"
+done
+! grep secret facts || die "it prints a key that hactl does not need"
+yes "#" | head -c 500000 >>kubernetes/admin.conf
+facts
+[ "$(wc -c <facts)" -lt 200000 ] && grep -q healthcheck-client.key=key facts || die "a large file crowds out the rest"
+
+# ---- nothing needs room in /tmp, where an old bash keeps here-documents
+printf '#!/bin/sh\necho Id=kubelet.service; echo ActiveState=active\n' >bin/systemctl
+chmod +x bin/systemctl
+(trap '' XFSZ && ulimit -f 0 && PATH=$work/bin:$PATH BASH_COMPAT=50 bash facts.sh 2>&1) | cat >facts
+grep -qx kubelet_active=active facts || die "$(cat facts)"

@@ -93,6 +93,13 @@ P
 }
 holds "as data: the same, and that all nodes run on one machine" as_data
 
+on m2 'cp /etc/kubernetes/admin.conf . && head -c 3000 /dev/zero >/etc/kubernetes/admin.conf'
+refuses 7 "an admin.conf full of zeros hides nothing else" "m2: .*admin.conf' is not a kubeconfig" '3 of 3 voting' -- status
+on m2 cp admin.conf /etc/kubernetes
+for n in m1 m2 m3; do on $n install /dev/stdin /usr/local/bin/journalctl <<<$'#!/bin/sh\nsleep 70'; done
+holds "a journal that hangs does not stop apply" hactl apply --dry-run --config "$W/hactl.yaml"
+for n in m1 m2 m3; do on $n rm /usr/local/bin/journalctl; done
+
 others() { for n in m1 m2 m3; do [ "$n" = "$(holder)" ] || echo "$n"; done; }
 first=$(holder)
 other=$(others | head -1)

@@ -38,7 +38,7 @@ static void teach(struct remote *r, int i)
 	buf_printf(&b, "\ncert=broken.crt AAAA\nhostname=m%d\nsystemd=yes\naddr=eth0 127.0.0.1%d/24\n%skeepalived=2.2.7\ncurl=yes\narping=yes\nnft=yes\n"
 		   "keepalived_active=active\nhas=kubelet.conf\nclock_begin=%lld.0\nclock=%lld.9\n%send=1\n", i + 1, i + 1,
 		   holds[i] ? "addr=eth0 127.0.0.9/32\n" : "", (long long)time(NULL) - slow_s, (long long)time(NULL) - slow_s,
-		   serves[i] ? "has=admin.conf\nhas=manifests/kube-apiserver.yaml\n" : "");
+		   serves[i] ? "status_admin.conf={}\nhas=admin.conf\nhas=manifests/kube-apiserver.yaml\n" : "");
 	remote_fake_answer(r, "status_%s", 0, buf_str(&b), NULL);
 	remote_fake_answer(r, "section kubelet", 0, "== disk\nfull /var/lib/kubelet (/, 0 KiB free)\n== end\n", NULL);
 }
@@ -156,6 +156,34 @@ static void the_next_look_keeps_sessions_and_connects_to_those_that_are_back(voi
 	finish(&f);
 }
 
+static void facts_that_were_just_read_serve_one_look_unless_the_run_changed_something(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+
+	(void)state;
+	for (int changed = 0; changed < 2; changed++) {
+		struct fixture f = { .st = { 0 } };
+
+		begin(&f);
+		struct node *n = f.run.nodes;
+
+		teach(n->remote = remote_fake(), 0);
+		assert_int_equal(node_resolve(n, &err), 0);
+		f.run.reads_health = true;
+		assert_int_equal(node_facts(n, &err), 0);
+		n->facts.asked_ms += 60000; /* however slow this machine is */
+		f.run.changed = changed;
+		remote_fake_fail(n->remote, 1); /* the next question takes a new connection */
+		status_look(&f.st);
+		assert_int_equal(connections, 2 + changed);
+		assert_string_equal(f.st.nodes[0].kubelet_server, "https://127.0.0.9:6443");
+		assert_null(n->facts.health.data);
+		status_look(&f.st);
+		assert_int_equal(connections, 3);
+		finish(&f);
+	}
+}
+
 static void a_session_that_broke_is_opened_again(void **state)
 {
 	struct fixture f = { .st = { 0 } };
@@ -262,6 +290,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_look_gathers_what_each_node_tells_and_names_those_that_do_not),
 		cmocka_unit_test(the_next_look_keeps_sessions_and_connects_to_those_that_are_back),
+		cmocka_unit_test(facts_that_were_just_read_serve_one_look_unless_the_run_changed_something),
 		cmocka_unit_test(a_session_that_broke_is_opened_again),
 		cmocka_unit_test(a_node_that_does_not_do_its_part_is_asked_why),
 		cmocka_unit_test(a_control_plane_node_that_hactl_yaml_calls_a_worker_is_asked_like_the_others),
