@@ -4,12 +4,12 @@
 umask 077 # read access is enough to take the lock
 exec 9>>/run/hactl.lock || exit 2
 # A lost session of the same run still holds the lock until its lines stop. End it and take over.
-if ! flock -n 9; then
-	{ read -r holder && read -r pid; } </run/hactl.holder 2>/dev/null
+take_over() {
+	{ read -r holder && read -r pid; } </run/hactl.holder
 	[ "$holder" = "$who" ] && [ "$pid" -gt 1 ] && kill "$pid" && flock -w 2 9
-fi 2>/dev/null || :
+}
 # A run that is ending, or a look at who holds the lock, keeps it for a moment.
-if ! flock -w 1 9; then
+if ! flock -n 9 && ! take_over 2>/dev/null && ! flock -w 1 9; then
 	printf '\n%s busy\n' "$hactl_nonce"
 	head -c 500 /run/hactl.holder 2>/dev/null
 	exit 0

@@ -268,6 +268,8 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 /* The first script finds the way to become root, and this may be the first. */
 static int find_way(struct remote *r, struct err *err)
 {
+	if (r->root == REMOTE_ROOT_NONE)
+		r->way = REMOTE_PLAIN;
 	if (r->way == REMOTE_UNKNOWN)
 		return remote_check(r, &(struct remote_cmd){ .script = ":", .name = "become root" },
 				    NULL, err);

@@ -204,6 +204,18 @@ static const char *unseen_holder(const struct run *run)
 	return NULL;
 }
 
+/* Returns true if this run has found the API on the VIP, and one holder, and has changed nothing.
+ */
+static bool is_settled(const struct run *run)
+{
+	int holders = 0;
+
+	for (size_t i = 0; i < run->n; i++)
+		holders += node_is_seen(&run->nodes[i]) &&
+			   facts_addr(&run->nodes[i].facts, run->inv->vip.address);
+	return holders == 1 && run->now->api && !run->now->direct && !run->changed;
+}
+
 /* Waits until exactly one node holds the VIP. A keepalived that has been running for less than
  * the election timeout may still take the VIP, too. */
 static int look_vip(struct node *all, struct err *err)
@@ -214,6 +226,8 @@ static int look_vip(struct node *all, struct err *err)
 	const struct ha_timing timing = vip_timing(run->inv);
 	int settled_ms = ha_holder_timeout_ms(&timing) + SLOW_MS;
 
+	if (is_settled(run))
+		return 0;
 	do {
 		const char *unseen;
 
