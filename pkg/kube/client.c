@@ -28,11 +28,11 @@ struct kube {
 	bool anonymous;           /* sends no client certificate, and does not check the server's */
 	bool answered;            /* to some request, so this is the right server */
 	bool lost;                /* the last request got no connection or no answer */
-	/* kube_served() is looking at the server's certificate, and nothing else */
-	struct buf *served;
-	const int *stop; /* from kube_set_patience, or NULL */
-	int patience_ms; /* 0 means RETRY_MS */
-	char *to_host;   /* from kube_connect_to, or NULL */
+	bool peeks;               /* at the server's certificate, and nothing else */
+	struct buf served;        /* that certificate, from the last handshake */
+	const int *stop;          /* from kube_set_patience, or NULL */
+	int patience_ms;          /* 0 means RETRY_MS */
+	char *to_host;            /* from kube_connect_to, or NULL */
 	int to_port;
 	char *trust, *where; /* for messages */
 };
@@ -108,6 +108,7 @@ void kube_close(struct kube *k)
 	curl_easy_cleanup(k->curl);
 	kube_config_release(&k->config);
 	free(k->to_host);
+	buf_release(&k->served);
 	free(k->trust);
 	free(k->where);
 	free(k);
@@ -142,6 +143,7 @@ void kube_connect_to(struct kube *k, const char *host, int port)
 	if (host && !k->to_host)
 		abort();
 	k->to_port = port;
+	buf_clear(&k->served);
 	k->tunnel = k->tunnel_only;
 	name_target(k);
 }
@@ -193,8 +195,8 @@ static void set_blob(CURL *c, CURLoption option, const struct buf *b)
 static void set_trust(struct kube *k)
 {
 	curl_easy_setopt(k->curl, CURLOPT_PROXY, "");
-	if (k->served || k->anonymous) {
-		curl_easy_setopt(k->curl, CURLOPT_CERTINFO, 1L);
+	curl_easy_setopt(k->curl, CURLOPT_CERTINFO, 1L);
+	if (k->peeks || k->anonymous) {
 		curl_easy_setopt(k->curl, CURLOPT_SSL_VERIFYPEER, 0L);
 		curl_easy_setopt(k->curl, CURLOPT_SSL_VERIFYHOST, 0L);
 		curl_easy_setopt(k->curl, CURLOPT_FRESH_CONNECT, 1L);
@@ -259,16 +261,17 @@ static struct curl_slist *set_request(CURL *c, const struct kube_request *q)
 	return list;
 }
 
-/* Appends the first certificate of the last connection. */
-static void note_served(const struct kube *k)
+static void note_served(struct kube *k)
 {
 	struct curl_certinfo *info = NULL;
 
 	curl_easy_getinfo(k->curl, CURLINFO_CERTINFO, &info);
 	for (struct curl_slist *l = info && info->num_of_certs ? info->certinfo[0] : NULL; l;
 	     l = l->next)
-		if (!strncmp(l->data, "Cert:", 5))
-			buf_puts(k->served, l->data + 5);
+		if (!strncmp(l->data, "Cert:", 5)) {
+			buf_clear(&k->served);
+			buf_puts(&k->served, l->data + 5);
+		}
 }
 
 static CURLcode transfer(struct kube *k, const struct kube_request *q, int timeout_ms,
@@ -296,8 +299,7 @@ static CURLcode transfer(struct kube *k, const struct kube_request *q, int timeo
 	code = curl_easy_perform(k->curl);
 	if (t->silent)
 		code = CURLE_OPERATION_TIMEDOUT;
-	if (k->served)
-		note_served(k);
+	note_served(k);
 	curl_slist_free_all(to);
 	curl_slist_free_all(headers);
 	return code;
@@ -392,16 +394,16 @@ int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *er
 		.timeout_ms = timeout_ms,
 	};
 	auto_answer struct kube_answer a = { 0 };
-	auto_buf struct buf pem = BUF_INIT;
 	auto_err struct err why = ERR_INIT;
 	bool answered = k->answered;
 
-	k->served = &pem;
-	(void)!kube_request(k, &q, &a, &why); /* any answer will do */
-	k->served = NULL;
+	k->peeks = true;
+	if (!k->served.len)
+		(void)!kube_request(k, &q, &a, &why); /* any answer will do */
+	k->peeks = false;
 	k->answered = answered;
-	if (pem.len)
-		return pki_expiry(k->where, buf_str(&pem), pem.len, expires, err);
+	if (k->served.len)
+		return pki_expiry(k->where, k->served.data, k->served.len, expires, err);
 	return err_set(err, ERR_CONNECT, "%s",
 		       why.msg ? why.msg : "the server presents no certificate");
 }

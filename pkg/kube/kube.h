@@ -68,7 +68,8 @@ void kube_set_patience(struct kube *k, int patience_ms, const int *stop);
 int kube_healthy(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
 
 /* Sets *expires to the end of the certificate that the server presents, in seconds since 1970, even
- * if that is not valid. Sends neither the client certificate nor anything else of value. */
+ * if that is not valid. Connects only if no request has seen it since kube_connect_to(), and then
+ * sends neither the client certificate nor anything else of value. */
 int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err) MUST_CHECK;
 
 /* Appends when a lease was last renewed, in RFC 3339. Kubelets renew theirs, in the namespace

@@ -49,6 +49,7 @@ static void a_tunnel_is_used_when_the_direct_way_fails_and_kept_to(void **state)
 	assert_string_equal(t.host, "127.0.0.1");
 	assert_int_equal(t.port, port);
 	assert_healthy(k);
+	assert_int_equal(kube_served(k, 15000, &(int64_t){ 0 }, &(struct err)ERR_INIT), 0); /* has seen it */
 	assert_int_equal(t.calls, 2);
 	assert_string_equal(s.client[0], "kubernetes-admin");
 	kube_close(k);
