@@ -45,27 +45,31 @@ void status_release(struct status *st)
 static void *watch(void *data)
 {
 	struct status_watchdog *w = data;
-	struct clock_poll poll = clock_poll_start((int)(w->deadline_ms - clock_ms()), 20);
 
-	while (!__atomic_load_n(&w->ended, __ATOMIC_RELAXED))
-		if (!run_pause(w->run, &poll)) {
-			remote_interrupt(true);
-			break;
-		}
+	while (!run_stopped(w->run) && clock_ms() < w->deadline_ms) {
+		int64_t wake = clock_wall_ms() + 20;
+
+		if (sem_timedwait(&w->ended,
+				  &(struct timespec){ wake / 1000, wake % 1000 * 1000000 }) == 0)
+			return NULL;
+	}
+	remote_interrupt(true);
 	return NULL;
 }
 
 void status_watchdog_start(struct status_watchdog *w, const struct run *run, int64_t deadline_ms)
 {
 	*w = (struct status_watchdog){ .run = run, .deadline_ms = deadline_ms };
+	sem_init(&w->ended, 0, 0);
 	w->started = pthread_create(&w->thread, NULL, watch, w) == 0;
 }
 
 void status_watchdog_stop(struct status_watchdog *w)
 {
-	__atomic_store_n(&w->ended, 1, __ATOMIC_RELAXED);
+	sem_post(&w->ended);
 	if (w->started)
 		pthread_join(w->thread, NULL);
+	sem_destroy(&w->ended);
 	if (!run_stopped(w->run))
 		remote_interrupt(false);
 }

@@ -2,6 +2,8 @@
 #ifndef STATUS_LOOK_H
 #define STATUS_LOOK_H
 
+#include <semaphore.h>
+
 #include "status/status.h"
 
 /* Interrupts all remote work at the deadline, or when the user stops the run. */
@@ -10,7 +12,7 @@ struct status_watchdog {
 	int64_t deadline_ms;
 	pthread_t thread;
 	bool started;
-	int ended;
+	sem_t ended;
 };
 
 void status_watchdog_start(struct status_watchdog *w, const struct run *run, int64_t deadline_ms);
