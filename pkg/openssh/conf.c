@@ -179,8 +179,11 @@ static int run_ssh(const struct openssh_ask *ask, const char *config, struct ope
 	int rc;
 
 	/* A file, because ssh reads it twice for 'Match final'. */
-	buf_puts(&command, "f=$(mktemp) || exit; trap 'rm -f \"$f\"' EXIT; trap 'exit 143' HUP INT "
-			   "TERM; cat >\"$f\"; ssh -G -T -F \"$f\"");
+	buf_puts(&command,
+		 !*config ?
+			 "exec ssh -G -T -F /dev/null" :
+			 "f=$(mktemp) || exit; trap 'rm -f \"$f\"' EXIT; trap 'exit 143' HUP INT "
+			 "TERM; cat >\"$f\"; ssh -G -T -F \"$f\"");
 	if (ask->port)
 		buf_printf(&command, " -p %d", ask->port);
 	if (ask->user) {
