@@ -113,12 +113,28 @@ static enum err_kind verdict(const struct run *run)
 	return ERR_CONNECT;
 }
 
-/* Without any node, the reasons are all there is to say. */
-static int print_unreachable(const struct warnings *w, struct err *err)
+static const char *why_skipped(const struct warnings *w, const struct node *n)
 {
+	static const char skipped[] = "skipped: ";
+
 	for (size_t i = 0; i < w->texts.n; i++)
-		if (*w->nodes.v[i])
-			term_printf(stderr, "%s: %s\n", w->nodes.v[i], w->texts.v[i]);
+		if (!strcmp(w->nodes.v[i], n->name) &&
+		    !strncmp(w->texts.v[i], skipped, strlen(skipped)))
+			return w->texts.v[i] + strlen(skipped);
+	return "not checked";
+}
+
+/* Without any node, the reasons are all there is to say. */
+static int print_unreachable(const struct run *run, const struct warnings *w, struct err *err)
+{
+	for (size_t i = 0; i < run->n; i++) {
+		const struct node *n = &run->nodes[i];
+
+		fprintf(stderr, "%s: ", n->name);
+		term_print_between(stderr, i ? why_skipped(w, n - 1) : NULL, why_skipped(w, n),
+				   i + 1 < run->n ? why_skipped(w, n + 1) : NULL);
+		fputc('\n', stderr);
+	}
 	return err_set(err, ERR_CONNECT, "cannot reach any node");
 }
 
@@ -248,7 +264,7 @@ static int check(struct run *run, struct err *err)
 	if (run_is_json(w->opts))
 		print_json(run, w);
 	else if (verdict(run) == ERR_CONNECT)
-		return print_unreachable(w, err);
+		return print_unreachable(run, w, err);
 	else
 		print_text(run, w);
 	err->kind = verdict(run); /* the list is the message */

@@ -252,14 +252,27 @@ void status_print_problems(const struct run *r, bool colour, FILE *out)
 	print_findings(r->now, true, colour, out);
 }
 
+static const char *why_silent(const struct status_node *n)
+{
+	if (n->slow_login)
+		return "the SSH login takes too long; check 'top' on the node, or set "
+		       "ssh.connectTimeout to 30s or more";
+	return n->ssh.why ? n->ssh.why : "not checked";
+}
+
 /* A table would have nothing but question marks. */
 static void print_silence(const struct status *st, bool colour, FILE *out)
 {
 	print_toned("cannot reach any node", 0, BAD, colour, out);
 	fputs("\n\n", out);
-	for (size_t i = 0; i < st->n; i++)
-		term_printf(out, "%s: %s\n", st->nodes[i].inv->name,
-			    st->nodes[i].ssh.why ? st->nodes[i].ssh.why : "not checked");
+	for (size_t i = 0; i < st->n; i++) {
+		const struct status_node *n = &st->nodes[i];
+
+		fprintf(out, "%s: ", n->inv->name);
+		term_print_between(out, i ? why_silent(n - 1) : NULL, why_silent(n),
+				   i + 1 < st->n ? why_silent(n + 1) : NULL);
+		fputc('\n', out);
+	}
 }
 
 void status_print_text(const struct status *st, bool colour, FILE *out)

@@ -132,13 +132,34 @@ static void print_nodes(struct term *t, const struct strs *nodes)
 	fputs(printed ? ": " : "", stderr);
 }
 
+/* Returns the start of "; check ...", if both lines end with the same one. */
+static const char *shared_advice(const char *text, const char *other)
+{
+	const char *advice = other && !strchr(text, '\n') ? strstr(text, "; check ") : NULL;
+
+	return advice && same(advice, strstr(other, "; check ")) ? advice : NULL;
+}
+
+void term_print_between(FILE *out, const char *before, const char *text, const char *after)
+{
+	const char *later = shared_advice(text, after);
+	const char *advice = later ? later : shared_advice(text, before);
+	auto_free char *reason = MUST(
+		strndup(text, advice ? (size_t)(advice - text) : strlen(text)));
+
+	term_print_safe(out, reason);
+	if (advice && !later)
+		term_printf(out, "\n    %s", advice + 2);
+}
+
 static void print_line(struct term *t, const struct term_line *l)
 {
 	bool colour = t->colour && *l->colour;
 
 	fprintf(stderr, "%s%s%s", colour ? l->colour : "", l->label, colour ? "\033[0m" : "");
 	print_nodes(t, &l->nodes);
-	term_print_safe(stderr, l->text);
+	term_print_between(stderr, l > t->lines ? l[-1].text : NULL, l->text,
+			   l + 1 < t->lines + t->nlines ? l[1].text : NULL);
 	if (l->step_ms >= 1000)
 		fprintf(stderr, " (%.1f s)", l->step_ms / 1000.0);
 	if (l->more) {
@@ -151,10 +172,11 @@ static void print_line(struct term *t, const struct term_line *l)
 
 void term_lines_print(struct term *t)
 {
+	for (size_t i = 0; i < t->nlines; i++)
+		print_line(t, &t->lines[i]);
 	for (size_t i = 0; i < t->nlines; i++) {
 		struct term_line *l = &t->lines[i];
 
-		print_line(t, l);
 		free(l->text);
 		free(l->more);
 		strs_release(&l->nodes);

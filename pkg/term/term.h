@@ -56,6 +56,10 @@ struct term_result {
 };
 void term_result(struct term *t, const struct term_result *r);
 
+/* Prints a message of a list, without a newline. If neighbors give the same advice, only the last
+ * one prints it, on a line of its own. before and after may be NULL. */
+void term_print_between(FILE *out, const char *before, const char *text, const char *after);
+
 /* Returns a JSON string. Replaces bytes that are not valid UTF-8 with U+FFFD. */
 json_t *term_json_text(const char *s, size_t len);
 /* Does the same. Returns null for NULL. */
