@@ -2,6 +2,8 @@
 # Faults that `hactl drill` does not have. NAME_ NODE breaks the node, and returns when the fault has ended.
 # They need lib.sh.
 
+export PROBE_LIMIT=0.9   # as in a drill; a longer one hides short outages
+
 without_peers='-p tcp --dport 2380 -j DROP'
 cut_etcd() { lab ssh "$1" "iptables -w -I INPUT $without_peers; iptables -w -I OUTPUT $without_peers"; }
 mend_etcd() { lab ssh "$1" "iptables -w -D INPUT $without_peers; iptables -w -D OUTPUT $without_peers"; }
@@ -62,7 +64,7 @@ LOST=${LOST:-60}
 quorum_() {   # needs `watch` and `watch_holders`
   local at=$1 others from
   others=$(echo m1 m2 m3 | tr ' ' '\n' | grep -vx "$at")
-  for n in $others; do cut_etcd "$n"; done
+  (for n in $others; do cut_etcd "$n" & done; wait)   # in between, the VIP would have a reason to move
   from=$(now)
   sleep "$LOST"
   holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0 || why_moved "$at" "$from"
