@@ -102,9 +102,11 @@ static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err
 {
 	const struct cli_opt *o = optopt ? find(cmd, optopt) : NULL;
 
+	if (c == ':' && o && *o->arg)
+		return err_set(err, ERR_USAGE, "--%s needs a value\n  --%s %s  %s", o->long_name,
+			       o->long_name, o->arg, o->help);
 	if (c == ':' && o)
-		return err_set(err, ERR_USAGE, "--%s needs a value%s%s", o->long_name,
-			       *o->arg ? ": " : "", o->arg);
+		return err_set(err, ERR_USAGE, "--%s needs a value", o->long_name);
 	if (o || optopt == 'h')
 		return err_set(err, ERR_USAGE, "--%s takes no value", o ? o->long_name : "help");
 	if (optopt)

@@ -144,8 +144,8 @@ static void wrong_options_are_named(void **state)
 	refused("tool group verb --xyz=1", "verb: unknown option '--xyz'");
 	refused("tool group verb -x", "verb: unknown option '-x'");
 	refused("tool group verb --force=yes", "--force takes no value");
-	refused("tool group verb --name", "--name needs a value: NODE");
-	refused("tool group verb -l", "--label needs a value: KEY=VALUE");
+	refused("tool group verb --name", "--name needs a value\n  --name NODE  whose");
+	refused("tool group verb -l", "--label needs a value\n  --label KEY=VALUE  one more label");
 	refused("tool group verb -p 12x", "--port: '12x' is not a number");
 	refused("tool group verb -p 99999999999", "--port: '99999999999' is not a number");
 	refused("tool group verb -o xml", "--output must be text or json, not 'xml'");
