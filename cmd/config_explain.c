@@ -137,7 +137,7 @@ static void print_events(const struct proof *p)
 {
 	const enum ha_state healthy[HA_PEERS_MAX] = { HA_HEALTHY };
 
-	printf("\n%-24s %-16s %-16s %s\n", "EVENT ON THE HOLDER", "HOLDER", "THEN",
+	printf("\n%-24s %-16s %-16s %s\n", "EVENT ON THE HOLDER", "VIP BEFORE", "VIP AFTER",
 	       "API UNREACHABLE FOR");
 	for (enum ha_event e = 0; e < HA_EVENTS; e++) {
 		struct ha_outage o = ha_predict(&p->t, e, healthy, p->n, 0);

@@ -18,7 +18,7 @@ static const struct {
 	[HA_POWER_CUT] = { "powerCut", "power cut", HA_NODE_DOWN },
 	[HA_NETWORK_CUT] = { "networkCut", "network cut", HA_NODE_DOWN },
 	[HA_NETWORK_MENDED] = { "networkMended", "network restored", HA_HEALTHY },
-	[HA_NODE_RETURNS] = { "nodeReturns", "node returns", HA_HEALTHY },
+	[HA_NODE_RETURNS] = { "nodeReturns", "another node returns", HA_HEALTHY },
 };
 
 const char *ha_event_name(enum ha_event e)

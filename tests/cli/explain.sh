@@ -15,7 +15,7 @@ grep -q '^VRRP version 3, .* 200 ms over unicast$' text || die "the settings are
 grep -Eq '^power cut +alpha +beta +425 to 725 ms$' text || die "a power cut is not predicted"
 grep -Eq '^  if it leads etcd +alpha +beta +1000 to 2100 ms$' text || die "an election of etcd is left out"
 grep -Eq '^etcd hangs +alpha +beta +850 to 1475 ms$' text || die "an etcd that hangs is left out"
-grep -Eq '^node returns +alpha +alpha +none$' text || die "a node that returns moves the VIP"
+grep -Eq '^another node returns +alpha +alpha +none$' text || die "a node that returns moves the VIP"
 grep -q '^network restored: if the node was cut off for less than 3 s, alpha takes' text || die "a short cut is left out"
 grep -q '^Checked all 64 combinations' text || die "there is no proof"
 
