@@ -10,7 +10,7 @@ NEEDS_DEPS := deps demo bench bench-failover bench-upgrade check-lab check-packa
 ifneq ($(filter-out $(NEEDS_DEPS),$(or $(MAKECMDGOALS),all)),)
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS := $(shell pkg-config --libs $(PKGS)) -lpthread
-TEST_LIBS := $(shell pkg-config --libs cmocka)
+TEST_LIBS = $(shell pkg-config --libs cmocka)
 endif
 
 B := build$(if $(SAN),-san)$(if $(TSAN),-tsan)
