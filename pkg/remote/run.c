@@ -260,7 +260,7 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 		return -1;
 	if (!res->status)
 		return 0;
-	frame_last_lines(res->err.len ? &res->err : &res->out, &said);
+	frame_last_lines(res->err.len || cmd->private ? &res->err : &res->out, &said);
 	return err_set(err, ERR_REMOTE, "a command failed with status %d%s%s", res->status,
 		       said.len ? ": " : "", buf_str(&said));
 }

@@ -234,6 +234,17 @@ static void a_failed_check_shows_the_end_of_stderr(void **state)
 	remote_close(here);
 }
 
+static void a_failure_does_not_quote_private_output(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct remote *here = this_machine();
+
+	(void)state;
+	assert_int_equal(remote_check(here, &(struct remote_cmd){ .script = "echo key; exit 3", .private = true }, NULL, &err), -1);
+	assert_string_equal(err.msg, "a command failed with status 3");
+	remote_close(here);
+}
+
 static void a_held_script_runs_beside_others_and_hears_of_us(void **state)
 {
 	char file[] = "/tmp/held-XXXXXX";
@@ -263,6 +274,7 @@ int main(void)
 		cmocka_unit_test(a_script_that_prints_nothing_is_given_up_before_its_time),
 		cmocka_unit_test(output_puts_off_the_end_of_patience_but_not_the_end_of_time),
 		cmocka_unit_test(an_interrupt_ends_the_wait),
+		cmocka_unit_test(a_failure_does_not_quote_private_output),
 		cmocka_unit_test(a_held_script_runs_beside_others_and_hears_of_us),
 		cmocka_unit_test(a_failed_check_shows_the_end_of_stderr),
 	};
