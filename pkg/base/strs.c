@@ -51,6 +51,15 @@ char *strs_join(const struct strs *l, const char *separator)
 	return buf_detach(&b);
 }
 
+char *strs_choices(const struct strs *l)
+{
+	struct buf b = BUF_INIT;
+
+	for (size_t i = 0; i < l->n; i++)
+		buf_printf(&b, "%s%s", !i ? "" : i + 1 < l->n ? ", " : " or ", l->v[i]);
+	return buf_detach(&b);
+}
+
 void strs_release(struct strs *l)
 {
 	for (size_t i = 0; i < l->n; i++)

@@ -19,6 +19,8 @@ void strs_printf(struct strs *l, const char *fmt, ...) PRINTF(2, 3);
 bool strs_has(const struct strs *l, const char *s);
 /* The caller frees it. */
 char *strs_join(const struct strs *l, const char *separator);
+/* Returns "a, b or c". The caller frees it. */
+char *strs_choices(const struct strs *l);
 void strs_release(struct strs *l);
 /* Copies a single string. The caller frees it. */
 char *strs_copy(const char *s);

@@ -142,7 +142,7 @@ static int store_choice(const struct cli_opt *o, int *field, const char *arg, st
 		}
 		strs_add(&all, o->choices[i]);
 	}
-	words = strs_join(&all, " or ");
+	words = strs_choices(&all);
 	return err_set(err, ERR_USAGE, "--%s must be %s, not '%s'", o->long_name, words, arg);
 }
 

@@ -139,7 +139,7 @@ static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
 		return 0;
 	for (int i = 0; k->choices[i]; i++)
 		strs_add(&all, k->choices[i]);
-	words = strs_join(&all, " or ");
+	words = strs_choices(&all);
 	return yaml_error(r->stream, n, err, "%s must be %s", k->name, words);
 }
 
