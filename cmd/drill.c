@@ -119,9 +119,10 @@ static int confirm(const struct drill_request *w, const struct inventory *inv, s
 		   "On the node that holds the VIP %s, hactl will cause and undo these faults:",
 		   inv->vip.address);
 	for (size_t i = 0; i < w->n; i++)
-		buf_printf(&question, "%s %s", i ? "," : "", drill_kind_name(w->kinds[i]));
+		buf_printf(&question, "\n  %-9s  %s", drill_kind_name(w->kinds[i]),
+			   drill_traits[w->kinds[i]].doing);
 	buf_printf(&question,
-		   ".\n"
+		   "\n"
 		   "The API of cluster '%s' may be unreachable for a few seconds. Continue? [y/N] ",
 		   inv->name);
 	if (ask_yes(buf_str(&question)))
@@ -241,6 +242,8 @@ static int drill(struct run *run, struct err *err)
 		rc = -1;
 	if (rc == 0)
 		rc = judge(&report, err);
+	if (rc == 0 && !run_is_json(&w->opts->run))
+		drill_report_passed(&report, stdout);
 	drill_close(report.drill);
 	for (size_t i = 0; i < report.n; i++)
 		drill_result_release(&results[i]);
@@ -299,7 +302,7 @@ const struct cli_cmd cmd_drill = {
 		"or --power sysrq), return (counts only the outage when the node returns).\n\n"
 		"The API counts as unreachable while no object can be read at the endpoint, but "
 		"some node's own API server answers. Only that time counts against the budget. A "
-		"read fails after 0.9 s. 'failed' counts requests. 'VIP holder' names the holder "
+		"read fails after 0.9 s. 'VIP holder' names the holder "
 		"before, during and after the fault; '?' means unknown. 'no write' is the longest "
 		"time without a "
 		"successful write, and 'no event' the longest time without an event for a client "

@@ -27,20 +27,33 @@ static const char *time_text(int64_t ms, char text[16])
 
 void drill_report_text(const struct drill_report *r, FILE *out)
 {
-	fprintf(out, "%-9s %-12s %14s %14s %7s %9s %9s  %s\n", "scenario", "node", "while broken",
-		"after restore", "failed", "no write", "no event", "VIP holder");
+	fprintf(out, "%-9s %-12s %11s %14s %16s %9s %9s  %s\n", "scenario", "node", "unreachable",
+		"after restore", "failed requests", "no write", "no event", "VIP holder");
 	for (size_t i = 0; i < r->n; i++) {
 		const struct drill_result *one = &r->v[i];
 
-		fprintf(out, "%-9s %-12s %11jd ms %11jd ms %7d %9s %9s  %s > %s > %s%s\n",
+		fprintf(out, "%-9s %-12s %8jd ms %11jd ms %16d %9s %9s  %s > %s > %s",
 			drill_kind_name(one->kind), drill_node_name(r->drill, one->node),
 			(intmax_t)one->broken.sum_ms, (intmax_t)one->restored.sum_ms,
 			one->counts.failed, time_text(one->unwritten_ms, (char[16]){ "" }),
 			time_text(one->unseen_ms, (char[16]){ "" }),
 			drill_report_holder(r, one->before), drill_report_holder(r, one->during),
-			drill_report_holder(r, one->after),
-			one->leads_etcd > 0 ? "  (led etcd)" : "");
+			drill_report_holder(r, one->after));
+		if (one->leads_etcd > 0)
+			fprintf(out, "  (%s led etcd)", drill_node_name(r->drill, one->node));
+		fputc('\n', out);
 	}
+}
+
+void drill_report_passed(const struct drill_report *r, FILE *out)
+{
+	int64_t worst = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		if (drill_report_cost(r, &r->v[i]) > worst)
+			worst = drill_report_cost(r, &r->v[i]);
+	fprintf(out, "\npassed: the API was unreachable for %s%jd ms; the budget is %d ms\n",
+		r->n > 1 && worst ? "up to " : "", (intmax_t)worst, r->budget_ms);
 }
 
 static int by_cost(const void *a, const void *b)

@@ -20,6 +20,7 @@ int64_t drill_report_cost(const struct drill_report *r, const struct drill_resul
 const char *drill_report_holder(const struct drill_report *r, int node);
 
 void drill_report_text(const struct drill_report *r, FILE *out);
+void drill_report_passed(const struct drill_report *r, FILE *out);
 /* Prints the median and the worst outage of each scenario. */
 void drill_report_medians(const struct drill_report *r, FILE *out);
 /* Prints one line: {"event":"scenario", ...}. */

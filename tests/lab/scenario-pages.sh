@@ -44,6 +44,7 @@ install -d -m 700 "$W/home/.ssh"
 install -m 600 "$LAB_RUN/id_ed25519" "$W/home/.ssh/"
 rm "$W/hactl.yaml"
 follow first-cluster.md
+holds "    the drill ends with its verdict" grep '^passed: the API was unreachable for' "$W/said"
 page_done
 
 wants reboot && {
