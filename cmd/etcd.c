@@ -70,6 +70,8 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 		return;
 	}
 	term_printf(stdout, "%s: %.1f MB from %s\n", path, (double)size / 1e6, n->name);
+	if (o->with_pki)
+		term_printf(stdout, "%s" SNAPSHOT_PKI_SUFFIX ": the cluster's keys\n", path);
 }
 
 /* For 'status -o prometheus'. */
@@ -168,7 +170,7 @@ static void print_counts(const char *path, const struct buf *counts, bool json)
 		term_print_json(stdout, json_pack("{s:o, s:I, s:O}", "file", term_json_string(path),
 						  "objects", (json_int_t)sum, "kinds", objects));
 	else
-		printf("%8lld  objects in all\n", sum);
+		printf("%8lld  objects in all; the snapshot can be restored\n", sum);
 	json_decref(objects);
 }
 

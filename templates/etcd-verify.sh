@@ -2,7 +2,7 @@
 # and counts its objects. Before, it checks $file.pki.tar, if that exists.
 umask 077
 if ! command -v etcd >/dev/null || ! command -v etcdctl >/dev/null; then
-	echo "the file is complete; to restore it here, install etcd and etcdctl" >&2
+	echo "its checksum is right, but the trial restore needs etcd and etcdctl; install them (on Debian: etcd-server, etcd-client)" >&2
 	exit 1
 fi
 restore=$(command -v etcdutl || command -v etcdctl) # etcd 3.6 has it only in etcdutl

@@ -58,7 +58,7 @@ diff - out <<'END' || die "the objects are counted wrong"
        1  nodes
        2  pods
        1  services/specs
-       5  objects in all
+       5  objects in all; the snapshot can be restored
 END
 kinds='{"apps.example.com/shops":1,"nodes":1,"pods":2,"services/specs":1}'
 prints "{\"file\":\"whole.db\",\"objects\":5,\"kinds\":$kinds}" hactl etcd verify whole.db -o json

@@ -48,13 +48,13 @@ refuses 4 "a login that is refused has its own exit status, and its node in the 
 put() { lab ssh m1 "install -D -m ${3:-600} /dev/stdin $2" <"$1"; }
 put "$HACTL" /usr/local/bin/hactl 755
 for file in id_ed25519 known_hosts; do put "$LAB_RUN/$file" "/root/.ssh/$file"; done
-for file in hactl-backup.service hactl-backup.timer; do put "$EXAMPLES/$file" "/etc/systemd/system/$file" 644; done
-put "$W/prod.yaml" /etc/hactl/prod/hactl.yaml
+for file in hactl-backup.service hactl-backup.timer; do put "$EXAMPLES/$file" "/root/$file"; done
+put "$W/prod.yaml" /root/hactl.yaml
 
 # follow FILE: runs the commands in its comments.
 follow() { sed -n 's/^#   //p' "$EXAMPLES/$1" | while read -r command; do lab ssh m1 "$command" </dev/null || exit; done; }
 has_backups() { [ "$(lab ssh m1 'ls /var/backups/prod/*.db /var/backups/prod/*.db.pki.tar' | wc -l)" = $((2 * $1)) ]; }
-verified() { [ "$(lab ssh m1 journalctl -u hactl-backup -o cat | tee /dev/stderr | grep -c '^Finished')" = "$1" ] && has_backups "$1"; }
+verified() { [ "$(lab ssh m1 journalctl -u hactl-backup -o cat | tee /dev/stderr | grep -c 'can be restored')" = "$1" ] && has_backups "$1"; }
 
 holds "the commands in hactl-backup.service work" follow hactl-backup.service
 holds "    and save and verify a snapshot with its keys" verified 1
