@@ -83,16 +83,17 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_apply = {
 	.name = "apply",
 	.summary = "create or complete the cluster described in hactl.yaml",
-	.description = "Checks every node, configures the VIP, runs kubeadm init on the first "
-		       "control-plane node, copies the PKI to the others, joins them and the "
-		       "workers, and waits until every node is Ready through the VIP.\n\n"
-		       "Run it again at any time: it skips what is done and continues an "
-		       "interrupted run. Name nodes to work only on those.\n\n"
-		       "Once there is a cluster, a node that is off does not stop the others. Exit "
-		       "status 4 means that such a node is left.\n\n"
-		       "At the end it checks the cluster's health. Exit status 7 means that the "
-		       "cluster is not healthy, even if nothing was changed.\n\n"
-		       "kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
+	.description =
+		"Checks every node, configures the VIP, runs kubeadm init on the first "
+		"control-plane node, copies the PKI to the others, joins them and the "
+		"workers, and waits until every node is Ready or lacks only a network plugin.\n\n"
+		"Run it again at any time: it skips what is done and continues an "
+		"interrupted run. Name nodes to work only on those.\n\n"
+		"Once there is a cluster, a node that is off does not stop the others. Exit "
+		"status 4 means that hactl has skipped such a node.\n\n"
+		"At the end it checks the cluster's health. Exit status 7 means that the "
+		"cluster is not healthy, even if nothing was changed.\n\n"
+		"kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
 	.examples = "# create a cluster in one line\n"
 		    "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 | hactl apply "
 		    "--config -\n"

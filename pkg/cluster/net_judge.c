@@ -251,9 +251,9 @@ static void judge_disk(struct node *n)
 			p->write_p99_ms, n->run->kubeadm.etcd_dir);
 	else if (p->write_p99_ms > SLOW_WRITE_MS)
 		run_warn(n,
-			 "etcd's disk is slow: 1%% of writes take %.0f ms or more; etcd needs less "
-			 "than %d ms (median %.1f ms, %d writes)",
-			 p->write_p99_ms, SLOW_WRITE_MS, p->write_ms, p->writes);
+			 "etcd's disk is slow: 1%% of writes take %.0f ms or more (median %.1f ms, "
+			 "%d writes); for production, use one that stays below %d ms",
+			 p->write_p99_ms, p->write_ms, p->writes, SLOW_WRITE_MS);
 }
 
 static void judge_missing(struct node *n)

@@ -236,7 +236,7 @@ static int look_vip(struct node *all, struct err *err)
 		unseen = h.n ? NULL : unseen_holder(run);
 		if ((h.n == 1 || unseen) && h.youngest_ms >= settled_ms) {
 			if (run->changed || unseen)
-				run_note(unseen ? all : h.one, "%s%sholds the VIP %s",
+				run_note(unseen ? all : h.one, "%s%sholds the VIP %s for now",
 					 unseen ? unseen : "", unseen ? " " : "",
 					 run->inv->vip.address);
 			cluster_end_direct(run);
