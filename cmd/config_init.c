@@ -4,6 +4,7 @@
 #include "base/strs.h"
 #include "cmd.h"
 #include "ha/ha.h"
+#include "inventory/inventory.h"
 #include "inventory/write.h"
 
 struct init_opts {
@@ -30,8 +31,19 @@ static void split(const char *list, struct strs *out)
 	auto_free char *copy = MUST(strdup(list));
 	char *save = NULL;
 
-	for (char *word = strtok_r(copy, ",", &save); word; word = strtok_r(NULL, ",", &save))
+	for (char *word = strtok_r(copy, ", ", &save); word; word = strtok_r(NULL, ", ", &save))
 		strs_add(out, word);
+}
+
+/* Only warns, because the fix may be a field that has no option. */
+static void warn_if_invalid(const struct buf *text)
+{
+	auto_inventory struct inventory inv = { 0 };
+	auto_err struct err why = ERR_INIT;
+
+	if (inventory_parse("hactl.yaml", buf_str(text), text->len, &inv, &why) < 0 ||
+	    config_check(&inv, &why) < 0)
+		fprintf(stderr, "hactl: warning: %s\n", why.msg);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -63,6 +75,8 @@ static int run(const void *data, char **operands, struct err *err)
 		n++;
 	if (n && ha_advice(n))
 		fprintf(stderr, "hactl: warning: %s\n", ha_advice(n));
+	if (n && o->vip)
+		warn_if_invalid(&out);
 	return 0;
 }
 

@@ -46,8 +46,7 @@ static enum run_part no_node(const void *ctx, const struct inv_node *n)
 	return RUN_ABSENT;
 }
 
-/* Checks hactl.yaml together with its kubeadm file: each may be valid, but not both together. */
-static int validate_together(const struct inventory *inv, struct err *err)
+int config_check(const struct inventory *inv, struct err *err)
 {
 	const struct run_options opt = { .who = NULL };
 	struct run run;
@@ -67,7 +66,7 @@ static int validate_inventory(const char *path, const struct buf *text, struct e
 		return -1;
 	for (size_t i = 0; i < inv.warnings.n; i++)
 		fprintf(stderr, "warning: %s\n", inv.warnings.v[i]);
-	return validate_together(&inv, err);
+	return config_check(&inv, err);
 }
 
 static const char *shown_name(const char *path)

@@ -174,22 +174,24 @@ static bool takes_more(const struct cli_opt *o)
 static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
 		       struct err *err)
 {
-	const struct cli_opt *last = NULL;
+	const struct cli_opt *list = NULL;
 	struct tables t;
 	int c, rc = 0;
 
 	make_tables(cmd, "-", &t);
 	while (!rc && !out->help &&
 	       (c = getopt_long(argc, argv, buf_str(&t.shorts), t.longs, NULL)) != -1) {
-		last = c == 1 ? last : find(cmd, c);
-		if (c == 1 && !takes_more(last))
+		const struct cli_opt *o = c == 1 ? list : find(cmd, c);
+
+		list = takes_more(o) ? o : list;
+		if (c == 1 && !list)
 			out->operands[out->noperands++] = optarg;
 		else if (c == 'h')
 			out->help = true;
 		else if (c == '?' || c == ':')
 			rc = refuse(cmd, c, argv, err);
 		else
-			rc = store(last, out->opts, optarg, err);
+			rc = store(o, out->opts, optarg, err);
 	}
 	free_tables(&t);
 	return rc;
