@@ -1,10 +1,24 @@
 /* Answers the completion scripts of the shells. */
 #include <stdlib.h>
 #include <string.h>
+#include <wordexp.h>
 
 #include "base/file.h"
 #include "cmd.h"
 #include "inventory/inventory.h"
+
+/* Shells pass a word as it was typed, with quotes and variables. The caller frees the result. */
+static char *expand(const char *word)
+{
+	wordexp_t w;
+	char *path;
+
+	if (wordexp(word, &w, WRDE_NOCMD) != 0)
+		return file_resolve(word, NULL);
+	path = file_resolve(w.we_wordc == 1 ? w.we_wordv[0] : word, NULL);
+	wordfree(&w);
+	return path;
+}
 
 /* Returns the value of --config, or hactl.yaml. The caller frees it. */
 static char *config_in(char **words)
@@ -16,7 +30,9 @@ static char *config_in(char **words)
 			path = *words + 9;
 		else if ((!strcmp(*words, "--config") || !strcmp(*words, "-c")) && words[1])
 			path = !strcmp(words[1], "=") && words[2] ? words[2] : words[1];
-	return file_resolve(path, NULL);
+		else if (!strncmp(*words, "-c", 2))
+			path = *words + 2;
+	return expand(path);
 }
 
 static int offer_nodes(char **words, const char *begun, struct err *err)

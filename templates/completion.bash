@@ -9,6 +9,6 @@ _hactl() {
 		*=) compopt -o nospace; COMPREPLY+=("$word") ;;
 		*) COMPREPLY+=("$word") ;;
 		esac
-	done < <("${COMP_WORDS[0]}" complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+	done < <("${COMP_WORDS[0]/#\~\//$HOME/}" complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
 }
 complete -F _hactl hactl

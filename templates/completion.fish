@@ -1,6 +1,7 @@
 # fish completion for hactl, which knows itself what can follow.
 function __hactl_complete
 	set -l words (commandline -opc) (commandline -ct)
+	set words[1] (string replace -r -- '^~/' $HOME/ $words[1])
 	set -l option (string match -r -- '^--[^=]*=' $words[-1])
 	for offer in ($words[1] complete -- $words[2..-1] 2>/dev/null)
 		switch $offer

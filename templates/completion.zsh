@@ -3,7 +3,7 @@
 _hactl() {
 	local line word
 	local -a offers values
-	for line in "${(@f)$($words[1] complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}"; do
+	for line in "${(@f)$(${~words[1]} complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}"; do
 		word=${line%%$'\t'*}
 		case $word in
 		'') ;;

@@ -44,12 +44,17 @@ offers 'alpha' hactl join al
 offers 'delta beta gamma' hactl join --config = other.yaml ''
 offers 'delta' hactl -c other.yaml taint --remove d
 offers 'alpha' hactl --output json join --control-plane al
+offers 'delta' hactl join -c '"$PWD/other.yaml"' d
+offers '' hactl join -c '$(echo other.yaml)' d
+offers 'delta' hactl join -cother.yaml d
 offers 'json' hactl join --output = j
 offers 'init' hactl config in
 offers '' hactl preflight ''
 
 mkdir bin
 ln -s "$HACTL" bin/hactl
+export HOME=$PWD
+prints alpha env 'HACTL=~/bin/hactl' bash ask.bash hactl join al
 has_shell() {
 	! command -v "$1" >/dev/null || return 0
 	[ -z "${NO_SKIP:-}" ] || die "$1 is not installed"
@@ -62,6 +67,7 @@ if has_shell fish; then
 	hactl document fish >hactl.fish
 	fish_offers() { prints "$1" env PATH="$PWD/bin:$PATH" fish --no-config -c "source hactl.fish; complete -C '$2' | cut -f 1 | string join ' '"; }
 	fish_offers 'alpha' 'hactl join al'
+	fish_offers 'alpha' '~/bin/hactl join al'
 	fish_offers '--output=json' 'hactl join --output=j'
 	fish_offers '--config=other.yaml' 'hactl join --config=oth'
 	fish_offers 'beta delta gamma' 'hactl join --config=other.yaml '
@@ -82,6 +88,7 @@ print -r -- "$line"
 EOF
 	zsh_makes() { prints "$1" timeout 60 zsh -f type.zsh "$2"; }
 	zsh_makes 'hactl join alpha' 'hactl join al'
+	zsh_makes '~/bin/hactl join alpha' '~/bin/hactl join al'
 	zsh_makes 'hactl join --output=json' 'hactl join --output=j'
 	zsh_makes 'hactl join --config=other.yaml' 'hactl join --config=oth'
 	zsh_makes 'hactl join --timeout=' 'hactl join --timeo'
