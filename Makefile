@@ -218,9 +218,8 @@ deb: all
 	$(Q)printf '%s\n' 'Copyright: 2025-2026 $(AUTHORS)' 'License: Apache-2.0' ' See /usr/share/common-licenses/Apache-2.0.' >$(DOC)/copyright
 	$(Q)printf '%s\n' 'hactl ($(VERSION)) stable; urgency=medium' '' '  * CHANGELOG.md lists the changes.' '' \
 		" -- $(AUTHORS) <$(MAIL)>  $$(date -R -r CHANGELOG.md)" | gzip -9n >$(DOC)/changelog.gz
-	$(Q)printf '%s\n' '# Only a script that runs on the nodes reads the database.' \
-		'hactl: uses-dpkg-database-directly [usr/bin/hactl]' | \
-		install -D -m 644 /dev/stdin $(D)/usr/share/lintian/overrides/hactl
+	$(Q)mkdir -p $(D)/usr/share/lintian/overrides && printf '%s\n' '# Only a script that runs on the nodes reads the database.' \
+		'hactl: uses-dpkg-database-directly [usr/bin/hactl]' >$(D)/usr/share/lintian/overrides/hactl
 	$(Q)needs=$$(cd $(B) && dpkg-shlibdeps -O deb/usr/bin/hactl | sed 's/^shlibs:Depends=//') && \
 	printf '%s\n' 'Package: hactl' 'Version: $(VERSION)' "Architecture: $$(dpkg --print-architecture)" \
 		'Maintainer: $(AUTHORS) <$(MAIL)>' 'Section: admin' 'Priority: optional' \
