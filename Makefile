@@ -19,7 +19,6 @@ CMD := $(wildcard cmd/*.c)
 TMPL := $(filter-out templates/embed.sh,$(wildcard templates/*.*))
 UNIT := $(wildcard tests/unit/*/test_*.c)
 CLI := $(filter-out %/lib.sh,$(wildcard tests/cli/*.sh))
-LAB := $(wildcard tests/lab/scenario-*.sh) tests/lab/soak
 FUZZ := $(wildcard tests/fuzz/fuzz_*.c)
 CORPORA := $(wildcard tests/fuzz/corpus/*)
 
@@ -145,7 +144,7 @@ check-all: deps
 
 check-lab: deps
 	$(Q)$(MAKE) $(B)/hactl
-	$(Q)r=0; for t in $(LAB); do echo "== $$t"; HACTL=$(B)/hactl $$t || r=1; done; exit $$r
+	$(Q)HACTL=$(B)/hactl tests/lab/run
 
 # Tests 200 nodes, a quarter of them faulty. Takes minutes on two cores.
 check-scale: $(B)/hactl
