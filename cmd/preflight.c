@@ -6,6 +6,7 @@
 #include "cmd.h"
 #include "cluster/net.h"
 #include "ha/ha.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 #include "session.h"
 #include "status_view.h"
@@ -258,7 +259,7 @@ static int check(struct run *run, struct err *err)
 	for (size_t i = 0; i < run->n; i++)
 		run->nodes[i].target = true;
 	note_unseen(run);
-	if (cluster_preflight(run, true, &found) < 0 && run_stopped(run))
+	if (preflight_check(run, true, &found) < 0 && run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	run_flush(run);
 	if (run_is_json(w->opts))

@@ -48,34 +48,6 @@ int cluster_need(struct run *r, struct err *err);
  * none. */
 int cluster_open(struct run *r, struct err *err);
 
-/* Reports everything that would make the run fail, on every node that was reached. The network test
- * takes seconds, so it only runs if a node will join, or always. */
-int cluster_preflight(struct run *r, bool always, struct err *err);
-
-/* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the
- * node lacks. */
-int cluster_try_options(struct node *n, const char *version, const char *repository,
-			const struct strs *options, struct strs *errors, struct err *err)
-	MUST_CHECK;
-
-/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the
- * cluster. */
-void cluster_check_identity(const struct node *n);
-/* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
-void cluster_check_stale_keepalived(const struct node *n);
-
-/* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
-const char *cluster_containerd_fault(const struct node *n);
-bool cluster_can_repair_containerd(const struct node *n);
-/* Returns the address of the other family on the interface that has first, or NULL. */
-const char *cluster_second_address(const struct node *n, const char *first);
-/* Returns what must come before the advice to run 'kubeadm reset' on such a node; may be "". */
-const char *cluster_before_reset(const struct node *n);
-/* Returns true if network plugins would call the API through the runtime's proxy. */
-bool cluster_proxies_services(const struct node *n);
-/* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */
-const char *cluster_selinux_denies(const struct node *n);
-
 /* The node has a kubelet.conf, and the API lists it. */
 bool cluster_has(const struct node *n);
 
@@ -112,8 +84,5 @@ bool cluster_lists(const struct node *n);
  * that its role is the same. If not, adds a problem and returns false. */
 bool cluster_check_member(const struct node *n, const struct kube_node *k,
 			  const struct kube_nodes *all) MUST_CHECK;
-
-/* Returns the command that installs packages on such a system. The caller frees it. */
-char *cluster_install_command(const struct facts *f, const char *packages);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "cluster/etcd.h"
 #include "ha/ha.h"
+#include "preflight/preflight.h"
 #include "round/round.h"
 #include "run/lock.h"
 #include "run/node.h"
@@ -274,7 +275,7 @@ static void warn_of_absent(struct run *r)
 			run_warn(&r->nodes[i],
 				 "may return with the old cluster; keep it off the network; %srun "
 				 "'kubeadm reset' on it, then 'hactl apply'",
-				 cluster_before_reset(r->now->seed));
+				 preflight_before_reset(r->now->seed));
 	}
 }
 

@@ -4,6 +4,7 @@
 
 #include "cluster/clock.h"
 #include "ha/ha.h"
+#include "preflight/preflight.h"
 #include "status/look.h"
 #include "status/status.h"
 
@@ -63,7 +64,7 @@ static void judge_etcd(struct status *st, const struct status_node *n)
  * stopped. A check that finds a slow server bad is right. */
 static void judge_check(const struct status_node *n)
 {
-	bool denied = n->check_fails && cluster_selinux_denies(n->node);
+	bool denied = n->check_fails && preflight_selinux_denies(n->node);
 
 	if (n->keepalived_hangs && !denied)
 		PROBLEM(n->node, "keepalived-hangs",
@@ -98,7 +99,7 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 		PROBLEM(n->node, "keepalived-stopped",
 			"keepalived is not running\n"
 			"run 'systemctl start keepalived' on the node, or 'hactl apply'");
-	cluster_check_stale_keepalived(n->node);
+	preflight_check_stale_keepalived(n->node);
 	if (run_has_haproxy(st->run) && !f->haproxy_active)
 		PROBLEM(n->node, "haproxy-stopped",
 			"HAProxy is not running\n"
@@ -177,7 +178,7 @@ static void judge_node(struct status *st, const struct status_node *n)
 	}
 	if (n->listed && !cluster_check_member(n->node, n->listed, &st->run->now->members))
 		return; /* the rest would be about the wrong node */
-	cluster_check_identity(n->node);
+	preflight_check_identity(n->node);
 	if (n->cause.text && !is_past(n))
 		PROBLEM(n->node, "likely-cause", "likely cause: %s\n%s", n->cause.text,
 			n->cause.remedy);
@@ -350,7 +351,7 @@ static void judge_etcd_clusters(struct status *st)
 				"etcd: %s and %s are in different etcd clusters\n"
 				"%srun 'kubeadm reset' on the nodes whose data is old or empty, "
 				"then 'hactl apply'",
-				first->inv->name, n->inv->name, cluster_before_reset(n->node));
+				first->inv->name, n->inv->name, preflight_before_reset(n->node));
 		first = first ? first : n;
 	}
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
@@ -134,7 +135,7 @@ static void add_script(const struct node *n, struct buf *out)
 static int run_clean(struct node *n, const char *how, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
-	auto_free char *direct = steps_no_proxy(n->run);
+	auto_free char *direct = preflight_no_proxy(n->run);
 	char wait[16];
 	const struct remote_var vars[] = {
 		{ "how", how },

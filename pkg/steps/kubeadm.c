@@ -14,6 +14,7 @@
 #include "base/safe.h"
 #include "cause/cause.h"
 #include "kubeadm/releases.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
@@ -240,36 +241,10 @@ char *steps_node_ip(const struct node *n)
 {
 	const char *first = n->address ? n->address : n->inv->address;
 	const char *second = strchr(n->run->kubeadm.service_subnet, ',') ?
-				     cluster_second_address(n, first) :
+				     preflight_second_address(n, first) :
 				     NULL;
 
 	return buf_text("%s%s%s", first, second ? "," : "", second ? second : "");
-}
-
-static void add_once(struct strs *l, const char *text)
-{
-	if (text && !strs_has(l, text))
-		strs_add(l, text);
-}
-
-char *steps_no_proxy(const struct run *r)
-{
-	const struct kubeadm_facts *k = &r->kubeadm;
-	auto_strs struct strs l = STRS_INIT;
-
-	add_once(&l, r->inv->endpoint_host);
-	add_once(&l, r->inv->vip.address);
-	add_once(&l, r->inv->vip.second);
-	for (size_t i = 0; i < r->inv->nnodes; i++)
-		add_once(&l, r->inv->nodes[i].address);
-	for (size_t i = 0; i < r->n; i++)
-		add_once(&l, r->nodes[i].address);
-	add_once(&l, k->service_subnet);
-	add_once(&l, k->pod_subnet);
-	add_once(&l, r->inv->pod_subnet);
-	strs_add(&l, ".svc");
-	strs_printf(&l, ".%s", k->dns_domain);
-	return strs_join(&l, ",");
 }
 
 const char *steps_patches(const struct run *r)
@@ -285,7 +260,7 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 	const char *path = strcmp(verb, "init") ? STEPS_JOIN_CONFIG : STEPS_INIT_CONFIG;
 	int limit_ms = steps_kubeadm_ms(n->run);
 	const char *version = n->run->opt.upgrade.version;
-	auto_free char *ignored = upgrade_ignores(n), *direct = steps_no_proxy(n->run),
+	auto_free char *ignored = upgrade_ignores(n), *direct = preflight_no_proxy(n->run),
 		       *count = buf_text("%zu", n->run->inv->ncontrol_plane);
 	auto_free char *script = buf_text("%s%s%s", tmpl_text("no-proxy.sh"),
 					  tmpl_text("kubeadm-run.sh"),

@@ -31,9 +31,6 @@ const char *steps_patches(const struct run *r);
  * each family. The caller frees them. */
 char *steps_node_ip(const struct node *n);
 
-/* Lists what nodes must reach without a proxy, with commas. The caller frees it. */
-char *steps_no_proxy(const struct run *r);
-
 /* Time limits for kubeadm, in total and without output. From hactl.yaml, but raised if kubeadm
  * itself was told to wait longer. */
 int steps_kubeadm_ms(const struct run *r);

@@ -1,4 +1,5 @@
 /* The beginning of every command that changes a cluster. */
+#include "preflight/preflight.h"
 #include "run/lock.h"
 #include "run/node.h"
 #include "steps/steps.h"
@@ -10,14 +11,14 @@ static int look(struct run *r, struct err *err)
 
 	if (steps_check_restore(r, err) < 0)
 		return -1;
-	if (rc == 0 && (steps_install(r, err) < 0 || steps_start_kubelets(r, err) < 0 ||
+	if (rc == 0 && (preflight_install(r, err) < 0 || steps_start_kubelets(r, err) < 0 ||
 			steps_revive_etcd(r, err) < 0))
 		rc = -1;
 	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 ||
 			      steps_register(r, err) < 0 ?
 		      -1 :
 		      0;
-	rc |= cluster_preflight(r, false, err);
+	rc |= preflight_check(r, false, err);
 	return rc;
 }
 

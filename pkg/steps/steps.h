@@ -26,7 +26,6 @@ bool steps_would_reset(const struct node *n);
 /* Removes etcd members that block a join, and checks that etcd can accept new ones. */
 int steps_make_room(struct run *r, struct err *err);
 
-int steps_install(struct run *r, struct err *err);
 int steps_start_kubelets(struct run *r, struct err *err);
 /* Brings back nodes whose Node object was deleted. */
 int steps_register(struct run *r, struct err *err);

@@ -6,6 +6,7 @@
 #include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
+#include "preflight/preflight.h"
 #include "round/round.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
@@ -328,8 +329,8 @@ static int look_options(struct node *n, struct err *err)
 
 	kubeadm_facts(n->run->now->documents, &cluster);
 	if (list_options(n->run, &options, err) < 0 ||
-	    cluster_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors,
-				err) < 0)
+	    preflight_try_options(n, target_of(n->run), cluster.image_repository, &options, &errors,
+				  err) < 0)
 		return -1;
 	if (options.n && !errors.n)
 		run_todo(n,

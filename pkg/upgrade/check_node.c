@@ -5,8 +5,8 @@
 
 #include "base/mask.h"
 #include "cluster/etcd.h"
-#include "cluster/newcomer.h"
 #include "kubeadm/releases.h"
+#include "preflight/preflight.h"
 #include "run/event.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
@@ -187,7 +187,7 @@ static int look_node(struct node *n, struct err *err)
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
-	newcomer_check_cgroups(n, n->run->opt.upgrade.last);
+	preflight_check_cgroups(n, n->run->opt.upgrade.last);
 	judge_all(n, res.out.len ? res.out.data : NULL);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;

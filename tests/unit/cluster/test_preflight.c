@@ -14,6 +14,7 @@
 #include "base/mask.h"
 #include "../fake.h"
 #include "cluster/cluster.h"
+#include "preflight/preflight.h"
 #include "run/event.h"
 #include "run/node.h"
 
@@ -76,7 +77,7 @@ static int look(struct run *r, struct err *err)
 		return -1;
 	rc |= node_facts_all(r, err);
 	rc |= cluster_find(r, err);
-	return cluster_preflight(r, false, err) | rc;
+	return preflight_check(r, false, err) | rc;
 }
 
 /* Runs the checks over three nodes; extra[i] is added to the facts of node i, NULL: unreachable. */
@@ -455,9 +456,9 @@ static void a_containerd_that_was_not_chosen_needs_no_repair(void **state)
 	(void)state;
 	assert_int_equal(facts_parse("containerd=without-cri\ncri_socket=/run/containerd/containerd.sock\n"
 		"cri_others=/run/crio/crio.sock\nkubeadm=v1.34.3\nend=1\n", &n.facts, &err), 0);
-	assert_null(cluster_containerd_fault(&n));
+	assert_null(preflight_containerd_fault(&n));
 	facts_choose_socket(&n.facts, "/run/containerd/containerd.sock");
-	assert_string_equal(cluster_containerd_fault(&n), "without-cri");
+	assert_string_equal(preflight_containerd_fault(&n), "without-cri");
 	facts_release(&n.facts);
 }
 

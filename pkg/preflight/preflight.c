@@ -8,8 +8,9 @@
 #include "cluster/clock.h"
 #include "ha/ha.h"
 #include "cluster/net.h"
-#include "cluster/newcomer.h"
 #include "cluster/vip.h"
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 
 static bool os_is(const struct facts *f, const char *id)
@@ -17,7 +18,7 @@ static bool os_is(const struct facts *f, const char *id)
 	return strcasestr(f->os_id, id);
 }
 
-char *cluster_install_command(const struct facts *f, const char *packages)
+char *preflight_install_command(const struct facts *f, const char *packages)
 {
 	const char *tool = os_is(f, "debian") || os_is(f, "ubuntu") ? "apt-get install -y" :
 			   os_is(f, "suse") ? "zypper --non-interactive install" :
@@ -66,7 +67,7 @@ static void check_programs(struct node *n)
 	};
 
 	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
-		auto_free char *command = cluster_install_command(f, programs[i].name);
+		auto_free char *command = preflight_install_command(f, programs[i].name);
 
 		if (!*programs[i].version && programs[i].needed &&
 		    !(n->run->opt.install && n->run->dry_run))
@@ -299,7 +300,7 @@ static void check_clone(const struct node *n, const struct node *other)
 			other->name);
 }
 
-void cluster_check_identity(const struct node *n)
+void preflight_check_identity(const struct node *n)
 {
 	const struct kube_node *k = n->facts.has_kubelet_conf ? cluster_member(n->run, n->name) :
 								NULL;
@@ -340,7 +341,7 @@ static void check_member(struct node *n)
 			 run->now->seed->inv->name, list, n->name);
 }
 
-void cluster_check_stale_keepalived(const struct node *n)
+void preflight_check_stale_keepalived(const struct node *n)
 {
 	if (vip_is_stale(n))
 		PROBLEM(n, "keepalived-stale",
@@ -349,7 +350,7 @@ void cluster_check_stale_keepalived(const struct node *n)
 			"run 'systemctl disable --now keepalived' on the node");
 }
 
-const char *cluster_selinux_denies(const struct node *n)
+const char *preflight_selinux_denies(const struct node *n)
 {
 	const char *off = n->facts.selinux_denies;
 
@@ -362,7 +363,7 @@ const char *cluster_selinux_denies(const struct node *n)
 
 static void check_selinux(const struct node *n)
 {
-	const char *booleans = cluster_selinux_denies(n);
+	const char *booleans = preflight_selinux_denies(n);
 
 	if (booleans && !(n->run->opt.install && n->run->dry_run))
 		PROBLEM(n, "selinux-denies",
@@ -390,7 +391,7 @@ static void check_node(struct node *n)
 			check_balancer(n);
 	}
 	if (n->inv->control_plane)
-		cluster_check_stale_keepalived(n);
+		preflight_check_stale_keepalived(n);
 }
 
 #define DEFAULT_SILENCE_MS (10 * 60 * 1000) /* timeouts.silence, if hactl.yaml has none */
@@ -420,7 +421,7 @@ static int look_preflight(struct node *all, struct err *err)
 			check_node(&run->nodes[i]);
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]))
-			cluster_check_identity(&run->nodes[i]);
+			preflight_check_identity(&run->nodes[i]);
 	cluster_check_clocks(run);
 	if (run_has_vip(run))
 		check_keepalived(run);
@@ -460,7 +461,7 @@ static int look_network(struct node *all, struct err *err)
 	return newcomer_compare_volumes(all, err);
 }
 
-int cluster_preflight(struct run *r, bool always, struct err *err)
+int preflight_check(struct run *r, bool always, struct err *err)
 {
 	static const struct step probe = {
 		.name = "probe",

@@ -2,9 +2,8 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "preflight/preflight.h"
 #include "run/node.h"
-#include "steps/kubeadm.h"
-#include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
 static bool shall_install(const struct node *n)
@@ -43,7 +42,7 @@ static int check_install(struct node *n, struct err *err)
 static int apply_install(struct node *n, struct err *err)
 {
 	auto_free char *packages = missing(n);
-	auto_free char *command = cluster_install_command(&n->facts, packages);
+	auto_free char *command = preflight_install_command(&n->facts, packages);
 	auto_free char *script = buf_text("%s%s", tmpl_text("apt-update.sh"),
 					  tmpl_text("install-packages.sh"));
 	const struct remote_var vars[] = { { "command", command },
@@ -71,7 +70,7 @@ static int check_containerd(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !cluster_can_repair_containerd(n);
+	return !preflight_can_repair_containerd(n);
 }
 
 static int repair_containerd(struct node *n, struct err *err)
@@ -92,12 +91,12 @@ static int repair_containerd(struct node *n, struct err *err)
 
 static int check_proxy(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !cluster_proxies_services(n);
+	return node_facts(n, err) < 0 ? -1 : !preflight_proxies_services(n);
 }
 
 static int bypass_proxy(struct node *n, struct err *err)
 {
-	auto_free char *direct = steps_no_proxy(n->run);
+	auto_free char *direct = preflight_no_proxy(n->run);
 	bool crio = n->facts.cri_socket && strstr(n->facts.cri_socket, "crio");
 	const struct remote_var vars[] = { { "unit", crio ? "crio" : "containerd" },
 					   { "known", n->facts.runtime_no_proxy },
@@ -111,12 +110,12 @@ static int bypass_proxy(struct node *n, struct err *err)
 
 static int check_selinux(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !cluster_selinux_denies(n);
+	return node_facts(n, err) < 0 ? -1 : !preflight_selinux_denies(n);
 }
 
 static int allow_connections(struct node *n, struct err *err)
 {
-	auto_free char *script = buf_text("setsebool -P %s", cluster_selinux_denies(n));
+	auto_free char *script = buf_text("setsebool -P %s", preflight_selinux_denies(n));
 	const struct remote_cmd cmd = {
 		.script = script,
 		.timeout_ms = n->run->inv->timeouts.install_ms,
@@ -193,7 +192,7 @@ static int install(struct node *n, struct err *err)
 	return run_step(n, &selinux, err);
 }
 
-int steps_install(struct run *r, struct err *err)
+int preflight_install(struct run *r, struct err *err)
 {
 	run_phase(r, "install");
 	return run_each(r, shall_install, 0, install, err);

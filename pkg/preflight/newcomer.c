@@ -1,5 +1,4 @@
 /* Finds what would make kubeadm fail on a node that is not in the cluster yet. */
-#include "cluster/newcomer.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -11,6 +10,8 @@
 #include "base/file.h"
 #include "cluster/cluster.h"
 #include "kubeadm/releases.h"
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 
 /* Compares the names as kubeadm does, ignoring case. */
@@ -69,7 +70,7 @@ static const char *other_name(const struct node *n)
 }
 
 /* Workers never have the CA's key. */
-const char *cluster_before_reset(const struct node *n)
+const char *preflight_before_reset(const struct node *n)
 {
 	bool external = n->facts.external_ca ||
 			(n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
@@ -81,7 +82,7 @@ const char *cluster_before_reset(const struct node *n)
 /* Only for nodes that are certainly not in the cluster: the fix would destroy a member. */
 static void check_remains(struct node *n)
 {
-	const char *what = remains_of(n), *first = cluster_before_reset(n);
+	const char *what = remains_of(n), *first = preflight_before_reset(n);
 	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
 								  "FileAvailable" :
 								  "DirAvailable",
@@ -132,7 +133,7 @@ static bool is_vip(const struct inventory *inv, const char *address)
 	       (inv->vip.second && address_same(address, inv->vip.second));
 }
 
-const char *cluster_second_address(const struct node *n, const char *first)
+const char *preflight_second_address(const struct node *n, const char *first)
 {
 	const struct facts_addr *own = facts_addr(&n->facts, first);
 
@@ -157,7 +158,7 @@ static void check_address(struct node *n)
 			"another one",
 			n->address);
 	else if (strchr(n->run->kubeadm.service_subnet, ',') &&
-		 !cluster_second_address(n, n->address))
+		 !preflight_second_address(n, n->address))
 		run_warn(n,
 			 "the cluster is dual-stack, but this node has no IPv%d address beside %s; "
 			 "add one to the same interface",
@@ -193,7 +194,7 @@ static void check_endpoint(struct node *n)
 			inv->endpoint_host, (int)strlen(known) - 1, known, inv->vip.address);
 }
 
-const char *cluster_containerd_fault(const struct node *n)
+const char *preflight_containerd_fault(const struct node *n)
 {
 	const char *version = n->facts.kubeadm_text, *socket = n->facts.cri_socket,
 		   *fault = n->facts.containerd;
@@ -205,9 +206,9 @@ const char *cluster_containerd_fault(const struct node *n)
 	return *fault && !fits && chosen ? fault : NULL;
 }
 
-bool cluster_can_repair_containerd(const struct node *n)
+bool preflight_can_repair_containerd(const struct node *n)
 {
-	const char *fault = cluster_containerd_fault(n);
+	const char *fault = preflight_containerd_fault(n);
 
 	return fault && strcmp(fault, "broken");
 }
@@ -217,8 +218,8 @@ bool cluster_can_repair_containerd(const struct node *n)
 /* kubeadm init would only fail after minutes. */
 static void check_runtime(struct node *n)
 {
-	bool repairs = n->run->opt.install && n->run->dry_run && cluster_can_repair_containerd(n);
-	const char *fault = repairs ? NULL : cluster_containerd_fault(n),
+	bool repairs = n->run->opt.install && n->run->dry_run && preflight_can_repair_containerd(n);
+	const char *fault = repairs ? NULL : preflight_containerd_fault(n),
 		   *socket = n->facts.cri_socket;
 
 	if (newcomer_ignores(n->run, "CRI"))
@@ -251,7 +252,7 @@ static void check_runtime(struct node *n)
 			"/etc/containerd/config.toml, and restart containerd");
 }
 
-bool cluster_proxies_services(const struct node *n)
+bool preflight_proxies_services(const struct node *n)
 {
 	const char *services = n->run->kubeadm.service_subnet;
 	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))),
@@ -269,7 +270,7 @@ bool cluster_proxies_services(const struct node *n)
 
 static void check_runtime_proxy(const struct node *n)
 {
-	if (cluster_proxies_services(n) && !n->run->opt.install)
+	if (preflight_proxies_services(n) && !n->run->opt.install)
 		run_warn(n,
 			 "network plugins would call the API through the container runtime's "
 			 "proxy; " BY_INSTALL "add %s to its NO_PROXY",
@@ -291,7 +292,7 @@ static bool may_accept_cgroup_v1(const struct node *n)
 }
 
 /* Both kubeadm and the kubelet refuse cgroup v1. */
-void newcomer_check_cgroups(struct node *n, const char *release)
+void preflight_check_cgroups(struct node *n, const char *release)
 {
 	bool accepts = newcomer_ignores(n->run, "SystemVerification") && may_accept_cgroup_v1(n);
 
@@ -390,7 +391,7 @@ void newcomer_check(struct node *n)
 	}
 	check_runtime(n);
 	check_runtime_proxy(n);
-	newcomer_check_cgroups(n, n->facts.kubelet);
+	preflight_check_cgroups(n, n->facts.kubelet);
 	check_release(n);
 	check_address(n);
 	check_endpoint(n);
@@ -403,4 +404,30 @@ void newcomer_check(struct node *n)
 		return; /* left by an interrupted run, and cleaned up before the next try */
 	check_ports(n);
 	check_remains(n);
+}
+
+static void add_once(struct strs *l, const char *text)
+{
+	if (text && !strs_has(l, text))
+		strs_add(l, text);
+}
+
+char *preflight_no_proxy(const struct run *r)
+{
+	const struct kubeadm_facts *k = &r->kubeadm;
+	auto_strs struct strs l = STRS_INIT;
+
+	add_once(&l, r->inv->endpoint_host);
+	add_once(&l, r->inv->vip.address);
+	add_once(&l, r->inv->vip.second);
+	for (size_t i = 0; i < r->inv->nnodes; i++)
+		add_once(&l, r->inv->nodes[i].address);
+	for (size_t i = 0; i < r->n; i++)
+		add_once(&l, r->nodes[i].address);
+	add_once(&l, k->service_subnet);
+	add_once(&l, k->pod_subnet);
+	add_once(&l, r->inv->pod_subnet);
+	strs_add(&l, ".svc");
+	strs_printf(&l, ".%s", k->dns_domain);
+	return strs_join(&l, ",");
 }

@@ -1,6 +1,6 @@
 /* Checks what only matters until a node is in the cluster. Private to this module. */
-#ifndef CLUSTER_NEWCOMER_H
-#define CLUSTER_NEWCOMER_H
+#ifndef PREFLIGHT_NEWCOMER_H
+#define PREFLIGHT_NEWCOMER_H
 
 #include "run/run.h"
 
@@ -12,9 +12,6 @@ int newcomer_try_documents(struct node *n, struct err *err);
 int newcomer_compare_volumes(struct node *all, struct err *err);
 /* Warns if hactl could not reach the API through this node. */
 void newcomer_try_tunnel(struct node *n);
-
-/* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
-void newcomer_check_cgroups(struct node *n, const char *release);
 
 /* Returns true if the user ignores this check of kubeadm. */
 bool newcomer_ignores(const struct run *run, const char *check);

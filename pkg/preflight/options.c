@@ -7,7 +7,8 @@
 #include <unistd.h>
 
 #include "cluster/cluster.h"
-#include "cluster/newcomer.h"
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
 #include "run/node.h"
 #include "tmpl/tmpl.h"
 
@@ -26,8 +27,8 @@ static int read_lines(struct node *n, const struct remote_cmd *cmd, struct strs 
 	return 0;
 }
 
-int cluster_try_options(struct node *n, const char *version, const char *repository,
-			const struct strs *options, struct strs *errors, struct err *err)
+int preflight_try_options(struct node *n, const char *version, const char *repository,
+			  const struct strs *options, struct strs *errors, struct err *err)
 {
 	auto_free char *lines = strs_join(options, "\n");
 	const struct remote_var vars[] = { { "version", version },
@@ -70,8 +71,8 @@ static int find_refused(struct node *n, struct strs *refused, struct err *err)
 	kubeadm_list_kubelet_options(r->documents, &options);
 	if (refused->n)
 		return 0;
-	return cluster_try_options(n, version_for(n), r->kubeadm.image_repository, &options,
-				   refused, err);
+	return preflight_try_options(n, version_for(n), r->kubeadm.image_repository, &options,
+				     refused, err);
 }
 
 /* Returns true if kubeadm.files has it, or if hactl or kubeadm creates it. */

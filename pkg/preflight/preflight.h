@@ -1,0 +1,45 @@
+/* What a machine needs to be a node: checks it and, with --install, provides it. */
+#ifndef PREFLIGHT_PREFLIGHT_H
+#define PREFLIGHT_PREFLIGHT_H
+
+#include "cluster/cluster.h"
+
+/* Reports everything that would make the run fail, on every node that was reached. The network test
+ * takes seconds, so it only runs if a node will join, or always. */
+int preflight_check(struct run *r, bool always, struct err *err);
+/* With opt.install, installs missing packages and repairs the settings that the checks name. */
+int preflight_install(struct run *r, struct err *err);
+
+/* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the
+ * node lacks. */
+int preflight_try_options(struct node *n, const char *version, const char *repository,
+			  const struct strs *options, struct strs *errors, struct err *err)
+	MUST_CHECK;
+
+/* Adds a problem if the node is a clone of an earlier one, or has lost its address in the
+ * cluster. */
+void preflight_check_identity(const struct node *n);
+/* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
+void preflight_check_stale_keepalived(const struct node *n);
+
+/* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
+const char *preflight_containerd_fault(const struct node *n);
+bool preflight_can_repair_containerd(const struct node *n);
+/* Returns the address of the other family on the interface that has first, or NULL. */
+const char *preflight_second_address(const struct node *n, const char *first);
+/* Returns what must come before the advice to run 'kubeadm reset' on such a node; may be "". */
+const char *preflight_before_reset(const struct node *n);
+/* Lists what nodes must reach without a proxy, with commas. The caller frees it. */
+char *preflight_no_proxy(const struct run *r);
+/* Returns true if network plugins would call the API through the runtime's proxy. */
+bool preflight_proxies_services(const struct node *n);
+/* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */
+const char *preflight_selinux_denies(const struct node *n);
+
+/* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
+void preflight_check_cgroups(struct node *n, const char *release);
+
+/* Returns the command that installs packages on such a system. The caller frees it. */
+char *preflight_install_command(const struct facts *f, const char *packages);
+
+#endif
