@@ -15,7 +15,8 @@ struct command {
 	size_t sent;
 	int64_t deadline_ms; /* does not depend on output */
 	bool ended_input;
-	bool late; /* timed out; its stdin is closed */
+	bool late;        /* timed out; its stdin is closed */
+	int64_t heard_ms; /* its last output before that */
 };
 
 int ssh_open_channel(struct ssh_session *s, LIBSSH2_CHANNEL **channel)
@@ -108,6 +109,8 @@ static int out_of_time(struct command *c, bool ended, struct err *err)
 
 	if (!c->late && c->s->end != SSH_TIMEOUT)
 		return ssh_fail(c->s, 0, "waiting for a command", err);
+	if (c->late)
+		c->res->heard_ms = c->heard_ms;
 	name = buf_text("%s: ", c->s->name);
 	return remote_timed_out(c->e, c->res, name,
 				ended          ? "was stopped" :
@@ -123,6 +126,7 @@ static bool lets_know(struct command *c)
 	if (c->s->end != SSH_TIMEOUT || c->late || !c->e->hold_input)
 		return false;
 	c->late = true;
+	c->heard_ms = c->res->heard_ms;
 	ssh_start(c->s, REMOTE_END_MS);
 	return true;
 }
