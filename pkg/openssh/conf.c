@@ -163,27 +163,33 @@ static void conf_release(struct openssh_conf *c)
 
 /* ---- one host ---- */
 
+/* A file, because ssh reads it twice for 'Match final'. */
+static int write_config(const char *config, struct file_new *f, struct err *err)
+{
+	const char *dir = getenv("TMPDIR");
+	auto_free char *path = buf_text("%s/hactl-ssh_config.%d", dir && *dir ? dir : "/tmp",
+					(int)getpid());
+
+	if (file_begin(f, path, err) < 0 || file_add(f, config, strlen(config), err) < 0)
+		return err_wrap(err, "cannot write a temporary file; check $TMPDIR");
+	return 0;
+}
+
 /* Returns ssh's exit status, or -1. config: text of an ssh_config, or "" for ssh's defaults. */
 static int run_ssh(const struct openssh_ask *ask, const char *config, struct openssh_conf *c,
 		   struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	struct remote *here = remote_local();
+	auto_file_new struct file_new file = { 0 };
 	auto_buf struct buf command = BUF_INIT, said = BUF_INIT;
-	struct remote_exec e = {
-		.timeout_ms = TIMEOUT_MS,
-		.max_output = MAX_OUTPUT,
-		.input = config,
-		.input_len = strlen(config),
-	};
+	struct remote_exec e = { .timeout_ms = TIMEOUT_MS, .max_output = MAX_OUTPUT };
+	struct remote *here;
 	int rc;
 
-	/* A file, because ssh reads it twice for 'Match final'. */
-	buf_puts(&command,
-		 !*config ?
-			 "exec ssh -G -T -F /dev/null" :
-			 "f=$(mktemp) || exit; trap 'rm -f \"$f\"' EXIT; trap 'exit 143' HUP INT "
-			 "TERM; cat >\"$f\"; ssh -G -T -F \"$f\"");
+	if (*config && write_config(config, &file, err) < 0)
+		return -1;
+	buf_puts(&command, "exec ssh -G -T -F ");
+	remote_quote(&command, *config ? file.tmp : "/dev/null");
 	if (ask->port)
 		buf_printf(&command, " -p %d", ask->port);
 	if (ask->user) {
@@ -193,6 +199,7 @@ static int run_ssh(const struct openssh_ask *ask, const char *config, struct ope
 	buf_puts(&command, " -- ");
 	remote_quote(&command, ask->host);
 	e.command = buf_str(&command);
+	here = remote_local();
 	rc = here->ops->exec(here, &e, &res, err);
 	remote_close(here);
 	if (rc < 0)
