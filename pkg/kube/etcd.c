@@ -106,6 +106,7 @@ int etcd_state(struct kube *k, int timeout_ms, struct etcd_state *out, struct er
 		.leader = number(o, "leader"),
 		.cluster = number(json_object_get(o, "header"), "cluster_id"),
 		.learner = json_is_true(json_object_get(o, "isLearner")),
+		.has_errors = json_array_size(json_object_get(o, "errors")) > 0,
 		.db_size = (int64_t)number(o, "dbSize"),
 		.db_used = (int64_t)number(o, "dbSizeInUse"),
 		.revision = number(json_object_get(o, "header"), "revision"),

@@ -28,6 +28,7 @@ struct etcd_state {
 	uint64_t id, leader; /* leader is 0 if there is none */
 	uint64_t cluster;
 	bool learner;
+	bool has_errors; /* an alarm, or no leader */
 	char version[32];
 	int64_t db_size, db_used; /* bytes; db_used is 0 if unknown */
 	uint64_t revision;        /* of the newest change */

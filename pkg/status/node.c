@@ -290,7 +290,8 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 					    &err);
 
 	rc = k ? 0 : -1;
-	if (k && n->etcd.leader) /* etcd lists alarms only with a quorum */
+	/* This needs a quorum, so it also tests a member whose API server fails. */
+	if (k && n->etcd.leader && (n->etcd.has_errors || n->api.answer != STATUS_OK))
 		rc = etcd_list_alarms(k, clock_timeout(deadline_ms, REQUEST_MS), &n->alarms, &err);
 	settle(&n->etcd_reply, rc, since, &err);
 	if (k)

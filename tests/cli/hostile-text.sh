@@ -61,7 +61,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         header = {"member_id": "1", "cluster_id": "7", "revision": "1"}
         said = {"/api/v1/nodes": {"items": [node("m1", sys.argv[2]), node(text("stranger"), text("address"))]},
             "/api/v1/nodes/m1": node("m1", sys.argv[2]),
-            "/v3/maintenance/status": {"header": header, "version": text("etcd-version"), "leader": "1", "dbSize": "5", "raftIndex": "1"},
+            "/v3/maintenance/status": {"header": header, "version": text("etcd-version"), "leader": "1", "dbSize": "5", "raftIndex": "1", "errors": ["alarm"]},
             "/v3/cluster/member/list": {"members": [{"ID": "1", "name": text("member"), "peerURLs": ["https://%s:2380" % sys.argv[2]]},
                 {"ID": "2", "peerURLs": [text("peer")]}]},
             "/api/v1/pods": {"items": [{"metadata": {"name": text("pod"), "namespace": text("space"), "uid": "1"}, "status": {"phase": "Running"}}]},

@@ -63,7 +63,8 @@ static void a_member_tells_its_state_and_leader(void **state)
 	(void)state;
 	server_start(&s);
 	s.answers[0] = server_json("200 OK", STATUS);
-	s.answers[1] = server_json("200 OK", "{\"header\":{\"member_id\":\"5\"},\"version\":\"3.5.1\",\"isLearner\":true}");
+	s.answers[1] = server_json("200 OK", "{\"header\":{\"member_id\":\"5\"},\"version\":\"3.5.1\",\"isLearner\":true,"
+					     "\"errors\":[\"memberID:5 alarm:NOSPACE \"]}");
 	struct kube *k = open_etcd(s.port, NULL);
 
 	assert_int_equal(etcd_state(k, 5000, &e, &err), 0);
@@ -71,11 +72,11 @@ static void a_member_tells_its_state_and_leader(void **state)
 	assert_string_equal(e.version, "3.4.23");
 	assert_int_equal(e.db_size, 1875968);
 	assert_int_equal(e.db_used, 1871872);
-	assert_false(e.learner);
+	assert_false(e.learner || e.has_errors);
 	assert_non_null(strstr(buf_str(&s.request[0]), "POST /v3/maintenance/status "));
 	assert_string_equal(s.client[0], "kubernetes-admin");
 	assert_int_equal(etcd_state(k, 5000, &e, &err), 0);
-	assert_true(e.learner && e.leader == 0 && e.id == 5);
+	assert_true(e.learner && e.has_errors && e.leader == 0 && e.id == 5);
 	kube_close(k);
 	server_stop(&s);
 }
