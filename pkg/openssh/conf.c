@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "openssh/conf.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -167,12 +168,13 @@ static void conf_release(struct openssh_conf *c)
 static int write_config(const char *config, struct file_new *f, struct err *err)
 {
 	const char *dir = getenv("TMPDIR");
-	auto_free char *path = buf_text("%s/hactl-ssh_config.%d", dir && *dir ? dir : "/tmp",
-					(int)getpid());
 
-	if (file_begin(f, path, err) < 0 || file_add(f, config, strlen(config), err) < 0)
-		return err_wrap(err, "cannot write a temporary file; check $TMPDIR");
-	return 0;
+	f->path = strs_copy(dir && *dir ? dir : "/tmp");
+	f->tmp = buf_text("%s/hactl-ssh_config.XXXXXX", f->path);
+	f->fd = mkostemp(f->tmp, O_CLOEXEC);
+	if (f->fd < 0)
+		return err_errno(err, "cannot create a temporary file in %s ($TMPDIR)", f->path);
+	return file_add(f, config, strlen(config), err);
 }
 
 /* Returns ssh's exit status, or -1. config: text of an ssh_config, or "" for ssh's defaults. */
