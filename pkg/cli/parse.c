@@ -97,16 +97,21 @@ static int unknown(const struct cli_cmd *cmd, const char *word, struct err *err)
 	return err_set(err, ERR_USAGE, "%s: unknown option '%s'", cmd->name, name);
 }
 
+static int needs_value(const struct cli_opt *o, struct err *err)
+{
+	if (!*o->arg)
+		return err_set(err, ERR_USAGE, "--%s needs a value", o->long_name);
+	return err_set(err, ERR_USAGE, "--%s needs a value\n  --%s %s  %s", o->long_name,
+		       o->long_name, o->arg, o->help);
+}
+
 /* Explains why getopt returned '?' or ':' for the word before optind. */
 static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err)
 {
 	const struct cli_opt *o = optopt ? find(cmd, optopt) : NULL;
 
-	if (c == ':' && o && *o->arg)
-		return err_set(err, ERR_USAGE, "--%s needs a value\n  --%s %s  %s", o->long_name,
-			       o->long_name, o->arg, o->help);
 	if (c == ':' && o)
-		return err_set(err, ERR_USAGE, "--%s needs a value", o->long_name);
+		return needs_value(o, err);
 	if (o || optopt == 'h')
 		return err_set(err, ERR_USAGE, "--%s takes no value", o ? o->long_name : "help");
 	if (optopt)
@@ -150,6 +155,8 @@ static int store(const struct cli_opt *o, void *opts, const char *arg, struct er
 {
 	void *field = (char *)opts + o->offset;
 
+	if (o->type != CLI_FLAG && *arg == '-' && !strcmp(o->arg, "NODE")) /* as in --yes -c FILE */
+		return needs_value(o, err);
 	switch (o->type) {
 	case CLI_FLAG: *(bool *)field = true; return 0;
 	case CLI_STR:
