@@ -82,6 +82,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 const struct cli_cmd cmd_apply = {
 	.name = "apply",
+	.synonym = "create",
 	.summary = "create or complete the cluster described in hactl.yaml",
 	.description =
 		"Checks every node, configures the VIP, runs kubeadm init on the first "

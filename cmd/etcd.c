@@ -124,6 +124,7 @@ static int run_snapshot(const void *data, char **operands, struct err *err)
 
 static const struct cli_cmd etcd_snapshot_cmd = {
 	.name = "snapshot",
+	.synonym = "backup",
 	.summary = "save etcd's data to a file on this machine",
 	.description = "Copies the database from a healthy member that does not lead, checks its "
 		       "SHA-256, and only then gives the file its name. etcdutl and etcdctl can "

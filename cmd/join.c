@@ -160,6 +160,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 const struct cli_cmd cmd_join = {
 	.name = "join",
+	.synonym = "add",
 	.summary = "add control-plane nodes or workers to the cluster",
 	.description = "Joins the workers in hactl.yaml or, with --control-plane, its "
 		       "control-plane nodes; name nodes to join only those. Nodes join in "

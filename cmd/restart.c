@@ -61,6 +61,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 const struct cli_cmd cmd_restart = {
 	.name = "restart",
+	.synonym = "reboot",
 	.summary = "restart nodes one by one, without an outage",
 	.description =
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "

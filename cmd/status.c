@@ -185,6 +185,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 const struct cli_cmd cmd_status = {
 	.name = "status",
+	.synonym = "health",
 	.summary = "show the health of nodes, API, etcd, VIP and certificates",
 	.description = "Checks all nodes in parallel: API server, etcd member, keepalived and "
 		       "certificates, and which node holds the VIP. Takes at most 10 seconds, even "
