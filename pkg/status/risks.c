@@ -409,7 +409,7 @@ static void risk_hosts(struct status *st)
 		if (n > 1 && n > ha_survives(all))
 			RISK(&st->run->all, "same-machine",
 			     "hardware: %s run on the same machine; if it fails, so does the "
-			     "cluster",
+			     "cluster (they share a kernel, a serial number or a Hyper-V host)",
 			     list);
 	}
 }
