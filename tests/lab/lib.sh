@@ -17,7 +17,9 @@ exec 3>&1     # the last line goes here also when a command with redirected outp
 trap finish EXIT
 trap 'failed=$((failed + 1)); exit 130' INT TERM HUP
 
-finish() {
+finish() {   # finish [STATUS]: of the scenario, if another trap ran first
+  local status=${1:-$?}
+  [ "$status" = 0 ] || [ "$failed" != 0 ] || fail "the scenario runs to its end (exit $status)" >&3
   watch_end
   watch_holders_end
   [ -z "${KEEP:-}" ] || [ "$failed" = 0 ] || keep "$KEEP/${0##*/}.$$" 2>/dev/null

@@ -42,7 +42,7 @@ must "100 MB are written" eval '(load fill 1000 100000)'
 # As on machines of their own: the leader, the member that confirms its writes, and the writers have a CPU for themselves.
 # The copied member and all else share the other one, and the operator does not write to their disk.
 backups=$(mktemp -d /dev/shm/hactl-XXXXXX)
-trap 'rm -rf "$backups"; finish' EXIT
+trap 'ended=$?; rm -rf "$backups"; finish $ended' EXIT
 sync
 copied=$(printf 'm1\nm2\nm3\n' | grep -vx "$leader" | head -1)
 for n in m1 m2 m3; do lab pin $n 1; done

@@ -29,7 +29,7 @@ begin() {
   within 20 test -e "$W/found"   # it looks around
 }
 end() { kill "$watcher"; wait "$watcher"; watcher=; }
-trap '[ -z "$watcher" ] || kill "$watcher"; finish' EXIT
+trap 'ended=$?; [ -z "$watcher" ] || kill "$watcher"; finish $ended' EXIT
 
 # ---- what is hidden nowhere is found: the watch can fail
 begin
