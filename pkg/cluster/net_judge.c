@@ -230,7 +230,7 @@ static void judge_endpoint(struct run *run)
 		}
 	auto_free char *list = strs_join(&from, ", ");
 
-	if (from.n && run->now->api && !run->now->direct)
+	if (from.n && run->now->members_ms && !run->now->direct)
 		PROBLEM(from.n == 1 ? last : &run->all, "endpoint-blocked",
 			"the endpoint %s answers on this machine, but cannot be reached from %s\n"
 			"check the routes and firewalls between them",

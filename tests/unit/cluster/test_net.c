@@ -233,6 +233,8 @@ static void the_endpoint_must_be_reached_from_every_node_once_there_is_a_cluster
 	tried(l, 3, "", "net_open=10.0.0.9 6443 timeout\n");
 	assert_told(l, NULL); /* there is no API yet */
 	l->now.api = (struct kube *)l;
+	assert_told(l, NULL); /* it has not answered here either */
+	l->now.members_ms = 1;
 	assert_told(l, "w1: the endpoint 10.0.0.9:6443 answers on this machine, but cannot be "
 		"reached from the node", NULL);
 	end(l);
