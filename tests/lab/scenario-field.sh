@@ -143,7 +143,7 @@ crash() {
   sed -i 's/^kubeadm:/&\n  ignorePreflightErrors: [Port-2379]/' "$W/hactl.yaml"
   exec_op "$HACTL" apply "${C[@]}" </dev/null >"$W/applied" 2>&1 &
   holds "an etcd that crashes is named within 60 s" within 60 has_said 'm1: etcd ends again and again.*address already in use'
-  { kill -KILL $!; wait $!; } 2>/dev/null
+  { kill -KILL $!; wait $!; } 2>/dev/null || true
 }
 
 [ $# != 0 ] || set -- hardened external_ca dual_stack crash
