@@ -5,6 +5,7 @@
 #include "round/round.h"
 
 #define ASK_MS 5000
+#define RESTART_MS 60000
 #define COMPACT_MS (2 * 60 * 1000)
 #define DEFRAGMENT_MS (15 * 60 * 1000) /* seconds for each GB, more on slow disks */
 
@@ -59,6 +60,27 @@ static int disarm_all(struct node *all, struct err *err)
 	return k ? etcd_disarm(k, ASK_MS, err) : -1;
 }
 
+/* etcd 3.4 fails its liveness probe while it has an alarm, so kubelets restart its members. */
+static int patiently(int (*ask)(struct node *, struct err *), struct node *all, struct err *err)
+{
+	struct clock_poll poll = run_poll(all->run, RESTART_MS, 1000);
+	int rc;
+
+	while ((rc = ask(all, err)) < 0 && run_pause(all->run, &poll))
+		err_clear(err);
+	return rc;
+}
+
+static int check_disarmed(struct node *all, struct err *err)
+{
+	return patiently(check_alarm, all, err);
+}
+
+static int apply_disarm(struct node *all, struct err *err)
+{
+	return patiently(disarm_all, all, err);
+}
+
 int round_defragment(struct run *r, bool disarm, struct err *err)
 {
 	/* API servers do this every 5 minutes, but not while etcd refuses writes. */
@@ -74,8 +96,8 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 		.doing = "clearing the NOSPACE alarm",
 		.action = "clear the NOSPACE alarm",
 		.done = "cleared the NOSPACE alarm",
-		.check = check_alarm,
-		.apply = disarm_all,
+		.check = check_disarmed,
+		.apply = apply_disarm,
 	};
 	const struct round round = { .work = work };
 	int space = check_alarm(&r->all, err);

@@ -49,6 +49,7 @@ static void a_full_database_loses_its_history_and_its_alarm_when_asked(void **st
 	sim_start(&s);
 	assert_applies(&s, true);
 	s.full = s.dry_run = true;
+	s.restarting = 3;
 	if (run_recipe_on(&s, disarm, &told, &err) < 0)
 		fail_msg("%s", err.msg);
 	assert_true(s.full && !s.compacted && !*s.defragmented);

@@ -107,6 +107,7 @@ struct sim {
 	int unpacked;          /* snapshots, for a restore */
 	int copied;            /* the node whose member was asked for it last */
 	char defragmented[16]; /* numbers of nodes, in their order */
+	int restarting;        /* etcd refuses so many requests once its alarm is cleared */
 	bool full, compacted;  /* etcd has an alarm; its history was deleted */
 	const char *settings; /* of the cluster, as its ConfigMap has them in JSON; NULL: it has no such map */
 	bool kept;             /* they tell etcd to start with its own data only */
@@ -178,7 +179,11 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	int status = 200;
 
 	pthread_mutex_lock(&s->lock);
-	if (strstr(request, "/member/list ")) {
+	if (s->restarting && !s->full) {
+		s->restarting--;
+		status = 503;
+		buf_puts(&body, "{\"message\":\"etcdserver: server stopped\"}");
+	} else if (strstr(request, "/member/list ")) {
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
 		s->nodes[atoi(id + 7) - 100].member = SIM_NONE;
