@@ -69,7 +69,7 @@ holds "a check that could not be made is named, and is no problem" unmade
 on m1 'chmod a+x /usr/bin/perl'
 refuses 7 "status: there is no cluster yet" 'there is no cluster yet' -- status
 fi
-[ "${1:-}" != --preflight ] || exit
+[ "${1:-}" != --preflight ] || exit 0
 
 # ---- a cluster
 must "apply makes a cluster" hactl apply --config "$W/hactl.yaml"
