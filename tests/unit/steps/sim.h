@@ -242,6 +242,7 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 {
 	struct sim *s = ctx;
 	struct buf body = BUF_INIT;
+	const char *failure = "500 Internal Server Error";
 	bool works;
 
 	pthread_mutex_lock(&s->lock);
@@ -257,6 +258,8 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 		buf_puts(&body, "{\"message\":\"This pod has more than one PodDisruptionBudget\"}");
 	} else if (strstr(request, "/pods?dryRun=All ") && s->admission) {
 		works = false;
+		if (strstr(s->admission, "denied the request"))
+			failure = "400 Bad Request";
 		buf_printf(&body, "{\"message\":\"%s\"}", s->admission);
 	} else if (strstr(request, "/eviction ")) {
 		s->evicted += !strstr(request, "dryRun");
@@ -304,7 +307,7 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	}
 	pthread_mutex_unlock(&s->lock);
 	buf_printf(answer, "HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
-		   !works ? "500 Internal Server Error" : strncmp(request, "POST", 4) ? "200 OK" : "201 Created", body.len);
+		   !works ? failure : strncmp(request, "POST", 4) ? "200 OK" : "201 Created", body.len);
 	buf_add(answer, buf_str(&body), body.len);
 	buf_release(&body);
 }
