@@ -97,12 +97,18 @@ upgrade() {
 }
 
 # kubeadm waits for minutes if a pod crashes or the kubelet cannot start. It does not print why.
-# The third log of a container is 2.log. On a node that joins, the API server ends until etcd runs.
+# Each start of a container has a log. Logs outlive a reset, but a kubelet keeps only the last ones.
+# On a node that joins, the API server ends until etcd runs.
 name_crash() {
 	for pod in etcd kube-apiserver; do
-		for f in $(find /var/log/pods/kube-system_$pod-*/$pod -name '[2-9].log' -newer "$dir/started"); do
-			crash=$(cat "${f%/*}"/*.log | sed -n 's/^[^ ]* std[a-z]* F //; /^Error: \| C | \|"level":"fatal"\|"command failed"/p' | tail -n 1 | cut -c 1-250)
-			[ -z "$crash" ] || { echo "hactl: $pod ends again and again, and kubeadm waits for it: $crash"; return; }
+		for f in $(find /var/log/pods/kube-system_$pod-*/$pod -name '*.log' -newer "$dir/started" | sort -V); do
+			crash=$(sed -n 's/^[^ ]* std[a-z]* F //; /^Error: \| C | \|"level":"fatal"\|"command failed"/p' "$f" | tail -n 1 | cut -c 1-250)
+			[ "$crash" ] || continue
+			case $first_crashes in
+			*"$f"*) crash= ;;
+			*"${f%/*}"*) echo "hactl: $pod ends again and again, and kubeadm waits for it: $crash" && return ;;
+			*) first_crashes="$first_crashes $f" crash= ;;
+			esac
 		done
 		[ "$verb" = init ] || return
 	done
@@ -114,7 +120,7 @@ has_crashed() {
 	[ "$restarts" -gt "$before" ] || ! systemctl -q is-active kubelet
 }
 watch_kubelet() {
-	crash='' restarts='' crashes=0
+	crash='' first_crashes='' restarts='' crashes=0
 	while [ $crashes -lt 2 ]; do
 		sleep 12 || return
 		[ "$crash" ] || [ "$verb" = upgrade ] || name_crash

@@ -9,13 +9,21 @@ program pkill ': >ended'
 program systemctl 'wc -l <rounds'
 etcd=pods/kube-system_etcd-m1_1/etcd
 mkdir -p $etcd
-echo '2026-01-01T00:00:00Z stderr F {"level":"fatal","error":"no space left on device"}' >$etcd/1.log
-touch -d '+1 hour' $etcd/2.log
+# crashed NUMBER WHEN ERROR
+crashed() { echo "2026-01-01T00:00:00Z stderr F {\"level\":\"fatal\",\"error\":\"$3\"}" >"$etcd/$1.log" && touch -d "$2" "$etcd/$1.log"; }
 kubeadm_script >run
 init() { : >rounds && PATH=$work/bin:$PATH patience=$1 id=1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
 
 echo '[preflight] Pulling images' >prints
+crashed 7 '-1 hour' 'before the reset'
+touch -d '+1 hour' $etcd/8.log
 init 5 || die "a kubelet without a configuration ends kubeadm: $(cat out)"
+! grep '^hactl: ' out || die "a crash before this run is named"
+crashed 9 '+1 hour' 'the first time'
+init 5
+! grep '^hactl: ' out || die "a single crash is named"
+crashed 10 '+2 hours' 'no space left on device'
+init 5
 [ "$(grep -c '^hactl: etcd ends again and again.*: {.*no space left' out)" = 1 ] || die "$(cat out)"
 echo '[kubelet-start] Starting the kubelet' >prints
 ! init 1000 && grep -q '^error: the kubelet does not keep running' out || die "$(cat out)"
