@@ -192,6 +192,22 @@ bool transfer_lost(const struct transfer *t, CURLcode code)
 	}
 }
 
+static int no_handshake(const struct transfer *t, const char *text, const struct transfer_words *w,
+			struct err *err)
+{
+	if (bad_signature(text))
+		return foreign_ca(w, err);
+	if (transfer_lost(t, CURLE_SSL_CONNECT_ERROR))
+		return err_set(
+			err, ERR_CONNECT,
+			"%s: lost the connection during the TLS handshake; the server may be "
+			"starting, stopping or overloaded",
+			w->where);
+	return err_set(err, ERR_CONNECT,
+		       "%s: no TLS connection: %s; check what listens on this port", w->where,
+		       text);
+}
+
 int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 		    const struct transfer_words *w, struct err *err)
 {
@@ -222,13 +238,7 @@ int transfer_failed(CURL *c, const struct transfer *t, CURLcode code,
 	case CURLE_SEND_ERROR:
 	case CURLE_PARTIAL_FILE:
 		return err_set(err, ERR_CONNECT, "%s: lost the connection: %s", w->where, text);
-	case CURLE_SSL_CONNECT_ERROR:
-		if (bad_signature(text))
-			return foreign_ca(w, err);
-		return err_set(
-			err, ERR_CONNECT,
-			"%s: no TLS connection: %s; check that an API server listens on this port",
-			w->where, text);
+	case CURLE_SSL_CONNECT_ERROR: return no_handshake(t, text, w, err);
 	default: return err_set(err, ERR_CONNECT, "%s: %s", w->where, text);
 	}
 }

@@ -252,6 +252,23 @@ static void a_closed_connection_is_told(void **state)
 	assert_non_null(strstr(msg, "lost the connection"));
 }
 
+static void a_broken_handshake_does_not_blame_the_port(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct server s;
+
+	(void)state;
+	server_start(&s);
+	s.off = "127.0.0.1";
+	struct kube *k = open_server(&s);
+
+	assert_int_equal(kube_healthy(k, 15000, &err), -1);
+	assert_null(strstr(err.msg, "this port"));
+	assert_non_null(strstr(err.msg, "lost the connection"));
+	kube_close(k);
+	server_stop(&s);
+}
+
 static void a_server_that_does_not_answer_is_given_up_in_time(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -440,6 +457,7 @@ int main(void)
 		cmocka_unit_test(what_is_not_http_is_an_error),
 		cmocka_unit_test(an_endless_answer_is_cut_off),
 		cmocka_unit_test(a_closed_connection_is_told),
+		cmocka_unit_test(a_broken_handshake_does_not_blame_the_port),
 		cmocka_unit_test(a_server_that_does_not_answer_is_given_up_in_time),
 		cmocka_unit_test(another_ca_is_told_from_other_faults),
 		cmocka_unit_test(a_name_missing_in_the_certificate_is_told),
