@@ -28,9 +28,25 @@ struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms)
 	return clock_poll_start(r->opt.patience_ms ? r->opt.patience_ms : usual_ms, max_ms);
 }
 
+static _Thread_local bool cut_short; /* a stop has ended this thread's wait */
+
 bool run_pause(const struct run *r, struct clock_poll *poll)
 {
-	return !run_stopped(r) && clock_poll_pause(poll);
+	cut_short = run_stopped(r);
+	return !cut_short && clock_poll_pause(poll);
+}
+
+/* A wait that was cut short has not failed, so its error loses its kind and its advice. */
+static void blame_stop(struct err *err)
+{
+	if (cut_short && err->msg && err->kind != ERR_INTERRUPTED) {
+		auto_free char *why = TAKE(err->msg);
+
+		err_clear(err);
+		err_set(err, ERR_INTERRUPTED, "interrupted while waiting (%.*s)",
+			(int)strcspn(why, ";\n"), why);
+	}
+	cut_short = false;
 }
 
 /* Moves why into err unless that has an earlier failure. An interruption is no failure. */
@@ -220,6 +236,8 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 	tell_step(n, s, RUN_RUNNING, NULL, 0);
 	if (do_or_reconnect(n, s, &state, &why) < 0)
 		state = RUN_FAILED;
+	cut_short &= !s->cleanup; /* its error says what is left to undo */
+	blame_stop(&why);
 	tell_step(n, s, state, why.msg, since);
 	note_result(n, state);
 	if (state != RUN_FAILED)
@@ -268,8 +286,10 @@ static void *work(void *data)
 
 	while ((n = next_node(c))) {
 		struct err why = ERR_INIT;
+		int rc = c->work(n, &why);
 
-		if (c->work(n, &why) == 0)
+		blame_stop(&why);
+		if (rc == 0)
 			continue;
 		pthread_mutex_lock(&c->lock);
 		c->failures += why.kind != ERR_INTERRUPTED;
@@ -321,6 +341,7 @@ static void *follow(void *data)
 	struct start *s = data;
 
 	s->rc = s->recipe(s->run, s->err);
+	blame_stop(s->err);
 	run_queue_close(s->run->queue);
 	return NULL;
 }

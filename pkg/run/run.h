@@ -97,7 +97,7 @@ void run_flush(struct run *r);
 
 bool run_stopped(const struct run *r);
 /* Starts a wait for usual_ms, or for opt.patience_ms if that is set. run_pause() returns false when
- * the time is up or the run must stop. */
+ * the time is up or the run must stop. After a stop, the caller's error becomes an interruption. */
 struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms);
 bool run_pause(const struct run *r, struct clock_poll *poll);
 

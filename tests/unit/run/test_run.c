@@ -421,6 +421,62 @@ static void a_step_that_broke_off_may_have_changed_something(void **state)
 	assert_string_equal(err.msg, "m1: interrupted; run the same command again to continue");
 }
 
+static int ctrl_c;
+static bool waits;
+
+static int fail_after_ctrl_c(struct node *n, struct err *why)
+{
+	struct clock_poll poll = run_poll(n->run, 60000, 100);
+
+	__atomic_store_n(&ctrl_c, 1, __ATOMIC_RELAXED);
+	while (waits && run_pause(n->run, &poll))
+		;
+	return err_set(why, ERR_UNHEALTHY, "no answer; check the server");
+}
+
+static int in_a_step(struct run *r, struct err *why)
+{
+	static const struct step step = { .name = "wait", .doing = "waiting", .apply = fail_after_ctrl_c };
+
+	return run_step(&r->nodes[0], &step, why);
+}
+
+static int between_steps(struct run *r, struct err *why)
+{
+	return fail_after_ctrl_c(&r->all, why);
+}
+
+static void assert_stops(run_recipe *recipe, enum err_kind kind, const char *msg)
+{
+	begin(1);
+	ctrl_c = 0;
+	run.stop = &ctrl_c;
+	assert_int_equal(run_start(&run, recipe, &err), -1);
+	assert_int_equal(err.kind, kind);
+	assert_string_equal(err.msg, msg);
+}
+
+static void a_wait_that_was_stopped_is_no_failure(void **state)
+{
+	(void)state;
+	waits = true;
+	assert_stops(in_a_step, ERR_INTERRUPTED, "m1: interrupted while waiting (no answer); run the same command again to continue");
+}
+
+static void nor_is_one_between_steps(void **state)
+{
+	(void)state;
+	waits = true;
+	assert_stops(between_steps, ERR_INTERRUPTED, "interrupted while waiting (no answer); nothing was changed");
+}
+
+static void a_stop_hides_no_other_failure(void **state)
+{
+	(void)state;
+	waits = false;
+	assert_stops(in_a_step, ERR_UNHEALTHY, "m1: no answer; check the server");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -443,6 +499,9 @@ int main(void)
 		TEST(a_run_that_was_stopped_after_a_change_can_continue),
 		TEST(a_run_stopped_before_it_changed_anything_says_that),
 		TEST(a_step_that_broke_off_may_have_changed_something),
+		TEST(a_wait_that_was_stopped_is_no_failure),
+		TEST(nor_is_one_between_steps),
+		TEST(a_stop_hides_no_other_failure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
