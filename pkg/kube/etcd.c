@@ -206,7 +206,11 @@ int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *
 	char body[64];
 
 	snprintf(body, sizeof(body), "{\"revision\":\"%" PRIu64 "\",\"physical\":true}", revision);
-	return order(k, "/v3/kv/compaction", body, timeout_ms, err);
+	if (order(k, "/v3/kv/compaction", body, timeout_ms, err) < 0 &&
+	    !strstr(err->msg, "required revision has been compacted"))
+		return -1;
+	err_clear(err);
+	return 0;
 }
 
 int etcd_defragment(struct kube *k, int timeout_ms, struct err *err)

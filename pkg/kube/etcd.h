@@ -57,7 +57,7 @@ int etcd_list_alarms(struct kube *k, int timeout_ms, struct strs *out, struct er
 /* Clears the NOSPACE alarms of all members. etcd accepts writes again. */
 int etcd_disarm(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
 
-/* Deletes old versions of all keys, up to a revision. */
+/* Deletes old versions of all keys, up to a revision. Succeeds if they are gone already. */
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 /* Returns unused space of this member to its file system. The member does not answer meanwhile. */
 int etcd_defragment(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;

@@ -71,6 +71,11 @@ static int patiently(int (*ask)(struct node *, struct err *), struct node *all, 
 	return rc;
 }
 
+static int apply_compact(struct node *all, struct err *err)
+{
+	return patiently(compact, all, err);
+}
+
 static int check_disarmed(struct node *all, struct err *err)
 {
 	return patiently(check_alarm, all, err);
@@ -89,7 +94,7 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 		.doing = "deleting etcd's history",
 		.action = "delete etcd's history",
 		.done = "deleted etcd's history",
-		.apply = compact,
+		.apply = apply_compact,
 	};
 	static const struct step alarm = {
 		.name = "disarm",

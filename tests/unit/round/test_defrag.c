@@ -61,11 +61,29 @@ static void a_full_database_loses_its_history_and_its_alarm_when_asked(void **st
 	sim_stop(&s);
 }
 
+/* A full database takes no writes, so every attempt names the same revision. */
+static void the_history_can_be_deleted_twice(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.full = s.drops_compaction = true;
+	if (run_recipe_on(&s, disarm, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_false(s.full);
+	sim_stop(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(members_are_defragmented_one_by_one_and_the_leader_last),
 		cmocka_unit_test(a_full_database_loses_its_history_and_its_alarm_when_asked),
+		cmocka_unit_test(the_history_can_be_deleted_twice),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);

@@ -108,6 +108,7 @@ struct sim {
 	int copied;            /* the node whose member was asked for it last */
 	char defragmented[16]; /* numbers of nodes, in their order */
 	int restarting;        /* etcd refuses so many requests once its alarm is cleared */
+	bool drops_compaction; /* etcd stops before it answers */
 	bool full, compacted;  /* etcd has an alarm; its history was deleted */
 	const char *settings; /* of the cluster, as its ConfigMap has them in JSON; NULL: it has no such map */
 	bool kept;             /* they tell etcd to start with its own data only */
@@ -199,8 +200,9 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 		snprintf(s->defragmented + strlen(s->defragmented), 3, "%d ", n->number);
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/kv/compaction ")) {
+		status = s->compacted ? 400 : s->drops_compaction ? 503 : 200;
+		buf_puts(&body, s->compacted ? "{\"message\":\"etcdserver: mvcc: required revision has been compacted\",\"code\":11}" : "{}");
 		s->compacted = true;
-		buf_puts(&body, "{}");
 	} else if (strstr(request, "/maintenance/alarm ")) {
 		if (strstr(request, "DEACTIVATE") && strstr(request, "\"memberID\":\"100\""))
 			s->full = false;
