@@ -36,15 +36,12 @@ bool run_pause(const struct run *r, struct clock_poll *poll)
 	return !cut_short && clock_poll_pause(poll);
 }
 
-/* A wait that was cut short has not failed, so its error loses its kind and its advice. */
+/* A wait that was cut short has not failed: its error only says how things stood. */
 static void blame_stop(struct err *err)
 {
 	if (cut_short && err->msg && err->kind != ERR_INTERRUPTED) {
-		auto_free char *why = TAKE(err->msg);
-
-		err_clear(err);
-		err_set(err, ERR_INTERRUPTED, "interrupted while waiting (%.*s)",
-			(int)strcspn(why, ";\n"), why);
+		err->kind = ERR_INTERRUPTED;
+		err_wrap(err, "interrupted while waiting; last seen");
 	}
 	cut_short = false;
 }

@@ -460,14 +460,14 @@ static void a_wait_that_was_stopped_is_no_failure(void **state)
 {
 	(void)state;
 	waits = true;
-	assert_stops(in_a_step, ERR_INTERRUPTED, "m1: interrupted while waiting (no answer); run the same command again to continue");
+	assert_stops(in_a_step, ERR_INTERRUPTED, "m1: interrupted while waiting; last seen: no answer; check the server");
 }
 
 static void nor_is_one_between_steps(void **state)
 {
 	(void)state;
 	waits = true;
-	assert_stops(between_steps, ERR_INTERRUPTED, "interrupted while waiting (no answer); nothing was changed");
+	assert_stops(between_steps, ERR_INTERRUPTED, "interrupted while waiting; last seen: no answer; check the server");
 }
 
 static void a_stop_hides_no_other_failure(void **state)
