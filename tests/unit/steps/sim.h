@@ -188,7 +188,7 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
 		s->nodes[atoi(id + 7) - 100].member = SIM_NONE;
-		s->taken_out++;
+		__atomic_add_fetch(&s->taken_out, 1, __ATOMIC_RELAXED);
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/transfer-leadership ")) {
 		s->leader = atoi(strstr(request, "\"targetID\":\"") + 12) - 100;

@@ -37,6 +37,28 @@ static void a_member_that_was_announced_and_never_started_is_taken_out_and_its_n
 	sim_stop(&s);
 }
 
+static int stop_after_the_removal(struct run *r, struct err *err)
+{
+	r->stop = &((struct sim *)r->opt.ctx)->taken_out;
+	return steps_apply(r, err);
+}
+
+static void removing_its_member_counts_as_a_change(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	start_half_joined(&s, SIM_ANNOUNCED, "join");
+	s.nodes[2].etcd = s.nodes[2].unmarked = true;
+	assert_int_equal(run_recipe_on(&s, stop_after_the_removal, &told, &err), -1);
+	assert_int_equal(s.taken_out, 1);
+	if (!strstr(err.msg, "again"))
+		fail_msg("%s", err.msg);
+	sim_stop(&s);
+}
+
 static void a_node_that_was_deleted_from_the_api_is_registered_again_with_its_role(void **state)
 {
 	struct sim s;
@@ -306,6 +328,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_member_that_was_announced_and_never_started_is_taken_out_and_its_node_joins),
+		cmocka_unit_test(removing_its_member_counts_as_a_change),
 		cmocka_unit_test(a_node_that_was_deleted_from_the_api_is_registered_again_with_its_role),
 		cmocka_unit_test(a_learner_that_a_join_left_is_taken_out_and_its_node_joins),
 		cmocka_unit_test(the_member_of_a_node_that_was_installed_anew_is_taken_out_and_the_node_joins),
