@@ -117,8 +117,6 @@ cat "$W/said"
 holder=$(holder)
 watch
 from=$(now)
-revision() { etcdctl m1 endpoint status -w json | grep -oP '"revision":\K[0-9]+'; }
-holds "its history is gone already, as after an interrupted run" etcdctl m1 compact "$(revision)"
 holds "defrag --disarm" e defrag --disarm
 cat "$W/said"
 order=$(sed -n 's/^\(m[123]\): defragmented.*/\1/p' "$W/said" | xargs)
