@@ -95,7 +95,7 @@ ssh_config
 
 config "$W/ed25519"
 while read -r what setting; do
-  sshd "$setting"
+  sshd "$setting" || exit
   holds "nodes with $what alone" comes_from 10.230.255.1
 done <<'END'
 chacha20 Ciphers chacha20-poly1305@openssh.com
