@@ -44,6 +44,8 @@ static void forgive_absence(struct ssh_session *s, int64_t now)
 {
 	if (now - s->listened_ms > ABSENT_MS)
 		s->heard_ms += now - s->listened_ms;
+	if (s->heard_ms > now)
+		s->heard_ms = now;
 	s->listened_ms = now;
 }
 
