@@ -10,6 +10,10 @@ static void quote_checks(const char *body, struct buf *out)
 	auto_free char *text = MUST(strdup(body));
 
 	for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
+		char *no_reason = strstr(line, ": reason withheld");
+
+		if (no_reason)
+			*no_reason = '\0';
 		if (strncmp(line, "[-]", 3) || out->len > 500)
 			continue;
 		buf_puts(out, out->len ? ", " : ": ");

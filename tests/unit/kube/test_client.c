@@ -91,8 +91,7 @@ static void a_failing_check_is_named(void **state)
 
 	(void)state;
 	assert_int_equal(kind, ERR_UNHEALTHY);
-	assert_string_equal(msg, "the API server answers on /readyz, but is not healthy: etcd "
-		"failed: reason withheld");
+	assert_string_equal(msg, "the API server answers on /readyz, but is not healthy: etcd failed");
 }
 
 static void the_apis_own_words_are_passed_on(void **state)
