@@ -14,6 +14,14 @@ static const struct cli_opt opts[] = {
 #define PATIENCE_MS 30000
 #define PAUSE_MS 5000    /* each check costs the nodes time */
 
+/* Leaves out the fix, because most problems pass by themselves. */
+static void show_wait(struct run *r, const struct problem *p)
+{
+	auto_free char *line = problem_line(&(struct problem){ .node = p->node, .text = p->text });
+
+	run_progress(&r->all, "health", line);
+}
+
 /* Waits longer if this run changed something. */
 static int look_health(struct node *all, struct err *err)
 {
@@ -27,11 +35,8 @@ static int look_health(struct node *all, struct err *err)
 	status_init(&st, r);
 	st.without_network = true;
 	st.nodes_ms = PATIENCE_MS;
-	for (status_look(&st); problem_count(r) && run_pause(r, &poll); status_look(&st)) {
-		auto_free char *first = problem_line(r->now->problems);
-
-		run_progress(all, "health", first);
-	}
+	for (status_look(&st); problem_count(r) && run_pause(r, &poll); status_look(&st))
+		show_wait(r, r->now->problems);
 	if (run_stopped(r))
 		return err_set(err, ERR_INTERRUPTED,
 			       "interrupted while checking the cluster's health");
