@@ -95,6 +95,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.data = &o,
 		.recipe = remove_nodes,
 		.changes = true,
+		.removes = true,
 	};
 
 	return check_terminal(&o, "remove", err) < 0 ? -1 : session(&o.run, &s, err);
@@ -175,6 +176,7 @@ static int run_replace(const void *data, char **operands, struct err *err)
 		.data = &x,
 		.recipe = steps_apply,
 		.changes = true,
+		.removes = true,
 	};
 	struct session leave = {
 		.command = "replace",
@@ -183,6 +185,7 @@ static int run_replace(const void *data, char **operands, struct err *err)
 		.data = &x,
 		.recipe = remove_nodes,
 		.changes = true,
+		.removes = true,
 	};
 
 	if (check_terminal(&x.o, "replace", err) < 0)

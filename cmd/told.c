@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cluster/problem.h"
+#include "ha/ha.h"
 #include "log.h"
 #include "run/node.h"
 #include "stop.h"
@@ -154,11 +155,14 @@ static struct term *open_display(const struct told *t, const struct run *run, bo
 	return display;
 }
 
-static void warn_of_inventory(struct term *t, const struct inventory *inv)
+static void warn_of_inventory(struct term *t, const struct session *s, const struct inventory *inv)
 {
+	const char *outdated = s->removes ? ha_advice((int)inv->ncontrol_plane) : NULL;
+
 	for (size_t i = 0; i < inv->warnings.n; i++)
-		term_event(t,
-			   &(struct term_event){ .kind = "warning", .text = inv->warnings.v[i] });
+		if (!outdated || !strstr(inv->warnings.v[i], outdated))
+			term_event(t, &(struct term_event){ .kind = "warning",
+							    .text = inv->warnings.v[i] });
 }
 
 static void warn_of_log(struct term *t, const struct err *why)
@@ -173,7 +177,7 @@ void told_follow(struct told *t, struct run *run, const struct err *no_log)
 {
 	t->display = open_display(t, run, t->session->quiet);
 	if (!t->session->hear)
-		warn_of_inventory(t->display, run->inv);
+		warn_of_inventory(t->display, t->session, run->inv);
 	if (no_log->msg && !t->session->quiet)
 		warn_of_log(t->display, no_log);
 	run->observer = (struct run_observer){ show, tick, t };
