@@ -176,7 +176,6 @@ static int run_replace(const void *data, char **operands, struct err *err)
 		.data = &x,
 		.recipe = steps_apply,
 		.changes = true,
-		.removes = true,
 	};
 	struct session leave = {
 		.command = "replace",
@@ -185,13 +184,13 @@ static int run_replace(const void *data, char **operands, struct err *err)
 		.data = &x,
 		.recipe = remove_nodes,
 		.changes = true,
-		.removes = true,
 	};
 
 	if (check_terminal(&x.o, "replace", err) < 0)
 		return -1;
 	x.o.comes_back = !operands[1] || !strcmp(operands[0], operands[1]);
 	x.o.dead |= x.o.comes_back;
+	join.removes = leave.removes = !x.o.comes_back;
 	if (x.o.dead) {
 		leave.dead = true;
 		leave.accept = accept_exchange;

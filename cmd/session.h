@@ -60,7 +60,7 @@ struct session {
 	void *data;     /* of the command; the recipe finds it in run.data */
 	bool changes;   /* the recipe changes nodes: lock the cluster, restore lost connections */
 	bool completes; /* the cluster is complete afterwards */
-	bool removes;   /* hactl.yaml lists nodes that leave, so their number says nothing */
+	bool removes;   /* nodes leave, so the number of nodes in hactl.yaml says nothing */
 	bool quiet;     /* the recipe prints the result, as text or JSON; no closing line */
 	bool hasty;     /* the first Ctrl-C interrupts running steps, too */
 };

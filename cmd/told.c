@@ -155,10 +155,14 @@ static struct term *open_display(const struct told *t, const struct run *run, bo
 	return display;
 }
 
-static void warn_of_inventory(struct term *t, const struct session *s, const struct inventory *inv)
+static void warn_of_inventory(struct term *t, const struct session *s, const struct run *run)
 {
-	const char *outdated = s->removes ? ha_advice((int)inv->ncontrol_plane) : NULL;
+	const struct inventory *inv = run->inv;
+	const char *outdated = NULL;
 
+	for (size_t i = 0; i < run->n; i++)
+		if (s->removes && run->nodes[i].target && run->nodes[i].inv->control_plane)
+			outdated = ha_advice((int)inv->ncontrol_plane);
 	for (size_t i = 0; i < inv->warnings.n; i++)
 		if (!outdated || !strstr(inv->warnings.v[i], outdated))
 			term_event(t, &(struct term_event){ .kind = "warning",
@@ -177,7 +181,7 @@ void told_follow(struct told *t, struct run *run, const struct err *no_log)
 {
 	t->display = open_display(t, run, t->session->quiet);
 	if (!t->session->hear)
-		warn_of_inventory(t->display, t->session, run->inv);
+		warn_of_inventory(t->display, t->session, run);
 	if (no_log->msg && !t->session->quiet)
 		warn_of_log(t->display, no_log);
 	run->observer = (struct run_observer){ show, tick, t };
