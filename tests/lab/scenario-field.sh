@@ -6,7 +6,7 @@
 C=(--config "$W/hactl.yaml")
 
 has_said() { grep -E -- "$1" "$W/applied"; }
-sshd_option() { lab ssh "$1" "echo '$2' >>/etc/ssh/sshd_config.d/lab.conf && systemctl reload ssh"; }
+sshd_option() { lab ssh "$1" "echo '$2' >>/etc/ssh/sshd_config.d/lab.conf && systemctl reload ssh" && within 5 lab ssh "$1" true; }
 proxy=http://127.0.0.1:9   # nothing listens there
 
 prepare_hardened() {

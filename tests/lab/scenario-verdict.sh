@@ -107,7 +107,7 @@ lab ssh m1 'rm -rf /var/lib/etcd/member; mv /var/lib/etcd/away /var/lib/etcd/mem
 holds "with them it does" within 300 hactl status --config "$W/hactl.yaml"
 lab ssh m2 mv /etc/kubernetes/manifests/etcd.yaml /root/
 refuses 7 "without the etcd of m2 apply ends with 7" "m2: etcd is not running" "the cluster is not healthy" -- hactl apply --config "$W/hactl.yaml"
-waits_without_advice() { grep "^checking.*m2" "$W/said" && ! grep "^checking.*run .hactl" "$W/said"; }
+waits_without_advice() { grep "^checking.*m2: API server" "$W/said" && ! grep "^checking.*run .hactl" "$W/said"; }
 holds "    and gives no advice while it still waits" waits_without_advice
 # shellcheck disable=SC2016 # the node's shell expands it
 lab ssh m2 'rm -rf /var/lib/etcd/member
