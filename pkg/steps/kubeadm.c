@@ -29,6 +29,7 @@ struct listener {
 	FILE *log;
 	char phase[32];
 	struct buf cause; /* its error lines */
+	char last[500];   /* the last line with text */
 	size_t heard;     /* bytes of stdout so far */
 	const char *told; /* ID of the last cause that was reported while it waited */
 };
@@ -85,6 +86,15 @@ static void note_cause(struct listener *l, const char *line)
 	buf_puts(&l->cause, line);
 }
 
+/* An error can begin with any word, but this advice always follows it. */
+static void note_unmarked_cause(struct listener *l, const char *line)
+{
+	if (!l->cause.len && strstr(line, "To see the stack trace"))
+		buf_puts(&l->cause, l->last);
+	if (*line)
+		snprintf(l->last, sizeof(l->last), "%s", line);
+}
+
 static void hear(void *ctx, int fd, const char *line, size_t len)
 {
 	struct listener *l = ctx;
@@ -97,6 +107,7 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	fprintf(l->log, "%s\n", safe.data);
 	note_phase(l, safe.data);
 	note_cause(l, safe.data);
+	note_unmarked_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
 	else if (is_error(safe.data) &&

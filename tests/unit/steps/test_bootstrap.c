@@ -56,6 +56,31 @@ static void a_kubelet_that_does_not_run_is_started(void **state)
 	sim_stop(&s);
 }
 
+static void assert_reason(const char *output, const char *reason)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	sim_start(&s);
+	remote_fake_answer(s.nodes[0].fake, "read -r who begin", 1, output, "");
+	assert_int_equal(apply(&s, &told, &err), -1);
+	if (!strstr(err.msg, reason))
+		fail_msg("%s", err.msg);
+	sim_stop(&s);
+}
+
+static void the_reason_for_a_failure_of_kubeadm_is_quoted(void **state)
+{
+#define TRACE "To see the stack trace of this error execute with --v=5 or higher\n"
+	(void)state;
+	assert_reason("[certs] Using\nerror execution phase certs: bad\nadvice\n" TRACE, "): error execution phase certs: bad; log");
+	assert_reason("[certs] Using\n", "): no reason given; log");
+	assert_reason("[addons] Applied\n[upgrade/postupgrade] FATAL post-upgrade error: late\n" TRACE,
+		      "): [upgrade/postupgrade] FATAL post-upgrade error: late; log");
+	assert_reason("couldn't create a Kubernetes client\n\n" TRACE, "): couldn't create a Kubernetes client; log");
+}
+
 static void forwarding_is_turned_on_with_install(void **state)
 {
 	struct sim s;
@@ -415,6 +440,7 @@ int main(void)
 		cmocka_unit_test(a_bootstrap_makes_a_cluster_and_the_next_one_changes_nothing),
 		cmocka_unit_test(the_holder_of_the_vip_can_be_a_node_that_hactl_does_not_reach),
 		cmocka_unit_test(a_kubelet_that_does_not_run_is_started),
+		cmocka_unit_test(the_reason_for_a_failure_of_kubeadm_is_quoted),
 		cmocka_unit_test(forwarding_is_turned_on_with_install),
 		cmocka_unit_test(kubeadm_has_at_least_the_time_that_it_was_given),
 		cmocka_unit_test(an_upgrade_will_tell_etcd_to_keep_its_cluster),
