@@ -117,8 +117,10 @@ int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size
 {
 	auto_file_new struct file_new f = { 0 };
 
-	if (file_begin(&f, path, err) < 0 || copy(n, &f, err) < 0 || check(f.fd, size, err) < 0)
+	if (file_begin(&f, path, err) < 0)
 		return -1;
+	if (copy(n, &f, err) < 0 || check(f.fd, size, err) < 0)
+		return err_wrap(err, "copying from %s", n->name);
 	if (with_pki && save_pki(n, path, err) < 0)
 		return -1;
 	return file_finish(&f, err);

@@ -158,6 +158,7 @@ static void nothing_is_saved_that_is_damaged_or_cut_off(void **state)
 		assert_int_equal(run_recipe_on(&s, save, &told, &err), -1);
 		if (!strstr(err.msg, cases[i].says))
 			fail_msg("'%s' instead of '%s'", err.msg, cases[i].says);
+		assert_non_null(strstr(err.msg, "from m2: "));
 	}
 	sim_stop(&s);
 }
