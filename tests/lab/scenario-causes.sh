@@ -138,7 +138,7 @@ check_row() {
   grep -Eiq -- ";.*$remedy" <<<"$got" || why+="; not '$remedy'"
   if [ -z "$why" ]; then pass "$name [$named s] $got"; else fail "$name [$named s]: $why"; shown <"$W/said"; fi
   [ "$2-$command" != living-apply ] || status_names "$name" "$node" "$cause"
-  [ -z "${KEEP:-}" ] || { cp "$W/said" "$KEEP/$name.said"; for t in "$W"/home/.local/state/hactl/lab/bundle*; do [ ! -e "$t" ] || mv "$t" "$KEEP/$name.tar"; done; }
+  [ -z "${KEEP:-}" ] || { mkdir -p "$KEEP"; cp "$W/said" "$KEEP/$name.said"; for t in "$W"/home/.local/state/hactl/lab/bundle*; do [ ! -e "$t" ] || mv "$t" "$KEEP/$name.tar"; done; }
   ! declare -F "mend_${name//-/_}" >/dev/null || "mend_${name//-/_}" >"$W/mend" 2>&1 || { fail "$name: it is restored"; shown <"$W/mend"; }
 }
 
