@@ -6,7 +6,7 @@ NS=hl${LAB_ID:-}-
 ALL=()     # the control-plane nodes
 
 # A stand-in for an API server, and one for its etcd: without the second, only /readyz is answered.
-# SIGKILL ends them, as a crash would. All nodes look like members of a cluster.
+# SIGKILL ends them, as a crash would. All nodes look like members of a cluster, but their kubelets would only crash.
 stand_ins() {
   local n
   mapfile -t ALL < <(masters)
@@ -15,7 +15,7 @@ stand_ins() {
   for n in "${ALL[@]}"; do
     lab ssh "$n" 'mkdir -p /etc/standin /etc/kubernetes && touch /etc/kubernetes/kubelet.conf && cd /etc/standin &&
       openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=standin -keyout key -out crt 2>/dev/null &&
-      cat crt key >pem && cat >api && systemctl daemon-reload &&
+      cat crt key >pem && cat >api && systemctl -q disable --now kubelet &&
       printf "defaults\n mode http\n timeout client 10s\nfrontend etcd\n bind 127.0.0.1:2379\n http-request return status 200\n" >etcd' <<'C' &
 global
 	maxconn 500
@@ -45,8 +45,10 @@ api_hangs() { lab ssh "$1" systemctl kill -s STOP standin-api; }
 etcd_up() { unit_up "$1" etcd; }
 etcd_down() { lab ssh "$1" systemctl stop standin-etcd; }
 etcd_hangs() { lab ssh "$1" systemctl kill -s STOP standin-etcd; }
+# with_files NODE COMMAND...: runs in the node's file system, without the cost of a login.
+with_files() { nsenter -m -p -t "$(pgrep -P "$(pgrep -P "$(<"$LAB_RUN/nodes/$1/pid")")")" "${@:2}"; }
 # After 3 moves in 10 minutes, the VIP stays on a slow node.
-forget_moves() { local n; for n in "${ALL[@]}"; do lab ssh "$n" "rm -f /run/hactl-vip.moves"; done; }
+forget_moves() { local n; for n in "${ALL[@]}"; do with_files "$n" rm -f /run/hactl-vip.moves; done; }
 
 # deploy [CONFIG [NODE...]]: what `hactl config render` says, put in place, taken by all at once.
 deploy() {
@@ -76,6 +78,6 @@ moves() { local n t=0; for n in "${ALL[@]}"; do t=$((t + $(lab ssh "$n" 'journal
 healthy() {
   local n
   for n in "${ALL[@]}"; do
-    lab ssh "$n" 'journalctl -q -u keepalived -o cat | grep "VRRP_Script(hactl_check_apiserver)" | tail -1' | grep -Eq 'succe' || return
+    with_files "$n" journalctl -q -u keepalived -o cat | grep "VRRP_Script(hactl_check_apiserver)" | tail -1 | grep -Eq 'succe' || return
   done
 }
