@@ -74,9 +74,12 @@ static void be_stopped(struct sshd *d)
 {
 	auto_err struct err err = ERR_INIT;
 	struct remote *r = sshd_connect(d, "id", &err);
+	auto_free char *script =
+		buf_text("echo $$ $PPID >%s/stopped; kill -STOP $PPID; exec sleep 60", d->dir);
 
 	HOLD(r);
-	assert_lost_in_time(r, "kill -STOP $PPID; sleep 60");
+	assert_lost_in_time(r, script);
+	SYSTEM("kill -KILL $(cat %s/stopped)", d->dir);
 }
 
 /* In a network of its own, whose only cable is pulled; d's server is outside of it. */
