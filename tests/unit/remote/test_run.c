@@ -162,7 +162,7 @@ static void a_script_that_does_not_end_is_killed_with_its_children(void **state)
 {
 	int64_t start = clock_ms();
 	auto_result struct result r = run(&(struct remote_cmd){
-		.script = "sleep 33 & echo $!; wait", .timeout_ms = 300 });
+		.script = "sleep 33 & echo $!; wait", .timeout_ms = 2000 });
 	struct clock_poll p = clock_poll_start(25000, 50);
 	int pid;
 
