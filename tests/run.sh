@@ -1,6 +1,6 @@
 #!/bin/sh
 # run.sh TEST: runs a test program or script. Prints its output only if it fails, and the reasons if
-# it skipped a part. NO_SKIP=1: a skipped test is a failure.
+# it skipped a part. NO_SKIP=1: a skipped test is a failure. So is one that runs for 10 minutes.
 name=${1#*/tests/}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
@@ -8,7 +8,7 @@ trap 'exit 143' HUP INT TERM
 case $1 in *.sh) set -- sh "$1" ;; esac
 OPENSSL_CONF=$(realpath "${0%/*}/openssl.cnf")
 export OPENSSL_CONF
-if "$@" >"$log" 2>&1; then
+if timeout --foreground --verbose -k 10 600 "$@" >"$log" 2>&1; then
 	sed -n 's/^.*NOT TESTED: /  NOT TESTED (in '"$(basename "$name")"'): /p' "$log"
 	if [ -n "${NO_SKIP:-}" ] && grep -q '^\[  SKIPPED \]' "$log"; then
 		echo "FAIL $name: a test was left out, where none may be"
