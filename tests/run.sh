@@ -1,6 +1,6 @@
 #!/bin/sh
 # run.sh TEST: runs a test program or script. Prints its output only if it fails, and the reasons if
-# it skipped a part. NO_SKIP=1: a skipped test is a failure. So is one that runs for 10 minutes.
+# it skipped a part. A test fails after 10 minutes. NO_SKIP=1: a skipped test is a failure.
 name=${1#*/tests/}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
