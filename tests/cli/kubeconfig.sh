@@ -4,23 +4,24 @@
 cluster_of_one
 can_sign
 
-# ---- kubectl merges; without the real one, a small one that reads only files like these
-command -v kubectl >/dev/null || {
-	cat >bin/kubectl <<'EOF'
+# ---- kubectl merges; in a sample or without the real one, a small one that reads only files like these
+[ "${FULL:-}" ] && command -v kubectl >/dev/null || {
+	mkdir merge
+	cat >merge/kubectl <<'EOF'
 #!/bin/sh
 case $* in 'config view' | 'config view --flatten --raw') ;; *) exit 1 ;; esac
-awk '
+awk -v flatten="${3:-}" '
 	function keep() { if (item != "" && !((key, name) in seen)) { seen[key, name] = 1; text[key] = text[key] item } item = "" }
 	/^[^ -]/ { keep(); key = $1; if (!(key in text)) { keys[++n] = key; text[key] = $0 "\n" } next }
 	/^- / { keep() }
 	/^(- |  )name:/ { name = $NF }
-	/certificate-authority: / { print "no such file" >"/dev/stderr"; exit failed = 1 }
+	flatten && /certificate-authority: / { print "no such file" >"/dev/stderr"; exit failed = 1 }
 	{ item = item $0 "\n" }
 	END { keep(); for (i = 1; i <= n && !failed; i++) printf "%s", text[keys[i]]; exit failed }' \
 	$(echo "${KUBECONFIG:-$HOME/.kube/config}" | tr : '\n' | while read -r f; do [ ! -e "$f" ] || echo "$f"; done)
 EOF
-	chmod +x bin/kubectl
-	PATH=$PATH:$work/bin
+	chmod +x merge/kubectl
+	PATH=$work/merge:$PATH
 }
 key=$(base64 -w 0 api.key)
 # gets STATUS MESSAGE COMMAND...: says so, and nothing of the key
