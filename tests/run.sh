@@ -7,7 +7,8 @@ trap 'rm -f "$log"' EXIT
 trap 'exit 143' HUP INT TERM
 case $1 in *.sh) set -- sh "$1" ;; esac
 OPENSSL_CONF=$(realpath "${0%/*}/openssl.cnf")
-export OPENSSL_CONF
+SSL_CERT_FILE=/dev/null # no test needs this machine's authorities, which each openssl would load
+export OPENSSL_CONF SSL_CERT_FILE
 if timeout --foreground --verbose -k 10 600 "$@" >"$log" 2>&1; then
 	sed -n 's/^.*NOT TESTED: /  NOT TESTED (in '"$(basename "$name")"'): /p' "$log"
 	if [ -n "${NO_SKIP:-}" ] && grep -q '^\[  SKIPPED \]' "$log"; then

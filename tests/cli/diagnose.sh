@@ -13,9 +13,7 @@ cat "$WORK/kernel"
 END
 printf '#!/bin/sh\n' | tee bin/crictl bin/ss bin/journalctl bin/keepalived >/dev/null
 chmod +x bin/*
-# No part of it needs this machine's authorities, which each openssl would load.
-WORK=$work SSL_CERT_FILE=/dev/null SSL_CERT_DIR=/dev/null
-export WORK SSL_CERT_FILE SSL_CERT_DIR
+export WORK="$work"
 mkdir state
 sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g
 	s#/etc/kubernetes/manifests#$work/manifests#g" "$top/templates/diagnose.sh" >script

@@ -97,7 +97,7 @@ for name in containerd crio; do
 done
 
 # ---- sockets that the kubeadm file names
-python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("crio.sock")'
+/usr/bin/python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("crio.sock")'
 export sockets="unix://$work/crio.sock unix://$work/typo.sock"
 facts
 grep -qx "cri_missing=unix://$work/typo.sock " facts || die "$(grep cri_ facts)"

@@ -24,4 +24,4 @@ os.kill(p.pid, signal.SIGABRT)
 status = os.waitpid(p.pid, 0)[1]
 sys.exit(os.WTERMSIG(status) != signal.SIGABRT or os.WCOREDUMP(status))
 END
-python3 crash "$HACTL" status --config - || die "there is a core dump, or another end"
+/usr/bin/python3 crash "$HACTL" status --config - || die "there is a core dump, or another end"

@@ -7,7 +7,7 @@ several() {
 	want=$1 since=$2
 	shift 2
 	printf '%s\n' "$@" >changes
-	got=$(python3 "$holders" report changes "$since")
+	got=$(/usr/bin/python3 "$holders" report changes "$since")
 	[ "$got" = "$want" ] || die "$got ms instead of $want: $*"
 }
 

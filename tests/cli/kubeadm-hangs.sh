@@ -3,7 +3,8 @@
 
 mkdir bin
 printf '#!/bin/sh\necho started\nexec /bin/sleep 1000\n' >bin/kubeadm
-printf '#!/bin/sh\n' | tee bin/systemctl >bin/sleep
+printf '#!/bin/sh\n' >bin/systemctl
+printf '#!/bin/sh\ncase $1 in 5) exec /bin/sleep 5 ;; esac\n' >bin/sleep
 chmod +x bin/*
 kubeadm_script >run
 

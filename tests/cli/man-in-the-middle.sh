@@ -29,7 +29,7 @@ KexAlgorithms curve25519-sha256
 ForceCommand echo "\$SSH_CONNECTION" >>$work/commands; exec sh -c "\$SSH_ORIGINAL_COMMAND"
 END
 	} >"$2.conf"
-	/usr/sbin/sshd -D -e -f "$2.conf" 2>>"$2" &
+	/usr/sbin/sshd -D -r -e -f "$2.conf" 2>>"$2" &
 	pids="$pids $!"
 	tries=0
 	until grep -qs "listening on 127.0.0.$4 " "$2"; do

@@ -4,7 +4,7 @@
 three_nodes
 mkdir bin
 cat >bin/ssh-agent <<END
-#!/usr/bin/env python3
+#!/usr/bin/python3
 import os, socket, sys, time
 path = sys.argv[-1]
 early = socket.socket(socket.AF_UNIX)
@@ -14,7 +14,7 @@ os.unlink(path)
 os.execv("$(command -v ssh-agent)", sys.argv)
 END
 chmod +x bin/ssh-agent
-ssh-keygen -q -t rsa -N '' -f rsa
+ssh-keygen -q -t rsa -b 1024 -N '' -f rsa
 cat rsa.pub >>id.pub
 sed -i 's/identityFile: id,/identityFile: rsa,/' hactl.yaml
 PATH=$work/bin:$PATH hactl exec --no-sudo m1 -- echo in >out 2>&1 || die "$(cat out)"

@@ -20,7 +20,7 @@ grep -q "correct the SSH login; only if the machine is gone for good" out || die
 
 # Nor because it starves: its kernel accepts connections, and sshd never gets to them.
 starved() {
-	python3 -c 'import os, re, socket, subprocess, sys
+	/usr/bin/python3 -c 'import os, re, socket, subprocess, sys
 s = socket.create_server(("127.0.0.1", 0))
 text = re.sub(r"port: \d+", "port: %d" % s.getsockname()[1], open("hactl.yaml").read())
 open("starved.yaml", "w").write(text.replace("60s", "300ms, transport: " + sys.argv[1]))

@@ -212,8 +212,7 @@ static inline SSL_CTX *server_context(const struct cert *cert)
 		abort();
 	X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), test_ca.x509);
 	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
-	/* Sessions are resumed with a client certificate only within a context. */
-	SSL_CTX_set_session_id_context(ctx, (const unsigned char *)"test", 4);
+	SSL_CTX_set_num_tickets(ctx, 0); /* they cost more than the handshake */
 	return ctx;
 }
 

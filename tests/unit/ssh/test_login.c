@@ -10,6 +10,7 @@
 #include <libssh2.h>
 #include <pthread.h>
 
+#include "../fake.h"
 #include "sshd.h"
 
 static struct sshd sshd;
@@ -20,7 +21,7 @@ static pid_t agent; /* 0: none runs */
 #define LOCKED { "l-ed25519", "l-pem" }
 #define NODES 4
 #else
-#define PLAIN { "id", "p256", "p384", "p521", "p256-pem", "p384-pkcs8", "rsa", "rsa3072", "rsa-pem" }
+#define PLAIN { "id", "p256", "p384", "p521", "p256-pem", "p384-pkcs8", "rsa", "rsa-long", "rsa-pem" }
 #define LOCKED { "l-ed25519", "l-p256", "l-rsa", "l-pem", "l-pkcs8", "l-gcm", "l-chacha" }
 #define NODES 16
 #endif
@@ -36,13 +37,14 @@ static int setup(void **state)
 	SYSTEM("cd %s && exec >/dev/null && gen() { ssh-keygen -q -C '' -f \"$@\"; } && "
 	       "gen p256 -N '' -t ecdsa && gen p384 -N '' -t ecdsa -b 384 && gen p521 -N '' -t ecdsa -b 521 && "
 	       "gen p256-pem -N '' -t ecdsa -m PEM && gen p384-pkcs8 -N '' -t ecdsa -b 384 -m PKCS8 && "
-	       "gen rsa -N '' -t rsa -b 2048 && gen rsa3072 -N '' -t rsa -b 3072 && gen rsa-pem -N '' -t rsa -b 2048 -m PEM && "
-	       "gen l-ed25519 -N secret -a 2 -t ed25519 && gen l-p256 -N secret -a 2 -t ecdsa && gen l-rsa -N secret -a 2 -t rsa -b 2048 && "
-	       "gen l-pem -N secret -t rsa -b 2048 -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
+	       "gen rsa -N '' -t rsa -b 1024 && gen rsa-long -N '' -t rsa -b %d && gen rsa-pem -N '' -t rsa -b 1024 -m PEM && "
+	       "gen l-ed25519 -N secret -a 2 -t ed25519 && gen l-p256 -N secret -a 2 -t ecdsa && gen l-rsa -N secret -a 2 -t rsa -b 1024 && "
+	       "gen l-pem -N secret -t rsa -b 1024 -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
 	       "gen l-gcm -N secret -a 2 -t ecdsa -Z aes256-gcm@openssh.com && "
 	       "gen l-chacha -N secret -a 2 -t ed25519 -Z chacha20-poly1305@openssh.com && "
 	       "cat *.pub >authorized_keys && gen slocked -N secret -a 2 -t ed25519 && "
-	       "rm l-pem.pub l-chacha.pub p521.pub && for i in 1 2 3 4 5 6; do gen s$i -N '' -t ed25519; done", sshd.dir);
+	       "rm l-pem.pub l-chacha.pub p521.pub && for i in 1 2 3 4 5 6; do gen s$i -N '' -t ed25519; done",
+	       sshd.dir, sample(1536, 3072));
 	return ssh_init(&err);
 }
 
@@ -321,7 +323,7 @@ static void servers_of_hardening_guides_are_reached(void **state)
 	const struct remote_cmd cmd = { .script = "head -c 5000000 /dev/zero", .max_output = 6 << 20 };
 
 	(void)state;
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_rsa && cp host_ed25519 kept", sshd.dir);
+	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 1024 -N '' -f host_rsa && cp host_ed25519 kept", sshd.dir);
 	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i++) {
 		const struct server *s = &servers[i];
 		bool rsa = strstr(s->config, "rsa-sha2");
@@ -452,7 +454,7 @@ static void a_host_known_by_its_rsa_key_is_left_to_openssh(void **state)
 
 	(void)state;
 	start(NULL);
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_known", sshd.dir);
+	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 1024 -N '' -f host_known", sshd.dir);
 	sshd_know(&sshd, "known");
 	user_init(&u, "id", NULL);
 	assert_null(ssh_connect(&u.client.login, &remedy, &u.err));
