@@ -7,6 +7,10 @@
 # endpoint (its host).
 # kubeadm survives a lost connection: its output goes to a file. It also holds a lock, so that the
 # next run notices it.
+case $verb-$part in
+init-all | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
+*) echo "unknown words '$verb $part'" >&2; exit 2 ;;
+esac
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun
 mkdir -p "$dir" && (umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
@@ -142,12 +146,12 @@ echo "$id $begin" >"$dir/run" || exit 1
 	(exec 9>&-; watch_kubelet) & # without exec, the shell keeps a copy of the lock
 	watcher=$!
 	case $verb-$part in
-	init-*) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
+	init-all) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
+	join-all) in_time kubeadm join --config "$config" ;;
 	join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
 	join-etcd) wait_for_its_disk; in_time kubeadm join phase control-plane-join all --config "$config" ;;
 	upgrade-apply) upgrade apply "$version" --yes "$@" ;;
 	upgrade-node) upgrade node "$@" ;;
-	*) in_time kubeadm join --config "$config" ;;
 	esac
 	rc=$?
 	kill $watcher 2>/dev/null
