@@ -182,6 +182,18 @@ static int parse_kubeadm(struct facts *f, const char *value, struct err *err)
 	return *value ? releases_check(value, err) : 0;
 }
 
+/* A power cut can damage the mark. The node then starts over. */
+static int parse_begun(struct facts *f, const char *value, struct err *err)
+{
+	(void)err;
+	f->interrupted = !strcmp(value, "restore")            ? FACTS_RESTORE :
+			 !strcmp(value, "join after restore") ? FACTS_REJOIN :
+			 !strncmp(value, "join", 4)           ? FACTS_JOIN :
+			 !strncmp(value, "init", 4)           ? FACTS_INIT : /* "init etcd-data" */
+								FACTS_RESET;
+	return 0;
+}
+
 /* One entry per key that facts.sh prints: a text, a flag that is set if the value is `yes`, a
  * number, an octal mode, or a function. */
 static const struct key {
@@ -245,7 +257,7 @@ static const struct key {
 	{ "etcd_data", FLAG, offsetof(struct facts, has_etcd_data), "yes", NULL },
 	{ "control_plane", TEXT, offsetof(struct facts, control_plane), NULL, NULL },
 	{ "upgrading", TEXT, offsetof(struct facts, upgrading), NULL, NULL },
-	{ "begun", TEXT, offsetof(struct facts, interrupted), NULL, NULL },
+	{ "begun", FUNCTION, 0, NULL, parse_begun },
 	{ "pki", FUNCTION, 0, NULL, parse_pki },
 	{ "cert", FUNCTION, 0, NULL, parse_cert },
 	{ "outdated", FUNCTION, 0, NULL, parse_outdated },
@@ -279,18 +291,13 @@ static int parse_key(struct facts *f, const char *name, size_t len, const char *
 	return 0; /* a key for people only */
 }
 
-static bool may_be_null(const char *key)
-{
-	return !strcmp(key, "begun") || !strcmp(key, "endpoint_addresses");
-}
-
 /* Sets missing texts to "", so that callers need not check for NULL. */
 static void fill_texts(struct facts *f)
 {
 	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++) {
 		char **field = (char **)(void *)((char *)f + k->offset);
 
-		if (k->type == TEXT && !may_be_null(k->name) && !*field)
+		if (k->type == TEXT && field != &f->endpoint_addresses && !*field)
 			set_text(field, "");
 	}
 	if (!f->kubeadm_text)

@@ -67,8 +67,8 @@ struct facts {
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */
 	char *upgrading;     /* what kubeadm upgrade began here and did not finish, or "" */
-	char *interrupted;   /* what hactl did not finish here: "init", "join", "reset", "restore";
-			      * with " etcd-data" if there was etcd data before; or NULL */
+	/* What hactl did not finish here. REJOIN: etcd no longer has this node as a member. */
+	enum { FACTS_INIT = 1, FACTS_JOIN, FACTS_RESET, FACTS_RESTORE, FACTS_REJOIN } interrupted;
 	struct buf keepalived_conf, check_script; /* file contents; the first may have a secret */
 	bool has_keepalived_conf, has_check_script, drop_in_missing; /* see keepalived-switch.sh */
 	unsigned keepalived_conf_mode, check_script_mode;

@@ -13,38 +13,57 @@
 #define API_PATIENCE_MS 90000 /* after etcd had lost its quorum, the API has hung for over 30 s */
 #define CLEAN_MS 60000 /* in addition to kubeadm's own time limit, as one may still be running */
 
+enum remedy { WAIT, RESET, FINISH_INIT, FINISHED };
+
+static const struct {
+	const char *how;  /* for templates/kubeadm-clean.sh */
+	const char *note; /* follows "an earlier kubeadm join" */
+} remedies[] = {
+	[WAIT] = { "wait", NULL },
+	[RESET] = { "reset", "was interrupted; resetting the node to start over" },
+	[FINISH_INIT] = { "finish-init",
+			  "was interrupted, but its API server works; repeating the last phases" },
+	[FINISHED] = { "finished", "had finished; continuing from there" },
+};
+
+static const char *verb_of(const struct node *n)
+{
+	return n->facts.interrupted == FACTS_INIT  ? "init" :
+	       n->facts.interrupted == FACTS_RESET ? "reset" :
+						     "join";
+}
+
 /* Returns true if the node has joined completely, although the run did not see the end. */
 static bool is_whole(const struct node *n, const struct kube_node *k)
 {
 	const struct facts *f = &n->facts;
 
-	if (!k || !f->has_kubelet_conf || strncmp(f->interrupted, "join", 4))
+	if (!k || !f->has_kubelet_conf || f->interrupted != FACTS_JOIN)
 		return false;
 	return !n->inv->control_plane || (k->control_plane && f->has_apiserver_manifest &&
 					  (f->has_etcd_manifest || n->run->kubeadm.external_etcd));
 }
 
-/* Returns what templates/kubeadm-clean.sh must do, as its variable `how`. */
-static const char *choose(const struct node *n)
+static enum remedy choose(const struct node *n)
 {
 	const struct kube_node *k = n->run->now->api ? cluster_member(n->run, n->name) : NULL;
 
 	if (n->left_etcd)
-		return "reset";
+		return RESET;
 	if (is_whole(n, k))
-		return "finished";
-	return k && !strncmp(n->facts.interrupted, "init", 4) ? "finish-init" : "reset";
+		return FINISHED;
+	return k && n->facts.interrupted == FACTS_INIT ? FINISH_INIT : RESET;
 }
 
 bool steps_would_reset(const struct node *n)
 {
-	return n->facts.interrupted && !strcmp(choose(n), "reset");
+	return n->facts.interrupted && choose(n) == RESET;
 }
 
 /* Returns true if hactl stopped the node when it restored etcd (restored.c). */
 static bool left_for_restore(const struct node *n)
 {
-	return strstr(n->facts.interrupted, "restore");
+	return n->facts.interrupted == FACTS_REJOIN || steps_is_restoring(n);
 }
 
 /* Returns why the node is in a running cluster, although a mark says that its init or join was
@@ -59,7 +78,7 @@ static const char *membership_evidence(const struct node *n)
 		return NULL;
 	if (k && k->ready && k->control_plane && n->inv->control_plane)
 		return "the API lists it as a Ready control-plane node";
-	for (size_t i = 0; i < run->n && !strncmp(n->facts.interrupted, "init", 4); i++)
+	for (size_t i = 0; i < run->n && n->facts.interrupted == FACTS_INIT; i++)
 		if (&run->nodes[i] != n && run->nodes[i].facts.has_kubelet_conf &&
 		    !run->nodes[i].facts.interrupted)
 			return "other nodes have joined its cluster";
@@ -85,9 +104,9 @@ static int ask_first(struct node *n, struct err *err)
 			       "this one for a new cluster",
 			       n->name);
 	return err_set(err, ERR_FAILED,
-		       "an earlier kubeadm %.*s was interrupted, but the node is part of a running "
+		       "an earlier kubeadm %s was interrupted, but the node is part of a running "
 		       "cluster (%s); to reset it and join it again, use --yes %s",
-		       (int)strcspn(n->facts.interrupted, " "), n->facts.interrupted, why, n->name);
+		       verb_of(n), why, n->name);
 }
 
 static bool was_begun(const struct node *n)
@@ -102,26 +121,6 @@ static int check_clean(struct node *n, struct err *err)
 	return !n->facts.interrupted;
 }
 
-static void say(const struct node *n, const char *how)
-{
-	const char *begun = n->facts.interrupted;
-	int len = (int)strcspn(begun, " ");
-
-	if (left_for_restore(n))
-		run_note(n, "the cluster went on without this node; resetting it to join again");
-	else if (!strcmp(how, "reset"))
-		run_note(
-			n,
-			"an earlier kubeadm %.*s was interrupted; resetting the node to start over",
-			len, begun);
-	else if (!strcmp(how, "finish-init"))
-		run_note(n, "an earlier kubeadm init was interrupted, but its API server works; "
-			    "repeating the last phases");
-	else
-		run_note(n, "an earlier kubeadm %.*s had finished; continuing from there", len,
-			 begun);
-}
-
 /* A node that leaves the cluster is also cleaned of what kubeadm does not remove. */
 static void add_script(const struct node *n, struct buf *out)
 {
@@ -132,15 +131,15 @@ static void add_script(const struct node *n, struct buf *out)
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
 }
 
-static int run_clean(struct node *n, const char *how, struct err *err)
+static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
 	auto_free char *direct = preflight_no_proxy(n->run);
 	char wait[16];
 	const struct remote_var vars[] = {
-		{ "how", how },
+		{ "how", remedies[remedy].how },
 		/* after a lost connection, the first reset may still be running */
-		{ "wait", !strcmp(how, "wait") || n->leaving ? wait : "0" },
+		{ "wait", remedy == WAIT || n->leaving ? wait : "0" },
 		{ "config", STEPS_INIT_CONFIG },
 		{ "direct", direct },
 		{ "pki", n->run->kubeadm.certificates_dir },
@@ -217,7 +216,7 @@ static int see_what_it_costs(struct node *n, struct err *err)
 /* kubeadm survives the connection of the run that started it, and may still succeed. */
 static int look_wait(struct node *n, struct err *err)
 {
-	if (run_clean(n, "wait", err) < 0 ||
+	if (run_clean(n, WAIT, err) < 0 ||
 	    (n == n->run->now->seed && cluster_adopt(n->run, err) < 0))
 		return -1;
 	if (!n->facts.interrupted)
@@ -232,17 +231,20 @@ static int reset(struct node *n, struct err *err)
 {
 	bool early = n->left_etcd || !n->facts.has_etcd_manifest;
 
-	if ((early && forget_node(n, err) < 0) || run_clean(n, "reset", err) < 0)
+	if ((early && forget_node(n, err) < 0) || run_clean(n, RESET, err) < 0)
 		return -1;
 	return forget_node(n, err);
 }
 
 static int apply_clean(struct node *n, struct err *err)
 {
-	const char *how = choose(n);
+	enum remedy remedy = choose(n);
 
-	say(n, how);
-	return strcmp(how, "reset") ? run_clean(n, how, err) : reset(n, err);
+	if (left_for_restore(n))
+		run_note(n, "the cluster has left this node behind; resetting it to join again");
+	else
+		run_note(n, "an earlier kubeadm %s %s", verb_of(n), remedies[remedy].note);
+	return remedy == RESET ? reset(n, err) : run_clean(n, remedy, err);
 }
 
 int steps_wait_for_kubeadm(struct node *n, struct err *err)
@@ -291,7 +293,7 @@ static int check_bare(struct node *n, struct err *err)
 static int reset_machine(struct node *n, struct err *err)
 {
 	n->leaving = n->left_etcd = true;
-	return run_clean(n, "reset", err);
+	return run_clean(n, RESET, err);
 }
 
 int steps_reset(struct node *n, struct err *err)

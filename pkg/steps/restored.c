@@ -13,7 +13,7 @@
 
 bool steps_is_restoring(const struct node *n)
 {
-	return n->facts.interrupted && !strcmp(n->facts.interrupted, "restore");
+	return n->facts.interrupted == FACTS_RESTORE;
 }
 
 int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,

@@ -23,6 +23,11 @@
 #define START_MS 30000
 #define PATIENCE_MS (3 * 60 * 1000) /* for a kubelet after a boot, with the image already pulled */
 
+static bool was_joining(const struct node *n)
+{
+	return n->facts.interrupted == FACTS_JOIN || n->facts.interrupted == FACTS_REJOIN;
+}
+
 /* Returns the node whose etcd member only needs to be started: added by an interrupted join,
  * without data. NULL if there is none. */
 static struct node *find_announced(struct run *run, const struct cluster_etcd *e)
@@ -33,8 +38,7 @@ static struct node *find_announced(struct run *run, const struct cluster_etcd *e
 						      cluster_etcd_member_at(e, n) :
 						      NULL;
 
-		if (m && !*m->name && !m->learner && !m->answers && n->target &&
-		    n->facts.interrupted && !strncmp(n->facts.interrupted, "join", 4))
+		if (m && !*m->name && !m->learner && !m->answers && n->target && was_joining(n))
 			return n;
 	}
 	return NULL;
@@ -58,8 +62,7 @@ static bool join_was_interrupted(const struct run *run)
 	for (size_t i = 0; i < run->n && run->held && !run->kubeadm.external_etcd; i++) {
 		const struct node *n = &run->nodes[i];
 
-		if (node_is_seen(n) && n->target && n->inv->control_plane && n->facts.interrupted &&
-		    !strncmp(n->facts.interrupted, "join", 4))
+		if (node_is_seen(n) && n->target && n->inv->control_plane && was_joining(n))
 			return true;
 	}
 	return false;

@@ -55,7 +55,7 @@ static void what_the_script_prints_is_understood(void **state)
 	assert_int_equal(f.clock_early_ms, 1000500);
 	assert_int_equal(f.clock_late_ms, 999500);
 	assert_string_equal(f.machine_id, "");
-	assert_null(f.interrupted);
+	assert_false(f.interrupted);
 	facts_release(&f);
 }
 
