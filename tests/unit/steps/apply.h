@@ -8,6 +8,7 @@
 
 #include "sim.h"
 #include "steps/steps.h"
+#include "tmpl/tmpl.h"
 
 static char dir[] = "/tmp/bootstrap-XXXXXX";
 
@@ -21,7 +22,7 @@ static inline enum run_part everyone(const void *ctx, const struct inv_node *n)
 
 /* What the events of a run told. */
 struct told {
-	bool changed;
+	bool changed, would_change;
 	char node[8], step[32]; /* of the first failure */
 	int unapplied;
 	char causes[300];       /* that were named while kubeadm waited */
@@ -79,6 +80,56 @@ static inline bool only_m2(void *ctx, const char *node, const char *why)
 	return !strcmp(node, "m2");
 }
 
+/* Scripts that only read, and the frame of remote_get(). */
+static inline bool only_reads(const char *script)
+{
+	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh", "upgrade-check.sh" };
+	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
+					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
+					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :" };
+
+	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
+		if (strstr(script, tmpl_text(templates[i])))
+			return true;
+	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+		if (strstr(script, lines[i]))
+			return true;
+	return false;
+}
+
+/* Counts the scripts that may have changed a node, the files put there, and the writes to the API
+ * and etcd. Sets scripts to each node's last such script. */
+static inline size_t count_effects(const struct sim *s, const char *scripts[SIM_NODES])
+{
+	size_t n = s->writes;
+
+	for (int i = 0; i < SIM_NODES; i++) {
+		const struct strs *ran = remote_fake_scripts(s->nodes[i].fake);
+
+		n += remote_fake_puts(s->nodes[i].fake)->n;
+		for (size_t k = 0; k < ran->n; k++)
+			if (!only_reads(ran->v[k]))
+				n++, scripts[i] = ran->v[k];
+	}
+	return n;
+}
+
+/* Dry runs are the same code as real ones, so an effect in a check would reach the nodes. */
+static inline int run_dry(const struct sim *s, struct run *r, run_recipe *recipe, struct err *err)
+{
+	const char *before[SIM_NODES] = { 0 }, *after[SIM_NODES] = { 0 };
+	size_t effects = count_effects(s, before);
+	int rc = run_start(r, recipe, err);
+
+	effects = count_effects(s, after) - effects;
+	for (int i = 0; i < SIM_NODES; i++)
+		if (after[i] != before[i])
+			fail_msg("a dry run ran this on m%d:\n%.900s", i + 1, after[i]);
+	assert_int_equal(effects, 0);
+	assert_false(r->changed);
+	return rc;
+}
+
 static inline int run_recipe_on(struct sim *s, run_recipe *recipe, struct told *told, struct err *err)
 {
 	const struct run_options opt = { .connect = sim_connect, .ctx = s, .log_dir = dir, .who = "the test", .reconnects = true,
@@ -100,8 +151,9 @@ static inline int run_recipe_on(struct sim *s, run_recipe *recipe, struct told *
 	run.observer = (struct run_observer){ .event = hear, .ctx = told };
 	run.dry_run = s->dry_run;
 	if (rc == 0)
-		rc = run_start(&run, recipe, err);
+		rc = s->dry_run ? run_dry(s, &run, recipe, err) : run_start(&run, recipe, err);
 	told->changed = run.changed;
+	told->would_change = run.would_change;
 	told->unapplied = run.unapplied;
 	cluster_free(&run);
 	run_release(&run);

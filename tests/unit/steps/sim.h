@@ -94,6 +94,7 @@ struct sim {
 	int leader;            /* of etcd; 0 is m1 */
 	const char *etcd;      /* its version; NULL: 3.4.23 */
 	bool dry_run;
+	size_t writes;         /* requests that ask the API or etcd for a change */
 	const char *admission; /* the API's error for a new pod */
 	bool two_budgets;      /* for the same pod: the API does not evict it */
 	int evicted;
@@ -180,6 +181,8 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	int status = 200;
 
 	pthread_mutex_lock(&s->lock);
+	s->writes += !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") &&
+		     (!strstr(request, "/maintenance/alarm ") || strstr(request, "ACTIVATE"));
 	if (s->restarting && !s->full) {
 		s->restarting--;
 		status = 503;
@@ -248,6 +251,7 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	bool works;
 
 	pthread_mutex_lock(&s->lock);
+	s->writes += strncmp(request, "GET ", 4) && !strstr(request, "dryRun");
 	works = sim_has_quorum(s) && !s->killed;
 	if (!works) {
 		buf_puts(&body, "{\"kind\":\"Status\",\"message\":\"etcdserver: request timed out\"}");

@@ -14,24 +14,9 @@
 #include "apply.h"
 #include "preflight/preflight.h"
 #include "round/round.h"
+#include "snapshot/snapshot.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
-#include "tmpl/tmpl.h"
-
-/* Scripts that only read, and the frame of remote_get(). */
-static bool only_reads(const char *script)
-{
-	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh" };
-	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file" };
-
-	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
-		if (strstr(script, tmpl_text(templates[i])))
-			return true;
-	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
-		if (strstr(script, lines[i]))
-			return true;
-	return false;
-}
 
 static size_t count_scripts(const struct sim *s)
 {
@@ -42,26 +27,17 @@ static size_t count_scripts(const struct sim *s)
 	return n;
 }
 
-static void assert_harmless(struct sim *s, run_recipe *recipe)
+/* run_recipe_on() checks every dry run. changes: a real run would make some. */
+static void assert_harmless(struct sim *s, run_recipe *recipe, bool changes)
 {
-	size_t before[SIM_NODES];
 	auto_err struct err err = ERR_INIT;
 	struct told told;
 
-	for (int i = 0; i < SIM_NODES; i++)
-		before[i] = remote_fake_scripts(s->nodes[i].fake)->n;
 	s->dry_run = true;
 	if (run_recipe_on(s, recipe, &told, &err) < 0)
 		fail_msg("%s", err.msg);
 	s->dry_run = false;
-	assert_false(told.changed);
-	for (int i = 0; i < SIM_NODES; i++) {
-		const struct strs *ran = remote_fake_scripts(s->nodes[i].fake);
-
-		for (size_t k = before[i]; k < ran->n; k++)
-			if (!only_reads(ran->v[k]))
-				fail_msg("a dry run ran this on m%d:\n%.600s", i + 1, ran->v[k]);
-	}
+	assert_int_equal(told.would_change, changes);
 }
 
 static int restart_all(struct run *r, struct err *err)
@@ -78,6 +54,32 @@ static int remove_last(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
 }
 
+static int renew_all(struct run *r, struct err *err)
+{
+	r->opt.renew_all = true;
+	return round_renew_certs(r, err);
+}
+
+static int push_certs(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : steps_copy_pki(r, true, err);
+}
+
+static int disarm(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : round_defragment(r, true, err);
+}
+
+static int restore_from_m1(struct run *r, struct err *err)
+{
+	return snapshot_restore(r, "m1", err);
+}
+
+static int reset_all(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : steps_reset_all(r, err);
+}
+
 static void a_dry_run_on_bare_machines_changes_nothing(void **state)
 {
 	struct sim s;
@@ -85,9 +87,9 @@ static void a_dry_run_on_bare_machines_changes_nothing(void **state)
 	(void)state;
 	sim_start(&s);
 	s.bare = true;
-	assert_harmless(&s, steps_apply);
+	assert_harmless(&s, steps_apply, true);
 	s.bare = false;
-	assert_harmless(&s, steps_apply);
+	assert_harmless(&s, steps_apply, true);
 	assert_true(count_scripts(&s) > 0);
 	assert_applies(&s, true);
 	sim_stop(&s);
@@ -100,13 +102,34 @@ static void a_dry_run_on_a_cluster_changes_nothing(void **state)
 	(void)state;
 	sim_start(&s);
 	assert_applies(&s, true);
-	assert_harmless(&s, steps_apply);
-	assert_harmless(&s, restart_all);
-	assert_harmless(&s, remove_last);
+	assert_harmless(&s, steps_apply, false);
+	assert_harmless(&s, restart_all, true);
+	assert_harmless(&s, remove_last, true);
 	s.nodes[1].kubelet_stopped = true;
 	s.nodes[2].keepalived = false;
-	assert_harmless(&s, steps_apply);
+	assert_harmless(&s, steps_apply, true);
 	assert_true(s.nodes[1].kubelet_stopped);
+	sim_stop(&s);
+}
+
+static void a_dry_run_of_a_repair_changes_nothing(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	assert_harmless(&s, renew_all, true);
+	assert_harmless(&s, reset_all, true);
+	s.full = true;
+	assert_harmless(&s, disarm, true);
+	remote_fake_file(s.nodes[1].fake, SIM_PKI "sa.pub", s.sa.pub_pem, 0666);
+	assert_harmless(&s, push_certs, true);
+	strcpy(s.nodes[2].interrupted, "reset");
+	assert_harmless(&s, steps_apply, true);
+	s.nodes[1].off = s.nodes[2].off = true;
+	s.patience_ms = 1;
+	assert_harmless(&s, restore_from_m1, true);
 	sim_stop(&s);
 }
 
@@ -193,6 +216,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_dry_run_on_bare_machines_changes_nothing),
 		cmocka_unit_test(a_dry_run_on_a_cluster_changes_nothing),
+		cmocka_unit_test(a_dry_run_of_a_repair_changes_nothing),
 		cmocka_unit_test(the_users_own_files_are_on_all_nodes),
 		cmocka_unit_test(a_dual_stack_node_reports_an_address_of_each_family),
 		cmocka_unit_test(no_proxy_has_the_pods_of_either_file),
