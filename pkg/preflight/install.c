@@ -6,9 +6,14 @@
 #include "run/node.h"
 #include "tmpl/tmpl.h"
 
-static bool shall_install(const struct node *n)
+static bool installs(const struct node *n)
 {
 	return n->run->opt.install && n->remote && n->target;
+}
+
+bool preflight_would_install(const struct node *n)
+{
+	return n->run->opt.install && n->run->dry_run;
 }
 
 static char *missing(const struct node *n)
@@ -195,5 +200,5 @@ static int install(struct node *n, struct err *err)
 int preflight_install(struct run *r, struct err *err)
 {
 	run_phase(r, "install");
-	return run_each(r, shall_install, 0, install, err);
+	return run_each(r, installs, 0, install, err);
 }

@@ -218,7 +218,7 @@ bool preflight_can_repair_containerd(const struct node *n)
 /* kubeadm init would only fail after minutes. */
 static void check_runtime(struct node *n)
 {
-	bool repairs = n->run->opt.install && n->run->dry_run && preflight_can_repair_containerd(n);
+	bool repairs = preflight_would_install(n) && preflight_can_repair_containerd(n);
 	const char *fault = repairs ? NULL : preflight_containerd_fault(n),
 		   *socket = n->facts.cri_socket;
 
@@ -326,7 +326,7 @@ static void check_release(struct node *n)
 /* kubeadm checks the IP family of the node's address. */
 static void check_forwarding(struct node *n)
 {
-	bool six = strchr(n->address, ':'), installs = n->run->opt.install && n->run->dry_run;
+	bool six = strchr(n->address, ':'), installs = preflight_would_install(n);
 	const char *off = n->facts.forwarding_off;
 
 	if (six && strstr(off, "ipv6") &&

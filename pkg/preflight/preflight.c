@@ -69,8 +69,7 @@ static void check_programs(struct node *n)
 	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
 		auto_free char *command = preflight_install_command(f, programs[i].name);
 
-		if (!*programs[i].version && programs[i].needed &&
-		    !(n->run->opt.install && n->run->dry_run))
+		if (!*programs[i].version && programs[i].needed && !preflight_would_install(n))
 			PROBLEM(n, "not-installed",
 				"%s is not installed\n"
 				"run hactl with --install, or install it yourself: %s",
@@ -365,7 +364,7 @@ static void check_selinux(const struct node *n)
 {
 	const char *booleans = preflight_selinux_denies(n);
 
-	if (booleans && !(n->run->opt.install && n->run->dry_run))
+	if (booleans && !preflight_would_install(n))
 		PROBLEM(n, "selinux-denies",
 			"SELinux does not let %s connect to API servers\n"
 			"run hactl with --install, or 'setsebool -P %s' on the node",

@@ -48,7 +48,7 @@ static int restart_kubelet(struct node *n, struct err *err)
  * again, unless it was restarted itself. */
 static int await_managers(struct node *all, struct err *err)
 {
-	if (all->run->dry_run || work(all->run))
+	if (work(all->run))
 		return 0;
 	if (run_stopped(all->run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
@@ -66,6 +66,7 @@ int round_wait_managers(struct run *r, struct err *err)
 		.name = "managers",
 		.doing = "waiting for the controller manager and the scheduler",
 		.check = await_managers,
+		.live = true,
 	};
 
 	return run_step(&r->all, &step, err);

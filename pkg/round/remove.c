@@ -115,7 +115,7 @@ static bool has_kubelet(struct node *n)
 	return found;
 }
 
-static int refuse_living(struct err *err)
+static int refuse_running(struct err *err)
 {
 	return err_set(
 		err, ERR_FAILED,
@@ -134,7 +134,7 @@ static int look_dead(struct node *n, struct err *err)
 	if (check_node(n, err) < 0)
 		return -1;
 	if (has_kubelet(n))
-		return refuse_living(err);
+		return refuse_running(err);
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
 	silent = !k || !strncmp(k->not_ready_reason, "NodeStatusUnknown", 17);
@@ -149,7 +149,7 @@ static int look_dead(struct node *n, struct err *err)
 		if (read_lease(n, &now, err) < 0)
 			return -1;
 		if (strcmp(buf_str(&now), buf_str(&first)))
-			return refuse_living(err);
+			return refuse_running(err);
 	}
 	return run_stopped(n->run) ? err_set(err, ERR_INTERRUPTED, "interrupted") : 0;
 }

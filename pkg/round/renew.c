@@ -136,8 +136,6 @@ static int wait_until_served(struct node *n, struct err *err)
 	const struct facts_cert *c;
 	int64_t served = 0;
 
-	if (n->run->dry_run)
-		return 0;
 	if (node_facts(n, err) < 0)
 		return -1;
 	c = facts_cert(&n->facts, "apiserver.crt");
@@ -217,7 +215,8 @@ STEP(do_certs, .name = "renew-certs", .doing = "renewing certificates",
      .apply = renew_certs);
 
 STEP(wait_served, .name = "certs-served",
-     .doing = "waiting until the API server uses its new certificate", .check = wait_until_served);
+     .doing = "waiting until the API server uses its new certificate", .check = wait_until_served,
+     .live = true);
 
 /* One node of the round. */
 static int renew_node(struct node *n, struct err *err)

@@ -224,6 +224,8 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 	int64_t since = clock_ms();
 	struct err why = ERR_INIT;
 
+	if (s->live && n->run->dry_run)
+		return 0;
 	if (n->rehearsing)
 		return rehearse_step(n, s, err);
 	if (run_stopped(n->run) && !s->cleanup) {
@@ -247,7 +249,7 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 /* ---- nodes ---- */
 
 /* A run_each() that is running. Shared by its threads. */
-struct crew {
+struct fan_out {
 	struct run *run;
 	run_pick *pick;
 	run_work *work;
@@ -262,7 +264,7 @@ bool run_target(const struct node *n)
 	return n->target;
 }
 
-static struct node *next_node(struct crew *c)
+static struct node *next_node(struct fan_out *c)
 {
 	struct node *found = NULL;
 
@@ -278,7 +280,7 @@ static struct node *next_node(struct crew *c)
 
 static void *work(void *data)
 {
-	struct crew *c = data;
+	struct fan_out *c = data;
 	struct node *n;
 
 	while ((n = next_node(c))) {
@@ -300,7 +302,7 @@ static void *work(void *data)
 int run_each(struct run *r, run_pick *pick, int at_once, run_work *function, struct err *err)
 {
 	struct err first = ERR_INIT;
-	struct crew c = { .run = r, .pick = pick, .work = function, .err = &first };
+	struct fan_out c = { .run = r, .pick = pick, .work = function, .err = &first };
 	size_t wanted = (size_t)(at_once         ? at_once :
 				 r->parallel > 0 ? r->parallel :
 						   run_parallel()),

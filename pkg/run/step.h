@@ -25,6 +25,7 @@ struct step {
 	int (*apply)(struct node *n, struct err *err);
 	int at_once;  /* how many nodes may be in apply at a time; 0 means any number */
 	bool cleanup; /* also runs after Ctrl-C */
+	bool live;    /* a dry run skips it: it needs the changes that come before it */
 };
 
 /* Runs a step on a node or, with &r->all, on the whole cluster. The error has the node's name in

@@ -253,12 +253,14 @@ int steps_wait_for_kubeadm(struct node *n, struct err *err)
 		.name = "wait",
 		.doing = "waiting for kubeadm of an earlier run",
 		.check = look_wait,
+		.live = true,
 	};
 
 	return run_step(n, &step, err);
 }
 
-STEP(ask, .name = "ask", .doing = "checking an interrupted run", .check = see_what_it_costs);
+STEP(ask, .name = "ask", .doing = "checking an interrupted run", .check = see_what_it_costs,
+     .live = true);
 
 STEP(clean, .name = "clean", .doing = "cleaning up after an interrupted run",
      .action = "clean up after an interrupted run", .done = "cleaned up after an interrupted run",
@@ -268,10 +270,8 @@ STEP(clean, .name = "clean", .doing = "cleaning up after an interrupted run",
 int steps_settle(struct run *r, struct err *err)
 {
 	run_phase(r, "clean");
-	if (!r->dry_run && (run_each(r, was_begun, 0, steps_wait_for_kubeadm, err) < 0 ||
-			    run_each(r, was_begun, 0, ask, err) < 0))
-		return -1;
-	if (steps_leave_etcd(r, err) < 0)
+	if (run_each(r, was_begun, 0, steps_wait_for_kubeadm, err) < 0 ||
+	    run_each(r, was_begun, 0, ask, err) < 0 || steps_leave_etcd(r, err) < 0)
 		return -1;
 	return run_each(r, was_begun, 0, clean, err);
 }

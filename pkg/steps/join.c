@@ -28,7 +28,7 @@ static bool is_missing(const struct node *n)
 
 /* ---- the token ---- */
 
-static bool somebody_is_missing(const struct run *run)
+static bool any_is_missing(const struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
 		if (is_missing(&run->nodes[i]))
@@ -339,7 +339,7 @@ int steps_join(struct run *r, struct err *err)
 	};
 	int rc;
 
-	if (!somebody_is_missing(r))
+	if (!any_is_missing(r))
 		return 0;
 	if (!r->dry_run && steps_copy_pki(r, false, err) < 0)
 		return -1;

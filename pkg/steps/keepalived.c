@@ -267,6 +267,7 @@ int steps_vip(struct run *r, struct err *err)
 		.name = "vip",
 		.doing = "waiting for the VIP",
 		.check = look_vip,
+		.live = true,
 	};
 
 	if (!run_has_vip(r))
@@ -276,5 +277,5 @@ int steps_vip(struct run *r, struct err *err)
 	    run_each(r, is_staged, (int)r->n, activate, err) < 0)
 		return -1;
 	run_phase(r, "vip");
-	return r->dry_run ? 0 : run_step(&r->all, &wait, err);
+	return run_step(&r->all, &wait, err);
 }

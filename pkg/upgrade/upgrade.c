@@ -111,7 +111,7 @@ static int settle(struct node *n, struct err *err)
 		.apply = restore_manifests,
 	};
 
-	if (!n->run->dry_run && steps_wait_for_kubeadm(n, err) < 0)
+	if (steps_wait_for_kubeadm(n, err) < 0)
 		return -1;
 	return n->inv->control_plane && *n->facts.upgrading ? run_step(n, &manifests, err) : 0;
 }
