@@ -239,16 +239,37 @@ static int remove_by(struct node *n, uint64_t id, struct err *err)
 	return etcd_remove_member(k, REMOVE_MS, id, err);
 }
 
-int cluster_remove_member(struct run *run, uint64_t id, struct err *err)
+/* The streams to a dead machine fill up, and etcd then needs up to 10 s to close one. If the member
+ * is removed meanwhile, the leader sends no heartbeats (seen with 3.4: no API for 6.5 s). So the
+ * kernel closes them first, if it supports that. */
+static void hang_up(struct node *n, const struct etcd_member *m)
+{
+	const struct remote_var vars[] = { { "peer", m->peer_url }, { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script = "peer=${peer#*://}; peer=${peer%:*}\n"
+			  "ss -K dst \"${peer:?}\" sport = :2380",
+		.vars = vars,
+		.timeout_ms = PATIENCE_MS,
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)!remote_run(n->remote, &cmd, &res, &ignored);
+}
+
+int cluster_remove_member(struct run *run, const struct etcd_member *m, struct err *err)
 {
 	struct err why = ERR_INIT;
 	int rc = -1;
 
+	for (size_t i = 0; i < run->n && !m->answers; i++)
+		if (has_member(&run->nodes[i]))
+			hang_up(&run->nodes[i], m);
 	for (size_t i = 0; i < run->n && rc < 0; i++) {
 		if (!has_member(&run->nodes[i]))
 			continue;
 		err_clear(&why);
-		rc = remove_by(&run->nodes[i], id, &why);
+		rc = remove_by(&run->nodes[i], m->id, &why);
 	}
 	if (rc == 0) {
 		err_clear(&why);

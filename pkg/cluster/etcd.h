@@ -60,7 +60,7 @@ int64_t cluster_etcd_quota(const struct node *n);
 int cluster_move_leader(struct node *from, uint64_t to, struct err *err) MUST_CHECK;
 
 /* Removes a member, through another that has a leader. The caller checks the quorum first. */
-int cluster_remove_member(struct run *run, uint64_t id, struct err *err) MUST_CHECK;
+int cluster_remove_member(struct run *run, const struct etcd_member *m, struct err *err) MUST_CHECK;
 
 /* If etcd has lost its quorum, sets ERR_QUORUM with the missing members and returns -1. */
 int cluster_need_quorum(struct run *run, struct err *err) MUST_CHECK;

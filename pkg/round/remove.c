@@ -30,7 +30,7 @@ static int remove_member(struct node *n, struct err *err)
 	if (cluster_can_lose(n, err) < 0 || cluster_ask_etcd(n->run, &e, err) < 0)
 		return -1;
 	m = cluster_etcd_member(&e, n);
-	return m ? cluster_remove_member(n->run, m->id, err) : 0;
+	return m ? cluster_remove_member(n->run, m, err) : 0;
 }
 
 static int leave_etcd(struct node *n, struct err *err)

@@ -76,7 +76,7 @@ static int let_go(struct node *n, bool wanted, struct err *err)
 	if (n->run->dry_run)
 		return 0;
 	n->run->attempted = true;
-	if (cluster_remove_member(n->run, m->id, err) < 0)
+	if (cluster_remove_member(n->run, m, err) < 0)
 		return cannot(n, err);
 	n->left_etcd = true;
 	return 0;

@@ -93,7 +93,7 @@ static int take_out(const struct cluster_etcd *e, struct node *n, struct err *er
 	if (!m->learner && ha_can_remove_member(e->voting, e->running, false, err) < 0)
 		return err_wrap(err, "%s: its etcd member %s, but cannot be removed safely",
 				n->name, state_of(m));
-	if (cluster_remove_member(n->run, m->id, err) < 0)
+	if (cluster_remove_member(n->run, m, err) < 0)
 		return err_wrap(err, "%s: its etcd member %s, but removing it failed", n->name,
 				state_of(m));
 	run_note(n, "its etcd member %s; removed it, to join again", state_of(m));

@@ -284,6 +284,36 @@ static void a_dead_nodes_pods_are_deleted_without_its_kubelet(void **state)
 	sim_stop(&s);
 }
 
+static int count_hang_ups(const struct sim_node *n)
+{
+	const struct strs *ran = remote_fake_scripts(n->fake);
+	int found = 0;
+
+	for (size_t i = 0; i < ran->n; i++)
+		found += strstr(ran->v[i], "ss -K") && strstr(ran->v[i], "peer='https://127.0.1.13:2380'");
+	return found;
+}
+
+static void the_others_hang_up_on_a_silent_member_before_it_is_removed(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	for (int dead = 0; dead < 2; dead++) {
+		sim_start(&s);
+		assert_applies(&s, true);
+		s.nodes[2].gone = dead;
+		s.patience_ms = 1;
+		if (run_recipe_on(&s, dead ? remove_dead_m3 : remove_m3, &told, &err) < 0)
+			fail_msg("%s", err.msg);
+		assert_int_equal(count_hang_ups(&s.nodes[0]), dead);
+		assert_int_equal(count_hang_ups(&s.nodes[1]), dead);
+		sim_stop(&s);
+	}
+}
+
 /* The nth call of a removal fails, with its effect or without; false if there is none. */
 static bool lose_once(int nth)
 {
@@ -542,6 +572,7 @@ int main(void)
 		cmocka_unit_test(the_last_api_server_does_not_leave),
 		cmocka_unit_test(a_node_that_cannot_leave_serves_again),
 		cmocka_unit_test(a_dead_nodes_pods_are_deleted_without_its_kubelet),
+		cmocka_unit_test(the_others_hang_up_on_a_silent_member_before_it_is_removed),
 		cmocka_unit_test(wherever_a_removal_ends_the_same_command_completes_it),
 		cmocka_unit_test(a_machine_that_does_not_come_back_is_an_error),
 		cmocka_unit_test(no_node_is_rebooted_before_the_last_one_is_ready),
