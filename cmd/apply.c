@@ -1,12 +1,12 @@
 #include "base/clock.h"
 #include "cmd.h"
 #include "run/lock.h"
-#include "session.h"
+#include "session/session.h"
 #include "status/status.h"
 #include "steps/steps.h"
 
 static const struct cli_opt opts[] = {
-	RUN_OPTS_CHANGE,
+	SESSION_OPTS_CHANGE,
 	OPT_END,
 };
 
@@ -76,7 +76,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "apply",
 		.names = operands,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = apply,
 		.changes = true,
 		.completes = true,
@@ -108,7 +108,7 @@ const struct cli_cmd cmd_apply = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run,
 };

@@ -1,11 +1,11 @@
 #include "base/clock.h"
 #include "cmd.h"
 #include "run/node.h"
-#include "session.h"
+#include "session/session.h"
 #include "term/term.h"
 
 struct bundle_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *out;
 };
 
@@ -32,7 +32,7 @@ static int save(struct run *run, struct err *err)
 		return -1;
 	if (!written)
 		return err_set(err, ERR_CONNECT, "cannot reach any node");
-	if (run_is_json(&o->run))
+	if (session_is_json(&o->run))
 		term_print_json(stdout, json_pack("{s:o}", "file", term_json_string(path)));
 	else
 		puts(path);
@@ -42,9 +42,11 @@ static int save(struct run *run, struct err *err)
 static int run(const void *data, char **operands, struct err *err)
 {
 	struct bundle_opts o = *(const struct bundle_opts *)data;
-	const struct session s = {
-		.command = "bundle", .part = run_ask_all, .recipe = save, .data = &o, .quiet = true
-	};
+	const struct session s = { .command = "bundle",
+				   .part = session_ask_all,
+				   .recipe = save,
+				   .data = &o,
+				   .quiet = true };
 
 	(void)operands;
 	return session(&o.run, &s, err);
@@ -60,7 +62,7 @@ const struct cli_cmd cmd_bundle = {
 		       "hactl also writes a bundle when kubeadm fails.",
 	.examples = "hactl bundle\nhactl bundle --out /tmp/problem.tar",
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct bundle_opts),
 	.run = run,
 };

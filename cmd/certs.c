@@ -6,15 +6,15 @@
 #include "cmd.h"
 #include "kubeconfig.h"
 #include "round/round.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/steps.h"
 
 /* ---- push ---- */
 
 static const struct cli_opt push_options[] = {
-	OPT_FLAG(struct run_opts, dry_run, 'n', "dry-run",
+	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run",
 		 "show what would change; exit status 6 if anything would"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -74,8 +74,8 @@ static const struct cli_cmd certs_push = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = push_options,
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run_push,
 };
 
@@ -94,7 +94,7 @@ int certs_days(const char *option, const char *text, int *days, struct err *err)
 }
 
 struct renew_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *within;
 	bool all;
 };
@@ -107,7 +107,7 @@ static const struct cli_opt renew_options[] = {
 	OPT_FLAG(struct renew_opts, all, 0, "all", "renew all certificates of the control plane"),
 	OPT_FLAG(struct renew_opts, run.dry_run, 'n', "dry-run",
 		 "show what would change; exit status 6 if anything would"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -131,7 +131,7 @@ static int run_renew(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "certs renew",
 		.names = operands,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.data = (void *)data,
 		.recipe = renew,
 		.changes = true,
@@ -156,7 +156,7 @@ static const struct cli_cmd certs_renew = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = renew_options,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct renew_opts),
 	.defaults = &renew_defaults,
 	.run = run_renew,

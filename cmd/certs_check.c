@@ -7,14 +7,14 @@
 #include "base/clock.h"
 #include "certs.h"
 #include "pki/pki.h"
-#include "session.h"
+#include "session/session.h"
 #include "status/status.h"
 #include "term/term.h"
 
 #define DAY 86400
 
 struct check_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *within;
 };
 
@@ -167,7 +167,7 @@ static int check(struct run *run, struct err *err)
 	status_look(&st);
 	if (run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
-	if (run_is_json(&o->run))
+	if (session_is_json(&o->run))
 		print_json(&st);
 	else
 		print_text(&st);
@@ -202,7 +202,7 @@ const struct cli_cmd certs_check = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct check_opts),
 	.defaults = &defaults,
 	.run = run,

@@ -4,21 +4,21 @@
 
 #include <jansson.h>
 
-#include "cmd.h"
 #include "cluster/vip.h"
+#include "cmd.h"
 #include "ha/predict.h"
-#include "session.h"
+#include "session/session.h"
 #include "term/term.h"
 
 struct explain_opts {
 	const char *config;
-	int output; /* enum run_output */
+	int output; /* enum session_output */
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct explain_opts, config, 'c', "config", "FILE",
 		"cluster description; '-' reads stdin (default: ./hactl.yaml)"),
-	OPT_CHOICE(struct explain_opts, output, 'o', "output", run_outputs,
+	OPT_CHOICE(struct explain_opts, output, 'o', "output", session_outputs,
 		   "output format (default: text)"),
 	OPT_END,
 };
@@ -298,7 +298,7 @@ static int run(const void *data, char **operands, struct err *err)
 			       inv.path);
 	p.n = inv.ncontrol_plane;
 	p.t = vip_timing(&inv);
-	if (o->output == RUN_JSON) {
+	if (o->output == SESSION_JSON) {
 		print_json(&p);
 		return 0;
 	}

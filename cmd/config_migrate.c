@@ -7,8 +7,8 @@
 #include "base/file.h"
 #include "base/mask.h"
 #include "cmd.h"
+#include "config_migrate_json.h"
 #include "kubeadm/releases.h"
-#include "migrate_json.h"
 #include "term/term.h"
 #include "yaml/yaml.h"
 
@@ -35,7 +35,7 @@ static const struct cli_opt opts[] = {
 		 "print a unified diff instead of the result, with secrets masked"),
 	OPT_FLAG(struct migrate_opts, check, 0, "check",
 		 "write nothing; exit status 6 if the file needs migrating"),
-	OPT_CHOICE(struct migrate_opts, output, 'o', "output", run_outputs,
+	OPT_CHOICE(struct migrate_opts, output, 'o', "output", session_outputs,
 		   "output format; json lists changes and notices"),
 	OPT_END,
 };
@@ -167,16 +167,16 @@ static int migrate_text(const struct migrate_opts *o, const struct buf *text, st
 				       &notices, err) < 0)
 		return -1;
 	changed = result.len != text->len || memcmp(buf_str(&result), buf_str(text), text->len);
-	if (changed && (o->diff || o->output == RUN_JSON) &&
-	    diff_of(name, text, &result, o->output == RUN_JSON ? 0 : 3, &diff, err) < 0)
+	if (changed && (o->diff || o->output == SESSION_JSON) &&
+	    diff_of(name, text, &result, o->output == SESSION_JSON ? 0 : 3, &diff, err) < 0)
 		return -1;
 	if (deliver(o, changed, &result, &diff, &shown, err) < 0)
 		return -1;
-	if (o->output == RUN_JSON)
+	if (o->output == SESSION_JSON)
 		migrate_print_json(name, api, changed, buf_str(&diff), &notices);
 	else if (!term_print_file(stdout, shown))
 		return err_errno(err, "standard output");
-	for (size_t i = 0; i < notices.n && o->output != RUN_JSON; i++)
+	for (size_t i = 0; i < notices.n && o->output != SESSION_JSON; i++)
 		fprintf(stderr, "%s\n", notices.v[i]);
 	if (o->check && changed)
 		err->kind = ERR_CHANGE;
@@ -202,7 +202,7 @@ static int run(const void *data, char **operands, struct err *err)
 	int rc = migrate_file(o, err);
 
 	(void)operands;
-	if (rc < 0 && o->output == RUN_JSON)
+	if (rc < 0 && o->output == SESSION_JSON)
 		migrate_print_error(shown_name(o), err);
 	return rc;
 }

@@ -7,14 +7,14 @@
 #include "cmd.h"
 #include "kubeadm/releases.h"
 #include "run/node.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 #include "term/term.h"
 #include "yaml/yaml.h"
 
 struct render_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *out, *kubeadm_version;
 	bool from_nodes;
 };
@@ -52,7 +52,7 @@ static int write_out(struct render_request *w, const struct node *n, const char 
 	fprintf(stderr, "%s\n", path);
 	if (file_write(path, buf_str(text), text->len, 0600, err) < 0)
 		return -1;
-	if (run_is_json(&w->opts->run))
+	if (session_is_json(&w->opts->run))
 		term_print_json(stdout, json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name,
 						  "file", term_json_string(path)));
 	return 0;
@@ -69,7 +69,7 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 	yaml_mask_secrets(buf_str(text), text->len, &safe); /* also multi-line ones */
 	if (safe.len)
 		mask_secrets(safe.data);
-	if (run_is_json(&w->opts->run)) {
+	if (session_is_json(&w->opts->run)) {
 		term_print_json(stdout,
 				json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name, "text",
 					  term_json_text(buf_str(&safe), safe.len)));
@@ -139,7 +139,7 @@ static void print_source(struct render_request *w, const struct node *n, const c
 
 	if (asprintf(&source, "%s%s", n->run->inv->kubeadm.files, path) < 0)
 		abort();
-	if (run_is_json(&w->opts->run))
+	if (session_is_json(&w->opts->run))
 		term_print_json(stdout, json_pack("{s:s, s:o, s:o}", "node", n->name, "name",
 						  term_json_string(path), "file",
 						  term_json_string(source)));
@@ -262,7 +262,7 @@ const struct cli_cmd config_render = {
 	.operands = "[keepalived|check|haproxy|kubeadm|files] [NODE]",
 	.max_operands = 2,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct render_opts),
 	.run = run,
 };

@@ -2,13 +2,13 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "ask.h"
 #include "base/file.h"
 #include "cmd.h"
-#include "drill_report.h"
+#include "connect/ask.h"
 #include "drill/holder.h"
+#include "drill/report.h"
 #include "inventory/inventory.h"
-#include "session.h"
+#include "session/session.h"
 
 #define EVERY_MS 40 /* 25 requests per second */
 
@@ -20,7 +20,7 @@ enum { ALL, FIRST, RETURN = FIRST + DRILL_KINDS };
 static const char *const powers[] = { "command", "sysrq", NULL };
 
 struct drill_opts {
-	struct run_opts run;
+	struct session_opts run;
 	int scenario, power, repeat;
 	const char *budget, *hold, *settle, *report;
 	bool yes;
@@ -170,7 +170,7 @@ static int tell(const struct drill_request *w, const struct drill_report *r, str
 {
 	if (!r->n)
 		return 0;
-	if (!run_is_json(&w->opts->run)) {
+	if (!session_is_json(&w->opts->run)) {
 		drill_report_text(r, stdout);
 		if (w->opts->repeat > 1)
 			drill_report_medians(r, stdout);
@@ -199,7 +199,7 @@ static int rehearse(struct drill *d, const struct drill_request *w, struct drill
 		int rc = drill_run(d, w->kinds[i % w->n], &results[i], err);
 
 		report->n += results[i].break_ms != 0;
-		if (results[i].break_ms && run_is_json(&w->opts->run))
+		if (results[i].break_ms && session_is_json(&w->opts->run))
 			drill_report_json(report, &results[i], stdout);
 		if (rc < 0)
 			return -1;
@@ -242,7 +242,7 @@ static int drill(struct run *run, struct err *err)
 		rc = -1;
 	if (rc == 0)
 		rc = judge(&report, err);
-	if (rc == 0 && !run_is_json(&w->opts->run))
+	if (rc == 0 && !session_is_json(&w->opts->run))
 		drill_report_passed(&report, stdout);
 	drill_close(report.drill);
 	for (size_t i = 0; i < report.n; i++)
@@ -267,12 +267,12 @@ static int run(const void *data, char **operands, struct err *err)
 	struct drill_request wish = { .opts = o };
 	const struct session s = {
 		.command = "drill",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.accept = accept_wish,
 		.recipe = drill,
 		.data = &wish,
 		.changes = true,
-		.quiet = !run_is_json(&o->run),
+		.quiet = !session_is_json(&o->run),
 	};
 
 	(void)operands;
@@ -316,7 +316,7 @@ const struct cli_cmd cmd_drill = {
 	.examples =
 		"hactl drill --report drill.html\nhactl drill --scenario api --budget 1500ms --yes",
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct drill_opts),
 	.defaults = &defaults,
 	.run = run,

@@ -10,14 +10,14 @@
 #include "cmd.h"
 #include "round/round.h"
 #include "run/node.h"
-#include "session.h"
+#include "session/session.h"
 #include "snapshot/snapshot.h"
 #include "term/term.h"
 
 /* ---- snapshot ---- */
 
 struct snapshot_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool with_pki;
 	int keep;
 	const char *path; /* the argument */
@@ -64,7 +64,7 @@ static void remove_old(const char *dir, const char *cluster, int keep)
 static void print_saved(const struct snapshot_opts *o, const char *path, const struct node *n,
 			int64_t size)
 {
-	if (run_is_json(&o->run)) {
+	if (session_is_json(&o->run)) {
 		term_print_json(stdout, json_pack("{s:o, s:s, s:I}", "file", term_json_string(path),
 						  "node", n->name, "bytes", (json_int_t)size));
 		return;
@@ -77,7 +77,7 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 /* For 'status -o prometheus'. */
 static void note_time(const struct run *run)
 {
-	auto_free char *path = buf_text("%s/" SESSION_SNAPSHOT, run->opt.log_dir);
+	auto_free char *path = buf_text("%s/" RUN_SNAPSHOT_STAMP, run->opt.log_dir);
 	auto_err struct err ignored = ERR_INIT;
 
 	if (file_mkdirs(run->opt.log_dir, 0700, &ignored) == 0)
@@ -109,7 +109,7 @@ static int run_snapshot(const void *data, char **operands, struct err *err)
 	struct snapshot_opts o = *(const struct snapshot_opts *)data;
 	const struct session s = {
 		.command = "etcd snapshot",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = save,
 		.data = &o,
 		.quiet = true,
@@ -137,7 +137,7 @@ static const struct cli_cmd etcd_snapshot_cmd = {
 	.min_operands = 1,
 	.max_operands = 1,
 	.opts = snapshot_options,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct snapshot_opts),
 	.run = run_snapshot,
 };
@@ -145,11 +145,11 @@ static const struct cli_cmd etcd_snapshot_cmd = {
 /* ---- verify ---- */
 
 struct verify_opts {
-	int output; /* enum run_output */
+	int output; /* enum session_output */
 };
 
 static const struct cli_opt verify_options[] = {
-	OPT_CHOICE(struct verify_opts, output, 'o', "output", run_outputs, "output format"),
+	OPT_CHOICE(struct verify_opts, output, 'o', "output", session_outputs, "output format"),
 	OPT_END,
 };
 
@@ -182,7 +182,7 @@ static int run_verify(const void *data, char **operands, struct err *err)
 
 	if (snapshot_verify(*operands, &counts, err) < 0)
 		return -1;
-	print_counts(*operands, &counts, o->output == RUN_JSON);
+	print_counts(*operands, &counts, o->output == SESSION_JSON);
 	return 0;
 }
 
@@ -206,7 +206,7 @@ static const struct cli_cmd etcd_verify_cmd = {
 /* ---- defrag ---- */
 
 struct defrag_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool disarm;
 };
 
@@ -217,7 +217,7 @@ static const struct cli_opt defrag_options[] = {
 		 "show what would be done; exit status 6 if anything would"),
 	OPT_FLAG(struct defrag_opts, run.force, 0, "allow-outage",
 		 "also defragment a cluster with one or two control-plane nodes"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -255,7 +255,7 @@ static const struct cli_cmd etcd_defrag_cmd = {
 		    "# when etcd refuses writes: \"database space exceeded\"\n"
 		    "hactl etcd defrag --disarm",
 	.opts = defrag_options,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct defrag_opts),
 	.run = run_defrag,
 };

@@ -5,13 +5,13 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "ask.h"
 #include "cmd.h"
-#include "session.h"
+#include "connect/ask.h"
+#include "session/session.h"
 #include "snapshot/snapshot.h"
 
 struct restore_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *from, *yes_destroy;
 	const char *file; /* the argument */
 };
@@ -23,7 +23,7 @@ static const struct cli_opt opts[] = {
 		"the cluster's name, as confirmation"),
 	OPT_FLAG(struct restore_opts, run.dry_run, 'n', "dry-run",
 		 "show what would be done; exit status 6 if anything would"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -74,7 +74,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct restore_opts o = *(const struct restore_opts *)data;
 	const struct session s = {
 		.command = "etcd restore",
-		.part = run_ask_all,
+		.part = session_ask_all,
 		.accept = accept,
 		.data = &o,
 		.recipe = restore,
@@ -113,7 +113,7 @@ const struct cli_cmd cmd_etcd_restore = {
 	.operands = "[FILE]",
 	.max_operands = 1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct restore_opts),
 	.run = run,
 };

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cmd.h"
-#include "session.h"
-#include "status_view.h"
+#include "session/session.h"
+#include "status/view.h"
 #include "term/term.h"
 
 static const char *role_of(const struct etcd_state *e)
@@ -87,7 +87,7 @@ static int look(struct run *run, struct err *err)
 	if (run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	problem_filter(run, is_about_etcd);
-	if (run_is_json(run->data))
+	if (session_is_json(run->data))
 		print_json(&st);
 	else
 		print_text(&st);
@@ -99,7 +99,7 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
 		.command = "etcd status",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = look,
 		.data = (void *)data,
 		.quiet = true,
@@ -118,7 +118,7 @@ const struct cli_cmd cmd_etcd_status = {
 		"nodes. Lists alarms, learners and other problems below the table.\n\n"
 		"Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
 	.examples = "hactl etcd status\nhactl etcd status -o json | jq '.nodes[].etcd.dbSize'",
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run,
 };

@@ -9,7 +9,7 @@
 #include "base/safe.h"
 #include "cmd.h"
 #include "run/node.h"
-#include "session.h"
+#include "session/session.h"
 #include "term/term.h"
 
 /* After the last node has connected or failed: for host keys of nodes that answer, and for
@@ -21,7 +21,7 @@
 #define MAX_OUTPUT (16 << 20) /* per stream and node */
 
 struct exec_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool no_sudo;
 	int timeout_s; /* 0 for none */
 };
@@ -134,7 +134,7 @@ static void hear(void *data, const struct run_event *e)
 
 	if (e->type != RUN_STEP || e->state != RUN_FAILED)
 		return;
-	if (run_is_json(&x->opts->run) && strcmp(e->step, "run"))
+	if (session_is_json(&x->opts->run) && strcmp(e->step, "run"))
 		print_json(e->node, &none, e->text, e->step_ms);
 	term_printf(stderr, "hactl: %s: %s\n", e->node, e->text);
 }
@@ -188,7 +188,7 @@ static int run_command(struct node *n, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct exec *x = n->run->data;
-	bool json = run_is_json(&x->opts->run);
+	bool json = session_is_json(&x->opts->run);
 	auto_buf struct buf script = BUF_INIT;
 	struct job *j = job_of(n);
 
@@ -377,7 +377,7 @@ const struct cli_cmd cmd_exec = {
 	.max_operands = -1,
 	.keeps_dashes = true,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct exec_opts),
 	.run = run,
 };

@@ -1,9 +1,9 @@
 #include "cmd.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/steps.h"
 
 static const struct cli_opt opts[] = {
-	RUN_OPTS_CHANGE,
+	SESSION_OPTS_CHANGE,
 	OPT_END,
 };
 
@@ -43,7 +43,7 @@ const struct cli_cmd cmd_init = {
 		       "Succeeds only when that node is Ready through the VIP.",
 	.examples = "hactl init\nhactl init --dry-run\nhactl init --install --accept-new-host-keys",
 	.opts = opts,
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run,
 };

@@ -5,7 +5,7 @@
 
 #include "cluster/etcd.h"
 #include "cmd.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 #include "term/term.h"
@@ -14,12 +14,12 @@
 #define PRINTED_TTL_S (2 * 3600)
 
 struct join_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool control_plane, print;
 };
 
 static const struct cli_opt opts[] = {
-	RUN_OPTS_CHANGE,
+	SESSION_OPTS_CHANGE,
 	OPT_FLAG(struct join_opts, control_plane, 0, "control-plane",
 		 "join control-plane nodes; copies the PKI and admin.conf to them first"),
 	OPT_FLAG(struct join_opts, print, 0, "print",
@@ -105,7 +105,7 @@ static int print_command(struct run *r, struct err *err)
 	    steps_join_command(r, o->control_plane, PRINTED_TTL_S, &ignored, &command, err) < 0)
 		return -1;
 	run_flush(r);
-	if (run_is_json(&o->run)) {
+	if (session_is_json(&o->run)) {
 		print_json(r, o, buf_str(&command), &ignored);
 		return 0;
 	}
@@ -151,7 +151,7 @@ static int run(const void *data, char **operands, struct err *err)
 			       "join --print creates a token, so it cannot be a dry run");
 	if (o->print)
 		s = (struct session){ .command = "join",
-				      .part = run_ask_control_plane,
+				      .part = session_ask_control_plane,
 				      .data = &wish,
 				      .recipe = print_command,
 				      .quiet = true };
@@ -173,7 +173,7 @@ const struct cli_cmd cmd_join = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct join_opts),
 	.run = run,
 };

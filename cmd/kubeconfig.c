@@ -13,13 +13,13 @@
 #include "kubeconfig.h"
 #include "remote/frame.h"
 #include "remote/transport.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/kubeadm.h"
 #include "term/term.h"
 #include "yaml/edit.h"
 
 struct kubeconfig_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *out, *context, *user, *group, *valid;
 	bool admin;
 };
@@ -206,7 +206,7 @@ static void tell_scripts(const struct run *run, const char *path, const char *co
 {
 	const struct kubeconfig_opts *o = run->data;
 
-	if (run_is_json(&o->run))
+	if (session_is_json(&o->run))
 		term_print_json(stdout, json_pack("{s:o, s:o}", "file", term_json_string(path),
 						  "context", term_json_string(context)));
 }
@@ -420,7 +420,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct kubeconfig_opts *o = data;
 	const struct session s = {
 		.command = "kubeconfig",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = write_config,
 		.data = (void *)data,
 		.quiet = true,
@@ -470,7 +470,7 @@ const struct cli_cmd cmd_kubeconfig = {
 	.examples = "hactl kubeconfig\n"
 		    "hactl kubeconfig --user jane --group developers --valid 30d --out jane.conf",
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct kubeconfig_opts),
 	.run = run,
 };

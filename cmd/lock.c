@@ -11,11 +11,11 @@
 #include "cmd.h"
 #include "run/lock.h"
 #include "run/node.h"
-#include "session.h"
-#include "stop.h"
+#include "session/session.h"
+#include "session/stop.h"
 
 static const struct cli_opt opts[] = {
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -150,7 +150,7 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
 		.command = *operands ? operands[0] : "lock",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = *operands ? hold : tell,
 		.data = operands,
 		.changes = *operands,
@@ -175,7 +175,7 @@ const struct cli_cmd cmd_lock = {
 		    "# keep other runs out during a backup\n"
 		    "hactl lock --wait -- ./backup-etcd.sh",
 	.opts = opts,
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run,
 };

@@ -3,17 +3,17 @@
 
 #include <jansson.h>
 
-#include "cmd.h"
 #include "cluster/net.h"
+#include "cmd.h"
 #include "ha/ha.h"
 #include "preflight/preflight.h"
 #include "run/node.h"
-#include "session.h"
-#include "status_view.h"
+#include "session/session.h"
+#include "status/view.h"
 #include "term/term.h"
 
 struct warnings {
-	const struct run_opts *opts;
+	const struct session_opts *opts;
 	struct strs nodes, texts; /* parallel; node is "" for the whole cluster */
 };
 
@@ -262,7 +262,7 @@ static int check(struct run *run, struct err *err)
 	if (preflight_check(run, true, &found) < 0 && run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	run_flush(run);
-	if (run_is_json(w->opts))
+	if (session_is_json(w->opts))
 		print_json(run, w);
 	else if (verdict(run) == ERR_CONNECT)
 		return print_unreachable(run, w, err);
@@ -274,11 +274,11 @@ static int check(struct run *run, struct err *err)
 
 static int run(const void *data, char **operands, struct err *err)
 {
-	const struct run_opts *o = data;
+	const struct session_opts *o = data;
 	struct warnings w = { .opts = o };
 	const struct session s = {
 		.command = "preflight",
-		.part = run_ask_all,
+		.part = session_ask_all,
 		.recipe = check,
 		.hear = hear,
 		.data = &w,
@@ -307,7 +307,7 @@ const struct cli_cmd cmd_preflight = {
 		"Exit status: 0 no problems, 1 problems, 4 no node reachable.",
 	.examples = "hactl preflight\nhactl preflight -o json | jq '.network[] | select(.result != "
 		    "\"open\")'",
-	.common = run_common_opts,
-	.opts_size = sizeof(struct run_opts),
+	.common = session_common_opts,
+	.opts_size = sizeof(struct session_opts),
 	.run = run,
 };

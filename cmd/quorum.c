@@ -5,7 +5,7 @@
 
 #include "cmd.h"
 #include "ha/ha.h"
-#include "session.h"
+#include "session/session.h"
 #include "term/term.h"
 
 #define MOST_MEMBERS 99 /* etcd recommends at most 7 */
@@ -13,13 +13,13 @@
 
 struct quorum_opts {
 	const char *config;
-	int output; /* enum run_output */
+	int output; /* enum session_output */
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct quorum_opts, config, 'c', "config", "FILE",
 		"count the control-plane nodes in FILE (default: ./hactl.yaml if it exists)"),
-	OPT_CHOICE(struct quorum_opts, output, 'o', "output", run_outputs,
+	OPT_CHOICE(struct quorum_opts, output, 'o', "output", session_outputs,
 		   "output format (default: text)"),
 	OPT_END,
 };
@@ -99,7 +99,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 	if (count(o, operands, &n, err) < 0)
 		return -1;
-	if (o->output == RUN_JSON)
+	if (o->output == SESSION_JSON)
 		print_json(n);
 	else
 		print_table(n);

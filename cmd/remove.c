@@ -2,17 +2,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ask.h"
 #include "cluster/serve.h"
 #include "cmd.h"
-#include "connect.h"
+#include "connect/ask.h"
+#include "connect/connect.h"
 #include "round/round.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/steps.h"
 #include "term/term.h"
 
 struct remove_opts {
-	struct run_opts run;
+	struct session_opts run;
 	struct run_drain drain;
 	bool dead, yes;
 	bool comes_back; /* a new machine takes its name and address */
@@ -28,7 +28,7 @@ static const struct cli_opt opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
 		 "do not ask for confirmation; required without a terminal"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -91,7 +91,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "remove",
 		.names = operands,
 		.dead = o.dead,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.data = &o,
 		.recipe = remove_nodes,
 		.changes = true,
@@ -114,7 +114,7 @@ static const struct cli_opt replace_opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
 		 "do not ask for confirmation; required without a terminal"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -172,7 +172,7 @@ static int run_replace(const void *data, char **operands, struct err *err)
 	struct session join = {
 		.command = "replace",
 		.names = x.new,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.data = &x,
 		.recipe = steps_apply,
 		.changes = true,
@@ -180,7 +180,7 @@ static int run_replace(const void *data, char **operands, struct err *err)
 	struct session leave = {
 		.command = "replace",
 		.names = x.old,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.data = &x,
 		.recipe = remove_nodes,
 		.changes = true,
@@ -220,7 +220,7 @@ const struct cli_cmd cmd_remove = {
 	.min_operands = 1,
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct remove_opts),
 	.run = run,
 };
@@ -242,7 +242,7 @@ const struct cli_cmd cmd_replace = {
 	.min_operands = 1,
 	.max_operands = 2,
 	.opts = replace_opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct remove_opts),
 	.run = run_replace,
 };

@@ -2,22 +2,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "ask.h"
 #include "cmd.h"
+#include "connect/ask.h"
 #include "run/lock.h"
 #include "run/node.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/steps.h"
 
 struct reset_opts {
-	struct run_opts run;
+	struct session_opts run;
 	const char *yes_destroy;
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct reset_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -69,7 +69,7 @@ const struct cli_cmd cmd_reset = {
 		       "a new cluster on the same machines.",
 	.examples = "hactl reset\nhactl reset --yes-destroy prod",
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct reset_opts),
 	.run = run,
 };

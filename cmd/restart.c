@@ -1,9 +1,9 @@
 #include "cmd.h"
 #include "round/round.h"
-#include "session.h"
+#include "session/session.h"
 
 struct restart_opts {
-	struct run_opts run;
+	struct session_opts run;
 	struct run_drain drain;
 	bool all, reboot, allow_outage;
 	const char *check;
@@ -21,7 +21,7 @@ static const struct cli_opt opts[] = {
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct restart_opts, drain.delete_local_data, 0, "delete-emptydir-data",
 		 "also evict pods with local data"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -48,7 +48,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "restart",
 		.names = operands,
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.data = (void *)o,
 		.recipe = restart,
 		.changes = true,
@@ -76,7 +76,7 @@ const struct cli_cmd cmd_restart = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct restart_opts),
 	.run = run,
 };

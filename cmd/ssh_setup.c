@@ -7,19 +7,19 @@
 #include "base/file.h"
 #include "cluster/problem.h"
 #include "cmd.h"
-#include "connect.h"
-#include "session.h"
+#include "connect/connect.h"
 #include "login/known_hosts.h"
 #include "login/public.h"
 #include "login/secrets.h"
 #include "login/trust.h"
+#include "session/session.h"
 #include "tmpl/tmpl.h"
 
 #define USUAL_KEY "~/.ssh/id_ed25519"
 #define HOW_TO_COMPARE "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 
 struct setup_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool generate, root;
 };
 
@@ -403,7 +403,7 @@ const struct cli_cmd cmd_ssh_setup = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct setup_opts),
 	.run = run,
 };

@@ -5,12 +5,12 @@
 
 #include "base/clock.h"
 #include "cmd.h"
-#include "session.h"
-#include "status_view.h"
+#include "session/session.h"
+#include "status/view.h"
 #include "term/term.h"
 
 struct status_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool watch;
 	int interval;
 };
@@ -114,9 +114,9 @@ static void print_changes(const struct status *st, struct known *known, bool fir
 static void show(const struct status *st, const struct status_opts *o, struct known *known,
 		 bool first)
 {
-	if (o->run.output == RUN_PROMETHEUS)
+	if (o->run.output == SESSION_PROMETHEUS)
 		status_print_metrics(st);
-	else if (run_is_json(&o->run))
+	else if (session_is_json(&o->run))
 		status_print_json(st);
 	else if (!o->watch)
 		status_print_text(st, has_colour(), stdout);
@@ -197,7 +197,7 @@ const struct cli_cmd cmd_status = {
 	.examples = "hactl status\nhactl status --watch\nhactl status -o json | jq .etcd.survives\n"
 		    "hactl status -o prometheus >hactl.prom",
 	.opts = opts,
-	.common = run_status_opts,
+	.common = session_status_opts,
 	.opts_size = sizeof(struct status_opts),
 	.defaults = &defaults,
 	.run = run,

@@ -4,19 +4,19 @@
 #include <jansson.h>
 
 #include "cmd.h"
-#include "session.h"
+#include "session/session.h"
 #include "steps/steps.h"
 #include "term/term.h"
 
 struct taint_opts {
-	struct run_opts run;
+	struct session_opts run;
 	bool remove;
 };
 
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct taint_opts, remove, 0, "remove",
 		 "remove the taint, so that pods can run on control-plane nodes"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -42,7 +42,7 @@ static char *taints_of(const struct run *run, const char *node)
 static void print_change(const struct taint_request *w, const char *node, const char *before,
 			 const char *after, bool changed)
 {
-	if (!run_is_json(&w->opts->run)) {
+	if (!session_is_json(&w->opts->run)) {
 		term_printf(stdout, "%s: %s%s%s\n", node, before, changed ? " -> " : " (unchanged)",
 			    changed ? after : "");
 		return;
@@ -103,7 +103,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct taint_request wish = { o, operands };
 	const struct session s = {
 		.command = "taint",
-		.part = run_ask_control_plane,
+		.part = session_ask_control_plane,
 		.recipe = change_all,
 		.data = &wish,
 		.changes = true,
@@ -124,7 +124,7 @@ const struct cli_cmd cmd_taint = {
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct taint_opts),
 	.run = run,
 };

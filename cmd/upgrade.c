@@ -2,11 +2,11 @@
 
 #include "cmd.h"
 #include "kubeadm/releases.h"
-#include "session.h"
+#include "session/session.h"
 #include "upgrade/upgrade.h"
 
 struct upgrade_opts {
-	struct run_opts run;
+	struct session_opts run;
 	struct run_drain drain;
 	struct run_upgrade upgrade;
 	const char *check, *pause_after;
@@ -39,7 +39,7 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, run.dry_run, 'n', "dry-run",
 		 "show what would change on each node; exit status 6 if anything would"),
 	OPT_FLAG(struct upgrade_opts, run.dry_run, 0, "plan", "the same as --dry-run"),
-	RUN_OPTS_LOCK,
+	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
@@ -151,7 +151,7 @@ const struct cli_cmd cmd_upgrade = {
 	.operands = "[VERSION]",
 	.max_operands = 1,
 	.opts = opts,
-	.common = run_common_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct upgrade_opts),
 	.run = run,
 };

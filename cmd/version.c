@@ -1,12 +1,12 @@
 #include "cmd.h"
-#include "session.h"
+#include "session/session.h"
 
 struct version_opts {
 	int output;
 };
 
 static const struct cli_opt opts[] = {
-	OPT_CHOICE(struct version_opts, output, 'o', "output", run_outputs,
+	OPT_CHOICE(struct version_opts, output, 'o', "output", session_outputs,
 		   "output format (default: text)"),
 	OPT_END,
 };
@@ -17,8 +17,8 @@ static int run(const void *data, char **operands, struct err *err)
 
 	(void)operands;
 	(void)err;
-	puts(o->output == RUN_JSON ? "{\"version\":\"" HACTL_VERSION "\"}" :
-				     "hactl " HACTL_VERSION);
+	puts(o->output == SESSION_JSON ? "{\"version\":\"" HACTL_VERSION "\"}" :
+					 "hactl " HACTL_VERSION);
 	return 0;
 }
 

@@ -8,8 +8,8 @@
 #ifndef DRILL_DRILL_H
 #define DRILL_DRILL_H
 
-#include "probe/probe.h"
 #include "cluster/vip.h"
+#include "probe/probe.h"
 #include "run/lock.h"
 #include "run/node.h"
 

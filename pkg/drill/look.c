@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "ha/ha.h"
 #include "cluster/etcd.h"
+#include "ha/ha.h"
 #include "tmpl/tmpl.h"
 
 #define API_TIMEOUT_MS 5000

@@ -23,6 +23,9 @@ struct run_upgrade {
 	int pause_after;               /* stop after so many nodes; 0 means never, -1 now */
 };
 
+/* In log_dir; its time is when this user last saved a snapshot of etcd. */
+#define RUN_SNAPSHOT_STAMP "snapshot"
+
 struct run_options {
 	const char *who; /* describes this run to others, in one line; NULL to take no lock */
 	bool wait;       /* wait for another run's lock */

@@ -6,8 +6,7 @@
 
 #include <cmocka.h>
 
-#include "../../../cmd/drill_report.c"
-#include "../../../cmd/drill_html.c"
+#include "../../../pkg/drill/html.c"
 
 static void a_report_has_neither_tags_nor_marks_of_others(void **state)
 {

@@ -2,8 +2,8 @@
  * Ends a run early: after a signal, or after its time. The first Ctrl-C ends it between steps, the
  * second interrupts them, the third exits.
  */
-#ifndef CMD_STOP_H
-#define CMD_STOP_H
+#ifndef SESSION_STOP_H
+#define SESSION_STOP_H
 
 #include <stdbool.h>
 #include <stdint.h>

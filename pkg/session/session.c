@@ -1,47 +1,47 @@
 #define _GNU_SOURCE
-#include "session.h"
+#include "session/session.h"
 
 #include <pwd.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "ask.h"
 #include "base/clock.h"
 #include "cluster/cluster.h"
-#include "connect.h"
-#include "log.h"
+#include "connect/ask.h"
+#include "connect/connect.h"
 #include "run/limits.h"
 #include "run/lock.h"
-#include "stop.h"
-#include "told.h"
+#include "session/log.h"
+#include "session/output.h"
+#include "session/stop.h"
 
 /* ---- a run ---- */
 
-const char *const run_outputs[] = { "text", "json", NULL };
+const char *const session_outputs[] = { "text", "json", NULL };
 static const char *const status_outputs[] = { "text", "json", "prometheus", NULL };
 
 #define COMMON_OPTS(outputs) \
-	OPT_STR(struct run_opts, config, 'c', "config", "FILE", \
+	OPT_STR(struct session_opts, config, 'c', "config", "FILE", \
 		"cluster description (default: ./hactl.yaml)"), \
-	OPT_CHOICE(struct run_opts, output, 'o', "output", outputs, "output format"), \
-	OPT_FLAG(struct run_opts, accept_new_host_keys, 0, "accept-new-host-keys", \
+	OPT_CHOICE(struct session_opts, output, 'o', "output", outputs, "output format"), \
+	OPT_FLAG(struct session_opts, accept_new_host_keys, 0, "accept-new-host-keys", \
 		 "add unknown host keys to known_hosts; changed keys are always refused"), \
-	OPT_STR(struct run_opts, log_file, 0, "log-file", "FILE", \
+	OPT_STR(struct session_opts, log_file, 0, "log-file", "FILE", \
 		"append the log to FILE; '-' is stderr, 'none' is no log (default: a new file in " \
 		"~/.local/state/hactl)"), \
-	OPT_FLAG(struct run_opts, verbose, 'v', "verbose", \
+	OPT_FLAG(struct session_opts, verbose, 'v', "verbose", \
 		 "print more: progress, new files, and where the log is"), \
-	OPT_INT(struct run_opts, parallel, 0, "parallel", "N", \
+	OPT_INT(struct session_opts, parallel, 0, "parallel", "N", \
 		"work on N nodes at a time (default: 32 or more, depending on cores and open " \
 		"files)")
 
-const struct cli_opt run_common_opts[] = { COMMON_OPTS(run_outputs), OPT_END };
-const struct cli_opt run_status_opts[] = { COMMON_OPTS(status_outputs), OPT_END };
+const struct cli_opt session_common_opts[] = { COMMON_OPTS(session_outputs), OPT_END };
+const struct cli_opt session_status_opts[] = { COMMON_OPTS(status_outputs), OPT_END };
 
-bool run_is_json(const struct run_opts *o)
+bool session_is_json(const struct session_opts *o)
 {
-	return o->output == RUN_JSON;
+	return o->output == SESSION_JSON;
 }
 
 const char *session_user(void)
@@ -76,7 +76,7 @@ static bool is_named(const struct strs *yes, const char *node)
 
 static bool confirm_reset(void *ctx, const char *node, const char *why)
 {
-	const struct run_opts *o = ctx;
+	const struct session_opts *o = ctx;
 	auto_free char *question = NULL;
 
 	if (is_named(&o->yes, node))
@@ -84,11 +84,11 @@ static bool confirm_reset(void *ctx, const char *node, const char *why)
 	question = buf_text("An earlier run on %s was interrupted, but %s.\n"
 			    "Reset it and join it again? [y/N] ",
 			    node, why);
-	return !run_is_json(o) && ask_yes(question);
+	return !session_is_json(o) && ask_yes(question);
 }
 
 /* Rejects names that are not nodes, because they are probably typos. */
-static int check_yes(const struct run_opts *o, const struct inventory *inv, struct err *err)
+static int check_yes(const struct session_opts *o, const struct inventory *inv, struct err *err)
 {
 	for (size_t i = 0; i < o->yes.n; i++) {
 		auto_free char *list = MUST(strdup(o->yes.v[i]));
@@ -141,32 +141,32 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 }
 
 /* Prepares the run, and opens the display once the nodes are known. */
-static int prepare(struct told *told, const struct inventory *inv, const struct run_options *opt,
+static int prepare(struct output *out, const struct inventory *inv, const struct run_options *opt,
 		   struct run *run, struct err *err)
 {
 	auto_err struct err no_log = ERR_INIT;
 	int rc;
 
-	if (told_open_log(told, inv, &no_log, err) < 0)
+	if (output_open_log(out, inv, &no_log, err) < 0)
 		return -1;
-	((struct connect *)opt->ctx)->log = log_hook(told->log);
-	rc = run_init(run, inv, opt, part, told->session, err);
-	run->opt.log_dir = told->dir;
+	((struct connect *)opt->ctx)->log = log_hook(out->log);
+	rc = run_init(run, inv, opt, part, out->session, err);
+	run->opt.log_dir = out->dir;
 	cluster_new(run);
-	told_follow(told, run, &no_log);
-	ask_configure(told->display, &stop_asked);
-	run->parallel = told->opts->parallel;
-	run->dry_run = told->opts->dry_run;
+	output_follow(out, run, &no_log);
+	ask_configure(out->display, &stop_asked);
+	run->parallel = out->opts->parallel;
+	run->dry_run = out->opts->dry_run;
 	run->stop = &stop_asked;
-	run->data = told->session->data;
+	run->data = out->session->data;
 	return rc < 0 ? -1 : run_raise_limits(run->n, err);
 }
 
-static int run_nodes(struct told *told, const struct inventory *inv, struct run *run,
+static int run_nodes(struct output *out, const struct inventory *inv, struct run *run,
 		     struct err *err)
 {
-	const struct run_opts *o = told->opts;
-	const struct session *s = told->session;
+	const struct session_opts *o = out->opts;
+	const struct session *s = out->session;
 	auto_free char *who = lock_owner(s->command);
 	auto_connect struct connect connect = { 0 };
 	const struct run_options opt = {
@@ -186,12 +186,12 @@ static int run_nodes(struct told *told, const struct inventory *inv, struct run 
 	if (check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
 	    (s->accept && s->accept(s->data, inv, err) < 0))
 		return -1;
-	connect_init(&connect, o->accept_new_host_keys, !run_is_json(o));
-	rc = prepare(told, inv, &opt, run, err);
+	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
+	rc = prepare(out, inv, &opt, run, err);
 	if (rc == 0)
 		rc = run_start(run, s->recipe, err);
 	if (rc < 0 && !s->quiet)
-		told_save_reports(told, run);
+		output_save_reports(out, run);
 	ask_configure(NULL, NULL);
 	if (rc < 0 && err->kind == ERR_INTERRUPTED && stop_out_of_time())
 		err_wrap(err, "stopped after %d s (--timeout)", o->timeout_s);
@@ -220,11 +220,11 @@ static void sum_up(const struct session *s, const struct run *run, struct err *e
 			    failed, run->n, s->command);
 }
 
-int session(const struct run_opts *o, const struct session *s, struct err *err)
+int session(const struct session_opts *o, const struct session *s, struct err *err)
 {
 	auto_inventory struct inventory inv = { 0 };
 	struct run run = { 0 };
-	struct told told = { .opts = o, .session = s };
+	struct output out = { .opts = o, .session = s };
 	int64_t start = clock_ms();
 	int rc;
 
@@ -234,24 +234,24 @@ int session(const struct run_opts *o, const struct session *s, struct err *err)
 	if (rc == 0)
 		rc = ask_take_environment(&inv, err);
 	if (rc == 0 && (rc = connect_start(err)) == 0)
-		rc = run_nodes(&told, &inv, &run, err);
+		rc = run_nodes(&out, &inv, &run, err);
 	if (rc == 0 && (run.would_change || run.unapplied))
 		err->kind = ERR_CHANGE;
-	told_end(&told, &run, rc, err, start);
-	if (rc < 0 && !s->quiet && !run_is_json(o))
+	output_end(&out, &run, rc, err, start);
+	if (rc < 0 && !s->quiet && !session_is_json(o))
 		sum_up(s, &run, err);
 	cluster_free(&run);
 	run_release(&run);
 	return rc;
 }
 
-enum run_part run_ask_control_plane(const void *data, const struct inv_node *n)
+enum run_part session_ask_control_plane(const void *data, const struct inv_node *n)
 {
 	(void)data;
 	return n->control_plane ? RUN_HELPER : RUN_ABSENT;
 }
 
-enum run_part run_ask_all(const void *data, const struct inv_node *n)
+enum run_part session_ask_all(const void *data, const struct inv_node *n)
 {
 	(void)data;
 	(void)n;

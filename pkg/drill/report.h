@@ -1,6 +1,6 @@
 /* Prints the results of `hactl drill` as text, JSON or an HTML page. */
-#ifndef CMD_DRILL_REPORT_H
-#define CMD_DRILL_REPORT_H
+#ifndef DRILL_REPORT_H
+#define DRILL_REPORT_H
 
 #include "drill/drill.h"
 

@@ -1,6 +1,6 @@
 /* Connects to nodes over SSH, or runs commands directly if the node is this machine. */
-#ifndef CMD_CONNECT_H
-#define CMD_CONNECT_H
+#ifndef CONNECT_CONNECT_H
+#define CONNECT_CONNECT_H
 
 #include <ifaddrs.h>
 

@@ -1,6 +1,6 @@
 /* Chooses between libssh2 and OpenSSH to connect to a node. */
-#ifndef CMD_TRANSPORT_H
-#define CMD_TRANSPORT_H
+#ifndef CONNECT_TRANSPORT_H
+#define CONNECT_TRANSPORT_H
 
 #include "inventory/inventory.h"
 #include "login/login.h"

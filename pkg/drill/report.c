@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "drill_report.h"
+#include "drill/report.h"
 #include "term/term.h"
 
 #include <jansson.h>

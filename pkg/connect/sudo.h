@@ -1,10 +1,10 @@
 /* How users on the nodes become root: ssh.sudo, and the source of sudo's password. */
-#ifndef CMD_SUDO_H
-#define CMD_SUDO_H
+#ifndef CONNECT_SUDO_H
+#define CONNECT_SUDO_H
 
 #include "inventory/inventory.h"
-#include "remote/remote.h"
 #include "login/secrets.h"
+#include "remote/remote.h"
 
 /* Prepares r for ssh.sudo and ssh.sudoPasswordFile of its node. user is who has logged in. r
  * borrows a password source, which this adds to *list (initially NULL). Free the list with

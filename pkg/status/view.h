@@ -1,6 +1,6 @@
 /* Prints `hactl status` as a table, as lines of changes, or as JSON. */
-#ifndef CMD_STATUS_VIEW_H
-#define CMD_STATUS_VIEW_H
+#ifndef STATUS_VIEW_H
+#define STATUS_VIEW_H
 
 #include <stdio.h>
 

@@ -4,8 +4,8 @@
  *
  * All functions accept NULL for no log.
  */
-#ifndef CMD_LOG_H
-#define CMD_LOG_H
+#ifndef SESSION_LOG_H
+#define SESSION_LOG_H
 
 #include "base/err.h"
 #include "remote/log.h"
@@ -22,7 +22,7 @@ struct log_options {
 };
 
 /* Returns NULL and sets err on failure. If o->file is NULL, most failures are worth only a warning:
- * see run_open_log. */
+ * see output_open_log. */
 struct log *log_open(const struct log_options *o, struct err *err);
 void log_close(struct log *l);
 

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "way.h"
+#include "connect/way.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

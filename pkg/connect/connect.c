@@ -1,21 +1,21 @@
 #define _GNU_SOURCE
-#include "connect.h"
+#include "connect/connect.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "ask.h"
 #include "base/file.h"
+#include "connect/ask.h"
+#include "connect/sudo.h"
+#include "connect/transport.h"
+#include "connect/way.h"
 #include "kube/kube.h"
 #include "login/secrets.h"
 #include "login/trust.h"
 #include "openssh/openssh.h"
 #include "ssh/ssh.h"
-#include "sudo.h"
-#include "transport.h"
-#include "way.h"
 
 #define FORGET_MS 10000
 

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "ask.h"
+#include "connect/ask.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -192,7 +192,8 @@ bool ask_yes(const char *question)
 	       (*buf_str(&answer) == 'y' || *buf_str(&answer) == 'Y');
 }
 
-bool ask_word(const char *question, const char *word)
+/* Returns true if the answer is this word. */
+static bool ask_word(const char *question, const char *word)
 {
 	auto_buf struct buf answer = BUF_INIT;
 

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "ha/ha.h"
-#include "status_view.h"
+#include "status/view.h"
 #include "term/term.h"
 
 enum tone { PLAIN, GOOD, POOR, BAD, FAINT };

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "ha/ha.h"
-#include "status_view.h"
+#include "status/view.h"
 #include "term/term.h"
 
 static json_t *text(const char *s)

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "ask.h"
+#include "connect/ask.h"
 
 static struct taken {
 	struct taken *next;

@@ -7,8 +7,8 @@
 
 #include "base/file.h"
 #include "base/safe.h"
-#include "drill_report.h"
 #include "drill/holder.h"
+#include "drill/report.h"
 #include "tmpl/tmpl.h"
 
 /* Sizes in units of the viewBox, which is as wide as the page on a large screen. */

@@ -1,10 +1,10 @@
 #define _GNU_SOURCE
-#include "sudo.h"
+#include "connect/sudo.h"
 
 #include <pthread.h>
 #include <stdio.h>
 
-#include "ask.h"
+#include "connect/ask.h"
 
 struct sudo_source {
 	struct sudo_source *next;

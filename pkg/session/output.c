@@ -1,17 +1,17 @@
 #define _GNU_SOURCE
-#include "told.h"
+#include "session/output.h"
 
 #include <string.h>
 #include <time.h>
 
-#include "ask.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "cluster/problem.h"
+#include "connect/ask.h"
 #include "ha/ha.h"
-#include "log.h"
 #include "run/node.h"
-#include "stop.h"
+#include "session/log.h"
+#include "session/stop.h"
 #include "term/term.h"
 
 /* ---- events ---- */
@@ -46,7 +46,7 @@ static void log_event(struct log *log, const struct run_event *e)
 }
 
 /* Shows only the name and size of a new file. With --verbose, the whole file is shown instead. */
-static void show_new_file(const struct told *told, const struct run_event *e)
+static void show_new_file(const struct output *t, const struct run_event *e)
 {
 	struct term_event file = { .kind = "note", .node = e->node, .ms = e->ms };
 	auto_free char *text = NULL;
@@ -56,29 +56,29 @@ static void show_new_file(const struct told *told, const struct run_event *e)
 		lines++;
 	text = buf_text("new file %s (%d lines)", e->more, lines);
 	file.text = text;
-	term_event(told->display, &file);
+	term_event(t->display, &file);
 }
 
-static bool is_verbose(const struct told *t)
+static bool is_verbose(const struct output *t)
 {
-	return t->opts->verbose || run_is_json(t->opts);
+	return t->opts->verbose || session_is_json(t->opts);
 }
 
 static void show(void *ctx, const struct run_event *e)
 {
-	const struct told *told = ctx;
+	const struct output *t = ctx;
 	bool diff = e->type == RUN_DIFF;
 
-	log_event(told->log, e);
-	if (told->session->hear) {
-		told->session->hear(told->session->data, e);
+	log_event(t->log, e);
+	if (t->session->hear) {
+		t->session->hear(t->session->data, e);
 		return;
 	}
 	ask_lock();
-	if (diff && e->more && !is_verbose(told))
-		show_new_file(told, e);
+	if (diff && e->more && !is_verbose(t))
+		show_new_file(t, e);
 	else
-		term_event(told->display,
+		term_event(t->display,
 			   &(struct term_event){
 				   .kind = kind_of(e->type),
 				   .phase = e->phase,
@@ -97,11 +97,11 @@ static void show(void *ctx, const struct run_event *e)
 
 static void tick(void *ctx)
 {
-	const struct told *told = ctx;
+	const struct output *t = ctx;
 
 	stop_check_time();
 	ask_lock();
-	term_tick(told->display);
+	term_tick(t->display);
 	ask_unlock();
 }
 
@@ -118,7 +118,7 @@ static char *state_dir(const struct inventory *inv)
 	return buf_text("%s/hactl/%s", base, inv->name);
 }
 
-int told_open_log(struct told *t, const struct inventory *inv, struct err *why, struct err *err)
+int output_open_log(struct output *t, const struct inventory *inv, struct err *why, struct err *err)
 {
 	struct log_options o = {
 		.file = t->opts->log_file,
@@ -140,16 +140,16 @@ int told_open_log(struct told *t, const struct inventory *inv, struct err *why, 
 
 /* ---- the display ---- */
 
-static struct term *open_display(const struct told *t, const struct run *run, bool quiet)
+static struct term *open_display(const struct output *t, const struct run *run, bool quiet)
 {
 	const char **rows = MUST(calloc(run->n + 1, sizeof(*rows)));
 	struct term *display;
 
 	for (size_t i = 0; i < run->n; i++)
 		rows[i] = run->nodes[i].name;
-	display = term_new(run_is_json(t->opts) && !quiet   ? TERM_JSON :
-			   quiet || log_on_terminal(t->log) ? TERM_PLAIN :
-							      TERM_AUTO,
+	display = term_new(session_is_json(t->opts) && !quiet ? TERM_JSON :
+			   quiet || log_on_terminal(t->log)   ? TERM_PLAIN :
+								TERM_AUTO,
 			   t->session->command, rows, t->opts->verbose);
 	free(rows);
 	return display;
@@ -177,7 +177,7 @@ static void warn_of_log(struct term *t, const struct err *why)
 	term_event(t, &(struct term_event){ .kind = "warning", .text = text });
 }
 
-void told_follow(struct told *t, struct run *run, const struct err *no_log)
+void output_follow(struct output *t, struct run *run, const struct err *no_log)
 {
 	t->display = open_display(t, run, t->session->quiet);
 	if (!t->session->hear)
@@ -191,7 +191,7 @@ void told_follow(struct told *t, struct run *run, const struct err *no_log)
 
 #define MAX_LOG (64 << 20)
 
-void told_save_reports(const struct told *told, struct run *run)
+void output_save_reports(const struct output *t, struct run *run)
 {
 	auto_free char *path = NULL, *text = NULL;
 	auto_buf struct buf log = BUF_INIT;
@@ -200,23 +200,23 @@ void told_save_reports(const struct told *told, struct run *run)
 	bool written = false;
 	char stamp[CLOCK_TEXT];
 
-	path = buf_text("%s/bundle-%s.tar", told->dir, clock_stamp(time(NULL), stamp));
-	if (log_path(told->log) && file_read(log_path(told->log), MAX_LOG, &log, &no_log) == 0)
+	path = buf_text("%s/bundle-%s.tar", t->dir, clock_stamp(time(NULL), stamp));
+	if (log_path(t->log) && file_read(log_path(t->log), MAX_LOG, &log, &no_log) == 0)
 		more[0].text = buf_str(&log);
 	if (node_write_bundle(run, path, more[0].text ? more : NULL, &written, &why) == 0 &&
 	    !written)
 		return;
-	file_keep_newest(told->dir, "bundle-[0-9]*.tar", LOG_KEPT);
+	file_keep_newest(t->dir, "bundle-[0-9]*.tar", LOG_KEPT);
 	text = buf_text(written ? "saved diagnostics to %s" : "cannot save diagnostics: %s",
 			written ? path : why.msg);
-	log_line(told->log, NULL, "%s", text);
-	term_event(told->display, &(struct term_event){ .kind = "note", .text = text });
+	log_line(t->log, NULL, "%s", text);
+	term_event(t->display, &(struct term_event){ .kind = "note", .text = text });
 }
 
 #define AFTER_APPLY "  hactl kubeconfig    give kubectl access to the cluster\n" \
 		    "  hactl status        show its health\n"
 
-static char *summary_of(const struct told *t, const struct run *run)
+static char *summary_of(const struct output *t, const struct run *run)
 {
 	const struct session *spec = t->session;
 	const struct inventory *inv = run->inv;
@@ -247,8 +247,8 @@ static void log_result(struct log *log, int rc, const struct err *err, int64_t s
 		 rc < 0 && err->msg ? err->msg : "");
 }
 
-static void show_result(const struct told *t, const struct run *run, int rc, const struct err *err,
-			int64_t since_ms)
+static void show_result(const struct output *t, const struct run *run, int rc,
+			const struct err *err, int64_t since_ms)
 {
 	auto_free char *summary = summary_of(t, run);
 
@@ -266,10 +266,10 @@ static void show_result(const struct told *t, const struct run *run, int rc, con
 			    .log = log_path(t->log) });
 }
 
-void told_end(struct told *t, const struct run *run, int rc, const struct err *err,
-	      int64_t since_ms)
+void output_end(struct output *t, const struct run *run, int rc, const struct err *err,
+		int64_t since_ms)
 {
-	bool json = run_is_json(t->opts), quiet = t->session->quiet;
+	bool json = session_is_json(t->opts), quiet = t->session->quiet;
 
 	if (run->lock_lost)
 		term_event(t->display,

@@ -5,8 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "session.h"
-#include "status_view.h"
+#include "status/view.h"
 
 static void describe(const char *name, const char *help)
 {
@@ -95,7 +94,7 @@ static void put_etcd(const struct status *st)
 /* Cron jobs that fail are seldom noticed. */
 static void put_snapshot(const struct run *run)
 {
-	auto_free char *path = buf_text("%s/" SESSION_SNAPSHOT, run->opt.log_dir);
+	auto_free char *path = buf_text("%s/" RUN_SNAPSHOT_STAMP, run->opt.log_dir);
 	struct stat st;
 
 	if (stat(path, &st) < 0)

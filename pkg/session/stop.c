@@ -1,11 +1,11 @@
 #define _GNU_SOURCE
-#include "stop.h"
+#include "session/stop.h"
 
 #include <signal.h>
 #include <unistd.h>
 
-#include "ask.h"
 #include "base/clock.h"
+#include "connect/ask.h"
 #include "remote/remote.h"
 
 #define HARD_END_MS 10000 /* after asking the run to stop between steps */

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "log.h"
+#include "session/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,10 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/safe.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/mask.h"
+#include "base/safe.h"
 
 #define MAX_FILE (64 << 20) /* keeps a 'status --watch' of several weeks from filling the disk */
 

@@ -2,8 +2,8 @@
  * How to log in on a node: hactl.yaml comes before ssh_config, and ssh_config before the defaults.
  * Each bastion on the way has its own ssh_config settings.
  */
-#ifndef CMD_WAY_H
-#define CMD_WAY_H
+#ifndef CONNECT_WAY_H
+#define CONNECT_WAY_H
 
 #include "inventory/inventory.h"
 #include "login/login.h"

@@ -1,6 +1,6 @@
 /* Passwords from the user at the terminal or from the environment. */
-#ifndef CMD_ASK_H
-#define CMD_ASK_H
+#ifndef CONNECT_ASK_H
+#define CONNECT_ASK_H
 
 #include <stdbool.h>
 
@@ -16,8 +16,6 @@ void ask_configure(struct term *display, const int *stop);
 
 /* Asks a yes-or-no question. Returns false if there is no terminal. */
 bool ask_yes(const char *question);
-/* Returns true if the answer is this word. */
-bool ask_word(const char *question, const char *word);
 /* Returns 0 if the user has confirmed with the cluster's name: as the value of --yes-destroy, or
  * else at the terminal. what: "This deletes ...". */
 int ask_destroy(const char *yes_destroy, const struct inventory *inv, const char *what,

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "transport.h"
+#include "connect/transport.h"
 
 #include "openssh/openssh.h"
 #include "ssh/ssh.h"

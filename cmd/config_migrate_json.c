@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "migrate_json.h"
+#include "config_migrate_json.h"
 #include "term/term.h"
 
 #include <jansson.h>

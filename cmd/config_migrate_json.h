@@ -1,9 +1,9 @@
 /* JSON output of `hactl config migrate`. */
-#ifndef CMD_MIGRATE_JSON_H
-#define CMD_MIGRATE_JSON_H
+#ifndef CMD_CONFIG_MIGRATE_JSON_H
+#define CMD_CONFIG_MIGRATE_JSON_H
 
 #include "kubeadm/kubeadm.h"
-#include "session.h"
+#include "session/session.h"
 
 /* Prints {ok, file, to, changed, changes, notices}. diff has no context lines. Each block of
  * changed lines in it becomes a change {line, removed, added}. Notices start with
