@@ -28,6 +28,7 @@ conntrack: {maxPerCore: 0, min: 0}
 C
 fingerprint >"$W/before"
 holds "apply --dry-run says what would change (exit 6)" bash -c '"$@"; [ $? = 6 ]' - "$LAB" op "$HACTL" apply --dry-run --config "$W/hactl.yaml"
+holds "in at most 15 lines" no_more "$(wc -l <"$W/said")" 15
 as_before() { fingerprint | diff "$W/before" -; }
 holds "and has done nothing" as_before
 
@@ -53,6 +54,8 @@ no_secret_said() { ! grep -rE 'PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b' "$W/ev
 holds "no key and no token is said or logged" no_secret_said
 dry() { hactl apply --dry-run --config "$W/hactl.yaml"; }
 holds "apply --dry-run finds nothing left to do" dry
+holds "a second apply" hactl apply --config "$W/hactl.yaml"
+holds "prints one line" no_more "$(wc -l <"$W/said")" 1
 replaced() {
   lab ssh m2 'cd /etc/kubernetes && echo old | tee public secret && chown ops public secret && chmod 644 public secret' &&
     (cd "$W/files/etc/kubernetes" && echo new | tee public secret && chmod 644 public && chmod 600 secret) &&
