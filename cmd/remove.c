@@ -208,7 +208,7 @@ static int run_replace(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_remove = {
 	.name = "remove",
 	.synonym = "delete",
-	.summary = "take nodes out of the cluster for good",
+	.summary = "remove nodes from the cluster for good",
 	.description = "One node at a time: drains it, hands over the VIP and etcd's leadership, "
 		       "removes its etcd member, resets the machine, and deletes the Node. Refuses "
 		       "if etcd would lose its quorum (exit status 9). Pods that block the drain "

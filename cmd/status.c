@@ -25,7 +25,7 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
-static bool has_colour(void)
+static bool has_color(void)
 {
 	const char *term = getenv("TERM");
 
@@ -39,7 +39,7 @@ static void draw(const struct status *st)
 
 	setvbuf(stdout, screen, _IOFBF, sizeof(screen));
 	fputs("\033[H\033[J", stdout);
-	status_print_text(st, has_colour(), stdout);
+	status_print_text(st, has_color(), stdout);
 	fflush(stdout);
 }
 
@@ -119,7 +119,7 @@ static void show(const struct status *st, const struct status_opts *o, struct kn
 	else if (session_is_json(&o->run))
 		status_print_json(st);
 	else if (!o->watch)
-		status_print_text(st, has_colour(), stdout);
+		status_print_text(st, has_color(), stdout);
 	else if (isatty(1))
 		draw(st);
 	else

@@ -30,7 +30,7 @@ cp -p .keepalived.conf.hactl "$ours"
 find "$test" -type f -name '*.conf' -o -name .alone | while read -r f; do sed -i "s#$dir/#$test/#g" "$f"; done
 
 program=$(sed -n 's/^notify=//p' .check_apiserver.sh.hactl)
-[ -z "$program" ] || { [ -f "$program" ] && [ -x "$program" ]; } || refuse "$program is not there, or cannot be run: vip.notify needs it on each control-plane node"
+[ -z "$program" ] || { [ -f "$program" ] && [ -x "$program" ]; } || refuse "$program does not exist, or cannot be run: vip.notify needs it on each control-plane node"
 while [ "$program" ]; do # the file and each directory above it; in /tmp, only the owner can replace a file
 	[ -z "$(find -L "$program" -maxdepth 0 \( ! -user root -o -perm /022 ! -perm -1000 \))" ] ||
 		refuse "$program can be changed by other users than root, who runs vip.notify"

@@ -281,7 +281,7 @@ static void warn_of_strangers(struct run *run)
 		if (k->control_plane && !inventory_node(run->inv, k->name))
 			run_warn(&run->all,
 				 "%s is a control-plane node of the cluster, but not in %s; add it "
-				 "there; to take it out of the cluster, run 'hactl remove %s' "
+				 "there; to remove it from the cluster, run 'hactl remove %s' "
 				 "afterwards",
 				 k->name, run->inv->path, k->name);
 	}

@@ -424,7 +424,7 @@ const struct inv_key inv_root_keys[] = {
 	  .choices = balancers,
 	  .fallback = "none",
 	  .help = "haproxy runs HAProxy on every control-plane node, so that all API servers share "
-		  "the load behind the VIP. The API servers then need a port of their own: set "
+		  "the load behind the VIP. The API servers then need a separate port: set "
 		  "endpoint to ADDRESS:8443, or localAPIEndpoint.bindPort in the kubeadm "
 		  "documents." },
 	{ .name = "vip",

@@ -99,7 +99,7 @@ static void check_second_vip(struct node *n)
 	    !vip_second_neighbour(n, interface))
 		PROBLEM(n, "vip-second-subnet-wrong",
 			"interface '%s' has no address in the subnet of the VIP %s\n"
-			"add such an address, or give the VIP a prefix length of its own: "
+			"add such an address, or set the VIP's prefix length: "
 			"vip.address: [..., ADDRESS/LEN]",
 			interface, inv->vip.second);
 }
@@ -170,7 +170,7 @@ static void check_vip(struct node *n)
 		 !address_same_subnet(own->address, inv->vip.address, own->prefix))
 		PROBLEM(n, "vip-subnet-wrong",
 			"the VIP %s is not in the subnet %s/%d of interface %s\n"
-			"choose a VIP in that subnet, or give it a prefix length of its own: "
+			"choose a VIP in that subnet, or set its prefix length: "
 			"vip.address: ADDRESS/LEN",
 			inv->vip.address, own->address, own->prefix, own->interface);
 }

@@ -227,8 +227,7 @@ static int read_answer(const char *path, const char **at, const char *end, struc
 	}
 	if (sscanf(*at, "file %zu %64[0-9a-f]%n", &size, expected, &head) != 2 ||
 	    (*at)[head] != '\n' || size > left - (size_t)head - 1)
-		return err_set(err, ERR_REMOTE, "could not read all of '%s'; run hactl again",
-			       path);
+		return err_set(err, ERR_REMOTE, "cannot read all of '%s'; run hactl again", path);
 	*at += head + 1;
 	pki_sha256(*at, size, sum);
 	if (strcmp(sum, expected))

@@ -131,7 +131,7 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 			return err_set(err, ERR_USAGE, "%s has no workers", inv->path);
 		if (!found && !strcmp(*name, "all"))
 			return err_set(err, ERR_USAGE,
-				       "'all' is not a node in %s; 'hactl help %s' says how to "
+				       "'all' is not a node in %s; 'hactl help %s' explains how to "
 				       "choose nodes",
 				       inv->path, s->command);
 		if (!found && !inventory_named(inv, *name, err))

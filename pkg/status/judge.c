@@ -186,7 +186,7 @@ static void judge_node(struct status *st, const struct status_node *n)
 		PROBLEM(n->node, "kubelet-crashes",
 			"the kubelet crashes again and again: %s\n"
 			"check 'journalctl -u kubelet' on the node",
-			*n->last_words ? n->last_words : "it does not say why");
+			*n->last_words ? n->last_words : "no reason given");
 	else if (!n->kubelet_active)
 		PROBLEM(n->node, "kubelet-stopped",
 			"the kubelet is not running\n"

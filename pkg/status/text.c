@@ -134,18 +134,18 @@ static void fill_row(const struct status *st, const struct status_node *n, struc
 	row[CERTS] = cert_cell(st, n);
 }
 
-static void print_toned(const char *text, int width, enum tone tone, bool colour, FILE *out)
+static void print_toned(const char *text, int width, enum tone tone, bool color, FILE *out)
 {
 	static const char *const codes[] = { "", "\033[32m", "\033[33m", "\033[31m", "\033[2m" };
 	int len = (int)strlen(text);
 
-	fputs(colour ? codes[tone] : "", out);
+	fputs(color ? codes[tone] : "", out);
 	term_print_safe(out, text);
-	fputs(colour && *codes[tone] ? "\033[0m" : "", out);
+	fputs(color && *codes[tone] ? "\033[0m" : "", out);
 	fprintf(out, "%*s", width > len ? width - len : 0, "");
 }
 
-static void print_table(const struct status *st, bool colour, FILE *out)
+static void print_table(const struct status *st, bool color, FILE *out)
 {
 	struct cell(*rows)[COLUMNS] = calloc(st->n + 1, sizeof(*rows));
 	int width[COLUMNS];
@@ -162,12 +162,12 @@ static void print_table(const struct status *st, bool colour, FILE *out)
 					   width[c];
 	}
 	for (int c = 0; c < COLUMNS; c++)
-		print_toned(heads[c], c + 1 < COLUMNS ? width[c] + 2 : 0, FAINT, colour, out);
+		print_toned(heads[c], c + 1 < COLUMNS ? width[c] + 2 : 0, FAINT, color, out);
 	fputc('\n', out);
 	for (size_t i = 0; i < st->n; i++) {
 		for (int c = 0; c < COLUMNS; c++)
 			print_toned(rows[i][c].text, c + 1 < COLUMNS ? width[c] + 2 : 0,
-				    rows[i][c].tone, colour, out);
+				    rows[i][c].tone, color, out);
 		fputc('\n', out);
 	}
 	free(rows);
@@ -227,7 +227,7 @@ static void print_certs(const struct status *st, FILE *out)
 }
 
 /* Prints the problems, or else the risks. */
-static void print_findings(const struct cluster *c, bool risks, bool colour, FILE *out)
+static void print_findings(const struct cluster *c, bool risks, bool color, FILE *out)
 {
 	const char *title = risks ? "single points of failure and other risks" : "problems";
 
@@ -238,7 +238,7 @@ static void print_findings(const struct cluster *c, bool risks, bool colour, FIL
 			continue;
 		if (title) {
 			fputc('\n', out);
-			print_toned(title, 0, risks ? POOR : BAD, colour, out);
+			print_toned(title, 0, risks ? POOR : BAD, color, out);
 			fputc('\n', out);
 			title = NULL;
 		}
@@ -246,10 +246,10 @@ static void print_findings(const struct cluster *c, bool risks, bool colour, FIL
 	}
 }
 
-void status_print_problems(const struct run *r, bool colour, FILE *out)
+void status_print_problems(const struct run *r, bool color, FILE *out)
 {
-	print_findings(r->now, false, colour, out);
-	print_findings(r->now, true, colour, out);
+	print_findings(r->now, false, color, out);
+	print_findings(r->now, true, color, out);
 }
 
 static const char *why_silent(const struct status_node *n)
@@ -261,9 +261,9 @@ static const char *why_silent(const struct status_node *n)
 }
 
 /* A table would have nothing but question marks. */
-static void print_silence(const struct status *st, bool colour, FILE *out)
+static void print_silence(const struct status *st, bool color, FILE *out)
 {
-	print_toned("cannot reach any node", 0, BAD, colour, out);
+	print_toned("cannot reach any node", 0, BAD, color, out);
 	fputs("\n\n", out);
 	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
@@ -275,25 +275,25 @@ static void print_silence(const struct status *st, bool colour, FILE *out)
 	}
 }
 
-void status_print_text(const struct status *st, bool colour, FILE *out)
+void status_print_text(const struct status *st, bool color, FILE *out)
 {
 	size_t problems = problem_count(st->run);
 	auto_free char *many = buf_text("%zu problem%s", problems, problems == 1 ? "" : "s");
 
 	fprintf(out, "%s at %s: ", st->inv->name, st->inv->endpoint);
 	if (status_is_silent(st)) {
-		print_silence(st, colour, out);
+		print_silence(st, color, out);
 		return;
 	}
-	print_toned(problems ? many : "healthy", 0, problems ? BAD : GOOD, colour, out);
+	print_toned(problems ? many : "healthy", 0, problems ? BAD : GOOD, color, out);
 	fputs("\n\n", out);
-	print_table(st, colour, out);
+	print_table(st, color, out);
 	fputc('\n', out);
 	print_endpoint(st, out);
 	fputs("etcd          ", out);
 	status_print_etcd(st, out);
 	print_certs(st, out);
-	status_print_problems(st->run, colour, out);
+	status_print_problems(st->run, color, out);
 }
 
 /* ---- states, for lines of changes ---- */

@@ -9,13 +9,13 @@
 #include "status/status.h"
 
 /* Prints the whole status for people. */
-void status_print_text(const struct status *st, bool colour, FILE *out);
+void status_print_text(const struct status *st, bool color, FILE *out);
 
 /* Prints how many members answer and can fail, in one line. */
 void status_print_etcd(const struct status *st, FILE *out);
 
 /* Prints the problems and risks of the run. */
-void status_print_problems(const struct run *r, bool colour, FILE *out);
+void status_print_problems(const struct run *r, bool color, FILE *out);
 
 /* Prints one object on one line of stdout. */
 void status_print_json(const struct status *st);

@@ -8,7 +8,7 @@
 #define PROGRESS_MS 10000 /* longer steps print how far they are */
 
 static const struct {
-	const char *kind, *label, *colour;
+	const char *kind, *label, *color;
 } labels[] = {
 	{ "problem", "problem: ", "\033[31m" },
 	{ "warning", "warning: ", "\033[33m" },
@@ -107,7 +107,7 @@ void term_lines_event(struct term *t, const struct term_event *e)
 	if (k == sizeof(labels) / sizeof(*labels) || !(text = text_of(t, e)))
 		return;
 	l = line_of(t, labels[k].label, text, e);
-	l->colour = labels[k].colour;
+	l->color = labels[k].color;
 	l->step_ms = e->step_ms > l->step_ms ? e->step_ms : l->step_ms;
 	if (e->node && strcmp(e->kind, "diff")) /* a diff has the node in its file names */
 		strs_add(&l->nodes, e->node);
@@ -154,9 +154,9 @@ void term_print_between(FILE *out, const char *before, const char *text, const c
 
 static void print_line(struct term *t, const struct term_line *l)
 {
-	bool colour = t->colour && *l->colour;
+	bool color = t->color && *l->color;
 
-	fprintf(stderr, "%s%s%s", colour ? l->colour : "", l->label, colour ? "\033[0m" : "");
+	fprintf(stderr, "%s%s%s", color ? l->color : "", l->label, color ? "\033[0m" : "");
 	print_nodes(t, &l->nodes);
 	term_print_between(stderr, l > t->lines ? l[-1].text : NULL, l->text,
 			   l + 1 < t->lines + t->nlines ? l[1].text : NULL);

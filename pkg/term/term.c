@@ -29,7 +29,7 @@ struct term *term_new(enum term_format format, const char *command, const char *
 							&term_plain;
 	t->command = command;
 	t->verbose = verbose;
-	t->colour = can_redraw() && !getenv("NO_COLOR");
+	t->color = can_redraw() && !getenv("NO_COLOR");
 	t->rows = MUST(calloc(n + 1, sizeof(*t->rows)));
 	for (t->n = 0; t->n < n; t->n++)
 		t->rows[t->n].node = nodes[t->n];

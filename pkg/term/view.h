@@ -12,8 +12,8 @@
 
 /* A line that waits to be printed, shared by the nodes that reported it. */
 struct term_line {
-	const char *label, *colour; /* "warning: " and its escape sequence, or "" */
-	char *text, *more;          /* more may be NULL */
+	const char *label, *color; /* "warning: " and its escape sequence, or "" */
+	char *text, *more;         /* more may be NULL */
 	struct strs nodes;
 	int step_ms;   /* the longest of them */
 	int64_t at_ms; /* when the first one reported it */
@@ -37,7 +37,7 @@ struct term_view {
 struct term {
 	const struct term_view *view;
 	const char *command;
-	bool colour, verbose;
+	bool color, verbose;
 	int64_t now_ms;
 	struct term_line *lines; /* those not printed yet, oldest first */
 	size_t nlines;

@@ -67,7 +67,7 @@ grep -q "keepalived.conf uses names that begin with hactl" said || die "said: $(
 stage "$dir/keepalived.conf" || die "refused in place of somebody else's: $(cat said)"
 notify=notify=/nowhere/follow
 stage "$dir/keepalived.conf" && die "accepted with a program that is not there"
-grep -q '^/nowhere/follow is not there' said || die "said: $(cat said)"
+grep -q '^/nowhere/follow does not exist' said || die "said: $(cat said)"
 printf '#!/bin/sh\n' >follow
 chmod 777 follow
 notify=notify=$work/follow

@@ -609,8 +609,8 @@ static void the_second_vip_is_looked_at_as_the_first_is(void **state)
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 2);
 	assert_string_equal(problems.v[0], "m3: interface 'eth0' has no address in the subnet of "
-		"the VIP fd00::9 (add such an address, or give the VIP a prefix length of its "
-		"own: vip.address: [..., ADDRESS/LEN])");
+		"the VIP fd00::9 (add such an address, or set the VIP's prefix length: "
+		"vip.address: [..., ADDRESS/LEN])");
 	assert_string_equal(problems.v[1], "m2: the VIP fd00::9 is already in use by another "
 		"machine (choose an unused address)");
 }
