@@ -126,6 +126,22 @@ gone_since "$from"
 holds "3 members, 5 Ready nodes" within 60 eval 'members_started 3 && nodes_ready 5'
 holds "the API was always reachable" no_more "$gone" 200
 
+# ---- half a minute after a power cut, the stream of etcd's heartbeats is full, and blocks the leader for 10 s
+stream_is_full() {
+  lab ssh m1 "ss -Htnm state established dst $(address m2) sport = :2380" |
+    sed -n 's/.*,tb\([0-9]*\),.*,w\([0-9]*\),.*/\1 \2/p' | awk '$2 >= $1 { full = 1 } END { exit !full }'
+}
+lead m1
+lab kill m2
+kubectl delete node m2 >/dev/null   # or hactl would first wait for its lease
+holds "the leader's stream to a dead member fills up" within 90 stream_is_full
+from=$(now)
+holds "remove --dead m2" hactl remove --dead m2 --yes "${C[@]}"
+gone_since "$from"
+holds "the API was always reachable" no_more "$gone" 200
+lab boot m2
+holds "apply takes m2 back" hactl apply "${C[@]}"
+
 refuses 1 "a machine that runs is not replaced without a word" "still running" -- hactl replace m2 --yes "${C[@]}"
 
 # ---- a machine is replaced while it runs. Six nodes on one machine leave no CPU for questions to the API as well.
