@@ -82,3 +82,12 @@ wants lost-quorum && {
   follow lost-quorum.md "No member is left"
   page_done
 }
+wants dead-node && {   # last, because the other pages need m2
+  lab kill m2
+  lab replace m4
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  follow dead-node.md "another address"
+  sed -i '/name: m2,/d' "$W/hactl.yaml"
+  page_done
+}
+exit 0
