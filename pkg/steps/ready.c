@@ -40,7 +40,9 @@ static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 
 static int look_ready(struct node *n, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.ready_ms, 500);
+	struct clock_poll poll = clock_poll_start(n->run->dry_run ? 0 :
+								    n->run->inv->timeouts.ready_ms,
+						  500);
 	auto_free char *why = NULL;
 	struct err last = ERR_INIT;
 	bool ready = false, said = false;
@@ -58,7 +60,7 @@ static int look_ready(struct node *n, struct err *err)
 			run_progress(n, "ready",
 				     last.msg ? "waiting for the API" : "waiting for the node");
 		said = true;
-	} while (run_pause(n->run, &poll));
+	} while (!n->run->dry_run && run_pause(n->run, &poll));
 	if (run_stopped(n->run)) {
 		err_clear(&last);
 		return err_set(err, ERR_INTERRUPTED,
@@ -68,6 +70,8 @@ static int look_ready(struct node *n, struct err *err)
 		*err = last;
 		return -1;
 	}
+	if (n->run->dry_run)
+		return 0;
 	err_set(err, ERR_UNHEALTHY,
 		"not Ready after %d s (timeouts.ready): %s; check 'journalctl -u kubelet' on the "
 		"node",
@@ -250,7 +254,6 @@ int steps_wait_ready(struct node *n, struct err *err)
 		.name = "ready",
 		.doing = "waiting for the node to become Ready",
 		.check = look_ready,
-		.live = true,
 	};
 
 	return run_step(n, &step, err);

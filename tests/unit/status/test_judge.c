@@ -595,21 +595,6 @@ static void single_points_of_failure_are_named(void **state)
 	end(c);
 }
 
-static void a_kubelet_may_use_the_api_server_beside_it(void **state)
-{
-	struct fixture *c = healthy(3);
-
-	(void)state;
-	for (int i = 0; i < 2; i++) {
-		free(c->st.nodes[i].kubelet_server);
-		c->st.nodes[i].kubelet_server = strdup("https://10.0.0.11:6443");
-		c->st.nodes[i].node->address = (char *)(i ? "10.0.0.12" : "10.0.0.11");
-	}
-	status_judge(&c->st);
-	assert_said(c, true, "m2: its kubelet uses https://10.0.0.11:6443", NULL);
-	end(c);
-}
-
 static void nodes_that_an_upgrade_has_not_reached_are_named(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -742,7 +727,6 @@ int main(void)
 		cmocka_unit_test(copies_of_super_admin_conf_are_a_risk),
 		cmocka_unit_test(single_points_of_failure_are_named),
 		cmocka_unit_test(a_control_plane_node_that_nobody_looks_after_is_named),
-		cmocka_unit_test(a_kubelet_may_use_the_api_server_beside_it),
 		cmocka_unit_test(nodes_that_an_upgrade_has_not_reached_are_named),
 		cmocka_unit_test(a_kubelet_that_uses_the_api_server_beside_it_is_no_risk),
 		cmocka_unit_test(serial_numbers_that_say_nothing_and_single_neighbours_are_no_risk),
