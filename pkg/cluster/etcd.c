@@ -177,17 +177,19 @@ void cluster_etcd_release(struct cluster_etcd *e)
 	*e = (struct cluster_etcd){ .voting = 0 };
 }
 
-/* "https://10.0.0.2:2380", "https://[fd00::2]:2380" */
+/* Takes "https://10.0.0.2:2380" or "https://[fd00::2]:2380". The caller frees the result. */
+static char *host_of(const char *url)
+{
+	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url;
+	bool six = *host == '[';
+
+	return MUST(strndup(host + six, strcspn(host + six, six ? "]" : ":")));
+}
+
 static bool is_at(const char *url, const char *address)
 {
-	const char *host = strstr(url, "://");
-	auto_free char *copy = MUST(strdup(host ? host + 3 : url));
-	char *end;
+	auto_free char *host = host_of(url);
 
-	host = copy + (*copy == '[');
-	end = host > copy ? strchr(copy, ']') : strrchr(copy, ':');
-	if (end)
-		*end = '\0';
 	return address_same(host, address);
 }
 
@@ -244,17 +246,18 @@ static int remove_by(struct node *n, uint64_t id, struct err *err)
  * kernel closes them first, if it supports that. */
 static void hang_up(struct node *n, const struct etcd_member *m)
 {
-	const struct remote_var vars[] = { { "peer", m->peer_url }, { NULL, NULL } };
+	auto_free char *peer = host_of(m->peer_url);
+	const struct remote_var vars[] = { { "peer", peer }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
-		.script = "peer=${peer#*://}; peer=${peer%:*}\n"
-			  "ss -K dst \"${peer:?}\" sport = :2380",
+		.script = "ss -tK dst \"[$peer]\" sport = :2380",
 		.vars = vars,
 		.timeout_ms = PATIENCE_MS,
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	(void)!remote_run(n->remote, &cmd, &res, &ignored);
+	if (address_same(peer, peer)) /* numeric; ss would take other text for a filter */
+		(void)!remote_run(n->remote, &cmd, &res, &ignored);
 }
 
 int cluster_remove_member(struct run *run, const struct etcd_member *m, struct err *err)

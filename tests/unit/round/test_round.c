@@ -284,13 +284,13 @@ static void a_dead_nodes_pods_are_deleted_without_its_kubelet(void **state)
 	sim_stop(&s);
 }
 
-static int count_hang_ups(const struct sim_node *n)
+static int count_hang_ups(const struct sim_node *n, const char *peer)
 {
 	const struct strs *ran = remote_fake_scripts(n->fake);
 	int found = 0;
 
 	for (size_t i = 0; i < ran->n; i++)
-		found += strstr(ran->v[i], "ss -K") && strstr(ran->v[i], "peer='https://127.0.1.13:2380'");
+		found += strstr(ran->v[i], "ss -tK") && strstr(ran->v[i], peer);
 	return found;
 }
 
@@ -308,10 +308,29 @@ static void the_others_hang_up_on_a_silent_member_before_it_is_removed(void **st
 		s.patience_ms = 1;
 		if (run_recipe_on(&s, dead ? remove_dead_m3 : remove_m3, &told, &err) < 0)
 			fail_msg("%s", err.msg);
-		assert_int_equal(count_hang_ups(&s.nodes[0]), dead);
-		assert_int_equal(count_hang_ups(&s.nodes[1]), dead);
+		assert_int_equal(count_hang_ups(&s.nodes[0], "peer='127.0.1.13'"), dead);
+		assert_int_equal(count_hang_ups(&s.nodes[1], "peer='127.0.1.13'"), dead);
 		sim_stop(&s);
 	}
+}
+
+static void a_peer_that_is_no_address_does_not_reach_ss(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.nodes[2].gone = true;
+	s.m3_peer = "0.0.0.0/0 or";
+	s.patience_ms = 1;
+	if (run_recipe_on(&s, remove_dead_m3, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_int_equal(s.taken_out, 1);
+	assert_int_equal(count_hang_ups(&s.nodes[0], ""), 0);
+	sim_stop(&s);
 }
 
 /* The nth call of a removal fails, with its effect or without; false if there is none. */
@@ -572,6 +591,7 @@ int main(void)
 		cmocka_unit_test(the_last_api_server_does_not_leave),
 		cmocka_unit_test(a_node_that_cannot_leave_serves_again),
 		cmocka_unit_test(a_dead_nodes_pods_are_deleted_without_its_kubelet),
+		cmocka_unit_test(a_peer_that_is_no_address_does_not_reach_ss),
 		cmocka_unit_test(the_others_hang_up_on_a_silent_member_before_it_is_removed),
 		cmocka_unit_test(wherever_a_removal_ends_the_same_command_completes_it),
 		cmocka_unit_test(a_machine_that_does_not_come_back_is_an_error),
