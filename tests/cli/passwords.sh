@@ -103,7 +103,7 @@ cp id.kept id.pub
 # ---- certificates of users
 ssh-keygen -q -t ed25519 -N '' -f ca
 for type in ed25519 ecdsa rsa; do
-	ssh-keygen -q -t $type -b "$([ $type = rsa ] && echo 1024 || echo 256)" -N '' -f "c-$type"
+	ssh-keygen -q -t $type -b "$([ $type = rsa ] && echo 2048 || echo 256)" -N '' -f "c-$type"
 	ssh-keygen -q -s ca -I me -n "$user" "c-$type.pub"
 done
 serve node log.ca "TrustedUserCAKeys $work/ca.pub

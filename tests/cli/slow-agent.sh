@@ -14,7 +14,7 @@ os.unlink(path)
 os.execv("$(command -v ssh-agent)", sys.argv)
 END
 chmod +x bin/ssh-agent
-ssh-keygen -q -t rsa -b 1024 -N '' -f rsa
+ssh-keygen -q -t rsa -b 2048 -N '' -f rsa
 cat rsa.pub >>id.pub
 sed -i 's/identityFile: id,/identityFile: rsa,/' hactl.yaml
 PATH=$work/bin:$PATH hactl exec --no-sudo m1 -- echo in >out 2>&1 || die "$(cat out)"

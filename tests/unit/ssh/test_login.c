@@ -37,14 +37,14 @@ static int setup(void **state)
 	SYSTEM("cd %s && exec >/dev/null && gen() { ssh-keygen -q -C '' -f \"$@\"; } && "
 	       "gen p256 -N '' -t ecdsa && gen p384 -N '' -t ecdsa -b 384 && gen p521 -N '' -t ecdsa -b 521 && "
 	       "gen p256-pem -N '' -t ecdsa -m PEM && gen p384-pkcs8 -N '' -t ecdsa -b 384 -m PKCS8 && "
-	       "gen rsa -N '' -t rsa -b 1024 && gen rsa-long -N '' -t rsa -b %d && gen rsa-pem -N '' -t rsa -b 1024 -m PEM && "
-	       "gen l-ed25519 -N secret -a 2 -t ed25519 && gen l-p256 -N secret -a 2 -t ecdsa && gen l-rsa -N secret -a 2 -t rsa -b 1024 && "
-	       "gen l-pem -N secret -t rsa -b 1024 -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
+	       "gen rsa -N '' -t rsa -b 2048 && gen rsa-long -N '' -t rsa -b %d && gen rsa-pem -N '' -t rsa -b 2048 -m PEM && "
+	       "gen l-ed25519 -N secret -a 2 -t ed25519 && gen l-p256 -N secret -a 2 -t ecdsa && gen l-rsa -N secret -a 2 -t rsa -b 2048 && "
+	       "gen l-pem -N secret -t rsa -b 2048 -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
 	       "gen l-gcm -N secret -a 2 -t ecdsa -Z aes256-gcm@openssh.com && "
 	       "gen l-chacha -N secret -a 2 -t ed25519 -Z chacha20-poly1305@openssh.com && "
 	       "cat *.pub >authorized_keys && gen slocked -N secret -a 2 -t ed25519 && "
 	       "rm l-pem.pub l-chacha.pub p521.pub && for i in 1 2 3 4 5 6; do gen s$i -N '' -t ed25519; done",
-	       sshd.dir, sample(1536, 3072));
+	       sshd.dir, sample(2048, 3072));
 	return ssh_init(&err);
 }
 
@@ -323,7 +323,7 @@ static void servers_of_hardening_guides_are_reached(void **state)
 	const struct remote_cmd cmd = { .script = "head -c 5000000 /dev/zero", .max_output = 6 << 20 };
 
 	(void)state;
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 1024 -N '' -f host_rsa && cp host_ed25519 kept", sshd.dir);
+	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_rsa && cp host_ed25519 kept", sshd.dir);
 	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i++) {
 		const struct server *s = &servers[i];
 		bool rsa = strstr(s->config, "rsa-sha2");
@@ -454,7 +454,7 @@ static void a_host_known_by_its_rsa_key_is_left_to_openssh(void **state)
 
 	(void)state;
 	start(NULL);
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 1024 -N '' -f host_known", sshd.dir);
+	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_known", sshd.dir);
 	sshd_know(&sshd, "known");
 	user_init(&u, "id", NULL);
 	assert_null(ssh_connect(&u.client.login, &remedy, &u.err));
