@@ -9,7 +9,7 @@
 # next run notices it.
 case $verb-$part in
 init-all | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
-*) echo "unknown words '$verb $part'" >&2; exit 2 ;;
+*) echo "unknown verb and part '$verb $part'" >&2; exit 2 ;;
 esac
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun

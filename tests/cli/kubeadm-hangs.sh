@@ -15,5 +15,5 @@ flock -n state/lock true || die "the lock is held still"
 
 # Words that the script does not know start nothing.
 rm -r state
-fails 2 "unknown words 'join some'" env PATH="$work/bin:$PATH" id=2 verb=join part=some limit=1 sh run
+fails 2 "unknown verb and part 'join some'" env PATH="$work/bin:$PATH" id=2 verb=join part=some limit=1 sh run
 [ ! -e state ] && [ ! -e kubernetes ] || die "it left $(ls)"
