@@ -64,11 +64,24 @@ static bool is_verbose(const struct output *t)
 	return t->opts->verbose || session_is_json(t->opts);
 }
 
+/* Not in the signal handler, because the next table would erase the line. */
+static void answer_signal(struct output *t)
+{
+	if (!stop_signal || t->answered || t->session->hasty)
+		return;
+	t->answered = true;
+	ask_lock();
+	term_hide(t->display);
+	fputs("\nhactl: finishing the current steps; press Ctrl-C again to stop now\n", stderr);
+	ask_unlock();
+}
+
 static void show(void *ctx, const struct run_event *e)
 {
-	const struct output *t = ctx;
+	struct output *t = ctx;
 	bool diff = e->type == RUN_DIFF;
 
+	answer_signal(t);
 	log_event(t->log, e);
 	if (t->session->hear) {
 		t->session->hear(t->session->data, e);
@@ -97,9 +110,10 @@ static void show(void *ctx, const struct run_event *e)
 
 static void tick(void *ctx)
 {
-	const struct output *t = ctx;
+	struct output *t = ctx;
 
 	stop_check_time();
+	answer_signal(t);
 	ask_lock();
 	term_tick(t->display);
 	ask_unlock();

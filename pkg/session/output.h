@@ -9,7 +9,8 @@ struct output {
 	const struct session *session;
 	struct term *display;
 	struct log *log;
-	char *dir; /* for logs and diagnostics of this cluster */
+	bool answered; /* to the first signal */
+	char *dir;     /* for logs and diagnostics of this cluster */
 };
 
 /* Opens the log and sets dir. Fails only if the user named a log file that cannot be opened; *why

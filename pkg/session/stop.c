@@ -17,18 +17,12 @@ static int64_t deadline_ms;
 
 static void on_signal(int number)
 {
-	static const char text[] =
-		"\n"
-		"hactl: finishing the current steps; press Ctrl-C again to stop now\n";
-
 	if (!stop_signal)
 		stop_signal = number;
 	switch (__atomic_add_fetch(&stop_asked, 1, __ATOMIC_RELAXED)) {
 	case 1:
 		if (hasty)
 			remote_interrupt(true);
-		else if (write(2, text, sizeof(text) - 1) < 0)
-			return;
 		break;
 	case 2:
 		if (!hasty) {

@@ -64,6 +64,20 @@ for signal in TERM HUP; do
 	ends_now "SIG$signal"
 done
 
+# ---- on a terminal, the table does not erase what hactl answers to Ctrl-C
+shows() {
+	for _ in $(seq 300); do ! grep -qs "$1" screen || return 0; sleep 0.1; done
+	die "the terminal lacks '$1': $(cat screen)"
+}
+TERM=xterm "$tests/lab/screen.py" 20 100 screen -- "$HACTL" apply &
+pid=$!
+shows 'm1  *connecting'
+kill -TERM "$pid"
+shows 'm1  *connecting.* [2-9] s'
+grep -q '^hactl: finishing the current steps' screen && [ "$(grep -c connecting screen)" = 1 ] || die "$(cat screen)"
+kill -TERM "$pid"
+wait "$pid" || :
+
 # ---- what was ignored from the start stays so: nohup
 begin sh -c 'trap "" HUP; exec "$0" apply' "$HACTL"
 kill -HUP "$pid"

@@ -32,6 +32,8 @@ class Screen:
     def control(self, numbers, letter):
         if letter == "H" and not numbers:
             self.row = self.column = 0
+        elif letter == "A":
+            self.row = max(0, self.row - int(numbers or 1))
         elif letter in "JK":
             whole = numbers == "2"
             self.lines[self.row][0 if whole else self.column:] = [" "] * (self.columns - (0 if whole else self.column))
