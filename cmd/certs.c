@@ -12,8 +12,7 @@
 /* ---- push ---- */
 
 static const struct cli_opt push_options[] = {
-	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run",
-		 "show what would change; exit status 6 if anything would"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };
@@ -105,8 +104,7 @@ static const struct cli_opt renew_options[] = {
 	OPT_STR(struct renew_opts, within, 0, "within", "DAYS",
 		"renew certificates that expire within this time (default: 90d)"),
 	OPT_FLAG(struct renew_opts, all, 0, "all", "renew all certificates of the control plane"),
-	OPT_FLAG(struct renew_opts, run.dry_run, 'n', "dry-run",
-		 "show what would change; exit status 6 if anything would"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };

@@ -213,8 +213,7 @@ struct defrag_opts {
 static const struct cli_opt defrag_options[] = {
 	OPT_FLAG(struct defrag_opts, disarm, 0, "disarm",
 		 "if the database is full, also delete its history, and clear the NOSPACE alarm"),
-	OPT_FLAG(struct defrag_opts, run.dry_run, 'n', "dry-run",
-		 "show what would be done; exit status 6 if anything would"),
+	SESSION_OPT_DRY_RUN,
 	OPT_FLAG(struct defrag_opts, run.force, 0, "allow-outage",
 		 "also defragment a cluster with one or two control-plane nodes"),
 	SESSION_OPTS_LOCK,

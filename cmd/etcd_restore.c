@@ -21,8 +21,7 @@ static const struct cli_opt opts[] = {
 		"use the data of the etcd member on NODE, the last one that is left"),
 	OPT_STR(struct restore_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
-	OPT_FLAG(struct restore_opts, run.dry_run, 'n', "dry-run",
-		 "show what would be done; exit status 6 if anything would"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };

@@ -28,6 +28,7 @@ static const struct cli_opt opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
 		 "do not ask for confirmation; required without a terminal"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };
@@ -52,7 +53,7 @@ static int confirm(const struct remove_opts *o, const struct run *r, struct err 
 	list = strs_join(&names, ", ");
 	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list,
 		   r->inv->name, o->dead ? "" : " and resets the machine");
-	if (o->yes || ask_yes(buf_str(&question)))
+	if (o->yes || r->dry_run || ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
@@ -68,7 +69,7 @@ static int remove_nodes(struct run *r, struct err *err)
 	if (confirm(o, r, err) < 0 || round_remove(r, err) < 0)
 		return -1;
 	o->has_left = r->changed;
-	for (size_t i = 0; i < r->n && !o->comes_back; i++)
+	for (size_t i = 0; i < r->n && !o->comes_back && !r->dry_run; i++)
 		if (r->nodes[i].target)
 			run_note(&r->nodes[i],
 				 "has left the cluster; delete it from %s, or the next 'hactl "
@@ -79,9 +80,16 @@ static int remove_nodes(struct run *r, struct err *err)
 
 static int check_terminal(const struct remove_opts *o, const char *command, struct err *err)
 {
-	if (o->yes || (isatty(0) && isatty(2)))
+	if (o->yes || o->run.dry_run || (isatty(0) && isatty(2)))
 		return 0;
 	return err_set(err, ERR_USAGE, "%s: confirm with --yes when there is no terminal", command);
+}
+
+/* After the names were checked, so that a typo is named first. */
+static int accept_removal(const void *data, const struct inventory *inv, struct err *err)
+{
+	(void)inv;
+	return check_terminal(data, "remove", err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -92,13 +100,14 @@ static int run(const void *data, char **operands, struct err *err)
 		.names = operands,
 		.dead = o.dead,
 		.part = session_ask_control_plane,
+		.accept = accept_removal,
 		.data = &o,
 		.recipe = remove_nodes,
 		.changes = true,
 		.removes = true,
 	};
 
-	return check_terminal(&o, "remove", err) < 0 ? -1 : session(&o.run, &s, err);
+	return session(&o.run, &s, err);
 }
 
 /* ---- replace ---- */

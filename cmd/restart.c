@@ -21,6 +21,7 @@ static const struct cli_opt opts[] = {
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct restart_opts, drain.delete_local_data, 0, "delete-emptydir-data",
 		 "also evict pods with local data"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };

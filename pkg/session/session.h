@@ -34,6 +34,9 @@ extern const struct cli_opt session_status_opts[]; /* the same, with -o promethe
 		"install keepalived, kubeadm and kubelet if they are missing, and configure" \
 		" containerd, its NO_PROXY, IP forwarding and SELinux"), \
 	SESSION_OPTS_LOCK
+#define SESSION_OPT_DRY_RUN \
+	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
+		"show what would change; exit status 6 if anything would")
 /* For all commands that take the lock. */
 #define SESSION_OPTS_LOCK \
 	OPT_FLAG(struct session_opts, wait, 0, "wait", \

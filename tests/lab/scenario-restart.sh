@@ -11,6 +11,12 @@ must "apply makes a cluster" hactl apply "${C[@]}"
 hactl kubeconfig --out "$W/admin.conf" "${C[@]}"
 boots() { for n in m1 m2 m3 w1; do lab ssh "$n" cat /proc/1/stat | cut -d' ' -f22; done | xargs; }
 before=$(boots)
+fingerprint >"$W/before"
+refuses 6 "restart --dry-run" 'in this order' 'would reboot' -- hactl restart --all --reboot --dry-run "${C[@]}"
+cat "$W/said"
+refuses 6 "remove --dry-run" 'm2: would remove its etcd member' 'm2: would reset' 'would configure keepalived' -- hactl remove m2 --dry-run "${C[@]}"
+cat "$W/said"
+holds "they change nothing" eval 'fingerprint | diff "$W/before" - && [ "$(boots)" = "$before" ] && members_started 3 && nodes_ready 4'
 watch
 from=$(now)
 holds "restart --all --reboot" hactl restart --all --reboot "${C[@]}"

@@ -47,11 +47,26 @@ static int restart_all(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : round_each(r, &round, err);
 }
 
+static int reboot_all(struct run *r, struct err *err)
+{
+	const struct round round = { .work = round_reboot, .drains = run_target };
+
+	if (cluster_open(r, err) < 0 || round_check_drain(r, run_target, err) < 0)
+		return -1;
+	return round_each(r, &round, err);
+}
+
 static int remove_last(struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		r->nodes[i].target = i == r->n - 1;
 	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+}
+
+static int remove_last_as_dead(struct run *r, struct err *err)
+{
+	r->nodes[r->n - 1].dead = true;
+	return remove_last(r, err);
 }
 
 static int renew_all(struct run *r, struct err *err)
@@ -104,7 +119,14 @@ static void a_dry_run_on_a_cluster_changes_nothing(void **state)
 	assert_applies(&s, true);
 	assert_harmless(&s, steps_apply, false);
 	assert_harmless(&s, restart_all, true);
+	s.pods = "{\"metadata\":{\"namespace\":\"default\",\"name\":\"web\",\"uid\":\"u\",\"ownerReferences\":"
+		 "[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}";
+	assert_harmless(&s, reboot_all, true);
 	assert_harmless(&s, remove_last, true);
+	s.nodes[2].gone = true;
+	s.patience_ms = 1;
+	assert_harmless(&s, remove_last_as_dead, true);
+	s.nodes[2].gone = false;
 	s.nodes[1].kubelet_stopped = true;
 	s.nodes[2].keepalived = false;
 	assert_harmless(&s, steps_apply, true);
