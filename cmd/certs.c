@@ -118,6 +118,11 @@ static int renew(struct run *r, struct err *err)
 	if (certs_days("--within", o->within, &r->opt.renew_days, err) < 0 ||
 	    round_renew_certs(r, err) < 0)
 		return -1;
+	if (!r->changed && !r->would_change)
+		run_note(&r->all,
+			 "no certificate needs renewal within %d days; use --all to renew those of "
+			 "the control plane anyway",
+			 r->opt.renew_days);
 	if (!r->dry_run && kubeconfig_renew(r, &why) < 0)
 		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
 	return 0;

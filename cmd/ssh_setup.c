@@ -108,8 +108,10 @@ static size_t list_unknown(const struct run *run, struct buf *list)
 		if (!r->fingerprint.len)
 			continue;
 		n++;
-		buf_printf(list, "  %s (%s)  %s\n", run->nodes[i].name, run->nodes[i].inv->address,
-			   buf_str(&r->fingerprint));
+		buf_printf(list, "  %s", run->nodes[i].name);
+		if (strcmp(run->nodes[i].name, run->nodes[i].inv->address))
+			buf_printf(list, " (%s)", run->nodes[i].inv->address);
+		buf_printf(list, "  %s\n", buf_str(&r->fingerprint));
 	}
 	return n;
 }
@@ -323,8 +325,7 @@ static int apply_keys(struct node *n, struct err *err)
 STEP(test_login, .name = "key-login", .doing = "testing the login", .check = look);
 
 STEP(install_key, .name = "authorized-keys", .doing = "installing your SSH key",
-     .action = "install your SSH key", .done = "installed your SSH key", .check = check_keys,
-     .apply = apply_keys);
+     .action = "install your SSH key", .check = check_keys, .apply = apply_keys);
 
 static int set_up(struct run *r, struct err *err)
 {

@@ -85,7 +85,8 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 	if (n->api.answer == STATUS_BAD)
 		PROBLEM(n->node, "api-server-down",
 			"API server: %s\n"
-			"if no other problem explains it, run 'hactl restart %s'",
+			"if that lasts a minute and no other problem explains it, run 'hactl "
+			"restart %s'",
 			n->api.why, n->inv->name);
 	else if (n->api.answer == STATUS_UNASKED && n->api.why)
 		PROBLEM(n->node, "api-server-not-checked", "cannot check the API server: %s",

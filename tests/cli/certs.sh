@@ -62,7 +62,7 @@ grep -q "^m1: kube-scheduler, kube-apiserver: still using an earlier certificate
 cp served.crt "$pki/apiserver.crt"
 hactl certs renew --within 10d >out 2>&1 && grep -q '^done' out && [ ! -e config ] || die "$(cat out)"
 hactl certs check --within 5d >out 2>errors || die "$(cat out)"
-hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out || die "$(cat out)"
+hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out && grep -q 'within 10 days; use --all' out || die "$(cat out)"
 status=0
 hactl certs renew --dry-run >out 2>&1 || status=$?
 [ $status = 6 ] && [ ! -e config ] || die "exit $status: $(cat out)"
