@@ -73,6 +73,11 @@ cat >bin/systemctl <<'END'
 #!/bin/sh
 if [ "$1" = is-system-running ]; then cat system; else echo "$*" >>stopped; fi
 END
+cat >bin/pkill <<'END'
+#!/bin/sh
+echo "$*" >>signalled
+[ "$(grep -c . signalled)" -lt 3 ]
+END
 cat >bin/timeout <<'END'
 #!/bin/sh
 shift
@@ -240,8 +245,11 @@ echo running >system
 run stopped
 routed 'forward add del' "keepalived has stopped"
 [ ! -e transferred ] || die "etcd changes its leader although only keepalived stops"
+[ ! -e signalled ] || die "the API server ends although only keepalived stops"
 echo stopping >system
 run stopped
+[ "$(xargs <signalled)" = '-x kube-apiserver -0 -x kube-apiserver -0 -x kube-apiserver' ] ||
+	die "at a shutdown, the API server does not end before etcd: $(cat signalled)"
 grep -qxF '{"targetID":"18446744073709551615"} https://10.0.0.11:2379/v3/maintenance/transfer-leadership' transferred ||
 	die "etcd's leader does not hand over at a shutdown"
 : >routed

@@ -49,7 +49,7 @@ reboot_() {
   local before
   before=$(boot_id "$1")
   lab ssh "$1" systemctl reboot
-  within 210 rebooted "$1" "$before" || fail "the node reboots"   # an API server that has lost its etcd may take systemd's 90 s to stop
+  within 210 rebooted "$1" "$before" || fail "the node reboots"
   left_first "$1" || fail "keepalived stops before the pods"
 }
 reboot_leader_() { reboot_ "$1"; }

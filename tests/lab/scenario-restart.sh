@@ -21,6 +21,7 @@ watch
 from=$(now)
 holds "restart --all --reboot" hactl restart --all --reboot "${C[@]}"
 cat "$W/said"
+holds "no machine waits for systemd's 90 s" awk -F '[(.]' '/: rebooted/ && $2 >= 60 { exit 1 }' "$W/said"
 gone_since "$from"
 holds "the API was unreachable for at most 200 ms" no_more "$total" 200
 watch_end

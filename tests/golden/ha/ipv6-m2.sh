@@ -52,6 +52,11 @@ hand_over() {
 		etcd maintenance/transfer-leadership "{\"targetID\":$id}"
 	done
 }
+# An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first. If it
+# is still running after 10 s, systemd's SIGTERM is the second one, which ends it at once.
+end_api() {
+	pkill -x kube-apiserver && for _ in $(seq 50); do sleep 0.2; pkill -0 -x kube-apiserver || return; done
+}
 etcd() {
 	pki=/etc/kubernetes/pki/etcd self='[fd00:10:230:255::12]:6443'
 	curl -q -sf --noproxy '*' --max-time 2 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
@@ -60,7 +65,7 @@ etcd() {
 run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
 stopping) ! has_vip || drain; rm -f $run; exit 0 ;;
-stopped) let_go; unmute; [ "$(systemctl is-system-running)" != stopping ] || hand_over >/dev/null; exit 0 ;;
+stopped) let_go; unmute; [ "$(systemctl is-system-running)" != stopping ] || { hand_over >/dev/null; end_api; }; exit 0 ;;
 esac
 
 # Run at high priority, so that a busy machine does not look like a failed API server. keepalived hands its own on.
