@@ -99,8 +99,12 @@ static int reboot(struct node *n, struct err *err)
 	static const char booted[] = "s=$(($(sed -n 's/^btime //p' /proc/stat) + $(cut -d ' ' -f "
 				     "22 /proc/1/stat) / $(getconf CLK_TCK))) || exit\n"
 				     "date -u -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
-	/* the pause lets this command finish first */
-	const struct remote_cmd cmd = { .script = "(sleep 1; systemctl reboot) >/dev/null 2>&1 &" };
+	/* The API server gets its 3 s while etcd still runs, also where keepalived has stopped: see
+	 * end_api in check_apiserver.sh. The last pause lets this command finish first. */
+	const struct remote_cmd cmd = {
+		.script = "(pkill -x kube-apiserver && sleep 2; sleep 1; systemctl reboot) "
+			  ">/dev/null 2>&1 &",
+	};
 	struct clock_poll poll = run_poll(n->run, BOOT_MS, 1000);
 	auto_buf struct buf before = BUF_INIT;
 	struct err why = ERR_INIT;
