@@ -3,6 +3,8 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#include "base/auto.h"
+
 /* Returns the length, 4 or 16, or 0 if text is not an address. */
 static size_t bytes_of(const char *text, unsigned char out[16])
 {
@@ -27,4 +29,12 @@ bool address_same_subnet(const char *a, const char *b, int prefix)
 bool address_same(const char *a, const char *b)
 {
 	return address_same_subnet(a, b, strchr(a, ':') ? 128 : 32);
+}
+
+char *address_of_url(const char *url)
+{
+	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url;
+	bool six = *host == '[';
+
+	return MUST(strndup(host + six, strcspn(host + six, six ? "]" : ":/")));
 }

@@ -8,4 +8,8 @@ bool address_same(const char *a, const char *b);
 /* Returns true if the first prefix bits are equal. */
 bool address_same_subnet(const char *a, const char *b, int prefix);
 
+/* Returns the host of "https://10.0.0.2:2380" or "https://[fd00::2]/", which may be a name. The
+ * caller frees it. */
+char *address_of_url(const char *url);
+
 #endif

@@ -177,18 +177,9 @@ void cluster_etcd_release(struct cluster_etcd *e)
 	*e = (struct cluster_etcd){ .voting = 0 };
 }
 
-/* Takes "https://10.0.0.2:2380" or "https://[fd00::2]:2380". The caller frees the result. */
-static char *host_of(const char *url)
-{
-	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url;
-	bool six = *host == '[';
-
-	return MUST(strndup(host + six, strcspn(host + six, six ? "]" : ":")));
-}
-
 static bool is_at(const char *url, const char *address)
 {
-	auto_free char *host = host_of(url);
+	auto_free char *host = address_of_url(url);
 
 	return address_same(host, address);
 }
@@ -246,7 +237,7 @@ static int remove_by(struct node *n, uint64_t id, struct err *err)
  * kernel closes them first, if it supports that. */
 static void hang_up(struct node *n, const struct etcd_member *m)
 {
-	auto_free char *peer = host_of(m->peer_url);
+	auto_free char *peer = address_of_url(m->peer_url);
 	const struct remote_var vars[] = { { "peer", peer }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
 		.script = "ss -tK dst \"[$peer]\" sport = :2380",

@@ -309,21 +309,6 @@ static void risk_upgrade(struct status *st)
 
 /* ---- kubelets that depend on one node ---- */
 
-/* Returns "10.0.0.9" for "https://10.0.0.9:6443/x". The caller frees it. */
-static char *host_of(const char *url)
-{
-	const char *at = strstr(url, "://");
-	size_t len;
-	char *host;
-
-	at = at ? at + 3 : url;
-	len = *at == '[' ? strcspn(++at, "]") : strcspn(at, ":/");
-	host = strndup(at, len);
-	if (!host)
-		abort();
-	return host;
-}
-
 /* Since 1.33, kubeadm has a control-plane node's kubelet use the API server beside it. */
 static bool is_own(const struct status_node *n, const char *host)
 {
@@ -335,7 +320,7 @@ static void risk_kubelets(struct status *st)
 {
 	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
-		auto_free char *host = host_of(n->kubelet_server ? n->kubelet_server : "");
+		auto_free char *host = address_of_url(n->kubelet_server ? n->kubelet_server : "");
 
 		if (*host && strcasecmp(host, st->inv->endpoint_host) &&
 		    !address_same(host, st->inv->endpoint_host) && !is_own(n, host))

@@ -324,7 +324,7 @@ static void a_peer_that_is_no_address_does_not_reach_ss(void **state)
 	sim_start(&s);
 	assert_applies(&s, true);
 	s.nodes[2].gone = true;
-	s.m3_peer = "0.0.0.0/0 or";
+	s.m3_peer = "0.0.0.0 or";
 	s.patience_ms = 1;
 	if (run_recipe_on(&s, remove_dead_m3, &told, &err) < 0)
 		fail_msg("%s", err.msg);
