@@ -56,7 +56,7 @@ static int check_health(struct run *r, struct err *err)
 		.check = look_health,
 	};
 
-	if (r->dry_run && (r->would_change || !r->now->api))
+	if (r->would_change)
 		return 0;
 	run_unlock(r); /* nothing changes from here on, and status_look closes slow sessions */
 	run_phase(r, "health");

@@ -123,7 +123,7 @@ static int renew(struct run *r, struct err *err)
 			 "no certificate needs renewal within %d days; use --all to renew those of "
 			 "the control plane anyway",
 			 r->opt.renew_days);
-	if (!r->dry_run && kubeconfig_renew(r, &why) < 0)
+	if (run_live(r, kubeconfig_renew, &why) < 0)
 		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
 	return 0;
 }

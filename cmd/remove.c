@@ -53,7 +53,7 @@ static int confirm(const struct remove_opts *o, const struct run *r, struct err 
 	list = strs_join(&names, ", ");
 	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list,
 		   r->inv->name, o->dead ? "" : " and resets the machine");
-	if (o->yes || r->dry_run || ask_yes(buf_str(&question)))
+	if (o->yes || ask_yes(buf_str(&question)))
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
@@ -69,7 +69,7 @@ static int remove_nodes(struct run *r, struct err *err)
 	if (confirm(o, r, err) < 0 || round_remove(r, err) < 0)
 		return -1;
 	o->has_left = r->changed;
-	for (size_t i = 0; i < r->n && !o->comes_back && !r->dry_run; i++)
+	for (size_t i = 0; i < r->n && !o->comes_back && !r->would_change; i++)
 		if (r->nodes[i].target)
 			run_note(&r->nodes[i],
 				 "has left the cluster; delete it from %s, or the next 'hactl "
@@ -80,7 +80,7 @@ static int remove_nodes(struct run *r, struct err *err)
 
 static int check_terminal(const struct remove_opts *o, const char *command, struct err *err)
 {
-	if (o->yes || o->run.dry_run || (isatty(0) && isatty(2)))
+	if (o->yes || (isatty(0) && isatty(2)))
 		return 0;
 	return err_set(err, ERR_USAGE, "%s: confirm with --yes when there is no terminal", command);
 }
@@ -107,6 +107,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.removes = true,
 	};
 
+	o.yes |= o.run.dry_run;
 	return session(&o.run, &s, err);
 }
 

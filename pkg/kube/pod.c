@@ -170,7 +170,7 @@ static void add_budget(const struct kube_answer *a, struct buf *why)
 }
 
 /* The API server accepts both names of this object, whatever its release (policy/v1 since 1.22). */
-int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why,
+int kube_evict(struct kube *k, const struct kube_pod *p, bool only_ask, struct buf *why,
 	       struct err *err)
 {
 	auto_free char *path = pod_path(p, "/eviction"), *body = NULL;
@@ -180,7 +180,7 @@ int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct bu
 					"preconditions", "uid", p->uid);
 	auto_answer struct kube_answer a = { 0 };
 
-	if (dry_run)
+	if (only_ask)
 		json_object_set_new(json_object_get(o, "deleteOptions"), "dryRun",
 				    json_pack("[s]", "All"));
 	body = json_dumps(o, JSON_COMPACT);

@@ -30,8 +30,8 @@ int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, stru
 	MUST_CHECK;
 
 /* Returns 1 if the pod is going or gone. Returns 0 if a disruption budget forbids it now or
- * the answer was lost, and appends that to why. A dry run only asks. */
-int kube_evict(struct kube *k, const struct kube_pod *p, bool dry_run, struct buf *why,
+ * the answer was lost, and appends that to why. With only_ask, the pod stays. */
+int kube_evict(struct kube *k, const struct kube_pod *p, bool only_ask, struct buf *why,
 	       struct err *err) MUST_CHECK;
 /* why is what kube_evict() has said. Returns true if that budget allows no pod to be missing,
  * although all are healthy. */

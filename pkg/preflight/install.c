@@ -13,7 +13,7 @@ static bool installs(const struct node *n)
 
 bool preflight_would_install(const struct node *n)
 {
-	return n->run->opt.install && n->run->dry_run;
+	return n->run->opt.install && n->run->would_change;
 }
 
 static char *missing(const struct node *n)

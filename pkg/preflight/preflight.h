@@ -9,7 +9,7 @@
 int preflight_check(struct run *r, bool always, struct err *err);
 /* With opt.install, installs missing packages and repairs the settings that the checks name. */
 int preflight_install(struct run *r, struct err *err);
-/* Returns true in a dry run with opt.install. The checks then skip what a real run repairs. */
+/* Returns true if a dry run has skipped what opt.install repairs. The checks then skip it, too. */
 bool preflight_would_install(const struct node *n);
 
 /* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the

@@ -26,13 +26,13 @@ static int list_pods(struct node *n, struct kube_pods *out, struct err *err)
 	return rc;
 }
 
-static int evict(struct node *n, const struct kube_pod *p, bool dry_run, struct buf *why,
+static int evict(struct node *n, const struct kube_pod *p, bool only_ask, struct buf *why,
 		 struct err *err)
 {
 	int rc;
 
 	pthread_mutex_lock(&n->run->lock);
-	rc = kube_evict(n->run->now->api, p, dry_run, why, err);
+	rc = kube_evict(n->run->now->api, p, only_ask, why, err);
 	pthread_mutex_unlock(&n->run->lock);
 	return rc;
 }
@@ -81,7 +81,10 @@ static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct c
 			buf_puts(why, refused.msg);
 		*passes = !refused.msg && !is_of_webhook(buf_str(why)) &&
 			  !is_tight(n, p, buf_str(why));
-		if (!*passes || n->run->dry_run || !run_pause(n->run, poll))
+		if (!*passes || !poll->deadline_ms) /* a dry run cannot tell whether it passes */
+			return true;
+		*passes = run_pause(n->run, poll);
+		if (!*passes)
 			return true;
 		run_progress(n, "drain-check", buf_str(why));
 	}
@@ -94,7 +97,7 @@ static void tell_blocked(struct node *n, const struct kube_pod *p, const char *w
 			"pod %s/%s cannot be evicted: %s\n"
 			"repair the webhook",
 			p->space, p->name, why);
-	else if (passes && n->run->dry_run)
+	else if (passes)
 		run_warn(n, "pod %s/%s cannot be evicted yet: %s", p->space, p->name, why);
 	else
 		PROBLEM(n, "budget-exhausted",
@@ -153,7 +156,8 @@ static int look_blockers(struct node *n, struct err *err)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
 	size_t before = problem_count(n->run);
-	struct clock_poll poll = run_poll(n->run, n->run->inv->timeouts.drain_ms, ASK_AGAIN_MS);
+	struct clock_poll poll = run_long_poll(n->run, n->run->inv->timeouts.drain_ms,
+					       ASK_AGAIN_MS);
 
 	if (list_pods(n, &pods, err) < 0 || check_webhooks(n, err) < 0)
 		return -1;

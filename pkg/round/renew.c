@@ -247,15 +247,30 @@ static int renew_expired(struct node *n, struct err *err)
 	return do_kubelet(n, err) < 0 ? -1 : do_certs(n, err);
 }
 
-/* Needs no API. Works on all these nodes at once, because they may need each other to start. Sets
- * *any if there are any. */
-static int renew_all_expired(struct run *r, bool *any, struct err *err)
+static bool any_is_expired(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
-		*any |= is_expired(&r->nodes[i]);
-	if (*any && !r->opt.patience_ms)
+		if (is_expired(&r->nodes[i]))
+			return true;
+	return false;
+}
+
+/* First renews expired certificates, which needs no API. Works on all these nodes at once, because
+ * they may need each other to start. */
+static int open_cluster(struct run *r, struct err *err)
+{
+	if (any_is_expired(r) && !r->opt.patience_ms)
 		r->opt.patience_ms = START_MS;
-	return run_each(r, is_expired, 0, renew_expired, err);
+	if (run_each(r, is_expired, 0, renew_expired, err) < 0 || cluster_find(r, err) < 0 ||
+	    cluster_need(r, err) < 0)
+		return -1;
+	return cluster_read_documents(r, err);
+}
+
+static int use_new_admin_conf(struct run *r, struct err *err)
+{
+	kube_close(TAKE(r->now->api));
+	return cluster_open_api(r, err);
 }
 
 static bool is_server(const struct node *n)
@@ -267,21 +282,16 @@ int round_renew_certs(struct run *r, struct err *err)
 {
 	const struct round round = { .work = renew_node, .serves = run_target };
 	int patience_ms = r->opt.patience_ms;
-	bool expired = false;
+	bool expired;
 
 	r->reads_certs = true;
 	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
 	    cluster_check_signing_clocks(r, err) < 0)
 		return -1;
-	if (!r->dry_run && (renew_all_expired(r, &expired, err) < 0 || cluster_find(r, err) < 0 ||
-			    cluster_need(r, err) < 0 || cluster_read_documents(r, err) < 0))
-		return -1;
-	if (round_each(r, &round, err) < 0 || run_each(r, run_target, 0, do_kubelet, err) < 0)
-		return -1;
-	if (r->dry_run)
-		return 0;
-	kube_close(TAKE(r->now->api)); /* it has the earlier admin.conf */
-	if (cluster_open_api(r, err) < 0)
+	expired = any_is_expired(r);
+	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
+	    run_each(r, run_target, 0, do_kubelet, err) < 0 ||
+	    run_live(r, use_new_admin_conf, err) < 0)
 		return -1;
 	if (!expired)
 		return 0;
@@ -289,5 +299,5 @@ int round_renew_certs(struct run *r, struct err *err)
 	if (run_each(r, is_server, 0, wait_served, err) < 0)
 		return -1;
 	r->opt.patience_ms = patience_ms;
-	return round_wait_managers(r, err);
+	return run_live(r, round_wait_managers, err);
 }

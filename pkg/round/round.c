@@ -247,6 +247,7 @@ int round_run_check(struct node *n, struct err *err)
 		.name = "check",
 		.doing = "running --check",
 		.check = look_check,
+		.live = true,
 	};
 
 	return n->run->opt.check ? run_step(n, &check, err) : 0;

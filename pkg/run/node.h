@@ -35,7 +35,7 @@ struct node {
 	/* What the steps of this run know about the node. */
 	bool listed;      /* the API lists it */
 	char started[24]; /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
-	bool may_reset;   /* the user agreed to a reset, or none was needed */
+	bool spared;      /* it needs no reset, so the user was not asked to allow one */
 	bool left_etcd;   /* verified before a reset: etcd has no member for it */
 	bool settings_upgraded;              /* of its kubelet, by this run */
 	bool images_left;                    /* for kubeadm to pull */

@@ -28,6 +28,11 @@ struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms)
 	return clock_poll_start(r->opt.patience_ms ? r->opt.patience_ms : usual_ms, max_ms);
 }
 
+struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms)
+{
+	return r->dry_run ? (struct clock_poll){ 0 } : run_poll(r, usual_ms, max_ms);
+}
+
 static _Thread_local bool cut_short; /* a stop has ended this thread's wait */
 
 bool run_pause(const struct run *r, struct clock_poll *poll)
@@ -244,6 +249,11 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 	if (n->name)
 		err_wrap(&why, "%s", n->name);
 	return keep_first(err, &why);
+}
+
+int run_live(struct run *r, run_recipe *part, struct err *err)
+{
+	return r->dry_run ? 0 : part(r, err);
 }
 
 /* ---- nodes ---- */

@@ -43,15 +43,15 @@ struct run {
 	struct kubeadm_facts kubeadm;
 	struct strs pki_names; /* shared by control-plane nodes, relative to certificates_dir */
 
-	bool changed, would_change; /* results */
-	bool attempted;             /* a change, even if it failed halfway */
-	int api_gone_ms;            /* during planned work; -1 if it was not measured */
-	int unapplied;              /* settings that the cluster did not get */
-	bool release_warned;        /* that a node's kubeadm is newer than hactl supports */
-	bool untrusted;             /* a host key was refused: do nothing on any node */
-	size_t nfailed;             /* nodes; steps of the whole cluster count as one each */
-	struct run_lock *held;      /* see run/lock.h; NULL if there is none */
-	const char *lock_lost;      /* a node that lost its lock; read it after run_unlock() */
+	_Atomic bool changed, would_change; /* results */
+	bool attempted;                     /* a change, even if it failed halfway */
+	int api_gone_ms;                    /* during planned work; -1 if it was not measured */
+	int unapplied;                      /* settings that the cluster did not get */
+	bool release_warned;                /* that a node's kubeadm is newer than hactl supports */
+	bool untrusted;                     /* a host key was refused: do nothing on any node */
+	size_t nfailed;        /* nodes; steps of the whole cluster count as one each */
+	struct run_lock *held; /* see run/lock.h; NULL if there is none */
+	const char *lock_lost; /* a node that lost its lock; read it after run_unlock() */
 
 	const char *phase; /* private, as are the fields below */
 	struct run_queue *queue;
@@ -92,6 +92,9 @@ typedef int run_recipe(struct run *r, struct err *err);
 
 /* Runs a command's recipe on its own thread, and passes events to the observer on this one. */
 int run_start(struct run *r, run_recipe *recipe, struct err *err) MUST_CHECK;
+/* Runs a part of a recipe that needs the changes before it, as a live step does. A dry run skips
+ * it. */
+int run_live(struct run *r, run_recipe *part, struct err *err) MUST_CHECK;
 /* Waits until the observer has heard everything. Call it before printing to stdout. */
 void run_flush(struct run *r);
 
@@ -99,6 +102,8 @@ bool run_stopped(const struct run *r);
 /* Starts a wait for usual_ms, or for opt.patience_ms if that is set. run_pause() returns false when
  * the time is up or the run must stop. After a stop, the caller's error becomes an interruption. */
 struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms);
+/* The same for a wait that can take minutes. A dry run looks once. */
+struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms);
 bool run_pause(const struct run *r, struct clock_poll *poll);
 
 #endif

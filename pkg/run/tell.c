@@ -61,6 +61,13 @@ void run_todo(const struct node *n, const char *fmt, ...)
 	va_end(ap);
 }
 
+void run_todo_diff(const struct node *n, const char *diff)
+{
+	if (n->run->dry_run)
+		run_tell(n->run,
+			 &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff });
+}
+
 static void add_masked(struct buf *out, const struct buf *in)
 {
 	buf_add(out, in->data ? in->data : "", in->len);

@@ -17,6 +17,8 @@ void run_progress(const struct node *n, const char *step, const char *text);
 
 /* For checks: say what there is to do. Only a dry run shows it. */
 void run_todo(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
+/* diff is a unified diff, with secrets masked. */
+void run_todo_diff(const struct node *n, const char *diff);
 void run_todo_file(const struct node *n, const char *path, const struct buf *old,
 		   const struct buf *new);
 

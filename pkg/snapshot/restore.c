@@ -329,15 +329,8 @@ static void tell_differences(const struct run *r)
 				 "is not in the snapshot; 'hactl apply' adds it again");
 }
 
-int snapshot_restore(struct run *r, const char *from, struct err *err)
+static int find_restored(struct run *r, struct err *err)
 {
-	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
-		return -1;
-	run_phase(r, "restore");
-	if (prepare(r, from, err) < 0 || replace_all(r, err) < 0)
-		return -1;
-	if (r->dry_run)
-		return 0;
 	if (node_facts_all(r, err) < 0 || cluster_find(r, err) < 0 || cluster_need(r, err) < 0 ||
 	    round_wait_managers(r, err) < 0)
 		return -1;
@@ -347,4 +340,14 @@ int snapshot_restore(struct run *r, const char *from, struct err *err)
 		run_note(r->now->seed, "is the only control-plane node now; run 'hactl apply' to "
 				       "join the others again");
 	return 0;
+}
+
+int snapshot_restore(struct run *r, const char *from, struct err *err)
+{
+	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
+		return -1;
+	run_phase(r, "restore");
+	if (prepare(r, from, err) < 0 || replace_all(r, err) < 0)
+		return -1;
+	return run_live(r, find_restored, err);
 }

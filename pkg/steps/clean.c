@@ -93,9 +93,7 @@ static int ask_first(struct node *n, struct err *err)
 	const char *why = last_copy ? "it may have the last copy of its cluster's keys and data" :
 				      membership_evidence(n);
 
-	n->may_reset = !why ||
-		       (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why));
-	if (n->may_reset)
+	if (!why || (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why)))
 		return 0;
 	if (last_copy)
 		return err_set(err, ERR_FAILED,
@@ -207,7 +205,8 @@ static int see_what_it_costs(struct node *n, struct err *err)
 	if (run->now->api && cluster_read_members_again(run, err) < 0)
 		return -1;
 	pthread_mutex_lock(&run->lock);
-	if (steps_would_reset(n))
+	n->spared = !steps_would_reset(n);
+	if (!n->spared)
 		rc = ask_first(n, err);
 	pthread_mutex_unlock(&run->lock);
 	return rc;

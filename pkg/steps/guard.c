@@ -16,20 +16,20 @@
 
 static bool resets_member(const struct node *n)
 {
-	return n->target && n->remote && n->run->now->api && n->facts.interrupted &&
-	       n->facts.has_etcd_manifest && !n->run->kubeadm.external_etcd &&
-	       (n->may_reset || n->run->dry_run) && steps_would_reset(n);
+	return n->target && n->remote && n->run->now->api && n->facts.has_etcd_manifest &&
+	       !n->run->kubeadm.external_etcd && !n->spared && !n->left_etcd &&
+	       steps_would_reset(n);
 }
 
-static bool some_member_is_reset(const struct run *run)
+static struct node *first_to_reset(struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
 		if (resets_member(&run->nodes[i]))
-			return true;
-	return false;
+			return &run->nodes[i];
+	return NULL;
 }
 
-static int cannot(struct node *n, struct err *err)
+static int cannot(const struct node *n, struct err *err)
 {
 	return err_wrap(
 		err,
@@ -56,54 +56,77 @@ static int look(struct run *run, struct cluster_etcd *e, struct err *err)
 	return rc;
 }
 
-/* Removes the node's member if it is running (wanted) or not running (!wanted). Keeps the last
- * voting member. */
-static int let_go(struct node *n, bool wanted, struct err *err)
+/* Returns the node whose member goes next, or NULL. Stopped members go first, because each removal
+ * makes the required quorum smaller. The last voting member stays. */
+static struct node *next_to_go(struct run *run, const struct cluster_etcd *e)
+{
+	struct node *running = NULL;
+
+	for (struct node *n = run->nodes; n < run->nodes + run->n; n++) {
+		const struct etcd_member *m = cluster_etcd_member_at(e, n);
+
+		if (!resets_member(n))
+			continue;
+		n->left_etcd = !m && e->running;
+		if (!m || (e->voting <= 1 && !m->learner))
+			continue;
+		if (!m->runs)
+			return n;
+		running = running ? running : n;
+	}
+	return running;
+}
+
+/* Sets *next to that node. Fails if etcd's quorum cannot do without its member. */
+static int choose(struct run *run, struct cluster_etcd *e, struct node **next, struct err *err)
+{
+	const struct etcd_member *m;
+
+	*next = first_to_reset(run);
+	if (!*next)
+		return 0;
+	if (look(run, e, err) < 0)
+		return cannot(*next, err);
+	*next = next_to_go(run, e);
+	m = *next ? cluster_etcd_member_at(e, *next) : NULL;
+	if (m && !m->learner && ha_can_remove_member(e->voting, e->running, m->runs, err) < 0)
+		return cannot(*next, err);
+	return 0;
+}
+
+static int check_members(struct node *all, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	const struct etcd_member *m;
-	bool runs;
+	struct node *next;
 
-	if (look(n->run, &e, err) < 0)
-		return cannot(n, err);
-	m = cluster_etcd_member_at(&e, n);
-	runs = m && m->runs;
-	n->left_etcd = !m && e.running;
-	if (!m || (e.voting <= 1 && !m->learner) || runs != wanted)
-		return 0;
-	if (!m->learner && ha_can_remove_member(e.voting, e.running, runs, err) < 0)
-		return cannot(n, err);
-	if (n->run->dry_run)
-		return 0;
-	n->run->attempted = true;
-	if (cluster_remove_member(n->run, m, err) < 0)
-		return cannot(n, err);
-	n->left_etcd = true;
-	return 0;
+	return choose(all->run, &e, &next, err) < 0 ? -1 : !next;
 }
 
-/* Removes stopped members first, because each removal makes the required quorum smaller. */
-static int look_guard(struct node *all, struct err *err)
+static int remove_members(struct node *all, struct err *err)
 {
-	struct run *run = all->run;
+	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	struct node *n;
 
-	for (int runs = 0; runs <= 1; runs++)
-		for (size_t i = 0; i < run->n; i++) {
-			struct node *n = &run->nodes[i];
-
-			if (resets_member(n) && !n->left_etcd && let_go(n, runs, err) < 0)
-				return -1;
-		}
-	return 0;
+	while (choose(all->run, &e, &n, err) == 0) {
+		if (!n)
+			return 0;
+		if (cluster_remove_member(all->run, cluster_etcd_member_at(&e, n), err) < 0)
+			return cannot(n, err);
+		n->left_etcd = true;
+	}
+	return -1;
 }
 
+/* A step of the whole cluster, because it asks etcd through the sessions of all nodes. */
 int steps_leave_etcd(struct run *r, struct err *err)
 {
 	static const struct step step = {
 		.name = "guard",
-		.doing = "removing its etcd member",
-		.check = look_guard,
+		.doing = "removing etcd members of interrupted joins",
+		.action = "remove etcd members of interrupted joins",
+		.check = check_members,
+		.apply = remove_members,
 	};
 
-	return some_member_is_reset(r) ? run_step(&r->all, &step, err) : 0;
+	return first_to_reset(r) ? run_step(&r->all, &step, err) : 0;
 }

@@ -167,7 +167,7 @@ static int show_join(struct node *n, struct err *err)
 	auto_wipe struct buf config = BUF_INIT;
 	const struct buf nothing = BUF_INIT;
 
-	if (n->run->dry_run && steps_render_join(n, NULL, &config, err) < 0)
+	if (steps_render_join(n, NULL, &config, err) < 0)
 		return -1;
 	run_todo_file(n, STEPS_JOIN_CONFIG, &nothing, &config);
 	return 0;
@@ -321,7 +321,12 @@ static int join(struct node *n, struct err *err)
 
 STEP(join_etcd, .name = "join-etcd", .doing = "joining the control plane",
      .action = "join the control plane", .done = "joined the control plane", .check = check_etcd,
-     .apply = apply_etcd);
+     .apply = apply_etcd, .live = true);
+
+static int copy_pki(struct run *r, struct err *err)
+{
+	return steps_copy_pki(r, false, err);
+}
 
 /* Nodes that fail do not keep the others from joining etcd. */
 int steps_join(struct run *r, struct err *err)
@@ -330,22 +335,22 @@ int steps_join(struct run *r, struct err *err)
 		.name = "token",
 		.doing = "creating a bootstrap token",
 		.check = look_token,
+		.live = true,
 	};
 	static const struct step end = {
 		.name = "token-end",
 		.doing = "deleting the bootstrap token",
 		.check = end_token,
 		.cleanup = true,
+		.live = true,
 	};
 	int rc;
 
 	if (!any_is_missing(r))
 		return 0;
-	if (!r->dry_run && steps_copy_pki(r, false, err) < 0)
+	if (run_live(r, copy_pki, err) < 0)
 		return -1;
 	run_phase(r, "join");
-	if (r->dry_run)
-		return run_each(r, is_missing, 0, join, err);
 	if (run_step(&r->all, &token, err) < 0)
 		return -1;
 	rc = run_each(r, is_missing, 0, join, err);

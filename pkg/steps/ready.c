@@ -12,7 +12,8 @@
 
 static bool is_member_target(const struct node *n)
 {
-	return n->target && n->remote && n->run->now->api && (!n->run->dry_run || cluster_lists(n));
+	return n->target && n->remote && n->run->now->api &&
+	       (!n->run->would_change || cluster_lists(n));
 }
 
 /* Checks once. *why is the reason if the node is not Ready. The caller frees it. */
@@ -40,9 +41,7 @@ static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 
 static int look_ready(struct node *n, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(n->run->dry_run ? 0 :
-								    n->run->inv->timeouts.ready_ms,
-						  500);
+	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.ready_ms, 500);
 	auto_free char *why = NULL;
 	struct err last = ERR_INIT;
 	bool ready = false, said = false;
@@ -60,7 +59,7 @@ static int look_ready(struct node *n, struct err *err)
 			run_progress(n, "ready",
 				     last.msg ? "waiting for the API" : "waiting for the node");
 		said = true;
-	} while (!n->run->dry_run && run_pause(n->run, &poll));
+	} while (run_pause(n->run, &poll));
 	if (run_stopped(n->run)) {
 		err_clear(&last);
 		return err_set(err, ERR_INTERRUPTED,
@@ -70,8 +69,6 @@ static int look_ready(struct node *n, struct err *err)
 		*err = last;
 		return -1;
 	}
-	if (n->run->dry_run)
-		return 0;
 	err_set(err, ERR_UNHEALTHY,
 		"not Ready after %d s (timeouts.ready): %s; check 'journalctl -u kubelet' on the "
 		"node",
@@ -254,6 +251,7 @@ int steps_wait_ready(struct node *n, struct err *err)
 		.name = "ready",
 		.doing = "waiting for the node to become Ready",
 		.check = look_ready,
+		.live = true,
 	};
 
 	return run_step(n, &step, err);

@@ -128,7 +128,7 @@ static int stop_removed(struct run *r, const struct cluster_etcd *e, struct err 
 			return -1;
 		any = true;
 	}
-	return any && !r->dry_run ? cluster_find(r, err) : 0; /* it may have been the seed */
+	return any ? run_live(r, cluster_find, err) : 0; /* it may have been the seed */
 }
 
 int steps_stop_removed(struct run *r, struct err *err)

@@ -154,7 +154,8 @@ static bool any_was_interrupted(const struct run *r)
 static int look_health(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll = run_poll(r, any_was_interrupted(r) ? START_MS : HEALTHY_MS, 1000);
+	struct clock_poll poll = run_long_poll(r, any_was_interrupted(r) ? START_MS : HEALTHY_MS,
+					       1000);
 
 	if (upgrade_check_learners(r, err) < 0)
 		return -1;
@@ -165,7 +166,7 @@ static int look_health(struct node *all, struct err *err)
 			return -1;
 		if (!sick.n)
 			return r->opt.upgrade.allow_outage ? 0 : check_outage(r, err);
-		if (r->dry_run || !run_pause(r, &poll)) {
+		if (!run_pause(r, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
 			return err_set(err, ERR_UNHEALTHY, "the cluster is not healthy: %s%s", list,

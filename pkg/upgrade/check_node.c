@@ -7,7 +7,6 @@
 #include "cluster/etcd.h"
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
-#include "run/event.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
@@ -124,11 +123,10 @@ static void judge_all(const struct node *n, char *lines)
 		else
 			edited |= judge(n, line);
 	}
-	if (!edited || !diff.len || !n->run->dry_run)
+	if (!edited || !diff.len)
 		return;
 	mask_secrets(diff.data);
-	run_tell(n->run,
-		 &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff.data });
+	run_todo_diff(n, diff.data);
 }
 
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)

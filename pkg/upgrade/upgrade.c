@@ -231,7 +231,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 
 	/* it may have failed after the last node */
 	if (n <= 0)
-		return n < 0 || r->dry_run ? n : round_run_check(&r->all, err);
+		return n < 0 ? n : round_run_check(&r->all, err);
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
 	if (upgrade_check(r, err) < 0)
@@ -249,7 +249,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	if (upgrade_try_options(r, err) < 0)
 		return -1;
 	paused = round_each(r, &control_planes, err);
-	if (!paused && !r->dry_run)
+	if (!paused && !r->would_change)
 		tell_end(r, n, clock_ms() - since_ms);
 	return paused;
 }
@@ -285,7 +285,7 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 		more = upgrade_next_release(r, target, version, &kubelets, err);
 		rc = more < 0 ? -1 : upgrade_to(r, kubelets, err);
 		releases++;
-	} while (!rc && more && !r->dry_run);
+	} while (!rc && more && !r->would_change);
 	if (rc > 0)
 		run_note(&r->all,
 			 "paused; check 'hactl status', then continue without --pause-after");

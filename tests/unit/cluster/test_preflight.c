@@ -115,7 +115,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	cluster_new(&run);
 	run.observer = (struct run_observer){ .event = collect, .ctx = problems };
 	run.parallel = 1;
-	run.dry_run = dry_run;
+	run.would_change = run.dry_run = dry_run; /* as after preflight_install() */
 	rc = run_start(&run, look, err);
 	cluster_free(&run);
 	run_release(&run);

@@ -59,6 +59,26 @@ static void removing_its_member_counts_as_a_change(void **state)
 	sim_stop(&s);
 }
 
+static int leave_etcd(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : steps_leave_etcd(r, err);
+}
+
+static void a_dry_run_reports_that_its_member_would_be_removed(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	start_half_joined(&s, SIM_ANNOUNCED, "join");
+	s.nodes[2].etcd = s.nodes[2].unmarked = s.dry_run = true;
+	assert_int_equal(run_recipe_on(&s, leave_etcd, &told, &err), 0);
+	assert_true(told.would_change);
+	assert_int_equal(s.taken_out, 0);
+	sim_stop(&s);
+}
+
 static void a_node_that_was_deleted_from_the_api_is_registered_again_with_its_role(void **state)
 {
 	struct sim s;
@@ -329,6 +349,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_member_that_was_announced_and_never_started_is_taken_out_and_its_node_joins),
 		cmocka_unit_test(removing_its_member_counts_as_a_change),
+		cmocka_unit_test(a_dry_run_reports_that_its_member_would_be_removed),
 		cmocka_unit_test(a_node_that_was_deleted_from_the_api_is_registered_again_with_its_role),
 		cmocka_unit_test(a_learner_that_a_join_left_is_taken_out_and_its_node_joins),
 		cmocka_unit_test(the_member_of_a_node_that_was_installed_anew_is_taken_out_and_the_node_joins),
