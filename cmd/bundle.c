@@ -1,6 +1,5 @@
 #include "base/clock.h"
 #include "cmd.h"
-#include "run/node.h"
 #include "session/session.h"
 #include "term/term.h"
 

@@ -6,6 +6,7 @@
 #include "inventory/inventory.h"
 #include "kubeadm/kubeadm.h"
 #include "run/run.h"
+#include "run/start.h"
 
 #define MAX_FILE (4 << 20)
 

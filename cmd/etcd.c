@@ -9,7 +9,6 @@
 #include "cluster/etcd.h"
 #include "cmd.h"
 #include "round/round.h"
-#include "run/node.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
 #include "term/term.h"

@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "base/safe.h"
 #include "cmd.h"
-#include "run/node.h"
 #include "session/session.h"
 #include "term/term.h"
 

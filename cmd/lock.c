@@ -10,7 +10,6 @@
 
 #include "cmd.h"
 #include "run/lock.h"
-#include "run/node.h"
 #include "session/session.h"
 #include "session/stop.h"
 

@@ -7,7 +7,6 @@
 #include "cmd.h"
 #include "ha/ha.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
 #include "session/session.h"
 #include "status/view.h"
 #include "term/term.h"

@@ -5,9 +5,8 @@
 #include "cmd.h"
 #include "connect/ask.h"
 #include "run/lock.h"
-#include "run/node.h"
 #include "session/session.h"
-#include "steps/steps.h"
+#include "steps/reset.h"
 
 struct reset_opts {
 	struct session_opts run;

@@ -10,15 +10,11 @@
 #include "cluster/etcd.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
-#include "kubeadm/releases.h"
-#include "remote/transport.h"
+#include "run/connect.h"
 #include "run/lock.h"
-#include "run/node.h"
 
-#define MAX_ADMIN_CONF (256 << 10)
 #define API_PATIENCE_MS 30000 /* the cluster's machines may be starting */
 #define API_PATIENCE_BROKEN_MS (3 * 60 * 1000)
-#define MEMBERS_FRESH_MS 200
 
 /* Returns true if kubeadm init or join has finished on the node. admin.conf alone is no proof:
  * hactl also copies it to nodes that will join. */
@@ -30,21 +26,6 @@ static bool holds_cluster(const struct node *n)
 	       f->has_apiserver_manifest;
 }
 
-bool cluster_has(const struct node *n)
-{
-	return n->facts.has_kubelet_conf && n->listed;
-}
-
-bool cluster_lists(const struct node *n)
-{
-	bool listed;
-
-	pthread_mutex_lock(&n->run->lock);
-	listed = n->listed;
-	pthread_mutex_unlock(&n->run->lock);
-	return listed;
-}
-
 static struct node *find_seed(struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
@@ -53,118 +34,6 @@ static struct node *find_seed(struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		if (run->nodes[i].inv->control_plane && node_is_seen(&run->nodes[i]))
 			return &run->nodes[i];
-	return NULL;
-}
-
-static int dial(void *ctx, const char *host, int port, int *fd, struct err *err)
-{
-	const struct node *n = ctx;
-
-	if (!n->remote)
-		return err_set(err, ERR_CONNECT, "the connection to %s is closed", n->name);
-	return n->remote->ops->tunnel(n->remote, host, port, fd, err);
-}
-
-struct kube_dial cluster_dial(struct node *n)
-{
-	return (struct kube_dial){ n->remote && n->remote->ops->tunnel ? dial : NULL, n };
-}
-
-/* Not through a tunnel: sshd would block the session until its own connection attempt has ended. */
-bool cluster_reaches(const struct node *from, const char *address, int port)
-{
-	static const char script[] = "LC_ALL=C curl -q -ks --noproxy '*' --max-time 3 -o /dev/null "
-				     "-w '%{time_connect}' \"$url\" || :";
-	char url[100];
-	const struct remote_var vars[] = { { "url", url }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = 10000 };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_err struct err ignored = ERR_INIT;
-
-	snprintf(url, sizeof(url), strchr(address, ':') ? "https://[%s]:%d" : "https://%s:%d",
-		 address, port);
-	return remote_run(from->remote, &cmd, &res, &ignored) == 0 &&
-	       strtod(buf_str(&res.out), NULL) > 0;
-}
-
-int cluster_open_api(struct run *run, struct err *err)
-{
-	const struct kube_dial session = cluster_dial(run->now->seed);
-	const char *const path = ADMIN_CONF;
-	bool found = false;
-
-	if (run->now->api)
-		return 0;
-	buf_wipe(&run->now->admin_conf);
-	buf_reserve(&run->now->admin_conf, 64 << 10);
-	if (remote_get(run->now->seed->remote, &path, 1, &run->now->admin_conf, &found,
-		       MAX_ADMIN_CONF, err) < 0)
-		return -1;
-	if (!found)
-		return err_set(err, ERR_FAILED, "%s does not exist; 'hactl init' creates it",
-			       ADMIN_CONF);
-	run->now->api = kube_open(ADMIN_CONF, buf_str(&run->now->admin_conf),
-				  run->now->admin_conf.len, &session, err);
-	if (!run->now->api)
-		return -1;
-	/* for other nodes and for the user */
-	kube_write_config(run->now->api, NULL, &run->now->admin_conf);
-	kube_set_patience(run->now->api, run->opt.patience_ms, run->stop);
-	return 0;
-}
-
-static void mark_members(struct run *run)
-{
-	for (size_t i = 0; i < run->n; i++)
-		run->nodes[i].listed = cluster_member(run, run->nodes[i].name) != NULL;
-}
-
-int cluster_read_members(struct run *run, struct err *err)
-{
-	struct kube_nodes fresh = { NULL, 0 };
-
-	if (run->now->members_ms && clock_ms() - run->now->members_ms < MEMBERS_FRESH_MS)
-		return 0;
-	if (kube_list_nodes(run->now->api, &fresh, err) < 0)
-		return -1;
-	kube_nodes_release(&run->now->members);
-	run->now->members = fresh;
-	run->now->members_ms = clock_ms();
-	mark_members(run);
-	return 0;
-}
-
-int cluster_read_members_patiently(struct run *run, struct err *err)
-{
-	struct clock_poll poll = run_poll(run, API_PATIENCE_MS, 500);
-	struct err why = ERR_INIT;
-	int rc;
-
-	do {
-		err_clear(&why);
-		pthread_mutex_lock(&run->lock);
-		rc = cluster_read_members(run, &why);
-		pthread_mutex_unlock(&run->lock);
-		if (rc == 0)
-			return 0;
-	} while (run_pause(run, &poll));
-	*err = why;
-	return -1;
-}
-
-int cluster_read_members_again(struct run *run, struct err *err)
-{
-	pthread_mutex_lock(&run->lock);
-	run->now->members_ms = 0;
-	pthread_mutex_unlock(&run->lock);
-	return cluster_read_members_patiently(run, err);
-}
-
-const struct kube_node *cluster_member(const struct run *run, const char *name)
-{
-	for (size_t i = 0; i < run->now->members.n; i++)
-		if (!strcmp(run->now->members.v[i].name, name))
-			return &run->now->members.v[i];
 	return NULL;
 }
 
@@ -228,13 +97,6 @@ static int wait_for_api(struct run *run, struct err *err)
 		 "check 'journalctl -u kubelet' on the node",
 		 run->now->seed->inv->name, run->inv->endpoint);
 	return node_explain(run->now->seed, err);
-}
-
-void cluster_end_direct(struct run *run)
-{
-	if (run->now->direct)
-		kube_connect_to(run->now->api, NULL, 0);
-	run->now->direct = false;
 }
 
 int cluster_adopt(struct run *run, struct err *err)
@@ -417,28 +279,29 @@ int cluster_open(struct run *r, struct err *err)
 	return cluster_need(r, err);
 }
 
-int cluster_read_documents(struct run *r, struct err *err)
+/* Returns the checksum of the cluster's CA, or NULL if the node is in no cluster. */
+static const char *ca_of(const struct node *n)
 {
-	struct cluster *c = r->now;
-	auto_buf struct buf text = BUF_INIT;
-	int rc = kube_config_map(c->api, "kubeadm-config", "ClusterConfiguration", &text, err);
+	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt");
 
-	if (rc < 0)
-		return -1;
-	kubeadm_free(TAKE(c->documents));
-	if (rc)
-		c->documents = kubeadm_load("kubeadm-config", buf_str(&text), text.len, err);
-	return rc && !c->documents ? -1 : 0;
+	return ca && n->facts.has_kubelet_conf && !n->facts.interrupted ? ca->sha256 : NULL;
 }
 
-int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, struct err *err)
+int cluster_check_same(const struct run *r, struct err *err)
 {
-	int rc = kube_config_map(r->now->api, "kubelet-config", "kubelet", out, err);
+	const struct node *first = r->now->seed && ca_of(r->now->seed) ? r->now->seed : NULL;
 
-	if (rc || !version)
-		return rc;
-	return kube_config_map(r->now->api, releases_get(version)->kubelet_config, "kubelet", out,
-			       err);
+	for (size_t i = 0; i < r->n; i++) {
+		const struct node *n = &r->nodes[i];
+
+		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
+			return err_set(err, ERR_CONFIG,
+				       "%s and %s are in different clusters; correct the addresses "
+				       "in %s, or run 'kubeadm reset' on a node that may go",
+				       first->name, n->name, r->inv->path);
+		first = first || !ca_of(n) ? first : n;
+	}
+	return 0;
 }
 
 /* ---- memory ---- */

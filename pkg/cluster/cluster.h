@@ -5,10 +5,8 @@
 #ifndef CLUSTER_CLUSTER_H
 #define CLUSTER_CLUSTER_H
 
+#include "cluster/api.h"
 #include "cluster/problem.h"
-#include "kube/kube.h"
-
-#define ADMIN_CONF "/etc/kubernetes/admin.conf"
 
 /* A PKI file, as read from the seed. name is relative to the PKI directory, or absolute. */
 struct cluster_file {
@@ -47,42 +45,15 @@ int cluster_need(struct run *r, struct err *err);
 /* Connects to the nodes, locks the cluster if the run takes locks, and finds it. Fails if there is
  * none. */
 int cluster_open(struct run *r, struct err *err);
-
-/* The node has a kubelet.conf, and the API lists it. */
-bool cluster_has(const struct node *n);
-
-/* ---- the API. Callers hold r->lock while nodes run in parallel, unless it says otherwise ---- */
-
-/* Returns how to connect through the node's session; empty if it cannot do that. */
-struct kube_dial cluster_dial(struct node *n);
-/* Returns true if something listens there, as seen from the node. */
-bool cluster_reaches(const struct node *from, const char *address, int port);
-int cluster_open_api(struct run *r, struct err *err) MUST_CHECK;
 /* Opens the API if the seed has a cluster that did not exist when this run began. */
 int cluster_adopt(struct run *r, struct err *err) MUST_CHECK;
-/* Returns from the seed's own address to the endpoint. */
-void cluster_end_direct(struct run *r);
 
-/* Sets now->documents to kubeadm's configuration in the cluster, or to NULL if it has none. */
-int cluster_read_documents(struct run *r, struct err *err) MUST_CHECK;
-/* Appends the KubeletConfiguration that kubeadm writes to all nodes. Returns 1, or 0 if there is
- * none. version is the cluster's: the ConfigMap's name may contain it; may be NULL. */
-int cluster_read_kubelets(struct run *r, const char *version, struct buf *out, struct err *err)
-	MUST_CHECK;
-
-/* Lists the cluster's nodes, unless that has just been done. */
-int cluster_read_members(struct run *r, struct err *err) MUST_CHECK;
-/* Does the same, but retries for some seconds, because etcd holds elections while nodes join. Takes
- * the lock itself. */
-int cluster_read_members_patiently(struct run *r, struct err *err) MUST_CHECK;
-/* Lists them in any case. */
-int cluster_read_members_again(struct run *r, struct err *err) MUST_CHECK;
-const struct kube_node *cluster_member(const struct run *r, const char *name);
-/* Takes the lock itself. */
-bool cluster_lists(const struct node *n);
 /* Checks that the address in hactl.yaml leads to the node that the API lists under this name, and
  * that its role is the same. If not, adds a problem and returns false. */
 bool cluster_check_member(const struct node *n, const struct kube_node *k,
 			  const struct kube_nodes *all) MUST_CHECK;
+/* Refuses if a target is in another cluster than the other nodes: a wrong address in hactl.yaml
+ * must not cost that cluster a node. */
+int cluster_check_same(const struct run *r, struct err *err);
 
 #endif

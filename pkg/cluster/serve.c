@@ -4,7 +4,6 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
-#include "run/node.h"
 
 #define ANSWER_MS 3000
 #define QUORUM_MS 15000

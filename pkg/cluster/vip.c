@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "cluster/vip.h"
-#include "run/node.h"
 
 const struct facts_addr *vip_neighbour(const struct node *n)
 {

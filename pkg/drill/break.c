@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/safe.h"
+#include "run/connect.h"
 #include "tmpl/tmpl.h"
 
 #define COMMAND_TIMEOUT_MS 20000

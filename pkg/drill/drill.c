@@ -10,6 +10,7 @@
 #include "drill/holder.h"
 #include "drill/look.h"
 #include "drill/watch.h"
+#include "run/connect.h"
 
 /* Is read from etcd each time. /livez repeats its last answer while etcd hangs. */
 #define OBJECT "/api/v1/namespaces/default/services/kubernetes"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "preflight/preflight.h"
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 
 static bool installs(const struct node *n)

@@ -12,7 +12,6 @@
 #include "kubeadm/releases.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
 
 /* Compares the names as kubeadm does, ignoring case. */
 bool newcomer_ignores(const struct run *run, const char *check)

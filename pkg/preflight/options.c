@@ -9,7 +9,6 @@
 #include "cluster/cluster.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define TRY_MS 90000

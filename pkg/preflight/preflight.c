@@ -11,7 +11,6 @@
 #include "cluster/vip.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
 
 static bool os_is(const struct facts *f, const char *id)
 {

@@ -6,7 +6,6 @@
 
 #include "cluster/problem.h"
 #include "round/round.h"
-#include "run/node.h"
 
 #define ASK_AGAIN_MS 2000
 

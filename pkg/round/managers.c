@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "round/round.h"
-#include "run/node.h"
 
 #define ACTIVE_MS 20000 /* to take over the lease, which lasts 15 s, and is renewed every 2 s */
 

@@ -5,7 +5,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "round/round.h"
-#include "run/node.h"
+#include "steps/reset.h"
 #include "steps/steps.h"
 
 #define LEASE_MS 12000   /* kubelets renew their leases every 10 s */
@@ -236,7 +236,7 @@ int round_remove(struct run *r, struct err *err)
 {
 	bool peers = false;
 
-	if (steps_check_one_cluster(r, err) < 0 || run_each(r, run_target, 1, leave, err) < 0)
+	if (cluster_check_same(r, err) < 0 || run_each(r, run_target, 1, leave, err) < 0)
 		return -1;
 	for (size_t i = 0; i < r->n; i++)
 		peers |= r->nodes[i].target && r->nodes[i].inv->control_plane;

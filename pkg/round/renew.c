@@ -10,8 +10,8 @@
 #include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "round/round.h"
+#include "run/connect.h"
 #include "run/lock.h"
-#include "run/node.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 

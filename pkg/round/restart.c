@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "round/round.h"
+#include "run/connect.h"
 #include "run/lock.h"
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define RESTART_MS (5 * 60 * 1000)

@@ -7,7 +7,6 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "probe/probe.h"
-#include "run/node.h"
 #include "steps/steps.h"
 
 #define EVERY_MS 100 /* each costs the API server a TLS handshake */

@@ -7,7 +7,6 @@
 
 #include "cluster/etcd.h"
 #include "round/round.h"
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define MOVE_MS 10000 /* for another node to take over */

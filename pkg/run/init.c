@@ -10,8 +10,19 @@
 #include "render/site.h"
 #include "run/lock.h"
 #include "run/run.h"
+#include "run/start.h"
 
 #define MAX_KUBEADM_CONFIG (4 << 20)
+
+bool run_has_vip(const struct run *r)
+{
+	return r->inv->vip.provider == INV_VIP_KEEPALIVED;
+}
+
+bool run_has_haproxy(const struct run *r)
+{
+	return r->inv->load_balancer == INV_LB_HAPROXY;
+}
 
 static int load_documents(struct run *r, struct err *err)
 {
@@ -85,8 +96,8 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 {
 	*r = (struct run){ .inv = inv, .opt = *opt, .all.run = r, .api_gone_ms = -1 };
 	pthread_mutex_init(&r->lock, NULL);
-	pthread_mutex_init(&r->counting, NULL);
-	pthread_cond_init(&r->left, NULL);
+	pthread_mutex_init(&r->engine.counting, NULL);
+	pthread_cond_init(&r->engine.left, NULL);
 	if (load_documents(r, err) < 0)
 		return -1;
 	kubeadm_facts(r->documents, &r->kubeadm);

@@ -7,8 +7,6 @@
 #include "run/diagnose.h"
 #include "run/facts.h"
 
-struct run;
-
 struct node {
 	const char *name; /* NULL: it stands for the whole cluster, and has only run (run.all) */
 	const struct inv_node *inv;
@@ -28,7 +26,6 @@ struct node {
 	char *log_path;                            /* the output of its kubeadm */
 	bool lock_broken, again, lost, rehearsing; /* private to run/, as is todo */
 	int todo;
-
 	struct net_test *net;       /* results of the network test (cluster/net.h), or NULL */
 	struct status_node *status; /* results of the health check (status/status.h), or NULL */
 
@@ -44,46 +41,10 @@ struct node {
 };
 
 /* Connected, and the facts are up to date. */
-static inline bool node_is_seen(const struct node *n)
-{
-	return n->remote && !n->stale;
-}
-
-/* Resolves the node's address, for its session and for its peers. */
-int node_resolve(struct node *n, struct err *err) MUST_CHECK;
-
+bool node_is_seen(const struct node *n);
 /* Brings the facts up to date. Takes one round trip, or none if no step has changed the node. */
 int node_facts(struct node *n, struct err *err) MUST_CHECK;
 /* Reads them in any case. For health and timeout_ms, see struct facts_ask. */
 int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err) MUST_CHECK;
-
-int node_connect(struct node *n, struct err *err);
-/* Warns of helpers that cannot be reached, and leaves them out. After a refused host key
- * (r->untrusted), nothing may run on any node. */
-int node_connect_all(struct run *r, struct err *err);
-int node_facts_all(struct run *r, struct err *err);
-
-/* Replaces the node's session with a new one, which ends its lock. If that fails, keeps the old
- * session, because others may use it. */
-int node_renew(struct node *n, struct err *err) MUST_CHECK;
-
-/* If the error comes from a lost session, makes a new one: for n or, with &r->all, for all nodes.
- * Tries for 30 s. Returns true if the step can be repeated; otherwise it may add details to err. */
-bool node_reconnect(struct node *n, struct err *err);
-
-/* A script that survives its connection (templates/kubeadm-run.sh), and how to find it again. */
-struct node_job {
-	const struct remote_cmd *cmd;
-	const char *id;              /* of this execution; the script gets it, too */
-	size_t *heard;               /* bytes of its output that on_line has received */
-	void (*on_quiet)(void *ctx); /* called when it prints nothing for a while; may use the
-					session */
-};
-#define NODE_LOCKED 75 /* exit status of the scripts if kubeadm is still running */
-
-/* Like remote_run(), but if only the connection is lost, it reconnects and follows the script over
- * the new session, which becomes the node's. what is for the warning: "kubeadm join". */
-int node_run_job(struct node *n, const char *what, const struct node_job *job,
-		 struct remote_result *res, struct err *err) MUST_CHECK;
 
 #endif

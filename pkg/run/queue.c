@@ -55,7 +55,7 @@ static void free_entry(struct entry *e)
 
 void run_tell(struct run *r, const struct run_event *event)
 {
-	struct run_queue *q = r->queue;
+	struct run_queue *q = r->engine.queue;
 	struct entry *e = q ? calloc(1, sizeof(*e)) : NULL;
 
 	if (!q)
@@ -66,8 +66,8 @@ void run_tell(struct run *r, const struct run_event *event)
 	e->event.text = copy(event->text);
 	e->event.more = copy(event->more);
 	e->event.node = copy(event->node);
-	e->event.phase = r->phase;
-	e->event.ms = clock_ms() - r->start_ms;
+	e->event.phase = r->engine.phase;
+	e->event.ms = clock_ms() - r->engine.start_ms;
 	pthread_mutex_lock(&q->lock);
 	*q->last = e;
 	q->last = &e->next;
@@ -85,7 +85,7 @@ void run_queue_close(struct run_queue *q)
 
 void run_flush(struct run *r)
 {
-	struct run_queue *q = r->queue;
+	struct run_queue *q = r->engine.queue;
 
 	pthread_mutex_lock(&q->lock);
 	while (q->first || q->busy)
@@ -126,7 +126,7 @@ void run_queue_drain(struct run *r)
 	bool over;
 
 	do {
-		struct entry *e = pop(r->queue, &over);
+		struct entry *e = pop(r->engine.queue, &over);
 
 		if (e && r->observer.event)
 			r->observer.event(r->observer.ctx, &e->event);

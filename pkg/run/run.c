@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "run/connect.h"
 #include "run/event.h"
 #include "run/limits.h"
 #include "run/lock.h"
-#include "run/node.h"
+#include "run/start.h"
 
 const char *run_state_name(enum run_state s)
 {
@@ -89,32 +90,32 @@ static void tell_step(const struct node *n, const struct step *s, enum run_state
 
 static struct run_place *place_of(struct run *r, const struct step *s)
 {
-	struct run_place *p = r->places;
+	struct run_place *p = r->engine.places;
 
 	while (p->step && p->step != s)
 		p++;
-	assert(p < r->places + sizeof(r->places) / sizeof(*r->places));
+	assert(p < r->engine.places + sizeof(r->engine.places) / sizeof(*r->engine.places));
 	p->step = s;
 	return p;
 }
 
 static void enter(struct run *r, const struct step *s)
 {
-	pthread_mutex_lock(&r->counting);
+	pthread_mutex_lock(&r->engine.counting);
 	while (s->at_once && place_of(r, s)->taken >= s->at_once)
-		pthread_cond_wait(&r->left, &r->counting);
+		pthread_cond_wait(&r->engine.left, &r->engine.counting);
 	if (s->at_once)
 		place_of(r, s)->taken++;
-	pthread_mutex_unlock(&r->counting);
+	pthread_mutex_unlock(&r->engine.counting);
 }
 
 static void leave(struct run *r, const struct step *s)
 {
-	pthread_mutex_lock(&r->counting);
+	pthread_mutex_lock(&r->engine.counting);
 	if (s->at_once)
 		place_of(r, s)->taken--;
-	pthread_cond_broadcast(&r->left);
-	pthread_mutex_unlock(&r->counting);
+	pthread_cond_broadcast(&r->engine.left);
+	pthread_mutex_unlock(&r->engine.counting);
 }
 
 static int apply(struct node *n, const struct step *s, struct err *err)
@@ -191,7 +192,7 @@ static void note_result(struct node *n, enum run_state state)
 {
 	struct run *r = n->run;
 
-	pthread_mutex_lock(&r->counting);
+	pthread_mutex_lock(&r->engine.counting);
 	r->changed |= state == RUN_CHANGED;
 	r->would_change |= state == RUN_WOULD_CHANGE;
 	n->changed |= state == RUN_CHANGED;
@@ -199,7 +200,7 @@ static void note_result(struct node *n, enum run_state state)
 		r->nfailed += !n->name || !n->failed;
 		n->failed = n->name != NULL;
 	}
-	pthread_mutex_unlock(&r->counting);
+	pthread_mutex_unlock(&r->engine.counting);
 }
 
 static int rehearse_step(struct node *n, const struct step *s, struct err *err)
@@ -351,7 +352,7 @@ static void *follow(void *data)
 
 	s->rc = s->recipe(s->run, s->err);
 	blame_stop(s->err);
-	run_queue_close(s->run->queue);
+	run_queue_close(s->run->engine.queue);
 	return NULL;
 }
 
@@ -377,8 +378,8 @@ int run_start(struct run *r, run_recipe *recipe, struct err *err)
 	pthread_t thread;
 	int rc;
 
-	r->queue = run_queue_new();
-	r->start_ms = clock_ms();
+	r->engine.queue = run_queue_new();
+	r->engine.start_ms = clock_ms();
 	rc = pthread_create(&thread, NULL, follow, &s);
 	if (rc == 0) {
 		run_queue_drain(r);
@@ -386,6 +387,6 @@ int run_start(struct run *r, run_recipe *recipe, struct err *err)
 	} else {
 		s.rc = err_set(err, ERR_FAILED, "cannot start a thread: %s", strerror(rc));
 	}
-	run_queue_free(TAKE(r->queue));
+	run_queue_free(TAKE(r->engine.queue));
 	return result(r, s.rc, err);
 }

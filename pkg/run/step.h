@@ -41,6 +41,10 @@ int run_step(struct node *n, const struct step *s, struct err *err);
 		return run_step(n, &step, err); \
 	}
 
+typedef int run_recipe(struct run *r, struct err *err);
+/* Runs a part of a recipe that is live, as a step can be: a dry run skips it. */
+int run_live(struct run *r, run_recipe *part, struct err *err) MUST_CHECK;
+
 typedef bool run_pick(const struct node *n); /* NULL means every node */
 bool run_target(const struct node *n);       /* a run_pick: the nodes that the run is about */
 typedef int run_work(struct node *n, struct err *err);
@@ -50,8 +54,7 @@ typedef int run_work(struct node *n, struct err *err);
  * run_step() does. */
 int run_each(struct run *r, run_pick *pick, int at_once, run_work *work, struct err *err);
 
-/* Returns how many steps of work have something to do on the node, without doing or reporting them.
- * -1 if that cannot be told. */
+/* Counts the steps of work that have something to do, without doing or reporting them; or -1. */
 int run_rehearse(struct node *n, run_work *work, struct err *err) MUST_CHECK;
 
 #endif

@@ -22,7 +22,7 @@ static void tell_text(const struct node *n, enum run_event_type type, const char
 
 void run_phase(struct run *r, const char *name)
 {
-	r->phase = name;
+	r->engine.phase = name;
 	run_tell(r, &(struct run_event){ .type = RUN_PHASE, .text = name });
 }
 

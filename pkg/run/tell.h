@@ -6,6 +6,13 @@
 
 struct node;
 struct run;
+struct run_event;
+
+struct run_observer {
+	void (*event)(void *ctx, const struct run_event *e); /* see run/event.h */
+	void (*tick)(void *ctx); /* after every 100 ms without an event; may be NULL */
+	void *ctx;
+};
 
 /* Names what the run does from now on, for scripts that read its events. */
 void run_phase(struct run *r, const char *name);
@@ -14,6 +21,8 @@ void run_phase(struct run *r, const char *name);
 void run_warn(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
 void run_note(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
 void run_progress(const struct node *n, const char *step, const char *text);
+/* Waits until the observer has heard everything. Call it before printing to stdout. */
+void run_flush(struct run *r);
 
 /* For checks: say what there is to do. Only a dry run shows it. */
 void run_todo(const struct node *n, const char *fmt, ...) PRINTF(2, 3);

@@ -9,7 +9,6 @@
 #include "cluster/problem.h"
 #include "connect/ask.h"
 #include "ha/ha.h"
-#include "run/node.h"
 #include "session/log.h"
 #include "session/stop.h"
 #include "term/term.h"

@@ -15,10 +15,10 @@
 #include "ha/ha.h"
 #include "preflight/preflight.h"
 #include "round/round.h"
+#include "run/connect.h"
 #include "run/lock.h"
-#include "run/node.h"
 #include "snapshot/snapshot.h"
-#include "steps/steps.h"
+#include "steps/repair.h"
 
 #define START_MS (4 * 60 * 1000)
 #define ENDPOINT_MS 60000 /* for the API server to start, and for the VIP to move */

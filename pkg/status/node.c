@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "ha/ha.h"
+#include "run/connect.h"
 #include "status/look.h"
 #include "status/status.h"
 

@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
+#include "run/job.h"
 #include "steps/kubeadm.h"
+#include "steps/repair.h"
+#include "steps/reset.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
@@ -311,31 +312,6 @@ int steps_reset(struct node *n, struct err *err)
 
 /* ---- all machines ---- */
 
-/* Returns the checksum of the cluster's CA, or NULL if the node is in no cluster. */
-static const char *ca_of(const struct node *n)
-{
-	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt");
-
-	return ca && n->facts.has_kubelet_conf && !n->facts.interrupted ? ca->sha256 : NULL;
-}
-
-int steps_check_one_cluster(const struct run *r, struct err *err)
-{
-	const struct node *first = r->now->seed && ca_of(r->now->seed) ? r->now->seed : NULL;
-
-	for (size_t i = 0; i < r->n; i++) {
-		const struct node *n = &r->nodes[i];
-
-		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
-			return err_set(err, ERR_CONFIG,
-				       "%s and %s are in different clusters; correct the addresses "
-				       "in %s, or run 'kubeadm reset' on a node that may go",
-				       first->name, n->name, r->inv->path);
-		first = first || !ca_of(n) ? first : n;
-	}
-	return 0;
-}
-
 static bool is_worker(const struct node *n)
 {
 	return !n->inv->control_plane;
@@ -348,7 +324,7 @@ static bool is_control_plane(const struct node *n)
 
 int steps_reset_all(struct run *r, struct err *err)
 {
-	if (steps_check_one_cluster(r, err) < 0)
+	if (cluster_check_same(r, err) < 0)
 		return -1;
 	run_phase(r, "reset");
 	if (run_each(r, is_worker, 0, steps_reset, err) < 0)

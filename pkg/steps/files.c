@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "run/node.h"
+#include "steps/files.h"
 #include "steps/steps.h"
 
 #define MAX_SIZE (1 << 20)

@@ -7,10 +7,9 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "base/clock.h"
 #include "cluster/etcd.h"
 #include "ha/ha.h"
-#include "steps/steps.h"
+#include "steps/repair.h"
 
 #define PATIENCE_MS 30000
 

@@ -4,7 +4,6 @@
 
 #include "cluster/vip.h"
 #include "ha/ha.h"
-#include "run/node.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 

@@ -5,7 +5,6 @@
 
 #include "kubeadm/releases.h"
 #include "render/render.h"
-#include "run/node.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 

@@ -7,7 +7,6 @@
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
 #include "render/render.h"
-#include "run/node.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 

@@ -11,10 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "cluster/vip.h"
 #include "ha/ha.h"
-#include "run/node.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 

@@ -8,14 +8,13 @@
 #include <unistd.h>
 
 #include "base/address.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/mask.h"
 #include "base/safe.h"
 #include "cause/cause.h"
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
-#include "run/node.h"
+#include "run/job.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "pki/pki.h"
-#include "run/node.h"
 #include "steps/steps.h"
 
 #define MAX_PKI_FILE (64 << 10)

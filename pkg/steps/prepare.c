@@ -1,7 +1,8 @@
 /* The beginning of every command that changes a cluster. */
 #include "preflight/preflight.h"
+#include "run/connect.h"
 #include "run/lock.h"
-#include "run/node.h"
+#include "steps/repair.h"
 #include "steps/steps.h"
 
 /* Continues after a failure, so that every problem is reported at once. */

@@ -2,9 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "base/clock.h"
 #include "kubeadm/releases.h"
-#include "run/node.h"
 #include "steps/steps.h"
 
 #define MASTER "node-role.kubernetes.io/master"

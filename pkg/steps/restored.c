@@ -5,8 +5,7 @@
 
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
-#include "run/node.h"
-#include "steps/steps.h"
+#include "steps/repair.h"
 #include "tmpl/tmpl.h"
 
 #define PART_MS (60 * 60 * 1000) /* for a copy of all data on a slow disk */

@@ -11,11 +11,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "cluster/etcd.h"
 #include "ha/ha.h"
-#include "run/node.h"
-#include "steps/steps.h"
+#include "run/job.h"
+#include "steps/repair.h"
 #include "tmpl/tmpl.h"
 
 #define MANIFEST "/etc/kubernetes/manifests/etcd.yaml"

@@ -3,8 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "run/node.h"
-#include "steps/steps.h"
+#include "steps/repair.h"
 
 #define REGISTER_MS 60000 /* for the kubelet to start and to register its node */
 

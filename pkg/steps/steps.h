@@ -19,33 +19,8 @@ int steps_check_absent(const struct run *r, struct err *err);
 
 /* Waits for kubeadm of an earlier run, then finishes what that run began, or undoes it. */
 int steps_settle(struct run *r, struct err *err);
-int steps_wait_for_kubeadm(struct node *n, struct err *err);
-/* Removes the etcd members of nodes that steps_settle will reset. */
-int steps_leave_etcd(struct run *r, struct err *err);
-bool steps_would_reset(const struct node *n);
 /* Removes etcd members that block a join, and checks that etcd can accept new ones. */
 int steps_make_room(struct run *r, struct err *err);
-
-int steps_start_kubelets(struct run *r, struct err *err);
-/* Brings back nodes whose Node object was deleted. */
-int steps_register(struct run *r, struct err *err);
-
-/* Returns true if 'hactl etcd restore' was interrupted on the node. */
-bool steps_is_restoring(const struct node *n);
-/* Runs a part of templates/etcd-restore.sh. size is in bytes. */
-int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,
-		       struct err *err) MUST_CHECK;
-/* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the
- * node. */
-int steps_leave_cluster(struct node *n, struct err *err);
-/* Fails if 'hactl etcd restore' was interrupted. */
-int steps_check_restore(const struct run *r, struct err *err);
-/* Stops control-plane nodes that were off when etcd was restored and their members were removed, so
- * that steps_settle() resets them. */
-int steps_stop_removed(struct run *r, struct err *err);
-
-/* Starts an etcd member that an interrupted join has added, to restore the quorum. */
-int steps_revive_etcd(struct run *r, struct err *err);
 
 int steps_haproxy(struct run *r, struct err *err);
 /* Tells every HAProxy which nodes rest. Does nothing without HAProxy. */
@@ -54,17 +29,6 @@ int steps_balance(struct run *r, struct err *err);
  * VIP. */
 int steps_vip(struct run *r, struct err *err);
 
-#define STEPS_FILES_MAX 64
-/* The files below kubeadm.files, which stands for the nodes' root directory. */
-struct steps_tree {
-	struct strs paths; /* on a node */
-	struct buf data[STEPS_FILES_MAX];
-	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
-	mode_t masks[STEPS_FILES_MAX]; /* the most that a replaced file may keep of its mode */
-};
-#define auto_tree AUTO(steps_release_tree)
-int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;
-void steps_release_tree(struct steps_tree *t);
 /* Copies kubeadm.files to the control-plane nodes among the targets. */
 int steps_files(struct run *r, struct err *err);
 
@@ -80,24 +44,14 @@ int steps_copy_pki(struct run *r, bool members, struct err *err);
 int steps_join(struct run *r, struct err *err);
 /* Sets labels and taints, and waits until the nodes are Ready. */
 int steps_ready(struct run *r, struct err *err);
-/* Waits until the node is Ready, and has reported it since this run started its kubelet. */
-int steps_wait_ready(struct node *n, struct err *err);
 /* Warns of settings that the cluster does not have, and counts them in r->unapplied. */
 int steps_settings(struct run *r, struct err *err);
 
+/* Waits until the node is Ready, and has reported it since this run started its kubelet. */
+int steps_wait_ready(struct node *n, struct err *err);
 /* Adds the control-plane taint to a node, under the names that kubeadm of its release uses, or
  * removes it. Removes all other names. The node must be in now->members. */
 int steps_set_taints(struct run *r, const char *node, bool present, bool *changed, struct err *err)
 	MUST_CHECK;
-
-/* ---- leaving ---- */
-
-/* Resets a machine to what it was before it joined, as far as hactl and kubeadm have changed it. */
-int steps_reset(struct node *n, struct err *err);
-/* Refuses if a target is in another cluster than the other nodes: a wrong address in hactl.yaml
- * must not cost that cluster a node. */
-int steps_check_one_cluster(const struct run *r, struct err *err);
-/* Resets all nodes, workers first. Refuses if they are in different clusters. */
-int steps_reset_all(struct run *r, struct err *err);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include "kubeadm/releases.h"
 #include "round/round.h"
-#include "run/node.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
 

@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define STAGE "/var/lib/hactl/upgrade/"

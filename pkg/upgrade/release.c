@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "kubeadm/releases.h"
-#include "run/node.h"
 #include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
 

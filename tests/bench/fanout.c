@@ -19,6 +19,7 @@
 #include "login/secrets.h"
 #include "login/trust.h"
 #include "run/run.h"
+#include "run/start.h"
 #include "ssh/ssh.h"
 
 #define NFILES 9

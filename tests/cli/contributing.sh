@@ -1,6 +1,12 @@
-# The command and the test in CONTRIBUTING.md work.
+# The command and the test in CONTRIBUTING.md work, and its way through the code exists.
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
+
+sed -n 's/^| `\([^`]*\/[^`]*\)` | `\([a-z_]*\)` |.*/\1 \2/p' "$top/CONTRIBUTING.md" >way
+[ -s way ] || die "no way to kubeadm join in CONTRIBUTING.md"
+while read -r file function; do
+	grep -Eq "^([a-z].* )?$function\(" "$top/$file" || die "$file does not define $function"
+done <way
 
 example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/d;p}" "$top/CONTRIBUTING.md"; }
 # Under another name, because a reader may have added the command.

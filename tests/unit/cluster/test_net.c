@@ -10,6 +10,7 @@
 #include "../fake.h"
 #include "cluster/net.h"
 #include "run/event.h"
+#include "run/start.h"
 
 /* Three control-plane nodes and a worker that were seen, and what each has tried. */
 struct lab {

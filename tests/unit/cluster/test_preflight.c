@@ -15,8 +15,10 @@
 #include "../fake.h"
 #include "cluster/cluster.h"
 #include "preflight/preflight.h"
+#include "run/connect.h"
 #include "run/event.h"
 #include "run/node.h"
+#include "run/start.h"
 
 /* What a good node's facts are, but for %s: its number twice. */
 static const char good[] =

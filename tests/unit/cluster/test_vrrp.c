@@ -10,7 +10,9 @@
 
 #include "../fake.h"
 #include "cluster/vip.h"
+#include "run/connect.h"
 #include "run/node.h"
+#include "run/start.h"
 
 #define YAML(vip) \
 	"apiVersion: hactl/v1\nkind: Cluster\nendpoint: 10.0.0.9:8443\nloadBalancer: haproxy\ncontrolPlane:\n" \

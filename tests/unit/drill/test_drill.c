@@ -12,6 +12,8 @@
 #include "drill/drill.h"
 #include "drill/break.h"
 #include "drill/holder.h"
+#include "run/connect.h"
+#include "run/start.h"
 
 static void assert_refused(enum drill_kind kind, int members, int healthy, enum err_kind as)
 {

@@ -14,6 +14,8 @@
 #include "../steps/apply.h"
 #include "cluster/serve.h"
 #include "round/round.h"
+#include "run/connect.h"
+#include "steps/reset.h"
 #include "steps/steps.h"
 
 static int restart_all(struct run *r, struct err *err)

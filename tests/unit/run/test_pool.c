@@ -18,6 +18,7 @@
 #include "run/event.h"
 #include "../fake.h"
 #include "remote/log.h"
+#include "run/start.h"
 
 enum { NODES = 64 };
 

@@ -10,6 +10,7 @@
 #include "../fake.h"
 #include "base/strs.h"
 #include "run/event.h"
+#include "run/start.h"
 
 enum { MOST = 8 };
 

@@ -16,6 +16,7 @@
 #include "../untar.h"
 #include "base/file.h"
 #include "cluster/etcd.h"
+#include "run/connect.h"
 #include "snapshot/snapshot.h"
 #include "stream.h"
 

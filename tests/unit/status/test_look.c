@@ -13,6 +13,8 @@
 #include "../certs.h"
 #include "pki/pki.h"
 #include "../fake.h"
+#include "run/connect.h"
+#include "run/start.h"
 #include "status/status.h"
 
 static const char yaml[] =

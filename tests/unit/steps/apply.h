@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "sim.h"
+#include "run/start.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 

@@ -16,6 +16,7 @@
 #include "round/round.h"
 #include "snapshot/snapshot.h"
 #include "steps/kubeadm.h"
+#include "steps/reset.h"
 #include "steps/steps.h"
 
 static size_t count_scripts(const struct sim *s)

@@ -11,6 +11,8 @@
 
 #include "apply.h"
 #include "cluster/etcd.h"
+#include "run/connect.h"
+#include "steps/repair.h"
 
 /* A cluster of three whose third node has what a join left that was cut off. */
 static void start_half_joined(struct sim *s, enum sim_member member, const char *begun)

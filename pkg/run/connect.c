@@ -1,29 +1,138 @@
-/*
- * Reconnects to nodes after a lost connection.
- *
- * Creating a cluster takes minutes. If a laptop, a VPN or a firewall loses a connection meanwhile,
- * the node itself is fine. So the interrupted step runs again, and a kubeadm that is still running
- * on the node is found and followed to its end.
- */
 #define _GNU_SOURCE
-#include <limits.h>
-#include <stdio.h>
+#include "run/connect.h"
+
+#include <arpa/inet.h>
+#include <netdb.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/resolve.h"
+#include "kubeadm/releases.h"
 #include "run/lock.h"
-#include "run/node.h"
-#include "tmpl/tmpl.h"
 
+#define RESOLVE_MS 10000
 #define RECONNECT_MS 30000
 #define FIRST_PAUSE_MS 1000 /* a refused login must not be repeated thirty times */
 #define MAX_PAUSE_MS 5000
 #define ALIVE_MS 10000
-#define QUIET_MS 15000 /* as in templates/kubeadm-follow.sh */
-#define MAX_LOST 5 /* connections during one kubeadm */
-#define NEVER_BEGAN 74
-#define ENDED_IN_THE_MIDDLE 76
-#define QUIET 77
+
+/* keepalived's peers must have the VIP's address family. Other nodes cannot reach a loopback
+ * address, and Debian gives a machine's own name 127.0.1.1. */
+static bool is_usable(const struct addrinfo *a, const struct run *r, const char *text)
+{
+	const char *vip = r->inv->vip.address;
+
+	if (!strncmp(text, "127.", 4) || !strcmp(text, "::1"))
+		return false;
+	return !vip || (a->ai_family == AF_INET6) == (strchr(vip, ':') != NULL);
+}
+
+int node_resolve(struct node *n, struct err *err)
+{
+	const struct run_options *opt = &n->run->opt;
+	const char *name = opt->hostname ? opt->hostname(opt->ctx, n->inv) : n->inv->address;
+	struct addrinfo *list = NULL;
+	char text[INET6_ADDRSTRLEN] = "";
+	int rc = resolve(name, NULL, clock_ms() + RESOLVE_MS, remote_interrupted, &list);
+
+	if (rc && remote_interrupted())
+		return err_set(err, ERR_INTERRUPTED, "interrupted");
+	if (rc)
+		return err_set(err, ERR_CONNECT,
+			       "cannot resolve '%s': %s; check the name, or use an IP address",
+			       name, gai_strerror(rc));
+	for (struct addrinfo *a = list; a && !n->address; a = a->ai_next) {
+		bool numeric = getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0,
+					   NI_NUMERICHOST) == 0;
+
+		if (numeric && (!strcmp(text, name) || is_usable(a, n->run, text)))
+			n->address = strdup(text);
+	}
+	freeaddrinfo(list);
+	if (!n->address)
+		return err_set(err, ERR_CONFIG,
+			       "'%s' resolves to %s, which only works on this machine; use the "
+			       "node's real address in %s",
+			       n->inv->address, text, n->run->inv->path);
+	return 0;
+}
+
+/* Skips a node that cannot be reached, unless it is a target of the run. */
+static int leave_out(struct node *n, struct err *err)
+{
+	if (n->target || n->run->untrusted)
+		return -1;
+	run_warn(n, "skipped: %s", err->msg);
+	err_clear(err);
+	run_lock_leave(n);
+	remote_close(TAKE(n->remote));
+	return 0;
+}
+
+static int look_session(struct node *n, struct err *err)
+{
+	const struct run_options *opt = &n->run->opt;
+
+	if (!n->address && node_resolve(n, err) < 0)
+		return leave_out(n, err);
+	n->remote = opt->connect(opt->ctx, n->inv, n->address, &n->contact, err);
+	if (n->contact == REMOTE_UNTRUSTED)
+		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
+	return n->remote ? 0 : leave_out(n, err);
+}
+
+/* Warns once, and not for each node. */
+static void warn_of_release(struct node *n)
+{
+	auto_free char *text = releases_warning(n->facts.kubeadm_text);
+
+	if (text && !__atomic_exchange_n(&n->run->engine.release_warned, true, __ATOMIC_RELAXED))
+		run_warn(&n->run->all, "%s", text);
+}
+
+static int look_facts(struct node *n, struct err *err)
+{
+	if (node_facts(n, err) < 0)
+		return leave_out(n, err);
+	warn_of_release(n);
+	return 0;
+}
+
+int node_connect(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "connect",
+		.doing = "connecting",
+		.check = look_session,
+	};
+
+	return run_step(n, &step, err);
+}
+
+STEP(gather_facts, .name = "facts", .doing = "reading the node's state", .check = look_facts);
+
+static bool is_connected(const struct node *n)
+{
+	return n->remote;
+}
+
+static bool is_alive(const struct node *n)
+{
+	return !n->dead;
+}
+
+int node_connect_all(struct run *r, struct err *err)
+{
+	run_phase(r, "connect");
+	return run_each(r, is_alive, (int)r->n, node_connect, err);
+}
+
+int node_facts_all(struct run *r, struct err *err)
+{
+	run_phase(r, "facts");
+	return run_each(r, is_connected, 0, gather_facts, err);
+}
+
+/* ---- lost sessions ---- */
 
 /* Leaves out the next step after the semicolon, because hactl does it here. */
 static void say(const struct node *n, const char *why_again, const struct err *told)
@@ -99,6 +208,12 @@ static int connect_again(struct node *n, struct err *err)
 	return 0;
 }
 
+int node_connect_again(struct node *n, const char *detail, struct err *err)
+{
+	say(n, detail, err);
+	return connect_again(n, err);
+}
+
 int node_renew(struct node *n, struct err *err)
 {
 	enum remote_contact contact = REMOTE_SILENT;
@@ -111,8 +226,6 @@ int node_renew(struct node *n, struct err *err)
 	replace(n, fresh);
 	return 0;
 }
-
-/* ---- steps ---- */
 
 static bool is_lost(struct node *n, struct err *why)
 {
@@ -160,98 +273,4 @@ bool node_reconnect(struct node *n, struct err *err)
 		restored |= rc;
 	}
 	return restored;
-}
-
-/* ---- kubeadm ---- */
-
-static bool only_lost(const struct node *n, const struct remote_result *res, const struct err *err)
-{
-	return err->kind == ERR_CONNECT && res->late == REMOTE_IN_TIME && !run_stopped(n->run) &&
-	       !remote_interrupted();
-}
-
-static int run(struct node *n, const struct remote_cmd *cmd, struct remote_result *res,
-	       struct err *err)
-{
-	remote_result_release(res);
-	*res = (struct remote_result)REMOTE_RESULT_INIT;
-	return remote_run(n->remote, cmd, res, err);
-}
-
-/* Handles the exit statuses that templates/kubeadm-follow.sh adds to kubeadm's. */
-static int judge(struct node *n, struct remote_result *res, struct err *err)
-{
-	switch (res->status) {
-	case NEVER_BEGAN: /* run_step() reconnects, and the step's check decides what to do */
-		n->again = true;
-		return err_set(err, ERR_CONNECT, "lost the connection before the step began");
-	case NODE_LOCKED:
-		res->late = REMOTE_TOO_LONG;
-		return err_set(err, ERR_REMOTE, "still running");
-	case ENDED_IN_THE_MIDDLE:
-		return err_set(err, ERR_REMOTE,
-			       "stopped unexpectedly; the node may have rebooted, or its disk may "
-			       "be full; log: %s; run hactl again to continue",
-			       n->log_path);
-	default: return 0;
-	}
-}
-
-static int follow(struct node *n, const struct node_job *job, struct remote_cmd cmd,
-		  struct remote_result *res, struct err *err)
-{
-	char heard[24];
-	const struct remote_var vars[] = { { "id", job->id }, { "heard", heard }, { NULL, NULL } };
-
-	cmd.script = tmpl_text("kubeadm-follow.sh");
-	cmd.name = NULL;
-	cmd.vars = vars;
-	snprintf(heard, sizeof(heard), "%zu", *job->heard);
-	return run(n, &cmd, res, err) < 0 ? -1 : judge(n, res, err);
-}
-
-/* Runs the job or, if it has begun, follows it, with new time limits. They count across the pauses
- * in which on_quiet has the session. */
-static int attend(struct node *n, const struct node_job *job, bool begun, struct remote_result *res,
-		  struct err *err)
-{
-	struct remote_cmd cmd = *job->cmd;
-	int64_t end_ms = clock_ms() + cmd.timeout_ms, heard_ms = clock_ms();
-	size_t heard = *job->heard;
-	int rc = begun ? follow(n, job, cmd, res, err) : run(n, &cmd, res, err);
-
-	while (rc == 0 && res->status == QUIET) {
-		heard += res->out.len;
-		*job->heard = heard; /* on_line cannot tell that the last line has not ended */
-		heard_ms = res->out.len ? clock_ms() - QUIET_MS : heard_ms;
-		if (clock_ms() >= end_ms || clock_ms() >= heard_ms + cmd.silence_ms) {
-			res->late = clock_ms() >= end_ms ? REMOTE_TOO_LONG : REMOTE_TOO_SILENT;
-			return err_set(err, ERR_REMOTE, "still running");
-		}
-		job->on_quiet(cmd.ctx);
-		cmd.timeout_ms = clock_timeout(end_ms, INT_MAX);
-		rc = follow(n, job, cmd, res, err);
-	}
-	return rc;
-}
-
-int node_run_job(struct node *n, const char *what, const struct node_job *job,
-		 struct remote_result *res, struct err *err)
-{
-	auto_free char *goes_on = buf_text(", while %s may still be running there", what);
-	int rc;
-
-	n->again = false;
-	rc = attend(n, job, false, res, err);
-	for (int lost = 0; rc < 0 && !n->again && only_lost(n, res, err); lost++) {
-		n->lost = lost == MAX_LOST;
-		if (n->lost)
-			return -1;
-		say(n, goes_on, err);
-		if (connect_again(n, err) < 0)
-			return -1;
-		err_clear(err);
-		rc = attend(n, job, true, res, err);
-	}
-	return rc;
 }

@@ -1,0 +1,22 @@
+/* Waits that Ctrl-C ends:
+ *	struct clock_poll poll = run_poll(r, 30000, 500);
+ *	do { if (ready()) return 0; } while (run_pause(r, &poll)); */
+#ifndef RUN_WAIT_H
+#define RUN_WAIT_H
+
+#include "base/clock.h"
+
+struct run;
+
+bool run_stopped(const struct run *r);
+
+/* Starts a wait for usual_ms, or for opt.patience_ms if that is set. max_ms limits each pause. */
+struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms);
+/* The same for a wait that can take minutes. A dry run looks once: its deadline is 0. */
+struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms);
+
+/* Returns false when the time is up or the run must stop. After a stop, the caller's error becomes
+ * an interruption. */
+bool run_pause(const struct run *r, struct clock_poll *poll);
+
+#endif

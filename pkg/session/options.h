@@ -1,0 +1,48 @@
+/* The options that commands which work on nodes have in common. */
+#ifndef SESSION_OPTIONS_H
+#define SESSION_OPTIONS_H
+
+#include "cli/cli.h"
+
+/* The first member of each command's options, because session_common_opts has offsets into it. */
+struct session_opts {
+	const char *config, *log_file;
+	int output; /* enum session_output */
+	bool accept_new_host_keys, force, install, dry_run, wait, verbose;
+	struct strs yes; /* nodes that may be reset; an entry can be a comma-separated list */
+	int parallel;
+	int timeout_s; /* for the whole run; 0 for no limit */
+};
+
+enum session_output { SESSION_TEXT, SESSION_JSON, SESSION_PROMETHEUS };
+extern const char *const session_outputs[];
+
+extern const struct cli_opt session_common_opts[];
+extern const struct cli_opt session_status_opts[]; /* the same, with -o prometheus */
+
+#define SESSION_OPTS_CHANGE \
+	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
+		"show what would change on each node, with diffs; exit status 6 if anything " \
+		"would"), \
+	OPT_FLAG(struct session_opts, force, 0, "force", \
+		"replace configuration files that hactl did not write, keeping a copy"), \
+	OPT_STRS(struct session_opts, yes, 'y', "yes", "NODE", \
+		"reset NODE and join it again after an interrupted run, even if it is already" \
+		" in the cluster"), \
+	OPT_FLAG(struct session_opts, install, 0, "install", \
+		"install keepalived, kubeadm and kubelet if they are missing, and configure" \
+		" containerd, its NO_PROXY, IP forwarding and SELinux"), \
+	SESSION_OPTS_LOCK
+#define SESSION_OPT_DRY_RUN \
+	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
+		"show what would change; exit status 6 if anything would")
+/* For all commands that take the lock. */
+#define SESSION_OPTS_LOCK \
+	OPT_FLAG(struct session_opts, wait, 0, "wait", \
+		"wait until other runs on this cluster have finished"), \
+	OPT_INT(struct session_opts, timeout_s, 0, "timeout", "SECONDS", \
+		"stop after this long, as Ctrl-C does (default: no limit)")
+
+bool session_is_json(const struct session_opts *o);
+
+#endif

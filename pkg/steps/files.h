@@ -1,0 +1,23 @@
+/* The files below kubeadm.files, which stands for the nodes' root directory. */
+#ifndef STEPS_FILES_H
+#define STEPS_FILES_H
+
+#include <sys/types.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/strs.h"
+
+#define STEPS_FILES_MAX 64
+
+struct steps_tree {
+	struct strs paths; /* on a node */
+	struct buf data[STEPS_FILES_MAX];
+	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
+	mode_t masks[STEPS_FILES_MAX]; /* the most that a replaced file may keep of its mode */
+};
+#define auto_tree AUTO(steps_release_tree)
+int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;
+void steps_release_tree(struct steps_tree *t);
+
+#endif

@@ -1,0 +1,34 @@
+/* Brings back what an interrupted run or an accident has left behind. steps_prepare() and
+ * steps_settle() do all of it. */
+#ifndef STEPS_REPAIR_H
+#define STEPS_REPAIR_H
+
+#include "cluster/cluster.h"
+
+int steps_wait_for_kubeadm(struct node *n, struct err *err);
+/* Removes the etcd members of nodes that steps_settle will reset. */
+int steps_leave_etcd(struct run *r, struct err *err);
+bool steps_would_reset(const struct node *n);
+
+int steps_start_kubelets(struct run *r, struct err *err);
+/* Brings back nodes whose Node object was deleted. */
+int steps_register(struct run *r, struct err *err);
+
+/* Returns true if 'hactl etcd restore' was interrupted on the node. */
+bool steps_is_restoring(const struct node *n);
+/* Runs a part of templates/etcd-restore.sh. size is in bytes. */
+int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,
+		       struct err *err) MUST_CHECK;
+/* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the
+ * node. */
+int steps_leave_cluster(struct node *n, struct err *err);
+/* Fails if 'hactl etcd restore' was interrupted. */
+int steps_check_restore(const struct run *r, struct err *err);
+/* Stops control-plane nodes that were off when etcd was restored and their members were removed, so
+ * that steps_settle() resets them. */
+int steps_stop_removed(struct run *r, struct err *err);
+
+/* Starts an etcd member that an interrupted join has added, to restore the quorum. */
+int steps_revive_etcd(struct run *r, struct err *err);
+
+#endif

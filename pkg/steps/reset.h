@@ -1,0 +1,12 @@
+/* Takes Kubernetes off machines. */
+#ifndef STEPS_RESET_H
+#define STEPS_RESET_H
+
+#include "cluster/cluster.h"
+
+/* Resets a machine to what it was before it joined, as far as hactl and kubeadm have changed it. */
+int steps_reset(struct node *n, struct err *err);
+/* Resets all nodes, workers first. Refuses if they are in different clusters. */
+int steps_reset_all(struct run *r, struct err *err);
+
+#endif
