@@ -53,9 +53,9 @@ int steps_keep_etcd(struct run *r, struct err *err)
 {
 	static const struct step step = {
 		.name = "etcd-data",
-		.doing = "protecting etcd's data during upgrades",
-		.action = "protect etcd's data during upgrades",
-		.done = "protected etcd's data during upgrades",
+		.doing = "updating etcd's options in kubeadm-config",
+		.action = "update etcd's options in kubeadm-config",
+		.done = "updated etcd's options in kubeadm-config",
 		.check = check_keep,
 		.apply = apply_keep,
 	};
