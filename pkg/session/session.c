@@ -172,24 +172,40 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	return rc;
 }
 
+/* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Helpers count
+ * only if they have failed. The caller frees it. */
+static char *name_failed(const struct run *run)
+{
+	size_t failed = 0, all = 0;
+	const char *name = NULL;
+
+	for (size_t i = 0; i < run->n; i++) {
+		const struct node *n = &run->nodes[i];
+
+		failed += n->failed;
+		all += n->failed || n->target;
+		name = n->failed ? n->name : name;
+	}
+	if (!failed)
+		return NULL;
+	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
+}
+
 /* Each node's error has been printed already, so this replaces the message with how to continue. */
 static void sum_up(const struct session *s, const struct run *run, struct err *err)
 {
-	size_t failed = 0, reached = 0;
+	auto_free char *failed = name_failed(run);
+	bool reached = err->kind != ERR_CONNECT;
 
-	for (size_t i = 0; i < run->n; i++) {
-		failed += run->nodes[i].failed;
-		reached += run->nodes[i].failed && run->nodes[i].remote;
-	}
 	if (!failed)
 		return;
+	for (size_t i = 0; i < run->n; i++)
+		reached |= run->nodes[i].failed && run->nodes[i].remote;
 	free(err->msg);
-	err->msg = buf_text(run->attempted ? "%s %zu of %zu nodes; fix the cause, then run 'hactl "
-					     "%s' again to continue" :
-					     "%s %zu of %zu nodes; nothing was changed",
-			    err->kind == ERR_CONNECT && !reached ? "cannot connect to" :
-								   "failed on",
-			    failed, run->n, s->command);
+	err->msg = buf_text(run->attempted ?
+				    "%s %s; fix the cause, then run 'hactl %s' again to continue" :
+				    "%s %s; nothing was changed",
+			    reached ? "failed on" : "cannot connect to", failed, s->command);
 }
 
 int session(const struct session_opts *o, const struct session *s, struct err *err)

@@ -47,6 +47,11 @@ x -c dead.yaml -- echo in >out 2>errors || status=$?
 [ "$(sort out)" = "$(printf '%s\n' 'm1: in' 'w1: in')" ] || die "a dead node: $(cat out)"
 grep -q '^hactl: w2: .*127.0.0.4' errors || die "a dead node is not named: $(cat errors)"
 grep -qx 'hactl: cannot reach 1 of 3 nodes' errors || die "a dead node: $(cat errors)"
+# The last line of other commands does not count nodes that only help.
+hactl restart -c dead.yaml w2 2>errors && die "restart reaches a dead node"
+grep -qx 'hactl: cannot connect to w2; nothing was changed' errors || die "one node: $(cat errors)"
+hactl restart -c dead.yaml workers 2>errors && die "restart reaches a dead node"
+grep -qx 'hactl: cannot connect to 1 of 2 nodes; nothing was changed' errors || die "two nodes: $(cat errors)"
 
 # ---- a node behind NAT
 sed 's/address: 127.0.0.3/address: 127.0.0.4, sshAddress: 127.0.0.3/' hactl.yaml >nat.yaml
