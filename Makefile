@@ -78,7 +78,9 @@ $(B)/flags: FORCE
 $(OBJ) $(CMD_OBJ) $(LIB): $(B)/flags
 
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
-	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(TEST_LIBS) $(PKG_LIBS)
+	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
+SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
+$(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request
 .PRECIOUS: $(B)/%.o
 
 check: check-layers check-corpus check-tests

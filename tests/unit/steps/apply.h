@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "shortcut.h"
 #include "sim.h"
 #include "run/start.h"
 #include "steps/steps.h"

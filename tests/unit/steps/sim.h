@@ -880,18 +880,23 @@ static inline int sim_beat(struct remote *remote)
 	return 0;
 }
 
+static inline bool sim_etcd_listens(const struct sim_remote *r)
+{
+	bool there;
+
+	pthread_mutex_lock(&r->node->sim->lock);
+	there = !r->lost && sim_etcd_runs(r->node);
+	pthread_mutex_unlock(&r->node->sim->lock);
+	return there;
+}
+
 /* To the node's etcd alone, and to the ports that others listen on. */
 static inline int sim_tunnel(struct remote *remote, const char *host, int port, int *fd, struct err *err)
 {
 	struct sim_remote *r = (struct sim_remote *)remote;
-	struct sim *s = r->node->sim;
 	int pair[2];
-	bool there;
 
-	pthread_mutex_lock(&s->lock);
-	there = !r->lost && !strcmp(host, "127.0.0.1") && port == 2379 && sim_etcd_runs(r->node);
-	pthread_mutex_unlock(&s->lock);
-	if (!there)
+	if (strcmp(host, "127.0.0.1") || port != 2379 || !sim_etcd_listens(r))
 		return err_set(err, ERR_CONNECT, "nothing listens at '%s:%d'", host, port);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
 	server_take(&r->node->gateway, pair[1]);
