@@ -28,7 +28,8 @@ conntrack: {maxPerCore: 0, min: 0}
 C
 fingerprint >"$W/before"
 holds "apply --dry-run says what would change (exit 6)" bash -c '"$@"; [ $? = 6 ]' - "$LAB" op "$HACTL" apply --dry-run --config "$W/hactl.yaml"
-holds "in at most 15 lines" no_more "$(wc -l <"$W/said")" 15
+short() { cat "$W/said"; no_more "$(grep -vc "etcd's disk is slow" "$W/said")" 15; }   # a busy machine adds these
+holds "in at most 15 lines" short
 as_before() { fingerprint | diff "$W/before" -; }
 holds "and has done nothing" as_before
 
