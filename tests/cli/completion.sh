@@ -79,7 +79,7 @@ if has_shell zsh; then
 	cat >type.zsh <<'EOF'
 zmodload zsh/zpty
 zpty shell zsh -f -i
-zpty -w shell "PS1= PATH=$PWD/bin:$PATH; autoload -U compinit; compinit -D -u; . ./hactl.zsh; print rea''dy"
+zpty -w shell "PS1= PATH=$PWD/bin:$PATH; autoload -U compinit; compinit -C -d $PWD/dump; . ./hactl.zsh; print rea''dy"
 zpty -r shell line '*ready*'
 zpty -w -n shell "$1"$'\t\C-aprint -r "<\C-e>"\n'
 zpty -r shell line $'*\n<*>*'

@@ -18,7 +18,8 @@ fails 1 "hactl: a.db: not a complete snapshot of etcd" hactl etcd restore a.db
 for t in etcd-restore facts; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/proc/#$work/proc/#g" "$templates/$t.sh" >$t
 done
-mkdir bin
+mkdir bin quiet
+no_services quiet
 # Each of these is a step at which the script can be killed.
 for tool in systemctl sync cp mv chown rm; do
 	cat >bin/$tool <<-END
@@ -42,7 +43,7 @@ fresh() {
 part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki how=$1 snapshot='' size=${size:-0} timeout 60 sh etcd-restore >told 2>&1; }
 begun() {
 	vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
-		timeout 60 sh facts 2>/dev/null | sed -n 's/^begun=//p'
+		PATH=$work/quiet:$PATH timeout 60 sh facts 2>/dev/null | sed -n 's/^begun=//p'
 }
 kept() { [ "$(cat state/etcd-*/member/wal/0)" = data ] && diff -r before state/etcd-*/manifests; }
 

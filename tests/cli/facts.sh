@@ -4,6 +4,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 
 # ---- the VIP is unused if only the gateway answers ARP for it
 mkdir bin
+no_services bin
 cat >bin/ip <<'END'
 #!/bin/sh
 case $* in

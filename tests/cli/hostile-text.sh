@@ -118,7 +118,7 @@ mv node real
 cat >node <<END
 #!/bin/sh
 cd $work
-[ -e how ] && ./real | sed -u -f how || { cat words; cat words >&2; exit 1; }
+[ -e how ] && ./real | stdbuf -oL sed -f how || { cat words; cat words >&2; exit 1; }
 END
 chmod +x node
 serve host log "ForceCommand $work/node

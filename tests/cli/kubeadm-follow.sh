@@ -3,7 +3,8 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p bin kubernetes state
-printf '#!/bin/sh\n' | tee bin/systemctl >bin/sleep
+printf '#!/bin/sh\n' >bin/systemctl
+printf '#!/bin/sh\n[ "$1" = 1 ] # the watch over the kubelet ends at its first pause\n' >bin/sleep
 # It says a line whenever it may, and ends with the last word.
 mkfifo pace
 cat >bin/kubeadm <<END

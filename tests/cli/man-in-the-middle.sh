@@ -1,4 +1,4 @@
-# One of 32 nodes shows a host key that is not the known one: it gets nothing, and nothing happens on any node.
+# One of 32 nodes (in a sample: of 4) shows a host key that is not the known one: it gets nothing, and nothing happens on any node.
 . "$(dirname "$0")/lib.sh"
 
 unset SSH_AUTH_SOCK
@@ -38,25 +38,27 @@ END
 		sleep 0.1
 	done
 }
-start host log-a 1 16
+first=29
+[ -z "${FULL:-}" ] || { first=1; start host log-a 1 16; }
 start host log-b 17 31
+count=$((33 - first))
 start host log-m32 32 32
 
 {
 	printf 'apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: 10.99.0.9:6443\n'
 	printf 'ssh: {user: %s, port: %d, identityFile: id, knownHostsFile: known}\n' "$(id -un)" $port
 	echo 'controlPlane:'
-	seq 1 32 | sed 's/.*/  - {name: m&, address: 127.0.0.&}/'
+	seq $first 32 | sed 's/.*/  - {name: m&, address: 127.0.0.&}/'
 } >hactl.yaml
 
 seq 1 32 | sed "s|.*|[127.0.0.&]:$port $(cut -d' ' -f1,2 host.pub)|" >known
 mark='echo mark >tree/$(echo "$SSH_CONNECTION" | cut -d" " -f3)'
 marks() { find tree -type f | wc -l; }
 
-# in order: the same command does reach all 32, and what is counted below is there to be counted
+# in order: the same command does reach all, and what is counted below is there to be counted
 hactl exec --no-sudo -- "cd '$work' && $mark" >out 2>errors || die "exec: $(cat errors)"
-[ "$(marks)" = 32 ] || die "$(marks) trees, not 32"
-[ "$(cut -d' ' -f3 commands | sort -u | wc -l)" = 32 ] || die "commands on $(cut -d' ' -f3 commands | sort -u | wc -l) nodes"
+[ "$(marks)" = $count ] || die "$(marks) trees, not $count"
+[ "$(cut -d' ' -f3 commands | sort -u | wc -l)" = $count ] || die "commands on $(cut -d' ' -f3 commands | sort -u | wc -l) nodes"
 grep -q userauth-request log-m32 || die "no login is seen in the log of m32"
 rm -rf tree commands
 mkdir tree

@@ -8,6 +8,7 @@
 #define TESTS_STEPS_SHORTCUT_H
 
 #include "kube/client.h"
+#include "kube/config.h"
 #include "kube/etcd.h"
 #include "sim.h"
 
@@ -15,17 +16,25 @@ typeof(etcd_open) __real_etcd_open, __wrap_etcd_open;
 typeof(kube_request) __real_kube_request, __wrap_kube_request;
 
 /* The client that this thread has opened last, and the node whose session it uses. */
-static _Thread_local const struct kube *shortcut_client;
+static _Thread_local struct kube *shortcut_client;
 static _Thread_local const struct node *shortcut_node;
 
 struct kube *__wrap_etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
 			      const struct buf *key, const struct kube_dial *dial, struct err *err)
 {
-	struct kube *k = __real_etcd_open(host, port, ca, cert, key, dial, err);
+	struct kube_config config;
 
-	shortcut_client = dial->dial && !getenv("FULL") ? k : NULL;
+	shortcut_client = NULL;
+	if (!dial->dial || getenv("FULL"))
+		return __real_etcd_open(host, port, ca, cert, key, dial, err);
+	kube_config_at("etcd's client certificate", host, port, &config); /* without checking it */
+	buf_puts(&config.ca, buf_str(ca));
+	buf_puts(&config.cert, buf_str(cert));
+	buf_puts(&config.key, buf_str(key));
+	shortcut_client = kube_open_config(&config, dial);
 	shortcut_node = dial->ctx;
-	return k;
+	kube_tunnel_only(shortcut_client);
+	return shortcut_client;
 }
 
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
