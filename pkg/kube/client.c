@@ -201,6 +201,8 @@ static void set_trust(struct kube *k)
 		curl_easy_setopt(k->curl, CURLOPT_SSL_VERIFYHOST, 0L);
 		curl_easy_setopt(k->curl, CURLOPT_FRESH_CONNECT, 1L);
 		curl_easy_setopt(k->curl, CURLOPT_FORBID_REUSE, 1L);
+		/* a resumed session shows the certificate of its first handshake */
+		curl_easy_setopt(k->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 		return;
 	}
 	set_blob(k->curl, CURLOPT_CAINFO_BLOB, &k->config.ca);

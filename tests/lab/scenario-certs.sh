@@ -39,6 +39,7 @@ holds "certs renew does nothing" unchanged hactl certs renew "${C[@]}"
 watch
 from=$(now)
 holds "all certificates are renewed" hactl certs renew --all "${C[@]}"
+holds "hactl sees each API server load its new one" bash -c '! grep "earlier certificate" "$0"' "$W/said"
 gone_since "$from"
 watch_end
 holds "the API was always reachable" no_more "$total" 0

@@ -362,6 +362,31 @@ static void the_served_certificate_is_seen_although_it_is_not_valid(void **state
 	cert_release(&c);
 }
 
+/* A resumed TLS session would still have the earlier one. */
+static void a_certificate_that_the_server_has_reloaded_is_seen(void **state)
+{
+	struct cert c = cert_make(&(struct cert_spec){ .cn = "x", .by = &test_ca, .to_s = 7200 });
+	auto_err struct err err = ERR_INIT;
+	int64_t before, after;
+	struct server s;
+
+	(void)state;
+	server_start(&s);
+	SSL_CTX_set_num_tickets(s.tls, 1); /* as an API server does */
+	SSL_CTX_set_session_id_context(s.tls, (const unsigned char *)"s", 1);
+	s.answers[0] = s.answers[1] = ANSWER_OK;
+	struct kube *k = open_server(&s);
+
+	assert_int_equal(kube_served(k, 15000, &before, &err), 0);
+	assert_true(SSL_CTX_use_cert_and_key(s.tls, c.x509, c.key, NULL, 1));
+	kube_connect_to(k, NULL, 0);
+	assert_int_equal(kube_served(k, 15000, &after, &err), 0);
+	assert_true(after > before);
+	kube_close(k);
+	server_stop(&s);
+	cert_release(&c);
+}
+
 static void a_certificate_from_the_future_points_to_the_clocks(void **state)
 {
 	struct cert c = cert_make(&(struct cert_spec){ .cn = "x", .by = &test_ca,
@@ -462,6 +487,7 @@ int main(void)
 		cmocka_unit_test(a_name_missing_in_the_certificate_is_told),
 		cmocka_unit_test(an_expired_server_certificate_is_told),
 		cmocka_unit_test(the_served_certificate_is_seen_although_it_is_not_valid),
+		cmocka_unit_test(a_certificate_that_the_server_has_reloaded_is_seen),
 		cmocka_unit_test(a_certificate_from_the_future_points_to_the_clocks),
 		cmocka_unit_test(a_port_nobody_listens_on_is_told),
 		cmocka_unit_test(another_target_is_checked_for_the_same_name),
