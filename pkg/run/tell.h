@@ -28,6 +28,7 @@ void run_flush(struct run *r);
 void run_todo(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
 /* diff is a unified diff, with secrets masked. */
 void run_todo_diff(const struct node *n, const char *diff);
+/* Shows how a file would change. old is empty if the file is new. */
 void run_todo_file(const struct node *n, const char *path, const struct buf *old,
 		   const struct buf *new);
 
