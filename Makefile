@@ -93,13 +93,14 @@ check-layers: $(OBJ) $(CMD_OBJ)
 	$(Q)$(if $(SANFLAGS),,tests/symbols.sh $(B) $^)
 	$(Q)tests/ssh/check
 
-# The tests that take longest start first. Under sanitizers, 8 at once starve each other.
-SLOW := $(filter %/test_upgrade,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh,$(CLI)) \
+# The tests that take longest start first. Under sanitizers, 12 at once starve each other.
+SLOW := $(filter %/test_upgrade,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
+	%/check-script.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
 # These repeat tests of pkg/ssh over OpenSSH. A sample has those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
 check-tests: $(UNIT_BIN) $(B)/hactl
-	$(Q)printf '%s\n' $(filter-out $(REPEATED),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,8) --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)printf '%s\n' $(filter-out $(REPEATED),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,12) --process-slot-var=SLOT -n 1 tests/run.sh
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))

@@ -185,9 +185,10 @@ servers="$servers $!"
 says lock
 rm how
 n=words
-for command in init join apply taint 'restart m1' 'upgrade v1.34.4' 'remove --yes m1' 'replace --yes m1' 'reset --yes-destroy prod' \
-	'ssh setup' 'certs push' 'certs renew' 'lock -- true' 'drill --yes' 'etcd snapshot x.db' 'etcd defrag' \
-	'etcd restore --yes-destroy prod x.db' 'exec -- true'; do
+set -- apply 'ssh setup' 'lock -- true' 'drill --yes' 'exec -- true' # the others fail in the same code as apply
+[ -z "${FULL:-}" ] || set -- "$@" init join taint 'restart m1' 'upgrade v1.34.4' 'remove --yes m1' 'replace --yes m1' \
+	'reset --yes-destroy prod' 'certs push' 'certs renew' 'etcd snapshot x.db' 'etcd defrag' 'etcd restore --yes-destroy prod x.db'
+for command; do
 	says $command
 done
 hostile check said/* || die "a command let it through"
@@ -212,7 +213,7 @@ hactl $migrate --new-config new-kubeadm.yaml
 grep -q "evil$marks" new-kubeadm.yaml || die "a file is changed"
 # ---- and nodes, to a terminal that hactl itself steers
 echo '/^end=1$/e cat facts' >how
-for command in "exec -- cat $work/words" status 'certs check' taint 'apply --dry-run'; do
+for command in "exec -- cat $work/words" status 'apply --dry-run' ${FULL:+'certs check' taint}; do
 	TERM=xterm "$tests/lab/typist.py" -- "$HACTL" $command >said/shown || :
 	grep -q '@[a-z-]*@' said/shown || die "$command on a terminal: $(cat said/shown)"
 	hostile check said/shown || die "$command on a terminal"

@@ -44,7 +44,7 @@ refused() {
 tricks=0
 
 # ---- no algorithm in common, words that ssh itself uses, then the connection goes to the other machine
-for said in 'Host key verification failed.' 'up.' "hactl-host-key * $(key_of foreign) " "$host $(key_of foreign)"; do
+for said in 'Host key verification failed.' "$host $(key_of foreign)" ${FULL:+up. "hactl-host-key * $(key_of foreign) "}; do
 	play foreign log --bye '' --bye 'Host key verification failed.' --bye "$said" --to "$foreign"
 	config auto "passwordFile: password"
 	refused "'$said'" --accept-new-host-keys
