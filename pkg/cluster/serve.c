@@ -132,8 +132,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 	if (ha_survives_now(e.voting, e.running - runs) >= 0)
 		return 0;
 	return err_set(err, ERR_QUORUM,
-		       "%d of %d etcd members answer, and without %s etcd would lose its quorum; "
-		       "use --allow-outage to accept that",
+		       "%d of %d etcd members answer, and without %s etcd would lose its quorum",
 		       e.running, e.voting, n->name);
 }
 
@@ -158,8 +157,7 @@ int cluster_can_spare(const struct node *n, struct err *err)
 {
 	if (n->run->inv->ncontrol_plane == 1 && n->inv->control_plane)
 		return err_set(err, ERR_QUORUM,
-			       "%s is the only control-plane node; without it, there is no API; "
-			       "use --allow-outage to accept that",
+			       "%s is the only control-plane node; without it, there is no API",
 			       n->name);
 	return n->inv->control_plane ? check_quorum(n, false, err) : 0;
 }

@@ -5,14 +5,12 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "cluster/etcd.h"
+#include "cluster/serve.h"
 #include "ha/ha.h"
 #include "tmpl/tmpl.h"
 
 #define API_TIMEOUT_MS 5000
 #define COMMAND_TIMEOUT_MS 10000
-/* Ask again: a member that is slow once has not failed. */
-#define ETCD_LOOKS 3
 /* An API server needs a while to become healthy after its start, as in a new cluster. */
 #define STARTING_MS 20000
 
@@ -165,30 +163,11 @@ static int check_holder(struct drill *d, struct err *err)
 static int check_quorum(struct drill *d, enum drill_kind kind, struct err *err)
 {
 	const struct node *n = d->nodes[d->holder];
-	int voting = 0, running = 0;
 
-	if (!drill_traits[kind].takes_member || !n->facts.has_etcd_manifest)
+	if (!drill_traits[kind].takes_member || !n->facts.has_etcd_manifest ||
+	    cluster_can_spare(n, err) == 0)
 		return 0;
-	for (int looks = 0; looks < ETCD_LOOKS; looks++) {
-		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-
-		err_clear(err);
-		if (cluster_ask_etcd(d->run, &e, err) < 0)
-			continue;
-		voting = e.voting;
-		running = e.running;
-		if (ha_survives_now(voting, running - 1) >= 0)
-			return 0;
-	}
-	if (!voting)
-		return err_wrap(
-			err, "scenario '%s' refused: cannot tell whether etcd survives without %s",
-			drill_kind_name(kind), n->name);
-	err_clear(err);
-	return err_set(err, ERR_QUORUM,
-		       "scenario '%s' refused: %d of %d voting etcd members answer, and without %s "
-		       "etcd would lose its quorum; check 'hactl status'",
-		       drill_kind_name(kind), running, voting, n->name);
+	return err_wrap(err, "scenario '%s' refused", drill_kind_name(kind));
 }
 
 /* This machine cannot watch while it is cut off or without power. */

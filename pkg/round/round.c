@@ -150,6 +150,16 @@ static int look_all(struct node *n, struct err *err)
 	return run_has_haproxy(n->run) && n->rests ? wait_until_calm(n, err) : 0;
 }
 
+int round_can_spare(const struct node *n, struct err *err)
+{
+	auto_err struct err why = ERR_INIT;
+
+	if (cluster_can_spare(n, &why) == 0)
+		return 0;
+	return err_set(err, why.kind, "%s%s", why.msg,
+		       why.kind == ERR_QUORUM ? "; use --allow-outage to accept that" : "");
+}
+
 static int check_others(struct node *n, struct err *err)
 {
 	static const struct step others = {
@@ -160,7 +170,7 @@ static int check_others(struct node *n, struct err *err)
 
 	if (n->inv->control_plane && run_step(n, &others, err) < 0)
 		return -1;
-	return n->run->opt.force ? 0 : cluster_can_spare(n, err);
+	return n->run->opt.force ? 0 : round_can_spare(n, err);
 }
 
 static int prepare(struct node *n, bool drains, struct err *err)

@@ -27,6 +27,8 @@ struct round {
  * long the API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after).
  */
 int round_each(struct run *r, const struct round *round, struct err *err);
+/* Like cluster_can_spare(), and its error names the option that overrides it. */
+int round_can_spare(const struct node *n, struct err *err) MUST_CHECK;
 /* Runs opt.check, if there is one. n is a node or &r->all. */
 int round_run_check(struct node *n, struct err *err);
 

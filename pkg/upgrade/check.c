@@ -138,7 +138,7 @@ static int check_outage(struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].target && r->nodes[i].inv->control_plane &&
-		    cluster_can_spare(&r->nodes[i], err) < 0)
+		    round_can_spare(&r->nodes[i], err) < 0)
 			return -1;
 	return 0;
 }

@@ -84,6 +84,7 @@ static void nothing_is_restarted_that_etcd_cannot_spare(void **state)
 	s.patience_ms = 1;
 	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
 	assert_int_equal(err.kind, ERR_QUORUM);
+	assert_non_null(strstr(err.msg, "would lose its quorum; use --allow-outage"));
 	assert_string_equal(s.restarted, "");
 	sim_stop(&s);
 }
