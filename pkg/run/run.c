@@ -270,6 +270,23 @@ struct fan_out {
 	struct err *err;
 };
 
+char *run_name_failed(const struct run *r)
+{
+	size_t failed = 0, targets = 0, all = 0;
+	const char *name = NULL;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		failed += n->failed;
+		targets += n->target;
+		all += n->failed || n->target;
+		name = n->failed ? n->name : name;
+	}
+	if (!failed)
+		return NULL;
+	all = targets ? all : r->n;
+	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
+}
+
 bool run_target(const struct node *n)
 {
 	return n->target;

@@ -47,6 +47,9 @@ bool run_has_vip(const struct run *r);
 bool run_has_haproxy(const struct run *r);
 /* Returns the path of a PKI file on a node. The caller frees it. */
 char *run_pki_path(const struct run *r, const char *name);
+/* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Beside
+ * targets, helpers count only if they have failed. The caller frees it. */
+char *run_name_failed(const struct run *r);
 /* Refuses kubeadm settings that cannot work on these machines (site_check). */
 int run_check_site(const struct run *r, bool has_cluster, struct err *err) MUST_CHECK;
 

@@ -172,29 +172,10 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	return rc;
 }
 
-/* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Helpers count
- * only if they have failed. The caller frees it. */
-static char *name_failed(const struct run *run)
-{
-	size_t failed = 0, all = 0;
-	const char *name = NULL;
-
-	for (size_t i = 0; i < run->n; i++) {
-		const struct node *n = &run->nodes[i];
-
-		failed += n->failed;
-		all += n->failed || n->target;
-		name = n->failed ? n->name : name;
-	}
-	if (!failed)
-		return NULL;
-	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
-}
-
 /* Each node's error has been printed already, so this replaces the message with how to continue. */
 static void sum_up(const struct session *s, const struct run *run, struct err *err)
 {
-	auto_free char *failed = name_failed(run);
+	auto_free char *failed = run_name_failed(run);
 	bool reached = err->kind != ERR_CONNECT;
 
 	if (!failed)

@@ -25,10 +25,9 @@ static int look(struct run *r, struct err *err)
 
 int steps_check_absent(const struct run *r, struct err *err)
 {
-	if (r->nfailed)
-		return err_set(err, ERR_CONNECT, "cannot connect to %zu of %zu nodes", r->nfailed,
-			       r->n);
-	return 0;
+	auto_free char *failed = run_name_failed(r);
+
+	return failed ? err_set(err, ERR_CONNECT, "cannot connect to %s", failed) : 0;
 }
 
 int steps_prepare(struct run *r, struct err *err)

@@ -326,6 +326,26 @@ static void several_failed_nodes_are_counted(void **state)
 	assert_string_equal(err.msg, "2 failures, first: m1: broken");
 }
 
+static void assert_failed_nodes(const char *want)
+{
+	auto_free char *got = run_name_failed(&run);
+
+	assert_string_equal(got ? got : "none", want);
+}
+
+static void helpers_count_only_if_they_fail_or_are_alone(void **state)
+{
+	(void)state;
+	begin(5);
+	assert_failed_nodes("none");
+	nodes[1].failed = true;
+	assert_failed_nodes("1 of 5 nodes");
+	nodes[1].target = true;
+	assert_failed_nodes("m2");
+	nodes[2].target = nodes[3].failed = true;
+	assert_failed_nodes("2 of 3 nodes");
+}
+
 static void only_picked_nodes_are_worked_on(void **state)
 {
 	(void)state;
@@ -494,6 +514,7 @@ int main(void)
 		TEST(what_fails_otherwise_is_not_repeated),
 		TEST(a_failed_node_does_not_stop_the_others_and_is_skipped_from_then_on),
 		TEST(several_failed_nodes_are_counted),
+		TEST(helpers_count_only_if_they_fail_or_are_alone),
 		TEST(only_picked_nodes_are_worked_on),
 		TEST(a_narrow_step_lets_only_so_many_nodes_in),
 		TEST(a_stop_ends_the_run_before_the_next_step_but_not_the_cleanup),
