@@ -2,6 +2,10 @@
 # In: what (the scenario), seconds (until the timer runs), undo (drill-undo.sh), vips (a line for each
 # virtual IP: the address, and its 32-bit words in decimal), address (the node's own), peers (the
 # addresses of the other control-plane nodes).
+case $what in
+stop | api | api-hang | restart | etcd | etcd-hang | vrrp | isolate | network) ;;
+*) echo "unknown word '$what'" >&2; exit 2 ;;
+esac
 set -eu
 umask 077
 dir=/run/hactl-drill

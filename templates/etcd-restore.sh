@@ -8,6 +8,7 @@
 #   start   stops the control plane, and starts only etcd, with the new data
 #   finish  starts the whole control plane
 # The old data and manifests stay in /var/lib/hactl/etcd-TIME, or in $work until all is done.
+case $how in check | tool | unpack | stop | leave | start | finish) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
 dir=/var/lib/hactl work=/var/lib/hactl/restore manifests=/etc/kubernetes/manifests
 begun=/etc/kubernetes/pki/.hactl-begun

@@ -1,6 +1,7 @@
 # Pulls images of a release, so that no client has to wait for the registry later.
 # In: version, repository (may be empty), socket (of the container runtime), names (a regular expression), how (list: only
-# prints what is missing). Else prints what it leaves to kubeadm.
+# prints what is missing; pull: prints what it leaves to kubeadm).
+case $how in list | pull) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -eu
 exec 3>&1
 c() { crictl ${socket:+--runtime-endpoint "$socket"} "$@" 2>&1; }

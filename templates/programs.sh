@@ -3,6 +3,7 @@
 #   missing: prints the names that have not been prepared
 #   prepare: puts a program together beside the installed one, and checks its version
 #   install: replaces the programs, and keeps the earlier ones as NAME.old
+case $how in missing | prepare | install) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -eu
 version_of() {
 	case $name in
