@@ -35,6 +35,7 @@ struct run {
 	bool attempted;                     /* a change, even if it failed halfway */
 	int api_gone_ms;                    /* during planned work; -1 if it was not measured */
 	int unapplied;                      /* settings that the cluster did not get */
+	_Atomic int without_network;        /* nodes that are not Ready for lack of a plugin */
 	bool untrusted;                     /* a host key was refused: do nothing on any node */
 	size_t nfailed;        /* nodes; steps of the whole cluster count as one each */
 	struct run_lock *held; /* see run/lock.h; NULL if there is none */

@@ -228,20 +228,28 @@ void output_save_reports(const struct output *t, struct run *run)
 
 #define AFTER_APPLY "  hactl kubeconfig    give kubectl access to the cluster\n" \
 		    "  hactl status        show its health\n"
+#define WITHOUT_NETWORK "  hactl kubeconfig             give kubectl access to the cluster\n" \
+			"  kubectl apply -f MANIFEST    install a network plugin, such as Flannel\n"
+
+static char *describe_cluster(const struct run *run)
+{
+	const struct inventory *inv = run->inv;
+	size_t workers = inv->nnodes - inv->ncontrol_plane;
+	int waiting = run->without_network;
+
+	if (waiting)
+		return buf_text("\nCluster %s is complete, but %d %s not Ready without a network "
+				"plugin",
+				inv->name, waiting, waiting == 1 ? "node is" : "nodes are");
+	return buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s", inv->name,
+			inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s", workers,
+			workers == 1 ? "" : "s");
+}
 
 static char *summary_of(const struct output *t, const struct run *run)
 {
-	const struct session *spec = t->session;
-	const struct inventory *inv = run->inv;
-	size_t workers = inv ? inv->nnodes - inv->ncontrol_plane : 0;
-	char *s = NULL;
-
-	if (spec->completes && inv && run->changed && !run->unapplied) {
-		s = buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s",
-			     inv->name, inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s",
-			     workers, workers == 1 ? "" : "s");
-		return s;
-	}
+	if (t->session->completes && run->inv && run->changed && !run->unapplied)
+		return describe_cluster(run);
 	if (t->opts->dry_run)
 		return strdup(run->would_change ? "dry run: nothing was changed" :
 						  "dry run: nothing to change");
@@ -264,19 +272,19 @@ static void show_result(const struct output *t, const struct run *run, int rc,
 			const struct err *err, int64_t since_ms)
 {
 	auto_free char *summary = summary_of(t, run);
+	const char *next = run->without_network ? WITHOUT_NETWORK : AFTER_APPLY;
 
-	term_result(t->display,
-		    &(struct term_result){
-			    .err = rc < 0 ? err : NULL,
-			    .changed = run->changed,
-			    .would_change = run->would_change,
-			    .dry_run = t->opts->dry_run,
-			    .problems = (int)problem_count(run),
-			    .exit_status = (int)err->kind,
-			    .seconds = (double)(clock_ms() - since_ms) / 1000,
-			    .summary = summary,
-			    .next = t->session->completes && run->changed ? AFTER_APPLY : NULL,
-			    .log = log_path(t->log) });
+	term_result(t->display, &(struct term_result){
+					.err = rc < 0 ? err : NULL,
+					.changed = run->changed,
+					.would_change = run->would_change,
+					.dry_run = t->opts->dry_run,
+					.problems = (int)problem_count(run),
+					.exit_status = (int)err->kind,
+					.seconds = (double)(clock_ms() - since_ms) / 1000,
+					.summary = summary,
+					.next = t->session->completes && run->changed ? next : NULL,
+					.log = log_path(t->log) });
 }
 
 void output_end(struct output *t, const struct run *run, int rc, const struct err *err,

@@ -51,6 +51,7 @@ static int look_ready(struct node *n, struct err *err)
 		if (!last.msg && !*n->facts.cni) {
 			run_warn(n, "no network plugin installed (/etc/cni/net.d is empty); the "
 				    "node becomes Ready once you install one");
+			n->run->without_network++;
 			return 0;
 		}
 		if (!said)

@@ -72,6 +72,10 @@ for f in id_ed25519 kubeadm.yaml; do lab ssh m1 "umask 077; cat >$LAB_RUN/$f" <"
 grep -v '^m1,' "$LAB_RUN/known_hosts" | lab ssh m1 "cat >$LAB_RUN/known_hosts"
 lab ssh m1 'cat >/usr/local/bin/hactl; chmod 755 /usr/local/bin/hactl' <"$HACTL"
 lab ssh m1 'cat >/root/hactl.yaml' <"$W/hactl.yaml"
+for n in $(masters); do lab ssh "$n" 'mv /etc/cni/net.d/10-lab.conflist /root && systemctl restart containerd'; done
 must "apply on m1 itself makes the cluster" lab ssh m1 hactl apply --config /root/hactl.yaml
+cp "$W/said" "$W/applied"
+holds "without a network plugin, it does not call the cluster ready" grep 'is complete, but 3 nodes are not Ready' "$W/applied"
+for n in $(masters); do lab ssh "$n" cp /root/10-lab.conflist /etc/cni/net.d; done
 lab ssh m1 cat /etc/kubernetes/admin.conf >"$W/admin.conf"
 holds "3 nodes are Ready through the VIP" nodes_ready 3
