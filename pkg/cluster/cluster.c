@@ -297,7 +297,7 @@ int cluster_check_same(const struct run *r, struct err *err)
 		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
 			return err_set(err, ERR_CONFIG,
 				       "%s and %s are in different clusters; correct the addresses "
-				       "in %s, or run 'kubeadm reset' on a node that may go",
+				       "in %s, or check 'hactl status'",
 				       first->name, n->name, r->inv->path);
 		first = first || !ca_of(n) ? first : n;
 	}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "pki/pki.h"
+#include "preflight/preflight.h"
 #include "steps/steps.h"
 
 #define MAX_PKI_FILE (64 << 10)
@@ -114,9 +115,9 @@ static int refuse_other_ca(const struct node *n, struct err *err)
 	if (!strcmp(sha, there->sha256))
 		return 0;
 	return err_set(err, ERR_FAILED,
-		       "%s/ca.crt belongs to another cluster; if you no longer need it, run "
+		       "%s/ca.crt belongs to another cluster; %sif you no longer need it, run "
 		       "'kubeadm reset' on the node",
-		       n->run->kubeadm.certificates_dir);
+		       n->run->kubeadm.certificates_dir, preflight_before_reset(n));
 }
 
 static bool has_admin_conf(const struct node *n)
