@@ -256,7 +256,7 @@ const struct cli_cmd config_render = {
 	.summary = "print the files that hactl would write to each node",
 	.description =
 		"Masks secrets, unless you write files with --out. Use --from-nodes for values "
-		"that only a node knows, such as its network interface or its kubeadm version.",
+		"that only a node has, such as its network interface or its kubeadm version.",
 	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
 		    "rendered",
 	.operands = "[keepalived|check|haproxy|kubeadm|files] [NODE]",

@@ -31,7 +31,7 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
 		 "upgrade a cluster with one or two control-plane nodes"),
 	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
-		 "upgrade to a release that is newer than this version of hactl knows"),
+		 "upgrade to a release that is newer than this version of hactl"),
 	OPT_FLAG(struct upgrade_opts, drain.force, 0, "force",
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct upgrade_opts, drain.delete_local_data, 0, "delete-emptydir-data",
@@ -67,7 +67,7 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 	if (unknown && !o->allow_unknown)
 		return err_set(
 			err, ERR_USAGE,
-			"this version of hactl does not know what Kubernetes %s removes, and you "
+			"this version of hactl cannot check what Kubernetes %s removes, and you "
 			"cannot undo an upgrade; install a newer hactl, or use --allow-unknown",
 			version);
 	return 0;

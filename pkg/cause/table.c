@@ -217,11 +217,11 @@ const struct cause_rule cause_rules[] = {
 	  "raise the limits: 'sysctl -w fs.inotify.max_user_instances=1024 "
 	  "fs.inotify.max_user_watches=524288'; add both to /etc/sysctl.d to make them permanent" },
 	{ "unknown-option", "containers", "unknown flag: (--[a-z0-9-]+)",
-	  "a control-plane component does not know the flag {1}",
+	  "a control-plane component does not support the option {1}",
 	  "remove it from extraArgs; 'hactl config migrate' lists flags that newer versions "
 	  "dropped" },
 	{ "unknown-option", "kubelet", "unknown flag: (--[a-z0-9-]+)",
-	  "the kubelet does not know the flag {1}",
+	  "the kubelet does not support the option {1}",
 	  "remove it from kubeletExtraArgs, /etc/default/kubelet, /etc/sysconfig/kubelet and "
 	  "/var/lib/kubelet/kubeadm-flags.env" },
 	{ "resolv-conf", "kubelet", "open (/[^ :]*resolv[^ :]*): no such file",

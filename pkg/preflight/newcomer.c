@@ -92,7 +92,7 @@ static void check_remains(struct node *n)
 		return;
 	if (n->run->now->api && n->facts.has_kubelet_conf)
 		PROBLEM(n, "unknown-to-cluster",
-			"%s exists, but the cluster behind %s does not know this node\n"
+			"%s exists, but the cluster behind %s does not list this node\n"
 			"%sif you no longer need its data, run 'kubeadm reset' on the node",
 			what, n->run->inv->endpoint, first);
 	else

@@ -168,7 +168,7 @@ static int look_blockers(struct node *n, struct err *err)
 		       n->run->changed ? "" : "; nothing was changed");
 }
 
-STEP(check_drain, .name = "drain-check", .doing = "looking for pods that block a drain",
+STEP(check_drain, .name = "drain-check", .doing = "checking for pods that block a drain",
      .check = look_blockers);
 
 int round_check_drain(struct run *r, run_pick *drains, struct err *err)

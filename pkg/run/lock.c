@@ -191,7 +191,7 @@ static void add_holder(const struct buf *out, struct buf *who)
 	at = at ? at + strlen(" busy\n") : "";
 	buf_add(who, at, strcspn(at, "\n"));
 	if (!who->len)
-		buf_puts(who, "a run that has just started");
+		buf_puts(who, "a run that is starting");
 	for (size_t i = 0; i < who->len; i++)
 		if ((unsigned char)who->data[i] < ' ')
 			who->data[i] = '?';

@@ -87,8 +87,9 @@ static int unpack(struct node *n, struct err *err)
 	    steps_restore_part(n, "unpack", 0, &res, err) < 0)
 		return -1;
 	if (res.out.len)
-		run_warn(n, "its etcdctl is too old to tell clients that the data has changed; run "
-			    "'hactl restart --all --reboot' when all nodes have joined");
+		run_warn(n,
+			 "its etcdctl is too old to notify clients that the data has changed; run "
+			 "'hactl restart --all --reboot' when all nodes have joined");
 	return 0;
 }
 

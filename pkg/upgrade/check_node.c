@@ -82,7 +82,7 @@ static bool judge(const struct node *n, const char *line)
 		PROBLEM(n, "kubelet-flag-removed",
 			"the kubelet has the option --%s, and Kubernetes 1.%d does not start with "
 			"it\n"
-			"%s: look in /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and "
+			"%s: check /var/lib/kubelet/kubeadm-flags.env, /etc/default/kubelet and "
 			"the unit kubelet.service",
 			name, gone->gone, gone->instead);
 	else if (sscanf(line, "room %d %d %63s", &needed, &left, name) == 3 && left <= needed)

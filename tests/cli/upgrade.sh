@@ -20,7 +20,7 @@ refused() {
 }
 refused 'name a version, or set kubernetesVersion in hactl.yaml'
 refused "'1.34' does not name a patch release; use a version such as v1.34.0, or --install" 1.34
-refused 'does not know what Kubernetes v1.99.0 removes.*--allow-unknown' v1.99.0
+refused 'cannot check what Kubernetes v1.99.0 removes.*--allow-unknown' v1.99.0
 refused 'binaries/kubeadm: No such file' --binaries binaries --plan --allow-unknown v1.99.0
 refused "'new' is not a Kubernetes version" new
 hactl upgrade new 2>out || [ $? = 2 ] || die "a wrong version on the command line: exit $?"

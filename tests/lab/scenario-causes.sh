@@ -26,7 +26,7 @@ image-kubelet|blank|init|5|m1|image-missing|cannot pull .*image|registry
 sandbox-image|blank|init|5|m1|sandbox-image|sandbox \(pause\) image|sandbox_image
 runtime-stopped|blank|init|1|m1|-|no container runtime|start containerd
 kubelet-masked|blank|init|5|m1|kubelet-masked|kubelet service is masked|unmask
-kubelet-option|blank|init|5|m1|unknown-option|kubelet does not know the flag --no-such-option|/etc/default/kubelet
+kubelet-option|blank|init|5|m1|unknown-option|kubelet does not support the option --no-such-option|/etc/default/kubelet
 kubelet-gate|blank|init|1|m1|-|feature gate: NoSuchGate|kubeadm.yaml
 disk-full|blank|init|5|m1|disk-full|the file system of /var/lib/etcd is full|free some space
 read-only|blank|init|5|m1|read-only|the file system of /etc/kubernetes is read-only|remount
