@@ -120,6 +120,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 
 	if (n->run->kubeadm.external_etcd)
 		return 0;
+	*silent = true;
 	if (cluster_ask_etcd(n->run, &e, err) < 0)
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
 	*silent = e.running < e.voting;
@@ -144,7 +145,7 @@ static int check_quorum(const struct node *n, bool lasting, struct err *err)
 	bool silent = false;
 
 	while (ask_quorum(n, lasting, &silent, &why) < 0) {
-		if (why.kind != ERR_QUORUM || !silent || !run_pause(n->run, &poll)) {
+		if (!silent || !run_pause(n->run, &poll)) {
 			*err = why;
 			return -1;
 		}
