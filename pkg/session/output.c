@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "cluster/problem.h"
+#include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "ha/ha.h"
 #include "session/log.h"
@@ -231,6 +231,15 @@ void output_save_reports(const struct output *t, struct run *run)
 #define WITHOUT_NETWORK "  hactl kubeconfig             give kubectl access to the cluster\n" \
 			"  kubectl apply -f MANIFEST    install a network plugin, such as Flannel\n"
 
+/* A network plugin that runs on other nodes needs a moment to reach a new one. */
+static bool needs_network(const struct run *run)
+{
+	for (size_t i = 0; run->without_network && i < run->now->members.n; i++)
+		if (run->now->members.v[i].ready)
+			return false;
+	return run->without_network;
+}
+
 static char *describe_cluster(const struct run *run)
 {
 	const struct inventory *inv = run->inv;
@@ -273,7 +282,7 @@ static void show_result(const struct output *t, const struct run *run, int rc,
 			const struct err *err, int64_t since_ms)
 {
 	auto_free char *summary = summary_of(t, run);
-	const char *next = run->without_network ? WITHOUT_NETWORK : AFTER_APPLY;
+	const char *next = needs_network(run) ? WITHOUT_NETWORK : AFTER_APPLY;
 
 	term_result(t->display, &(struct term_result){
 					.err = rc < 0 ? err : NULL,

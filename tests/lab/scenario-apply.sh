@@ -76,6 +76,7 @@ for n in $(masters); do lab ssh "$n" 'mv /etc/cni/net.d/10-lab.conflist /root &&
 must "apply on m1 itself makes the cluster" lab ssh m1 hactl apply --config /root/hactl.yaml
 cp "$W/said" "$W/applied"
 holds "without a network plugin, it does not call the cluster ready" grep 'is complete, but 3 nodes are not Ready' "$W/applied"
+holds "and advises one" grep 'install a network plugin' "$W/applied"
 for n in $(masters); do lab ssh "$n" cp /root/10-lab.conflist /etc/cni/net.d; done
 lab ssh m1 cat /etc/kubernetes/admin.conf >"$W/admin.conf"
-holds "3 nodes are Ready through the VIP" nodes_ready 3
+holds "3 nodes are Ready through the VIP" within 60 nodes_ready 3
