@@ -297,8 +297,9 @@ int cluster_check_same(const struct run *r, struct err *err)
 		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
 			return err_set(err, ERR_CONFIG,
 				       "%s and %s are in different clusters; correct the addresses "
-				       "in %s, or check 'hactl status'",
-				       first->name, n->name, r->inv->path);
+				       "in %s, or, if %s may go, %srun 'kubeadm reset' on it",
+				       first->name, n->name, r->inv->path, n->name,
+				       problem_before_reset(n));
 		first = first || !ca_of(n) ? first : n;
 	}
 	return 0;

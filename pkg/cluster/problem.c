@@ -93,3 +93,13 @@ void problem_filter(struct run *r, bool (*keep)(const struct problem *p))
 			release(&c->problems[i]);
 	c->nproblems = n;
 }
+
+/* Workers never have the CA's key. */
+const char *problem_before_reset(const struct node *n)
+{
+	bool external = n->facts.external_ca ||
+			(n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
+			 !facts_pki(&n->facts, "ca.key"));
+
+	return external ? "first copy your external CA's files from /etc/kubernetes; " : "";
+}

@@ -30,6 +30,9 @@ void problem_forget(struct run *r);
 /* Forgets all problems and risks that keep does not accept. */
 void problem_filter(struct run *r, bool (*keep)(const struct problem *p));
 
+/* Returns what must come before the advice to run 'kubeadm reset' on the node; may be "". */
+const char *problem_before_reset(const struct node *n);
+
 /* What a call of PROBLEM or RISK can report. The linker collects pointers to them in a section,
  * from __start_problems to __stop_problems. */
 struct problem_kind {

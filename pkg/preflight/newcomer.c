@@ -68,20 +68,10 @@ static const char *other_name(const struct node *n)
 	return NULL;
 }
 
-/* Workers never have the CA's key. */
-const char *preflight_before_reset(const struct node *n)
-{
-	bool external = n->facts.external_ca ||
-			(n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
-			 !facts_pki(&n->facts, "ca.key"));
-
-	return external ? "first copy your external CA's files from /etc/kubernetes; " : "";
-}
-
 /* Only for nodes that are certainly not in the cluster: the fix would destroy a member. */
 static void check_remains(struct node *n)
 {
-	const char *what = remains_of(n), *first = preflight_before_reset(n);
+	const char *what = remains_of(n), *first = problem_before_reset(n);
 	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
 								  "FileAvailable" :
 								  "DirAvailable",

@@ -276,7 +276,7 @@ static void warn_of_absent(struct run *r)
 			run_warn(&r->nodes[i],
 				 "may return with the old cluster; keep it off the network; %srun "
 				 "'kubeadm reset' on it, then 'hactl apply'",
-				 preflight_before_reset(r->now->seed));
+				 problem_before_reset(r->now->seed));
 	}
 }
 

@@ -352,7 +352,7 @@ static void judge_etcd_clusters(struct status *st)
 				"etcd: %s and %s are in different etcd clusters\n"
 				"%srun 'kubeadm reset' on the nodes whose data is old or empty, "
 				"then 'hactl apply'",
-				first->inv->name, n->inv->name, preflight_before_reset(n->node));
+				first->inv->name, n->inv->name, problem_before_reset(n->node));
 		first = first ? first : n;
 	}
 }

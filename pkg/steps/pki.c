@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "pki/pki.h"
-#include "preflight/preflight.h"
 #include "steps/steps.h"
 
 #define MAX_PKI_FILE (64 << 10)
@@ -117,7 +116,7 @@ static int refuse_other_ca(const struct node *n, struct err *err)
 	return err_set(err, ERR_FAILED,
 		       "%s/ca.crt belongs to another cluster; %sif you no longer need it, run "
 		       "'kubeadm reset' on the node",
-		       n->run->kubeadm.certificates_dir, preflight_before_reset(n));
+		       n->run->kubeadm.certificates_dir, problem_before_reset(n));
 }
 
 static bool has_admin_conf(const struct node *n)

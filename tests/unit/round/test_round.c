@@ -182,8 +182,13 @@ static void another_clusters_node_is_not_reset(void **state)
 	s.nodes[2].member = SIM_NONE;
 	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "m1 and m3 are in different clusters"));
-	assert_null(strstr(err.msg, "kubeadm reset")); /* it deletes an external CA's files */
+	assert_non_null(strstr(err.msg, "if m3 may go, run 'kubeadm reset'"));
 	assert_true(s.nodes[2].kubelet_conf && s.nodes[2].etcd_data);
+
+	err_clear(&err);
+	s.nodes[2].external_ca = true;
+	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "first copy your external CA's files"));
 	sim_stop(&s);
 }
 
