@@ -31,7 +31,7 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
 		 "upgrade a cluster with one or two control-plane nodes"),
 	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
-		 "upgrade to a release that is newer than this version of hactl"),
+		 "upgrade to a release that is newer than this version of hactl supports"),
 	OPT_FLAG(struct upgrade_opts, drain.force, 0, "force",
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct upgrade_opts, drain.delete_local_data, 0, "delete-emptydir-data",

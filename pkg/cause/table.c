@@ -218,7 +218,7 @@ const struct cause_rule cause_rules[] = {
 	  "fs.inotify.max_user_watches=524288'; add both to /etc/sysctl.d to make them permanent" },
 	{ "unknown-option", "containers", "unknown flag: (--[a-z0-9-]+)",
 	  "a control-plane component does not support the option {1}",
-	  "remove it from extraArgs; 'hactl config migrate' lists flags that newer versions "
+	  "remove it from extraArgs; 'hactl config migrate' lists options that newer versions "
 	  "dropped" },
 	{ "unknown-option", "kubelet", "unknown flag: (--[a-z0-9-]+)",
 	  "the kubelet does not support the option {1}",

@@ -260,9 +260,10 @@ static char *summary_of(const struct output *t, const struct run *run)
 	if (t->session->completes && run->inv && run->changed && !run->unapplied)
 		return describe_cluster(run);
 	if (t->opts->dry_run)
-		return strdup(run->would_change ? "dry run: nothing was changed; run it "
-						  "without --dry-run to make the changes" :
-						  "dry run: nothing to change");
+		return strdup(run->would_change ?
+				      "dry run: nothing was changed; repeat the command "
+				      "without --dry-run to make the changes" :
+				      "dry run: nothing to change");
 	if (run->unapplied)
 		return strdup(
 			run->changed ?

@@ -101,7 +101,9 @@ static int check_balance(struct node *n, struct err *err)
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.err.len)
-		run_warn(n, "cannot set the servers of HAProxy, so it checks them itself: %.100s",
+		run_warn(n,
+			 "cannot set the state of HAProxy's servers, so its own checks decide: "
+			 "%.100s",
 			 buf_str(&res.err));
 	for (size_t i = 0; i < r->n; i++) {
 		auto_free char *wrong = buf_text("%s %s\n", r->nodes[i].rests ? "ready" : "drain",
@@ -140,8 +142,8 @@ static int set_balance(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
-STEP(balance, .name = "balance", .doing = "setting the servers of HAProxy",
-     .action = "set the servers of HAProxy", .check = check_balance, .apply = set_balance,
+STEP(balance, .name = "balance", .doing = "setting the state of HAProxy's servers",
+     .action = "set the state of HAProxy's servers", .check = check_balance, .apply = set_balance,
      .cleanup = true);
 
 int steps_balance(struct run *r, struct err *err)
