@@ -30,8 +30,9 @@ fingerprint >"$W/before"
 holds "apply --dry-run says what would change (exit 6)" bash -c '"$@"; [ $? = 6 ]' - "$LAB" op "$HACTL" apply --dry-run --config "$W/hactl.yaml"
 short() { cat "$W/said"; no_more "$(grep -vc "etcd's disk is slow" "$W/said")" 15; }   # a busy machine adds these
 holds "in at most 15 lines" short
+refuses 6 "init --dry-run says so, too" 'm1: would create the control plane' -- hactl init --dry-run --config "$W/hactl.yaml"
 as_before() { fingerprint | diff "$W/before" -; }
-holds "and has done nothing" as_before
+holds "and they have done nothing" as_before
 
 json() { hactl apply --config "$W/hactl.yaml" -o json >"$W/events" 2>"$W/errors" || { local s=$?; cat "$W/events" "$W/errors"; return $s; }; }
 must "apply -o json makes the cluster" json

@@ -11,6 +11,9 @@ in_time() { [ "$short" ] || holds "$@"; }
 
 fresh 3 1
 must "init makes the first control-plane node" hactl init --config "$W/hactl.yaml"
+fingerprint >"$W/before"
+refuses 6 "join --dry-run shows what it would do" 'm3: would join the control plane' -- hactl join --control-plane --dry-run --config "$W/hactl.yaml"
+holds "and changes nothing" diff "$W/before" <(fingerprint)
 must "join --control-plane joins the two others" hactl join --control-plane --config "$W/hactl.yaml"
 must "join joins the worker" hactl join --config "$W/hactl.yaml"
 

@@ -113,7 +113,7 @@ without_tunnel() {
   hactl preflight "${C[@]}" 2>&1 | grep 'm1: an SSH tunnel does not work' && lab ssh m1 mv /root/bash /usr/bin/
 }
 runtime_env() { lab ssh "$1" 'tr "\0" "\n" </proc/$(pgrep -ox containerd)/environ'; }
-bypasses_proxy() { runtime_env w1 | grep "^NO_PROXY=example.com,$VIP,.*,10.96.0.0/12,fd00:10:96::/112,.*,.cluster.local$"; }
+bypasses_proxy() { runtime_env w1 | grep "^NO_PROXY=example.com,$VIP,.*,10.96.0.0/12,fd00:10:96::/112,10.244.0.0/16,fd00:10:244::/56,.*.svc,.cluster.local$"; }
 dual_stack() {
   local n gates=''
   fresh 1 1
