@@ -112,3 +112,19 @@ report 10.0.0.9
 rm pki/ca.key
 report 10.0.0.9
 section certificates | grep -qx 'external CA' || die "$(section certificates)"
+
+# ---- containerd without its CRI plugin, or with other control groups than the kubelet
+printf '#!/bin/sh\n[ "$3" = containerd ]\n' >bin/systemctl
+printf '#!/bin/sh\ncat "$WORK/config.toml"\n' >bin/containerd
+chmod +x bin/containerd
+echo 'cgroupDriver: systemd' >kubelet/config.yaml
+runtime() { # runtime FAULT LINE...
+	want=$1
+	shift
+	printf '%s\n' "$@" >config.toml
+	report 10.0.0.9
+	[ "$(section runtime)" = "$want" ] || die "$*: $(section runtime)"
+}
+runtime '' 'version = 2' 'SystemdCgroup = true'
+runtime cgroupfs 'version = 2' 'SystemdCgroup = false'
+runtime without-cri 'disabled_plugins = ["cri"]' 'version = 3'

@@ -29,8 +29,10 @@ static const char good[] =
 static int prefix = 24;
 static const char *vip = ""; /* in hactl.yaml */
 
+static int port = 6443;
+
 static const char yaml[] =
-	"apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: 10.0.0.9:6443\ncontrolPlane:\n"
+	"apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: 10.0.0.9:%d\ncontrolPlane:\n"
 	"  - {name: m1, address: 10.0.0.11}\n  - {name: m2, address: 10.0.0.12}\n"
 	"  - {name: m3, address: 10.0.0.13}\n";
 
@@ -91,7 +93,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	const struct run_options opt = { .connect = connect_fake, .log_dir = "/nonexistent", .install = install };
 	int fd = mkstemp(path), rc;
 
-	assert_true(write(fd, yaml, strlen(yaml)) == (ssize_t)strlen(yaml));
+	assert_true(dprintf(fd, yaml, port) > 0);
 	assert_true(dprintf(fd, "%s", vip) >= 0);
 	close(fd);
 	for (int i = 0; i < 3; i++) {
@@ -271,6 +273,20 @@ static void what_selinux_denies_is_told(void **state)
 	assert_int_equal(problems.n, 1);
 	assert_string_equal(problems.v[0], "m1: SELinux does not let keepalived connect to API servers (run hactl with --install, or "
 		"'setsebool -P keepalived_connect_any=1' on the node)");
+}
+
+static void haproxy_needs_its_own_selinux_boolean(void **state)
+{
+	vip = "loadBalancer: haproxy\n";
+	port = 8443;
+	CHECK("haproxy=2.6.12\n", "haproxy=2.6.12\nselinux_denies=haproxy_connect_any \n", "haproxy=2.6.12\n");
+	(void)state;
+
+	vip = "";
+	port = 6443;
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 1);
+	assert_non_null(strstr(problems.v[0], "'setsebool -P keepalived_connect_any=1 haproxy_connect_any=1'"));
 }
 
 static void one_of_several_runtimes_must_be_chosen(void **state)
@@ -719,6 +735,7 @@ int main(void)
 		cmocka_unit_test(swap_is_no_problem_if_the_kubelets_start_with_it),
 		cmocka_unit_test(forwarding_that_kubeadm_needs_is_told_unless_ignored),
 		cmocka_unit_test(what_selinux_denies_is_told),
+		cmocka_unit_test(haproxy_needs_its_own_selinux_boolean),
 		cmocka_unit_test(one_of_several_runtimes_must_be_chosen),
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_told),
 		cmocka_unit_test(a_keepalived_that_is_too_old_is_told_with_its_version),

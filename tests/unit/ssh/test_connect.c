@@ -69,7 +69,7 @@ static void a_server_that_says_nothing_runs_into_the_timeout(void **state)
 	auto_close int fd = listen_anywhere(&port);
 
 	(void)state;
-	assert_fails("127.0.0.1", port, 400, "timed out", "key exchange");
+	assert_fails("127.0.0.1", port, 400, "timed out (key exchange)", "raise ssh.connectTimeout");
 	assert_true(clock_ms() - start < 30000);
 	assert_true(fd >= 0);
 }
