@@ -97,7 +97,7 @@ check-layers: $(OBJ) $(CMD_OBJ)
 SLOW := $(filter %/test_upgrade,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
 	%/check-script.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
-# These repeat tests of pkg/ssh over OpenSSH. A sample has those of host keys.
+# These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
 check-tests: $(UNIT_BIN) $(B)/hactl
 	$(Q)printf '%s\n' $(filter-out $(REPEATED),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,12) --process-slot-var=SLOT -n 1 tests/run.sh

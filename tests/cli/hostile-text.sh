@@ -185,9 +185,9 @@ servers="$servers $!"
 says lock
 rm how
 n=words
-set -- apply 'ssh setup' 'lock -- true' 'drill --yes' 'exec -- true' # the others fail in the same code as apply
+set -- apply 'ssh setup' 'lock -- true' 'drill --yes' 'exec -- true' 'etcd defrag' # the others fail in the same code as apply
 [ -z "${FULL:-}" ] || set -- "$@" init join taint 'restart m1' 'upgrade v1.34.4' 'remove --yes m1' 'replace --yes m1' \
-	'reset --yes-destroy prod' 'certs push' 'certs renew' 'etcd snapshot x.db' 'etcd defrag' 'etcd restore --yes-destroy prod x.db'
+	'reset --yes-destroy prod' 'certs push' 'certs renew' 'etcd snapshot x.db' 'etcd restore --yes-destroy prod x.db'
 for command; do
 	says $command
 done

@@ -1,6 +1,7 @@
 /*
  * Answers the two questions that hactl asks etcd all the time without TLS, whose handshakes would
- * take most of a test's time. With FULL=1, they take the same way as all other requests.
+ * take most of a test's time. It does not check the client's certificate and key either. With
+ * FULL=1, they take the same way as all other requests.
  *
  * The linker sends the program's calls here: see SIMULATED in the Makefile.
  */
