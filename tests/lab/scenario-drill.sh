@@ -102,8 +102,8 @@ holds "a drill that is interrupted during its checks does not blame the cluster"
 cut_short() {
   local node pid status=0
   node=$(holder)
-  # the background of a shell without job control ignores SIGINT
-  exec_op env --default-signal=INT "$HACTL" drill --yes --scenario "$2" --config "$W/hactl.yaml" </dev/null >"$W/cut" 2>&1 &
+  # the background of a shell without job control ignores SIGINT, and nohup ignores SIGHUP
+  exec_op env --default-signal=INT,HUP "$HACTL" drill --yes --scenario "$2" --config "$W/hactl.yaml" </dev/null >"$W/cut" 2>&1 &
   pid=$!
   within 60 lab ssh "$node" test -e /run/hactl-drill || { cat "$W/cut"; return 1; }
   sleep 1
