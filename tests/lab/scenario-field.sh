@@ -100,7 +100,7 @@ external_ca() {
   fresh 2 1
   must "nodes have certificates of an external CA" provide
   lab ssh m2 'echo KUBELET_EXTRA_ARGS=--odd >/etc/default/kubelet'
-  refuses 5 "a join ends if its kubelet crashes" 'm2: .*flag --odd.*does not keep running' -- hactl apply "${C[@]}"
+  refuses 5 "a join ends if its kubelet crashes" 'm2: .*option --odd.*does not keep running' -- hactl apply "${C[@]}"
   lab ssh m2 rm /etc/default/kubelet
   holds "after that join has failed, apply completes the cluster" hactl apply "${C[@]}"
   holds "which is healthy" hactl status "${C[@]}"
