@@ -14,9 +14,9 @@ in_time() { holds "$2 ($((SECONDS - begun)) s)" [ $((SECONDS - begun)) -le "$1" 
 # soon NODE SECONDS CMD: by a timer of the node's, so that the hand that stops sshd does not hang with it.
 soon() { lab ssh "$1" "systemd-run -q --timer-property=AccuracySec=100ms --on-active=$2 sh -c '$3'"; }
 # start ARG...: hactl in the background; ended: its status is $status, what it said is in $W/run.
-start() { hactl "$@" >"$W/run" 2>&1 & run=$!; }
+start() { op setsid -w env --default-signal=HUP "$HACTL" "$@" </dev/null >"$W/run" 2>&1 & run=$!; }
 ended() { status=0; wait $run || status=$?; }
-# Background jobs of a script ignore SIGINT; SIGTERM and SIGHUP are taken alike.
+# Background jobs of a script ignore SIGINT; SIGTERM and SIGHUP are taken alike. start() undoes a nohup.
 signal() { pkill "-$1" -f "^$HACTL apply --config $W/"; }
 says() { holds "$1" grep -Eq "$2" "$W/run"; }
 
