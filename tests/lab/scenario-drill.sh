@@ -155,7 +155,7 @@ is_on() { lab ssh "$1" true; }
 holds "killed while a node is without power: it is switched on again" powered
 within 180 well
 
-# ---- etcd has a member that hactl.yaml does not know, and that never started
+# ---- etcd has a member that is not in hactl.yaml, and that never started
 must "etcd gets a fourth member" within 60 etcdctl m1 member add ghost --peer-urls=https://10.230.255.99:2380
 refuses 9 "then no member is stopped" "refused: 3 of 4 etcd members answer, .* its quorum$" -- drill --yes --scenario etcd
 must "it is removed again" etcdctl m1 member remove "$(etcdctl m1 member list | sed -n 's/, unstarted.*//p')"
