@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../fake.h"
 #include "status/look.h"
 #include "status/status.h"
 
@@ -228,6 +229,31 @@ static void a_node_under_the_wrong_heading_is_a_problem_and_all_that_is_said_of_
 	status_judge(&c->st);
 	assert_said(c, false, "w1: is a worker in the cluster, but is listed under "
 		"'controlPlane' in hactl.yaml", NULL);
+	end(c);
+}
+
+static void make_seen(struct node *n, const char *machine_id, const char *product_uuid)
+{
+	n->remote = remote_fake();
+	n->facts.hostname = (char *)n->name;
+	n->facts.machine_id = (char *)machine_id;
+	n->facts.product_uuid = (char *)product_uuid;
+}
+
+static void members_with_one_machine_id_are_a_problem_and_with_one_uuid_a_risk(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	make_seen(&c->steps[0], "a", "1");
+	make_seen(&c->steps[1], "a", "2");
+	make_seen(&c->steps[2], "b", "1");
+	make_seen(&c->steps[3], "c", "");
+	status_judge(&c->st);
+	assert_said(c, false, "m2: has the same machine ID as m1", NULL);
+	assert_said(c, true, "m3: has the same product_uuid as m1", NULL);
+	for (size_t i = 0; i < c->run.n; i++)
+		remote_close(c->steps[i].remote);
 	end(c);
 }
 
@@ -703,6 +729,7 @@ int main(void)
 		cmocka_unit_test(a_member_that_is_far_behind_is_a_problem),
 		cmocka_unit_test(a_database_near_its_quota_or_mostly_unused_is_a_risk),
 		cmocka_unit_test(a_node_under_the_wrong_heading_is_a_problem_and_all_that_is_said_of_it),
+		cmocka_unit_test(members_with_one_machine_id_are_a_problem_and_with_one_uuid_a_risk),
 		cmocka_unit_test(a_node_behind_the_address_of_another_is_a_problem),
 		cmocka_unit_test(two_holders_and_none_are_problems_of_their_own),
 		cmocka_unit_test(a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way),
