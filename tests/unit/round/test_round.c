@@ -89,6 +89,40 @@ static void nothing_is_restarted_that_etcd_cannot_spare(void **state)
 	sim_stop(&s);
 }
 
+static int refusals;
+
+static int spare_m2_while_etcd_refuses(struct run *r, struct err *err)
+{
+	struct sim *s = r->opt.ctx;
+
+	if (cluster_open(r, err) < 0)
+		return -1;
+	pthread_mutex_lock(&s->lock);
+	s->restarting = refusals;
+	pthread_mutex_unlock(&s->lock);
+	return cluster_can_spare(&r->nodes[1], err);
+}
+
+static void etcd_is_asked_again_if_no_member_answers(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	refusals = SIM_NODES;
+	if (run_recipe_on(&s, spare_m2_while_etcd_refuses, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_int_equal(s.restarting, 0);
+	refusals = 1000;
+	s.patience_ms = 1;
+	assert_int_equal(run_recipe_on(&s, spare_m2_while_etcd_refuses, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "cannot tell whether etcd survives without m2"));
+	sim_stop(&s);
+}
+
 static int wait_for_others(struct run *r, struct err *err)
 {
 	return cluster_open(r, err) < 0 ? -1 : cluster_wait_healthy(r, &r->nodes[0], err);
@@ -593,6 +627,7 @@ int main(void)
 		cmocka_unit_test(one_node_after_the_other_is_restarted_and_the_leader_last),
 		cmocka_unit_test(a_check_that_fails_stops_a_round),
 		cmocka_unit_test(nothing_is_restarted_that_etcd_cannot_spare),
+		cmocka_unit_test(etcd_is_asked_again_if_no_member_answers),
 		cmocka_unit_test(the_last_api_server_does_not_stop),
 		cmocka_unit_test(a_node_leaves_etcd_its_machine_and_the_api_and_can_join_again),
 		cmocka_unit_test(another_clusters_node_is_not_reset),
