@@ -125,8 +125,9 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
 	*silent = e.running < e.voting;
 	m = cluster_etcd_member(&e, n);
-	runs = m && m->runs;
-	if (!m || m->learner)
+	/* Its member may have another name and address, unless a removal has already begun. */
+	runs = m ? m->runs : n->facts.has_etcd_manifest && !lasting;
+	if (m ? m->learner : !runs)
 		return 0;
 	if (lasting)
 		return ha_can_remove_member(e.voting, e.running, runs, err);

@@ -89,6 +89,31 @@ static void nothing_is_restarted_that_etcd_cannot_spare(void **state)
 	sim_stop(&s);
 }
 
+static int spare_m3(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : cluster_can_spare(&r->nodes[2], err);
+}
+
+static void a_member_with_another_name_and_address_counts_too(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.other_names = true;
+	s.m3_peer = "192.0.2.13";
+	s.patience_ms = 1;
+	if (run_recipe_on(&s, spare_m3, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	s.nodes[1].etcd = false;
+	assert_int_equal(run_recipe_on(&s, spare_m3, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_QUORUM);
+	sim_stop(&s);
+}
+
 static int refusals;
 
 static int spare_m2_while_etcd_refuses(struct run *r, struct err *err)
@@ -627,6 +652,7 @@ int main(void)
 		cmocka_unit_test(one_node_after_the_other_is_restarted_and_the_leader_last),
 		cmocka_unit_test(a_check_that_fails_stops_a_round),
 		cmocka_unit_test(nothing_is_restarted_that_etcd_cannot_spare),
+		cmocka_unit_test(a_member_with_another_name_and_address_counts_too),
 		cmocka_unit_test(etcd_is_asked_again_if_no_member_answers),
 		cmocka_unit_test(the_last_api_server_does_not_stop),
 		cmocka_unit_test(a_node_leaves_etcd_its_machine_and_the_api_and_can_join_again),

@@ -89,6 +89,7 @@ struct sim {
 	bool breaks_etcd_join; /* the next one announces a member, and starts none */
 	int etcd_joins;
 	const char *m3_peer;   /* the address that its member was announced with; NULL: its own */
+	bool other_names;      /* members are not named after their nodes */
 	int tokens_ended;
 	const char *pods;      /* of m3, in JSON, until one is evicted; NULL: none */
 	int leader;            /* of etcd; 0 is m1 */
@@ -166,7 +167,7 @@ static inline void sim_list_members(const struct sim *s, struct buf *body)
 			buf_printf(body, "127.0.1.1%d", i + 1);
 		buf_printf(body, ":2380\"]%s", m == SIM_LEARNER ? ",\"isLearner\":true" : "");
 		if (m == SIM_STARTED)
-			buf_printf(body, ",\"name\":\"m%d\"", i + 1);
+			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : "m", i + 1);
 		buf_puts(body, "}");
 	}
 	buf_puts(body, "]}");
