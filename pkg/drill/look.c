@@ -163,11 +163,13 @@ static int check_holder(struct drill *d, struct err *err)
 static int check_quorum(struct drill *d, enum drill_kind kind, struct err *err)
 {
 	const struct node *n = d->nodes[d->holder];
+	auto_err struct err why = ERR_INIT;
 
 	if (!drill_traits[kind].takes_member || !n->facts.has_etcd_manifest ||
-	    cluster_can_spare(n, err) == 0)
+	    cluster_can_spare(n, &why) == 0)
 		return 0;
-	return err_wrap(err, "scenario '%s' refused", drill_kind_name(kind));
+	return err_set(err, why.kind, "scenario '%s' refused: %s; check 'hactl status'",
+		       drill_kind_name(kind), why.msg);
 }
 
 /* This machine cannot watch while it is cut off or without power. */

@@ -157,7 +157,7 @@ within 180 well
 
 # ---- etcd has a member that is not in hactl.yaml, and that never started
 must "etcd gets a fourth member" within 60 etcdctl m1 member add ghost --peer-urls=https://10.230.255.99:2380
-refuses 9 "then no member is stopped" "refused: 3 of 4 etcd members answer, .* its quorum$" -- drill --yes --scenario etcd
+refuses 9 "then no member is stopped" "refused: 3 of 4 etcd members answer, .* its quorum; check 'hactl status'$" -- drill --yes --scenario etcd
 must "it is removed again" etcdctl m1 member remove "$(etcdctl m1 member list | sed -n 's/, unstarted.*//p')"
 
 # ---- a member is down
