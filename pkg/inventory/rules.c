@@ -326,8 +326,11 @@ static bool is_subnets(const char *s)
 	char first[64], second[64] = "";
 	int n = sscanf(s, "%63[^,],%63s", first, second);
 
-	return strlen(s) < 120 && n >= 1 && strchr(first, '/') && is_vip(first) &&
-	       (n == 1 ? !strchr(s, ',') : strchr(second, '/') && is_vip(second));
+	if (strlen(s) >= 120 || n < 1 || !strchr(first, '/') || !is_vip(first))
+		return false;
+	if (n == 1)
+		return !strchr(s, ',');
+	return strchr(second, '/') && is_vip(second) && !strchr(first, ':') != !strchr(second, ':');
 }
 
 const struct inv_rule inv_name_rule = {

@@ -21,3 +21,6 @@ fails 3 "hactl: serviceSubnet and podSubnet overlap; $fix" validate 10.100.0.0/1
 grep -q 'warning: serviceSubnet and podSubnet overlap' warned || die 'config init does not warn'
 validate 10.244.0.0/23 2>&1 | grep -q 'enough for 2 nodes, not for 3' || die 'a /23 has room for 3 nodes'
 fails 0 'standard input: valid' validate 10.244.0.0/16
+fails 0 'standard input: valid' validate 10.244.0.0/16,fd00:244::/56
+fails 2 "hactl: --pod-subnet '10.244.0.0/16,10.245.0.0/16' is not valid; use a subnet such as 10.244.0.0/16, or one of each family with a comma between them" \
+	hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16,10.245.0.0/16 10.0.0.11
