@@ -191,7 +191,7 @@ static int render(struct run *run, struct err *err)
 	for (size_t i = 0; i < run->n; i++)
 		if (!run->nodes[i].address && node_resolve(&run->nodes[i], err) < 0)
 			return err_wrap(err, "%s", run->nodes[i].name);
-	if (w->parts & KUBEADM && run_check_site(run, false, err) < 0)
+	if (w->parts & (KUBEADM | FILES) && run_check_site(run, false, err) < 0)
 		return -1;
 	if (w->parts & KUBEADM && !w->opts->from_nodes && check_version(w, run, err) < 0)
 		return -1;

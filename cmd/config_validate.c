@@ -7,6 +7,7 @@
 #include "kubeadm/kubeadm.h"
 #include "run/run.h"
 #include "run/start.h"
+#include "steps/files.h"
 
 #define MAX_FILE (4 << 20)
 
@@ -62,12 +63,15 @@ int config_check(const struct inventory *inv, struct err *err)
 static int validate_inventory(const char *path, const struct buf *text, struct err *err)
 {
 	auto_inventory struct inventory inv = { 0 };
+	auto_tree struct steps_tree files = { .paths = STRS_INIT };
 
 	if (inventory_parse(path, buf_str(text), text->len, &inv, err) < 0)
 		return -1;
 	for (size_t i = 0; i < inv.warnings.n; i++)
 		fprintf(stderr, "warning: %s\n", inv.warnings.v[i]);
-	return config_check(&inv, err);
+	if (config_check(&inv, err) < 0)
+		return -1;
+	return inv.kubeadm.files ? steps_read_tree(inv.kubeadm.files, &files, err) : 0;
 }
 
 static const char *shown_name(const char *path)

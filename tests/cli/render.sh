@@ -68,6 +68,7 @@ fails 3 "hactl: alpha: kubeadm.files: 'own/etc/empty' is empty, and only files a
 rmdir own/etc/empty
 ln -s gone own/etc/link
 fails 3 "hactl: alpha: kubeadm.files: the link 'own/etc/link' leads nowhere; correct or remove it" hactl config render files alpha -c own.yaml
+fails 3 "hactl: kubeadm.files: the link 'own/etc/link' leads nowhere; correct or remove it" hactl config validate own.yaml
 rm own/etc/link
 touch own/.gitignore own/README
 fails 3 "hactl: alpha: kubeadm.files: 'own/README' would become /README; move it to a directory such as etc/kubernetes, or remove it" hactl config render files alpha -c own.yaml
@@ -107,6 +108,8 @@ done
 
 echo 'kubeadm: {files: nowhere}' | cat hactl.yaml - >files.yaml
 fails 3 "hactl: kubeadm.files in files.yaml: there is no directory 'nowhere'" hactl config validate files.yaml
+touch nowhere
+fails 3 "hactl: kubeadm.files in files.yaml: there is no directory 'nowhere'" hactl config render files -c files.yaml
 
 # A file that was named by mistake is not quoted.
 for text in 'root: SECRET' 'a: 1\na: SECRET' 'a: [SECRET\n  b: c' '  a: b\n c: SECRET'; do
