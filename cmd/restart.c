@@ -55,8 +55,11 @@ static int run(const void *data, char **operands, struct err *err)
 		.changes = true,
 	};
 
-	if (!*operands == !o->all)
+	if (!*operands && !o->all)
 		return err_set(err, ERR_USAGE, "restart: name the nodes, or use --all");
+	if (*operands && o->all)
+		return err_set(err, ERR_USAGE,
+			       "restart: name the nodes or use --all, but not both");
 	return session(&o->run, &s, err);
 }
 
