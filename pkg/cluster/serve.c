@@ -125,7 +125,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
 	*silent = e.running < e.voting;
 	m = cluster_etcd_member(&e, n);
-	/* Its member may have another name and address, unless a removal has already begun. */
+	/* Its member may have another name and address. A removal takes it for gone. */
 	runs = m ? m->runs : n->facts.has_etcd_manifest && !lasting;
 	if (m ? m->learner : !runs)
 		return 0;
