@@ -29,6 +29,7 @@ esac
 case $* in
 *" --max-time 2.5 "*) [ ! -s vip.healthy-holder ] || touch impatient ;;
 *" --max-time 5 "*) [ ! -d meanwhile ] || trap 'cp meanwhile/* answers' EXIT ;;
+*:2381/health*) [ ! -d returned ] || cp returned/* answers ;;
 esac
 case $* in
 *:2379/v3/cluster/member/list) echo '{"header":{"member_id":"7"},"members":[{"ID":"7"},{"ID":"18446744073709551615"}]}' && exit ;;
@@ -149,6 +150,12 @@ keeps "its API server has ended because there is no etcd, as the others will"
 rm answers/http
 mkdir etc/manifests && touch etc/manifests/etcd.yaml
 keeps "its etcd does not answer either: without a quorum, the kubelet restarts it"
+echo true >answers/http
+mkdir returned
+echo " $slow" >returned/10.0.0.11
+keeps "the quorum returns just after its API server was too busy to answer"
+rm -r returned
+answer "$dead" "$no_etcd" "$dead"
 echo true >answers/http
 gives_up "its etcd has a leader again, and only another API server answers"
 rm answers/http

@@ -179,6 +179,8 @@ has_no_leader() {
 	*) has_etcd && ! another_serves ;;
 	esac
 }
+# Without a quorum, waiting requests can clog the holder's API server. Its silence may be older than etcd's new leader.
+has_recovered() { [ -e $none_served ] && [ "$(ask 3 '10.230.255.11:6443')" != 0 ]; }
 
 grade() { case $1 in 2) echo reads from etcd ;; 1) echo is not ready ;; *) echo does not answer ;; esac; }
 give_way() {
@@ -278,7 +280,7 @@ judge() {
 		esac
 		[ "$own_answer" ] || continue
 		[ "$own_answer" -lt 2 ] || return 2
-		[ "$best" -le "$own_answer" ] || { [ "$best" = 1 ] && has_no_leader; } || give_way
+		[ "$best" -le "$own_answer" ] || { [ "$best" = 1 ] && { has_no_leader || has_recovered; }; } || give_way
 	done
 	[ -z "$others" ] || { [ $# != 0 ] && { [ "$best" != 0 ] || ! is_shut_out; }; }
 }
