@@ -122,7 +122,8 @@ const struct cli_cmd config_validate = {
 	.name = "validate",
 	.summary = "check hactl.yaml or kubeadm files for errors",
 	.description =
-		"Without a FILE, checks ./hactl.yaml together with the kubeadm file that it names.",
+		"Without a FILE, checks ./hactl.yaml together with the files that it names in "
+		"kubeadm.config and kubeadm.files.",
 	.operands = "[FILE...]",
 	.max_operands = -1,
 	.examples = "hactl config validate\nhactl config validate prod.yaml kubeadm.yaml",
