@@ -17,9 +17,11 @@ well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | awk '{ v[NR] = $0 } END { print v[int(NR / 2) + 1] }'; }
 worst() { sort -n | tail -1; }
 
-# costs PART LIMIT WORDS: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
+# costs PART LIMIT WORDS [FAILURES]: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
+# No more than FAILURES requests fail, or none with a LIMIT of 0.
 costs() {
-  local at from runs=$RUNS all=() both=() failures=()
+  local at from runs=$RUNS all=() both=() failures=() may_fail=${4:-}
+  [ "$2" != 0 ] || may_fail=0
   [[ $parts = *" $1 "* ]] || return
   for ((run = 1; run <= runs; run++)); do
     holds "all is well before" within 300 well || return
@@ -36,7 +38,7 @@ costs() {
   done
   holds "$3: unreachable for ${all[*]} ms" no_more "$(printf '%s\n' "${all[@]}" | median)" "$2"
   holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 2000
-  [ "$2" != 0 ] || holds "    ${failures[*]} requests failed" no_more "$(printf '%s\n' "${failures[@]}" | median)" 0
+  [ -z "$may_fail" ] || holds "    ${failures[*]} requests failed" no_more "$(printf '%s\n' "${failures[@]}" | median)" "$may_fail"
 }
 
 fresh 3
@@ -54,7 +56,12 @@ costs killed 1000 "keepalived is killed"
 costs manifest 0 "the API server's manifest is edited"
 costs kubelet 0 "the kubelet restarts the API server"
 costs reboot 0 "systemctl reboot"
-costs reboot_leader 0 "systemctl reboot of etcd's leader"
+# etcd fails a read that is under way when its leader changes. API servers repeat it since 1.23 (kubernetes#105069).
+if [[ $K8S = 1.2[012].* ]]; then
+  costs reboot_leader 200 "systemctl reboot of etcd's leader" 1
+else
+  costs reboot_leader 0 "systemctl reboot of etcd's leader"
+fi
 
 # part NAME: runs the function of that name, if it was chosen.
 part() { [[ $parts != *" $1 "* ]] || { holds "all is well before" within 300 well && "$1"; }; }
@@ -325,6 +332,8 @@ silent_first() {
   lab ssh "$at" "pkill -STOP -x 'etcd|kube-apiserver'; sleep 12; pkill -CONT -x 'etcd|kube-apiserver'"
   holds "without a quorum, the VIP stays on a node whose API server and etcd are silent" no_more "$(moves_since "$from")" 0
   for n in $others; do mend_etcd "$n"; done
+  # A kubelet counts failed liveness probes until one succeeds, and sends one every 10 s. It would add this outage to the next.
+  within 120 answers "$VIP" && sleep 15
 }
 part silent_first
 
