@@ -205,6 +205,15 @@ const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, cons
 	return m;
 }
 
+bool cluster_knows_members(const struct run *r, const struct cluster_etcd *e)
+{
+	size_t known = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		known += r->nodes[i].inv->control_plane && cluster_etcd_member(e, &r->nodes[i]);
+	return known == e->members.n;
+}
+
 int64_t cluster_etcd_quota(const struct node *n)
 {
 	int64_t quota = n->facts.etcd_quota ? strtoll(n->facts.etcd_quota, NULL, 10) : 0;

@@ -48,6 +48,9 @@ const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, cons
 /* Finds it by address only, because another machine may have the same name. */
 const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e,
 						 const struct node *n);
+/* Returns true if every member belongs to a node. If not, another node's member may have a name and
+ * an address that hactl does not recognize. */
+bool cluster_knows_members(const struct run *r, const struct cluster_etcd *e);
 
 /* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible. */
 struct node *cluster_choose_member(struct run *r, struct err *err) MUST_CHECK;

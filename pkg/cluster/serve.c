@@ -125,11 +125,11 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
 	*silent = e.running < e.voting;
 	m = cluster_etcd_member(&e, n);
-	/* Its member may have another name and address. A removal takes it for gone. */
-	runs = m ? m->runs : n->facts.has_etcd_manifest && !lasting;
+	/* Its member may have another name and address. Such a member stops, but stays listed. */
+	runs = m ? m->runs : n->facts.has_etcd_manifest && !cluster_knows_members(n->run, &e);
 	if (m ? m->learner : !runs)
 		return 0;
-	if (lasting)
+	if (lasting && m)
 		return ha_can_remove_member(e.voting, e.running, runs, err);
 	if (ha_survives_now(e.voting, e.running - runs) >= 0)
 		return 0;

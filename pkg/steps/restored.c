@@ -81,17 +81,6 @@ int steps_check_restore(const struct run *r, struct err *err)
 	return 0;
 }
 
-/* Returns true if every member belongs to a node. If not, another node's member may have a name and
- * an address that hactl does not recognize. */
-static bool knows_members(const struct run *r, const struct cluster_etcd *e)
-{
-	size_t known = 0;
-
-	for (size_t i = 0; i < r->n; i++)
-		known += r->nodes[i].inv->control_plane && cluster_etcd_member(e, &r->nodes[i]);
-	return known == e->members.n;
-}
-
 /* Returns true if its etcd may have stopped, or waits for members that have left. */
 static bool seems_stopped(struct node *n)
 {
@@ -138,7 +127,8 @@ int steps_stop_removed(struct run *r, struct err *err)
 
 	for (size_t i = 0; i < r->n && r->now->api; i++)
 		any |= seems_stopped(&r->nodes[i]);
-	if (!any || cluster_ask_etcd(r, &e, &ignored) < 0 || !e.running || !knows_members(r, &e))
+	if (!any || cluster_ask_etcd(r, &e, &ignored) < 0 || !e.running ||
+	    !cluster_knows_members(r, &e))
 		return 0;
 	return stop_removed(r, &e, err);
 }

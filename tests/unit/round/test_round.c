@@ -325,6 +325,25 @@ static void the_last_api_server_does_not_leave(void **state)
 	sim_stop(&s);
 }
 
+static void a_member_with_another_name_and_address_does_not_leave_without_a_quorum(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.other_names = true;
+	s.m3_peer = "192.0.2.13";
+	s.patience_ms = 1;
+	s.nodes[1].etcd = false;
+	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "without m3 etcd would lose its quorum"));
+	assert_true(s.nodes[2].etcd);
+	sim_stop(&s);
+}
+
 static void a_dead_nodes_pods_are_deleted_without_its_kubelet(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -659,6 +678,7 @@ int main(void)
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),
 		cmocka_unit_test(the_last_api_server_does_not_leave),
+		cmocka_unit_test(a_member_with_another_name_and_address_does_not_leave_without_a_quorum),
 		cmocka_unit_test(a_node_that_cannot_leave_serves_again),
 		cmocka_unit_test(a_dead_nodes_pods_are_deleted_without_its_kubelet),
 		cmocka_unit_test(a_peer_that_is_no_address_does_not_reach_ss),
