@@ -154,9 +154,16 @@ echo true >answers/http
 mkdir returned
 echo " $slow" >returned/10.0.0.11
 keeps "the quorum returns just after its API server was too busy to answer"
+clogged() { answer "$dead" "$no_etcd" "$dead" && echo true >answers/http; }
+echo " slow $no_etcd" >returned/10.0.0.11
+clogged
+keeps "the quorum returns, and its API server answers again, but does not read yet"
+rm vip.none-served
+clogged
+gives_up "its API server is slow, although the quorum was not lost"
 rm -r returned
-answer "$dead" "$no_etcd" "$dead"
-echo true >answers/http
+touch vip.none-served
+clogged
 gives_up "its etcd has a leader again, and only another API server answers"
 rm answers/http
 keeps "its API server and its etcd are silent as the quorum goes, and another node only answers"

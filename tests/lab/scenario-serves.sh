@@ -17,11 +17,11 @@ well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | awk '{ v[NR] = $0 } END { print v[int(NR / 2) + 1] }'; }
 worst() { sort -n | tail -1; }
 
-# costs PART LIMIT WORDS [FAILURES]: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
-# No more than FAILURES requests fail, or none with a LIMIT of 0.
+# costs PART LIMIT WORDS [READS]: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
+# With a LIMIT of 0, no request fails. With READS, only that many reads do, and no write.
 costs() {
-  local at from runs=$RUNS all=() both=() failures=() may_fail=${4:-}
-  [ "$2" != 0 ] || may_fail=0
+  local at from runs=$RUNS all=() both=() failures=() excused=${4:-}
+  [ "$2" != 0 ] || excused=0
   [[ $parts = *" $1 "* ]] || return
   for ((run = 1; run <= runs; run++)); do
     holds "all is well before" within 300 well || return
@@ -33,12 +33,12 @@ costs() {
     "$1_" "$at"
     gone_since "$from"
     holders_since "$from"
-    all+=("$total") both+=("$several") failures+=("$((${lost%/*} + ${unwritten%/*}))")
-    no_more "$total" "$2" || [ "$runs" != 1 ] || runs=5
+    all+=("$total") both+=("$several") failures+=("$((${unwritten%/*} + (${lost%/*} > excused ? ${lost%/*} - excused : 0)))")
+    { no_more "$total" "$2" && { [ -z "$excused" ] || [ "${failures[-1]}" = 0 ]; }; } || [ "$runs" != 1 ] || runs=5
   done
   holds "$3: unreachable for ${all[*]} ms" no_more "$(printf '%s\n' "${all[@]}" | median)" "$2"
   holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 2000
-  [ -z "$may_fail" ] || holds "    ${failures[*]} requests failed" no_more "$(printf '%s\n' "${failures[@]}" | median)" "$may_fail"
+  [ -z "$excused" ] || holds "    ${failures[*]} requests failed${4:+, besides $4 read at most}" no_more "$(printf '%s\n' "${failures[@]}" | median)" 0
 }
 
 fresh 3
