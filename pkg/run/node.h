@@ -30,7 +30,7 @@ struct node {
 	struct status_node *status; /* results of the health check (status/status.h), or NULL */
 
 	/* What the steps of this run know about the node. */
-	bool listed;      /* the API lists it */
+	_Atomic bool listed; /* the API lists it */
 	char started[24]; /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
 	bool spared;      /* it needs no reset, so the user was not asked to allow one */
 	bool left_etcd;   /* verified before a reset: etcd has no member for it */

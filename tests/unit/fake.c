@@ -27,7 +27,7 @@ struct fake {
 	struct answer *answers;
 	struct file *files;
 	struct strs scripts, puts;
-	int fail_in; /* calls; 0: never */
+	_Atomic int fail_in; /* calls; 0: never */
 };
 
 static char *copy(const char *s)
