@@ -89,31 +89,6 @@ static void nothing_is_restarted_that_etcd_cannot_spare(void **state)
 	sim_stop(&s);
 }
 
-static int spare_m3(struct run *r, struct err *err)
-{
-	return cluster_open(r, err) < 0 ? -1 : cluster_can_spare(&r->nodes[2], err);
-}
-
-static void a_member_with_another_name_and_address_counts_too(void **state)
-{
-	auto_err struct err err = ERR_INIT;
-	struct told told;
-	struct sim s;
-
-	(void)state;
-	sim_start(&s);
-	assert_applies(&s, true);
-	s.other_names = true;
-	s.m3_peer = "192.0.2.13";
-	s.patience_ms = 1;
-	if (run_recipe_on(&s, spare_m3, &told, &err) < 0)
-		fail_msg("%s", err.msg);
-	s.nodes[1].etcd = false;
-	assert_int_equal(run_recipe_on(&s, spare_m3, &told, &err), -1);
-	assert_int_equal(err.kind, ERR_QUORUM);
-	sim_stop(&s);
-}
-
 static int refusals;
 
 static int spare_m2_while_etcd_refuses(struct run *r, struct err *err)
@@ -325,7 +300,12 @@ static void the_last_api_server_does_not_leave(void **state)
 	sim_stop(&s);
 }
 
-static void a_member_with_another_name_and_address_does_not_leave_without_a_quorum(void **state)
+static int spare_m3(struct run *r, struct err *err)
+{
+	return cluster_open(r, err) < 0 ? -1 : cluster_can_spare(&r->nodes[2], err);
+}
+
+static void a_member_with_another_name_and_address_counts_too(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	struct told told;
@@ -337,7 +317,13 @@ static void a_member_with_another_name_and_address_does_not_leave_without_a_quor
 	s.other_names = true;
 	s.m3_peer = "192.0.2.13";
 	s.patience_ms = 1;
+	if (run_recipe_on(&s, spare_m3, &told, &err) < 0)
+		fail_msg("%s", err.msg);
 	s.nodes[1].etcd = false;
+	assert_int_equal(run_recipe_on(&s, spare_m3, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_QUORUM);
+
+	err_clear(&err);
 	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "without m3 etcd would lose its quorum"));
 	assert_true(s.nodes[2].etcd);
@@ -678,7 +664,6 @@ int main(void)
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),
 		cmocka_unit_test(the_last_api_server_does_not_leave),
-		cmocka_unit_test(a_member_with_another_name_and_address_does_not_leave_without_a_quorum),
 		cmocka_unit_test(a_node_that_cannot_leave_serves_again),
 		cmocka_unit_test(a_dead_nodes_pods_are_deleted_without_its_kubelet),
 		cmocka_unit_test(a_peer_that_is_no_address_does_not_reach_ss),
