@@ -36,6 +36,7 @@ struct render_request {
 	const struct render_opts *opts;
 	enum part parts;
 	const char *node; /* NULL for all nodes */
+	bool rehearsal;   /* renders, but neither prints nor writes */
 	bool printed;
 };
 
@@ -64,6 +65,8 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 {
 	auto_buf struct buf safe = BUF_INIT;
 
+	if (w->rehearsal)
+		return 0;
 	if (w->opts->out)
 		return write_out(w, n, name, text, err);
 	yaml_mask_secrets(buf_str(text), text->len, &safe); /* also multi-line ones */
@@ -158,7 +161,7 @@ static int render_files(struct render_request *w, const struct node *n, struct e
 		return 0;
 	if (steps_read_tree(dir, &t, err) < 0)
 		return -1;
-	for (size_t i = 0; i < t.paths.n; i++)
+	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (!w->opts->out)
 			print_source(w, n, t.paths.v[i]);
 		else if (write_out(w, n, t.paths.v[i] + 1, &t.data[i], err) < 0)
@@ -181,6 +184,20 @@ static int check_version(const struct render_request *w, const struct run *run, 
 		       "--from-nodes");
 }
 
+static int render_nodes(struct render_request *w, struct run *run, struct err *err)
+{
+	for (size_t i = 0; i < run->n; i++) {
+		struct node *n = &run->nodes[i];
+
+		if (w->node && strcmp(w->node, n->name))
+			continue;
+		if (render_keepalived(w, run, n, err) < 0 || render_haproxy(w, run, n, err) < 0 ||
+		    render_kubeadm(w, run, n, err) < 0 || render_files(w, n, err) < 0)
+			return err_wrap(err, "%s", n->name);
+	}
+	return 0;
+}
+
 static int render(struct run *run, struct err *err)
 {
 	struct render_request *w = run->data;
@@ -200,16 +217,11 @@ static int render(struct run *run, struct err *err)
 		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE
 				" and the VIP's prefix length are placeholders; use --from-nodes "
 				"for the real values\n");
-	for (size_t i = 0; i < run->n; i++) {
-		struct node *n = &run->nodes[i];
-
-		if (w->node && strcmp(w->node, n->name))
-			continue;
-		if (render_keepalived(w, run, n, err) < 0 || render_haproxy(w, run, n, err) < 0 ||
-		    render_kubeadm(w, run, n, err) < 0 || render_files(w, n, err) < 0)
-			return err_wrap(err, "%s", n->name);
-	}
-	return 0;
+	w->rehearsal = true; /* so that an error leaves no half of the files behind */
+	if (render_nodes(w, run, err) < 0)
+		return -1;
+	w->rehearsal = false;
+	return render_nodes(w, run, err);
 }
 
 static int accept(const void *ctx, const struct inventory *inv, struct err *err)

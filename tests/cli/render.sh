@@ -65,6 +65,8 @@ prints SECRET cat rendered/gamma/etc/kubernetes/tokens.csv
 mkdir own/.git own/etc/empty
 echo x >own/.git/config
 fails 3 "hactl: alpha: kubeadm.files: 'own/etc/empty' is empty, and only files are copied; remove it, and give its volume 'pathType: DirectoryOrCreate'" hactl config render files alpha -c own.yaml
+hactl config render -c own.yaml --kubeadm-version v1.30.0 --out half 2>notes && die "an empty directory passes"
+[ ! -e half ] || die "a render that failed left files: $(find half -type f)"
 rmdir own/etc/empty
 ln -s gone own/etc/link
 fails 3 "hactl: alpha: kubeadm.files: the link 'own/etc/link' leads nowhere; correct or remove it" hactl config render files alpha -c own.yaml
