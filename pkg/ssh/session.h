@@ -22,7 +22,7 @@ struct ssh_session {
 	char *name;             /* user@host:port */
 	bool ready;             /* logged in */
 	LIBSSH2_CHANNEL *first; /* opened by the login, for the first command; or NULL */
-	bool broken;            /* cannot be used any more */
+	_Atomic bool broken;    /* cannot be used any more */
 	bool closing;           /* do not read any more */
 	int ask_ms, silence_ms;
 	int64_t deadline_ms;        /* of the current operation; INT64_MAX: none */
@@ -40,10 +40,10 @@ struct ssh_session {
 		int64_t due_ms;           /* when to send the next line */
 		int64_t heard_ms;         /* when new data was last noticed */
 		unsigned long seen;       /* value of received at that time */
-		bool gone;
+		_Atomic bool gone;
 	} held;
 
-	/* While a tunnel is open, its thread uses the session. */
+	/* While a tunnel is open, its thread uses the session. Others read only what is atomic. */
 	pthread_mutex_t lock;
 	pthread_cond_t idle;
 	pthread_t pump;
