@@ -32,6 +32,7 @@ costs() {
     from=$(now)
     "$1_" "$at"
     gone_since "$from"
+    [ "$unwritten" != '?' ] || { fail "$3: the probe has a report"; return; }
     holders_since "$from"
     all+=("$total") both+=("$several") failures+=("$((${unwritten%/*} + (${lost%/*} > excused ? ${lost%/*} - excused : 0)))")
     { no_more "$total" "$2" && { [ -z "$excused" ] || [ "${failures[-1]}" = 0 ]; }; } || [ "$runs" != 1 ] || runs=5
