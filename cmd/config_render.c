@@ -217,7 +217,7 @@ static int render(struct run *run, struct err *err)
 		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE
 				" and the VIP's prefix length are placeholders; use --from-nodes "
 				"for the real values\n");
-	w->rehearsal = true; /* so that an error leaves no half of the files behind */
+	w->rehearsal = true; /* to find errors before the first file is written */
 	if (render_nodes(w, run, err) < 0)
 		return -1;
 	w->rehearsal = false;

@@ -43,7 +43,7 @@ struct ssh_session {
 		_Atomic bool gone;
 	} held;
 
-	/* While a tunnel is open, its thread uses the session. Others read only what is atomic. */
+	/* While a tunnel is open, its thread uses the session, and may set broken and held.gone. */
 	pthread_mutex_t lock;
 	pthread_cond_t idle;
 	pthread_t pump;
