@@ -143,8 +143,10 @@ static void ask_node(struct node *n, struct cluster_etcd *out, struct err *why)
 	err_clear(why);
 	auto_kube struct kube *k = ask(n, &state, &members, why);
 
-	if (k)
-		cluster_etcd_add(out, &state, &members);
+	if (!k)
+		return;
+	n->etcd_id = state.id;
+	cluster_etcd_add(out, &state, &members);
 }
 
 int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
@@ -199,19 +201,29 @@ const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, cons
 {
 	const struct etcd_member *m = cluster_etcd_member_at(e, n);
 
+	for (size_t i = 0; i < e->members.n && n->etcd_id; i++)
+		if (e->members.v[i].id == n->etcd_id)
+			return &e->members.v[i];
 	for (size_t i = 0; i < e->members.n && !m; i++)
 		if (!strcmp(e->members.v[i].name, n->name))
 			m = &e->members.v[i];
 	return m;
 }
 
-bool cluster_knows_members(const struct run *r, const struct cluster_etcd *e)
+static bool has_node(const struct run *r, const struct cluster_etcd *e, const struct etcd_member *m)
 {
-	size_t known = 0;
-
 	for (size_t i = 0; i < r->n; i++)
-		known += r->nodes[i].inv->control_plane && cluster_etcd_member(e, &r->nodes[i]);
-	return known == e->members.n;
+		if (r->nodes[i].inv->control_plane && cluster_etcd_member(e, &r->nodes[i]) == m)
+			return true;
+	return false;
+}
+
+const struct etcd_member *cluster_unknown_member(const struct run *r, const struct cluster_etcd *e)
+{
+	for (size_t i = 0; i < e->members.n; i++)
+		if (!has_node(r, e, &e->members.v[i]))
+			return &e->members.v[i];
+	return NULL;
 }
 
 int64_t cluster_etcd_quota(const struct node *n)

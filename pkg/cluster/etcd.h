@@ -43,14 +43,15 @@ void cluster_etcd_add(struct cluster_etcd *e, const struct etcd_state *state,
 void cluster_etcd_release(struct cluster_etcd *e);
 #define auto_cluster_etcd AUTO(cluster_etcd_release)
 
-/* Returns the node's member, by its announced address or else by name. NULL if there is none. */
+/* Returns the node's member: by the ID that it reported, else by address, else by name. NULL if
+ * there is none. */
 const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, const struct node *n);
 /* Finds it by address only, because another machine may have the same name. */
 const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e,
 						 const struct node *n);
-/* Returns true if every member belongs to a node. If not, another node's member may have a name and
- * an address that hactl does not recognize. */
-bool cluster_knows_members(const struct run *r, const struct cluster_etcd *e);
+/* Returns a member that matches no node, or NULL. It may belong to a node whose etcd does not
+ * answer, under another name and address. */
+const struct etcd_member *cluster_unknown_member(const struct run *r, const struct cluster_etcd *e);
 
 /* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible. */
 struct node *cluster_choose_member(struct run *r, struct err *err) MUST_CHECK;

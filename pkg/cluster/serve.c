@@ -125,9 +125,9 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
 	*silent = e.running < e.voting;
 	m = cluster_etcd_member(&e, n);
-	/* Its member may have another name and address. Such a member stops, but stays listed. */
-	runs = m ? m->runs : n->facts.has_etcd_manifest && !cluster_knows_members(n->run, &e);
-	if (m ? m->learner : !runs)
+	runs = m && m->runs;
+	/* A member that matches no node may be its own, and may run although it cannot be asked. */
+	if (m ? m->learner : !n->facts.has_etcd_manifest || !cluster_unknown_member(n->run, &e))
 		return 0;
 	if (lasting && m)
 		return ha_can_remove_member(e.voting, e.running, runs, err);

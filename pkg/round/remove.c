@@ -1,5 +1,6 @@
 /* Takes a node out of etcd and out of the API. */
 #define _GNU_SOURCE
+#include <inttypes.h>
 #include <string.h>
 
 #include "cluster/etcd.h"
@@ -18,8 +19,22 @@
 static int check_member(struct node *n, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	const struct etcd_member *m;
 
-	return cluster_ask_etcd(n->run, &e, err) < 0 ? -1 : !cluster_etcd_member(&e, n);
+	if (cluster_ask_etcd(n->run, &e, err) < 0)
+		return -1;
+	if (cluster_etcd_member(&e, n))
+		return 0;
+	m = n->etcd_id ? NULL : cluster_unknown_member(n->run, &e);
+	if (!m)
+		return 1;
+	if (cluster_can_lose(n, err) < 0)
+		return -1;
+	run_warn(n,
+		 "the etcd member at %s matches no node; if it is this node's, run "
+		 "'etcdctl member remove %" PRIx64 "'",
+		 m->peer_url, m->id);
+	return 1;
 }
 
 static int remove_member(struct node *n, struct err *err)

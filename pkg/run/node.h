@@ -33,7 +33,8 @@ struct node {
 	_Atomic bool listed; /* the API lists it */
 	char started[24]; /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
 	bool spared;      /* it needs no reset, so the user was not asked to allow one */
-	bool left_etcd;   /* verified before a reset: etcd has no member for it */
+	bool left_etcd;   /* checked before a reset: no member of etcd is known to be its own */
+	uint64_t etcd_id; /* of its member, as that last reported it; or 0 */
 	bool settings_upgraded;              /* of its kubelet, by this run */
 	bool images_left;                    /* for kubeadm to pull */
 	bool certs_renewed, kubelet_renewed; /* its certificates, by this run */

@@ -128,7 +128,7 @@ int steps_stop_removed(struct run *r, struct err *err)
 	for (size_t i = 0; i < r->n && r->now->api; i++)
 		any |= seems_stopped(&r->nodes[i]);
 	if (!any || cluster_ask_etcd(r, &e, &ignored) < 0 || !e.running ||
-	    !cluster_knows_members(r, &e))
+	    cluster_unknown_member(r, &e))
 		return 0;
 	return stop_removed(r, &e, err);
 }

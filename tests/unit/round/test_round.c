@@ -305,6 +305,16 @@ static int spare_m3(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : cluster_can_spare(&r->nodes[2], err);
 }
 
+/* m3's member has another name and address than m3. */
+static void start_with_odd_member(struct sim *s)
+{
+	sim_start(s);
+	assert_applies(s, true);
+	s->other_names = true;
+	s->m3_peer = "192.0.2.13";
+	s->patience_ms = 1;
+}
+
 static void a_member_with_another_name_and_address_counts_too(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -312,11 +322,7 @@ static void a_member_with_another_name_and_address_counts_too(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	assert_applies(&s, true);
-	s.other_names = true;
-	s.m3_peer = "192.0.2.13";
-	s.patience_ms = 1;
+	start_with_odd_member(&s);
 	if (run_recipe_on(&s, spare_m3, &told, &err) < 0)
 		fail_msg("%s", err.msg);
 	s.nodes[1].etcd = false;
@@ -325,8 +331,51 @@ static void a_member_with_another_name_and_address_counts_too(void **state)
 
 	err_clear(&err);
 	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
-	assert_non_null(strstr(err.msg, "without m3 etcd would lose its quorum"));
+	assert_int_equal(err.kind, ERR_QUORUM);
 	assert_true(s.nodes[2].etcd);
+	sim_stop(&s);
+}
+
+static void such_a_member_leaves_with_its_node(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	start_with_odd_member(&s);
+	assert_left(&s, true);
+	sim_stop(&s);
+}
+
+static void such_a_member_stays_if_another_fails_during_the_drain(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	start_with_odd_member(&s);
+	s.nodes[1].off_in_drain = true;
+	s.pods = "{\"metadata\":{\"namespace\":\"default\",\"name\":\"web-1\",\"uid\":\"u\",\"ownerReferences\":"
+		 "[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}";
+	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_QUORUM);
+	assert_true(s.nodes[1].off && sim_has_quorum(&s));
+	sim_stop(&s);
+}
+
+static void a_stopped_member_that_matches_no_node_is_named(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	start_with_odd_member(&s);
+	s.nodes[2].off = true;
+	if (run_recipe_on(&s, remove_m3, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_non_null(strstr(told.warned, "etcdctl member remove 66"));
+	assert_int_equal(s.taken_out, 0);
 	sim_stop(&s);
 }
 
@@ -664,6 +713,9 @@ int main(void)
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),
 		cmocka_unit_test(the_last_api_server_does_not_leave),
+		cmocka_unit_test(such_a_member_leaves_with_its_node),
+		cmocka_unit_test(such_a_member_stays_if_another_fails_during_the_drain),
+		cmocka_unit_test(a_stopped_member_that_matches_no_node_is_named),
 		cmocka_unit_test(a_node_that_cannot_leave_serves_again),
 		cmocka_unit_test(a_dead_nodes_pods_are_deleted_without_its_kubelet),
 		cmocka_unit_test(a_peer_that_is_no_address_does_not_reach_ss),

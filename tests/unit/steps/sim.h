@@ -39,6 +39,7 @@ struct sim_node {
 	bool unready; /* its kubelet does not start again */
 	int ahead;    /* changes that its etcd has and others do not */
 	bool off;     /* its etcd does not run */
+	bool off_in_drain; /* it stops when a pod is evicted */
 	bool foreign; /* its etcd is another cluster's */
 	bool waits;   /* its etcd listens, but finds no leader */
 	bool damaged; /* its etcd does not start again */
@@ -271,6 +272,8 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	} else if (strstr(request, "/eviction ")) {
 		s->evicted += !strstr(request, "dryRun");
 		s->pods = strstr(request, "dryRun") ? s->pods : NULL;
+		for (int i = 0; i < SIM_NODES; i++)
+			s->nodes[i].off |= s->nodes[i].off_in_drain && !s->pods;
 		buf_puts(&body, "{}");
 	} else if (!strncmp(request, "DELETE /api/v1/namespaces/default/pods/", 39) && strstr(request, "\"gracePeriodSeconds\":0")) {
 		s->pods = NULL;
@@ -450,7 +453,7 @@ static inline int sim_kubeadm(struct sim_node *n, const char *script)
 static inline void sim_clean(struct sim_node *n, const char *script)
 {
 	if (strstr(script, "how='reset'")) {
-		if (strstr(script, "member='gone'"))
+		if (strstr(script, "member='gone'") && !(n->off && n->sim->other_names))
 			assert_int_equal(n->member, SIM_NONE);
 		else if (n->etcd && sim_has_quorum(n->sim))
 			n->member = SIM_NONE;
