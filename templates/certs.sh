@@ -22,13 +22,14 @@ done
 	END { tell() }' "$@"
 
 # These read their kubeconfig only when they start. Field 22 of stat is that time, in 1/100 s after boot.
+# btime is rounded down, so boot is the latest time that it can stand for.
 if [ -e /etc/kubernetes/scheduler.conf ] && times=$(stat -c %Y /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf 2>/dev/null); then
 	set -- /proc/stat
 	for p in $(timeout 3 grep -lsEe '-[-]kubeconfig=/etc/kubernetes/(controller-manager|scheduler)\.conf' /proc/[0-9]*/cmdline); do
 		set -- "$@" "${p%cmdline}stat"
 	done
 	times=$times awk '
-		$1 == "btime" { boot = $2; split(ENVIRON["times"], changed, "\n") }
+		$1 == "btime" { boot = $2 + 1; split(ENVIRON["times"], changed, "\n") }
 		FILENAME == "/proc/stat" { next }
 		{ n = $2 == "(kube-scheduler)" ? 2 : 1 }
 		int(boot + $22 / 100) < changed[n] { print "outdated=kube-" (n == 2 ? "scheduler" : "controller-manager") }' "$@" 2>/dev/null

@@ -27,7 +27,7 @@ grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep 
 # ---- a large program is asked for its version once, until its file changes
 sed "s#/run/hactl-version#$work/version#g" "$templates/facts.sh" >facts.sh
 sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/certs.sh" "$templates/status.sh" >health.sh
-templates=$work
+source=$templates templates=$work
 kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
 for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
 	kubeadm $program
@@ -133,3 +133,16 @@ printf '#!/bin/sh\necho Id=kubelet.service; echo ActiveState=active\n' >bin/syst
 chmod +x bin/systemctl
 (trap '' XFSZ && ulimit -f 0 && PATH=$work/bin:$PATH BASH_COMPAT=50 bash facts.sh 2>&1) | cat >facts
 grep -qx kubelet_active=active facts || die "$(cat facts)"
+
+# ---- a scheduler that starts in the second in which its kubeconfig changes is not outdated
+mkdir -p kubernetes proc/7
+sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$source/certs.sh" >certs.sh
+touch -d @1100.1 kubernetes/controller-manager.conf kubernetes/scheduler.conf
+echo 'btime 1000' >proc/stat # 1000.9, rounded down
+echo "kube-scheduler --kubeconfig=$work/kubernetes/scheduler.conf" >proc/7/cmdline
+outdated() {
+	echo "7 (kube-scheduler) $(seq -s ' ' 3 21) $1" >proc/7/stat
+	PATH=$work/bin:$PATH sh certs.sh 2>errors | grep -qx outdated=kube-scheduler
+}
+outdated 9700 || die "it started at 1097.9: $(cat errors)"
+! outdated 9950 || die "it started at 1100.4"
