@@ -63,6 +63,7 @@ static const struct refusal {
 	  "sudo refuses the user because the account is locked; unlock it, or log in as root" },
 	{ "incorrect password attempt", SUDO_WRONG },
 	{ "Authentication failed, try again", SUDO_WRONG }, /* sudo-rs */
+	{ "incorrect authentication attempt", SUDO_WRONG }, /* sudo-rs */
 	{ "a password is required", SUDO_PASSWORD },
 	{ "interactive authentication is required", SUDO_PASSWORD }, /* sudo-rs */
 	{ "sudo: not found", "sudo is not installed; install it, or log in as root" },
@@ -80,6 +81,15 @@ static const struct refusal {
 					  "user in sshd_config, or use another user" },
 	{ "password has expired", "the user's password has expired; log in by hand and change it" },
 };
+
+bool frame_says_wrong_password(const struct remote_result *res)
+{
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
+		if (!strcmp(refusals[i].means, SUDO_WRONG) &&
+		    strstr(buf_str(&res->err), refusals[i].said))
+			return true;
+	return false;
+}
 
 static int explain_no_start(const struct remote_result *res, struct err *err)
 {

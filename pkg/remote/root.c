@@ -5,6 +5,9 @@
 
 #include "tmpl/tmpl.h"
 
+/* sudo-rs 0.2.5 reads up to this many bytes at once, and drops what follows the password. */
+#define READ_AHEAD 8192
+
 static const struct {
 	const char *word;   /* printed by templates/remote-root.sh */
 	const char *prefix; /* goes before the shell that must be root */
@@ -24,22 +27,26 @@ void remote_release(struct remote *r)
 /* A shell may read more of stdin than it runs, so data cannot follow a script for `sh -s`. dd reads
  * exactly the script. All login shells, including csh and fish, parse this command the same way.
  * Without fullblock support, dd fails before it reads anything. The fallback reads single bytes,
- * which costs as much as starting three processes. */
-static void add_eval(struct buf *command, size_t len)
+ * which costs as much as starting three processes. padded: a line comes before the script. */
+static void add_eval(struct buf *command, size_t len, bool padded)
 {
 	buf_printf(command,
-		   "sh -c 'hactl=$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null) || hactl=$(dd "
+		   "sh -c '%shactl=$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null) || hactl=$(dd "
 		   "bs=1 count=%zu 2>/dev/null); eval \"$hactl\"'",
-		   len, len);
+		   padded ? "read -r hactl; " : "", len, len);
 }
 
-/* Adds the line that sudo -S reads, as many times as needed. password may be NULL. */
+/* Adds the line that sudo -S reads, as many times as needed, and then a line of spaces for it to
+ * drop. password may be NULL. */
 static void add_password(struct buf *input, const struct buf *password, int times)
 {
-	while (password && times--) {
+	if (!password)
+		return;
+	while (times--) {
 		buf_add(input, buf_str(password), password->len);
 		buf_puts(input, "\n");
 	}
+	buf_printf(input, "%*s\n", READ_AHEAD, "");
 }
 
 /* password: the one to try, or NULL. */
@@ -54,7 +61,7 @@ static void compose_search(const struct remote *r, const struct frame *f,
 		   f->nonce, hows[r->root], password ? password->len + 1 : 0, script_len,
 		   tmpl_text("remote-root.sh"));
 	buf_puts(command, "exec ");
-	add_eval(command, search.len);
+	add_eval(command, search.len, false);
 	buf_puts(input, buf_str(&search));
 	add_password(input, password, 2);
 }
@@ -62,12 +69,14 @@ static void compose_search(const struct remote *r, const struct frame *f,
 static void compose_known(const struct remote *r, size_t script_len, struct buf *command,
 			  struct buf *input)
 {
+	const struct buf *password = r->way == REMOTE_SUDO_PASSWORD ? &r->taken : NULL;
+
 	buf_printf(command, "exec %s", ways[r->way].prefix);
 	if (script_len)
-		add_eval(command, script_len);
+		add_eval(command, script_len, password);
 	else
 		buf_puts(command, "sh -s");
-	add_password(input, r->way == REMOTE_SUDO_PASSWORD ? &r->taken : NULL, 1);
+	add_password(input, password, 1);
 }
 
 /* Returns 1 if sudo needs a password, or 0 if the command ran (frame_strip checks its output). */
@@ -78,7 +87,7 @@ static int attempt(struct remote *r, const struct frame *f, struct remote_exec *
 	auto_buf struct buf command = BUF_INIT;
 	auto_wipe struct buf input = BUF_INIT;
 
-	buf_reserve(&input, body->len + strlen(tmpl_text("remote-root.sh")) + 256 +
+	buf_reserve(&input, body->len + strlen(tmpl_text("remote-root.sh")) + 256 + READ_AHEAD +
 				    2 * (password ? password->len + 1 : 0) + r->taken.len + 1);
 	if (r->way == REMOTE_UNKNOWN)
 		compose_search(r, f, password, script_len, &command, &input);
@@ -118,9 +127,7 @@ static int try_password(struct remote *r, const struct frame *f, struct remote_e
 		r->taken = password;
 		password = (struct buf)BUF_INIT;
 	}
-	*again = rc >= 0 && r->way == REMOTE_UNKNOWN &&
-		 (strstr(buf_str(&res->err), "incorrect password") ||
-		  strstr(buf_str(&res->err), "Authentication failed, try again")); /* sudo-rs */
+	*again = rc >= 0 && r->way == REMOTE_UNKNOWN && frame_says_wrong_password(res);
 	r->password->settle(r->password->ctx, r->way == REMOTE_SUDO_PASSWORD);
 	return rc < 0 ? -1 : 0;
 }
@@ -149,7 +156,7 @@ int root_hold(struct remote *r, struct remote_exec *e, const struct buf *script,
 	auto_buf struct buf command = BUF_INIT;
 	auto_wipe struct buf input = BUF_INIT;
 
-	buf_reserve(&input, script->len + r->taken.len + 2);
+	buf_reserve(&input, script->len + r->taken.len + READ_AHEAD + 3);
 	compose_known(r, script->len, &command, &input);
 	buf_add(&input, buf_str(script), script->len);
 	e->command = buf_str(&command);

@@ -37,12 +37,12 @@ static const char asking_sudo[] =
 	"echo \"sudo: $((i - 1)) incorrect password attempts\" >&2\n"
 	"exit 1\n";
 
-/* sudo-rs has other words. */
+/* sudo-rs has other words. Its 0.2.5 reads ahead. */
 static const char asking_sudo_rs[] =
 	"#!/bin/sh\n"
 	"[ \"$1\" != -n ] || { echo 'sudo: interactive authentication is required' >&2; exit 1; }\n"
 	"shift 4\n"
-	"IFS= read -r p && [ \"$p\" = \"right one's\" ] && exec \"$@\"\n"
+	"[ \"$(dd bs=8192 count=1 2>/dev/null | head -n 1)\" != \"right one's\" ] || exec \"$@\"\n"
 	"echo 'sudo: Authentication failed, try again.' >&2\n"
 	"exit 1\n";
 
@@ -242,6 +242,32 @@ static void sudo_rs_gets_a_second_password_too(void **state)
 	assert_int_equal(w->refused, 1);
 }
 
+static void sudo_rs_may_allow_only_one_try(void **state)
+{
+	struct world *w = *state;
+
+	w->here->password = &w->source;
+	w->passwords[0] = "wrong";
+	w->passwords[1] = PASSWORD;
+	stand_in(w, "sudo", "#!/bin/sh\n"
+			    "[ \"$1\" != -n ] && shift 4 && read -r p && [ \"$p\" != wrong ] && exec \"$@\"\n"
+			    "echo 'sudo-rs: Maximum 1 incorrect authentication attempts' >&2; exit 1\n");
+	assert_runs(w);
+	assert_int_equal(w->refused, 1);
+}
+
+static void sudo_rs_may_read_more_than_the_password(void **state)
+{
+	struct world *w = *state;
+
+	w->here->password = &w->source;
+	w->passwords[0] = PASSWORD;
+	stand_in(w, "sudo", asking_sudo_rs);
+	assert_puts(w);
+	assert_puts(w);
+	assert_runs(w);
+}
+
 static void without_a_right_password_nothing_runs(void **state)
 {
 	struct world *w = *state;
@@ -332,6 +358,8 @@ int main(void)
 		TEST(a_password_is_given_when_it_is_wanted_and_kept),
 		TEST(a_wrong_password_is_tried_once_and_the_next_is_asked_for),
 		TEST(sudo_rs_gets_a_second_password_too),
+		TEST(sudo_rs_may_allow_only_one_try),
+		TEST(sudo_rs_may_read_more_than_the_password),
 		TEST(without_a_right_password_nothing_runs),
 		TEST(doas_is_taken_where_there_is_no_sudo_or_it_is_asked_for),
 		TEST(no_root_is_no_sudo),
