@@ -21,7 +21,7 @@ printf '\n%s\n' "$hactl_nonce" >&2
 hactl_watch() {
 	trap '' HUP INT TERM PIPE
 	if [ "$hactl_limit" != 0 ] && command -v timeout; then
-		timeout "$hactl_limit" cat
+		timeout -s ALRM "$hactl_limit" cat # uutils leaves TERM ignored, and 0.0.30 sends no KILL
 	else
 		cat
 	fi

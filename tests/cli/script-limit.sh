@@ -1,0 +1,25 @@
+# A script ends at its limit, also if its connection stays open and hactl says nothing more.
+. "$(dirname "$0")/lib.sh"
+
+# Unlike GNU's timeout, that of uutils leaves a signal ignored that was ignored before.
+mkdir bin
+cat >bin/timeout <<'T'
+#!/bin/sh
+signal=TERM
+[ "$1" != -s ] || { signal=$2 && shift 2; }
+exec 3<&0
+"$2" <&3 &
+sleep 0.1
+kill -s "$signal" $!
+wait
+T
+chmod +x bin/timeout
+
+mkfifo connection
+exec 4<>connection
+{
+	echo "hactl_nonce=end hactl_limit=1 hactl_script='sleep 20'"
+	sed "s#^PATH=#&$work/bin:#" "$tests/../templates/remote-run.sh"
+} >&4
+setsid -w sh -s <connection >out 2>errors 4>&-
+grep -qx 'end 143' out || die "$(cat out errors)"
