@@ -45,7 +45,7 @@ tool() {
 	image=$(sed -n 's/^ *image: *//p' "$etcd" | head -n 1)
 	rm -rf "$work/snapshot" && mkdir -p "$work/snapshot/image" || exit
 	ctr -n k8s.io images mount "$image" "$work/snapshot/image" >/dev/null 2>&1
-	version=$(chroot "$work/snapshot/image" /usr/local/bin/etcd --version 2>/dev/null | sed -n 's/^etcd Version: //p')
+	version=$(exec 2>/dev/null; chroot "$work/snapshot/image" /usr/local/bin/etcd --version | sed -n 's/^etcd Version: //p')
 	[ -n "$version" ] || version=${image##*:}
 	version=$(echo "${version#v}" | cut -d . -f 1,2)
 	echo "$version" >"$work/version"

@@ -24,7 +24,7 @@ prepare() {
 }
 install() {
 	[ -x "$new" ] || return 0
-	[ ! -e "$old" ] || ln -f "$old" "$old.old" 2>/dev/null || cp -p "$old" "$old.old"
+	[ ! -e "$old" ] || { rm -f "$old.old" && ln "$old" "$old.old" 2>/dev/null; } || cp -p "$old" "$old.old"
 	mv -f "$new" "$old"
 }
 for name in $names; do

@@ -98,7 +98,7 @@ static int reboot(struct node *n, struct err *err)
 {
 	static const char booted[] = "s=$(($(sed -n 's/^btime //p' /proc/stat) + $(cut -d ' ' -f "
 				     "22 /proc/1/stat) / $(getconf CLK_TCK))) || exit\n"
-				     "date -u -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
+				     "TZ=UTC0 date -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
 	/* The API server gets its 3 s while etcd still runs, also where keepalived has stopped: see
 	 * end_api in check_apiserver.sh. The last pause lets this command finish first. */
 	const struct remote_cmd cmd = {

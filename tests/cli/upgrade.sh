@@ -171,7 +171,9 @@ echo "      path: $work/etcd-restored" >>kubernetes/manifests/etcd.yaml
 moved || die "kubeadm would start etcd with old data"
 sed -i s/-restored// kubernetes/manifests/etcd.yaml
 ! moved || die "etcd's data is where kubeadm expects it"
-version= patches= pki= etcd= extra=0 sh upgrade-check | grep -q '^room 0 ' || die "a finished node needs room"
+printf '#!/bin/sh\n[ "$1" = -kP ] && echo "/dev/sda1 9999 999 2048 99%% /"\n' >bin/df # that of uutils has no -m
+chmod +x bin/df
+version= patches= pki= etcd= extra=0 sh upgrade-check | grep -q '^room 0 2 ' || die "a finished node needs room, or has not 2 MB"
 # a newer kubeadm can compare options
 sed 's/v1.34.1/v1.35.0/' bin/kubeadm.old >bin/kubeadm
 rm bin/kubeadm.old
