@@ -20,6 +20,7 @@
 
 #define GRACE_S 60 /* how long after its time limit the node ends kubeadm */
 #define MAX_CAUSE 2000
+#define SLOW_PROMOTION 60 /* tries; kubeadm makes two a second, for two minutes */
 
 /* Collects kubeadm's output while it runs. */
 struct listener {
@@ -31,6 +32,7 @@ struct listener {
 	char last[500];   /* the last line with text */
 	size_t heard;     /* bytes of stdout so far */
 	const char *told; /* ID of the last cause that was reported while it waited */
+	int promotions;   /* that etcd has refused */
 };
 
 static FILE *open_log(struct node *n, struct err *err)
@@ -109,6 +111,11 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	note_unmarked_cause(l, safe.data);
 	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
 		run_warn(l->node, "%.300s", safe.data + 7);
+	else if (strstr(safe.data, "can only promote a learner") &&
+		 ++l->promotions == SLOW_PROMOTION)
+		run_warn(l->node, "kubeadm is waiting; likely cause: the node's etcd member has "
+				  "not caught up with the leader; unless etcd has gigabytes of "
+				  "data, check the node's disk and the network");
 	else if (is_error(safe.data) &&
 		 strstr(safe.data, "recover everything into the earlier state"))
 		run_warn(l->node,

@@ -56,6 +56,7 @@ firewall-api|joining|apply|1|m1|-|TCP port 6443 cannot be reached from m2|firewa
 quota|joining|apply|1|bootstrap token|-|etcd's database has reached its quota|defrag
 webhook|joining|apply|5|m2|webhook|admission webhook nodes.lab.invalid|failurePolicy
 T
+  [[ $K8S = 1.2[0-8].* ]] || echo 'learner|joining|apply|5|m2|etcd-learner-behind|has not caught up with the leader|disk and the network'
 }
 
 there='' # what the laboratory holds: blank, joining, living
@@ -284,6 +285,9 @@ break_quota() {
     "-d '{\"action\": \"ACTIVATE\", \"alarm\": \"NOSPACE\", \"memberID\": \"$(python3 -c "print(0x$(member m1 | cut -d' ' -f1))")\"}'"
 }
 mend_quota() { etcdctl m1 alarm disarm; }
+# Each connection between the members stalls soon after its handshake.
+break_learner() { m2 iptables -I INPUT -p tcp -m multiport --ports 2380 -m connbytes --connbytes 20000 --connbytes-dir both --connbytes-mode bytes -j DROP; }
+mend_learner() { there=''; }
 break_route() { m2 "ip route add blackhole $VIP/32"; }
 mend_route() { m2 "ip route del blackhole $VIP/32"; }
 break_firewall_api() { m1 'iptables -I INPUT -p tcp -s 10.230.255.12 --dport 6443 -j DROP'; }

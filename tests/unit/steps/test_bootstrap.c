@@ -81,6 +81,27 @@ static void the_reason_for_a_failure_of_kubeadm_is_quoted(void **state)
 	assert_reason("couldn't create a Kubernetes client\n\n" TRACE, "): couldn't create a Kubernetes client; log");
 }
 
+static void a_learner_that_stays_behind_is_named_while_kubeadm_waits(void **state)
+{
+	(void)state;
+	for (int tries = 10; tries <= 130; tries += 120) {
+		auto_buf struct buf output = BUF_INIT;
+		auto_err struct err err = ERR_INIT;
+		struct told told;
+		struct sim s;
+
+		for (int i = 0; i < tries; i++)
+			buf_puts(&output, "{\"error\":\"etcdserver: can only promote a learner member which is in sync with leader\"}\n");
+		sim_start(&s);
+		remote_fake_answer(s.nodes[0].fake, "read -r who begin", 1, buf_str(&output), "");
+		assert_int_equal(apply(&s, &told, &err), -1);
+		assert_string_equal(told.causes, tries == 10 ? "" :
+				    "kubeadm is waiting; likely cause: the node's etcd member has not caught up with the leader; "
+				    "unless etcd has gigabytes of data, check the node's disk and the network");
+		sim_stop(&s);
+	}
+}
+
 static void forwarding_is_turned_on_with_install(void **state)
 {
 	struct sim s;
@@ -441,6 +462,7 @@ int main(void)
 		cmocka_unit_test(the_holder_of_the_vip_can_be_a_node_that_hactl_does_not_reach),
 		cmocka_unit_test(a_kubelet_that_does_not_run_is_started),
 		cmocka_unit_test(the_reason_for_a_failure_of_kubeadm_is_quoted),
+		cmocka_unit_test(a_learner_that_stays_behind_is_named_while_kubeadm_waits),
 		cmocka_unit_test(forwarding_is_turned_on_with_install),
 		cmocka_unit_test(kubeadm_has_at_least_the_time_that_it_was_given),
 		cmocka_unit_test(an_upgrade_will_tell_etcd_to_keep_its_cluster),
