@@ -2,7 +2,7 @@
 # What the laboratory's hosts are made of; sourced by ./lab. Each build_ function makes one part below $CACHE.
 # `build` makes those whose recipe has changed.
 
-SUITE=bookworm
+SUITE=${LAB_SUITE:-bookworm}   # of the nodes
 # The release of Kubernetes: that of the user's programs, else a current one where micromamba can install it, else what
 # Debian's source package builds.
 OLD=1.20.2
@@ -40,15 +40,17 @@ built() { [ "$(cat "$(stamp "$1")" 2>/dev/null)" = "$(made_by "$1")" ]; }
 
 # The mirror that this machine's apt is set up with.
 # shellcheck disable=SC2016 # apt expands it
-mirror() { apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Component: main' "Codename: $SUITE" | head -1; }
+mirror() { apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Component: main' "Codename: bookworm" | head -1; }
 
 # The node image. Its text is the recipe: a change here builds the image again at the next `up`.
 # shellcheck disable=SC2174 # only the last directory is private
 build_rootfs() {
-  local root=$CACHE/rootfs
+  local root=$CACHE/rootfs more=
+  local -x SYSTEMD_LOG_LEVEL=err   # 257 warns that /proc is not mounted
+  [ "$SUITE" = bookworm ] || more=,sudo-rs,rust-coreutils
   say "node image: debootstrap $SUITE"
   rm -rf "$root"; mkdir -p "$root"
-  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,iputils-ping,iputils-arping,procps,kmod,util-linux,curl,ca-certificates,keepalived,haproxy,containerd,runc,containernetworking-plugins,iptables,nftables,ebtables,ethtool,conntrack,socat,etcd-server,etcd-client,libyaml-0-2,libssh2-1,libcurl4,libjansson4 \
+  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,iputils-ping,iputils-arping,procps,kmod,util-linux,curl,ca-certificates,keepalived,haproxy,containerd,runc,containernetworking-plugins,iptables,nftables,ebtables,ethtool,conntrack,socat,etcd-server,etcd-client,libyaml-0-2,libjansson4"$more" \
     "$SUITE" "$root" "$(mirror)" >"$CACHE/debootstrap.log" 2>&1 || die "debootstrap failed: $CACHE/debootstrap.log"
   chroot "$root" systemctl -q disable keepalived haproxy etcd 2>/dev/null || true
   chroot "$root" systemctl -q enable ssh containerd

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Machines as people have them: hardened, slow, behind a proxy, with an external CA, without an image, dual-stack.
-#   scenario-field.sh [hardened|external_ca|dual_stack|crash...]     only these parts
+#   scenario-field.sh [hardened|external_ca|dual_stack|crash|unfit...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
@@ -146,5 +146,18 @@ crash() {
   { kill -KILL $!; wait $!; } 2>/dev/null || true
 }
 
-[ $# != 0 ] || set -- hardened external_ca dual_stack crash
+# All nodes have this machine's clock, so m2's `date` only pretends. They do have cgroup v1.
+unfit() {
+  fresh 3
+  fingerprint >"$W/before"
+  lab ssh m2 'install /dev/stdin /usr/local/bin/date' <<<$'#!/bin/sh\nexec /bin/date -d "3 hours" "$@"'
+  refuses 1 "apply names a clock that is hours ahead" 'm2: the clock is 10(79|80)[0-9.]* s ahead' -- hactl apply "${C[@]}"
+  lab ssh m2 rm /usr/local/bin/date
+  for n in m1 m2 m3; do lab ssh $n "sed -i 's/v${K8S%.*}\./v1.35./g' /usr/bin/kube{adm,let}"; done
+  sed -i '/failCgroupV1/d' "$LAB_RUN/kubeadm.yaml"
+  refuses 1 "and cgroup v1, if the programs have the label 1.35" 'uses cgroup v1, and Kubernetes v1.35' -- hactl apply "${C[@]}"
+  holds "before it makes a certificate or another file" diff "$W/before" <(fingerprint)
+}
+
+[ $# != 0 ] || set -- hardened external_ca dual_stack crash unfit
 for part; do "$part"; done

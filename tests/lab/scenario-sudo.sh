@@ -29,23 +29,31 @@ for setting in use_pty '!use_pty' timestamp_timeout=0 timestamp_timeout=99 '!tty
 done
 holds "a long script is not taken for a password, nor the password for a script" \
   test "$(run dev "echo $(head -c 20000 /dev/zero | tr '\0' x) | wc -c; cat | wc -c" 2>/dev/null | tr '\n' ' ')" = "m1: 20001 m1: 0 "
-lab ssh m1 rm /etc/sudoers.d/zz
+lab ssh m1 rm -f /etc/sudoers.d/zz
 
 as dev "sudoPasswordFile: $W/wrong"
 before=$(attempts)
 refuses 4 "a wrong password is named" 'm1: .*wrong' -- run dev id
 holds "and was tried once" test $(($(attempts) - before)) = 1
 
-sudoers 'Defaults requiretty'
-refuses 4 "a sudo that wants a terminal" "remove 'requiretty'" -- run ops id
-lab ssh m1 rm /etc/sudoers.d/zz
+if [ -z "${LAB_RUST:-}" ]; then
+  lab ssh m1 'cp -r /usr/lib/locale/{C,de_DE}.utf8 && echo LANG=de_DE.UTF-8 | tee -a /etc/environment >/etc/default/locale'
+  refuses 1 "sudo speaks German" Passwort -- op ssh -F none -i "$LAB_RUN/id_ed25519" -o UserKnownHostsFile="$LAB_RUN/known_hosts" dev@m1 sudo -n id
+  refuses 4 "a wrong password is still named" 'm1: wrong sudo password' -- run dev id
+  as dev "sudoPasswordFile: $W/right"
+  holds "and the right one works" is_root dev
+
+  sudoers 'Defaults requiretty'
+  refuses 4 "a sudo that wants a terminal" "remove 'requiretty'" -- run ops id
+  lab ssh m1 rm -f /etc/sudoers.d/zz
+fi
 lab ssh m1 mv /etc/sudoers.d/dev /root/dev
 as dev "sudoPasswordFile: $W/right"
 refuses 4 "a user who is not in sudoers" 'add the user to sudoers' -- run dev id
 lab ssh m1 mv /root/dev /etc/sudoers.d/dev
-lab ssh m1 mv /usr/bin/sudo /usr/bin/sudo.away
+lab ssh m1 'for f in /usr/{,local/}bin/sudo; do [ ! -e $f ] || mv $f $f.away; done'
 refuses 4 "no sudo and no doas" 'neither|cannot become' -- run ops id
-lab ssh m1 mv /usr/bin/sudo.away /usr/bin/sudo
+lab ssh m1 'for f in /usr/{,local/}bin/sudo; do [ ! -e $f.away ] || mv $f.away $f; done'
 
 # ---- commands end with hactl, as root, through sudo and in sudo's terminal
 # ends_with SIGNAL USER: hactl ends by SIGNAL while a command runs that heeds no SIGTERM.
@@ -65,6 +73,16 @@ for user in root ops dev; do
   holds "a command of $user ends when hactl is told to end" ends_with TERM $user
   holds "a command of $user ends when hactl is killed" ends_with KILL $user
 done
+hangs_and_ends() {
+  local pid status=0
+  lab ssh m1 rm -f /tmp/pid
+  exec_op "$HACTL" exec -c "$W/root.yaml" --timeout 3 m1 -- 'sh -c "echo \$\$ >/tmp/pid; exec sleep 1000"' </dev/null >/dev/null 2>&1 3>&- &
+  pid=$!
+  within 3 lab ssh m1 test -s /tmp/pid && kill -STOP $pid && within 25 lab ssh m1 '! kill -0 $(cat /tmp/pid)' || status=1
+  { kill -KILL $pid; wait $pid; } 2>/dev/null
+  return $status
+}
+holds "a command ends soon after its time limit when hactl hangs" hangs_and_ends
 sudoers 'Defaults use_pty'
 holds "a command in sudo's terminal ends when hactl is killed" ends_with KILL dev
 holds "no watcher stays behind" within 10 lab ssh m1 '! pgrep -x timeout && ! pgrep -x cat'

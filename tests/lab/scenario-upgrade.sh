@@ -10,7 +10,8 @@ export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
 . "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
 
 NEXT=$LAB_NEXT
-new=${LAB_CACHE:-/var/cache/hactl-lab}/$NEXT
+cache=${LAB_CACHE:-/var/cache/hactl-lab}${LAB_SUITE:+/$LAB_SUITE}
+new=$cache/$NEXT
 C=(--config "$W/hactl.yaml")
 # The nodes have all images already: copying them all takes minutes on a small machine.
 mkdir "$W/images"
@@ -153,7 +154,7 @@ kubectl delete validatingwebhookconfiguration pods >/dev/null
 
 mkdir "$W/bin"
 ln -s "$new"/bin/* "$W/bin/"
-ln -sf "${LAB_CACHE:-/var/cache/hactl-lab}/$K8S/bin/kubeadm" "$W/bin/kubeadm"
+ln -sf "$cache/$K8S/bin/kubeadm" "$W/bin/kubeadm"
 refuses 5 "a program of the wrong release" "m1: .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
 
 kills 'copied|imported' 1 2 3 4 5
