@@ -45,6 +45,7 @@ must "etcd snapshot" hactl etcd snapshot "$W/lab.db" "${C[@]}"
 kubectl delete configmap probe-0 >/dev/null
 holds "etcd restore" hactl etcd restore --yes-destroy lab "$W/lab.db" "${C[@]}"
 holds "brings a deleted object back" kubectl get configmap probe-0
+must "apply joins the others again" hactl apply "${C[@]}"
 must "the cluster is healthy" is_healthy
 
 lab ssh w1 'echo TZ=EST5 >>/etc/environment'
