@@ -82,7 +82,7 @@ static const struct refusal {
 	{ "password has expired", "the user's password has expired; log in by hand and change it" },
 };
 
-bool frame_says_wrong_password(const struct remote_result *res)
+bool frame_has_wrong_password(const struct remote_result *res)
 {
 	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
 		if (!strcmp(refusals[i].means, SUDO_WRONG) &&

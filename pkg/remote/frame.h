@@ -18,7 +18,7 @@ int frame_strip(const struct frame *f, struct remote_result *res, struct err *er
 bool frame_contains(const struct frame *f, const struct remote_result *res, const char *word);
 
 /* Returns true if sudo has refused the password. */
-bool frame_says_wrong_password(const struct remote_result *res);
+bool frame_has_wrong_password(const struct remote_result *res);
 
 /* Appends the last 3 lines of text (400 bytes at most) as one line without control characters. */
 void frame_last_lines(const struct buf *text, struct buf *out);

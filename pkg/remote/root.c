@@ -127,7 +127,7 @@ static int try_password(struct remote *r, const struct frame *f, struct remote_e
 		r->taken = password;
 		password = (struct buf)BUF_INIT;
 	}
-	*again = rc >= 0 && r->way == REMOTE_UNKNOWN && frame_says_wrong_password(res);
+	*again = rc >= 0 && r->way == REMOTE_UNKNOWN && frame_has_wrong_password(res);
 	r->password->settle(r->password->ctx, r->way == REMOTE_SUDO_PASSWORD);
 	return rc < 0 ? -1 : 0;
 }

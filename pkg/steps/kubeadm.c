@@ -114,8 +114,8 @@ static void hear(void *ctx, int fd, const char *line, size_t len)
 	else if (strstr(safe.data, "can only promote a learner") &&
 		 ++l->promotions == SLOW_PROMOTION)
 		run_warn(l->node, "kubeadm is waiting; likely cause: the node's etcd member has "
-				  "not caught up with the leader; unless etcd has gigabytes of "
-				  "data, check the node's disk and the network");
+				  "not caught up with the leader; check the node's disk and the "
+				  "network, unless etcd has gigabytes of data");
 	else if (is_error(safe.data) &&
 		 strstr(safe.data, "recover everything into the earlier state"))
 		run_warn(l->node,

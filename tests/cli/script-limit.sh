@@ -1,4 +1,4 @@
-# A script ends at its limit, also if its connection stays open and hactl says nothing more.
+# A script ends at its limit, also if its connection stays open and hactl sends nothing more.
 . "$(dirname "$0")/lib.sh"
 
 # Unlike GNU's timeout, that of uutils leaves a signal ignored that was ignored before.

@@ -97,7 +97,7 @@ static void a_learner_that_stays_behind_is_named_while_kubeadm_waits(void **stat
 		assert_int_equal(apply(&s, &told, &err), -1);
 		assert_string_equal(told.causes, tries == 10 ? "" :
 				    "kubeadm is waiting; likely cause: the node's etcd member has not caught up with the leader; "
-				    "unless etcd has gigabytes of data, check the node's disk and the network");
+				    "check the node's disk and the network, unless etcd has gigabytes of data");
 		sim_stop(&s);
 	}
 }
