@@ -5,9 +5,12 @@ kubelet_cert=/var/lib/kubelet/pki/kubelet-client-current.pem
 
 # For bash on a node. ended CA: reads a certificate with its key, and prints the same one that ended yesterday. On a control-plane node.
 ended='ended() {
-  pem=$(cat)
+  pem=$(cat) past="-days -1"
+  if openssl x509 -help 2>&1 | grep -q not_after; then   # from 3.4 on, it refuses an end before the beginning
+    past=$(for end in before:2 after:1; do date -u -d @$(($(date +%s) - ${end#*:} * 86400)) +"-not_${end%:*} %Y%m%d%H%M%SZ"; done)
+  fi
   openssl x509 -x509toreq -copy_extensions copyall -in <(echo "$pem") -signkey <(echo "$pem") 2>/dev/null |
-    openssl x509 -req -copy_extensions copyall -CA "/etc/kubernetes/pki/$1.crt" -CAkey "/etc/kubernetes/pki/$1.key" -days -1 2>/dev/null
+    openssl x509 -req -copy_extensions copyall -CA "/etc/kubernetes/pki/$1.crt" -CAkey "/etc/kubernetes/pki/$1.key" $past 2>/dev/null
 }'
 
 # Only the one that its API server shows.

@@ -152,7 +152,7 @@ compile_kubernetes() {
   local d=$KUBE/build
   say "Kubernetes $K8S from Debian's source package (some minutes)"
   mkdir -p "$d/apt/lists/partial" "$d/apt/cache/archives/partial" "$d/go/src/k8s.io"
-  echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(mirror) $SUITE main" >"$d/apt/sources.list"
+  echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(mirror) bookworm main" >"$d/apt/sources.list"
   local o="-oDir::State::Lists=$d/apt/lists -oDir::Etc::sourcelist=$d/apt/sources.list -oDir::Etc::sourceparts=/nonexistent -oDir::Cache=$d/apt/cache -oAPT::Sandbox::User=root"
   ( cd "$d/apt"; apt-get $o update -qq; apt-get $o source -qq --download-only kubernetes
     rm -rf "$d/src"; dpkg-source -x kubernetes_*.dsc "$d/src" ) >"$KUBE/source.log" 2>&1 || die "no source: $KUBE/source.log"

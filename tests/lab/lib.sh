@@ -7,6 +7,7 @@ set -uo pipefail
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 LAB=$TOP/tests/lab/lab
 K8S=$("$LAB" version)
+cache=${LAB_CACHE:-/var/cache/hactl-lab}${LAB_SUITE:+/$LAB_SUITE}
 HACTL=$(realpath "${HACTL:-$TOP/build/hactl}")
 VIP=10.230.255.168
 export OPENSSL_CONF=$TOP/tests/openssl.cnf   # probes cost twice as much where slow curves are preferred

@@ -55,8 +55,8 @@ route|joining|apply|1|m2|-|endpoint 10.230.255.168:6443 answers on this machine,
 firewall-api|joining|apply|1|m1|-|TCP port 6443 cannot be reached from m2|firewall
 quota|joining|apply|1|bootstrap token|-|etcd's database has reached its quota|defrag
 webhook|joining|apply|5|m2|webhook|admission webhook nodes.lab.invalid|failurePolicy
+learner|joining|apply|5|m2|etcd-learner-behind|has not caught up with the leader|disk and the network
 T
-  [[ $K8S = 1.2[0-8].* ]] || echo 'learner|joining|apply|5|m2|etcd-learner-behind|has not caught up with the leader|disk and the network'
 }
 
 there='' # what the laboratory holds: blank, joining, living
@@ -369,6 +369,7 @@ main() {
   while IFS= read -r row <&4; do
     IFS='|' read -r name where rest <<<"$row"
     [ $# = 0 ] || [[ $wanted == *" $name "* ]] || continue
+    [[ $name-$K8S != learner-1.2[0-8].* ]] || continue   # kubeadm adds voting members
     IFS='|' read -r -a fields <<<"$row"
     provide "$where"
     configure "$where"

@@ -156,7 +156,7 @@ unfit() {
   for n in m1 m2 m3; do lab ssh $n "sed -i 's/v${K8S%.*}\./v1.35./g' /usr/bin/kube{adm,let}"; done
   sed -i '/failCgroupV1/d' "$LAB_RUN/kubeadm.yaml"
   refuses 1 "and cgroup v1, if the programs have the label 1.35" 'uses cgroup v1, and Kubernetes v1.35' -- hactl apply "${C[@]}"
-  holds "before it makes a certificate or another file" diff "$W/before" <(fingerprint)
+  holds "before it writes to /etc/kubernetes or /etc/keepalived" diff "$W/before" <(fingerprint)
 }
 
 [ $# != 0 ] || set -- hardened external_ca dual_stack crash unfit

@@ -13,7 +13,7 @@ export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
 
 pages=" ${*:-reboot upgrade dead-node expired-certificates lost-quorum} "
 wants() { [[ $pages == *" $1 "* ]]; }
-new=${LAB_CACHE:-/var/cache/hactl-lab}/$LAB_NEXT/bin
+new=$cache/$LAB_NEXT/bin
 
 # ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
 mkdir -p -m 700 ~root/.ssh

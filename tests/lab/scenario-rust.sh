@@ -42,9 +42,9 @@ must "the node comes back" within 120 hactl status "${C[@]}"
 holds "drill" hactl drill --yes --settle 2s --budget 20s "${C[@]}"
 
 must "etcd snapshot" hactl etcd snapshot "$W/lab.db" "${C[@]}"
-kubectl delete configmap probe-0 >/dev/null
+must "an object is deleted" kubectl delete configmap probe-0
 holds "etcd restore" hactl etcd restore --yes-destroy lab "$W/lab.db" "${C[@]}"
-holds "brings a deleted object back" kubectl get configmap probe-0
+holds "brings it back" kubectl get configmap probe-0
 must "apply joins the others again" hactl apply "${C[@]}"
 must "the cluster is healthy" is_healthy
 

@@ -38,7 +38,7 @@ holds "and was tried once" test $(($(attempts) - before)) = 1
 
 if [ -z "${LAB_RUST:-}" ]; then
   lab ssh m1 'cp -r /usr/lib/locale/{C,de_DE}.utf8 && echo LANG=de_DE.UTF-8 | tee -a /etc/environment >/etc/default/locale'
-  refuses 1 "sudo speaks German" Passwort -- op ssh -F none -i "$LAB_RUN/id_ed25519" -o UserKnownHostsFile="$LAB_RUN/known_hosts" dev@m1 sudo -n id
+  refuses 1 "sudo prints German" Passwort -- op ssh -F none -i "$LAB_RUN/id_ed25519" -o UserKnownHostsFile="$LAB_RUN/known_hosts" dev@m1 sudo -n id
   refuses 4 "a wrong password is still named" 'm1: wrong sudo password' -- run dev id
   as dev "sudoPasswordFile: $W/right"
   holds "and the right one works" is_root dev

@@ -10,7 +10,6 @@ export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
 . "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
 
 NEXT=$LAB_NEXT
-cache=${LAB_CACHE:-/var/cache/hactl-lab}${LAB_SUITE:+/$LAB_SUITE}
 new=$cache/$NEXT
 C=(--config "$W/hactl.yaml")
 # The nodes have all images already: copying them all takes minutes on a small machine.
