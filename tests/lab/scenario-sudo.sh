@@ -33,13 +33,13 @@ lab ssh m1 rm -f /etc/sudoers.d/zz
 
 as dev "sudoPasswordFile: $W/wrong"
 before=$(attempts)
-refuses 4 "a wrong password is named" 'm1: .*wrong' -- run dev id
+refuses 4 "a wrong password is named" 'm1: .*password in .* was refused' -- run dev id
 holds "and was tried once" test $(($(attempts) - before)) = 1
 
 if [ -z "${LAB_RUST:-}" ]; then
   lab ssh m1 'cp -r /usr/lib/locale/{C,de_DE}.utf8 && echo LANG=de_DE.UTF-8 | tee -a /etc/environment >/etc/default/locale'
   refuses 1 "sudo prints German" Passwort -- op ssh -F none -i "$LAB_RUN/id_ed25519" -o UserKnownHostsFile="$LAB_RUN/known_hosts" dev@m1 sudo -n id
-  refuses 4 "a wrong password is still named" 'm1: wrong sudo password' -- run dev id
+  refuses 4 "a wrong password is still named" 'm1: .*password in .* was refused' -- run dev id
   as dev "sudoPasswordFile: $W/right"
   holds "and the right one works" is_root dev
 
