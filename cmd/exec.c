@@ -35,7 +35,7 @@ static const struct cli_opt opts[] = {
 /* One node's part. Its own thread writes it; others read it after the run. */
 struct job {
 	enum { WAITING, CONNECTING, SETTLED } state; /* atomic */
-	bool reached;                                /* connected and logged in */
+	bool reached;                                /* logged in, and not refused by sudo */
 	bool held_back;       /* because another node's host key was refused */
 	enum err_kind failed; /* ERR_NONE if the command finished */
 	int status;
@@ -215,6 +215,7 @@ static int run_command(struct node *n, struct err *err)
 			     n->run->inv->path,
 			     (int)strcspn(buf_str(&res.err) + sizeof(WRONG_NODE) - 1, "\n"),
 			     buf_str(&res.err) + sizeof(WRONG_NODE) - 1);
+	j->reached = !res.refused;
 	j->failed = rc < 0 ? err->kind : ERR_NONE;
 	j->status = res.status;
 	if (json)
@@ -239,7 +240,6 @@ static int run_on(struct node *n, struct err *err)
 		job_of(n)->failed = err->kind;
 		return -1;
 	}
-	job_of(n)->reached = true;
 	if (x->opts->no_sudo)
 		n->remote->root = REMOTE_ROOT_NONE;
 	rc = run_step(n, &step, err);

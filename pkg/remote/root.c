@@ -117,6 +117,7 @@ static int try_password(struct remote *r, const struct frame *f, struct remote_e
 	auto_wipe struct buf password = BUF_INIT;
 	int rc;
 
+	res->refused = true; /* until an attempt replaces it */
 	if (r->password->get(r->password->ctx, &password, err) < 0)
 		return err_wrap(err, "sudo needs a password");
 	if (memchr(buf_str(&password), '\n', password.len))
@@ -143,8 +144,11 @@ int root_exec(struct remote *r, const struct frame *f, struct remote_exec *e,
 	rc = attempt(r, f, e, body, script_len, NULL, res, err);
 	for (again = rc == 1 && r->password; again && rc >= 0;)
 		rc = try_password(r, f, e, body, script_len, res, &again, err);
-	if (rc >= 0)
-		return frame_strip(f, res, err);
+	if (rc >= 0) {
+		rc = frame_strip(f, res, err);
+		res->refused = rc < 0 && err->kind == ERR_CONNECT;
+		return rc;
+	}
 	auto_err struct err ignored = ERR_INIT;
 	(void)!frame_strip(f, res, &ignored); /* the caller may show what came in time */
 	return -1;

@@ -61,6 +61,7 @@ void remote_result_release(struct remote_result *res)
 	res->status = -1;
 	res->heard_ms = 0;
 	res->late = REMOTE_IN_TIME;
+	res->refused = false;
 }
 
 void remote_close(struct remote *r)
@@ -111,7 +112,8 @@ int remote_collect(const struct remote_exec *e, struct remote_result *res, int f
 	buf_add(b, data, len);
 	if (e->on_output)
 		e->on_output(e->ctx, fd, data, len);
-	return check_redirection(b, err);
+	res->refused = check_redirection(b, err) < 0;
+	return res->refused ? -1 : 0;
 }
 
 int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res, int64_t deadline_ms)

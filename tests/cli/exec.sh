@@ -109,7 +109,7 @@ serve host log "ForceCommand echo 'Please login as the user \"ubuntu\" rather th
 sed "s/port: [0-9]*/port: $port/" hactl.yaml >cloud.yaml
 echo "[127.0.0.1]:$port $(key_of host)" >>known
 fails 4 "hactl: m1: the node accepts only another user; set ssh.user to 'ubuntu' in hactl.yaml
-hactl: lost the connection to 1 of 1 nodes while the command ran" x -c cloud.yaml m1 -- echo in
+hactl: cannot reach 1 of 1 nodes" x -c cloud.yaml m1 -- echo in
 
 # ---- an address that belongs to another node: here, all of them do
 host=$(uname -n)

@@ -33,7 +33,7 @@ lab ssh m1 rm -f /etc/sudoers.d/zz
 
 as dev "sudoPasswordFile: $W/wrong"
 before=$(attempts)
-refuses 4 "a wrong password is named" 'm1: .*password in .* was refused' -- run dev id
+refuses 4 "a wrong password is named" 'm1: .*password in .* was refused' 'cannot reach 1 of 1' -- run dev id
 holds "and was tried once" test $(($(attempts) - before)) = 1
 
 if [ -z "${LAB_RUST:-}" ]; then

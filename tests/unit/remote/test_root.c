@@ -37,12 +37,12 @@ static const char asking_sudo[] =
 	"echo \"sudo: $((i - 1)) incorrect password attempts\" >&2\n"
 	"exit 1\n";
 
-/* sudo-rs has other words. Its 0.2.5 reads ahead. */
+/* sudo-rs has other words. Its 0.2.5 reads ahead, as head does. */
 static const char asking_sudo_rs[] =
 	"#!/bin/sh\n"
 	"[ \"$1\" != -n ] || { echo 'sudo: interactive authentication is required' >&2; exit 1; }\n"
 	"shift 4\n"
-	"[ \"$(dd bs=8192 count=1 2>/dev/null | head -n 1)\" != \"right one's\" ] || exec \"$@\"\n"
+	"[ \"$(head -n 1)\" != \"right one's\" ] || exec \"$@\"\n"
 	"echo 'sudo: Authentication failed, try again.' >&2\n"
 	"exit 1\n";
 
@@ -280,6 +280,7 @@ static void without_a_right_password_nothing_runs(void **state)
 	assert_true(asprintf(&script, ": >%s", path) > 0);
 	assert_int_equal(run(w, script), -1);
 	assert_string_equal(w->err.msg, "sudo needs a password: nobody knows a password");
+	assert_true(w->res.refused);
 	assert_int_equal(w->gets, 2);
 	assert_int_equal(access(path, F_OK), -1);
 }
