@@ -230,7 +230,7 @@ static void a_wrong_password_is_tried_once_and_the_next_is_asked_for(void **stat
 	assert_int_equal(w->taken, 1);
 }
 
-static void sudo_rs_gets_a_second_password_too(void **state)
+static void sudo_rs_gets_a_second_password_and_may_read_beyond_it(void **state)
 {
 	struct world *w = *state;
 
@@ -238,6 +238,8 @@ static void sudo_rs_gets_a_second_password_too(void **state)
 	w->passwords[0] = "wrong";
 	w->passwords[1] = PASSWORD;
 	stand_in(w, "sudo", asking_sudo_rs);
+	assert_puts(w);
+	assert_puts(w);
 	assert_runs(w);
 	assert_int_equal(w->refused, 1);
 }
@@ -254,18 +256,6 @@ static void sudo_rs_may_allow_only_one_try(void **state)
 			    "echo 'sudo-rs: Maximum 1 incorrect authentication attempts' >&2; exit 1\n");
 	assert_runs(w);
 	assert_int_equal(w->refused, 1);
-}
-
-static void sudo_rs_may_read_more_than_the_password(void **state)
-{
-	struct world *w = *state;
-
-	w->here->password = &w->source;
-	w->passwords[0] = PASSWORD;
-	stand_in(w, "sudo", asking_sudo_rs);
-	assert_puts(w);
-	assert_puts(w);
-	assert_runs(w);
 }
 
 static void without_a_right_password_nothing_runs(void **state)
@@ -358,9 +348,8 @@ int main(void)
 		TEST(files_may_be_the_first_that_is_sent),
 		TEST(a_password_is_given_when_it_is_wanted_and_kept),
 		TEST(a_wrong_password_is_tried_once_and_the_next_is_asked_for),
-		TEST(sudo_rs_gets_a_second_password_too),
+		TEST(sudo_rs_gets_a_second_password_and_may_read_beyond_it),
 		TEST(sudo_rs_may_allow_only_one_try),
-		TEST(sudo_rs_may_read_more_than_the_password),
 		TEST(without_a_right_password_nothing_runs),
 		TEST(doas_is_taken_where_there_is_no_sudo_or_it_is_asked_for),
 		TEST(no_root_is_no_sudo),
