@@ -4,7 +4,7 @@ apt_update() {
 	DEBIAN_FRONTEND=noninteractive
 	NEEDRESTART_SUSPEND=1 # it would restart services on several nodes at once
 	export DEBIAN_FRONTEND NEEDRESTART_SUSPEND
-	[ -z "$(ls /var/lib/dpkg/updates 2>/dev/null)" ] || dpkg --configure -a >&2 || : # or another apt runs
+	[ -z "$(ls /var/lib/dpkg/updates 2>/dev/null)" ] || dpkg --configure -a || : # or another apt runs
 	tries=0
 	until said=$(apt-get update -q 2>&1); do
 		case $said in *'Could not get lock'*) tries=$((tries + 1)) ;; *) tries=120 ;; esac

@@ -1,5 +1,4 @@
 # Renews all certificates of a control-plane node. In: config.
 set -eu
 alpha=$(kubeadm certs --help >/dev/null 2>&1 || echo alpha) # until Kubernetes 1.19
-# Holds back the output, because nothing may read it any more.
-said=$(printf '%s\n' "$config" | kubeadm $alpha certs renew all --config /dev/stdin 2>&1) || { echo "$said" >&2; exit 1; }
+printf '%s\n' "$config" | kubeadm $alpha certs renew all --config /dev/stdin

@@ -127,7 +127,7 @@ f=/var/lib/hactl/kubeadm.log
 # The log of a kubeadm that succeeded, or that ran long ago, does not explain a failure.
 is_past() {
 	[ "${recent_s:-0}" != 0 ] || return 1
-	grep -qs ' 0$' /var/lib/hactl/ended || [ "$(stat -c %Y "$f" 2>/dev/null)" -lt $((now - recent_s)) ] 2>/dev/null
+	grep -qsx 0 /var/lib/hactl/kubeadm.job || [ "$(stat -c %Y "$f" 2>/dev/null)" -lt $((now - recent_s)) ] 2>/dev/null
 }
 is_past || tail -n "$lines" "$f" 2>/dev/null | cut_lines
 

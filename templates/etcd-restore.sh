@@ -1,4 +1,4 @@
-# Gives a control-plane node other etcd data. Each part can be repeated after an interruption.
+# Gives a control-plane node other etcd data. Each part but check is a job, and can be repeated after an interruption.
 # In: how, pki (directory), snapshot (yes: the data is from a snapshot), size (KB).
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
@@ -81,7 +81,8 @@ unpack() {
 		--initial-advertise-peer-urls "$peer" --initial-cluster-token "hactl-$(date +%s)" $bump >"$work/snapshot/log" 2>&1 ||
 		fail "$(grep -m 1 '^Error' "$work/snapshot/log" || tail -n 1 "$work/snapshot/log")"
 	mv "$work/snapshot/part" "$work/snapshot/data"
-	[ -n "$bump" ] || echo old
+	[ -n "$bump" ] || echo "hactl: its etcdctl is too old to notify clients that the data has changed;" \
+		"run 'hactl restart --all --reboot' when all nodes have joined"
 }
 
 # end SIGNAL OPTION: ends all processes that have the option. An etcd without a quorum needs a SIGKILL, which
@@ -101,7 +102,7 @@ end() {
 # Without an API, a kubelet does not stop pods whose manifests were removed, and starts them again. An API server
 # would wait for its clients for 30 s.
 halt() {
-	systemctl stop kubelet 9>&-
+	systemctl stop kubelet
 	end KILL service-cluster-ip-range=
 	end TERM "data-dir=$data\$"
 }
@@ -145,7 +146,7 @@ leave() {
 	keep
 	mkdir -p "${begun%/*}" && echo 'join after restore' >"$begun" && sync "$begun" || exit
 	store
-	systemctl start kubelet 9>&- # for other pods
+	systemctl start kubelet # for other pods
 }
 
 start() {
@@ -157,7 +158,7 @@ start() {
 	mkdir -p -m 700 "$data"
 	cp -a "$from" "$data/member" && chown -R --reference="$data" "$data/member" && sync || exit
 	place etcd $flag
-	systemctl start kubelet 9>&-
+	systemctl start kubelet
 }
 
 finish() {
@@ -167,14 +168,7 @@ finish() {
 		[ ! -s "$work/manifests/$name.yaml" ] || place $name
 	done
 	store
-	systemctl start kubelet 9>&-
+	systemctl start kubelet
 }
 
-if [ "$how" = check ]; then
-	check
-	exit
-fi
-mkdir -p "$dir" || exit
-exec 9>"$dir/lock"
-flock -w 600 9 || fail "another run of hactl is still working on the node"
 "$how"

@@ -1,21 +1,17 @@
-# Starts kubeadm with a configuration file, or upgrades the node. kubeadm-follow.sh runs after this.
+# Runs kubeadm with a configuration file, or upgrades the node. This is a job: its output goes to $log.
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
-# all), config (path), pki and etcd (directories), limit (seconds), id (of this run), version and ignored
+# all), config (path), pki and etcd (directories), limit (seconds), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
 # external_ca (the user has provided certificates and kubeconfigs),
 # control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
 # endpoint (its host).
-# kubeadm survives a lost connection: its output goes to a file. It also holds a lock, so that the
-# next run notices it.
 case $verb-$part in
 init-all | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
 *) echo "unknown verb and part '$verb $part'" >&2; exit 2 ;;
 esac
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun
-mkdir -p "$dir" && (umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
-exec 9>"$dir/lock"
-flock -n 9 || exit 75
+(umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
 
 # Keep old PKI files, to restore them when the node is reset: kubeadm deletes them, and a CA may be the only copy.
 had=
@@ -87,7 +83,7 @@ hurry() {
 	done
 }
 upgrade() {
-	(exec 9>&-; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
+	(hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
 	in_time kubeadm upgrade "$@"
 	rc=$?
 	# its test pod has 15 s to start, and etcd may rename a file while it is copied
@@ -134,43 +130,34 @@ watch_kubelet() {
 	pkill -f "^kubeadm $verb .*$config"
 }
 
-log=$dir/kubeadm.log
-[ "$part" = etcd ] || : >"$log"
-begin=$(($(wc -c <"$log") + 1))
-echo >"$dir/ended" # takes its place on the disk, which may be full later
-echo "$id $begin" >"$dir/run" || exit 1
-(
-	exec </dev/null >>"$log" 2>&1
-	set -- --ignore-preflight-errors="$ignored"
-	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
-	(exec 9>&-; watch_kubelet) & # without exec, the shell keeps a copy of the lock
-	watcher=$!
-	case $verb-$part in
-	init-all) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
-	join-all) in_time kubeadm join --config "$config" ;;
-	join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
-	join-etcd) wait_for_its_disk; in_time kubeadm join phase control-plane-join all --config "$config" ;;
-	upgrade-apply) upgrade apply "$version" --yes "$@" ;;
-	upgrade-node) upgrade node "$@" ;;
-	esac
-	rc=$?
-	kill $watcher 2>/dev/null
-	# a join's configuration contains a token
-	[ "$verb" = init ] || rm -f "$config"
-	# If kubeadm failed in its own checks, it left nothing, so clean up here, too.
-	if [ "$verb" = upgrade ]; then
-		if [ $rc = 0 ]; then
-			rm -f "$dir/upgrading"
-			ls -dt /etc/kubernetes/tmp/kubeadm-backup-etcd-* 2>/dev/null | tail -n +2 | xargs -r rm -rf # copies of all its data
-		elif [ -z "$had" ] && ! grep -qE '^\[(upgrade/staticpods|kubelet-start)\]' "$log"; then
-			rm -f "$dir/upgrading"
-		fi
-	elif [ $rc = 0 ]; then
-		[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
-	elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A /etc/kubernetes/manifests 2>/dev/null)" ]; then
-		rm -rf "$begun" "$dir/pki-before"
-		rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
+set -- --ignore-preflight-errors="$ignored"
+[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
+watch_kubelet &
+watcher=$!
+case $verb-$part in
+init-all) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
+join-all) in_time kubeadm join --config "$config" ;;
+join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
+join-etcd) wait_for_its_disk; in_time kubeadm join phase control-plane-join all --config "$config" ;;
+upgrade-apply) upgrade apply "$version" --yes "$@" ;;
+upgrade-node) upgrade node "$@" ;;
+esac
+rc=$?
+kill $watcher 2>/dev/null
+# a join's configuration contains a token
+[ "$verb" = init ] || rm -f "$config"
+# If kubeadm failed in its own checks, it left nothing, so clean up here, too.
+if [ "$verb" = upgrade ]; then
+	if [ $rc = 0 ]; then
+		rm -f "$dir/upgrading"
+		ls -dt /etc/kubernetes/tmp/kubeadm-backup-etcd-* 2>/dev/null | tail -n +2 | xargs -r rm -rf # copies of all its data
+	elif [ -z "$had" ] && ! grep -qE '^\[(upgrade/staticpods|kubelet-start)\]' "$log"; then
+		rm -f "$dir/upgrading"
 	fi
-	echo "$id $rc" 1<>"$dir/ended"
-	exit $rc
-) &
+elif [ $rc = 0 ]; then
+	[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
+elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A /etc/kubernetes/manifests 2>/dev/null)" ]; then
+	rm -rf "$begun" "$dir/pki-before"
+	rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
+fi
+exit $rc

@@ -22,7 +22,7 @@ fetch_key() {
 		exit 1
 	}
 	! has_ended "$home/new" || { echo "the signing key of Kubernetes' packages has expired, also at $2" >&2; return 1; }
-	echo "the signing key of Kubernetes' packages had expired, and was fetched again" >&3
+	echo "hactl: the signing key of Kubernetes' packages had expired, and was fetched again"
 }
 renew_apt_key() {
 	source=$(grep -ls '/core:/stable:/v1\.' /etc/apt/sources.list.d/* | head -n 1) || :
@@ -44,7 +44,6 @@ renew_rpm_key() {
 	rpm -e "$old"
 	rpm --import "$home/new"
 }
-exec 3>&1
 if has apt-get; then
 	renew_apt_key
 	apt_update || : # another source may have failed
@@ -53,5 +52,5 @@ elif has dnf || has zypper; then
 else
 	echo "hactl cannot install packages on this system; use --binaries" >&2
 	exit 1
-fi >&2
-{ finish_packages && install_packages "$version" $names; } >&2
+fi
+finish_packages && install_packages "$version" $names

@@ -1,9 +1,6 @@
 # Defines install_packages VERSION NAME..., which leaves packages on hold that were, and finish_packages, which completes
 # it after a power cut. Meanwhile, a file has these arguments in its first line, and then the packages on hold.
 installing=/var/lib/hactl/installing
-mkdir -p -m 700 "${installing%/*}"
-exec 8>"$installing.lock"
-flock 8 # the script of a run that was killed is still running
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 ZYPP_LOCK_TIMEOUT=600
 has() { command -v "$1" >/dev/null; }
 # list FORMAT: prints each package's name and version.
@@ -31,7 +28,7 @@ complete() {
 		with_dnf
 	else
 		zypper --non-interactive install --force $(list '%s=%s')
-	fi 8>&- || status=$?
+	fi || status=$?
 	tail -n +2 $installing | xargs -r apt-mark hold && rm $installing || return
 	return $status
 }
@@ -46,6 +43,6 @@ remove_duplicates() {
 }
 finish_packages() {
 	[ -e $installing ] || return 0
-	if has apt-get; then dpkg --force-confold --configure -a; else remove_duplicates; fi 8>&- || : # the rest is repaired next
+	if has apt-get; then dpkg --force-confold --configure -a; else remove_duplicates; fi || : # the rest is repaired next
 	complete || [ ! -e $installing ] # the user may have installed newer ones since
 }

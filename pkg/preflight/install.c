@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "preflight/preflight.h"
+#include "run/job.h"
 #include "tmpl/tmpl.h"
 
 static bool installs(const struct node *n)
@@ -43,6 +44,20 @@ static int check_install(struct node *n, struct err *err)
 	return !*packages;
 }
 
+int preflight_change_packages(struct node *n, const char *script, const struct remote_var *vars,
+			      struct err *err)
+{
+	const struct node_job job = {
+		.name = "packages",
+		.what = "the package manager",
+		.cmd = { .script = script,
+			 .vars = vars,
+			 .timeout_ms = n->run->inv->timeouts.install_ms },
+	};
+
+	return node_job(n, &job, err);
+}
+
 static int apply_install(struct node *n, struct err *err)
 {
 	auto_free char *packages = missing(n);
@@ -52,19 +67,12 @@ static int apply_install(struct node *n, struct err *err)
 	const struct remote_var vars[] = { { "command", command },
 					   { "packages", packages },
 					   { NULL, NULL } };
-	const struct remote_cmd cmd = {
-		.script = script,
-		.vars = vars,
-		.timeout_ms = n->run->inv->timeouts.install_ms,
-		.survives = true,
-	};
 
 	if (!strncmp(command, "install ", 8))
 		return err_set(err, ERR_FAILED,
 			       "cannot install packages on '%s'; install %s by hand", n->facts.os,
 			       packages);
-	n->stale = true;
-	if (remote_check(n->remote, &cmd, NULL, err) < 0)
+	if (preflight_change_packages(n, script, vars, err) < 0)
 		return err_wrap(err, "cannot install %s", packages);
 	return 0;
 }

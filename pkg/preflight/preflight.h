@@ -41,5 +41,8 @@ void preflight_check_cgroups(struct node *n, const char *release);
 
 /* Returns the command that installs packages on such a system. The caller frees it. */
 char *preflight_install_command(const struct facts *f, const char *packages);
+/* Runs a script that uses the node's package manager, as a job. vars may be NULL. */
+int preflight_change_packages(struct node *n, const char *script, const struct remote_var *vars,
+			      struct err *err) MUST_CHECK;
 
 #endif

@@ -12,6 +12,7 @@
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
+#include "run/job.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 
@@ -98,16 +99,16 @@ static int renew_certs(struct node *n, struct err *err)
 		{ "config", buf_str(&config) },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = {
-		.script = buf_str(&script),
-		.vars = vars,
-		.timeout_ms = RENEW_MS,
-		.survives = true,
-		.name = "certs-renew.sh",
-		.private = true,
+	const struct node_job job = {
+		.name = "certs-renew",
+		.what = "renewing the certificates",
+		.cmd = { .script = buf_str(&script),
+			 .vars = vars,
+			 .timeout_ms = RENEW_MS,
+			 .private = true },
 	};
 
-	if (remote_check(n->remote, &cmd, NULL, err) < 0)
+	if (node_job(n, &job, err) < 0)
 		return -1;
 	n->certs_renewed = true;
 	return 0;
@@ -120,13 +121,13 @@ static int check_managers(struct node *n, struct err *err)
 
 static int restart_managers(struct node *n, struct err *err)
 {
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("managers-restart.sh"),
-		.timeout_ms = RENEW_MS,
-		.survives = true,
+	const struct node_job job = {
+		.name = "restart",
+		.what = "restarting the controller manager and the scheduler",
+		.cmd = { .script = tmpl_text("managers-restart.sh"), .timeout_ms = RENEW_MS },
 	};
 
-	return remote_check(n->remote, &cmd, NULL, err);
+	return node_job(n, &job, err);
 }
 
 /* Before the next node gets new certificates, these must have proven good. */

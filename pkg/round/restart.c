@@ -5,6 +5,7 @@
 
 #include "round/round.h"
 #include "run/connect.h"
+#include "run/job.h"
 #include "run/lock.h"
 #include "tmpl/tmpl.h"
 
@@ -14,14 +15,15 @@
 int round_restart_pods(struct node *n, bool kubelet, struct err *err)
 {
 	const struct remote_var vars[] = { { "kubelet", kubelet ? "yes" : "" }, { NULL, NULL } };
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("pods-restart.sh"),
-		.vars = vars,
-		.timeout_ms = RESTART_MS,
-		.survives = true,
+	const struct node_job job = {
+		.name = "restart",
+		.what = "restarting the control plane",
+		.cmd = { .script = tmpl_text("pods-restart.sh"),
+			 .vars = vars,
+			 .timeout_ms = RESTART_MS },
 	};
 
-	return remote_check(n->remote, &cmd, NULL, err);
+	return node_job(n, &job, err);
 }
 
 static int restart_pods(struct node *n, struct err *err)

@@ -3,15 +3,125 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
+#include "base/mask.h"
+#include "base/safe.h"
+#include "remote/frame.h"
 #include "run/connect.h"
 #include "tmpl/tmpl.h"
 
-#define QUIET_MS 15000 /* as in templates/kubeadm-follow.sh */
-#define MAX_LOST 5 /* connections during one kubeadm */
-#define NEVER_BEGAN 74
-#define ENDED_IN_THE_MIDDLE 76
-#define QUIET 77
+#define NODE_DIR "/var/lib/hactl"
+#define QUIET_MS 15000 /* as in templates/job.sh */
+#define MAX_LOST 5 /* connections during one job */
+#define MAX_OUTPUT (8 << 20)
+#define TAIL 1024 /* bytes of output that are kept at least */
+
+/* Exit statuses of templates/job.sh, beside NODE_LOCKED. */
+enum { NEVER_BEGAN = 74, CUT_SHORT = 76, QUIET = 77 };
+
+/* One execution of a job. */
+struct execution {
+	struct node *node;
+	const struct node_job *job;
+	char id[48];
+	bool begun;
+	size_t heard; /* bytes of its output */
+	struct buf tail;
+};
+
+static const char *what(const struct node_job *job)
+{
+	return job->what ? job->what : job->name;
+}
+
+static void add_to_tail(struct buf *tail, const char *line)
+{
+	buf_printf(tail, "%s\n", line);
+	if (tail->len < 2 * TAIL)
+		return;
+	memmove(tail->data, tail->data + tail->len - TAIL, TAIL + 1);
+	tail->len = TAIL;
+}
+
+static void hear(void *ctx, int fd, const char *line, size_t len)
+{
+	struct execution *x = ctx;
+	auto_wipe struct buf safe = BUF_INIT;
+
+	x->heard += fd == 1 ? len + 1 : 0;
+	buf_reserve(&safe, len + 1);
+	safe_add(&safe, line, len, "\t");
+	mask_secrets(safe.data);
+	if (x->job->on_line)
+		x->job->on_line(x->job->ctx, safe.data);
+	if (!strncmp(safe.data, "hactl: ", 7))
+		run_warn(x->node, "%.300s", safe.data + 7);
+	else
+		add_to_tail(&x->tail, safe.data);
+}
+
+static void write_script(const struct execution *x, struct buf *out)
+{
+	const struct node_job *job = x->job;
+
+	buf_printf(out, "job_id='%s' job_name=", x->id);
+	remote_quote(out, job->name);
+	if (x->begun)
+		buf_printf(out, "\nheard='%zu'\n", x->heard);
+	else
+		buf_printf(out, " job_wait=%d job_appends=%s heard=\njob() {\n%s\n}\n",
+			   job->impatient ? 0 : job->cmd.timeout_ms / 1000,
+			   job->appends ? "yes" : "", job->cmd.script);
+	buf_puts(out, tmpl_text("job.sh"));
+}
+
+/* Starts the job or, if that has been done, follows it. */
+static int call(struct execution *x, int timeout_ms, struct remote_result *res, struct err *err)
+{
+	auto_buf struct buf script = BUF_INIT;
+	struct remote_cmd cmd = x->job->cmd;
+
+	write_script(x, &script);
+	cmd.script = buf_str(&script);
+	cmd.name = x->begun ? "job.sh" : cmd.name ? cmd.name : x->job->name;
+	cmd.vars = x->begun ? NULL : cmd.vars;
+	cmd.timeout_ms = timeout_ms;
+	cmd.max_output = MAX_OUTPUT;
+	cmd.survives = true;
+	cmd.on_line = hear;
+	cmd.ctx = x;
+	x->begun = true;
+	remote_result_release(res);
+	return remote_run(x->node->remote, &cmd, res, err);
+}
+
+/* Stays with the job while the session lasts. Its time limits count across the pauses in which
+ * on_quiet has the session. */
+static int attend(struct execution *x, struct remote_result *res, struct err *err)
+{
+	const struct node_job *job = x->job;
+	int64_t end_ms = clock_ms() + job->cmd.timeout_ms, heard_ms = clock_ms();
+	size_t heard = x->heard;
+	int rc = call(x, job->cmd.timeout_ms, res, err);
+
+	while (rc == 0 && res->status == QUIET) {
+		heard += res->out.len;
+		x->heard = heard; /* hear() cannot tell that the last line has not ended */
+		heard_ms = res->out.len ? clock_ms() - QUIET_MS : heard_ms;
+		if (clock_ms() >= end_ms)
+			res->late = REMOTE_TOO_LONG;
+		else if (job->cmd.silence_ms && clock_ms() >= heard_ms + job->cmd.silence_ms)
+			res->late = REMOTE_TOO_SILENT;
+		if (res->late)
+			return err_set(err, ERR_REMOTE, "still running");
+		if (job->on_quiet)
+			job->on_quiet(job->ctx);
+		rc = call(x, clock_timeout(end_ms, INT_MAX), res, err);
+	}
+	return rc;
+}
 
 static bool only_lost(const struct node *n, const struct remote_result *res, const struct err *err)
 {
@@ -19,87 +129,77 @@ static bool only_lost(const struct node *n, const struct remote_result *res, con
 	       !remote_interrupted();
 }
 
-static int run(struct node *n, const struct remote_cmd *cmd, struct remote_result *res,
-	       struct err *err)
+static int attend_to_end(struct execution *x, struct remote_result *res, struct err *err)
 {
-	remote_result_release(res);
-	*res = (struct remote_result)REMOTE_RESULT_INIT;
-	return remote_run(n->remote, cmd, res, err);
+	auto_free char *goes_on = buf_text(", while %s may still be running there", what(x->job));
+	struct node *n = x->node;
+
+	for (int lost = 0; attend(x, res, err) < 0; lost++) {
+		if (!only_lost(n, res, err))
+			return -1;
+		n->lost = lost == MAX_LOST;
+		if (n->lost || node_connect_again(n, goes_on, err) < 0)
+			return -1;
+		err_clear(err);
+	}
+	return 0;
 }
 
-/* Handles the exit statuses that templates/kubeadm-follow.sh adds to kubeadm's. */
-static int judge(struct node *n, struct remote_result *res, struct err *err)
+int node_is_busy(struct err *err)
 {
-	switch (res->status) {
-	case NEVER_BEGAN: /* run_step() reconnects, and the step's check decides what to do */
+	return err_set(err, ERR_LOCKED,
+		       "an earlier run of hactl is still working on the node; wait until it has "
+		       "finished, then run hactl again");
+}
+
+static int judge(struct node *n, const struct node_job *job, int status, struct err *err)
+{
+	switch (status) {
+	case NEVER_BEGAN: /* run_step() repeats the step, whose check decides what to do */
 		n->again = true;
 		return err_set(err, ERR_CONNECT, "lost the connection before the step began");
-	case NODE_LOCKED:
-		res->late = REMOTE_TOO_LONG;
-		return err_set(err, ERR_REMOTE, "still running");
-	case ENDED_IN_THE_MIDDLE:
+	case NODE_LOCKED: return node_is_busy(err);
+	case CUT_SHORT:
 		return err_set(err, ERR_REMOTE,
 			       "stopped unexpectedly; the node may have rebooted, or its disk may "
-			       "be full; log: %s; run hactl again to continue",
-			       n->log_path);
+			       "be full; log on the node: " NODE_DIR "/%s.log; run hactl again to "
+			       "continue",
+			       job->name);
 	default: return 0;
 	}
 }
 
-static int follow(struct node *n, const struct node_job *job, struct remote_cmd cmd,
-		  struct remote_result *res, struct err *err)
+int node_run_job(struct node *n, const struct node_job *job, struct remote_result *res,
+		 struct err *err)
 {
-	char heard[24];
-	const struct remote_var vars[] = { { "id", job->id }, { "heard", heard }, { NULL, NULL } };
-
-	cmd.script = tmpl_text("kubeadm-follow.sh");
-	cmd.name = NULL;
-	cmd.vars = vars;
-	snprintf(heard, sizeof(heard), "%zu", *job->heard);
-	return run(n, &cmd, res, err) < 0 ? -1 : judge(n, res, err);
-}
-
-/* Runs the job or, if it has begun, follows it, with new time limits. They count across the pauses
- * in which on_quiet has the session. */
-static int attend(struct node *n, const struct node_job *job, bool begun, struct remote_result *res,
-		  struct err *err)
-{
-	struct remote_cmd cmd = *job->cmd;
-	int64_t end_ms = clock_ms() + cmd.timeout_ms, heard_ms = clock_ms();
-	size_t heard = *job->heard;
-	int rc = begun ? follow(n, job, cmd, res, err) : run(n, &cmd, res, err);
-
-	while (rc == 0 && res->status == QUIET) {
-		heard += res->out.len;
-		*job->heard = heard; /* on_line cannot tell that the last line has not ended */
-		heard_ms = res->out.len ? clock_ms() - QUIET_MS : heard_ms;
-		if (clock_ms() >= end_ms || clock_ms() >= heard_ms + cmd.silence_ms) {
-			res->late = clock_ms() >= end_ms ? REMOTE_TOO_LONG : REMOTE_TOO_SILENT;
-			return err_set(err, ERR_REMOTE, "still running");
-		}
-		job->on_quiet(cmd.ctx);
-		cmd.timeout_ms = clock_timeout(end_ms, INT_MAX);
-		rc = follow(n, job, cmd, res, err);
-	}
-	return rc;
-}
-
-int node_run_job(struct node *n, const char *what, const struct node_job *job,
-		 struct remote_result *res, struct err *err)
-{
-	auto_free char *goes_on = buf_text(", while %s may still be running there", what);
+	struct execution x = { .node = n, .job = job };
 	int rc;
 
+	snprintf(x.id, sizeof(x.id), "%d-%lld", (int)getpid(), (long long)clock_wall_ms());
 	n->again = false;
-	rc = attend(n, job, false, res, err);
-	for (int lost = 0; rc < 0 && !n->again && only_lost(n, res, err); lost++) {
-		n->lost = lost == MAX_LOST;
-		if (n->lost)
-			return -1;
-		if (node_connect_again(n, goes_on, err) < 0)
-			return -1;
-		err_clear(err);
-		rc = attend(n, job, true, res, err);
-	}
-	return rc;
+	n->stale = true;
+	rc = attend_to_end(&x, res, err);
+	buf_wipe(&res->out);
+	res->out = x.tail;
+	return rc < 0 ? -1 : judge(n, job, res->status, err);
+}
+
+int node_job(struct node *n, const struct node_job *job, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_buf struct buf last = BUF_INIT;
+	int rc = node_run_job(n, job, &res, err);
+
+	if (rc == 0 ? !res.status : !res.late)
+		return rc;
+	err_clear(err);
+	frame_last_lines(&res.out, &last);
+	if (res.late)
+		return err_set(err, ERR_REMOTE,
+			       "%s did not finish within %d s; it keeps running, and the next run "
+			       "waits for it; log on the node: " NODE_DIR "/%s.log",
+			       what(job), job->cmd.timeout_ms / 1000, job->name);
+	return err_set(err, ERR_REMOTE,
+		       "%s failed with status %d%s%s; log on the node: " NODE_DIR "/%s.log",
+		       what(job), res.status, last.len ? ": " : "", buf_str(&last), job->name);
 }

@@ -1,22 +1,35 @@
-/* Runs a script that outlives its connection, and finds it again. */
+/*
+ * Jobs are for work that is slow, or dangerous to cut short: kubeadm, package managers, restores.
+ * A job outlives hactl and its connection, writes its output to a log on the node, and is the only
+ * one there. If only the connection is lost, hactl reconnects and follows the job to its end.
+ */
 #ifndef RUN_JOB_H
 #define RUN_JOB_H
 
 #include "run/run.h"
 
-/* templates/kubeadm-run.sh is such a script. */
 struct node_job {
-	const struct remote_cmd *cmd;
-	const char *id;              /* of this execution; the script gets it, too */
-	size_t *heard;               /* bytes of its output that on_line has received */
-	void (*on_quiet)(void *ctx); /* called when it prints nothing for a while; may use the
-					session */
+	const char *name; /* its log is /var/lib/hactl/NAME.log, which the script knows as $log */
+	const char *what; /* for messages: "kubeadm join"; NULL means name */
+	/* Has a timeout, and no on_line. A line of the script that begins with "hactl: " becomes a
+	 * warning. */
+	struct remote_cmd cmd;
+	bool appends;   /* continues the log of the last job with this name */
+	bool impatient; /* fails with ERR_LOCKED instead of waiting for the job of an earlier run */
+	void (*on_line)(void *ctx, const char *line); /* secrets are masked; may be NULL */
+	void (*on_quiet)(void *ctx); /* after 15 s without output; may use the session, or be NULL
+				      */
+	void *ctx;
 };
-#define NODE_LOCKED 75 /* exit status of the scripts if kubeadm is still running */
 
-/* Like remote_run(), but if only the connection is lost, it reconnects and follows the script over
- * the new session, which becomes the node's. what is for the warning: "kubeadm join". */
-int node_run_job(struct node *n, const char *what, const struct node_job *job,
-		 struct remote_result *res, struct err *err) MUST_CHECK;
+/* Like remote_check(). The error has the last lines of the output. */
+int node_job(struct node *n, const struct node_job *job, struct err *err) MUST_CHECK;
+/* Like remote_run(). res->out has only the end of the output. */
+int node_run_job(struct node *n, const struct node_job *job, struct remote_result *res,
+		 struct err *err) MUST_CHECK;
+
+/* Scripts that are not jobs can take the same lock. They exit with this status if it is held. */
+#define NODE_LOCKED 75
+int node_is_busy(struct err *err); /* sets the error for that, and returns -1 */
 
 #endif

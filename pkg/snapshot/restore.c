@@ -26,18 +26,10 @@
 #define PIECE (8 << 20)
 #define PEER_PORT 2380
 
-static int do_part(struct node *n, const char *how, struct err *err)
-{
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	return steps_restore_part(n, how, 0, &res, err);
-}
-
 /* ---- before anything stops ---- */
 
 static int look_room(struct node *n, struct err *err)
 {
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int64_t size = 0;
 
 	if (n == n->run->now->seed && n->run->opt.snapshot) {
@@ -48,7 +40,7 @@ static int look_room(struct node *n, struct err *err)
 		/* with two copies of the restored data and its log */
 		size = 3 * size + (128 << 20);
 	}
-	return steps_restore_part(n, "check", size, &res, err);
+	return steps_check_room(n, size, err);
 }
 
 STEP(check_room, .name = "room", .doing = "checking the room for etcd's data", .check = look_room);
@@ -79,25 +71,19 @@ static int send(struct node *n, int fd, int64_t size, struct err *err)
 
 static int unpack(struct node *n, struct err *err)
 {
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int64_t size;
 	auto_close int fd = snapshot_open(n->run->opt.snapshot, &size, err);
 
-	if (fd < 0 || do_part(n, "tool", err) < 0 || send(n, fd, size, err) < 0 ||
-	    steps_restore_part(n, "unpack", 0, &res, err) < 0)
+	if (fd < 0 || steps_restore_part(n, "tool", err) < 0 || send(n, fd, size, err) < 0)
 		return -1;
-	if (res.out.len)
-		run_warn(n,
-			 "its etcdctl is too old to notify clients that the data has changed; run "
-			 "'hactl restart --all --reboot' when all nodes have joined");
-	return 0;
+	return steps_restore_part(n, "unpack", err);
 }
 
 /* ---- the other nodes ---- */
 
 static int stop(struct node *n, struct err *err)
 {
-	return do_part(n, "stop", err);
+	return steps_restore_part(n, "stop", err);
 }
 
 STEP(stop_control_plane, .name = "control-plane-stop", .doing = "stopping the control plane",
@@ -127,7 +113,7 @@ static int start(struct node *n, struct err *err)
 	struct clock_poll poll = run_poll(n->run, START_MS, 1000);
 	struct err why = ERR_INIT;
 
-	if (do_part(n, "start", err) < 0)
+	if (steps_restore_part(n, "start", err) < 0)
 		return -1;
 	do {
 		struct etcd_state state = { .leader = 0 };
@@ -150,7 +136,7 @@ static int finish(struct node *n, struct err *err)
 	struct clock_poll poll = run_poll(n->run, ENDPOINT_MS, 500);
 	bool healthy;
 
-	if (do_part(n, "finish", err) < 0 || cluster_open_api(n->run, err) < 0)
+	if (steps_restore_part(n, "finish", err) < 0 || cluster_open_api(n->run, err) < 0)
 		return -1;
 	do {
 		auto_err struct err ignored = ERR_INIT;

@@ -166,9 +166,7 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 	if (remote_run(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	if (res.status == NODE_LOCKED)
-		return err_set(err, ERR_LOCKED,
-			       "kubeadm of another run is still working on the node; wait until it "
-			       "has finished, then run hactl again");
+		return node_is_busy(err);
 	if (res.status)
 		return err_set(err, ERR_REMOTE, "cannot clean up after the interrupted run: %s",
 			       buf_str(&res.err));

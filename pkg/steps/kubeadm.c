@@ -9,8 +9,6 @@
 
 #include "base/address.h"
 #include "base/file.h"
-#include "base/mask.h"
-#include "base/safe.h"
 #include "cause/cause.h"
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
@@ -30,7 +28,6 @@ struct listener {
 	char phase[32];
 	struct buf cause; /* its error lines */
 	char last[500];   /* the last line with text */
-	size_t heard;     /* bytes of stdout so far */
 	const char *told; /* ID of the last cause that was reported while it waited */
 	int promotions;   /* that etcd has refused */
 };
@@ -96,31 +93,22 @@ static void note_unmarked_cause(struct listener *l, const char *line)
 		snprintf(l->last, sizeof(l->last), "%s", line);
 }
 
-static void hear(void *ctx, int fd, const char *line, size_t len)
+static void hear(void *ctx, const char *line)
 {
 	struct listener *l = ctx;
-	auto_wipe struct buf safe = BUF_INIT;
 
-	l->heard += fd == 1 ? len + 1 : 0;
-	buf_reserve(&safe, len + 1);
-	safe_add(&safe, line, len, "\t");
-	mask_secrets(safe.data);
-	fprintf(l->log, "%s\n", safe.data);
-	note_phase(l, safe.data);
-	note_cause(l, safe.data);
-	note_unmarked_cause(l, safe.data);
-	if (!strncmp(safe.data, "hactl: ", 7)) /* from kubeadm-run.sh */
-		run_warn(l->node, "%.300s", safe.data + 7);
-	else if (strstr(safe.data, "can only promote a learner") &&
-		 ++l->promotions == SLOW_PROMOTION)
+	fprintf(l->log, "%s\n", line);
+	note_phase(l, line);
+	note_cause(l, line);
+	note_unmarked_cause(l, line);
+	if (strstr(line, "can only promote a learner") && ++l->promotions == SLOW_PROMOTION)
 		run_warn(l->node, "kubeadm is waiting; likely cause: the node's etcd member has "
 				  "not caught up with the leader; check the node's disk and the "
 				  "network, unless etcd has gigabytes of data");
-	else if (is_error(safe.data) &&
-		 strstr(safe.data, "recover everything into the earlier state"))
+	else if (is_error(line) && strstr(line, "recover everything into the earlier state"))
 		run_warn(l->node,
 			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
-			 strstr(safe.data, "upgrade the etcd") ? "etcd" : "control plane");
+			 strstr(line, "upgrade the etcd") ? "etcd" : "control plane");
 }
 
 /* kubeadm waits for minutes, and does not print for what. */
@@ -205,10 +193,6 @@ static int explain(struct node *n, const char *verb, int status, const struct li
 {
 	auto_buf struct buf cause = BUF_INIT;
 
-	if (status == NODE_LOCKED)
-		return err_set(err, ERR_LOCKED,
-			       "kubeadm of another run is still working on the node; wait until it "
-			       "has finished, then run hactl again");
 	add_cause(n, &cause);
 	return err_set(err, ERR_REMOTE, "kubeadm %s failed%s; kubeadm (status %d): %s; log: %s",
 		       verb, buf_str(&cause), status,
@@ -271,66 +255,70 @@ const char *steps_patches(const struct run *r)
 	return reads && r->kubeadm.patches_dir ? r->kubeadm.patches_dir : "";
 }
 
+static int run_job(struct listener *l, const char *verb, const char *part, const char *config,
+		   struct err *err)
+{
+	struct node *n = l->node;
+	const struct run *r = n->run;
+	auto_free char *ignored = upgrade_ignores(n), *direct = preflight_no_proxy(r),
+		       *count = buf_text("%zu", r->inv->ncontrol_plane),
+		       *limit = buf_text("%d", steps_kubeadm_ms(r) / 1000 + GRACE_S),
+		       *what = buf_text("kubeadm %s", verb),
+		       *script = buf_text("%s%s", tmpl_text("no-proxy.sh"),
+					  tmpl_text("kubeadm-run.sh"));
+	const struct remote_var vars[] = {
+		{ "verb", verb },
+		{ "part", part },
+		{ "config", config },
+		{ "limit", limit },
+		{ "pki", r->kubeadm.certificates_dir },
+		{ "etcd", r->kubeadm.etcd_dir },
+		{ "version", r->opt.upgrade.version ? r->opt.upgrade.version : "" },
+		{ "ignored", ignored },
+		{ "direct", direct },
+		{ "patches", steps_patches(r) },
+		{ "external_ca", n->facts.external_ca ? "yes" : "" },
+		{ "control_planes", count },
+		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },
+		{ "endpoint", r->inv->endpoint_host ? r->inv->endpoint_host : "" },
+		{ NULL, NULL },
+	};
+	const struct node_job job = {
+		.name = "kubeadm",
+		.what = what,
+		.cmd = { .script = script,
+			 .name = "kubeadm-run.sh",
+			 .vars = vars,
+			 .timeout_ms = steps_kubeadm_ms(r),
+			 .silence_ms = steps_silence_ms(r) },
+		.appends = !strcmp(part, "etcd"),
+		.impatient = true, /* what an earlier one leaves is for steps_settle() */
+		.on_line = hear,
+		.on_quiet = tell_cause,
+		.ctx = l,
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	int rc = node_run_job(n, &job, &res, err);
+
+	fflush(l->log);
+	return tell_end(n, verb, rc, &res, l, err);
+}
+
 int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const char *part,
 		      const struct buf *config, struct err *err)
 {
 	const char *path = strcmp(verb, "init") ? STEPS_JOIN_CONFIG : STEPS_INIT_CONFIG;
-	int limit_ms = steps_kubeadm_ms(n->run);
-	const char *version = n->run->opt.upgrade.version;
-	auto_free char *ignored = upgrade_ignores(n), *direct = preflight_no_proxy(n->run),
-		       *count = buf_text("%zu", n->run->inv->ncontrol_plane);
-	auto_free char *script = buf_text("%s%s%s", tmpl_text("no-proxy.sh"),
-					  tmpl_text("kubeadm-run.sh"),
-					  tmpl_text("kubeadm-follow.sh"));
-	char limit[16], id[48], what[32];
-	const struct remote_var vars[] = {
-		{ "verb", verb },
-		{ "part", part },
-		{ "config", path },
-		{ "limit", limit },
-		{ "id", id },
-		{ "pki", n->run->kubeadm.certificates_dir },
-		{ "etcd", n->run->kubeadm.etcd_dir },
-		{ "version", version ? version : "" },
-		{ "ignored", ignored },
-		{ "direct", direct },
-		{ "patches", steps_patches(n->run) },
-		{ "external_ca", n->facts.external_ca ? "yes" : "" },
-		{ "control_planes", count },
-		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },
-		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" },
-		{ NULL, NULL },
-	};
 	struct listener l = { .node = n, .step = step, .log = open_log(n, err) };
-	const struct remote_cmd cmd = {
-		.script = script,
-		.name = "kubeadm-run.sh",
-		.vars = vars,
-		.on_line = hear,
-		.ctx = &l,
-		.timeout_ms = limit_ms,
-		.silence_ms = steps_silence_ms(n->run),
-		.max_output = 8 << 20,
-		.survives = true,
-	};
-	const struct node_job job = { &cmd, id, &l.heard, tell_cause };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int rc;
 
 	if (!l.log)
 		return -1;
-	snprintf(limit, sizeof(limit), "%d", limit_ms ? limit_ms / 1000 + GRACE_S : 0);
-	snprintf(id, sizeof(id), "%d-%lld", (int)getpid(), (long long)clock_wall_ms());
-	snprintf(what, sizeof(what), "kubeadm %s", verb);
-	n->stale = true;
-	fprintf(l.log, "# %s\n", what);
-	if (config && put_config(n, path, config, err) < 0) {
-		fclose(l.log);
-		return err_wrap(err, "%s", what);
-	}
-	rc = node_run_job(n, what, &job, &res, err);
+	fprintf(l.log, "# kubeadm %s\n", verb);
+	if (config && put_config(n, path, config, err) < 0)
+		rc = err_wrap(err, "kubeadm %s", verb);
+	else
+		rc = run_job(&l, verb, part, path, err);
 	fclose(l.log);
-	rc = tell_end(n, verb, rc, &res, &l, err);
 	buf_release(&l.cause);
 	return rc;
 }

@@ -16,9 +16,10 @@ int steps_register(struct run *r, struct err *err);
 
 /* Returns true if 'hactl etcd restore' was interrupted on the node. */
 bool steps_is_restoring(const struct node *n);
-/* Runs a part of templates/etcd-restore.sh. size is in bytes. */
-int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,
-		       struct err *err) MUST_CHECK;
+/* Checks that the node has room for a copy of etcd's data, and another size bytes. */
+int steps_check_room(struct node *n, int64_t size, struct err *err) MUST_CHECK;
+/* Runs a part of templates/etcd-restore.sh. */
+int steps_restore_part(struct node *n, const char *how, struct err *err) MUST_CHECK;
 /* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the
  * node. */
 int steps_leave_cluster(struct node *n, struct err *err);

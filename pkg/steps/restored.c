@@ -5,6 +5,7 @@
 
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
+#include "run/job.h"
 #include "steps/repair.h"
 #include "tmpl/tmpl.h"
 
@@ -15,31 +16,44 @@ bool steps_is_restoring(const struct node *n)
 	return n->facts.interrupted == FACTS_RESTORE;
 }
 
-int steps_restore_part(struct node *n, const char *how, int64_t size, struct remote_result *res,
-		       struct err *err)
+/* The script's last line explains a failure. */
+static int judge(const struct remote_result *res, const struct buf *output, struct err *err)
 {
-	const struct run *r = n->run;
-	char kb[24];
+	size_t len = output->len - (output->len > 0);
+	const char *text = buf_str(output), *last = memrchr(text, '\n', len);
+
+	last = last ? last + 1 : text;
+	return res->status ? err_set(err, ERR_FAILED, "%.*s", (int)(text + len - last), last) : 0;
+}
+
+int steps_check_room(struct node *n, int64_t size, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_free char *kb = buf_text("%lld", (long long)(size / 1024));
+	const struct remote_var vars[] = { { "how", "check" }, { "size", kb }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = tmpl_text("etcd-restore.sh"), .vars = vars };
+
+	return remote_run(n->remote, &cmd, &res, err) < 0 ? -1 : judge(&res, &res.err, err);
+}
+
+int steps_restore_part(struct node *n, const char *how, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_var vars[] = {
 		{ "how", how },
-		{ "pki", r->kubeadm.certificates_dir },
-		{ "snapshot", r->opt.snapshot ? "yes" : "" },
-		{ "size", kb },
+		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "snapshot", n->run->opt.snapshot ? "yes" : "" },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("etcd-restore.sh"),
-		.vars = vars,
-		.timeout_ms = PART_MS,
-		.survives = true,
+	const struct node_job job = {
+		.name = "restore",
+		.what = "the restore",
+		.cmd = { .script = tmpl_text("etcd-restore.sh"),
+			 .vars = vars,
+			 .timeout_ms = PART_MS },
 	};
 
-	snprintf(kb, sizeof(kb), "%lld", (long long)(size / 1024));
-	if (remote_run(n->remote, &cmd, res, err) < 0)
-		return -1;
-	return res->status ? err_set(err, ERR_FAILED, "%.*s",
-				     (int)strcspn(buf_str(&res->err), "\n"), buf_str(&res->err)) :
-			     0;
+	return node_run_job(n, &job, &res, err) < 0 ? -1 : judge(&res, &res.out, err);
 }
 
 static int check_left(struct node *n, struct err *err)
@@ -49,9 +63,7 @@ static int check_left(struct node *n, struct err *err)
 
 static int leave(struct node *n, struct err *err)
 {
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	return steps_restore_part(n, "leave", 0, &res, err);
+	return steps_restore_part(n, "leave", err);
 }
 
 int steps_leave_cluster(struct node *n, struct err *err)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "preflight/preflight.h"
 #include "tmpl/tmpl.h"
 
 #define STAGE "/var/lib/hactl/upgrade/"
@@ -155,18 +156,9 @@ static int install_packages(struct node *n, const char *names, struct err *err)
 		{ "version", n->run->opt.upgrade.version },
 		{ NULL, NULL },
 	};
-	const struct remote_cmd cmd = {
-		.script = script,
-		.vars = vars,
-		.timeout_ms = n->run->inv->timeouts.install_ms,
-		.survives = true,
-	};
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
+	if (preflight_change_packages(n, script, vars, err) < 0)
 		return err_wrap(err, "cannot install %s %s", names, n->run->opt.upgrade.version);
-	if (res.out.len)
-		run_note(n, "%.*s", (int)strcspn(buf_str(&res.out), "\n"), buf_str(&res.out));
 	return 0;
 }
 
@@ -191,13 +183,8 @@ static int check_finished(struct node *n, struct err *err)
 static int finish_packages(struct node *n, struct err *err)
 {
 	auto_free char *script = buf_text("%sfinish_packages\n", tmpl_text("packages.sh"));
-	const struct remote_cmd cmd = {
-		.script = script,
-		.timeout_ms = n->run->inv->timeouts.install_ms,
-		.survives = true,
-	};
 
-	return remote_check(n->remote, &cmd, NULL, err);
+	return preflight_change_packages(n, script, NULL, err);
 }
 
 int programs_finish(struct node *n, struct err *err)

@@ -2,7 +2,6 @@
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p bin kubernetes state
-: >state/kubeadm.log # of the part before
 echo '    server: https://10.0.0.9:6443' >kubernetes/kubelet.conf
 printf '#!/bin/sh\necho kubeadm >>%s/order\n' "$work" >bin/kubeadm
 printf '#!/bin/sh\n' >bin/systemctl
@@ -19,7 +18,7 @@ END
 chmod +x bin/*
 kubeadm_script >run
 
-PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
+PATH=$work/bin:$PATH verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
 url=https://10.0.0.9:6443/api/v1/nodes/m2
 [ "$(cat order)" = "$(printf '%s\n' $url $url $url kubeadm)" ] || die "in this order: $(cat order)"
 [ ! -s told ] || die "it says: $(cat told)"

@@ -9,11 +9,10 @@ chmod +x bin/*
 kubeadm_script >run
 
 status=0
-PATH=$work/bin:$PATH id=1 verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=1 timeout 60 sh run >told 2>&1 || status=$?
+PATH=$work/bin:$PATH verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=1 timeout 60 sh run >told 2>&1 || status=$?
 [ "$status" = 124 ] || die "exit $status, not 124: $(cat told)"
 flock -n state/lock true || die "the lock is held still"
 
 # Words that the script does not know start nothing.
-rm -r state
-fails 2 "unknown verb and part 'join some'" env PATH="$work/bin:$PATH" id=2 verb=join part=some limit=1 sh run
-[ ! -e state ] && [ ! -e kubernetes ] || die "it left $(ls)"
+! PATH=$work/bin:$PATH verb=join part=some limit=1 sh run >told && [ "$(cat told)" = "unknown verb and part 'join some'" ] || die "$(cat told)"
+[ ! -e kubernetes ] || die "it left $(ls)"

@@ -17,7 +17,7 @@ for t in kubeadm-clean node-reset; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g;s#$work/etc/kubernetes#$work/kubernetes#g" "$templates/$t.sh" >$t
 done
 kubeadm_script >kubeadm-run
-export PATH="$work/bin:$PATH" pki="$work/kubernetes/pki" verb=init part=all config="$work/init.yaml" limit=20 id=1-1 wait=0 member=gone
+export PATH="$work/bin:$PATH" pki="$work/kubernetes/pki" verb=init part=all config="$work/init.yaml" limit=20 wait=0 member=gone
 timeout 60 sh kubeadm-run >told 2>&1 || die "init: $(cat told)"
 [ ! -e kubernetes/pki/.hactl-begun ] || die "a mark is left"
 (cat node-reset && echo before && cat kubeadm-clean) >reset

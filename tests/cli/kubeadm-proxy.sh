@@ -13,7 +13,7 @@ unset http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY
 says() {
 	want=$1
 	shift
-	told=$(env PATH="$work/bin:$PATH" verb=init part=all config=x pki="$work/kubernetes/pki" limit=60 id=1 \
+	told=$(env PATH="$work/bin:$PATH" verb=init part=all config=x pki="$work/kubernetes/pki" limit=60 \
 		direct=10.0.0.9,.svc "$@" sh run) || die "status $?: $told"
 	[ "$told" = "$want" ] || die "with '$*': '$told'"
 }

@@ -12,7 +12,7 @@ mkdir -p $etcd
 # crashed NUMBER WHEN ERROR
 crashed() { echo "2026-01-01T00:00:00Z stderr F {\"level\":\"fatal\",\"error\":\"$3\"}" >"$etcd/$1.log" && touch -d "$2" "$etcd/$1.log"; }
 kubeadm_script >run
-init() { : >rounds && PATH=$work/bin:$PATH patience=$1 id=1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
+init() { : >rounds && PATH=$work/bin:$PATH patience=$1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
 
 echo '[preflight] Pulling images' >prints
 crashed 7 '-1 hour' 'before the reset'

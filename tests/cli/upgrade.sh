@@ -64,7 +64,7 @@ programs install 'kubeadm kubelet'
 [ "$(kubeadm version)" = v1.34.3 ] && [ "$(bin/kubeadm.old version)" = v1.33.4 ] || die "$(ls -A bin)"
 
 # ---- kubeadm leaves a mark until it has succeeded
-upgrade() { verb=upgrade part=$1 config=none pki=$work/kubernetes/pki limit=20 id=x version=v1.34.3 ignored=Swap patches=$work/patches sh kubeadm-run >out 2>&1; }
+upgrade() { verb=upgrade part=$1 config=none pki=$work/kubernetes/pki limit=20 version=v1.34.3 ignored=Swap patches=$work/patches sh kubeadm-run >out 2>&1; }
 printf '#!/bin/sh\n' >bin/systemctl
 chmod +x bin/systemctl
 echo 3 >fails
@@ -269,11 +269,11 @@ cp k.gpg old.gpg
 gpg --export --armor >published
 ! names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'is not the key that signed' errors && cmp k.gpg old.gpg || die "$(cat errors)"
 cp old.asc published
-names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'has expired, also at' errors && [ ! -s out ] || die "$(cat out errors)"
+names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'has expired, also at' errors && ! grep '^hactl: ' out || die "$(cat out errors)"
 gpg --export --armor kubernetes >published
 names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors || die "$(cat errors)"
-grep -q 'key .*had expired' out && [ -e updated ] || die "$(cat out errors)"
-names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && [ ! -s out ] || die "a valid key is fetched: $(cat out errors)"
+grep -q '^hactl: .*key .*had expired' out && [ -e updated ] || die "$(cat out errors)"
+names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && ! grep '^hactl: ' out || die "a valid key is fetched: $(cat out errors)"
 
 # ---- as well with rpm, which would keep the old one
 mkdir rpm

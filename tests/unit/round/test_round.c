@@ -41,6 +41,44 @@ static void one_node_after_the_other_is_restarted_and_the_leader_last(void **sta
 	sim_stop(&s);
 }
 
+static void a_lost_connection_does_not_restart_a_node_twice(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.cuts = "kubelet did not start $name again";
+	if (run_recipe_on(&s, restart_all, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_null(s.cuts);
+	assert_string_equal(s.restarted, "2 3 1 ");
+	sim_stop(&s);
+}
+
+static void a_job_that_fails_is_quoted_without_secrets_and_names_its_log(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	auto_buf struct buf said = BUF_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	for (int i = 0; i < 1000; i++)
+		buf_printf(&said, "line %d\n", i);
+	buf_puts(&said, "hactl: a warning\n--token abcdef.0123456789abcdef\n");
+	remote_fake_answer(s.nodes[1].fake, "kubelet did not start $name again", 3, said.data, "");
+	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
+	if (!strstr(err.msg, "failed with status 3: line 998; line 999; --token ") || strstr(err.msg, "0123456789") ||
+	    !strstr(err.msg, "log on the node: /var/lib/hactl/restart.log"))
+		fail_msg("%s", err.msg);
+	sim_stop(&s);
+}
+
 static int restart_and_check(struct run *r, struct err *err)
 {
 	static char check[200]; /* succeeds once */
@@ -704,6 +742,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_node_after_the_other_is_restarted_and_the_leader_last),
+		cmocka_unit_test(a_lost_connection_does_not_restart_a_node_twice),
+		cmocka_unit_test(a_job_that_fails_is_quoted_without_secrets_and_names_its_log),
 		cmocka_unit_test(a_check_that_fails_stops_a_round),
 		cmocka_unit_test(nothing_is_restarted_that_etcd_cannot_spare),
 		cmocka_unit_test(a_member_with_another_name_and_address_counts_too),

@@ -504,7 +504,7 @@ static inline void sim_revive(struct sim_node *n, const char *script)
 	sim_start_etcd(n);
 }
 
-/* The run of kubeadm that a script is for: id='1-2', quoted once more on its way. */
+/* The execution of a job that a script is for: id='1-2', quoted once more on its way. */
 static inline void sim_take_id(struct sim_node *n, const char *script, size_t len)
 {
 	const char *at = memmem(script, len, "id='", 4);
@@ -514,7 +514,7 @@ static inline void sim_take_id(struct sim_node *n, const char *script, size_t le
 	snprintf(n->id, sizeof(n->id), "%.*s", (int)strcspn(at, "\\'"), at);
 }
 
-/* What templates/kubeadm-follow.sh says: how a kubeadm that ran ended, or that it did not begin. */
+/* What templates/job.sh says: how a job that ran ended, or that it did not begin. */
 static inline void sim_follow(struct sim_node *n, const struct remote_exec *e)
 {
 	char last[sizeof(n->id)];
@@ -609,10 +609,11 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 {
 	int status = 0;
 
+	if (strstr(script, "\njob() {"))
+		sim_take_id(n, script, strlen(script));
 	if (strstr(script, "kubeadm init --config \"$config\"")) {
 		status = sim_kubeadm(n, script);
 		assert_true(status == 0 || status == SIM_BREAKS);
-		sim_take_id(n, script, strlen(script));
 		n->kubeadms++;
 	} else if (strstr(script, "\nheard='"))
 		n->followed++;
