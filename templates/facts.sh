@@ -230,6 +230,7 @@ if [ -s /var/lib/kubelet/config.yaml ]; then
 	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
 	[ -e "$resolv" ] || put resolv_missing "$resolv"
 fi
+[ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
 [ ! -d "$etcd_dir/member" ] || put etcd_data yes
 begun=/etc/kubernetes/pki/.hactl-begun

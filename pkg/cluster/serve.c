@@ -43,8 +43,7 @@ int cluster_served(struct node *n, int64_t *expires, struct err *err)
 	return rc;
 }
 
-/* Counts the control-plane nodes that serve, and lists the others. */
-static int count_serving(struct run *r, const struct node *but, struct strs *sick)
+int cluster_count_serving(struct run *r, const struct node *but, struct strs *sick)
 {
 	int serving = 0;
 
@@ -83,7 +82,7 @@ static bool is_served(struct run *r, struct node *but, struct strs *sick)
 {
 	auto_err struct err ignored = ERR_INIT;
 
-	return count_serving(r, but, sick) ||
+	return cluster_count_serving(r, but, sick) ||
 	       (but && but->address && cluster_check_api(but, &ignored) == 0);
 }
 
@@ -170,7 +169,7 @@ static int check_others(const struct node *n, struct err *err)
 	struct clock_poll poll = run_poll(n->run, QUORUM_MS, 1000);
 	auto_strs struct strs sick = STRS_INIT;
 
-	while (!count_serving(n->run, n, &sick))
+	while (!cluster_count_serving(n->run, n, &sick))
 		if (!run_pause(n->run, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 

@@ -1,4 +1,5 @@
-/* Whether the cluster can do without a node for a while, or for good. */
+/* Which nodes serve the API, and whether the cluster can do without one for a while, or for good.
+ */
 #ifndef CLUSTER_SERVE_H
 #define CLUSTER_SERVE_H
 
@@ -9,6 +10,9 @@ int cluster_check_api(struct node *n, struct err *err) MUST_CHECK;
 /* Sets *expires to the end of the certificate that the node's API server presents. */
 int cluster_served(struct node *n, int64_t *expires, struct err *err) MUST_CHECK;
 
+/* Counts the control-plane nodes that serve, but one (NULL: all). Sets sick to the others, each
+ * with its reason. */
+int cluster_count_serving(struct run *r, const struct node *but, struct strs *sick);
 /* Waits until all control-plane nodes but one (NULL: all) serve. If none does, not even that one,
  * there is nothing to protect, and it returns at once. */
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err) MUST_CHECK;

@@ -4,6 +4,20 @@
 
 #include "cluster/vip.h"
 
+bool vip_is_on(const struct node *n)
+{
+	return run_has_vip(n->run) && facts_addr(&n->facts, n->run->inv->vip.address);
+}
+
+int vip_ask_holds(struct node *n, struct err *err)
+{
+	const struct remote_var vars[] = { { "vip", n->run->inv->vip.address }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = "ip -o addr show to \"$vip\"", .vars = vars };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : res.out.len != 0;
+}
+
 const struct facts_addr *vip_neighbour(const struct node *n)
 {
 	const struct inventory *inv = n->run->inv;

@@ -7,6 +7,11 @@
 
 #define VIP_NO_INTERFACE "FOUND-ON-NODE" /* if it is known only on the node */
 
+/* Returns true if the node had the VIP when its facts were read. */
+bool vip_is_on(const struct node *n);
+/* Returns 1 if it has the VIP now. */
+int vip_ask_holds(struct node *n, struct err *err) MUST_CHECK;
+
 /* Returns the timing from hactl.yaml. */
 struct ha_timing vip_timing(const struct inventory *inv);
 

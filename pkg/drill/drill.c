@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "cluster/etcd.h"
+#include "cluster/serve.h"
 #include "drill/break.h"
 #include "drill/client.h"
 #include "drill/holder.h"
-#include "drill/look.h"
+#include "drill/state.h"
 #include "drill/watch.h"
 #include "run/connect.h"
 
@@ -238,15 +240,14 @@ static int watch_broken(struct drill *d, struct drill_result *r, struct err *err
 static bool is_whole(struct drill *d, struct drill_result *r)
 {
 	struct node *n = d->nodes[r->node];
-	struct drill_look look;
 	auto_err struct err err = ERR_INIT;
 
 	if (r->kind == DRILL_POWER && !d->booted && node_renew(n, &err) < 0)
 		return false;
 	d->booted = true;
 	return all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY) &&
-	       drill_look(n, &look, &err) == 0 && look.keepalived &&
-	       drill_api_is_well(d, r->node, &err);
+	       node_read_facts(n, false, 0, &err) == 0 && n->facts.keepalived_active &&
+	       cluster_check_api(n, &err) == 0;
 }
 
 static int watch_restored(struct drill *d, struct drill_result *r, struct err *err)
@@ -352,12 +353,26 @@ static bool has_moved(struct drill *d)
 	return holder >= 0 && holder != d->holder;
 }
 
+/* Returns -1 if it is unknown. */
+static int leads_etcd(struct node *n)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct etcd_state state;
+	auto_kube struct kube *k = n->facts.has_etcd_manifest ?
+					   cluster_open_member(n, &state, &ignored) :
+					   NULL;
+
+	return k ? state.leader == state.id : -1;
+}
+
 /* The VIP may move during the wait, and breaking another node would prove nothing. */
-static int find_holder(struct drill *d, const struct drill_result *r, struct err *err)
+static int find_holder(struct drill *d, struct drill_result *r, struct err *err)
 {
 	for (int tries = 0; tries < HOLDER_TRIES; tries++) {
 		if (drill_check(d, r->kind, err) < 0 || wait_for_calm(d, r, err) < 0)
 			return -1;
+		r->node = d->holder;
+		r->leads_etcd = leads_etcd(d->nodes[r->node]);
 		if (!has_moved(d))
 			return 0;
 	}
@@ -373,8 +388,6 @@ int drill_run(struct drill *d, enum drill_kind kind, struct drill_result *r, str
 	*r = (struct drill_result){ .kind = kind, .begin_ms = clock_ms() };
 	if (find_holder(d, r, err) < 0)
 		return -1;
-	r->node = d->holder;
-	r->leads_etcd = d->leads;
 	rc = break_and_restore(d, r, err);
 	evaluate(d, r);
 	return rc;

@@ -6,6 +6,7 @@
 
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
+#include "cluster/vip.h"
 #include "probe/probe.h"
 #include "steps/steps.h"
 
@@ -36,7 +37,7 @@ static int rank_of(struct node *n, const struct cluster_etcd *e)
 		return 4;
 	if (cluster_check_api(n, &ignored) < 0)
 		return 0;
-	if (run_has_vip(n->run) && round_holds_vip(n, &ignored) > 0) /* it may have moved */
+	if (run_has_vip(n->run) && vip_ask_holds(n, &ignored) > 0) /* it may have moved */
 		return 3;
 	return m && m->id == e->leader ? 2 : 1;
 }

@@ -38,8 +38,6 @@ int round_run_check(struct node *n, struct err *err);
 int round_yield(struct node *n, struct err *err);
 int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
-/* Returns 1 if the node has the VIP. */
-int round_holds_vip(struct node *n, struct err *err) MUST_CHECK;
 
 /* Reports all pods that will block a drain of these nodes, and then fails. */
 int round_check_drain(struct run *r, run_pick *drains, struct err *err);

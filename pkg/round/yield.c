@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/vip.h"
 #include "round/round.h"
 #include "tmpl/tmpl.h"
 
@@ -49,18 +50,9 @@ static int move_leader(struct node *n, struct err *err)
 
 /* ---- the virtual IP ---- */
 
-int round_holds_vip(struct node *n, struct err *err)
-{
-	const struct remote_var vars[] = { { "vip", n->run->inv->vip.address }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = "ip -o addr show to \"$vip\"", .vars = vars };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : res.out.len != 0;
-}
-
 static int check_vip(struct node *n, struct err *err)
 {
-	int holds = round_holds_vip(n, err);
+	int holds = vip_ask_holds(n, err);
 
 	return holds < 0 ? -1 : !holds;
 }

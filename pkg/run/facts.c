@@ -257,6 +257,7 @@ static const struct key {
 	{ "etcd_data", FLAG, offsetof(struct facts, has_etcd_data), "yes", NULL },
 	{ "control_plane", TEXT, offsetof(struct facts, control_plane), NULL, NULL },
 	{ "upgrading", TEXT, offsetof(struct facts, upgrading), NULL, NULL },
+	{ "drilled", FLAG, offsetof(struct facts, drilled), "yes", NULL },
 	{ "begun", FUNCTION, 0, NULL, parse_begun },
 	{ "pki", FUNCTION, 0, NULL, parse_pki },
 	{ "cert", FUNCTION, 0, NULL, parse_cert },

@@ -62,8 +62,8 @@ struct facts {
 	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;        /* names of CNI configurations, or "" */
 	char *manifests;  /* names of static pod manifests */
-	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest,
-		has_etcd_data;
+	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
+	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */
 	char *upgrading;     /* what kubeadm upgrade began here and did not finish, or "" */

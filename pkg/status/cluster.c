@@ -56,7 +56,7 @@ const struct status_node *status_blocked_holder(const struct status *st)
 		const struct status_node *n = &st->nodes[i];
 
 		direct |= n->api.answer == STATUS_OK && !n->api_tunnelled;
-		if (n->api_tunnelled && facts_addr(&n->node->facts, st->inv->vip.address))
+		if (n->api_tunnelled && vip_is_on(n->node))
 			blocked = n;
 	}
 	return direct ? blocked : NULL;
@@ -147,10 +147,9 @@ static void find_holders(struct status *st)
 	for (size_t i = 0; i < st->n && run_has_vip(st->run); i++) {
 		struct status_node *n = &st->nodes[i];
 
-		if (n->ssh.answer != STATUS_OK ||
-		    (!n->inv->control_plane && !facts_addr(&n->node->facts, st->inv->vip.address)))
+		if (n->ssh.answer != STATUS_OK || (!n->inv->control_plane && !vip_is_on(n->node)))
 			continue; /* a worker has the VIP only by mistake */
-		n->holds_vip = facts_addr(&n->node->facts, st->inv->vip.address) != NULL;
+		n->holds_vip = vip_is_on(n->node);
 		n->holds_second = st->inv->vip.second &&
 				  facts_addr(&n->node->facts, st->inv->vip.second);
 		st->holders = (st->holders < 0 ? 0 : st->holders) + n->holds_vip;

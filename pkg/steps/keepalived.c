@@ -209,8 +209,7 @@ static bool is_settled(const struct run *run)
 	int holders = 0;
 
 	for (size_t i = 0; i < run->n; i++)
-		holders += node_is_seen(&run->nodes[i]) &&
-			   facts_addr(&run->nodes[i].facts, run->inv->vip.address);
+		holders += node_is_seen(&run->nodes[i]) && vip_is_on(&run->nodes[i]);
 	return holders == 1 && run->now->api && !run->now->direct && !run->changed;
 }
 

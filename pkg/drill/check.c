@@ -1,61 +1,15 @@
 /* Checks whether a scenario is safe now. */
 #define _GNU_SOURCE
-#include "drill/look.h"
+#include "drill/state.h"
 
 #include <string.h>
 
 #include "base/file.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
-#include "tmpl/tmpl.h"
 
-#define API_TIMEOUT_MS 5000
-#define COMMAND_TIMEOUT_MS 10000
 /* An API server needs a while to become healthy after its start, as in a new cluster. */
 #define STARTING_MS 20000
-
-static bool is_yes(const char *text, const char *key)
-{
-	const char *at = strstr(text, key);
-
-	return at && !strncmp(at + strlen(key), "=yes", 4);
-}
-
-int drill_look(struct node *n, struct drill_look *look, struct err *err)
-{
-	const struct remote_var vars[] = {
-		{ "vip", n->run->inv->vip.address },
-		{ NULL, NULL },
-	};
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("drill-look.sh"),
-		.vars = vars,
-		.timeout_ms = COMMAND_TIMEOUT_MS,
-	};
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const char *text;
-
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
-		return -1;
-	text = buf_str(&res.out);
-	*look = (struct drill_look){ .keepalived = is_yes(text, "keepalived"),
-				     .holds = is_yes(text, "holds"),
-				     .drill = is_yes(text, "drill"),
-				     .leads = strstr(text, "leads=unknown") ?
-						      -1 :
-						      is_yes(text, "leads") };
-	return 0;
-}
-
-bool drill_api_is_well(struct drill *d, int node, struct err *err)
-{
-	int rc;
-
-	kube_connect_to(d->run->now->api, d->nodes[node]->address, d->run->kubeadm.bind_port);
-	rc = kube_healthy(d->run->now->api, API_TIMEOUT_MS, err);
-	kube_connect_to(d->run->now->api, NULL, 0);
-	return rc == 0;
-}
 
 const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool external_etcd,
 			  enum err_kind *as)
@@ -71,33 +25,16 @@ const char *drill_refusal(enum drill_kind kind, int members, int healthy, bool e
 	return healthy < members ? "all of them must be healthy before a drill" : NULL;
 }
 
-/* Counts the healthy nodes, and lists the others in sick. */
-static int count_healthy(struct drill *d, struct strs *sick)
-{
-	int healthy = 0;
-
-	strs_release(sick);
-	for (size_t i = 0; i < d->n; i++) {
-		auto_err struct err why = ERR_INIT;
-
-		if (drill_api_is_well(d, (int)i, &why))
-			healthy++;
-		else
-			strs_printf(sick, "%s (%s)", d->nodes[i]->name, why.msg);
-	}
-	return healthy;
-}
-
 static int wait_for_members(struct drill *d, enum drill_kind kind, struct strs *sick)
 {
 	struct clock_poll poll = clock_poll_start(STARTING_MS, 500);
-	int healthy = count_healthy(d, sick);
+	int healthy = cluster_count_serving(d->run, NULL, sick);
 
 	if (sick->n && d->opt.say)
 		d->opt.say(d->opt.ctx, drill_kind_name(kind), NULL,
 			   "waiting for unhealthy API servers");
 	while (sick->n && run_pause(d->run, &poll))
-		healthy = count_healthy(d, sick);
+		healthy = cluster_count_serving(d->run, NULL, sick);
 	return healthy;
 }
 
@@ -112,7 +49,7 @@ static int check_members(struct drill *d, enum drill_kind kind, struct err *err)
 
 	if (!why)
 		return 0;
-	names = sick.n ? strs_join(&sick, ", ") : NULL;
+	names = sick.n ? strs_join(&sick, "; ") : NULL;
 	return err_set(
 		err, as,
 		"scenario '%s' refused: %d of %zu control-plane nodes are healthy, and %s%s%s",
@@ -123,24 +60,22 @@ static int check_members(struct drill *d, enum drill_kind kind, struct err *err)
 static int check_node(struct drill *d, size_t i, struct strs *holders, struct err *err)
 {
 	struct node *n = d->nodes[i];
-	struct drill_look look;
 
 	if (!n->remote)
 		return err_set(err, ERR_CONNECT, "cannot reach %s over SSH", n->name);
-	if (drill_look(n, &look, err) < 0)
+	if (node_read_facts(n, false, 0, err) < 0)
 		return err_wrap(err, "%s", n->name);
-	if (look.drill)
+	if (n->facts.drilled)
 		return err_set(err, ERR_UNHEALTHY,
 			       "%s: an earlier drill has not been undone; the node restores itself "
 			       "within minutes, or run 'sh /run/hactl-drill/undo' on it now",
 			       n->name);
-	if (!look.keepalived)
+	if (!n->facts.keepalived_active)
 		return err_set(err, ERR_UNHEALTHY, "%s: keepalived is not running", n->name);
-	if (!look.holds)
+	if (!vip_is_on(n))
 		return 0;
 	strs_add(holders, n->name);
 	d->holder = (int)i;
-	d->leads = look.leads;
 	return 0;
 }
 
