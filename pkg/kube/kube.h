@@ -64,7 +64,7 @@ bool kube_is_tunnelled(const struct kube *k);
  * stop early if *stop is set. */
 void kube_set_patience(struct kube *k, int patience_ms, const int *stop);
 
-/* Returns 0 if GET /livez (or /healthz on old servers) answers "ok" within timeout_ms. */
+/* Returns 0 if GET /readyz (or /healthz on old servers) answers "ok" within timeout_ms. */
 int kube_healthy(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
 
 /* Sets *expires to the end of the certificate that the server presents, in seconds since 1970, even

@@ -13,6 +13,17 @@ for metric in $(grep -o 'hactl_[a-z_]*' "$tests/../docs/examples/hactl-alerts.ya
 	grep -q "^# TYPE $metric gauge" out || die "docs/examples/hactl-alerts.yaml: no $metric"
 done
 
+# Without arguments, hactl asks only the endpoint.
+logins=$(grep -c Accepted log)
+[ "$(hactl | head -n 1)" = "prod at 127.0.0.1:$api: the API answers" ] || die "without arguments: $(hactl)"
+[ "$(grep -c Accepted log)" = "$logins" ] || die "it has logged in"
+mkdir other
+(cd other && hactl) | grep -qx 'To create a cluster:' || die "without a file: $(cd other && hactl)"
+sed 's/^endpoint: .*/endpoint: 127.0.0.1:1/' hactl.yaml >other/hactl.yaml
+(cd other && hactl) | grep -qx 'prod at 127.0.0.1:1: the API does not answer' || die "without an API: $(cd other && hactl)"
+echo 'kind: [' >other/hactl.yaml
+(cd other && hactl) | grep -q '^hactl.yaml has errors' || die "with a broken file: $(cd other && hactl)"
+
 # A machine that runs is not declared dead because of a key.
 sed 's/identityFile: id,/identityFile: lost,/' hactl.yaml >lost.yaml
 hactl status -c lost.yaml >out 2>/dev/null && die "status 0 without a key"
