@@ -2,7 +2,7 @@
 # In: how, pki (directory), snapshot (yes: the data is from a snapshot), size (KB).
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
-#   unpack  restores $work/snapshot/db into a new directory
+#   unpack  restores the snapshot in $work/snapshot/pieces into a new directory
 #   stop    stops the control plane; start and leave do that, too
 #   leave   stops the control plane for good: the node must join again
 #   start   stops the control plane, and starts only etcd, with the new data
@@ -71,6 +71,7 @@ check_snapshot() {
 }
 
 unpack() {
+	cat "$work"/snapshot/pieces/* >"$work/snapshot/db" && rm -r "$work/snapshot/pieces" || exit
 	check_snapshot
 	name=$(option name) peer=$(option initial-advertise-peer-urls)
 	set -- "$work/snapshot/tool" snapshot restore

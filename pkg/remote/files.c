@@ -4,7 +4,6 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "pki/pki.h"
 #include "remote/log.h"
@@ -187,29 +186,6 @@ int remote_put(struct remote *r, const struct remote_file *files, size_t n, stru
 		return -1;
 	note_changed(buf_str(&res.out), files, n, changed);
 	return 0;
-}
-
-int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_t len,
-		     struct err *err)
-{
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_file file = { .path = path, .len = len };
-	auto_buf struct buf stream = BUF_INIT;
-	struct frame frame;
-
-	if (check_path(path, err) < 0 || frame_init(&frame, err) < 0)
-		return -1;
-	buf_printf(&stream, "hactl_nonce=%s size=%zu path=", frame.nonce, len);
-	remote_quote(&stream, path);
-	buf_printf(&stream, "\n%s", tmpl_text("remote-piece.sh"));
-	buf_reserve(&stream, stream.len + len + 1);
-	if (pread(fd, stream.data + stream.len, len, at) != (ssize_t)len)
-		return err_set(err, ERR_FAILED, "cannot read all of the file on this machine");
-	stream.len += len;
-	stream.data[stream.len] = '\0';
-	if (exec_put(r, &file, 1, &frame, &stream, stream.len - len, &res, err) < 0)
-		return -1;
-	return put_result(&res, err);
 }
 
 /* Reads one answer of remote-get.sh, and moves *at behind it. */

@@ -31,12 +31,6 @@ struct remote_file {
 int remote_put(struct remote *r, const struct remote_file *files, size_t n, struct strs *changed,
 	       struct err *err) MUST_CHECK;
 
-/* Writes len bytes of fd, from offset at, to a private file, unless that exists: the name must tell
- * the content. For large files without secrets. Relies on SSH's own checksums, and so takes half
- * the time of remote_put(). */
-int remote_put_piece(struct remote *r, const char *path, int fd, off_t at, size_t len,
-		     struct err *err) MUST_CHECK;
-
 /* Reads files in one exec. found[i] is false if paths[i] does not exist. Appends to contents[i],
  * which the caller wipes. A file of more than max bytes is an error. */
 int remote_get(struct remote *r, const char *const *paths, size_t n, struct buf *contents,

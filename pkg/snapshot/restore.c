@@ -17,13 +17,13 @@
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
+#include "run/send.h"
 #include "snapshot/snapshot.h"
 #include "steps/repair.h"
 
 #define START_MS (4 * 60 * 1000)
 #define ENDPOINT_MS 60000 /* for the API server to start, and for the VIP to move */
-#define SNAPSHOT "/var/lib/hactl/restore/snapshot/"
-#define PIECE (8 << 20)
+#define PIECES "/var/lib/hactl/restore/snapshot/pieces"
 #define PEER_PORT 2380
 
 /* ---- before anything stops ---- */
@@ -45,36 +45,14 @@ static int look_room(struct node *n, struct err *err)
 
 STEP(check_room, .name = "room", .doing = "checking the room for etcd's data", .check = look_room);
 
-static int send(struct node *n, int fd, int64_t size, struct err *err)
-{
-	const struct remote_cmd add = {
-		.script = "umask 077; cat " SNAPSHOT "piece >>" SNAPSHOT "db",
-	};
-	auto_wipe struct buf piece = BUF_INIT;
-	ssize_t len;
-
-	buf_reserve(&piece, PIECE);
-	for (int64_t at = 0; at < size; at += len) {
-		auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-		len = pread(fd, piece.data, PIECE, at);
-		if (len <= 0)
-			return err_set(err, ERR_FAILED, "cannot read the snapshot");
-		const struct remote_file file = { SNAPSHOT "piece", piece.data, (size_t)len, 0600 };
-
-		if (remote_put(n->remote, &file, 1, NULL, err) < 0 ||
-		    remote_check(n->remote, &add, &res, err) < 0)
-			return -1;
-	}
-	return 0;
-}
-
 static int unpack(struct node *n, struct err *err)
 {
-	int64_t size;
-	auto_close int fd = snapshot_open(n->run->opt.snapshot, &size, err);
+	struct node_source snapshot = { .name = "the snapshot" };
+	auto_close int fd = snapshot_open(n->run->opt.snapshot, &snapshot.size, err);
 
-	if (fd < 0 || steps_restore_part(n, "tool", err) < 0 || send(n, fd, size, err) < 0)
+	snapshot.fd = fd;
+	if (fd < 0 || steps_restore_part(n, "tool", err) < 0 ||
+	    node_send(n, "unpack", &snapshot, PIECES, err) < 0)
 		return -1;
 	return steps_restore_part(n, "unpack", err);
 }

@@ -3,17 +3,16 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "preflight/preflight.h"
+#include "run/send.h"
 #include "tmpl/tmpl.h"
 
 #define STAGE "/var/lib/hactl/upgrade/"
 #define IMPORTED STAGE "imported"
-#define PIECE ((size_t)16 << 20) /* remote_put_piece() holds it in memory twice */
 #define PACKAGES_MB 300 /* of kubeadm, kubelet and kubectl 1.34, downloaded and unpacked */
 #define FILES_MS (10 * 60 * 1000) /* for a node with slow disks */
 
@@ -25,15 +24,14 @@ enum { PROGRAMS = sizeof(programs) / sizeof(*programs) };
 
 /* A file on this machine. id also tells apart its versions. */
 struct source {
-	int fd;
-	off_t size;
+	struct node_source file;
 	char *id, *pieces; /* pieces: the directory on the node */
 };
 
 static void release_source(struct source *s)
 {
-	if (s->fd >= 0)
-		close(s->fd);
+	if (s->file.fd >= 0)
+		close(s->file.fd);
 	free(s->id);
 	free(s->pieces);
 }
@@ -42,46 +40,19 @@ static int open_source(const char *path, struct source *s, struct err *err)
 {
 	struct stat st;
 
-	*s = (struct source){ .fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) };
-	if (s->fd < 0 || fstat(s->fd, &st) < 0)
+	*s = (struct source){ .file.name = strrchr(path, '/') + 1,
+			      .file.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) };
+	if (s->file.fd < 0 || fstat(s->file.fd, &st) < 0)
 		return err_errno(err, "%s", path);
 	if (!S_ISREG(st.st_mode) || !st.st_size)
 		return err_set(err, ERR_USAGE, "%s is %s", path,
 			       S_ISREG(st.st_mode) ? "empty" : "not a file");
-	s->size = st.st_size;
-	s->id = buf_text("%s-%lld-%lld", strrchr(path, '/') + 1, (long long)st.st_size,
+	s->file.size = st.st_size;
+	s->id = buf_text("%s-%lld-%lld", s->file.name, (long long)st.st_size,
 			 (long long)st.st_mtime);
 	for (char *c = s->id; (c = strpbrk(c, " \t\n"));) /* scripts read it as one word */
 		*c = '_';
-	/* a new download has the same id */
-	s->pieces = buf_text(STAGE "%s-%lld", s->id, (long long)st.st_ctime);
-	return 0;
-}
-
-static int send_piece(struct node *n, const struct source *s, off_t at, struct err *err)
-{
-	size_t len = s->size - at < (off_t)PIECE ? (size_t)(s->size - at) : PIECE;
-	auto_free char *path = buf_text("%s/%06d", s->pieces, (int)(at / (off_t)PIECE));
-
-	if (remote_put_piece(n->remote, path, s->fd, at, len, err) < 0)
-		return err_wrap(err, "cannot copy %s", s->id);
-	return 0;
-}
-
-/* The node keeps the pieces that it has, so an interrupted copy continues. */
-static int send_file(struct node *n, const char *step, const struct source *s, struct err *err)
-{
-	for (off_t at = 0; at < s->size; at += (off_t)PIECE) {
-		char text[120];
-
-		if (run_stopped(n->run))
-			return err_set(err, ERR_INTERRUPTED, "interrupted while copying files");
-		snprintf(text, sizeof(text), "%.*s: %d of %d MB", (int)strcspn(s->id, "-"), s->id,
-			 (int)(at >> 20), (int)(s->size >> 20));
-		run_progress(n, step, text);
-		if (send_piece(n, s, at, err) < 0)
-			return -1;
-	}
+	s->pieces = buf_text(STAGE "%s", s->id);
 	return 0;
 }
 
@@ -138,10 +109,10 @@ static int check_programs(struct node *n, struct err *err)
 static int copy_program(struct node *n, const char *name, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	AUTO(release_source) struct source s = { .fd = -1 };
+	AUTO(release_source) struct source s = { .file.fd = -1 };
 	auto_free char *path = buf_text("%s/%s", n->run->opt.upgrade.binaries, name);
 
-	if (open_source(path, &s, err) < 0 || send_file(n, "programs", &s, err) < 0)
+	if (open_source(path, &s, err) < 0 || node_send(n, "programs", &s.file, s.pieces, err) < 0)
 		return -1;
 	return run_programs(n, "prepare", name, s.pieces, &res, err);
 }
@@ -285,7 +256,7 @@ static int each_image(struct node *n, image_work *work, struct err *err)
 	if (list_images(n->run, &found, err) < 0 || remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	for (size_t i = 0; i < found.gl_pathc; i++) {
-		AUTO(release_source) struct source s = { .fd = -1 };
+		AUTO(release_source) struct source s = { .file.fd = -1 };
 
 		if (open_source(found.gl_pathv[i], &s, err) < 0)
 			return -1;
@@ -312,7 +283,9 @@ static int import(struct node *n, const struct source *s, struct err *err)
 		.timeout_ms = FILES_MS,
 	};
 
-	return send_file(n, "images", s, err) < 0 ? -1 : remote_check(n->remote, &cmd, NULL, err);
+	if (node_send(n, "images", &s->file, s->pieces, err) < 0)
+		return -1;
+	return remote_check(n->remote, &cmd, NULL, err);
 }
 
 static int check_images(struct node *n, struct err *err)
@@ -405,11 +378,11 @@ int programs_pull(struct node *n, struct err *err)
 
 static int add_size(const char *option, const char *path, int copies, off_t *sum, struct err *err)
 {
-	AUTO(release_source) struct source s = { .fd = -1 };
+	AUTO(release_source) struct source s = { .file.fd = -1 };
 
 	if (open_source(path, &s, err) < 0)
 		return err_wrap(err, "%s", option);
-	*sum += copies * s.size;
+	*sum += copies * s.file.size;
 	return 0;
 }
 

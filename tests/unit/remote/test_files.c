@@ -101,26 +101,6 @@ static void files_arrive_with_their_mode(void **state)
 	assert_int_equal(mode_of(b), 0600);
 }
 
-static void a_piece_is_written_once_and_only_whole(void **state)
-{
-	struct world *w = *state;
-	auto_free char *dir = path_of(w, "it's"), *a = path_of(w, "it's/a"), *b = path_of(w, "it's/b"), *c = path_of(w, "it's/a/c");
-	FILE *source = tmpfile();
-
-	assert_int_equal(write(fileno(source), "0123456789", 10), 10);
-	assert_int_equal(remote_put_piece(w->here, a, fileno(source), 2, 4, &w->err), 0);
-	assert_int_equal(remote_put_piece(w->here, a, fileno(source), 0, 4, &w->err), 0);
-	assert_content(a, "2345");
-	assert_int_equal(mode_of(a), 0600);
-	assert_int_equal(remote_put_piece(w->here, b, fileno(source), 8, 4, &w->err), -1);
-	err_clear(&w->err);
-	assert_int_equal(remote_put_piece(w->here, c, fileno(source), 0, 4, &w->err), -1);
-	assert_non_null(strstr(w->err.msg, "mkdir"));
-	assert_entries(w->dir, 1);
-	assert_true(unlink(a) == 0 && rmdir(dir) == 0);
-	fclose(source);
-}
-
 static void directories_below_a_private_one_are_private(void **state)
 {
 	struct world *w = *state;
@@ -419,7 +399,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(files_arrive_with_their_mode),
-		TEST(a_piece_is_written_once_and_only_whole),
 		TEST(directories_below_a_private_one_are_private),
 		TEST(equal_files_are_left_alone),
 		TEST(nothing_is_written_when_one_file_cannot_be),
