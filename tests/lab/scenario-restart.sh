@@ -17,6 +17,17 @@ cat "$W/said"
 refuses 6 "remove --dry-run" 'm2: would remove its etcd member' 'm2: would reset' 'would configure keepalived' -- hactl remove m2 --dry-run "${C[@]}"
 cat "$W/said"
 holds "they change nothing" eval 'fingerprint | diff "$W/before" - && [ "$(boots)" = "$before" ] && members_started 3 && nodes_ready 4'
+holds "without arguments, hactl finds the API" eval '(cd "$W" && hactl) | grep ": the API answers$"'
+
+# The kubelet numbers the logs of a container by its starts.
+starts() { lab ssh m2 'ls /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver' | sort -n | tail -n 1 | cut -d . -f 1; }
+started=$(starts)
+lab ssh m2 systemd-run -q sh -c "'while pgrep -x kube-apiserver; do sleep 0.05; done; pkill -f ^sshd:.root'"
+holds "restart loses its connection, and finishes" hactl restart m2 "${C[@]}"
+cp "$W/said" "$W/lost"
+holds "it has reconnected" grep 'm2: reconnecting' "$W/lost"
+holds "and has restarted the pods only once" [ "$(starts)" = $((started + 1)) ]
+
 watch
 from=$(now)
 holds "restart --all --reboot" hactl restart --all --reboot "${C[@]}"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # `upgrade --install` through two minor releases, with signed repositories on the operator's host. m1 and w1 have apt and
 # hold their packages, w2 has dnf and excludes them. The nodes' copy of the key has expired, the package managers are
-# locked at first, and each worker loses power while its kubelet is installed.
+# locked at first, m1 loses its connection, and each worker loses power while its kubelet is installed.
 export LAB_K8S=1.32.3 LAB_NEXT=1.34.3
 BETWEEN=1.33.4
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -115,7 +115,10 @@ lock() { lab ssh "$1" "setsid -f perl -e '$2; sleep 1 while system q(pgrep $3); 
   lock m1 'use Fcntl; open F, q(>/var/lib/dpkg/lock-frontend); fcntl F, F_SETLK, $_ = pack q(s x30), F_WRLCK or die' '-f ^apt-get.install'
   lock w2 'system qq(echo $$ >/var/lib/dnf/rpmdb_lock.pid)' '-x dnf'
 }
+lab ssh m1 touch /run/stall-kubeadm
+lab ssh m1 systemd-run -q sh -c "'until [ -e /run/stalled ]; do sleep 1; done; pkill -f ^sshd:.root; sleep 8; rm /run/stall-kubeadm'"
 cut_off w1
+holds "hactl has followed apt on m1 through a lost connection" grep 'm1: reconnecting, while the package manager' "$W/to-w1"
 for n in m1 w2; do holds "$n has waited for the lock of its packages" lab ssh $n test -s /root/waited; done
 for n in m1 w1 w2; do holds "$n has fetched the expired key again" grep -E "^(.*, )?${n}[,:].*key .*had expired" "$W/to-w1"; done
 holds "the control plane went through $BETWEEN" grep "upgraded .* to v$BETWEEN" "$W/to-w1"
