@@ -1,15 +1,15 @@
 # Starts the function 'job' so that it outlives the connection, or finds it again. Prints its output until it ends, and
 # exits with its status. Only one job runs on a node at a time.
-# In: job_name, job_id (of this execution), job_wait (seconds, for an earlier job), job_appends (to its log), and
-# heard (bytes of its output that were received; not set when it starts).
+# In: job_files (path of its log and its state, without a suffix), job_id (of this execution), job_appends (to its
+# log), and heard (bytes of its output that were received; empty when it starts).
 # 74: it never started. 75: an earlier job is running. 76: it ended without a status.
 # 77: it is still running, and has printed nothing for 15 s.
 dir=/var/lib/hactl
 # The state has the ID and where the output begins, and later the status. That needs no new block of a full disk.
-log=$dir/$job_name.log state=$dir/$job_name.job
+log=$job_files.log state=$job_files.job
 
 start_job() {
-	flock -w "$job_wait" 9 || exit 75
+	flock -w 1 9 || exit 75 # not longer: it would also start if hactl had given up meanwhile
 	[ "$job_appends" ] || rm -f "$log"
 	(umask 077 && : >>"$log" && echo "$job_id $(($(wc -c <"$log") + 1))" >"$state") || exit 1
 	(
@@ -32,7 +32,7 @@ await() {
 	done
 }
 
-mkdir -p -m 700 "$dir" && (umask 077 && : >>"$dir/lock") || exit 1
+(umask 077 && mkdir -p "$dir" "${log%/*}" && : >>"$dir/lock") || exit 1
 exec 9>"$dir/lock"
 [ "${heard:-}" ] || start_job
 for _ in 1 2 3 4 5; do # the script of a lost connection may be about to start it

@@ -60,6 +60,7 @@ after() {
 	clean_rules iptables
 	clean_rules ip6tables
 	for i in kube-ipvs0 cni0 flannel.1; do ip link delete "$i" 2>/dev/null || :; done
+	rm -rf /run/hactl-jobs
 	if [ "$keep" = yes ]; then
 		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' -exec rm -rf {} +
 		rmdir "$dir" 2>/dev/null || :

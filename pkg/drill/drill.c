@@ -246,8 +246,8 @@ static bool is_whole(struct drill *d, struct drill_result *r)
 		return false;
 	d->booted = true;
 	return all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY) &&
-	       node_read_facts(n, false, 0, &err) == 0 && n->facts.keepalived_active &&
-	       cluster_check_api(n, &err) == 0;
+	       cluster_check_api(n, &err) == 0 && node_read_facts(n, false, 0, &err) == 0 &&
+	       n->facts.keepalived_active;
 }
 
 static int watch_restored(struct drill *d, struct drill_result *r, struct err *err)

@@ -12,7 +12,6 @@
 #include "run/connect.h"
 #include "tmpl/tmpl.h"
 
-#define NODE_DIR "/var/lib/hactl"
 #define QUIET_MS 15000 /* as in templates/job.sh */
 #define MAX_LOST 5 /* connections during one job */
 #define MAX_OUTPUT (8 << 20)
@@ -26,7 +25,9 @@ struct execution {
 	struct node *node;
 	const struct node_job *job;
 	char id[48];
+	const char *files; /* on the node, without a suffix */
 	bool begun;
+	int lost;     /* connections */
 	size_t heard; /* bytes of its output */
 	struct buf tail;
 };
@@ -66,13 +67,12 @@ static void write_script(const struct execution *x, struct buf *out)
 {
 	const struct node_job *job = x->job;
 
-	buf_printf(out, "job_id='%s' job_name=", x->id);
-	remote_quote(out, job->name);
+	buf_printf(out, "job_id='%s' job_files=", x->id);
+	remote_quote(out, x->files);
 	if (x->begun)
 		buf_printf(out, "\nheard='%zu'\n", x->heard);
 	else
-		buf_printf(out, " job_wait=%d job_appends=%s heard=\njob() {\n%s\n}\n",
-			   job->impatient ? 0 : job->cmd.timeout_ms / 1000,
+		buf_printf(out, " job_appends=%s heard=\njob() {\n%s\n}\n",
 			   job->appends ? "yes" : "", job->cmd.script);
 	buf_puts(out, tmpl_text("job.sh"));
 }
@@ -134,15 +134,31 @@ static int attend_to_end(struct execution *x, struct remote_result *res, struct 
 	auto_free char *goes_on = buf_text(", while %s may still be running there", what(x->job));
 	struct node *n = x->node;
 
-	for (int lost = 0; attend(x, res, err) < 0; lost++) {
+	while (attend(x, res, err) < 0) {
 		if (!only_lost(n, res, err))
 			return -1;
-		n->lost = lost == MAX_LOST;
+		n->lost = x->lost++ == MAX_LOST;
 		if (n->lost || node_connect_again(n, goes_on, err) < 0)
 			return -1;
 		err_clear(err);
 	}
 	return 0;
+}
+
+static int wait_and_attend(struct execution *x, struct remote_result *res, struct err *err)
+{
+	struct clock_poll poll = run_poll(x->node->run, x->job->cmd.timeout_ms, 1000);
+
+	for (int tries = 0; attend_to_end(x, res, err) == 0; tries++) {
+		if (res->status != NODE_LOCKED)
+			return 0;
+		if (x->job->once || !run_pause(x->node->run, &poll))
+			return node_is_busy(err);
+		if (!tries)
+			run_note(x->node, "waiting for the work of an earlier run");
+		x->begun = false;
+	}
+	return -1;
 }
 
 int node_is_busy(struct err *err)
@@ -152,54 +168,65 @@ int node_is_busy(struct err *err)
 		       "finished, then run hactl again");
 }
 
-static int judge(struct node *n, const struct node_job *job, int status, struct err *err)
+/* With n->again, run_step() repeats the step, whose check decides what to do. */
+static int judge(const struct execution *x, int status, struct err *err)
 {
-	switch (status) {
-	case NEVER_BEGAN: /* run_step() repeats the step, whose check decides what to do */
-		n->again = true;
-		return err_set(err, ERR_CONNECT, "lost the connection before the step began");
-	case NODE_LOCKED: return node_is_busy(err);
-	case CUT_SHORT:
-		return err_set(err, ERR_REMOTE,
-			       "stopped unexpectedly; the node may have rebooted, or its disk may "
-			       "be full; log on the node: " NODE_DIR "/%s.log; run hactl again to "
-			       "continue",
-			       job->name);
-	default: return 0;
-	}
+	x->node->again = status == NEVER_BEGAN || (status == CUT_SHORT && x->lost && !x->job->once);
+	if (x->node->again)
+		return err_set(err, ERR_CONNECT, "lost the connection before the step %s",
+			       status == NEVER_BEGAN ? "began" : "ended");
+	if (status != CUT_SHORT)
+		return 0;
+	return err_set(err, ERR_REMOTE,
+		       "stopped unexpectedly; the node may have rebooted, or its disk may be full; "
+		       "log on the node: %s.log; run hactl again to continue",
+		       x->files);
+}
+
+static int explain_late(const struct execution *x, struct err *err)
+{
+	err_clear(err);
+	return err_set(
+		err, ERR_REMOTE,
+		"%s did not finish within %d s; it keeps running, and the next run waits for "
+		"it; log on the node: %s.log",
+		what(x->job), x->job->cmd.timeout_ms / 1000, x->files);
+}
+
+/* Files in memory can also be written if the disk is full. The caller frees the path. */
+static char *files_of(const struct node_job *job)
+{
+	return buf_text("%s/%s", job->once ? "/var/lib/hactl" : "/run/hactl-jobs", job->name);
 }
 
 int node_run_job(struct node *n, const struct node_job *job, struct remote_result *res,
 		 struct err *err)
 {
-	struct execution x = { .node = n, .job = job };
+	auto_free char *files = files_of(job);
+	struct execution x = { .node = n, .job = job, .files = files };
 	int rc;
 
 	snprintf(x.id, sizeof(x.id), "%d-%lld", (int)getpid(), (long long)clock_wall_ms());
 	n->again = false;
 	n->stale = true;
-	rc = attend_to_end(&x, res, err);
+	rc = wait_and_attend(&x, res, err);
 	buf_wipe(&res->out);
-	res->out = x.tail;
-	return rc < 0 ? -1 : judge(n, job, res->status, err);
+	frame_last_lines(&x.tail, &res->out);
+	buf_wipe(&x.tail);
+	if (rc < 0)
+		return res->late ? explain_late(&x, err) : -1;
+	return judge(&x, res->status, err);
 }
 
 int node_job(struct node *n, const struct node_job *job, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_buf struct buf last = BUF_INIT;
-	int rc = node_run_job(n, job, &res, err);
+	auto_free char *files = files_of(job);
 
-	if (rc == 0 ? !res.status : !res.late)
-		return rc;
-	err_clear(err);
-	frame_last_lines(&res.out, &last);
-	if (res.late)
-		return err_set(err, ERR_REMOTE,
-			       "%s did not finish within %d s; it keeps running, and the next run "
-			       "waits for it; log on the node: " NODE_DIR "/%s.log",
-			       what(job), job->cmd.timeout_ms / 1000, job->name);
-	return err_set(err, ERR_REMOTE,
-		       "%s failed with status %d%s%s; log on the node: " NODE_DIR "/%s.log",
-		       what(job), res.status, last.len ? ": " : "", buf_str(&last), job->name);
+	if (node_run_job(n, job, &res, err) < 0)
+		return -1;
+	if (!res.status)
+		return 0;
+	return err_set(err, ERR_REMOTE, "%s failed with status %d%s%s; log on the node: %s.log",
+		       what(job), res.status, res.out.len ? ": " : "", buf_str(&res.out), files);
 }

@@ -9,13 +9,15 @@
 #include "run/run.h"
 
 struct node_job {
-	const char *name; /* its log is /var/lib/hactl/NAME.log, which the script knows as $log */
+	const char *name; /* its log is /run/hactl-jobs/NAME.log; the script knows it as $log */
 	const char *what; /* for messages: "kubeadm join"; NULL means name */
 	/* Has a timeout, and no on_line. A line of the script that begins with "hactl: " becomes a
 	 * warning. */
 	struct remote_cmd cmd;
-	bool appends;   /* continues the log of the last job with this name */
-	bool impatient; /* fails with ERR_LOCKED instead of waiting for the job of an earlier run */
+	bool appends; /* continues the log of the last job with this name */
+	/* It is not safe to repeat. So its files are in /var/lib/hactl, where they outlast a
+	 * reboot. It fails if it was cut short, and does not wait for the job of an earlier run. */
+	bool once;
 	void (*on_line)(void *ctx, const char *line); /* secrets are masked; may be NULL */
 	void (*on_quiet)(void *ctx); /* after 15 s without output; may use the session, or be NULL
 				      */
@@ -24,7 +26,7 @@ struct node_job {
 
 /* Like remote_check(). The error has the last lines of the output. */
 int node_job(struct node *n, const struct node_job *job, struct err *err) MUST_CHECK;
-/* Like remote_run(). res->out has only the end of the output. */
+/* Like remote_run(). res->out has only the last lines of the output, joined to one. */
 int node_run_job(struct node *n, const struct node_job *job, struct remote_result *res,
 		 struct err *err) MUST_CHECK;
 

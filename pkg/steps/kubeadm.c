@@ -292,7 +292,7 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 			 .timeout_ms = steps_kubeadm_ms(r),
 			 .silence_ms = steps_silence_ms(r) },
 		.appends = !strcmp(part, "etcd"),
-		.impatient = true, /* what an earlier one leaves is for steps_settle() */
+		.once = true, /* steps_settle() deals with what an earlier one has left */
 		.on_line = hear,
 		.on_quiet = tell_cause,
 		.ctx = l,

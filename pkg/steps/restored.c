@@ -16,14 +16,10 @@ bool steps_is_restoring(const struct node *n)
 	return n->facts.interrupted == FACTS_RESTORE;
 }
 
-/* The script's last line explains a failure. */
-static int judge(const struct remote_result *res, const struct buf *output, struct err *err)
+/* The script explains its failures itself. */
+static int fail(const struct buf *said, struct err *err)
 {
-	size_t len = output->len - (output->len > 0);
-	const char *text = buf_str(output), *last = memrchr(text, '\n', len);
-
-	last = last ? last + 1 : text;
-	return res->status ? err_set(err, ERR_FAILED, "%.*s", (int)(text + len - last), last) : 0;
+	return err_set(err, ERR_FAILED, "%.*s", (int)strcspn(buf_str(said), "\n"), buf_str(said));
 }
 
 int steps_check_room(struct node *n, int64_t size, struct err *err)
@@ -33,7 +29,9 @@ int steps_check_room(struct node *n, int64_t size, struct err *err)
 	const struct remote_var vars[] = { { "how", "check" }, { "size", kb }, { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("etcd-restore.sh"), .vars = vars };
 
-	return remote_run(n->remote, &cmd, &res, err) < 0 ? -1 : judge(&res, &res.err, err);
+	if (remote_run(n->remote, &cmd, &res, err) < 0)
+		return -1;
+	return res.status ? fail(&res.err, err) : 0;
 }
 
 int steps_restore_part(struct node *n, const char *how, struct err *err)
@@ -53,7 +51,9 @@ int steps_restore_part(struct node *n, const char *how, struct err *err)
 			 .timeout_ms = PART_MS },
 	};
 
-	return node_run_job(n, &job, &res, err) < 0 ? -1 : judge(&res, &res.out, err);
+	if (node_run_job(n, &job, &res, err) < 0)
+		return -1;
+	return res.status ? fail(&res.out, err) : 0;
 }
 
 static int check_left(struct node *n, struct err *err)

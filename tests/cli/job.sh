@@ -21,7 +21,7 @@ mkfifo pace
 	END
 	sed "s#/var/lib/hactl#$work/state#g; s/flock -w 5/flock -w \$quiet/" "$tests/../templates/job.sh"
 } >job
-export quiet=20 job_name=test job_wait=0 job_appends='' PATH="$work/bin:$PATH"
+export quiet=20 job_files="$work/state/test" job_appends='' PATH="$work/bin:$PATH"
 
 # begin ID: a job that has printed two lines when what follows it is killed, as sshd's end would.
 begin() {
@@ -71,9 +71,3 @@ begin fourth
 pkill -KILL -s $runner # as in a power cut
 ends
 follow fourth 8 76 'a job that was cut short'
-
-flock state/lock sh -c '/bin/sleep 0.3; : >earlier' &
-until [ -e earlier ] || ! flock -n state/lock true; do :; done
-(exec >pace; ls earlier) &
-job_wait=20 follow fifth '' 0 'a job that waits for an earlier one'
-[ "$(cat told)" = earlier ] || die "$(cat told)"

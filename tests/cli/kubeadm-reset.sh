@@ -51,7 +51,7 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 [ -z "$(begun)" ] || die "a node that was joined by hand: begun is '$(begun)'"
 
 # A node that leaves keeps the data that a restore of etcd has moved aside. A cluster that is deleted does not.
-sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g" "$templates/node-reset.sh" >node-reset
+sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
 for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool

@@ -1,5 +1,6 @@
 /* Planned work on a running cluster: restarts, and nodes that leave. */
 #define _GNU_SOURCE
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -58,6 +59,28 @@ static void a_lost_connection_does_not_restart_a_node_twice(void **state)
 	sim_stop(&s);
 }
 
+static void a_job_waits_for_an_earlier_one_and_is_repeated_if_it_dies_with_its_connection(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.cuts = "kubelet did not start $name again";
+	s.nodes[1].job_dies = true;
+	s.nodes[2].busy = 3;
+	if (run_recipe_on(&s, restart_all, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_string_equal(s.restarted, "2 2 3 1 ");
+	s.nodes[0].busy = s.nodes[1].busy = s.nodes[2].busy = INT_MAX;
+	s.patience_ms = 1;
+	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_LOCKED);
+	sim_stop(&s);
+}
+
 static void a_job_that_fails_is_quoted_without_secrets_and_names_its_log(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -74,7 +97,7 @@ static void a_job_that_fails_is_quoted_without_secrets_and_names_its_log(void **
 	remote_fake_answer(s.nodes[1].fake, "kubelet did not start $name again", 3, said.data, "");
 	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
 	if (!strstr(err.msg, "failed with status 3: line 998; line 999; --token ") || strstr(err.msg, "0123456789") ||
-	    !strstr(err.msg, "log on the node: /var/lib/hactl/restart.log"))
+	    !strstr(err.msg, "log on the node: /run/hactl-jobs/restart.log"))
 		fail_msg("%s", err.msg);
 	sim_stop(&s);
 }
@@ -743,6 +766,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_node_after_the_other_is_restarted_and_the_leader_last),
 		cmocka_unit_test(a_lost_connection_does_not_restart_a_node_twice),
+		cmocka_unit_test(a_job_waits_for_an_earlier_one_and_is_repeated_if_it_dies_with_its_connection),
 		cmocka_unit_test(a_job_that_fails_is_quoted_without_secrets_and_names_its_log),
 		cmocka_unit_test(a_check_that_fails_stops_a_round),
 		cmocka_unit_test(nothing_is_restarted_that_etcd_cannot_spare),

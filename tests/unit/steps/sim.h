@@ -60,6 +60,8 @@ struct sim_node {
 	char id[48];         /* of the kubeadm that ran last */
 	int kubeadms, followed;
 	int quiet;           /* scripts that the next kubeadm needs; all but the last find it waiting */
+	int busy;            /* tries that the next job needs; all but the last find an earlier one running */
+	bool job_dies;       /* with its connection */
 };
 
 struct sim {
@@ -523,11 +525,13 @@ static inline void sim_follow(struct sim_node *n, const struct remote_exec *e)
 		remote_fake_answer(n->fake, "read -r who begin", --n->quiet ? 77 : 0, "ab", ""); /* no whole line */
 		return;
 	}
+	if (n->busy && memmem(e->input, e->input_len, "\njob() {", 8))
+		remote_fake_answer(n->fake, "\njob() {", n->busy > 1 ? 75 : 0, "", "");
 	if (!memmem(e->input, e->input_len, "\nheard='", 8))
 		return;
 	strcpy(last, n->id);
 	sim_take_id(n, e->input, e->input_len);
-	remote_fake_answer(n->fake, "\nheard='", strcmp(last, n->id) ? 74 : 0, "", "");
+	remote_fake_answer(n->fake, "\nheard='", strcmp(last, n->id) ? 74 : n->job_dies ? 76 : 0, "", "");
 }
 
 /* It registers the node if the API does not list it, but cannot give itself a role. */
@@ -609,6 +613,8 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 {
 	int status = 0;
 
+	if (strstr(script, "\njob() {") && n->busy && --n->busy)
+		return 0;
 	if (strstr(script, "\njob() {"))
 		sim_take_id(n, script, strlen(script));
 	if (strstr(script, "kubeadm init --config \"$config\"")) {
