@@ -120,7 +120,7 @@ lab ssh m1 systemd-run -q sh -c "'until [ -e /run/stalled ]; do sleep 1; done; p
 cut_off w1
 holds "hactl has followed apt on m1 through a lost connection" grep 'm1: reconnecting, while the package manager' "$W/to-w1"
 for n in m1 w2; do holds "$n has waited for the lock of its packages" lab ssh $n test -s /root/waited; done
-for n in m1 w1 w2; do holds "$n has fetched the expired key again" grep -E "^(.*, )?${n}[,:].*key .*had expired" "$W/to-w1"; done
+for n in m1 w1 w2; do holds "$n has fetched the expired key again" grep -E "^warning: (.*, )?${n}[,:].*key .*had expired" "$W/to-w1"; done
 holds "the control plane went through $BETWEEN" grep "upgraded .* to v$BETWEEN" "$W/to-w1"
 cut_off w2
 holds "after a power cut, the same command finishes" hactl upgrade "${U[@]}"
