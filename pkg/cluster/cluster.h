@@ -1,6 +1,7 @@
 /*
  * The cluster as it is: what its nodes and its API say right now. run.inv is the cluster as it
- * should be, and steps get from one to the other. Nothing here changes a node.
+ * should be, and steps get from one to the other. The module mostly reads, but cluster/etcd.h
+ * also removes etcd members, closes their sockets, and moves etcd's leadership.
  */
 #ifndef CLUSTER_CLUSTER_H
 #define CLUSTER_CLUSTER_H

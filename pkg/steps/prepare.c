@@ -1,4 +1,4 @@
-/* The beginning of every command that changes a cluster. */
+/* The beginning of apply, init and join, and of the half of replace that joins a node. */
 #include "preflight/preflight.h"
 #include "run/connect.h"
 #include "run/lock.h"

@@ -10,10 +10,10 @@
 /* Creates or completes the whole cluster. */
 int steps_apply(struct run *r, struct err *err);
 
-/* Connects, locks the cluster, and finds every problem of every node before anything is changed. On
- * the way it installs missing packages (opt.install), and starts kubelets and etcd members that the
- * cluster needs to answer. Once there is a cluster, nodes that are off do not stop the others: they
- * count in r->nfailed, and steps_check_absent() fails at the end. */
+/* Connects, locks the cluster, and finds every problem of every node. Before it checks them, it
+ * installs missing packages (opt.install), and starts kubelets and etcd members that the cluster
+ * needs to answer. Once there is a cluster, nodes that are off do not stop the others: they count
+ * in r->nfailed, and steps_check_absent() fails at the end. */
 int steps_prepare(struct run *r, struct err *err);
 int steps_check_absent(const struct run *r, struct err *err);
 
