@@ -1,8 +1,12 @@
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -58,19 +62,81 @@ static void web_tokens_are_hidden(void **state)
 	leaves("eyJ is how they begin, eyJhbGciOiJSUzI1NiIsImtpZCI6IjEifQ alone is none\n");
 }
 
+#define PAGES 64
+#define OPEN_PAGES 4
+#define MAX_PASSES 100 /* mask_secrets needs about 20 */
+
+/* Measures work without a clock: only the last pages that were touched are accessible, so each pass
+ * over the text costs one fault for each page. */
+static struct {
+	char *text, *open[OPEN_PAGES];
+	size_t page_size, faults;
+	sigjmp_buf too_many;
+} meter;
+
+static void open_page(int number, siginfo_t *info, void *context)
+{
+	size_t page = ((uintptr_t)info->si_addr - (uintptr_t)meter.text) / meter.page_size;
+	char **oldest = &meter.open[meter.faults++ % OPEN_PAGES];
+
+	(void)number;
+	(void)context;
+	if (page >= PAGES)
+		abort();
+	if (meter.faults > MAX_PASSES * PAGES)
+		siglongjmp(meter.too_many, 1);
+	if (*oldest)
+		mprotect(*oldest, meter.page_size, PROT_NONE);
+	*oldest = meter.text + page * meter.page_size;
+	mprotect(*oldest, meter.page_size, PROT_READ | PROT_WRITE);
+}
+
+/* Masks meter.text, and returns how many passes that took. Stops after more than MAX_PASSES. */
+static size_t count_passes(void)
+{
+	struct sigaction action = { .sa_sigaction = open_page, .sa_flags = SA_SIGINFO }, before;
+
+	meter.faults = 0;
+	memset(meter.open, 0, sizeof(meter.open));
+	assert_int_equal(sigaction(SIGSEGV, &action, &before), 0);
+	assert_int_equal(mprotect(meter.text, PAGES * meter.page_size, PROT_NONE), 0);
+	if (!sigsetjmp(meter.too_many, 1))
+		mask_secrets(meter.text);
+	assert_int_equal(mprotect(meter.text, PAGES * meter.page_size, PROT_READ | PROT_WRITE), 0);
+	assert_int_equal(sigaction(SIGSEGV, &before, NULL), 0);
+	return (meter.faults + PAGES - 1) / PAGES;
+}
+
+/* The sanitizers' strstr reads the whole text in every call, which would count as a pass. */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+	return "intercept_strstr=0";
+}
+const char *__tsan_default_options(void) __attribute__((alias("__asan_default_options")));
+
 /* A time that grows with the square of the length would let one node stop the run for hours. */
 static void long_lines_of_a_hostile_node_are_no_trouble(void **state)
 {
-	static const char *const parts[] = { "eyJ", "-----END PRIVATE KEY-----" };
+	static const char *const parts[] = { "eyJ", "-----END PRIVATE KEY-----", "://", "passw" };
 
 	(void)state;
-	for (size_t i = 0; i < 2; i++) {
-		auto_buf struct buf text = BUF_INIT;
+	meter.page_size = (size_t)sysconf(_SC_PAGESIZE);
+	meter.text = mmap(NULL, PAGES * meter.page_size, PROT_READ | PROT_WRITE,
+			  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	assert_true(meter.text != MAP_FAILED);
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
+		auto_buf struct buf line = BUF_INIT;
 
-		while (text.len < 512 << 10)
-			buf_puts(&text, parts[i]);
-		mask_secrets(text.data);
+		while (line.len < PAGES * meter.page_size - 1024)
+			buf_puts(&line, parts[i]);
+		memcpy(meter.text, line.data, line.len);
+		strcpy(meter.text + line.len, " abcdef.0123456789abcdef\n");
+		assert_in_range(count_passes(), 1, MAX_PASSES);
+		assert_true(!memcmp(meter.text, line.data, line.len));
+		assert_string_equal(meter.text + line.len, " ***********************\n");
 	}
+	munmap(meter.text, PAGES * meter.page_size);
 }
 
 static void a_private_key_is_hidden_to_its_last_line(void **state)
