@@ -65,7 +65,7 @@ has_shell() {
 # ---- fish
 if has_shell fish; then
 	hactl document fish >hactl.fish
-	fish_offers() { prints "$1" env PATH="$PWD/bin:$PATH" fish --no-config -c "source hactl.fish; complete -C '$2' | cut -f 1 | string join ' '"; }
+	fish_offers() { prints "$1" env PATH="$PWD/bin:$PATH" fish --no-config -c "source hactl.fish; complete -C '$2' | cut -f 1 | paste -s -d ' '"; }
 	fish_offers 'alpha' 'hactl join al'
 	fish_offers 'alpha' '~/bin/hactl join al'
 	fish_offers '--output=json' 'hactl join --output=j'

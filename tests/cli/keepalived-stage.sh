@@ -6,7 +6,11 @@ dir=$work/keepalived
 mkdir -p "$dir/conf.d"
 command -v keepalived >/dev/null || PATH=$PATH:/usr/sbin:/sbin
 interface=$(ip -o link show up 2>/dev/null | sed -n 's/^[0-9]*: \([^:@]*\)[:@].*/\1/p' | grep -v '^lo$' | head -n 1)
-[ -n "$interface" ] || { echo "NOT TESTED: keepalived takes no loopback interface, and there is no other"; exit 0; }
+if [ -z "$interface" ]; then
+	[ -z "${NO_SKIP:-}" ] || die "keepalived takes no loopback interface, and there is no other"
+	echo "NOT TESTED: keepalived takes no loopback interface, and there is no other"
+	exit 0
+fi
 
 # user NAME: somebody's own file with a script of that name
 user() {
