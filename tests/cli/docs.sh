@@ -2,10 +2,13 @@
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
-sed -n 's/^    \(hactl [^>#]*\).*/\1/p' "$top/README.md" "$top"/docs/*.md | sort -u >commands
+awk -f "$tests/cli/commands.awk" "$top/README.md" "$top"/docs/*.md | sed -n 's/ [>|].*//; /^hactl /p' | sort -u >commands
 [ "$(wc -l <commands)" -gt 15 ] || die "no commands in the documents"
 while read -r command; do
 	status=0
 	eval "$command" >out 2>&1 </dev/null || status=$? # there is no hactl.yaml here
-	[ "$status" != 2 ] || grep -q 'confirm with --yes' out || die "$command: $(cat out)"
+	case $status:$(tail -n 1 out) in
+	0:* | [13]:'hactl: '*[Nn]'o such file'* | 2:'hactl: '*'confirm with --yes'*) ;;
+	*) die "$command: exit $status: $(cat out)" ;;
+	esac
 done <commands

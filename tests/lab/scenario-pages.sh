@@ -25,15 +25,20 @@ typed() {
   case $status:$1 in 7:'hactl status' | 6:*' --dry-run') ;; *) return $status ;; esac
 }
 
-# follow PAGE [HEADING]: types the commands below it.
+# commands PAGE [HEADING]: prints the commands below it, except for blocks that need the internet.
+commands() {
+  awk -v heading="${2:-}" -v except='apt-get |https://' -f "$TOP/tests/cli/commands.awk" "$TOP/docs/$1" |
+    sed "s/10\.0\.0\.9/$VIP/; s#--install 1\.34#v$LAB_NEXT --binaries $new#"
+}
+
+# follow PAGE [HEADING]: types them.
 follow() {
   local command typed=0
   while read -r command <&4; do
     typed=$((typed + 1))
     holds "$1: $command" typed "$command"
     cat "$W/said"
-  done 4< <(awk -v heading="${2:-}" '/^#/ { on = !heading || index($0, heading) } on && /^    /' "$TOP/docs/$1" |
-    sed "s/ *# .*//; s/10\.0\.0\.9/$VIP/; s#--install 1\.34#v$LAB_NEXT --binaries $new#")
+  done 4< <(commands "$@")
   [ $typed != 0 ] || fail "$1 has commands under '${2:-}'"
 }
 works() { at_home hactl status && at_home hactl kubeconfig --out admin.conf && nodes_ready 4 && members_started 3; }
@@ -80,6 +85,13 @@ wants lost-quorum && {
   page_done
   follow lost-quorum.md "Save snapshots"
   follow lost-quorum.md "No member is left"
+  page_done
+  for n in m1 m2 m3 w1; do lab kill $n; done
+  for n in m1 m2 m3 w1; do
+    lab replace $n
+    ! wants upgrade || tar -C "$new" -c kubeadm kubelet kubectl | lab ssh $n tar -C /usr/bin -x   # the snapshot's release
+  done
+  follow lost-quorum.md "All machines are lost"
   page_done
 }
 wants dead-node && {   # last, because the other pages need m2
