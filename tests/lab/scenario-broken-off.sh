@@ -8,16 +8,25 @@
 # shellcheck source-path=SCRIPTDIR source=whole.sh
 . "$TOP/tests/lab/whole.sh"
 
-# ends [REGEX]: by itself; when it fails, it says why, and a line of it matches REGEX.
+# Prints the errors of the run. A node's error looks like progress, so the failed steps in the log identify it.
+errors() {
+  sed -n "s/^.* step '[^']*' failed ([^)]*): \([^;]\{1,60\}\).*/\1/p" "$(sed -n 's/^log: //p' "$W/run")" >"$W/reasons"
+  grep -v '^warning: \|^hactl: ' "$W/run" | grep -F -f "$W/reasons" -e 'problem: '
+  grep '^hactl: ' "$W/run" | tail -1
+}
+
+# ends [REGEX]: by itself; when it fails, it prints why, and one of its errors matches REGEX.
 ends() {
   local until=$((SECONDS + 600)) status=0
   while runs && [ $SECONDS -lt $until ]; do sleep 0.3; done
   if runs; then echo "runs still"; kill -KILL "$runner"; return 1; fi
   wait "$runner" || status=$?
-  echo "status $status: $(grep '^hactl: ' "$W/run" | tail -1 | cut -c1-400)" | tee "$W/ended"
+  { echo "status $status"; [ $status = 0 ] || errors | cut -c1-400; } | tee "$W/ended"
   sed 's/^/      | /' "$W/ended" >&3
-  [ $status = 0 ] || { [ $status -lt 124 ] && grep -Eq -- "${1:-^hactl: }" "$W/run"; }
+  [ $status = 0 ] || { [ $status -lt 124 ] && grep -Eq -- "${1:-^hactl: }" "$W/ended"; }
 }
+# ends_failed REGEX: the same, for a run that must not succeed.
+ends_failed() { ends "$1" && ! grep -qx 'status 0' "$W/ended"; }
 
 # broken SENTENCE REGEX CMD...: when the run has said REGEX, CMD.
 broken() {
@@ -47,12 +56,12 @@ part_power() {
   local cut=''
   fresh 3
   broken "power cut of the first node during kubeadm init" 'm1: creating the control plane: (kubeconfig|control-plane|etcd|wait-control-plane)' off m1
-  holds "the run ends and names m1" ends 'm1'
+  holds "the run ends and names m1" ends_failed '\<m1\>'
   on m1
   holds "no file is there in part" pki_parses
 
   broken "power cut of a node that joins" 'm3: (preparing to join|joining) the control plane: (kubelet-start|control-plane|kubeconfig)' off m3
-  holds "the run ends and names m3" ends 'm3'
+  holds "the run ends and names m3" ends_failed '\<m3\>'
   on m3
   holds "no file is there in part" pki_parses
 
@@ -77,7 +86,7 @@ part_second() {
   broken "power cut of the node that becomes etcd's second member" 'm[23]: joining the control plane: etcd' true
   joiner=$(first_joins)
   [ -z "$joiner" ] || off "$joiner"
-  holds "the run ends and says why" ends 'm[23]|quorum'
+  holds "the run ends and says why" ends_failed 'm[23]|quorum'
   [ -z "$joiner" ] || on "$joiner"
   must "the same command makes the cluster" hactl apply --config "$W/hactl.yaml"
   holds "it is whole" whole 3

@@ -9,10 +9,18 @@ has_said() { grep -E -- "$1" "$W/applied"; }
 sshd_option() { lab ssh "$1" "echo '$2' >>/etc/ssh/sshd_config.d/lab.conf && systemctl reload ssh" && within 5 lab ssh "$1" true; }
 proxy=http://127.0.0.1:9   # nothing listens there
 
+# Preflight's tunnel leads from m1 to its own sshd, and nothing else connects there from m1.
+count_tunnels() { lab ssh m1 iptables -I INPUT -i lo -p tcp --syn --dport 22; }
+tried_tunnel() {
+  lab ssh m1 iptables -nvxL INPUT | awk '{ print } /dpt:22 / && $1 > 0 { tried = 1 } END { exit !tried }' &&
+    ! has_said 'tunnel does not work'
+}
+
 prepare_hardened() {
   # SSH is the operator's only way to m1, and it forwards nothing.
   sshd_option m1 'AllowTcpForwarding no'
   lab ssh m1 iptables -I INPUT -s 10.230.255.1 -p tcp -m multiport --dports 6443,2379 -j REJECT --reject-with tcp-reset
+  count_tunnels
   lab ssh m1 "echo https_proxy=$proxy >>/etc/environment"
   lab ssh w1 "systemctl set-environment HTTPS_PROXY=$proxy && systemctl restart containerd && systemctl unset-environment HTTPS_PROXY"
   lab ssh w1 'mkdir -p /opt/bin && mv /usr/bin/kubeadm /opt/bin/'
@@ -50,7 +58,7 @@ hardened() {
     "grep '$VIP,10.230.255.11,10.230.255.51,10.96.0.0/12,.svc,.cluster.local' /etc/kubernetes/manifests/kube-apiserver.yaml"
   holds "a worker has the kubelet's options of the InitConfiguration" get 'node w1' '{.status.capacity.pods}' '^77$'
   holds "and its socket" lab ssh w1 'grep -r /var/run/containerd/containerd.sock /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/*.yaml'
-  holds "preflight has tried the way through sshd" test -z "$(has_said 'tunnel does not work')"
+  holds "preflight has tried the way through sshd" tried_tunnel
   holds "status reaches the API and etcd" hactl status "${C[@]}"
   sed 's/^ssh: {/&transport: openssh, /' "$W/hactl.yaml" >"$W/openssh.yaml"
   holds "also over OpenSSH" hactl status --config "$W/openssh.yaml"

@@ -43,13 +43,16 @@ for where in cmdline environ 'file /tmp/control'; do
 done
 sed -i '/^control/d' "$W/needles"
 
+# recorded SENTENCE CMD...: as holds, and adds the output to $W/printed.
+recorded() { holds "$@"; cat "$W/said" >>"$W/printed"; }
+printed_no_secret() { grep -q 'uid=0' "$W/printed" && ! grep -aqF -f "$W/values" "$W/printed"; }
+
 # ---- a whole cluster, as a user with a password for the login and for sudo
 sed "s|^ssh: {.*|ssh: {user: dev, passwordFile: $W/password, knownHostsFile: $LAB_RUN/known_hosts, config: none}|" "$W/hactl.yaml" >"$W/dev.yaml"
 chmod 600 "$W/dev.yaml"
 begin
-holds "commands with a password and a sudo password" hactl exec -c "$W/dev.yaml" -- id
-[ -n "${SECRETS_QUICK:-}" ] || holds "apply" hactl apply -c "$W/dev.yaml"
-cp "$W/said" "$W/apply.said"
+recorded "commands with a password and a sudo password" hactl exec -c "$W/dev.yaml" -- id
+[ -n "${SECRETS_QUICK:-}" ] || recorded "apply" hactl apply -c "$W/dev.yaml"
 
 # ---- a key with a passphrase, typed at a terminal
 rm -f "$W/key"
@@ -58,7 +61,7 @@ printf '%s\n%s\n' "$passphrase" "$passphrase" >"$W/twice"
 python3 "$S" type "$W/twice" ssh-keygen -q -t ed25519 -f "$W/key" >/dev/null
 lab ssh m1 'cat >>/root/.ssh/authorized_keys' <"$W/key.pub"
 sed "s|^ssh: {.*|ssh: {user: root, identityFile: $W/key, knownHostsFile: $LAB_RUN/known_hosts, config: none}|" "$W/hactl.yaml" >"$W/key.yaml"
-holds "a command with a passphrase that is typed" \
+recorded "a command with a passphrase that is typed" \
   op python3 "$S" type "$W/passphrase" "$HACTL" exec -c "$W/key.yaml" -- 'echo in; sleep 1'
 holds "the passphrase was asked for and is not shown" sh -c "grep -qi 'passphrase' '$W/said' && ! grep -qF -f '$W/passphrase' '$W/said'"
 sleep 2
@@ -68,7 +71,7 @@ end
 holds "the watch was awake" test "$(sed -n 's/^# \([0-9]*\) rounds/\1/p' "$W/found")" -gt 5
 holds "no secret was in an argument, an environment or a file for others" sh -c "! grep -v '^#' '$W/found'"
 sed 's/^[^ ]* //' "$W/needles" >"$W/values"
-holds "nor in what hactl said" sh -c "! grep -qF -f '$W/values' '$W/said' '$W/apply.said'"
+holds "nor in what hactl said" printed_no_secret
 holds "nor in its logs" sh -c "! grep -rqF -f '$W/values' '$W/home'"
 lab ssh m1 'journalctl -q -o cat; cat /var/log/* 2>/dev/null; cat /var/lib/hactl/* 2>/dev/null; true' >"$W/nodelog" 2>/dev/null
 holds "nor in the node's" sh -c "test -s '$W/nodelog' && ! grep -aqF -f '$W/values' '$W/nodelog'"

@@ -101,7 +101,10 @@ rewritten() { lab ssh m1 "pgrep -f '^etcd .*--initial-cluster-state=existing'" &
 holds "a manifest that kubeadm writes anew has etcd keep to its data" within 180 rewritten
 lab ssh m1 'mv /var/lib/etcd/member /var/lib/etcd/away; pkill -x etcd'
 holds "so that without them it does not start" within 60 says "$W/hactl.yaml" "m1: etcd: "
-founds_nothing() { sleep 20; ! says "$W/hactl.yaml" "two clusters"; }
+founds_nothing() {
+  sleep 20
+  says "$W/hactl.yaml" "2 of 3 voting members answer" && ! grep "are in different etcd clusters" "$W/status"
+}
 holds "nor after a while" founds_nothing
 lab ssh m1 'rm -rf /var/lib/etcd/member; mv /var/lib/etcd/away /var/lib/etcd/member; systemctl restart kubelet'
 holds "with them it does" within 300 hactl status --config "$W/hactl.yaml"
