@@ -1,12 +1,13 @@
 #!/bin/sh
 # The procedure that people follow by hand to get an HA cluster, as a literal script: keepalived with
-# MASTER and BACKUP, kubeadm configuration, migrate, init, copy the certificates, join one after the
+# MASTER and BACKUP, kubeadm configuration, init, copy the certificates, join one after the
 # other, untaint. Runs as root on the first control-plane node, which reaches the others over SSH:
 #
 #   manual.sh VIP NODE=ADDRESS...
 #
-# Prints the seconds that each part took. It is what hactl is compared with; its keepalived check is
-# defined and never tracked, as in the recipes that it is taken from.
+# Needs tests/bench/baseline.sh in its directory. MORE names a file with more documents for kubeadm,
+# and IGNORE lists preflight errors to ignore.
+# Prints the seconds that each part took. It is what hactl is compared with.
 set -eu
 
 vip=$1
@@ -22,59 +23,34 @@ part() {
 	last=$now
 }
 
+# await COMMAND...: tries for at least 5 minutes.
+await() {
+	tries=1500
+	until "$@"; do
+		tries=$((tries - 1))
+		[ $tries -gt 0 ] || { echo "timed out waiting for $*" >&2; exit 1; }
+		sleep 0.2
+	done
+}
+has_vip() { ip -4 -o addr show | grep -q " $vip/"; }
+has_ready_nodes() { [ "$(kubectl get nodes --no-headers 2>/dev/null | grep -c ' Ready ')" = "$1" ]; }
+
 # keepalived on every node
-cat >/tmp/check_apiserver.sh <<'C'
-#!/bin/sh
-errorExit() {
-    echo "*** $*" 1>&2
-    exit 1
-}
-curl --silent --max-time 2 --insecure https://localhost:6443/ -o /dev/null || errorExit "Error GET https://localhost:6443/"
-C
-chmod 755 /tmp/check_apiserver.sh
-state=MASTER priority=101
-for n in $first $others; do
-	cat >/tmp/keepalived.conf <<C
-! Configuration File for keepalived
-global_defs {
-    router_id LVS_DEVEL
-}
-vrrp_script check_apiserver {
-  script "/etc/keepalived/check_apiserver.sh"
-  interval 3
-  weight -2
-  fall 10
-  rise 2
-}
-vrrp_instance VI_1 {
-    state $state
-    interface eth0
-    virtual_router_id 51
-    priority $priority
-    authentication {
-        auth_type PASS
-        auth_pass 4be37dc3b4c90194d1600c483e10ad1d
-    }
-    virtual_ipaddress {
-        $vip
-    }
-}
-C
-	if [ "$n" = "$first" ]; then
-		cp /tmp/keepalived.conf /tmp/check_apiserver.sh /etc/keepalived/
-		systemctl -q enable --now keepalived
-	else
-		scp -q /tmp/keepalived.conf /tmp/check_apiserver.sh "root@$n:/etc/keepalived/"
-		ssh "root@$n" systemctl -q enable --now keepalived
-	fi
-	state=BACKUP priority=100
+baseline=$(dirname "$0")/baseline.sh
+sh "$baseline" manual first "$vip"
+systemctl -q enable --now keepalived
+for n in $others; do
+	# shellcheck disable=SC2029 # the command is made here
+	ssh "root@$n" "sh -s manual backup $vip" <"$baseline"
+	ssh "root@$n" systemctl -q enable --now keepalived
 done
-until ip -4 -o addr show | grep -q " $vip/"; do sleep 0.2; done
+await has_vip
 part "keepalived"
 
-# kubeadm
-cat >/tmp/kubeadm-old.yaml <<C
-apiVersion: kubeadm.k8s.io/v1beta1
+# kubeadm, with the newest API version that it has
+api=$(kubeadm config print init-defaults 2>/dev/null | grep -m 1 '^apiVersion: kubeadm')
+cat >/tmp/kubeadm.yaml <<C
+$api
 kind: ClusterConfiguration
 kubernetesVersion: $(kubeadm version -o short)
 apiServer:
@@ -84,12 +60,12 @@ controlPlaneEndpoint: "$vip:6443"
 networking:
   podSubnet: 172.16.0.0/16
 C
-kubeadm config migrate --old-config /tmp/kubeadm-old.yaml --new-config /tmp/kubeadm.yaml 2>/tmp/migrate.log
+[ -z "${MORE:-}" ] || { echo ---; cat "$MORE"; } >>/tmp/kubeadm.yaml
 kubeadm init --config /tmp/kubeadm.yaml --ignore-preflight-errors="${IGNORE:-}" >/tmp/init.log 2>&1 || {
 	tail -20 /tmp/init.log
 	exit 1
 }
-part "config, migrate, init"
+part "config, init"
 
 # the certificates, by scp
 for n in $others; do
@@ -112,10 +88,12 @@ done
 part "join, one after the other"
 
 export KUBECONFIG=/etc/kubernetes/admin.conf
-kubectl taint nodes --all node-role.kubernetes.io/master- >/dev/null
+# master up to 1.23, control-plane from 1.25, and both in 1.24
+taints=$(kubectl get nodes -o jsonpath='{.items[0].spec.taints[*].key}' | grep -o 'node-role[^ ]*')
+for taint in $taints; do kubectl taint nodes --all "$taint-" >/dev/null; done
 part "taints"
 
-until [ "$(kubectl get nodes --no-headers 2>/dev/null | grep -c ' Ready ')" = $# ]; do sleep 0.2; done
+await has_ready_nodes $#
 part "until all are Ready"
 last=$started
 part "total"
