@@ -16,11 +16,18 @@ choose() {
 }
 choose "${LAB_K8S:-${given:-$(command -v micromamba >/dev/null && echo 1.34.3 || echo $OLD)}}"
 NEXT=${LAB_NEXT:-}        # a release to upgrade to: nodes have its images, too
-CGROUPS="cpu cpuacct cpuset memory devices freezer blkio pids"
 
-# The packages that building and running the laboratory needs on this machine.
-LAB_PACKAGES="debootstrap systemd-container iproute2 openssh-client gcc libc6-dev"
-[ "$K8S" != "$OLD" ] || LAB_PACKAGES+=" golang-go dpkg-dev golang-github-modern-go-reflect2-dev"
+minor() { cut -d . -f 2 <<<"$K8S"; }
+
+# Where etcd and containerd come from. containerd 2 needs a kubelet from 1.23 on; older ones get those of $SUITE.
+if [ "$(minor)" -ge 23 ]; then
+  PARTS=${LAB_PARTS:-forky} ROOTFS=$CACHE/rootfs
+else
+  PARTS=$SUITE ROOTFS=$CACHE/rootfs-$SUITE
+fi
+
+# shellcheck source-path=SCRIPTDIR source=../debian.sh
+. "$HERE/../debian.sh"
 
 # with_next CMD...: runs CMD for the release to upgrade to.
 with_next() { (choose "$NEXT"; "$@"); }
@@ -29,30 +36,58 @@ with_next() { (choose "$NEXT"; "$@"); }
 made_by() {
   recipe() { declare -f "$@" | sha256sum | cut -c1-16; }
   case $1 in
-    kubernetes) recipe build_kubernetes "$(way)"; [ -z "$GIVEN" ] || find -L "$GIVEN" -type f -printf '%P %s %T@\n' | sort | cksum;;
+    kubernetes) recipe build_kubernetes "$(way)"; [ "$(way)" != compile_kubernetes ] || recipe go_build
+      [ -z "$GIVEN" ] || find -L "$GIVEN" -type f -printf '%P %s %T@\n' | sort | cksum;;
     images) echo "$(recipe build_images etcd_image image libs reference given_or) $(cat "$HERE/etcd.c" "$HERE/dns.c" | cksum) $(for p in rootfs pause kubernetes; do made_by $p; done)";;
     disk) echo "$(recipe build_disk) $(made_by images)${NEXT:+ $NEXT $(with_next made_by images)}";;
+    rootfs|guest) echo "$(recipe "build_$1" make_system install_parts) $PARTS $(cksum <"$HERE/open.sh")";;
     *) recipe "build_$1";;
   esac
 }
-stamp() { case $1 in rootfs|pause) echo "$CACHE/$1.done";; *) echo "$KUBE/$1.done";; esac; }
+stamp() {
+  case $1 in
+    rootfs) echo "$ROOTFS.done";;
+    guest) echo "$GUEST.done";;
+    pause) echo "$CACHE/$1.done";;
+    *) echo "$KUBE/$1.done";;
+  esac
+}
 built() { [ "$(cat "$(stamp "$1")" 2>/dev/null)" = "$(made_by "$1")" ]; }
 
-# The mirror that this machine's apt is set up with.
-# shellcheck disable=SC2016 # apt expands it
-mirror() { apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Component: main' "Codename: bookworm" | head -1; }
+# bootstrap SUITE DIR PACKAGE...: a new Debian.
+bootstrap() {
+  local IFS=,
+  rm -rf --one-file-system "$2"; mkdir -p "$2"
+  debootstrap --variant=minbase --include="${*:3}" "$1" "$2" "$(debian_mirror)" >"$2.log" 2>&1 || die "debootstrap failed: $2.log"
+}
 
-# The node image. Its text is the recipe: a change here builds the image again at the next `up`.
+# install_parts DIR: etcd and containerd. They are Go programs, which need little of the system around them. Of etcd, nodes
+# get only the programs: its package needs a newer systemd.
+# shellcheck disable=SC2016 # the inner shell expands it
+install_parts() {
+  { KEYRING=$1/usr/share/keyrings/debian-archive-keyring.gpg debian_get "$1/parts" deb "$PARTS" download etcd-server etcd-client containerd &&
+    chroot "$1" sh -ec 'PATH=$PATH:/usr/sbin; dpkg -i /parts/containerd*.deb
+      for deb in /parts/etcd*.deb; do dpkg-deb --fsys-tarfile "$deb" | tar -x ./usr/bin; done; etcd --version'; } >>"$1.log" 2>&1 ||
+    die "cannot install etcd and containerd of $PARTS: $1.log; set LAB_PARTS to another suite of Debian"
+  rm -r "$1/parts"
+}
+
+build_rootfs() { make_system "$ROOTFS"; }
+
+# make_system DIR [PACKAGE...]: the node image. Its text is the recipe: a change here builds the image again at the next `up`.
 # shellcheck disable=SC2174 # only the last directory is private
-build_rootfs() {
-  local root=$CACHE/rootfs more=
+make_system() {
+  local root=$1 more=("${@:2}")
   local -x SYSTEMD_LOG_LEVEL=err   # 257 warns that /proc is not mounted
-  [ "$SUITE" = bookworm ] || more=,sudo-rs,rust-coreutils
-  say "node image: debootstrap $SUITE"
-  rm -rf "$root"; mkdir -p "$root"
-  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,iputils-ping,iputils-arping,procps,kmod,util-linux,curl,ca-certificates,keepalived,haproxy,containerd,runc,containernetworking-plugins,iptables,nftables,ebtables,ethtool,conntrack,socat,etcd-server,etcd-client,libyaml-0-2,libjansson4"$more" \
-    "$SUITE" "$root" "$(mirror)" >"$CACHE/debootstrap.log" 2>&1 || die "debootstrap failed: $CACHE/debootstrap.log"
-  chroot "$root" systemctl -q disable keepalived haproxy etcd 2>/dev/null || true
+  [ "$SUITE" = bookworm ] || more+=(sudo-rs rust-coreutils)
+  [ "$PARTS" != "$SUITE" ] || more+=(containerd etcd-server etcd-client)
+  say "${root##*/}: Debian $SUITE, with etcd and containerd of $PARTS"
+  bootstrap "$SUITE" "$root" systemd systemd-sysv dbus openssh-server sudo iproute2 iputils-ping iputils-arping procps kmod util-linux \
+    curl ca-certificates keepalived haproxy runc containernetworking-plugins iptables nftables ebtables ethtool conntrack socat \
+    libyaml-0-2 libjansson4 "${more[@]}"
+  [ "$PARTS" = "$SUITE" ] || install_parts "$root"
+  chroot "$root" systemctl -q disable keepalived haproxy
+  chroot "$root" systemctl -q disable etcd 2>/dev/null || true
   chroot "$root" systemctl -q enable ssh containerd
   chroot "$root" systemctl -q mask systemd-networkd systemd-resolved systemd-logind systemd-update-utmp-runlevel getty@tty1 console-getty
   rm -f "$root"/etc/ssh/ssh_host_*
@@ -60,16 +95,16 @@ build_rootfs() {
   chroot "$root" sh -c 'echo root:lab-root | chpasswd; useradd -m -s /bin/bash ops; echo ops:lab-ops | chpasswd; echo "ops ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/ops
     useradd -m -s /bin/bash dev; echo dev:lab-dev | chpasswd; echo "dev ALL=(ALL) ALL" >/etc/sudoers.d/dev'
   printf 'PermitRootLogin yes\nPasswordAuthentication yes\nUseDNS no\n' >"$root/etc/ssh/sshd_config.d/lab.conf"
-  # nspawn mounts the cgroup controllers read-only; a node opens its own at every boot. Those of its pods
-  # survive a reboot, which costs the kubelet 3 s for each.
-  cat >"$root/etc/systemd/system/lab-open.service" <<C
+  install "$HERE/open.sh" "$root/usr/local/sbin/lab-open"
+  cat >"$root/etc/systemd/system/lab-open.service" <<'C'
 [Unit]
 DefaultDependencies=no
+After=systemd-modules-load.service
 Before=containerd.service kubelet.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -ec 'for c in $CGROUPS; do mount -o remount,bind,rw /sys/fs/cgroup/\$\$c; done; find /sys/fs/cgroup/ -depth -path "*/kubepods*" -type d -exec rmdir {} + || :; sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1'
+ExecStart=/usr/local/sbin/lab-open
 [Install]
 WantedBy=multi-user.target
 C
@@ -90,7 +125,7 @@ C
   mkdir -p "$root/etc/cni/net.d" "$root/etc/systemd/system/kubelet.service.d"
   cat >"$root/etc/cni/net.d/10-lab.conflist" <<'C'
 {"cniVersion":"0.4.0","name":"lab","plugins":[{"type":"bridge","bridge":"cni0","isGateway":true,"ipMasq":true,
- "ipam":{"type":"host-local","ranges":[[{"subnet":"172.16.0.0/24"}]],"routes":[{"dst":"0.0.0.0/0"}]}},
+ "ipam":{"type":"host-local","ranges":[[{"subnet":"SUBNET"}]],"routes":[{"dst":"0.0.0.0/0"}]}},
  {"type":"portmap","capabilities":{"portMappings":true}}]}
 C
   cat >"$root/etc/systemd/system/kubelet.service" <<'C'
@@ -144,34 +179,37 @@ install_kubernetes() {
   rm -rf "$KUBE/mamba" "$KUBE/env"
 }
 
-# Debian's source package, built the GOPATH way with Debian's Go. Its vendored reflect2 predates Go 1.18
-# and crashes under it, so Debian's newer reflect2 takes its place. kube-apiserver needs its OpenAPI file
-# generated first.
-# shellcheck disable=SC2086,SC1007 # $o is a list of options; GOFLAGS is emptied
+# Runs in the Debian 12 of compile_kubernetes.
+# shellcheck disable=SC1007 # GOFLAGS is emptied
+go_build() {
+  local k=k8s.io/kubernetes ld="-s -w" dirs p c
+  export GOPATH=/go GO111MODULE=off CGO_ENABLED=0 GOFLAGS= GOCACHE=/gocache
+  mkdir -p /go/src/k8s.io
+  dpkg-source -x /source/kubernetes_*.dsc /go/src/$k
+  cd /go/src/$k || exit
+  rm -rf vendor/github.com/modern-go/reflect2
+  cp -r /usr/share/gocode/src/github.com/modern-go/reflect2 vendor/github.com/modern-go/reflect2
+  go build -o /openapi-gen $k/vendor/k8s.io/kube-openapi/cmd/openapi-gen
+  dirs=$(grep -rl '+k8s:openapi-gen=' vendor/k8s.io/ staging/src/k8s.io pkg --include='*.go' | sed 's#^staging/src/#vendor/#' |
+         grep -Ev 'code-generator|sample-apiserver' | xargs -n1 dirname | sort -u | sed "s#^#$k/#" | paste -sd,)
+  /openapi-gen -i "$dirs" -p $k/pkg/generated/openapi -O zz_generated.openapi -h vendor/k8s.io/code-generator/hack/boilerplate.go.txt -r /dev/null
+  for p in $k/vendor/k8s.io/component-base/version $k/vendor/k8s.io/client-go/pkg/version; do
+    ld="$ld -X $p.gitVersion=v$K8S -X $p.gitMajor=1 -X $p.gitMinor=20 -X $p.gitTreeState=clean -X $p.gitCommit=debian -X $p.buildDate=2021-01-13T13:20:00Z"
+  done
+  for c in $PROGRAMS; do go build -ldflags "$ld" -o "/out/$c" "$k/cmd/$c"; done
+}
+
+# Debian 12's source package, built the GOPATH way with Debian 12's Go, whichever system this machine runs. Its
+# vendored reflect2 predates Go 1.18 and crashes under it, so Debian's newer reflect2 takes its place.
+# kube-apiserver needs its OpenAPI file generated first.
 compile_kubernetes() {
   local d=$KUBE/build
   say "Kubernetes $K8S from Debian's source package (some minutes)"
-  mkdir -p "$d/apt/lists/partial" "$d/apt/cache/archives/partial" "$d/go/src/k8s.io"
-  echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(mirror) bookworm main" >"$d/apt/sources.list"
-  local o="-oDir::State::Lists=$d/apt/lists -oDir::Etc::sourcelist=$d/apt/sources.list -oDir::Etc::sourceparts=/nonexistent -oDir::Cache=$d/apt/cache -oAPT::Sandbox::User=root"
-  ( cd "$d/apt"; apt-get $o update -qq; apt-get $o source -qq --download-only kubernetes
-    rm -rf "$d/src"; dpkg-source -x kubernetes_*.dsc "$d/src" ) >"$KUBE/source.log" 2>&1 || die "no source: $KUBE/source.log"
-  ln -sfn "$d/src" "$d/go/src/k8s.io/kubernetes"
-  rm -rf "$d/src/vendor/github.com/modern-go/reflect2"
-  cp -r /usr/share/gocode/src/github.com/modern-go/reflect2 "$d/src/vendor/github.com/modern-go/reflect2"
-  ( export GOPATH=$d/go GO111MODULE=off CGO_ENABLED=0 GOFLAGS= GOCACHE=$d/gocache
-    cd "$d/go/src/k8s.io/kubernetes/"
-    k=k8s.io/kubernetes
-    go build -o "$d/openapi-gen" $k/vendor/k8s.io/kube-openapi/cmd/openapi-gen
-    dirs=$(grep -rl '+k8s:openapi-gen=' vendor/k8s.io/ staging/src/k8s.io pkg --include='*.go' | sed 's#^staging/src/#vendor/#' |
-           grep -Ev 'code-generator|sample-apiserver' | xargs -n1 dirname | sort -u | sed "s#^#$k/#" | paste -sd,)
-    "$d/openapi-gen" -i "$dirs" -p $k/pkg/generated/openapi -O zz_generated.openapi -h vendor/k8s.io/code-generator/hack/boilerplate.go.txt -r /dev/null
-    ld="-s -w"
-    for p in $k/vendor/k8s.io/component-base/version $k/vendor/k8s.io/client-go/pkg/version; do
-      ld="$ld -X $p.gitVersion=v$K8S -X $p.gitMajor=1 -X $p.gitMinor=20 -X $p.gitTreeState=clean -X $p.gitCommit=debian -X $p.buildDate=2021-01-13T13:20:00Z"
-    done
-    for c in $PROGRAMS; do say "  $c"; go build -ldflags "$ld" -o "$KUBE/bin/$c" $k/cmd/$c; done
-  ) 2>"$KUBE/build.log" || { tail -5 "$KUBE/build.log" >&2; die "build failed: $KUBE/build.log"; }
+  bootstrap bookworm "$d" golang-go dpkg-dev golang-github-modern-go-reflect2-dev
+  { debian_get "$d/source" deb-src bookworm source --download-only kubernetes &&
+    unshare --pid --fork --kill-child --mount-proc --root="$d" env -i PATH=/usr/bin K8S="$K8S" PROGRAMS="$PROGRAMS" \
+      bash -ec "$(declare -f go_build); go_build"; } >>"$d.log" 2>&1 || { tail -5 "$d.log" >&2; die "build failed: $d.log"; }
+  mv "$d"/out/* "$KUBE/bin/"
   rm -rf "$d"
 }
 
@@ -234,7 +272,7 @@ image() {
   rm -rf "$d"
 }
 # libs PROGRAM...: the shared libraries of the node image's PROGRAMs, as FILE=PATH for image().
-libs() { chroot "$CACHE/rootfs" ldd "$@" | grep -v ":$" | grep -o '/[^ ]*' | sed "s#.*#$CACHE/rootfs&=&#"; }
+libs() { chroot "$ROOTFS" ldd "$@" | grep -v ":$" | grep -o '/[^ ]*' | sort -u | sed "s#.*#$ROOTFS&=&#"; }
 
 # reference NAME: the image NAME as kubeadm asks for it, with its tag.
 reference() { grep "/$1:" "$KUBE/references"; }
@@ -244,16 +282,21 @@ given_or() { if [ -n "$GIVEN" ] && [ -e "$GIVEN/bin/$1" ]; then echo "$GIVEN/bin
 
 # shellcheck disable=SC2046 # libs prints a list of words
 etcd_image() {
-  local debian=$CACHE/rootfs/usr/bin etcdutl
-  etcdutl=$(given_or etcdutl "")
-  gcc -Os -o "$KUBE/etcd" "$HERE/etcd.c"
-  image "$(reference etcd)" "$(given_or etcd "$KUBE/etcd")=/usr/local/bin/etcd" "$debian/etcd=/usr/local/lib/etcd/etcd" \
-    "$(given_or etcdctl "$debian/etcdctl")=/usr/local/bin/etcdctl" ${etcdutl:+"$etcdutl=/usr/local/bin/etcdutl"} $(libs /usr/bin/etcd)
+  local name program files=()
+  for name in etcd etcdctl etcdutl; do
+    program=$(given_or $name "$ROOTFS/usr/bin/$name")
+    [ ! -e "$program" ] || files+=("$program=/usr/local/bin/$name")
+  done
+  if [ "$(minor)" -ge 34 ] && [ -z "$(given_or etcd "")" ] && chroot "$ROOTFS" etcd --version | grep -q '^etcd Version: 3\.5\.'; then
+    gcc -Os -static -o "$KUBE/etcd" "$HERE/etcd.c"
+    files=("$KUBE/etcd=/usr/local/bin/etcd" "$ROOTFS/usr/bin/etcd=/usr/local/lib/etcd/etcd" "${files[@]:1}")
+  fi
+  image "$(reference etcd)" "${files[@]}" $(libs /usr/bin/etcd)
 }
 
 # shellcheck disable=SC2046 # libs prints a list of words
 build_images() {
-  local r=$CACHE/rootfs b=$KUBE/bin
+  local r=$ROOTFS b=$KUBE/bin
   say "container images"
   rm -rf "$KUBE/images"; mkdir -p "$KUBE/images"
   "$b/kubeadm" config images list --kubernetes-version "v$K8S" >"$KUBE/references" 2>/dev/null
@@ -264,10 +307,11 @@ build_images() {
   gcc -Os -static -o "$KUBE/dns" "$HERE/dns.c"
   ENTRY=/coredns image "$(reference coredns)" "$(given_or coredns "$KUBE/dns")=/coredns"
   etcd_image
-  local x="$r/usr/sbin/xtables-legacy-multi" f=()
+  local x="$r/usr/sbin/xtables-nft-multi" f=() extensions=()
   for n in iptables ip6tables; do for s in "" -save -restore; do f+=("$x=/usr/sbin/$n$s"); done; done
-  for l in "$r"/usr/lib/x86_64-linux-gnu/xtables/*.so; do f+=("$l=${l#"$r"}"); done
-  image "$(reference kube-proxy)" "$b/kube-proxy=/usr/local/bin/kube-proxy" "$r/usr/sbin/conntrack=/usr/sbin/conntrack" "${f[@]}" $(libs /usr/sbin/xtables-legacy-multi /usr/sbin/conntrack)
+  for l in "$r"/usr/lib/x86_64-linux-gnu/xtables/*.so; do f+=("$l=${l#"$r"}"); extensions+=("${l#"$r"}"); done
+  image "$(reference kube-proxy)" "$b/kube-proxy=/usr/local/bin/kube-proxy" "$r/usr/sbin/conntrack=/usr/sbin/conntrack" "${f[@]}" \
+    $(libs "${x#"$r"}" /usr/sbin/conntrack "${extensions[@]}")
 }
 
 # containerd's directory with the images loaded. Every node's disk gets hard links to it: containerd only
@@ -287,7 +331,7 @@ build_disk() {
     for i in $(chroot . ctr -n k8s.io images ls -q | grep -e -amd64:); do   # as a release names them
       chroot . ctr -n k8s.io images tag --force "$i" "${i%-amd64:*}:${i##*:}"
     done
-  ' - "$CACHE/rootfs" "$d" "$KUBE/images"/*.tar ${NEXT:+"$CACHE/$NEXT/images"/*.tar} >"$KUBE/images.log" 2>&1 || die "images are not loaded: $KUBE/images.log"
+  ' - "$ROOTFS" "$d" "$KUBE/images"/*.tar ${NEXT:+"$CACHE/$NEXT/images"/*.tar} >"$KUBE/images.log" 2>&1 || die "images are not loaded: $KUBE/images.log"
   rm -rf "$d/io.containerd.grpc.v1.introspection"
 }
 
@@ -298,16 +342,8 @@ copy_disk() {
   find "$KUBE/containerd" -name '*.db' -printf '%P\n' | while read -r f; do cp --remove-destination -p "$KUBE/containerd/$f" "$1/$f"; done
 }
 
-lacking() {   # the packages that are not installed
-  local p
-  for p in $LAB_PACKAGES; do
-    dpkg-query -W -f='${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || echo "$p"
-  done
-}
-
 all_built() {
   local p
-  [ -z "$(lacking)" ] || return
   for p in rootfs pause kubernetes images disk; do built "$p" || return; done
 }
 
@@ -316,18 +352,13 @@ build_parts() {
   mkdir -p "$KUBE"
   for part; do
     built "$part" && continue
+    rm -f "$(stamp "$part")"
     "build_$part"
     made_by "$part" >"$(stamp "$part")"
   done
 }
 
-# shellcheck disable=SC2046 # a list of words
 build() {
-  [ -z "$(lacking)" ] || {
-    say "apt-get install" $(lacking)
-    apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(lacking) >/dev/null
-  }
   build_parts rootfs pause kubernetes images
   [ -z "$NEXT" ] || with_next build_parts kubernetes images
   build_parts disk

@@ -6,6 +6,14 @@ set -uo pipefail
 
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 LAB=$TOP/tests/lab/lab
+# A scenario that sets 'upgrades' first gets two releases: it begins with K8S, and nodes have the images of LAB_NEXT.
+if [ -n "${upgrades:-}" ] && [ -z "${LAB_NEXT:-}" ]; then
+  case ${LAB_K8S:-}${LAB_KUBERNETES:+given}:$("$LAB" version) in
+    *:1.20.2) export LAB_NEXT=1.20.9;;
+    :* | 1.33.4:*) export LAB_K8S=1.33.4 LAB_NEXT=1.34.3;;
+    *) echo "${0##*/}: set LAB_NEXT to a release to upgrade to" >&2; exit 2;;
+  esac
+fi
 K8S=$("$LAB" version)
 cache=${LAB_CACHE:-/var/cache/hactl-lab}${LAB_SUITE:+/$LAB_SUITE}
 HACTL=$(realpath "${HACTL:-$TOP/build/hactl}")

@@ -19,7 +19,7 @@ hactl kubeconfig --out "$W/admin.conf" --config "$C"
 e() { local c=$1; shift; hactl etcd "$c" --config "$C" "$@"; }
 # The operator has etcd and etcdctl, which verify needs.
 mkdir "$W/bin" "$W/pki"
-ln -s "${LAB_CACHE:-/var/cache/hactl-lab}"/rootfs/usr/bin/etcd{,ctl} "$W/bin"
+ln -s "$(lab image)"/usr/bin/etcd{,ctl} "$W/bin"
 PATH=$PATH:$W/bin
 for f in ca.crt:ca.crt healthcheck-client.crt:client.crt healthcheck-client.key:client.key; do
   lab ssh m1 cat "/etc/kubernetes/pki/etcd/${f%:*}" >"$W/pki/${f#*:}"

@@ -151,7 +151,7 @@ sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hac
 for f in ca.crt healthcheck-client.crt healthcheck-client.key; do lab ssh m1 cat /etc/kubernetes/pki/etcd/$f >"$W/$f"; done
 endpoints=$(for n in m1 m2 m3 m4; do printf 'https://%s:2379,' "$(address $n)"; done)
 while :; do
-  ETCDCTL_API=3 op "${LAB_CACHE:-/var/cache/hactl-lab}/rootfs/usr/bin/etcdctl" --command-timeout 2s --cacert "$W/ca.crt" \
+  ETCDCTL_API=3 op "$(lab image)/usr/bin/etcdctl" --command-timeout 2s --cacert "$W/ca.crt" \
     --cert "$W/healthcheck-client.crt" --key "$W/healthcheck-client.key" --endpoints "${endpoints%,}" endpoint health 2>&1 | grep -c 'is healthy'
   sleep 0.5
 done >"$W/answering" &

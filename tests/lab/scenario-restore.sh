@@ -58,14 +58,14 @@ must "objects are written" write before 500
 objects "$W/objects"
 must "a snapshot" hactl etcd snapshot "$W/lab.db" --with-pki --config "$C"
 python3 - "$W/lab.db" "$W/newer.db" <<'P'
-import hashlib, sys
+import hashlib, re, sys
 
 data = open(sys.argv[1], "rb").read()[:-32]
-new = data.replace(b"clusterVersion3.4", b"clusterVersion3.6")
+new = re.sub(rb"clusterVersion3\.\d", b"clusterVersion3.9", data)
 assert new != data
 open(sys.argv[2], "wb").write(new + hashlib.sha256(new).digest())
 P
-refuses 1 "one of a newer etcd is refused" "snapshot is of etcd 3.6, and the node has 3.4" -- restore "$W/newer.db"
+refuses 1 "one of a newer etcd is refused" "snapshot is of etcd 3.9, and the node has 3.[4-8]" -- restore "$W/newer.db"
 head -c -100000 "$W/lab.db" >"$W/cut.db"
 python3 - "$W/lab.db" "$W/changed.db" <<'P'
 import sys
@@ -95,7 +95,7 @@ late() {   # the running containers of that pod
 }
 holds "a pod runs that the snapshot does not have" within 60 eval 'late | grep .'
 
-lab ssh m1 mv /usr/bin/etcdctl /root # so that the one in etcd's image has to do
+lab ssh m1 'mv /usr/bin/etcd?tl /root' # so that the one in etcd's image has to do
 holds "a restore is killed while etcd stops on m1" killed_once lab ssh m1 test -s /var/lib/hactl/restore/manifests/etcd.yaml
 lab kill m1
 lab boot m1
@@ -106,7 +106,7 @@ for step in "unpacked the snapshot" "stopped the control plane" "restarted the k
 done
 must "the same command restores the snapshot" restore "$W/lab.db"
 cat "$W/said"
-lab ssh m1 mv /root/etcdctl /usr/bin
+lab ssh m1 'mv /root/etcd?tl /usr/bin'
 holds "m1 has exactly the snapshot's objects" within 30 same_objects
 holds "it is the only member" eval 'members m1 | tee /dev/stderr | wc -l | grep -qx 1'
 holds "its containers end" within 60 eval '[ -z "$(late)" ]'

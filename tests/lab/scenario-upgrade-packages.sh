@@ -51,7 +51,7 @@ equip() {
   shift
   rm -rf "$W/debs" && mkdir -p "$W/debs/partial"
   apt-get install -y -qq --download-only --no-install-recommends -o APT::Sandbox::User=root -o Dir::Cache="$W/debs" -o Dir::Cache::archives=. \
-    -o Dir::State::status="$cache/rootfs/var/lib/dpkg/status" "$@" || return
+    -o Dir::State::status="$(lab image)/var/lib/dpkg/status" "$@" || return
   (cd "$W/debs" && tar c ./*.deb) | lab ssh "$node" 'cd /var/cache/apt/archives && apt-get install -y -qq --no-install-recommends $(tar xv)' || return
   for image in "$cache/$BETWEEN"/images/*.tar; do lab ssh "$node" ctr -n k8s.io images import - <"$image" || return; done
 }

@@ -3,7 +3,7 @@
 # first node, and the API stays. The upgrade is also killed after ten of its steps, and its node loses power while
 # kubeadm works there. In the end the same command upgrades the cluster.
 # LAB_K8S is the release it begins with, LAB_NEXT the one it gets.
-export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
+upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=expire.sh
