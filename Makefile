@@ -1,4 +1,4 @@
-# Targets: make, make check, make install DESTDIR=... PREFIX=...
+# Targets: make, make demo, make test, make check, make install DESTDIR=... PREFIX=...
 # V=1 shows commands, WERROR=1 stops at warnings. SAN=1 adds sanitizers, TSAN=1 ThreadSanitizer.
 # The caller can set CC, CFLAGS, CPPFLAGS and LDFLAGS.
 VERSION := 0.1.0
@@ -6,7 +6,7 @@ PREFIX ?= /usr/local
 CC ?= cc
 CFLAGS ?= -O2 -g
 PKGS := yaml-0.1 libssh2 openssl libcurl jansson
-NEEDS_DEPS := deps demo bench bench-failover bench-upgrade check-lab check-packages check-all
+NEEDS_DEPS := deps demo test bench bench-failover bench-upgrade check-lab check-vm check-packages check-all
 ifneq ($(filter-out $(NEEDS_DEPS),$(or $(MAKECMDGOALS),all)),)
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS := $(shell pkg-config --libs $(PKGS)) -lpthread
@@ -136,26 +136,34 @@ check-valgrind: $(GRINDED:%=$(B)/tests/unit/%)
 deps:
 	$(Q).ci/deps
 
-demo: deps
-	$(Q)$(MAKE) all
+demo:
+	$(Q)[ "$$(id -u)" = 0 ] || { echo "demo: needs root; run 'sudo make demo'" >&2; exit 1; }
+	$(Q).ci/deps demo
+	$(Q)$(MAKE) -j"$$(nproc)" all
 	$(Q)$(if $(KUBERNETES),LAB_KUBERNETES=$(abspath $(KUBERNETES))) tests/lab/demo
 
-check-all: deps
-	$(Q)$(MAKE) check
-	$(Q)$(MAKE) check-san
-	$(Q)$(MAKE) check-scale
-	$(Q)$(MAKE) check-packages
-	$(Q)$(MAKE) check-lab
+test:
+	$(Q)tests/suite
 
-check-lab: deps
+check-all:
+	$(Q)tests/suite --all
+
+check-lab:
+	$(Q).ci/deps check vm
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/lab/run
+
+check-vm:
+	$(Q).ci/deps vm
+	$(Q)$(MAKE) -j"$$(nproc)" $(B)/hactl
+	$(Q)HACTL=$(B)/hactl tests/lab/scenario-vm.sh
 
 # Tests 200 nodes, a quarter of them faulty. Takes minutes on two cores.
 check-scale: $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/scale/scale
 
-bench: deps
+bench:
+	$(Q).ci/deps check lab
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/migrate
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
@@ -163,14 +171,16 @@ bench: deps
 	$(Q)HACTL=$(B)/hactl tests/bench/status
 
 # Takes half an hour on a quiet machine.
-bench-upgrade: deps
+bench-upgrade:
+	$(Q).ci/deps check lab
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/upgrade
 
-# Takes half an hour on a quiet machine, and writes its table to README.md.
-bench-failover: deps
+# Takes half an hour on a quiet machine, and writes its table to docs/measurements.md.
+bench-failover:
+	$(Q).ci/deps check lab
 	$(Q)$(MAKE) $(B)/hactl
-	$(Q)HACTL=$(B)/hactl tests/bench/failover --write README.md
+	$(Q)HACTL=$(B)/hactl tests/bench/failover --write docs/measurements.md
 
 CLANG_FORMAT ?= clang-format-19
 FORMATTED = $(wildcard cmd/*.[ch] pkg/*/*.[ch])
@@ -180,14 +190,17 @@ format:
 check-format:
 	$(Q)$(CLANG_FORMAT) --dry-run -Werror $(FORMATTED)
 
-# memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
 lint: check-format
+	$(Q)tests/lint -Ipkg -Icmd -DHACTL_VERSION='""' $(PKG_CFLAGS)
+
+# Needs cppcheck. memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
+lint-all: lint
 	$(Q)cppcheck -q --enable=warning,performance,portability --error-exitcode=1 -Ipkg -Icmd \
 	-DHACTL_VERSION='""' --suppress=memleak --suppress=ctuuninitvar \
 	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/ssh/login.c \
 	--suppress=returnDanglingLifetime:pkg/drill/watch.c cmd pkg
 	$(Q)printf '%s\n' $(SRC) $(CMD) | xargs -P 2 -n 8 sh -c 'clang-tidy --quiet "$$@" -- -std=gnu11 \
-	-Ipkg -Icmd -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS) 2>/dev/null' lint
+	-Ipkg -Icmd -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
 
 fuzz: $(FUZZ:tests/fuzz/%.c=build-fuzz/%)
 build-fuzz/%: tests/fuzz/%.c $(SRC) $(B)/templates.c
@@ -259,13 +272,13 @@ dist:
 
 # Needs root: installs the package in a new Debian, and uses it there.
 check-packages:
-	$(Q).ci/deps dpkg-dev lintian autopkgtest rpm rpmlint
+	$(Q).ci/deps deb debootstrap git lintian autopkgtest rpm rpmlint
 	$(Q)$(MAKE) deb rpm dist
 	$(Q)tests/package/check
 
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all deb rpm dist check-packages check-scale deps demo bench bench-failover bench-upgrade check check-all check-lab check-layers check-tests check-libssh2-1.11 check-corpus check-san fuzz format check-format lint install clean FORCE
+.PHONY: all deb rpm dist check-packages check-scale deps demo test bench bench-failover bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-tests check-libssh2-1.11 check-corpus check-san fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)

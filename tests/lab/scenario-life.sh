@@ -1,0 +1,140 @@
+#!/bin/bash
+# One cluster through its life: apply, killed once and continued; status; a failover; an upgrade; new certificates;
+# a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
+upgrades=yes
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=whole.sh
+. "$TOP/tests/lab/whole.sh"
+# shellcheck source-path=SCRIPTDIR source=service.sh
+. "$TOP/tests/lab/service.sh"
+
+C=(--config "$W/hactl.yaml")
+PATIENCE=300   # seconds for what Kubernetes does by itself; only a failure takes that long
+
+# status_is EXIT CONDITION: of jq, on the JSON.
+status_is() {
+  local status=0
+  hactl status -o json "${C[@]}" >"$W/status.json" || status=$?
+  jq -c '{exitStatus, problems, vip, etcd}' "$W/status.json"
+  [ $status = "$1" ] && jq -e "$2" "$W/status.json"
+}
+healthy() {
+  status_is 0 '.healthy and .etcd.voting == 3 and .etcd.survives == 1 and (.vip.holders | length) == 1 and [.nodes[].ready] == [true, true, true, true]'
+}
+# Each stage leaves the cluster fit for the next one.
+stage_ends() { must "status finds 4 Ready nodes, 3 etcd members and 1 holder" within $PATIENCE healthy; }
+
+write() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n' "$1" | kubectl apply -f -; }
+objects_are() { [ "$(kubectl get configmaps -o name | sed -n 's#.*/life-##p' | xargs | tee /dev/stderr)" = "$*" ]; }
+hello_answers() { [ "$(ask_service "$1" "http://$(service_address hello)/health")" = OK ]; }
+changes_nothing() {
+  fingerprint >"$W/before"
+  hactl "$@" "${C[@]}" && fingerprint | diff "$W/before" -
+}
+
+killed_while_joining() {
+  begin
+  reaches 'm[23]: joining the control plane' || return
+  { kill -KILL "$runner"; wait "$runner"; } 2>/dev/null
+  [ $? = 137 ]
+}
+created() {
+  hactl kubeconfig --out "$W/admin.conf" "${C[@]}" && nodes_ready 4 && members_started 3 && pki_whole && no_leftovers
+}
+create() {
+  must "apply is killed while control-plane nodes join" killed_while_joining
+  must "the same command makes the cluster" hactl apply --wait "${C[@]}"
+  must "4 nodes, 3 etcd members and one PKI, and nothing is left of the first run" created
+  stage_ends
+  holds "another apply changes no file" changes_nothing apply
+  holds "a node reaches the API through the Service kubernetes" ask_service w1 "https://$(service_address kubernetes)/livez"
+  must "a Service with two pods is created" create_service
+  holds "it answers" hello_answers m1
+  must "an object is written" within $PATIENCE write life-1
+}
+
+fail_over() {
+  local dead
+  dead=$(holder)
+  lab kill "$dead"
+  must "$dead holds the VIP and loses power; a write through the VIP succeeds" within $PATIENCE write life-2
+  holds "status ends with 7: one other node holds the VIP, and etcd survives no more failure" within $PATIENCE \
+    status_is 7 ".etcd.answering == 2 and .etcd.survives == 0 and (.vip.holders | length == 1 and . != [\"$dead\"])"
+  lab boot "$dead"
+  stage_ends
+}
+
+all_run() {   # all_run VERSION: the 4 kubelets, and 3 programs on each of 3 nodes
+  kubectl get nodes -o json | jq -e "[.items[].status.nodeInfo.kubeletVersion | select(. == \"$1\")] | length == 4" &&
+    kubectl -n kube-system get pods -l tier=control-plane -o json | jq -e "[.items[].spec.containers[].image | select(endswith(\":$1\"))] | length == 9"
+}
+upgrade() {
+  local to=("v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin")
+  must "upgrade goes from $K8S to $LAB_NEXT" hactl upgrade "${to[@]}" "${C[@]}"
+  holds "all kubelets and control planes run $LAB_NEXT" within $PATIENCE all_run "v$LAB_NEXT"
+  stage_ends
+  holds "another upgrade changes no file" changes_nothing upgrade "${to[@]}"
+  holds "the Service answers" hello_answers w1
+}
+
+served() {   # the serial numbers that API servers and etcd members show
+  local n port
+  for n in $(masters); do
+    for port in 6443 2379; do
+      { op openssl s_client -connect "$(address "$n"):$port" </dev/null || :; } 2>/dev/null | openssl x509 -noout -serial
+    done
+  done
+}
+six_new() { [ "$(served | grep -cvxFf "$W/serials")" = 6 ]; }
+renew() {
+  served >"$W/serials"
+  holds "3 API servers and 3 etcd members show a certificate" test "$(sort -u "$W/serials" | wc -l)" = 6
+  must "certs renew --all" hactl certs renew --all "${C[@]}"
+  holds "each of them shows a new one" six_new
+  holds "certs check finds none due" hactl certs check "${C[@]}"
+  stage_ends
+}
+
+with_next() { env LAB_K8S="$LAB_NEXT" LAB_NEXT= LAB_WAIT=1 "$LAB" "$@" 3>&-; }   # with_next COMMAND...: of lab, with the newer release
+nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/stderr)" = "$*" ]; }
+replace() {
+  lab kill m2
+  with_next replace m4
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  must "m2 is dead; m4 replaces it" hactl replace --dead m2 m4 --yes --accept-new-host-keys "${C[@]}"
+  sed -i '/name: m2,/d' "$W/hactl.yaml"
+  holds "the API lists m4 in the place of m2" nodes_are m1 m3 m4 w1
+  holds "etcd has 3 members" within $PATIENCE members_started 3
+  stage_ends
+}
+
+restore() {
+  must "etcd snapshot saves the data and the keys" hactl etcd snapshot --with-pki "$W/life.db" "${C[@]}"
+  must "one more object is written" within $PATIENCE write life-3
+  must "and one is deleted" kubectl delete configmap life-1
+  must "etcd restore" hactl etcd restore --yes-destroy lab "$W/life.db" "${C[@]}"
+  must "apply joins the other nodes again" hactl apply "${C[@]}"
+  stage_ends
+  holds "the cluster has exactly the snapshot's objects" objects_are 1 2
+  holds "the Service answers" hello_answers w1
+}
+
+is_empty() {   # is_empty NODE
+  lab ssh "$1" "! find /etc/kubernetes /var/lib/etcd -type f | grep . && ! ss -Hltn | grep -E ':(6443|2379|10250) ' && ! ip -o addr | grep ' $VIP/'"
+}
+reset() {
+  local n
+  must "reset" hactl reset --yes-destroy lab "${C[@]}"
+  for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
+}
+
+must "the laboratory has $LAB_NEXT for a new node" with_next build
+fresh 3 1
+create
+fail_over
+upgrade
+renew
+replace
+restore
+reset
