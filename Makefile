@@ -16,7 +16,7 @@ endif
 B := build$(if $(SAN),-san)$(if $(TSAN),-tsan)
 SRC := $(wildcard pkg/*/*.c)
 CMD := $(wildcard cmd/*.c)
-TMPL := $(filter-out templates/embed.sh,$(wildcard templates/*.*))
+TMPL := $(filter-out templates/embed.sh,$(wildcard templates/*.* templates/*/*.*))
 UNIT := $(wildcard tests/unit/*/test_*.c)
 CLI := $(filter-out %/lib.sh,$(wildcard tests/cli/*.sh))
 FUZZ := $(wildcard tests/fuzz/fuzz_*.c)

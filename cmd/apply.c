@@ -80,6 +80,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.recipe = apply,
 		.changes = true,
 		.completes = true,
+		.needs_kubeadm_file = true,
 	};
 
 	return session(data, &s, err);

@@ -208,7 +208,8 @@ static int render(struct run *run, struct err *err)
 	for (size_t i = 0; i < run->n; i++)
 		if (!run->nodes[i].address && node_resolve(&run->nodes[i], err) < 0)
 			return err_wrap(err, "%s", run->nodes[i].name);
-	if (w->parts & (KUBEADM | FILES) && run_check_site(run, false, err) < 0)
+	if (run_check_port(run, err) < 0 ||
+	    (w->parts & (KUBEADM | FILES) && run_check_site(run, false, err) < 0))
 		return -1;
 	if (w->parts & KUBEADM && !w->opts->from_nodes && check_version(w, run, err) < 0)
 		return -1;
@@ -247,6 +248,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct render_request wish = { .opts = o, .parts = ALL };
 	const struct session s = {
 		.command = "config render",
+		.needs_kubeadm_file = true,
 		.accept = accept,
 		.recipe = render,
 		.data = &wish,

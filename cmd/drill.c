@@ -82,7 +82,7 @@ static void choose(struct drill_request *w, const struct run *r)
 	else if (scenario != ALL)
 		w->kinds[w->n++] = (enum drill_kind)(scenario - FIRST);
 	for (int kind = 0; scenario == ALL && kind < DRILL_KINDS - !power; kind++)
-		if (!r->kubeadm.external_etcd || (kind != DRILL_ETCD && kind != DRILL_ETCD_HANG))
+		if (!run_plane(r)->external_etcd || (kind != DRILL_ETCD && kind != DRILL_ETCD_HANG))
 			w->kinds[w->n++] = (enum drill_kind)kind;
 }
 

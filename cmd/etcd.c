@@ -206,14 +206,14 @@ static const struct cli_cmd etcd_verify_cmd = {
 
 struct defrag_opts {
 	struct session_opts run;
-	bool disarm;
+	bool disarm, allow_outage;
 };
 
 static const struct cli_opt defrag_options[] = {
 	OPT_FLAG(struct defrag_opts, disarm, 0, "disarm",
 		 "if the database is full, also delete its history, and clear the NOSPACE alarm"),
 	SESSION_OPT_DRY_RUN,
-	OPT_FLAG(struct defrag_opts, run.force, 0, "allow-outage",
+	OPT_FLAG(struct defrag_opts, allow_outage, 0, "allow-outage",
 		 "also defragment a cluster with one or two control-plane nodes"),
 	SESSION_OPTS_LOCK,
 	OPT_END,
@@ -223,6 +223,7 @@ static int defragment(struct run *run, struct err *err)
 {
 	const struct defrag_opts *o = run->data;
 
+	run->opt.allows_outage = o->allow_outage;
 	return cluster_open(run, err) < 0 ? -1 : round_defragment(run, o->disarm, err);
 }
 

@@ -80,7 +80,7 @@ static int look(struct run *run, struct err *err)
 {
 	auto_status struct status st = { 0 };
 
-	if (run->kubeadm.external_etcd)
+	if (run_plane(run)->external_etcd)
 		return err_set(err, ERR_CONFIG, "hactl does not manage an external etcd");
 	status_init(&st, run);
 	status_look(&st);

@@ -27,7 +27,12 @@ static int init(struct run *r, struct err *err)
 
 static int run(const void *data, char **operands, struct err *err)
 {
-	const struct session s = { .command = "init", .recipe = init, .changes = true };
+	const struct session s = {
+		.command = "init",
+		.recipe = init,
+		.changes = true,
+		.needs_kubeadm_file = true,
+	};
 
 	(void)operands;
 	return session(data, &s, err);

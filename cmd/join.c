@@ -141,6 +141,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.data = &wish,
 		.recipe = join,
 		.changes = true,
+		.needs_kubeadm_file = true,
 	};
 
 	if (o->print && *operands)

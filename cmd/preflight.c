@@ -277,6 +277,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct warnings w = { .opts = o };
 	const struct session s = {
 		.command = "preflight",
+		.needs_kubeadm_file = true,
 		.part = session_ask_all,
 		.recipe = check,
 		.hear = hear,

@@ -9,6 +9,7 @@ struct upgrade_opts {
 	struct session_opts run;
 	struct run_drain drain;
 	struct run_upgrade upgrade;
+	bool allow_outage;
 	const char *check, *pause_after;
 	bool allow_unknown;
 	char *const *operands;
@@ -28,7 +29,7 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
 		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the "
 		 "Deployment coredns"),
-	OPT_FLAG(struct upgrade_opts, upgrade.allow_outage, 0, "allow-outage",
+	OPT_FLAG(struct upgrade_opts, allow_outage, 0, "allow-outage",
 		 "upgrade a cluster with one or two control-plane nodes"),
 	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
 		 "upgrade to a release that is newer than this version of hactl supports"),
@@ -92,6 +93,7 @@ static int upgrade(struct run *r, struct err *err)
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
 	r->opt.upgrade = o->upgrade;
+	r->opt.allows_outage = o->allow_outage;
 	r->opt.upgrade.version = version;
 	rc = upgrade_cluster(r, err);
 	r->opt.upgrade.version = NULL;

@@ -25,8 +25,8 @@ done
 # btime is rounded down, so boot is the latest time that it can stand for.
 if [ -e /etc/kubernetes/scheduler.conf ] && times=$(stat -c %Y /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf 2>/dev/null); then
 	set -- /proc/stat
-	for p in $(timeout 3 grep -lsEe '-[-]kubeconfig=/etc/kubernetes/(controller-manager|scheduler)\.conf' /proc/[0-9]*/cmdline); do
-		set -- "$@" "${p%cmdline}stat"
+	for p in $(pod_pids kube-controller-manager; pod_pids kube-scheduler); do
+		set -- "$@" "/proc/$p/stat"
 	done
 	times=$times awk '
 		$1 == "btime" { boot = $2 + 1; split(ENVIRON["times"], changed, "\n") }

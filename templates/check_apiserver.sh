@@ -14,8 +14,9 @@ PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
 {{notify}}has_vip() { ip -o addr show to '{{vip}}' | grep -q .; }
 who_else() { timeout "$1" arping -D -c 1 -w 1 -I '{{interface}}' '{{arp}}' 2>/dev/null | grep -oE '(..:){5}..'; }
-own='{{own}}' others='{{others}}'
-
+own='{{own}}' others='{{others}}' node='{{node}}'
+{{paths}}
+{{pods}}
 # A move breaks connections that are being opened. So for its last moment, a holder forwards new ones to the next holder:
 # they wait in the kernel's ARP queue until that node announces the VIP. The rule expires by itself.
 forward() {
@@ -52,15 +53,12 @@ hand_over() {
 		etcd maintenance/transfer-leadership "{\"targetID\":$id}"
 	done
 }
-# An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first. If it
-# is still running after 10 s, systemd's SIGTERM is the second one, which ends it at once.
-end_api() {
-	pkill -x kube-apiserver && for _ in $(seq 50); do sleep 0.2; pkill -0 -x kube-apiserver || return; done
-}
+# An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first.
+end_api() { pod_end TERM kube-apiserver; }
 etcd() {
-	pki=/etc/kubernetes/pki/etcd self='{{self}}'
-	curl -q -sf --noproxy '*' --max-time 2 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
-		--key $pki/healthcheck-client.key -d "$2" "https://${self%:*}:2379/v3/$1"
+	self='{{self}}'
+	curl -q -sf --noproxy '*' --max-time 2 --cacert "$etcd_pki/ca.crt" --cert "$etcd_pki/healthcheck-client.crt" \
+		--key "$etcd_pki/healthcheck-client.key" -d "$2" "https://${self%:*}:{{etcd_port}}/v3/$1"
 }
 run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
@@ -78,8 +76,8 @@ set -f # URLs are not file name patterns
 question='{readyz?exclude=etcd&exclude=etcd-readiness,api/v1/namespaces/default/services/kubernetes}'
 cert=/var/lib/kubelet/pki/kubelet-client-current.pem
 if [ -r $cert ]; then cert="--cert $cert"; else cert=; fi
-ca=/etc/kubernetes/pki/ca.crt
-if [ -r $ca ]; then trust="--cacert $ca"; else trust=-k; fi
+ca=$pki/ca.crt
+if [ -r "$ca" ]; then trust="--cacert $ca"; else trust=-k; fi
 
 # shellcheck disable=SC2086 # an option and its file
 get() { exec curl -q -s --noproxy '*' --fail-early $cert -o /dev/null -w ' %{http_code}/%{ssl_verify_result}' "$@"; }

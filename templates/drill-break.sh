@@ -21,14 +21,13 @@ trap '[ $broken = yes ] || { exec 9>&-; [ ! -f "$dir/undo" ] || sh "$dir/undo"; 
 # The interfaces to cut off: those with the node's address and the virtual IPs.
 addresses="$address $(printf '%s\n' "$vips" | cut -d ' ' -f 1 | tr '\n' ' ')"
 interfaces=$(for a in $addresses; do ip -o addr show to "${a%%\%*}" || :; done | awk '$2 != "lo" { print $2 }' | sort -u | tr '\n' ' ')
-# The option that tells the cluster's own process from others of the same name.
 case $what in
-restart | api-hang) option=etcd-servers= ;;
-etcd*) option="data-dir=$(sed -n 's/^ *- --data-dir=//p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | head -n 1)\$" ;;
-*) option= ;;
+restart | api-hang) pod=kube-apiserver ;;
+etcd*) pod=etcd ;;
+*) pod= ;;
 esac
 {
-	echo "what=$what interfaces='$interfaces' option='$option'"
+	echo "what=$what interfaces='$interfaces' pod=$pod"
 	printf '%s\n' "$undo"
 } >"$dir/undo"
 
@@ -227,11 +226,9 @@ stop_api() {
 	mv kube-apiserver.yaml .hactl-drill-kube-apiserver.yaml
 }
 
-# send SIGNAL PROGRAM: pods with their own network may run the control planes of other clusters.
+# send SIGNAL PROGRAM
 send() {
-	pids=$(grep -lsze "^--$option" /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
-		[ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ] || echo "$pid"
-	done)
+	pids=$(pod_pids "$pod")
 	[ -n "$pids" ] || { echo "$2 is not running" >&2; return 1; }
 	echo "$pids" >"$dir/signaled"
 	# shellcheck disable=SC2086 # a list

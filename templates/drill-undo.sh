@@ -1,5 +1,5 @@
 # Restores what drill-break.sh broke. Can be run again. drill-break.sh puts lines before this that
-# set what, interfaces and option.
+# set what, interfaces and pod, and templates/lib/pods.sh.
 # shellcheck disable=SC2154 # see above
 dir=/run/hactl-drill
 PATH=${PATH:-/usr/bin:/bin}:/usr/local/sbin:/usr/sbin:/sbin
@@ -66,29 +66,19 @@ join_network() {
 	return $rc
 }
 
-# processes OPTION: prints their PIDs. Pods with their own network may run the control planes of other clusters.
-processes() {
-	grep -lsze "^--$1" /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
-		[ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ] || echo "$pid"
-	done
-}
-
-# shellcheck disable=SC2046 # a list
-signal() { kill -s "$1" $(processes "$2") 2>/dev/null || :; }   # signal SIGNAL OPTION
-
 # The kubelet waits up to 5 minutes before it starts a container that has ended several times, as in repeated drills.
 # Restarting the kubelet skips that wait. A new kubelet waits for a hanging API server, but not for a dead one.
 skip_backoff() {
 	[ -s "$dir/signaled" ] && systemctl -q is-active kubelet || return 0
 	end=$(($(date +%s) + 10))
 	while [ "$(date +%s)" -lt $end ]; do
-		! processes "$option" | grep -qvxFf "$dir/signaled" || return 0
+		! pod_pids "$pod" | grep -qvxFf "$dir/signaled" || return 0
 		sleep 0.5
 	done
-	[ -z "$(processes "$option")" ] || return 0 # it still shuts down
+	[ -z "$(pod_pids "$pod")" ] || return 0 # it still shuts down
 	rm "$dir/signaled"
-	[ "$what" != etcd ] || signal KILL 'etcd-servers=https://\(127.0.0.1\|\[::1\]\):2379$'
-	systemctl try-restart kubelet
+	[ "$what" != etcd ] || pod_signal KILL kube-apiserver
+	restart_kubelet
 }
 
 thaw_kubelet() { systemctl kill -s CONT kubelet || [ "$(systemctl show -p MainPID --value kubelet)" = 0 ]; }
@@ -111,7 +101,7 @@ stop) systemctl start keepalived ;;
 api) join_manifest ;;
 restart) skip_backoff ;;
 etcd) thaw_kubelet && skip_backoff ;;
-api-hang | etcd-hang) signal CONT "$option" ;;
+api-hang | etcd-hang) pod_signal CONT "$pod" || : ;;
 network | isolate | vrrp) join_network && rm -f /run/hactl-vip.rival ;;
 esac || exit 1
 rm -rf "$dir"

@@ -1,5 +1,5 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
-# In: vip, second_vip, endpoint_host, pki_dir, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes),
+# In: vip, second_vip, endpoint_host, pki_dir, etcd_pki, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes),
 # haproxy (its name if the node needs it), hurry.
 # Changes only its cache in /run.
 # Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
@@ -106,7 +106,8 @@ case $endpoint_host in
 *[!0-9.]*) put endpoint_addresses "$(getent ahosts "$endpoint_host" 2>/dev/null | awk '{ print $1 }' | sort -u | tr '\n' ' ')" & ;;
 esac
 
-put hostname "$(uname -n)"
+hostname=$(uname -n)
+put hostname "$hostname"
 put_line machine_id /etc/machine-id
 [ -e /run/systemd/container ] || put_line product_uuid /sys/class/dmi/id/product_uuid # containers show the host's
 (. /etc/os-release 2>/dev/null && put os "$PRETTY_NAME" && put os_id "$ID $ID_LIKE")
@@ -161,7 +162,9 @@ conf=$keepalived_dir/keepalived.conf
 is_ours() { read -r line <"$1" && [ "${line#\# Written by hactl}" != "$line" ]; }
 if [ -f "$conf" ] && ! is_ours "$conf"; then
 	include=$(sed -n 's#^[[:space:]]*include[[:space:]]\{1,\}\([^[:space:]*?]*\)/\*\.conf[[:space:]]*$#\1#p' "$conf" | head -n 1)
-	case $include in '') ;; /*) conf=$include/hactl.conf ;; *) conf=$keepalived_dir/$include/hactl.conf ;; esac
+	# shellcheck disable=SC2016 # keepalived's name for the directory of the file
+	case $include/ in '${_PWD}'/*) include=$keepalived_dir${include#???????} ;; '$_PWD'/*) include=$keepalived_dir${include#?????} ;; esac
+	case $include in '' | *[][\${}\"]*) ;; /*) conf=$include/hactl.conf ;; *) conf=$keepalived_dir/$include/hactl.conf ;; esac
 fi
 put keepalived_conf "$conf"
 # own FILE NAME: prints the content and mode of a file that may be from hactl.
@@ -214,12 +217,16 @@ for f in admin.conf kubelet.conf manifests/kube-apiserver.yaml manifests/etcd.ya
 done
 ! names /etc/kubernetes/manifests/* || put manifests "$found"
 [ ! -d "$etcd_dir/lost+found" ] || [ "$(ls -A "$etcd_dir")" != lost+found ] || put etcd_disk_empty yes
-# Two options, and the releases of the three pods whose images have Kubernetes' own version.
+# Each manifest on one line, with those that a restore has moved aside: up to 64 KB of one, and 256 KB of all.
+set --
+for f in /etc/kubernetes/manifests/* /var/lib/hactl/restore/manifests/*; do [ ! -f "$f" ] || set -- "$@" "$f"; done
+[ $# = 0 ] || awk '
+	FNR == 1 { printf "%smanifest=%s\t", (NR > 1 ? "\n" : ""), FILENAME; size = 0 }
+	(size += length + 1) < 65536 && (all += length + 1) < 262144 { printf "%s\001", $0 }
+	END { print "" }' "$@"
+# The releases of the three pods whose images have Kubernetes' own version.
 (cd /etc/kubernetes/manifests 2>/dev/null && names kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml etcd.yaml && exec awk '
-	function option(key, name) { if (sub(".*--" name "=", "")) { sub(/["\047 ].*/, ""); print key "=" $0 } }
-	/^ *#/ { next }
-	FILENAME == "etcd.yaml" { option("etcd_quota", "quota-backend-bytes"); next }
-	{ option("encryption_config", "encryption-provider-config") }
+	FILENAME == "etcd.yaml" { next }
 	/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) releases = releases " " $0 }
 	END { print "control_plane=" substr(releases (pods < 3 ? " none" : ""), 2) }' $found)
 # The kubelets' resolv.conf: what the cluster says, and what this one uses if it does not exist.
@@ -229,6 +236,9 @@ if [ -s /var/lib/kubelet/config.yaml ]; then
 	put resolv_conf "$resolv"
 	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
 	[ -e "$resolv" ] || put resolv_missing "$resolv"
+	# A cloud provider may name the node, too.
+	grep -qsE '^[^#]*--(hostname-override|cloud-provider)[= ]' /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet \
+		/etc/kubernetes/kubelet.env /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf || put kubelet_name "$hostname"
 fi
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
@@ -244,14 +254,16 @@ elif [ -f /var/lib/hactl/resetting ] && { [ ! -f /etc/kubernetes/kubelet.conf ] 
 fi
 set --
 for f in $pki_files /etc/kubernetes/admin.conf; do
-	case $f in /*) p=$f ;; *) p=$pki_dir/$f ;; esac
+	case $f in /*) p=$f ;; etcd/*) p=$etcd_pki/${f#etcd/} ;; *) p=$pki_dir/$f ;; esac
 	[ ! -f "$p" ] || set -- "$@" "$p"
 done
-[ $# = 0 ] || { stat -c 'mode %a %n' "$@" && sha256sum "$@"; } | dir=$pki_dir/ files=" $pki_files " awk '
+[ $# = 0 ] || { stat -c 'mode %a %n' "$@" && sha256sum "$@"; } | dir=$pki_dir/ etcd=$etcd_pki/ files=" $pki_files " awk '
 	$1 == "mode" { mode[$3] = $2; next }
 	{ # print the name that was asked for
 		name = $2
-		if (index(name, ENVIRON["dir"]) == 1 && !index(ENVIRON["files"], " " name " ")) name = substr(name, length(ENVIRON["dir"]) + 1)
+		if (index(ENVIRON["files"], " " name " ")) name = $2
+		else if (index(name, ENVIRON["etcd"]) == 1) name = "etcd/" substr(name, length(ENVIRON["etcd"]) + 1)
+		else if (index(name, ENVIRON["dir"]) == 1) name = substr(name, length(ENVIRON["dir"]) + 1)
 		print "pki=" name " " $1 " " mode[$2]
 	}'
 

@@ -1,6 +1,6 @@
 # Finishes or resets what an interrupted run left on the node.
 # In: how (wait, reset, finish-init, finished), wait (seconds, for a kubeadm that is still running),
-# config (of init), pki (directory), cri_socket (may be empty), member (gone: etcd does not list
+# config (of init), pki and etcd_dir (directories), cri_socket (may be empty), member (gone: etcd does not list
 # this node; otherwise kubeadm removes its member).
 case $how in wait | reset | finish-init | finished) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
@@ -32,7 +32,7 @@ elif [ "$how" = reset ]; then
 		skip='' data=''
 		if [ ! -f "$etcd" ] || [ "$member" = gone ]; then skip=remove-etcd-member; fi
 		if [ "$member" = gone ] || grep -qs '^init' "$begun"; then
-			data=$(sed -n 's/^ *- --data-dir=//p' "$etcd" 2>/dev/null | head -n 1)
+			[ ! -f "$etcd" ] || data=$etcd_dir
 		fi
 		# kubeadm reset deletes the mark with the PKI, long before it ends.
 		if [ ! -s "$resetting" ] || [ -n "$data" ]; then

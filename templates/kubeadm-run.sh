@@ -1,6 +1,6 @@
 # Runs kubeadm with a configuration file, or upgrades the node. This is a job: its output goes to $log.
 # In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
-# all), config (path), pki and etcd (directories), limit (seconds), version and ignored
+# all), config (path), limit (seconds), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
 # external_ca (the user has provided certificates and kubeconfigs),
 # control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
@@ -15,7 +15,7 @@ dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun
 
 # Keep old PKI files, to restore them when the node is reset: kubeadm deletes them, and a CA may be the only copy.
 had=
-[ "$verb" != init ] || [ ! -d "$etcd/member" ] || had=' etcd-data'
+[ "$verb" != init ] || [ ! -d "$etcd_dir/member" ] || had=' etcd-data'
 if [ "$verb" = init ] || [ "$external_ca" ]; then
 	rm -rf "$dir/pki-before" "$dir/conf-before"
 	[ ! "$external_ca" ] || { mkdir "$dir/conf-before" && cp -a /etc/kubernetes/*.conf "$dir/conf-before"; } || exit 1
@@ -70,16 +70,16 @@ hurry() {
 	hurried=
 	while sleep 0.5; do
 		name=$(sed -n 's#.*Mov[a-z]* new manifest to "[^"]*/\([a-z-]*\)\.yaml.*#\1#p' "$log" | tail -n 1)
-		[ "$name" != "$hurried" ] && ! pgrep -f "^$name " >/dev/null || continue
+		[ "$name" != "$hurried" ] && [ -z "$(pod_pids "$name")" ] || continue
 		[ "$(readlink "/proc/$(pgrep -ox kubelet)/exe")" = "$(readlink -f "$(command -v kubelet)")" ] || return # a newer one was installed: not yet
 		hurried=$name
 		# Without a quorum, API servers hang, and a new kubelet waits minutes for them, but not for one that has ended.
 		case $name-$control_planes in
-		etcd-1) pkill -KILL -x kube-apiserver ;;
+		etcd-1) pod_signal KILL kube-apiserver ;;
 		etcd-2) continue ;;
 		esac
 		sleep 0.5 # for the pod's sandbox to end
-		systemctl restart kubelet
+		restart_kubelet
 	done
 }
 upgrade() {

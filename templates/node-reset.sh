@@ -1,6 +1,6 @@
 # Functions that run before and after kubeadm resets a node that leaves its cluster.
 # In: keep (yes: the cluster still exists, so keep what 'hactl etcd restore' has moved aside), keepalived_conf
-# (hactl's file).
+# (hactl's file), etcd_dir.
 dir=/var/lib/hactl
 
 stop() {
@@ -43,7 +43,7 @@ before() {
 		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf >"$dir/cni-files" 2>/dev/null || :
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
 	[ ! -s "$dir/resetting" ] || return 0
-	data=$(sed -n 's/^ *- --data-dir=//p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | head -n 1)
+	[ -f /etc/kubernetes/manifests/etcd.yaml ] && data=$etcd_dir || data=
 	echo "${data:--}" >"$dir/resetting" && sync "$dir/resetting"
 }
 
@@ -61,6 +61,7 @@ after() {
 	clean_rules ip6tables
 	for i in kube-ipvs0 cni0 flannel.1; do ip link delete "$i" 2>/dev/null || :; done
 	rm -rf /run/hactl-jobs
+	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there
 	if [ "$keep" = yes ]; then
 		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' -exec rm -rf {} +
 		rmdir "$dir" 2>/dev/null || :

@@ -1,5 +1,5 @@
 # Prints more facts for 'hactl status', as lines of key=value. Runs after facts.sh, and uses its functions.
-# In: vip, pki_dir; from facts.sh: addresses, units. Changes nothing. Prints keys.
+# In: vip, etcd_pki; from facts.sh: addresses, units. Changes nothing. Prints keys.
 say() { printf 'status_%s=%s\n' "$1" "$2"; }
 # Whether keepalived's check has found this node healthy in the last seconds, if it can write files at all.
 read -r now _ </proc/uptime
@@ -38,7 +38,7 @@ crashes() {
 # stay well below hactl's limit for all output.
 set --
 for f in /etc/kubernetes/manifests/kube-apiserver.yaml /etc/kubernetes/kubelet.conf /etc/kubernetes/admin.conf \
-	"$pki_dir/etcd/ca.crt" "$pki_dir/etcd/healthcheck-client.crt" "$pki_dir/etcd/healthcheck-client.key"; do
+	"$etcd_pki/ca.crt" "$etcd_pki/healthcheck-client.crt" "$etcd_pki/healthcheck-client.key"; do
 	[ ! -f "$f" ] || set -- "$@" "$f"
 done
 [ $# = 0 ] || awk '

@@ -21,6 +21,12 @@ void strs_add(struct strs *l, const char *s)
 	push(l, MUST(strdup(s)));
 }
 
+void strs_add_all(struct strs *l, const struct strs *more)
+{
+	for (size_t i = 0; i < more->n; i++)
+		strs_add(l, more->v[i]);
+}
+
 void strs_printf(struct strs *l, const char *fmt, ...)
 {
 	va_list ap;

@@ -15,6 +15,7 @@ struct strs {
 #define auto_strs AUTO(strs_release)
 
 void strs_add(struct strs *l, const char *s);
+void strs_add_all(struct strs *l, const struct strs *more);
 void strs_printf(struct strs *l, const char *fmt, ...) PRINTF(2, 3);
 bool strs_has(const struct strs *l, const char *s);
 /* The caller frees it. */

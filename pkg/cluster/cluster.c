@@ -80,7 +80,7 @@ static int wait_for_api(struct run *run, struct err *err)
 		}
 		run->now->direct = !run->now->direct;
 		kube_connect_to(run->now->api, run->now->direct ? run->now->seed->address : NULL,
-				run->now->direct ? run->kubeadm.bind_port : 0);
+				run->now->direct ? node_plane(run->now->seed)->api_port : 0);
 	} while (run_pause(run, &poll));
 	if (run_stopped(run)) {
 		err_clear(&why);
@@ -117,7 +117,7 @@ static void look_at_unfinished(struct run *run)
 	if (cluster_open_api(run, &why) < 0)
 		return;
 	run->now->direct = true;
-	kube_connect_to(run->now->api, n->address, run->kubeadm.bind_port);
+	kube_connect_to(run->now->api, n->address, node_plane(n)->api_port);
 	if (cluster_read_members(run, &why) == 0 && n->listed)
 		return;
 	kube_close(run->now->api);
@@ -321,8 +321,10 @@ void cluster_free(struct run *r)
 	problem_forget(r);
 	kube_close(c->api);
 	kube_nodes_release(&c->members);
-	for (size_t i = 0; i < CLUSTER_MAX_PKI; i++)
+	for (size_t i = 0; i < CLUSTER_MAX_PKI; i++) {
+		free(c->pki[i].name);
 		buf_wipe(&c->pki[i].data);
+	}
 	for (size_t i = 0; i < r->n; i++)
 		net_free(TAKE(r->nodes[i].net));
 	buf_wipe(&c->admin_conf);

@@ -11,7 +11,7 @@
 
 /* A PKI file, as read from the seed. name is relative to the PKI directory, or absolute. */
 struct cluster_file {
-	const char *name;
+	char *name;
 	struct buf data;
 	bool found;
 };
@@ -29,8 +29,9 @@ struct cluster {
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;
-	char token[24];  /* this run's bootstrap token; empty if there is none */
-	bool token_used; /* a running kubeadm still needs it */
+	char token[24];     /* this run's bootstrap token; empty if there is none */
+	bool token_used;    /* a running kubeadm still needs it */
+	bool managers_work; /* the controller manager and the scheduler, when last checked */
 	struct problem *problems;
 	size_t nproblems;
 };

@@ -23,9 +23,9 @@ void etcd_keys_release(struct etcd_keys *k)
 /* Reads the client certificate of kubeadm's etcd health check. */
 static int read_keys(struct node *n, struct etcd_keys *out, struct err *err)
 {
-	auto_free char *ca = run_pki_path(n->run, "etcd/ca.crt");
-	auto_free char *cert = run_pki_path(n->run, "etcd/healthcheck-client.crt");
-	auto_free char *key = run_pki_path(n->run, "etcd/healthcheck-client.key");
+	auto_free char *ca = node_pki_path(n, "etcd/ca.crt");
+	auto_free char *cert = node_pki_path(n, "etcd/healthcheck-client.crt");
+	auto_free char *key = node_pki_path(n, "etcd/healthcheck-client.key");
 	const char *const paths[] = { ca, cert, key };
 	struct buf texts[3] = { BUF_INIT, BUF_INIT, BUF_INIT };
 	bool found[3];
@@ -41,14 +41,25 @@ static int read_keys(struct node *n, struct etcd_keys *out, struct err *err)
 	return rc;
 }
 
-/* kubeadm makes etcd listen on 127.0.0.1 and the node's address. Its certificate has both. */
+/* etcd's certificate has the node's address, and those of loopback. */
+static struct kube *open_port(const struct node *n, const struct plane_port *at,
+			      struct kube_dial dial, const struct etcd_keys *keys, struct err *err)
+{
+	if (at->port)
+		return etcd_open(dial.dial ? at->host : n->address, at->port, &keys->ca,
+				 &keys->cert, &keys->key, &dial, err);
+	err_set(err, ERR_FAILED,
+		"etcd does not serve clients with TLS; use https in its options "
+		"listen-client-urls and listen-client-http-urls");
+	return NULL;
+}
+
 static struct kube *ask_over(const struct node *n, struct kube_dial dial,
 			     const struct etcd_keys *keys, int64_t deadline_ms,
 			     struct etcd_state *state, struct etcd_members *members,
 			     struct err *err)
 {
-	auto_kube struct kube *k = etcd_open(dial.dial ? "127.0.0.1" : n->address, ETCD_PORT,
-					     &keys->ca, &keys->cert, &keys->key, &dial, err);
+	auto_kube struct kube *k = open_port(n, &node_plane(n)->etcd_gateway, dial, keys, err);
 
 	if (!k || etcd_state(k, clock_timeout(deadline_ms, ASK_MS), state, err) < 0 ||
 	    etcd_list_members(k, clock_timeout(deadline_ms, ASK_MS), members, err) < 0)
@@ -91,6 +102,24 @@ struct kube *cluster_open_member(struct node *n, struct etcd_state *state, struc
 	auto_etcd_members struct etcd_members members = { NULL, 0 };
 	struct kube *k = ask(n, state, &members, err);
 
+	if (k)
+		kube_set_patience(k, n->run->opt.patience_ms, n->run->stop);
+	return k;
+}
+
+struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct err *err)
+{
+	const struct plane *p = node_plane(n);
+	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
+	auto_kube struct kube *gateway = cluster_open_member(n, state, err);
+	struct kube_dial dial = { NULL, NULL };
+	struct kube *k;
+
+	if (!gateway || p->etcd.port == p->etcd_gateway.port)
+		return TAKE(gateway);
+	if (kube_is_tunnelled(gateway))
+		dial = cluster_dial(n);
+	k = read_keys(n, &keys, err) < 0 ? NULL : open_port(n, &p->etcd, dial, &keys, err);
 	if (k)
 		kube_set_patience(k, n->run->opt.patience_ms, n->run->stop);
 	return k;
@@ -154,7 +183,7 @@ int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 	struct err why = ERR_INIT;
 
 	*out = (struct cluster_etcd){ .voting = 0 };
-	if (run->kubeadm.external_etcd)
+	if (run_plane(run)->external_etcd)
 		return err_set(err, ERR_CONFIG, "hactl does not manage an external etcd");
 	if (run->now->seed && has_member(run->now->seed))
 		ask_node(run->now->seed, out, &why);
@@ -228,7 +257,8 @@ const struct etcd_member *cluster_unknown_member(const struct run *r, const stru
 
 int64_t cluster_etcd_quota(const struct node *n)
 {
-	int64_t quota = n->facts.etcd_quota ? strtoll(n->facts.etcd_quota, NULL, 10) : 0;
+	const char *text = plane_option(&n->plane.pods[PLANE_ETCD], "quota-backend-bytes");
+	int64_t quota = text ? strtoll(text, NULL, 10) : 0;
 
 	return quota > 0 ? quota : DEFAULT_QUOTA;
 }
@@ -258,10 +288,11 @@ static int remove_by(struct node *n, uint64_t id, struct err *err)
  * kernel closes them first, if it supports that. */
 static void hang_up(struct node *n, const struct etcd_member *m)
 {
-	auto_free char *peer = address_of_url(m->peer_url);
-	const struct remote_var vars[] = { { "peer", peer }, { NULL, NULL } };
+	auto_free char *peer = address_of_url(m->peer_url),
+		       *port = buf_text("%d", node_plane(n)->peer_port);
+	const struct remote_var vars[] = { { "peer", peer }, { "port", port }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
-		.script = "ss -tK dst \"[$peer]\" sport = :2380",
+		.script = "ss -tK dst \"[$peer]\" sport = \":$port\"",
 		.vars = vars,
 		.timeout_ms = PATIENCE_MS,
 	};
@@ -320,7 +351,7 @@ int cluster_need_quorum(struct run *run, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 	auto_buf struct buf missing = BUF_INIT;
 
-	if (run->kubeadm.external_etcd || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+	if (run_plane(run)->external_etcd || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
 	    ha_survives_now(e.voting, e.answering) >= 0)
 		return 0;
 	list_missing(run, &e, &missing);

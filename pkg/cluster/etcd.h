@@ -5,8 +5,6 @@
 #include "kube/etcd.h"
 #include "cluster/cluster.h"
 
-#define ETCD_PORT 2379
-
 /* What an etcd client needs, as PEM. Wiped on release. */
 struct etcd_keys {
 	struct buf ca, cert, key;
@@ -22,6 +20,10 @@ struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t dead
 
 /* Does the same with the keys from the node, for requests that a stopped run ends. */
 struct kube *cluster_open_member(struct node *n, struct etcd_state *state, struct err *err)
+	MUST_CHECK;
+
+/* The same for gRPC, which etcd may serve on another port. */
+struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct err *err)
 	MUST_CHECK;
 
 /* The state of etcd: voting members, how many of them answer, and how many of these know a leader

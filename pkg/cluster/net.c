@@ -8,9 +8,6 @@
 #include "pki/pki.h"
 #include "tmpl/tmpl.h"
 
-#define KUBELET_PORT 10250
-#define ETCD_PORT 2379
-#define ETCD_PEER_PORT 2380
 #define MAX_LINES 4096 /* of one kind, from one node */
 /* Three VRRP adverts at the usual interval of 1 s. The second round also waits for nodes that
  * start late. */
@@ -40,22 +37,22 @@ void net_free(struct net_test *p)
 
 size_t net_ports(const struct node *from, const struct node *to, int ports[NET_PORTS])
 {
-	const struct kubeadm_facts *k = &from->run->kubeadm;
+	const struct plane *p = run_plane(from->run);
 	size_t n = 0;
 
 	if (from == to)
 		return 0;
 	if (to->inv->control_plane)
-		ports[n++] = k->bind_port;
-	if (to->inv->control_plane && from->inv->control_plane && !k->external_etcd) {
-		ports[n++] = ETCD_PORT;
-		ports[n++] = ETCD_PEER_PORT;
+		ports[n++] = p->api_port;
+	if (to->inv->control_plane && from->inv->control_plane && !p->external_etcd) {
+		ports[n++] = p->etcd.port;
+		ports[n++] = p->peer_port;
 	}
 	if (from->inv->control_plane)
-		ports[n++] = KUBELET_PORT;
+		ports[n++] = PLANE_KUBELET_PORT;
 	/* the VIP leads to this port on its holder */
 	if (to->inv->control_plane && run_has_haproxy(from->run) &&
-	    from->run->inv->endpoint_port != k->bind_port)
+	    from->run->inv->endpoint_port != p->api_port)
 		ports[n++] = from->run->inv->endpoint_port;
 	return n;
 }
@@ -207,7 +204,7 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 		{ "targets", target_list },
 		{ "peers", peer_list },
 		{ "word", a->word },
-		{ "etcd", net_tests_disk(n) && !n->net ? n->run->kubeadm.etcd_dir : "" },
+		{ "etcd", net_tests_disk(n) && !n->net ? node_plane(n)->etcd_dir : "" },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
@@ -221,7 +218,7 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 
 bool net_tests_disk(const struct node *n)
 {
-	return n->inv->control_plane && !n->run->kubeadm.external_etcd && !cluster_has(n);
+	return n->inv->control_plane && !run_plane(n->run)->external_etcd && !cluster_has(n);
 }
 
 /* Tests the disk only in the first round, and keeps the result. */

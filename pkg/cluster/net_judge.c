@@ -121,10 +121,10 @@ static void judge_port(struct run *run, const struct node *to, int port)
 
 static void judge_ports(struct run *run)
 {
-	const int ports[NET_PORTS] = { run->kubeadm.bind_port, 2379, 2380, 10250,
-				       run->inv->endpoint_port };
-
-	size_t n = NET_PORTS - (run->inv->endpoint_port == run->kubeadm.bind_port);
+	const struct plane *plane = run_plane(run);
+	const int ports[NET_PORTS] = { plane->api_port, plane->etcd.port, plane->peer_port,
+				       PLANE_KUBELET_PORT, run->inv->endpoint_port };
+	size_t n = NET_PORTS - (run->inv->endpoint_port == run_plane(run)->api_port);
 
 	for (size_t i = 0; i < run->n; i++)
 		for (size_t p = 0; p < n; p++)
@@ -248,7 +248,7 @@ static void judge_disk(struct node *n)
 		PROBLEM(n, "etcd-disk-slow",
 			"etcd's disk is too slow: 1%% of writes take %.0f ms or more\n"
 			"put %s on a separate disk, preferably an SSD",
-			p->write_p99_ms, n->run->kubeadm.etcd_dir);
+			p->write_p99_ms, node_plane(n)->etcd_dir);
 	else if (p->write_p99_ms > SLOW_WRITE_MS)
 		run_warn(n,
 			 "etcd's disk is slow: 1%% of writes take %.0f ms or more (median %.1f ms, "

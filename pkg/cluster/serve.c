@@ -13,7 +13,7 @@
 static struct kube *borrow_api(const struct node *n)
 {
 	pthread_mutex_lock(&n->run->lock);
-	kube_connect_to(n->run->now->api, n->address, n->run->kubeadm.bind_port);
+	kube_connect_to(n->run->now->api, n->address, node_plane(n)->api_port);
 	return n->run->now->api;
 }
 
@@ -22,7 +22,7 @@ static void release_api(struct run *r)
 	const struct cluster *c = r->now;
 
 	kube_connect_to(c->api, c->direct ? c->seed->address : NULL,
-			c->direct ? r->kubeadm.bind_port : 0);
+			c->direct ? node_plane(c->seed)->api_port : 0);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -117,7 +117,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 	const struct etcd_member *m;
 	bool runs;
 
-	if (n->run->kubeadm.external_etcd)
+	if (run_plane(n->run)->external_etcd)
 		return 0;
 	*silent = true;
 	if (cluster_ask_etcd(n->run, &e, err) < 0)

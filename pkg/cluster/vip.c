@@ -95,7 +95,7 @@ static struct ha_vip describe_vip(const struct run *run, struct ha_peer peers[HA
 		.unicast = inv->vip.unicast,
 		.notify = inv->vip.notify,
 		.timing = vip_timing(inv),
-		.api_port = run->kubeadm.bind_port,
+		.api_port = run_plane(run)->api_port,
 		.peers = peers,
 		.npeers = count,
 		.strangers = &run->now->strangers,
@@ -144,16 +144,32 @@ static bool is_included(const struct facts *f)
 	return path && *path && strcmp(path, "/etc/keepalived/keepalived.conf");
 }
 
+/* The caller frees it. */
+static char *paths_of(const struct node *n)
+{
+	struct buf text = BUF_INIT;
+
+	buf_puts(&text, "pki=");
+	remote_quote(&text, node_plane(n)->pki_dir);
+	buf_puts(&text, " etcd_pki=");
+	remote_quote(&text, node_plane(n)->etcd_pki_dir);
+	buf_puts(&text, "\n");
+	return buf_detach(&text);
+}
+
 int vip_render_keepalived(const struct run *run, const struct node *n, struct buf *conf,
 			  struct buf *check, struct err *err)
 {
 	struct ha_peer peers[HA_PEERS_MAX];
 	struct ha_vip vip = describe_vip(run, peers);
+	auto_free char *paths = paths_of(n);
 	size_t self = 0;
 
 	while (self < vip.npeers && strcmp(peers[self].name, n->inv->name))
 		self++;
 	add_interface(n, &vip);
+	vip.paths = paths;
+	vip.etcd_port = node_plane(n)->etcd_gateway.port;
 	vip.included = is_included(&n->facts);
 	if (ha_keepalived_conf(&vip, self, conf, err) < 0)
 		return -1;

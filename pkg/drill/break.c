@@ -8,6 +8,7 @@
 
 #include "base/safe.h"
 #include "run/connect.h"
+#include "run/script.h"
 #include "tmpl/tmpl.h"
 
 #define COMMAND_TIMEOUT_MS 20000
@@ -43,6 +44,8 @@ static int run_break(struct drill_damage *dm, struct err *err)
 	const struct inventory *inv = dm->node->run->inv;
 	auto_buf struct buf vips = BUF_INIT, note = BUF_INIT;
 	auto_free char *seconds = NULL, *peers = list_peers(dm->node);
+	auto_free char *script = node_script(dm->node, tmpl_text("drill-break.sh")),
+		       *undo = node_script(dm->node, tmpl_text("drill-undo.sh"));
 
 	seconds = buf_text("%d", dm->seconds);
 	add_vip(&vips, inv->vip.address);
@@ -51,14 +54,15 @@ static int run_break(struct drill_damage *dm, struct err *err)
 	const struct remote_var vars[] = {
 		{ "what", drill_kind_name(dm->kind) },
 		{ "seconds", seconds },
-		{ "undo", tmpl_text("drill-undo.sh") },
+		{ "undo", undo },
 		{ "vips", buf_str(&vips) },
 		{ "address", dm->node->address },
 		{ "peers", peers },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("drill-break.sh"),
+		.script = script,
+		.name = "drill-break.sh",
 		.vars = vars,
 		.timeout_ms = COMMAND_TIMEOUT_MS,
 	};

@@ -43,7 +43,7 @@ static int check_members(struct drill *d, enum drill_kind kind, struct err *err)
 	auto_strs struct strs sick = STRS_INIT;
 	int healthy = wait_for_members(d, kind, &sick);
 	enum err_kind as;
-	const char *why = drill_refusal(kind, (int)d->n, healthy, d->run->kubeadm.external_etcd,
+	const char *why = drill_refusal(kind, (int)d->n, healthy, run_plane(d->run)->external_etcd,
 					&as);
 	auto_free char *names = NULL;
 

@@ -60,7 +60,7 @@ static int open_probe(struct drill *d, struct err *err)
 	for (size_t i = 0; i < d->n; i++)
 		targets[i + 1] = (struct probe_target){
 			.host = d->nodes[i]->address,
-			.port = d->run->kubeadm.bind_port,
+			.port = run_plane(d->run)->api_port,
 			.path = "/livez?exclude=etcd",
 			.every_ms = d->opt.every_ms * OWN_SHARE,
 		};

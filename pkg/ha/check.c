@@ -52,13 +52,14 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 	const struct tmpl_var program[] = { { "program", v->notify },
 					    { "vip", v->address },
 					    { NULL, NULL } };
-	char port_text[16], api_port[16], settled[16], advert[16];
+	char port_text[16], api_port[16], etcd_port[16], settled[16], advert[16];
 
 	if (check_input(v, port, err) < 0 ||
 	    (v->notify && tmpl_render("vip-notify.sh", program, &notify, err) < 0))
 		return -1;
 	snprintf(port_text, sizeof(port_text), "%d", port);
 	snprintf(api_port, sizeof(api_port), "%d", v->api_port);
+	snprintf(etcd_port, sizeof(etcd_port), "%d", v->etcd_port);
 	snprintf(settled, sizeof(settled), "%zu", HA_SETTLED_S + 2 * self);
 	snprintf(advert, sizeof(advert), "%g", v->timing.advert_ms / 1000.0);
 	add_server(&entry, v->address, port);
@@ -77,6 +78,10 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 		{ "entry", buf_str(&entry) },
 		{ "port", port_text },
 		{ "api_port", api_port },
+		{ "etcd_port", etcd_port },
+		{ "node", v->peers[self].name },
+		{ "paths", v->paths },
+		{ "pods", tmpl_text("pods.sh") },
 		{ "interface", v->interface },
 		{ "arp", strchr(v->address, ':') && v->second ? v->second : v->address },
 		{ "settled", settled },

@@ -45,7 +45,8 @@ struct ha_vip {
 	bool unicast;
 	const char *notify; /* program that keepalived runs on each change; may be NULL */
 	struct ha_timing timing;
-	int api_port;
+	int api_port, etcd_port;
+	const char *paths; /* lines of shell that set pki and etcd_pki, for the check script */
 	int balancer_port; /* port of HAProxy on each node, checked instead; 0 if there is none */
 	const char *balancer;        /* HAProxy's version; NULL or "" means a current one */
 	bool included;               /* the file is included by the user's own keepalived.conf */

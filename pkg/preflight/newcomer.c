@@ -27,11 +27,13 @@ bool newcomer_ignores(const struct run *run, const char *check)
 
 static void check_ports(struct node *n)
 {
-	const int ports[] = { 10250, n->run->kubeadm.bind_port, 10257, 10259, 2379, 2380 };
+	const struct plane *p = run_plane(n->run);
+	const int ports[] = { PLANE_KUBELET_PORT, p->api_port, 10257, 10259,
+			      p->etcd.port,       p->peer_port };
 	size_t count = n->inv->control_plane ? 6 : 1;
 	char name[32];
 
-	if (n->run->kubeadm.external_etcd && count > 4)
+	if (run_plane(n->run)->external_etcd && count > 4)
 		count = 4;
 	for (size_t i = 0; i < count; i++) {
 		const char *who = facts_listener(&n->facts, ports[i]);
@@ -54,8 +56,8 @@ static const char *remains_of(const struct node *n)
 		return "/etc/kubernetes/kubelet.conf";
 	if (*f->manifests)
 		return "/etc/kubernetes/manifests";
-	if (f->has_etcd_data && n->inv->control_plane && !n->run->kubeadm.external_etcd)
-		return n->run->kubeadm.etcd_dir;
+	if (f->has_etcd_data && n->inv->control_plane && !run_plane(n->run)->external_etcd)
+		return node_plane(n)->etcd_dir;
 	return NULL;
 }
 
@@ -146,7 +148,7 @@ static void check_address(struct node *n)
 			"use the node's own address in hactl.yaml, and set sshAddress if SSH needs "
 			"another one",
 			n->address);
-	else if (strchr(n->run->kubeadm.service_subnet, ',') &&
+	else if (strchr(run_plane(n->run)->service_subnet, ',') &&
 		 !preflight_second_address(n, n->address))
 		run_warn(n,
 			 "the cluster is dual-stack, but this node has no IPv%d address beside %s; "
@@ -243,7 +245,7 @@ static void check_runtime(struct node *n)
 
 bool preflight_proxies_services(const struct node *n)
 {
-	const char *services = n->run->kubeadm.service_subnet;
+	const char *services = run_plane(n->run)->service_subnet;
 	auto_free char *first = MUST(strndup(services, strcspn(services, "/"))),
 		       *list = MUST(strdup(n->facts.runtime_no_proxy));
 
@@ -263,7 +265,7 @@ static void check_runtime_proxy(const struct node *n)
 		run_warn(n,
 			 "network plugins would call the API through the container runtime's "
 			 "proxy; " BY_INSTALL "add %s to its NO_PROXY",
-			 n->run->kubeadm.service_subnet);
+			 run_plane(n->run)->service_subnet);
 }
 
 /* A new kubelet is configured by the cluster or, if there is none, by the kubeadm file. Patches may
@@ -397,13 +399,12 @@ void newcomer_check(struct node *n)
 
 static void add_once(struct strs *l, const char *text)
 {
-	if (text && !strs_has(l, text))
+	if (text && *text && !strs_has(l, text))
 		strs_add(l, text);
 }
 
 char *preflight_no_proxy(const struct run *r)
 {
-	const struct kubeadm_facts *k = &r->kubeadm;
 	auto_strs struct strs l = STRS_INIT;
 
 	add_once(&l, r->inv->endpoint_host);
@@ -413,10 +414,10 @@ char *preflight_no_proxy(const struct run *r)
 		add_once(&l, r->inv->nodes[i].address);
 	for (size_t i = 0; i < r->n; i++)
 		add_once(&l, r->nodes[i].address);
-	add_once(&l, k->service_subnet);
-	add_once(&l, k->pod_subnet);
+	add_once(&l, run_plane(r)->service_subnet);
+	add_once(&l, run_plane(r)->pod_subnet);
 	add_once(&l, r->inv->pod_subnet);
 	strs_add(&l, ".svc");
-	strs_printf(&l, ".%s", k->dns_domain);
+	strs_printf(&l, ".%s", r->kubeadm.dns_domain);
 	return strs_join(&l, ",");
 }

@@ -80,7 +80,7 @@ static bool will_exist(const struct run *r, const char *path)
 	auto_free char *local = r->inv->kubeadm.files ?
 					buf_text("%s%s", r->inv->kubeadm.files, path) :
 					NULL;
-	const char *const dirs[] = { "/etc/kubernetes", r->kubeadm.certificates_dir };
+	const char *const dirs[] = { "/etc/kubernetes", run_plane(r)->pki_dir };
 	const char *const created[] = {
 		"?(/|/etcd|/etcd/*)",
 		"/@(admin|super-admin|kubelet|controller-manager|scheduler).conf",

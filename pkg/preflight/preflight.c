@@ -185,7 +185,7 @@ static void check_balancer(struct node *n)
 			"the endpoint's port %d is in use by '%s'\n"
 			"stop that program, or choose another port for the endpoint",
 			port, *who ? who : "another program");
-	if (vip_foreign_haproxy(n) && !n->run->opt.force)
+	if (vip_foreign_haproxy(n) && !n->run->opt.replaces_files)
 		PROBLEM(n, "haproxy-cfg-foreign",
 			"hactl did not write /etc/haproxy/haproxy.cfg\n"
 			"use --force to replace it and keep a copy");
@@ -195,7 +195,7 @@ static void check_foreign_files(struct node *n)
 {
 	auto_free char *files = vip_foreign_files(n);
 
-	if (*files && !n->run->opt.force)
+	if (*files && !n->run->opt.replaces_files)
 		PROBLEM(n, "keepalived-files-foreign",
 			"hactl did not write %s in /etc/keepalived\n"
 			"use --force to replace it and keep a copy",
@@ -323,13 +323,13 @@ static void check_member(struct node *n)
 
 	if (k && !k->control_plane) /* workers have none, whatever their role in hactl.yaml */
 		return;
-	for (size_t i = 0; i < run->pki_names.n; i++) {
+	for (size_t i = 0; i < run_plane(run)->shared.n; i++) {
 		const struct facts_file *ours = facts_pki(&run->now->seed->facts,
-							  run->pki_names.v[i]);
-		const struct facts_file *its = facts_pki(&n->facts, run->pki_names.v[i]);
+							  run_plane(run)->shared.v[i]);
+		const struct facts_file *its = facts_pki(&n->facts, run_plane(run)->shared.v[i]);
 
 		if (ours && (!its || strcmp(ours->sha256, its->sha256)))
-			strs_add(&differ, run->pki_names.v[i]);
+			strs_add(&differ, run_plane(run)->shared.v[i]);
 	}
 	list = strs_join(&differ, ", ");
 	if (differ.n)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "round/round.h"
+#include "run/script.h"
 
 #define ACTIVE_MS 20000 /* to take over the lease, which lasts 15 s, and is renewed every 2 s */
 
@@ -36,37 +37,35 @@ static bool is_server(const struct node *n)
 	return node_is_seen(n) && n->inv->control_plane && n->facts.has_apiserver_manifest;
 }
 
-static int restart_kubelet(struct node *n, struct err *err)
-{
-	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
+STEP(wake, .name = "managers-wake", .doing = "restarting the kubelet",
+     .action = "restart the kubelet", .apply = node_restart_kubelet);
 
-	return remote_check(n->remote, &cmd, NULL, err);
+static int look_managers(struct node *all, struct err *err)
+{
+	all->run->now->managers_work = work(all->run);
+	return run_stopped(all->run) ? err_set(err, ERR_INTERRUPTED, "interrupted") : 0;
 }
+
+STEP(await, .name = "managers", .doing = "waiting for the controller manager and the scheduler",
+     .check = look_managers);
 
 /* Both end when they find no API. Then the kubelet waits for up to 5 minutes before it starts them
  * again, unless it was restarted itself. */
-static int await_managers(struct node *all, struct err *err)
+static int await_or_wake(struct run *r, struct err *err)
 {
-	if (work(all->run))
-		return 0;
-	if (run_stopped(all->run))
-		return err_set(err, ERR_INTERRUPTED, "interrupted");
-	if (run_each(all->run, is_server, 0, restart_kubelet, err) < 0)
+	if (await(&r->all, err) < 0)
 		return -1;
-	if (!work(all->run))
-		run_warn(all, "the controller manager or the scheduler does not work yet; run "
-			      "'hactl status'");
+	if (r->now->managers_work)
+		return 0;
+	if (run_each(r, is_server, 0, wake, err) < 0 || await(&r->all, err) < 0)
+		return -1;
+	if (!r->now->managers_work)
+		run_warn(&r->all, "the controller manager or the scheduler does not work yet; run "
+				  "'hactl status'");
 	return 0;
 }
 
 int round_wait_managers(struct run *r, struct err *err)
 {
-	static const struct step step = {
-		.name = "managers",
-		.doing = "waiting for the controller manager and the scheduler",
-		.check = await_managers,
-		.live = true,
-	};
-
-	return run_step(&r->all, &step, err);
+	return run_live(r, await_or_wake, err);
 }

@@ -12,7 +12,6 @@
 #define LEASE_MS 12000   /* kubelets renew their leases every 10 s */
 /* Before 1.26, the API detaches volumes of a silent kubelet after 6 min. */
 #define VOLUMES_MS (7 * 60 * 1000)
-#define KUBELET_PORT 10250
 
 /* ---- etcd ---- */
 
@@ -59,7 +58,7 @@ static int leave_etcd(struct node *n, struct err *err)
 		.apply = remove_member,
 	};
 
-	if (n->inv->control_plane && !n->run->kubeadm.external_etcd)
+	if (n->inv->control_plane && !run_plane(n->run)->external_etcd)
 		return run_step(n, &step, err);
 	return 0;
 }
@@ -125,7 +124,7 @@ static bool has_kubelet(struct node *n)
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
 	found = k && *k->internal_ip &&
-		cluster_reaches(n->run->now->seed, k->internal_ip, KUBELET_PORT);
+		cluster_reaches(n->run->now->seed, k->internal_ip, PLANE_KUBELET_PORT);
 	pthread_mutex_unlock(&n->run->lock);
 	return found;
 }

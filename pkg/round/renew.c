@@ -13,6 +13,7 @@
 #include "run/connect.h"
 #include "run/lock.h"
 #include "run/job.h"
+#include "run/script.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 
@@ -53,7 +54,7 @@ static bool expires_within(const struct node *n, const char *name, int days)
 static void list_due(const struct node *n, size_t first, int days, struct strs *out)
 {
 	for (size_t i = 0; i < first; i++)
-		if (!(n->run->kubeadm.external_etcd && strstr(names[i], "etcd")) &&
+		if (!(run_plane(n->run)->external_etcd && strstr(names[i], "etcd")) &&
 		    expires_within(n, names[i], days))
 			strs_add(out, names[i]);
 }
@@ -89,23 +90,21 @@ static int check_certs(struct node *n, struct err *err)
 static int renew_certs(struct node *n, struct err *err)
 {
 	auto_wipe struct buf config = BUF_INIT;
-	auto_buf struct buf script = BUF_INIT;
 
 	if (steps_render_signer(n, &config, err) < 0)
 		return -1;
-	buf_printf(&script, "%s\n%s", tmpl_text("certs-renew.sh"),
-		   has_expired(n, VITAL) ? tmpl_text("pods-restart.sh") : "");
+	auto_free char *body = buf_text("%s\n%s", tmpl_text("certs-renew.sh"),
+					has_expired(n, VITAL) ? tmpl_text("pods-restart.sh") : ""),
+		       *script = node_script(n, body);
 	const struct remote_var vars[] = {
 		{ "config", buf_str(&config) },
+		{ "names", ROUND_ALL_PODS },
 		{ NULL, NULL },
 	};
 	const struct node_job job = {
 		.name = "certs-renew",
 		.what = "renewing the certificates",
-		.cmd = { .script = buf_str(&script),
-			 .vars = vars,
-			 .timeout_ms = RENEW_MS,
-			 .private = true },
+		.cmd = { .script = script, .vars = vars, .timeout_ms = RENEW_MS, .private = true },
 	};
 
 	if (node_job(n, &job, err) < 0)
@@ -121,13 +120,7 @@ static int check_managers(struct node *n, struct err *err)
 
 static int restart_managers(struct node *n, struct err *err)
 {
-	const struct node_job job = {
-		.name = "restart",
-		.what = "restarting the controller manager and the scheduler",
-		.cmd = { .script = tmpl_text("managers-restart.sh"), .timeout_ms = RENEW_MS },
-	};
-
-	return node_job(n, &job, err);
+	return round_restart_pods(n, ROUND_MANAGERS, false, err);
 }
 
 /* Before the next node gets new certificates, these must have proven good. */
@@ -180,8 +173,7 @@ static int sign_kubelet(const struct node *n, struct kube_config *out, struct er
 static int renew_kubelet(struct node *n, struct err *err)
 {
 	static const struct remote_cmd use = {
-		.script = "ln -sf kubelet-client-hactl.pem " KUBELET_DIR KUBELET_CERT
-			  " && systemctl restart kubelet",
+		.script = "ln -sf kubelet-client-hactl.pem " KUBELET_DIR KUBELET_CERT,
 	};
 	AUTO(kube_config_release) struct kube_config new = { 0 };
 	auto_wipe struct buf pem = BUF_INIT;
@@ -199,7 +191,7 @@ static int renew_kubelet(struct node *n, struct err *err)
 	};
 
 	if (remote_put(n->remote, &file, 1, NULL, err) < 0 ||
-	    remote_check(n->remote, &use, NULL, err) < 0)
+	    remote_check(n->remote, &use, NULL, err) < 0 || node_restart_kubelet(n, err) < 0)
 		return -1;
 	n->kubelet_renewed = true;
 	return 0;

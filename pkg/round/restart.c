@@ -7,18 +7,25 @@
 #include "run/connect.h"
 #include "run/job.h"
 #include "run/lock.h"
+#include "run/script.h"
 #include "tmpl/tmpl.h"
 
 #define RESTART_MS (5 * 60 * 1000)
 #define BOOT_MS (15 * 60 * 1000)
 
-int round_restart_pods(struct node *n, bool kubelet, struct err *err)
+int round_restart_pods(struct node *n, const char *names, bool kubelet, struct err *err)
 {
-	const struct remote_var vars[] = { { "kubelet", kubelet ? "yes" : "" }, { NULL, NULL } };
+	auto_free char *script = node_script(n, tmpl_text("pods-restart.sh"));
+	const struct remote_var vars[] = {
+		{ "names", names },
+		{ "kubelet", kubelet ? "yes" : "" },
+		{ NULL, NULL },
+	};
 	const struct node_job job = {
 		.name = "restart",
 		.what = "restarting the control plane",
-		.cmd = { .script = tmpl_text("pods-restart.sh"),
+		.cmd = { .script = script,
+			 .name = "pods-restart.sh",
 			 .vars = vars,
 			 .timeout_ms = RESTART_MS },
 	};
@@ -28,25 +35,7 @@ int round_restart_pods(struct node *n, bool kubelet, struct err *err)
 
 static int restart_pods(struct node *n, struct err *err)
 {
-	return round_restart_pods(n, false, err);
-}
-
-/* The script prints when the kubelet started, or a time shortly before that. */
-static int note_start(struct node *n, const char *script, struct err *err)
-{
-	const struct remote_cmd cmd = { .script = script };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
-		return -1;
-	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"),
-		 buf_str(&res.out));
-	return 0;
-}
-
-static int restart_kubelet(struct node *n, struct err *err)
-{
-	return note_start(n, "date -u +%Y-%m-%dT%H:%M:%SZ; systemctl restart kubelet", err);
+	return round_restart_pods(n, ROUND_ALL_PODS, false, err);
 }
 
 int round_restart(struct node *n, struct err *err)
@@ -63,7 +52,7 @@ int round_restart(struct node *n, struct err *err)
 		.doing = "restarting the kubelet",
 		.action = "restart the kubelet",
 		.done = "restarted the kubelet",
-		.apply = restart_kubelet,
+		.apply = node_restart_kubelet,
 	};
 
 	return run_step(n, n->inv->control_plane ? &pods : &kubelet, err);
@@ -103,10 +92,10 @@ static int reboot(struct node *n, struct err *err)
 				     "TZ=UTC0 date -d \"@$s\" +%Y-%m-%dT%H:%M:%SZ";
 	/* The API server gets its 3 s while etcd still runs, also where keepalived has stopped: see
 	 * end_api in check_apiserver.sh. The last pause lets this command finish first. */
-	const struct remote_cmd cmd = {
-		.script = "(pkill -x kube-apiserver && sleep 2; sleep 1; systemctl reboot) "
-			  ">/dev/null 2>&1 &",
-	};
+	auto_free char *script = node_script(n,
+					     "(pod_signal TERM kube-apiserver && sleep 2; sleep 1; "
+					     "systemctl reboot) >/dev/null 2>&1 &");
+	const struct remote_cmd cmd = { .script = script, .name = "reboot" };
 	struct clock_poll poll = run_poll(n->run, BOOT_MS, 1000);
 	auto_buf struct buf before = BUF_INIT;
 	struct err why = ERR_INIT;
@@ -131,7 +120,7 @@ static int reboot(struct node *n, struct err *err)
 		}
 	err_clear(&why);
 	run_lock_again(n);
-	return note_start(n, booted, err);
+	return node_note_start(n, booted, err);
 }
 
 int round_reboot(struct node *n, struct err *err)

@@ -82,7 +82,7 @@ static struct probe *watch(struct run *r)
 		if (r->nodes[i].inv->control_plane && r->nodes[i].address)
 			targets[n++] = (struct probe_target){
 				.host = r->nodes[i].address,
-				.port = r->kubeadm.bind_port,
+				.port = node_plane(&r->nodes[i])->api_port,
 				.path = "/livez",
 				.every_ms = 2 * EVERY_MS,
 			};
@@ -171,7 +171,7 @@ static int check_others(struct node *n, struct err *err)
 
 	if (n->inv->control_plane && run_step(n, &others, err) < 0)
 		return -1;
-	return n->run->opt.force ? 0 : round_can_spare(n, err);
+	return n->run->opt.allows_outage ? 0 : round_can_spare(n, err);
 }
 
 static int prepare(struct node *n, bool drains, struct err *err)

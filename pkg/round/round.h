@@ -46,8 +46,12 @@ int round_uncordon(struct node *n, struct err *err);
 
 /* Restarts the control plane's pods, or the kubelet of a worker. */
 int round_restart(struct node *n, struct err *err);
-/* Restarts the containers of the control plane, and the kubelet with them if that was upgraded. */
-int round_restart_pods(struct node *n, bool kubelet, struct err *err) MUST_CHECK;
+/* The API server goes first: etcd waits up to 7 s for its clients when it stops. */
+#define ROUND_MANAGERS "kube-controller-manager kube-scheduler"
+#define ROUND_ALL_PODS "kube-apiserver etcd " ROUND_MANAGERS
+/* Restarts these containers of the control plane, and the kubelet with them if that was upgraded.
+ */
+int round_restart_pods(struct node *n, const char *names, bool kubelet, struct err *err) MUST_CHECK;
 /* Reboots the machine and waits until it is back. */
 int round_reboot(struct node *n, struct err *err);
 /* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of

@@ -126,10 +126,32 @@ int node_connect_all(struct run *r, struct err *err)
 	return run_each(r, is_alive, (int)r->n, node_connect, err);
 }
 
+/* Once for each run. */
+static void warn_of_file(struct run *r)
+{
+	auto_strs struct strs lines = STRS_INIT;
+
+	if (r->file_ignored)
+		run_warn(&r->all, "%s; continuing with the cluster's own settings",
+			 r->file_ignored);
+	plane_contradictions(&r->want, run_plane(r), &lines);
+	for (size_t i = 0; i < lines.n; i++)
+		run_warn(&r->all, "%s: %s; hactl follows the cluster, so correct the file",
+			 r->inv->kubeadm.config, lines.v[i]);
+}
+
 int node_facts_all(struct run *r, struct err *err)
 {
+	bool known = r->running.runs;
+	int rc;
+
 	run_phase(r, "facts");
-	return run_each(r, is_connected, 0, gather_facts, err);
+	rc = run_each(r, is_connected, 0, gather_facts, err);
+	if (run_find_plane(r))
+		rc |= run_each(r, is_connected, 0, gather_facts, err);
+	if (!known && r->running.runs)
+		warn_of_file(r);
+	return rc;
 }
 
 /* ---- lost sessions ---- */

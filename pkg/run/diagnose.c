@@ -33,7 +33,7 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 	const struct remote_var vars[] = {
 		{ "vip", n->run->inv->vip.address ? n->run->inv->vip.address : "" },
 		{ "endpoint", n->run->inv->endpoint_host ? n->run->inv->endpoint_host : "" },
-		{ "pki_dir", n->run->kubeadm.certificates_dir },
+		{ "pki_dir", node_plane(n)->pki_dir },
 		{ "lines", count },
 		{ "recent_s", recent },
 		{ "hurried", timeout_ms < NODE_CAUSE_MS ? "yes" : "" },

@@ -4,14 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
-#include "tmpl/tmpl.h"
 
-/* A busy node is slow, but prints something from time to time. */
-#define GATHER_TIMEOUT_MS 120000
-#define GATHER_SILENCE_MS 30000
 #define MAX_ENTRIES 1024 /* addresses or files per node */
 
 static void set_text(char **field, const char *value)
@@ -169,6 +164,22 @@ static int parse_haproxy(struct facts *f, const char *value, struct err *err)
 	return parse_file(&f->haproxy_cfg, &f->has_haproxy_cfg, value, err);
 }
 
+/* The path, a tab, and the text with \001 for line ends. */
+static int parse_manifest(struct facts *f, const char *value, struct err *err)
+{
+	const char *tab = strchrnul(value, '\t');
+	auto_free char *file = MUST(strndup(value, (size_t)(tab - value)));
+	auto_wipe struct buf text = BUF_INIT;
+
+	(void)err;
+	buf_puts(&text, tab + (*tab != '\0'));
+	for (char *end = text.data; end && (end = strchr(end, '\001'));)
+		*end = '\n';
+	if (f->static_pods.seen.n + f->static_pods.copies.n < MAX_ENTRIES)
+		plane_add_manifest(&f->static_pods, file, &text);
+	return 0;
+}
+
 static int parse_cri(struct facts *f, const char *value, struct err *err)
 {
 	(void)err;
@@ -252,8 +263,8 @@ static const struct key {
 	{ "has", FUNCTION, 0, NULL, parse_has },
 	{ "manifests", TEXT, offsetof(struct facts, manifests), NULL, NULL },
 	{ "etcd_disk_empty", FLAG, offsetof(struct facts, etcd_disk_empty), "yes", NULL },
-	{ "etcd_quota", TEXT, offsetof(struct facts, etcd_quota), NULL, NULL },
-	{ "encryption_config", TEXT, offsetof(struct facts, encryption_config), NULL, NULL },
+	{ "manifest", FUNCTION, 0, NULL, parse_manifest },
+	{ "kubelet_name", TEXT, offsetof(struct facts, kubelet_name), NULL, NULL },
 	{ "etcd_data", FLAG, offsetof(struct facts, has_etcd_data), "yes", NULL },
 	{ "control_plane", TEXT, offsetof(struct facts, control_plane), NULL, NULL },
 	{ "upgrading", TEXT, offsetof(struct facts, upgrading), NULL, NULL },
@@ -329,76 +340,6 @@ int facts_parse(const char *text, struct facts *f, struct err *err)
 	return 0;
 }
 
-static int explain_late(const struct remote_cmd *cmd, enum remote_late late, struct err *err)
-{
-	int limit_ms = late == REMOTE_TOO_SILENT ? cmd->silence_ms : cmd->timeout_ms;
-
-	err_clear(err);
-	return err_set(err, ERR_REMOTE,
-		       "the node did not report its state within %d s; it may be overloaded, or a "
-		       "disk may hang",
-		       (limit_ms + 999) / 1000);
-}
-
-/* A power cut can leave them in a file. They would hide all facts that follow. */
-static void replace_nuls(struct buf *text)
-{
-	for (size_t i = 0; i < text->len; i++)
-		if (!text->data[i])
-			text->data[i] = '?';
-}
-
-int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)
-{
-	auto_free char *files = strs_join(ask->pki_files, " ");
-	const struct remote_var vars[] = {
-		{ "vip", ask->vip ? ask->vip : "" },
-		{ "second_vip", ask->second_vip ? ask->second_vip : "" },
-		{ "endpoint_host", ask->endpoint_host },
-		{ "pki_dir", ask->pki_dir },
-		{ "etcd_dir", ask->etcd_dir },
-		{ "pki_files", files },
-		{ "sockets", ask->sockets ? ask->sockets : "" },
-		{ "haproxy", ask->haproxy ? "haproxy" : "" },
-		{ "hurry", ask->health ? "yes" : "" },
-		{ "keepalived_dir", "/etc/keepalived" },
-		{ NULL, NULL },
-	};
-	auto_buf struct buf script = BUF_INIT;
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	int64_t before = clock_wall_ms(), after;
-
-	buf_printf(&script, "%s\n%s\n%s", tmpl_text("facts.sh"),
-		   ask->certs || ask->health ? tmpl_text("certs.sh") : "",
-		   ask->health ? tmpl_text("status.sh") : "");
-	/* last, to be close to the time when hactl receives it */
-	buf_puts(&script, "date +clock=%s.%N\nput end 1\n");
-	const struct remote_cmd cmd = {
-		.script = buf_str(&script),
-		.vars = vars,
-		.name = "facts.sh",
-		.private = true,
-		.timeout_ms = ask->timeout_ms ? ask->timeout_ms : GATHER_TIMEOUT_MS,
-		.silence_ms = GATHER_SILENCE_MS,
-	};
-
-	facts_release(f);
-	f->asked_ms = clock_ms();
-	int rc = remote_check(r, &cmd, &res, err);
-
-	after = clock_wall_ms();
-	replace_nuls(&res.out);
-	if (ask->health)
-		buf_puts(&f->health, buf_str(&res.out));
-	if (rc < 0)
-		return res.late ? explain_late(&cmd, res.late, err) : -1;
-	if (facts_parse(buf_str(&res.out), f, err) < 0)
-		return -1;
-	f->clock_early_ms -= after;
-	f->clock_late_ms -= before;
-	return 0;
-}
-
 void facts_release(struct facts *f)
 {
 	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++)
@@ -419,6 +360,7 @@ void facts_release(struct facts *f)
 	free(f->certs);
 	free(f->kubeadm_text);
 	free(f->cri_socket);
+	plane_manifests_release(&f->static_pods);
 	strs_release(&f->listening);
 	strs_release(&f->outdated);
 	buf_wipe(&f->health);

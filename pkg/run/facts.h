@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "base/buf.h"
 #include "base/strs.h"
+#include "plane/manifests.h"
 #include "remote/remote.h"
 
 struct facts_addr {
@@ -33,8 +34,6 @@ struct facts {
 	bool systemd, keepalived_enabled, keepalived_active, kubelet_enabled;
 	bool haproxy_enabled, haproxy_active, haproxy_cfg_packaged;
 	bool etcd_disk_empty;          /* etcd's directory is a file system with only lost+found */
-	char *etcd_quota;              /* in bytes, or "" for the default */
-	char *encryption_config;       /* the API server's file with the keys for Secrets, or "" */
 	bool resolved;                 /* systemd-resolved is running; it has its own resolv.conf */
 	char *resolv_conf;             /* in the cluster's KubeletConfiguration; "" before a join */
 	char *resolv_missing;          /* the kubelet's resolv.conf if it does not exist, else "" */
@@ -62,6 +61,8 @@ struct facts {
 	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;        /* names of CNI configurations, or "" */
 	char *manifests;  /* names of static pod manifests */
+	struct plane_manifests static_pods;
+	char *kubelet_name; /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
@@ -88,17 +89,20 @@ struct facts {
 struct facts_ask {
 	const char *vip, *second_vip; /* may be NULL */
 	const char *sockets;          /* of container runtimes, between spaces; may be NULL */
-	const char *endpoint_host, *pki_dir, *etcd_dir;
-	const struct strs *pki_files; /* relative to pki_dir */
-	bool certs;                   /* read all certificates, too */
-	bool health;                  /* the same, and run status.sh */
-	bool haproxy;                 /* otherwise, all facts about it are empty */
-	int timeout_ms;               /* 0 means 2 min */
+	const char *endpoint_host, *node;
+	const struct plane *plane; /* for its paths */
+	bool certs;                /* read all certificates, too */
+	bool health;               /* the same, and run status.sh */
+	bool haproxy;              /* otherwise, all facts about it are empty */
+	int timeout_ms;            /* 0 means 2 min */
 };
 
 /* Replaces the contents of f. Takes one round trip. */
 int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)
 	MUST_CHECK;
+
+/* Lists the plane's certificates that are not where kubeadm puts them. */
+void facts_list_unusual_certs(const struct plane *p, struct strs *out);
 
 /* Parses the output of the script. */
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;

@@ -39,47 +39,18 @@ static int load_documents(struct run *r, struct err *err)
 	return r->documents ? 0 : -1;
 }
 
-/* Lists the files that control-plane nodes share, as in kubeadm's documentation of certificates. */
-static void list_pki(struct run *r)
+/* A file that a command can do without must not keep it from repairing a cluster. */
+static int load_wanted(struct run *r, struct err *err)
 {
-	static const char *const shared[] = {
-		"ca.crt", "ca.key", "sa.key", "sa.pub", "front-proxy-ca.crt", "front-proxy-ca.key",
-		NULL
-	};
-	const struct kubeadm_facts *k = &r->kubeadm;
-	const char *const etcd[] = { k->etcd_ca_file, k->etcd_cert_file, k->etcd_key_file };
+	int rc = load_documents(r, err);
 
-	for (const char *const *name = shared; *name; name++)
-		strs_add(&r->pki_names, *name);
-	if (!k->external_etcd) {
-		strs_add(&r->pki_names, "etcd/ca.crt");
-		strs_add(&r->pki_names, "etcd/ca.key");
-	}
-	for (int i = 0; k->external_etcd && i < 3; i++)
-		if (etcd[i])
-			strs_add(&r->pki_names, etcd[i]);
-}
-
-/* keepalived moves an address, not a port. Clients of the VIP reach the API server itself, or
- * the HAProxy on the same node. */
-static int check_port(const struct run *r, struct err *err)
-{
-	const char *whose = r->inv->kubeadm.config ? r->inv->kubeadm.config : "kubeadm's default";
-	bool equal = r->inv->endpoint_port == r->kubeadm.bind_port;
-
-	if (!run_has_vip(r) || equal != run_has_haproxy(r))
-		return 0;
-	if (equal)
-		return err_set(err, ERR_CONFIG,
-			       "HAProxy and the API server cannot both use port %d on a node "
-			       "(endpoint in %s, localAPIEndpoint.bindPort in %s); use endpoint "
-			       "'%s:8443', or another bindPort",
-			       r->kubeadm.bind_port, r->inv->path, whose, r->inv->endpoint_host);
-	return err_set(
-		err, ERR_CONFIG,
-		"the endpoint '%s' in %s has port %d, but the API servers use port %d "
-		"(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: haproxy",
-		r->inv->endpoint, r->inv->path, r->inv->endpoint_port, r->kubeadm.bind_port, whose);
+	kubeadm_facts(r->documents, &r->kubeadm);
+	plane_from_kubeadm(&r->kubeadm, &r->want);
+	if (rc == 0 || !r->opt.file_is_optional)
+		return rc;
+	r->file_ignored = MUST(strndup(err->msg, strcspn(err->msg, "\n")));
+	err_clear(err);
+	return 0;
 }
 
 static int check_ssh_config(const struct inventory *inv, const char *path, struct err *err)
@@ -98,12 +69,8 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 	pthread_mutex_init(&r->lock, NULL);
 	pthread_mutex_init(&r->engine.counting, NULL);
 	pthread_cond_init(&r->engine.left, NULL);
-	if (load_documents(r, err) < 0)
+	if (load_wanted(r, err) < 0)
 		return -1;
-	kubeadm_facts(r->documents, &r->kubeadm);
-	if (check_port(r, err) < 0)
-		return -1;
-	list_pki(r);
 	r->nodes = MUST(calloc(inv->nnodes + 1, sizeof(*r->nodes)));
 	for (size_t i = 0; i < inv->nnodes; i++) {
 		enum run_part takes = part(ctx, &inv->nodes[i]);
@@ -131,7 +98,7 @@ static int check_files(const struct inventory *inv, struct err *err)
 		       inv->path, inv->kubeadm.files);
 }
 
-int run_check_site(const struct run *r, bool has_cluster, struct err *err)
+static int check_site(const struct run *r, bool has_cluster, struct err *err)
 {
 	const struct inventory *inv = r->inv;
 	struct site_machine *nodes = MUST(calloc(inv->nnodes + 1, sizeof(*nodes)));
@@ -163,15 +130,18 @@ int run_check_site(const struct run *r, bool has_cluster, struct err *err)
 	return rc == 0 && !has_cluster ? check_files(inv, err) : rc;
 }
 
-char *run_pki_path(const struct run *r, const char *name)
+int run_check_site(const struct run *r, bool has_cluster, struct err *err)
 {
-	return buf_text("%s%s%s", *name == '/' ? "" : r->kubeadm.certificates_dir,
-			*name == '/' ? "" : "/", name);
+	if (r->opt.file_is_optional)
+		return 0;
+	return run_check_port(r, err) < 0 ? -1 : check_site(r, has_cluster, err);
 }
 
 static void release_node(struct node *n)
 {
 	facts_release(&n->facts);
+	plane_release(&n->plane);
+	free(n->asked_paths);
 	remote_close(n->remote);
 	free(n->address);
 	free(n->log_path);
@@ -184,7 +154,9 @@ void run_release(struct run *r)
 	for (size_t i = 0; i < r->n; i++)
 		release_node(&r->nodes[i]);
 	kubeadm_free(r->documents);
-	strs_release(&r->pki_names);
+	plane_release(&r->want);
+	plane_release(&r->running);
+	free(r->file_ignored);
 	free(r->nodes);
 	*r = (struct run){ 0 };
 }

@@ -11,7 +11,7 @@ static const char *chosen_socket(const struct node *n)
 	return joins || (!k->cri_socket && *n->facts.cri_others) ? k->join_socket : k->cri_socket;
 }
 
-int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err)
+static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 {
 	const struct run *r = n->run;
 	const char *init = r->kubeadm.cri_socket, *join = r->kubeadm.join_socket;
@@ -21,17 +21,28 @@ int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err
 		.endpoint_host = r->inv->endpoint_host,
 		.vip = run_has_vip(r) ? r->inv->vip.address : NULL,
 		.second_vip = run_has_vip(r) ? r->inv->vip.second : NULL,
-		.pki_dir = r->kubeadm.certificates_dir,
-		.etcd_dir = r->kubeadm.etcd_dir,
-		.pki_files = &r->pki_names,
+		.node = n->name,
+		.plane = node_plane(n),
 		.certs = r->reads_certs,
 		.health = health,
 		.haproxy = n->inv->control_plane && run_has_haproxy(r),
 		.timeout_ms = timeout_ms,
 	};
 
-	if (facts_gather(n->remote, &ask, &n->facts, err) < 0)
-		return -1;
+	free(n->asked_paths);
+	n->asked_paths = node_paths(n);
+	return facts_gather(n->remote, &ask, &n->facts, err);
+}
+
+int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err)
+{
+	/* only the manifests show where to look for the rest */
+	for (int tries = 0; tries < 2; tries++) {
+		if (gather(n, health, timeout_ms, err) < 0)
+			return -1;
+		if (node_find_plane(n))
+			break;
+	}
 	if (chosen_socket(n))
 		facts_choose_socket(&n->facts, chosen_socket(n));
 	n->stale = false;

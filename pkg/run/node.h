@@ -15,6 +15,8 @@ struct node {
 	char *address;               /* numeric */
 	enum remote_contact contact; /* how far node_connect() has come */
 	struct facts facts;          /* see node_facts() */
+	struct plane plane;          /* see node_plane() */
+	char *asked_paths;           /* node_paths() when the facts were read */
 	bool stale;                  /* a step has changed the node since then */
 	bool target;                 /* this run is about the node; others only help */
 	bool failed;                 /* run_each() skips it from now on */
@@ -43,7 +45,8 @@ struct node {
 
 /* Connected, and the facts are up to date. */
 bool node_is_seen(const struct node *n);
-/* Brings the facts up to date. Takes one round trip, or none if no step has changed the node. */
+/* Brings the facts up to date. Takes one round trip, or none if no step has changed the node, or
+ * two if its control plane has other paths than expected. */
 int node_facts(struct node *n, struct err *err) MUST_CHECK;
 /* Reads them in any case. For health and timeout_ms, see struct facts_ask. */
 int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err) MUST_CHECK;

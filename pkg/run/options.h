@@ -18,7 +18,6 @@ struct run_upgrade {
 	const char *version;           /* "v1.34.3"; NULL for no upgrade */
 	const char *last;              /* where it ends; version may be on the way there */
 	const char *binaries, *images; /* local directories to copy to the nodes; or NULL */
-	bool allow_outage;             /* also if the API cannot stay reachable */
 	bool discard_edits;            /* of manifests on the nodes */
 	int pause_after;               /* stop after so many nodes; 0 means never, -1 now */
 };
@@ -27,11 +26,13 @@ struct run_upgrade {
 #define RUN_SNAPSHOT_STAMP "snapshot"
 
 struct run_options {
-	const char *who; /* describes this run to others, in one line; NULL to take no lock */
-	bool wait;       /* wait for another run's lock */
-	bool force;      /* replace files that hactl did not write */
-	bool install;    /* install missing packages */
-	bool reconnects; /* reconnect after a lost session, and repeat its step */
+	const char *who;       /* describes this run to others, in one line; NULL to take no lock */
+	bool wait;             /* wait for another run's lock */
+	bool replaces_files;   /* also those that hactl did not write */
+	bool allows_outage;    /* a round also runs if the API cannot stay reachable */
+	bool file_is_optional; /* no node joins, so the cluster's settings are enough */
+	bool install;          /* install missing packages */
+	bool reconnects;       /* reconnect after a lost session, and repeat its step */
 	struct run_drain drain;
 	struct run_upgrade upgrade;
 	int renew_days;       /* renew certificates that expire within this time */

@@ -7,6 +7,7 @@
 #include "run/engine.h"
 #include "run/node.h"
 #include "run/options.h"
+#include "run/planes.h"
 #include "run/step.h"
 #include "run/tell.h"
 #include "run/wait.h"
@@ -28,8 +29,9 @@ struct run {
 	pthread_mutex_t lock; /* for the API and the seed's session, while nodes run in parallel */
 
 	struct kubeadm_config *documents; /* kubeadm.config, or NULL */
-	struct kubeadm_facts kubeadm;
-	struct strs pki_names; /* shared by control-plane nodes, relative to certificates_dir */
+	struct kubeadm_facts kubeadm;     /* what they set for new nodes */
+	struct plane want, running;       /* read them with run_plane() and node_plane() */
+	char *file_ignored;               /* why kubeadm.config was not read; or NULL */
 
 	_Atomic bool changed, would_change; /* results; the latter only in a dry run */
 	bool attempted;                     /* a change, even if it failed halfway */
@@ -46,12 +48,11 @@ struct run {
 
 bool run_has_vip(const struct run *r);
 bool run_has_haproxy(const struct run *r);
-/* Returns the path of a PKI file on a node. The caller frees it. */
-char *run_pki_path(const struct run *r, const char *name);
 /* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Beside
  * targets, helpers count only if they have failed. The caller frees it. */
 char *run_name_failed(const struct run *r);
-/* Refuses kubeadm settings that cannot work on these machines (site_check). */
+/* Refuses kubeadm settings that cannot work on these machines (site_check), unless the run can do
+ * without the kubeadm file. */
 int run_check_site(const struct run *r, bool has_cluster, struct err *err) MUST_CHECK;
 
 #endif

@@ -142,7 +142,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	auto_free char *who = lock_owner(s->command);
 	auto_connect struct connect connect = { 0 };
 	const struct run_options opt = {
-		.force = o->force,
+		.replaces_files = o->force,
+		.file_is_optional = !s->needs_kubeadm_file,
 		.install = o->install,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,

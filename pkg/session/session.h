@@ -20,12 +20,13 @@ struct session {
 	run_recipe *recipe;
 	/* Replaces the display of the run. May be NULL. */
 	void (*hear)(void *data, const struct run_event *e);
-	void *data;     /* of the command; the recipe finds it in run.data */
-	bool changes;   /* the recipe changes nodes: lock the cluster, restore lost connections */
-	bool completes; /* the cluster is complete afterwards */
-	bool removes;   /* nodes leave, so the number of nodes in hactl.yaml says nothing */
-	bool quiet;     /* the recipe prints the result, as text or JSON; no closing line */
-	bool hasty;     /* the first Ctrl-C interrupts running steps, too */
+	void *data;   /* of the command; the recipe finds it in run.data */
+	bool changes; /* the recipe changes nodes: lock the cluster, restore lost connections */
+	bool needs_kubeadm_file; /* otherwise, one that cannot be read is only a warning */
+	bool completes;          /* the cluster is complete afterwards */
+	bool removes; /* nodes leave, so the number of nodes in hactl.yaml says nothing */
+	bool quiet;   /* the recipe prints the result, as text or JSON; no closing line */
+	bool hasty;   /* the first Ctrl-C interrupts running steps, too */
 };
 
 /* Runs a whole command: reads hactl.yaml, runs the recipe on its nodes and prints the result. */

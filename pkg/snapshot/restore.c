@@ -24,7 +24,6 @@
 #define START_MS (4 * 60 * 1000)
 #define ENDPOINT_MS 60000 /* for the API server to start, and for the VIP to move */
 #define PIECES "/var/lib/hactl/restore/snapshot/pieces"
-#define PEER_PORT 2380
 
 /* ---- before anything stops ---- */
 
@@ -193,7 +192,7 @@ static int check_absent(struct run *r, struct err *err)
 
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].inv->control_plane && !r->nodes[i].remote && r->nodes[i].address &&
-		    cluster_reaches(r->now->seed, r->nodes[i].address, PEER_PORT))
+		    cluster_reaches(r->now->seed, r->nodes[i].address, run_plane(r)->peer_port))
 			strs_add(&running, r->nodes[i].name);
 	if (ha_survives_now((int)r->inv->ncontrol_plane, (int)running.n) < 0)
 		return 0;

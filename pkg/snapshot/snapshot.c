@@ -31,7 +31,7 @@ static void pack(struct buf *tar, struct buf *sums, const char *path, const stru
 
 static int pack_encryption(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
 {
-	const char *path = n->facts.encryption_config;
+	const char *path = node_plane(n)->encryption_config;
 	auto_wipe struct buf config = BUF_INIT;
 	bool found;
 
@@ -58,7 +58,7 @@ static int save_pki(struct node *n, const char *snapshot, struct err *err)
 		return -1;
 	buf_reserve(&tar, 256 << 10);
 	for (size_t i = 0; i < CLUSTER_MAX_PKI && files[i].name; i++) {
-		auto_free char *name = run_pki_path(n->run, files[i].name);
+		auto_free char *name = node_pki_path(n, files[i].name);
 
 		if (files[i].found)
 			pack(&tar, &sums, name, &files[i].data);
@@ -92,7 +92,7 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 static int copy(struct node *n, struct file_new *f, struct err *err)
 {
 	struct etcd_state state;
-	auto_kube struct kube *k = cluster_open_member(n, &state, err);
+	auto_kube struct kube *k = cluster_open_grpc(n, &state, err);
 	struct copy c = { f, 2 * state.db_size + (64 << 20) };
 
 	return k ? etcd_snapshot(k, add_piece, &c, err) : -1;

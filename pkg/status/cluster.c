@@ -109,7 +109,7 @@ static void list_nodes_at(struct status *st, const struct status_node *n)
 
 	if (!own)
 		return;
-	kube_connect_to(own, n->node->address, st->run->kubeadm.bind_port);
+	kube_connect_to(own, n->node->address, node_plane(n->node)->api_port);
 	if (n->api_tunnelled)
 		kube_tunnel_only(own);
 	list_nodes(st, own);

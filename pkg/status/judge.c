@@ -31,7 +31,7 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
 
-	if (f->has_etcd_data && !f->has_etcd_manifest && !st->run->kubeadm.external_etcd)
+	if (f->has_etcd_data && !f->has_etcd_manifest && !run_plane(st->run)->external_etcd)
 		PROBLEM(n->node, "etcd-manifest-missing",
 			"etcd is not running: '/etc/kubernetes/manifests/etcd.yaml' is missing");
 	else if (n->etcd_reply.answer == STATUS_BAD)
@@ -452,7 +452,7 @@ static void judge_endpoint(struct status *st)
 		PROBLEM(blocked->node, "api-port-blocked",
 			"holds the VIP, but this machine cannot connect to its port %d\n"
 			"open the port in the node's firewall",
-			st->run->kubeadm.bind_port);
+			run_plane(st->run)->api_port);
 	PROBLEM(&st->run->all, "endpoint-down", "endpoint %s: %s", st->inv->endpoint,
 		st->endpoint.why);
 }

@@ -97,6 +97,7 @@ void status_look(struct status *st)
 	st->now = (int64_t)time(NULL);
 	slow_ms = status_log_in_slowly(st);
 	ask_nodes(st, clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms));
+	(void)run_find_plane(st->run); /* the nodes with a control plane have used their own */
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;

@@ -71,7 +71,7 @@ static void put_nodes(const struct status *st)
 
 static void put_etcd(const struct status *st)
 {
-	if (!st->etcd.voting && st->run->kubeadm.external_etcd)
+	if (!st->etcd.voting && run_plane(st->run)->external_etcd)
 		return;
 	describe("hactl_etcd_members", "Number of voting members.");
 	printf("hactl_etcd_members %d\n", st->etcd.voting);

@@ -245,12 +245,12 @@ static void ask_api(struct status_node *n, int64_t deadline_ms)
 	auto_kube struct kube *k = status_open_api(n, &err);
 
 	if (k)
-		kube_connect_to(k, n->node->address, n->node->run->kubeadm.bind_port);
+		kube_connect_to(k, n->node->address, node_plane(n->node)->api_port);
 	settle(&n->api, k ? kube_healthy(k, clock_timeout(deadline_ms, REQUEST_MS), &err) : -1,
 	       since, &err);
 	n->api_tunnelled = n->api.answer == STATUS_OK && kube_is_tunnelled(k);
 	if (k && n->api.ms < REQUEST_MS) /* do not wait for a slow one again */
-		compare_served(n, k, "apiserver.crt", "kube-apiserver");
+		compare_served(n, k, node_plane(n->node)->api_cert, "kube-apiserver");
 }
 
 /* Asks the API server from here, because its health needs no login. No answer means nothing: a
@@ -263,7 +263,7 @@ static void ask_anonymously(struct status_node *n)
 	if (!n->inv->control_plane || !n->node->address)
 		return;
 	auto_kube struct kube *k = kube_open_anonymous(n->node->address,
-						       n->node->run->kubeadm.bind_port);
+						       node_plane(n->node)->api_port);
 
 	if (kube_healthy(k, ANONYMOUS_MS, &ignored) == 0)
 		status_reply_set(&n->api, STATUS_OK, (int)(clock_ms() - since), NULL);
@@ -277,11 +277,11 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 	int rc;
 
 	if (!keys->ca.len || !keys->cert.len || !keys->key.len) {
-		auto_free char *path = run_pki_path(n->node->run,
-						    !keys->ca.len ? "etcd/ca.crt" :
-						    !keys->cert.len ?
-								    "etcd/healthcheck-client.crt" :
-								    "etcd/healthcheck-client.key");
+		auto_free char *path = node_pki_path(n->node,
+						     !keys->ca.len ? "etcd/ca.crt" :
+						     !keys->cert.len ?
+								     "etcd/healthcheck-client.crt" :
+								     "etcd/healthcheck-client.key");
 		auto_free char *why = buf_text("'%s' does not exist or is empty", path);
 
 		status_reply_set(&n->etcd_reply, STATUS_UNASKED, 0, why);
@@ -296,7 +296,7 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 		rc = etcd_list_alarms(k, clock_timeout(deadline_ms, REQUEST_MS), &n->alarms, &err);
 	settle(&n->etcd_reply, rc, since, &err);
 	if (k)
-		compare_served(n, k, "etcd/server.crt", "etcd");
+		compare_served(n, k, node_plane(n->node)->etcd_cert, "etcd");
 }
 
 static void ask_control_plane(struct status_node *n, int64_t deadline_ms)

@@ -108,7 +108,7 @@ static void risk_numbers(struct status *st)
 {
 	int n = st->etcd.voting ? st->etcd.voting : (int)st->inv->ncontrol_plane;
 	int survives = status_survives(st);
-	const char *advice = st->run->kubeadm.external_etcd && n > 1 ? NULL : ha_advice(n);
+	const char *advice = run_plane(st->run)->external_etcd && n > 1 ? NULL : ha_advice(n);
 
 	if (advice)
 		RISK(&st->run->all, "control-plane-size", "control plane: %s", advice);

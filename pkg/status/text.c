@@ -198,8 +198,8 @@ void status_print_etcd(const struct status *st, FILE *out)
 	int survives = status_survives(st);
 
 	if (!st->etcd.members.n) {
-		fputs(st->run->kubeadm.external_etcd ? "external, not checked\n" :
-						       "unknown: no member answered\n",
+		fputs(run_plane(st->run)->external_etcd ? "external, not checked\n" :
+							  "unknown: no member answered\n",
 		      out);
 		return;
 	}

@@ -41,8 +41,9 @@ static bool is_whole(const struct node *n, const struct kube_node *k)
 
 	if (!k || !f->has_kubelet_conf || f->interrupted != FACTS_JOIN)
 		return false;
-	return !n->inv->control_plane || (k->control_plane && f->has_apiserver_manifest &&
-					  (f->has_etcd_manifest || n->run->kubeadm.external_etcd));
+	return !n->inv->control_plane ||
+	       (k->control_plane && f->has_apiserver_manifest &&
+		(f->has_etcd_manifest || run_plane(n->run)->external_etcd));
 }
 
 static enum remedy choose(const struct node *n)
@@ -141,7 +142,8 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 		{ "wait", remedy == WAIT || n->leaving ? wait : "0" },
 		{ "config", STEPS_INIT_CONFIG },
 		{ "direct", direct },
-		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "pki", node_plane(n)->pki_dir },
+		{ "etcd_dir", node_plane(n)->etcd_dir },
 		{ "member", n->left_etcd ? "gone" : "" },
 		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
 		{ "keep", n->run->now->api ? "yes" : "" },
@@ -280,7 +282,7 @@ static int check_bare(struct node *n, struct err *err)
 {
 	const struct facts *f = &n->facts;
 	/* otherwise the data is not the cluster's */
-	bool has_member = n->inv->control_plane && !n->run->kubeadm.external_etcd;
+	bool has_member = n->inv->control_plane && !run_plane(n->run)->external_etcd;
 
 	if (node_facts(n, err) < 0)
 		return -1;

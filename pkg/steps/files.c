@@ -119,7 +119,7 @@ static int check_files(struct node *n, struct err *err)
 	    compare(n, &want, is, err) < 0)
 		return -1;
 	for (size_t i = 0; i < want.paths.n; i++) {
-		if (is[i] == DIFFERENT && cluster_has(n) && !n->run->opt.force)
+		if (is[i] == DIFFERENT && cluster_has(n) && !n->run->opt.replaces_files)
 			return err_set(err, ERR_FAILED,
 				       "'%s' differs from the one in kubeadm.files; copy it there "
 				       "or, to replace it on the node, use --force",

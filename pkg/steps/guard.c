@@ -16,7 +16,7 @@
 static bool resets_member(const struct node *n)
 {
 	return n->target && n->remote && n->run->now->api && n->facts.has_etcd_manifest &&
-	       !n->run->kubeadm.external_etcd && !n->spared && !n->left_etcd &&
+	       !run_plane(n->run)->external_etcd && !n->spared && !n->left_etcd &&
 	       steps_would_reset(n);
 }
 

@@ -24,7 +24,8 @@ static bool is_same(const struct buf *a, const struct buf *b)
 /* Nodes that are not targets of this run are updated only if that is safe. */
 static bool is_left_alone(struct node *n)
 {
-	if (n->target || (*n->facts.haproxy && (!vip_foreign_haproxy(n) || n->run->opt.force)))
+	if (n->target ||
+	    (*n->facts.haproxy && (!vip_foreign_haproxy(n) || n->run->opt.replaces_files)))
 		return false;
 	run_warn(n, *n->facts.haproxy ? "skipped: hactl did not write " CFG ", so it is unchanged" :
 					"skipped: haproxy is not installed");

@@ -127,7 +127,7 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 		.cri_socket = n->facts.cri_socket,
 		.control_plane = n->inv->control_plane,
 		.schedulable = run->inv->schedulable,
-		.bind_port = run->kubeadm.bind_port,
+		.bind_port = run_plane(run)->api_port,
 		.ignore_preflight_errors = (const char *const *)ignored.v,
 	};
 
@@ -158,7 +158,7 @@ static int look_lack(struct node *n, enum lack *lack, struct err *err)
 static bool in_two_parts(const struct node *n)
 {
 	return n->inv->control_plane && !releases_get(n->facts.kubeadm_text)->learners &&
-	       !n->run->kubeadm.external_etcd;
+	       !run_plane(n->run)->external_etcd;
 }
 
 static int show_join(struct node *n, struct err *err)

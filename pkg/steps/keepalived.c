@@ -59,7 +59,7 @@ static bool is_left_alone(struct node *n)
 {
 	auto_free char *foreign = vip_foreign_files(n);
 
-	if (n->target || (*n->facts.keepalived && (!*foreign || n->run->opt.force)))
+	if (n->target || (*n->facts.keepalived && (!*foreign || n->run->opt.replaces_files)))
 		return false;
 	run_warn(n,
 		 *foreign ? "skipped: hactl did not write %s in /etc/keepalived" :

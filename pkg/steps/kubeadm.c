@@ -13,6 +13,7 @@
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
+#include "run/script.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 
@@ -142,7 +143,7 @@ int steps_silence_ms(const struct run *run)
 void steps_list_ignored(const struct node *n, struct strs *out)
 {
 	const struct strs *given = &n->run->inv->kubeadm.ignore_preflight_errors;
-	auto_free char *etcd = kubeadm_path_check("DirAvailable", n->run->kubeadm.etcd_dir);
+	auto_free char *etcd = kubeadm_path_check("DirAvailable", node_plane(n)->etcd_dir);
 
 	for (size_t i = 0; i < given->n; i++)
 		strs_add(out, given->v[i]);
@@ -241,7 +242,7 @@ static int tell_end(struct node *n, const char *verb, int rc, const struct remot
 char *steps_node_ip(const struct node *n)
 {
 	const char *first = n->address ? n->address : n->inv->address;
-	const char *second = strchr(n->run->kubeadm.service_subnet, ',') ?
+	const char *second = strchr(run_plane(n->run)->service_subnet, ',') ?
 				     preflight_second_address(n, first) :
 				     NULL;
 
@@ -264,15 +265,14 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 		       *count = buf_text("%zu", r->inv->ncontrol_plane),
 		       *limit = buf_text("%d", steps_kubeadm_ms(r) / 1000 + GRACE_S),
 		       *what = buf_text("kubeadm %s", verb),
-		       *script = buf_text("%s%s", tmpl_text("no-proxy.sh"),
-					  tmpl_text("kubeadm-run.sh"));
+		       *body = buf_text("%s%s", tmpl_text("no-proxy.sh"),
+					tmpl_text("kubeadm-run.sh")),
+		       *script = node_script(n, body);
 	const struct remote_var vars[] = {
 		{ "verb", verb },
 		{ "part", part },
 		{ "config", config },
 		{ "limit", limit },
-		{ "pki", r->kubeadm.certificates_dir },
-		{ "etcd", r->kubeadm.etcd_dir },
 		{ "version", r->opt.upgrade.version ? r->opt.upgrade.version : "" },
 		{ "ignored", ignored },
 		{ "direct", direct },

@@ -26,7 +26,7 @@ static int check_found(const struct run *run, struct err *err)
 
 		if (!run->now->pki[i].found && !ca_key)
 			return err_set(err, ERR_FAILED, "%s is missing from %s", name,
-				       run->kubeadm.certificates_dir);
+				       node_plane(run->now->seed)->pki_dir);
 	}
 	return 0;
 }
@@ -50,11 +50,12 @@ static int read_pki(struct run *run, struct err *err)
 	struct buf contents[CLUSTER_MAX_PKI] = { 0 };
 	bool found[CLUSTER_MAX_PKI] = { false };
 	auto_strs struct strs paths = STRS_INIT;
-	size_t n = run->pki_names.n;
+	const struct strs *names = &run_plane(run)->shared;
+	size_t n = names->n;
 	int rc;
 
 	for (size_t i = 0; i < n; i++) {
-		auto_free char *path = run_pki_path(run, run->pki_names.v[i]);
+		auto_free char *path = node_pki_path(run->now->seed, names->v[i]);
 
 		strs_add(&paths, path);
 		buf_reserve(&contents[i], MAX_PKI_FILE);
@@ -63,7 +64,8 @@ static int read_pki(struct run *run, struct err *err)
 			MAX_PKI_FILE, err);
 	for (size_t i = 0; i < n; i++) {
 		buf_wipe(&run->now->pki[i].data);
-		run->now->pki[i] = (struct cluster_file){ run->pki_names.v[i], contents[i],
+		free(run->now->pki[i].name);
+		run->now->pki[i] = (struct cluster_file){ strs_copy(names->v[i]), contents[i],
 							  found[i] };
 	}
 	return rc;
@@ -116,12 +118,13 @@ static int refuse_other_ca(const struct node *n, struct err *err)
 	return err_set(err, ERR_FAILED,
 		       "%s/ca.crt belongs to another cluster; %sif you no longer need it, run "
 		       "'kubeadm reset' on the node",
-		       n->run->kubeadm.certificates_dir, problem_before_reset(n));
+		       node_plane(n)->pki_dir, problem_before_reset(n));
 }
 
 static bool has_admin_conf(const struct node *n)
 {
-	const struct cluster_file file = { .name = ADMIN_CONF, .data = n->run->now->admin_conf };
+	const struct cluster_file file = { .name = (char *)ADMIN_CONF,
+					   .data = n->run->now->admin_conf };
 
 	return has_file(n, &file);
 }
@@ -134,12 +137,12 @@ static int check_pki(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0 || refuse_other_ca(n, err) < 0)
 		return -1;
-	for (size_t i = 0; i < run->pki_names.n; i++)
+	for (size_t i = 0; i < run_plane(run)->shared.n; i++)
 		if (run->now->pki[i].found && !has_file(n, &run->now->pki[i]))
-			strs_add(&missing, run->pki_names.v[i]);
+			strs_add(&missing, run_plane(run)->shared.v[i]);
 	names = strs_join(&missing, ", ");
 	if (missing.n)
-		run_todo(n, "would write %s to %s", names, run->kubeadm.certificates_dir);
+		run_todo(n, "would write %s to %s", names, node_plane(n)->pki_dir);
 	return !missing.n && has_admin_conf(n);
 }
 
@@ -150,12 +153,12 @@ static int apply_pki(struct node *n, struct err *err)
 	auto_strs struct strs paths = STRS_INIT;
 	size_t count = 0;
 
-	for (size_t i = 0; i < run->pki_names.n; i++) {
-		auto_free char *path = run_pki_path(run, run->now->pki[i].name);
+	for (size_t i = 0; i < run_plane(run)->shared.n; i++) {
+		auto_free char *path = node_pki_path(n, run->now->pki[i].name);
 
 		strs_add(&paths, path);
 	}
-	for (size_t i = 0; i < run->pki_names.n; i++)
+	for (size_t i = 0; i < run_plane(run)->shared.n; i++)
 		if (run->now->pki[i].found)
 			files[count++] = (struct remote_file){ paths.v[i],
 							       buf_str(&run->now->pki[i].data),

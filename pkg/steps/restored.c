@@ -39,7 +39,7 @@ int steps_restore_part(struct node *n, const char *how, struct err *err)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_var vars[] = {
 		{ "how", how },
-		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "pki", node_plane(n)->pki_dir },
 		{ "snapshot", n->run->opt.snapshot ? "yes" : "" },
 		{ NULL, NULL },
 	};
@@ -102,7 +102,7 @@ static bool seems_stopped(struct node *n)
 	if (!n->target || !node_is_seen(n) || !n->inv->control_plane ||
 	    !n->facts.has_etcd_manifest || n->facts.interrupted)
 		return false;
-	return !k || !k->ready || !facts_listener(&n->facts, ETCD_PORT) ||
+	return !k || !k->ready || !facts_listener(&n->facts, node_plane(n)->etcd.port) ||
 	       cluster_check_api(n, &ignored) < 0;
 }
 

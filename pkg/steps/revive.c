@@ -14,10 +14,11 @@
 #include "cluster/etcd.h"
 #include "ha/ha.h"
 #include "run/job.h"
+#include "run/script.h"
 #include "steps/repair.h"
 #include "tmpl/tmpl.h"
 
-#define MANIFEST "/etc/kubernetes/manifests/etcd.yaml"
+#define MANIFEST PLANE_MANIFESTS "etcd.yaml"
 #define MAX_MANIFEST (64 << 10)
 #define START_MS 30000
 #define PATIENCE_MS (3 * 60 * 1000) /* for a kubelet after a boot, with the image already pulled */
@@ -58,7 +59,7 @@ static struct node *find_answering(struct run *run, const struct cluster_etcd *e
 
 static bool join_was_interrupted(const struct run *run)
 {
-	for (size_t i = 0; i < run->n && run->held && !run->kubeadm.external_etcd; i++) {
+	for (size_t i = 0; i < run->n && run->held && !run_plane(run)->external_etcd; i++) {
 		const struct node *n = &run->nodes[i];
 
 		if (node_is_seen(n) && n->target && n->inv->control_plane && was_joining(n))
@@ -173,11 +174,11 @@ static int read_manifest(const struct cluster_etcd *e, struct node *from, const 
 
 static int start_member(struct node *n, const struct buf *manifest, struct err *err)
 {
-	const struct remote_var vars[] = { { "pki", n->run->kubeadm.certificates_dir },
-					   { "manifest", buf_str(manifest) },
-					   { NULL, NULL } };
+	auto_free char *script = node_script(n, tmpl_text("etcd-start.sh"));
+	const struct remote_var vars[] = { { "manifest", buf_str(manifest) }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("etcd-start.sh"),
+		.script = script,
+		.name = "etcd-start.sh",
 		.vars = vars,
 		.timeout_ms = START_MS,
 	};

@@ -13,7 +13,7 @@ static int need_ca_key(const struct node *n, struct err *err)
 		return 0;
 	return err_set(err, ERR_FAILED,
 		       "%s/ca.key is missing; sign new certificates where you keep it",
-		       n->run->kubeadm.certificates_dir);
+		       node_plane(n)->pki_dir);
 }
 
 int steps_render_signer(const struct node *n, struct buf *out, struct err *err)

@@ -38,7 +38,7 @@ static struct node *find_stale(struct run *run, const struct cluster_etcd *e)
 
 static bool someone_joins(const struct run *run)
 {
-	for (size_t i = 0; i < run->n && run->now->api && !run->kubeadm.external_etcd; i++)
+	for (size_t i = 0; i < run->n && run->now->api && !run_plane(run)->external_etcd; i++)
 		if (is_bare(&run->nodes[i]))
 			return true;
 	return false;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "run/script.h"
 #include "steps/repair.h"
 
 #define REGISTER_MS 60000 /* for the kubelet to start and to register its node */
@@ -21,17 +22,11 @@ static int check_kubelet(struct node *n, struct err *err)
 
 static int restart_kubelet(struct node *n, struct err *err)
 {
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_cmd cmd = {
-		.script = "date -u +%Y-%m-%dT%H:%M:%SZ; systemctl -q enable kubelet; systemctl "
-			  "restart kubelet",
-	};
+	const struct remote_cmd enable = { .script = "systemctl -q enable kubelet || :" };
 
 	n->stale = true;
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
+	if (remote_check(n->remote, &enable, NULL, err) < 0 || node_restart_kubelet(n, err) < 0)
 		return node_explain(n, err);
-	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"),
-		 buf_str(&res.out));
 	return 0;
 }
 

@@ -165,7 +165,7 @@ static int look_health(struct node *all, struct err *err)
 		if (list_sick(r, &sick, err) < 0)
 			return -1;
 		if (!sick.n)
-			return r->opt.upgrade.allow_outage ? 0 : check_outage(r, err);
+			return r->opt.allows_outage ? 0 : check_outage(r, err);
 		if (!run_pause(r, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
@@ -301,7 +301,6 @@ static int look_plan(struct node *all, struct err *err)
 			return -1;
 	if (!has_control_planes(r) && (check_dns(r, err) < 0 || check_webhooks(r, err) < 0))
 		return -1;
-	r->opt.force = r->opt.upgrade.allow_outage; /* for round_each() */
 	for (size_t i = 0; i < r->n; i++)
 		tell_versions(&r->nodes[i]);
 	return 0;

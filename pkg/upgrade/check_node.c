@@ -169,7 +169,7 @@ static int look_node(struct node *n, struct err *err)
 	const struct remote_var vars[] = {
 		{ "version", matters ? n->facts.control_plane : "" },
 		{ "patches", steps_patches(n->run) },
-		{ "pki", n->run->kubeadm.certificates_dir },
+		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd", find_etcd_dir(n) },
 		{ "settings", buf_str(&settings) },
 		{ "extra", extra },
@@ -239,7 +239,7 @@ int upgrade_check_learners(struct run *r, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 
-	if (r->kubeadm.external_etcd)
+	if (run_plane(r)->external_etcd)
 		return 0;
 	if (cluster_ask_etcd(r, &e, err) < 0)
 		return -1;

@@ -3,6 +3,7 @@
 
 #include "kubeadm/releases.h"
 #include "round/round.h"
+#include "run/script.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
 
@@ -145,11 +146,9 @@ static int begin_kubelets(struct run *r, struct err *err)
 
 static int restart_kubelet(struct node *n, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = "systemctl restart kubelet" };
-
 	if (n->inv->control_plane && !keeps_static_pods(n))
-		return round_restart_pods(n, true, err);
-	return remote_check(n->remote, &cmd, NULL, err);
+		return round_restart_pods(n, ROUND_ALL_PODS, true, err);
+	return node_restart_kubelet(n, err);
 }
 
 /* kubeadm removes options that it has written itself, but only with the release that drops them,

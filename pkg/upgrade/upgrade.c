@@ -90,7 +90,7 @@ static int check_manifests(struct node *n, struct err *err)
 	if (node_facts(n, err) < 0)
 		return -1;
 	return !strstr(f->control_plane, "none") &&
-	       (f->has_etcd_manifest || n->run->kubeadm.external_etcd);
+	       (f->has_etcd_manifest || run_plane(n->run)->external_etcd);
 }
 
 /* Between two renames, kubeadm upgrade leaves a pod without its manifest. */
@@ -237,7 +237,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return 1;
 	if (upgrade_check(r, err) < 0)
 		return -1;
-	if (r->kubeadm.external_etcd && !upgrade_has_begun(r))
+	if (run_plane(r)->external_etcd && !upgrade_has_begun(r))
 		run_warn(&r->all, "etcd is external, so hactl saves no snapshot of it");
 	else if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;

@@ -48,7 +48,9 @@ hactl certs check --within 5d -o json >out 2>errors || status=$?
 
 # ---- renew; a scheduler that has started before its file changed starts again
 cp /bin/sh kube-scheduler # the name counts
-while sleep 0.1; do ./kube-scheduler -c "tail --pid=$$ -f /dev/null; :" "--kubeconfig=$etc/scheduler.conf" || :; done 2>/dev/null &
+mkdir -p "$run./proc"
+echo "0::/kubepods/pod$(printf %032d 1)/1" >cgroup
+while sleep 0.1; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
 servers="$servers $!"
 sleep 1.5
 sign 200 >scheduler

@@ -74,11 +74,6 @@ cat >bin/systemctl <<'END'
 #!/bin/sh
 if [ "$1" = is-system-running ]; then cat system; else echo "$*" >>stopped; fi
 END
-cat >bin/pkill <<'END'
-#!/bin/sh
-echo "$*" >>signalled
-[ "$(grep -c . signalled)" -lt 3 ]
-END
 cat >bin/timeout <<'END'
 #!/bin/sh
 shift
@@ -90,12 +85,12 @@ echo "$*" >>logged
 END
 chmod +x bin/*
 # The script finds nothing but the stand-ins and these: it stops and restarts services.
-for tool in cat cp cut find grep mkdir mv rm seq tail touch; do ln -s "$(command -v $tool)" bin; done
+for tool in cat cp cut find grep head mkdir mv rm sed seq tail touch; do ln -s "$(command -v $tool)" bin; done
 # run [ARGUMENT]: also waits for what the script leaves in the background.
 # shellcheck disable=SC2034 # the output is empty
 run() { output=$(PATH=$work/bin && exec /bin/sh script "$@" 3>&1); }
 prepare() {
-	sed "/PATH=/d; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g; s|/run/hactl-vip|$work/vip|g
+	sed "/PATH=/d; s|/proc/\[|$work/proc/[|; s|/var/log/pods|$work/logs|; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g; s|/run/hactl-vip|$work/vip|g
 		s|/proc/\$\$/stat|$work/stat|; s|/proc/uptime|$work/uptime|
 		s|^listens() .*|listens() { [ ! -e refuses ]; }|; s|^runs() .*|runs() { [ -e runs ]; }|" "${1:-rendered}/m1/check_apiserver.sh"
 }
@@ -256,14 +251,16 @@ run stopping
 routed 'forward add' "keepalived stops on the holder"
 rm vip.lingers # a last check has removed it
 echo running >system
+/bin/sleep 60 &
+api=$!
+in_pod $api kube-apiserver
 run stopped
 routed 'forward add del' "keepalived has stopped"
 [ ! -e transferred ] || die "etcd changes its leader although only keepalived stops"
-[ ! -e signalled ] || die "the API server ends although only keepalived stops"
+kill -0 $api || die "the API server ends although only keepalived stops"
 echo stopping >system
 run stopped
-[ "$(xargs <signalled)" = '-x kube-apiserver -0 -x kube-apiserver -0 -x kube-apiserver' ] ||
-	die "at a shutdown, the API server does not end before etcd: $(cat signalled)"
+ended $api || die "at a shutdown, the API server does not end before etcd"
 grep -qxF '{"targetID":"18446744073709551615"} https://10.0.0.11:2379/v3/maintenance/transfer-leadership' transferred ||
 	die "etcd's leader does not hand over at a shutdown"
 : >routed

@@ -26,7 +26,7 @@ grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep 
 
 # ---- a large program is asked for its version once, until its file changes
 sed "s#/run/hactl-version#$work/version#g" "$templates/facts.sh" >facts.sh
-sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/certs.sh" "$templates/status.sh" >health.sh
+sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/lib/pods.sh" "$templates/certs.sh" "$templates/status.sh" >health.sh
 source=$templates templates=$work
 kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
 for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
@@ -118,7 +118,7 @@ printf '  server: https://10.0.0.9:6443\n  client-key-data: secret\n' >kubernete
 echo '- kube-apiserver' >kubernetes/manifests/kube-apiserver.yaml
 echo key >pki/etcd/healthcheck-client.key
 echo secret >pki/etcd/ca.key
-export pki_dir=$work/pki
+export pki_dir=$work/pki etcd_pki=$work/pki/etcd
 facts
 for line in 'admin.conf=a: 1' 'admin.conf=  b: c=d' healthcheck-client.key=key server=https://10.0.0.9:6443 api_no_delay=yes; do
 	grep -qx "status_$line" facts || die "$line: $(grep ^status facts)"
@@ -135,14 +135,21 @@ chmod +x bin/systemctl
 grep -qx kubelet_active=active facts || die "$(cat facts)"
 
 # ---- a scheduler that starts in the second in which its kubeconfig changes is not outdated
-mkdir -p kubernetes proc/7
-sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$source/certs.sh" >certs.sh
+{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$source/certs.sh"; } >certs.sh
+in_pod 7 kube-scheduler
 touch -d @1100.1 kubernetes/controller-manager.conf kubernetes/scheduler.conf
 echo 'btime 1000' >proc/stat # 1000.9, rounded down
-echo "kube-scheduler --kubeconfig=$work/kubernetes/scheduler.conf" >proc/7/cmdline
 outdated() {
 	echo "7 (kube-scheduler) $(seq -s ' ' 3 21) $1" >proc/7/stat
 	PATH=$work/bin:$PATH sh certs.sh 2>errors | grep -qx outdated=kube-scheduler
 }
 outdated 9700 || die "it started at 1097.9: $(cat errors)"
 ! outdated 9950 || die "it started at 1100.4"
+
+# ---- keepalived's name for the directory of its file
+mkdir -p keepalived
+for row in '${_PWD}/conf.d /conf.d/hactl.conf' '$_PWD /hactl.conf' 'conf.d /conf.d/hactl.conf' '${DIR}/a /keepalived.conf'; do
+	echo "include ${row% *}/*.conf" >keepalived/keepalived.conf
+	(export keepalived_dir="$work/keepalived" && facts)
+	grep -qx "keepalived_conf=$work/keepalived${row#* }" facts || die "$row: $(grep ^keepalived_conf facts)"
+done

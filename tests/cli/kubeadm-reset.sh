@@ -26,7 +26,7 @@ facts() {
 }
 begun() { facts | sed -n 's/^begun=//p'; }
 clean() {
-	PATH=$work/bin:$PATH how=reset wait=0 config=$work/init.yaml pki=$work/kubernetes/pki cri_socket='' member=gone timeout 60 sh kubeadm-clean >told 2>&1
+	PATH=$work/bin:$PATH how=reset wait=0 etcd_dir=$work/etcd config=$work/init.yaml pki=$work/kubernetes/pki cri_socket='' member=gone timeout 60 sh kubeadm-clean >told 2>&1
 }
 
 [ "$(begun)" = join ] || die "before: begun is '$(begun)'"

@@ -112,11 +112,12 @@ END
 upgrade node || die "$(cat out)"
 [ "$(grep -c 'restart kubelet' systemctl)" = 1 ] || die "$(cat systemctl)"
 # the only API server ends first if it has lost its etcd
-cp bin/systemctl bin/pkill
+sleep 60 &
+api=$!
+in_pod $api kube-apiserver
 sed -i s/no-such-pod/etcd/ bin/kubeadm
 : >systemctl
-(export control_planes=1 && upgrade node) && paste -s systemctl | grep -q 'kube-apiserver.restart kubelet' || die "$(cat out systemctl)"
-rm bin/pkill
+(export control_planes=1 && upgrade node) && ended $api && grep -q 'restart kubelet' systemctl || die "$(cat out systemctl)"
 program v1.34.3 >bin/kubeadm
 
 # ---- what a patch has set is no edit; only a kubeadm of the same minor release can compare all

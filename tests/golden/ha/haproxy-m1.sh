@@ -14,7 +14,49 @@ PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
 has_vip() { ip -o addr show to '10.230.255.168' | grep -q .; }
 who_else() { timeout "$1" arping -D -c 1 -w 1 -I 'eth0' '10.230.255.168' 2>/dev/null | grep -oE '(..:){5}..'; }
-own='/run/hactl-haproxy.sock' others='10.230.255.12:8443 10.230.255.13:8443'
+own='/run/hactl-haproxy.sock' others='10.230.255.12:8443 10.230.255.13:8443' node='m1'
+pki=/etc/kubernetes/pki etcd_pki=/etc/kubernetes/pki/etcd
+
+# Finds and ends the processes of this node's control plane, and restarts its kubelet.
+# In: node (its name in the cluster).
+
+# pod_pids NAME: prints the processes of the static pod kube-system/NAME. A program's name proves nothing: other pods run
+# etcd, too. A process's cgroup has the UID of its pod, which has no dashes if the pod is static. The directory of the
+# pod's logs has both its UID and its name.
+pod_pids() (
+	set +f
+	grep -lsx "$(printf %.15s "$1")" /proc/[0-9]*/comm | while read -r file; do
+		uid=$(sed -n 's#.*[-/]pod\([0-9a-f]\{32\}\)[./].*#\1#p' "${file%/comm}/cgroup" 2>/dev/null | head -n 1)
+		[ "$uid" ] || continue
+		process=${file%/comm}
+		for logs in /var/log/pods/*_"$uid"; do
+			[ -e "$logs" ] && [ "${logs##*/}" != "kube-system_$1-${node}_$uid" ] || echo "${process##*/}"
+		done
+	done
+)
+
+# pod_signal SIGNAL NAME: fails if the pod does not run.
+pod_signal() {
+	# shellcheck disable=SC2046 # a list
+	set -- "$1" $(pod_pids "$2")
+	[ $# -gt 1 ] && kill -s "$@" 2>/dev/null
+}
+
+# pod_end SIGNAL NAME: returns when its present processes have ended. After 10 s they get a SIGKILL, which does not harm
+# etcd's data. Fails after a minute.
+pod_end() (
+	for pid in $(pod_pids "$2"); do
+		for try in $(seq 300); do
+			case $try in 1) kill -s "$1" "$pid" ;; 50) kill -s KILL "$pid" ;; *) kill -0 "$pid" ;; esac 2>/dev/null || continue 2
+			sleep 0.2
+		done
+		echo "cannot stop $2" >&2
+		return 1
+	done
+)
+
+# A kubelet waits up to 5 minutes before it starts a container that has ended several times. A restart skips that wait.
+restart_kubelet() { systemctl restart kubelet 9>&-; }
 
 # A move breaks connections that are being opened. So for its last moment, a holder forwards new ones to the next holder:
 # they wait in the kernel's ARP queue until that node announces the VIP. The rule expires by itself.
@@ -52,15 +94,12 @@ hand_over() {
 		etcd maintenance/transfer-leadership "{\"targetID\":$id}"
 	done
 }
-# An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first. If it
-# is still running after 10 s, systemd's SIGTERM is the second one, which ends it at once.
-end_api() {
-	pkill -x kube-apiserver && for _ in $(seq 50); do sleep 0.2; pkill -0 -x kube-apiserver || return; done
-}
+# An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first.
+end_api() { pod_end TERM kube-apiserver; }
 etcd() {
-	pki=/etc/kubernetes/pki/etcd self='10.230.255.11:8443'
-	curl -q -sf --noproxy '*' --max-time 2 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
-		--key $pki/healthcheck-client.key -d "$2" "https://${self%:*}:2379/v3/$1"
+	self='10.230.255.11:8443'
+	curl -q -sf --noproxy '*' --max-time 2 --cacert "$etcd_pki/ca.crt" --cert "$etcd_pki/healthcheck-client.crt" \
+		--key "$etcd_pki/healthcheck-client.key" -d "$2" "https://${self%:*}:2379/v3/$1"
 }
 run=/run/hactl-vip.run # without it, await_next does not start keepalived again
 case ${1:-} in # ExecStop and ExecStopPost of keepalived.service
@@ -78,8 +117,8 @@ set -f # URLs are not file name patterns
 question='{readyz?exclude=etcd&exclude=etcd-readiness,api/v1/namespaces/default/services/kubernetes}'
 cert=/var/lib/kubelet/pki/kubelet-client-current.pem
 if [ -r $cert ]; then cert="--cert $cert"; else cert=; fi
-ca=/etc/kubernetes/pki/ca.crt
-if [ -r $ca ]; then trust="--cacert $ca"; else trust=-k; fi
+ca=$pki/ca.crt
+if [ -r "$ca" ]; then trust="--cacert $ca"; else trust=-k; fi
 
 # shellcheck disable=SC2086 # an option and its file
 get() { exec curl -q -s --noproxy '*' --fail-early $cert -o /dev/null -w ' %{http_code}/%{ssl_verify_result}' "$@"; }

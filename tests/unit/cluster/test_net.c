@@ -39,7 +39,7 @@ static struct lab *make(void)
 	l->inv.vip.address = "10.0.0.9";
 	l->inv.vip.virtual_router_id = 51;
 	l->run = (struct run){ .inv = &l->inv, .now = &l->now, .nodes = l->nodes, .n = 4, .all.run = &l->run };
-	l->run.kubeadm = (struct kubeadm_facts){ .bind_port = 6443, .etcd_dir = "/data/etcd" };
+	l->run.want = (struct plane){ .api_port = 6443, .etcd.port = 2379, .peer_port = 2380, .etcd_dir = (char *)"/data/etcd" };
 	return l;
 }
 

@@ -141,7 +141,7 @@ static void a_scenario_may_not_end_with_several_holders_or_none(void **state)
 static void what_a_node_notes_is_harmless(void **state)
 {
 	struct inventory inv = { .vip.address = (char *)"10.0.0.9" };
-	struct run run = { .inv = &inv };
+	struct run run = { .inv = &inv, .want = { .pki_dir = (char *)"", .etcd_pki_dir = (char *)"", .etcd_dir = (char *)"" } };
 	struct node n = { .run = &run, .name = "m1", .address = (char *)"10.0.0.11", .remote = remote_fake() };
 	struct drill_damage dm = { .node = &n, .kind = DRILL_STOP };
 	auto_err struct err err = ERR_INIT;

@@ -21,11 +21,13 @@ static const struct ha_peer peers6[] = {
 };
 
 static const struct ha_vip vip4 = {
+	.paths = "pki=/etc/kubernetes/pki etcd_pki=/etc/kubernetes/pki/etcd\n", .etcd_port = 2379,
 	.address = "10.230.255.168", .interface = "eth0", .prefix = 24, .virtual_router_id = 51, .unicast = true,
 	.timing = { .advert_ms = 200 },
 	.api_port = 6443, .peers = peers4, .npeers = 3,
 };
 static const struct ha_vip vip6 = {
+	.paths = "pki=/etc/kubernetes/pki etcd_pki=/etc/kubernetes/pki/etcd\n", .etcd_port = 2379,
 	.address = "fd00:10:230:255::168", .interface = "eth0", .prefix = 64, .virtual_router_id = 51, .unicast = true,
 	.timing = { .advert_ms = 200 },
 	.api_port = 6443, .peers = peers6, .npeers = 3,

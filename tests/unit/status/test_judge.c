@@ -179,7 +179,7 @@ static void a_database_near_its_quota_or_mostly_unused_is_a_risk(void **state)
 	struct fixture *c = healthy(3);
 
 	(void)state;
-	c->steps[0].facts.etcd_quota = (char *)"1048576000";
+	c->steps[0].plane.pods[PLANE_ETCD].options = (struct strs){ (char *[]){ (char *)"quota-backend-bytes=1048576000" }, 1 };
 	for (int i = 0; i < 3; i++)
 		c->st.nodes[i].etcd.db_size = 1200 << 20;
 	c->st.nodes[2].etcd.db_used = 100 << 20;

@@ -60,9 +60,13 @@ static inline void describe(const struct sim *s, const char *path, const char *k
 		s->api.port);
 	for (int i = 1; i <= SIM_NODES; i++)
 		fprintf(f, "%s  - {name: m%d, address: 127.0.1.1%d}\n", i == 3 && s->m3_is_worker ? "workers:\n" : "", i, i);
-	fprintf(f, "kubeadm: {config: %s%s%s}\n", kubeadm, s->files ? ", files: " : "", s->files ? s->files : "");
-	fprintf(k, "apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
-		s->api.port);
+	if (!s->kubeadm_file || *s->kubeadm_file)
+		fprintf(f, "kubeadm: {config: %s%s%s}\n", kubeadm, s->files ? ", files: " : "", s->files ? s->files : "");
+	if (s->kubeadm_file)
+		fputs(s->kubeadm_file, k);
+	else
+		fprintf(k, "apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
+			s->api.port);
 	if (s->pod_subnet)
 		fprintf(k, "---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\nnetworking: {podSubnet: %s}\n", s->pod_subnet);
 	if (s->etcd_disks)
@@ -177,7 +181,7 @@ static inline void assert_cluster(struct sim *s)
 
 		assert_true(n->keepalived && n->kubelet_conf && n->apiserver && n->etcd && n->listed && !*n->interrupted);
 		assert_int_equal(n->member, SIM_STARTED);
-		assert_string_equal(remote_fake_text(n->fake, SIM_PKI "ca.key", &mode), s->ca.key_pem);
+		assert_string_equal(sim_text(n, "ca.key", &mode), s->ca.key_pem);
 		assert_int_equal(mode, 0600);
 	}
 }

@@ -17,7 +17,13 @@
 #define SIM_NEXT "v1.21.1" /* for upgrades from v1.20.2 */
 #define SIM_LATER "v1.22.3"
 static const char *const sim_releases[] = { "v1.20.2", SIM_NEXT, SIM_LATER };
-#define SIM_PKI "/etc/kubernetes/pki/"
+
+/* Where the control plane is. A test may set another one before it starts a cluster. */
+struct sim_layout {
+	const char *pki, *etcd_dir;
+	int etcd_port, peer_port;
+};
+static struct sim_layout sim_layout = { "/etc/kubernetes/pki", "/var/lib/etcd", 2379, 2380 };
 
 #define SIM_BREAKS 3 /* how a kubeadm ends that is meant to fail */
 
@@ -61,6 +67,8 @@ struct sim_node {
 	int kubeadms, followed;
 	int quiet;           /* scripts that the next kubeadm needs; all but the last find it waiting */
 	int busy;            /* tries that the next job needs; all but the last find an earlier one running */
+	const char *facts;   /* more lines of facts.sh; may be NULL */
+	const char *api_options; /* more of its API server: '"--v=2", '; may be NULL */
 	bool job_dies;       /* with its connection */
 };
 
@@ -132,6 +140,11 @@ struct sim {
 	bool breaks_upgrade;    /* the next one fails when its work is done */
 	int renewals;           /* of leases by the controller manager and the scheduler */
 	bool managers_wait;     /* until a kubelet restarts */
+	const char *kubeadm_file; /* its text, instead of the usual one; "": hactl.yaml names none */
+	/* Answer a request to the API, or act on a script, before the cluster does. true: done. May be NULL. */
+	bool (*asked)(struct sim *s, const char *request, struct buf *body);
+	bool (*ran)(struct sim_node *n, const char *script);
+	void *data;             /* for these */
 	bool encrypts;          /* Secrets, with the keys in /etc/kubernetes/enc.yaml */
 };
 
@@ -168,7 +181,7 @@ static inline void sim_list_members(const struct sim *s, struct buf *body)
 			buf_puts(body, s->m3_peer);
 		else
 			buf_printf(body, "127.0.1.1%d", i + 1);
-		buf_printf(body, ":2380\"]%s", m == SIM_LEARNER ? ",\"isLearner\":true" : "");
+		buf_printf(body, ":%d\"]%s", sim_layout.peer_port, m == SIM_LEARNER ? ",\"isLearner\":true" : "");
 		if (m == SIM_STARTED)
 			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : "m", i + 1);
 		buf_puts(body, "}");
@@ -259,6 +272,8 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	works = sim_has_quorum(s) && !s->killed;
 	if (!works) {
 		buf_puts(&body, "{\"kind\":\"Status\",\"message\":\"etcdserver: request timed out\"}");
+	} else if (s->asked && s->asked(s, request, &body)) {
+		/* answered */
 	} else if (strstr(request, " /livez") || strstr(request, " /readyz")) {
 		buf_puts(&body, "ok");
 	} else if (!strncmp(request, "GET /api/v1/pods?fieldSelector=spec.nodeName%3Dm3&", 50) && s->pods) {
@@ -326,11 +341,23 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 
 /* ---- a node ---- */
 
+/* The caller frees it. */
+static inline char *sim_path(const char *name)
+{
+	return *name == '/' ? strs_copy(name) : buf_text("%s/%s", sim_layout.pki, name);
+}
+
+static inline const char *sim_text(const struct sim_node *n, const char *name, mode_t *mode)
+{
+	auto_free char *path = sim_path(name);
+
+	return remote_fake_text(n->fake, path, mode);
+}
+
 static inline void sim_file(struct sim_node *n, const char *name, const char *text, mode_t mode)
 {
-	char path[128];
+	auto_free char *path = sim_path(name);
 
-	snprintf(path, sizeof(path), "%s%s", *name == '/' ? "" : SIM_PKI, name);
 	remote_fake_file(n->fake, path, text, mode);
 }
 
@@ -383,13 +410,10 @@ static inline void sim_init(struct sim_node *n)
 static inline bool sim_shared_pki_is_there(const struct sim_node *n)
 {
 	static const char *const names[] = { "ca.crt", "ca.key", "sa.key", "etcd/ca.key", "front-proxy-ca.key" };
-	char path[128];
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-		snprintf(path, sizeof(path), SIM_PKI "%s", names[i]);
-		if (!remote_fake_text(n->fake, path, NULL))
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (!sim_text(n, names[i], NULL))
 			return false;
-	}
 	return true;
 }
 
@@ -613,7 +637,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 {
 	int status = 0;
 
-	if (strstr(script, "\njob() {") && n->busy && --n->busy)
+	if ((strstr(script, "\njob() {") && n->busy && --n->busy) || (n->sim->ran && n->sim->ran(n, script)))
 		return 0;
 	if (strstr(script, "\njob() {"))
 		sim_take_id(n, script, strlen(script));
@@ -631,7 +655,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		sim_restore(n, script);
 	else if (strstr(script, "certs renew all"))
 		sim_renew(n, script);
-	else if (strstr(script, "(controller-manager|scheduler)"))
+	else if (strstr(script, "names='kube-controller-manager kube-scheduler'"))
 		n->managers_outdated = false;
 	else if (strstr(script, "ln -sf kubelet-client-hactl.pem"))
 		n->kubelet_ended = false;
@@ -642,9 +666,9 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 	}
 	else if (strstr(script, "/etc/kubernetes/.etcd.hactl"))
 		sim_revive(n, script);
-	else if (strstr(script, "systemctl reboot"))
+	else if (strstr(script, "systemctl reboot) "))
 		sim_reboot(n);
-	else if (strstr(script, "systemctl restart kubelet"))
+	else if (strstr(script, "; restart_kubelet\n"))
 		sim_restart_kubelet(n);
 	else if (strstr(script, "/etc/sysctl.d/hactl.conf"))
 		n->forwarding_off = false;
@@ -680,16 +704,41 @@ static inline void sim_tell_file(const struct sim_node *n, const char *key, cons
 
 static inline void sim_tell_pki(const struct sim_node *n, const char *name, struct buf *out)
 {
-	char path[128], sha[65];
+	char sha[65];
 	const char *text;
 	mode_t mode;
 
-	snprintf(path, sizeof(path), "%s%s", *name == '/' ? "" : SIM_PKI, name);
-	text = remote_fake_text(n->fake, path, &mode);
+	text = sim_text(n, name, &mode);
 	if (!text || (n->external_ca && !strcmp(name, "ca.key")))
 		return;
 	pki_sha256(text, strlen(text), sha);
 	buf_printf(out, "pki=%s %s %o\n", name, sha, mode);
+}
+
+static inline void sim_tell_pod(const char *name, const char *options, struct buf *out)
+{
+	buf_printf(out, "manifest=/etc/kubernetes/manifests/%1$s.yaml\t{kind: Pod, metadata: {name: %1$s, namespace: kube-system}, spec: {"
+		   "containers: [{command: [%2$s], volumeMounts: [{name: a, mountPath: /etc/kubernetes}, {name: b, mountPath: %3$s}, {name: c, mountPath: %4$s}]}], "
+		   "volumes: [{name: a, hostPath: {path: /etc/kubernetes}}, {name: b, hostPath: {path: %3$s}}, {name: c, hostPath: {path: %4$s}}]}}\n",
+		   name, options, sim_layout.pki, sim_layout.etcd_dir);
+}
+
+static inline void sim_tell_pods(const struct sim_node *n, struct buf *out)
+{
+	const struct sim_layout *l = &sim_layout;
+	auto_free char *api = buf_text("%s%s--secure-port=%d, --client-ca-file=%s/ca.crt, --etcd-certfile=%s/apiserver-etcd-client.crt, "
+				       "'--etcd-servers=https://127.0.0.1:%d'", n->api_options ? n->api_options : "",
+				       n->sim->encrypts ? "--encryption-provider-config=/etc/kubernetes/enc.yaml, " : "",
+				       n->sim->api.port, l->pki, l->pki, l->etcd_port);
+	auto_free char *etcd = buf_text("--data-dir=%s, --trusted-ca-file=%s/etcd/ca.crt, '--listen-client-urls=https://127.0.0.1:%d', "
+					"'--listen-peer-urls=https://127.0.1.1%d:%d'", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
+					l->pki, l->etcd_port, n->number, l->peer_port);
+	bool aside = !strcmp(n->interrupted, "restore");
+
+	if (n->apiserver || aside)
+		sim_tell_pod("kube-apiserver", api, out);
+	if (n->etcd || aside)
+		sim_tell_pod("etcd", etcd, out);
 }
 
 static inline void sim_tell_kubernetes(const struct sim_node *n, struct buf *out)
@@ -706,7 +755,8 @@ static inline void sim_tell_kubernetes(const struct sim_node *n, struct buf *out
 	if (n->etcd)
 		buf_puts(out, "has=manifests/etcd.yaml\n");
 	if (n->waits)
-		buf_puts(out, "listen=2379 etcd\n");
+		buf_printf(out, "listen=%d etcd\n", sim_layout.etcd_port);
+	sim_tell_pods(n, out);
 	if (n->etcd_data)
 		buf_puts(out, "etcd_data=yes\n");
 	if (*n->interrupted)
@@ -771,8 +821,7 @@ static inline void sim_facts(const struct sim_node *n, struct buf *out)
 		buf_printf(out, "resolv_conf=%s\n", n->sim->resolv_conf);
 	if (n->sim->etcd_disks && !n->etcd_data)
 		buf_puts(out, "etcd_disk_empty=yes\n");
-	if (n->sim->encrypts)
-		buf_puts(out, "encryption_config=/etc/kubernetes/enc.yaml\n");
+	buf_puts(out, n->facts ? n->facts : "");
 	if (n->keepalived)
 		buf_puts(out, "keepalived_enabled=enabled\nkeepalived_active=active\n");
 	if (n->keepalived && n->number == 1)
@@ -819,7 +868,7 @@ static inline void sim_reach(struct sim_node *n, const struct remote_exec *e)
 	static const char start[] = "https://127.0.1.1";
 	const char *url = memmem(e->input, e->input_len, start, sizeof(start) - 1);
 	int port = url ? atoi(url + sizeof(start) + 1) : 0;
-	bool there = port == 10250 ? n->sim->kubelet_port : port == 2380 && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
+	bool there = port == 10250 ? n->sim->kubelet_port : port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
 
 	remote_fake_answer(n->fake, "time_connect", 0, there ? "0.000312" : "0.000000", "");
 }
@@ -907,7 +956,7 @@ static inline int sim_tunnel(struct remote *remote, const char *host, int port, 
 	struct sim_remote *r = (struct sim_remote *)remote;
 	int pair[2];
 
-	if (strcmp(host, "127.0.0.1") || port != 2379 || !sim_etcd_listens(r))
+	if (strcmp(host, "127.0.0.1") || port != sim_layout.etcd_port || !sim_etcd_listens(r))
 		return err_set(err, ERR_CONNECT, "nothing listens at '%s:%d'", host, port);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
 	server_take(&r->node->gateway, pair[1]);

@@ -146,7 +146,7 @@ static void a_dry_run_of_a_repair_changes_nothing(void **state)
 	assert_harmless(&s, reset_all, true);
 	s.full = true;
 	assert_harmless(&s, disarm, true);
-	remote_fake_file(s.nodes[1].fake, SIM_PKI "sa.pub", s.sa.pub_pem, 0666);
+	sim_file(&s.nodes[1], "sa.pub", s.sa.pub_pem, 0666);
 	assert_harmless(&s, push_certs, true);
 	strcpy(s.nodes[2].interrupted, "reset");
 	assert_harmless(&s, steps_apply, true);
@@ -197,12 +197,12 @@ static void a_dual_stack_node_reports_an_address_of_each_family(void **state)
 		{ (char *)"eth0", (char *)"fe80::1", 64 }, { (char *)"eth0", (char *)"fd00::9", 128 }, { (char *)"eth0", (char *)"fd00::11", 64 },
 	};
 	const struct inventory inv = { .vip = { .address = (char *)"10.0.0.9", .second = (char *)"fd00::9" } };
-	struct run run = { .inv = &inv, .kubeadm.service_subnet = "10.96.0.0/12" };
+	struct run run = { .inv = &inv, .want.service_subnet = (char *)"10.96.0.0/12" };
 	const struct node n = { .run = &run, .address = (char *)"10.0.0.11", .facts = { .addrs = addrs, .naddrs = 6 } };
 	auto_free char *one = steps_node_ip(&n), *both = NULL;
 
 	(void)state;
-	run.kubeadm.service_subnet = "10.96.0.0/12,fd00:96::/112";
+	run.want.service_subnet = (char *)"10.96.0.0/12,fd00:96::/112";
 	both = steps_node_ip(&n);
 	assert_string_equal(one, "10.0.0.11");
 	assert_string_equal(both, "10.0.0.11,fd00::11");
@@ -211,7 +211,7 @@ static void a_dual_stack_node_reports_an_address_of_each_family(void **state)
 static void no_proxy_has_the_pods_of_either_file(void **state)
 {
 	const struct inventory inv = { .endpoint_host = (char *)"api", .pod_subnet = "10.244.0.0/16" };
-	const struct run run = { .inv = &inv, .kubeadm = { .service_subnet = "10.96.0.0/12", .dns_domain = "cluster.local" } };
+	const struct run run = { .inv = &inv, .want.service_subnet = (char *)"10.96.0.0/12", .kubeadm.dns_domain = "cluster.local" };
 	auto_free char *direct = preflight_no_proxy(&run);
 
 	(void)state;
@@ -221,7 +221,7 @@ static void no_proxy_has_the_pods_of_either_file(void **state)
 static void kubeadm_gets_no_other_check_beside_all(void **state)
 {
 	struct inventory inv = { 0 };
-	struct run run = { .inv = &inv, .kubeadm.etcd_dir = "/var/lib/etcd" };
+	struct run run = { .inv = &inv, .want.etcd_dir = (char *)"/var/lib/etcd" };
 	const struct node n = { .run = &run, .facts.etcd_disk_empty = true };
 	auto_strs struct strs usual = STRS_INIT, all = STRS_INIT;
 

@@ -16,12 +16,14 @@
 #include "upgrade/upgrade.h"
 
 static struct run_upgrade options;
+static bool allows_outage;
 static bool installs;
 static struct buf snapshot = BUF_INIT;
 
 static int upgrade(struct run *r, struct err *err)
 {
 	r->opt.upgrade = options;
+	r->opt.allows_outage = allows_outage;
 	r->opt.install = installs;
 	return upgrade_cluster(r, err);
 }
@@ -43,6 +45,7 @@ static void begin(struct sim *s, bool with_worker)
 	if (!snapshot.len)
 		snapshot_stream(&snapshot);
 	s->snapshot = &snapshot;
+	allows_outage = false;
 	options = (struct run_upgrade){ .version = SIM_NEXT };
 }
 
@@ -285,6 +288,7 @@ static char found[64]; /* codes of problems */
 static int look_at_nodes(struct run *r, struct err *err)
 {
 	r->opt.upgrade = options;
+	r->opt.allows_outage = allows_outage;
 	r->opt.upgrade.last = options.version;
 	if (cluster_open(r, err) < 0 || run_each(r, NULL, 0, upgrade_check_node, err) < 0)
 		return -1;
@@ -316,6 +320,7 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 static int look_at_etcd(struct run *r, struct err *err)
 {
 	r->opt.upgrade = options;
+	r->opt.allows_outage = allows_outage;
 	if (cluster_open(r, err) < 0 || upgrade_check_learners(r, err) < 0)
 		return -1;
 	problem_tell(r);
@@ -372,7 +377,7 @@ static void two_control_plane_nodes_cannot_do_without_an_outage(void **state)
 	begin(&s, true);
 	s.patience_ms = 1;
 	assert_refuses(&s, ERR_QUORUM, "--allow-outage");
-	options.allow_outage = true;
+	allows_outage = true;
 	assert_upgrades(&s, true);
 	assert_string_equal(s.upgrades, "apply2 node1 node3 ");
 	sim_stop(&s);

@@ -1,0 +1,100 @@
+#include "run/planes.h"
+
+#include <string.h>
+
+#include "run/run.h"
+
+const struct plane *run_plane(const struct run *r)
+{
+	return r->running.runs ? &r->running : &r->want;
+}
+
+const struct plane *node_plane(const struct node *n)
+{
+	return n->plane.runs ? &n->plane : run_plane(n->run);
+}
+
+char *node_pki_path(const struct node *n, const char *name)
+{
+	return plane_pki_path(node_plane(n), name);
+}
+
+char *node_paths(const struct node *n)
+{
+	const struct plane *p = node_plane(n);
+	auto_strs struct strs more = STRS_INIT;
+
+	facts_list_unusual_certs(p, &more);
+	auto_free char *shared = strs_join(&p->shared, " "), *certs = strs_join(&more, " ");
+
+	return buf_text("%s %s %s %s %s", p->pki_dir, p->etcd_pki_dir, p->etcd_dir, shared, certs);
+}
+
+bool node_find_plane(struct node *n)
+{
+	plane_release(&n->plane);
+	plane_from_pods(n->facts.static_pods.pods, run_plane(n->run), &n->plane);
+	auto_free char *paths = node_paths(n);
+
+	return n->asked_paths && !strcmp(paths, n->asked_paths);
+}
+
+/* What an interrupted init or join has left may be reset, and made again from another file. */
+static bool speaks_for_cluster(const struct node *n)
+{
+	const struct facts *f = &n->facts;
+
+	return node_is_seen(n) && n->inv->control_plane && n->plane.runs &&
+	       (!f->interrupted || f->interrupted == FACTS_RESTORE);
+}
+
+/* One etcd member among the nodes is enough to need the guards of its quorum. */
+static int rank_of(const struct node *n)
+{
+	if (!speaks_for_cluster(n))
+		return 0;
+	return 1 + 2 * (n->plane.pods[PLANE_ETCD].file != NULL) +
+	       (n->plane.pods[PLANE_API].file != NULL);
+}
+
+bool run_find_plane(struct run *r)
+{
+	const struct node *best = NULL;
+	bool any = false;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (rank_of(n) > (best ? rank_of(best) : 0))
+			best = n;
+	if (!best)
+		return false;
+	plane_release(&r->running);
+	plane_for_newcomers(&best->plane, &r->want, &r->running);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (node_is_seen(n) && !node_find_plane(n))
+			any = n->stale = true;
+	return any;
+}
+
+/* keepalived moves an address, not a port. Clients of the VIP reach the API server itself, or
+ * the HAProxy on the same node. */
+int run_check_port(const struct run *r, struct err *err)
+{
+	const char *file = r->inv->kubeadm.config;
+	const char *whose = r->running.runs ? "the cluster" : file ? file : "kubeadm's default";
+	int port = run_plane(r)->api_port;
+	bool equal = r->inv->endpoint_port == port;
+
+	if (!run_has_vip(r) || equal != run_has_haproxy(r))
+		return 0;
+	if (equal)
+		return err_set(err, ERR_CONFIG,
+			       "HAProxy and the API server cannot both use port %d on a node "
+			       "(endpoint in %s, localAPIEndpoint.bindPort in %s); use endpoint "
+			       "'%s:8443', or another bindPort",
+			       port, r->inv->path, whose, r->inv->endpoint_host);
+	return err_set(
+		err, ERR_CONFIG,
+		"the endpoint '%s' in %s has port %d, but the API servers use port %d "
+		"(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: haproxy",
+		r->inv->endpoint, r->inv->path, r->inv->endpoint_port, port, whose);
+}

@@ -1,0 +1,23 @@
+# templates/pods-restart.sh ends the node's own static pods, and no other process of the same name.
+# shellcheck shell=sh source-path=SCRIPTDIR
+. "$(dirname "$0")/lib.sh"
+
+isolate
+start() { sleep 60 & pid=$! servers="$servers $!" && in_pod "$pid" "$@"; }
+
+start etcd && own=$pid
+start etcd shop_etcd-0 0a1b2c3d-0000-4000-8000-00000000cafe && application=$pid
+start etcd kube-system_etcd-m1 1a1b2c3d-0000-4000-8000-00000000cafe && namesake=$pid
+start etcd kube-system_etcd-events-m1 && static=$pid
+start kube-apiserver team-a_kube-apiserver-m1 && hosted=$pid
+start etcd && service=$pid
+echo 0::/system.slice/etcd.service >"proc/$service/cgroup"
+start kube-scheduler && cgroupfs=$pid
+echo "4:memory:/kubepods/burstable/pod$(printf %032d "$pid")/$(printf %064d 1)" >"proc/$pid/cgroup"
+start kube-controller-manager && without_logs=$pid
+rm -r logs/kube-system_kube-controller-manager-*
+
+{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#" "$tests/../templates/pods-restart.sh"; } >restart
+names='kube-apiserver etcd kube-controller-manager kube-scheduler' sh restart || die "exit status $?"
+for pid in "$own" "$cgroupfs" "$without_logs"; do ended "$pid" || die "$(cat "proc/$pid/comm") still runs"; done
+for pid in "$application" "$namesake" "$static" "$hosted" "$service"; do kill -0 "$pid" || die "it has ended $(ls -d logs/*"$pid")"; done
