@@ -20,8 +20,10 @@
 /* Files of this machine, which no shell ever sees. */
 static const char *const local_paths[] = {
 	"ssh.identityFile", "ssh.passwordFile", "ssh.sudoPasswordFile", "ssh.config", "ssh.knownHostsFile",
-	"kubeadm.config", NULL,
+	"kubeadm.config", "kubeadm.files", NULL,
 };
+/* A command for the shell of this machine, by design. */
+static const char *const commands[] = { "drill.powerCommand", NULL };
 /* Words of keepalived.conf, which ends a word at a blank and has its own special characters. */
 static const char *const keepalived_words[] = { "vip.interface", NULL };
 
@@ -74,7 +76,7 @@ static void try_value(const char *key, const char *value, const json_t *config)
 	if (!is_accepted(config))
 		return;
 	accepted++;
-	if (ends_in_one_of(key, local_paths))
+	if (ends_in_one_of(key, local_paths) || ends_in_one_of(key, commands))
 		return;
 	if (ends_in_one_of(key, keepalived_words) ? !is_keepalived_word(value) : !is_harmless(value))
 		fail_msg("%s: '%s' is taken", key, value);
@@ -118,11 +120,15 @@ static void walk(json_t *config, const char *prefix, json_t *parent, const json_
 		const json_t *items = json_object_get(property, "items");
 		const json_t *inner = json_object_get(items ? items : property, "properties");
 		json_t *child = json_object_get(parent, name);
+		bool added = inner && !child;
 		char *key;
 
+		if (json_object_get(property, "deprecated")) /* its value is never read */
+			continue;
+		assert_true(is_accepted(config) || strstr(prefix, "taints") || strstr(prefix, "workers"));
 		assert_true(asprintf(&key, "%s%s%s", prefix, *prefix ? "." : "", name) > 0);
 		try_at(config, key, parent, name);
-		if (inner && !child) {
+		if (added) {
 			child = json_object();
 			json_object_set_new(parent, name, items ? json_pack("[o]", child) : child);
 		} else if (json_is_array(child)) {
@@ -130,6 +136,8 @@ static void walk(json_t *config, const char *prefix, json_t *parent, const json_
 		}
 		if (inner && json_is_object(child))
 			walk(config, key, child, items ? items : property);
+		if (added)
+			json_object_del(parent, name);
 		free(key);
 	}
 }
