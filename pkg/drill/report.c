@@ -125,6 +125,10 @@ void drill_report_json(const struct drill_report *r, const struct drill_result *
 			      (json_int_t)(one->struck_ms ? one->struck_ms - one->break_ms : -1),
 			      "restoreMs", (json_int_t)(one->restore_ms - one->break_ms), "wholeMs",
 			      (json_int_t)(one->whole_ms ? one->whole_ms - one->break_ms : -1));
+	json_t *times = json_object_get(o, "times");
 
+	/* the names in earlier builds */
+	json_object_set(o, "mended", json_object_get(o, "restored"));
+	json_object_set(times, "mendMs", json_object_get(times, "restoreMs"));
 	term_print_json(out, o);
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../../../pkg/drill/html.c"
+#include "drill/state.h"
 
 static void a_report_has_neither_tags_nor_marks_of_others(void **state)
 {
@@ -30,11 +31,29 @@ static void the_median_of_two_runs_lies_between_them(void **state)
 	assert_non_null(strstr(text, " 2    1900 ms    3000 ms\n"));
 }
 
+static void json_has_the_earlier_names_beside_the_new_ones(void **state)
+{
+	struct node m1 = { .name = "m1" };
+	struct drill drill = { .nodes = { &m1 }, .n = 1 };
+	struct drill_result one = { .restored.sum_ms = 70, .break_ms = 1000, .restore_ms = 6000 };
+	auto_free char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	(void)state;
+	drill_report_json(&(struct drill_report){ .drill = &drill, .v = &one, .n = 1 }, &one, out);
+	fclose(out);
+	assert_non_null(strstr(text, "\"restored\":{\"longestMs\":0,\"sumMs\":70,"));
+	assert_non_null(strstr(text, "\"mended\":{\"longestMs\":0,\"sumMs\":70,"));
+	assert_non_null(strstr(text, "\"restoreMs\":5000,\"wholeMs\":-1,\"mendMs\":5000}"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_report_has_neither_tags_nor_marks_of_others),
 		cmocka_unit_test(the_median_of_two_runs_lies_between_them),
+		cmocka_unit_test(json_has_the_earlier_names_beside_the_new_ones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
