@@ -15,12 +15,18 @@
 #include "base/file.h"
 #include "base/mask.h"
 #include "base/safe.h"
+#include "term/term.h"
 
 #define MAX_FILE (64 << 20) /* keeps a 'status --watch' of several weeks from filling the disk */
+#define TRACED_OUTPUT (1 << 20)
 
-struct log {
+struct sink {
 	int fd; /* -1 if there is none, or after an error */
 	size_t left;
+};
+
+struct log {
+	struct sink file, trace;
 	char *path;
 	struct remote_log hook;
 	pthread_mutex_t lock; /* keeps records whole */
@@ -35,43 +41,52 @@ static void stamp(struct buf *out)
 }
 
 /* Closes the file after an error: a run does not fail because of its log. */
-static void write_to(struct log *l, const char *text, size_t len)
+static void write_to(struct sink *s, const char *text, size_t len)
 {
 	static const char full[] = "size limit reached; nothing more is logged\n";
 
-	if (len > l->left) {
+	if (len > s->left) {
 		text = full;
 		len = sizeof(full) - 1;
-		l->left = len;
+		s->left = len;
 	}
-	l->left -= len;
-	while (l->fd >= 0 && len) {
-		ssize_t n = write(l->fd, text, len);
+	s->left -= len;
+	while (s->fd >= 0 && len) {
+		ssize_t n = write(s->fd, text, len);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0) {
-			l->left = 0;
+			s->left = 0;
 			break;
 		}
 		text += n;
 		len -= (size_t)n;
 	}
-	if (!l->left && l->fd > 2)
-		close(l->fd);
-	if (!l->left)
-		l->fd = -1;
+	if (!s->left && s->fd > 2)
+		close(s->fd);
+	if (!s->left)
+		s->fd = -1;
+}
+
+static void write_record(struct sink *s, const struct remote_record *rec, size_t max_output)
+{
+	auto_buf struct buf text = BUF_INIT;
+
+	if (s->fd < 0)
+		return;
+	stamp(&text);
+	remote_record_text(rec, max_output, &text);
+	write_to(s, buf_str(&text), text.len);
 }
 
 static void record(void *ctx, const struct remote_record *rec)
 {
-	auto_buf struct buf text = BUF_INIT;
 	struct log *l = ctx;
 
 	pthread_mutex_lock(&l->lock);
-	stamp(&text);
-	remote_record_text(rec, REMOTE_LOG_OUTPUT, &text);
-	write_to(l, buf_str(&text), text.len);
+	write_record(&l->file, rec, REMOTE_LOG_OUTPUT);
+	write_record(&l->trace, rec, TRACED_OUTPUT);
 	pthread_mutex_unlock(&l->lock);
 }
 
@@ -95,7 +110,8 @@ void log_line(struct log *l, const char *node, const char *fmt, ...)
 	pthread_mutex_lock(&l->lock);
 	stamp(&line);
 	buf_printf(&line, "%s%s%s\n", node ? node : "", node ? ": " : "", buf_str(&safe));
-	write_to(l, buf_str(&line), line.len);
+	write_to(&l->file, buf_str(&line), line.len);
+	write_to(&l->trace, buf_str(&line), line.len);
 	pthread_mutex_unlock(&l->lock);
 }
 
@@ -149,11 +165,39 @@ static int open_log(struct log *l, const struct log_options *o, struct err *err)
 		l->path = MUST(strdup(o->file));
 		return open_given(o->file, err);
 	}
-	l->fd = open_new(l, o, prefix, err);
+	l->file.fd = open_new(l, o, prefix, err);
 	pattern = buf_text("%s[0-9]*.log", prefix);
-	if (l->fd >= 0)
+	if (l->file.fd >= 0)
 		file_keep_newest(o->dir, pattern, LOG_KEPT);
-	return l->fd;
+	return l->file.fd;
+}
+
+const char *log_trace_target(void)
+{
+	const char *to = getenv("HACTL_TRACE");
+
+	return to && *to && strcmp(to, "0") && strcmp(to, "false") ? to : NULL;
+}
+
+/* Only warns of an error, so that the run keeps its ordinary log. */
+static int open_trace(void)
+{
+	auto_err struct err why = ERR_INIT;
+	const char *to = log_trace_target();
+	int fd = -1;
+
+	if (!to)
+		return -1;
+	if (!strcmp(to, "1") || !strcmp(to, "2") || !strcmp(to, "true"))
+		return 2;
+	if (*to != '/')
+		term_printf(stderr,
+			    "warning: HACTL_TRACE is '%s'; use 1 for standard error, or an "
+			    "absolute path\n",
+			    to);
+	else if ((fd = open_given(to, &why)) < 0)
+		term_printf(stderr, "warning: HACTL_TRACE: %s; choose another file\n", why.msg);
+	return fd;
 }
 
 struct log *log_open(const struct log_options *o, struct err *err)
@@ -162,12 +206,15 @@ struct log *log_open(const struct log_options *o, struct err *err)
 
 	pthread_mutex_init(&l->lock, NULL);
 	l->hook = (struct remote_log){ record, l };
-	l->fd = open_log(l, o, err);
-	l->left = l->fd == 2 ? SIZE_MAX : MAX_FILE;
+	l->file.fd = open_log(l, o, err);
+	l->file.left = l->file.fd == 2 ? SIZE_MAX : MAX_FILE;
+	l->trace = (struct sink){ open_trace(), SIZE_MAX };
 	if (err->msg) {
 		log_close(l);
 		return NULL;
 	}
+	if (l->file.fd == 2 && l->trace.fd == 2)
+		l->file.fd = -1;
 	log_line(l, NULL, "hactl %s: process %d, user %d, %s", o->command, (int)getpid(),
 		 (int)getuid(), o->config);
 	return l;
@@ -177,8 +224,10 @@ void log_close(struct log *l)
 {
 	if (!l)
 		return;
-	if (l->fd > 2)
-		close(l->fd);
+	if (l->file.fd > 2)
+		close(l->file.fd);
+	if (l->trace.fd > 2)
+		close(l->trace.fd);
 	pthread_mutex_destroy(&l->lock);
 	free(l->path);
 	free(l);
@@ -196,5 +245,5 @@ const char *log_path(const struct log *l)
 
 bool log_on_terminal(const struct log *l)
 {
-	return l && l->fd == 2 && isatty(2);
+	return l && (l->file.fd == 2 || l->trace.fd == 2) && isatty(2);
 }
