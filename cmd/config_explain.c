@@ -13,6 +13,7 @@
 struct explain_opts {
 	const char *config;
 	int output; /* enum session_output */
+	bool all;
 };
 
 static const struct cli_opt opts[] = {
@@ -20,6 +21,8 @@ static const struct cli_opt opts[] = {
 		"cluster description; '-' reads stdin (default: ./hactl.yaml)"),
 	OPT_CHOICE(struct explain_opts, output, 'o', "output", session_outputs,
 		   "output format (default: text)"),
+	OPT_FLAG(struct explain_opts, all, 0, "all",
+		 "list every combination of up to two failures"),
 	OPT_END,
 };
 
@@ -177,11 +180,11 @@ static json_t *json_settings(const struct proof *p)
 
 	if (p->inv->vip.second)
 		json_array_append_new(addresses, json_string(p->inv->vip.second));
-	return json_pack("{s:o, s:s, s:i, s:i, s:i, s:i, s:b, s:b}", "addresses", addresses,
-			 "checked", has_haproxy(p) ? "haproxy" : "apiServer", "vrrpVersion", 3,
-			 "virtualRouterID", p->inv->vip.virtual_router_id, "advertIntervalMs",
-			 t->advert_ms, "checkIntervalMs", HA_LOOK_MS, "preempt", t->preempt,
-			 "unicast", p->inv->vip.unicast);
+	return json_pack("{s:o, s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:b, s:b}", "addresses",
+			 addresses, "checked", has_haproxy(p) ? "haproxy" : "apiServer",
+			 "vrrpVersion", 3, "virtualRouterID", p->inv->vip.virtual_router_id,
+			 "advertIntervalMs", t->advert_ms, "checkIntervalMs", HA_LOOK_MS, "fall", 1,
+			 "rise", 1, "preempt", t->preempt, "unicast", p->inv->vip.unicast);
 }
 
 static json_t *json_holder(const struct proof *p, int node)
@@ -189,13 +192,20 @@ static json_t *json_holder(const struct proof *p, int node)
 	return node < 0 ? json_null() : json_string(name_of(p, node));
 }
 
+/* A holder gets no bonus. A node whose check fails leaves the election, which VRRP announces as
+ * priority 0. */
 static json_t *json_nodes(const struct proof *p)
 {
 	json_t *list = json_array();
 
-	for (size_t i = 0; i < p->n; i++)
-		json_array_append_new(list, json_pack("{s:s, s:i}", "name", name_of(p, (int)i),
-						      "priority", ha_priority(p->n, i)));
+	for (size_t i = 0; i < p->n; i++) {
+		int priority = ha_priority(p->n, i);
+
+		json_array_append_new(list,
+				      json_pack("{s:s, s:i, s:i, s:i, s:i}", "name",
+						name_of(p, (int)i), "priority", priority, "holding",
+						priority, "failed", 0, "failedAndHolding", 0));
+	}
 	return list;
 }
 
@@ -280,6 +290,55 @@ static void print_json(const struct proof *p)
 	term_print_json(stdout, o);
 }
 
+/* ---- --all ---- */
+
+static void print_failed(const struct proof *p, json_t *failed)
+{
+	auto_buf struct buf text = BUF_INIT;
+	const char *node;
+	json_t *value;
+
+	json_object_foreach(failed, node, value)
+	{
+		const char *part = json_string_value(value);
+
+		buf_printf(&text, "%s%s of %s", text.len ? ", " : "",
+			   has_haproxy(p) && !strcmp(part, "api") ? "haproxy" : part, node);
+	}
+	printf("\n%-34s", buf_str(&text));
+}
+
+/* Prints the next holder: a row for each combination, and a column for each holder before it. */
+static void print_combinations(const struct proof *p)
+{
+	json_t *list = json_combinations(p);
+
+	printf("\n%-34s", "FAILED");
+	for (size_t i = 0; i < p->n; i++)
+		printf(" %-10s", name_of(p, (int)i));
+	printf("  (holder before)");
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *one = json_array_get(list, i);
+		const char *then = json_string_value(json_object_get(one, "then"));
+
+		if (i % p->n == 0)
+			print_failed(p, json_object_get(one, "failed"));
+		printf(" %-10s", then ? then : name_of(p, -1));
+	}
+	putchar('\n');
+	json_decref(list);
+}
+
+/* Skips the advice on the number of nodes, which is part of the verdict. */
+static void print_warnings(const struct inventory *inv)
+{
+	const char *advice = ha_advice((int)inv->ncontrol_plane);
+
+	for (size_t i = 0; i < inv->warnings.n; i++)
+		if (!advice || !strstr(inv->warnings.v[i], advice))
+			term_printf(stderr, "warning: %s\n", inv->warnings.v[i]);
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct explain_opts *o = data;
@@ -291,11 +350,21 @@ static int run(const void *data, char **operands, struct err *err)
 			       *operands);
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0)
 		return -1;
+	if (inv.vip.kube_vip)
+		return err_set(err, ERR_CONFIG,
+			       "%s has vip.provider: kube-vip; hactl cannot predict how a VIP that "
+			       "it does not manage fails over",
+			       inv.path);
 	if (inv.vip.provider == INV_VIP_NONE)
 		return err_set(err, ERR_CONFIG,
 			       "%s has vip.provider: none; hactl cannot predict how an external "
 			       "load balancer fails over",
 			       inv.path);
+	print_warnings(&inv);
+	if (o->all)
+		fputs("hactl: note: --all adds the combinations to the text; -o json always has "
+		      "them\n",
+		      stderr);
 	p.n = inv.ncontrol_plane;
 	p.t = vip_timing(&inv);
 	if (o->output == SESSION_JSON) {
@@ -305,6 +374,8 @@ static int run(const void *data, char **operands, struct err *err)
 	print_settings(&p);
 	print_priorities(&p);
 	print_events(&p);
+	if (o->all)
+		print_combinations(&p);
 	print_verdict(&p);
 	return 0;
 }

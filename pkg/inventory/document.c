@@ -21,6 +21,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_MAP: return "map";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
+	case INV_RETIRED: return "no effect";
 	case INV_END: break;
 	}
 	abort();
@@ -53,12 +54,17 @@ static void add_default(const struct inv_key *k, struct buf *out)
 		buf_printf(out, " Default: %s.", value);
 }
 
+static void add_help(const struct inv_key *k, struct buf *out)
+{
+	buf_printf(out, k->type == INV_RETIRED ? "Accepted for earlier files: %s." : "%s", k->help);
+}
+
 static void describe(const struct inv_key *keys, FILE *out)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
 		auto_buf struct buf text = BUF_INIT;
 
-		buf_puts(&text, k->help);
+		add_help(k, &text);
 		add_allowed(k, &text);
 		add_default(k, &text);
 		fprintf(out, ".TP\n\\fB%s\\fP (%s)\n", k->name, type_of(k));
@@ -77,6 +83,33 @@ void inventory_man(FILE *out)
 	describe(inv_root_keys, out);
 }
 
+/* ---- Markdown ---- */
+
+static void print_rows(const struct inv_key *keys, const char *path, FILE *out)
+{
+	for (const struct inv_key *k = keys; k->type; k++) {
+		auto_free char *below = buf_text("%s%s%s.", path, k->name,
+						 k->type == INV_MAP ? "" : "[]");
+		auto_buf struct buf text = BUF_INIT;
+
+		add_help(k, &text);
+		add_allowed(k, &text);
+		add_default(k, &text);
+		fprintf(out, "| `%s%s` | %s | ", path, k->name, type_of(k));
+		for (const char *c = buf_str(&text); *c; c++)
+			fprintf(out, *c == '|' ? "\\%c" : "%c", *c);
+		fputs(" |\n", out);
+		if (k->keys && !k->like)
+			print_rows(k->keys, below, out);
+	}
+}
+
+void inventory_markdown(FILE *out)
+{
+	fputs("| key | type | meaning |\n|---|---|---|\n", out);
+	print_rows(inv_root_keys, "", out);
+}
+
 /* ---- JSON schema ---- */
 
 static json_t *schema_object(const struct inv_key *keys);
@@ -86,12 +119,14 @@ static json_t *schema_string(const struct inv_rule *rule)
 	return json_pack("{s:s, s:s*}", "type", "string", "pattern", rule ? rule->pattern : NULL);
 }
 
-static json_t *schema_choices(const char *const *choices)
+static json_t *schema_choices(const struct inv_key *k)
 {
 	json_t *list = json_array();
 
-	for (; *choices; choices++)
-		json_array_append_new(list, json_string(*choices));
+	for (const char *const *choice = k->choices; *choice; choice++)
+		json_array_append_new(list, json_string(*choice));
+	if (k->former)
+		json_array_append_new(list, json_string(k->former));
 	return json_pack("{s:o}", "enum", list);
 }
 
@@ -122,7 +157,8 @@ static json_t *schema_value(const struct inv_key *k)
 		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
 				 "items", schema_object(k->keys));
 	case INV_MAP: return schema_object(k->keys);
-	default: return k->choices ? schema_choices(k->choices) : schema_string(k->rule);
+	case INV_RETIRED: return json_pack("{s:b}", "deprecated", true);
+	default: return k->choices ? schema_choices(k) : schema_string(k->rule);
 	}
 }
 
@@ -133,8 +169,10 @@ static json_t *schema_object(const struct inv_key *keys)
 	for (const struct inv_key *k = keys; k->type; k++) {
 		bool bare = k->type == INV_INT || k->type == INV_BOOL; /* written without quotes */
 		json_t *field = schema_value(k);
+		auto_buf struct buf help = BUF_INIT;
 
-		json_object_set_new(field, "description", json_string(k->help));
+		add_help(k, &help);
+		json_object_set_new(field, "description", json_string(buf_str(&help)));
 		if (k->fallback)
 			json_object_set_new(field, "default",
 					    bare ? json_loads(k->fallback, JSON_DECODE_ANY, NULL) :

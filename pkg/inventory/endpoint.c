@@ -35,6 +35,34 @@ static const char *split_prefix(struct inv_reader *r, const char *text, size_t l
 	return r->strings.v[r->strings.n - 1];
 }
 
+static int refuse_more_vips(const struct inv_reader *r, const struct yaml_node *root,
+			    const struct yaml_node *at, struct err *err)
+{
+	const struct yaml_node *provider = yaml_find(root, "vip.provider");
+	bool moves = yaml_is_null(provider) || !provider->value ||
+		     !strcmp(provider->value, "keepalived");
+
+	return yaml_error(
+		r->stream, at, err,
+		"hactl supports one VIP, or a list of one IPv4 and one IPv6 address, on one "
+		"interface; add other addresses to apiServer.certSANs in kubeadm.config%s",
+		moves ? ", and move them with vip.notify, as MORE ADDRESSES in 'man hactl.yaml' "
+			"shows" :
+			"");
+}
+
+int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
+{
+	const struct yaml_node *const single[] = { yaml_find(root, "vip"),
+						   yaml_find(root, "vip.interface") };
+
+	for (size_t i = 0; i < sizeof(single) / sizeof(*single); i++)
+		if (single[i] && single[i]->type == YAML_SEQ && single[i]->child &&
+		    single[i]->child->next)
+			return refuse_more_vips(r, root, single[i], err);
+	return 0;
+}
+
 /* Splits one or two VIPs. The first of two has the first node's address family, which VRRP uses. */
 static int split_vip(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		     struct err *err)
@@ -51,11 +79,12 @@ static int split_vip(struct inv_reader *r, const struct yaml_node *root, struct 
 	if (!comma)
 		return 0;
 	inv->vip.second = split_prefix(r, comma + 1, strlen(comma + 1), &inv->vip.second_prefix);
+	if (inv_same_host(inv->vip.address, inv->vip.second))
+		return yaml_error(r->stream, yaml_find(root, "vip.address"), err,
+				  "'%s' is listed twice; remove one", inv->vip.address);
 	if (strchr(comma + 1, ',') ||
 	    inv_address(inv->vip.address, bytes) == inv_address(inv->vip.second, bytes))
-		return yaml_error(
-			r->stream, yaml_find(root, "vip.address"), err,
-			"address must be one VIP, or a list of one IPv4 and one IPv6 address");
+		return refuse_more_vips(r, root, yaml_find(root, "vip.address"), err);
 	if (own && own == inv_address(inv->vip.second, bytes)) {
 		prefix = inv->vip.prefix;
 		first = inv->vip.address;
@@ -119,6 +148,8 @@ static int check_endpoint(const struct inv_reader *r, const struct yaml_node *ro
 	unsigned char bytes[16];
 	bool numeric = inv_address(inv->endpoint_host, bytes) != 0;
 
+	if (inv->vip.kube_vip && !inv->vip.address && numeric)
+		inv->vip.address = inv->endpoint_host;
 	if (inv->vip.provider == INV_VIP_NONE)
 		return 0;
 	if (!inv->vip.address && !numeric)

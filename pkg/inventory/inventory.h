@@ -68,6 +68,7 @@ struct inventory {
 	enum inv_load_balancer load_balancer;
 	struct {
 		enum inv_vip_provider provider;
+		bool kube_vip;         /* the file names kube-vip, which counts as provider none */
 		const char *address;   /* without prefix length; NULL only if provider is none */
 		int prefix;            /* 0 if not set: found on the nodes */
 		const char *second;    /* of the other IP family, or NULL */
@@ -104,6 +105,9 @@ int inventory_unreadable(const char *path, struct err *err);
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
 
+/* Refuses settings that work only for a cluster that exists. */
+int inventory_check_new_cluster(const struct inventory *inv, struct err *err) MUST_CHECK;
+
 /* Returns the node of that name, or NULL. */
 const struct inv_node *inventory_node(const struct inventory *inv, const char *name);
 /* The same for a name that the user typed. The error suggests a similar one. */
@@ -113,8 +117,10 @@ const struct inv_node *inventory_named(const struct inventory *inv, const char *
 /* Parses "10s", "1500ms", "2m" or a number of seconds, as in hactl.yaml. Returns -1 on error. */
 int inventory_duration_ms(const char *s, long *ms);
 
-/* Write the reference of all fields, as the body of a manual page in roff and as a JSON schema. */
+/* Write the reference of all fields, as the body of a manual page in roff, as a table in Markdown,
+ * and as a JSON schema. */
 void inventory_man(FILE *out);
+void inventory_markdown(FILE *out);
 void inventory_schema(FILE *out);
 
 #endif

@@ -195,11 +195,12 @@ const struct inv_key inv_node_keys[] = {
 };
 
 /* All other offsets are in struct inventory. */
-static const struct inv_key vip_keys[] = {
+const struct inv_key inv_vip_keys[] = {
 	{ .name = "provider",
 	  .type = INV_CHOICE,
 	  .offset = offsetof(struct inventory, vip.provider),
 	  .choices = providers,
+	  .former = "kube-vip",
 	  .fallback = "keepalived",
 	  .help = "What moves the VIP to a node with a working API server. Use none if the "
 		  "endpoint is an external load balancer." },
@@ -258,6 +259,21 @@ static const struct inv_key vip_keys[] = {
 		  "becomes MASTER, BACKUP or FAULT, with the new state as third argument. Use it "
 		  "for addresses that a provider routes, or for NAT that follows the VIP. Only one "
 		  "call runs at a time, for at most 60 s, and the last one has the newest state." },
+	{ .name = "checkInterval",
+	  .type = INV_RETIRED,
+	  .help = "the holder checks its API server every 500 ms" },
+	{ .name = "fall",
+	  .type = INV_RETIRED,
+	  .help = "the holder gives the VIP up as soon as another node serves better" },
+	{ .name = "rise",
+	  .type = INV_RETIRED,
+	  .help = "a node can take the VIP after one good check" },
+	{ .name = "password",
+	  .type = INV_RETIRED,
+	  .help = "hactl uses VRRP 3, which has no passwords" },
+	{ .name = "image",
+	  .type = INV_RETIRED,
+	  .help = "hactl does not install or update kube-vip" },
 	{ .type = INV_END },
 };
 
@@ -430,7 +446,7 @@ const struct inv_key inv_root_keys[] = {
 	{ .name = "vip",
 	  .type = INV_MAP,
 	  .offset = 0,
-	  .keys = vip_keys,
+	  .keys = inv_vip_keys,
 	  .help = "How clients reach the API when a control-plane node fails." },
 	{ .name = "kubeadm",
 	  .type = INV_MAP,

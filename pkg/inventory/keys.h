@@ -26,6 +26,7 @@ enum inv_type {
 	INV_TAINTS,   /* taints and ntaints of a node */
 	INV_MAP,      /* a nested map: its keys' offsets start at this key's offset */
 	INV_NODES,    /* read in load.c */
+	INV_RETIRED,  /* any value, without effect; help is what applies instead, as in a message */
 };
 
 struct inv_key {
@@ -38,17 +39,19 @@ struct inv_key {
 	const char *word;      /* special value: not a path (INV_PATH), or no hops (INV_HOPS) */
 	const struct inv_rule *rule; /* for a string, or each item of a list */
 	const char *const *choices;  /* ends in NULL */
-	long min, max;               /* INV_INT; INV_DURATION in ms */
-	const struct inv_key *keys;  /* of a map, or of each node in a list */
-	const char *like;            /* the key that documents the same keys, or NULL */
-	const char *example;         /* a value as written in the file */
-	const char *help;            /* full sentences */
+	const char *former;         /* INV_CHOICE: accepted like the last choice, but not offered */
+	long min, max;              /* INV_INT; INV_DURATION in ms */
+	const struct inv_key *keys; /* of a map, or of each node in a list */
+	const char *like;           /* the key that documents the same keys, or NULL */
+	const char *example;        /* a value as written in the file */
+	const char *help;           /* full sentences */
 };
 
 #define INV_NOWHERE ((size_t)-1)
 
 extern const struct inv_key inv_root_keys[];
 extern const struct inv_key inv_node_keys[];
+extern const struct inv_key inv_vip_keys[];
 extern const struct inv_key inv_taint_keys[];
 
 extern const struct inv_rule inv_name_rule;     /* for nodes and clusters: RFC 1123 */

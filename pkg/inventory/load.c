@@ -98,6 +98,15 @@ static bool same_way(const struct inv_node *a, const struct inv_node *b)
 	       !strcmp(a->ssh.bastion ? a->ssh.bastion : "", b->ssh.bastion ? b->ssh.bastion : "");
 }
 
+/* Nodes with one address that SSH can tell apart are probably behind forwarded ports. */
+static const char *advise_on_same_address(const struct inv_node *a, const struct inv_node *b)
+{
+	if (same_way(a, b) || (a->ssh_address && b->ssh_address))
+		return "";
+	return "; set address to each node's own address in the cluster's network, and sshAddress "
+	       "to the one that SSH connects to";
+}
+
 static int check_unique(const struct inv_reader *r, const struct yaml_node *root,
 			const struct inventory *inv, struct err *err)
 {
@@ -117,8 +126,9 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 						  "two nodes are named '%s'", a->name);
 			if (inv_same_host(a->address, b->address))
 				return yaml_error(r->stream, inv_node_at(root, inv, i, "address"),
-						  err, "'%s' is already the address of node %s",
-						  a->address, b->name);
+						  err, "'%s' is already the address of node %s%s",
+						  a->address, b->name,
+						  advise_on_same_address(a, b));
 			if (same_way(a, b))
 				return yaml_error(
 					r->stream, inv_node_at(root, inv, i, "sshAddress"), err,
@@ -152,35 +162,6 @@ static int all_errors(const struct inv_reader *r, struct err *err)
 	return err_set(err, ERR_CONFIG, "%s", buf_str(&text));
 }
 
-/* Refuses fields and values that are not supported, and names the alternative. */
-static int check_unsupported(struct inv_reader *r, const struct yaml_node *root, struct err *err)
-{
-	static const struct {
-		const char *field, *value, *advice; /* no value: any */
-	} unsupported[] = {
-		{ "vip.provider", "kube-vip",
-		  "kube-vip is not supported; use keepalived, or none with an external load "
-		  "balancer" },
-		{ "vip.image", NULL, "keepalived needs no image; remove this field" },
-		{ "vip.password", NULL, "VRRP 3 has no passwords; remove this field" },
-		{ "vip.checkInterval", NULL, "the check has no settings; remove this field" },
-		{ "vip.fall", NULL, "the check has no settings; remove this field" },
-		{ "vip.rise", NULL, "the check has no settings; remove this field" },
-	};
-
-	for (size_t i = 0; i < sizeof(unsupported) / sizeof(*unsupported); i++) {
-		const struct yaml_node *at = yaml_find(root, unsupported[i].field);
-		const char *value = unsupported[i].value;
-
-		if (!at || (value && (!at->value || strcmp(at->value, value))))
-			continue;
-		yaml_error(r->stream, at->key, err, "%s: %s", unsupported[i].field,
-			   unsupported[i].advice);
-		inv_keep_error(r, err);
-	}
-	return r->errors.n ? all_errors(r, err) : 0;
-}
-
 static int check_type(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
 {
 	const struct yaml_node *version = yaml_find(root, "apiVersion"),
@@ -206,7 +187,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (yaml_count(r->stream) > 1 && yaml_root(r->stream, 1))
 		return yaml_error(r->stream, yaml_root(r->stream, 1), err,
 				  "more than one document; the file describes one cluster");
-	if (check_type(r, root, err) < 0 || check_unsupported(r, root, err) < 0)
+	if (check_type(r, root, err) < 0 || inv_check_one_vip(r, root, err) < 0)
 		return -1;
 	inv_defaults(inv_root_keys, inv);
 	if (inv_read_map(r, root, inv_root_keys, inv, err) < 0) {
@@ -225,6 +206,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	}
 	if (check_unique(r, root, inv, err) < 0)
 		return -1;
+	inv_read_retired(r, root, inv);
 	if ((advice = ha_advice((int)inv->ncontrol_plane)))
 		inv_warn(r, yaml_find(root, "controlPlane"), inv, advice);
 	return inv_read_endpoint(r, root, inv, err);

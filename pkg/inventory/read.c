@@ -22,7 +22,8 @@ static const struct inv_key *find_key(const struct inv_key *keys, const char *na
 static void list_names(const struct inv_key *keys, struct strs *names)
 {
 	for (; keys->type; keys++)
-		strs_add(names, keys->name);
+		if (keys->type != INV_RETIRED)
+			strs_add(names, keys->name);
 }
 
 static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
@@ -139,6 +140,10 @@ static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
 		return 0;
 	for (int i = 0; k->choices[i]; i++)
 		strs_add(&all, k->choices[i]);
+	if (k->former && n->type == YAML_SCALAR && !strcmp(n->value, k->former)) {
+		*index = (int)all.n - 1;
+		return 0;
+	}
 	words = strs_choices(&all);
 	return yaml_error(r->stream, n, err, "%s must be %s", k->name, words);
 }
@@ -337,7 +342,8 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	case INV_LABELS: return read_labels(r, n, k, (struct strs *)field, err);
 	case INV_TAINTS: return read_taints(r, n, k, (struct inv_node *)field, err);
 	case INV_MAP: return inv_read_map(r, n, k->keys, field, err);
-	case INV_NODES: return 0;
+	case INV_NODES:
+	case INV_RETIRED: return 0;
 	case INV_END: break;
 	}
 	abort();

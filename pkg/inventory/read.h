@@ -47,5 +47,12 @@ void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inv
 /* Completes and checks the endpoint and the VIPs, once the nodes are read. */
 int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err) MUST_CHECK;
+/* Refuses a list where the file can have only one vip or vip.interface, and names another way. */
+int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
+	MUST_CHECK;
+
+/* Notes the fields and values of earlier builds, with a warning for each. */
+void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
+		      struct inventory *inv);
 
 #endif

@@ -291,6 +291,8 @@ static void add_value(struct buf *out, const struct draft *d, const struct inv_k
 static void add_keys(struct buf *out, const struct draft *d, const struct inv_key *keys, int depth)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
+		if (k->type == INV_RETIRED)
+			continue;
 		if (!depth && d->full)
 			buf_puts(out, "\n");
 		if (d->full)

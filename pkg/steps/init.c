@@ -72,7 +72,8 @@ static int check_init(struct node *n, struct err *err)
 		return err_set(err, ERR_FAILED, "there is a cluster, but '%s' is not in it",
 			       n->name);
 	/* report errors in the documents before anything runs */
-	if (steps_render_init(n->run, n, NULL, &config, err) < 0)
+	if (inventory_check_new_cluster(n->run->inv, err) < 0 ||
+	    steps_render_init(n->run, n, NULL, &config, err) < 0)
 		return -1;
 	run_todo_file(n, STEPS_INIT_CONFIG, &nothing, &config);
 	return 0;
