@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "cmd.h"
@@ -60,7 +61,21 @@ int config_check(const struct inventory *inv, struct err *err)
 	return rc;
 }
 
-static int validate_inventory(const char *path, const struct buf *text, struct err *err)
+struct verdicts {
+	struct strs passed;  /* files without errors when checked alone */
+	struct strs faulted; /* kubeadm files in which the check of a hactl.yaml found errors */
+	struct strs errors;
+};
+
+static bool has_error_in(const struct err *err, const char *path)
+{
+	auto_free char *later = buf_text("\n%s:", path);
+
+	return !strncmp(err->msg, later + 1, strlen(later + 1)) || strstr(err->msg, later);
+}
+
+static int validate_inventory(const char *path, const struct buf *text, struct verdicts *v,
+			      struct err *err)
 {
 	auto_inventory struct inventory inv = { 0 };
 	auto_tree struct steps_tree files = { .paths = STRS_INIT };
@@ -69,8 +84,11 @@ static int validate_inventory(const char *path, const struct buf *text, struct e
 		return -1;
 	for (size_t i = 0; i < inv.warnings.n; i++)
 		fprintf(stderr, "warning: %s\n", inv.warnings.v[i]);
-	if (config_check(&inv, err) < 0)
+	if (config_check(&inv, err) < 0) {
+		if (inv.kubeadm.config && has_error_in(err, inv.kubeadm.config))
+			strs_add(&v->faulted, inv.kubeadm.config);
 		return -1;
+	}
 	return inv.kubeadm.files ? steps_read_tree(inv.kubeadm.files, &files, err) : 0;
 }
 
@@ -79,7 +97,7 @@ static const char *shown_name(const char *path)
 	return strcmp(path, "-") ? path : "standard input";
 }
 
-static int validate_file(const char *path, struct err *err)
+static int validate_file(const char *path, struct verdicts *v, struct err *err)
 {
 	auto_wipe struct buf text = BUF_INIT;
 	auto_kubeadm struct kubeadm_config *config = NULL;
@@ -87,19 +105,24 @@ static int validate_file(const char *path, struct err *err)
 	if (file_read(path, MAX_FILE, &text, err) < 0)
 		return inventory_unreadable(path, err);
 	if (is_ours(&text))
-		return validate_inventory(path, &text, err);
+		return validate_inventory(path, &text, v, err);
 	config = kubeadm_load(shown_name(path), buf_str(&text), text.len, err);
 	return config ? 0 : -1;
 }
 
 /* Keeps the first error in err, and prints the others. */
-static void check(const char *path, struct err *err)
+static void check(const char *path, struct verdicts *v, struct err *err)
 {
 	auto_err struct err own = ERR_INIT;
 
-	if (validate_file(path, &own) == 0) {
-		fprintf(stderr, "%s: valid\n", shown_name(path));
-	} else if (err->msg) {
+	if (validate_file(path, v, &own) == 0) {
+		strs_add(&v->passed, path);
+		return;
+	}
+	if (strs_has(&v->errors, own.msg))
+		return;
+	strs_add(&v->errors, own.msg);
+	if (err->msg) {
 		cmd_print_error(&own);
 	} else {
 		*err = own;
@@ -107,14 +130,32 @@ static void check(const char *path, struct err *err)
 	}
 }
 
+static bool is_among(const char *path, const struct strs *files)
+{
+	struct stat a, b;
+
+	for (size_t i = 0; i < files->n; i++)
+		if (stat(path, &a) == 0 && stat(files->v[i], &b) == 0 && a.st_dev == b.st_dev &&
+		    a.st_ino == b.st_ino)
+			return true;
+	return false;
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct validate_opts *o = data;
+	struct verdicts v = { STRS_INIT, STRS_INIT, STRS_INIT };
 
 	if (o->config || !*operands)
-		check(o->config ? o->config : "hactl.yaml", err);
+		check(o->config ? o->config : "hactl.yaml", &v, err);
 	for (char **path = operands; *path; path++)
-		check(*path, err);
+		check(*path, &v, err);
+	for (size_t i = 0; i < v.passed.n; i++)
+		if (!is_among(v.passed.v[i], &v.faulted))
+			fprintf(stderr, "%s: valid\n", shown_name(v.passed.v[i]));
+	strs_release(&v.passed);
+	strs_release(&v.faulted);
+	strs_release(&v.errors);
 	return err->msg ? -1 : 0;
 }
 

@@ -8,6 +8,7 @@
 #include "render/site.h"
 
 #include "base/address.h"
+#include "base/strs.h"
 #include "kubeadm/args.h"
 #include "kubeadm/config.h"
 #include "render/completion.h"
@@ -17,7 +18,20 @@ struct look {
 	const struct kubeadm_config *config; /* or NULL */
 	const struct site *site;
 	struct err *err;
+	struct strs *errors; /* so far, because the checks continue after one */
 };
+
+enum { ERRORS_MAX = 20 };
+
+/* Moves l->err to the errors if rc, the result of a check, is a failure. */
+static void keep_error(const struct look *l, int rc)
+{
+	if (rc == 0)
+		return;
+	if (l->errors->n < ERRORS_MAX && !strs_has(l->errors, l->err->msg))
+		strs_add(l->errors, l->err->msg);
+	err_clear(l->err);
+}
 
 /* ---- settings of one node that others get, too ---- */
 
@@ -102,6 +116,20 @@ static int check_vips(const struct look *l, const char *name, const struct yaml_
 	return 0;
 }
 
+/* Returns the next step for a setting that fits only one node. The caller frees it. */
+static char *advise_on_own(enum receivers who, const char *name, const struct site_machine *fits)
+{
+	bool listens = !strncmp(name, "listen-", 7) || !strcmp(name, "bind-address");
+	const char *any = !strchr(fits->address, ':') ? "0.0.0.0" : *name == 'l' ? "[::]" : "::";
+
+	if (who != CONTROL_PLANE)
+		return buf_text("remove it");
+	return buf_text("remove it, %s%s%sor set it with a kubeadm patch, which can differ on each "
+			"node (patches.directory in the InitConfiguration)",
+			listens ? "use " : "", listens ? any : "",
+			listens ? " for all addresses, " : "");
+}
+
 static int check_own(const struct look *l, enum receivers who, const char *name,
 		     const struct yaml_node *value)
 {
@@ -120,11 +148,13 @@ static int check_own(const struct look *l, enum receivers who, const char *name,
 			return yaml_error(l->config->stream, value, l->err,
 					  "%s gets the same '%s' as other nodes; remove it",
 					  s->nodes[i].name, name);
-		if (fits && fits != &s->nodes[i])
-			return yaml_error(
-				l->config->stream, value, l->err,
-				"'%.100s' only works on %s, but %s gets it, too; remove it", name,
-				fits->name, s->nodes[i].name);
+		if (fits && fits != &s->nodes[i]) {
+			auto_free char *advice = advise_on_own(who, name, fits);
+
+			return yaml_error(l->config->stream, value, l->err,
+					  "'%.100s' only works on %s, but %s gets it, too; %s",
+					  name, fits->name, s->nodes[i].name, advice);
+		}
 	}
 	return check_vips(l, name, value);
 }
@@ -273,25 +303,22 @@ static int check_kubelet(const struct look *l, const char *kind, const char *nam
 }
 
 /* Checks arguments: a map of names and values or, since v1beta4, a list of both. */
-static int check_each(const struct look *l, const struct yaml_node *args, const char *of,
-		      check_argument *check)
+static void check_each(const struct look *l, const struct yaml_node *args, const char *of,
+		       check_argument *check)
 {
 	for (const struct yaml_node *n = args && args->type != YAML_SCALAR ? args->child : NULL; n;
 	     n = n->next) {
 		const struct yaml_node *name = n->key ? n->key : yaml_get(n, "name"),
 				       *value = n->key ? n : yaml_get(n, "value");
 
-		if (n->key && n->key->value && !strcmp(n->key->value, "<<") &&
-		    check_each(l, n, of, check) < 0)
-			return -1;
-		if (name && name->value && value && value->value &&
-		    check(l, of, name->value, value) < 0)
-			return -1;
+		if (n->key && n->key->value && !strcmp(n->key->value, "<<"))
+			check_each(l, n, of, check);
+		if (name && name->value && value && value->value)
+			keep_error(l, check(l, of, name->value, value));
 	}
-	return 0;
 }
 
-static int check_components(const struct look *l, const struct yaml_node *root)
+static void check_components(const struct look *l, const struct yaml_node *root)
 {
 	static const char *const components[] = { "apiServer", "controllerManager", "scheduler",
 						  "etcd.local" };
@@ -299,11 +326,10 @@ static int check_components(const struct look *l, const struct yaml_node *root)
 	for (size_t i = 0; i < sizeof(components) / sizeof(*components); i++) {
 		const struct yaml_node *component = yaml_find(root, components[i]);
 
-		if (component && check_each(l, yaml_get(component, "extraArgs"), components[i],
-					    check_component) < 0)
-			return -1;
+		if (component)
+			check_each(l, yaml_get(component, "extraArgs"), components[i],
+				   check_component);
 	}
-	return 0;
 }
 
 /* ---- fields ---- */
@@ -325,24 +351,24 @@ static const struct {
 	{ "KubeProxyConfiguration", "hostnameOverride", EVERY },
 };
 
-static int check_document(const struct look *l, const struct yaml_node *root)
+static void check_document(const struct look *l, const struct yaml_node *root)
 {
 	const struct yaml_node *kind = root ? yaml_get(root, "kind") : NULL;
 
 	if (!kind || !kind->value)
-		return 0;
+		return;
 	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
 		const struct yaml_node *value = strcmp(kind->value, fields[i].kind) ?
 							NULL :
 							yaml_find(root, fields[i].path);
 		const char *dot = strrchr(fields[i].path, '.');
 
-		if (value && value->value && *value->value &&
-		    check_own(l, fields[i].who, dot ? dot + 1 : fields[i].path, value) < 0)
-			return -1;
+		if (value && value->value && *value->value)
+			keep_error(l, check_own(l, fields[i].who, dot ? dot + 1 : fields[i].path,
+						value));
 	}
-	return check_each(l, yaml_find(root, "nodeRegistration.kubeletExtraArgs"), kind->value,
-			  check_kubelet);
+	check_each(l, yaml_find(root, "nodeRegistration.kubeletExtraArgs"), kind->value,
+		   check_kubelet);
 }
 
 /* ---- the whole ---- */
@@ -365,19 +391,49 @@ static int check_first(const struct look *l)
 	return completion_check_node(l->config, &first, l->err);
 }
 
+/* Different names in hactl.yaml can resolve to one address, as with forwarded ports in ssh_config.
+ */
+static int check_addresses(const struct look *l)
+{
+	const struct site_machine *m = l->site->nodes;
+
+	for (size_t i = 0; i < l->site->n; i++)
+		for (size_t j = 0; j < i; j++)
+			if (address_same(m[i].address, m[j].address))
+				return err_set(
+					l->err, ERR_CONFIG,
+					"%s and %s both have the address %s; in hactl.yaml, set "
+					"address to each node's own address in the cluster's "
+					"network, and sshAddress to the one that SSH connects to",
+					m[j].name, m[i].name, m[i].address);
+	return 0;
+}
+
+static void check_new_cluster(const struct look *l)
+{
+	const struct kubeadm_doc *d = l->config ? kubeadm_doc(l->config, CLUSTER) : NULL;
+
+	keep_error(l, check_addresses(l));
+	keep_error(l, check_first(l));
+	if (d && d->root)
+		check_components(l, d->root);
+	keep_error(l, subnets_check(l->config, l->site, l->err));
+}
+
 int site_check(const struct kubeadm_config *c, const struct site *site, struct err *err)
 {
-	const struct look l = { c, site, err };
-	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
+	auto_strs struct strs errors = STRS_INIT;
+	auto_err struct err one = ERR_INIT;
+	const struct look l = { c, site, &one, &errors };
+	auto_free char *all = NULL;
 
 	for (size_t i = 0; c && i < yaml_count(c->stream); i++)
-		if (check_document(&l, yaml_root(c->stream, i)) < 0)
-			return -1;
-	if (site->has_cluster)
+		check_document(&l, yaml_root(c->stream, i));
+	if (!site->has_cluster)
+		check_new_cluster(&l);
+	if (!errors.n)
 		return 0;
-	if (check_first(&l) < 0)
-		return -1;
-	if (d && d->root && check_components(&l, d->root) < 0)
-		return -1;
-	return subnets_check(c, site, err);
+	all = strs_join(&errors, "\n");
+	return err_set(err, ERR_CONFIG, "%s%s", all,
+		       errors.n == ERRORS_MAX ? "\ntoo many errors; there may be more" : "");
 }

@@ -19,7 +19,7 @@ struct site {
 /* Refuses settings that cannot work on these machines: arguments that fit only one node, an API
  * server that does not listen on the VIP, subnets of pods or services that contain a machine,
  * subnets of pods that are too small, and kubelets that do not start or do not find the DNS server.
- * Sets ERR_CONFIG with the position in the file. c may be NULL. */
+ * Sets ERR_CONFIG with all of them, and their positions in the file. c may be NULL. */
 int site_check(const struct kubeadm_config *c, const struct site *site, struct err *err) MUST_CHECK;
 
 #endif
