@@ -1,6 +1,7 @@
 #include "base/clock.h"
 #include "cmd.h"
 #include "session/session.h"
+#include "session/ssh_only.h"
 #include "term/term.h"
 
 struct bundle_opts {
@@ -23,8 +24,9 @@ static int save(struct run *run, struct err *err)
 						 clock_stamp(time(NULL), stamp));
 	bool written;
 
-	if (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0 ||
-	    node_report_all(run, err) < 0)
+	run_phase(run, "connect");
+	if (run_each(run, NULL, (int)run->n, session_connect_ssh_only, err) < 0 ||
+	    node_facts_all(run, err) < 0 || node_report_all(run, err) < 0)
 		return -1;
 	run_flush(run);
 	if (node_write_bundle(run, path, NULL, &written, err) < 0)

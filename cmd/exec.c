@@ -9,6 +9,7 @@
 #include "base/safe.h"
 #include "cmd.h"
 #include "session/session.h"
+#include "session/ssh_only.h"
 #include "term/term.h"
 
 /* After the last node has connected or failed: for host keys of nodes that answer, and for
@@ -147,7 +148,7 @@ static int connect_one(struct node *n, struct err *err)
 	int rc;
 
 	__atomic_store_n(&j->state, CONNECTING, __ATOMIC_RELAXED);
-	rc = node_connect(n, err);
+	rc = session_connect_ssh_only(n, err);
 	__atomic_store_n(&x->settled_ms, clock_ms(), __ATOMIC_RELAXED);
 	__atomic_store_n(&j->state, SETTLED, __ATOMIC_RELEASE);
 	return rc;

@@ -93,6 +93,15 @@ const char *connect_hostname(void *ctx, const struct inv_node *n)
 	return way_hostname(n, c->confs);
 }
 
+bool connect_is_proxied(struct connect *c, const struct inv_node *n)
+{
+	auto_err struct err ignored = ERR_INIT; /* connecting reports it */
+	auto_way struct way way = { 0 };
+
+	return way_init(&way, n, c->confs, &(struct login){ 0 }, &ignored) == 0 &&
+	       (way.login.via || way.login.stream);
+}
+
 struct remote *connect_node_as(struct connect *c, const struct inv_node *n, const char *address,
 			       const struct connect_how *how, enum remote_contact *contact,
 			       struct err *err)

@@ -47,6 +47,10 @@ struct remote *connect_node_as(struct connect *c, const struct inv_node *n, cons
 struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address,
 			    enum remote_contact *contact, struct err *err);
 
+/* Returns true if a bastion or a ProxyCommand leads to the node, so that this machine need not
+ * resolve its name. */
+bool connect_is_proxied(struct connect *c, const struct inv_node *n);
+
 /* Removes the node's host keys from the user's known_hosts file. */
 int connect_forget_key(const struct inv_node *n, struct err *err) MUST_CHECK;
 

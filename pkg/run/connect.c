@@ -36,6 +36,11 @@ int node_resolve(struct node *n, struct err *err)
 
 	if (rc && remote_interrupted())
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
+	if (rc && !n->inv->ssh_address)
+		return err_set(err, ERR_CONNECT,
+			       "cannot resolve '%s': %s; check the name or, if only SSH can use "
+			       "it, set 'sshAddress: %s' and use the node's IP address as address",
+			       name, gai_strerror(rc), n->inv->address);
 	if (rc)
 		return err_set(err, ERR_CONNECT,
 			       "cannot resolve '%s': %s; check the name, or use an IP address",
@@ -51,7 +56,7 @@ int node_resolve(struct node *n, struct err *err)
 	if (!n->address)
 		return err_set(err, ERR_CONFIG,
 			       "'%s' resolves to %s, which only works on this machine; use the "
-			       "node's real address in %s",
+			       "node's real address in %s, and sshAddress if SSH needs another one",
 			       n->inv->address, text, n->run->inv->path);
 	return 0;
 }
