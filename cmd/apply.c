@@ -1,3 +1,5 @@
+#include <string.h>
+
 #include "base/clock.h"
 #include "cmd.h"
 #include "run/lock.h"
@@ -22,6 +24,15 @@ static void show_wait(struct run *r, const struct problem *p)
 	run_progress(&r->all, "health", line);
 }
 
+/* Of all risks, only this one leaves the user something to do before the cluster is usable. */
+static void warn_of_requests(const struct run *r)
+{
+	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems;
+	     p++)
+		if (!strcmp(p->code, "serving-certificate-waits"))
+			run_warn(p->node, "%s; %s", p->text, p->fix);
+}
+
 /* Waits longer if this run changed something. */
 static int look_health(struct node *all, struct err *err)
 {
@@ -40,6 +51,7 @@ static int look_health(struct node *all, struct err *err)
 	if (run_stopped(r))
 		return err_set(err, ERR_INTERRUPTED,
 			       "interrupted while checking the cluster's health");
+	warn_of_requests(r);
 	problem_tell(r);
 	if (problem_count(r))
 		return err_set(err, ERR_UNHEALTHY,

@@ -118,13 +118,17 @@ static int renew(struct run *r, struct err *err)
 	if (certs_days("--within", o->within, &r->opt.renew_days, err) < 0 ||
 	    round_renew_certs(r, err) < 0)
 		return -1;
-	if (!r->changed && !r->would_change)
+	bool is_unchanged = !r->changed && !r->would_change;
+
+	if (run_live(r, kubeconfig_renew, &why) < 0)
+		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
+	if (round_check_renewed(r, err) < 0)
+		return -1;
+	if (is_unchanged)
 		run_note(&r->all,
 			 "no certificate needs renewal within %d days; use --all to renew those of "
 			 "the control plane anyway",
 			 r->opt.renew_days);
-	if (run_live(r, kubeconfig_renew, &why) < 0)
-		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
 	return 0;
 }
 
@@ -154,7 +158,8 @@ static const struct cli_cmd certs_renew = {
 		"Expired certificates are renewed on all nodes at once, without the API, and the "
 		"control planes restart.\n\n"
 		"Also renews the certificate that 'hactl kubeconfig' has put into ~/.kube/config. "
-		"Never renews CAs.",
+		"Never renews CAs, or certificates that kubeadm did not make. Exit status 7 means "
+		"that one of these expires within the time.",
 	.examples = "hactl certs renew\nhactl certs renew --all",
 	.operands = "[NODE...]",
 	.max_operands = -1,

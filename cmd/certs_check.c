@@ -70,8 +70,9 @@ static void print_cert(const struct status *st, const char *node, int width,
 
 	if (c->expires > st->now)
 		snprintf(left, sizeof(left), "%lld day%s", l.days, l.days == 1 ? "" : "s");
-	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s\n", width, node, c->name, l.expires,
-		    left, l.issuer, *missing ? "; not valid for " : "", missing);
+	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s%s\n", width, node, c->name, l.expires,
+		    left, l.issuer, *missing ? "; not valid for " : "", missing,
+		    certs_is_harmless(c) ? "; the cluster does not check it" : "");
 }
 
 static void print_node(const struct status_node *n)
@@ -193,11 +194,13 @@ const struct cli_cmd certs_check = {
 	.name = "check",
 	.summary = "list all certificates and when they expire",
 	.description =
-		"Lists the certificates on the disks of the nodes, also those in kubeconfigs, and "
+		"Lists the certificates that the nodes use, also those that a manifest names or a "
+		"kubeconfig contains, and "
 		"the names of the endpoint that the API server's certificate lacks. Also names "
 		"processes that still use an earlier certificate than the one on the disk.\n\n"
 		"Exit status: 7 if there is such a process, or if a certificate expires within the "
-		"time; 4 if a node could not be checked.",
+		"time; 4 if a node could not be checked. kubelet.crt does not count: the kubelet "
+		"signs it itself, and the cluster does not check it.",
 	.examples = "hactl certs check\nhactl certs check --within 90d || hactl certs renew",
 	.operands = "[NODE...]",
 	.max_operands = -1,

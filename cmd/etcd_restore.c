@@ -13,12 +13,17 @@
 struct restore_opts {
 	struct session_opts run;
 	const char *from, *yes_destroy;
+	bool skips_hash, skips_newest;
 	const char *file; /* the argument */
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct restore_opts, from, 0, "from-member", "NODE",
 		"use the data of the etcd member on NODE, the last one that is left"),
+	OPT_FLAG(struct restore_opts, skips_newest, 0, "skip-newest-check",
+		 "use that member although another one, which does not answer, may be newer"),
+	OPT_FLAG(struct restore_opts, skips_hash, 0, "skip-hash-check",
+		 "also take a copy of etcd's member/snap/db, which has no checksum"),
 	OPT_STR(struct restore_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
 	SESSION_OPT_DRY_RUN,
@@ -63,9 +68,10 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 static int restore(struct run *r, struct err *err)
 {
 	const struct restore_opts *o = r->data;
+	const struct snapshot_source source = { o->file, o->from,
+						o->file ? o->skips_hash : o->skips_newest };
 
-	r->opt.snapshot = o->file;
-	return snapshot_restore(r, o->from, err);
+	return snapshot_restore(r, &source, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -85,7 +91,7 @@ static int run(const void *data, char **operands, struct err *err)
 	if (!o.file == !o.from)
 		return err_set(err, ERR_USAGE, "etcd restore: use either FILE or --from-member");
 	if (o.file) {
-		auto_close int fd = snapshot_open(o.file, &size, err);
+		auto_close int fd = snapshot_open(o.file, o.skips_hash, &size, err);
 
 		if (fd < 0)
 			return -1;
@@ -101,7 +107,9 @@ const struct cli_cmd cmd_etcd_restore = {
 		"with the data of one member after the others are lost for good; refuses while "
 		"etcd has a quorum. Afterwards one control-plane node serves the cluster, and "
 		"'hactl apply' joins the others again.\n\n"
-		"Everything is checked and prepared before the control plane stops. If the command "
+		"Everything is checked and prepared before the control plane stops, also whether "
+		"the API servers have the keys for the snapshot's Secrets. The command succeeds "
+		"when etcd serves the snapshot's data and the API server is ready. If it "
 		"is interrupted, run it again. The old data stays in /var/lib/hactl/etcd-TIME on "
 		"each node; delete it when you no longer need it.\n\n"
 		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the "

@@ -2,21 +2,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/serve.h"
 #include "cmd.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
 #include "round/round.h"
 #include "session/session.h"
-#include "steps/steps.h"
-#include "term/term.h"
 
 struct remove_opts {
 	struct session_opts run;
 	struct run_drain drain;
 	bool dead, yes;
-	bool comes_back; /* a new machine takes its name and address */
-	bool has_left;   /* this run removed the node */
+	char **names;          /* of the nodes that leave */
+	const char *successor; /* for replace; may be one of them */
+	bool control_plane;    /* one of these leaves */
 };
 
 static const struct cli_opt opts[] = {
@@ -34,8 +32,9 @@ static const struct cli_opt opts[] = {
 };
 
 /* Asks before anything is changed. Without a control-plane node, there would be no cluster. */
-static int confirm(const struct remove_opts *o, const struct run *r, struct err *err)
+static int confirm(struct run *r, struct err *err)
 {
+	const struct remove_opts *o = r->data;
 	auto_strs struct strs names = STRS_INIT;
 	auto_free char *list = NULL;
 	auto_buf struct buf question = BUF_INIT;
@@ -50,6 +49,7 @@ static int confirm(const struct remove_opts *o, const struct run *r, struct err 
 		return err_set(err, ERR_QUORUM,
 			       "no control-plane node would be left; use 'hactl reset' to delete "
 			       "the cluster");
+	run_flush(r);
 	list = strs_join(&names, ", ");
 	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list,
 		   r->inv->name, o->dead ? "" : " and resets the machine");
@@ -58,24 +58,36 @@ static int confirm(const struct remove_opts *o, const struct run *r, struct err 
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
 
-static int remove_nodes(struct run *r, struct err *err)
+static void tell_left(const struct run *r)
 {
-	struct remove_opts *o = r->data;
-
-	r->opt.drain = o->drain;
-	if (cluster_open(r, err) < 0 || (!o->dead && round_check_drain(r, run_target, err) < 0))
-		return -1;
-	run_flush(r);
-	if (confirm(o, r, err) < 0 || round_remove(r, err) < 0)
-		return -1;
-	o->has_left = r->changed;
-	for (size_t i = 0; i < r->n && !o->comes_back && !r->would_change; i++)
-		if (r->nodes[i].target)
+	for (size_t i = 0; i < r->n && !r->would_change; i++)
+		if (r->nodes[i].leaving)
 			run_note(&r->nodes[i],
 				 "has left the cluster; delete it from %s, or the next 'hactl "
 				 "apply' adds it again",
 				 r->inv->path);
+}
+
+static int remove_nodes(struct run *r, struct err *err)
+{
+	const struct remove_opts *o = r->data;
+
+	r->opt.drain = o->drain;
+	if (cluster_open(r, err) < 0 || round_check_removal(r, err) < 0 || confirm(r, err) < 0 ||
+	    round_remove(r, err) < 0)
+		return -1;
+	tell_left(r);
 	return 0;
+}
+
+/* Workers take part if their kubelets may name a node that leaves. */
+static enum run_part part(const void *data, const struct inv_node *n)
+{
+	const struct remove_opts *o = data;
+
+	if (o->successor && !strcmp(o->successor, n->name))
+		return RUN_TARGET;
+	return n->control_plane || o->control_plane ? RUN_HELPER : RUN_ABSENT;
 }
 
 static int check_terminal(const struct remove_opts *o, const char *command, struct err *err)
@@ -88,8 +100,14 @@ static int check_terminal(const struct remove_opts *o, const char *command, stru
 /* After the names were checked, so that a typo is named first. */
 static int accept_removal(const void *data, const struct inventory *inv, struct err *err)
 {
-	(void)inv;
-	return check_terminal(data, "remove", err);
+	struct remove_opts *o = (struct remove_opts *)data;
+
+	for (char **name = o->names; *name; name++) {
+		const struct inv_node *n = inventory_node(inv, *name);
+
+		o->control_plane |= n && n->control_plane;
+	}
+	return check_terminal(o, "remove", err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -99,7 +117,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "remove",
 		.names = operands,
 		.dead = o.dead,
-		.part = session_ask_control_plane,
+		.part = part,
 		.accept = accept_removal,
 		.data = &o,
 		.recipe = remove_nodes,
@@ -107,6 +125,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.removes = true,
 	};
 
+	o.names = operands;
 	o.yes |= o.run.dry_run;
 	return session(&o.run, &s, err);
 }
@@ -124,22 +143,17 @@ static const struct cli_opt replace_opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct remove_opts, yes, 'y', "yes",
 		 "do not ask for confirmation; required without a terminal"),
+	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
-};
-
-struct exchange {
-	struct remove_opts o; /* first, for remove_nodes() */
-	/* lists of one node; the same if the new machine has the old one's address */
-	char *old[2], *new[2];
 };
 
 /* Both nodes must be known before the first of them is changed. */
 static int accept_exchange(const void *data, const struct inventory *inv, struct err *err)
 {
-	const struct exchange *x = data;
-	const struct inv_node *old = inventory_named(inv, *x->old, err),
-			      *new = old ? inventory_named(inv, *x->new, err) : NULL;
+	struct remove_opts *o = (struct remove_opts *)data;
+	const struct inv_node *old = inventory_named(inv, *o->names, err),
+			      *new = old ? inventory_named(inv, o->successor, err) : NULL;
 	auto_buf struct buf question = BUF_INIT;
 
 	if (!new)
@@ -148,71 +162,70 @@ static int accept_exchange(const void *data, const struct inventory *inv, struct
 		return err_set(err, ERR_USAGE,
 			       "%s cannot replace %s: only one of them is a control-plane node",
 			       new->name, old->name);
-	if (x->o.yes || x->o.dead) /* then it leaves first, and remove_nodes() asks */
+	o->control_plane = old->control_plane;
+	if (o->yes || o->dead) /* then it leaves first, and confirm() asks */
 		return 0;
 	buf_printf(&question,
 		   "This joins %s, then removes %s from cluster '%s' and resets its machine. "
 		   "Continue? [y/N] ",
 		   new->name, old->name, inv->name);
-	if (ask_yes(buf_str(&question)))
+	o->yes = ask_yes(buf_str(&question));
+	if (o->yes)
 		return 0;
 	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
 }
 
-/* Only now is it certain that the old machine is off. A second run keeps the key that the user has
- * added. */
-static int forget_host_key(const void *data, const struct inventory *inv, struct err *err)
+/* A second run keeps the key that the user has added. */
+static int forget_host_key(struct run *r, struct err *err)
 {
-	const struct exchange *x = data;
+	const struct remove_opts *o = r->data;
 	auto_err struct err why = ERR_INIT;
 
 	(void)err;
-	if (x->o.comes_back && x->o.has_left &&
-	    connect_forget_key(inventory_node(inv, *x->new), &why) < 0)
-		term_printf(stderr, "hactl: %s\n", why.msg);
+	if (r->changed && connect_forget_key(inventory_node(r->inv, o->successor), &why) < 0)
+		run_warn(&r->all, "%s", why.msg);
 	return 0;
 }
 
-/* A running node leaves last, so that the cluster survives a failure throughout. */
+static int replace(struct run *r, struct err *err)
+{
+	const struct remove_opts *o = r->data;
+	struct round_exchange x = { .confirm = confirm, .forget_key = forget_host_key };
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		x.old = strcmp(n->name, *o->names) ? x.old : n;
+		x.new = strcmp(n->name, o->successor) ? x.new : n;
+	}
+	r->opt.drain = o->drain;
+	if (round_replace(&x, err) < 0)
+		return -1;
+	tell_left(r);
+	return 0;
+}
+
 static int run_replace(const void *data, char **operands, struct err *err)
 {
-	struct exchange x = { *(const struct remove_opts *)data,
-			      { operands[0] },
-			      { operands[1] ? operands[1] : operands[0] } };
-	struct session join = {
+	struct remove_opts o = *(const struct remove_opts *)data;
+	char *old[] = { operands[0], NULL };
+	bool comes_back = !operands[1] || !strcmp(operands[0], operands[1]);
+	const struct session s = {
 		.command = "replace",
-		.names = x.new,
-		.part = session_ask_control_plane,
-		.data = &x,
-		.recipe = steps_apply,
+		.names = old,
+		.dead = o.dead || comes_back,
+		.part = part,
+		.accept = accept_exchange,
+		.data = &o,
+		.recipe = replace,
 		.changes = true,
-	};
-	struct session leave = {
-		.command = "replace",
-		.names = x.old,
-		.part = session_ask_control_plane,
-		.data = &x,
-		.recipe = remove_nodes,
-		.changes = true,
+		.needs_kubeadm_file = true,
+		.removes = !comes_back,
 	};
 
-	if (check_terminal(&x.o, "replace", err) < 0)
-		return -1;
-	x.o.comes_back = !operands[1] || !strcmp(operands[0], operands[1]);
-	x.o.dead |= x.o.comes_back;
-	join.removes = leave.removes = !x.o.comes_back;
-	if (x.o.dead) {
-		leave.dead = true;
-		leave.accept = accept_exchange;
-		join.accept = forget_host_key;
-		join.command = "apply"; /* which continues */
-		return session(&x.o.run, &leave, err) < 0 ? -1 : session(&x.o.run, &join, err);
-	}
-	join.accept = accept_exchange;
-	if (session(&x.o.run, &join, err) < 0)
-		return -1;
-	x.o.yes = true;
-	return session(&x.o.run, &leave, err);
+	o.names = old;
+	o.successor = comes_back ? operands[0] : operands[1];
+	o.dead = s.dead;
+	o.yes |= o.run.dry_run;
+	return check_terminal(&o, "replace", err) < 0 ? -1 : session(&o.run, &s, err);
 }
 
 const struct cli_cmd cmd_remove = {

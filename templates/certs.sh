@@ -1,21 +1,37 @@
-# Prints the certificates of a node. Runs after facts.sh.
-# In: pki_dir. Changes nothing. From files that contain keys, prints only the certificates.
+# Prints the certificates of a node. Runs after facts.sh and lib/pods.sh.
+# In: pki_dir, etcd_pki, more_certs (other files that the manifests name, one on a line). Changes nothing. From files that
+# contain keys, prints only the certificates.
 
-# With | for line ends. Those in kubeconfigs stay base64.
+# What the kubelet serves: one that is named in its configuration, or one that it requests, or one that it signs itself.
+kubelets=/var/lib/kubelet/pki
+serving=$(sed -n 's/^serverTLSBootstrap: *true.*/requested/p; s/^tlsCertFile: *"\{0,1\}\([^"]*\).*/\1/p' /var/lib/kubelet/config.yaml 2>/dev/null | tail -n 1)
+[ "$serving" != requested ] || [ -e $kubelets/kubelet-server-current.pem ] || echo awaits_serving_cert=yes
+[ "$serving" ] || [ -e $kubelets/kubelet-server-current.pem ] || serving=$kubelets/kubelet.crt
+
 set --
-for f in "$pki_dir"/*.crt "$pki_dir"/etcd/*.crt /var/lib/kubelet/pki/kubelet-client-current.pem /var/lib/kubelet/pki/kubelet-server-current.pem \
-	/etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf; do
+for f in "$pki_dir"/*.crt "$etcd_pki"/*.crt $kubelets/kubelet-client-current.pem $kubelets/kubelet-server-current.pem "${serving#requested}" \
+	/etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf \
+	/etc/kubernetes/kubelet.conf $more_certs; do
 	[ ! -f "$f" ] || set -- "$@" "$f"
 done
-[ $# = 0 ] || dir=$pki_dir awk '
+# With | for line ends. Those in kubeconfigs stay base64. One that a kubeconfig names gets the name of that kubeconfig.
+[ $# = 0 ] || dir=$pki_dir etcd=$etcd_pki awk '
 	function tell() { if (text != "") print "cert=" name " " text; text = "" }
+	function below(dir) { return index(FILENAME, dir "/") == 1 ? substr(FILENAME, length(dir) + 2) : "" }
 	FNR == 1 {
 		tell()
 		name = FILENAME
-		if (index(name, ENVIRON["dir"] "/") == 1) name = substr(name, length(ENVIRON["dir"]) + 2)
-		else sub(/.*\//, "", name)
+		if (name in named) name = named[name]
+		else if (below(ENVIRON["etcd"]) != "") name = "etcd/" below(ENVIRON["etcd"])
+		else if (below(ENVIRON["dir"]) != "") name = below(ENVIRON["dir"])
+		else if (below("/var/lib/kubelet/pki") != "" || below("/etc/kubernetes") ~ /^[^\/]*\.conf$/) sub(/.*\//, "", name)
 	}
 	/^ *client-certificate-data: / { text = $2 }
+	/^ *certificate-authority-data: / { print "cert=" name ":ca.crt " $2 }
+	/^ *client-certificate: \// && $2 !~ /kubelet-client-current.pem$/ && !($2 in named) && (getline line <$2) > 0 {
+		close($2)
+		named[ARGV[ARGC++] = $2] = name
+	}
 	/-----BEGIN CERTIFICATE-----/ { inside = 1 }
 	inside { text = text $0 "|" }
 	/-----END CERTIFICATE-----/ { inside = 0 }

@@ -1,11 +1,11 @@
 # Gives a control-plane node other etcd data. Each part but check is a job, and can be repeated after an interruption.
-# In: how, pki (directory), snapshot (yes: the data is from a snapshot), size (KB).
+# In: how, with, size (KB).
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
-#   unpack  restores the snapshot in $work/snapshot/pieces into a new directory
+#   unpack  restores the snapshot in $work/snapshot/pieces into a new directory, and raises its revision by $with
 #   stop    stops the control plane; start and leave do that, too
 #   leave   stops the control plane for good: the node must join again
-#   start   stops the control plane, and starts only etcd, with the new data
+#   start   stops the control plane, and starts only etcd, with the new data: that of unpack if $with is set
 #   finish  starts the whole control plane
 # The old data and manifests stay in /var/lib/hactl/etcd-TIME, or in $work until all is done.
 case $how in check | tool | unpack | stop | leave | start | finish) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
@@ -20,8 +20,8 @@ etcd=$work/manifests/etcd.yaml
 [ -s "$etcd" ] || etcd=$manifests/etcd.yaml
 [ -s "$etcd" ] || fail "'$etcd' does not exist"
 option() { sed -n "s/^ *- --$1=//p" "$etcd" | head -n 1; }
-data=$(option data-dir)
-[ -n "$data" ] || fail "'$etcd' has no --data-dir"
+data=$etcd_dir # --data-dir is a path in the container
+[ -n "$data" ] || fail "'$etcd' has no --data-dir on a hostPath volume"
 [ -z "$(option wal-dir)" ] || fail "'$etcd' has --wal-dir, which hactl does not support"
 
 check() {
@@ -76,7 +76,8 @@ unpack() {
 	name=$(option name) peer=$(option initial-advertise-peer-urls)
 	set -- "$work/snapshot/tool" snapshot restore
 	# Clients must see a newer revision than before, or they keep what they have cached.
-	"$@" --help 2>&1 | grep -q bump-revision && bump='--bump-revision 1000000000 --mark-compacted' || bump=
+	"$@" --help 2>&1 | grep -q bump-revision && bump="--bump-revision $with --mark-compacted" || bump=
+	[ $(($(wc -c <"$work/snapshot/db") % 512)) != 0 ] || set -- "$@" --skip-hash-check # a copy of a database
 	# shellcheck disable=SC2086 # options
 	"$@" "$work/snapshot/db" --data-dir "$work/snapshot/part" --name "$name" --initial-cluster "$name=$peer" \
 		--initial-advertise-peer-urls "$peer" --initial-cluster-token "hactl-$(date +%s)" $bump >"$work/snapshot/log" 2>&1 ||
@@ -86,26 +87,11 @@ unpack() {
 		"run 'hactl restart --all --reboot' when all nodes have joined"
 }
 
-# end SIGNAL OPTION: ends all processes that have the option. An etcd without a quorum needs a SIGKILL, which
-# does not harm its data.
-end() {
-	signal=$1
-	for try in $(seq 120); do
-		pids=$(grep -lsze "^--$2" /proc/[0-9]*/cmdline | cut -d / -f 3)
-		[ -n "$pids" ] || return 0
-		# shellcheck disable=SC2086 # a list
-		[ $((try % 10)) != 1 ] || { kill -s "$signal" $pids; signal=KILL; } 2>/dev/null
-		sleep 0.5
-	done
-	fail "cannot stop the control plane"
-}
-
 # Without an API, a kubelet does not stop pods whose manifests were removed, and starts them again. An API server
 # would wait for its clients for 30 s.
 halt() {
 	systemctl stop kubelet
-	end KILL service-cluster-ip-range=
-	end TERM "data-dir=$data\$"
+	{ pod_end KILL kube-apiserver && pod_end KILL kube-controller-manager && pod_end TERM etcd; } || exit
 }
 
 stop() {
@@ -147,19 +133,19 @@ leave() {
 	keep
 	mkdir -p "${begun%/*}" && echo 'join after restore' >"$begun" && sync "$begun" || exit
 	store
-	systemctl start kubelet # for other pods
+	restart_kubelet # for other pods
 }
 
 start() {
 	stop
 	keep
 	from=$work/member flag=--force-new-cluster # removes the other members
-	[ "$snapshot" != yes ] || from=$work/snapshot/data/member flag=
+	[ -z "$with" ] || from=$work/snapshot/data/member flag=
 	[ -d "$from" ] || fail "'$data' has no data of etcd"
 	mkdir -p -m 700 "$data"
 	cp -a "$from" "$data/member" && chown -R --reference="$data" "$data/member" && sync || exit
 	place etcd $flag
-	systemctl start kubelet
+	restart_kubelet
 }
 
 finish() {
@@ -169,7 +155,7 @@ finish() {
 		[ ! -s "$work/manifests/$name.yaml" ] || place $name
 	done
 	store
-	systemctl start kubelet
+	restart_kubelet
 }
 
 "$how"

@@ -1,6 +1,6 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
 # In: vip, second_vip, endpoint_host, pki_dir, etcd_pki, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes),
-# haproxy (its name if the node needs it), hurry.
+# haproxy (its name if the node needs it), hurry, asks_sshd, node (its name).
 # Changes only its cache in /run.
 # Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
 put() { printf '%s=%s\n' "$1" "$2"; }
@@ -67,15 +67,17 @@ new=
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 	new=yes
 	! have containerd || ask_containerd &
-	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
-		$1 == "LISTEN" { listens[port] = 1 }
-		$1 == "ESTAB" && /"sshd/ && listens[port] { print "sshd=" $4; exit }'
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	case $sockets in *crio*) runtime=crio ;; *containerd*) runtime=containerd ;; *) runtime='containerd|crio' ;; esac
 	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox "$runtime" 2>/dev/null || echo none)/environ" | awk -F = '
 		tolower($1) == "https_proxy" && $2 != "" { used = 1 }
 		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
 		END { if (used) print "," direct }')"
+fi
+if [ "$new$asks_sshd" ]; then
+	ss -Htanp 2>/dev/null | awk '{ port = $4; sub(/.*:/, "", port) }
+		$1 == "LISTEN" { listens[port] = 1 }
+		$1 == "ESTAB" && /"sshd/ && listens[port] { print "sshd=" $4; exit }'
 fi
 # Sets mac to the link-layer address of the host that has an address. Fails if the default gateway answered: it may do so
 # for all addresses (proxy ARP).
@@ -237,9 +239,13 @@ if [ -s /var/lib/kubelet/config.yaml ]; then
 	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
 	[ -e "$resolv" ] || put resolv_missing "$resolv"
 	# A cloud provider may name the node, too.
-	grep -qsE '^[^#]*--(hostname-override|cloud-provider)[= ]' /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet \
-		/etc/kubernetes/kubelet.env /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf || put kubelet_name "$hostname"
+	[ "$hostname" = "$node" ] || tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline" |
+		cat - /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null |
+		grep -qE '^[^#]*--(hostname-override|cloud-provider=[a-z])' || put kubelet_name "$hostname"
 fi
+[ ! -f /etc/kubernetes/kubelet.conf ] || while read -r key value; do
+	[ "$key" != server: ] || { put kubelet_server "$value" && break; }
+done </etc/kubernetes/kubelet.conf
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
 [ ! -d "$etcd_dir/member" ] || put etcd_data yes

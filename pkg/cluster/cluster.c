@@ -221,6 +221,9 @@ static int look_for_cluster(struct node *all, struct err *err)
 	if (!holds_cluster(run->now->seed)) {
 		look_at_unfinished(run);
 		run->now->certain = saw_control_plane(run);
+		if (!run->now->api && run->now->certain && !run->opt.file_is_optional &&
+		    inventory_check_new_cluster(run->inv, err) < 0)
+			return -1;
 		return run->now->api ? 0 : run_check_site(run, false, err);
 	}
 	if (cluster_open_api(run, err) < 0)

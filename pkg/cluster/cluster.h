@@ -29,8 +29,9 @@ struct cluster {
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;
-	char token[24];     /* this run's bootstrap token; empty if there is none */
-	bool token_used;    /* a running kubeadm still needs it */
+	char token[24];                /* this run's bootstrap token; empty if there is none */
+	bool token_used;               /* a running kubeadm still needs it */
+	struct snapshot_work *restore; /* while etcd is being restored; otherwise NULL */
 	bool managers_work; /* the controller manager and the scheduler, when last checked */
 	struct problem *problems;
 	size_t nproblems;

@@ -328,6 +328,24 @@ int cluster_remove_member(struct run *run, const struct etcd_member *m, struct e
 	return -1;
 }
 
+bool cluster_remove_learner(struct node *n)
+{
+	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	auto_err struct err ignored = ERR_INIT;
+	const struct etcd_member *m;
+	struct etcd_state state;
+	bool removed;
+
+	pthread_mutex_lock(&n->run->lock);
+	struct kube *k = ask(n->run->now->seed, &state, &e.members, &ignored);
+
+	m = k ? cluster_etcd_member_at(&e, n) : NULL;
+	removed = m && m->learner && etcd_remove_member(k, REMOVE_MS, m->id, &ignored) == 0;
+	kube_close(k);
+	pthread_mutex_unlock(&n->run->lock);
+	return removed;
+}
+
 /* Lists the missing members, by the names of their nodes if possible. */
 static void list_missing(struct run *run, const struct cluster_etcd *e, struct buf *out)
 {
@@ -400,32 +418,6 @@ int cluster_need_leader(struct run *run, struct err *err)
 	} while (run_pause(run, &poll));
 	*err = why;
 	return -1;
-}
-
-/* ---- before joining ---- */
-
-/* If etcd cannot be asked, nodes may still join: etcd itself refuses harmful changes, only later
- * and with another message. */
-static int look_quorum(struct node *all, struct err *err)
-{
-	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	auto_err struct err why = ERR_INIT;
-
-	if (cluster_ask_etcd(all->run, &e, &why) == 0)
-		return ha_can_add_member(e.voting, e.running, err);
-	run_note(all, "cannot tell whether etcd survives another failure: %s", why.msg);
-	return 0;
-}
-
-int cluster_check_quorum(struct run *r, struct err *err)
-{
-	static const struct step step = {
-		.name = "quorum",
-		.doing = "checking etcd's quorum",
-		.check = look_quorum,
-	};
-
-	return run_step(&r->all, &step, err);
 }
 
 /* ---- the member to ask for more ---- */

@@ -68,11 +68,12 @@ int cluster_move_leader(struct node *from, uint64_t to, struct err *err) MUST_CH
 /* Removes a member, through another that has a leader. The caller checks the quorum first. */
 int cluster_remove_member(struct run *run, const struct etcd_member *m, struct err *err) MUST_CHECK;
 
+/* Removes the node's member if that is a learner. Like cluster_need_leader(), nodes can call it in
+ * parallel. Returns true if there was one. */
+bool cluster_remove_learner(struct node *n);
+
 /* If etcd has lost its quorum, sets ERR_QUORUM with the missing members and returns -1. */
 int cluster_need_quorum(struct run *run, struct err *err) MUST_CHECK;
-
-/* Checks that etcd can accept a new member. */
-int cluster_check_quorum(struct run *r, struct err *err);
 
 /* Waits some seconds until the seed's member has a leader and enough members have started for etcd
  * to accept another one. Sets ERR_QUORUM if that does not happen. Succeeds if etcd cannot be asked.

@@ -65,6 +65,19 @@ static void release(struct problem *p)
 	free(p->fix);
 }
 
+int problem_stop(struct run *r, struct err *err)
+{
+	size_t n = r->now->nproblems;
+
+	for (size_t i = 0; i < n; i++)
+		r->now->problems[i].risk = false;
+	problem_tell(r);
+	if (!n)
+		return 0;
+	return err_set(err, ERR_FAILED, "found %zu problem%s; nothing %swas changed", n,
+		       n == 1 ? "" : "s", r->changed ? "else " : "");
+}
+
 int problem_fail(struct run *r, enum err_kind kind, struct err *err)
 {
 	struct problem *last = &r->now->problems[--r->now->nproblems];

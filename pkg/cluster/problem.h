@@ -24,6 +24,8 @@ size_t problem_count(const struct run *r);
 char *problem_line(const struct problem *p);
 /* Passes all problems to the observer, without risks. */
 void problem_tell(struct run *r);
+/* If there are problems or risks, passes all to the observer as problems, and fails. */
+int problem_stop(struct run *r, struct err *err) MUST_CHECK;
 /* Makes the last problem an error instead. Returns -1. */
 int problem_fail(struct run *r, enum err_kind kind, struct err *err);
 void problem_forget(struct run *r);

@@ -55,7 +55,7 @@ int cluster_count_serving(struct run *r, const struct node *but, struct strs *si
 
 		if (!n->inv->control_plane || n == but || n->leaving)
 			continue;
-		if (n->address && cluster_check_api(n, &why) == 0)
+		if (n->would_join || (n->address && cluster_check_api(n, &why) == 0))
 			serving++;
 		else
 			strs_printf(sick, "%s: %s", n->name, why.msg ? why.msg : "unreachable");
@@ -89,7 +89,7 @@ static bool is_served(struct run *r, struct node *but, struct strs *sick)
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 {
 	const struct node *off = find_off(r, but);
-	struct clock_poll poll = run_poll(r, PATIENCE_MS, 1000);
+	struct clock_poll poll = run_long_poll(r, PATIENCE_MS, 1000);
 	auto_strs struct strs sick = STRS_INIT;
 
 	if (off)
@@ -110,6 +110,24 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 	return 0;
 }
 
+/* Counts the members as they would be if a dry run had made its changes. */
+static void count_planned(const struct run *r, const struct node *but, struct cluster_etcd *e)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const struct etcd_member *m = cluster_etcd_member(e, n);
+
+		if (n == but || !n->inv->control_plane)
+			continue;
+		if (n->would_join && !m) {
+			e->voting++;
+			e->running++;
+		} else if (n->would_leave && m && !m->learner) {
+			e->voting--;
+			e->running -= m->runs;
+		}
+	}
+}
+
 /* lasting: the node leaves for good. Sets *silent if a member does not answer. */
 static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct err *err)
 {
@@ -122,6 +140,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 	*silent = true;
 	if (cluster_ask_etcd(n->run, &e, err) < 0)
 		return err_wrap(err, "cannot tell whether etcd survives without %s", n->name);
+	count_planned(n->run, n, &e);
 	*silent = e.running < e.voting;
 	m = cluster_etcd_member(&e, n);
 	runs = m && m->runs;
@@ -185,4 +204,30 @@ int cluster_can_lose(const struct node *n, struct err *err)
 	if (!n->inv->control_plane)
 		return 0;
 	return check_quorum(n, true, err) < 0 ? -1 : check_others(n, err);
+}
+
+/* If etcd cannot be asked, nodes may still join: etcd itself refuses harmful changes, only later
+ * and with another message. */
+static int look_quorum(struct node *all, struct err *err)
+{
+	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	auto_err struct err why = ERR_INIT;
+
+	if (cluster_ask_etcd(all->run, &e, &why) < 0) {
+		run_note(all, "cannot tell whether etcd survives another failure: %s", why.msg);
+		return 0;
+	}
+	count_planned(all->run, NULL, &e);
+	return ha_can_add_member(e.voting, e.running, err);
+}
+
+int cluster_check_quorum(struct run *r, struct err *err)
+{
+	static const struct step step = {
+		.name = "quorum",
+		.doing = "checking etcd's quorum",
+		.check = look_quorum,
+	};
+
+	return run_step(&r->all, &step, err);
 }

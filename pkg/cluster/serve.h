@@ -21,4 +21,7 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err) MUST_
 int cluster_can_spare(const struct node *n, struct err *err) MUST_CHECK;
 int cluster_can_lose(const struct node *n, struct err *err) MUST_CHECK;
 
+/* Checks that etcd can accept a new member. */
+int cluster_check_quorum(struct run *r, struct err *err);
+
 #endif

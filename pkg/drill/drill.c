@@ -98,8 +98,8 @@ struct drill *drill_open(struct run *run, const struct drill_options *o, struct 
 
 	*d = (struct drill){ .run = run, .opt = *o, .open_ms = clock_ms() };
 	if (run->inv->vip.provider == INV_VIP_NONE) {
-		err_set(err, ERR_CONFIG, "%s has vip.provider: none; drill needs a VIP",
-			run->inv->path);
+		err_set(err, ERR_CONFIG, "%s has vip.provider: %s; drill needs a VIP",
+			run->inv->path, run->inv->vip.kube_vip ? "kube-vip" : "none");
 	} else if (take_nodes(d, err) == 0 && open_probe(d, err) == 0 &&
 		   (d->client = drill_client_open(run, err))) {
 		d->watch = drill_watch_open(run, d->nodes, d->n);

@@ -9,6 +9,7 @@
 #include "kube/client.h"
 #include "kube/config.h"
 #include "kube/transfer.h"
+#include "pki/pki.h"
 
 #define MAX_MEMBERS 64
 #define MAX_ALARMS 64
@@ -199,6 +200,32 @@ int etcd_disarm(struct kube *k, int timeout_ms, struct err *err)
 		rc = order(k, "/v3/maintenance/alarm", buf_str(&body), timeout_ms, err);
 	}
 	return rc;
+}
+
+int etcd_key_revision(struct kube *k, int timeout_ms, const char *key, uint64_t *revision,
+		      struct err *err)
+{
+	auto_buf struct buf body = BUF_INIT;
+
+	buf_puts(&body, "{\"keys_only\":true,\"key\":\"");
+	pki_base64_encode(key, strlen(key), &body);
+	buf_puts(&body, "\"}");
+	auto_json json_t *o = ask(k, "/v3/kv/range", buf_str(&body), timeout_ms, NULL, err);
+
+	*revision = number(json_array_get(json_object_get(o, "kvs"), 0), "mod_revision");
+	return o ? 0 : -1;
+}
+
+int etcd_has_newer(struct kube *k, int timeout_ms, uint64_t revision, struct err *err)
+{
+	/* from the key "\0" to the end */
+	auto_free char *body =
+		buf_text("{\"key\":\"AA==\",\"range_end\":\"AA==\",\"keys_only\":true,"
+			 "\"limit\":1,\"min_mod_revision\":\"%" PRIu64 "\"}",
+			 revision + 1);
+	auto_json json_t *o = ask(k, "/v3/kv/range", body, timeout_ms, NULL, err);
+
+	return o ? json_array_size(json_object_get(o, "kvs")) > 0 : -1;
 }
 
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err)

@@ -57,6 +57,12 @@ int etcd_list_alarms(struct kube *k, int timeout_ms, struct strs *out, struct er
 /* Clears the NOSPACE alarms of all members. etcd accepts writes again. */
 int etcd_disarm(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
 
+/* Sets *revision to that of the key's last change, or to 0 if there is no such key. */
+int etcd_key_revision(struct kube *k, int timeout_ms, const char *key, uint64_t *revision,
+		      struct err *err) MUST_CHECK;
+/* Returns 1 if any key was written after this revision, or else 0. etcd reads all keys for that. */
+int etcd_has_newer(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
+
 /* Deletes old versions of all keys, up to a revision. Succeeds if they are gone already. */
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 /* Returns unused space of this member to its file system. The member does not answer meanwhile. */

@@ -53,6 +53,10 @@ int pki_client(const char *name, const char *cert_pem, size_t len, struct pki_cl
 /* Returns true if clients can use the first certificate for this host name or IP address. */
 bool pki_is_for(const char *cert_pem, size_t len, const char *host);
 
+/* Returns true if an API server's secret decrypts an object, with the provider aesgcm or aescbc.
+ * key is the object's in etcd. */
+bool pki_decrypts(bool gcm, const struct buf *secret, const char *key, const struct buf *data);
+
 /* Writes the SHA-256 as 64 hex digits and a NUL. */
 void pki_sha256(const void *data, size_t len, char hex[65]);
 

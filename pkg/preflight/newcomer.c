@@ -74,6 +74,8 @@ static const char *other_name(const struct node *n)
 static void check_remains(struct node *n)
 {
 	const char *what = remains_of(n), *first = problem_before_reset(n);
+	/* without a manifest, kubeadm reset does not find it */
+	bool is_only_data = !n->facts.has_kubelet_conf && !*n->facts.manifests;
 	auto_free char *check = what ? kubeadm_path_check(n->facts.has_kubelet_conf ?
 								  "FileAvailable" :
 								  "DirAvailable",
@@ -88,10 +90,11 @@ static void check_remains(struct node *n)
 			"%sif you no longer need its data, run 'kubeadm reset' on the node",
 			what, n->run->inv->endpoint, first);
 	else
-		PROBLEM(n, "files-of-other-cluster",
-			"%s contains files of another cluster\n"
-			"%sif you no longer need its data, run 'kubeadm reset' on the node",
-			what, first);
+		PROBLEM(n, "files-of-other-cluster", "%s contains files of another cluster\n%s%s",
+			what, is_only_data ? "" : first,
+			is_only_data ?
+				"move its directory 'member' elsewhere, or delete it" :
+				"if you no longer need its data, run 'kubeadm reset' on the node");
 }
 
 /* After a power cut, the only API server may have no manifest. Only 'hactl upgrade' restores it.
@@ -346,23 +349,18 @@ static int await_greeting(int fd, struct err *err)
 }
 
 /* The tunnel leads to sshd, because nothing else listens yet. */
-void newcomer_try_tunnel(struct node *n)
+int preflight_try_tunnel(struct node *n, struct err *err)
 {
 	const struct kube_dial way = cluster_dial(n);
 	const char *sshd = n->facts.sshd, *port = strrchr(sshd, ':');
-	auto_err struct err why = ERR_INIT;
 	auto_close int fd = -1;
 
 	if (!way.dial || !port || port == sshd)
-		return;
+		return 0;
 	size_t brackets = *sshd == '[';
 	auto_free char *host = MUST(strndup(sshd + brackets, (size_t)(port - sshd) - 2 * brackets));
 
-	if (way.dial(way.ctx, host, atoi(port + 1), &fd, &why) < 0 || await_greeting(fd, &why) < 0)
-		run_warn(n,
-			 "an SSH tunnel does not work (%s), so this machine must reach the API and "
-			 "etcd directly; allow TCP forwarding in sshd_config, or install bash",
-			 why.msg);
+	return way.dial(way.ctx, host, atoi(port + 1), &fd, err) < 0 ? -1 : await_greeting(fd, err);
 }
 
 void newcomer_check(struct node *n)
@@ -391,6 +389,7 @@ void newcomer_check(struct node *n)
 			"swap is on\n"
 			"run 'swapoff -a', and remove the swap entry from /etc/fstab");
 	check_forwarding(n);
+	newcomer_check_edits(n);
 	if (n->facts.interrupted)
 		return; /* left by an interrupted run, and cleaned up before the next try */
 	check_ports(n);

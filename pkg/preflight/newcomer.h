@@ -10,10 +10,12 @@ void newcomer_check(struct node *n);
 int newcomer_try_documents(struct node *n, struct err *err);
 /* Adds problems for volumes that only some control-plane nodes have. all is the run's. */
 int newcomer_compare_volumes(struct node *all, struct err *err);
-/* Warns if hactl could not reach the API through this node. */
-void newcomer_try_tunnel(struct node *n);
 
 /* Returns true if the user ignores this check of kubeadm. */
 bool newcomer_ignores(const struct run *run, const char *check);
+/* Names the options of the running control plane that the node would not get. */
+void newcomer_check_edits(const struct node *n);
+/* Adds problems for CAs on the first node with which kubeadm makes no working cluster. */
+int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
 
 #endif

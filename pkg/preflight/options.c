@@ -114,12 +114,18 @@ static int find_paths(struct node *n, const struct strs *among, const char *test
 	return paths.len ? read_lines(n, &cmd, found, err) : 0;
 }
 
+/* A node that joins gets its control plane from the cluster's configuration. */
+static const struct kubeadm_config *documents_of(const struct run *r)
+{
+	return r->now->documents ? r->now->documents : r->documents;
+}
+
 static int find_missing(struct node *n, struct strs *missing, struct err *err)
 {
 	auto_strs struct strs needed = STRS_INIT, read = STRS_INIT;
 
 	if (n->inv->control_plane)
-		kubeadm_list_files(n->run->documents, &needed, &read);
+		kubeadm_list_files(documents_of(n->run), &needed, &read);
 	return find_paths(n, &needed, "[ ! -e \"$path\" ]", missing, err);
 }
 
@@ -185,7 +191,7 @@ int newcomer_compare_volumes(struct node *all, struct err *err)
 	int rc = 0;
 
 	if (!newcomer_ignores(r, "Volumes"))
-		kubeadm_list_files(r->documents, &needed, &read);
+		kubeadm_list_files(documents_of(r), &needed, &read);
 	for (size_t i = 0; i < r->n && rc == 0; i++)
 		if (is_control_plane(&r->nodes[i]))
 			rc = find_paths(&r->nodes[i], &read,

@@ -452,10 +452,20 @@ static bool will_join(const struct run *run)
 static int look_network(struct node *all, struct err *err)
 {
 	struct node *seed = all->run->now->seed;
+	auto_err struct err why = ERR_INIT, unread = ERR_INIT;
 
 	net_try(all->run);
-	if (seed)
-		newcomer_try_tunnel(seed);
+	if (seed && preflight_try_tunnel(seed, &why) < 0)
+		run_warn(seed,
+			 "an SSH tunnel does not work (%s), so this machine must reach the API and "
+			 "etcd directly; allow TCP forwarding in sshd_config, or install bash",
+			 why.msg);
+	if (seed && is_newcomer(seed) && !all->run->now->api && !seed->facts.interrupted &&
+	    newcomer_check_authorities(seed, err) < 0)
+		return -1;
+	if (all->run->now->api && will_join(all->run))
+		(void)!cluster_read_documents(all->run, &unread); /* kubeadm join will report that
+								   */
 	return newcomer_compare_volumes(all, err);
 }
 
@@ -475,7 +485,8 @@ int preflight_check(struct run *r, bool always, struct err *err)
 	run_phase(r, "preflight");
 	if ((always || will_join(r)) && run_step(&r->all, &probe, err) < 0)
 		return -1;
-	if (r->documents && run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)
+	if ((r->documents || r->now->documents) &&
+	    run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)
 		return -1;
 	return run_step(&r->all, &preflight, err);
 }

@@ -24,6 +24,16 @@ void preflight_check_identity(const struct node *n);
 /* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
 void preflight_check_stale_keepalived(const struct node *n);
 
+/* Add a risk if two manifests have the same pod, and if the host name is no longer the node's. */
+void preflight_check_copies(const struct node *n);
+void preflight_check_name(const struct node *n);
+/* Adds problems and risks for what would keep these nodes from coming back after a restart of their
+ * kubelets, or of their machines. */
+int preflight_check_restarts(struct run *r, run_pick *pick, bool reboots, struct err *err)
+	MUST_CHECK;
+/* Opens a tunnel to the node's own sshd. Succeeds if its address is not in the facts. */
+int preflight_try_tunnel(struct node *n, struct err *err) MUST_CHECK;
+
 /* Returns why a new kubelet could not use this node's containerd, as in its facts, or NULL. */
 const char *preflight_containerd_fault(const struct node *n);
 bool preflight_can_repair_containerd(const struct node *n);

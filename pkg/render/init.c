@@ -67,6 +67,9 @@ static int complete(struct completion *c, const struct render_init *in,
 	    set_version(c, in->kubernetes_version) < 0 ||
 	    completion_set(c, CLUSTER, "controlPlaneEndpoint", in->endpoint) < 0)
 		return -1;
+	if (in->certificates_dir &&
+	    completion_set(c, CLUSTER, "certificatesDir", in->certificates_dir) < 0)
+		return -1;
 	if (completion_add(c, CLUSTER, "apiServer.certSANs", in->cert_sans) < 0 ||
 	    set_shutdown(c) < 0)
 		return -1;
@@ -123,4 +126,19 @@ int render_keep_etcd(const struct buf *cluster, struct buf *out, struct err *err
 		rc = completion_finish(&c, out);
 	kubeadm_free(c.config);
 	return rc < 0 ? -1 : out->len != cluster->len;
+}
+
+int render_version(const struct kubeadm_config *cluster, const char *version, struct buf *out,
+		   struct err *err)
+{
+	struct completion c;
+	int rc;
+
+	if (completion_start(&c, cluster, version, err) < 0)
+		return -1;
+	rc = completion_set(&c, CLUSTER, "kubernetesVersion", version);
+	if (rc == 0)
+		rc = completion_finish(&c, out);
+	kubeadm_free(c.config);
+	return rc;
 }

@@ -18,6 +18,7 @@ struct render_init {
 	const char *node_ip; /* "10.0.0.1,fd00::1" for two families; NULL: advertise_address */
 	bool schedulable;    /* no control-plane taint (taints: []) */
 	const char *const *ignore_preflight_errors; /* ends in NULL; may be NULL */
+	const char *certificates_dir;               /* takes the place of the user's; may be NULL */
 	const char *pod_subnet;                     /* may be NULL */
 };
 
@@ -74,5 +75,10 @@ int render_join(const struct kubeadm_config *c, const struct render_join *in, st
  * data from starting a new cluster. Returns 1 if out has the changed document, or 0 if nothing
  * needs to change or etcd is external. */
 int render_keep_etcd(const struct buf *cluster, struct buf *out, struct err *err) MUST_CHECK;
+
+/* Writes a running cluster's ClusterConfiguration for another release, in an API version that the
+ * kubeadm of that release reads. */
+int render_version(const struct kubeadm_config *cluster, const char *version, struct buf *out,
+		   struct err *err) MUST_CHECK;
 
 #endif

@@ -243,14 +243,26 @@ static int leave(struct node *n, struct err *err)
 	if ((n->dead ? leave_dead(n, err) : make_way(n, err)) < 0 ||
 	    (!n->dead && steps_reset(n, err) < 0))
 		return -1;
+	n->would_leave = true; /* after a real run, etcd does not list it anyway */
 	return leave_api(n, err);
+}
+
+static bool is_drained(const struct node *n)
+{
+	return n->target && !n->dead;
+}
+
+int round_check_removal(struct run *r, struct err *err)
+{
+	return round_check_drain(r, is_drained, err);
 }
 
 int round_remove(struct run *r, struct err *err)
 {
 	bool peers = false;
 
-	if (cluster_check_same(r, err) < 0 || run_each(r, run_target, 1, leave, err) < 0)
+	if (cluster_check_same(r, err) < 0 || round_redirect_kubelets(r, err) < 0 ||
+	    run_each(r, run_target, 1, leave, err) < 0)
 		return -1;
 	for (size_t i = 0; i < r->n; i++)
 		peers |= r->nodes[i].target && r->nodes[i].inv->control_plane;

@@ -5,8 +5,8 @@
  */
 #define _GNU_SOURCE
 #include <string.h>
-#include <time.h>
 
+#include "cluster/certs.h"
 #include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "round/round.h"
@@ -21,8 +21,6 @@
 #define START_MS (4 * 60 * 1000) /* for a whole control plane on a slow machine */
 #define LOAD_MS 90000            /* Kubernetes 1.20 looks for new certificates once a minute */
 #define FOREVER 36500            /* days */
-#define KUBELET_DIR "/var/lib/kubelet/pki/"
-#define KUBELET_CERT "kubelet-client-current.pem"
 
 /* What kubeadm renews: neither CAs nor certificates of others. */
 static const char *const names[] = {
@@ -42,20 +40,12 @@ static const char *const names[] = {
 #define VITAL 4
 #define ALL (sizeof(names) / sizeof(*names))
 
-/* By the clock of the node, which uses it. */
-static bool expires_within(const struct node *n, const char *name, int days)
-{
-	const struct facts_cert *c = facts_cert(&n->facts, name);
-
-	return c && c->expires <= time(NULL) + n->facts.clock_early_ms / 1000 + days * 86400LL;
-}
-
 /* Lists those of the first names that expire within this time. */
 static void list_due(const struct node *n, size_t first, int days, struct strs *out)
 {
 	for (size_t i = 0; i < first; i++)
 		if (!(run_plane(n->run)->external_etcd && strstr(names[i], "etcd")) &&
-		    expires_within(n, names[i], days))
+		    certs_ends_within(n, facts_cert(&n->facts, names[i]), days))
 			strs_add(out, names[i]);
 }
 
@@ -69,10 +59,22 @@ static bool has_expired(const struct node *n, size_t first)
 
 /* ---- the control plane ---- */
 
+/* kubeadm skips some without an error, such as those of an external CA. A new one is not due,
+ * however short its life is. */
+static void list_left(const struct node *n, struct strs *out)
+{
+	auto_strs struct strs due = STRS_INIT;
+
+	list_due(n, ALL, n->run->opt.renew_days, &due);
+	for (size_t i = 0; i < due.n; i++)
+		if (strs_has(&n->replaced, buf_str(&facts_cert(&n->facts, due.v[i])->pem)))
+			strs_add(out, due.v[i]);
+}
+
 static int check_certs(struct node *n, struct err *err)
 {
 	const struct run_options *o = &n->run->opt;
-	int days = n->certs_renewed ? 0 : o->renew_all ? FOREVER : o->renew_days;
+	int days = n->replaced.n ? 0 : o->renew_all ? FOREVER : o->renew_days;
 	auto_strs struct strs due = STRS_INIT;
 
 	if (node_facts(n, err) < 0)
@@ -109,7 +111,8 @@ static int renew_certs(struct node *n, struct err *err)
 
 	if (node_job(n, &job, err) < 0)
 		return -1;
-	n->certs_renewed = true;
+	for (size_t i = 0; i < n->facts.ncerts; i++)
+		strs_add(&n->replaced, buf_str(&n->facts.certs[i].pem));
 	return 0;
 }
 
@@ -132,7 +135,7 @@ static int wait_until_served(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0)
 		return -1;
-	c = facts_cert(&n->facts, "apiserver.crt");
+	c = facts_cert(&n->facts, node_plane(n)->api_cert);
 	do {
 		err_clear(err);
 		if (cluster_check_api(n, err) == 0 && cluster_served(n, &served, err) == 0 && c &&
@@ -146,62 +149,7 @@ static int wait_until_served(struct node *n, struct err *err)
 	return 0;
 }
 
-/* ---- kubelets ---- */
-
-static int check_kubelet(struct node *n, struct err *err)
-{
-	if (node_facts(n, err) < 0)
-		return -1;
-	return !expires_within(n, KUBELET_CERT, n->kubelet_renewed ? 0 : n->run->opt.renew_days);
-}
-
-/* Only control-plane nodes can sign it. */
-static int sign_kubelet(const struct node *n, struct kube_config *out, struct err *err)
-{
-	const struct node *signer = n->inv->control_plane ? n : n->run->now->seed;
-	struct pki_client kubelet = { .groups = "system:nodes" };
-	int rc;
-
-	snprintf(kubelet.user, sizeof(kubelet.user), "system:node:%s", n->name);
-	pthread_mutex_lock(&n->run->lock);
-	rc = steps_sign_client(signer, &kubelet, 0, out, err);
-	pthread_mutex_unlock(&n->run->lock);
-	return rc;
-}
-
-/* A kubelet renews its certificate itself, but not without an API or after it has expired. */
-static int renew_kubelet(struct node *n, struct err *err)
-{
-	static const struct remote_cmd use = {
-		.script = "ln -sf kubelet-client-hactl.pem " KUBELET_DIR KUBELET_CERT,
-	};
-	AUTO(kube_config_release) struct kube_config new = { 0 };
-	auto_wipe struct buf pem = BUF_INIT;
-
-	if (sign_kubelet(n, &new, err) < 0)
-		return -1;
-	buf_reserve(&pem, new.cert.len + new.key.len + 1);
-	buf_add(&pem, buf_str(&new.cert), new.cert.len);
-	buf_add(&pem, buf_str(&new.key), new.key.len);
-	const struct remote_file file = {
-		KUBELET_DIR "kubelet-client-hactl.pem",
-		buf_str(&pem),
-		pem.len,
-		0600,
-	};
-
-	if (remote_put(n->remote, &file, 1, NULL, err) < 0 ||
-	    remote_check(n->remote, &use, NULL, err) < 0 || node_restart_kubelet(n, err) < 0)
-		return -1;
-	n->kubelet_renewed = true;
-	return 0;
-}
-
 /* ---- all of it ---- */
-
-STEP(do_kubelet, .name = "renew-kubelet", .doing = "renewing the kubelet's certificate",
-     .action = "renew the kubelet's certificate", .done = "renewed the kubelet's certificate",
-     .check = check_kubelet, .apply = renew_kubelet);
 
 STEP(do_certs, .name = "renew-certs", .doing = "renewing certificates",
      .action = "renew certificates", .done = "renewed certificates", .check = check_certs,
@@ -232,12 +180,12 @@ static int renew_node(struct node *n, struct err *err)
 static bool is_expired(const struct node *n)
 {
 	return n->target && n->inv->control_plane &&
-	       (has_expired(n, ALL) || expires_within(n, KUBELET_CERT, 0));
+	       (has_expired(n, ALL) || round_kubelet_is_due(n, 0));
 }
 
 static int renew_expired(struct node *n, struct err *err)
 {
-	return do_kubelet(n, err) < 0 ? -1 : do_certs(n, err);
+	return round_renew_kubelet(n, err) < 0 ? -1 : do_certs(n, err);
 }
 
 static bool any_is_expired(const struct run *r)
@@ -283,7 +231,8 @@ int round_renew_certs(struct run *r, struct err *err)
 		return -1;
 	expired = any_is_expired(r);
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
-	    run_each(r, run_target, 0, do_kubelet, err) < 0 ||
+	    run_each(r, run_target, 0, round_renew_kubelet, err) < 0 ||
+	    run_each(r, run_target, 1, round_renew_serving, err) < 0 ||
 	    run_live(r, use_new_admin_conf, err) < 0)
 		return -1;
 	if (!expired)
@@ -293,4 +242,58 @@ int round_renew_certs(struct run *r, struct err *err)
 		return -1;
 	r->opt.patience_ms = patience_ms;
 	return run_live(r, round_wait_managers, err);
+}
+
+/* ---- what is left ---- */
+
+static bool is_renewable(const struct node *n, const struct facts_cert *c)
+{
+	for (size_t i = 0; i < ALL; i++)
+		if (!strcmp(c->name, names[i]))
+			return !run_plane(n->run)->external_etcd || !strstr(c->name, "etcd");
+	return !strcmp(c->name, CERTS_KUBELET) || !strcmp(c->name, CERTS_KUBELET_CONF) ||
+	       certs_is_harmless(c);
+}
+
+/* A kubelet requests its next serving certificate when 10 to 30 % of the time is left. */
+static void check_left(const struct node *n, const struct facts_cert *c, const struct strs *left)
+{
+	int days = strcmp(c->name, CERTS_SERVING) ? n->run->opt.renew_days : 0;
+	char date[CLOCK_TEXT];
+
+	if (!certs_ends_within(n, c, days) || (is_renewable(n, c) && !strs_has(left, c->name)))
+		return;
+	clock_date((time_t)c->expires, date);
+	if (certs_is_ca(c))
+		PROBLEM(n, "ca-not-renewed",
+			"the CA %s expires on %.10s, and hactl cannot renew a CA\n"
+			"replace it before then, as in Kubernetes' page 'Manual Rotation of CA "
+			"Certificates'",
+			c->name, date);
+	else
+		PROBLEM(n, "certificate-not-renewed",
+			"certificate %s expires on %.10s, and kubeadm does not renew it\n"
+			"get a new one from where it came",
+			c->name, date);
+}
+
+int round_check_renewed(struct run *r, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		auto_strs struct strs left = STRS_INIT;
+
+		if (!n->target)
+			continue;
+		if (node_facts(n, err) < 0)
+			return err_wrap(err, "%s", n->name);
+		list_left(n, &left);
+		for (size_t i = 0; i < n->facts.ncerts; i++)
+			check_left(n, &n->facts.certs[i], &left);
+	}
+	problem_tell(r);
+	if (!problem_count(r))
+		return 0;
+	return err_set(err, ERR_UNHEALTHY,
+		       "not all certificates that expire within %d days were renewed",
+		       r->opt.renew_days);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "preflight/preflight.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/job.h"
@@ -56,6 +57,12 @@ int round_restart(struct node *n, struct err *err)
 	};
 
 	return run_step(n, n->inv->control_plane ? &pods : &kubelet, err);
+}
+
+int round_check_restart(struct run *r, bool reboots, struct err *err)
+{
+	return preflight_check_restarts(r, run_target, reboots, err) < 0 ? -1 :
+									   problem_stop(r, err);
 }
 
 /* ---- the machine ---- */

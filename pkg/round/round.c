@@ -220,6 +220,15 @@ static int give_back(struct node *n, bool drained, struct err *err)
 	return (drained && round_uncordon(n, err) < 0) || rc < 0 ? -1 : 0;
 }
 
+/* A dry run leaves the work undone, and must not show it twice. */
+static int count_work(struct node *n, const struct round *round, struct err *err)
+{
+	if (n->run->dry_run && n->shown == round)
+		return 0;
+	n->shown = round;
+	return run_rehearse(n, round->work, err);
+}
+
 /* Returns 1 if the node needed anything. */
 static int work_on(struct node *n, const struct round *round, struct err *err)
 {
@@ -227,10 +236,11 @@ static int work_on(struct node *n, const struct round *round, struct err *err)
 		.name = "healthy",
 		.doing = "waiting until the control plane is healthy",
 		.check = look_all,
+		.live = true,
 	};
 	bool drains = round->drains && round->drains(n), serves = round->serves && round->serves(n);
 	auto_err struct err later = ERR_INIT;
-	int rc = run_rehearse(n, round->work, err);
+	int rc = count_work(n, round, err);
 
 	if (rc <= 0)
 		return rc;
@@ -282,49 +292,50 @@ static int go_round(struct run *r, const struct round *round, int *left, struct 
 	return rc;
 }
 
-static int rehearse_all(struct run *r, const struct round *round, struct err *err)
+static void tell_order(struct run *r)
 {
 	size_t n = 0;
-	struct place *list = order(r, &n);
+	auto_free struct place *list = order(r, &n);
 	auto_strs struct strs names = STRS_INIT;
-	auto_free char *text = NULL;
-	int rc = 0;
 
 	for (size_t i = 0; i < n; i++)
 		strs_add(&names, list[i].node->name);
-	text = strs_join(&names, ", ");
+	auto_free char *text = strs_join(&names, ", ");
+
 	if (n > 1)
 		run_note(&r->all, "in this order: %s", text);
 	if (r->opt.upgrade.pause_after)
 		run_note(&r->all,
 			 "would pause after %d of them; these are the steps of the whole upgrade",
 			 r->opt.upgrade.pause_after);
-	for (; round; round = round->overlaps ? round->next->next : round->next)
-		for (size_t i = 0; i < n && rc == 0; i++) {
-			rc = round->work(list[i].node, err);
-			if (rc == 0 && round->overlaps)
-				rc = round->next->work(list[i].node, err);
-		}
-	free(list);
+}
+
+static int go_rounds(struct run *r, const struct round *round, int *left, struct err *err)
+{
+	int rc = 0;
+
+	for (; round && rc == 0; round = round->next)
+		rc = round->begin && run_live(r, round->begin, err) < 0 ?
+			     -1 :
+			     go_round(r, round, left, err);
 	return rc;
 }
 
 int round_each(struct run *r, const struct round *round, struct err *err)
 {
 	int64_t since_ms = clock_ms();
-	int rc = 0;
+	int rc, never = 0;
 	struct probe *p;
 
-	if (r->dry_run)
-		return rehearse_all(r, round, err);
+	if (r->dry_run) {
+		tell_order(r);
+		return go_rounds(r, round, &never, err);
+	}
 	run_phase(r, "round");
 	if (round_run_check(&r->all, err) < 0)
 		return -1;
 	p = watch(r);
-	for (; round && rc == 0; round = round->next)
-		rc = round->begin && round->begin(r, err) < 0 ?
-			     -1 :
-			     go_round(r, round, &r->opt.upgrade.pause_after, err);
+	rc = go_rounds(r, round, &r->opt.upgrade.pause_after, err);
 	tell_outage(r, p, since_ms);
 	return rc;
 }

@@ -24,7 +24,8 @@ struct round {
  * holder of the VIP last, then workers. Before each, all others must serve, etcd's quorum must
  * allow it, and the node hands over etcd's leadership and the VIP. Before the first and after each,
  * runs opt.check. Skips nodes that need nothing, stops at the first failure, and reports for how
- * long the API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after).
+ * long the API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after). A dry run has the
+ * same guards.
  */
 int round_each(struct run *r, const struct round *round, struct err *err);
 /* Like cluster_can_spare(), and its error names the option that overrides it. */
@@ -38,6 +39,8 @@ int round_run_check(struct node *n, struct err *err);
 int round_yield(struct node *n, struct err *err);
 int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
+/* Makes kubelets use the endpoint if they name a target's API server. */
+int round_redirect_kubelets(struct run *r, struct err *err);
 
 /* Reports all pods that will block a drain of these nodes, and then fails. */
 int round_check_drain(struct run *r, run_pick *drains, struct err *err);
@@ -52,6 +55,8 @@ int round_restart(struct node *n, struct err *err);
 /* Restarts these containers of the control plane, and the kubelet with them if that was upgraded.
  */
 int round_restart_pods(struct node *n, const char *names, bool kubelet, struct err *err) MUST_CHECK;
+/* Names what would keep the targets from coming back after that, or after a reboot, and fails. */
+int round_check_restart(struct run *r, bool reboots, struct err *err) MUST_CHECK;
 /* Reboots the machine and waits until it is back. */
 int round_reboot(struct node *n, struct err *err);
 /* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of
@@ -67,9 +72,26 @@ int round_wait_managers(struct run *r, struct err *err);
 /* Takes the targets out of the cluster, one after the other, and resets their machines unless these
  * are dead. The others forget them as peers. */
 int round_remove(struct run *r, struct err *err);
+/* Before that: names what blocks their drains, and what they leave behind. */
+int round_check_removal(struct run *r, struct err *err) MUST_CHECK;
+
+struct round_exchange {
+	struct node *old, *new; /* the same if the new machine has the old one's address */
+	run_recipe *confirm;    /* asks the user before the old one leaves */
+	run_recipe *forget_key; /* of the old machine, once it is certain that this is off */
+};
+/* Connects, joins the new node and removes the old one; a dead one first. */
+int round_replace(const struct round_exchange *x, struct err *err) MUST_CHECK;
+
 /* Connects, and renews the certificates that end within opt.renew_days, on one node after the
  * other. If they have expired, on all nodes at once: then there is no API to wait for. */
 int round_renew_certs(struct run *r, struct err *err);
+/* Afterwards: names certificates that are still due, because hactl cannot renew them, and fails. */
+int round_check_renewed(struct run *r, struct err *err) MUST_CHECK;
+/* The parts for a kubelet: its client certificate, and the one that it has signed itself. */
+bool round_kubelet_is_due(const struct node *n, int days);
+int round_renew_kubelet(struct node *n, struct err *err);
+int round_renew_serving(struct node *n, struct err *err);
 /* Returns unused space of the database to the file systems, one member at a time. With disarm, also
  * makes a member writable that had reached its quota. */
 int round_defragment(struct run *r, bool disarm, struct err *err);

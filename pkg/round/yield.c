@@ -8,6 +8,7 @@
 #include "cluster/etcd.h"
 #include "cluster/vip.h"
 #include "round/round.h"
+#include "run/script.h"
 #include "tmpl/tmpl.h"
 
 #define MOVE_MS 10000 /* for another node to take over */
@@ -99,9 +100,11 @@ static int start_keepalived(struct node *n, struct err *err)
 /* ---- the kubelet ---- */
 
 /* server: a URL; "" for the one that it had before */
-static int use_server(struct node *n, const char *server, struct err *err)
+static int use_server(struct node *n, const char *server, bool for_good, struct err *err)
 {
-	const struct remote_var vars[] = { { "server", server }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "server", server },
+					   { "for_good", for_good ? "yes" : "" },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("kubelet-server.sh"), .vars = vars };
 
 	return remote_check(n->remote, &cmd, NULL, err);
@@ -111,7 +114,7 @@ static int use_endpoint(struct node *n, struct err *err)
 {
 	auto_free char *url = buf_text("https://%s", n->run->inv->endpoint);
 
-	return use_server(n, url, err);
+	return use_server(n, url, false, err);
 }
 
 static int check_own(struct node *n, struct err *err)
@@ -126,7 +129,7 @@ static int check_own(struct node *n, struct err *err)
 
 static int use_own(struct node *n, struct err *err)
 {
-	return use_server(n, "", err);
+	return use_server(n, "", false, err);
 }
 
 STEP(lend_kubelet, .name = "kubelet-endpoint",
@@ -136,6 +139,41 @@ STEP(lend_kubelet, .name = "kubelet-endpoint",
 STEP(return_kubelet, .name = "kubelet-own", .doing = "connecting the kubelet to its own API server",
      .action = "connect the kubelet to its own API server", .check = check_own, .apply = use_own,
      .cleanup = true);
+
+static bool names_target(const struct node *n)
+{
+	auto_free char *host = address_of_url(n->remote ? n->facts.kubelet_server : "");
+
+	for (const struct node *t = n->run->nodes; t < n->run->nodes + n->run->n; t++)
+		if (t->target && !n->target &&
+		    (!strcasecmp(host, t->name) || !strcasecmp(host, t->inv->address) ||
+		     address_same(host, t->address ? t->address : t->inv->address)))
+			return true;
+	return false;
+}
+
+static int check_redirected(struct node *n, struct err *err)
+{
+	return node_facts(n, err) < 0 ? -1 : !names_target(n);
+}
+
+static int redirect(struct node *n, struct err *err)
+{
+	auto_free char *url = buf_text("https://%s", n->run->inv->endpoint);
+
+	return use_server(n, url, true, err) < 0 ? -1 : node_restart_kubelet(n, err);
+}
+
+STEP(redirect_kubelet, .name = "kubelet-redirect",
+     .doing = "connecting the kubelet to the endpoint",
+     .action = "connect the kubelet to the endpoint, instead of a node that leaves",
+     .done = "connected the kubelet to the endpoint, instead of a node that leaves",
+     .check = check_redirected, .apply = redirect);
+
+int round_redirect_kubelets(struct run *r, struct err *err)
+{
+	return run_each(r, names_target, 0, redirect_kubelet, err);
+}
 
 int round_yield_vip(struct node *n, struct err *err)
 {

@@ -120,15 +120,15 @@ static bool is_connected(const struct node *n)
 	return n->remote;
 }
 
-static bool is_alive(const struct node *n)
+static bool needs_session(const struct node *n)
 {
-	return !n->dead;
+	return !n->dead && !n->remote;
 }
 
 int node_connect_all(struct run *r, struct err *err)
 {
 	run_phase(r, "connect");
-	return run_each(r, is_alive, (int)r->n, node_connect, err);
+	return run_each(r, needs_session, (int)r->n, node_connect, err);
 }
 
 /* Once for each run. */
@@ -139,7 +139,7 @@ static void warn_of_file(struct run *r)
 	if (r->file_ignored)
 		run_warn(&r->all, "%s; continuing with the cluster's own settings",
 			 r->file_ignored);
-	plane_contradictions(&r->want, run_plane(r), &lines);
+	run_list_contradictions(r, &lines);
 	for (size_t i = 0; i < lines.n; i++)
 		run_warn(&r->all, "%s: %s; hactl follows the cluster, so correct the file",
 			 r->inv->kubeadm.config, lines.v[i]);

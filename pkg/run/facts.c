@@ -264,6 +264,8 @@ static const struct key {
 	{ "manifests", TEXT, offsetof(struct facts, manifests), NULL, NULL },
 	{ "etcd_disk_empty", FLAG, offsetof(struct facts, etcd_disk_empty), "yes", NULL },
 	{ "manifest", FUNCTION, 0, NULL, parse_manifest },
+	{ "kubelet_server", TEXT, offsetof(struct facts, kubelet_server), NULL, NULL },
+	{ "awaits_serving_cert", FLAG, offsetof(struct facts, awaits_serving_cert), "yes", NULL },
 	{ "kubelet_name", TEXT, offsetof(struct facts, kubelet_name), NULL, NULL },
 	{ "etcd_data", FLAG, offsetof(struct facts, has_etcd_data), "yes", NULL },
 	{ "control_plane", TEXT, offsetof(struct facts, control_plane), NULL, NULL },

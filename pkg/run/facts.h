@@ -62,7 +62,8 @@ struct facts {
 	char *cni;        /* names of CNI configurations, or "" */
 	char *manifests;  /* names of static pod manifests */
 	struct plane_manifests static_pods;
-	char *kubelet_name; /* what its kubelet will call the node at its next start, or "" */
+	char *kubelet_server; /* "https://10.0.0.9:6443", or "" */
+	char *kubelet_name;   /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
@@ -80,9 +81,10 @@ struct facts {
 	size_t npki;
 	struct facts_cert *certs; /* only with facts_ask.certs or health, as is outdated */
 	size_t ncerts;
-	struct strs outdated; /* processes that still use an earlier certificate */
-	struct buf health;    /* with facts_ask.health: all output, even if incomplete; has keys */
-	int64_t asked_ms;     /* a time of clock_ms() */
+	bool awaits_serving_cert; /* the kubelet has requested one, and has none yet */
+	struct strs outdated;     /* processes that still use an earlier certificate */
+	struct buf health; /* with facts_ask.health: all output, even if incomplete; has keys */
+	int64_t asked_ms;  /* a time of clock_ms() */
 	int64_t clock_early_ms, clock_late_ms; /* the node's clock minus ours is between these */
 };
 
@@ -92,6 +94,7 @@ struct facts_ask {
 	const char *endpoint_host, *node;
 	const struct plane *plane; /* for its paths */
 	bool certs;                /* read all certificates, too */
+	bool sshd;                 /* also if the node has joined */
 	bool health;               /* the same, and run status.sh */
 	bool haproxy;              /* otherwise, all facts about it are empty */
 	int timeout_ms;            /* 0 means 2 min */
@@ -103,6 +106,9 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 
 /* Lists the plane's certificates that are not where kubeadm puts them. */
 void facts_list_unusual_certs(const struct plane *p, struct strs *out);
+
+/* Forgets files that only lie beside the certificates, and copies of the cluster's CA. */
+void facts_drop_unused_certs(struct facts *f, const struct plane *p);
 
 /* Parses the output of the script. */
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;

@@ -1,6 +1,7 @@
 /* Runs the script that gathers a node's facts. */
 #define _GNU_SOURCE
 #include <fnmatch.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "run/facts.h"
@@ -22,6 +23,38 @@ void facts_list_unusual_certs(const struct plane *p, struct strs *out)
 		if (fnmatch(usual, name, FNM_EXTMATCH | FNM_PATHNAME) != 0)
 			strs_add(out, p->certs.v[i]);
 	}
+}
+
+/* ca_ends: when ca.crt does, or 0. */
+static bool is_used(const struct facts_cert *c, const struct plane *p, int64_t ca_ends)
+{
+	static const char of_kubeadm[] =
+		"@(ca|front-proxy-@(ca|client)|apiserver?(-etcd-client|"
+		"-kubelet-client)|etcd/@(ca|server|peer|healthcheck-client)|"
+		"kubelet).crt";
+	auto_free char *path = plane_pki_path(p, c->name);
+
+	if (strstr(c->name, ":ca.crt")) /* within a kubeconfig */
+		return c->expires < ca_ends;
+	return !p->runs || fnmatch("[!/]*.crt", c->name, 0) != 0 ||
+	       fnmatch(of_kubeadm, c->name, FNM_EXTMATCH) == 0 || strs_has(&p->certs, path);
+}
+
+void facts_drop_unused_certs(struct facts *f, const struct plane *p)
+{
+	const struct facts_cert *ca = facts_cert(f, "ca.crt");
+	int64_t ca_ends = ca ? ca->expires : 0;
+	size_t kept = 0;
+
+	for (struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++) {
+		if (is_used(c, p, ca_ends)) {
+			f->certs[kept++] = *c;
+			continue;
+		}
+		free(c->name);
+		buf_release(&c->pem);
+	}
+	f->ncerts = kept;
 }
 
 /* Returns them one on a line. The caller frees it. */
@@ -79,6 +112,7 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		{ "pki_files", files },
 		{ "sockets", ask->sockets ? ask->sockets : "" },
 		{ "haproxy", ask->haproxy ? "haproxy" : "" },
+		{ "asks_sshd", ask->sshd ? "yes" : "" },
 		{ "hurry", ask->health ? "yes" : "" },
 		{ "keepalived_dir", "/etc/keepalived" },
 		{ NULL, NULL },

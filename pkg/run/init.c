@@ -142,6 +142,7 @@ static void release_node(struct node *n)
 	facts_release(&n->facts);
 	plane_release(&n->plane);
 	free(n->asked_paths);
+	strs_release(&n->replaced);
 	remote_close(n->remote);
 	free(n->address);
 	free(n->log_path);

@@ -379,6 +379,10 @@ int run_lock(struct run *run, struct err *err)
 
 	if (!run->opt.who || run->dry_run)
 		return 0;
+	for (size_t i = 0; run->held && i < run->n; i++)
+		run_lock_again(&run->nodes[i]);
+	if (run->held)
+		return 0;
 	run_phase(run, "lock");
 	return run_step(&run->all, &step, err);
 }

@@ -8,6 +8,7 @@
 #include "run/run.h"
 
 /* Locks all control-plane nodes or none. Does nothing without opt.who, and in a dry run.
+ * If the run has the lock already, adds nodes that were connected since.
  * ERR_LOCKED: another run is changing the cluster. */
 int run_lock(struct run *r, struct err *err);
 /* Releases the lock, if there is one. */

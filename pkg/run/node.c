@@ -24,6 +24,7 @@ static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 		.node = n->name,
 		.plane = node_plane(n),
 		.certs = r->reads_certs,
+		.sshd = r->reads_sshd,
 		.health = health,
 		.haproxy = n->inv->control_plane && run_has_haproxy(r),
 		.timeout_ms = timeout_ms,
@@ -43,6 +44,7 @@ int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err
 		if (node_find_plane(n))
 			break;
 	}
+	facts_drop_unused_certs(&n->facts, node_plane(n));
 	if (chosen_socket(n))
 		facts_choose_socket(&n->facts, chosen_socket(n));
 	n->stale = false;

@@ -11,18 +11,19 @@ struct node {
 	const char *name; /* NULL: it stands for the whole cluster, and has only run (run.all) */
 	const struct inv_node *inv;
 	struct run *run;
-	struct remote *remote;       /* its session, or NULL */
-	char *address;               /* numeric */
-	enum remote_contact contact; /* how far node_connect() has come */
-	struct facts facts;          /* see node_facts() */
-	struct plane plane;          /* see node_plane() */
-	char *asked_paths;           /* node_paths() when the facts were read */
-	bool stale;                  /* a step has changed the node since then */
-	bool target;                 /* this run is about the node; others only help */
-	bool failed;                 /* run_each() skips it from now on */
-	bool dead;                   /* the machine is gone for good, and is not contacted */
-	bool rests;                  /* HAProxy sends it no new connections */
-	bool leaving;                /* being removed: no longer a peer, a member or a backend */
+	struct remote *remote;        /* its session, or NULL */
+	char *address;                /* numeric */
+	enum remote_contact contact;  /* how far node_connect() has come */
+	struct facts facts;           /* see node_facts() */
+	struct plane plane;           /* see node_plane() */
+	char *asked_paths;            /* node_paths() when the facts were read */
+	bool stale;                   /* a step has changed the node since then */
+	bool target;                  /* this run is about the node; others only help */
+	bool failed;                  /* run_each() skips it from now on */
+	bool dead;                    /* the machine is gone for good, and is not contacted */
+	bool rests;                   /* HAProxy sends it no new connections */
+	bool leaving;                 /* being removed: no longer a peer, a member or a backend */
+	bool would_join, would_leave; /* a dry run has planned that */
 	bool changed;
 	struct buf report;                         /* diagnostics with secrets masked; or empty */
 	char *log_path;                            /* the output of its kubeadm */
@@ -37,10 +38,12 @@ struct node {
 	bool spared;      /* it needs no reset, so the user was not asked to allow one */
 	bool left_etcd;   /* checked before a reset: no member of etcd is known to be its own */
 	uint64_t etcd_id; /* of its member, as that last reported it; or 0 */
-	bool settings_upgraded;              /* of its kubelet, by this run */
-	bool images_left;                    /* for kubeadm to pull */
-	bool certs_renewed, kubelet_renewed; /* its certificates, by this run */
-	bool vip_staged; /* new keepalived files are on it, tested but not active */
+	bool settings_upgraded; /* of its kubelet, by this run */
+	bool images_left;       /* for kubeadm to pull */
+	struct strs replaced;   /* certificates that this run has asked kubeadm to renew, as PEM */
+	bool kubelet_renewed;   /* its certificate, by this run */
+	const struct round *shown; /* the last round that a dry run has shown for it */
+	bool vip_staged;           /* new keepalived files are on it, tested but not active */
 };
 
 /* Connected, and the facts are up to date. */

@@ -75,6 +75,12 @@ bool run_find_plane(struct run *r)
 	return any;
 }
 
+void run_list_contradictions(const struct run *r, struct strs *out)
+{
+	if (r->running.runs)
+		plane_contradictions(&r->want, &r->running, out);
+}
+
 /* keepalived moves an address, not a port. Clients of the VIP reach the API server itself, or
  * the HAProxy on the same node. */
 int run_check_port(const struct run *r, struct err *err)

@@ -24,6 +24,7 @@ struct run {
 	int parallel; /* nodes at a time; 0 means run_parallel() */
 	bool dry_run;
 	bool reads_certs;     /* node_facts() also reads certificates */
+	bool reads_sshd;      /* and the address of sshd, as on nodes that have not joined */
 	bool reads_health;    /* the first node_facts() also reads what status_look() needs */
 	const int *stop;      /* set by a signal handler to start no more steps; may be NULL */
 	pthread_mutex_t lock; /* for the API and the seed's session, while nodes run in parallel */

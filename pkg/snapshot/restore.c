@@ -7,66 +7,75 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cluster/etcd.h"
+#include "cluster/serve.h"
 #include "ha/ha.h"
-#include "preflight/preflight.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
 #include "run/send.h"
-#include "snapshot/snapshot.h"
+#include "snapshot/restore.h"
 #include "steps/repair.h"
+#include "steps/steps.h"
 
 #define START_MS (4 * 60 * 1000)
-#define ENDPOINT_MS 60000 /* for the API server to start, and for the VIP to move */
+#define ENDPOINT_MS 60000 /* for the VIP to move */
+#define READ_MS (2 * 60 * 1000)
 #define PIECES "/var/lib/hactl/restore/snapshot/pieces"
 
 /* ---- before anything stops ---- */
 
-static int look_room(struct node *n, struct err *err)
+/*
+ * Clients must see a higher revision than any before, or they keep what they have cached. The
+ * members that knew it may be gone, and an earlier restore may have raised it. So the revision also
+ * follows the clock, faster than etcd can write: 100,000 each second since 2026.
+ */
+static uint64_t choose_revision(const struct snapshot_work *w)
 {
-	int64_t size = 0;
+	int64_t seconds = time(NULL) - 1767225600;
+	const uint64_t least[] = { seconds > 0 ? (uint64_t)seconds * 100000 : 0, w->seen + 10000000,
+				   w->content.revision + 1000000000 };
+	uint64_t most = 0;
 
-	if (n == n->run->now->seed && n->run->opt.snapshot) {
-		auto_close int fd = snapshot_open(n->run->opt.snapshot, &size, err);
-
-		if (fd < 0)
-			return -1;
-		/* with two copies of the restored data and its log */
-		size = 3 * size + (128 << 20);
-	}
-	return steps_check_room(n, size, err);
+	for (size_t i = 0; i < sizeof(least) / sizeof(*least); i++)
+		most = least[i] > most ? least[i] : most;
+	return most;
 }
-
-STEP(check_room, .name = "room", .doing = "checking the room for etcd's data", .check = look_room);
 
 static int unpack(struct node *n, struct err *err)
 {
+	struct snapshot_work *w = n->run->now->restore;
 	struct node_source snapshot = { .name = "the snapshot" };
-	auto_close int fd = snapshot_open(n->run->opt.snapshot, &snapshot.size, err);
+	auto_close int fd = snapshot_open(w->source->file, w->source->unchecked, &snapshot.size,
+					  err);
 
 	snapshot.fd = fd;
-	if (fd < 0 || steps_restore_part(n, "tool", err) < 0 ||
+	if (fd < 0 || steps_restore_part(n, "tool", NULL, err) < 0 ||
 	    node_send(n, "unpack", &snapshot, PIECES, err) < 0)
 		return -1;
-	return steps_restore_part(n, "unpack", err);
+	w->revision = choose_revision(w);
+	auto_free char *bump = buf_text("%" PRIu64, w->revision - w->content.revision);
+
+	return steps_restore_part(n, "unpack", bump, err);
 }
 
 /* ---- the other nodes ---- */
 
 static int stop(struct node *n, struct err *err)
 {
-	return steps_restore_part(n, "stop", err);
+	return steps_restore_part(n, "stop", NULL, err);
 }
 
 STEP(stop_control_plane, .name = "control-plane-stop", .doing = "stopping the control plane",
      .action = "stop the control plane", .done = "stopped the control plane", .apply = stop);
 
-static bool has_etcd(const struct node *n)
+bool snapshot_has_etcd(const struct node *n)
 {
 	return n->remote && n->inv->control_plane &&
 	       (n->facts.has_etcd_manifest || steps_is_restoring(n));
@@ -74,7 +83,7 @@ static bool has_etcd(const struct node *n)
 
 static bool is_other(const struct node *n)
 {
-	return has_etcd(n) && n != n->run->now->seed;
+	return snapshot_has_etcd(n) && n != n->run->now->seed;
 }
 
 static bool is_worker(const struct node *n)
@@ -84,13 +93,38 @@ static bool is_worker(const struct node *n)
 
 /* ---- the node with the data ---- */
 
+/* Only etcd runs, so nothing has written to it. A higher revision than any before cannot come from
+ * other data. Tools that are too old cannot raise it. */
+static int check_data(const struct node *n, struct kube *k, const struct etcd_state *state,
+		      struct err *err)
+{
+	const struct snapshot_work *w = n->run->now->restore;
+	const struct snapshot_content *c = &w->content;
+	uint64_t witness = 0;
+	int newer = 0;
+
+	if (!c->witness)
+		return 0;
+	if (state->revision < w->revision)
+		newer = etcd_has_newer(k, READ_MS, c->revision, err);
+	if (newer < 0 || etcd_key_revision(k, READ_MS, c->witness, &witness, err) < 0)
+		return err_wrap(err, "cannot read the restored data");
+	if (!newer && witness == c->witness_revision)
+		return 0;
+	return err_set(err, ERR_UNHEALTHY,
+		       "etcd does not serve the snapshot's data, which is in %s; check which "
+		       "directory its pod uses, then run the same command again",
+		       node_plane(n)->etcd_dir);
+}
+
 /* With the others as members, it could not find a leader. */
 static int start(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, START_MS, 1000);
 	struct err why = ERR_INIT;
 
-	if (steps_restore_part(n, "start", err) < 0)
+	if (steps_restore_part(n, "start", n->run->now->restore->source->file ? "snapshot" : NULL,
+			       err) < 0)
 		return -1;
 	do {
 		struct etcd_state state = { .leader = 0 };
@@ -99,7 +133,7 @@ static int start(struct node *n, struct err *err)
 		auto_kube struct kube *k = cluster_open_member(n, &state, &why);
 
 		if (k && state.leader)
-			return 0;
+			return check_data(n, k, &state, err);
 	} while (run_pause(n->run, &poll));
 	if (!why.msg)
 		return err_set(err, ERR_UNHEALTHY, "etcd has no leader");
@@ -107,14 +141,32 @@ static int start(struct node *n, struct err *err)
 	return err_wrap(err, "etcd does not answer");
 }
 
+static int wait_until_ready(struct node *n, struct err *err)
+{
+	struct clock_poll poll = run_poll(n->run, START_MS, 500);
+
+	while (cluster_check_api(n, err) < 0) {
+		if (!run_pause(n->run, &poll)) {
+			err->kind = ERR_UNHEALTHY;
+			err_wrap(err,
+				 "etcd has the restored data, but the API server is not ready");
+			return node_explain(n, err);
+		}
+		err_clear(err);
+	}
+	return 0;
+}
+
 /* Waits until clients reach the API again. If that takes too long, cluster_find() looks for it. */
 static int finish(struct node *n, struct err *err)
 {
-	struct clock_poll poll = run_poll(n->run, ENDPOINT_MS, 500);
+	struct clock_poll poll;
 	bool healthy;
 
-	if (steps_restore_part(n, "finish", err) < 0 || cluster_open_api(n->run, err) < 0)
+	if (steps_restore_part(n, "finish", NULL, err) < 0 || cluster_open_api(n->run, err) < 0 ||
+	    wait_until_ready(n, err) < 0)
 		return -1;
+	poll = run_poll(n->run, ENDPOINT_MS, 500);
 	do {
 		auto_err struct err ignored = ERR_INIT;
 
@@ -154,72 +206,10 @@ static struct node *choose(struct run *r, const char *name)
 	for (size_t i = 0; i < r->n; i++) {
 		struct node *n = &r->nodes[i];
 
-		if (has_etcd(n) && (!name || !strcmp(name, n->name)))
+		if (snapshot_has_etcd(n) && (!name || !strcmp(name, n->name)))
 			return n;
 	}
 	return NULL;
-}
-
-/* Returns the last change that the node's member has, or 0 if it does not answer. */
-static int64_t last_change(const struct cluster_etcd *e, const struct node *n)
-{
-	const struct etcd_member *m = cluster_etcd_member(e, n);
-
-	for (size_t i = 0; m && i < e->nanswers; i++)
-		if (e->answers[i].id == m->id)
-			return e->answers[i].raft_index;
-	return 0;
-}
-
-/* If several members are left, only the newest data has all changes. */
-static int check_newest(struct run *r, const struct cluster_etcd *e, struct err *err)
-{
-	const struct node *newest = r->now->seed;
-
-	for (size_t i = 0; i < r->n; i++)
-		if (last_change(e, &r->nodes[i]) > last_change(e, newest))
-			newest = &r->nodes[i];
-	if (newest == r->now->seed)
-		return 0;
-	return err_set(err, ERR_FAILED, "%s has newer data than %s; use --from-member %s",
-		       newest->name, r->now->seed->name, newest->name);
-}
-
-/* Members that hactl cannot stop would continue as a second cluster if they are a quorum. */
-static int check_absent(struct run *r, struct err *err)
-{
-	auto_strs struct strs running = STRS_INIT;
-
-	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && !r->nodes[i].remote && r->nodes[i].address &&
-		    cluster_reaches(r->now->seed, r->nodes[i].address, run_plane(r)->peer_port))
-			strs_add(&running, r->nodes[i].name);
-	if (ha_survives_now((int)r->inv->ncontrol_plane, (int)running.n) < 0)
-		return 0;
-	auto_free char *list = strs_join(&running, ", ");
-
-	return err_set(err, ERR_CONNECT,
-		       "etcd still runs on %s, which hactl cannot reach by SSH; turn these "
-		       "machines off, or make them reachable",
-		       list);
-}
-
-/* A snapshot can replace data that etcd still serves. The data of one member cannot, because the
- * others may have more. */
-static int check_state(struct run *r, struct err *err)
-{
-	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	auto_err struct err why = ERR_INIT;
-
-	if (cluster_ask_etcd(r, &e, &why) < 0)
-		return why.kind == ERR_CONFIG ? err_set(err, ERR_CONFIG, "%s", why.msg) : 0;
-	if (r->opt.snapshot || steps_is_restoring(r->now->seed))
-		return 0;
-	if (!e.running)
-		return check_newest(r, &e, err);
-	return err_set(err, ERR_FAILED,
-		       "etcd has a quorum, so there is nothing to restore; run 'hactl apply' to "
-		       "complete the cluster");
 }
 
 /* Enough of them would form the old cluster again, beside the new one. */
@@ -249,14 +239,15 @@ static int replace_all(struct run *r, struct err *err)
 	if (run_each(r, is_other, 0, stop_control_plane, err) < 0)
 		return -1;
 	/* before there is an API again: they must not compare its revision with the old one */
-	if (r->opt.snapshot && run_each(r, is_worker, 0, round_restart, err) < 0)
+	if (run_each(r, is_worker, 0, round_restart, err) < 0)
 		return -1;
 	return replace_data(r, err);
 }
 
 /* Does all that can fail while the cluster still works as before. */
-static int prepare(struct run *r, const char *from, struct err *err)
+static int prepare(struct run *r, const struct snapshot_source *source, struct err *err)
 {
+	const char *from = source->member;
 	static const struct step snapshot = {
 		.name = "unpack",
 		.doing = "unpacking the snapshot",
@@ -269,10 +260,9 @@ static int prepare(struct run *r, const char *from, struct err *err)
 	if (!r->now->seed)
 		return err_set(err, ERR_CONNECT, "cannot reach %s, or it has no etcd",
 			       from ? from : "a control-plane node");
-	if (check_absent(r, err) < 0 || check_state(r, err) < 0 ||
-	    run_each(r, is_other, 0, check_room, err) < 0 || check_room(r->now->seed, err) < 0)
+	if (snapshot_check(r, err) < 0)
 		return -1;
-	return r->opt.snapshot ? run_step(r->now->seed, &snapshot, err) : 0;
+	return source->file ? run_step(r->now->seed, &snapshot, err) : 0;
 }
 
 /* The snapshot's nodes may be others than today's. */
@@ -296,9 +286,9 @@ static void tell_differences(const struct run *r)
 static int find_restored(struct run *r, struct err *err)
 {
 	if (node_facts_all(r, err) < 0 || cluster_find(r, err) < 0 || cluster_need(r, err) < 0 ||
-	    round_wait_managers(r, err) < 0)
+	    steps_allow_kubelet_calls(r, err) < 0 || round_wait_managers(r, err) < 0)
 		return -1;
-	if (r->opt.snapshot)
+	if (r->now->restore->source->file)
 		tell_differences(r);
 	if (r->inv->ncontrol_plane > 1)
 		run_note(r->now->seed, "is the only control-plane node now; run 'hactl apply' to "
@@ -306,12 +296,40 @@ static int find_restored(struct run *r, struct err *err)
 	return 0;
 }
 
-int snapshot_restore(struct run *r, const char *from, struct err *err)
+static int read_snapshot(struct run *r, struct snapshot_work *w, struct err *err)
 {
-	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
+	auto_close int fd = open(w->source->file, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return err_errno(err, "%s", w->source->file);
+	if (!snapshot_read(fd, &w->content))
+		run_warn(&r->all,
+			 "cannot read the objects in %s, so hactl checks neither their keys "
+			 "nor the restored data",
+			 w->source->file);
+	return 0;
+}
+
+static int restore(struct run *r, struct snapshot_work *w, struct err *err)
+{
+	r->reads_certs = r->reads_sshd = true;
+	if ((w->source->file && read_snapshot(r, w, err) < 0) || node_connect_all(r, err) < 0 ||
+	    run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
 		return -1;
 	run_phase(r, "restore");
-	if (prepare(r, from, err) < 0 || replace_all(r, err) < 0)
+	if (prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)
 		return -1;
 	return run_live(r, find_restored, err);
+}
+
+int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err)
+{
+	struct snapshot_work w = { .source = source };
+	int rc;
+
+	r->now->restore = &w;
+	rc = restore(r, &w, err);
+	r->now->restore = NULL;
+	snapshot_content_release(&w.content);
+	return rc;
 }

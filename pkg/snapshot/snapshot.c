@@ -8,6 +8,7 @@
 #include "cluster/etcd.h"
 #include "pki/pki.h"
 #include "remote/tar.h"
+#include "snapshot/content.h"
 #include "snapshot/snapshot.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
@@ -152,13 +153,25 @@ static int restore(const char *path, struct remote_result *res, struct err *err)
 		       buf_str(&res->err));
 }
 
-int snapshot_open(const char *path, int64_t *size, struct err *err)
+static int check_file(int fd, bool unchecked, int64_t *size, struct err *err)
+{
+	*size = lseek(fd, 0, SEEK_END);
+	if (*size % PAGE || !snapshot_is_database(fd))
+		return check(fd, size, err);
+	if (unchecked)
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "has no checksum, like a copy of member/snap/db from etcd's data directory; "
+		       "use 'hactl etcd restore --skip-hash-check' to take it as it is");
+}
+
+int snapshot_open(const char *path, bool unchecked, int64_t *size, struct err *err)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return err_errno(err, "%s", path);
-	if (check(fd, size, err) == 0)
+	if (check_file(fd, unchecked, size, err) == 0)
 		return fd;
 	close(fd);
 	return err_wrap(err, "%s", path);
@@ -168,7 +181,7 @@ int snapshot_verify(const char *path, struct buf *counts, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	int64_t size;
-	auto_close int fd = snapshot_open(path, &size, err);
+	auto_close int fd = snapshot_open(path, false, &size, err);
 	auto_free char *whole = realpath(path, NULL);
 
 	if (fd < 0)

@@ -13,19 +13,26 @@ int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size
 	MUST_CHECK;
 #define SNAPSHOT_PKI_SUFFIX ".pki.tar"
 
-/* Opens such a file and checks it. The caller closes it. */
-int snapshot_open(const char *path, int64_t *size, struct err *err) MUST_CHECK;
+/* Opens such a file and checks it. With unchecked, also takes a copy of etcd's database, which has
+ * no checksum. The caller closes it. */
+int snapshot_open(const char *path, bool unchecked, int64_t *size, struct err *err) MUST_CHECK;
 
 /* Checks such a file, restores it into an etcd on this machine, and appends a line for each kind of
  * object: "pods 42". Also checks the tar, if there is one. */
 int snapshot_verify(const char *path, struct buf *counts, struct err *err) MUST_CHECK;
 
+/* Where the data of a restore comes from. */
+struct snapshot_source {
+	const char *file;   /* a snapshot, or NULL */
+	const char *member; /* otherwise, the node that has the data */
+	bool unchecked;     /* the file may lack its checksum; another member may be newer */
+};
+
 /*
- * Connects, and restores a cluster whose etcd has lost its quorum or its data: from opt.snapshot
- * or, if that is NULL, from the member on the node `from`. One control-plane node is left, and the
- * next steps_apply() joins the others again. Old data is kept on the nodes. Can be repeated after
- * an interruption.
+ * Connects, and restores a cluster whose etcd has lost its quorum or its data. One control-plane
+ * node is left, and the next steps_apply() joins the others again. Old data is kept on the nodes.
+ * Can be repeated after an interruption.
  */
-int snapshot_restore(struct run *r, const char *from, struct err *err);
+int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err);
 
 #endif

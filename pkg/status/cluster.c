@@ -41,6 +41,7 @@ static void list_nodes(struct status *st, struct kube *k)
 	if (st->listed_known || kube_list_nodes(k, &st->run->now->members, &err) < 0)
 		return;
 	st->listed_known = true;
+	status_ask_access(st, k);
 	st->scheduler_s = renewed(k, "kube-scheduler");
 	st->manager_s = renewed(k, "kube-controller-manager");
 }

@@ -115,12 +115,12 @@ static void judge_certs(const struct status *st, const struct status_node *n)
 	auto_strs struct strs expired = STRS_INIT;
 
 	for (size_t i = 0; i < f->ncerts; i++)
-		if (f->certs[i].expires > st->now)
+		if (f->certs[i].expires > st->now || certs_is_harmless(&f->certs[i]))
 			continue;
-		else if (status_is_ca(&f->certs[i]))
+		else if (certs_is_ca(&f->certs[i]))
 			PROBLEM(n->node, "ca-expired", "certificate %s has expired",
 				f->certs[i].name);
-		else if (!strcmp(f->certs[i].name, STATUS_SERVING))
+		else if (!strcmp(f->certs[i].name, CERTS_SERVING))
 			PROBLEM(n->node, "kubelet-serving-certificate-expired",
 				"certificate %s has expired\n"
 				"approve the kubelet's request: run 'kubectl get csr', then "
@@ -480,5 +480,6 @@ void status_judge(struct status *st)
 	if (other_run(st))
 		RISK(&st->run->all, "being-changed", "another run is changing this cluster: %s",
 		     other_run(st));
+	status_judge_past(st);
 	status_judge_risks(st);
 }

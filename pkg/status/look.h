@@ -41,4 +41,8 @@ void status_reply_set(struct status_reply *r, enum status_answer answer, int ms,
 void status_wipe_keys(struct status_node *n);
 void status_forget(struct status_node *n); /* frees the results of the last check */
 
+/* Sets kubelets_refuse of all nodes. k is any API server that answers. */
+void status_ask_access(struct status *st, struct kube *k);
+void status_judge_past(struct status *st);
+
 #endif

@@ -13,20 +13,14 @@
 #define DAY 86400
 #define UNUSED_MUCH (500LL << 20) /* of etcd's database, in bytes */
 
-bool status_is_ca(const struct facts_cert *c)
-{
-	size_t len = strlen(c->name);
-
-	return len >= 6 && !strcmp(c->name + len - 6, "ca.crt");
-}
-
 const struct facts_cert *status_first_cert(const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
 	const struct facts_cert *first = NULL;
 
 	for (size_t i = 0; i < f->ncerts && n->ssh.answer == STATUS_OK; i++)
-		if (!first || f->certs[i].expires < first->expires)
+		if (!certs_is_harmless(&f->certs[i]) &&
+		    (!first || f->certs[i].expires < first->expires))
 			first = &f->certs[i];
 	return first;
 }
@@ -90,12 +84,12 @@ static void risk_certs(struct status *st)
 	risk_super_admin(st);
 	if (!c || c->expires <= st->now || days >= SOON_DAYS)
 		return;
-	if (status_is_ca(c))
+	if (certs_is_ca(c))
 		RISK(whose->node, "ca-expires-soon",
 		     "certificate %s expires in %lld day%s\n"
 		     "create a new CA before then",
 		     c->name, (long long)days, s);
-	else if (strcmp(c->name, STATUS_SERVING))
+	else if (strcmp(c->name, CERTS_SERVING))
 		RISK(whose->node, "certificate-expires-soon",
 		     "certificate %s expires in %lld day%s\n"
 		     "run 'hactl certs renew'",

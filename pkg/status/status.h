@@ -7,6 +7,7 @@
 #define STATUS_STATUS_H
 
 #include "cause/cause.h"
+#include "cluster/certs.h"
 #include "cluster/etcd.h"
 #include "cluster/vip.h"
 #include "run/node.h"
@@ -46,6 +47,7 @@ struct status_node {
 	char *hosts[4];           /* IDs of the underlying machine; may be NULL or "" */
 	bool is_backup, is_fault; /* keepalived's own state; only set if the node has the VIP */
 	bool api_tunnelled;       /* its API server answers only through SSH */
+	bool kubelets_refuse;     /* calls of its API server */
 	bool api_no_delay;        /* its API server shuts down without a delay */
 	bool check_fails;         /* keepalived's check has not found it healthy lately */
 	bool keepalived_hangs;    /* and that is because the check does not start */
@@ -94,13 +96,11 @@ void status_release(struct status *st);
  * open for the next one. */
 void status_look(struct status *st);
 
-/* Returns the certificate that expires first, CAs included. NULL if none is known. */
+/* Returns the certificate that expires first, CAs included, harmless ones not. NULL if none is
+ * known. */
 const struct facts_cert *status_first_cert(const struct status_node *n);
 const struct facts_cert *status_first_of_all(const struct status *st,
 					     const struct status_node **whose);
-/* The kubelet requests a new one itself, and someone approves it. */
-#define STATUS_SERVING "kubelet-server-current.pem"
-bool status_is_ca(const struct facts_cert *c);
 
 /* Returns true if neither a node nor the endpoint has answered. */
 bool status_is_silent(const struct status *st);

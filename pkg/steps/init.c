@@ -52,8 +52,7 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		.ignore_preflight_errors = (const char *const *)ignored.v,
 	};
 
-	return render_init(run->now->documents ? run->now->documents : run->documents, &in, out,
-			   err);
+	return render_init(run->documents, &in, out, err);
 }
 
 static int check_init(struct node *n, struct err *err)

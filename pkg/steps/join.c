@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/certs.h"
 #include "cluster/etcd.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
@@ -11,7 +12,6 @@
 #include "steps/steps.h"
 
 #define TOKEN_TTL_S (15 * 60)
-#define REGISTER_MS 60000
 /* etcd accepts one learner at a time, and kubeadm waits two minutes for its turn. */
 #define JOINS_AT_ONCE 2
 
@@ -221,9 +221,16 @@ static int run_join(struct node *n, const char *step, const char *part, struct e
 	return 0;
 }
 
+/* A learner that a failed join has left keeps all other nodes from joining. */
 static int apply_control_plane(struct node *n, struct err *err)
 {
-	return run_join(n, "join-control-plane", in_two_parts(n) ? "prepare" : "all", err);
+	if (run_join(n, "join-control-plane", in_two_parts(n) ? "prepare" : "all", err) == 0)
+		return 0;
+	if (err->kind == ERR_REMOTE &&
+	    !__atomic_load_n(&n->run->now->token_used, __ATOMIC_RELAXED) &&
+	    !run_plane(n->run)->external_etcd && cluster_remove_learner(n))
+		run_note(n, "removed its etcd member, which was still a learner");
+	return -1;
 }
 
 /* From 1.34 on, kubeadm no longer waits until the kubelet has registered a worker. */
@@ -233,12 +240,18 @@ static int apply_worker(struct node *n, struct err *err)
 
 	if (run_join(n, "join-worker", "all", err) < 0)
 		return -1;
-	poll = run_poll(n->run, REGISTER_MS, 300);
+	poll = run_poll(n->run, n->run->inv->timeouts.ready_ms, 300);
 	do {
 		if (cluster_read_members_again(n->run, err) < 0)
 			return -1;
 	} while (!cluster_lists(n) && run_pause(n->run, &poll));
-	return 0;
+	if (cluster_lists(n))
+		return 0;
+	err_set(err, ERR_FAILED,
+		"the kubelet has not registered the node within %d s (timeouts.ready); check "
+		"'journalctl -u kubelet' on the node",
+		n->run->inv->timeouts.ready_ms / 1000);
+	return node_explain(n, err);
 }
 
 static int apply_etcd(struct node *n, struct err *err)
@@ -327,6 +340,20 @@ static int copy_pki(struct run *r, struct err *err)
 	return steps_copy_pki(r, false, err);
 }
 
+static int prepare_cluster(struct run *r, struct err *err)
+{
+	bool needs_binding = false;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		struct pki_client who;
+
+		if (n->inv->control_plane && is_missing(n))
+			return steps_welcome(r, err);
+		needs_binding |= certs_needs_binding(n, &who);
+	}
+	return needs_binding ? steps_allow_kubelet_calls(r, err) : 0;
+}
+
 /* Nodes that fail do not keep the others from joining etcd. */
 int steps_join(struct run *r, struct err *err)
 {
@@ -345,6 +372,8 @@ int steps_join(struct run *r, struct err *err)
 	};
 	int rc;
 
+	if (prepare_cluster(r, err) < 0)
+		return -1;
 	if (!any_is_missing(r))
 		return 0;
 	if (run_live(r, copy_pki, err) < 0)

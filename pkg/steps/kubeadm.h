@@ -9,7 +9,7 @@
 #define STEPS_INIT_CONFIG "/var/lib/hactl/kubeadm-init.yaml"
 #define STEPS_JOIN_CONFIG "/var/lib/hactl/kubeadm-join.yaml"
 
-/* Uses the documents of the cluster, if now->documents has them, or else those of the user.
+/* Uses the user's documents.
  * version is that of Kubernetes. NULL takes it from hactl.yaml, the kubeadm file, or the node's
  * kubeadm, in this order. */
 int steps_render_init(const struct run *r, const struct node *n, const char *version,

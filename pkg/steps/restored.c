@@ -6,6 +6,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "run/job.h"
+#include "run/script.h"
 #include "steps/repair.h"
 #include "tmpl/tmpl.h"
 
@@ -27,26 +28,28 @@ int steps_check_room(struct node *n, int64_t size, struct err *err)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_free char *kb = buf_text("%lld", (long long)(size / 1024));
 	const struct remote_var vars[] = { { "how", "check" }, { "size", kb }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("etcd-restore.sh"), .vars = vars };
+	auto_free char *script = node_script(n, tmpl_text("etcd-restore.sh"));
+	const struct remote_cmd cmd = { .script = script, .name = "etcd-restore.sh", .vars = vars };
 
 	if (remote_run(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	return res.status ? fail(&res.err, err) : 0;
 }
 
-int steps_restore_part(struct node *n, const char *how, struct err *err)
+int steps_restore_part(struct node *n, const char *how, const char *with, struct err *err)
 {
+	auto_free char *script = node_script(n, tmpl_text("etcd-restore.sh"));
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_var vars[] = {
 		{ "how", how },
-		{ "pki", node_plane(n)->pki_dir },
-		{ "snapshot", n->run->opt.snapshot ? "yes" : "" },
+		{ "with", with ? with : "" },
 		{ NULL, NULL },
 	};
 	const struct node_job job = {
 		.name = "restore",
 		.what = "the restore",
-		.cmd = { .script = tmpl_text("etcd-restore.sh"),
+		.cmd = { .script = script,
+			 .name = "etcd-restore.sh",
 			 .vars = vars,
 			 .timeout_ms = PART_MS },
 	};
@@ -63,7 +66,7 @@ static int check_left(struct node *n, struct err *err)
 
 static int leave(struct node *n, struct err *err)
 {
-	return steps_restore_part(n, "leave", err);
+	return steps_restore_part(n, "leave", NULL, err);
 }
 
 int steps_leave_cluster(struct node *n, struct err *err)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "render/render.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 
@@ -16,20 +17,46 @@ static int need_ca_key(const struct node *n, struct err *err)
 		       node_plane(n)->pki_dir);
 }
 
+/* documents may be NULL. */
+static int render_with(const struct node *n, const struct kubeadm_config *documents,
+		       struct buf *out, struct err *err)
+{
+	struct render_init in = {
+		.kubeadm = n->facts.kubeadm_text,
+		.cluster_name = n->run->inv->name,
+		.endpoint = n->run->inv->endpoint,
+		.node_name = n->name,
+		.advertise_address = n->address,
+		.cri_socket = n->facts.cri_socket,
+		.certificates_dir = node_plane(n)->pki_dir,
+	};
+	struct kubeadm_facts f;
+
+	kubeadm_facts(documents, &f);
+	in.kubernetes_version = f.kubernetes_version;
+	if (!f.kubernetes_version ||
+	    !isdigit((unsigned char)f.kubernetes_version[*f.kubernetes_version == 'v']))
+		in.kubernetes_version = n->facts.kubeadm_text;
+	return render_init(documents, &in, out, err);
+}
+
+/* Without an API, only the user's file has the certificates' lifetime. It counts if it fits. */
 int steps_render_signer(const struct node *n, struct buf *out, struct err *err)
 {
 	const struct run *r = n->run;
-	struct kubeadm_facts f;
-	const char *version;
+	auto_strs struct strs contradictions = STRS_INIT;
+	auto_err struct err unfit = ERR_INIT;
 
 	if (need_ca_key(n, err) < 0)
 		return -1;
-	kubeadm_facts(r->now->documents ? r->now->documents : r->documents, &f);
-	version = f.kubernetes_version;
-	if (!version || !isdigit((unsigned char)version[*version == 'v']))
-		version = n->facts.kubeadm_text;
 	buf_reserve(out, 64 << 10); /* so that no copy of a secret stays behind */
-	return steps_render_init(r, n, version, out, err);
+	if (r->now->documents)
+		return render_with(n, r->now->documents, out, err);
+	run_list_contradictions(r, &contradictions);
+	if (!contradictions.n && render_with(n, r->documents, out, &unfit) == 0)
+		return 0;
+	buf_clear(out);
+	return render_with(n, NULL, out, err);
 }
 
 int steps_sign_client(const struct node *signer, const struct pki_client *who, int days,

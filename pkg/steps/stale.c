@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/serve.h"
 #include "ha/ha.h"
 #include "steps/steps.h"
 

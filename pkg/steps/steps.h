@@ -40,6 +40,11 @@ int steps_keep_etcd(struct run *r, struct err *err);
 int steps_read_pki(struct run *r, struct err *err);
 /* Copies the PKI to joining control-plane nodes and, with members, to those in the cluster. */
 int steps_copy_pki(struct run *r, bool members, struct err *err);
+/* Lets API servers whose certificate has no group call kubelets. */
+int steps_allow_kubelet_calls(struct run *r, struct err *err);
+/* Does that, and sets the running release in kubeadm's ConfigMap: for control-plane nodes that
+ * join. */
+int steps_welcome(struct run *r, struct err *err);
 /* Joins all targets that are not in the cluster. Needs steps_copy_pki(). */
 int steps_join(struct run *r, struct err *err);
 /* Sets labels and taints, and waits until the nodes are Ready. */

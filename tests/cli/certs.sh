@@ -66,9 +66,15 @@ hactl certs renew --within 10d >out 2>&1 && grep -q '^done' out && [ ! -e config
 hactl certs check --within 5d >out 2>errors || die "$(cat out)"
 hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out && grep -q 'within 10 days; use --all' out || die "$(cat out)"
 status=0
-hactl certs renew --dry-run >out 2>&1 || status=$?
+hactl certs renew --within 27d --dry-run >out 2>&1 || status=$?
 [ $status = 6 ] && [ ! -e config ] || die "exit $status: $(cat out)"
-hactl certs renew >out 2>&1 || die "$(cat out)"
+# It renews what it can, but the CA is due, too.
+renew() {
+	status=0
+	hactl certs renew "$@" >out 2>&1 || status=$?
+	[ $status = 7 ] && [ "$(grep -c '^problem' out)" = 1 ] && grep -q 'the CA ca.crt expires on .* cannot renew a CA' out || die "exit $status: $(cat out)"
+}
+renew
 grep -q 'm1: renewed certificates' out && grep -q '^kind: ClusterConfiguration' config || die "$(cat out)"
 for f in prod.yaml config; do
 	! certificate_in .kube/$f | cmp -s - once || die "$f has the earlier certificate: $(cat out)"
@@ -76,5 +82,23 @@ for f in prod.yaml config; do
 done
 [ "$(head -n 1 .kube/config)" = '# mine' ] || die "$(cat .kube/config)"
 hactl certs check --within 100 >out 2>errors && die "the CA expires in 30 days: $(cat out errors)"
-hactl certs renew >out 2>&1 && grep -q 'nothing to change' out || die "$(cat out)"
-hactl certs renew --all >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"
+renew && ! grep renewed.cert out || die "$(cat out)"
+hactl certs renew --all --within 10d >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"
+
+# ---- those that a manifest or a kubeconfig names count, wherever they are; others do not
+mkdir own
+sign 3 >own/api.pem
+sign 4 >own/kubelet.pem
+sign 2 >"$pki/unused.crt"
+echo "    client-certificate: $work/own/kubelet.pem" >>"$etc/kubelet.conf"
+cat >"$etc/manifests/kube-apiserver.yaml" <<END
+{kind: Pod, metadata: {name: kube-apiserver, namespace: kube-system}, spec: {
+  containers: [{command: [--tls-sni-cert-key=/tls/api.pem, --secure-port=$api], volumeMounts: [{name: a, mountPath: /tls}]}],
+  volumes: [{name: a, hostPath: {path: $work/own}}]}}
+END
+hactl certs check --within 5d >out 2>errors && die "$(cat out)"
+grep -Eq "^m1 +$work/own/api.pem .* [23] days" out && grep -Eq '^m1 +kubelet.conf .* [34] days' out && ! grep unused out || die "$(cat out errors)"
+sign 400 >own/kubelet.pem
+status=0
+hactl certs renew --within 5d >out 2>&1 || status=$?
+[ $status = 7 ] && grep -q "certificate $work/own/api.pem expires on .* kubeadm does not renew it" out || die "exit $status: $(cat out)"

@@ -18,6 +18,7 @@ fails 1 "hactl: a.db: not a complete snapshot of etcd" hactl etcd restore a.db
 for t in etcd-restore facts; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/proc/#$work/proc/#g" "$templates/$t.sh" >$t
 done
+{ pods_library && cat etcd-restore; } >with-library && mv with-library etcd-restore
 mkdir bin quiet
 no_services quiet
 # Each of these is a step at which the script can be killed.
@@ -36,11 +37,11 @@ fresh() {
 	mkdir -p kubernetes/manifests kubernetes/pki etcd/member/wal
 	echo data >etcd/member/wal/0
 	for m in $manifests; do echo "    - $m" >kubernetes/manifests/$m.yaml; done
-	printf '    - --data-dir=%s/etcd\n    - --name=m1\n' "$work" >>kubernetes/manifests/etcd.yaml
+	printf '    - --data-dir=/in/the/container\n    - --name=m1\n' >>kubernetes/manifests/etcd.yaml
 	cp -a kubernetes/manifests before
 	: >calls
 }
-part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki how=$1 snapshot='' size=${size:-0} timeout 60 sh etcd-restore >told 2>&1; }
+part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki etcd_dir=$work/etcd how=$1 with='' size=${size:-0} timeout 60 sh etcd-restore >told 2>&1; }
 begun() {
 	vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
 		PATH=$work/quiet:$PATH timeout 60 sh facts 2>/dev/null | sed -n 's/^begun=//p'

@@ -28,7 +28,8 @@ vm_disk() {
 # run_vm NODE: becomes the guest. Its cable is a tap device on the switch.
 run_vm() {
   local d=$DISKS/$1 image drives=() how=(-accel tcg -cpu qemu64)
-  [ ! -w /dev/kvm ] || how=(-accel kvm -cpu host)
+  # A /dev/kvm without the processor's support does not run an ordinary kernel.
+  [ ! -w /dev/kvm ] || ! grep -qwE 'vmx|svm' /proc/cpuinfo || how=(-accel kvm -cpu host)
   for image in "$d/root.img" "$d/mnt.img"; do
     [ ! -e "$image" ] || drives+=(-drive "file=$image,format=raw,if=virtio,cache=unsafe")
   done

@@ -521,13 +521,23 @@ static void only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver(void **s
 
 static void files_of_an_external_ca_are_saved_before_a_reset(void **state)
 {
-	CHECK("etcd_data=yes\npki=ca.crt 1 644\npki=ca.key 2 600\n", "etcd_data=yes\nexternal_ca=yes\n", "");
+	CHECK("manifests=etcd.yaml\npki=ca.crt 1 644\npki=ca.key 2 600\n", "manifests=etcd.yaml\nexternal_ca=yes\n", "");
 	(void)state;
 
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 2);
 	assert_null(strstr(problems.v[0], "external CA"));
 	assert_non_null(strstr(problems.v[1], "(first copy your external CA's files"));
+}
+
+static void data_that_kubeadm_reset_would_leave_must_be_moved(void **state)
+{
+	CHECK("", "etcd_data=yes\n", "");
+	(void)state;
+
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 1);
+	assert_non_null(strstr(problems.v[0], "move its directory 'member' elsewhere"));
 }
 
 static void a_proxy_of_the_runtime_must_leave_out_the_services(void **state)
@@ -754,6 +764,7 @@ int main(void)
 		cmocka_unit_test(a_dual_stack_node_with_one_address_is_warned_of),
 		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
 		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),
+		cmocka_unit_test(data_that_kubeadm_reset_would_leave_must_be_moved),
 		cmocka_unit_test(a_proxy_of_the_runtime_must_leave_out_the_services),
 		cmocka_unit_test(a_cloned_machine_is_found),
 		cmocka_unit_test(a_clock_that_is_off_is_found_whichever_it_is),

@@ -22,7 +22,7 @@ static char *snapshot;
 
 static int from_m1(struct run *r, struct err *err)
 {
-	return snapshot_restore(r, "m1", err);
+	return snapshot_restore(r, &(struct snapshot_source){ .member = "m1", .unchecked = true }, err);
 }
 
 static int restore(struct sim *s, run_recipe *recipe, struct told *told, struct err *err)
@@ -37,8 +37,7 @@ static int restore(struct sim *s, run_recipe *recipe, struct told *told, struct 
 
 static int from_file(struct run *r, struct err *err)
 {
-	r->opt.snapshot = snapshot;
-	return snapshot_restore(r, NULL, err);
+	return snapshot_restore(r, &(struct snapshot_source){ .file = snapshot }, err);
 }
 
 static void start_cluster(struct sim *s)
@@ -137,7 +136,7 @@ static void of_the_members_that_are_left_the_newest_one_is_used(void **state)
 
 static int from_m2(struct run *r, struct err *err)
 {
-	return snapshot_restore(r, "m2", err);
+	return snapshot_restore(r, &(struct snapshot_source){ .member = "m2" }, err);
 }
 
 static void no_member_gives_up_its_data_before_the_chosen_one_has_started(void **state)

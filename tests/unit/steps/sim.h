@@ -144,6 +144,8 @@ struct sim {
 	/* Answer a request to the API, or act on a script, before the cluster does. true: done. May be NULL. */
 	bool (*asked)(struct sim *s, const char *request, struct buf *body);
 	bool (*ran)(struct sim_node *n, const char *script);
+	bool lacks_binding;     /* for API servers whose client certificate has no group */
+	const char *range;      /* what etcd answers to a request for keys; NULL: that it has none */
 	void *data;             /* for these */
 	bool encrypts;          /* Secrets, with the keys in /etc/kubernetes/enc.yaml */
 };
@@ -219,6 +221,8 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	} else if (strstr(request, "/maintenance/defragment ")) {
 		snprintf(s->defragmented + strlen(s->defragmented), 3, "%d ", n->number);
 		buf_puts(&body, "{}");
+	} else if (strstr(request, "/kv/range ")) {
+		buf_puts(&body, s->range && !strstr(request, "min_mod_revision") ? s->range : "{}");
 	} else if (strstr(request, "/kv/compaction ")) {
 		status = s->compacted ? 400 : s->drops_compaction ? 503 : 200;
 		buf_puts(&body, s->compacted ? "{\"message\":\"etcdserver: mvcc: required revision has been compacted\",\"code\":11}" : "{}");
@@ -274,6 +278,11 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 		buf_puts(&body, "{\"kind\":\"Status\",\"message\":\"etcdserver: request timed out\"}");
 	} else if (s->asked && s->asked(s, request, &body)) {
 		/* answered */
+	} else if (strstr(request, "/subjectaccessreviews")) {
+		buf_printf(&body, "{\"status\":{\"allowed\":%s}}", s->lacks_binding ? "false" : "true");
+	} else if (strstr(request, "/clusterrolebindings ")) {
+		s->lacks_binding = false;
+		buf_puts(&body, "{}");
 	} else if (strstr(request, " /livez") || strstr(request, " /readyz")) {
 		buf_puts(&body, "ok");
 	} else if (!strncmp(request, "GET /api/v1/pods?fieldSelector=spec.nodeName%3Dm3&", 50) && s->pods) {

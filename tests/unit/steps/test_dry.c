@@ -88,7 +88,7 @@ static int disarm(struct run *r, struct err *err)
 
 static int restore_from_m1(struct run *r, struct err *err)
 {
-	return snapshot_restore(r, "m1", err);
+	return snapshot_restore(r, &(struct snapshot_source){ .member = "m1", .unchecked = true }, err);
 }
 
 static int reset_all(struct run *r, struct err *err)

@@ -1,0 +1,30 @@
+#include "cluster/certs.h"
+
+#include <string.h>
+#include <time.h>
+
+bool certs_is_ca(const struct facts_cert *c)
+{
+	size_t len = strlen(c->name);
+
+	return len >= 6 && !strcmp(c->name + len - 6, "ca.crt");
+}
+
+bool certs_is_harmless(const struct facts_cert *c)
+{
+	return !strcmp(c->name, CERTS_SELF_SIGNED);
+}
+
+bool certs_ends_within(const struct node *n, const struct facts_cert *c, int days)
+{
+	return c && c->expires <= time(NULL) + n->facts.clock_early_ms / 1000 + days * 86400LL;
+}
+
+bool certs_needs_binding(const struct node *n, struct pki_client *who)
+{
+	const struct facts_cert *c = facts_cert(&n->facts, "apiserver-kubelet-client.crt");
+	auto_err struct err ignored = ERR_INIT;
+
+	return c && pki_client(c->name, buf_str(&c->pem), c->pem.len, who, &ignored) == 0 &&
+	       !*who->groups;
+}

@@ -1,0 +1,23 @@
+/* What the certificates in a node's facts are for. */
+#ifndef CLUSTER_CERTS_H
+#define CLUSTER_CERTS_H
+
+#include "pki/pki.h"
+#include "run/run.h"
+
+#define CERTS_KUBELET "kubelet-client-current.pem"
+#define CERTS_KUBELET_CONF "kubelet.conf" /* if that has another one */
+/* The kubelet requests a new one itself, and someone approves it. */
+#define CERTS_SERVING "kubelet-server-current.pem"
+/* Without that, it signs this one itself, once. The cluster does not check it. */
+#define CERTS_SELF_SIGNED "kubelet.crt"
+
+bool certs_is_ca(const struct facts_cert *c);
+bool certs_is_harmless(const struct facts_cert *c);
+/* Returns true if it ends within so many days by the clock of the node. c may be NULL. */
+bool certs_ends_within(const struct node *n, const struct facts_cert *c, int days);
+
+/* Returns true if the node's API server calls kubelets as a user without a group, and sets *who. */
+bool certs_needs_binding(const struct node *n, struct pki_client *who);
+
+#endif

@@ -1,0 +1,93 @@
+/* What the control planes of a cluster have, and kubeadm would not give to a node that joins. */
+#define _GNU_SOURCE
+#include <fnmatch.h>
+#include <string.h>
+
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
+
+/* What kubeadm writes itself, in any release: cmd/kubeadm/app/phases/controlplane/manifests.go.
+ * Patterns for "name=value". */
+static const char *const by_kubeadm[PLANE_PARTS] = {
+	[PLANE_API] =
+		"@(@(advertise-address|allow-privileged|client-ca-file|enable-bootstrap-token-auth|"
+		"etcd-@(cafile|certfile|keyfile|servers)|insecure-port|kubelet-client-*|"
+		"kubelet-preferred-address-types|proxy-client-*|requestheader-*|secure-port|"
+		"service-account-@(key-file|signing-key-file)|service-cluster-ip-range|"
+		"tls-@(cert|private-key)-file)=*|authorization-mode=Node,RBAC|"
+		"enable-admission-plugins=NodeRestriction|feature-gates=IPv6DualStack=*|"
+		"service-account-issuer=https://kubernetes.default.svc.*)",
+	[PLANE_MANAGER] =
+		"@(@(address|allocate-node-cidrs|*kubeconfig|*client-ca-file|cluster-cidr|"
+		"cluster-name|cluster-signing-@(cert|key)-file|leader-elect|node-cidr-mask-size|"
+		"port|"
+		"root-ca-file|service-account-private-key-file|service-cluster-ip-range|"
+		"use-service-account-credentials)=*|bind-address=127.0.0.1|"
+		"controllers=\\*,bootstrapsigner,tokencleaner|feature-gates=IPv6DualStack=*)",
+	[PLANE_SCHEDULER] = "@(@(address|*kubeconfig|leader-elect|port)=*|bind-address=127.0.0.1|"
+			    "feature-gates=IPv6DualStack=*)",
+};
+
+/* API servers that disagree on these read other data, or let other users in. */
+static const char vital[] =
+	"@(encryption-provider-config|etcd-prefix|service-account-issuer|"
+	"api-audiences|authorization-*|authentication-*|oidc-*|token-auth-file)";
+
+/* Lists the names of the pod's options that are neither kubeadm's nor in its ConfigMap. Values can
+ * be secrets. */
+static void list_edits(const struct run *r, enum plane_part part, struct strs *out)
+{
+	const struct strs *options = &node_plane(r->now->seed)->pods[part].options;
+	auto_strs struct strs configured = STRS_INIT;
+
+	kubeadm_list_options(r->now->documents, &configured);
+	for (size_t i = 0; i < options->n; i++) {
+		const char *option = options->v[i];
+		auto_free char *line = buf_text("%s --%s", plane_part_name(part), option),
+			       *name = MUST(strndup(option, strcspn(option, "=")));
+
+		if (fnmatch(by_kubeadm[part], option, FNM_EXTMATCH) != 0 && !strchr(option, '\n') &&
+		    !strs_has(&configured, line) && !strs_has(out, name))
+			strs_add(out, name);
+	}
+}
+
+static bool any_is_vital(const struct strs *names)
+{
+	for (size_t i = 0; i < names->n; i++)
+		if (fnmatch(vital, names->v[i], FNM_EXTMATCH) == 0)
+			return true;
+	return false;
+}
+
+static void compare_pod(const struct node *n, enum plane_part part)
+{
+	const struct run *r = n->run;
+	auto_strs struct strs names = STRS_INIT;
+
+	list_edits(r, part, &names);
+	auto_free char *list = strs_join(&names, ", --");
+
+	if (part == PLANE_API && any_is_vital(&names) && !r->kubeadm.patches_dir &&
+	    !newcomer_ignores(r, "ManifestEdits"))
+		PROBLEM(n, "join-lacks-edits",
+			"the API server on %s was edited, and this node's would not get --%s\n"
+			"add these options and their volumes to apiServer in the ConfigMap "
+			"kubeadm-config in kube-system, or add ManifestEdits to "
+			"kubeadm.ignorePreflightErrors",
+			r->now->seed->name, list);
+	else if (names.n)
+		run_warn(n,
+			 "%s on %s was edited, and this node's does not get --%s%s; to keep that, "
+			 "add it to the ConfigMap kubeadm-config in kube-system",
+			 plane_part_name(part), r->now->seed->name, list,
+			 r->kubeadm.patches_dir ? " unless a patch sets it" : "");
+}
+
+void newcomer_check_edits(const struct node *n)
+{
+	if (!n->inv->control_plane || !n->run->now->documents)
+		return;
+	for (enum plane_part part = PLANE_API; part < PLANE_PARTS; part++)
+		compare_pod(n, part);
+}

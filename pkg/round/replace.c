@@ -1,0 +1,51 @@
+/* Puts one machine in the place of another, under one lock. */
+#include "round/round.h"
+#include "steps/steps.h"
+
+static int join(struct node *old, struct node *new, struct err *err)
+{
+	int rc;
+
+	old->target = false;
+	new->target = true;
+	rc = steps_apply(new->run, err);
+	new->would_join = new->run->would_change && !cluster_has(new);
+	return rc;
+}
+
+static int leave(const struct round_exchange *x, struct err *err)
+{
+	struct run *r = x->old->run;
+
+	x->new->target = false;
+	x->old->target = true;
+	return round_check_removal(r, err) < 0 || x->confirm(r, err) < 0 ? -1 :
+									   round_remove(r, err);
+}
+
+/* The new machine has the old one's name and address. */
+static int come_back(struct run *r, struct err *err)
+{
+	struct node *n = r->nodes;
+
+	while (!n->target)
+		n++;
+	n->dead = n->leaving = n->would_leave = false;
+	n->etcd_id = 0;
+	return steps_apply(r, err);
+}
+
+/* A running node leaves last, so that the cluster survives a failure throughout. */
+int round_replace(const struct round_exchange *x, struct err *err)
+{
+	struct run *r = x->old->run;
+
+	if (!x->old->dead)
+		return join(x->old, x->new, err) < 0 ? -1 : leave(x, err);
+	if (cluster_open(r, err) < 0 || leave(x, err) < 0)
+		return -1;
+	if (x->old != x->new)
+		return join(x->old, x->new, err);
+	run_todo(x->old, "would forget its host key, and join the new machine");
+	return run_live(r, x->forget_key, err) < 0 ? -1 : run_live(r, come_back, err);
+}

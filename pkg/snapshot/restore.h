@@ -1,0 +1,26 @@
+/* The parts of a restore. Private to this module. */
+#ifndef SNAPSHOT_RESTORE_H
+#define SNAPSHOT_RESTORE_H
+
+#include "cluster/cluster.h"
+#include "snapshot/content.h"
+#include "snapshot/snapshot.h"
+
+/* A restore that is running; see struct cluster. */
+struct snapshot_work {
+	const struct snapshot_source *source;
+	struct snapshot_content content; /* empty for a member's data */
+	uint64_t seen;                   /* the highest revision of a member, before the restore */
+	uint64_t revision;               /* at which etcd is to continue */
+};
+
+/* Returns true if the node has an etcd member, or had one before an interrupted restore. */
+bool snapshot_has_etcd(const struct node *n);
+
+/* Finds what would make the restore fail or do harm, while the cluster works as before. */
+int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
+
+/* Checks that the node's API server can read the snapshot's objects. */
+int snapshot_check_keys(struct node *n, struct err *err) MUST_CHECK;
+
+#endif

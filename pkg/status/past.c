@@ -1,0 +1,62 @@
+/* What edits by hand, or another release of kubeadm, have left in a cluster. */
+#include "cluster/certs.h"
+#include "kube/access.h"
+#include "preflight/preflight.h"
+#include "status/look.h"
+#include "status/status.h"
+
+void status_ask_access(struct status *st, struct kube *k)
+{
+	for (struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
+		auto_err struct err ignored = ERR_INIT;
+		struct pki_client who;
+
+		n->kubelets_refuse = n->ssh.answer == STATUS_OK &&
+				     certs_needs_binding(n->node, &who) &&
+				     kube_may_call_kubelets(k, who.user, &ignored) == 0;
+		if (ignored.msg)
+			return;
+	}
+}
+
+static void judge_file(struct run *r)
+{
+	auto_strs struct strs lines = STRS_INIT;
+
+	if (r->file_ignored)
+		RISK(&r->all, "kubeadm-file-unreadable",
+		     "%s\n"
+		     "correct it before nodes join",
+		     r->file_ignored);
+	run_list_contradictions(r, &lines);
+	for (size_t i = 0; i < lines.n; i++)
+		RISK(&r->all, "kubeadm-file-contradicts",
+		     "%s: %s\n"
+		     "correct the file; hactl follows the cluster",
+		     r->inv->kubeadm.config, lines.v[i]);
+}
+
+static void judge_node(const struct status_node *n)
+{
+	if (n->kubelets_refuse)
+		PROBLEM(n->node, "kubelets-refuse-api-server",
+			"kubectl logs and exec fail through this API server: its client "
+			"certificate "
+			"has no group, and its user has no rights\n"
+			"run 'hactl apply' to create the ClusterRoleBinding");
+	if (n->node->facts.awaits_serving_cert)
+		RISK(n->node, "serving-certificate-waits",
+		     "kubectl logs and exec fail until the kubelet's request for a serving "
+		     "certificate is approved (serverTLSBootstrap)\n"
+		     "run 'kubectl get csr', then 'kubectl certificate approve NAME'");
+	preflight_check_name(n->node);
+	preflight_check_copies(n->node);
+}
+
+void status_judge_past(struct status *st)
+{
+	judge_file(st->run);
+	for (size_t i = 0; i < st->n; i++)
+		if (st->nodes[i].ssh.answer == STATUS_OK && st->nodes[i].kubelet_server)
+			judge_node(&st->nodes[i]);
+}
