@@ -21,6 +21,8 @@ static const struct cli_opt opts[] = {
 		 "also evict pods that nothing will create again"),
 	OPT_FLAG(struct restart_opts, drain.delete_local_data, 0, "delete-emptydir-data",
 		 "also evict pods with local data"),
+	OPT_FLAG(struct restart_opts, drain.wait_for_budgets, 0, "wait-for-budgets",
+		 "cordon a node although a PodDisruptionBudget allows no eviction, and wait"),
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,

@@ -127,7 +127,7 @@ static int list_page(struct kube *k, const char *path, struct kube_nodes *out, c
 	json_array_foreach(items, i, item) read_node(item, &out->v[out->n++]);
 	token = kube_text(json_object_get(root, "metadata"), "continue");
 	*more = NULL;
-	if (*token && json_array_size(items)) {
+	if (*token) {
 		auto_free char *first = buf_text("/api/v1/nodes?limit=%d&continue=", PAGE);
 
 		*more = kube_path(first, token);

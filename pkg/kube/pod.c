@@ -6,7 +6,8 @@
 #include "kube/client.h"
 
 #define PAGE 500
-#define MAX_PODS 5000 /* of one node; kubelets run 110 by default */
+#define MAX_PODS 20000 /* of one node; a cluster keeps up to 12,500 that have finished */
+#define MAX_PAGES 400  /* they can be empty: 200,000 pods in the cluster */
 
 static const char *controller_of(const json_t *metadata)
 {
@@ -42,6 +43,30 @@ static bool has_running(const json_t *status, const char *list)
 	return false;
 }
 
+static bool is_ready(const json_t *status)
+{
+	const json_t *conditions = json_object_get(status, "conditions");
+
+	for (size_t i = 0; i < json_array_size(conditions); i++)
+		if (!strcmp(kube_text(json_array_get(conditions, i), "type"), "Ready"))
+			return !strcmp(kube_text(json_array_get(conditions, i), "status"), "True");
+	return false;
+}
+
+static void read_claims(const json_t *spec, struct kube_pod *out)
+{
+	const json_t *volumes = json_object_get(spec, "volumes");
+
+	for (size_t i = 0; i < json_array_size(volumes); i++) {
+		const json_t *claim = json_object_get(json_array_get(volumes, i),
+						      "persistentVolumeClaim");
+
+		if (claim)
+			strs_printf(&out->claims, "%s/%s", out->space,
+				    kube_text(claim, "claimName"));
+	}
+}
+
 static void read_pod(const json_t *pod, struct kube_pod *out)
 {
 	const json_t *metadata = json_object_get(pod, "metadata"),
@@ -61,7 +86,9 @@ static void read_pod(const json_t *pod, struct kube_pod *out)
 		.runs = has_running(status, "containerStatuses") ||
 			has_running(status, "initContainerStatuses"),
 		.finished = !strcmp(phase, "Succeeded") || !strcmp(phase, "Failed"),
+		.ready = is_ready(status),
 	};
+	read_claims(json_object_get(pod, "spec"), out);
 }
 
 void kube_pods_release(struct kube_pods *l)
@@ -70,6 +97,7 @@ void kube_pods_release(struct kube_pods *l)
 		free(l->v[i].space);
 		free(l->v[i].name);
 		free(l->v[i].uid);
+		strs_release(&l->v[i].claims);
 	}
 	free(l->v);
 	*l = (struct kube_pods){ NULL, 0 };
@@ -102,7 +130,7 @@ static int list_page(struct kube *k, const char *node, const char *token, struct
 	out->v = MUST(reallocarray(out->v, out->n + json_array_size(items) + 1, sizeof(*out->v)));
 	json_array_foreach(items, i, item) read_pod(item, &out->v[out->n++]);
 	token = kube_text(json_object_get(root, "metadata"), "continue");
-	*more = *token && json_array_size(items) ? strs_copy(token) : NULL;
+	*more = *token ? strs_copy(token) : NULL;
 	return 0;
 }
 
@@ -110,10 +138,11 @@ int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, stru
 {
 	struct kube_pods all = { NULL, 0 };
 	char *token = NULL;
+	int pages = 0;
 
 	do {
 		char *more = NULL;
-		int rc = all.n < MAX_PODS ?
+		int rc = all.n < MAX_PODS && pages++ < MAX_PAGES ?
 				 list_page(k, node, token, &all, &more, err) :
 				 err_set(err, ERR_REMOTE, "the API's list of pods does not end");
 
@@ -223,18 +252,23 @@ static json_t *get_budget(struct kube *k, const char *api, const struct kube_pod
 	return json_object_size(o) ? TAKE(o) : NULL;
 }
 
-bool kube_budget_is_tight(struct kube *k, const struct kube_pod *p, const char *why)
+enum kube_budget kube_judge_budget(struct kube *k, const struct kube_pod *p, const char *why)
 {
 	auto_json json_t *o = NULL;
 	char budget[254];
 
 	if (sscanf(why, "The disruption budget %253s needs", budget) != 1)
-		return strstr(why, "more than one PodDisruptionBudget") != NULL;
+		return strstr(why, "more than one PodDisruptionBudget") ? KUBE_BUDGET_SEVERAL :
+									  KUBE_BUDGET_SHORT;
 	o = get_budget(k, "v1", p, budget);
 	if (!o)
 		o = get_budget(k, "v1beta1", p, budget); /* up to 1.20 */
 	const json_t *status = json_object_get(o, "status");
 
-	return status && json_integer_value(json_object_get(status, "currentHealthy")) >=
-				 json_integer_value(json_object_get(status, "expectedPods"));
+	if (json_array_size(json_object_get(json_object_get(o, "metadata"), "ownerReferences")))
+		return KUBE_BUDGET_OWNED;
+	if (status && json_integer_value(json_object_get(status, "currentHealthy")) >=
+			      json_integer_value(json_object_get(status, "expectedPods")))
+		return KUBE_BUDGET_TIGHT;
+	return KUBE_BUDGET_SHORT;
 }

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "base/buf.h"
+#include "base/strs.h"
 
 struct kube;
 
@@ -17,7 +18,8 @@ struct kube_pod {
 	bool runs;       /* at least one of its containers */
 	bool controlled; /* something will create it again elsewhere */
 	bool local_data; /* has an emptyDir volume, which is deleted with it */
-	bool finished;
+	bool finished, ready;
+	struct strs claims; /* of volumes: "namespace/name" */
 };
 
 struct kube_pods {
@@ -33,9 +35,15 @@ int kube_list_pods(struct kube *k, const char *node, struct kube_pods *out, stru
  * the answer was lost, and appends that to why. With only_ask, the pod stays. */
 int kube_evict(struct kube *k, const struct kube_pod *p, bool only_ask, struct buf *why,
 	       struct err *err) MUST_CHECK;
-/* why is what kube_evict() has said. Returns true if that budget allows no pod to be missing,
- * although all are healthy. */
-bool kube_budget_is_tight(struct kube *k, const struct kube_pod *p, const char *why);
+
+enum kube_budget {
+	KUBE_BUDGET_SHORT,   /* it waits for pods that are not healthy, or its state is unknown */
+	KUBE_BUDGET_TIGHT,   /* it allows no pod to be missing, although all are healthy */
+	KUBE_BUDGET_OWNED,   /* it belongs to an operator, which may change it */
+	KUBE_BUDGET_SEVERAL, /* the pod has more than one, so the API never evicts it */
+};
+/* why is what kube_evict() has appended. */
+enum kube_budget kube_judge_budget(struct kube *k, const struct kube_pod *p, const char *why);
 
 /* Deletes the pod without waiting for its kubelet: for nodes that are gone for good. */
 int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err) MUST_CHECK;

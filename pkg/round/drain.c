@@ -50,66 +50,108 @@ static bool would_lose_data(const struct node *n, const struct kube_pod *p)
 	       !n->run->opt.drain.delete_local_data;
 }
 
-static bool is_tight(struct node *n, const struct kube_pod *p, const char *why)
-{
-	bool tight;
+/* What an eviction would meet. */
+enum obstacle {
+	NOTHING,
+	PASSING,  /* may end by itself */
+	YIELDING, /* may end because of the drain, so only the drain can show it */
+	BUDGET,
+	BUDGETS,
+	WEBHOOK,
+};
 
+/* why is what evict() has appended. Operators change their budgets once a node is cordoned, or
+ * their webhooks ask to try again while they move the pod. */
+static enum obstacle judge_refusal(struct node *n, const struct kube_pod *p, const char *why)
+{
+	enum kube_budget budget;
+
+	if (strstr(why, "webhook \""))
+		return strstr(why, "denied the request") ? YIELDING : WEBHOOK;
+	if (n->run->opt.drain.wait_for_budgets)
+		return YIELDING;
 	pthread_mutex_lock(&n->run->lock);
-	tight = kube_budget_is_tight(n->run->now->api, p, why);
+	budget = kube_judge_budget(n->run->now->api, p, why);
 	pthread_mutex_unlock(&n->run->lock);
-	return tight;
+	if (budget == KUBE_BUDGET_OWNED)
+		return YIELDING;
+	if (budget == KUBE_BUDGET_SEVERAL)
+		return BUDGETS;
+	return budget == KUBE_BUDGET_TIGHT ? BUDGET : PASSING;
 }
 
-static bool is_of_webhook(const char *why)
+/* Replaces why. */
+static enum obstacle try_eviction(struct node *n, const struct kube_pod *p, struct buf *why)
 {
-	return strstr(why, "webhook \"");
+	auto_err struct err refused = ERR_INIT;
+	int rc;
+
+	buf_clear(why);
+	rc = evict(n, p, true, why, &refused);
+	if (rc >= 0)
+		return rc ? NOTHING : judge_refusal(n, p, buf_str(why));
+	buf_puts(why, refused.msg);
+	if (strstr(refused.msg, "webhook \""))
+		return WEBHOOK;
+	return n->run->opt.drain.wait_for_budgets ? YIELDING : BUDGET;
 }
 
-/* Returns false once the pod could be evicted. Otherwise why is what forbids it; passes: it may not
- * do so later. */
-static bool wait_for_eviction(struct node *n, const struct kube_pod *p, struct clock_poll *poll,
-			      struct buf *why, bool *passes)
+/* Returns true if the drain moves a pod that is not ready, and for which p's budget may wait. */
+static bool moves_unready(struct node *n, const struct kube_pods *pods, const struct kube_pod *p)
 {
-	for (;;) {
-		auto_err struct err refused = ERR_INIT;
+	auto_buf struct buf why = BUF_INIT;
 
-		buf_clear(why);
-		if (evict(n, p, true, why, &refused) > 0)
-			return false;
-		if (refused.msg)
-			buf_puts(why, refused.msg);
-		*passes = !refused.msg && !is_of_webhook(buf_str(why)) &&
-			  !is_tight(n, p, buf_str(why));
-		if (!*passes || !poll->deadline_ms) /* a dry run cannot tell whether it passes */
+	for (const struct kube_pod *o = pods->v; o < pods->v + pods->n; o++)
+		if (o != p && !o->ready && o->controlled && !o->finished && !o->ends && !stays(o) &&
+		    !strcmp(o->space, p->space) && try_eviction(n, o, &why) == NOTHING)
 			return true;
-		*passes = run_pause(n->run, poll);
-		if (!*passes)
-			return true;
+	return false;
+}
+
+static enum obstacle wait_for_eviction(struct node *n, const struct kube_pods *pods,
+				       const struct kube_pod *p, struct clock_poll *poll,
+				       struct buf *why)
+{
+	enum obstacle found = try_eviction(n, p, why);
+
+	if (found == PASSING && moves_unready(n, pods, p))
+		return YIELDING;
+	while (found == PASSING && poll->deadline_ms) { /* a dry run cannot tell whether it passes
+							 */
+		if (!run_pause(n->run, poll))
+			return BUDGET;
 		run_progress(n, "drain-check", buf_str(why));
+		found = try_eviction(n, p, why);
 	}
+	return found;
 }
 
-static void tell_blocked(struct node *n, const struct kube_pod *p, const char *why, bool passes)
+static void tell_obstacle(struct node *n, const struct kube_pod *p, enum obstacle found,
+			  const char *why)
 {
-	if (is_of_webhook(why))
+	if (found == WEBHOOK)
 		PROBLEM(n, "webhook-blocks-eviction",
 			"pod %s/%s cannot be evicted: %s\n"
 			"repair the webhook",
 			p->space, p->name, why);
-	else if (passes)
+	else if (found == PASSING || found == YIELDING)
 		run_warn(n, "pod %s/%s cannot be evicted yet: %s", p->space, p->name, why);
-	else
+	else if (found != NOTHING)
 		PROBLEM(n, "budget-exhausted",
 			"pod %s/%s cannot be evicted: %s\n"
-			"start one more of these pods, or let its PodDisruptionBudget allow one to "
-			"be missing",
-			p->space, p->name, why);
+			"%s, or use --wait-for-budgets if an operator does that once the node is "
+			"cordoned",
+			p->space, p->name, why,
+			found == BUDGETS ? "let only one PodDisruptionBudget select the pod" :
+					   "start one more of these pods, or let its "
+					   "PodDisruptionBudget allow one to be missing");
 }
 
-static void check_pod(struct node *n, const struct kube_pod *p, struct clock_poll *poll)
+static void check_pod(struct node *n, const struct kube_pods *pods, const struct kube_pod *p,
+		      struct clock_poll *poll)
 {
 	auto_buf struct buf why = BUF_INIT;
-	bool passes;
+	enum obstacle found = NOTHING;
 
 	if (stays(p) || p->finished || p->ends)
 		return;
@@ -129,8 +171,9 @@ static void check_pod(struct node *n, const struct kube_pod *p, struct clock_pol
 			"pod %s/%s has local data (emptyDir)\n"
 			"use --delete-emptydir-data if it can be lost",
 			p->space, p->name);
-	else if (wait_for_eviction(n, p, poll, &why, &passes))
-		tell_blocked(n, p, buf_str(&why), passes);
+	else
+		found = wait_for_eviction(n, pods, p, poll, &why);
+	tell_obstacle(n, p, found, buf_str(&why));
 }
 
 /* Until such a webhook runs elsewhere, the API refuses all that it checks: maybe its own new pod,
@@ -161,7 +204,7 @@ static int look_blockers(struct node *n, struct err *err)
 	if (list_pods(n, &pods, err) < 0 || check_webhooks(n, err) < 0)
 		return -1;
 	for (size_t i = 0; i < pods.n; i++)
-		check_pod(n, &pods.v[i], &poll);
+		check_pod(n, &pods, &pods.v[i], &poll);
 	if (problem_count(n->run) == before)
 		return 0;
 	return err_set(err, ERR_FAILED, "cannot drain the node%s",
@@ -201,6 +244,9 @@ static bool is_in_the_way(const struct node *n, const struct kube_pod *p)
 	return !stays(p) && (!p->ends || p->runs || !n->run->opt.upgrade.version);
 }
 
+/* The node whose pods drain() has seen leave, until its step ends. Later pods do not count. */
+static _Thread_local const struct node *emptied;
+
 static int check_drained(struct node *n, struct err *err)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
@@ -214,81 +260,141 @@ static int check_drained(struct node *n, struct err *err)
 	k = cluster_member(n->run, n->name);
 	cordoned = !k || k->cordoned; /* a node that was removed needs no drain */
 	pthread_mutex_unlock(&n->run->lock);
-	for (size_t i = 0; i < pods.n; i++)
+	for (size_t i = 0; i < pods.n && n != emptied; i++)
 		left += is_in_the_way(n, &pods.v[i]);
 	if (left)
 		run_todo(n, "would evict %zu pod%s", left, left == 1 ? "" : "s");
 	return !left && cordoned;
 }
 
-/* Evicts what is left. Returns how many pods that was, and appends why one cannot go yet, or which
- * one takes long. */
-static int evict_all(struct node *n, struct buf *why, struct err *err)
+static bool is_among(const struct kube_pod *p, const struct kube_pods *pods)
 {
-	auto_kube_pods struct kube_pods pods = { NULL, 0 };
+	for (const struct kube_pod *o = pods->v; o < pods->v + pods->n; o++)
+		if (!strcmp(o->uid, p->uid) && !strcmp(o->name, p->name))
+			return true;
+	return false;
+}
+
+/* The state of a drain. */
+struct leaving {
+	struct kube_pods first; /* the pods when the node was cordoned: only these must leave */
+	struct kube_pods now;
+	struct buf why;                 /* one of them cannot leave yet, or takes long */
+	const struct kube_pod *refused; /* that one, if it cannot */
+};
+
+static void release_leaving(struct leaving *l)
+{
+	kube_pods_release(&l->first);
+	kube_pods_release(&l->now);
+	buf_release(&l->why);
+}
+
+/* pods is l->first or l->now. Returns how many of them must still leave. */
+static int evict_all(struct node *n, struct leaving *l, const struct kube_pods *pods,
+		     struct err *err)
+{
 	const struct kube_pod *slow = NULL;
+	bool again = pods != &l->first;
 	int left = 0;
 
-	if (list_pods(n, &pods, err) < 0)
-		return -1;
-	for (size_t i = 0; i < pods.n; i++) {
-		const struct kube_pod *p = &pods.v[i];
+	buf_clear(&l->why);
+	l->refused = NULL;
+	for (const struct kube_pod *p = pods->v; p < pods->v + pods->n; p++) {
 		auto_buf struct buf budget = BUF_INIT;
 
-		if (!is_in_the_way(n, p))
+		if (!is_in_the_way(n, p) || (again && !is_among(p, &l->first)))
 			continue;
 		left++;
-		if (evict(n, p, false, &budget, err) < 0)
+		if (!(again && p->ends) && evict(n, p, false, &budget, err) < 0)
 			return -1;
-		if (budget.len && !why->len)
-			buf_printf(why, "pod %s/%s: %s", p->space, p->name, buf_str(&budget));
+		if (budget.len && !l->refused) {
+			buf_printf(&l->why, "pod %s/%s: %s", p->space, p->name, buf_str(&budget));
+			l->refused = p;
+		}
 		slow = p;
 	}
-	if (slow && !why->len)
-		buf_printf(why, "pod %s/%s has not ended yet", slow->space, slow->name);
+	if (slow && !l->refused)
+		buf_printf(&l->why, "pod %s/%s has not ended yet", slow->space, slow->name);
 	return left;
 }
 
 /* Pods may have come since the first look, which can be hours ago if many nodes are drained. */
-static int check_again(struct node *n, struct err *err)
+static int check_again(struct node *n, const struct kube_pods *pods, struct err *err)
 {
-	auto_kube_pods struct kube_pods pods = { NULL, 0 };
-
-	if (list_pods(n, &pods, err) < 0)
-		return -1;
-	for (size_t i = 0; i < pods.n; i++)
-		if (would_be_lost(n, &pods.v[i]) || would_lose_data(n, &pods.v[i]))
+	for (const struct kube_pod *p = pods->v; p < pods->v + pods->n; p++)
+		if (would_be_lost(n, p) || would_lose_data(n, p))
 			return err_set(err, ERR_FAILED,
 				       "pod %s/%s has started on the node meanwhile, and needs %s",
-				       pods.v[i].space, pods.v[i].name,
-				       would_be_lost(n, &pods.v[i]) ? "--force" :
-								      "--delete-emptydir-data");
+				       p->space, p->name,
+				       would_be_lost(n, p) ? "--force" : "--delete-emptydir-data");
 	return 0;
+}
+
+static void tell_newcomers(struct node *n, const struct leaving *l)
+{
+	for (const struct kube_pod *p = l->now.v; p < l->now.v + l->now.n; p++)
+		if (!stays(p) && !p->finished && !p->ends && !is_among(p, &l->first))
+			run_warn(n,
+				 "pod %s/%s has started on the cordoned node, and is not evicted: "
+				 "it "
+				 "tolerates the cordon, or names the node",
+				 p->space, p->name);
+}
+
+/* Returns how many pods are left when the time is up. */
+static int empty(struct node *n, struct leaving *l, struct err *err)
+{
+	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.drain_ms, ASK_AGAIN_MS);
+	int left;
+
+	if (list_pods(n, &l->first, err) < 0 || check_again(n, &l->first, err) < 0)
+		return -1;
+	for (left = evict_all(n, l, &l->first, err); left > 0;
+	     left = evict_all(n, l, &l->now, err)) {
+		run_progress(n, "drain", buf_str(&l->why));
+		if (!run_pause(n->run, &poll))
+			break;
+		kube_pods_release(&l->now);
+		if (list_pods(n, &l->now, err) < 0)
+			return -1;
+	}
+	return left;
+}
+
+static void tell_timeout(const struct leaving *l, int left, struct err *err)
+{
+	auto_buf struct buf next = BUF_INIT;
+
+	if (l->refused)
+		buf_printf(
+			&next,
+			"; move the pod, or end it with 'kubectl -n %s delete pod %s' during the "
+			"next drain",
+			l->refused->space, l->refused->name);
+	err_set(err, ERR_UNHEALTHY, "%d pod%s did not leave the node in time; %s%s", left,
+		left == 1 ? "" : "s", buf_str(&l->why), buf_str(&next));
 }
 
 /* If it fails, the node can be used again. */
 static int drain(struct node *n, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.drain_ms, ASK_AGAIN_MS);
-	int left = -1;
-	auto_buf struct buf why = BUF_INIT;
+	AUTO(release_leaving) struct leaving l = { .why = BUF_INIT };
 	auto_err struct err ignored = ERR_INIT;
+	int left;
 
 	if (cordon(n, true, err) < 0)
 		return -1;
-	do {
-		buf_clear(&why);
-		left = check_again(n, err) < 0 ? -1 : evict_all(n, &why, err);
-		if (left > 0 && why.len)
-			run_progress(n, "drain", buf_str(&why));
-	} while (left > 0 && run_pause(n->run, &poll));
-	if (!left)
+	left = empty(n, &l, err);
+	if (!left) {
+		tell_newcomers(n, &l);
+		emptied = n;
 		return 0;
+	}
 	if (left > 0 && run_stopped(n->run))
 		err_set(err, ERR_INTERRUPTED, "interrupted while draining the node");
 	else if (left > 0)
-		err_set(err, ERR_UNHEALTHY, "%d pod%s did not leave the node in time%s%s", left,
-			left == 1 ? "" : "s", why.len ? "; " : "", buf_str(&why));
+		tell_timeout(&l, left, err);
 	(void)!cordon(n, false, &ignored);
 	return -1;
 }
@@ -303,8 +409,10 @@ int round_drain(struct node *n, struct err *err)
 		.check = check_drained,
 		.apply = drain,
 	};
+	int rc = run_step(n, &step, err);
 
-	return run_step(n, &step, err);
+	emptied = NULL;
+	return rc;
 }
 
 static int check_uncordoned(struct node *n, struct err *err)

@@ -11,6 +11,7 @@
 struct run_drain {
 	bool force;             /* also evict pods that nothing will create again */
 	bool delete_local_data; /* also evict pods with emptyDir volumes */
+	bool wait_for_budgets;  /* also cordon if a budget allows no eviction yet */
 };
 
 /* To another release of Kubernetes. */

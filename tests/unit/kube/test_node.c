@@ -68,6 +68,34 @@ static const char second_page[] =
 	"\"status\":\"False\",\"reason\":\"KubeletNotReady\",\"message\":\"cni config uninitialized\"}]}},"
 	"{\"metadata\":{\"name\":\"w2\"}}, 7]}";
 
+static void an_empty_page_does_not_end_a_list(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	auto_kube_nodes struct kube_nodes nodes = { NULL, 0 };
+	auto_kube_pods struct kube_pods pods = { NULL, 0 };
+
+	(void)state;
+	server.answers[0] = server.answers[2] = server_json("200 OK", "{\"metadata\":{\"continue\":\"a\"},\"items\":[]}");
+	server.answers[1] = server.answers[3] = server_json("200 OK", "{\"items\":[{}]}");
+	assert_int_equal(kube_list_pods(kube, "w1", &pods, &err), 0);
+	assert_int_equal(pods.n, 1);
+	assert_int_equal(kube_list_nodes(kube, &nodes, &err), 0);
+	assert_int_equal(nodes.n, 1);
+}
+
+static void empty_pages_without_end_are_an_error(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	auto_kube_pods struct kube_pods pods = { NULL, 0 };
+	const char *page = server_json("200 OK", "{\"metadata\":{\"continue\":\"a\"}}");
+
+	(void)state;
+	for (int i = 0; i < 500; i++)
+		server.answers[i] = page;
+	assert_int_equal(kube_list_pods(kube, "w1", &pods, &err), -1);
+	assert_non_null(strstr(err.msg, "does not end"));
+}
+
 static void nodes_of_all_pages_are_read(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -372,6 +400,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(nodes_of_all_pages_are_read, start, stop),
+		cmocka_unit_test_setup_teardown(an_empty_page_does_not_end_a_list, start, stop),
+		cmocka_unit_test_setup_teardown(empty_pages_without_end_are_an_error, start, stop),
 		cmocka_unit_test_setup_teardown(a_failing_list_leaves_the_result_alone, start, stop),
 		cmocka_unit_test_setup_teardown(a_list_without_end_is_an_error, start, stop),
 		cmocka_unit_test_setup_teardown(a_taint_is_taken_away_and_the_others_stay_whole, start,
