@@ -5,7 +5,7 @@
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
 # that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
 # LEFT DIRECTORY' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
-# 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the manifests that have no patch.
+# 'uncounted' if it cannot ask for those, 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the manifests that have no patch.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
 written='--pod-infra-container-image=|--container-runtime='
@@ -47,9 +47,21 @@ hours=$(ps -C kube-apiserver -o etimes= | awk '{ seconds = $1 } END { print int(
 option() { sed -n "s/^ *- --$1=//p" /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null; }
 address=$(option advertise-address)
 case $address in *:*) address="[$address]" ;; esac
-[ -z "$address" ] || curl -q -s --noproxy '*' --max-time 10 --cacert "$pki/ca.crt" --cert "$pki/apiserver-kubelet-client.crt" \
-	--key "$pki/apiserver-kubelet-client.key" "https://$address:$(option secure-port)/metrics" |
-	sed -n 's/^apiserver_requested_deprecated_apis{group="\([^"]*\)",removed_release="\([0-9.]*\)",resource="\([^"]*\)",.*version="\([^"]*\)"} .*/api \2 '"$hours"' \3.\4.\1/p'
+# Prints the administrator's certificate or key. Newer releases of kubeadm give no other one the right to read metrics.
+admin() (
+	cd /etc/kubernetes || exit
+	field() { sed -n "s/^ *client-$1: *//p" admin.conf | tr -d "\"'" | head -n 1; }
+	field "$1-data" | base64 -d | grep . || cat "$(field "$1")"
+) 2>/dev/null
+# Pipes keep the key out of arguments and off the disk.
+metrics() {
+	admin certificate | {
+		admin key | curl -q -sf --noproxy '*' --max-time 10 --cacert "$pki/ca.crt" --cert /dev/fd/3 --key /dev/stdin \
+			"https://$address:$(option secure-port)/metrics"
+	} 3<&0
+}
+[ -z "$address" ] || { metrics || printf '\nuncounted\n'; } |
+	sed -n '/^uncounted$/p; s/^apiserver_requested_deprecated_apis{group="\([^"]*\)",removed_release="\([0-9.]*\)",resource="\([^"]*\)",.*version="\([^"]*\)"} .*/api \2 '"$hours"' \3.\4.\1/p'
 
 [ -n "$version" ] || exit 0
 
