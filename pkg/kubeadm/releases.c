@@ -67,6 +67,7 @@ static const struct releases_option options[] = {
 	{ APISERVER, "enable-admission-plugins", "PodSecurityPolicy", 25, "use PodSecurity" },
 	{ APISERVER, "enable-admission-plugins", "SecurityContextDeny", 30, "use PodSecurity" },
 	{ APISERVER, "cloud-provider", NULL, 33, "remove it" },
+	{ APISERVER, "cloud-config", NULL, 33, "remove it" },
 	{ MANAGER, "address", NULL, 24, "use bind-address" },
 	{ MANAGER, "port", NULL, 24, "use secure-port" },
 	{ MANAGER, "experimental-cluster-signing-duration", NULL, 25,
@@ -77,6 +78,9 @@ static const struct releases_option options[] = {
 	{ MANAGER, "horizontal-pod-autoscaler-upscale-delay", NULL, 31, "remove it" },
 	{ MANAGER, "volume-host-allow-local-loopback", NULL, 31, "remove it" },
 	{ MANAGER, "volume-host-cidr-denylist", NULL, 31, "remove it" },
+	{ MANAGER, "concurrent-service-syncs", NULL, 37, "remove it" },
+	{ "etcd", "experimental-*", NULL, 37,
+	  "use the option or feature gate that replaces it in etcd 3.6" },
 	{ SCHEDULER, "policy-config-file", NULL, 23, "use config" },
 	{ SCHEDULER, "policy-configmap", NULL, 23, "use config" },
 	{ SCHEDULER, "address", NULL, 24, "use bind-address" },
@@ -94,6 +98,7 @@ static const struct releases_option options[] = {
 	{ "kubelet", "iptables-masquerade-bit", NULL, 31, "remove it" },
 	{ "kubelet", "keep-terminated-pod-volumes", NULL, 31, "remove it" },
 	{ "kubelet", "cloud-config", NULL, 34, "remove it" },
+	{ "kubelet", "register-schedulable", NULL, 34, "use registerWithTaints" },
 	{ "kubelet", "pod-infra-container-image", NULL, 35, RUNTIME },
 	CADVISOR("application-metrics-count-limit"),
 	CADVISOR("boot-id-file"),
@@ -120,6 +125,7 @@ static const struct releases_option options[] = {
 	{ "kubeadm", "EtcdLearnerMode", NULL, 33, "remove it" },
 	{ "kubeadm", "WaitForAllControlPlaneComponents", NULL, 35, "remove it" },
 	{ "kubeadm", "ControlPlaneKubeletLocalMode", NULL, 36, "remove it" },
+	{ "kubeadm", "NodeLocalCRISocket", NULL, 37, "remove it" },
 	{ "kubeadm", "PublicKeysECDSA", NULL, 37, "use encryptionAlgorithm: ECDSA-P256" },
 };
 
@@ -294,6 +300,58 @@ bool releases_confuses_etcd(const char *version, const char *etcd, enum releases
 	       minor == fixed[fix].minor && patch < fixed[fix].patch;
 }
 
+/* Returns -1 if the text is not a version of etcd 3. */
+static int etcd_minor(const char *text)
+{
+	int minor;
+
+	text += *text == 'v';
+	return !strncmp(text, "3.", 2) && number(text + 2, &minor) ? minor : -1;
+}
+
+int releases_etcd_steps(const char *from, const char *to)
+{
+	return etcd_minor(from) < 0 || etcd_minor(to) < 0 ? -1 : etcd_minor(to) - etcd_minor(from);
+}
+
+/* Since 1.36, these are --feature-gates and --watch-progress-notify-interval. */
+bool releases_starts_etcd(const char *version, const char *etcd)
+{
+	return releases_get(version) - releases < 36 || releases_etcd_steps(etcd, "3.6") <= 0;
+}
+
+const struct release *releases_with_etcd(const char *etcd)
+{
+	for (int i = OLDEST; i <= NEWEST; i++)
+		if (!releases_etcd_steps(etcd, releases[i].etcd))
+			return &releases[i];
+	return NULL;
+}
+
+enum releases_skip releases_skips_addon(const char *version)
+{
+	ptrdiff_t minor = releases_get(version) - releases;
+
+	if (minor >= 32)
+		return RELEASES_IF_DISABLED;
+	return minor >= 19 ? RELEASES_WITHOUT_CONFIG_MAP : RELEASES_NEVER;
+}
+
+/* The tags are those up to 1.34. In a newer cluster, any later release of CoreDNS counts. */
+bool releases_has_dns(const char *version, const char *tag)
+{
+	static const char *const tags[] = { "1.2.6",   "1.3.1",   "1.6.2",   "1.6.5",   "1.6.7",
+					    "1.7.0",   "v1.8.0",  "v1.8.4",  "v1.8.6",  "v1.9.3",
+					    "v1.10.1", "v1.11.1", "v1.11.3", "v1.12.0", "v1.12.1" };
+	struct version dns;
+
+	for (size_t i = 0; i < sizeof(tags) / sizeof(*tags); i++)
+		if (!strcmp(tag, tags[i]))
+			return true;
+	return releases_get(version) - releases > 34 && !tag[strspn(tag, "v.0123456789")] &&
+	       parse(tag, &dns) && dns.minor >= 12;
+}
+
 char *releases_text(const char *version, struct err *err)
 {
 	struct version v;
@@ -320,6 +378,13 @@ static bool has_word(const char *list, const char *word)
 	return false;
 }
 
+static bool is_named(const struct releases_option *o, const char *name)
+{
+	size_t len = strcspn(o->name, "*");
+
+	return !strncmp(o->name, name, len) && (o->name[len] || !name[len]);
+}
+
 const struct releases_option *releases_gone(const struct release *r, const char *component,
 					    const char *name, const char *value)
 {
@@ -328,7 +393,7 @@ const struct releases_option *releases_gone(const struct release *r, const char 
 		bool its = o->component ? !strcmp(o->component, component) :
 					  strcmp(component, "etcd");
 
-		if (r - releases >= o->gone && its && !strcmp(o->name, name) &&
+		if (r - releases >= o->gone && its && is_named(o, name) &&
 		    (!o->value || (value && has_word(value, o->value))))
 			return o;
 	}

@@ -72,6 +72,20 @@ enum releases_etcd_fix { RELEASES_ETCD_LEARNERS, RELEASES_ETCD_REMOVED, RELEASES
  * release of etcd. */
 bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix);
 
+/* Returns how many minor releases one etcd ("3.6", "v3.6.5-0") is ahead of another, or -1 if a text
+ * is not a version. */
+int releases_etcd_steps(const char *from, const char *to);
+/* Returns false if this etcd lacks options that the release's kubeadm always writes. */
+bool releases_starts_etcd(const char *version, const char *etcd);
+/* Returns the first release with this minor release of etcd, or NULL if there is none. */
+const struct release *releases_with_etcd(const char *etcd);
+
+/* When kubeadm upgrade skips CoreDNS or kube-proxy. */
+enum releases_skip { RELEASES_NEVER, RELEASES_WITHOUT_CONFIG_MAP, RELEASES_IF_DISABLED };
+enum releases_skip releases_skips_addon(const char *version);
+/* Returns whether this can be the tag of kubeadm's CoreDNS in a cluster of this version. */
+bool releases_has_dns(const char *version, const char *tag);
+
 /* Returns the version in kubeadm's form, "v1.34.3". The caller frees it. */
 char *releases_text(const char *version, struct err *err) MUST_CHECK;
 /* Returns whether the version has a patch release. "v1.34" has none. */
@@ -80,7 +94,7 @@ bool releases_is_exact(const char *version);
 /* An option with which newer components do not start. */
 struct releases_option {
 	const char *component; /* "kubelet"; "kubeadm" for its feature gates; NULL: all but etcd */
-	const char *name;      /* without dashes */
+	const char *name;      /* without dashes; a final * stands for any text */
 	const char *value;     /* one of several, separated by commas; NULL means any */
 	int gone;              /* the first release without it: 24 for 1.24 */
 	const char *instead;   /* "use secure-port" */

@@ -39,7 +39,7 @@ static void look_at_entry(const struct removed *r, const struct yaml_node *name,
 			       o->gone, o->instead);
 	else if (o)
 		kubeadm_notice(r->config, name, r->notices, "Kubernetes dropped '%s' in 1.%d: %s",
-			       o->name, o->gone, o->instead);
+			       name->value, o->gone, o->instead);
 }
 
 /* Checks a map of names and values or, since v1beta4, a list of maps with these keys. */
@@ -52,13 +52,26 @@ static void look_at_entries(const struct removed *r, const struct yaml_node *all
 			look_at_entry(r, yaml_get(n, "name"), yaml_get(n, "value"));
 }
 
+/* The options of a pinned etcd are those of its tag. Returns NULL if that is unknown. */
+static const struct release *release_of(const char *component, const struct yaml_node *root,
+					const struct release *to)
+{
+	const struct yaml_node *tag = yaml_find(root, "etcd.local.imageTag");
+
+	if (strcmp(component, "etcd") || !tag || !tag->value || !*tag->value)
+		return to;
+	return releases_with_etcd(tag->value);
+}
+
 void kubeadm_notice_removed(const struct kubeadm_config *c, const struct yaml_node *root,
 			    const struct release *to, struct strs *notices)
 {
 	for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
-		const struct removed r = { c, to, places[i].component, notices };
+		const struct removed r = { c, release_of(places[i].component, root, to),
+					   places[i].component, notices };
 
-		look_at_entries(&r, yaml_find(root, places[i].path));
+		if (r.release)
+			look_at_entries(&r, yaml_find(root, places[i].path));
 	}
 }
 

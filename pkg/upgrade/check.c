@@ -226,28 +226,6 @@ static void tell_versions(struct node *n)
 			 target_of(n->run));
 }
 
-/* Of its Deployment, kubeadm keeps only the number of replicas. */
-static int check_dns(struct run *r, struct err *err)
-{
-	auto_strs struct strs edits = STRS_INIT;
-	auto_free char *list = NULL;
-	int rc;
-
-	pthread_mutex_lock(&r->lock);
-	rc = kube_dns_edits(r->now->api, &edits, err);
-	pthread_mutex_unlock(&r->lock);
-	list = strs_join(&edits, ", ");
-	if (edits.n && (r->opt.upgrade.discard_edits || *steps_patches(r)))
-		run_warn(&r->all, "the Deployment coredns loses %s, unless a patch sets it", list);
-	else if (edits.n)
-		PROBLEM(&r->all, "dns-edited",
-			"kubeadm replaces the Deployment coredns in kube-system, which was edited: "
-			"%s\n"
-			"use --discard-edits, and set it again after the upgrade",
-			list);
-	return rc;
-}
-
 /* kubeadm waits for the API to list each new static pod, and rolls back after 5 minutes. */
 static int check_webhooks(struct run *r, struct err *err)
 {
@@ -296,10 +274,12 @@ static int look_plan(struct node *all, struct err *err)
 	if (check_strangers(r, err) < 0)
 		return -1;
 	check_options(r);
+	upgrade_check_etcd_image(r);
 	for (size_t i = 0; i < r->n; i++)
 		if (check_node(&r->nodes[i], err) < 0)
 			return -1;
-	if (!has_control_planes(r) && (check_dns(r, err) < 0 || check_webhooks(r, err) < 0))
+	if (!has_control_planes(r) &&
+	    (upgrade_check_addons(r, err) < 0 || check_webhooks(r, err) < 0))
 		return -1;
 	for (size_t i = 0; i < r->n; i++)
 		tell_versions(&r->nodes[i]);

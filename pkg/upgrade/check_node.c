@@ -106,6 +106,10 @@ static bool judge(const struct node *n, const char *line)
 			line + 6);
 	else if (!strcmp(line, "unknown"))
 		tell_unknown(n);
+	else if (!strcmp(line, "uncounted"))
+		run_warn(n, "cannot read the API server's metrics, which show whether clients use "
+			    "APIs that will be gone; check that /etc/kubernetes/admin.conf works "
+			    "on the node");
 	return false;
 }
 
@@ -207,11 +211,12 @@ static bool lacks_fix(const struct run *r, const struct cluster_etcd *e, enum re
 	struct kubeadm_facts cluster;
 
 	kubeadm_facts(r->now->documents, &cluster);
-	if (cluster.etcd_tag &&
-	    releases_confuses_etcd(r->opt.upgrade.version, cluster.etcd_tag, fix))
-		return false; /* it stays the same */
+	const char *next = cluster.etcd_tag ? cluster.etcd_tag :
+					      releases_get(r->opt.upgrade.version)->etcd;
+
 	for (size_t i = 0; i < e->nanswers; i++)
-		if (releases_confuses_etcd(r->opt.upgrade.version, e->answers[i].version, fix))
+		if (releases_confuses_etcd(r->opt.upgrade.version, e->answers[i].version, fix) &&
+		    releases_etcd_steps(e->answers[i].version, next) != 0)
 			return true;
 	return false;
 }
@@ -230,9 +235,11 @@ static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
 		run_warn(&r->all, "etcd's guide asks for 3.6.11 or newer before an upgrade to 3.7; "
 				  "check whether a later patch release of Kubernetes 1.36 has it");
 	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
-		run_warn(&r->all, "if etcd was ever restored from a snapshot, members that were "
-				  "removed can return with etcd 3.6, and stop it; read "
-				  "https://etcd.io/blog/2025/zombie_members_upgrade/ first");
+		run_warn(&r->all, "with etcd 3.6, members that were removed can return on any "
+				  "cluster that skips etcd 3.5.26, and stop it; "
+				  "upgrade etcd to 3.5.26 or newer first, with etcd.local.imageTag "
+				  "in the ConfigMap kubeadm-config "
+				  "(https://etcd.io/blog/2025/zombie_members_upgrade/)");
 }
 
 int upgrade_check_learners(struct run *r, struct err *err)
@@ -251,4 +258,40 @@ int upgrade_check_learners(struct run *r, struct err *err)
 				       e.members.v[i].peer_url);
 	check_old_etcd(r, &e);
 	return 0;
+}
+
+static void check_etcd_step(const struct node *n, const char *next)
+{
+	const char *image = node_plane(n)->pods[PLANE_ETCD].image;
+	auto_free char *name = image ? MUST(strndup(image, strcspn(image, "@"))) : NULL;
+	const char *colon = name ? strrchr(name, ':') : NULL;
+
+	if (colon && releases_etcd_steps(colon + 1, next) > 1)
+		PROBLEM(n, "etcd-skips-release",
+			"etcd would go from %s to %s, but cannot skip a minor release\n"
+			"set etcd.local.imageTag in the ConfigMap kubeadm-config in kube-system to "
+			"the next minor release of etcd",
+			colon + 1, next);
+}
+
+void upgrade_check_etcd_image(struct run *r)
+{
+	struct kubeadm_facts cluster;
+
+	if (run_plane(r)->external_etcd)
+		return;
+	kubeadm_facts(r->now->documents, &cluster);
+	const char *pin = cluster.etcd_tag && *cluster.etcd_tag ? cluster.etcd_tag : NULL;
+
+	if (pin && !releases_starts_etcd(r->opt.upgrade.last, pin))
+		PROBLEM(&r->all, "etcd-pinned",
+			"etcd is pinned to %s, which does not start with the options that kubeadm "
+			"%s writes\n"
+			"remove etcd.local.imageTag from the ConfigMap kubeadm-config in "
+			"kube-system, or set it to etcd 3.6",
+			pin, r->opt.upgrade.last);
+	for (size_t i = 0; i < r->n; i++)
+		if (r->nodes[i].inv->control_plane)
+			check_etcd_step(&r->nodes[i],
+					pin ? pin : releases_get(r->opt.upgrade.version)->etcd);
 }

@@ -45,6 +45,10 @@ int upgrade_try_options(struct run *r, struct err *err) MUST_CHECK;
 /* kubeadm waits in vain for a member that cannot vote yet. Adds a problem if the new etcd may take
  * others for such members. */
 int upgrade_check_learners(struct run *r, struct err *err) MUST_CHECK;
+/* Adds a problem if etcd would not start with the image that it gets. */
+void upgrade_check_etcd_image(struct run *r);
+/* Adds problems for edits of CoreDNS, and for addons that were removed and would come back. */
+int upgrade_check_addons(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- programs and images of the new release ---- */
 
