@@ -39,8 +39,10 @@ static int restart(struct run *r, struct err *err)
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
 	r->opt.allows_outage = o->allow_outage;
-	if (cluster_open(r, err) < 0 || (o->reboot && (round_check_reboot(r, err) < 0 ||
-						       round_check_drain(r, run_target, err) < 0)))
+	if (cluster_open(r, err) < 0 || round_check_restart(r, o->reboot, err) < 0)
+		return -1;
+	if (o->reboot &&
+	    (round_check_reboot(r, err) < 0 || round_check_drain(r, run_target, err) < 0))
 		return -1;
 	return round_each(r, &round, err);
 }

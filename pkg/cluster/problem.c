@@ -65,12 +65,17 @@ static void release(struct problem *p)
 	free(p->fix);
 }
 
+void problem_raise_risks(struct run *r)
+{
+	for (size_t i = 0; i < r->now->nproblems; i++)
+		r->now->problems[i].risk = false;
+}
+
 int problem_stop(struct run *r, struct err *err)
 {
 	size_t n = r->now->nproblems;
 
-	for (size_t i = 0; i < n; i++)
-		r->now->problems[i].risk = false;
+	problem_raise_risks(r);
 	problem_tell(r);
 	if (!n)
 		return 0;

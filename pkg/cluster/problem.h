@@ -24,7 +24,9 @@ size_t problem_count(const struct run *r);
 char *problem_line(const struct problem *p);
 /* Passes all problems to the observer, without risks. */
 void problem_tell(struct run *r);
-/* If there are problems or risks, passes all to the observer as problems, and fails. */
+/* Makes all risks problems: for work that would let them come true. */
+void problem_raise_risks(struct run *r);
+/* Does that, passes all problems to the observer, and fails if there are any. */
 int problem_stop(struct run *r, struct err *err) MUST_CHECK;
 /* Makes the last problem an error instead. Returns -1. */
 int problem_fail(struct run *r, enum err_kind kind, struct err *err);

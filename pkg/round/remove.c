@@ -6,6 +6,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "round/round.h"
+#include "round/volumes.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
 
@@ -254,7 +255,7 @@ static bool is_drained(const struct node *n)
 
 int round_check_removal(struct run *r, struct err *err)
 {
-	return round_check_drain(r, is_drained, err);
+	return round_check_drain(r, is_drained, err) < 0 ? -1 : round_check_volumes(r, err);
 }
 
 int round_remove(struct run *r, struct err *err)

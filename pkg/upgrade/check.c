@@ -335,6 +335,17 @@ int upgrade_try_options(struct run *r, struct err *err)
 	return run_step(r->now->seed, &step, err);
 }
 
+static int check_restarts(struct run *r, struct err *err)
+{
+	int rc = preflight_check_restarts(r, upgrade_concerns, false, err);
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (upgrade_concerns(n) && n->inv->control_plane)
+			preflight_check_copies(n);
+	problem_raise_risks(r);
+	return rc;
+}
+
 int upgrade_check(struct run *r, struct err *err)
 {
 	static const struct step health = {
@@ -350,7 +361,8 @@ int upgrade_check(struct run *r, struct err *err)
 
 	if (run_step(&r->all, &health, err) < 0 || cluster_check_signing_clocks(r, err) < 0)
 		return -1;
-	if (run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 ||
+	if (check_restarts(r, err) < 0 ||
+	    run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 ||
 	    run_step(&r->all, &plan, err) < 0) {
 		problem_tell(r);
 		return -1;

@@ -85,7 +85,9 @@ lab ssh w1 'systemctl -q disable --now kubelet containerd; modprobe -r br_netfil
 must "the laboratory starts a node there" inner up 1
 holds "the node has cgroup v2 and its controllers" inner ssh m1 'grep "cpuset cpu io memory.* pids" /sys/fs/cgroup/cgroup.controllers'
 holds "kubeadm accepts it" inner ssh m1 "kubeadm init phase preflight --ignore-preflight-errors=ImagePull --config /dev/stdin" <<K
-{apiVersion: $("$cache/$K8S/bin/kubeadm" config print init-defaults | sed -n 's/^apiVersion: //p' | head -n 1), kind: ClusterConfiguration, kubernetesVersion: v$K8S}
+$("$cache/$K8S/bin/kubeadm" config print init-defaults | grep -m 1 ^apiVersion:)
+kind: ClusterConfiguration
+kubernetesVersion: v$K8S
 K
 must "its kubelet is configured" start_kubelet
 must "it runs a pod, which answers" within 600 pod_answers
