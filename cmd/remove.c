@@ -53,7 +53,10 @@ static int confirm(struct run *r, struct err *err)
 			       "the cluster");
 	run_flush(r);
 	list = strs_join(&names, ", ");
-	buf_printf(&question, "This removes %s from cluster '%s'%s. Continue? [y/N] ", list,
+	buf_puts(&question, "This ");
+	if (o->successor && !o->dead)
+		buf_printf(&question, "joins %s, then ", o->successor);
+	buf_printf(&question, "removes %s from cluster '%s'%s. Continue? [y/N] ", list,
 		   r->inv->name, o->dead ? "" : " and resets the machine");
 	if (o->yes || ask_yes(buf_str(&question)))
 		return 0;
@@ -158,7 +161,6 @@ static int accept_exchange(const void *data, const struct inventory *inv, struct
 	struct remove_opts *o = (struct remove_opts *)data;
 	const struct inv_node *old = inventory_named(inv, *o->names, err),
 			      *new = old ? inventory_named(inv, o->successor, err) : NULL;
-	auto_buf struct buf question = BUF_INIT;
 
 	if (!new)
 		return err_wrap(err, "both nodes must be listed until the old one has left");
@@ -167,16 +169,7 @@ static int accept_exchange(const void *data, const struct inventory *inv, struct
 			       "%s cannot replace %s: only one of them is a control-plane node",
 			       new->name, old->name);
 	o->control_plane = old->control_plane;
-	if (o->yes || o->dead) /* then it leaves first, and confirm() asks */
-		return 0;
-	buf_printf(&question,
-		   "This joins %s, then removes %s from cluster '%s' and resets its machine. "
-		   "Continue? [y/N] ",
-		   new->name, old->name, inv->name);
-	o->yes = ask_yes(buf_str(&question));
-	if (o->yes)
-		return 0;
-	return err_set(err, ERR_INTERRUPTED, "cancelled; nothing was changed");
+	return 0;
 }
 
 /* A second run keeps the key that the user has added. */

@@ -1,5 +1,5 @@
 # Gives a control-plane node other etcd data. Each part but check is a job, and can be repeated after an interruption.
-# In: how, with, size (KB).
+# In: how, with, size (KB), and those of node_script().
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
 #   unpack  restores the snapshot in $work/snapshot/pieces into a new directory, and raises its revision by $with
@@ -19,12 +19,18 @@ fail() {
 etcd=$work/manifests/etcd.yaml
 [ -s "$etcd" ] || etcd=$manifests/etcd.yaml
 [ -s "$etcd" ] || fail "'$etcd' does not exist"
-option() { sed -n "s/^ *- --$1=//p" "$etcd" | head -n 1; }
+option() { sed -n "s/^ *- [\"']\{0,1\}--$1=\([^\"']*\).*/\1/p" "$etcd" | head -n 1; }
 data=$etcd_dir # --data-dir is a path in the container
 [ -n "$data" ] || fail "'$etcd' has no --data-dir on a hostPath volume"
 [ -z "$(option wal-dir)" ] || fail "'$etcd' has --wal-dir, which hactl does not support"
 
+is_in_use() { [ -f "$data/member/snap/db" ] && ! flock -n "$data/member/snap/db" true; } # etcd locks its database
+
 check() {
+	! grep -qE "^ *- [\"']?--(data-dir|wal-dir|name|initial-advertise-peer-urls)[\"']? *\$" "$etcd" ||
+		fail "'$etcd' has an option whose value is in the next line; write it as --NAME=VALUE"
+	! is_in_use || [ -n "$(pod_pids etcd)" ] ||
+		fail "the etcd that uses '$data' is not the static pod etcd-$node; correct the node's name in hactl.yaml, or stop that etcd"
 	old=$(du -sk "$data/member" 2>/dev/null | cut -f 1)
 	need=$((${old:-0} + size))
 	for place in /var/lib "$data"; do
@@ -92,6 +98,7 @@ unpack() {
 halt() {
 	systemctl stop kubelet
 	{ pod_end KILL kube-apiserver && pod_end KILL kube-controller-manager && pod_end TERM etcd; } || exit
+	! is_in_use || fail "an etcd still uses '$data'; stop it"
 }
 
 stop() {
@@ -124,13 +131,14 @@ store() {
 
 # place NAME [OPTION]: lets the kubelet start the pod.
 place() {
-	sed "s/^\( *\)- --data-dir=.*/&${2:+\\n\\1- $2}/" "$work/manifests/$1.yaml" >/etc/kubernetes/.hactl-restore &&
+	sed "s/^\( *\)- [\"']\{0,1\}--data-dir=.*/&${2:+\\n\\1- $2}/" "$work/manifests/$1.yaml" >/etc/kubernetes/.hactl-restore &&
 		sync /etc/kubernetes/.hactl-restore && mv -f /etc/kubernetes/.hactl-restore "$manifests/$1.yaml" || exit
 }
 
 leave() {
 	stop
 	keep
+	keep_earlier_member "$data" "$work" || exit
 	mkdir -p "${begun%/*}" && echo 'join after restore' >"$begun" && sync "$begun" || exit
 	store
 	restart_kubelet # for other pods

@@ -44,6 +44,7 @@ before() {
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
 	[ ! -s "$dir/resetting" ] || return 0
 	[ -f /etc/kubernetes/manifests/etcd.yaml ] && data=$etcd_dir || data=
+	[ -z "$data" ] || keep_earlier_member "$data" "$dir/etcd-$(date -u +%Y%m%dT%H%M%SZ)" || return
 	echo "${data:--}" >"$dir/resetting" && sync "$dir/resetting"
 }
 

@@ -10,9 +10,14 @@ bool certs_is_ca(const struct facts_cert *c)
 	return len >= 6 && !strcmp(c->name + len - 6, "ca.crt");
 }
 
+/* A kubelet signs it with a CA of its own: "m1-ca@1767225600". */
 bool certs_is_harmless(const struct facts_cert *c)
 {
-	return !strcmp(c->name, CERTS_SELF_SIGNED);
+	char issuer[64] = "";
+
+	if (!strcmp(c->name, CERTS_SELF_SIGNED))
+		pki_issuer(buf_str(&c->pem), c->pem.len, issuer);
+	return strstr(issuer, "-ca@");
 }
 
 bool certs_ends_within(const struct node *n, const struct facts_cert *c, int days)

@@ -128,7 +128,7 @@ static struct plane_port choose_port(const char *urls, const struct plane_port *
 }
 
 /* Without etcd's manifest, an API server that is set up as kubeadm does it for its own etcd has
- * only lost that manifest. */
+ * only lost that manifest, unless something else says that etcd is external. */
 static bool uses_external_etcd(const struct plane_pod *api)
 {
 	const char *servers = plane_option(api, "etcd-servers"),
@@ -151,7 +151,7 @@ static void find_etcd(struct plane *p, const struct plane *base)
 		       *key = path_of(api, "etcd-keyfile");
 
 	p->external_etcd = !etcd->file &&
-			   (api->file ? uses_external_etcd(api) : base->external_etcd);
+			   (base->external_etcd || (api->file && uses_external_etcd(api)));
 	p->etcd_dir = copy_or(data, etcd->file ? "" : base->etcd_dir);
 	p->peer_port = peers ? port_of(peers, base->peer_port) : base->peer_port;
 	p->etcd = choose_port(plane_option(etcd, "listen-client-urls"), &base->etcd);

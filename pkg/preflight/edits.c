@@ -73,7 +73,8 @@ static void compare_pod(const struct node *n, enum plane_part part)
 		PROBLEM(n, "join-lacks-edits",
 			"the API server on %s was edited, and this node's would not get --%s\n"
 			"add these options and their volumes to apiServer in the ConfigMap "
-			"kubeadm-config in kube-system, or add ManifestEdits to "
+			"kubeadm-config in kube-system and in the kubeadm file, or add "
+			"ManifestEdits to "
 			"kubeadm.ignorePreflightErrors",
 			r->now->seed->name, list);
 	else if (names.n)

@@ -18,11 +18,18 @@ void preflight_check_copies(const struct node *n)
 		     l->v[i], l->v[i + 1]);
 }
 
+bool preflight_has_new_name(const struct node *n)
+{
+	const char *name = n->facts.kubelet_name;
+
+	return name && *name && strcasecmp(name, n->name) != 0;
+}
+
 void preflight_check_name(const struct node *n)
 {
 	const char *name = n->facts.kubelet_name;
 
-	if (name && *name && strcasecmp(name, n->name) != 0)
+	if (preflight_has_new_name(n))
 		RISK(n, "host-name-changed",
 		     "the host name is '%s' now, and the API will refuse the kubelet under that "
 		     "name when it starts again\n"

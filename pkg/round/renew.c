@@ -219,6 +219,12 @@ static bool is_server(const struct node *n)
 	return n->target && n->inv->control_plane;
 }
 
+/* These go after the others, because they read the facts of the node that signs for them. */
+static bool is_worker(const struct node *n)
+{
+	return n->target && !n->inv->control_plane;
+}
+
 int round_renew_certs(struct run *r, struct err *err)
 {
 	const struct round round = { .work = renew_node, .serves = run_target };
@@ -231,7 +237,8 @@ int round_renew_certs(struct run *r, struct err *err)
 		return -1;
 	expired = any_is_expired(r);
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
-	    run_each(r, run_target, 0, round_renew_kubelet, err) < 0 ||
+	    run_each(r, is_server, 0, round_renew_kubelet, err) < 0 ||
+	    run_each(r, is_worker, 0, round_renew_kubelet, err) < 0 ||
 	    run_each(r, run_target, 1, round_renew_serving, err) < 0 ||
 	    run_live(r, use_new_admin_conf, err) < 0)
 		return -1;

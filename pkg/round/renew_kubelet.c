@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/certs.h"
+#include "preflight/preflight.h"
 #include "round/round.h"
 #include "run/script.h"
 #include "steps/kubeadm.h"
@@ -18,13 +19,23 @@ bool round_kubelet_is_due(const struct node *n, int days)
 	       certs_ends_within(n, facts_cert(&n->facts, CERTS_KUBELET_CONF), days);
 }
 
+int round_keeps_name(const struct node *n, struct err *err)
+{
+	if (!preflight_has_new_name(n))
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "cannot restart the kubelet: the API would refuse it under the host name "
+		       "'%s'; run 'hostnamectl set-hostname %s' on the node",
+		       n->facts.kubelet_name, n->name);
+}
+
 static int check_client(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
 	if (n->kubelet_renewed)
 		return !round_kubelet_is_due(n, 0) && !facts_cert(&n->facts, CERTS_KUBELET_CONF);
-	return !round_kubelet_is_due(n, n->run->opt.renew_days);
+	return round_kubelet_is_due(n, n->run->opt.renew_days) ? round_keeps_name(n, err) : 1;
 }
 
 /* Only control-plane nodes can sign it. */
@@ -68,21 +79,20 @@ static int renew_client(struct node *n, struct err *err)
 	return 0;
 }
 
-/* A kubelet signs it with a CA of its own: "m1-ca@1767225600". A file from elsewhere stays. */
+/* A file from elsewhere stays. */
 static bool serving_is_due(const struct node *n)
 {
 	const struct facts_cert *c = facts_cert(&n->facts, CERTS_SELF_SIGNED);
 	int days = n->run->opt.renew_days;
-	char issuer[64] = "";
 
-	if (c)
-		pki_issuer(buf_str(&c->pem), c->pem.len, issuer);
-	return strstr(issuer, "-ca@") && certs_ends_within(n, c, days < 360 ? days : 360);
+	return c && certs_is_harmless(c) && certs_ends_within(n, c, days < 360 ? days : 360);
 }
 
 static int check_serving(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !serving_is_due(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return serving_is_due(n) ? round_keeps_name(n, err) : 1;
 }
 
 static int renew_serving(struct node *n, struct err *err)

@@ -15,12 +15,20 @@ static int join(struct node *old, struct node *new, struct err *err)
 
 static int leave(const struct round_exchange *x, struct err *err)
 {
-	struct run *r = x->old->run;
-
 	x->new->target = false;
 	x->old->target = true;
-	return round_check_removal(r, err) < 0 || x->confirm(r, err) < 0 ? -1 :
-									   round_remove(r, err);
+	return round_remove(x->old->run, err);
+}
+
+static int prepare(const struct round_exchange *x, struct err *err)
+{
+	struct run *r = x->old->run;
+
+	if (cluster_open(r, err) < 0)
+		return -1;
+	x->new->target = false;
+	x->old->target = true;
+	return round_check_removal(r, err) < 0 ? -1 : x->confirm(r, err);
 }
 
 /* The new machine has the old one's name and address. */
@@ -32,6 +40,7 @@ static int come_back(struct run *r, struct err *err)
 		n++;
 	n->dead = n->leaving = n->would_leave = false;
 	n->etcd_id = 0;
+	r->continues_with = "apply"; /* 'replace' would take the new machine for the old one */
 	return steps_apply(r, err);
 }
 
@@ -40,9 +49,11 @@ int round_replace(const struct round_exchange *x, struct err *err)
 {
 	struct run *r = x->old->run;
 
+	if (prepare(x, err) < 0)
+		return -1;
 	if (!x->old->dead)
 		return join(x->old, x->new, err) < 0 ? -1 : leave(x, err);
-	if (cluster_open(r, err) < 0 || leave(x, err) < 0)
+	if (leave(x, err) < 0)
 		return -1;
 	if (x->old != x->new)
 		return join(x->old, x->new, err);

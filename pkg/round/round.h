@@ -57,6 +57,8 @@ int round_restart(struct node *n, struct err *err);
 int round_restart_pods(struct node *n, const char *names, bool kubelet, struct err *err) MUST_CHECK;
 /* Names what would keep the targets from coming back after that, or after a reboot, and fails. */
 int round_check_restart(struct run *r, bool reboots, struct err *err) MUST_CHECK;
+/* Fails if the kubelet would start under another name. */
+int round_keeps_name(const struct node *n, struct err *err) MUST_CHECK;
 /* Reboots the machine and waits until it is back. */
 int round_reboot(struct node *n, struct err *err);
 /* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of
@@ -77,7 +79,7 @@ int round_check_removal(struct run *r, struct err *err) MUST_CHECK;
 
 struct round_exchange {
 	struct node *old, *new; /* the same if the new machine has the old one's address */
-	run_recipe *confirm;    /* asks the user before the old one leaves */
+	run_recipe *confirm;    /* asks the user before anything changes */
 	run_recipe *forget_key; /* of the old machine, once it is certain that this is off */
 };
 /* Connects, joins the new node and removes the old one; a dead one first. */

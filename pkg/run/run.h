@@ -36,13 +36,14 @@ struct run {
 
 	_Atomic bool changed, would_change; /* results; the latter only in a dry run */
 	bool attempted;                     /* a change, even if it failed halfway */
-	int api_gone_ms;                    /* during planned work; -1 if it was not measured */
-	int unapplied;                      /* settings that the cluster did not get */
-	_Atomic int without_network;        /* nodes that are not Ready for lack of a plugin */
-	bool untrusted;                     /* a host key was refused: do nothing on any node */
-	size_t nfailed;        /* nodes; steps of the whole cluster count as one each */
-	struct run_lock *held; /* see run/lock.h; NULL if there is none */
-	const char *lock_lost; /* a node that lost its lock; read it after run_unlock() */
+	const char *continues_with;  /* the command after a failure, if not the same; or NULL */
+	int api_gone_ms;             /* during planned work; -1 if it was not measured */
+	int unapplied;               /* settings that the cluster did not get */
+	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
+	bool untrusted;              /* a host key was refused: do nothing on any node */
+	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
+	struct run_lock *held;       /* see run/lock.h; NULL if there is none */
+	const char *lock_lost;       /* a node that lost its lock; read it after run_unlock() */
 
 	struct run_engine engine;
 };

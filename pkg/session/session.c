@@ -184,10 +184,16 @@ static void sum_up(const struct session *s, const struct run *run, struct err *e
 	for (size_t i = 0; i < run->n; i++)
 		reached |= run->nodes[i].failed && run->nodes[i].remote;
 	free(err->msg);
-	err->msg = buf_text(run->attempted ?
-				    "%s %s; fix the cause, then run 'hactl %s' again to continue" :
-				    "%s %s; nothing was changed",
-			    reached ? "failed on" : "cannot connect to", failed, s->command);
+	const char *what = reached ? "failed on" : "cannot connect to";
+
+	if (run->continues_with)
+		err->msg = buf_text("%s %s; fix the cause, then run 'hactl %s' to continue", what,
+				    failed, run->continues_with);
+	else if (run->attempted)
+		err->msg = buf_text("%s %s; fix the cause, then run 'hactl %s' again to continue",
+				    what, failed, s->command);
+	else
+		err->msg = buf_text("%s %s; nothing was changed", what, failed);
 }
 
 int session(const struct session_opts *o, const struct session *s, struct err *err)

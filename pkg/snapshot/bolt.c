@@ -16,7 +16,7 @@ struct meta {
 struct walk {
 	struct bolt_bytes file;
 	struct meta meta;
-	uint64_t steps_left; /* a file whose pages form a loop must end, too */
+	uint64_t bytes_left; /* pages that form a loop, or share their values, use this up */
 	bolt_visit *visit;
 	void *ctx;
 };
@@ -86,15 +86,24 @@ static struct bolt_bytes page_at(const struct walk *w, uint64_t id)
 				    (struct bolt_bytes){ NULL, 0 };
 }
 
+static bool spend(struct walk *w, uint64_t bytes)
+{
+	if (bytes > w->bytes_left)
+		return false;
+	w->bytes_left -= bytes;
+	return true;
+}
+
 /* The position of an element's key counts from the element. */
-static bool visit_leaf(const struct walk *w, struct bolt_bytes element)
+static bool visit_leaf(struct walk *w, struct bolt_bytes element)
 {
 	uint64_t at = number(element.at + 4, 4), key_len = number(element.at + 8, 4);
 	struct bolt_bytes value = part(element, at + key_len, number(element.at + 12, 4));
 
-	if (value.at)
-		w->visit(w->ctx, part(element, at, key_len), value);
-	return value.at;
+	if (!value.at || !spend(w, key_len + value.len))
+		return false;
+	w->visit(w->ctx, part(element, at, key_len), value);
+	return true;
 }
 
 static bool walk_page(struct walk *w, struct bolt_bytes page, int depth)
@@ -108,7 +117,7 @@ static bool walk_page(struct walk *w, struct bolt_bytes page, int depth)
 	for (uint64_t i = 0; i < count; i++) {
 		struct bolt_bytes element = rest(page, HEADER + i * ELEMENT);
 
-		if (!w->steps_left-- || element.len < ELEMENT)
+		if (!spend(w, ELEMENT) || element.len < ELEMENT)
 			return false;
 		if (flags & LEAF ? !visit_leaf(w, element) :
 				   !walk_page(w, page_at(w, number(element.at + 8, 8)), depth + 1))
@@ -133,13 +142,14 @@ static void find_bucket(void *ctx, struct bolt_bytes key, struct bolt_bytes valu
 bool bolt_each(struct bolt_bytes file, const char *bucket, bolt_visit *visit, void *ctx)
 {
 	struct search s = { .name = bucket };
-	struct walk w = { file, newest_meta(file), file.len / ELEMENT, find_bucket, &s };
+	struct walk w = { file, newest_meta(file), file.len, find_bucket, &s };
 
 	if (!bolt_is_whole(file) || !walk_page(&w, page_at(&w, w.meta.root), 0) ||
 	    s.bucket.len < BUCKET)
 		return false;
 	uint64_t root = number(s.bucket.at, 8);
 
+	w.bytes_left = file.len;
 	w.visit = visit;
 	w.ctx = ctx;
 	/* a small bucket has its page within its entry */

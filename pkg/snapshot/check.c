@@ -269,8 +269,10 @@ static int look_problems(struct node *all, struct err *err)
 	struct run *r = all->run;
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (snapshot_has_etcd(n))
+		if (snapshot_has_etcd(n)) {
 			preflight_check_copies(n);
+			preflight_check_name(n);
+		}
 	check_releases(r);
 	return problem_stop(r, err);
 }

@@ -19,6 +19,7 @@
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
+#include "run/script.h"
 #include "run/send.h"
 #include "snapshot/restore.h"
 #include "steps/repair.h"
@@ -39,13 +40,11 @@
 static uint64_t choose_revision(const struct snapshot_work *w)
 {
 	int64_t seconds = time(NULL) - 1767225600;
-	const uint64_t least[] = { seconds > 0 ? (uint64_t)seconds * 100000 : 0, w->seen + 10000000,
-				   w->content.revision + 1000000000 };
-	uint64_t most = 0;
+	uint64_t by_clock = seconds > 0 ? (uint64_t)seconds * 100000 : 0;
+	uint64_t known = w->content.revision < by_clock ? by_clock :
+							  w->content.revision + 1000000000;
 
-	for (size_t i = 0; i < sizeof(least) / sizeof(*least); i++)
-		most = least[i] > most ? least[i] : most;
-	return most;
+	return known > w->seen + 1000000 ? known : w->seen + 1000000;
 }
 
 static int unpack(struct node *n, struct err *err)
@@ -90,6 +89,22 @@ static bool is_worker(const struct node *n)
 {
 	return n->remote && !n->inv->control_plane && n->facts.has_kubelet_conf;
 }
+
+/* A worker must not keep the control plane down. */
+static int try_restart(struct node *n, struct err *err)
+{
+	auto_err struct err why = ERR_INIT;
+
+	(void)err;
+	if (round_keeps_name(n, &why) < 0 || node_restart_kubelet(n, &why) < 0)
+		run_warn(n, "keeps its cached objects until its kubelet restarts: %s", why.msg);
+	else
+		run_note(n, "restarted the kubelet");
+	return 0;
+}
+
+STEP(restart_worker, .name = "restart-kubelet", .doing = "restarting the kubelet",
+     .action = "restart the kubelet", .apply = try_restart);
 
 /* ---- the node with the data ---- */
 
@@ -239,7 +254,7 @@ static int replace_all(struct run *r, struct err *err)
 	if (run_each(r, is_other, 0, stop_control_plane, err) < 0)
 		return -1;
 	/* before there is an API again: they must not compare its revision with the old one */
-	if (run_each(r, is_worker, 0, round_restart, err) < 0)
+	if (run_each(r, is_worker, 0, restart_worker, err) < 0)
 		return -1;
 	return replace_data(r, err);
 }

@@ -125,8 +125,9 @@ static int check_clean(struct node *n, struct err *err)
 static void add_script(const struct node *n, struct buf *out)
 {
 	if (n->leaving)
-		buf_printf(out, "%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
-			   tmpl_text("node-reset.sh"), tmpl_text("kubeadm-clean.sh"));
+		buf_printf(out, "%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
+			   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
+			   tmpl_text("kubeadm-clean.sh"));
 	else
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
 }
@@ -144,6 +145,7 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 		{ "direct", direct },
 		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd_dir", node_plane(n)->etcd_dir },
+		{ "join_etcd_dir", run_plane(n->run)->etcd_dir },
 		{ "member", n->left_etcd ? "gone" : "" },
 		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
 		{ "keep", n->run->now->api ? "yes" : "" },

@@ -38,10 +38,13 @@ int steps_check_room(struct node *n, int64_t size, struct err *err)
 
 int steps_restore_part(struct node *n, const char *how, const char *with, struct err *err)
 {
-	auto_free char *script = node_script(n, tmpl_text("etcd-restore.sh"));
+	auto_free char *text = buf_text("%s%s", tmpl_text("earlier-member.sh"),
+					tmpl_text("etcd-restore.sh"));
+	auto_free char *script = node_script(n, text);
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	const struct remote_var vars[] = {
 		{ "how", how },
+		{ "join_etcd_dir", run_plane(n->run)->etcd_dir },
 		{ "with", with ? with : "" },
 		{ NULL, NULL },
 	};

@@ -48,11 +48,12 @@ hactl certs check --within 5d -o json >out 2>errors || status=$?
 
 # ---- renew; a scheduler that has started before its file changed starts again
 cp /bin/sh kube-scheduler # the name counts
-mkdir -p "$run./proc"
+mkdir -p "$run./proc" "$run./logs/kube-system_kube-scheduler-m1_$(printf %032d 1)"
 echo "0::/kubepods/pod$(printf %032d 1)/1" >cgroup
 while sleep 0.1; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
 servers="$servers $!"
-sleep 1.5
+until [ -n "$(ls "$run./proc")" ]; do sleep 0.1; done
+sleep 2 # the time of its start is known to a second
 sign 200 >scheduler
 admin_conf scheduler >"$etc/scheduler.conf"
 cp "$etc/scheduler.conf" "$etc/controller-manager.conf"

@@ -18,7 +18,7 @@ fails 1 "hactl: a.db: not a complete snapshot of etcd" hactl etcd restore a.db
 for t in etcd-restore facts; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/proc/#$work/proc/#g" "$templates/$t.sh" >$t
 done
-{ pods_library && cat etcd-restore; } >with-library && mv with-library etcd-restore
+{ pods_library && cat "$templates/lib/earlier-member.sh" etcd-restore; } >with-library && mv with-library etcd-restore
 mkdir bin quiet
 no_services quiet
 # Each of these is a step at which the script can be killed.
@@ -81,6 +81,26 @@ kept || die "the old data has changed"
 diff -r before kubernetes/manifests || die "the manifests have changed"
 [ -z "$(begun)" ] || die "after finish: begun is '$(begun)'"
 part finish || die "finish cannot be repeated"
+
+# ---- a node that was changed by hand
+fresh
+sed -i 's#--data-dir=.*#"&"#' kubernetes/manifests/etcd.yaml
+part start && grep -qx '    - --force-new-cluster' kubernetes/manifests/etcd.yaml || die "with an option in quotes: $(cat told)"
+fresh
+sed -i 's#--data-dir=#--data-dir\n    - #' kubernetes/manifests/etcd.yaml
+! part check && grep -q 'write it as' told || die "with an option in two lines: $(cat told)"
+
+fresh
+mkdir etcd/member/snap
+exec 8>etcd/member/snap/db
+flock 8
+! part check 8>&- && grep -q 'is not the static pod etcd-m1' told || die "with an etcd of another name: $(cat told)"
+exec 8>&-
+
+fresh
+mkdir -p usual/member
+join_etcd_dir=$work/usual part leave || die "$(cat told)"
+[ ! -e usual/member ] && [ -d state/etcd-*/earlier-member ] || die "older data stays where kubeadm join needs none"
 
 # ---- a snapshot of another cluster
 ca() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 9 -subj /CN=kubernetes -keyout key -out "$1" 2>/dev/null; }

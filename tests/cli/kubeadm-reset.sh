@@ -51,7 +51,7 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 [ -z "$(begun)" ] || die "a node that was joined by hand: begun is '$(begun)'"
 
 # A node that leaves keeps the data that a restore of etcd has moved aside. A cluster that is deleted does not.
-sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/node-reset.sh" >node-reset
+sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/lib/earlier-member.sh" "$templates/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
 for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool
@@ -61,6 +61,10 @@ printf '#!/bin/sh\necho "$*" >>units\n' >bin/systemctl
 mkdir -p state/etcd-20261223T100000Z/member
 PATH=$work/bin:$PATH keep=yes timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
 [ "$(ls state)" = etcd-20261223T100000Z ] || die "after remove: $(ls state)"
+mkdir -p usual/member # from before etcd's volume was moved by hand
+mkdir -p etc/kubernetes/manifests && touch etc/kubernetes/manifests/etcd.yaml
+PATH=$work/bin:$PATH keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/usual timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
+[ ! -e usual/member ] && [ -d state/etcd-*/earlier-member ] || die "older data stays, or is lost: $(find usual state)"
 PATH=$work/bin:$PATH keep='' timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
 [ ! -e state ] || die "after reset: $(ls state)"
 grep -qx 'stop hactl-keepalived.timer' units || die "keepalived starts again: $(cat units)"

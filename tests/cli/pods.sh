@@ -16,8 +16,21 @@ start kube-scheduler && cgroupfs=$pid
 echo "4:memory:/kubepods/burstable/pod$(printf %032d "$pid")/$(printf %064d 1)" >"proc/$pid/cgroup"
 start kube-controller-manager && without_logs=$pid
 rm -r logs/kube-system_kube-controller-manager-*
+mkdir -p "kubelet/pods/$(printf %032d "$pid")"
+start etcd && nested=$pid # of a cluster in containers, such as kind
+rm -r logs/*"0$pid"
+start etcd "kube-system_etcd-$(tr '[:upper:]' '[:lower:]' </proc/sys/kernel/hostname)" && renamed=$pid
+mkdir -p proc/sys/kernel && cp /proc/sys/kernel/hostname proc/sys/kernel
 
 { pods_library && sed "s#/etc/kubernetes#$work/kubernetes#" "$tests/../templates/pods-restart.sh"; } >restart
 names='kube-apiserver etcd kube-controller-manager kube-scheduler' sh restart || die "exit status $?"
-for pid in "$own" "$cgroupfs" "$without_logs"; do ended "$pid" || die "$(cat "proc/$pid/comm") still runs"; done
-for pid in "$application" "$namesake" "$static" "$hosted" "$service"; do kill -0 "$pid" || die "it has ended $(ls -d logs/*"$pid")"; done
+for pid in "$own" "$cgroupfs" "$without_logs" "$renamed"; do ended "$pid" || die "$(cat "proc/$pid/comm") still runs"; done
+for pid in "$application" "$namesake" "$static" "$hosted" "$service" "$nested"; do kill -0 "$pid" || die "it has ended $(ls -d logs/*"$pid")"; done
+
+start etcd && own=$pid
+mv logs elsewhere
+echo "podLogsDir: $work/elsewhere" >kubelet/config.yaml
+mkdir "kubelet/pods/$(printf %032d "$static")"
+names=etcd sh restart || die "with podLogsDir: exit status $?"
+ended "$own" || die "with podLogsDir, etcd still runs"
+kill -0 "$static" || die "with podLogsDir, it has ended another static pod"

@@ -109,7 +109,7 @@ ExecStart=/usr/local/sbin/lab-open
 WantedBy=multi-user.target
 C
   chroot "$root" systemctl -q enable lab-open
-  # This machine grants no CAP_SYS_RESOURCE, so oom_score_adj can't be lowered.
+  # Some hosts grant no CAP_SYS_RESOURCE, so oom_score_adj can't be lowered.
   cat >"$root/etc/containerd/config.toml" <<'C'
 version = 2
 [plugins."io.containerd.grpc.v1.cri"]
@@ -222,6 +222,7 @@ copy_kubernetes() {
 }
 
 relabel_kubernetes() {
+  (choose $OLD; build_parts kubernetes)
   say "Kubernetes $OLD with the label $K8S"
   for c in $PROGRAMS; do LC_ALL=C sed "s/v${OLD//./\\.}/v$K8S/g" "$CACHE/$OLD/bin/$c" >"$KUBE/bin/$c"; done
   chmod 755 "$KUBE"/bin/*

@@ -38,7 +38,7 @@ join_after_edits() {
     /^apiServer:/,/^[a-z]/s#^  extraArgs:#  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: /keys}]\\n&\\n  - {name: encryption-provider-config, value: /keys/keys.yaml}#"
   refuses 1 "apply names the file that m3 lacks" "m3: .*${KEYS%/*}" -- hactl apply "${C[@]}"
   keys m3 first
-  must "with it, m3 joins" hactl apply "${C[@]}"
+  refuses 6 "with it, m3 joins; apply names what the kubeadm file lacks" "m3: joined" "not applied: .*encryption-provider-config" -- hactl apply "${C[@]}"
   holds "at the release that runs" lab ssh m3 "grep 'image: .*:v$K8S' $MANIFESTS/kube-apiserver.yaml"
   holds "and reads the Secret" kubectl --server "https://$(address m3):6443" get secret payroll
 }
@@ -53,15 +53,16 @@ restore_after_rotation() {
 }
 
 # As the usual guides do it. etcd also gets a port of its own for JSON.
-move_data() {
-  lab ssh m1 "systemctl stop kubelet; pkill -9 -x 'etcd|kube-apiserver'; sleep 1; cp -a /var/lib/etcd /var/lib/etcd-restored &&
+move_data() {   # move_data NODE
+  lab ssh "$1" "systemctl stop kubelet; pkill -9 -x 'etcd|kube-apiserver'; sleep 1; cp -aT /var/lib/etcd /var/lib/etcd-restored &&
     sed -i -e 's#path: /var/lib/etcd\$#&-restored#' -e 's#^    - etcd\$#&\\n    - --listen-client-http-urls=https://127.0.0.1:2382#' $MANIFESTS/etcd.yaml
-    systemctl start kubelet" && within 180 is_ready m1
+    systemctl start kubelet" && within 180 is_ready "$1"
 }
 lacks() { kubectl get configmaps -o name >"$W/maps" && ! grep -x "configmap/$1" "$W/maps"; }
 restore_after_restore() {
   local before
-  must "m1's etcd has its data in another directory" move_data
+  must "m1's etcd has its data in another directory" move_data m1
+  must "so has m2's" move_data m2
   settled
   kubectl create configmap later >/dev/null
   must "a snapshot is restored" restore "$W/secret.db"
@@ -83,4 +84,21 @@ restore_after_restore() {
   must "the snapshot of $EARLIER is restored" restore "$W/earlier.db"
   holds "it has its object" kubectl get configmap in-the-first-snapshot
   holds "at a higher revision" test "$(revision)" -gt "$before"
+  echo '  ignorePreflightErrors: [ManifestEdits]' >>"$W/hactl.yaml"   # that snapshot is older than the encryption
+  must "apply joins the other nodes again" hactl apply "${C[@]}"
+}
+
+# From a cluster of three.
+replace_moved() {
+  must "m2's etcd has its data in another directory" move_data m2
+  settled
+  lab replace m4
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  refuses 6 "replace has a dry run" "m4: would join" "m2: would reset" -- hactl replace m2 m4 --dry-run --accept-new-host-keys "${C[@]}"
+  must "m4 replaces m2" hactl replace m2 m4 --yes "${C[@]}"
+  holds "etcd has 3 members" test "$(members m1 | wc -l)" = 3
+  holds "m2 keeps its older data aside" lab ssh m2 'ls -d /var/lib/hactl/etcd-*/earlier-member'
+  must "m4 leaves, and m2 joins again" hactl replace m4 m2 --yes "${C[@]}"
+  sed -i '/name: m4,/d' "$W/hactl.yaml"
+  lab kill m4
 }

@@ -2,6 +2,7 @@
 # One cluster through its life: apply, killed once and continued; status; a failover; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
 upgrades=yes
+export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=whole.sh
@@ -96,7 +97,7 @@ renew() {
   stage_ends
 }
 
-with_next() { env LAB_K8S="$LAB_NEXT" LAB_NEXT= LAB_WAIT=1 "$LAB" "$@" 3>&-; }   # with_next COMMAND...: of lab, with the newer release
+with_next() { env LAB_K8S="$LAB_NEXT" LAB_NEXT= "$LAB" "$@" 3>&-; }   # with_next COMMAND...: of lab, with the newer release
 nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/stderr)" = "$*" ]; }
 replace() {
   lab kill m2

@@ -3,7 +3,7 @@
 # in addresses, and in where nodes without package sources get a new release from.
 #   scenario-pages.sh [reboot|upgrade|dead-node|expired-certificates|lost-quorum...]     only these, after the first
 # LAB_K8S is the release it begins with, LAB_NEXT the one it gets.
-export LAB_K8S=${LAB_K8S:-1.33.4} LAB_NEXT=${LAB_NEXT:-1.34.3}
+upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=whole.sh

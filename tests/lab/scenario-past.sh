@@ -110,10 +110,10 @@ waiting_request() {
 }
 
 logs_through_m3() { kubectl --server "https://$(address m3):6443" -n kube-system logs --tail 1 etcd-m1; }
-is_forbidden() { ! logs_through_m3 >"$W/logs" 2>&1 && grep Forbidden "$W/logs"; }
+is_forbidden() { ! logs_through_m3 >"$W/logs" 2>&1 && grep "Forbidden.*kube-apiserver-kubelet-client" "$W/logs"; }
 client_without_group() {
   kubectl delete clusterrolebinding kubeadm:apiserver-kubelet-client --ignore-not-found >/dev/null
-  sign /CN=kube-apiserver-kubelet-client 365 | lab ssh m3 "cd $PKI && tee apiserver-kubelet-client.key | openssl x509 >apiserver-kubelet-client.crt; pkill -x kube-apiserver"
+  sign /CN=kube-apiserver-kubelet-client 365 | lab ssh m3 "cd $PKI && cat >/run/pair && openssl pkey </run/pair >apiserver-kubelet-client.key && openssl x509 </run/pair >apiserver-kubelet-client.crt; pkill -x kube-apiserver"
   must "m3 has the certificate of a newer kubeadm, and logs are forbidden through it" within 180 is_forbidden
   refuses 7 "status names that" "m3: kubectl logs and exec fail" -- hactl status "${C[@]}"
   holds "apply succeeds" hactl apply "${C[@]}"
@@ -139,6 +139,6 @@ kubectl create configmap in-the-first-snapshot >/dev/null
 must "and a snapshot" earlier etcd snapshot --with-pki "$W/earlier.db" "${C[@]}"
 # Each case of the last line needs the one before it.
 [ $# != 0 ] || set -- earlier_cluster without_file other_etcd kubelet_certificates ending_ca copies_and_names waiting_request \
-  client_without_group tolerant_pod opening_budget local_volume edited_addons \
+  client_without_group tolerant_pod opening_budget local_volume edited_addons replace_moved \
   wrong_file join_after_edits restore_after_rotation restore_after_restore
 for case; do "$case"; done

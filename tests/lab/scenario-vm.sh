@@ -45,6 +45,8 @@ share() {
 
 # A kubelet without an API server, and a pod from a file.
 start_kubelet() {
+  local driver=systemd options=''
+  [[ $K8S != 1.20.* ]] || driver=cgroupfs options='--container-runtime=remote --container-runtime-endpoint=unix:///run/containerd/containerd.sock'
   inner ssh m1 'mkdir -p /var/lib/kubelet /etc/kubernetes/manifests && cat >/etc/kubernetes/manifests/hello.yaml' <<K || return
 apiVersion: v1
 kind: Pod
@@ -53,11 +55,11 @@ spec:
   containers:
   - {name: hello, image: "$(grep /coredns: "$cache/$K8S/references")", resources: {limits: {memory: 64Mi}}}
 K
-  inner ssh m1 'cat >/var/lib/kubelet/config.yaml && printf "%s\n" KUBELET_KUBECONFIG_ARGS= >/etc/default/kubelet' <<K
+  inner ssh m1 "cat >/var/lib/kubelet/config.yaml && printf '%s\n' KUBELET_KUBECONFIG_ARGS= 'KUBELET_EXTRA_ARGS=$options' >/etc/default/kubelet" <<K
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 staticPodPath: /etc/kubernetes/manifests
-cgroupDriver: systemd
+cgroupDriver: $driver
 authentication: {webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 K

@@ -22,15 +22,21 @@ pki=/etc/kubernetes/pki etcd_pki=/etc/kubernetes/pki/etcd
 
 # pod_pids NAME: prints the processes of the static pod kube-system/NAME. A program's name proves nothing: other pods run
 # etcd, too. A process's cgroup has the UID of its pod, which has no dashes if the pod is static. The directory of the
-# pod's logs has both its UID and its name.
+# pod's logs has both its UID and its name, which ends with the host name if that has changed. If that directory was deleted,
+# it is enough that this kubelet runs the pod.
 pod_pids() (
-	set +f
+	set +ef
+	dir=$(sed -n 's/^podLogsDir: *//p' /var/lib/kubelet/config.yaml 2>/dev/null)
+	host=$(sed y/ABCDEFGHIJKLMNOPQRSTUVWXYZ/abcdefghijklmnopqrstuvwxyz/ /proc/sys/kernel/hostname 2>/dev/null)
 	grep -lsx "$(printf %.15s "$1")" /proc/[0-9]*/comm | while read -r file; do
-		uid=$(sed -n 's#.*[-/]pod\([0-9a-f]\{32\}\)[./].*#\1#p' "${file%/comm}/cgroup" 2>/dev/null | head -n 1)
-		[ "$uid" ] || continue
 		process=${file%/comm}
-		for logs in /var/log/pods/*_"$uid"; do
-			[ -e "$logs" ] && [ "${logs##*/}" != "kube-system_$1-${node}_$uid" ] || echo "${process##*/}"
+		uid=$(sed -n 's#.*[-/]pod\([0-9a-f]\{32\}\)[./].*#\1#p' "$process/cgroup" 2>/dev/null | head -n 1)
+		[ "$uid" ] || continue
+		for logs in "${dir:-/var/log/pods}"/*_"$uid"; do
+			case ${logs##*/} in
+			"kube-system_$1-${node}_$uid" | "kube-system_$1-${host}_$uid") echo "${process##*/}" ;;
+			"*_$uid") [ ! -d "/var/lib/kubelet/pods/$uid" ] || echo "${process##*/}" ;;
+			esac
 		done
 	done
 )

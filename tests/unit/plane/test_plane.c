@@ -99,6 +99,9 @@ static void etcd_is_external_only_if_the_node_shows_that(void **state)
 {
 	add_api(*state, LOCAL);
 	assert_false(plane_of(*state)->external_etcd); /* its manifest is only missing */
+	((struct node *)*state)->usual.external_etcd = true;
+	assert_true(plane_of(*state)->external_etcd); /* a service on the node itself */
+	((struct node *)*state)->usual.external_etcd = false;
 	add_api(*state, "'--etcd-servers=https://10.0.0.1:2379,https://10.0.0.2:2379', --etcd-cafile=/enc/ca.pem");
 	assert_true(plane_of(*state)->external_etcd);
 	assert_true(strs_has(&plane_of(*state)->shared, "/srv/keys/ca.pem"));

@@ -12,6 +12,7 @@
 #include "../steps/apply.h"
 #include "base/file.h"
 #include "database.h"
+#include "snapshot/bolt.h"
 #include "snapshot/content.h"
 #include "snapshot/snapshot.h"
 
@@ -90,6 +91,25 @@ static void a_damaged_file_is_read_within_its_bounds(void **state)
 		assert_int_equal(pwrite(fd, file + at, 1, at), 1);
 	}
 	assert_in_range(refused, 20, 100);
+}
+
+static void count_value(void *ctx, struct bolt_bytes key, struct bolt_bytes value)
+{
+	(void)key;
+	*(size_t *)ctx += value.len;
+}
+
+static void values_that_overlap_are_read_no_longer_than_the_file(void **state)
+{
+	static char zeros[2000];
+	size_t read = 0;
+
+	(void)state;
+	make((struct db_change[]){ { 0 } });
+	for (size_t i = 0; i < 100; i++)
+		db_element(file + 3 * DB_PAGE, i, &(size_t){ 2000 }, "k", 1, &(struct buf){ zeros, sizeof(zeros), 0 });
+	assert_false(bolt_each((struct bolt_bytes){ file, DB_SIZE }, "key", count_value, &read));
+	assert_in_range(read, 1, DB_SIZE);
 }
 
 static void a_copy_without_a_checksum_needs_an_option_and_all_its_pages(void **state)
@@ -258,6 +278,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_the_last_version_of_a_key_counts),
 		cmocka_unit_test(a_damaged_file_is_read_within_its_bounds),
+		cmocka_unit_test(values_that_overlap_are_read_no_longer_than_the_file),
 		cmocka_unit_test(a_copy_without_a_checksum_needs_an_option_and_all_its_pages),
 		RUNNING(the_api_servers_must_have_the_keys_of_the_snapshot),
 		RUNNING(releases_must_let_the_nodes_join_again),

@@ -205,6 +205,16 @@ static void replace_is_one_run_that_can_be_rehearsed(void **state)
 	assert_int_equal(s.nodes[2].member, SIM_STARTED);
 }
 
+static void replace_joins_nothing_unless_the_old_node_can_leave(void **state)
+{
+	(void)state;
+	assert_runs(remove_m3);
+	s.nodes[1].gone = true;
+	assert_int_equal(run(replace_m2_by_m3), -1);
+	assert_int_equal(why.kind, ERR_CONNECT);
+	assert_int_equal(s.nodes[2].member, SIM_NONE);
+}
+
 static bool fail_as_learner(struct sim_node *n, const char *script)
 {
 	if (n->number != 2 || !strstr(script, "verb='join'"))
@@ -306,6 +316,7 @@ int main(void)
 		RUNNING(a_join_names_the_edits_that_it_would_lack),
 		RUNNING(a_node_joins_at_the_release_that_runs),
 		RUNNING(replace_is_one_run_that_can_be_rehearsed),
+		RUNNING(replace_joins_nothing_unless_the_old_node_can_leave),
 		BARE(the_learner_of_a_failed_join_is_removed_at_once),
 		BARE(a_worker_that_does_not_register_is_named),
 		BARE(a_chain_of_cas_is_refused_before_kubeadm_runs),
