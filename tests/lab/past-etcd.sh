@@ -28,14 +28,18 @@ edit_configuration() {   # edit_configuration SED_SCRIPT: of kubeadm's ConfigMap
     kubectl -n kube-system create configmap kubeadm-config --from-file "$W/ClusterConfiguration" --dry-run=client -o yaml | kubectl replace -f -
 }
 
+configure_encryption() {   # and an earlier release, as after a restore
+  edit_configuration "s/^kubernetesVersion: .*/kubernetesVersion: v${K8S%.*}.0/
+    /^apiServer:/,/^[a-z]/s#^  extraArgs:#  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: /keys}]\\n&\\n  - {name: encryption-provider-config, value: /keys/keys.yaml}#"
+}
+
 join_after_edits() {
   local n
   for n in m1 m2; do encrypt $n; done
   for n in m1 m2; do must "$n encrypts Secrets" within 180 encrypts $n; done
   must "a Secret is written" within 60 kubectl create secret generic payroll --from-literal a=b
   refuses 1 "apply names the option that m3 would lack" "m3: the API server on m1 was edited.*--encryption-provider-config" -- hactl apply "${C[@]}"
-  must "the ConfigMap gets it, and an earlier release, as after a restore" edit_configuration "s/^kubernetesVersion: .*/kubernetesVersion: v${K8S%.*}.0/
-    /^apiServer:/,/^[a-z]/s#^  extraArgs:#  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: /keys}]\\n&\\n  - {name: encryption-provider-config, value: /keys/keys.yaml}#"
+  must "the ConfigMap gets it, and an earlier release, as after a restore" configure_encryption
   refuses 1 "apply names the file that m3 lacks" "m3: .*${KEYS%/*}" -- hactl apply "${C[@]}"
   keys m3 first
   refuses 6 "with it, m3 joins; apply names what the kubeadm file lacks" "m3: joined" "not applied: .*encryption-provider-config" -- hactl apply "${C[@]}"
@@ -84,8 +88,9 @@ restore_after_restore() {
   must "the snapshot of $EARLIER is restored" restore "$W/earlier.db"
   holds "it has its object" kubectl get configmap in-the-first-snapshot
   holds "at a higher revision" test "$(revision)" -gt "$before"
-  echo '  ignorePreflightErrors: [ManifestEdits]' >>"$W/hactl.yaml"   # that snapshot is older than the encryption
-  must "apply joins the other nodes again" hactl apply "${C[@]}"
+  refuses 1 "its ConfigMap is older than the encryption, so apply refuses" "--encryption-provider-config" -- hactl apply "${C[@]}"
+  must "the ConfigMap is edited again" configure_encryption
+  refuses 6 "apply joins the other nodes" "m2: joined" "m3: joined" -- hactl apply "${C[@]}"
 }
 
 # From a cluster of three.
