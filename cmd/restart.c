@@ -75,8 +75,9 @@ const struct cli_cmd cmd_restart = {
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "
 		"drains each node, reboots its machine and waits until it is healthy: for kernel "
 		"updates.\n\n"
-		"One node at a time, the one with the VIP last. Before each, all other "
-		"control-plane nodes must be healthy and etcd's quorum must allow it (exit status "
+		"One node at a time, the one with the VIP last. Before each, hactl waits until all "
+		"other "
+		"control-plane nodes are healthy. etcd's quorum must allow it (exit status "
 		"9 if not), and the node hands over the VIP and etcd's leadership. Stops at the "
 		"first failure. At the end, prints for how long the API was unreachable.",
 	.examples = "hactl restart control-plane\nhactl restart --all --reboot --check "

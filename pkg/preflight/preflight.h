@@ -27,6 +27,7 @@ void preflight_check_stale_keepalived(const struct node *n);
 /* Add a risk if two manifests have the same pod, and if the host name is no longer the node's. */
 void preflight_check_copies(const struct node *n);
 void preflight_check_name(const struct node *n);
+void preflight_check_restored(const struct node *n);
 bool preflight_has_new_name(const struct node *n);
 /* Adds problems and risks for what would keep these nodes from coming back after a restart of their
  * kubelets, or of their machines. */

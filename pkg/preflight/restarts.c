@@ -38,6 +38,18 @@ void preflight_check_name(const struct node *n)
 		     name, n->name, n->name);
 }
 
+void preflight_check_restored(const struct node *n)
+{
+	if (n->facts.interrupted == FACTS_REJOIN)
+		PROBLEM(n, "left-behind",
+			"is no longer a member of etcd, as after a restore\n"
+			"run 'hactl apply' to join it again");
+	else if (n->facts.interrupted == FACTS_RESTORE)
+		PROBLEM(n, "restore-unfinished",
+			"a restore of etcd has not finished\n"
+			"run 'hactl etcd restore' again, unless it is still running");
+}
+
 /* line is from templates/restart-check.sh. */
 static void judge(const struct node *n, const char *line)
 {
@@ -71,6 +83,9 @@ static int look(struct node *n, bool reboots, struct err *err)
 	const struct remote_cmd cmd = { .script = tmpl_text("restart-check.sh"), .vars = vars };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
+	pthread_mutex_lock(&n->run->lock);
+	preflight_check_restored(n);
+	pthread_mutex_unlock(&n->run->lock);
 	if (!cluster_has(n))
 		return 0;
 	if (remote_check(n->remote, &cmd, &res, err) < 0)

@@ -132,9 +132,9 @@ static bool has_kubelet(struct node *n)
 
 static int refuse_running(struct err *err)
 {
-	return err_set(
-		err, ERR_FAILED,
-		"its kubelet is still running; turn the machine off, or remove it without --dead");
+	return err_set(err, ERR_FAILED,
+		       "its kubelet is still running; turn the machine off, or use 'hactl remove' "
+		       "or 'hactl replace OLD NEW' without --dead");
 }
 
 /* A machine that still runs would write to the same data as the new pods. The API calls a node

@@ -180,6 +180,7 @@ static void judge_node(struct status *st, const struct status_node *n)
 	if (n->listed && !cluster_check_member(n->node, n->listed, &st->run->now->members))
 		return; /* the rest would be about the wrong node */
 	preflight_check_identity(n->node);
+	preflight_check_restored(n->node);
 	if (n->cause.text && !is_past(n))
 		PROBLEM(n->node, "likely-cause", "likely cause: %s\n%s", n->cause.text,
 			n->cause.remedy);

@@ -139,6 +139,19 @@ static void a_healthy_cluster_of_three_has_neither_problems_nor_risks(void **sta
 	end(c);
 }
 
+static void what_a_restore_has_left_is_named_with_its_command(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->steps[1].facts.interrupted = FACTS_REJOIN;
+	c->steps[2].facts.interrupted = FACTS_RESTORE;
+	status_judge(&c->st);
+	assert_said(c, false, "m2: is no longer a member of etcd, as after a restore; run 'hactl apply'",
+		    "m3: a restore of etcd has not finished", NULL);
+	end(c);
+}
+
 static void who_answers_for_the_vip_is_asked_on_the_network(void **state)
 {
 	struct fixture *well = healthy(3), *foreign = healthy(3), *two = healthy(3);
@@ -724,6 +737,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_healthy_cluster_of_three_has_neither_problems_nor_risks),
 		cmocka_unit_test(who_answers_for_the_vip_is_asked_on_the_network),
+		cmocka_unit_test(what_a_restore_has_left_is_named_with_its_command),
 		cmocka_unit_test(a_scheduler_and_a_controller_manager_must_work_somewhere),
 		cmocka_unit_test(a_second_etcd_cluster_is_a_problem),
 		cmocka_unit_test(a_member_that_is_far_behind_is_a_problem),

@@ -139,6 +139,15 @@ static void a_new_host_name_stops_a_restart(void **state)
 	assert_runs(restart_all);
 }
 
+static void a_node_that_a_restore_has_left_is_not_restarted(void **state)
+{
+	(void)state;
+	s.nodes[1].facts = "begun=join after restore\n";
+	assert_int_equal(run(restart_all), -1);
+	assert_string_equal(told.problem, "left-behind");
+	assert_string_equal(s.restarted, "");
+}
+
 static bool redirect(struct sim_node *n, const char *script)
 {
 	if (strstr(script, "for_good='yes'"))
@@ -312,6 +321,7 @@ int main(void)
 		RUNNING(a_file_that_says_external_does_not_turn_off_the_guards),
 		RUNNING(a_dry_run_has_the_guards_of_the_real_one),
 		RUNNING(a_new_host_name_stops_a_restart),
+		RUNNING(a_node_that_a_restore_has_left_is_not_restarted),
 		RUNNING(a_kubelet_that_names_a_leaving_node_gets_the_endpoint),
 		RUNNING(a_join_names_the_edits_that_it_would_lack),
 		RUNNING(a_node_joins_at_the_release_that_runs),
