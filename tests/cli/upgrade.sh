@@ -45,7 +45,8 @@ export PATH
 # program VERSION: a kubeadm of that version, which writes down how it was called
 program() { printf '#!/bin/sh\ncase $1 in version) echo %s ;; *) cat prints 2>/dev/null; echo "$*" >>%s/called; exit "$(cat %s/fails)" ;; esac\n' "$1" "$work" "$work"; }
 program v1.33.4 >bin/kubeadm
-chmod +x bin/kubeadm
+cp bin/kubeadm bin/kubelet && cp bin/kubeadm bin/kubectl # or the script finds those of this machine
+chmod +x bin/kube*
 # split VERSION: its pieces
 split() { rm -rf pieces; mkdir pieces; program "$1" | head -c 20 >pieces/000000; program "$1" | tail -c +21 >pieces/000001; }
 programs() { how=$1 names=$2 version=v1.34.3 pieces=$work/pieces sh programs; }

@@ -27,7 +27,9 @@ vm_disk() {
 
 # run_vm NODE: becomes the guest. Its cable is a tap device on the switch.
 run_vm() {
-  local d=$DISKS/$1 image drives=() how=(-accel tcg -cpu qemu64)
+  local d=$DISKS/$1 image drives=()
+  # With a thread for each processor, a guest has hung in its kernel when a CPU limit was lifted (QEMU 7.2).
+  local how=(-accel 'tcg,thread=single' -cpu qemu64)
   # A /dev/kvm without the processor's support does not run an ordinary kernel.
   [ ! -w /dev/kvm ] || ! grep -qwE 'vmx|svm' /proc/cpuinfo || how=(-accel kvm -cpu host)
   for image in "$d/root.img" "$d/mnt.img"; do
