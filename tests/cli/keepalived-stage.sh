@@ -2,6 +2,7 @@
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
+needs_root "keepalived refuses the scripts of this test"
 dir=$work/keepalived
 mkdir -p "$dir/conf.d"
 command -v keepalived >/dev/null || PATH=$PATH:/usr/sbin:/sbin

@@ -45,6 +45,7 @@ for address in alias i-1.invalid; do
 	prints 'm1: in' hactl exec --no-sudo m1 -- echo in
 	advises "cannot resolve 'i-1.invalid'.*'sshAddress: $address'" hactl config render kubeadm
 done
+needs_root "bundle cannot read this machine"
 prints b.tar hactl bundle --out b.tar
 tar tf b.tar | grep -q '^m1/report.txt$' || die "no report: $(tar tf b.tar)"
 hactl ssh setup >out 2>&1 || die "ssh setup: $(cat out)"

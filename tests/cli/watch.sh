@@ -2,6 +2,7 @@
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
+needs_root "status cannot read this machine"
 isolate
 serve host log
 echo "[127.0.0.1]:$port $(key_of host)" >known

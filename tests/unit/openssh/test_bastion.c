@@ -284,7 +284,7 @@ static void the_nodes_own_host_key_is_checked_behind_a_bastion(void **state)
 /* Kills what serves a connection of d: sshd's children, not sshd. */
 static void hang_up(const struct sshd *d)
 {
-	SYSTEM("pkill -KILL -P %d", (int)d->pid);
+	sshd_signal(d, "KILL");
 }
 
 static void a_lost_bastion_is_connected_to_again(void **state)

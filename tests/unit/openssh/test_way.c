@@ -248,7 +248,7 @@ static void a_server_that_stopped_is_noticed_in_ten_seconds(void **state)
 	assert_non_null(strstr(err.msg, "lost the connection"));
 	assert_in_range(clock_ms() - begun, 5000, 25000); /* 9 s, and what a busy machine adds */
 	remote_close(r);
-	SYSTEM("pkill -KILL -P %d sshd || :", (int)sshd.pid);
+	sshd_signal(&sshd, "KILL");
 }
 
 int main(void)

@@ -180,7 +180,7 @@ static void a_script_that_prints_nothing_is_given_up_before_its_time(void **stat
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err err = ERR_INIT;
-	struct remote *r = remote_local();
+	struct remote *r = this_machine();
 	const struct remote_cmd cmd = { .script = "echo first; sleep 3600", .silence_ms = 1000,
 					.timeout_ms = REMOTE_NO_TIMEOUT };
 

@@ -124,11 +124,6 @@ static void assert_lives(void)
 	remote_close(r);
 }
 
-static void signal_sessions(const struct sshd *d, const char *name)
-{
-	SYSTEM("pkill -%s -P %d", name, (int)d->pid);
-}
-
 static void let_commands_start(void)
 {
 	clock_poll_pause(&(struct clock_poll){ INT64_MAX, 500, 500 });
@@ -142,11 +137,11 @@ static void a_stopped_sshd_is_noticed_in_ten_seconds_or_what_is_asked_for(void *
 	patient_start(&usual, &dead, NULL, 0);
 	patient_start(&quick, &dead, NULL, 1000);
 	let_commands_start();
-	signal_sessions(&dead, "STOP");
+	sshd_signal(&dead, "STOP");
 	assert_lives();
 	assert_given_up(&quick, 3000, 30000, "no data for 3 s");
 	assert_given_up(&usual, 9000, 35000, "no data for 9 s");
-	signal_sessions(&dead, "KILL");
+	sshd_signal(&dead, "KILL");
 }
 
 static void a_stopped_bastion_is_noticed(void **state)
@@ -161,9 +156,9 @@ static void a_stopped_bastion_is_noticed(void **state)
 	bastion.login.alive_count = 3;
 	patient_start(&p, &living, &bastion.login, 0);
 	let_commands_start();
-	signal_sessions(&dead, "STOP");
+	sshd_signal(&dead, "STOP");
 	assert_given_up(&p, 2000, 30000, "lost the connection");
-	signal_sessions(&dead, "KILL");
+	sshd_signal(&dead, "KILL");
 	openssh_bastions_free(bastions);
 }
 
@@ -190,10 +185,10 @@ static void a_held_command_behind_a_bastion_is_known_to_be_lost(void **state)
 	assert_int_equal(remote_hold(r, &cmd, &res, &err), 1);
 	for (struct clock_poll calm = clock_poll_start(8000, 100); clock_poll_pause(&calm);)
 		assert_int_equal(remote_keep_alive(r), 0);
-	signal_sessions(&dead, "STOP");
+	sshd_signal(&dead, "STOP");
 	while (remote_keep_alive(r) == 0)
 		assert_true(clock_poll_pause(&poll));
-	signal_sessions(&dead, "CONT");
+	sshd_signal(&dead, "CONT");
 	remote_close(r);
 	openssh_bastions_free(bastions);
 }

@@ -134,7 +134,7 @@ static int teardown(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(trials) / sizeof(*trials); i++) {
 		/* one that is stopped does not end by itself */
-		SYSTEM("pkill -KILL -P %d sshd || :", (int)trials[i].d.pid);
+		sshd_signal(&trials[i].d, "KILL");
 		sshd_remove(&trials[i].d);
 	}
 	return 0;
