@@ -371,6 +371,12 @@ static void check_selinux(const struct node *n)
 			booleans);
 }
 
+/* After a restore, the API still lists the nodes that etcd has left behind. */
+static bool joins_again(const struct node *n)
+{
+	return n->target && cluster_has(n) && n->facts.interrupted == FACTS_REJOIN;
+}
+
 static void check_node(struct node *n)
 {
 	bool vip = n->inv->control_plane && run_has_vip(n->run);
@@ -380,6 +386,8 @@ static void check_node(struct node *n)
 		newcomer_check(n);
 	else if (n->inv->control_plane && n != n->run->now->seed)
 		check_member(n);
+	if (joins_again(n))
+		newcomer_check_edits(n);
 	if (vip) {
 		check_vip(n);
 		check_second_vip(n);
@@ -444,7 +452,7 @@ static bool is_newcomer(const struct node *n)
 static bool will_join(const struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
-		if (is_newcomer(&run->nodes[i]))
+		if (is_newcomer(&run->nodes[i]) || joins_again(&run->nodes[i]))
 			return true;
 	return false;
 }

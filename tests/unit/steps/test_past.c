@@ -182,6 +182,17 @@ static void a_join_names_the_edits_that_it_would_lack(void **state)
 	assert_false(s.lacks_binding);
 }
 
+static void so_does_the_join_after_a_restore(void **state)
+{
+	(void)state;
+	s.settings = SETTINGS "v1.20.2\\n";
+	s.encrypts = s.kept = true;
+	s.nodes[2].facts = "begun=join after restore\n";
+	assert_int_equal(run(steps_apply), -1);
+	assert_string_equal(told.problem, "join-lacks-edits");
+	assert_true(s.nodes[2].kubelet_conf);
+}
+
 static bool take_version(struct sim *sim, const char *request, struct buf *body)
 {
 	(void)body;
@@ -324,6 +335,7 @@ int main(void)
 		RUNNING(a_node_that_a_restore_has_left_is_not_restarted),
 		RUNNING(a_kubelet_that_names_a_leaving_node_gets_the_endpoint),
 		RUNNING(a_join_names_the_edits_that_it_would_lack),
+		RUNNING(so_does_the_join_after_a_restore),
 		RUNNING(a_node_joins_at_the_release_that_runs),
 		RUNNING(replace_is_one_run_that_can_be_rehearsed),
 		RUNNING(replace_joins_nothing_unless_the_old_node_can_leave),
