@@ -1,6 +1,7 @@
 # bundle names its file, as JSON where that was asked for.
 . "$(dirname "$0")/lib.sh"
 
+needs_root "bundle cannot read this machine"
 three_nodes
 prints b.tar hactl bundle --out b.tar
 prints '{"file":"b.tar"}' hactl bundle --out b.tar -o json

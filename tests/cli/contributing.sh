@@ -25,4 +25,5 @@ ${CC:-cc} -std=gnu11 -Wall -Wextra -Werror $sanitize -I"$top/pkg" -I"$top/cmd" -
 mkdir tests
 ln -s "$tests/cli/lib.sh" "$tests/ssh" tests
 cp hello.sh tests
+needs_root "the example cannot run"
 HACTL=$work/hactl sh tests/hello.sh || die "the example's test fails"
