@@ -76,7 +76,7 @@ static void print_settings(const struct proof *p)
 	printf("VRRP version 3, virtual router ID %d, one advert every %d ms over %s\n",
 	       p->inv->vip.virtual_router_id, t->advert_ms,
 	       p->inv->vip.unicast ? "unicast" : "multicast");
-	printf("the holder asks its %s every %d ms, and gives the VIP up if another node serves "
+	printf("the holder asks its %s every %d ms, and gives way if another node is clearly "
 	       "better\n",
 	       has_haproxy(p) ? "HAProxy" : "API server", HA_LOOK_MS);
 	if (has_haproxy(p))
@@ -127,9 +127,10 @@ static void print_event(const struct proof *p, const char *text, struct ha_outag
 static void print_notes(const struct proof *p)
 {
 	if (p->n > 1 && !p->t.preempt)
-		printf("network restored: if the node was cut off for less than %d s, %s takes the "
-		       "VIP back (higher priority)\n",
-		       HA_CUT_OFF_MS / 1000, name_of(p, 0));
+		printf("network restored: if the node was cut off for less than %d s, it may get "
+		       "the "
+		       "VIP back\n",
+		       HA_CUT_OFF_MS / 1000);
 	if (has_haproxy(p))
 		puts("HAProxy: takes up to 6 s to notice a dead node, a hanging API server or "
 		     "etcd; until then, new connections to a dead node wait 0.5 s for the next "
@@ -163,8 +164,8 @@ static void print_verdict(const struct proof *p)
 		       HA_PROOF_MAX);
 	else
 		printf("\n"
-		       "Checked all %ld combinations of failures: no other node is ever better "
-		       "than the one with the VIP.\n",
+		       "Checked all %ld combinations of failures: if any node serves, the one "
+		       "with the VIP does.\n",
 		       ha_prove(p->n, p->t.preempt));
 	if (advice)
 		printf("%s\n", advice);
@@ -192,8 +193,6 @@ static json_t *json_holder(const struct proof *p, int node)
 	return node < 0 ? json_null() : json_string(name_of(p, node));
 }
 
-/* A holder gets no bonus. A node whose check fails leaves the election, which VRRP announces as
- * priority 0. */
 static json_t *json_nodes(const struct proof *p)
 {
 	json_t *list = json_array();
@@ -204,7 +203,9 @@ static json_t *json_nodes(const struct proof *p)
 		json_array_append_new(list,
 				      json_pack("{s:s, s:i, s:i, s:i, s:i}", "name",
 						name_of(p, (int)i), "priority", priority, "holding",
-						priority, "failed", 0, "failedAndHolding", 0));
+						p->t.preempt ? priority : HA_PRIORITY_HOLDER,
+						"failed", HA_PRIORITY_WORSE, "failedAndHolding",
+						HA_PRIORITY_WORSE_HOLDER));
 	}
 	return list;
 }

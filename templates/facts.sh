@@ -184,6 +184,12 @@ own "$keepalived_dir/check_apiserver.sh" check_apiserver.sh
 for unit in keepalived.service cri-containerd-.scope crio-.scope; do # see keepalived-switch.sh
 	[ -s /etc/systemd/system/$unit.d/hactl.conf ] || put drop_in_missing yes
 done
+if [ -s /etc/systemd/system/hactl-vip.service ]; then
+	read -r up _ </proc/uptime
+	first_line /run/hactl-vip.state && [ $((${up%.*} - ${line%% *})) -le 5 ] || put check_stopped yes
+else
+	put drop_in_missing yes
+fi
 for tool in curl nft; do ! have $tool || put $tool yes; done
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.
@@ -202,6 +208,11 @@ untouched() {
 # Without these booleans, SELinux does not let them connect to API servers.
 ! first_line /sys/fs/selinux/enforce || [ "$line" != 1 ] || put selinux_denies "$(for name in keepalived_connect_any haproxy_connect_any; do
 	case $(cat "/sys/fs/selinux/booleans/$name" 2>/dev/null) in 0*) printf '%s ' "$name" ;; esac
+done)"
+# A profile of AppArmor that is enforced needs local rules for hactl's files.
+[ ! -r /sys/kernel/security/apparmor/profiles ] || put apparmor_denies "$(for name in curl haproxy; do
+	! grep -Eq "^(/usr/s?bin/)?$name \(enforce\)" /sys/kernel/security/apparmor/profiles ||
+		grep -qs hactl /etc/apparmor.d/local/*$name || printf '%s ' $name
 done)"
 
 set --

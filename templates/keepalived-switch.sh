@@ -12,7 +12,7 @@ if [ -e .keepalived.conf.hactl ]; then
 	! cmp -s .keepalived.conf.hactl "$conf" || same=yes
 	mkdir -p "${conf%/*}"
 	if [ -e .check_apiserver.sh.hactl ]; then
-		# SELinux lets other scripts of keepalived read no certificate and use no socket.
+		# SELinux would confine vip.notify, which keepalived runs through this script.
 		chcon -t keepalived_unconfined_script_exec_t .check_apiserver.sh.hactl 2>/dev/null || :
 		mv -f .check_apiserver.sh.hactl check_apiserver.sh
 	fi
@@ -27,12 +27,14 @@ drop_in() { # drop_in UNIT LINE...
 	reload=yes
 }
 # A keepalived that was killed leaves the VIP behind, and a new one removes it.
-drop_in keepalived.service '[Service]' Restart=on-abnormal \
-	"ExecStop=-$dir/check_apiserver.sh stopping" "ExecStopPost=-$dir/check_apiserver.sh stopped"
+# SELinux lets systemd run a shell, but not a script with that label.
+drop_in keepalived.service '[Unit]' Wants=hactl-vip.service '[Service]' Restart=on-abnormal \
+	"ExecStop=-/bin/bash $dir/check_apiserver.sh stopping" "ExecStopPost=-/bin/bash $dir/check_apiserver.sh stopped"
 # At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
 drop_in cri-containerd-.scope '[Unit]' Before=keepalived.service
 drop_in crio-.scope '[Unit]' Before=keepalived.service
 [ ! "${reload:-}" ] || systemctl daemon-reload
+flock /run/hactl-vip.lock bash check_apiserver.sh install
 # A reload does not move the VIP, and keepalived reads all files again.
 if ! systemctl -q is-active keepalived; then
 	systemctl restart keepalived

@@ -27,7 +27,8 @@ leave_vip() {
 	case $keepalived_conf in
 	'' | /etc/keepalived/keepalived.conf) stop keepalived ;;
 	*)
-		remove_ours "$keepalived_conf"
+		remove_ours "$keepalived_conf" /etc/systemd/system/hactl-vip.service
+		systemctl stop hactl-vip 2>/dev/null || :
 		! systemctl -q is-enabled keepalived 2>/dev/null || systemctl reload-or-restart keepalived
 		;;
 	esac
@@ -51,7 +52,7 @@ before() {
 after() {
 	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || :
 	if head -n 3 /etc/haproxy/haproxy.cfg 2>/dev/null | grep -q 'by hactl'; then stop haproxy; fi
-	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/*
+	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/* /etc/systemd/system/hactl-vip.service
 	for unit in keepalived.service cri-containerd-.scope crio-.scope; do
 		remove_ours /etc/systemd/system/$unit.d/hactl.conf
 		rmdir /etc/systemd/system/$unit.d 2>/dev/null || :

@@ -1,10 +1,11 @@
+
 # keepalived runs vip.notify through this script. Calls wait for each other, and one for a state that the node
 # has left meanwhile does nothing, so that it cannot undo a later one.
 notify={{program}}
 if [ "${1:-}" = INSTANCE ]; then
 	exec 9>/run/hactl-vip.notify-lock
 	flock 9
-	if ip -o addr show to '{{vip}}' | grep -q .; then holds=MASTER; else holds=; fi
+	if has_vip; then holds=MASTER; else holds=; fi
 	case $3 in
 	MASTER) [ "$holds" ] || exit 0 ;;
 	*) [ ! "$holds" ] || exit 0 ;;

@@ -170,6 +170,7 @@ int vip_render_keepalived(const struct run *run, const struct node *n, struct bu
 	add_interface(n, &vip);
 	vip.paths = paths;
 	vip.etcd_port = node_plane(n)->etcd_gateway.port;
+	vip.keepalived = n->facts.keepalived;
 	vip.included = is_included(&n->facts);
 	if (ha_keepalived_conf(&vip, self, conf, err) < 0)
 		return -1;

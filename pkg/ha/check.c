@@ -9,14 +9,17 @@
 
 /* Asked at the same time. Without this node and four others, etcd has no quorum among up to 9. */
 enum { MAX_OTHERS = 4 };
-/* A node that has just taken the VIP keeps it for so long, and two more seconds for each node
- * before it. Meanwhile a keepalived that hung on the earlier holder is restarted. */
-enum { HA_SETTLED_S = 6 };
 
 bool ha_is_host(const char *s)
 {
 	return *s && *s != '-' && strlen(s) < 256 &&
 	       !s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_")];
+}
+
+const char *ha_number(char text[12], int n)
+{
+	snprintf(text, 12, "%d", n);
+	return text;
 }
 
 int ha_holder_timeout_ms(const struct ha_timing *t)
@@ -49,25 +52,20 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 	int port = v->balancer_port ? v->balancer_port : v->api_port;
 	auto_buf struct buf own = BUF_INIT, itself = BUF_INIT, others = BUF_INIT, entry = BUF_INIT,
 			    notify = BUF_INIT;
-	const struct tmpl_var program[] = { { "program", v->notify },
-					    { "vip", v->address },
-					    { NULL, NULL } };
-	char port_text[16], api_port[16], etcd_port[16], settled[16], advert[16];
+	const struct tmpl_var program[] = { { "program", v->notify }, { NULL, NULL } };
+	int earlier = 0;
 
 	if (check_input(v, port, err) < 0 ||
 	    (v->notify && tmpl_render("vip-notify.sh", program, &notify, err) < 0))
 		return -1;
-	snprintf(port_text, sizeof(port_text), "%d", port);
-	snprintf(api_port, sizeof(api_port), "%d", v->api_port);
-	snprintf(etcd_port, sizeof(etcd_port), "%d", v->etcd_port);
-	snprintf(settled, sizeof(settled), "%zu", HA_SETTLED_S + 2 * self);
-	snprintf(advert, sizeof(advert), "%g", v->timing.advert_ms / 1000.0);
 	add_server(&entry, v->address, port);
 	add_server(&itself, v->peers[self].address, port);
 	buf_puts(&own, v->balancer_port ? HA_HAPROXY_SOCKET : buf_str(&itself));
 	for (size_t i = 1; i < v->npeers && i <= MAX_OTHERS; i++) {
-		buf_puts(&others, i > 1 ? " " : "");
+		buf_puts(&others, i > 1 ? " '" : "'");
 		add_server(&others, v->peers[(self + i) % v->npeers].address, port);
+		buf_puts(&others, "'");
+		earlier += self + i >= v->npeers;
 	}
 	const struct tmpl_var vars[] = {
 		{ "what", v->balancer_port ? "HAProxy on this node" : "this node's API server" },
@@ -76,16 +74,25 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 		{ "others", buf_str(&others) },
 		{ "vip", v->address },
 		{ "entry", buf_str(&entry) },
-		{ "port", port_text },
-		{ "api_port", api_port },
-		{ "etcd_port", etcd_port },
+		{ "earlier", NUMBER(earlier) },
+		{ "api_port", NUMBER(v->api_port) },
+		{ "etcd_port", NUMBER(v->etcd_port) },
 		{ "node", v->peers[self].name },
 		{ "paths", v->paths },
 		{ "pods", tmpl_text("pods.sh") },
 		{ "interface", v->interface },
 		{ "arp", strchr(v->address, ':') && v->second ? v->second : v->address },
-		{ "settled", settled },
-		{ "advert", advert },
+		{ "priority", NUMBER(ha_priority(v->npeers, self)) },
+		{ "preempt", NUMBER(v->timing.preempt) },
+		{ "advert_ms", NUMBER(v->timing.advert_ms) },
+		{ "script", HA_CHECK_SCRIPT },
+		{ "decide", tmpl_text("vip-decide.sh") },
+		{ "ask", tmpl_text("vip-ask.sh") },
+		{ "peers", tmpl_text("vip-peers.sh") },
+		{ "watch", tmpl_text("vip-watch.sh") },
+		{ "guard", tmpl_text("vip-guard.sh") },
+		{ "handover", tmpl_text("vip-handover.sh") },
+		{ "service", tmpl_text("vip-service.sh") },
 		{ "notify", buf_str(&notify) },
 		{ NULL, NULL },
 	};

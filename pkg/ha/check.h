@@ -8,4 +8,8 @@
  * with '-'. */
 bool ha_is_host(const char *s);
 
+/* The text of a number, valid until the end of the enclosing block. */
+#define NUMBER(n) ha_number((char[12]){ 0 }, n)
+const char *ha_number(char text[12], int n);
+
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ha/check.h"
 #include "tmpl/tmpl.h"
 
 static const char marker[] = "# Written by hactl";
@@ -149,23 +150,16 @@ static int add_global(const struct ha_vip *v, size_t self, struct buf *out, stru
 	return v->included ? 0 : tmpl_render("keepalived-global.conf", vars, out, err);
 }
 
-/* The text of a number, valid until the end of the enclosing block. */
-#define NUMBER(n) number((char[12]){ 0 }, n)
-
-static const char *number(char text[12], int n)
+static const char *track_file_keyword(const char *version)
 {
-	snprintf(text, 12, "%d", n);
-	return text;
+	return version && !strncmp(version, "2.0.", 4) ? "vrrp_track_file" : "track_file";
 }
-
-static const char nopreempt[] = "\t# The holder keeps the VIP when the first node comes back: each "
-				"move breaks open connections.\n"
-				"\tnopreempt\n";
 
 int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)
 {
 	const struct ha_timing *t = &v->timing;
 	auto_buf struct buf unicast = BUF_INIT, global = BUF_INIT, second = BUF_INIT;
+	int priority = ha_priority(v->npeers, self);
 	char advert[16];
 
 	if (check_vip(v, err) < 0 || add_global(v, self, &global, err) < 0)
@@ -179,11 +173,13 @@ int ha_keepalived_conf(const struct ha_vip *v, size_t self, struct buf *out, str
 		{ "interface", v->interface },
 		{ "adverts", v->unicast && v->adverts ? v->adverts : v->interface },
 		{ "virtual_router_id", NUMBER(v->virtual_router_id) },
-		{ "priority", NUMBER(ha_priority(v->npeers, self)) },
+		{ "priority", NUMBER(priority) },
 		{ "prefix", NUMBER(v->prefix) },
 		{ "advert", advert },
 		{ "unicast", buf_str(&unicast) },
-		{ "nopreempt", t->preempt ? "" : nopreempt },
+		{ "track_file", track_file_keyword(v->keepalived) },
+		/* a node that returns must serve before it takes the VIP back */
+		{ "first_claim", NUMBER(t->preempt ? HA_PRIORITY_WORSE - priority : 0) },
 		{ "vip", v->address },
 		{ "lifetime", lifetime(v->address) },
 		{ "second", buf_str(&second) },

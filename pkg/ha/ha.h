@@ -24,12 +24,12 @@ struct ha_timing {
 enum {
 	HA_ADVERT_MIN_MS = 50,
 	HA_ADVERT_MAX_MS = 40000,
-	/* Of the check script: the time between two questions, until a server that does not answer
-	 * counts as worse than another one, and until a node that reaches no other one gives the
-	 * VIP up. */
-	HA_LOOK_MS = 500,
-	HA_DOUBT_MS = 850,
-	HA_CUT_OFF_MS = 3000,
+	/* Of the holder's check: the time between two questions, and from a question that is
+	 * refused or not answered until it gives way. See templates/vip. */
+	HA_LOOK_MS = 400,
+	HA_REFUSED_MS = 400,
+	HA_DOUBT_MS = 550,
+	HA_CUT_OFF_MS = 2000, /* until a node that reaches no other one has given the VIP up */
 };
 /* Returns the time within which a running holder has sent an advert. */
 int ha_holder_timeout_ms(const struct ha_timing *t);
@@ -49,6 +49,7 @@ struct ha_vip {
 	const char *paths; /* lines of shell that set pki and etcd_pki, for the check script */
 	int balancer_port; /* port of HAProxy on each node, checked instead; 0 if there is none */
 	const char *balancer;        /* HAProxy's version; NULL or "" means a current one */
+	const char *keepalived;      /* its version, likewise */
 	bool included;               /* the file is included by the user's own keepalived.conf */
 	const struct ha_peer *peers; /* all control-plane nodes, in the order of hactl.yaml */
 	size_t npeers;
@@ -65,7 +66,12 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
 /* When it last found its node healthy, in seconds since boot. */
 #define HA_CHECK_SERVED "/run/hactl-vip.served"
-#define HA_CHECK_RUN "/run/hactl-vip.run" /* changes each time the check starts */
+/* Changes with each run of an earlier hactl's check, which keepalived starts every second. */
+#define HA_CHECK_RUN "/run/hactl-vip.run"
+/* What lets a confined curl work for the check. */
+#define HA_APPARMOR_CURL \
+	"add '/run/hactl-* rw, /{etc/kubernetes,var/lib/kubelet}/pki/** r,' to " \
+	"/etc/apparmor.d/local/curl, and run 'systemctl reload apparmor' on the node"
 
 /* Appends haproxy.cfg: all API servers, behind v->balancer_port of every node. */
 int ha_haproxy_cfg(const struct ha_vip *v, struct buf *out, struct err *err) MUST_CHECK;
@@ -82,6 +88,8 @@ bool ha_interface_valid(const char *interface);
 
 /* Of VRRP. The first node has the highest. */
 int ha_priority(size_t npeers, size_t self);
+/* What the check makes of it: for a holder without preempt, and while another node is better. */
+enum { HA_PRIORITY_HOLDER = 254, HA_PRIORITY_WORSE = 1, HA_PRIORITY_WORSE_HOLDER = 2 };
 
 /* What a node can do, best first: serve objects from etcd, answer without etcd, or neither. */
 enum ha_state { HA_HEALTHY, HA_ETCD_DOWN, HA_API_DOWN, HA_NODE_DOWN };

@@ -63,14 +63,14 @@ static struct ha_outage predict_return(const struct ha_timing *t, enum ha_event 
 				   .max_ms = t->preempt ? HA_SLACK_MS : 0 };
 }
 
-/* Sets when the check script on the holder gives the VIP up. A server that stops refuses
- * connections. */
+/* Adds the time until the check lowers the holder's priority. A server that stops refuses
+ * connections, or hands the VIP over before that. */
 static void add_check(enum ha_event e, struct ha_outage *o)
 {
 	bool hangs = e == HA_API_HANGS || e == HA_ETCD_HANGS;
 
-	o->min_ms += hangs ? HA_DOUBT_MS : 0;
-	o->max_ms += HA_LOOK_MS + (e == HA_API_STOPS ? 0 : HA_DOUBT_MS);
+	o->min_ms = hangs ? o->min_ms + HA_DOUBT_MS : 0;
+	o->max_ms += HA_LOOK_MS + (e == HA_API_STOPS ? HA_REFUSED_MS : HA_DOUBT_MS);
 }
 
 struct ha_outage ha_predict(const struct ha_timing *t, enum ha_event e, const enum ha_state *states,
@@ -92,12 +92,13 @@ struct ha_outage ha_predict(const struct ha_timing *t, enum ha_event e, const en
 	}
 	skew = skew_ms(t, npeers, o.holder);
 	o.max_ms = skew + HA_SLACK_MS;
-	if (is_cut(e)) { /* there is no last advert */
-		o.min_ms = (MISSED_ADVERTS - 1) * t->advert_ms + skew;
-		o.max_ms += MISSED_ADVERTS * t->advert_ms;
-	} else if (e != HA_KEEPALIVED_STOPS) {
+	if (e == HA_KEEPALIVED_STOPS) /* its last advert tells the others to take over */
+		return o;
+	/* an advert of a lower priority counts as missed */
+	o.min_ms = (MISSED_ADVERTS - 1) * t->advert_ms + skew;
+	o.max_ms += MISSED_ADVERTS * t->advert_ms;
+	if (!is_cut(e))
 		add_check(e, &o);
-	}
 	return o;
 }
 
@@ -143,8 +144,10 @@ static bool is_proved(const enum ha_state *states, size_t npeers, int before, bo
 
 	if (holder < 0)
 		return may_be_nowhere(states, npeers);
-	return states[holder] == best &&
-	       (preempt || before < 0 || states[before] != best || holder == before);
+	if (best == HA_HEALTHY && states[holder] != HA_HEALTHY)
+		return false;
+	return preempt || before < 0 || holder == before || states[before] == HA_NODE_DOWN ||
+	       (best == HA_HEALTHY && states[before] != HA_HEALTHY);
 }
 
 long ha_prove(size_t npeers, bool preempt)

@@ -3,7 +3,7 @@
 #include <assert.h>
 
 /*
- * The check script decides who may hold the VIP: a node gives way if another one is better, or if
+ * The check script decides who may hold the VIP: a node gives way if only another one serves, or if
  * it was cut off. VRRP decides among those that are left. The holder keeps the VIP, because each
  * move breaks open connections. If there is none, the highest priority wins.
  *
@@ -11,7 +11,7 @@
  * priorities keep this short. A wide step gives the first backup time to be heard before the next
  * one takes over. If two take over at the same moment, they hear each other with the first advert.
  */
-enum { TOP = 254, LOWEST = 1, WIDEST_STEP = 29 };
+enum { TOP = HA_PRIORITY_HOLDER, LOWEST = HA_PRIORITY_WORSE_HOLDER + 1, WIDEST_STEP = 29 };
 
 int ha_priority(size_t npeers, size_t self)
 {
@@ -27,7 +27,7 @@ static bool gives_way(const enum ha_state *states, size_t npeers, size_t self)
 	bool alone = npeers > 1;
 
 	for (size_t i = 0; i < npeers; i++) {
-		if (states[i] < states[self])
+		if (states[i] == HA_HEALTHY && states[self] != HA_HEALTHY)
 			return true;
 		alone = alone && (i == self || states[i] == HA_NODE_DOWN);
 	}

@@ -184,8 +184,8 @@ static int install(struct node *n, struct err *err)
 	static const struct step selinux = {
 		.name = "selinux",
 		.doing = "configuring SELinux",
-		.action = "let keepalived connect to API servers with SELinux",
-		.done = "SELinux lets keepalived connect to API servers",
+		.action = "let HAProxy connect to API servers with SELinux",
+		.done = "SELinux lets HAProxy connect to API servers",
 		.check = check_selinux,
 		.apply = allow_connections,
 	};

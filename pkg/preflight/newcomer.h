@@ -17,5 +17,7 @@ bool newcomer_ignores(const struct run *run, const char *check);
 void newcomer_check_edits(const struct node *n);
 /* Adds problems for CAs on the first node with which kubeadm makes no working cluster. */
 int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
+/* SELinux and AppArmor, on any node. */
+void preflight_check_confinement(struct node *n);
 
 #endif

@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "cluster/clock.h"
-#include "ha/ha.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
 #include "preflight/newcomer.h"
@@ -348,29 +347,6 @@ void preflight_check_stale_keepalived(const struct node *n)
 			"run 'systemctl disable --now keepalived' on the node");
 }
 
-const char *preflight_selinux_denies(const struct node *n)
-{
-	const char *off = n->facts.selinux_denies;
-
-	if (!n->inv->control_plane || !run_has_vip(n->run))
-		return NULL;
-	if (run_has_haproxy(n->run) && *off)
-		return "keepalived_connect_any=1 haproxy_connect_any=1";
-	return strstr(off, "keepalived") ? "keepalived_connect_any=1" : NULL;
-}
-
-static void check_selinux(const struct node *n)
-{
-	const char *booleans = preflight_selinux_denies(n);
-
-	if (booleans && !preflight_would_install(n))
-		PROBLEM(n, "selinux-denies",
-			"SELinux does not let %s connect to API servers\n"
-			"run hactl with --install, or 'setsebool -P %s' on the node",
-			strstr(n->facts.selinux_denies, "keepalived") ? "keepalived" : "HAProxy",
-			booleans);
-}
-
 /* After a restore, the API still lists the nodes that etcd has left behind. */
 static bool joins_again(const struct node *n)
 {
@@ -392,7 +368,7 @@ static void check_node(struct node *n)
 		check_vip(n);
 		check_second_vip(n);
 		check_foreign_files(n);
-		check_selinux(n);
+		preflight_check_confinement(n);
 		if (run_has_haproxy(n->run))
 			check_balancer(n);
 	}

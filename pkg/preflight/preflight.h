@@ -45,7 +45,7 @@ const char *preflight_second_address(const struct node *n, const char *first);
 char *preflight_no_proxy(const struct run *r);
 /* Returns true if network plugins would call the API through the runtime's proxy. */
 bool preflight_proxies_services(const struct node *n);
-/* Returns arguments for setsebool if the node's keepalived or HAProxy lacks a boolean, or NULL. */
+/* Returns arguments for setsebool if the node's HAProxy lacks its boolean, or NULL. */
 const char *preflight_selinux_denies(const struct node *n);
 
 /* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Requests that begin within this time of each other count as simultaneous. */
 #define SAME_MOMENT_MS 200
@@ -129,6 +130,31 @@ void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms,
 		add_gap(out, s->ms, first_answer(l, i), end_ms);
 	}
 	add_up(out);
+}
+
+static int64_t overlap(int64_t from_ms, int64_t to_ms, const struct probe_gaps *g)
+{
+	int64_t sum = 0;
+
+	for (const struct probe_gap *gap = g->v; gap && gap < g->v + g->n; gap++)
+		sum += MAX(0, MIN(to_ms, gap->to_ms) - MAX(from_ms, gap->from_ms));
+	return sum;
+}
+
+int64_t probe_slow_time(const struct probe_log *l, int slow_ms, const struct probe_gaps *outages)
+{
+	int64_t sum = 0, counted_ms = INT64_MIN;
+
+	for (size_t i = 0; i < l->n; i++) {
+		const struct probe_sample *s = &l->v[i];
+		int64_t from_ms = MAX(s->ms, counted_ms), to_ms = s->ms + s->took_ms;
+
+		if (s->target || s->result != PROBE_OK || s->took_ms <= slow_ms || to_ms <= from_ms)
+			continue;
+		sum += to_ms - from_ms - overlap(from_ms, to_ms, outages);
+		counted_ms = to_ms;
+	}
+	return sum;
 }
 
 void probe_gaps_split(struct probe_gaps *g, int64_t ms, struct probe_gaps *later)

@@ -1,6 +1,7 @@
 /*
  * Watches HTTPS servers and finds their outages. Requests are sent at a fixed rate, each on a new
- * connection, without waiting for earlier ones. The log has the time and result of each request.
+ * connection, without waiting for earlier ones; or gently, see struct probe_options. The log has
+ * the time and result of each request.
  */
 #ifndef PROBE_PROBE_H
 #define PROBE_PROBE_H
@@ -63,6 +64,10 @@ enum probe_judge {
 void probe_outages(const struct probe_log *l, int64_t from_ms, int64_t to_ms,
 		   enum probe_judge judge, struct probe_gaps *out);
 
+/* Returns for how long target 0 kept requests waiting that it answered after more than slow_ms,
+ * outside of the outages. */
+int64_t probe_slow_time(const struct probe_log *l, int slow_ms, const struct probe_gaps *outages);
+
 /* Moves the gaps that begin at ms or later to later. */
 void probe_gaps_split(struct probe_gaps *g, int64_t ms, struct probe_gaps *later);
 
@@ -86,7 +91,7 @@ struct probe_target {
 	int port;
 	const char *path; /* "/livez" */
 	int every_ms;
-	const struct buf *cert, *key; /* PEM, borrowed until probe_close(); NULL to be anonymous */
+	const struct buf *cert, *key; /* PEM; NULL to be anonymous */
 };
 
 struct probe_options {
@@ -96,6 +101,10 @@ struct probe_options {
 	const struct buf *ca; /* PEM; must have signed the certificates */
 	int limit_ms;         /* time limit of a request. Use less than 1 s: a lost first packet
 			       * is sent again after 1 s, and such a request must count as failed */
+	/* Spares a server that is busy: keeps connections, and asks only once a second while a
+	 * request waits. limit_ms can be long, since a connection that takes 1 s counts as refused.
+	 */
+	bool is_gentle;
 };
 
 struct probe;

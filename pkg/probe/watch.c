@@ -15,6 +15,7 @@
 /* Open requests per target. */
 #define FLIGHT_MAX 64
 #define ANSWER_MAX 65536
+#define RESEND_MS 1000 /* after which TCP sends a first packet again */
 
 struct request {
 	CURL *curl;
@@ -29,9 +30,10 @@ struct lane {
 	uint8_t number;
 	char *url;
 	struct curl_slist *to;
-	const struct buf *cert, *key;
+	struct buf cert, key;
 	int every_ms;
 	int64_t due_ms;
+	struct request *latest; /* NULL once it has ended */
 	struct request requests[FLIGHT_MAX];
 	int made; /* number of initialized requests */
 	struct request *free;
@@ -43,6 +45,7 @@ struct probe {
 	size_t n;
 	struct buf ca;
 	int limit_ms;
+	bool is_gentle;
 	pthread_t thread;
 	bool stop;
 	pthread_mutex_t lock; /* protects the log */
@@ -68,12 +71,12 @@ static int keep_private(void *arg, curl_socket_t fd, curlsocktype purpose)
 
 static void set_blob(CURL *c, CURLoption option, const struct buf *b)
 {
-	if (b)
+	if (b->len)
 		curl_easy_setopt(c, option,
 				 &((struct curl_blob){ b->data, b->len, CURL_BLOB_NOCOPY }));
 }
 
-/* Every request makes a new connection, as a new client would. */
+/* Unless the probe is gentle, every request makes a new connection, as a new client would. */
 static bool make_request(struct lane *l, struct request *r)
 {
 	CURL *c = curl_easy_init();
@@ -86,15 +89,15 @@ static bool make_request(struct lane *l, struct request *r)
 	curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "https");
 	curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(c, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	set_blob(c, CURLOPT_SSLCERT_BLOB, l->cert);
-	set_blob(c, CURLOPT_SSLKEY_BLOB, l->key);
+	set_blob(c, CURLOPT_SSLCERT_BLOB, &l->cert);
+	set_blob(c, CURLOPT_SSLKEY_BLOB, &l->key);
 	set_blob(c, CURLOPT_CAINFO_BLOB, &l->probe->ca);
 	curl_easy_setopt(c, CURLOPT_CAPATH, NULL); /* else the system's CAs are trusted, too */
 	curl_easy_setopt(c, CURLOPT_PROXY, "");
 	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(c, CURLOPT_SOCKOPTFUNCTION, keep_private);
-	curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, 1L);
-	curl_easy_setopt(c, CURLOPT_FORBID_REUSE, 1L);
+	curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, (long)!l->probe->is_gentle);
+	curl_easy_setopt(c, CURLOPT_FORBID_REUSE, (long)!l->probe->is_gentle);
 	curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)l->probe->limit_ms);
 	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, swallow);
 	curl_easy_setopt(c, CURLOPT_WRITEDATA, r);
@@ -127,9 +130,12 @@ static void start_due(struct probe *p, int64_t now_ms)
 		l->due_ms += l->every_ms;
 		if (l->due_ms <= now_ms)
 			l->due_ms = now_ms + l->every_ms;
+		if (p->is_gentle && l->latest && now_ms - l->latest->begun_ms < RESEND_MS)
+			continue;
 		r = take_request(l);
 		if (!r)
 			continue;
+		l->latest = r;
 		r->begun_ms = now_ms;
 		r->received = 0;
 		curl_multi_add_handle(p->multi, r->curl);
@@ -138,13 +144,18 @@ static void start_due(struct probe *p, int64_t now_ms)
 
 static enum probe_result result_of(const struct lane *l, CURL *c, CURLcode code)
 {
+	curl_off_t connect_us = 0;
 	long status = 0;
 
 	switch (code) {
 	case CURLE_OK:
+		curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connect_us);
+		if (l->probe->is_gentle && connect_us >= RESEND_MS * 1000)
+			return PROBE_REFUSED;
 		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
-		return status == 200 || (!l->cert && (status == 401 || status == 403)) ? PROBE_OK :
-											 PROBE_SICK;
+		return status == 200 || (!l->cert.len && (status == 401 || status == 403)) ?
+			       PROBE_OK :
+			       PROBE_SICK;
 	case CURLE_OPERATION_TIMEDOUT: return PROBE_TIMEOUT;
 	case CURLE_COULDNT_CONNECT:
 	case CURLE_COULDNT_RESOLVE_HOST: return PROBE_REFUSED;
@@ -166,6 +177,8 @@ static void finish(struct probe *p, CURL *c, CURLcode code)
 						     r->lane->number,
 						     (uint8_t)result_of(r->lane, c, code) });
 	pthread_mutex_unlock(&p->lock);
+	if (r->lane->latest == r)
+		r->lane->latest = NULL;
 	r->next = r->lane->free;
 	r->lane->free = r;
 }
@@ -208,10 +221,12 @@ static void open_lane(struct lane *l, struct probe *p, const struct probe_option
 
 	*l = (struct lane){ .probe = p,
 			    .number = (uint8_t)i,
-			    .cert = t->cert,
-			    .key = t->key,
 			    .every_ms = t->every_ms,
 			    .due_ms = clock_ms() + t->every_ms * (int)i / (int)o->n };
+	if (t->cert && t->key) {
+		buf_add(&l->cert, buf_str(t->cert), t->cert->len);
+		buf_add(&l->key, buf_str(t->key), t->key->len);
+	}
 	to = buf_text(strchr(t->host, ':') ? "::[%s]:%d" : "::%s:%d", t->host, t->port);
 	l->url = buf_text(strchr(o->name, ':') ? "https://[%s]:%d%s" : "https://%s:%d%s", o->name,
 			  t->port, t->path);
@@ -227,6 +242,8 @@ static void release(struct probe *p)
 		}
 		curl_slist_free_all(l->to);
 		free(l->url);
+		buf_release(&l->cert);
+		buf_wipe(&l->key);
 	}
 	curl_multi_cleanup(p->multi);
 	pthread_mutex_destroy(&p->lock);
@@ -244,6 +261,7 @@ struct probe *probe_open(const struct probe_options *o, struct err *err)
 	p->lanes = MUST(calloc(o->n, sizeof(*p->lanes)));
 	p->n = o->n;
 	p->limit_ms = o->limit_ms;
+	p->is_gentle = o->is_gentle;
 	buf_add(&p->ca, buf_str(o->ca), o->ca->len);
 	pthread_mutex_init(&p->lock, NULL);
 	for (size_t i = 0; i < o->n; i++)

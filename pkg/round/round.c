@@ -7,12 +7,8 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "cluster/vip.h"
-#include "probe/probe.h"
+#include "round/outage.h"
 #include "steps/steps.h"
-
-#define EVERY_MS 100 /* each costs the API server a TLS handshake */
-#define LIMIT_MS 900 /* less than the 1 s after which TCP sends a lost packet again */
-#define SILENT_MS 500 /* for less, this machine may have been too busy */
 
 /* ---- the order ---- */
 
@@ -58,69 +54,6 @@ static struct place *order(struct run *r, size_t *n)
 								     0 };
 	qsort(list, *n, sizeof(*list), by_rank);
 	return list;
-}
-
-/* ---- the API meanwhile ---- */
-
-/* Watches the endpoint and, to know whether it could have answered, every API server. */
-static struct probe *watch(struct run *r)
-{
-	struct probe_target targets[PROBE_TARGETS_MAX];
-	auto_err struct err ignored = ERR_INIT;
-	const char *host;
-	size_t n = 1;
-	int port;
-
-	kube_server(r->now->api, &host, &port);
-	targets[0] = (struct probe_target){
-		.host = run_has_vip(r) ? r->inv->vip.address : host,
-		.port = port,
-		.path = "/livez",
-		.every_ms = EVERY_MS,
-	};
-	for (size_t i = 0; i < r->n && n < PROBE_TARGETS_MAX; i++)
-		if (r->nodes[i].inv->control_plane && r->nodes[i].address)
-			targets[n++] = (struct probe_target){
-				.host = r->nodes[i].address,
-				.port = node_plane(&r->nodes[i])->api_port,
-				.path = "/livez",
-				.every_ms = 2 * EVERY_MS,
-			};
-	return probe_open(&(struct probe_options){ .targets = targets,
-						   .n = n,
-						   .name = host,
-						   .ca = kube_ca(r->now->api),
-						   .limit_ms = LIMIT_MS },
-			  &ignored);
-}
-
-static void tell_outage(struct run *r, struct probe *p, int64_t since_ms)
-{
-	auto_probe_log struct probe_log log = { 0 };
-	auto_probe_gaps struct probe_gaps gone = { 0 }, silent = { 0 };
-	int64_t end_ms = clock_ms();
-	struct probe_counts counts;
-	int ms;
-
-	if (p)
-		probe_read(p, since_ms, &log);
-	probe_close(p);
-	counts = probe_count(&log, 0, since_ms, end_ms);
-	if (counts.requests == counts.failed) { /* which says nothing about other clients */
-		if (r->changed)
-			run_note(&r->all, "this machine does not reach the endpoint, so outages "
-					  "were not measured");
-		return;
-	}
-	probe_outages(&log, since_ms, end_ms, PROBE_GONE, &gone);
-	probe_outages(&log, since_ms, end_ms, PROBE_SILENT, &silent);
-	ms = (int)(silent.longest_ms < SILENT_MS ? gone.sum_ms : silent.sum_ms);
-	r->api_gone_ms = (r->api_gone_ms < 0 ? 0 : r->api_gone_ms) + ms;
-	if (ms)
-		run_note(&r->all, "the API was unreachable%s for %d ms in all",
-			 ms < gone.sum_ms + SILENT_MS ? "" : " from this machine", ms);
-	else if (r->changed)
-		run_note(&r->all, "the API was always reachable");
 }
 
 /* ---- one node ---- */
@@ -334,8 +267,8 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 	run_phase(r, "round");
 	if (round_run_check(&r->all, err) < 0)
 		return -1;
-	p = watch(r);
+	p = round_watch_api(r);
 	rc = go_rounds(r, round, &r->opt.upgrade.pause_after, err);
-	tell_outage(r, p, since_ms);
+	round_tell_outage(r, p, since_ms);
 	return rc;
 }

@@ -57,6 +57,7 @@ struct facts {
 	char *containerd;       /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
 	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
+	char *apparmor_denies;  /* of curl and haproxy, those that cannot use hactl's files */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */
 	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;        /* names of CNI configurations, or "" */
@@ -73,6 +74,7 @@ struct facts {
 	enum { FACTS_INIT = 1, FACTS_JOIN, FACTS_RESET, FACTS_RESTORE, FACTS_REJOIN } interrupted;
 	struct buf keepalived_conf, check_script; /* file contents; the first may have a secret */
 	bool has_keepalived_conf, has_check_script, drop_in_missing; /* see keepalived-switch.sh */
+	bool check_stopped; /* the service hactl-vip exists, but has not reported lately */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
 	bool has_haproxy_cfg, curl, arping, nft;

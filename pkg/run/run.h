@@ -38,6 +38,7 @@ struct run {
 	bool attempted;                     /* a change, even if it failed halfway */
 	const char *continues_with;  /* the command after a failure, if not the same; or NULL */
 	int api_gone_ms;             /* during planned work; -1 if it was not measured */
+	int api_slow_ms;             /* outside of that time */
 	int unapplied;               /* settings that the cluster did not get */
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
 	bool untrusted;              /* a host key was refused: do nothing on any node */

@@ -58,26 +58,6 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			(long long)status_lag(st, n));
 }
 
-#define CHECK_MS 200 /* how long the check waits at first */
-
-/* If the check fails on all nodes, they are alike, and the VIP stays on a node whose API server has
- * stopped. A check that finds a slow server bad is right. */
-static void judge_check(const struct status_node *n)
-{
-	bool denied = n->check_fails && preflight_selinux_denies(n->node);
-
-	if (n->keepalived_hangs && !denied)
-		PROBLEM(n->node, "keepalived-hangs",
-			"keepalived hangs: it no longer runs its check\n"
-			"run 'systemctl restart keepalived' on the node");
-	else if (n->check_fails && n->node->facts.curl && (denied || n->api.ms < CHECK_MS) &&
-		 !n->vip_stays)
-		PROBLEM(n->node, "vip-check-fails",
-			"keepalived's check does not reach the API server, which is healthy\n%s",
-			denied ? "run 'hactl apply --install' to let SELinux allow it" :
-				 "check 'journalctl -u keepalived' and the firewall on the node");
-}
-
 static void judge_control_plane(struct status *st, const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
@@ -106,7 +86,7 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 			"HAProxy is not running\n"
 			"run 'systemctl start haproxy' on the node, or 'hactl apply'");
 	else if (run_has_vip(st->run))
-		judge_check(n);
+		status_judge_check(n);
 }
 
 static void judge_certs(const struct status *st, const struct status_node *n)

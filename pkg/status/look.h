@@ -37,6 +37,8 @@ void status_combine(struct status *st);
 /* Adds problems and risks. */
 void status_judge(struct status *st);
 void status_judge_risks(struct status *st);
+void status_judge_check(const struct status_node *n); /* the VIP's */
+void status_risk_check(const struct status_node *n);
 void status_reply_set(struct status_reply *r, enum status_answer answer, int ms, const char *why);
 void status_wipe_keys(struct status_node *n);
 void status_forget(struct status_node *n); /* frees the results of the last check */

@@ -130,8 +130,14 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		set_text(&n->last_words, value);
 	else if (!strcmp(key, "vrrp"))
 		set_vrrp_state(n, value);
-	else if (!strcmp(key, "vip_stays"))
+	else if (!strcmp(key, "vip_restless"))
 		n->vip_stays = true;
+	else if (!strcmp(key, "vip_unwanted"))
+		n->vip_unwanted = true;
+	else if (!strcmp(key, "check_restarted"))
+		n->check_restarted = true;
+	else if (!strcmp(key, "check_blind"))
+		set_text(&n->check_blind, value);
 	else if (!strcmp(key, "api_no_delay"))
 		n->api_no_delay = true;
 	else if (!strcmp(key, "check_fails"))
@@ -335,7 +341,9 @@ static void confirm_check(struct status_node *n)
 	auto_err struct err ignored = ERR_INIT;
 
 	n->check_fails &= n->api.answer == STATUS_OK && f->keepalived_active && !n->vip_rival &&
-			  strstr(buf_str(&f->check_script), HA_CHECK_SERVED);
+			  !f->check_stopped && !n->check_blind &&
+			  (!f->drop_in_missing ||
+			   strstr(buf_str(&f->check_script), HA_CHECK_SERVED));
 	if (n->check_fails)
 		n->check_fails = remote_check(n->node->remote, &cmd, &res, &ignored) == 0 &&
 				 res.out.len;
@@ -385,6 +393,7 @@ void status_forget(struct status_node *n)
 	free(n->etcd_reply.why);
 	free(n->load);
 	free(n->last_words);
+	free(n->check_blind);
 	free(n->kubelet_server);
 	cause_release(&n->cause);
 	for (int i = 0; i < 4; i++)

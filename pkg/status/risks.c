@@ -164,17 +164,7 @@ static void risk_keepalived(struct status *st)
 			last = n->inv->name;
 		risk_conf(n);
 		risk_tools(n->node);
-		if (n->vip_rival)
-			RISK(n->node, "vrrp-lost",
-			     "another node did not get this node's VRRP packets and has taken the "
-			     "VIP, or was given it by hand\n"
-			     "allow IP protocol 112 between the control-plane nodes; this node "
-			     "can hold the VIP again within an hour");
-		if (n->vip_stays)
-			RISK(n->node, "vip-restless",
-			     "the VIP stays here although another node serves better, because it "
-			     "has moved 3 times in 10 minutes\n"
-			     "check the load and the disks of the control-plane nodes");
+		status_risk_check(n);
 		if (n->node->facts.keepalived_active && !n->node->facts.keepalived_enabled)
 			RISK(n->node, "keepalived-disabled",
 			     "keepalived does not start at boot\n"

@@ -2,9 +2,10 @@
  * Sets up the VIP: configures and starts keepalived on every control-plane node, and waits until
  * one node holds the VIP.
  *
- * New files are staged and tested on all nodes before any node uses them. Then all nodes activate
- * them at the same time. Nodes with different router IDs do not hear each other, but this lasts no
- * longer than an election, so the VIP does not move.
+ * New files are staged and tested on all nodes before any node uses them. If the adverts stay the
+ * same, one node after the other activates them. Otherwise all do at the same time: nodes with
+ * different router IDs do not hear each other, but this lasts no longer than an election, so the
+ * VIP does not move.
  */
 #define _GNU_SOURCE
 #include <limits.h>
@@ -49,9 +50,12 @@ static void show_changes(struct node *n, const struct buf *conf, const struct bu
 	run_todo_file(n, conf_path(f), &f->keepalived_conf, conf);
 	run_todo_file(n, CHECK, &f->check_script, script);
 	if (f->drop_in_missing)
-		run_todo(n, "would write keepalived's drop-ins for systemd");
+		run_todo(n,
+			 "would write the check's service and keepalived's drop-ins for systemd");
 	if (!f->keepalived_enabled || !f->keepalived_active)
 		run_todo(n, "would enable and start keepalived");
+	else if (f->check_stopped && !f->drop_in_missing)
+		run_todo(n, "would start the service hactl-vip");
 }
 
 /* Warns and returns true if the node is not a target of this run and is not safe to update. */
@@ -80,7 +84,7 @@ static int check_keepalived(struct node *n, struct err *err)
 	if (f->has_keepalived_conf && same(&conf, &f->keepalived_conf) && f->has_check_script &&
 	    same(&script, &f->check_script) && f->keepalived_conf_mode == CONF_MODE &&
 	    f->check_script_mode == CHECK_MODE && f->keepalived_enabled && f->keepalived_active &&
-	    !f->drop_in_missing)
+	    !f->drop_in_missing && !f->check_stopped)
 		return 1;
 	if (is_left_alone(n))
 		return 1;
@@ -258,6 +262,45 @@ STEP(activate, .name = "keepalived-switch", .doing = "configuring keepalived",
      .action = "configure keepalived", .done = "configured keepalived", .check = check_switched,
      .apply = apply_switch);
 
+/* Returns the lines that decide who hears a node's adverts, or NULL. The caller frees them. */
+static char *advert_lines(const struct buf *conf)
+{
+	const char *from = strstr(buf_str(conf), "\tversion 3\n"),
+		   *to = from ? strstr(from, "\tvirtual_ipaddress {") : NULL;
+
+	return to ? MUST(strndup(from, (size_t)(to - from))) : NULL;
+}
+
+static bool changes_adverts(const struct node *n)
+{
+	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	if (!n->facts.keepalived_active ||
+	    vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
+		return true;
+	auto_free char *has = advert_lines(&n->facts.keepalived_conf), *wants = advert_lines(&conf);
+
+	return !has || !wants || strcmp(has, wants);
+}
+
+static int switch_in_turn(struct run *r, bool holders, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->vip_staged && (!holders || vip_is_on(n)) && activate(n, err) < 0)
+			return -1;
+	return 0;
+}
+
+/* The holder goes first: with the files of an earlier hactl, the others could outbid it. */
+static int switch_all(struct run *r, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->vip_staged && changes_adverts(n))
+			return run_each(r, is_staged, (int)r->n, activate, err);
+	return switch_in_turn(r, true, err) < 0 ? -1 : switch_in_turn(r, false, err);
+}
+
 int steps_vip(struct run *r, struct err *err)
 {
 	static const struct step wait = {
@@ -270,8 +313,7 @@ int steps_vip(struct run *r, struct err *err)
 	if (!run_has_vip(r))
 		return 0;
 	run_phase(r, "keepalived");
-	if (run_each(r, runs_keepalived, 0, stage, err) < 0 ||
-	    run_each(r, is_staged, (int)r->n, activate, err) < 0)
+	if (run_each(r, runs_keepalived, 0, stage, err) < 0 || switch_all(r, err) < 0)
 		return -1;
 	run_phase(r, "vip");
 	return run_step(&r->all, &wait, err);

@@ -260,8 +260,10 @@ static void tell_result(struct run *r, int releases)
 	const char *target = r->opt.upgrade.last, *listed = r->inv->kubernetes_version;
 
 	if (releases > 1 && r->api_gone_ms >= 0)
-		run_note(&r->all, "through all %d releases, the API was unreachable for %d ms",
-			 releases, r->api_gone_ms);
+		run_note(&r->all,
+			 "through all %d releases, the API was unreachable for %d ms, and slow for "
+			 "%d ms",
+			 releases, r->api_gone_ms, r->api_slow_ms);
 	if (!r->changed && !r->would_change)
 		run_note(&r->all, "all nodes already run %s", target);
 	else if (r->changed && listed && !upgrade_is_at(listed, r))

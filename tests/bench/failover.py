@@ -5,7 +5,8 @@ import json
 import statistics
 import sys
 
-COLUMNS = [("manual", "keepalived set up by hand"), ("template", "kubeadm's keepalived template"), ("hactls", "hactl")]
+COLUMNS = [("manual", "keepalived set up by hand"), ("template", "kubeadm's keepalived template"),
+           ("earlier", "an earlier hactl"), ("hactls", "hactl")]
 ROWS = [  # scenario, which part, whether the holder led etcd, words, goal of hactl in ms
     ("api", "broken", False, "API server stops", 1500),
     ("restart", "both", None, "API server restarted on purpose", 0),
@@ -35,11 +36,12 @@ def runs(results, configuration):
 
 
 def table(results):
-    lines = ["| failure | " + " | ".join(words + runs(results, name) for name, words in COLUMNS) + " |",
-             "|---|" + "---|" * len(COLUMNS)]
+    columns = [c for c in COLUMNS if any(r["configuration"] == c[0] for r in results)]
+    lines = ["| failure | " + " | ".join(words + runs(results, name) for name, words in columns) + " |",
+             "|---|" + "---|" * len(columns)]
     for scenario, part, leads, words, _ in ROWS:
         cells = []
-        for name, _ in COLUMNS:
+        for name, _ in columns:
             cells.append(seconds([cost(r, part) for r in results if r["configuration"] == name and
                                   r["scenario"] == scenario and leads in (None, bool(r["ledEtcd"]))]))
         lines.append("| " + words + " | " + " | ".join(cells) + " |")

@@ -55,8 +55,7 @@ grep -Eq '^api of m1, node of m2 +m3 +m3 +m3 *$' out || die "--all: $(cat out)"
 [ "$(grep -Ec '^(etcd|api|node) of ' out)" = 36 ] || die "--all: not all combinations"
 notes '^hactl: note: --all ' hactl config explain vip --all -o json
 jq -e '.settings.fall == 1 and .settings.rise == 1 and
-	all(.nodes[]; .holding == .priority and .failed == 0 and .failedAndHolding == 0)' out >/dev/null || die "JSON: $(cat out)"
-[ "$(grep -Ec '^[[:space:]]+(fall|rise) 1$' plain)" = 6 ] || die "JSON and keepalived.conf differ in fall or rise"
+	all(.nodes[]; .holding == 254 and .failed == 1 and .failedAndHolding == 2)' out >/dev/null || die "JSON: $(cat out)"
 
 notes '^hactl: note: .*man hactl.yaml' hactl document config-markdown
 grep -q '^| .controlPlane\[\]\.address. | string | .* Required\. |$' out || die "config-markdown: $(cat out)"

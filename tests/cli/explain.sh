@@ -14,9 +14,9 @@ hactl config explain vip >text
 grep -q '^VRRP version 3, .* 200 ms over unicast$' text || die "the settings are not told"
 grep -Eq '^power cut +alpha +beta +425 to 725 ms$' text || die "a power cut is not predicted"
 grep -Eq '^  if it leads etcd +alpha +beta +1000 to 2100 ms$' text || die "an election of etcd is left out"
-grep -Eq '^etcd hangs +alpha +beta +850 to 1475 ms$' text || die "an etcd that hangs is left out"
+grep -Eq '^etcd hangs +alpha +beta +975 to 1675 ms$' text || die "an etcd that hangs is left out"
 grep -Eq '^another node returns +alpha +alpha +none$' text || die "a node that returns moves the VIP"
-grep -q '^network restored: if the node was cut off for less than 3 s, alpha takes' text || die "a short cut is left out"
+grep -q '^network restored: if the node was cut off for less than 2 s, it may get' text || die "a short cut is left out"
 grep -q '^Checked all 64 combinations' text || die "there is no proof"
 
 hactl config explain | cmp - text || die "the only topic must be named"
@@ -36,7 +36,7 @@ sed '/beta/d;/gamma/d' hactl.yaml >one.yaml
 hactl config explain vip -c one.yaml | grep -Eq '^power cut +alpha +no node +until a node recovers$' || die "one node fails over"
 sed 's/^endpoint: .*/endpoint: 192.0.2.9:8443\nloadBalancer: haproxy/' hactl.yaml >haproxy.yaml
 hactl config explain vip -c haproxy.yaml >text
-grep -q '^the holder asks its HAProxy every 500 ms' text || die "what is checked is not told"
+grep -q '^the holder asks its HAProxy every 400 ms' text || die "what is checked is not told"
 grep -Eq '^HAProxy stops +alpha +beta +0 to 625 ms$' text || die "HAProxy may stop"
 ! grep -q '^the API server\|^etcd' text || die "an API server behind HAProxy moves the virtual IP"
 hactl config explain vip -c haproxy.yaml -o json | grep -q '"checked":"haproxy"' || die "scripts are not told what is checked"

@@ -35,6 +35,17 @@ for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
 done
 [ "$(xargs <asked)" = 'v1.34.1 v1.34.2 v1.34.3 v1.34.3' ] || die "$(cat asked)"
 
+# ---- AppArmor's profiles matter while they are enforced, and have no rules for hactl
+mkdir -p apparmor/local
+sed -i "s#/sys/kernel/security/apparmor#$work/apparmor#g; s#/etc/apparmor.d#$work/apparmor#g" facts.sh
+denies() { sh facts.sh >facts && grep -qx "apparmor_denies=$1" facts || die "$(grep apparmor facts), not '$1'"; }
+printf '%s\n' 'curl (enforce)' '/usr/sbin/haproxy (enforce)' >apparmor/profiles
+denies 'curl haproxy '
+echo '/run/hactl-haproxy* rwlk,' >apparmor/local/usr.sbin.haproxy
+denies 'curl '
+printf '%s\n' 'curl (complain)' 'libcurl (enforce)' >apparmor/profiles
+denies ''
+
 # ---- SELinux's booleans matter while it enforces
 mkdir -p selinux/booleans
 sed -i "s#/sys/fs/selinux#$work/selinux#g" facts.sh

@@ -16,7 +16,7 @@ rejected_() {
     iptables -w -D INPUT -i eth0 $rule; iptables -w -D OUTPUT -o eth0 ${rule/src/dst}"
 }
 killed_() { lab ssh "$1" systemctl kill -s KILL keepalived; sleep 6; }
-slow_() { lab slow "$1" 5; sleep 8; lab slow "$1" 0; }
+slow_() { lab slow "$1" 5; sleep 12; lab slow "$1" 0; }
 keepalived_() { lab ssh "$1" pkill -STOP -x keepalived; sleep 6; }
 # The child speaks VRRP. Its parent does not notice that it hangs.
 child_() {
@@ -85,5 +85,5 @@ quorum_() {   # needs `watch` and `watch_holders`
   fi
   return 0
 }
-why_moved() { lab ssh "$1" journalctl -t hactl-vip -t Keepalived_vrrp --since "@${2%.*}" | grep -v 'already running' | shown; }
+why_moved() { lab ssh "$1" journalctl -t hactl-vip -t Keepalived_vrrp --since "@${2%.*}" | shown; }
 has_leader() { member "$1" | grep -qv ' 0$'; }

@@ -118,6 +118,14 @@ fresh() {
 }
 away() { [ -z "$ours" ] || lab down; ours=''; }
 
+EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
+build_earlier() {
+  local dir=$cache/hactl-$EARLIER
+  [ ! -x "$dir/build/hactl" ] || return 0
+  mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" build/hactl
+}
+earlier() { HACTL=$cache/hactl-$EARLIER/build/hactl hactl "$@"; }
+
 # power_command: lets `hactl drill` cut a node's power. The command enters the namespaces of this shell, because
 # hactl runs in the operator's.
 power_command() {

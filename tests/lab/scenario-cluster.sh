@@ -55,11 +55,11 @@ holds "the CA keys are 0600 and root's on all three" keys_are_private
 keepalived_is_tracked() {
   local n
   for n in m1 m2 m3; do
-    lab ssh "$n" 'keepalived --config-test && grep -q track_script /etc/keepalived/keepalived.conf' || { echo "$n"; return 1; }
+    lab ssh "$n" 'keepalived --config-test && grep -q track_file /etc/keepalived/keepalived.conf' || { echo "$n"; return 1; }
     ! lab ssh "$n" 'journalctl -q -u keepalived | grep -E "SECURITY VIOLATION|not used|Truncating"' || { echo "$n"; return 1; }
   done
 }
-holds "keepalived accepts its file and complains of nothing, and tracks its script" keepalived_is_tracked
+holds "keepalived accepts its file and complains of nothing, and tracks the claim" keepalived_is_tracked
 etcd_keeps_its_data() {
   kubectl -n kube-system get configmap kubeadm-config -o jsonpath='{.data.ClusterConfiguration}' | tr -d '\n' |
     grep -E 'initial-cluster-state(:| +value:) existing'

@@ -12,15 +12,8 @@ upgrades=yes
 . "$TOP/tests/lab/past-etcd.sh"
 
 C=(--config "$W/hactl.yaml")
-EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
 MANIFESTS=/etc/kubernetes/manifests PKI=/etc/kubernetes/pki
 
-build_earlier() {
-  local dir=$cache/hactl-$EARLIER
-  [ ! -x "$dir/build/hactl" ] || return 0
-  mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" build/hactl
-}
-earlier() { HACTL=$cache/hactl-$EARLIER/build/hactl hactl "$@"; }
 with_file() { sed "s#^  config: .*#  config: $1#" "$W/hactl.yaml" >"$W/other.yaml" && hactl "${@:2}" --config "$W/other.yaml"; }   # with_file KUBEADM_FILE COMMAND...
 settled() { must "the cluster is healthy" within 180 hactl status "${C[@]}"; }
 # sign SUBJECT DAYS: prints a new key and its certificate from the cluster's CA.

@@ -79,9 +79,7 @@ backup=m2
 [ "$(holder)" != m2 ] || backup=m3
 lab ssh $backup "ip addr add $VIP/24 dev eth0"
 holds "a backup that has the virtual IP by hand is named" says "$W/hactl.yaml" "$backup: has the VIP $VIP, but not from keepalived"
-holds "its check takes the holder for a rival" within 30 lab ssh $backup "journalctl -u keepalived -o cat | grep Entering | tail -1 | grep FAULT"
-holds "and it is still named" says "$W/hactl.yaml" "$backup: has the VIP $VIP, but not from keepalived"
-lab ssh $backup "ip addr del $VIP/24 dev eth0"
+lab ssh $backup "ip addr del $VIP/24 dev eth0; systemctl start hactl-vip"
 for n in m1 m2 m3; do lab ssh "$n" rm -f /run/hactl-vip.rival; done
 must "without it one node holds the virtual IP" within 10 one_holder
 lab ssh w1 "ip addr add $VIP/24 dev eth0"

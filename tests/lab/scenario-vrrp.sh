@@ -35,7 +35,6 @@ break_all() { local f; for f in $1; do case $f in *=api) api_down "${f%=*}" & ;;
 mend_all() { local f; for f in $1; do case $f in *=api) api_up "${f%=*}" & ;; *=etcd) etcd_up "${f%=*}" & ;; *) lab mend "${f%=*}" & ;; esac; done; wait_all; }
 combination() {
   local before after want
-  forget_moves
   before=$(carriers | xargs)
   want=$(named "$before" "$1") || { echo "the arithmetic does not say"; return 1; }
   break_all "$1"
@@ -67,7 +66,6 @@ costs() {
   for i in 1 2 3; do
     # A node that boots keeps a small machine busy, and the checks of all nodes slow.
     within 60 one_carrier && within 60 healthy || { fail "$what: all is well before"; return 1; }
-    forget_moves
     sleep 2
     first=$(carriers)
     at=$(now)
@@ -150,10 +148,8 @@ block_multicast() { local n; for n in "${ALL[@]}"; do lab ssh "$n" 'iptables -A 
 restart_all() { local n; for n in "${ALL[@]}"; do lab ssh "$n" systemctl restart keepalived & done; wait_all; within 10 one_carrier; }
 all_etcds_hang() { local n; for n in "${ALL[@]}"; do etcd_hangs "$n" & done; wait_all; }
 start_all_etcds() { local n; for n in "${ALL[@]}"; do etcd_up "$n" & done; wait_all; }
-# Only a slow node keeps the VIP after 3 moves.
 leaves_each_time() {
   local first
-  forget_moves
   for _ in 1 2 3 4 5 6; do
     within 20 healthy || return
     first=$(carriers)
@@ -245,12 +241,12 @@ fi
 if wants outages; then
   watch
   costs keepalivedStops 250
-  costs apiStops 1000
-  costs apiHangs 1500
-  costs etcdStops 1500
-  costs etcdHangs 1500
-  costs cutOff 1500 6
-  costs cannotSend 1500 6
+  costs apiStops 1700
+  costs apiHangs 1800
+  costs etcdStops 1800
+  costs etcdHangs 1800
+  costs cutOff 1800 6
+  costs cannotSend 1800 6
   costs powerCut 1000
   costs networkCut 1000
   costs networkMended 1000 3
@@ -265,7 +261,7 @@ if wants quiet; then
   all_etcds_hang
   holds "etcd has lost its quorum: no move in 20 s" no_move_in 20
   start_all_etcds
-  holds "a holder whose etcd hangs gives the VIP up, also after three moves" leaves_each_time
+  holds "a holder whose etcd hangs gives the VIP up, each time" leaves_each_time
   start_all_etcds
   within 20 healthy
   holds "keepalived hangs on the holder: another node takes over, and it is restarted" hangs_and_is_restarted

@@ -47,8 +47,6 @@ etcd_down() { lab ssh "$1" systemctl stop standin-etcd; }
 etcd_hangs() { lab ssh "$1" systemctl kill -s STOP standin-etcd; }
 # with_files NODE COMMAND...: runs in the node's file system, without the cost of a login.
 with_files() { nsenter -m -p -t "$(pgrep -P "$(pgrep -P "$(<"$LAB_RUN/nodes/$1/pid")")")" "${@:2}"; }
-# After 3 moves in 10 minutes, the VIP stays on a slow node.
-forget_moves() { local n; for n in "${ALL[@]}"; do with_files "$n" rm -f /run/hactl-vip.moves; done; }
 
 # deploy [CONFIG [NODE...]]: what `hactl config render` says, put in place, taken by all at once.
 deploy() {
@@ -78,6 +76,6 @@ moves() { local n t=0; for n in "${ALL[@]}"; do t=$((t + $(lab ssh "$n" 'journal
 healthy() {
   local n
   for n in "${ALL[@]}"; do
-    with_files "$n" journalctl -q -u keepalived -o cat | grep "VRRP_Script(hactl_check_apiserver)" | tail -1 | grep -Eq 'succe' || return
+    with_files "$n" grep -q ' ready ' /run/hactl-vip.state || return
   done
 }

@@ -264,15 +264,26 @@ static void forwarding_that_kubeadm_needs_is_told_unless_ignored(void **state)
 	vip = "";
 }
 
-static void what_selinux_denies_is_told(void **state)
+static void the_check_needs_no_selinux_boolean(void **state)
 {
-	CHECK("selinux_denies=keepalived_connect_any haproxy_connect_any \n", "selinux_denies=haproxy_connect_any \n", "");
+	CHECK("selinux_denies=keepalived_connect_any haproxy_connect_any \n", "apparmor_denies=haproxy \n", "");
 	(void)state;
 
+	assert_int_equal(rc, 0);
+}
+
+static void haproxy_needs_a_rule_of_apparmor(void **state)
+{
+	vip = "loadBalancer: haproxy\n";
+	port = 8443;
+	CHECK("haproxy=2.6.12\n", "haproxy=2.6.12\napparmor_denies=curl haproxy \n", "haproxy=2.6.12\n");
+	(void)state;
+
+	vip = "";
+	port = 6443;
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
-	assert_string_equal(problems.v[0], "m1: SELinux does not let keepalived connect to API servers (run hactl with --install, or "
-		"'setsebool -P keepalived_connect_any=1' on the node)");
+	assert_non_null(strstr(problems.v[0], "m2: AppArmor does not let HAProxy create its sockets"));
 }
 
 static void haproxy_needs_its_own_selinux_boolean(void **state)
@@ -286,7 +297,7 @@ static void haproxy_needs_its_own_selinux_boolean(void **state)
 	port = 6443;
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
-	assert_non_null(strstr(problems.v[0], "'setsebool -P keepalived_connect_any=1 haproxy_connect_any=1'"));
+	assert_non_null(strstr(problems.v[0], "'setsebool -P haproxy_connect_any=1'"));
 }
 
 static void one_of_several_runtimes_must_be_chosen(void **state)
@@ -744,7 +755,8 @@ int main(void)
 		cmocka_unit_test(a_runtime_that_no_kubelet_can_use_is_told),
 		cmocka_unit_test(swap_is_no_problem_if_the_kubelets_start_with_it),
 		cmocka_unit_test(forwarding_that_kubeadm_needs_is_told_unless_ignored),
-		cmocka_unit_test(what_selinux_denies_is_told),
+		cmocka_unit_test(the_check_needs_no_selinux_boolean),
+		cmocka_unit_test(haproxy_needs_a_rule_of_apparmor),
 		cmocka_unit_test(haproxy_needs_its_own_selinux_boolean),
 		cmocka_unit_test(one_of_several_runtimes_must_be_chosen),
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_told),

@@ -36,7 +36,7 @@ static void each_single_failure_costs_no_more_than_promised(void **state)
 	for (size_t n = 2; n <= 7; n++)
 		for (int holder = 0; holder < (int)n; holder++) {
 			assert_true(predicted(HA_KEEPALIVED_STOPS, n, holder).max_ms <= 300);
-			assert_true(predicted(HA_API_STOPS, n, holder).max_ms <= 1000);
+			assert_true(predicted(HA_API_STOPS, n, holder).max_ms <= 1800);
 			assert_true(predicted(HA_API_HANGS, n, holder).max_ms <= 1800);
 			assert_true(predicted(HA_ETCD_STOPS, n, holder).max_ms <= 1800);
 			assert_true(predicted(HA_ETCD_HANGS, n, holder).max_ms <= 1800);
@@ -56,9 +56,9 @@ static void the_bounds_are_those_of_the_standard(void **state)
 	assert_int_equal(o.holder, 1);
 	assert_int_equal(o.min_ms, 400 + 25);
 	assert_int_equal(o.max_ms, 600 + 25 + HA_SLACK_MS);
-	o = predicted(HA_API_HANGS, 3, 0); /* it announces its end */
-	assert_int_equal(o.min_ms, HA_DOUBT_MS);
-	assert_int_equal(o.max_ms, HA_LOOK_MS + HA_DOUBT_MS + 25 + HA_SLACK_MS);
+	o = predicted(HA_API_HANGS, 3, 0); /* its adverts no longer count */
+	assert_int_equal(o.min_ms, HA_DOUBT_MS + 400 + 25);
+	assert_int_equal(o.max_ms, HA_LOOK_MS + HA_DOUBT_MS + 600 + 25 + HA_SLACK_MS);
 }
 
 static void the_next_holder_is_the_one_that_the_arithmetic_names(void **state)

@@ -28,7 +28,7 @@ static int first_in_state(const enum ha_state *states, size_t n, enum ha_state w
 	return -1;
 }
 
-/* The holder while no other node is better, else the first of the best. A node that is left alone, without
+/* The holder, unless only others serve; else the first that serves, or that runs. A node that is left alone, without
  * etcd's quorum, gives the VIP up. */
 static int wanted(const enum ha_state *states, size_t n, int current)
 {
@@ -36,14 +36,15 @@ static int wanted(const enum ha_state *states, size_t n, int current)
 
 	for (size_t i = 0; i < n; i++)
 		down += states[i] == HA_NODE_DOWN;
-	for (enum ha_state s = HA_HEALTHY; s < HA_NODE_DOWN; s++) {
-		if (first_in_state(states, n, s) < 0)
-			continue;
-		if (s != HA_HEALTHY && n > 1 && down == n - 1)
-			return -1;
-		return current >= 0 && states[current] == s ? current : first_in_state(states, n, s);
-	}
-	return -1;
+	if (first_in_state(states, n, HA_HEALTHY) >= 0)
+		return current >= 0 && states[current] == HA_HEALTHY ? current : first_in_state(states, n, HA_HEALTHY);
+	if (down == n || (n > 1 && down == n - 1))
+		return -1;
+	if (current >= 0 && states[current] != HA_NODE_DOWN)
+		return current;
+	for (current = 0; states[current] == HA_NODE_DOWN; current++)
+		;
+	return current;
 }
 
 static void the_best_node_wins_in_every_combination_and_keeps_the_vip(void **state)

@@ -203,9 +203,28 @@ static void samples_are_sorted_by_when_they_began(void **state)
 	assert_int_equal(l.v[2].ms, 30);
 }
 
+static void slow_answers_are_no_outage_and_count_once(void **state)
+{
+	static const struct probe_sample samples[] = {
+		{ 0, 10, 0, PROBE_OK },       { 200, 3000, 0, PROBE_OK },    { 1200, 2500, 0, PROBE_OK },
+		{ 4000, 9000, 1, PROBE_OK },  { 5000, 5, 0, PROBE_REFUSED }, { 5200, 1500, 0, PROBE_OK },
+		{ 6200, 1100, 0, PROBE_OK },  { 8000, 1000, 0, PROBE_OK },
+	};
+	auto_probe_log struct probe_log l = { 0 };
+	auto_probe_gaps struct probe_gaps g = { 0 };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(samples) / sizeof(*samples); i++)
+		probe_log_add(&l, samples[i]);
+	probe_outages(&l, 0, 10000, PROBE_SILENT, &g);
+	assert_int_equal(g.sum_ms, 6700 - 5000);
+	assert_int_equal(probe_slow_time(&l, 1000, &g), (3700 - 200) + (7300 - 6700));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(slow_answers_are_no_outage_and_count_once),
 		cmocka_unit_test(answers_without_failure_have_no_gap),
 		cmocka_unit_test(a_gap_lasts_from_the_first_failure_to_the_next_answer),
 		cmocka_unit_test(requests_that_hang_do_not_lengthen_a_gap_beyond_the_answer_to_a_later_one),

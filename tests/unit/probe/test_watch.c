@@ -14,6 +14,8 @@
 #define EVERY_MS 150
 #define LIMIT_MS 3000
 
+static bool is_gentle;
+
 /* Asks 127.0.0.1:port until there are n results, or 15 s have passed. */
 static void ask(int port, const char *name, const struct cert *ca, size_t n, struct probe_log *out)
 {
@@ -25,7 +27,7 @@ static void ask(int port, const char *name, const struct cert *ca, size_t n, str
 
 	buf_puts(&pem, ca->cert_pem);
 	p = probe_open(&(struct probe_options){ .targets = &target, .n = 1, .name = name, .ca = &pem,
-						.limit_ms = LIMIT_MS }, &err);
+						.limit_ms = LIMIT_MS, .is_gentle = is_gentle }, &err);
 	assert_non_null(p);
 	do {
 		probe_log_release(out);
@@ -71,6 +73,22 @@ static void a_request_that_hangs_hides_nothing(void **state)
 	assert_int_equal(answers + timeouts, l.n);
 }
 
+static void a_gentle_probe_spares_a_server_that_hangs(void **state)
+{
+	auto_probe_log struct probe_log l = { 0 };
+	struct server s;
+
+	(void)state;
+	server_start(&s);
+	for (int i = 0; i < SERVER_MAX; i++)
+		s.answers[i] = ANSWER_STALL;
+	is_gentle = true;
+	ask(s.port, "127.0.0.1", &test_ca, 2, &l);
+	is_gentle = false;
+	server_stop(&s);
+	assert_true(l.v[1].ms - l.v[0].ms >= 1000);
+}
+
 static void results_are_told_apart(void **state)
 {
 	(void)state;
@@ -107,6 +125,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_that_hangs_hides_nothing),
+		cmocka_unit_test(a_gentle_probe_spares_a_server_that_hangs),
 		cmocka_unit_test(results_are_told_apart),
 		cmocka_unit_test(who_answers_without_a_certificate_of_the_cluster_is_foreign),
 		cmocka_unit_test(nobody_there_is_refused_at_once),

@@ -368,16 +368,39 @@ static void a_check_that_misjudges_its_node_is_a_problem(void **state)
 	for (int i = 0; i < 3; i++)
 		c->st.nodes[i].check_fails = true;
 	c->st.nodes[0].api.ms = 900; /* its check is right */
-	c->st.nodes[2].api.ms = 900; /* the operator is far away */
-	c->steps[0].facts.selinux_denies = c->steps[1].facts.selinux_denies = (char *)"";
-	c->steps[2].facts.selinux_denies = (char *)"keepalived_connect_any ";
+	c->st.nodes[2].check_blind = strdup("curl-denied");
 	status_judge(&c->st);
 	assert_said(c, false, "m2: keepalived's check does not reach the API server, which is healthy; check 'journalctl",
-		    "m3: keepalived's check does not reach the API server, which is healthy; run 'hactl apply --install'", NULL);
+		    "m3: the VIP's check is blind: AppArmor or SELinux confines curl; add '/run/hactl-* rw,", NULL);
 	end(c);
 }
 
-static void a_vip_that_has_moved_too_often_is_a_risk(void **state)
+static void a_check_without_effect_is_a_problem(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->steps[0].facts.check_stopped = true;
+	c->st.nodes[1].check_blind = strdup("claim-unread");
+	status_judge(&c->st);
+	assert_said(c, false, "m1: the VIP's check is not running, or hangs", "m2: keepalived does not watch /run/hactl-vip.claim", NULL);
+	end(c);
+}
+
+static void a_check_with_a_weakness_is_a_risk(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[0].check_blind = strdup("certificate");
+	c->st.nodes[1].check_restarted = c->st.nodes[2].vip_unwanted = true;
+	status_judge(&c->st);
+	assert_said(c, true, "m1: the VIP's check cannot log in", "m2: the VIP's check ended or hung",
+		    "m3: another node serves better, but does not take the VIP", NULL);
+	end(c);
+}
+
+static void a_vip_that_the_load_follows_is_a_risk(void **state)
 {
 	struct fixture *c = healthy(3);
 
@@ -751,7 +774,9 @@ int main(void)
 		cmocka_unit_test(a_kubelet_without_resolv_conf_is_a_problem),
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
 		cmocka_unit_test(a_check_that_misjudges_its_node_is_a_problem),
-		cmocka_unit_test(a_vip_that_has_moved_too_often_is_a_risk),
+		cmocka_unit_test(a_check_without_effect_is_a_problem),
+		cmocka_unit_test(a_check_with_a_weakness_is_a_risk),
+		cmocka_unit_test(a_vip_that_the_load_follows_is_a_risk),
 		cmocka_unit_test(each_program_that_the_check_lacks_is_a_risk),
 		cmocka_unit_test(a_holder_behind_a_closed_port_is_named),
 		cmocka_unit_test(api_servers_that_shut_down_without_a_delay_are_one_risk),

@@ -50,7 +50,7 @@ struct sim_node {
 	bool waits;   /* its etcd listens, but finds no leader */
 	bool damaged; /* its etcd does not start again */
 	bool kubelet_stopped;
-	bool forwarding_off, selinux_denies;
+	bool forwarding_off;
 	int ahead_ms; /* of its clock */
 	enum sim_certs certs;   /* of its control plane */
 	bool kubelet_ended;     /* the certificate of its kubelet */
@@ -681,8 +681,6 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		sim_restart_kubelet(n);
 	else if (strstr(script, "/etc/sysctl.d/hactl.conf"))
 		n->forwarding_off = false;
-	else if (strstr(script, "setsebool -P keepalived_connect_any=1"))
-		n->selinux_denies = false;
 	else if (strstr(script, "finish-init"))
 		sim_clean(n, script);
 	else if (strstr(script, "mv -f .keepalived.conf.hactl \"$conf\"")) {
@@ -815,8 +813,6 @@ static inline void sim_facts(const struct sim_node *n, struct buf *out)
 		   n->number, n->number);
 	if (n->sim->bare || n->forwarding_off)
 		buf_puts(out, "forwarding_off=ipv4/ip_forward \n");
-	if (n->selinux_denies)
-		buf_puts(out, "selinux_denies=keepalived_connect_any \n");
 	if (n->cgroup_v1)
 		buf_puts(out, "cgroup_v1=refused\n");
 	if (!n->sim->bare)

@@ -108,10 +108,9 @@ static void forwarding_is_turned_on_with_install(void **state)
 
 	(void)state;
 	sim_start(&s);
-	s.nodes[1].forwarding_off = s.nodes[2].selinux_denies = true;
+	s.nodes[1].forwarding_off = true;
 	assert_applies(&s, true);
 	assert_false(s.nodes[1].forwarding_off);
-	assert_false(s.nodes[2].selinux_denies);
 	sim_stop(&s);
 }
 

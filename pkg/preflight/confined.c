@@ -1,0 +1,46 @@
+/* Finds where SELinux or AppArmor would keep HAProxy or the VIP's check from their work. */
+#include <string.h>
+
+#include "ha/ha.h"
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
+
+const char *preflight_selinux_denies(const struct node *n)
+{
+	if (!n->inv->control_plane || !run_has_haproxy(n->run))
+		return NULL;
+	return strstr(n->facts.selinux_denies, "haproxy") ? "haproxy_connect_any=1" : NULL;
+}
+
+static void check_selinux(const struct node *n)
+{
+	const char *booleans = preflight_selinux_denies(n);
+
+	if (booleans && !preflight_would_install(n))
+		PROBLEM(n, "selinux-denies",
+			"SELinux does not let HAProxy connect to API servers\n"
+			"run hactl with --install, or 'setsebool -P %s' on the node",
+			booleans);
+}
+
+static void check_apparmor(struct node *n)
+{
+	const char *denied = n->facts.apparmor_denies;
+
+	if (!n->inv->control_plane || !run_has_vip(n->run))
+		return;
+	if (strstr(denied, "curl"))
+		run_warn(n, "AppArmor confines curl, so the VIP stays on this node if it stops "
+			    "serving; " HA_APPARMOR_CURL);
+	if (strstr(denied, "haproxy") && run_has_haproxy(n->run))
+		PROBLEM(n, "apparmor-denies",
+			"AppArmor does not let HAProxy create its sockets\n"
+			"add '/run/hactl-haproxy* rwlk,' to /etc/apparmor.d/local/haproxy, and run "
+			"'systemctl reload apparmor' on the node");
+}
+
+void preflight_check_confinement(struct node *n)
+{
+	check_selinux(n);
+	check_apparmor(n);
+}

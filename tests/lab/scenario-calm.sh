@@ -1,0 +1,132 @@
+#!/bin/bash
+# The VIP moves only if that gains something: not on an overbooked host, not if its check dies, not in an upgrade unless
+# hactl asks for it. The cluster is made by an earlier hactl, and gets the present files without an outage.
+#   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart|upgrade...]     only these parts
+upgrades=yes
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+C=(--config "$W/hactl.yaml")
+
+well() { hactl status "${C[@]}" && one_holder; }
+says() { grep -F "$1" <<<"$(hactl status "${C[@]}")"; }
+has_left() { one_holder && [ "$(holder)" != "$1" ]; }
+# takeovers FROM: how often a node has got the VIP.
+takeovers() { awk -v from="$1" '$1 >= from && $3 && !has[$2] { n++ } { has[$2] = $3 } END { print n + 0 }' "$W/holders"; }
+# vacant FROM: the longest time without a holder, in ms.
+vacant() {
+  awk -v from="$1" '{ n += $3 - has[$2]; has[$2] = $3; if (since && $1 >= from && $1 - since > most) most = $1 - since; since = n ? 0 : $1 }
+    END { printf "%d", 1000 * most }' "$W/holders"
+}
+stayed() { holds "    the VIP stays" [ "$(moves_since "$1")" = 0 ]; }
+no_request_failed() { gone_since "$1" && holds "    no request fails" no_more $((${lost%/*} + ${unwritten%/*})) 0; }
+
+# ticks NODE: CPU time of the control plane, and of keepalived with its check, with their children that have ended.
+ticks() {
+  lab ssh "$1" 'sum() { for pid; do cat /proc/$pid/stat; done 2>/dev/null | awk "{ n += \$14 + \$15 + \$16 + \$17 } END { print n }"; }
+    echo $(sum $(pgrep -x "kube-apiserver|etcd|kube-controller|kube-scheduler")) \
+      $(sum $(grep -lE "/(keepalived|hactl-vip).service" /proc/[0-9]*/cgroup | cut -d/ -f3))'
+}
+cost() {
+  local n
+  watch_end
+  sleep 10
+  for n in m1 m2 m3; do ticks $n; done >"$W/before"
+  sleep 60
+  for n in m1 m2 m3; do ticks $n; done | paste "$W/before" - | awk '{ plane += $3 - $1; check += $4 - $2
+    printf "      m%d: %.1f %%\n", NR, 100 * ($4 - $2) / ($3 - $1) }
+    END { printf "      keepalived and its check take %.1f %% of the CPU time of the idle control plane\n", 100 * check / plane }'
+  watch
+}
+
+limit_all() { local n; for n in m1 m2 m3; do lab slow $n "$1"; done; }
+overbooked() {
+  local from
+  from=$(now)
+  for _ in 1 2 3; do limit_all "${PERCENT:-25}" && sleep 30 && limit_all 0 && sleep 10; done
+  gone_since "$from"
+  holds "all nodes have a quarter of a CPU, three times: at most 1 move ($(takeovers "$from"))" no_more "$(takeovers "$from")" 1
+  holds "    and always a holder ($(vacant "$from") ms without)" no_more "$(vacant "$from")" 50
+  [ "$(takeovers "$from")" = 0 ] || sleep 60   # until then, the new holder expects the load to follow the VIP
+}
+
+is_taken() { [ "$(takeovers "$1")" = 1 ]; }
+starves() {
+  local at from status
+  at=$(holder) from=$(now)
+  lab slow "$at" 5
+  within 9 is_taken "$from"
+  status=$?
+  lab slow "$at" 0
+  [ $status = 0 ] && within 5 has_left "$at"
+}
+starved() {
+  holds "a holder with 5 % of a CPU gives way within 10 s" starves
+  watch_end
+  within 60 well && sleep 20
+  holds "    also without clients" starves
+  watch
+}
+
+watcher() {
+  local at from
+  at=$(holder) from=$(now)
+  lab ssh "$at" systemctl kill -s KILL hactl-vip
+  holds "the check is killed: systemd starts it again, and status says so" within 20 says "$at: the VIP's check ended or hung"
+  lab ssh "$at" systemctl kill -s STOP hactl-vip
+  holds "the check hangs: status says so" within 12 says "$at: the VIP's check is not running, or hangs"
+  holds "    and systemd starts it again" within 30 well
+  lab ssh "$at" 'pkill -STOP -f "[a]sk.own"; sleep 4; pkill -CONT -f "[a]sk.own"'
+  lab ssh "$at" systemctl stop hactl-vip
+  holds "the check is stopped: status says so" within 12 says "$at: the VIP's check is not running"
+  holds "    and apply starts it" eval 'hactl apply "${C[@]}" && well'
+  stayed "$from"
+}
+
+unwanted() {
+  local at n from others
+  at=$(holder) from=$(now)
+  others=$(masters | grep -vx "$at")
+  for n in $others; do lab ssh "$n" systemctl stop keepalived; done
+  lab ssh "$at" pkill -STOP -x kube-apiserver
+  holds "the holder hangs, and no other keepalived runs: status says so" within 30 says "$at: another node serves better, but does not take"
+  stayed "$from"
+  for n in $others; do lab ssh "$n" systemctl start keepalived; done
+  holds "    until one does" within 10 has_left "$at"
+  lab ssh "$at" pkill -CONT -x kube-apiserver
+}
+
+restart() {
+  local from
+  from=$(now)
+  holds "hactl restarts the holder" hactl restart "$(holder)" --yes "${C[@]}"
+  grep 'the API was' "$W/said" | sed 's/^/      | /'
+  no_request_failed "$from"
+}
+
+upgrade() {
+  local from asked
+  from=$(now)
+  mkdir "$W/images" && ln -s "$cache/$LAB_NEXT/images/coredns.tar" "$W/images/"
+  holds "hactl upgrades the cluster" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" --images "$W/images" "${C[@]}"
+  grep 'the API was' "$W/said" | sed 's/^/      | /'
+  asked=$(grep -c 'handed over the VIP' "$W/said")
+  gone_since "$from"
+  holds "    it asked for $asked of $(takeovers "$from") moves" [ "$asked" = "$(takeovers "$from")" ]
+}
+
+must "the earlier hactl is built" build_earlier
+fresh 3 1
+must "it makes a cluster" earlier apply "${C[@]}"
+must "which clients use" admin
+lab ssh m1 'systemctl stop keepalived; sleep 1; systemctl start keepalived; sleep 2'   # the holder has a low priority
+watch
+watch_holders
+from=$(now)
+must "apply gives it the present files" hactl apply "${C[@]}"
+sleep 3
+holds "    and status has no complaint about the VIP" eval '! hactl status "${C[@]}" | grep -E "VIP.s check|keepalived is not"'
+stayed "$from"
+no_request_failed "$from"
+for part in ${*:-cost overbooked starved watcher unwanted restart upgrade}; do
+  holds "all is well before" within 120 well && "$part"
+done
