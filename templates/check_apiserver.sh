@@ -26,5 +26,5 @@ install) install_service ;;
 start) start_service ;;
 stopping) keepalived_stops ;;
 stopped) keepalived_stopped ;;
-*) start_service && ! grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' $run.state ;; # for a vrrp_script
+*) start_service && ! has_given_way ;; # for a vrrp_script
 esac

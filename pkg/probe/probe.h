@@ -102,7 +102,7 @@ struct probe_options {
 	int limit_ms;         /* time limit of a request. Use less than 1 s: a lost first packet
 			       * is sent again after 1 s, and such a request must count as failed */
 	/* Spares a server that is busy: keeps connections, and asks only once a second while a
-	 * request waits. limit_ms can be long, since a connection that takes 1 s counts as refused.
+	 * request waits. limit_ms can be long, since a connection that takes 1 s counts as lost.
 	 */
 	bool is_gentle;
 };

@@ -15,6 +15,7 @@
 /* Open requests per target. */
 #define FLIGHT_MAX 64
 #define ANSWER_MAX 65536
+#define RETRANSMIT_MS 200 /* the least after which TCP sends data again */
 #define RESEND_MS 1000 /* after which TCP sends a first packet again */
 
 struct request {
@@ -142,16 +143,24 @@ static void start_due(struct probe *p, int64_t now_ms)
 	}
 }
 
+/* For a connection, or on one that had died. libcurl repeats such a request like a redirection. */
+static bool has_waited_in_vain(CURL *c)
+{
+	curl_off_t connect_us = 0, repeat_us = 0;
+
+	curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connect_us);
+	curl_easy_getinfo(c, CURLINFO_REDIRECT_TIME_T, &repeat_us);
+	return connect_us >= RESEND_MS * 1000 || repeat_us >= RETRANSMIT_MS * 1000;
+}
+
 static enum probe_result result_of(const struct lane *l, CURL *c, CURLcode code)
 {
-	curl_off_t connect_us = 0;
 	long status = 0;
 
 	switch (code) {
 	case CURLE_OK:
-		curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connect_us);
-		if (l->probe->is_gentle && connect_us >= RESEND_MS * 1000)
-			return PROBE_REFUSED;
+		if (l->probe->is_gentle && has_waited_in_vain(c))
+			return PROBE_LOST;
 		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
 		return status == 200 || (!l->cert.len && (status == 401 || status == 403)) ?
 			       PROBE_OK :

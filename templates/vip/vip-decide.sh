@@ -65,9 +65,9 @@ measure_while() {
 
 # If a node becomes slow as soon as it has the VIP, the load has come with the VIP, and would move on with it.
 load_follows() {
-	((holds && is_slow)) && { ((waits - took < 15000)) || is_restless; } || return
+	((holds && is_slow && now - served < 10000)) || return
+	((now - took < 20000)) || is_restless || return
 	restless=$now
-	((now - served < 30000))
 }
 
 # The first answer only begins a lead: it may have waited for an election, or for a new connection.
@@ -111,7 +111,7 @@ decide() {
 	if is_unheard; then
 		verdict=unheard
 	elif is_cut_off; then
-		verdict=cut-off
+		verdict=cut-off better=${better:-0} # afterwards, it must serve first
 	elif [[ $better ]]; then
 		verdict=worse
 	else

@@ -53,7 +53,8 @@ keepalived_stops() { ! has_vip || drain || :; }
 # An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first.
 keepalived_stopped() {
 	let_go
-	rm -f "$run.rival" "$run.claim"
+	rm -f "$run.rival"
+	[[ ${SERVICE_RESULT:-} != success ]] || rm -f "$run.claim" # otherwise, the watcher may continue
 	[[ $(systemctl is-system-running) == stopping ]] || return 0
 	hand_over_etcd >/dev/null
 	pod_end TERM kube-apiserver

@@ -5,8 +5,8 @@ host_of() { host=${1%:*} host=${host#[} host=${host%]}; }
 # A node's kernel takes or refuses a connection, however slow its API server is. Reports "port", or bash's "... refused".
 knocks=()
 knock() {
-	local other host
-	kill "${knocks[@]}" 2>/dev/null
+	local other host pid
+	for pid in $(jobs -pr); do [[ " ${knocks[*]} " != *" $pid "* ]] || kill "$pid"; done
 	knocks=()
 	for other in "${others[@]}"; do
 		host_of "$other"

@@ -54,7 +54,7 @@ act() {
 	decide
 	if [[ $verdict != "$before" ]]; then
 		changed=$now
-		tell_change
+		[[ $before,$verdict == cut-off,worse ]] || tell_change
 		[[ $before != unheard ]] || rm -f "$run.rival"
 		[[ $verdict != unheard ]] || : >"$run.rival"
 		[[ $before,$verdict,$grade,$holds != ready,worse,unready,1 ]] || say_goodbye
@@ -70,7 +70,7 @@ ask_all() {
 	! has_rival || pace=$HURRY_MS
 	every $pace others || return 0
 	ask own && ask again
-	((holds)) || [[ $verdict != worse ]] || return 0
+	((holds || now - served < 10000)) || [[ $verdict != worse ]] || return 0 # no answer of others could help it
 	for i in "${!others[@]}"; do ask "$i"; done
 	has_doubt && ((${#others[@]} && ${#since[@]} == 0 && now - waits >= DOUBT_MS + HURRY_MS)) &&
 		has_joined && every 1000 knock && heard_knock && knock
@@ -135,11 +135,12 @@ start_helpers() {
 }
 has_helpers() { for pid in "${helpers[@]}"; do kill -0 "$pid" || return; done; }
 
+has_given_way() { grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' "$run.state"; }
 # Continues where an earlier watcher has ended. With preempt, a node takes the VIP back only after it has served.
 resume() {
 	clock
 	! has_vip || holds=1
-	((!preempt || holds || !${#others[@]})) || better=0 verdict=worse
+	if ((${#others[@]})) && { ((preempt && !holds)) || has_given_way; }; then better=0 verdict=worse; fi
 	[[ ! -e $run.rival ]] || aside=$now entry_served=$now verdict=unheard
 	set_claim
 	chcon -t keepalived_var_run_t "$run.claim" 2>/dev/null

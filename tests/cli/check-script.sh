@@ -130,8 +130,8 @@ soon "it recovers" claims 29
 soon "it has been the only holder for a while" is_logged 12 object 9
 echo 02:00:00:00:00:0D >taken
 soon "the earlier holder leaves VRRP" test -e vip.rival
-soon "it returns when the VIP does not answer" test ! -e vip.rival
 rm taken
+soon "it returns when the VIP does not answer" test ! -e vip.rival
 grep -q "127.0.0.13:$port has it, too" journal || die "the journal does not say why: $(cat journal)"
 
 # ---- the server's certificate

@@ -37,7 +37,7 @@ hactl config explain vip -c one.yaml | grep -Eq '^power cut +alpha +no node +unt
 sed 's/^endpoint: .*/endpoint: 192.0.2.9:8443\nloadBalancer: haproxy/' hactl.yaml >haproxy.yaml
 hactl config explain vip -c haproxy.yaml >text
 grep -q '^the holder asks its HAProxy every 400 ms' text || die "what is checked is not told"
-grep -Eq '^HAProxy stops +alpha +beta +0 to 625 ms$' text || die "HAProxy may stop"
+grep -Eq '^HAProxy stops +alpha +beta +0 to 1525 ms$' text || die "HAProxy may stop"
 ! grep -q '^the API server\|^etcd' text || die "an API server behind HAProxy moves the virtual IP"
 hactl config explain vip -c haproxy.yaml -o json | grep -q '"checked":"haproxy"' || die "scripts are not told what is checked"
 echo 'vip: {provider: none}' | cat hactl.yaml - >none.yaml

@@ -98,7 +98,7 @@ unwanted() {
 restart() {
   local from
   from=$(now)
-  holds "hactl restarts the holder" hactl restart "$(holder)" --yes "${C[@]}"
+  holds "hactl restarts the holder" hactl restart "$(holder)" "${C[@]}"
   grep 'the API was' "$W/said" | sed 's/^/      | /'
   no_request_failed "$from"
 }

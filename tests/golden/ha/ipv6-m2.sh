@@ -27,7 +27,7 @@ has_vip() { [[ $(ip -o addr show to "$vip") ]]; }
 DOUBT_MS=150      # after so long without an answer, the others are asked, too
 QUICK_MS=250      # no node is clearly better than this
 WHILE_MS=350      # the shortest while; keepalived adds two to three adverts, in which this node can still recover
-SLOW_MS=1000      # from here on, a while is long because machines are slow
+SLOW_MS=500       # an answer of a server under load
 LONG_WHILE_MS=5000
 NEVER=-1000000000
 
@@ -71,23 +71,23 @@ heard_own() { # GRADE MS
 measure_while() {
 	while_ms=$((20 * sum[$1] / count[$1]))
 	((now - slowest_at >= 10000 || while_ms >= 3 * slowest)) || while_ms=$((3 * slowest))
-	is_slow=$((while_ms >= SLOW_MS))
 	# After a lost quorum, each server needs its own time to recover.
 	((while_ms < LONG_WHILE_MS && since[$1] - waits < 4000)) || while_ms=$LONG_WHILE_MS
-	[[ $grade != refuses && $grade != unready ]] || while_ms=0 is_slow=0
+	[[ $grade != refuses && $grade != unready ]] || while_ms=0
 	((while_ms >= WHILE_MS)) || while_ms=$WHILE_MS
 }
 
 # If a node becomes slow as soon as it has the VIP, the load has come with the VIP, and would move on with it.
 load_follows() {
-	((holds && is_slow)) && { ((waits - took < 15000)) || is_restless; } || return
+	[[ $grade != refuses && $grade != unready ]] || return
+	((holds && slowest >= SLOW_MS && slowest_at > took && now - served < 10000)) || return
+	((now - took < 20000)) || is_restless || return
 	restless=$now
-	((now - served < 30000))
 }
 
 # The first answer only begins a lead: it may have waited for an election, or for a new connection.
 heard_other() { # NUMBER GRADE MS
-	local while_ms is_slow
+	local while_ms
 	[[ $2 == fails ]] || unreached=0
 	[[ $2 == serves ]] || { unset "since[$1]" && return; }
 	answered[$1]=$now
@@ -126,7 +126,7 @@ decide() {
 	if is_unheard; then
 		verdict=unheard
 	elif is_cut_off; then
-		verdict=cut-off
+		verdict=cut-off better=${better:-0} # afterwards, it must serve first
 	elif [[ $better ]]; then
 		verdict=worse
 	else
@@ -237,8 +237,8 @@ host_of() { host=${1%:*} host=${host#[} host=${host%]}; }
 # A node's kernel takes or refuses a connection, however slow its API server is. Reports "port", or bash's "... refused".
 knocks=()
 knock() {
-	local other host
-	kill "${knocks[@]}" 2>/dev/null
+	local other host pid
+	for pid in $(jobs -pr); do [[ " ${knocks[*]} " != *" $pid "* ]] || kill "$pid"; done
 	knocks=()
 	for other in "${others[@]}"; do
 		host_of "$other"
@@ -322,7 +322,7 @@ act() {
 	decide
 	if [[ $verdict != "$before" ]]; then
 		changed=$now
-		tell_change
+		[[ $before,$verdict == cut-off,worse ]] || tell_change
 		[[ $before != unheard ]] || rm -f "$run.rival"
 		[[ $verdict != unheard ]] || : >"$run.rival"
 		[[ $before,$verdict,$grade,$holds != ready,worse,unready,1 ]] || say_goodbye
@@ -338,7 +338,7 @@ ask_all() {
 	! has_rival || pace=$HURRY_MS
 	every $pace others || return 0
 	ask own && ask again
-	((holds)) || [[ $verdict != worse ]] || return 0
+	((holds || now - served < 10000)) || [[ $verdict != worse ]] || return 0 # no answer of others could help it
 	for i in "${!others[@]}"; do ask "$i"; done
 	has_doubt && ((${#others[@]} && ${#since[@]} == 0 && now - waits >= DOUBT_MS + HURRY_MS)) &&
 		has_joined && every 1000 knock && heard_knock && knock
@@ -403,11 +403,12 @@ start_helpers() {
 }
 has_helpers() { for pid in "${helpers[@]}"; do kill -0 "$pid" || return; done; }
 
+has_given_way() { grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' "$run.state"; }
 # Continues where an earlier watcher has ended. With preempt, a node takes the VIP back only after it has served.
 resume() {
 	clock
 	! has_vip || holds=1
-	((!preempt || holds || !${#others[@]})) || better=0 verdict=worse
+	if ((${#others[@]})) && { ((preempt && !holds)) || has_given_way; }; then better=0 verdict=worse; fi
 	[[ ! -e $run.rival ]] || aside=$now entry_served=$now verdict=unheard
 	set_claim
 	chcon -t keepalived_var_run_t "$run.claim" 2>/dev/null
@@ -546,7 +547,8 @@ keepalived_stops() { ! has_vip || drain || :; }
 # An API server whose etcd stops at the same time can hang until systemd kills it after 90 s. So it goes first.
 keepalived_stopped() {
 	let_go
-	rm -f "$run.rival" "$run.claim"
+	rm -f "$run.rival"
+	[[ ${SERVICE_RESULT:-} != success ]] || rm -f "$run.claim" # otherwise, the watcher may continue
 	[[ $(systemctl is-system-running) == stopping ]] || return 0
 	hand_over_etcd >/dev/null
 	pod_end TERM kube-apiserver
@@ -648,5 +650,5 @@ install) install_service ;;
 start) start_service ;;
 stopping) keepalived_stops ;;
 stopped) keepalived_stopped ;;
-*) start_service && ! grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' $run.state ;; # for a vrrp_script
+*) start_service && ! has_given_way ;; # for a vrrp_script
 esac
