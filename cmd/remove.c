@@ -92,7 +92,7 @@ static enum run_part part(const void *data, const struct inv_node *n)
 
 	if (o->successor && !strcmp(o->successor, n->name))
 		return RUN_TARGET;
-	return n->control_plane || o->control_plane ? RUN_HELPER : RUN_ABSENT;
+	return n->control_plane ? RUN_HELPER : o->control_plane ? RUN_BYSTANDER : RUN_ABSENT;
 }
 
 static int check_terminal(const struct remove_opts *o, const char *command, struct err *err)

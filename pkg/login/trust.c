@@ -327,6 +327,12 @@ int login_trust_save(struct login_trust *t, struct err *err)
 	return rc;
 }
 
+static bool is_stranger(const struct login_trust *t, const struct known_result *found)
+{
+	return found->verdict == KNOWN_NOT_FOUND && !t->login->host_key && !t->accepted.len &&
+	       !t->authority;
+}
+
 int login_trust_judge(struct login_trust *t, const char *key, size_t len, struct err *err)
 {
 	auto_free char *host = login_name(t->login);
@@ -339,7 +345,8 @@ int login_trust_judge(struct login_trust *t, const char *key, size_t len, struct
 	pthread_rwlock_unlock(&t->files->lock);
 	rc = judge(t, &shown, &found, err);
 	if (rc)
-		login_set_contact(t->login, REMOTE_UNTRUSTED);
+		login_set_contact(t->login,
+				  is_stranger(t, &found) ? REMOTE_STRANGER : REMOTE_UNTRUSTED);
 	known_result_release(&found);
 	buf_release(&shown.print);
 	buf_release(&shown.line);

@@ -80,7 +80,7 @@ static int look_session(struct node *n, struct err *err)
 	if (!n->address && node_resolve(n, err) < 0)
 		return leave_out(n, err);
 	n->remote = opt->connect(opt->ctx, n->inv, n->address, &n->contact, err);
-	if (n->contact == REMOTE_UNTRUSTED)
+	if (n->contact == REMOTE_UNTRUSTED || (n->contact == REMOTE_STRANGER && !n->bystander))
 		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
 	return n->remote ? 0 : leave_out(n, err);
 }
@@ -186,7 +186,7 @@ static struct remote *try_for_a_while(struct node *n, enum remote_contact *conta
 	do {
 		err_clear(why);
 		fresh = opt->connect(opt->ctx, n->inv, n->address, contact, why);
-	} while (!fresh && *contact != REMOTE_UNTRUSTED && !remote_interrupted() &&
+	} while (!fresh && *contact < REMOTE_STRANGER && !remote_interrupted() &&
 		 run_pause(n->run, &poll));
 	return fresh;
 }
@@ -225,7 +225,7 @@ static int connect_again(struct node *n, struct err *err)
 	run_lock_forget(n);
 	fresh = try_for_a_while(n, &contact, &why);
 	if (!fresh)
-		return give_up(n, contact == REMOTE_UNTRUSTED, &why, err);
+		return give_up(n, contact >= REMOTE_STRANGER, &why, err);
 	if (run_lock_move(n, fresh, &why) < 0) {
 		remote_close(fresh);
 		return give_up(n, false, &why, err);

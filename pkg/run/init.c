@@ -83,6 +83,7 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 							  .run = r,
 							  .stale = true,
 							  .target = takes >= RUN_TARGET,
+							  .bystander = takes == RUN_BYSTANDER,
 							  .dead = takes == RUN_DEAD };
 	}
 	return 0;

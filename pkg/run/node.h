@@ -19,6 +19,7 @@ struct node {
 	char *asked_paths;            /* node_paths() when the facts were read */
 	bool stale;                   /* a step has changed the node since then */
 	bool target;                  /* this run is about the node; others only help */
+	bool bystander;               /* see enum run_part */
 	bool failed;                  /* run_each() skips it from now on */
 	bool dead;                    /* the machine is gone for good, and is not contacted */
 	bool rests;                   /* HAProxy sends it no new connections */

@@ -4,9 +4,10 @@
 
 #include "run/run.h"
 
-/* How a node takes part. ABSENT: not at all. HELPER: used if it can be reached. TARGET: the run
- * fails without it. DEAD: the run is about a machine that is gone, and does not contact it. */
-enum run_part { RUN_ABSENT, RUN_HELPER, RUN_TARGET, RUN_DEAD };
+/* How a node takes part. ABSENT: not at all. BYSTANDER: a helper that is also skipped if its host
+ * key is unknown. HELPER: used if it can be reached. TARGET: the run fails without it. DEAD: the
+ * run is about a machine that is gone, and does not contact it. */
+enum run_part { RUN_ABSENT, RUN_BYSTANDER, RUN_HELPER, RUN_TARGET, RUN_DEAD };
 
 /* Selects the nodes of inv by their part, and reads kubeadm.config. */
 int run_init(struct run *r, const struct inventory *inv, const struct run_options *opt,
