@@ -1,11 +1,13 @@
 #include <string.h>
 
+#include "addons/addons.h"
 #include "base/clock.h"
 #include "cmd.h"
 #include "run/lock.h"
 #include "session/session.h"
 #include "status/status.h"
 #include "steps/steps.h"
+#include "verify/verify.h"
 
 static const struct cli_opt opts[] = {
 	SESSION_OPTS_CHANGE,
@@ -77,8 +79,12 @@ static int check_health(struct run *r, struct err *err)
 
 static int apply(struct run *r, struct err *err)
 {
-	r->reads_health = true;
-	if (steps_apply(r, err) < 0)
+	int rc;
+
+	r->reads_health = r->installs_addons = true;
+	rc = steps_apply(r, err);
+	addons_free(r);
+	if (rc < 0 || (r->changed_plugin && verify_cluster(r, r->inv->timeouts.ready_ms, err) < 0))
 		return -1;
 	return check_health(r, err);
 }
@@ -102,20 +108,24 @@ const struct cli_cmd cmd_apply = {
 	.name = "apply",
 	.synonym = "create",
 	.summary = "create or complete the cluster described in hactl.yaml",
-	.description =
-		"Checks every node, configures the VIP, runs kubeadm init on the first "
-		"control-plane node, copies the PKI to the others, joins them and the "
-		"workers, and waits until every node is Ready or lacks only a network plugin.\n\n"
-		"Run it again at any time: it skips what is done and continues an "
-		"interrupted run. Name nodes to work only on those.\n\n"
-		"Once there is a cluster, a node that is off does not stop the others. Exit "
-		"status 4 means that hactl has skipped such a node.\n\n"
-		"At the end it checks the cluster's health. Exit status 7 means that the "
-		"cluster is not healthy, even if nothing was changed.\n\n"
-		"kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
+	.description = "Checks every node, configures the VIP, runs kubeadm init on the first "
+		       "control-plane node, copies the PKI to the others, joins them and the "
+		       "workers, and waits until every node is Ready or lacks only a network "
+		       "plugin. It installs networkPlugin and addons, if hactl.yaml has them, and "
+		       "runs 'hactl verify' after it has changed the plugin.\n\n"
+		       "With --install, the nodes need only sshd: hactl installs and sets up "
+		       "everything else. It checks all of them before it changes one, and never "
+		       "upgrades a node that has joined.\n\n"
+		       "Run it again at any time: it skips what is done and continues an "
+		       "interrupted run. Name nodes to work only on those.\n\n"
+		       "Once there is a cluster, a node that is off does not stop the others. Exit "
+		       "status 4 means that hactl has skipped such a node.\n\n"
+		       "At the end it checks the cluster's health. Exit status 7 means that the "
+		       "cluster is not healthy, even if nothing was changed.\n\n"
+		       "kubeadm's output is in ~/.local/state/hactl/NAME/NODE.log.",
 	.examples = "# create a cluster in one line\n"
 		    "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 | hactl apply "
-		    "--config -\n"
+		    "--install --config -\n"
 		    "# show what would change\n"
 		    "hactl apply --dry-run",
 	.operands = "[NODE...]",

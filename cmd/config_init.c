@@ -10,8 +10,11 @@
 struct init_opts {
 	const char *vip, *name, *pod_subnet;
 	struct strs workers;
+	int plugin;
 	bool full;
 };
+
+static const char *const plugins[] = { "flannel", "calico", "cilium", "none", NULL };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct init_opts, vip, 0, "vip", "ADDRESS",
@@ -21,7 +24,9 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct init_opts, name, 0, "name", "NAME",
 		"name of the cluster (default: kubernetes)"),
 	OPT_STR(struct init_opts, pod_subnet, 0, "pod-subnet", "SUBNET",
-		"address range for pods, which most network plugins need"),
+		"address range for pods (default: 10.244.0.0/16, with a network plugin)"),
+	OPT_CHOICE(struct init_opts, plugin, 0, "network-plugin", plugins,
+		   "the network plugin that apply installs (default: flannel)"),
 	OPT_FLAG(struct init_opts, full, 0, "full", "describe every field"),
 	OPT_END,
 };
@@ -62,6 +67,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.vip = o->vip,
 		.name = o->name,
 		.pod_subnet = o->pod_subnet,
+		.plugin = plugins[o->plugin],
 		.control_plane = (const char *const *)operands,
 		.workers = (const char *const *)workers.v,
 		.full = o->full,

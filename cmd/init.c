@@ -1,3 +1,4 @@
+#include "addons/addons.h"
 #include "cmd.h"
 #include "session/session.h"
 #include "steps/steps.h"
@@ -14,15 +15,25 @@ static void narrow_targets(struct run *r)
 		r->nodes[i].target = &r->nodes[i] == r->now->seed;
 }
 
-static int init(struct run *r, struct err *err)
+static int create(struct run *r, struct err *err)
 {
 	if (steps_prepare(r, err) < 0)
 		return -1;
 	narrow_targets(r);
 	if (steps_settle(r, err) < 0 || steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 ||
-	    steps_files(r, err) < 0 || steps_init(r, err) < 0)
+	    steps_files(r, err) < 0 || steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
 	return steps_ready(r, err) < 0 ? -1 : steps_check_absent(r, err);
+}
+
+static int init(struct run *r, struct err *err)
+{
+	int rc;
+
+	r->installs_addons = true;
+	rc = create(r, err);
+	addons_free(r);
+	return rc;
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -41,11 +52,12 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_init = {
 	.name = "init",
 	.summary = "create the control plane on the first node",
-	.description = "Checks every node in hactl.yaml, and lists all problems before it changes "
-		       "anything. Then configures, tests and starts keepalived on every "
-		       "control-plane node, makes sure that exactly one of them holds the VIP, and "
-		       "runs kubeadm init on the first.\n\n"
-		       "Succeeds only when that node is Ready through the VIP.",
+	.description =
+		"Checks every node in hactl.yaml, and lists all problems before it changes "
+		"anything. Then configures, tests and starts keepalived on every "
+		"control-plane node, makes sure that exactly one of them holds the VIP, and "
+		"runs kubeadm init on the first. Installs networkPlugin, if hactl.yaml has it.\n\n"
+		"Succeeds only when that node is Ready through the VIP.",
 	.examples = "hactl init\nhactl init --dry-run\nhactl init --install --accept-new-host-keys",
 	.opts = opts,
 	.common = session_common_opts,

@@ -67,6 +67,11 @@ new=
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 	new=yes
 	! have containerd || ask_containerd &
+	if [ ! -d /proc/sys/net/bridge ]; then
+		put plugin_needs br_netfilter
+	elif [ -S /run/containerd/containerd.sock ] && grep -qs '^ *bin_dir *= *"/usr/lib/cni"' /etc/containerd/config.toml; then
+		put plugin_needs bin_dir
+	fi
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	case $sockets in *crio*) runtime=crio ;; *containerd*) runtime=containerd ;; *) runtime='containerd|crio' ;; esac
 	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox "$runtime" 2>/dev/null || echo none)/environ" | awk -F = '
@@ -190,7 +195,7 @@ if [ -s /etc/systemd/system/hactl-vip.service ]; then
 else
 	put drop_in_missing yes
 fi
-for tool in curl nft; do ! have $tool || put $tool yes; done
+for tool in curl nft kubectl; do ! have $tool || put $tool yes; done
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.
 untouched() {

@@ -7,7 +7,7 @@ exec 3>&1
 c() { crictl ${socket:+--runtime-endpoint "$socket"} "$@" 2>&1; }
 if command -v crictl && c info; then
 	has() { c inspecti "$1"; }
-	runs() { c ps -q --name "$1"; }
+	runs() { c ps -q --name "$1" | grep -x "[0-9a-f]*" || :; } # without its warnings
 	pull() { c pull "$1"; }
 elif command -v ctr; then # newer packages of kubeadm bring no crictl
 	has() { ctr -n k8s.io images ls -q "name==$1" | grep .; }

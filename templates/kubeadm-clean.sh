@@ -20,7 +20,7 @@ if [ "$how" = finish-init ]; then
 elif [ "$how" = reset ]; then
 	# If kubeadm failed in its own checks, there is nothing to reset.
 	if [ -f /etc/kubernetes/kubelet.conf ] || [ -f /etc/kubernetes/bootstrap-kubelet.conf ] ||
-	   [ -n "$(ls -A /etc/kubernetes/manifests 2>/dev/null)" ] || [ -f "$resetting" ]; then
+	   [ -n "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ] || [ -f "$resetting" ]; then
 		etcd=/etc/kubernetes/manifests/etcd.yaml
 		if [ -f "$etcd" ] && grep -qs etcd-data "$begun"; then
 			echo "etcd's directory had data before kubeadm init, and a reset would delete it; back it up, then run 'kubeadm reset' on the node" >&2

@@ -156,7 +156,7 @@ if [ "$verb" = upgrade ]; then
 	fi
 elif [ $rc = 0 ]; then
 	[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
-elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A /etc/kubernetes/manifests 2>/dev/null)" ]; then
+elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ]; then
 	rm -rf "$begun" "$dir/pki-before"
 	rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
 fi

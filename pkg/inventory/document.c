@@ -18,7 +18,8 @@ static const char *type_of(const struct inv_key *k)
 	case INV_STRS: return "list of words";
 	case INV_HOPS: return "word or list of words";
 	case INV_LABELS:
-	case INV_MAP: return "map";
+	case INV_MAP: return k->has_short_form ? "word or map" : "map";
+	case INV_LIST: return "list of maps";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
 	case INV_RETIRED: return "no effect";
@@ -156,7 +157,13 @@ static json_t *schema_value(const struct inv_key *k)
 	case INV_NODES:
 		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
 				 "items", schema_object(k->keys));
-	case INV_MAP: return schema_object(k->keys);
+	case INV_MAP:
+		if (k->has_short_form)
+			return json_pack("{s:[o, o]}", "anyOf", schema_value(k->keys),
+					 schema_object(k->keys));
+		return schema_object(k->keys);
+	case INV_LIST:
+		return json_pack("{s:s, s:o}", "type", "array", "items", schema_object(k->keys));
 	case INV_RETIRED: return json_pack("{s:b}", "deprecated", true);
 	default: return k->choices ? schema_choices(k) : schema_string(k->rule);
 	}

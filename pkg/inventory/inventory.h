@@ -50,6 +50,27 @@ struct inv_node {
 	size_t ntaints;
 };
 
+/* Documents for the cluster: a manifest, or a Helm chart. */
+struct inv_addon {
+	const char *name;             /* of the network plugin: NULL for the user's own */
+	const char *manifest, *chart; /* resolved paths, or URLs */
+	const char *repository;       /* URL; chart is then a name in it */
+	const char *version, *sha256;
+	const char *space;  /* for objects without a namespace */
+	const char *values; /* resolved path */
+};
+
+struct inv_mirror {
+	const char *url; /* without a final slash; NULL for the public address */
+	const char *key; /* resolved path; NULL for the publisher's */
+};
+
+struct inv_registry {
+	const char *name; /* "registry.k8s.io" */
+	const char *url;
+	const char *ca; /* resolved path, or NULL */
+};
+
 enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
 enum inv_load_balancer { INV_LB_NONE, INV_LB_HAPROXY };
 
@@ -62,8 +83,21 @@ struct inventory {
 	const char *kubernetes_version; /* NULL for the version of kubeadm on the nodes */
 	const char *pod_subnet;         /* "10.244.0.0/16,fd01::/48"; may be NULL */
 	bool schedulable;
-	struct inv_ssh ssh;     /* of the cluster; each node's ssh includes it */
-	struct inv_node *nodes; /* control plane first, both in the file's order */
+	struct inv_addon plugin; /* see inventory_has_plugin() */
+	struct inv_addon *addons;
+	size_t naddons;
+	struct {
+		struct inv_mirror kubernetes, containerd;
+		struct inv_registry *registries;
+		size_t nregistries;
+	} mirrors;
+	struct {
+		const char *url, *url_file; /* at most one; the latter is a resolved path */
+		struct strs except;
+	} proxy;
+	const char *containerd_config; /* resolved path, or NULL */
+	struct inv_ssh ssh;            /* of the cluster; each node's ssh includes it */
+	struct inv_node *nodes;        /* control plane first, both in the file's order */
 	size_t nnodes, ncontrol_plane;
 	enum inv_load_balancer load_balancer;
 	struct {
@@ -104,6 +138,9 @@ int inventory_parse(const char *path, const char *text, size_t len, struct inven
 int inventory_unreadable(const char *path, struct err *err);
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
+
+bool inventory_has_plugin(const struct inventory *inv);
+bool inventory_is_url(const char *place);
 
 /* Refuses settings that work only for a cluster that exists. */
 int inventory_check_new_cluster(const struct inventory *inv, struct err *err) MUST_CHECK;

@@ -15,7 +15,7 @@ struct inv_rule {
 enum inv_type {
 	INV_END,
 	INV_STR,
-	INV_PATH,   /* resolved against the file's directory */
+	INV_PATH,   /* resolved against the file's directory, unless its rule accepts URLs */
 	INV_CHOICE, /* an enum: the index in choices */
 	INV_BOOL,
 	INV_INT,
@@ -25,6 +25,7 @@ enum inv_type {
 	INV_LABELS,   /* struct strs, "key=value", from a map */
 	INV_TAINTS,   /* taints and ntaints of a node */
 	INV_MAP,      /* a nested map: its keys' offsets start at this key's offset */
+	INV_LIST,     /* of maps: a pointer to items of the key's size, followed by their number */
 	INV_NODES,    /* read in load.c */
 	INV_RETIRED,  /* any value, without effect; help is what applies instead, as in a message */
 };
@@ -42,6 +43,8 @@ struct inv_key {
 	const char *former;         /* INV_CHOICE: accepted like the last choice, but not offered */
 	long min, max;              /* INV_INT; INV_DURATION in ms */
 	const struct inv_key *keys; /* of a map, or of each node in a list */
+	size_t size;                /* of an item of INV_LIST */
+	bool has_short_form;        /* INV_MAP: a single value stands for the first key */
 	const char *like;           /* the key that documents the same keys, or NULL */
 	const char *example;        /* a value as written in the file */
 	const char *help;           /* full sentences */
@@ -50,9 +53,11 @@ struct inv_key {
 #define INV_NOWHERE ((size_t)-1)
 
 extern const struct inv_key inv_root_keys[];
-extern const struct inv_key inv_node_keys[];
+extern const struct inv_key inv_node_keys[], inv_ssh_keys[];
 extern const struct inv_key inv_vip_keys[];
 extern const struct inv_key inv_taint_keys[];
+extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys[],
+	inv_proxy_keys[], inv_containerd_keys[];
 
 extern const struct inv_rule inv_name_rule;     /* for nodes and clusters: RFC 1123 */
 extern const struct inv_rule inv_host_rule;     /* address or DNS name */
@@ -70,6 +75,7 @@ extern const struct inv_rule inv_hop_rule;      /* [USER@]HOST[:PORT] */
 extern const struct inv_rule inv_host_key_rule; /* TYPE BASE64 [COMMENT] */
 extern const struct inv_rule inv_preflight_rule;
 extern const struct inv_rule inv_label_key_rule, inv_label_value_rule;
+extern const struct inv_rule inv_place_rule; /* path or URL */
 
 bool inv_is_dns_name(const char *s); /* false if the last label is a number */
 

@@ -204,7 +204,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 		inv_keep_error(r, err);
 		return all_errors(r, err);
 	}
-	if (check_unique(r, root, inv, err) < 0)
+	if (check_unique(r, root, inv, err) < 0 || inv_read_supplies(r, root, inv, err) < 0)
 		return -1;
 	inv_read_retired(r, root, inv);
 	if ((advice = ha_advice((int)inv->ncontrol_plane)))
@@ -272,6 +272,9 @@ void inventory_release(struct inventory *inv)
 		free(inv->nodes[i].taints);
 	}
 	free(inv->nodes);
+	free(inv->addons);
+	free(inv->mirrors.registries);
+	strs_release(&inv->proxy.except);
 	strs_release(&inv->kubeadm.ignore_preflight_errors);
 	strs_release(&inv->warnings);
 	free_reader(inv->owner);

@@ -162,6 +162,8 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	}
 	if (read_text(r, n, k->name, k->rule, k->secret, value, err) < 0)
 		return -1;
+	if (k->rule == &inv_place_rule && inventory_is_url(*value))
+		return 0;
 	if (k->type == INV_PATH && (!k->word || strcmp(*value, k->word))) {
 		path = file_resolve(*value, r->path);
 		*value = keep(r, path);
@@ -320,6 +322,38 @@ static int read_taints(struct inv_reader *r, const struct yaml_node *n, const st
 	return 0;
 }
 
+struct list {
+	char *items;
+	size_t n;
+};
+
+static int read_list(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
+		     char *field, struct err *err)
+{
+	const struct yaml_node *item = n->child;
+	struct list l;
+
+	if (inv_count(r, n, k->name, "maps", &l.n, err) < 0)
+		return -1;
+	l.items = MUST(calloc(l.n + 1, k->size));
+	memcpy(field, &l, sizeof(l));
+	for (char *at = l.items; item; item = item->next, at += k->size) {
+		inv_defaults(k->keys, at);
+		if (inv_read_map(r, item, k->keys, at, err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int read_short_form(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
+			   char *field, struct err *err)
+{
+	struct inv_key first = k->keys[0];
+
+	first.name = k->name;
+	return read_string(r, n, &first, (const char **)(field + first.offset), err);
+}
+
 static int read_value(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
 		      void *base, struct err *err)
 {
@@ -341,7 +375,11 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	case INV_HOPS: return read_hops(r, n, k, (const char **)field, err);
 	case INV_LABELS: return read_labels(r, n, k, (struct strs *)field, err);
 	case INV_TAINTS: return read_taints(r, n, k, (struct inv_node *)field, err);
-	case INV_MAP: return inv_read_map(r, n, k->keys, field, err);
+	case INV_MAP:
+		if (k->has_short_form && n->type == YAML_SCALAR)
+			return read_short_form(r, n, k, field, err);
+		return inv_read_map(r, n, k->keys, field, err);
+	case INV_LIST: return read_list(r, n, k, field, err);
 	case INV_NODES:
 	case INV_RETIRED: return 0;
 	case INV_END: break;

@@ -51,6 +51,10 @@ int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct
 int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
 	MUST_CHECK;
 
+/* Checks the rules between the fields of addons, mirrors and the proxy. */
+int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
+		      struct err *err) MUST_CHECK;
+
 /* Notes the fields and values of earlier builds, with a warning for each. */
 void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
 		      struct inventory *inv);

@@ -20,7 +20,7 @@ struct host {
 };
 
 struct draft {
-	const char *cluster, *endpoint, *vip, *pod_subnet;
+	const char *cluster, *endpoint, *vip, *pod_subnet, *plugin;
 	struct host *hosts; /* control plane first */
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
@@ -246,6 +246,8 @@ static const char *value_of(const struct draft *d, const struct inv_key *k, char
 		return d->endpoint;
 	if (!strcmp(k->name, "podSubnet"))
 		return d->pod_subnet;
+	if (!strcmp(k->name, "networkPlugin"))
+		return d->plugin;
 	if (!strcmp(k->name, "address")) /* without a prefix length, endpoint is enough */
 		return strchr(d->vip, '/') ? d->vip : NULL;
 	if (!strcmp(k->name, "user") && *d->user)
@@ -299,7 +301,7 @@ static void add_keys(struct buf *out, const struct draft *d, const struct inv_ke
 			add_help(out, depth, k);
 		if (k->type == INV_NODES)
 			add_nodes(out, d, k, !k->required);
-		else if (k->type == INV_MAP)
+		else if (k->type == INV_MAP && !k->has_short_form)
 			add_map(out, d, k, depth);
 		else
 			add_value(out, d, k, depth);
@@ -337,6 +339,16 @@ static char *endpoint_of(const char *vip)
 	return buf_text(strchr(vip, ':') ? "[%.*s]:6443" : "%.*s:6443", len, vip);
 }
 
+/* Flannel's, unless the nodes are in it. */
+static const char *usual_pod_subnet(const char *vip, const char *plugin)
+{
+	if (!strcmp(plugin, "none"))
+		return NULL;
+	if (strchr(vip, ':'))
+		return "fd00:10:244::/56";
+	return strncmp(vip, "10.244.", 7) ? "10.244.0.0/16" : "10.245.0.0/16";
+}
+
 static const char *const example[] = { "192.0.2.11", "192.0.2.12", "192.0.2.13", NULL };
 
 int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
@@ -344,12 +356,14 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 	const char *const *hosts = o->control_plane && o->control_plane[0] ? o->control_plane :
 									     example;
 	const char *vip = o->vip ? o->vip : "192.0.2.9";
+	const char *plugin = o->plugin ? o->plugin : "flannel";
 	auto_free char *endpoint = endpoint_of(vip);
 	struct draft d = {
 		.cluster = o->name,
 		.endpoint = endpoint,
 		.vip = vip,
-		.pod_subnet = o->pod_subnet,
+		.pod_subnet = o->pod_subnet ? o->pod_subnet : usual_pod_subnet(vip, plugin),
+		.plugin = plugin,
 		.ncontrol_plane = SIZE_MAX,
 		.full = o->full,
 	};

@@ -8,7 +8,7 @@
  * [USER@]HOST[:PORT]. Without nodes, the file is an example with addresses from RFC 5737. */
 struct inventory_init {
 	const char *vip, *name;
-	const char *pod_subnet;
+	const char *pod_subnet, *plugin;  /* NULL for the defaults */
 	const char *const *control_plane; /* ends in NULL */
 	const char *const *workers;       /* ends in NULL; may be NULL */
 	bool full; /* describe every field, also those that have their default */

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "base/clock.h"
+#include "http/compat.h"
 #include "kube/client.h"
 
 #include <fcntl.h>
@@ -34,6 +35,8 @@ struct kube {
 	int patience_ms;          /* 0 means RETRY_MS */
 	char *to_host;            /* from kube_connect_to, or NULL */
 	int to_port;
+	struct strs headers; /* of the last answer */
+	int ca_fd;           /* see http_trust_only() */
 	char *trust, *where; /* for messages */
 };
 
@@ -74,6 +77,7 @@ struct kube *kube_open_config(struct kube_config *config, const struct kube_dial
 	*config = (struct kube_config){ 0 };
 	if (dial)
 		k->dial = *dial;
+	k->ca_fd = -1;
 	k->curl = MUST(curl_easy_init());
 	k->trust = buf_text("the CA in '%s'", k->config.name);
 	name_target(k);
@@ -109,6 +113,9 @@ void kube_close(struct kube *k)
 	kube_config_release(&k->config);
 	free(k->to_host);
 	buf_release(&k->served);
+	strs_release(&k->headers);
+	if (k->ca_fd >= 0)
+		close(k->ca_fd);
 	free(k->trust);
 	free(k->where);
 	free(k);
@@ -205,11 +212,9 @@ static void set_trust(struct kube *k)
 		curl_easy_setopt(k->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 		return;
 	}
-	set_blob(k->curl, CURLOPT_CAINFO_BLOB, &k->config.ca);
+	http_trust_only(k->curl, &k->config.ca, &k->ca_fd);
 	set_blob(k->curl, CURLOPT_SSLCERT_BLOB, &k->config.cert);
 	set_blob(k->curl, CURLOPT_SSLKEY_BLOB, &k->config.key);
-	/* Otherwise libcurl 7.88 trusts the system's CAs, too. */
-	curl_easy_setopt(k->curl, CURLOPT_CAPATH, NULL);
 }
 
 /* CONNECT_TO keeps the URL's name for the certificate check and never reuses a connection to
@@ -322,6 +327,7 @@ static int finish(struct kube *k, CURLcode code, struct transfer *t, struct kube
 	if (code != CURLE_OK)
 		return transfer_failed(k->curl, t, code, &words, err);
 	k->answered = true;
+	transfer_headers(t, &k->headers);
 	curl_easy_getinfo(k->curl, CURLINFO_RESPONSE_CODE, &status);
 	a->status = (int)status;
 	buf_wipe(&a->body);
@@ -381,11 +387,7 @@ int kube_request(struct kube *k, const struct kube_request *q, struct kube_answe
 
 const char *kube_header(const struct kube *k, const char *name)
 {
-	struct curl_header *h;
-
-	if (curl_easy_header(k->curl, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &h) == CURLHE_OK)
-		return h->value;
-	return "";
+	return transfer_header(&k->headers, name);
 }
 
 int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)

@@ -48,6 +48,22 @@ static void read_labels(const json_t *labels, struct kube_node *out)
 			    json_string_value(value) ? json_string_value(value) : "");
 }
 
+static void read_plugin_addresses(const json_t *annotations, struct kube_node *out)
+{
+	static const char *const keys[] = { "flannel.alpha.coreos.com/public-ip",
+					    "flannel.alpha.coreos.com/public-ipv6",
+					    "projectcalico.org/IPv4Address",
+					    "projectcalico.org/IPv6Address" };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+		const char *value = kube_text(annotations, keys[i]);
+
+		if (*value)
+			strs_printf(&out->plugin_addresses, "%.*s", (int)strcspn(value, "/"),
+				    value);
+	}
+}
+
 static void read_node(const json_t *node, struct kube_node *out)
 {
 	const json_t *metadata = json_object_get(node, "metadata");
@@ -76,6 +92,7 @@ static void read_node(const json_t *node, struct kube_node *out)
 	};
 	out->not_ready_reason = out->ready ? strs_copy("") : why_not_ready(ready);
 	read_labels(labels, out);
+	read_plugin_addresses(json_object_get(metadata, "annotations"), out);
 	read_taints(json_object_get(json_object_get(node, "spec"), "taints"), out);
 }
 
@@ -88,6 +105,7 @@ static void release_node(struct kube_node *n)
 	}
 	free(n->taints);
 	strs_release(&n->labels);
+	strs_release(&n->plugin_addresses);
 	free(n->name);
 	free(n->version);
 	free(n->runtime);

@@ -22,9 +22,10 @@ struct kube_node {
 	char *not_ready_reason; /* "KubeletNotReady: message" from the Ready condition; "" if the
 				 * node is ready or has not reported yet */
 	bool cordoned, cordoned_by_hactl;
-	bool volumes;       /* some are attached to it */
-	bool control_plane; /* has the node-role label control-plane or master */
-	struct strs labels; /* "key=value" */
+	bool volumes;                 /* some are attached to it */
+	bool control_plane;           /* has the node-role label control-plane or master */
+	struct strs plugin_addresses; /* that Flannel or Calico takes for the node's */
+	struct strs labels;           /* "key=value" */
 	struct kube_taint *taints;
 	size_t ntaints;
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "http/compat.h"
 
 #define HEADERS_MAX (256 * 1024)
 
@@ -28,9 +29,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 {
 	struct transfer *t = arg;
 
-	(void)data;
-	t->header_bytes += size * n;
-	t->too_big = t->header_bytes > HEADERS_MAX;
+	buf_add(&t->headers, data, size * n);
+	t->too_big = t->headers.len > HEADERS_MAX;
 	return t->too_big ? 0 : size * n;
 }
 
@@ -38,7 +38,7 @@ void transfer_setup(CURL *c, struct transfer *t, const char *url)
 {
 	curl_easy_reset(c);
 	curl_easy_setopt(c, CURLOPT_URL, url);
-	curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "https");
+	http_allow_protocols(c, false);
 	curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(c, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
@@ -80,6 +80,25 @@ void transfer_release(struct transfer *t)
 {
 	err_clear(&t->why);
 	buf_wipe(&t->body);
+	buf_release(&t->headers);
+}
+
+void transfer_headers(struct transfer *t, struct strs *lines)
+{
+	strs_release(lines);
+	for (char *rest = t->headers.data, *line; (line = strsep(&rest, "\r\n"));)
+		if (*line)
+			strs_add(lines, line);
+}
+
+const char *transfer_header(const struct strs *lines, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (size_t i = 0; i < lines->n; i++)
+		if (!strncasecmp(lines->v[i], name, len) && lines->v[i][len] == ':')
+			return lines->v[i] + len + 1 + strspn(lines->v[i] + len + 1, " \t");
+	return "";
 }
 
 void transfer_quote(struct buf *out, const char *text, size_t max)

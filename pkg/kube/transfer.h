@@ -7,6 +7,7 @@
 #include <curl/curl.h>
 
 #include "base/buf.h"
+#include "base/strs.h"
 
 struct transfer {
 	struct buf body;
@@ -16,8 +17,8 @@ struct transfer {
 	void *ctx;
 	struct err why; /* from take */
 	CURL *curl;
-	size_t header_bytes;
-	const int *stop; /* these five: see transfer_watch */
+	struct buf headers; /* and trailers */
+	const int *stop;    /* these five: see transfer_watch */
 	int silence_ms;
 	curl_off_t got; /* bytes so far, */
 	int64_t got_ms; /* and when the last of them came */
@@ -28,6 +29,10 @@ struct transfer {
 
 /* Resets c and sets the common options. t and url must stay valid until the transfer ends. */
 void transfer_setup(CURL *c, struct transfer *t, const char *url);
+/* Replaces lines with the answer's headers, which t then no longer has. */
+void transfer_headers(struct transfer *t, struct strs *lines);
+/* The value of one of them, or "". */
+const char *transfer_header(const struct strs *lines, const char *name);
 /* Ends the transfer when nothing has come for silence_ms, which sets t->silent, or once *stop is
  * set. stop may be NULL. */
 void transfer_watch(struct transfer *t, int silence_ms, const int *stop);

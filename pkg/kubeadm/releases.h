@@ -60,6 +60,11 @@ bool releases_same_minor(const char *a, const char *b);
  * kubelet. */
 bool releases_allows_kubelet(const char *version, const char *kubelet);
 
+/* Returns 34 for v1.34.3. What is not a version counts as the newest release. */
+int releases_minor(const char *version);
+/* Returns the oldest containerd that its project recommends for the release: "1.7.28". */
+const char *releases_containerd(const char *version);
+
 /* runtime is what a Node reports: "containerd://1.6.20". */
 bool releases_allows_runtime(const char *version, const char *runtime);
 

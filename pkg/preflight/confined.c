@@ -16,7 +16,7 @@ static void check_selinux(const struct node *n)
 {
 	const char *booleans = preflight_selinux_denies(n);
 
-	if (booleans && !preflight_would_install(n))
+	if (booleans)
 		PROBLEM(n, "selinux-denies",
 			"SELinux does not let HAProxy connect to API servers\n"
 			"run hactl with --install, or 'setsebool -P %s' on the node",

@@ -69,7 +69,7 @@ static void compare_pod(const struct node *n, enum plane_part part)
 	auto_free char *list = strs_join(&names, ", --");
 
 	if (part == PLANE_API && any_is_vital(&names) && !r->kubeadm.patches_dir &&
-	    !newcomer_ignores(r, "ManifestEdits"))
+	    !preflight_ignores(r, "ManifestEdits"))
 		PROBLEM(n, "join-lacks-edits",
 			"the API server on %s was edited, and this node's would not get --%s\n"
 			"add these options and their volumes to apiServer in the ConfigMap "

@@ -14,7 +14,7 @@
 #include "preflight/preflight.h"
 
 /* Compares the names as kubeadm does, ignoring case. */
-bool newcomer_ignores(const struct run *run, const char *check)
+bool preflight_ignores(const struct run *run, const char *check)
 {
 	auto_strs struct strs l = STRS_INIT;
 
@@ -39,7 +39,7 @@ static void check_ports(struct node *n)
 		const char *who = facts_listener(&n->facts, ports[i]);
 
 		snprintf(name, sizeof(name), "Port-%d", ports[i]);
-		if (who && !newcomer_ignores(n->run, name))
+		if (who && !preflight_ignores(n->run, name))
 			PROBLEM(n, "port-in-use",
 				"port %d is in use by '%s'\n"
 				"stop that program, or let it use another port",
@@ -82,7 +82,7 @@ static void check_remains(struct node *n)
 							  what) :
 				       NULL;
 
-	if (!what || newcomer_ignores(n->run, check))
+	if (!what || preflight_ignores(n->run, check))
 		return;
 	if (n->run->now->api && n->facts.has_kubelet_conf)
 		PROBLEM(n, "unknown-to-cluster",
@@ -145,6 +145,8 @@ const char *preflight_second_address(const struct node *n, const char *first)
 /* The address that the node and its API server will have in the cluster. */
 static void check_address(struct node *n)
 {
+	if (!n->facts.naddrs && n->run->opt.install)
+		return; /* it gets ip */
 	if (!facts_addr(&n->facts, n->address))
 		PROBLEM(n, "address-not-on-node",
 			"no network interface has the address %s\n"
@@ -212,11 +214,9 @@ bool preflight_can_repair_containerd(const struct node *n)
 /* kubeadm init would only fail after minutes. */
 static void check_runtime(struct node *n)
 {
-	bool repairs = preflight_would_install(n) && preflight_can_repair_containerd(n);
-	const char *fault = repairs ? NULL : preflight_containerd_fault(n),
-		   *socket = n->facts.cri_socket;
+	const char *fault = preflight_containerd_fault(n), *socket = n->facts.cri_socket;
 
-	if (newcomer_ignores(n->run, "CRI"))
+	if (preflight_ignores(n->run, "CRI"))
 		return;
 	/* the kubelet itself creates dockershim.sock */
 	if (socket && strstr(n->facts.cri_missing, socket) && !strstr(socket, "dockershim"))
@@ -288,7 +288,7 @@ static bool may_accept_cgroup_v1(const struct node *n)
 /* Both kubeadm and the kubelet refuse cgroup v1. */
 void preflight_check_cgroups(struct node *n, const char *release)
 {
-	bool accepts = newcomer_ignores(n->run, "SystemVerification") && may_accept_cgroup_v1(n);
+	bool accepts = preflight_ignores(n->run, "SystemVerification") && may_accept_cgroup_v1(n);
 
 	if (*release && *n->facts.cgroup_v1 && releases_get(release)->needs_cgroup_v2 && !accepts)
 		PROBLEM(n, "old-cgroups",
@@ -310,7 +310,7 @@ static void check_release(struct node *n)
 
 	if (cluster && !releases_same_minor(cluster, kubelet) &&
 	    releases_next(cluster, kubelet, next, &ignored) > 0 &&
-	    !newcomer_ignores(n->run, "KubeletVersion"))
+	    !preflight_ignores(n->run, "KubeletVersion"))
 		PROBLEM(n, "kubelet-newer",
 			"kubelet %s is newer than the cluster's control plane, %s\n"
 			"install kubeadm and kubelet %s on the node",
@@ -320,17 +320,17 @@ static void check_release(struct node *n)
 /* kubeadm checks the IP family of the node's address. */
 static void check_forwarding(struct node *n)
 {
-	bool six = strchr(n->address, ':'), installs = preflight_would_install(n);
+	bool six = strchr(n->address, ':');
 	const char *off = n->facts.forwarding_off;
 
 	if (six && strstr(off, "ipv6") &&
-	    !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv6-conf-default-forwarding"))
+	    !preflight_ignores(n->run, "FileContent--proc-sys-net-ipv6-conf-default-forwarding"))
 		PROBLEM(n, "forwarding-off",
-			"IPv6 forwarding is off\n"
-			"run 'sysctl -w net.ipv6.conf.all.forwarding=1', and add the setting to "
+			"IPv6 forwarding is off\n" BY_INSTALL
+			"'sysctl -w net.ipv6.conf.all.forwarding=1', and add the setting to "
 			"/etc/sysctl.d");
-	if (!six && strstr(off, "ipv4") && !installs &&
-	    !newcomer_ignores(n->run, "FileContent--proc-sys-net-ipv4-ip_forward"))
+	if (!six && strstr(off, "ipv4") &&
+	    !preflight_ignores(n->run, "FileContent--proc-sys-net-ipv4-ip_forward"))
 		PROBLEM(n, "ip-forward-off",
 			"IPv4 forwarding is off\n" BY_INSTALL
 			"'sysctl -w net.ipv4.ip_forward=1', and add the setting to /etc/sysctl.d");
@@ -384,11 +384,12 @@ void newcomer_check(struct node *n)
 	check_release(n);
 	check_address(n);
 	check_endpoint(n);
-	if (n->facts.swaps && !n->run->kubeadm.swap && !newcomer_ignores(n->run, "Swap"))
+	if (n->facts.swaps && !n->run->kubeadm.swap && !preflight_ignores(n->run, "Swap"))
 		PROBLEM(n, "swap-on",
 			"swap is on\n"
 			"run 'swapoff -a', and remove the swap entry from /etc/fstab");
 	check_forwarding(n);
+	newcomer_check_plugin(n);
 	newcomer_check_edits(n);
 	if (n->facts.interrupted)
 		return; /* left by an interrupted run, and cleaned up before the next try */

@@ -11,12 +11,14 @@ int newcomer_try_documents(struct node *n, struct err *err);
 /* Adds problems for volumes that only some control-plane nodes have. all is the run's. */
 int newcomer_compare_volumes(struct node *all, struct err *err);
 
-/* Returns true if the user ignores this check of kubeadm. */
-bool newcomer_ignores(const struct run *run, const char *check);
 /* Names the options of the running control plane that the node would not get. */
 void newcomer_check_edits(const struct node *n);
 /* Adds problems for CAs on the first node with which kubeadm makes no working cluster. */
 int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
+/* What the network plugin of hactl.yaml needs. */
+void newcomer_check_plugin(const struct node *n);
+/* kubeadm, the kubelet, a runtime, and what the VIP needs. */
+void preflight_check_programs(struct node *n);
 /* SELinux and AppArmor, on any node. */
 void preflight_check_confinement(struct node *n);
 

@@ -190,7 +190,7 @@ int newcomer_compare_volumes(struct node *all, struct err *err)
 	auto_free struct strs *filled = MUST(calloc(r->n, sizeof(*filled)));
 	int rc = 0;
 
-	if (!newcomer_ignores(r, "Volumes"))
+	if (!preflight_ignores(r, "Volumes"))
 		kubeadm_list_files(documents_of(r), &needed, &read);
 	for (size_t i = 0; i < r->n && rc == 0; i++)
 		if (is_control_plane(&r->nodes[i]))

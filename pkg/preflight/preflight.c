@@ -11,79 +11,6 @@
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
-static bool os_is(const struct facts *f, const char *id)
-{
-	return strcasestr(f->os_id, id);
-}
-
-char *preflight_install_command(const struct facts *f, const char *packages)
-{
-	const char *tool = os_is(f, "debian") || os_is(f, "ubuntu") ? "apt-get install -y" :
-			   os_is(f, "suse") ? "zypper --non-interactive install" :
-			   os_is(f, "fedora") || os_is(f, "rhel") ? "dnf install -y" :
-								    NULL;
-
-	/* version 7 of Red Hat's family has only yum */
-	if (tool && os_is(f, "rhel") && strstr(f->os, " 7"))
-		tool = "yum install -y";
-	/* Kubernetes' repository excludes its packages from updates; dnf 4 reads 'all', and dnf 5
-	 * '*' */
-	const char *excluded = !tool || !strstr(packages, "kube") ? "" :
-			       *tool == 'd' ? " --setopt='disable_excludes=all,*'" :
-			       *tool == 'y' ? " --disableexcludes=all" :
-					      "";
-
-	/* keepalived's check uses them; Debian has arping in a package of its own */
-	const char *tools = !tool || !strstr(packages, "keepalived") ? "" :
-			    *tool == 'a'                             ? " iputils-arping nftables" :
-								       " nftables";
-
-	return buf_text("%s%s %s%s", tool ? tool : "install the package", excluded, packages,
-			tools);
-}
-
-static void check_tools(struct node *n)
-{
-	struct vip_tool missing[VIP_TOOLS];
-
-	for (size_t i = 0, count = vip_missing_tools(n, missing); i < count; i++)
-		run_warn(n, "%s is not installed, so %s; install %s", missing[i].name,
-			 missing[i].harm, missing[i].package);
-}
-
-static void check_programs(struct node *n)
-{
-	const struct facts *f = &n->facts;
-	const struct {
-		const char *name, *version;
-		bool needed;
-	} programs[] = {
-		{ "keepalived", f->keepalived, n->inv->control_plane && run_has_vip(n->run) },
-		{ "haproxy", f->haproxy, n->inv->control_plane && run_has_haproxy(n->run) },
-		{ "kubeadm", f->kubeadm_text, true },
-		{ "kubelet", f->kubelet, true },
-	};
-
-	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
-		auto_free char *command = preflight_install_command(f, programs[i].name);
-
-		if (!*programs[i].version && programs[i].needed && !preflight_would_install(n))
-			PROBLEM(n, "not-installed",
-				"%s is not installed\n"
-				"run hactl with --install, or install it yourself: %s",
-				programs[i].name, command);
-	}
-	check_tools(n);
-	if (!f->systemd)
-		PROBLEM(n, "systemd-missing",
-			"systemd is not running\n"
-			"boot it with systemd");
-	if (!f->cri_socket && !newcomer_ignores(n->run, "CRI"))
-		PROBLEM(n, "container-runtime-missing",
-			"found no container runtime (containerd or CRI-O)\n"
-			"install and start containerd or CRI-O");
-}
-
 /* The second VIP uses the same interface. */
 static void check_second_vip(struct node *n)
 {
@@ -273,7 +200,7 @@ static void check_clone(const struct node *n, const struct node *other)
 {
 	const struct facts *a = &n->facts, *b = &other->facts;
 	bool same_uuid = *a->product_uuid && !strcmp(a->product_uuid, b->product_uuid) &&
-			 !newcomer_ignores(n->run, "ProductUUID");
+			 !preflight_ignores(n->run, "ProductUUID");
 
 	if (*a->hostname && !strcmp(a->hostname, b->hostname))
 		PROBLEM(n, "same-hostname",
@@ -357,16 +284,18 @@ static void check_node(struct node *n)
 {
 	bool vip = n->inv->control_plane && run_has_vip(n->run);
 
-	check_programs(n);
+	preflight_check_programs(n);
 	if (!cluster_has(n))
 		newcomer_check(n);
 	else if (n->inv->control_plane && n != n->run->now->seed)
 		check_member(n);
 	if (joins_again(n))
 		newcomer_check_edits(n);
-	if (vip) {
+	if (vip && n->facts.naddrs) {
 		check_vip(n);
 		check_second_vip(n);
+	}
+	if (vip) {
 		check_foreign_files(n);
 		preflight_check_confinement(n);
 		if (run_has_haproxy(n->run))
@@ -393,31 +322,69 @@ static void check_patience(struct run *run)
 			 run->kubeadm.patience_ms / 1000, inv->kubeadm.config);
 }
 
-static int look_preflight(struct node *all, struct err *err)
+static void check_nodes(struct run *run)
 {
-	struct run *run = all->run;
-	size_t found;
-
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]) && run->nodes[i].target)
 			check_node(&run->nodes[i]);
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]))
 			preflight_check_identity(&run->nodes[i]);
-	cluster_check_clocks(run);
+}
+
+static void check_shared(struct run *run)
+{
 	if (run_has_vip(run))
 		check_keepalived(run);
 	if (run_has_vip(run) && run->now->certain)
 		check_vip_free(run);
-	if (!newcomer_ignores(run, "Network"))
-		net_judge(run);
-	check_patience(run);
+}
+
+static int tell_problems(struct run *run, struct err *err)
+{
+	size_t found = problem_count(run);
+
 	problem_tell(run);
-	found = problem_count(run);
 	if (!found)
 		return 0;
 	return err_set(err, ERR_FAILED, "found %zu problem%s; nothing %swas changed", found,
 		       found == 1 ? "" : "s", run->changed ? "else " : "");
+}
+
+static int look_preflight(struct node *all, struct err *err)
+{
+	struct run *run = all->run;
+
+	check_nodes(run);
+	cluster_check_clocks(run);
+	check_shared(run);
+	if (!preflight_ignores(run, "Network"))
+		net_judge(run);
+	check_patience(run);
+	return tell_problems(run, err);
+}
+
+static int look_early(struct node *all, struct err *err)
+{
+	int rc;
+
+	check_nodes(all->run);
+	check_shared(all->run);
+	rc = tell_problems(all->run, err);
+	if (rc == 0)
+		problem_forget(all->run); /* risks, which the whole check finds again */
+	return rc;
+}
+
+int preflight_check_early(struct run *r, struct err *err)
+{
+	static const struct step step = {
+		.name = "preflight",
+		.doing = "checking the nodes",
+		.check = look_early,
+	};
+
+	return run_step(&r->all, &step, err);
 }
 
 static bool is_newcomer(const struct node *n)

@@ -1,4 +1,4 @@
-/* What a machine needs to be a node: checks it and, with --install, provides it. */
+/* What a machine needs to be a node: checks it. pkg/machine provides it. */
 #ifndef PREFLIGHT_PREFLIGHT_H
 #define PREFLIGHT_PREFLIGHT_H
 
@@ -7,10 +7,10 @@
 /* Reports everything that would make the run fail, on every node that was reached. The network test
  * takes seconds, so it only runs if a node will join, or always. */
 int preflight_check(struct run *r, bool always, struct err *err);
-/* With opt.install, installs missing packages and repairs the settings that the checks name. */
-int preflight_install(struct run *r, struct err *err);
-/* Returns true if a dry run has skipped what opt.install repairs. The checks then skip it, too. */
-bool preflight_would_install(const struct node *n);
+/* The same before an installation, as far as that needs no program on the nodes. */
+int preflight_check_early(struct run *r, struct err *err);
+/* Returns whether the user has turned off this check of kubeadm or hactl. */
+bool preflight_ignores(const struct run *r, const char *check);
 
 /* Lists why components refuse these options (kubeadm_list_options). Skips those whose image the
  * node lacks. */
@@ -50,11 +50,5 @@ const char *preflight_selinux_denies(const struct node *n);
 
 /* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
 void preflight_check_cgroups(struct node *n, const char *release);
-
-/* Returns the command that installs packages on such a system. The caller frees it. */
-char *preflight_install_command(const struct facts *f, const char *packages);
-/* Runs a script that uses the node's package manager, as a job. vars may be NULL. */
-int preflight_change_packages(struct node *n, const char *script, const struct remote_var *vars,
-			      struct err *err) MUST_CHECK;
 
 #endif

@@ -5,10 +5,12 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <curl/curl.h>
 
 #include "base/clock.h"
+#include "http/compat.h"
 
 /* Enough for a drill of an hour at the full rate. Later requests are not logged. */
 #define SAMPLES_MAX (4 * 1000 * 1000)
@@ -45,6 +47,7 @@ struct probe {
 	struct lane *lanes;
 	size_t n;
 	struct buf ca;
+	int ca_fd; /* see http_trust_only() */
 	int limit_ms;
 	bool is_gentle;
 	pthread_t thread;
@@ -87,13 +90,12 @@ static bool make_request(struct lane *l, struct request *r)
 	*r = (struct request){ .curl = c, .lane = l };
 	curl_easy_setopt(c, CURLOPT_URL, l->url);
 	curl_easy_setopt(c, CURLOPT_CONNECT_TO, l->to);
-	curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "https");
+	http_allow_protocols(c, false);
 	curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(c, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	set_blob(c, CURLOPT_SSLCERT_BLOB, &l->cert);
 	set_blob(c, CURLOPT_SSLKEY_BLOB, &l->key);
-	set_blob(c, CURLOPT_CAINFO_BLOB, &l->probe->ca);
-	curl_easy_setopt(c, CURLOPT_CAPATH, NULL); /* else the system's CAs are trusted, too */
+	http_trust_only(c, &l->probe->ca, &l->probe->ca_fd);
 	curl_easy_setopt(c, CURLOPT_PROXY, "");
 	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(c, CURLOPT_SOCKOPTFUNCTION, keep_private);
@@ -258,6 +260,8 @@ static void release(struct probe *p)
 	pthread_mutex_destroy(&p->lock);
 	probe_log_release(&p->log);
 	buf_release(&p->ca);
+	if (p->ca_fd >= 0)
+		close(p->ca_fd);
 	free(p->lanes);
 	free(p);
 }
@@ -269,6 +273,7 @@ struct probe *probe_open(const struct probe_options *o, struct err *err)
 
 	p->lanes = MUST(calloc(o->n, sizeof(*p->lanes)));
 	p->n = o->n;
+	p->ca_fd = -1;
 	p->limit_ms = o->limit_ms;
 	p->is_gentle = o->is_gentle;
 	buf_add(&p->ca, buf_str(o->ca), o->ca->len);

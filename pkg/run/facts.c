@@ -245,6 +245,8 @@ static const struct key {
 	{ "drop_in_missing", FLAG, offsetof(struct facts, drop_in_missing), "yes", NULL },
 	{ "check_stopped", FLAG, offsetof(struct facts, check_stopped), "yes", NULL },
 	{ "curl", FLAG, offsetof(struct facts, curl), "yes", NULL },
+	{ "kubectl", FLAG, offsetof(struct facts, kubectl), "yes", NULL },
+	{ "plugin_needs", TEXT, offsetof(struct facts, plugin_needs), NULL, NULL },
 	{ "nft", FLAG, offsetof(struct facts, nft), "yes", NULL },
 	{ "arping", FLAG, offsetof(struct facts, arping), "yes", NULL },
 	{ "keepalived_untouched", FLAG, offsetof(struct facts, keepalived_conf_packaged), "yes",

@@ -49,13 +49,15 @@ struct facts {
 	char *endpoint_addresses; /* of the endpoint's name, as resolved here; NULL if numeric */
 	struct facts_addr *addrs;
 	size_t naddrs;
-	struct strs listening;  /* "6443 nginx"; names only before a join, or with HAProxy */
-	char *cri_socket;       /* the first one found, or NULL */
-	char *cri_others;       /* all others, or "" */
-	char *cri_missing;      /* those of facts_ask.sockets that do not exist, or "" */
-	char *cgroup_v1;        /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
-	char *containerd;       /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
-	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
+	struct strs listening; /* "6443 nginx"; names only before a join, or with HAProxy */
+	char *cri_socket;      /* the first one found, or NULL */
+	char *cri_others;      /* all others, or "" */
+	char *cri_missing;     /* those of facts_ask.sockets that do not exist, or "" */
+	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
+	char *containerd;      /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
+	char *plugin_needs; /* what the usual network plugins would miss: "br_netfilter", "bin_dir"
+			     */
+	char *sshd;         /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
 	char *apparmor_denies;  /* of curl and haproxy, those that cannot use hactl's files */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */
@@ -77,7 +79,7 @@ struct facts {
 	bool check_stopped; /* the service hactl-vip exists, but has not reported lately */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
-	bool has_haproxy_cfg, curl, arping, nft;
+	bool has_haproxy_cfg, curl, arping, nft, kubectl;
 	unsigned haproxy_cfg_mode;
 	struct facts_file *pki;
 	size_t npki;

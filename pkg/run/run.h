@@ -26,6 +26,7 @@ struct run {
 	bool reads_certs;     /* node_facts() also reads certificates */
 	bool reads_sshd;      /* and the address of sshd, as on nodes that have not joined */
 	bool reads_health;    /* the first node_facts() also reads what status_look() needs */
+	bool installs_addons; /* and the network plugin */
 	const int *stop;      /* set by a signal handler to start no more steps; may be NULL */
 	pthread_mutex_t lock; /* for the API and the seed's session, while nodes run in parallel */
 
@@ -39,10 +40,13 @@ struct run {
 	const char *continues_with;  /* the command after a failure, if not the same; or NULL */
 	int api_gone_ms;             /* during planned work; -1 if it was not measured */
 	int api_slow_ms;             /* outside of that time */
+	bool changed_plugin;         /* the network plugin */
 	int unapplied;               /* settings that the cluster did not get */
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
 	bool untrusted;              /* a host key was refused: do nothing on any node */
 	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
+	struct addons *addons;       /* see addons/addons.h; NULL if there are none */
+	struct verify *verify;       /* while verify_cluster() works; otherwise NULL */
 	struct run_lock *held;       /* see run/lock.h; NULL if there is none */
 	const char *lock_lost;       /* a node that lost its lock; read it after run_unlock() */
 

@@ -30,8 +30,8 @@ extern const struct cli_opt session_status_opts[]; /* the same, with -o promethe
 		"reset NODE and join it again after an interrupted run, even if it is already" \
 		" in the cluster"), \
 	OPT_FLAG(struct session_opts, install, 0, "install", \
-		"install keepalived, kubeadm and kubelet if they are missing, and configure" \
-		" containerd, its NO_PROXY, IP forwarding and SELinux"), \
+		"install and set up what the nodes lack: containerd, Kubernetes' packages," \
+		" keepalived, kernel settings and firewall rules"), \
 	SESSION_OPTS_LOCK
 #define SESSION_OPT_DRY_RUN \
 	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \

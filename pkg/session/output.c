@@ -228,8 +228,9 @@ void output_save_reports(const struct output *t, struct run *run)
 
 #define AFTER_APPLY "  hactl kubeconfig    give kubectl access to the cluster\n" \
 		    "  hactl status        show its health\n"
-#define WITHOUT_NETWORK "  hactl kubeconfig             give kubectl access to the cluster\n" \
-			"  kubectl apply -f MANIFEST    install a network plugin, such as Flannel\n"
+#define WITHOUT_NETWORK \
+	"  hactl apply         install one, after you have set networkPlugin in hactl.yaml\n" \
+	"  hactl kubeconfig    give kubectl access to the cluster, to install another\n"
 
 /* A network plugin that runs on other nodes needs a moment to reach a new one. */
 static bool needs_network(const struct run *run)
@@ -257,6 +258,8 @@ static char *describe_cluster(const struct run *run)
 
 static char *summary_of(const struct output *t, const struct run *run)
 {
+	if (t->session->summary)
+		return strdup(t->session->summary);
 	if (t->session->completes && run->inv && run->changed && !run->unapplied)
 		return describe_cluster(run);
 	if (t->opts->dry_run)

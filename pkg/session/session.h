@@ -20,7 +20,8 @@ struct session {
 	run_recipe *recipe;
 	/* Replaces the display of the run. May be NULL. */
 	void (*hear)(void *data, const struct run_event *e);
-	void *data;   /* of the command; the recipe finds it in run.data */
+	const char *summary; /* the closing line after a success; NULL for the usual one */
+	void *data;          /* of the command; the recipe finds it in run.data */
 	bool changes; /* the recipe changes nodes: lock the cluster, restore lost connections */
 	bool needs_kubeadm_file; /* otherwise, one that cannot be read is only a warning */
 	bool completes;          /* the cluster is complete afterwards */

@@ -36,6 +36,25 @@ static void judge_file(struct run *r)
 		     r->inv->kubeadm.config, lines.v[i]);
 }
 
+static void judge_plugin(const struct status_node *n)
+{
+	const struct inventory *inv = n->node->run->inv;
+
+	for (size_t i = 0; n->listed && i < n->listed->plugin_addresses.n; i++) {
+		const char *address = n->listed->plugin_addresses.v[i];
+
+		if ((inv->vip.address && address_same(address, inv->vip.address)) ||
+		    (inv->vip.second && address_same(address, inv->vip.second)))
+			RISK(n->node, "plugin-uses-vip",
+			     "the network plugin takes the VIP %s for this node's address, so its "
+			     "pods lose their network when the VIP moves\n"
+			     "set networkPlugin in hactl.yaml and run 'hactl apply'; or give "
+			     "Flannel FLANNELD_IFACE from status.hostIP, or Calico the "
+			     "autodetection method kubernetes-internal-ip",
+			     address);
+	}
+}
+
 static void judge_node(const struct status_node *n)
 {
 	if (n->kubelets_refuse)
@@ -49,6 +68,7 @@ static void judge_node(const struct status_node *n)
 		     "kubectl logs and exec fail until the kubelet's request for a serving "
 		     "certificate is approved (serverTLSBootstrap)\n"
 		     "run 'kubectl get csr', then 'kubectl certificate approve NAME'");
+	judge_plugin(n);
 	preflight_check_name(n->node);
 	preflight_check_copies(n->node);
 }

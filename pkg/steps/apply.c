@@ -1,4 +1,5 @@
 /* The whole way from machines to a cluster. */
+#include "addons/addons.h"
 #include "steps/steps.h"
 
 int steps_apply(struct run *r, struct err *err)
@@ -11,8 +12,9 @@ int steps_apply(struct run *r, struct err *err)
 		return -1;
 	if (steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0)
 		return -1;
-	if (steps_files(r, err) < 0 || steps_init(r, err) < 0 || steps_join(r, err) < 0)
+	if (steps_files(r, err) < 0 || steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
-	return steps_ready(r, err) < 0 || steps_settings(r, err) < 0 ? -1 :
-								       steps_check_absent(r, err);
+	if (steps_join(r, err) < 0 || steps_ready(r, err) < 0 || addons_install_others(r, err) < 0)
+		return -1;
+	return steps_settings(r, err) < 0 ? -1 : steps_check_absent(r, err);
 }

@@ -1,4 +1,6 @@
 /* The beginning of apply, init and join, and of the half of replace that joins a node. */
+#include "addons/addons.h"
+#include "machine/machine.h"
 #include "preflight/preflight.h"
 #include "run/connect.h"
 #include "run/lock.h"
@@ -12,15 +14,16 @@ static int look(struct run *r, struct err *err)
 
 	if (steps_check_restore(r, err) < 0)
 		return -1;
-	if (rc == 0 && (preflight_install(r, err) < 0 || steps_start_kubelets(r, err) < 0 ||
-			steps_revive_etcd(r, err) < 0))
+	if (rc == 0 && (steps_start_kubelets(r, err) < 0 || steps_revive_etcd(r, err) < 0))
 		rc = -1;
 	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 ||
 			      steps_register(r, err) < 0 ?
 		      -1 :
 		      0;
+	if (rc == 0 && (addons_load(r, err) < 0 || machine_prepare(r, err) < 0))
+		return -1;
 	rc |= preflight_check(r, false, err);
-	return rc;
+	return rc < 0 ? -1 : addons_check_kubectl(r, err);
 }
 
 int steps_check_absent(const struct run *r, struct err *err)

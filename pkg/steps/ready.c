@@ -37,6 +37,19 @@ static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 	return rc;
 }
 
+/* Returns whether the network plugin of hactl.yaml is in the cluster, and so will reach the node.
+ */
+static bool awaits_plugin(struct run *r)
+{
+	bool is_there = r->addons;
+
+	pthread_mutex_lock(&r->lock);
+	for (size_t i = 0; i < r->now->members.n; i++)
+		is_there |= r->now->members.v[i].ready;
+	pthread_mutex_unlock(&r->lock);
+	return is_there && inventory_has_plugin(r->inv);
+}
+
 static int look_ready(struct node *n, struct err *err)
 {
 	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.ready_ms, 500);
@@ -48,7 +61,7 @@ static int look_ready(struct node *n, struct err *err)
 		err_clear(&last);
 		if (is_ready(n, &ready, &why, &last) == 0 && ready)
 			return 0;
-		if (!last.msg && !*n->facts.cni) {
+		if (!last.msg && !*n->facts.cni && !awaits_plugin(n->run)) {
 			run_warn(n, "no network plugin installed (/etc/cni/net.d is empty); the "
 				    "node becomes Ready once you install one");
 			n->run->without_network++;
@@ -68,10 +81,11 @@ static int look_ready(struct node *n, struct err *err)
 		*err = last;
 		return -1;
 	}
-	err_set(err, ERR_UNHEALTHY,
-		"not Ready after %d s (timeouts.ready): %s; check 'journalctl -u kubelet' on the "
-		"node",
-		n->run->inv->timeouts.ready_ms / 1000, why);
+	err_set(err, ERR_UNHEALTHY, "not Ready after %d s (timeouts.ready): %s; check %s",
+		n->run->inv->timeouts.ready_ms / 1000, why,
+		strstr(why, "NetworkReady=false") ?
+			"the network plugin's pod with 'kubectl get pods -A -o wide'" :
+			"'journalctl -u kubelet' on the node");
 	return node_explain(n, err);
 }
 

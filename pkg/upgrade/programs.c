@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "preflight/preflight.h"
+#include "machine/machine.h"
 #include "run/send.h"
 #include "tmpl/tmpl.h"
 
@@ -117,22 +117,6 @@ static int copy_program(struct node *n, const char *name, struct err *err)
 	return run_programs(n, "prepare", name, s.pieces, &res, err);
 }
 
-static int install_packages(struct node *n, const char *names, struct err *err)
-{
-	auto_free char *script = buf_text("%s%s%s%s", tmpl_text("apt-update.sh"),
-					  tmpl_text("packages.sh"), tmpl_text("fetch.sh"),
-					  tmpl_text("packages-upgrade.sh"));
-	const struct remote_var vars[] = {
-		{ "names", names },
-		{ "version", n->run->opt.upgrade.version },
-		{ NULL, NULL },
-	};
-
-	if (preflight_change_packages(n, script, vars, err) < 0)
-		return err_wrap(err, "cannot install %s %s", names, n->run->opt.upgrade.version);
-	return 0;
-}
-
 int programs_install(struct node *n, const char *names, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -140,36 +124,14 @@ int programs_install(struct node *n, const char *names, struct err *err)
 	n->stale = true;
 	if (n->run->opt.upgrade.binaries)
 		return run_programs(n, "install", names, "", &res, err);
-	return n->run->opt.install ? install_packages(n, names, err) : 0;
-}
-
-static int check_finished(struct node *n, struct err *err)
-{
-	const struct remote_cmd cmd = { .script = "ls /var/lib/hactl/installing 2>/dev/null || :" };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
-}
-
-static int finish_packages(struct node *n, struct err *err)
-{
-	auto_free char *script = buf_text("%sfinish_packages\n", tmpl_text("packages.sh"));
-
-	return preflight_change_packages(n, script, NULL, err);
+	return n->run->opt.install ?
+		       machine_install_release(n, names, n->run->opt.upgrade.version, err) :
+		       0;
 }
 
 int programs_finish(struct node *n, struct err *err)
 {
-	static const struct step step = {
-		.name = "install-finish",
-		.doing = "completing an interrupted installation",
-		.action = "complete an interrupted installation",
-		.done = "completed an interrupted installation",
-		.check = check_finished,
-		.apply = finish_packages,
-	};
-
-	return n->run->opt.install ? run_step(n, &step, err) : 0;
+	return n->run->opt.install ? machine_finish(n, err) : 0;
 }
 
 static int copy_programs(struct node *n, struct err *err)

@@ -4,35 +4,15 @@
 #include <string.h>
 
 #include "kubeadm/releases.h"
-#include "tmpl/tmpl.h"
+#include "machine/machine.h"
 #include "upgrade/upgrade.h"
 
 /* Lists the patch releases of a minor one that the nodes can install, the newest first. */
 static int list_patches(struct run *r, const char *version, struct strs *out, struct err *err)
 {
-	auto_free char *release = buf_text("1.%d", atoi(version + strlen("v1.")));
-	const struct remote_var vars[] = { { "release", release }, { NULL, NULL } };
-	auto_free char *script = buf_text("%s%s", tmpl_text("fetch.sh"),
-					  tmpl_text("list-patches.sh"));
-	const struct remote_cmd cmd = {
-		.script = script,
-		.vars = vars,
-		.timeout_ms = r->inv->timeouts.install_ms,
-	};
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_err struct err ignored = ERR_INIT;
-	char found[31];
-	int len;
-
-	if (remote_check(r->now->seed->remote, &cmd, &res, err) < 0)
+	if (machine_list_patches(r->now->seed, version, out, err) < 0)
 		return err_wrap(err, "%s", r->now->seed->name);
-	for (const char *at = buf_str(&res.out); sscanf(at, "%30s%n", found, &len) == 1; at += len)
-		if (releases_check(found, &ignored) == 0)
-			strs_printf(out, "v%s", found);
-	if (out->n)
-		return 0;
-	return err_set(err, ERR_FAILED, "%s: its package source has no kubeadm v%s",
-		       r->now->seed->name, release);
+	return 0;
 }
 
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)

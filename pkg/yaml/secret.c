@@ -207,6 +207,22 @@ static const char *mask_word(struct masking *m, const char *s, const char *end, 
 	return stop;
 }
 
+/* s is at the "://" of a URL. Returns where to continue. */
+static const char *mask_login(struct masking *m, const char *s, const char *end)
+{
+	const char *host = s + strlen("://"), *colon = NULL, *sign = NULL;
+
+	for (s = host; s < end && !is_any_of(*s, " \t\"'/"); s++) {
+		colon = !colon && *s == ':' ? s : colon;
+		sign = colon && *s == '@' ? s : sign;
+	}
+	if (!sign)
+		return host;
+	copy_to(m, colon + 1);
+	mask_to(m, sign);
+	return sign;
+}
+
 /* Masks the secrets in a line, starting at s. */
 static void mask_words(struct masking *m, const char *text, const char *s, const char *end)
 {
@@ -215,6 +231,10 @@ static void mask_words(struct masking *m, const char *text, const char *s, const
 	while (s < end) {
 		if (word_char(*s)) {
 			s = mask_word(m, s, end, s > text && s[-1] == ':', flow > 0);
+			continue;
+		}
+		if (end - s > 3 && !memcmp(s, "://", 3)) {
+			s = mask_login(m, s, end);
 			continue;
 		}
 		flow += (*s == '{') - (*s == '}');

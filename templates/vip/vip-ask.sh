@@ -16,14 +16,13 @@ ask() { : <>"$run.ask.$1"; }
 
 # run_curl NAME SERVER SECONDS: prints errors, and "STATUS SECONDS TLS_ERROR" for the FIFO and for both parts of a question.
 run_curl() {
-	local curl=(curl) to='%{stderr}' options=() urls=("https://$2/$readyz" "https://$2/$object") i
+	local options=() urls=("https://$2/$readyz" "https://$2/$object") i
 	[[ $2 != /* ]] || options=(--unix-socket "$2") urls=(http://localhost/alive{,}) # HAProxy's own verdict
 	[[ ! $cert ]] || options+=(--cert "$cert")
 	if [[ $ca ]]; then options+=(--cacert "$ca"); else options+=(--insecure); fi
 	for ((i = 0; i < QUESTIONS; i++)); do
 		options+=(-o /dev/null "file://$run.ask.$1" -o /dev/null "${urls[0]}" -o /dev/null "${urls[1]}")
 	done
-	[[ ! $(curl -V) =~ ^curl\ 7\.([0-5].|6[0-2])\. ]] || curl=(stdbuf -oL curl) to=
 	exec "${curl[@]}" -q -gsS --http1.1 --noproxy '*' --max-time "$3" \
 		-w "$to%{http_code} %{time_total} %{ssl_verify_result}\n" "${options[@]}"
 } 2>&1
@@ -77,11 +76,12 @@ find_files() {
 	[[ ! -r $pki/ca.crt ]] || has_files+=' ca'
 }
 
-# keep_asking NAME SERVER SECONDS: never returns. SERVER is HOST:PORT, or the path of a socket.
+# keep_asking NAME SERVER SECONDS: SERVER is HOST:PORT, or the path of a socket.
 keep_asking() {
-	local has_files cert ca skip='' skipped='' pid
+	local has_files cert ca skip='' skipped='' pid curl=(curl) to='%{stderr}'
+	until type -P curl >/dev/null; do echo "blind no-curl" && sleep 5; done
+	[[ ! $(curl -V) =~ ^curl\ 7\.([0-5].|6[0-2])\. ]] || curl=(stdbuf -oL curl) to= # which has no %{stderr}
 	while :; do
-		type -P curl >/dev/null || { echo "blind no-curl" && sleep 5 && continue; }
 		find_files
 		skipped=${skip:+$skipped $skip} skip='' cert='' ca=''
 		[[ $has_files != *cert* || $skipped == *cert* ]] || cert=$kubelet_cert
@@ -91,5 +91,6 @@ keep_asking() {
 		relay "$1" <&4
 		kill "$pid" 2>/dev/null
 		sleep 0.05 # in case curl cannot start
+		type -P curl >/dev/null || return # the watcher starts again
 	done
 }

@@ -13,7 +13,7 @@ DOUBT_MS=150      # after so long without an answer, the others are asked, too
 QUICK_MS=250      # no node is clearly better than this
 WHILE_MS=350      # the shortest while; keepalived adds two to three adverts, in which this node can still recover
 SLOW_MS=1000      # from here on, a while is long because machines are slow
-LONG_WHILE_MS=5000
+LONG_WHILE_MS=4000
 NEVER=-1000000000
 
 verdict=ready holds=0 took=$NEVER

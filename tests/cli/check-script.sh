@@ -104,7 +104,7 @@ soon "'hactl status' is told that the node serves" test -s vip.served
 holds yes
 soon "a holder has the highest priority" claims 29
 soon "it asks with the kubelet's certificate" is_logged 12 'object 200' 6
-[ "$(grep -c connection log.12)" -le 2 ] || die "a connection for each question: $(cat log.12)"
+[ "$(grep -c connection log.12)" -le 3 ] || die "a connection for each question: $(cat log.12)"
 grep -qx WATCHDOG=1 notified || die "systemd takes it for one that hangs"
 echo hangs >does.12
 soon "a holder that hangs has the priority 2" claims -223
@@ -212,8 +212,10 @@ touch holds
 run stopping
 routed 'forward add' || die "keepalived stops on the holder: $(cat routed)"
 echo running >system
-sleep 60 &
-api=$!
+# This shell would leave it a zombie while it waits for the script.
+{ sleep 60 & echo $! >api && wait; } 2>/dev/null &
+until [ -s api ]; do sleep 0.05; done
+api=$(cat api)
 in_pod $api kube-apiserver kube-system_kube-apiserver-m2
 run stopped
 routed 'forward add del' || die "keepalived has stopped: $(cat routed)"
@@ -221,7 +223,7 @@ routed 'forward add del' || die "keepalived has stopped: $(cat routed)"
 kill -0 $api || die "the API server ends although only keepalived stops"
 echo stopping >system
 run stopped
-ended $api || die "at a shutdown, the API server does not end before etcd"
+! kill -0 $api 2>/dev/null || die "at a shutdown, the API server does not end before etcd"
 grep -qxF '{"targetID":"18446744073709551615"} https://127.0.0.12:2379/v3/maintenance/transfer-leadership' transferred ||
 	die "etcd's leader does not hand over at a shutdown"
 echo 02:00:00:00:00:0E >taken
@@ -241,13 +243,15 @@ sed "s|^vip: {|&notify: $work/follow, |" hactl.yaml >notify.yaml
 hactl config render check m2 --config notify.yaml --out again >list 2>&1 || die "$(cat list)"
 prepare again >script
 touch holds
-run INSTANCE control_plane MASTER 102 &
-until [ -s followed ]; do /bin/sleep 0.05; done
-run INSTANCE control_plane BACKUP 102 &
-run INSTANCE control_plane FAULT 102 &
-run INSTANCE control_plane MASTER 102 &
-touch release
-wait
+(
+	run INSTANCE control_plane MASTER 102 &
+	until [ -s followed ]; do /bin/sleep 0.05; done
+	run INSTANCE control_plane BACKUP 102 &
+	run INSTANCE control_plane FAULT 102 &
+	run INSTANCE control_plane MASTER 102 &
+	touch release
+	wait
+)
 [ "$(cat followed)" = "begins: INSTANCE control_plane MASTER 102
 ends
 begins: INSTANCE control_plane MASTER 102

@@ -1,9 +1,10 @@
-# templates/containerd-repair.sh, with a containerd whose dump is its files.
+# templates/machine/containerd-repair.sh, with a containerd whose dump is its files.
 . "$(dirname "$0")/lib.sh"
 
 mkdir bin etc
 cat >bin/containerd <<'END'
 #!/bin/sh
+[ "$1" != --version ] || exec echo containerd v2.0.4
 ! grep -q '^disabled_plugins.*"opt"' "$2" || ! grep -q Systemd "$2" || exit 1
 echo "imports = ['$2']"
 if grep -q conf.d "$2" && [ -e imported ]; then cat imported; else cat "$2"; fi
@@ -11,7 +12,7 @@ grep -q runc.options "$2" || echo '[plugins.cri.containerd.runtimes.runc.options
 END
 printf '#!/bin/sh\necho "$*" >restarted\n' >bin/systemctl
 chmod +x bin/*
-sed "s#/etc/containerd#$work/etc#g" "$tests/../templates/containerd-repair.sh" >script
+sed "s#/etc/containerd#$work/etc#g" "$tests/../templates/machine/containerd-repair.sh" >script
 options='[plugins.cri.containerd.runtimes.runc.options]'
 repair() { printf '%s\n' "$@" >etc/config.toml && rm -f restarted && PATH=$work/bin:$PATH systemd=${systemd:-true} sh script; }
 becomes() {
@@ -33,6 +34,13 @@ becomes "$options" '  SystemdCgroup = true' "$nvidia" '  SystemdCgroup = true'
 runtime="${nvidia%.options]}]" type='  runtime_type = "io.containerd.runc.v2"'
 repair "$options" "$runtime" "$type" "$nvidia"
 becomes "$options" '  SystemdCgroup = true' "$runtime" "$type" "$nvidia" '  SystemdCgroup = true'
+
+# containerd 2 would lose settings in its dump of such a file.
+runc='[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc'
+repair 'version = 2' 'disabled_plugins = ["cri"]' '# mine'
+becomes 'version = 2' 'disabled_plugins = []' '# mine' '' "$runc]" 'runtime_type = "io.containerd.runc.v2"' '' "$runc.options]" 'SystemdCgroup = true'
+repair 'version = 2' "$runc]" 'options = {SystemdCgroup = false}'
+becomes 'version = 2' "$runc]" 'options = {SystemdCgroup = true}'
 
 ! (systemd=false && repair 'disabled_plugins = ["cri", "opt"]') && [ ! -e restarted ] || die "containerd cannot load the new file"
 

@@ -1,31 +1,92 @@
-# templates/install-packages.sh with package managers that are fakes.
-templates=$(cd "$(dirname "$0")/../../templates" && pwd)
-. "$(dirname "$0")/lib.sh"
-
-mkdir bin
-PATH=$work/bin:$PATH
-export PATH work
-cat "$templates/apt-update.sh" "$templates/install-packages.sh" >script
-install() { rm -f calls && command=$1 packages=$2 sh script 2>errors; }
-cat >bin/apt-get <<'END'
 #!/bin/sh
-echo "$*" >>"$work/calls"
-[ "$1" = install ] || [ ! -e "$work/refusals" ] || { head -n 1 "$work/refusals" >&2; sed -i 1d "$work/refusals"; [ -s "$work/refusals" ] || rm "$work/refusals"; exit 100; }
-END
-printf '#!/bin/sh\necho "mark $*" >>"$work/calls"\n' >bin/apt-mark
-printf '#!/bin/sh\nfor a; do echo "<$a>" >>"$work/calls"; done\n' >bin/dnf
-for p in sleep kubeadm kubelet keepalived; do echo '#!/bin/sh' >bin/$p; done
-chmod +x bin/*
+# The scripts of --install, with package managers that are fakes, and with a system in a directory.
+. "${0%/*}/lib.sh"
 
-# ---- apt: a machine that has just booted reads the lists and installs updates itself
-printf 'E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)\n%.0s' 1 2 >refusals
-install 'apt-get install -y keepalived kubelet' 'keepalived kubelet' || die "$(cat errors)"
-[ "$(grep -c '^update' calls)" = 3 ] && grep -q '^install -y keepalived kubelet -o DPkg::Lock::Timeout=600$' calls || die "$(cat calls)"
-[ "$(grep ^mark calls)" = 'mark hold kubelet' ] || die "$(cat calls)"
-echo 'E: The repository has no Release file.' >refusals
-! install 'apt-get install -y kubelet' kubelet || die "lists that cannot be read were ignored"
-grep -q 'no Release file' errors && [ "$(cat calls)" = 'update -q' ] || die "$(cat errors calls)"
+mkdir -p bin root/etc/apt/sources.list.d root/etc/zypp/repos.d root/var/lib/hactl root/proc
+for tool in awk base64 cat chmod cp cut grep head ls mkdir mktemp mv rm sed seq sort stat sync tail wc xargs; do ln -s "$(command -v $tool)" bin; done
+fake() { printf '#!/bin/sh\necho "%s $*" >>"%s/calls"\n%s\n' "$1" "$work" "${2:-}" >"bin/$1" && chmod +x "bin/$1"; }
+printf '%s\n' ID=debian VERSION_ID=12 VERSION_CODENAME=bookworm >root/etc/os-release
+# run SCRIPT VARIABLE=VALUE...
+run() {
+	(cd "$tests/../templates/machine" && cat machine-lib.sh pm.sh pm-apt.sh pm-dnf.sh pm-zypper.sh "machine-$1.sh") |
+		sed "/^PATH=/d; s#\([ \"'=<]\)/\(etc\|var\|proc\)/#\1$work/root/\2/#g" >script
+	shift
+	: >calls
+	env -i PATH="$work/bin" how=apply proxy= names= extras= version= holds= kubernetes_url= containerd_url= "$@" /bin/sh script >said 2>&1
+}
+called() { grep -q -- "$1" calls || die "no call of '$1': $(cat calls said)"; }
 
-# ---- dnf: quotes of the command are for the shell
-install "dnf install -y --setopt='disable_excludes=all,*' kubeadm" kubeadm || die "$(cat errors)"
-grep -qxF '<--setopt=disable_excludes=all,*>' calls && ! grep mark calls || die "$(cat calls)"
+# ---- apt
+fake apt-get 'case $1 in
+update) [ ! -s locked ] || { sed -i 1d locked; echo "E: Could not get lock /var/lib/apt/lists/lock" >&2; exit 100; } ;;
+install) [ ! -e fails ] ;;
+esac'
+fake apt-mark '[ "$1" != showhold ] || echo kubeadm'
+fake apt-cache 'echo "cri-tools | 1.35.0+ds1-1 | http://debian"; echo "cri-tools | 1.34.0-1.1 | http://m/core:/stable:/v1.34/deb"'
+for p in dpkg sleep systemctl; do fake $p; done
+new_node() {
+	run install names='kubeadm kubelet cri-tools' version=1.34.3 holds=yes extras='containerd.io keepalived' \
+		kubernetes_url=http://m/core:/stable:/v1.34 kubernetes_key=KEY containerd_url=http://m/linux containerd_key=KEY
+}
+seq 2 >locked
+touch fails
+! new_node || die "a failure of apt is ignored"
+[ "$(grep -c '^apt-get update' calls)" = 3 ] || die "a machine that has just booted locks its lists: $(cat calls)"
+called 'install .*Lock::Timeout=600 .* containerd.io keepalived kubeadm=1.34.3-\* kubelet=1.34.3-\* cri-tools=1.34.0-1.1$'
+grep -qx 'URIs: http://m/linux/debian' root/etc/apt/sources.list.d/hactl-containerd.sources || die "containerd's source"
+[ -s root/var/lib/hactl/installing ] && [ -s root/var/lib/hactl/preparing ] || die "the next run does not know that this one failed"
+rm fails
+new_node || die "$(cat said)"
+called '^dpkg .*--configure -a'
+called '^apt-mark hold kubeadm kubelet cri-tools containerd.io$'
+[ -z "$(ls root/var/lib/hactl)" ] || die "left: $(ls root/var/lib/hactl)"
+
+# An upgrade follows the user's own source, and holds what was held.
+echo 'deb [signed-by=/k.gpg] https://m/core:/stable:/v1.33/deb/ /' >root/etc/apt/sources.list.d/mine.list
+run install names='kubeadm kubelet' version=1.35.1 || die "$(cat said)"
+grep -q /v1.35/deb/ root/etc/apt/sources.list.d/mine.list && grep -q /v1.34/ root/etc/apt/sources.list.d/hactl-kubernetes.sources || die "sources"
+called '^apt-mark hold kubeadm$'
+
+# An earlier hactl lost power during an upgrade.
+printf '%s\n' '1.33.4 kubelet kubectl' kubelet >root/var/lib/hactl/installing
+run install || die "$(cat said)"
+called 'install .* kubelet=1.33.4-\* kubectl=1.33.4-\*$'
+called '^apt-mark hold kubelet$'
+
+# ---- dnf and zypper
+rm bin/apt-* root/etc/apt/sources.list.d/*
+fake dnf
+fake rpm
+run install names=kubeadm version=1.34 holds=yes kubernetes_url=http://m/core:/stable:/v1.34 kubernetes_key=KEY || die "$(cat said)"
+called '^dnf install -y --setopt=disable_excludes=all,\* kubeadm-1.34.\*$'
+grep -q '^exclude=kubeadm kubelet kubectl cri-tools' root/etc/yum.repos.d/hactl-kubernetes.repo || die "dnf would update them"
+rm bin/dnf
+fake zypper
+echo 'baseurl=https://m/core:/stable:/v1.33/rpm/' >root/etc/zypp/repos.d/kubernetes.repo
+run install names=kubeadm version=1.34.3 || die "$(cat said)"
+prints 'zypper --non-interactive refresh
+zypper --non-interactive install --oldpackage kubeadm=1.34.3' grep ^zypper calls
+
+# ---- swap
+fake swapoff
+printf '%s\n' 'UUID=1 /swap-files ext4 defaults 0 1' '/dev/sda2	none	swap	sw 0 0' '# /old none swap' >root/etc/fstab
+printf '%s\n' Filename /dev/sda2 >root/proc/swaps
+cp root/etc/fstab fstab
+run swap how=check && [ "$(wc -l <said)" = 2 ] && [ ! -s calls ] && cmp fstab root/etc/fstab || die "a check: $(cat said calls)"
+run swap || die "$(cat said)"
+called '^swapoff -a$'
+called 'mask swap.target'
+sed '2s/^/# off for Kubernetes: /' fstab | cmp - root/etc/fstab && cmp fstab root/etc/fstab.before-hactl || die "$(cat root/etc/fstab)"
+
+# ---- mirrors of registries
+top=root/etc/containerd/certs.d
+mkdir -p $top/quay.io $top/mine.example && echo mine | tee $top/quay.io/hosts.toml >$top/mine.example/hosts.toml
+mirrors="quay.io https://m/v2/quay $(echo CA | base64)
+docker.io http://m:5000 "
+run registries mirrors="$mirrors" || die "$(cat said)"
+grep -qx 'override_path = true' $top/quay.io/hosts.toml && ! grep -q 'override\|^ca' $top/docker.io/hosts.toml || die "$(cat $top/*/hosts.toml)"
+prints mine cat $top/quay.io/hosts.toml.before-hactl
+prints CA cat $top/quay.io/hactl-ca.pem
+run registries mirrors="$mirrors" how=check && [ ! -s said ] || die "a second time: $(cat said)"
+run registries mirrors=
+prints $top/mine.example/hosts.toml ls $top/*/hosts.toml

@@ -34,7 +34,7 @@ refused 'has no \*.tar files' --images . v1.34.3
 
 # ---- scripts, with directories of this test
 mkdir -p bin kubernetes/manifests state sources
-for script in programs packages packages-upgrade manifests-restore upgrade-check images-pull list-patches kubelet-server; do
+for script in programs manifests-restore upgrade-check images-pull kubelet-server; do
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/lib/kubelet#$work#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
@@ -231,22 +231,28 @@ sh manifests-restore
 [ "$(ls -A kubernetes/manifests | wc -l)" = 2 ] || die "$(ls -A kubernetes/manifests)"
 
 # ---- packages come from the repository of their minor release
-cat "$templates/apt-update.sh" packages "$templates/fetch.sh" packages-upgrade >upgrade-packages
+machine() {
+	echo "proxy='' extras='' holds='' kubernetes_url='' containerd_url=''"
+	(cd "$templates/machine" && cat machine-lib.sh pm.sh pm-apt.sh pm-dnf.sh "machine-$1.sh") |
+		sed "s#/var/lib/hactl#$work/state#g; s#/etc/apt/sources.list.d#$work/sources#g; s#/etc/dnf#$work#; s#/usr/lib/apt/#$work/bin/#"
+}
+machine install >upgrade-packages
+printf '#!/bin/sh\nwhile [ $1 != download-file ]; do shift; done\nexec curl -o "$3" "$2"\n' >bin/apt-helper
 # (a source of something else does not answer)
 printf '#!/bin/sh\n[ $1 != showhold ] || { [ $2 != kubelet ] || echo $2; exit; }\n[ $1 != update ] || exit 100\necho "$*" >>%s/installed\n' "$work" | tee bin/apt-get >bin/apt-mark
 chmod +x bin/apt-*
 echo 'deb [signed-by=/k.gpg] https://example.org/core:/stable:/v1.33/deb/ /' >sources/kubernetes.list
-names='kubelet kubectl' version=v1.34.3 sh upgrade-packages 2>errors || die "$(cat errors)"
+names='kubelet kubectl' version=1.34.3 sh upgrade-packages 2>errors || die "$(cat errors)"
 grep -q '/stable:/v1.34/deb/ /$' sources/kubernetes.list || die "$(cat sources/*)"
 grep -q 'install .*Lock::Timeout=.* kubelet=1.34.3-\* kubectl=1.34.3-\*' installed && grep -qx 'hold kubelet' installed || die "$(cat installed)"
 
 # ---- they stay on hold if apt fails, and after a power cut
 printf '#!/bin/sh\n[ $1 != install ] || { cp state/installing begun; exit 100; }\n' >bin/apt-get
 rm installed
-! names=kubelet version=v1.34.3 sh upgrade-packages 2>errors && [ "$(cat installed)" = 'hold kubelet' ] || die "$(cat errors installed)"
+! names=kubelet version=1.34.3 sh upgrade-packages 2>errors && [ "$(cat installed)" = 'hold kubelet' ] || die "$(cat errors installed)"
 cp bin/apt-mark bin/apt-get && cp bin/apt-mark bin/dpkg
 mv begun state/installing && rm installed
-sh -c '. ./packages && finish_packages' && [ ! -e state/installing ] || die "the installation is not completed"
+names='' sh upgrade-packages && [ ! -e state/installing ] || die "the installation is not completed"
 paste -s installed | grep -q 'configure -a.install .* kubelet=1.34.3-\*.hold kubelet$' || die "$(cat installed)"
 
 # ---- an expired signing key is fetched again
@@ -269,13 +275,13 @@ gpg --export kubernetes >renewed
 cp k.gpg old.gpg
 # A second key in the same file would sign packages, too.
 gpg --export --armor >published
-! names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'is not the key that signed' errors && cmp k.gpg old.gpg || die "$(cat errors)"
+! names=kubelet version=1.34.3 sh upgrade-packages >out 2>errors && grep -q 'is not the key that signed' errors && cmp k.gpg old.gpg || die "$(cat errors)"
 cp old.asc published
-names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && grep -q 'has expired, also at' errors && ! grep '^hactl: ' out || die "$(cat out errors)"
+names=kubelet version=1.34.3 sh upgrade-packages >out 2>errors && grep -q 'has expired, also at' errors && ! grep '^hactl: ' out || die "$(cat out errors)"
 gpg --export --armor kubernetes >published
-names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors || die "$(cat errors)"
+names=kubelet version=1.34.3 sh upgrade-packages >out 2>errors || die "$(cat errors)"
 grep -q '^hactl: .*key .*had expired' out && [ -e updated ] || die "$(cat out errors)"
-names=kubelet version=v1.34.3 sh upgrade-packages >out 2>errors && ! grep '^hactl: ' out || die "a valid key is fetched: $(cat out errors)"
+names=kubelet version=1.34.3 sh upgrade-packages >out 2>errors && ! grep '^hactl: ' out || die "a valid key is fetched: $(cat out errors)"
 
 # ---- as well with rpm, which would keep the old one
 mkdir rpm
@@ -293,17 +299,18 @@ END
 chmod +x bin/dnf bin/rpm
 printf 'baseurl=https://example.org/core:/stable:/v1.33/rpm/\ngpgkey=https://example.org/core:/stable:/v1.33/rpm/repodata/repomd.xml.key\n' >rpm/kubernetes.repo
 sed "s#/etc/yum.repos.d#$work/rpm#g; s#has apt-get#false#" upgrade-packages >upgrade-rpms
-names=kubelet version=v1.34.3 sh upgrade-rpms >out 2>errors || die "$(cat errors)"
+names=kubelet version=1.34.3 sh upgrade-rpms >out 2>errors || die "$(cat errors)"
 cmp imported published && grep -qx gpg-pubkey-9a296436 erased && grep -q '^install .* kubelet-1.34.3$' installed || die "$(cat out errors installed)"
 # after a power cut, rpm lists both versions
 echo '1.34.3 kubelet kubectl' >state/installing && rm installed
-sed 's#has apt-get#false#; $a finish_packages' packages | sh && [ ! -e state/installing ] || die "the installation is not completed"
+names='' sh upgrade-rpms && [ ! -e state/installing ] || die "the installation is not completed"
 grep -qx -e '--nodeps kubelet-1.9.1-1.x86_64' erased && grep -q ' kubelet-1.34.3 kubectl-1.34.3$' installed || die "$(cat erased installed)"
 gpgconf --kill gpg-agent
 unset GNUPGHOME
 
-# ---- patch releases, the newest first
-cat "$templates/fetch.sh" list-patches >both && mv both list-patches
+# ---- the patch releases of the user's own source
+machine source >ask-source
+patches() { how=own url=https://example.org/core:/stable:/v$1 sh ask-source | sed -n 's/^kubeadm //p' | xargs; }
 mkdir -p repodata
 printf 'Package: kubeadm\nVersion: 1.34.%s-1.1\n\n' 9 10 2 >Packages
 printf 'Package: kubelet\nVersion: 1.34.11-1.1\n' >>Packages
@@ -313,17 +320,14 @@ for url; do [ "$before" != -o ] || out=$url; before=$url; done
 case $url in *:/v1.34/*) cat "$(echo "$url" | sed 's#.*/v1.34/[a-z]*/##')" >"$out" ;; *) exit 22 ;; esac
 END
 chmod +x bin/curl
-[ "$(release=1.34 sh list-patches | xargs)" = "1.34.10 1.34.9 1.34.2" ] || die "$(release=1.34 sh list-patches)"
-# through the proxy that apt uses
-printf '#!/bin/sh\necho '"'"'Acquire::http::Proxy "http://u:secret@proxy:3128";'"'"'\n' >bin/apt-config
+prints '1.34.9-1.1 1.34.10-1.1 1.34.2-1.1' patches 1.34
+sed -i 's#has apt-get#false#' ask-source
+echo 'proxy = http://u:secret@proxy:3128' >dnf.conf
 sed -i '1a cat >config; echo "$*" >arguments' bin/curl
-chmod +x bin/apt-config
-release=1.34 sh list-patches >out && [ "$(cat config)" = 'proxy = "http://u:secret@proxy:3128"' ] && ! grep secret arguments || die "$(cat config arguments)"
-rm bin/apt-config
-echo 'baseurl=https://example.org/core:/stable:/v1.33/rpm/' >sources/kubernetes.list
 echo '<data type="primary"><location href="repodata/7-primary.xml.gz"/>' >repodata/repomd.xml
 for v in 2 12 9; do
 	printf '<package type="rpm">\n  <name>kubeadm</name>\n  <arch>x86_64</arch>\n  <version epoch="0" ver="1.34.%s" rel="150500.1.1"/>\n' $v
 done | gzip >repodata/7-primary.xml.gz
-[ "$(release=1.34 sh list-patches | xargs)" = "1.34.12 1.34.9 1.34.2" ] || die "$(release=1.34 sh list-patches)"
-[ -z "$(release=1.35 sh list-patches 2>/dev/null)" ] || die "a release that does not exist: $(release=1.35 sh list-patches)"
+prints '1.34.2 1.34.12 1.34.9' patches 1.34
+[ "$(cat config)" = 'proxy = "http://u:secret@proxy:3128"' ] && ! grep secret arguments || die "dnf's proxy: $(cat config arguments)"
+prints '' patches 1.35

@@ -41,6 +41,10 @@ made_by() {
     images) echo "$(recipe build_images etcd_image image libs reference given_or) $(cat "$HERE/etcd.c" "$HERE/dns.c" | cksum) $(for p in rootfs pause kubernetes; do made_by $p; done)";;
     disk) echo "$(recipe build_disk) $(made_by images)${NEXT:+ $NEXT $(with_next made_by images)}";;
     rootfs|guest) echo "$(recipe "build_$1" make_system install_parts) $PARTS $(cksum <"$HERE/open.sh")";;
+    bare|bare_guest) echo "$(recipe "build_$1" make_bare make_reachable) $(made_by rootfs)";;
+    archive) echo "$(recipe build_archive containerd_package deb sign) $(made_by rootfs) $(cksum <"$MIRROR/key.asc")";;
+    packages) echo "$(recipe build_packages deb sign) $(made_by kubernetes) $(made_by archive)";;
+    registry) echo "$(recipe build_registry plugin_image) $(made_by images) $(cksum <"$MIRROR/key.asc")";;
     *) recipe "build_$1";;
   esac
 }
@@ -48,7 +52,8 @@ stamp() {
   case $1 in
     rootfs) echo "$ROOTFS.done";;
     guest) echo "$GUEST.done";;
-    pause) echo "$CACHE/$1.done";;
+    pause|bare|bare_guest) echo "$CACHE/$1.done";;
+    keys|archive) echo "$MIRROR/$1.done";;
     *) echo "$KUBE/$1.done";;
   esac
 }
@@ -346,6 +351,7 @@ copy_disk() {
 all_built() {
   local p
   for p in rootfs pause kubernetes images disk; do built "$p" || return; done
+  [ -z "$WITH_MIRROR" ] || mirror_built
 }
 
 build_parts() {
@@ -363,4 +369,5 @@ build() {
   build_parts rootfs pause kubernetes images
   [ -z "$NEXT" ] || with_next build_parts kubernetes images
   build_parts disk
+  [ -z "$WITH_MIRROR" ] || build_mirror
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# One cluster through its life: apply, killed once and continued; status; a failover; an upgrade; new certificates;
+# One cluster through its life, from bare hosts: apply, killed once and continued; status; a failover; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
@@ -35,20 +35,21 @@ changes_nothing() {
 }
 
 killed_while_joining() {
-  begin
+  begin --install
   reaches 'm[23]: joining the control plane' || return
   { kill -KILL "$runner"; wait "$runner"; } 2>/dev/null
   [ $? = 137 ]
 }
 created() {
-  hactl kubeconfig --out "$W/admin.conf" "${C[@]}" && nodes_ready 4 && members_started 3 && pki_whole && no_leftovers
+  give_etcdctl m1 m2 m3 && hactl kubeconfig --out "$W/admin.conf" "${C[@]}" && nodes_ready 4 && members_started 3 && pki_whole && no_leftovers
 }
 create() {
   must "apply is killed while control-plane nodes join" killed_while_joining
-  must "the same command makes the cluster" hactl apply --wait "${C[@]}"
+  must "the same command makes the cluster" hactl apply --install --wait "${C[@]}"
   must "4 nodes, 3 etcd members and one PKI, and nothing is left of the first run" created
   stage_ends
-  holds "another apply changes no file" changes_nothing apply
+  holds "another apply changes no file" changes_nothing apply --install
+  holds "verify passes" hactl verify "${C[@]}"
   holds "a node reaches the API through the Service kubernetes" ask_service w1 "https://$(service_address kubernetes)/livez"
   must "a Service with two pods is created" create_service
   holds "it answers" hello_answers m1
@@ -71,7 +72,7 @@ all_run() {   # all_run VERSION: the 4 kubelets, and 3 programs on each of 3 nod
     kubectl -n kube-system get pods -l tier=control-plane -o json | jq -e "[.items[].spec.containers[].image | select(endswith(\":$1\"))] | length == 9"
 }
 upgrade() {
-  local to=("v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin")
+  local to=("v$LAB_NEXT" --install)
   must "upgrade goes from $K8S to $LAB_NEXT" hactl upgrade "${to[@]}" "${C[@]}"
   holds "all kubelets and control planes run $LAB_NEXT" within $PATIENCE all_run "v$LAB_NEXT"
   stage_ends
@@ -97,14 +98,15 @@ renew() {
   stage_ends
 }
 
-with_next() { env LAB_K8S="$LAB_NEXT" LAB_NEXT= "$LAB" "$@" 3>&-; }   # with_next COMMAND...: of lab, with the newer release
 nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/stderr)" = "$*" ]; }
 replace() {
   lab kill m2
-  with_next replace m4
+  lab replace m4
   sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
-  must "m2 is dead; m4 replaces it" hactl replace --dead m2 m4 --yes --accept-new-host-keys "${C[@]}"
-  sed -i '/name: m2,/d' "$W/hactl.yaml"
+  must "m2 is dead; m4 replaces it, and gets the release of the cluster" hactl replace --install --dead m2 m4 --yes --accept-new-host-keys "${C[@]}"
+  sed -i '/name: m2,/d; /^kubernetesVersion:/d' "$W/hactl.yaml"
+  give_etcdctl m4
+  holds "all run $LAB_NEXT" within $PATIENCE all_run "v$LAB_NEXT"
   holds "the API lists m4 in the place of m2" nodes_are m1 m3 m4 w1
   holds "etcd has 3 members" within $PATIENCE members_started 3
   stage_ends
@@ -130,8 +132,7 @@ reset() {
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
 }
 
-must "the laboratory has $LAB_NEXT for a new node" with_next build
-fresh 3 1
+fresh --bare 3 1
 create
 fail_over
 upgrade

@@ -10,6 +10,12 @@ build_guest() {
   echo virtio_net >"$GUEST/etc/modules-load.d/lab.conf"
 }
 
+build_bare_guest() {
+  make_bare "$BARE-vm" linux-image-cloud-amd64 udev iproute2
+  echo virtio_net >"$BARE-vm/etc/modules-load.d/lab.conf"
+}
+guest_system() { if is_bare; then echo "$BARE-vm"; else echo "$GUEST"; fi; }
+
 # make_image DIR FILE: a file system with what DIR has, and room for more. The file is sparse.
 make_image() { mke2fs -q -t ext4 -E lazy_itable_init=1,lazy_journal_init=1 -d "$1" "$2" 16G >/dev/null; }
 
@@ -18,7 +24,7 @@ vm_disk() {
   local d=$DISKS/$1 root=$RUN/nodes/$1/root
   addresses "$1" >"$d/up/etc/lab-network"
   [ -z "${2:-}" ] || { make_image "$2" "$d/mnt.img" && echo '/dev/vdb /mnt ext4 noinit_itable' >"$d/up/etc/fstab"; }
-  mount -t overlay "$GROUP$1" -o "lowerdir=$d/low:$GUEST,upperdir=$d/up,workdir=$d/work" "$root"
+  mount -t overlay "$GROUP$1" -o "lowerdir=$d/low:$(guest_system),upperdir=$d/up,workdir=$d/work" "$root"
   mkdir -p "$root/var/lib/containerd"
   mount --bind "$d/containerd" "$root/var/lib/containerd"
   make_image "$root" "$d/root.img"
@@ -38,7 +44,7 @@ run_vm() {
   ip -n "${NS}switch" tuntap add "p-$1" mode tap
   ip -n "${NS}switch" link set "p-$1" master br0 up
   exec ip netns exec "${NS}switch" qemu-system-x86_64 "${how[@]}" -smp 2 -m 3G -nodefaults -display none -serial stdio \
-    -kernel "$GUEST/vmlinuz" -initrd "$GUEST/initrd.img" "${drives[@]}" -device virtio-rng-pci \
+    -kernel "$(guest_system)/vmlinuz" -initrd "$(guest_system)/initrd.img" "${drives[@]}" -device virtio-rng-pci \
     -append 'root=/dev/vda rw rootflags=noinit_itable console=ttyS0 net.ifnames=0 mitigations=off quiet' \
     -netdev "tap,id=cable,ifname=p-$1,script=no,downscript=no" \
     -device "virtio-net-pci,netdev=cable,romfile=,mac=52:54:00:00:00:$(address "$1" | cut -d . -f 4)"
@@ -48,7 +54,7 @@ vm() {   # vm NODE [DIR]
   [ -e "$RUN/known_hosts" ] || die "nothing is up; run 'lab up' first"
   [ -z "${2:-}" ] || [ -d "$2" ] || die "vm: '$2' is not a directory"
   "$HERE/../../.ci/deps" qemu-system-x86 e2fsprogs
-  (flock 6 && build_parts guest) 6>>"$CACHE/guest.lock"
+  (flock 6 && build_parts "$(! is_bare || echo bare_)guest") 6>>"$CACHE/guest.lock"
   new_disk "$1"
   vm_disk "$@"
   known_hosts >"$RUN/known_hosts"

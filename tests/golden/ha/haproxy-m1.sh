@@ -27,8 +27,8 @@ has_vip() { [[ $(ip -o addr show to "$vip") ]]; }
 DOUBT_MS=150      # after so long without an answer, the others are asked, too
 QUICK_MS=250      # no node is clearly better than this
 WHILE_MS=350      # the shortest while; keepalived adds two to three adverts, in which this node can still recover
-SLOW_MS=500       # an answer of a server under load
-LONG_WHILE_MS=5000
+SLOW_MS=1000      # from here on, a while is long because machines are slow
+LONG_WHILE_MS=4000
 NEVER=-1000000000
 
 verdict=ready holds=0 took=$NEVER
@@ -71,23 +71,23 @@ heard_own() { # GRADE MS
 measure_while() {
 	while_ms=$((20 * sum[$1] / count[$1]))
 	((now - slowest_at >= 10000 || while_ms >= 3 * slowest)) || while_ms=$((3 * slowest))
+	is_slow=$((while_ms >= SLOW_MS))
 	# After a lost quorum, each server needs its own time to recover.
 	((while_ms < LONG_WHILE_MS && since[$1] - waits < 4000)) || while_ms=$LONG_WHILE_MS
-	[[ $grade != refuses && $grade != unready ]] || while_ms=0
+	[[ $grade != refuses && $grade != unready ]] || while_ms=0 is_slow=0
 	((while_ms >= WHILE_MS)) || while_ms=$WHILE_MS
 }
 
 # If a node becomes slow as soon as it has the VIP, the load has come with the VIP, and would move on with it.
 load_follows() {
-	[[ $grade != refuses && $grade != unready ]] || return
-	((holds && slowest >= SLOW_MS && slowest_at > took && now - served < 10000)) || return
+	((holds && is_slow && now - served < 10000)) || return
 	((now - took < 20000)) || is_restless || return
 	restless=$now
 }
 
 # The first answer only begins a lead: it may have waited for an election, or for a new connection.
 heard_other() { # NUMBER GRADE MS
-	local while_ms
+	local while_ms is_slow
 	[[ $2 == fails ]] || unreached=0
 	[[ $2 == serves ]] || { unset "since[$1]" && return; }
 	answered[$1]=$now
@@ -152,14 +152,13 @@ ask() { : <>"$run.ask.$1"; }
 
 # run_curl NAME SERVER SECONDS: prints errors, and "STATUS SECONDS TLS_ERROR" for the FIFO and for both parts of a question.
 run_curl() {
-	local curl=(curl) to='%{stderr}' options=() urls=("https://$2/$readyz" "https://$2/$object") i
+	local options=() urls=("https://$2/$readyz" "https://$2/$object") i
 	[[ $2 != /* ]] || options=(--unix-socket "$2") urls=(http://localhost/alive{,}) # HAProxy's own verdict
 	[[ ! $cert ]] || options+=(--cert "$cert")
 	if [[ $ca ]]; then options+=(--cacert "$ca"); else options+=(--insecure); fi
 	for ((i = 0; i < QUESTIONS; i++)); do
 		options+=(-o /dev/null "file://$run.ask.$1" -o /dev/null "${urls[0]}" -o /dev/null "${urls[1]}")
 	done
-	[[ ! $(curl -V) =~ ^curl\ 7\.([0-5].|6[0-2])\. ]] || curl=(stdbuf -oL curl) to=
 	exec "${curl[@]}" -q -gsS --http1.1 --noproxy '*' --max-time "$3" \
 		-w "$to%{http_code} %{time_total} %{ssl_verify_result}\n" "${options[@]}"
 } 2>&1
@@ -213,11 +212,12 @@ find_files() {
 	[[ ! -r $pki/ca.crt ]] || has_files+=' ca'
 }
 
-# keep_asking NAME SERVER SECONDS: never returns. SERVER is HOST:PORT, or the path of a socket.
+# keep_asking NAME SERVER SECONDS: SERVER is HOST:PORT, or the path of a socket.
 keep_asking() {
-	local has_files cert ca skip='' skipped='' pid
+	local has_files cert ca skip='' skipped='' pid curl=(curl) to='%{stderr}'
+	until type -P curl >/dev/null; do echo "blind no-curl" && sleep 5; done
+	[[ ! $(curl -V) =~ ^curl\ 7\.([0-5].|6[0-2])\. ]] || curl=(stdbuf -oL curl) to= # which has no %{stderr}
 	while :; do
-		type -P curl >/dev/null || { echo "blind no-curl" && sleep 5 && continue; }
 		find_files
 		skipped=${skip:+$skipped $skip} skip='' cert='' ca=''
 		[[ $has_files != *cert* || $skipped == *cert* ]] || cert=$kubelet_cert
@@ -227,6 +227,7 @@ keep_asking() {
 		relay "$1" <&4
 		kill "$pid" 2>/dev/null
 		sleep 0.05 # in case curl cannot start
+		type -P curl >/dev/null || return # the watcher starts again
 	done
 }
 
@@ -346,10 +347,11 @@ ask_all() {
 
 # Sets pause_ms: until the next step, if no report comes.
 look() {
-	local look_ms=$((holds ? LOOK_MS : BACKUP_LOOK_MS))
+	local name look_ms=$((holds ? LOOK_MS : BACKUP_LOOK_MS))
 	! every $look_ms own || { ask own && heard_nothing; }
 	pause_ms=$((waits ? HURRY_MS / 2 : ${due[own]} + look_ms - now))
 	! { has_doubt || has_rival; } || { ask_all; pause_ms=$((holds ? HURRY_MS / 2 : 250)); }
+	((!holds)) || ! every 20000 warm || for name in again "${!others[@]}"; do ask "$name"; done # a starved node needs seconds to connect
 	((!aside)) || { ! every 500 entry || ask entry; pause_ms=250; }
 	((!holds)) && [[ $verdict != cut-off ]] || ! every $HURRY_MS rival || ask rival
 	! must_announce || ! every $HURRY_MS announce || announce

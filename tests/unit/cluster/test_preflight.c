@@ -61,7 +61,6 @@ static int impatient; /* warnings of a timeout */
 static int proxied; /* warnings of a proxy */
 static int newer; /* warnings of a release that hactl does not have yet */
 static int single_stack; /* warnings of a node without an IPv6 address */
-static bool install, dry_run;
 
 static void collect(void *ctx, const struct run_event *e)
 {
@@ -90,7 +89,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	char path[] = "/tmp/preflight-XXXXXX";
 	struct inventory inv = { 0 };
 	struct run run;
-	const struct run_options opt = { .connect = connect_fake, .log_dir = "/nonexistent", .install = install };
+	const struct run_options opt = { .connect = connect_fake, .log_dir = "/nonexistent" };
 	int fd = mkstemp(path), rc;
 
 	assert_true(dprintf(fd, yaml, port) > 0);
@@ -119,7 +118,6 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	cluster_new(&run);
 	run.observer = (struct run_observer){ .event = collect, .ctx = problems };
 	run.parallel = 1;
-	run.would_change = run.dry_run = dry_run; /* as after preflight_install() */
 	rc = run_start(&run, look, err);
 	cluster_free(&run);
 	run_release(&run);
@@ -491,24 +489,6 @@ static void a_containerd_that_was_not_chosen_needs_no_repair(void **state)
 	facts_release(&n.facts);
 }
 
-static void a_dry_run_expects_install_to_repair_containerd(void **state)
-{
-	(void)state;
-	dry_run = true;
-	auto_free char *as_it_is = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
-	install = true;
-	auto_free char *repaired = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
-	auto_free char *broken = check_documents("kind: InitConfiguration\n", "containerd=broken\n");
-	dry_run = false;
-	auto_free char *repair_failed = check_documents("kind: InitConfiguration\n", "containerd=without-cri\n");
-	install = false;
-
-	assert_non_null(strstr(as_it_is, "its plugin 'cri' is disabled"));
-	assert_string_equal(repaired, "");
-	assert_non_null(strstr(broken, "containerd cannot load its configuration"));
-	assert_string_equal(repair_failed, as_it_is);
-}
-
 #define DUAL_STACK "kind: ClusterConfiguration\nnetworking: {serviceSubnet: '10.96.0.0/12,fd00:96::/112'}\n"
 
 static void a_dual_stack_node_with_one_address_is_warned_of(void **state)
@@ -772,7 +752,6 @@ int main(void)
 		cmocka_unit_test(either_document_chooses_the_runtime),
 		cmocka_unit_test(the_chosen_runtime_must_listen),
 		cmocka_unit_test(a_containerd_that_was_not_chosen_needs_no_repair),
-		cmocka_unit_test(a_dry_run_expects_install_to_repair_containerd),
 		cmocka_unit_test(a_dual_stack_node_with_one_address_is_warned_of),
 		cmocka_unit_test(only_a_recent_kubelet_asks_containerd_for_its_cgroup_driver),
 		cmocka_unit_test(files_of_an_external_ca_are_saved_before_a_reset),

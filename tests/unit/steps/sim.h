@@ -11,6 +11,7 @@
 #include "../fake.h"
 #include "run/event.h"
 #include "run/node.h"
+#include "tmpl/tmpl.h"
 
 #define SIM_NODES 3
 #define SIM_VIP "127.0.1.9"
@@ -428,7 +429,13 @@ static inline bool sim_shared_pki_is_there(const struct sim_node *n)
 
 static inline int sim_release_in(const char *script)
 {
-	return strstr(script, "version='" SIM_LATER "'") ? 2 : strstr(script, "version='" SIM_NEXT "'") ? 1 : 0;
+	const char *version = strstr(script, "version='");
+
+	if (!version)
+		return 0;
+	version += strlen("version='");
+	version += *version == 'v';
+	return !strncmp(version, &SIM_LATER "'"[1], strlen(SIM_LATER)) ? 2 : !strncmp(version, &SIM_NEXT "'"[1], strlen(SIM_NEXT));
 }
 
 /* One node after the other, and no kubelet before all control planes. */
@@ -635,7 +642,7 @@ static inline void sim_reboot(struct sim_node *n)
 	remote_fake_answer(n->fake, "kernel/random/boot_id", 0, "another\n", "");
 }
 
-/* What templates/programs.sh and packages-upgrade.sh install. */
+/* What templates/programs.sh and machine-install.sh install. */
 static inline void sim_install(struct sim_node *n, const char *script)
 {
 	*(strstr(script, "names='kubeadm'") ? &n->new_kubeadm : &n->new_kubelet) = sim_release_in(script);
@@ -658,7 +665,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		n->followed++;
 	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
 		assert_true(n->kubelet_conf);
-	else if (strstr(script, "how='install'") || strstr(script, "--allow-change-held-packages"))
+	else if (strstr(script, "how='install'") || strstr(script, tmpl_text("machine-install.sh")))
 		sim_install(n, script);
 	else if (strstr(script, "force-new-cluster"))
 		sim_restore(n, script);
@@ -679,7 +686,7 @@ static inline int sim_effect(struct sim_node *n, const char *script)
 		sim_reboot(n);
 	else if (strstr(script, "; restart_kubelet\n"))
 		sim_restart_kubelet(n);
-	else if (strstr(script, "/etc/sysctl.d/hactl.conf"))
+	else if (strstr(script, "/etc/sysctl.d/hactl.conf") && strstr(script, "how='apply'"))
 		n->forwarding_off = false;
 	else if (strstr(script, "finish-init"))
 		sim_clean(n, script);
@@ -798,7 +805,7 @@ static inline void sim_tell_programs(const struct sim_node *n, struct buf *out)
 {
 	const char *has = n->sim->installed ? n->sim->installed : "v1.20.2";
 
-	buf_printf(out, "keepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? sim_releases[n->new_kubeadm] : has,
+	buf_printf(out, "curl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? sim_releases[n->new_kubeadm] : has,
 		   n->new_kubelet ? sim_releases[n->new_kubelet] : n->sim->old_kubelets ? "v1.20.2" : has);
 }
 
@@ -910,6 +917,10 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 	sim_facts(n, &facts);
 	remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
 	buf_release(&facts);
+	remote_fake_answer(n->fake, "put manager", 0, "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
+			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
+			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
+	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
 	sim_follow(n, e);
 	scripts = remote_fake_scripts(n->fake);
 	before = scripts->n;

@@ -175,8 +175,8 @@ static void kubelets_that_may_not_lag_behind_follow_on_the_way(void **state)
 	begin(&s, false);
 	s.installed = sim_releases[0];
 	for (int i = 0; i < SIM_NODES; i++) {
-		remote_fake_answer(s.nodes[i].fake, "release='1.21'", 0, &SIM_NEXT[1], "");
-		remote_fake_answer(s.nodes[i].fake, "release='1.22'", 0, &SIM_LATER[1], "");
+		remote_fake_answer(s.nodes[i].fake, "stable:/v1.21'", 0, "kubeadm 1.21.1-1.1", "");
+		remote_fake_answer(s.nodes[i].fake, "stable:/v1.22'", 0, "kubeadm 1.22.3-1.1", "");
 	}
 	installs = true;
 	options.version = "v1.22.30";

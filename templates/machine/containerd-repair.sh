@@ -10,7 +10,25 @@ trap 'rm -f "$f.hactl" "$f.hactl-full"' EXIT
 old() { [ ! -e "$f" ] || sed -E "$@" "$f"; }
 # A dump would contain the settings of imported files, and name the file that it was made from as an import.
 imports='/^ *imports *=/{:imports; /]/!{N; b imports}'
-old -e "$imports; d}" -e "/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}" >"$f.hactl"
+enable="/^ *disabled_plugins/{:list; /]/!{N; b list}; s/[\"'](io\.containerd\.grpc\.v1\.)?cri[\"'] *,? *//}"
+finish() {
+	if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
+	mv "$f.hactl" "$f"
+	systemctl restart containerd
+	exit
+}
+# containerd 2 dumps a later version: before 2.0.6 without the file's settings, and then it ignores imports of version 2.
+if grep -qs '^ *version *= *2' "$f" && containerd --version | grep -q ' v\?2\.'; then
+	runc='plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc'
+	old -e "$enable" -e "s/(SystemdCgroup *= *)(true|false)/\1$systemd/" >"$f.hactl"
+	if ! grep -q '^[^#]*SystemdCgroup' "$f.hactl"; then
+		grep -q '^ *\[.*runtimes\.runc]' "$f.hactl" || printf '\n[%s]\nruntime_type = "io.containerd.runc.v2"\n' "$runc" >>"$f.hactl"
+		grep -q '^ *\[.*runtimes\.runc\.options]' "$f.hactl" || printf '\n[%s.options]\n' "$runc" >>"$f.hactl"
+		sed -i "/^ *\[.*runtimes\.runc\.options]/a SystemdCgroup = $systemd" "$f.hactl"
+	fi
+	! containerd -c "$f.hactl" config dump >/dev/null 2>&1 || finish
+fi
+old -e "$imports; d}" -e "$enable" >"$f.hactl"
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
 # Only runtimes of runc's type have the setting, and the dump may lack it.
 options=$(awk '{ gsub(/["\047]/, "") } /^ *\[/ { name = $1; sub(/.*\./, "", name); sub(/]/, "", name) }
@@ -24,6 +42,4 @@ options=$(awk '{ gsub(/["\047]/, "") } /^ *\[/ { name = $1; sub(/.*\./, "", name
 containerd -c "$f.hactl" config dump >"$f.hactl-full"
 [ "$systemd" = false ] || grep -q 'SystemdCgroup = true' "$f.hactl-full" ||
 	{ echo "set 'SystemdCgroup = true' for the default runtime in $f, and in the files that it imports" >&2; exit 1; }
-if [ -e "$f" ]; then chmod --reference="$f" "$f.hactl"; else chmod 644 "$f.hactl"; fi
-mv "$f.hactl" "$f"
-systemctl restart containerd
+finish

@@ -1,0 +1,17 @@
+/* Installs the network plugin and the user's manifests and charts, with kubectl on a node. */
+#ifndef ADDONS_ADDONS_H
+#define ADDONS_ADDONS_H
+
+#include "cluster/cluster.h"
+
+/* Reads all of them into r->addons, and checks that the cluster can take them. Changes nothing.
+ * Needs cluster_find(). */
+int addons_load(struct run *r, struct err *err);
+/* Checks that a control-plane node has kubectl, if any addon needs it. */
+int addons_check_kubectl(struct run *r, struct err *err);
+/* Sets r->changed_plugin. */
+int addons_install_plugin(struct run *r, struct err *err);
+int addons_install_others(struct run *r, struct err *err);
+void addons_free(struct run *r);
+
+#endif

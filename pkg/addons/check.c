@@ -1,0 +1,118 @@
+/* Reads the addons of a run, and checks them before anything changes. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "addons/parts.h"
+#include "kubeadm/releases.h"
+
+/* Returns 1 if the API has this object. */
+static int exists(struct kube *k, const char *path, struct err *err)
+{
+	auto_json json_t *found = strncmp(path, "/apis/apps/", 11) ? json_object() :
+								     kube_get(k, path, err);
+
+	return found ? json_object_size(found) > 0 : -1;
+}
+
+/* Also finds one that hactl has installed, and that has not reached the nodes. */
+static int check_earlier_plugin(struct run *r, struct err *err)
+{
+	auto_buf struct buf path = BUF_INIT;
+	int rc = kube_config_map(r->now->api, ADDON_RECORD, ADDON_WORKLOAD, &path, err);
+
+	rc = rc > 0 ? exists(r->now->api, buf_str(&path), err) : rc;
+	if (rc > 0)
+		PROBLEM(&r->all, "earlier-plugin",
+			"the cluster has another network plugin than that of %s: %s\n"
+			"set networkPlugin to that one again, or first delete it with kubectl",
+			r->inv->path, strrchr(path.data, '/') + 1);
+	return rc;
+}
+
+/* A runtime uses the first configuration that it finds, so nodes would differ. */
+static int check_only_plugin(struct run *r, const struct addon *plugin, struct err *err)
+{
+	auto_free char *workload = addon_workload(plugin);
+	int runs = r->now->api ? exists(r->now->api, workload, err) : 0;
+	const char *name = plugin->inv->name;
+
+	if (!runs && r->now->api)
+		runs = check_earlier_plugin(r, err);
+	for (const struct node *n = r->nodes; !runs && n < r->nodes + r->n; n++)
+		if (node_is_seen(n) && *n->facts.cni && !(name && strstr(n->facts.cni, name)))
+			PROBLEM(n, "second-plugin",
+				"has another network plugin than %s: %.*s in /etc/cni/net.d\n"
+				"remove networkPlugin from %s to keep that one, or first remove it "
+				"and its file",
+				name ? name : "that of hactl.yaml", (int)strlen(n->facts.cni) - 1,
+				n->facts.cni, r->inv->path);
+	return runs < 0 ? -1 : problem_count(r) ? problem_stop(r, err) : 0;
+}
+
+/* A chart may depend on it. */
+static char *version_of(const struct run *r)
+{
+	const char *running = r->now->api ? r->now->seed->facts.control_plane : "";
+	const char *given = r->inv->kubernetes_version ? r->inv->kubernetes_version :
+							 r->now->seed->facts.kubeadm_text;
+	auto_free char *first = MUST(strndup(running, strcspn(running, " ")));
+
+	return buf_text("1.%d.0", releases_minor(*first ? first : given));
+}
+
+static int look_addons(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	auto_free char *version = version_of(r);
+
+	for (struct addon *a = r->addons->v; a < r->addons->v + r->addons->n; a++)
+		if (addon_load(r, a, version, err) < 0)
+			return err_wrap(err, a->is_plugin ? "networkPlugin%.0s" : "addon %s",
+					a->name);
+	return r->addons->v->is_plugin ? check_only_plugin(r, r->addons->v, err) : 0;
+}
+
+int addons_load(struct run *r, struct err *err)
+{
+	static const struct step step = { .name = "addons-read",
+					  .doing = "reading the addons",
+					  .check = look_addons };
+	const struct inventory *inv = r->inv;
+	struct addons *all;
+
+	addons_free(r);
+	if (!r->installs_addons || !r->now->seed || (!inventory_has_plugin(inv) && !inv->naddons))
+		return 0;
+	all = r->addons = MUST(calloc(1, sizeof(*all)));
+	all->v = MUST(calloc(inv->naddons + 1, sizeof(*all->v)));
+	if (inventory_has_plugin(inv))
+		all->v[all->n++] = (struct addon){ .inv = &inv->plugin,
+						   .is_plugin = true,
+						   .name = inv->plugin.name ?
+								   inv->plugin.name :
+								   "the network plugin" };
+	for (size_t i = 0; i < inv->naddons; i++)
+		all->v[all->n++] = (struct addon){ .inv = &inv->addons[i],
+						   .name = inv->addons[i].name };
+	return run_step(&r->all, &step, err);
+}
+
+int addons_check_kubectl(struct run *r, struct err *err)
+{
+	if (!r->addons || addon_find_node(r))
+		return 0;
+	PROBLEM(r->now->seed, "kubectl-missing",
+		"kubectl is not installed, and networkPlugin and addons need it on a control-plane "
+		"node\n"
+		"run hactl with --install, or install it yourself");
+	return problem_stop(r, err);
+}
+
+void addons_free(struct run *r)
+{
+	for (size_t i = 0; r->addons && i < r->addons->n; i++)
+		json_decref(r->addons->v[i].objects);
+	if (r->addons)
+		free(r->addons->v);
+	free(TAKE(r->addons));
+}

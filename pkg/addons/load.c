@@ -1,0 +1,150 @@
+/* Reads an addon on this machine: from a file, a URL or Helm. */
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/stat.h>
+
+#include "addons/parts.h"
+#include "base/file.h"
+#include "kit/fetch.h"
+#include "pki/pki.h"
+#include "remote/local.h"
+#include "tmpl/tmpl.h"
+
+#define HELM_MS (5 * 60 * 1000)
+#define VALUES_MAX (1 << 20)
+
+static const char *or_empty(const char *text)
+{
+	return text ? text : "";
+}
+
+/* Reads a file or a URL, and checks it. Sets *path to where it is on this machine. */
+static int read_place(const struct run *r, const char *place, const char *sha256, char **path,
+		      struct buf *data, struct err *err)
+{
+	*path = inventory_is_url(place) ? kit_fetch_cached(place, sha256, r->stop, err) :
+					  strs_copy(place);
+	if (!*path)
+		return -1;
+	if (file_read(*path, KIT_FILE_MAX, data, err) < 0)
+		return err->kind = ERR_CONFIG, -1;
+	return sha256 ? kit_check_sum(place, data, sha256, err) : 0;
+}
+
+static int run_helm(const struct remote_var *vars, struct buf *out, struct err *err)
+{
+	const struct remote_cmd cmd = {
+		.script = tmpl_text("helm-template.sh"),
+		.vars = vars,
+		.timeout_ms = HELM_MS,
+		.max_output = KIT_FILE_MAX,
+		.private = true,
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	struct remote *here = remote_local();
+	int rc;
+
+	here->root = REMOTE_ROOT_NONE;
+	rc = remote_run(here, &cmd, &res, err);
+	remote_close(here);
+	if (rc < 0)
+		return -1;
+	const char *said = strstr(buf_str(&res.err), "Error: ") ?: buf_str(&res.err);
+
+	if (res.status)
+		return err_set(err, ERR_CONFIG, "cannot render its chart: %.*s",
+			       (int)strcspn(said, "\n"), said);
+	buf_add(out, buf_str(&res.out), res.out.len);
+	return 0;
+}
+
+static bool is_one_file(const struct inv_addon *a)
+{
+	struct stat st;
+
+	return !a->repository && strncmp(a->chart, "oci://", 6) &&
+	       (stat(a->chart, &st) < 0 || !S_ISDIR(st.st_mode));
+}
+
+/* Sets inputs to all that the result depends on, or leaves it empty for a directory. */
+static int render(const struct run *r, const struct inv_addon *a, const char *version,
+		  struct buf *defaults, struct buf *inputs, struct buf *text, struct err *err)
+{
+	auto_wipe struct buf values = BUF_INIT;
+	auto_free char *path = NULL;
+
+	if (a->values && file_read(a->values, VALUES_MAX, &values, err) < 0)
+		return err->kind = ERR_CONFIG, -1;
+	if (is_one_file(a) && read_place(r, a->chart, a->sha256, &path, inputs, err) < 0)
+		return -1;
+	if (!path && (a->repository || inventory_is_url(a->chart)))
+		buf_printf(inputs, "%s %s %s", or_empty(a->repository), a->chart, a->version);
+	if (inputs->len)
+		buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
+	const struct remote_var vars[] = {
+		{ "PATH", or_empty(getenv("PATH")) },
+		{ "name", a->name ? a->name : "network-plugin" },
+		{ "chart", path ? path : a->chart },
+		{ "space", a->space },
+		{ "kubernetes", version },
+		{ "defaults", buf_str(defaults) },
+		{ "repository", or_empty(a->repository) },
+		{ "version", path ? "" : or_empty(a->version) },
+		{ "values", or_empty(a->values) },
+		{ NULL, NULL },
+	};
+
+	return run_helm(vars, text, err);
+}
+
+/* kubectl ignores the namespace of objects that cannot have one. */
+static void fill_namespaces(json_t *objects, const char *space)
+{
+	bool is_needed = strcmp(space, "default") && strcmp(space, "kube-system");
+	json_t *object;
+	size_t i;
+
+	json_array_foreach(objects, i, object)
+	{
+		if (addon_is(object, "Namespace"))
+			is_needed = is_needed && strcmp(addon_text(object, "metadata.name"), space);
+		else if (!*addon_text(object, "metadata.namespace"))
+			json_object_set_new(addon_find(object, "metadata"), "namespace",
+					    json_string(space));
+	}
+	if (is_needed)
+		json_array_insert_new(objects, 0,
+				      json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind",
+						"Namespace", "metadata", "name", space));
+}
+
+static void set_digest(struct addon *a, const struct buf *inputs)
+{
+	auto_free char *all = inputs->len ?
+				      NULL :
+				      MUST(json_dumps(a->objects, JSON_COMPACT | JSON_SORT_KEYS));
+
+	pki_sha256(all ? all : inputs->data, all ? strlen(all) : inputs->len, a->digest);
+}
+
+int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT, inputs = BUF_INIT, defaults = BUF_INIT;
+	auto_free char *url = NULL, *path = NULL;
+	struct inv_addon inv = *a->inv;
+
+	if (a->is_plugin && (addons_find_plugin(&inv, &url, err) < 0 ||
+			     (inv.chart && addons_plugin_values(r, &defaults, err) < 0)))
+		return -1;
+	if (inv.chart ? render(r, &inv, version, &defaults, &inputs, &text, err) :
+			read_place(r, inv.manifest, inv.sha256, &path, &text, err))
+		return -1;
+	a->objects = MUST(json_array());
+	if (addon_parse(inv.chart ? "the output of helm" : inv.manifest, &text, a->objects, err) <
+		    0 ||
+	    (a->is_plugin && addons_adapt_plugin(r, a->objects, err) < 0))
+		return -1;
+	fill_namespaces(a->objects, inv.space);
+	set_digest(a, &inputs);
+	return 0;
+}

@@ -1,0 +1,120 @@
+/* Turns manifests into JSON, with the types that kubectl would read. */
+#define _GNU_SOURCE
+#include <math.h>
+#include <string.h>
+
+#include "addons/parts.h"
+#include "kit/fetch.h"
+#include "yaml/yaml.h"
+
+static json_t *convert(const struct yaml_node *n);
+
+static json_t *convert_scalar(const struct yaml_node *n)
+{
+	double real = strtod(n->value, NULL);
+	bool truth;
+	long number;
+
+	if (yaml_is_null(n))
+		return json_null();
+	if (yaml_is_string(n))
+		return json_stringn(n->value, n->len);
+	if (yaml_bool(n, &truth) == 0)
+		return json_boolean(truth);
+	if (yaml_int(n, &number) == 0)
+		return json_integer(number);
+	if (!strcmp(yaml_describe(n), "a number") && isfinite(real))
+		return json_real(real);
+	return json_stringn(n->value, n->len);
+}
+
+/* The map's own entries win over those of '<<', and earlier maps of its list over later ones. */
+static void merge(json_t *map, json_t *more)
+{
+	json_t *one;
+	size_t i;
+
+	json_object_update_missing(map, more);
+	json_array_foreach(more, i, one) json_object_update_missing(map, one);
+	json_decref(more);
+}
+
+static json_t *convert(const struct yaml_node *n)
+{
+	json_t *all;
+
+	if (n->type == YAML_SCALAR)
+		return convert_scalar(n);
+	all = MUST(n->type == YAML_SEQ ? json_array() : json_object());
+	for (const struct yaml_node *i = n->child; i; i = i->next)
+		if (n->type == YAML_SEQ)
+			json_array_append_new(all, convert(i));
+		else if (i->merge)
+			merge(all, convert(i));
+		else
+			json_object_set_new(all, i->key->value, convert(i));
+	return all;
+}
+
+json_t *addon_find(const json_t *object, const char *path)
+{
+	auto_free char *copy = strs_copy(path);
+	json_t *at = (json_t *)object;
+
+	for (char *rest = copy, *key; (key = strsep(&rest, "."));)
+		at = json_object_get(at, key);
+	return at;
+}
+
+const char *addon_text(const json_t *object, const char *path)
+{
+	const char *text = json_string_value(addon_find(object, path));
+
+	return text ? text : "";
+}
+
+bool addon_is(const json_t *object, const char *kind)
+{
+	return !strcmp(addon_text(object, "kind"), kind);
+}
+
+static int add_object(const struct yaml_stream *s, const struct yaml_node *n, json_t *objects,
+		      struct err *err)
+{
+	static const char *const needed[] = { "apiVersion", "kind", "metadata.name" };
+	const struct yaml_node *items = yaml_find(n, "items");
+
+	if (items && items->type == YAML_SEQ && !yaml_find(n, "metadata.name")) {
+		for (const struct yaml_node *i = items->child; i; i = i->next)
+			if (add_object(s, i, objects, err) < 0)
+				return -1;
+		return 0;
+	}
+	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++) {
+		const struct yaml_node *value = yaml_find(n, needed[i]);
+
+		if (!value || !yaml_is_string(value) || !value->len)
+			return yaml_error(s, n, err,
+					  "this is not a Kubernetes object: it has no %s",
+					  needed[i]);
+	}
+	json_array_append_new(objects, convert(n));
+	return 0;
+}
+
+/* Its errors quote no line, because manifests have secrets of any name. */
+int addon_parse(const char *name, const struct buf *text, json_t *objects, struct err *err)
+{
+	const struct yaml_limits limits = { .bytes = KIT_FILE_MAX, .depth = 200, .nodes = 2000000 };
+	auto_yaml struct yaml_stream *s = yaml_parse(name, buf_str(text), text->len, &limits, err);
+	int rc = s ? 0 : -1;
+
+	for (size_t i = 0; rc == 0 && i < yaml_count(s); i++)
+		if (!yaml_is_null(yaml_root(s, i)))
+			rc = add_object(s, yaml_root(s, i), objects, err);
+	if (rc < 0)
+		err->msg[strcspn(err->msg, "\n")] = '\0';
+	else if (!json_array_size(objects))
+		return err_set(err, ERR_CONFIG, "%s has no objects", name);
+	return rc;
+}

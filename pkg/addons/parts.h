@@ -1,0 +1,60 @@
+/* The parts of pkg/addons. Private to this module. */
+#ifndef ADDONS_PARTS_H
+#define ADDONS_PARTS_H
+
+#include "addons/addons.h"
+#include "kube/client.h"
+
+struct addon {
+	const struct inv_addon *inv;
+	bool is_plugin;
+	const char *name; /* for messages */
+	json_t *objects;  /* as they are applied */
+	char digest[65];  /* changes with what the user asks for; a chart may render random keys */
+};
+
+struct addons {
+	struct addon *v; /* the plugin first */
+	size_t n;
+	const struct addon *current;
+};
+
+/* ---- apply.c ---- */
+
+#define ADDON_RECORD "hactl-addons" /* a ConfigMap in kube-system with the digest of each */
+#define ADDON_WORKLOAD "network.workload" /* its key for the plugin's addon_workload() */
+
+/* Returns a control-plane node with kubectl, or NULL. */
+struct node *addon_find_node(const struct run *r);
+/* Returns the path in the API of its first DaemonSet or else Deployment, or "". The caller frees
+ * it. */
+char *addon_workload(const struct addon *a);
+
+/* ---- objects.c ---- */
+
+/* Appends the objects of a manifest to a list. Takes a List apart. */
+int addon_parse(const char *name, const struct buf *text, json_t *objects, struct err *err)
+	MUST_CHECK;
+/* Returns the value at a path such as "metadata.name", or NULL. Borrowed. */
+json_t *addon_find(const json_t *object, const char *path);
+/* The same for a text, or "". */
+const char *addon_text(const json_t *object, const char *path);
+bool addon_is(const json_t *object, const char *kind);
+
+/* ---- load.c ---- */
+
+/* Sets objects and digest. version is that of Kubernetes. */
+int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
+	MUST_CHECK;
+
+/* ---- plugins.c ---- */
+
+/* Completes a copy of the plugin's fields with the file that its project publishes. The caller
+ * frees *url. */
+int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err) MUST_CHECK;
+/* Appends the values for its chart, which the user's override. */
+int addons_plugin_values(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
+/* Gives it the pod subnet, and keeps it off the VIP. */
+int addons_adapt_plugin(const struct run *r, json_t *objects, struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,130 @@
+/* The rules between the fields of keys_supplies.c. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "base/file.h"
+#include "inventory/read.h"
+
+bool inventory_has_plugin(const struct inventory *inv)
+{
+	const struct inv_addon *p = &inv->plugin;
+
+	return p->name ? strcmp(p->name, "none") : p->manifest || p->chart;
+}
+
+static const char *keep(struct inv_reader *r, char *text)
+{
+	strs_add(&r->strings, text);
+	free(text);
+	return r->strings.v[r->strings.n - 1];
+}
+
+/* Returns what is wrong with the fields that addons and the plugin share, or NULL. */
+static const char *source_fault(const struct inv_addon *a)
+{
+	const char *place = a->manifest ? a->manifest : a->chart;
+	bool is_oci = place && !strncmp(place, "oci://", 6);
+
+	if (a->manifest && a->chart)
+		return "use either manifest or chart, not both";
+	if (a->manifest && (a->values || a->repository || is_oci))
+		return "values, repository and oci:// are for a chart, not for a manifest";
+	if ((is_oci || a->repository) && !a->version)
+		return "field 'version' is missing; a chart from a repository needs it";
+	if ((is_oci || a->repository) && a->sha256)
+		return "sha256 is for a file; remove it, or set chart to the URL of the chart's "
+		       "archive";
+	if (place && !is_oci && inventory_is_url(place) && !a->sha256)
+		return "field 'sha256' is missing; download the file, check it, and add what "
+		       "sha256sum prints";
+	return NULL;
+}
+
+static const char *plugin_fault(const struct inventory *inv)
+{
+	const struct inv_addon *p = &inv->plugin;
+	bool is_cilium = p->name && !strcmp(p->name, "cilium");
+
+	if (!inventory_has_plugin(inv))
+		return p->manifest || p->chart || p->version || p->sha256 || p->values ?
+			       "set name to flannel, calico or cilium, or set only manifest or "
+			       "chart" :
+			       NULL;
+	if (is_cilium && p->manifest)
+		return "cilium comes as a chart; use chart, or remove name to apply a manifest as "
+		       "it is";
+	if (p->name && !is_cilium && (p->chart || p->values))
+		return "this plugin comes as a manifest; use manifest, or remove name to apply a "
+		       "chart as it is";
+	return source_fault(p);
+}
+
+static int read_addons(struct inv_reader *r, const struct yaml_node *y, struct inventory *inv,
+		       struct err *err)
+{
+	for (struct inv_addon *a = inv->addons; y; a++, y = y->next) {
+		const char *fault = a->manifest || a->chart ?
+					    source_fault(a) :
+					    "field 'manifest' or 'chart' is missing";
+
+		if (fault)
+			return yaml_error(r->stream, y, err, "addon %s: %s", a->name, fault);
+		for (const struct inv_addon *earlier = inv->addons; earlier < a; earlier++)
+			if (!strcmp(earlier->name, a->name))
+				return yaml_error(r->stream, y, err, "two addons are named '%s'",
+						  a->name);
+		if (a->chart && !a->repository && !inventory_is_url(a->chart))
+			a->chart = keep(r, file_resolve(a->chart, r->path));
+	}
+	return 0;
+}
+
+static void trim_slashes(struct inv_reader *r, const char **url)
+{
+	size_t len = *url ? strlen(*url) : 0;
+
+	while (len && (*url)[len - 1] == '/')
+		len--;
+	if (len)
+		*url = keep(r, MUST(strndup(*url, len)));
+}
+
+static int read_registries(struct inv_reader *r, const struct yaml_node *y, struct inventory *inv,
+			   struct err *err)
+{
+	for (struct inv_registry *m = inv->mirrors.registries; y; m++, y = y->next) {
+		trim_slashes(r, &m->url);
+		for (const struct inv_registry *earlier = inv->mirrors.registries; earlier < m;
+		     earlier++)
+			if (!strcmp(earlier->name, m->name))
+				return yaml_error(r->stream, y, err, "%s has two mirrors; keep one",
+						  m->name);
+	}
+	return 0;
+}
+
+static const struct yaml_node *first_item(const struct yaml_node *root, const char *path)
+{
+	const struct yaml_node *list = yaml_find(root, path);
+
+	return list ? list->child : NULL;
+}
+
+int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
+		      struct err *err)
+{
+	const char *fault = plugin_fault(inv);
+
+	if (fault)
+		return yaml_error(r->stream, yaml_find(root, "networkPlugin"), err,
+				  "networkPlugin: %s", fault);
+	if (inv->proxy.url && inv->proxy.url_file)
+		return yaml_error(r->stream, yaml_find(root, "proxy.urlFile"), err,
+				  "use either url or urlFile, not both");
+	inv->plugin.space = "kube-system";
+	trim_slashes(r, &inv->mirrors.kubernetes.url);
+	trim_slashes(r, &inv->mirrors.containerd.url);
+	if (read_addons(r, first_item(root, "addons"), inv, err) < 0)
+		return -1;
+	return read_registries(r, first_item(root, "mirrors.registries"), inv, err);
+}

@@ -1,0 +1,268 @@
+/* The recipe of --install: surveys all nodes, checks their sources, and only then changes them. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "kubeadm/releases.h"
+#include "machine/parts.h"
+#include "preflight/preflight.h"
+
+#define OLDER_RELEASES 4 /* to try without kubernetesVersion; a mirror may lack the newest */
+
+static bool is_connected(const struct node *n)
+{
+	return n->remote;
+}
+
+static bool is_target(const struct node *n)
+{
+	return n->remote && n->target;
+}
+
+static bool lacks_packages(const struct node *n)
+{
+	return is_target(n) && (n->machine->names.n || n->machine->extras.n);
+}
+
+static int look_system(struct node *n, struct err *err)
+{
+	return node_facts(n, err) < 0 ? -1 : machine_survey(n->machine, err);
+}
+
+STEP(survey, .name = "survey", .doing = "checking what the node lacks", .check = look_system);
+
+/* ---- the version ---- */
+
+/* Without a version, a source of the user's own decides. */
+static char *version_of_source(const struct machine *m)
+{
+	const char *own = strstr(machine_fact(m, "own_source"), "/core:/stable:/"),
+		   *offered = machine_fact(m, "offered_kubeadm");
+
+	if (own)
+		return strs_copy(strrchr(own, '/') + 1);
+	return *offered ? buf_text("v%.*s", (int)strspn(offered, "0123456789."), offered) : NULL;
+}
+
+static int find_newest(struct machine *m, struct strs *patches, struct err *err)
+{
+	for (int older = 0; older <= OLDER_RELEASES; older++) {
+		auto_free char *release = buf_text("v1.%d", releases_minor(NULL) - older);
+
+		err_clear(err);
+		if (machine_open_kubernetes(m, release, patches, err) == 0)
+			return 0;
+		if (!strstr(err->msg, "404"))
+			return -1;
+	}
+	return err_wrap(err, "found no release from v1.%d down", releases_minor(NULL));
+}
+
+/* Makes the version of this node exact, as far as its source can be read. */
+static int look_version(struct node *n, struct err *err)
+{
+	struct machine *m = n->machine;
+	bool is_own = machine_uses_own_source(m);
+	auto_strs struct strs patches = STRS_INIT;
+	auto_err struct err unread = ERR_INIT; /* the package manager may read what hactl cannot */
+
+	if (!m->version && is_own)
+		m->version = version_of_source(m);
+	if (m->version ? releases_is_exact(m->version) : is_own)
+		return 0;
+	if (m->version ? machine_open_kubernetes(m, m->version, &patches, is_own ? &unread : err) :
+			 find_newest(m, &patches, err))
+		return is_own ? 0 : -1;
+	free(m->version);
+	m->version = strs_copy(patches.v[0]);
+	return 0;
+}
+
+STEP(choose_version, .name = "version", .doing = "choosing the version of Kubernetes",
+     .check = look_version);
+
+static void plan_all(struct run *r, const char *version)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (is_target(n)) {
+			bool is_pinned = machine_is_known(n->machine) ||
+					 machine_is(n->machine, "own_source");
+
+			free(n->machine->version);
+			n->machine->version = version && is_pinned ? strs_copy(version) : NULL;
+			machine_plan(n->machine, version);
+		}
+}
+
+/* The first node that needs Kubernetes' packages finds the version for all. */
+static int plan(struct run *r, struct err *err)
+{
+	auto_free char *version = machine_wanted_version(r);
+
+	plan_all(r, version);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (is_target(n))
+			machine_add_problems(n->machine);
+	if (problem_count(r))
+		return problem_stop(r, err);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (is_target(n) && n->machine->names.n && machine_is_known(n->machine)) {
+			if (choose_version(n, err) < 0)
+				return -1;
+			free(version);
+			version = TAKE(n->machine->version);
+			plan_all(r, version);
+			break;
+		}
+	return 0;
+}
+
+/* ---- the sources ---- */
+
+/* patches has the newest first. */
+static const char *nearest(const struct strs *patches, const char *version)
+{
+	size_t i = 0;
+
+	while (i + 1 < patches->n && strverscmp(patches->v[i + 1], version) > 0)
+		i++;
+	return patches->v[i];
+}
+
+static int check_kubernetes(struct machine *m, struct err *err)
+{
+	bool is_own = machine_uses_own_source(m);
+	auto_strs struct strs patches = STRS_INIT;
+	auto_err struct err unread = ERR_INIT;
+
+	if (machine_open_kubernetes(m, m->version, &patches, is_own ? &unread : err) < 0)
+		return is_own ? 0 : -1;
+	if (!releases_is_exact(m->version) || strs_has(&patches, m->version))
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "its package source has no kubeadm %s; the nearest is %s; %s", m->version,
+		       nearest(&patches, m->version),
+		       m->node->run->now->api ?
+			       "add the cluster's version to that source, or upgrade the cluster" :
+			       "set kubernetesVersion to that");
+}
+
+static int look_sources(struct node *n, struct err *err)
+{
+	struct machine *m = n->machine;
+
+	if (m->names.n && m->version && check_kubernetes(m, err) < 0)
+		return -1;
+	return strs_has(&m->extras, "containerd.io") ? machine_open_containerd(m, m->version, err) :
+						       0;
+}
+
+STEP(check_sources, .name = "sources", .doing = "checking the sources of packages",
+     .check = look_sources);
+
+/* ---- the changes ---- */
+
+static int check_packages(struct node *n, struct err *err)
+{
+	struct machine *m = n->machine;
+
+	if (n->stale && look_system(n, err) < 0)
+		return -1;
+	machine_plan(m, m->version);
+	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
+
+	for (int i = 0; i < MACHINE_SOURCES && (*names || *extras); i++)
+		if (m->sources[i].url)
+			run_todo(n, "would add the source %s", m->sources[i].url);
+	if (*names)
+		run_todo(n, "would install %s%s%s", names, m->version ? " of " : "",
+			 m->version ? m->version : "");
+	if (*extras)
+		run_todo(n, "would install %s", extras);
+	return !*names && !*extras;
+}
+
+static int apply_packages(struct node *n, struct err *err)
+{
+	return machine_install(n->machine, true, err) < 0 ?
+		       err_wrap(err, "cannot install packages") :
+		       0;
+}
+
+STEP(install, .name = "install", .doing = "installing packages", .action = "install packages",
+     .done = "installed packages", .check = check_packages, .apply = apply_packages);
+
+static int provide(struct node *n, struct err *err)
+{
+	if (n->target && (install(n, err) < 0 || machine_configure(n, err) < 0))
+		return -1;
+	return machine_open_firewall(n, err) < 0 ? -1 : node_facts(n, err);
+}
+
+/* A new kubelet is configured by the cluster or, if there is none, by the kubeadm file. */
+static bool allows_swap(struct run *r)
+{
+	auto_buf struct buf settings = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	return r->kubeadm.swap || preflight_ignores(r, "Swap") ||
+	       (r->now->api && cluster_read_kubelets(r, NULL, &settings, &ignored) > 0 &&
+		strstr(buf_str(&settings), "failSwapOn: false"));
+}
+
+static void predict_all(struct run *r)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (is_target(n))
+			machine_predict(n->machine);
+}
+
+/* Finds what would stop the run after the installation. */
+static int check_early(struct run *r, struct err *err)
+{
+	bool installs = false;
+	int rc;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		installs |= lacks_packages(n);
+	if (!installs)
+		return 0;
+	predict_all(r);
+	rc = preflight_check_early(r, err);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->stale |= is_target(n);
+	return rc;
+}
+
+static int prepare(struct run *r, struct err *err)
+{
+	bool keeps_swap = allows_swap(r);
+
+	if (machine_check_files(r, err) < 0 || run_each(r, is_target, 0, survey, err) < 0)
+		return -1;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->machine->turns_swap_off = is_target(n) && !keeps_swap &&
+					     !machine_has_joined(n) &&
+					     !machine_is(n->machine, "container");
+	if (plan(r, err) < 0 || run_each(r, lacks_packages, 0, check_sources, err) < 0 ||
+	    run_live(r, check_early, err) < 0 || run_each(r, is_connected, 0, provide, err) < 0)
+		return -1;
+	if (r->would_change)
+		predict_all(r);
+	return 0;
+}
+
+int machine_prepare(struct run *r, struct err *err)
+{
+	auto_free struct machine *all = MUST(calloc(r->n + 1, sizeof(*all)));
+	int rc;
+
+	if (!r->opt.install)
+		return 0;
+	run_phase(r, "install");
+	for (size_t i = 0; i < r->n; i++)
+		(r->nodes[i].machine = &all[i])->node = &r->nodes[i];
+	rc = prepare(r, err);
+	for (size_t i = 0; i < r->n; i++)
+		machine_release(TAKE(r->nodes[i].machine));
+	return rc;
+}

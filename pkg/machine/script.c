@@ -1,0 +1,124 @@
+/* Runs the scripts of templates/machine. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "base/file.h"
+#include "machine/parts.h"
+#include "preflight/preflight.h"
+#include "run/job.h"
+#include "tmpl/tmpl.h"
+
+#define PROXY_MAX 2000
+#define WARNING "hactl: "
+
+static int read_proxy(const struct inventory *inv, struct buf *url, struct err *err)
+{
+	buf_reserve(url, PROXY_MAX + 1);
+	buf_puts(url, inv->proxy.url ? inv->proxy.url : "");
+	if (!inv->proxy.url_file)
+		return 0;
+	if (file_read(inv->proxy.url_file, PROXY_MAX, url, err) < 0)
+		return err->kind = ERR_CONFIG, err_wrap(err, "proxy.urlFile");
+	url->data[url->len = strcspn(buf_str(url), "\r\n")] = '\0';
+	if (*url->data == 'h' && inventory_is_url(url->data) && !strpbrk(url->data, " \t\"'\\$"))
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "proxy.urlFile: the first line of '%s' is not a URL such as "
+		       "http://USER:PASSWORD@HOST:3128; percent-encode special characters",
+		       inv->proxy.url_file);
+}
+
+static void add_variable(struct buf *script, const char *name, const char *value)
+{
+	buf_printf(script, "%s=", name);
+	remote_quote(script, value);
+	buf_puts(script, "\n");
+}
+
+/* The proxy is in the script's text, because variables are logged. */
+static int compose(const struct run *r, const struct machine_script *s, struct buf *script,
+		   struct err *err)
+{
+	static const char *const managers[] = { "pm.sh", "pm-apt.sh", "pm-dnf.sh", "pm-zypper.sh" };
+	auto_free char *cluster = preflight_no_proxy(r),
+		       *more = strs_join(&r->inv->proxy.except, ","),
+		       *direct = buf_text("localhost,127.0.0.1,%s%s%s", cluster, *more ? "," : "",
+					  more);
+	auto_wipe struct buf proxy = BUF_INIT;
+
+	if (read_proxy(r->inv, &proxy, err) < 0)
+		return -1;
+	buf_reserve(script, 64 << 10);
+	add_variable(script, "how", s->how ? s->how : "");
+	add_variable(script, "proxy", buf_str(&proxy));
+	if (proxy.len)
+		add_variable(script, "no_proxy", direct);
+	buf_puts(script, tmpl_text("machine-lib.sh"));
+	for (size_t i = 0; s->with_manager && i < sizeof(managers) / sizeof(*managers); i++)
+		buf_puts(script, tmpl_text(managers[i]));
+	buf_puts(script, tmpl_text(s->name));
+	return 0;
+}
+
+static struct remote_cmd command(const struct node *n, const struct machine_script *s,
+				 const struct buf *script)
+{
+	return (struct remote_cmd){ .script = buf_str(script),
+				    .vars = s->vars,
+				    .name = s->name,
+				    .timeout_ms = n->run->inv->timeouts.install_ms };
+}
+
+int machine_run(struct node *n, const struct machine_script *s, struct remote_result *res,
+		struct err *err)
+{
+	auto_remote_result struct remote_result own = REMOTE_RESULT_INIT;
+	auto_wipe struct buf script = BUF_INIT;
+
+	res = res ? res : &own;
+	if (compose(n->run, s, &script, err) < 0)
+		return -1;
+	struct remote_cmd cmd = command(n, s, &script);
+
+	cmd.survives = s->how && !strcmp(s->how, "apply");
+	return remote_check(n->remote, &cmd, res, err);
+}
+
+int machine_run_job(struct node *n, const struct machine_script *s, struct err *err)
+{
+	auto_wipe struct buf script = BUF_INIT;
+
+	if (compose(n->run, s, &script, err) < 0)
+		return -1;
+	const struct node_job job = {
+		.name = "packages",
+		.what = "the package manager",
+		.cmd = command(n, s, &script),
+	};
+
+	return node_job(n, &job, err);
+}
+
+int machine_check(struct node *n, const char *name, const struct remote_var *vars, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	if (machine_run(n, &(struct machine_script){ name, "check", vars, false }, &res, err) < 0)
+		return -1;
+	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n")) && *line;)
+		run_todo(n, "would %s", line);
+	return !res.out.len;
+}
+
+int machine_apply(struct node *n, const char *name, const struct remote_var *vars, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	n->stale = true;
+	if (machine_run(n, &(struct machine_script){ name, "apply", vars, false }, &res, err) < 0)
+		return -1;
+	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
+		if (!strncmp(line, WARNING, strlen(WARNING)))
+			run_warn(n, "%s", line + strlen(WARNING));
+	return 0;
+}

@@ -1,0 +1,25 @@
+/* Reads public OpenPGP keys (RFC 4880), to name and pin them. Checks no signature: the package
+ * managers do that. */
+#ifndef PKI_PGP_H
+#define PKI_PGP_H
+
+#include <time.h>
+
+#include "base/buf.h"
+
+struct pgp_key {
+	int count;            /* of primary keys */
+	char fingerprint[41]; /* of the first; "" unless it has version 4 */
+	time_t expires;       /* when the last of them does; 0 for never */
+};
+
+/* Takes keys with or without armor, and appends exactly these to armored. Returns -1 if there is
+ * none, or anything else, such as a private key. */
+int pgp_read(const struct buf *data, struct pgp_key *key, struct buf *armored) MUST_CHECK;
+
+/* Decodes base64 with line ends. Returns -1 if it is not valid. */
+int pgp_base64(const char *text, size_t len, struct buf *out);
+/* Encodes it as one line. */
+void pgp_add_base64(const void *data, size_t len, struct buf *out);
+
+#endif

@@ -1,0 +1,80 @@
+/* The programs that a node needs, and how to get them by hand. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "cluster/vip.h"
+#include "preflight/newcomer.h"
+#include "preflight/preflight.h"
+
+static bool os_is(const struct facts *f, const char *id)
+{
+	return strcasestr(f->os_id, id);
+}
+
+static char *install_command(const struct facts *f, const char *packages)
+{
+	const char *tool = os_is(f, "debian") || os_is(f, "ubuntu") ? "apt-get install -y" :
+			   os_is(f, "suse") ? "zypper --non-interactive install" :
+			   os_is(f, "fedora") || os_is(f, "rhel") ? "dnf install -y" :
+								    NULL;
+
+	/* version 7 of Red Hat's family has only yum */
+	if (tool && os_is(f, "rhel") && strstr(f->os, " 7"))
+		tool = "yum install -y";
+	/* Kubernetes' repository excludes its packages from updates; dnf 4 reads 'all', and dnf 5
+	 * '*' */
+	const char *excluded = !tool || !strstr(packages, "kube") ? "" :
+			       *tool == 'd' ? " --setopt='disable_excludes=all,*'" :
+			       *tool == 'y' ? " --disableexcludes=all" :
+					      "";
+
+	/* keepalived's check uses them; Debian has arping in a package of its own */
+	const char *tools = !tool || !strstr(packages, "keepalived") ? "" :
+			    *tool == 'a'                             ? " iputils-arping nftables" :
+								       " nftables";
+
+	return buf_text("%s%s %s%s", tool ? tool : "install the package", excluded, packages,
+			tools);
+}
+
+static void check_tools(struct node *n)
+{
+	struct vip_tool missing[VIP_TOOLS];
+
+	for (size_t i = 0, count = vip_missing_tools(n, missing); i < count; i++)
+		run_warn(n, "%s is not installed, so %s; install %s", missing[i].name,
+			 missing[i].harm, missing[i].package);
+}
+
+void preflight_check_programs(struct node *n)
+{
+	const struct facts *f = &n->facts;
+	const struct {
+		const char *name, *version;
+		bool needed;
+	} programs[] = {
+		{ "keepalived", f->keepalived, n->inv->control_plane && run_has_vip(n->run) },
+		{ "haproxy", f->haproxy, n->inv->control_plane && run_has_haproxy(n->run) },
+		{ "kubeadm", f->kubeadm_text, true },
+		{ "kubelet", f->kubelet, true },
+	};
+
+	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
+		auto_free char *command = install_command(f, programs[i].name);
+
+		if (!*programs[i].version && programs[i].needed)
+			PROBLEM(n, "not-installed",
+				"%s is not installed\n"
+				"run hactl with --install, or install it yourself: %s",
+				programs[i].name, command);
+	}
+	check_tools(n);
+	if (!f->systemd)
+		PROBLEM(n, "systemd-missing",
+			"systemd is not running\n"
+			"boot it with systemd");
+	if (!f->cri_socket && !preflight_ignores(n->run, "CRI"))
+		PROBLEM(n, "container-runtime-missing",
+			"found no container runtime (containerd or CRI-O)\n"
+			"run hactl with --install, or install and start containerd or CRI-O");
+}

@@ -1,0 +1,205 @@
+/* The pods and the Service of a test, in the API. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "verify/parts.h"
+
+#define SPACE "/api/v1/namespaces/kube-system"
+#define LABEL "hactl-verify"
+#define OURS "?labelSelector=" LABEL
+#define LIFE_S 1800 /* in case hactl is killed */
+
+static json_t *field(const json_t *object, const char *first, const char *second)
+{
+	return json_object_get(json_object_get(object, first), second);
+}
+
+/* Takes ownership of body, which may be NULL. Returns the answer. The caller frees it. */
+static json_t *request(struct kube *k, const char *method, const char *path, json_t *body,
+		       struct err *err)
+{
+	auto_free char *text = body ? MUST(json_dumps(body, JSON_COMPACT)) : NULL;
+	const struct kube_request q = {
+		.method = method, .path = path, .body = text, .len = text ? strlen(text) : 0
+	};
+	auto_answer struct kube_answer a = { 0 };
+	int tries;
+
+	json_decref(body);
+	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)
+		return NULL;
+	if (a.status == (body ? 409 : 404)) /* an attempt without an answer did it */
+		return json_object();
+	if (a.status / 100 != 2)
+		return kube_refused(k, &q, &a, err), NULL;
+	return kube_parse(k, &q, &a, err);
+}
+
+static json_t *describe_pod(const struct verify *v, const struct verify_pod *p)
+{
+	json_t *rights = json_pack("{s:b, s:b, s:i, s:{s:[s]}, s:{s:s}}",
+				   "allowPrivilegeEscalation", 0, "runAsNonRoot", 1, "runAsUser",
+				   65535, "capabilities", "drop", "ALL", "seccompProfile", "type",
+				   "RuntimeDefault");
+
+	return json_pack(
+		"{s:{s:s, s:{s:s}}, s:{s:s, s:b, s:i, s:i, s:[{s:s}], s:[{s:s, s:s, s:s, s:o}]}}",
+		"metadata", "name", p->name, "labels", LABEL, v->id, "spec", "nodeName",
+		p->node->name, "automountServiceAccountToken", 0, "terminationGracePeriodSeconds",
+		1, "activeDeadlineSeconds", LIFE_S, "tolerations", "operator", "Exists",
+		"containers", "name", "pause", "image", p->image, "imagePullPolicy", "IfNotPresent",
+		"securityContext", rights);
+}
+
+static int create_service(struct verify *v, struct err *err)
+{
+	auto_free char *name = buf_text(LABEL "-%s", v->id),
+		       *path = kube_path(SPACE "/services/", name);
+	auto_json json_t *made = request(v->run->now->api, "POST", SPACE "/services",
+					 json_pack("{s:{s:s, s:{s:s}}, s:{s:{s:s}, s:[{s:i}]}}",
+						   "metadata", "name", name, "labels", LABEL, v->id,
+						   "spec", "selector", LABEL, v->id, "ports",
+						   "port", atoi(VERIFY_PORT)),
+					 err);
+	auto_json json_t *service = made ? kube_get(v->run->now->api, path, err) : NULL;
+
+	if (!service)
+		return -1;
+	v->service = strs_copy(kube_text(json_object_get(service, "spec"), "clusterIP"));
+	return 0;
+}
+
+int verify_create(struct verify *v, struct err *err)
+{
+	verify_each(v, p)
+	{
+		p->name = buf_text(LABEL "-%s-%d", v->id, (int)(p - v->pods));
+		auto_json json_t *made = request(v->run->now->api, "POST", VERIFY_PODS,
+						 describe_pod(v, p), err);
+
+		if (!made)
+			return -1;
+	}
+	return create_service(v, err);
+}
+
+/* Returns the message of the object's last warning, or NULL. The caller frees it. */
+static char *last_warning(struct kube *k, const char *name)
+{
+	auto_free char *path = kube_path(
+		SPACE "/events?fieldSelector=type%3DWarning,involvedObject.name%3D", name);
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *list = kube_get(k, path, &ignored);
+	const json_t *items = json_object_get(list, "items");
+
+	return json_array_size(items) ?
+		       strs_copy(kube_text(json_array_get(items, json_array_size(items) - 1),
+					   "message")) :
+		       NULL;
+}
+
+static json_t *container_of(const json_t *pod)
+{
+	return json_array_get(field(pod, "status", "containerStatuses"), 0);
+}
+
+/* The caller frees it. */
+static char *why_not_running(struct kube *k, const json_t *pod)
+{
+	const char *reason = kube_text(field(container_of(pod), "state", "waiting"), "reason");
+	char *warning = last_warning(k, kube_text(json_object_get(pod, "metadata"), "name"));
+
+	return warning ? warning :
+			 strs_copy(*reason ? reason :
+					     kube_text(json_object_get(pod, "status"), "phase"));
+}
+
+static void read_pod(struct verify *v, struct verify_pod *p, const json_t *pod)
+{
+	const char *address = kube_text(json_object_get(pod, "status"), "podIP");
+
+	if (!*address || !field(container_of(pod), "state", "running")) {
+		free(p->why);
+		p->why = why_not_running(v->run->now->api, pod);
+		return;
+	}
+	p->address = strs_copy(address);
+	p->uid = strs_copy(kube_text(json_object_get(pod, "metadata"), "uid"));
+}
+
+int verify_read_pods(struct verify *v, struct err *err)
+{
+	auto_json json_t *list = kube_get(v->run->now->api, VERIFY_PODS OURS, err);
+	int waiting = 0;
+	json_t *pod;
+	size_t i;
+
+	if (!list)
+		return -1;
+	verify_each(v, p)
+	{
+		json_array_foreach(json_object_get(list, "items"), i,
+				   pod) if (!p->address &&
+					    !strcmp(kube_text(json_object_get(pod, "metadata"),
+							      "name"),
+						    p->name)) read_pod(v, p, pod);
+		waiting += !p->address;
+	}
+	return waiting;
+}
+
+/* Returns how many there were. */
+static int delete_each(struct kube *k, const char *kind, const char *options, struct err *err)
+{
+	auto_free char *all = buf_text(SPACE "/%s" OURS, kind),
+		       *prefix = buf_text(SPACE "/%s/", kind);
+	auto_json json_t *list = kube_get(k, all, err);
+	json_t *object;
+	size_t i;
+
+	json_array_foreach(json_object_get(list, "items"), i, object)
+	{
+		auto_free char *one = kube_path(prefix,
+						kube_text(json_object_get(object, "metadata"),
+							  "name")),
+			       *path = buf_text("%s%s", one, options);
+		auto_json json_t *answer = request(k, "DELETE", path, NULL, err);
+
+		if (!answer)
+			return -1;
+	}
+	return list ? (int)json_array_size(json_object_get(list, "items")) : -1;
+}
+
+/* Without a grace period, the API does not wait for a kubelet that does not work. */
+int verify_delete(struct verify *v, struct err *err)
+{
+	struct kube *k = v->run->now->api;
+
+	if (delete_each(k, "services", "", err) < 0)
+		return -1;
+	return delete_each(k, "pods", "?gracePeriodSeconds=0", err) < 0 ? -1 : 0;
+}
+
+char *verify_find_fault(struct verify *v, const char *label, const char *node)
+{
+	auto_free char *path = buf_text(VERIFY_PODS "?labelSelector=%s%s%s", label,
+					node ? "&fieldSelector=spec.nodeName%3D" : "",
+					node ? node : "");
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *list = kube_get(v->run->now->api, path, &ignored);
+	json_t *items = json_object_get(list, "items"), *pod;
+	size_t i;
+
+	if (list && !json_array_size(items))
+		return strs_copy("it has no pod");
+	json_array_foreach(items, i,
+			   pod) if (!json_is_true(json_object_get(container_of(pod), "ready")))
+	{
+		auto_free char *why = why_not_running(v->run->now->api, pod);
+
+		return buf_text("its pod %s is not ready: %.200s",
+				kube_text(json_object_get(pod, "metadata"), "name"), why);
+	}
+	return NULL;
+}

@@ -1,0 +1,15 @@
+/* Proves that a cluster works for pods, link by link. */
+#ifndef VERIFY_VERIFY_H
+#define VERIFY_VERIFY_H
+
+#include "cluster/cluster.h"
+
+/*
+ * Starts a pod on each node that the run has reached, and tests the network between them, a
+ * Service, DNS, and logs through each API server. Each link gets patience_ms to begin to work.
+ * Reports those that do not as problems, and then fails with ERR_UNHEALTHY. Deletes its objects in
+ * any case, also those of an earlier run, so the run must have the lock.
+ */
+int verify_cluster(struct run *r, int patience_ms, struct err *err);
+
+#endif

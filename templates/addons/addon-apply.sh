@@ -1,0 +1,22 @@
+# Applies objects with kubectl. Prints the name of each that the API has taken, and one line for each that it has not.
+# In: how, and the objects as JSON:
+#   check: names (only their kinds and names); prints those that exist
+#   apply: the file $first (namespaces and definitions of resources), and then $rest; deletes both
+k() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl --request-timeout 60s "$@"; }
+case $how in
+check)
+	printf '%s\n' "$names" | k get --ignore-not-found -o name -f - 2>/dev/null
+	exit 0
+	;;
+apply) trap 'rm -f "$first" "$rest"' EXIT ;;
+*) echo "unknown word '$how'" >&2 && exit 2 ;;
+esac
+apply() { [ ! -s "$1" ] || k apply --server-side --field-manager hactl --force-conflicts -o name -f "$1"; }
+made=$(apply "$first")
+status=$?
+[ -z "$made" ] || echo "$made"
+[ $status = 0 ] || exit $status
+definitions=$(echo "$made" | grep ^customresourcedefinition)
+# shellcheck disable=SC2086 # a list
+[ -z "$definitions" ] || k wait --for condition=Established --timeout 60s $definitions >/dev/null || exit
+apply "$rest"

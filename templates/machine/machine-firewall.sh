@@ -1,0 +1,52 @@
+# Adds rules with the name hactl to a firewalld or ufw that runs, and removes those that are outdated.
+# In: ports (TCP ports for everyone), sources (the nodes' addresses and the cluster's subnets, which may reach all ports),
+# subnets (those of pods, whose packets are forwarded), address (the node's own).
+# shellcheck disable=SC2086 # lists
+set -e
+
+with_firewalld() {
+	# An address can be in one zone only.
+	ours=$(for source in $sources; do
+		case $(firewall-cmd --permanent --get-zone-of-source="$source" 2>/dev/null) in '' | hactl) echo "$source" ;; esac
+	done)
+	reload=''
+	! updates /etc/firewalld/zones/hactl.xml "<zone target=\"ACCEPT\"><short>Kubernetes' nodes and pods, by hactl</short>
+$(printf '<source address="%s"/>\n' $ours)
+</zone>" || reload=yes
+	[ -z "$ports" ] || ! updates /etc/firewalld/services/hactl.xml "<service><short>Kubernetes' API, by hactl</short>
+$(printf '<port protocol="tcp" port="%s"/>\n' $ports)
+</service>" || reload=yes
+	[ -z "$reload" ] && firewall-cmd --get-zones | grep -qw hactl || ! change "reload firewalld" || firewall-cmd -q --reload
+	[ "$ports" ] || return 0
+	interface=$(ip -o addr show to "$address" 2>/dev/null | awk '{ print $2; exit }')
+	zone=$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
+	for permanent in --permanent ''; do
+		firewall-cmd -q $permanent --zone="$zone" --query-service=hactl 2>/dev/null ||
+			! change "add the service hactl to firewalld's zone $zone${permanent:+, also for the next boot}" ||
+			firewall-cmd -q $permanent --zone="$zone" --add-service=hactl
+	done
+}
+
+# As 'ufw show added' prints them.
+ufw_rules() {
+	for port in $ports; do echo "allow $port/tcp"; done
+	for source in $sources; do echo "allow from $source"; done
+	for subnet in $subnets; do printf 'route allow %s %s\n' from "$subnet" to "$subnet"; done
+}
+with_ufw() {
+	added=$(ufw show added | sed 's/^ufw //')
+	echo "$added" | sed -n "s/ comment 'hactl'\$//p" | while read -r rule; do
+		ufw_rules | grep -qxF "$rule" || ! change "delete ufw's rule '$rule'" ||
+			ufw $(echo "$rule" | sed 's/allow/delete &/') >/dev/null
+	done
+	ufw_rules | while read -r rule; do
+		echo "$added" | sed "s/ comment .*//" | grep -qxF "$rule" || ! change "add ufw's rule '$rule'" ||
+			ufw $rule comment hactl >/dev/null
+	done
+}
+
+if has firewall-cmd && systemctl -q is-active firewalld; then
+	with_firewalld
+elif has ufw && LC_ALL=C ufw status | grep -qx 'Status: active'; then
+	with_ufw
+fi

@@ -1,0 +1,68 @@
+# Installs packages, and first completes an installation that a power cut has ended. This is a job. Comes after pm.sh.
+# In: names (packages of Kubernetes), version (theirs: 1.34.3, 1.34, or empty for any), holds (yes: hold them; otherwise,
+# those that are held stay so), extras (other packages), and for each source to add NAME_url and NAME_key.
+# shellcheck disable=SC2086,SC2046 # lists
+set -e
+[ $manager != none ] || fail "hactl cannot install packages on this system"
+
+# The key of a source that the user has added ends every few years, and is then published again with a later date. No
+# package manager fetches it.
+show_key() { gpg --homedir "$tmp" --batch --quiet --with-colons --show-keys "$1" 2>/dev/null; }
+has_ended() { show_key "$1" | awk -F: -v now="$(date +%s)" '$1 == "pub" { n++; ended += $7 && $7 < now } END { exit !n || ended < n }'; }
+fingerprints() { show_key "$1" | grep '^fpr:'; }
+# fetch_later_key FILE URL: as $tmp/later. Fails if there is none: rpm may accept the old one.
+fetch_later_key() {
+	pm fetch "$tmp/later" "$2" || return
+	same=$(fingerprints "$1") && [ "$same" = "$(fingerprints "$tmp/later")" ] ||
+		fail "$2 is not the key that signed Kubernetes' packages before"
+	! has_ended "$tmp/later" || { echo "the signing key of Kubernetes' packages has expired, also at $2" >&2; return 1; }
+	echo "hactl: the signing key of Kubernetes' packages had expired, and was fetched again"
+}
+follow_own_sources() {
+	for f in $(own_sources); do
+		sed -i "s#\(/core:/stable:/v\)1\.[0-9]*/#\1$(echo "$version" | cut -d . -f 1,2)/#" "$f" && sync "$f"
+	done
+	[ -z "$(own_sources)" ] || pm renew_key
+}
+
+# Installs what the two files name.
+complete() {
+	specs=$(cat $preparing 2>/dev/null) || :
+	if [ -e $installing ]; then
+		read -r release list <$installing
+		for name in $list; do
+			if [ "$release" = - ]; then specs="$specs $name"; else specs="$specs $(pm pin "$name" "$release")"; fi
+		done
+	fi
+	status=0
+	(set -f && pm install $specs) || status=$?
+	[ $status = 0 ] || [ "$holds" != yes ] || return $status
+	held=$(tail -n +2 $installing 2>/dev/null) || :
+	case " $specs " in *' containerd '*) held="$held containerd" ;; *' containerd.io '*) held="$held containerd.io" ;; esac
+	[ -z "$held" ] || pm hold $held
+	rm -f $installing $preparing
+	return $status
+}
+
+pm repair
+downgrades=''
+if [ -z "$names$extras" ]; then
+	complete || [ ! -e $installing ] # the user may have installed newer ones since
+	exit
+fi
+[ -z "$containerd_url" ] || pm add_source containerd "$containerd_url" "$containerd_key"
+if [ "$kubernetes_url" ]; then
+	pm add_source kubernetes "$kubernetes_url" "$kubernetes_key"
+elif [ "$version" ]; then
+	follow_own_sources
+fi
+pm refresh || echo "cannot read all sources of packages; continuing with the others"
+# A new containerd gets hactl's settings, and not those of its package.
+case " $extras" in *' containerd'*) [ -e /etc/containerd/config.toml ] || write /etc/containerd/config.toml "$OURS
+version = 2" ;; esac
+[ -z "$extras" ] || write $preparing "$extras"
+[ -z "$names" ] || write $installing "${version:--} $names
+$(if [ "$holds" = yes ]; then printf '%s\n' $names; else pm held $names; tail -n +2 $installing 2>/dev/null; fi)"
+# shellcheck disable=SC2034 # for apt_install
+downgrades=yes
+complete

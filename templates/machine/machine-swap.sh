@@ -1,0 +1,13 @@
+# Turns swap off, also for the next boot.
+set -e
+swaps='!/^[ \t]*#/ && $3 == "swap"'
+if [ -f /etc/fstab ] && [ "$(awk "$swaps" /etc/fstab)" ] && change "comment out the swap in /etc/fstab"; then
+	cp -p /etc/fstab /etc/fstab.before-hactl
+	write /etc/fstab "$(awk "$swaps"' { $0 = "# off for Kubernetes: " $0 } 1' /etc/fstab)" "$(stat -c %a /etc/fstab)"
+	systemctl daemon-reload
+fi
+[ "$(wc -l </proc/swaps)" -gt 1 ] || exit 0
+change "turn swap off" || exit 0
+# systemd also finds partitions by their type, and sets up zram.
+systemctl -q mask swap.target $(systemctl list-units --plain --no-legend --type=swap | cut -d ' ' -f 1)
+swapoff -a || fail "cannot turn swap off; free some memory, or reboot the node"

@@ -1,0 +1,73 @@
+# pm.sh for Debian and Ubuntu.
+
+# A new machine may have no curl.
+apt_fetch() {
+	said=$(/usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=20 \
+		download-file "$2" "$1" 2>&1) || { echo "$said" | sed -n 's/^E: Failed to fetch [^ ]* *//p' | head -n 1 >&2 && false; }
+}
+apt_key_url() { if [ "$1" = kubernetes ]; then echo "$2/deb/Release.key"; else system && echo "$2/$ID/gpg"; fi; }
+apt_source() { # NAME URL KEY_FILE
+	printf '%s\n' "$OURS" 'Types: deb' "Signed-By: $3"
+	if [ "$1" = kubernetes ]; then
+		printf '%s\n' "URIs: $2/deb/" 'Suites: /'
+	else
+		system && printf '%s\n' "URIs: $2/$ID" "Suites: $VERSION_CODENAME" 'Components: stable'
+	fi
+}
+apt_offers() {
+	mkdir -p "$tmp/sources" "$tmp/lists/partial" && printf '%s\n' "$3" >"$tmp/key.asc" &&
+		apt_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.sources" || return
+	set -- -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts="$tmp/sources" -o Dir::State::Lists="$tmp/lists" \
+		-o Dir::State::status=/dev/null -o Dir::Cache="$tmp"
+	said=$(LC_ALL=C apt-get -q "$@" -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any 2>&1) ||
+		{ echo "$said" | sed -n '/^Err:/{n; s/^ *//p}; s/^[EW]: //p' | head -n 1 | tr -s ' ' >&2 && return 1; }
+	apt-cache "$@" madison kubeadm containerd.io 2>/dev/null | awk '{ print $1, $3 }'
+}
+apt_add_source() {
+	write "/etc/apt/keyrings/hactl-$1.asc" "$3"
+	write "/etc/apt/sources.list.d/hactl-$1.sources" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"
+}
+apt_offered() { apt-cache policy "$1" 2>/dev/null | awk '$1 == "Candidate:" && $2 ~ /^[0-9]/ { print $2 }'; }
+apt_owns() { dpkg-query -S "$1" >/dev/null 2>&1; }
+
+# A machine that has just booted reads the lists itself and locks them, and DPkg::Lock::Timeout is not for that lock.
+apt_refresh() {
+	tries=0
+	until said=$(apt-get update -q 2>&1); do
+		case $said in *'Could not get lock'*) tries=$((tries + 1)) ;; *) tries=120 ;; esac
+		[ $tries -lt 120 ] || { echo "$said" >&2; return 1; }
+		sleep 5
+	done
+}
+# Debian has a cri-tools, too.
+apt_pin() {
+	case $1,$2 in
+	cri-tools,*) echo "$1$(apt-cache madison "$1" | awk '/core:\/stable:/ { print "=" $3; exit }')" ;;
+	*,*.*.*) echo "$1=$2-*" ;;
+	*) echo "$1=$2.*" ;;
+	esac
+}
+apt_install() {
+	apt-get install -y -q -o DPkg::Lock::Timeout=600 -o DPkg::Options::=--force-confold -o Dpkg::Use-Pty=0 \
+		--no-install-recommends --allow-change-held-packages ${downgrades:+--allow-downgrades} "$@"
+}
+apt_held() { apt-mark showhold "$@"; }
+apt_hold() { apt-mark hold "$@"; }
+# dpkg fails if another one runs, and the next installation repairs the rest.
+apt_repair() {
+	[ -z "$(ls /var/lib/dpkg/updates 2>/dev/null)" ] && [ ! -e $installing ] && [ ! -e $preparing ] && return
+	dpkg --force-confold --configure -a || apt_install --fix-broken || :
+}
+
+apt_renew_key() {
+	source=$(own_sources | head -n 1)
+	key=$(grep -ios 'signed-by[=:] *[^] ]*' "$source" | head -n 1 | sed 's/.*[=: ]//')
+	[ -f "$key" ] && has_ended "$key" && fetch_later_key "$key" "$(own_url)/deb/Release.key" || return 0
+	case $key in
+	*.asc) cat "$tmp/later" >"$key.new" ;; # apt goes by the name
+	*) gpg --homedir "$tmp" --batch --quiet --dearmor <"$tmp/later" >"$key.new" ;;
+	esac && sync "$key.new" && mv "$key.new" "$key"
+}
+apt_list_own() {
+	apt_fetch "$tmp/list" "$1/deb/Packages" && awk '$1 == "Package:" { name = $2 } $1 == "Version:" { print name, $2 }' "$tmp/list"
+}

@@ -1,0 +1,68 @@
+# pm.sh for the family of Red Hat.
+
+has dnf || dnf() { yum --disableexcludes=all "$@"; }
+dnf_fetch() { curl_fetch "$@"; }
+dnf_key_url() { if [ "$1" = kubernetes ]; then echo "$2/rpm/repodata/repomd.xml.key"; else echo "$2/rhel/gpg"; fi; }
+# An update of the system leaves out what is excluded. That is how dnf holds a package without a plugin.
+dnf_source() { # NAME URL KEY_FILE
+	printf '%s\n' "$OURS" "[hactl-$1]" "name=$1" gpgcheck=1 "gpgkey=file://$3" skip_if_unavailable=0
+	if [ "$1" = kubernetes ]; then
+		printf '%s\n' "baseurl=$2/rpm/" 'exclude=kubeadm kubelet kubectl cri-tools kubernetes-cni'
+	else
+		system && printf '%s\n' "baseurl=$2/rhel/$major/\$basearch/stable" includepkgs=containerd.io exclude=containerd.io
+	fi
+}
+# dnf 4 reads 'all', and dnf 5 '*'.
+ALL="--setopt=disable_excludes=all,*"
+dnf_offers() {
+	mkdir -p "$tmp/sources" && printf '%s\n' "$3" >"$tmp/key.asc" && dnf_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.repo" || return
+	for signed in 1 0; do # a mirror may have only the packages' own signatures
+		! dnf -q -y "$ALL" --setopt=reposdir="$tmp/sources" --setopt=cachedir="$tmp/cache" --setopt=logdir="$tmp" \
+			--setopt="hactl-$1.repo_gpgcheck=$signed" --setopt=timeout=20 --setopt=retries=1 \
+			repoquery --arch "$(uname -m),noarch" --qf '%{name} %{version}\n' kubeadm containerd.io 2>"$tmp/said" || return 0
+		grep -q 'repomd.xml.asc' "$tmp/said" || break
+	done
+	{ grep -m 1 -o 'Status code: [0-9]*' "$tmp/said" || grep . "$tmp/said" | tail -n 1; } >&2
+	return 1
+}
+# rpm keeps a key that it has, also if that has expired.
+dnf_add_source() {
+	key=/etc/pki/rpm-gpg/hactl-$1.asc
+	[ ! -e "$key" ] || [ "$3" = "$(cat "$key")" ] || [ "$1" != kubernetes ] || rpm_key | xargs -r rpm -e
+	write "$key" "$3"
+	write "/etc/yum.repos.d/hactl-$1.repo" "$(dnf_source "$1" "$2" "$key")"
+}
+dnf_offered() { dnf -q -C "$ALL" repoquery --latest-limit 1 --qf '%{version}\n' "$1" 2>/dev/null | grep '^[0-9]' | tail -n 1; }
+dnf_owns() { rpm -qf "$1" >/dev/null 2>&1; }
+dnf_refresh() { :; } # see dnf_install
+dnf_pin() { case $1,$2 in cri-tools,*) echo "$1" ;; *,*.*.*) echo "$1-$2" ;; *) echo "$1-$2.*" ;; esac; }
+dnf_install() {
+	locked= # by a plugin, as apt-mark does with 'hold'
+	! grep -qsv '^ *#' /etc/dnf/plugins/versionlock.list || locked=--disableplugin=versionlock
+	set -- $locked install -y "$ALL" "$@"
+	for _ in $(seq 120); do # dnf 5 does not wait for another one
+		said=$(dnf "$@" 2>&1) && return
+		case $said in *'transaction lock'*) sleep 5 ;; *) break ;; esac
+	done
+	dnf --refresh "$@" # its lists may be two days old
+}
+dnf_held() { :; }
+dnf_hold() { :; }
+# rpm registers the new package before it removes the earlier one.
+dnf_repair() {
+	[ -e $installing ] || return 0
+	for name in $(head -n 1 $installing | cut -s -d ' ' -f 2-); do rpm -q "$name" | sort -V | head -n -1; done | xargs -r rpm -e --nodeps || :
+}
+
+rpm_key() { rpm -q gpg-pubkey --qf '%{name}-%{version}-%{release} %{summary}\n' | awk '/isv:kubernetes / { print $1; exit }'; }
+dnf_renew_key() {
+	old=$(rpm_key)
+	rpm -q "$old" --qf '%{description}\n' >"$tmp/old" 2>&1 && has_ended "$tmp/old" &&
+		fetch_later_key "$tmp/old" "$(own_sources | xargs sed -n 's#^gpgkey=\(.*/core:/stable:/v1\..*\)#\1#p' | head -n 1)" || return 0
+	rpm -e "$old" && rpm --import "$tmp/later"
+}
+dnf_list_own() {
+	curl_fetch "$tmp/list" "$1/rpm/repodata/repomd.xml" &&
+		curl_fetch "$tmp/list" "$1/rpm/$(grep -o 'repodata/[^"]*-primary.xml.gz' "$tmp/list")" &&
+		gzip -dc <"$tmp/list" | tr '\n' ' ' | grep -o '<name>kubeadm</name>[^/]*</arch>[^/]*ver="[^"]*' | sed 's/.*"/kubeadm /'
+}

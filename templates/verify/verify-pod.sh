@@ -1,0 +1,44 @@
+# Uses the network of a pod that runs only the pause image, with the node's own programs.
+# In: how, and all but 'image' need uid (the pod's):
+#   image:   prints the name of the node's pause image
+#   serve:   answers on the port $port until the pod ends
+#   connect: prints "ADDRESS ok", or "ADDRESS large" if only large packets are lost, for each of $addresses that answers
+#   resolve: prints the pod's name server, and the address that it gives for the Service kubernetes
+SIZE=20000 # of an answer: more than any packet has
+
+if [ "$how" = image ]; then
+	{ ctr -n k8s.io images ls -q || crictl images | awk '{ print $1 ":" $2 }' || :; crio config | sed -n 's/^[# ]*pause_image = "\(.*\)"/\1/p'; } 2>/dev/null |
+		grep '/pause[^/@]*:[^@]*$' | sort -V | tail -n 1
+	exit 0
+fi
+# A process's cgroup has the UID of its pod. A runtime's own processes may be in there, too.
+pid=''
+for file in $(grep -lsE "pod$(echo "$uid" | sed 's/-/[-_]/g')" /proc/[0-9]*/cgroup); do
+	process=${file%/cgroup}
+	[ "$(readlink "$process/ns/net")" = "$(readlink /proc/self/ns/net)" ] || pid=${process##*/}
+done
+[ "$pid" ] || { echo "cannot find the processes of its pod" >&2; exit 1; }
+
+ask() {
+	# shellcheck disable=SC2016 # the inner shell expands it
+	got=$(nsenter -t "$pid" -n timeout 2 bash -c 'exec <"/dev/tcp/$0/$1" && dd bs=1 count=1 status=none && cat' "$1" "$port" 2>/dev/null | wc -c)
+	if [ "$got" -gt $SIZE ]; then echo "$1 ok"; elif [ "$got" != 0 ]; then echo "$1 large"; fi
+}
+case $how in
+serve) # among the pod's processes, so that it ends with them
+	setsid -f nsenter -t "$pid" -n -p systemd-socket-activate --listen "$port" --accept --inetd \
+		sh -c "echo; sleep 0.05; head -c $SIZE /dev/zero" </dev/null >/dev/null 2>&1
+	;;
+connect)
+	for address in $addresses; do ask "$address" & done
+	wait
+	;;
+resolve)
+	settings=$(cat "/proc/$pid/root/etc/resolv.conf") || exit
+	echo "$settings" | awk '$1 == "nameserver" { print $2; exit }'
+	# shellcheck disable=SC2016 # the inner shell expands it
+	nsenter -t "$pid" -n unshare -m sh -c 'mount -n -t tmpfs none /etc && printf "%s\noptions timeout:1 attempts:2\n" "$0" >/etc/resolv.conf &&
+		timeout 8 getent -s dns hosts kubernetes.default' "$settings" | cut -d ' ' -f 1
+	;;
+*) echo "unknown word '$how'" >&2 && exit 2 ;;
+esac

@@ -1,0 +1,189 @@
+# shellcheck shell=bash
+# Hosts with only systemd and sshd, and the mirror from which they get the rest; sourced by ./lab.
+
+BARE=$CACHE/bare
+MIRROR=$CACHE/mirror-$PARTS   # what does not depend on the release of Kubernetes
+PLUGIN=images.lab/plugin:1
+
+is_bare() { [ -e "$RUN/www" ]; }
+
+# make_bare DIR [PACKAGE...]
+make_bare() {
+  local root=$1 unit=etc/systemd/system/lab-open.service
+  say "${root##*/}: Debian $SUITE, with systemd and sshd"
+  bootstrap "$SUITE" "$root" systemd systemd-sysv dbus openssh-server sudo "${@:2}"
+  make_reachable "$root"
+  sed '/^sysctl /d; /modprobe /d' "$HERE/open.sh" | install /dev/stdin "$root/usr/local/sbin/lab-open"
+  cp "$ROOTFS/$unit" "$root/$unit"
+  SYSTEMD_LOG_LEVEL=err chroot "$root" systemctl -q enable lab-open
+  rm -rf "$root"/var/lib/apt/lists/* "$root"/var/cache/apt/archives/*.deb
+  echo "deb [signed-by=/etc/apt/keyrings/lab.asc] http://$NET.2/debian ./" >"$root/etc/apt/sources.list"
+}
+make_reachable() {
+  local -x SYSTEMD_LOG_LEVEL=err
+  chroot "$1" systemctl -q mask systemd-networkd systemd-resolved systemd-logind systemd-update-utmp-runlevel getty@tty1 console-getty
+  rm -f "$1"/etc/ssh/ssh_host_*
+  cp "$ROOTFS/etc/ssh/sshd_config.d/lab.conf" "$1/etc/ssh/sshd_config.d/"
+  chroot "$1" sh -c 'useradd -m -s /bin/bash ops; useradd -m -s /bin/bash dev; echo "ops ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/ops'
+}
+build_bare() { make_bare "$BARE"; }
+
+# ---- packages
+
+lab_gpg() { gpg --homedir "$MIRROR/gnupg" --batch --quiet "$@"; }
+
+build_keys() {
+  rm -rf "$MIRROR" && mkdir -p "$MIRROR" && install -d -m 700 "$MIRROR/gnupg"
+  lab_gpg --passphrase '' --quick-gen-key 'the laboratory' rsa2048 sign never
+  lab_gpg --export --armor >"$MIRROR/key.asc"
+  gpgconf --homedir "$MIRROR/gnupg" --kill gpg-agent
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=mirror \
+    -addext "subjectAltName=IP:$NET.2" -keyout "$MIRROR/tls.key" -out "$MIRROR/ca.crt" 2>/dev/null
+}
+
+sign() {   # sign DIR [APT_FTPARCHIVE_OPTION...]: its InRelease
+  (cd "$1" && apt-ftparchive "${@:2}" release . | lab_gpg --clearsign >"$MIRROR/signed" && mv "$MIRROR/signed" InRelease)
+  gpgconf --homedir "$MIRROR/gnupg" --kill gpg-agent
+}
+publish_flat() { (cd "$1" && apt-ftparchive packages . >Packages) && sign "$1"; }
+
+# deb DIR NAME VERSION DEPENDS FILE=PATH...: a package in DIR. It starts the service of its name, if it has one.
+deb() {
+  local d file unit
+  d=$(mktemp -d)
+  for file in "${@:5}"; do install -D -m "$([ -x "${file%%=*}" ] && echo 755 || echo 644)" "${file%%=*}" "$d${file#*=}"; done
+  install -d "$d" "$d/DEBIAN"
+  printf '%s\n' "Package: $2" "Version: $3" 'Architecture: amd64' "Depends: $4" 'Maintainer: hactl' 'Description: for the laboratory' >"$d/DEBIAN/control"
+  [ ! -e "$d/etc/containerd/config.toml" ] || echo /etc/containerd/config.toml >"$d/DEBIAN/conffiles"
+  for unit in "$d"/usr/lib/systemd/system/*.service; do
+    [ ! -e "$unit" ] || printf '#!/bin/sh\nsystemctl daemon-reload; systemctl enable --now --no-block %s\n' "${unit##*/}" | install /dev/stdin "$d/DEBIAN/postinst"
+  done
+  mkdir -p "$1"
+  dpkg-deb -Zzstd -z1 --root-owner-group --build "$d" "$1" >/dev/null
+  rm -r "$d"
+}
+
+# As Docker's, this package turns off what Kubernetes needs.
+containerd_package() {
+  local top=$MIRROR/www/linux/debian program files=()
+  local list=dists/$SUITE/stable/binary-amd64
+  for program in containerd containerd-shim-runc-v2 ctr; do files+=("$ROOTFS/usr/bin/$program=/usr/bin/$program"); done
+  echo 'disabled_plugins = ["cri"]' >"$MIRROR/config.toml"
+  deb "$top/pool" containerd.io "$(chroot "$ROOTFS" dpkg-query -Wf '${source:Upstream-Version}' containerd | sed 's/[~+].*//')-1" libseccomp2 \
+    "${files[@]}" "$ROOTFS/usr/sbin/runc=/usr/bin/runc" "$MIRROR/config.toml=/etc/containerd/config.toml" \
+    "$ROOTFS/usr/lib/systemd/system/containerd.service=/usr/lib/systemd/system/containerd.service"
+  mkdir -p "$top/$list"
+  (cd "$top" && apt-ftparchive packages pool >"$list/Packages")
+  sign "$top/dists/$SUITE" -o "APT::FTPArchive::Release::Suite=$SUITE" -o APT::FTPArchive::Release::Components=stable
+  cp "$MIRROR/key.asc" "$top/gpg"
+}
+
+build_archive() {
+  local top=$MIRROR/www/debian
+  say "the mirror's packages of Debian $SUITE"
+  rm -rf "$MIRROR/www" && mkdir -p "$top/partial"
+  debian_get "$top" deb "$SUITE" install -y --download-only --no-install-recommends -o "Dir::Cache::archives=$top" keepalived haproxy \
+    curl ca-certificates nftables iptables conntrack iproute2 iputils-ping iputils-arping procps kmod chrony ufw firewalld dnf \
+    >"$MIRROR/archive.log" 2>&1 || die "cannot download Debian's packages: $MIRROR/archive.log"
+  rm -r "$top/partial" "$top/lock"
+  for file in "$top"/*%*; do mv "$file" "${file//%3a/_}"; done
+  publish_flat "$top"
+  containerd_package
+}
+
+build_packages() {
+  local top=$KUBE/packages/deb version=$K8S-1.1 plugin files=()
+  say "the mirror's packages of Kubernetes $K8S"
+  rm -rf "$KUBE/packages" && mkdir -p "$top"
+  for plugin in bridge host-local loopback portmap; do files+=("$ROOTFS/usr/lib/cni/$plugin=/opt/cni/bin/$plugin"); done
+  : >"$top/keep"
+  sed 's#^ pull).*# pull) $c images pull --hosts-dir /etc/containerd/certs.d "$2";;#' "$ROOTFS/usr/bin/crictl" | install /dev/stdin "$top/crictl"
+  deb "$top" kubernetes-cni 1.1.1-1.1 libc6 "${files[@]}"
+  deb "$top" cri-tools "${K8S%.*}.0-1.1" dash "$top/crictl=/usr/bin/crictl"
+  deb "$top" kubeadm "$version" libc6 "$KUBE/bin/kubeadm=/usr/bin/kubeadm"
+  deb "$top" kubectl "$version" libc6 "$KUBE/bin/kubectl=/usr/bin/kubectl"
+  deb "$top" kubelet "$version" 'iptables, kubernetes-cni, mount, util-linux' "$KUBE/bin/kubelet=/usr/bin/kubelet" \
+    "$ROOTFS/etc/systemd/system/kubelet.service=/usr/lib/systemd/system/kubelet.service" "$top/keep=/etc/kubernetes/manifests/.kubelet-keep"
+  rm "$top/keep" "$top/crictl"
+  publish_flat "$top"
+  cp "$MIRROR/key.asc" "$top/Release.key"
+}
+
+# ---- images
+
+registry_config() {   # registry_config ADDRESS
+  printf '%s\n' 'version: 0.1' 'log: {level: error, accesslog: {disabled: true}}' \
+    "storage: {filesystem: {rootdirectory: '$MIRROR/registry'}, maintenance: {uploadpurging: {enabled: false}}}" \
+    "http: {addr: '$1:5000', tls: {certificate: '$MIRROR/ca.crt', key: '$MIRROR/tls.key'}}"
+}
+
+# shellcheck disable=SC2046 # libs prints a list of words
+plugin_image() (
+  local program files=()
+  KUBE=$1 GIVEN=
+  for program in /usr/bin/{bash,curl,ip,grep,sleep,mv}; do
+    [ -e "$ROOTFS$program" ] || program=/usr/sbin/${program##*/}
+    files+=("$(realpath "$ROOTFS$program")=$program")
+  done
+  mkdir -p "$KUBE/images"
+  image $PLUGIN "${files[@]}" $(libs "${files[@]#*=}")
+)
+
+# shellcheck disable=SC2016 # the inner shell expands it
+build_registry() {
+  local d
+  say "the mirror's images of Kubernetes $K8S"
+  d=$(mktemp -d)
+  plugin_image "$d"
+  registry_config 127.0.0.1 >"$d/config.yml"
+  { echo $PLUGIN "$d/images/plugin.tar"; while read -r name; do echo "$name $KUBE/images/$(basename "${name%%:*}").tar"; done <"$KUBE/references"; } |
+    unshare --net --pid --fork --kill-child sh -ec 'ip link set lo up; docker-registry serve "$0" &
+      while read -r name file; do
+        skopeo --insecure-policy copy -q --retry-times 5 --dest-tls-verify=false "docker-archive:$file" "docker://127.0.0.1:5000/${name#*/}"
+      done' "$d/config.yml" >"$KUBE/registry.log" 2>&1 || die "the images are not in the registry: $KUBE/registry.log"
+  rm -r "$d"
+}
+
+mirror_built() {
+  local p
+  for p in bare keys archive packages registry; do built $p || return; done
+  [ -z "$NEXT" ] || { with_next built packages && with_next built registry; }
+}
+build_mirror() {
+  "$HERE/../../.ci/deps" mirror
+  build_parts bare keys archive packages registry
+  [ -z "$NEXT" ] || with_next build_parts packages registry
+}
+
+# ---- the running mirror
+
+# $RUN/www is what it serves over HTTP.
+start_mirror() {
+  local release
+  mkdir -p "$RUN/www/core:/stable:"
+  ln -s "$MIRROR"/www/* "$RUN/www/"
+  for release in "$K8S" $NEXT; do cp -asf "$CACHE/$release/packages/." "$RUN/www/core:/stable:/v${release%.*}"; done
+  [ "${K8S%.*}" != "${NEXT%.*}" ] || (cd "$RUN/www/core:/stable:/v${K8S%.*}/deb" && rm Packages InRelease && publish_flat .)
+  cp "$MIRROR/key.asc" "$MIRROR/ca.crt" "$HERE/plugin.yaml" "$RUN/"
+  echo 'restrict_oom_score_adj = true' >"$RUN/containerd.toml"
+  registry_config "$NET.2" >"$RUN/registry.yml"
+  cable mirror
+  serve() { setsid -f ip netns exec "${NS}mirror" "$@" </dev/null >>"$RUN/mirror.log" 2>&1 9>&- 7>&-; }
+  serve python3 -m http.server -d "$RUN/www" -b "$NET.2" 80
+  serve docker-registry serve "$RUN/registry.yml"
+}
+
+mirror_config() {
+  local release=${NEXT:+kubernetesVersion: v$K8S$'\n'}
+  cat <<C
+${release}podSubnet: 10.244.0.0/16
+networkPlugin: {manifest: $RUN/plugin.yaml}
+containerd: {config: $RUN/containerd.toml}
+mirrors:
+  kubernetes: {url: 'http://$NET.2', key: $RUN/key.asc}
+  containerd: {url: 'http://$NET.2', key: $RUN/key.asc}
+  registries:
+    - {name: registry.k8s.io, url: 'https://$NET.2:5000', ca: $RUN/ca.crt}
+    - {name: ${PLUGIN%%/*}, url: 'https://$NET.2:5000', ca: $RUN/ca.crt}
+C
+}

@@ -1,0 +1,77 @@
+#!/bin/bash
+# Bare hosts of other kinds join one cluster: m1 has firewalld, w1 has ufw, and w2
+# has dnf and calls itself RHEL 9. With VM=1, w3 is a QEMU guest with swap, which then reboots.
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+C=(--config "$W/hactl.yaml")
+install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${*:2}"; }
+
+# ---- the mirror's packages again, for dnf
+
+to_rpm() {   # to_rpm DEB: into the current directory
+  local tree=$W/tree version
+  rm -rf "$tree" && dpkg-deb -x "$1" "$tree" && version=$(dpkg-deb -f "$1" Version) || return
+  {
+    printf '%s\n' "Name: $(dpkg-deb -f "$1" Package)" "Version: ${version%-*}" 'Release: 150500.1.1' 'License: lab' 'Summary: lab' 'AutoReqProv: no'
+    [[ $1 != */kubelet_* ]] || echo 'Requires: kubernetes-cni'
+    printf '%s\n' %description lab %install "cp -a $tree/. %{buildroot}" %files
+    find "$tree" -type f -printf '/%P\n' | sed 's#^/etc/#%config(noreplace) &#'
+  } >"$W/spec"
+  HOME=$W rpmbuild -bb --quiet -D "_rpmdir $PWD" -D '_binary_payload w0.ufdio' -D '__os_install_post %nil' -D '_build_id_links none' "$W/spec"
+}
+publish() (   # publish DIR DEB...
+  local file
+  mkdir -p "$W/rpms/$1" && cd "$W/rpms/$1" || exit
+  for file in "${@:2}"; do to_rpm "$file" || exit; done
+  HOME=$W rpmsign -D '_gpg_name the laboratory' -D "__gpg $(command -v gpg)" --addsign ./*/*.rpm && createrepo_c .
+)
+repositories() {
+  local release=$LAB_RUN/www/core:/stable:/v${K8S%.*} mirror
+  mirror=$(realpath "$LAB_RUN/www/linux")
+  local -x GNUPGHOME=${mirror%/www/*}/gnupg
+  publish kubernetes "$release"/deb/*.deb && publish containerd "$mirror"/debian/pool/*.deb &&
+    gpg --batch --armor --detach-sign "$W/rpms/kubernetes/repodata/repomd.xml" || return
+  gpgconf --kill gpg-agent
+  rm "$LAB_RUN/www/linux" && mkdir -p "$LAB_RUN/www/linux/rhel/9/x86_64" && ln -s "$mirror/debian" "$LAB_RUN/www/linux/" &&
+    ln -s "$W/rpms/containerd" "$LAB_RUN/www/linux/rhel/9/x86_64/stable" && ln -s "$W/rpms/kubernetes" "$release/rpm"
+}
+with_dnf() {
+  install_on "$1" dnf curl ca-certificates iproute2 iputils-ping iptables conntrack procps kmod &&
+    lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,dnf/vars}; echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
+      echo 9 >/etc/dnf/vars/releasever; printf '%s\n' ID=rocky 'ID_LIKE=\"rhel fedora\"' VERSION_ID=9.5 PRETTY_NAME=Rocky >/etc/os-release"
+}
+with_firewalld() { install_on "$1" firewalld && lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
+with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
+
+# closed NODE: its firewall runs, and keeps the operator from the kubelet.
+closed() { lab ssh "$1" "$2" && ! op timeout 2 bash -c ": </dev/tcp/$(address "$1")/10250"; }
+
+must "tools for RPMs are installed" "$TOP/.ci/deps" rpm createrepo-c
+fresh --bare 1 2
+must "the mirror has RPMs" repositories
+must "m1 has firewalld" with_firewalld m1
+must "w1 has ufw" with_ufw w1
+must "w2 has dnf" with_dnf w2
+must "one command makes a cluster that works" hactl apply --install "${C[@]}"
+holds "    and it has added rules to both firewalls" eval '[ "$(grep -o "[mw]1[,:].*added rules" "$W/said" | grep -o "[mw]1" | sort | xargs)" = "m1 w1" ]'
+holds "firewalld still runs" closed m1 'firewall-cmd --state'
+holds "and lets clients reach the API" answers $VIP
+holds "ufw still runs" closed w1 'ufw status | grep -x "Status: active"'
+holds "w2 has the packages" lab ssh w2 "rpm -V kubeadm-$K8S kubelet-$K8S kubectl-$K8S cri-tools kubernetes-cni && rpm -q containerd.io"
+holds "    which an update of its system leaves out" lab ssh w2 '[ -z "$(dnf -q repoquery --available)" ]'
+holds "a second apply would change nothing" hactl apply --install --dry-run "${C[@]}"
+
+[ -n "${VM:-}" ] || exit 0
+is_ready() { lab ssh w3 'uptime -s' && [ "$(kubectl get node w3 -o 'jsonpath={.status.nodeInfo.bootID}')" != "$1" ] && nodes_ready 4; }
+must "w3 is a bare guest" lab vm w3
+must "with swap" lab ssh w3 'fallocate -l 64M /swap && chmod 600 /swap && mkswap /swap && echo "/swap none swap sw 0 0" >>/etc/fstab && swapon -a'
+{ lab config && echo 'timeouts: {ready: 10m}'; } >"$W/hactl.yaml"
+must "it joins" hactl apply --install "${C[@]}"
+sed 's/^/      | /' "$W/said"
+hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
+boot=$(lab ssh w3 cat /proc/sys/kernel/random/boot_id)
+lab ssh w3 systemctl reboot
+must "it reboots, and is Ready again" within 400 is_ready "$boot"
+holds "without swap, and with its modules, forwarding and a time service" lab ssh w3 \
+  '[ "$(wc -l </proc/swaps)" = 1 ] && grep -x 1 /proc/sys/net/bridge/bridge-nf-call-iptables /proc/sys/net/ipv4/ip_forward && systemctl is-active chrony'
+holds "verify passes" within 200 hactl verify "${C[@]}"
