@@ -62,16 +62,16 @@ provided=
 	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
 	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
+if [ ! -d /proc/sys/net/bridge ]; then
+	put plugin_needs br_netfilter
+elif [ -S /run/containerd/containerd.sock ] && grep -qs '^ *bin_dir *= *"/usr/lib/cni"' /etc/containerd/config.toml; then
+	put plugin_needs bin_dir
+fi
 # Only matters until the node has joined.
 new=
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 	new=yes
 	! have containerd || ask_containerd &
-	if [ ! -d /proc/sys/net/bridge ]; then
-		put plugin_needs br_netfilter
-	elif [ -S /run/containerd/containerd.sock ] && grep -qs '^ *bin_dir *= *"/usr/lib/cni"' /etc/containerd/config.toml; then
-		put plugin_needs bin_dir
-	fi
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	case $sockets in *crio*) runtime=crio ;; *containerd*) runtime=containerd ;; *) runtime='containerd|crio' ;; esac
 	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox "$runtime" 2>/dev/null || echo none)/environ" | awk -F = '

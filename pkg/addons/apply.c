@@ -52,13 +52,11 @@ static json_t *name_only(json_t *object)
 }
 
 /* Appends what pick makes of each object, one on each line. */
-static void write_objects(const struct addon *a, json_t *(*pick)(json_t *object), struct buf *out)
+static void write_objects(const json_t *objects, json_t *(*pick)(json_t *object), struct buf *out)
 {
 	json_t *object;
-	size_t i;
 
-	json_array_foreach(a->objects, i, object)
-	{
+	JSON_EACH(object, objects) {
 		auto_json json_t *picked = pick(object);
 		auto_free char *text = picked ? MUST(json_dumps(picked, JSON_COMPACT)) : NULL;
 
@@ -70,11 +68,12 @@ static void write_objects(const struct addon *a, json_t *(*pick)(json_t *object)
 static int run_kubectl(struct node *n, const char *how, const char *names,
 		       struct remote_result *res, struct err *err)
 {
-	const struct remote_var vars[] = { { "how", how },
-					   { "names", names },
-					   { "first", STAGE "first" },
-					   { "rest", STAGE "rest" },
-					   { NULL, NULL } };
+	const struct addon *a = n->run->addons->current;
+	/* with one manager for all, an addon would remove another one's labels from a namespace */
+	auto_free char *manager = buf_text(ADDON_MANAGER "%s", key_of(a));
+	const struct remote_var vars[] = { { "how", how },           { "manager", manager },
+					   { "names", names },       { "first", STAGE "first" },
+					   { "rest", STAGE "rest" }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
 		.script = tmpl_text("addon-apply.sh"),
 		.vars = vars,
@@ -98,30 +97,57 @@ static bool is_named(const struct buf *out, const json_t *object)
 	return strcasestr(all, line);
 }
 
-static void list_unnamed(const struct addon *a, const struct buf *out, struct strs *names)
+/* Returns those objects that kubectl has not printed. */
+static json_t *unnamed(const json_t *objects, const struct buf *out)
+{
+	json_t *left = MUST(json_array()), *object;
+
+	JSON_EACH(object, objects)
+		if (!is_named(out, object))
+			json_array_append(left, object);
+	return left;
+}
+
+static void list_names(const json_t *objects, struct strs *names)
 {
 	json_t *object;
-	size_t i;
 
-	json_array_foreach(a->objects, i, object) if (!is_named(out, object))
+	JSON_EACH(object, objects)
 		strs_printf(names, "%s %s", addon_text(object, "kind"),
 			    addon_text(object, "metadata.name"));
 }
 
-static int list_missing(struct run *r, const struct addon *a, struct strs *missing, struct err *err)
+/* A Job may delete itself when it is done. */
+static json_t *find_missing(struct run *r, const struct addon *a, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_json json_t *lasting = MUST(json_array());
 	auto_buf struct buf names = BUF_INIT;
+	json_t *object;
 
-	write_objects(a, name_only, &names);
-	if (run_kubectl(addon_find_node(r), "check", buf_str(&names), &res, err) < 0)
-		return -1;
-	list_unnamed(a, &res.out, missing);
-	return 0;
+	JSON_EACH(object, a->objects)
+		if (!addon_is(object, "Job"))
+			json_array_append(lasting, object);
+	write_objects(lasting, name_only, &names);
+	if (names.len && run_kubectl(addon_find_node(r), "check", names.data, &res, err) < 0)
+		return NULL;
+	if (res.status <= 0)
+		return unnamed(lasting, &res.out);
+	err_set(err, ERR_REMOTE, "cannot read the objects of %s: %.*s", a->name,
+		(int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
+	return NULL;
 }
 
 /* ---- the step ---- */
 
+int addon_read_record(const struct run *r, const struct addon *a, struct buf *digest,
+		      struct err *err)
+{
+	return r->now->api ? kube_config_map(r->now->api, ADDON_RECORD, key_of(a), digest, err) : 0;
+}
+
+/* Of an addon that has not changed, only what is missing is applied. That keeps the user's edits,
+ * and the passwords that a chart has generated. */
 static int check_addon(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
@@ -129,14 +155,17 @@ static int check_addon(struct node *all, struct err *err)
 	auto_strs struct strs missing = STRS_INIT;
 	auto_buf struct buf digest = BUF_INIT;
 
-	if (r->now->api && kube_config_map(r->now->api, ADDON_RECORD, key_of(a), &digest, err) < 0)
+	json_decref(TAKE(r->addons->due));
+	if (addon_read_record(r, a, &digest, err) < 0)
 		return -1;
 	if (strcmp(buf_str(&digest), a->digest)) {
+		r->addons->due = json_incref(a->objects);
 		run_todo(all, "would apply %zu objects", json_array_size(a->objects));
 		return 0;
 	}
-	if (list_missing(r, a, &missing, err) < 0)
+	if (!(r->addons->due = find_missing(r, a, err)))
 		return -1;
+	list_names(r->addons->due, &missing);
 	for (size_t i = 0; i < missing.n; i++)
 		run_todo(all, "would create %s again", missing.v[i]);
 	return !missing.n;
@@ -145,12 +174,11 @@ static int check_addon(struct node *all, struct err *err)
 char *addon_workload(const struct addon *a)
 {
 	json_t *object, *found = NULL;
-	size_t i;
 
-	json_array_foreach(a->objects, i, object) if ((addon_is(object, "DaemonSet") &&
-						       !addon_is(found, "DaemonSet")) ||
-						      (addon_is(object, "Deployment") && !found))
-		found = object;
+	JSON_EACH(object, a->objects)
+		if ((addon_is(object, "DaemonSet") && !addon_is(found, "DaemonSet")) ||
+		    (addon_is(object, "Deployment") && !found))
+			found = object;
 	auto_free char *space = kube_path("/apis/apps/v1/namespaces/",
 					  addon_text(found, "metadata.namespace")),
 		       *list = buf_text("%s/%s/", space,
@@ -182,28 +210,37 @@ static int record(struct kube *k, const struct addon *a, struct err *err)
 	return answer.status / 100 == 2 ? 0 : kube_refused(k, &q, &answer, err);
 }
 
-static const char *first_error(const struct buf *said)
+/* kubectl lists the reasons on lines of their own if there are several. The caller frees it. */
+static char *first_error(const struct buf *said)
 {
-	const char *line = buf_str(said);
+	const char *line = buf_str(said), *end;
+	char *text;
 
 	while (!strncmp(line, "Warning: ", 9) && strchr(line, '\n'))
 		line = strchr(line, '\n') + 1;
-	return line;
+	end = line + strcspn(line, "\n");
+	if (!strncmp(end, "\n* ", 3))
+		text = buf_text("%.*s%.*s", (int)(end - line), line, (int)strcspn(end + 3, "\n"),
+				end + 3);
+	else
+		text = buf_text("%.*s", (int)(end - line), line);
+	return text;
 }
 
-static int explain(const struct addon *a, const struct remote_result *res, struct err *err)
+static int explain(const struct addons *all, const struct remote_result *res, struct err *err)
 {
-	const char *why = first_error(&res->err);
+	auto_json json_t *refused = unnamed(all->due, &res->out);
 	auto_strs struct strs left = STRS_INIT;
-	size_t all = json_array_size(a->objects);
+	size_t count = json_array_size(all->current->objects);
 
-	list_unnamed(a, &res->out, &left);
-	auto_free char *names = strs_join(&left, ", ");
+	list_names(refused, &left);
+	auto_free char *why = first_error(&res->err), *names = strs_join(&left, ", ");
 
-	return err_set(err, ERR_REMOTE,
-		       "cannot install %s: %.*s; applied %zu of its %zu objects, but not: %.300s%s",
-		       a->name, (int)strcspn(why, "\n") < 500 ? (int)strcspn(why, "\n") : 500, why,
-		       all - left.n, all, names, strlen(names) > 300 ? "..." : "");
+	return err_set(
+		err, ERR_REMOTE,
+		"cannot install %s: %.500s; applied %zu of its %zu objects, but not: %.300s%s",
+		all->current->name, why, count - left.n, count, names,
+		strlen(names) > 300 ? "..." : "");
 }
 
 static bool may_pass(const struct remote_result *res)
@@ -228,8 +265,8 @@ static int apply_addon(struct node *all, struct err *err)
 	struct node *n = addon_find_node(r);
 
 	r->changed_plugin |= a->is_plugin;
-	write_objects(a, first_only, &first);
-	write_objects(a, rest_only, &rest);
+	write_objects(r->addons->due, first_only, &first);
+	write_objects(r->addons->due, rest_only, &rest);
 	const struct remote_file files[] = { { STAGE "first", buf_str(&first), first.len, 0600 },
 					     { STAGE "rest", buf_str(&rest), rest.len, 0600 } };
 
@@ -239,7 +276,7 @@ static int apply_addon(struct node *all, struct err *err)
 		    run_kubectl(n, "apply", "", &res, err) < 0)
 			return -1;
 	} while (res.status && may_pass(&res) && run_pause(r, &poll));
-	return res.status ? explain(a, &res, err) : record(r->now->api, a, err);
+	return res.status ? explain(r->addons, &res, err) : record(r->now->api, a, err);
 }
 
 static int install(struct run *r, const struct addon *a, struct err *err)

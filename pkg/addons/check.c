@@ -5,13 +5,27 @@
 #include "addons/parts.h"
 #include "kubeadm/releases.h"
 
-/* Returns 1 if the API has this object. */
+/* Returns an empty object if the API has none at this path. */
+static json_t *get_workload(struct kube *k, const char *path, struct err *err)
+{
+	return k && !strncmp(path, "/apis/apps/", 11) ? kube_get(k, path, err) : json_object();
+}
+
 static int exists(struct kube *k, const char *path, struct err *err)
 {
-	auto_json json_t *found = strncmp(path, "/apis/apps/", 11) ? json_object() :
-								     kube_get(k, path, err);
+	auto_json json_t *found = get_workload(k, path, err);
 
 	return found ? json_object_size(found) > 0 : -1;
+}
+
+static bool is_from_hactl(const json_t *workload)
+{
+	json_t *fields;
+
+	JSON_EACH(fields, addon_find(workload, "metadata.managedFields"))
+		if (!strncmp(addon_text(fields, "manager"), ADDON_MANAGER, strlen(ADDON_MANAGER)))
+			return true;
+	return false;
 }
 
 /* Also finds one that hactl has installed, and that has not reached the nodes. */
@@ -29,24 +43,55 @@ static int check_earlier_plugin(struct run *r, struct err *err)
 	return rc;
 }
 
-/* A runtime uses the first configuration that it finds, so nodes would differ. */
-static int check_only_plugin(struct run *r, const struct addon *plugin, struct err *err)
+/* A runtime uses the first configuration that it finds, so nodes would differ. own: the name in
+ * files that may be left from hactl's own installation, or NULL. */
+static void check_configurations(const struct run *r, const char *own)
 {
-	auto_free char *workload = addon_workload(plugin);
-	int runs = r->now->api ? exists(r->now->api, workload, err) : 0;
-	const char *name = plugin->inv->name;
-
-	if (!runs && r->now->api)
-		runs = check_earlier_plugin(r, err);
-	for (const struct node *n = r->nodes; !runs && n < r->nodes + r->n; n++)
-		if (node_is_seen(n) && *n->facts.cni && !(name && strstr(n->facts.cni, name)))
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (node_is_seen(n) && *n->facts.cni && !(own && strstr(n->facts.cni, own)))
 			PROBLEM(n, "second-plugin",
-				"has another network plugin than %s: %.*s in /etc/cni/net.d\n"
+				"has another network plugin: %.*s in /etc/cni/net.d\n"
 				"remove networkPlugin from %s to keep that one, or first remove it "
 				"and its file",
-				name ? name : "that of hactl.yaml", (int)strlen(n->facts.cni) - 1,
-				n->facts.cni, r->inv->path);
+				(int)strlen(n->facts.cni) - 1, n->facts.cni, r->inv->path);
+}
+
+static int check_only_plugin(struct run *r, const struct addon *plugin, struct err *err)
+{
+	auto_free char *path = addon_workload(plugin);
+	auto_json json_t *workload = get_workload(r->now->api, path, err);
+	auto_buf struct buf digest = BUF_INIT;
+	int runs = json_object_size(workload) > 0;
+
+	if (!workload || addon_read_record(r, plugin, &digest, err) < 0)
+		return -1;
+	if (runs && !digest.len && !is_from_hactl(workload))
+		PROBLEM(&r->all, "foreign-plugin",
+			"the cluster has a %s that hactl has not installed, and its settings may "
+			"differ\n"
+			"remove networkPlugin from %s to keep it",
+			strrchr(path, '/') + 1, r->inv->path);
+	if (!runs && r->now->api)
+		runs = check_earlier_plugin(r, err);
+	if (!runs && (*path || !digest.len))
+		check_configurations(r, digest.len || !r->now->api ? plugin->inv->name : NULL);
 	return runs < 0 ? -1 : problem_count(r) ? problem_stop(r, err) : 0;
+}
+
+/* A repository that is down must not keep hactl from repairing the cluster. */
+static int load(struct run *r, struct addon *a, const char *version, struct err *err)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_buf struct buf digest = BUF_INIT;
+
+	if (addon_load(r, a, version, err) == 0)
+		return 0;
+	if (a->objects || addon_read_record(r, a, &digest, &ignored) <= 0 ||
+	    strcmp(buf_str(&digest), a->digest))
+		return err_wrap(err, a->is_plugin ? "networkPlugin%.0s" : "addon %s", a->name);
+	run_warn(&r->all, "%s has not changed, and is left alone: %s", a->name, err->msg);
+	err_clear(err);
+	return 0;
 }
 
 /* A chart may depend on it. */
@@ -66,10 +111,11 @@ static int look_addons(struct node *all, struct err *err)
 	auto_free char *version = version_of(r);
 
 	for (struct addon *a = r->addons->v; a < r->addons->v + r->addons->n; a++)
-		if (addon_load(r, a, version, err) < 0)
-			return err_wrap(err, a->is_plugin ? "networkPlugin%.0s" : "addon %s",
-					a->name);
-	return r->addons->v->is_plugin ? check_only_plugin(r, r->addons->v, err) : 0;
+		if (load(r, a, version, err) < 0)
+			return -1;
+	return r->addons->v->is_plugin && r->addons->v->objects ?
+		       check_only_plugin(r, r->addons->v, err) :
+		       0;
 }
 
 int addons_load(struct run *r, struct err *err)
@@ -112,7 +158,9 @@ void addons_free(struct run *r)
 {
 	for (size_t i = 0; r->addons && i < r->addons->n; i++)
 		json_decref(r->addons->v[i].objects);
-	if (r->addons)
+	if (r->addons) {
+		json_decref(r->addons->due);
 		free(r->addons->v);
+	}
 	free(TAKE(r->addons));
 }

@@ -31,10 +31,11 @@ static int read_place(const struct run *r, const char *place, const char *sha256
 	return sha256 ? kit_check_sum(place, data, sha256, err) : 0;
 }
 
-static int run_helm(const struct remote_var *vars, struct buf *out, struct err *err)
+static int run_helm(const char *script, const struct remote_var *vars, struct buf *out,
+		    struct err *err)
 {
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("helm-template.sh"),
+		.script = script,
 		.vars = vars,
 		.timeout_ms = HELM_MS,
 		.max_output = KIT_FILE_MAX,
@@ -66,7 +67,16 @@ static bool is_one_file(const struct inv_addon *a)
 	       (stat(a->chart, &st) < 0 || !S_ISDIR(st.st_mode));
 }
 
-/* Sets inputs to all that the result depends on, or leaves it empty for a directory. */
+static int list_directory(const char *chart, struct buf *out, struct err *err)
+{
+	const struct remote_var vars[] = { { "chart", chart }, { NULL, NULL } };
+
+	return run_helm("cd -- \"$chart\" && find -L . -name .git -prune -o -type f -exec "
+			"sha256sum {} + | sort",
+			vars, out, err);
+}
+
+/* Sets inputs to all that the result depends on. */
 static int render(const struct run *r, const struct inv_addon *a, const char *version,
 		  struct buf *defaults, struct buf *inputs, struct buf *text, struct err *err)
 {
@@ -79,8 +89,9 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 		return -1;
 	if (!path && (a->repository || inventory_is_url(a->chart)))
 		buf_printf(inputs, "%s %s %s", or_empty(a->repository), a->chart, a->version);
-	if (inputs->len)
-		buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
+	else if (!path && list_directory(a->chart, inputs, err) < 0)
+		return -1;
+	buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
 	const struct remote_var vars[] = {
 		{ "PATH", or_empty(getenv("PATH")) },
 		{ "name", a->name ? a->name : "network-plugin" },
@@ -94,7 +105,7 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 		{ NULL, NULL },
 	};
 
-	return run_helm(vars, text, err);
+	return run_helm(tmpl_text("helm-template.sh"), vars, text, err);
 }
 
 /* kubectl ignores the namespace of objects that cannot have one. */
@@ -102,10 +113,8 @@ static void fill_namespaces(json_t *objects, const char *space)
 {
 	bool is_needed = strcmp(space, "default") && strcmp(space, "kube-system");
 	json_t *object;
-	size_t i;
 
-	json_array_foreach(objects, i, object)
-	{
+	JSON_EACH(object, objects) {
 		if (addon_is(object, "Namespace"))
 			is_needed = is_needed && strcmp(addon_text(object, "metadata.name"), space);
 		else if (!*addon_text(object, "metadata.namespace"))
@@ -118,13 +127,11 @@ static void fill_namespaces(json_t *objects, const char *space)
 						"Namespace", "metadata", "name", space));
 }
 
-static void set_digest(struct addon *a, const struct buf *inputs)
+static void set_digest(struct addon *a)
 {
-	auto_free char *all = inputs->len ?
-				      NULL :
-				      MUST(json_dumps(a->objects, JSON_COMPACT | JSON_SORT_KEYS));
+	auto_free char *all = MUST(json_dumps(a->objects, JSON_COMPACT | JSON_SORT_KEYS));
 
-	pki_sha256(all ? all : inputs->data, all ? strlen(all) : inputs->len, a->digest);
+	pki_sha256(all, strlen(all), a->digest);
 }
 
 int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
@@ -132,12 +139,16 @@ int addon_load(const struct run *r, struct addon *a, const char *version, struct
 	auto_wipe struct buf text = BUF_INIT, inputs = BUF_INIT, defaults = BUF_INIT;
 	auto_free char *url = NULL, *path = NULL;
 	struct inv_addon inv = *a->inv;
+	int rc;
 
 	if (a->is_plugin && (addons_find_plugin(&inv, &url, err) < 0 ||
 			     (inv.chart && addons_plugin_values(r, &defaults, err) < 0)))
 		return -1;
-	if (inv.chart ? render(r, &inv, version, &defaults, &inputs, &text, err) :
-			read_place(r, inv.manifest, inv.sha256, &path, &text, err))
+	rc = inv.chart ? render(r, &inv, version, &defaults, &inputs, &text, err) :
+			 read_place(r, inv.manifest, inv.sha256, &path, &text, err);
+	if (inputs.len)
+		pki_sha256(inputs.data, inputs.len, a->digest);
+	if (rc < 0)
 		return -1;
 	a->objects = MUST(json_array());
 	if (addon_parse(inv.chart ? "the output of helm" : inv.manifest, &text, a->objects, err) <
@@ -145,6 +156,7 @@ int addon_load(const struct run *r, struct addon *a, const char *version, struct
 	    (a->is_plugin && addons_adapt_plugin(r, a->objects, err) < 0))
 		return -1;
 	fill_namespaces(a->objects, inv.space);
-	set_digest(a, &inputs);
+	if (!inv.chart)
+		set_digest(a);
 	return 0;
 }

@@ -32,10 +32,10 @@ static json_t *convert_scalar(const struct yaml_node *n)
 static void merge(json_t *map, json_t *more)
 {
 	json_t *one;
-	size_t i;
 
 	json_object_update_missing(map, more);
-	json_array_foreach(more, i, one) json_object_update_missing(map, one);
+	JSON_EACH(one, more)
+		json_object_update_missing(map, one);
 	json_decref(more);
 }
 

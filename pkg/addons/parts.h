@@ -17,13 +17,18 @@ struct addons {
 	struct addon *v; /* the plugin first */
 	size_t n;
 	const struct addon *current;
+	json_t *due; /* the objects of current that are to be applied */
 };
 
 /* ---- apply.c ---- */
 
 #define ADDON_RECORD "hactl-addons" /* a ConfigMap in kube-system with the digest of each */
 #define ADDON_WORKLOAD "network.workload" /* its key for the plugin's addon_workload() */
+#define ADDON_MANAGER "hactl-" /* and an addon's key: the manager of its fields */
 
+/* Appends the digest with which it was last applied. Returns 0 if it never was. */
+int addon_read_record(const struct run *r, const struct addon *a, struct buf *digest,
+		      struct err *err) MUST_CHECK;
 /* Returns a control-plane node with kubectl, or NULL. */
 struct node *addon_find_node(const struct run *r);
 /* Returns the path in the API of its first DaemonSet or else Deployment, or "". The caller frees
@@ -43,7 +48,8 @@ bool addon_is(const json_t *object, const char *kind);
 
 /* ---- load.c ---- */
 
-/* Sets objects and digest. version is that of Kubernetes. */
+/* Sets objects and digest. version is that of Kubernetes. A chart that cannot be rendered has its
+ * digest all the same. */
 int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
 	MUST_CHECK;
 

@@ -40,17 +40,15 @@ static int find_subnets(const struct run *r, struct subnets *s, struct err *err)
 static json_t *environment_of(json_t *objects, const char *name)
 {
 	json_t *object, *container;
-	size_t i, k;
 
-	json_array_foreach(objects, i, object)
-		json_array_foreach(addon_find(object, "spec.template.spec.containers"), k,
-				   container) if (addon_is(object, "DaemonSet") &&
-						  !strcmp(addon_text(container, "name"), name))
-	{
-		if (!json_is_array(json_object_get(container, "env")))
-			json_object_set_new(container, "env", json_array());
-		return json_object_get(container, "env");
-	}
+	JSON_EACH(object, objects)
+		JSON_EACH(container, addon_find(object, "spec.template.spec.containers"))
+			if (addon_is(object, "DaemonSet") &&
+			    !strcmp(addon_text(container, "name"), name)) {
+				if (!json_is_array(json_object_get(container, "env")))
+					json_object_set_new(container, "env", json_array());
+				return json_object_get(container, "env");
+			}
 	return NULL;
 }
 
@@ -81,12 +79,11 @@ static void offer_variable(json_t *env, const char *name, const char *value)
 static json_t *data_with(json_t *objects, const char *key)
 {
 	json_t *object;
-	size_t i;
 
-	json_array_foreach(objects, i, object) if (addon_is(object, "ConfigMap") &&
-						   json_is_string(json_object_get(
-							   addon_find(object, "data"),
-							   key))) return addon_find(object, "data");
+	JSON_EACH(object, objects)
+		if (addon_is(object, "ConfigMap") &&
+		    json_is_string(json_object_get(addon_find(object, "data"), key)))
+			return addon_find(object, "data");
 	return NULL;
 }
 

@@ -12,6 +12,9 @@ static inline void free_json_(json_t **j)
 	json_decref(*j);
 }
 #define auto_json AUTO(free_json_)
+/* Sets item to each element of an array, which it borrows. NULL has none. */
+#define JSON_EACH(item, array) \
+	for (size_t item##_at = 0; (item = json_array_get(array, item##_at)); item##_at++)
 
 struct kube_config;
 

@@ -14,7 +14,8 @@ int machine_prepare(struct run *r, struct err *err);
 int machine_install_release(struct node *n, const char *names, const char *version, struct err *err)
 	MUST_CHECK;
 /* Lists the patch releases ("v1.34.3") of a version's minor release that the node can install, the
- * newest first. Fails if there is none. */
+ * newest first. Fails if there is none, unless the version is exact and the source is the user's
+ * own. */
 int machine_list_patches(struct node *n, const char *version, struct strs *out, struct err *err)
 	MUST_CHECK;
 /* Completes an installation during which the node lost power. */

@@ -32,8 +32,14 @@ int machine_install(const struct machine *m, bool holds, struct err *err)
 int machine_list_patches(struct node *n, const char *version, struct strs *out, struct err *err)
 {
 	auto_machine struct machine m = { .node = n };
+	auto_err struct err unread = ERR_INIT; /* the package manager may read what hactl cannot */
 
-	return machine_survey(&m, err) < 0 ? -1 : machine_open_kubernetes(&m, version, out, err);
+	if (machine_survey(&m, err) < 0)
+		return -1;
+	if (!releases_is_exact(version) || !machine_uses_own_source(&m))
+		return machine_open_kubernetes(&m, version, out, err);
+	(void)!machine_open_kubernetes(&m, version, out, &unread);
+	return 0;
 }
 
 int machine_install_release(struct node *n, const char *names, const char *version, struct err *err)

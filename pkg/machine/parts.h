@@ -17,6 +17,7 @@ struct machine {
 		char *url; /* NULL if hactl does not add this source */
 		struct buf key;
 	} sources[MACHINE_SOURCES];
+	char *second; /* its address of the other family, or NULL; other threads read it */
 	bool turns_swap_off;
 };
 void machine_release(struct machine *m);
@@ -62,6 +63,8 @@ bool machine_has_program(const struct machine *m, const char *name);
 /* Returns whether hactl knows the sources and packages of this system. */
 bool machine_is_known(const struct machine *m);
 bool machine_has_joined(const struct node *n);
+/* Returns whether hactl may set it up: it has not joined, or its network plugin is yet to come. */
+bool machine_is_unset(const struct node *n);
 
 /* ---- source.c ---- */
 

@@ -139,8 +139,9 @@ static void plan_system(struct machine *m)
 	};
 	bool is_apt = !strcmp(machine_fact(m, "manager"), "apt"),
 	     is_own = !machine_is(m, "container");
-	auto_free char *modules = buf_text("%s-modules-extra-%s", is_apt ? "linux" : "kernel",
-					   machine_fact(m, "kernel"));
+	const char *kernel = machine_fact(m, "kernel");
+	auto_free char *modules = buf_text("%s%s-modules-extra-%s", is_apt ? "linux" : "kernel",
+					   strstr(kernel, "uek") ? "-uek" : "", kernel);
 
 	for (size_t i = 0; i < sizeof(tools) / sizeof(*tools); i++)
 		add(&m->extras, !machine_has_program(m, tools[i].program),
@@ -158,7 +159,7 @@ static void plan_unfinished(struct machine *m)
 	auto_free char *all = strs_copy(machine_fact(m, "unfinished"));
 
 	for (char *rest = all, *one; (one = strsep(&rest, " "));)
-		add(&m->extras, *one, one);
+		add(&m->extras, *one && !strstr(one, "-modules-extra-"), one); /* of one kernel */
 }
 
 void machine_plan(struct machine *m, const char *version)
@@ -197,6 +198,11 @@ void machine_add_problems(const struct machine *m)
 			"the packages need %d MB in /usr and /var, but only %d MB are unused\n"
 			"free some space",
 			needed_mb, free_mb);
+	if (needed_mb && machine_has_joined(n) && machine_is(m, "unfinished_kubernetes") &&
+	    !m->names.n)
+		PROBLEM(n, "upgrade-of-packages-unfinished",
+			"an upgrade of its packages was interrupted\n"
+			"first run that 'hactl upgrade --install' again");
 	if (!machine_is_known(m) && !n->facts.cri_socket && !machine_has_program(m, "containerd"))
 		PROBLEM(n, "cannot-install-runtime",
 			"found no container runtime, and hactl cannot install one on %s (%s)\n"

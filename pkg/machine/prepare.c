@@ -259,8 +259,14 @@ int machine_prepare(struct run *r, struct err *err)
 	if (!r->opt.install)
 		return 0;
 	run_phase(r, "install");
-	for (size_t i = 0; i < r->n; i++)
-		(r->nodes[i].machine = &all[i])->node = &r->nodes[i];
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const char *second = node_is_seen(n) ? preflight_second_address(n, n->address) :
+						       NULL;
+
+		n->machine = &all[n - r->nodes];
+		*n->machine = (struct machine){ .node = n,
+						.second = second ? strs_copy(second) : NULL };
+	}
 	rc = prepare(r, err);
 	for (size_t i = 0; i < r->n; i++)
 		machine_release(TAKE(r->nodes[i].machine));

@@ -161,7 +161,7 @@ int machine_set_up_runtime(struct node *n, struct err *err)
 	const struct inventory *inv = n->run->inv;
 
 	if (uses_containerd(n)) {
-		if ((!machine_has_joined(n) && set_up_settings(n, err) < 0) ||
+		if ((machine_is_unset(n) && set_up_settings(n, err) < 0) ||
 		    set_up_mirrors(n, err) < 0)
 			return -1;
 	} else if (inv->mirrors.nregistries || inv->proxy.url || inv->proxy.url_file) {

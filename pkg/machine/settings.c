@@ -19,7 +19,7 @@ static int kernel(struct node *n, machine_half *half, struct err *err)
 		   strchr(p->pod_subnet, ':') || (inv->pod_subnet && strchr(inv->pod_subnet, ':'));
 	const struct remote_var vars[] = { { "six", yes_if(six) },
 					   { "plugin", inv->plugin.name ? inv->plugin.name : "" },
-					   { "joined", yes_if(machine_has_joined(n)) },
+					   { "joined", yes_if(!machine_is_unset(n)) },
 					   { NULL, NULL } };
 
 	return half(n, "machine-kernel.sh", vars, err);
@@ -55,18 +55,28 @@ static void add_subnets(struct strs *l, const char *subnets)
 			strs_add(l, one);
 }
 
-/* Also lists the nodes that take no part in this run. */
-static void list_addresses(const struct run *r, struct strs *out)
+/* Also lists the nodes that take no part in this run. Returns false if an address may be
+ * missing. */
+static bool list_addresses(const struct run *r, struct strs *out)
 {
+	bool is_dual = strchr(run_plane(r)->service_subnet, ',');
+	bool is_whole = !is_dual || r->n == r->inv->nnodes;
+
 	for (size_t i = 0; i < r->inv->nnodes; i++) {
 		struct node n = { .inv = &r->inv->nodes[i], .run = (struct run *)r };
 		auto_err struct err ignored = ERR_INIT;
 
-		if (node_resolve(&n, &ignored) == 0)
-			add_subnets(out, n.address);
+		is_whole &= node_resolve(&n, &ignored) == 0;
+		add_subnets(out, n.address);
 		free(n.address);
 	}
+	for (const struct node *n = r->nodes; is_dual && n < r->nodes + r->n; n++) {
+		is_whole &= n->remote != NULL;
+		add_subnets(out, n->machine->second);
+	}
 	add_subnets(out, r->inv->vip.address);
+	add_subnets(out, r->inv->vip.second);
+	return is_whole;
 }
 
 static int firewall(struct node *n, machine_half *half, struct err *err)
@@ -77,7 +87,8 @@ static int firewall(struct node *n, machine_half *half, struct err *err)
 
 	add_subnets(&pods,
 		    *run_plane(r)->pod_subnet ? run_plane(r)->pod_subnet : r->inv->pod_subnet);
-	list_addresses(r, &all);
+	bool is_whole = list_addresses(r, &all);
+
 	strs_add_all(&all, &pods);
 	auto_free char *ports = buf_text(balancer ? "%d %d" : "%d", api, balancer),
 		       *sources = strs_join(&all, " "), *subnets = strs_join(&pods, " ");
@@ -85,6 +96,8 @@ static int firewall(struct node *n, machine_half *half, struct err *err)
 					   { "sources", sources },
 					   { "subnets", subnets },
 					   { "address", n->address },
+					   { "whole", yes_if(is_whole) },
+					   { "joined", yes_if(machine_has_joined(n)) },
 					   { NULL, NULL } };
 
 	return half(n, "machine-firewall.sh", vars, err);
@@ -100,6 +113,8 @@ int machine_open_firewall(struct node *n, struct err *err)
 
 static int check_selinux(struct node *n, struct err *err)
 {
+	if (!run_has_haproxy(n->run))
+		return 1;
 	return node_facts(n, err) < 0 ? -1 : !preflight_selinux_denies(n);
 }
 

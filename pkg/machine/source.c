@@ -10,6 +10,7 @@
 #include "pki/pgp.h"
 
 #define KEY_MAX 100000
+#define CAS_MAX (1 << 20)
 
 static const struct {
 	const char *name, *package, *url;
@@ -39,10 +40,24 @@ static char *release_url(const char *base, const char *version)
 	return buf_text("%s/core:/stable:/v1.%d", base, releases_minor(version));
 }
 
+/* A minimal Debian trusts no CA until it has ca-certificates. It borrows this machine's. */
+static void read_cas(struct buf *out)
+{
+	auto_err struct err debian = ERR_INIT, rhel = ERR_INIT;
+
+	if (file_read("/etc/ssl/certs/ca-certificates.crt", CAS_MAX, out, &debian) < 0)
+		(void)!file_read("/etc/pki/tls/certs/ca-bundle.crt", CAS_MAX, out, &rhel);
+}
+
 static int ask(struct machine *m, enum machine_source s, const char *how, const char *url,
 	       struct buf *out, struct err *err)
 {
+	auto_buf struct buf cas = BUF_INIT;
+
+	if (!machine_is(m, "has_cas"))
+		read_cas(&cas);
 	const struct remote_var vars[] = { { "name", publishers[s].name },
+					   { "cas", buf_str(&cas) },
 					   { "url", url },
 					   { "key", buf_str(&m->sources[s].key) },
 					   { NULL, NULL } };

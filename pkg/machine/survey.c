@@ -61,12 +61,21 @@ bool machine_has_joined(const struct node *n)
 	return n->facts.has_kubelet_conf;
 }
 
+bool machine_is_unset(const struct node *n)
+{
+	const struct inventory *inv = n->run->inv;
+
+	return !machine_has_joined(n) ||
+	       (inventory_has_plugin(inv) && inv->plugin.name && !*n->facts.cni);
+}
+
 void machine_release(struct machine *m)
 {
 	strs_release(&m->survey);
 	strs_release(&m->names);
 	strs_release(&m->extras);
 	free(TAKE(m->version));
+	free(TAKE(m->second));
 	for (int i = 0; i < MACHINE_SOURCES; i++) {
 		free(TAKE(m->sources[i].url));
 		buf_release(&m->sources[i].key);

@@ -242,6 +242,8 @@ void preflight_check_identity(const struct node *n)
 /* Nodes get these files when they join. If one is lost, the node fails only later. */
 static void check_member(struct node *n)
 {
+	if (!*n->facts.cni)
+		newcomer_check_plugin(n);
 	const struct run *run = n->run;
 	const struct kube_node *k = cluster_member(run, n->name);
 	auto_strs struct strs differ = STRS_INIT;

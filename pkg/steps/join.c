@@ -5,6 +5,7 @@
 
 #include "cluster/certs.h"
 #include "cluster/etcd.h"
+#include "kube/client.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
 #include "render/render.h"
@@ -12,6 +13,7 @@
 #include "steps/steps.h"
 
 #define TOKEN_TTL_S (15 * 60)
+#define SIGNATURE_MS 10000
 /* etcd accepts one learner at a time, and kubeadm waits two minutes for its turn. */
 #define JOINS_AT_ONCE 2
 
@@ -52,10 +54,32 @@ static int make_token(struct run *run, int ttl_s, struct err *err)
 	return 0;
 }
 
+/* A new cluster signs for tokens once its controller manager runs. A kubeadm that comes earlier
+ * waits 5 s until it looks again. */
+static void await_signature(struct run *r)
+{
+	auto_free char *key = buf_text("jws-kubeconfig-%.6s", r->now->token);
+	struct clock_poll poll = run_poll(r, SIGNATURE_MS, 200);
+	bool is_awaited;
+
+	do {
+		auto_err struct err ignored = ERR_INIT;
+		auto_json json_t *info = kube_get(
+			r->now->api, "/api/v1/namespaces/kube-public/configmaps/cluster-info",
+			&ignored);
+		const json_t *data = json_object_get(info, "data");
+
+		is_awaited = data && !json_object_get(data, key);
+	} while (is_awaited && run_pause(r, &poll));
+}
+
 static int look_token(struct node *all, struct err *err)
 {
 	cluster_end_direct(all->run); /* kubeadm join uses the endpoint, too */
-	return make_token(all->run, TOKEN_TTL_S, err);
+	if (make_token(all->run, TOKEN_TTL_S, err) < 0)
+		return -1;
+	await_signature(all->run);
+	return 0;
 }
 
 static int end_token(struct node *all, struct err *err)

@@ -7,32 +7,43 @@
 #include "machine/machine.h"
 #include "upgrade/upgrade.h"
 
-/* Lists the patch releases of a minor one that the nodes can install, the newest first. */
-static int list_patches(struct run *r, const char *version, struct strs *out, struct err *err)
+static int look_source(struct node *n, struct err *err)
 {
-	if (machine_list_patches(r->now->seed, version, out, err) < 0)
-		return err_wrap(err, "%s", r->now->seed->name);
-	return 0;
+	const char *version = n->run->opt.upgrade.version;
+	auto_strs struct strs patches = STRS_INIT;
+
+	if (machine_list_patches(n, version, &patches, err) < 0)
+		return -1;
+	if (!patches.n || strs_has(&patches, version))
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "its package source has no kubeadm %s; use one that it has, such as %s",
+		       version, patches.v[0]);
+}
+
+STEP(check_source, .name = "sources", .doing = "checking the sources of packages",
+     .check = look_source);
+
+static bool lacks_release(const struct node *n)
+{
+	return n->remote && !(upgrade_is_at(n->facts.kubeadm_text, n->run) &&
+			      upgrade_is_at(n->facts.kubelet, n->run));
 }
 
 int upgrade_find_patch(struct run *r, const char *label, char version[32], struct err *err)
 {
 	auto_strs struct strs patches = STRS_INIT;
-	/* the package manager may read a source that hactl cannot */
-	auto_err struct err unread = ERR_INIT;
-	bool exact = releases_is_exact(label);
+	const char *given = r->opt.upgrade.version;
+	int rc;
 
-	if (!exact || (r->opt.install && !upgrade_has_begun(r)))
-		(void)list_patches(r, label, &patches, exact ? &unread : err);
-	if (!exact && !patches.n)
-		return -1;
-	if (exact && patches.n && !strs_has(&patches, label))
-		return err_set(
-			err, ERR_FAILED,
-			"%s: its package source has no kubeadm %s; use one that it has, such as %s",
-			r->now->seed->name, label, patches.v[0]);
-	snprintf(version, 32, "%s", exact ? label : patches.v[0]);
-	return 0;
+	if (!releases_is_exact(label) &&
+	    machine_list_patches(r->now->seed, label, &patches, err) < 0)
+		return err_wrap(err, "%s", r->now->seed->name);
+	snprintf(version, 32, "%s", patches.n ? patches.v[0] : label);
+	r->opt.upgrade.version = version;
+	rc = r->opt.install ? run_each(r, lacks_release, 0, check_source, err) : 0;
+	r->opt.upgrade.version = given;
+	return rc;
 }
 
 /* Sets oldest to the oldest release that a control plane runs: after an interruption, there are

@@ -118,8 +118,7 @@ int verify_network(struct verify *v, struct err *err)
 {
 	if (run_each(v->run, runs, 0, try_peers, err) < 0)
 		return -1;
-	verify_each(v, p)
-	{
+	verify_each(v, p) {
 		auto_strs struct strs silent = STRS_INIT, cut = STRS_INIT;
 
 		if (p->address)
@@ -173,9 +172,11 @@ int verify_service(struct verify *v, struct err *err)
 
 	if (run_each(v->run, runs, 0, try_service, err) < 0)
 		return -1;
-	verify_each(v, p) is_everywhere &= !reaches_service(v, p);
-	verify_each(v, p) if (p->address && !reaches_service(v, p))
-		explain_service(v, p, is_everywhere);
+	verify_each(v, p)
+		is_everywhere &= !reaches_service(v, p);
+	verify_each(v, p)
+		if (p->address && !reaches_service(v, p))
+			explain_service(v, p, is_everywhere);
 	return 0;
 }
 
@@ -203,13 +204,16 @@ int verify_dns(struct verify *v, struct err *err)
 		return -1;
 	auto_free char *fault = verify_find_fault(v, "k8s-app%3Dkube-dns", NULL);
 
-	verify_each(v, p) if (p->address && !has_resolved(v, p))
-		PROBLEM(p->node, "dns-silent",
-			"its pods cannot resolve kubernetes.default at %.*s%s%s\n"
-			"check 'kubectl -n kube-system logs -l k8s-app=kube-dns', and that UDP "
-			"port 53 is allowed",
-			(int)strcspn(p->said.data + 1, "\n"), p->said.data + 1,
-			fault ? ": CoreDNS does not run, because " : "", fault ? fault : "");
+	verify_each(v, p)
+		if (p->address && !has_resolved(v, p))
+			PROBLEM(p->node, "dns-silent",
+				"its pods cannot resolve kubernetes.default at %.*s%s%s\n"
+				"check 'kubectl -n kube-system logs -l k8s-app=kube-dns', and that "
+				"UDP "
+				"port 53 is allowed",
+				(int)strcspn(p->said.data + 1, "\n"), p->said.data + 1,
+				fault ? ": CoreDNS does not run, because " : "",
+				fault ? fault : "");
 	return 0;
 }
 
@@ -250,8 +254,7 @@ static void try_logs(struct verify *v, const struct node *server)
 	int left = PEERS_MAX;
 
 	kube_connect_to(k, server->address, node_plane(server)->api_port);
-	verify_each(v, p)
-	{
+	verify_each(v, p) {
 		auto_err struct err why = ERR_INIT;
 
 		if (p->address && left-- > 0 && read_log(k, p, &why) < 0) {

@@ -71,8 +71,7 @@ static int create_service(struct verify *v, struct err *err)
 
 int verify_create(struct verify *v, struct err *err)
 {
-	verify_each(v, p)
-	{
+	verify_each(v, p) {
 		p->name = buf_text(LABEL "-%s-%d", v->id, (int)(p - v->pods));
 		auto_json json_t *made = request(v->run->now->api, "POST", VERIFY_PODS,
 						 describe_pod(v, p), err);
@@ -132,17 +131,14 @@ int verify_read_pods(struct verify *v, struct err *err)
 	auto_json json_t *list = kube_get(v->run->now->api, VERIFY_PODS OURS, err);
 	int waiting = 0;
 	json_t *pod;
-	size_t i;
 
 	if (!list)
 		return -1;
-	verify_each(v, p)
-	{
-		json_array_foreach(json_object_get(list, "items"), i,
-				   pod) if (!p->address &&
-					    !strcmp(kube_text(json_object_get(pod, "metadata"),
-							      "name"),
-						    p->name)) read_pod(v, p, pod);
+	verify_each(v, p) {
+		JSON_EACH(pod, json_object_get(list, "items"))
+			if (!p->address &&
+			    !strcmp(kube_text(json_object_get(pod, "metadata"), "name"), p->name))
+				read_pod(v, p, pod);
 		waiting += !p->address;
 	}
 	return waiting;
@@ -155,10 +151,8 @@ static int delete_each(struct kube *k, const char *kind, const char *options, st
 		       *prefix = buf_text(SPACE "/%s/", kind);
 	auto_json json_t *list = kube_get(k, all, err);
 	json_t *object;
-	size_t i;
 
-	json_array_foreach(json_object_get(list, "items"), i, object)
-	{
+	JSON_EACH(object, json_object_get(list, "items")) {
 		auto_free char *one = kube_path(prefix,
 						kube_text(json_object_get(object, "metadata"),
 							  "name")),
@@ -189,17 +183,15 @@ char *verify_find_fault(struct verify *v, const char *label, const char *node)
 	auto_err struct err ignored = ERR_INIT;
 	auto_json json_t *list = kube_get(v->run->now->api, path, &ignored);
 	json_t *items = json_object_get(list, "items"), *pod;
-	size_t i;
 
 	if (list && !json_array_size(items))
 		return strs_copy("it has no pod");
-	json_array_foreach(items, i,
-			   pod) if (!json_is_true(json_object_get(container_of(pod), "ready")))
-	{
-		auto_free char *why = why_not_running(v->run->now->api, pod);
+	JSON_EACH(pod, items)
+		if (!json_is_true(json_object_get(container_of(pod), "ready"))) {
+			auto_free char *why = why_not_running(v->run->now->api, pod);
 
-		return buf_text("its pod %s is not ready: %.200s",
-				kube_text(json_object_get(pod, "metadata"), "name"), why);
-	}
+			return buf_text("its pod %s is not ready: %.200s",
+					kube_text(json_object_get(pod, "metadata"), "name"), why);
+		}
 	return NULL;
 }

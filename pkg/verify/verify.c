@@ -86,11 +86,13 @@ static int look_pods(struct node *all, struct err *err)
 		return -1;
 	while ((waiting = verify_read_pods(v, err)) > 0 && run_pause(v->run, &poll))
 		;
-	verify_each(v, p) if (waiting > 0 && !p->address)
-		PROBLEM(p->node, "pod-does-not-start",
-			"a pod does not start: %.400s\n"
-			"check the network plugin's pod, and 'journalctl -u kubelet' on the node",
-			p->why ? p->why : "it was deleted");
+	verify_each(v, p)
+		if (waiting > 0 && !p->address)
+			PROBLEM(p->node, "pod-does-not-start",
+				"a pod does not start: %.400s\n"
+				"check the network plugin's pod, and 'journalctl -u kubelet' on "
+				"the node",
+				p->why ? p->why : "it was deleted");
 	return waiting < 0 ? -1 : 0;
 }
 
@@ -134,7 +136,8 @@ static int try_links(struct verify *v, struct err *err)
 	if (run_each(r, has_pod, 0, find_image, err) < 0 || start_pods(&r->all, err) < 0 ||
 	    run_each(r, has_pod, 0, serve, err) < 0)
 		return -1;
-	verify_each(v, p) running += p->address != NULL;
+	verify_each(v, p)
+		running += p->address != NULL;
 	if (!running)
 		return 0;
 	run_note(&r->all, "started a pod on %d node%s", running, running == 1 ? "" : "s");
@@ -171,7 +174,8 @@ static int test(struct verify *v, struct err *err)
 		return -1;
 	for (char *c = v->id; *c; c++)
 		*c = (char)tolower((unsigned char)*c);
-	verify_each(v, p) has_any = true;
+	verify_each(v, p)
+		has_any = true;
 	rc = has_any ? try_links(v, err) : 0;
 	return end(&v->run->all, err) < 0 || rc < 0 ? -1 : judge(v->run, err);
 }
@@ -188,8 +192,7 @@ int verify_cluster(struct run *r, int patience_ms, struct err *err)
 	r->verify = &v;
 	rc = test(&v, err);
 	r->verify = NULL;
-	verify_each(&v, p)
-	{
+	verify_each(&v, p) {
 		free(p->image), free(p->name), free(p->uid), free(p->address), free(p->why);
 		buf_release(&p->said);
 	}

@@ -1,17 +1,18 @@
 # Applies objects with kubectl. Prints the name of each that the API has taken, and one line for each that it has not.
-# In: how, and the objects as JSON:
+# In: how, manager (of the fields), and the objects as JSON:
 #   check: names (only their kinds and names); prints those that exist
 #   apply: the file $first (namespaces and definitions of resources), and then $rest; deletes both
 k() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl --request-timeout 60s "$@"; }
 case $how in
 check)
-	printf '%s\n' "$names" | k get --ignore-not-found -o name -f - 2>/dev/null
-	exit 0
+	{ said=$(printf '%s\n' "$names" | k get --ignore-not-found -o name -f - 2>&1 >&3); } 3>&1 && exit
+	! echo "$said" | grep -Ev 'no matches for kind|ensure CRDs|^Warning' >&2
+	exit
 	;;
 apply) trap 'rm -f "$first" "$rest"' EXIT ;;
 *) echo "unknown word '$how'" >&2 && exit 2 ;;
 esac
-apply() { [ ! -s "$1" ] || k apply --server-side --field-manager hactl --force-conflicts -o name -f "$1"; }
+apply() { [ ! -s "$1" ] || k apply --server-side --field-manager "$manager" --force-conflicts -o name -f "$1"; }
 made=$(apply "$first")
 status=$?
 [ -z "$made" ] || echo "$made"

@@ -1,22 +1,37 @@
 # Adds rules with the name hactl to a firewalld or ufw that runs, and removes those that are outdated.
 # In: ports (TCP ports for everyone), sources (the nodes' addresses and the cluster's subnets, which may reach all ports),
-# subnets (those of pods, whose packets are forwarded), address (the node's own).
+# subnets (those of pods, whose packets are forwarded), address (the node's own), whole (yes: sources lacks none), joined.
 # shellcheck disable=SC2086 # lists
 set -e
+# only_in LIST OTHER
+only_in() { for word in $1; do printf '%s\n' $2 | grep -qxF "$word" || echo "$word"; done; }
 
+# A reload drops the rules that are not permanent, so it happens only to create the zone, before the node joins.
 with_firewalld() {
-	# An address can be in one zone only.
-	ours=$(for source in $sources; do
+	loaded=yes
+	had=$(firewall-cmd --zone=hactl --list-sources 2>/dev/null) || loaded=''
+	[ "$loaded" ] || [ -z "$joined" ] || return 0
+	[ "$whole" ] || sources="$sources $had"
+	ours=$(for source in $sources; do # an address can be in one zone only
 		case $(firewall-cmd --permanent --get-zone-of-source="$source" 2>/dev/null) in '' | hactl) echo "$source" ;; esac
-	done)
-	reload=''
-	! updates /etc/firewalld/zones/hactl.xml "<zone target=\"ACCEPT\"><short>Kubernetes' nodes and pods, by hactl</short>
-$(printf '<source address="%s"/>\n' $ours)
-</zone>" || reload=yes
+	done | sort -u)
+	updates /etc/firewalld/zones/hactl.xml "<zone target=\"ACCEPT\"><short>Kubernetes' nodes and pods, by hactl</short>
+$(for source in $ours; do printf '<source address="%s"/>\n' "$source"; done)
+</zone>" || :
 	[ -z "$ports" ] || ! updates /etc/firewalld/services/hactl.xml "<service><short>Kubernetes' API, by hactl</short>
 $(printf '<port protocol="tcp" port="%s"/>\n' $ports)
-</service>" || reload=yes
-	[ -z "$reload" ] && firewall-cmd --get-zones | grep -qw hactl || ! change "reload firewalld" || firewall-cmd -q --reload
+</service>" || loaded=$joined
+	if [ "$loaded" ]; then
+		only_in "$ours" "$had" | while read -r source; do
+			! change "let $source through firewalld" || firewall-cmd -q --zone=hactl --change-source="$source"
+		done
+		only_in "$had" "$ours" | while read -r source; do
+			! change "remove $source from firewalld's zone hactl" || firewall-cmd -q --zone=hactl --remove-source="$source"
+		done
+	elif change "reload firewalld"; then
+		firewall-cmd -q --check-config
+		firewall-cmd -q --reload
+	fi
 	[ "$ports" ] || return 0
 	interface=$(ip -o addr show to "$address" 2>/dev/null | awk '{ print $2; exit }')
 	zone=$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
@@ -36,7 +51,7 @@ ufw_rules() {
 with_ufw() {
 	added=$(ufw show added | sed 's/^ufw //')
 	echo "$added" | sed -n "s/ comment 'hactl'\$//p" | while read -r rule; do
-		ufw_rules | grep -qxF "$rule" || ! change "delete ufw's rule '$rule'" ||
+		[ -z "$whole" ] || ufw_rules | grep -qxF "$rule" || ! change "delete ufw's rule '$rule'" ||
 			ufw $(echo "$rule" | sed 's/allow/delete &/') >/dev/null
 	done
 	ufw_rules | while read -r rule; do

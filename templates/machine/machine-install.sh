@@ -50,6 +50,9 @@ if [ -z "$names$extras" ]; then
 	complete || [ ! -e $installing ] # the user may have installed newer ones since
 	exit
 fi
+case " $extras " in *' ca-certificates '*) # for the sources that follow
+	case $kubernetes_url$containerd_url in *https:*) pm refresh || :; pm install ca-certificates ;; esac
+esac
 [ -z "$containerd_url" ] || pm add_source containerd "$containerd_url" "$containerd_key"
 if [ "$kubernetes_url" ]; then
 	pm add_source kubernetes "$kubernetes_url" "$kubernetes_key"
@@ -60,7 +63,7 @@ pm refresh || echo "cannot read all sources of packages; continuing with the oth
 # A new containerd gets hactl's settings, and not those of its package.
 case " $extras" in *' containerd'*) [ -e /etc/containerd/config.toml ] || write /etc/containerd/config.toml "$OURS
 version = 2" ;; esac
-[ -z "$extras" ] || write $preparing "$extras"
+if [ "$extras" ]; then write $preparing "$extras"; elif [ "$holds" = yes ]; then rm -f $preparing; fi
 [ -z "$names" ] || write $installing "${version:--} $names
 $(if [ "$holds" = yes ]; then printf '%s\n' $names; else pm held $names; tail -n +2 $installing 2>/dev/null; fi)"
 # shellcheck disable=SC2034 # for apt_install

@@ -1,5 +1,7 @@
 # pm.sh for Debian and Ubuntu.
 
+# apt_option NAME VALUE: for the rest of the script.
+apt_option() { export APT_CONFIG="$tmp/apt.conf" && printf '%s "%s";\n' "$1" "$2" >>"$APT_CONFIG"; }
 # A new machine may have no curl.
 apt_fetch() {
 	said=$(/usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=20 \

@@ -67,12 +67,12 @@ failover() {
 
 names() { refuses 7 "verify names $1" "${@:2}" -- hactl verify "${C[@]}"; }
 links() {
-  local rule='FORWARD -m mac --mac-source' n
+  local rule n
   lab ssh w1 pkill -STOP -x kube-proxy
   names "a kube-proxy that does not sync" 'problem: w1: .*kube-proxy does not sync'
   lab ssh w1 pkill -CONT -x kube-proxy
 
-  rule+=" $(lab ssh m1 cat /sys/class/net/eth0/address) -j DROP"
+  rule="FORWARD -s $(kubectl get node m1 -o 'jsonpath={.spec.podCIDR}') -j DROP"
   lab ssh w1 "iptables -I $rule"
   names "a firewall between two nodes" 'm1: its pods cannot reach those on w1$' 'w1: its pods cannot reach those on m1$' 'firewall'
   lab ssh w1 "iptables -D $rule"
