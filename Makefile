@@ -140,7 +140,7 @@ demo:
 	$(Q)[ "$$(id -u)" = 0 ] || { echo "demo: needs root; run 'sudo make demo'" >&2; exit 1; }
 	$(Q).ci/deps demo
 	$(Q)$(MAKE) -j"$$(nproc)" all
-	$(Q)$(if $(KUBERNETES),LAB_KUBERNETES=$(abspath $(KUBERNETES))) tests/lab/demo
+	$(Q)$(if $(KUBERNETES),LAB_KUBERNETES=$(abspath $(KUBERNETES))) DOWNLOAD=$(DOWNLOAD) FROM=$(abspath $(FROM)) tests/lab/demo
 
 test:
 	$(Q)tests/suite
@@ -169,6 +169,7 @@ bench:
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
 	$(Q)HACTL=$(B)/hactl tests/bench/status
+	$(Q)HACTL=$(B)/hactl LIB=$(abspath $(LIB)) tests/bench/copy
 
 # Takes half an hour on a quiet machine.
 bench-upgrade:

@@ -1,6 +1,7 @@
 #include <ctype.h>
 
 #include "cmd.h"
+#include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "session/session.h"
 #include "upgrade/upgrade.h"
@@ -18,6 +19,7 @@ struct upgrade_opts {
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, run.install, 0, "install",
 		 "install the packages kubeadm, kubelet and kubectl of the new version"),
+	SESSION_OPT_FROM,
 	OPT_STR(struct upgrade_opts, upgrade.binaries, 0, "binaries", "DIR",
 		"copy kubeadm, kubelet and kubectl from DIR on this machine to the nodes"),
 	OPT_STR(struct upgrade_opts, upgrade.images, 0, "images", "DIR",
@@ -79,7 +81,9 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 static int upgrade(struct run *r, struct err *err)
 {
 	const struct upgrade_opts *o = r->data;
-	const char *wanted = *o->operands ? *o->operands : find_version(r);
+	const char *wanted = *o->operands ? *o->operands :
+			     r->kit       ? r->kit->kubernetes :
+					    find_version(r);
 	auto_free char *version = NULL;
 	int rc;
 
@@ -118,6 +122,9 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "upgrade", .data = &o, .recipe = upgrade, .changes = true
 	};
 
+	if (o.run.from && o.upgrade.binaries)
+		return err_set(err, ERR_USAGE, "upgrade: use either --from or --binaries");
+	o.run.install |= o.run.from != NULL;
 	if (o.run.install && o.upgrade.binaries)
 		return err_set(err, ERR_USAGE, "upgrade: use either --install or --binaries");
 	if (o.pause_after && (o.upgrade.pause_after = count_nodes(o.pause_after)) < 0)
@@ -138,7 +145,7 @@ const struct cli_cmd cmd_upgrade = {
 		"before kubeadm starts, the node hands over etcd's leadership and, without "
 		"HAProxy, the VIP. Nodes are drained for a new minor release. Before 1.31, they "
 		"are also drained for a patch release, if another node can run their pods. Without "
-		"VERSION, takes kubernetesVersion from hactl.yaml.\n\n"
+		"VERSION, takes that of --from, or else kubernetesVersion from hactl.yaml.\n\n"
 		"Kubernetes is upgraded through every minor release: from 1.33 to 1.34, then to "
 		"1.35. With --install, one command does that: all control planes first, and the "
 		"kubelets as rarely as possible. It takes the newest patch releases, also of a "
@@ -150,6 +157,7 @@ const struct cli_cmd cmd_upgrade = {
 		"If it is interrupted, run the same command again to continue. At the end, prints "
 		"for how long the API was unreachable.",
 	.examples = "hactl upgrade --install 1.34\n"
+		    "hactl upgrade --from offline\n"
 		    "hactl upgrade v1.34.3 --binaries ./bin --images ./images",
 	.operands = "[VERSION]",
 	.max_operands = 1,

@@ -2,7 +2,7 @@
 # In: how, with, size (KB), and those of node_script().
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
-#   unpack  restores the snapshot in $work/snapshot/pieces into a new directory, and raises its revision by $with
+#   unpack  restores the snapshot in $work/snapshot/db into a new directory, and raises its revision by $with
 #   stop    stops the control plane; start and leave do that, too
 #   leave   stops the control plane for good: the node must join again
 #   start   stops the control plane, and starts only etcd, with the new data: that of unpack if $with is set
@@ -49,17 +49,20 @@ can_restore() {
 # Only the image that the manifest names is trusted.
 tool() {
 	image=$(sed -n 's/^ *image: *//p' "$etcd" | head -n 1)
-	rm -rf "$work/snapshot" && mkdir -p "$work/snapshot/image" || exit
+	mkdir -p "$work/snapshot" && find "$work/snapshot" -mindepth 1 -maxdepth 1 ! -name 'db.*.part' -exec rm -rf {} + &&
+		mkdir "$work/snapshot/image" || exit
+	[ ! -e "$work/etcd.tar.gz" ] || tar -xzf "$work/etcd.tar.gz" -C "$work/snapshot" --no-same-owner --strip-components 1 --wildcards '*/etcd?tl'
+	rm -f "$work/etcd.tar.gz"
 	ctr -n k8s.io images mount "$image" "$work/snapshot/image" >/dev/null 2>&1
 	version=$(exec 2>/dev/null; chroot "$work/snapshot/image" /usr/local/bin/etcd --version | sed -n 's/^etcd Version: //p')
 	[ -n "$version" ] || version=${image##*:}
 	version=$(echo "${version#v}" | cut -d . -f 1,2)
 	echo "$version" >"$work/version"
-	for program in $(command -v etcdutl) $(command -v etcdctl) "$work"/snapshot/image/usr/local/bin/etcd[cu]tl; do
+	for program in "$work"/snapshot/etcd[cu]tl $(command -v etcdutl) $(command -v etcdctl) "$work"/snapshot/image/usr/local/bin/etcd[cu]tl; do
 		! can_restore "$program" || { cp "$program" "$work/snapshot/tool"; break; }
 	done
 	ctr -n k8s.io images unmount --rm "$work/snapshot/image" >/dev/null 2>&1
-	[ -s "$work/snapshot/tool" ] || fail "needs etcdutl $version; copy it to /usr/local/bin on the node"
+	[ -s "$work/snapshot/tool" ] || fail "needs etcdutl $version; use --from with a directory of 'hactl download', or copy it to /usr/local/bin on the node"
 }
 
 # The database has etcd's release, and the CA's certificate in the ConfigMaps kube-root-ca.crt, unless these are
@@ -77,7 +80,6 @@ check_snapshot() {
 }
 
 unpack() {
-	cat "$work"/snapshot/pieces/* >"$work/snapshot/db" && rm -r "$work/snapshot/pieces" || exit
 	check_snapshot
 	name=$(option name) peer=$(option initial-advertise-peer-urls)
 	set -- "$work/snapshot/tool" snapshot restore

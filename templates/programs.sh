@@ -1,7 +1,7 @@
-# Installs programs of another release, which hactl has copied to the node in pieces.
-# In: names, version, pieces (a directory; for prepare), and how:
+# Installs programs of another release, which hactl has copied to the node.
+# In: names, version, file (the copy; for prepare), and how:
 #   missing: prints the names that have not been prepared
-#   prepare: puts a program together beside the installed one, and checks its version
+#   prepare: puts a program beside the installed one, and checks its version
 #   install: replaces the programs, and keeps the earlier ones as NAME.old
 case $how in missing | prepare | install) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -eu
@@ -14,13 +14,13 @@ version_of() {
 }
 prepare() {
 	trap 'rm -f "$new.part"' EXIT
-	cat "$pieces"/* >"$new.part"
+	cat "$file" >"$new.part"
 	chmod 755 "$new.part"
 	has=$(version_of "$new.part")
 	[ "${has%%+*}" = "$version" ] || { echo "the new $name is ${has:-not a program}, not $version" >&2; exit 1; }
 	sync "$new.part" 2>/dev/null || :
 	mv -f "$new.part" "$new"
-	rm -rf "$pieces"
+	rm -f "$file"
 }
 install() {
 	[ -x "$new" ] || return 0

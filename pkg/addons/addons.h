@@ -14,4 +14,15 @@ int addons_install_plugin(struct run *r, struct err *err);
 int addons_install_others(struct run *r, struct err *err);
 void addons_free(struct run *r);
 
+/* What the addons need from outside. */
+struct addons_needs {
+	const char *work;          /* a temporary directory; borrowed */
+	struct strs places, paths; /* where each file is from, and its copy on this machine */
+	struct strs images;
+};
+/* version is that of Kubernetes. Needs no cluster. */
+int addons_list_needs(struct run *r, const char *version, struct addons_needs *needs,
+		      struct err *err) MUST_CHECK;
+void addons_release_needs(struct addons_needs *needs);
+
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "addons/parts.h"
+#include "kit/kit.h"
 #include "kubeadm/releases.h"
 
 /* Returns an empty object if the API has none at this path. */
@@ -78,6 +79,21 @@ static int check_only_plugin(struct run *r, const struct addon *plugin, struct e
 	return runs < 0 ? -1 : problem_count(r) ? problem_stop(r, err) : 0;
 }
 
+static int check_images(const struct kit *k, const struct addon *a, struct err *err)
+{
+	auto_strs struct strs images = STRS_INIT;
+
+	addon_list_images(a->objects, &images);
+	for (size_t i = 0; i < images.n; i++) {
+		auto_free char *name = kit_image_name(images.v[i]),
+			       *what = buf_text("the image %s", images.v[i]);
+
+		if (name && !kit_find(k, KIT_IMAGE, name))
+			return kit_lacks(k, what, err);
+	}
+	return 0;
+}
+
 /* A repository that is down must not keep hactl from repairing the cluster. */
 static int load(struct run *r, struct addon *a, const char *version, struct err *err)
 {
@@ -85,7 +101,7 @@ static int load(struct run *r, struct addon *a, const char *version, struct err 
 	auto_buf struct buf digest = BUF_INIT;
 
 	if (addon_load(r, a, version, err) == 0)
-		return 0;
+		return r->kit ? check_images(r->kit, a, err) : 0;
 	if (a->objects || addon_read_record(r, a, &digest, &ignored) <= 0 ||
 	    strcmp(buf_str(&digest), a->digest))
 		return err_wrap(err, a->is_plugin ? "networkPlugin%.0s" : "addon %s", a->name);
@@ -118,17 +134,11 @@ static int look_addons(struct node *all, struct err *err)
 		       0;
 }
 
-int addons_load(struct run *r, struct err *err)
+static void list_addons(struct run *r)
 {
-	static const struct step step = { .name = "addons-read",
-					  .doing = "reading the addons",
-					  .check = look_addons };
 	const struct inventory *inv = r->inv;
 	struct addons *all;
 
-	addons_free(r);
-	if (!r->installs_addons || !r->now->seed || (!inventory_has_plugin(inv) && !inv->naddons))
-		return 0;
 	all = r->addons = MUST(calloc(1, sizeof(*all)));
 	all->v = MUST(calloc(inv->naddons + 1, sizeof(*all->v)));
 	if (inventory_has_plugin(inv))
@@ -140,7 +150,43 @@ int addons_load(struct run *r, struct err *err)
 	for (size_t i = 0; i < inv->naddons; i++)
 		all->v[all->n++] = (struct addon){ .inv = &inv->addons[i],
 						   .name = inv->addons[i].name };
+}
+
+int addons_load(struct run *r, struct err *err)
+{
+	static const struct step step = { .name = "addons-read",
+					  .doing = "reading the addons",
+					  .check = look_addons };
+
+	addons_free(r);
+	if (!r->installs_addons || !r->now->seed ||
+	    (!inventory_has_plugin(r->inv) && !r->inv->naddons))
+		return 0;
+	list_addons(r);
 	return run_step(&r->all, &step, err);
+}
+
+int addons_list_needs(struct run *r, const char *version, struct addons_needs *needs,
+		      struct err *err)
+{
+	auto_free char *minor = buf_text("1.%d.0", releases_minor(version));
+	int rc = 0;
+
+	list_addons(r);
+	r->addons->needs = needs;
+	for (struct addon *a = r->addons->v; !rc && a < r->addons->v + r->addons->n; a++) {
+		rc = load(r, a, minor, err);
+		addon_list_images(a->objects, &needs->images);
+	}
+	addons_free(r);
+	return rc;
+}
+
+void addons_release_needs(struct addons_needs *needs)
+{
+	strs_release(&needs->places);
+	strs_release(&needs->paths);
+	strs_release(&needs->images);
 }
 
 int addons_check_kubectl(struct run *r, struct err *err)

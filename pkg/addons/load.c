@@ -6,6 +6,7 @@
 #include "addons/parts.h"
 #include "base/file.h"
 #include "kit/fetch.h"
+#include "kit/kit.h"
 #include "pki/pki.h"
 #include "remote/local.h"
 #include "tmpl/tmpl.h"
@@ -18,12 +19,42 @@ static const char *or_empty(const char *text)
 	return text ? text : "";
 }
 
+/* Returns the path of a file that 'hactl download' has saved. The caller frees it. */
+static char *find_in_kit(const struct kit *k, const char *place, const char *sha256,
+			 struct err *err)
+{
+	const struct kit_file *f = kit_find(k, KIT_ADDON, place);
+
+	if (f && kit_has_file(k, f->path, sha256 ? sha256 : f->sha256))
+		return buf_text("%s/%s", k->dir, f->path);
+	kit_lacks(k, place, err);
+	return NULL;
+}
+
+static void note_need(const struct run *r, const char *place, const char *path)
+{
+	struct addons_needs *needs = r->addons ? r->addons->needs : NULL;
+
+	if (!needs || !path || strs_has(&needs->places, place))
+		return;
+	strs_add(&needs->places, place);
+	strs_add(&needs->paths, path);
+}
+
+static char *fetch(const struct run *r, const char *url, const char *sha256, struct err *err)
+{
+	char *path = r->kit ? find_in_kit(r->kit, url, sha256, err) :
+			      kit_fetch_cached(url, sha256, r->stop, err);
+
+	note_need(r, url, path);
+	return path;
+}
+
 /* Reads a file or a URL, and checks it. Sets *path to where it is on this machine. */
 static int read_place(const struct run *r, const char *place, const char *sha256, char **path,
 		      struct buf *data, struct err *err)
 {
-	*path = inventory_is_url(place) ? kit_fetch_cached(place, sha256, r->stop, err) :
-					  strs_copy(place);
+	*path = inventory_is_url(place) ? fetch(r, place, sha256, err) : strs_copy(place);
 	if (!*path)
 		return -1;
 	if (file_read(*path, KIT_FILE_MAX, data, err) < 0)
@@ -67,6 +98,34 @@ static bool is_one_file(const struct inv_addon *a)
 	       (stat(a->chart, &st) < 0 || !S_ISDIR(st.st_mode));
 }
 
+static char *pull_chart(const struct run *r, const struct inv_addon *a, struct err *err)
+{
+	const struct remote_var vars[] = { { "PATH", or_empty(getenv("PATH")) },
+					   { "work", r->addons->needs->work },
+					   { "chart", a->chart },
+					   { "repository", or_empty(a->repository) },
+					   { "version", or_empty(a->version) },
+					   { NULL, NULL } };
+	auto_buf struct buf path = BUF_INIT;
+
+	return run_helm(tmpl_text("helm-pull.sh"), vars, &path, err) < 0 ?
+		       NULL :
+		       strs_copy(buf_str(&path));
+}
+
+/* For a chart in a repository. Leaves *path NULL if helm is to fetch it itself. */
+static int find_chart(const struct run *r, const struct inv_addon *a, char **path,
+		      struct buf *place, struct err *err)
+{
+	buf_printf(place, "%s%s%s %s", or_empty(a->repository), a->repository ? " " : "", a->chart,
+		   a->version);
+	if (!r->kit && !(r->addons && r->addons->needs))
+		return 0;
+	*path = r->kit ? find_in_kit(r->kit, place->data, NULL, err) : pull_chart(r, a, err);
+	note_need(r, place->data, *path);
+	return *path ? 0 : -1;
+}
+
 static int list_directory(const char *chart, struct buf *out, struct err *err)
 {
 	const struct remote_var vars[] = { { "chart", chart }, { NULL, NULL } };
@@ -85,11 +144,9 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 
 	if (a->values && file_read(a->values, VALUES_MAX, &values, err) < 0)
 		return err->kind = ERR_CONFIG, -1;
-	if (is_one_file(a) && read_place(r, a->chart, a->sha256, &path, inputs, err) < 0)
-		return -1;
-	if (!path && (a->repository || inventory_is_url(a->chart)))
-		buf_printf(inputs, "%s %s %s", or_empty(a->repository), a->chart, a->version);
-	else if (!path && list_directory(a->chart, inputs, err) < 0)
+	if (is_one_file(a) ? read_place(r, a->chart, a->sha256, &path, inputs, err) :
+	    a->repository || inventory_is_url(a->chart) ? find_chart(r, a, &path, inputs, err) :
+							  list_directory(a->chart, inputs, err))
 		return -1;
 	buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
 	const struct remote_var vars[] = {
@@ -99,7 +156,7 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 		{ "space", a->space },
 		{ "kubernetes", version },
 		{ "defaults", buf_str(defaults) },
-		{ "repository", or_empty(a->repository) },
+		{ "repository", path ? "" : or_empty(a->repository) },
 		{ "version", path ? "" : or_empty(a->version) },
 		{ "values", or_empty(a->values) },
 		{ NULL, NULL },

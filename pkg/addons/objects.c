@@ -118,3 +118,25 @@ int addon_parse(const char *name, const struct buf *text, json_t *objects, struc
 		return err_set(err, ERR_CONFIG, "%s has no objects", name);
 	return rc;
 }
+
+static void add_images(const json_t *containers, struct strs *images)
+{
+	json_t *container;
+
+	JSON_EACH(container, containers)
+		if (*addon_text(container, "image") &&
+		    !strs_has(images, addon_text(container, "image")))
+			strs_add(images, addon_text(container, "image"));
+}
+
+void addon_list_images(const json_t *objects, struct strs *images)
+{
+	json_t *map = (json_t *)objects, *item;
+
+	add_images(json_object_get(map, "initContainers"), images);
+	add_images(json_object_get(map, "containers"), images);
+	JSON_EACH(item, objects)
+		addon_list_images(item, images);
+	for (void *at = json_object_iter(map); at; at = json_object_iter_next(map, at))
+		addon_list_images(json_object_iter_value(at), images);
+}

@@ -16,6 +16,7 @@ struct addon {
 struct addons {
 	struct addon *v; /* the plugin first */
 	size_t n;
+	struct addons_needs *needs; /* during addons_list_needs(); otherwise NULL */
 	const struct addon *current;
 	json_t *due; /* the objects of current that are to be applied */
 };
@@ -44,6 +45,8 @@ int addon_parse(const char *name, const struct buf *text, json_t *objects, struc
 json_t *addon_find(const json_t *object, const char *path);
 /* The same for a text, or "". */
 const char *addon_text(const json_t *object, const char *path);
+/* Adds the images of all containers in these objects, however deep they are. */
+void addon_list_images(const json_t *objects, struct strs *images);
 bool addon_is(const json_t *object, const char *kind);
 
 /* ---- load.c ---- */

@@ -95,6 +95,11 @@ struct inventory {
 		const char *url, *url_file; /* at most one; the latter is a resolved path */
 		struct strs except;
 	} proxy;
+	struct {
+		const char *system, *arch;  /* NULL for this machine's */
+		struct inv_mirror packages; /* of the distribution */
+		const char *etcd;           /* URL of its releases; NULL for the public one */
+	} download;
 	const char *containerd_config; /* resolved path, or NULL */
 	struct inv_ssh ssh;            /* of the cluster; each node's ssh includes it */
 	struct inv_node *nodes;        /* control plane first, both in the file's order */

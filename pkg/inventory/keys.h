@@ -57,7 +57,7 @@ extern const struct inv_key inv_node_keys[], inv_ssh_keys[];
 extern const struct inv_key inv_vip_keys[];
 extern const struct inv_key inv_taint_keys[];
 extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys[],
-	inv_proxy_keys[], inv_containerd_keys[];
+	inv_proxy_keys[], inv_containerd_keys[], inv_download_keys[];
 
 extern const struct inv_rule inv_name_rule;     /* for nodes and clusters: RFC 1123 */
 extern const struct inv_rule inv_host_rule;     /* address or DNS name */

@@ -275,3 +275,46 @@ const struct inv_key inv_containerd_keys[] = {
 		  "version is used instead of hactl's settings." },
 	{ .type = INV_END },
 };
+
+static const struct inv_rule system_rule = { "a system such as debian-13", NULL, is_tag };
+static const char *const architectures[] = { "amd64", "arm64", NULL };
+
+const struct inv_key inv_download_keys[] = {
+	{ .name = "system",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, download.system),
+	  .rule = &system_rule,
+	  .example = "ubuntu-24.04",
+	  .otherwise = "this machine's",
+	  .help = "The nodes' system and its release, such as debian-13 or rocky-9." },
+	{ .name = "arch",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, download.arch),
+	  .choices = architectures,
+	  .example = "amd64",
+	  .otherwise = "this machine's",
+	  .help = "The nodes' architecture." },
+	{ .name = "url",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, download.packages.url),
+	  .rule = &address_rule,
+	  .example = "https://mirror.example.com/ubuntu",
+	  .otherwise = "the public address; for the RHEL family, this machine's sources",
+	  .help = "A mirror of the distribution's packages, with paths such as /dists/ or "
+		  "/9/BaseOS/." },
+	{ .name = "key",
+	  .type = INV_PATH,
+	  .offset = offsetof(struct inventory, download.packages.key),
+	  .rule = &inv_path_rule,
+	  .example = "distribution.asc",
+	  .otherwise = "the distribution's keys on this machine",
+	  .help = "A file with the OpenPGP key that signs those packages." },
+	{ .name = "etcd",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, download.etcd),
+	  .rule = &address_rule,
+	  .example = "https://mirror.example.com/etcd",
+	  .otherwise = "the public address",
+	  .help = "A mirror of etcd's releases, with paths such as /v3.6.5/SHA256SUMS." },
+	{ .type = INV_END },
+};

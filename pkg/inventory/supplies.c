@@ -124,6 +124,8 @@ int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct
 	inv->plugin.space = "kube-system";
 	trim_slashes(r, &inv->mirrors.kubernetes.url);
 	trim_slashes(r, &inv->mirrors.containerd.url);
+	trim_slashes(r, &inv->download.packages.url);
+	trim_slashes(r, &inv->download.etcd);
 	if (read_addons(r, first_item(root, "addons"), inv, err) < 0)
 		return -1;
 	return read_registries(r, first_item(root, "mirrors.registries"), inv, err);

@@ -1,44 +1,69 @@
+#define _GNU_SOURCE
 #include "kit/fetch.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <curl/curl.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "http/compat.h"
 #include "pki/pki.h"
 
-#define SILENCE_S 30L
+#define SILENCE_S 20L
+#define TRIES 4         /* in a row that bring nothing */
+#define PAUSE_MAX_S 60 /* whatever Retry-After says */
 
 struct download {
-	struct buf *body;
-	const int *stop;
+	const struct kit_fetch *f;
+	int fd;
+	int64_t size; /* of the file so far */
 	bool is_too_large;
+	int write_errno;
+	long status;
+	curl_off_t retry_s;
+	char text[CURL_ERROR_SIZE];
 };
 
 static size_t take(char *data, size_t size, size_t n, void *arg)
 {
 	struct download *d = arg;
+	size_t done = 0;
 
-	d->is_too_large = size * n > KIT_FILE_MAX - d->body->len;
-	if (d->is_too_large)
-		return 0;
-	buf_add(d->body, data, size * n);
-	return size * n;
+	d->is_too_large = (int64_t)(size * n) > d->f->max - d->size;
+	while (!d->is_too_large && !d->write_errno && done < size * n) {
+		ssize_t written = pwrite(d->fd, data + done, size * n - done, d->size);
+
+		d->write_errno = written < 0 ? errno : 0;
+		done += written < 0 ? 0 : (size_t)written;
+		d->size += written < 0 ? 0 : written;
+	}
+	return done;
+}
+
+static bool continues(const struct download *d)
+{
+	return d->f->on_progress(d->f->ctx, d->size);
 }
 
 static int is_stopped(void *arg, curl_off_t total, curl_off_t got, curl_off_t to_send,
 		      curl_off_t sent)
 {
-	const struct download *d = arg;
-
 	(void)total, (void)got, (void)to_send, (void)sent;
-	return d->stop && __atomic_load_n(d->stop, __ATOMIC_RELAXED);
+	return !continues(arg);
 }
 
-static void set_options(CURL *c, const char *url, struct download *d, char *text)
+static CURLcode get(struct download *d)
 {
-	curl_easy_setopt(c, CURLOPT_URL, url);
+	CURL *c = MUST(curl_easy_init());
+	CURLcode code;
+
+	curl_easy_setopt(c, CURLOPT_URL, d->f->url);
+	curl_easy_setopt(c, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)d->size);
 	curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L);
 	curl_easy_setopt(c, CURLOPT_MAXREDIRS, 10L);
 	http_allow_protocols(c, true);
@@ -48,34 +73,121 @@ static void set_options(CURL *c, const char *url, struct download *d, char *text
 	curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, SILENCE_S);
 	curl_easy_setopt(c, CURLOPT_USERAGENT, "hactl/" HACTL_VERSION);
-	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, text);
+	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, d->text);
 	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, take);
 	curl_easy_setopt(c, CURLOPT_WRITEDATA, d);
 	curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, is_stopped);
 	curl_easy_setopt(c, CURLOPT_XFERINFODATA, d);
 	curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L);
+	code = curl_easy_perform(c);
+	curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &d->status);
+	curl_easy_getinfo(c, CURLINFO_RETRY_AFTER, &d->retry_s);
+	curl_easy_cleanup(c);
+	return code;
 }
 
-static int get(const char *url, const int *stop, struct buf *body, struct err *err)
+static bool may_pass(const struct download *d, CURLcode code)
 {
-	struct download d = { .body = body, .stop = stop };
-	char text[CURL_ERROR_SIZE] = "";
-	CURL *c = MUST(curl_easy_init());
-	CURLcode code;
+	if (code == CURLE_HTTP_RETURNED_ERROR)
+		return d->status == 408 || d->status == 429 || d->status >= 500;
+	return code == CURLE_OPERATION_TIMEDOUT || code == CURLE_PARTIAL_FILE ||
+	       code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING || code == CURLE_HTTP2_STREAM;
+}
 
-	set_options(c, url, &d, text);
-	code = curl_easy_perform(c);
-	curl_easy_cleanup(c);
+/* Returns false if it was stopped. */
+static bool pause_for(const struct download *d, int failures)
+{
+	int64_t seconds = d->retry_s > 0 ? d->retry_s : failures;
+	struct clock_poll poll =
+		clock_poll_start((int)(seconds < PAUSE_MAX_S ? seconds : PAUSE_MAX_S) * 1000, 100);
+
+	while (continues(d))
+		if (!clock_poll_pause(&poll))
+			return true;
+	return false;
+}
+
+static bool start_again(struct download *d)
+{
+	d->size = 0;
+	return ftruncate(d->fd, 0) == 0;
+}
+
+static CURLcode get_patiently(struct download *d)
+{
+	int64_t most = d->size;
+
+	for (int failures = 0;;) {
+		CURLcode code = get(d);
+		bool has_no_ranges = code == CURLE_RANGE_ERROR || (code && d->status == 416);
+
+		failures = d->size > most ? 0 : failures + 1;
+		most = d->size > most ? d->size : most;
+		if (has_no_ranges && d->size && start_again(d))
+			continue;
+		if (!may_pass(d, code) || failures >= TRIES)
+			return code;
+		if (!pause_for(d, failures))
+			return CURLE_ABORTED_BY_CALLBACK;
+	}
+}
+
+static int explain(const struct download *d, CURLcode code, const char *path, struct err *err)
+{
+	const char *url = d->f->url;
+
 	if (code == CURLE_ABORTED_BY_CALLBACK)
 		return err_set(err, ERR_INTERRUPTED, "interrupted while downloading %s", url);
-	if (d.is_too_large)
-		return err_set(err, ERR_FAILED, "%s has more than %d MB", url, KIT_FILE_MAX >> 20);
+	if (d->is_too_large)
+		return err_set(err, ERR_FAILED, "%s has more than %lld bytes", url,
+			       (long long)d->f->max);
+	if (d->write_errno)
+		return errno = d->write_errno, err_errno(err, "cannot write %s", path);
+	return err_set(err, ERR_FAILED,
+		       "cannot download %s: %s; check the address and this machine's https_proxy",
+		       url, *d->text ? d->text : curl_easy_strerror(code));
+}
+
+static int wrong_sum(const char *name, const char *has, const char *sha256, struct err *err)
+{
+	return err_set(err, ERR_CONFIG, "%s has the checksum %s, not %s; find out why it differs",
+		       name, has, sha256);
+}
+
+/* Returns 1 if the file is right, and sets has to its checksum. */
+static int complete(struct download *d, const char *path, char has[65], struct err *err)
+{
+	CURLcode code = get_patiently(d);
+
 	if (code != CURLE_OK)
-		return err_set(err, ERR_FAILED,
-			       "cannot download %s: %s; check the address and this machine's "
-			       "https_proxy, or name a local copy",
-			       url, *text ? text : curl_easy_strerror(code));
-	return 0;
+		return explain(d, code, path, err);
+	if (pki_sha256_file_hex(d->fd, d->size, has, err) < 0)
+		return -1;
+	return !d->f->sha256 || !strcmp(has, d->f->sha256);
+}
+
+int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err)
+{
+	auto_free char *part = buf_text("%s.part", path);
+	auto_close int fd = open(
+		part, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC | (f->sha256 ? 0 : O_TRUNC), 0644);
+	struct download d = { .f = f, .fd = fd, .size = lseek(fd, 0, SEEK_END) };
+	bool was_begun = d.size > 0;
+	char has[65] = "";
+	int rc;
+
+	if (d.size < 0)
+		return err_errno(err, "cannot write %s", part);
+	rc = d.size >= f->max ? 0 : complete(&d, path, has, err);
+	if (!rc && was_begun && start_again(&d))
+		rc = complete(&d, path, has, err);
+	if (rc > 0)
+		return fsync(fd) < 0 || rename(part, path) < 0 ?
+			       err_errno(err, "cannot write %s", path) :
+			       0;
+	if (!rc || !d.size || d.is_too_large)
+		unlink(part);
+	return rc < 0 ? -1 : wrong_sum(f->url, has, f->sha256, err);
 }
 
 int kit_check_sum(const char *name, const struct buf *data, const char *sha256, struct err *err)
@@ -83,16 +195,18 @@ int kit_check_sum(const char *name, const struct buf *data, const char *sha256, 
 	char has[65];
 
 	pki_sha256(buf_str(data), data->len, has);
-	if (!strcmp(has, sha256))
-		return 0;
-	return err_set(
-		err, ERR_CONFIG,
-		"%s has the checksum %s, not %s; find out why it differs before you change sha256",
-		name, has, sha256);
+	return strcmp(has, sha256) ? wrong_sum(name, has, sha256, err) : 0;
+}
+
+static bool is_running(void *stop, int64_t done)
+{
+	(void)done;
+	return !stop || !__atomic_load_n((const int *)stop, __ATOMIC_RELAXED);
 }
 
 char *kit_fetch_cached(const char *url, const char *sha256, const int *stop, struct err *err)
 {
+	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop };
 	const char *home = getenv("XDG_CACHE_HOME");
 	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL),
 		       *path = buf_text("%s/hactl/%s", base, sha256);
@@ -102,10 +216,5 @@ char *kit_fetch_cached(const char *url, const char *sha256, const int *stop, str
 	if (file_read(path, KIT_FILE_MAX, &data, &ignored) == 0 &&
 	    kit_check_sum(path, &data, sha256, &ignored) == 0)
 		return TAKE(path);
-	buf_clear(&data);
-	if (get(url, stop, &data, err) < 0 || kit_check_sum(url, &data, sha256, err) < 0 ||
-	    file_make_room(path, err) < 0 ||
-	    file_write(path, buf_str(&data), data.len, 0600, err) < 0)
-		return NULL;
-	return TAKE(path);
+	return file_make_room(path, err) < 0 || kit_fetch(&f, path, err) < 0 ? NULL : TAKE(path);
 }

@@ -2,9 +2,24 @@
 #ifndef KIT_FETCH_H
 #define KIT_FETCH_H
 
+#include <stdint.h>
+
 #include "base/buf.h"
 
 #define KIT_FILE_MAX (64 << 20) /* of a manifest or a chart */
+
+struct kit_fetch {
+	const char *url;
+	const char *sha256; /* NULL only for a list of checksums */
+	int64_t max;        /* bytes */
+	/* Hears how much is there. Returns false to stop. */
+	bool (*on_progress)(void *ctx, int64_t done);
+	void *ctx;
+};
+
+/* Writes path, which exists only once it has the right checksum. Continues what an earlier call has
+ * left in PATH.part. Tries again if the server stalls, is busy or fails. */
+int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err) MUST_CHECK;
 
 /* Returns the path of a file with this checksum in ~/.cache/hactl, and downloads it first if it is
  * missing or damaged. stop may be NULL. The caller frees the path. */

@@ -21,4 +21,26 @@ int machine_list_patches(struct node *n, const char *version, struct strs *out, 
 /* Completes an installation during which the node lost power. */
 int machine_finish(struct node *n, struct err *err);
 
+/* ---- on this machine, for nodes that have no source ---- */
+
+/* The packages for a bare node. Owns system, arch and version. */
+struct machine_order {
+	struct node *node;             /* its remote is this machine */
+	const char *work, *top;        /* a temporary directory, and the kit's or NULL */
+	char *system, *arch, *version; /* NULL for the default; set by machine_order() */
+};
+/* Appends "FILE SIZE SHA256 URL" for each package. SIZE is 0 if it needs machine_get_order(). */
+int machine_order(struct machine_order *o, struct buf *list, struct err *err) MUST_CHECK;
+/* Lets the package manager download them into top/packages. files have spaces between them. */
+int machine_get_order(const struct machine_order *o, const char *files, struct err *err) MUST_CHECK;
+/* Writes work/list, which makes a source of them on a node. */
+int machine_index_order(const struct machine_order *o, const char *files, struct err *err)
+	MUST_CHECK;
+/* Writes work/kubeadm, for this machine. file is its package in top/packages, or NULL. */
+int machine_unpack_kubeadm(const struct machine_order *o, const char *file, struct err *err)
+	MUST_CHECK;
+void machine_release_order(struct machine_order *o);
+/* Replaces the error of a script on this machine by its last line. Returns -1. */
+int machine_tell_plainly(const struct remote_result *res, struct err *err);
+
 #endif

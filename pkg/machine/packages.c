@@ -16,6 +16,7 @@ int machine_install(const struct machine *m, bool holds, struct err *err)
 		{ "names", names },
 		{ "extras", extras },
 		{ "version", m->version && *names ? m->version + 1 : "" },
+		{ "kit", m->node->run->kit ? MACHINE_KIT : "" },
 		{ "holds", holds ? "yes" : "" },
 		{ "kubernetes_url", or_empty(m->sources[MACHINE_KUBERNETES].url) },
 		{ "kubernetes_key", buf_str(&m->sources[MACHINE_KUBERNETES].key) },
@@ -25,6 +26,8 @@ int machine_install(const struct machine *m, bool holds, struct err *err)
 	};
 	const struct machine_script script = { "machine-install.sh", NULL, vars, true };
 
+	if (m->node->run->kit && machine_send_packages(m, err) < 0)
+		return -1;
 	m->node->stale = true;
 	return machine_run_job(m->node, &script, err);
 }
@@ -35,6 +38,9 @@ int machine_list_patches(struct node *n, const char *version, struct strs *out, 
 	auto_err struct err unread = ERR_INIT; /* the package manager may read what hactl cannot */
 
 	if (machine_survey(&m, err) < 0)
+		return -1;
+	strs_add(&m.names, "kubeadm");
+	if (n->run->kit && machine_check_kit(&m, err) < 0)
 		return -1;
 	if (!releases_is_exact(version) || !machine_uses_own_source(&m))
 		return machine_open_kubernetes(&m, version, out, err);

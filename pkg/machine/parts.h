@@ -4,6 +4,9 @@
 
 #include "machine/machine.h"
 
+#define MACHINE_KEY_MAX 100000
+#define MACHINE_KIT "/var/lib/hactl/packages" /* on a node */
+
 enum machine_source { MACHINE_KUBERNETES, MACHINE_CONTAINERD, MACHINE_SOURCES };
 
 /* A node as machine-survey.sh finds it, and what it gets. */
@@ -17,7 +20,8 @@ struct machine {
 		char *url; /* NULL if hactl does not add this source */
 		struct buf key;
 	} sources[MACHINE_SOURCES];
-	char *second; /* its address of the other family, or NULL; other threads read it */
+	char *second;   /* its address of the other family, or NULL; other threads read it */
+	char *imagined; /* variables for machine-lib.sh if the node does not exist; or NULL */
 	bool turns_swap_off;
 };
 void machine_release(struct machine *m);
@@ -76,6 +80,26 @@ int machine_open_kubernetes(struct machine *m, const char *version, struct strs 
 			    struct err *err) MUST_CHECK;
 /* Prepares m->sources[MACHINE_CONTAINERD], and checks that it has a containerd for the version. */
 int machine_open_containerd(struct machine *m, const char *version, struct err *err) MUST_CHECK;
+
+/* ---- version.c ---- */
+
+/* Makes m->version exact, as far as its source can be read. It may be NULL before. */
+int machine_choose_version(struct machine *m, struct err *err) MUST_CHECK;
+/* Prepares the sources of the plan, and checks that they have its version. */
+int machine_check_sources(struct machine *m, struct err *err) MUST_CHECK;
+
+/* ---- offline.c: with a kit ---- */
+
+int machine_check_kit_version(const struct run *r, const char *version, struct err *err) MUST_CHECK;
+/* Checks that the kit is for this node, and has the packages of its plan. */
+int machine_check_kit(struct machine *m, struct err *err) MUST_CHECK;
+/* Copies those that the node lacks to MACHINE_KIT. */
+int machine_send_packages(const struct machine *m, struct err *err) MUST_CHECK;
+
+/* ---- collect.c ---- */
+
+/* Returns "amd64" for "x86_64". Borrowed. */
+const char *machine_arch(const char *uname);
 
 /* ---- plan.c ---- */
 

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
 #include "preflight/preflight.h"
@@ -54,6 +55,8 @@ char *machine_wanted_version(const struct run *r)
 		given = strchr(given, '-') + 1;
 	if (given && is_version(given))
 		return plain(given);
+	if (r->kit)
+		return strs_copy(r->kit->kubernetes);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (node_is_seen(n) && is_version(n->facts.kubeadm_text))
 			return plain(n->facts.kubeadm_text);
@@ -98,8 +101,10 @@ static void plan_kubernetes(struct machine *m, const char *version)
 static void plan_runtime(struct machine *m, const char *version)
 {
 	const char *offered = machine_fact(m, "offered_containerd");
-	bool fits = !m->node->run->inv->mirrors.containerd.url &&
-		    strverscmp(offered, releases_containerd(version)) >= 0;
+	const struct run *r = m->node->run;
+	bool fits = r->kit ? kit_find(r->kit, KIT_PACKAGE, "containerd") != NULL :
+			     !r->inv->mirrors.containerd.url &&
+				     strverscmp(offered, releases_containerd(version)) >= 0;
 
 	if (machine_is_known(m) && !m->node->facts.cri_socket && !machine_has_joined(m->node) &&
 	    !machine_has_program(m, "containerd") && !machine_has_program(m, "crio") &&
@@ -185,7 +190,8 @@ void machine_add_problems(const struct machine *m)
 	const struct node *n = m->node;
 	int free_mb = atoi(machine_fact(m, "free_mb"));
 	int needed_mb = (m->extras.n ? TOOLS_MB : 0) + (m->names.n ? KUBERNETES_MB : 0) +
-			(installs_runtime(m) ? CONTAINERD_MB : 0);
+			(installs_runtime(m) ? CONTAINERD_MB : 0) +
+			(m->names.n ? KIT_UNPACKED * kit_size_mb(n->run->kit, KIT_IMAGE) : 0);
 	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
 
 	if (needed_mb && !strcmp(machine_fact(m, "manager"), "none"))

@@ -2,11 +2,9 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "kubeadm/releases.h"
+#include "kit/kit.h"
 #include "machine/parts.h"
 #include "preflight/preflight.h"
-
-#define OLDER_RELEASES 4 /* to try without kubernetesVersion; a mirror may lack the newest */
 
 static bool is_connected(const struct node *n)
 {
@@ -32,49 +30,9 @@ STEP(survey, .name = "survey", .doing = "checking what the node lacks", .check =
 
 /* ---- the version ---- */
 
-/* Without a version, a source of the user's own decides. */
-static char *version_of_source(const struct machine *m)
-{
-	const char *own = strstr(machine_fact(m, "own_source"), "/core:/stable:/"),
-		   *offered = machine_fact(m, "offered_kubeadm");
-
-	if (own)
-		return strs_copy(strrchr(own, '/') + 1);
-	return *offered ? buf_text("v%.*s", (int)strspn(offered, "0123456789."), offered) : NULL;
-}
-
-static int find_newest(struct machine *m, struct strs *patches, struct err *err)
-{
-	for (int older = 0; older <= OLDER_RELEASES; older++) {
-		auto_free char *release = buf_text("v1.%d", releases_minor(NULL) - older);
-
-		err_clear(err);
-		if (machine_open_kubernetes(m, release, patches, err) == 0)
-			return 0;
-		if (!strstr(err->msg, "404"))
-			return -1;
-	}
-	return err_wrap(err, "found no release from v1.%d down", releases_minor(NULL));
-}
-
-/* Makes the version of this node exact, as far as its source can be read. */
 static int look_version(struct node *n, struct err *err)
 {
-	struct machine *m = n->machine;
-	bool is_own = machine_uses_own_source(m);
-	auto_strs struct strs patches = STRS_INIT;
-	auto_err struct err unread = ERR_INIT; /* the package manager may read what hactl cannot */
-
-	if (!m->version && is_own)
-		m->version = version_of_source(m);
-	if (m->version ? releases_is_exact(m->version) : is_own)
-		return 0;
-	if (m->version ? machine_open_kubernetes(m, m->version, &patches, is_own ? &unread : err) :
-			 find_newest(m, &patches, err))
-		return is_own ? 0 : -1;
-	free(m->version);
-	m->version = strs_copy(patches.v[0]);
-	return 0;
+	return machine_choose_version(n->machine, err);
 }
 
 STEP(choose_version, .name = "version", .doing = "choosing the version of Kubernetes",
@@ -98,6 +56,8 @@ static int plan(struct run *r, struct err *err)
 {
 	auto_free char *version = machine_wanted_version(r);
 
+	if (r->kit && machine_check_kit_version(r, version, err) < 0)
+		return -1;
 	plan_all(r, version);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (is_target(n))
@@ -118,42 +78,15 @@ static int plan(struct run *r, struct err *err)
 
 /* ---- the sources ---- */
 
-/* patches has the newest first. */
-static const char *nearest(const struct strs *patches, const char *version)
-{
-	size_t i = 0;
-
-	while (i + 1 < patches->n && strverscmp(patches->v[i + 1], version) > 0)
-		i++;
-	return patches->v[i];
-}
-
-static int check_kubernetes(struct machine *m, struct err *err)
-{
-	bool is_own = machine_uses_own_source(m);
-	auto_strs struct strs patches = STRS_INIT;
-	auto_err struct err unread = ERR_INIT;
-
-	if (machine_open_kubernetes(m, m->version, &patches, is_own ? &unread : err) < 0)
-		return is_own ? 0 : -1;
-	if (!releases_is_exact(m->version) || strs_has(&patches, m->version))
-		return 0;
-	return err_set(err, ERR_FAILED,
-		       "its package source has no kubeadm %s; the nearest is %s; %s", m->version,
-		       nearest(&patches, m->version),
-		       m->node->run->now->api ?
-			       "add the cluster's version to that source, or upgrade the cluster" :
-			       "set kubernetesVersion to that");
-}
-
 static int look_sources(struct node *n, struct err *err)
 {
-	struct machine *m = n->machine;
+	return n->run->kit ? machine_check_kit(n->machine, err) :
+			     machine_check_sources(n->machine, err);
+}
 
-	if (m->names.n && m->version && check_kubernetes(m, err) < 0)
-		return -1;
-	return strs_has(&m->extras, "containerd.io") ? machine_open_containerd(m, m->version, err) :
-						       0;
+static bool needs_sources(const struct node *n)
+{
+	return n->run->kit ? is_target(n) : lacks_packages(n);
 }
 
 STEP(check_sources, .name = "sources", .doing = "checking the sources of packages",
@@ -195,7 +128,9 @@ static int provide(struct node *n, struct err *err)
 {
 	if (n->target && (install(n, err) < 0 || machine_configure(n, err) < 0))
 		return -1;
-	return machine_open_firewall(n, err) < 0 ? -1 : node_facts(n, err);
+	if (machine_open_firewall(n, err) < 0 || node_facts(n, err) < 0)
+		return -1;
+	return n->target ? kit_import_images(n, n->run->kit, err) : 0;
 }
 
 /* A new kubelet is configured by the cluster or, if there is none, by the kubeadm file. */
@@ -243,7 +178,7 @@ static int prepare(struct run *r, struct err *err)
 		n->machine->turns_swap_off = is_target(n) && !keeps_swap &&
 					     !machine_has_joined(n) &&
 					     !machine_is(n->machine, "container");
-	if (plan(r, err) < 0 || run_each(r, lacks_packages, 0, check_sources, err) < 0 ||
+	if (plan(r, err) < 0 || run_each(r, needs_sources, 0, check_sources, err) < 0 ||
 	    run_live(r, check_early, err) < 0 || run_each(r, is_connected, 0, provide, err) < 0)
 		return -1;
 	if (r->would_change)

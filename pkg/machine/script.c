@@ -36,19 +36,22 @@ static void add_variable(struct buf *script, const char *name, const char *value
 }
 
 /* The proxy is in the script's text, because variables are logged. */
-static int compose(const struct run *r, const struct machine_script *s, struct buf *script,
+static int compose(const struct node *n, const struct machine_script *s, struct buf *script,
 		   struct err *err)
 {
 	static const char *const managers[] = { "pm.sh", "pm-apt.sh", "pm-dnf.sh", "pm-zypper.sh" };
-	auto_free char *cluster = preflight_no_proxy(r),
+	const char *imagined = n->machine ? n->machine->imagined : NULL;
+	const struct run *r = n->run;
+	auto_free char *cluster = imagined ? strs_copy("") : preflight_no_proxy(r),
 		       *more = strs_join(&r->inv->proxy.except, ","),
 		       *direct = buf_text("localhost,127.0.0.1,%s%s%s", cluster, *more ? "," : "",
 					  more);
 	auto_wipe struct buf proxy = BUF_INIT;
 
-	if (read_proxy(r->inv, &proxy, err) < 0)
+	if (!imagined && read_proxy(r->inv, &proxy, err) < 0)
 		return -1;
 	buf_reserve(script, 64 << 10);
+	buf_puts(script, imagined ? imagined : "imagined=\n");
 	add_variable(script, "how", s->how ? s->how : "");
 	add_variable(script, "proxy", buf_str(&proxy));
 	if (proxy.len)
@@ -76,7 +79,7 @@ int machine_run(struct node *n, const struct machine_script *s, struct remote_re
 	auto_wipe struct buf script = BUF_INIT;
 
 	res = res ? res : &own;
-	if (compose(n->run, s, &script, err) < 0)
+	if (compose(n, s, &script, err) < 0)
 		return -1;
 	struct remote_cmd cmd = command(n, s, &script);
 
@@ -84,11 +87,25 @@ int machine_run(struct node *n, const struct machine_script *s, struct remote_re
 	return remote_check(n->remote, &cmd, res, err);
 }
 
+int machine_tell_plainly(const struct remote_result *res, struct err *err)
+{
+	const char *said = buf_str(&res->err), *end = said + res->err.len, *line;
+
+	while (end > said && end[-1] == '\n')
+		end--;
+	if (err->kind != ERR_REMOTE || res->status <= 0 || end == said)
+		return -1;
+	line = memrchr(said, '\n', (size_t)(end - said));
+	line = line ? line + 1 : said;
+	err_clear(err);
+	return err_set(err, ERR_FAILED, "%.*s", end - line < 600 ? (int)(end - line) : 600, line);
+}
+
 int machine_run_job(struct node *n, const struct machine_script *s, struct err *err)
 {
 	auto_wipe struct buf script = BUF_INIT;
 
-	if (compose(n->run, s, &script, err) < 0)
+	if (compose(n, s, &script, err) < 0)
 		return -1;
 	const struct node_job job = {
 		.name = "packages",

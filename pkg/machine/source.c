@@ -5,11 +5,11 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
 #include "pki/pgp.h"
 
-#define KEY_MAX 100000
 #define CAS_MAX (1 << 20)
 
 static const struct {
@@ -54,7 +54,7 @@ static int ask(struct machine *m, enum machine_source s, const char *how, const 
 {
 	auto_buf struct buf cas = BUF_INIT;
 
-	if (!machine_is(m, "has_cas"))
+	if (!machine_is(m, "has_cas") && !m->imagined)
 		read_cas(&cas);
 	const struct remote_var vars[] = { { "name", publishers[s].name },
 					   { "cas", buf_str(&cas) },
@@ -124,7 +124,7 @@ static int read_key(struct machine *m, enum machine_source s, struct err *err)
 	auto_free char *from = buf_text("the key in '%s'", mirror_of(m, s)->key);
 	auto_buf struct buf data = BUF_INIT;
 
-	if (file_read(mirror_of(m, s)->key, KEY_MAX, &data, err) < 0)
+	if (file_read(mirror_of(m, s)->key, MACHINE_KEY_MAX, &data, err) < 0)
 		return err->kind = ERR_CONFIG, err_wrap(err, "mirrors.%s.key", publishers[s].name);
 	return take_key(m, s, &data, from, err);
 }
@@ -196,6 +196,8 @@ bool machine_uses_own_source(const struct machine *m)
 	const char *own = machine_fact(m, "own_source"),
 		   *mirror = mirror_of(m, MACHINE_KUBERNETES)->url;
 
+	if (m->node->run->kit)
+		return false;
 	if (!machine_is_known(m))
 		return true;
 	if (mirror)
@@ -227,6 +229,12 @@ static int list_own(struct machine *m, const char *version, struct strs *patches
 int machine_open_kubernetes(struct machine *m, const char *version, struct strs *patches,
 			    struct err *err)
 {
+	const struct run *r = m->node->run;
+
+	if (r->kit) {
+		strs_add(patches, r->kit->kubernetes);
+		return machine_check_kit_version(r, version, err);
+	}
 	if (machine_uses_own_source(m))
 		return list_own(m, version, patches, err);
 	return open_source(m, MACHINE_KUBERNETES,

@@ -76,6 +76,7 @@ void machine_release(struct machine *m)
 	strs_release(&m->extras);
 	free(TAKE(m->version));
 	free(TAKE(m->second));
+	free(TAKE(m->imagined));
 	for (int i = 0; i < MACHINE_SOURCES; i++) {
 		free(TAKE(m->sources[i].url));
 		buf_release(&m->sources[i].key);

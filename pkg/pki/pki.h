@@ -62,6 +62,7 @@ void pki_sha256(const void *data, size_t len, char hex[65]);
 
 /* Computes the SHA-256 of the first len bytes of an open file. */
 int pki_sha256_file(int fd, int64_t len, unsigned char sum[32], struct err *err) MUST_CHECK;
+int pki_sha256_file_hex(int fd, int64_t len, char hex[65], struct err *err) MUST_CHECK;
 
 /* Creates a bootstrap token, "[a-z0-9]{6}.[a-z0-9]{16}". Its first six characters are public. */
 int pki_token(char token[24], struct err *err) MUST_CHECK;

@@ -53,6 +53,17 @@ int pki_sha256_file(int fd, int64_t len, unsigned char sum[32], struct err *err)
 	return rc;
 }
 
+int pki_sha256_file_hex(int fd, int64_t len, char hex[65], struct err *err)
+{
+	unsigned char sum[32];
+
+	if (pki_sha256_file(fd, len, sum, err) < 0)
+		return -1;
+	for (size_t i = 0; i < sizeof(sum); i++)
+		snprintf(hex + 2 * i, 3, "%02x", sum[i]);
+	return 0;
+}
+
 /* Writes n random characters of set. All are equally likely, because bytes beyond the last whole
  * multiple of the set's size are discarded. */
 static int random_from(const char *set, char *out, size_t n, struct err *err)

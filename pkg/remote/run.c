@@ -116,6 +116,23 @@ int remote_collect(const struct remote_exec *e, struct remote_result *res, int f
 	return res->refused ? -1 : 0;
 }
 
+struct remote_input remote_input_of(const struct remote_exec *e)
+{
+	return (struct remote_input){ e->input, e->input_len, e->more };
+}
+
+void remote_advance(const struct remote_exec *e, struct remote_result *res, struct remote_input *in,
+		    size_t sent)
+{
+	in->data += sent;
+	in->left -= sent;
+	if (in->left || !in->has_more)
+		return;
+	in->left = e->more(e->ctx, &in->data);
+	in->has_more = in->left;
+	res->heard_ms = clock_ms();
+}
+
 int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res, int64_t deadline_ms)
 {
 	if (!e->silence_ms)

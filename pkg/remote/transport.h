@@ -13,6 +13,9 @@ struct remote_exec {
 	const char *command; /* all that the login shell sees; under 32 KiB, no secrets */
 	const void *input;   /* sent to stdin; may be NULL */
 	size_t input_len;
+	/* Gives more input when all so far was sent, or 0 at its end. The data is valid until the
+	 * next call. Each call ends a silence. May be NULL. */
+	size_t (*more)(void *ctx, const char **data);
 	/* Keeps stdin open after the input. Closing it makes the command end. Over libssh2, a
 	 * command that has timed out gets REMOTE_END_MS to do so. */
 	bool hold_input;
@@ -62,6 +65,17 @@ void remote_release(struct remote *r);
  * exceeds max_output bytes. Wipes buffers that it replaces. */
 int remote_collect(const struct remote_exec *e, struct remote_result *res, int fd, const char *data,
 		   size_t len, struct err *err) MUST_CHECK;
+
+/* The input that is yet to be sent. */
+struct remote_input {
+	const char *data;
+	size_t left;
+	bool has_more;
+};
+struct remote_input remote_input_of(const struct remote_exec *e);
+/* Moves on by what was sent. Afterwards, left is 0 only at the end of all input. */
+void remote_advance(const struct remote_exec *e, struct remote_result *res, struct remote_input *in,
+		    size_t sent);
 
 /* Returns when to give up on a command: at deadline_ms, or earlier if it is silent. */
 int64_t remote_deadline(const struct remote_exec *e, struct remote_result *res,

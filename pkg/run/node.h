@@ -40,10 +40,11 @@ struct node {
 	bool spared;      /* it needs no reset, so the user was not asked to allow one */
 	bool left_etcd;   /* checked before a reset: no member of etcd is known to be its own */
 	uint64_t etcd_id; /* of its member, as that last reported it; or 0 */
-	bool settings_upgraded; /* of its kubelet, by this run */
-	bool images_left;       /* for kubeadm to pull */
-	struct strs replaced;   /* certificates that this run has asked kubeadm to renew, as PEM */
-	bool kubelet_renewed;   /* its certificate, by this run */
+	bool settings_upgraded;   /* of its kubelet, by this run */
+	const struct kit *images; /* that it imports now */
+	bool images_left;         /* for kubeadm to pull */
+	struct strs replaced; /* certificates that this run has asked kubeadm to renew, as PEM */
+	bool kubelet_renewed; /* its certificate, by this run */
 	const struct round *shown; /* the last round that a dry run has shown for it */
 	bool vip_staged;           /* new keepalived files are on it, tested but not active */
 };

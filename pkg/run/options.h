@@ -16,11 +16,12 @@ struct run_drain {
 
 /* To another release of Kubernetes. */
 struct run_upgrade {
-	const char *version;           /* "v1.34.3"; NULL for no upgrade */
-	const char *last;              /* where it ends; version may be on the way there */
-	const char *binaries, *images; /* local directories to copy to the nodes; or NULL */
-	bool discard_edits;            /* of manifests on the nodes */
-	int pause_after;               /* stop after so many nodes; 0 means never, -1 now */
+	const char *version;             /* "v1.34.3"; NULL for no upgrade */
+	const char *last;                /* where it ends; version may be on the way there */
+	const char *binaries, *images;   /* local directories to copy to the nodes; or NULL */
+	struct kit *programs, *archives; /* their files, during the upgrade */
+	bool discard_edits;              /* of manifests on the nodes */
+	int pause_after;                 /* stop after so many nodes; 0 means never, -1 now */
 };
 
 /* In log_dir; its time is when this user last saved a snapshot of etcd. */

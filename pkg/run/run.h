@@ -45,6 +45,7 @@ struct run {
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
 	bool untrusted;              /* a host key was refused: do nothing on any node */
 	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
+	struct kit *kit;             /* of --from, see kit/kit.h; or NULL */
 	struct addons *addons;       /* see addons/addons.h; NULL if there are none */
 	struct verify *verify;       /* while verify_cluster() works; otherwise NULL */
 	struct run_lock *held;       /* see run/lock.h; NULL if there is none */

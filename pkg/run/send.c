@@ -1,39 +1,50 @@
 #define _GNU_SOURCE
 #include "run/send.h"
 
-#include <unistd.h>
-
+#include "base/clock.h"
+#include "pki/pki.h"
+#include "remote/send.h"
 #include "run/run.h"
 
-#define PIECE (8 << 20) /* it is in memory twice */
+#define BAR_MS 1000
+#define BAR_WIDTH 10
 
-static int send_piece(struct node *n, const struct node_source *s, int64_t at, const char *dir,
-		      struct err *err)
+bool node_show_bar(void *arg, int64_t done)
 {
-	size_t len = s->size - at < PIECE ? (size_t)(s->size - at) : PIECE;
-	auto_free char *path = buf_text("%s/%06d", dir, (int)(at / PIECE));
-	auto_wipe struct buf piece = BUF_INIT;
+	struct node_bar *bar = arg;
+	int64_t now = clock_ms();
 
-	buf_reserve(&piece, len);
-	if (pread(s->fd, piece.data, len, at) != (ssize_t)len)
-		return err_set(err, ERR_FAILED, "cannot read all of it on this machine");
-	const struct remote_file file = { path, piece.data, len, 0600 };
+	if (now - bar->shown_ms >= BAR_MS || !bar->shown_ms) {
+		int full = bar->size ? (int)(done * BAR_WIDTH / bar->size) : 0;
+		auto_free char *text = bar->size >> 20 ?
+					       buf_text("[%-*.*s] %d of %d MB, %s", BAR_WIDTH, full,
+							"##########", (int)(done >> 20),
+							(int)(bar->size >> 20), bar->name) :
+				       done >> 20 ?
+					       buf_text("%d MB, %s", (int)(done >> 20), bar->name) :
+					       buf_text("%s", bar->name);
 
-	return remote_put(n->remote, &file, 1, NULL, err);
+		bar->shown_ms = now;
+		run_progress(bar->node, bar->step, text);
+	}
+	return !run_stopped(bar->node->run);
 }
 
-int node_send(struct node *n, const char *step, const struct node_source *source, const char *dir,
+int node_send(struct node *n, const char *step, const struct node_source *source, const char *path,
 	      struct err *err)
 {
-	for (int64_t at = 0; at < source->size; at += PIECE) {
-		auto_free char *text = buf_text("%s: %d of %d MB", source->name, (int)(at >> 20),
-						(int)(source->size >> 20));
+	struct node_bar bar = {
+		.node = n, .step = step, .name = source->name, .size = source->size
+	};
+	char sum[65];
+	const struct remote_source file = { .fd = source->fd,
+					    .size = source->size,
+					    .sha256 = source->sha256 ? source->sha256 : sum,
+					    .on_progress = node_show_bar,
+					    .ctx = &bar };
 
-		if (run_stopped(n->run))
-			return err_set(err, ERR_INTERRUPTED, "interrupted while copying files");
-		run_progress(n, step, text);
-		if (send_piece(n, source, at, dir, err) < 0)
-			return err_wrap(err, "cannot copy %s", source->name);
-	}
+	if ((!source->sha256 && pki_sha256_file_hex(source->fd, source->size, sum, err) < 0) ||
+	    remote_send(n->remote, &file, path, err) < 0)
+		return err_wrap(err, "cannot copy %s", source->name);
 	return 0;
 }

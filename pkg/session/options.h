@@ -6,7 +6,7 @@
 
 /* The first member of each command's options, because session_common_opts has offsets into it. */
 struct session_opts {
-	const char *config, *log_file;
+	const char *config, *log_file, *from;
 	int output; /* enum session_output */
 	bool accept_new_host_keys, force, install, dry_run, wait, verbose;
 	struct strs yes; /* nodes that may be reset; an entry can be a comma-separated list */
@@ -32,7 +32,11 @@ extern const struct cli_opt session_status_opts[]; /* the same, with -o promethe
 	OPT_FLAG(struct session_opts, install, 0, "install", \
 		"install and set up what the nodes lack: containerd, Kubernetes' packages," \
 		" keepalived, kernel settings and firewall rules"), \
-	SESSION_OPTS_LOCK
+	SESSION_OPT_FROM, SESSION_OPTS_LOCK
+#define SESSION_OPT_FROM \
+	OPT_STR(struct session_opts, from, 0, "from", "DIR", \
+		"like --install, but with the packages and images that 'hactl download' has put" \
+		" into DIR")
 #define SESSION_OPT_DRY_RUN \
 	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
 		"show what would change; exit status 6 if anything would")

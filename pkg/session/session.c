@@ -10,6 +10,7 @@
 #include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
+#include "kit/kit.h"
 #include "run/limits.h"
 #include "run/lock.h"
 #include "session/log.h"
@@ -144,7 +145,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	const struct run_options opt = {
 		.replaces_files = o->force,
 		.file_is_optional = !s->needs_kubeadm_file,
-		.install = o->install,
+		.install = o->install || o->from,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,
 		.reconnects = s->changes,
@@ -154,13 +155,15 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.confirm_reset = confirm_reset,
 		.yes_ctx = (void *)o,
 	};
+	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;
 	int rc;
 
-	if (check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
+	if ((o->from && !kit) || check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
 	    (s->accept && s->accept(s->data, inv, err) < 0))
 		return -1;
 	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
 	rc = prepare(out, inv, &opt, run, err);
+	run->kit = kit;
 	if (rc == 0)
 		rc = run_start(run, s->recipe, err);
 	if (rc < 0 && !s->quiet)
@@ -170,6 +173,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		err_wrap(err, "stopped after %d s (--timeout)", o->timeout_s);
 	run_unlock(run);
 	run->opt.who = NULL; /* a local variable */
+	run->kit = NULL;
 	return rc;
 }
 

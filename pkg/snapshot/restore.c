@@ -16,6 +16,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
+#include "kit/kit.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
@@ -28,7 +29,7 @@
 #define START_MS (4 * 60 * 1000)
 #define ENDPOINT_MS 60000 /* for the VIP to move */
 #define READ_MS (2 * 60 * 1000)
-#define PIECES "/var/lib/hactl/restore/snapshot/pieces"
+#define WORK "/var/lib/hactl/restore/" /* see etcd-restore.sh */
 
 /* ---- before anything stops ---- */
 
@@ -47,6 +48,17 @@ static uint64_t choose_revision(const struct snapshot_work *w)
 	return known > w->seen + 1000000 ? known : w->seen + 1000000;
 }
 
+static int send_tool(struct node *n, struct err *err)
+{
+	const struct kit *k = n->run->kit;
+	struct kit_file *release = k ? kit_find(k, KIT_ETCD, NULL) : NULL;
+
+	if (!k)
+		return 0;
+	return release ? kit_send(n, "unpack", k, release, WORK "etcd.tar.gz", err) :
+			 kit_lacks(k, "etcdutl", err);
+}
+
 static int unpack(struct node *n, struct err *err)
 {
 	struct snapshot_work *w = n->run->now->restore;
@@ -55,8 +67,8 @@ static int unpack(struct node *n, struct err *err)
 					  err);
 
 	snapshot.fd = fd;
-	if (fd < 0 || steps_restore_part(n, "tool", NULL, err) < 0 ||
-	    node_send(n, "unpack", &snapshot, PIECES, err) < 0)
+	if (fd < 0 || send_tool(n, err) < 0 || steps_restore_part(n, "tool", NULL, err) < 0 ||
+	    node_send(n, "unpack", &snapshot, WORK "snapshot/db", err) < 0)
 		return -1;
 	w->revision = choose_revision(w);
 	auto_free char *bump = buf_text("%" PRIu64, w->revision - w->content.revision);

@@ -12,7 +12,7 @@ struct command {
 	LIBSSH2_CHANNEL *channel;
 	const struct remote_exec *e;
 	struct remote_result *res;
-	size_t sent;
+	struct remote_input in;
 	int64_t deadline_ms; /* does not depend on output */
 	bool ended_input;
 	bool late;        /* timed out; its stdin is closed */
@@ -56,13 +56,13 @@ int ssh_begin(struct ssh_session *s, const char *command, LIBSSH2_CHANNEL **chan
  * of its input closes the channel, and its status shows what that means. */
 static int feed(struct command *c, struct err *err)
 {
-	size_t left = c->e->input_len - c->sent;
+	size_t left = c->in.left;
 	ssize_t n = 0;
 
 	if (c->ended_input || (!left && c->e->hold_input && !c->late))
 		return 0;
 	if (left)
-		n = libssh2_channel_write(c->channel, (const char *)c->e->input + c->sent, left);
+		n = libssh2_channel_write(c->channel, c->in.data, left);
 	if (ssh_again(n))
 		return 0;
 	if (n == LIBSSH2_ERROR_CHANNEL_CLOSED || n == LIBSSH2_ERROR_CHANNEL_EOF_SENT) {
@@ -71,8 +71,11 @@ static int feed(struct command *c, struct err *err)
 	}
 	if (n < 0)
 		return ssh_fail(c->s, n, "sending", err);
-	c->sent += (size_t)n;
-	if (c->sent < c->e->input_len || (c->e->hold_input && !c->late))
+	if (n)
+		remote_advance(c->e, c->res, &c->in, (size_t)n);
+	if (c->in.has_more) /* a fast stream never waits */
+		ssh_beat_if_due(c->s, clock_ms());
+	if (c->in.left || (c->e->hold_input && !c->late))
 		return 1;
 	n = libssh2_channel_send_eof(c->channel);
 	c->ended_input = !ssh_again(n);
@@ -195,6 +198,7 @@ static int run(struct command *c, struct err *err)
 
 	if (ssh_acquire(c->s, c->e->timeout_ms, err) < 0)
 		return -1;
+	c->in = remote_input_of(c->e);
 	c->deadline_ms = c->s->deadline_ms;
 	rc = ssh_begin(c->s, c->e->command, &c->channel, err);
 	if (!rc)

@@ -119,7 +119,8 @@ static bool joins_later(const struct node *n)
 {
 	const struct run *r = n->run;
 
-	return r->opt.install && !r->now->api && n->target && n->remote && n != r->now->seed;
+	return r->opt.install && !r->kit && !r->now->api && n->target && n->remote &&
+	       n != r->now->seed;
 }
 
 int steps_init(struct run *r, struct err *err)

@@ -162,11 +162,11 @@ static int look_node(struct node *n, struct err *err)
 {
 	bool matters = n->inv->control_plane && !*n->facts.upgrading;
 	auto_buf struct buf settings = BUF_INIT;
-	int size_mb = programs_size_mb(n->run, err);
+	int size_mb = programs_size_mb(n->run);
 	char extra[16];
 
 	/* on the others, kubeadm does not write them again */
-	if (size_mb < 0 ||
+	if (programs_check_runtime(n, err) < 0 ||
 	    (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
 		return -1;
 	snprintf(extra, sizeof(extra), "%d", size_mb);

@@ -1,18 +1,14 @@
 #define _GNU_SOURCE
 #include "upgrade/upgrade.h"
 
-#include <fcntl.h>
 #include <glob.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "kit/kit.h"
 #include "machine/machine.h"
-#include "run/send.h"
 #include "tmpl/tmpl.h"
 
 #define STAGE "/var/lib/hactl/upgrade/"
-#define IMPORTED STAGE "imported"
 #define PACKAGES_MB 300 /* of kubeadm, kubelet and kubectl 1.34, downloaded and unpacked */
 #define FILES_MS (10 * 60 * 1000) /* for a node with slow disks */
 
@@ -20,50 +16,14 @@
 static const char *const programs[] = { "kubeadm", "kubelet", "kubectl" };
 enum { PROGRAMS = sizeof(programs) / sizeof(*programs) };
 
-/* ---- large files ---- */
-
-/* A file on this machine. id also tells apart its versions. */
-struct source {
-	struct node_source file;
-	char *id, *pieces; /* pieces: the directory on the node */
-};
-
-static void release_source(struct source *s)
-{
-	if (s->file.fd >= 0)
-		close(s->file.fd);
-	free(s->id);
-	free(s->pieces);
-}
-
-static int open_source(const char *path, struct source *s, struct err *err)
-{
-	struct stat st;
-
-	*s = (struct source){ .file.name = strrchr(path, '/') + 1,
-			      .file.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) };
-	if (s->file.fd < 0 || fstat(s->file.fd, &st) < 0)
-		return err_errno(err, "%s", path);
-	if (!S_ISREG(st.st_mode) || !st.st_size)
-		return err_set(err, ERR_USAGE, "%s is %s", path,
-			       S_ISREG(st.st_mode) ? "empty" : "not a file");
-	s->file.size = st.st_size;
-	s->id = buf_text("%s-%lld-%lld", s->file.name, (long long)st.st_size,
-			 (long long)st.st_mtime);
-	for (char *c = s->id; (c = strpbrk(c, " \t\n"));) /* scripts read it as one word */
-		*c = '_';
-	s->pieces = buf_text(STAGE "%s", s->id);
-	return 0;
-}
-
 /* ---- programs ---- */
 
-static int run_programs(struct node *n, const char *how, const char *names, const char *pieces,
+static int run_programs(struct node *n, const char *how, const char *names, const char *file,
 			struct remote_result *res, struct err *err)
 {
 	const struct remote_var vars[] = {
-		{ "how", how },       { "names", names },
-		{ "pieces", pieces }, { "version", n->run->opt.upgrade.version },
+		{ "how", how },   { "names", names },
+		{ "file", file }, { "version", n->run->opt.upgrade.version },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
@@ -108,13 +68,16 @@ static int check_programs(struct node *n, struct err *err)
 
 static int copy_program(struct node *n, const char *name, struct err *err)
 {
+	const struct kit *k = n->run->opt.upgrade.programs;
+	struct kit_file *f = kit_find(k, KIT_PROGRAM, name);
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	AUTO(release_source) struct source s = { .file.fd = -1 };
-	auto_free char *path = buf_text("%s/%s", n->run->opt.upgrade.binaries, name);
+	auto_free char *path = buf_text(STAGE "%s", name);
 
-	if (open_source(path, &s, err) < 0 || node_send(n, "programs", &s.file, s.pieces, err) < 0)
+	if (!f)
+		return err_set(err, ERR_REMOTE, "asks for an unknown program");
+	if (kit_send(n, "programs", k, f, path, err) < 0)
 		return -1;
-	return run_programs(n, "prepare", name, s.pieces, &res, err);
+	return run_programs(n, "prepare", name, path, &res, err);
 }
 
 int programs_install(struct node *n, const char *names, struct err *err)
@@ -184,96 +147,18 @@ int programs_provide(struct node *n, struct err *err)
 
 /* ---- images ---- */
 
-static int list_images(const struct run *r, glob_t *found, struct err *err)
+int programs_check_runtime(struct node *n, struct err *err)
 {
-	const char *dir = r->opt.upgrade.images;
-	auto_buf struct buf pattern = BUF_INIT;
+	const struct kit *k = n->run->opt.upgrade.archives;
 
-	for (const char *c = dir; *c; c++)
-		buf_printf(&pattern, "%s%c", is_any_of(*c, "*?[\\") ? "\\" : "", *c);
-	buf_puts(&pattern, "/*.tar");
-	if (glob(pattern.data, 0, NULL, found) == 0)
-		return 0;
-	return err_set(err, ERR_USAGE, "--images: %s has no *.tar files", dir);
-}
-
-typedef int image_work(struct node *n, const struct source *s, struct err *err);
-
-/* Calls work with every archive that the node has not imported. Returns how many there are. */
-static int each_image(struct node *n, image_work *work, struct err *err)
-{
-	/* a kubelet whose disk is nearly full removes unused images */
-	static const char script[] = "[ -f " IMPORTED " ] || exit 0\n"
-				     "all=$(ctr -n k8s.io images ls -q)\n"
-				     "while read -r id names; do\n"
-				     "	for name in $names; do echo \"$all\" | grep -qF \"$name\" "
-				     "|| continue 2; done\n"
-				     "	echo \"$id\"\n"
-				     "done <" IMPORTED "\n";
-	const struct remote_cmd cmd = { .script = script };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	AUTO(globfree) glob_t found = { 0 };
-	int left = 0;
-
-	if (list_images(n->run, &found, err) < 0 || remote_check(n->remote, &cmd, &res, err) < 0)
-		return -1;
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		AUTO(release_source) struct source s = { .file.fd = -1 };
-
-		if (open_source(found.gl_pathv[i], &s, err) < 0)
-			return -1;
-		if (strstr(buf_str(&res.out), s.id))
-			continue;
-		if (work && work(n, &s, err) < 0)
-			return -1;
-		left++;
-	}
-	return left;
-}
-
-static int import(struct node *n, const struct source *s, struct err *err)
-{
-	const struct remote_var vars[] = {
-		{ "pieces", s->pieces },
-		{ "done", IMPORTED },
-		{ "id", s->id },
-		{ NULL, NULL },
-	};
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("images-import.sh"),
-		.vars = vars,
-		.timeout_ms = FILES_MS,
-	};
-
-	if (node_send(n, "images", &s->file, s->pieces, err) < 0)
-		return -1;
-	return remote_check(n->remote, &cmd, NULL, err);
-}
-
-static int check_images(struct node *n, struct err *err)
-{
-	int left = each_image(n, NULL, err);
-
-	return left < 0 ? -1 : !left;
-}
-
-static int import_images(struct node *n, struct err *err)
-{
-	return each_image(n, import, err) < 0 ? -1 : 0;
+	return k && kit_has_images(n, k, err) < 0 ? -1 : 0;
 }
 
 int programs_import(struct node *n, struct err *err)
 {
-	static const struct step step = {
-		.name = "images",
-		.doing = "importing images",
-		.action = "import images",
-		.done = "imported images",
-		.check = check_images,
-		.apply = import_images,
-	};
-
-	return n->run->opt.upgrade.images ? run_step(n, &step, err) : 0;
+	if (kit_import_images(n, n->run->kit, err) < 0)
+		return -1;
+	return kit_import_images(n, n->run->opt.upgrade.archives, err);
 }
 
 static int run_pull(struct node *n, const char *how, struct remote_result *res, struct err *err)
@@ -338,32 +223,58 @@ int programs_pull(struct node *n, struct err *err)
 
 /* ---- this machine ---- */
 
-static int add_size(const char *option, const char *path, int copies, off_t *sum, struct err *err)
+static struct kit *loose(const char *dir)
 {
-	AUTO(release_source) struct source s = { .file.fd = -1 };
+	struct kit *k = dir ? kit_new(dir) : NULL;
 
-	if (open_source(path, &s, err) < 0)
-		return err_wrap(err, "%s", option);
-	*sum += copies * s.file.size;
+	if (k)
+		k->is_loose = true;
+	return k;
+}
+
+static int add_archives(struct kit *k, struct err *err)
+{
+	auto_buf struct buf pattern = BUF_INIT;
+	AUTO(globfree) glob_t found = { 0 };
+
+	for (const char *c = k->dir; *c; c++)
+		buf_printf(&pattern, "%s%c", is_any_of(*c, "*?[\\") ? "\\" : "", *c);
+	buf_puts(&pattern, "/*.tar");
+	if (glob(pattern.data, 0, NULL, &found))
+		return err_set(err, ERR_USAGE, "%s has no *.tar files", k->dir);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
+
+		if (kit_add(k, KIT_IMAGE, name, name, NULL, err) < 0)
+			return -1;
+	}
 	return 0;
 }
 
-int programs_size_mb(const struct run *r, struct err *err)
+int programs_open(struct run *r, struct err *err)
+{
+	struct run_upgrade *u = &r->opt.upgrade;
+
+	u->programs = loose(u->binaries);
+	u->archives = loose(u->images);
+	for (size_t i = 0; i < PROGRAMS && u->programs; i++)
+		if (kit_add(u->programs, KIT_PROGRAM, programs[i], programs[i], NULL, err) < 0)
+			return err_wrap(err, "--binaries");
+	return u->archives && add_archives(u->archives, err) < 0 ? err_wrap(err, "--images") : 0;
+}
+
+void programs_close(struct run *r)
+{
+	kit_free(TAKE(r->opt.upgrade.programs));
+	kit_free(TAKE(r->opt.upgrade.archives));
+}
+
+/* An archive of --images is not compressed. */
+int programs_size_mb(const struct run *r)
 {
 	const struct run_upgrade *u = &r->opt.upgrade;
-	AUTO(globfree) glob_t found = { 0 };
-	off_t size = r->opt.install ? PACKAGES_MB << 20 : 0;
 
-	for (size_t i = 0; i < PROGRAMS && u->binaries; i++) {
-		auto_free char *path = buf_text("%s/%s", u->binaries, programs[i]);
-
-		if (add_size("--binaries", path, 1, &size, err) < 0)
-			return -1;
-	}
-	if (u->images && list_images(r, &found, err) < 0)
-		return -1;
-	for (size_t i = 0; i < found.gl_pathc; i++) /* compressed, unpacked, and the copy */
-		if (add_size("--images", found.gl_pathv[i], 3, &size, err) < 0)
-			return -1;
-	return (int)(size >> 20);
+	return (r->opt.install ? PACKAGES_MB : 0) + kit_size_mb(u->programs, KIT_PROGRAM) +
+	       3 * kit_size_mb(u->archives, KIT_IMAGE) +
+	       KIT_UNPACKED * kit_size_mb(r->kit, KIT_IMAGE);
 }

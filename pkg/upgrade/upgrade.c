@@ -241,11 +241,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		run_warn(&r->all, "etcd is external, so hactl saves no snapshot of it");
 	else if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
-	/* several copies would not be faster, because they all come from here, and would disturb
-	 * the API servers */
-	if (run_each(r, upgrade_concerns,
-		     r->opt.upgrade.binaries || r->opt.upgrade.images ? 1 : INSTALLS, provide,
-		     err) < 0)
+	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
 	if (upgrade_try_options(r, err) < 0)
 		return -1;
@@ -299,17 +295,25 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
-int upgrade_cluster(struct run *r, struct err *err)
+static int upgrade(struct run *r, struct err *err)
 {
 	const char *given = r->opt.upgrade.version;
 	int rc;
 
-	if (programs_size_mb(r, err) < 0 || open_cluster(r, err) < 0)
+	if (programs_open(r, err) < 0 || open_cluster(r, err) < 0)
 		return -1;
 	run_phase(r, "upgrade");
 	if (run_each(r, NULL, 0, release, err) < 0 || steps_balance(r, err) < 0)
 		return -1;
 	rc = upgrade_through(r, given, err);
 	r->opt.upgrade.version = r->opt.upgrade.last = given;
+	return rc;
+}
+
+int upgrade_cluster(struct run *r, struct err *err)
+{
+	int rc = upgrade(r, err);
+
+	programs_close(r);
 	return rc;
 }

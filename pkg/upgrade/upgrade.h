@@ -52,9 +52,13 @@ int upgrade_check_addons(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- programs and images of the new release ---- */
 
-/* Returns how many MB the new programs and this machine's images need on a node. Fails if one
- * cannot be read. */
-int programs_size_mb(const struct run *r, struct err *err) MUST_CHECK;
+/* Finds the files of --binaries and --images. Call programs_close() also after a failure. */
+int programs_open(struct run *r, struct err *err) MUST_CHECK;
+void programs_close(struct run *r);
+/* Returns how many MB the new programs and this machine's images need on a node. */
+int programs_size_mb(const struct run *r);
+/* Fails if the node cannot import the archives of --images. */
+int programs_check_runtime(struct node *n, struct err *err) MUST_CHECK;
 
 /* Copies all programs to the node (opt.upgrade.binaries), but installs only kubeadm. With
  * opt.install, it comes as a package. */

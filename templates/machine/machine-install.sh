@@ -1,6 +1,7 @@
 # Installs packages, and first completes an installation that a power cut has ended. This is a job. Comes after pm.sh.
 # In: names (packages of Kubernetes), version (theirs: 1.34.3, 1.34, or empty for any), holds (yes: hold them; otherwise,
-# those that are held stay so), extras (other packages), and for each source to add NAME_url and NAME_key.
+# those that are held stay so), extras (other packages), for each source to add NAME_url and NAME_key, and kit (a
+# directory that takes the place of all sources, and is then deleted; may be empty).
 # shellcheck disable=SC2086,SC2046 # lists
 set -e
 [ $manager != none ] || fail "hactl cannot install packages on this system"
@@ -44,6 +45,7 @@ complete() {
 	return $status
 }
 
+[ -z "$kit" ] || pm use_kit "$kit"
 pm repair
 downgrades=''
 if [ -z "$names$extras" ]; then
@@ -56,7 +58,7 @@ esac
 [ -z "$containerd_url" ] || pm add_source containerd "$containerd_url" "$containerd_key"
 if [ "$kubernetes_url" ]; then
 	pm add_source kubernetes "$kubernetes_url" "$kubernetes_key"
-elif [ "$version" ]; then
+elif [ "$version" ] && [ -z "$kit" ]; then
 	follow_own_sources
 fi
 pm refresh || echo "cannot read all sources of packages; continuing with the others"
@@ -69,3 +71,4 @@ $(if [ "$holds" = yes ]; then printf '%s\n' $names; else pm held $names; tail -n
 # shellcheck disable=SC2034 # for apt_install
 downgrades=yes
 complete
+[ -z "$kit" ] || rm -rf "$kit"

@@ -1,5 +1,6 @@
 # Comes before each script of pkg/machine.
-# In: how (check or apply, for scripts that have both), proxy and no_proxy (may be empty).
+# In: how (check or apply, for scripts that have both), proxy and no_proxy (may be empty). On the operator's machine,
+# imagined has what /etc/os-release would say, and manager and arch are set.
 set -u
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -20,4 +21,6 @@ write() {
 # updates FILE TEXT [MODE]: succeeds if it has written the file.
 updates() { [ "$2" != "$(cat "$1" 2>/dev/null)" ] && change "write $1" && write "$@"; }
 # shellcheck disable=SC2034 # for the scripts
-system() { . /etc/os-release && major=${VERSION_ID:-} && major=${major%%.*}; }
+system() {
+	if [ "${imagined:-}" ]; then eval "$imagined"; else . /etc/os-release; fi && major=${VERSION_ID:-} && major=${major%%.*}
+}

@@ -20,7 +20,7 @@ apt_offers() {
 	mkdir -p "$tmp/sources" "$tmp/lists/partial" && printf '%s\n' "$3" >"$tmp/key.asc" &&
 		apt_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.sources" || return
 	set -- -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts="$tmp/sources" -o Dir::State::Lists="$tmp/lists" \
-		-o Dir::State::status=/dev/null -o Dir::Cache="$tmp"
+		-o Dir::State::status=/dev/null -o Dir::Cache="$tmp" ${imagined:+-o "APT::Architecture=$arch" -o "APT::Architectures=$arch"}
 	said=$(LC_ALL=C apt-get -q "$@" -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any 2>&1) ||
 		{ echo "$said" | sed -n '/^Err:/{n; s/^ *//p}; s/^[EW]: //p' | head -n 1 | tr -s ' ' >&2 && return 1; }
 	apt-cache "$@" madison kubeadm containerd.io 2>/dev/null | awk '{ print $1, $3 }'
@@ -52,6 +52,24 @@ apt_pin() {
 apt_install() {
 	apt-get install -y -q -o DPkg::Lock::Timeout=600 -o DPkg::Options::=--force-confold -o Dpkg::Use-Pty=0 \
 		--no-install-recommends --allow-change-held-packages ${downgrades:+--allow-downgrades} "$@"
+}
+# hactl has compared each file with its checksum.
+apt_use_kit() {
+	mkdir -p "$tmp/lists/partial" && echo "deb [trusted=yes] file:$1 ./" >"$tmp/kit.list" || return
+	apt_option Dir::Etc::sourcelist "$tmp/kit.list"
+	apt_option Dir::Etc::sourceparts /dev/null
+	apt_option Dir::State::Lists "$tmp/lists"
+	apt_option Dir::Cache "$tmp"
+	apt_option APT::Sandbox::User root
+	said=$(apt-get -q update 2>&1) || fail "$said"
+}
+apt_lacks() {
+	all=$1 && shift
+	said=$(apt-get -s install --fix-broken --no-install-recommends --allow-change-held-packages --allow-downgrades "$@" 2>&1) ||
+		fail "$(echo "$said" | grep -E '^E:|Depends:' | head -n 3)"
+	for name in $(echo "$said" | sed -n 's/^Inst \([^ :]*\).*/\1/p'); do
+		for file in $all; do [ "${file%%_*}" != "$name" ] || echo "$file"; done
+	done
 }
 apt_held() { apt-mark showhold "$@"; }
 apt_hold() { apt-mark hold "$@"; }

@@ -16,10 +16,12 @@ dnf_source() { # NAME URL KEY_FILE
 ALL="--setopt=disable_excludes=all,*"
 dnf_offers() {
 	mkdir -p "$tmp/sources" && printf '%s\n' "$3" >"$tmp/key.asc" && dnf_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.repo" || return
+	machine=$(uname -m)
+	[ -z "${imagined:-}" ] || { system && machine=$(echo "$arch" | sed 's/amd64/x86_64/; s/arm64/aarch64/'); }
 	for signed in 1 0; do # a mirror may have only the packages' own signatures
 		! dnf -q -y "$ALL" --setopt=reposdir="$tmp/sources" --setopt=cachedir="$tmp/cache" --setopt=logdir="$tmp" \
 			--setopt="hactl-$1.repo_gpgcheck=$signed" --setopt=timeout=20 --setopt=retries=1 \
-			repoquery --arch "$(uname -m),noarch" --qf '%{name} %{version}\n' kubeadm containerd.io 2>"$tmp/said" || return 0
+			${imagined:+--releasever="$major" --forcearch="$machine"} repoquery --arch "$machine,noarch" --qf '%{name} %{version}\n' kubeadm containerd.io 2>"$tmp/said" || return 0
 		grep -q 'repomd.xml.asc' "$tmp/said" || break
 	done
 	{ grep -m 1 -o 'Status code: [0-9]*' "$tmp/said" || grep . "$tmp/said" | tail -n 1; } >&2
@@ -45,6 +47,17 @@ dnf_install() {
 		case $said in *'transaction lock'*) sleep 5 ;; *) break ;; esac
 	done
 	dnf --refresh "$@" # its lists may be two days old
+}
+dnf_use_kit() {
+	rm -rf "$1/repodata" && tar -xf "$1/Packages" -C "$1" && mkdir "$tmp/kit" || return
+	printf '%s\n' '[hactl-kit]' name=hactl "baseurl=file://$1" gpgcheck=0 >"$tmp/kit/kit.repo"
+	dnf() { command dnf --setopt=reposdir="$tmp/kit" --setopt=cachedir="$tmp/cache" --setopt=install_weak_deps=0 "$@"; }
+}
+# dnf has no form of its plan for scripts, so these are all that the node does not have in this version.
+dnf_lacks() {
+	rpm -qa --qf '%{name}-%{version}-%{release}.%{arch}.rpm\n' >"$tmp/has"
+	# shellcheck disable=SC2086 # a list
+	printf '%s\n' $1 | grep -vxFf "$tmp/has" || :
 }
 dnf_held() { :; }
 dnf_hold() { :; }

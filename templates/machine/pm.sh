@@ -9,12 +9,16 @@
 #   pin PACKAGE VERSION     prints how to ask for a release, or for the newest one of a minor release
 #   install SPEC...
 #   held PACKAGE..., hold PACKAGE...
+#   use_kit DIR             takes packages only from there; DIR/Packages lists them
+#   lacks FILES SPEC...     prints those of its files that an installation needs
 #   repair                  after a power cut
 # NAME is kubernetes or containerd. URL is like .../core:/stable:/v1.34, or .../linux.
 export DEBIAN_FRONTEND=noninteractive ZYPP_LOCK_TIMEOUT=600
 export NEEDRESTART_SUSPEND=1 # it would restart services on several nodes at once
 [ -z "$proxy" ] || export http_proxy="$proxy" https_proxy="$proxy" no_proxy="$no_proxy"
-if has apt-get; then
+if [ "${imagined:-}" ]; then
+	:
+elif has apt-get; then
 	manager=apt
 elif has dnf || has yum; then
 	manager=dnf

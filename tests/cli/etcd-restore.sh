@@ -105,8 +105,8 @@ join_etcd_dir=$work/usual part leave || die "$(cat told)"
 # ---- a snapshot of another cluster
 ca() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 9 -subj /CN=kubernetes -keyout key -out "$1" 2>/dev/null; }
 snapshot_of() {
-	mkdir -p state/restore/snapshot/pieces
-	{ printf 'head\0kube-root-ca.crt\0ca.crt\022\312\010'; cat "$1"; printf '\0clusterVersion%s.0\0' "$2"; } | split -d -b 100 - state/restore/snapshot/pieces/
+	mkdir -p state/restore/snapshot
+	{ printf 'head\0kube-root-ca.crt\0ca.crt\022\312\010'; cat "$1"; printf '\0clusterVersion%s.0\0' "$2"; } >state/restore/snapshot/db
 	echo 3.5 >state/restore/version
 	printf '#!/bin/sh\nexit 1\n' >state/restore/snapshot/tool
 }

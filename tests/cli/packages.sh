@@ -12,7 +12,7 @@ run() {
 		sed "/^PATH=/d; s#\([ \"'=<]\)/\(etc\|var\|proc\)/#\1$work/root/\2/#g" >script
 	shift
 	: >calls
-	env -i PATH="$work/bin" how=apply proxy= names= extras= version= holds= kubernetes_url= containerd_url= "$@" /bin/sh script >said 2>&1
+	env -i PATH="$work/bin" how=apply proxy= kit= names= extras= version= holds= kubernetes_url= containerd_url= "$@" /bin/sh script >said 2>&1
 }
 called() { grep -q -- "$1" calls || die "no call of '$1': $(cat calls said)"; }
 

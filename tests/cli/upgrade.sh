@@ -47,19 +47,17 @@ program() { printf '#!/bin/sh\ncase $1 in version) echo %s ;; *) cat prints 2>/d
 program v1.33.4 >bin/kubeadm
 cp bin/kubeadm bin/kubelet && cp bin/kubeadm bin/kubectl # or the script finds those of this machine
 chmod +x bin/kube*
-# split VERSION: its pieces
-split() { rm -rf pieces; mkdir pieces; program "$1" | head -c 20 >pieces/000000; program "$1" | tail -c +21 >pieces/000001; }
-programs() { how=$1 names=$2 version=v1.34.3 pieces=$work/pieces sh programs; }
+programs() { how=$1 names=$2 version=v1.34.3 file=$work/copy sh programs; }
 
 [ "$(programs missing 'kubeadm kubelet')" = "$(printf 'kubeadm\nkubelet')" ] || die "$(programs missing 'kubeadm kubelet')"
-split v1.34.2
+program v1.34.2 >copy
 ! programs prepare kubeadm 2>errors || die "another version was accepted"
 grep -q 'the new kubeadm is v1.34.2, not v1.34.3' errors || die "$(cat errors)"
-echo '<Error/>' >pieces/000000
+echo '<Error/>' >copy
 ! programs prepare kubectl 2>errors && grep -q 'the new kubectl is not a program' errors || die "$(cat errors)"
-split v1.34.3
+program v1.34.3 >copy
 programs prepare kubeadm
-[ -z "$(programs missing kubeadm)" ] && [ ! -e pieces ] && [ "$(kubeadm version)" = v1.33.4 ] || die "$(ls -A . bin)"
+[ -z "$(programs missing kubeadm)" ] && [ ! -e copy ] && [ "$(kubeadm version)" = v1.33.4 ] || die "$(ls -A . bin)"
 programs install 'kubeadm kubelet'
 programs install 'kubeadm kubelet'
 [ "$(kubeadm version)" = v1.34.3 ] && [ "$(bin/kubeadm.old version)" = v1.33.4 ] || die "$(ls -A bin)"

@@ -83,11 +83,14 @@ build_archive() {
   say "the mirror's packages of Debian $SUITE"
   rm -rf "$MIRROR/www" && mkdir -p "$top/partial"
   debian_get "$top" deb "$SUITE" install -y --download-only --no-install-recommends -o "Dir::Cache::archives=$top" keepalived haproxy \
-    curl ca-certificates nftables iptables conntrack iproute2 iputils-ping iputils-arping procps kmod chrony ufw firewalld dnf \
+    curl ca-certificates nftables iptables conntrack iproute2 iputils-ping iputils-arping procps kmod chrony ufw firewalld dnf rpm \
+    dash libseccomp2 mount util-linux \
     >"$MIRROR/archive.log" 2>&1 || die "cannot download Debian's packages: $MIRROR/archive.log"
   rm -r "$top/partial" "$top/lock"
   for file in "$top"/*%*; do mv "$file" "${file//%3a/_}"; done
   publish_flat "$top"
+  mkdir -p "$top/dists/$SUITE/main/binary-amd64" && cp "$top/Packages" "$_"
+  sign "$top/dists/$SUITE" -o "APT::FTPArchive::Release::Suite=$SUITE" -o APT::FTPArchive::Release::Components=main
   containerd_package
 }
 
@@ -157,12 +160,22 @@ build_mirror() {
 
 # ---- the running mirror
 
+# etcd_release RELEASE: with the paths of etcd's own, for the etcd of this release of Kubernetes.
+etcd_release() {
+  local version name
+  version=v$(sed -n 's#.*/etcd:\([0-9.]*\).*#\1#p' "$CACHE/$1/references") name=etcd-$version-linux-amd64
+  mkdir -p "$RUN/www/etcd/$version" && cd "$_"
+  tar -cC "$ROOTFS/usr" --transform "s/^bin/$name/" --ignore-failed-read bin/etcd{ctl,utl} 2>/dev/null | gzip -1n >"$name.tar.gz"
+  sha256sum "$name.tar.gz" >SHA256SUMS
+}
+
 # $RUN/www is what it serves over HTTP.
 start_mirror() {
   local release
   mkdir -p "$RUN/www/core:/stable:"
   ln -s "$MIRROR"/www/* "$RUN/www/"
   for release in "$K8S" $NEXT; do cp -asf "$CACHE/$release/packages/." "$RUN/www/core:/stable:/v${release%.*}"; done
+  for release in "$K8S" $NEXT; do (etcd_release "$release"); done
   [ "${K8S%.*}" != "${NEXT%.*}" ] || (cd "$RUN/www/core:/stable:/v${K8S%.*}/deb" && rm Packages InRelease && publish_flat .)
   cp "$MIRROR/key.asc" "$MIRROR/ca.crt" "$HERE/plugin.yaml" "$RUN/"
   echo 'restrict_oom_score_adj = true' >"$RUN/containerd.toml"
@@ -179,6 +192,7 @@ mirror_config() {
 ${release}podSubnet: 10.244.0.0/16
 networkPlugin: {manifest: $RUN/plugin.yaml}
 containerd: {config: $RUN/containerd.toml}
+download: {system: debian-$(. "$BARE/etc/os-release" && echo "$VERSION_ID"), url: 'http://$NET.2/debian', key: $RUN/key.asc, etcd: 'http://$NET.2/etcd'}
 mirrors:
   kubernetes: {url: 'http://$NET.2', key: $RUN/key.asc}
   containerd: {url: 'http://$NET.2', key: $RUN/key.asc}

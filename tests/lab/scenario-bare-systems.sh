@@ -36,11 +36,11 @@ repositories() {
     ln -s "$W/rpms/containerd" "$LAB_RUN/www/linux/rhel/9/x86_64/stable" && ln -s "$W/rpms/kubernetes" "$release/rpm"
 }
 with_dnf() {
-  install_on "$1" dnf curl ca-certificates iproute2 iputils-ping iptables conntrack procps kmod &&
+  install_on "$1" dnf rpm curl ca-certificates iproute2 iputils-ping iptables conntrack procps kmod &&
     lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,dnf/vars}; echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
       echo 9 >/etc/dnf/vars/releasever; printf '%s\n' ID=rocky 'ID_LIKE=\"rhel fedora\"' VERSION_ID=9.5 PRETTY_NAME=Rocky >/etc/os-release"
 }
-with_firewalld() { install_on "$1" firewalld && within 30 lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
+with_firewalld() { install_on "$1" firewalld iptables procps && within 30 lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
 with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
 
 # closed NODE: its firewall runs, and keeps the operator from the kubelet.

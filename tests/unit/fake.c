@@ -158,6 +158,24 @@ static int answer_put(struct fake *f, const char *files, const char *tar, size_t
 	return 0;
 }
 
+/* What templates/remote-send.sh does. */
+static int answer_send(struct fake *f, const struct remote_exec *e)
+{
+	const char *at = strstr(e->input, "hactl_path=") + strlen("hactl_path="), *data;
+	auto_buf struct buf path = BUF_INIT, content = BUF_INIT;
+	char sum[65];
+
+	unquote(&at, &path);
+	for (size_t n; (n = e->more(e->ctx, &data));)
+		buf_add(&content, data, n);
+	pki_sha256(buf_str(&content), content.len, sum);
+	if (!strstr(e->input, sum))
+		return 1;
+	strs_add(&f->puts, buf_str(&path));
+	set_file(f, buf_str(&path), buf_str(&content), content.len, 0600);
+	return 0;
+}
+
 /* The frame as templates/remote-run.sh and remote-put.sh write it. */
 static int add_framed(const struct remote_exec *e, const char *nonce, int status, int fd,
 		      const struct buf *body, struct remote_result *res, struct err *err)
@@ -178,6 +196,8 @@ static int answer(struct fake *f, const struct remote_exec *e, struct remote_res
 	auto_buf struct buf text = BUF_INIT;
 	size_t len;
 
+	if (e->more)
+		return answer_send(f, e);
 	if (dd && files && sscanf(dd, "dd bs=1 count=%zu", &len) == 1)
 		return answer_put(f, files + strlen("hactl_files="), input + len, e->input_len - len, &body->out);
 	assert(script);
@@ -186,6 +206,8 @@ static int answer(struct fake *f, const struct remote_exec *e, struct remote_res
 	script = buf_str(&text);
 	if (strstr(script, tmpl_text("remote-get.sh")))
 		return answer_get(f, script, &body->out);
+	if (strstr(script, tmpl_text("remote-room.sh")))
+		return 0;
 	return answer_script(f, script, body, err);
 }
 

@@ -20,7 +20,7 @@
 /* Files of this machine, which no shell ever sees. */
 static const char *const local_paths[] = {
 	"ssh.identityFile", "ssh.passwordFile", "ssh.sudoPasswordFile", "ssh.config", "ssh.knownHostsFile",
-	"kubeadm.config", "kubeadm.files", ".manifest", ".chart", ".values", "kubernetes.key", "containerd.key",
+	"kubeadm.config", "kubeadm.files", ".manifest", ".chart", ".values", "kubernetes.key", "containerd.key", "download.key",
 	"registries.ca", "proxy.urlFile", "containerd.config", NULL,
 };
 /* A command for the shell of this machine, by design. */

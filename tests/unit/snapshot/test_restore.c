@@ -191,38 +191,6 @@ static void a_node_that_left_for_a_restore_makes_no_second_cluster(void **state)
 	sim_stop(&s);
 }
 
-static struct node_source large = { .name = "large" };
-
-static int send_large(struct run *r, struct err *err)
-{
-	return node_connect_all(r, err) < 0 ? -1 : node_send(&r->nodes[0], "copy", &large, "/pieces", err);
-}
-
-static void a_large_file_arrives_in_private_pieces_unless_it_has_shrunk(void **state)
-{
-	auto_err struct err err = ERR_INIT;
-	FILE *file = tmpfile();
-	struct told told;
-	struct sim s;
-	mode_t mode;
-
-	(void)state;
-	sim_start(&s);
-	large.fd = fileno(file);
-	large.size = (8 << 20) + 4;
-	assert_int_equal(pwrite(large.fd, "head", 4, 0), 4);
-	assert_int_equal(pwrite(large.fd, "tail", 4, 8 << 20), 4);
-	assert_int_equal(run_recipe_on(&s, send_large, &told, &err), 0);
-	assert_string_equal(remote_fake_text(s.nodes[0].fake, "/pieces/000000", NULL), "head");
-	assert_string_equal(remote_fake_text(s.nodes[0].fake, "/pieces/000001", &mode), "tail");
-	assert_int_equal(mode, 0600);
-	assert_int_equal(ftruncate(large.fd, 4), 0);
-	assert_int_equal(run_recipe_on(&s, send_large, &told, &err), -1);
-	assert_non_null(strstr(err.msg, "cannot copy large: cannot read all of it"));
-	fclose(file);
-	sim_stop(&s);
-}
-
 static void a_snapshot_replaces_all_members(void **state)
 {
 	const char *piece;
@@ -232,7 +200,7 @@ static void a_snapshot_replaces_all_members(void **state)
 	start_cluster(&s);
 	assert_restores(&s, from_file);
 	assert_int_equal(s.unpacked, 1);
-	piece = remote_fake_text(s.nodes[0].fake, "/var/lib/hactl/restore/snapshot/pieces/000000", NULL);
+	piece = remote_fake_text(s.nodes[0].fake, "/var/lib/hactl/restore/snapshot/db", NULL);
 	assert_non_null(piece);
 	assert_memory_equal(piece, "etcd", 4);
 	s.patience_ms = 0;
@@ -371,7 +339,6 @@ int main(void)
 		cmocka_unit_test(of_the_members_that_are_left_the_newest_one_is_used),
 		cmocka_unit_test(no_member_gives_up_its_data_before_the_chosen_one_has_started),
 		cmocka_unit_test(a_node_that_left_for_a_restore_makes_no_second_cluster),
-		cmocka_unit_test(a_large_file_arrives_in_private_pieces_unless_it_has_shrunk),
 		cmocka_unit_test(a_snapshot_replaces_all_members),
 		cmocka_unit_test(members_that_still_have_a_quorum_are_not_replaced),
 		cmocka_unit_test(a_node_that_was_off_during_a_restore_joins_again),

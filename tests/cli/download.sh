@@ -1,0 +1,110 @@
+# hactl download with the real apt, from a small mirror on loopback, and what --from refuses before it connects.
+. "$(dirname "$0")/lib.sh"
+
+url=http://127.0.0.1:$port k8s=www/core:/stable:/v1.34/deb arch=$(dpkg --print-architecture)
+export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" PATH="$work/bin:$PATH" no_proxy=127.0.0.1
+mkdir -p -m 700 gnupg bin $k8s www/debian/dists/trixie/main/binary-$arch www/etcd/v3.6.5
+gpg -q --batch --passphrase '' --quick-gen-key mirror ed25519 sign never
+gpg --export --armor >key.asc
+
+deb() { # deb DIRECTORY NAME VERSION [DEPENDS]
+	mkdir -p "tree/$2/DEBIAN"
+	printf '%s\n' "Package: $2" "Version: $3" "Architecture: $arch" "Depends: ${4:-}" 'Maintainer: none' 'Description: none' >"tree/$2/DEBIAN/control"
+	dpkg-deb -Zgzip --build "tree/$2" "$1" >/dev/null
+}
+sign() { (cd "$1" && apt-ftparchive -o APT::FTPArchive::Release::Suite="$2" release . | gpg --clearsign >"$work/signed" && mv "$work/signed" InRelease); }
+mkdir -p tree/kubeadm/usr/bin
+printf '%s\n' '#!/bin/sh' 'grep -q "^kubernetesVersion: .*v1.34" && echo registry.k8s.io/pause:3.10 && echo registry.k8s.io/etcd:3.6.5-0' |
+	install /dev/stdin tree/kubeadm/usr/bin/kubeadm
+for name in kubeadm kubelet kubectl; do for version in 1.34.2 1.34.3; do deb $k8s $name $version-1.1; done; done
+deb $k8s cri-tools 1.34.0-1.1
+deb www/debian keepalived 1:2.3-1 libnl
+deb www/debian containerd 2.1.9-1
+for name in libnl unneeded curl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates chrony; do
+	deb www/debian $name 1
+done
+(cd $k8s && apt-ftparchive packages . >Packages) && sign $k8s ''
+(cd www/debian && apt-ftparchive packages . >"dists/trixie/main/binary-$arch/Packages") && sign www/debian/dists/trixie trixie
+gpgconf --kill gpg-agent
+(cd www/etcd/v3.6.5 && seq 999 >"etcd-v3.6.5-linux-$arch.tar.gz" && sha256sum etcd-* >SHA256SUMS)
+printf '%s\n' '{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}, spec: {jobTemplate: {spec: {template: {spec: {' \
+	"initContainers: [{image: 'busybox:1'}], containers: [{image: 'quay.io/a/b:1@sha256:$(printf %064d 1)'}]}}}}}}" >www/addon.yaml
+install /dev/stdin bin/skopeo <<END
+#!/bin/sh
+echo "\$*" >>$work/pulled
+mkdir -p image/blobs && touch image/oci-layout image/index.json && echo '{"architecture":"'\${IMAGE_ARCH:-$arch}'"}' >image/blobs/config
+END
+cat >hactl.yaml <<END
+apiVersion: hactl/v1
+kind: Cluster
+endpoint: 127.0.0.9:6443
+kubernetesVersion: v1.34.2
+controlPlane: [{name: m1, address: 127.0.0.1}]
+ssh: {port: $((port + 1))}
+addons: [{name: a, manifest: '$url/addon.yaml', sha256: $(sha256sum <www/addon.yaml | cut -c -64)}]
+mirrors: {kubernetes: {url: '$url', key: key.asc}, containerd: {key: key.asc}, registries: [{name: quay.io, url: '$url/v2/quay'}]}
+download: {system: debian-13, url: '$url/debian', key: key.asc, etcd: '$url/etcd'}
+END
+python3 "$tests/cli/download-server.py" $port &
+server=$!
+trap 'kill $server; rm -rf "$work"' EXIT
+until curl -s -o /dev/null $url; do sleep 0.1; done
+
+downloads() { : >requests && : >pulled && hactl download "$@" >said 2>&1 || die "download $*: $(cat said)"; }
+refuses() { # refuses WORDS ARGUMENT...
+	want=$1 && shift
+	! hactl "$@" >said 2>&1 && grep -q -- "$want" said || die "$*: not '$want': $(cat said)"
+}
+asked() { grep -- "$1" requests | cut -d ' ' -f 2 | xargs; }
+
+hactl download --list -o json | jq -r '.files[] | "\(.kind) \(.address)"' >list
+for line in 'package .*/libnl_1_' 'package .*/kubelet_1.34.2' 'image docker.io/library/busybox:1$' 'image quay.io/a/b@sha256:0*1$' \
+	"addon $url/addon.yaml" "file $url/etcd/v3.6.5/etcd-v3.6.5-linux-$arch.tar.gz"; do
+	grep -q "^$line" list || die "--list lacks '$line': $(cat list)"
+done
+! grep unneeded list && [ ! -e pulled ] || die "--list has too much, or pulls"
+
+# ---- a server that misbehaves
+printf '%s\n' "libnl_1_$arch.deb 429" "kmod_1_$arch.deb 302" "curl_1_$arch.deb cut" "procps_1_$arch.deb cut" "procps_1_$arch.deb no-ranges" >faults
+downloads kit
+[ "$(asked /libnl_),$(asked /kmod_),$(asked /curl_),$(asked /procps_)" = '0 0,0 0,0 100,0 100 0' ] || die "requests: $(cat requests)"
+grep -q "docker://127.0.0.1:$port/quay/a/b@sha256:" pulled || die "the registry's mirror is not used: $(cat pulled)"
+jq -r '.files[] | "\(.sha256)  kit/\(.path)"' kit/index.json | sha256sum -c --quiet
+[ "$(jq -c '[.kubernetes, .system]' kit/index.json)" = '["v1.34.2","debian-13"]' ] || die "$(head kit/index.json)"
+cp kit/index.json index
+for fault in 'changed/has the checksum' 'longer/has more than' 'to-file/cannot download' '403/error: 403'; do
+	rm -f kit/packages/libnl_* && echo "libnl_1_$arch.deb ${fault%%/*}" >faults
+	refuses "${fault#*/}" download kit
+	! ls kit/packages/libnl_* 2>/dev/null || die "${fault%%/*}: a file is left"
+done
+refuses '1 of the .* files in kit cannot be used: packages/libnl_1_.* is missing' apply --from kit
+
+# ---- it keeps what is right, and replaces the rest
+echo >>kit/packages/kmod_1_$arch.deb
+for image in kit/images/*-pause-*; do echo >>"$image"; done
+downloads kit
+[ "$(grep -c '\.deb ' requests) $(wc -l <pulled)" = '2 1' ] || die "again: $(cat requests pulled)"
+touch kit/packages/mine
+downloads kit --kubernetes-version 1.34
+[ "$(cd kit/packages && echo kubelet_* mine*)" = "kubelet_1.34.3-1.1_$arch.deb mine" ] || die "$(ls kit/packages)"
+
+# ---- bad input
+refuses 'the nearest is v1.34.3' download kit --kubernetes-version 1.34.9
+refuses 'use --system with debian-12, ' download kit --system gentoo
+refuses 'use --arch with amd64 or arm64' download kit --arch mips
+IMAGE_ARCH=s390x refuses "it is not for $arch" download other
+sed -i s/Suite/Spite/ www/debian/dists/trixie/InRelease && refuses 'cannot read the lists of packages' download other
+sed -i s/Spite/Suite/ www/debian/dists/trixie/InRelease
+flock kit sh -c '! "$HACTL" download kit 2>said' && grep -q "another 'hactl download'" said || die "two at once: $(cat said)"
+refuses 'has no index.json' upgrade --from other
+refuses 'cannot connect' apply --from kit
+cp kit/index.json index
+for change in 's#"packages/#"../#' 's#"packages/#"packages/../../#' 's#"packages/#"/etc/#' 's#busybox:1#busybox;id#' '$d'; do
+	sed "$change" index >kit/index.json
+	refuses 'index.json is damaged' apply --from kit
+done
+sed 's#download/v1#download/v2#' index >kit/index.json && refuses 'from a newer hactl' apply --from kit
+cp index kit/index.json
+mv kit/images outside && ln -s ../outside kit/images
+refuses 'images/.* is missing, or not a plain file' apply --from kit
+refuses 'images is a link or a file' download kit

@@ -1,0 +1,77 @@
+#!/bin/bash
+# Bare hosts that cannot reach the mirror become a cluster from a directory of `hactl download`, are restored, and get
+# the next release from another directory.
+upgrades=yes
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+C=(--config "$W/hactl.yaml")
+DIR=$W/a:\ directory NEXT=$W/next
+
+# killed_when TEST COMMAND...: hactl is killed as soon as the shell's TEST holds.
+killed_when() {
+  local run status=0 until=$((SECONDS + 120))
+  exec_op "$HACTL" "${@:2}" "${C[@]}" </dev/null >"$W/run" 2>&1 &
+  run=$!
+  until eval "$1"; do kill -0 $run && [ $SECONDS -lt $until ] || { status=1; break; }; sleep 0.02; done
+  { kill -KILL $run; wait $run; } 2>/dev/null
+  cat "$W/run"
+  return $status
+}
+state() { lab ssh m1 'dpkg -l | cksum; ls /var/lib/hactl /etc/containerd 2>&1'; }
+sent() { cat "$(ls -t "$W"/home/.local/state/hactl/lab/log/* | head -n 1)" | grep ': send .*status'; }
+seconds() { local begun; begun=$(date +%s%3N) && "$@" >/dev/null && echo "$(($(date +%s%3N) - begun)) ms"; }
+
+bad_input() {
+  local image
+  state >"$W/before"
+  image=$(echo "$DIR"/images/*kube-proxy*)
+  cp -p "$image" "$W/image"
+  truncate -s -1 "$image"
+  refuses 2 "a file that is cut off" 'kube-proxy.* has another size' -- hactl apply --from "$DIR" "${C[@]}"
+  echo >>"$image"
+  refuses 2 "a file that has changed" 'kube-proxy.* has changed' -- hactl apply --from "$DIR" "${C[@]}"
+  mv "$W/image" "$image"
+  refuses 2 "another release" "has Kubernetes v$LAB_NEXT, but the cluster needs v$K8S" -- hactl apply --from "$NEXT" "${C[@]}"
+  sed -i.right 's/"amd64"/"arm64"/' "$DIR/index.json"
+  refuses 2 "another architecture" 'on arm64, but the node has debian-.* on amd64' -- hactl apply --from "$DIR" "${C[@]}"
+  mv "$DIR/index.json.right" "$DIR/index.json"
+  refuses 6 "a dry run" 'would install kubeadm' 'would import .*/kube-apiserver' -- hactl apply --from "$DIR" --dry-run "${C[@]}"
+  holds "nothing has changed" diff "$W/before" <(state)
+}
+
+fresh --bare 3 1
+holds "--list names packages, images and etcd's release" eval 'hactl download --list "${C[@]}" | cut -d " " -f 1 | uniq | xargs | grep -x "package image file"'
+must "a download is killed" killed_when 'ls "$DIR"/packages/kube*.part >/dev/null 2>&1' download "$DIR"
+refuses 2 "and its directory is refused" 'has no index.json' -- hactl apply --from "$DIR" "${C[@]}"
+must "the same command finishes" hactl download "$DIR" "${C[@]}"
+shown <"$W/said"
+find "$DIR" -type f ! -name index.json -printf '%p %i %T@\n' | sort >"$W/files"
+holds "and a third time keeps every file" eval 'hactl download "$DIR" "${C[@]}" && find "$DIR" -type f ! -name index.json -printf "%p %i %T@\n" | sort | diff "$W/files" -'
+must "the next release is downloaded" hactl download "$NEXT" --kubernetes-version "${LAB_NEXT%.*}" "${C[@]}"
+lab cut mirror
+part bad_input
+
+must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m2/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR"
+must "the same command makes the cluster" hactl apply --from "$DIR" --wait "${C[@]}"
+shown <"$W/said"
+holds "    and has verified it" grep 'logs work through each API server' "$W/said"
+sent >"$W/sent"
+holds "    m2 has not got libc6, which it had, and w1 no API server" eval 'grep -q m2.*kubelet "$W/sent" && ! grep /libc6_ "$W/sent" && ! lab ssh w1 ctr -n k8s.io images ls -q | grep apiserver'
+holds "    its images are pinned" lab ssh w1 "ctr -n k8s.io images ls | grep 'kube-proxy:v$K8S .*pinned=pinned'"
+holds "    and no copy is left" lab ssh m2 '! find /var/lib/hactl -size +1M | grep .'
+holds "a second apply copies nothing" eval 'seconds hactl apply --from "$DIR" "${C[@]}" >"$W/times" && ! sent'
+echo "      apply --from: $(cat "$W/times"); apply --install: $(seconds hactl apply --install "${C[@]}" 2>/dev/null); status: $(seconds hactl status "${C[@]}")"
+
+must "the upgrade needs only its directory" hactl upgrade --from "$NEXT" "${C[@]}"
+shown <"$W/said"
+hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
+holds "    all kubelets have the new release" eval '[ "$(kubectl get nodes | grep -c " v$LAB_NEXT")" = 4 ]'
+holds "    only the new kube-proxy is pinned" lab ssh w1 "[ \"\$(ctr -n k8s.io images ls -q labels.hactl==pinned | grep kube-proxy)\" = registry.k8s.io/kube-proxy:v$LAB_NEXT ]"
+holds "verify passes" within 60 hactl verify "${C[@]}"
+
+restore() {
+  must "a snapshot is saved" hactl etcd snapshot "$W/lab.db" "${C[@]}"
+  holds "and restored with the directory's etcdutl" hactl etcd restore "$W/lab.db" --from "$NEXT" --yes-destroy lab "${C[@]}"
+  holds "    which was copied" eval 'sent | grep etcd.tar.gz'
+}
+part restore
