@@ -22,8 +22,7 @@ static int look_addons(struct node *all, struct err *err)
 	struct download *d = all->run->data;
 	AUTO(addons_release_needs) struct addons_needs needs = { .work = d->work };
 
-	if (download_list_images(d, err) < 0 ||
-	    addons_list_needs(d->run, d->order.version, &needs, err) < 0)
+	if (addons_list_needs(d->run, d->order.version, &needs, err) < 0)
 		return -1;
 	strs_add_all(&d->images, &needs.images);
 	for (size_t i = 0; i < needs.places.n; i++) {
@@ -39,7 +38,8 @@ STEP(addons, .name = "download-addons", .doing = "collecting addons", .check = l
 
 static int look_images(struct node *all, struct err *err)
 {
-	return download_images(all->run->data, err);
+	return download_list_images(all->run->data, err) < 0 ? -1 :
+							       download_images(all->run->data, err);
 }
 
 STEP(images, .name = "download-images", .doing = "collecting images", .check = look_images);
@@ -81,11 +81,16 @@ static int finish(struct download *d, struct err *err)
 	k->kubernetes = strs_copy(d->order.version);
 	k->system = strs_copy(d->order.system);
 	k->arch = strs_copy(d->order.arch);
+	k->image_settings = kubeadm_image_settings(d->run->documents);
 	if (kit_write_index(k, err) < 0)
 		return -1;
 	remove_outdated(d);
-	for (size_t i = 0; i < k->n; i++)
+	for (size_t i = 0; i < k->n; i++) {
+		auto_free char *note = buf_text("%s/%s" DOWNLOAD_SUM, d->top, k->v[i].path);
+
+		unlink(note);
 		size += k->v[i].size;
+	}
 	d->run->changed = d->fetched > 0;
 	snprintf(d->request->summary, sizeof(d->request->summary),
 		 "%.200s has Kubernetes %s for %s on %s: %zu files, %d MB", k->dir, k->kubernetes,
@@ -139,18 +144,13 @@ static char *copy_either(const char *given, const char *otherwise)
 	return given || otherwise ? strs_copy(given ? given : otherwise) : NULL;
 }
 
-/* kubeadm checks the address, and would look for a runtime on this machine. */
 static int imagine_node(struct download *d, struct err *err)
 {
 	const struct inventory *inv = d->run->inv;
-	const char *services = run_plane(d->run)->service_subnet;
-	bool is_six = strcspn(services, ":") < strcspn(services, ".");
 
-	d->here = (struct node){ .run = d->run,
-				 .inv = inv->nodes,
-				 .name = inv->nodes->name,
-				 .address = strs_copy(is_six ? "2001:db8::1" : "192.0.2.1"),
-				 .remote = remote_local() };
+	d->here = (struct node){
+		.run = d->run, .inv = inv->nodes, .name = inv->nodes->name, .remote = remote_local()
+	};
 	d->here.remote->root = REMOTE_ROOT_NONE;
 	d->order = (struct machine_order){
 		.node = &d->here,
@@ -173,7 +173,6 @@ static int collect(struct download *d, struct err *err)
 	run_phase(d->run, "download");
 	if (packages(all, err) < 0)
 		return -1;
-	d->here.facts.cri_socket = strs_copy("/run/containerd/containerd.sock");
 	if (addons(all, err) < 0 || images(all, err) < 0 || etcd(all, err) < 0)
 		return -1;
 	return d->kit ? finish(d, err) : 0;
@@ -190,10 +189,10 @@ static void release(struct download *d)
 	machine_release_order(&d->order);
 	remote_close(d->here.remote);
 	facts_release(&d->here.facts);
-	free(d->here.address);
 	kit_free(d->kit);
 	kit_free(d->earlier);
 	strs_release(&d->images);
+	strs_release(&d->of_control_plane);
 	free(d->top);
 	free(d->work);
 }

@@ -16,10 +16,9 @@
 int download_run(struct download *d, const char *script, const struct remote_var *vars,
 		 struct remote_result *res, struct err *err)
 {
-	const struct remote_cmd cmd = { .script = script,
-					.vars = vars,
-					.timeout_ms = d->run->inv->timeouts.install_ms,
-					.private = true }; /* a kubeadm file may have secrets */
+	const struct remote_cmd cmd = {
+		.script = script, .vars = vars, .timeout_ms = REMOTE_NO_TIMEOUT, .private = true
+	}; /* a kubeadm file may have secrets */
 	auto_remote_result struct remote_result own = REMOTE_RESULT_INIT;
 
 	res = res ? res : &own;

@@ -8,22 +8,53 @@
 #include "download/parts.h"
 #include "kit/fetch.h"
 #include "pki/pki.h"
+#include "render/render.h"
 #include "run/send.h"
-#include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 
 #define ETCD_URL "https://github.com/etcd-io/etcd/releases/download"
 #define SUMS_MAX (64 << 10)
+
+/* kubeadm checks the node's address, and would look for a runtime on this machine. */
+static int render(const struct download *d, struct buf *out, struct err *err)
+{
+	const char *services = run_plane(d->run)->service_subnet;
+	const struct render_init in = {
+		.kubeadm = d->order.version,
+		.kubernetes_version = d->order.version,
+		.endpoint = d->run->inv->endpoint,
+		.cert_sans = (const char *const[]){ NULL },
+		.node_name = d->here.name,
+		.advertise_address = strcspn(services, ":") < strcspn(services, ".") ?
+					     "2001:db8::1" :
+					     "192.0.2.1",
+		.cri_socket = "/run/containerd/containerd.sock",
+		.is_imagined = true,
+	};
+
+	buf_reserve(out, 64 << 10);
+	return render_init(d->run->documents, &in, out, err);
+}
+
+/* Call it after the addons' images were added. */
+static void add_image(struct download *d, const char *image)
+{
+	static const char *const names[] = { "/kube-apiserver:", "/kube-controller-manager:",
+					     "/kube-scheduler:", "/etcd:" };
+	auto_free char *name = kit_image_name(image);
+
+	for (size_t i = 0; name && i < sizeof(names) / sizeof(*names); i++)
+		if (strstr(image, names[i]) && !strs_has(&d->images, image))
+			strs_add(&d->of_control_plane, name);
+	strs_add(&d->images, image);
+}
 
 int download_list_images(struct download *d, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_wipe struct buf config = BUF_INIT;
 
-	free(d->here.facts.kubeadm_text);
-	d->here.facts.kubeadm_text = strs_copy(d->order.version);
-	buf_reserve(&config, 64 << 10);
-	if (steps_render_init(d->run, &d->here, d->order.version, &config, err) < 0)
+	if (render(d, &config, err) < 0)
 		return -1;
 	const struct remote_var vars[] = { { "work", d->work },
 					   { "config", buf_str(&config) },
@@ -36,7 +67,7 @@ int download_list_images(struct download *d, struct err *err)
 		return err_wrap(err, "kubeadm cannot list its images");
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
-			strs_add(&d->images, line);
+			add_image(d, line);
 	return 0;
 }
 
@@ -101,19 +132,36 @@ static char *path_of(const struct download *d, const char *image)
 	return buf_text("images/%s-%.*s-%.12s.tar", d->order.arch, len < 60 ? len : 60, last, sum);
 }
 
-static int keep_image(struct download *d, const char *image, struct err *err)
+/* Appends the checksum that the file had when it was downloaded, if that is known. */
+static void recall_sum(const struct download *d, const char *image, const char *note,
+		       struct buf *sum)
 {
 	const struct kit_file *earlier = d->earlier ? kit_find(d->earlier, KIT_IMAGE, image) : NULL;
-	auto_free char *path = path_of(d, image), *place = download_place(d, path, err);
-	bool is_listed = earlier && !strcmp(earlier->path, path);
+	auto_err struct err ignored = ERR_INIT;
+
+	if (file_read(note, 64, sum, &ignored) < 0 && earlier)
+		buf_puts(sum, earlier->sha256);
+}
+
+static int keep_image(struct download *d, const char *image, struct err *err)
+{
+	auto_free char *path = path_of(d, image), *place = download_place(d, path, err),
+		       *note = buf_text("%s/%s" DOWNLOAD_SUM, d->top, path);
+	auto_buf struct buf sum = BUF_INIT;
+	struct kit_file *f;
+	bool is_there;
 
 	if (!place)
 		return -1;
-	if (is_listed && kit_has_file(d->kit, path, earlier->sha256))
-		return kit_add(d->kit, KIT_IMAGE, image, path, earlier->sha256, err);
-	if ((is_listed || access(place, F_OK) < 0) && pull(d, image, place, err) < 0)
+	recall_sum(d, image, note, &sum);
+	is_there = sum.len && kit_has_file(d->kit, path, sum.data);
+	if ((!is_there && pull(d, image, place, err) < 0) ||
+	    kit_add(d->kit, KIT_IMAGE, image, path, is_there ? sum.data : NULL, err) < 0)
 		return -1;
-	return kit_add(d->kit, KIT_IMAGE, image, path, NULL, err);
+	f = &d->kit->v[d->kit->n - 1];
+	f->is_for_control_plane = strs_has(&d->of_control_plane, image);
+	unlink(note);
+	return file_write(note, f->sha256, strlen(f->sha256), 0644, err);
 }
 
 int download_images(struct download *d, struct err *err)
@@ -184,7 +232,7 @@ static int find_sum(struct download *d, const char *release, const char *file, c
 
 int download_etcd(struct download *d, struct err *err)
 {
-	auto_free char *version = etcd_version(&d->images);
+	auto_free char *version = etcd_version(&d->of_control_plane);
 	char sum[65];
 
 	if (!version)

@@ -6,6 +6,9 @@
 #include "kit/kit.h"
 #include "machine/machine.h"
 
+/* Until the index has its checksum, an image has it in a file with this suffix. */
+#define DOWNLOAD_SUM ".sha256"
+
 struct download {
 	struct run *run;
 	struct download_request *request;
@@ -14,7 +17,8 @@ struct download {
 	char *top, *work;           /* absolute; top is NULL if nothing is kept */
 	struct kit *kit, *earlier;  /* NULL if nothing is kept; the latter also without an index */
 	struct strs images;         /* as the cluster names them */
-	int fetched;                /* files */
+	struct strs of_control_plane; /* those of them that workers do not need */
+	int fetched;                  /* files */
 };
 
 /* ---- files.c ---- */

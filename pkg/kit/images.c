@@ -33,14 +33,7 @@ char *kit_image_name(const char *image)
 
 static bool is_for(const struct node *n, const struct kit_file *f)
 {
-	static const char *const of_control_plane[] = {
-		"/kube-apiserver:", "/kube-controller-manager:", "/kube-scheduler:", "/etcd:"
-	};
-
-	for (size_t i = 0; !n->inv->control_plane && i < 4; i++)
-		if (strstr(f->name, of_control_plane[i]))
-			return false;
-	return f->kind == KIT_IMAGE;
+	return f->kind == KIT_IMAGE && (n->inv->control_plane || !f->is_for_control_plane);
 }
 
 /* What the node lists if it has the file's images. The caller frees it. */
@@ -61,7 +54,7 @@ static int run_script(struct node *n, const struct kit *k, const struct kit_file
 	auto_free char *id = f ? id_of(k, f) : NULL;
 	auto_buf struct buf others = BUF_INIT;
 
-	for (size_t i = 0; f && !k->is_loose && i < k->n; i++)
+	for (size_t i = 0; !k->is_loose && i < k->n; i++)
 		if (k->v[i].kind == KIT_IMAGE)
 			buf_printf(&others, "%s ", k->v[i].name);
 	const struct remote_var vars[] = {

@@ -42,6 +42,7 @@ static bool take_file(json_t *entry, struct kit_file *f)
 		return false;
 	f->name = strs_copy(name);
 	f->path = strs_copy(path);
+	f->is_for_control_plane = json_is_true(json_object_get(entry, "controlPlane"));
 	f->size = size;
 	memcpy(f->sha256, sum, sizeof(f->sha256));
 	return true;
@@ -49,18 +50,19 @@ static bool take_file(json_t *entry, struct kit_file *f)
 
 static bool take_index(json_t *index, struct kit *k)
 {
-	const char *kubernetes, *system, *arch;
+	const char *kubernetes, *system, *arch, *settings;
 	auto_err struct err ignored = ERR_INIT;
 	json_t *files;
 
-	if (json_unpack(index, "{s:s, s:s, s:s, s:o}", "kubernetes", &kubernetes, "system", &system,
-			"arch", &arch, "files", &files) < 0 ||
+	if (json_unpack(index, "{s:s, s:s, s:s, s:s, s:o}", "kubernetes", &kubernetes, "system",
+			&system, "arch", &arch, "imageSettings", &settings, "files", &files) < 0 ||
 	    !is_word(kubernetes) || releases_check(kubernetes, &ignored) < 0 || !is_word(system) ||
 	    !is_word(arch) || !json_is_array(files))
 		return false;
 	k->kubernetes = strs_copy(kubernetes);
 	k->system = strs_copy(system);
 	k->arch = strs_copy(arch);
+	k->image_settings = strs_copy(settings);
 	k->v = MUST(calloc(json_array_size(files) + 1, sizeof(*k->v)));
 	while (k->n < json_array_size(files) && take_file(json_array_get(files, k->n), &k->v[k->n]))
 		k->n++;
@@ -139,12 +141,14 @@ int kit_write_index(const struct kit *k, struct err *err)
 
 	for (const struct kit_file *f = k->v; f < k->v + k->n; f++)
 		json_array_append_new(files,
-				      json_pack("{s:s, s:s, s:s, s:I, s:s}", "kind", kinds[f->kind],
-						"name", f->name, "path", f->path, "size",
-						(json_int_t)f->size, "sha256", f->sha256));
-	index = MUST(json_pack("{s:s, s:s, s:s, s:s, s:o}", "format", FORMAT, "kubernetes",
-			       k->kubernetes, "system", k->system, "arch", k->arch, "files",
-			       files));
+				      json_pack("{s:s, s:s, s:s, s:I, s:s, s:o*}", "kind",
+						kinds[f->kind], "name", f->name, "path", f->path,
+						"size", (json_int_t)f->size, "sha256", f->sha256,
+						"controlPlane",
+						f->is_for_control_plane ? json_true() : NULL));
+	index = MUST(json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "format", FORMAT, "kubernetes",
+			       k->kubernetes, "system", k->system, "arch", k->arch, "imageSettings",
+			       k->image_settings, "files", files));
 	auto_free char *dump = MUST(json_dumps(index, JSON_INDENT(1))),
 		       *text = buf_text("%s\n", dump), *path = buf_text("%s/" KIT_INDEX, k->dir);
 

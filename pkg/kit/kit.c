@@ -36,6 +36,7 @@ void kit_free(struct kit *k)
 	free(k->kubernetes);
 	free(k->system);
 	free(k->arch);
+	free(k->image_settings);
 	free(k);
 }
 

@@ -19,8 +19,9 @@ enum kit_kind {
 
 struct kit_file {
 	enum kit_kind kind;
-	char *name; /* a package's, an image's, or where an addon is from */
-	char *path; /* in the kit's directory */
+	char *name;                /* a package's, an image's, or where an addon is from */
+	char *path;                /* in the kit's directory */
+	bool is_for_control_plane; /* an image that workers do not need */
 	int64_t size;
 	char sha256[65]; /* of a loose file: empty until it is needed */
 	int64_t mtime;   /* of a loose file */
@@ -28,9 +29,10 @@ struct kit_file {
 
 struct kit {
 	char *dir;
-	char *kubernetes; /* "v1.34.3" */
-	char *system;     /* "debian-12" */
-	char *arch;       /* "amd64" or "arm64" */
+	char *kubernetes;     /* "v1.34.3" */
+	char *system;         /* "debian-12" */
+	char *arch;           /* "amd64" or "arm64" */
+	char *image_settings; /* see kubeadm_image_settings() */
 	struct kit_file *v;
 	size_t n;
 	bool is_loose; /* the user's own files, without an index */

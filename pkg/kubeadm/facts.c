@@ -151,3 +151,19 @@ bool kubeadm_uses_systemd(const struct kubeadm_facts *f, const char *version)
 	return f->cgroup_driver ? !strcmp(f->cgroup_driver, "systemd") :
 				  releases_get(version)->systemd_cgroups;
 }
+
+char *kubeadm_image_settings(const struct kubeadm_config *c)
+{
+	static const char *const paths[] = { "imageRepository", "dns.imageRepository",
+					     "dns.imageTag", "etcd.local.imageRepository",
+					     "etcd.local.imageTag" };
+	const struct yaml_node *cluster = root_of(c, CLUSTER);
+	auto_strs struct strs all = STRS_INIT;
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+		if (text(cluster, paths[i]))
+			strs_printf(&all, "%s: %s", paths[i], text(cluster, paths[i]));
+	if (cluster && yaml_find(cluster, "etcd.external"))
+		strs_add(&all, "etcd.external");
+	return all.n ? strs_join(&all, ", ") : strs_copy("kubeadm's defaults");
+}

@@ -61,6 +61,8 @@ struct kubeadm_facts {
 };
 /* c may be NULL, for the defaults. The strings are borrowed from c. */
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
+/* Describes the settings that choose its images. c may be NULL. The caller frees it. */
+char *kubeadm_image_settings(const struct kubeadm_config *c);
 /* Returns whether the kubelets that this release of kubeadm configures use systemd's cgroups. */
 bool kubeadm_uses_systemd(const struct kubeadm_facts *f, const char *version);
 

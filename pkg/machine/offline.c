@@ -2,9 +2,12 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/file.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
+
+#define LIST_MAX (4 << 20)
 
 int machine_check_kit_version(const struct run *r, const char *version, struct err *err)
 {
@@ -50,36 +53,13 @@ static int check_packages(const struct kit *k, const struct strs *names, struct 
 	return 0;
 }
 
-int machine_check_kit(struct machine *m, struct err *err)
-{
-	struct run *r = m->node->run;
-	const char *repository = r->kubeadm.image_repository;
-	auto_free char *proxy = buf_text("%s/kube-proxy:%s", repository, r->kit->kubernetes),
-		       *image = kit_image_name(proxy), *what = buf_text("the image %s", proxy);
-	bool needs_packages = m->names.n || m->extras.n;
-	int rc;
-
-	if (check_system(m, needs_packages, err) < 0 ||
-	    check_packages(r->kit, &m->names, err) < 0 ||
-	    check_packages(r->kit, &m->extras, err) < 0)
-		return -1;
-	if (*repository && image && !kit_find(r->kit, KIT_IMAGE, image))
-		return kit_lacks(r->kit, what, err);
-	rc = kit_has_images(m->node, r->kit, err);
-	if (rc < 0 || (rc && !needs_packages))
-		return rc < 0 ? -1 : 0;
-	pthread_mutex_lock(&r->lock);
-	rc = kit_check(r->kit, err);
-	pthread_mutex_unlock(&r->lock);
-	return rc;
-}
-
 static const char *file_name(const struct kit_file *f)
 {
 	return strchr(f->path, '/') + 1;
 }
 
-static int list_needed(const struct machine *m, struct remote_result *res, struct err *err)
+static int list_needed(const struct machine *m, const char *list, struct remote_result *res,
+		       struct err *err)
 {
 	const struct kit *k = m->node->run->kit;
 	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
@@ -88,14 +68,68 @@ static int list_needed(const struct machine *m, struct remote_result *res, struc
 	for (const struct kit_file *f = k->v; f < k->v + k->n; f++)
 		if (f->kind == KIT_PACKAGE)
 			buf_printf(&files, "%s ", file_name(f));
-	const struct remote_var vars[] = {
-		{ "files", buf_str(&files) },     { "names", names },     { "extras", extras },
-		{ "version", k->kubernetes + 1 }, { "kit", MACHINE_KIT }, { NULL, NULL }
-	};
+	const struct remote_var vars[] = { { "files", buf_str(&files) },
+					   { "names", names },
+					   { "extras", extras },
+					   { "version", k->kubernetes + 1 },
+					   { "kit", MACHINE_KIT },
+					   { "list", list },
+					   { NULL, NULL } };
 
-	return machine_run(m->node,
-			   &(struct machine_script){ "machine-needs.sh", NULL, vars, true }, res,
-			   err);
+	if (machine_run(m->node, &(struct machine_script){ "machine-needs.sh", NULL, vars, true },
+			res, err) < 0)
+		return machine_tell_plainly(res, err);
+	return 0;
+}
+
+/* Lets apt find out whether the kit's packages fit those that the node has. */
+static int rehearse(const struct machine *m, struct err *err)
+{
+	const struct kit *k = m->node->run->kit;
+	const struct kit_file *f = kit_find(k, KIT_PACKAGE_LIST, NULL);
+	auto_free char *path = f ? buf_text("%s/%s", k->dir, f->path) : NULL;
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_buf struct buf list = BUF_INIT;
+
+	if (!f)
+		return kit_lacks(k, "the list of its packages", err);
+	if (strcmp(machine_fact(m, "manager"), "apt"))
+		return 0;
+	return file_read(path, LIST_MAX, &list, err) < 0 ?
+		       -1 :
+		       list_needed(m, buf_str(&list), &res, err);
+}
+
+static int check_image_settings(const struct run *r, struct err *err)
+{
+	auto_free char *settings = kubeadm_image_settings(r->documents);
+
+	if (r->file_ignored || !strcmp(settings, r->kit->image_settings))
+		return 0;
+	return err_set(err, ERR_USAGE,
+		       "%s has the images for %s, but the cluster uses %s; run 'hactl download' on "
+		       "it with "
+		       "this kubeadm file",
+		       r->kit->dir, r->kit->image_settings, settings);
+}
+
+int machine_check_kit(struct machine *m, struct err *err)
+{
+	struct run *r = m->node->run;
+	bool needs_packages = m->names.n || m->extras.n;
+	int rc;
+
+	if (check_image_settings(r, err) < 0 || check_system(m, needs_packages, err) < 0 ||
+	    check_packages(r->kit, &m->names, err) < 0 ||
+	    check_packages(r->kit, &m->extras, err) < 0)
+		return -1;
+	rc = kit_has_images(m->node, r->kit, err);
+	if (rc < 0 || (rc && !needs_packages))
+		return rc < 0 ? -1 : 0;
+	pthread_mutex_lock(&r->lock);
+	rc = kit_check(r->kit, err);
+	pthread_mutex_unlock(&r->lock);
+	return rc == 0 && needs_packages ? rehearse(m, err) : rc;
 }
 
 int machine_send_packages(const struct machine *m, struct err *err)
@@ -108,7 +142,7 @@ int machine_send_packages(const struct machine *m, struct err *err)
 	if (!list)
 		return kit_lacks(k, "the list of its packages", err);
 	if (kit_send(n, "install", k, list, MACHINE_KIT "/Packages", err) < 0 ||
-	    list_needed(m, &res, err) < 0)
+	    list_needed(m, "", &res, err) < 0)
 		return -1;
 	auto_free char *needed = buf_text("\n%s", buf_str(&res.out));
 

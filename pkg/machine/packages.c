@@ -40,6 +40,7 @@ int machine_list_patches(struct node *n, const char *version, struct strs *out, 
 	if (machine_survey(&m, err) < 0)
 		return -1;
 	strs_add(&m.names, "kubeadm");
+	strs_add(&m.names, "kubelet");
 	if (n->run->kit && machine_check_kit(&m, err) < 0)
 		return -1;
 	if (!releases_is_exact(version) || !machine_uses_own_source(&m))

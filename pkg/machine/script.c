@@ -69,7 +69,9 @@ static struct remote_cmd command(const struct node *n, const struct machine_scri
 	return (struct remote_cmd){ .script = buf_str(script),
 				    .vars = s->vars,
 				    .name = s->name,
-				    .timeout_ms = n->run->inv->timeouts.install_ms };
+				    .timeout_ms = n->machine && n->machine->imagined ?
+							  REMOTE_NO_TIMEOUT :
+							  n->run->inv->timeouts.install_ms };
 }
 
 int machine_run(struct node *n, const struct machine_script *s, struct remote_result *res,

@@ -9,6 +9,8 @@
 static int check(const struct kubeadm_config *user, const struct render_init *in,
 		 const struct completion_node *n, struct err *err)
 {
+	if (in->is_imagined)
+		return 0;
 	if (completion_check(user, CLUSTER, "controlPlaneEndpoint", in->endpoint,
 			     "the endpoint in hactl.yaml", same_endpoint, err) < 0 ||
 	    completion_check(user, CLUSTER, "kubernetesVersion", in->kubernetes_version,
@@ -64,7 +66,9 @@ static int complete(struct completion *c, const struct render_init *in,
 	if (completion_node(c, n) < 0 ||
 	    completion_default(c, CLUSTER, "clusterName", in->cluster_name) < 0 ||
 	    completion_default(c, CLUSTER, "networking.podSubnet", in->pod_subnet) < 0 ||
-	    set_version(c, in->kubernetes_version) < 0 ||
+	    (in->is_imagined ?
+		     completion_set(c, CLUSTER, "kubernetesVersion", in->kubernetes_version) :
+		     set_version(c, in->kubernetes_version)) < 0 ||
 	    completion_set(c, CLUSTER, "controlPlaneEndpoint", in->endpoint) < 0)
 		return -1;
 	if (in->certificates_dir &&

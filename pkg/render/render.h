@@ -20,6 +20,7 @@ struct render_init {
 	const char *const *ignore_preflight_errors; /* ends in NULL; may be NULL */
 	const char *certificates_dir;               /* takes the place of the user's; may be NULL */
 	const char *pod_subnet;                     /* may be NULL */
+	bool is_imagined; /* the node does not exist, and kubernetes_version replaces the user's */
 };
 
 /*

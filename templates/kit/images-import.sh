@@ -13,7 +13,8 @@ c() { ctr ${socket:+--address "${socket#unix://}"} -n k8s.io images "$@"; }
 case $socket in
 *crio*) # podman shares its images with CRI-O
 	has podman || fail "its runtime is CRI-O, and hactl needs podman to give it images; install podman"
-	names() { podman images --noheading --digests --format '{{.Repository}}:{{.Tag}}'; }
+	case $others in *@*) fail "CRI-O cannot take an image that is named by its digest; use a tag, for Cilium with useDigest: false" ;; esac
+	names() { podman images --noheading --format '{{.Repository}}:{{.Tag}}'; }
 	load() { podman load -q -i "$file"; }
 	tag() { podman tag "$1" "$2"; }
 	pin() { :; }

@@ -2,6 +2,7 @@
 # In: ports (TCP ports for everyone), sources (the nodes' addresses and the cluster's subnets, which may reach all ports),
 # subnets (those of pods, whose packets are forwarded), address (the node's own), whole (yes: sources lacks none), joined.
 # shellcheck disable=SC2086 # lists
+# shellcheck disable=SC2046 # lists
 set -e
 # only_in LIST OTHER
 only_in() { for word in $1; do printf '%s\n' $2 | grep -qxF "$word" || echo "$word"; done; }

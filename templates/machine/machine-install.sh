@@ -3,6 +3,7 @@
 # those that are held stay so), extras (other packages), for each source to add NAME_url and NAME_key, and kit (a
 # directory that takes the place of all sources, and is then deleted; may be empty).
 # shellcheck disable=SC2086,SC2046 # lists
+# shellcheck disable=SC2015 # 'A && B || C' is meant
 set -e
 [ $manager != none ] || fail "hactl cannot install packages on this system"
 
@@ -27,7 +28,7 @@ follow_own_sources() {
 }
 
 # Installs what the two files name.
-complete() {
+install_noted() {
 	specs=$(cat $preparing 2>/dev/null) || :
 	if [ -e $installing ]; then
 		read -r release list <$installing
@@ -45,11 +46,11 @@ complete() {
 	return $status
 }
 
-[ -z "$kit" ] || pm use_kit "$kit"
+[ -z "${kit:=}" ] || pm use_kit "$kit"
 pm repair
 downgrades=''
 if [ -z "$names$extras" ]; then
-	complete || [ ! -e $installing ] # the user may have installed newer ones since
+	install_noted || [ ! -e $installing ] # the user may have installed newer ones since
 	exit
 fi
 case " $extras " in *' ca-certificates '*) # for the sources that follow
@@ -70,5 +71,5 @@ if [ "$extras" ]; then write $preparing "$extras"; elif [ "$holds" = yes ]; then
 $(if [ "$holds" = yes ]; then printf '%s\n' $names; else pm held $names; tail -n +2 $installing 2>/dev/null; fi)"
 # shellcheck disable=SC2034 # for apt_install
 downgrades=yes
-complete
+install_noted
 [ -z "$kit" ] || rm -rf "$kit"

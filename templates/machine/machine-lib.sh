@@ -1,6 +1,7 @@
 # Comes before each script of pkg/machine.
 # In: how (check or apply, for scripts that have both), proxy and no_proxy (may be empty). On the operator's machine,
 # imagined has what /etc/os-release would say, and manager and arch are set.
+# shellcheck disable=SC2015 # 'A && B || C' is meant
 set -u
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin

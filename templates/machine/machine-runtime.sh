@@ -1,6 +1,7 @@
 # Configures and starts the containerd of a node that has not joined. One that works without hactl's settings keeps its own.
 # In: systemd (true or false), repository (of Kubernetes' images; may be empty), more (the user's lines), plugin (its name,
 # or empty).
+# shellcheck disable=SC3013 # dash has -nt
 set -e
 f=/etc/containerd/config.toml cri='plugins."io.containerd.grpc.v1.cri"' restart=''
 

@@ -1,4 +1,5 @@
 # Prints what the installer must know about a node, as lines of key=value. Changes nothing. Comes after pm.sh.
+# shellcheck disable=SC2015,SC2086 # 'A && B || C' is meant; lists and plain words
 put() { printf '%s=%s\n' "$1" "$2"; }
 put manager $manager
 (system && put id "$ID" && put like "${ID_LIKE:-}" && put major "$major")

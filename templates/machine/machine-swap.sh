@@ -1,4 +1,5 @@
 # Turns swap off, also for the next boot.
+# shellcheck disable=SC2016,SC2046 # another shell or awk expands it; lists
 set -e
 swaps='!/^[ \t]*#/ && $3 == "swap"'
 if [ -f /etc/fstab ] && [ "$(awk "$swaps" /etc/fstab)" ] && change "comment out the swap in /etc/fstab"; then

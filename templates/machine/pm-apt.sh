@@ -1,4 +1,5 @@
 # pm.sh for Debian and Ubuntu.
+# shellcheck disable=SC2086 # lists and plain words
 
 # apt_option NAME VALUE: for the rest of the script.
 apt_option() { export APT_CONFIG="$tmp/apt.conf" && printf '%s "%s";\n' "$1" "$2" >>"$APT_CONFIG"; }
@@ -61,12 +62,14 @@ apt_use_kit() {
 	apt_option Dir::State::Lists "$tmp/lists"
 	apt_option Dir::Cache "$tmp"
 	apt_option APT::Sandbox::User root
+	apt_option APT::Get::Remove false # a package of the user that the kit cannot upgrade along
 	said=$(apt-get -q update 2>&1) || fail "$said"
 }
 apt_lacks() {
 	all=$1 && shift
 	said=$(apt-get -s install --fix-broken --no-install-recommends --allow-change-held-packages --allow-downgrades "$@" 2>&1) ||
-		fail "$(echo "$said" | grep -E '^E:|Depends:' | head -n 3)"
+		fail "its packages do not fit those of the download ($(echo "$said" | sed -n '/be REMOVED/{N; s/\n//p}; /Depends:/p; s/^E: //p' |
+			head -n 2 | tr -s ' \n' ' ' | sed 's/^ //; s/ $//')); run 'hactl download' again, or update the node"
 	for name in $(echo "$said" | sed -n 's/^Inst \([^ :]*\).*/\1/p'); do
 		for file in $all; do [ "${file%%_*}" != "$name" ] || echo "$file"; done
 	done

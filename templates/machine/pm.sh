@@ -13,6 +13,7 @@
 #   lacks FILES SPEC...     prints those of its files that an installation needs
 #   repair                  after a power cut
 # NAME is kubernetes or containerd. URL is like .../core:/stable:/v1.34, or .../linux.
+# shellcheck disable=SC2015,SC2034 # 'A && B || C' is meant; other files use these variables
 export DEBIAN_FRONTEND=noninteractive ZYPP_LOCK_TIMEOUT=600
 export NEEDRESTART_SUSPEND=1 # it would restart services on several nodes at once
 [ -z "$proxy" ] || export http_proxy="$proxy" https_proxy="$proxy" no_proxy="$no_proxy"

@@ -4,6 +4,7 @@
 #   serve:   answers on the port $port until the pod ends
 #   connect: prints "ADDRESS ok", or "ADDRESS large" if only large packets are lost, for each of $addresses that answers
 #   resolve: prints the pod's name server, and the address that it gives for the Service kubernetes
+# shellcheck disable=SC2013 # paths without spaces
 SIZE=20000 # of an answer: more than any packet has
 
 if [ "$how" = image ]; then

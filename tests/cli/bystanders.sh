@@ -1,5 +1,6 @@
 #!/bin/sh
 # 'hactl remove' of a control-plane node skips a worker whose host key is unknown. A key that has changed stops it.
+# shellcheck disable=SC1091,SC2015,SC2154 # not found from here; 'A && B || C' is meant; lib.sh sets them
 . "${0%/*}/lib.sh"
 
 needs_root "hactl cannot read a node's state"

@@ -1,9 +1,10 @@
 # hactl download with the real apt, from a small mirror on loopback, and what --from refuses before it connects.
+# shellcheck disable=SC2015,SC2016,SC2086 # 'A && B || die' is meant; no word has a space
 . "$(dirname "$0")/lib.sh"
 
 url=http://127.0.0.1:$port k8s=www/core:/stable:/v1.34/deb arch=$(dpkg --print-architecture)
 export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" PATH="$work/bin:$PATH" no_proxy=127.0.0.1
-mkdir -p -m 700 gnupg bin $k8s www/debian/dists/trixie/main/binary-$arch www/etcd/v3.6.5
+mkdir -m 700 gnupg && mkdir -p bin $k8s www/debian/dists/trixie/main/binary-$arch www/etcd/v3.6.5
 gpg -q --batch --passphrase '' --quick-gen-key mirror ed25519 sign never
 gpg --export --armor >key.asc
 
@@ -84,6 +85,12 @@ echo >>kit/packages/kmod_1_$arch.deb
 for image in kit/images/*-pause-*; do echo >>"$image"; done
 downloads kit
 [ "$(grep -c '\.deb ' requests) $(wc -l <pulled)" = '2 1' ] || die "again: $(cat requests pulled)"
+rm kit/index.json && truncate -s 512 kit/images/*-pause-*
+downloads kit
+grep -q pause pulled || die "an image that is cut off counts, because no index has its checksum"
+printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: ClusterConfiguration' 'kubernetesVersion: v1.34.2' --- \
+	'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: InitConfiguration' 'localAPIEndpoint: {advertiseAddress: 127.0.0.1}' >kubeadm.yaml
+echo 'kubeadm: {config: kubeadm.yaml}' >>hactl.yaml
 touch kit/packages/mine
 downloads kit --kubernetes-version 1.34
 [ "$(cd kit/packages && echo kubelet_* mine*)" = "kubelet_1.34.3-1.1_$arch.deb mine" ] || die "$(ls kit/packages)"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # The fields of hactl.yaml for the network plugin, addons, mirrors and the proxy.
+# shellcheck disable=SC1091,SC2015 # not found from here; 'A && B || C' is meant
 . "${0%/*}/lib.sh"
 
 hactl config init --vip 192.0.2.9 --network-plugin none 192.0.2.11 | grep -v '^networkPlugin:' >base

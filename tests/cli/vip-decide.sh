@@ -1,5 +1,6 @@
 #!/bin/sh
 # Which node may hold the VIP: the table of tests/vip/cases, played to the decision without a network or a clock.
+# shellcheck disable=SC1091,SC2154 # not found from here; lib.sh sets them
 . "${0%/*}/lib.sh"
 
 bash "$tests/vip/play.sh" <"$tests/vip/cases"

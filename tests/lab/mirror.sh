@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Hosts with only systemd and sshd, and the mirror from which they get the rest; sourced by ./lab.
+# shellcheck disable=SC1091,SC2016,SC2030,SC2031,SC2034,SC2153 # not found from here; another shell or awk expands it; a subshell on purpose; other files use these variables; lab sets it
 
 BARE=$CACHE/bare
 MIRROR=$CACHE/mirror-$PARTS   # what does not depend on the release of Kubernetes
@@ -164,7 +165,7 @@ build_mirror() {
 etcd_release() {
   local version name
   version=v$(sed -n 's#.*/etcd:\([0-9.]*\).*#\1#p' "$CACHE/$1/references") name=etcd-$version-linux-amd64
-  mkdir -p "$RUN/www/etcd/$version" && cd "$_"
+  mkdir -p "$RUN/www/etcd/$version" && cd "$_" || return
   tar -cC "$ROOTFS/usr" --transform "s/^bin/$name/" --ignore-failed-read bin/etcd{ctl,utl} 2>/dev/null | gzip -1n >"$name.tar.gz"
   sha256sum "$name.tar.gz" >SHA256SUMS
 }

@@ -2,6 +2,7 @@
 # Bare hosts of other kinds join one cluster: m1 has firewalld, w1 has ufw, and w2
 # has dnf and calls itself RHEL 9. With VM=1, w3 is a QEMU guest with swap, which then reboots.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
+# shellcheck disable=SC2016 # another shell or awk expands it
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
 install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${*:2}"; }

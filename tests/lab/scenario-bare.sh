@@ -3,6 +3,7 @@
 # power cut during the installation is survived, and `hactl verify` names each broken link.
 #   scenario-bare.sh [refusals|power|failover|links|addons...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
+# shellcheck disable=SC2016 # another shell or awk expands it
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
 parts=" ${*:-refusals power failover links addons} "

@@ -2,6 +2,7 @@
 # The VIP moves only if that gains something: not on an overbooked host, not if its check dies, not in an upgrade unless
 # hactl asks for it. The cluster is made by an earlier hactl, and gets the present files without an outage.
 #   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart|upgrade...]     only these parts
+# shellcheck disable=SC2016 # another shell or awk expands it
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -126,6 +127,7 @@ must "apply gives it the present files" hactl apply "${C[@]}"
 sleep 3
 holds "    and status has no complaint about the VIP" eval '! hactl status "${C[@]}" | grep -E "VIP.s check|keepalived is not"'
 stayed "$from"
+# shellcheck disable=SC2048 # words
 no_request_failed "$from"
 for part in ${*:-cost overbooked starved watcher unwanted restart upgrade}; do
   holds "all is well before" within 120 well && "$part"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Bare hosts that cannot reach the mirror become a cluster from a directory of `hactl download`, are restored, and get
 # the next release from another directory.
+# shellcheck disable=SC2012,SC2015,SC2016 # plain names; 'A && B || C' is meant; another shell or awk expands it
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -18,7 +19,7 @@ killed_when() {
   return $status
 }
 state() { lab ssh m1 'dpkg -l | cksum; ls /var/lib/hactl /etc/containerd 2>&1'; }
-sent() { cat "$(ls -t "$W"/home/.local/state/hactl/lab/log/* | head -n 1)" | grep ': send .*status'; }
+sent() { grep ": send .*status" "$(ls -t "$W"/home/.local/state/hactl/lab/log/* | head -n 1)"; }
 seconds() { local begun; begun=$(date +%s%3N) && "$@" >/dev/null && echo "$(($(date +%s%3N) - begun)) ms"; }
 
 bad_input() {
