@@ -97,8 +97,8 @@ dnf_open() {
 		sources=$sources,/etc/yum.repos.d
 	fi
 	case $arch in amd64) machine=x86_64 ;; *) machine=aarch64 ;; esac
-	dnf() {
-		command dnf -q -y "$ALL" --setopt=reposdir="$sources" --setopt=cachedir="$work/cache" --setopt=logdir="$work" \
+	dnf() { # Debian enables the plugin local, which would copy the packages
+		command dnf -q -y --disableplugin=local "$ALL" --setopt=reposdir="$sources" --setopt=cachedir="$work/cache" --setopt=logdir="$work" \
 			--setopt=install_weak_deps=0 --setopt='*.skip_if_unavailable=0' --releasever="$major" --forcearch=$machine "$@"
 	}
 	dnf makecache >&2

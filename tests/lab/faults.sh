@@ -62,7 +62,7 @@ rebooted() { local id; id=$(boot_id "$1"); [ -n "$id" ] && [ "$id" != "$2" ] && 
 # Without two of three members there is no quorum. The VIP stays, and the API is back soon after the quorum.
 LOST=${LOST:-60}
 quorum_() {   # needs `watch` and `watch_holders`
-  local at=$1 others from
+  local at=$1 others from lasted=$SECONDS
   others=$(echo m1 m2 m3 | tr ' ' '\n' | grep -vx "$at")
   (for n in $others; do cut_etcd "$n" & done; wait)   # in between, the VIP would have a reason to move
   from=$(now)
@@ -70,15 +70,16 @@ quorum_() {   # needs `watch` and `watch_holders`
   holds "the quorum is lost for $LOST s: the VIP stays on $at" no_more "$(moves_since "$from")" 0 || why_moved "$at" "$from"
   for n in $others; do mend_etcd "$n"; done
   within 60 has_leader "$at" || fail "etcd has a leader again"
+  lasted=$((SECONDS - lasted))   # TCP may try again much later, and kubelets end their API servers after 70 s
   from=$(now)
   within 120 answers "$VIP"
   sleep 5
   gone_since "$from"
   # The API servers need a moment themselves, which the VIP must not make much longer.
   holds "    and the API is back $back ms after the quorum" no_more "$back" 20000
-  [ "$LOST" -gt 60 ] || holds "    $total ms after another API server" no_more "$total" 1000
+  [ "$lasted" -gt 70 ] || holds "    $total ms after another API server" no_more "$total" 1000
   # After a long time, all API servers restart, and the first one that serves may get the VIP.
-  if [ "$LOST" -le 60 ]; then
+  if [ "$lasted" -le 70 ]; then
     holds "    with the VIP where it was" [ "$(holders)" = "$at" ] || why_moved "$at" "$from"
   else
     holds "    with one holder" one_holder
