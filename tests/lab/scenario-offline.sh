@@ -1,11 +1,14 @@
 #!/bin/bash
 # Bare hosts that cannot reach the mirror become a cluster from a directory of `hactl download`, are restored, and get
 # the next release from another directory.
+#   scenario-offline.sh [bad_input|upgrade|restore...]     only these parts, and the creation
 # shellcheck disable=SC2012,SC2015,SC2016 # plain names; 'A && B || C' is meant; another shell or awk expands it
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
+parts=" ${*:-bad_input upgrade restore} "
+part() { [[ $parts != *" $1 "* ]] || "$1"; }
 DIR=$W/a:\ directory NEXT=$W/next
 
 # killed_when TEST COMMAND...: hactl is killed as soon as the shell's TEST holds.
@@ -63,16 +66,19 @@ holds "    and no copy is left" lab ssh m2 '! find /var/lib/hactl -size +1M | gr
 holds "a second apply copies nothing" eval 'seconds hactl apply --from "$DIR" "${C[@]}" >"$W/times" && ! sent'
 echo "      apply --from: $(cat "$W/times"); apply --install: $(seconds hactl apply --install "${C[@]}" 2>/dev/null); status: $(seconds hactl status "${C[@]}")"
 
-must "the upgrade needs only its directory" hactl upgrade --from "$NEXT" "${C[@]}"
-shown <"$W/said"
-hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
-holds "    all kubelets have the new release" eval '[ "$(kubectl get nodes | grep -c " v$LAB_NEXT")" = 4 ]'
-holds "    only the new kube-proxy is pinned" lab ssh w1 "[ \"\$(ctr -n k8s.io images ls -q labels.hactl==pinned | grep kube-proxy)\" = registry.k8s.io/kube-proxy:v$LAB_NEXT ]"
-holds "verify passes" within 60 hactl verify "${C[@]}"
+upgrade() {
+  must "the upgrade needs only its directory" hactl upgrade --from "$NEXT" "${C[@]}"
+  shown <"$W/said"
+  hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
+  holds "    all kubelets have the new release" eval '[ "$(kubectl get nodes | grep -c " v$LAB_NEXT")" = 4 ]'
+  holds "    only the new kube-proxy is pinned" lab ssh w1 "[ \"\$(ctr -n k8s.io images ls -q labels.hactl==pinned | grep kube-proxy)\" = registry.k8s.io/kube-proxy:v$LAB_NEXT ]"
+  holds "verify passes" within 60 hactl verify "${C[@]}"
+}
+part upgrade
 
 restore() {
   must "a snapshot is saved" hactl etcd snapshot "$W/lab.db" "${C[@]}"
-  holds "and restored with the directory's etcdutl" hactl etcd restore "$W/lab.db" --from "$NEXT" --yes-destroy lab "${C[@]}"
+  holds "and restored with the directory's etcdutl" hactl etcd restore "$W/lab.db" --from "$DIR" --yes-destroy lab "${C[@]}"
   holds "    which was copied" eval 'sent | grep etcd.tar.gz'
 }
 part restore
