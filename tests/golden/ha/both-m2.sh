@@ -364,7 +364,7 @@ ask_all() {
 look() {
 	local name look_ms=$((holds ? LOOK_MS : BACKUP_LOOK_MS))
 	! every $look_ms own || { ask own && heard_nothing; }
-	pause_ms=$((waits ? HURRY_MS / 2 : ${due[own]} + look_ms - now))
+	pause_ms=$((waits ? HURRY_MS / 2 : due[own] + look_ms - now))
 	! { has_doubt || has_rival; } || { ask_all; pause_ms=$((holds ? HURRY_MS / 2 : 250)); }
 	((!holds)) || ! every 20000 warm || for name in again "${!others[@]}"; do ask "$name"; done # a starved node needs seconds to connect
 	((!aside)) || { ! every 500 entry || ask entry; pause_ms=250; }
