@@ -1,12 +1,12 @@
 #!/bin/bash
 # Hosts with only systemd and sshd become a cluster with working pods. Bad input is refused before anything changes, a
 # power cut during the installation is survived, and `hactl verify` names each broken link.
-#   scenario-bare.sh [refusals|power|failover|links|addons...]     only these parts
+#   scenario-bare.sh [refusals|proxy|power|failover|links|addons...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 # shellcheck disable=SC2016 # another shell or awk expands it
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
-parts=" ${*:-refusals power failover links addons} "
+parts=" ${*:-refusals proxy power failover links addons} "
 part() { [[ $parts != *" $1 "* ]] || "$1"; }
 
 with() { sed "$1" "$W/hactl.yaml" >"$W/other.yaml" && hactl "${@:2}" --config "$W/other.yaml"; }   # with SED COMMAND...
@@ -44,6 +44,26 @@ h.ThreadingHTTPServer(("", 8403), Refuses).serve_forever()' 2>/dev/null &
   refuses 1 "a second plugin" 'w1: has another network plugin.*87-podman' -- hactl apply --install "${C[@]}"
   lab ssh w1 'rm -r /etc/cni'
   holds "nothing has changed" diff "$W/before" <(state)
+}
+
+# The mirror has a name that only the proxy knows.
+proxy() {
+  exec_op python3 -c 'import base64, http.server as h, urllib.request as u
+class Proxy(h.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if self.headers["Proxy-Authorization"] != "Basic " + base64.b64encode(b"me:hunter2").decode():
+            return self.send_error(407)
+        try:
+            body = u.build_opener(u.ProxyHandler({})).open(self.path.replace("hidden.lab", "10.230.255.2")).read()
+        except u.HTTPError as e:
+            return self.send_error(e.code)
+        self.send_response(200), self.send_header("Content-Length", len(body)), self.end_headers(), self.wfile.write(body)
+h.ThreadingHTTPServer(("", 3128), Proxy).serve_forever()' 2>/dev/null &
+  disown
+  echo http://me:hunter2@10.230.255.1:3128 >"$W/proxy"
+  refuses 6 "nodes read a source through a proxy with a password" 'would add the source http://hidden.lab' 'hactl-proxy.env' -- \
+    with "/^  kubernetes:/s/10.230.255.2/hidden.lab/; \$a proxy: {urlFile: $W/proxy}" apply --install --dry-run
+  holds "    which is in no log" eval '! grep -r hunter2 "$W/home"'
 }
 
 power() {
@@ -125,6 +145,7 @@ K
 
 fresh --bare 3 1
 part refusals
+part proxy
 part power
 must "one command makes the cluster" hactl apply --install --wait "${C[@]}"
 holds "    and has verified it" grep 'logs work through each API server' "$W/said"
