@@ -46,7 +46,7 @@ static bool is_label(const char *s)
 
 static bool is_exception(const char *s)
 {
-	return has_only(s, ALNUM ".-_:/*", 253);
+	return has_only(s, ALNUM ".-_:/", 253);
 }
 
 static bool is_registry(const char *s)
@@ -69,8 +69,9 @@ static const struct inv_rule label_rule = {
 	"^[a-z0-9-]{1,50}$",
 	is_label,
 };
-static const struct inv_rule exception_rule = { "a host, a domain or a subnet", NULL,
-						is_exception };
+static const struct inv_rule exception_rule = {
+	"a host, a subnet, or a domain such as .example.com", NULL, is_exception
+};
 static const struct inv_rule registry_rule = { "a registry such as registry.k8s.io", NULL,
 					       is_registry };
 

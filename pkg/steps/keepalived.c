@@ -65,6 +65,8 @@ static bool is_left_alone(struct node *n)
 
 	if (n->target || (*n->facts.keepalived && (!*foreign || n->run->opt.replaces_files)))
 		return false;
+	if (!*foreign && n->run->opt.install && !n->facts.has_kubelet_conf)
+		return true; /* it gets keepalived when it joins */
 	run_warn(n,
 		 *foreign ? "skipped: hactl did not write %s in /etc/keepalived" :
 			    "skipped: keepalived is not installed%s",

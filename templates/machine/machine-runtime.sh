@@ -38,7 +38,7 @@ replace() { # TEXT
 	restart=yes
 }
 
-has containerd 2>/dev/null || { change "configure and start containerd" || exit 0; }
+has containerd 2>/dev/null || { change "configure and start containerd${proxy:+, with the proxy}" || exit 0; }
 if is_ours $f || [ "$more" ]; then
 	replace "$(settings)"
 	[ -e /etc/crictl.yaml ] || updates /etc/crictl.yaml "$OURS

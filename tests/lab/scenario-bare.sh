@@ -61,7 +61,7 @@ class Proxy(h.BaseHTTPRequestHandler):
 h.ThreadingHTTPServer(("", 3128), Proxy).serve_forever()' 2>/dev/null &
   disown
   echo http://me:hunter2@10.230.255.1:3128 >"$W/proxy"
-  refuses 6 "nodes read a source through a proxy with a password" 'would add the source http://hidden.lab' 'hactl-proxy.env' -- \
+  refuses 6 "nodes read a source through a proxy with a password" 'would add the source http://hidden.lab' 'with the proxy' -- \
     with "/^  kubernetes:/s/10.230.255.2/hidden.lab/; \$a proxy: {urlFile: $W/proxy}" apply --install --dry-run
   holds "    which is in no log" eval '! grep -r hunter2 "$W/home"'
 }

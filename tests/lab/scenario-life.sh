@@ -102,9 +102,9 @@ nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/
 replace() {
   lab kill m2
   lab replace m4
-  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/; /^kubernetesVersion:/d" "$W/hactl.yaml"
   must "m2 is dead; m4 replaces it, and gets the release of the cluster" hactl replace --install --dead m2 m4 --yes --accept-new-host-keys "${C[@]}"
-  sed -i '/name: m2,/d; /^kubernetesVersion:/d' "$W/hactl.yaml"
+  sed -i '/name: m2,/d' "$W/hactl.yaml"
   give_etcdctl m4
   holds "all run $LAB_NEXT" within $PATIENCE all_run "v$LAB_NEXT"
   holds "the API lists m4 in the place of m2" nodes_are m1 m3 m4 w1
