@@ -4,6 +4,8 @@
 #include "kube/client.h"
 #include "kube/dns.h"
 
+#define DNS_PODS "/api/v1/namespaces/kube-system/pods"
+
 /* All that kubeadm has written since 1.13, with the API's defaults. A list also holds the choices
  * for a single value, and true stands for a field that is compared elsewhere, or not at all. */
 static const char known_pod[] =
@@ -200,4 +202,40 @@ int kube_dns_edits(struct kube *k, struct strs *out, struct err *err)
 	compare_fields(spec, known_spec, out);
 	find_missing(pod, container, out);
 	return 0;
+}
+
+/* Returns one of its pods if there are several, and all are on one node. Borrowed. */
+static const json_t *find_crowded(const json_t *list)
+{
+	const json_t *pod, *found = NULL;
+	const char *place = NULL;
+
+	JSON_EACH(pod, json_object_get(list, "items")) {
+		const char *node = kube_text(json_object_get(pod, "spec"), "nodeName");
+
+		if (json_object_get(json_object_get(pod, "metadata"), "deletionTimestamp"))
+			continue;
+		if (!*node || (place && strcmp(place, node)))
+			return NULL;
+		found = place ? pod : NULL;
+		place = node;
+	}
+	return found;
+}
+
+int kube_spread_dns(struct kube *k, struct err *err)
+{
+	auto_json json_t *list = kube_get(k, DNS_PODS "?labelSelector=k8s-app%3Dkube-dns", err);
+	const json_t *pod = find_crowded(list);
+	auto_free char *path = kube_path(DNS_PODS "/",
+					 kube_text(json_object_get(pod, "metadata"), "name"));
+	const struct kube_request q = { .method = "DELETE", .path = path, .metadata_only = true };
+	auto_answer struct kube_answer a = { 0 };
+	int tries;
+
+	if (!pod)
+		return list ? 0 : -1;
+	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)
+		return -1;
+	return a.status / 100 == 2 || a.status == 404 ? 1 : kube_refused(k, &q, &a, err);
 }

@@ -97,6 +97,9 @@ int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err) MUST_CHE
 
 /* Lists what CoreDNS's Deployment has and kubeadm's does not: "resources.limits.memory: 512Mi". */
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err) MUST_CHECK;
+/* If all pods of the DNS are on one node, deletes one, so that it is scheduled again, and
+ * returns 1. */
+int kube_spread_dns(struct kube *k, struct err *err) MUST_CHECK;
 
 /* Appends the value of a key in a ConfigMap of kube-system. Returns 1, or 0 if there is none. */
 int kube_config_map(struct kube *k, const char *name, const char *key, struct buf *out,

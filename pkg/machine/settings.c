@@ -27,8 +27,7 @@ static int kernel(struct node *n, machine_half *half, struct err *err)
 
 /* Scripts know this step as forwarding. */
 MACHINE_STEP(kernel, .name = "forwarding", .doing = "configuring the kernel",
-	     .action = "configure the kernel",
-	     .done = "configured the kernel's modules and forwarding");
+	     .action = "configure the kernel", .done = "configured the kernel for pods");
 
 static int swap(struct node *n, machine_half *half, struct err *err)
 {

@@ -284,8 +284,31 @@ static int finish(struct node *n, struct err *err)
 	return run_step(n, &marks, err) < 0 ? -1 : steps_wait_ready(n, err);
 }
 
+/* Its pods start when the first node is Ready, and would all fail with that node. */
+static int look_dns(struct node *all, struct err *err)
+{
+	const struct run *r = all->run;
+	auto_err struct err why = ERR_INIT;
+	int ready = 0, rc;
+
+	(void)err;
+	for (size_t i = 0; i < r->now->members.n; i++)
+		ready += r->now->members.v[i].ready;
+	rc = ready > 1 ? kube_spread_dns(r->now->api, &why) : 0;
+	if (rc > 0)
+		run_note(all, "all pods of CoreDNS were on one node; one of them starts again");
+	if (rc < 0)
+		run_warn(all, "cannot spread the pods of CoreDNS: %s", why.msg);
+	return 0;
+}
+
+STEP(spread_dns, .name = "dns", .doing = "spreading the pods of CoreDNS", .check = look_dns,
+     .live = true);
+
 int steps_ready(struct run *r, struct err *err)
 {
 	run_phase(r, "ready");
-	return run_each(r, is_member_target, 0, finish, err);
+	if (run_each(r, is_member_target, 0, finish, err) < 0)
+		return -1;
+	return r->changed && inventory_has_plugin(r->inv) ? spread_dns(&r->all, err) : 0;
 }
