@@ -4,6 +4,9 @@
 #include "session/session.h"
 
 #define PATIENCE_MS 10000 /* for a Service's rules to reach all nodes */
+/* After a failure, a controller manager waits for the lease, and kube-proxy for a dead
+ * connection. */
+#define FAILOVER_MS 60000
 
 static const struct cli_opt opts[] = {
 	SESSION_OPTS_LOCK,
@@ -13,11 +16,15 @@ static const struct cli_opt opts[] = {
 /* A node that is off is a finding, and does not stop the test of the others. */
 static int verify(struct run *r, struct err *err)
 {
+	bool lacks_one = false;
+
 	if (cluster_open(r, err) < 0)
 		return -1;
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n; i++) {
 		r->nodes[i].target = true;
-	return verify_cluster(r, PATIENCE_MS, err);
+		lacks_one |= !r->nodes[i].remote;
+	}
+	return verify_cluster(r, lacks_one ? FAILOVER_MS : PATIENCE_MS, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)

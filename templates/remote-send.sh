@@ -13,9 +13,9 @@ sum() { if command -v openssl >/dev/null; then openssl dgst -sha256 -r; else sha
 receive() {
 	mkdir -p "${part%/*}" || return
 	[ "$hactl_from" != 0 ] || rm -f "$hactl_path" "$hactl_path".*.part
-	got=$({ [ "$hactl_from" = 0 ] || cat "$part"; tee -a "$part"; } | sum)
+	cat >>"$part" || return
 	[ "$(wc -c <"$part")" -ge "$hactl_size" ] || { echo "only a part of it was written" >&2 && return 1; }
-	[ "${got%% *}" = "$hactl_sum" ] || { rm -f "$part"; return 3; }
+	[ "$(sum <"$part" | cut -c -64)" = "$hactl_sum" ] || { rm -f "$part"; return 3; }
 	mv -f "$part" "$hactl_path"
 }
 printf '\n%s\n' "$hactl_nonce"

@@ -35,7 +35,8 @@ static bool next_package(const char **at, struct package *p)
 	for (char *c = p->file; (c = strchr(c, '%'));)
 		*c = '+';
 	snprintf(p->path, sizeof(p->path), "packages/%s", p->file);
-	cut_name(strcpy(p->name, p->file));
+	snprintf(p->name, sizeof(p->name), "%s", p->file);
+	cut_name(p->name);
 	return true;
 }
 

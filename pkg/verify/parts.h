@@ -26,8 +26,8 @@ struct verify {
 };
 
 #define verify_each(v, p) \
-	for (struct verify_pod *p = (v)->pods; p < (v)->pods + (v)->run->n; p++) \
-		if (!p->node) { \
+	for (struct verify_pod *(p) = (v)->pods; (p) < (v)->pods + (v)->run->n; (p)++) \
+		if (!(p)->node) { \
 		} else
 
 /* ---- objects.c ---- */

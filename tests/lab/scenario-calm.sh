@@ -127,8 +127,8 @@ must "apply gives it the present files" hactl apply "${C[@]}"
 sleep 3
 holds "    and status has no complaint about the VIP" eval '! hactl status "${C[@]}" | grep -E "VIP.s check|keepalived is not"'
 stayed "$from"
-# shellcheck disable=SC2048 # words
 no_request_failed "$from"
+# shellcheck disable=SC2048 # words
 for part in ${*:-cost overbooked starved watcher unwanted restart upgrade}; do
   holds "all is well before" within 120 well && "$part"
 done

@@ -43,7 +43,8 @@ static int send_until(int64_t at, struct err *err)
 static int setup(void **state)
 {
 	(void)state;
-	assert_non_null(mkdtemp(strcpy(dir, "/tmp/test_send.XXXXXX")));
+	snprintf(dir, sizeof(dir), "/tmp/test_send.XXXXXX");
+	assert_non_null(mkdtemp(dir));
 	path = buf_text("%s/it's new/$(a file)", dir);
 	data = MUST(malloc(SIZE));
 	for (int i = 0; i < SIZE; i++)
