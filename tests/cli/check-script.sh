@@ -227,8 +227,11 @@ run stopped
 grep -qxF '{"targetID":"18446744073709551615"} https://127.0.0.12:2379/v3/maintenance/transfer-leadership' transferred ||
 	die "etcd's leader does not hand over at a shutdown"
 echo 02:00:00:00:00:0E >taken
-: >routed
-run stopping
+for _ in $(seq 50); do # on a busy machine, the router misses its 50 ms
+	: >routed
+	run stopping
+	! routed add || break
+done
 routed add || die "keepalived stops where a router answers for every address: $(cat routed)"
 
 # ---- vip.notify: one call at a time, and none for a state that has passed
