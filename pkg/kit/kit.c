@@ -13,7 +13,6 @@
 
 #define PATH_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+~^%-"
 #define NAME_MAX_LEN 180 /* leaves room for the suffix of a file that arrives */
-#define AGAIN "copy the directory again, or run 'hactl download' on it"
 
 struct kit *kit_new(const char *dir)
 {
@@ -136,8 +135,9 @@ int kit_check(struct kit *k, struct err *err)
 	for (size_t i = 0; !k->is_checked && i < k->n; i++)
 		if (!kit_has_file(k, k->v[i].path, k->v[i].sha256))
 			return err_set(err, ERR_USAGE,
-				       "%s/%s has changed since it was downloaded; " AGAIN, k->dir,
-				       k->v[i].path);
+				       "%s/%s has changed since it was downloaded; copy the "
+				       "directory again, or run 'hactl download' on it",
+				       k->dir, k->v[i].path);
 	k->is_checked = true;
 	return 0;
 }

@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "machine/parts.h"
-#include "pki/pgp.h"
+#include "pki/pki.h"
 #include "preflight/preflight.h"
 #include "tmpl/tmpl.h"
 
@@ -41,7 +41,7 @@ static int list_mirrors(const struct inventory *inv, struct buf *out, struct err
 				       "format, and no private key",
 				       m->ca);
 		buf_printf(out, "%s %s ", m->name, m->url);
-		pgp_add_base64(buf_str(&ca), ca.len, out);
+		pki_base64_encode(buf_str(&ca), ca.len, out);
 		buf_puts(out, "\n");
 	}
 	return 0;

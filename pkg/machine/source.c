@@ -9,6 +9,7 @@
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
 #include "pki/pgp.h"
+#include "pki/pki.h"
 
 #define CAS_MAX (1 << 20)
 
@@ -115,7 +116,8 @@ static int fetch_key(struct machine *m, enum machine_source s, const char *url, 
 
 	if (ask(m, s, "key", url, &text, err) < 0)
 		return -1;
-	(void)pgp_base64(buf_str(&text), text.len, &data);
+	if (pki_base64_decode(buf_str(&text), text.len, &data, err) < 0)
+		return err_wrap(err, "%s", from);
 	return take_key(m, s, &data, from, err);
 }
 

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include <openssl/evp.h>
+
+#include "pki/pki.h"
 #include <openssl/sha.h>
 
 #define BEGIN "-----BEGIN PGP PUBLIC KEY BLOCK-----"
@@ -13,33 +15,12 @@
 enum { SIGNATURE = 2, PUBLIC_KEY = 6, TRUST = 12, USER = 13, SUBKEY = 14, ATTRIBUTE = 17 };
 enum { MADE = 2, KEY_LASTS = 9, ISSUER = 16 }; /* in a signature */
 
-int pgp_base64(const char *text, size_t len, struct buf *out)
-{
-	auto_free unsigned char *bytes = MUST(malloc(len + 80));
-	EVP_ENCODE_CTX *c = MUST(EVP_ENCODE_CTX_new());
-	int n = 0, last = 0;
-	bool ok;
-
-	EVP_DecodeInit(c);
-	ok = EVP_DecodeUpdate(c, bytes, &n, (const unsigned char *)text, (int)len) >= 0 &&
-	     EVP_DecodeFinal(c, bytes + n, &last) >= 0;
-	EVP_ENCODE_CTX_free(c);
-	buf_add(out, bytes, ok ? (size_t)(n + last) : 0);
-	return ok ? 0 : -1;
-}
-
-void pgp_add_base64(const void *data, size_t len, struct buf *out)
-{
-	auto_free unsigned char *text = MUST(malloc(len / 3 * 4 + 5));
-
-	buf_add(out, text, (size_t)EVP_EncodeBlock(text, data, (int)len));
-}
-
 /* Leaves out each block's headers and checksum. */
 static int remove_armor(const char *text, struct buf *out)
 {
 	auto_free char *copy = MUST(strdup(text));
 	auto_buf struct buf block = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
 	bool is_inside = false;
 
 	for (char *rest = copy, *line; (line = strsep(&rest, "\r\n"));)
@@ -48,10 +29,11 @@ static int remove_armor(const char *text, struct buf *out)
 			buf_clear(&block);
 		} else if (is_inside && strstr(line, END)) {
 			is_inside = false;
-			if (pgp_base64(buf_str(&block), block.len, out) < 0)
+			if (pki_base64_decode(buf_str(&block), block.len, out, &ignored) < 0)
 				return -1;
 		} else if (*line != '=' && !strchr(line, ':')) {
-			buf_printf(&block, "%s\n", line);
+			line += strspn(line, " \t");
+			buf_add(&block, line, strcspn(line, " \t"));
 		}
 	return 0;
 }
@@ -63,7 +45,7 @@ static void add_armor(const unsigned char *data, size_t len, struct buf *out)
 	buf_puts(out, BEGIN "\n");
 	for (size_t at = 0; at < len; at += 48) {
 		buf_puts(out, "\n");
-		pgp_add_base64(data + at, len - at < 48 ? len - at : 48, out);
+		pki_base64_encode(data + at, len - at < 48 ? len - at : 48, out);
 	}
 	for (size_t i = 0; i < len; i++) {
 		crc ^= (uint32_t)data[i] << 16;
@@ -71,8 +53,9 @@ static void add_armor(const unsigned char *data, size_t len, struct buf *out)
 			crc = crc << 1 ^ (crc & 0x800000 ? 0x1864cfb : 0);
 	}
 	buf_puts(out, "\n=");
-	pgp_add_base64((unsigned char[]){ (uint8_t)(crc >> 16), (uint8_t)(crc >> 8), (uint8_t)crc },
-		       3, out);
+	pki_base64_encode((unsigned char[]){ (uint8_t)(crc >> 16), (uint8_t)(crc >> 8),
+					     (uint8_t)crc },
+			  3, out);
 	buf_puts(out, "\n" END);
 }
 

@@ -17,9 +17,4 @@ struct pgp_key {
  * none, or anything else, such as a private key. */
 int pgp_read(const struct buf *data, struct pgp_key *key, struct buf *armored) MUST_CHECK;
 
-/* Decodes base64 with line ends. Returns -1 if it is not valid. */
-int pgp_base64(const char *text, size_t len, struct buf *out);
-/* Encodes it as one line. */
-void pgp_add_base64(const void *data, size_t len, struct buf *out);
-
 #endif
