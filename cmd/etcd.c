@@ -68,7 +68,8 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 						  "node", n->name, "bytes", (json_int_t)size));
 		return;
 	}
-	term_printf(stdout, "%s: %.1f MB from %s\n", path, (double)size / 1e6, n->name);
+	term_printf(stdout, "%s: %.1f MB from %s%s\n", path, (double)size / 1e6,
+		    run_plane(n->run)->external_etcd ? "the external etcd, through " : "", n->name);
 	if (o->with_pki)
 		term_printf(stdout, "%s" SNAPSHOT_PKI_SUFFIX ": the cluster's keys\n", path);
 }
@@ -125,11 +126,13 @@ static const struct cli_cmd etcd_snapshot_cmd = {
 	.name = "snapshot",
 	.synonym = "backup",
 	.summary = "save etcd's data to a file on this machine",
-	.description = "Copies the database from a healthy member that does not lead, checks its "
-		       "SHA-256, and only then gives the file its name. etcdutl and etcdctl can "
-		       "restore it. If FILE is a directory, the name is CLUSTER-TIME.db.\n\n"
-		       "The file contains all Secrets, and has mode 0600. A restore on new "
-		       "machines also needs what --with-pki saves.",
+	.description =
+		"Copies the database from a healthy member that does not lead, checks its "
+		"SHA-256, and only then gives the file its name. etcdutl and etcdctl can "
+		"restore it. If FILE is a directory, the name is CLUSTER-TIME.db. hactl reaches an "
+		"external etcd with the endpoints and the certificate of the API servers.\n\n"
+		"The file contains all Secrets, and has mode 0600. A restore on new "
+		"machines also needs what --with-pki saves.",
 	.examples = "hactl etcd snapshot prod.db\n"
 		    "hactl etcd snapshot /var/backups/prod --with-pki --keep 14",
 	.operands = "FILE",
@@ -224,7 +227,13 @@ static int defragment(struct run *run, struct err *err)
 	const struct defrag_opts *o = run->data;
 
 	run->opt.allows_outage = o->allow_outage;
-	return cluster_open(run, err) < 0 ? -1 : round_defragment(run, o->disarm, err);
+	if (cluster_open(run, err) < 0)
+		return -1;
+	if (run_plane(run)->external_etcd)
+		return err_set(err, ERR_CONFIG,
+			       "hactl does not defragment an external etcd; run 'etcdctl defrag' "
+			       "for one member at a time");
+	return round_defragment(run, o->disarm, err);
 }
 
 static int run_defrag(const void *data, char **operands, struct err *err)
@@ -249,7 +258,8 @@ static const struct cli_cmd etcd_defrag_cmd = {
 	.description =
 		"A member does not answer while it is defragmented, for some seconds per GB. So "
 		"hactl works on one at a time, the leader and the holder of the VIP last, after "
-		"they have handed over. 'hactl etcd status' shows how much space is in use.",
+		"they have handed over. 'hactl etcd status' shows how much space is in use. "
+		"hactl does not defragment an external etcd.",
 	.examples = "hactl etcd defrag\n"
 		    "# when etcd refuses writes: \"database space exceeded\"\n"
 		    "hactl etcd defrag --disarm",

@@ -108,7 +108,7 @@ const struct cli_cmd cmd_etcd_restore = {
 		"With FILE, replaces etcd's data with a snapshot. With --from-member, continues "
 		"with the data of one member after the others are lost for good; refuses while "
 		"etcd has a quorum. Afterwards one control-plane node serves the cluster, and "
-		"'hactl apply' joins the others again.\n\n"
+		"'hactl apply' joins the others again. hactl does not restore an external etcd.\n\n"
 		"Everything is checked and prepared before the control plane stops, also whether "
 		"the API servers have the keys for the snapshot's Secrets. The command succeeds "
 		"when etcd serves the snapshot's data and the API server is ready. If it "

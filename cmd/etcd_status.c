@@ -32,7 +32,36 @@ static void print_member(const struct status *st, const struct status_node *n, i
 			    (long long)status_lag(st, n), e->cluster);
 }
 
-static void print_text(const struct status *st)
+static void print_endpoint(const struct external_endpoint *e, int width)
+{
+	term_printf(stdout, "%-*s  ", width, e->url);
+	if (e->answer == EXTERNAL_ANSWERS)
+		term_printf(stdout, "%-9s  %-7s  %7.1f MB  %7.1f MB  %16" PRIx64,
+			    role_of(&e->state), e->state.version, (double)e->state.db_size / 1e6,
+			    (double)e->state.db_used / 1e6, e->state.cluster);
+	else
+		putchar('?');
+	if (external_is_local(e))
+		term_printf(stdout, "  on %s", e->through->name);
+	putchar('\n');
+}
+
+static void print_endpoints(const struct status_external *x)
+{
+	int width = 8;
+
+	for (size_t i = 0; i < x->n; i++) {
+		int len = (int)strlen(x->v[i]->url);
+
+		width = len > width ? len : width;
+	}
+	printf("%-*s  %-9s  %-7s  %10s  %10s  %16s\n", width, "ENDPOINT", "ROLE", "VERSION", "SIZE",
+	       "IN USE", "CLUSTER ID");
+	for (size_t i = 0; i < x->n; i++)
+		print_endpoint(x->v[i], width);
+}
+
+static void print_members(const struct status *st)
 {
 	int width = 4;
 
@@ -45,6 +74,14 @@ static void print_text(const struct status *st)
 	       "SIZE", "IN USE", "QUOTA", "BEHIND", "CLUSTER ID");
 	for (size_t i = 0; i < st->n; i++)
 		print_member(st, &st->nodes[i], width);
+}
+
+static void print_text(const struct status *st)
+{
+	if (run_plane(st->run)->external_etcd)
+		print_endpoints(&st->external);
+	else
+		print_members(st);
 	putchar('\n');
 	status_print_etcd(st, stdout);
 	status_print_problems(st->run, false, stdout);
@@ -80,12 +117,15 @@ static int look(struct run *run, struct err *err)
 {
 	auto_status struct status st = { 0 };
 
-	if (run_plane(run)->external_etcd)
-		return err_set(err, ERR_CONFIG, "hactl does not manage an external etcd");
 	status_init(&st, run);
 	status_look(&st);
 	if (run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
+	if (st.external.n && !st.external.checked)
+		return err_set(
+			err, ERR_CONFIG,
+			"cannot check the external etcd at %s: %s; run 'etcdctl endpoint status'",
+			st.external.v[0]->url, st.external.v[0]->why);
 	problem_filter(run, is_about_etcd);
 	if (session_is_json(run->data))
 		print_json(&st);
@@ -115,7 +155,9 @@ const struct cli_cmd cmd_etcd_status = {
 	.description =
 		"Asks every member for its role, version and database size, for how many changes "
 		"it is behind the others, and for its cluster's ID, which must be the same on all "
-		"nodes. Lists alarms, learners and other problems below the table.\n\n"
+		"nodes. Lists alarms, learners and other problems below the table. Of an external "
+		"etcd, "
+		"it shows the endpoints that the API servers use.\n\n"
 		"Exit status: 0 healthy, 7 unhealthy, 4 no node reachable.",
 	.examples = "hactl etcd status\nhactl etcd status -o json | jq '.nodes[].etcd.dbSize'",
 	.common = session_common_opts,

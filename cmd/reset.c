@@ -31,7 +31,12 @@ static int reset(struct run *r, struct err *err)
 				 r->inv->path);
 		return -1;
 	}
-	return run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ? -1 : steps_reset_all(r, err);
+	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || steps_reset_all(r, err) < 0)
+		return -1;
+	if (run_plane(r)->external_etcd)
+		run_note(&r->all, "the external etcd still has the cluster's data; empty it before "
+				  "you create a new cluster");
+	return 0;
 }
 
 static int accept(const void *data, const struct inventory *inv, struct err *err)
@@ -64,7 +69,8 @@ const struct cli_cmd cmd_reset = {
 	.summary = "delete the cluster and reset all its machines",
 	.description = "Deletes everything that kubeadm and hactl have put on the nodes in "
 		       "hactl.yaml, etcd's data included: workers first. Works without an API, "
-		       "too. Packages, images and your own files stay. Then 'hactl apply' creates "
+		       "too. Packages, images, your own files and the data of an external etcd "
+		       "stay. Then 'hactl apply' creates "
 		       "a new cluster on the same machines.",
 	.examples = "hactl reset\nhactl reset --yes-destroy prod",
 	.opts = opts,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cluster/external.h"
 #include "ha/ha.h"
 
 #define ASK_MS 2000      /* for one answer */
@@ -438,6 +439,8 @@ struct node *cluster_choose_member(struct run *r, struct err *err)
 	struct node *best = NULL;
 	int rank = 0;
 
+	if (run_plane(r)->external_etcd)
+		return external_choose_node(r, err);
 	if (cluster_ask_etcd(r, &e, err) < 0)
 		return NULL;
 	for (size_t i = 0; i < r->n; i++)

@@ -55,7 +55,8 @@ const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e,
  * answer, under another name and address. */
 const struct etcd_member *cluster_unknown_member(const struct run *r, const struct cluster_etcd *e);
 
-/* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible. */
+/* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible.
+ * For an external etcd, see external_choose_node(). */
 struct node *cluster_choose_member(struct run *r, struct err *err) MUST_CHECK;
 
 /* Returns how many bytes the database of the node's member can have. When it has more, etcd accepts

@@ -113,11 +113,16 @@ void problem_filter(struct run *r, bool (*keep)(const struct problem *p))
 }
 
 /* Workers never have the CA's key. */
+#define KEEP_CA "first copy your external CA's files from /etc/kubernetes; "
+#define KEEP_ETCD "only '--skip-phases remove-etcd-member' keeps the external etcd's data; "
+
 const char *problem_before_reset(const struct node *n)
 {
 	bool external = n->facts.external_ca ||
 			(n->inv->control_plane && facts_pki(&n->facts, "ca.crt") &&
 			 !facts_pki(&n->facts, "ca.key"));
 
-	return external ? "first copy your external CA's files from /etc/kubernetes; " : "";
+	if (n->facts.has_etcd_data && n->plane.external_etcd)
+		return external ? KEEP_CA KEEP_ETCD : KEEP_ETCD;
+	return external ? KEEP_CA : "";
 }

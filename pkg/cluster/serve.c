@@ -213,6 +213,8 @@ static int look_quorum(struct node *all, struct err *err)
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	auto_err struct err why = ERR_INIT;
 
+	if (run_plane(all->run)->external_etcd)
+		return 0;
 	if (cluster_ask_etcd(all->run, &e, &why) < 0) {
 		run_note(all, "cannot tell whether etcd survives another failure: %s", why.msg);
 		return 0;

@@ -283,6 +283,10 @@ static int prepare(struct run *r, const struct snapshot_source *source, struct e
 		.apply = unpack,
 	};
 
+	if (run_plane(r)->external_etcd)
+		return err_set(err, ERR_CONFIG,
+			       "hactl does not restore an external etcd; stop the API servers, and "
+			       "run 'etcdutl snapshot restore' on each member");
 	r->now->seed = choose(r, from);
 	if (!r->now->seed)
 		return err_set(err, ERR_CONNECT, "cannot reach %s, or it has no etcd",

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "cluster/etcd.h"
+#include "cluster/external.h"
 #include "pki/pki.h"
 #include "remote/tar.h"
 #include "snapshot/content.h"
@@ -92,8 +92,10 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 
 static int copy(struct node *n, struct file_new *f, struct err *err)
 {
-	struct etcd_state state;
-	auto_kube struct kube *k = cluster_open_grpc(n, &state, err);
+	struct etcd_state state = { .db_size = 0 };
+	auto_kube struct kube *k = run_plane(n->run)->external_etcd ?
+					   external_open(n, &state, err) :
+					   cluster_open_grpc(n, &state, err);
 	struct copy c = { f, 2 * state.db_size + (64 << 20) };
 
 	return k ? etcd_snapshot(k, add_piece, &c, err) : -1;

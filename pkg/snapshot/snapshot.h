@@ -7,7 +7,7 @@
 /*
  * Copies the data of the node's member to a file that etcd's own tools can restore, and checks it
  * before the file gets its name. with_pki adds a tar beside it, with what else a restore on new
- * machines needs.
+ * machines needs. An external etcd is copied through the node.
  */
 int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err)
 	MUST_CHECK;

@@ -220,6 +220,7 @@ void status_combine(struct status *st)
 {
 	vip_find_strangers(st->run, &st->run->now->members);
 	find_holders(st);
+	status_combine_external(st);
 	count_members(st);
 	for (size_t i = 0; i < st->n; i++) {
 		struct status_node *n = &st->nodes[i];

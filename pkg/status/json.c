@@ -73,20 +73,24 @@ static json_t *reply(const struct status_reply *r)
 	return o;
 }
 
+static void set_state(json_t *o, const struct etcd_state *e)
+{
+	json_object_set_new(o, "id", hex(e->id));
+	json_object_set_new(o, "version", text(e->version));
+	json_object_set_new(o, "leader", json_boolean(e->leader && e->leader == e->id));
+	json_object_set_new(o, "hasLeader", json_boolean(e->leader != 0));
+	json_object_set_new(o, "learner", json_boolean(e->learner));
+	json_object_set_new(o, "dbSize", json_integer(e->db_size));
+	json_object_set_new(o, "dbSizeInUse", json_integer(e->db_used));
+}
+
 json_t *status_etcd_of(const struct status *st, const struct status_node *n)
 {
 	json_t *o = reply(&n->etcd_reply);
 
 	if (n->etcd_reply.answer != STATUS_OK)
 		return o;
-	json_object_set_new(o, "id", hex(n->etcd.id));
-	json_object_set_new(o, "version", text(n->etcd.version));
-	json_object_set_new(o, "leader",
-			    json_boolean(n->etcd.leader && n->etcd.leader == n->etcd.id));
-	json_object_set_new(o, "hasLeader", json_boolean(n->etcd.leader != 0));
-	json_object_set_new(o, "learner", json_boolean(n->etcd.learner));
-	json_object_set_new(o, "dbSize", json_integer(n->etcd.db_size));
-	json_object_set_new(o, "dbSizeInUse", json_integer(n->etcd.db_used));
+	set_state(o, &n->etcd);
 	json_object_set_new(o, "dbQuota", json_integer(cluster_etcd_quota(n->node)));
 	json_object_set_new(o, "behind", json_integer(status_lag(st, n)));
 	json_object_set_new(o, "clusterId", hex(n->etcd.cluster));
@@ -168,7 +172,7 @@ static json_t *vip(const struct status *st)
 			 text(st->inv->vip.second), "holders", holders);
 }
 
-json_t *status_etcd(const struct status *st)
+static json_t *quorum(const struct status *st)
 {
 	int survives = status_survives(st);
 	const struct cluster_etcd *e = &st->etcd;
@@ -191,6 +195,35 @@ json_t *status_etcd(const struct status *st)
 			 e->running, "majority", ha_majority(e->voting), "survives",
 			 survives < 0 ? 0 : survives, "quorum", survives >= 0, "leader",
 			 text(st->leader), "members", members);
+}
+
+static json_t *etcd_endpoint(const struct external_endpoint *e)
+{
+	json_t *o = json_pack("{s:o, s:s, s:o, s:o}", "url", text(e->url), "node", e->through->name,
+			      "ok",
+			      e->answer == EXTERNAL_UNCHECKED ? json_null() : json_boolean(!e->why),
+			      "error", text(e->why));
+
+	if (e->answer != EXTERNAL_ANSWERS)
+		return o;
+	set_state(o, &e->state);
+	json_object_set_new(o, "clusterId", hex(e->state.cluster));
+	json_object_set_new(o, "alarms", term_json_list(&e->alarms));
+	return o;
+}
+
+json_t *status_etcd(const struct status *st)
+{
+	json_t *o = quorum(st), *endpoints;
+
+	if (!run_plane(st->run)->external_etcd)
+		return o;
+	endpoints = json_array();
+	for (size_t i = 0; i < st->external.n; i++)
+		json_array_append_new(endpoints, etcd_endpoint(st->external.v[i]));
+	json_object_set_new(o, "external", json_true());
+	json_object_set_new(o, "endpoints", endpoints);
+	return o;
 }
 
 static json_t *nearest(const struct status *st)

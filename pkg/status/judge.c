@@ -456,7 +456,10 @@ void status_judge(struct status *st)
 	judge_endpoint(st);
 	judge_managers(st);
 	judge_etcd_clusters(st);
-	judge_members(st);
+	if (run_plane(st->run)->external_etcd)
+		status_judge_external(st);
+	else
+		judge_members(st);
 	judge_alarms(st);
 	if (other_run(st))
 		RISK(&st->run->all, "being-changed", "another run is changing this cluster: %s",

@@ -34,7 +34,9 @@ const struct status_node *status_blocked_holder(const struct status *st);
 void status_ask_endpoint(struct status *st, int64_t deadline_ms);
 /* Sets what depends on several nodes: the VIP's holders, etcd's members, and keepalived's files. */
 void status_combine(struct status *st);
+void status_combine_external(struct status *st);
 /* Adds problems and risks. */
+void status_judge_external(struct status *st);
 void status_judge(struct status *st);
 void status_judge_risks(struct status *st);
 void status_judge_check(const struct status_node *n); /* the VIP's */

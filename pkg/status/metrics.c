@@ -69,6 +69,16 @@ static void put_nodes(const struct status *st)
 			put_node("hactl_vip_held", &st->nodes[i], st->nodes[i].holds_vip);
 }
 
+static void put_external(const struct status *st)
+{
+	if (!st->external.checked)
+		return;
+	describe("hactl_etcd_endpoints", "Number of endpoints of the external etcd.");
+	printf("hactl_etcd_endpoints %zu\n", st->external.n);
+	describe("hactl_etcd_endpoints_up", "Number of endpoints that answer and have a leader.");
+	printf("hactl_etcd_endpoints_up %d\n", st->external.running);
+}
+
 static void put_etcd(const struct status *st)
 {
 	if (!st->etcd.voting && run_plane(st->run)->external_etcd)
@@ -125,6 +135,7 @@ void status_print_metrics(const struct status *st)
 	put_problems(st->run);
 	put_nodes(st);
 	put_etcd(st);
+	put_external(st);
 	put_snapshot(st->run);
 	put_certificates(st);
 	fflush(stdout);

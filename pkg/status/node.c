@@ -321,6 +321,8 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 		status_reply_set(&n->api, STATUS_UNASKED, 0, "cannot read " ADMIN_CONF);
 	if (f->has_etcd_manifest)
 		ask_etcd(n, deadline_ms);
+	else
+		external_ask(n->node, deadline_ms, &n->external);
 }
 
 /* The API server may have become healthy just now, so keepalived's check gets 3 s to agree. A check
@@ -401,5 +403,6 @@ void status_forget(struct status_node *n)
 	status_wipe_keys(n);
 	etcd_members_release(&n->members);
 	strs_release(&n->alarms);
+	external_release(&n->external);
 	*n = fresh;
 }

@@ -100,9 +100,10 @@ static void risk_certs(struct status *st)
 
 static void risk_numbers(struct status *st)
 {
-	int n = st->etcd.voting ? st->etcd.voting : (int)st->inv->ncontrol_plane;
+	bool external = run_plane(st->run)->external_etcd;
+	int n = st->etcd.voting && !external ? st->etcd.voting : (int)st->inv->ncontrol_plane;
 	int survives = status_survives(st);
-	const char *advice = run_plane(st->run)->external_etcd && n > 1 ? NULL : ha_advice(n);
+	const char *advice = external && n > 1 ? NULL : ha_advice(n);
 
 	if (advice)
 		RISK(&st->run->all, "control-plane-size", "control plane: %s", advice);

@@ -8,13 +8,15 @@
 
 #include "cause/cause.h"
 #include "cluster/certs.h"
-#include "cluster/etcd.h"
+#include "cluster/external.h"
 #include "cluster/vip.h"
 #include "run/node.h"
 
 /* Time limits of a check: for the nodes, and then for the endpoint. status.nodes_ms raises both. */
 #define STATUS_NODES_MS 7000
 #define STATUS_ENDPOINT_MS 2000
+
+#define STATUS_MAX_ETCD 64 /* endpoints of an external etcd */
 
 enum status_answer { STATUS_UNASKED, STATUS_OK, STATUS_BAD };
 
@@ -63,10 +65,18 @@ struct status_node {
 	struct etcd_state etcd;      /* only if etcd_reply is STATUS_OK */
 	struct etcd_members members; /* as this member lists them */
 	struct strs alarms;
+	struct external_etcd external; /* the endpoints of its API server */
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
 	struct buf admin_conf;          /* wiped after each check, as are etcd_keys */
 	struct etcd_keys etcd_keys;
+};
+
+/* The endpoints of an external etcd, each one once. */
+struct status_external {
+	const struct external_endpoint *v[STATUS_MAX_ETCD]; /* borrowed from the nodes */
+	size_t n;
+	int checked, running; /* the latter answer and have a leader */
 };
 
 struct status {
@@ -81,7 +91,8 @@ struct status {
 	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970;
 					   0: unknown */
 	int holders;                    /* nodes that have the VIP; -1 if none was asked */
-	struct cluster_etcd etcd;
+	struct cluster_etcd etcd; /* of an external etcd, only if each member has an endpoint */
+	struct status_external external;
 	const char *leader; /* name of etcd's leader; NULL if unknown */
 	int64_t now;        /* seconds since 1970 */
 	int took_ms;

@@ -193,14 +193,31 @@ static void print_endpoint(const struct status *st, FILE *out)
 	fputc('\n', out);
 }
 
+static void print_external(const struct status *st, FILE *out)
+{
+	int survives = status_survives(st);
+
+	if (!st->external.checked) {
+		fputs("external, not checked\n", out);
+		return;
+	}
+	fprintf(out, "external: %d of %zu endpoints answer and have a leader", st->external.running,
+		st->external.n);
+	if (survives >= 0)
+		fprintf(out, "; survives %d more failure%s", survives, survives == 1 ? "" : "s");
+	fputc('\n', out);
+}
+
 void status_print_etcd(const struct status *st, FILE *out)
 {
 	int survives = status_survives(st);
 
+	if (run_plane(st->run)->external_etcd) {
+		print_external(st, out);
+		return;
+	}
 	if (!st->etcd.members.n) {
-		fputs(run_plane(st->run)->external_etcd ? "external, not checked\n" :
-							  "unknown: no member answered\n",
-		      out);
+		fputs("unknown: no member answered\n", out);
 		return;
 	}
 	term_printf(out, "%d of %d voting members answer, %s%s; ", st->etcd.running,
@@ -326,6 +343,9 @@ void status_list_states(const struct status *st, struct strs *out)
 			add_state(out, n, ETCD,
 				  n->etcd.leader == n->etcd.id ? "leader" : "follows");
 	}
+	if (st->external.checked)
+		strs_printf(out, "etcd: %d of %zu endpoints answer and have a leader",
+			    st->external.running, st->external.n);
 	strs_printf(out, "endpoint: %s",
 		    st->endpoint.answer == STATUS_OK ? "answers" : "does not answer");
 }

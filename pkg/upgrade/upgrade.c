@@ -203,6 +203,11 @@ static int save_snapshot(struct node *all, struct err *err)
 	auto_free char *path = buf_text("%s/etcd-%.*s.db", r->opt.log_dir,
 					(int)strcspn(version, "/"), version);
 
+	if (!n && run_plane(r)->external_etcd && err->kind == ERR_CONFIG) {
+		run_warn(all, "saved no snapshot: %s", err->msg);
+		err_clear(err);
+		return 0;
+	}
 	if (!n || file_mkdirs(r->opt.log_dir, 0700, err) < 0 ||
 	    snapshot_save(n, path, false, &size, err) < 0)
 		return err_wrap(err, "cannot save a snapshot of etcd");
@@ -237,9 +242,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return 1;
 	if (upgrade_check(r, err) < 0)
 		return -1;
-	if (run_plane(r)->external_etcd && !upgrade_has_begun(r))
-		run_warn(&r->all, "etcd is external, so hactl saves no snapshot of it");
-	else if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
+	if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
 	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;

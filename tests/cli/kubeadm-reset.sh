@@ -78,3 +78,12 @@ echo 'include conf.d/*.conf' >etc/keepalived/keepalived.conf
 PATH=$work/bin:$PATH keep=yes keepalived_conf=$work/etc/keepalived/conf.d/hactl.conf timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
 [ "$(find etc/keepalived -type f)" = etc/keepalived/keepalived.conf ] || die "what is left of keepalived: $(find etc/keepalived)"
 grep -qx 'reload-or-restart keepalived' units && ! grep -q 'disable --now keepalived' units || die "the user's keepalived: $(cat units)"
+
+# Data without etcd's manifest is an external etcd's. kubeadm's phase remove-etcd-member would delete it.
+mkdir -p etcd/member kubernetes/pki
+rm etc/kubernetes/manifests/etcd.yaml reset
+echo x >kubernetes/kubelet.conf
+sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/lib/earlier-member.sh" "$templates/node-reset.sh" >leave
+{ echo before && echo '(' && cat kubeadm-clean && echo ') && after'; } >>leave
+PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout 60 sh leave </dev/null || die "the node cannot leave"
+grep -q -- '--skip-phases remove-etcd-member' reset && [ -d etcd/member ] || die "the data of an external etcd is lost: $(cat reset)"
