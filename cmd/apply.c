@@ -5,11 +5,23 @@
 #include "cmd.h"
 #include "run/lock.h"
 #include "session/session.h"
+#include "settings/settings.h"
 #include "status/status.h"
 #include "steps/steps.h"
 #include "verify/verify.h"
 
+struct apply_opts {
+	struct session_opts run;
+	bool reconfigure, discard_edits, allow_outage;
+};
+
 static const struct cli_opt opts[] = {
+	OPT_FLAG(struct apply_opts, reconfigure, 0, "reconfigure",
+		 "roll out changed settings, one node at a time"),
+	OPT_FLAG(struct apply_opts, discard_edits, 0, "discard-edits",
+		 "with --reconfigure: replace what was edited by hand on the nodes"),
+	OPT_FLAG(struct apply_opts, allow_outage, 0, "allow-outage",
+		 "with --reconfigure: also restart a cluster with one or two control-plane nodes"),
 	SESSION_OPTS_CHANGE,
 	OPT_END,
 };
@@ -79,10 +91,13 @@ static int check_health(struct run *r, struct err *err)
 
 static int apply(struct run *r, struct err *err)
 {
+	const struct apply_opts *o = r->data;
 	int rc;
 
 	r->reads_health = r->installs_addons = true;
-	rc = steps_apply(r, err);
+	r->opt.discards_edits = o->discard_edits;
+	r->opt.allows_outage = o->allow_outage;
+	rc = o->reconfigure ? settings_apply(r, err) : steps_apply(r, err);
 	addons_free(r);
 	if (rc < 0 || (r->changed_plugin && verify_cluster(r, r->inv->timeouts.ready_ms, err) < 0))
 		return -1;
@@ -91,8 +106,10 @@ static int apply(struct run *r, struct err *err)
 
 static int run(const void *data, char **operands, struct err *err)
 {
+	const struct apply_opts *o = data;
 	const struct session s = {
 		.command = "apply",
+		.data = (void *)o,
 		.names = operands,
 		.part = session_ask_control_plane,
 		.recipe = apply,
@@ -101,7 +118,13 @@ static int run(const void *data, char **operands, struct err *err)
 		.needs_kubeadm_file = true,
 	};
 
-	return session(data, &s, err);
+	if (!o->reconfigure && (o->discard_edits || o->allow_outage))
+		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
+			       o->discard_edits ? "discard-edits" : "allow-outage");
+	if (o->reconfigure && *operands)
+		return err_set(err, ERR_USAGE,
+			       "apply: --reconfigure changes the whole cluster; name no nodes");
+	return session(&o->run, &s, err);
 }
 
 const struct cli_cmd cmd_apply = {
@@ -118,6 +141,12 @@ const struct cli_cmd cmd_apply = {
 		       "upgrades a node that has joined.\n\n"
 		       "Run it again at any time: it skips what is done and continues an "
 		       "interrupted run. Name nodes to work only on those.\n\n"
+		       "It restarts nothing that runs. Exit status 6 means that the cluster lacks "
+		       "settings of the files. --reconfigure rolls them out: options, volumes and "
+		       "variables of the control plane, kubeadm.files, names in certificates, "
+		       "settings of the kubelets and kube-proxy, and another endpoint or VIP. If a "
+		       "node does not come back, hactl restores the earlier settings, names the "
+		       "cause, and ends with status 7. 'hactl diff' lists the differences.\n\n"
 		       "Once there is a cluster, a node that is off does not stop the others. Exit "
 		       "status 4 means that hactl has skipped such a node.\n\n"
 		       "At the end it checks the cluster's health. Exit status 7 means that the "
@@ -127,11 +156,13 @@ const struct cli_cmd cmd_apply = {
 		    "hactl config init --vip 10.0.0.9 root@m1 root@m2 root@m3 | hactl apply "
 		    "--install --config -\n"
 		    "# show what would change\n"
-		    "hactl apply --dry-run",
+		    "hactl apply --dry-run\n"
+		    "# roll out a changed kubeadm file\n"
+		    "hactl apply --reconfigure",
 	.operands = "[NODE...]",
 	.max_operands = -1,
 	.opts = opts,
 	.common = session_common_opts,
-	.opts_size = sizeof(struct session_opts),
+	.opts_size = sizeof(struct apply_opts),
 	.run = run,
 };

@@ -259,9 +259,11 @@ if [ -s /var/lib/kubelet/config.yaml ]; then
 		cat - /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null |
 		grep -qE '^[^#]*--(hostname-override|cloud-provider=[a-z])' || put kubelet_name "$hostname"
 fi
-[ ! -f /etc/kubernetes/kubelet.conf ] || while read -r key value; do
-	[ "$key" != server: ] || { put kubelet_server "$value" && break; }
-done </etc/kubernetes/kubelet.conf
+for who in kubelet admin; do
+	[ ! -f /etc/kubernetes/$who.conf ] || while read -r key value; do
+		[ "$key" != server: ] || { put ${who}_server "$value" && break; }
+	done </etc/kubernetes/$who.conf
+done
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
 [ ! -d "$etcd_dir/member" ] || put etcd_data yes

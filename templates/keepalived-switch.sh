@@ -1,6 +1,6 @@
 # Puts staged and tested keepalived files in place and activates them.
 # In: dir (of the configuration), conf (hactl's file, in dir or included from there), foreign (names
-# of files that are not from hactl, to keep a copy).
+# of files that are not from hactl, to keep a copy), bridged (addresses of this node that must keep answering).
 set -eu
 cd "$dir"
 same=no
@@ -35,6 +35,10 @@ drop_in cri-containerd-.scope '[Unit]' Before=keepalived.service
 drop_in crio-.scope '[Unit]' Before=keepalived.service
 [ ! "${reload:-}" ] || systemctl daemon-reload
 flock /run/hactl-vip.lock bash check_apiserver.sh install
+# A new VRRP instance begins with an election. With such a route, the node answers without having the address.
+bridge() { for address in ${bridged:-}; do ip route "$1" local "$address" dev lo metric 2 || :; done; }
+trap 'bridge del' EXIT
+bridge replace
 # A reload does not move the VIP, and keepalived reads all files again.
 if ! systemctl -q is-active keepalived; then
 	systemctl restart keepalived
@@ -42,3 +46,10 @@ elif [ $same = no ]; then
 	systemctl reload keepalived
 fi
 systemctl -q enable keepalived
+for address in ${bridged:-}; do
+	sleep 1 # until the earlier instance has let go
+	for _ in $(seq 100); do
+		[ -z "$(ip -o addr show to "$address")" ] || break
+		sleep 0.2
+	done
+done

@@ -45,10 +45,10 @@ static json_t *rest_only(json_t *object)
 
 static json_t *name_only(json_t *object)
 {
-	return json_pack("{s:O, s:O, s:{s:O, s:O*}}", "apiVersion",
-			 addon_find(object, "apiVersion"), "kind", addon_find(object, "kind"),
-			 "metadata", "name", addon_find(object, "metadata.name"), "namespace",
-			 addon_find(object, "metadata.namespace"));
+	return json_pack("{s:O, s:O, s:{s:O, s:O*}}", "apiVersion", json_find(object, "apiVersion"),
+			 "kind", json_find(object, "kind"), "metadata", "name",
+			 json_find(object, "metadata.name"), "namespace",
+			 json_find(object, "metadata.namespace"));
 }
 
 /* Appends what pick makes of each object, one on each line. */
@@ -88,11 +88,11 @@ static int run_kubectl(struct node *n, const char *how, const char *names,
 /* Returns whether kubectl has printed the object, as "deployment.apps/coredns". */
 static bool is_named(const struct buf *out, const json_t *object)
 {
-	const char *version = addon_text(object, "apiVersion"), *slash = strchr(version, '/');
+	const char *version = json_find_text(object, "apiVersion"), *slash = strchr(version, '/');
 	auto_free char *all = buf_text("\n%s", buf_str(out)),
-		       *line = buf_text("\n%s%s%.*s/%s\n", addon_text(object, "kind"),
+		       *line = buf_text("\n%s%s%.*s/%s\n", json_find_text(object, "kind"),
 					slash ? "." : "", slash ? (int)(slash - version) : 0,
-					version, addon_text(object, "metadata.name"));
+					version, json_find_text(object, "metadata.name"));
 
 	return strcasestr(all, line);
 }
@@ -113,8 +113,8 @@ static void list_names(const json_t *objects, struct strs *names)
 	json_t *object;
 
 	JSON_EACH(object, objects)
-		strs_printf(names, "%s %s", addon_text(object, "kind"),
-			    addon_text(object, "metadata.name"));
+		strs_printf(names, "%s %s", json_find_text(object, "kind"),
+			    json_find_text(object, "metadata.name"));
 }
 
 /* A Job may delete itself when it is done. */
@@ -180,12 +180,12 @@ char *addon_workload(const struct addon *a)
 		    (addon_is(object, "Deployment") && !found))
 			found = object;
 	auto_free char *space = kube_path("/apis/apps/v1/namespaces/",
-					  addon_text(found, "metadata.namespace")),
+					  json_find_text(found, "metadata.namespace")),
 		       *list = buf_text("%s/%s/", space,
 					addon_is(found, "DaemonSet") ? "daemonsets" :
 								       "deployments");
 
-	return found ? kube_path(list, addon_text(found, "metadata.name")) : strs_copy("");
+	return found ? kube_path(list, json_find_text(found, "metadata.name")) : strs_copy("");
 }
 
 static int record(struct kube *k, const struct addon *a, struct err *err)

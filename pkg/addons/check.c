@@ -23,8 +23,9 @@ static bool is_from_hactl(const json_t *workload)
 {
 	json_t *fields;
 
-	JSON_EACH(fields, addon_find(workload, "metadata.managedFields"))
-		if (!strncmp(addon_text(fields, "manager"), ADDON_MANAGER, strlen(ADDON_MANAGER)))
+	JSON_EACH(fields, json_find(workload, "metadata.managedFields"))
+		if (!strncmp(json_find_text(fields, "manager"), ADDON_MANAGER,
+			     strlen(ADDON_MANAGER)))
 			return true;
 	return false;
 }

@@ -173,9 +173,10 @@ static void fill_namespaces(json_t *objects, const char *space)
 
 	JSON_EACH(object, objects) {
 		if (addon_is(object, "Namespace"))
-			is_needed = is_needed && strcmp(addon_text(object, "metadata.name"), space);
-		else if (!*addon_text(object, "metadata.namespace"))
-			json_object_set_new(addon_find(object, "metadata"), "namespace",
+			is_needed = is_needed &&
+				    strcmp(json_find_text(object, "metadata.name"), space);
+		else if (!*json_find_text(object, "metadata.namespace"))
+			json_object_set_new(json_find(object, "metadata"), "namespace",
 					    json_string(space));
 	}
 	if (is_needed)

@@ -1,81 +1,14 @@
 /* Turns manifests into JSON, with the types that kubectl would read. */
 #define _GNU_SOURCE
-#include <math.h>
 #include <string.h>
 
 #include "addons/parts.h"
 #include "kit/fetch.h"
-#include "yaml/yaml.h"
-
-static json_t *convert(const struct yaml_node *n);
-
-static json_t *convert_scalar(const struct yaml_node *n)
-{
-	double real = strtod(n->value, NULL);
-	bool truth;
-	long number;
-
-	if (yaml_is_null(n))
-		return json_null();
-	if (yaml_is_string(n))
-		return json_stringn(n->value, n->len);
-	if (yaml_bool(n, &truth) == 0)
-		return json_boolean(truth);
-	if (yaml_int(n, &number) == 0)
-		return json_integer(number);
-	if (!strcmp(yaml_describe(n), "a number") && isfinite(real))
-		return json_real(real);
-	return json_stringn(n->value, n->len);
-}
-
-/* The map's own entries win over those of '<<', and earlier maps of its list over later ones. */
-static void merge(json_t *map, json_t *more)
-{
-	json_t *one;
-
-	json_object_update_missing(map, more);
-	JSON_EACH(one, more)
-		json_object_update_missing(map, one);
-	json_decref(more);
-}
-
-static json_t *convert(const struct yaml_node *n)
-{
-	json_t *all;
-
-	if (n->type == YAML_SCALAR)
-		return convert_scalar(n);
-	all = MUST(n->type == YAML_SEQ ? json_array() : json_object());
-	for (const struct yaml_node *i = n->child; i; i = i->next)
-		if (n->type == YAML_SEQ)
-			json_array_append_new(all, convert(i));
-		else if (i->merge)
-			merge(all, convert(i));
-		else
-			json_object_set_new(all, i->key->value, convert(i));
-	return all;
-}
-
-json_t *addon_find(const json_t *object, const char *path)
-{
-	auto_free char *copy = strs_copy(path);
-	json_t *at = (json_t *)object;
-
-	for (char *rest = copy, *key; (key = strsep(&rest, "."));)
-		at = json_object_get(at, key);
-	return at;
-}
-
-const char *addon_text(const json_t *object, const char *path)
-{
-	const char *text = json_string_value(addon_find(object, path));
-
-	return text ? text : "";
-}
+#include "yaml/json.h"
 
 bool addon_is(const json_t *object, const char *kind)
 {
-	return !strcmp(addon_text(object, "kind"), kind);
+	return !strcmp(json_find_text(object, "kind"), kind);
 }
 
 static int add_object(const struct yaml_stream *s, const struct yaml_node *n, json_t *objects,
@@ -98,7 +31,7 @@ static int add_object(const struct yaml_stream *s, const struct yaml_node *n, js
 					  "this is not a Kubernetes object: it has no %s",
 					  needed[i]);
 	}
-	json_array_append_new(objects, convert(n));
+	json_array_append_new(objects, yaml_to_json(n));
 	return 0;
 }
 
@@ -124,9 +57,9 @@ static void add_images(const json_t *containers, struct strs *images)
 	json_t *container;
 
 	JSON_EACH(container, containers)
-		if (*addon_text(container, "image") &&
-		    !strs_has(images, addon_text(container, "image")))
-			strs_add(images, addon_text(container, "image"));
+		if (*json_find_text(container, "image") &&
+		    !strs_has(images, json_find_text(container, "image")))
+			strs_add(images, json_find_text(container, "image"));
 }
 
 void addon_list_images(const json_t *objects, struct strs *images)

@@ -41,10 +41,6 @@ char *addon_workload(const struct addon *a);
 /* Appends the objects of a manifest to a list. Takes a List apart. */
 int addon_parse(const char *name, const struct buf *text, json_t *objects, struct err *err)
 	MUST_CHECK;
-/* Returns the value at a path such as "metadata.name", or NULL. Borrowed. */
-json_t *addon_find(const json_t *object, const char *path);
-/* The same for a text, or "". */
-const char *addon_text(const json_t *object, const char *path);
 /* Adds the images of all containers in these objects, however deep they are. */
 void addon_list_images(const json_t *objects, struct strs *images);
 bool addon_is(const json_t *object, const char *kind);

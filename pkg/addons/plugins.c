@@ -42,9 +42,9 @@ static json_t *environment_of(json_t *objects, const char *name)
 	json_t *object, *container;
 
 	JSON_EACH(object, objects)
-		JSON_EACH(container, addon_find(object, "spec.template.spec.containers"))
+		JSON_EACH(container, json_find(object, "spec.template.spec.containers"))
 			if (addon_is(object, "DaemonSet") &&
-			    !strcmp(addon_text(container, "name"), name)) {
+			    !strcmp(json_find_text(container, "name"), name)) {
 				if (!json_is_array(json_object_get(container, "env")))
 					json_object_set_new(container, "env", json_array());
 				return json_object_get(container, "env");
@@ -57,7 +57,8 @@ static size_t place_of(const json_t *env, const char *name)
 {
 	size_t i = 0;
 
-	while (i < json_array_size(env) && strcmp(addon_text(json_array_get(env, i), "name"), name))
+	while (i < json_array_size(env) &&
+	       strcmp(json_find_text(json_array_get(env, i), "name"), name))
 		i++;
 	return i;
 }
@@ -82,8 +83,8 @@ static json_t *data_with(json_t *objects, const char *key)
 
 	JSON_EACH(object, objects)
 		if (addon_is(object, "ConfigMap") &&
-		    json_is_string(json_object_get(addon_find(object, "data"), key)))
-			return addon_find(object, "data");
+		    json_is_string(json_object_get(json_find(object, "data"), key)))
+			return json_find(object, "data");
 	return NULL;
 }
 

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/auto.h"
 
@@ -37,4 +38,21 @@ char *address_of_url(const char *url)
 	bool six = *host == '[';
 
 	return MUST(strndup(host + six, strcspn(host + six, six ? "]" : ":/")));
+}
+
+int address_port(const char *url)
+{
+	const char *scheme = strstr(url, "://"), *host = scheme ? scheme + 3 : url;
+	const char *end = host + strcspn(host, *host == '[' ? "]" : ":/");
+
+	end += *end == ']';
+	return *end == ':' ? (int)strtol(end + 1, NULL, 10) : scheme ? 443 : 6443;
+}
+
+bool address_same_server(const char *a, const char *b)
+{
+	auto_free char *first = address_of_url(a), *second = address_of_url(b);
+
+	return address_port(a) == address_port(b) &&
+	       (!strcasecmp(first, second) || address_same(first, second));
 }

@@ -12,4 +12,9 @@ bool address_same_subnet(const char *a, const char *b, int prefix);
  * caller frees it. */
 char *address_of_url(const char *url);
 
+/* Returns the port of such a URL, or of an endpoint. Their defaults are 443 and 6443. */
+int address_port(const char *url);
+/* Returns true if two URLs or endpoints have the same host and port. */
+bool address_same_server(const char *a, const char *b);
+
 #endif

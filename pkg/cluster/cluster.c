@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cluster/clock.h"
+#include "cluster/endpoint.h"
 #include "cluster/etcd.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
@@ -35,22 +36,6 @@ static struct node *find_seed(struct run *run)
 		if (run->nodes[i].inv->control_plane && node_is_seen(&run->nodes[i]))
 			return &run->nodes[i];
 	return NULL;
-}
-
-/* The endpoint in hactl.yaml must be the one that the cluster was created with. */
-static int check_endpoint(const struct run *run, struct err *err)
-{
-	const char *host;
-	int port;
-
-	kube_server(run->now->api, &host, &port);
-	if (port == run->inv->endpoint_port && (!strcasecmp(host, run->inv->endpoint_host) ||
-						address_same(host, run->inv->endpoint_host)))
-		return 0;
-	return err_set(err, ERR_CONFIG,
-		       "%s belongs to the cluster at '%s:%d', but the endpoint in %s is '%s'; the "
-		       "endpoint of a running cluster cannot change",
-		       run->now->seed->inv->name, host, port, run->inv->path, run->inv->endpoint);
 }
 
 /* After an interrupted join, etcd may only now regain its quorum. If the API server has stopped
@@ -228,7 +213,8 @@ static int look_for_cluster(struct node *all, struct err *err)
 	}
 	if (cluster_open_api(run, err) < 0)
 		return err_wrap(err, "%s", run->now->seed->inv->name);
-	if (check_endpoint(run, err) < 0 || wait_for_api(run, err) < 0)
+	cluster_follow_endpoint(run);
+	if (cluster_check_endpoint(run, err) < 0 || wait_for_api(run, err) < 0)
 		return -1;
 	run->now->certain = true;
 	vip_find_strangers(run, &run->now->members);
@@ -334,6 +320,10 @@ void cluster_free(struct run *r)
 	kubeadm_free(c->documents);
 	buf_release(&c->ca_hash);
 	strs_release(&c->strangers);
+	free(c->former);
+	free(c->former_vip);
+	strs_release(&c->followed_texts);
+	r->inv = c->as_written ? c->as_written : r->inv;
 	explicit_bzero(c->token, sizeof(c->token));
 	free(TAKE(r->now));
 }

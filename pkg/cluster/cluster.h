@@ -25,6 +25,13 @@ struct cluster {
 	struct kube_nodes members; /* as last listed */
 	int64_t members_ms;        /* when that was; 0 to list them again */
 	struct strs strangers;     /* addresses of control-plane nodes that are not in hactl.yaml */
+	char *former; /* the endpoint that it has instead of the wanted one, or formerEndpoint */
+	char *former_vip; /* which keepalived moves along: "10.0.0.9/24"; both may be NULL */
+	bool vip_is_new;  /* hactl has configured it on no node yet */
+	const struct inventory *as_written; /* NULL unless run.inv is followed: cluster/endpoint.h
+					     */
+	struct inventory followed;
+	struct strs followed_texts;
 	struct buf admin_conf;
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
 	struct cluster_file pki[CLUSTER_MAX_PKI];

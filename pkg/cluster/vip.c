@@ -91,6 +91,7 @@ static struct ha_vip describe_vip(const struct run *run, struct ha_peer peers[HA
 	return (struct ha_vip){
 		.address = inv->vip.address,
 		.second = inv->vip.second,
+		.former = run->now->former_vip,
 		.virtual_router_id = inv->vip.virtual_router_id,
 		.unicast = inv->vip.unicast,
 		.notify = inv->vip.notify,

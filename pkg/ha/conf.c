@@ -100,6 +100,8 @@ static int check_vip(const struct ha_vip *v, struct err *err)
 	if (v->virtual_router_id < 1 || v->virtual_router_id > 255)
 		return err_set(err, ERR_CONFIG, "virtualRouterID %d must be from 1 to 255",
 			       v->virtual_router_id);
+	if (v->former && !plain_word(v->former))
+		return err_set(err, ERR_CONFIG, "the former VIP '%s' is not an address", v->former);
 	if (!ha_interface_valid(v->interface))
 		return err_set(err, ERR_CONFIG, "'%s' is not a network interface name",
 			       v->interface);
@@ -132,15 +134,21 @@ static void add_unicast(const struct ha_vip *v, size_t self, struct buf *out)
 /* Keeps the kernel from using an IPv6 VIP as the source address of the node's own connections. */
 static const char *lifetime(const char *address)
 {
-	return family(address) == AF_INET6 ? " preferred_lft 0" : "";
+	return strchr(address, ':') ? " preferred_lft 0" : "";
 }
 
 /* A VRRP instance sends adverts for one address family. An address of the other moves along. */
 static void add_second(const struct ha_vip *v, struct buf *out)
 {
+	if (!v->second && !v->former)
+		return;
+	buf_puts(out, "\tvirtual_ipaddress_excluded {\n");
 	if (v->second)
-		buf_printf(out, "\tvirtual_ipaddress_excluded {\n\t\t%s/%d dev %s%s\n\t}\n",
-			   v->second, v->second_prefix, v->interface, lifetime(v->second));
+		buf_printf(out, "\t\t%s/%d dev %s%s\n", v->second, v->second_prefix, v->interface,
+			   lifetime(v->second));
+	if (v->former)
+		buf_printf(out, "\t\t%s dev %s%s\n", v->former, v->interface, lifetime(v->former));
+	buf_puts(out, "\t}\n");
 }
 
 static int add_global(const struct ha_vip *v, size_t self, struct buf *out, struct err *err)

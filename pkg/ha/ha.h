@@ -37,6 +37,7 @@ int ha_holder_timeout_ms(const struct ha_timing *t);
 struct ha_vip {
 	const char *address;   /* numeric */
 	const char *second;    /* of the other family, moves along with address; may be NULL */
+	const char *former;    /* "ADDRESS[/PREFIX]" that moves along, too; may be NULL */
 	const char *interface; /* of this node, for the VIP */
 	const char *adverts;   /* interface with the node's own address, for unicast; NULL: the same
 				*/

@@ -80,6 +80,7 @@ struct inventory {
 	const char *endpoint; /* host:port, always with the port */
 	const char *endpoint_host;
 	int endpoint_port;              /* default: 6443 */
+	const char *former_endpoint;    /* with or without a port; may be NULL */
 	const char *kubernetes_version; /* NULL for the version of kubeadm on the nodes */
 	const char *pod_subnet;         /* "10.244.0.0/16,fd01::/48"; may be NULL */
 	bool schedulable;

@@ -209,8 +209,15 @@ const struct inv_key inv_root_keys[] = {
 	  .rule = &inv_endpoint_rule,
 	  .example = "192.0.2.9:6443",
 	  .help = "The address of the API for all clients: the VIP or a DNS name for it, with a "
-		  "port (default 6443). It goes into certificates and kubeconfigs, so choose one "
-		  "that can stay." },
+		  "port (default 6443). It goes into certificates and kubeconfigs. 'hactl apply "
+		  "--reconfigure' moves a running cluster to another one." },
+	{ .name = "formerEndpoint",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, former_endpoint),
+	  .rule = &inv_endpoint_rule,
+	  .example = "192.0.2.8:6443",
+	  .help = "The endpoint that the cluster had before. It stays in the certificates and, if "
+		  "it was a VIP, keeps answering. Remove it when no client uses it any more." },
 	{ .name = "kubernetesVersion",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, kubernetes_version),

@@ -13,22 +13,16 @@
 
 enum { WIDTH = 88, USER_MAX = 65 };
 
-/* One [USER@]HOST[:PORT]. user is "" and port is 0 if not given. */
-struct host {
-	char user[USER_MAX], name[INV_HOST_MAX], address[INV_HOST_MAX];
-	int port;
-};
-
 struct draft {
 	const char *cluster, *endpoint, *vip, *pod_subnet, *plugin;
-	struct host *hosts; /* control plane first */
+	struct inventory_host *hosts; /* control plane first */
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
 	int port;            /* the same for all hosts, or 0 */
 	bool full;
 };
 
-static int parse_host(const char *text, struct host *h, struct err *err)
+int inventory_parse_host(const char *text, struct inventory_host *h, struct err *err)
 {
 	const char *at = strrchr(text, '@');
 	size_t len = at ? (size_t)(at - text) : 0;
@@ -49,7 +43,7 @@ static int parse_host(const char *text, struct host *h, struct err *err)
 	return 0;
 }
 
-static bool is_taken(const struct host *hosts, size_t n, const char *name)
+static bool is_taken(const struct inventory_host *hosts, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++)
 		if (!strcmp(hosts[i].name, name))
@@ -61,7 +55,7 @@ static bool is_taken(const struct host *hosts, size_t n, const char *name)
  * is taken. Nodes with addresses become m1, m2, w1 and so on. */
 static void name_host(struct draft *d, size_t i)
 {
-	struct host *h = &d->hosts[i];
+	struct inventory_host *h = &d->hosts[i];
 	bool worker = i >= d->ncontrol_plane;
 	size_t number = worker ? i - d->ncontrol_plane + 1 : i + 1;
 	unsigned char bytes[16];
@@ -86,7 +80,7 @@ static void name_host(struct draft *d, size_t i)
 
 /* Refuses duplicates, the VIP itself and, for the control plane, addresses of another family than
  * the VIP's, which keepalived does not support. */
-static int check_host(const struct draft *d, const struct host *h, struct err *err)
+static int check_host(const struct draft *d, const struct inventory_host *h, struct err *err)
 {
 	auto_free char *vip = MUST(strndup(d->vip, strcspn(d->vip, "/")));
 	unsigned char bytes[16];
@@ -115,12 +109,12 @@ static int check_host(const struct draft *d, const struct host *h, struct err *e
 static int add_hosts(struct draft *d, const char *const *hosts, struct err *err)
 {
 	for (; hosts && *hosts; hosts++) {
-		struct host *h;
+		struct inventory_host *h;
 
 		d->hosts = MUST(realloc(d->hosts, (d->nhosts + 1) * sizeof(*d->hosts)));
 		h = &d->hosts[d->nhosts];
-		*h = (struct host){ .port = 0 };
-		if (parse_host(*hosts, h, err) < 0 || check_host(d, h, err) < 0)
+		*h = (struct inventory_host){ .port = 0 };
+		if (inventory_parse_host(*hosts, h, err) < 0 || check_host(d, h, err) < 0)
 			return -1;
 		name_host(d, d->nhosts++);
 	}
@@ -197,7 +191,7 @@ static void add_help(struct buf *out, int depth, const struct inv_key *k)
 	add_comment(out, depth, text);
 }
 
-static void add_host(struct buf *out, const struct draft *d, const struct host *h)
+static void add_host(struct buf *out, const struct draft *d, const struct inventory_host *h)
 {
 	bool user = strcmp(h->user, d->user) != 0, port = h->port != d->port;
 
@@ -308,13 +302,20 @@ static void add_keys(struct buf *out, const struct draft *d, const struct inv_ke
 	}
 }
 
+int inventory_check_vip(const char *vip, struct err *err)
+{
+	if (vip && !inv_vip_rule.ok(vip))
+		return err_set(err, ERR_USAGE, "--vip '%s' is not valid; use %s", vip,
+			       inv_vip_rule.allowed);
+	return 0;
+}
+
 static int check_init(const struct inventory_init *o, struct err *err)
 {
 	bool hosts = o->control_plane && o->control_plane[0];
 
-	if (o->vip && !inv_vip_rule.ok(o->vip))
-		return err_set(err, ERR_USAGE, "--vip '%s' is not valid; use %s", o->vip,
-			       inv_vip_rule.allowed);
+	if (inventory_check_vip(o->vip, err) < 0)
+		return -1;
 	if (o->name && !inv_name_rule.ok(o->name))
 		return err_set(err, ERR_USAGE, "--name '%s' is not valid; use %s", o->name,
 			       inv_name_rule.allowed);

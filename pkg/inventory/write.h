@@ -16,4 +16,14 @@ struct inventory_init {
 int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
 	MUST_CHECK;
 
+/* One [USER@]HOST[:PORT]. user is "" and port is 0 if not given. */
+struct inventory_host {
+	char user[65], name[256], address[256];
+	int port;
+};
+/* out must be zeroed. Leaves its name empty. */
+int inventory_parse_host(const char *text, struct inventory_host *out, struct err *err) MUST_CHECK;
+/* Checks the value of --vip, which may be NULL. */
+int inventory_check_vip(const char *vip, struct err *err) MUST_CHECK;
+
 #endif

@@ -2,19 +2,9 @@
 #ifndef KUBE_CLIENT_H
 #define KUBE_CLIENT_H
 
-#include <jansson.h>
-
 #include "base/clock.h"
 #include "kube/kube.h"
-
-static inline void free_json_(json_t **j)
-{
-	json_decref(*j);
-}
-#define auto_json AUTO(free_json_)
-/* Sets item to each element of an array, which it borrows. NULL has none. */
-#define JSON_EACH(item, array) \
-	for (size_t item##_at = 0; (item = json_array_get(array, item##_at)); item##_at++)
+#include "yaml/json.h"
 
 struct kube_config;
 
@@ -100,5 +90,8 @@ int kube_send_patiently(struct kube *k, const struct kube_request *q, struct kub
 
 /* Returns an object of the API, or an empty one if it does not exist. The caller frees it. */
 json_t *kube_get(struct kube *k, const char *path, struct err *err) MUST_CHECK;
+
+/* Changes an object with a JSON merge patch, which it frees. */
+int kube_patch(struct kube *k, const char *path, json_t *patch, struct err *err) MUST_CHECK;
 
 #endif

@@ -45,3 +45,25 @@ int kube_replace_config_map(struct kube *k, const char *name, const char *key,
 		return 0;
 	return a.status == 200 ? 0 : kube_refused(k, &q, &a, err);
 }
+
+int kube_patch(struct kube *k, const char *path, json_t *patch, struct err *err)
+{
+	auto_free char *body = patch ? json_dumps(patch, JSON_COMPACT) : NULL;
+	auto_answer struct kube_answer a = { 0 };
+	int tries;
+
+	json_decref(patch);
+	if (!body)
+		return err_set(err, ERR_REMOTE, "the change of %s is not UTF-8", path);
+	const struct kube_request q = {
+		.method = "PATCH",
+		.path = path,
+		.type = "application/merge-patch+json",
+		.body = body,
+		.len = strlen(body),
+	};
+
+	if (kube_send_patiently(k, &q, &a, &tries, err) < 0)
+		return -1;
+	return a.status == 200 ? 0 : kube_refused(k, &q, &a, err);
+}

@@ -51,7 +51,4 @@ const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubea
 int kubeadm_check(struct kubeadm_config *c, const struct kubeadm_doc *d, struct err *err)
 	MUST_CHECK;
 
-/* Parses a duration like Go's time.ParseDuration, into nanoseconds. Returns -1 on error. */
-int kubeadm_duration(const char *text, long long *ns);
-
 #endif

@@ -101,11 +101,7 @@ void kubeadm_list_files(const struct kubeadm_config *c, struct strs *needed, str
 /* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);
 
-/* Lists what one document of a file sets and a running cluster does not have, one line each:
- * "networking.podSubnet is '10.0.0.0/16', not '10.1.0.0/16'". kind is "ClusterConfiguration" or
- * that of a component. cluster is the same document from the cluster's ConfigMap. Fields that the
- * file does not set are ignored. */
-int kubeadm_differ(const struct buf *wanted, const struct buf *cluster, const char *kind,
-		   struct strs *out, struct err *err) MUST_CHECK;
+/* Parses a duration like Go's time.ParseDuration, into nanoseconds. Returns -1 on error. */
+int kubeadm_duration(const char *text, long long *ns);
 
 #endif

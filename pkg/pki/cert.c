@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "pki/pki.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -244,6 +245,37 @@ bool pki_is_for(const char *cert_pem, size_t len, const char *host)
 
 	ERR_clear_error();
 	return fits;
+}
+
+static void add_name(const GENERAL_NAME *name, struct strs *out)
+{
+	int type;
+	const ASN1_STRING *value = GENERAL_NAME_get0_value(name, &type);
+	char address[INET6_ADDRSTRLEN];
+
+	if (type != GEN_DNS && type != GEN_IPADD)
+		return;
+	const unsigned char *data = ASN1_STRING_get0_data(value);
+	int len = ASN1_STRING_length(value);
+
+	if (type == GEN_DNS)
+		strs_printf(out, "%.*s", len, data);
+	else if (len == 4 || len == 16)
+		strs_add(out,
+			 inet_ntop(len == 4 ? AF_INET : AF_INET6, data, address, sizeof(address)));
+}
+
+void pki_list_names(const struct buf *pem, struct strs *out)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_x509 X509 *cert = read_cert("certificate", buf_str(pem), pem->len, &ignored);
+	GENERAL_NAMES *names = cert ? X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL) :
+				      NULL;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++)
+		add_name(sk_GENERAL_NAME_value(names, i), out);
+	GENERAL_NAMES_free(names);
+	ERR_clear_error();
 }
 
 int pki_check_ca(const char *name, const char *cert_pem, size_t len, struct err *err)

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/strs.h"
 
 /* Appends a CA's discovery hash ("sha256:<hex>"): the SHA-256 of the first certificate's public key
  * (DER SubjectPublicKeyInfo), as in kubeadm's pubkeypin. */
@@ -52,6 +53,9 @@ int pki_client(const char *name, const char *cert_pem, size_t len, struct pki_cl
 
 /* Returns true if clients can use the first certificate for this host name or IP address. */
 bool pki_is_for(const char *cert_pem, size_t len, const char *host);
+
+/* Lists the host names and IP addresses of the first certificate. */
+void pki_list_names(const struct buf *cert, struct strs *out);
 
 /* Returns true if an API server's secret decrypts an object, with the provider aesgcm or aescbc.
  * key is the object's in etcd. */

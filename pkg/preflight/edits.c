@@ -41,6 +41,8 @@ static void list_edits(const struct run *r, enum plane_part part, struct strs *o
 	auto_strs struct strs configured = STRS_INIT;
 
 	kubeadm_list_options(r->now->documents, &configured);
+	if (r->opt.reconfigures)
+		kubeadm_list_options(r->documents, &configured);
 	for (size_t i = 0; i < options->n; i++) {
 		const char *option = options->v[i];
 		auto_free char *line = buf_text("%s --%s", plane_part_name(part), option),
@@ -72,15 +74,14 @@ static void compare_pod(const struct node *n, enum plane_part part)
 	    !preflight_ignores(r, "ManifestEdits"))
 		PROBLEM(n, "join-lacks-edits",
 			"the API server on %s was edited, and this node's would not get --%s\n"
-			"add these options and their volumes to apiServer in the ConfigMap "
-			"kubeadm-config in kube-system and in the kubeadm file, or add "
-			"ManifestEdits to "
+			"add these options and their volumes to apiServer in the kubeadm file, and "
+			"run 'hactl apply --reconfigure', or add ManifestEdits to "
 			"kubeadm.ignorePreflightErrors",
 			r->now->seed->name, list);
 	else if (names.n)
 		run_warn(n,
 			 "%s on %s was edited, and this node's does not get --%s%s; to keep that, "
-			 "add it to the ConfigMap kubeadm-config in kube-system",
+			 "add it to the kubeadm file, and run 'hactl apply --reconfigure'",
 			 plane_part_name(part), r->now->seed->name, list,
 			 r->kubeadm.patches_dir ? " unless a patch sets it" : "");
 }

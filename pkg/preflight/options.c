@@ -126,6 +126,8 @@ static int find_missing(struct node *n, struct strs *missing, struct err *err)
 
 	if (n->inv->control_plane)
 		kubeadm_list_files(documents_of(n->run), &needed, &read);
+	if (n->inv->control_plane && n->run->opt.reconfigures)
+		kubeadm_list_files(n->run->documents, &needed, &read);
 	return find_paths(n, &needed, "[ ! -e \"$path\" ]", missing, err);
 }
 

@@ -6,8 +6,10 @@
 #include <strings.h>
 
 #include "cluster/clock.h"
+#include "cluster/endpoint.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
+#include "ha/found.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
@@ -121,16 +123,31 @@ static void check_foreign_files(struct node *n)
 {
 	auto_free char *files = vip_foreign_files(n);
 
-	if (*files && !n->run->opt.replaces_files)
+	if (*files && !n->run->opt.replaces_files && !cluster_can_take_over(n))
 		PROBLEM(n, "keepalived-files-foreign",
 			"hactl did not write %s in /etc/keepalived\n"
 			"use --force to replace it and keep a copy",
 			files);
 }
 
+static bool gets_new_vip(const struct run *r)
+{
+	return r->opt.reconfigures && r->now->vip_is_new;
+}
+
 /* Before there is a cluster, only a keepalived of an earlier attempt may have set the VIP. */
 static void check_holder(struct node *n, const char *vip)
 {
+	auto_ha_found struct ha_found conf = { .instances = 0 };
+
+	ha_read_conf(buf_str(&n->facts.keepalived_conf), &conf);
+	if (gets_new_vip(n->run) && !(n->facts.keepalived_active && ha_found_address(&conf, vip)))
+		PROBLEM(n, "vip-held-by-other",
+			"has the VIP %s, but not from the service keepalived and its "
+			"/etc/keepalived/keepalived.conf\n"
+			"choose an unused address as the VIP; kube-vip or another keepalived can "
+			"go once the cluster has moved there",
+			vip);
 	if (!n->run->now->api && !n->facts.keepalived_active)
 		PROBLEM(n, "vip-configured",
 			"has the VIP %s already\n"
@@ -164,7 +181,7 @@ static void check_free(struct run *run, const char *vip, bool second)
 	if (unknown && !asked)
 		run_warn(&run->all, "cannot tell whether the VIP %s is unused: a node has no ping",
 			 vip);
-	if (asked && !run->now->api)
+	if (asked && (!run->now->api || gets_new_vip(run)))
 		PROBLEM(asked, "vip-in-use",
 			"the VIP %s is already in use by another machine\n"
 			"choose an unused address",

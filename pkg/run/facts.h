@@ -66,6 +66,7 @@ struct facts {
 	char *manifests;  /* names of static pod manifests */
 	struct plane_manifests static_pods;
 	char *kubelet_server; /* "https://10.0.0.9:6443", or "" */
+	char *admin_server;   /* the same for admin.conf */
 	char *kubelet_name;   /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */

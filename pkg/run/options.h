@@ -32,6 +32,8 @@ struct run_options {
 	bool wait;             /* wait for another run's lock */
 	bool replaces_files;   /* also those that hactl did not write */
 	bool allows_outage;    /* a round also runs if the API cannot stay reachable */
+	bool reconfigures;     /* the cluster may differ from the files: pkg/settings */
+	bool discards_edits;   /* that were made by hand, when it reconfigures */
 	bool file_is_optional; /* no node joins, so the cluster's settings are enough */
 	bool install;          /* install missing packages */
 	bool reconnects;       /* reconnect after a lost session, and repeat its step */

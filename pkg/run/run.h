@@ -47,6 +47,7 @@ struct run {
 	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
 	struct kit *kit;             /* of --from, see kit/kit.h; or NULL */
 	struct addons *addons;       /* see addons/addons.h; NULL if there are none */
+	struct settings *settings;   /* while pkg/settings works; otherwise NULL */
 	struct verify *verify;       /* while verify_cluster() works; otherwise NULL */
 	struct run_lock *held;       /* see run/lock.h; NULL if there is none */
 	const char *lock_lost;       /* a node that lost its lock; read it after run_unlock() */

@@ -193,7 +193,7 @@ static void warn_of_log(struct term *t, const struct err *why)
 void output_follow(struct output *t, struct run *run, const struct err *no_log)
 {
 	t->display = open_display(t, run, t->session->quiet);
-	if (!t->session->hear)
+	if (!t->session->hear && !t->session->inventory)
 		warn_of_inventory(t->display, t->session, run);
 	if (no_log->msg && !t->session->quiet)
 		warn_of_log(t->display, no_log);

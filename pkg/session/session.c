@@ -208,7 +208,10 @@ int session(const struct session_opts *o, const struct session *s, struct err *e
 	int64_t start = clock_ms();
 	int rc;
 
-	rc = inventory_load(o->config ? o->config : "hactl.yaml", &inv, err);
+	if (s->inventory)
+		rc = inventory_parse("hactl.yaml", s->inventory, strlen(s->inventory), &inv, err);
+	else
+		rc = inventory_load(o->config ? o->config : "hactl.yaml", &inv, err);
 	/* before this, there is nothing to finish */
 	stop_begin(o->timeout_s > 0 ? start + (int64_t)o->timeout_s * 1000 : 0, s->hasty);
 	if (rc == 0)

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "cluster/clock.h"
+#include "cluster/endpoint.h"
 #include "status/look.h"
 #include "status/status.h"
 
@@ -98,6 +99,7 @@ void status_look(struct status *st)
 	slow_ms = status_log_in_slowly(st);
 	ask_nodes(st, clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms));
 	(void)run_find_plane(st->run); /* the nodes with a control plane have used their own */
+	cluster_follow_endpoint(st->run);
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;

@@ -27,7 +27,10 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		      struct buf *out, struct err *err)
 {
 	const char *version = given ? given : choose_version(run, n, err);
-	auto_free char *node_ip = steps_node_ip(n);
+	auto_free char *node_ip = steps_node_ip(n),
+		       *former = run->inv->former_endpoint ?
+					 address_of_url(run->inv->former_endpoint) :
+					 NULL;
 	auto_strs struct strs sans = STRS_INIT, ignored = STRS_INIT;
 
 	if (!version)
@@ -37,6 +40,8 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		strs_add(&sans, run->inv->vip.address);
 	if (run->inv->vip.second)
 		strs_add(&sans, run->inv->vip.second);
+	if (former)
+		strs_add(&sans, former);
 	steps_list_ignored(n, &ignored);
 	const struct render_init in = {
 		.kubeadm = n->facts.kubeadm_text,

@@ -5,7 +5,8 @@
  * New files are staged and tested on all nodes before any node uses them. If the adverts stay the
  * same, one node after the other activates them. Otherwise all do at the same time: nodes with
  * different router IDs do not hear each other, but this lasts no longer than an election, so the
- * VIP does not move.
+ * VIP does not move. If the addresses change, or the files are not hactl's, only the holder's
+ * keepalived runs meanwhile.
  */
 #define _GNU_SOURCE
 #include <limits.h>
@@ -13,6 +14,7 @@
 #include <string.h>
 
 #include "cluster/vip.h"
+#include "ha/found.h"
 #include "ha/ha.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
@@ -74,22 +76,28 @@ static bool is_left_alone(struct node *n)
 	return true;
 }
 
-static int check_keepalived(struct node *n, struct err *err)
+int steps_has_keepalived(const struct node *n, struct err *err)
 {
 	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
 	const struct facts *f = &n->facts;
 
-	if (n->vip_staged)
-		return 1;
-	if (node_facts(n, err) < 0 || vip_render_keepalived(n->run, n, &conf, &script, err) < 0)
+	if (vip_render_keepalived(n->run, n, &conf, &script, err) < 0)
 		return -1;
-	if (f->has_keepalived_conf && same(&conf, &f->keepalived_conf) && f->has_check_script &&
-	    same(&script, &f->check_script) && f->keepalived_conf_mode == CONF_MODE &&
-	    f->check_script_mode == CHECK_MODE && f->keepalived_enabled && f->keepalived_active &&
-	    !f->drop_in_missing && !f->check_stopped)
-		return 1;
-	if (is_left_alone(n))
-		return 1;
+	return f->has_keepalived_conf && same(&conf, &f->keepalived_conf) && f->has_check_script &&
+	       same(&script, &f->check_script) && f->keepalived_conf_mode == CONF_MODE &&
+	       f->check_script_mode == CHECK_MODE && f->keepalived_enabled &&
+	       f->keepalived_active && !f->drop_in_missing && !f->check_stopped;
+}
+
+static int check_keepalived(struct node *n, struct err *err)
+{
+	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
+	int rc = n->vip_staged ? 1 : node_facts(n, err) < 0 ? -1 : steps_has_keepalived(n, err);
+
+	if (rc || is_left_alone(n))
+		return rc < 0 ? -1 : 1;
+	if (vip_render_keepalived(n->run, n, &conf, &script, err) < 0)
+		return -1;
 	show_changes(n, &conf, &script);
 	return 0;
 }
@@ -131,14 +139,37 @@ static int check_switched(struct node *n, struct err *err)
 	return !n->vip_staged;
 }
 
+/* Lists the node's addresses that both its present and its new configuration have. Returns true if
+ * its keepalived holds any, and gets other ones or files of hactl for the first time. */
+static bool hands_over(const struct node *n, struct strs *kept)
+{
+	const struct facts *f = &n->facts;
+	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
+	auto_ha_found struct ha_found has = { .instances = 0 }, gets = { .instances = 0 };
+	auto_err struct err ignored = ERR_INIT;
+	size_t held = 0;
+
+	if (!f->keepalived_active || vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
+		return false;
+	ha_read_conf(buf_str(&f->keepalived_conf), &has);
+	ha_read_conf(buf_str(&conf), &gets);
+	for (const struct facts_addr *a = f->addrs; a < f->addrs + f->naddrs; a++) {
+		held += ha_found_address(&has, a->address) != NULL;
+		if (ha_found_address(&has, a->address) && ha_found_address(&gets, a->address))
+			strs_add(kept, a->address);
+	}
+	return held && (!ha_is_ours(buf_str(&f->keepalived_conf)) ||
+			ha_found_address(&has, n->run->inv->vip.address) != has.addresses.v[0]);
+}
+
 static int apply_switch(struct node *n, struct err *err)
 {
-	auto_free char *foreign = vip_foreign_files(n);
+	auto_strs struct strs kept = STRS_INIT;
+	auto_free char *foreign = vip_foreign_files(n),
+		       *bridged = hands_over(n, &kept) ? strs_join(&kept, " ") : strs_copy("");
 	const struct remote_var vars[] = {
-		{ "dir", DIR },
-		{ "foreign", foreign },
-		{ "conf", conf_path(&n->facts) },
-		{ NULL, NULL },
+		{ "bridged", bridged },           { "dir", DIR }, { "foreign", foreign },
+		{ "conf", conf_path(&n->facts) }, { NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
 		.script = tmpl_text("keepalived-switch.sh"),
@@ -294,6 +325,43 @@ static int switch_in_turn(struct run *r, bool holders, struct err *err)
 	return 0;
 }
 
+static int stop_keepalived(struct node *n, struct err *err)
+{
+	return remote_check(n->remote,
+			    &(struct remote_cmd){ .script = "systemctl stop keepalived" }, NULL,
+			    err);
+}
+
+STEP(stand_by, .name = "keepalived-stop", .doing = "stopping keepalived",
+     .action = "stop keepalived", .apply = stop_keepalived);
+
+static bool is_old_holder(const struct node *n)
+{
+	auto_strs struct strs kept = STRS_INIT;
+
+	return n->vip_staged && hands_over(n, &kept);
+}
+
+static bool is_old_backup(const struct node *n)
+{
+	return n->vip_staged && n->facts.keepalived_active && !is_old_holder(n);
+}
+
+/* keepalived drops adverts with other addresses or of another version, and would take the VIP. */
+static int switch_holder_alone(struct run *r, struct err *err)
+{
+	struct node *holder = r->nodes;
+
+	while (holder < r->nodes + r->n && !is_old_holder(holder))
+		holder++;
+	if (holder == r->nodes + r->n)
+		return 0;
+	if (run_each(r, is_staged, 0, node_facts, err) < 0 ||
+	    run_each(r, is_old_backup, 0, stand_by, err) < 0)
+		return -1;
+	return run_each(r, is_old_holder, 1, activate, err);
+}
+
 /* The holder goes first: with the files of an earlier hactl, the others could outbid it. */
 static int switch_all(struct run *r, struct err *err)
 {
@@ -315,7 +383,8 @@ int steps_vip(struct run *r, struct err *err)
 	if (!run_has_vip(r))
 		return 0;
 	run_phase(r, "keepalived");
-	if (run_each(r, runs_keepalived, 0, stage, err) < 0 || switch_all(r, err) < 0)
+	if (run_each(r, runs_keepalived, 0, stage, err) < 0 || switch_holder_alone(r, err) < 0 ||
+	    switch_all(r, err) < 0)
 		return -1;
 	run_phase(r, "vip");
 	return run_step(&r->all, &wait, err);

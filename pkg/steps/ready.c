@@ -151,9 +151,8 @@ static bool lacks_role(const struct node *n, const struct kube_node *k)
 	return n->inv->control_plane && n->facts.has_apiserver_manifest && !k->control_plane;
 }
 
-/* Lists what the node lacks, in words for the user. With schedulable: false, one of the two
- * names of kubeadm's taint is enough. */
-static void list_lacks(const struct node *n, const struct kube_node *k, struct strs *lacks)
+/* With schedulable: false, one of the two names of kubeadm's taint is enough. */
+void steps_list_lacks(const struct node *n, const struct kube_node *k, struct strs *lacks)
 {
 	const struct inv_node *inv = n->inv;
 	bool schedulable = n->run->inv->schedulable;
@@ -189,7 +188,7 @@ static int check_marks(struct node *n, struct err *err)
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
 	if (k)
-		list_lacks(n, k, &lacks);
+		steps_list_lacks(n, k, &lacks);
 	else
 		rc = err_set(err, ERR_UNHEALTHY, "the node is not in the cluster");
 	pthread_mutex_unlock(&n->run->lock);

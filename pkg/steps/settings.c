@@ -1,96 +1,98 @@
-/*
- * Reports settings from hactl.yaml and the kubeadm file that an existing cluster does not have.
- * hactl passes them to kubeadm when it creates the cluster, and never changes them later.
- */
+/* Reads the settings of the files and of the ConfigMaps, and reports where they differ. */
 #define _GNU_SOURCE
+#include "steps/settings.h"
+
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "kubeadm/releases.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 
-static const struct document {
-	const char *kind, *map, *key; /* where the cluster keeps it */
-	const char *advice;
-} documents[] = {
-	{ "ClusterConfiguration", "kubeadm-config", "ClusterConfiguration",
-	  "kubeadm applies it only when it creates or upgrades a control plane" },
-	{ "KubeletConfiguration", "kubelet-config", "kubelet",
-	  "the kubelets read it from the ConfigMap kubelet-config and from "
-	  "/var/lib/kubelet/config.yaml" },
-	{ "KubeProxyConfiguration", "kube-proxy", "config.conf",
-	  "kube-proxy reads it from the ConfigMap kube-proxy" },
-};
+#define MAPS "/api/v1/namespaces/kube-system/configmaps/"
 
-/* Returns why the cluster does not get the setting, or how to change it. upgrade is the advice for
- * another version. */
-static const char *advice_for(const struct document *d, const char *difference, const char *upgrade)
+const char *steps_settings_key(enum plane_doc doc)
 {
-	static const char *const fixed[] = { "networking.", "clusterName", "certificatesDir",
-					     "etcd." };
+	static const char *const keys[PLANE_DOCS] = { "ClusterConfiguration", "kubelet",
+						      "config.conf" };
 
-	if (!strncmp(difference, "kubernetesVersion", 17))
-		return upgrade;
-	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
-		if (d == documents && !strncmp(difference, fixed[i], strlen(fixed[i])))
-			return "it cannot change after the cluster was created";
-	return d->advice;
+	return keys[doc];
 }
 
-static int read_map(struct run *run, const struct document *d, const char *version, struct buf *out,
-		    struct err *err)
+void steps_release_settings(struct steps_settings *s)
 {
-	int rc;
-
-	pthread_mutex_lock(&run->lock);
-	rc = strcmp(d->key, "kubelet") ? kube_config_map(run->now->api, d->map, d->key, out, err) :
-					 cluster_read_kubelets(run, version, out, err);
-	pthread_mutex_unlock(&run->lock);
-	return rc;
+	json_decref(s->wanted);
+	json_decref(s->has);
+	for (int i = 0; i < PLANE_DOCS; i++) {
+		free(s->paths[i]);
+		json_decref(s->maps[i]);
+	}
+	*s = (struct steps_settings){ .has = NULL };
 }
 
-static int compare(struct run *run, const struct document *d, const struct buf *wanted,
-		   const char *version, const char *upgrade, struct err *err)
+/* Appends the document to text, if the ConfigMap exists. */
+static int read_map(struct run *r, struct steps_settings *s, enum plane_doc doc, const char *name,
+		    struct buf *text, struct err *err)
 {
-	auto_buf struct buf has = BUF_INIT;
-	auto_strs struct strs differences = STRS_INIT;
-	int rc = strstr(buf_str(wanted), d->kind) ? read_map(run, d, version, &has, err) : 0;
-
-	if (rc > 0)
-		rc = kubeadm_differ(wanted, &has, d->kind, &differences, err);
-	for (size_t i = 0; i < differences.n; i++)
-		run_warn(&run->all, "not applied: the cluster's %s; %s", differences.v[i],
-			 advice_for(d, differences.v[i], upgrade));
-	run->unapplied += (int)differences.n;
-	return rc;
+	free(s->paths[doc]);
+	json_decref(s->maps[doc]);
+	s->paths[doc] = kube_path(MAPS, name);
+	s->maps[doc] = kube_get(r->now->api, s->paths[doc], err);
+	buf_puts(text, kube_text(json_object_get(s->maps[doc], "data"), steps_settings_key(doc)));
+	return s->maps[doc] ? 0 : -1;
 }
 
-static char *copy(const char *s)
+/* A newer kubeadm on a node requests no other version. */
+static int read_wanted(const struct run *r, struct steps_settings *s, const struct buf *cluster,
+		       struct err *err)
 {
-	char *c = strdup(s ? s : "");
+	const char *asked = r->inv->kubernetes_version ? r->inv->kubernetes_version :
+							 r->kubeadm.kubernetes_version;
+	auto_json json_t *has = json_object();
+	auto_wipe struct buf text = BUF_INIT;
 
-	return c ? c : (abort(), NULL);
-}
-
-/* Sets *has to the cluster's version, and *wanted to the requested one, else also to the cluster's.
- * A newer kubeadm on a node requests nothing. */
-static int find_versions(const struct run *run, const struct buf *cluster, char **has,
-			 char **wanted, struct err *err)
-{
-	const char *asked = run->inv->kubernetes_version ? run->inv->kubernetes_version :
-							   run->kubeadm.kubernetes_version;
-	auto_kubeadm struct kubeadm_config *c = kubeadm_load("kubeadm-config", buf_str(cluster),
-							     cluster->len, err);
-	struct kubeadm_facts facts;
-
-	if (!c)
+	if (plane_read_doc(has, PLANE_CLUSTER, "kubeadm-config", cluster, err) < 0)
 		return -1;
-	kubeadm_facts(c, &facts);
-	*has = copy(facts.kubernetes_version);
-	*wanted = copy(asked && isdigit((unsigned char)asked[*asked == 'v']) ? asked : *has);
+	if (!asked || !isdigit((unsigned char)asked[*asked == 'v']))
+		asked = json_find_text(has, "kubernetesVersion");
+	if (steps_render_init(r, r->now->seed, asked, &text, err) < 0)
+		return -1;
+	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
+		if (plane_read_doc(s->wanted, doc, "kubeadm's configuration", &text, err) < 0)
+			return -1;
 	return 0;
+}
+
+static int read_components(struct run *r, struct steps_settings *s, struct err *err)
+{
+	const char *version = json_find_text(s->has, "kubernetesVersion");
+	auto_buf struct buf kubelet = BUF_INIT, proxy = BUF_INIT;
+
+	if (read_map(r, s, PLANE_KUBELET, "kubelet-config", &kubelet, err) < 0 ||
+	    (!kubelet.len && read_map(r, s, PLANE_KUBELET, releases_get(version)->kubelet_config,
+				      &kubelet, err) < 0) ||
+	    read_map(r, s, PLANE_PROXY, "kube-proxy", &proxy, err) < 0 ||
+	    plane_read_doc(s->has, PLANE_KUBELET, "the ConfigMap kubelet-config", &kubelet, err) <
+		    0)
+		return -1;
+	return plane_read_doc(s->has, PLANE_PROXY, "the ConfigMap kube-proxy", &proxy, err);
+}
+
+int steps_read_settings(struct run *r, struct steps_settings *s, struct err *err)
+{
+	auto_buf struct buf cluster = BUF_INIT;
+
+	steps_release_settings(s);
+	s->wanted = json_object();
+	s->has = json_object();
+	if (read_map(r, s, PLANE_CLUSTER, "kubeadm-config", &cluster, err) < 0)
+		return -1;
+	if (!cluster.len)
+		return err_set(err, ERR_FAILED, "the ConfigMap kubeadm-config does not exist");
+	if (read_wanted(r, s, &cluster, err) < 0 ||
+	    plane_read_cluster(s->has, &cluster, s->wanted, err) < 0)
+		return -1;
+	return read_components(r, s, err);
 }
 
 /* Returns how to get from the cluster's version to another one. The caller frees it. */
@@ -108,24 +110,43 @@ static char *upgrade_advice(const char *has, const char *wanted)
 	return text;
 }
 
-static int compare_all(struct run *run, struct err *err)
+static bool is_external(const json_t *settings)
 {
-	auto_buf struct buf cluster = BUF_INIT;
-	auto_wipe struct buf wanted = BUF_INIT;
-	auto_free char *has = NULL, *version = NULL, *upgrade = NULL;
-	int rc = read_map(run, documents, "", &cluster, err);
+	return plane_value(settings, "etcd/external/endpoints");
+}
 
-	if (rc <= 0)
-		return rc < 0 ? -1 :
-				err_set(err, ERR_FAILED,
-					"the ConfigMap kubeadm-config does not exist");
-	if (find_versions(run, &cluster, &has, &version, err) < 0 ||
-	    steps_render_init(run, run->now->seed, version, &wanted, err) < 0)
+enum plane_kind steps_judge_setting(const struct steps_settings *s, const char *key, char **advice)
+{
+	const char *why = plane_why_fixed(key);
+
+	if (!strcmp(key, "kubernetesVersion")) {
+		*advice = upgrade_advice(json_find_text(s->has, key),
+					 json_find_text(s->wanted, key));
+		return PLANE_COMMAND;
+	}
+	if (plane_matches(key, "etcd/*") && is_external(s->has) != is_external(s->wanted))
+		why = "hactl cannot move the data between a stacked and an external etcd";
+	*advice = strs_copy(why ? why : STEPS_RECONFIGURE);
+	return why ? PLANE_FIXED : PLANE_ROLLING;
+}
+
+static int compare_all(struct run *r, struct err *err)
+{
+	AUTO(steps_release_settings) struct steps_settings s = { .has = NULL };
+	auto_strs struct strs keys = STRS_INIT;
+
+	if (steps_read_settings(r, &s, err) < 0)
 		return -1;
-	upgrade = upgrade_advice(has, version);
-	for (size_t i = 0; i < sizeof(documents) / sizeof(*documents); i++)
-		if (compare(run, &documents[i], &wanted, has, upgrade, err) < 0)
-			return -1;
+	plane_differ(s.wanted, s.has, r->opt.reconfigures, &keys);
+	for (size_t i = 0; i < keys.n; i++) {
+		auto_free char *text = plane_describe(s.has, s.wanted, keys.v[i]), *advice = NULL;
+
+		if (steps_judge_setting(&s, keys.v[i], &advice) == PLANE_ROLLING &&
+		    r->opt.reconfigures)
+			continue; /* a dry run has shown it */
+		run_warn(&r->all, "not applied: the cluster's %s; %s", text, advice);
+		r->unapplied++;
+	}
 	return 0;
 }
 

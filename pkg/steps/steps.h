@@ -9,6 +9,9 @@
 
 /* Creates or completes the whole cluster. */
 int steps_apply(struct run *r, struct err *err);
+/* Its parts after steps_prepare(): all that the endpoint needs, and then the nodes and addons. */
+int steps_endpoint(struct run *r, struct err *err);
+int steps_nodes(struct run *r, struct err *err);
 
 /* Connects, locks the cluster, and finds every problem of every node. Before it checks them, it
  * installs missing packages (opt.install), and starts kubelets and etcd members that the cluster
@@ -51,6 +54,11 @@ int steps_join(struct run *r, struct err *err);
 int steps_ready(struct run *r, struct err *err);
 /* Warns of settings that the cluster does not have, and counts them in r->unapplied. */
 int steps_settings(struct run *r, struct err *err);
+
+/* Lists the labels and taints that the node lacks: "label zone=a". */
+void steps_list_lacks(const struct node *n, const struct kube_node *k, struct strs *lacks);
+/* Returns 1 if the node's keepalived has the files that hactl.yaml asks for, and runs. */
+int steps_has_keepalived(const struct node *n, struct err *err) MUST_CHECK;
 
 /* Waits until the node is Ready, and has reported it since this run started its kubelet. */
 int steps_wait_ready(struct node *n, struct err *err);

@@ -57,9 +57,9 @@ static void tell_edit(const struct node *n, const char *component, const char *e
 	else
 		PROBLEM(n, "manifest-edited",
 			"the manifest of %s was edited, and kubeadm would remove '%s'\n"
-			"to keep it, add it to the ConfigMap kubeadm-config in kube-system, or as "
-			"a patch (patches.directory in the kubeadm file); otherwise use "
-			"--discard-edits",
+			"to keep it, add it to the kubeadm file, or as a patch "
+			"(patches.directory), "
+			"and run 'hactl apply --reconfigure'; otherwise use --discard-edits",
 			component, edit);
 }
 

@@ -79,7 +79,7 @@ static void flannel_gets_the_subnets_and_the_nodes_address(void **state)
 
 	(void)state;
 	assert_int_equal(adapt("flannel", "fd01::/48,10.9.0.0/16", objects), 0);
-	auto_json json_t *settings = json_loads(kube_text(addon_find(json_array_get(objects, 0), "data"), "net-conf.json"), 0, NULL);
+	auto_json json_t *settings = json_loads(kube_text(json_find(json_array_get(objects, 0), "data"), "net-conf.json"), 0, NULL);
 
 	assert_has(settings, "{\"Network\":\"10.9.0.0/16\",\"Backend\":1,\"IPv6Network\":\"fd01::/48\",\"EnableIPv4\":true,\"EnableIPv6\":true}");
 	assert_has(objects, "[{\"name\":\"FLANNELD_IFACE\",\"valueFrom\":{\"fieldRef\":{\"fieldPath\":\"status.hostIP\"}}}]");

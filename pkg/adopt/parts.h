@@ -1,0 +1,12 @@
+/* Private to this module. */
+#ifndef ADOPT_PARTS_H
+#define ADOPT_PARTS_H
+
+#include "adopt/adopt.h"
+
+/* Appends the first lines of a hactl.yaml. */
+void adopt_begin(const struct adopt *a, const char *endpoint, struct buf *out);
+/* Finds who carries the endpoint, and writes a->inventory. */
+int adopt_write_inventory(struct run *r, struct err *err) MUST_CHECK;
+
+#endif

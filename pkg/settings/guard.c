@@ -1,0 +1,160 @@
+/* Finds all that stands in the way of a change, before the first node gets it. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "preflight/preflight.h"
+#include "settings/parts.h"
+
+bool settings_can_sign(const struct node *n, const char *key)
+{
+	const char *cert = settings_cert_of(key);
+
+	return !cert || facts_pki(&n->facts, strcmp(cert, "apiserver") ? "etcd/ca.key" : "ca.key");
+}
+
+/* kubeadm writes a whole manifest, but hactl changes single names and settings of the kubelet. */
+static bool would_lose(const struct node *n, const struct settings_work *w, const char *key)
+{
+	const struct settings_node *own = settings_of(n);
+
+	if (settings_part_of(key) < PLANE_PARTS && w->writes[settings_part_of(key)])
+		return true;
+	return !settings_cert_of(key) && !plane_agree(own->old, own->new, key);
+}
+
+static void check_edits(const struct node *n, const struct settings_work *w)
+{
+	const struct strs *edits = &settings_of(n)->edits;
+
+	for (size_t i = 0; i < edits->n && !n->run->opt.discards_edits; i++) {
+		auto_free char *text = settings_describe(n, edits->v[i]);
+
+		if (would_lose(n, w, edits->v[i]))
+			PROBLEM(n, "edit-would-be-lost",
+				"was edited by hand: %s\n"
+				"add that to the kubeadm file, or use --discard-edits",
+				text);
+	}
+}
+
+static bool is_provided(const struct steps_tree *t, const char *path)
+{
+	auto_free char *clean = plane_clean_path(path);
+	size_t len = strlen(clean);
+
+	for (size_t i = 0; i < t->paths.n; i++)
+		if (!strncmp(t->paths.v[i], clean, len) && strchr("/", t->paths.v[i][len]))
+			return true;
+	return false;
+}
+
+static void check_needs(const struct node *n, const struct settings_work *w)
+{
+	const struct settings *s = n->run->settings;
+	const struct settings_node *own = settings_of(n);
+
+	for (size_t i = 0; i < own->missing.n; i++)
+		if (!is_provided(&s->files, own->missing.v[i]))
+			PROBLEM(n, "setting-needs-file",
+				"the new settings need %s, which does not exist\n"
+				"add it to the directory kubeadm.files, or copy it to the node",
+				own->missing.v[i]);
+	for (size_t i = 0; i < w->keys.n; i++) {
+		auto_free char *text = settings_describe(n, w->keys.v[i]);
+
+		if (!settings_can_sign(n, w->keys.v[i]))
+			PROBLEM(n, "names-need-ca",
+				"%s, and the node does not have the CA's key\n"
+				"sign a certificate with the wanted names where you keep it",
+				text);
+	}
+	if (own->unrendered &&
+	    (w->certs.n || !settings_docs_agree(s->read.has, s->target, PLANE_CLUSTER)))
+		PROBLEM(n, "manifests-unknown",
+			"kubeadm cannot write its manifests: %s\n"
+			"finish the upgrade, or install the kubeadm of the release that runs",
+			own->unrendered);
+}
+
+static int check_node(struct node *n, struct err *err)
+{
+	auto_settings_work struct settings_work w;
+	const char *key, *order;
+
+	settings_find_work(n, &w);
+	check_edits(n, &w);
+	check_needs(n, &w);
+	if (settings_check_order(n, &key, &order, err) < 0)
+		return err_wrap(err, "%s", n->name);
+	if (order)
+		PROBLEM(n, "change-needs-steps",
+			"API servers cannot change %s like this one at a time\n"
+			"%s",
+			strrchr(key, '/') + 1, order);
+	return 0;
+}
+
+/* Returns true if the former endpoint stops answering, or leaves the certificates. */
+static bool drops_former(const struct run *r)
+{
+	auto_free char *host = address_of_url(r->now->former);
+
+	for (size_t i = 0; i < r->inv->ncontrol_plane; i++)
+		if (address_same(host, r->inv->nodes[i].address))
+			return false;
+	return !r->inv->former_endpoint ||
+	       !address_same_server(r->inv->former_endpoint, r->now->former);
+}
+
+static void check_move(struct run *r)
+{
+	const struct strs *plugins = &r->settings->plugins;
+
+	for (size_t i = 0; i < r->now->members.n; i++) {
+		const struct inv_node *inv = inventory_node(r->inv, r->now->members.v[i].name);
+		const struct node *n = r->nodes;
+
+		while (n < r->nodes + r->n && n->inv != inv)
+			n++;
+		if (n == r->nodes + r->n || !n->remote)
+			PROBLEM(&r->all, "node-keeps-endpoint",
+				"%s would keep the earlier endpoint\n"
+				"add it to hactl.yaml and start it, or remove it from the cluster",
+				r->now->members.v[i].name);
+	}
+	for (size_t i = 0; i < plugins->n; i++)
+		if (drops_former(r))
+			PROBLEM(&r->all, "plugin-keeps-endpoint",
+				"%s has the earlier endpoint, which would stop working\n"
+				"set formerEndpoint: %s in hactl.yaml until you have changed that",
+				plugins->v[i], r->now->former);
+}
+
+static int look(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (settings_is_known(n) && check_node(n, err) < 0)
+			return -1;
+	if (settings_moves_endpoint(r))
+		check_move(r);
+	return 0;
+}
+
+STEP(check_all, .name = "settings-check", .doing = "checking the change", .check = look);
+
+static bool has_work(const struct node *n)
+{
+	const struct settings_node *own = settings_of(n);
+
+	return own->lags.n || (own->edits.n && n->run->opt.discards_edits);
+}
+
+int settings_check(struct run *r, struct err *err)
+{
+	problem_forget(r); /* risks that preflight has let pass */
+	if (check_all(&r->all, err) < 0 || preflight_check_restarts(r, has_work, false, err) < 0)
+		return -1;
+	return problem_stop(r, err);
+}

@@ -1,0 +1,189 @@
+/*
+ * Changes that API servers cannot make one at a time. Each of them must read what the others
+ * write, with the earlier settings and with the new ones.
+ */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "settings/parts.h"
+
+#define OPTION "apiServer/extraArgs/"
+#define MAX_FILE (1 << 20)
+
+static bool has(const json_t *list, const json_t *value)
+{
+	const json_t *item;
+
+	JSON_EACH(item, list)
+		if (json_equal(item, value))
+			return true;
+	return false;
+}
+
+/* The first entry of a list writes, and all of them read. */
+static bool get_along(const json_t *a, const json_t *b)
+{
+	return has(a, json_array_get(b, 0)) && has(b, json_array_get(a, 0));
+}
+
+/* ---- encryption ---- */
+
+static void add_provider(json_t *list, const json_t *provider)
+{
+	const char *type;
+	const json_t *key;
+
+	PLANE_EACH(type, provider) {
+		const json_t *keys = json_object_get(json_object_get(provider, type), "keys");
+
+		JSON_EACH(key, keys)
+			json_array_append_new(list, json_pack("[sO]", type, key));
+		if (!keys)
+			json_array_append_new(list,
+					      json_pack("[ss]", type,
+							kube_text(json_object_get(provider, type),
+								  "name")));
+	}
+}
+
+/* Returns each resource's keys, or NULL if the text is not YAML. The caller frees it. */
+static json_t *read_keys(const struct buf *text)
+{
+	const struct yaml_limits limits = { .bytes = MAX_FILE, .depth = 64 };
+	auto_err struct err ignored = ERR_INIT;
+	auto_yaml struct yaml_stream *s = yaml_parse("", buf_str(text), text->len, &limits,
+						     &ignored);
+	const struct yaml_node *root = s && yaml_count(s) ? yaml_root(s, 0) : NULL;
+	auto_json json_t *config = root ? yaml_to_json(root) : NULL;
+	json_t *all = s ? json_object() : NULL, *group, *item;
+
+	JSON_EACH(group, json_object_get(config, "resources")) {
+		auto_json json_t *list = json_array();
+
+		JSON_EACH(item, json_object_get(group, "providers"))
+			add_provider(list, item);
+		JSON_EACH(item, json_object_get(group, "resources"))
+			if (!json_object_get(all, json_string_value(item)))
+				json_object_set(all, json_string_value(item), list);
+	}
+	return all;
+}
+
+/* Compares the resources that a has. */
+static bool can_mix(const json_t *a, const json_t *b)
+{
+	auto_json json_t *plain = json_pack("[[ss]]", "identity", "");
+	const char *name;
+
+	PLANE_EACH(name, a) {
+		const json_t *other = json_object_get(b, name);
+
+		if (!get_along(json_object_get(a, name), other ? other : plain))
+			return false;
+	}
+	return true;
+}
+
+/* Returns where the node has the file of an option, or "". The caller frees it. */
+static char *find_file(const json_t *settings, const char *option)
+{
+	auto_plane_pod struct plane_pod pod = { .file = NULL };
+	const char *key;
+	char *path;
+
+	PLANE_EACH(key, settings)
+		if (plane_matches(key, "apiServer/extraVolumes/*")) {
+			auto_free char *inside = plane_clean_path(
+				kube_text(json_object_get(settings, key), "mountPath"));
+
+			strs_add(&pod.mounts, inside);
+			strs_add(&pod.mounts,
+				 kube_text(json_object_get(settings, key), "hostPath"));
+		}
+	path = plane_on_node(&pod, json_string_value(plane_value(settings, option)));
+	return path ? path : strs_copy("");
+}
+
+static int read_file(struct node *n, const char *path, bool is_wanted, struct buf *out,
+		     struct err *err)
+{
+	const struct steps_tree *t = &n->run->settings->files;
+	auto_free char *clean = plane_clean_path(path);
+	bool found;
+
+	buf_reserve(out, 64 << 10);
+	for (size_t i = 0; i < t->paths.n && is_wanted; i++)
+		if (!strcmp(t->paths.v[i], clean)) {
+			buf_add(out, buf_str(&t->data[i]), t->data[i].len);
+			return 0;
+		}
+	return *path ? remote_get(n->remote, &path, 1, out, &found, MAX_FILE, err) : 0;
+}
+
+/* Returns 1 if the change is safe. */
+static int check_encryption(struct node *n, const char *option, struct err *err)
+{
+	const struct settings_node *own = settings_of(n);
+	auto_free char *from = find_file(own->runs, option), *to = find_file(own->new, option);
+	auto_wipe struct buf old = BUF_INIT, new = BUF_INIT;
+
+	if (!own->lags.n && !own->edits.n)
+		return 1;
+	if (read_file(n, from, false, &old, err) < 0 || read_file(n, to, true, &new, err) < 0)
+		return -1;
+	auto_json json_t *a = read_keys(&old), *b = read_keys(&new);
+
+	return !a || !b || (can_mix(a, b) && can_mix(b, a));
+}
+
+/* ---- tokens of service accounts ---- */
+
+/* The caller frees it. */
+static json_t *values_of(const json_t *settings, const char *key)
+{
+	json_t *value = plane_value(settings, key);
+
+	return json_is_array(value) ? json_incref(value) : json_pack("[O?]", value);
+}
+
+static bool mixes(const struct settings_node *own, const char *key)
+{
+	auto_json json_t *a = values_of(own->runs, key), *b = values_of(own->new, key);
+
+	return get_along(a, b);
+}
+
+static bool changes(const struct node *n, const char *key)
+{
+	return strs_has(&settings_of(n)->lags, key) ||
+	       (n->run->opt.discards_edits && strs_has(&settings_of(n)->edits, key));
+}
+
+int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
+{
+	const struct settings_node *own = settings_of(n);
+	int is_safe = 1;
+
+	*order = NULL;
+	*key = OPTION "encryption-provider-config";
+	if (changes(n, *key) || !strs_has(&own->edits, *key))
+		is_safe = check_encryption(n, *key, err);
+	if (is_safe <= 0) {
+		*order = "first add the new key or provider after the present one, which is "
+			 "'identity' without encryption, and roll that out; then move it to the "
+			 "first place, and roll out again; remove the earlier one only after you "
+			 "have rewritten all objects";
+		return is_safe;
+	}
+	*key = OPTION "service-account-issuer";
+	if (changes(n, *key) && !mixes(own, *key)) {
+		*order = "first repeat the option with the new value after the present one, and "
+			 "roll that out; then move it to the first place, and roll out again";
+		return 0;
+	}
+	*key = OPTION "service-account-signing-key-file";
+	if (changes(n, *key) && changes(n, OPTION "service-account-key-file"))
+		*order = "first add the new public key to service-account-key-file, and roll that "
+			 "out; then change the key that signs";
+	return 0;
+}

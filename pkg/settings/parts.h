@@ -1,0 +1,145 @@
+/*
+ * Private to this module. A setting exists in three places: the files, the ConfigMaps, and each
+ * node. A node that has the ConfigMap's value instead of the wanted one lags. One that has neither
+ * was edited by hand.
+ */
+#ifndef SETTINGS_PARTS_H
+#define SETTINGS_PARTS_H
+
+#include "settings/settings.h"
+#include "steps/files.h"
+#include "steps/settings.h"
+
+/* Keys that only nodes have. A path or the name of a kubeconfig follows. */
+#define SETTINGS_FILE "kubeadm.files:"
+#define SETTINGS_SERVER "endpoint:"
+
+/* On kubeadm-config: the keys that a run has begun to change. The ConfigMap changes after the
+ * first node, and the others must not look edited to the next run. */
+#define SETTINGS_PENDING "hactl-pending"
+#define SETTINGS_PROXY_SERVER "kubeProxy/kubeconfig" /* a key that only it has */
+
+struct settings_node {
+	json_t *runs;                  /* NULL unless the node is in the cluster, and was reached */
+	json_t *old, *new;             /* what it would have by the ConfigMaps, and by the target */
+	struct strs lags;              /* keys */
+	struct strs edits;             /* keys */
+	struct strs missing;           /* paths that the wanted control plane needs */
+	char *unrendered;              /* why its manifests are not compared; or NULL */
+	int64_t expires;               /* of the API server's certificate */
+	bool is_unfinished;            /* a change was cut short before the node worked again */
+	bool is_patched;               /* kubeadm's patches change its kubelet */
+	bool is_outdated;              /* it has changed since it was read */
+	bool was_changed, stopped_api; /* in the last pass of this run */
+};
+
+/* A cluster that gets nodes or another endpoint needs all three. The first two stop no API. */
+enum settings_pass { SETTINGS_NEW_NAMES, SETTINGS_ENDPOINT, SETTINGS_REST };
+
+struct settings {
+	struct steps_settings read;
+	struct strs keys; /* in which the ConfigMaps differ from the files */
+	json_t *target;   /* the ConfigMaps, with the wanted values that can be rolled out */
+	json_t *stored;   /* the ConfigMaps, with the changes of this run */
+	struct strs pending, begun; /* keys in SETTINGS_PENDING, and with those of this run */
+	struct steps_tree files;
+	struct settings_node *nodes; /* as in the run */
+	json_t *cluster_info;        /* that ConfigMap */
+	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
+	struct strs plugins;         /* objects that have the former endpoint */
+	enum settings_pass pass;
+	bool is_marked;          /* SETTINGS_PENDING has all that this run changes */
+	bool has_new_names;      /* that pass is over, and the nodes were not read again */
+	_Atomic bool has_broken; /* something did not come back with its new settings */
+	bool has_new_proxy;      /* this run has changed kube-proxy's settings */
+	bool is_proxy_fresh;     /* and has restarted its pods since */
+};
+
+/* ---- plan.c ---- */
+
+/* Sets r->settings, or reads all of it again. */
+int settings_plan(struct run *r, struct err *err);
+/* The same as if the files agreed with the ConfigMaps. */
+int settings_read(struct run *r, struct err *err);
+void settings_free(struct run *r);
+struct settings_node *settings_of(const struct node *n);
+bool settings_is_known(const struct node *n);
+/* Returns true if the nodes that have this setting all run the wanted value already. */
+bool settings_is_in_effect(const struct run *r, const char *key);
+/* Lists the keys that the present pass changes on a node. */
+void settings_select(const struct node *n, struct strs *keys);
+/* Describes a key of a node: "apiServer.extraArgs.v is '2', not '4'". The caller frees it. */
+char *settings_describe(const struct node *n, const char *key);
+
+/* ---- look.c ---- */
+
+/* Reads the node, and fills settings_of(n). */
+int settings_look(struct node *n, struct err *err) MUST_CHECK;
+void settings_forget(struct settings_node *n);
+/* Writes the node's configuration for kubeadm's phases. */
+void settings_write_config(const struct node *n, const json_t *settings, struct buf *out);
+/* Returns a script of templates/settings with its library. The caller frees it. */
+char *settings_script(const struct node *n, const char *functions, const char *name);
+/* Returns kubeadm's name of the certificate that a key is about, or NULL. */
+const char *settings_cert_of(const char *key);
+
+/* ---- change.c ---- */
+
+/* What a pass does on a node. */
+struct settings_work {
+	struct strs keys;
+	bool writes[PLANE_PARTS], restarts[PLANE_PARTS]; /* its manifest, and its pod */
+	bool writes_kubelet, restarts_kubelet;
+	struct strs certs, kubeconfigs;
+};
+void settings_find_work(const struct node *n, struct settings_work *out);
+void settings_release_work(struct settings_work *w);
+#define auto_settings_work AUTO(settings_release_work)
+/* Returns the component whose manifest has a key, or PLANE_PARTS. */
+enum plane_part settings_part_of(const char *key);
+
+int settings_change(struct node *n, struct err *err);
+int settings_undo(struct node *n, struct err *err);
+
+/* ---- maps.c ---- */
+
+void settings_list_begun(struct run *r);
+/* Sets SETTINGS_PENDING, once. Thread-safe. */
+int settings_mark(struct run *r, struct err *err) MUST_CHECK;
+int settings_unmark(struct run *r, struct err *err);
+/* Brings kubeadm-config and kubelet-config up to the present pass. A dry run skips that for a node,
+ * and shows it for &r->all. */
+int settings_store(struct node *n, struct err *err);
+int settings_store_doc(struct run *r, enum plane_doc doc, const json_t *settings, struct err *err)
+	MUST_CHECK;
+/* Gives the ConfigMaps their texts from the last settings_plan(). */
+int settings_restore_maps(struct run *r, struct err *err);
+bool settings_docs_agree(const json_t *a, const json_t *b, enum plane_doc doc);
+
+/* ---- proxy.c ---- */
+
+int settings_change_proxy(struct run *r, struct err *err);
+/* Replaces its pods, one at a time. Fails with the cause if one does not keep running. */
+int settings_restart_proxy(struct run *r, struct err *err) MUST_CHECK;
+bool settings_is_proxy_pending(const struct settings *s);
+
+/* ---- endpoint.c ---- */
+
+/* Fills servers and plugins. */
+int settings_find_servers(struct run *r, struct err *err) MUST_CHECK;
+/* Returns true if a node can keep this URL in a kubeconfig. */
+bool settings_accepts_server(const struct node *n, const char *kubeconfig, const char *url);
+bool settings_moves_endpoint(const struct run *r);
+int settings_move_endpoint(struct run *r, struct err *err);
+
+/* ---- guard.c, order.c ---- */
+
+/* Reports all that stands in the way, and then fails. */
+int settings_check(struct run *r, struct err *err);
+/* Returns true if the node's certificates can be signed there. */
+bool settings_can_sign(const struct node *n, const char *key);
+/* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. */
+int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
+	MUST_CHECK;
+
+#endif

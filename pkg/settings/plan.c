@@ -1,0 +1,174 @@
+/* Finds what the ConfigMaps and each node must get. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "settings/parts.h"
+
+struct settings_node *settings_of(const struct node *n)
+{
+	return &n->run->settings->nodes[n - n->run->nodes];
+}
+
+bool settings_is_known(const struct node *n)
+{
+	return settings_of(n)->runs;
+}
+
+void settings_free(struct run *r)
+{
+	struct settings *s = TAKE(r->settings);
+
+	if (!s)
+		return;
+	for (struct settings_node *n = s->nodes; n < s->nodes + r->n; n++)
+		settings_forget(n);
+	free(s->nodes);
+	steps_release_settings(&s->read);
+	steps_release_tree(&s->files);
+	strs_release(&s->keys);
+	strs_release(&s->pending);
+	strs_release(&s->servers);
+	strs_release(&s->plugins);
+	json_decref(s->target);
+	json_decref(s->stored);
+	json_decref(s->cluster_info);
+	free(s);
+}
+
+/* hactl's own options come along. They restart nothing by themselves. */
+static void add_own_options(const struct run *r, struct settings *s)
+{
+	const char *key;
+
+	PLANE_EACH(key, s->read.wanted)
+		if (plane_is_added(s->read.wanted, key) && !plane_value(s->target, key) &&
+		    !plane_matches(key, "etcd/*"))
+			plane_copy(s->target, s->read.wanted, key);
+	if (!run_plane(r)->external_etcd) /* see pkg/steps/keep.c */
+		json_object_set_new(s->target, "etcd/local/extraArgs/initial-cluster-state",
+				    json_string("existing"));
+}
+
+static void find_target(const struct run *r, struct settings *s)
+{
+	plane_differ(s->read.wanted, s->read.has, true, &s->keys);
+	s->stored = json_deep_copy(s->read.has);
+	s->target = json_deep_copy(s->read.has);
+	for (size_t i = 0; i < s->keys.n; i++) {
+		auto_free char *advice = NULL;
+
+		if (steps_judge_setting(&s->read, s->keys.v[i], &advice) == PLANE_ROLLING)
+			plane_copy(s->target, s->read.wanted, s->keys.v[i]);
+	}
+	add_own_options(r, s);
+	if (!plane_value(s->target, "controlPlaneEndpoint") && !s->servers.n)
+		plane_copy(s->target, s->read.wanted, "controlPlaneEndpoint");
+}
+
+static void read_pending(struct settings *s)
+{
+	auto_free char *text = strs_copy(json_find_text(s->read.maps[PLANE_CLUSTER],
+							"metadata.annotations." SETTINGS_PENDING));
+
+	for (char *rest = text, *key; (key = strsep(&rest, "\n"));)
+		if (*key)
+			strs_add(&s->pending, key);
+}
+
+static int read_cluster(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	struct settings *s;
+
+	settings_free(r);
+	s = r->settings = MUST(calloc(1, sizeof(*s)));
+	s->nodes = MUST(calloc(r->n, sizeof(*s->nodes)));
+	s->pass = SETTINGS_REST;
+	if (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &s->files, err) < 0)
+		return -1;
+	if (steps_read_settings(r, &s->read, err) < 0 || settings_find_servers(r, err) < 0)
+		return -1;
+	read_pending(s);
+	find_target(r, s);
+	return 0;
+}
+
+STEP(read_maps, .name = "settings-read", .doing = "reading the cluster's settings",
+     .check = read_cluster);
+STEP(read_node, .name = "settings-look", .doing = "reading the node's settings",
+     .check = settings_look);
+
+static bool is_listed(const struct node *n)
+{
+	return n->remote && n->listed;
+}
+
+int settings_read(struct run *r, struct err *err)
+{
+	if (read_maps(&r->all, err) < 0)
+		return -1;
+	json_decref(r->settings->target);
+	r->settings->target = json_deep_copy(r->settings->read.has);
+	return run_each(r, is_listed, 0, read_node, err);
+}
+
+int settings_plan(struct run *r, struct err *err)
+{
+	run_phase(r, "settings");
+	return read_maps(&r->all, err) < 0 ? -1 : run_each(r, is_listed, 0, read_node, err);
+}
+
+bool settings_is_in_effect(const struct run *r, const char *key)
+{
+	bool has_any = false;
+
+	for (const struct settings_node *n = r->settings->nodes; n < r->settings->nodes + r->n;
+	     n++) {
+		if (!plane_value(n->old, key) && !plane_value(n->new, key))
+			continue;
+		if (!plane_agree(n->runs, n->new, key))
+			return false;
+		has_any = true;
+	}
+	return has_any;
+}
+
+static enum settings_pass pass_of(const struct settings_node *n, const char *key)
+{
+	if (plane_matches(key, SETTINGS_SERVER "*"))
+		return SETTINGS_ENDPOINT;
+	return plane_matches(key, PLANE_NAMES) && plane_value(n->new, key) ? SETTINGS_NEW_NAMES :
+									     SETTINGS_REST;
+}
+
+void settings_select(const struct node *n, struct strs *keys)
+{
+	const struct settings *s = n->run->settings;
+	const struct settings_node *own = settings_of(n);
+
+	for (size_t i = 0; i < own->lags.n; i++) {
+		enum settings_pass pass = pass_of(own, own->lags.v[i]);
+
+		if (pass == s->pass ||
+		    (pass == SETTINGS_NEW_NAMES && s->pass == SETTINGS_REST && !s->has_new_names))
+			strs_add(keys, own->lags.v[i]);
+	}
+	if (s->pass == SETTINGS_REST && n->run->opt.discards_edits)
+		strs_add_all(keys, &own->edits);
+}
+
+char *settings_describe(const struct node *n, const char *key)
+{
+	const struct settings_node *own = settings_of(n);
+	const char *rest = strchr(key, ':');
+
+	if (plane_matches(key, SETTINGS_FILE "*"))
+		return buf_text("%s %s", rest + 1,
+				plane_value(own->runs, key) ?
+					"differs from the one in kubeadm.files" :
+					"of kubeadm.files is missing");
+	if (plane_matches(key, SETTINGS_SERVER "*"))
+		return buf_text("%s uses %s, not %s", rest + 1, kube_text(own->runs, key),
+				kube_text(own->new, key));
+	return plane_describe(own->runs, own->new, key);
+}

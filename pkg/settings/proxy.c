@@ -1,0 +1,157 @@
+/* Gives kube-proxy its settings. A node's rules stay in the kernel while its pod is replaced. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "base/mask.h"
+#include "settings/parts.h"
+
+#define PODS "/api/v1/namespaces/kube-system/pods"
+#define START_MS 120000
+#define FIRST_CALM_MS 6000 /* it has no probes, and a bad setting ends it within seconds */
+
+static json_t *list_pods(struct run *r, struct err *err)
+{
+	return kube_get(r->now->api, PODS "?labelSelector=k8s-app%3Dkube-proxy", err);
+}
+
+/* Returns the status of the container that has replaced a pod's, or NULL. Borrowed. */
+static const json_t *find_next(const json_t *pods, const json_t *old, const char **name)
+{
+	const json_t *pod;
+
+	JSON_EACH(pod, json_object_get(pods, "items"))
+		if (json_equal(json_find(pod, "spec.nodeName"), json_find(old, "spec.nodeName")) &&
+		    !json_equal(json_find(pod, "metadata.uid"), json_find(old, "metadata.uid"))) {
+			*name = json_find_text(pod, "metadata.name");
+			return json_array_get(json_find(pod, "status.containerStatuses"), 0);
+		}
+	return NULL;
+}
+
+static int explain(struct run *r, const char *name, struct err *err)
+{
+	auto_free char *pod = kube_path(PODS "/", name),
+		       *path = buf_text("%s/log?tailLines=1", pod);
+	auto_answer struct kube_answer a = { 0 };
+	auto_err struct err ignored = ERR_INIT;
+	bool has_log = kube_request(r->now->api,
+				    &(struct kube_request){ .method = "GET", .path = path }, &a,
+				    &ignored) == 0 &&
+		       a.status == 200 && a.body.len;
+	const char *cause = has_log ? strstr(a.body.data, "err=") : NULL;
+
+	if (has_log)
+		mask_secrets(a.body.data);
+	cause = cause ? cause + 4 : has_log ? a.body.data : "it ends at once";
+	r->settings->has_broken = true;
+	return err_set(err, ERR_UNHEALTHY, "kube-proxy does not come back: %.*s",
+		       (int)strcspn(cause, "\n"), cause);
+}
+
+static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
+{
+	struct clock_poll poll = run_poll(r, START_MS, 500);
+	int64_t since_ms = 0;
+
+	do {
+		auto_json json_t *pods = list_pods(r, err);
+		const char *name = "";
+		const json_t *status = find_next(pods, old, &name);
+
+		if (!pods)
+			return -1;
+		if (json_find(status, "state.terminated") ||
+		    json_find(status, "lastState.terminated"))
+			return explain(r, name, err);
+		since_ms = !json_is_true(json_find(status, "ready")) ? 0 :
+			   since_ms                                  ? since_ms :
+								       clock_ms();
+		if (since_ms && clock_ms() - since_ms >= calm_ms)
+			return 0;
+	} while (run_pause(r, &poll));
+	return err_set(err, ERR_UNHEALTHY,
+		       "no new pod of kube-proxy starts; check 'kubectl -n kube-system get pods'");
+}
+
+static int replace(struct run *r, const json_t *pod, int calm_ms, struct err *err)
+{
+	auto_free char *path = kube_path(PODS "/", json_find_text(pod, "metadata.name"));
+	const struct kube_request q = { .method = "DELETE", .path = path };
+	auto_answer struct kube_answer a = { 0 };
+	int tries;
+
+	if (kube_send_patiently(r->now->api, &q, &a, &tries, err) < 0)
+		return -1;
+	if (a.status != 200 && a.status != 404)
+		return kube_refused(r->now->api, &q, &a, err);
+	return await(r, pod, calm_ms, err);
+}
+
+int settings_restart_proxy(struct run *r, struct err *err)
+{
+	auto_json json_t *pods = list_pods(r, err);
+	int calm_ms = r->opt.patience_ms ? 0 : FIRST_CALM_MS;
+	const json_t *pod;
+
+	if (!pods || cluster_read_members(r, err) < 0)
+		return -1;
+	JSON_EACH(pod, json_object_get(pods, "items")) {
+		const char *node = json_find_text(pod, "spec.nodeName");
+		const struct kube_node *k = cluster_member(r, node);
+
+		if (!k || strstr(k->not_ready_reason, "NodeStatusUnknown"))
+			continue; /* it reads the ConfigMap when it starts again */
+		if (replace(r, pod, calm_ms, err) < 0)
+			return err_wrap(err, "%s", node);
+		calm_ms = 0;
+	}
+	return 0;
+}
+
+bool settings_is_proxy_pending(const struct settings *s)
+{
+	for (size_t i = 0; i < s->pending.n; i++)
+		if (plane_doc_of(s->pending.v[i]) == PLANE_PROXY)
+			return !s->is_proxy_fresh;
+	return false;
+}
+
+static int check_proxy(struct node *all, struct err *err)
+{
+	const struct settings *s = all->run->settings;
+
+	(void)err;
+	for (size_t i = 0; i < s->keys.n; i++) {
+		auto_free char *text = plane_describe(s->stored, s->target, s->keys.v[i]);
+
+		if (plane_doc_of(s->keys.v[i]) == PLANE_PROXY &&
+		    !plane_agree(s->stored, s->target, s->keys.v[i]))
+			run_todo(all, "%s", text);
+	}
+	return settings_docs_agree(s->stored, s->target, PLANE_PROXY) &&
+	       !settings_is_proxy_pending(s);
+}
+
+static int apply_proxy(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+
+	if (settings_mark(r, err) < 0 ||
+	    settings_store_doc(r, PLANE_PROXY, r->settings->target, err) < 0)
+		return -1;
+	r->settings->has_new_proxy = true;
+	if (settings_restart_proxy(r, err) < 0)
+		return -1;
+	r->settings->is_proxy_fresh = true;
+	return 0;
+}
+
+STEP(change_proxy, .name = "proxy-settings", .doing = "restarting kube-proxy with its new settings",
+     .action = "restart kube-proxy with its new settings",
+     .done = "restarted kube-proxy with its new settings", .check = check_proxy,
+     .apply = apply_proxy);
+
+int settings_change_proxy(struct run *r, struct err *err)
+{
+	return change_proxy(&r->all, err);
+}

@@ -1,0 +1,269 @@
+/* Lists each difference between the files and what runs, for hactl diff and adopt. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "cluster/vip.h"
+#include "settings/parts.h"
+#include "steps/steps.h"
+
+#define APPLY "run 'hactl apply'"
+#define DISCARD "add that to the kubeadm file, or run 'hactl apply --reconfigure --discard-edits'"
+
+static void release(struct settings_difference *d)
+{
+	free(d->path);
+	free(d->has);
+	free(d->wants);
+	free(d->text);
+	free(d->advice);
+	strs_release(&d->nodes);
+}
+
+void settings_release_report(struct settings_report *report)
+{
+	for (size_t i = 0; i < report->n; i++)
+		release(&report->v[i]);
+	free(report->v);
+	strs_release(&report->uncompared);
+	strs_release(&report->unstored);
+	*report = (struct settings_report){ .n = 0 };
+}
+
+/* Takes d. Nodes with the same difference share an entry. node may be NULL. */
+static void add(struct settings_report *out, struct settings_difference d, const char *node)
+{
+	struct settings_difference *at = out->v;
+
+	while (at && at < out->v + out->n && (at->kind != d.kind || strcmp(at->text, d.text) != 0))
+		at++;
+	if (at && at < out->v + out->n) {
+		release(&d);
+	} else {
+		out->v = MUST(realloc(out->v, (out->n + 1) * sizeof(*out->v)));
+		at = &out->v[out->n++];
+		*at = d;
+	}
+	if (node)
+		strs_add(&at->nodes, node);
+}
+
+/* Takes the text. */
+static struct settings_difference plain(enum plane_kind kind, const char *path, char *text,
+					const char *advice)
+{
+	return (struct settings_difference){
+		.kind = kind, .path = strs_copy(path), .text = text, .advice = strs_copy(advice)
+	};
+}
+
+/* ---- settings ---- */
+
+static void add_of_node(struct settings_report *out, const struct node *n, const char *key,
+			enum plane_kind kind, const char *advice)
+{
+	const struct settings_node *own = settings_of(n);
+	auto_free char *path = plane_show_key(key);
+	struct settings_difference d = plain(kind, path, settings_describe(n, key), advice);
+
+	if (!plane_matches(key, SETTINGS_FILE "*")) {
+		d.has = plane_show_value(own->runs, key);
+		d.wants = plane_show_value(own->new, key);
+	}
+	add(out, d, n->name);
+}
+
+static int list_node(struct settings_report *out, struct node *n, struct err *err)
+{
+	const struct settings_node *own = settings_of(n);
+	const char *ordered, *order;
+
+	for (size_t i = 0; i < own->lags.n; i++)
+		if (settings_can_sign(n, own->lags.v[i]))
+			add_of_node(out, n, own->lags.v[i], PLANE_ROLLING, STEPS_RECONFIGURE);
+		else
+			add_of_node(out, n, own->lags.v[i], PLANE_COMMAND,
+				    "sign a certificate where you keep the CA's key");
+	for (size_t i = 0; i < own->edits.n; i++)
+		add_of_node(out, n, own->edits.v[i], PLANE_DRIFT, DISCARD);
+	if (own->is_unfinished)
+		add(out,
+		    plain(PLANE_ROLLING, "unfinished", strs_copy("a change has not finished"),
+			  STEPS_RECONFIGURE),
+		    n->name);
+	if (own->unrendered)
+		strs_printf(&out->uncompared, "the manifests of %s: %s", n->name, own->unrendered);
+	if (settings_check_order(n, &ordered, &order, err) < 0)
+		return err_wrap(err, "%s", n->name);
+	auto_free char *path = plane_show_key(ordered);
+
+	if (order)
+		add(out,
+		    plain(PLANE_FIXED, path,
+			  buf_text("%s cannot change like this in one step", path), order),
+		    n->name);
+	return 0;
+}
+
+static bool is_on_a_node(const struct run *r, const char *key)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (strs_has(&r->settings->nodes[i].lags, key) ||
+		    strs_has(&r->settings->nodes[i].edits, key))
+			return true;
+	return false;
+}
+
+static void list_key(struct settings_report *out, const struct run *r, const char *key)
+{
+	const struct steps_settings *s = &r->settings->read;
+	auto_free char *advice = NULL, *path = plane_show_key(key);
+	enum plane_kind kind = steps_judge_setting(s, key, &advice);
+	struct settings_difference d;
+
+	if (kind == PLANE_ROLLING && settings_is_in_effect(r, key)) {
+		strs_add(&out->unstored, path);
+	} else if (kind != PLANE_ROLLING || !is_on_a_node(r, key)) {
+		d = plain(kind, path, plane_describe(s->has, s->wanted, key), advice);
+		d.has = plane_show_value(s->has, key);
+		d.wants = plane_show_value(s->wanted, key);
+		add(out, d, NULL);
+	}
+}
+
+/* ---- the endpoint ---- */
+
+static void list_servers(struct settings_report *out, const struct run *r)
+{
+	const struct settings *s = r->settings;
+
+	for (size_t i = 0; i < s->servers.n; i += 2) {
+		auto_free char *path = buf_text(SETTINGS_SERVER "%s", s->servers.v[i]);
+		struct settings_difference d = plain(PLANE_ROLLING, path,
+						     buf_text("the ConfigMap %s has %s, not %s",
+							      s->servers.v[i], s->servers.v[i + 1],
+							      r->inv->endpoint),
+						     STEPS_RECONFIGURE);
+
+		d.has = strs_copy(s->servers.v[i + 1]);
+		d.wants = strs_copy(r->inv->endpoint);
+		add(out, d, NULL);
+	}
+	for (size_t i = 0; i < s->plugins.n; i++)
+		add(out,
+		    plain(PLANE_COMMAND, SETTINGS_SERVER "plugin",
+			  buf_text("%s has the earlier endpoint", s->plugins.v[i]),
+			  "change it there once the new one answers"),
+		    NULL);
+	if (settings_is_proxy_pending(s))
+		add(out,
+		    plain(PLANE_ROLLING, "kubeProxy",
+			  strs_copy("kube-proxy may not have restarted since its last change"),
+			  STEPS_RECONFIGURE),
+		    NULL);
+}
+
+static void add_vip(struct settings_report *out, const struct node *n, const char *text)
+{
+	const struct run *r = n->run;
+	bool moves = r->now->vip_is_new || settings_moves_endpoint(r);
+
+	add(out,
+	    plain(moves ? PLANE_ROLLING : PLANE_COMMAND, "vip",
+		  buf_text("%s %s", text, r->inv->vip.address), moves ? STEPS_RECONFIGURE : APPLY),
+	    n->name);
+}
+
+static int list_vip(struct settings_report *out, const struct node *n, struct err *err)
+{
+	auto_buf struct buf haproxy = BUF_INIT;
+	int has = run_has_vip(n->run) ? steps_has_keepalived(n, err) : 1;
+
+	if (has < 0 || (run_has_haproxy(n->run) && vip_render_haproxy(n, &haproxy, err) < 0))
+		return -1;
+	if (!has)
+		add_vip(out, n,
+			n->run->now->vip_is_new ? "hactl's keepalived does not carry the VIP" :
+						  "keepalived is stopped, or has other files for");
+	if (haproxy.len && strcmp(buf_str(&haproxy), buf_str(&n->facts.haproxy_cfg)) != 0)
+		add_vip(out, n, "HAProxy has another configuration for");
+	if (vip_is_stale(n))
+		add(out,
+		    plain(PLANE_COMMAND, "vip",
+			  strs_copy("keepalived runs, but vip.provider is none"),
+			  "run 'systemctl disable --now keepalived' on the node"),
+		    n->name);
+	return 0;
+}
+
+/* ---- nodes ---- */
+
+static void list_marks(struct settings_report *out, const struct node *n)
+{
+	const struct kube_node *k = cluster_member(n->run, n->name);
+	auto_strs struct strs lacks = STRS_INIT;
+
+	if (k)
+		steps_list_lacks(n, k, &lacks);
+	for (size_t i = 0; i < lacks.n; i++)
+		add(out,
+		    plain(PLANE_COMMAND, strstr(lacks.v[i], "taint ") ? "taints" : "labels",
+			  buf_text("the node should have %s", lacks.v[i]), APPLY),
+		    n->name);
+	if (!k || (n->remote && !settings_is_known(n)))
+		add(out, plain(PLANE_COMMAND, "nodes", strs_copy("the node has not joined"), APPLY),
+		    n->name);
+	else if (!n->remote)
+		strs_printf(&out->uncompared, "the files of %s, which was not reached", n->name);
+}
+
+static void list_strangers(struct settings_report *out, const struct run *r)
+{
+	for (size_t i = 0; i < r->now->members.n; i++)
+		if (!inventory_node(r->inv, r->now->members.v[i].name))
+			add(out,
+			    plain(PLANE_COMMAND, "nodes",
+				  strs_copy("the node is not in hactl.yaml"),
+				  "add it there; 'hactl remove' then takes it out of the cluster"),
+			    r->now->members.v[i].name);
+}
+
+static void list_uncompared(struct settings_report *out, const struct run *r)
+{
+	const struct steps_settings *s = &r->settings->read;
+
+	for (enum plane_doc doc = PLANE_KUBELET; doc < PLANE_DOCS; doc++)
+		if (!plane_has_doc(s->wanted, doc) || !plane_has_doc(s->has, doc))
+			strs_printf(&out->uncompared, "the %s, which the %s does not have",
+				    plane_doc_kind(doc),
+				    plane_has_doc(s->has, doc) ? "kubeadm file" : "cluster");
+	if (strcmp(run_plane(r)->api_cert, "apiserver.crt") != 0)
+		strs_printf(&out->uncompared, "the names in %s, which is not from kubeadm",
+			    run_plane(r)->api_cert);
+	strs_add(&out->uncompared, "nodeRegistration, which counts only when a node joins");
+	strs_add(&out->uncompared, "images, CoreDNS, and what addons installs");
+	strs_add(&out->uncompared, "labels, taints and files that hactl.yaml does not name");
+}
+
+static int list_all(struct run *r, struct settings_report *out, struct err *err)
+{
+	for (size_t i = 0; i < r->settings->keys.n; i++)
+		list_key(out, r, r->settings->keys.v[i]);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		list_marks(out, n);
+		if (settings_is_known(n) && (list_node(out, n, err) < 0 ||
+					     (n->inv->control_plane && list_vip(out, n, err) < 0)))
+			return -1;
+	}
+	list_servers(out, r);
+	list_strangers(out, r);
+	list_uncompared(out, r);
+	return 0;
+}
+
+int settings_compare(struct run *r, struct settings_report *out, struct err *err)
+{
+	int rc = settings_plan(r, err) < 0 ? -1 : list_all(r, out, err);
+
+	settings_free(r);
+	return rc;
+}

@@ -1,0 +1,334 @@
+/* hactl apply --reconfigure and diff, with simulated nodes that have one option and one setting of the kubelet. */
+#define _GNU_SOURCE
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "../steps/apply.h"
+#include "settings/settings.h"
+#include "yaml/json.h"
+
+#define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n"
+#define KUBELET "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+#define STAGED "/var/lib/hactl/settings/new/"
+
+struct values {
+	int v, pods; /* --v of the API server, and maxPods */
+};
+
+static struct world {
+	struct sim sim;
+	struct values wanted, runs[SIM_NODES], before[SIM_NODES];
+	json_t *cluster, *kubelet; /* the ConfigMaps */
+	char *file;
+	int breaks;      /* the number of the node that does not come back, or 0 */
+	char events[64]; /* the nodes that changed, and 'c' for the ConfigMap */
+} w;
+
+static int number_after(const char *text, const char *word)
+{
+	assert_non_null(strstr(text, word));
+	text = strstr(text, word) + strlen(word);
+	return (int)strtol(text + strspn(text, "\"'"), NULL, 10);
+}
+
+static struct values stored(void)
+{
+	return (struct values){ number_after(json_find_text(w.cluster, "data.ClusterConfiguration"), " v: "),
+				number_after(json_find_text(w.kubelet, "data.kubelet"), "maxPods: ") };
+}
+
+static void note_event(char c)
+{
+	size_t len = strlen(w.events);
+
+	if (len + 1 < sizeof(w.events))
+		memcpy(w.events + len, (char[]){ c, '\0' }, 2);
+}
+
+static bool answer_map(struct sim *s, const char *request, struct buf *body)
+{
+	json_t *map = strstr(request, "/configmaps/kubeadm-config ") ? w.cluster :
+		      strstr(request, "/configmaps/kubelet-config ") ? w.kubelet : NULL;
+
+	(void)s;
+	if (!map)
+		return false;
+	if (!strncmp(request, "PATCH", 5)) {
+		auto_json json_t *patch = json_loads(strstr(request, "\r\n\r\n"), 0, NULL);
+
+		assert_int_equal(json_object_update_recursive(map, patch), 0);
+		if (map == w.cluster && json_find(patch, "data"))
+			note_event('c');
+	}
+	auto_free char *text = json_dumps(map, 0);
+
+	buf_puts(body, text);
+	return true;
+}
+
+/* What templates/settings/settings-look.sh prints. */
+static void prepare_look(int i, struct values old)
+{
+	const char *const labels[] = { "runs", "old", "new" };
+	const int values[] = { w.runs[i].v, old.v, w.wanted.v };
+	auto_buf struct buf out = BUF_INIT;
+
+	buf_printf(&out, "kubelet\tkind: KubeletConfiguration\001maxPods: %d\001\n", w.runs[i].pods);
+	for (int k = 0; k < 3; k++)
+		buf_printf(&out, "%s:kube-apiserver\t{kind: Pod, spec: {containers: [{name: kube-apiserver, command: [x, --v=%d]}]}}\n",
+			   labels[k], values[k]);
+	remote_fake_answer(w.sim.nodes[i].fake, "cache=/run/hactl-manifests", 0, buf_str(&out), "");
+}
+
+static struct values at_start; /* in the ConfigMaps */
+
+/* What templates/settings/settings-change.sh does. */
+static bool run_change(struct sim_node *n, const char *script)
+{
+	int i = n->number - 1;
+
+	if (!strstr(script, "change_files() {"))
+		return false;
+	sim_take_id(n, script, strlen(script));
+	note_event((char)('0' + n->number));
+	if (strstr(script, "how='undo'")) {
+		w.runs[i] = w.before[i];
+	} else if (n->number != w.breaks) {
+		w.before[i] = w.runs[i];
+		if (strstr(script, "written='kube-apiserver'"))
+			w.runs[i].v = number_after(sim_text(n, STAGED "kubeadm.yaml", NULL), " v: ");
+		if (strstr(script, "place kubelet.yaml"))
+			w.runs[i].pods = number_after(sim_text(n, STAGED "kubelet.yaml", NULL), "maxPods: ");
+	}
+	prepare_look(i, at_start);
+	return true;
+}
+
+static void reset(void)
+{
+	auto_free char *cluster = buf_text(CLUSTER "kubernetesVersion: v1.20.2\nclusterName: t\ncontrolPlaneEndpoint: " SIM_VIP ":%d\n"
+						   "apiServer: {extraArgs: { v: '1', shutdown-delay-duration: 3s}}\n"
+						   "etcd: {local: {extraArgs: {initial-cluster-state: existing}}}\n", w.sim.api.port);
+
+	json_decref(w.cluster);
+	json_decref(w.kubelet);
+	w.cluster = json_pack("{s:{s:s}}", "data", "ClusterConfiguration", cluster);
+	w.kubelet = json_pack("{s:{s:s}}", "data", "kubelet", KUBELET "maxPods: 100\n");
+	for (int i = 0; i < SIM_NODES; i++)
+		w.runs[i] = (struct values){ 1, 100 };
+	w.wanted = (struct values){ 2, 200 };
+	w.breaks = w.sim.leader = 0;
+}
+
+static int start(void **state)
+{
+	if (setup(state) < 0)
+		return -1;
+	sim_start(&w.sim);
+	assert_applies(&w.sim, true);
+	w.sim.asked = answer_map;
+	w.sim.ran = run_change;
+	w.sim.patience_ms = 2000;
+	return 0;
+}
+
+static int stop(void **state)
+{
+	sim_stop(&w.sim);
+	json_decref(w.cluster);
+	json_decref(w.kubelet);
+	free(w.file);
+	return cleanup(state);
+}
+
+static int run(run_recipe *recipe, struct told *told, struct err *err)
+{
+	free(w.file);
+	w.sim.kubeadm_file = w.file = buf_text(
+		"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
+		"apiServer: {extraArgs: {v: '%d'}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.wanted.pods);
+	at_start = stored();
+	*w.events = '\0';
+	for (int i = 0; i < SIM_NODES; i++) {
+		bool breaks = w.breaks == i + 1;
+
+		prepare_look(i, at_start);
+		remote_fake_answer(w.sim.nodes[i].fake, "change_files() {", breaks ? 3 : 0,
+				   breaks ? "kube-apiserver does not come back: no such mode\n" : "", "");
+	}
+	return run_recipe_on(&w.sim, recipe, told, err);
+}
+
+static void assert_runs(run_recipe *recipe, struct told *told)
+{
+	auto_err struct err err = ERR_INIT;
+
+	if (run(recipe, told, &err) < 0)
+		fail_msg("%s", err.msg);
+}
+
+static void assert_everywhere(struct values values)
+{
+	struct values maps = stored();
+
+	assert_memory_equal(&maps, &values, sizeof(values));
+	for (int i = 0; i < SIM_NODES; i++)
+		assert_memory_equal(&w.runs[i], &values, sizeof(values));
+	assert_string_equal(json_find_text(w.cluster, "metadata.annotations.hactl-pending"), "");
+}
+
+static char listed[300];
+
+static int diff(struct run *r, struct err *err)
+{
+	auto_settings_report struct settings_report report = { .n = 0 };
+	auto_buf struct buf text = BUF_INIT;
+
+	if (cluster_open(r, err) < 0 || settings_compare(r, &report, err) < 0)
+		return -1;
+	for (size_t i = 0; i < report.n; i++)
+		buf_printf(&text, "%s %s on %zu; ", report.v[i].kind == PLANE_DRIFT ? "edited" : "lags", report.v[i].path,
+			   report.v[i].nodes.n);
+	snprintf(listed, sizeof(listed), "%s%zu unstored", buf_str(&text), report.unstored.n);
+	return 0;
+}
+
+static void assert_diff(const char *expected)
+{
+	struct told told;
+
+	assert_runs(diff, &told);
+	assert_string_equal(listed, expected);
+}
+
+static void the_config_map_follows_the_first_node(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	assert_diff("lags kubelet.maxPods on 3; lags apiServer.extraArgs.v on 3; 0 unstored");
+	assert_runs(settings_apply, &told);
+	assert_string_equal(w.events, "2c31");
+	assert_everywhere(w.wanted);
+	assert_diff("0 unstored");
+	assert_runs(settings_apply, &told);
+	assert_false(told.changed);
+}
+
+static void a_dry_run_and_plain_apply_change_nothing(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.sim.dry_run = true;
+	assert_runs(settings_apply, &told);
+	w.sim.dry_run = false;
+	assert_true(told.would_change);
+	assert_runs(steps_apply, &told);
+	assert_int_equal(told.unapplied, 2);
+	assert_non_null(strstr(told.warned, "run 'hactl apply --reconfigure'"));
+	assert_everywhere((struct values){ 1, 100 });
+}
+
+static void a_node_that_breaks_takes_back_all(void **state)
+{
+	static const char *const events[] = { "2c31c23", "2", "2c3c2" };
+
+	(void)state;
+	for (int node = 1; node <= SIM_NODES; node++) {
+		auto_err struct err err = ERR_INIT;
+		struct told told;
+
+		reset();
+		w.breaks = node;
+		assert_int_equal(run(settings_apply, &told, &err), -1);
+		assert_string_equal(strchr(err.msg, ' '), " kube-apiserver does not come back: no such mode; hactl has restored the node");
+		assert_int_equal(err.kind, ERR_UNHEALTHY);
+		assert_int_equal(strlen(w.events), strlen(events[node - 1]));
+		assert_everywhere((struct values){ 1, 100 });
+	}
+}
+
+static int discard_edits(struct run *r, struct err *err)
+{
+	r->opt.discards_edits = true;
+	return settings_apply(r, err);
+}
+
+static void an_edit_needs_consent(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	reset();
+	w.runs[2].v = 9;
+	assert_diff("lags kubelet.maxPods on 3; lags apiServer.extraArgs.v on 2; edited apiServer.extraArgs.v on 1; 0 unstored");
+	assert_int_equal(run(settings_apply, &told, &err), -1);
+	assert_string_equal(told.problem, "edit-would-be-lost");
+	assert_string_equal(w.events, "");
+	assert_runs(discard_edits, &told);
+	assert_everywhere(w.wanted);
+}
+
+static void an_edit_that_the_file_has_is_only_stored(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	for (int i = 0; i < SIM_NODES; i++)
+		w.runs[i] = w.wanted;
+	assert_diff("2 unstored");
+	assert_runs(settings_apply, &told);
+	assert_string_equal(w.events, "c");
+	assert_everywhere(w.wanted);
+}
+
+/* With FULL=1 at every call to a node, before and after its effect. */
+static void the_same_command_finishes_after_a_kill(void **state)
+{
+	int calls, stride = getenv("FULL") ? 1 : 23;
+	struct told told;
+
+	(void)state;
+	reset();
+	assert_runs(settings_apply, &told);
+	calls = w.sim.calls;
+	for (int at = 2; at < 2 * calls + 2; at += stride) {
+		auto_err struct err err = ERR_INIT;
+
+		reset();
+		w.sim.fail_at = at / 2;
+		w.sim.fail_late = at % 2;
+		w.sim.fail_everywhere = true;
+		w.sim.patience_ms = 1;
+		(void)run(settings_apply, &told, &err);
+		w.sim.fail_at = 0;
+		w.sim.killed = false;
+		w.sim.patience_ms = 2000;
+		assert_runs(settings_apply, &told);
+		assert_int_equal(told.unapplied, 0);
+		assert_everywhere(w.wanted);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_config_map_follows_the_first_node),
+		cmocka_unit_test(a_dry_run_and_plain_apply_change_nothing),
+		cmocka_unit_test(a_node_that_breaks_takes_back_all),
+		cmocka_unit_test(an_edit_needs_consent),
+		cmocka_unit_test(an_edit_that_the_file_has_is_only_stored),
+		cmocka_unit_test(the_same_command_finishes_after_a_kill),
+	};
+
+	return cmocka_run_group_tests(tests, start, stop);
+}
