@@ -40,7 +40,7 @@ audits() { printf 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Me
 
 # shellcheck disable=SC2120 # holds and refuses pass its arguments
 reconfigure() { write_file && hactl apply --reconfigure "${C[@]}" "$@"; }
-changes_nothing() { fingerprint >"$W/before" && reconfigure | grep 'nothing to change' && fingerprint | diff "$W/before" -; } 2>&1
+changes_nothing() { fingerprint >"$W/before" && reconfigure 2>&1 | grep 'nothing to change' && fingerprint | diff "$W/before" -; }
 on_all() { local n; for n in $1; do lab ssh "$n" "$2" || { echo "not on $n"; return 1; }; done; }
 has_word() { on_all "m1 m2 m3" "tr '\\0' '\\n' </proc/\$(pgrep -x $1)/$2 | grep -qx -e '$3'"; }   # has_word PROGRAM cmdline|environ WORD
 contents() { fingerprint | grep -E '^(#|[0-9a-f]{64} )' && on_all "m1 m2 m3 w1" 'cat /var/lib/kubelet/config.yaml' && maps; }
@@ -55,7 +55,7 @@ kubelets_have() {
 }
 serves_name() {
   local n
-  for n in m1 m2 m3; do op openssl s_client -connect "$(address $n):$1" </dev/null 2>/dev/null | openssl x509 -noout -text | grep "$2" || return; done
+  for n in m1 m2 m3; do { op openssl s_client -connect "$(address $n):$1" </dev/null 2>/dev/null || :; } | openssl x509 -noout -text | grep "$2" || return; done
 }
 kinds_are() { [ "$(hactl diff -o json "${C[@]}" | tee /dev/stderr | jq -c '[.differences[].kind] | unique')" = "$1" ]; }
 audited() { kubectl get serviceaccounts && lab ssh "$(holder)" grep -q '\"resource\":\"serviceaccounts\"' /var/log/audit/api.log; }
@@ -85,7 +85,7 @@ settings() {
   holds "etcd has the option" has_word etcd cmdline --quota-backend-bytes=3000000000
   holds "and serves the new name" serves_name 2379 DNS:etcd.example
   holds "the kubelets have the setting" kubelets_have '.maxPods == 77' m1 m2 m3 w1
-  holds "and so has kube-proxy" on_all "m1 m2 m3 w1" "curl -s 127.0.0.1:10249/configz | grep -q '\"syncPeriod\":\"47s\"'"
+  holds "and so has kube-proxy" on_all "m1 m2 m3 w1" "curl -s 127.0.0.1:10249/configz | grep -qi '\"syncPeriod\":\"47s\"'"
   holds "diff is empty" hactl diff "${C[@]}"
   holds "a second run changes nothing" changes_nothing
 }
@@ -152,7 +152,7 @@ killed() {
   probed "$since"
   holds "the API servers have the option" has_word kube-apiserver cmdline --event-ttl=3h
   holds "the kubelets have the setting" kubelets_have '.maxPods == 88' m1 m2 m3 w1
-  holds "and so has kube-proxy" on_all "m1 m2 m3 w1" "curl -s 127.0.0.1:10249/configz | grep -q '\"syncPeriod\":\"48s\"'"
+  holds "and so has kube-proxy" on_all "m1 m2 m3 w1" "curl -s 127.0.0.1:10249/configz | grep -qi '\"syncPeriod\":\"48s\"'"
   holds "diff is empty" hactl diff "${C[@]}"
 }
 
