@@ -180,6 +180,13 @@ static int read_name(struct run *r, struct err *err)
 		return -1;
 	const char *name = kube_text(settings, "clusterName");
 
+	if (plane_value(settings, "controlPlaneEndpoint") &&
+	    !address_same_server(kube_text(settings, "controlPlaneEndpoint"), a->endpoint))
+		return err_set(err, ERR_CONFIG,
+			       ADMIN_CONF
+			       " names %s, but the cluster's controlPlaneEndpoint is %s; "
+			       "correct the one that clients do not use",
+			       a->endpoint, kube_text(settings, "controlPlaneEndpoint"));
 	if (plane_matches(name, "[a-z0-9]?(*([a-z0-9-])[a-z0-9])") && strlen(name) < 64)
 		a->name = strs_copy(name);
 	return 0;
@@ -193,8 +200,7 @@ static int look_nodes(struct node *n, struct err *err)
 	int port;
 
 	r->now->seed = n;
-	if (cluster_open_api(r, err) < 0 || cluster_read_members(r, err) < 0 ||
-	    read_name(r, err) < 0)
+	if (cluster_open_api(r, err) < 0 || cluster_read_members(r, err) < 0)
 		return -1;
 	auto_json json_t *servers = kube_get(
 		r->now->api,
@@ -209,7 +215,7 @@ static int look_nodes(struct node *n, struct err *err)
 	list_nodes(n, servers, true);
 	list_nodes(n, servers, false);
 	add_ssh(&a->host, &a->nodes);
-	return 0;
+	return read_name(r, err);
 }
 
 STEP(check_kind, .name = "adopt-kind", .doing = "looking for kubeadm's files", .check = look_kind);

@@ -322,6 +322,7 @@ void cluster_free(struct run *r)
 	strs_release(&c->strangers);
 	free(c->former);
 	free(c->former_vip);
+	free(c->dropped_vip);
 	strs_release(&c->followed_texts);
 	r->inv = c->as_written ? c->as_written : r->inv;
 	explicit_bzero(c->token, sizeof(c->token));

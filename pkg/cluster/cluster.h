@@ -26,8 +26,9 @@ struct cluster {
 	int64_t members_ms;        /* when that was; 0 to list them again */
 	struct strs strangers;     /* addresses of control-plane nodes that are not in hactl.yaml */
 	char *former; /* the endpoint that it has instead of the wanted one, or formerEndpoint */
-	char *former_vip; /* which keepalived moves along: "10.0.0.9/24"; both may be NULL */
-	bool vip_is_new;  /* hactl has configured it on no node yet */
+	char *former_vip;  /* which keepalived moves along: "10.0.0.9/24"; both may be NULL */
+	char *dropped_vip; /* as an endpoint: one that it has, and hactl.yaml does not; or NULL */
+	bool vip_is_new;   /* hactl has configured it on no node yet */
 	const struct inventory *as_written; /* NULL unless run.inv is followed: cluster/endpoint.h
 					     */
 	struct inventory followed;

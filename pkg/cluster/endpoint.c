@@ -35,6 +35,13 @@ static const char *find_former(const struct inventory *inv, const struct ha_foun
 	return NULL;
 }
 
+/* The caller frees it. */
+static char *as_endpoint(const struct run *r, const char *entry)
+{
+	return buf_text(strchr(entry, ':') ? "[%.*s]:%d" : "%.*s:%d", (int)strcspn(entry, "/"),
+			entry, r->inv->endpoint_port);
+}
+
 static void read_confs(struct run *r)
 {
 	struct cluster *c = r->now;
@@ -50,6 +57,8 @@ static void read_confs(struct run *r)
 		c->vip_is_new &= !has_own_conf(n) || !ha_found_address(&f, r->inv->vip.address);
 		if (host && !c->former_vip && find_former(r->inv, &f, host))
 			c->former_vip = strs_copy(find_former(r->inv, &f, host));
+		if (!host && !c->dropped_vip && has_own_conf(n) && find_former(r->inv, &f, ""))
+			c->dropped_vip = as_endpoint(r, find_former(r->inv, &f, ""));
 	}
 }
 
@@ -71,6 +80,7 @@ int cluster_check_endpoint(struct run *r, struct err *err)
 			       r->now->seed->name, has, r->inv->path, r->inv->endpoint);
 	free(r->now->former);
 	free(TAKE(r->now->former_vip));
+	free(TAKE(r->now->dropped_vip));
 	r->now->former = former ? strs_copy(former) : NULL;
 	read_confs(r);
 	return 0;
@@ -86,7 +96,9 @@ bool cluster_can_take_over(const struct node *n)
 	known = !!ha_found_address(&f, r->inv->vip.address) +
 		!!ha_found_address(&f, r->inv->vip.second) +
 		(r->now->former_vip && strs_has(&f.addresses, r->now->former_vip));
-	return r->opt.reconfigures && f.instances <= 1 && !f.does_more && known == f.addresses.n;
+	return r->opt.reconfigures &&
+	       (ha_is_ours(buf_str(&n->facts.keepalived_conf)) ||
+		(f.instances <= 1 && !f.does_more && known == f.addresses.n));
 }
 
 /* ---- runs that follow the cluster ---- */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "ha/found.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/address.h"
@@ -10,7 +11,10 @@
 static void read_keyword(struct ha_found *f, const char *word, const char *value)
 {
 	f->instances += !strcmp(word, "vrrp_instance");
-	f->does_more |= !strcmp(word, "virtual_server") || !strncmp(word, "include", 7);
+	f->does_more |= !fnmatch(
+		"@(virtual_@(server*|routes|rules)|static_*|include*|notify?(_master|_backup|"
+		"_fault|_stop)|use_vmac|vrrp_sync_group)",
+		word, FNM_EXTMATCH);
 	f->unicast |= !strcmp(word, "unicast_peer");
 	if (!strcmp(word, "virtual_router_id"))
 		f->router_id = (int)strtol(value, NULL, 10);

@@ -7,7 +7,7 @@
 struct ha_found {
 	struct strs addresses; /* that it moves, as it has them: "10.0.0.9/24" */
 	int instances;
-	bool does_more; /* it balances connections, or includes other files */
+	bool does_more; /* it balances connections, sets routes, runs programs or includes files */
 	bool unicast;
 	int router_id, advert_ms; /* of the last instance; 0 if it has none */
 };

@@ -177,7 +177,8 @@ const char *plane_why_fixed(const char *key)
 		{ "@(apiServer/extraArgs/@(advertise-address|secure-port)|"
 		  "etcd/local/extraArgs/@(name|initial-advertise-peer-urls|listen-peer-urls))",
 		  "the other nodes find this one by it; remove the node, and join it again" },
-		{ "@(*/etcd-prefix|etcd/local/dataDir|etcd/local/extraArgs/@(data|wal)-dir)",
+		{ "@(*/etcd-prefix|etcd/local/@(dataDir|extraVolumes/etcd-data|extraArgs/"
+		  "@(data|wal)-dir))",
 		  "the cluster's data would be left behind" },
 		{ "kubelet/cluster@(DNS|Domain)", "running pods would keep the earlier value" },
 		{ "kubelet/@(cgroupDriver|cgroupRoot|cgroupsPerQOS|containerRuntimeEndpoint|"
@@ -188,7 +189,7 @@ const char *plane_why_fixed(const char *key)
 		  "only an upgrade changes images; set it in the ConfigMap kubeadm-config before "
 		  "the next one" },
 		{ "@(" PLANE_NAMES "|" PLANE_EXTRAS
-		  "|kubelet/*|kubeProxy/*|etcd/external/endpoints|"
+		  "|kubelet/*|kubeProxy/*|etcd/external/endpoints|*/@(pod|container)/*|"
 		  "certificateValidityPeriod)",
 		  NULL },
 	};

@@ -6,6 +6,8 @@
 #include "run/script.h"
 
 #define ACTIVE_MS 20000 /* to take over the lease, which lasts 15 s, and is renewed every 2 s */
+#define RENEWAL_MS 10000
+#define RENEWALS 4
 
 /* Returns true once the lease is renewed. Clusters older than 1.20 have none. */
 static bool is_active(struct run *r, const char *lease)
@@ -30,6 +32,37 @@ static bool is_active(struct run *r, const char *lease)
 static bool work(struct run *r)
 {
 	return is_active(r, "kube-controller-manager") && is_active(r, "kube-scheduler");
+}
+
+/* A leader that fails at its start has taken the lease, and may have renewed it once. */
+static bool keeps_leading(struct run *r, const char *lease)
+{
+	struct clock_poll poll = run_poll(r, 3 * ACTIVE_MS, 500);
+	auto_buf struct buf last = BUF_INIT;
+	int64_t renewed_ms = 0;
+	int renewals = 0;
+
+	do {
+		auto_err struct err ignored = ERR_INIT;
+		auto_buf struct buf now = BUF_INIT;
+
+		if (kube_lease(r->now->api, "kube-system", lease, &now, &ignored) < 0 || !now.len)
+			return true;
+		if (!strcmp(buf_str(&last), buf_str(&now)))
+			continue;
+		renewals = clock_ms() - renewed_ms < RENEWAL_MS ? renewals + 1 : 0;
+		renewed_ms = clock_ms();
+		buf_clear(&last);
+		buf_puts(&last, buf_str(&now));
+	} while (renewals < RENEWALS && run_pause(r, &poll));
+	return renewals == RENEWALS || run_stopped(r);
+}
+
+const char *round_find_idle_manager(struct run *r)
+{
+	if (!keeps_leading(r, "kube-controller-manager"))
+		return "kube-controller-manager";
+	return is_active(r, "kube-scheduler") || run_stopped(r) ? NULL : "kube-scheduler";
 }
 
 static bool is_server(const struct node *n)

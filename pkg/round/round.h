@@ -69,6 +69,9 @@ int round_check_reboot(const struct run *r, struct err *err);
  * gone. */
 int round_wait_managers(struct run *r, struct err *err);
 
+/* Returns the one of them that does not keep renewing its lease, or NULL. */
+const char *round_find_idle_manager(struct run *r);
+
 /* ---- whole rounds ---- */
 
 /* Takes the targets out of the cluster, one after the other, and resets their machines unless these

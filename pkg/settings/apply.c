@@ -28,11 +28,8 @@ static int add_names(struct run *r, struct err *err)
 
 static int plan(struct run *r, struct err *err)
 {
-	bool is_proxy_fresh = r->settings && r->settings->is_proxy_fresh;
-
 	if (settings_plan(r, err) < 0)
 		return -1;
-	r->settings->is_proxy_fresh = is_proxy_fresh;
 	settings_list_begun(r);
 	return settings_check(r, err);
 }
@@ -64,22 +61,45 @@ static void take_back(struct run *r)
 {
 	static const struct round round = { .work = settings_undo, .serves = served_before };
 	auto_err struct err why = ERR_INIT;
-	bool was_pending = r->settings->pending.n;
+	bool was_pending = r->settings->was_pending;
 
 	if (settings_restore_maps(r, &why) < 0 || round_each(r, &round, &why) < 0 ||
 	    (!was_pending && settings_unmark(r, &why) < 0))
 		run_warn(&r->all, "cannot restore all of the cluster: %s", why.msg);
+	else if (was_pending)
+		run_warn(&r->all,
+			 "took back the changes of this run, but not those of an interrupted "
+			 "one; put the earlier settings into the files, and run it again");
 	else
 		run_note(&r->all, "the cluster has its earlier settings");
 }
+
+/* Only the one that leads starts its controllers, and may fail then. */
+static int look_leaders(struct node *all, struct err *err)
+{
+	struct settings *s = all->run->settings;
+	const char *idle = s->has_new_manager ? round_find_idle_manager(all->run) : NULL;
+
+	if (!idle)
+		return 0;
+	s->has_broken = true;
+	return err_set(err, ERR_UNHEALTHY,
+		       "%s starts with the new settings, but does not keep leading; its log in "
+		       "/var/log/pods has the cause",
+		       idle);
+}
+
+STEP(await_leaders, .name = "leaders",
+     .doing = "waiting for the controller manager and the scheduler", .check = look_leaders,
+     .live = true);
 
 static int roll_out(struct run *r, struct err *err)
 {
 	static const struct round round = { .work = change_node, .serves = keeps_serving };
 
 	r->settings->pass = SETTINGS_REST;
-	if (round_each(r, &round, err) == 0 && settings_store(&r->all, err) == 0 &&
-	    settings_change_proxy(r, err) == 0)
+	if (round_each(r, &round, err) == 0 && await_leaders(&r->all, err) == 0 &&
+	    settings_store(&r->all, err) == 0 && settings_change_proxy(r, err) == 0)
 		return settings_unmark(r, err);
 	if (r->settings->has_broken && !run_stopped(r))
 		take_back(r);
@@ -92,9 +112,11 @@ static void warn_of_rest(struct run *r)
 		run_warn(&r->all, "%s still has the earlier endpoint; change it to %s",
 			 r->settings->plugins.v[i], r->inv->endpoint);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		for (size_t i = 0; i < settings_of(n)->edits.n && !r->opt.discards_edits; i++) {
+		for (size_t i = 0; i < settings_of(n)->edits.n; i++) {
 			auto_free char *text = settings_describe(n, settings_of(n)->edits.v[i]);
 
+			if (settings_discards(n, settings_of(n)->edits.v[i]))
+				continue;
 			run_warn(n,
 				 "was edited by hand: %s; add that to the kubeadm file, or use "
 				 "--discard-edits",

@@ -192,16 +192,28 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 
 /* ---- the proof ---- */
 
+static bool is_well(const struct kube_node *k)
+{
+	for (size_t i = 0; k && i < k->ntaints; i++)
+		if (plane_matches(k->taints[i].key, "node.kubernetes.io/*-pressure"))
+			return false;
+	return k && k->ready;
+}
+
 static int check_kubelet(struct node *n, struct err *err)
 {
 	const struct kube_node *k;
 	int rc;
 
 	pthread_mutex_lock(&n->run->lock);
+	n->run->now->members_ms = 0;
 	rc = cluster_read_members(n->run, err);
 	k = cluster_member(n->run, n->name);
 	if (rc == 0 && (!k || strcmp(k->heartbeat, n->started) < 0))
 		rc = err_set(err, ERR_UNHEALTHY, "the kubelet no longer reports to the API");
+	else if (rc == 0 && settings_of(n)->was_well && !is_well(k))
+		rc = err_set(err, ERR_UNHEALTHY, "the node does not take pods any more: %s",
+			     k->ready ? "its kubelet reports pressure" : k->not_ready_reason);
 	pthread_mutex_unlock(&n->run->lock);
 	return rc;
 }
@@ -285,6 +297,10 @@ static int apply_change(struct node *n, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	settings_find_work(n, &w);
+	if (w.restarts_kubelet) /* never while nodes run in parallel */
+		own->was_well = is_well(cluster_member(n->run, n->name));
+	if (w.restarts[PLANE_MANAGER] || w.restarts[PLANE_SCHEDULER])
+		n->run->settings->has_new_manager = true;
 	if (settings_mark(n->run, err) < 0 ||
 	    (w.restarts_kubelet && node_note_start(n, "date -u +%Y-%m-%dT%H:%M:%SZ", err) < 0) ||
 	    run_job(n, &w, &res, err) < 0)

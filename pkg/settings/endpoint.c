@@ -72,6 +72,11 @@ static void note_kubeconfig(struct run *r, const char *map, const char *text)
 	note_server(r, map, url);
 }
 
+const char *settings_former(const struct run *r)
+{
+	return r->now->former ? r->now->former : r->now->dropped_vip;
+}
+
 static bool has_variable(const json_t *daemon_set, const char *host)
 {
 	const json_t *container, *variable;
@@ -87,7 +92,7 @@ static bool has_variable(const json_t *daemon_set, const char *host)
 /* Cilium has the address in its DaemonSet, and Calico in a ConfigMap of this name. */
 static int find_plugins(struct run *r, struct err *err)
 {
-	auto_free char *host = address_of_url(r->now->former);
+	auto_free char *host = address_of_url(settings_former(r));
 	auto_json json_t *sets = kube_get(r->now->api, "/apis/apps/v1/daemonsets", err);
 	auto_json json_t *maps = sets ? kube_get(r->now->api,
 						 "/api/v1/configmaps?fieldSelector=metadata.name%3D"
@@ -120,7 +125,7 @@ int settings_find_servers(struct run *r, struct err *err)
 	note_kubeconfig(r, "cluster-info", kubeconfig_of(s->cluster_info, "kubeconfig"));
 	note_kubeconfig(r, "kube-proxy",
 			kubeconfig_of(s->read.maps[PLANE_PROXY], "kubeconfig.conf"));
-	if (!r->now->former || address_same_server(r->now->former, r->inv->endpoint))
+	if (!settings_former(r) || address_same_server(settings_former(r), r->inv->endpoint))
 		return 0;
 	return find_plugins(r, err);
 }
@@ -228,15 +233,13 @@ static int check_proxy(struct node *all, struct err *err)
 	const struct settings *s = all->run->settings;
 
 	(void)err;
-	return s->is_proxy_fresh || !strs_has(&s->begun, SETTINGS_PROXY_SERVER);
+	return !strs_has(&s->begun, SETTINGS_PROXY_SERVER);
 }
 
 static int restart_proxy(struct node *all, struct err *err)
 {
-	if (settings_restart_proxy(all->run, err) < 0)
-		return -1;
-	all->run->settings->is_proxy_fresh = true;
-	return 0;
+	return settings_restart_proxy(all->run, err) < 0 ? -1 :
+							   settings_unmark_proxy(all->run, err);
 }
 
 STEP(move_proxy, .name = "proxy-endpoint", .doing = "restarting kube-proxy",

@@ -25,7 +25,7 @@ static bool is_shared(const struct node *n, const char *key)
 	if (!is_kubelets && !has_field(r->settings->read.has, runs, key))
 		return false;
 	if ((!is_kubelets && !plane_value(runs, key) && !plane_value(r->settings->read.has, key)) ||
-	    plane_why_fixed(key) || strstr(value, n->address))
+	    strstr(value, n->address))
 		return false;
 	for (const struct node *other = r->nodes; other < r->nodes + r->n; other++)
 		if (settings_is_known(other) && (is_kubelets || other->inv->control_plane) &&
@@ -38,6 +38,9 @@ static void take_edits(const struct node *n, json_t *settings, struct strs *left
 {
 	const struct settings_node *own = settings_of(n);
 
+	if (own->unrendered)
+		run_warn(n, "edits by hand in its manifests are not in the files: %s",
+			 own->unrendered);
 	for (size_t i = 0; i < own->edits.n; i++) {
 		auto_free char *text = settings_describe(n, own->edits.v[i]);
 

@@ -26,10 +26,19 @@ static void check_edits(const struct node *n, const struct settings_work *w)
 {
 	const struct strs *edits = &settings_of(n)->edits;
 
-	for (size_t i = 0; i < edits->n && !n->run->opt.discards_edits; i++) {
+	for (size_t i = 0; i < edits->n; i++) {
 		auto_free char *text = settings_describe(n, edits->v[i]);
+		const char *why = plane_why_fixed(edits->v[i]);
 
-		if (would_lose(n, w, edits->v[i]))
+		if (settings_discards(n, edits->v[i]) || !would_lose(n, w, edits->v[i]))
+			continue;
+		if (why)
+			PROBLEM(n, "edit-must-stay",
+				"was edited by hand: %s; hactl cannot discard that: %s\n"
+				"give it to all nodes, and add it to the kubeadm file or to a "
+				"patch",
+				text, why);
+		else
 			PROBLEM(n, "edit-would-be-lost",
 				"was edited by hand: %s\n"
 				"add that to the kubeadm file, or use --discard-edits",
@@ -97,37 +106,43 @@ static int check_node(struct node *n, struct err *err)
 /* Returns true if the former endpoint stops answering, or leaves the certificates. */
 static bool drops_former(const struct run *r)
 {
-	auto_free char *host = address_of_url(r->now->former);
+	auto_free char *host = address_of_url(settings_former(r));
 
 	for (size_t i = 0; i < r->inv->ncontrol_plane; i++)
 		if (address_same(host, r->inv->nodes[i].address))
 			return false;
 	return !r->inv->former_endpoint ||
-	       !address_same_server(r->inv->former_endpoint, r->now->former);
+	       !address_same_server(r->inv->former_endpoint, settings_former(r));
 }
 
-static void check_move(struct run *r)
+/* A keepalived with the earlier files would not hear the others, and take the VIP. */
+static void check_reached(struct run *r, bool workers)
 {
-	const struct strs *plugins = &r->settings->plugins;
-
 	for (size_t i = 0; i < r->now->members.n; i++) {
 		const struct inv_node *inv = inventory_node(r->inv, r->now->members.v[i].name);
 		const struct node *n = r->nodes;
 
 		while (n < r->nodes + r->n && n->inv != inv)
 			n++;
-		if (n == r->nodes + r->n || !n->remote)
+		if ((workers || r->now->members.v[i].control_plane) &&
+		    (n == r->nodes + r->n || !n->remote))
 			PROBLEM(&r->all, "node-keeps-endpoint",
-				"%s would keep the earlier endpoint\n"
+				"%s would keep the earlier endpoint or VIP\n"
 				"add it to hactl.yaml and start it, or remove it from the cluster",
 				r->now->members.v[i].name);
 	}
+}
+
+static void check_plugins(struct run *r)
+{
+	const struct strs *plugins = &r->settings->plugins;
+
 	for (size_t i = 0; i < plugins->n; i++)
 		if (drops_former(r))
 			PROBLEM(&r->all, "plugin-keeps-endpoint",
 				"%s has the earlier endpoint, which would stop working\n"
 				"set formerEndpoint: %s in hactl.yaml until you have changed that",
-				plugins->v[i], r->now->former);
+				plugins->v[i], settings_former(r));
 }
 
 static int look(struct node *all, struct err *err)
@@ -137,8 +152,9 @@ static int look(struct node *all, struct err *err)
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (settings_is_known(n) && check_node(n, err) < 0)
 			return -1;
-	if (settings_moves_endpoint(r))
-		check_move(r);
+	if (settings_moves_endpoint(r) || r->now->vip_is_new)
+		check_reached(r, settings_moves_endpoint(r));
+	check_plugins(r);
 	return 0;
 }
 

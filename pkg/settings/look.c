@@ -69,7 +69,7 @@ char *settings_script(const struct node *n, const char *functions, const char *n
 	const char *key;
 
 	PLANE_EACH(key, n->run->settings->read.has)
-		if (plane_matches(key, "apiServer/extraEnvs/*"))
+		if (plane_matches(key, "scheduler/extraEnvs/*"))
 			buf_printf(&variables, "%s ", strrchr(key, '/') + 1);
 	buf_puts(&text, "own_variables=");
 	remote_quote(&text, buf_str(&variables));
@@ -222,7 +222,6 @@ static int take_all(struct node *n, char *output, struct err *err)
 static bool is_nodes_own(const struct settings_node *own, const char *key)
 {
 	return plane_matches(key, "@(etcd/local/extraArgs/initial-cluster?(-state)|"
-				  "*/extraEnvs/*_@(proxy|PROXY)|"
 				  "*/extraVolumes/@(ca-certs|etc-pki*|*-ca-certificates)|"
 				  "kubelet/@(apiVersion|resolvConf|containerRuntimeEndpoint))") ||
 	       (own->is_patched && plane_doc_of(key) == PLANE_KUBELET);
@@ -270,7 +269,9 @@ void settings_forget(struct settings_node *n)
 	strs_release(&n->edits);
 	strs_release(&n->missing);
 	free(n->unrendered);
-	*n = (struct settings_node){ .was_changed = n->was_changed, .stopped_api = n->stopped_api };
+	*n = (struct settings_node){ .was_changed = n->was_changed,
+				     .stopped_api = n->stopped_api,
+				     .was_well = n->was_well };
 }
 
 /* Returns NULL if its kubeadm writes the manifests of the release that it runs. */

@@ -25,7 +25,7 @@ static int mark(struct run *r, struct err *err)
 	struct settings *s = r->settings;
 	auto_free char *text = strs_join(&s->begun, "\n");
 
-	if (!s->is_marked && annotate(r, text, err) < 0)
+	if (!s->is_marked && annotate(r, *text ? text : NULL, err) < 0)
 		return -1;
 	s->is_marked = true;
 	return 0;
@@ -42,7 +42,7 @@ void settings_list_begun(struct run *r)
 			add_new(&s->begun, &(struct strs){ &s->keys.v[i], 1 });
 	for (size_t i = 0; i < r->n; i++)
 		add_new(&s->begun, &s->nodes[i].lags);
-	if (strs_has(&s->servers, "kube-proxy"))
+	if (strs_has(&s->servers, "kube-proxy") && !strs_has(&s->begun, SETTINGS_PROXY_SERVER))
 		strs_add(&s->begun, SETTINGS_PROXY_SERVER);
 }
 
@@ -54,6 +54,25 @@ int settings_mark(struct run *r, struct err *err)
 	rc = mark(r, err);
 	pthread_mutex_unlock(&r->lock);
 	return rc;
+}
+
+static void drop_proxy(struct strs *keys)
+{
+	struct strs rest = STRS_INIT;
+
+	for (size_t i = 0; i < keys->n; i++)
+		if (plane_doc_of(keys->v[i]) != PLANE_PROXY)
+			strs_add(&rest, keys->v[i]);
+	strs_release(keys);
+	*keys = rest;
+}
+
+int settings_unmark_proxy(struct run *r, struct err *err)
+{
+	drop_proxy(&r->settings->pending);
+	drop_proxy(&r->settings->begun);
+	r->settings->is_marked = false;
+	return settings_mark(r, err);
 }
 
 /* A node that was not reached may still lag. */

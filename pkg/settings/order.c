@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "pki/pki.h"
 #include "settings/parts.h"
 
 #define OPTION "apiServer/extraArgs/"
@@ -85,7 +86,7 @@ static bool can_mix(const json_t *a, const json_t *b)
 }
 
 /* Returns where the node has the file of an option, or "". The caller frees it. */
-static char *find_file(const json_t *settings, const char *option)
+static char *find_file(const json_t *settings, const char *value)
 {
 	auto_plane_pod struct plane_pod pod = { .file = NULL };
 	const char *key;
@@ -100,7 +101,7 @@ static char *find_file(const json_t *settings, const char *option)
 			strs_add(&pod.mounts,
 				 kube_text(json_object_get(settings, key), "hostPath"));
 		}
-	path = plane_on_node(&pod, json_string_value(plane_value(settings, option)));
+	path = plane_on_node(&pod, value);
 	return path ? path : strs_copy("");
 }
 
@@ -124,7 +125,8 @@ static int read_file(struct node *n, const char *path, bool is_wanted, struct bu
 static int check_encryption(struct node *n, const char *option, struct err *err)
 {
 	const struct settings_node *own = settings_of(n);
-	auto_free char *from = find_file(own->runs, option), *to = find_file(own->new, option);
+	auto_free char *from = find_file(own->runs, kube_text(own->runs, option)),
+		       *to = find_file(own->new, kube_text(own->new, option));
 	auto_wipe struct buf old = BUF_INIT, new = BUF_INIT;
 
 	if (!own->lags.n && !own->edits.n)
@@ -156,7 +158,57 @@ static bool mixes(const struct settings_node *own, const char *key)
 static bool changes(const struct node *n, const char *key)
 {
 	return strs_has(&settings_of(n)->lags, key) ||
-	       (n->run->opt.discards_edits && strs_has(&settings_of(n)->edits, key));
+	       (settings_discards(n, key) && strs_has(&settings_of(n)->edits, key));
+}
+
+/* Appends the files that an option names, before the change or after it. */
+static int read_option(struct node *n, const char *option, bool is_wanted, struct buf *out,
+		       struct err *err)
+{
+	const json_t *settings = is_wanted ? settings_of(n)->new : settings_of(n)->runs, *value;
+	auto_json json_t *values = values_of(settings, option);
+
+	JSON_EACH(value, values) {
+		auto_free char *path = find_file(settings, json_string_value(value));
+
+		if (read_file(n, path, is_wanted, out, err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the API servers of one side accept the tokens that those of the other sign. */
+static int accepts_tokens(struct node *n, bool of_new, struct err *err)
+{
+	auto_wipe struct buf signer = BUF_INIT, accepted = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	if (read_option(n, OPTION "service-account-signing-key-file", of_new, &signer, err) < 0 ||
+	    read_option(n, OPTION "service-account-key-file", !of_new, &accepted, err) < 0)
+		return -1;
+	if (!signer.len || !strstr(buf_str(&accepted), "PUBLIC KEY"))
+		return 1; /* certificates and private keys, which hactl does not judge */
+	for (const char *at = accepted.data; (at = strstr(at, "-----BEGIN"));
+	     at++, err_clear(&ignored))
+		if (pki_check_public("", at, strlen(at), "", signer.data, signer.len, &ignored) ==
+		    0)
+			return 1;
+	return 0;
+}
+
+static int check_signers(struct node *n, struct err *err)
+{
+	auto_strs struct strs keys = STRS_INIT;
+	int rc = 1;
+
+	settings_select(n, &keys);
+	for (size_t i = 0; i < keys.n; i++)
+		if (plane_matches(keys.v[i],
+				  "@(" OPTION "service-account-*key-file|" SETTINGS_FILE "*)"))
+			return (rc = accepts_tokens(n, true, err)) <= 0 ?
+				       rc :
+				       accepts_tokens(n, false, err);
+	return rc;
 }
 
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
@@ -178,12 +230,17 @@ int settings_check_order(struct node *n, const char **key, const char **order, s
 	*key = OPTION "service-account-issuer";
 	if (changes(n, *key) && !mixes(own, *key)) {
 		*order = "first repeat the option with the new value after the present one, and "
-			 "roll that out; then move it to the first place, and roll out again";
+			 "roll that out; then move it to the first place, and roll out again; if "
+			 "kubeadm "
+			 "sorts the values, as some releases do, set them with a patch";
 		return 0;
 	}
 	*key = OPTION "service-account-signing-key-file";
-	if (changes(n, *key) && changes(n, OPTION "service-account-key-file"))
-		*order = "first add the new public key to service-account-key-file, and roll that "
-			 "out; then change the key that signs";
-	return 0;
+	is_safe = check_signers(n, err);
+	if (!is_safe)
+		*order =
+			"first add the new public key to the file of service-account-key-file, and "
+			"roll that out; then change the key that signs; remove the earlier public "
+			"key last";
+	return is_safe < 0 ? -1 : 0;
 }

@@ -16,20 +16,21 @@
 
 /* On kubeadm-config: the keys that a run has begun to change. The ConfigMap changes after the
  * first node, and the others must not look edited to the next run. */
-#define SETTINGS_PENDING "hactl-pending"
+#define SETTINGS_PENDING STEPS_PENDING
 #define SETTINGS_PROXY_SERVER "kubeProxy/kubeconfig" /* a key that only it has */
 
 struct settings_node {
-	json_t *runs;                  /* NULL unless the node is in the cluster, and was reached */
-	json_t *old, *new;             /* what it would have by the ConfigMaps, and by the target */
-	struct strs lags;              /* keys */
-	struct strs edits;             /* keys */
-	struct strs missing;           /* paths that the wanted control plane needs */
-	char *unrendered;              /* why its manifests are not compared; or NULL */
-	int64_t expires;               /* of the API server's certificate */
-	bool is_unfinished;            /* a change was cut short before the node worked again */
-	bool is_patched;               /* kubeadm's patches change its kubelet */
-	bool is_outdated;              /* it has changed since it was read */
+	json_t *runs;        /* NULL unless the node is in the cluster, and was reached */
+	json_t *old, *new;   /* what it would have by the ConfigMaps, and by the target */
+	struct strs lags;    /* keys */
+	struct strs edits;   /* keys */
+	struct strs missing; /* paths that the wanted control plane needs */
+	char *unrendered;    /* why its manifests are not compared; or NULL */
+	int64_t expires;     /* of the API server's certificate */
+	bool is_unfinished;  /* a change was cut short before the node worked again */
+	bool is_patched;     /* kubeadm's patches change its kubelet */
+	bool was_well;       /* Ready, and without pressure, before its kubelet restarted */
+	bool is_outdated;    /* it has changed since it was read */
 	bool was_changed, stopped_api; /* in the last pass of this run */
 };
 
@@ -48,11 +49,12 @@ struct settings {
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
 	struct strs plugins;         /* objects that have the former endpoint */
 	enum settings_pass pass;
+	bool was_pending;        /* an interrupted run has left SETTINGS_PENDING */
 	bool is_marked;          /* SETTINGS_PENDING has all that this run changes */
 	bool has_new_names;      /* that pass is over, and the nodes were not read again */
 	_Atomic bool has_broken; /* something did not come back with its new settings */
+	bool has_new_manager;    /* this run has restarted a controller manager or a scheduler */
 	bool has_new_proxy;      /* this run has changed kube-proxy's settings */
-	bool is_proxy_fresh;     /* and has restarted its pods since */
 };
 
 /* ---- plan.c ---- */
@@ -66,6 +68,8 @@ struct settings_node *settings_of(const struct node *n);
 bool settings_is_known(const struct node *n);
 /* Returns true if the nodes that have this setting all run the wanted value already. */
 bool settings_is_in_effect(const struct run *r, const char *key);
+/* Returns true if the user lets an edit go, and a running node can do without it. */
+bool settings_discards(const struct node *n, const char *edit);
 /* Lists the keys that the present pass changes on a node. */
 void settings_select(const struct node *n, struct strs *keys);
 /* Describes a key of a node: "apiServer.extraArgs.v is '2', not '4'". The caller frees it. */
@@ -106,6 +110,8 @@ int settings_undo(struct node *n, struct err *err);
 void settings_list_begun(struct run *r);
 /* Sets SETTINGS_PENDING, once. Thread-safe. */
 int settings_mark(struct run *r, struct err *err) MUST_CHECK;
+/* Takes kube-proxy's keys out of it, once its pods have restarted. */
+int settings_unmark_proxy(struct run *r, struct err *err) MUST_CHECK;
 int settings_unmark(struct run *r, struct err *err);
 /* Brings kubeadm-config and kubelet-config up to the present pass. A dry run skips that for a node,
  * and shows it for &r->all. */
@@ -125,6 +131,9 @@ bool settings_is_proxy_pending(const struct settings *s);
 
 /* ---- endpoint.c ---- */
 
+/* Returns the endpoint that the cluster leaves, or a VIP that keepalived lets go of. NULL if there
+ * is none. */
+const char *settings_former(const struct run *r);
 /* Fills servers and plugins. */
 int settings_find_servers(struct run *r, struct err *err) MUST_CHECK;
 /* Returns true if a node can keep this URL in a kubeconfig. */

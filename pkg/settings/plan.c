@@ -27,6 +27,7 @@ void settings_free(struct run *r)
 	steps_release_tree(&s->files);
 	strs_release(&s->keys);
 	strs_release(&s->pending);
+	strs_release(&s->begun);
 	strs_release(&s->servers);
 	strs_release(&s->plugins);
 	json_decref(s->target);
@@ -73,6 +74,7 @@ static void read_pending(struct settings *s)
 	for (char *rest = text, *key; (key = strsep(&rest, "\n"));)
 		if (*key)
 			strs_add(&s->pending, key);
+	s->was_pending = s->pending.n;
 }
 
 static int read_cluster(struct node *all, struct err *err)
@@ -112,10 +114,45 @@ int settings_read(struct run *r, struct err *err)
 	return run_each(r, is_listed, 0, read_node, err);
 }
 
+static bool runs_everywhere(const struct run *r, const char *key)
+{
+	bool has_any = false;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const struct settings_node *own = settings_of(n);
+
+		if (!own->runs || (!n->inv->control_plane && plane_doc_of(key) != PLANE_KUBELET))
+			continue;
+		if (!strs_has(&own->edits, key) ||
+		    !plane_agree(own->runs, r->settings->read.wanted, key))
+			return false;
+		has_any = true;
+	}
+	return has_any;
+}
+
+/* A setting that cannot change can still be stored if all nodes got it by hand. Returns true if
+ * there is one. */
+static bool take_fixed(struct run *r)
+{
+	struct settings *s = r->settings;
+	bool has_any = false;
+
+	for (size_t i = 0; i < s->keys.n; i++)
+		if (!plane_agree(s->target, s->read.wanted, s->keys.v[i]) &&
+		    runs_everywhere(r, s->keys.v[i])) {
+			plane_copy(s->target, s->read.wanted, s->keys.v[i]);
+			has_any = true;
+		}
+	return has_any;
+}
+
 int settings_plan(struct run *r, struct err *err)
 {
 	run_phase(r, "settings");
-	return read_maps(&r->all, err) < 0 ? -1 : run_each(r, is_listed, 0, read_node, err);
+	if (read_maps(&r->all, err) < 0 || run_each(r, is_listed, 0, read_node, err) < 0)
+		return -1;
+	return take_fixed(r) ? run_each(r, is_listed, 0, read_node, err) : 0;
 }
 
 bool settings_is_in_effect(const struct run *r, const char *key)
@@ -141,6 +178,11 @@ static enum settings_pass pass_of(const struct settings_node *n, const char *key
 									     SETTINGS_REST;
 }
 
+bool settings_discards(const struct node *n, const char *edit)
+{
+	return n->run->opt.discards_edits && !plane_why_fixed(edit);
+}
+
 void settings_select(const struct node *n, struct strs *keys)
 {
 	const struct settings *s = n->run->settings;
@@ -153,8 +195,9 @@ void settings_select(const struct node *n, struct strs *keys)
 		    (pass == SETTINGS_NEW_NAMES && s->pass == SETTINGS_REST && !s->has_new_names))
 			strs_add(keys, own->lags.v[i]);
 	}
-	if (s->pass == SETTINGS_REST && n->run->opt.discards_edits)
-		strs_add_all(keys, &own->edits);
+	for (size_t i = 0; i < own->edits.n && s->pass == SETTINGS_REST; i++)
+		if (settings_discards(n, own->edits.v[i]))
+			strs_add(keys, own->edits.v[i]);
 }
 
 char *settings_describe(const struct node *n, const char *key)

@@ -112,7 +112,7 @@ bool settings_is_proxy_pending(const struct settings *s)
 {
 	for (size_t i = 0; i < s->pending.n; i++)
 		if (plane_doc_of(s->pending.v[i]) == PLANE_PROXY)
-			return !s->is_proxy_fresh;
+			return true;
 	return false;
 }
 
@@ -140,10 +140,7 @@ static int apply_proxy(struct node *all, struct err *err)
 	    settings_store_doc(r, PLANE_PROXY, r->settings->target, err) < 0)
 		return -1;
 	r->settings->has_new_proxy = true;
-	if (settings_restart_proxy(r, err) < 0)
-		return -1;
-	r->settings->is_proxy_fresh = true;
-	return 0;
+	return settings_restart_proxy(r, err) < 0 ? -1 : settings_unmark_proxy(r, err);
 }
 
 STEP(change_proxy, .name = "proxy-settings", .doing = "restarting kube-proxy with its new settings",

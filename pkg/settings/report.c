@@ -120,7 +120,7 @@ static void list_key(struct settings_report *out, const struct run *r, const cha
 	enum plane_kind kind = steps_judge_setting(s, key, &advice);
 	struct settings_difference d;
 
-	if (kind == PLANE_ROLLING && settings_is_in_effect(r, key)) {
+	if (plane_agree(r->settings->target, s->wanted, key) && settings_is_in_effect(r, key)) {
 		strs_add(&out->unstored, path);
 	} else if (kind != PLANE_ROLLING || !is_on_a_node(r, key)) {
 		d = plain(kind, path, plane_describe(s->has, s->wanted, key), advice);

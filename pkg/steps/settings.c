@@ -147,6 +147,12 @@ static int compare_all(struct run *r, struct err *err)
 		run_warn(&r->all, "not applied: the cluster's %s; %s", text, advice);
 		r->unapplied++;
 	}
+	if (!r->opt.reconfigures &&
+	    json_find(s.maps[PLANE_CLUSTER], "metadata.annotations." STEPS_PENDING)) {
+		run_warn(&r->all,
+			 "not applied: a change has not reached all nodes; " STEPS_RECONFIGURE);
+		r->unapplied++;
+	}
 	return 0;
 }
 

@@ -30,9 +30,10 @@ place() {
 }
 
 list() { (cd "$state/$1" 2>/dev/null && find . -type f ! -name .hactl-new | cut -c 2-); }
+# Prints the files that it cannot write.
 restore() {
 	list absent | while IFS= read -r file; do rm -f "$file"; done
-	list before | while IFS= read -r file; do replace "$state/before$file" "$file" || exit; done
+	list before | while IFS= read -r file; do cmp -s "$state/before$file" "$file" || replace "$state/before$file" "$file" || echo "$file"; done
 }
 
 # The key goes first: as long as the certificate is the earlier one, the next run signs again.
@@ -117,14 +118,21 @@ stop_pods() {
 	for name in $pods; do pod_end TERM "$name"; done
 }
 start() {
-	: >"$state/started"
+	touch "$state/started"
 	[ ! -s "$state/restarts" ] || restart_kubelet
 	for name in $(among kubelet etcd kube-apiserver kube-controller-manager kube-scheduler); do await "$name" || return; done
 }
 
 # ---- all of it
 
-undo() { : >"$state/trying" && stop_pods && restore && start && rm "$state/trying"; }
+undo() {
+	touch "$state/trying"
+	stop_pods
+	lost=$(restore)
+	start || return
+	[ -z "$lost" ] || { cause="cannot restore $lost" && return 1; }
+	rm -f "$state/trying"
+}
 trap 'rm -rf "$new"' EXIT
 if [ "$how" = undo ]; then
 	undo || { echo "$cause" && exit 4; }

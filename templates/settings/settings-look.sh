@@ -13,7 +13,7 @@ fi
 # rendered CONFIG: prints a directory with its manifests. kubeadm needs longer than all the rest.
 rendered() {
 	key=$({
-		printf %s "$1" && stat -Lc %s:%i:%Z "$(command -v kubeadm)" && proxies
+		printf %s "$1" && stat -Lc %s:%i:%Z "$(command -v kubeadm)" && proxies && grep -h ' image: ' "$manifests"/*.yaml
 		[ -z "$patches" ] || find "$patches" -type f -print -exec cat {} \;
 	} 2>/dev/null | sha256sum)
 	dir=$cache/${key%% *}

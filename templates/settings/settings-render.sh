@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Lets kubeadm write manifests and certificates elsewhere than it usually does.
-# In: own_variables (names that the cluster's ConfigMap sets for the API server).
+# In: own_variables (names that the cluster's ConfigMap sets for the scheduler).
 # shellcheck disable=SC2034 # other files use these variables
 manifests=/etc/kubernetes/manifests state=/var/lib/hactl/settings
 umask 077
@@ -13,10 +13,10 @@ kubeadm_into() {
 	return 1
 }
 
-# kubeadm passes its proxy variables on. Prints those that it gave the present pods.
+# kubeadm passes its proxy variables on. Prints those that it gave the present pods, by the one that users edit least.
 proxies() {
 	awk -v own=" $own_variables " '$2 == "name:" && tolower($3) ~ /_proxy$/ && !index(own, " " $3 " ") {
-		name = $3; getline; sub(/^ *value: */, ""); gsub(/^["\047]|["\047]$/, ""); print name "=" $0 }' $manifests/kube-apiserver.yaml
+		name = $3; getline; sub(/^ *value: */, ""); gsub(/^["\047]|["\047]$/, ""); print name "=" $0 }' $manifests/kube-scheduler.yaml
 }
 
 # keep_image FILE: a newer kubeadm would choose another etcd.

@@ -60,6 +60,7 @@ class Proxy(h.BaseHTTPRequestHandler):
         self.send_response(200), self.send_header("Content-Length", len(body)), self.end_headers(), self.wfile.write(body)
 h.ThreadingHTTPServer(("", 3128), Proxy).serve_forever()' 2>/dev/null &
   disown
+  within 30 op curl -so /dev/null http://10.230.255.1:3128
   echo http://me:hunter2@10.230.255.1:3128 >"$W/proxy"
   refuses 6 "nodes read a source through a proxy with a password" 'would add the source http://hidden.lab' 'with the proxy' -- \
     with "/^  kubernetes:/s/10.230.255.2/hidden.lab/; \$a proxy: {urlFile: $W/proxy}" apply --install --dry-run

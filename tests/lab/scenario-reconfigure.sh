@@ -91,13 +91,16 @@ settings() {
 }
 
 broken() {
-  local good=$api good_kubelet=$kubelet good_proxy=$proxy since
+  local good=$api good_manager=$manager good_kubelet=$kubelet good_proxy=$proxy since
   contents >"$W/contents"
   since=$(now)
   api+=$'\n  - {name: authorization-mode, value: "Node,Nonsense"}'
   refuses 7 "an option that breaks the API server is taken back" 'kube-apiserver does not come back: .*Nonsense' "has restored the node" -- reconfigure
   cat "$W/said"
-  api=$good kubelet='maxPods: -3'
+  api=$good manager='extraArgs: [{name: cluster-signing-cert-file, value: /none}]'
+  refuses 7 "so is one that only the leading controller manager reads" 'kube-controller-manager .*does not' "the cluster has its earlier settings" -- reconfigure
+  cat "$W/said"
+  manager=$good_manager kubelet='maxPods: -3'
   refuses 7 "so is a setting that breaks the kubelet" 'kubelet does not come back: .*maxPods' -- reconfigure
   cat "$W/said"
   kubelet='maxPods: 66' proxy='iptables: {masqueradeBit: 99}'
@@ -134,9 +137,9 @@ edits() {
 killed_at() {   # killed_at REGEX
   local runner
   write_file && : >"$W/run"
-  exec_op "$HACTL" apply --reconfigure --wait "${C[@]}" --verbose >"$W/run" 2>&1 </dev/null &
+  exec_op "$HACTL" apply --reconfigure --wait "${C[@]}" --log-file "$W/run" >/dev/null 2>&1 </dev/null &
   runner=$!
-  within 400 grep -E "$1" "$W/run" || cat "$W/run"
+  within 200 grep -E "$1" "$W/run" || cat "$W/run"
   sleep 2
   { kill -KILL $runner; wait $runner; } 2>/dev/null
   [ $? = 137 ]
@@ -145,9 +148,9 @@ killed() {
   local since
   since=$(now)
   api='  - {name: event-ttl, value: 3h}' kubelet='maxPods: 88' proxy='iptables: {syncPeriod: 48s}'
-  must "a run is killed while the first node changes" killed_at 'changing the settings'
-  must "the next one after the ConfigMaps have changed" killed_at 'stored the settings'
-  must "the third while kube-proxy restarts" killed_at 'restarting kube-proxy'
+  must "a run is killed while the first node changes" killed_at "'node-settings' started"
+  must "the next one after the ConfigMaps have changed" killed_at "'settings-store' changed"
+  must "the third while kube-proxy restarts" killed_at "'proxy-settings' started"
   must "the same command finishes" reconfigure --wait
   probed "$since"
   holds "the API servers have the option" has_word kube-apiserver cmdline --event-ttl=3h

@@ -27,12 +27,13 @@ static void a_configuration_by_hand_is_read(void **state)
 
 static void other_jobs_are_noticed(void **state)
 {
-	auto_ha_found struct ha_found balances, includes;
+	auto_ha_found struct ha_found balances, includes, notifies;
 
 	(void)state;
 	ha_read_conf("virtual_server 10.0.0.9 80 {\n}\n", &balances);
 	ha_read_conf("include /etc/keepalived/more.conf\n", &includes);
-	assert_true(balances.does_more && includes.does_more);
+	ha_read_conf("vrrp_instance a {\n notify_master /bin/move\n}\n", &notifies);
+	assert_true(balances.does_more && includes.does_more && notifies.does_more);
 }
 
 int main(void)

@@ -24,6 +24,8 @@ static struct world {
 	struct values wanted, runs[SIM_NODES], before[SIM_NODES];
 	json_t *cluster, *kubelet; /* the ConfigMaps */
 	char *file;
+	const char *edit; /* a line of each kubelet's file */
+	int unready;     /* the number of the node that is not Ready with its new settings, or 0 */
 	int breaks;      /* the number of the node that does not come back, or 0 */
 	char events[64]; /* the nodes that changed, and 'c' for the ConfigMap */
 } w;
@@ -77,7 +79,7 @@ static void prepare_look(int i, struct values old)
 	const int values[] = { w.runs[i].v, old.v, w.wanted.v };
 	auto_buf struct buf out = BUF_INIT;
 
-	buf_printf(&out, "kubelet\tkind: KubeletConfiguration\001maxPods: %d\001\n", w.runs[i].pods);
+	buf_printf(&out, "kubelet\tkind: KubeletConfiguration\001maxPods: %d\001%s\n", w.runs[i].pods, w.edit);
 	for (int k = 0; k < 3; k++)
 		buf_printf(&out, "%s:kube-apiserver\t{kind: Pod, spec: {containers: [{name: kube-apiserver, command: [x, --v=%d]}]}}\n",
 			   labels[k], values[k]);
@@ -104,6 +106,7 @@ static bool run_change(struct sim_node *n, const char *script)
 		if (strstr(script, "place kubelet.yaml"))
 			w.runs[i].pods = number_after(sim_text(n, STAGED "kubelet.yaml", NULL), "maxPods: ");
 	}
+	n->unready = n->number == w.unready && w.runs[i].pods != 100;
 	prepare_look(i, at_start);
 	return true;
 }
@@ -121,7 +124,8 @@ static void reset(void)
 	for (int i = 0; i < SIM_NODES; i++)
 		w.runs[i] = (struct values){ 1, 100 };
 	w.wanted = (struct values){ 2, 200 };
-	w.breaks = w.sim.leader = 0;
+	w.breaks = w.unready = w.sim.leader = 0;
+	w.edit = "";
 }
 
 static int start(void **state)
@@ -277,6 +281,32 @@ static void an_edit_needs_consent(void **state)
 	assert_everywhere(w.wanted);
 }
 
+static void an_edit_that_pods_depend_on_stays(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.edit = "cgroupDriver: systemd\001";
+	assert_runs(discard_edits, &told);
+	assert_int_equal(told.unapplied, SIM_NODES);
+	assert_non_null(strstr(sim_text(&w.sim.nodes[0], STAGED "kubelet.yaml", NULL), "cgroupDriver: systemd"));
+}
+
+static void a_node_that_is_not_ready_is_restored(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	reset();
+	w.unready = 2;
+	assert_int_equal(run(settings_apply, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "m2: the node does not take pods any more"));
+	assert_string_equal(w.events, "22");
+	assert_everywhere((struct values){ 1, 100 });
+}
+
 static void an_edit_that_the_file_has_is_only_stored(void **state)
 {
 	struct told told;
@@ -313,6 +343,9 @@ static void the_same_command_finishes_after_a_kill(void **state)
 		w.sim.fail_at = 0;
 		w.sim.killed = false;
 		w.sim.patience_ms = 2000;
+		assert_runs(steps_apply, &told);
+		for (int i = 0; i < SIM_NODES; i++)
+			assert_true(told.unapplied || w.runs[i].v == w.wanted.v);
 		assert_runs(settings_apply, &told);
 		assert_int_equal(told.unapplied, 0);
 		assert_everywhere(w.wanted);
@@ -326,6 +359,8 @@ int main(void)
 		cmocka_unit_test(a_dry_run_and_plain_apply_change_nothing),
 		cmocka_unit_test(a_node_that_breaks_takes_back_all),
 		cmocka_unit_test(an_edit_needs_consent),
+		cmocka_unit_test(an_edit_that_pods_depend_on_stays),
+		cmocka_unit_test(a_node_that_is_not_ready_is_restored),
 		cmocka_unit_test(an_edit_that_the_file_has_is_only_stored),
 		cmocka_unit_test(the_same_command_finishes_after_a_kill),
 	};
