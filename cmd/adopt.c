@@ -59,6 +59,7 @@ static int visit(const struct adopt_opts *o, struct adopt *a, bool all, struct e
 		.recipe = all ? adopt_read_cluster : adopt_find_nodes,
 		.data = a,
 		.quiet = true,
+		.sums_up = true,
 	};
 
 	return session(&o->run, &s, err);

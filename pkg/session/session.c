@@ -221,7 +221,7 @@ int session(const struct session_opts *o, const struct session *s, struct err *e
 	if (rc == 0 && (run.would_change || run.unapplied))
 		err->kind = ERR_CHANGE;
 	output_end(&out, &run, rc, err, start);
-	if (rc < 0 && !s->quiet && !session_is_json(o))
+	if (rc < 0 && (!s->quiet || s->sums_up) && !session_is_json(o))
 		sum_up(s, &run, err);
 	cluster_free(&run);
 	run_release(&run);

@@ -28,6 +28,7 @@ struct session {
 	bool completes;          /* the cluster is complete afterwards */
 	bool removes; /* nodes leave, so the number of nodes in hactl.yaml says nothing */
 	bool quiet;   /* the recipe prints the result, as text or JSON; no closing line */
+	bool sums_up; /* though quiet, it ends with the first error of a node */
 	bool hasty;   /* the first Ctrl-C interrupts running steps, too */
 };
 
