@@ -169,6 +169,7 @@ bench:
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
 	$(Q)HACTL=$(B)/hactl tests/bench/status
+	$(Q)HACTL=$(B)/hactl tests/bench/hosted
 	$(Q)HACTL=$(B)/hactl LIB=$(abspath $(LIB)) tests/bench/copy
 
 # Takes half an hour on a quiet machine.

@@ -52,6 +52,7 @@ static int run_push(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
 		.command = "certs push",
+		.not_hosted = true,
 		.part = part,
 		.accept = accept,
 		.data = operands,

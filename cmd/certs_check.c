@@ -12,6 +12,7 @@
 #include "term/term.h"
 
 #define DAY 86400
+#define HOSTED "control-plane" /* in the place of a node's name */
 
 struct check_opts {
 	struct session_opts run;
@@ -91,14 +92,17 @@ static void print_node(const struct status_node *n)
 
 static void print_text(const struct status *st)
 {
-	int width = 4;
+	const struct facts *hosted = st->run->hosted ? &st->run->hosted->certs : NULL;
+	int width = hosted ? (int)strlen(HOSTED) : 4;
 
 	for (size_t i = 0; i < st->n; i++)
 		if ((int)strlen(st->nodes[i].inv->name) > width)
 			width = (int)strlen(st->nodes[i].inv->name);
-	if (st->reached)
+	if (st->reached || hosted)
 		printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE",
 		       "EXPIRES", "LEFT");
+	for (size_t c = 0; hosted && c < hosted->ncerts; c++)
+		print_cert(st, HOSTED, width, &hosted->certs[c]);
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts *f = &st->nodes[i].node->facts;
 
@@ -120,24 +124,27 @@ static json_t *cert(const struct status *st, const struct facts_cert *c)
 			 term_json_string(l.issuer), "notValidFor", term_json_list(&l.missing));
 }
 
-static json_t *node(const struct status *st, const struct status_node *n)
+static json_t *node(const struct status *st, const char *name, bool is_reached,
+		    const struct facts *f)
 {
-	const struct facts *f = &n->node->facts;
 	json_t *certs = json_array();
 
 	for (size_t i = 0; i < f->ncerts; i++)
 		json_array_append_new(certs, cert(st, &f->certs[i]));
-	return json_pack("{s:s, s:b, s:o, s:o}", "name", n->inv->name, "reached",
-			 n->ssh.answer == STATUS_OK, "certificates", certs, "outdated",
-			 term_json_list(&f->outdated));
+	return json_pack("{s:s, s:b, s:o, s:o}", "name", name, "reached", is_reached,
+			 "certificates", certs, "outdated", term_json_list(&f->outdated));
 }
 
 static void print_json(const struct status *st)
 {
 	json_t *nodes = json_array();
 
-	for (size_t i = 0; i < st->n; i++)
-		json_array_append_new(nodes, node(st, &st->nodes[i]));
+	if (st->run->hosted)
+		json_array_append_new(nodes, node(st, HOSTED, status_first_hosted(st),
+						  &st->run->hosted->certs));
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
+		json_array_append_new(nodes, node(st, n->inv->name, n->ssh.answer == STATUS_OK,
+						  &n->node->facts));
 	term_print_json(stdout, json_pack("{s:s, s:o}", "cluster", st->inv->name, "nodes", nodes));
 }
 
@@ -147,13 +154,16 @@ static enum err_kind judge(const struct status *st, int days)
 {
 	const struct status_node *whose;
 	const struct facts_cert *first = status_first_of_all(st, &whose);
+	const struct facts_cert *hosted = status_first_hosted(st);
 	size_t outdated = 0;
 
+	if (hosted && (!first || hosted->expires < first->expires))
+		first = hosted;
 	for (size_t i = 0; i < st->n; i++)
 		outdated += st->nodes[i].node->facts.outdated.n;
 	if (outdated || (first && first->expires <= st->now + (int64_t)days * DAY))
 		return ERR_UNHEALTHY;
-	return st->reached < (int)st->n ? ERR_CONNECT : ERR_NONE;
+	return st->reached < (int)st->n || (st->run->hosts && !hosted) ? ERR_CONNECT : ERR_NONE;
 }
 
 static int check(struct run *run, struct err *err)

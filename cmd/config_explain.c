@@ -349,7 +349,8 @@ static int run(const void *data, char **operands, struct err *err)
 	if (*operands && strcmp(*operands, "vip"))
 		return err_set(err, ERR_USAGE, "unknown topic '%s'; the only one is vip",
 			       *operands);
-	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0)
+	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
+	    inventory_need_machines(&inv, err) < 0)
 		return -1;
 	if (inv.vip.kube_vip)
 		return err_set(err, ERR_CONFIG,

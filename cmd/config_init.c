@@ -4,11 +4,13 @@
 #include "base/strs.h"
 #include "cmd.h"
 #include "ha/ha.h"
+#include "hosted/hosted.h"
 #include "inventory/inventory.h"
 #include "inventory/write.h"
+#include "session/session.h"
 
 struct init_opts {
-	const char *vip, *name, *pod_subnet;
+	const char *vip, *name, *pod_subnet, *hosted_by;
 	struct strs workers;
 	int plugin;
 	bool full;
@@ -27,6 +29,8 @@ static const struct cli_opt opts[] = {
 		"address range for pods (default: 10.244.0.0/16, with a network plugin)"),
 	OPT_CHOICE(struct init_opts, plugin, 0, "network-plugin", plugins,
 		   "the network plugin that apply installs (default: flannel)"),
+	OPT_STR(struct init_opts, hosted_by, 0, "hosted-by", "FILE",
+		"host its control plane in the cluster of this hactl.yaml, at a free port"),
 	OPT_FLAG(struct init_opts, full, 0, "full", "describe every field"),
 	OPT_END,
 };
@@ -51,13 +55,48 @@ static void warn_if_invalid(const struct buf *text)
 		fprintf(stderr, "hactl: warning: %s\n", why.msg);
 }
 
+static int choose_endpoint(struct run *r, struct err *err)
+{
+	const char *host = r->inv->endpoint_host;
+	int port = cluster_open(r, err) < 0 ? -1 : hosted_find_port(r, err);
+
+	if (port > 0)
+		*(char **)r->data = buf_text(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+	return port < 0 ? -1 : 0;
+}
+
+/* Asks the management cluster. The caller frees *endpoint. */
+static int find_endpoint(const struct init_opts *o, char **operands, char **endpoint,
+			 struct err *err)
+{
+	const struct session s = {
+		.command = "config init",
+		.part = session_ask_control_plane,
+		.recipe = choose_endpoint,
+		.data = endpoint,
+		.not_hosted = true,
+		.quiet = true,
+	};
+
+	if (*operands || o->vip)
+		return err_set(err, ERR_USAGE,
+			       "a hosted cluster has no VIP and no control-plane nodes; name its "
+			       "workers with --workers");
+	if (!o->name)
+		return err_set(err, ERR_USAGE, "missing --name; each hosted cluster needs its own");
+	return session(&(struct session_opts){ .config = o->hosted_by }, &s, err);
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct init_opts *o = data;
 	auto_strs struct strs workers = STRS_INIT;
 	auto_buf struct buf out = BUF_INIT;
+	auto_free char *endpoint = NULL;
 
-	if (o->workers.n && !*operands)
+	if (o->hosted_by && find_endpoint(o, operands, &endpoint, err) < 0)
+		return -1;
+	if (o->workers.n && !*operands && !o->hosted_by)
 		return err_set(err, ERR_USAGE,
 			       "all hosts after --workers are workers; name the control-plane "
 			       "nodes first");
@@ -70,6 +109,8 @@ static int run(const void *data, char **operands, struct err *err)
 		.plugin = plugins[o->plugin],
 		.control_plane = (const char *const *)operands,
 		.workers = (const char *const *)workers.v,
+		.hosted_by = o->hosted_by,
+		.endpoint = endpoint,
 		.full = o->full,
 	};
 	int n = 0;
@@ -81,7 +122,7 @@ static int run(const void *data, char **operands, struct err *err)
 		n++;
 	if (n && ha_advice(n))
 		fprintf(stderr, "hactl: warning: %s\n", ha_advice(n));
-	if (n && o->vip)
+	if ((n && o->vip) || endpoint)
 		warn_if_invalid(&out);
 	return 0;
 }
@@ -94,7 +135,8 @@ const struct cli_cmd config_init = {
 		       "file: sshAddress: ADDRESS.",
 	.examples =
 		"hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16 m1 m2 m3 >hactl.yaml\n"
-		"hactl config init --vip 10.0.0.9 ops@m1 ops@m2 ops@m3 --workers ops@w1 ops@w2",
+		"hactl config init --vip 10.0.0.9 ops@m1 ops@m2 ops@m3 --workers ops@w1 ops@w2\n"
+		"hactl config init --hosted-by ../prod/hactl.yaml --name team-a --workers ops@a1",
 	.operands = "[USER@HOST...]",
 	.max_operands = -1,
 	.opts = opts,

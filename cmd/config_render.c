@@ -248,6 +248,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct render_request wish = { .opts = o, .parts = ALL };
 	const struct session s = {
 		.command = "config render",
+		.not_hosted = true,
 		.needs_kubeadm_file = true,
 		.accept = accept,
 		.recipe = render,

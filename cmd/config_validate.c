@@ -52,11 +52,14 @@ static enum run_part no_node(const void *ctx, const struct inv_node *n)
 int config_check(const struct inventory *inv, struct err *err)
 {
 	const struct run_options opt = { .who = NULL };
+	auto_inventory struct inventory hosts = { 0 };
 	struct run run;
 	int rc = run_init(&run, inv, &opt, no_node, NULL, err);
 
 	if (rc == 0)
 		rc = run_check_site(&run, false, err);
+	if (rc == 0 && inv->hosted.config)
+		rc = inventory_load_hosts(inv, &hosts, err);
 	run_release(&run);
 	return rc;
 }

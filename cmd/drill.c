@@ -267,6 +267,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct drill_request wish = { .opts = o };
 	const struct session s = {
 		.command = "drill",
+		.not_hosted = true,
 		.part = session_ask_control_plane,
 		.accept = accept_wish,
 		.recipe = drill,

@@ -69,7 +69,10 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 		return;
 	}
 	term_printf(stdout, "%s: %.1f MB from %s%s\n", path, (double)size / 1e6,
-		    run_plane(n->run)->external_etcd ? "the external etcd, through " : "", n->name);
+		    !n->run->guest && run_plane(n->run)->external_etcd ?
+			    "the external etcd, through " :
+			    "",
+		    n->name);
 	if (o->with_pki)
 		term_printf(stdout, "%s" SNAPSHOT_PKI_SUFFIX ": the cluster's keys\n", path);
 }
@@ -93,7 +96,7 @@ static int save(struct run *run, struct err *err)
 
 	if (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0)
 		return -1;
-	n = cluster_choose_member(run, err);
+	n = snapshot_choose(run, err);
 	if (!n || snapshot_save(n, path, o->with_pki, &size, err) < 0)
 		return -1;
 	note_time(run);
@@ -242,6 +245,7 @@ static int run_defrag(const void *data, char **operands, struct err *err)
 	const struct defrag_opts *o = data;
 	const struct session s = {
 		.command = "etcd defrag",
+		.not_hosted = true,
 		.names = names,
 		.recipe = defragment,
 		.data = (void *)data,

@@ -13,7 +13,7 @@
 struct restore_opts {
 	struct session_opts run;
 	const char *from, *yes_destroy;
-	bool skips_hash, skips_newest;
+	bool skips_hash, skips_newest, with_hosted;
 	const char *file; /* the argument */
 };
 
@@ -28,6 +28,8 @@ static const struct cli_opt opts[] = {
 		"take etcdutl from the directory of 'hactl download'"),
 	OPT_STR(struct restore_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
+	OPT_FLAG(struct restore_opts, with_hosted, 0, "with-hosted",
+		 "also restore a cluster that hosts others, whose control planes stop meanwhile"),
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
@@ -71,7 +73,8 @@ static int restore(struct run *r, struct err *err)
 {
 	const struct restore_opts *o = r->data;
 	const struct snapshot_source source = { o->file, o->from,
-						o->file ? o->skips_hash : o->skips_newest };
+						o->file ? o->skips_hash : o->skips_newest,
+						o->with_hosted };
 
 	return snapshot_restore(r, &source, err);
 }

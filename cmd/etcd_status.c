@@ -78,7 +78,9 @@ static void print_members(const struct status *st)
 
 static void print_text(const struct status *st)
 {
-	if (run_plane(st->run)->external_etcd)
+	if (st->run->hosts)
+		status_print_replicas(st, stdout);
+	else if (run_plane(st->run)->external_etcd)
 		print_endpoints(&st->external);
 	else
 		print_members(st);
@@ -95,10 +97,11 @@ static void print_json(const struct status *st)
 		json_array_append_new(nodes, json_pack("{s:s, s:o}", "name", st->nodes[i].inv->name,
 						       "etcd", status_etcd_of(st, &st->nodes[i])));
 	term_print_json(stdout,
-			json_pack("{s:s, s:b, s:i, s:o, s:o, s:o}", "cluster", st->inv->name,
+			json_pack("{s:s, s:b, s:i, s:o, s:o, s:o, s:o*}", "cluster", st->inv->name,
 				  "healthy", !problem_count(st->run), "exitStatus",
 				  (int)status_verdict(st), "nodes", nodes, "etcd", status_etcd(st),
-				  "findings", status_findings(st->run)));
+				  "findings", status_findings(st->run), "replicas",
+				  st->run->hosts ? status_replicas(st) : NULL));
 }
 
 /* Keeps the reasons why etcd may be unknown, too. */

@@ -315,7 +315,7 @@ static int exec(struct run *r, struct err *err)
 	struct exec *x = r->data;
 	auto_err struct err ignored = ERR_INIT; /* each job records its failure */
 
-	x->jobs = MUST(calloc(r->n, sizeof(*x->jobs)));
+	x->jobs = MUST(calloc(r->n + 1, sizeof(*x->jobs)));
 	for (size_t i = 0; i < r->n; i++)
 		x->jobs[i].failed = ERR_INTERRUPTED;
 	(void)run_each(r, NULL, x->opts->run.parallel > 0 ? x->opts->run.parallel : (int)r->n,

@@ -40,6 +40,7 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
 		.command = "init",
+		.not_hosted = true,
 		.recipe = init,
 		.changes = true,
 		.needs_kubeadm_file = true,

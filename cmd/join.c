@@ -5,6 +5,7 @@
 
 #include "cluster/etcd.h"
 #include "cmd.h"
+#include "hosted/hosted.h"
 #include "session/session.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
@@ -54,6 +55,12 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 {
 	const struct join_request *w = ctx;
 
+	if (inv->hosted.config && w->opts->control_plane)
+		return err_set(
+			err, ERR_USAGE,
+			"a hosted cluster has no control-plane nodes; join one to %s, and it "
+			"gets a replica",
+			inv->hosted.config);
 	for (char **name = w->names; *name; name++) {
 		const struct inv_node *n = inventory_named(inv, *name, err);
 
@@ -125,7 +132,8 @@ static int join(struct run *r, struct err *err)
 	if (w->opts->control_plane && (steps_make_room(r, err) < 0 || steps_haproxy(r, err) < 0 ||
 				       steps_vip(r, err) < 0 || steps_files(r, err) < 0))
 		return -1;
-	if (steps_join(r, err) < 0 || steps_ready(r, err) < 0)
+	if (steps_join(r, err) < 0 || steps_ready(r, err) < 0 ||
+	    (w->opts->control_plane && hosted_place(r, err) < 0))
 		return -1;
 	return steps_check_absent(r, err);
 }

@@ -82,7 +82,7 @@ static int make_config(struct run *run, struct kube_config *out, struct err *err
 		admin = (struct kube_config){ 0 };
 		return 0;
 	}
-	if (!facts_pki(&run->now->seed->facts, "ca.key"))
+	if (!run->hosts && !facts_pki(&run->now->seed->facts, "ca.key"))
 		return err_set(err, ERR_FAILED,
 			       "the cluster cannot sign a certificate, because ca.key is not on "
 			       "%s; use --admin for the certificate of admin.conf",

@@ -110,7 +110,7 @@ static enum err_kind verdict(const struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]))
 			return problem_count(run) ? ERR_FAILED : ERR_NONE;
-	return ERR_CONNECT;
+	return run->n ? ERR_CONNECT : problem_count(run) ? ERR_FAILED : ERR_NONE;
 }
 
 static const char *why_skipped(const struct warnings *w, const struct node *n)
@@ -236,7 +236,7 @@ static void note_unseen(struct run *run)
 			PROBLEM(&run->nodes[i], "not-checked",
 				"unreachable, so not checked\n"
 				"see the warning");
-	if (ha_advice((int)run->inv->ncontrol_plane))
+	if (!run->hosts && ha_advice((int)run->inv->ncontrol_plane))
 		run_warn(&run->all, "%s", ha_advice((int)run->inv->ncontrol_plane));
 }
 

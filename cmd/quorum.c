@@ -46,7 +46,8 @@ static int count(const struct quorum_opts *o, char **operands, int *n, struct er
 		return parse_count(*operands, n, err);
 	if (!o->config && access("hactl.yaml", F_OK) < 0 && errno == ENOENT)
 		return 0;
-	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0)
+	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
+	    inventory_need_machines(&inv, err) < 0)
 		return -1;
 	*n = (int)inv.ncontrol_plane;
 	return 0;

@@ -40,7 +40,7 @@ static int confirm(struct run *r, struct err *err)
 	auto_strs struct strs names = STRS_INIT;
 	auto_free char *list = NULL;
 	auto_buf struct buf question = BUF_INIT;
-	bool any_left = false;
+	bool any_left = r->hosts;
 
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].target)

@@ -4,6 +4,7 @@
 
 #include "cmd.h"
 #include "connect/ask.h"
+#include "hosted/hosted.h"
 #include "run/lock.h"
 #include "session/session.h"
 #include "steps/reset.h"
@@ -11,11 +12,14 @@
 struct reset_opts {
 	struct session_opts run;
 	const char *yes_destroy;
+	bool with_hosted;
 };
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct reset_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
+	OPT_FLAG(struct reset_opts, with_hosted, 0, "with-hosted",
+		 "also delete the control planes of the clusters that it hosts"),
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };
@@ -23,6 +27,8 @@ static const struct cli_opt opts[] = {
 /* Needs no API, so it also works on a broken cluster. */
 static int reset(struct run *r, struct err *err)
 {
+	const struct reset_opts *o = r->data;
+
 	if (node_connect_all(r, err) < 0) {
 		if (!r->untrusted)
 			run_note(&r->all,
@@ -31,7 +37,9 @@ static int reset(struct run *r, struct err *err)
 				 r->inv->path);
 		return -1;
 	}
-	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || steps_reset_all(r, err) < 0)
+	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
+	    hosted_check_consent(r, o->with_hosted, "deletes", err) < 0 ||
+	    (r->hosts && hosted_open(r, err) < 0) || steps_reset_all(r, err) < 0)
 		return -1;
 	if (run_plane(r)->external_etcd)
 		run_note(&r->all, "the external etcd still has the cluster's data; empty it before "

@@ -103,6 +103,7 @@ static int run(const void *data, char **operands, struct err *err)
 	struct taint_request wish = { o, operands };
 	const struct session s = {
 		.command = "taint",
+		.not_hosted = true,
 		.part = session_ask_control_plane,
 		.recipe = change_all,
 		.data = &wish,

@@ -1,5 +1,5 @@
 # Gives a control-plane node other etcd data. Each part but check is a job, and can be repeated after an interruption.
-# In: how, with, size (KB), and those of node_script().
+# In: how, with, size (KB), work (only for a hosted cluster), and those of node_script().
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
 #   unpack  restores the snapshot in $work/snapshot/db into a new directory, and raises its revision by $with
@@ -10,7 +10,7 @@
 # The old data and manifests stay in /var/lib/hactl/etcd-TIME, or in $work until all is done.
 case $how in check | tool | unpack | stop | leave | start | finish) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
-dir=/var/lib/hactl work=/var/lib/hactl/restore manifests=/etc/kubernetes/manifests
+dir=/var/lib/hactl work=${work:-/var/lib/hactl/restore} manifests=/etc/kubernetes/manifests
 begun=/etc/kubernetes/pki/.hactl-begun
 fail() {
 	echo "$*" >&2
@@ -73,6 +73,9 @@ check_snapshot() {
 	has=$(cat "$work/version")
 	[ "$(printf '%s\n' "$has" "$of" | sort -V | tail -n 1)" = "$has" ] ||
 		fail "the snapshot is of etcd $of, and the node has $has; install that release first"
+	# That of a management cluster has the CAs of its guests, too.
+	[ -z "${space:-}" ] || ! grep -qaF "/registry/secrets/$space/keys" "$db" ||
+		fail "the snapshot is of the management cluster; name one of this hosted cluster"
 	[ -s "$ca" ] || return 0
 	awk '/-----END/ { print before } { before = last; last = $0 }' "$ca" >"$work/snapshot/ca" || exit
 	grep -qaFf "$work/snapshot/ca" "$db" || ! LC_ALL=C grep -qzae 'ca\.crt...-----BEGIN CERT' "$db" ||

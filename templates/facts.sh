@@ -264,6 +264,7 @@ for who in kubelet admin; do
 		[ "$key" != server: ] || { put ${who}_server "$value" && break; }
 	done </etc/kubernetes/$who.conf
 done
+! names /var/lib/hactl/hosted/* || put guests "$found"
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
 [ ! -d "$etcd_dir/member" ] || put etcd_data yes

@@ -14,6 +14,7 @@
 
 struct node *addon_find_node(const struct run *r)
 {
+	r = r->hosts ? r->hosts : r;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->remote && n->inv->control_plane && n->facts.kubectl && !n->leaving &&
 		    (cluster_has(n) || n == r->now->seed))
@@ -68,12 +69,18 @@ static void write_objects(const json_t *objects, json_t *(*pick)(json_t *object)
 static int run_kubectl(struct node *n, const char *how, const char *names,
 		       struct remote_result *res, struct err *err)
 {
-	const struct addon *a = n->run->addons->current;
+	const struct run *r = n->run->guest ? n->run->guest : n->run;
+	const struct addon *a = r->addons->current;
 	/* with one manager for all, an addon would remove another one's labels from a namespace */
 	auto_free char *manager = buf_text(ADDON_MANAGER "%s", key_of(a));
-	const struct remote_var vars[] = { { "how", how },           { "manager", manager },
-					   { "names", names },       { "first", STAGE "first" },
-					   { "rest", STAGE "rest" }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "how", how },
+					   { "manager", manager },
+					   { "names", names },
+					   { "first", STAGE "first" },
+					   { "rest", STAGE "rest" },
+					   { "kubeconfig",
+					     r->hosts ? buf_str(&r->now->admin_conf) : "" },
+					   { NULL, NULL } };
 	const struct remote_cmd cmd = {
 		.script = tmpl_text("addon-apply.sh"),
 		.vars = vars,

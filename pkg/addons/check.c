@@ -114,7 +114,7 @@ static int load(struct run *r, struct addon *a, const char *version, struct err 
 /* A chart may depend on it. */
 static char *version_of(const struct run *r)
 {
-	const char *running = r->now->api ? r->now->seed->facts.control_plane : "";
+	const char *running = cluster_version(r);
 	const char *given = r->inv->kubernetes_version ? r->inv->kubernetes_version :
 							 r->now->seed->facts.kubeadm_text;
 	auto_free char *first = MUST(strndup(running, strcspn(running, " ")));
@@ -194,7 +194,7 @@ int addons_check_kubectl(struct run *r, struct err *err)
 {
 	if (!r->addons || addon_find_node(r))
 		return 0;
-	PROBLEM(r->now->seed, "kubectl-missing",
+	PROBLEM(r->hosts ? &r->all : r->now->seed, "kubectl-missing",
 		"kubectl is not installed, and networkPlugin and addons need it on a control-plane "
 		"node\n"
 		"run hactl with --install, or install it yourself");

@@ -196,6 +196,10 @@ static int look_for_cluster(struct node *all, struct err *err)
 {
 	struct run *run = all->run;
 
+	if (run->now->find_hosted)
+		return run->now->find_hosted(run, err) < 0 || check_members(run, err) < 0 ?
+			       -1 :
+			       run_check_site(run, run->now->api, err);
 	run->now->seed = find_seed(run);
 	if (!run->now->seed && run->nfailed)
 		return 0; /* already reported */
@@ -222,6 +226,11 @@ static int look_for_cluster(struct node *all, struct err *err)
 	return check_members(run, err) < 0 ? -1 : run_check_site(run, true, err);
 }
 
+const char *cluster_version(const struct run *r)
+{
+	return r->hosts ? r->now->version : r->now->api ? r->now->seed->facts.control_plane : "";
+}
+
 int cluster_find(struct run *r, struct err *err)
 {
 	static const struct step step = {
@@ -244,6 +253,10 @@ static int look_need_cluster(struct node *all, struct err *err)
 		return err_set(err, ERR_CONNECT,
 			       "no cluster found on the nodes that could be reached; it may be on "
 			       "the others");
+	if (all->run->hosts)
+		return err_set(
+			err, ERR_FAILED,
+			"the hosted cluster does not exist yet; create it with 'hactl apply'");
 	return err_set(err, ERR_FAILED, "there is no cluster to join; create it with 'hactl init'");
 }
 
@@ -278,11 +291,17 @@ static const char *ca_of(const struct node *n)
 
 int cluster_check_same(const struct run *r, struct err *err)
 {
-	const struct node *first = r->now->seed && ca_of(r->now->seed) ? r->now->seed : NULL;
+	const struct node *first = r->now->seed && !r->hosts && ca_of(r->now->seed) ? r->now->seed :
+										      NULL;
 
 	for (size_t i = 0; i < r->n; i++) {
 		const struct node *n = &r->nodes[i];
 
+		if (r->hosts && n->target && ca_of(n) && *n->facts.kubelet_server &&
+		    !address_same_server(n->facts.kubelet_server, r->inv->endpoint))
+			return err_set(err, ERR_CONFIG,
+				       "%s is in another cluster, at %s; remove it from %s",
+				       n->name, n->facts.kubelet_server, r->inv->path);
 		if (first && n->target && ca_of(n) && strcmp(ca_of(n), ca_of(first)))
 			return err_set(err, ERR_CONFIG,
 				       "%s and %s are in different clusters; correct the addresses "

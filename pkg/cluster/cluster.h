@@ -20,7 +20,11 @@ struct cluster_file {
 struct cluster {
 	struct node *seed; /* control-plane node that has the cluster, or will create it */
 	bool certain;      /* it is certain whether there is a cluster */
-	struct kube *api;  /* NULL until there is a cluster */
+	/* For a hosted cluster, whose seed is a host: what finds it, and the release that it runs.
+	 */
+	int (*find_hosted)(struct run *r, struct err *err);
+	char version[32];
+	struct kube *api; /* NULL until there is a cluster */
 	bool direct; /* api uses the seed's own address, because the endpoint does not answer */
 	struct kube_nodes members; /* as last listed */
 	int64_t members_ms;        /* when that was; 0 to list them again */
@@ -58,6 +62,9 @@ int cluster_need(struct run *r, struct err *err);
 int cluster_open(struct run *r, struct err *err);
 /* Opens the API if the seed has a cluster that did not exist when this run began. */
 int cluster_adopt(struct run *r, struct err *err) MUST_CHECK;
+
+/* Returns the release of the control plane, as in facts.control_plane; "" if there is none. */
+const char *cluster_version(const struct run *r);
 
 /* Checks that the address in hactl.yaml leads to the node that the API lists under this name, and
  * that its role is the same. If not, adds a problem and returns false. */

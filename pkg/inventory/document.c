@@ -184,7 +184,7 @@ static json_t *schema_object(const struct inv_key *keys)
 			json_object_set_new(field, "default",
 					    bare ? json_loads(k->fallback, JSON_DECODE_ANY, NULL) :
 						   json_string(k->fallback));
-		if (k->required)
+		if (k->required && !k->unless)
 			json_array_append_new(required, json_string(k->name));
 		json_object_set_new(fields, k->name, field);
 	}

@@ -70,7 +70,7 @@ static int split_vip(struct inv_reader *r, const struct yaml_node *root, struct 
 	const char *text = inv->vip.address, *comma = text ? strchr(text, ',') : NULL;
 	const char *first = text;
 	unsigned char bytes[16];
-	int prefix, own = inv_address(inv->nodes[0].address, bytes);
+	int prefix, own = inv->nnodes ? inv_address(inv->nodes[0].address, bytes) : 0;
 
 	if (!text)
 		return 0;

@@ -103,7 +103,11 @@ struct inventory {
 	} download;
 	const char *containerd_config; /* resolved path, or NULL */
 	struct inv_ssh ssh;            /* of the cluster; each node's ssh includes it */
-	struct inv_node *nodes;        /* control plane first, both in the file's order */
+	struct {
+		const char *config; /* resolved path of the management cluster's file, or NULL */
+		const char *balancer_image;
+	} hosted;
+	struct inv_node *nodes; /* control plane first, both in the file's order */
 	size_t nnodes, ncontrol_plane;
 	enum inv_load_balancer load_balancer;
 	struct {
@@ -142,8 +146,14 @@ int inventory_parse(const char *path, const char *text, size_t len, struct inven
 		    struct err *err) MUST_CHECK;
 /* Turns err, from reading path, into the error that inventory_load() gives. Returns -1. */
 int inventory_unreadable(const char *path, struct err *err);
+/* Reads the file that a hosted cluster names, and checks that the two fit. */
+int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts, struct err *err)
+	MUST_CHECK;
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
+
+/* Refuses a hosted cluster. */
+int inventory_need_machines(const struct inventory *inv, struct err *err) MUST_CHECK;
 
 bool inventory_has_plugin(const struct inventory *inv);
 bool inventory_is_url(const char *place);

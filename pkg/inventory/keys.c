@@ -181,6 +181,24 @@ static const struct inv_key timeout_keys[] = {
 	{ .type = INV_END },
 };
 
+static const struct inv_key hosted_keys[] = {
+	{ .name = "config",
+	  .type = INV_PATH,
+	  .offset = offsetof(struct inventory, hosted.config),
+	  .rule = &inv_path_rule,
+	  .required = true,
+	  .example = "../management/hactl.yaml",
+	  .help = "The hactl.yaml of that cluster." },
+	{ .name = "balancerImage",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inventory, hosted.balancer_image),
+	  .rule = &inv_image_rule,
+	  .fallback = "docker.io/library/haproxy:3.2-alpine",
+	  .help = "The image of HAProxy, which passes connections on to the API servers. It counts "
+		  "when the cluster is created." },
+	{ .type = INV_END },
+};
+
 const struct inv_key inv_root_keys[] = {
 	{ .name = "apiVersion",
 	  .type = INV_CHOICE,
@@ -252,9 +270,19 @@ const struct inv_key inv_root_keys[] = {
 	{ .name = "controlPlane",
 	  .type = INV_NODES,
 	  .required = true,
+	  .unless = "hostedBy",
 	  .keys = inv_node_keys,
 	  .help = "The control-plane nodes; the cluster starts on the first. Use an odd number: 3 "
 		  "nodes survive 1 failure, 5 survive 2." },
+	{ .name = "hostedBy",
+	  .type = INV_MAP,
+	  .keys = hosted_keys,
+	  .has_short_form = true,
+	  .example = "../management/hactl.yaml",
+	  .otherwise = "none",
+	  .help = "Instead of controlPlane: another cluster, whose control-plane nodes run this "
+		  "one's control plane as pods. The endpoint is then that cluster's VIP, with "
+		  "another port." },
 	{ .name = "workers",
 	  .type = INV_NODES,
 	  .keys = inv_node_keys,

@@ -35,6 +35,7 @@ struct inv_key {
 	enum inv_type type;
 	size_t offset; /* INV_NOWHERE to only check the value (INV_CHOICE) */
 	bool required, secret;
+	const char *unless;    /* a field beside it with which it is not required; or NULL */
 	const char *fallback;  /* the fixed default as written in the file, or NULL */
 	const char *otherwise; /* the default in words, if it is not a fixed value */
 	const char *word;      /* special value: not a path (INV_PATH), or no hops (INV_HOPS) */
@@ -65,6 +66,7 @@ extern const struct inv_rule inv_endpoint_rule; /* HOST[:PORT] */
 extern const struct inv_rule inv_subnets_rule;  /* ADDRESS/PREFIX[,ADDRESS/PREFIX] */
 extern const struct inv_rule inv_vip_rule;      /* ADDRESS[/PREFIX] */
 extern const struct inv_rule inv_version_rule;
+extern const struct inv_rule inv_image_rule;
 extern const struct inv_rule inv_user_rule;
 extern const struct inv_rule inv_interface_rule;
 extern const struct inv_rule inv_path_rule;

@@ -11,7 +11,7 @@
 #include "ha/ha.h"
 #include "inventory/read.h"
 
-enum { BYTES_MAX = 1 << 20, DEPTH_MAX = 8, LABEL_MAX = 63 };
+enum { BYTES_MAX = 1 << 20, DEPTH_MAX = 8, LABEL_MAX = 63, HOSTED_NAME_MAX = 40 };
 
 /* Checks the ssh map inside holder. */
 static int check_password(const struct inv_reader *r, const struct yaml_node *holder,
@@ -67,13 +67,18 @@ static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct
 	    inv_count(r, lists[1], "workers", "nodes: - {name: w1, address: 192.0.2.21}", &n[1],
 		      err) < 0)
 		return -1;
-	if (!n[0])
+	if (inv->hosted.config && !yaml_is_null(lists[0]))
+		return yaml_error(
+			r->stream, lists[0], err,
+			"a hosted cluster has no control-plane nodes; remove controlPlane or "
+			"hostedBy");
+	if (!n[0] && !inv->hosted.config)
 		return yaml_error(r->stream, lists[0], err, "controlPlane needs at least one node");
 	if (n[0] > HA_PEERS_MAX)
 		return yaml_error(r->stream, lists[0], err,
 				  "controlPlane has %zu nodes; hactl supports at most %d", n[0],
 				  HA_PEERS_MAX);
-	inv->nodes = MUST(calloc(n[0] + n[1], sizeof(*inv->nodes)));
+	inv->nodes = MUST(calloc(n[0] + n[1] + 1, sizeof(*inv->nodes)));
 	inv->ncontrol_plane = n[0];
 	before = r->errors.n;
 	for (int l = 0; l < 2; l++)
@@ -175,6 +180,27 @@ static int check_type(const struct inv_reader *r, const struct yaml_node *root, 
 			  kind->value);
 }
 
+/* Its name becomes part of a namespace and of a label. */
+static int check_hosted(const struct inv_reader *r, const struct yaml_node *root,
+			struct inventory *inv, struct err *err)
+{
+	static const char *const others[] = { "vip", "loadBalancer", "formerEndpoint" };
+	const struct yaml_node *name = yaml_find(root, "name");
+
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+		if (yaml_find(root, others[i]))
+			return yaml_error(r->stream, yaml_find(root, others[i]), err,
+					  "a hosted cluster uses the VIP of its hosts; remove %s",
+					  others[i]);
+	if (yaml_is_null(name) || strlen(inv->name) > HOSTED_NAME_MAX || strchr(inv->name, '.'))
+		return yaml_error(r->stream, name ? name : root, err,
+				  "a hosted cluster needs a name of at most %d characters without "
+				  "dots, for example name: team-a",
+				  HOSTED_NAME_MAX);
+	inv->vip.provider = INV_VIP_NONE;
+	return 0;
+}
+
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
 {
 	const struct yaml_node *root = yaml_count(r->stream) ? yaml_root(r->stream, 0) : NULL;
@@ -207,7 +233,9 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (check_unique(r, root, inv, err) < 0 || inv_read_supplies(r, root, inv, err) < 0)
 		return -1;
 	inv_read_retired(r, root, inv);
-	if ((advice = ha_advice((int)inv->ncontrol_plane)))
+	if (inv->hosted.config && check_hosted(r, root, inv, err) < 0)
+		return -1;
+	if (!inv->hosted.config && (advice = ha_advice((int)inv->ncontrol_plane)))
 		inv_warn(r, yaml_find(root, "controlPlane"), inv, advice);
 	return inv_read_endpoint(r, root, inv, err);
 }
@@ -280,4 +308,29 @@ void inventory_release(struct inventory *inv)
 	free_reader(inv->owner);
 	free(inv->path);
 	*inv = (struct inventory){ 0 };
+}
+
+int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts, struct err *err)
+{
+	if (inventory_load(guest->hosted.config, hosts, err) < 0)
+		return err_wrap(err, "hostedBy in %s", guest->path);
+	if (hosts->hosted.config)
+		return err_set(err, ERR_CONFIG,
+			       "hostedBy in %s: %s is a hosted cluster, which has no machines for "
+			       "control planes; name the cluster that hosts it",
+			       guest->path, hosts->path);
+	if (guest->endpoint_port == hosts->endpoint_port)
+		return err_set(err, ERR_CONFIG,
+			       "the endpoint in %s has the port of the management cluster; choose "
+			       "another, such as 7443",
+			       guest->path);
+	for (const struct inv_node *a = guest->nodes; a < guest->nodes + guest->nnodes; a++)
+		for (const struct inv_node *b = hosts->nodes; b < hosts->nodes + hosts->nnodes; b++)
+			if (inv_same_host(a->address, b->address))
+				return err_set(
+					err, ERR_CONFIG,
+					"%s in %s is also the node %s in %s; a machine can be "
+					"in only one cluster, so remove it from one file",
+					a->name, guest->path, b->name, hosts->path);
+	return 0;
 }

@@ -31,3 +31,13 @@ const struct inv_node *inventory_named(const struct inventory *inv, const char *
 		err_set(err, ERR_USAGE, "'%s' is not a node in %s", name, inv->path);
 	return NULL;
 }
+
+int inventory_need_machines(const struct inventory *inv, struct err *err)
+{
+	if (!inv->hosted.config)
+		return 0;
+	return err_set(err, ERR_USAGE,
+		       "this command needs control-plane nodes, and %s is a hosted cluster; use it "
+		       "with '-c %s' for the hosts",
+		       inv->name, inv->hosted.config);
+}

@@ -78,7 +78,7 @@ static void check_map(struct inv_reader *r, const struct yaml_node *map, const s
 	for (const struct inv_key *k = keys; k->type; k++) {
 		const struct yaml_node *n = yaml_find(map, k->name);
 
-		if (k->required && yaml_is_null(n) &&
+		if (k->required && yaml_is_null(n) && !(k->unless && yaml_get(map, k->unless)) &&
 		    yaml_error(r->stream, n && n->key ? n->key : map, &err,
 			       "field '%s' is %s%s%s%s%s", k->name, n ? "empty" : "missing",
 			       k->example ? ", for example " : "", k->example ? k->name : "",

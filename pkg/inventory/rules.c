@@ -364,6 +364,18 @@ const struct inv_rule inv_version_rule = {
 	NULL,
 	is_version,
 };
+static bool is_image(const char *s)
+{
+	return isalnum((unsigned char)*s) && strlen(s) < 256 &&
+	       !s[strspn(s,
+			 "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:@-")];
+}
+
+const struct inv_rule inv_image_rule = {
+	"an image such as registry.example.org/haproxy:3.2",
+	"^[A-Za-z0-9][A-Za-z0-9._/:@-]*$",
+	is_image,
+};
 const struct inv_rule inv_user_rule = {
 	"1 to 64 letters, digits and . _ @ \\ -, not starting with '-'",
 	"^[A-Za-z0-9._@\\\\][A-Za-z0-9._@\\\\-]{0,63}$",

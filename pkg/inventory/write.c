@@ -14,7 +14,7 @@
 enum { WIDTH = 88, USER_MAX = 65 };
 
 struct draft {
-	const char *cluster, *endpoint, *vip, *pod_subnet, *plugin;
+	const char *cluster, *hosted_by, *endpoint, *vip, *pod_subnet, *plugin;
 	struct inventory_host *hosts; /* control plane first */
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
@@ -213,7 +213,7 @@ static void add_nodes(struct buf *out, const struct draft *d, const struct inv_k
 {
 	size_t from = workers ? d->ncontrol_plane : 0, to = workers ? d->nhosts : d->ncontrol_plane;
 
-	if (from == to && !d->full)
+	if (from == to && (!d->full || !workers))
 		return;
 	buf_printf(out, "%s:%s\n", k->name, from == to ? " []" : "");
 	for (size_t i = from; i < to; i++)
@@ -238,6 +238,8 @@ static const char *value_of(const struct draft *d, const struct inv_key *k, char
 		return d->cluster;
 	if (!strcmp(k->name, "endpoint"))
 		return d->endpoint;
+	if (!strcmp(k->name, "hostedBy"))
+		return d->hosted_by;
 	if (!strcmp(k->name, "podSubnet"))
 		return d->pod_subnet;
 	if (!strcmp(k->name, "networkPlugin"))
@@ -325,7 +327,7 @@ static int check_init(const struct inventory_init *o, struct err *err)
 	if (hosts && !o->vip)
 		return err_set(err, ERR_USAGE,
 			       "missing --vip; choose an unused address in the nodes' subnet");
-	if (!hosts && o->workers && o->workers[0])
+	if (!hosts && !o->hosted_by && o->workers && o->workers[0])
 		return err_set(err, ERR_USAGE,
 			       "there are workers but no control-plane nodes; name at least one, "
 			       "preferably three");
@@ -354,14 +356,16 @@ static const char *const example[] = { "192.0.2.11", "192.0.2.12", "192.0.2.13",
 
 int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
 {
-	const char *const *hosts = o->control_plane && o->control_plane[0] ? o->control_plane :
+	const char *const *hosts = o->hosted_by                            ? NULL :
+				   o->control_plane && o->control_plane[0] ? o->control_plane :
 									     example;
 	const char *vip = o->vip ? o->vip : "192.0.2.9";
 	const char *plugin = o->plugin ? o->plugin : "flannel";
 	auto_free char *endpoint = endpoint_of(vip);
 	struct draft d = {
 		.cluster = o->name,
-		.endpoint = endpoint,
+		.hosted_by = o->hosted_by,
+		.endpoint = o->endpoint ? o->endpoint : endpoint,
 		.vip = vip,
 		.pod_subnet = o->pod_subnet ? o->pod_subnet : usual_pod_subnet(vip, plugin),
 		.plugin = plugin,

@@ -156,6 +156,22 @@ int etcd_remove_member(struct kube *k, int timeout_ms, uint64_t id, struct err *
 	return o || absent ? 0 : -1;
 }
 
+int etcd_add_learner(struct kube *k, int timeout_ms, const char *peer_url, struct err *err)
+{
+	auto_json json_t *o = json_pack("{s:[s], s:b}", "peerURLs", peer_url, "isLearner", 1);
+	auto_free char *body = MUST(json_dumps(o, JSON_COMPACT));
+
+	return order(k, "/v3/cluster/member/add", body, timeout_ms, err);
+}
+
+int etcd_promote(struct kube *k, int timeout_ms, uint64_t id, struct err *err)
+{
+	char body[64];
+
+	snprintf(body, sizeof(body), "{\"ID\":\"%" PRIu64 "\"}", id);
+	return order(k, "/v3/cluster/member/promote", body, timeout_ms, err);
+}
+
 int etcd_move_leader(struct kube *k, int timeout_ms, uint64_t to, struct err *err)
 {
 	char body[64];

@@ -49,6 +49,11 @@ int etcd_list_members(struct kube *k, int timeout_ms, struct etcd_members *out, 
  * Succeeds if there is no such member. */
 int etcd_remove_member(struct kube *k, int timeout_ms, uint64_t id, struct err *err) MUST_CHECK;
 
+/* Adds a member without a vote, and gives it one. etcd refuses that until it has caught up. */
+int etcd_add_learner(struct kube *k, int timeout_ms, const char *peer_url, struct err *err)
+	MUST_CHECK;
+int etcd_promote(struct kube *k, int timeout_ms, uint64_t id, struct err *err) MUST_CHECK;
+
 /* Hands the leadership over. Only the leader can do that. */
 int etcd_move_leader(struct kube *k, int timeout_ms, uint64_t to, struct err *err) MUST_CHECK;
 

@@ -302,8 +302,7 @@ void preflight_check_cgroups(struct node *n, const char *release)
 /* kubeadm joins such a node, although Kubernetes does not support it. */
 static void check_release(struct node *n)
 {
-	const struct cluster *now = n->run->now;
-	const char *cluster = now->api ? now->seed->facts.control_plane : NULL,
+	const char *cluster = n->run->now->api ? cluster_version(n->run) : NULL,
 		   *kubelet = n->facts.kubelet;
 	auto_err struct err ignored = ERR_INIT;
 	char next[32];

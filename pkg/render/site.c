@@ -382,13 +382,15 @@ static int check_first(const struct look *l)
 		.endpoint_path = "localAPIEndpoint",
 		.name = m->name,
 		/* not yet known for a DNS name */
-		.address = address_same(m->address, m->address) ? m->address : NULL,
+		.address = l->site->n && address_same(m->address, m->address) ? m->address : NULL,
 	};
 
-	if (completion_check(l->config, CLUSTER, "controlPlaneEndpoint", l->site->endpoint,
+	if (completion_check(l->config, CLUSTER, "networking.podSubnet", l->site->pod_subnet,
+			     "podSubnet in hactl.yaml", same_name, l->err) < 0 ||
+	    completion_check(l->config, CLUSTER, "controlPlaneEndpoint", l->site->endpoint,
 			     "the endpoint in hactl.yaml", same_endpoint, l->err) < 0)
 		return -1;
-	return completion_check_node(l->config, &first, l->err);
+	return l->site->ncontrol_plane ? completion_check_node(l->config, &first, l->err) : 0;
 }
 
 /* Different names in hactl.yaml can resolve to one address, as with forwarded ports in ssh_config.

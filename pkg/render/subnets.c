@@ -189,7 +189,7 @@ static int check_subnets(const struct look *l)
 	for (size_t i = 0; i < n && rc == 0; i++)
 		if (is_for_pods(&subnets[i]))
 			rc = check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
-	if (rc == 0 && n)
+	if (rc == 0 && n && l->site->n)
 		rc = check_family(l, &subnets[0]);
 	while (n)
 		free(subnets[--n].address);

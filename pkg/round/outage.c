@@ -52,8 +52,9 @@ static void tell(struct run *r, int gone_ms, bool only_here, int slow_ms)
 	if (gone_ms)
 		run_note(&r->all, "the API was unreachable%s for %d ms in all%s",
 			 only_here ? " from this machine" : "", gone_ms, slow_ms ? slow : "");
-	else if (r->changed)
+	else if (r->changed && (slow_ms || !r->told_outage))
 		run_note(&r->all, "the API was always reachable%s", slow_ms ? slow : "");
+	r->told_outage |= r->changed;
 }
 
 void round_tell_outage(struct run *r, struct probe *p, int64_t since_ms)

@@ -1,4 +1,4 @@
-/* Measures what planned work costs the API's clients. Private to this module. */
+/* Measures what planned work costs the API's clients. */
 #ifndef ROUND_OUTAGE_H
 #define ROUND_OUTAGE_H
 

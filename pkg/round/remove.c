@@ -5,6 +5,7 @@
 
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
+#include "hosted/hosted.h"
 #include "round/round.h"
 #include "round/volumes.h"
 #include "steps/reset.h"
@@ -239,7 +240,8 @@ static int leave(struct node *n, struct err *err)
 	};
 
 	n->leaving = true;
-	if ((n->dead && run_step(n, &dead, err) < 0) || cluster_can_lose(n, err) < 0)
+	if ((n->dead && run_step(n, &dead, err) < 0) || cluster_can_lose(n, err) < 0 ||
+	    hosted_leave(n, err) < 0)
 		return -1;
 	if ((n->dead ? leave_dead(n, err) : make_way(n, err)) < 0 ||
 	    (!n->dead && steps_reset(n, err) < 0))

@@ -9,6 +9,7 @@
 #include "cluster/certs.h"
 #include "cluster/clock.h"
 #include "cluster/serve.h"
+#include "hosted/hosted.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
@@ -210,6 +211,8 @@ static int open_cluster(struct run *r, struct err *err)
 
 static int use_new_admin_conf(struct run *r, struct err *err)
 {
+	if (r->hosts)
+		return 0; /* it was opened after the renewal */
 	kube_close(TAKE(r->now->api));
 	return cluster_open_api(r, err);
 }
@@ -234,6 +237,8 @@ int round_renew_certs(struct run *r, struct err *err)
 	r->reads_certs = true;
 	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
 	    cluster_check_signing_clocks(r, err) < 0)
+		return -1;
+	if (r->hosts && round_renew_hosted(r, err) < 0)
 		return -1;
 	expired = any_is_expired(r);
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||

@@ -7,6 +7,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "cluster/vip.h"
+#include "hosted/hosted.h"
 #include "round/outage.h"
 #include "steps/steps.h"
 
@@ -114,6 +115,8 @@ static int prepare(struct node *n, bool drains, struct err *err)
 	/* while pods leave, a kubelet that was just upgraded may have restarted another API
 	 * server */
 	if (drains && (round_drain(n, err) < 0 || check_others(n, err) < 0))
+		return -1;
+	if (hosted_make_way(n, err) < 0)
 		return -1;
 	if (n->run->inv->ncontrol_plane < 2)
 		return 0;

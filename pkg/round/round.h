@@ -93,6 +93,8 @@ int round_replace(const struct round_exchange *x, struct err *err) MUST_CHECK;
 int round_renew_certs(struct run *r, struct err *err);
 /* Afterwards: names certificates that are still due, because hactl cannot renew them, and fails. */
 int round_check_renewed(struct run *r, struct err *err) MUST_CHECK;
+/* The part for a hosted control plane, which needs no API of that cluster. */
+int round_renew_hosted(struct run *r, struct err *err);
 /* The parts for a kubelet: its client certificate, and the one that it has signed itself. */
 bool round_kubelet_is_due(const struct node *n, int days);
 int round_renew_kubelet(struct node *n, struct err *err);

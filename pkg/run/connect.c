@@ -128,6 +128,10 @@ static bool needs_session(const struct node *n)
 int node_connect_all(struct run *r, struct err *err)
 {
 	run_phase(r, "connect");
+	if (r->hosts && node_connect_all(r->hosts, err) < 0) {
+		r->untrusted = r->hosts->untrusted;
+		return -1;
+	}
 	return run_each(r, needs_session, (int)r->n, node_connect, err);
 }
 
@@ -151,6 +155,8 @@ int node_facts_all(struct run *r, struct err *err)
 	int rc;
 
 	run_phase(r, "facts");
+	if (r->hosts && node_facts_all(r->hosts, err) < 0)
+		return -1;
 	rc = run_each(r, is_connected, 0, gather_facts, err);
 	if (run_find_plane(r))
 		rc |= run_each(r, is_connected, 0, gather_facts, err);

@@ -269,6 +269,7 @@ static const struct key {
 	{ "etcd_disk_empty", FLAG, offsetof(struct facts, etcd_disk_empty), "yes", NULL },
 	{ "manifest", FUNCTION, 0, NULL, parse_manifest },
 	{ "kubelet_server", TEXT, offsetof(struct facts, kubelet_server), NULL, NULL },
+	{ "guests", TEXT, offsetof(struct facts, guests), NULL, NULL },
 	{ "admin_server", TEXT, offsetof(struct facts, admin_server), NULL, NULL },
 	{ "awaits_serving_cert", FLAG, offsetof(struct facts, awaits_serving_cert), "yes", NULL },
 	{ "kubelet_name", TEXT, offsetof(struct facts, kubelet_name), NULL, NULL },

@@ -63,6 +63,7 @@ struct facts {
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */
 	bool external_ca; /* the user has provided kubelet.conf, and kubeadm has not run yet */
 	char *cni;        /* names of CNI configurations, or "" */
+	char *guests;     /* names of hosted clusters that have a directory here: "a b " */
 	char *manifests;  /* names of static pod manifests */
 	struct plane_manifests static_pods;
 	char *kubelet_server; /* "https://10.0.0.9:6443", or "" */

@@ -115,7 +115,7 @@ static int check_site(const struct run *r, bool has_cluster, struct err *err)
 
 	for (size_t i = 0; i < inv->nnodes; i++)
 		nodes[i] = (struct site_machine){ inv->nodes[i].name, inv->nodes[i].address,
-						  i && !has_cluster };
+						  (i || !inv->ncontrol_plane) && !has_cluster };
 	for (size_t i = 0; i < r->n; i++) {
 		struct site_machine *m = &nodes[r->nodes[i].inv - inv->nodes];
 

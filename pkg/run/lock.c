@@ -123,6 +123,10 @@ void run_unlock(struct run *run)
 {
 	struct run_lock *l = run->held;
 
+	if (run->hosts) {
+		run_unlock(run->hosts);
+		run->lock_lost = run->hosts->lock_lost;
+	}
 	if (!l)
 		return;
 	pthread_mutex_lock(&l->mutex);
@@ -344,6 +348,9 @@ int run_lock_confirm(struct node *n, struct err *err)
 	struct run_lock *l = n->run->held;
 	bool locked;
 
+	for (size_t i = 0; n->run->hosts && !n->inv && i < n->run->hosts->n; i++)
+		if (run_lock_confirm(&n->run->hosts->nodes[i], err) < 0)
+			return -1;
 	if (!l || !n->inv || !n->inv->control_plane || !n->remote)
 		return 0;
 	pthread_mutex_lock(&l->mutex);
@@ -377,6 +384,8 @@ int run_lock(struct run *run, struct err *err)
 		.check = look_lock,
 	};
 
+	if (run->hosts)
+		return run_lock(run->hosts, err);
 	if (!run->opt.who || run->dry_run)
 		return 0;
 	for (size_t i = 0; run->held && i < run->n; i++)

@@ -37,9 +37,10 @@ struct run {
 
 	_Atomic bool changed, would_change; /* results; the latter only in a dry run */
 	bool attempted;                     /* a change, even if it failed halfway */
-	const char *continues_with;  /* the command after a failure, if not the same; or NULL */
-	int api_gone_ms;             /* during planned work; -1 if it was not measured */
-	int api_slow_ms;             /* outside of that time */
+	const char *continues_with; /* the command after a failure, if not the same; or NULL */
+	int api_gone_ms;            /* during planned work; -1 if it was not measured */
+	int api_slow_ms;            /* outside of that time */
+	bool told_outage;
 	bool changed_plugin;         /* the network plugin */
 	int unapplied;               /* settings that the cluster did not get */
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
@@ -47,6 +48,8 @@ struct run {
 	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
 	struct kit *kit;             /* of --from, see kit/kit.h; or NULL */
 	struct addons *addons;       /* see addons/addons.h; NULL if there are none */
+	struct run *hosts, *guest;   /* see hosted/hosted.h; each is NULL in any other run */
+	struct hosted *hosted;       /* of a guest's run; otherwise NULL */
 	struct settings *settings;   /* while pkg/settings works; otherwise NULL */
 	struct verify *verify;       /* while verify_cluster() works; otherwise NULL */
 	struct run_lock *held;       /* see run/lock.h; NULL if there is none */

@@ -251,6 +251,9 @@ static char *describe_cluster(const struct run *run)
 		return buf_text("\nCluster %s is complete, but %d %s not Ready without a network "
 				"plugin",
 				inv->name, waiting, waiting == 1 ? "node is" : "nodes are");
+	if (inv->hosted.config)
+		return buf_text("\nCluster %s is ready: a hosted control plane, %zu worker%s",
+				inv->name, workers, workers == 1 ? "" : "s");
 	return buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s", inv->name,
 			inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s", workers,
 			workers == 1 ? "" : "s");

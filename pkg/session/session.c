@@ -10,6 +10,7 @@
 #include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
+#include "hosted/hosted.h"
 #include "kit/kit.h"
 #include "run/limits.h"
 #include "run/lock.h"
@@ -135,6 +136,41 @@ static int prepare(struct output *out, const struct inventory *inv, const struct
 	return rc < 0 ? -1 : run_raise_limits(run->n, err);
 }
 
+/* The second run of a hosted cluster. */
+struct hosts {
+	struct inventory inv;
+	struct run run;
+};
+
+static void release_hosts(struct hosts *h)
+{
+	if (h->run.guest)
+		hosted_detach(h->run.guest);
+	cluster_free(&h->run);
+	run_release(&h->run);
+	inventory_release(&h->inv);
+}
+
+static int prepare_hosts(struct hosts *h, struct run *guest, const struct session *s,
+			 struct err *err)
+{
+	struct run_options opt = guest->opt;
+
+	if (s->not_hosted)
+		return inventory_need_machines(guest->inv, err);
+	opt.file_is_optional = true;
+	opt.install = false;
+	if (inventory_load_hosts(guest->inv, &h->inv, err) < 0 ||
+	    ask_take_environment(&h->inv, err) < 0 ||
+	    run_init(&h->run, &h->inv, &opt, session_ask_control_plane, NULL, err) < 0)
+		return -1;
+	cluster_new(&h->run);
+	h->run.dry_run = guest->dry_run;
+	h->run.stop = guest->stop;
+	hosted_attach(guest, &h->run);
+	return 0;
+}
+
 static int run_nodes(struct output *out, const struct inventory *inv, struct run *run,
 		     struct err *err)
 {
@@ -155,6 +191,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.confirm_reset = confirm_reset,
 		.yes_ctx = (void *)o,
 	};
+	AUTO(release_hosts) struct hosts hosts = { .inv.path = NULL };
 	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;
 	int rc;
 
@@ -164,6 +201,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
 	rc = prepare(out, inv, &opt, run, err);
 	run->kit = kit;
+	if (rc == 0 && inv->hosted.config)
+		rc = prepare_hosts(&hosts, run, s, err);
 	if (rc == 0)
 		rc = run_start(run, s->recipe, err);
 	if (rc < 0 && !s->quiet)

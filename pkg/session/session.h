@@ -26,6 +26,7 @@ struct session {
 	bool changes; /* the recipe changes nodes: lock the cluster, restore lost connections */
 	bool needs_kubeadm_file; /* otherwise, one that cannot be read is only a warning */
 	bool completes;          /* the cluster is complete afterwards */
+	bool not_hosted;         /* it makes no sense for a hosted cluster */
 	bool removes; /* nodes leave, so the number of nodes in hactl.yaml says nothing */
 	bool quiet;   /* the recipe prints the result, as text or JSON; no closing line */
 	bool sums_up; /* though quiet, it ends with the first error of a node */

@@ -19,6 +19,8 @@ static bool has_newcomers(const struct run *r)
 
 static int add_names(struct run *r, struct err *err)
 {
+	if (r->hosts)
+		return 0; /* its replicas get them with the rest */
 	r->settings->pass = SETTINGS_NEW_NAMES;
 	r->settings->has_new_names = true;
 	if (run_each(r, is_member_plane, 0, settings_change, err) < 0)
@@ -63,8 +65,8 @@ static void take_back(struct run *r)
 	auto_err struct err why = ERR_INIT;
 	bool was_pending = r->settings->was_pending;
 
-	if (settings_restore_maps(r, &why) < 0 || round_each(r, &round, &why) < 0 ||
-	    (!was_pending && settings_unmark(r, &why) < 0))
+	if (settings_restore_maps(r, &why) < 0 || settings_undo_hosted(r, &why) < 0 ||
+	    round_each(r, &round, &why) < 0 || (!was_pending && settings_unmark(r, &why) < 0))
 		run_warn(&r->all, "cannot restore all of the cluster: %s", why.msg);
 	else if (was_pending)
 		run_warn(&r->all,
@@ -98,8 +100,9 @@ static int roll_out(struct run *r, struct err *err)
 	static const struct round round = { .work = change_node, .serves = keeps_serving };
 
 	r->settings->pass = SETTINGS_REST;
-	if (round_each(r, &round, err) == 0 && await_leaders(&r->all, err) == 0 &&
-	    settings_store(&r->all, err) == 0 && settings_change_proxy(r, err) == 0)
+	if (settings_change_hosted(r, err) == 0 && round_each(r, &round, err) == 0 &&
+	    await_leaders(&r->all, err) == 0 && settings_store(&r->all, err) == 0 &&
+	    settings_change_proxy(r, err) == 0)
 		return settings_unmark(r, err);
 	if (r->settings->has_broken && !run_stopped(r))
 		take_back(r);
@@ -155,7 +158,7 @@ int settings_apply(struct run *r, struct err *err)
 	r->continues_with = "apply --reconfigure";
 	if (steps_prepare(r, err) < 0)
 		return -1;
-	if (r->now->api && !r->now->seed->facts.interrupted)
+	if (r->now->api && (r->hosts || !r->now->seed->facts.interrupted))
 		rc = reconfigure(r, err);
 	else
 		rc = steps_endpoint(r, err) < 0 ? -1 : steps_nodes(r, err);

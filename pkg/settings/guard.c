@@ -85,22 +85,28 @@ static void check_needs(const struct node *n, const struct settings_work *w)
 			own->unrendered);
 }
 
-static int check_node(struct node *n, struct err *err)
+static int check_order(struct node *n, struct err *err)
 {
-	auto_settings_work struct settings_work w;
 	const char *key, *order;
 
-	settings_find_work(n, &w);
-	check_edits(n, &w);
-	check_needs(n, &w);
 	if (settings_check_order(n, &key, &order, err) < 0)
-		return err_wrap(err, "%s", n->name);
+		return -1;
 	if (order)
 		PROBLEM(n, "change-needs-steps",
 			"API servers cannot change %s like this one at a time\n"
 			"%s",
 			strrchr(key, '/') + 1, order);
 	return 0;
+}
+
+static int check_node(struct node *n, struct err *err)
+{
+	auto_settings_work struct settings_work w;
+
+	settings_find_work(n, &w);
+	check_edits(n, &w);
+	check_needs(n, &w);
+	return check_order(n, err) < 0 ? err_wrap(err, "%s", n->name) : 0;
 }
 
 /* Returns true if the former endpoint stops answering, or leaves the certificates. */
@@ -155,7 +161,7 @@ static int look(struct node *all, struct err *err)
 	if (settings_moves_endpoint(r) || r->now->vip_is_new)
 		check_reached(r, settings_moves_endpoint(r));
 	check_plugins(r);
-	return 0;
+	return r->hosts ? check_order(all, err) : 0;
 }
 
 STEP(check_all, .name = "settings-check", .doing = "checking the change", .check = look);

@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "hosted/hosted.h"
 #include "pki/pki.h"
 #include "settings/parts.h"
 
@@ -102,6 +103,8 @@ static char *find_file(const json_t *settings, const char *value)
 				 kube_text(json_object_get(settings, key), "hostPath"));
 		}
 	path = plane_on_node(&pod, value);
+	if (!path && value && plane_matches(value, "/etc/kubernetes/pki/*"))
+		path = strs_copy(value); /* a ConfigMap does not list kubeadm's own volumes */
 	return path ? path : strs_copy("");
 }
 
@@ -118,6 +121,12 @@ static int read_file(struct node *n, const char *path, bool is_wanted, struct bu
 			buf_add(out, buf_str(&t->data[i]), t->data[i].len);
 			return 0;
 		}
+	if (!n->name) {
+		auto_json json_t *files = hosted_files(n->run->hosted);
+
+		return pki_base64_decode(kube_text(files, clean), strlen(kube_text(files, clean)),
+					 out, err);
+	}
 	return *path ? remote_get(n->remote, &path, 1, out, &found, MAX_FILE, err) : 0;
 }
 

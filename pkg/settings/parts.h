@@ -45,6 +45,7 @@ struct settings {
 	struct strs pending, begun; /* keys in SETTINGS_PENDING, and with those of this run */
 	struct steps_tree files;
 	struct settings_node *nodes; /* as in the run */
+	struct settings_node hosted; /* for &r->all: a hosted control plane, by its ConfigMap */
 	json_t *cluster_info;        /* that ConfigMap */
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
 	struct strs plugins;         /* objects that have the former endpoint */
@@ -54,6 +55,7 @@ struct settings {
 	bool has_new_names;      /* that pass is over, and the nodes were not read again */
 	_Atomic bool has_broken; /* something did not come back with its new settings */
 	bool has_new_manager;    /* this run has restarted a controller manager or a scheduler */
+	bool has_new_plane;      /* this run has changed a hosted one */
 	bool has_new_proxy;      /* this run has changed kube-proxy's settings */
 };
 
@@ -141,13 +143,23 @@ bool settings_accepts_server(const struct node *n, const char *kubeconfig, const
 bool settings_moves_endpoint(const struct run *r);
 int settings_move_endpoint(struct run *r, struct err *err);
 
+/* ---- hosted.c ---- */
+
+/* Describes where a hosted control plane lags behind the files, apart from its ConfigMap. */
+int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *edits,
+			 struct err *err) MUST_CHECK;
+/* These do nothing for another cluster. */
+int settings_change_hosted(struct run *r, struct err *err);
+int settings_undo_hosted(struct run *r, struct err *err);
+
 /* ---- guard.c, order.c ---- */
 
 /* Reports all that stands in the way, and then fails. */
 int settings_check(struct run *r, struct err *err);
 /* Returns true if the node's certificates can be signed there. */
 bool settings_can_sign(const struct node *n, const char *key);
-/* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. */
+/* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. n is
+ * &r->all for a hosted control plane. */
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
 	MUST_CHECK;
 

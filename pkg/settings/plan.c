@@ -6,7 +6,7 @@
 
 struct settings_node *settings_of(const struct node *n)
 {
-	return &n->run->settings->nodes[n - n->run->nodes];
+	return n->name ? &n->run->settings->nodes[n - n->run->nodes] : &n->run->settings->hosted;
 }
 
 bool settings_is_known(const struct node *n)
@@ -22,6 +22,7 @@ void settings_free(struct run *r)
 		return;
 	for (struct settings_node *n = s->nodes; n < s->nodes + r->n; n++)
 		settings_forget(n);
+	settings_forget(&s->hosted);
 	free(s->nodes);
 	steps_release_settings(&s->read);
 	steps_release_tree(&s->files);
@@ -45,7 +46,7 @@ static void add_own_options(const struct run *r, struct settings *s)
 		if (plane_is_added(s->read.wanted, key) && !plane_value(s->target, key) &&
 		    !plane_matches(key, "etcd/*"))
 			plane_copy(s->target, s->read.wanted, key);
-	if (!run_plane(r)->external_etcd) /* see pkg/steps/keep.c */
+	if (!run_plane(r)->external_etcd && !r->hosts) /* see pkg/steps/keep.c */
 		json_object_set_new(s->target, "etcd/local/extraArgs/initial-cluster-state",
 				    json_string("existing"));
 }
@@ -77,6 +78,17 @@ static void read_pending(struct settings *s)
 	s->was_pending = s->pending.n;
 }
 
+/* For the guard of the order. */
+static void describe_hosted(struct settings *s)
+{
+	s->hosted.runs = json_incref(s->read.has);
+	s->hosted.new = json_incref(s->target);
+	for (size_t i = 0; i < s->keys.n; i++)
+		strs_add(&s->hosted.lags, s->keys.v[i]);
+	for (size_t i = 0; i < s->files.paths.n; i++)
+		strs_printf(&s->hosted.lags, SETTINGS_FILE "%s", s->files.paths.v[i]);
+}
+
 static int read_cluster(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
@@ -84,7 +96,7 @@ static int read_cluster(struct node *all, struct err *err)
 
 	settings_free(r);
 	s = r->settings = MUST(calloc(1, sizeof(*s)));
-	s->nodes = MUST(calloc(r->n, sizeof(*s->nodes)));
+	s->nodes = MUST(calloc(r->n + 1, sizeof(*s->nodes)));
 	s->pass = SETTINGS_REST;
 	if (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &s->files, err) < 0)
 		return -1;
@@ -92,6 +104,8 @@ static int read_cluster(struct node *all, struct err *err)
 		return -1;
 	read_pending(s);
 	find_target(r, s);
+	if (r->hosts)
+		describe_hosted(s);
 	return 0;
 }
 

@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "base/mask.h"
+#include "kube/object.h"
 #include "settings/parts.h"
 
 #define PODS "/api/v1/namespaces/kube-system/pods"
@@ -14,38 +14,16 @@ static json_t *list_pods(struct run *r, struct err *err)
 	return kube_get(r->now->api, PODS "?labelSelector=k8s-app%3Dkube-proxy", err);
 }
 
-/* Returns the status of the container that has replaced a pod's, or NULL. Borrowed. */
-static const json_t *find_next(const json_t *pods, const json_t *old, const char **name)
+/* Returns the pod that has replaced one, or NULL. Borrowed. */
+static const json_t *find_next(const json_t *pods, const json_t *old)
 {
 	const json_t *pod;
 
 	JSON_EACH(pod, json_object_get(pods, "items"))
 		if (json_equal(json_find(pod, "spec.nodeName"), json_find(old, "spec.nodeName")) &&
-		    !json_equal(json_find(pod, "metadata.uid"), json_find(old, "metadata.uid"))) {
-			*name = json_find_text(pod, "metadata.name");
-			return json_array_get(json_find(pod, "status.containerStatuses"), 0);
-		}
+		    !json_equal(json_find(pod, "metadata.uid"), json_find(old, "metadata.uid")))
+			return pod;
 	return NULL;
-}
-
-static int explain(struct run *r, const char *name, struct err *err)
-{
-	auto_free char *pod = kube_path(PODS "/", name),
-		       *path = buf_text("%s/log?tailLines=1", pod);
-	auto_answer struct kube_answer a = { 0 };
-	auto_err struct err ignored = ERR_INIT;
-	bool has_log = kube_request(r->now->api,
-				    &(struct kube_request){ .method = "GET", .path = path }, &a,
-				    &ignored) == 0 &&
-		       a.status == 200 && a.body.len;
-	const char *cause = has_log ? strstr(a.body.data, "err=") : NULL;
-
-	if (has_log)
-		mask_secrets(a.body.data);
-	cause = cause ? cause + 4 : has_log ? a.body.data : "it ends at once";
-	r->settings->has_broken = true;
-	return err_set(err, ERR_UNHEALTHY, "kube-proxy does not come back: %.*s",
-		       (int)strcspn(cause, "\n"), cause);
 }
 
 static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
@@ -55,14 +33,16 @@ static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
 
 	do {
 		auto_json json_t *pods = list_pods(r, err);
-		const char *name = "";
-		const json_t *status = find_next(pods, old, &name);
+		const json_t *pod = find_next(pods, old),
+			     *status = json_array_get(json_find(pod, "status.containerStatuses"),
+						      0);
+		auto_free char *fault = kube_pod_fault(r->now->api, pod, 0);
 
 		if (!pods)
 			return -1;
-		if (json_find(status, "state.terminated") ||
-		    json_find(status, "lastState.terminated"))
-			return explain(r, name, err);
+		r->settings->has_broken |= !!fault;
+		if (fault)
+			return err_set(err, ERR_UNHEALTHY, "%s", fault);
 		since_ms = !json_is_true(json_find(status, "ready")) ? 0 :
 			   since_ms                                  ? since_ms :
 								       clock_ms();
@@ -76,15 +56,8 @@ static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
 static int replace(struct run *r, const json_t *pod, int calm_ms, struct err *err)
 {
 	auto_free char *path = kube_path(PODS "/", json_find_text(pod, "metadata.name"));
-	const struct kube_request q = { .method = "DELETE", .path = path };
-	auto_answer struct kube_answer a = { 0 };
-	int tries;
 
-	if (kube_send_patiently(r->now->api, &q, &a, &tries, err) < 0)
-		return -1;
-	if (a.status != 200 && a.status != 404)
-		return kube_refused(r->now->api, &q, &a, err);
-	return await(r, pod, calm_ms, err);
+	return kube_delete(r->now->api, path, err) < 0 ? -1 : await(r, pod, calm_ms, err);
 }
 
 int settings_restart_proxy(struct run *r, struct err *err)

@@ -244,6 +244,20 @@ static void list_uncompared(struct settings_report *out, const struct run *r)
 	strs_add(&out->uncompared, "labels, taints and files that hactl.yaml does not name");
 }
 
+static int list_hosted(struct settings_report *out, const struct run *r, struct err *err)
+{
+	auto_strs struct strs lags = STRS_INIT, edits = STRS_INIT;
+
+	if (settings_list_hosted(r, &lags, &edits, err) < 0)
+		return -1;
+	for (size_t i = 0; i < lags.n; i++)
+		add(out, plain(PLANE_ROLLING, "hosted", strs_copy(lags.v[i]), STEPS_RECONFIGURE),
+		    NULL);
+	for (size_t i = 0; i < edits.n; i++)
+		add(out, plain(PLANE_DRIFT, "hosted", strs_copy(edits.v[i]), DISCARD), NULL);
+	return 0;
+}
+
 static int list_all(struct run *r, struct settings_report *out, struct err *err)
 {
 	for (size_t i = 0; i < r->settings->keys.n; i++)
@@ -257,7 +271,7 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 	list_servers(out, r);
 	list_strangers(out, r);
 	list_uncompared(out, r);
-	return 0;
+	return r->hosts ? list_hosted(out, r, err) : 0;
 }
 
 int settings_compare(struct run *r, struct settings_report *out, struct err *err)

@@ -109,25 +109,32 @@ static int compare(const struct snapshot_work *w, const char *path, const struct
 	return 0;
 }
 
-int snapshot_check_keys(struct node *n, struct err *err)
+int snapshot_compare_keys(const struct run *r, const char *path, const struct buf *text,
+			  struct err *err)
 {
 	const struct yaml_limits limits = { .bytes = MAX_CONFIG, .depth = 32 };
-	const char *path = node_plane(n)->encryption_config;
-	auto_wipe struct buf text = BUF_INIT;
 	auto_err struct err quoted = ERR_INIT; /* would show a line of the file */
 	auto_yaml struct yaml_stream *s = NULL;
-	bool found = false;
 
 	if (!*path)
-		return compare(n->run->now->restore, path, NULL, err);
-	buf_reserve(&text, 64 << 10);
-	if (remote_get(n->remote, &path, 1, &text, &found, MAX_CONFIG, err) < 0)
-		return -1;
-	s = found ? yaml_parse(path, buf_str(&text), text.len, &limits, &quoted) : NULL;
+		return compare(r->now->restore, path, NULL, err);
+	s = yaml_parse(path, buf_str(text), text->len, &limits, &quoted);
 	if (!s || !yaml_count(s))
 		return err_set(err, ERR_FAILED,
 			       "the API server needs %s, which is missing or not valid; copy it "
 			       "from another control-plane node",
 			       path);
-	return compare(n->run->now->restore, path, yaml_root(s, 0), err);
+	return compare(r->now->restore, path, yaml_root(s, 0), err);
+}
+
+int snapshot_check_keys(struct node *n, struct err *err)
+{
+	const char *path = node_plane(n)->encryption_config;
+	auto_wipe struct buf text = BUF_INIT;
+	bool found = false;
+
+	buf_reserve(&text, 64 << 10);
+	if (*path && remote_get(n->remote, &path, 1, &text, &found, MAX_CONFIG, err) < 0)
+		return -1;
+	return snapshot_compare_keys(n->run, path, &text, err);
 }

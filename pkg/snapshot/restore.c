@@ -16,6 +16,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
+#include "hosted/hosted.h"
 #include "kit/kit.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -38,7 +39,7 @@
  * members that knew it may be gone, and an earlier restore may have raised it. So the revision also
  * follows the clock, faster than etcd can write: 100,000 each second since 2026.
  */
-static uint64_t choose_revision(const struct snapshot_work *w)
+uint64_t snapshot_choose_revision(const struct snapshot_work *w)
 {
 	int64_t seconds = time(NULL) - 1767225600;
 	uint64_t by_clock = seconds > 0 ? (uint64_t)seconds * 100000 : 0;
@@ -70,7 +71,7 @@ static int unpack(struct node *n, struct err *err)
 	if (fd < 0 || send_tool(n, err) < 0 || steps_restore_part(n, "tool", NULL, err) < 0 ||
 	    node_send(n, "unpack", &snapshot, WORK "snapshot/db", err) < 0)
 		return -1;
-	w->revision = choose_revision(w);
+	w->revision = snapshot_choose_revision(w);
 	auto_free char *bump = buf_text("%" PRIu64, w->revision - w->content.revision);
 
 	return steps_restore_part(n, "unpack", bump, err);
@@ -117,6 +118,11 @@ static int try_restart(struct node *n, struct err *err)
 
 STEP(restart_worker, .name = "restart-kubelet", .doing = "restarting the kubelet",
      .action = "restart the kubelet", .apply = try_restart);
+
+int snapshot_restart_workers(struct run *r, struct err *err)
+{
+	return run_each(r, is_worker, 0, restart_worker, err);
+}
 
 /* ---- the node with the data ---- */
 
@@ -266,7 +272,7 @@ static int replace_all(struct run *r, struct err *err)
 	if (run_each(r, is_other, 0, stop_control_plane, err) < 0)
 		return -1;
 	/* before there is an API again: they must not compare its revision with the old one */
-	if (run_each(r, is_worker, 0, restart_worker, err) < 0)
+	if (snapshot_restart_workers(r, err) < 0)
 		return -1;
 	return replace_data(r, err);
 }
@@ -348,7 +354,11 @@ static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 	    run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
 		return -1;
 	run_phase(r, "restore");
-	if (prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)
+	if (r->hosts)
+		return snapshot_restore_hosted(r, err);
+	if (hosted_check_consent(r, w->source->with_hosted, "stops, and may take back or lose,",
+				 err) < 0 ||
+	    prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)
 		return -1;
 	return run_live(r, find_restored, err);
 }

@@ -22,5 +22,15 @@ int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 
 /* Checks that the node's API server can read the snapshot's objects. */
 int snapshot_check_keys(struct node *n, struct err *err) MUST_CHECK;
+/* The same for the text of an encryption configuration. path is "" if there is none. */
+int snapshot_compare_keys(const struct run *r, const char *path, const struct buf *text,
+			  struct err *err) MUST_CHECK;
+
+/* Returns the revision at which etcd is to continue. */
+uint64_t snapshot_choose_revision(const struct snapshot_work *w);
+/* Makes the kubelets of workers forget what they have cached. */
+int snapshot_restart_workers(struct run *r, struct err *err);
+/* The whole restore of a hosted cluster, once its nodes' facts are read. */
+int snapshot_restore_hosted(struct run *r, struct err *err);
 
 #endif

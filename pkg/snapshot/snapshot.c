@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "cluster/external.h"
+#include "hosted/hosted.h"
 #include "pki/pki.h"
 #include "remote/tar.h"
 #include "snapshot/content.h"
@@ -16,6 +17,7 @@
 #define MAX_FILE (1 << 20)
 #define PAGE 512          /* the database's size is a multiple of this */
 #define HASH 32           /* bytes of a SHA-256, which etcd puts at the end */
+#define ANSWER_MS 5000
 #define VERIFY_MS (60 * 60 * 1000)
 
 /* ---- what else a restore needs ---- */
@@ -47,28 +49,50 @@ static int pack_encryption(struct node *n, struct buf *tar, struct buf *sums, st
 	return 0;
 }
 
-static int save_pki(struct node *n, const char *snapshot, struct err *err)
+static int pack_node(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
 {
 	const struct cluster_file *files = n->run->now->pki;
-	auto_wipe struct buf tar = BUF_INIT;
-	auto_buf struct buf sums = BUF_INIT;
-	auto_free char *path = NULL;
 
 	n->run->now->seed = n;
 	if (steps_read_pki(n->run, err) < 0)
 		return -1;
-	buf_reserve(&tar, 256 << 10);
 	for (size_t i = 0; i < CLUSTER_MAX_PKI && files[i].name; i++) {
 		auto_free char *name = node_pki_path(n, files[i].name);
 
 		if (files[i].found)
-			pack(&tar, &sums, name, &files[i].data);
+			pack(tar, sums, name, &files[i].data);
 	}
-	if (pack_encryption(n, &tar, &sums, err) < 0)
+	return pack_encryption(n, tar, sums, err);
+}
+
+/* Its encryption configuration is in the operator's kubeadm.files. */
+static void pack_hosted(const struct run *r, struct buf *tar, struct buf *sums)
+{
+	const struct strs *names = &run_plane(r)->shared;
+
+	for (size_t i = 0; i < names->n; i++) {
+		auto_free char *name = buf_text("pki/%s", names->v[i]),
+			       *path = buf_text("/etc/kubernetes/%s", name);
+		auto_wipe struct buf data = BUF_INIT;
+
+		hosted_read_key(r->hosted, name, &data);
+		pack(tar, sums, path, &data);
+	}
+}
+
+static int save_pki(struct node *n, const char *snapshot, struct err *err)
+{
+	auto_wipe struct buf tar = BUF_INIT;
+	auto_buf struct buf sums = BUF_INIT;
+	auto_free char *path = buf_text("%s" SNAPSHOT_PKI_SUFFIX, snapshot);
+
+	buf_reserve(&tar, 256 << 10);
+	if (n->run->guest)
+		pack_hosted(n->run->guest, &tar, &sums);
+	else if (pack_node(n, &tar, &sums, err) < 0)
 		return -1;
 	tar_add(&tar, "SHA256SUMS", 0600, buf_str(&sums), sums.len);
 	tar_end(&tar);
-	path = buf_text("%s" SNAPSHOT_PKI_SUFFIX, snapshot);
 	return file_write(path, tar.data, tar.len, 0600, err);
 }
 
@@ -90,12 +114,23 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 	return file_add(c->file, data, len, err);
 }
 
+/* gRPC needs a connection of its own. */
+static struct kube *open_hosted(struct node *host, struct etcd_state *state, struct err *err)
+{
+	auto_kube struct kube *k = hosted_open_etcd(host->run->guest->hosted, host, err);
+
+	if (!k || etcd_state(k, ANSWER_MS, state, err) < 0)
+		return NULL;
+	return hosted_open_etcd(host->run->guest->hosted, host, err);
+}
+
 static int copy(struct node *n, struct file_new *f, struct err *err)
 {
 	struct etcd_state state = { .db_size = 0 };
-	auto_kube struct kube *k = run_plane(n->run)->external_etcd ?
-					   external_open(n, &state, err) :
-					   cluster_open_grpc(n, &state, err);
+	auto_kube struct kube *k = n->run->guest ? open_hosted(n, &state, err) :
+				   run_plane(n->run)->external_etcd ?
+						   external_open(n, &state, err) :
+						   cluster_open_grpc(n, &state, err);
 	struct copy c = { f, 2 * state.db_size + (64 << 20) };
 
 	return k ? etcd_snapshot(k, add_piece, &c, err) : -1;

@@ -4,6 +4,9 @@
 
 #include "cluster/cluster.h"
 
+/* Returns the node or, for a hosted cluster, the host whose member can best be copied. */
+struct node *snapshot_choose(struct run *r, struct err *err) MUST_CHECK;
+
 /*
  * Copies the data of the node's member to a file that etcd's own tools can restore, and checks it
  * before the file gets its name. with_pki adds a tar beside it, with what else a restore on new
@@ -26,6 +29,7 @@ struct snapshot_source {
 	const char *file;   /* a snapshot, or NULL */
 	const char *member; /* otherwise, the node that has the data */
 	bool unchecked;     /* the file may lack its checksum; another member may be newer */
+	bool with_hosted;   /* the user accepts what it does to hosted clusters */
 };
 
 /*

@@ -33,8 +33,7 @@ static int64_t renewed(struct kube *k, const char *lease)
 	return timegm(&tm);
 }
 
-/* k is any API server that answers: the endpoint, or a node's own. */
-static void list_nodes(struct status *st, struct kube *k)
+void status_list_nodes(struct status *st, struct kube *k)
 {
 	auto_err struct err err = ERR_INIT;
 
@@ -42,6 +41,7 @@ static void list_nodes(struct status *st, struct kube *k)
 		return;
 	st->listed_known = true;
 	status_ask_access(st, k);
+	status_ask_guests(st, k);
 	st->scheduler_s = renewed(k, "kube-scheduler");
 	st->manager_s = renewed(k, "kube-controller-manager");
 }
@@ -113,7 +113,7 @@ static void list_nodes_at(struct status *st, const struct status_node *n)
 	kube_connect_to(own, n->node->address, node_plane(n->node)->api_port);
 	if (n->api_tunnelled)
 		kube_tunnel_only(own);
-	list_nodes(st, own);
+	status_list_nodes(st, own);
 }
 
 void status_ask_endpoint(struct status *st, int64_t deadline_ms)
@@ -138,7 +138,7 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 			 (int)(clock_ms() - since), err.msg);
 	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0 && first)
-		list_nodes(st, k);
+		status_list_nodes(st, k);
 	for (size_t i = 0; i < st->n && !st->listed_known; i++)
 		list_nodes_at(st, &st->nodes[i]);
 }

@@ -252,5 +252,9 @@ void status_print_json(const struct status *st)
 		      "etcd", status_etcd(st), "firstCertificate", nearest(st), "problems",
 		      lines(st->run, false), "risks", lines(st->run, true), "findings",
 		      status_findings(st->run));
+	if (st->run->hosts)
+		json_object_set_new(o, "replicas", status_replicas(st));
+	if (st->guests)
+		json_object_set(o, "hosted", st->guests);
 	term_print_json(stdout, o);
 }

@@ -420,7 +420,7 @@ bool status_is_silent(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		if (st->nodes[i].ssh.answer == STATUS_OK || st->nodes[i].slow)
 			return false;
-	return st->endpoint.answer != STATUS_OK;
+	return st->endpoint.answer != STATUS_OK && !(st->run->hosts && st->run->hosts->now->api);
 }
 
 static void judge_endpoint(struct status *st)
@@ -438,10 +438,23 @@ static void judge_endpoint(struct status *st)
 		st->endpoint.why);
 }
 
+static void judge_guest(struct status *st)
+{
+	status_judge_hosted(st);
+	for (size_t i = 0; i < st->n && st->endpoint.answer != STATUS_UNASKED; i++)
+		judge_node(st, &st->nodes[i]);
+	judge_endpoint(st);
+	judge_managers(st);
+}
+
 void status_judge(struct status *st)
 {
 	if (!cluster_check_own_clock(st->run))
 		return; /* no other result is reliable */
+	if (st->run->hosts) {
+		judge_guest(st);
+		return;
+	}
 	if (status_is_silent(st))
 		PROBLEM(&st->run->all, "all-unreachable", "cannot reach any node");
 	else if (!st->has_cluster)
@@ -465,5 +478,6 @@ void status_judge(struct status *st)
 		RISK(&st->run->all, "being-changed", "another run is changing this cluster: %s",
 		     other_run(st));
 	status_judge_past(st);
+	status_judge_guests(st);
 	status_judge_risks(st);
 }

@@ -28,6 +28,8 @@ static void forget(struct status *st)
 		status_forget(&st->nodes[i]);
 	status_reply_set(&st->endpoint, STATUS_UNASKED, 0, NULL);
 	cluster_etcd_release(&st->etcd);
+	hosted_release_view(&st->replicas);
+	json_decref(TAKE(st->guests));
 	st->listed_known = st->has_cluster = false;
 	st->leader = NULL;
 	st->reached = 0;
@@ -103,8 +105,11 @@ void status_look(struct status *st)
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;
-	status_ask_endpoint(st,
-			    clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms / STATUS_NODES_MS);
+	if (st->run->hosts)
+		status_ask_hosted(st);
+	else
+		status_ask_endpoint(st, clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms /
+							     STATUS_NODES_MS);
 	for (size_t i = 0; i < st->n; i++)
 		status_wipe_keys(&st->nodes[i]);
 	status_combine(st);

@@ -49,4 +49,12 @@ void status_forget(struct status_node *n); /* frees the results of the last chec
 void status_ask_access(struct status *st, struct kube *k);
 void status_judge_past(struct status *st);
 
+/* k is any API server that answers. */
+void status_list_nodes(struct status *st, struct kube *k);
+/* In the place of status_ask_endpoint(). */
+void status_ask_hosted(struct status *st);
+void status_judge_hosted(struct status *st);
+void status_ask_guests(struct status *st, struct kube *k);
+void status_judge_guests(struct status *st);
+
 #endif

@@ -10,6 +10,7 @@
 #include "cluster/certs.h"
 #include "cluster/external.h"
 #include "cluster/vip.h"
+#include "hosted/hosted.h"
 #include "run/node.h"
 
 /* Time limits of a check: for the nodes, and then for the endpoint. status.nodes_ms raises both. */
@@ -93,8 +94,10 @@ struct status {
 	int holders;                    /* nodes that have the VIP; -1 if none was asked */
 	struct cluster_etcd etcd; /* of an external etcd, only if each member has an endpoint */
 	struct status_external external;
-	const char *leader; /* name of etcd's leader; NULL if unknown */
-	int64_t now;        /* seconds since 1970 */
+	struct hosted_view replicas; /* of a hosted cluster; their etcd is above */
+	json_t *guests;              /* from hosted_summarize(); NULL if it hosts none */
+	const char *leader;          /* name of etcd's leader; NULL if unknown */
+	int64_t now;                 /* seconds since 1970 */
 	int took_ms;
 	int reached;          /* number of nodes */
 	int nodes_ms;         /* time limit for the nodes; 0 means STATUS_NODES_MS */
@@ -115,6 +118,9 @@ void status_look(struct status *st);
 const struct facts_cert *status_first_cert(const struct status_node *n);
 const struct facts_cert *status_first_of_all(const struct status *st,
 					     const struct status_node **whose);
+
+/* The same for a hosted control plane. */
+const struct facts_cert *status_first_hosted(const struct status *st);
 
 /* Returns true if neither a node nor the endpoint has answered. */
 bool status_is_silent(const struct status *st);

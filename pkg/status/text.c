@@ -235,10 +235,14 @@ void status_print_etcd(const struct status *st, FILE *out)
 static void print_certs(const struct status *st, FILE *out)
 {
 	const struct status_node *whose = NULL;
-	const struct facts_cert *c = status_first_of_all(st, &whose);
+	const struct facts_cert *c = status_first_of_all(st, &whose),
+				*hosted = status_first_hosted(st);
 	char date[CLOCK_TEXT];
 
-	if (c)
+	if (hosted && (!c || hosted->expires <= c->expires))
+		term_printf(out, "certificates  first to expire: %s, %.10s\n", hosted->name,
+			    clock_date((time_t)hosted->expires, date));
+	else if (c)
 		term_printf(out, "certificates  first to expire: %s on %s, %.10s\n", c->name,
 			    whose->inv->name, clock_date((time_t)c->expires, date));
 }
@@ -304,12 +308,16 @@ void status_print_text(const struct status *st, bool color, FILE *out)
 	}
 	print_toned(problems ? many : "healthy", 0, problems ? BAD : GOOD, color, out);
 	fputs("\n\n", out);
-	print_table(st, color, out);
+	status_print_replicas(st, out);
+	fputs(st->replicas.n && st->n ? "\n" : "", out);
+	if (st->n)
+		print_table(st, color, out);
 	fputc('\n', out);
 	print_endpoint(st, out);
 	fputs("etcd          ", out);
 	status_print_etcd(st, out);
 	print_certs(st, out);
+	status_print_guests(st, out);
 	status_print_problems(st->run, color, out);
 }
 

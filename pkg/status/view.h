@@ -28,6 +28,11 @@ json_t *status_findings(const struct run *r);
 json_t *status_etcd_of(const struct status *st, const struct status_node *n);
 json_t *status_etcd(const struct status *st);
 
+/* For a hosted cluster, and for one that hosts others. */
+void status_print_replicas(const struct status *st, FILE *out);
+json_t *status_replicas(const struct status *st);
+void status_print_guests(const struct status *st, FILE *out);
+
 /* Lists the states whose changes are worth a line: "m1: READY: yes". */
 void status_list_states(const struct status *st, struct strs *out);
 

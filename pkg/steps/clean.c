@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "hosted/hosted.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
 #include "steps/kubeadm.h"
@@ -331,5 +332,6 @@ int steps_reset_all(struct run *r, struct err *err)
 	run_phase(r, "reset");
 	if (run_each(r, is_worker, 0, steps_reset, err) < 0)
 		return -1;
-	return run_each(r, is_control_plane, 0, steps_reset, err);
+	return r->hosts ? hosted_remove(r, err) :
+			  run_each(r, is_control_plane, 0, steps_reset, err);
 }

@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/strs.h"
+#include "yaml/json.h"
 
 #define STEPS_FILES_MAX 64
 
@@ -19,5 +20,8 @@ struct steps_tree {
 #define auto_tree AUTO(steps_release_tree)
 int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;
 void steps_release_tree(struct steps_tree *t);
+
+/* Returns them as base64, by their paths. The caller frees it. */
+json_t *steps_encode_tree(const struct steps_tree *t);
 
 #endif

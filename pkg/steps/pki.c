@@ -76,6 +76,11 @@ static int look_pki(struct node *all, struct err *err)
 	struct run *run = all->run;
 	const struct cluster_file *ca;
 
+	if (run->hosts) { /* workers need only this */
+		buf_release(&run->now->ca_hash);
+		return pki_discovery_hash(buf_str(kube_ca(run->now->api)),
+					  kube_ca(run->now->api)->len, &run->now->ca_hash, err);
+	}
 	if (read_pki(run, err) < 0 || check_found(run, err) < 0 || check_pairs(run, err) < 0)
 		return err_wrap(err, "%s", run->now->seed->inv->name);
 	ca = find(run, "ca.crt");

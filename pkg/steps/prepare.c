@@ -12,7 +12,7 @@ static int look(struct run *r, struct err *err)
 {
 	int rc = node_facts_all(r, err);
 
-	if (steps_check_restore(r, err) < 0)
+	if (steps_check_restore(r, err) < 0 || steps_revive_hosted(r, err) < 0)
 		return -1;
 	if (rc == 0 && (steps_start_kubelets(r, err) < 0 || steps_revive_etcd(r, err) < 0))
 		rc = -1;
@@ -20,7 +20,8 @@ static int look(struct run *r, struct err *err)
 			      steps_register(r, err) < 0 ?
 		      -1 :
 		      0;
-	if (rc == 0 && (addons_load(r, err) < 0 || machine_prepare(r, err) < 0))
+	if (rc == 0 && (steps_check_hosts(r, err) < 0 || addons_load(r, err) < 0 ||
+			machine_prepare(r, err) < 0))
 		return -1;
 	rc |= preflight_check(r, false, err);
 	return rc < 0 ? -1 : addons_check_kubectl(r, err);

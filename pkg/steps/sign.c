@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "hosted/hosted.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
@@ -66,6 +67,9 @@ int steps_sign_client(const struct node *signer, const struct pki_client *who, i
 	auto_wipe struct buf config = BUF_INIT;
 	char hours[16] = "";
 
+	if (signer->run->guest)
+		return hosted_sign_client(signer->run->guest, who->user, who->groups, days, out,
+					  err);
 	if (days)
 		snprintf(hours, sizeof(hours), "%dh", 24 * days);
 	if (steps_render_signer(signer, &config, err) < 0)

@@ -47,6 +47,9 @@ static bool is_forgotten(const struct node *n)
 	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt"),
 				*ours = facts_pki(&seed->facts, "ca.crt");
 
+	if (n->run->hosts)
+		return is_in_a_cluster(n) && !n->listed &&
+		       address_same_server(n->facts.kubelet_server, n->run->inv->endpoint);
 	return is_in_a_cluster(n) && !n->listed && ca && ours && !strcmp(ca->sha256, ours->sha256);
 }
 

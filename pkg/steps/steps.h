@@ -35,6 +35,11 @@ int steps_vip(struct run *r, struct err *err);
 /* Copies kubeadm.files to the control-plane nodes among the targets. */
 int steps_files(struct run *r, struct err *err);
 
+/* Refuses a hosted control plane that cannot work. Creates it, and gives each host a replica. */
+int steps_check_hosts(struct run *r, struct err *err);
+/* With --reconfigure, replaces the settings that keep all its API servers from starting. */
+int steps_revive_hosted(struct run *r, struct err *err);
+int steps_host(struct run *r, struct err *err);
 /* Runs kubeadm init on the seed. */
 int steps_init(struct run *r, struct err *err);
 /* Protects etcd's data during upgrades. */

@@ -278,7 +278,7 @@ static int look_plan(struct node *all, struct err *err)
 	for (size_t i = 0; i < r->n; i++)
 		if (check_node(&r->nodes[i], err) < 0)
 			return -1;
-	if (!has_control_planes(r) &&
+	if ((!has_control_planes(r) || (r->hosts && !upgrade_has_begun(r))) &&
 	    (upgrade_check_addons(r, err) < 0 || check_webhooks(r, err) < 0))
 		return -1;
 	for (size_t i = 0; i < r->n; i++)

@@ -246,7 +246,7 @@ int upgrade_check_learners(struct run *r, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 
-	if (run_plane(r)->external_etcd)
+	if (run_plane(r)->external_etcd || r->hosts)
 		return 0;
 	if (cluster_ask_etcd(r, &e, err) < 0)
 		return -1;

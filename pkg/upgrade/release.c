@@ -34,11 +34,11 @@ int upgrade_find_patch(struct run *r, const char *label, char version[32], struc
 {
 	auto_strs struct strs patches = STRS_INIT;
 	const char *given = r->opt.upgrade.version;
+	struct node *asked = r->hosts && r->n ? r->nodes : r->now->seed;
 	int rc;
 
-	if (!releases_is_exact(label) &&
-	    machine_list_patches(r->now->seed, label, &patches, err) < 0)
-		return err_wrap(err, "%s", r->now->seed->name);
+	if (!releases_is_exact(label) && machine_list_patches(asked, label, &patches, err) < 0)
+		return err_wrap(err, "%s", asked->name);
 	snprintf(version, 32, "%s", patches.n ? patches.v[0] : label);
 	r->opt.upgrade.version = version;
 	rc = r->opt.install ? run_each(r, lacks_release, 0, check_source, err) : 0;
@@ -50,7 +50,7 @@ int upgrade_find_patch(struct run *r, const char *label, char version[32], struc
  * several. */
 static void find_oldest(const struct run *r, char oldest[32])
 {
-	*oldest = '\0';
+	snprintf(oldest, 32, "%s", r->hosts ? cluster_version(r) : "");
 	for (size_t i = 0; i < r->n; i++) {
 		auto_free char *all = strs_copy(r->nodes[i].inv->control_plane &&
 								r->nodes[i].remote ?

@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "cluster/etcd.h"
+#include "hosted/hosted.h"
 #include "kubeadm/releases.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -188,13 +189,13 @@ bool upgrade_has_begun(const struct run *r)
 		    (upgrade_was_interrupted(&r->nodes[i]) ||
 		     upgrade_is_at(r->nodes[i].facts.control_plane, r)))
 			return true;
-	return false;
+	return r->hosts && upgrade_is_at(cluster_version(r), r);
 }
 
 static int save_snapshot(struct node *all, struct err *err)
 {
 	const struct run *r = all->run;
-	struct node *n = cluster_choose_member(all->run, err);
+	struct node *n = snapshot_choose(all->run, err);
 	struct kubeadm_facts cluster;
 	int64_t size;
 
@@ -220,6 +221,8 @@ STEP(take_snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",
 
 static void tell_end(struct run *r, int nodes, int64_t ms)
 {
+	if (!nodes && r->hosts)
+		return;
 	run_note(&r->all, "upgraded %d node%s to %s in %d s", nodes, nodes == 1 ? "" : "s",
 		 r->opt.upgrade.version, (int)(ms / 1000));
 }
@@ -234,19 +237,21 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	};
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
+	int has_plane = n < 0 ? -1 : r->hosts ? upgrade_has_hosted(r, err) : 1;
 
 	/* it may have failed after the last node */
-	if (n <= 0)
-		return n < 0 ? n : round_run_check(&r->all, err);
+	if (has_plane < 0 || (has_plane && !n))
+		return has_plane < 0 ? -1 : round_run_check(&r->all, err);
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
-	if (upgrade_check(r, err) < 0)
+	if (hosted_check_guests(r, r->opt.upgrade.version, err) < 0 ||
+	    (!has_plane && upgrade_check_hosted(r, err) < 0) || upgrade_check(r, err) < 0)
 		return -1;
 	if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
 	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
-	if (upgrade_try_options(r, err) < 0)
+	if ((r->hosts ? upgrade_hosted(r, err) : upgrade_try_options(r, err)) < 0)
 		return -1;
 	paused = round_each(r, &control_planes, err);
 	if (!paused && !r->would_change)

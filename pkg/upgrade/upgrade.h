@@ -50,6 +50,12 @@ void upgrade_check_etcd_image(struct run *r);
 /* Adds problems for edits of CoreDNS, and for addons that were removed and would come back. */
 int upgrade_check_addons(struct run *r, struct err *err) MUST_CHECK;
 
+/* For a hosted control plane: returns 1 if it has the version; refuses what it cannot get; and
+ * upgrades it. */
+int upgrade_has_hosted(struct run *r, struct err *err) MUST_CHECK;
+int upgrade_check_hosted(struct run *r, struct err *err) MUST_CHECK;
+int upgrade_hosted(struct run *r, struct err *err);
+
 /* ---- programs and images of the new release ---- */
 
 /* Finds the files of --binaries and --images. Call programs_close() also after a failure. */

@@ -2,14 +2,18 @@
 # In: how, manager (of the fields), and the objects as JSON:
 #   check: names (only their kinds and names); prints those that exist
 #   apply: the file $first (namespaces and definitions of resources), and then $rest; deletes both
-k() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl --request-timeout 60s "$@"; }
+# kubeconfig is the text of a hosted cluster's, or empty for the node's own.
+work=
+trap '[ -z "$work" ] || rm -rf "$work"; [ "$how" != apply ] || rm -f "$first" "$rest"' EXIT
+[ -z "${kubeconfig:-}" ] || { work=$(mktemp -d /run/hactl-hosted.XXXXXX) && printf %s "$kubeconfig" >"$work/admin.conf"; } || exit
+k() { kubectl --kubeconfig "${work:-/etc/kubernetes}/admin.conf" --cache-dir "${work:-/run/hactl-kubectl}" --request-timeout 60s "$@"; }
 case $how in
 check)
 	{ said=$(printf '%s\n' "$names" | k get --ignore-not-found -o name -f - 2>&1 >&3); } 3>&1 && exit
 	! echo "$said" | grep -Ev 'no matches for kind|ensure CRDs|^Warning' >&2
 	exit
 	;;
-apply) trap 'rm -f "$first" "$rest"' EXIT ;;
+apply) ;;
 *) echo "unknown word '$how'" >&2 && exit 2 ;;
 esac
 apply() { [ ! -s "$1" ] || k apply --server-side --field-manager "$manager" --force-conflicts -o name -f "$1"; }

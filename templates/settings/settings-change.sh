@@ -89,7 +89,7 @@ keeps_ending() {
 last_error() {
 	if [ "$1" = kubelet ]; then journalctl -u kubelet -o cat -n 100; else logs "$1" | tail -n 2 | xargs -r tail -qn 400 | cut -d ' ' -f 4-; fi |
 		sed -n 's/^\([Ee]rror: \|flag provided\|invalid value\|panic: \)/&/p; s/.*"command failed" err="\(.*\)"$/\1/p; s/^F[0-9]\{4\} [^]]*] //p
-			s/.*\("Failed to [^"]*"\) err="\(.*\)"$/\2/p; s/.*"level":"\(fatal\|panic\)".*"msg"://p' | tail -n 1 | cut -c 1-400
+			s/.*\("Failed to [^"]*"\) err="\(.*\)"$/\2/p; s/.*"level":"\(fatal\|panic\)".*"msg"://p' | tail -n 1 | sed 's/\\"/"/g' | cut -c 1-400
 }
 
 # await NAME: until the same process has answered for 3 s. Sets cause otherwise. A pod that has ended gets one more start,

@@ -44,7 +44,7 @@ made_by() {
     bare|bare_guest) echo "$(recipe "build_$1" make_bare make_reachable) $(made_by rootfs)";;
     archive) echo "$(recipe build_archive containerd_package deb sign) $(made_by rootfs) $(cksum <"$MIRROR/key.asc")";;
     packages) echo "$(recipe build_packages deb sign) $(made_by kubernetes) $(made_by archive)";;
-    registry) echo "$(recipe build_registry plugin_image) $(made_by images) $(cksum <"$MIRROR/key.asc")";;
+    registry) echo "$(recipe build_registry own_images) $(made_by images) $(cksum <"$MIRROR/key.asc")";;
     *) recipe "build_$1";;
   esac
 }

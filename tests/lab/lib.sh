@@ -185,7 +185,7 @@ watch() {
   [ ! -e "$W/client.pem" ] || local -x PROBE_CLIENT=$W/client.pem
   cpu_times=$(head -n 1 /proc/stat)
   # shellcheck disable=SC2046 # one word per address
-  exec_op python3 "$TOP/tests/lab/probe.py" watch "$W/probes" "$VIP${VIP_PORT:+/$VIP_PORT}" $(for n in $(masters); do address "$n"; done) &
+  exec_op python3 "$TOP/tests/lab/probe.py" watch "$W/probes" "$VIP${VIP_PORT:+/$VIP_PORT}" $(for n in $(masters); do echo "$(address "$n")${NODE_PORT:+/$NODE_PORT}"; done) &
   prober=$!
   within 10 test -s "$W/probes"
 }

@@ -4,7 +4,7 @@
 
 BARE=$CACHE/bare
 MIRROR=$CACHE/mirror-$PARTS   # what does not depend on the release of Kubernetes
-PLUGIN=images.lab/plugin:1
+PLUGIN=images.lab/plugin:1 BALANCER=images.lab/haproxy:1
 
 is_bare() { [ -e "$RUN/www" ]; }
 
@@ -122,7 +122,7 @@ registry_config() {   # registry_config ADDRESS
 }
 
 # shellcheck disable=SC2046 # libs prints a list of words
-plugin_image() (
+own_images() (
   local program files=()
   KUBE=$1 GIVEN=
   for program in /usr/bin/{bash,curl,ip,grep,sleep,mv}; do
@@ -131,6 +131,7 @@ plugin_image() (
   done
   mkdir -p "$KUBE/images"
   image $PLUGIN "${files[@]}" $(libs "${files[@]#*=}")
+  image $BALANCER "$ROOTFS/usr/sbin/haproxy=/usr/sbin/haproxy" $(libs /usr/sbin/haproxy)
 )
 
 # shellcheck disable=SC2016 # the inner shell expands it
@@ -138,9 +139,10 @@ build_registry() {
   local d
   say "the mirror's images of Kubernetes $K8S"
   d=$(mktemp -d)
-  plugin_image "$d"
+  own_images "$d"
   registry_config 127.0.0.1 >"$d/config.yml"
-  { echo $PLUGIN "$d/images/plugin.tar"; while read -r name; do echo "$name $KUBE/images/$(basename "${name%%:*}").tar"; done <"$KUBE/references"; } |
+  { echo $PLUGIN "$d/images/plugin.tar"; echo $BALANCER "$d/images/haproxy.tar"
+    while read -r name; do echo "$name $KUBE/images/$(basename "${name%%:*}").tar"; done <"$KUBE/references"; } |
     unshare --net --pid --fork --kill-child sh -ec 'ip link set lo up; docker-registry serve "$0" &
       while read -r name file; do
         skopeo --insecure-policy copy -q --retry-times 5 --dest-tls-verify=false "docker-archive:$file" "docker://127.0.0.1:5000/${name#*/}"

@@ -21,7 +21,7 @@
 static const char *const local_paths[] = {
 	"ssh.identityFile", "ssh.passwordFile", "ssh.sudoPasswordFile", "ssh.config", "ssh.knownHostsFile",
 	"kubeadm.config", "kubeadm.files", ".manifest", ".chart", ".values", "kubernetes.key", "containerd.key", "download.key",
-	"registries.ca", "proxy.urlFile", "containerd.config", NULL,
+	"registries.ca", "proxy.urlFile", "containerd.config", "hostedBy", "hostedBy.config", NULL,
 };
 /* A command for the shell of this machine, by design. */
 static const char *const commands[] = { "drill.powerCommand", NULL };
@@ -127,7 +127,8 @@ static void walk(json_t *config, const char *prefix, json_t *parent, const json_
 		if (json_object_get(property, "deprecated")) /* its value is never read */
 			continue;
 		assert_true(is_accepted(config) || strstr(prefix, "taints") || strstr(prefix, "workers") ||
-			    strstr(prefix, "addons") || strstr(prefix, "registries") || strstr(prefix, "networkPlugin"));
+			    strstr(prefix, "addons") || strstr(prefix, "registries") || strstr(prefix, "networkPlugin") ||
+			    strstr(prefix, "hostedBy"));
 		assert_true(asprintf(&key, "%s%s%s", prefix, *prefix ? "." : "", name) > 0);
 		try_at(config, key, parent, name);
 		if (added) {

@@ -1,0 +1,180 @@
+/* Refuses a guest that cannot work, before anything changes. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "hosted/parts.h"
+#include "tmpl/tmpl.h"
+
+#define NEEDS_MIB 700 /* a replica, and some room */
+#define PULL_MS (20 * 60 * 1000)
+
+int hosted_check_workers(const struct run *r, struct err *err)
+{
+	const struct kube_nodes *all = &r->hosts->now->members;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		for (const struct kube_node *k = all->v; k < all->v + all->n; k++)
+			if (n->remote && *k->internal_ip &&
+			    address_same(n->address, k->internal_ip))
+				return err_set(err, ERR_CONFIG,
+					       "%s is the node %s of the management cluster; a "
+					       "machine can be in only one cluster, so remove it "
+					       "from %s",
+					       n->name, k->name, r->inv->path);
+	return 0;
+}
+
+static int check_memory(const struct hosted *g, struct node *host, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	long mib;
+
+	if (hosted_run(g, host,
+		       "awk '$1 == \"MemAvailable:\" { print int($2 / 1024) }' /proc/meminfo", &res,
+		       err) < 0)
+		return -1;
+	mib = strtol(buf_str(&res.out), NULL, 10);
+	if (mib < NEEDS_MIB)
+		PROBLEM(&g->run->all, "host-memory-low",
+			"the host %s has %ld MiB of free memory, and a replica needs %d\n"
+			"give the hosts more memory, or reset another hosted cluster",
+			host->name, mib, NEEDS_MIB);
+	return 0;
+}
+
+static int check_host(const struct hosted *g, struct node *host, struct err *err)
+{
+	auto_free char *has = buf_text(" %s", host->facts.guests ? host->facts.guests : ""),
+		       *name = buf_text(" %s ", g->name);
+
+	if (!host->remote) {
+		PROBLEM(&g->run->all, "host-unreachable",
+			"the host %s is unreachable\n"
+			"start it, or remove it from the management cluster",
+			host->name);
+		return 0;
+	}
+	if (strstr(has, name))
+		PROBLEM(&g->run->all, "hosted-data-left",
+			"the host %s has %s of an earlier cluster with this name\n"
+			"choose another name, or delete that with 'hactl reset'",
+			host->name, g->dir);
+	return check_memory(g, host, err);
+}
+
+static void check_settings(const struct hosted *g, const json_t *settings)
+{
+	static const char *const fields[] = { "etcd/external/endpoints", "certificatesDir",
+					      "etcd/local/dataDir" };
+	const struct inventory *own = g->run->inv, *hosts = g->hosts->inv;
+
+	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+		auto_free char *path = plane_show_key(fields[i]);
+
+		if (!plane_is_default(settings, fields[i]))
+			PROBLEM(&g->run->all, "hosted-field-unusable",
+				"a hosted cluster has its own etcd and its keys in a Secret, so it "
+				"cannot use %s\n"
+				"remove it from the kubeadm file",
+				path);
+	}
+	if (run_has_vip(g->hosts) && address_same(own->endpoint_host, own->endpoint_host) &&
+	    !address_same(own->endpoint_host, hosts->vip.address) &&
+	    !(hosts->vip.second && address_same(own->endpoint_host, hosts->vip.second)))
+		PROBLEM(&g->run->all, "hosted-endpoint-wrong",
+			"the endpoint %s is not at the management cluster's VIP\n"
+			"use %s, or a name for it",
+			own->endpoint, hosts->vip.address);
+}
+
+static int look(struct node *all, struct err *err)
+{
+	struct hosted *g = all->run->hosted;
+	auto_json json_t *guests = hosted_summarize(g->hosts->now->api, err);
+	auto_free char *who = guests ? hosted_who_has_port(g->hosts, guests, g->port) : NULL;
+
+	if (!guests ||
+	    hosted_check_release(g, kube_text(g->wish->settings, "kubernetesVersion"), err) < 0)
+		return -1;
+	problem_forget(all->run);
+	if (who)
+		PROBLEM(all, "hosted-port-in-use",
+			"the ports %d to %d are in use by %s\n"
+			"choose another port for the endpoint; 'hactl config init --hosted-by "
+			"FILE' "
+			"finds a free one",
+			g->port, g->port + HOSTED_PORTS - 1, who);
+	check_settings(g, g->wish->settings);
+	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (hosted_is_host(n) && check_host(g, n, err) < 0)
+			return -1;
+	return 0;
+}
+
+STEP(check_hosts, .name = "hosts-check", .doing = "checking the hosts", .check = look);
+
+/* ---- images ---- */
+
+static int pull_on(const struct node *host, const char *images, struct err *err)
+{
+	const char *socket = host->facts.cri_socket;
+	auto_free char *url = buf_text("%s%s", socket && *socket == '/' ? "unix://" : "",
+				       socket ? socket : "");
+	const struct remote_var vars[] = { { "images", images },
+					   { "socket", url },
+					   { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = tmpl_text("hosted-images.sh"),
+					.vars = vars,
+					.timeout_ms = PULL_MS };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	if (remote_run(host->remote, &cmd, &res, err) < 0)
+		return err_wrap(err, "%s", host->name);
+	if (!res.status)
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "%s: %.*s; check the version, imageRepository and hostedBy.balancerImage",
+		       host->name, (int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
+}
+
+int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *err)
+{
+	auto_json json_t *pods = hosted_make_pods(g, wish, err);
+	auto_buf struct buf images = BUF_INIT;
+	const char *name;
+
+	if (!pods)
+		return -1;
+	buf_puts(&images, g->run->inv->hosted.balancer_image);
+	PLANE_EACH(name, pods)
+		buf_printf(&images, " %s",
+			   kube_text(json_array_get(json_find(json_object_get(pods, name),
+							      "spec.containers"),
+						    0),
+				     "image"));
+	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (n->remote && hosted_is_host(n) && pull_on(n, buf_str(&images), err) < 0)
+			return -1;
+	return 0;
+}
+
+static int look_images(struct node *all, struct err *err)
+{
+	return hosted_pull(all->run->hosted, all->run->hosted->wish, err);
+}
+
+STEP(pull_images, .name = "hosts-images", .doing = "pulling images on the hosts",
+     .check = look_images, .live = true);
+
+int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err)
+{
+	int rc = 0;
+
+	r->hosted->wish = wish;
+	if (!json_object_size(r->hosted->objects[HOSTED_RECORD]) &&
+	    (check_hosts(&r->all, err) < 0 || problem_stop(r, err) < 0 ||
+	     pull_images(&r->all, err) < 0))
+		rc = -1;
+	r->hosted->wish = NULL;
+	return rc;
+}

@@ -1,0 +1,164 @@
+/*
+ * A control plane as pods of another cluster, the management cluster. Its control-plane nodes are
+ * the hosts, and the hosted cluster is their guest.
+ *
+ * A guest's run has only workers as nodes. It has a second run for the hosts, which holds the
+ * sessions, the lock and the management cluster's API. No function here is thread-safe.
+ */
+#ifndef HOSTED_HOSTED_H
+#define HOSTED_HOSTED_H
+
+#include "cluster/etcd.h"
+#include "kube/config.h"
+#include "plane/settings.h"
+
+/* A guest has these ports on each host, counted from that of its endpoint. */
+enum hosted_port {
+	HOSTED_PORT_BALANCER,
+	HOSTED_PORT_API,
+	HOSTED_PORT_ETCD,
+	HOSTED_PORT_PEER,
+	HOSTED_PORT_METRICS,
+	HOSTED_PORT_MANAGER,
+	HOSTED_PORT_SCHEDULER,
+	HOSTED_PORT_HEALTH,
+	HOSTED_PORTS
+};
+
+/* What the management cluster has of a guest: a namespace, and these in it. */
+enum hosted_object {
+	HOSTED_NAMESPACE,
+	HOSTED_RECORD,   /* a ConfigMap: endpoint, version, settings, and etcd's first members */
+	HOSTED_KEYS,     /* a Secret: kubeadm's certificates, keys and kubeconfigs */
+	HOSTED_FILES,    /* a Secret: kubeadm.files */
+	HOSTED_ETCD,     /* a DaemonSet on the hosts that have the guest's label */
+	HOSTED_PLANE,    /* the same, with API server, controller manager and scheduler */
+	HOSTED_BALANCER, /* a DaemonSet on all hosts: any of them can hold the VIP */
+	HOSTED_OBJECTS
+};
+
+struct hosted {
+	struct run *hosts;
+	struct run *run;                  /* that does the work: the guest's, or the hosts' own */
+	char *name, *space, *label, *dir; /* "a", "hosted-a", its label of hosts, their directory */
+	int port;
+	json_t *objects[HOSTED_OBJECTS]; /* each is empty if it does not exist */
+	json_t *earlier[HOSTED_OBJECTS]; /* before the last hosted_change(); or NULL */
+	struct facts certs;              /* only certs is set */
+	const struct hosted_wish *wish;  /* while a step works on it */
+};
+
+/* What a control plane is made from. */
+struct hosted_wish {
+	const json_t *settings; /* see plane/settings.h */
+	const json_t *files;    /* base64 by absolute paths; NULL keeps the present ones */
+	bool renews;            /* all certificates */
+	bool restarts;          /* also pods that would not change */
+};
+
+/* ---- state.c ---- */
+
+/* Makes r the run of a guest. hosts must outlive it. */
+void hosted_attach(struct run *r, struct run *hosts);
+void hosted_detach(struct run *r);
+/* Finds the management cluster, and reads r->hosted. Needs the facts of the hosts. */
+int hosted_open(struct run *r, struct err *err) MUST_CHECK;
+/* Opens its API as r->now->api, and waits until that answers. */
+int hosted_connect(struct run *r, struct err *err) MUST_CHECK;
+bool hosted_exists(const struct hosted *g);
+/* Returns a field of the record, or "". */
+const char *hosted_text(const struct hosted *g, const char *key);
+/* Appends one of kubeadm's files: "pki/ca.crt", "admin.conf". */
+void hosted_read_key(const struct hosted *g, const char *name, struct buf *out);
+/* Returns kubeadm.files as in struct hosted_wish. The caller frees it. */
+json_t *hosted_files(const struct hosted *g);
+/* Opens the guest's API at its endpoint. */
+struct kube *hosted_open_api(const struct hosted *g, struct err *err) MUST_CHECK;
+/* Lists the DaemonSets that were edited by hand. */
+void hosted_list_edits(const struct hosted *g, struct strs *out);
+
+/* ---- look.c ---- */
+
+struct hosted_replica {
+	struct node *host;
+	char *api_fault, *etcd_fault; /* NULL if it answers */
+	struct etcd_state etcd;
+};
+struct hosted_view {
+	struct hosted_replica *v; /* one for each host with the label */
+	size_t n;
+	struct cluster_etcd etcd;
+};
+void hosted_look(const struct hosted *g, struct hosted_view *out);
+void hosted_release_view(struct hosted_view *view);
+#define auto_hosted_view AUTO(hosted_release_view)
+/* Runs a script with the variables dir and space. res may be NULL. */
+int hosted_run(const struct hosted *g, struct node *host, const char *script,
+	       struct remote_result *res, struct err *err) MUST_CHECK;
+struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct err *err)
+	MUST_CHECK;
+
+/* ---- check.c, life.c, kubeadm.c, roll.c: for a guest's run ---- */
+
+/* Refuses what would keep a new guest from working. */
+int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Gets the images of a wish onto all hosts. */
+int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;
+/* Creates the control plane, or continues that. Opens its API. */
+int hosted_create(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Lets kubeadm write the settings and its addons into the cluster. */
+int hosted_fill(struct hosted *g, const json_t *settings, struct err *err) MUST_CHECK;
+int hosted_check_release(const struct hosted *g, const char *version, struct err *err) MUST_CHECK;
+int hosted_sign_client(struct run *r, const char *user, const char *groups, int days,
+		       struct kube_config *out, struct err *err) MUST_CHECK;
+
+/* Returns the settings that the pods were last made from. The caller frees it. */
+json_t *hosted_settings(const struct hosted *g);
+/* Replaces the pods that the wish changes, one host at a time. ERR_UNHEALTHY with *is_broken: a
+ * new one does not work. */
+int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_broken,
+		  struct err *err) MUST_CHECK;
+/* Takes back the last change of this run, if there was one. */
+int hosted_revert(struct hosted *g, struct err *err) MUST_CHECK;
+/* Sets or empties a field of the record: "upgrading" or "restoring". */
+int hosted_mark(struct hosted *g, const char *field, bool is_on, struct err *err) MUST_CHECK;
+/* Gives a guest whose API servers are all down the settings of the wish. */
+int hosted_revive(struct run *r, const struct hosted_wish *wish, struct err *err);
+bool hosted_is_down(const struct hosted *g);
+/* Returns 1 if a pod is older than its DaemonSet. */
+int hosted_is_outdated(const struct hosted *g, struct err *err) MUST_CHECK;
+
+/* Stops all pods but the balancer's. */
+int hosted_stop(struct hosted *g, struct err *err) MUST_CHECK;
+/* Starts etcd with the data on one host as the only member, and an API server beside it. */
+int hosted_start_alone(struct hosted *g, struct node *host, struct err *err) MUST_CHECK;
+int hosted_remove(struct run *r, struct err *err);
+
+/* ---- place.c ---- */
+
+/* Returns the URL at which other etcd members reach the one on a host. The caller frees it. */
+char *hosted_peer_url(const struct hosted *g, const struct node *host);
+/* Gives each host a replica, and removes the members of hosts that have left. r is a guest's run,
+ * or a management cluster's, for all its guests. */
+int hosted_place(struct run *r, struct err *err);
+
+/* ---- guests.c: for the run of a management cluster ---- */
+
+/* Lists the guests of which its control-plane nodes have a directory. Needs no API. */
+void hosted_list_names(const struct run *r, struct strs *out);
+/* Fails with their names unless the user has agreed. what is a verb: "deletes". */
+int hosted_check_consent(const struct run *r, bool agrees, const char *what, struct err *err)
+	MUST_CHECK;
+/* Waits until each guest can do without the node for a while, and moves etcd's leadership away. */
+int hosted_make_way(struct node *host, struct err *err);
+/* Takes the node out of each guest. */
+int hosted_leave(struct node *host, struct err *err);
+/* Refuses a release of the hosts whose kubeadm could not maintain a guest. */
+int hosted_check_guests(struct run *r, const char *version, struct err *err) MUST_CHECK;
+/* Returns the lowest port from 7443 on that a new guest can have. */
+int hosted_find_port(struct run *hosts, struct err *err) MUST_CHECK;
+
+/* For all guests: objects with name, endpoint, version, replicas and ready. The caller frees it. */
+json_t *hosted_summarize(struct kube *api, struct err *err) MUST_CHECK;
+
+#endif

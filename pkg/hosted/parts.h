@@ -1,0 +1,109 @@
+/* Private to this module. */
+#ifndef HOSTED_PARTS_H
+#define HOSTED_PARTS_H
+
+#include "hosted/hosted.h"
+#include "kube/object.h"
+
+#define HOSTED_LABEL "hactl/hosted"      /* of its objects; the value is the guest's name */
+#define HOSTED_REVISION "hactl/revision" /* of pods: a checksum of all that they are made from */
+#define HOSTED_ROOT "/var/lib/hactl/hosted/"
+#define HOSTED_START_MS (4 * 60 * 1000)
+
+/* ---- state.c ---- */
+
+struct hosted *hosted_new(struct run *run, struct run *hosts, const char *name);
+void hosted_free(struct hosted *g);
+int hosted_read(struct hosted *g, struct err *err) MUST_CHECK;
+/* Fails while a restore has not finished. */
+int hosted_check_whole(const struct hosted *g, struct err *err) MUST_CHECK;
+const char *hosted_object_name(enum hosted_object which);
+/* Creates or replaces an object. Takes the body, which needs no kind and no name. */
+int hosted_put(struct hosted *g, enum hosted_object which, json_t *body, struct err *err)
+	MUST_CHECK;
+/* Changes fields of the record, and takes them. */
+int hosted_note(struct hosted *g, json_t *fields, struct err *err) MUST_CHECK;
+/* Returns a Secret's files as in struct hosted_wish, and the other way round. The caller frees
+ * them. */
+json_t *hosted_unpack(const json_t *secret);
+json_t *hosted_pack(const json_t *files);
+
+/* ---- look.c ---- */
+
+/* Returns true for a control-plane node that is in the management cluster, and stays. */
+bool hosted_is_host(const struct node *n);
+/* Returns the address that its pods use. */
+const char *hosted_address(const struct node *host);
+bool hosted_is_on(const struct hosted *g, const struct node *host);
+int hosted_label(struct hosted *g, const struct node *host, bool is_on, struct err *err) MUST_CHECK;
+const struct etcd_member *hosted_member_of(const struct hosted_view *view, const struct node *host);
+/* Opens a member that has a leader, and is not on this host, which may be NULL. */
+struct kube *hosted_open_voter(const struct hosted *g, const struct hosted_view *view,
+			       const struct node *but, struct err *err) MUST_CHECK;
+/* Waits until the other replicas serve, and can do without this one. */
+int hosted_check_spare(const struct hosted *g, const struct node *host, struct err *err) MUST_CHECK;
+/* Does that, and moves etcd's leadership away. */
+int hosted_spare(const struct hosted *g, const struct node *host, struct err *err) MUST_CHECK;
+/* Returns the guest's pods. The caller frees them. */
+json_t *hosted_list_pods(const struct hosted *g, struct err *err) MUST_CHECK;
+/* Returns one of them, or NULL. Borrowed. */
+const json_t *hosted_pod_on(const json_t *pods, enum hosted_object set, const struct node *host);
+/* Waits until the pod on a host is of its DaemonSet's revision, and works. */
+int hosted_await(const struct hosted *g, enum hosted_object set, struct node *host, struct err *err)
+	MUST_CHECK;
+bool hosted_is_current(const struct hosted *g, enum hosted_object set, const json_t *pod);
+
+/* ---- check.c ---- */
+
+/* Refuses workers that are nodes of the management cluster. */
+int hosted_check_workers(const struct run *r, struct err *err) MUST_CHECK;
+
+/* ---- kubeadm.c ---- */
+
+/* Returns the directory of the user's patches, or "". */
+const char *hosted_patches(const struct hosted *g);
+/* Makes the keys that are missing, or lack a name, and stores them. */
+int hosted_make_keys(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;
+/* Returns kubeadm's static pods, by their names. The caller frees them. */
+json_t *hosted_make_pods(struct hosted *g, const struct hosted_wish *wish, struct err *err)
+	MUST_CHECK;
+
+/* ---- pods.c ---- */
+
+/* Return the body of a DaemonSet. pods are from hosted_make_pods(). The caller frees it. */
+json_t *hosted_describe(const struct hosted *g, enum hosted_object set, const json_t *pods);
+json_t *hosted_describe_balancer(const struct hosted *g);
+
+/* ---- roll.c ---- */
+
+/* Stores the files, the keys, the DaemonSets of etcd and the API servers, and the settings. */
+int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;
+bool hosted_is_balanced(const struct hosted *g);
+int hosted_balance(struct hosted *g, struct err *err) MUST_CHECK;
+
+/* ---- place.c ---- */
+
+/* Tells members without data where to begin: at these, "m1=https://10.0.0.11:7446". */
+int hosted_note_members(struct hosted *g, const struct strs *members, bool is_new, struct err *err)
+	MUST_CHECK;
+size_t hosted_count(const struct hosted *g); /* of its replicas */
+/* Takes the label off a host, and waits until its pods have ended. */
+int hosted_clear(struct hosted *g, const struct node *host, struct err *err) MUST_CHECK;
+/* Asks a member on another host than this one, which may be NULL. */
+int hosted_remove_member(const struct hosted *g, const struct hosted_view *view,
+			 const struct etcd_member *m, const struct node *host, struct err *err)
+	MUST_CHECK;
+
+/* ---- guests.c ---- */
+
+bool hosted_has_guests(const struct run *r);
+/* Returns who has one of the ports of a guest, or NULL. guests is from hosted_summarize(). The
+ * caller frees it. */
+char *hosted_who_has_port(const struct run *hosts, const json_t *guests, int first);
+
+typedef int hosted_visit(struct hosted *g, struct node *n, struct err *err);
+/* Calls visit for each complete guest of n's run, until one does not return 1. Returns that result,
+ * or 1. n may be &r->all. */
+int hosted_each(struct node *n, hosted_visit *visit, struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,18 @@
+/* Writes and deletes any object of the API, and finds why a pod fails. */
+#ifndef KUBE_OBJECT_H
+#define KUBE_OBJECT_H
+
+#include "kube/client.h"
+
+/* Sends an object with POST or PUT, and returns what the API has made of it. The caller frees
+ * that. */
+json_t *kube_store(struct kube *k, const char *method, const char *path, const json_t *object,
+		   struct err *err) MUST_CHECK;
+/* Succeeds if there is none. */
+int kube_delete(struct kube *k, const char *path, struct err *err) MUST_CHECK;
+
+/* Returns why a container of the pod has ended more than so many times, or cannot start: "etcd
+ * does not come back: ...". NULL if there is none. The caller frees it. */
+char *kube_pod_fault(struct kube *k, const json_t *pod, int restarts);
+
+#endif

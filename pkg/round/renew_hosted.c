@@ -1,0 +1,63 @@
+/* Renews the certificates of a hosted control plane. */
+#include <time.h>
+
+#include "cluster/certs.h"
+#include "hosted/hosted.h"
+#include "round/round.h"
+
+#define DAY 86400
+
+static bool is_due(const struct run *r)
+{
+	const struct facts *f = &r->hosted->certs;
+
+	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
+		if (!certs_is_ca(c) && c->expires <= time(NULL) + (int64_t)r->opt.renew_days * DAY)
+			return true;
+	return r->opt.renew_all;
+}
+
+static int change(struct run *r, bool renews, struct err *err)
+{
+	auto_json json_t *settings = hosted_settings(r->hosted);
+	bool is_broken = false;
+
+	/* a restart with the same settings harms less than a certificate that expires */
+	r->opt.allows_outage |= r->hosts->n < 3;
+	return hosted_change(r->hosted,
+			     &(struct hosted_wish){ .settings = settings, .renews = renews },
+			     &is_broken, err);
+}
+
+static int renew(struct node *all, struct err *err)
+{
+	return change(all->run, true, err);
+}
+
+static int check_pods(struct node *all, struct err *err)
+{
+	int is_outdated = hosted_is_outdated(all->run->hosted, err);
+
+	return is_outdated < 0 ? -1 : !is_outdated;
+}
+
+static int finish(struct node *all, struct err *err)
+{
+	return change(all->run, false, err);
+}
+
+STEP(renew_all, .name = "renew-certs", .doing = "renewing the control plane's certificates",
+     .action = "renew the control plane's certificates",
+     .done = "renewed the control plane's certificates", .apply = renew);
+STEP(finish_all, .name = "hosted-roll", .doing = "restarting the control plane",
+     .action = "restart the control plane", .done = "restarted the control plane",
+     .check = check_pods, .apply = finish);
+
+int round_renew_hosted(struct run *r, struct err *err)
+{
+	if (hosted_open(r, err) < 0)
+		return -1;
+	if (!hosted_exists(r->hosted))
+		return 0;
+	return is_due(r) ? renew_all(&r->all, err) : finish_all(&r->all, err);
+}

@@ -1,0 +1,124 @@
+/* The settings of a control plane that runs as pods of another cluster. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "hosted/hosted.h"
+#include "settings/parts.h"
+
+int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *edits,
+			 struct err *err)
+{
+	auto_json json_t *has = hosted_files(r->hosted),
+			 *wanted = steps_encode_tree(&r->settings->files);
+	int is_outdated = hosted_is_outdated(r->hosted, err);
+	const char *path;
+
+	PLANE_EACH(path, wanted)
+		if (!json_equal(json_object_get(has, path), json_object_get(wanted, path)))
+			strs_printf(lags, "%s %s", path,
+				    json_object_get(has, path) ?
+					    "differs from the one in kubeadm.files" :
+					    "of kubeadm.files is missing");
+	if (is_outdated > 0)
+		strs_add(lags, "a change has not reached all replicas");
+	hosted_list_edits(r->hosted, edits);
+	return is_outdated < 0 ? -1 : 0;
+}
+
+/* A file that has left kubeadm.files stays, as it does on a node. */
+static json_t *all_files(const struct run *r)
+{
+	json_t *files = hosted_files(r->hosted);
+
+	json_object_update_new(files, steps_encode_tree(&r->settings->files));
+	return files;
+}
+
+static bool has_new_settings(const struct settings *s, struct node *all)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < s->keys.n; i++) {
+		const char *key = s->keys.v[i];
+		auto_free char *text = plane_describe(s->read.has, s->target, key);
+
+		if (plane_doc_of(key) != PLANE_CLUSTER || plane_agree(s->read.has, s->target, key))
+			continue;
+		run_todo(all, "%s", text);
+		has_any = true;
+	}
+	return has_any;
+}
+
+/* An interrupted run may have given the pods settings that the files no longer have. */
+static bool has_other_settings(const struct run *r)
+{
+	auto_json json_t *runs = hosted_settings(r->hosted);
+	auto_strs struct strs keys = STRS_INIT;
+
+	plane_differ(r->settings->target, runs, true, &keys);
+	for (size_t i = 0; i < keys.n; i++)
+		if (plane_matches(keys.v[i], PLANE_EXTRAS))
+			return true;
+	return false;
+}
+
+static int check_plane(struct node *all, struct err *err)
+{
+	const struct run *r = all->run;
+	auto_strs struct strs lags = STRS_INIT, edits = STRS_INIT;
+
+	if (r->settings->has_new_plane)
+		return 1;
+	if (settings_list_hosted(r, &lags, &edits, err) < 0)
+		return -1;
+	for (size_t i = 0; i < lags.n; i++)
+		run_todo(all, "%s", lags.v[i]);
+	if (!has_new_settings(r->settings, all) && !lags.n && !has_other_settings(r) &&
+	    !(edits.n && r->opt.discards_edits))
+		return 1;
+	if (edits.n && !r->opt.discards_edits)
+		return err_set(err, ERR_FAILED,
+			       "%s; add that to the kubeadm file, or use --discard-edits",
+			       edits.v[0]);
+	return 0;
+}
+
+static int change_plane(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	auto_json json_t *files = all_files(r), *settings = json_deep_copy(r->settings->target);
+	auto_strs struct strs edits = STRS_INIT;
+	bool is_broken = false;
+	int rc;
+
+	hosted_list_edits(r->hosted, &edits);
+	json_object_set_new(settings, "kubernetesVersion",
+			    json_string(hosted_text(r->hosted, "version")));
+	rc = hosted_change(r->hosted, &(struct hosted_wish){ settings, files, false, edits.n },
+			   &is_broken, err);
+	r->settings->has_broken = is_broken;
+	r->settings->has_new_plane = r->settings->has_new_manager = rc == 0;
+	return rc;
+}
+
+static int revert_plane(struct node *all, struct err *err)
+{
+	return hosted_revert(all->run->hosted, err);
+}
+
+STEP(change, .name = "hosted-settings", .doing = "changing the control plane's settings",
+     .action = "change the control plane's settings",
+     .done = "changed the control plane's settings", .check = check_plane, .apply = change_plane);
+STEP(revert, .name = "hosted-undo", .doing = "restoring the control plane's settings",
+     .action = "restore the control plane's settings", .apply = revert_plane);
+
+int settings_change_hosted(struct run *r, struct err *err)
+{
+	return r->hosts ? change(&r->all, err) : 0;
+}
+
+int settings_undo_hosted(struct run *r, struct err *err)
+{
+	return r->hosts ? revert(&r->all, err) : 0;
+}

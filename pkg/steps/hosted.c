@@ -1,0 +1,82 @@
+/* Creates a control plane as pods of another cluster, in the place of kubeadm init. */
+#define _GNU_SOURCE
+#include <ctype.h>
+
+#include "hosted/hosted.h"
+#include "kubeadm/releases.h"
+#include "pki/pki.h"
+#include "steps/files.h"
+#include "steps/kubeadm.h"
+#include "steps/steps.h"
+
+json_t *steps_encode_tree(const struct steps_tree *t)
+{
+	json_t *files = json_object();
+
+	for (size_t i = 0; i < t->paths.n; i++) {
+		auto_wipe struct buf text = BUF_INIT;
+
+		pki_base64_encode(buf_str(&t->data[i]), t->data[i].len, &text);
+		json_object_set_new_nocheck(files, t->paths.v[i], json_string(buf_str(&text)));
+	}
+	return files;
+}
+
+/* Without a version in the files, it gets that of the management cluster. */
+static const char *version_of(const struct run *r)
+{
+	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
+							  r->kubeadm.kubernetes_version;
+
+	if (hosted_exists(r->hosted))
+		return hosted_text(r->hosted, "version");
+	if (wanted && isdigit((unsigned char)wanted[*wanted == 'v']))
+		return wanted;
+	return r->now->seed->facts.kubeadm_text;
+}
+
+static int with_wish(struct run *r,
+		     int (*work)(struct run *, const struct hosted_wish *, struct err *),
+		     struct err *err)
+{
+	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	auto_wipe struct buf text = BUF_INIT;
+	auto_json json_t *settings = json_object(), *files = NULL;
+	auto_free char *version = releases_text(version_of(r), err);
+
+	if (!version || hosted_check_release(r->hosted, version, err) < 0 ||
+	    steps_render_init(r, r->now->seed, version, &text, err) < 0 ||
+	    (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &tree, err) < 0))
+		return -1;
+	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
+		if (plane_read_doc(settings, doc, "kubeadm's configuration", &text, err) < 0)
+			return -1;
+	json_object_set_new(settings, "kubernetesVersion", json_string(version));
+	snprintf(r->now->version, sizeof(r->now->version), "%s", version);
+	files = steps_encode_tree(&tree);
+	return work(r, &(struct hosted_wish){ .settings = settings, .files = files }, err);
+}
+
+int steps_revive_hosted(struct run *r, struct err *err)
+{
+	if (!r->hosts || !r->opt.reconfigures)
+		return 0;
+	if (hosted_open(r, err) < 0)
+		return -1;
+	return hosted_exists(r->hosted) && hosted_is_down(r->hosted) ?
+		       with_wish(r, hosted_revive, err) :
+		       0;
+}
+
+int steps_check_hosts(struct run *r, struct err *err)
+{
+	return r->hosts && !r->now->api ? with_wish(r, hosted_check, err) : 0;
+}
+
+int steps_host(struct run *r, struct err *err)
+{
+	run_phase(r, "hosted");
+	if (!r->now->api && with_wish(r, hosted_create, err) < 0)
+		return -1;
+	return hosted_place(r, err);
+}

@@ -1,0 +1,95 @@
+/* Upgrades a control plane that runs as pods of another cluster. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "hosted/hosted.h"
+#include "kubeadm/releases.h"
+#include "round/outage.h"
+#include "steps/settings.h"
+#include "upgrade/upgrade.h"
+
+int upgrade_has_hosted(struct run *r, struct err *err)
+{
+	struct kubeadm_facts cluster;
+	int is_outdated = hosted_is_outdated(r->hosted, err);
+
+	if (is_outdated < 0 || cluster_read_documents(r, err) < 0)
+		return -1;
+	kubeadm_facts(r->now->documents, &cluster);
+	return !is_outdated && upgrade_is_at(cluster.kubernetes_version, r) &&
+	       upgrade_is_at(hosted_text(r->hosted, "version"), r) &&
+	       !*hosted_text(r->hosted, "upgrading");
+}
+
+int upgrade_check_hosted(struct run *r, struct err *err)
+{
+	const char *from = hosted_text(r->hosted, "version"), *to = r->opt.upgrade.version;
+	auto_strs struct strs edits = STRS_INIT;
+	char next[32];
+
+	if (releases_next(from, to, next, err) < 0)
+		return err_wrap(err, "the control plane");
+	if (!releases_same_minor(from, to) && !releases_same_minor(next, to))
+		return err_set(err, ERR_CONFIG,
+			       "the control plane is %s, and an upgrade goes through every minor "
+			       "release; upgrade to a release of %s first",
+			       from, next);
+	hosted_list_edits(r->hosted, &edits);
+	if (edits.n && !r->opt.upgrade.discard_edits)
+		return err_set(err, ERR_FAILED,
+			       "%s; add that to the kubeadm file, or use --discard-edits",
+			       edits.v[0]);
+	return hosted_check_release(r->hosted, to, err);
+}
+
+static int check_plane(struct node *all, struct err *err)
+{
+	return upgrade_has_hosted(all->run, err);
+}
+
+/* The ConfigMaps have the settings, also for kubeadm's own upgrade. A replica that does not start
+ * stays so, because etcd may have changed its data. */
+static int replace_pods(struct run *r, const json_t *settings, struct err *err)
+{
+	const struct hosted_wish wish = { .settings = settings,
+					  .restarts = r->opt.upgrade.discard_edits };
+	bool is_broken = false;
+
+	if (hosted_pull(r->hosted, &wish, err) < 0 ||
+	    hosted_mark(r->hosted, "upgrading", true, err) < 0)
+		return -1;
+	if (hosted_change(r->hosted, &wish, &is_broken, err) < 0)
+		return is_broken ? err_wrap(err, "correct the kubeadm file, run 'hactl apply "
+						 "--reconfigure', and upgrade again") :
+				   -1;
+	if (hosted_fill(r->hosted, settings, err) < 0 ||
+	    hosted_mark(r->hosted, "upgrading", false, err) < 0)
+		return -1;
+	return hosted_connect(r, err);
+}
+
+static int upgrade_plane(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	AUTO(steps_release_settings) struct steps_settings s = { .has = NULL };
+	int64_t since_ms = clock_ms();
+	struct probe *p;
+	int rc;
+
+	if (steps_read_settings(r, &s, err) < 0)
+		return -1;
+	json_object_set_new(s.has, "kubernetesVersion", json_string(r->opt.upgrade.version));
+	p = round_watch_api(r);
+	rc = replace_pods(r, s.has, err);
+	round_tell_outage(r, p, since_ms);
+	return rc;
+}
+
+STEP(upgrade_all, .name = "upgrade", .doing = "upgrading the control plane",
+     .action = "upgrade the control plane", .done = "upgraded the control plane",
+     .check = check_plane, .apply = upgrade_plane);
+
+int upgrade_hosted(struct run *r, struct err *err)
+{
+	return upgrade_all(&r->all, err);
+}

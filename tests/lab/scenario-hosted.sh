@@ -1,0 +1,205 @@
+#!/bin/bash
+# A cluster whose control plane runs as pods of another one, from bare hosts. Name stages to run only those; 'two' has a
+# management cluster of its own.
+upgrades=yes
+export LAB_SSH_TIMEOUT=20
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=hosted.sh
+. "$TOP/tests/lab/hosted.sh"
+
+M=(--config "$W/hactl.yaml") A=(--config "$W/a.yaml") B=(--config "$W/b.yaml")
+PATIENCE=240
+
+show() { sed 's/^/      | /' "$W/said"; }
+# status_is NAME EXIT CONDITION: of jq, on the JSON.
+status_is() {
+  local status=0
+  hactl status -o json --config "$W/$1.yaml" >"$W/status.json" || status=$?
+  jq -c '{exitStatus, problems, etcd, hosted}' "$W/status.json"
+  [ $status = "$2" ] && jq -e "$3" "$W/status.json"
+}
+healthy() { status_is a 0 '.etcd.voting == 3 and .etcd.survives == 1 and [.nodes[].ready] == [true]'; }
+pods() { management "$@" get pods -o json | jq -ec '[.items[] | [.metadata.uid, .status.containerStatuses[]?.containerID]] | sort | select(length > 0)'; }
+write() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n' "$1" | kubectl --request-timeout 3s apply -f -; }
+none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
+# unnoticed SENTENCE CMD...: as must, and no client of the hosted cluster notices.
+unnoticed() {
+  local since
+  watch_guest && since=$(now)
+  must "$@"
+  show
+  holds "    no request has failed" none_failed "$since" && show
+  watch_end
+}
+but() { sed "$1" "$W/a.yaml" >"$W/bad.yaml" && hactl apply --install --config "$W/bad.yaml"; }
+
+killed() {
+  local runner
+  : >"$W/run"
+  exec_op "$HACTL" apply --install "${A[@]}" --log-file "$W/run" >"$W/killed" 2>&1 </dev/null &
+  runner=$!
+  within 200 eval "grep \"'hosted-create' started\" $W/run || ! kill -0 $runner" && sleep 5
+  { kill -KILL $runner; wait $runner; } 2>/dev/null
+  [ $? = 137 ] || ! cat "$W/killed"
+}
+changes_nothing() {
+  { fingerprint; pods -n hosted-a; } >"$W/before"
+  hactl apply --install "${A[@]}" 2>&1 | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
+}
+create() {
+  fresh --bare 3 1
+  must "the management cluster is made" make_management
+  describe_guest a 7443 w1
+  refuses 1 "a port in use is refused" 'ports 2379 to 2386 are in use' -- but s/:7443/:2379/
+  refuses 3 "and a release that the hosts cannot make" 'cannot make a control plane of v1.30' -- but 's/^kubernetesVersion:.*/kubernetesVersion: v1.30.1/'
+  refuses 1 "and an image that they cannot get" 'cannot get the image images.lab/none' -- but 's#images.lab/haproxy#images.lab/none#'
+  refuses 3 "and a node of both clusters" 'is also the node m2' -- but "s/$(address w1)/$(address m2)/"
+  holds "    none of them has left a namespace" eval '! management get namespace hosted-a'
+  must "apply is killed while the pods start" killed
+  must "the same command makes the cluster" hactl apply --install --wait "${A[@]}"
+  show
+  must "kubeconfig gives access" use_guest a
+  must "it is healthy" within $PATIENCE healthy
+  holds "verify passes" hactl verify "${A[@]}"
+  holds "another apply changes nothing" changes_nothing
+}
+
+look() {
+  refuses 0 "status names the replicas" m1 m2 m3 w1 -- hactl status "${A[@]}"
+  show
+  refuses 0 "the management cluster lists its guest" "a .*$VIP:7443" -- hactl status "${M[@]}"
+  show
+  refuses 0 "etcd status lists the members" m1 m2 m3 leader -- hactl etcd status "${A[@]}"
+  holds "diff is empty" hactl diff "${A[@]}"
+  holds "a user gets a kubeconfig" hactl kubeconfig --user ann --group readers --out "$W/ann.conf" "${A[@]}"
+  holds "the worker has no key of the control plane" lab ssh w1 '! grep -rl "PRIVATE KEY" /etc/kubernetes'
+  holds "no host has one outside of its pods" lab ssh m1 '! grep -D skip -rl "PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
+  refuses 0 "config init picks the next port" "endpoint: $VIP:7453" -- hactl config init --hosted-by "$W/hactl.yaml" --name b
+  refuses 3 "a name in use is refused" "name 'a' is in use" -- but s/:7443/:7453/
+  refuses 1 "and the port of another guest" 'in use by the hosted cluster a' -- but 's/^name: a/name: b/; /^workers:/d'
+  refuses 3 "and a hosted cluster as a host" 'is a hosted cluster' -- but "s#$W/hactl.yaml#$W/a.yaml#"
+  refuses 2 "drill says that it is for the hosts" hosted -- hactl drill --yes "${A[@]}"
+  refuses 2 "reset of the management cluster names its guest" 'hosted cluster a;.*--with-hosted' -- hactl reset --yes-destroy lab "${M[@]}"
+}
+
+has_option() { local n; for n in $(masters); do lab ssh "$n" pgrep -f "'[k]ube-apiserver .*$1'" || return; done; }
+settings() {
+  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
+  refuses 6 "diff finds a new option" "event-ttl is not set, and should be '2h'" -- hactl diff "${A[@]}"
+  unnoticed "apply --reconfigure" hactl apply --reconfigure "${A[@]}"
+  holds "all API servers have it" has_option --event-ttl=2h
+  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}, {name: no-such-option, value: x}]}'
+  refuses 7 "an option that breaks one is taken back" 'unknown flag' -- hactl apply --reconfigure "${A[@]}"
+  show
+  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
+  holds "diff is empty" hactl diff "${A[@]}"
+  must "the cluster is healthy" within $PATIENCE healthy
+}
+
+serial() { { op openssl s_client -connect "$(address "$1"):7444" </dev/null || :; } 2>/dev/null | openssl x509 -noout -serial; }
+runs() { kubectl version -o json | jq -e ".serverVersion.gitVersion | startswith(\"v$1\")" && kubectl get node w1 | grep "v$1"; }
+alone() {
+  local before
+  pods -n kube-system >"$W/pods"
+  unnoticed "upgrade goes to $LAB_NEXT" hactl upgrade "v$LAB_NEXT" --install "${A[@]}"
+  sed -i '/^kubernetesVersion:/d' "$W/a.yaml"
+  holds "the API server and the worker run it" runs "$LAB_NEXT"
+  before=$(serial m2)
+  unnoticed "certs renew --all" hactl certs renew --all "${A[@]}"
+  holds "an API server shows a new certificate" test "$(serial m2)" != "$before"
+  refuses 0 "certs check lists it" apiserver.crt -- hactl certs check "${A[@]}"
+  must "an object is written" write early
+  must "etcd snapshot" hactl etcd snapshot --with-pki "$W/a.db" "${A[@]}"
+  must "another one is written" write late
+  must "etcd restore" hactl etcd restore --yes-destroy a "$W/a.db" "${A[@]}"
+  show
+  must "the cluster is healthy" within $PATIENCE healthy
+  holds "it has only the first object" eval 'kubectl get configmap early && ! kubectl get configmap late'
+  holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
+  holds "the management cluster has the same pods and containers" diff "$W/pods" <(pods -n kube-system)
+}
+
+own_etcd() { local n; for n in $(masters | tail -n 2); do lab ssh "$n" pkill "-$1" -f "'[e]tcd .*:2379'"; done; }
+quorum() {
+  local since
+  watch_guest && since=$(now)
+  must "two members of the management cluster's etcd hang" own_etcd STOP
+  sleep 50
+  holds "its API does not serve" eval '! management --request-timeout 5s get namespace default'
+  sleep 3
+  holds "no request to the hosted API has failed" none_failed "$since" && show
+  own_etcd CONT
+  must "the management cluster comes back" within $PATIENCE status_is hactl 0 .healthy
+  gone_since "$since"
+  holds "also then, the hosted API was not gone for more than 5 s" no_more "$gone" 5000
+  watch_end
+}
+
+restart() {
+  lab ssh m3 pkill -STOP -f "'[e]tcd .*:7445'"
+  refuses 9 "a host is not restarted while the hosted etcd needs it" 'hosted cluster a needs m1' -- hactl restart m1 --dry-run "${M[@]}"
+  lab ssh m3 pkill -CONT -f "'[e]tcd .*:7445'"
+  must "that member is back" within $PATIENCE healthy
+  unnoticed "restart of the host that holds the VIP" hactl restart "$(holder)" "${M[@]}"
+}
+
+replace() {
+  local dead since
+  dead=$(holder)
+  watch_guest && since=$(now)
+  lab kill "$dead"
+  holds "$dead holds the VIP and loses power; the hosted cluster takes a write" within 30 write after-cut
+  holds "and so does the management cluster" within 30 management label --overwrite namespace default after=cut
+  gone_since "$since"
+  holds "the hosted API was gone for at most 10 s" no_more "$gone" 10000
+  watch_end
+  holds "its status ends with 7" status_is a 7 '.etcd.survives == 0'
+  lab replace m4
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  must "m4 replaces it" hactl replace --install --dead "$dead" m4 --yes --accept-new-host-keys "${M[@]}"
+  show
+  sed -i "/name: $dead,/d" "$W/hactl.yaml"
+  must "the hosted etcd has three members" within $PATIENCE healthy
+  refuses 0 "one is on m4" m4 -- hactl etcd status "${A[@]}"
+  holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
+}
+
+has_nothing() { lab ssh m1 "! ls -d /var/lib/hactl/hosted/$1 /var/log/pods/hosted-$1_* 2>/dev/null | grep . && ! ss -Hltn | grep ':744[3-9] '" &&
+  ! management get namespace "hosted-$1" && ! management get nodes --show-labels | grep "hosted.hactl/$1"; }
+two() {
+  fresh --bare 1 2
+  must "a management cluster of one node is made" make_management
+  describe_guest a 7443 w1
+  describe_guest b 7453 w2
+  must "a is made" hactl apply --install --wait "${A[@]}"
+  must "and b, with the same subnets" hactl apply --install --wait "${B[@]}"
+  must "kubeconfig gives access to a" use_guest a
+  refuses 1 "that is no key to b" 'logged in|credentials|Unauthorized' -- kubectl --server "https://$VIP:7453" --insecure-skip-tls-verify get nodes
+  must "and to b" use_guest b
+  sed "s/$(address w1)/$(address w2)/" "$W/a.yaml" >"$W/bad.yaml"
+  refuses 3 "reset spares the worker of another cluster" "is in another cluster" -- hactl reset --yes-destroy a --config "$W/bad.yaml"
+  hactl etcd snapshot "$W/hosts.db" "${M[@]}" >/dev/null 2>&1
+  refuses 1 "the management cluster's snapshot is refused" "is of the management cluster" -- hactl etcd restore --yes-destroy a "$W/hosts.db" "${A[@]}"
+  pods -n hosted-b >"$W/pods"
+  unnoticed "a is reset" hactl reset --yes-destroy a "${A[@]}"
+  holds "the host has nothing of it" has_nothing a
+  holds "b has the same pods and containers" diff "$W/pods" <(pods -n hosted-b)
+  holds "and passes verify" hactl verify "${B[@]}"
+  management -n hosted-b patch daemonset control-plane --type json -p '[{"op": "add", "path": "/spec/template/spec/containers/0/command/-", "value": "--bad"},
+    {"op": "replace", "path": "/spec/template/metadata/labels/hactl~1revision", "value": "bad"}]' && management -n hosted-b delete pods -l app=control-plane
+  holds "its only API server does not start; apply --reconfigure repairs it" hactl apply --reconfigure --allow-outage "${B[@]}"
+  holds "its worker is removed" hactl remove --yes w2 "${B[@]}"
+  holds "and joins again" hactl join --install "${B[@]}"
+  holds "reset --with-hosted deletes the management cluster" hactl reset --yes-destroy lab --with-hosted "${M[@]}"
+  holds "and b's data" lab ssh m1 test ! -e /var/lib/hactl/hosted
+}
+
+[ $# != 0 ] || set -- look settings alone quorum restart replace two
+[ "$1" = two ] || create
+for stage; do
+  case $stage in
+    look) look ;; settings) settings ;; alone) alone ;; quorum) quorum ;; restart) restart ;; replace) replace ;; two) two ;;
+    *) fail "'$stage' is a stage of this scenario" ;;
+  esac
+done
