@@ -166,6 +166,7 @@ bench:
 	$(Q).ci/deps check lab
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/migrate
+	$(Q)HACTL=$(B)/hactl tests/bench/validate
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
 	$(Q)HACTL=$(B)/hactl tests/bench/status

@@ -1,5 +1,7 @@
 #define _GNU_SOURCE
+#include <fnmatch.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/strs.h"
 #include "cmd.h"
@@ -87,6 +89,17 @@ static int find_endpoint(const struct init_opts *o, char **operands, char **endp
 	return session(&(struct session_opts){ .config = o->hosted_by }, &s, err);
 }
 
+static int check_hosts(char *const *hosts, struct err *err)
+{
+	for (; hosts && *hosts; hosts++)
+		if (!fnmatch("@(*.@(ini|y?(a)ml|json|txt)|?(*/)@(hosts|inventory))", *hosts,
+			     FNM_EXTMATCH) &&
+		    access(*hosts, F_OK) == 0)
+			return err_set(err, ERR_USAGE, "'%s' is a file; name the hosts themselves",
+				       *hosts);
+	return 0;
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct init_opts *o = data;
@@ -94,7 +107,8 @@ static int run(const void *data, char **operands, struct err *err)
 	auto_buf struct buf out = BUF_INIT;
 	auto_free char *endpoint = NULL;
 
-	if (o->hosted_by && find_endpoint(o, operands, &endpoint, err) < 0)
+	if (check_hosts(operands, err) < 0 || check_hosts(o->workers.v, err) < 0 ||
+	    (o->hosted_by && find_endpoint(o, operands, &endpoint, err) < 0))
 		return -1;
 	if (o->workers.n && !*operands && !o->hosted_by)
 		return err_set(err, ERR_USAGE,

@@ -9,6 +9,7 @@
 #include "cmd.h"
 #include "config_migrate_json.h"
 #include "kubeadm/releases.h"
+#include "kubeadm/report.h"
 #include "term/term.h"
 #include "yaml/yaml.h"
 
@@ -146,6 +147,23 @@ static const char *shown_name(const struct migrate_opts *o)
 	return o->old_config && strcmp(o->old_config, "-") ? o->old_config : "stdin";
 }
 
+/* People also migrate templates, so these do not end the conversion. */
+static void note_values(const char *name, const struct buf *text, struct strs *notices)
+{
+	auto_kubeadm_report struct kubeadm_report report = { .n = 0 };
+
+	kubeadm_validate(name, buf_str(text), text->len, &report);
+	for (const struct kubeadm_finding *f = report.v; f < report.v + report.n; f++) {
+		size_t place = strlen(name) + strcspn(f->text + strlen(name), " ");
+		bool is_new = f->weight != KUBEADM_ADVICE && !f->is_layout;
+
+		for (size_t i = 0; i < notices->n && is_new; i++)
+			is_new = strncmp(notices->v[i], f->text, place) != 0;
+		if (is_new)
+			strs_printf(notices, "%.*s", (int)strcspn(f->text, "\n"), f->text);
+	}
+}
+
 static int migrate_text(const struct migrate_opts *o, const struct buf *text, struct err *err)
 {
 	const char *name = shown_name(o);
@@ -166,6 +184,7 @@ static int migrate_text(const struct migrate_opts *o, const struct buf *text, st
 	if (!config || kubeadm_migrate(config, api, o->to ? NULL : o->kubernetes_version, &result,
 				       &notices, err) < 0)
 		return -1;
+	note_values(name, text, &notices);
 	changed = result.len != text->len || memcmp(buf_str(&result), buf_str(text), text->len);
 	if (changed && (o->diff || o->output == SESSION_JSON) &&
 	    diff_of(name, text, &result, o->output == SESSION_JSON ? 0 : 3, &diff, err) < 0)

@@ -149,6 +149,9 @@ int inventory_unreadable(const char *path, struct err *err);
 /* Reads the file that a hosted cluster names, and checks that the two fit. */
 int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts, struct err *err)
 	MUST_CHECK;
+/* Returns "an Ansible inventory" or the like, or NULL if the text is of no other known tool. */
+const char *inventory_name_other(const char *text, size_t len);
+
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
 

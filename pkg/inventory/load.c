@@ -250,8 +250,8 @@ static void free_reader(struct inv_reader *r)
 	free(r);
 }
 
-int inventory_parse(const char *path, const char *text, size_t len, struct inventory *inv,
-		    struct err *err)
+static int parse(const char *path, const char *text, size_t len, struct inventory *inv,
+		 struct err *err)
 {
 	const struct yaml_limits limits = {
 		.bytes = BYTES_MAX,
@@ -269,6 +269,29 @@ int inventory_parse(const char *path, const char *text, size_t len, struct inven
 	err_quote_if(err, text, len, "kind");
 	inventory_release(inv);
 	return -1;
+}
+
+/* A file is cleaned only if it has errors, so that no working one changes its meaning. */
+int inventory_parse(const char *path, const char *text, size_t len, struct inventory *inv,
+		    struct err *err)
+{
+	auto_wipe struct buf clean = BUF_INIT;
+	const char *other;
+
+	if (parse(path, text, len, inv, err) == 0)
+		return 0;
+	if (len > BYTES_MAX)
+		return -1;
+	if ((other = inventory_name_other(text, len))) {
+		err_clear(err);
+		return err_set(err, ERR_CONFIG,
+			       "%s: this is %s, not a hactl.yaml; 'hactl config init' prints one",
+			       strcmp(path, "-") ? path : "standard input", other);
+	}
+	if (!inv_clean(text, len, &clean))
+		return -1;
+	err_clear(err);
+	return parse(path, buf_str(&clean), clean.len, inv, err);
 }
 
 int inventory_unreadable(const char *path, struct err *err)

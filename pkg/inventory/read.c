@@ -171,9 +171,19 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	return 0;
 }
 
+/* Quotes change nothing where only a number, true or false can stand. */
+static struct yaml_node unquoted(const struct yaml_node *n)
+{
+	struct yaml_node bare = *n;
+
+	bare.plain = true;
+	return bare;
+}
+
 static int read_number(const struct inv_reader *r, const struct yaml_node *n,
 		       const struct inv_key *k, int *value, struct err *err)
 {
+	const struct yaml_node bare = unquoted(n);
 	char min[16], max[16];
 	long v;
 
@@ -184,7 +194,7 @@ static int read_number(const struct inv_reader *r, const struct yaml_node *n,
 					  "%s must be a duration from %s to %s, in ms, s, m or h",
 					  k->name, inv_duration_text(k->min, min),
 					  inv_duration_text(k->max, max));
-	} else if (yaml_int(n, &v) < 0 || v < k->min || v > k->max) {
+	} else if (yaml_int(&bare, &v) < 0 || v < k->min || v > k->max) {
 		return yaml_error(r->stream, n, err, "%s must be a number from %ld to %ld", k->name,
 				  k->min, k->max);
 	}
@@ -357,6 +367,7 @@ static int read_short_form(struct inv_reader *r, const struct yaml_node *n, cons
 static int read_value(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
 		      void *base, struct err *err)
 {
+	const struct yaml_node bare = unquoted(n);
 	int nowhere = 0;
 	char *field = k->offset == INV_NOWHERE ? (char *)&nowhere : (char *)base + k->offset;
 
@@ -366,7 +377,7 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	case INV_PATH: return read_string(r, n, k, (const char **)field, err);
 	case INV_CHOICE: return read_choice(r, n, k, (int *)field, err);
 	case INV_BOOL:
-		if (yaml_bool(n, (bool *)field) < 0)
+		if (yaml_bool(&bare, (bool *)field) < 0)
 			return yaml_error(r->stream, n, err, "%s must be true or false", k->name);
 		return 0;
 	case INV_INT:

@@ -59,4 +59,8 @@ int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct
 void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
 		      struct inventory *inv);
 
+/* Copies a text without what web pages, chats and old editors add. Lines keep their numbers.
+ * Returns false if nothing has changed. */
+bool inv_clean(const char *text, size_t len, struct buf *out);
+
 #endif

@@ -2,6 +2,7 @@
 #ifndef KUBEADM_CONFIG_H
 #define KUBEADM_CONFIG_H
 
+#include "kubeadm/report.h"
 #include "kubeadm/schema.h"
 #include "yaml/edit.h"
 #include "yaml/yaml.h"
@@ -24,11 +25,19 @@ struct kubeadm_config {
 	struct kubeadm_doc docs[KINDS]; /* in the file's order; each kind at most once */
 	size_t ndocs;
 	struct kubeadm_schema *schemas[KUBEADM_NEWEST + 1]; /* created when needed */
+	struct kubeadm_report *report; /* collects all errors; if NULL, the first one ends reading
+					*/
+	enum { KUBEADM_FIELDS, KUBEADM_LAYOUT, KUBEADM_VERDICT } phase; /* of the report */
 };
 
 /* Same as kubeadm_load with another size limit, because edited files are larger. */
 struct kubeadm_config *kubeadm_read(const char *name, const char *text, size_t len, size_t max,
 				    struct err *err) MUST_CHECK;
+
+int kubeadm_read_into(struct kubeadm_config *c, const char *name, const char *text, size_t len,
+		      size_t max, struct err *err) MUST_CHECK;
+/* Returns true for a document of kubeadm's own API, also if its apiVersion is mistyped. */
+bool kubeadm_is_meant(const char *version, const char *kind);
 
 /* Sets err to why a file without kubeadm documents is refused: it is empty, a ConfigMap, or of
  * another API group. Returns -1. */
@@ -50,5 +59,19 @@ const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubea
 /* Checks a document's fields against the tables. */
 int kubeadm_check(struct kubeadm_config *c, const struct kubeadm_doc *d, struct err *err)
 	MUST_CHECK;
+
+/* ---- for kubeadm_validate() ---- */
+
+/* Moves an error into the report. Returns -1 if there is none, or if it is full. */
+int kubeadm_keep(const struct kubeadm_config *c, enum kubeadm_weight weight, struct err *err);
+bool kubeadm_is_full(const struct kubeadm_report *r, enum kubeadm_weight weight);
+/* Adds a finding, unless the report is full. at may be NULL. */
+void kubeadm_find(const struct kubeadm_config *c, enum kubeadm_weight weight,
+		  const struct yaml_node *at, const char *fmt, ...) PRINTF(4, 5);
+void kubeadm_check_relations(const struct kubeadm_config *c, const struct kubeadm_doc *d);
+/* Also checks the components' documents. */
+void kubeadm_check_layout(struct kubeadm_config *c);
+void kubeadm_check_component(struct kubeadm_config *c, const struct kubeadm_component *k,
+			     const struct yaml_node *root);
 
 #endif

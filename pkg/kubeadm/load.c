@@ -46,6 +46,10 @@ static int unknown_kind(const struct yaml_stream *s, const struct yaml_node *n,
 {
 	const char *names[KINDS + 1] = { NULL }, *near;
 
+	for (const struct kubeadm_component *k = kubeadm_components; k->kind; k++)
+		if (!strcmp(n->value, k->kind))
+			return yaml_error(s, n, err, "a %s has its own API; use apiVersion: %s",
+					  k->kind, k->api_version);
 	for (int i = 0; i < KINDS; i++)
 		names[i] = kubeadm_kind_name((enum kubeadm_kind)i);
 	near = near_match(n->value, names);
@@ -56,7 +60,9 @@ static int unknown_kind(const struct yaml_stream *s, const struct yaml_node *n,
 	if (near)
 		return yaml_error(s, n, err, "unknown kind '%.100s'; did you mean '%s'?", n->value,
 				  near);
-	return yaml_error(s, n, err, "%s has no kind '%.100s'", kubeadm_api_name(api), n->value);
+	return yaml_error(s, n, err,
+			  "%s has no kind '%.100s'; use one such as ClusterConfiguration",
+			  kubeadm_api_name(api), n->value);
 }
 
 /* Reports a kind that only another API version has. */
@@ -70,7 +76,7 @@ static int kind_of_other_version(struct kubeadm_config *c, const struct yaml_nod
 	if (other > KUBEADM_NEWEST)
 		for (other = api - 1; !kubeadm_schema(c, other)->kinds[kind];)
 			other--;
-	return yaml_error(c->stream, n, err, "%s has no kind '%s', but %s does",
+	return yaml_error(c->stream, n, err, "%s has no kind '%s', but %s does; use that version",
 			  kubeadm_api_name(api), n->value, kubeadm_api_name(other));
 }
 
@@ -90,7 +96,8 @@ static int add_document(struct kubeadm_config *c, size_t index, const struct yam
 		return kind_of_other_version(c, kind, d.api, d.kind, err);
 	twice = kubeadm_doc(c, d.kind);
 	if (twice)
-		return yaml_error(c->stream, kind, err, "kind '%s' appears twice, first on line %d",
+		return yaml_error(c->stream, kind, err,
+				  "kind '%s' appears twice, first on line %d; merge the documents",
 				  kind->value, yaml_get(twice->root, "kind")->line);
 	if (kubeadm_check(c, &d, err) < 0)
 		return -1;
@@ -98,8 +105,8 @@ static int add_document(struct kubeadm_config *c, size_t index, const struct yam
 	return 0;
 }
 
-/* Returns true for a mistyped apiVersion, such as "v1beta3" or "Kubeadm.k8s.io/v1beta3". */
-static bool meant_for_kubeadm(const char *version, const char *kind)
+/* A mistyped apiVersion is one such as "v1beta3" or "Kubeadm.k8s.io/v1beta3". */
+bool kubeadm_is_meant(const char *version, const char *kind)
 {
 	if (!strncasecmp(version, KUBEADM_GROUP, strlen(KUBEADM_GROUP) - 1))
 		return true;
@@ -116,7 +123,7 @@ static int missing(const struct yaml_stream *s, const struct yaml_node *root, co
 				s, n->key, err,
 				"unknown field '%s'; field names are case-sensitive: use '%s'",
 				n->key->value, key);
-	return yaml_error(s, root, err, "the document has no field '%s'", key);
+	return yaml_error(s, root, err, "the document has no field '%s'; add it", key);
 }
 
 static int read_document(struct kubeadm_config *c, size_t index, struct err *err)
@@ -139,7 +146,7 @@ static int read_document(struct kubeadm_config *c, size_t index, struct err *err
 				  "apiVersion and kind must be strings");
 	if (!strncmp(version->value, KUBEADM_GROUP, strlen(KUBEADM_GROUP)))
 		return add_document(c, index, version, kind, err);
-	if (meant_for_kubeadm(version->value, kind->value))
+	if (kubeadm_is_meant(version->value, kind->value))
 		return yaml_error(
 			c->stream, version, err,
 			"'%.100s' is not a kubeadm API version; use one such as '" KUBEADM_GROUP
@@ -153,7 +160,8 @@ static bool has_component(const struct kubeadm_config *c)
 	for (size_t i = 0; i < yaml_count(c->stream); i++) {
 		const struct yaml_node *version = yaml_get(yaml_root(c->stream, i), "apiVersion");
 
-		for (size_t k = 0; version && k < sizeof(components) / sizeof(*components); k++)
+		for (size_t k = 0;
+		     yaml_is_string(version) && k < sizeof(components) / sizeof(*components); k++)
 			if (!strncmp(version->value, components[k], strlen(components[k])))
 				return true;
 	}
@@ -198,27 +206,36 @@ int kubeadm_explain_empty(const struct kubeadm_config *c, struct err *err)
 						   "the file is empty");
 }
 
-struct kubeadm_config *kubeadm_read(const char *name, const char *text, size_t len, size_t max,
-				    struct err *err)
+int kubeadm_read_into(struct kubeadm_config *c, const char *name, const char *text, size_t len,
+		      size_t max, struct err *err)
 {
 	const struct yaml_limits limits = {
 		.bytes = max,
 		.depth = KUBEADM_DEPTH_MAX,
 		.nodes = max > KUBEADM_BYTES_MAX ? KUBEADM_EDITED_NODES : 0,
 	};
-	auto_kubeadm struct kubeadm_config *c = MUST(calloc(1, sizeof(*c)));
 
 	c->stream = yaml_parse(name, text, len, &limits, err);
 	if (!c->stream)
-		return NULL;
-	for (size_t i = 0; i < yaml_count(c->stream); i++)
-		if (read_document(c, i, err) < 0)
-			return NULL;
-	if (!c->ndocs && !has_component(c)) {
-		kubeadm_explain_empty(c, err);
-		return NULL;
+		return -1;
+	for (size_t i = 0; i < yaml_count(c->stream); i++) {
+		if (read_document(c, i, err) == 0)
+			continue;
+		err_quote_if(err, text, len, "kind");
+		if (kubeadm_keep(c, KUBEADM_REFUSED, err) < 0)
+			return -1;
 	}
-	return TAKE(c);
+	if (c->ndocs || has_component(c) || (c->report && c->report->errors))
+		return 0;
+	return kubeadm_explain_empty(c, err);
+}
+
+struct kubeadm_config *kubeadm_read(const char *name, const char *text, size_t len, size_t max,
+				    struct err *err)
+{
+	auto_kubeadm struct kubeadm_config *c = MUST(calloc(1, sizeof(*c)));
+
+	return kubeadm_read_into(c, name, text, len, max, err) < 0 ? NULL : TAKE(c);
 }
 
 struct kubeadm_config *kubeadm_load(const char *name, const char *text, size_t len, struct err *err)

@@ -226,6 +226,15 @@ int releases_check_install(const char *kubeadm, const char *version, struct err 
 		       version, kubeadm, have.minor - 1, have.minor);
 }
 
+bool releases_validates(const char *kubeadm, enum kubeadm_api api)
+{
+	struct version v;
+
+	return parse(kubeadm, &v) && v.minor >= 28 &&
+	       (api == KUBEADM_NONE || api == releases_get(kubeadm)->api ||
+		(api == KUBEADM_V1BETA3 && v.minor < 37));
+}
+
 int releases_check_api(enum kubeadm_api api, const char *version, struct err *err)
 {
 	int first = (int)(releases_first(api) - releases);

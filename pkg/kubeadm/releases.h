@@ -45,6 +45,9 @@ char *releases_warning(const char *version);
 /* Checks that this kubeadm installs this version of Kubernetes. */
 int releases_check_install(const char *kubeadm, const char *version, struct err *err) MUST_CHECK;
 
+/* Returns whether this kubeadm has `config validate`, and reads this API version with it. */
+bool releases_validates(const char *kubeadm, enum kubeadm_api api);
+
 /* Checks that some kubeadm both reads this API version and installs this version of Kubernetes. */
 int releases_check_api(enum kubeadm_api api, const char *version, struct err *err) MUST_CHECK;
 

@@ -64,7 +64,7 @@ static void add_child(struct kubeadm_field *parent, struct kubeadm_field *f)
 	*at = f;
 }
 
-static void add(struct kubeadm_field *f, const char *path, enum kubeadm_type type)
+static struct kubeadm_field *add(struct kubeadm_field *f, const char *path, enum kubeadm_type type)
 {
 	while (path) {
 		size_t len;
@@ -79,6 +79,7 @@ static void add(struct kubeadm_field *f, const char *path, enum kubeadm_type typ
 		f = child;
 		path = rest;
 	}
+	return f;
 }
 
 /* Returns the field at a path in the tables ("nodeRegistration.taints[].key"), or NULL. */
@@ -131,6 +132,7 @@ static void list(struct kubeadm_field *root, const char *path)
 	assert(f && f->type == STRING_MAP);
 	f->type = ITEMS;
 	add_child(f, new_field("name", 4, STRING));
+	f->child->rule = RULE_OPTION;
 	add_child(f, new_field("value", 5, STRING));
 }
 
@@ -149,7 +151,7 @@ static void apply(struct kubeadm_schema *s, const struct kubeadm_change *c)
 		add(*root, "kind", STRING);
 	}
 	if (c->op == OP_ADD)
-		add(*root, c->path, c->type);
+		add(*root, c->path, c->type)->rule = c->rule;
 	else if (c->op == OP_LIST)
 		list(*root, c->path);
 	else if (c->op == OP_DROP || c->op == OP_MOVE)
@@ -165,6 +167,15 @@ struct kubeadm_schema *kubeadm_schema_new(enum kubeadm_api api)
 		for (size_t i = 0; i < s->table->nchanges; i++)
 			apply(s, &s->table->changes[i]);
 	}
+	return s;
+}
+
+struct kubeadm_schema *kubeadm_schema_of(const struct kubeadm_component *k)
+{
+	struct kubeadm_schema *s = MUST(calloc(1, sizeof(*s)));
+
+	for (size_t i = 0; i < k->nfields; i++)
+		apply(s, &k->fields[i]);
 	return s;
 }
 

@@ -8,6 +8,7 @@ struct kubeadm_field {
 	const char *name; /* len bytes; "*" matches any key */
 	size_t len;
 	enum kubeadm_type type;
+	enum kubeadm_rule rule;
 	struct kubeadm_field *child; /* of STRUCT, ITEMS, STRUCT_MAP */
 	struct kubeadm_field *next;
 };
@@ -18,6 +19,8 @@ struct kubeadm_schema {
 };
 
 struct kubeadm_schema *kubeadm_schema_new(enum kubeadm_api api);
+/* Its only kind is the first. */
+struct kubeadm_schema *kubeadm_schema_of(const struct kubeadm_component *k);
 void kubeadm_schema_free(struct kubeadm_schema *s);
 
 const struct kubeadm_field *kubeadm_field(const struct kubeadm_field *parent, const char *name,

@@ -2,57 +2,57 @@
 #include "kubeadm/table.h"
 
 #define REGISTRATION(kind) \
-	ADD(kind, "nodeRegistration.name", STRING), \
-	ADD(kind, "nodeRegistration.criSocket", STRING), \
+	CHECKED(kind, "nodeRegistration.name", STRING, NODE_NAME), \
+	CHECKED(kind, "nodeRegistration.criSocket", STRING, SOCKET), \
 	ADD(kind, "nodeRegistration.taints[].key", STRING), \
 	ADD(kind, "nodeRegistration.taints[].value", STRING), \
-	ADD(kind, "nodeRegistration.taints[].effect", STRING), \
+	CHECKED(kind, "nodeRegistration.taints[].effect", STRING, EFFECT), \
 	ADD(kind, "nodeRegistration.taints[].timeAdded", TIME), \
 	ADD(kind, "nodeRegistration.kubeletExtraArgs", STRING_MAP)
 #define COMPONENT(name) \
 	ADD(CLUSTER, name ".extraArgs", STRING_MAP), \
 	ADD(CLUSTER, name ".extraVolumes[].name", STRING), \
-	ADD(CLUSTER, name ".extraVolumes[].hostPath", STRING), \
-	ADD(CLUSTER, name ".extraVolumes[].mountPath", STRING), \
+	CHECKED(CLUSTER, name ".extraVolumes[].hostPath", STRING, MOUNT), \
+	CHECKED(CLUSTER, name ".extraVolumes[].mountPath", STRING, MOUNT), \
 	ADD(CLUSTER, name ".extraVolumes[].readOnly", BOOL), \
-	ADD(CLUSTER, name ".extraVolumes[].pathType", STRING)
+	CHECKED(CLUSTER, name ".extraVolumes[].pathType", STRING, PATH_TYPE)
 
 static const struct kubeadm_change changes[] = {
-	ADD(INIT, "bootstrapTokens[].token", STRING),
+	CHECKED(INIT, "bootstrapTokens[].token", STRING, TOKEN),
 	ADD(INIT, "bootstrapTokens[].description", STRING),
 	ADD(INIT, "bootstrapTokens[].ttl", DURATION),
 	ADD(INIT, "bootstrapTokens[].expires", TIME),
-	ADD(INIT, "bootstrapTokens[].usages", STRINGS),
-	ADD(INIT, "bootstrapTokens[].groups", STRINGS),
+	CHECKED(INIT, "bootstrapTokens[].usages", STRINGS, USAGE),
+	CHECKED(INIT, "bootstrapTokens[].groups", STRINGS, GROUP),
 	REGISTRATION(INIT),
-	ADD(INIT, "localAPIEndpoint.advertiseAddress", STRING),
-	ADD(INIT, "localAPIEndpoint.bindPort", INT),
+	CHECKED(INIT, "localAPIEndpoint.advertiseAddress", STRING, OWN_ADDRESS),
+	CHECKED(INIT, "localAPIEndpoint.bindPort", INT, PORT),
 
-	ADD(CLUSTER, "etcd.local.imageRepository", STRING),
+	CHECKED(CLUSTER, "etcd.local.imageRepository", STRING, REPOSITORY),
 	ADD(CLUSTER, "etcd.local.imageTag", STRING),
-	ADD(CLUSTER, "etcd.local.dataDir", STRING),
+	CHECKED(CLUSTER, "etcd.local.dataDir", STRING, PATH),
 	ADD(CLUSTER, "etcd.local.extraArgs", STRING_MAP),
-	ADD(CLUSTER, "etcd.local.serverCertSANs", STRINGS),
-	ADD(CLUSTER, "etcd.local.peerCertSANs", STRINGS),
-	ADD(CLUSTER, "etcd.external.endpoints", STRINGS),
-	ADD(CLUSTER, "etcd.external.caFile", STRING),
-	ADD(CLUSTER, "etcd.external.certFile", STRING),
-	ADD(CLUSTER, "etcd.external.keyFile", STRING),
-	ADD(CLUSTER, "networking.serviceSubnet", STRING),
-	ADD(CLUSTER, "networking.podSubnet", STRING),
-	ADD(CLUSTER, "networking.dnsDomain", STRING),
-	ADD(CLUSTER, "kubernetesVersion", STRING),
-	ADD(CLUSTER, "controlPlaneEndpoint", STRING),
+	CHECKED(CLUSTER, "etcd.local.serverCertSANs", STRINGS, CERT_NAME),
+	CHECKED(CLUSTER, "etcd.local.peerCertSANs", STRINGS, CERT_NAME),
+	CHECKED(CLUSTER, "etcd.external.endpoints", STRINGS, URL),
+	CHECKED(CLUSTER, "etcd.external.caFile", STRING, PATH),
+	CHECKED(CLUSTER, "etcd.external.certFile", STRING, PATH),
+	CHECKED(CLUSTER, "etcd.external.keyFile", STRING, PATH),
+	CHECKED(CLUSTER, "networking.serviceSubnet", STRING, SUBNETS),
+	CHECKED(CLUSTER, "networking.podSubnet", STRING, SUBNETS),
+	CHECKED(CLUSTER, "networking.dnsDomain", STRING, DOMAIN),
+	CHECKED(CLUSTER, "kubernetesVersion", STRING, VERSION),
+	CHECKED(CLUSTER, "controlPlaneEndpoint", STRING, ENDPOINT),
 	COMPONENT("apiServer"),
-	ADD(CLUSTER, "apiServer.certSANs", STRINGS),
+	CHECKED(CLUSTER, "apiServer.certSANs", STRINGS, API_NAME),
 	ADD(CLUSTER, "apiServer.timeoutForControlPlane", DURATION),
 	COMPONENT("controllerManager"),
 	COMPONENT("scheduler"),
 	ADD(CLUSTER, "dns.type", STRING),
-	ADD(CLUSTER, "dns.imageRepository", STRING),
+	CHECKED(CLUSTER, "dns.imageRepository", STRING, REPOSITORY),
 	ADD(CLUSTER, "dns.imageTag", STRING),
-	ADD(CLUSTER, "certificatesDir", STRING),
-	ADD(CLUSTER, "imageRepository", STRING),
+	CHECKED(CLUSTER, "certificatesDir", STRING, PATH),
+	CHECKED(CLUSTER, "imageRepository", STRING, REPOSITORY),
 	ADD(CLUSTER, "useHyperKubeImage", BOOL),
 	ADD(CLUSTER, "featureGates", BOOL_MAP),
 	ADD(CLUSTER, "clusterName", STRING),
@@ -61,16 +61,16 @@ static const struct kubeadm_change changes[] = {
 	ADD(STATUS, "apiEndpoints.*.bindPort", INT),
 
 	REGISTRATION(JOIN),
-	ADD(JOIN, "caCertPath", STRING),
-	ADD(JOIN, "discovery.bootstrapToken.token", STRING),
-	ADD(JOIN, "discovery.bootstrapToken.apiServerEndpoint", STRING),
-	ADD(JOIN, "discovery.bootstrapToken.caCertHashes", STRINGS),
+	CHECKED(JOIN, "caCertPath", STRING, CA_PATH),
+	CHECKED(JOIN, "discovery.bootstrapToken.token", STRING, TOKEN),
+	CHECKED(JOIN, "discovery.bootstrapToken.apiServerEndpoint", STRING, SERVER),
+	CHECKED(JOIN, "discovery.bootstrapToken.caCertHashes", STRINGS, HASH),
 	ADD(JOIN, "discovery.bootstrapToken.unsafeSkipCAVerification", BOOL),
-	ADD(JOIN, "discovery.file.kubeConfigPath", STRING),
-	ADD(JOIN, "discovery.tlsBootstrapToken", STRING),
+	CHECKED(JOIN, "discovery.file.kubeConfigPath", STRING, FILE_OR_HTTPS),
+	CHECKED(JOIN, "discovery.tlsBootstrapToken", STRING, TOKEN),
 	ADD(JOIN, "discovery.timeout", DURATION),
-	ADD(JOIN, "controlPlane.localAPIEndpoint.advertiseAddress", STRING),
-	ADD(JOIN, "controlPlane.localAPIEndpoint.bindPort", INT),
+	CHECKED(JOIN, "controlPlane.localAPIEndpoint.advertiseAddress", STRING, OWN_ADDRESS),
+	CHECKED(JOIN, "controlPlane.localAPIEndpoint.bindPort", INT, PORT),
 };
 
 const struct kubeadm_table kubeadm_v1beta1 = {

@@ -3,10 +3,10 @@
 
 static const struct kubeadm_change changes[] = {
 	ADD(INIT, "nodeRegistration.ignorePreflightErrors", STRINGS),
-	ADD(INIT, "certificateKey", STRING),
+	CHECKED(INIT, "certificateKey", STRING, KEY),
 
 	ADD(JOIN, "nodeRegistration.ignorePreflightErrors", STRINGS),
-	ADD(JOIN, "controlPlane.certificateKey", STRING),
+	CHECKED(JOIN, "controlPlane.certificateKey", STRING, KEY),
 };
 
 const struct kubeadm_table kubeadm_v1beta2 = {

@@ -2,11 +2,11 @@
 #include "kubeadm/table.h"
 
 static const struct kubeadm_change changes[] = {
-	ADD(INIT, "nodeRegistration.imagePullPolicy", STRING),
+	CHECKED(INIT, "nodeRegistration.imagePullPolicy", STRING, PULL_POLICY),
 	ADD(INIT, "skipPhases", STRINGS),
 	ADD(INIT, "patches.directory", STRING),
 
-	ADD(JOIN, "nodeRegistration.imagePullPolicy", STRING),
+	CHECKED(JOIN, "nodeRegistration.imagePullPolicy", STRING, PULL_POLICY),
 	ADD(JOIN, "skipPhases", STRINGS),
 	ADD(JOIN, "patches.directory", STRING),
 

@@ -135,7 +135,9 @@ static int look_documents(struct node *n, struct err *err)
 {
 	auto_strs struct strs refused = STRS_INIT, missing = STRS_INIT;
 
-	if (find_refused(n, &refused, err) < 0 || find_missing(n, &missing, err) < 0)
+	if (find_refused(n, &refused, err) < 0 || find_missing(n, &missing, err) < 0 ||
+	    (n == n->run->now->seed && !n->run->now->api && !refused.n &&
+	     preflight_judge_on(n, err) < 0))
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	for (size_t i = 0; i < refused.n; i++)

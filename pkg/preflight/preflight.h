@@ -3,6 +3,7 @@
 #define PREFLIGHT_PREFLIGHT_H
 
 #include "cluster/cluster.h"
+#include "kubeadm/report.h"
 
 /* Reports everything that would make the run fail, on every node that was reached. The network test
  * takes seconds, so it only runs if a node will join, or always. */
@@ -50,5 +51,22 @@ const char *preflight_selinux_denies(const struct node *n);
 
 /* Adds a problem if the node uses cgroup v1, and this release of Kubernetes needs v2. */
 void preflight_check_cgroups(struct node *n, const char *release);
+
+/* ---- judge.c ---- */
+
+struct preflight_judge {
+	struct remote *remote;
+	const char *program, *release; /* of a kubeadm there */
+	const struct inventory *inv;   /* that names the file; or NULL */
+	bool is_chosen;                /* by the user: it also judges a file for another release */
+	bool is_for_init;              /* tells KUBEADM_STRICT from KUBEADM_REFUSED */
+};
+
+/* Lets kubeadm judge a file, and adds that to hactl's own report about it. Sets *why_not if that
+ * kubeadm cannot; the caller frees it. */
+int preflight_judge(const struct preflight_judge *j, const struct buf *text,
+		    struct kubeadm_report *report, char **why_not, struct err *err) MUST_CHECK;
+/* Does that for the kubeadm file of a run, on the node that will create the cluster. */
+int preflight_judge_on(struct node *n, struct err *err) MUST_CHECK;
 
 #endif

@@ -171,8 +171,15 @@ int yaml_error(const struct yaml_stream *s, const struct yaml_node *n, struct er
 	       const char *fmt, ...)
 {
 	struct place at = node_place(s, n);
+	const char *word = n && n->plain && n->value ? n->value : "";
 	va_list ap;
 
+	/* whatever else is wrong with the word follows from these */
+	if (strstr(word, NO_BREAK))
+		return yaml_place_error(&at, err, "this has " NO_BREAK_MESSAGE);
+	if (!strncmp(word, "\xe2\x80", 2) && is_any_of(word[2], "\x98\x99\x9c\x9d\x9e"))
+		return yaml_place_error(
+			&at, err, "typographic quotes are part of the value; use straight ones");
 	va_start(ap, fmt);
 	error_at(&at, err, fmt, ap);
 	va_end(ap);

@@ -50,6 +50,25 @@ static bool indented_by_tab(struct place *at)
 	return true;
 }
 
+/* Returns true if this line or the one before has a no-break space outside of a comment, and moves
+ * *at to it. */
+static bool has_no_break(struct place *at)
+{
+	size_t start = at->byte;
+	bool is_comment = false;
+
+	for (int ends = 0; start > 0 && (at->text[start - 1] != '\n' || ++ends < 2);)
+		start--;
+	for (size_t i = start; i < at->len && (i < at->byte || at->text[i] != '\n'); i++) {
+		is_comment = at->text[i] == '#' || (is_comment && at->text[i] != '\n');
+		if (!is_comment && !strncmp(at->text + i, NO_BREAK, 2)) {
+			*at = text_place(at->name, at->text, at->len, i);
+			return true;
+		}
+	}
+	return false;
+}
+
 int yaml_syntax_error(struct parse *p)
 {
 	const yaml_parser_t *lib = &p->lib;
@@ -66,6 +85,11 @@ int yaml_syntax_error(struct parse *p)
 			     !strcmp(lib->context, "while scanning a simple key")))
 		mark = &lib->context_mark;
 	at = yaml_mark_place(p, mark);
+	if (!strncmp(at.text + at.byte, "```", 3))
+		return yaml_place_error(&at, p->err,
+					"this is a fence of Markdown; remove the line");
+	if (has_no_break(&at))
+		return yaml_place_error(&at, p->err, "this is " NO_BREAK_MESSAGE);
 	if (indented_by_tab(&at))
 		return yaml_place_error(&at, p->err, "tabs cannot indent YAML; use spaces");
 	if (at.byte < at.len && at.text[at.byte] == '\t')

@@ -113,6 +113,9 @@ int yaml_check_duplicate(struct parse *p, const struct yaml_node *map)
 		free(entries);
 	if (!found)
 		return 0;
-	return yaml_error(p->s, found->key, p->err, "field '%s' appears twice, first on line %d",
-			  found->key->value, first->key->line);
+	return yaml_error(p->s, found->key, p->err,
+			  "field '%s' appears twice, first on line %d; %s", found->key->value,
+			  first->key->line,
+			  strcmp(found->key->value, "apiVersion") ? "remove one" :
+								    "put '---' between documents");
 }

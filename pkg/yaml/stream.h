@@ -68,6 +68,9 @@ int text_check(const char *name, const char *text, size_t len, struct err *err) 
 void secret_mask_line(const char *text, size_t len, size_t line_start, size_t line_end, size_t at,
 		      struct buf *out, size_t *caret);
 
+#define NO_BREAK "\xc2\xa0"
+#define NO_BREAK_MESSAGE "a no-break space (U+00A0), as web pages have; replace it with a space"
+
 int yaml_place_error(const struct place *at, struct err *err, const char *fmt, ...) PRINTF(3, 4);
 
 #endif

@@ -93,7 +93,7 @@ want='"changes":[{"line":1,"removed":["apiVersion: kubeadm.k8s.io/v1beta2   # of
 grep -qF "$want" got || die "what is not together is one change: $(cat got)"
 
 hactl config migrate --old-config broken.yaml -o json >got 2>said && die "a broken file migrates"
-[ "$(cat got)" = '{"ok":false,"file":"broken.yaml","exitStatus":3,"error":{"line":1,"column":1,"message":"the document has no field '\''kind'\''"}}' ] ||
+[ "$(cat got)" = '{"ok":false,"file":"broken.yaml","exitStatus":3,"error":{"line":1,"column":1,"message":"the document has no field '\''kind'\''; add it"}}' ] ||
 	die "error as data: $(cat got)"
 hactl config migrate -o json >got 2>said && die "no file, but status 0"
 grep -q '"exitStatus":2' got || die "wrong usage as data: $(cat got)"
@@ -163,11 +163,11 @@ fails 2 'hactl: migrate: cannot replace stdin; use --new-config' hactl config mi
 fails 2 "hactl: --to: unknown version 'v9'; use v1beta1, v1beta2, v1beta3, v1beta4 or v1" hactl config migrate --old-config old.yaml --to v9
 
 hactl config validate - <want.yaml 2>said || die "stdin: $(cat said)"
-[ "$(cat said)" = 'standard input: valid' ] || die "stdin: $(cat said)"
+[ "$(head -n 1 said)" = 'standard input: valid' ] || die "stdin: $(cat said)"
 fails 3 'hactl: standard input: the file is empty; '\''hactl config init'\'' prints an example' hactl config validate - </dev/null
 sed '/^apiVersion/d' old.yaml >nameless.yaml
 hactl config validate nameless.yaml 2>said && die "no apiVersion, but valid"
-grep -q '^hactl: nameless.yaml:1:1: the document has no field .apiVersion.$' said || die "taken for hactl.yaml: $(cat said)"
+grep -q '^hactl: nameless.yaml:1:1: the document has no field .apiVersion.; add it$' said || die "taken for hactl.yaml: $(cat said)"
 hactl config validate old.yaml want.yaml 2>said || die "valid files: $(cat said)"
 status=0
 hactl config validate want.yaml broken.yaml 2>said || status=$?

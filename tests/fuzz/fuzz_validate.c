@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "inventory/inventory.h"
-#include "kubeadm/kubeadm.h"
+#include "kubeadm/report.h"
 
 #define MESSAGE_MAX 4000
 
@@ -24,8 +24,17 @@ static void as_kubeadm(const char *text, size_t len)
 	auto_err struct err err = ERR_INIT;
 	auto_kubeadm struct kubeadm_config *c = kubeadm_load("f", text, len, &err);
 
+	auto_kubeadm_report struct kubeadm_report report = { .is_completed = len % 2 };
+	auto_free char *said = strndup(text, len);
+
 	if (!c)
 		check_message(&err);
+	kubeadm_validate("f", text, len, &report);
+	assert(c || report.n);
+	if (report.config)
+		kubeadm_add_verdict(&report, "v1.34.3", said, KUBEADM_REFUSED);
+	for (size_t i = 0; i < report.n; i++)
+		check_message(&(struct err){ .kind = ERR_CONFIG, .msg = report.v[i].text });
 }
 
 static void as_inventory(const char *text, size_t len)

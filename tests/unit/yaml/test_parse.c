@@ -126,9 +126,9 @@ static void a_duplicate_key_is_refused(void **state)
 {
 	(void)state;
 	refused("a: 1\nb: 2\n'a': 3\n",
-		"f.yaml:3:1: field 'a' appears twice, first on line 1\n  'a': 3\n  ^");
+		"f.yaml:3:1: field 'a' appears twice, first on line 1; remove one\n  'a': 3\n  ^");
 	refused("x: {k: 1, l: 2, k: 3}\n",
-		"f.yaml:1:17: field 'k' appears twice, first on line 1\n"
+		"f.yaml:1:17: field 'k' appears twice, first on line 1; remove one\n"
 		"  x: {k: 1, l: 2, k: 3}\n"
 		"                  ^");
 }
