@@ -72,6 +72,10 @@ static void place_etcd(const struct hosted *g, json_t *c)
 	const char *host = uses_ipv6(g) ? "[$(HOST_IP)]" : "$(HOST_IP)";
 	int client = g->port + HOSTED_PORT_ETCD, peer = g->port + HOSTED_PORT_PEER;
 
+	/* On a host that leaves, the API server ends at the same time, and answers for another 3 s.
+	 */
+	json_object_set_new(c, "lifecycle",
+			    json_pack("{s:{s:{s:i}}}", "preStop", "sleep", "seconds", 4));
 	add_field(c, "HOST_NAME", "spec.nodeName");
 	for (size_t i = 0; i < 2; i++)
 		add_variable(c, variables[i],

@@ -141,7 +141,7 @@ restart() {
   refuses 9 "a host is not restarted while the hosted etcd needs it" 'hosted cluster a needs m1' -- hactl restart m1 --dry-run "${M[@]}"
   lab ssh m3 pkill -CONT -f "'[e]tcd .*:7445'"
   must "that member is back" within $PATIENCE healthy
-  unnoticed "restart of the host that holds the VIP" hactl restart "$(holder)" "${M[@]}"
+  unnoticed "restart of another host" hactl restart "$(another "$(holder)")" "${M[@]}"
 }
 
 replace() {
@@ -163,6 +163,14 @@ replace() {
   must "the hosted etcd has three members" within $PATIENCE healthy
   refuses 0 "one is on m4" m4 -- hactl etcd status "${A[@]}"
   holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
+}
+
+shrink() {
+  local leaving
+  leaving=$(masters | grep -vx "$(holder)" | tail -n 1)
+  unnoticed "$leaving is removed" hactl remove --yes "$leaving" "${M[@]}"
+  sed -i "/name: $leaving,/d" "$W/hactl.yaml"
+  holds "the hosted etcd has two members" status_is a 0 '.etcd.voting == 2'
 }
 
 has_nothing() { lab ssh m1 "! ls -d /var/lib/hactl/hosted/$1 /var/log/pods/hosted-$1_* 2>/dev/null | grep . && ! ss -Hltn | grep ':744[3-9] '" &&
@@ -195,11 +203,12 @@ two() {
   holds "and b's data" lab ssh m1 test ! -e /var/lib/hactl/hosted
 }
 
-[ $# != 0 ] || set -- look settings alone quorum restart replace two
+[ $# != 0 ] || set -- look settings alone quorum restart replace shrink two
 [ "$1" = two ] || create
 for stage; do
   case $stage in
-    look) look ;; settings) settings ;; alone) alone ;; quorum) quorum ;; restart) restart ;; replace) replace ;; two) two ;;
+    look) look ;; settings) settings ;; alone) alone ;; quorum) quorum ;; restart) restart ;; replace) replace ;;
+    shrink) shrink ;; two) two ;;
     *) fail "'$stage' is a stage of this scenario" ;;
   esac
 done
