@@ -48,6 +48,10 @@ json_t *plane_value(const json_t *settings, const char *key)
 {
 	json_t *v = json_object_get(settings, key);
 
+	/* kubeadm leaves it out for a server that listens at all addresses */
+	if (plane_matches(key, "@(scheduler|controllerManager)/container/*Probe/httpGet/host") &&
+	    !strcmp(json_string_value(v) ? json_string_value(v) : "", "127.0.0.1"))
+		return NULL;
 	if (!is_empty(v) && !is_zero(v))
 		return v;
 	return v && (is_listed(key) || (is_zero(v) && has_zero(key))) ? v : NULL;
