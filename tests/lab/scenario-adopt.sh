@@ -46,7 +46,10 @@ pods() { kubectl get pods -l app=hello -o json | jq -ec '[.items[] | [.metadata.
 start_application() { admin && create_service && kubectl rollout status deployment hello --timeout=180s && pods >"$W/pods"; }
 kept_pods() { pods | diff "$W/pods" -; }
 adopts() { fingerprint >"$W/before" && hactl adopt "$@" root@$M1 && fingerprint | diff "$W/before" -; }
-only_vip_differs() { hactl diff -o json | tee /dev/stderr | jq -e '.differences | length > 0 and all(.path | test("^(vip$|endpoint:|apiServer.certSANs)"))'; }
+only_vip_differs() {
+  hactl diff -o json >"$W/diff.json"
+  [ $? = 6 ] && jq -e '[.differences[].path] | debug | all(test("^(vip$|endpoint:|apiServer.certSANs)"))' "$W/diff.json"
+}
 add_masters() { sed -i "s/^  - {name: m1, .*/&\n  - {name: m2, address: $(address m2)}\n  - {name: m3, address: $(address m3)}/" hactl.yaml; }
 none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
 is_whole() { hactl status -o json | tee /dev/stderr | jq -e '(.vip.holders | length) == 1 and (.problems | length) == 0' && nodes_ready "$1"; }
