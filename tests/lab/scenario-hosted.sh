@@ -167,7 +167,7 @@ replace() {
 
 shrink() {
   local leaving
-  leaving=$(masters | grep -vx "$(holder)" | tail -n 1)
+  leaving=$(holder) && leaving=$(masters | grep -vx "$leaving" | tail -n 1)
   unnoticed "$leaving is removed" hactl remove --yes "$leaving" "${M[@]}"
   sed -i "/name: $leaving,/d" "$W/hactl.yaml"
   holds "the hosted etcd has two members" status_is a 0 '.etcd.voting == 2'
