@@ -112,6 +112,8 @@ alone() {
   must "an object is written" write early
   must "etcd snapshot" hactl etcd snapshot --with-pki "$W/a.db" "${A[@]}"
   must "another one is written" write late
+  hactl etcd snapshot "$W/hosts.db" "${M[@]}" >/dev/null 2>&1
+  refuses 5 "the management cluster's snapshot is refused" "is of the management cluster" -- hactl etcd restore --yes-destroy a "$W/hosts.db" "${A[@]}"
   must "etcd restore" hactl etcd restore --yes-destroy a "$W/a.db" "${A[@]}"
   show
   must "the cluster is healthy" within $PATIENCE healthy
@@ -187,8 +189,6 @@ two() {
   must "and to b" use_guest b
   sed "s/$(address w1)/$(address w2)/" "$W/a.yaml" >"$W/bad.yaml"
   refuses 3 "reset spares the worker of another cluster" "is in another cluster" -- hactl reset --yes-destroy a --config "$W/bad.yaml"
-  hactl etcd snapshot "$W/hosts.db" "${M[@]}" >/dev/null 2>&1
-  refuses 1 "the management cluster's snapshot is refused" "is of the management cluster" -- hactl etcd restore --yes-destroy a "$W/hosts.db" "${A[@]}"
   pods -n hosted-b >"$W/pods"
   unnoticed "a is reset" hactl reset --yes-destroy a "${A[@]}"
   holds "the host has nothing of it" has_nothing a

@@ -19,4 +19,5 @@ for command in preflight apply; do
     with 'apiServer: {certSANs: [a_b]}' 'maxPod: 50' $command
 done
 holds "nothing has changed" diff "$W/before" <(fingerprint)
-refuses 0 "what kubeadm init tolerates is a warning" "kubeadm.yaml:7:1: unknown field 'maxPod'" 'is ready' -- with '' 'maxPod: 50' apply
+refuses 6 "what kubeadm init tolerates is a warning, and is not applied" "kubeadm.yaml:7:1: unknown field 'maxPod'" 'created the control plane' -- \
+  with '' 'maxPod: 50' apply
