@@ -64,12 +64,14 @@ static enum adopt_carrier find_carrier(struct run *r, const struct target *t)
 
 static char *describe_carrier(enum adopt_carrier carrier, const struct node *holder)
 {
+	const char *name = holder ? holder->name : "";
+
 	switch (carrier) {
-	case ADOPT_NOTHING: return buf_text("nothing: it is the address of %s", holder->name);
+	case ADOPT_NOTHING: return buf_text("nothing: it is the address of %s", name);
 	case ADOPT_HACTL: return strs_copy("hactl's keepalived");
 	case ADOPT_KEEPALIVED: return strs_copy("a keepalived that hactl did not configure");
 	case ADOPT_KUBE_VIP: return strs_copy("kube-vip");
-	case ADOPT_PROGRAM: return buf_text("an unknown program on %s", holder->name);
+	case ADOPT_PROGRAM: return buf_text("an unknown program on %s", name);
 	default: return strs_copy("a load balancer outside the nodes");
 	}
 }
@@ -114,7 +116,7 @@ static void add_vip(const struct adopt *a, const struct target *t, const char *v
 	add_field(out, "  address", vip);
 	if (has_vrrp && t->conf.router_id > 0 && t->conf.router_id < 256)
 		buf_printf(out, "  virtualRouterID: %d\n", t->conf.router_id);
-	if (a->carrier == ADOPT_HACTL)
+	if (a->carrier == ADOPT_HACTL && t->holder)
 		add_own_vrrp(t, out);
 }
 

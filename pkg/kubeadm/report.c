@@ -123,5 +123,5 @@ const char *kubeadm_needs(const struct kubeadm_config *c, enum kubeadm_api *olde
 		*oldest = *oldest && *oldest < d->api ? *oldest : d->api;
 		*newest = *newest > d->api ? *newest : d->api;
 	}
-	return yaml_is_string(version) ? version->value : NULL;
+	return version && yaml_is_string(version) ? version->value : NULL;
 }

@@ -102,12 +102,12 @@ bool plane_is_default(const json_t *settings, const char *key)
 		"imageRepository=@(registry.k8s.io|k8s.gcr.io)",
 		"kubelet/authentication/@(webhook/enabled=true|x509/clientCAFile=*/ca.crt)",
 		"kubelet/@(authorization/mode=Webhook|rotateCertificates=true)",
-		"kubelet/"
-		"@(cgroupDriver|cluster@(DNS|Domain)|containerRuntimeEndpoint|resolvConf)=*",
+		"kubelet/@(cgroupDriver|cluster@(DNS|Domain))=*",
+		"kubelet/@(containerRuntimeEndpoint|resolvConf)=*",
 		"kubelet/@(healthzBindAddress=127.0.0.1|healthzPort=10248)",
 		"kubelet/staticPodPath=/etc/kubernetes/manifests",
-		"kubeProxy/@(bindAddress=@(0.0.0.0|::)|clusterCIDR=*|clientConnection/"
-		"kubeconfig=*)",
+		"kubeProxy/bindAddress=@(0.0.0.0|::)",
+		"kubeProxy/@(clusterCIDR|clientConnection/kubeconfig)=*",
 		"kubeProxy/featureGates/IPv6DualStack=true",
 		NULL,
 	};

@@ -19,8 +19,8 @@ const char *plane_prefix(enum plane_part part);
 
 /* Sets key to each one of an object, in their order. */
 #define PLANE_EACH(key, settings) \
-	for (key = json_object_iter_key(json_object_iter((json_t *)(settings))); key; \
-	     key = json_object_iter_key( \
+	for ((key) = json_object_iter_key(json_object_iter((json_t *)(settings))); (key); \
+	     (key) = json_object_iter_key( \
 		     json_object_iter_next((json_t *)(settings), json_object_key_to_iter(key))))
 /* pattern is the shell's, with @(a|b). */
 bool plane_matches(const char *key, const char *pattern);

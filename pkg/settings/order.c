@@ -197,7 +197,7 @@ static int accepts_tokens(struct node *n, bool of_new, struct err *err)
 		return -1;
 	if (!signer.len || !strstr(buf_str(&accepted), "PUBLIC KEY"))
 		return 1; /* certificates and private keys, which hactl does not judge */
-	for (const char *at = accepted.data; (at = strstr(at, "-----BEGIN"));
+	for (const char *at = buf_str(&accepted); (at = strstr(at, "-----BEGIN"));
 	     at++, err_clear(&ignored))
 		if (pki_check_public("", at, strlen(at), "", signer.data, signer.len, &ignored) ==
 		    0)

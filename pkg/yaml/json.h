@@ -13,7 +13,7 @@ static inline void free_json_(json_t **j)
 #define auto_json AUTO(free_json_)
 /* Sets item to each element of an array, which it borrows. NULL has none. */
 #define JSON_EACH(item, array) \
-	for (size_t item##_at = 0; (item = json_array_get(array, item##_at)); item##_at++)
+	for (size_t item##_at = 0; ((item) = json_array_get(array, item##_at)); item##_at++)
 
 /* Returns the value with the types that kubectl would read. The caller frees it. */
 json_t *yaml_to_json(const struct yaml_node *n);

@@ -48,7 +48,7 @@ says 3 'there may be more' -- --kubeadm none flood
 [ "$(grep -c 'is not valid' said)" = 100 ] || die 'more than 100 errors'
 
 hactl config migrate --old-config cases/cluster-earlier-api-subnet >new 2>said || die "migrate: $(cat said)"
-grep -q v1beta4 new && grep -q ":4:29: serviceSubnet '10.96.0.0' is not valid" said || die "migrate: $(cat said)"
+{ grep -q v1beta4 new && grep -q ":4:29: serviceSubnet '10.96.0.0' is not valid" said; } || die "migrate: $(cat said)"
 
 # ---- a kubeadm's verdict
 mkdir bin

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # Hosted clusters on bare hosts; sourced after lib.sh. kubectl talks to the guest that use_guest has named last.
 
 management() { op kubectl --kubeconfig "$W/management.conf" "$@"; }
