@@ -321,10 +321,16 @@ static void an_edit_that_the_file_has_is_only_stored(void **state)
 	assert_everywhere(w.wanted);
 }
 
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define FULL_STRIDE 11 /* all calls would take over ten minutes */
+#else
+#define FULL_STRIDE 1
+#endif
+
 /* With FULL=1 at every call to a node, before and after its effect. */
 static void the_same_command_finishes_after_a_kill(void **state)
 {
-	int calls, stride = getenv("FULL") ? 1 : 23;
+	int calls, stride = getenv("FULL") ? FULL_STRIDE : 23;
 	struct told told;
 
 	(void)state;
