@@ -296,7 +296,7 @@ json_t *hosted_make_pods(struct hosted *g, const struct hosted_wish *wish, struc
 int hosted_fill(struct hosted *g, const json_t *settings, struct err *err)
 {
 	auto_json json_t *keys = hosted_unpack(g->objects[HOSTED_KEYS]), *made = NULL,
-			 *stored = NULL,
+			 *stored = NULL, *files = hosted_files(g),
 			 *node = json_pack("{s:s, s:s, s:{s:s, s:{s:s}}, s:{s:b}}", "apiVersion",
 					   "v1", "kind", "Node", "metadata", "name", NODE, "labels",
 					   "kubernetes.io/hostname", NODE, "spec", "unschedulable",
@@ -312,7 +312,11 @@ int hosted_fill(struct hosted *g, const json_t *settings, struct err *err)
 		return -1;
 	stored = kube_store(api, "POST", "/api/v1/nodes", node, err);
 	if (stored)
-		made = call(g, &(struct call){ .how = "fill", .settings = settings, .keys = keys },
+		made = call(g,
+			    &(struct call){ .how = "fill",
+					    .settings = settings,
+					    .keys = keys,
+					    .files = files },
 			    err);
 	return made ? kube_delete_node(api, NODE, err) : -1;
 }
