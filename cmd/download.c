@@ -66,7 +66,6 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	struct download_opts o = *(const struct download_opts *)data;
 	const struct session s = { .command = "download",
-				   .not_hosted = true,
 				   .data = &o,
 				   .recipe = download,
 				   .summary = o.request.summary,

@@ -9,6 +9,7 @@
 #include "preflight/preflight.h"
 #include "session/session.h"
 #include "status/view.h"
+#include "steps/steps.h"
 #include "term/term.h"
 
 struct warnings {
@@ -142,10 +143,12 @@ static void print_text(const struct run *run, const struct warnings *w)
 {
 	const struct cluster *c = run->now;
 
-	puts("connections between nodes (TCP ports and VRRP):");
-	print_matrix(run);
-	print_disks(run);
-	putchar('\n');
+	if (run->n) {
+		puts("connections between nodes (TCP ports and VRRP):");
+		print_matrix(run);
+		print_disks(run);
+		putchar('\n');
+	}
 	for (size_t i = 0; i < w->texts.n; i++)
 		print_finding("warning: ", w->nodes.v[i], w->texts.v[i], NULL);
 	for (size_t i = 0; i < c->nproblems; i++)
@@ -250,6 +253,8 @@ static int check(struct run *run, struct err *err)
 
 	if (rc == 0)
 		rc = node_facts_all(run, &found) < 0 || cluster_find(run, &found) < 0 ? -1 : 0;
+	if (rc == 0)
+		rc = steps_look_at_hosts(run, &found);
 	if (rc < 0 && found.kind != ERR_CONNECT) {
 		*err = found;
 		found = (struct err)ERR_INIT;
@@ -258,6 +263,11 @@ static int check(struct run *run, struct err *err)
 	for (size_t i = 0; i < run->n; i++)
 		run->nodes[i].target = true;
 	note_unseen(run);
+	if (rc < 0 && run->hosts)
+		PROBLEM(&run->all, "hosts-not-checked",
+			"the hosts were not checked: %s\n"
+			"make the hosts and the workers reachable",
+			found.msg);
 	if (preflight_check(run, true, &found) < 0 && run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	run_flush(run);

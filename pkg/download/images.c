@@ -49,6 +49,16 @@ static void add_image(struct download *d, const char *image)
 	strs_add(&d->images, image);
 }
 
+static void add_balancer(struct download *d)
+{
+	const char *image = d->run->inv->hosted.balancer_image;
+	auto_free char *name = kit_image_name(image);
+
+	if (name)
+		strs_add(&d->of_control_plane, name);
+	strs_add(&d->images, image);
+}
+
 int download_list_images(struct download *d, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -68,6 +78,8 @@ int download_list_images(struct download *d, struct err *err)
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
 			add_image(d, line);
+	if (d->run->hosts)
+		add_balancer(d);
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "hosted/parts.h"
+#include "kit/kit.h"
 #include "tmpl/tmpl.h"
 
 #define NEEDS_MIB 700 /* a replica, and some room */
@@ -59,7 +60,7 @@ static int check_host(const struct hosted *g, struct node *host, struct err *err
 			"the host %s has %s of an earlier cluster with this name\n"
 			"choose another name, or delete that with 'hactl reset'",
 			host->name, g->dir);
-	return check_memory(g, host, err);
+	return check_memory(g, host, err) < 0 ? -1 : hosted_check_firewall(g, host, err);
 }
 
 static void check_settings(const struct hosted *g, const json_t *settings)
@@ -101,8 +102,7 @@ static int look(struct node *all, struct err *err)
 		PROBLEM(all, "hosted-port-in-use",
 			"the ports %d to %d are in use by %s\n"
 			"choose another port for the endpoint; 'hactl config init --hosted-by "
-			"FILE' "
-			"finds a free one",
+			"FILE' finds a free one",
 			g->port, g->port + HOSTED_PORTS - 1, who);
 	check_settings(g, g->wish->settings);
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
@@ -137,6 +137,18 @@ static int pull_on(const struct node *host, const char *images, struct err *err)
 		       host->name, (int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
 }
 
+int hosted_import(struct hosted *g, struct kit *k, const char *version, struct err *err)
+{
+	if (!k || (!k->is_loose && strcmp(k->kubernetes, version) != 0))
+		return 0;
+	if (!k->is_loose && kit_check(k, err) < 0)
+		return -1;
+	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (n->remote && hosted_is_host(n) && kit_import_images(n, k, err) < 0)
+			return -1;
+	return 0;
+}
+
 int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *err)
 {
 	auto_json json_t *pods = hosted_make_pods(g, wish, err);
@@ -166,15 +178,27 @@ static int look_images(struct node *all, struct err *err)
 STEP(pull_images, .name = "hosts-images", .doing = "pulling images on the hosts",
      .check = look_images, .live = true);
 
-int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err)
+static int run_with(struct run *r, const struct hosted_wish *wish, run_work *step, struct err *err)
 {
 	int rc = 0;
 
 	r->hosted->wish = wish;
-	if (!json_object_size(r->hosted->objects[HOSTED_RECORD]) &&
-	    (check_hosts(&r->all, err) < 0 || problem_stop(r, err) < 0 ||
-	     pull_images(&r->all, err) < 0))
-		rc = -1;
+	if (!json_object_size(r->hosted->objects[HOSTED_RECORD]))
+		rc = step(&r->all, err);
 	r->hosted->wish = NULL;
 	return rc;
+}
+
+int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct err *err)
+{
+	return run_with(r, wish, check_hosts, err);
+}
+
+int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err)
+{
+	if (hosted_find_problems(r, wish, err) < 0 || problem_stop(r, err) < 0 ||
+	    hosted_import(r->hosted, r->kit, kube_text(wish->settings, "kubernetesVersion"), err) <
+		    0)
+		return -1;
+	return run_with(r, wish, pull_images, err);
 }

@@ -134,7 +134,7 @@ static int leave(struct hosted *g, struct node *host, struct err *err)
 	if (view.etcd.voting > 2 && hosted_clear(g, host, err) < 0)
 		return -1;
 	if ((m && hosted_remove_member(g, &view, m, host, err) < 0) ||
-	    hosted_clear(g, host, err) < 0)
+	    hosted_clear(g, host, err) < 0 || hosted_close_ports(g, host, err) < 0)
 		return -1;
 	return hosted_balance(g, err) < 0 ? -1 : 1;
 }

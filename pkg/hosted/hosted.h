@@ -100,8 +100,13 @@ struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct 
 
 /* ---- check.c, life.c, kubeadm.c, roll.c: for a guest's run ---- */
 
-/* Refuses what would keep a new guest from working. */
+/* Adds what would keep a new guest from working to the run's problems. Changes nothing. */
+int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Refuses those, and images that the hosts cannot get. */
 int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Gives the hosts the control plane's images of a kit, unless that is NULL or of another version.
+ */
+int hosted_import(struct hosted *g, struct kit *k, const char *version, struct err *err) MUST_CHECK;
 /* Gets the images of a wish onto all hosts. */
 int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;
 /* Creates the control plane, or continues that. Opens its API. */

@@ -95,7 +95,7 @@ static int create(struct node *all, struct err *err)
 {
 	struct hosted *g = all->run->hosted;
 
-	if (begin(g, err) < 0 || start(g, err) < 0)
+	if (begin(g, err) < 0 || hosted_open_ports(g, err) < 0 || start(g, err) < 0)
 		return -1;
 	run_progress(all, "hosted-create", "waiting for the API servers");
 	if (await_all(g, HOSTED_PLANE, err) < 0 || await_all(g, HOSTED_BALANCER, err) < 0 ||
@@ -204,11 +204,20 @@ static int delete_namespace(struct hosted *g, struct err *err)
 		       g->space, g->space);
 }
 
+/* Only the record shows that the ports of the file's endpoint are this guest's. */
+static int close_ports(const struct hosted *g, struct err *err)
+{
+	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (*hosted_text(g, "endpoint") && hosted_close_ports(g, n, err) < 0)
+			return -1;
+	return 0;
+}
+
 static int remove_all(struct node *all, struct err *err)
 {
 	struct hosted *g = all->run->hosted;
 
-	if (hosted_stop(g, err) < 0 || delete_namespace(g, err) < 0)
+	if (hosted_stop(g, err) < 0 || close_ports(g, err) < 0 || delete_namespace(g, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {
 		n->stale = true;

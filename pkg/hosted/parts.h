@@ -58,6 +58,15 @@ bool hosted_is_current(const struct hosted *g, enum hosted_object set, const jso
 /* Refuses workers that are nodes of the management cluster. */
 int hosted_check_workers(const struct run *r, struct err *err) MUST_CHECK;
 
+/* ---- firewall.c ---- */
+
+/* Warns of a firewall that runs without hactl's rules. The others leave such a one alone. */
+int hosted_check_firewall(const struct hosted *g, const struct node *host, struct err *err)
+	MUST_CHECK;
+int hosted_has_open_ports(const struct hosted *g, struct err *err) MUST_CHECK;
+int hosted_open_ports(const struct hosted *g, struct err *err) MUST_CHECK;
+int hosted_close_ports(const struct hosted *g, const struct node *host, struct err *err) MUST_CHECK;
+
 /* ---- kubeadm.c ---- */
 
 /* Returns the directory of the user's patches, or "". */

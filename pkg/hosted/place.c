@@ -213,7 +213,7 @@ static int place_one(struct hosted *g, struct err *err)
 	auto_hosted_view struct hosted_view view = { .n = 0 };
 	struct node *const end = g->hosts->nodes + g->hosts->n;
 
-	if (label_again(g, err) < 0)
+	if (hosted_open_ports(g, err) < 0 || label_again(g, err) < 0)
 		return -1;
 	hosted_look(g, &view);
 	for (size_t i = 0; i < view.etcd.members.n; i++)
@@ -238,7 +238,9 @@ static int check_one(struct hosted *g, struct node *all, struct err *err)
 	(void)all;
 	if (*hosted_text(g, "restoring")) /* which places it */
 		return 1;
-	return cluster_read_members_again(g->hosts, err) < 0 ? -1 : is_placed(g);
+	if (cluster_read_members_again(g->hosts, err) < 0)
+		return -1;
+	return is_placed(g) ? hosted_has_open_ports(g, err) : 0;
 }
 
 static int apply_one(struct hosted *g, struct node *all, struct err *err)

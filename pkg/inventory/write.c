@@ -381,7 +381,8 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		rc = add_hosts(&d, o->workers, err);
 	if (!rc) {
 		share(&d);
-		buf_puts(out, "# A highly available Kubernetes cluster. See hactl.yaml(5).\n");
+		buf_printf(out, "# A %s Kubernetes cluster. See hactl.yaml(5).\n",
+			   o->hosted_by ? "hosted" : "highly available");
 		buf_puts(out, d.full ? "# Commented-out fields show the default or an example.\n" :
 				       "# 'hactl config init --full' describes all fields.\n");
 		add_keys(out, &d, inv_root_keys, 0);

@@ -31,9 +31,12 @@ char *kit_image_name(const char *image)
 				     ":latest");
 }
 
-static bool is_for(const struct node *n, const struct kit_file *f)
+/* A host runs only the control plane of a hosted cluster. */
+static bool is_for(const struct node *n, const struct kit *k, const struct kit_file *f)
 {
-	return f->kind == KIT_IMAGE && (n->inv->control_plane || !f->is_for_control_plane);
+	if (f->kind != KIT_IMAGE || k->is_loose)
+		return f->kind == KIT_IMAGE;
+	return f->is_for_control_plane ? n->inv->control_plane : !n->run->guest;
 }
 
 /* What the node lists if it has the file's images. The caller frees it. */
@@ -88,7 +91,7 @@ static int each_missing(struct node *n, const struct kit *k, image_work *work, s
 	for (struct kit_file *f = k->v; f < k->v + k->n; f++) {
 		auto_free char *id = id_of(k, f), *line = buf_text("\n%s\n", id);
 
-		if (!is_for(n, f) || strstr(has, line))
+		if (!is_for(n, k, f) || strstr(has, line))
 			continue;
 		if (work && work(n, k, f, err) < 0)
 			return -1;

@@ -190,11 +190,11 @@ static int do_or_reconnect(struct node *n, const struct step *s, enum run_state 
 
 static void note_result(struct node *n, enum run_state state)
 {
-	struct run *r = n->run;
+	struct run *r = n->run, *user = r->guest ? r->guest : r;
 
 	pthread_mutex_lock(&r->engine.counting);
-	r->changed |= state == RUN_CHANGED;
-	r->would_change |= state == RUN_WOULD_CHANGE;
+	user->changed |= state == RUN_CHANGED;
+	user->would_change |= state == RUN_WOULD_CHANGE;
 	n->changed |= state == RUN_CHANGED;
 	if (state == RUN_FAILED) {
 		r->nfailed += !n->name || !n->failed;

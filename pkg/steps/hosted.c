@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "hosted/hosted.h"
+#include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
 #include "steps/files.h"
@@ -22,7 +23,7 @@ json_t *steps_encode_tree(const struct steps_tree *t)
 	return files;
 }
 
-/* Without a version in the files, it gets that of the management cluster. */
+/* Without a version in the files, it gets that of the kit, or of the management cluster. */
 static const char *version_of(const struct run *r)
 {
 	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
@@ -32,7 +33,7 @@ static const char *version_of(const struct run *r)
 		return hosted_text(r->hosted, "version");
 	if (wanted && isdigit((unsigned char)wanted[*wanted == 'v']))
 		return wanted;
-	return r->now->seed->facts.kubeadm_text;
+	return r->kit ? r->kit->kubernetes : r->now->seed->facts.kubeadm_text;
 }
 
 static int with_wish(struct run *r,
@@ -68,9 +69,17 @@ int steps_revive_hosted(struct run *r, struct err *err)
 		       0;
 }
 
+int steps_look_at_hosts(struct run *r, struct err *err)
+{
+	return r->hosts && !r->now->api ? with_wish(r, hosted_find_problems, err) : 0;
+}
+
 int steps_check_hosts(struct run *r, struct err *err)
 {
-	return r->hosts && !r->now->api ? with_wish(r, hosted_check, err) : 0;
+	if (!r->hosts)
+		return 0;
+	return r->now->api ? hosted_import(r->hosted, r->kit, version_of(r), err) :
+			     with_wish(r, hosted_check, err);
 }
 
 int steps_host(struct run *r, struct err *err)

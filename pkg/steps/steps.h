@@ -35,6 +35,8 @@ int steps_vip(struct run *r, struct err *err);
 /* Copies kubeadm.files to the control-plane nodes among the targets. */
 int steps_files(struct run *r, struct err *err);
 
+/* Only notes the problems that steps_check_hosts() would stop for. */
+int steps_look_at_hosts(struct run *r, struct err *err);
 /* Refuses a hosted control plane that cannot work. Creates it, and gives each host a replica. */
 int steps_check_hosts(struct run *r, struct err *err);
 /* With --reconfigure, replaces the settings that keep all its API servers from starting. */

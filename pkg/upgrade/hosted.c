@@ -91,5 +91,10 @@ STEP(upgrade_all, .name = "upgrade", .doing = "upgrading the control plane",
 
 int upgrade_hosted(struct run *r, struct err *err)
 {
+	const char *version = r->opt.upgrade.version;
+
+	if (hosted_import(r->hosted, r->kit, version, err) < 0 ||
+	    hosted_import(r->hosted, r->opt.upgrade.archives, version, err) < 0)
+		return -1;
 	return upgrade_all(&r->all, err);
 }

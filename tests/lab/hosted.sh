@@ -1,13 +1,19 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # Hosted clusters on bare hosts; sourced after lib.sh. kubectl talks to the guest that use_guest has named last.
+
+M=(--config "$W/hactl.yaml") A=(--config "$W/a.yaml") B=(--config "$W/b.yaml")
+PATIENCE=240
 
 management() { op kubectl --kubeconfig "$W/management.conf" "$@"; }
 
-# make_management: of all control-plane hosts, with the later release if there are two.
-make_management() {
+# describe_management [RELEASE]: of all control-plane hosts; by default with the later release, if there are two.
+describe_management() {
   cp "$W/hactl.yaml" "$W/all.yaml"
-  sed -i "/^workers:/d; /name: w[0-9]/d; s/^kubernetesVersion:.*/kubernetesVersion: v${LAB_NEXT:-$K8S}/" "$W/hactl.yaml"
-  hactl apply --install --wait --config "$W/hactl.yaml" && hactl kubeconfig --out "$W/management.conf" --config "$W/hactl.yaml" && tag_etcd
+  sed -i "/^workers:/d; /name: w[0-9]/d; s/^kubernetesVersion:.*/kubernetesVersion: v${1:-${LAB_NEXT:-$K8S}}/" "$W/hactl.yaml"
+}
+make_management() {
+  describe_management "$@"
+  hactl apply --install --wait "${M[@]}" && hactl kubeconfig --out "$W/management.conf" "${M[@]}" && tag_etcd
 }
 
 # The later kubeadm gives the earlier release another patch release of etcd than the mirror has.
@@ -46,6 +52,39 @@ use_guest() {
   for field in {0..19}; do printf -- '---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: probe-%d}\n' "$field"; done | kubectl create -f -
 }
 watch_guest() { VIP_PORT=$guest_port NODE_PORT=$((guest_port + 1)) watch; }
+
+show() { sed 's/^/      | /' "$W/said"; }
+# status_is NAME EXIT CONDITION: of jq, on the JSON.
+status_is() {
+  local status=0
+  hactl status -o json --config "$W/$1.yaml" >"$W/status.json" || status=$?
+  jq -c '{exitStatus, problems, etcd, hosted}' "$W/status.json"
+  [ $status = "$2" ] && jq -e "$3" "$W/status.json"
+}
+healthy() { status_is a 0 '.etcd.voting == 3 and .etcd.survives == 1 and [.nodes[].ready] == [true]'; }
+pods() { management "$@" get pods -o json | jq -ec '[.items[] | [.metadata.uid, .status.containerStatuses[]?.containerID]] | sort | select(length > 0)'; }
+write() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n' "$1" | kubectl --request-timeout 3s apply -f -; }
+none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
+# unnoticed SENTENCE CMD...: as must, and no client of the hosted cluster notices.
+unnoticed() {
+  local since
+  watch_guest && since=$(now)
+  must "$@"
+  show
+  holds "    no request has failed" none_failed "$since" && show
+  watch_end
+}
+
+# killed_in STEP COMMAND...: hactl is killed 5 s after that step has begun.
+killed_in() {
+  local runner
+  : >"$W/run"
+  exec_op "$HACTL" "${@:2}" --log-file "$W/run" >"$W/killed" 2>&1 </dev/null &
+  runner=$!
+  within 200 eval "grep \"'$1' started\" $W/run || ! kill -0 $runner" && sleep 5
+  { kill -KILL $runner; wait $runner; } 2>/dev/null
+  [ $? = 137 ] || ! cat "$W/killed"
+}
 
 # replica_mib HOST NAME: the proportional memory of all the guest's processes there.
 replica_mib() {

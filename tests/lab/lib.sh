@@ -118,6 +118,11 @@ fresh() {
 }
 away() { [ -z "$ours" ] || lab down; ours=''; }
 
+# For bare hosts.
+install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${*:2}"; }
+with_firewalld() { install_on "$1" firewalld iptables procps && within 30 lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
+with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
+
 EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
 build_earlier() {
   local dir=$cache/hactl-$EARLIER

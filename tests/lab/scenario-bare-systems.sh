@@ -5,7 +5,6 @@
 # shellcheck disable=SC2016 # another shell or awk expands it
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
-install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${*:2}"; }
 
 # ---- the mirror's packages again, for dnf
 
@@ -41,8 +40,6 @@ with_dnf() {
     lab ssh "$1" "set -e; rm /usr/bin/apt-*; mkdir -p /etc/{rpm,dnf/vars}; echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
       echo 9 >/etc/dnf/vars/releasever; printf '%s\n' ID=rocky 'ID_LIKE=\"rhel fedora\"' VERSION_ID=9.5 PRETTY_NAME=Rocky >/etc/os-release"
 }
-with_firewalld() { install_on "$1" firewalld iptables procps && within 30 lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
-with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
 
 # closed NODE: its firewall runs, and keeps the operator from the kubelet.
 closed() { lab ssh "$1" "$2" && ! op timeout 2 bash -c ": </dev/tcp/$(address "$1")/10250"; }

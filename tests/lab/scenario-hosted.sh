@@ -8,41 +8,8 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=hosted.sh
 . "$TOP/tests/lab/hosted.sh"
 
-M=(--config "$W/hactl.yaml") A=(--config "$W/a.yaml") B=(--config "$W/b.yaml")
-PATIENCE=240
-
-show() { sed 's/^/      | /' "$W/said"; }
-# status_is NAME EXIT CONDITION: of jq, on the JSON.
-status_is() {
-  local status=0
-  hactl status -o json --config "$W/$1.yaml" >"$W/status.json" || status=$?
-  jq -c '{exitStatus, problems, etcd, hosted}' "$W/status.json"
-  [ $status = "$2" ] && jq -e "$3" "$W/status.json"
-}
-healthy() { status_is a 0 '.etcd.voting == 3 and .etcd.survives == 1 and [.nodes[].ready] == [true]'; }
-pods() { management "$@" get pods -o json | jq -ec '[.items[] | [.metadata.uid, .status.containerStatuses[]?.containerID]] | sort | select(length > 0)'; }
-write() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n' "$1" | kubectl --request-timeout 3s apply -f -; }
-none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
-# unnoticed SENTENCE CMD...: as must, and no client of the hosted cluster notices.
-unnoticed() {
-  local since
-  watch_guest && since=$(now)
-  must "$@"
-  show
-  holds "    no request has failed" none_failed "$since" && show
-  watch_end
-}
 but() { sed "$1" "$W/a.yaml" >"$W/bad.yaml" && hactl apply --install --config "$W/bad.yaml"; }
 
-killed() {
-  local runner
-  : >"$W/run"
-  exec_op "$HACTL" apply --install "${A[@]}" --log-file "$W/run" >"$W/killed" 2>&1 </dev/null &
-  runner=$!
-  within 200 eval "grep \"'hosted-create' started\" $W/run || ! kill -0 $runner" && sleep 5
-  { kill -KILL $runner; wait $runner; } 2>/dev/null
-  [ $? = 137 ] || ! cat "$W/killed"
-}
 changes_nothing() {
   { fingerprint; pods -n hosted-a; } >"$W/before"
   hactl apply --install "${A[@]}" 2>&1 | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
@@ -52,11 +19,12 @@ create() {
   must "the management cluster is made" make_management
   describe_guest a 7443 w1
   refuses 1 "a port in use is refused" 'ports 2379 to 2386 are in use' -- but s/:7443/:2379/
+  refuses 1 "    also by preflight" 'problem: the ports 2379 to 2386 are in use' -- hactl preflight --config "$W/bad.yaml"
   refuses 3 "and a release that the hosts cannot make" 'cannot make a control plane of v1.30' -- but 's/^kubernetesVersion:.*/kubernetesVersion: v1.30.1/'
   refuses 1 "and an image that they cannot get" 'cannot get the image images.lab/none' -- but 's#images.lab/haproxy#images.lab/none#'
   refuses 3 "and a node of both clusters" 'is also the node m2' -- but "s/$(address w1)/$(address m2)/"
   holds "    none of them has left a namespace" eval '! management get namespace hosted-a'
-  must "apply is killed while the pods start" killed
+  must "apply is killed while the pods start" killed_in hosted-create apply --install "${A[@]}"
   must "the same command makes the cluster" hactl apply --install --wait "${A[@]}"
   show
   must "kubeconfig gives access" use_guest a
@@ -74,7 +42,7 @@ look() {
   holds "diff is empty" hactl diff "${A[@]}"
   holds "a user gets a kubeconfig" hactl kubeconfig --user ann --group readers --out "$W/ann.conf" "${A[@]}"
   holds "the worker has no key of the control plane" lab ssh w1 '! grep -rl "PRIVATE KEY" /etc/kubernetes'
-  holds "no host has one outside of its pods" lab ssh m1 '! grep -D skip -rl "PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
+  holds "no host has one outside of its pods" lab ssh m1 '! grep -D skip -rlE "^-----BEGIN .*PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
   refuses 0 "config init picks the next port" "endpoint: $VIP:7453" -- hactl config init --hosted-by "$W/hactl.yaml" --name b
   refuses 3 "a name in use is refused" "name 'a' is in use" -- but s/:7443/:7453/
   refuses 1 "and the port of another guest" 'in use by the hosted cluster a' -- but 's/^name: a/name: b/; /^workers:/d'
