@@ -106,12 +106,19 @@ static void print_finding(const char *label, const char *node, const char *text,
 		    text, fix ? "\n    " : "", fix ? fix : "");
 }
 
-static enum err_kind verdict(const struct run *run)
+static bool has_seen_any(const struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]))
-			return problem_count(run) ? ERR_FAILED : ERR_NONE;
-	return run->n ? ERR_CONNECT : problem_count(run) ? ERR_FAILED : ERR_NONE;
+			return true;
+	return false;
+}
+
+static enum err_kind verdict(const struct run *run)
+{
+	if (!has_seen_any(run) && !(run->hosts && has_seen_any(run->hosts)))
+		return ERR_CONNECT;
+	return problem_count(run) ? ERR_FAILED : ERR_NONE;
 }
 
 static const char *why_skipped(const struct warnings *w, const struct node *n)
@@ -273,7 +280,7 @@ static int check(struct run *run, struct err *err)
 	run_flush(run);
 	if (session_is_json(w->opts))
 		print_json(run, w);
-	else if (verdict(run) == ERR_CONNECT)
+	else if (verdict(run) == ERR_CONNECT && !run->hosts)
 		return print_unreachable(run, w, err);
 	else
 		print_text(run, w);

@@ -147,9 +147,7 @@ static char *copy_either(const char *given, const char *otherwise)
 static int imagine_node(struct download *d, struct err *err)
 {
 	const struct inventory *inv = d->run->inv;
-	const struct inventory *hosts = d->run->hosts ? d->run->hosts->inv : NULL;
-	const struct inv_node *first = hosts ? hosts->nodes : inv->nodes;
-	bool has_version = inv->kubernetes_version || d->run->kubeadm.kubernetes_version;
+	const struct inv_node *first = (d->run->hosts ? d->run->hosts->inv : inv)->nodes;
 
 	d->here = (struct node){
 		.run = d->run, .inv = first, .name = first->name, .remote = remote_local()
@@ -159,8 +157,7 @@ static int imagine_node(struct download *d, struct err *err)
 		.node = &d->here,
 		.system = copy_either(d->request->system, inv->download.system),
 		.arch = copy_either(d->request->arch, inv->download.arch),
-		.version = copy_either(d->request->version,
-				       hosts && !has_version ? hosts->kubernetes_version : NULL)
+		.version = copy_either(d->request->version, NULL)
 	};
 	return facts_parse("end=1\n", &d->here.facts, err);
 }

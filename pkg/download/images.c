@@ -39,22 +39,9 @@ static int render(const struct download *d, struct buf *out, struct err *err)
 /* Call it after the addons' images were added. */
 static void add_image(struct download *d, const char *image)
 {
-	static const char *const names[] = { "/kube-apiserver:", "/kube-controller-manager:",
-					     "/kube-scheduler:", "/etcd:" };
 	auto_free char *name = kit_image_name(image);
 
-	for (size_t i = 0; name && i < sizeof(names) / sizeof(*names); i++)
-		if (strstr(image, names[i]) && !strs_has(&d->images, image))
-			strs_add(&d->of_control_plane, name);
-	strs_add(&d->images, image);
-}
-
-static void add_balancer(struct download *d)
-{
-	const char *image = d->run->inv->hosted.balancer_image;
-	auto_free char *name = kit_image_name(image);
-
-	if (name)
+	if (name && kit_is_of_control_plane(d->run->inv, name) && !strs_has(&d->images, image))
 		strs_add(&d->of_control_plane, name);
 	strs_add(&d->images, image);
 }
@@ -79,7 +66,7 @@ int download_list_images(struct download *d, struct err *err)
 		if (*line)
 			add_image(d, line);
 	if (d->run->hosts)
-		add_balancer(d);
+		add_image(d, d->run->inv->hosted.balancer_image);
 	return 0;
 }
 

@@ -115,12 +115,12 @@ STEP(check_hosts, .name = "hosts-check", .doing = "checking the hosts", .check =
 
 /* ---- images ---- */
 
-static int pull_on(const struct node *host, const char *images, struct err *err)
+static int pull_on(struct node *host, struct err *err)
 {
 	const char *socket = host->facts.cri_socket;
 	auto_free char *url = buf_text("%s%s", socket && *socket == '/' ? "unix://" : "",
 				       socket ? socket : "");
-	const struct remote_var vars[] = { { "images", images },
+	const struct remote_var vars[] = { { "images", host->run->guest->hosted->images },
 					   { "socket", url },
 					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("hosted-images.sh"),
@@ -137,6 +137,13 @@ static int pull_on(const struct node *host, const char *images, struct err *err)
 		       host->name, (int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
 }
 
+static bool has_arch(const struct node *host, const char *arch)
+{
+	auto_free char *label = buf_text("kubernetes.io/arch=%s", arch);
+
+	return strs_has(&cluster_member(host->run, host->name)->labels, label);
+}
+
 int hosted_import(struct hosted *g, struct kit *k, const char *version, struct err *err)
 {
 	if (!k || (!k->is_loose && strcmp(k->kubernetes, version) != 0))
@@ -144,7 +151,8 @@ int hosted_import(struct hosted *g, struct kit *k, const char *version, struct e
 	if (!k->is_loose && kit_check(k, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (n->remote && hosted_is_host(n) && kit_import_images(n, k, err) < 0)
+		if (hosted_is_reached(n) && (k->is_loose || has_arch(n, k->arch)) &&
+		    kit_import_images(n, k, err) < 0)
 			return -1;
 	return 0;
 }
@@ -154,6 +162,7 @@ int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *er
 	auto_json json_t *pods = hosted_make_pods(g, wish, err);
 	auto_buf struct buf images = BUF_INIT;
 	const char *name;
+	int rc;
 
 	if (!pods)
 		return -1;
@@ -164,10 +173,10 @@ int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *er
 							      "spec.containers"),
 						    0),
 				     "image"));
-	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (n->remote && hosted_is_host(n) && pull_on(n, buf_str(&images), err) < 0)
-			return -1;
-	return 0;
+	g->images = buf_str(&images);
+	rc = run_each(g->hosts, hosted_is_reached, 0, pull_on, err);
+	g->images = NULL;
+	return rc;
 }
 
 static int look_images(struct node *all, struct err *err)
@@ -196,9 +205,15 @@ int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct e
 
 int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err)
 {
-	if (hosted_find_problems(r, wish, err) < 0 || problem_stop(r, err) < 0 ||
-	    hosted_import(r->hosted, r->kit, kube_text(wish->settings, "kubernetesVersion"), err) <
-		    0)
+	if (hosted_find_problems(r, wish, err) < 0 || problem_stop(r, err) < 0)
+		return -1;
+	return r->kit ? 0 : run_with(r, wish, pull_images, err);
+}
+
+int hosted_supply(struct run *r, const struct hosted_wish *wish, struct err *err)
+{
+	if (hosted_import(r->hosted, r->kit, kube_text(wish->settings, "kubernetesVersion"), err) <
+	    0)
 		return -1;
 	return run_with(r, wish, pull_images, err);
 }

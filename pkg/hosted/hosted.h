@@ -46,6 +46,7 @@ struct hosted {
 	json_t *earlier[HOSTED_OBJECTS]; /* before the last hosted_change(); or NULL */
 	struct facts certs;              /* only certs is set */
 	const struct hosted_wish *wish;  /* while a step works on it */
+	const char *images;              /* while the hosts pull them; with spaces between them */
 };
 
 /* What a control plane is made from. */
@@ -95,6 +96,8 @@ void hosted_release_view(struct hosted_view *view);
 /* Runs a script with the variables dir and space. res may be NULL. */
 int hosted_run(const struct hosted *g, struct node *host, const char *script,
 	       struct remote_result *res, struct err *err) MUST_CHECK;
+/* Moves the data of a member that has stopped to etcd-TIME. */
+int hosted_set_data_aside(const struct hosted *g, struct node *host, struct err *err) MUST_CHECK;
 struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct err *err)
 	MUST_CHECK;
 
@@ -102,10 +105,12 @@ struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct 
 
 /* Adds what would keep a new guest from working to the run's problems. Changes nothing. */
 int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct err *err);
-/* Refuses those, and images that the hosts cannot get. */
+/* Refuses those and, without a kit, images that the hosts cannot get. */
 int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err);
-/* Gives the hosts the control plane's images of a kit, unless that is NULL or of another version.
- */
+/* Imports the images of the run's kit. For a new guest, pulls those that the hosts still lack. */
+int hosted_supply(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Gives the hosts the control plane's images of a kit, if it has their version and architecture. k
+ * may be NULL. */
 int hosted_import(struct hosted *g, struct kit *k, const char *version, struct err *err) MUST_CHECK;
 /* Gets the images of a wish onto all hosts. */
 int hosted_pull(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;

@@ -15,6 +15,11 @@ bool hosted_is_host(const struct node *n)
 	return n->inv->control_plane && k && k->control_plane && !n->leaving;
 }
 
+bool hosted_is_reached(const struct node *n)
+{
+	return n->remote && hosted_is_host(n);
+}
+
 const char *hosted_address(const struct node *host)
 {
 	const struct kube_node *k = cluster_member(host->run, host->name);
@@ -53,6 +58,15 @@ int hosted_run(const struct hosted *g, struct node *host, const char *script,
 	const struct remote_cmd cmd = { .script = script, .vars = vars };
 
 	return remote_check(host->remote, &cmd, res, err) < 0 ? err_wrap(err, "%s", host->name) : 0;
+}
+
+int hosted_set_data_aside(const struct hosted *g, struct node *host, struct err *err)
+{
+	return hosted_run(g, host,
+			  "[ ! -d \"$dir/etcd/member\" ] || "
+			  "mv \"$dir/etcd\" \"$dir/etcd-$(date -u +%Y%m%dT%H%M%SZ)\" || exit\n"
+			  "rm -rf \"$dir/etcd\"",
+			  NULL, err);
 }
 
 /* ---- questions ---- */

@@ -32,6 +32,7 @@ json_t *hosted_pack(const json_t *files);
 
 /* Returns true for a control-plane node that is in the management cluster, and stays. */
 bool hosted_is_host(const struct node *n);
+bool hosted_is_reached(const struct node *n); /* such a host, with a session */
 /* Returns the address that its pods use. */
 const char *hosted_address(const struct node *host);
 bool hosted_is_on(const struct hosted *g, const struct node *host);

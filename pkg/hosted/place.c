@@ -97,8 +97,7 @@ static int add_learner(struct hosted *g, const struct hosted_view *view, struct 
 	auto_free char *url = hosted_peer_url(g, host);
 	auto_kube struct kube *k = hosted_open_voter(g, view, host, err);
 
-	if (!k || hosted_clear(g, host, err) < 0 ||
-	    hosted_run(g, host, "rm -rf \"$dir/etcd\"", NULL, err) < 0)
+	if (!k || hosted_clear(g, host, err) < 0 || hosted_set_data_aside(g, host, err) < 0)
 		return -1;
 	while (etcd_add_learner(k, ORDER_MS, url, err) < 0) {
 		if (!run_pause(g->run, &poll))
@@ -175,11 +174,6 @@ static int place_on(struct hosted *g, struct node *host, struct err *err)
 	return start_learner(g, host, err);
 }
 
-static bool gets_replica(const struct node *n)
-{
-	return n->remote && hosted_is_host(n);
-}
-
 static bool is_placed(const struct hosted *g)
 {
 	auto_hosted_view struct hosted_view view;
@@ -189,7 +183,7 @@ static bool is_placed(const struct hosted *g)
 		if (is_left_behind(g, &view, &view.etcd.members.v[i]))
 			return false;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (gets_replica(n) && !is_placed_on(g, &view, n))
+		if (hosted_is_reached(n) && !is_placed_on(g, &view, n))
 			return false;
 	return hosted_is_balanced(g);
 }
@@ -201,7 +195,7 @@ static int label_again(struct hosted *g, struct err *err)
 
 	hosted_look(g, &view);
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (gets_replica(n) && !hosted_is_on(g, n) && hosted_member_of(&view, n) &&
+		if (hosted_is_reached(n) && !hosted_is_on(g, n) && hosted_member_of(&view, n) &&
 		    has_data(g, n) &&
 		    (hosted_label(g, n, true, err) < 0 || hosted_await(g, HOSTED_ETCD, n, err) < 0))
 			return -1;
@@ -221,12 +215,12 @@ static int place_one(struct hosted *g, struct err *err)
 		    hosted_remove_member(g, &view, &view.etcd.members.v[i], NULL, err) < 0)
 			return -1;
 	for (struct node *n = g->hosts->nodes; n < end; n++)
-		if (gets_replica(n) && place_on(g, n, err) < 0)
+		if (hosted_is_reached(n) && place_on(g, n, err) < 0)
 			return -1;
 	if (hosted_balance(g, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < end; n++)
-		if (gets_replica(n) && hosted_await(g, HOSTED_PLANE, n, err) < 0)
+		if (hosted_is_reached(n) && hosted_await(g, HOSTED_PLANE, n, err) < 0)
 			return -1;
 	return 0;
 }

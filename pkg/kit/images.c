@@ -31,12 +31,24 @@ char *kit_image_name(const char *image)
 				     ":latest");
 }
 
-/* A host runs only the control plane of a hosted cluster. */
+bool kit_is_of_control_plane(const struct inventory *inv, const char *name)
+{
+	static const char *const names[] = { "/kube-apiserver:", "/kube-controller-manager:",
+					     "/kube-scheduler:", "/etcd:" };
+	auto_free char *balancer = inv->hosted.config ? kit_image_name(inv->hosted.balancer_image) :
+							NULL;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (strstr(name, names[i]))
+			return true;
+	return balancer && !strcmp(name, balancer);
+}
+
 static bool is_for(const struct node *n, const struct kit *k, const struct kit_file *f)
 {
-	if (f->kind != KIT_IMAGE || k->is_loose)
-		return f->kind == KIT_IMAGE;
-	return f->is_for_control_plane ? n->inv->control_plane : !n->run->guest;
+	if (f->kind == KIT_IMAGE && n->run->guest && !k->is_loose)
+		return kit_is_of_control_plane(n->run->guest->inv, f->name);
+	return f->kind == KIT_IMAGE && (n->inv->control_plane || !f->is_for_control_plane);
 }
 
 /* What the node lists if it has the file's images. The caller frees it. */
@@ -67,6 +79,7 @@ static int run_script(struct node *n, const struct kit *k, const struct kit_file
 		{ "name", f && !k->is_loose ? f->name : "" },
 		{ "id", f ? id : "" },
 		{ "others", buf_str(&others) },
+		{ "guest", n->run->guest ? n->run->guest->inv->name : "" },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = { .script = tmpl_text("images-import.sh"),

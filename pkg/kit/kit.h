@@ -81,6 +81,8 @@ int kit_write_index(const struct kit *k, struct err *err) MUST_CHECK;
 /* Returns an image's name as a runtime has it: with its registry, and with a tag or else a digest.
  * NULL if it is not valid. The caller frees it. */
 char *kit_image_name(const char *image);
+/* Returns whether the cluster's control plane runs the image. name is from kit_image_name(). */
+bool kit_is_of_control_plane(const struct inventory *inv, const char *name);
 /* Returns 1 if the node has all images of the kit that it needs. Fails if it cannot import any. */
 int kit_has_images(struct node *n, const struct kit *k, struct err *err) MUST_CHECK;
 /* A step. k may be NULL. */

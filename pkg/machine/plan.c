@@ -43,10 +43,17 @@ static char *running_version(const struct run *r)
 	return oldest;
 }
 
+static const char *given_version(const struct run *r)
+{
+	const char *own = r->inv->kubernetes_version ? r->inv->kubernetes_version :
+						       r->kubeadm.kubernetes_version;
+
+	return own || !r->hosts ? own : given_version(r->hosts);
+}
+
 char *machine_wanted_version(const struct run *r)
 {
-	const char *given = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-							 r->kubeadm.kubernetes_version;
+	const char *given = given_version(r);
 	char *running = running_version(r);
 
 	if (running)

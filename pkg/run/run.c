@@ -118,6 +118,12 @@ static void leave(struct run *r, const struct step *s)
 	pthread_mutex_unlock(&r->engine.counting);
 }
 
+/* What happens to its hosts counts for a hosted cluster's run. */
+static struct run *owner_of(const struct node *n)
+{
+	return n->run->guest ? n->run->guest : n->run;
+}
+
 static int apply(struct node *n, const struct step *s, struct err *err)
 {
 	int rc;
@@ -128,7 +134,7 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_stopped(n->run) && !s->cleanup) {
 		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
 	} else {
-		__atomic_store_n(&n->run->attempted, true, __ATOMIC_RELAXED);
+		__atomic_store_n(&owner_of(n)->attempted, true, __ATOMIC_RELAXED);
 		rc = s->apply(n, err);
 	}
 	n->stale = true;
@@ -190,11 +196,11 @@ static int do_or_reconnect(struct node *n, const struct step *s, enum run_state 
 
 static void note_result(struct node *n, enum run_state state)
 {
-	struct run *r = n->run, *user = r->guest ? r->guest : r;
+	struct run *r = n->run;
 
 	pthread_mutex_lock(&r->engine.counting);
-	user->changed |= state == RUN_CHANGED;
-	user->would_change |= state == RUN_WOULD_CHANGE;
+	owner_of(n)->changed |= state == RUN_CHANGED;
+	owner_of(n)->would_change |= state == RUN_WOULD_CHANGE;
 	n->changed |= state == RUN_CHANGED;
 	if (state == RUN_FAILED) {
 		r->nfailed += !n->name || !n->failed;

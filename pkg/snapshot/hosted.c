@@ -138,9 +138,6 @@ static int stop(struct node *all, struct err *err)
 
 static int start(struct node *all, struct err *err)
 {
-	static const char aside[] =
-		"[ ! -d \"$dir/etcd\" ] || mv \"$dir/etcd\" \"$dir/etcd-$(date -u "
-		"+%Y%m%dT%H%M%SZ)\"";
 	static const char place[] =
 		"mv \"$dir/restore/snapshot/data\" \"$dir/etcd\" && sync && rm -rf "
 		"\"$dir/restore\"";
@@ -150,7 +147,7 @@ static int start(struct node *all, struct err *err)
 	uint64_t witness = 0;
 
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (n->remote && hosted_run(g, n, aside, NULL, err) < 0)
+		if (n->remote && hosted_set_data_aside(g, n, err) < 0)
 			return -1;
 	if (hosted_run(g, first, place, NULL, err) < 0 || hosted_start_alone(g, first, err) < 0)
 		return -1;

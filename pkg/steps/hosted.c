@@ -76,15 +76,14 @@ int steps_look_at_hosts(struct run *r, struct err *err)
 
 int steps_check_hosts(struct run *r, struct err *err)
 {
-	if (!r->hosts)
-		return 0;
-	return r->now->api ? hosted_import(r->hosted, r->kit, version_of(r), err) :
-			     with_wish(r, hosted_check, err);
+	return r->hosts && !r->now->api ? with_wish(r, hosted_check, err) : 0;
 }
 
 int steps_host(struct run *r, struct err *err)
 {
 	run_phase(r, "hosted");
+	if (r->kit && with_wish(r, hosted_supply, err) < 0)
+		return -1;
 	if (!r->now->api && with_wish(r, hosted_create, err) < 0)
 		return -1;
 	return hosted_place(r, err);

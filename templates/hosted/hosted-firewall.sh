@@ -20,7 +20,7 @@ elif command -v ufw >/dev/null && ufw status | grep -qx 'Status: active'; then
 	is_ours() { echo "$added" | grep -q " comment 'hactl'\$"; }
 	is_open() { echo "$added" | grep -qE "^ufw allow $1( |\$)"; }
 	open() { ufw allow "$1" comment 'hactl hosted' >/dev/null; }
-	close() { ufw delete allow "$1" >/dev/null; }
+	close() { ! echo "$added" | grep -qxF "ufw allow $1 comment 'hactl hosted'" || ufw delete allow "$1" >/dev/null; }
 else
 	exit 0
 fi

@@ -2,7 +2,7 @@
 # In: socket (the runtime's; may be empty), and how:
 #   list:   prints the names of its images, and the ids of archives whose images it still has
 #   import: imports and deletes $file. $name is the image's name; if it is empty, the archive's own names count, and $id
-#           is noted. $others are the names of the images that come with it.
+#           is noted. $others are the names of the images that come with it. $guest is the hosted cluster that it is for.
 case $how in list | import) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -euf
 imported=/var/lib/hactl/upgrade/imported
@@ -26,10 +26,11 @@ case $socket in
 	load() { c import "$file"; }
 	tag() { c tag --force "$1" "$2"; }
 	# The kubelet deletes unused images when its disk is nearly full. The earlier ones of this repository may now go, except
-	# the pause image, which the runtime's settings name.
+	# the pause image, which the runtime's settings name, and those of other clusters.
+	mark=pinned${guest:+.$guest}
 	pin() {
-		c label "$1" io.cri-containerd.pinned=pinned hactl=pinned
-		for old in $(c ls -q 'labels.hactl==pinned'); do
+		c label "$1" io.cri-containerd.pinned=pinned "hactl=$mark"
+		for old in $(c ls -q "labels.hactl==$mark"); do
 			case " $others $name $all " in *" $old "*) continue ;; esac
 			case $old in */pause:*) ;; "${1%[:@]*}"[:@]*) c label "$old" io.cri-containerd.pinned= hactl= ;; esac
 		done

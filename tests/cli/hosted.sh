@@ -1,5 +1,5 @@
 #!/bin/sh
-# What is wrong with a hosted cluster's file is refused before hactl connects to anything.
+# What is wrong with a hosted cluster's file is refused before hactl connects to anything, and hosts that do not answer are named.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -18,6 +18,7 @@ for command in 'drill --yes' init 'config explain vip'; do
 	# shellcheck disable=SC2086 # words
 	refuses 2 "a is a hosted cluster; use it with '-c .*hosts.yaml'" $command
 done
+refuses 4 'm1: .*cannot connect' preflight
 cp hactl.yaml other.yaml
 sed -i s/hosts.yaml/other.yaml/ hactl.yaml
 refuses 3 'other.yaml is a hosted cluster' apply

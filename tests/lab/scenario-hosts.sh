@@ -121,6 +121,7 @@ offline() {
   refuses 6 "a dry run names the image that the host lacks" 'would import images.lab/haproxy' -- hactl apply --from "$W/guest" --dry-run "${A[@]}"
   must "the hosted cluster is made" hactl apply --from "$W/guest" --wait "${A[@]}"
   show
+  holds "the host keeps the balancer for it" lab ssh m1 'ctr -n k8s.io images ls -q labels.hactl==pinned.a | grep haproxy'
   holds "its worker has not got the balancer" lab ssh w1 '! ctr -n k8s.io images ls -q | grep haproxy'
   refuses 0 "another apply changes nothing" 'nothing to change' -- hactl apply --from "$W/guest" "${A[@]}"
 }
