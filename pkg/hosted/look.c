@@ -249,12 +249,18 @@ json_t *hosted_list_pods(const struct hosted *g, struct err *err)
 	return kube_get(g->hosts->now->api, path, err);
 }
 
+/* A kubelet rejects pods until it has seen its node's label, and they can stay for minutes. */
+static bool has_ended(const json_t *pod)
+{
+	return plane_matches(json_find_text(pod, "status.phase"), "@(Failed|Succeeded)");
+}
+
 const json_t *hosted_pod_on(const json_t *pods, enum hosted_object set, const struct node *host)
 {
 	const json_t *pod;
 
 	JSON_EACH(pod, json_object_get(pods, "items"))
-		if (!strcmp(json_find_text(pod, "spec.nodeName"), host->name) &&
+		if (!has_ended(pod) && !strcmp(json_find_text(pod, "spec.nodeName"), host->name) &&
 		    !strcmp(json_find_text(pod, "metadata.labels.app"), hosted_object_name(set)))
 			return pod;
 	return NULL;

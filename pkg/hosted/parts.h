@@ -47,7 +47,7 @@ int hosted_check_spare(const struct hosted *g, const struct node *host, struct e
 int hosted_spare(const struct hosted *g, const struct node *host, struct err *err) MUST_CHECK;
 /* Returns the guest's pods. The caller frees them. */
 json_t *hosted_list_pods(const struct hosted *g, struct err *err) MUST_CHECK;
-/* Returns one of them, or NULL. Borrowed. */
+/* Returns one of them that has not ended, or NULL. Borrowed. */
 const json_t *hosted_pod_on(const json_t *pods, enum hosted_object set, const struct node *host);
 /* Waits until the pod on a host is of its DaemonSet's revision, and works. */
 int hosted_await(const struct hosted *g, enum hosted_object set, struct node *host, struct err *err)

@@ -234,13 +234,13 @@ int hosted_revive(struct run *r, const struct hosted_wish *wish, struct err *err
 int hosted_is_outdated(const struct hosted *g, struct err *err)
 {
 	auto_json json_t *pods = hosted_list_pods(g, err);
-	const json_t *pod;
 
-	JSON_EACH(pod, json_object_get(pods, "items"))
-		for (enum hosted_object set = HOSTED_ETCD; set <= HOSTED_PLANE; set++)
-			if (!strcmp(json_find_text(pod, "metadata.labels.app"),
-				    hosted_object_name(set)) &&
-			    !hosted_is_current(g, set, pod))
+	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		for (enum hosted_object set = HOSTED_ETCD; set <= HOSTED_PLANE; set++) {
+			const json_t *pod = hosted_pod_on(pods, set, n);
+
+			if (pod && !hosted_is_current(g, set, pod))
 				return 1;
+		}
 	return pods ? 0 : -1;
 }

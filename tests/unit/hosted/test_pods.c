@@ -124,6 +124,23 @@ static void any_path_survives_a_secret(void **state)
 	assert_non_null(json_object_get(json_object_get(secret, "data"), "_2fa_20b_2f_5f2f"));
 }
 
+static json_t *etcd_in(const char *phase)
+{
+	return json_pack("{s:{s:{s:s}}, s:{s:s}, s:{s:s}}", "metadata", "labels", "app", "etcd", "spec", "nodeName", "m1",
+			 "status", "phase", phase);
+}
+
+static void a_pod_that_the_kubelet_has_rejected_does_not_hide_the_next(void **state)
+{
+	auto_json json_t *list = json_pack("{s:[oo]}", "items", etcd_in("Failed"), etcd_in("Succeeded"));
+	json_t *running = etcd_in("Running");
+
+	(void)state;
+	assert_null(hosted_pod_on(list, HOSTED_ETCD, &host));
+	json_array_append_new(json_object_get(list, "items"), running);
+	assert_ptr_equal(hosted_pod_on(list, HOSTED_ETCD, &host), running);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -131,6 +148,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(no_container_of_the_plane_is_root_or_has_a_token, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(only_a_key_that_is_read_once_restarts_a_pod, set_up, tear_down),
 		cmocka_unit_test(any_path_survives_a_secret),
+		cmocka_unit_test(a_pod_that_the_kubelet_has_rejected_does_not_hide_the_next),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
