@@ -116,7 +116,7 @@ static bool has_seen_any(const struct run *run)
 
 static enum err_kind verdict(const struct run *run)
 {
-	if (!has_seen_any(run) && !(run->hosts && has_seen_any(run->hosts)))
+	if (!has_seen_any(run->hosts && !run->n ? run->hosts : run))
 		return ERR_CONNECT;
 	return problem_count(run) ? ERR_FAILED : ERR_NONE;
 }
