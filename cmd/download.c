@@ -16,8 +16,8 @@ struct download_opts {
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct download_opts, request.version, 0, "kubernetes-version", "VERSION",
-		"such as 1.34 or v1.34.3 (default: kubernetesVersion, or else the newest supported "
-		"one)"),
+		"such as 1.34 or v1.34.3 (default: kubernetesVersion, also that of a hosted "
+		"cluster's hosts, or else the newest supported one)"),
 	OPT_STR(struct download_opts, request.system, 0, "system", "NAME",
 		"the nodes' system, such as debian-13, ubuntu-24.04 or rocky-9 (default: "
 		"download.system, "
