@@ -12,6 +12,7 @@
 #define FILE_MAX (4 << 20)
 #define ONLY_STRICT 10 /* exit statuses of the script */
 #define REFUSED 11
+#define NOT_INSTALLED 12
 
 static const char *wanted_version(const struct preflight_judge *j, const char *in_file)
 {
@@ -69,9 +70,9 @@ static int complete(const struct preflight_judge *j, const struct buf *text, str
 	return render_init(c, &in, out, err);
 }
 
-/* Returns 1 if kubeadm has failed because of this machine. */
+/* Sets *why_not if kubeadm cannot judge on this machine. */
 static int ask(const struct preflight_judge *j, const struct buf *text,
-	       struct kubeadm_report *report, struct err *err)
+	       struct kubeadm_report *report, char **why_not, struct err *err)
 {
 	const struct remote_var vars[] = { { "program", j->program },
 					   { "config", buf_str(text) },
@@ -84,11 +85,17 @@ static int ask(const struct preflight_judge *j, const struct buf *text,
 
 	if (remote_run(j->remote, &cmd, &res, err) < 0)
 		return err_wrap(err, "%s", j->program);
+	if (res.status == NOT_INSTALLED) { /* in a dry run of --install */
+		*why_not = strs_copy("it is not installed");
+		return 0;
+	}
 	if (res.status && res.status != ONLY_STRICT && res.status != REFUSED)
 		return err_set(err, ERR_FAILED,
 			       "'%s config validate' has crashed; check that program", j->program);
-	if (strstr(buf_str(&res.err), "unable to select an IP from default routes"))
-		return 1;
+	if (strstr(buf_str(&res.err), "unable to select an IP from default routes")) {
+		*why_not = strs_copy("it finds no address on this machine's default route");
+		return 0;
+	}
 	/* it has not seen all of a completed file, so hactl's own errors stay */
 	if (res.status || !j->inv)
 		kubeadm_add_verdict(report, j->release, res.status ? buf_str(&res.err) : NULL,
@@ -105,11 +112,9 @@ int preflight_judge(const struct preflight_judge *j, const struct buf *text,
 	*why_not = find_obstacle(j, report);
 	if (!*why_not && j->inv && complete(j, text, &completed, &unfit) < 0)
 		*why_not = strs_copy("hactl cannot complete the file");
-	int rc = *why_not ? 0 : ask(j, j->inv ? &completed : text, report, err);
-
-	if (rc > 0)
-		*why_not = strs_copy("it finds no address on this machine's default route");
-	return rc < 0 ? -1 : 0;
+	if (*why_not)
+		return 0;
+	return ask(j, j->inv ? &completed : text, report, why_not, err);
 }
 
 /* Only what this node's kubeadm refuses is a problem: hactl's own rules are those of one release.
