@@ -208,13 +208,20 @@ static char *etcd_version(const struct strs *images)
 	return NULL;
 }
 
+static struct kit_login etcd_login(const struct download *d)
+{
+	return (struct kit_login){ "download.etcdLoginFile",
+				   d->run->inv->download.etcd_login_file };
+}
+
 static int find_sum(struct download *d, const char *release, const char *file, char sum[65],
 		    struct err *err)
 {
 	auto_free char *url = buf_text("%s/SHA256SUMS", release),
 		       *path = buf_text("%s/sums", d->work), *end = buf_text("  %s\n", file);
 	struct node_bar bar = { .node = &d->run->all, .step = "download", .name = "SHA256SUMS" };
-	const struct kit_fetch fetch = { url, NULL, SUMS_MAX, node_show_bar, &bar };
+	const struct kit_fetch fetch = { url,  NULL,          SUMS_MAX, node_show_bar,
+					 &bar, etcd_login(d), NULL };
 	auto_buf struct buf sums = BUF_INIT;
 	const char *at;
 
@@ -246,5 +253,8 @@ int download_etcd(struct download *d, struct err *err)
 		return 0;
 	if (find_sum(d, release, file, sum, err) < 0)
 		return -1;
-	return download_file(d, &(struct download_file){ KIT_ETCD, file, path, url, sum, 0 }, err);
+	return download_file(d,
+			     &(struct download_file){ KIT_ETCD, file, path, url, sum, 0,
+						      etcd_login(d) },
+			     err);
 }

@@ -40,11 +40,38 @@ static bool next_package(const char **at, struct package *p)
 	return true;
 }
 
+/* Returns the login of the mirror whose address is the longest beginning of url. */
+static struct kit_login login_for(const struct inventory *inv, const char *url)
+{
+	const struct inv_mirror *mirrors[] = { &inv->mirrors.kubernetes, &inv->mirrors.containerd,
+					       &inv->download.packages };
+	static const char *const fields[] = { "mirrors.kubernetes.loginFile",
+					      "mirrors.containerd.loginFile",
+					      "download.loginFile" };
+	static const char *const paths[] = { "/core", "/linux/", "/" };
+	struct kit_login login = { "its mirror's loginFile", NULL };
+	size_t longest = 0;
+
+	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+		auto_free char *top = buf_text("%s%s", mirrors[i]->url ?: "", paths[i]);
+
+		if (strlen(top) > longest && !strncmp(url, top, strlen(top))) {
+			login = (struct kit_login){ fields[i], mirrors[i]->login_file };
+			longest = strlen(top);
+		}
+	}
+	return login;
+}
+
 static int add_package(struct download *d, const struct package *p, struct err *err)
 {
-	const struct download_file f = {
-		KIT_PACKAGE, p->name, p->path, p->url, p->sha256, p->size
-	};
+	const struct download_file f = { KIT_PACKAGE,
+					 p->name,
+					 p->path,
+					 p->url,
+					 p->sha256,
+					 p->size,
+					 login_for(d->run->inv, p->url) };
 
 	return p->size ? download_file(d, &f, err) :
 			 kit_add(d->kit, KIT_PACKAGE, p->name, p->path, NULL, err);

@@ -3,6 +3,7 @@
 #define DOWNLOAD_PARTS_H
 
 #include "download/download.h"
+#include "kit/fetch.h"
 #include "kit/kit.h"
 #include "machine/machine.h"
 
@@ -33,6 +34,7 @@ struct download_file {
 	enum kit_kind kind;
 	const char *name, *path, *url, *sha256;
 	int64_t size; /* 0 if it is not known */
+	struct kit_login login;
 };
 /* Adds it to the kit, and downloads it unless it is there. */
 int download_file(struct download *d, const struct download_file *f, struct err *err) MUST_CHECK;

@@ -56,19 +56,22 @@ struct inv_addon {
 	const char *manifest, *chart; /* resolved paths, or URLs */
 	const char *repository;       /* URL; chart is then a name in it */
 	const char *version, *sha256;
-	const char *space;  /* for objects without a namespace */
-	const char *values; /* resolved path */
+	const char *space;      /* for objects without a namespace */
+	const char *values;     /* resolved path */
+	const char *login_file; /* resolved path, or NULL */
 };
 
 struct inv_mirror {
-	const char *url; /* without a final slash; NULL for the public address */
-	const char *key; /* resolved path; NULL for the publisher's */
+	const char *url;        /* without a final slash; NULL for the public address */
+	const char *key;        /* resolved path; NULL for the publisher's */
+	const char *login_file; /* resolved path, or NULL */
 };
 
 struct inv_registry {
 	const char *name; /* "registry.k8s.io" */
 	const char *url;
-	const char *ca; /* resolved path, or NULL */
+	const char *ca;         /* resolved path, or NULL */
+	const char *login_file; /* resolved path, or NULL */
 };
 
 enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
@@ -97,9 +100,10 @@ struct inventory {
 		struct strs except;
 	} proxy;
 	struct {
-		const char *system, *arch;  /* NULL for this machine's */
-		struct inv_mirror packages; /* of the distribution */
-		const char *etcd;           /* URL of its releases; NULL for the public one */
+		const char *system, *arch;   /* NULL for this machine's */
+		struct inv_mirror packages;  /* of the distribution */
+		const char *etcd;            /* URL of its releases; NULL for the public one */
+		const char *etcd_login_file; /* resolved path, or NULL */
 	} download;
 	const char *containerd_config; /* resolved path, or NULL */
 	struct inv_ssh ssh;            /* of the cluster; each node's ssh includes it */
@@ -160,6 +164,9 @@ int inventory_need_machines(const struct inventory *inv, struct err *err) MUST_C
 
 bool inventory_has_plugin(const struct inventory *inv);
 bool inventory_is_url(const char *place);
+/* Appends the "USER:PASSWORD" of a loginFile, or nothing if path is NULL. field is for messages. */
+int inventory_read_login(const char *field, const char *path, struct buf *login, struct err *err)
+	MUST_CHECK;
 
 /* Refuses settings that work only for a cluster that exists. */
 int inventory_check_new_cluster(const struct inventory *inv, struct err *err) MUST_CHECK;

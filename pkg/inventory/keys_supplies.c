@@ -75,6 +75,9 @@ static const struct inv_rule exception_rule = {
 static const struct inv_rule registry_rule = { "a registry such as registry.k8s.io", NULL,
 					       is_registry };
 
+#define LOGIN_KEY(field, place, server) \
+	{ .name = (field), .type = INV_PATH, .offset = (place), .rule = &inv_path_rule, .example = "~/.config/hactl/login", .otherwise = "none", .help = "A file with one line USER:PASSWORD, for " server "." }
+
 static const char *const plugins[] = { "flannel", "calico", "cilium", "none", NULL };
 
 /* Offsets in struct inv_addon. */
@@ -112,6 +115,8 @@ const struct inv_key inv_plugin_keys[] = {
 	  .offset = offsetof(struct inv_addon, values),
 	  .rule = &inv_path_rule,
 	  .help = "A file with values for the chart. They override those that hactl sets." },
+	LOGIN_KEY("loginFile", offsetof(struct inv_addon, login_file),
+		  "the URL of your manifest or chart"),
 	{ .type = INV_END },
 };
 
@@ -162,6 +167,8 @@ const struct inv_key inv_addon_keys[] = {
 	  .offset = offsetof(struct inv_addon, values),
 	  .rule = &inv_path_rule,
 	  .help = "A file with values for the chart." },
+	LOGIN_KEY("loginFile", offsetof(struct inv_addon, login_file),
+		  "the server of the manifest or chart"),
 	{ .type = INV_END },
 };
 
@@ -181,6 +188,7 @@ static const struct inv_key package_keys[] = {
 	  .example = "mirror.asc",
 	  .otherwise = "the key on the server, which must have the publisher's fingerprint",
 	  .help = "A file with the OpenPGP key that signs the packages there." },
+	LOGIN_KEY("loginFile", offsetof(struct inv_mirror, login_file), "that server"),
 	{ .type = INV_END },
 };
 
@@ -196,7 +204,7 @@ static const struct inv_key registry_keys[] = {
 	{ .name = "url",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inv_registry, url),
-	  .required = true,
+	  .otherwise = "with loginFile, the registry itself",
 	  .rule = &address_rule,
 	  .example = "https://mirror.example.com:5000",
 	  .help = "The server that containerd asks instead. A path in it is used in the place of "
@@ -207,6 +215,7 @@ static const struct inv_key registry_keys[] = {
 	  .rule = &inv_path_rule,
 	  .otherwise = "the node's own CAs",
 	  .help = "A file with the CA certificate of that server." },
+	LOGIN_KEY("loginFile", offsetof(struct inv_registry, login_file), "that server"),
 	{ .type = INV_END },
 };
 
@@ -310,6 +319,8 @@ const struct inv_key inv_download_keys[] = {
 	  .example = "distribution.asc",
 	  .otherwise = "the distribution's keys on this machine",
 	  .help = "A file with the OpenPGP key that signs those packages." },
+	LOGIN_KEY("loginFile", offsetof(struct inventory, download.packages.login_file),
+		  "that mirror"),
 	{ .name = "etcd",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, download.etcd),
@@ -317,5 +328,7 @@ const struct inv_key inv_download_keys[] = {
 	  .example = "https://mirror.example.com/etcd",
 	  .otherwise = "the public address",
 	  .help = "A mirror of etcd's releases, with paths such as /v3.6.5/SHA256SUMS." },
+	LOGIN_KEY("etcdLoginFile", offsetof(struct inventory, download.etcd_login_file),
+		  "that mirror"),
 	{ .type = INV_END },
 };

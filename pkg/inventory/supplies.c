@@ -29,6 +29,8 @@ static const char *source_fault(const struct inv_addon *a)
 		return "use either manifest or chart, not both";
 	if (a->manifest && (a->values || a->repository || is_oci))
 		return "values, repository and oci:// are for a chart, not for a manifest";
+	if (a->login_file && !a->repository && !(place && inventory_is_url(place)))
+		return "loginFile is for a server; remove it, or set manifest or chart to a URL";
 	if ((is_oci || a->repository) && !a->version)
 		return "field 'version' is missing; a chart from a repository needs it";
 	if ((is_oci || a->repository) && a->sha256)
@@ -46,7 +48,8 @@ static const char *plugin_fault(const struct inventory *inv)
 	bool is_cilium = p->name && !strcmp(p->name, "cilium");
 
 	if (!inventory_has_plugin(inv))
-		return p->manifest || p->chart || p->version || p->sha256 || p->values ?
+		return p->manifest || p->chart || p->version || p->sha256 || p->values ||
+				       p->login_file ?
 			       "set name to flannel, calico or cilium, or set only manifest or "
 			       "chart" :
 			       NULL;
@@ -93,6 +96,15 @@ static int read_registries(struct inv_reader *r, const struct yaml_node *y, stru
 			   struct err *err)
 {
 	for (struct inv_registry *m = inv->mirrors.registries; y; m++, y = y->next) {
+		const char *host = strcmp(m->name, "docker.io") ? m->name : "registry-1.docker.io";
+
+		if (!m->url && !m->login_file)
+			return yaml_error(r->stream, y, err,
+					  "field 'url' is missing; set it to a mirror of %s, or "
+					  "set loginFile",
+					  m->name);
+		if (!m->url)
+			m->url = keep(r, buf_text("https://%s", host));
 		trim_slashes(r, &m->url);
 		for (const struct inv_registry *earlier = inv->mirrors.registries; earlier < m;
 		     earlier++)
@@ -108,6 +120,31 @@ static const struct yaml_node *first_item(const struct yaml_node *root, const ch
 	const struct yaml_node *list = yaml_find(root, path);
 
 	return list ? list->child : NULL;
+}
+
+/* Without its mirror, a login would go to the public server. */
+static int check_logins(const struct inv_reader *r, const struct yaml_node *root,
+			const struct inventory *inv, struct err *err)
+{
+	const struct {
+		const char *field, *file, *url_field, *url;
+	} all[] = {
+		{ "mirrors.kubernetes.loginFile", inv->mirrors.kubernetes.login_file, "url",
+		  inv->mirrors.kubernetes.url },
+		{ "mirrors.containerd.loginFile", inv->mirrors.containerd.login_file, "url",
+		  inv->mirrors.containerd.url },
+		{ "download.loginFile", inv->download.packages.login_file, "url",
+		  inv->download.packages.url },
+		{ "download.etcdLoginFile", inv->download.etcd_login_file, "etcd",
+		  inv->download.etcd },
+	};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (all[i].file && !all[i].url)
+			return yaml_error(r->stream, yaml_find(root, all[i].field) ?: root, err,
+					  "%s is for a mirror; set %s beside it", all[i].field,
+					  all[i].url_field);
+	return 0;
 }
 
 int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
@@ -126,7 +163,8 @@ int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct
 	trim_slashes(r, &inv->mirrors.containerd.url);
 	trim_slashes(r, &inv->download.packages.url);
 	trim_slashes(r, &inv->download.etcd);
-	if (read_addons(r, first_item(root, "addons"), inv, err) < 0)
+	if (check_logins(r, root, inv, err) < 0 ||
+	    read_addons(r, first_item(root, "addons"), inv, err) < 0)
 		return -1;
 	return read_registries(r, first_item(root, "mirrors.registries"), inv, err);
 }

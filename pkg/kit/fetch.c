@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "http/compat.h"
+#include "inventory/inventory.h"
 #include "pki/pki.h"
 
 #define SILENCE_S 20L
@@ -20,6 +21,7 @@
 
 struct download {
 	const struct kit_fetch *f;
+	const char *login; /* "USER:PASSWORD", or NULL */
 	int fd;
 	int64_t size; /* of the file so far */
 	bool is_too_large;
@@ -57,6 +59,16 @@ static int is_stopped(void *arg, curl_off_t total, curl_off_t got, curl_off_t to
 	return !continues(arg);
 }
 
+/* libcurl drops it when a redirect leads to another server. */
+static void log_in(CURL *c, const char *login)
+{
+	size_t len = strcspn(login, ":");
+	auto_free char *user = MUST(strndup(login, len));
+
+	curl_easy_setopt(c, CURLOPT_USERNAME, user);
+	curl_easy_setopt(c, CURLOPT_PASSWORD, login + len + 1);
+}
+
 static CURLcode get(struct download *d)
 {
 	CURL *c = MUST(curl_easy_init());
@@ -79,6 +91,8 @@ static CURLcode get(struct download *d)
 	curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, is_stopped);
 	curl_easy_setopt(c, CURLOPT_XFERINFODATA, d);
 	curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L);
+	if (d->login)
+		log_in(c, d->login);
 	code = curl_easy_perform(c);
 	curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &d->status);
 	curl_easy_getinfo(c, CURLINFO_RETRY_AFTER, &d->retry_s);
@@ -143,6 +157,10 @@ static int explain(const struct download *d, CURLcode code, const char *path, st
 			       (long long)d->f->max);
 	if (d->write_errno)
 		return errno = d->write_errno, err_errno(err, "cannot write %s", path);
+	if (d->status == 401 || d->status == 403)
+		return err_set(err, ERR_FAILED,
+			       "cannot download %s: %s; check the address, and %s %s", url, d->text,
+			       d->login ? "the login in" : "set", d->f->login.field);
 	return err_set(err, ERR_FAILED,
 		       "cannot download %s: %s; check the address and this machine's https_proxy",
 		       url, *d->text ? d->text : curl_easy_strerror(code));
@@ -159,6 +177,8 @@ static int complete(struct download *d, const char *path, char has[65], struct e
 {
 	CURLcode code = get_patiently(d);
 
+	if (d->f->status)
+		*d->f->status = d->status;
 	if (code != CURLE_OK)
 		return explain(d, code, path, err);
 	if (pki_sha256_file_hex(d->fd, d->size, has, err) < 0)
@@ -166,12 +186,12 @@ static int complete(struct download *d, const char *path, char has[65], struct e
 	return !d->f->sha256 || !strcmp(has, d->f->sha256);
 }
 
-int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err)
+static int fetch_as(const struct kit_fetch *f, const char *login, const char *path, struct err *err)
 {
 	auto_free char *part = buf_text("%s.part", path);
 	auto_close int fd = open(
 		part, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC | (f->sha256 ? 0 : O_TRUNC), 0644);
-	struct download d = { .f = f, .fd = fd, .size = lseek(fd, 0, SEEK_END) };
+	struct download d = { .f = f, .login = login, .fd = fd, .size = lseek(fd, 0, SEEK_END) };
 	bool was_begun = d.size > 0;
 	char has[65] = "";
 	int rc;
@@ -190,6 +210,15 @@ int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err)
 	return rc < 0 ? -1 : wrong_sum(f->url, has, f->sha256, err);
 }
 
+int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err)
+{
+	auto_wipe struct buf login = BUF_INIT;
+
+	if (inventory_read_login(f->login.field, f->login.file, &login, err) < 0)
+		return -1;
+	return fetch_as(f, login.data, path, err);
+}
+
 int kit_check_sum(const char *name, const struct buf *data, const char *sha256, struct err *err)
 {
 	char has[65];
@@ -206,7 +235,9 @@ static bool is_running(void *stop, int64_t done)
 
 char *kit_fetch_cached(const char *url, const char *sha256, const int *stop, struct err *err)
 {
-	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop };
+	const struct kit_fetch f = { url,        sha256,       KIT_FILE_MAX,
+				     is_running, (void *)stop, { "its loginFile", NULL },
+				     NULL };
 	const char *home = getenv("XDG_CACHE_HOME");
 	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL),
 		       *path = buf_text("%s/hactl/%s", base, sha256);

@@ -8,6 +8,11 @@
 
 #define KIT_FILE_MAX (64 << 20) /* of a manifest or a chart */
 
+struct kit_login {
+	const char *field; /* of hactl.yaml */
+	const char *file;  /* its value; may be NULL */
+};
+
 struct kit_fetch {
 	const char *url;
 	const char *sha256; /* NULL only for a list of checksums */
@@ -15,6 +20,8 @@ struct kit_fetch {
 	/* Hears how much is there. Returns false to stop. */
 	bool (*on_progress)(void *ctx, int64_t done);
 	void *ctx;
+	struct kit_login login; /* only for the URL's own scheme, host and port */
+	long *status;           /* gets the last HTTP status, or 0; may be NULL */
 };
 
 /* Writes path, which exists only once it has the right checksum. Continues what an earlier call has
