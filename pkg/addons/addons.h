@@ -11,6 +11,8 @@ int addons_load(struct run *r, struct err *err);
 int addons_check_kubectl(struct run *r, struct err *err);
 /* Sets r->changed_plugin. */
 int addons_install_plugin(struct run *r, struct err *err);
+/* Applies what the plugin still needs once the nodes have joined, before they can be Ready. */
+int addons_start_plugin(struct run *r, struct err *err);
 int addons_install_others(struct run *r, struct err *err);
 void addons_free(struct run *r);
 

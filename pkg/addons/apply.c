@@ -178,6 +178,17 @@ static int check_addon(struct node *all, struct err *err)
 	return !missing.n;
 }
 
+static char *path_of(const json_t *workload)
+{
+	auto_free char *space = kube_path("/apis/apps/v1/namespaces/",
+					  json_find_text(workload, "metadata.namespace")),
+		       *list = buf_text("%s/%s/", space,
+					addon_is(workload, "DaemonSet") ? "daemonsets" :
+									  "deployments");
+
+	return kube_path(list, json_find_text(workload, "metadata.name"));
+}
+
 char *addon_workload(const struct addon *a)
 {
 	json_t *object, *found = NULL;
@@ -186,13 +197,21 @@ char *addon_workload(const struct addon *a)
 		if ((addon_is(object, "DaemonSet") && !addon_is(found, "DaemonSet")) ||
 		    (addon_is(object, "Deployment") && !found))
 			found = object;
-	auto_free char *space = kube_path("/apis/apps/v1/namespaces/",
-					  json_find_text(found, "metadata.namespace")),
-		       *list = buf_text("%s/%s/", space,
-					addon_is(found, "DaemonSet") ? "daemonsets" :
-								       "deployments");
+	return found ? path_of(found) : strs_copy("");
+}
 
-	return found ? kube_path(list, json_find_text(found, "metadata.name")) : strs_copy("");
+bool addon_has_workload(const struct addon *a, const char *path)
+{
+	json_t *object;
+
+	JSON_EACH(object, a->objects) {
+		auto_free char *own = path_of(object);
+
+		if ((addon_is(object, "DaemonSet") || addon_is(object, "Deployment")) &&
+		    !strcmp(own, path))
+			return true;
+	}
+	return false;
 }
 
 static int record(struct kube *k, const struct addon *a, struct err *err)
@@ -234,6 +253,12 @@ static char *first_error(const struct buf *said)
 	return text;
 }
 
+static bool lacks_definition(const struct remote_result *res)
+{
+	return strstr(buf_str(&res->err), "no matches for kind") ||
+	       strstr(buf_str(&res->err), "could not find the requested resource");
+}
+
 static int explain(const struct addons *all, const struct remote_result *res, struct err *err)
 {
 	auto_json json_t *refused = unnamed(all->due, &res->out);
@@ -245,9 +270,12 @@ static int explain(const struct addons *all, const struct remote_result *res, st
 
 	return err_set(
 		err, ERR_REMOTE,
-		"cannot install %s: %.500s; applied %zu of its %zu objects, but not: %.300s%s",
+		"cannot install %s: %.500s; applied %zu of its %zu objects, but not: %.300s%s%s",
 		all->current->name, why, count - left.n, count, names,
-		strlen(names) > 300 ? "..." : "");
+		strlen(names) > 300 ? "..." : "",
+		lacks_definition(res) ? "; check the order of the files, and the operator's pod "
+					"with 'kubectl get pods -A'" :
+					"");
 }
 
 static bool may_pass(const struct remote_result *res)
@@ -262,28 +290,95 @@ static bool may_pass(const struct remote_result *res)
 	return false;
 }
 
+static int send_objects(struct node *n, const json_t *objects, struct remote_result *res,
+			struct err *err)
+{
+	auto_wipe struct buf first = BUF_INIT, rest = BUF_INIT;
+
+	write_objects(objects, first_only, &first);
+	write_objects(objects, rest_only, &rest);
+	const struct remote_file files[] = { { STAGE "first", buf_str(&first), first.len, 0600 },
+					     { STAGE "rest", buf_str(&rest), rest.len, 0600 } };
+
+	remote_result_release(res);
+	if (remote_put(n->remote, files, 2, NULL, err) < 0)
+		return -1;
+	return run_kubectl(n, "apply", "", res, err);
+}
+
+/* Returns whether a Deployment comes before this place in the current addon, or in an earlier one.
+ * An operator may define its resources only when it starts. */
+static bool follows_operator(const struct addons *all, size_t end)
+{
+	for (const struct addon *a = all->v; a < all->current; a++)
+		if (addon_has(a->objects, "Deployment"))
+			return true;
+	for (size_t i = 0; i < end; i++)
+		if (addon_is(json_array_get(all->current->objects, i), "Deployment"))
+			return true;
+	return false;
+}
+
+static int apply_objects(struct run *r, const json_t *objects, bool awaits_operator,
+			 struct err *err)
+{
+	struct clock_poll api = run_poll(r, TRIES_MS, 3000),
+			  start = run_poll(r, r->inv->timeouts.ready_ms, 3000);
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	int waits = 0;
+
+	while (send_objects(addon_find_node(r), objects, &res, err) == 0) {
+		bool is_early = awaits_operator && lacks_definition(&res);
+
+		if (!res.status)
+			return 0;
+		if (is_early && !waits++)
+			run_note(&r->all,
+				 "waiting for an operator to define the custom resources of %s",
+				 r->addons->current->name);
+		if (!(is_early || may_pass(&res)) || !run_pause(r, waits ? &start : &api))
+			return explain(r->addons, &res, err);
+	}
+	return -1;
+}
+
+/* Applies what is due of the objects from start to before end, and takes it off that list. */
+static int apply_file(struct run *r, size_t start, size_t end, struct err *err)
+{
+	struct addons *all = r->addons;
+	auto_json json_t *now = MUST(json_array()), *later = MUST(json_array());
+	bool is_for_plugin = all->current < all->v + addons_count_early(all);
+	size_t n = 0;
+
+	for (size_t i = start; i < json_array_size(all->current->objects); i++)
+		if (json_array_get(all->current->objects, i) == json_array_get(all->due, n))
+			json_array_append(i < end ? now : later, json_array_get(all->due, n++));
+	if (!json_array_size(now))
+		return 0;
+	r->changed_plugin |= is_for_plugin;
+	if (apply_objects(r, now,
+			  is_for_plugin && addon_has_custom(now) && follows_operator(all, end),
+			  err) < 0)
+		return -1;
+	json_decref(all->due);
+	all->due = TAKE(later);
+	return 0;
+}
+
 static int apply_addon(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
 	const struct addon *a = r->addons->current;
-	struct clock_poll poll = run_poll(r, TRIES_MS, 3000);
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_wipe struct buf first = BUF_INIT, rest = BUF_INIT;
-	struct node *n = addon_find_node(r);
+	size_t start = 0;
 
-	r->changed_plugin |= a->is_plugin;
-	write_objects(r->addons->due, first_only, &first);
-	write_objects(r->addons->due, rest_only, &rest);
-	const struct remote_file files[] = { { STAGE "first", buf_str(&first), first.len, 0600 },
-					     { STAGE "rest", buf_str(&rest), rest.len, 0600 } };
-
-	do {
-		remote_result_release(&res);
-		if (remote_put(n->remote, files, 2, NULL, err) < 0 ||
-		    run_kubectl(n, "apply", "", &res, err) < 0)
+	for (size_t i = 0; i < a->inv->nmanifests; i++) {
+		if (apply_file(r, start, a->starts[i], err) < 0)
 			return -1;
-	} while (res.status && may_pass(&res) && run_pause(r, &poll));
-	return res.status ? explain(r->addons, &res, err) : record(r->now->api, a, err);
+		start = a->starts[i];
+	}
+	if (apply_file(r, start, json_array_size(a->objects), err) < 0)
+		return -1;
+	return record(r->now->api, a, err);
 }
 
 static int install(struct run *r, const struct addon *a, struct err *err)
@@ -305,21 +400,43 @@ static int install(struct run *r, const struct addon *a, struct err *err)
 	return rc;
 }
 
+static int install_range(struct run *r, const char *phase, size_t start, size_t end,
+			 struct err *err)
+{
+	if (start < end)
+		run_phase(r, phase);
+	for (size_t i = start; i < end; i++)
+		if (install(r, &r->addons->v[i], err) < 0)
+			return -1;
+	return 0;
+}
+
+/* A hosted cluster has no node for an operator until its workers have joined. */
+static size_t count_before_join(const struct run *r)
+{
+	const struct addon *first = r->addons->v;
+
+	return first->is_plugin && !(r->hosts && addon_has_custom(first->objects));
+}
+
 int addons_install_plugin(struct run *r, struct err *err)
 {
-	if (!r->addons || !r->addons->v->is_plugin)
+	if (!r->addons)
 		return 0;
-	run_phase(r, "network-plugin");
-	return install(r, r->addons->v, err);
+	return install_range(r, "network-plugin", 0, count_before_join(r), err);
+}
+
+int addons_start_plugin(struct run *r, struct err *err)
+{
+	if (!r->addons)
+		return 0;
+	return install_range(r, "network-plugin", count_before_join(r),
+			     addons_count_early(r->addons), err);
 }
 
 int addons_install_others(struct run *r, struct err *err)
 {
-	if (!r->addons || !r->inv->naddons)
+	if (!r->addons)
 		return 0;
-	run_phase(r, "addons");
-	for (const struct addon *a = r->addons->v; a < r->addons->v + r->addons->n; a++)
-		if (!a->is_plugin && install(r, a, err) < 0)
-			return -1;
-	return 0;
+	return install_range(r, "addons", addons_count_early(r->addons), r->addons->n, err);
 }

@@ -31,13 +31,13 @@ static bool is_from_hactl(const json_t *workload)
 }
 
 /* Also finds one that hactl has installed, and that has not reached the nodes. */
-static int check_earlier_plugin(struct run *r, struct err *err)
+static int check_earlier_plugin(struct run *r, const struct addon *plugin, struct err *err)
 {
 	auto_buf struct buf path = BUF_INIT;
 	int rc = kube_config_map(r->now->api, ADDON_RECORD, ADDON_WORKLOAD, &path, err);
 
 	rc = rc > 0 ? exists(r->now->api, buf_str(&path), err) : rc;
-	if (rc > 0)
+	if (rc > 0 && !addon_has_workload(plugin, path.data))
 		PROBLEM(&r->all, "earlier-plugin",
 			"the cluster has another network plugin than that of %s: %s\n"
 			"set networkPlugin to that one again, or first delete it with kubectl",
@@ -74,7 +74,7 @@ static int check_only_plugin(struct run *r, const struct addon *plugin, struct e
 			"remove networkPlugin from %s to keep it",
 			strrchr(path, '/') + 1, r->inv->path);
 	if (!runs && r->now->api)
-		runs = check_earlier_plugin(r, err);
+		runs = check_earlier_plugin(r, plugin, err);
 	if (!runs && (*path || !digest.len))
 		check_configurations(r, digest.len || !r->now->api ? plugin->inv->name : NULL);
 	return runs < 0 ? -1 : problem_count(r) ? problem_stop(r, err) : 0;
@@ -84,6 +84,7 @@ static int check_images(const struct kit *k, const struct addon *a, struct err *
 {
 	auto_strs struct strs images = STRS_INIT;
 
+	strs_add_all(&images, &a->inv->images);
 	addon_list_images(a->objects, &images);
 	for (size_t i = 0; i < images.n; i++) {
 		auto_free char *name = kit_image_name(images.v[i]),
@@ -167,6 +168,22 @@ int addons_load(struct run *r, struct err *err)
 	return run_step(&r->all, &step, err);
 }
 
+static void add_plugin_images(const struct run *r, struct strs *images)
+{
+	const struct addon *plugin = r->addons->v;
+	const struct strs *named = &r->inv->plugin.images;
+
+	for (size_t i = 0; i < named->n; i++)
+		if (!strs_has(images, named->v[i]))
+			strs_add(images, named->v[i]);
+	if (plugin->is_plugin && !named->n && addon_has(plugin->objects, "Deployment") &&
+	    !addon_has(plugin->objects, "DaemonSet"))
+		run_warn(&r->all,
+			 "cannot find the images that the operator of %s starts; list them in "
+			 "networkPlugin.images",
+			 plugin->name);
+}
+
 int addons_list_needs(struct run *r, const char *version, struct addons_needs *needs,
 		      struct err *err)
 {
@@ -179,6 +196,8 @@ int addons_list_needs(struct run *r, const char *version, struct addons_needs *n
 		rc = load(r, a, minor, err);
 		addon_list_images(a->objects, &needs->images);
 	}
+	if (rc == 0)
+		add_plugin_images(r, &needs->images);
 	addons_free(r);
 	return rc;
 }

@@ -192,29 +192,79 @@ static void set_digest(struct addon *a)
 	pki_sha256(all, strlen(all), a->digest);
 }
 
-int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
+static int add_objects(struct addon *a, const char *name, const struct buf *text, struct err *err)
+{
+	auto_json json_t *found = MUST(json_array());
+
+	if (!a->objects)
+		a->objects = MUST(json_array());
+	if (addon_parse(name, text, found, err) < 0)
+		return -1;
+	json_array_extend(a->objects, found);
+	return 0;
+}
+
+static int add_chart(const struct run *r, struct addon *a, const struct inv_addon *inv,
+		     const char *version, struct err *err)
 {
 	auto_wipe struct buf text = BUF_INIT, inputs = BUF_INIT, defaults = BUF_INIT;
-	auto_free char *url = NULL, *path = NULL;
-	struct inv_addon inv = *a->inv;
 	int rc;
 
-	if (a->is_plugin && (addons_find_plugin(&inv, &url, err) < 0 ||
-			     (inv.chart && addons_plugin_values(r, &defaults, err) < 0)))
+	if (a->is_plugin && addons_plugin_values(r, &defaults, err) < 0)
 		return -1;
-	rc = inv.chart ? render(r, &inv, version, &defaults, &inputs, &text, err) :
-			 read_place(r, inv.manifest, inv.sha256, &path, &text, err);
+	rc = render(r, inv, version, &defaults, &inputs, &text, err);
 	if (inputs.len)
 		pki_sha256(inputs.data, inputs.len, a->digest);
 	if (rc < 0)
 		return -1;
-	a->objects = MUST(json_array());
-	if (addon_parse(inv.chart ? "the output of helm" : inv.manifest, &text, a->objects, err) <
-		    0 ||
-	    (a->is_plugin && addons_adapt_plugin(r, a->objects, err) < 0))
+	return add_objects(a, "the output of helm", &text, err);
+}
+
+/* Extends the digest, for a manifest that follows a chart. */
+static int add_manifest(const struct run *r, struct addon *a, const struct inv_addon *file,
+			struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT;
+	auto_free char *path = NULL;
+
+	if (read_place(r, file->manifest, file->sha256, &path, &text, err) < 0 ||
+	    add_objects(a, file->manifest, &text, err) < 0)
+		return -1;
+	buf_puts(&text, a->digest);
+	pki_sha256(text.data, text.len, a->digest);
+	return 0;
+}
+
+static int add_files(const struct run *r, struct addon *a, const struct inv_addon *inv,
+		     const char *version, struct err *err)
+{
+	if (inv->manifest)
+		return add_manifest(r, a, inv, err);
+	if (inv->chart && add_chart(r, a, inv, version, err) < 0)
+		return -1;
+	for (size_t i = 0; i < inv->nmanifests; i++) {
+		a->starts[i] = json_array_size(a->objects);
+		if (add_manifest(r, a, &inv->manifests[i], err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
+{
+	auto_free char *url = NULL;
+	struct inv_addon inv = *a->inv;
+
+	if (a->is_plugin && addons_find_plugin(&inv, &url, err) < 0)
+		return -1;
+	if (add_files(r, a, &inv, version, err) < 0)
+		return -1;
+	if (a->is_plugin && addons_adapt_plugin(r, a->objects, err) < 0)
 		return -1;
 	fill_namespaces(a->objects, inv.space);
 	if (!inv.chart)
 		set_digest(a);
+	if (a->is_plugin)
+		addons_set_first_pools(a->inv, a->objects);
 	return 0;
 }

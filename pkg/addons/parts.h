@@ -11,6 +11,7 @@ struct addon {
 	const char *name; /* for messages */
 	json_t *objects;  /* as they are applied */
 	char digest[65];  /* changes with what the user asks for; a chart may render random keys */
+	size_t starts[INV_MANIFESTS_MAX]; /* in objects: of each of inv->manifests */
 };
 
 struct addons {
@@ -35,6 +36,7 @@ struct node *addon_find_node(const struct run *r);
 /* Returns the path in the API of its first DaemonSet or else Deployment, or "". The caller frees
  * it. */
 char *addon_workload(const struct addon *a);
+bool addon_has_workload(const struct addon *a, const char *path);
 
 /* ---- objects.c ---- */
 
@@ -52,6 +54,19 @@ bool addon_is(const json_t *object, const char *kind);
 int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
 	MUST_CHECK;
 
+/* ---- operator.c ---- */
+
+bool addon_has(const json_t *objects, const char *kind);
+bool addon_has_custom(const json_t *objects);
+/* Counts what is applied before the nodes are Ready: the plugin and, if it starts no pods on the
+ * nodes by itself, the addons up to the one that does. */
+size_t addons_count_early(const struct addons *all);
+/* Returns the object that configures Calico's operator, or NULL. Borrowed. */
+json_t *addon_find_installation(const json_t *objects);
+/* One of the subnets may be NULL. */
+void addon_adapt_installation(json_t *installation, const char *four, const char *six);
+bool addon_needs_nat(const char *subnet);
+
 /* ---- plugins.c ---- */
 
 /* Completes a copy of the plugin's fields with the file that its project publishes. The caller
@@ -61,5 +76,8 @@ int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err) MU
 int addons_plugin_values(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 /* Gives it the pod subnet, and keeps it off the VIP. */
 int addons_adapt_plugin(const struct run *r, json_t *objects, struct err *err) MUST_CHECK;
+/* Sets what Calico reads only when it creates its pools. Call it after the digest is set: these
+ * values are no reason to restart a running plugin. */
+void addons_set_first_pools(const struct inv_addon *plugin, json_t *objects);
 
 #endif

@@ -5,13 +5,26 @@
 #include "addons/parts.h"
 
 struct subnets {
-	char *four, *six; /* NULL if the cluster has none of that family */
+	char *four, *six;   /* NULL if the cluster has none of that family */
+	bool has_six_nodes; /* the first address of every node is IPv6 */
 };
 
 static void release_subnets(struct subnets *s)
 {
 	free(s->four);
 	free(s->six);
+}
+
+static bool has_six_nodes(const struct run *r)
+{
+	for (const struct node *n = r->nodes; r->n && n < r->nodes + r->n; n++) {
+		const struct kube_node *k = cluster_member(r, n->name);
+		const char *address = k && *k->internal_ip ? k->internal_ip : n->address;
+
+		if (address && *address && !strchr(address, ':'))
+			return false;
+	}
+	return r->n > 0;
 }
 
 static int find_subnets(const struct run *r, struct subnets *s, struct err *err)
@@ -26,6 +39,7 @@ static int find_subnets(const struct run *r, struct subnets *s, struct err *err)
 		if (*one && !*which)
 			*which = strs_copy(one);
 	}
+	s->has_six_nodes = s->six && has_six_nodes(r);
 	if (s->four || s->six)
 		return 0;
 	return err_set(err, ERR_CONFIG, "it needs a subnet for pods; %s",
@@ -76,6 +90,16 @@ static void offer_variable(json_t *env, const char *name, const char *value)
 		set_variable(env, name, value);
 }
 
+/* Returns false if the manifest has that variable. */
+static bool offer_host_address(json_t *env, const char *name)
+{
+	if (place_of(env, name) < json_array_size(env))
+		return false;
+	json_array_append_new(env, json_pack("{s:s, s:{s:{s:s}}}", "name", name, "valueFrom",
+					     "fieldRef", "fieldPath", "status.hostIP"));
+	return true;
+}
+
 /* Returns the data of the ConfigMap that has this key, or NULL. Borrowed. */
 static json_t *data_with(json_t *objects, const char *key)
 {
@@ -121,10 +145,9 @@ static int adapt_flannel(json_t *objects, const struct subnets *s, struct err *e
 	auto_free char *text = MUST(json_dumps(settings, JSON_INDENT(2)));
 
 	json_object_set_new(data, "net-conf.json", json_string(text));
-	if (place_of(env, "FLANNELD_IFACE") == json_array_size(env))
-		json_array_append_new(env, json_pack("{s:s, s:{s:{s:s}}}", "name", "FLANNELD_IFACE",
-						     "valueFrom", "fieldRef", "fieldPath",
-						     "status.hostIP"));
+	/* in dual stack, it finds the interface of an IPv6 address only by the public one */
+	if (offer_host_address(env, "FLANNELD_IFACE") && s->four && s->has_six_nodes)
+		offer_host_address(env, "FLANNELD_PUBLIC_IPV6");
 	return 0;
 }
 
@@ -145,10 +168,18 @@ static void assign_six(json_t *objects, const struct subnets *s)
 /* By default, Calico takes the first address that it finds, and an IPv6 VIP comes first. */
 static int adapt_calico(json_t *objects, const struct subnets *s, struct err *err)
 {
-	json_t *env = environment_of(objects, "calico-node");
+	json_t *env = environment_of(objects, "calico-node"),
+	       *installation = addon_find_installation(objects);
 
-	if (!env)
-		return lacks("DaemonSet with the container calico-node", err);
+	if (!env && !installation)
+		return err_set(err, ERR_CONFIG,
+			       "it has no DaemonSet with the container calico-node, and no "
+			       "Installation; list the operator's file and its custom resources in "
+			       "networkPlugin.manifests, or remove networkPlugin.name");
+	if (!env) {
+		addon_adapt_installation(installation, s->four, s->six);
+		return 0;
+	}
 	offer_variable(env, "IP_AUTODETECTION_METHOD", "kubernetes-internal-ip");
 	offer_variable(env, "IP6_AUTODETECTION_METHOD", "kubernetes-internal-ip");
 	if (s->four) {
@@ -164,6 +195,23 @@ static int adapt_calico(json_t *objects, const struct subnets *s, struct err *er
 	set_variable(env, "FELIX_IPV6SUPPORT", "true");
 	assign_six(objects, s);
 	return 0;
+}
+
+/* Calico's file sends packets bare within a subnet, and clouds drop those. */
+void addons_set_first_pools(const struct inv_addon *plugin, json_t *objects)
+{
+	if (!plugin->name || strcmp(plugin->name, "calico"))
+		return;
+	json_t *env = environment_of(objects, "calico-node");
+	const char *six = json_find_text(json_array_get(env, place_of(env, "CALICO_IPV6POOL_CIDR")),
+					 "value");
+
+	if (*six && addon_needs_nat(six))
+		offer_variable(env, "CALICO_IPV6POOL_NAT_OUTGOING", "true");
+	if (plugin->manifest || plugin->nmanifests)
+		return;
+	set_variable(env, "CALICO_IPV4POOL_VXLAN", "Always");
+	set_variable(env, "CALICO_IPV6POOL_VXLAN", "Always");
 }
 
 /* ---- the table ---- */
@@ -196,7 +244,7 @@ int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err)
 {
 	const struct plugin *p = known(plugin->name);
 
-	if (!p || plugin->manifest || plugin->chart)
+	if (!p || plugin->manifest || plugin->chart || (p->adapt && plugin->nmanifests))
 		return 0;
 	const char *version = plugin->version ? plugin->version + (*plugin->version == 'v') :
 						p->version;

@@ -19,7 +19,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_HOPS: return "word or list of words";
 	case INV_LABELS:
 	case INV_MAP: return k->has_short_form ? "word or map" : "map";
-	case INV_LIST: return "list of maps";
+	case INV_LIST: return k->has_short_form ? "list of words or maps" : "list of maps";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
 	case INV_RETIRED: return "no effect";
@@ -114,6 +114,7 @@ void inventory_markdown(FILE *out)
 /* ---- JSON schema ---- */
 
 static json_t *schema_object(const struct inv_key *keys);
+static json_t *schema_value(const struct inv_key *k);
 
 static json_t *schema_string(const struct inv_rule *rule)
 {
@@ -129,6 +130,13 @@ static json_t *schema_choices(const struct inv_key *k)
 	if (k->former)
 		json_array_append_new(list, json_string(k->former));
 	return json_pack("{s:o}", "enum", list);
+}
+
+static json_t *schema_map(const struct inv_key *k)
+{
+	if (!k->has_short_form)
+		return schema_object(k->keys);
+	return json_pack("{s:[o, o]}", "anyOf", schema_value(k->keys), schema_object(k->keys));
 }
 
 static json_t *schema_value(const struct inv_key *k)
@@ -157,13 +165,8 @@ static json_t *schema_value(const struct inv_key *k)
 	case INV_NODES:
 		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
 				 "items", schema_object(k->keys));
-	case INV_MAP:
-		if (k->has_short_form)
-			return json_pack("{s:[o, o]}", "anyOf", schema_value(k->keys),
-					 schema_object(k->keys));
-		return schema_object(k->keys);
-	case INV_LIST:
-		return json_pack("{s:s, s:o}", "type", "array", "items", schema_object(k->keys));
+	case INV_MAP: return schema_map(k);
+	case INV_LIST: return json_pack("{s:s, s:o}", "type", "array", "items", schema_map(k));
 	case INV_RETIRED: return json_pack("{s:b}", "deprecated", true);
 	default: return k->choices ? schema_choices(k) : schema_string(k->rule);
 	}

@@ -50,15 +50,21 @@ struct inv_node {
 	size_t ntaints;
 };
 
+#define INV_MANIFESTS_MAX 16
+
 /* Documents for the cluster: a manifest, or a Helm chart. */
 struct inv_addon {
 	const char *name;             /* of the network plugin: NULL for the user's own */
 	const char *manifest, *chart; /* resolved paths, or URLs */
 	const char *repository;       /* URL; chart is then a name in it */
 	const char *version, *sha256;
-	const char *space;      /* for objects without a namespace */
-	const char *values;     /* resolved path */
-	const char *login_file; /* resolved path, or NULL */
+	const char *space;           /* for objects without a namespace */
+	const char *values;          /* resolved path */
+	const char *login_file;      /* resolved path, or NULL */
+	struct inv_addon *manifests; /* of the plugin, in order: in place of manifest, or after
+					chart */
+	size_t nmanifests;
+	struct strs images; /* that the plugin's operator starts */
 };
 
 struct inv_mirror {

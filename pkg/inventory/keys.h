@@ -45,7 +45,7 @@ struct inv_key {
 	long min, max;              /* INV_INT; INV_DURATION in ms */
 	const struct inv_key *keys; /* of a map, or of each node in a list */
 	size_t size;                /* of an item of INV_LIST */
-	bool has_short_form;        /* INV_MAP: a single value stands for the first key */
+	bool has_short_form;        /* a single value stands for the first key of a map */
 	const char *like;           /* the key that documents the same keys, or NULL */
 	const char *example;        /* a value as written in the file */
 	const char *help;           /* full sentences */

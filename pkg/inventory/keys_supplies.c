@@ -81,6 +81,23 @@ static const struct inv_rule registry_rule = { "a registry such as registry.k8s.
 static const char *const plugins[] = { "flannel", "calico", "cilium", "none", NULL };
 
 /* Offsets in struct inv_addon. */
+static const struct inv_key manifest_keys[] = {
+	{ .name = "manifest",
+	  .type = INV_PATH,
+	  .offset = offsetof(struct inv_addon, manifest),
+	  .required = true,
+	  .rule = &inv_place_rule,
+	  .example = "operator.yaml",
+	  .help = "The file, as a path or a URL. A path can stand for the whole map." },
+	{ .name = "sha256",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inv_addon, sha256),
+	  .rule = &sum_rule,
+	  .help = "The file's checksum. A URL needs it." },
+	LOGIN_KEY("loginFile", offsetof(struct inv_addon, login_file), "that URL"),
+	{ .type = INV_END },
+};
+
 const struct inv_key inv_plugin_keys[] = {
 	{ .name = "name",
 	  .type = INV_STR,
@@ -100,6 +117,14 @@ const struct inv_key inv_plugin_keys[] = {
 	  .rule = &inv_place_rule,
 	  .otherwise = "the file that the plugin's project publishes",
 	  .help = "Your own manifest, as a path or a URL. For cilium, use chart." },
+	{ .name = "manifests",
+	  .type = INV_LIST,
+	  .offset = offsetof(struct inv_addon, manifests),
+	  .keys = manifest_keys,
+	  .size = sizeof(struct inv_addon),
+	  .has_short_form = true,
+	  .help = "Up to 16 files in place of manifest, or after a chart. hactl applies them in "
+		  "this order." },
 	{ .name = "chart",
 	  .type = INV_PATH,
 	  .offset = offsetof(struct inv_addon, chart),
@@ -115,6 +140,11 @@ const struct inv_key inv_plugin_keys[] = {
 	  .offset = offsetof(struct inv_addon, values),
 	  .rule = &inv_path_rule,
 	  .help = "A file with values for the chart. They override those that hactl sets." },
+	{ .name = "images",
+	  .type = INV_STRS,
+	  .offset = offsetof(struct inv_addon, images),
+	  .rule = &inv_image_rule,
+	  .help = "The images that the plugin's operator starts, for 'hactl download'." },
 	LOGIN_KEY("loginFile", offsetof(struct inv_addon, login_file),
 		  "the URL of your manifest or chart"),
 	{ .type = INV_END },

@@ -324,6 +324,8 @@ void inventory_release(struct inventory *inv)
 	}
 	free(inv->nodes);
 	free(inv->addons);
+	free(inv->plugin.manifests);
+	strs_release(&inv->plugin.images);
 	free(inv->mirrors.registries);
 	strs_release(&inv->proxy.except);
 	strs_release(&inv->kubeadm.ignore_preflight_errors);

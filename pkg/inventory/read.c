@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "base/near.h"
 #include "inventory/inventory.h"
 
 enum { STRING_MAX = 4096, HOPS_MAX = 8 };
@@ -35,7 +34,7 @@ static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
 
 	list_names(keys, &names);
 	all = strs_join(&names, ", ");
-	meant = near_match(key->value, (const char *const *)names.v);
+	meant = inv_meant_field(key->value, &names);
 	if (meant)
 		return yaml_error(r->stream, key, err, "unknown field '%s'; did you mean '%s'?",
 				  key->value, meant);
@@ -160,6 +159,9 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 		*value = k->choices[index];
 		return 0;
 	}
+	if (n->type == YAML_SEQ && k == find_key(inv_plugin_keys, "manifest"))
+		return yaml_error(r->stream, n, err,
+				  "manifest is one file; use manifests for several");
 	if (read_text(r, n, k->name, k->rule, k->secret, value, err) < 0)
 		return -1;
 	if (k->rule == &inv_place_rule && inventory_is_url(*value))
@@ -332,6 +334,17 @@ static int read_taints(struct inv_reader *r, const struct yaml_node *n, const st
 	return 0;
 }
 
+static int read_fields(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
+		       char *field, struct err *err)
+{
+	struct inv_key first = k->keys[0];
+
+	if (!k->has_short_form || n->type != YAML_SCALAR)
+		return inv_read_map(r, n, k->keys, field, err);
+	first.name = k->name;
+	return read_string(r, n, &first, (const char **)(field + first.offset), err);
+}
+
 struct list {
 	char *items;
 	size_t n;
@@ -343,25 +356,16 @@ static int read_list(struct inv_reader *r, const struct yaml_node *n, const stru
 	const struct yaml_node *item = n->child;
 	struct list l;
 
-	if (inv_count(r, n, k->name, "maps", &l.n, err) < 0)
+	if (inv_count(r, n, k->name, k->has_short_form ? "words or maps" : "maps", &l.n, err) < 0)
 		return -1;
 	l.items = MUST(calloc(l.n + 1, k->size));
 	memcpy(field, &l, sizeof(l));
 	for (char *at = l.items; item; item = item->next, at += k->size) {
 		inv_defaults(k->keys, at);
-		if (inv_read_map(r, item, k->keys, at, err) < 0)
+		if (read_fields(r, item, k, at, err) < 0)
 			return -1;
 	}
 	return 0;
-}
-
-static int read_short_form(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
-			   char *field, struct err *err)
-{
-	struct inv_key first = k->keys[0];
-
-	first.name = k->name;
-	return read_string(r, n, &first, (const char **)(field + first.offset), err);
 }
 
 static int read_value(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
@@ -386,10 +390,7 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	case INV_HOPS: return read_hops(r, n, k, (const char **)field, err);
 	case INV_LABELS: return read_labels(r, n, k, (struct strs *)field, err);
 	case INV_TAINTS: return read_taints(r, n, k, (struct inv_node *)field, err);
-	case INV_MAP:
-		if (k->has_short_form && n->type == YAML_SCALAR)
-			return read_short_form(r, n, k, field, err);
-		return inv_read_map(r, n, k->keys, field, err);
+	case INV_MAP: return read_fields(r, n, k, field, err);
 	case INV_LIST: return read_list(r, n, k, field, err);
 	case INV_NODES:
 	case INV_RETIRED: return 0;

@@ -63,4 +63,7 @@ void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
  * Returns false if nothing has changed. */
 bool inv_clean(const char *text, size_t len, struct buf *out);
 
+/* Returns the one of names that an unknown field most likely means, or NULL. */
+const char *inv_meant_field(const char *field, const struct strs *names);
+
 #endif

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/near.h"
 #include "inventory/read.h"
 
 bool inv_clean(const char *text, size_t len, struct buf *out)
@@ -25,6 +26,24 @@ bool inv_clean(const char *text, size_t len, struct buf *out)
 		}
 	}
 	return out->len != len || memcmp(buf_str(out), text, len) != 0;
+}
+
+const char *inv_meant_field(const char *field, const struct strs *names)
+{
+	static const struct {
+		const char *theirs, *ours;
+	} words[] = {
+		{ "noProxy", "except" },    { "no_proxy", "except" },    { "httpProxy", "url" },
+		{ "http_proxy", "url" },    { "httpsProxy", "url" },     { "https_proxy", "url" },
+		{ "repo", "repository" },   { "repoURL", "repository" }, { "valuesFile", "values" },
+		{ "files", "manifests" },   { "url", "manifest" },       { "checksum", "sha256" },
+		{ "cni", "networkPlugin" }, { "podCIDR", "podSubnet" },
+	};
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+		if (!strcasecmp(field, words[i].theirs) && strs_has(names, words[i].ours))
+			return words[i].ours;
+	return near_match(field, (const char *const *)names->v);
 }
 
 /* A word that begins with a line end also matches at the start of the text. */

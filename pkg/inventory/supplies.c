@@ -9,7 +9,7 @@ bool inventory_has_plugin(const struct inventory *inv)
 {
 	const struct inv_addon *p = &inv->plugin;
 
-	return p->name ? strcmp(p->name, "none") : p->manifest || p->chart;
+	return p->name ? strcmp(p->name, "none") : p->manifest || p->nmanifests || p->chart;
 }
 
 static const char *keep(struct inv_reader *r, char *text)
@@ -48,11 +48,16 @@ static const char *plugin_fault(const struct inventory *inv)
 	bool is_cilium = p->name && !strcmp(p->name, "cilium");
 
 	if (!inventory_has_plugin(inv))
-		return p->manifest || p->chart || p->version || p->sha256 || p->values ||
-				       p->login_file ?
+		return p->manifest || p->nmanifests || p->images.n || p->chart || p->version ||
+				       p->sha256 || p->values || p->login_file ?
 			       "set name to flannel, calico or cilium, or set only manifest or "
 			       "chart" :
 			       NULL;
+	if (p->manifest && p->nmanifests)
+		return "use either manifest or manifests, not both";
+	if (p->nmanifests && !p->chart && !is_cilium && (p->sha256 || p->values))
+		return "beside manifests, sha256 and values are for a chart; give each manifest "
+		       "its own sha256";
 	if (is_cilium && p->manifest)
 		return "cilium comes as a chart; use chart, or remove name to apply a manifest as "
 		       "it is";
@@ -60,6 +65,23 @@ static const char *plugin_fault(const struct inventory *inv)
 		return "this plugin comes as a manifest; use manifest, or remove name to apply a "
 		       "chart as it is";
 	return source_fault(p);
+}
+
+static int check_manifests(const struct inv_reader *r, const struct yaml_node *y,
+			   const struct inv_addon *plugin, struct err *err)
+{
+	for (size_t i = 0; y; i++, y = y->next) {
+		const char *fault = source_fault(&plugin->manifests[i]);
+
+		if (i == INV_MANIFESTS_MAX)
+			return yaml_error(r->stream, y, err, "manifests has more than %d items",
+					  INV_MANIFESTS_MAX);
+		if (fault)
+			return yaml_error(r->stream, y, err, "networkPlugin: %s%s", fault,
+					  y->type == YAML_MAP ? "" :
+								": {manifest: URL, sha256: SUM}");
+	}
+	return 0;
 }
 
 static int read_addons(struct inv_reader *r, const struct yaml_node *y, struct inventory *inv,
@@ -158,6 +180,8 @@ int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct
 	if (inv->proxy.url && inv->proxy.url_file)
 		return yaml_error(r->stream, yaml_find(root, "proxy.urlFile"), err,
 				  "use either url or urlFile, not both");
+	if (check_manifests(r, first_item(root, "networkPlugin.manifests"), &inv->plugin, err) < 0)
+		return -1;
 	inv->plugin.space = "kube-system";
 	trim_slashes(r, &inv->mirrors.kubernetes.url);
 	trim_slashes(r, &inv->mirrors.containerd.url);

@@ -18,7 +18,9 @@ int steps_nodes(struct run *r, struct err *err)
 {
 	if (!r->hosts && (steps_files(r, err) < 0 || steps_init(r, err) < 0))
 		return -1;
-	if (addons_install_plugin(r, err) < 0 || steps_join(r, err) < 0 || steps_ready(r, err) < 0)
+	if (addons_install_plugin(r, err) < 0 || steps_join(r, err) < 0)
+		return -1;
+	if (addons_start_plugin(r, err) < 0 || steps_ready(r, err) < 0)
 		return -1;
 	return !r->hosts && hosted_place(r, err) < 0 ? -1 : addons_install_others(r, err);
 }

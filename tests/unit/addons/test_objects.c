@@ -63,11 +63,13 @@ static void other_text_is_refused_without_quoting_it(void **state)
 #define DAEMON(name, env) \
 	"apiVersion: apps/v1\nkind: DaemonSet\nmetadata: {name: d}\nspec: {template: {spec: {containers: [{name: " name env "}]}}}\n"
 
+static struct node node = { .name = "m1", .address = (char *)"192.0.2.1" };
+
 static int adapt(const char *plugin, const char *subnet, json_t *objects)
 {
 	const struct inventory inv = { .plugin.name = plugin, .pod_subnet = subnet };
 	struct cluster now = { 0 };
-	const struct run r = { .inv = &inv, .now = &now, .want.pod_subnet = (char *)"" };
+	const struct run r = { .inv = &inv, .now = &now, .nodes = &node, .n = 1, .want.pod_subnet = (char *)"" };
 
 	err_clear(&err);
 	return addons_adapt_plugin(&r, objects, &err);
@@ -103,6 +105,44 @@ static void calico_follows_the_node_unless_the_user_has_chosen(void **state)
 	assert_has(objects, "assign_ipv6");
 }
 
+static void flannel_finds_an_ipv6_node_in_dual_stack(void **state)
+{
+	auto_json json_t *objects = parse(HEAD "data: {net-conf.json: '{}'}\n---\n" DAEMON("kube-flannel", ""));
+
+	(void)state;
+	node.address = (char *)"fd00::1";
+	assert_int_equal(adapt("flannel", "fd01::/48,10.9.0.0/16", objects), 0);
+	assert_has(objects, "\"FLANNELD_PUBLIC_IPV6\",\"valueFrom\":{\"fieldRef\":{\"fieldPath\":\"status.hostIP\"");
+}
+
+static void only_calicos_own_file_always_gets_vxlan(void **state)
+{
+	auto_json json_t *objects = parse(DAEMON("calico-node", ", env: [{name: CALICO_IPV4POOL_VXLAN, value: CrossSubnet}]"));
+
+	(void)state;
+	assert_int_equal(adapt("calico", "10.9.0.0/16,fd01::/48", objects), 0);
+	addons_set_first_pools(&(struct inv_addon){ .name = "calico", .manifest = "mine" }, objects);
+	assert_has(objects, "CrossSubnet");
+	assert_has(objects, "IPV6POOL_NAT_OUTGOING\",\"value\":\"true");
+	addons_set_first_pools(&(struct inv_addon){ .name = "calico" }, objects);
+	assert_has(objects, "IPV4POOL_VXLAN\",\"value\":\"Always");
+	assert_has(objects, "IPV6POOL_VXLAN\",\"value\":\"Always");
+}
+
+static void calicos_operator_gets_pools_in_the_subnets(void **state)
+{
+	auto_json json_t *objects = parse("apiVersion: operator.tigera.io/v1\nkind: Installation\nmetadata: {name: default}\n"
+					  "spec: {calicoNetwork: {ipPools: [{cidr: 192.168.0.0/16, blockSize: 24}]}}\n");
+
+	(void)state;
+	assert_int_equal(adapt("calico", "10.9.0.0/16", objects), 0);
+	assert_has(objects, "[{\"cidr\":\"10.9.0.0/16\",\"blockSize\":24}],\"nodeAddressAutodetectionV4\":{\"kubernetes\":\"NodeInternalIP\"}}");
+	assert_int_equal(adapt("calico", "10.0.0.0/8", objects), 0);
+	assert_has(objects, "10.9.0.0/16");
+	assert_int_equal(adapt("calico", "fd01::/48", objects), 0);
+	assert_has(objects, "[{\"cidr\":\"fd01::/48\",\"encapsulation\":\"VXLAN\",\"natOutgoing\":\"Enabled\"}]");
+}
+
 static void only_the_default_version_has_a_checksum(void **state)
 {
 	struct inv_addon usual = { .name = "calico" }, other = { .name = "cilium", .version = "v1.20.5" };
@@ -123,6 +163,9 @@ int main(void)
 		cmocka_unit_test(other_text_is_refused_without_quoting_it),
 		cmocka_unit_test(flannel_gets_the_subnets_and_the_nodes_address),
 		cmocka_unit_test(calico_follows_the_node_unless_the_user_has_chosen),
+		cmocka_unit_test(flannel_finds_an_ipv6_node_in_dual_stack),
+		cmocka_unit_test(only_calicos_own_file_always_gets_vxlan),
+		cmocka_unit_test(calicos_operator_gets_pools_in_the_subnets),
 		cmocka_unit_test(only_the_default_version_has_a_checksum),
 	};
 
