@@ -289,6 +289,30 @@ int releases_minor(const char *version)
 	return parse(version, &v) ? v.minor : NEWEST;
 }
 
+/* Sources: the projects' requirements. Flannel names no limit. */
+int releases_newest_for_plugin(const char *name, const char *version)
+{
+	static const struct {
+		const char *name, *before; /* for its versions before this one */
+		int newest;
+		bool is_default; /* has the version of addons/plugins.c */
+	} limits[] = {
+		{ "calico", "3.32", 35, false },
+		{ "calico", "3.33", 36, true },
+		{ "cilium", "1.21", 36, true },
+	};
+
+	for (size_t i = 0; name && i < sizeof(limits) / sizeof(*limits); i++) {
+		bool applies = version ? strverscmp(version + (*version == 'v'), limits[i].before) <
+						 0 :
+					 limits[i].is_default;
+
+		if (applies && !strcmp(name, limits[i].name))
+			return limits[i].newest;
+	}
+	return NEWEST;
+}
+
 /* Source: containerd's RELEASES.md. */
 const char *releases_containerd(const char *version)
 {

@@ -65,6 +65,9 @@ bool releases_allows_kubelet(const char *version, const char *kubelet);
 
 /* Returns 34 for v1.34.3. What is not a version counts as the newest release. */
 int releases_minor(const char *version);
+/* Returns the newest minor release that both hactl and a network plugin support. name may be NULL.
+ * version is the plugin's, or NULL for the one that hactl installs. */
+int releases_newest_for_plugin(const char *name, const char *version);
 /* Returns the oldest containerd that its project recommends for the release: "1.7.28". */
 const char *releases_containerd(const char *version);
 

@@ -80,6 +80,8 @@ static void imagine(struct machine *m, const struct system *s, const char *arch)
 	strs_printf(&m->survey, "major=%d", atoi(release));
 	strs_printf(&m->survey, "arch=%s", strcmp(arch, "amd64") ? "aarch64" : "x86_64");
 	strs_add(&m->survey, "like=rhel");
+	if (!s->codename) /* with apt, it comes as a dependency of dpkg */
+		strs_add(&m->survey, "lacks_tar=yes");
 	m->imagined = buf_text(
 		"imagined='ID=%.*s VERSION_ID=%s VERSION_CODENAME=%s' manager=%s arch=%s\n", id,
 		s->name, release, s->codename ? s->codename : "", manager, arch);

@@ -12,10 +12,12 @@ static const char *or_empty(const char *text)
 int machine_install(const struct machine *m, bool holds, struct err *err)
 {
 	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
+	auto_free char *last = buf_text("%d", machine_last_key_release(m->version));
 	const struct remote_var vars[] = {
 		{ "names", names },
 		{ "extras", extras },
 		{ "version", m->version && *names ? m->version + 1 : "" },
+		{ "last_minor", last },
 		{ "kit", m->node->run->kit ? MACHINE_KIT : "" },
 		{ "holds", holds ? "yes" : "" },
 		{ "kubernetes_url", or_empty(m->sources[MACHINE_KUBERNETES].url) },

@@ -5,9 +5,12 @@
 #include "machine/machine.h"
 
 #define MACHINE_KEY_MAX 100000
+#define MACHINE_OLDER 4 /* releases to try before hactl's newest, which a mirror may lack */
 #define MACHINE_KIT "/var/lib/hactl/packages" /* on a node */
 
 enum machine_source { MACHINE_KUBERNETES, MACHINE_CONTAINERD, MACHINE_SOURCES };
+
+enum machine_answer { MACHINE_ANSWERED, MACHINE_NOT_FOUND, MACHINE_FAILED };
 
 /* A node as machine-survey.sh finds it, and what it gets. */
 struct machine {
@@ -19,6 +22,7 @@ struct machine {
 	struct {
 		char *url; /* NULL if hactl does not add this source */
 		struct buf key;
+		enum machine_answer answer; /* to the last request */
 	} sources[MACHINE_SOURCES];
 	char *second;   /* its address of the other family, or NULL; other threads read it */
 	char *imagined; /* variables for machine-lib.sh if the node does not exist; or NULL */
@@ -80,6 +84,10 @@ int machine_open_kubernetes(struct machine *m, const char *version, struct strs 
 			    struct err *err) MUST_CHECK;
 /* Prepares m->sources[MACHINE_CONTAINERD], and checks that it has a containerd for the version. */
 int machine_open_containerd(struct machine *m, const char *version, struct err *err) MUST_CHECK;
+/* Returns the last minor release to ask for an extended signing key. version may be NULL. */
+int machine_last_key_release(const char *version);
+/* Replaces the key of hactl's source of Kubernetes if it has expired. Warns if it finds none. */
+int machine_renew_key(struct node *n, struct err *err);
 
 /* ---- version.c ---- */
 
@@ -103,9 +111,13 @@ const char *machine_arch(const char *uname);
 
 /* ---- plan.c ---- */
 
+/* Returns kubernetesVersion of the user's files, or NULL. Borrowed. */
+const char *machine_given_version(const struct run *r);
 /* Returns the version for new nodes, as far as the cluster, the files and the nodes tell it: exact,
  * a minor release, or NULL. The caller frees it. */
 char *machine_wanted_version(const struct run *r);
+/* Returns the package with the running kernel's further modules. The caller frees it. */
+char *machine_modules_package(const struct machine *m);
 /* Sets names and extras. version may be NULL. */
 void machine_plan(struct machine *m, const char *version);
 void machine_add_problems(const struct machine *m);

@@ -43,17 +43,17 @@ static char *running_version(const struct run *r)
 	return oldest;
 }
 
-static const char *given_version(const struct run *r)
+const char *machine_given_version(const struct run *r)
 {
 	const char *own = r->inv->kubernetes_version ? r->inv->kubernetes_version :
 						       r->kubeadm.kubernetes_version;
 
-	return own || !r->hosts ? own : given_version(r->hosts);
+	return own || !r->hosts ? own : machine_given_version(r->hosts);
 }
 
 char *machine_wanted_version(const struct run *r)
 {
-	const char *given = given_version(r);
+	const char *given = machine_given_version(r);
 	char *running = running_version(r);
 
 	if (running)
@@ -135,6 +135,31 @@ static void plan_vip(struct machine *m)
 	add(&m->extras, tools && !f->arping, is_apt ? "iputils-arping" : "iputils");
 }
 
+char *machine_modules_package(const struct machine *m)
+{
+	const char *kernel = machine_fact(m, "kernel");
+
+	return buf_text("%s%s-modules-extra-%s",
+			strcmp(machine_fact(m, "manager"), "apt") ? "kernel" : "linux",
+			strstr(kernel, "uek") ? "-uek" : "", kernel);
+}
+
+/* All plugins that hactl has by name use VXLAN. Debian's kernels have no further modules. */
+static void plan_modules(struct machine *m)
+{
+	const struct inventory *inv = m->node->run->inv;
+	bool uses_vxlan = inventory_has_plugin(inv) && inv->plugin.name;
+	bool lacks = machine_is(m, "lacks_module") || (uses_vxlan && machine_is(m, "lacks_vxlan"));
+	auto_free char *package = machine_modules_package(m);
+
+	if (!lacks || !machine_has_program(m, "modprobe") ||
+	    !strcmp(machine_fact(m, "id"), "debian"))
+		return;
+	add(&m->extras, true, package);
+	add(&m->extras, strstr(package, "-raspi"), "linux-modules-extra-raspi"); /* for later
+										    kernels */
+}
+
 /* What kubeadm, the kubelet and hactl's own scripts use. */
 static void plan_system(struct machine *m)
 {
@@ -151,19 +176,14 @@ static void plan_system(struct machine *m)
 	};
 	bool is_apt = !strcmp(machine_fact(m, "manager"), "apt"),
 	     is_own = !machine_is(m, "container");
-	const char *kernel = machine_fact(m, "kernel");
-	auto_free char *modules = buf_text("%s%s-modules-extra-%s", is_apt ? "linux" : "kernel",
-					   strstr(kernel, "uek") ? "-uek" : "", kernel);
 
 	for (size_t i = 0; i < sizeof(tools) / sizeof(*tools); i++)
 		add(&m->extras, !machine_has_program(m, tools[i].program),
 		    is_apt ? tools[i].apt : tools[i].dnf);
 	add(&m->extras, !machine_is(m, "has_cas"), "ca-certificates");
 	add(&m->extras, is_own && !machine_is(m, "has_time"), "chrony");
-	add(&m->extras,
-	    is_own && machine_is(m, "lacks_module") && machine_has_program(m, "modprobe") &&
-		    strcmp(machine_fact(m, "id"), "debian"),
-	    modules);
+	if (is_own)
+		plan_modules(m);
 }
 
 static void plan_unfinished(struct machine *m)
@@ -185,6 +205,7 @@ void machine_plan(struct machine *m, const char *version)
 	/* a machine that the user has prepared may have no source of packages */
 	if (machine_is_known(m) && !machine_has_joined(m->node) && (m->names.n || m->extras.n))
 		plan_system(m);
+	add(&m->extras, machine_is(m, "lacks_tar"), "tar");
 }
 
 static bool installs_runtime(const struct machine *m)

@@ -51,6 +51,15 @@ static void plan_all(struct run *r, const char *version)
 		}
 }
 
+/* Without it, the same files may build another release later, also after the loss of all nodes. */
+static void tell_pin(struct run *r, const char *version)
+{
+	if (version && !r->now->api && !r->hosts && !machine_given_version(r))
+		run_note(&r->all,
+			 "chose Kubernetes %s; to pin it, add 'kubernetesVersion: %s' to %s",
+			 version, version, r->inv->path);
+}
+
 /* The first node that needs Kubernetes' packages finds the version for all. */
 static int plan(struct run *r, struct err *err)
 {
@@ -71,6 +80,7 @@ static int plan(struct run *r, struct err *err)
 			free(version);
 			version = TAKE(n->machine->version);
 			plan_all(r, version);
+			tell_pin(r, version);
 			break;
 		}
 	return 0;
@@ -127,6 +137,8 @@ STEP(install, .name = "install", .doing = "installing packages", .action = "inst
 static int provide(struct node *n, struct err *err)
 {
 	if (n->target && (install(n, err) < 0 || machine_configure(n, err) < 0))
+		return -1;
+	if (n->target && machine_renew_key(n, err) < 0)
 		return -1;
 	if (machine_open_firewall(n, err) < 0 || node_facts(n, err) < 0)
 		return -1;

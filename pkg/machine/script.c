@@ -103,6 +103,29 @@ int machine_tell_plainly(const struct remote_result *res, struct err *err)
 	return err_set(err, ERR_FAILED, "%.*s", end - line < 600 ? (int)(end - line) : 600, line);
 }
 
+struct lock_wait {
+	const struct node *node;
+	bool is_told;
+};
+
+/* These lines are from apt, dnf 4, dnf 5 and zypper. apt repeats its line each second. */
+static void tell_lock(void *ctx, const char *line)
+{
+	static const char *const signs[] = { "Could not get lock", "Waiting for process with pid",
+					     "transaction lock", "System management is locked" };
+	const char *holder = strstr(line, "held by process");
+	struct lock_wait *w = ctx;
+
+	for (size_t i = 0; !w->is_told && i < sizeof(signs) / sizeof(*signs); i++) {
+		w->is_told = strstr(line, signs[i]);
+		if (w->is_told && holder)
+			run_note(w->node, "waiting for the package manager's lock, %.*s",
+				 (int)strcspn(holder, "."), holder);
+		else if (w->is_told)
+			run_note(w->node, "waiting for the package manager's lock: %.200s", line);
+	}
+}
+
 int machine_run_job(struct node *n, const struct machine_script *s, struct err *err)
 {
 	auto_wipe struct buf script = BUF_INIT;
@@ -113,6 +136,8 @@ int machine_run_job(struct node *n, const struct machine_script *s, struct err *
 		.name = "packages",
 		.what = "the package manager",
 		.cmd = command(n, s, &script),
+		.on_line = tell_lock,
+		.ctx = &(struct lock_wait){ .node = n },
 	};
 
 	return node_job(n, &job, err);

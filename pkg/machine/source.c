@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/file.h"
@@ -12,6 +13,9 @@
 #include "pki/pki.h"
 
 #define CAS_MAX (1 << 20)
+#define NOT_FOUND 44 /* exit status of machine-source.sh */
+#define LATER_RELEASES 4 /* than hactl's newest, to ask for a key */
+#define MAX_ASKED 30
 
 static const struct {
 	const char *name, *package, *url;
@@ -66,9 +70,11 @@ static int ask(struct machine *m, enum machine_source s, const char *how, const 
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (machine_run(m->node, &script, &res, err) == 0) {
+		m->sources[s].answer = MACHINE_ANSWERED;
 		buf_puts(out, buf_str(&res.out));
 		return 0;
 	}
+	m->sources[s].answer = res.status == NOT_FOUND ? MACHINE_NOT_FOUND : MACHINE_FAILED;
 	if (err->kind != ERR_REMOTE || !res.err.len)
 		return -1;
 	err_clear(err);
@@ -80,36 +86,25 @@ static int ask(struct machine *m, enum machine_source s, const char *how, const 
 
 /* ---- keys ---- */
 
-static int take_key(struct machine *m, enum machine_source s, const struct buf *data,
-		    const char *from, struct err *err)
+static bool has_expired(const struct pgp_key *key)
 {
-	bool is_apt = !strcmp(machine_fact(m, "manager"), "apt");
-	const char *pinned = is_apt ? publishers[s].apt_key : publishers[s].dnf_key;
-	const char *name = publishers[s].name;
-	struct pgp_key key;
-	char day[16];
-
-	buf_clear(&m->sources[s].key);
-	if (pgp_read(data, &key, &m->sources[s].key) < 0)
-		return err_set(
-			err, ERR_CONFIG,
-			"%s is not a public OpenPGP key; set mirrors.%s.key to a file with one",
-			from, name);
-	if (!mirror_of(m, s)->key && (key.count != 1 || strcmp(key.fingerprint, pinned)))
-		return err_set(err, ERR_FAILED,
-			       "%s does not match the publisher's: its fingerprint is %s%s, not "
-			       "%s; if you trust it, set mirrors.%s.key to a file with it",
-			       from, key.fingerprint, key.count > 1 ? " and others" : "", pinned,
-			       name);
-	if (!key.expires || key.expires > time(NULL))
-		return 0;
-	strftime(day, sizeof(day), "%F", gmtime_r(&key.expires, &(struct tm){ 0 }));
-	return err_set(err, ERR_FAILED,
-		       "%s expired on %s; set mirrors.%s.key to a file with a current one", from,
-		       day, name);
+	return key->expires && key->expires <= time(NULL);
 }
 
-static int fetch_key(struct machine *m, enum machine_source s, const char *url, struct err *err)
+/* Also takes a key that has expired. from names it in messages. */
+static int take_key(struct machine *m, enum machine_source s, const struct buf *data,
+		    const char *from, struct pgp_key *key, struct err *err)
+{
+	buf_clear(&m->sources[s].key);
+	if (pgp_read(data, key, &m->sources[s].key) == 0)
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "%s is not a public OpenPGP key; set mirrors.%s.key to a file with one",
+		       from, publishers[s].name);
+}
+
+static int fetch_key(struct machine *m, enum machine_source s, const char *url, const char *pinned,
+		     struct pgp_key *key, struct err *err)
 {
 	auto_buf struct buf text = BUF_INIT, data = BUF_INIT;
 	auto_free char *from = buf_text("the key at %s", url);
@@ -118,35 +113,167 @@ static int fetch_key(struct machine *m, enum machine_source s, const char *url, 
 		return -1;
 	if (pki_base64_decode(buf_str(&text), text.len, &data, err) < 0)
 		return err_wrap(err, "%s", from);
-	return take_key(m, s, &data, from, err);
+	if (take_key(m, s, &data, from, key, err) < 0)
+		return -1;
+	if (key->count == 1 && *pinned && !strcmp(key->fingerprint, pinned))
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "%s does not match the publisher's: its fingerprint is %s%s, not %s; if you "
+		       "trust it, set mirrors.%s.key to a file with it",
+		       from, key->fingerprint, key->count > 1 ? " and others" : "", pinned,
+		       publishers[s].name);
+}
+
+/* Returns whether a minor release of Kubernetes has this key with a date that has not passed. */
+static bool fetch_current_key(struct machine *m, int minor, const char *pinned, struct err *why)
+{
+	auto_free char *release = buf_text("1.%d", minor),
+		       *url = release_url(base_of(m, MACHINE_KUBERNETES), release);
+	struct pgp_key key = { 0 };
+
+	return fetch_key(m, MACHINE_KUBERNETES, url, pinned, &key, why) == 0 && !has_expired(&key);
+}
+
+int machine_last_key_release(const char *version)
+{
+	return MAX(releases_minor(version), releases_minor(NULL)) + LATER_RELEASES;
+}
+
+/* A repository shows the later date of a key only after its next publication. So for weeks, only a
+ * release that is newer than hactl may have it. */
+static int find_extended_key(struct machine *m, const char *pinned, struct err *err)
+{
+	const char *wanted = strrchr(m->sources[MACHINE_KUBERNETES].url, '/') + 1;
+	int first = MIN(releases_minor(wanted), releases_minor(NULL) - MACHINE_OLDER);
+	int last = machine_last_key_release(wanted), failures = 0;
+	enum machine_answer *answer = &m->sources[MACHINE_KUBERNETES].answer;
+	auto_err struct err refused = ERR_INIT;
+
+	for (int minor = last; minor >= first && last - minor < MAX_ASKED; minor--) {
+		auto_err struct err why = ERR_INIT;
+
+		if (fetch_current_key(m, minor, pinned, &why))
+			return 0;
+		if (why.msg && *answer != MACHINE_NOT_FOUND && !refused.msg)
+			err_set(&refused, why.kind, "%s", why.msg);
+		failures += *answer == MACHINE_FAILED;
+		if (failures > LATER_RELEASES)
+			break;
+	}
+	*answer = MACHINE_FAILED;
+	if (refused.msg)
+		return err_set(err, refused.kind, "%s", refused.msg);
+	return err_set(err, ERR_FAILED,
+		       "v1.%d to v1.%d at %s do not extend it; download "
+		       "%s/core:/stable:/v1.NN/deb/Release.key of the newest release, and set "
+		       "mirrors.kubernetes.key to that file",
+		       first, last, base_of(m, MACHINE_KUBERNETES),
+		       publishers[MACHINE_KUBERNETES].url);
+}
+
+static int replace_if_expired(struct machine *m, enum machine_source s, const struct pgp_key *key,
+			      const char *from, struct err *err)
+{
+	char day[16];
+
+	if (!has_expired(key))
+		return 0;
+	strftime(day, sizeof(day), "%F", gmtime_r(&key->expires, &(struct tm){ 0 }));
+	if (s != MACHINE_KUBERNETES || key->count != 1)
+		return err_set(err, ERR_FAILED,
+			       "%s expired on %s; set mirrors.%s.key to a file with a current one",
+			       from, day, publishers[s].name);
+	if (find_extended_key(m, key->fingerprint, err) < 0)
+		return err_wrap(err, "%s expired on %s", from, day);
+	return 0;
 }
 
 static int read_key(struct machine *m, enum machine_source s, struct err *err)
 {
 	auto_free char *from = buf_text("the key in '%s'", mirror_of(m, s)->key);
 	auto_buf struct buf data = BUF_INIT;
+	struct pgp_key key;
 
 	if (file_read(mirror_of(m, s)->key, MACHINE_KEY_MAX, &data, err) < 0)
 		return err->kind = ERR_CONFIG, err_wrap(err, "mirrors.%s.key", publishers[s].name);
-	return take_key(m, s, &data, from, err);
+	if (take_key(m, s, &data, from, &key, err) < 0)
+		return -1;
+	return replace_if_expired(m, s, &key, from, err);
 }
 
-/* A release that gets no more patches keeps a key that has expired. The newest has the same one
- * with a later date. */
+/* Prefers the key of the newest release, which lasts longest. */
 static int find_key(struct machine *m, enum machine_source s, struct err *err)
 {
+	bool is_apt = !strcmp(machine_fact(m, "manager"), "apt");
+	const char *pinned = is_apt ? publishers[s].apt_key : publishers[s].dnf_key;
+	auto_free char *from = buf_text("the key at %s", m->sources[s].url);
 	auto_err struct err ignored = ERR_INIT;
+	struct pgp_key key = { 0 };
 
 	if (mirror_of(m, s)->key)
 		return read_key(m, s, err);
-	if (s == MACHINE_KUBERNETES) {
-		auto_free char *newest = buf_text("1.%d", releases_minor(NULL)),
-			       *url = release_url(base_of(m, s), newest);
+	if (s == MACHINE_KUBERNETES && fetch_current_key(m, releases_minor(NULL), pinned, &ignored))
+		return 0;
+	if (fetch_key(m, s, m->sources[s].url, pinned, &key, err) < 0)
+		return -1;
+	return replace_if_expired(m, s, &key, from, err);
+}
 
-		if (fetch_key(m, s, url, &ignored) == 0)
-			return 0;
-	}
-	return fetch_key(m, s, m->sources[s].url, err);
+/* ---- the key that a node has ---- */
+
+static bool has_expired_key(const struct machine *m, struct pgp_key *key)
+{
+	const char *text = machine_fact(m, "key");
+	auto_buf struct buf data = BUF_INIT, armored = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	return *text && pki_base64_decode(text, strlen(text), &data, &ignored) == 0 &&
+	       pgp_read(&data, key, &armored) == 0 && has_expired(key);
+}
+
+static int check_node_key(struct node *n, struct err *err)
+{
+	struct machine *m = n->machine;
+	char **url = &m->sources[MACHINE_KUBERNETES].url;
+	auto_err struct err why = ERR_INIT;
+	struct pgp_key key;
+
+	(void)err;
+	if (!has_expired_key(m, &key))
+		return 1;
+	if (!*url)
+		*url = release_url(base_of(m, MACHINE_KUBERNETES), n->facts.kubeadm_text);
+	if (find_key(m, MACHINE_KUBERNETES, &why) == 0)
+		return 0;
+	run_warn(n, "cannot renew the signing key of Kubernetes' packages: %s", why.msg);
+	return 1;
+}
+
+static int write_node_key(struct node *n, struct err *err)
+{
+	const struct remote_var vars[] = {
+		{ "key", buf_str(&n->machine->sources[MACHINE_KUBERNETES].key) },
+		{ NULL, NULL },
+	};
+
+	if (machine_run(n, &(struct machine_script){ "machine-key.sh", "apply", vars, true }, NULL,
+			err) < 0)
+		return -1;
+	return machine_survey(n->machine, err);
+}
+
+STEP(renew_key, .name = "signing-key", .doing = "renewing the signing key of Kubernetes' packages",
+     .action = "renew the signing key of Kubernetes' packages",
+     .done = "renewed the signing key of Kubernetes' packages", .check = check_node_key,
+     .apply = write_node_key);
+
+int machine_renew_key(struct node *n, struct err *err)
+{
+	struct pgp_key key;
+
+	if (n->run->kit || !has_expired_key(n->machine, &key))
+		return 0;
+	return renew_key(n, err);
 }
 
 /* ---- what a source has ---- */

@@ -5,8 +5,6 @@
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
 
-#define OLDER_RELEASES 4 /* to try without kubernetesVersion; a mirror may lack the newest */
-
 /* Without a version, a source of the user's own decides. */
 static char *version_of_source(const struct machine *m)
 {
@@ -18,18 +16,40 @@ static char *version_of_source(const struct machine *m)
 	return *offered ? buf_text("v%.*s", (int)strspn(offered, "0123456789."), offered) : NULL;
 }
 
+/* Returns 1 if the source has this minor release, and 0 with an error if it lacks it. */
+static int try_release(struct machine *m, int minor, struct strs *patches, struct err *err)
+{
+	auto_free char *release = buf_text("v1.%d", minor);
+
+	err_clear(err);
+	if (machine_open_kubernetes(m, release, patches, err) == 0)
+		return 1;
+	return m->sources[MACHINE_KUBERNETES].answer == MACHINE_NOT_FOUND ? 0 : -1;
+}
+
+/* A release that is too new for the network plugin is the last choice, unless the user asks for the
+ * newest one with a label. */
 static int find_newest(struct machine *m, struct strs *patches, struct err *err)
 {
-	for (int older = 0; older <= OLDER_RELEASES; older++) {
-		auto_free char *release = buf_text("v1.%d", releases_minor(NULL) - older);
+	struct run *r = m->node->run;
+	const char *plugin = machine_given_version(r) ? NULL : r->inv->plugin.name;
+	int newest = releases_minor(NULL), found = 0;
+	int fitting = releases_newest_for_plugin(plugin, r->inv->plugin.version);
 
-		err_clear(err);
-		if (machine_open_kubernetes(m, release, patches, err) == 0)
-			return 0;
-		if (!strstr(err->msg, "404"))
-			return -1;
-	}
-	return err_wrap(err, "found no release from v1.%d down", releases_minor(NULL));
+	for (int minor = fitting; !found && minor >= fitting - MACHINE_OLDER; minor--)
+		found = try_release(m, minor, patches, err);
+	for (int minor = fitting + 1; !found && minor <= newest; minor++)
+		found = try_release(m, minor, patches, err);
+	if (!found)
+		return err_wrap(err, "found no release from v1.%d down", newest);
+	if (found < 0)
+		return -1;
+	if (releases_minor(patches->v[0]) > fitting)
+		run_warn(&r->all,
+			 "%s is tested up to Kubernetes v1.%d, but the package source begins with "
+			 "v1.%d",
+			 plugin, fitting, releases_minor(patches->v[0]));
+	return 0;
 }
 
 int machine_choose_version(struct machine *m, struct err *err)
@@ -78,8 +98,30 @@ static int check_kubernetes(struct machine *m, struct err *err)
 			       "set kubernetesVersion to that");
 }
 
+/* A distribution may drop the modules of a kernel when it publishes a later one. */
+static int check_modules(struct machine *m, struct err *err)
+{
+	auto_free char *package = machine_modules_package(m);
+	const struct remote_var vars[] = { { "name", package }, { NULL, NULL } };
+	const struct machine_script script = { "machine-source.sh", "gone", vars, true };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	if (!strs_has(&m->extras, package))
+		return 0;
+	if (machine_run(m->node, &script, &res, err) < 0)
+		return -1;
+	if (!res.out.len)
+		return 0;
+	return err_set(err, ERR_FAILED,
+		       "its running kernel needs %s, which its package sources do not have; %.*s, "
+		       "reboot the node, and run hactl again",
+		       package, (int)strcspn(res.out.data, "\n"), res.out.data);
+}
+
 int machine_check_sources(struct machine *m, struct err *err)
 {
+	if (check_modules(m, err) < 0)
+		return -1;
 	if (m->names.n && m->version && check_kubernetes(m, err) < 0)
 		return -1;
 	return strs_has(&m->extras, "containerd.io") ? machine_open_containerd(m, m->version, err) :

@@ -33,7 +33,7 @@ apt_system_source() {
 	[ "$ID" != ubuntu ] || parts='main universe'
 	if [ -z "$key" ]; then
 		ring=/usr/share/keyrings/$ID-archive-keyring.gpg
-		[ -s "$ring" ] || fail "needs the keys of $ID on this machine; install the package $ID-archive-keyring, or set download.key"
+		[ -s "$ring" ] || fail "needs the keys of $ID on this machine; copy $ring from a node, and set download.key to the copy"
 	fi
 	stanza() { printf '%s\n' 'Types: deb' "URIs: $1" "Suites: $2" "Components: $parts" "Signed-By: $ring" ''; }
 	case $url,$ID,$arch in

@@ -1,7 +1,8 @@
 # Installs packages, and first completes an installation that a power cut has ended. This is a job. Comes after pm.sh.
 # In: names (packages of Kubernetes), version (theirs: 1.34.3, 1.34, or empty for any), holds (yes: hold them; otherwise,
 # those that are held stay so), extras (other packages), for each source to add NAME_url and NAME_key, and kit (a
-# directory that takes the place of all sources, and is then deleted; may be empty).
+# directory that takes the place of all sources, and is then deleted; may be empty). last_minor is the last release to ask
+# for an extended key: 41 for 1.41.
 # shellcheck disable=SC2086,SC2046 # lists
 # shellcheck disable=SC2015 # 'A && B || C' is meant
 set -e
@@ -12,12 +13,22 @@ set -e
 show_key() { gpg --homedir "$tmp" --batch --quiet --with-colons --show-keys "$1" 2>/dev/null; }
 has_ended() { show_key "$1" | awk -F: -v now="$(date +%s)" '$1 == "pub" { n++; ended += $7 && $7 < now } END { exit !n || ended < n }'; }
 fingerprints() { show_key "$1" | grep '^fpr:'; }
+fetch_from_later_release() { # FINGERPRINTS URL
+	rest=${2##*/core:/stable:/v1.}
+	for minor in $(seq "${last_minor:-0}" -1 $((${rest%%/*} + 1))); do
+		rm -f "$tmp/later"
+		pm fetch "$tmp/later" "${2%"$rest"}$minor/${rest#*/}" 2>/dev/null || continue
+		[ "$1" != "$(fingerprints "$tmp/later")" ] || has_ended "$tmp/later" || return 0
+	done
+	return 1
+}
 # fetch_later_key FILE URL: as $tmp/later. Fails if there is none: rpm may accept the old one.
 fetch_later_key() {
 	pm fetch "$tmp/later" "$2" || return
 	same=$(fingerprints "$1") && [ "$same" = "$(fingerprints "$tmp/later")" ] ||
 		fail "$2 is not the key that signed Kubernetes' packages before"
-	! has_ended "$tmp/later" || { echo "the signing key of Kubernetes' packages has expired, also at $2" >&2; return 1; }
+	! has_ended "$tmp/later" || fetch_from_later_release "$same" "$2" ||
+		{ echo "the signing key of Kubernetes' packages has expired, also at $2 and in later releases" >&2; return 1; }
 	echo "hactl: the signing key of Kubernetes' packages had expired, and was fetched again"
 }
 follow_own_sources() {
@@ -47,6 +58,7 @@ install_noted() {
 }
 
 [ -z "${kit:=}" ] || pm use_kit "$kit"
+case "$manager $extras " in apt*' tar '*) has tar || { pm refresh || :; apt_restore_tar; } ;; esac
 pm repair
 downgrades=''
 if [ -z "$names$extras" ]; then

@@ -26,8 +26,14 @@ apt_offers() {
 		{ echo "$said" | sed -n '/^Err:/{n; s/^ *//p}; s/^[EW]: //p' | head -n 1 | tr -s ' ' >&2 && return 1; }
 	apt-cache "$@" madison kubeadm containerd.io 2>/dev/null | awk '{ print $1, $3 }'
 }
+apt_is_gone() {
+	mkdir -p "$tmp/lists/partial" && apt_option Dir::State::Lists "$tmp/lists" && apt_option Dir::Cache "$tmp" &&
+		apt-get -q -o Acquire::Languages=none update --error-on=any >/dev/null 2>&1 && [ -z "$(apt_offered "$1")" ]
+}
+apt_kernel_advice() { echo "run 'apt-get update && apt-get dist-upgrade' for a newer kernel"; }
+apt_add_key() { write "/etc/apt/keyrings/hactl-$1.asc" "$2"; }
 apt_add_source() {
-	write "/etc/apt/keyrings/hactl-$1.asc" "$3"
+	apt_add_key "$1" "$3"
 	write "/etc/apt/sources.list.d/hactl-$1.sources" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"
 }
 apt_offered() { apt-cache policy "$1" 2>/dev/null | awk '$1 == "Candidate:" && $2 ~ /^[0-9]/ { print $2 }'; }
@@ -39,6 +45,7 @@ apt_refresh() {
 	until said=$(apt-get update -q 2>&1); do
 		case $said in *'Could not get lock'*) tries=$((tries + 1)) ;; *) tries=120 ;; esac
 		[ $tries -lt 120 ] || { echo "$said" >&2; return 1; }
+		[ $tries != 1 ] || echo "$said" | grep 'Could not get lock'
 		sleep 5
 	done
 }
@@ -53,6 +60,21 @@ apt_pin() {
 apt_install() {
 	apt-get install -y -q -o DPkg::Lock::Timeout=600 -o DPkg::Options::=--force-confold -o Dpkg::Use-Pty=0 \
 		--no-install-recommends --allow-change-held-packages ${downgrades:+--allow-downgrades} "$@"
+}
+# dpkg needs tar, also to install tar. So Perl, which every Debian has, first takes the program out of its package.
+# shellcheck disable=SC2016 # Perl's variables
+apt_restore_tar() {
+	spec=tar=$(apt-cache madison tar | awk '/Packages$/ { print $3; exit }')
+	(cd "$tmp" && apt-get -qq -o APT::Sandbox::User=root download "$spec") || fail "dpkg needs tar, and apt cannot download it; install tar yourself"
+	dpkg-deb --fsys-tarfile "$tmp"/tar_*.deb | perl -e 'while (read STDIN, $head, 512) {
+		($name, $size) = unpack "Z100 x24 Z12", $head;
+		read STDIN, $data, (oct($size) + 511) & ~511;
+		print substr $data, 0, oct $size if $name =~ m{^\./(usr/)?bin/tar$} }' >"$tmp/tar"
+	[ -s "$tmp/tar" ] || fail "dpkg needs tar, and its package has none; install tar yourself"
+	install "$tmp/tar" /usr/bin/tar.new
+	sync /usr/bin/tar.new
+	mv /usr/bin/tar.new /usr/bin/tar
+	apt_install --reinstall --allow-downgrades "$spec"
 }
 # hactl has compared each file with its checksum.
 apt_use_kit() {
@@ -70,7 +92,7 @@ apt_lacks() {
 	said=$(apt-get -s install --fix-broken --no-install-recommends --allow-change-held-packages --allow-downgrades "$@" 2>&1) ||
 		fail "its packages do not fit those of the download ($(echo "$said" | sed -n '/be REMOVED/{N; s/\n//p}; /Depends:/p; s/^E: //p' |
 			head -n 2 | tr -s ' \n' ' ' | sed 's/^ //; s/ $//')); run 'hactl download' again, or update the node"
-	for name in $(echo "$said" | sed -n 's/^Inst \([^ :]*\).*/\1/p'); do
+	for name in $(echo "$said" | sed -n 's/^Inst \([^ :]*\).*/\1/p') $(has tar || echo tar); do
 		for file in $all; do [ "${file%%_*}" != "$name" ] || echo "$file"; done
 	done
 }

@@ -28,11 +28,19 @@ dnf_offers() {
 	{ grep -m 1 -o 'Status code: [0-9]*' "$tmp/said" || grep . "$tmp/said" | tail -n 1; } >&2
 	return 1
 }
+dnf_is_gone() {
+	found=$(dnf -q -y "$ALL" --setopt=cachedir="$tmp/cache" --setopt=logdir="$tmp" --setopt='*.skip_if_unavailable=0' repoquery "$1" 2>/dev/null) &&
+		[ -z "$found" ]
+}
+dnf_kernel_advice() { echo "run 'dnf install --best ${1%%-modules-*} ${1%%-modules-*}-modules-extra'"; }
 # rpm keeps a key that it has, also if that has expired.
-dnf_add_source() {
+dnf_add_key() {
 	key=/etc/pki/rpm-gpg/hactl-$1.asc
-	[ ! -e "$key" ] || [ "$3" = "$(cat "$key")" ] || [ "$1" != kubernetes ] || rpm_key | xargs -r rpm -e
-	write "$key" "$3"
+	[ ! -e "$key" ] || [ "$2" = "$(cat "$key")" ] || [ "$1" != kubernetes ] || rpm_key | xargs -r rpm -e
+	write "$key" "$2"
+}
+dnf_add_source() {
+	dnf_add_key "$1" "$3"
 	write "/etc/yum.repos.d/hactl-$1.repo" "$(dnf_source "$1" "$2" "$key")"
 }
 dnf_offered() { dnf -q -C "$ALL" repoquery --latest-limit 1 --qf '%{version}\n' "$1" 2>/dev/null | grep '^[0-9]' | tail -n 1; }
@@ -44,13 +52,18 @@ dnf_install() {
 	! grep -qsv '^ *#' /etc/dnf/plugins/versionlock.list || locked=--disableplugin=versionlock
 	set -- $locked install -y "$ALL" "$@"
 	for _ in $(seq 120); do # dnf 5 does not wait for another one
-		said=$(dnf "$@" 2>&1) && return
-		case $said in *'transaction lock'*) sleep 5 ;; *) break ;; esac
+		{ ! dnf "$@" 2>&1 || : >"$tmp/done"; } | while IFS= read -r line; do
+			case $line in *'transaction lock'* | *'Waiting for process'*) echo "$line" && echo "$line" >&3 ;; esac
+		done 3>"$tmp/locks"
+		! rm "$tmp/done" 2>/dev/null || return 0
+		case $(cat "$tmp/locks") in *'transaction lock'*) sleep 5 ;; *) break ;; esac
 	done
 	dnf --refresh "$@" # its lists may be two days old
 }
+# A minimal installation has no tar, but dnf's Python.
+untar() { if has tar; then tar -xf "$1" -C "$2"; else python3 -m tarfile -e "$1" "$2"; fi; }
 dnf_use_kit() {
-	rm -rf "$1/repodata" && tar -xf "$1/Packages" -C "$1" && mkdir "$tmp/kit" || return
+	rm -rf "$1/repodata" && untar "$1/Packages" "$1" && mkdir "$tmp/kit" || return
 	printf '%s\n' '[hactl-kit]' name=hactl "baseurl=file://$1" gpgcheck=0 >"$tmp/kit/kit.repo"
 	dnf() { command dnf --setopt=reposdir="$tmp/kit" --setopt=cachedir="$tmp/cache" --setopt=install_weak_deps=0 "$@"; }
 }

@@ -2,7 +2,9 @@
 #   fetch FILE URL          downloads a file
 #   key_url NAME URL        prints where a source has its key
 #   offers NAME URL KEY     prints "PACKAGE VERSION" for all that a source has; checks its signature, and changes nothing
-#   add_source NAME URL KEY
+#   add_source NAME URL KEY, add_key NAME KEY
+#   is_gone PACKAGE         succeeds if the node's sources can be read, and lack it; changes nothing
+#   kernel_advice PACKAGE   prints how to get the newest kernel, with the modules of that package
 #   offered PACKAGE         prints the version that the node's sources had when they were last read
 #   owns FILE               succeeds if it is from a package
 #   refresh                 reads the sources again

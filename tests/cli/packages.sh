@@ -9,7 +9,7 @@ printf '%s\n' ID=debian VERSION_ID=12 VERSION_CODENAME=bookworm >root/etc/os-rel
 # run SCRIPT VARIABLE=VALUE...
 run() {
 	(cd "$tests/../templates/machine" && cat machine-lib.sh pm.sh pm-apt.sh pm-dnf.sh pm-zypper.sh "machine-$1.sh") |
-		sed "/^PATH=/d; s#\([ \"'=<]\)/\(etc\|var\|proc\)/#\1$work/root/\2/#g" >script
+		sed "/^PATH=/d; s#\([ \"'=<]\)/\(etc\|var\|proc\)/#\1$work/root/\2/#g; s# /usr/bin/tar# $work/bin/tar#g; s#/usr/lib/apt/##" >script
 	shift
 	: >calls
 	env -i PATH="$work/bin" how=apply proxy= kit= names= extras= version= holds= kubernetes_url= containerd_url= "$@" /bin/sh script >said 2>&1
@@ -32,6 +32,7 @@ seq 2 >locked
 touch fails
 ! new_node || die "a failure of apt is ignored"
 [ "$(grep -c '^apt-get update' calls)" = 3 ] || die "a machine that has just booted locks its lists: $(cat calls)"
+grep -q 'Could not get lock' said || die "it waits in silence"
 called 'install .*Lock::Timeout=600 .* containerd.io keepalived kubeadm=1.34.3-\* kubelet=1.34.3-\* cri-tools=1.34.0-1.1$'
 grep -qx 'URIs: http://m/linux/debian' root/etc/apt/sources.list.d/hactl-containerd.sources || die "containerd's source"
 [ -s root/var/lib/hactl/installing ] && [ -s root/var/lib/hactl/preparing ] || die "the next run does not know that this one failed"
@@ -53,6 +54,33 @@ run install || die "$(cat said)"
 called 'install .* kubelet=1.33.4-\* kubectl=1.33.4-\*$'
 called '^apt-mark hold kubelet$'
 
+# The key of the user's source has expired. 1.39 has another one, and 1.38 the extended one.
+fake gpg 'for file; do :; done; cat "$file"'
+fake date 'echo 100'
+fake apt-helper 'shift 8; case $1 in *v1.39*) set -- "$2" 200 B ;; *v1.38*) set -- "$2" 200 A ;; *) set -- "$2" 50 A ;; esac
+printf "pub::::::%s\nfpr:%s\n" $2 $3 >"$1"'
+printf '%s\n' pub::::::50 fpr:A >key.asc
+sed -i "s#/k.gpg#$work/key.asc#" root/etc/apt/sources.list.d/mine.list
+run install names=kubeadm version=1.35.1 last_minor=41 || die "$(cat said)"
+prints 'pub::::::200 fpr:A' xargs -a key.asc
+# hactl's own source gets its key from an upgrade, or alone.
+run install names=kubeadm version=1.35.1 kubernetes_url=http://m/core:/stable:/v1.35 kubernetes_key=LATER
+prints LATER cat root/etc/apt/keyrings/hactl-kubernetes.asc
+run key key=LATEST
+fake modprobe '[ "$2" != vxlan ]'
+run survey
+grep -qx "key=$(echo LATEST | base64)" said && grep -qx lacks_tar=yes said || die "$(cat said)"
+[ -d /sys/module/vxlan ] || grep -qx lacks_vxlan=yes said || die "$(cat said)"
+
+# Without tar, dpkg installs nothing.
+mkdir -p tree/bin && seq 300 >tree/bin/a && seq 500 >tree/bin/tar && tar -cf tar.tar --sort=name -C tree .
+ln -s "$(command -v perl)" "$(command -v install)" bin
+fake dpkg-deb 'cat tar.tar'
+fake apt-cache 'echo "tar | 1.34 | http://debian Packages"'
+run install extras='curl tar' && cmp tree/bin/tar bin/tar || die "$(cat said)"
+called 'install .*--reinstall .*tar=1.34$'
+rm bin/tar bin/gpg
+
 # ---- dnf and zypper
 rm bin/apt-* root/etc/apt/sources.list.d/*
 fake dnf
@@ -60,6 +88,22 @@ fake rpm
 run install names=kubeadm version=1.34 holds=yes kubernetes_url=http://m/core:/stable:/v1.34 kubernetes_key=KEY || die "$(cat said)"
 called '^dnf install -y --setopt=disable_excludes=all,\* kubeadm-1.34.\*$'
 grep -q '^exclude=kubeadm kubelet kubectl cri-tools' root/etc/yum.repos.d/hactl-kubernetes.repo || die "dnf would update them"
+fake dnf '[ ! -s locked ] || { sed -i 1d locked; echo "Failed to obtain rpm transaction lock"; exit 1; }'
+seq 2 >locked
+run install extras=tar && grep -q 'transaction lock' said && [ "$(grep -c '^dnf install' calls)" = 3 ] || die "$(cat said calls)"
+mkdir kit tree/repodata && echo list >tree/repodata/repomd.xml && tar -cf kit/Packages -C tree repodata
+ln -s "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
+run needs kit=kit list= files=tar.rpm && [ -s kit/repodata/repomd.xml ] || die "a kit without tar: $(cat said)"
+run source how=gone name=kernel-modules-extra-6.12
+prints "run 'dnf install --best kernel kernel-modules-extra'" cat said
+for answer in 'echo kernel-modules-extra-0:6.12' 'exit 1'; do
+	fake dnf "$answer"
+	run source how=gone name=kernel-modules-extra-6.12 && [ ! -s said ] || die "$answer: $(cat said)"
+done
+for pair in 403/44 404/44 500/1; do
+	fake curl "echo 'curl: (22) The requested URL returned error: ${pair%/*}' >&2; exit 22"
+	fails "${pair#*/}" '' run source how=key name=kubernetes url=http://m:404
+done
 rm bin/dnf
 fake zypper
 echo 'baseurl=https://m/core:/stable:/v1.33/rpm/' >root/etc/zypp/repos.d/kubernetes.repo
@@ -76,6 +120,12 @@ run swap how=check && [ "$(wc -l <said)" = 2 ] && [ ! -s calls ] && cmp fstab ro
 run swap || die "$(cat said)"
 called '^swapoff -a$'
 called 'mask swap.target'
+called 'disable dphys-swapfile.service'
+before_kubelet() { : >calls && sed -n 's/^ExecStartPre=-//p' root/etc/systemd/system/kubelet.service.d/hactl-swap.conf | PATH=$work/bin /bin/sh; }
+before_kubelet
+called '^swapoff -a$'
+mkdir root/var/lib/kubelet && echo 'failSwapOn: false' >root/var/lib/kubelet/config.yaml
+before_kubelet && [ ! -s calls ] || die "a kubelet that allows swap loses it"
 sed '2s/^/# off for Kubernetes: /' fstab | cmp - root/etc/fstab && cmp fstab root/etc/fstab.before-hactl || die "$(cat root/etc/fstab)"
 
 # ---- mirrors of registries

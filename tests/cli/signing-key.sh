@@ -1,0 +1,67 @@
+# Which release and which signing key hactl takes from a mirror on loopback, with the real apt.
+# shellcheck disable=SC2015,SC2086 # 'A && B || die' is meant; no word has a space
+. "$(dirname "$0")/lib.sh"
+
+url=http://127.0.0.1:$port/404 top=www/404/core:/stable: arch=$(dpkg --print-architecture) # a path is not a status
+export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" no_proxy=127.0.0.1
+debian=www/404/debian/dists/trixie
+mkdir -m 700 gnupg && mkdir -p $debian/main/binary-$arch tree/DEBIAN tree/usr/bin
+gpg -q --batch --passphrase '' --faked-system-time 20200101T120000 --quick-gen-key mirror ed25519 sign 1d 2>/dev/null
+gpg --export --armor >expired.asc
+gpg -q --batch --quick-set-expire "$(gpg -qk --with-colons | awk -F: '$1 == "fpr" { print $10 }')" 1y
+gpg --export --armor >extended.asc
+gpg -q --batch --passphrase '' --quick-gen-key other ed25519 sign never
+gpg --export --armor other >other.asc
+
+entries() { # entries VERSION NAME...: all have the same file
+	version=$1 sum=$(sha256sum <all.deb | cut -c -64) size=$(wc -c <all.deb) && shift
+	printf "Package: %s\nVersion: $version\nArchitecture: $arch\nFilename: ./all.deb\nSize: $size\nSHA256: $sum\n\n" "$@"
+}
+sign() { apt-ftparchive -o APT::FTPArchive::Release::Suite="${2:-}" release "$1" | gpg -qu mirror --clearsign >signed && mv signed "$1/InRelease"; }
+printf '%s\n' 'Package: all' 'Version: 1' 'Architecture: all' 'Maintainer: none' 'Description: none' >tree/DEBIAN/control
+printf '%s\n' '#!/bin/sh' 'echo registry.k8s.io/etcd:3.6.5-0' | install /dev/stdin tree/usr/bin/kubeadm
+dpkg-deb -Zgzip --build tree all.deb >/dev/null
+for minor in 34 36 37 38; do
+	dir=$top/v1.$minor/deb && mkdir -p $dir && cp all.deb $dir && cp expired.asc $dir/Release.key
+	entries 1.$minor.2-1.1 kubeadm kubelet kubectl cri-tools >$dir/Packages && sign $dir
+done
+entries 9 containerd keepalived curl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates \
+	chrony >$debian/main/binary-$arch/Packages && sign $debian trixie
+gpgconf --kill gpg-agent
+python3 "$tests/cli/download-server.py" $port &
+server=$!
+trap 'kill $server; rm -rf "$work"' EXIT
+until curl -s -o /dev/null $url; do sleep 0.1; done
+
+lists() { # lists KEY [LINE]
+	cat >hactl.yaml <<-END
+		apiVersion: hactl/v1
+		kind: Cluster
+		endpoint: 127.0.0.9:6443
+		controlPlane: [{name: m1, address: 127.0.0.1}]
+		mirrors: {kubernetes: {url: '$url'${1:+, key: $1.asc}}}
+		download: {system: debian-13, url: '$url/debian', key: extended.asc, etcd: '$url/etcd'}
+		${2:-}
+	END
+	: >requests
+	hactl download --list >said 2>&1
+}
+takes() { want=$1 && shift && lists "$@" && grep -q "/$want/deb/.*all.deb" said || die "$*: not $want: $(cat said)"; }
+refuses() { want=$1 && shift && ! lists "$@" && grep -q "$want" said || die "$*: not '$want': $(cat said)"; }
+
+# ---- the key
+refuses 'expired on 2020-01-02: v1.33 to v1.41 at .* do not extend it; download .*/Release.key' expired
+cp other.asc $top/v1.38/deb/Release.key
+refuses 'v1.38 does not match' expired 'kubernetesVersion: v1.34.2'
+cp extended.asc $top/v1.38/deb/Release.key
+takes v1.34 expired 'kubernetesVersion: v1.34.2'
+refuses "v1.34 does not match the publisher's" '' 'kubernetesVersion: v1.34.2'
+
+# ---- the release
+takes v1.37 extended
+echo 'v1.37/deb/InRelease 403' >faults
+takes v1.36 extended
+printf 'v1.37/deb/Release.key %s\n' 403 403 >faults
+refuses 'v1.36 does not match' ''
+printf 'v1.37/deb/Release.key %s\n' 401 401 >faults
+refuses 'v1.37/deb/Release.key: 401' ''
