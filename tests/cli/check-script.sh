@@ -103,6 +103,8 @@ soon "'hactl status' is told that the node serves" test -s vip.served
 [ ! -e vip.run ] || die "the check of an earlier hactl would restart keepalived"
 holds yes
 soon "a holder has the highest priority" claims 29
+echo 0 >vip.claim
+soon "it restores a claim that keepalived has overwritten" claims 29
 soon "it asks with the kubelet's certificate" is_logged 12 'object 200' 6
 [ "$(grep -c connection log.12)" -le 3 ] || die "a connection for each question: $(cat log.12)"
 grep -qx WATCHDOG=1 notified || die "systemd takes it for one that hangs"

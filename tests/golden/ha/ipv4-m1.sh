@@ -290,6 +290,13 @@ set_claim() {
 	esac
 	[[ $claim == "$before" ]] || write_claim
 }
+# keepalived 2.2.8 to 2.3.2 overwrites the file with its init_file when it starts.
+restore_claim() {
+	local found=''
+	[[ -e $run.claim ]] || return 0 # keepalived has stopped
+	read -r found 2>/dev/null <"$run.claim"
+	[[ $found == "$claim" ]] || write_claim
+}
 
 blind='' blind_at=$NEVER
 write_state() {
@@ -427,7 +434,7 @@ watch() {
 		look
 		hear
 		act
-		! every 300 guard || guard_keepalived
+		! every 300 guard || { restore_claim; guard_keepalived; }
 		! every 1000 state || { write_state && tend_node; }
 		! every 5000 watchdog || { has_helpers || exit; systemd-notify WATCHDOG=1 & look_for_vip; }
 	done
