@@ -62,11 +62,31 @@ provided=
 	names "$pki_dir/ca.key" /etc/kubernetes/manifests/* /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pods/* ||
 	! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qv kubelet-client-current || provided=kubelet.conf
 [ -z "$provided" ] || put external_ca yes
+needs=
 if [ ! -d /proc/sys/net/bridge ]; then
-	put plugin_needs br_netfilter
+	needs=br_netfilter
 elif [ -S /run/containerd/containerd.sock ] && grep -qs '^ *bin_dir *= *"/usr/lib/cni"' /etc/containerd/config.toml; then
-	put plugin_needs bin_dir
+	needs=bin_dir
 fi
+# The kernel loads vxlan when it is needed. A container does not see the modules of its host.
+[ -d /sys/module/vxlan ] || [ -e /run/systemd/container ] || ! have modprobe || modprobe -qn vxlan 2>/dev/null || needs="$needs vxlan"
+put plugin_needs "$needs"
+# Succeeds if a resolv.conf has name servers, and all are on the loopback interface.
+loops() {
+	found=
+	while read -r key value _ || [ "$key" ]; do
+		case $key,$value in
+		nameserver,127.* | nameserver,::1 | nameserver,0.0.0.0) found=yes ;;
+		nameserver,?*) return 1 ;;
+		esac
+	done <"$1"
+	[ "$found" ]
+}
+looping=' '
+for f in /etc/resolv.conf /run/systemd/resolve/resolv.conf; do
+	[ ! -f $f ] || ! loops $f || looping="$looping$f "
+done
+put resolv_loops "$looping"
 # Only matters until the node has joined.
 new=
 if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
@@ -196,6 +216,7 @@ else
 	put drop_in_missing yes
 fi
 for tool in curl nft kubectl; do ! have $tool || put $tool yes; done
+have tar || put lacks_tar yes
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name
 # untouched FILE PACKAGE: succeeds if the file is as shipped, by the checksum of dpkg or rpm.
 untouched() {
@@ -292,5 +313,18 @@ done
 		print "pki=" name " " $1 " " mode[$2]
 	}'
 
-[ -e /sys/fs/cgroup/cgroup.controllers ] ||
+# The cgroup controllers that kubeadm requires.
+required='cpu cpuset memory pids' controllers='' missing=''
+if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+	read -r controllers </sys/fs/cgroup/cgroup.controllers
+else
+	required="$required cpuacct devices freezer"
+	while read -r name _ _ enabled; do
+		[ "$enabled" != 1 ] || controllers="$controllers $name"
+	done 2>/dev/null </proc/cgroups
 	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
+fi
+for name in $required; do
+	case " $controllers " in *" $name "*) ;; *) missing="$missing, $name" ;; esac
+done
+put cgroups_missing "${missing#, }"

@@ -15,6 +15,8 @@ int newcomer_compare_volumes(struct node *all, struct err *err);
 void newcomer_check_edits(const struct node *n);
 /* Adds problems for CAs on the first node with which kubeadm makes no working cluster. */
 int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
+/* cgroup controllers and name servers. */
+void newcomer_check_system(const struct node *n);
 /* What the network plugin of hactl.yaml needs. */
 void newcomer_check_plugin(const struct node *n);
 /* kubeadm, the kubelet, a runtime, and what the VIP needs. */

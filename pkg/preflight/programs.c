@@ -57,6 +57,7 @@ void preflight_check_programs(struct node *n)
 		{ "haproxy", f->haproxy, n->inv->control_plane && run_has_haproxy(n->run) },
 		{ "kubeadm", f->kubeadm_text, true },
 		{ "kubelet", f->kubelet, true },
+		{ "tar", "", f->lacks_tar && !cluster_has(n) && !n->run->opt.install },
 	};
 
 	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {

@@ -255,6 +255,9 @@ static const struct key {
 	{ "cri_others", TEXT, offsetof(struct facts, cri_others), NULL, NULL },
 	{ "cri_missing", TEXT, offsetof(struct facts, cri_missing), NULL, NULL },
 	{ "containerd", TEXT, offsetof(struct facts, containerd), NULL, NULL },
+	{ "cgroups_missing", TEXT, offsetof(struct facts, cgroups_missing), NULL, NULL },
+	{ "resolv_loops", TEXT, offsetof(struct facts, resolv_loops), NULL, NULL },
+	{ "lacks_tar", FLAG, offsetof(struct facts, lacks_tar), "yes", NULL },
 	{ "cgroup_v1", TEXT, offsetof(struct facts, cgroup_v1), NULL, NULL },
 	{ "selinux_denies", TEXT, offsetof(struct facts, selinux_denies), NULL, NULL },
 	{ "apparmor_denies", TEXT, offsetof(struct facts, apparmor_denies), NULL, NULL },
@@ -427,4 +430,9 @@ const char *facts_listener(const struct facts *f, int port)
 			return space + 1;
 	}
 	return NULL;
+}
+
+const char *facts_resolv_conf(const struct facts *f)
+{
+	return f->resolved ? "/run/systemd/resolve/resolv.conf" : "/etc/resolv.conf";
 }

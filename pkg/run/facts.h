@@ -55,9 +55,10 @@ struct facts {
 	char *cri_missing;     /* those of facts_ask.sockets that do not exist, or "" */
 	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
 	char *containerd;      /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
-	char *plugin_needs; /* what the usual network plugins would miss: "br_netfilter", "bin_dir"
-			     */
-	char *sshd;         /* "10.0.0.11:22", until the node has joined; may be "" */
+	char *plugin_needs; /* what network plugins would miss, of "br_netfilter bin_dir vxlan" */
+	char *cgroups_missing;  /* controllers that kubeadm requires: "cpuset, memory", or "" */
+	char *resolv_loops;     /* files with only loopback name servers: " /etc/resolv.conf " */
+	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
 	char *apparmor_denies;  /* of curl and haproxy, those that cannot use hactl's files */
 	char *runtime_no_proxy; /* ",10.0.0.0/8,.svc,"; "" without a proxy, or after the join */
@@ -81,7 +82,7 @@ struct facts {
 	bool check_stopped; /* the service hactl-vip exists, but has not reported lately */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
-	bool has_haproxy_cfg, curl, arping, nft, kubectl;
+	bool has_haproxy_cfg, curl, arping, nft, kubectl, lacks_tar;
 	unsigned haproxy_cfg_mode;
 	struct facts_file *pki;
 	size_t npki;
@@ -119,6 +120,9 @@ void facts_drop_unused_certs(struct facts *f, const struct plane *p);
 /* Parses the output of the script. */
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;
 void facts_release(struct facts *f);
+
+/* Returns the resolv.conf that kubeadm chooses on this node. */
+const char *facts_resolv_conf(const struct facts *f);
 
 /* Takes a path or a URL such as "unix:///run/crio/crio.sock". Forgets the other runtimes. */
 void facts_choose_socket(struct facts *f, const char *socket);

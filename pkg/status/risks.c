@@ -176,7 +176,7 @@ static void risk_keepalived(struct status *st)
 		     "VIP: keepalived is running only on %s; no other node can take over", last);
 }
 
-/* hactl sets it for new clusters only. */
+/* hactl's own value, 3s, is no reason to restart an API server: see plane_is_added(). */
 static void risk_restarts(struct status *st)
 {
 	auto_strs struct strs sudden = STRS_INIT;
@@ -190,9 +190,8 @@ static void risk_restarts(struct status *st)
 		RISK(&st->run->all, "api-server-ends-at-once",
 		     "%s: the API server shuts down without a delay, so a planned restart costs "
 		     "requests\n"
-		     "add shutdown-delay-duration with the value 3s to apiServer.extraArgs in the "
-		     "ConfigMap kubeadm-config in kube-system; the next 'hactl upgrade' to another "
-		     "release sets it",
+		     "add shutdown-delay-duration with the value 4s to apiServer.extraArgs in the "
+		     "kubeadm file, and run 'hactl apply --reconfigure'",
 		     names);
 }
 

@@ -105,11 +105,6 @@ static int end_token(struct node *all, struct err *err)
 
 /* ---- joining ---- */
 
-static const char *resolv_conf_of(const struct node *n)
-{
-	return n->facts.resolved ? "/run/systemd/resolve/resolv.conf" : "/etc/resolv.conf";
-}
-
 /* Returns the node's resolv.conf if it differs from the cluster's, otherwise NULL. kubeadm stores
  * the first node's path in the cluster, and every kubelet would use it. */
 static const char *own_resolv_conf(const struct node *n)
@@ -124,8 +119,9 @@ static const char *own_resolv_conf(const struct node *n)
 	if (user)
 		return NULL;
 	clusters = *seed->facts.resolv_conf ? seed->facts.resolv_conf :
-					      resolv_conf_of(seed); /* the seed is the first node */
-	return strcmp(clusters, resolv_conf_of(n)) ? resolv_conf_of(n) : NULL;
+					      facts_resolv_conf(&seed->facts); /* the seed is the
+										  first node */
+	return strcmp(clusters, facts_resolv_conf(&n->facts)) ? facts_resolv_conf(&n->facts) : NULL;
 }
 
 int steps_render_join(const struct node *n, const char *token, struct buf *out, struct err *err)

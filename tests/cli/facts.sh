@@ -58,6 +58,32 @@ printf 1 >selinux/enforce
 facts
 grep -qx 'selinux_denies=keepalived_connect_any ' facts || die "$(grep selinux facts)"
 
+# ---- cgroup controllers, of v1 and v2
+sed -i "s#/sys/fs/cgroup/#$work/#g; s#/proc/cgroups#$work/cgroups#" facts.sh
+prints() { facts && grep -qx "$1" facts || die "$(grep "^${1%%=*}" facts), not '$1'"; }
+printf '%s\t1\t1\t%s\n' cpu 1 cpuset 1 cpuacct 1 memory 0 devices 1 pids 1 >cgroups
+prints 'cgroups_missing=memory, freezer'
+echo cpuset io pids >cgroup.controllers
+prints 'cgroups_missing=cpu, memory'
+echo cpuset cpu io memory pids >cgroup.controllers
+prints cgroups_missing=
+
+# ---- name servers that are all on the loopback interface
+sed -i "s#in /etc/resolv.conf [^;]*#in resolv.conf#" facts.sh
+printf '# nameserver 10.0.0.1\nnameserver 127.0.1.1\n\nnameserver ::1\n' >resolv.conf
+prints 'resolv_loops= resolv.conf '
+printf 'nameserver 10.0.0.1' >>resolv.conf
+prints 'resolv_loops= '
+
+# ---- vxlan is missing only where that is certain
+sed -i "s#/sys/module/#$work/#; s#/run/systemd/container#$work/container#" facts.sh
+printf '#!/bin/sh\ntest -e loadable\n' >bin/modprobe
+chmod +x bin/modprobe
+prints 'plugin_needs=.* vxlan'
+for reason in vxlan container loadable; do
+	mkdir $reason && prints 'plugin_needs=[a-z_]*' && rmdir $reason
+done
+
 # ---- a node whose kubelet.conf comes from an external CA has not joined yet
 mkdir kubernetes
 sed -i "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/kubelet#$work/kubelet#g" facts.sh

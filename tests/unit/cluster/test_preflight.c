@@ -58,6 +58,7 @@ static enum run_part everyone(const void *ctx, const struct inv_node *n)
 }
 
 static int impatient; /* warnings of a timeout */
+static int loops; /* warnings of a name server */
 static int proxied; /* warnings of a proxy */
 static int newer; /* warnings of a release that hactl does not have yet */
 static int single_stack; /* warnings of a node without an IPv6 address */
@@ -65,6 +66,7 @@ static int single_stack; /* warnings of a node without an IPv6 address */
 static void collect(void *ctx, const struct run_event *e)
 {
 	impatient += e->type == RUN_WARNING && strstr(e->text, "timeouts.kubeadm in ") && strstr(e->text, " is 300 s, but kubeadm may wait for 2400 s");
+	loops += e->type == RUN_WARNING && strstr(e->text, "CoreDNS would ask itself");
 	proxied += e->type == RUN_WARNING && strstr(e->text, "add 10.96.0.0/12 to its NO_PROXY");
 	newer += e->type == RUN_WARNING && strstr(e->text, "Kubernetes 1.99 is newer");
 	single_stack += e->type == RUN_WARNING && strstr(e->text, "has no IPv6 address beside 10.0.0.1");
@@ -210,6 +212,39 @@ static void cgroup_v1_is_told_where_the_kubelet_needs_v2(void **state)
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
 	assert_non_null(strstr(problems.v[0], "m1: the node uses cgroup v1, and Kubernetes v1.36.1 needs cgroup v2"));
+}
+
+static void missing_controllers_and_tar_are_problems(void **state)
+{
+	CHECK("cgroups_missing=memory\n", "cgroups_missing=cpuset, pids\n", "lacks_tar=yes\n");
+	(void)state;
+
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 3);
+	assert_non_null(strstr(problems.v[0], "cgroup_enable=memory"));
+	assert_non_null(strstr(problems.v[1], "are off: cpuset, pids"));
+	assert_non_null(strstr(problems.v[2], "apt-get install -y tar"));
+}
+
+static void a_loopback_name_server_is_a_warning_if_pods_get_it(void **state)
+{
+	CHECK("resolv_loops= /etc/resolv.conf \n", "resolv_loops= /etc/resolv.conf \nsystemd-resolved_active=active\n", "");
+	(void)state;
+
+	assert_int_equal(rc, 0);
+	assert_int_equal(loops, 1);
+}
+
+static void a_plugin_needs_vxlan(void **state)
+{
+	vip = "networkPlugin: flannel\npodSubnet: 10.244.0.0/16\n";
+	CHECK("plugin_needs= vxlan\n", "", "");
+	(void)state;
+
+	vip = "";
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 1);
+	assert_non_null(strstr(problems.v[0], "m1: flannel needs the kernel module vxlan"));
 }
 
 static void a_runtime_that_no_kubelet_can_use_is_told(void **state)
@@ -731,6 +766,9 @@ int main(void)
 		cmocka_unit_test(a_newer_kubernetes_is_warned_of_once),
 		cmocka_unit_test(every_problem_of_every_node_is_listed),
 		cmocka_unit_test(packages_that_their_repository_excludes_are_installed_by_the_command),
+		cmocka_unit_test(missing_controllers_and_tar_are_problems),
+		cmocka_unit_test(a_loopback_name_server_is_a_warning_if_pods_get_it),
+		cmocka_unit_test(a_plugin_needs_vxlan),
 		cmocka_unit_test(cgroup_v1_is_told_where_the_kubelet_needs_v2),
 		cmocka_unit_test(a_runtime_that_no_kubelet_can_use_is_told),
 		cmocka_unit_test(swap_is_no_problem_if_the_kubelets_start_with_it),
