@@ -98,6 +98,24 @@ static bool is_section(const struct cause_rule *r, const struct line *l)
 			       !strncmp(r->section, l->section, l->section_len));
 }
 
+static void refine_pull(struct cause *c, const char *line)
+{
+	const struct cause_pull *pull = strstr(c->id, "image") ? cause_of_pull(line) : NULL;
+	char *text, *remedy;
+
+	if (!pull)
+		return;
+	text = buf_text("%s: %s", c->text, pull->text);
+	remedy = buf_text("%s%s", pull->remedy,
+			  strcmp(c->id, "sandbox-image") ?
+				  "" :
+				  ", or set sandbox_image in containerd's config.toml");
+	free(c->text);
+	free(c->remedy);
+	c->text = text;
+	c->remedy = remedy;
+}
+
 static bool try_rule(const struct cause_rule *r, const char *report, size_t len, struct cause *c)
 {
 	struct line l = { .section = "", .section_len = 0 };
@@ -116,6 +134,8 @@ static bool try_rule(const struct cause_rule *r, const char *report, size_t len,
 					     .section = copy(l.section, l.section_len),
 					     .evidence = copy(l.text, EVIDENCE_MAX) };
 	}
+	if (found)
+		refine_pull(c, l.text);
 	regfree(&re);
 	return found;
 }

@@ -26,4 +26,14 @@ bool cause_find(const char *report, size_t len, struct cause *c);
 bool cause_find_lasting(const char *report, size_t len, struct cause *c);
 void cause_release(struct cause *c);
 
+/* Returns why a pull has ended with this error, or NULL if it is not known. */
+struct cause_pull {
+	const char *text, *remedy;
+};
+const struct cause_pull *cause_of_pull(const char *error);
+/* Returns the error, followed by both. The caller frees it. */
+char *cause_explain_pull(const char *error);
+/* Appends the error of a Go program, whose layers repeat each other: each part stands once. */
+void cause_add_briefly(struct buf *out, const char *error);
+
 #endif

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cause/cause.h"
 #include "hosted/parts.h"
 #include "kit/kit.h"
 #include "tmpl/tmpl.h"
@@ -132,9 +133,14 @@ static int pull_on(struct node *host, struct err *err)
 		return err_wrap(err, "%s", host->name);
 	if (!res.status)
 		return 0;
-	return err_set(err, ERR_FAILED,
-		       "%s: %.*s; check the version, imageRepository and hostedBy.balancerImage",
-		       host->name, (int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
+	auto_free char *said = buf_text("%.*s", (int)strcspn(buf_str(&res.err), "\n"),
+					buf_str(&res.err)),
+		       *why = cause_explain_pull(said);
+
+	return err_set(err, ERR_FAILED, "%s: %s%s", host->name, why,
+		       cause_of_pull(said) ?
+			       "" :
+			       "; check the version, imageRepository and hostedBy.balancerImage");
 }
 
 static bool has_arch(const struct node *host, const char *arch)

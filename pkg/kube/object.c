@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mask.h"
+#include "cause/cause.h"
 
 #define MAX_CAUSE 400
 
@@ -69,26 +70,34 @@ static char *read_cause(struct kube *k, const json_t *pod, const char *container
 	return buf_text("%.*s", MAX_CAUSE, find_error(a.body.data));
 }
 
+static char *container_fault(struct kube *k, const json_t *pod, const json_t *c, int restarts)
+{
+	const char *name = kube_text(c, "name"), *waits = json_find_text(c, "state.waiting.reason");
+	bool has_ended = json_find(c, "state.terminated") || !strcmp(waits, "CrashLoopBackOff") ||
+			 (!restarts && json_find(c, "lastState.terminated"));
+	auto_free char *cause = NULL;
+
+	if (!strcmp(waits, "ImagePullBackOff") || !strcmp(waits, "InvalidImageName")) {
+		cause = cause_explain_pull(json_find_text(c, "state.waiting.message"));
+		return buf_text("%s does not start: %s", name, cause);
+	}
+	if (!has_ended || json_integer_value(json_object_get(c, "restartCount")) < restarts)
+		return NULL;
+	cause = read_cause(k, pod, name);
+	return buf_text("%s does not come back: %s", name, cause);
+}
+
 char *kube_pod_fault(struct kube *k, const json_t *pod, int restarts)
 {
+	char *fault = NULL;
 	const json_t *c;
 
-	JSON_EACH(c, json_find(pod, "status.containerStatuses")) {
-		const char *name = kube_text(c, "name"),
-			   *waits = json_find_text(c, "state.waiting.reason");
-		bool has_ended = json_find(c, "state.terminated") ||
-				 !strcmp(waits, "CrashLoopBackOff") ||
-				 (!restarts && json_find(c, "lastState.terminated"));
-
-		if (!strcmp(waits, "ImagePullBackOff") || !strcmp(waits, "InvalidImageName"))
-			return buf_text("%s does not start: %s", name,
-					json_find_text(c, "state.waiting.message"));
-		if (has_ended &&
-		    json_integer_value(json_object_get(c, "restartCount")) >= restarts) {
-			auto_free char *cause = read_cause(k, pod, name);
-
-			return buf_text("%s does not come back: %s", name, cause);
-		}
-	}
-	return NULL;
+	JSON_EACH(c, json_find(pod, "status.initContainerStatuses"))
+		if (!fault && !json_is_true(json_object_get(c, "ready")) &&
+		    strcmp(json_find_text(c, "state.terminated.reason"), "Completed") != 0)
+			fault = container_fault(k, pod, c, restarts);
+	JSON_EACH(c, json_find(pod, "status.containerStatuses"))
+		if (!fault)
+			fault = container_fault(k, pod, c, restarts);
+	return fault;
 }
