@@ -121,7 +121,7 @@ static int check_host_keys(struct node *n, struct err *err)
 	auto_buf struct buf list = BUF_INIT;
 
 	(void)err;
-	return !list_unknown(n->run, &list);
+	return run_done_if(!list_unknown(n->run, &list), "some host keys are not known");
 }
 
 static int refuse_unknown(struct run *run, size_t n, struct err *err)
@@ -281,7 +281,7 @@ static int check_keys(struct node *n, struct err *err)
 	if (check_login(n, LOGIN_USER, err) < 0 ||
 	    (setup.o->root && check_login(n, LOGIN_ROOT, err) < 0))
 		return -1;
-	return is_complete(n);
+	return run_done_if(is_complete(n), "the node does not accept the key");
 }
 
 static int add_key(struct node *n, enum who login, struct err *err)

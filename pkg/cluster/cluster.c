@@ -63,6 +63,7 @@ static int wait_for_api(struct run *run, struct err *err)
 					 run->inv->endpoint, run->now->seed->inv->name);
 			return 0;
 		}
+		run_saw("%s", why.msg);
 		run->now->direct = !run->now->direct;
 		kube_connect_to(run->now->api, run->now->direct ? run->now->seed->address : NULL,
 				run->now->direct ? node_plane(run->now->seed)->api_port : 0);

@@ -39,6 +39,47 @@ size_t problem_count(const struct run *r)
 	return n;
 }
 
+static bool is_same_fault(const struct problem *a, const struct problem *b)
+{
+	return a->node->name && b->node->name && a->risk == b->risk && !strcmp(a->text, b->text) &&
+	       !strcmp(a->fix ? a->fix : "", b->fix ? b->fix : "");
+}
+
+static bool is_repeated(const struct cluster *c, const struct problem *p)
+{
+	for (const struct problem *earlier = c->problems; earlier < p; earlier++)
+		if (is_same_fault(earlier, p))
+			return true;
+	return false;
+}
+
+size_t problem_count_faults(const struct run *r)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < r->now->nproblems; i++)
+		n += !r->now->problems[i].risk && !is_repeated(r->now, &r->now->problems[i]);
+	return n;
+}
+
+char *problem_shared_line(const struct problem *p)
+{
+	const struct cluster *c = p->node->run->now;
+	const struct problem *last = p;
+	auto_buf struct buf names = BUF_INIT;
+
+	if (is_repeated(c, p))
+		return NULL;
+	for (const struct problem *later = p + 1; later < c->problems + c->nproblems; later++)
+		if (is_same_fault(p, later)) {
+			buf_printf(&names, "%s, ", last->node->name);
+			last = later;
+		}
+	auto_free char *line = problem_line(last);
+
+	return buf_text("%s%s", buf_str(&names), line);
+}
+
 char *problem_line(const struct problem *p)
 {
 	return buf_text("%s%s%s%s%s", p->node->name ? p->node->name : "", p->node->name ? ": " : "",
@@ -73,9 +114,10 @@ void problem_raise_risks(struct run *r)
 
 int problem_stop(struct run *r, struct err *err)
 {
-	size_t n = r->now->nproblems;
+	size_t n;
 
 	problem_raise_risks(r);
+	n = problem_count_faults(r);
 	problem_tell(r);
 	if (!n)
 		return 0;

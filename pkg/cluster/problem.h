@@ -20,6 +20,11 @@ struct problem {
 
 /* Returns how many there are, without risks. */
 size_t problem_count(const struct run *r);
+/* The same for people: nodes with one fault are one problem. */
+size_t problem_count_faults(const struct run *r);
+/* Returns "NODE, NODE: TEXT; FIX" for all that have p's fault, or NULL if p is not the first of
+ * them. The caller frees it. */
+char *problem_shared_line(const struct problem *p);
 /* Returns "NODE: TEXT; FIX". The caller frees it. */
 char *problem_line(const struct problem *p);
 /* Passes all problems to the observer, without risks. */

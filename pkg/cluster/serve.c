@@ -60,6 +60,8 @@ int cluster_count_serving(struct run *r, const struct node *but, struct strs *si
 		else
 			strs_printf(sick, "%s: %s", n->name, why.msg ? why.msg : "unreachable");
 	}
+	if (sick->n)
+		run_saw("%s", sick->v[0]);
 	return serving;
 }
 
@@ -164,6 +166,7 @@ static int check_quorum(const struct node *n, bool lasting, struct err *err)
 	bool silent = false;
 
 	while (ask_quorum(n, lasting, &silent, &why) < 0) {
+		run_saw("%s", why.msg);
 		if (!silent || !run_pause(n->run, &poll)) {
 			*err = why;
 			return -1;

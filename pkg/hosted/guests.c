@@ -118,7 +118,7 @@ static int has_left(struct hosted *g, struct node *host, struct err *err)
 			"no etcd member of the hosted cluster %s answers; repair or reset it "
 			"first",
 			g->name);
-	return !m && !hosted_is_on(g, host);
+	return run_done_if(!m && !hosted_is_on(g, host), "the node has a replica of %s", g->name);
 }
 
 /* Its API server ends first, unless the other member alone would have no quorum to remove it. */

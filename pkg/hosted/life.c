@@ -88,7 +88,8 @@ static int start(struct hosted *g, struct err *err)
 static int check_create(struct node *all, struct err *err)
 {
 	(void)err;
-	return hosted_exists(all->run->hosted);
+	return run_done_if(hosted_exists(all->run->hosted),
+			   "the management cluster has no record of it");
 }
 
 static int create(struct node *all, struct err *err)
@@ -157,9 +158,11 @@ static int check_removed(struct node *all, struct err *err)
 		if (n->remote && node_facts(n, err) < 0)
 			return -1;
 	hosted_list_names(g->hosts, &names);
-	return hosted_read(g, err) < 0 ? -1 :
-					 !json_object_size(g->objects[HOSTED_NAMESPACE]) &&
-						 !strs_has(&names, g->name) && !hosted_count(g);
+	if (hosted_read(g, err) < 0)
+		return -1;
+	return run_done_if(!json_object_size(g->objects[HOSTED_NAMESPACE]) &&
+				   !strs_has(&names, g->name) && !hosted_count(g),
+			   "its namespace, or its data on a host, still exists");
 }
 
 /* No kubelet would confirm that they have ended. */

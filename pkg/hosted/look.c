@@ -293,6 +293,8 @@ int hosted_await(const struct hosted *g, enum hosted_object set, struct node *ho
 
 		if (!pods)
 			return -1;
+		run_saw("the pod of %s on %s is %s", hosted_object_name(set), host->name,
+			pod ? json_find_text(pod, "status.phase") : "missing");
 		if (!hosted_is_current(g, set, pod) || json_find(pod, "metadata.deletionTimestamp"))
 			continue;
 		auto_free char *fault = kube_pod_fault(g->hosts->now->api, pod, 2);

@@ -234,6 +234,7 @@ static int check_one(struct hosted *g, struct node *all, struct err *err)
 		return 1;
 	if (cluster_read_members_again(g->hosts, err) < 0)
 		return -1;
+	run_saw("%s lacks %s on a host", g->name, is_placed(g) ? "open ports" : "a replica");
 	return is_placed(g) ? hosted_has_open_ports(g, err) : 0;
 }
 

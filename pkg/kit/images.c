@@ -142,7 +142,9 @@ static int check_images(struct node *n, struct err *err)
 {
 	int count = each_missing(n, n->images, tell, err);
 
-	return count < 0 ? -1 : !count;
+	if (count < 0)
+		return -1;
+	return run_done_if(!count, "the runtime lacks %d of the images", count);
 }
 
 static int import_images(struct node *n, struct err *err)

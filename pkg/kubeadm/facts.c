@@ -167,3 +167,14 @@ char *kubeadm_image_settings(const struct kubeadm_config *c)
 		strs_add(&all, "etcd.external");
 	return all.n ? strs_join(&all, ", ") : strs_copy("kubeadm's defaults");
 }
+
+void kubeadm_list_etcd(const struct kubeadm_config *c, struct strs *urls)
+{
+	const struct yaml_node *cluster = root_of(c, CLUSTER),
+			       *list = cluster ? yaml_find(cluster, "etcd.external.endpoints") :
+						 NULL;
+
+	for (const struct yaml_node *url = list ? list->child : NULL; url; url = url->next)
+		if (url->value)
+			strs_add(urls, url->value);
+}

@@ -61,6 +61,8 @@ struct kubeadm_facts {
 };
 /* c may be NULL, for the defaults. The strings are borrowed from c. */
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out);
+/* Lists the endpoints of an external etcd. c may be NULL. */
+void kubeadm_list_etcd(const struct kubeadm_config *c, struct strs *urls);
 /* Describes the settings that choose its images. c may be NULL. The caller frees it. */
 char *kubeadm_image_settings(const struct kubeadm_config *c);
 /* Returns whether the kubelets that this release of kubeadm configures use systemd's cgroups. */

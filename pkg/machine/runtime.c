@@ -111,7 +111,10 @@ MACHINE_STEP(mirrors, .name = "registries", .doing = "configuring the registries
 /* Only nodes that have not joined report a fault of containerd. */
 static int check_containerd(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !preflight_can_repair_containerd(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!preflight_can_repair_containerd(n),
+			   "containerd's configuration is '%s'", n->facts.containerd);
 }
 
 static int repair_containerd(struct node *n, struct err *err)
@@ -135,7 +138,10 @@ STEP(repair, .name = "containerd", .doing = "configuring containerd",
 
 static int check_proxy(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !preflight_proxies_services(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!preflight_proxies_services(n), "the runtime's NO_PROXY is '%s'",
+			   n->facts.runtime_no_proxy);
 }
 
 static int bypass_proxy(struct node *n, struct err *err)

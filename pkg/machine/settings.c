@@ -114,7 +114,10 @@ static int check_selinux(struct node *n, struct err *err)
 {
 	if (!run_has_haproxy(n->run))
 		return 1;
-	return node_facts(n, err) < 0 ? -1 : !preflight_selinux_denies(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!preflight_selinux_denies(n), "SELinux lacks %s",
+			   n->facts.selinux_denies);
 }
 
 static int allow_connections(struct node *n, struct err *err)

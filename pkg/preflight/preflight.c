@@ -361,7 +361,7 @@ static void check_shared(struct run *run)
 
 static int tell_problems(struct run *run, struct err *err)
 {
-	size_t found = problem_count(run);
+	size_t found = problem_count_faults(run);
 
 	problem_tell(run);
 	if (!found)

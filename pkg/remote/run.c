@@ -206,19 +206,31 @@ static void add_limit(const struct remote_cmd *cmd, int timeout_ms, struct buf *
 	buf_puts(input, "\n");
 }
 
+static void add_preamble(const struct remote *r, struct buf *out)
+{
+	if (!r->direct || !r->direct->len)
+		return;
+	buf_puts(out, "hactl_direct=");
+	remote_quote(out, r->direct->data);
+	buf_printf(out, "\n%s", tmpl_text("no-proxy.sh"));
+}
+
 static int compose(const struct remote *r, const struct frame *f, const struct remote_cmd *cmd,
 		   int timeout_ms, struct buf *input, struct err *err)
 {
 	const char *runner = tmpl_text("remote-run.sh");
+	auto_buf struct buf preamble = BUF_INIT;
 	auto_wipe struct buf script = BUF_INIT;
 
 	if (add_variables(cmd, &script, err) < 0)
 		return -1;
-	buf_reserve(input, quoted_size(buf_str(&script)) + strlen(runner) + 200);
+	add_preamble(r, &preamble);
+	buf_reserve(input, quoted_size(buf_str(&script)) + preamble.len + strlen(runner) + 200);
 	buf_printf(input, "hactl_nonce=%s\nhactl_script=", f->nonce);
 	remote_quote(input, buf_str(&script));
 	buf_puts(input, remote_is_local(r) ? "\nhactl_nice=\n" : "\nhactl_nice=yes\n");
 	add_limit(cmd, timeout_ms, input);
+	buf_puts(input, buf_str(&preamble));
 	buf_puts(input, runner);
 	return 0;
 }
@@ -268,6 +280,17 @@ int remote_run(struct remote *r, const struct remote_cmd *cmd, struct remote_res
 	return log_end(&call, run(r, cmd, res, err), res, err);
 }
 
+/* The output shows how far a script came. */
+static int add_last_output(const struct remote_cmd *cmd, const struct remote_result *res,
+			   struct err *err)
+{
+	auto_buf struct buf last = BUF_INIT;
+
+	if (res->late && !cmd->private)
+		frame_last_lines(&res->err, &last);
+	return last.len ? err_wrap(err, "after '%s'", last.data) : -1;
+}
+
 int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_result *res,
 		 struct err *err)
 {
@@ -276,7 +299,7 @@ int remote_check(struct remote *r, const struct remote_cmd *cmd, struct remote_r
 
 	res = res ? res : &unread;
 	if (remote_run(r, cmd, res, err) < 0)
-		return -1;
+		return add_last_output(cmd, res, err);
 	if (!res->status)
 		return 0;
 	frame_last_lines(res->err.len || cmd->private ? &res->err : &res->out, &said);

@@ -40,7 +40,7 @@ static int check_alarm(struct node *all, struct err *err)
 		return -1;
 	for (size_t i = 0; i < alarms.n; i++)
 		if (!strncmp(alarms.v[i], "NOSPACE", 7))
-			return 0;
+			return run_done_if(false, "etcd has the alarm %s", alarms.v[i]);
 	return 1;
 }
 

@@ -426,7 +426,7 @@ static int check_uncordoned(struct node *n, struct err *err)
 	k = cluster_member(n->run, n->name);
 	ours = k && k->cordoned_by_hactl;
 	pthread_mutex_unlock(&n->run->lock);
-	return !ours;
+	return run_done_if(!ours, "the node is cordoned");
 }
 
 static int uncordon(struct node *n, struct err *err)

@@ -1,4 +1,5 @@
 /* Takes a node out of etcd and out of the API. */
+#define FINALIZER_MS 20000
 #define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
@@ -6,6 +7,7 @@
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
+#include "kube/client.h"
 #include "round/round.h"
 #include "round/volumes.h"
 #include "steps/reset.h"
@@ -25,7 +27,7 @@ static int check_member(struct node *n, struct err *err)
 	if (cluster_ask_etcd(n->run, &e, err) < 0)
 		return -1;
 	if (cluster_etcd_member(&e, n))
-		return 0;
+		return run_done_if(false, "etcd lists its member");
 	m = n->etcd_id ? NULL : cluster_unknown_member(n->run, &e);
 	if (!m)
 		return 1;
@@ -69,7 +71,48 @@ static int leave_etcd(struct node *n, struct err *err)
 
 static int check_node(struct node *n, struct err *err)
 {
-	return cluster_read_members_again(n->run, err) < 0 ? -1 : !cluster_lists(n);
+	if (cluster_read_members_again(n->run, err) < 0)
+		return -1;
+	return run_done_if(!cluster_lists(n),
+			   "the API lists the node, so its kubelet may have registered it again");
+}
+
+/* Sets names to the finalizers that keep the Node. */
+static int read_finalizers(const struct node *n, struct buf *names, struct err *err)
+{
+	auto_free char *path = kube_path("/api/v1/nodes/", n->name);
+	auto_json json_t *node = NULL;
+	const json_t *name;
+
+	pthread_mutex_lock(&n->run->lock);
+	node = kube_get(n->run->now->api, path, err);
+	pthread_mutex_unlock(&n->run->lock);
+	buf_clear(names);
+	JSON_EACH(name, json_find(node, "metadata.finalizers"))
+		if (json_is_string(name))
+			buf_printf(names, "%s%.200s", names->len ? ", " : "",
+				   json_string_value(name));
+	return node ? 0 : -1;
+}
+
+/* A controller that runs removes its finalizer. */
+static int await_finalizers(const struct node *n, struct err *err)
+{
+	struct clock_poll poll = run_poll(n->run, FINALIZER_MS, 1000);
+	auto_buf struct buf names = BUF_INIT;
+
+	do {
+		if (read_finalizers(n, &names, err) < 0)
+			return -1;
+		if (!names.len)
+			return 0;
+		run_saw("the finalizer %s keeps the Node", names.data);
+	} while (run_pause(n->run, &poll));
+	return err_set(
+		err, ERR_FAILED,
+		"the finalizer %s keeps the Node; check its controller or, if that is gone, run: "
+		"kubectl patch node %s --type merge -p '{\"metadata\":{\"finalizers\":null}}'",
+		names.data, n->name);
 }
 
 static int delete_node(struct node *n, struct err *err)
@@ -79,7 +122,9 @@ static int delete_node(struct node *n, struct err *err)
 	pthread_mutex_lock(&n->run->lock);
 	rc = kube_delete_node(n->run->now->api, n->name, err);
 	pthread_mutex_unlock(&n->run->lock);
-	return rc;
+	if (rc < 0)
+		return -1;
+	return await_finalizers(n, err);
 }
 
 STEP(leave_api, .name = "node-delete", .doing = "removing it from the cluster",
@@ -183,7 +228,11 @@ static int check_pods(struct node *n, struct err *err)
 	volumes = k && k->volumes;
 	pthread_mutex_unlock(&n->run->lock);
 	rc = delete_pods(n, true, err);
-	return rc < 0 ? -1 : !rc && !volumes;
+	if (rc < 0)
+		return -1;
+	return run_done_if(!rc && !volumes, "%s",
+			   rc ? "the API lists pods on the node" :
+				"volumes are attached to the node");
 }
 
 /* The API keeps a pod until its kubelet has stopped it, and a StatefulSet waits for that. The taint

@@ -119,7 +119,10 @@ static int renew_certs(struct node *n, struct err *err)
 
 static int check_managers(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !n->facts.outdated.n;
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!n->facts.outdated.n, "%s runs with an earlier certificate",
+			   n->facts.outdated.n ? n->facts.outdated.v[0] : "");
 }
 
 static int restart_managers(struct node *n, struct err *err)

@@ -38,7 +38,9 @@ static int check_pods(struct node *all, struct err *err)
 {
 	int is_outdated = hosted_is_outdated(all->run->hosted, err);
 
-	return is_outdated < 0 ? -1 : !is_outdated;
+	if (is_outdated < 0)
+		return -1;
+	return run_done_if(!is_outdated, "a replica runs with earlier certificates");
 }
 
 static int finish(struct node *all, struct err *err)

@@ -33,6 +33,7 @@ static int check_client(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
+	run_saw("the kubelet uses its earlier client certificate");
 	if (n->kubelet_renewed)
 		return !round_kubelet_is_due(n, 0) && !facts_cert(&n->facts, CERTS_KUBELET_CONF);
 	return round_kubelet_is_due(n, n->run->opt.renew_days) ? round_keeps_name(n, err) : 1;
@@ -92,6 +93,7 @@ static int check_serving(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
+	run_saw("the kubelet uses its earlier serving certificate");
 	return serving_is_due(n) ? round_keeps_name(n, err) : 1;
 }
 

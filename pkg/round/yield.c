@@ -38,7 +38,7 @@ static int check_leader(struct node *n, struct err *err)
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 
 	(void)err;
-	return !find_successor(n, &e);
+	return run_done_if(!find_successor(n, &e), "its etcd member is the leader");
 }
 
 static int move_leader(struct node *n, struct err *err)
@@ -55,7 +55,9 @@ static int check_vip(struct node *n, struct err *err)
 {
 	int holds = vip_ask_holds(n, err);
 
-	return holds < 0 ? -1 : !holds;
+	if (holds < 0)
+		return -1;
+	return run_done_if(!holds, "the node holds the VIP");
 }
 
 static int move_vip(struct node *n, struct err *err)
@@ -86,7 +88,9 @@ static int check_keepalived(struct node *n, struct err *err)
 	const struct remote_cmd cmd = { .script = "systemctl -q is-active keepalived || echo no" };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
+	if (remote_check(n->remote, &cmd, &res, err) < 0)
+		return -1;
+	return run_done_if(!res.out.len, "keepalived is not running, or gives way");
 }
 
 static int start_keepalived(struct node *n, struct err *err)
@@ -124,7 +128,10 @@ static int check_own(struct node *n, struct err *err)
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
+	if (remote_check(n->remote, &cmd, &res, err) < 0)
+		return -1;
+	return run_done_if(!res.out.len, "the kubelet does not use its own server %s",
+			   buf_str(&res.out));
 }
 
 static int use_own(struct node *n, struct err *err)
@@ -154,7 +161,9 @@ static bool names_target(const struct node *n)
 
 static int check_redirected(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !names_target(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!names_target(n), "the kubelet uses %s", n->facts.kubelet_server);
 }
 
 static int redirect(struct node *n, struct err *err)

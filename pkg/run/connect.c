@@ -7,6 +7,7 @@
 
 #include "base/resolve.h"
 #include "kubeadm/releases.h"
+#include "run/direct.h"
 #include "run/lock.h"
 
 #define RESOLVE_MS 10000
@@ -73,13 +74,22 @@ static int leave_out(struct node *n, struct err *err)
 	return 0;
 }
 
-static int look_session(struct node *n, struct err *err)
+static struct remote *open_session(const struct node *n, enum remote_contact *contact,
+				   struct err *err)
 {
 	const struct run_options *opt = &n->run->opt;
+	struct remote *remote = opt->connect(opt->ctx, n->inv, n->address, contact, err);
 
+	if (remote)
+		remote->direct = &n->run->engine.direct;
+	return remote;
+}
+
+static int look_session(struct node *n, struct err *err)
+{
 	if (!n->address && node_resolve(n, err) < 0)
 		return leave_out(n, err);
-	n->remote = opt->connect(opt->ctx, n->inv, n->address, &n->contact, err);
+	n->remote = open_session(n, &n->contact, err);
 	if (n->contact == REMOTE_UNTRUSTED || (n->contact == REMOTE_STRANGER && !n->bystander))
 		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
 	return n->remote ? 0 : leave_out(n, err);
@@ -162,6 +172,7 @@ int node_facts_all(struct run *r, struct err *err)
 		rc |= run_each(r, is_connected, 0, gather_facts, err);
 	if (!known && r->running.runs)
 		warn_of_file(r);
+	run_update_direct(r);
 	return rc;
 }
 
@@ -191,7 +202,7 @@ static struct remote *try_for_a_while(struct node *n, enum remote_contact *conta
 	poll.pause_ms = opt->patience_ms ? poll.pause_ms : FIRST_PAUSE_MS;
 	do {
 		err_clear(why);
-		fresh = opt->connect(opt->ctx, n->inv, n->address, contact, why);
+		fresh = open_session(n, contact, why);
 	} while (!fresh && *contact < REMOTE_STRANGER && !remote_interrupted() &&
 		 run_pause(n->run, &poll));
 	return fresh;
@@ -250,8 +261,7 @@ int node_connect_again(struct node *n, const char *detail, struct err *err)
 int node_renew(struct node *n, struct err *err)
 {
 	enum remote_contact contact = REMOTE_SILENT;
-	struct remote *fresh = n->run->opt.connect(n->run->opt.ctx, n->inv, n->address, &contact,
-						   err);
+	struct remote *fresh = open_session(n, &contact, err);
 
 	if (!fresh)
 		return -1;

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "render/site.h"
+#include "run/direct.h"
 #include "run/lock.h"
 #include "run/run.h"
 #include "run/start.h"
@@ -86,6 +87,7 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 							  .bystander = takes == RUN_BYSTANDER,
 							  .dead = takes == RUN_DEAD };
 	}
+	run_update_direct(r);
 	return 0;
 }
 
@@ -159,6 +161,7 @@ void run_release(struct run *r)
 	plane_release(&r->want);
 	plane_release(&r->running);
 	free(r->file_ignored);
+	buf_release(&r->engine.direct);
 	free(r->nodes);
 	*r = (struct run){ 0 };
 }

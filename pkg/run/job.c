@@ -183,14 +183,15 @@ static int judge(const struct execution *x, int status, struct err *err)
 		       x->files);
 }
 
-static int explain_late(const struct execution *x, struct err *err)
+static int explain_late(const struct execution *x, const struct buf *last, struct err *err)
 {
 	err_clear(err);
-	return err_set(
-		err, ERR_REMOTE,
-		"%s did not finish within %d s; it keeps running, and the next run waits for "
-		"it; log on the node: %s.log",
-		what(x->job), x->job->cmd.timeout_ms / 1000, x->files);
+	return err_set(err, ERR_REMOTE,
+		       "%s did not finish within %d s (last output: %s); it keeps running, and the "
+		       "next run waits for "
+		       "it; log on the node: %s.log",
+		       what(x->job), x->job->cmd.timeout_ms / 1000, last->len ? last->data : "none",
+		       x->files);
 }
 
 /* Files in memory can also be written if the disk is full. The caller frees the path. */
@@ -214,7 +215,7 @@ int node_run_job(struct node *n, const struct node_job *job, struct remote_resul
 	frame_last_lines(&x.tail, &res->out);
 	buf_wipe(&x.tail);
 	if (rc < 0)
-		return res->late ? explain_late(&x, err) : -1;
+		return res->late ? explain_late(&x, &res->out, err) : -1;
 	return judge(&x, res->status, err);
 }
 

@@ -35,11 +35,16 @@ struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms)
 }
 
 static _Thread_local bool cut_short; /* a stop has ended this thread's wait */
+static _Thread_local bool timed_out; /* its time limit has */
 
 bool run_pause(const struct run *r, struct clock_poll *poll)
 {
 	cut_short = run_stopped(r);
-	return !cut_short && clock_poll_pause(poll);
+	if (cut_short)
+		return false;
+	run_show_seen(r);
+	timed_out = !clock_poll_pause(poll);
+	return !timed_out;
 }
 
 /* A wait that was cut short has not failed: its error only says how things stood. */
@@ -131,6 +136,7 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_lock_confirm(n, err) < 0)
 		return -1;
 	enter(n->run, s);
+	run_watch((struct run_watched){ n, s->name });
 	if (run_stopped(n->run) && !s->cleanup) {
 		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
 	} else {
@@ -143,7 +149,9 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	leave(n->run, s);
 	if (rc < 0 || !s->check || rc)
 		return rc < 0 ? -1 : 0;
-	return err_set(err, ERR_FAILED, "%s did not take effect", s->doing);
+	err_set(err, ERR_FAILED, "%s did not take effect", s->doing);
+	run_add_seen(err);
+	return -1;
 }
 
 /* In a dry run, a check can fail because it finds the state from before an earlier change. */
@@ -191,6 +199,19 @@ static int do_or_reconnect(struct node *n, const struct step *s, enum run_state 
 	rc = do_step(n, s, state, err);
 	if (rc == 0 && changed && *state == RUN_UNCHANGED)
 		*state = RUN_CHANGED;
+	return rc;
+}
+
+static int do_watched(struct node *n, const struct step *s, enum run_state *state, struct err *err)
+{
+	struct run_watched outer = run_watch((struct run_watched){ n, s->name });
+	int rc;
+
+	timed_out = false;
+	rc = do_or_reconnect(n, s, state, err);
+	if (rc < 0 && timed_out && err->msg)
+		run_add_seen(err);
+	run_watch(outer);
 	return rc;
 }
 
@@ -245,7 +266,7 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 		return keep_first(err, &why);
 	}
 	tell_step(n, s, RUN_RUNNING, NULL, 0);
-	if (do_or_reconnect(n, s, &state, &why) < 0)
+	if (do_watched(n, s, &state, &why) < 0)
 		state = RUN_FAILED;
 	cut_short &= !s->cleanup; /* its error says what is left to undo */
 	blame_stop(&why);

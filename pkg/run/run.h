@@ -8,6 +8,7 @@
 #include "run/node.h"
 #include "run/options.h"
 #include "run/planes.h"
+#include "run/seen.h"
 #include "run/step.h"
 #include "run/tell.h"
 #include "run/wait.h"

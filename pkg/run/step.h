@@ -17,8 +17,8 @@ struct step {
 	const char *doing;  /* "joining the cluster" */
 	const char *action; /* "join the cluster", for dry runs; NULL if there is no apply */
 	const char *done;   /* "joined the cluster"; NULL if a change is not worth a line */
-	/* 1: nothing to do. 0: something is, and run_todo() has said what. Never changes the
-	 * node. NULL means 0. */
+	/* 1: nothing to do. 0: something is, and run_done_if() or run_todo() has recorded what.
+	 * Never changes the node. NULL means 0. */
 	int (*check)(struct node *n, struct err *err);
 	/* Safe to repeat, because that is what happens after a lost connection. NULL if the step
 	 * only looks. */

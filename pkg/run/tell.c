@@ -56,6 +56,9 @@ void run_todo(const struct node *n, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
+	run_vsaw(fmt, ap);
+	va_end(ap);
+	va_start(ap, fmt);
 	if (n->run->dry_run && !n->rehearsing)
 		tell_text(n, RUN_NOTE, fmt, ap);
 	va_end(ap);
@@ -82,8 +85,10 @@ void run_todo_file(const struct node *n, const char *path, const struct buf *old
 	auto_err struct err err = ERR_INIT;
 	auto_free char *name = NULL;
 
-	if (!n->run->dry_run ||
-	    (old->len == new->len && !memcmp(buf_str(old), buf_str(new), old->len)))
+	if (old->len == new->len && !memcmp(buf_str(old), buf_str(new), old->len))
+		return;
+	run_saw("%s differs", path);
+	if (!n->run->dry_run)
 		return;
 	name = buf_text("%s:%s", n->name, path);
 	add_masked(&a, old);

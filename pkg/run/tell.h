@@ -24,7 +24,7 @@ void run_progress(const struct node *n, const char *step, const char *text);
 /* Waits until the observer has heard everything. Call it before printing to stdout. */
 void run_flush(struct run *r);
 
-/* For checks: say what there is to do. Only a dry run shows it. */
+/* For checks: say what there is to do. A dry run shows it, and so does a change without effect. */
 void run_todo(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
 /* diff is a unified diff, with secrets masked. */
 void run_todo_diff(const struct node *n, const char *diff);

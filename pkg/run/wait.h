@@ -16,7 +16,8 @@ struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms);
 struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms);
 
 /* Returns false when the time is up or the run must stop. After a stop, the caller's error becomes
- * an interruption. */
+ * an interruption. What run_saw() has recorded is shown meanwhile, and added to the error of a step
+ * whose time is up. */
 bool run_pause(const struct run *r, struct clock_poll *poll);
 
 #endif

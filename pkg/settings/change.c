@@ -337,7 +337,7 @@ int settings_change(struct node *n, struct err *err)
 static int check_undo(struct node *n, struct err *err)
 {
 	(void)err;
-	return !settings_of(n)->was_changed;
+	return run_done_if(!settings_of(n)->was_changed, "the node has the new settings");
 }
 
 static int apply_undo(struct node *n, struct err *err)

@@ -233,7 +233,8 @@ static int check_proxy(struct node *all, struct err *err)
 	const struct settings *s = all->run->settings;
 
 	(void)err;
-	return !strs_has(&s->begun, SETTINGS_PROXY_SERVER);
+	return run_done_if(!strs_has(&s->begun, SETTINGS_PROXY_SERVER),
+			   "kube-proxy uses the earlier endpoint");
 }
 
 static int restart_proxy(struct node *all, struct err *err)

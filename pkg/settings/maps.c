@@ -84,7 +84,8 @@ static int check_unmark(struct node *all, struct err *err)
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->listed && !settings_is_known(n))
 			return 1;
-	return !r->settings->is_marked && !r->settings->pending.n;
+	return run_done_if(!r->settings->is_marked && !r->settings->pending.n,
+			   "kubeadm-config has the annotation hactl-pending");
 }
 
 static int apply_unmark(struct node *all, struct err *err)
@@ -176,8 +177,9 @@ static int check_store(struct node *n, struct err *err)
 	auto_json json_t *goal = goal_of(n->run);
 
 	(void)err;
-	return settings_docs_agree(stored, goal, PLANE_CLUSTER) &&
-	       settings_docs_agree(stored, goal, PLANE_KUBELET);
+	return run_done_if(settings_docs_agree(stored, goal, PLANE_CLUSTER) &&
+				   settings_docs_agree(stored, goal, PLANE_KUBELET),
+			   "kubeadm's ConfigMaps have other settings");
 }
 
 static int apply_store(struct node *n, struct err *err)
@@ -212,7 +214,7 @@ static int check_restore(struct node *all, struct err *err)
 	(void)err;
 	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
 		if (!settings_docs_agree(s->stored, s->read.has, doc))
-			return 0;
+			return run_done_if(false, "kubeadm's ConfigMaps have the new settings");
 	return 1;
 }
 

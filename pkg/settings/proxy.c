@@ -43,6 +43,7 @@ static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
 		r->settings->has_broken |= !!fault;
 		if (fault)
 			return err_set(err, ERR_UNHEALTHY, "%s", fault);
+		run_saw("the new pod is %s", pod ? json_find_text(pod, "status.phase") : "missing");
 		since_ms = !json_is_true(json_find(status, "ready")) ? 0 :
 			   since_ms                                  ? since_ms :
 								       clock_ms();

@@ -253,9 +253,9 @@ static void print_findings(const struct cluster *c, bool risks, bool color, FILE
 	const char *title = risks ? "single points of failure and other risks" : "problems";
 
 	for (size_t i = 0; i < c->nproblems; i++) {
-		auto_free char *line = problem_line(&c->problems[i]);
+		auto_free char *line = problem_shared_line(&c->problems[i]);
 
-		if (c->problems[i].risk != risks)
+		if (!line || c->problems[i].risk != risks)
 			continue;
 		if (title) {
 			fputc('\n', out);
@@ -298,7 +298,7 @@ static void print_silence(const struct status *st, bool color, FILE *out)
 
 void status_print_text(const struct status *st, bool color, FILE *out)
 {
-	size_t problems = problem_count(st->run);
+	size_t problems = problem_count_faults(st->run);
 	auto_free char *many = buf_text("%zu problem%s", problems, problems == 1 ? "" : "s");
 
 	fprintf(out, "%s at %s: ", st->inv->name, st->inv->endpoint);

@@ -119,7 +119,7 @@ static int check_clean(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !n->facts.interrupted;
+	return run_done_if(!n->facts.interrupted, "/var/lib/hactl marks an interrupted run");
 }
 
 /* A node that leaves the cluster is also cleaned of what kubeadm does not remove. */
@@ -136,14 +136,12 @@ static void add_script(const struct node *n, struct buf *out)
 static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
-	auto_free char *direct = preflight_no_proxy(n->run);
 	char wait[16];
 	const struct remote_var vars[] = {
 		{ "how", remedies[remedy].how },
 		/* after a lost connection, the first reset may still be running */
 		{ "wait", remedy == WAIT || n->leaving ? wait : "0" },
 		{ "config", STEPS_INIT_CONFIG },
-		{ "direct", direct },
 		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd_dir", node_plane(n)->etcd_dir },
 		{ "join_etcd_dir", run_plane(n->run)->etcd_dir },
@@ -156,7 +154,6 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	buf_puts(&script, tmpl_text("no-proxy.sh"));
 	add_script(n, &script);
 	const struct remote_cmd cmd = {
 		.script = buf_str(&script),
@@ -289,8 +286,12 @@ static int check_bare(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !f->has_kubelet_conf && !f->interrupted && !(has_member && f->has_etcd_data) &&
-	       !*f->manifests;
+	return run_done_if(!f->has_kubelet_conf && !f->interrupted &&
+				   !(has_member && f->has_etcd_data) && !*f->manifests,
+			   "the node has %s",
+			   f->has_kubelet_conf ? "kubelet.conf" :
+			   *f->manifests       ? f->manifests :
+						 "etcd's data, or the mark of an interrupted run");
 }
 
 static int reset_machine(struct node *n, struct err *err)

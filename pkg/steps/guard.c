@@ -98,7 +98,9 @@ static int check_members(struct node *all, struct err *err)
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	struct node *next;
 
-	return choose(all->run, &e, &next, err) < 0 ? -1 : !next;
+	if (choose(all->run, &e, &next, err) < 0)
+		return -1;
+	return run_done_if(!next, "etcd lists a member that does not belong to a node");
 }
 
 static int remove_members(struct node *all, struct err *err)

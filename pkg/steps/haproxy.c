@@ -112,7 +112,7 @@ static int check_balance(struct node *n, struct err *err)
 
 		same &= !strstr(buf_str(&res.out), wrong);
 	}
-	return same;
+	return run_done_if(same, "HAProxy's servers have other states than those that were set");
 }
 
 /* If hactl does not end the drain, a timer on the node does. */

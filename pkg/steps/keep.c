@@ -32,7 +32,8 @@ static int check_keep(struct node *n, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	(void)err;
-	return read_config(n->run, &has, &wanted, &why) <= 0;
+	return run_done_if(read_config(n->run, &has, &wanted, &why) <= 0,
+			   "kubeadm-config lacks etcd's initial-cluster-state");
 }
 
 static int apply_keep(struct node *n, struct err *err)

@@ -136,7 +136,7 @@ static bool is_staged(const struct node *n)
 static int check_switched(struct node *n, struct err *err)
 {
 	(void)err;
-	return !n->vip_staged;
+	return run_done_if(!n->vip_staged, "keepalived runs with its earlier files");
 }
 
 /* Lists the node's addresses that both its present and its new configuration have. Returns true if

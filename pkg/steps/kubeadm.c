@@ -71,6 +71,14 @@ static bool is_error(const char *line)
 	       !strncmp(line, "Error", 5) || strstr(line, "] FATAL: ");
 }
 
+/* A registry that fails does so for each image. */
+static bool repeats(const struct buf *cause, const char *line)
+{
+	static const char pull[] = "[ERROR ImagePull]";
+
+	return strstr(buf_str(cause), strstr(line, pull) ? pull : line);
+}
+
 static void note_cause(struct listener *l, const char *line)
 {
 	bool details = l->cause.len && l->cause.data[l->cause.len - 1] == ':';
@@ -79,10 +87,10 @@ static void note_cause(struct listener *l, const char *line)
 		line++;
 	if (!(details && *line == '-') && !is_error(line))
 		return;
-	if (l->cause.len + strlen(line) > MAX_CAUSE)
+	if (l->cause.len + strlen(line) > MAX_CAUSE || repeats(&l->cause, line))
 		return;
 	buf_puts(&l->cause, l->cause.len ? "; " : "");
-	buf_puts(&l->cause, line);
+	cause_add_briefly(&l->cause, line);
 }
 
 /* An error can begin with any word, but this advice always follows it. */
@@ -261,13 +269,11 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 {
 	struct node *n = l->node;
 	const struct run *r = n->run;
-	auto_free char *ignored = upgrade_ignores(n), *direct = preflight_no_proxy(r),
+	auto_free char *ignored = upgrade_ignores(n),
 		       *count = buf_text("%zu", r->inv->ncontrol_plane),
 		       *limit = buf_text("%d", steps_kubeadm_ms(r) / 1000 + GRACE_S),
 		       *what = buf_text("kubeadm %s", verb),
-		       *body = buf_text("%s%s", tmpl_text("no-proxy.sh"),
-					tmpl_text("kubeadm-run.sh")),
-		       *script = node_script(n, body);
+		       *script = node_script(n, tmpl_text("kubeadm-run.sh"));
 	const struct remote_var vars[] = {
 		{ "verb", verb },
 		{ "part", part },
@@ -275,7 +281,6 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 		{ "limit", limit },
 		{ "version", r->opt.upgrade.version ? r->opt.upgrade.version : "" },
 		{ "ignored", ignored },
-		{ "direct", direct },
 		{ "patches", steps_patches(r) },
 		{ "external_ca", n->facts.external_ca ? "yes" : "" },
 		{ "control_planes", count },

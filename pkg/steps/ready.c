@@ -2,11 +2,13 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/crash.h"
 #include "kubeadm/releases.h"
 #include "steps/steps.h"
 
 #define MASTER "node-role.kubernetes.io/master"
 #define CONTROL_PLANE "node-role.kubernetes.io/control-plane"
+#define NO_NETWORK "NetworkReady=false"
 
 static bool is_member_target(const struct node *n)
 {
@@ -50,12 +52,32 @@ static bool awaits_plugin(struct run *r)
 	return is_there && inventory_has_plugin(r->inv);
 }
 
+static int explain_unready(struct node *n, const char *why, const struct cluster_crash *crash,
+			   struct err *err)
+{
+	auto_free char *state = buf_text("not Ready after %d s (timeouts.ready): %s",
+					 n->run->inv->timeouts.ready_ms / 1000, why);
+
+	if (!strstr(why, NO_NETWORK)) {
+		err_set(err, ERR_UNHEALTHY, "%s; check 'journalctl -u kubelet' on the node", state);
+		return node_explain(n, err);
+	}
+	err_set(err, ERR_UNHEALTHY, "%s; %s%s", state,
+		crash->text ? crash->text :
+			      "check the network plugin's pod with 'kubectl get pods -A -o wide'",
+		crash->lacks_proxy ? "; the node has no kube-proxy, which most plugins need: check "
+				     "skipPhases and proxy.disabled in the kubeadm file" :
+				     "");
+	return inventory_has_plugin(n->run->inv) ? -1 : node_explain(n, err);
+}
+
 static int look_ready(struct node *n, struct err *err)
 {
 	struct clock_poll poll = clock_poll_start(n->run->inv->timeouts.ready_ms, 500);
 	auto_free char *why = NULL;
 	struct err last = ERR_INIT;
-	bool ready = false, said = false;
+	auto_cluster_crash struct cluster_crash crash = { .text = NULL };
+	bool ready = false;
 
 	do {
 		err_clear(&last);
@@ -67,10 +89,9 @@ static int look_ready(struct node *n, struct err *err)
 			n->run->without_network++;
 			return 0;
 		}
-		if (!said)
-			run_progress(n, "ready",
-				     last.msg ? "waiting for the API" : "waiting for the node");
-		said = true;
+		run_saw("%s", last.msg ? last.msg : why);
+		if (strstr(why, NO_NETWORK))
+			cluster_watch_pods(n, &crash);
 	} while (run_pause(n->run, &poll));
 	if (run_stopped(n->run)) {
 		err_clear(&last);
@@ -81,12 +102,7 @@ static int look_ready(struct node *n, struct err *err)
 		*err = last;
 		return -1;
 	}
-	err_set(err, ERR_UNHEALTHY, "not Ready after %d s (timeouts.ready): %s; check %s",
-		n->run->inv->timeouts.ready_ms / 1000, why,
-		strstr(why, "NetworkReady=false") ?
-			"the network plugin's pod with 'kubectl get pods -A -o wide'" :
-			"'journalctl -u kubelet' on the node");
-	return node_explain(n, err);
+	return explain_unready(n, why, &crash, err);
 }
 
 static bool has_taint(const struct kube_node *k, const char *key)

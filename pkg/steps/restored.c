@@ -64,7 +64,10 @@ int steps_restore_part(struct node *n, const char *how, const char *with, struct
 
 static int check_left(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : !n->facts.has_etcd_manifest && !steps_is_restoring(n);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!n->facts.has_etcd_manifest && !steps_is_restoring(n),
+			   "the node has the control plane from before the restore");
 }
 
 static int leave(struct node *n, struct err *err)

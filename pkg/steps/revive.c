@@ -76,10 +76,11 @@ static int check_quorum(struct node *all, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 
 	(void)err;
-	return cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
-	       ha_survives_now(e.voting, e.answering) >= 0 ||
-	       ha_survives_now(e.voting, e.answering + 1) < 0 || !find_answering(run, &e) ||
-	       !find_announced(run, &e);
+	return run_done_if(cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+				   ha_survives_now(e.voting, e.answering) >= 0 ||
+				   ha_survives_now(e.voting, e.answering + 1) < 0 ||
+				   !find_answering(run, &e) || !find_announced(run, &e),
+			   "the etcd member that the quorum needs does not answer");
 }
 
 /* Replaces only whole addresses, not parts of longer ones. */

@@ -17,7 +17,9 @@ static int check_kubelet(struct node *n, struct err *err)
 {
 	if (node_facts(n, err) < 0)
 		return -1;
-	return strcmp(n->facts.kubelet_unit, "inactive") && strcmp(n->facts.kubelet_unit, "failed");
+	return run_done_if(strcmp(n->facts.kubelet_unit, "inactive") &&
+				   strcmp(n->facts.kubelet_unit, "failed"),
+			   "the kubelet is %s", n->facts.kubelet_unit);
 }
 
 static int restart_kubelet(struct node *n, struct err *err)
@@ -61,7 +63,7 @@ static int check_registered(struct node *n, struct err *err)
 		if (cluster_read_members_again(n->run, err) < 0)
 			return -1;
 	} while (*n->started && !cluster_lists(n) && run_pause(n->run, &poll));
-	return cluster_lists(n);
+	return run_done_if(cluster_lists(n), "the API does not list the node");
 }
 
 STEP(register_again, .name = "register", .doing = "registering the node",

@@ -26,6 +26,7 @@ static int ask_access(struct run *r, int least, struct err *err)
 
 static int check_access(struct node *all, struct err *err)
 {
+	run_saw("the API does not allow %s to call kubelets", KUBE_KUBELET_CLIENT);
 	return ask_access(all->run, 0, err);
 }
 
@@ -97,7 +98,9 @@ static int check_version(struct node *all, struct err *err)
 	auto_buf struct buf has = BUF_INIT, wanted = BUF_INIT;
 	int rc = read_config(all->run, &has, &wanted, err);
 
-	return rc < 0 ? -1 : !rc;
+	if (rc < 0)
+		return -1;
+	return run_done_if(!rc, "kubeadm-config has another version than the control plane");
 }
 
 static int set_version(struct node *all, struct err *err)

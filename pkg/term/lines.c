@@ -6,6 +6,8 @@
 
 #define SHARE_MS 300       /* nodes that report the same within this time share a line */
 #define PROGRESS_MS 10000 /* longer steps print how far they are */
+#define REMINDER_MS 30000
+#define LONG_FAILURE 300 /* characters */
 
 static const struct {
 	const char *kind, *label, *color;
@@ -41,6 +43,24 @@ void term_row_event(struct term *t, const struct term_event *e)
 	}
 }
 
+/* A long error stands once. Each node has its own log. */
+static char *failure_text(struct term *t, const struct term_event *e)
+{
+	const char *log = strstr(e->text, "; log");
+	size_t len = log ? (size_t)(log - e->text) : strlen(e->text);
+	struct term_row *own = row_of(t, e->node);
+
+	if (len < LONG_FAILURE)
+		return strdup(e->text);
+	for (const struct term_row *r = t->rows; r < t->rows + t->n; r++)
+		if (r != own && r->failure && strlen(r->failure) == len &&
+		    !strncmp(r->failure, e->text, len))
+			return buf_text("failed in the same way as %s%s", r->node, e->text + len);
+	free(own->failure);
+	own->failure = MUST(strndup(e->text, len));
+	return strdup(e->text);
+}
+
 /* Returns the text of a step's line, or NULL if it prints none. */
 static char *step_text(struct term *t, const struct term_event *e)
 {
@@ -52,7 +72,7 @@ static char *step_text(struct term *t, const struct term_event *e)
 	case TERM_FAILED:
 		t->failed = true;
 		/* the final message has the first failure that concerns all nodes */
-		return e->node || !first ? strdup(e->text) : NULL;
+		return e->node || !first ? failure_text(t, e) : NULL;
 	default: return NULL;
 	}
 }
@@ -186,8 +206,24 @@ void term_lines_print(struct term *t)
 	t->nlines = 0;
 }
 
+/* A step that takes long is reported after PROGRESS_MS, and then less often. */
+static void remind(struct term *t, struct term_row *r)
+{
+	int pause_ms = r->told_ms == r->since_ms ? PROGRESS_MS : REMINDER_MS;
+	auto_free char *text = NULL;
+
+	if (!r->doing || t->now_ms - r->told_ms < pause_ms)
+		return;
+	text = buf_text("still %s%s%s", r->doing, r->text ? ": " : "", r->text ? r->text : "");
+	term_lines_event(t, &(struct term_event){ .kind = "note", .node = r->node, .text = text });
+	r->told_ms = t->now_ms;
+}
+
 static void plain_tick(struct term *t)
 {
+	for (size_t i = 0; i < t->n; i++)
+		remind(t, &t->rows[i]);
+	remind(t, &t->all);
 	if (is_due(t))
 		term_lines_print(t);
 }

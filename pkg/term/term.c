@@ -41,9 +41,12 @@ void term_free(struct term *t)
 	if (!t)
 		return;
 	term_hide(t);
-	for (size_t i = 0; i < t->n; i++)
+	for (size_t i = 0; i < t->n; i++) {
 		free(t->rows[i].text);
+		free(t->rows[i].failure);
+	}
 	free(t->all.text);
+	free(t->all.failure);
 	free(t->rows);
 	free(t);
 }

@@ -24,6 +24,7 @@ struct term_row {
 	const char *node;          /* NULL for the cluster */
 	const char *doing;         /* the step that runs now, or NULL */
 	char *text;                /* how far it is; may be NULL */
+	char *failure;             /* a long one that was printed; may be NULL */
 	int64_t since_ms, told_ms; /* when the step began, and when a line last reported it */
 };
 

@@ -44,6 +44,7 @@ int upgrade_check_hosted(struct run *r, struct err *err)
 
 static int check_plane(struct node *all, struct err *err)
 {
+	run_saw("a replica or kubeadm-config has the earlier version");
 	return upgrade_has_hosted(all->run, err);
 }
 

@@ -196,7 +196,10 @@ static int check_settings(struct node *n, struct err *err)
 	bool ready;
 	int done = node_facts(n, err) < 0 ? -1 : ask_kubelet(n, &ready, err);
 
-	return done < 0 ? -1 : !*n->facts.upgrading && (done || n->settings_upgraded);
+	if (done < 0)
+		return -1;
+	return run_done_if(!*n->facts.upgrading && (done || n->settings_upgraded),
+			   "kubeadm has not finished its upgrade on the node");
 }
 
 static int upgrade_settings(struct node *n, struct err *err)

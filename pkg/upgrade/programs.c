@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <string.h>
 
+#include "cause/cause.h"
 #include "kit/kit.h"
 #include "machine/machine.h"
 #include "tmpl/tmpl.h"
@@ -63,7 +64,9 @@ static int check_programs(struct node *n, struct err *err)
 
 	if (list_missing(n, &missing, err) < 0)
 		return -1;
-	return !missing.len && upgrade_is_at(n->facts.kubeadm_text, n->run);
+	return run_done_if(!missing.len && upgrade_is_at(n->facts.kubeadm_text, n->run),
+			   "kubeadm is %s%s%s", n->facts.kubeadm_text,
+			   missing.len ? ", and the node lacks " : "", buf_str(&missing));
 }
 
 static int copy_program(struct node *n, const char *name, struct err *err)
@@ -113,7 +116,10 @@ static int copy_programs(struct node *n, struct err *err)
 
 static int check_kubeadm(struct node *n, struct err *err)
 {
-	return node_facts(n, err) < 0 ? -1 : upgrade_is_at(n->facts.kubeadm_text, n->run);
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(upgrade_is_at(n->facts.kubeadm_text, n->run),
+			   "the first kubeadm in PATH is %s", n->facts.kubeadm_text);
 }
 
 static int install_kubeadm(struct node *n, struct err *err)
@@ -203,8 +209,12 @@ static int pull(struct node *n, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	if (run_pull(n, "pull", &res, err) < 0)
+	if (run_pull(n, "pull", &res, err) < 0) {
+		auto_free char *said = err->msg;
+
+		err->msg = cause_explain_pull(said);
 		return err_wrap(err, "cannot pull images; --images copies them from this machine");
+	}
 	n->images_left = res.out.len;
 	if (n->images_left)
 		run_warn(n, "cannot pull %.*s without crictl, so kubeadm does it later",

@@ -48,7 +48,9 @@ static int check_control_plane(struct node *n, struct err *err)
 
 	if (applied < 0)
 		return -1;
-	return applied && upgrade_has_control_plane(n);
+	return run_done_if(applied && upgrade_has_control_plane(n), "its pods are %s%s",
+			   n->facts.control_plane,
+			   applied ? "" : ", and kubeadm-config has the earlier version");
 }
 
 static int upgrade_control_plane(struct node *n, struct err *err)
@@ -90,8 +92,9 @@ static int check_manifests(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0)
 		return -1;
-	return !strstr(f->control_plane, "none") &&
-	       (f->has_etcd_manifest || run_plane(n->run)->external_etcd);
+	return run_done_if(!strstr(f->control_plane, "none") &&
+				   (f->has_etcd_manifest || run_plane(n->run)->external_etcd),
+			   "the node has only these manifests: %s", f->manifests);
 }
 
 /* Between two renames, kubeadm upgrade leaves a pod without its manifest. */

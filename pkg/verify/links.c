@@ -45,7 +45,10 @@ static int try_until(struct node *n, const char *how, const char *addresses,
 	do {
 		if (verify_run(pod_of(n), how, addresses, err) < 0)
 			return -1;
-	} while (!passes(n->run->verify, pod_of(n)) && run_pause(n->run, &poll));
+		if (passes(n->run->verify, pod_of(n)))
+			break;
+		cluster_watch_pods(n, &pod_of(n)->crash);
+	} while (run_pause(n->run, &poll));
 	return 0;
 }
 

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "kube/object.h"
 #include "verify/parts.h"
 
 #define SPACE "/api/v1/namespaces/kube-system"
@@ -106,11 +107,11 @@ static json_t *container_of(const json_t *pod)
 static char *why_not_running(struct kube *k, const json_t *pod)
 {
 	const char *reason = kube_text(field(container_of(pod), "state", "waiting"), "reason");
-	char *warning = last_warning(k, kube_text(json_object_get(pod, "metadata"), "name"));
+	char *why = kube_pod_fault(k, pod, 1);
 
-	return warning ? warning :
-			 strs_copy(*reason ? reason :
-					     kube_text(json_object_get(pod, "status"), "phase"));
+	if (!why)
+		why = last_warning(k, json_find_text(pod, "metadata.name"));
+	return why ? why : strs_copy(*reason ? reason : json_find_text(pod, "status.phase"));
 }
 
 static void read_pod(struct verify *v, struct verify_pod *p, const json_t *pod)
@@ -190,7 +191,7 @@ char *verify_find_fault(struct verify *v, const char *label, const char *node)
 		if (!json_is_true(json_object_get(container_of(pod), "ready"))) {
 			auto_free char *why = why_not_running(v->run->now->api, pod);
 
-			return buf_text("its pod %s is not ready: %.200s",
+			return buf_text("its pod %s is not ready: %.500s",
 					kube_text(json_object_get(pod, "metadata"), "name"), why);
 		}
 	return NULL;

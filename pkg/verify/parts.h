@@ -2,6 +2,7 @@
 #ifndef VERIFY_PARTS_H
 #define VERIFY_PARTS_H
 
+#include "cluster/crash.h"
 #include "kube/client.h"
 #include "verify/verify.h"
 
@@ -12,9 +13,10 @@
 struct verify_pod {
 	struct node *node;
 	char *image, *name, *uid;
-	char *address;   /* NULL until it runs */
-	char *why;       /* it does not run; may be NULL */
-	struct buf said; /* by the last test in it */
+	char *address;              /* NULL until it runs */
+	char *why;                  /* it does not run; may be NULL */
+	struct cluster_crash crash; /* of another pod on the node */
+	struct buf said;            /* by the last test in it */
 };
 
 struct verify {

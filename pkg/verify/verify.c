@@ -74,6 +74,15 @@ static int look_image(struct node *n, struct err *err)
 STEP(find_image, .name = "verify-image", .doing = "looking for the pause image",
      .check = look_image);
 
+static void show_wait(struct verify *v)
+{
+	verify_each(v, p)
+		if (!p->address && p->why) {
+			run_saw("%s: %s", p->node->name, p->why);
+			cluster_watch_pods(p->node, &p->crash);
+		}
+}
+
 static int look_pods(struct node *all, struct err *err)
 {
 	struct verify *v = all->run->verify;
@@ -85,7 +94,7 @@ static int look_pods(struct node *all, struct err *err)
 	if (verify_delete(v, err) < 0 || verify_create(v, err) < 0)
 		return -1;
 	while ((waiting = verify_read_pods(v, err)) > 0 && run_pause(v->run, &poll))
-		;
+		show_wait(v);
 	verify_each(v, p)
 		if (waiting > 0 && !p->address)
 			PROBLEM(p->node, "pod-does-not-start",
@@ -154,7 +163,7 @@ static int try_links(struct verify *v, struct err *err)
 
 static int judge(struct run *r, struct err *err)
 {
-	size_t n = problem_count(r);
+	size_t n = problem_count_faults(r);
 
 	if (run_stopped(r))
 		return err_set(err, ERR_INTERRUPTED, "interrupted while verifying the cluster");
@@ -195,6 +204,7 @@ int verify_cluster(struct run *r, int patience_ms, struct err *err)
 	verify_each(&v, p) {
 		free(p->image), free(p->name), free(p->uid), free(p->address), free(p->why);
 		buf_release(&p->said);
+		cluster_crash_release(&p->crash);
 	}
 	free(v.pods);
 	free(v.service);

@@ -14,7 +14,7 @@ says() {
 	want=$1
 	shift
 	told=$(env PATH="$work/bin:$PATH" verb=init part=all config=x pki="$work/kubernetes/pki" limit=60 \
-		direct=10.0.0.9,.svc "$@" sh run) || die "status $?: $told"
+		hactl_direct=10.0.0.9,.svc "$@" sh run) || die "status $?: $told"
 	[ "$told" = "$want" ] || die "with '$*': '$told'"
 }
 says ' '
@@ -22,3 +22,4 @@ says 'example.com example.com' no_proxy=example.com NO_PROXY=example.com
 says '10.0.0.9,.svc 10.0.0.9,.svc' https_proxy=http://proxy:3128
 says 'example.com,10.0.0.9,.svc example.com,10.0.0.9,.svc' HTTP_PROXY=http://proxy:3128 NO_PROXY=example.com
 says 'a,b,10.0.0.9,.svc a,b,10.0.0.9,.svc' HTTP_PROXY=http://proxy:3128 no_proxy=a NO_PROXY=b
+says '* *' HTTP_PROXY=http://proxy:3128 no_proxy='*'

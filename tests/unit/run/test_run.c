@@ -205,7 +205,30 @@ static void a_step_that_did_not_help_is_an_error(void **state)
 	begin(1);
 	things[0] = (struct thing){ .goal = 1, .lazy = true };
 	assert_int_equal(run_start(&run, every, &err), -1);
-	assert_string_equal(err.msg, "m1: reaching the goal did not take effect");
+	assert_string_equal(err.msg, "m1: reaching the goal did not take effect (hactl still would go to 1)");
+}
+
+static int wait_in_vain(struct node *n, struct err *why)
+{
+	struct clock_poll poll = run_poll(n->run, 1000, 10);
+
+	do
+		run_saw("the door is shut");
+	while (run_pause(n->run, &poll));
+	return err_set(why, ERR_FAILED, "timed out; knock");
+}
+
+static int knocks(struct run *r, struct err *why)
+{
+	return run_step(r->nodes, &(struct step){ .name = "wait", .doing = "waiting", .check = wait_in_vain }, why);
+}
+
+static void a_timeout_has_what_was_seen(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(run_start(&run, knocks, &err), -1);
+	assert_string_equal(err.msg, "m1: timed out (last seen: the door is shut); knock");
 }
 
 static void a_dry_run_tells_and_applies_nothing(void **state)
@@ -506,6 +529,7 @@ int main(void)
 		TEST(a_step_is_checked_applied_and_checked),
 		TEST(what_is_done_is_left_alone),
 		TEST(a_step_that_did_not_help_is_an_error),
+		TEST(a_timeout_has_what_was_seen),
 		TEST(a_dry_run_tells_and_applies_nothing),
 		TEST(a_dry_run_expects_what_an_earlier_step_would_have_made),
 		TEST(a_step_of_the_whole_cluster_names_no_node),

@@ -1,0 +1,75 @@
+/* What a run prints without a terminal. */
+#define _GNU_SOURCE
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <unistd.h>
+
+#include "term/term.h"
+
+static void tell(struct term *t, const char *node, enum term_mark mark, const char *text)
+{
+	term_event(t, &(struct term_event){ .kind = "step", .node = node, .title = "joining", .mark = mark, .text = text });
+}
+
+static void assert_prints(void (*play)(struct term *t), const char *expected)
+{
+	static const char *const nodes[] = { "m1", "m2", NULL };
+	struct term *t = term_new(TERM_PLAIN, "apply", nodes, false);
+	FILE *file = MUST(tmpfile());
+	int saved = dup(2);
+	char text[1000] = "";
+
+	dup2(fileno(file), 2);
+	play(t);
+	term_free(t);
+	dup2(saved, 2);
+	close(saved);
+	assert_true(pread(fileno(file), text, sizeof(text) - 1, 0) > 0);
+	fclose(file);
+	assert_string_equal(text, expected);
+}
+
+static void wait_for_20_s(struct term *t)
+{
+	tell(t, "m1", TERM_RUNNING, NULL);
+	tell(t, "m2", TERM_RUNNING, NULL);
+	term_event(t, &(struct term_event){ .kind = "progress", .node = "m2", .text = "etcd" });
+	for (int i = 0; i < 200; i++)
+		term_tick(t);
+}
+
+static void a_long_step_is_named(void **state)
+{
+	(void)state;
+	assert_prints(wait_for_20_s, "m1: still joining\nm2: still joining: etcd\n");
+}
+
+static void fail_twice(struct term *t)
+{
+	auto_free char *first = buf_text("%0400d; log: m1.log", 0), *second = buf_text("%0400d; log: m2.log", 0);
+
+	tell(t, "m1", TERM_FAILED, first);
+	tell(t, "m2", TERM_FAILED, second);
+}
+
+static void a_long_error_stands_once(void **state)
+{
+	auto_free char *expected = buf_text("m1: %0400d; log: m1.log\nm2: failed in the same way as m1; log: m2.log\n", 0);
+
+	(void)state;
+	assert_prints(fail_twice, expected);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_long_step_is_named),
+		cmocka_unit_test(a_long_error_stands_once),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
