@@ -184,7 +184,12 @@ static int run_verify(const void *data, char **operands, struct err *err)
 {
 	const struct verify_opts *o = data;
 	auto_buf struct buf counts = BUF_INIT;
+	auto_free char *version = snapshot_version(*operands);
 
+	if (version && o->output != SESSION_JSON)
+		fprintf(stderr,
+			"hactl: note: to restore it on new machines, set 'kubernetesVersion: %s'\n",
+			version);
 	if (snapshot_verify(*operands, &counts, err) < 0)
 		return -1;
 	print_counts(*operands, &counts, o->output == SESSION_JSON);

@@ -7,7 +7,7 @@ set -eu
 hactl config init --vip "$VIP" "$@" >hactl.yaml
 
 # One JSON object per line, also if it fails.
-hactl apply -o json >events.json || {
+hactl apply --install -o json >events.json || {
 	status=$?
 	jq -r 'select(.event == "problem" or .state == "failed") | "\(.node): \(.text)"' events.json >&2
 	exit $status

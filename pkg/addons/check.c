@@ -120,7 +120,7 @@ static char *version_of(const struct run *r)
 							 r->now->seed->facts.kubeadm_text;
 	auto_free char *first = MUST(strndup(running, strcspn(running, " ")));
 
-	return buf_text("1.%d.0", releases_minor(*first ? first : given));
+	return buf_text("1.%d.0", releases_minor(*first ? first : releases_without_label(given)));
 }
 
 static int look_addons(struct node *all, struct err *err)

@@ -242,8 +242,9 @@ const struct inv_key inv_root_keys[] = {
 	  .rule = &inv_version_rule,
 	  .example = "v1.31.0",
 	  .otherwise = "the version of kubeadm on the nodes; without one, the newest that hactl "
-		       "supports",
-	  .help = "The Kubernetes version: v1.31.0, stable, or stable-1.31." },
+		       "and the network plugin support",
+	  .help = "The Kubernetes version: v1.31.0, stable, or the newest patch release of a minor "
+		  "one, as v1.31 or stable-1.31." },
 	{ .name = "podSubnet",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, pod_subnet),

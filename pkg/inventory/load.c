@@ -144,14 +144,18 @@ static int check_unique(const struct inv_reader *r, const struct yaml_node *root
 	return 0;
 }
 
-/* Adds a missing v, which is optional in kubeadm's documents. */
+/* Adds a missing v, which is optional in kubeadm's documents. kubeadm takes v1.34 only as the label
+ * stable-1.34. */
 static void complete_version(struct inv_reader *r, struct inventory *inv)
 {
 	const char *v = inv->kubernetes_version;
 
-	if (!v || *v < '0' || *v > '9')
+	if (!v)
 		return;
-	strs_printf(&r->strings, "v%s", v);
+	v += *v == 'v';
+	if (*v < '0' || *v > '9')
+		return;
+	strs_printf(&r->strings, "%s%s", strchr(v, '.') == strrchr(v, '.') ? "stable-" : "v", v);
 	inv->kubernetes_version = r->strings.v[r->strings.n - 1];
 }
 

@@ -143,7 +143,8 @@ static bool is_endpoint(const char *s)
 	return !inv_split_host(s, host, &port) && is_host(host);
 }
 
-/* Accepts v1.20.2, 1.31.0-rc.1, and kubeadm's labels: stable, stable-1, stable-1.31, latest-1. */
+/* Accepts v1.20.2, v1.31, 1.31.0-rc.1, and kubeadm's labels: stable, stable-1, stable-1.31,
+ * latest-1. */
 static bool is_version(const char *s)
 {
 	bool label = !strncmp(s, "stable", 6) || !strncmp(s, "latest", 6);
@@ -153,6 +154,8 @@ static bool is_version(const char *s)
 	if (label && *s != '-')
 		return !*s;
 	s += label;
+	bool is_one = !strncmp(s, "1.", 2);
+
 	for (;; s++, dots++) {
 		size_t n = strspn(s, DIGITS);
 
@@ -163,7 +166,7 @@ static bool is_version(const char *s)
 			break;
 	}
 	if (label || dots != 2)
-		return label && !*s && dots < 2;
+		return !*s && (label ? dots < 2 : dots == 1 && is_one);
 	return !*s || ((*s == '-' || *s == '+') && s[1] && strlen(s) < 64 &&
 		       !s[strspn(s, LETTERS CAPITALS DIGITS ".-+")]);
 }
@@ -359,7 +362,7 @@ const struct inv_rule inv_subnets_rule = {
 	is_subnets,
 };
 const struct inv_rule inv_version_rule = {
-	"a version such as v1.31.0, stable for the newest release, or stable-1.31 for the newest "
+	"a version such as v1.31.0, stable for the newest release, or v1.31 for the newest "
 	"patch of 1.31",
 	NULL,
 	is_version,

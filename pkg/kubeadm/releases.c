@@ -282,6 +282,11 @@ bool releases_allows_kubelet(const char *version, const char *kubelet)
 	       v.minor - k.minor <= releases_get(version)->kubelet_skew;
 }
 
+const char *releases_without_label(const char *text)
+{
+	return text && !strncmp(text, "stable-1.", 9) ? text + strlen("stable-") : text;
+}
+
 int releases_minor(const char *version)
 {
 	struct version v;

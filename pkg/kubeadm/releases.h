@@ -63,6 +63,8 @@ bool releases_same_minor(const char *a, const char *b);
  * kubelet. */
 bool releases_allows_kubelet(const char *version, const char *kubelet);
 
+/* Returns "1.34" for the label stable-1.34, and any other text as it is. Borrowed. May be NULL. */
+const char *releases_without_label(const char *text);
 /* Returns 34 for v1.34.3. What is not a version counts as the newest release. */
 int releases_minor(const char *version);
 /* Returns the newest minor release that both hactl and a network plugin support. name may be NULL.

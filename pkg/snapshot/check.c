@@ -212,28 +212,52 @@ static void check_joiner(const struct node *n, const char *version)
 			kubeadm, kubelet, version);
 }
 
+void snapshot_warn_of_release(struct run *r, const char *version)
+{
+	const char *saved = r->now->restore->content.version;
+
+	if (!r->now->restore->source->file)
+		return;
+	if (!is_version(saved))
+		run_warn(&r->all,
+			 "cannot read the snapshot's release of Kubernetes; check that it is that "
+			 "of the control plane%s%s",
+			 *version ? ", " : "", version);
+	else if (!is_version(version))
+		run_warn(&r->all,
+			 "the snapshot is of Kubernetes %s; check that the control plane has that "
+			 "release",
+			 saved);
+	else if (minors_between(saved, version) > 1)
+		run_warn(&r->all,
+			 "the snapshot is of Kubernetes %s, and the control plane stays at %s, "
+			 "which skips a minor release and may not read all objects; "
+			 "to avoid that, create the cluster with 'kubernetesVersion: %s', restore "
+			 "it there, and upgrade it",
+			 saved, version, saved);
+	else if (minors_between(saved, version) >= 0 && strcmp(saved, version))
+		run_warn(&r->all,
+			 "the snapshot is of Kubernetes %s, and the control plane stays at %s; "
+			 "kube-proxy and CoreDNS return to their earlier releases",
+			 saved, version);
+}
+
 static void check_releases(struct run *r)
 {
 	const char *version = r->now->seed->facts.control_plane,
 		   *saved = r->now->restore->content.version;
 
+	snapshot_warn_of_release(r, version);
 	if (!is_version(version))
 		return;
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (snapshot_has_etcd(n) && n != r->now->seed)
 			check_joiner(n, version);
-	if (!is_version(saved) || !strcmp(saved, version))
-		return;
-	if (minors_between(saved, version) < 0)
+	if (is_version(saved) && minors_between(saved, version) < 0)
 		PROBLEM(r->now->seed, "snapshot-newer",
 			"the snapshot is of Kubernetes %s, and the node has %s\n"
 			"upgrade the cluster first, or restore it on machines with that release",
 			saved, version);
-	else
-		run_warn(&r->all,
-			 "the snapshot is of Kubernetes %s, and the control plane stays at %s; "
-			 "kube-proxy and CoreDNS return to their earlier releases",
-			 saved, version);
 }
 
 /* ---- each node ---- */

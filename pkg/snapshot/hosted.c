@@ -208,6 +208,7 @@ static int check(struct run *r, struct err *err)
 			err, ERR_FAILED,
 			"the snapshot is of %s, and the control plane runs %s; upgrade it first",
 			w->content.version, runs);
+	snapshot_warn_of_release(r, runs);
 	return check_keys(r, err);
 }
 

@@ -20,6 +20,9 @@ bool snapshot_has_etcd(const struct node *n);
 /* Finds what would make the restore fail or do harm, while the cluster works as before. */
 int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 
+/* Warns if the snapshot is of an earlier release than the control plane's version, or may be. */
+void snapshot_warn_of_release(struct run *r, const char *version);
+
 /* Checks that the node's API server can read the snapshot's objects. */
 int snapshot_check_keys(struct node *n, struct err *err) MUST_CHECK;
 /* The same for the text of an encryption configuration. path is "" if there is none. */

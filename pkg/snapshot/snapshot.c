@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "cluster/external.h"
 #include "hosted/hosted.h"
+#include "kubeadm/releases.h"
 #include "pki/pki.h"
 #include "remote/tar.h"
 #include "snapshot/content.h"
@@ -212,6 +213,15 @@ int snapshot_open(const char *path, bool unchecked, int64_t *size, struct err *e
 		return fd;
 	close(fd);
 	return err_wrap(err, "%s", path);
+}
+
+char *snapshot_version(const char *path)
+{
+	AUTO(snapshot_content_release) struct snapshot_content c = { .revision = 0 };
+	auto_close int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	auto_err struct err ignored = ERR_INIT;
+
+	return fd >= 0 && snapshot_read(fd, &c) ? releases_text(c.version, &ignored) : NULL;
 }
 
 int snapshot_verify(const char *path, struct buf *counts, struct err *err)

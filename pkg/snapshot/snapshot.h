@@ -24,6 +24,9 @@ int snapshot_open(const char *path, bool unchecked, int64_t *size, struct err *e
  * object: "pods 42". Also checks the tar, if there is one. */
 int snapshot_verify(const char *path, struct buf *counts, struct err *err) MUST_CHECK;
 
+/* Returns the file's version of Kubernetes, or NULL if it cannot be read. The caller frees it. */
+char *snapshot_version(const char *path);
+
 /* Where the data of a restore comes from. */
 struct snapshot_source {
 	const char *file;   /* a snapshot, or NULL */

@@ -36,6 +36,18 @@ static const char *version_of(const struct run *r)
 	return r->kit ? r->kit->kubernetes : r->now->seed->facts.kubeadm_text;
 }
 
+/* hactl cannot look up the newest patch release for pods. */
+static void warn_of_other_minor(struct run *r, const char *version)
+{
+	const char *given = r->inv->kubernetes_version, *minor = releases_without_label(given);
+
+	if (minor != given && !hosted_exists(r->hosted) && !releases_same_minor(minor, version))
+		run_warn(&r->all,
+			 "the hosted cluster gets Kubernetes %s, not v%s; for that, set "
+			 "kubernetesVersion to a patch release such as v%s.0",
+			 version, minor, minor);
+}
+
 static int with_wish(struct run *r,
 		     int (*work)(struct run *, const struct hosted_wish *, struct err *),
 		     struct err *err)
@@ -45,6 +57,8 @@ static int with_wish(struct run *r,
 	auto_json json_t *settings = json_object(), *files = NULL;
 	auto_free char *version = releases_text(version_of(r), err);
 
+	if (version)
+		warn_of_other_minor(r, version);
 	if (!version || hosted_check_release(r->hosted, version, err) < 0 ||
 	    steps_render_init(r, r->now->seed, version, &text, err) < 0 ||
 	    (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &tree, err) < 0))

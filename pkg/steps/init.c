@@ -10,7 +10,8 @@
 #include "tmpl/tmpl.h"
 
 /* Returns the version from hactl.yaml, else from the kubeadm file, else that of the installed
- * kubeadm. Borrowed. kubeadm itself looks up a label such as stable-1. */
+ * kubeadm. Borrowed. kubeadm itself looks up a label such as stable-1, unless --install has done
+ * that in the source of packages. */
 static const char *choose_version(const struct run *run, const struct node *n, struct err *err)
 {
 	const char *wanted = run->inv->kubernetes_version    ? run->inv->kubernetes_version :
@@ -18,6 +19,9 @@ static const char *choose_version(const struct run *run, const struct node *n, s
 							       n->facts.kubeadm_text;
 	bool label = !isdigit((unsigned char)wanted[*wanted == 'v']);
 
+	if (label && run->opt.install &&
+	    releases_same_minor(releases_without_label(wanted), n->facts.kubeadm_text))
+		return n->facts.kubeadm_text;
 	if (label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0)
 		return wanted;
 	return NULL;

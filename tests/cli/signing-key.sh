@@ -65,3 +65,18 @@ printf 'v1.37/deb/Release.key %s\n' 403 403 >faults
 refuses 'v1.36 does not match' ''
 printf 'v1.37/deb/Release.key %s\n' 401 401 >faults
 refuses 'v1.37/deb/Release.key: 401' ''
+for version in v1.34 1.34 ${FULL:+stable-1.34}; do takes v1.34 extended "kubernetesVersion: $version"; done
+cat >calico.yaml <<END
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: calico-node}
+spec: {template: {spec: {containers: [{name: calico-node, image: calico}]}}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: calico-config}, data: {cni_network_config: '{"type": "calico-ipam"}'}}
+END
+calico='podSubnet: 10.244.0.0/16
+networkPlugin: {name: calico, manifest: calico.yaml}'
+takes v1.36 extended "$calico"
+rm -r $top/v1.34 $top/v1.36
+takes v1.37 extended "$calico"
+grep -q 'calico is tested up to Kubernetes v1.36' said || die "no warning: $(cat said)"

@@ -206,6 +206,30 @@ static void releases_must_let_the_nodes_join_again(void **state)
 	assert_refused("found 1 problem");
 }
 
+static void assert_warns(const char *config_map, const char *text)
+{
+	struct told told;
+
+	make((struct db_change[]){ { .key = MAP, .value = config_map }, { 0 } });
+	assert_int_equal(run_recipe_on(&s, recipe, &told, &why), 0);
+	if (!strstr(told.warned, text))
+		fail_msg("warned: %s", told.warned);
+}
+
+static void an_earlier_or_unknown_release_is_named(void **state)
+{
+	(void)state;
+	err_clear(&why);
+	s.dry_run = true;
+	assert_warns("other", "cannot read the snapshot's release");
+	assert_null(snapshot_version(path));
+	assert_warns("\nkubernetesVersion: v1.19.1\n", "v1.19.1, and the control plane stays");
+	assert_warns("\nkubernetesVersion: v1.17.3\n", "with 'kubernetesVersion: v1.17.3'");
+	auto_free char *version = snapshot_version(path);
+
+	assert_string_equal(version, "v1.17.3");
+}
+
 static void a_restore_succeeds_only_if_etcd_serves_the_snapshot(void **state)
 {
 	(void)state;
@@ -282,6 +306,7 @@ int main(void)
 		cmocka_unit_test(a_copy_without_a_checksum_needs_an_option_and_all_its_pages),
 		RUNNING(the_api_servers_must_have_the_keys_of_the_snapshot),
 		RUNNING(releases_must_let_the_nodes_join_again),
+		RUNNING(an_earlier_or_unknown_release_is_named),
 		RUNNING(a_restore_succeeds_only_if_etcd_serves_the_snapshot),
 		RUNNING(a_silent_survivor_may_be_the_newest),
 		RUNNING(etcd_must_be_in_reach_afterwards),
