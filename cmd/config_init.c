@@ -12,7 +12,7 @@
 #include "session/session.h"
 
 struct init_opts {
-	const char *vip, *name, *pod_subnet, *hosted_by;
+	const char *vip, *load_balancer, *version, *name, *pod_subnet, *hosted_by;
 	struct strs workers;
 	int plugin;
 	bool full;
@@ -23,10 +23,14 @@ static const char *const plugins[] = { "flannel", "calico", "cilium", "none", NU
 static const struct cli_opt opts[] = {
 	OPT_STR(struct init_opts, vip, 0, "vip", "ADDRESS",
 		"the virtual IP (VIP): an unused address in the nodes' subnet"),
+	OPT_STR(struct init_opts, load_balancer, 0, "load-balancer", "HOST[:PORT]",
+		"use this external load balancer, and no VIP (default port: 6443)"),
 	OPT_STRS(struct init_opts, workers, 0, "workers", "USER@HOST...",
 		 "the workers, separated by spaces or commas"),
 	OPT_STR(struct init_opts, name, 0, "name", "NAME",
 		"name of the cluster (default: kubernetes)"),
+	OPT_STR(struct init_opts, version, 0, "kubernetes-version", "VERSION",
+		"the release of Kubernetes, such as v1.34 or v1.34.3"),
 	OPT_STR(struct init_opts, pod_subnet, 0, "pod-subnet", "SUBNET",
 		"address range for pods (default: 10.244.0.0/16, with a network plugin)"),
 	OPT_CHOICE(struct init_opts, plugin, 0, "network-plugin", plugins,
@@ -84,6 +88,10 @@ static int find_endpoint(const struct init_opts *o, char **operands, char **endp
 		return err_set(err, ERR_USAGE,
 			       "a hosted cluster has no VIP and no control-plane nodes; name its "
 			       "workers with --workers");
+	if (o->load_balancer)
+		return err_set(err, ERR_USAGE,
+			       "a hosted cluster is behind its management cluster's endpoint; "
+			       "remove --load-balancer");
 	if (!o->name)
 		return err_set(err, ERR_USAGE, "missing --name; each hosted cluster needs its own");
 	return session(&(struct session_opts){ .config = o->hosted_by }, &s, err);
@@ -103,7 +111,7 @@ static int check_hosts(char *const *hosts, struct err *err)
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct init_opts *o = data;
-	auto_strs struct strs workers = STRS_INIT;
+	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT;
 	auto_buf struct buf out = BUF_INIT;
 	auto_free char *endpoint = NULL;
 
@@ -116,8 +124,13 @@ static int run(const void *data, char **operands, struct err *err)
 			       "nodes first");
 	for (size_t i = 0; i < o->workers.n; i++)
 		split(o->workers.v[i], &workers);
+	for (char **host = operands; *host; host++)
+		if (inventory_expand_range(*host, &control_plane, err) < 0)
+			return -1;
 	const struct inventory_init in = {
 		.vip = o->vip,
+		.load_balancer = o->load_balancer,
+		.version = o->version,
 		.name = o->name,
 		.pod_subnet = o->pod_subnet,
 		.plugin = plugins[o->plugin],
@@ -127,16 +140,14 @@ static int run(const void *data, char **operands, struct err *err)
 		.endpoint = endpoint,
 		.full = o->full,
 	};
-	int n = 0;
+	int n = (int)control_plane.n;
 
 	if (inventory_write_new(&in, &out, err) < 0)
 		return -1;
 	fputs(buf_str(&out), stdout);
-	while (operands[n])
-		n++;
 	if (n && ha_advice(n))
 		fprintf(stderr, "hactl: warning: %s\n", ha_advice(n));
-	if ((n && o->vip) || endpoint)
+	if (n || endpoint)
 		warn_if_invalid(&out);
 	return 0;
 }
@@ -146,10 +157,14 @@ const struct cli_cmd config_init = {
 	.summary = "print a hactl.yaml for the hosts you name",
 	.description = "Name the nodes' own addresses, which the cluster uses. If SSH reaches a "
 		       "node at another one, for example through NAT, add it to the node in the "
-		       "file: sshAddress: ADDRESS.",
+		       "file: sshAddress: ADDRESS.\n\n"
+		       "A range such as root@10.0.0.11-13 names three nodes. It can have up to 256 "
+		       "addresses, and counts in hexadecimal for IPv6.",
 	.examples =
 		"hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16 m1 m2 m3 >hactl.yaml\n"
 		"hactl config init --vip 10.0.0.9 ops@m1 ops@m2 ops@m3 --workers ops@w1 ops@w2\n"
+		"hactl config init --load-balancer 10.0.1.5 --kubernetes-version 1.34 "
+		"10.0.0.11-13\n"
 		"hactl config init --hosted-by ../prod/hactl.yaml --name team-a --workers ops@a1",
 	.operands = "[USER@HOST...]",
 	.max_operands = -1,

@@ -46,16 +46,17 @@ static int check_usage(const struct migrate_opts *o, struct err *err)
 	int targets = (o->new_config != NULL) + o->in_place + o->check + o->diff;
 
 	if (!o->old_config)
-		return err_set(err, ERR_USAGE, "migrate: --old-config FILE is required");
+		return err_set(err, ERR_USAGE, "config migrate: --old-config FILE is required");
 	if (o->to && o->kubernetes_version)
 		return err_set(err, ERR_USAGE,
-			       "migrate: use either --to or --kubernetes-version, not both");
+			       "config migrate: use either --to or --kubernetes-version, not both");
 	if (targets > 1 && !(targets == 2 && o->check && o->diff))
-		return err_set(
-			err, ERR_USAGE,
-			"migrate: use only one of --new-config, --in-place, and --diff or --check");
+		return err_set(err, ERR_USAGE,
+			       "config migrate: use only one of --new-config, --in-place, and "
+			       "--diff or --check");
 	if (o->in_place && !strcmp(o->old_config, "-"))
-		return err_set(err, ERR_USAGE, "migrate: cannot replace stdin; use --new-config");
+		return err_set(err, ERR_USAGE,
+			       "config migrate: cannot replace stdin; use --new-config");
 	return 0;
 }
 

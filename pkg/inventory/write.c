@@ -8,13 +8,14 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#include "inventory/keys.h"
+#include "inventory/read.h"
 #include "yaml/edit.h"
 
 enum { WIDTH = 88, USER_MAX = 65 };
 
 struct draft {
-	const char *cluster, *hosted_by, *endpoint, *vip, *pod_subnet, *plugin;
+	const char *cluster, *hosted_by, *endpoint, *pod_subnet, *plugin, *version;
+	const char *vip;              /* "" with an external load balancer */
 	struct inventory_host *hosts; /* control plane first */
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
@@ -99,7 +100,7 @@ static int check_host(const struct draft *d, const struct inventory_host *h, str
 		return err_set(err, ERR_USAGE,
 			       "'%s' is the VIP; it must be an address that no node has",
 			       h->address);
-	if (d->nhosts < d->ncontrol_plane && own && own != inv_address(vip, bytes))
+	if (*vip && d->nhosts < d->ncontrol_plane && own && own != inv_address(vip, bytes))
 		return err_set(err, ERR_USAGE,
 			       "'%s' and the VIP '%s' must both be IPv4, or both IPv6", h->address,
 			       vip);
@@ -108,13 +109,24 @@ static int check_host(const struct draft *d, const struct inventory_host *h, str
 
 static int add_hosts(struct draft *d, const char *const *hosts, struct err *err)
 {
+	auto_strs struct strs all = STRS_INIT;
+
 	for (; hosts && *hosts; hosts++) {
+		if (inventory_expand_range(*hosts, &all, err) < 0)
+			return -1;
+		if (all.n > INV_ITEMS_MAX)
+			return err_set(
+				err, ERR_USAGE,
+				"a list in hactl.yaml cannot have more than %d nodes; name fewer",
+				INV_ITEMS_MAX);
+	}
+	for (size_t i = 0; i < all.n; i++) {
 		struct inventory_host *h;
 
 		d->hosts = MUST(realloc(d->hosts, (d->nhosts + 1) * sizeof(*d->hosts)));
 		h = &d->hosts[d->nhosts];
 		*h = (struct inventory_host){ .port = 0 };
-		if (inventory_parse_host(*hosts, h, err) < 0 || check_host(d, h, err) < 0)
+		if (inventory_parse_host(all.v[i], h, err) < 0 || check_host(d, h, err) < 0)
 			return -1;
 		name_host(d, d->nhosts++);
 	}
@@ -240,6 +252,10 @@ static const char *value_of(const struct draft *d, const struct inv_key *k, char
 		return d->endpoint;
 	if (!strcmp(k->name, "hostedBy"))
 		return d->hosted_by;
+	if (!strcmp(k->name, "kubernetesVersion"))
+		return d->version;
+	if (!strcmp(k->name, "provider") && !*d->vip)
+		return "none";
 	if (!strcmp(k->name, "podSubnet"))
 		return d->pod_subnet;
 	if (!strcmp(k->name, "networkPlugin"))
@@ -304,29 +320,36 @@ static void add_keys(struct buf *out, const struct draft *d, const struct inv_ke
 	}
 }
 
+static int check_option(const char *name, const char *value, const struct inv_rule *rule,
+			struct err *err)
+{
+	if (value && !rule->ok(value))
+		return err_set(err, ERR_USAGE, "--%s '%s' is not valid; use %s", name, value,
+			       rule->allowed);
+	return 0;
+}
+
 int inventory_check_vip(const char *vip, struct err *err)
 {
-	if (vip && !inv_vip_rule.ok(vip))
-		return err_set(err, ERR_USAGE, "--vip '%s' is not valid; use %s", vip,
-			       inv_vip_rule.allowed);
-	return 0;
+	return check_option("vip", vip, &inv_vip_rule, err);
 }
 
 static int check_init(const struct inventory_init *o, struct err *err)
 {
 	bool hosts = o->control_plane && o->control_plane[0];
 
-	if (inventory_check_vip(o->vip, err) < 0)
+	if (inventory_check_vip(o->vip, err) < 0 ||
+	    check_option("name", o->name, &inv_name_rule, err) < 0 ||
+	    check_option("pod-subnet", o->pod_subnet, &inv_subnets_rule, err) < 0 ||
+	    check_option("kubernetes-version", o->version, &inv_version_rule, err) < 0 ||
+	    check_option("load-balancer", o->load_balancer, &inv_endpoint_rule, err) < 0)
 		return -1;
-	if (o->name && !inv_name_rule.ok(o->name))
-		return err_set(err, ERR_USAGE, "--name '%s' is not valid; use %s", o->name,
-			       inv_name_rule.allowed);
-	if (o->pod_subnet && !inv_subnets_rule.ok(o->pod_subnet))
-		return err_set(err, ERR_USAGE, "--pod-subnet '%s' is not valid; use %s",
-			       o->pod_subnet, inv_subnets_rule.allowed);
-	if (hosts && !o->vip)
+	if (o->vip && o->load_balancer)
+		return err_set(err, ERR_USAGE, "use either --vip or --load-balancer, not both");
+	if (hosts && !o->vip && !o->load_balancer)
 		return err_set(err, ERR_USAGE,
-			       "missing --vip; choose an unused address in the nodes' subnet");
+			       "missing --vip; choose an unused address in the nodes' subnet, or "
+			       "use --load-balancer");
 	if (!hosts && !o->hosted_by && o->workers && o->workers[0])
 		return err_set(err, ERR_USAGE,
 			       "there are workers but no control-plane nodes; name at least one, "
@@ -334,22 +357,33 @@ static int check_init(const struct inventory_init *o, struct err *err)
 	return 0;
 }
 
-/* Returns "192.0.2.9:6443" for "192.0.2.9/24". The caller frees it. */
-static char *endpoint_of(const char *vip)
+/* Returns "192.0.2.9:6443" for "192.0.2.9/24". Keeps a port. The caller frees it. */
+static char *endpoint_of(const char *address)
 {
-	int len = (int)strcspn(vip, "/");
+	auto_free char *bare = MUST(strndup(address, strcspn(address, "/")));
+	char host[INV_HOST_MAX];
+	int port = 6443;
 
-	return buf_text(strchr(vip, ':') ? "[%.*s]:6443" : "%.*s:6443", len, vip);
+	if (inv_split_host(bare, host, &port) < 0)
+		return TAKE(bare);
+	return buf_text(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
 }
 
 /* Flannel's, unless the nodes are in it. */
-static const char *usual_pod_subnet(const char *vip, const char *plugin)
+static const char *usual_pod_subnet(const struct draft *d)
 {
-	if (!strcmp(plugin, "none"))
+	bool is_used = !strncmp(d->endpoint, "10.244.", 7), is_six = *d->endpoint == '[';
+	unsigned char bytes[16];
+
+	if (!strcmp(d->plugin, "none"))
 		return NULL;
-	if (strchr(vip, ':'))
+	if (d->ncontrol_plane && inv_address(d->hosts->address, bytes))
+		is_six = strchr(d->hosts->address, ':');
+	if (is_six)
 		return "fd00:10:244::/56";
-	return strncmp(vip, "10.244.", 7) ? "10.244.0.0/16" : "10.245.0.0/16";
+	for (size_t i = 0; i < d->nhosts; i++)
+		is_used |= !strncmp(d->hosts[i].address, "10.244.", 7);
+	return is_used ? "10.245.0.0/16" : "10.244.0.0/16";
 }
 
 static const char *const example[] = { "192.0.2.11", "192.0.2.12", "192.0.2.13", NULL };
@@ -361,13 +395,13 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 									     example;
 	const char *vip = o->vip ? o->vip : "192.0.2.9";
 	const char *plugin = o->plugin ? o->plugin : "flannel";
-	auto_free char *endpoint = endpoint_of(vip);
+	auto_free char *endpoint = endpoint_of(o->load_balancer ? o->load_balancer : vip);
 	struct draft d = {
 		.cluster = o->name,
 		.hosted_by = o->hosted_by,
 		.endpoint = o->endpoint ? o->endpoint : endpoint,
-		.vip = vip,
-		.pod_subnet = o->pod_subnet ? o->pod_subnet : usual_pod_subnet(vip, plugin),
+		.vip = o->load_balancer ? "" : vip,
+		.version = o->version,
 		.plugin = plugin,
 		.ncontrol_plane = SIZE_MAX,
 		.full = o->full,
@@ -380,6 +414,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 	if (!rc)
 		rc = add_hosts(&d, o->workers, err);
 	if (!rc) {
+		d.pod_subnet = o->pod_subnet ? o->pod_subnet : usual_pod_subnet(&d);
 		share(&d);
 		buf_printf(out, "# A %s Kubernetes cluster. See hactl.yaml(5).\n",
 			   o->hosted_by ? "hosted" : "highly available");

@@ -3,11 +3,13 @@
 #define INVENTORY_WRITE_H
 
 #include "base/buf.h"
+#include "base/strs.h"
 
 /* Input for `hactl config init`, which prints a hactl.yaml. The nodes are
  * [USER@]HOST[:PORT]. Without nodes, the file is an example with addresses from RFC 5737. */
 struct inventory_init {
-	const char *vip, *name;
+	const char *vip, *name, *version;
+	const char *load_balancer;        /* HOST[:PORT], in place of vip */
 	const char *pod_subnet, *plugin;  /* NULL for the defaults */
 	const char *const *control_plane; /* ends in NULL */
 	const char *const *workers;       /* ends in NULL; may be NULL */
@@ -24,6 +26,8 @@ struct inventory_host {
 };
 /* out must be zeroed. Leaves its name empty. */
 int inventory_parse_host(const char *text, struct inventory_host *out, struct err *err) MUST_CHECK;
+/* Adds a [USER@]HOST[:PORT] for each address of a range, or else the text itself. */
+int inventory_expand_range(const char *text, struct strs *hosts, struct err *err) MUST_CHECK;
 /* Checks the value of --vip, which may be NULL. */
 int inventory_check_vip(const char *vip, struct err *err) MUST_CHECK;
 

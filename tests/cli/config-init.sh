@@ -24,3 +24,29 @@ fails 0 'standard input: valid' validate 10.244.0.0/16
 fails 0 'standard input: valid' validate 10.244.0.0/16,fd00:244::/56
 fails 2 "hactl: --pod-subnet '10.244.0.0/16,10.245.0.0/16' is not valid; use a subnet such as 10.244.0.0/16, or one of each family with a comma between them" \
 	hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16,10.245.0.0/16 10.0.0.11
+
+# ---- ranges, an external load balancer, and the release
+same() { prints "$(hactl config init --load-balancer lb $2 2>/dev/null)" hactl config init --load-balancer lb $1 2>said; }
+set -f
+same 'a-b@10.0.0.9-11:2222' 'a-b@10.0.0.9:2222 a-b@10.0.0.10:2222 a-b@10.0.0.11:2222'
+same 'm1 --workers 10.0.0.255-10.0.1.0,10.0.2.1-1' 'm1 --workers 10.0.0.255 10.0.1.0 10.0.2.1'
+same '[fd00::9-b]:22' '[fd00::9]:22 [fd00::a]:22 [fd00::b]:22'
+set +f
+hactl config init --vip 10.0.0.9 m1-3 10.0.0.1-3.example.org 2>said | prints 2 grep -c 'address: .*1-3'
+for range in 10.0.0.11- 10.0.0.11-256 10.0.0.11-13-15 10.0.0.11-x 10.0.1-3.5 10.0.0.300-301 fd00::1-; do
+	fails 2 "hactl: the range '$range' is not valid; use one such as 10.0.0.11-13" hactl config init --vip 10.0.0.9 $range
+done
+stops() { words=$1 && shift && ! hactl config init "$@" >out 2>said && [ ! -s out ] && grep -q -- "$words" said || die "$*: $(cat said)"; }
+stops 'ends before it starts' --vip 10.0.0.9 10.0.0.13-11
+stops 'more than 256 addresses' --vip 10.0.0.9 m1 --workers 10.0.0.11-11.0.0.13
+stops 'more than 1000 nodes' --vip 10.0.0.9 m1 --workers 10.0.1.1-254 10.0.2.1-254 10.0.3.1-254 10.0.4.1-254
+stops 'is the VIP' --vip 10.0.0.9 10.0.0.8-10
+stops 'listed twice' --vip 10.0.0.9 10.0.0.11-13 --workers 10.0.0.13-15
+stops 'not both' --vip 10.0.0.9 --load-balancer lb m1
+stops 'is not valid' --load-balancer lb:99999 m1
+stops 'remove --load-balancer' --load-balancer lb --hosted-by x.yaml
+stops 'is not valid' --vip 10.0.0.9 --kubernetes-version new m1
+hactl config init --load-balancer 192.0.2.5:443 --kubernetes-version v1.34.3 10.244.0.11-13 >hactl.yaml 2>said
+[ ! -s said ] && hactl config validate >said 2>&1 || die "$(cat said)"
+prints 4 grep -cxE 'endpoint: 192.0.2.5:443|  provider: none|kubernetesVersion: v1.34.3|podSubnet: 10.245.0.0/16' hactl.yaml
+hactl config init --load-balancer fd00::5 fd00::11-13 | prints 2 grep -cE 'endpoint: .\[fd00::5]:6443|podSubnet: .fd00:'

@@ -158,8 +158,8 @@ hactl config migrate --old-config old.yaml --to kubeadm.k8s.io/v1 >got 2>said
 grep -q '^apiVersion: kubeadm.k8s.io/v1 ' got || die "v1: $(cat got)"
 grep -q 'v1 is experimental' said || die "no word about v1: $(cat said)"
 
-fails 2 'hactl: migrate: --old-config FILE is required' hactl config migrate
-fails 2 'hactl: migrate: cannot replace stdin; use --new-config' hactl config migrate --old-config - --in-place
+fails 2 'hactl: config migrate: --old-config FILE is required' hactl config migrate
+fails 2 'hactl: config migrate: cannot replace stdin; use --new-config' hactl config migrate --old-config - --in-place
 fails 2 "hactl: --to: unknown version 'v9'; use v1beta1, v1beta2, v1beta3, v1beta4 or v1" hactl config migrate --old-config old.yaml --to v9
 
 hactl config validate - <want.yaml 2>said || die "stdin: $(cat said)"

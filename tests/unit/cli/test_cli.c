@@ -139,10 +139,10 @@ static void dashes_end_the_options(void **state)
 static void wrong_options_are_named(void **state)
 {
 	(void)state;
-	refused("tool group verb --forse", "verb: unknown option '--forse'; did you mean "
+	refused("tool group verb --forse", "group verb: unknown option '--forse'; did you mean "
 		"'--force'?");
-	refused("tool group verb --xyz=1", "verb: unknown option '--xyz'");
-	refused("tool group verb -x", "verb: unknown option '-x'");
+	refused("tool group verb --xyz=1", "group verb: unknown option '--xyz'");
+	refused("tool group verb -x", "group verb: unknown option '-x'");
 	refused("tool group verb --force=yes", "--force takes no value");
 	refused("tool group verb --name", "--name needs a value\n  --name NODE  whose");
 	refused("tool group verb -l", "--label needs a value\n  --label KEY=VALUE  one more label");
@@ -160,7 +160,7 @@ static void wrong_commands_and_operands_are_named(void **state)
 	refused("tool gruop", "unknown command 'gruop'; did you mean 'group'?");
 	refused("tool group nonsense", "unknown command 'nonsense'; see 'tool group --help'");
 	refused("tool help group nonsense", "unknown command 'nonsense'; see 'tool group --help'");
-	refused("tool group verb a b c d", "verb: expected [NODE...]");
+	refused("tool group verb a b c d", "group verb: expected [NODE...]");
 }
 
 /* What cli_document prints; caller frees. */
