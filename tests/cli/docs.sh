@@ -1,4 +1,4 @@
-# Every hactl command in README.md and docs/ is one that hactl accepts.
+# Every command and field in README.md, docs/, the manual and the help is one that hactl accepts.
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
@@ -13,3 +13,26 @@ while read -r command; do
 	*) die "$command: exit $status: $(cat out)" ;;
 	esac
 done <commands
+
+hactl document man >commands.man
+python3 "$tests/cli/docs.py" "$top/README.md" "$top"/docs/*.md "$top"/docs/examples/*.sh "$top"/man/*.in commands.man >out 2>&1 || die "$(cat out)"
+
+cat >wrong.md <<'END'
+`kubernetesVersion: new`, `vip.prempt`, `schedulabel: true`, `provider: mine` and `hactl apply --instal-all`.
+```yaml
+proxy: {noProxy: [a]}
+```
+```yaml
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+apiserver: {}
+```
+```sh
+true | hactl etcd save
+```
+```sh
+for n in m1; do
+```
+END
+printf '%s\n' '.BR "vip.provider: mine" ,' .nf 'hactl status \-\-bad' .fi >wrong.man
+! python3 "$tests/cli/docs.py" wrong.md wrong.man >out && [ "$(grep -c '^wrong\.' out)" = 11 ] || die "wrong examples pass: $(cat out)"
