@@ -120,7 +120,7 @@ def block(text, language=""):
 def spans(found):
     for text in found:
         text = " ".join(text.split())
-        if text.startswith("hactl "):
+        if text.startswith("hactl ") and text != "hactl hosted":  # a comment in the firewall
             yield check_command, text
         elif is_field(text):
             yield check_field, text

@@ -43,3 +43,12 @@ refuses 'is not valid' "mirrors: {registries: [{name: ../etc, url: 'http://a'}]}
 takes "proxy: {url: 'http://proxy:3128', except: [.example.org, 10.0.0.0/8]}"
 refuses 'without a password' "proxy: {url: 'http://me:hunter2@proxy:3128'}"
 ! grep hunter2 said || die "the proxy's password is shown"
+
+refuses "did you mean 'except'" 'proxy: {noProxy: [a]}'
+refuses "did you mean 'repository'" 'addons: [{name: a, chart: a, repo: r}]'
+refuses 'use manifests for several' 'networkPlugin: {manifest: [a.yaml, b.yaml]}'
+refuses 'either manifest or manifests' 'networkPlugin: {manifest: a.yaml, manifests: [b.yaml]}'
+refuses "'sha256' is missing" "networkPlugin: {manifests: [a.yaml, 'http://127.0.0.1/b.yaml']}"
+refuses 'its own sha256' "networkPlugin: {manifests: [a.yaml], sha256: '$sum'}"
+refuses 'more than 16 items' "networkPlugin: {manifests: [$(seq -s, 17)]}"
+refuses 'set name to' 'networkPlugin: {name: none, manifests: [a.yaml]}'
