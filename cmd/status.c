@@ -153,6 +153,7 @@ static int look(struct run *run, struct err *err)
 	bool first = true;
 
 	status_init(&st, run);
+	st.with_guards = !o->watch;
 	do {
 		status_look(&st);
 		if (run_stopped(run))

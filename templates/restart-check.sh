@@ -1,5 +1,6 @@
 # Prints what would keep this node from coming back, one word for each. Changes nothing.
-# In: reboots (yes: the whole machine starts again, not only the kubelet).
+# In: reboots (yes: the whole machine starts again, not only the kubelet; maybe: either, for 'hactl status',
+# which reads the certificates itself).
 config=/var/lib/kubelet/config.yaml conf=/etc/kubernetes/kubelet.conf
 options=$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline")
 
@@ -8,12 +9,10 @@ for f in $config $conf; do
 done
 
 has_swap() {
-	if [ "$reboots" ]; then
+	if [ "$reboots" != yes ] && [ "$(wc -l </proc/swaps)" -gt 1 ]; then return; fi
+	[ "$reboots" ] &&
 		awk '$1 !~ /^#/ && $3 == "swap" && $4 !~ /noauto/ { found = 1 } END { exit !found }' /etc/fstab 2>/dev/null &&
-			[ "$(systemctl is-enabled swap.target 2>/dev/null)" != masked ]
-	else
-		[ "$(wc -l </proc/swaps)" -gt 1 ]
-	fi
+		[ "$(systemctl is-enabled swap.target 2>/dev/null)" != masked ]
 }
 allows_swap() {
 	echo "$options" | cat - $config /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null | grep -qE '^failSwapOn: *false|--fail-swap-on=false' ||
@@ -26,7 +25,7 @@ certificate() {
 	sed -n 's/^ *client-certificate-data: *//p' $conf | base64 -d
 	cat "$(sed -n 's/^ *client-certificate: *//p' $conf)"
 }
-[ -e /etc/kubernetes/bootstrap-kubelet.conf ] ||
+[ "$reboots" = maybe ] || [ -e /etc/kubernetes/bootstrap-kubelet.conf ] ||
 	! { certificate | openssl x509 -noout -checkend 0; } 2>/dev/null | grep -q 'will expire' || echo expired
 
 [ "$reboots" ] || exit 0

@@ -1,7 +1,7 @@
 # Looks for what an upgrade would remove, not start with, or not have room for. Changes nothing.
 # In: version (of the control plane; empty: do not look for edits), patches (kubeadm's directory, which may be missing),
 # pki and etcd (directories; no etcd if kubeadm has finished here), extra (MB that hactl will copy),
-# settings (the KubeletConfiguration that kubeadm writes to each node).
+# settings (the KubeletConfiguration that kubeadm writes to each node), hurry (yes: ask neither the API server nor kubeadm).
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
 # that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
 # LEFT DIRECTORY' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
@@ -41,6 +41,8 @@ room /etc/kubernetes
 # Guides to a restore by hand let the manifest point at another directory.
 [ -z "$etcd" ] || grep -qs hostPath "$patches"/etcd* ||
 	plain </etc/kubernetes/manifests/etcd.yaml | grep -qxF -e "path: ${etcd%/}" -e "path: ${etcd%/}/" || echo "moved $etcd"
+
+[ -z "${hurry:-}" ] || exit 0
 
 # The API server counts them since its start.
 hours=$(ps -C kube-apiserver -o etimes= | awk '{ seconds = $1 } END { print int(seconds / 3600) + 1 }')

@@ -92,8 +92,8 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 	MUST_CHECK;
 
 /* Asks the API whether it would create a pod in kube-system. If a webhook fails to answer, appends
- * the error to why. */
-int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err) MUST_CHECK;
+ * the error to why. timeout_ms 0 waits as long as the API server does. */
+int kube_try_webhooks(struct kube *k, int timeout_ms, struct buf *why, struct err *err) MUST_CHECK;
 
 /* Lists what CoreDNS's Deployment has and kubeadm's does not: "resources.limits.memory: 512Mi". */
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err) MUST_CHECK;

@@ -69,7 +69,7 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 }
 
 /* A refusal does not count: a policy may accept other pods than this one. */
-int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
+int kube_try_webhooks(struct kube *k, int timeout_ms, struct buf *why, struct err *err)
 {
 	static const char pod[] =
 		"{\"metadata\":{\"generateName\":\"hactl-\","
@@ -80,7 +80,7 @@ int kube_try_webhooks(struct kube *k, struct buf *why, struct err *err)
 		.path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
 		.body = pod,
 		.len = strlen(pod),
-		.timeout_ms = ADMISSION_MS,
+		.timeout_ms = timeout_ms ?: ADMISSION_MS,
 	};
 	auto_answer struct kube_answer a = { 0 };
 	int tries;

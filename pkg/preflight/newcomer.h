@@ -15,6 +15,8 @@ int newcomer_compare_volumes(struct node *all, struct err *err);
 void newcomer_check_edits(const struct node *n);
 /* Adds problems for CAs on the first node with which kubeadm makes no working cluster. */
 int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
+/* Adds problems for the objects that kubeadm join reads from the API. Risks become warnings. */
+void newcomer_check_discovery(struct run *r, run_pick *joins);
 /* cgroup controllers and name servers. */
 void newcomer_check_system(const struct node *n);
 /* What the network plugin of hactl.yaml needs. */

@@ -411,10 +411,15 @@ static bool is_newcomer(const struct node *n)
 	return node_is_seen(n) && n->target && !cluster_has(n);
 }
 
+static bool joins(const struct node *n)
+{
+	return is_newcomer(n) || joins_again(n);
+}
+
 static bool will_join(const struct run *run)
 {
 	for (size_t i = 0; i < run->n; i++)
-		if (is_newcomer(&run->nodes[i]) || joins_again(&run->nodes[i]))
+		if (joins(&run->nodes[i]))
 			return true;
 	return false;
 }
@@ -433,9 +438,10 @@ static int look_network(struct node *all, struct err *err)
 	if (seed && is_newcomer(seed) && !all->run->now->api && !seed->facts.interrupted &&
 	    newcomer_check_authorities(seed, err) < 0)
 		return -1;
-	if (all->run->now->api && will_join(all->run))
-		(void)!cluster_read_documents(all->run, &unread); /* kubeadm join will report that
-								   */
+	if (all->run->now->api && will_join(all->run)) {
+		(void)!cluster_read_documents(all->run, &unread);
+		newcomer_check_discovery(all->run, joins);
+	}
 	return newcomer_compare_volumes(all, err);
 }
 

@@ -34,6 +34,10 @@ bool preflight_has_new_name(const struct node *n);
  * kubelets, or of their machines. */
 int preflight_check_restarts(struct run *r, run_pick *pick, bool reboots, struct err *err)
 	MUST_CHECK;
+/* Does both for one node, and adds nothing if that takes too long. Thread-safe. */
+void preflight_foresee_restart(struct node *n, int timeout_ms);
+/* Adds problems and risks for the objects that kubeadm join would read from now->api. */
+void preflight_foresee_join(struct run *r);
 /* Opens a tunnel to the node's own sshd. Succeeds if its address is not in the facts. */
 int preflight_try_tunnel(struct node *n, struct err *err) MUST_CHECK;
 

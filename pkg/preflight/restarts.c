@@ -77,25 +77,40 @@ static void judge(const struct node *n, const char *line)
 			"run 'containerd config dump' on the node, and correct what it names");
 }
 
-static int look(struct node *n, bool reboots, struct err *err)
+static int ask(struct node *n, const char *reboots, int timeout_ms, struct err *err)
 {
-	const struct remote_var vars[] = { { "reboots", reboots ? "yes" : "" }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("restart-check.sh"), .vars = vars };
+	const struct remote_var vars[] = { { "reboots", reboots }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = tmpl_text("restart-check.sh"),
+					.vars = vars,
+					.timeout_ms = timeout_ms };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	pthread_mutex_lock(&n->run->lock);
-	preflight_check_restored(n);
-	pthread_mutex_unlock(&n->run->lock);
-	if (!cluster_has(n))
-		return 0;
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
-	preflight_check_name(n);
 	for (char *rest = res.out.len ? res.out.data : NULL, *line; (line = strsep(&rest, "\n"));)
 		judge(n, line);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;
+}
+
+void preflight_foresee_restart(struct node *n, int timeout_ms)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)ask(n, "maybe", timeout_ms, &ignored);
+}
+
+static int look(struct node *n, bool reboots, struct err *err)
+{
+	pthread_mutex_lock(&n->run->lock);
+	preflight_check_restored(n);
+	if (cluster_has(n))
+		preflight_check_name(n);
+	pthread_mutex_unlock(&n->run->lock);
+	if (!cluster_has(n))
+		return 0;
+	return ask(n, reboots ? "yes" : "", 0, err);
 }
 
 static int look_restart(struct node *n, struct err *err)

@@ -44,6 +44,8 @@ void status_list_nodes(struct status *st, struct kube *k)
 	status_ask_guests(st, k);
 	st->scheduler_s = renewed(k, "kube-scheduler");
 	st->manager_s = renewed(k, "kube-controller-manager");
+	if (st->with_guards)
+		status_ask_guards(st, k);
 }
 
 const struct status_node *status_blocked_holder(const struct status *st)

@@ -30,6 +30,8 @@ static void forget(struct status *st)
 	cluster_etcd_release(&st->etcd);
 	hosted_release_view(&st->replicas);
 	json_decref(TAKE(st->guests));
+	buf_release(&st->next_release);
+	buf_release(&st->kubelet_settings);
 	st->listed_known = st->has_cluster = false;
 	st->leader = NULL;
 	st->reached = 0;
@@ -114,5 +116,7 @@ void status_look(struct status *st)
 		status_wipe_keys(&st->nodes[i]);
 	status_combine(st);
 	status_judge(st);
+	if (st->with_guards && st->has_cluster)
+		status_judge_guards(st);
 	st->took_ms = (int)(clock_ms() - since);
 }

@@ -49,6 +49,10 @@ void status_forget(struct status_node *n); /* frees the results of the last chec
 void status_ask_access(struct status *st, struct kube *k);
 void status_judge_past(struct status *st);
 
+/* Add risks for what would stop a restart, a join or an upgrade: from the API, then from nodes. */
+void status_ask_guards(struct status *st, struct kube *k);
+void status_judge_guards(struct status *st);
+
 /* k is any API server that answers. */
 void status_list_nodes(struct status *st, struct kube *k);
 /* In the place of status_ask_endpoint(). */

@@ -71,6 +71,7 @@ struct status_node {
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
 	struct buf admin_conf;          /* wiped after each check, as are etcd_keys */
 	struct etcd_keys etcd_keys;
+	const char *kubelet_settings; /* borrowed from struct status */
 };
 
 /* The endpoints of an external etcd, each one once. */
@@ -99,8 +100,10 @@ struct status {
 	const char *leader;          /* name of etcd's leader; NULL if unknown */
 	int64_t now;                 /* seconds since 1970 */
 	int took_ms;
-	int reached;          /* number of nodes */
-	int nodes_ms;         /* time limit for the nodes; 0 means STATUS_NODES_MS */
+	int reached;      /* number of nodes */
+	int nodes_ms;     /* time limit for the nodes; 0 means STATUS_NODES_MS */
+	bool with_guards; /* also finds what would stop a restart, a join or an upgrade */
+	struct buf next_release, kubelet_settings; /* for the latter; may be empty */
 	bool without_network; /* nodes without a CNI configuration need not be Ready */
 };
 

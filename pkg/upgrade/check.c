@@ -12,6 +12,7 @@
 #include "upgrade/upgrade.h"
 
 #define HEALTHY_MS 30000
+#define GLANCE_MS 500
 #define START_MS (4 * 60 * 1000) /* for a node whose upgrade was interrupted */
 
 bool upgrade_concerns(const struct node *n)
@@ -92,6 +93,15 @@ static bool can_upgrade(const struct node *n)
 		releases_next(target_of(n->run), has, next, &ignored) >= 0);
 }
 
+static void check_runtime(const struct node *n, const struct kube_node *k)
+{
+	if (!releases_allows_runtime(n->run->opt.upgrade.last, k->runtime))
+		PROBLEM(n, "runtime-too-old",
+			"Kubernetes %s does not work with %s\n"
+			"install containerd 1.6 or newer",
+			n->run->opt.upgrade.last, k->runtime);
+}
+
 static int check_node(struct node *n, struct err *err)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
@@ -102,11 +112,7 @@ static int check_node(struct node *n, struct err *err)
 	if (check_control_plane(n, n->facts.control_plane, err) < 0 ||
 	    check_kubelet(n, k->version, err) < 0)
 		return -1;
-	if (!releases_allows_runtime(n->run->opt.upgrade.last, k->runtime))
-		PROBLEM(n, "runtime-too-old",
-			"Kubernetes %s does not work with %s\n"
-			"install containerd 1.6 or newer",
-			n->run->opt.upgrade.last, k->runtime);
+	check_runtime(n, k);
 	if (!can_upgrade(n))
 		PROBLEM(n, "kubeadm-release",
 			"kubeadm is %s, not %s\n"
@@ -227,13 +233,13 @@ static void tell_versions(struct node *n)
 }
 
 /* kubeadm waits for the API to list each new static pod, and rolls back after 5 minutes. */
-static int check_webhooks(struct run *r, struct err *err)
+static int check_webhooks(struct run *r, int timeout_ms, struct err *err)
 {
 	auto_buf struct buf why = BUF_INIT;
 	int rc;
 
 	pthread_mutex_lock(&r->lock);
-	rc = kube_try_webhooks(r->now->api, &why, err);
+	rc = kube_try_webhooks(r->now->api, timeout_ms, &why, err);
 	pthread_mutex_unlock(&r->lock);
 	if (why.len)
 		PROBLEM(&r->all, "webhook-blocks-pods",
@@ -264,7 +270,7 @@ static int tell_problems(struct run *r, struct err *err)
 
 int upgrade_check_webhooks(struct run *r, struct err *err)
 {
-	return check_webhooks(r, err) < 0 ? -1 : tell_problems(r, err);
+	return check_webhooks(r, 0, err) < 0 ? -1 : tell_problems(r, err);
 }
 
 static int look_plan(struct node *all, struct err *err)
@@ -279,11 +285,32 @@ static int look_plan(struct node *all, struct err *err)
 		if (check_node(&r->nodes[i], err) < 0)
 			return -1;
 	if ((!has_control_planes(r) || (r->hosts && !upgrade_has_begun(r))) &&
-	    (upgrade_check_addons(r, err) < 0 || check_webhooks(r, err) < 0))
+	    (upgrade_check_addons(r, err) < 0 || check_webhooks(r, 0, err) < 0))
 		return -1;
 	for (size_t i = 0; i < r->n; i++)
 		tell_versions(&r->nodes[i]);
 	return 0;
+}
+
+/* ---- long before an upgrade ---- */
+
+void upgrade_foresee_webhooks(struct run *r)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)check_webhooks(r, GLANCE_MS, &ignored);
+}
+
+void upgrade_foresee(struct run *r)
+{
+	check_options(r);
+	upgrade_check_etcd_image(r);
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const struct kube_node *k = cluster_member(r, n->name);
+
+		if (k)
+			check_runtime(n, k);
+	}
 }
 
 /* ---- with the new images ---- */

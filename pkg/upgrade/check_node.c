@@ -158,31 +158,26 @@ static const char *find_etcd_dir(const struct node *n)
 	return cluster.etcd_dir;
 }
 
-static int look_node(struct node *n, struct err *err)
+/* With hurry_ms, skips what is slow, and has that time limit. */
+static int ask_node(struct node *n, const char *settings, int size_mb, int hurry_ms,
+		    struct err *err)
 {
 	bool matters = n->inv->control_plane && !*n->facts.upgrading;
-	auto_buf struct buf settings = BUF_INIT;
-	int size_mb = programs_size_mb(n->run);
-	char extra[16];
-
-	/* on the others, kubeadm does not write them again */
-	if (programs_check_runtime(n, err) < 0 ||
-	    (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
-		return -1;
-	snprintf(extra, sizeof(extra), "%d", size_mb);
+	auto_free char *extra = buf_text("%d", size_mb);
 	const struct remote_var vars[] = {
 		{ "version", matters ? n->facts.control_plane : "" },
 		{ "patches", steps_patches(n->run) },
 		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd", find_etcd_dir(n) },
-		{ "settings", buf_str(&settings) },
+		{ "settings", settings },
+		{ "hurry", hurry_ms ? "yes" : "" },
 		{ "extra", extra },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
 		.script = tmpl_text("upgrade-check.sh"),
 		.vars = vars,
-		.timeout_ms = CHECK_MS,
+		.timeout_ms = hurry_ms ?: CHECK_MS,
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
@@ -193,6 +188,24 @@ static int look_node(struct node *n, struct err *err)
 	judge_all(n, res.out.len ? res.out.data : NULL);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;
+}
+
+void upgrade_foresee_node(struct node *n, const char *settings, int timeout_ms)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)ask_node(n, settings, 0, timeout_ms, &ignored);
+}
+
+static int look_node(struct node *n, struct err *err)
+{
+	auto_buf struct buf settings = BUF_INIT;
+
+	/* on the others, kubeadm does not write them again */
+	if (programs_check_runtime(n, err) < 0 ||
+	    (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))
+		return -1;
+	return ask_node(n, buf_str(&settings), programs_size_mb(n->run), 0, err);
 }
 
 int upgrade_check_node(struct node *n, struct err *err)
@@ -291,7 +304,7 @@ void upgrade_check_etcd_image(struct run *r)
 			"kube-system, or set it to etcd 3.6",
 			pin, r->opt.upgrade.last);
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane)
+		if (r->nodes[i].inv->control_plane && r->nodes[i].remote)
 			check_etcd_step(&r->nodes[i],
 					pin ? pin : releases_get(r->opt.upgrade.version)->etcd);
 }

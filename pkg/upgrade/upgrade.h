@@ -7,6 +7,12 @@
 /* Connects, and upgrades the cluster to opt.upgrade.version, one node at a time. */
 int upgrade_cluster(struct run *r, struct err *err);
 
+/* The quick guards of an upgrade to opt.upgrade.version. They add problems, and skip what does not
+ * answer in time. settings is from upgrade_read_settings(). */
+void upgrade_foresee(struct run *r);
+void upgrade_foresee_webhooks(struct run *r);
+void upgrade_foresee_node(struct node *n, const char *settings, int timeout_ms);
+
 /* ---- its parts ---- */
 
 /* Returns whether this is the version of the upgrade. version may be NULL or no version. */
