@@ -380,7 +380,7 @@ void newcomer_check(struct node *n)
 	check_runtime(n);
 	check_runtime_proxy(n);
 	preflight_check_cgroups(n, n->facts.kubelet);
-	newcomer_check_system(n);
+	newcomer_check_controllers(n);
 	check_release(n);
 	check_address(n);
 	check_endpoint(n);

@@ -17,8 +17,8 @@ void newcomer_check_edits(const struct node *n);
 int newcomer_check_authorities(struct node *n, struct err *err) MUST_CHECK;
 /* Adds problems for the objects that kubeadm join reads from the API. Risks become warnings. */
 void newcomer_check_discovery(struct run *r, run_pick *joins);
-/* cgroup controllers and name servers. */
-void newcomer_check_system(const struct node *n);
+void newcomer_check_controllers(const struct node *n); /* of cgroups */
+void newcomer_check_name_servers(const struct node *n);
 /* What the network plugin of hactl.yaml needs. */
 void newcomer_check_plugin(const struct node *n);
 /* kubeadm, the kubelet, a runtime, and what the VIP needs. */

@@ -430,6 +430,9 @@ static int look_network(struct node *all, struct err *err)
 	auto_err struct err why = ERR_INIT, unread = ERR_INIT;
 
 	net_try(all->run);
+	for (const struct node *n = all->run->nodes; n < all->run->nodes + all->run->n; n++)
+		if (is_newcomer(n))
+			newcomer_check_name_servers(n);
 	if (seed && preflight_try_tunnel(seed, &why) < 0)
 		run_warn(seed,
 			 "an SSH tunnel does not work (%s), so this machine must reach the API and "

@@ -4,7 +4,7 @@
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
-static void check_controllers(const struct node *n)
+void newcomer_check_controllers(const struct node *n)
 {
 	const char *missing = n->facts.cgroups_missing;
 
@@ -29,7 +29,7 @@ static void check_controllers(const struct node *n)
 }
 
 /* Only a warning: CoreDNS may be configured to forward elsewhere. */
-static void check_name_servers(const struct node *n)
+void newcomer_check_name_servers(const struct node *n)
 {
 	const char *file = n->run->kubeadm.resolv_conf ?: facts_resolv_conf(&n->facts);
 	auto_free char *word = buf_text(" %s ", file);
@@ -41,10 +41,4 @@ static void check_name_servers(const struct node *n)
 			 "and exit; use another name server, or set resolvConf in the "
 			 "KubeletConfiguration",
 			 file);
-}
-
-void newcomer_check_system(const struct node *n)
-{
-	check_controllers(n);
-	check_name_servers(n);
 }

@@ -51,6 +51,20 @@ static int remove_m3(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
 }
 
+static int warnings;
+
+static void count_warning(void *ctx, const struct run_event *e)
+{
+	(void)ctx;
+	warnings += e->type == RUN_WARNING && strstr(e->text, "cluster-info");
+}
+
+static int prepare(struct run *r, struct err *err)
+{
+	r->observer.event = count_warning;
+	return steps_prepare(r, err);
+}
+
 static int look(struct run *r, struct err *err)
 {
 	auto_status struct status st = { 0 };
@@ -126,8 +140,8 @@ static void a_join_checks_what_kubeadm_will_read(void **state)
 	}
 	maps = (struct maps){ .server = "127.0.1.11:10250" };
 	s.kubelet_port = true; /* another address that answers */
-	assert_int_equal(run(steps_prepare), 0);
-	assert_non_null(strstr(told.warned, "cluster-info"));
+	assert_int_equal(run(prepare), 0);
+	assert_int_equal(warnings, 1);
 }
 
 static void guards_of_restarts_and_upgrades_are_risks(void **state)
