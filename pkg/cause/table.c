@@ -52,6 +52,10 @@ const struct cause_rule cause_rules[] = {
 	{ "swap-on", NULL, "\\[ERROR Swap\\]|running with swap on is not supported",
 	  "swap is on, and the kubelet does not start with swap",
 	  "run 'swapoff -a' and remove the swap entry from /etc/fstab" },
+	{ "cgroups-missing", NULL, "missing required cgroups: ([a-z_]+( [a-z_]+)*)",
+	  "the kubelet needs cgroup controllers that are off: {1}",
+	  "remove cgroup_disable from the kernel's command line or, on a Raspberry Pi, add "
+	  "cgroup_enable=memory to /boot/firmware/cmdline.txt; then reboot" },
 	{ "cgroup-v1", "kubelet", "configured to not run on a host using cgroup v1",
 	  "the kubelet does not start with cgroup v1",
 	  "switch the node to cgroup v2, or set 'failCgroupV1: false' in the "

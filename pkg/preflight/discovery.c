@@ -154,7 +154,7 @@ static void check_cluster_info(struct discovery *d)
 	if (!shares_ca(kube_ca(d->run->now->api),
 		       cluster_field(config, "certificate-authority-data")))
 		PROBLEM(&d->run->all, "cluster-info-ca-differs",
-			"the ConfigMap cluster-info has a different CA than the cluster\n"
+			"cluster-info: the ConfigMap has a different CA than the cluster\n"
 			"run 'kubectl -n kube-public edit configmap cluster-info', and copy "
 			"certificate-authority-data from " ADMIN_CONF);
 }

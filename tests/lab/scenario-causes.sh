@@ -50,7 +50,7 @@ kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|journalct
 manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
 etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
 token|joining|apply|5|m2|token-unknown|bootstrap token has expired or does not exist|creates a new token
-other-ca|joining|apply|5|m2|ca-not-pinned|has a different CA|hactl status
+other-ca|joining|apply|1|cluster-info|-|has a different CA|certificate-authority-data
 route|joining|apply|1|m2|-|endpoint 10.230.255.168:6443 answers on this machine, but cannot be reached|routes
 firewall-api|joining|apply|1|m1|-|TCP port 6443 cannot be reached from m2|firewall
 quota|joining|apply|1|bootstrap token|-|etcd's database has reached its quota|defrag
