@@ -41,28 +41,29 @@ static void note_need(const struct run *r, const char *place, const char *path)
 	strs_add(&needs->paths, path);
 }
 
-static char *fetch(const struct run *r, const char *url, const char *sha256, struct err *err)
+static char *fetch(const struct run *r, const struct inv_addon *a, const char *url, struct err *err)
 {
-	char *path = r->kit ? find_in_kit(r->kit, url, sha256, err) :
-			      kit_fetch_cached(url, sha256, r->stop, err);
+	const struct kit_login login = { "its loginFile", a->login_file };
+	char *path = r->kit ? find_in_kit(r->kit, url, a->sha256, err) :
+			      kit_fetch_cached(url, a->sha256, login, r->stop, err);
 
 	note_need(r, url, path);
 	return path;
 }
 
 /* Reads a file or a URL, and checks it. Sets *path to where it is on this machine. */
-static int read_place(const struct run *r, const char *place, const char *sha256, char **path,
-		      struct buf *data, struct err *err)
+static int read_place(const struct run *r, const struct inv_addon *a, const char *place,
+		      char **path, struct buf *data, struct err *err)
 {
-	*path = inventory_is_url(place) ? fetch(r, place, sha256, err) : strs_copy(place);
+	*path = inventory_is_url(place) ? fetch(r, a, place, err) : strs_copy(place);
 	if (!*path)
 		return -1;
 	if (file_read(*path, KIT_FILE_MAX, data, err) < 0)
 		return err->kind = ERR_CONFIG, -1;
-	return sha256 ? kit_check_sum(place, data, sha256, err) : 0;
+	return a->sha256 ? kit_check_sum(place, data, a->sha256, err) : 0;
 }
 
-static int run_helm(const char *script, const struct remote_var *vars, struct buf *out,
+static int run_here(const char *script, const struct remote_var *vars, struct buf *out,
 		    struct err *err)
 {
 	const struct remote_cmd cmd = {
@@ -90,6 +91,23 @@ static int run_helm(const char *script, const struct remote_var *vars, struct bu
 	return 0;
 }
 
+/* pulled is the addon whose chart helm gets from a server, or NULL. */
+static int run_helm(const char *name, const struct inv_addon *pulled, const struct remote_var *vars,
+		    struct buf *out, struct err *err)
+{
+	auto_wipe struct buf login = BUF_INIT, script = BUF_INIT;
+
+	if (pulled && inventory_read_login("loginFile", pulled->login_file, &login, err) < 0)
+		return -1;
+	buf_reserve(&script, 64 << 10);
+	buf_printf(&script, "# %s\nlogin=", name); /* the first line is logged */
+	remote_quote(&script, buf_str(&login));
+	buf_printf(&script, "\n%s%s", tmpl_text("helm-lib.sh"), tmpl_text(name));
+	if (run_here(script.data, vars, out, err) == 0)
+		return 0;
+	return pulled ? kit_advise_login("its loginFile", err) : -1;
+}
+
 static bool is_one_file(const struct inv_addon *a)
 {
 	struct stat st;
@@ -108,9 +126,7 @@ static char *pull_chart(const struct run *r, const struct inv_addon *a, struct e
 					   { NULL, NULL } };
 	auto_buf struct buf path = BUF_INIT;
 
-	return run_helm(tmpl_text("helm-pull.sh"), vars, &path, err) < 0 ?
-		       NULL :
-		       strs_copy(buf_str(&path));
+	return run_helm("helm-pull.sh", a, vars, &path, err) < 0 ? NULL : strs_copy(buf_str(&path));
 }
 
 /* For a chart in a repository. Leaves *path NULL if helm is to fetch it itself. */
@@ -130,7 +146,7 @@ static int list_directory(const char *chart, struct buf *out, struct err *err)
 {
 	const struct remote_var vars[] = { { "chart", chart }, { NULL, NULL } };
 
-	return run_helm("cd -- \"$chart\" && find -L . -name .git -prune -o -type f -exec "
+	return run_here("cd -- \"$chart\" && find -L . -name .git -prune -o -type f -exec "
 			"sha256sum {} + | sort",
 			vars, out, err);
 }
@@ -144,11 +160,12 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 
 	if (a->values && file_read(a->values, VALUES_MAX, &values, err) < 0)
 		return err->kind = ERR_CONFIG, -1;
-	if (is_one_file(a) ? read_place(r, a->chart, a->sha256, &path, inputs, err) :
+	if (is_one_file(a) ? read_place(r, a, a->chart, &path, inputs, err) :
 	    a->repository || inventory_is_url(a->chart) ? find_chart(r, a, &path, inputs, err) :
 							  list_directory(a->chart, inputs, err))
 		return -1;
 	buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
+	bool is_pulled = !path && (a->repository || inventory_is_url(a->chart));
 	const struct remote_var vars[] = {
 		{ "PATH", or_empty(getenv("PATH")) },
 		{ "name", a->name ? a->name : "network-plugin" },
@@ -162,7 +179,7 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 		{ NULL, NULL },
 	};
 
-	return run_helm(tmpl_text("helm-template.sh"), vars, text, err);
+	return run_helm("helm-template.sh", is_pulled ? a : NULL, vars, text, err);
 }
 
 /* kubectl ignores the namespace of objects that cannot have one. */
@@ -227,7 +244,7 @@ static int add_manifest(const struct run *r, struct addon *a, const struct inv_a
 	auto_wipe struct buf text = BUF_INIT;
 	auto_free char *path = NULL;
 
-	if (read_place(r, file->manifest, file->sha256, &path, &text, err) < 0 ||
+	if (read_place(r, file, file->manifest, &path, &text, err) < 0 ||
 	    add_objects(a, file->manifest, &text, err) < 0)
 		return -1;
 	buf_puts(&text, a->digest);

@@ -81,19 +81,45 @@ static void mask_passwords(char *text)
 	}
 }
 
-/* Masks the password in "http://user:password@proxy:3128". kubeadm and others print their proxy. */
-static void mask_in_urls(char *text)
+static const char *skip_to(const char *s, const char *end, const char *stops)
 {
-	for (char *at = text; (at = strstr(at, "://"));) {
-		char *end, *colon;
+	while (s < end && !strchr(stops, *s) && (end - s < 3 || memcmp(s, "://", 3)))
+		s++;
+	return s;
+}
 
+/* Returns whether a port, or nothing of the URL, follows a colon at s[-1]. */
+static bool is_port(const char *s, const char *end)
+{
+	const char *at = s;
+
+	while (at < end && *at >= '0' && *at <= '9')
+		at++;
+	return at == end || strchr(at > s && at - s <= 5 ? "/?#:;,.)]}\\\"' \t" : " \t", *at);
+}
+
+const char *mask_find_password(const char *from, const char *end, const char **password)
+{
+	const char *colon = skip_to(from, end, ":/[ \t\r\n\"'"), *sign;
+
+	if (skip_to(colon, end, "/[ \t\r\n\"'") == colon)
+		return NULL;
+	*password = colon + 1;
+	end = skip_to(*password, end, is_port(*password, end) ? "/ \t\r\n\"'" : "\r\n");
+	sign = memchr(colon, '@', (size_t)(end - colon));
+	if (!sign || (end - sign > 7 && !memcmp(sign, "@sha256:", 8)))
+		return NULL;
+	return memrchr(sign, '@', (size_t)(skip_to(sign, end, " \t") - sign));
+}
+
+void mask_in_urls(char *text)
+{
+	const char *end = text + strlen(text), *password, *sign;
+
+	for (char *at = text; (at = strstr(at, "://"));) {
 		at += strlen("://");
-		end = at + strcspn(at, "/ \t\r\n\"'?");
-		colon = memchr(at, ':', (size_t)(end - at));
-		while (end > at && *end != '@')
-			end--;
-		if (colon && colon < end)
-			cover(colon + 1, end);
+		if ((sign = mask_find_password(at, end, &password)))
+			cover(at + (password - at), sign);
 	}
 }
 

@@ -7,4 +7,11 @@
  * password: and --token, or in URLs. Keeps line endings. When in doubt, it masks too much. */
 void mask_secrets(char *text);
 
+/* Masks only the passwords in URLs. */
+void mask_in_urls(char *text);
+
+/* from follows the "://" of a URL, in a text that ends at end. Returns the '@' after its password,
+ * and sets *password; or NULL if it has none. The password need not be percent-encoded. */
+const char *mask_find_password(const char *from, const char *end, const char **password);
+
 #endif

@@ -103,19 +103,27 @@ static int pull(struct download *d, const char *image, const char *place, struct
 		       *name = digest ? buf_text("%.*s:%.12s", (int)(digest - image), image,
 						 digest + 8) :
 					strs_copy(image);
+	auto_wipe struct buf login = BUF_INIT;
+
+	if (mirror && inventory_read_login("mirrors.registries.loginFile", mirror->login_file,
+					   &login, err) < 0)
+		return -1;
 	const struct remote_var vars[] = {
 		{ "PATH", getenv("PATH") ?: "" },
 		{ "source", source },
 		{ "name", name },
 		{ "arch", d->order.arch },
 		{ "file", part },
+		{ "login", buf_str(&login) },
 		{ "ca", mirror && mirror->ca ? mirror->ca : "" },
 		{ "plain", mirror && !strncmp(mirror->url, "http:", 5) ? "yes" : "" },
 		{ NULL, NULL },
 	};
 
-	if (download_run(d, tmpl_text("image-pull.sh"), vars, NULL, err) < 0)
+	if (download_run(d, tmpl_text("image-pull.sh"), vars, NULL, err) < 0) {
+		kit_advise_login("its registry's loginFile in mirrors.registries", err);
 		return err_wrap(err, "cannot download the image %s", source);
+	}
 	d->fetched++;
 	return rename(part, place) < 0 ? err_errno(err, "cannot write %s", place) : 0;
 }

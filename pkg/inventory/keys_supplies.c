@@ -75,6 +75,11 @@ static const struct inv_rule exception_rule = {
 static const struct inv_rule registry_rule = { "a registry such as registry.k8s.io", NULL,
 					       is_registry };
 
+bool inv_is_url_rule(const struct inv_rule *rule)
+{
+	return rule == &inv_place_rule || rule == &address_rule;
+}
+
 #define LOGIN_KEY(field, place, server) \
 	{ .name = (field), .type = INV_PATH, .offset = (place), .rule = &inv_path_rule, .example = "~/.config/hactl/login", .otherwise = "none", .help = "A file with one line USER:PASSWORD, for " server "." }
 

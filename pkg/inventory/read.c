@@ -100,6 +100,29 @@ static bool has_control(const char *s, size_t len)
 	return false;
 }
 
+/* Any '@' after a colon counts, because people do not encode a '/' in a password. */
+static bool has_login(const char *url)
+{
+	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url,
+		   *sign = strchr(host, '@');
+
+	return sign && strncmp(sign, "@sha256:", 8) && is_any_of(host[strcspn(host, ":@/")], ":@");
+}
+
+/* Without the line of the file: the user's name may be a token, too. */
+static int refuse_login(const struct inv_reader *r, const struct yaml_node *n, const char *what,
+			bool is_proxy, struct err *err)
+{
+	const char *field = strcmp(what, "etcd") ? "loginFile" : "etcdLoginFile";
+
+	(void)!yaml_error(
+		r->stream, n, err,
+		"%s must be a URL without a password; put %s into a file, and set %s to its path",
+		what, is_proxy ? "the whole URL" : "USER:PASSWORD", is_proxy ? "urlFile" : field);
+	err->msg[strcspn(err->msg, "\n")] = '\0';
+	return -1;
+}
+
 /* Returns a scalar's text after checking it against a rule. what names it in messages. */
 static int read_text(const struct inv_reader *r, const struct yaml_node *n, const char *what,
 		     const struct inv_rule *rule, bool secret, const char **value, struct err *err)
@@ -110,6 +133,8 @@ static int read_text(const struct inv_reader *r, const struct yaml_node *n, cons
 	if (has_control(n->value, n->len))
 		return yaml_error(r->stream, n, err, "%s contains a control character; use %s",
 				  what, rule->allowed);
+	if (inv_is_url_rule(rule) && !rule->ok(n->value) && has_login(n->value))
+		return refuse_login(r, n, what, secret, err);
 	if (n->len > STRING_MAX || (secret && !rule->ok(n->value)))
 		return yaml_error(r->stream, n, err, "this %s is not valid; use %s", what,
 				  rule->allowed);

@@ -52,6 +52,7 @@ int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, 
 	MUST_CHECK;
 
 /* Checks the rules between the fields of addons, mirrors and the proxy. */
+bool inv_is_url_rule(const struct inv_rule *rule);
 int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err) MUST_CHECK;
 

@@ -219,6 +219,21 @@ int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err)
 	return fetch_as(f, login.data, path, err);
 }
 
+int kit_advise_login(const char *field, struct err *err)
+{
+	static const char *const signs[] = { " 401",     " 403",       "unauthorized",
+					     "denied: ", "credential", "username/password",
+					     NULL };
+
+	for (const char *const *sign = signs; *sign; sign++)
+		if (strcasestr(err->msg, *sign)) {
+			auto_free char *said = TAKE(err->msg);
+
+			return err_set(err, err->kind, "%s; check %s", said, field);
+		}
+	return -1;
+}
+
 int kit_check_sum(const char *name, const struct buf *data, const char *sha256, struct err *err)
 {
 	char has[65];
@@ -233,11 +248,11 @@ static bool is_running(void *stop, int64_t done)
 	return !stop || !__atomic_load_n((const int *)stop, __ATOMIC_RELAXED);
 }
 
-char *kit_fetch_cached(const char *url, const char *sha256, const int *stop, struct err *err)
+char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
+		       struct err *err)
 {
-	const struct kit_fetch f = { url,        sha256,       KIT_FILE_MAX,
-				     is_running, (void *)stop, { "its loginFile", NULL },
-				     NULL };
+	const struct kit_fetch f = { url,          sha256, KIT_FILE_MAX, is_running,
+				     (void *)stop, login,  NULL };
 	const char *home = getenv("XDG_CACHE_HOME");
 	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL),
 		       *path = buf_text("%s/hactl/%s", base, sha256);

@@ -30,8 +30,12 @@ int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err) MUST
 
 /* Returns the path of a file with this checksum in ~/.cache/hactl, and downloads it first if it is
  * missing or damaged. stop may be NULL. The caller frees the path. */
-char *kit_fetch_cached(const char *url, const char *sha256, const int *stop, struct err *err)
-	MUST_CHECK;
+char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
+		       struct err *err) MUST_CHECK;
+
+/* Adds advice that names the field, if err quotes a program that a server has refused. Returns -1.
+ */
+int kit_advise_login(const char *field, struct err *err);
 
 /* Fails if the data has another checksum. name is for the message. */
 int kit_check_sum(const char *name, const struct buf *data, const char *sha256, struct err *err)

@@ -4,6 +4,7 @@
 #include <sys/utsname.h>
 
 #include "base/file.h"
+#include "kit/fetch.h"
 #include "machine/parts.h"
 #include "pki/pgp.h"
 
@@ -136,8 +137,10 @@ static int run(const struct machine_order *o, const char *how, const char *arch,
 	};
 
 	if (machine_run(o->node, &(struct machine_script){ "machine-collect.sh", how, vars, true },
-			&res, err) < 0)
-		return machine_tell_plainly(&res, err);
+			&res, err) < 0) {
+		(void)!machine_tell_plainly(&res, err);
+		return kit_advise_login("download.loginFile, or the loginFile of that mirror", err);
+	}
 	if (out)
 		buf_puts(out, buf_str(&res.out));
 	return 0;

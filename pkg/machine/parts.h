@@ -61,6 +61,14 @@ machine_half machine_check, machine_apply;
 	} \
 	STEP(set_up_##function, __VA_ARGS__, .check = check_##function, .apply = apply_##function)
 
+/* ---- logins.c ---- */
+
+/* Appends those that the script needs, as machine-lib.sh reads them. */
+int machine_list_logins(const struct node *n, const struct machine_script *s, struct buf *out,
+			struct err *err) MUST_CHECK;
+/* A step. */
+int machine_update_logins(struct node *n, struct err *err);
+
 /* ---- survey.c ---- */
 
 int machine_survey(struct machine *m, struct err *err) MUST_CHECK;

@@ -136,6 +136,8 @@ STEP(install, .name = "install", .doing = "installing packages", .action = "inst
 
 static int provide(struct node *n, struct err *err)
 {
+	if (n->target && machine_update_logins(n, err) < 0)
+		return -1;
 	if (n->target && (install(n, err) < 0 || machine_configure(n, err) < 0))
 		return -1;
 	if (n->target && machine_renew_key(n, err) < 0)

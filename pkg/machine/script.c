@@ -35,7 +35,7 @@ static void add_variable(struct buf *script, const char *name, const char *value
 	buf_puts(script, "\n");
 }
 
-/* The proxy is in the script's text, because variables are logged. */
+/* The proxy and the logins are in the script's text, because variables are logged. */
 static int compose(const struct node *n, const struct machine_script *s, struct buf *script,
 		   struct err *err)
 {
@@ -46,13 +46,16 @@ static int compose(const struct node *n, const struct machine_script *s, struct 
 		       *more = strs_join(&r->inv->proxy.except, ","),
 		       *direct = buf_text("localhost,127.0.0.1,%s%s%s", cluster, *more ? "," : "",
 					  more);
-	auto_wipe struct buf proxy = BUF_INIT;
+	auto_wipe struct buf proxy = BUF_INIT, logins = BUF_INIT;
 
+	if (machine_list_logins(n, s, &logins, err) < 0)
+		return -1;
 	if (!imagined && read_proxy(r->inv, &proxy, err) < 0)
 		return -1;
-	buf_reserve(script, 64 << 10);
+	buf_reserve(script, 128 << 10);
 	buf_puts(script, imagined ? imagined : "imagined=\n");
 	add_variable(script, "how", s->how ? s->how : "");
+	add_variable(script, "logins", buf_str(&logins));
 	add_variable(script, "proxy", buf_str(&proxy));
 	if (proxy.len)
 		add_variable(script, "no_proxy", direct);

@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "base/mask.h"
 #include "term/view.h"
 
 #include <jansson.h>
@@ -32,7 +33,12 @@ json_t *term_json_text(const char *s, size_t len)
 
 json_t *term_json_string(const char *s)
 {
-	return s ? term_json_text(s, strlen(s)) : json_null();
+	if (!s)
+		return json_null();
+	auto_free char *masked = strs_copy(s);
+
+	mask_in_urls(masked);
+	return term_json_text(masked, strlen(masked));
 }
 
 json_t *term_json_list(const struct strs *l)

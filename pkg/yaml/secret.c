@@ -2,6 +2,7 @@
  * Masks secrets in text that is shown. The text may not be valid YAML, so this works with words,
  * not nodes. When in doubt, it masks too much.
  */
+#include "base/mask.h"
 #include "yaml/stream.h"
 
 #include <ctype.h>
@@ -210,15 +211,12 @@ static const char *mask_word(struct masking *m, const char *s, const char *end, 
 /* s is at the "://" of a URL. Returns where to continue. */
 static const char *mask_login(struct masking *m, const char *s, const char *end)
 {
-	const char *host = s + strlen("://"), *colon = NULL, *sign = NULL;
+	const char *host = s + strlen("://"), *password;
+	const char *sign = mask_find_password(host, end, &password);
 
-	for (s = host; s < end && !is_any_of(*s, " \t\"'/"); s++) {
-		colon = !colon && *s == ':' ? s : colon;
-		sign = colon && *s == '@' ? s : sign;
-	}
 	if (!sign)
 		return host;
-	copy_to(m, colon + 1);
+	copy_to(m, password);
 	mask_to(m, sign);
 	return sign;
 }

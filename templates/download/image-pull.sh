@@ -1,11 +1,19 @@
 # Saves an image as an OCI archive, on the operator's machine. Both tools check each part against its digest.
-# In: source (where it is), name (what the archive calls it), arch, file, and for a mirror: ca (a file) or plain (yes: HTTP).
+# In: source (where it is), name (what the archive calls it), arch, file, and for a mirror: ca (a file) or plain (yes: HTTP),
+# and login (USER:PASSWORD).
 set -e
 # skopeo keeps the layers that an interrupted run has left in $file.d.
 rm -f "$file"
 [ ! "$(find "$file.d" -type l 2>/dev/null)" ] || rm -rf "$file.d"
 mkdir -p "$file.d"
 [ -z "$ca" ] || cp "$ca" "$file.d/ca.crt"
+if [ "$login" ]; then
+	DOCKER_CONFIG=$(mktemp -d)
+	trap 'rm -rf "$DOCKER_CONFIG"' EXIT
+	trap 'exit 1' HUP INT TERM
+	export DOCKER_CONFIG REGISTRY_AUTH_FILE="$DOCKER_CONFIG/config.json"
+	printf '{"auths": {"%s": {"auth": "%s"}}}\n' "${source%%/*}" "$(printf %s "$login" | base64 -w 0)" >"$REGISTRY_AUTH_FILE"
+fi
 cd "$file.d" # skopeo takes a colon in a path for the beginning of the name
 if command -v skopeo >/dev/null; then
 	set -- --retry-times 3 ${plain:+--src-tls-verify=false}

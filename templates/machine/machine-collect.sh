@@ -15,11 +15,10 @@ work=$work/$ID-$VERSION_ID-$arch
 needs() { has "$1" || fail "needs $1 on this machine for packages of $ID; install $2"; }
 add_key() { printf '%s\n' "$2" >"$work/$1.asc"; }
 add_sources() { # SUFFIX
-	rm -f "$work/sources/kubernetes.$1" "$work/sources/containerd.$1"
 	[ -z "$kubernetes_url" ] || { add_key kubernetes "$kubernetes_key" &&
-		pm source kubernetes "$kubernetes_url" "$work/kubernetes.asc" >"$work/sources/kubernetes.$1"; }
+		pm source kubernetes "$kubernetes_url" "$work/kubernetes.asc" >"$tmp/sources/kubernetes.$1"; }
 	[ -z "$containerd_url" ] || { add_key containerd "$containerd_key" &&
-		pm source containerd "$containerd_url" "$work/containerd.asc" >"$work/sources/containerd.$1"; }
+		pm source containerd "$containerd_url" "$work/containerd.asc" >"$tmp/sources/containerd.$1"; }
 }
 specs() {
 	for name in $names; do pm pin "$name" "$version"; done
@@ -49,11 +48,11 @@ apt_system_source() {
 apt_open() {
 	needs apt-get apt
 	mkdir -p "$work/lists/partial" "$work/none"
-	apt_system_source >"$work/sources/system.sources"
+	apt_system_source >"$tmp/sources/system.sources"
 	add_sources sources
 	for option in Dir::Etc::parts Dir::Etc::preferencesparts; do apt_option $option "$work/none"; done
 	for option in Dir::Etc::main Dir::Etc::sourcelist Dir::Etc::preferences Dir::State::status; do apt_option $option /dev/null; done
-	apt_option Dir::Etc::sourceparts "$work/sources"
+	apt_option Dir::Etc::sourceparts "$tmp/sources"
 	apt_option Dir::State "$work"
 	apt_option Dir::Cache "$work"
 	apt_option APT::Architecture "$arch"
@@ -87,10 +86,13 @@ dnf_open() {
 	needs /usr/bin/dnf 'dnf and dnf-plugins-core'
 	needs createrepo_c createrepo_c
 	add_sources repo
-	sources=$work/sources
+	sources=$tmp/sources
 	if [ "$url" ]; then
 		[ "$key" ] || fail "download.url needs download.key for packages of $ID"
-		for part in BaseOS AppStream; do printf '%s\n' "[$part]" "name=$part" "baseurl=$url/$major/$part/\$basearch/os"; done >"$sources/system.repo"
+		for part in BaseOS AppStream; do
+			printf '%s\n' "[$part]" "name=$part" "baseurl=$url/$major/$part/\$basearch/os"
+			dnf_login "$url/"
+		done >"$sources/system.repo"
 	else
 		[ "$(. /etc/os-release && echo "$ID-${VERSION_ID%%.*}")" = "$ID-$major" ] ||
 			fail "needs a source of packages for $ID; set download.url and download.key, or use a machine or container with $ID $major"
@@ -130,7 +132,8 @@ dnf_index() {
 dnf_get_kubeadm() { dnf_download --destdir "$tmp" "$(dnf_pin kubeadm "$version")" && dnf_check "$(find "$tmp" -name '*.rpm')"; }
 dnf_unpack() { rpm2archive - <"$1" | tar -xzO ./usr/bin/kubeadm; }
 
-mkdir -p "$work/sources"
+mkdir -p "$work"
+mkdir -m 700 "$tmp/sources" # those of dnf have the logins
 rm -f "$work/system.asc"
 [ -z "$key" ] || add_key system "$key"
 case $how in

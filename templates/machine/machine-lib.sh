@@ -21,6 +21,27 @@ write() {
 }
 # updates FILE TEXT [MODE]: succeeds if it has written the file.
 updates() { [ "$2" != "$(cat "$1" 2>/dev/null)" ] && change "write $1" && write "$@"; }
+
+# $logins has a line "START USER:PASSWORD" for each server. Only the shell's own commands may get one as an argument.
+login_line() { # ADDRESS
+	printf '%s\n' "${logins:-}" | while IFS= read -r line; do
+		case $1 in "${line%% *}"*) printf %s "$line" && break ;; esac
+	done
+}
+login_for() { line=$(login_line "$1") && printf %s "${line#* }"; }
+# Turns such lines into those of auth.conf. apt compares hosts without brackets, and paths in its own encoding.
+apt_logins() { sed -n 's/^\([^ +~]*\)[^ ]* \([^:]*\):/machine \1 login \2 password /; s#^\(machine [a-z]*://\)\[\([^]]*\)]#\1\2#; /./p'; }
+apt_keep_login() { # NAME URL
+	set -- "/etc/apt/auth.conf.d/hactl-$1.conf" "$(login_line "$2" | apt_logins)"
+	if [ "$2" ]; then
+		updates "$1" "$OURS
+$2" 600 || :
+	elif is_ours "$1" && change "remove $1"; then
+		rm "$1"
+	fi
+}
+dnf_login() { login_for "$1" | sed 's/^\([^:]*\):\(.*\)/username="\1"\npassword="\2"\n/'; }
+
 # shellcheck disable=SC2034 # for the scripts
 system() {
 	if [ "${imagined:-}" ]; then eval "$imagined"; else . /etc/os-release; fi && major=${VERSION_ID:-} && major=${major%%.*}

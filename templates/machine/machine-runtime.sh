@@ -28,8 +28,8 @@ settings() {
 	printf '%s\n' "$more" | grep -q '^ *sandbox_image *=' || [ -z "$pause" ] || echo "sandbox_image = \"$pause\""
 	printf '%s\n' "$more"
 }
-replace() { # TEXT
-	[ "$1" != "$(cat $f 2>/dev/null)" ] && change "write $f" || return 0
+replace() { # TEXT; machine-registries.sh adds the logins
+	[ "$1" != "$(sed '/^# hactl: logins$/,$d' $f 2>/dev/null)" ] && change "write $f" || return 0
 	write $f.next "$1" 600
 	said=$(containerd -c $f.next config dump 2>&1 >/dev/null) ||
 		{ rm $f.next && fail "containerd refuses its settings: $(echo "$said" | tail -n 1); correct the file of containerd.config"; }

@@ -3,6 +3,11 @@
 
 # apt_option NAME VALUE: for the rest of the script.
 apt_option() { export APT_CONFIG="$tmp/apt.conf" && printf '%s "%s";\n' "$1" "$2" >>"$APT_CONFIG"; }
+if [ "$manager" = apt ] && [ "${logins:-}" ]; then
+	! printf %s "$logins" | grep -q ' .* ' || fail "apt cannot use a login with a space; use another one in the mirror's loginFile"
+	(umask 077 && { printf %s "$logins" | apt_logins && cat /etc/apt/auth.conf 2>/dev/null; } >"$tmp/auth.conf") || :
+	apt_option Dir::Etc::netrc "$tmp/auth.conf"
+fi
 # A new machine may have no curl.
 apt_fetch() {
 	said=$(/usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=20 \
@@ -33,6 +38,7 @@ apt_is_gone() {
 apt_kernel_advice() { echo "run 'apt-get update && apt-get dist-upgrade' for a newer kernel"; }
 apt_add_key() { write "/etc/apt/keyrings/hactl-$1.asc" "$2"; }
 apt_add_source() {
+	how=apply apt_keep_login "$1" "$2"
 	apt_add_key "$1" "$3"
 	write "/etc/apt/sources.list.d/hactl-$1.sources" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"
 }

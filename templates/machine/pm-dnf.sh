@@ -12,11 +12,12 @@ dnf_source() { # NAME URL KEY_FILE
 	else
 		system && printf '%s\n' "baseurl=$2/rhel/$major/\$basearch/stable" includepkgs=containerd.io exclude=containerd.io
 	fi
+	dnf_login "$2"
 }
 # dnf 4 reads 'all', and dnf 5 '*'.
 ALL="--setopt=disable_excludes=all,*"
 dnf_offers() {
-	mkdir -p "$tmp/sources" && printf '%s\n' "$3" >"$tmp/key.asc" && dnf_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.repo" || return
+	install -d -m 700 "$tmp/sources" && printf '%s\n' "$3" >"$tmp/key.asc" && dnf_source "$1" "$2" "$tmp/key.asc" >"$tmp/sources/only.repo" || return
 	machine=$(uname -m)
 	[ -z "${imagined:-}" ] || { system && machine=$(echo "$arch" | sed 's/amd64/x86_64/; s/arm64/aarch64/'); }
 	for signed in 1 0; do # a mirror may have only the packages' own signatures
@@ -41,7 +42,7 @@ dnf_add_key() {
 }
 dnf_add_source() {
 	dnf_add_key "$1" "$3"
-	write "/etc/yum.repos.d/hactl-$1.repo" "$(dnf_source "$1" "$2" "$key")"
+	write "/etc/yum.repos.d/hactl-$1.repo" "$(dnf_source "$1" "$2" "$key")" "$([ -z "$(login_for "$2")" ] || echo 600)"
 }
 dnf_offered() { dnf -q -C "$ALL" repoquery --latest-limit 1 --qf '%{version}\n' "$1" 2>/dev/null | grep '^[0-9]' | tail -n 1; }
 dnf_owns() { rpm -qf "$1" >/dev/null 2>&1; }

@@ -42,8 +42,9 @@ installing=/var/lib/hactl/installing preparing=/var/lib/hactl/preparing
 own_sources() { grep -ls '^[^#]*/core:/stable:/v1\.' /etc/apt/sources.list.d/* /etc/yum.repos.d/* /etc/zypp/repos.d/* | grep -v /hactl-; }
 own_url() { own_sources | xargs -r grep -hv '^ *#' | grep -o 'https\{0,1\}://[^ ]*/core:/stable:/v1\.[0-9]*' | head -n 1; }
 
-# Gets a file through the package manager's proxy. Its password is not for the command line.
+# Gets a file through the package manager's proxy. Passwords are not for the command line.
 curl_fetch() {
 	via=$(sed -n 's/^proxy *= *//p' /etc/dnf/dnf.conf 2>/dev/null | grep -m 1 '^http') || :
-	{ [ -z "$via" ] || printf 'proxy = "%s"\n' "$via"; } | curl -q -K - -gfsSL --retry 2 --max-time 60 -o "$1" "$2"
+	{ [ -z "$via" ] || printf 'proxy = "%s"\n' "$via"; login_for "$2" | sed 's/["\\]/\\&/g; s/.*/user = "&"/'; } |
+		curl -q -K - -gfsSL --retry 2 --max-time 60 -o "$1" "$2"
 }

@@ -1,6 +1,7 @@
 """download-server.py PORT: serves www/ with ranges, and notes each request in 'requests'.
 
-A line "END FAULT" in the file 'faults' applies once to a path that ends so."""
+A line "END FAULT" in the file 'faults' applies once to a path that ends so. If the file 'authorization' exists,
+each request needs that header, and /elsewhere/PATH refuses it."""
 import http.server
 import pathlib
 import sys
@@ -33,6 +34,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with open("requests", "a") as log:
             print(path, start, file=log)
         fault, file = take_fault(path), pathlib.Path("www" + path)
+        wanted, given = pathlib.Path("authorization"), self.headers["Authorization"]
+        if path.startswith("/elsewhere/"):
+            fault, file = "400" if given else "", pathlib.Path(path.replace("/elsewhere", "www"))
+        elif wanted.exists() and given != wanted.read_text().strip():
+            return self.answer(401)
+        if fault == "elsewhere":
+            return self.answer(302, headers=[("Location", f"http://localhost:{sys.argv[1]}/elsewhere{self.path}")])
         if fault.isdigit():
             return self.answer(int(fault), headers=[("Retry-After", 1), ("Location", self.path)])
         if fault == "to-file":

@@ -3,7 +3,7 @@
 . "$(dirname "$0")/lib.sh"
 
 url=http://127.0.0.1:$port k8s=www/core:/stable:/v1.34/deb arch=$(dpkg --print-architecture)
-export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" PATH="$work/bin:$PATH" no_proxy=127.0.0.1
+export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" PATH="$work/bin:$PATH" no_proxy=127.0.0.1,localhost
 mkdir -m 700 gnupg && mkdir -p bin $k8s www/debian/dists/trixie/main/binary-$arch www/etcd/v3.6.5
 gpg -q --batch --passphrase '' --quick-gen-key mirror ed25519 sign never
 gpg --export --armor >key.asc
@@ -33,6 +33,7 @@ printf '%s\n' '{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}, spec: 
 install /dev/stdin bin/skopeo <<END
 #!/bin/sh
 echo "\$*" >>$work/pulled
+[ -z "\${REGISTRY_AUTH_FILE:-}" ] || cat "\$REGISTRY_AUTH_FILE" >>$work/given
 mkdir -p image/blobs && touch image/oci-layout image/index.json && echo '{"architecture":"'\${IMAGE_ARCH:-$arch}'"}' >image/blobs/config
 END
 cat >hactl.yaml <<END
@@ -94,6 +95,29 @@ echo 'kubeadm: {config: kubeadm.yaml}' >>hactl.yaml
 touch kit/packages/mine
 downloads kit --kubernetes-version 1.34
 [ "$(cd kit/packages && echo kubelet_* mine*)" = "kubelet_1.34.3-1.1_$arch.deb mine" ] || die "$(ls kit/packages)"
+
+# ---- a server that needs a login, which is not for the host that it redirects to
+login='me@a:s3cret"\#%41$(id):ü'\'
+auth=$(printf %s "$login" | base64)
+echo "Basic $auth" >authorization && printf '\357\273\277%s\r\n' "$login" >login && cp hactl.yaml open.yaml && rm -r cache
+for fix in 'download.loginFile/s#^download: {#&loginFile: login, #' 'mirrors.kubernetes.loginFile/s#kubernetes: {#&loginFile: login, #' \
+	'its loginFile/s#name: [aq][^,]*,#& loginFile: login,#' 'download.etcdLoginFile/s#etcd:#etcdLoginFile: login, &#'; do
+	refuses "${fix%%/*}" download private
+	sed -i "${fix#*/}" hactl.yaml
+done
+rm -r private cache
+printf '%s elsewhere\n' "libnl_1_$arch.deb" addon.yaml trixie/main/binary-$arch/Packages >faults
+downloads private --log-file log
+[ "$(grep -c ^/elsewhere requests)" = 3 ] || die "requests: $(cat requests)"
+[ "$(jq -r ".auths[\"127.0.0.1:$port\"].auth" given | sort -u)" = "$auth" ] || die "skopeo has got: $(cat given)"
+! grep -rlF -e s3cret -e "$auth" private cache said log pulled || die "the password is in these files"
+for case in 'is empty/' 'has no user/s3cret' 'has no password/me:' 'more than one line/me:s3cret\nb:c' 'not text/m\0e\0:\0' \
+	'with a space/me:s3cret 2' "login.* \\(8192\\|8 k\\)/me:$(printf %09000d 0)"; do
+	printf '%b\n' "${case#*/}" >login
+	refuses "${case%%/*}" download private
+	! grep s3cret said || die "a password is shown"
+done
+rm authorization && mv open.yaml hactl.yaml
 
 # ---- bad input
 refuses 'the nearest is v1.34.3' download kit --kubernetes-version 1.34.9

@@ -172,9 +172,10 @@ etcd_release() {
   sha256sum "$name.tar.gz" >SHA256SUMS
 }
 
-# $RUN/www is what it serves over HTTP.
+# $RUN/www is what it serves over HTTP. With LAB_LOGINS=DIR, it is behind company.py.
 start_mirror() {
-  local release
+  local release address=$NET.2
+  [ -z "${LAB_LOGINS:-}" ] || address=127.0.0.1
   mkdir -p "$RUN/www/core:/stable:"
   ln -s "$MIRROR"/www/* "$RUN/www/"
   for release in "$K8S" $NEXT; do cp -asf "$CACHE/$release/packages/." "$RUN/www/core:/stable:/v${release%.*}"; done
@@ -182,25 +183,27 @@ start_mirror() {
   [ "${K8S%.*}" != "${NEXT%.*}" ] || (cd "$RUN/www/core:/stable:/v${K8S%.*}/deb" && rm Packages InRelease && publish_flat .)
   cp "$MIRROR/key.asc" "$MIRROR/ca.crt" "$HERE/plugin.yaml" "$RUN/"
   echo 'restrict_oom_score_adj = true' >"$RUN/containerd.toml"
-  registry_config "$NET.2" >"$RUN/registry.yml"
+  registry_config "$address" >"$RUN/registry.yml"
   cable mirror
   serve() { setsid -f ip netns exec "${NS}mirror" "$@" </dev/null >>"$RUN/mirror.log" 2>&1 9>&- 7>&-; }
-  serve python3 -m http.server -d "$RUN/www" -b "$NET.2" 80
+  serve python3 -m http.server -d "$RUN/www" -b "$address" 80
   serve docker-registry serve "$RUN/registry.yml"
+  [ -z "${LAB_LOGINS:-}" ] || serve python3 "$HERE/company.py" "$NET.2" "$LAB_LOGINS" "$MIRROR/ca.crt" "$MIRROR/tls.key"
 }
 
 mirror_config() {
   local release=${NEXT:+kubernetesVersion: v$K8S$'\n'}
+  local packages=${LAB_LOGINS:+, loginFile: $LAB_LOGINS/packages} registry=${LAB_LOGINS:+, loginFile: $LAB_LOGINS/registry}
   cat <<C
 ${release}podSubnet: 10.244.0.0/16
 networkPlugin: {manifest: $RUN/plugin.yaml}
 containerd: {config: $RUN/containerd.toml}
-download: {system: debian-$(. "$BARE/etc/os-release" && echo "$VERSION_ID"), url: 'http://$NET.2/debian', key: $RUN/key.asc, etcd: 'http://$NET.2/etcd'}
+download: {system: debian-$(. "$BARE/etc/os-release" && echo "$VERSION_ID"), url: 'http://$NET.2/debian', key: $RUN/key.asc, etcd: 'http://$NET.2/etcd'${packages/loginFile/etcdLoginFile}}
 mirrors:
-  kubernetes: {url: 'http://$NET.2', key: $RUN/key.asc}
-  containerd: {url: 'http://$NET.2', key: $RUN/key.asc}
+  kubernetes: {url: 'http://$NET.2', key: $RUN/key.asc$packages}
+  containerd: {url: 'http://$NET.2', key: $RUN/key.asc$packages}
   registries:
-    - {name: registry.k8s.io, url: 'https://$NET.2:5000', ca: $RUN/ca.crt}
-    - {name: ${PLUGIN%%/*}, url: 'https://$NET.2:5000', ca: $RUN/ca.crt}
+    - {name: registry.k8s.io, url: 'https://$NET.2:5000', ca: $RUN/ca.crt$registry}
+    - {name: ${PLUGIN%%/*}, url: 'https://$NET.2:5000', ca: $RUN/ca.crt$registry}
 C
 }
