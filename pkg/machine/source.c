@@ -13,7 +13,8 @@
 #include "pki/pki.h"
 
 #define CAS_MAX (1 << 20)
-#define NOT_FOUND 44 /* exit status of machine-source.sh */
+
+enum { NO_LOGIN = 41, FORBIDDEN = 43, NOT_FOUND = 44 }; /* from machine-source.sh */
 #define LATER_RELEASES 4 /* than hactl's newest, to ask for a key */
 #define MAX_ASKED 30
 
@@ -74,10 +75,18 @@ static int ask(struct machine *m, enum machine_source s, const char *how, const 
 		buf_puts(out, buf_str(&res.out));
 		return 0;
 	}
-	m->sources[s].answer = res.status == NOT_FOUND ? MACHINE_NOT_FOUND : MACHINE_FAILED;
+	m->sources[s].answer = res.status == NOT_FOUND || res.status == FORBIDDEN ?
+				       MACHINE_NOT_FOUND :
+				       MACHINE_FAILED;
 	if (err->kind != ERR_REMOTE || !res.err.len)
 		return -1;
 	err_clear(err);
+	if (res.status == NO_LOGIN || (res.status == FORBIDDEN && mirror_of(m, s)->url))
+		return err_set(err, ERR_FAILED,
+			       "cannot read the packages at %s: %.*s; check mirrors.%s.loginFile, "
+			       "its url and proxy in %s",
+			       url, (int)strcspn(res.err.data, "\n"), res.err.data,
+			       publishers[s].name, m->node->run->inv->path);
 	return err_set(err, ERR_FAILED,
 		       "cannot read the packages at %s: %.*s; check mirrors.%s and proxy in %s",
 		       url, (int)strcspn(res.err.data, "\n"), res.err.data, publishers[s].name,

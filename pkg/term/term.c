@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/mask.h"
 #include "base/safe.h"
 #include "term/view.h"
 
@@ -79,6 +80,8 @@ void term_print_safe(FILE *out, const char *text)
 	auto_buf struct buf safe = BUF_INIT;
 
 	safe_add(&safe, text, strlen(text), "\n\t");
+	if (safe.len)
+		mask_in_urls(safe.data);
 	fputs(buf_str(&safe), out);
 }
 

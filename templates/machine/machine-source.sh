@@ -4,10 +4,10 @@
 #   offers: prints its packages
 #   own:    the same for a source that the user has added, without a check of its signature
 #   gone:   prints what to do if the node's own sources lack the package $name, which has modules of its kernel
-# Exits with 44 if the server lacks the source. Kubernetes' own one then answers with 403.
+# Exits with 41, 43 or 44 after HTTP's 401, 403 or 404. Kubernetes' own server answers with 403 if it lacks the source.
 refuse() { # refuse PREFIX: with the tool's message in $tmp/why
 	printf '%s%s\n' "$1" "$(cat "$tmp/why")" >&2
-	case $(http_status <"$tmp/why") in 403 | 404 | 410) exit 44 ;; *) exit 1 ;; esac
+	case $(http_status <"$tmp/why") in 401) exit 41 ;; 403) exit 43 ;; 404 | 410) exit 44 ;; *) exit 1 ;; esac
 }
 # Of apt, curl or dnf.
 http_status() { sed -nE 's/^(curl: \(22\) .* error: |Status code: )?([0-9]{3})( .*)?$/\2/p' | head -n 1; }

@@ -100,7 +100,7 @@ for answer in 'echo kernel-modules-extra-0:6.12' 'exit 1'; do
 	fake dnf "$answer"
 	run source how=gone name=kernel-modules-extra-6.12 && [ ! -s said ] || die "$answer: $(cat said)"
 done
-for pair in 403/44 404/44 500/1; do
+for pair in 401/41 403/43 404/44 500/1; do
 	fake curl "echo 'curl: (22) The requested URL returned error: ${pair%/*}' >&2; exit 22"
 	fails "${pair#*/}" '' run source how=key name=kubernetes url=http://m:404
 done
