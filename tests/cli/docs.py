@@ -11,8 +11,9 @@ import shlex
 import subprocess
 import sys
 
-# Fields in running text that are neither hactl's nor kubeadm's. Options, which have a dash, need no entry.
-FOREIGN = {"hostNetwork", "ipam.mode", "l7Proxy", "envoy.enabled", "kubeProxyReplacement", "k8sServiceHost", "encapsulation"}
+# Fields in running text that are neither in hactl.yaml nor in a kubeadm file. Options, which have a dash, need no entry.
+FOREIGN = {"hostNetwork", "ipam.mode", "l7Proxy", "envoy.enabled", "kubeProxyReplacement", "k8sServiceHost", "encapsulation",
+           "vip.holders"}
 BASE = {"apiVersion": "hactl/v1", "kind": "Cluster", "endpoint": "10.0.0.9:8443",
         "controlPlane": "[{name: base, address: 10.0.0.250}]"}
 KINDS = {"ClusterConfiguration": "kubeadm.k8s.io/v1beta4", "InitConfiguration": "kubeadm.k8s.io/v1beta4",
@@ -27,7 +28,7 @@ def run(*argv, text=""):
 def complaint(*words, text=""):
     result = run(os.environ["HACTL"], *words, text=text)
     said = result.stderr + result.stdout
-    return said if result.returncode or "unknown field" in result.stderr else ""
+    return said if result.returncode or "has no field" in said else ""
 
 
 def paths(schema, at=""):
