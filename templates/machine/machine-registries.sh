@@ -46,9 +46,11 @@ printf '%s\n' "$mirrors" | while read -r name url ca; do
 	[ "$name" ] || continue
 	[ -z "$ca" ] || updates "$top/$name/hactl-ca.pem" "$(echo "$ca" | base64 -d)" || :
 	auth=$(auth_of "$name")
+	# containerd 1.6 ignores a file without the table host.
 	updates "$top/$name/hosts.toml" "$OURS
 server = \"$url\"${ca:+
-ca = \"$top/$name/hactl-ca.pem\"}$(case ${url#*//} in */*) printf '\noverride_path = true' ;; esac)${auth:+
+ca = \"$top/$name/hactl-ca.pem\"}$(case ${url#*//} in */*) printf '\noverride_path = true' ;; esac)
+[host]${auth:+
 [header]
 Authorization = \"Basic $auth\"}" ${auth:+600} || :
 done

@@ -51,6 +51,7 @@ done
 hides etc/apt/auth.conf.d/hactl-kubernetes.conf "machine http://m/core login me password $password"
 hides etc/yum.repos.d/hactl-kubernetes.repo "password=\"$password\""
 hides etc/containerd/certs.d/a.io/hosts.toml "Authorization = \"Basic $auth\""
+grep -qxF '[host]' etc/containerd/certs.d/a.io.org/hosts.toml || die "containerd 1.6 would ignore the mirror"
 hides etc/containerd/config.toml "auth = \"$auth\""
 [ "$(wc -l <restarts)" = 2 ] || die "restarts: $(cat restarts)"
 ! grep -r earlier etc && ! grep 'password\|Basic' etc/yum.repos.d/hactl-containerd.repo etc/containerd/certs.d/a.io.org/* ||
