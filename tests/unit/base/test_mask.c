@@ -185,6 +185,9 @@ static void passwords_are_hidden_behind_their_word_and_in_urls(void **state)
 	hides("VRRP_Password=s3cretpw,x\n", "s3cretpw");
 	hides("{\"password\": \"s3cretpw\"}", "s3cretpw");
 	hides("[WARNING HTTPProxy]: Connection to \"https://10.0.0.1\" uses proxy \"http://ann:s3cretpw@proxy:3128\"", "s3cretpw");
+	hides("url 'https://ann:a/b ?@s3cretpw@m/x' is not valid", "s3cretpw");
+	hides("https://m:5000/a https://ann:12s3cretpw@m", "s3cretpw");
+	leaves("https://m:5000/a@b, https://m: ops@m1, https://[::1]:1 a@b, https://m:80, a@b, docker://a:v1@sha256:0 http://");
 	leaves("/etc/passwd: No such file or directory\n");
 	leaves("sudo: a password is required; set ssh.passwordFile: it names a file\n");
 	leaves("Get \"https://10.0.0.1:6443/healthz\": dial tcp 10.0.0.1:6443: connect: connection refused\n");
