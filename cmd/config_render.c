@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "addons/addons.h"
 #include "base/file.h"
 #include "base/mask.h"
 #include "cluster/vip.h"
@@ -30,7 +31,15 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
-enum part { KEEPALIVED = 1, CHECK = 2, KUBEADM = 4, HAPROXY = 8, FILES = 16, ALL = 31 };
+enum part {
+	KEEPALIVED = 1,
+	CHECK = 2,
+	KUBEADM = 4,
+	HAPROXY = 8,
+	FILES = 16,
+	ALL = 31,
+	SUPPLIES = 32
+};
 
 struct render_request {
 	const struct render_opts *opts;
@@ -169,6 +178,32 @@ static int render_files(struct render_request *w, const struct node *n, struct e
 	return 0;
 }
 
+static void describe(struct buf *out, const char *field, const char *value)
+{
+	if (value)
+		buf_printf(out, "%s: %s\n", field, value);
+}
+
+/* They are the same for all nodes. */
+static int render_supplies(struct render_request *w, const struct run *run, struct err *err)
+{
+	const struct inventory *inv = run->inv;
+	auto_buf struct buf text = BUF_INIT;
+
+	if (config_check(inv, err) < 0)
+		return -1;
+	describe(&text, "packages of Kubernetes", inv->mirrors.kubernetes.url ?: "no mirror");
+	describe(&text, "packages of containerd", inv->mirrors.containerd.url ?: "no mirror");
+	for (size_t i = 0; i < inv->mirrors.nregistries; i++)
+		describe(&text, inv->mirrors.registries[i].name, inv->mirrors.registries[i].url);
+	describe(&text, "proxy.url", inv->proxy.url);
+	describe(&text, "proxy.urlFile", inv->proxy.url_file);
+	describe(&text, "containerd.config", inv->containerd_config);
+	if (addons_describe(run, &text, err) < 0)
+		return -1;
+	return emit(w, run->nodes, "supplies.txt", &text, err);
+}
+
 static int check_version(const struct render_request *w, const struct run *run, struct err *err)
 {
 	const char *version = w->opts->kubeadm_version ? w->opts->kubeadm_version :
@@ -202,6 +237,8 @@ static int render(struct run *run, struct err *err)
 {
 	struct render_request *w = run->data;
 
+	if (w->parts == SUPPLIES)
+		return render_supplies(w, run, err);
 	if (w->opts->from_nodes && (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0))
 		return -1;
 	run_flush(run);
@@ -239,6 +276,7 @@ static enum part part_named(const char *word)
 	       !strcmp(word, "check")      ? CHECK :
 	       !strcmp(word, "kubeadm")    ? KUBEADM :
 	       !strcmp(word, "files")      ? FILES :
+	       !strcmp(word, "supplies")   ? SUPPLIES :
 					     0;
 }
 
@@ -260,9 +298,10 @@ static int run(const void *data, char **operands, struct err *err)
 		wish.parts = part_named(*operands++);
 	wish.node = *operands ? *operands++ : NULL;
 	if (*operands)
-		return err_set(err, ERR_USAGE,
-			       "'%s' is not one of keepalived, check, haproxy, kubeadm, files",
-			       wish.parts == ALL ? wish.node : *operands);
+		return err_set(
+			err, ERR_USAGE,
+			"'%s' is not one of keepalived, check, haproxy, kubeadm, files, supplies",
+			wish.parts == ALL ? wish.node : *operands);
 	return session(&o->run, &s, err);
 }
 
@@ -271,10 +310,12 @@ const struct cli_cmd config_render = {
 	.summary = "print the files that hactl would write to each node",
 	.description =
 		"Masks secrets, unless you write files with --out. Use --from-nodes for values "
-		"that only a node has, such as its network interface or its kubeadm version.",
+		"that only a node has, such as its network interface or its kubeadm version.\n\n"
+		"'supplies' lists the mirrors, the proxy, and the sources of the addons and the "
+		"network plugin, with the values that hactl gives its chart.",
 	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
 		    "rendered",
-	.operands = "[keepalived|check|haproxy|kubeadm|files] [NODE]",
+	.operands = "[keepalived|check|haproxy|kubeadm|files|supplies] [NODE]",
 	.max_operands = 2,
 	.opts = opts,
 	.common = session_common_opts,

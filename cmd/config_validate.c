@@ -10,10 +10,8 @@
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
 #include "remote/local.h"
-#include "run/run.h"
-#include "run/start.h"
 #include "session/options.h"
-#include "steps/files.h"
+#include "steps/judge.h"
 
 #define MAX_FILE (4 << 20)
 
@@ -55,26 +53,12 @@ static bool is_ours(const struct buf *text)
 	       !(strstr(buf_str(text), "k8s.io/") || has_kind_of_kubeadm(buf_str(text)));
 }
 
-static enum run_part no_node(const void *ctx, const struct inv_node *n)
-{
-	(void)ctx;
-	(void)n;
-	return RUN_ABSENT;
-}
-
 int config_check(const struct inventory *inv, struct err *err)
 {
-	const struct run_options opt = { .who = NULL };
-	auto_inventory struct inventory hosts = { 0 };
-	struct run run;
-	int rc = run_init(&run, inv, &opt, no_node, NULL, err);
+	auto_verdict struct verdict verdict = { 0 };
 
-	if (rc == 0)
-		rc = run_check_site(&run, false, err);
-	if (rc == 0 && inv->hosted.config)
-		rc = inventory_load_hosts(inv, &hosts, err);
-	run_release(&run);
-	return rc;
+	steps_judge_alone(inv, &verdict);
+	return verdict.errors.n ? err_set(err, ERR_CONFIG, "%s", verdict.errors.v[0]) : 0;
 }
 
 struct validation {
@@ -174,14 +158,14 @@ static int check_kubeadm_file(struct validation *v, const char *name, const stru
 
 static bool fits_together(struct validation *v, const char *name, const struct inventory *inv)
 {
-	auto_tree struct steps_tree files = { .paths = STRS_INIT };
-	auto_err struct err why = ERR_INIT;
+	auto_verdict struct verdict verdict = { 0 };
 
-	if (config_check(inv, &why) == 0 &&
-	    (!inv->kubeadm.files || steps_read_tree(inv->kubeadm.files, &files, &why) == 0))
-		return true;
-	findings_add(&v->findings, name, why.msg, true);
-	return false;
+	steps_judge_alone(inv, &verdict);
+	for (size_t i = 0; i < verdict.errors.n; i++)
+		findings_add(&v->findings, name, verdict.errors.v[i], true);
+	for (size_t i = 0; i < verdict.warnings.n; i++)
+		findings_add(&v->findings, name, verdict.warnings.v[i], false);
+	return !verdict.errors.n;
 }
 
 static int check_inventory(struct validation *v, const char *path, const struct buf *text,
@@ -300,8 +284,9 @@ const struct cli_cmd config_validate = {
 	.name = "validate",
 	.summary = "check hactl.yaml or kubeadm files for errors",
 	.description =
-		"Without a FILE, checks ./hactl.yaml together with the files that it names in "
-		"kubeadm.config and kubeadm.files.\n\n"
+		"Without a FILE, checks ./hactl.yaml together with every file that it names, as "
+		"'hactl apply --install' does for bare machines. It needs no node and no network. "
+		"A missing file with a secret is only a warning.\n\n"
 		"A kubeadm file is valid if 'kubeadm config validate' takes it. hactl checks "
 		"fields, "
 		"values and the rules between them. If there is a kubeadm that reads the file, "

@@ -15,6 +15,8 @@ int addons_install_plugin(struct run *r, struct err *err);
 int addons_start_plugin(struct run *r, struct err *err);
 int addons_install_others(struct run *r, struct err *err);
 void addons_free(struct run *r);
+/* Appends their sources, and the values that hactl sets. Needs no cluster and no network. */
+int addons_describe(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 
 /* What the addons need from outside. */
 struct addons_needs {

@@ -64,6 +64,52 @@ static int check_host(const struct hosted *g, struct node *host, struct err *err
 	return check_memory(g, host, err) < 0 ? -1 : hosted_check_firewall(g, host, err);
 }
 
+static bool misses_vip(const struct inventory *own, const struct inventory *hosts)
+{
+	return hosts->vip.provider == INV_VIP_KEEPALIVED &&
+	       address_same(own->endpoint_host, own->endpoint_host) &&
+	       !address_same(own->endpoint_host, hosts->vip.address) &&
+	       !(hosts->vip.second && address_same(own->endpoint_host, hosts->vip.second));
+}
+
+/* Like hosted_who_has_port(), for the ports that are usual on a control-plane node. */
+static char *who_will_have_port(const struct inventory *hosts, int first)
+{
+	const int taken[] = { 2379,
+			      2380,
+			      2381,
+			      10248,
+			      10250,
+			      10257,
+			      10259,
+			      hosts->endpoint_port,
+			      hosts->load_balancer == INV_LB_HAPROXY ? 6443 : 0 };
+
+	for (size_t i = 0; i < sizeof(taken) / sizeof(*taken); i++)
+		if (taken[i] >= first && taken[i] < first + HOSTED_PORTS)
+			return buf_text("the management cluster, at port %d", taken[i]);
+	return hosted_who_reserves_port(first);
+}
+
+int hosted_check_endpoint(const struct inventory *own, const struct inventory *hosts,
+			  struct err *err)
+{
+	auto_free char *who = who_will_have_port(hosts, own->endpoint_port);
+
+	if (who)
+		return err_set(err, ERR_CONFIG,
+			       "the endpoint in %s needs the ports %d to %d, which are in use by "
+			       "%s; choose another, such as 7443",
+			       own->path, own->endpoint_port, own->endpoint_port + HOSTED_PORTS - 1,
+			       who);
+	if (misses_vip(own, hosts))
+		return err_set(err, ERR_CONFIG,
+			       "the endpoint %s is not at the management cluster's VIP; use %s, or "
+			       "a name for it",
+			       own->endpoint, hosts->vip.address);
+	return 0;
+}
+
 static void check_settings(const struct hosted *g, const json_t *settings)
 {
 	static const char *const fields[] = { "etcd/external/endpoints", "certificatesDir",
@@ -80,9 +126,7 @@ static void check_settings(const struct hosted *g, const json_t *settings)
 				"remove it from the kubeadm file",
 				path);
 	}
-	if (run_has_vip(g->hosts) && address_same(own->endpoint_host, own->endpoint_host) &&
-	    !address_same(own->endpoint_host, hosts->vip.address) &&
-	    !(hosts->vip.second && address_same(own->endpoint_host, hosts->vip.second)))
+	if (misses_vip(own, hosts))
 		PROBLEM(&g->run->all, "hosted-endpoint-wrong",
 			"the endpoint %s is not at the management cluster's VIP\n"
 			"use %s, or a name for it",

@@ -225,6 +225,11 @@ char *hosted_who_has_port(const struct run *hosts, const json_t *guests, int fir
 		for (int port = first; port < first + HOSTED_PORTS && n->remote; port++)
 			if (facts_listener(&n->facts, port))
 				return buf_text("a program at port %d of %s", port, n->name);
+	return hosted_who_reserves_port(first);
+}
+
+char *hosted_who_reserves_port(int first)
+{
 	return first + HOSTED_PORTS > NODE_PORTS || first < 1024 ?
 		       strs_copy("the system, outside of 1024 to 29999") :
 		       NULL;

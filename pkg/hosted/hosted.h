@@ -107,6 +107,9 @@ struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct 
 int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct err *err);
 /* Refuses those and, without a kit, images that the hosts cannot get. */
 int hosted_check(struct run *r, const struct hosted_wish *wish, struct err *err);
+/* Checks the endpoint of a new guest, as far as that needs no host. */
+int hosted_check_endpoint(const struct inventory *own, const struct inventory *hosts,
+			  struct err *err) MUST_CHECK;
 /* Imports the images of the run's kit. For a new guest, pulls those that the hosts still lack. */
 int hosted_supply(struct run *r, const struct hosted_wish *wish, struct err *err);
 /* Gives the hosts the control plane's images of a kit, if it has their version and architecture. k

@@ -110,6 +110,8 @@ bool hosted_has_guests(const struct run *r);
 /* Returns who has one of the ports of a guest, or NULL. guests is from hosted_summarize(). The
  * caller frees it. */
 char *hosted_who_has_port(const struct run *hosts, const json_t *guests, int first);
+/* The same for ports that no guest can have on any host. */
+char *hosted_who_reserves_port(int first);
 
 typedef int hosted_visit(struct hosted *g, struct node *n, struct err *err);
 /* Calls visit for each complete guest of n's run, until one does not return 1. Returns that result,

@@ -28,6 +28,18 @@ bool kubeadm_disables(const struct kubeadm_config *c, const char *addon)
 	return n && yaml_bool(n, &disabled) == 0 && disabled;
 }
 
+bool kubeadm_skips_proxy(const struct kubeadm_config *c)
+{
+	const struct kubeadm_doc *d = c ? kubeadm_doc(c, INIT) : NULL;
+	const struct yaml_node *phases = d ? yaml_find(d->root, "skipPhases") : NULL;
+
+	for (const struct yaml_node *n = phases ? phases->child : NULL; n; n = n->next)
+		if (n->value &&
+		    (!strcmp(n->value, "addon") || !strcmp(n->value, "addon/kube-proxy")))
+			return true;
+	return false;
+}
+
 /* Returns NULL if the image is not the repository's CoreDNS, which has had two names. */
 static const char *tag_in(const char *repository, const char *image)
 {

@@ -6,6 +6,8 @@
 
 /* addon is "dns" or "proxy". */
 bool kubeadm_disables(const struct kubeadm_config *c, const char *addon);
+/* Returns whether skipPhases of the InitConfiguration has kube-proxy. */
+bool kubeadm_skips_proxy(const struct kubeadm_config *c);
 
 /* Returns whether kubeadm gives CoreDNS this image, by default or with this configuration. version
  * is the newest release that may have done so. */

@@ -48,11 +48,10 @@ const struct kubeadm_doc *kubeadm_doc(const struct kubeadm_config *c, enum kubea
 /* Returns the KubeletConfiguration, or NULL. c may be NULL. */
 const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c);
 
-/* Returns true if the API server does not start without the file that this option names. */
-bool kubeadm_names_file(const char *option);
-/* Returns where the node has a file of the API server's container, or NULL if no known volume has
- * it. The caller frees it. */
-char *kubeadm_host_path(const struct kubeadm_config *c, const char *path);
+/* Returns true if a component, such as "apiServer", does not start because its container lacks the
+ * file that this option names. */
+bool kubeadm_lacks_file(const struct kubeadm_config *c, const char *component, const char *option,
+			const char *path);
 
 const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubeadm_api api);
 

@@ -99,6 +99,8 @@ void kubeadm_list_kubelet_gates(const struct kubeadm_config *c, struct strs *out
 /* Lists the user's files and directories without which a node's control plane does not start, and
  * other volumes that it only reads. c may be NULL. */
 void kubeadm_list_files(const struct kubeadm_config *c, struct strs *needed, struct strs *read);
+/* Returns audit-log-path if no volume keeps that log, or NULL. c may be NULL. Borrowed. */
+const char *kubeadm_lost_audit_log(const struct kubeadm_config *c);
 
 /* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);

@@ -18,12 +18,30 @@ static const char *const file_options[] = {
 	NULL,
 };
 
-bool kubeadm_names_file(const char *option)
+/* Of any component. kubeadm may create their files, so a new node need not have them. */
+static const char *const other_file_options[] = {
+	"client-ca-file",
+	"cluster-signing-cert-file",
+	"cluster-signing-key-file",
+	"config",
+	"egress-selector-config-file",
+	"kubelet-certificate-authority",
+	"requestheader-client-ca-file",
+	"root-ca-file",
+	"service-account-key-file",
+	"service-account-private-key-file",
+	"service-account-signing-key-file",
+	"tls-cert-file",
+	"tls-private-key-file",
+	"tracing-config-file",
+	NULL,
+};
+
+static bool is_among(const char *option, const char *const *names)
 {
-	for (const char *const *name = file_options; *name; name++)
-		if (!strcmp(option, *name))
-			return true;
-	return false;
+	while (*names && strcmp(option, *names) != 0)
+		names++;
+	return *names;
 }
 
 static const char *field(const struct yaml_node *volume, const char *key)
@@ -44,10 +62,12 @@ static const char *below(const char *path, const char *dir)
 	return NULL;
 }
 
-char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)
+/* Returns where a path in a component's container is on the node, or NULL. The caller frees it. */
+static char *host_path(const struct kubeadm_config *c, const char *component, const char *path)
 {
-	const struct yaml_node *volumes = yaml_find(kubeadm_doc(c, CLUSTER)->root,
-						    "apiServer.extraVolumes");
+	const struct yaml_node *volumes = yaml_get(yaml_get(kubeadm_doc(c, CLUSTER)->root,
+							    component),
+						   "extraVolumes");
 	const char *host = "", *rest = NULL;
 	struct kubeadm_facts f;
 
@@ -64,6 +84,48 @@ char *kubeadm_host_path(const struct kubeadm_config *c, const char *path)
 		}
 	}
 	return rest ? buf_text("%s%s", host, rest) : NULL;
+}
+
+/* Patches can add volumes. */
+static bool is_mounted(const struct kubeadm_config *c, const char *component, const char *path)
+{
+	const struct kubeadm_doc *init = kubeadm_doc(c, INIT);
+	auto_free char *on_node = host_path(c, component, path);
+
+	return on_node || (init && init->root && yaml_get(init->root, "patches"));
+}
+
+/* kubeadm mounts the directory of each file for an external etcd. file may be NULL. */
+static bool is_beside(const char *path, const char *file)
+{
+	const char *slash = file ? strrchr(file, '/') : NULL;
+
+	return slash && !strncmp(path, file, (size_t)(slash - file) + 1);
+}
+
+bool kubeadm_lacks_file(const struct kubeadm_config *c, const char *component, const char *option,
+			const char *path)
+{
+	struct kubeadm_facts f;
+
+	if (*path != '/' ||
+	    (!is_among(option, file_options) && !is_among(option, other_file_options)))
+		return false;
+	kubeadm_facts(c, &f);
+	return !is_mounted(c, component, path) && !is_beside(path, f.etcd_ca_file) &&
+	       !is_beside(path, f.etcd_cert_file) && !is_beside(path, f.etcd_key_file);
+}
+
+const char *kubeadm_lost_audit_log(const struct kubeadm_config *c)
+{
+	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
+	const char *path = d ? args_value(yaml_find(d->root, "apiServer.extraArgs"),
+					  "audit-log-path") :
+			       NULL;
+
+	if (!path || !*path || !strcmp(path, "-") || below(path, "/dev"))
+		return NULL;
+	return is_mounted(c, "apiServer", path) ? NULL : path;
 }
 
 static void add_path(struct strs *out, const char *path)
@@ -91,7 +153,7 @@ void kubeadm_list_files(const struct kubeadm_config *c, struct strs *needed, str
 		return;
 	for (const char *const *name = file_options; *name; name++) {
 		const char *value = args_value(yaml_find(d->root, "apiServer.extraArgs"), *name);
-		auto_free char *path = value ? kubeadm_host_path(c, value) : NULL;
+		auto_free char *path = value ? host_path(c, "apiServer", value) : NULL;
 
 		add_path(needed, path);
 	}

@@ -54,15 +54,20 @@ static char *own_system(struct remote *here, struct err *err)
 	return remote_run(here, &cmd, &res, err) < 0 ? NULL : strs_copy(buf_str(&res.out));
 }
 
+void machine_list_systems(struct strs *names)
+{
+	for (const struct system *s = systems; s < systems + SYSTEMS; s++)
+		strs_add(names, s->name);
+}
+
 static const struct system *find_system(const char *name, struct err *err)
 {
 	auto_strs struct strs names = STRS_INIT;
 
-	for (const struct system *s = systems; s < systems + SYSTEMS; s++) {
+	for (const struct system *s = systems; s < systems + SYSTEMS; s++)
 		if (!strcmp(s->name, name))
 			return s;
-		strs_add(&names, s->name);
-	}
+	machine_list_systems(&names);
 	auto_free char *choices = strs_choices(&names);
 
 	err_set(err, ERR_USAGE, "hactl has no packages for the system '%s'; use --system with %s",

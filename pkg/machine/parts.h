@@ -141,7 +141,13 @@ int machine_install(const struct machine *m, bool holds, struct err *err) MUST_C
 int machine_configure(struct node *n, struct err *err);
 int machine_set_up_runtime(struct node *n, struct err *err);
 int machine_open_firewall(struct node *n, struct err *err);
-/* Reads the user's files that these steps need. */
-int machine_check_files(const struct run *r, struct err *err) MUST_CHECK;
+
+/* ---- readers that judge.c shares ---- */
+
+int machine_read_text(const char *field, const char *path, struct buf *out, struct err *err)
+	MUST_CHECK;
+int machine_read_ca(const struct inv_registry *m, struct buf *ca, struct err *err) MUST_CHECK;
+int machine_read_proxy(const struct inventory *inv, struct buf *url, struct err *err) MUST_CHECK;
+void machine_list_systems(struct strs *names);
 
 #endif

@@ -186,7 +186,7 @@ static int prepare(struct run *r, struct err *err)
 {
 	bool keeps_swap = allows_swap(r);
 
-	if (machine_check_files(r, err) < 0 || run_each(r, is_target, 0, survey, err) < 0)
+	if (run_each(r, is_target, 0, survey, err) < 0)
 		return -1;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		n->machine->turns_swap_off = is_target(n) && !keeps_swap &&

@@ -11,7 +11,7 @@
 #define FILE_MAX (256 << 10)
 
 /* Drops the byte order mark and the line ends of Windows. */
-static int read_text(const char *field, const char *path, struct buf *out, struct err *err)
+int machine_read_text(const char *field, const char *path, struct buf *out, struct err *err)
 {
 	auto_wipe struct buf raw = BUF_INIT;
 
@@ -25,6 +25,19 @@ static int read_text(const char *field, const char *path, struct buf *out, struc
 	return 0;
 }
 
+int machine_read_ca(const struct inv_registry *m, struct buf *ca, struct err *err)
+{
+	if (machine_read_text("mirrors.registries", m->ca, ca, err) < 0)
+		return -1;
+	if (m->ca && (!strstr(buf_str(ca), "-----BEGIN CERTIFICATE-----") ||
+		      strstr(buf_str(ca), "PRIVATE KEY")))
+		return err_set(err, ERR_CONFIG,
+			       "mirrors.registries: '%s' must have a certificate in PEM "
+			       "format, and no private key",
+			       m->ca);
+	return 0;
+}
+
 /* As machine-registries.sh reads them. */
 static int list_mirrors(const struct inventory *inv, struct buf *out, struct err *err)
 {
@@ -32,28 +45,13 @@ static int list_mirrors(const struct inventory *inv, struct buf *out, struct err
 		const struct inv_registry *m = &inv->mirrors.registries[i];
 		auto_buf struct buf ca = BUF_INIT;
 
-		if (read_text("mirrors.registries", m->ca, &ca, err) < 0)
+		if (machine_read_ca(m, &ca, err) < 0)
 			return -1;
-		if (m->ca && (!strstr(buf_str(&ca), "-----BEGIN CERTIFICATE-----") ||
-			      strstr(buf_str(&ca), "PRIVATE KEY")))
-			return err_set(err, ERR_CONFIG,
-				       "mirrors.registries: '%s' must have a certificate in PEM "
-				       "format, and no private key",
-				       m->ca);
 		buf_printf(out, "%s %s ", m->name, m->url);
 		pki_base64_encode(buf_str(&ca), ca.len, out);
 		buf_puts(out, "\n");
 	}
 	return 0;
-}
-
-int machine_check_files(const struct run *r, struct err *err)
-{
-	auto_wipe struct buf more = BUF_INIT, mirrors = BUF_INIT;
-
-	if (read_text("containerd.config", r->inv->containerd_config, &more, err) < 0)
-		return -1;
-	return list_mirrors(r->inv, &mirrors, err);
 }
 
 static bool uses_containerd(const struct node *n)
@@ -77,7 +75,7 @@ static int settings(struct node *n, machine_half *half, struct err *err)
 	auto_wipe struct buf more = BUF_INIT;
 
 	if (node_facts(n, err) < 0 ||
-	    read_text("containerd.config", inv->containerd_config, &more, err) < 0)
+	    machine_read_text("containerd.config", inv->containerd_config, &more, err) < 0)
 		return -1;
 	const struct remote_var vars[] = {
 		{ "systemd", uses_systemd(n) },

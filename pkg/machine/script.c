@@ -11,7 +11,7 @@
 #define PROXY_MAX 2000
 #define WARNING "hactl: "
 
-static int read_proxy(const struct inventory *inv, struct buf *url, struct err *err)
+int machine_read_proxy(const struct inventory *inv, struct buf *url, struct err *err)
 {
 	buf_reserve(url, PROXY_MAX + 1);
 	buf_puts(url, inv->proxy.url ? inv->proxy.url : "");
@@ -50,7 +50,7 @@ static int compose(const struct node *n, const struct machine_script *s, struct 
 
 	if (machine_list_logins(n, s, &logins, err) < 0)
 		return -1;
-	if (!imagined && read_proxy(r->inv, &proxy, err) < 0)
+	if (!imagined && machine_read_proxy(r->inv, &proxy, err) < 0)
 		return -1;
 	buf_reserve(script, 128 << 10);
 	buf_puts(script, imagined ? imagined : "imagined=\n");

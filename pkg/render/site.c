@@ -189,27 +189,17 @@ static int check_fitness(const struct look *l, const char *component, const char
 	return 0;
 }
 
-/* Returns true if the API server's container has the file. Patches can add volumes, and an external
- * etcd does. */
-static bool is_mounted(const struct look *l, const char *path)
+static int check_file(const struct look *l, const char *component, const char *name,
+		      const struct yaml_node *value)
 {
-	const struct kubeadm_doc *init = kubeadm_doc(l->config, INIT);
-	auto_free char *on_node = kubeadm_host_path(l->config, path);
-	struct kubeadm_facts f;
-
-	kubeadm_facts(l->config, &f);
-	return on_node || f.external_etcd ||
-	       (init && init->root && yaml_get(init->root, "patches"));
-}
-
-static int check_file(const struct look *l, const char *name, const struct yaml_node *value)
-{
-	if (!kubeadm_names_file(name) || *value->value != '/' || is_mounted(l, value->value))
+	if (!strcmp(component, "etcd.local") ||
+	    !kubeadm_lacks_file(l->config, component, name, value->value))
 		return 0;
 	return yaml_error(l->config->stream, value, l->err,
-			  "the API server cannot read '%.200s', because its container does not "
-			  "have it; add the file or its directory to apiServer.extraVolumes",
-			  value->value);
+			  "the %s cannot read '%.200s', because its container does not "
+			  "have it; add the file or its directory to %s.extraVolumes",
+			  strcmp(component, "apiServer") ? component : "API server", value->value,
+			  component);
 }
 
 static int check_component(const struct look *l, const char *component, const char *name,
@@ -221,7 +211,7 @@ static int check_component(const struct look *l, const char *component, const ch
 	if (check_fitness(l, component, name, value) < 0)
 		return -1;
 	if (check_own(l, CONTROL_PLANE, name, value) < 0 ||
-	    (server && check_file(l, name, value) < 0))
+	    check_file(l, component, name, value) < 0)
 		return -1;
 	if (server && !strcmp(name, "bind-address") && l->site->vips[0] &&
 	    strcmp(value->value, "0.0.0.0") && strcmp(value->value, "::"))
@@ -411,14 +401,21 @@ static int check_addresses(const struct look *l)
 	return 0;
 }
 
+void site_list_unfit(const struct kubeadm_config *c, const struct site *site, struct strs *errors)
+{
+	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
+	auto_err struct err one = ERR_INIT;
+	const struct look l = { c, site, &one, errors };
+
+	if (d && d->root)
+		check_components(&l, d->root);
+}
+
 static void check_new_cluster(const struct look *l)
 {
-	const struct kubeadm_doc *d = l->config ? kubeadm_doc(l->config, CLUSTER) : NULL;
-
 	keep_error(l, check_addresses(l));
 	keep_error(l, check_first(l));
-	if (d && d->root)
-		check_components(l, d->root);
+	site_list_unfit(l->config, l->site, l->errors);
 	keep_error(l, subnets_check(l->config, l->site, l->err));
 }
 

@@ -21,5 +21,7 @@ struct site {
  * subnets of pods that are too small, and kubelets that do not start or do not find the DNS server.
  * Sets ERR_CONFIG with all of them, and their positions in the file. c may be NULL. */
 int site_check(const struct kubeadm_config *c, const struct site *site, struct err *err) MUST_CHECK;
+/* Lists only those among the control plane's options, which a running cluster can change. */
+void site_list_unfit(const struct kubeadm_config *c, const struct site *site, struct strs *errors);
 
 #endif

@@ -101,10 +101,10 @@ static int check_files(const struct inventory *inv, struct err *err)
 		       inv->path, inv->kubeadm.files);
 }
 
-static int check_site(const struct run *r, bool has_cluster, struct err *err)
+/* nodes has room for all of hactl.yaml. */
+static struct site describe_site(const struct run *r, bool has_cluster, struct site_machine *nodes)
 {
 	const struct inventory *inv = r->inv;
-	struct site_machine *nodes = MUST(calloc(inv->nnodes + 1, sizeof(*nodes)));
 	struct site site = {
 		.nodes = nodes,
 		.n = inv->nnodes,
@@ -113,7 +113,6 @@ static int check_site(const struct run *r, bool has_cluster, struct err *err)
 		.endpoint = inv->endpoint,
 		.pod_subnet = inv->pod_subnet,
 	};
-	int rc;
 
 	for (size_t i = 0; i < inv->nnodes; i++)
 		nodes[i] = (struct site_machine){ inv->nodes[i].name, inv->nodes[i].address,
@@ -128,9 +127,25 @@ static int check_site(const struct run *r, bool has_cluster, struct err *err)
 		site.vips[0] = inv->vip.address;
 		site.vips[1] = inv->vip.second;
 	}
-	rc = site_check(r->documents, &site, err);
-	free(nodes);
-	return rc == 0 && !has_cluster ? check_files(inv, err) : rc;
+	return site;
+}
+
+static int check_site(const struct run *r, bool has_cluster, struct err *err)
+{
+	auto_free struct site_machine *nodes = MUST(calloc(r->inv->nnodes + 1, sizeof(*nodes)));
+	const struct site site = describe_site(r, has_cluster, nodes);
+
+	if (site_check(r->documents, &site, err) < 0)
+		return -1;
+	return has_cluster ? 0 : check_files(r->inv, err);
+}
+
+void run_list_unfit(const struct run *r, const struct kubeadm_config *c, struct strs *errors)
+{
+	auto_free struct site_machine *nodes = MUST(calloc(r->inv->nnodes + 1, sizeof(*nodes)));
+	const struct site site = describe_site(r, true, nodes);
+
+	site_list_unfit(c, &site, errors);
 }
 
 int run_check_site(const struct run *r, bool has_cluster, struct err *err)

@@ -67,5 +67,7 @@ char *run_name_failed(const struct run *r);
 /* Refuses kubeadm settings that cannot work on these machines (site_check), unless the run can do
  * without the kubeadm file. */
 int run_check_site(const struct run *r, bool has_cluster, struct err *err) MUST_CHECK;
+/* Lists the control plane's options in c that cannot work on these machines. c may be NULL. */
+void run_list_unfit(const struct run *r, const struct kubeadm_config *c, struct strs *errors);
 
 #endif

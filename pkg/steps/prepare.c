@@ -4,6 +4,7 @@
 #include "preflight/preflight.h"
 #include "run/connect.h"
 #include "run/lock.h"
+#include "steps/judge.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
 
@@ -20,8 +21,8 @@ static int look(struct run *r, struct err *err)
 			      steps_register(r, err) < 0 ?
 		      -1 :
 		      0;
-	if (rc == 0 && (steps_check_hosts(r, err) < 0 || addons_load(r, err) < 0 ||
-			machine_prepare(r, err) < 0))
+	if (rc == 0 && (steps_check_hosts(r, err) < 0 || steps_judge(r, err) < 0 ||
+			addons_load(r, err) < 0 || machine_prepare(r, err) < 0))
 		return -1;
 	rc |= preflight_check(r, false, err);
 	return rc < 0 ? -1 : addons_check_kubectl(r, err);
@@ -38,6 +39,8 @@ int steps_prepare(struct run *r, struct err *err)
 {
 	auto_err struct err absent = ERR_INIT;
 
+	if (steps_judge_early(r, err) < 0)
+		return -1;
 	if (node_connect_all(r, &absent) == 0)
 		return run_lock(r, err) < 0 ? -1 : look(r, err);
 	if (!r->untrusted && absent.kind == ERR_CONNECT && run_lock(r, err) == 0 &&

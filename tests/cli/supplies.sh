@@ -21,8 +21,9 @@ grep -qx 'networkPlugin: flannel' new && grep -qx 'podSubnet: 10.244.0.0/16' new
 hactl config init --vip 10.244.0.9 --network-plugin cilium 10.244.0.11 >new 2>said
 grep -qx 'networkPlugin: cilium' new && grep -qx 'podSubnet: 10.245.0.0/16' new || die "$(cat new)"
 
+echo '{apiVersion: v1, kind: Namespace, metadata: {name: a}}' | tee v.yaml mine.yaml >a.yaml
 for plugin in none calico '{name: cilium, values: v.yaml}' '{manifest: mine.yaml}' "{name: flannel, version: 0.28.10, sha256: '$sum'}"; do
-	takes "networkPlugin: $plugin"
+	takes "networkPlugin: $plugin" 'podSubnet: 10.244.0.0/16'
 done
 refuses 'networkPlugin must be flannel, calico, cilium or none' 'networkPlugin: weave'
 refuses 'cilium comes as a chart' 'networkPlugin: {name: cilium, manifest: c.yaml}'
@@ -36,7 +37,7 @@ refuses "'version' is missing" "addons: [{name: a, chart: 'oci://example.org/a'}
 refuses "did you mean 'values'" 'addons: [{name: a, chart: a, value: v}]'
 refuses 'addons must be a list' 'addons: {name: a}'
 
-takes "mirrors: {kubernetes: {url: 'https://example.org/k/', key: k.asc}, registries: [{name: 'quay.io', url: 'http://m:5000'}]}"
+takes "mirrors: {kubernetes: {url: 'https://example.org/k/'}, registries: [{name: 'quay.io', url: 'http://m:5000'}]}"
 refuses 'is not valid; use an http' 'mirrors: {containerd: {url: "https://example.org/\" x"}}'
 refuses 'quay.io has two mirrors' "mirrors: {registries: [{name: quay.io, url: 'http://a'}, {name: quay.io, url: 'http://b'}]}"
 refuses 'is not valid' "mirrors: {registries: [{name: ../etc, url: 'http://a'}]}"

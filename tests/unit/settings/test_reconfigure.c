@@ -24,6 +24,7 @@ static struct world {
 	struct values wanted, runs[SIM_NODES], before[SIM_NODES];
 	json_t *cluster, *kubelet; /* the ConfigMaps */
 	char *file;
+	const char *option; /* one more of the API server, after a comma */
 	const char *edit; /* a line of each kubelet's file */
 	int unready;     /* the number of the node that is not Ready with its new settings, or 0 */
 	int breaks;      /* the number of the node that does not come back, or 0 */
@@ -125,7 +126,7 @@ static void reset(void)
 		w.runs[i] = (struct values){ 1, 100 };
 	w.wanted = (struct values){ 2, 200 };
 	w.breaks = w.unready = w.sim.leader = 0;
-	w.edit = "";
+	w.edit = w.option = "";
 }
 
 static int start(void **state)
@@ -154,7 +155,7 @@ static int run(run_recipe *recipe, struct told *told, struct err *err)
 	free(w.file);
 	w.sim.kubeadm_file = w.file = buf_text(
 		"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
-		"apiServer: {extraArgs: {v: '%d'}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.wanted.pods);
+		"apiServer: {extraArgs: {v: '%d'%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.wanted.pods);
 	at_start = stored();
 	*w.events = '\0';
 	for (int i = 0; i < SIM_NODES; i++) {
@@ -358,11 +359,42 @@ static void the_same_command_finishes_after_a_kill(void **state)
 	}
 }
 
+static void a_new_file_without_a_volume_restarts_nothing(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	reset();
+	w.option = ", audit-policy-file: /etc/policy.yaml";
+	assert_int_equal(run(settings_apply, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_CONFIG);
+	assert_non_null(strstr(err.msg, "apiServer.extraVolumes"));
+	assert_string_equal(w.events, "");
+	assert_runs(steps_apply, &told);
+}
+
+static void a_fault_that_the_cluster_has_stops_no_other_change(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.option = ", anonymous-auth: 'false'";
+	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, ", shutdown");
+
+	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_sprintf("%.*s%s%s", (int)(rest - old), old, w.option, rest));
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_config_map_follows_the_first_node),
 		cmocka_unit_test(a_dry_run_and_plain_apply_change_nothing),
+		cmocka_unit_test(a_new_file_without_a_volume_restarts_nothing),
+		cmocka_unit_test(a_fault_that_the_cluster_has_stops_no_other_change),
 		cmocka_unit_test(a_node_that_breaks_takes_back_all),
 		cmocka_unit_test(an_edit_needs_consent),
 		cmocka_unit_test(an_edit_that_pods_depend_on_stays),

@@ -1,0 +1,181 @@
+#include "steps/judge.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "addons/judge.h"
+#include "cluster/cluster.h"
+#include "hosted/hosted.h"
+#include "kubeadm/releases.h"
+#include "kubeadm/report.h"
+#include "machine/judge.h"
+#include "run/start.h"
+#include "steps/files.h"
+
+#define KUBEADM_FILE_MAX (4 << 20)
+
+/* A run reports these files when a login needs them. */
+static void judge_ssh(const struct inv_ssh *ssh, struct verdict *v)
+{
+	verdict_can_read(v, false, "ssh.identityFile", ssh->identity_file);
+	verdict_can_read(v, false, "ssh.passwordFile", ssh->password_file);
+	verdict_can_read(v, false, "ssh.sudoPasswordFile", ssh->sudo_password_file);
+	if (ssh->known_hosts_file && access(ssh->known_hosts_file, F_OK) == 0) /* or hactl creates
+										  it */
+		verdict_can_read(v, false, "ssh.knownHostsFile", ssh->known_hosts_file);
+}
+
+/* Stands in for the kubeadm that a bare node does not have yet. */
+static void judge_values(const struct run *r, struct verdict *v)
+{
+	const char *path = r->inv->kubeadm.config;
+	const char *version = r->inv->kubernetes_version ?: r->kubeadm.kubernetes_version;
+	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true };
+	auto_wipe struct buf text = BUF_INIT;
+
+	if (v->creates && releases_minor(version) < KUBEADM_RULES_MINOR)
+		return;
+	if (verdict_read(v, true, "kubeadm.config", path, KUBEADM_FILE_MAX, &text))
+		kubeadm_validate(path, buf_str(&text), text.len, &report);
+	for (size_t i = 0; i < report.n; i++)
+		if (!v->creates || report.v[i].weight == KUBEADM_REFUSED)
+			verdict_add(v, v->creates, "%s", report.v[i].text);
+}
+
+/* Returns what follows "file:line:column: " in the first line. The caller frees it. */
+static char *without_place(const char *finding)
+{
+	const char *colon = strstr(finding, ": "), *text = colon ? colon + 2 : finding;
+
+	return buf_text("%.*s", (int)strcspn(text, "\n"), text);
+}
+
+/* A fault that the cluster has already must not stand in the way of another change. */
+static void judge_change(const struct run *r, struct verdict *v)
+{
+	auto_strs struct strs wanted = STRS_INIT, running = STRS_INIT, known = STRS_INIT;
+
+	run_list_unfit(r, r->documents, &wanted);
+	run_list_unfit(r, r->now->documents, &running);
+	for (size_t i = 0; i < running.n; i++) {
+		auto_free char *text = without_place(running.v[i]);
+
+		strs_add(&known, text);
+	}
+	for (size_t i = 0; i < wanted.n; i++) {
+		auto_free char *text = without_place(wanted.v[i]);
+
+		verdict_add(v, r->opt.reconfigures && !strs_has(&known, text), "%s", wanted.v[i]);
+	}
+}
+
+static void judge_kubeadm(const struct run *r, struct verdict *v)
+{
+	const char *files = r->inv->kubeadm.files, *log = kubeadm_lost_audit_log(r->documents);
+	bool needs_stand_in = v->creates ? v->is_bare && !v->is_imagined : r->opt.reconfigures;
+	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	auto_err struct err why = ERR_INIT;
+
+	if ((v->creates && run_check_site(r, false, &why) < 0) ||
+	    (files && steps_read_tree(files, &tree, &why) < 0))
+		verdict_take(v, v->creates, &why);
+	if (r->now->api)
+		judge_change(r, v);
+	if (needs_stand_in)
+		judge_values(r, v);
+	if (log)
+		verdict_add(v, false,
+			    "%s: the audit log '%.200s' is on no volume, so it is lost whenever "
+			    "the API server restarts; add its directory to apiServer.extraVolumes",
+			    r->inv->kubeadm.config, log);
+}
+
+static void judge_hosts(const struct run *r, struct verdict *v)
+{
+	auto_inventory struct inventory hosts = { 0 };
+	auto_err struct err why = ERR_INIT;
+
+	if ((!r->hosts && inventory_load_hosts(r->inv, &hosts, &why) < 0) ||
+	    hosted_check_endpoint(r->inv, r->hosts ? r->hosts->inv : &hosts, &why) < 0)
+		verdict_take(v, true, &why);
+}
+
+void steps_judge_files(const struct run *r, struct verdict *v)
+{
+	judge_kubeadm(r, v);
+	if (r->inv->hosted.config && v->creates)
+		judge_hosts(r, v);
+	machine_judge(r, v);
+	if (r->installs_addons)
+		addons_judge(r, v);
+	for (size_t i = 0; v->is_imagined && i < r->inv->nnodes; i++)
+		judge_ssh(&r->inv->nodes[i].ssh, v);
+}
+
+/* ---- its callers ---- */
+
+static enum run_part no_node(const void *ctx, const struct inv_node *n)
+{
+	(void)ctx;
+	(void)n;
+	return RUN_ABSENT;
+}
+
+void steps_judge_alone(const struct inventory *inv, struct verdict *v)
+{
+	const struct run_options opt = { .install = true };
+	auto_err struct err why = ERR_INIT;
+	struct run run;
+	int rc = run_init(&run, inv, &opt, no_node, NULL, &why);
+
+	*v = (struct verdict){ .is_imagined = true, .creates = true, .is_bare = true };
+	cluster_new(&run);
+	run.installs_addons = true;
+	if (rc < 0)
+		verdict_take(v, true, &why);
+	else
+		steps_judge_files(&run, v);
+	cluster_free(&run);
+	run_release(&run);
+}
+
+static int refuse(const struct verdict *v, struct err *err)
+{
+	auto_free char *all = strs_join(&v->errors, "\n");
+
+	return v->errors.n ? err_set(err, ERR_CONFIG, "%s", all) : 0;
+}
+
+int steps_judge_early(const struct run *r, struct err *err)
+{
+	auto_verdict struct verdict v = { .creates = false };
+
+	steps_judge_files(r, &v);
+	return refuse(&v, err);
+}
+
+static bool has_bare_target(const struct run *r)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && node_is_seen(n) && !*n->facts.kubeadm_text && !n->facts.cri_socket)
+			return true;
+	return false;
+}
+
+int steps_judge(struct run *r, struct err *err)
+{
+	auto_verdict struct verdict v = {
+		.creates = !r->now->api && r->now->certain,
+		.is_bare = r->opt.install && !r->kit && has_bare_target(r),
+	};
+	auto_strs struct strs unfit = STRS_INIT;
+	auto_err struct err unread = ERR_INIT; /* then every fault counts as new */
+
+	run_list_unfit(r, r->documents, &unfit);
+	if (unfit.n && r->opt.reconfigures && r->now->api)
+		(void)!cluster_read_documents(r, &unread);
+	steps_judge_files(r, &v);
+	for (size_t i = 0; i < v.warnings.n; i++)
+		run_warn(&r->all, "%s", v.warnings.v[i]);
+	return refuse(&v, err);
+}

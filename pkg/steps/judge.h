@@ -1,0 +1,16 @@
+/* The one judgment of hactl.yaml and the files that it names. */
+#ifndef STEPS_JUDGE_H
+#define STEPS_JUDGE_H
+
+#include "run/verdict.h"
+
+/* Opens every file, and needs no node and no network. */
+void steps_judge_files(const struct run *r, struct verdict *v);
+/* Does that as for 'apply --install' on bare machines. */
+void steps_judge_alone(const struct inventory *inv, struct verdict *v);
+/* Refuses what is wrong in whatever state the nodes are. */
+int steps_judge_early(const struct run *r, struct err *err) MUST_CHECK;
+/* Refuses the rest, and prints the warnings. Needs cluster_find(). */
+int steps_judge(struct run *r, struct err *err) MUST_CHECK;
+
+#endif
