@@ -66,6 +66,14 @@ for line in 'package .*/libnl_1_' 'package .*/kubelet_1.34.2' 'image docker.io/l
 done
 ! grep unneeded list && [ ! -e pulled ] || die "--list has too much, or pulls"
 
+# ---- a plugin of several files
+echo '{apiVersion: apps/v1, kind: Deployment, metadata: {name: operator}}' >www/operator.yaml
+echo '{apiVersion: operator.tigera.io/v1, kind: Installation, metadata: {name: default}}' >resources.yaml
+printf '%s\n' 'podSubnet: 10.244.0.0/16' 'networkPlugin:' '  name: calico' \
+	"  manifests: [{manifest: '$url/operator.yaml', sha256: $(sha256sum <www/operator.yaml | cut -c -64)}, resources.yaml]" | cat hactl.yaml - >calico.yaml
+downloads --list -c calico.yaml
+grep -q "$url/operator.yaml" said && grep -q 'list them in networkPlugin.images' said || die "$(cat said)"
+
 # ---- a server that misbehaves
 printf '%s\n' "libnl_1_$arch.deb 429" "kmod_1_$arch.deb 302" "curl_1_$arch.deb cut" "procps_1_$arch.deb cut" "procps_1_$arch.deb no-ranges" >faults
 downloads kit

@@ -9,6 +9,7 @@
 
 #include "../steps/apply.h"
 #include "addons/addons.h"
+#include "kit/kit.h"
 
 #define APPLY "how='apply'\nmanager="
 #define NAMES "deployment.apps/operator\ninstallation.operator.tigera.io/default\n"
@@ -159,12 +160,40 @@ static void an_addon_starts_the_plugin_before_the_nodes_are_ready(void **state)
 	assert_sends("DaemonSet ");
 }
 
+static void a_download_has_each_file_and_the_operators_images(void **state)
+{
+	AUTO(addons_release_needs) struct addons_needs needs = { 0 };
+	auto_kit struct kit *kit = kit_new("/tmp");
+	struct inventory inv = { .plugin = w.plugin };
+	struct cluster now = { 0 };
+	struct run r = { .inv = &inv, .now = &now, .kit = kit };
+
+	(void)state;
+	w.files[0].manifest = "http://127.0.0.1:1/0.yaml";
+	w.files[1].manifest = "http://127.0.0.1:1/1.yaml";
+	strs_add(&inv.plugin.images, "example.org/node:1");
+	assert_int_equal(kit_add(kit, KIT_ADDON, w.files[0].manifest, paths[0] + strlen("/tmp/"), NULL, &w.err), 0);
+	assert_int_equal(addons_list_needs(&r, "v1.34.0", &needs, &w.err), -1);
+	assert_non_null(strstr(w.err.msg, w.files[1].manifest));
+	err_clear(&w.err);
+	assert_int_equal(kit_add(kit, KIT_ADDON, w.files[1].manifest, paths[1] + strlen("/tmp/"), NULL, &w.err), 0);
+	assert_int_equal(addons_list_needs(&r, "v1.34.0", &needs, &w.err), -1);
+	assert_non_null(strstr(w.err.msg, "example.org/node:1"));
+	err_clear(&w.err);
+	assert_int_equal(kit_add(kit, KIT_IMAGE, "example.org/node:1", paths[2] + strlen("/tmp/"), NULL, &w.err), 0);
+	assert_int_equal(addons_list_needs(&r, "v1.34.0", &needs, &w.err), 0);
+	assert_int_equal(needs.places.n, 2);
+	assert_true(strs_has(&needs.images, "example.org/node:1"));
+	strs_release(&inv.plugin.images);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(files_are_applied_in_order_and_once, begin, end),
 		cmocka_unit_test_setup_teardown(a_resource_before_its_operator_fails_at_once, begin, end),
 		cmocka_unit_test_setup_teardown(an_addon_starts_the_plugin_before_the_nodes_are_ready, begin, end),
+		cmocka_unit_test_setup_teardown(a_download_has_each_file_and_the_operators_images, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
