@@ -48,8 +48,8 @@ int download_file(struct download *d, const struct download_file *f, struct err 
 		.node = &d->run->all, .step = "download", .name = f->name, .size = f->size
 	};
 	const struct kit_fetch fetch = {
-		f->url,   f->sha256, f->size ? f->size : UNKNOWN_SIZE_MAX, node_show_bar, &bar,
-		f->login, NULL
+		f->url,        f->sha256, f->size ? f->size : UNKNOWN_SIZE_MAX,
+		node_show_bar, &bar,      f->login
 	};
 	auto_free char *place = download_place(d, f->path, err);
 

@@ -228,8 +228,7 @@ static int find_sum(struct download *d, const char *release, const char *file, c
 	auto_free char *url = buf_text("%s/SHA256SUMS", release),
 		       *path = buf_text("%s/sums", d->work), *end = buf_text("  %s\n", file);
 	struct node_bar bar = { .node = &d->run->all, .step = "download", .name = "SHA256SUMS" };
-	const struct kit_fetch fetch = { url,  NULL,          SUMS_MAX, node_show_bar,
-					 &bar, etcd_login(d), NULL };
+	const struct kit_fetch fetch = { url, NULL, SUMS_MAX, node_show_bar, &bar, etcd_login(d) };
 	auto_buf struct buf sums = BUF_INIT;
 	const char *at;
 

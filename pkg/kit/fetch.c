@@ -177,8 +177,6 @@ static int complete(struct download *d, const char *path, char has[65], struct e
 {
 	CURLcode code = get_patiently(d);
 
-	if (d->f->status)
-		*d->f->status = d->status;
 	if (code != CURLE_OK)
 		return explain(d, code, path, err);
 	if (pki_sha256_file_hex(d->fd, d->size, has, err) < 0)
@@ -251,8 +249,7 @@ static bool is_running(void *stop, int64_t done)
 char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
 		       struct err *err)
 {
-	const struct kit_fetch f = { url,          sha256, KIT_FILE_MAX, is_running,
-				     (void *)stop, login,  NULL };
+	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop, login };
 	const char *home = getenv("XDG_CACHE_HOME");
 	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL),
 		       *path = buf_text("%s/hactl/%s", base, sha256);

@@ -21,7 +21,6 @@ struct kit_fetch {
 	bool (*on_progress)(void *ctx, int64_t done);
 	void *ctx;
 	struct kit_login login; /* only for the URL's own scheme, host and port */
-	long *status;           /* gets the last HTTP status, or 0; may be NULL */
 };
 
 /* Writes path, which exists only once it has the right checksum. Continues what an earlier call has
