@@ -11,7 +11,7 @@
 /* The user's own files may choose another way between the nodes. */
 static void report_vxlan(const struct node *n, const struct inv_addon *plugin)
 {
-	if (plugin->manifest || plugin->chart || plugin->values)
+	if (plugin->manifest || plugin->nmanifests || plugin->chart || plugin->values)
 		run_warn(n, "the kernel has no module vxlan, which %s usually needs; " GET_VXLAN,
 			 plugin->name);
 	else
