@@ -6,6 +6,7 @@
 #include "machine/parts.h"
 #include "pki/pki.h"
 #include "preflight/preflight.h"
+#include "run/direct.h"
 #include "tmpl/tmpl.h"
 
 #define FILE_MAX (256 << 10)
@@ -144,7 +145,7 @@ static int check_proxy(struct node *n, struct err *err)
 
 static int bypass_proxy(struct node *n, struct err *err)
 {
-	auto_free char *direct = preflight_no_proxy(n->run);
+	auto_free char *direct = run_no_proxy(n->run);
 	const struct remote_var vars[] = { { "unit", uses_containerd(n) ? "containerd" : "crio" },
 					   { "known", n->facts.runtime_no_proxy },
 					   { "direct", direct },

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "machine/parts.h"
 #include "preflight/preflight.h"
+#include "run/direct.h"
 #include "run/job.h"
 #include "tmpl/tmpl.h"
 

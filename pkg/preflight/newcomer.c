@@ -396,28 +396,3 @@ void newcomer_check(struct node *n)
 	check_ports(n);
 	check_remains(n);
 }
-
-static void add_once(struct strs *l, const char *text)
-{
-	if (text && *text && !strs_has(l, text))
-		strs_add(l, text);
-}
-
-char *preflight_no_proxy(const struct run *r)
-{
-	auto_strs struct strs l = STRS_INIT;
-
-	add_once(&l, r->inv->endpoint_host);
-	add_once(&l, r->inv->vip.address);
-	add_once(&l, r->inv->vip.second);
-	for (size_t i = 0; i < r->inv->nnodes; i++)
-		add_once(&l, r->inv->nodes[i].address);
-	for (size_t i = 0; i < r->n; i++)
-		add_once(&l, r->nodes[i].address);
-	add_once(&l, run_plane(r)->service_subnet);
-	add_once(&l, run_plane(r)->pod_subnet);
-	add_once(&l, r->inv->pod_subnet);
-	strs_add(&l, ".svc");
-	strs_printf(&l, ".%s", r->kubeadm.dns_domain);
-	return strs_join(&l, ",");
-}

@@ -46,8 +46,7 @@ const char *preflight_containerd_fault(const struct node *n);
 bool preflight_can_repair_containerd(const struct node *n);
 /* Returns the address of the other family on the interface that has first, or NULL. */
 const char *preflight_second_address(const struct node *n, const char *first);
-/* Lists what nodes must reach without a proxy, with commas. The caller frees it. */
-char *preflight_no_proxy(const struct run *r);
+
 /* Returns true if network plugins would call the API through the runtime's proxy. */
 bool preflight_proxies_services(const struct node *n);
 /* Returns arguments for setsebool if the node's HAProxy lacks its boolean, or NULL. */

@@ -207,7 +207,7 @@ static int check_etcd(struct node *n, struct err *err)
 
 	if (look_lack(n, &lack, err) < 0)
 		return -1;
-	return lack == NOTHING;
+	return run_done_if(lack == NOTHING, "the node lacks its etcd member or its role");
 }
 
 /* kubeadm does not join a node that the API lists as Ready. If a machine without a kubelet.conf has

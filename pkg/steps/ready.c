@@ -62,12 +62,16 @@ static int explain_unready(struct node *n, const char *why, const struct cluster
 		err_set(err, ERR_UNHEALTHY, "%s; check 'journalctl -u kubelet' on the node", state);
 		return node_explain(n, err);
 	}
-	err_set(err, ERR_UNHEALTHY, "%s; %s%s", state,
+	err_set(err, ERR_UNHEALTHY, "%s; %s%s%s", state,
 		crash->text ? crash->text :
 			      "check the network plugin's pod with 'kubectl get pods -A -o wide'",
 		crash->lacks_proxy ? "; the node has no kube-proxy, which most plugins need: check "
 				     "skipPhases and proxy.disabled in the kubeadm file" :
-				     "");
+				     "",
+		n->run->inv->naddons && !crash->text ?
+			"; addons wait for Ready nodes, so put what the plugin needs into "
+			"networkPlugin.manifests" :
+			"");
 	return inventory_has_plugin(n->run->inv) ? -1 : node_explain(n, err);
 }
 

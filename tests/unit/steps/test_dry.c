@@ -14,6 +14,7 @@
 #include "apply.h"
 #include "preflight/preflight.h"
 #include "round/round.h"
+#include "run/direct.h"
 #include "snapshot/snapshot.h"
 #include "steps/kubeadm.h"
 #include "steps/reset.h"
@@ -212,7 +213,7 @@ static void no_proxy_has_the_pods_of_either_file(void **state)
 {
 	const struct inventory inv = { .endpoint_host = (char *)"api", .pod_subnet = "10.244.0.0/16" };
 	const struct run run = { .inv = &inv, .want.service_subnet = (char *)"10.96.0.0/12", .kubeadm.dns_domain = "cluster.local" };
-	auto_free char *direct = preflight_no_proxy(&run);
+	auto_free char *direct = run_no_proxy(&run);
 
 	(void)state;
 	assert_string_equal(direct, "api,10.96.0.0/12,10.244.0.0/16,.svc,.cluster.local");
