@@ -154,7 +154,7 @@ static bool is_version(const char *s)
 	if (label && *s != '-')
 		return !*s;
 	s += label;
-	bool is_one = !strncmp(s, "1.", 2);
+	bool is_one = *s == '1' && strspn(s, DIGITS) == 1;
 
 	for (;; s++, dots++) {
 		size_t n = strspn(s, DIGITS);

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "kubeadm/releases.h"
 
@@ -316,6 +317,25 @@ int releases_newest_for_plugin(const char *name, const char *version)
 			return limits[i].newest;
 	}
 	return NEWEST;
+}
+
+#define NEAR 4 /* minor releases */
+#define MAX_LISTED 30
+
+void releases_list_choices(int preferred, struct strs *out)
+{
+	for (int minor = preferred; minor >= preferred - NEAR; minor--)
+		strs_printf(out, "v1.%d", minor);
+	for (int minor = preferred + 1; minor <= NEWEST; minor++)
+		strs_printf(out, "v1.%d", minor);
+}
+
+void releases_list_for_key(const char *version, struct strs *out)
+{
+	int wanted = releases_minor(version), first = MIN(wanted, NEWEST - NEAR);
+
+	for (int minor = MAX(wanted, NEWEST) + NEAR; minor >= first && out->n < MAX_LISTED; minor--)
+		strs_printf(out, "v1.%d", minor);
 }
 
 /* Source: containerd's RELEASES.md. */

@@ -70,6 +70,13 @@ int releases_minor(const char *version);
 /* Returns the newest minor release that both hactl and a network plugin support. name may be NULL.
  * version is the plugin's, or NULL for the one that hactl installs. */
 int releases_newest_for_plugin(const char *name, const char *version);
+/* Lists the minor releases ("v1.36") to look for in a mirror, which may lack some: the preferred
+ * one, a few before it, and then the later ones. */
+void releases_list_choices(int preferred, struct strs *out);
+/* Lists those whose repository may have the extended signing key for a version, the latest first.
+ * A repository shows it only after its next publication. So for weeks, only a release that is newer
+ * than hactl may have it. version may be NULL. */
+void releases_list_for_key(const char *version, struct strs *out);
 /* Returns the oldest containerd that its project recommends for the release: "1.7.28". */
 const char *releases_containerd(const char *version);
 

@@ -12,7 +12,10 @@ static const char *or_empty(const char *text)
 int machine_install(const struct machine *m, bool holds, struct err *err)
 {
 	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
-	auto_free char *last = buf_text("%d", machine_last_key_release(m->version));
+	auto_strs struct strs releases = STRS_INIT;
+
+	releases_list_for_key(m->version, &releases);
+	auto_free char *last = buf_text("%d", releases_minor(releases.v[0]));
 	const struct remote_var vars[] = {
 		{ "names", names },
 		{ "extras", extras },

@@ -5,7 +5,6 @@
 #include "machine/machine.h"
 
 #define MACHINE_KEY_MAX 100000
-#define MACHINE_OLDER 4 /* releases to try before hactl's newest, which a mirror may lack */
 #define MACHINE_KIT "/var/lib/hactl/packages" /* on a node */
 
 enum machine_source { MACHINE_KUBERNETES, MACHINE_CONTAINERD, MACHINE_SOURCES };
@@ -92,8 +91,6 @@ int machine_open_kubernetes(struct machine *m, const char *version, struct strs 
 			    struct err *err) MUST_CHECK;
 /* Prepares m->sources[MACHINE_CONTAINERD], and checks that it has a containerd for the version. */
 int machine_open_containerd(struct machine *m, const char *version, struct err *err) MUST_CHECK;
-/* Returns the last minor release to ask for an extended signing key. version may be NULL. */
-int machine_last_key_release(const char *version);
 /* Replaces the key of hactl's source of Kubernetes if it has expired. Warns if it finds none. */
 int machine_renew_key(struct node *n, struct err *err);
 

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "base/file.h"
@@ -15,8 +14,7 @@
 #define CAS_MAX (1 << 20)
 
 enum { NO_LOGIN = 41, FORBIDDEN = 43, NOT_FOUND = 44 }; /* from machine-source.sh */
-#define LATER_RELEASES 4 /* than hactl's newest, to ask for a key */
-#define MAX_ASKED 30
+#define MAX_FAILURES 5 /* while looking for a key; each may be a timeout */
 
 static const struct {
 	const char *name, *package, *url;
@@ -133,50 +131,43 @@ static int fetch_key(struct machine *m, enum machine_source s, const char *url, 
 		       publishers[s].name);
 }
 
-/* Returns whether a minor release of Kubernetes has this key with a date that has not passed. */
-static bool fetch_current_key(struct machine *m, int minor, const char *pinned, struct err *why)
+/* Returns whether a minor release of Kubernetes has this key with a date that has not passed. NULL
+ * is the newest that hactl supports. */
+static bool fetch_current_key(struct machine *m, const char *release, const char *pinned,
+			      struct err *why)
 {
-	auto_free char *release = buf_text("1.%d", minor),
-		       *url = release_url(base_of(m, MACHINE_KUBERNETES), release);
+	auto_free char *url = release_url(base_of(m, MACHINE_KUBERNETES), release);
 	struct pgp_key key = { 0 };
 
 	return fetch_key(m, MACHINE_KUBERNETES, url, pinned, &key, why) == 0 && !has_expired(&key);
 }
 
-int machine_last_key_release(const char *version)
-{
-	return MAX(releases_minor(version), releases_minor(NULL)) + LATER_RELEASES;
-}
-
-/* A repository shows the later date of a key only after its next publication. So for weeks, only a
- * release that is newer than hactl may have it. */
 static int find_extended_key(struct machine *m, const char *pinned, struct err *err)
 {
 	const char *wanted = strrchr(m->sources[MACHINE_KUBERNETES].url, '/') + 1;
-	int first = MIN(releases_minor(wanted), releases_minor(NULL) - MACHINE_OLDER);
-	int last = machine_last_key_release(wanted), failures = 0;
+	auto_strs struct strs releases = STRS_INIT;
+	int failures = 0;
 	enum machine_answer *answer = &m->sources[MACHINE_KUBERNETES].answer;
 	auto_err struct err refused = ERR_INIT;
 
-	for (int minor = last; minor >= first && last - minor < MAX_ASKED; minor--) {
+	releases_list_for_key(wanted, &releases);
+	for (size_t i = 0; i < releases.n && failures < MAX_FAILURES; i++) {
 		auto_err struct err why = ERR_INIT;
 
-		if (fetch_current_key(m, minor, pinned, &why))
+		if (fetch_current_key(m, releases.v[i], pinned, &why))
 			return 0;
 		if (why.msg && *answer != MACHINE_NOT_FOUND && !refused.msg)
 			err_set(&refused, why.kind, "%s", why.msg);
 		failures += *answer == MACHINE_FAILED;
-		if (failures > LATER_RELEASES)
-			break;
 	}
 	*answer = MACHINE_FAILED;
 	if (refused.msg)
 		return err_set(err, refused.kind, "%s", refused.msg);
 	return err_set(err, ERR_FAILED,
-		       "v1.%d to v1.%d at %s do not extend it; download "
+		       "%s to %s at %s do not extend it; download "
 		       "%s/core:/stable:/v1.NN/deb/Release.key of the newest release, and set "
 		       "mirrors.kubernetes.key to that file",
-		       first, last, base_of(m, MACHINE_KUBERNETES),
+		       releases.v[releases.n - 1], releases.v[0], base_of(m, MACHINE_KUBERNETES),
 		       publishers[MACHINE_KUBERNETES].url);
 }
 
@@ -221,7 +212,7 @@ static int find_key(struct machine *m, enum machine_source s, struct err *err)
 
 	if (mirror_of(m, s)->key)
 		return read_key(m, s, err);
-	if (s == MACHINE_KUBERNETES && fetch_current_key(m, releases_minor(NULL), pinned, &ignored))
+	if (s == MACHINE_KUBERNETES && fetch_current_key(m, NULL, pinned, &ignored))
 		return 0;
 	if (fetch_key(m, s, m->sources[s].url, pinned, &key, err) < 0)
 		return -1;

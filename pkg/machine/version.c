@@ -17,10 +17,9 @@ static char *version_of_source(const struct machine *m)
 }
 
 /* Returns 1 if the source has this minor release, and 0 with an error if it lacks it. */
-static int try_release(struct machine *m, int minor, struct strs *patches, struct err *err)
+static int try_release(struct machine *m, const char *release, struct strs *patches,
+		       struct err *err)
 {
-	auto_free char *release = buf_text("v1.%d", minor);
-
 	err_clear(err);
 	if (machine_open_kubernetes(m, release, patches, err) == 0)
 		return 1;
@@ -35,14 +34,14 @@ static int find_newest(struct machine *m, struct strs *patches, struct err *err)
 	const char *plugin = machine_given_version(r) ? NULL : r->inv->plugin.name;
 	int newest = releases_minor(NULL), found = 0;
 	int fitting = releases_newest_for_plugin(plugin, r->inv->plugin.version);
+	auto_strs struct strs choices = STRS_INIT;
 
-	for (int minor = fitting; !found && minor >= fitting - MACHINE_OLDER; minor--)
-		found = try_release(m, minor, patches, err);
-	for (int minor = fitting + 1; !found && minor <= newest; minor++)
-		found = try_release(m, minor, patches, err);
+	releases_list_choices(fitting, &choices);
+	for (size_t i = 0; !found && i < choices.n; i++)
+		found = try_release(m, choices.v[i], patches, err);
 	if (!found)
-		return err_wrap(err, "found no release from v1.%d down", newest);
-	if (found < 0)
+		err_wrap(err, "found no release from v1.%d down", newest);
+	if (found <= 0)
 		return -1;
 	if (releases_minor(patches->v[0]) > fitting)
 		run_warn(&r->all,

@@ -218,8 +218,9 @@ int snapshot_open(const char *path, bool unchecked, int64_t *size, struct err *e
 char *snapshot_version(const char *path)
 {
 	AUTO(snapshot_content_release) struct snapshot_content c = { .revision = 0 };
-	auto_close int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	auto_err struct err ignored = ERR_INIT;
+	int64_t size;
+	auto_close int fd = snapshot_open(path, false, &size, &ignored);
 
 	return fd >= 0 && snapshot_read(fd, &c) ? releases_text(c.version, &ignored) : NULL;
 }

@@ -54,7 +54,7 @@ refuses 'expired on 2020-01-02: v1.33 to v1.41 at .* do not extend it; download 
 cp other.asc $top/v1.38/deb/Release.key
 refuses 'v1.38 does not match' expired 'kubernetesVersion: v1.34.2'
 cp extended.asc $top/v1.38/deb/Release.key
-takes v1.34 expired 'kubernetesVersion: v1.34.2'
+takes v1.34 expired 'kubernetesVersion: v1.34'
 refuses "v1.34 does not match the publisher's" '' 'kubernetesVersion: v1.34.2'
 
 # ---- the release
@@ -65,7 +65,7 @@ printf 'v1.37/deb/Release.key %s\n' 403 403 >faults
 refuses 'v1.36 does not match' ''
 printf 'v1.37/deb/Release.key %s\n' 401 401 >faults
 refuses 'v1.37/deb/Release.key: 401' ''
-for version in v1.34 1.34 ${FULL:+stable-1.34}; do takes v1.34 extended "kubernetesVersion: $version"; done
+for version in 1.34 ${FULL:+stable-1.34}; do takes v1.34 extended "kubernetesVersion: $version"; done
 cat >calico.yaml <<END
 apiVersion: apps/v1
 kind: DaemonSet

@@ -69,6 +69,7 @@ struct sim_node {
 	int quiet;           /* scripts that the next kubeadm needs; all but the last find it waiting */
 	int busy;            /* tries that the next job needs; all but the last find an earlier one running */
 	const char *facts;   /* more lines of facts.sh; may be NULL */
+	const char *survey;     /* for --install, instead of the usual one */
 	const char *api_options; /* more of its API server: '"--v=2", '; may be NULL */
 	bool job_dies;       /* with its connection */
 };
@@ -917,7 +918,7 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 	sim_facts(n, &facts);
 	remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
 	buf_release(&facts);
-	remote_fake_answer(n->fake, "put manager", 0, "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
+	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
 			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
 			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
 	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
