@@ -476,3 +476,8 @@ const struct releases_option *releases_gone(const struct release *r, const char 
 	}
 	return NULL;
 }
+
+bool releases_predates_rules(const char *version)
+{
+	return releases_minor(version) < 34;
+}

@@ -67,6 +67,8 @@ bool releases_allows_kubelet(const char *version, const char *kubelet);
 const char *releases_without_label(const char *text);
 /* Returns 34 for v1.34.3. What is not a version counts as the newest release. */
 int releases_minor(const char *version);
+/* Returns true if its kubeadm may take what kubeadm_validate() refuses. version may be NULL. */
+bool releases_predates_rules(const char *version);
 /* Returns the newest minor release that both hactl and a network plugin support. name may be NULL.
  * version is the plugin's, or NULL for the one that hactl installs. */
 int releases_newest_for_plugin(const char *name, const char *version);

@@ -5,7 +5,6 @@
 #include "kubeadm/kubeadm.h"
 
 #define KUBEADM_FINDINGS_MAX 100 /* of errors, and of warnings */
-#define KUBEADM_RULES_MINOR 34 /* an older kubeadm may take what these rules refuse */
 
 enum kubeadm_weight {
 	KUBEADM_ADVICE,  /* `kubeadm config validate` takes it, or a newer one may */

@@ -86,10 +86,12 @@ static void judge_containerd(const struct run *r, struct verdict *v)
 	int line = toml_find_fault(buf_str(&text));
 
 	if (line)
-		verdict_add(v, v->is_bare,
-			    "%s:%d:1: this line of containerd.config is not TOML; use [TABLE] or "
-			    "KEY = VALUE, with text in quotes",
-			    path, line);
+		verdict_add(
+			v, v->is_bare, "%s:%d:1: this line of containerd.config is not TOML; %s",
+			path, line,
+			strstr(text.data, "\xc2\xa0") ?
+				"replace the file's no-break spaces (U+00A0) with spaces" :
+				"use one [TABLE] or KEY = VALUE in a line, with text in quotes");
 }
 
 /* Only 'hactl download' needs these. */

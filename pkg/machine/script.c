@@ -12,6 +12,19 @@
 #define PROXY_MAX 2000
 #define WARNING "hactl: "
 
+/* Also drops a byte order mark, and the spaces around the line. */
+static void keep_first_line(struct buf *text)
+{
+	const char *start = buf_str(text) + (strncmp(buf_str(text), "\xef\xbb\xbf", 3) ? 0 : 3);
+
+	start += strspn(start, " \t");
+	text->len = strcspn(start, "\r\n");
+	while (text->len && strchr(" \t", start[text->len - 1]))
+		text->len--;
+	memmove(text->data, start, text->len);
+	text->data[text->len] = '\0';
+}
+
 int machine_read_proxy(const struct inventory *inv, struct buf *url, struct err *err)
 {
 	buf_reserve(url, PROXY_MAX + 1);
@@ -20,7 +33,7 @@ int machine_read_proxy(const struct inventory *inv, struct buf *url, struct err 
 		return 0;
 	if (file_read(inv->proxy.url_file, PROXY_MAX, url, err) < 0)
 		return err->kind = ERR_CONFIG, err_wrap(err, "proxy.urlFile");
-	url->data[url->len = strcspn(buf_str(url), "\r\n")] = '\0';
+	keep_first_line(url);
 	if (*url->data == 'h' && inventory_is_url(url->data) && !strpbrk(url->data, " \t\"'\\$"))
 		return 0;
 	return err_set(err, ERR_CONFIG,

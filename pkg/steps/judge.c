@@ -33,7 +33,7 @@ static void judge_values(const struct run *r, struct verdict *v)
 	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true };
 	auto_wipe struct buf text = BUF_INIT;
 
-	if (v->creates && releases_minor(version) < KUBEADM_RULES_MINOR)
+	if (v->creates && releases_predates_rules(version))
 		return;
 	if (verdict_read(v, true, "kubeadm.config", path, KUBEADM_FILE_MAX, &text))
 		kubeadm_validate(path, buf_str(&text), text.len, &report);
@@ -69,6 +69,18 @@ static void judge_change(const struct run *r, struct verdict *v)
 	}
 }
 
+/* Names the rest of what 'config validate' refuses, such as another cluster's clusterDNS. */
+static void warn_as_if_new(const struct run *r, struct verdict *v)
+{
+	auto_err struct err why = ERR_INIT;
+
+	if (run_check_site(r, false, &why) == 0)
+		return;
+	for (char *rest = why.msg, *line; (line = strsep(&rest, "\n"));)
+		if (*line && *line != ' ') /* quoted lines are indented */
+			verdict_add(v, false, "%s", line);
+}
+
 static void judge_kubeadm(const struct run *r, struct verdict *v)
 {
 	const char *files = r->inv->kubeadm.files, *log = kubeadm_lost_audit_log(r->documents);
@@ -81,6 +93,8 @@ static void judge_kubeadm(const struct run *r, struct verdict *v)
 		verdict_take(v, v->creates, &why);
 	if (r->now->api)
 		judge_change(r, v);
+	if (r->now->api && r->opt.reconfigures && !v->errors.n)
+		warn_as_if_new(r, v);
 	if (needs_stand_in)
 		judge_values(r, v);
 	if (log)

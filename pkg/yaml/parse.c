@@ -33,6 +33,12 @@ static struct yaml_node *new_node(struct parse *p, enum yaml_type type, const ya
 	return n;
 }
 
+/* A long text counts as several values, because each of its aliases may become a copy. */
+static uint64_t weigh(const struct yaml_node *n)
+{
+	return (uint64_t)n->weight + n->len / 64 + (n->key ? n->key->len / 64 : 0);
+}
+
 static void append(struct yaml_node *parent, struct yaml_node *n)
 {
 	if (parent->last)
@@ -181,7 +187,7 @@ static int on_alias(struct parse *p, const yaml_event_t *event)
 		if (up == to)
 			return yaml_error(p->s, n, p->err, "alias '*%s' is inside its own anchor",
 					  name);
-	p->expanded += to->weight;
+	p->expanded += weigh(to);
 	if (p->expanded > EXPANDED_MAX)
 		return yaml_error(p->s, n, p->err, "aliases expand to more than %u values",
 				  EXPANDED_MAX);
@@ -233,7 +239,7 @@ static int on_close(struct parse *p, const yaml_event_t *event)
 	uint64_t weight = 1;
 
 	for (const struct yaml_node *c = n->child; c; c = c->next) {
-		weight += c->weight;
+		weight += weigh(c);
 		if (c->height >= n->height)
 			n->height = (uint16_t)(c->height + 1);
 	}

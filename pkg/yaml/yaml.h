@@ -28,7 +28,7 @@ struct yaml_node {
 	bool explicit_key : 1;   /* a key written as "? key"; such maps cannot be edited */
 	bool merge : 1;          /* the value of a << key, whose entries also belong to the map */
 	uint16_t height;         /* levels below it, following aliases */
-	uint32_t weight;         /* number of nodes, itself included, following aliases */
+	uint32_t weight;         /* nodes with itself, following aliases; see weigh() */
 	int line, column;        /* of start, from 1; column in characters */
 	uint32_t start, end;     /* its bytes, with quotes, brackets, anchor and tag; a block
 				  * collection ends with its last leaf */

@@ -45,6 +45,7 @@ all_refuse 'networkPlugin.sha256' 'networkPlugin: {name: calico, version: 3.31.0
 refuses p.yaml "networkPlugin: {manifest: p.yaml, sha256: '$(printf %064d 0)'}"
 refuses 'container kube-flannel' 'networkPlugin: {name: flannel, manifest: p.yaml}'
 printf 'a: 1\na: 2\n' >v.yaml && warns 'appears twice' "$cilium"
+printf 'a: &a x%0100000d\nb: [%s]\n' 0 "$(seq 1000 | sed 's/.*/*a,/' | tr -d '\n')" >v.yaml && refuses 'aliases expand' "$cilium"
 warns "no packages for 'windows-11'" 'download: {system: windows-11}'
 
 cat >c.toml <<'END'
@@ -71,7 +72,7 @@ refuses empty "mirrors: {kubernetes: {url: 'https://m', loginFile: empty}}"
 refuses 'not a URL' 'proxy: {urlFile: junk}'
 refuses port "proxy: {url: 'http://p:99999'}"
 echo 'http://me:hunter2@p:99999' >proxy && refuses port 'proxy: {urlFile: proxy}'
-echo 'http://me:hunter2@[::1]:3128/' >proxy && takes 'proxy: {urlFile: proxy}'
+printf '\357\273\277http://me:hunter2@[::1]:3128/ \r\n' >proxy && takes 'proxy: {urlFile: proxy}'
 
 # ---- kube-proxy
 for way in 'Init skipPhases: [addon/kube-proxy]' 'Init skipPhases: [addon]' 'Cluster proxy: {disabled: true}'; do
