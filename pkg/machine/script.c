@@ -4,7 +4,6 @@
 
 #include "base/file.h"
 #include "machine/parts.h"
-#include "preflight/preflight.h"
 #include "run/direct.h"
 #include "run/job.h"
 #include "tmpl/tmpl.h"
@@ -56,7 +55,7 @@ static int compose(const struct node *n, const struct machine_script *s, struct 
 	static const char *const managers[] = { "pm.sh", "pm-apt.sh", "pm-dnf.sh", "pm-zypper.sh" };
 	const char *imagined = n->machine ? n->machine->imagined : NULL;
 	const struct run *r = n->run;
-	auto_free char *cluster = imagined ? strs_copy("") : preflight_no_proxy(r),
+	auto_free char *cluster = imagined ? strs_copy("") : run_no_proxy(r),
 		       *more = strs_join(&r->inv->proxy.except, ","),
 		       *direct = buf_text("localhost,127.0.0.1,%s%s%s", cluster, *more ? "," : "",
 					  more);

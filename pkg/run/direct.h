@@ -9,6 +9,4 @@ char *run_no_proxy(const struct run *r);
 /* Passes them to all later scripts on the nodes. Not while nodes run in parallel. */
 void run_update_direct(struct run *r);
 
-#define preflight_no_proxy run_no_proxy
-
 #endif

@@ -27,9 +27,10 @@ struct run_watched run_watch(struct run_watched now)
 
 void run_vsaw(const char *fmt, va_list ap)
 {
-	vsnprintf(seen.text, sizeof(seen.text), fmt, ap);
-	seen.text[strcspn(seen.text, "\n")] = '\0';
-	mask_secrets(seen.text);
+	auto_free char *whole = buf_vtext(fmt, ap);
+
+	mask_secrets(whole); /* half a secret would not be recognized */
+	snprintf(seen.text, sizeof(seen.text), "%.*s", (int)strcspn(whole, "\n"), whole);
 }
 
 void run_saw(const char *fmt, ...)

@@ -58,6 +58,8 @@ static int connect_node(struct status_node *n, int64_t deadline_ms, struct err *
 
 	n->node->remote = run->opt.connect(run->opt.ctx, &capped, n->node->address,
 					   &n->node->contact, err);
+	if (n->node->remote)
+		n->node->remote->direct = &run->engine.direct;
 	n->slow_login = !n->node->remote && n->node->contact == REMOTE_ANSWERS &&
 			clock_ms() >= late_ms;
 	return n->node->remote ? 0 : -1;

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "apply.h"
+#include "status/status.h"
 #include "cluster/crash.h"
 #include "heard.h"
 #include "round/round.h"
@@ -112,6 +113,39 @@ static void each_script_reaches_the_cluster_without_a_proxy(void **state)
 	assert_int_equal(run_recipe_on(&sim, use_proxy, &told, &err), 0);
 }
 
+static int check_status(struct run *r, struct err *err)
+{
+	auto_status struct status st = { 0 };
+
+	status_init(&st, r);
+	status_look(&st);
+	if (!r->nodes[1].remote || !r->nodes[1].remote->direct)
+		return err_set(err, ERR_FAILED, "the session would use a proxy");
+	return 0;
+}
+
+static void so_does_a_session_of_status(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	assert_int_equal(run_recipe_on(&sim, check_status, &told, &err), 0);
+}
+
+static void a_password_is_masked_where_the_text_is_cut(void **state)
+{
+	(void)state;
+	for (int before = 500; before < 700; before++) {
+		auto_err struct err err = ERR_INIT;
+
+		err_set(&err, ERR_FAILED, "timed out");
+		run_saw("%*s http://ann:s3cretpw@proxy", before, "");
+		run_add_seen(&err);
+		assert_null(strstr(err.msg, "s3c"));
+	}
+}
+
 static int remove_m3(struct run *r, struct err *err)
 {
 	r->nodes[0].target = r->nodes[1].target = false;
@@ -138,6 +172,8 @@ int main(void)
 		cmocka_unit_test(a_crash_has_the_line_of_its_log),
 		cmocka_unit_test(three_nodes_with_one_fault_are_one_problem),
 		cmocka_unit_test(each_script_reaches_the_cluster_without_a_proxy),
+		cmocka_unit_test(so_does_a_session_of_status),
+		cmocka_unit_test(a_password_is_masked_where_the_text_is_cut),
 		cmocka_unit_test(a_finalizer_is_named),
 	};
 
