@@ -81,7 +81,9 @@ bool inv_is_url_rule(const struct inv_rule *rule)
 }
 
 #define LOGIN_KEY(field, place, server) \
-	{ .name = (field), .type = INV_PATH, .offset = (place), .rule = &inv_path_rule, .example = "~/.config/hactl/login", .otherwise = "none", .help = "A file with one line USER:PASSWORD, for " server "." }
+	{ .name = (field), .type = INV_PATH, .offset = (place), \
+	  .rule = &inv_path_rule, .example = "~/.config/hactl/login", .otherwise = "none", \
+	  .help = "A file with one line USER:PASSWORD, for " server "." }
 
 static const char *const plugins[] = { "flannel", "calico", "cilium", "none", NULL };
 

@@ -479,5 +479,5 @@ const struct releases_option *releases_gone(const struct release *r, const char 
 
 bool releases_predates_rules(const char *version)
 {
-	return releases_minor(version) < 34;
+	return releases_minor(releases_without_label(version)) < 34;
 }

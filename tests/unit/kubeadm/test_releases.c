@@ -194,9 +194,18 @@ static void old_runtimes_are_known(void **state)
 	assert_true(releases_allows_runtime("v1.34.0", "cri-o://1.34.1"));
 }
 
+static void a_label_counts_as_its_release(void **state)
+{
+	(void)state;
+	assert_true(releases_predates_rules("stable-1.30"));
+	assert_false(releases_predates_rules("stable-1.34"));
+	assert_false(releases_predates_rules(NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_label_counts_as_its_release),
 		cmocka_unit_test(old_runtimes_are_known),
 		cmocka_unit_test(a_version_is_what_kubeadm_prints),
 		cmocka_unit_test(each_release_is_as_its_change_log_says),
