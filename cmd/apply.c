@@ -13,6 +13,7 @@
 struct apply_opts {
 	struct session_opts run;
 	bool reconfigure, discard_edits, allow_outage;
+	char **names;
 };
 
 static const struct cli_opt opts[] = {
@@ -22,6 +23,7 @@ static const struct cli_opt opts[] = {
 		 "with --reconfigure: replace what was edited by hand on the nodes"),
 	OPT_FLAG(struct apply_opts, allow_outage, 0, "allow-outage",
 		 "with --reconfigure: also restart a cluster with one or two control-plane nodes"),
+	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPTS_CHANGE,
 	OPT_END,
 };
@@ -47,6 +49,15 @@ static void warn_of_requests(const struct run *r)
 			run_warn(p->node, "%s; %s", p->text, p->fix);
 }
 
+/* A node that was skipped does not recover by itself. */
+static bool may_recover(const struct run *r)
+{
+	for (size_t i = 0; i < r->now->nproblems; i++)
+		if (!r->now->problems[i].risk && !r->now->problems[i].node->skipped)
+			return true;
+	return false;
+}
+
 /* Waits longer if this run changed something. */
 static int look_health(struct node *all, struct err *err)
 {
@@ -60,7 +71,7 @@ static int look_health(struct node *all, struct err *err)
 	status_init(&st, r);
 	st.without_network = true;
 	st.nodes_ms = PATIENCE_MS;
-	for (status_look(&st); problem_count(r) && run_pause(r, &poll); status_look(&st))
+	for (status_look(&st); may_recover(r) && run_pause(r, &poll); status_look(&st))
 		show_wait(r, r->now->problems);
 	if (run_stopped(r))
 		return err_set(err, ERR_INTERRUPTED,
@@ -104,26 +115,42 @@ static int apply(struct run *r, struct err *err)
 	return check_health(r, err);
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int check_names(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct apply_opts *o = data;
+
+	for (char **name = o->names; o->reconfigure && *name; name++) {
+		const struct inv_node *n = inventory_node(inv, *name);
+
+		if (n ? n->control_plane : !strcmp(*name, "control-plane"))
+			return err_set(err, ERR_USAGE,
+				       "apply: --reconfigure changes the control plane as a whole; "
+				       "name no nodes, or only workers");
+	}
+	return 0;
+}
+
+static int run(const void *data, char **operands, struct err *err)
+{
+	struct apply_opts named = *(const struct apply_opts *)data, *o = &named;
 	const struct session s = {
 		.command = "apply",
-		.data = (void *)o,
+		.data = o,
+		.accept = check_names,
 		.names = operands,
 		.part = session_ask_control_plane,
 		.recipe = apply,
 		.changes = true,
-		.completes = true,
+		.completes = !(o->reconfigure && *operands),
 		.needs_kubeadm_file = true,
 	};
 
 	if (!o->reconfigure && (o->discard_edits || o->allow_outage))
 		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
 			       o->discard_edits ? "discard-edits" : "allow-outage");
-	if (o->reconfigure && *operands)
-		return err_set(err, ERR_USAGE,
-			       "apply: --reconfigure changes the whole cluster; name no nodes");
+	if (!o->reconfigure && o->run.skip_proof.n)
+		return err_set(err, ERR_USAGE, "apply: --skip-proof needs --reconfigure");
+	o->names = operands;
 	return session(&o->run, &s, err);
 }
 
@@ -144,9 +171,11 @@ const struct cli_cmd cmd_apply = {
 		       "It restarts nothing that runs. Exit status 6 means that the cluster lacks "
 		       "settings of the files. --reconfigure rolls them out: options, volumes and "
 		       "variables of the control plane, kubeadm.files, names in certificates, "
-		       "settings of the kubelets and kube-proxy, and another endpoint or VIP. If a "
-		       "node does not come back, hactl restores the earlier settings, names the "
-		       "cause, and ends with status 7. 'hactl diff' lists the differences.\n\n"
+		       "settings of the kubelets and kube-proxy, and another endpoint or VIP. "
+		       "After each node, hactl proves that all works that did before. Otherwise, "
+		       "it restores the earlier settings, names the "
+		       "cause, and ends with status 7. 'hactl diff' lists the differences. Name "
+		       "workers to try a setting of the kubelet only there.\n\n"
 		       "Once there is a cluster, a node that is off does not stop the others. Exit "
 		       "status 4 means that hactl has skipped such a node.\n\n"
 		       "At the end it checks the cluster's health. Exit status 7 means that the "

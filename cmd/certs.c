@@ -105,6 +105,7 @@ static const struct cli_opt renew_options[] = {
 	OPT_STR(struct renew_opts, within, 0, "within", "DAYS",
 		"renew certificates that expire within this time (default: 90d)"),
 	OPT_FLAG(struct renew_opts, all, 0, "all", "renew all certificates of the control plane"),
+	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,

@@ -181,6 +181,17 @@ static int renew_node(struct node *n, struct err *err)
 	return wait_served(n, err);
 }
 
+static int restore_certs(struct node *n, const struct err *why, struct err *err)
+{
+	const struct remote_cmd cmd = { .script = tmpl_text("certs-restore.sh"), .survives = true };
+
+	if (!n->replaced.n)
+		return err_set(err, why->kind, "%s", why->msg);
+	if (remote_check(n->remote, &cmd, NULL, err) < 0 || restart_managers(n, err) < 0)
+		return err_wrap(err, "%s; cannot restore the earlier certificates", why->msg);
+	return err_set(err, why->kind, "%s; hactl has restored the earlier certificates", why->msg);
+}
+
 static bool is_expired(const struct node *n)
 {
 	return n->target && n->inv->control_plane &&
@@ -233,7 +244,10 @@ static bool is_worker(const struct node *n)
 
 int round_renew_certs(struct run *r, struct err *err)
 {
-	const struct round round = { .work = renew_node, .serves = run_target };
+	const struct round round = { .work = renew_node,
+				     .serves = run_target,
+				     .proves = &(struct proof_change){
+					     .take_back = restore_certs } };
 	int patience_ms = r->opt.patience_ms;
 	bool expired;
 

@@ -124,6 +124,24 @@ static int prepare(struct node *n, bool drains, struct err *err)
 	return steps_balance(n->run, err) < 0 ? -1 : round_yield(n, err);
 }
 
+/* Without its API server, the node has only its etcd member to lose. */
+static int repair(struct node *n, const struct round *round, struct err *err)
+{
+	auto_strs struct strs sick = STRS_INIT;
+
+	if (!n->run->opt.allows_outage && cluster_count_serving(n->run, n, &sick) &&
+	    round_can_spare(n, err) < 0)
+		return -1;
+	return round->work(n, err);
+}
+
+static bool is_down(struct node *n)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	return n->inv->control_plane && cluster_check_api(n, &ignored) < 0;
+}
+
 static int look_check(struct node *n, struct err *err)
 {
 	/* that of a node's shell does not have all */
@@ -166,7 +184,7 @@ static int count_work(struct node *n, const struct round *round, struct err *err
 }
 
 /* Returns 1 if the node needed anything. */
-static int work_on(struct node *n, const struct round *round, struct err *err)
+static int work_on(struct node *n, const struct round *round, struct proof *proof, struct err *err)
 {
 	static const struct step healthy = {
 		.name = "healthy",
@@ -180,16 +198,20 @@ static int work_on(struct node *n, const struct round *round, struct err *err)
 
 	if (rc <= 0)
 		return rc;
+	if (proof)
+		proof_baseline(proof, n);
 	if (serves && !drains)
 		return round->work(n, err) < 0 ? -1 : 1;
+	if (round->repairs && is_down(n))
+		return repair(n, round, err) < 0 ? -1 : 1;
 	rc = serves ? round_drain(n, err) : prepare(n, drains, err);
 	if (rc == 0)
 		rc = round->work(n, err);
-	if (rc == 0 && round->overlaps && work_on(n, round->next, err) < 0)
+	if (rc == 0 && round->overlaps && work_on(n, round->next, proof, err) < 0)
 		rc = -1;
 	if (rc == 0 && n->inv->control_plane)
 		rc = run_step(n, &healthy, err);
-	if (rc == 0 && *n->started && cluster_lists(n)) /* its kubelet */
+	if (rc == 0 && !round->repairs && *n->started && cluster_lists(n)) /* its kubelet */
 		rc = steps_wait_ready(n, err);
 	if (rc == 0)
 		return give_back(n, drains, err) < 0 ? -1 : 1;
@@ -209,18 +231,33 @@ int round_run_check(struct node *n, struct err *err)
 	return n->run->opt.check ? run_step(n, &check, err) : 0;
 }
 
-/* Counts *left down to -1, unless it is 0. Returns 1 if a node needs work after that. */
-static int go_round(struct run *r, const struct round *round, int *left, struct err *err)
+/* What all rounds of one round_each() share. */
+struct trip {
+	int *left;
+	struct proof *proof; /* NULL if there is none */
+	const struct proof_change *change;
+};
+
+static int accept_node(struct node *n, const struct trip *t, struct err *err)
 {
+	if (t->proof && proof_node(t->proof, n, t->change, err) < 0)
+		return -1;
+	return round_run_check(n, err);
+}
+
+/* Counts *left down to -1, unless it is 0. Returns 1 if a node needs work after that. */
+static int go_round(struct run *r, const struct round *round, const struct trip *t, struct err *err)
+{
+	int *left = t->left;
 	size_t n = 0;
 	struct place *list = order(r, &n);
 	int rc = 0;
 
 	for (size_t i = 0; i < n && !rc; i++) {
 		int todo = *left < 0 ? run_rehearse(list[i].node, round->work, err) :
-				       work_on(list[i].node, round, err);
+				       work_on(list[i].node, round, t->proof, err);
 
-		rc = todo <= 0 ? todo : *left < 0 ? 1 : round_run_check(list[i].node, err);
+		rc = todo <= 0 ? todo : *left < 0 ? 1 : accept_node(list[i].node, t, err);
 		if (todo > 0 && *left > 0 && !--*left)
 			*left = -1;
 	}
@@ -248,12 +285,14 @@ static void tell_order(struct run *r)
 
 static int go_rounds(struct run *r, const struct round *round, int *left, struct err *err)
 {
+	auto_proof struct proof *proof = round->proves ? proof_new(r) : NULL;
+	const struct trip t = { left, proof, round->proves };
 	int rc = 0;
 
 	for (; round && rc == 0; round = round->next)
 		rc = round->begin && run_live(r, round->begin, err) < 0 ?
 			     -1 :
-			     go_round(r, round, left, err);
+			     go_round(r, round, &t, err);
 	return rc;
 }
 

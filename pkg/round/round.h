@@ -5,6 +5,7 @@
 #define ROUND_ROUND_H
 
 #include "cluster/cluster.h"
+#include "proof/proof.h"
 
 struct round {
 	int (*begin)(struct run *r, struct err *err); /* checks the targets before the first one; or
@@ -14,6 +15,9 @@ struct round {
 			     after; or NULL */
 	run_pick *serves; /* nodes whose control plane keeps running, so that they hand nothing
 			     over; or NULL */
+	/* Each node that has changed must pass the proof, also in the next rounds; or NULL. */
+	const struct proof_change *proves;
+	bool repairs; /* a node whose API server is down does not wait for others that are, too */
 	const struct round *next; /* follows once this one is complete; or NULL */
 	bool overlaps; /* next also works on each node of this one, while its control plane starts
 			*/

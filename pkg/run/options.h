@@ -37,6 +37,7 @@ struct run_options {
 	bool file_is_optional; /* no node joins, so the cluster's settings are enough */
 	bool install;          /* install missing packages */
 	bool reconnects;       /* reconnect after a lost session, and repeat its step */
+	const struct strs *skipped_proofs; /* names of questions, see proof/proof.h; may be NULL */
 	struct run_drain drain;
 	struct run_upgrade upgrade;
 	int renew_days;      /* renew certificates that expire within this time */

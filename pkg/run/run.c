@@ -279,6 +279,25 @@ int run_step(struct node *n, const struct step *s, struct err *err)
 	return keep_first(err, &why);
 }
 
+int run_step_with(struct node *n, const struct step *s, void *ctx, struct err *err)
+{
+	void *outer = n->ctx;
+	int rc;
+
+	n->ctx = ctx;
+	rc = run_step(n, s, err);
+	n->ctx = outer;
+	return rc;
+}
+
+int run_list(struct run *r, run_recipe *const *list, struct err *err)
+{
+	for (; *list; list++)
+		if ((*list)(r, err) < 0)
+			return -1;
+	return 0;
+}
+
 int run_live(struct run *r, run_recipe *part, struct err *err)
 {
 	return r->dry_run ? 0 : part(r, err);

@@ -32,6 +32,9 @@ struct step {
  * front. Leaves an err that is already set alone: the first failure is the one to report. */
 int run_step(struct node *n, const struct step *s, struct err *err);
 
+/* The same for a step whose functions need more than the node. They find it in n->ctx. */
+int run_step_with(struct node *n, const struct step *s, void *ctx, struct err *err);
+
 /* Defines a function that runs one step: STEP(copy, .name = "copy", ...). */
 #define STEP(function, ...) \
 	static int function(struct node *n, struct err *err) \
@@ -42,6 +45,8 @@ int run_step(struct node *n, const struct step *s, struct err *err);
 	}
 
 typedef int run_recipe(struct run *r, struct err *err);
+/* Runs recipes in their order, up to a NULL or the first failure. */
+int run_list(struct run *r, run_recipe *const *list, struct err *err) MUST_CHECK;
 /* Runs a part of a recipe that is live, as a step can be: a dry run skips it. */
 int run_live(struct run *r, run_recipe *part, struct err *err) MUST_CHECK;
 

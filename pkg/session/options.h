@@ -10,6 +10,7 @@ struct session_opts {
 	int output; /* enum session_output */
 	bool accept_new_host_keys, force, install, dry_run, wait, verbose;
 	struct strs yes; /* nodes that may be reset; an entry can be a comma-separated list */
+	struct strs skip_proof;
 	int parallel;
 	int timeout_s; /* for the whole run; 0 for no limit */
 };
@@ -37,6 +38,10 @@ extern const struct cli_opt session_status_opts[]; /* the same, with -o promethe
 	OPT_STR(struct session_opts, from, 0, "from", "DIR", \
 		"like --install, but with the packages and images that 'hactl download' has put" \
 		" into DIR")
+#define SESSION_OPT_SKIP_PROOF \
+	OPT_STRS(struct session_opts, skip_proof, 0, "skip-proof", "QUESTION", \
+		"accept that this question of the proof fails after the change")
+
 #define SESSION_OPT_DRY_RUN \
 	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
 		"show what would change; exit status 6 if anything would")

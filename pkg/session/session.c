@@ -12,6 +12,7 @@
 #include "connect/connect.h"
 #include "hosted/hosted.h"
 #include "kit/kit.h"
+#include "proof/proof.h"
 #include "run/limits.h"
 #include "run/lock.h"
 #include "session/log.h"
@@ -184,6 +185,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.install = o->install || o->from,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,
+		.skipped_proofs = &o->skip_proof,
 		.reconnects = s->changes,
 		.connect = connect_node,
 		.hostname = connect_hostname,
@@ -197,6 +199,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 
 	if ((o->from && !kit) || check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
 	    (s->accept && s->accept(s->data, inv, err) < 0))
+		return -1;
+	if (proof_check_names(&o->skip_proof, err) < 0)
 		return -1;
 	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
 	rc = prepare(out, inv, &opt, run, err);

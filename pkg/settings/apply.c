@@ -12,7 +12,7 @@ static bool is_member_plane(const struct node *n)
 static bool has_newcomers(const struct run *r)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n->remote && !settings_is_known(n))
+		if (n->inv->control_plane && n->remote && !settings_is_known(n))
 			return true;
 	return false;
 }
@@ -43,7 +43,11 @@ static int change_node(struct node *n, struct err *err)
 {
 	if (!settings_is_known(n) && !settings_of(n)->is_outdated)
 		return 0;
-	return settings_change(n, err) < 0 ? -1 : settings_store(n, err);
+	if (settings_change(n, err) < 0)
+		return -1;
+	if (n->skipped || settings_is_trial(n->run))
+		return 0;
+	return settings_store(n, err);
 }
 
 static bool keeps_serving(const struct node *n)
@@ -61,14 +65,16 @@ static bool served_before(const struct node *n)
 
 static void take_back(struct run *r)
 {
-	static const struct round round = { .work = settings_undo, .serves = served_before };
+	static const struct round round = { .work = settings_undo,
+					    .serves = served_before,
+					    .repairs = true };
 	auto_err struct err why = ERR_INIT;
 	bool was_pending = r->settings->was_pending;
 
 	if (settings_restore_maps(r, &why) < 0 || settings_undo_hosted(r, &why) < 0 ||
 	    round_each(r, &round, &why) < 0 || (!was_pending && settings_unmark(r, &why) < 0))
 		run_warn(&r->all, "cannot restore all of the cluster: %s", why.msg);
-	else if (was_pending)
+	else if (r->settings->before)
 		run_warn(&r->all,
 			 "took back the changes of this run, but not those of an interrupted "
 			 "one; put the earlier settings into the files, and run it again");
@@ -95,27 +101,56 @@ STEP(await_leaders, .name = "leaders",
      .doing = "waiting for the controller manager and the scheduler", .check = look_leaders,
      .live = true);
 
+static int change_nodes(struct run *r, struct err *err)
+{
+	static const struct round round = { .work = change_node,
+					    .serves = keeps_serving,
+					    .repairs = true };
+
+	return round_each(r, &round, err);
+}
+
+static int prove_cluster(struct run *r, struct err *err)
+{
+	if (await_leaders(&r->all, err) < 0)
+		return -1;
+	if (proof_cluster(r->settings->proof, err) == 0)
+		return 0;
+	r->settings->has_broken |= err->kind == ERR_UNHEALTHY;
+	return -1;
+}
+
+static int store(struct run *r, struct err *err)
+{
+	return settings_store(&r->all, err);
+}
+
 static int roll_out(struct run *r, struct err *err)
 {
-	static const struct round round = { .work = change_node, .serves = keeps_serving };
+	static run_recipe *const all[] = {
+		settings_change_hosted, change_nodes,    prove_cluster, store,
+		settings_change_proxy,  settings_unmark, NULL
+	};
+	static run_recipe *const trial[] = { change_nodes, NULL };
 
 	r->settings->pass = SETTINGS_REST;
-	if (settings_change_hosted(r, err) == 0 && round_each(r, &round, err) == 0 &&
-	    await_leaders(&r->all, err) == 0 && settings_store(&r->all, err) == 0 &&
-	    settings_change_proxy(r, err) == 0)
-		return settings_unmark(r, err);
+	if (run_list(r, settings_is_trial(r) ? trial : all, err) == 0)
+		return 0;
 	if (r->settings->has_broken && !run_stopped(r))
 		take_back(r);
 	return -1;
 }
 
-static void warn_of_rest(struct run *r)
+static int warn_of_rest(struct run *r, struct err *err)
 {
+	(void)err;
+	for (size_t i = 0; i < r->n; i++)
+		r->unapplied += r->nodes[i].skipped;
 	for (size_t i = 0; i < r->settings->plugins.n; i++)
 		run_warn(&r->all, "%s still has the earlier endpoint; change it to %s",
 			 r->settings->plugins.v[i], r->inv->endpoint);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		for (size_t i = 0; i < settings_of(n)->edits.n; i++) {
+		for (size_t i = 0; n->target && i < settings_of(n)->edits.n; i++) {
 			auto_free char *text = settings_describe(n, settings_of(n)->edits.v[i]);
 
 			if (settings_discards(n, settings_of(n)->edits.v[i]))
@@ -126,28 +161,72 @@ static void warn_of_rest(struct run *r)
 				 text);
 			r->unapplied++;
 		}
+	return 0;
 }
 
+/* A repair demands only that it makes nothing worse. */
+static int excuse_broken(struct run *r, struct err *err)
+{
+	bool any_ready = false; /* otherwise, a node without a plugin waits for this run's */
+
+	(void)err;
+	for (size_t i = 0; i < r->now->members.n; i++)
+		any_ready |= r->now->members.v[i].ready;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const struct kube_node *k = cluster_member(r, n->name);
+
+		n->is_excused = n->skipped || (k && !k->ready && (*n->facts.cni || any_ready));
+	}
+	return 0;
+}
+
+/* An interrupted round may have left a node without keepalived. */
+static int reclaim_vip(struct run *r, struct err *err)
+{
+	return r->settings->pending.n ? run_each(r, is_member_plane, 0, round_claim, err) : 0;
+}
+
+static int move_endpoint(struct run *r, struct err *err)
+{
+	return settings_moves_endpoint(r) ? settings_move_endpoint(r, err) : 0;
+}
+
+static int plan_again(struct run *r, struct err *err)
+{
+	return run_live(r, plan, err);
+}
+
+static int end_trial(struct run *r, struct err *err)
+{
+	(void)err;
+	if (r->changed)
+		run_note(&r->all,
+			 "the other nodes and the ConfigMaps have not changed; " STEPS_RECONFIGURE
+			 " to give all nodes what the files have then");
+	return 0;
+}
+
+/* Settings come first, because they may be what the rest needs. */
+static run_recipe *const in_place[] = { excuse_broken, steps_endpoint, reclaim_vip,    roll_out,
+					warn_of_rest,  steps_nodes,    steps_settings, NULL };
 /* Nodes join before any API server restarts: one control-plane node cannot be spared, but three
- * can. An interrupted round may have left a node without keepalived. */
+ * can. */
+static run_recipe *const growing[] = { excuse_broken,  add_names,     steps_endpoint,
+				       reclaim_vip,    move_endpoint, steps_nodes,
+				       plan_again,     roll_out,      warn_of_rest,
+				       steps_settings, NULL };
+static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
+static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
+
 static int reconfigure(struct run *r, struct err *err)
 {
-	bool moves, grows;
-
 	if (plan(r, err) < 0)
 		return -1;
-	moves = settings_moves_endpoint(r) || r->now->vip_is_new;
-	grows = has_newcomers(r);
-	if (((moves || grows) && add_names(r, err) < 0) || steps_endpoint(r, err) < 0 ||
-	    (r->settings->pending.n && run_each(r, is_member_plane, 0, round_claim, err) < 0))
-		return -1;
-	if ((settings_moves_endpoint(r) && settings_move_endpoint(r, err) < 0) ||
-	    steps_nodes(r, err) < 0)
-		return -1;
-	if (((moves || grows) && run_live(r, plan, err) < 0) || roll_out(r, err) < 0)
-		return -1;
-	warn_of_rest(r);
-	return 0;
+	if (settings_is_trial(r))
+		return run_list(r, some_workers, err);
+	if (settings_moves_endpoint(r) || r->now->vip_is_new || has_newcomers(r))
+		return run_list(r, growing, err);
+	return run_list(r, in_place, err);
 }
 
 int settings_apply(struct run *r, struct err *err)
@@ -156,12 +235,12 @@ int settings_apply(struct run *r, struct err *err)
 
 	r->opt.reconfigures = true;
 	r->continues_with = "apply --reconfigure";
-	if (steps_prepare(r, err) < 0)
+	if (steps_prepare_with(r, settings_revive, err) < 0)
 		return -1;
 	if (r->now->api && (r->hosts || !r->now->seed->facts.interrupted))
 		rc = reconfigure(r, err);
 	else
-		rc = steps_endpoint(r, err) < 0 ? -1 : steps_nodes(r, err);
+		rc = run_list(r, creating, err);
 	settings_free(r);
-	return rc < 0 || steps_settings(r, err) < 0 ? -1 : steps_check_absent(r, err);
+	return rc < 0 ? -1 : steps_check_absent(r, err);
 }

@@ -8,6 +8,7 @@
 #include "settings/parts.h"
 
 #define STAGED "/var/lib/hactl/settings/new/"
+#define BROKEN_MS 20000 /* for a kubelet that did not work before */
 #define PROOF_MS 90000 /* an API server of 1.20 looks for a new certificate once a minute */
 
 /* Exit statuses of templates/settings/settings-change.sh. */
@@ -155,7 +156,7 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 {
 	static const struct settings_work none;
 	const struct settings_work *work = w ? w : &none;
-	int limit_ms = n->run->kubeadm.patience_ms;
+	int limit_ms = settings_of(n)->was_broken ? BROKEN_MS : n->run->kubeadm.patience_ms;
 	auto_buf struct buf function = BUF_INIT;
 
 	settings_of(n)->is_outdated = true;
@@ -176,6 +177,7 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 		{ "kubeconfigs", kubeconfigs },
 		{ "server", server },
 		{ "limit", limit },
+		{ "keeps", n->run->settings->is_offline ? "yes" : "" },
 		{ NULL, NULL },
 	};
 	const struct node_job job = {
@@ -190,40 +192,14 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 	return node_run_job(n, &job, res, err);
 }
 
-/* ---- the proof ---- */
-
-static bool is_well(const struct kube_node *k)
-{
-	for (size_t i = 0; k && i < k->ntaints; i++)
-		if (plane_matches(k->taints[i].key, "node.kubernetes.io/*-pressure"))
-			return false;
-	return k && k->ready;
-}
-
-static int check_kubelet(struct node *n, struct err *err)
-{
-	const struct kube_node *k;
-	int rc;
-
-	pthread_mutex_lock(&n->run->lock);
-	n->run->now->members_ms = 0;
-	rc = cluster_read_members(n->run, err);
-	k = cluster_member(n->run, n->name);
-	if (rc == 0 && (!k || strcmp(k->heartbeat, n->started) < 0))
-		rc = err_set(err, ERR_UNHEALTHY, "the kubelet no longer reports to the API");
-	else if (rc == 0 && settings_of(n)->was_well && !is_well(k))
-		rc = err_set(err, ERR_UNHEALTHY, "the node does not take pods any more: %s",
-			     k->ready ? "its kubelet reports pressure" : k->not_ready_reason);
-	pthread_mutex_unlock(&n->run->lock);
-	return rc;
-}
+/* ---- the effect ---- */
 
 static int check_effect(struct node *n, const struct settings_work *w, struct err *err)
 {
 	int64_t served;
 
-	if (w->restarts_kubelet && check_kubelet(n, err) < 0)
-		return -1;
+	if (n->run->settings->is_offline)
+		return 0;
 	if (w->restarts[PLANE_API] && cluster_check_api(n, err) < 0)
 		return err_wrap(err, "kube-apiserver does not serve the administrator");
 	if (!strs_has(&w->certs, "apiserver"))
@@ -237,7 +213,7 @@ static int check_effect(struct node *n, const struct settings_work *w, struct er
 }
 
 /* The node has seen its processes answer. This is what the cluster sees of them. */
-static int prove(struct node *n, const struct settings_work *w, struct err *err)
+static int await_effect(struct node *n, const struct settings_work *w, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, PROOF_MS, 500);
 
@@ -251,6 +227,10 @@ static int prove(struct node *n, const struct settings_work *w, struct err *err)
 
 static int tell_failure(struct node *n, const char *cause, int status, struct err *err)
 {
+	if (settings_of(n)->was_broken) {
+		settings_skip(n, cause);
+		return 0;
+	}
 	n->run->settings->has_broken = true;
 	return err_set(err, ERR_UNHEALTHY, "%s; %s", cause,
 		       status == REFUSED  ? "the node was not changed" :
@@ -278,6 +258,10 @@ static int check_change(struct node *n, struct err *err)
 	const struct settings_node *own = settings_of(n);
 	auto_strs struct strs keys = STRS_INIT;
 
+	if (n->skipped)
+		return 1;
+	if (n->run->settings->is_offline && own->was_changed)
+		return 1; /* the usual round compares it again */
 	if (own->is_outdated && settings_look(n, err) < 0)
 		return -1;
 	settings_select(n, &keys);
@@ -289,6 +273,42 @@ static int check_change(struct node *n, struct err *err)
 	return !keys.n && !own->is_unfinished;
 }
 
+static bool is_ready(const struct node *n)
+{
+	const struct kube_node *k;
+	bool ready;
+
+	pthread_mutex_lock(&n->run->lock);
+	k = cluster_member(n->run, n->name);
+	ready = k && k->ready;
+	pthread_mutex_unlock(&n->run->lock);
+	return ready;
+}
+
+/* New names restart nothing, so all nodes get them at once. */
+static bool is_proven(const struct settings *s)
+{
+	return !s->is_offline && s->pass != SETTINGS_NEW_NAMES;
+}
+
+/* Sets *kubelet to its new settings, for the proof. */
+static void take_baseline(struct node *n, const struct settings_work *w, json_t **kubelet)
+{
+	struct settings *s = n->run->settings;
+
+	settings_of(n)->was_broken = !n->inv->control_plane && s->pass == SETTINGS_REST &&
+				     !is_ready(n);
+	proof_baseline(s->proof, n);
+	if (w->restarts[PLANE_MANAGER] || w->restarts[PLANE_SCHEDULER])
+		s->has_new_manager = true;
+	if (w->restarts[PLANE_MANAGER] && s->pass == SETTINGS_REST)
+		proof_baseline_controllers(s->proof);
+	*kubelet = *kubelet ? *kubelet : json_object();
+	for (size_t i = 0; i < w->keys.n; i++)
+		if (plane_doc_of(w->keys.v[i]) == PLANE_KUBELET)
+			plane_copy(*kubelet, settings_of(n)->new, w->keys.v[i]);
+}
+
 static int apply_change(struct node *n, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -297,10 +317,8 @@ static int apply_change(struct node *n, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	settings_find_work(n, &w);
-	if (w.restarts_kubelet) /* never while nodes run in parallel */
-		own->was_well = is_well(cluster_member(n->run, n->name));
-	if (w.restarts[PLANE_MANAGER] || w.restarts[PLANE_SCHEDULER])
-		n->run->settings->has_new_manager = true;
+	if (is_proven(n->run->settings))
+		take_baseline(n, &w, n->ctx);
 	if (settings_mark(n->run, err) < 0 ||
 	    (w.restarts_kubelet && node_note_start(n, "date -u +%Y-%m-%dT%H:%M:%SZ", err) < 0) ||
 	    run_job(n, &w, &res, err) < 0)
@@ -311,7 +329,7 @@ static int apply_change(struct node *n, struct err *err)
 	own->stopped_api = w.restarts[PLANE_API] || own->is_unfinished;
 	if (settings_look(n, err) < 0)
 		return -1;
-	if (prove(n, &w, &why) < 0)
+	if (await_effect(n, &w, &why) < 0)
 		return take_back(n, &why, err);
 	return 0;
 }
@@ -330,8 +348,14 @@ int settings_change(struct node *n, struct err *err)
 				    "changed the settings", check_change, apply_change, 0, false,
 				    false },
 	};
+	const struct settings *s = n->run->settings;
+	auto_json json_t *kubelet = NULL; /* until the node has changed */
 
-	return run_step(n, &steps[n->run->settings->pass], err);
+	if (run_step_with(n, &steps[s->pass], &kubelet, err) < 0)
+		return -1;
+	if (!kubelet || n->skipped)
+		return 0;
+	return proof_node(s->proof, n, &(struct proof_change){ kubelet, take_back }, err);
 }
 
 static int check_undo(struct node *n, struct err *err)

@@ -156,7 +156,7 @@ static int look(struct node *all, struct err *err)
 	struct run *r = all->run;
 
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (settings_is_known(n) && check_node(n, err) < 0)
+		if (n->target && settings_is_known(n) && check_node(n, err) < 0)
 			return -1;
 	if (settings_moves_endpoint(r) || r->now->vip_is_new)
 		check_reached(r, settings_moves_endpoint(r));
@@ -170,13 +170,29 @@ static bool has_work(const struct node *n)
 {
 	const struct settings_node *own = settings_of(n);
 
-	return own->lags.n || (own->edits.n && n->run->opt.discards_edits);
+	return n->target && (own->lags.n || (own->edits.n && n->run->opt.discards_edits));
+}
+
+/* A worker that would not come back is skipped, unless it must follow to another endpoint. */
+static bool stops_all(const struct problem *p)
+{
+	struct run *r = p->node->run;
+
+	if (!p->node->name || p->node->inv->control_plane || settings_moves_endpoint(r))
+		return true;
+	auto_free char *why = buf_text("%s%s%s", p->text, p->fix ? "; " : "", p->fix ? p->fix : "");
+
+	settings_skip(&r->nodes[p->node - r->nodes], why);
+	return false;
 }
 
 int settings_check(struct run *r, struct err *err)
 {
 	problem_forget(r); /* risks that preflight has let pass */
-	if (check_all(&r->all, err) < 0 || preflight_check_restarts(r, has_work, false, err) < 0)
+	if (preflight_check_restarts(r, has_work, false, err) < 0)
+		return -1;
+	problem_filter(r, stops_all);
+	if (check_all(&r->all, err) < 0)
 		return -1;
 	return problem_stop(r, err);
 }

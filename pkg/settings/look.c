@@ -271,7 +271,7 @@ void settings_forget(struct settings_node *n)
 	free(n->unrendered);
 	*n = (struct settings_node){ .was_changed = n->was_changed,
 				     .stopped_api = n->stopped_api,
-				     .was_well = n->was_well };
+				     .was_broken = n->was_broken };
 }
 
 /* Returns NULL if its kubeadm writes the manifests of the release that it runs. */

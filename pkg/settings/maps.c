@@ -4,12 +4,31 @@
 
 #include "settings/parts.h"
 
-/* text is NULL to remove the annotation. */
-static int annotate(struct run *r, const char *text, struct err *err)
+/* The caller frees it. */
+static char *describe_before(const struct settings *s)
 {
+	auto_json json_t *values = json_object(),
+			 *before = json_pack("{s:O, s:o}", "values", values, "proof",
+					     proof_save(s->proof));
+
+	for (size_t i = 0; i < s->keys.n; i++) {
+		json_t *value = json_object_get(s->read.has, s->keys.v[i]);
+
+		json_object_set(values, s->keys.v[i], value ? value : json_null());
+	}
+	json_object_update(values, json_object_get(s->before, "values"));
+	return MUST(json_dumps(before, JSON_COMPACT));
+}
+
+/* text is NULL to remove the annotations. is_done: only skipped nodes lag, so there is nothing to
+ * take back. */
+static int annotate(struct run *r, const char *text, bool is_done, struct err *err)
+{
+	auto_free char *before = text && !is_done ? describe_before(r->settings) : NULL;
+
 	return kube_patch(r->now->api, r->settings->read.paths[PLANE_CLUSTER],
-			  json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", SETTINGS_PENDING,
-				    text),
+			  json_pack("{s:{s:{s:s?, s:s?}}}", "metadata", "annotations",
+				    SETTINGS_PENDING, text, SETTINGS_BEFORE, before),
 			  err);
 }
 
@@ -25,7 +44,8 @@ static int mark(struct run *r, struct err *err)
 	struct settings *s = r->settings;
 	auto_free char *text = strs_join(&s->begun, "\n");
 
-	if (!s->is_marked && annotate(r, *text ? text : NULL, err) < 0)
+	if (!s->is_marked && !s->is_offline &&
+	    annotate(r, *text ? text : NULL, settings_is_trial(r), err) < 0)
 		return -1;
 	s->is_marked = true;
 	return 0;
@@ -36,12 +56,13 @@ void settings_list_begun(struct run *r)
 	struct settings *s = r->settings;
 
 	add_new(&s->begun, &s->pending);
-	for (size_t i = 0; i < s->keys.n; i++)
+	for (size_t i = 0; i < s->keys.n && !settings_is_trial(r); i++)
 		if (plane_agree(s->target, s->read.wanted, s->keys.v[i]) &&
 		    !settings_is_in_effect(r, s->keys.v[i]))
 			add_new(&s->begun, &(struct strs){ &s->keys.v[i], 1 });
 	for (size_t i = 0; i < r->n; i++)
-		add_new(&s->begun, &s->nodes[i].lags);
+		if (r->nodes[i].target)
+			add_new(&s->begun, &s->nodes[i].lags);
 	if (strs_has(&s->servers, "kube-proxy") && !strs_has(&s->begun, SETTINGS_PROXY_SERVER))
 		strs_add(&s->begun, SETTINGS_PROXY_SERVER);
 }
@@ -75,26 +96,44 @@ int settings_unmark_proxy(struct run *r, struct err *err)
 	return settings_mark(r, err);
 }
 
-/* A node that was not reached may still lag. */
+/* Lists the keys in which a node that was not reached, or was skipped, may still lag. */
+static void list_left(const struct run *r, struct strs *out)
+{
+	const struct strs *begun = &r->settings->begun;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		if (!n->listed || (settings_is_known(n) && !n->skipped))
+			continue;
+		for (size_t i = 0; i < begun->n; i++)
+			if (plane_doc_of(begun->v[i]) == PLANE_KUBELET ||
+			    (n->inv->control_plane && plane_doc_of(begun->v[i]) == PLANE_CLUSTER))
+				add_new(out, &(struct strs){ &begun->v[i], 1 });
+	}
+}
+
 static int check_unmark(struct node *all, struct err *err)
 {
-	const struct run *r = all->run;
+	const struct settings *s = all->run->settings;
+	auto_strs struct strs left = STRS_INIT;
 
 	(void)err;
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n->listed && !settings_is_known(n))
-			return 1;
-	return run_done_if(!r->settings->is_marked && !r->settings->pending.n,
-			   "kubeadm-config has the annotation hactl-pending");
+	list_left(all->run, &left);
+	return run_done_if(!s->is_marked && !s->before && s->pending.n <= left.n,
+			   "kubeadm-config has the annotation " SETTINGS_PENDING);
 }
 
 static int apply_unmark(struct node *all, struct err *err)
 {
 	struct settings *s = all->run->settings;
+	auto_strs struct strs left = STRS_INIT;
 
-	if (annotate(all->run, NULL, err) < 0)
+	list_left(all->run, &left);
+	auto_free char *text = strs_join(&left, "\n");
+
+	if (annotate(all->run, left.n ? text : NULL, true, err) < 0)
 		return -1;
 	s->is_marked = false;
+	json_decref(TAKE(s->before));
 	strs_release(&s->pending);
 	return 0;
 }

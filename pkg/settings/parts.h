@@ -6,6 +6,7 @@
 #ifndef SETTINGS_PARTS_H
 #define SETTINGS_PARTS_H
 
+#include "proof/proof.h"
 #include "settings/settings.h"
 #include "steps/files.h"
 #include "steps/settings.h"
@@ -17,20 +18,22 @@
 /* On kubeadm-config: the keys that a run has begun to change. The ConfigMap changes after the
  * first node, and the others must not look edited to the next run. */
 #define SETTINGS_PENDING STEPS_PENDING
+/* Beside it, as JSON: their earlier "values", and the baseline of the "proof". */
+#define SETTINGS_BEFORE "hactl-before"
 #define SETTINGS_PROXY_SERVER "kubeProxy/kubeconfig" /* a key that only it has */
 
 struct settings_node {
-	json_t *runs;        /* NULL unless the node is in the cluster, and was reached */
-	json_t *old, *new;   /* what it would have by the ConfigMaps, and by the target */
-	struct strs lags;    /* keys */
-	struct strs edits;   /* keys */
-	struct strs missing; /* paths that the wanted control plane needs */
-	char *unrendered;    /* why its manifests are not compared; or NULL */
-	int64_t expires;     /* of the API server's certificate */
-	bool is_unfinished;  /* a change was cut short before the node worked again */
-	bool is_patched;     /* kubeadm's patches change its kubelet */
-	bool was_well;       /* Ready, and without pressure, before its kubelet restarted */
-	bool is_outdated;    /* it has changed since it was read */
+	json_t *runs;                  /* NULL unless the node is in the cluster, and was reached */
+	json_t *old, *new;             /* what it would have by the ConfigMaps, and by the target */
+	struct strs lags;              /* keys */
+	struct strs edits;             /* keys */
+	struct strs missing;           /* paths that the wanted control plane needs */
+	char *unrendered;              /* why its manifests are not compared; or NULL */
+	int64_t expires;               /* of the API server's certificate */
+	bool is_unfinished;            /* a change was cut short before the node worked again */
+	bool is_patched;               /* kubeadm's patches change its kubelet */
+	bool was_broken;               /* a worker that was not Ready before its change */
+	bool is_outdated;              /* it has changed since it was read */
 	bool was_changed, stopped_api; /* in the last pass of this run */
 };
 
@@ -49,7 +52,10 @@ struct settings {
 	json_t *cluster_info;        /* that ConfigMap */
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
 	struct strs plugins;         /* objects that have the former endpoint */
+	struct proof *proof;
+	json_t *before; /* SETTINGS_BEFORE of an interrupted run, or NULL */
 	enum settings_pass pass;
+	bool is_offline;         /* no API answers: see revive.c */
 	bool was_pending;        /* an interrupted run has left SETTINGS_PENDING */
 	bool is_marked;          /* SETTINGS_PENDING has all that this run changes */
 	bool has_new_names;      /* that pass is over, and the nodes were not read again */
@@ -61,6 +67,10 @@ struct settings {
 
 /* ---- plan.c ---- */
 
+/* Sets r->settings, with only the files. */
+int settings_begin(struct run *r, struct err *err) MUST_CHECK;
+/* Finds the target, once read has its values. */
+void settings_find_target(const struct run *r, struct settings *s);
 /* Sets r->settings, or reads all of it again. */
 int settings_plan(struct run *r, struct err *err);
 /* The same as if the files agreed with the ConfigMaps. */
@@ -68,6 +78,10 @@ int settings_read(struct run *r, struct err *err);
 void settings_free(struct run *r);
 struct settings_node *settings_of(const struct node *n);
 bool settings_is_known(const struct node *n);
+/* Returns true if the run is about some workers only. The ConfigMaps then stay as they are. */
+bool settings_is_trial(const struct run *r);
+/* Continues without a worker, and names it. */
+void settings_skip(struct node *n, const char *why);
 /* Returns true if the nodes that have this setting all run the wanted value already. */
 bool settings_is_in_effect(const struct run *r, const char *key);
 /* Returns true if the user lets an edit go, and a running node can do without it. */
@@ -142,6 +156,11 @@ int settings_find_servers(struct run *r, struct err *err) MUST_CHECK;
 bool settings_accepts_server(const struct node *n, const char *kubeconfig, const char *url);
 bool settings_moves_endpoint(const struct run *r);
 int settings_move_endpoint(struct run *r, struct err *err);
+
+/* ---- revive.c ---- */
+
+/* If no API server answers, gives the control-plane nodes the files' settings over SSH. */
+int settings_revive(struct run *r, struct err *err);
 
 /* ---- hosted.c ---- */
 

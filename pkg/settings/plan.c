@@ -14,6 +14,22 @@ bool settings_is_known(const struct node *n)
 	return settings_of(n)->runs;
 }
 
+bool settings_is_trial(const struct run *r)
+{
+	size_t targets = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		targets += r->nodes[i].target;
+	return targets && targets < r->inv->nnodes;
+}
+
+void settings_skip(struct node *n, const char *why)
+{
+	if (!n->skipped)
+		run_warn(n, "skipped, so it keeps its earlier settings: %s", why);
+	n->skipped = true;
+}
+
 void settings_free(struct run *r)
 {
 	struct settings *s = TAKE(r->settings);
@@ -31,6 +47,8 @@ void settings_free(struct run *r)
 	strs_release(&s->begun);
 	strs_release(&s->servers);
 	strs_release(&s->plugins);
+	proof_free(&s->proof);
+	json_decref(s->before);
 	json_decref(s->target);
 	json_decref(s->stored);
 	json_decref(s->cluster_info);
@@ -51,9 +69,28 @@ static void add_own_options(const struct run *r, struct settings *s)
 				    json_string("existing"));
 }
 
-static void find_target(const struct run *r, struct settings *s)
+/* The earlier file may not name a setting that an interrupted run has changed, or lack its whole
+ * document. That setting gets its earlier value. */
+static void revert_unnamed(struct settings *s)
+{
+	json_t *values = json_object_get(s->before, "values");
+	const char *key;
+
+	PLANE_EACH(key, values) {
+		if (json_object_get(s->read.wanted, key) || strs_has(&s->keys, key) ||
+		    plane_why_fixed(key) || !plane_value(s->read.has, key) ||
+		    plane_agree(values, s->read.has, key))
+			continue;
+		if (!json_is_null(json_object_get(values, key)))
+			plane_copy(s->read.wanted, values, key);
+		strs_add(&s->keys, key);
+	}
+}
+
+void settings_find_target(const struct run *r, struct settings *s)
 {
 	plane_differ(s->read.wanted, s->read.has, true, &s->keys);
+	revert_unnamed(s);
 	s->stored = json_deep_copy(s->read.has);
 	s->target = json_deep_copy(s->read.has);
 	for (size_t i = 0; i < s->keys.n; i++) {
@@ -76,6 +113,11 @@ static void read_pending(struct settings *s)
 		if (*key)
 			strs_add(&s->pending, key);
 	s->was_pending = s->pending.n;
+	if (s->was_pending)
+		s->before = json_loads(json_find_text(s->read.maps[PLANE_CLUSTER],
+						      "metadata.annotations." SETTINGS_BEFORE),
+				       0, NULL);
+	proof_resume(s->proof, json_object_get(s->before, "proof"));
 }
 
 /* For the guard of the order. */
@@ -89,30 +131,51 @@ static void describe_hosted(struct settings *s)
 		strs_printf(&s->hosted.lags, SETTINGS_FILE "%s", s->files.paths.v[i]);
 }
 
-static int read_cluster(struct node *all, struct err *err)
+int settings_begin(struct run *r, struct err *err)
 {
-	struct run *r = all->run;
 	struct settings *s;
 
 	settings_free(r);
 	s = r->settings = MUST(calloc(1, sizeof(*s)));
 	s->nodes = MUST(calloc(r->n + 1, sizeof(*s->nodes)));
 	s->pass = SETTINGS_REST;
-	if (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &s->files, err) < 0)
+	s->proof = proof_new(r);
+	return r->inv->kubeadm.files ? steps_read_tree(r->inv->kubeadm.files, &s->files, err) : 0;
+}
+
+static int read_cluster(struct node *all, struct err *err)
+{
+	struct run *r = all->run;
+	struct settings *s;
+
+	if (settings_begin(r, err) < 0)
 		return -1;
+	s = r->settings;
 	if (steps_read_settings(r, &s->read, err) < 0 || settings_find_servers(r, err) < 0)
 		return -1;
 	read_pending(s);
-	find_target(r, s);
+	settings_find_target(r, s);
 	if (r->hosts)
 		describe_hosted(s);
+	return 0;
+}
+
+static int look_node(struct node *n, struct err *err)
+{
+	if (settings_look(n, err) == 0)
+		return 0;
+	if (n->inv->control_plane || !n->run->opt.reconfigures || err->kind == ERR_INTERRUPTED ||
+	    err->kind == ERR_CONNECT)
+		return -1;
+	settings_skip(n, err->msg);
+	err_clear(err);
 	return 0;
 }
 
 STEP(read_maps, .name = "settings-read", .doing = "reading the cluster's settings",
      .check = read_cluster);
 STEP(read_node, .name = "settings-look", .doing = "reading the node's settings",
-     .check = settings_look);
+     .check = look_node);
 
 static bool is_listed(const struct node *n)
 {

@@ -61,6 +61,18 @@ static int replace(struct run *r, const json_t *pod, int calm_ms, struct err *er
 	return kube_delete(r->now->api, path, err) < 0 ? -1 : await(r, pod, calm_ms, err);
 }
 
+/* The API lists a node as Ready for a while after it has failed. */
+static bool is_absent(const struct run *r, const char *name)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (!strcmp(n->name, name))
+			return n->skipped ||
+			       (!n->remote &&
+				!cluster_reaches(r->now->seed, n->address ? n->address : name,
+						 PLANE_KUBELET_PORT));
+	return false;
+}
+
 int settings_restart_proxy(struct run *r, struct err *err)
 {
 	auto_json json_t *pods = list_pods(r, err);
@@ -73,7 +85,8 @@ int settings_restart_proxy(struct run *r, struct err *err)
 		const char *node = json_find_text(pod, "spec.nodeName");
 		const struct kube_node *k = cluster_member(r, node);
 
-		if (!k || strstr(k->not_ready_reason, "NodeStatusUnknown"))
+		if (!k || !(k->ready || strstr(k->not_ready_reason, "NetworkReady=false")) ||
+		    is_absent(r, node))
 			continue; /* it reads the ConfigMap when it starts again */
 		if (replace(r, pod, calm_ms, err) < 0)
 			return err_wrap(err, "%s", node);

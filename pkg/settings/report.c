@@ -197,6 +197,24 @@ static int list_vip(struct settings_report *out, const struct node *n, struct er
 
 /* ---- nodes ---- */
 
+static void list_unreached(struct settings_report *out, const struct node *n)
+{
+	const struct strs *pending = &n->run->settings->pending;
+
+	strs_printf(&out->uncompared, "the files of %s, which was not reached", n->name);
+	for (size_t i = 0; i < pending->n; i++) {
+		auto_free char *path = plane_show_key(pending->v[i]);
+
+		if (n->inv->control_plane || plane_doc_of(pending->v[i]) == PLANE_KUBELET)
+			add(out,
+			    plain(PLANE_ROLLING, path,
+				  buf_text("the last change of %s may not have reached the node",
+					   path),
+				  STEPS_RECONFIGURE),
+			    n->name);
+	}
+}
+
 static void list_marks(struct settings_report *out, const struct node *n)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
@@ -213,7 +231,7 @@ static void list_marks(struct settings_report *out, const struct node *n)
 		add(out, plain(PLANE_COMMAND, "nodes", strs_copy("the node has not joined"), APPLY),
 		    n->name);
 	else if (!n->remote)
-		strs_printf(&out->uncompared, "the files of %s, which was not reached", n->name);
+		list_unreached(out, n);
 }
 
 static void list_strangers(struct settings_report *out, const struct run *r)

@@ -9,7 +9,7 @@
 #include "steps/steps.h"
 
 /* Continues after a failure, so that every problem is reported at once. */
-static int look(struct run *r, struct err *err)
+static int look(struct run *r, run_recipe *revive, struct err *err)
 {
 	int rc = node_facts_all(r, err);
 
@@ -17,6 +17,8 @@ static int look(struct run *r, struct err *err)
 		return -1;
 	if (rc == 0 && (steps_start_kubelets(r, err) < 0 || steps_revive_etcd(r, err) < 0))
 		rc = -1;
+	if (rc == 0 && revive && revive(r, err) < 0)
+		return -1;
 	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 ||
 			      steps_register(r, err) < 0 ?
 		      -1 :
@@ -35,16 +37,16 @@ int steps_check_absent(const struct run *r, struct err *err)
 	return failed ? err_set(err, ERR_CONNECT, "cannot connect to %s", failed) : 0;
 }
 
-int steps_prepare(struct run *r, struct err *err)
+int steps_prepare_with(struct run *r, run_recipe *revive, struct err *err)
 {
 	auto_err struct err absent = ERR_INIT;
 
 	if (steps_judge_early(r, err) < 0)
 		return -1;
 	if (node_connect_all(r, &absent) == 0)
-		return run_lock(r, err) < 0 ? -1 : look(r, err);
+		return run_lock(r, err) < 0 ? -1 : look(r, revive, err);
 	if (!r->untrusted && absent.kind == ERR_CONNECT && run_lock(r, err) == 0 &&
-	    look(r, err) == 0 && r->now->api)
+	    look(r, revive, err) == 0 && r->now->api)
 		return 0;
 	if (err->msg) { /* other nodes have problems, too */
 		err->kind = err->kind == ERR_FAILED && !r->now->api ? ERR_CONNECT : err->kind;
@@ -53,4 +55,9 @@ int steps_prepare(struct run *r, struct err *err)
 	*err = absent;
 	absent = (struct err)ERR_INIT;
 	return -1;
+}
+
+int steps_prepare(struct run *r, struct err *err)
+{
+	return steps_prepare_with(r, NULL, err);
 }

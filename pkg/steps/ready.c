@@ -300,7 +300,9 @@ static int finish(struct node *n, struct err *err)
 		.apply = apply_marks,
 	};
 
-	return run_step(n, &marks, err) < 0 ? -1 : steps_wait_ready(n, err);
+	if (run_step(n, &marks, err) < 0)
+		return -1;
+	return n->is_excused ? 0 : steps_wait_ready(n, err);
 }
 
 /* Its pods start when the first node is Ready, and would all fail with that node. */

@@ -18,6 +18,8 @@ int steps_nodes(struct run *r, struct err *err);
  * needs to answer. Once there is a cluster, nodes that are off do not stop the others: they count
  * in r->nfailed, and steps_check_absent() fails at the end. */
 int steps_prepare(struct run *r, struct err *err);
+/* The same, with a repair that runs before the API is needed. */
+int steps_prepare_with(struct run *r, run_recipe *revive, struct err *err);
 int steps_check_absent(const struct run *r, struct err *err);
 
 /* Waits for kubeadm of an earlier run, then finishes what that run began, or undoes it. */

@@ -235,6 +235,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 {
 	const struct round control_planes = {
 		.work = do_control_plane,
+		.proves = &(struct proof_change){ .take_back = NULL },
 		.next = with_kubelets ? &upgrade_kubelets : NULL,
 		.overlaps = with_kubelets && upgrade_can_overlap(r),
 	};

@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Changes a node's settings, restarts what uses them, and waits until that works. Otherwise, it restores the node.
 # In: how (change; undo: the last one), written (pods whose manifests change), certs (kubeadm's names), kubeconfigs and
-# server (their new URL), restarts (pods and 'kubelet'), limit (seconds for each), place_files (a function), and in
-# $state/new: kubeadm.yaml, and the files of that function.
+# server (their new URL), restarts (pods and 'kubelet'), limit (seconds for each), place_files (a function), keeps (yes:
+# a lasting copy of the manifests), and in $state/new: kubeadm.yaml, and the files of that function.
 # $state/before has the earlier files, $state/absent marks those that did not exist, and $state/trying exists until the node
 # works. Prints the cause last. Exit status: 2 nothing was changed, 3 the node was restored, 4 it does not work even so.
 # shellcheck disable=SC2086,SC2317 # lists and plain words; called by name
@@ -141,6 +141,7 @@ fi
 if [ "$kubeconfigs" ] && command -v curl >/dev/null && [ "$(ask "$server/healthz")" = 000 ]; then
 	echo "the node does not reach $server" && exit 2
 fi
+[ -z "${keeps:-}" ] || cp -a $manifests "$state/replaced-$(date -u +%Y%m%dT%H%M%SZ)" || exit 2
 [ -e "$state/trying" ] || rm -rf "$state/before" "$state/absent" "$state/restarts"
 for name in $restarts; do echo "$name"; done >>"$state/restarts" && : >"$state/trying" && sync "$state/restarts" "$state/trying" || exit 2
 stop_pods

@@ -124,12 +124,15 @@ with_firewalld() { install_on "$1" firewalld iptables procps && within 30 lab ss
 with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
 
 EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
+RELEASED=51592e53   # the last release
 build_earlier() {
   local dir=$cache/hactl-$EARLIER
   [ ! -x "$dir/build/hactl" ] || return 0
   mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" build/hactl
 }
 earlier() { HACTL=$cache/hactl-$EARLIER/build/hactl hactl "$@"; }
+build_released() { EARLIER=$RELEASED build_earlier; }
+released() { EARLIER=$RELEASED earlier "$@"; }
 
 # power_command: lets `hactl drill` cut a node's power. The command enters the namespaces of this shell, because
 # hactl runs in the operator's.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# One cluster through its life, from bare hosts: apply, killed once and continued; status; a failover; an upgrade; new certificates;
+# One cluster through its life, from bare hosts: apply, killed once and continued; status; a failover; settings; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
@@ -64,6 +64,19 @@ fail_over() {
   holds "status ends with 7: one other node holds the VIP, and etcd survives no more failure" within $PATIENCE \
     status_is 7 ".etcd.answering == 2 and .etcd.survives == 0 and (.vip.holders | length == 1 and . != [\"$dead\"])"
   lab boot "$dead"
+  stage_ends
+}
+
+with_setting() {   # with_setting API KIND LINE: rolls it out
+  printf -- '---\napiVersion: %s\nkind: %s\n%s\n' "$@" | cat "$W/kubeadm.good" - >"$LAB_RUN/kubeadm.yaml"
+  hactl apply --reconfigure "${C[@]}"
+}
+reconfigure() {
+  cp "$LAB_RUN/kubeadm.yaml" "$W/kubeadm.good"
+  refuses 7 "a setting that shuts the kubelets out is taken back" "the proof 'kubelet-login' fails" "has restored the node" -- \
+    with_setting "kubeadm.k8s.io/v1beta$([ "$K8S" = 1.20.2 ] && echo 2 || echo 3)" ClusterConfiguration 'apiServer: {extraArgs: {authorization-mode: RBAC}}'
+  must "a setting of the kubelets is rolled out" with_setting kubelet.config.k8s.io/v1beta1 KubeletConfiguration 'maxPods: 77'
+  holds "diff is empty" hactl diff "${C[@]}"
   stage_ends
 }
 
@@ -135,6 +148,7 @@ reset() {
 fresh --bare 3 1
 create
 fail_over
+reconfigure
 upgrade
 renew
 replace

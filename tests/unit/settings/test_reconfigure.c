@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../steps/apply.h"
+#include "../steps/heard.h"
 #include "settings/settings.h"
 #include "yaml/json.h"
 
@@ -28,6 +29,10 @@ static struct world {
 	const char *edit; /* a line of each kubelet's file */
 	int unready;     /* the number of the node that is not Ready with its new settings, or 0 */
 	int breaks;      /* the number of the node that does not come back, or 0 */
+	const char *harms, *harmed; /* a request, and its answer once a node has the new settings; or NULL */
+	bool ignores_file;          /* the kubelets read another one */
+	bool is_down;               /* no API server starts with --v=1 */
+	bool has_no_kubelet;        /* in the kubeadm file */
 	char events[64]; /* the nodes that changed, and 'c' for the ConfigMap */
 } w;
 
@@ -52,6 +57,33 @@ static void note_event(char c)
 		memcpy(w.events + len, (char[]){ c, '\0' }, 2);
 }
 
+static bool has_changed(void)
+{
+	return w.runs[0].v == 2 || w.runs[1].v == 2 || w.runs[2].v == 2;
+}
+
+/* What a healthy cluster answers to the proof. */
+static bool answer_proof(const char *request, struct buf *body)
+{
+	static const char *const answers[][2] = {
+		{ "/namespaces/kube-system ", "{'metadata':{'uid':'ours'}}" },
+		{ "/tokenreviews ", "{'status':{'authenticated':true}}" },
+		{ "GET /apis ", "{'groups':[{'versions':[{'groupVersion':'apps/v1'}]}]}" },
+		{ "/pods?dryRun", "{'spec':{'volumes':[]}}" },
+		{ "/pods?resourceVersion", "{'items':[{'spec':{'containers':[{'resources':{'requests':{'memory':'1Gi'}}}]},'status':{'phase':'Running'}}]}" },
+	};
+	const char *configz = strstr(request, "/proxy/configz ");
+
+	if (w.harms && w.harmed && has_changed() && strstr(request, w.harms))
+		return put_json(body, w.harmed);
+	if (configz)
+		buf_printf(body, "{\"kubeletconfig\":{\"maxPods\":%d}}", w.ignores_file ? 110 : w.runs[configz[-1] - '1'].pods);
+	for (size_t i = 0; i < sizeof(answers) / sizeof(*answers); i++)
+		if (strstr(request, answers[i][0]))
+			return put_json(body, answers[i][1]);
+	return configz;
+}
+
 static bool answer_map(struct sim *s, const char *request, struct buf *body)
 {
 	json_t *map = strstr(request, "/configmaps/kubeadm-config ") ? w.cluster :
@@ -59,7 +91,7 @@ static bool answer_map(struct sim *s, const char *request, struct buf *body)
 
 	(void)s;
 	if (!map)
-		return false;
+		return answer_proof(request, body);
 	if (!strncmp(request, "PATCH", 5)) {
 		auto_json json_t *patch = json_loads(strstr(request, "\r\n\r\n"), 0, NULL);
 
@@ -108,6 +140,9 @@ static bool run_change(struct sim_node *n, const char *script)
 			w.runs[i].pods = number_after(sim_text(n, STAGED "kubelet.yaml", NULL), "maxPods: ");
 	}
 	n->unready = n->number == w.unready && w.runs[i].pods != 100;
+	w.sim.no_leader = w.is_down && !has_changed();
+	if (w.harms && !strcmp(w.harms, "kubelet"))
+		remote_fake_answer(n->fake, "hactl-proof.XXXXXX", 0, has_changed() ? "HTTP 403: no\n" : "", "");
 	prepare_look(i, at_start);
 	return true;
 }
@@ -127,6 +162,9 @@ static void reset(void)
 	w.wanted = (struct values){ 2, 200 };
 	w.breaks = w.unready = w.sim.leader = 0;
 	w.edit = w.option = "";
+	w.harms = NULL;
+	w.ignores_file = w.is_down = w.has_no_kubelet = false;
+	w.sim.patience_ms = 2000;
 }
 
 static int start(void **state)
@@ -156,6 +194,8 @@ static int run(run_recipe *recipe, struct told *told, struct err *err)
 	w.sim.kubeadm_file = w.file = buf_text(
 		"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
 		"apiServer: {extraArgs: {v: '%d'%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.wanted.pods);
+	if (w.has_no_kubelet)
+		*strstr(w.file, "---\n" KUBELET) = '\0';
 	at_start = stored();
 	*w.events = '\0';
 	for (int i = 0; i < SIM_NODES; i++) {
@@ -303,7 +343,7 @@ static void a_node_that_is_not_ready_is_restored(void **state)
 	reset();
 	w.unready = 2;
 	assert_int_equal(run(settings_apply, &told, &err), -1);
-	assert_non_null(strstr(err.msg, "m2: the node does not take pods any more"));
+	assert_non_null(strstr(err.msg, "m2: the proof 'ready' fails"));
 	assert_string_equal(w.events, "22");
 	assert_everywhere((struct values){ 1, 100 });
 }
@@ -319,6 +359,164 @@ static void an_edit_that_the_file_has_is_only_stored(void **state)
 	assert_diff("2 unstored");
 	assert_runs(settings_apply, &told);
 	assert_string_equal(w.events, "c");
+	assert_everywhere(w.wanted);
+}
+
+static void a_change_that_fails_the_proof_is_taken_back(void **state)
+{
+	static const char *const cases[][3] = {
+		{ "'same-data'", "/namespaces/kube-system ", "{'metadata':{'uid':'other'}}" },
+		{ "'kubelet-login'", "kubelet", NULL },
+		{ "'pod-token'", "/tokenreviews ", "{'status':{'error':'wrong audience'}}" },
+		{ "'roles'", "/subjectaccessreviews ", "{}" },
+		{ "'apis'", "GET /apis ", "{}" },
+		{ "'new-pod'", "/pods?dryRun", "{}" },
+		{ "'room'", "GET /api/v1/nodes/m2 ", "{'status':{'allocatable':{'memory':'1000Mi'}}}" },
+		{ "'pods'", "/pods?resourceVersion", "{'items':[{'status':{'phase':'Failed','reason':'OutOfcpu'}}]}" },
+		{ "'kubelet-settings'", NULL, NULL },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		auto_err struct err err = ERR_INIT;
+		struct told told;
+
+		reset();
+		w.harms = cases[i][1];
+		w.harmed = cases[i][2];
+		w.ignores_file = !w.harms;
+		w.sim.patience_ms = 100;
+		assert_int_equal(run(settings_apply, &told, &err), -1);
+		if (!strstr(err.msg, cases[i][0]) || !strstr(err.msg, "has restored the node"))
+			fail_msg("%s: %s", cases[i][0], err.msg);
+		assert_int_equal(err.kind, ERR_UNHEALTHY);
+		assert_string_equal(w.events, "22");
+		assert_everywhere((struct values){ 1, 100 });
+	}
+}
+
+static int skip_apis(struct run *r, struct err *err)
+{
+	auto_strs struct strs names = STRS_INIT;
+
+	strs_add(&names, "apis");
+	r->opt.skipped_proofs = &names;
+	int rc = settings_apply(r, err);
+
+	r->opt.skipped_proofs = NULL;
+	return rc;
+}
+
+static void one_question_can_be_skipped(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.harms = "GET /apis ";
+	w.harmed = "{}";
+	assert_runs(skip_apis, &told);
+	assert_everywhere(w.wanted);
+}
+
+static void nodes_that_are_not_ready_are_repaired(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	for (int i = 0; i < SIM_NODES; i++)
+		w.sim.nodes[i].unready = true;
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
+static void the_file_goes_out_without_an_api(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.is_down = w.sim.no_leader = true;
+	w.sim.patience_ms = 300;
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
+/* Stops after the first node, which the ConfigMaps have followed. */
+static int stop_early(struct run *r, struct err *err)
+{
+	auto_free char *check = buf_text("rmdir %s/once 2>/dev/null && exit 1; mkdir %s/once", dir, dir);
+	int rc;
+
+	r->opt.check = check;
+	rc = settings_apply(r, err);
+	r->opt.check = NULL;
+	return rc;
+}
+
+static void the_earlier_file_takes_back_an_interrupted_change(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	reset();
+	assert_int_equal(run(stop_early, &told, &err), -1);
+	assert_string_equal(w.events, "2c");
+	w.wanted = (struct values){ 1, 100 };
+	w.has_no_kubelet = true;
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
+static void make_m3_a_worker(void)
+{
+	struct sim_node *n = &w.sim.nodes[2];
+	struct told told;
+
+	reset();
+	w.wanted.v = 1;
+	w.sim.m3_is_worker = true;
+	n->apiserver = n->etcd = n->keepalived = false;
+	n->member = SIM_NONE;
+	assert_runs(steps_apply, &told);
+}
+
+static void a_broken_worker_is_skipped_and_lags(void **state)
+{
+	struct told told;
+
+	(void)state;
+	make_m3_a_worker();
+	w.sim.nodes[2].unready = true;
+	w.breaks = 3;
+	assert_runs(settings_apply, &told);
+	assert_non_null(strstr(told.warned, "skipped, so it keeps its earlier settings"));
+	assert_int_equal(told.unapplied, 1);
+	assert_diff("lags kubelet.maxPods on 1; 0 unstored");
+	w.breaks = 0;
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
+static int try_on_m3(struct run *r, struct err *err)
+{
+	r->nodes[0].target = r->nodes[1].target = false;
+	return settings_apply(r, err);
+}
+
+static void a_setting_can_be_tried_on_a_worker(void **state)
+{
+	struct told told;
+
+	(void)state;
+	make_m3_a_worker();
+	assert_runs(try_on_m3, &told);
+	assert_string_equal(w.events, "3");
+	assert_int_equal(w.runs[2].pods, 200);
+	w.wanted.pods = 100;
+	assert_runs(settings_apply, &told);
 	assert_everywhere(w.wanted);
 }
 
@@ -401,6 +599,13 @@ int main(void)
 		cmocka_unit_test(a_node_that_is_not_ready_is_restored),
 		cmocka_unit_test(an_edit_that_the_file_has_is_only_stored),
 		cmocka_unit_test(the_same_command_finishes_after_a_kill),
+		cmocka_unit_test(a_change_that_fails_the_proof_is_taken_back),
+		cmocka_unit_test(one_question_can_be_skipped),
+		cmocka_unit_test(nodes_that_are_not_ready_are_repaired),
+		cmocka_unit_test(the_file_goes_out_without_an_api),
+		cmocka_unit_test(the_earlier_file_takes_back_an_interrupted_change),
+		cmocka_unit_test(a_broken_worker_is_skipped_and_lags),
+		cmocka_unit_test(a_setting_can_be_tried_on_a_worker),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

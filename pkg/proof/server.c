@@ -1,0 +1,137 @@
+/* What an API server has, and what it admits. */
+#include "plane/settings.h"
+#include "proof/parts.h"
+
+int proof_same_data(struct proof_ask *a, struct err *err)
+{
+	auto_json json_t *space = proof_get(a, PROOF_SYSTEM, err);
+	json_t *uid = json_find(space, "metadata.uid");
+	const json_t *before = proof_note(a, "uid", uid);
+
+	if (!space)
+		return -1;
+	if (before && !json_equal(before, uid))
+		return err_set(err, ERR_UNHEALTHY, "kube-system has another UID");
+	return 0;
+}
+
+/* The server must decrypt each one to see that it lacks the label, and sends none. */
+int proof_secrets(struct proof_ask *a, struct err *err)
+{
+	return proof_try(a, "/api/v1/secrets?labelSelector=hactl-proof", err);
+}
+
+/* Only Kubernetes' stable APIs count: an upgrade removes others. */
+int proof_apis(struct proof_ask *a, struct err *err)
+{
+	auto_json json_t *list = proof_get(a, "/apis", err), *served = json_object();
+	const json_t *group, *version;
+	const char *lost;
+
+	if (!list)
+		return -1;
+	JSON_EACH(group, json_object_get(list, "groups"))
+		JSON_EACH(version, json_object_get(group, "versions"))
+			if (plane_matches(kube_text(version, "groupVersion"),
+					  "@(+([a-z])|*.k8s.io)/v[0-9]"))
+				json_object_set_new(served, kube_text(version, "groupVersion"),
+						    json_true());
+	lost = proof_find_lost(a, "apis", served);
+	if (lost)
+		return err_set(err, ERR_UNHEALTHY, "it does not serve %s", lost);
+	/* the list has the APIs that other servers have registered, too */
+	PLANE_EACH(lost, served) {
+		auto_free char *path = buf_text("/apis/%s", lost);
+
+		if (!strchr(lost, '.') && proof_try(a, path, err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Notes the path of one that is available. */
+static int find_aggregated(struct proof_ask *a, struct err *err)
+{
+	auto_json json_t *list = proof_get(
+		a,
+		"/apis/apiregistration.k8s.io/v1/"
+		"apiservices?labelSelector=%21kube-aggregator.kubernetes.io%2Fautomanaged",
+		err);
+	const json_t *api;
+
+	JSON_EACH(api, json_object_get(list, "items")) {
+		const json_t *state = json_array_get(json_find(api, "status.conditions"), 0);
+		auto_free char *group = kube_path("/apis/", json_find_text(api, "spec.group")),
+			       *version = kube_path("/", json_find_text(api, "spec.version"));
+		auto_json json_t *path = json_sprintf("%s%s", group, version);
+
+		if (json_find(api, "spec.service.name") &&
+		    !strcmp(kube_text(state, "status"), "True"))
+			proof_note(a, "aggregated", path);
+	}
+	return list ? 0 : -1;
+}
+
+int proof_aggregation(struct proof_ask *a, struct err *err)
+{
+	const char *path;
+
+	if (a->is_baseline && find_aggregated(a, err) < 0)
+		return -1;
+	path = json_string_value(proof_note(a, "aggregated", NULL));
+	return path ? proof_try(a, path, err) : 0;
+}
+
+/* Admission gives the pod its token and its priority. */
+int proof_new_pod(struct proof_ask *a, struct err *err)
+{
+	json_t *pod = json_pack("{s:{s:s}, s:{s:b, s:b, s:s, s:[{s:s, s:s, s:{s:b}}]}}", "metadata",
+				"name", "hactl-proof", "spec", "hostNetwork", 1,
+				"automountServiceAccountToken", 1, "priorityClassName",
+				"system-node-critical", "containers", "name", "none", "image",
+				"registry.k8s.io/pause:3.10", "securityContext", "privileged", 1);
+	auto_json json_t *made = proof_post(a, PROOF_SYSTEM "/pods?dryRun=All", pod, err),
+			 *given = json_object();
+	const char *lost;
+
+	if (!made)
+		return -1;
+	if (json_find(made, "spec.volumes"))
+		json_object_set_new(given, "token", json_true());
+	if (json_find(made, "spec.priority"))
+		json_object_set_new(given, "priority", json_true());
+	lost = proof_find_lost(a, "pod", given);
+	return lost ? err_set(err, ERR_UNHEALTHY, "it would get no %s", lost) : 0;
+}
+
+/* The API lists a node as Ready for a while after it has failed. */
+static bool is_absent(const struct run *r, const char *name)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (!strcmp(n->name, name))
+			return n->skipped || !n->remote;
+	return false;
+}
+
+/* A node that was deleted meanwhile, as by an autoscaler, has not failed. */
+int proof_nodes(struct proof_ask *a, struct err *err)
+{
+	auto_kube_nodes struct kube_nodes nodes = { NULL, 0 };
+	auto_json json_t *ready = json_object();
+	const json_t *before = proof_note(a, "ready", ready);
+
+	if (kube_list_nodes(a->api, &nodes, err) < 0)
+		return -1;
+	for (size_t i = 0; i < nodes.n; i++) {
+		const struct kube_node *k = &nodes.v[i];
+
+		if (is_absent(a->proof->run, k->name))
+			continue;
+		if (k->ready)
+			json_object_set_new(ready, k->name, json_true());
+		else if (json_object_get(before, k->name))
+			return err_set(err, ERR_FAILED, "%s is not Ready: %s", k->name,
+				       k->not_ready_reason);
+	}
+	return 0;
+}

@@ -1,0 +1,174 @@
+/*
+ * Repairs a control plane whose API does not answer. The ConfigMaps are out of reach then, so the
+ * files alone decide. Only what the API needs changes, and the usual round does the rest.
+ */
+#include "cluster/etcd.h"
+#include "cluster/serve.h"
+#include "settings/parts.h"
+#include "steps/kubeadm.h"
+
+#define API_MS 30000 /* the machines may be starting */
+#define MAX_KUBELET (1 << 20)
+
+static bool has_plane(const struct node *n)
+{
+	const struct facts *f = &n->facts;
+
+	return n->remote && n->target && n->inv->control_plane && f->has_apiserver_manifest &&
+	       f->has_admin_conf && !f->interrupted;
+}
+
+/* Returns NULL if there is no cluster, or if an interrupted join or restore explains its silence.
+ */
+static struct node *find_seed(struct run *r)
+{
+	struct node *seed = NULL;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		if (n->inv->control_plane && n->facts.interrupted)
+			return NULL;
+		if (!seed && has_plane(n))
+			seed = n;
+	}
+	return seed;
+}
+
+/* n is NULL for the endpoint. */
+static bool serves(struct run *r, const struct node *n)
+{
+	const struct kube_request q = { .method = "GET",
+					.path = "/api/v1/nodes?limit=1",
+					.timeout_ms = 5000 };
+	auto_answer struct kube_answer a = { 0 };
+	auto_err struct err why = ERR_INIT;
+
+	kube_connect_to(r->now->api, n ? n->address : NULL, n ? node_plane(n)->api_port : 0);
+	if (kube_request(r->now->api, &q, &a, &why) == 0 && a.status == 200)
+		return true;
+	run_saw("%s", why.msg ? why.msg : "the API refuses the administrator");
+	return false;
+}
+
+static bool has_api(struct run *r)
+{
+	struct clock_poll poll = run_poll(r, API_MS, 1000);
+
+	do {
+		for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+			if (has_plane(n) && serves(r, n))
+				return true;
+	} while (!serves(r, NULL) && run_pause(r, &poll));
+	return serves(r, NULL);
+}
+
+/* ---- the plan ---- */
+
+/* The seed's file stands for kubelet-config. */
+static int read_settings(struct run *r, struct steps_settings *s, struct err *err)
+{
+	static const char *const path = "/var/lib/kubelet/config.yaml";
+	auto_wipe struct buf file = BUF_INIT, kubelet = BUF_INIT;
+	struct node *seed = r->now->seed;
+	bool found;
+
+	s->wanted = json_object();
+	s->has = json_object();
+	if (steps_render_init(r, seed, seed->facts.control_plane, &file, err) < 0 ||
+	    remote_get(seed->remote, &path, 1, &kubelet, &found, MAX_KUBELET, err) < 0 ||
+	    plane_read_doc(s->wanted, PLANE_CLUSTER, "kubeadm's configuration", &file, err) < 0)
+		return -1;
+	json_object_update(s->has, s->wanted);
+	if (plane_read_doc(s->wanted, PLANE_KUBELET, "kubeadm's configuration", &file, err) < 0)
+		return -1;
+	return plane_read_doc(s->has, PLANE_KUBELET, path, &kubelet, err);
+}
+
+static bool may_be_cause(const struct node *n, const char *key, const struct cluster_etcd *e)
+{
+	const struct etcd_member *m = cluster_etcd_member(e, n);
+
+	if (plane_doc_of(key) == PLANE_KUBELET)
+		return strcmp(n->facts.kubelet_unit, "active") != 0;
+	if (settings_part_of(key) == PLANE_ETCD)
+		return !m || !m->runs;
+	return settings_part_of(key) == PLANE_API || plane_matches(key, SETTINGS_FILE "*");
+}
+
+/* An edit by hand looks like an earlier setting here. Those that must stay remain edits, for the
+ * guard. */
+static void choose_keys(const struct node *n, const struct cluster_etcd *e)
+{
+	struct settings_node *own = settings_of(n);
+	auto_strs struct strs all = own->lags;
+
+	own->lags = (struct strs)STRS_INIT;
+	strs_add_all(&all, &own->edits);
+	strs_release(&own->edits);
+	for (size_t i = 0; i < all.n; i++) {
+		bool is_fixed = !plane_matches(all.v[i], SETTINGS_FILE "*") &&
+				plane_why_fixed(all.v[i]);
+		auto_free char *text = settings_describe(n, all.v[i]);
+
+		if (!may_be_cause(n, all.v[i], e))
+			continue;
+		strs_add(is_fixed ? &own->edits : &own->lags, all.v[i]);
+		if (!is_fixed && !n->run->dry_run)
+			run_note(n, "%s", text);
+	}
+}
+
+static int look_plan(struct node *all, struct err *err)
+{
+	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	auto_err struct err ignored = ERR_INIT;
+	struct run *r = all->run;
+
+	if (settings_begin(r, err) < 0 || read_settings(r, &r->settings->read, err) < 0)
+		return -1;
+	r->settings->is_offline = true;
+	settings_find_target(r, r->settings);
+	if (run_each(r, has_plane, 0, settings_look, err) < 0)
+		return -1;
+	(void)!cluster_ask_etcd(r, &e, &ignored);
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		choose_keys(n, &e);
+	return 0;
+}
+
+STEP(plan, .name = "settings-offline", .doing = "comparing the control plane with the files",
+     .check = look_plan);
+
+/* All nodes at once, because etcd's members need each other. */
+static int repair(struct run *r, struct err *err)
+{
+	run_warn(&r->all,
+		 "no API server answers; comparing the control plane with the files over SSH");
+	if (plan(&r->all, err) < 0 || settings_check(r, err) < 0 ||
+	    run_each(r, has_plane, (int)r->n, settings_change, err) < 0)
+		return -1;
+	if (r->would_change)
+		return err_set(err, ERR_CHANGE,
+			       "dry run: nothing was changed; the other steps depend on the API");
+	if (r->changed)
+		run_note(&r->all,
+			 "the nodes keep their earlier manifests in /var/lib/hactl/settings");
+	return 0;
+}
+
+int settings_revive(struct run *r, struct err *err)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct node *seed = find_seed(r);
+	int rc = 0;
+
+	if (!seed)
+		return 0;
+	r->now->seed = seed;
+	if (cluster_open_api(r, &ignored) == 0 && !has_api(r) && !run_stopped(r))
+		rc = repair(r, err);
+	kube_close(TAKE(r->now->api));
+	settings_free(r);
+	if (rc < 0)
+		return -1;
+	return run_each(r, has_plane, 0, node_facts, err);
+}
