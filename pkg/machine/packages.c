@@ -81,7 +81,9 @@ static int check_finished(struct node *n, struct err *err)
 	const struct remote_cmd cmd = { .script = "ls /var/lib/hactl/installing 2>/dev/null || :" };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : !res.out.len;
+	if (remote_check(n->remote, &cmd, &res, err) < 0)
+		return -1;
+	return run_done_if(!res.out.len, "/var/lib/hactl/installing exists");
 }
 
 static int finish(struct node *n, struct err *err)

@@ -244,7 +244,7 @@ static int check_node_key(struct node *n, struct err *err)
 	if (!*url)
 		*url = release_url(base_of(m, MACHINE_KUBERNETES), n->facts.kubeadm_text);
 	if (find_key(m, MACHINE_KUBERNETES, &why) == 0)
-		return 0;
+		return run_done_if(false, "the key on the node has expired");
 	run_warn(n, "cannot renew the signing key of Kubernetes' packages: %s", why.msg);
 	return 1;
 }
