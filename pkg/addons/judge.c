@@ -123,6 +123,7 @@ static bool judge_addon(const struct inv_addon *a, struct verdict *v)
 	auto_free char *field = buf_text("addon %s", a->name);
 	auto_json json_t *found = MUST(json_array());
 	struct reading g = { .verdict = v, .field = field, .found = found };
+	const char *place = a->manifest ?: a->chart;
 	json_t *object;
 
 	read_addon(&g, a);
@@ -130,7 +131,7 @@ static bool judge_addon(const struct inv_addon *a, struct verdict *v)
 		if (names_proxy(json_find_text(object, "metadata.name")) ||
 		    json_is_true(json_find(object, "spec.bpfEnabled")))
 			return true;
-	return names_proxy(a->name) || names_proxy(basename(a->manifest ?: a->chart));
+	return names_proxy(a->name) || (place && names_proxy(basename(place)));
 }
 
 /* Fails where addon_load() would. A cluster that exists has its own subnets. */
