@@ -9,6 +9,7 @@
 #include "hosted/hosted.h"
 #include "inventory/inventory.h"
 #include "inventory/write.h"
+#include "kubeadm/releases.h"
 #include "session/session.h"
 
 struct init_opts {
@@ -113,7 +114,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct init_opts *o = data;
 	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT;
 	auto_buf struct buf out = BUF_INIT;
-	auto_free char *endpoint = NULL;
+	auto_free char *endpoint = NULL, *doubt = releases_doubt(o->version);
 
 	if (check_hosts(operands, err) < 0 || check_hosts(o->workers.v, err) < 0 ||
 	    (o->hosted_by && find_endpoint(o, operands, &endpoint, err) < 0))
@@ -145,6 +146,8 @@ static int run(const void *data, char **operands, struct err *err)
 	if (inventory_write_new(&in, &out, err) < 0)
 		return -1;
 	fputs(buf_str(&out), stdout);
+	if (doubt)
+		fprintf(stderr, "hactl: warning: %s\n", doubt);
 	if (n && ha_advice(n))
 		fprintf(stderr, "hactl: warning: %s\n", ha_advice(n));
 	if (n || endpoint)

@@ -19,7 +19,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_HOPS: return "word or list of words";
 	case INV_LABELS:
 	case INV_MAP: return k->has_short_form ? "word or map" : "map";
-	case INV_LIST: return k->has_short_form ? "list of words or maps" : "list of maps";
+	case INV_LIST: return k->has_short_form ? "list of files" : "list of maps";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
 	case INV_RETIRED: return "no effect";

@@ -1,8 +1,11 @@
-/* Reads the files that the fields loginFile name. */
+/* Reads the files that the fields loginFile name, and finds logins in other places. */
+#define _GNU_SOURCE
 #include <string.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "inventory/inventory.h"
+#include "inventory/read.h"
 
 #define LOGIN_MAX 8192 /* the tokens of some registries have several thousand characters */
 
@@ -49,4 +52,30 @@ int inventory_read_login(const char *field, const char *path, struct buf *login,
 			       field, path, fault);
 	buf_add(login, text, (size_t)(end - text));
 	return 0;
+}
+
+/* Any '@' after a colon counts, because people do not encode a '/' in a password. */
+bool inv_has_login(const char *url)
+{
+	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url,
+		   *sign = strchr(host, '@');
+
+	return sign && strncmp(sign, "@sha256:", 8) && is_any_of(host[strcspn(host, ":@/")], ":@");
+}
+
+/* Later messages would show a login that stands in the place of a path. */
+int inv_check_path(const struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
+		   const char *path, struct err *err)
+{
+	bool may_be_login = strcasestr(k->name, "loginFile") ||
+			    (k->rule == &inv_place_rule && inv_has_login(n->value));
+
+	if (!may_be_login || n->value[strcspn(n->value, ":/")] != ':' || access(path, F_OK) == 0)
+		return 0;
+	(void)!yaml_error(r->stream, n, err,
+			  "%s must name a file, not a login; put USER:PASSWORD into a file, and "
+			  "set %s to its path",
+			  k->name, k->rule == &inv_place_rule ? "loginFile" : k->name);
+	err->msg[strcspn(err->msg, "\n")] = '\0';
+	return -1;
 }

@@ -100,15 +100,6 @@ static bool has_control(const char *s, size_t len)
 	return false;
 }
 
-/* Any '@' after a colon counts, because people do not encode a '/' in a password. */
-static bool has_login(const char *url)
-{
-	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url,
-		   *sign = strchr(host, '@');
-
-	return sign && strncmp(sign, "@sha256:", 8) && is_any_of(host[strcspn(host, ":@/")], ":@");
-}
-
 /* Without the line of the file: the user's name may be a token, too. */
 static int refuse_login(const struct inv_reader *r, const struct yaml_node *n, const char *what,
 			bool is_proxy, struct err *err)
@@ -133,7 +124,7 @@ static int read_text(const struct inv_reader *r, const struct yaml_node *n, cons
 	if (has_control(n->value, n->len))
 		return yaml_error(r->stream, n, err, "%s contains a control character; use %s",
 				  what, rule->allowed);
-	if (inv_is_url_rule(rule) && !rule->ok(n->value) && has_login(n->value))
+	if (inv_is_url_rule(rule) && !rule->ok(n->value) && inv_has_login(n->value))
 		return refuse_login(r, n, what, secret, err);
 	if (n->len > STRING_MAX || (secret && !rule->ok(n->value)))
 		return yaml_error(r->stream, n, err, "this %s is not valid; use %s", what,
@@ -194,6 +185,7 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	if (k->type == INV_PATH && (!k->word || strcmp(*value, k->word))) {
 		path = file_resolve(*value, r->path);
 		*value = keep(r, path);
+		return inv_check_path(r, n, k, *value, err);
 	}
 	return 0;
 }
@@ -381,8 +373,11 @@ static int read_list(struct inv_reader *r, const struct yaml_node *n, const stru
 	const struct yaml_node *item = n->child;
 	struct list l;
 
-	if (inv_count(r, n, k->name, k->has_short_form ? "words or maps" : "maps", &l.n, err) < 0)
+	if (inv_count(r, n, k->name, k->has_short_form ? "files" : "maps", &l.n, err) < 0)
 		return -1;
+	if (k->has_short_form && !l.n)
+		return yaml_error(r->stream, n, err, "%s is empty; list its files, or remove it",
+				  k->name);
 	l.items = MUST(calloc(l.n + 1, k->size));
 	memcpy(field, &l, sizeof(l));
 	for (char *at = l.items; item; item = item->next, at += k->size) {

@@ -51,8 +51,12 @@ int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct
 int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
 	MUST_CHECK;
 
-/* Checks the rules between the fields of addons, mirrors and the proxy. */
 bool inv_is_url_rule(const struct inv_rule *rule);
+bool inv_has_login(const char *url);
+int inv_check_path(const struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
+		   const char *path, struct err *err) MUST_CHECK;
+
+/* Checks the rules between the fields of addons, mirrors and the proxy. */
 int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err) MUST_CHECK;
 

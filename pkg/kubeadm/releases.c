@@ -214,6 +214,16 @@ char *releases_warning(const char *version)
 		v.minor, NEWEST);
 }
 
+char *releases_doubt(const char *text)
+{
+	const char *version = releases_without_label(text);
+
+	if (releases_minor(version) >= OLDEST)
+		return releases_warning(version);
+	return buf_text("hactl does not support Kubernetes 1.%d; use 1.%d to 1.%d",
+			releases_minor(version), OLDEST, NEWEST);
+}
+
 int releases_check_install(const char *kubeadm, const char *version, struct err *err)
 {
 	struct version have, want;

@@ -65,6 +65,8 @@ bool releases_allows_kubelet(const char *version, const char *kubelet);
 
 /* Returns "1.34" for the label stable-1.34, and any other text as it is. Borrowed. May be NULL. */
 const char *releases_without_label(const char *text);
+/* Returns a warning if a version or label is too old or too new, or NULL. The caller frees it. */
+char *releases_doubt(const char *text);
 /* Returns 34 for v1.34.3. What is not a version counts as the newest release. */
 int releases_minor(const char *version);
 /* Returns true if its kubeadm may take what kubeadm_validate() refuses. version may be NULL. */

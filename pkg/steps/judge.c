@@ -116,6 +116,10 @@ static void judge_hosts(const struct run *r, struct verdict *v)
 
 void steps_judge_files(const struct run *r, struct verdict *v)
 {
+	auto_free char *doubt = releases_doubt(r->inv->kubernetes_version);
+
+	if (doubt && v->is_imagined) /* a run judges the nodes' own release */
+		verdict_add(v, false, "kubernetesVersion: %s", doubt);
 	judge_kubeadm(r, v);
 	if (r->inv->hosted.config && v->creates)
 		judge_hosts(r, v);
