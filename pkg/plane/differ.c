@@ -172,38 +172,6 @@ void plane_differ(const json_t *wanted, const json_t *has, bool is_strict, struc
 	}
 }
 
-const char *plane_why_fixed(const char *key)
-{
-	static const char *const reasons[][2] = {
-		{ "@(networking/*|*/extraArgs/@(service-cluster-ip-range|cluster-cidr)|"
-		  "kubeProxy/clusterCIDR|clusterName|certificatesDir)",
-		  "it cannot change after the cluster was created" },
-		{ "@(apiServer/extraArgs/@(advertise-address|secure-port)|"
-		  "etcd/local/extraArgs/@(name|initial-advertise-peer-urls|listen-peer-urls))",
-		  "the other nodes find this one by it; remove the node, and join it again" },
-		{ "@(*/etcd-prefix|etcd/local/@(dataDir|extraVolumes/etcd-data|extraArgs/"
-		  "@(data|wal)-dir))",
-		  "the cluster's data would be left behind" },
-		{ "kubelet/cluster@(DNS|Domain)", "running pods would keep the earlier value" },
-		{ "kubelet/@(cgroupDriver|cgroupRoot|cgroupsPerQOS|containerRuntimeEndpoint|"
-		  "@(cpu|memory)ManagerPolicy|podLogsDir|staticPodPath)",
-		  "a kubelet cannot change it while it has pods" },
-		{ "kubeProxy/mode", "the rules of the earlier mode would stay until a reboot" },
-		{ "?(dns/|etcd/local/)image@(Repository|Tag)",
-		  "only an upgrade changes images; set it in the ConfigMap kubeadm-config before "
-		  "the next one" },
-		{ "@(" PLANE_NAMES "|" PLANE_EXTRAS
-		  "|kubelet/*|kubeProxy/*|etcd/external/endpoints|*/@(pod|container)/*|"
-		  "certificateValidityPeriod)",
-		  NULL },
-	};
-
-	for (size_t i = 0; i < sizeof(reasons) / sizeof(*reasons); i++)
-		if (plane_matches(key, reasons[i][0]))
-			return reasons[i][1];
-	return "kubeadm uses it only when it creates or upgrades a cluster";
-}
-
 /* ---- words ---- */
 
 char *plane_show_key(const char *key)

@@ -206,4 +206,8 @@ void plane_for_newcomers(const struct plane *running, const struct plane *base, 
 			pod->mounts.v[i + 1] = strs_copy(pod->mounts.v[i]);
 		}
 	derive(out, base);
+	if (!*out->etcd_dir) { /* no newcomer gets such a manifest */
+		free(out->etcd_dir);
+		out->etcd_dir = strs_copy(base->etcd_dir);
+	}
 }

@@ -138,7 +138,7 @@ static bool can_split(const json_t *value)
 	return json_object_size(value);
 }
 
-static void flatten(json_t *settings, const char *prefix, const json_t *map)
+void plane_flatten(json_t *settings, const char *prefix, const json_t *map)
 {
 	const char *name;
 
@@ -147,7 +147,7 @@ static void flatten(json_t *settings, const char *prefix, const json_t *map)
 		auto_free char *key = buf_text("%s%s", prefix, name), *below = buf_text("%s/", key);
 
 		if (can_split(value))
-			flatten(settings, below, value);
+			plane_flatten(settings, below, value);
 		else if (plane_matches(name, LISTS) || !strcmp(name, "extraArgs"))
 			add_items(settings, key, value);
 		else
@@ -168,7 +168,7 @@ int plane_read_doc(json_t *settings, enum plane_doc doc, const char *name, const
 		auto_json json_t *root = yaml_root(s, i) ? yaml_to_json(yaml_root(s, i)) : NULL;
 
 		if (!strcmp(json_find_text(root, "kind"), docs[doc].kind))
-			flatten(settings, docs[doc].prefix, root);
+			plane_flatten(settings, docs[doc].prefix, root);
 	}
 	return 0;
 }
@@ -278,7 +278,7 @@ static void take_container(json_t *settings, const char *prefix, json_t *contain
 		take_mount(settings, prefix, mount, volumes);
 	json_object_del(container, "env");
 	json_object_del(container, "volumeMounts");
-	flatten(settings, rest, container);
+	plane_flatten(settings, rest, container);
 }
 
 bool plane_read_pod(json_t *settings, enum plane_part part, const struct buf *text)
@@ -295,7 +295,7 @@ bool plane_read_pod(json_t *settings, enum plane_part part, const struct buf *te
 	if (!container)
 		return false;
 	take_container(settings, plane_prefix(part), container, json_find(pod, "spec.volumes"));
-	flatten(settings, rest, pod);
+	plane_flatten(settings, rest, pod);
 	return true;
 }
 

@@ -27,6 +27,8 @@ bool plane_matches(const char *key, const char *pattern);
 #define PLANE_NAMES "*/@(cert|serverCert|peerCert)SANs/*"
 #define PLANE_EXTRAS "*/extra@(Args|Volumes|Envs)/*"
 
+/* Adds the fields of a map, with prefix before their keys. map may be NULL. */
+void plane_flatten(json_t *settings, const char *prefix, const json_t *map);
 /* Adds the document of this kind, if the text has one. name is for messages. */
 int plane_read_doc(json_t *settings, enum plane_doc doc, const char *name, const struct buf *text,
 		   struct err *err) MUST_CHECK;

@@ -3,6 +3,8 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "plane/options.h"
+#include "preflight/etcd.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
@@ -28,11 +30,6 @@ static const char *const by_kubeadm[PLANE_PARTS] = {
 			    "feature-gates=IPv6DualStack=*)",
 };
 
-/* API servers that disagree on these read other data, or let other users in. */
-static const char vital[] =
-	"@(encryption-provider-config|etcd-prefix|service-account-issuer|"
-	"api-audiences|authorization-*|authentication-*|oidc-*|token-auth-file)";
-
 /* Lists the names of the pod's options that are neither kubeadm's nor in its ConfigMap. Values can
  * be secrets. */
 static void list_edits(const struct run *r, enum plane_part part, struct strs *out)
@@ -56,9 +53,12 @@ static void list_edits(const struct run *r, enum plane_part part, struct strs *o
 
 static bool any_is_vital(const struct strs *names)
 {
-	for (size_t i = 0; i < names->n; i++)
-		if (fnmatch(vital, names->v[i], FNM_EXTMATCH) == 0)
+	for (size_t i = 0; i < names->n; i++) {
+		auto_free char *key = buf_text(PLANE_API_OPTION "%s", names->v[i]);
+
+		if (plane_is(key, PLANE_VITAL))
 			return true;
+	}
 	return false;
 }
 
@@ -86,10 +86,25 @@ static void compare_pod(const struct node *n, enum plane_part part)
 			 r->kubeadm.patches_dir ? " unless a patch sets it" : "");
 }
 
+static void check_etcd(const struct node *n)
+{
+	const struct node *seed = n->run->now->seed;
+	const char *once = plane_find_one_time(&seed->plane.pods[PLANE_ETCD]);
+
+	preflight_check_stored_etcd(n);
+	if (once && seed->facts.interrupted != FACTS_RESTORE)
+		PROBLEM(n, "join-would-be-dropped",
+			"etcd on %s still has --%s, and would drop this member at its next start\n"
+			"run 'hactl apply --reconfigure', which removes that option",
+			seed->name, once);
+}
+
 void newcomer_check_edits(const struct node *n)
 {
 	if (!n->inv->control_plane || !n->run->now->documents)
 		return;
+	if (!n->run->opt.reconfigures) /* which corrects both, or refuses */
+		check_etcd(n);
 	for (enum plane_part part = PLANE_API; part < PLANE_PARTS; part++)
 		compare_pod(n, part);
 }

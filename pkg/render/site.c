@@ -11,6 +11,7 @@
 #include "base/strs.h"
 #include "kubeadm/args.h"
 #include "kubeadm/config.h"
+#include "plane/options.h"
 #include "render/completion.h"
 #include "render/subnets.h"
 
@@ -401,14 +402,38 @@ static int check_addresses(const struct look *l)
 	return 0;
 }
 
+char *site_judge_etcd(const struct kubeadm_config *c, bool has_patches)
+{
+	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
+	const struct yaml_node *etcd = d && d->root ? yaml_find(d->root, "etcd.local") : NULL;
+	auto_json json_t *settings = json_object(), *map = etcd ? yaml_to_json(etcd) : NULL;
+
+	plane_flatten(settings, plane_prefix(PLANE_ETCD), map);
+	return plane_judge_settings(settings, has_patches);
+}
+
+static int check_etcd(const struct look *l, const struct yaml_node *root)
+{
+	struct kubeadm_facts f;
+
+	kubeadm_facts(l->config, &f);
+	auto_free char *why = site_judge_etcd(l->config, f.patches_dir);
+
+	if (!why)
+		return 0;
+	return yaml_error(l->config->stream, yaml_find(root, "etcd.local"), l->err, "%s", why);
+}
+
 void site_list_unfit(const struct kubeadm_config *c, const struct site *site, struct strs *errors)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
 	auto_err struct err one = ERR_INIT;
 	const struct look l = { c, site, &one, errors };
 
-	if (d && d->root)
-		check_components(&l, d->root);
+	if (!d || !d->root)
+		return;
+	check_components(&l, d->root);
+	keep_error(&l, check_etcd(&l, d->root));
 }
 
 static void check_new_cluster(const struct look *l)

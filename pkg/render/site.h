@@ -24,4 +24,7 @@ int site_check(const struct kubeadm_config *c, const struct site *site, struct e
 /* Lists only those among the control plane's options, which a running cluster can change. */
 void site_list_unfit(const struct kubeadm_config *c, const struct site *site, struct strs *errors);
 
+/* Returns plane_judge_settings() for a file. c may be NULL. The caller frees it. */
+char *site_judge_etcd(const struct kubeadm_config *c, bool has_patches);
+
 #endif

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -61,6 +62,9 @@ int round_restart(struct node *n, struct err *err)
 
 int round_check_restart(struct run *r, bool reboots, struct err *err)
 {
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (run_target(n))
+			preflight_check_member(n);
 	return preflight_check_restarts(r, run_target, reboots, err) < 0 ? -1 :
 									   problem_stop(r, err);
 }

@@ -4,14 +4,11 @@
 
 #include "settings/parts.h"
 
-static bool has_field(const json_t *cluster, const json_t *runs, const char *key)
+/* Variables and repeated options came with v1beta4. */
+static bool needs_newer_api(const json_t *cluster, const json_t *runs, const char *key)
 {
-	bool is_early = plane_matches(kube_text(cluster, "apiVersion"), "*/v1beta[123]");
-
-	if (is_early && (strstr(key, "/extraEnvs/") || json_is_array(json_object_get(runs, key))))
-		return false;
-	return plane_matches(key, "@(" PLANE_NAMES "|" PLANE_EXTRAS ")") &&
-	       !plane_matches(key, "etcd/*/extraVolumes/*");
+	return plane_matches(kube_text(cluster, "apiVersion"), "*/v1beta[123]") &&
+	       (strstr(key, "/extraEnvs/") || json_is_array(json_object_get(runs, key)));
 }
 
 /* A kubeadm file has one value for all nodes, and cannot remove an option that kubeadm writes. */
@@ -22,7 +19,9 @@ static bool is_shared(const struct node *n, const char *key)
 	const char *value = kube_text(runs, key);
 	bool is_kubelets = plane_doc_of(key) == PLANE_KUBELET;
 
-	if (!is_kubelets && !has_field(r->settings->read.has, runs, key))
+	if (plane_is(key, PLANE_PER_NODE | PLANE_ONE_TIME | PLANE_NO_FIELD | PLANE_HOLDS_DATA))
+		return false;
+	if (!is_kubelets && needs_newer_api(r->settings->read.has, runs, key))
 		return false;
 	if ((!is_kubelets && !plane_value(runs, key) && !plane_value(r->settings->read.has, key)) ||
 	    strstr(value, n->address))
@@ -34,16 +33,55 @@ static bool is_shared(const struct node *n, const char *key)
 	return true;
 }
 
-static void take_edits(const struct node *n, json_t *settings, struct strs *left)
+/* Returns true if one dataDir describes all members, as after a restore by hand. */
+static bool take_data_dir(const struct run *r, json_t *settings)
+{
+	const char *dir = plane_option(&run_plane(r)->pods[PLANE_ETCD], "data-dir");
+	auto_free char *fault = plane_judge_settings(settings, false);
+
+	if (plane_value(settings, PLANE_ETCD_OPTION "data-dir") && !fault)
+		return false; /* it is below dataDir */
+	if (!dir || *dir != '/' || !settings_fits_data(r, dir))
+		return false;
+	json_object_set_new(settings, PLANE_DATA_DIR, json_string(dir));
+	json_object_del(settings, PLANE_ETCD_OPTION "data-dir");
+	return true;
+}
+
+/* Removes what the ConfigMaps have, and no further node must get. */
+static void drop_unshared(const json_t *has, json_t *settings, struct strs *left)
+{
+	const char *key;
+
+	PLANE_EACH(key, has) {
+		auto_free char *name = plane_show_key(key);
+
+		if (!plane_is(key, PLANE_PER_NODE | PLANE_ONE_TIME) || !plane_value(has, key))
+			continue;
+		json_object_del(settings, key);
+		strs_printf(left, "the cluster's %s is for one %s only", name,
+			    plane_is(key, PLANE_ONE_TIME) ? "start" : "node");
+	}
+}
+
+static void take_edits(const struct node *n, bool has_data_dir, json_t *settings, struct strs *left)
 {
 	const struct settings_node *own = settings_of(n);
+	const char *once = plane_find_one_time(&n->plane.pods[PLANE_ETCD]);
 
+	if (once)
+		run_warn(n,
+			 "etcd still has --%s, which is for one start only; " STEPS_RECONFIGURE
+			 " to remove it",
+			 once);
 	if (own->unrendered)
 		run_warn(n, "edits by hand in its manifests are not in the files: %s",
 			 own->unrendered);
 	for (size_t i = 0; i < own->edits.n; i++) {
 		auto_free char *text = settings_describe(n, own->edits.v[i]);
 
+		if (has_data_dir && plane_is(own->edits.v[i], PLANE_OF_DATA_DIR))
+			continue;
 		if (is_shared(n, own->edits.v[i]))
 			plane_copy(settings, own->runs, own->edits.v[i]);
 		else
@@ -57,8 +95,11 @@ json_t *settings_export(struct run *r, struct strs *left, struct err *err)
 
 	if (settings_read(r, err) == 0) {
 		settings = json_deep_copy(r->settings->read.has);
+		drop_unshared(r->settings->read.has, settings, left);
+		bool has_data_dir = take_data_dir(r, settings);
+
 		for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-			take_edits(n, settings, left);
+			take_edits(n, has_data_dir, settings, left);
 	}
 	settings_free(r);
 	return settings;

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "settings/parts.h"
 
@@ -85,6 +86,44 @@ static void check_needs(const struct node *n, const struct settings_work *w)
 			own->unrendered);
 }
 
+static void refuse_etcd(const struct node *n, const char *why)
+{
+	if (why)
+		PROBLEM(n, "etcd-manifest-unsafe", "cannot write etcd's manifest: %s", why);
+}
+
+/* A new manifest takes a one-time option away, but cannot save data from a container. */
+static void check_etcd(const struct node *n, const struct settings_work *w)
+{
+	const struct plane_pod *next = &settings_of(n)->etcd;
+	auto_free char *why = plane_judge_etcd(next),
+		       *dir = plane_on_node(next, plane_option(next, "data-dir"));
+
+	if (!w->restarts[PLANE_ETCD])
+		return;
+	if (!w->writes[PLANE_ETCD] || plane_find_lost_data(&n->plane.pods[PLANE_ETCD]))
+		preflight_check_member(n);
+	else if (why)
+		refuse_etcd(n, why);
+	else if (dir && strcmp(dir, n->plane.etcd_dir) != 0)
+		PROBLEM(n, "etcd-data-left-behind",
+			"etcd has its data in %s, but the new manifest names %s\n"
+			"correct etcd.local.dataDir in the kubeadm file, or the patch for etcd",
+			n->plane.etcd_dir, dir);
+}
+
+/* A node that joins gets what kubeadm makes of the target on the others. */
+static void check_newcomers(const struct run *r)
+{
+	auto_free char *why = plane_judge_settings(r->settings->target, r->kubeadm.patches_dir);
+
+	for (size_t i = 0; i < r->n && !why; i++)
+		why = plane_judge_etcd(&r->settings->nodes[i].etcd);
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && n->inv->control_plane && n->remote && !settings_is_known(n))
+			refuse_etcd(n, why);
+}
+
 static int check_order(struct node *n, struct err *err)
 {
 	const char *key, *order;
@@ -106,6 +145,7 @@ static int check_node(struct node *n, struct err *err)
 	settings_find_work(n, &w);
 	check_edits(n, &w);
 	check_needs(n, &w);
+	check_etcd(n, &w);
 	return check_order(n, err) < 0 ? err_wrap(err, "%s", n->name) : 0;
 }
 
@@ -161,6 +201,7 @@ static int look(struct node *all, struct err *err)
 	if (settings_moves_endpoint(r) || r->now->vip_is_new)
 		check_reached(r, settings_moves_endpoint(r));
 	check_plugins(r);
+	check_newcomers(r);
 	return r->hosts ? check_order(all, err) : 0;
 }
 

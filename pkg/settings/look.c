@@ -198,6 +198,8 @@ static int take(struct node *n, const char *label, const struct buf *text, struc
 	for (const struct cert *c = certs; c->name && plane_matches(label, "cert:*"); c++)
 		if (!strcmp(label + 5, c->name) && is_served(n, c))
 			take_cert(n, c, text);
+	if (!strcmp(label, "new:etcd") && !own->etcd.file)
+		plane_pod_read("etcd.yaml", text, &own->etcd);
 	if (plane_matches(label, "@(runs|old|new):*"))
 		return take_pod(n, label, text, err);
 	return strcmp(label, "kubelet") ? 0 : take_kubelet(n, text, err);
@@ -218,12 +220,9 @@ static int take_all(struct node *n, char *output, struct err *err)
 
 /* ---- the verdict ---- */
 
-/* These differ from node to node, or with the day on which kubeadm ran. */
 static bool is_nodes_own(const struct settings_node *own, const char *key)
 {
-	return plane_matches(key, "@(etcd/local/extraArgs/initial-cluster?(-state)|"
-				  "*/extraVolumes/@(ca-certs|etc-pki*|*-ca-certificates)|"
-				  "kubelet/@(apiVersion|resolvConf|containerRuntimeEndpoint))") ||
+	return plane_is(key, PLANE_VARIES) ||
 	       (own->is_patched && plane_doc_of(key) == PLANE_KUBELET);
 }
 
@@ -237,7 +236,10 @@ static void judge(const struct node *n, const char *key)
 	    plane_matches(key, "*/initial-cluster-state") ||
 	    (plane_is_added(own->new, key) && !plane_value(own->runs, key)))
 		return;
-	if ((changes && is_old) ||
+	if (plane_is(key, PLANE_OF_DATA_DIR | PLANE_HOLDS_DATA) &&
+	    plane_find_lost_data(&n->plane.pods[PLANE_ETCD]))
+		return; /* no manifest repairs that member */
+	if ((changes && is_old) || (plane_is(key, PLANE_ONE_TIME) && !plane_value(own->new, key)) ||
 	    plane_matches(key, "@(" SETTINGS_FILE "|" SETTINGS_SERVER ")*") ||
 	    strs_has(&n->run->settings->pending, key) ||
 	    (plane_matches(key, PLANE_NAMES) && plane_value(own->new, key)))
@@ -268,6 +270,7 @@ void settings_forget(struct settings_node *n)
 	strs_release(&n->lags);
 	strs_release(&n->edits);
 	strs_release(&n->missing);
+	plane_pod_release(&n->etcd);
 	free(n->unrendered);
 	*n = (struct settings_node){ .was_changed = n->was_changed,
 				     .stopped_api = n->stopped_api,

@@ -203,6 +203,8 @@ static json_t *goal_of(const struct run *r)
 	for (size_t i = 0; i < s->keys.n && s->pass != SETTINGS_REST; i++) {
 		const char *key = s->keys.v[i];
 
+		if (plane_is(key, PLANE_ONE_TIME))
+			continue;
 		if (settings_cert_of(key) ? !plane_value(s->target, key) :
 					    !settings_is_in_effect(r, key))
 			plane_copy(goal, s->stored, key);

@@ -9,7 +9,6 @@
 #include "pki/pki.h"
 #include "settings/parts.h"
 
-#define OPTION "apiServer/extraArgs/"
 #define MAX_FILE (1 << 20)
 
 static bool has(const json_t *list, const json_t *value)
@@ -192,8 +191,8 @@ static int accepts_tokens(struct node *n, bool of_new, struct err *err)
 	auto_wipe struct buf signer = BUF_INIT, accepted = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	if (read_option(n, OPTION "service-account-signing-key-file", of_new, &signer, err) < 0 ||
-	    read_option(n, OPTION "service-account-key-file", !of_new, &accepted, err) < 0)
+	if (read_option(n, PLANE_SIGNING_KEY, of_new, &signer, err) < 0 ||
+	    read_option(n, PLANE_ACCEPTED_KEYS, !of_new, &accepted, err) < 0)
 		return -1;
 	if (!signer.len || !strstr(buf_str(&accepted), "PUBLIC KEY"))
 		return 1; /* certificates and private keys, which hactl does not judge */
@@ -212,8 +211,8 @@ static int check_signers(struct node *n, struct err *err)
 
 	settings_select(n, &keys);
 	for (size_t i = 0; i < keys.n; i++)
-		if (plane_matches(keys.v[i],
-				  "@(" OPTION "service-account-*key-file|" SETTINGS_FILE "*)"))
+		if (plane_matches(keys.v[i], "@(" PLANE_SIGNING_KEY "|" PLANE_ACCEPTED_KEYS
+					     "|" SETTINGS_FILE "*)"))
 			return (rc = accepts_tokens(n, true, err)) <= 0 ?
 				       rc :
 				       accepts_tokens(n, false, err);
@@ -226,30 +225,21 @@ int settings_check_order(struct node *n, const char **key, const char **order, s
 	int is_safe = 1;
 
 	*order = NULL;
-	*key = OPTION "encryption-provider-config";
+	*key = PLANE_ENCRYPTION;
 	if (changes(n, *key) || !strs_has(&own->edits, *key))
 		is_safe = check_encryption(n, *key, err);
 	if (is_safe <= 0) {
-		*order = "first add the new key or provider after the present one, which is "
-			 "'identity' without encryption, and roll that out; then move it to the "
-			 "first place, and roll out again; remove the earlier one only after you "
-			 "have rewritten all objects";
+		*order = plane_order_of(*key);
 		return is_safe;
 	}
-	*key = OPTION "service-account-issuer";
+	*key = PLANE_ISSUER;
 	if (changes(n, *key) && !mixes(own, *key)) {
-		*order = "first repeat the option with the new value after the present one, and "
-			 "roll that out; then move it to the first place, and roll out again; if "
-			 "kubeadm "
-			 "sorts the values, as some releases do, set them with a patch";
+		*order = plane_order_of(*key);
 		return 0;
 	}
-	*key = OPTION "service-account-signing-key-file";
+	*key = PLANE_SIGNING_KEY;
 	is_safe = check_signers(n, err);
 	if (!is_safe)
-		*order =
-			"first add the new public key to the file of service-account-key-file, and "
-			"roll that out; then change the key that signs; remove the earlier public "
-			"key last";
+		*order = plane_order_of(*key);
 	return is_safe < 0 ? -1 : 0;
 }

@@ -6,6 +6,7 @@
 #ifndef SETTINGS_PARTS_H
 #define SETTINGS_PARTS_H
 
+#include "plane/options.h"
 #include "proof/proof.h"
 #include "settings/settings.h"
 #include "steps/files.h"
@@ -28,6 +29,7 @@ struct settings_node {
 	struct strs lags;              /* keys */
 	struct strs edits;             /* keys */
 	struct strs missing;           /* paths that the wanted control plane needs */
+	struct plane_pod etcd;         /* its manifest by the target */
 	char *unrendered;              /* why its manifests are not compared; or NULL */
 	int64_t expires;               /* of the API server's certificate */
 	bool is_unfinished;            /* a change was cut short before the node worked again */
@@ -84,6 +86,9 @@ bool settings_is_trial(const struct run *r);
 void settings_skip(struct node *n, const char *why);
 /* Returns true if the nodes that have this setting all run the wanted value already. */
 bool settings_is_in_effect(const struct run *r, const char *key);
+/* Returns true if each etcd member has its data where kubeadm would put it with this dataDir, or
+ * must be replaced anyway. */
+bool settings_fits_data(const struct run *r, const char *dir);
 /* Returns true if the user lets an edit go, and a running node can do without it. */
 bool settings_discards(const struct node *n, const char *edit);
 /* Lists the keys that the present pass changes on a node. */

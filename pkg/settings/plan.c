@@ -208,6 +208,45 @@ static bool runs_everywhere(const struct run *r, const char *key)
 	return has_any;
 }
 
+bool settings_fits_data(const struct run *r, const char *dir)
+{
+	auto_free char *clean = plane_clean_path(dir);
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const struct plane_pod *etcd = &n->plane.pods[PLANE_ETCD];
+
+		if (!n->inv->control_plane || !n->listed || plane_find_lost_data(etcd))
+			continue;
+		if (!etcd->file || strcmp(n->plane.etcd_dir, clean) != 0)
+			return false;
+	}
+	return !r->hosts && !run_plane(r)->external_etcd;
+}
+
+/* Returns true if no member that is worth keeping has this option of etcd. */
+static bool is_unused(const struct run *r, const char *key)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (plane_option(&n->plane.pods[PLANE_ETCD], strrchr(key, '/') + 1) &&
+		    !plane_find_lost_data(&n->plane.pods[PLANE_ETCD]))
+			return false;
+	return !r->hosts;
+}
+
+static bool can_store(const struct run *r, const char *key)
+{
+	const struct steps_settings *s = &r->settings->read;
+	const json_t *dir = plane_value(s->wanted, PLANE_DATA_DIR) ?:
+				    plane_value(s->has, PLANE_DATA_DIR);
+
+	if (plane_is(key, PLANE_OF_DATA_DIR) &&
+	    !plane_value(s->wanted, PLANE_ETCD_OPTION "data-dir"))
+		return settings_fits_data(r, json_string_value(dir) ?: "/var/lib/etcd");
+	if (plane_is(key, PLANE_HOLDS_DATA) && !plane_value(s->wanted, key))
+		return is_unused(r, key);
+	return runs_everywhere(r, key);
+}
+
 /* A setting that cannot change can still be stored if all nodes got it by hand. Returns true if
  * there is one. */
 static bool take_fixed(struct run *r)
@@ -217,7 +256,7 @@ static bool take_fixed(struct run *r)
 
 	for (size_t i = 0; i < s->keys.n; i++)
 		if (!plane_agree(s->target, s->read.wanted, s->keys.v[i]) &&
-		    runs_everywhere(r, s->keys.v[i])) {
+		    can_store(r, s->keys.v[i])) {
 			plane_copy(s->target, s->read.wanted, s->keys.v[i]);
 			has_any = true;
 		}
@@ -236,6 +275,8 @@ bool settings_is_in_effect(const struct run *r, const char *key)
 {
 	bool has_any = false;
 
+	if (plane_is(key, PLANE_OF_DATA_DIR | PLANE_HOLDS_DATA))
+		return can_store(r, key);
 	for (const struct settings_node *n = r->settings->nodes; n < r->settings->nodes + r->n;
 	     n++) {
 		if (!plane_value(n->old, key) && !plane_value(n->new, key))

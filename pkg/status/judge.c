@@ -4,6 +4,7 @@
 
 #include "cluster/clock.h"
 #include "ha/ha.h"
+#include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "status/look.h"
 #include "status/status.h"
@@ -76,6 +77,7 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 			"cannot check the API server: /etc/kubernetes/admin.conf is missing\n"
 			"run 'hactl certs push' to copy it");
 	judge_etcd(st, n);
+	preflight_check_member(n->node);
 	if (run_has_vip(st->run) && !f->keepalived_active)
 		PROBLEM(n->node, "keepalived-stopped",
 			"keepalived is not running\n"

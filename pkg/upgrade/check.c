@@ -6,6 +6,7 @@
 #include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
+#include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "round/round.h"
 #include "steps/kubeadm.h"
@@ -367,8 +368,10 @@ static int check_restarts(struct run *r, struct err *err)
 	int rc = preflight_check_restarts(r, upgrade_concerns, false, err);
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (upgrade_concerns(n) && n->inv->control_plane)
+		if (upgrade_concerns(n) && n->inv->control_plane) {
 			preflight_check_copies(n);
+			preflight_check_member(n);
+		}
 	problem_raise_risks(r);
 	return rc;
 }

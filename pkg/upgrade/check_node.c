@@ -6,6 +6,7 @@
 #include "base/mask.h"
 #include "cluster/etcd.h"
 #include "kubeadm/releases.h"
+#include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
@@ -296,6 +297,7 @@ void upgrade_check_etcd_image(struct run *r)
 	kubeadm_facts(r->now->documents, &cluster);
 	const char *pin = cluster.etcd_tag && *cluster.etcd_tag ? cluster.etcd_tag : NULL;
 
+	preflight_check_stored_etcd(&r->all);
 	if (pin && !releases_starts_etcd(r->opt.upgrade.last, pin))
 		PROBLEM(&r->all, "etcd-pinned",
 			"etcd is pinned to %s, which does not start with the options that kubeadm "

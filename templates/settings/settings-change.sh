@@ -7,6 +7,8 @@
 # works. Prints the cause last. Exit status: 2 nothing was changed, 3 the node was restored, 4 it does not work even so.
 # shellcheck disable=SC2086,SC2317 # lists and plain words; called by name
 new=$state/new
+# No etcd starts with this line: not from a new patch, and not from its earlier manifest.
+one_time="^ *- [\"']?--force-new-cluster(=[1tT][a-zA-Z]*)?[\"']? *(#.*)?\$"
 
 # ---- files
 
@@ -50,7 +52,10 @@ change_files() {
 		sed "s#^\( *server: \).*#\1$server#" "/etc/kubernetes/$name" >"$new/$name" && swap "$new/$name" "/etc/kubernetes/$name" || return
 	done
 	[ -z "$written" ] || render "$new/kubeadm.yaml" "$new/manifests" || return
-	for name in $written; do swap "$new/manifests/$name.yaml" "$manifests/$name.yaml" || return; done
+	for name in $written; do
+		! grep -qE -e "$one_time" "$new/manifests/$name.yaml" || { echo "a patch gives etcd --force-new-cluster, which splits the cluster" >&2 && return 1; }
+		swap "$new/manifests/$name.yaml" "$manifests/$name.yaml" || return
+	done
 }
 
 # ---- processes
@@ -129,6 +134,7 @@ undo() {
 	touch "$state/trying"
 	stop_pods
 	lost=$(restore)
+	[ -z "$(among etcd)" ] || ! grep -qE -e "$one_time" "$manifests/etcd.yaml" || sed -Ei "/$one_time/d" "$manifests/etcd.yaml"
 	start || return
 	[ -z "$lost" ] || { cause="cannot restore $lost" && return 1; }
 	rm -f "$state/trying"

@@ -9,6 +9,7 @@
 
 #include "../steps/apply.h"
 #include "../steps/heard.h"
+#include "round/round.h"
 #include "settings/settings.h"
 #include "yaml/json.h"
 
@@ -26,6 +27,8 @@ static struct world {
 	json_t *cluster, *kubelet; /* the ConfigMaps */
 	char *file;
 	const char *option; /* one more of the API server, after a comma */
+	const char *etcd; /* fields of etcd.local in the kubeadm file */
+	const char *more; /* lines of each node's answer */
 	const char *edit; /* a line of each kubelet's file */
 	int unready;     /* the number of the node that is not Ready with its new settings, or 0 */
 	int breaks;      /* the number of the node that does not come back, or 0 */
@@ -116,6 +119,7 @@ static void prepare_look(int i, struct values old)
 	for (int k = 0; k < 3; k++)
 		buf_printf(&out, "%s:kube-apiserver\t{kind: Pod, spec: {containers: [{name: kube-apiserver, command: [x, --v=%d]}]}}\n",
 			   labels[k], values[k]);
+	buf_puts(&out, w.more);
 	remote_fake_answer(w.sim.nodes[i].fake, "cache=/run/hactl-manifests", 0, buf_str(&out), "");
 }
 
@@ -161,7 +165,8 @@ static void reset(void)
 		w.runs[i] = (struct values){ 1, 100 };
 	w.wanted = (struct values){ 2, 200 };
 	w.breaks = w.unready = w.sim.leader = 0;
-	w.edit = w.option = "";
+	w.edit = w.option = w.etcd = w.more = w.sim.etcd_options = "";
+	sim_layout.etcd_dir = "/var/lib/etcd";
 	w.harms = NULL;
 	w.ignores_file = w.is_down = w.has_no_kubelet = false;
 	w.sim.patience_ms = 2000;
@@ -193,7 +198,7 @@ static int run(run_recipe *recipe, struct told *told, struct err *err)
 	free(w.file);
 	w.sim.kubeadm_file = w.file = buf_text(
 		"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
-		"apiServer: {extraArgs: {v: '%d'%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.wanted.pods);
+		"apiServer: {extraArgs: {v: '%d'%s}}\netcd: {local: {%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.etcd, w.wanted.pods);
 	if (w.has_no_kubelet)
 		*strstr(w.file, "---\n" KUBELET) = '\0';
 	at_start = stored();
@@ -586,10 +591,111 @@ static void a_fault_that_the_cluster_has_stops_no_other_change(void **state)
 	assert_everywhere(w.wanted);
 }
 
+#define ETCD(label, options, dir) \
+	label ":etcd\t{kind: Pod, spec: {containers: [{name: etcd, command: [etcd, --data-dir=" dir options "], " \
+	      "volumeMounts: [{name: etcd-data, mountPath: " dir "}]}], volumes: [{name: etcd-data, hostPath: {path: " dir "}}]}}\n"
+
+static int export(struct run *r, struct err *err)
+{
+	auto_strs struct strs left = STRS_INIT;
+
+	assert_int_equal(cluster_open(r, err), 0);
+	auto_json json_t *settings = settings_export(r, &left, err);
+
+	assert_string_equal(json_find_text(settings, "etcd/local/dataDir"), "/restored");
+	assert_non_null(json_object_get(settings, "etcd/local/extraArgs/quota-backend-bytes"));
+	assert_null(json_object_get(settings, "etcd/local/extraArgs/data-dir"));
+	assert_null(json_object_get(settings, "etcd/local/extraArgs/force-new-cluster"));
+	assert_null(json_object_get(settings, "etcd/local/extraArgs/name"));
+	return 0;
+}
+
+static void a_restore_by_hand_is_exported_as_the_data_directory(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	sim_layout.etcd_dir = "/restored";
+	w.more = ETCD("runs", ", --force-new-cluster, --name=x, --quota-backend-bytes=9", "/restored")
+		 ETCD("old", "", "/var/lib/etcd") ETCD("new", "", "/var/lib/etcd");
+	assert_runs(export, &told);
+}
+
+static const char *expected_code;
+
+static int expect_code(struct run *r, int rc, struct err *err)
+{
+	assert_int_equal(rc, -1);
+	assert_string_equal(r->now->nproblems ? r->now->problems[0].code : err->msg, expected_code);
+	assert_string_equal(w.events, "");
+	err_clear(err);
+	return 0;
+}
+
+static int refused_change(struct run *r, struct err *err)
+{
+	return expect_code(r, settings_apply(r, err), err);
+}
+
+static int refused_restart(struct run *r, struct err *err)
+{
+	assert_int_equal(cluster_open(r, err), 0);
+	return expect_code(r, round_check_restart(r, false, err), err);
+}
+
+static void no_member_gets_a_start_that_it_would_not_survive(void **state)
+{
+#define USUAL ETCD("runs", "", "/var/lib/etcd") ETCD("old", "", "/var/lib/etcd")
+	static const struct {
+		run_recipe *recipe;
+		const char *options, *more, *code;
+	} cases[] = {
+		{ refused_restart, ", --data-dir=/lost", "", "etcd-data-in-container" },
+		{ refused_restart, ", --force-new-cluster", "", "etcd-one-time-option" },
+		{ refused_change, ", --wal-dir=/lost", USUAL ETCD("new", ", --a=b", "/var/lib/etcd"), "etcd-data-in-container" },
+		{ refused_change, "", USUAL ETCD("new", ", --force-new-cluster", "/var/lib/etcd"), "etcd-manifest-unsafe" },
+		{ refused_change, "", USUAL ETCD("new", ", --wal-dir=/lost", "/var/lib/etcd"), "etcd-manifest-unsafe" },
+		{ refused_change, "", USUAL ETCD("new", "", "/other"), "etcd-data-left-behind" },
+	};
+	struct told told;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		reset();
+		w.sim.etcd_options = cases[i].options;
+		w.more = cases[i].more;
+		expected_code = cases[i].code;
+		assert_runs(cases[i].recipe, &told);
+	}
+}
+
+static void the_data_directory_is_stored_without_a_restart_of_lost_members(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, "initial-cluster");
+
+	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_sprintf("%.*sdata-dir: /lost, %s", (int)(rest - old), old, rest));
+	w.wanted = w.runs[0];
+	w.etcd = "dataDir: /lost";
+	w.sim.etcd_options = ", --data-dir=/lost";
+	w.more = USUAL ETCD("new", "", "/lost");
+	assert_runs(settings_apply, &told);
+	assert_string_equal(w.events, "c");
+	assert_non_null(strstr(json_find_text(w.cluster, "data.ClusterConfiguration"), "dataDir"));
+	assert_null(strstr(json_find_text(w.cluster, "data.ClusterConfiguration"), "data-dir"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_config_map_follows_the_first_node),
+		cmocka_unit_test(a_restore_by_hand_is_exported_as_the_data_directory),
+		cmocka_unit_test(no_member_gets_a_start_that_it_would_not_survive),
+		cmocka_unit_test(the_data_directory_is_stored_without_a_restart_of_lost_members),
 		cmocka_unit_test(a_dry_run_and_plain_apply_change_nothing),
 		cmocka_unit_test(a_new_file_without_a_volume_restarts_nothing),
 		cmocka_unit_test(a_fault_that_the_cluster_has_stops_no_other_change),

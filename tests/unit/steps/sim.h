@@ -133,6 +133,7 @@ struct sim {
 	const char *resolv_conf; /* what the cluster tells kubelets; NULL: as the first node has it */
 	bool kubelet_port;      /* a dead node's kubelet takes connections */
 	bool on_m1;             /* hactl runs there */
+	const char *etcd_options; /* the last ones of each member, after a comma; or NULL */
 	bool etcd_disks;        /* new ones, with lost+found, on /data/etcd */
 	bool bare;              /* the nodes have no packages yet; --install */
 	const char *installed;  /* release of kubeadm and kubelet on the nodes' disks; NULL: v1.20.2 */
@@ -746,8 +747,8 @@ static inline void sim_tell_pods(const struct sim_node *n, struct buf *out)
 				       n->sim->encrypts ? "--encryption-provider-config=/etc/kubernetes/enc.yaml, " : "",
 				       n->sim->api.port, l->pki, l->pki, l->etcd_port);
 	auto_free char *etcd = buf_text("--data-dir=%s, --trusted-ca-file=%s/etcd/ca.crt, '--listen-client-urls=https://127.0.0.1:%d', "
-					"'--listen-peer-urls=https://127.0.1.1%d:%d'", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
-					l->pki, l->etcd_port, n->number, l->peer_port);
+					"'--listen-peer-urls=https://127.0.1.1%d:%d'%s", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
+					l->pki, l->etcd_port, n->number, l->peer_port, n->sim->etcd_options ?: "");
 	bool aside = !strcmp(n->interrupted, "restore");
 
 	if (n->apiserver || aside)
