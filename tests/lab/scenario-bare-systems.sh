@@ -45,6 +45,8 @@ with_dnf() {
 closed() { lab ssh "$1" "$2" && ! op timeout 2 bash -c ": </dev/tcp/$(address "$1")/10250"; }
 
 must "tools for RPMs are installed" "$TOP/.ci/deps" rpm createrepo-c
+export LAB_LOGINS=$W
+printf '%s\n' 'robot$a:"b\#%41@:;=/ü"' | tee "$W/packages" >"$W/registry"
 fresh --bare 1 2
 must "the mirror has RPMs" repositories
 must "m1 has firewalld" with_firewalld m1
@@ -57,6 +59,7 @@ holds "and lets clients reach the API" answers $VIP
 holds "ufw still runs" closed w1 'ufw status | grep -x "Status: active"'
 holds "w2 has the packages" lab ssh w2 "rpm -V kubeadm-$K8S kubelet-$K8S kubectl-$K8S cri-tools kubernetes-cni && rpm -q containerd.io"
 holds "    which an update of its system leaves out" lab ssh w2 '[ -z "$(dnf -q repoquery --available)" ]'
+holds "only root can read its login" lab ssh w2 '[ "$(stat -c %a /etc/yum.repos.d/hactl-* | sort -u)" = 600 ]'
 holds "a second apply would change nothing" hactl apply --install --dry-run "${C[@]}"
 
 [ -n "${VM:-}" ] || exit 0
