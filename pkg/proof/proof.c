@@ -160,7 +160,7 @@ static void take_baseline(struct proof *p, struct proof_subject *s)
 	auto_err struct err why = ERR_INIT;
 	bool answers;
 
-	if (s->has_baseline || !p->run->now->api || p->run->dry_run)
+	if (s->has_baseline || !p->run->now->api)
 		return;
 	s->has_baseline = true;
 	answers = open_api(&a, &why) == 0 && works_now(&a, questions, &why);

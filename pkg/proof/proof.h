@@ -19,7 +19,8 @@ void proof_free(struct proof **p); /* *p may be NULL */
 /* Adds an API server on a node of another run. Call it before the first baseline. */
 void proof_add_server(struct proof *p, struct node *host, int port);
 
-/* Notes what works on the node and, the first time, on all servers. Names what does not. */
+/* Notes what works on the node and, the first time, on all servers. Names what does not. Not for a
+ * dry run. */
 void proof_baseline(struct proof *p, struct node *n);
 /* The same for the controllers. Only the leader runs them, so proof_cluster() asks. */
 void proof_baseline_controllers(struct proof *p);

@@ -285,7 +285,7 @@ static void tell_order(struct run *r)
 
 static int go_rounds(struct run *r, const struct round *round, int *left, struct err *err)
 {
-	auto_proof struct proof *proof = round->proves ? proof_new(r) : NULL;
+	auto_proof struct proof *proof = round->proves && !r->dry_run ? proof_new(r) : NULL;
 	const struct trip t = { left, proof, round->proves };
 	int rc = 0;
 

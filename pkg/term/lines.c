@@ -233,6 +233,8 @@ static void plain_event(struct term *t, const struct term_event *e)
 	struct term_row *r = row_of(t, e->node);
 	bool progress = !strcmp(e->kind, "progress");
 
+	if (progress && r->doing && same(r->text, e->text))
+		return; /* remind() repeats it */
 	term_row_event(t, e);
 	if (!progress || t->verbose || e->ms - r->told_ms >= PROGRESS_MS) {
 		term_lines_event(t, e);
