@@ -30,6 +30,7 @@ static void print_text(const struct adopt *a, const struct strs *paths)
 	term_printf(stdout, "The endpoint %s is carried by %s.\n", a->endpoint, a->carried_by);
 	print_list("Wrote these files, and changed no node:", paths);
 	print_list("A kubeadm file cannot express these edits by hand:", &a->edits);
+	print_list("hactl does not manage:", &a->unmanaged);
 	print_list("hactl would:", &a->differently);
 	puts("\n  hactl diff                  list what would change\n"
 	     "  hactl apply --reconfigure   make these changes");
@@ -40,11 +41,12 @@ static void print_json(const struct adopt *a, const struct strs *paths)
 	static const char *const carriers[] = { "nothing",  "hactl", "keepalived",
 						"kube-vip", "other", "load-balancer" };
 
-	term_print_json(stdout, json_pack("{s:o, s:s, s:o, s:o, s:o}", "endpoint",
+	term_print_json(stdout, json_pack("{s:o, s:s, s:o, s:o, s:o, s:o}", "endpoint",
 					  term_json_string(a->endpoint), "carrier",
 					  carriers[a->carrier], "files", term_json_list(paths),
 					  "edits", term_json_list(&a->edits), "differently",
-					  term_json_list(&a->differently)));
+					  term_json_list(&a->differently), "unmanaged",
+					  term_json_list(&a->unmanaged)));
 }
 
 static int visit(const struct adopt_opts *o, struct adopt *a, bool all, struct err *err)

@@ -4,7 +4,7 @@
 
 # What the kubelet serves: one that is named in its configuration, or one that it requests, or one that it signs itself.
 kubelets=/var/lib/kubelet/pki
-serving=$(sed -n 's/^serverTLSBootstrap: *true.*/requested/p; s/^tlsCertFile: *"\{0,1\}\([^"]*\).*/\1/p' /var/lib/kubelet/config.yaml 2>/dev/null | tail -n 1)
+serving=$(sed -n 's/^serverTLSBootstrap: *[Tt]rue.*/requested/p; s/^tlsCertFile: *"\{0,1\}\([^"]*\).*/\1/p' "${kubelet_file:-/var/lib/kubelet/config.yaml}" 2>/dev/null | tail -n 1)
 [ "$serving" != requested ] || [ -e $kubelets/kubelet-server-current.pem ] || echo awaits_serving_cert=yes
 [ "$serving" ] || [ -e $kubelets/kubelet-server-current.pem ] || serving=$kubelets/kubelet.crt
 

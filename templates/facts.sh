@@ -268,13 +268,31 @@ for f in /etc/kubernetes/manifests/* /var/lib/hactl/restore/manifests/*; do [ ! 
 	FILENAME == "etcd.yaml" { next }
 	/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) releases = releases " " $0 }
 	END { print "control_plane=" substr(releases (pods < 3 ? " none" : ""), 2) }' $found)
+# Prints the kubelet's command or, if it is not running, its unit and the files with its variables.
+kubelet_command() {
+	pid=$(pgrep -ox kubelet) && tr '\0' ' ' <"/proc/$pid/cmdline" && return
+	systemctl cat kubelet | awk '
+		sub(/^EnvironmentFile=-?/, "") { files[++n] = $0; next } 1
+		END { for (i = 1; i <= n; i++) while ((getline <files[i]) > 0) print }' | sed '/^[[:space:]]*[#;]/d; s/=--/ --/' | tr "\"'\\\\" '   '
+} 2>/dev/null
+kubelet_file=/var/lib/kubelet/config.yaml options='' previous=''
+set -f
+[ ! -s /etc/kubernetes/kubelet.conf ] || for word in $(kubelet_command); do
+	[ "$previous" != --config ] || kubelet_file=/${word#/}
+	case $word in --config=/*) kubelet_file=${word#*=} ;; esac
+	case $word in --?*) name=${word%%=*} && options="$options${name#--} " ;; esac
+	previous=$word
+done
+set +f
+put kubelet_options "$options"
+[ "$kubelet_file" = /var/lib/kubelet/config.yaml ] || put kubelet_file "$kubelet_file"
 # The kubelets' resolv.conf: what the cluster says, and what this one uses if it does not exist.
 if [ -s /var/lib/kubelet/config.yaml ]; then
 	resolv=$(sed -n 's/^resolvConf: *"*\([^"]*\)"*$/\1/p' /var/lib/kubelet/config.yaml)
 	resolv=${resolv:-/etc/resolv.conf}
 	put resolv_conf "$resolv"
 	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
-	[ -e "$resolv" ] || put resolv_missing "$resolv"
+	[ -e "$resolv" ] || [ "$kubelet_file" != /var/lib/kubelet/config.yaml ] || put resolv_missing "$resolv"
 	# A cloud provider may name the node, too.
 	[ "$hostname" = "$node" ] || tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline" |
 		cat - /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null |
@@ -322,7 +340,7 @@ else
 	while read -r name _ _ enabled; do
 		[ "$enabled" != 1 ] || controllers="$controllers $name"
 	done 2>/dev/null </proc/cgroups
-	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' /var/lib/kubelet/config.yaml && echo allowed || echo refused)"
+	put cgroup_v1 "$(grep -qsi '^failCgroupV1: *false' "$kubelet_file" && echo allowed || echo refused)"
 fi
 for name in $required; do
 	case " $controllers " in *" $name "*) ;; *) missing="$missing, $name" ;; esac

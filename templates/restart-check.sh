@@ -4,7 +4,7 @@
 config=/var/lib/kubelet/config.yaml conf=/etc/kubernetes/kubelet.conf
 options=$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline")
 
-for f in $config $conf; do
+for f in $(echo "$options" | sed -n 's/^--config=//p' | tail -n 1) $conf; do
 	case $options in *"=$f"*) [ -s "$f" ] || echo "missing $f" ;; esac
 done
 
@@ -15,8 +15,8 @@ has_swap() {
 		[ "$(systemctl is-enabled swap.target 2>/dev/null)" != masked ]
 }
 allows_swap() {
-	echo "$options" | cat - $config /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null | grep -qE '^failSwapOn: *false|--fail-swap-on=false' ||
-		grep -rqs '^failSwapOn: *false' "$(echo "$options" | sed -n 's/^--config\(-dir\)\{0,1\}=//p' | tail -n 1)"
+	echo "$options" | cat - $config /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null | grep -qiE '^failSwapOn: *false|--fail-swap-on=false' ||
+		grep -rqsi '^failSwapOn: *false' "$(echo "$options" | sed -n 's/^--config\(-dir\)\{0,1\}=//p' | tail -n 1)"
 }
 # Some units turn swap off before the kubelet starts.
 ! has_swap || allows_swap || grep -rqs swapoff /etc/systemd/system /etc/rc.local /var/spool/cron || echo swap

@@ -11,7 +11,7 @@
 written='--pod-infra-container-image=|--container-runtime='
 {
 	tr '\0' '\n' </proc/"$(pgrep -ox kubelet)"/cmdline | grep -vE -e "$written"
-	grep -hv '^ *[#;]' /etc/default/kubelet /etc/sysconfig/kubelet /etc/systemd/system/kubelet.service.d/*.conf | grep -oE -e "($written)[^ \"']*"
+	grep -hv '^ *[#;]' /etc/default/kubelet /etc/sysconfig/kubelet /etc/kubernetes/kubelet.env /etc/systemd/system/kubelet.service.d/*.conf | grep -oE -e "($written)[^ \"']*"
 } 2>/dev/null | sed -n 's/^--\([a-z0-9-]*\)=\{0,1\}/flag \1 /p'
 
 # Both are YAML, but a user may have written one of them: 5m is 5m0s.

@@ -23,6 +23,7 @@ void adopt_release(struct adopt *a)
 	steps_release_tree(&a->files);
 	strs_release(&a->differently);
 	strs_release(&a->edits);
+	strs_release(&a->unmanaged);
 }
 
 /* ---- the kubeadm file ---- */
@@ -42,6 +43,34 @@ static bool is_worth_writing(const struct run *r, const json_t *settings, const 
 	       (!plane_is_default(settings, key) && !plane_is_added(settings, key));
 }
 
+/* All nodes get these documents, so hactl refuses a file with the address of one in them. */
+static bool fits_one_node(const struct run *r, const json_t *settings, const char *key)
+{
+	const char *value = kube_text(settings, key);
+	auto_free char *host = address_of_url(value);
+
+	if (!plane_matches(key, "@(kubelet|kubeProxy)/@(address|*[bB]indAddress)"))
+		return !strcmp(key, "kubelet/providerID");
+	for (const struct inv_node *n = r->inv->nodes; n < r->inv->nodes + r->inv->nnodes; n++)
+		if (address_same(value, n->address) || address_same(host, n->address) ||
+		    !strcmp(host, n->name))
+			return true;
+	return false;
+}
+
+static void take_setting(const struct run *r, json_t *own, const json_t *settings, const char *key)
+{
+	struct adopt *a = r->data;
+	auto_free char *path = plane_show_key(key);
+
+	if (fits_one_node(r, settings, key))
+		strs_printf(&a->differently,
+			    "remove %s from the settings of all nodes, because '%s' fits only one",
+			    path, kube_text(settings, key));
+	else
+		plane_copy(own, settings, key);
+}
+
 static void write_kubeadm(const struct run *r, const json_t *settings, struct buf *out)
 {
 	auto_json json_t *own = json_object();
@@ -49,7 +78,7 @@ static void write_kubeadm(const struct run *r, const json_t *settings, struct bu
 
 	PLANE_EACH(key, settings)
 		if (is_worth_writing(r, settings, key))
-			plane_copy(own, settings, key);
+			take_setting(r, own, settings, key);
 	buf_reserve(out, 64 << 10);
 	buf_puts(out, "# What 'hactl adopt' has found, without kubeadm's defaults.\n");
 	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
@@ -170,6 +199,7 @@ int adopt_read_cluster(struct run *r, struct err *err)
 	if (copy_files(r, err) < 0 || adopt_write_inventory(r, err) < 0)
 		return -1;
 	advise(r, settings);
+	adopt_list_traits(r);
 	return inventory_parse(ADOPT_INVENTORY, buf_str(&a->inventory), a->inventory.len, &inv,
 			       err);
 }

@@ -37,6 +37,7 @@ struct adopt {
 	struct buf inventory, kubeadm;
 	struct steps_tree files;
 	struct strs differently; /* what hactl would do */
+	struct strs unmanaged;   /* what another installer has set up, and hactl does not change */
 	struct strs edits;       /* that a kubeadm file cannot express */
 };
 void adopt_release(struct adopt *a);

@@ -50,6 +50,8 @@ static enum adopt_carrier find_carrier(struct run *r, const struct target *t)
 {
 	const struct node *n = t->holder;
 
+	if (address_is_localhost(t->address) || address_same(t->address, "::1"))
+		return ADOPT_PROGRAM;
 	if (!n)
 		return strstr(r->now->seed->facts.manifests, "kube-vip") ? ADOPT_KUBE_VIP :
 									   ADOPT_BALANCER;
@@ -64,7 +66,7 @@ static enum adopt_carrier find_carrier(struct run *r, const struct target *t)
 
 static char *describe_carrier(enum adopt_carrier carrier, const struct node *holder)
 {
-	const char *name = holder ? holder->name : "";
+	const char *name = holder ? holder->name : "each node";
 
 	switch (carrier) {
 	case ADOPT_NOTHING: return buf_text("nothing: it is the address of %s", name);

@@ -180,7 +180,7 @@ static int read_name(struct run *r, struct err *err)
 		return -1;
 	const char *name = kube_text(settings, "clusterName");
 
-	if (plane_value(settings, "controlPlaneEndpoint") &&
+	if (!r->now->stored_endpoint && plane_value(settings, "controlPlaneEndpoint") &&
 	    !address_same_server(kube_text(settings, "controlPlaneEndpoint"), a->endpoint))
 		return err_set(err, ERR_CONFIG,
 			       ADMIN_CONF

@@ -6,6 +6,8 @@
 
 /* Appends the first lines of a hactl.yaml. */
 void adopt_begin(const struct adopt *a, const char *endpoint, struct buf *out);
+/* Fills a->unmanaged. */
+void adopt_list_traits(struct run *r);
 /* Finds who carries the endpoint, and writes a->inventory. */
 int adopt_write_inventory(struct run *r, struct err *err) MUST_CHECK;
 

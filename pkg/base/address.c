@@ -56,3 +56,11 @@ bool address_same_server(const char *a, const char *b)
 	return address_port(a) == address_port(b) &&
 	       (!strcasecmp(first, second) || address_same(first, second));
 }
+
+bool address_is_localhost(const char *url)
+{
+	auto_free char *host = address_of_url(url);
+
+	return !strcasecmp(host, "localhost") || address_same(host, "127.0.0.1") ||
+	       address_same(host, "::1");
+}

@@ -16,5 +16,7 @@ char *address_of_url(const char *url);
 int address_port(const char *url);
 /* Returns true if two URLs or endpoints have the same host and port. */
 bool address_same_server(const char *a, const char *b);
+/* Returns true if the host of a URL or endpoint is localhost, 127.0.0.1 or ::1. */
+bool address_is_localhost(const char *url);
 
 #endif

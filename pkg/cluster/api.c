@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
+#include "cluster/endpoint.h"
 #include "kubeadm/releases.h"
 #include "remote/transport.h"
 
@@ -73,8 +74,9 @@ int cluster_open_api(struct run *run, struct err *err)
 	if (!found)
 		return err_set(err, ERR_FAILED, "%s does not exist; 'hactl init' creates it",
 			       ADMIN_CONF);
-	run->now->api = kube_open(ADMIN_CONF, buf_str(&run->now->admin_conf),
-				  run->now->admin_conf.len, &session, err);
+	const char *endpoint = cluster_find_endpoint(run->now->seed, &run->now->admin_conf);
+
+	run->now->api = cluster_open_at(&run->now->admin_conf, endpoint, &session, err);
 	if (!run->now->api)
 		return -1;
 	/* for other nodes and for the user */

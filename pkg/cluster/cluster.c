@@ -341,6 +341,7 @@ void cluster_free(struct run *r)
 	buf_release(&c->ca_hash);
 	strs_release(&c->strangers);
 	free(c->former);
+	free(c->stored_endpoint);
 	free(c->former_vip);
 	free(c->dropped_vip);
 	strs_release(&c->followed_texts);

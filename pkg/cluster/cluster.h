@@ -38,6 +38,7 @@ struct cluster {
 	struct inventory followed;
 	struct strs followed_texts;
 	struct buf admin_conf;
+	char *stored_endpoint;            /* see cluster_find_endpoint(); or NULL */
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;

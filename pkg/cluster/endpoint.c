@@ -5,6 +5,9 @@
 
 #include "ha/found.h"
 #include "ha/ha.h"
+#include "kube/client.h"
+#include "kube/config.h"
+#include "plane/settings.h"
 
 static bool has_conf(const struct node *n)
 {
@@ -113,10 +116,13 @@ static const struct node *find_node(const struct run *r, run_pick *pick)
 
 static bool uses_former(const struct node *n)
 {
-	const char *former = n->run->inv->former_endpoint;
+	const char *former = n->run->inv->former_endpoint, *server = n->facts.admin_server;
 
-	return former && n->inv->control_plane && node_is_seen(n) && *n->facts.admin_server &&
-	       address_same_server(n->facts.admin_server, former) &&
+	if (!former || !n->inv->control_plane || !node_is_seen(n) || !*server)
+		return false;
+	if (address_is_localhost(server) && n->run->now->stored_endpoint)
+		server = n->run->now->stored_endpoint;
+	return address_same_server(server, former) &&
 	       !address_same_server(former, n->run->inv->endpoint);
 }
 
@@ -170,4 +176,76 @@ void cluster_follow_endpoint(struct run *r)
 	}
 	follow_vip(r, &c->followed);
 	r->inv = &c->followed;
+}
+
+/* ---- an admin.conf that names localhost ---- */
+
+struct kube *cluster_open_at(const struct buf *admin_conf, const char *server,
+			     const struct kube_dial *dial, struct err *err)
+{
+	AUTO(kube_config_release) struct kube_config has = { 0 };
+	struct kube_config config;
+
+	if (kube_config_read(ADMIN_CONF, buf_str(admin_conf), admin_conf->len, &has, err) < 0)
+		return NULL;
+	auto_free char *host = server ? address_of_url(server) : NULL;
+
+	if (!server || (!strcasecmp(host, has.host) && address_port(server) == has.port))
+		return kube_open(ADMIN_CONF, buf_str(admin_conf), admin_conf->len, dial, err);
+	if (kube_config_make(ADMIN_CONF, host, address_port(server), &has.ca, &has.cert, &has.key,
+			     &config, err) < 0)
+		return NULL;
+	return kube_open_config(&config, dial);
+}
+
+char *cluster_own_server(const struct node *n)
+{
+	const char *host = plane_option(&node_plane(n)->pods[PLANE_API], "advertise-address");
+
+	if (!host)
+		host = n->address ? n->address : n->inv->address;
+	return buf_text(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, node_plane(n)->api_port);
+}
+
+/* Returns controlPlaneEndpoint, or NULL if the node's API server has none that leads to it from
+ * elsewhere. */
+static char *ask_endpoint(struct node *n, const struct buf *admin_conf)
+{
+	const struct kube_dial dial = cluster_dial(n);
+	auto_err struct err ignored = ERR_INIT;
+	auto_free char *own = cluster_own_server(n);
+	auto_kube struct kube *api = cluster_open_at(admin_conf, own, &dial, &ignored);
+	auto_json json_t *settings = json_object();
+	auto_buf struct buf text = BUF_INIT;
+
+	if (!api ||
+	    kube_config_map(api, "kubeadm-config", "ClusterConfiguration", &text, &ignored) < 0 ||
+	    plane_read_doc(settings, PLANE_CLUSTER, "kubeadm-config", &text, &ignored) < 0)
+		return NULL;
+	const char *endpoint = kube_text(settings, "controlPlaneEndpoint");
+
+	if (*endpoint && (!address_is_localhost(endpoint) ||
+			  address_same_server(endpoint, n->run->inv->endpoint)))
+		return strs_copy(endpoint);
+	return n->run->inv->ncontrol_plane == 1 ? TAKE(own) : NULL;
+}
+
+static const char *guess_endpoint(const struct run *r)
+{
+	if (r->inv->former_endpoint && run_has_vip(r) && !find_node(r, has_own_conf))
+		return r->inv->former_endpoint;
+	return r->inv->endpoint;
+}
+
+const char *cluster_find_endpoint(struct node *n, const struct buf *admin_conf)
+{
+	struct cluster *c = n->run->now;
+
+	if (!n->facts.admin_server || !address_is_localhost(n->facts.admin_server))
+		return NULL;
+	free(c->stored_endpoint);
+	c->stored_endpoint = ask_endpoint(n, admin_conf);
+	if (!c->stored_endpoint)
+		c->stored_endpoint = strs_copy(guess_endpoint(n->run));
+	return c->stored_endpoint;
 }

@@ -107,7 +107,7 @@ bool plane_is_default(const json_t *settings, const char *key)
 		"kubelet/@(healthzBindAddress=127.0.0.1|healthzPort=10248)",
 		"kubelet/staticPodPath=/etc/kubernetes/manifests",
 		"kubeProxy/bindAddress=@(0.0.0.0|::)",
-		"kubeProxy/@(clusterCIDR|clientConnection/kubeconfig)=*",
+		"kubeProxy/@(clusterCIDR|clientConnection/kubeconfig|hostnameOverride)=*",
 		"kubeProxy/featureGates/IPv6DualStack=true",
 		NULL,
 	};

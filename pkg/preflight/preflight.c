@@ -11,6 +11,7 @@
 #include "cluster/vip.h"
 #include "ha/found.h"
 #include "preflight/newcomer.h"
+#include "preflight/proxy.h"
 #include "preflight/preflight.h"
 
 /* The second VIP uses the same interface. */
@@ -445,6 +446,8 @@ static int look_network(struct node *all, struct err *err)
 		(void)!cluster_read_documents(all->run, &unread);
 		newcomer_check_discovery(all->run, joins);
 	}
+	if (preflight_check_proxy(all->run, err) < 0)
+		return -1;
 	return newcomer_compare_volumes(all, err);
 }
 

@@ -132,6 +132,26 @@ static int inherit(struct completion *c, const struct kubeadm_config *user, bool
 	return rc;
 }
 
+/* kubeadm lets kubelets read the CA from certificatesDir, but writes a worker's to the usual place.
+ */
+static int set_ca_path(struct completion *c, const struct kubeadm_config *user)
+{
+	struct kubeadm_facts f;
+
+	kubeadm_facts(user, &f);
+	if (!user || !strcmp(f.certificates_dir, "/etc/kubernetes/pki"))
+		return 0;
+	for (size_t i = 0; i < yaml_count(user->stream); i++) {
+		const struct yaml_node *root = yaml_root(user->stream, i);
+
+		if (root && yaml_find(root, "authentication.x509.clientCAFile"))
+			return 0;
+	}
+	auto_free char *path = buf_text("%s/ca.crt", f.certificates_dir);
+
+	return completion_default(c, JOIN, "caCertPath", path);
+}
+
 static int complete(struct completion *c, const struct kubeadm_config *user,
 		    const struct render_join *in, const struct completion_node *n)
 {
@@ -142,6 +162,8 @@ static int complete(struct completion *c, const struct kubeadm_config *user,
 	}
 	if (completion_keep(c, 1u << JOIN, false) < 0 ||
 	    remove_credentials(c, in->control_plane) < 0 || completion_node(c, n) < 0)
+		return -1;
+	if (!in->control_plane && set_ca_path(c, user) < 0)
 		return -1;
 	return inherit(c, user, in->control_plane) < 0 || set_bind_port(c, in) < 0 ?
 		       -1 :

@@ -275,6 +275,8 @@ static const struct key {
 	{ "guests", TEXT, offsetof(struct facts, guests), NULL, NULL },
 	{ "admin_server", TEXT, offsetof(struct facts, admin_server), NULL, NULL },
 	{ "awaits_serving_cert", FLAG, offsetof(struct facts, awaits_serving_cert), "yes", NULL },
+	{ "kubelet_file", TEXT, offsetof(struct facts, kubelet_file), NULL, NULL },
+	{ "kubelet_options", TEXT, offsetof(struct facts, kubelet_options), NULL, NULL },
 	{ "kubelet_name", TEXT, offsetof(struct facts, kubelet_name), NULL, NULL },
 	{ "etcd_data", FLAG, offsetof(struct facts, has_etcd_data), "yes", NULL },
 	{ "control_plane", TEXT, offsetof(struct facts, control_plane), NULL, NULL },
@@ -435,4 +437,9 @@ const char *facts_listener(const struct facts *f, int port)
 const char *facts_resolv_conf(const struct facts *f)
 {
 	return f->resolved ? "/run/systemd/resolve/resolv.conf" : "/etc/resolv.conf";
+}
+
+const char *facts_kubelet_file(const struct facts *f)
+{
+	return f->kubelet_file && *f->kubelet_file ? f->kubelet_file : FACTS_KUBELET_FILE;
 }

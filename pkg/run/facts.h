@@ -67,9 +67,11 @@ struct facts {
 	char *guests;     /* names of hosted clusters that have a directory here: "a b " */
 	char *manifests;  /* names of static pod manifests */
 	struct plane_manifests static_pods;
-	char *kubelet_server; /* "https://10.0.0.9:6443", or "" */
-	char *admin_server;   /* the same for admin.conf */
-	char *kubelet_name;   /* what its kubelet will call the node at its next start, or "" */
+	char *kubelet_server;  /* "https://10.0.0.9:6443", or "" */
+	char *admin_server;    /* the same for admin.conf */
+	char *kubelet_file;    /* its --config; "" if that is FACTS_KUBELET_FILE */
+	char *kubelet_options; /* their names: "config max-pods " */
+	char *kubelet_name;    /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
@@ -120,6 +122,10 @@ void facts_drop_unused_certs(struct facts *f, const struct plane *p);
 /* Parses the output of the script. */
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;
 void facts_release(struct facts *f);
+
+#define FACTS_KUBELET_FILE "/var/lib/kubelet/config.yaml" /* kubeadm writes it */
+/* Returns the path of the file that the kubelet reads its settings from. */
+const char *facts_kubelet_file(const struct facts *f);
 
 /* Returns the resolv.conf that kubeadm chooses on this node. */
 const char *facts_resolv_conf(const struct facts *f);

@@ -13,6 +13,7 @@ char *node_script(const struct node *n, const char *script)
 		{ "pki", p->pki_dir },
 		{ "etcd_pki", p->etcd_pki_dir },
 		{ "etcd_dir", p->etcd_dir },
+		{ "kubelet_file", facts_kubelet_file(&n->facts) },
 	};
 	struct buf text = BUF_INIT;
 

@@ -121,7 +121,7 @@ static int stage(struct node *n, const struct settings_work *w, struct buf *func
 					       kubelet.len, 0600 };
 	buf_puts(function, "place_files() { :");
 	if (w->writes_kubelet)
-		buf_puts(function, " && place kubelet.yaml 0666 /var/lib/kubelet/config.yaml");
+		buf_puts(function, " && place kubelet.yaml 0666 \"$kubelet_file\"");
 	for (size_t i = 0; i < t->paths.n; i++) {
 		auto_free char *key = buf_text(SETTINGS_FILE "%s", t->paths.v[i]);
 

@@ -8,6 +8,7 @@
 
 #include "cluster/endpoint.h"
 #include "kube/config.h"
+#include "preflight/proxy.h"
 #include "run/connect.h"
 #include "settings/parts.h"
 #include "steps/steps.h"
@@ -33,7 +34,7 @@ bool settings_accepts_server(const struct node *n, const char *kubeconfig, const
 	if (address_same_server(url, n->run->inv->endpoint))
 		return true;
 	if (strstr(kubeconfig, "admin"))
-		return false;
+		return address_is_localhost(url);
 	return is_loopback(url) || (n->inv->control_plane && own && address_same(host, own));
 }
 
@@ -57,7 +58,7 @@ static const char *kubeconfig_of(const json_t *map, const char *key)
 static void note_server(struct run *r, const char *map, const char *url)
 {
 	if (!*url || address_same_server(url, r->inv->endpoint) ||
-	    (!strcmp(map, "kube-proxy") && is_loopback(url)))
+	    (!strcmp(map, "kube-proxy") && is_loopback(url) && !preflight_moves_proxy(r)))
 		return;
 	strs_add(&r->settings->servers, map);
 	strs_add(&r->settings->servers, url);

@@ -70,8 +70,14 @@ static void check_needs(const struct node *n, const struct settings_work *w)
 				"add it to the directory kubeadm.files, or copy it to the node",
 				own->missing.v[i]);
 	for (size_t i = 0; i < w->keys.n; i++) {
-		auto_free char *text = settings_describe(n, w->keys.v[i]);
+		auto_free char *text = settings_describe(n, w->keys.v[i]),
+			       *override = settings_find_override(n, w->keys.v[i]);
 
+		if (override)
+			run_warn(n,
+				 "%s; remove the option from the unit kubelet.service or its "
+				 "variables",
+				 override);
 		if (!settings_can_sign(n, w->keys.v[i]))
 			PROBLEM(n, "names-need-ca",
 				"%s, and the node does not have the CA's key\n"

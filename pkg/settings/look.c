@@ -97,7 +97,7 @@ static int take_kubelet(struct node *n, const struct buf *text, struct err *err)
 		return 0;
 	copy_matching(own->old, s->read.has, "kubelet/*");
 	copy_matching(own->new, s->target, "kubelet/*");
-	return plane_read_doc(own->runs, PLANE_KUBELET, "/var/lib/kubelet/config.yaml", text, err);
+	return plane_read_doc(own->runs, PLANE_KUBELET, facts_kubelet_file(&n->facts), text, err);
 }
 
 /* kubeadm puts these into the certificates of each node. */
@@ -239,10 +239,13 @@ static void judge(const struct node *n, const char *key)
 	if (plane_is(key, PLANE_OF_DATA_DIR | PLANE_HOLDS_DATA) &&
 	    plane_find_lost_data(&n->plane.pods[PLANE_ETCD]))
 		return; /* no manifest repairs that member */
-	if ((changes && is_old) || (plane_is(key, PLANE_ONE_TIME) && !plane_value(own->new, key)) ||
-	    plane_matches(key, "@(" SETTINGS_FILE "|" SETTINGS_SERVER ")*") ||
-	    strs_has(&n->run->settings->pending, key) ||
-	    (plane_matches(key, PLANE_NAMES) && plane_value(own->new, key)))
+	if (*n->facts.kubelet_file && plane_doc_of(key) == PLANE_KUBELET)
+		settings_judge_own_file(n, key);
+	else if ((changes && is_old) ||
+		 (plane_is(key, PLANE_ONE_TIME) && !plane_value(own->new, key)) ||
+		 plane_matches(key, "@(" SETTINGS_FILE "|" SETTINGS_SERVER ")*") ||
+		 strs_has(&n->run->settings->pending, key) ||
+		 (plane_matches(key, PLANE_NAMES) && plane_value(own->new, key)))
 		strs_add(&own->lags, key);
 	else if (!is_nodes_own(own, key))
 		strs_add(&own->edits, key);

@@ -67,6 +67,14 @@ struct settings {
 	bool has_new_proxy;      /* this run has changed kube-proxy's settings */
 };
 
+/* ---- kubelet.c ---- */
+
+/* Judges a key in which a kubelet's file that is not kubeadm's differs from the target. */
+void settings_judge_own_file(const struct node *n, const char *key);
+/* Returns a sentence that names the kubelet's option that overrides a key, or NULL if there is
+ * none. The caller frees it. */
+char *settings_find_override(const struct node *n, const char *key);
+
 /* ---- plan.c ---- */
 
 /* Sets r->settings, with only the files. */

@@ -72,6 +72,22 @@ static void add_of_node(struct settings_report *out, const struct node *n, const
 	add(out, d, n->name);
 }
 
+static void list_kubelet(struct settings_report *out, const struct node *n)
+{
+	auto_free char *rest = buf_text("settings in %s that the kubeadm file does not name",
+					n->facts.kubelet_file);
+	const char *key;
+
+	if (*n->facts.kubelet_file && !strs_has(&out->uncompared, rest))
+		strs_add(&out->uncompared, rest);
+	PLANE_EACH(key, n->run->settings->read.wanted) {
+		auto_free char *override = settings_find_override(n, key);
+
+		if (override)
+			run_warn(n, "%s", override);
+	}
+}
+
 static int list_node(struct settings_report *out, struct node *n, struct err *err)
 {
 	const struct settings_node *own = settings_of(n);
@@ -90,6 +106,7 @@ static int list_node(struct settings_report *out, struct node *n, struct err *er
 		    plain(PLANE_ROLLING, "unfinished", strs_copy("a change has not finished"),
 			  STEPS_RECONFIGURE),
 		    n->name);
+	list_kubelet(out, n);
 	if (own->unrendered)
 		strs_printf(&out->uncompared, "the manifests of %s: %s", n->name, own->unrendered);
 	if (settings_check_order(n, &ordered, &order, err) < 0)

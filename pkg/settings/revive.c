@@ -63,10 +63,10 @@ static bool has_api(struct run *r)
 
 /* ---- the plan ---- */
 
-/* The seed's file stands for kubelet-config. */
+/* kubeadm's file on the seed stands for kubelet-config, even if the kubelet reads another one. */
 static int read_settings(struct run *r, struct steps_settings *s, struct err *err)
 {
-	static const char *const path = "/var/lib/kubelet/config.yaml";
+	static const char *const path = FACTS_KUBELET_FILE;
 	auto_wipe struct buf file = BUF_INIT, kubelet = BUF_INIT;
 	struct node *seed = r->now->seed;
 	bool found;

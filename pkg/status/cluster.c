@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cluster/endpoint.h"
 #include "ha/ha.h"
 #include "kube/client.h"
 #include "status/look.h"
@@ -69,13 +70,13 @@ const struct status_node *status_blocked_holder(const struct status *st)
 static struct kube *open_endpoint(const struct status *st, const struct status_node *n,
 				  struct err *err)
 {
-	const struct kube_dial direct = { NULL, NULL };
+	struct kube_dial dial = { NULL, NULL };
 
 	if (!n)
 		return kube_open_anonymous(st->inv->endpoint_host, st->inv->endpoint_port);
 	if (!status_blocked_holder(st))
-		return status_open_api(n, err);
-	return kube_open(ADMIN_CONF, buf_str(&n->admin_conf), n->admin_conf.len, &direct, err);
+		dial = cluster_dial(n->node);
+	return cluster_open_at(&n->admin_conf, st->inv->endpoint, &dial, err);
 }
 
 /* If a firewall drops packets, a tunnel would wait for as long as the node tries to connect. */

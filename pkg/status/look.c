@@ -91,6 +91,17 @@ static void ask_nodes(struct status *st, int64_t deadline_ms)
 	status_watchdog_stop(&w);
 }
 
+static void follow_endpoint(struct status *st)
+{
+	for (struct status_node *n = st->nodes; n < st->nodes + st->n && st->inv->former_endpoint;
+	     n++)
+		if (n->api.answer == STATUS_OK && n->admin_conf.len &&
+		    cluster_find_endpoint(n->node, &n->admin_conf))
+			break;
+	cluster_follow_endpoint(st->run);
+	st->inv = st->run->inv;
+}
+
 void status_look(struct status *st)
 {
 	int nodes_ms = st->nodes_ms ? st->nodes_ms : STATUS_NODES_MS, slow_ms;
@@ -103,7 +114,7 @@ void status_look(struct status *st)
 	slow_ms = status_log_in_slowly(st);
 	ask_nodes(st, clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms));
 	(void)run_find_plane(st->run); /* the nodes with a control plane have used their own */
-	cluster_follow_endpoint(st->run);
+	follow_endpoint(st);
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)
 		st->reached += st->nodes[i].ssh.answer == STATUS_OK;

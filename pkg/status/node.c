@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "ha/ha.h"
 #include "run/connect.h"
+#include "cluster/endpoint.h"
 #include "status/look.h"
 #include "status/status.h"
 
@@ -229,8 +230,11 @@ static int reach(struct status_node *n, int64_t deadline_ms)
 struct kube *status_open_api(const struct status_node *n, struct err *err)
 {
 	const struct kube_dial session = cluster_dial(n->node);
+	auto_free char *own = NULL;
 
-	return kube_open(ADMIN_CONF, buf_str(&n->admin_conf), n->admin_conf.len, &session, err);
+	if (address_is_localhost(n->node->facts.admin_server))
+		own = cluster_own_server(n->node);
+	return cluster_open_at(&n->admin_conf, own, &session, err);
 }
 
 /* Notes a server that has not loaded its new certificate. */

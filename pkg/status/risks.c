@@ -115,6 +115,14 @@ static void risk_numbers(struct status *st)
 
 static void risk_balancer(struct status *st)
 {
+	for (size_t i = 0; i < st->n && !run_has_vip(st->run); i++)
+		if (address_same(st->inv->endpoint_host, st->nodes[i].inv->address)) {
+			RISK(&st->run->all, "endpoint-on-one-node",
+			     "endpoint: %s is the address of %s, and fails with that node\n"
+			     "set a VIP as the endpoint, and run 'hactl apply --reconfigure'",
+			     st->inv->endpoint, st->nodes[i].inv->name);
+			return;
+		}
 	if (!run_has_vip(st->run))
 		RISK(&st->run->all, "load-balancer-not-checked",
 		     "endpoint: all traffic goes through the load balancer at %s, which hactl "
@@ -306,12 +314,19 @@ static void risk_kubelets(struct status *st)
 		const struct status_node *n = &st->nodes[i];
 		auto_free char *host = address_of_url(n->kubelet_server ? n->kubelet_server : "");
 
-		if (*host && strcasecmp(host, st->inv->endpoint_host) &&
-		    !address_same(host, st->inv->endpoint_host) && !is_own(n, host))
+		if (!*host || !strcasecmp(host, st->inv->endpoint_host) ||
+		    address_same(host, st->inv->endpoint_host) || is_own(n, host))
+			continue;
+		if (!address_is_localhost(n->kubelet_server))
 			RISK(n->node, "kubelet-without-endpoint",
 			     "its kubelet uses %s instead of the endpoint %s, and stops working if "
 			     "that machine fails",
 			     n->kubelet_server, st->inv->endpoint);
+		else if (!n->inv->control_plane)
+			RISK(n->node, "kubelet-uses-proxy",
+			     "its kubelet uses a proxy on the node, which hactl does not "
+			     "configure\n"
+			     "update the proxy's list when control-plane nodes join or leave");
 	}
 }
 

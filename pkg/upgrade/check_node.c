@@ -170,7 +170,7 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 		{ "patches", steps_patches(n->run) },
 		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd", find_etcd_dir(n) },
-		{ "settings", settings },
+		{ "settings", *n->facts.kubelet_file ? "" : settings },
 		{ "hurry", hurry_ms ? "yes" : "" },
 		{ "extra", extra },
 		{ NULL, NULL },
@@ -202,6 +202,9 @@ static int look_node(struct node *n, struct err *err)
 {
 	auto_buf struct buf settings = BUF_INIT;
 
+	if (*n->facts.kubelet_file)
+		run_warn(n, "the upgrade does not change %s, which the kubelet reads",
+			 n->facts.kubelet_file);
 	/* on the others, kubeadm does not write them again */
 	if (programs_check_runtime(n, err) < 0 ||
 	    (!upgrade_has_control_plane(n) && upgrade_read_settings(n->run, &settings, err) < 0))

@@ -62,8 +62,9 @@ change_files() {
 
 # option POD NAME DEFAULT
 option() { sed -n "s/^ *- [\"']\{0,1\}--$2=\([^\"' ]*\).*/\1/p" "$manifests/$1.yaml" | tail -n 1 | grep . || echo "$3"; }
-setting() { sed -n "s/^$1: *\"\{0,1\}\([^\" ]*\).*/\1/p" /var/lib/kubelet/config.yaml | grep . || echo "$2"; }
-url() { case $2 in 0.0.0.0) echo "$1://127.0.0.1:$3" ;; ::) echo "$1://[::1]:$3" ;; *:*) echo "$1://[$2]:$3" ;; *) echo "$1://$2:$3" ;; esac; }
+setting() { sed -n "s/^$1: *\"\{0,1\}\([^\" ]*\).*/\1/p" "$kubelet_file" | grep . || echo "$2"; }
+# A server at :: also answers IPv4, and the node may have no ::1.
+url() { case $2 in 0.0.0.0 | ::) echo "$1://127.0.0.1:$3" ;; *:*) echo "$1://[$2]:$3" ;; *) echo "$1://$2:$3" ;; esac; }
 ask() { curl -q -gsk --noproxy '*' --max-time 3 -o /dev/null -w '%{http_code}' "$1"; }
 
 # Asks as the kubelet's probes do. If the API server refuses them, the kubelet ends it again and again.

@@ -43,7 +43,7 @@ for name in admin super-admin controller-manager scheduler kubelet; do
 done
 
 set --
-for pair in kubelet=/var/lib/kubelet/config.yaml "cert:apiserver=$pki/apiserver.crt" "cert:etcd-server=$etcd_pki/server.crt" \
+for pair in "kubelet=$kubelet_file" "cert:apiserver=$pki/apiserver.crt" "cert:etcd-server=$etcd_pki/server.crt" \
 	"cert:etcd-peer=$etcd_pki/peer.crt"; do
 	[ ! -s "${pair#*=}" ] || set -- "$@" "label=${pair%%=*}" "${pair#*=}"
 done

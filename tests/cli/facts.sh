@@ -96,6 +96,20 @@ echo 'client-certificate: kubelet-client-current.pem' >kubernetes/kubelet.conf
 facts
 ! grep -e ^external_ca= -e ^containerd= facts || die "it has joined"
 
+# ---- the file and the options of a kubelet: from its process or, without one, from its unit
+mkdir own own/7
+printf '#!/bin/sh\ncat own/pid\n' >own/pgrep
+printf '#!/bin/sh\n[ "$1" != cat ] || cat own/unit\n' >own/systemctl
+chmod +x own/pgrep own/systemctl
+printf '%s\n' "EnvironmentFile=-$work/own/env" 'Environment="A=--config=/overridden"' 'ExecStart=/bin/kubelet $A $B' >own/unit
+printf '%s\n' 'B="--v=2 \' '--config=/etc/own.yaml"' '# --config=/comment' >own/env
+printf '%s\0' kubelet --config /etc/runs.yaml --max-pods=9 --config-dir=/d >own/7/cmdline
+sed 's#/proc/$pid#own/$pid#' facts.sh >own/facts.sh
+kubelet_has() { [ "$(PATH=$work/own:$work/bin:$PATH sh own/facts.sh | sed -n 's/^kubelet_\(file\|options\)=//p' | xargs)" = "$1" ] || die "the kubelet lacks $1"; }
+kubelet_has 'config v config /etc/own.yaml'
+echo 7 >own/pid
+kubelet_has 'config max-pods config-dir /etc/runs.yaml'
+
 # ---- containerd's default runtime must use systemd's control groups
 rm kubernetes/kubelet.conf
 printf '#!/bin/sh\ncat dump\n' >bin/containerd

@@ -1,12 +1,14 @@
 #!/bin/bash
 # Three clusters that hactl did not make are adopted, get three control-plane nodes behind hactl's VIP, and lose their first
-# node. Name some of single, manual and external to run only those.
+# node. Name some to run only those: single (edited and restored by hand), manual, external (with Kubespray's traits).
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=service.sh
 . "$TOP/tests/lab/service.sh"
 # shellcheck source-path=SCRIPTDIR source=external-etcd.sh
 . "$TOP/tests/lab/external-etcd.sh"
+# shellcheck source-path=SCRIPTDIR source=kubespray.sh
+. "$TOP/tests/lab/kubespray.sh"
 
 M1=10.230.255.11
 
@@ -37,8 +39,13 @@ sed -i -e 's#^    - --allow-privileged=true#&\n    - --audit-policy-file=/audit/
   -e 's#^    volumeMounts:#&\n    - {name: audit, mountPath: /audit, readOnly: true}#' \
   -e 's#^  volumes:#&\n  - {name: audit, hostPath: {path: /etc/kubernetes/audit}}#' kube-apiserver.yaml
 sed -i 's/--bind-address=127.0.0.1/--bind-address=0.0.0.0/' kube-scheduler.yaml
+mv etcd.yaml ..
+while pgrep -x etcd >/dev/null; do sleep 1; done
+cp -aT /var/lib/etcd /var/lib/etcd-restored
+sed -i 's#/var/lib/etcd$#&-restored#' ../etcd.yaml
+mv ../etcd.yaml .
 S
-  within 120 has_audiences m1 && within 60 answers $M1
+  within 120 has_audiences m1 && within 120 answers $M1
 }
 has_audiences() { local n; for n; do lab ssh "$n" pgrep -f '[a]pi-audiences=.*mine' || return; done; }
 
@@ -78,7 +85,7 @@ reports() { [[ $(kubectl -n kube-node-lease get lease "$1" -o 'jsonpath={.spec.r
 single() {
   begin 3 1
   must "kubeadm init makes a cluster of m1 and w1" init_by_hand w1 <<<'networking: {podSubnet: 172.20.0.0/16, serviceSubnet: 172.21.0.0/20}'
-  must "its manifests are edited" edit_by_hand
+  must "its manifests are edited, and etcd is restored into another directory" edit_by_hand
   must "an application runs" start_application
   holds "adopt changes no node" adopts
   cat "$W/said" hactl.yaml kubeadm.yaml
@@ -95,6 +102,7 @@ single() {
   add_masters
   take_over $M1 4
   holds "the new API servers have the edits" has_audiences m2 m3
+  for n in m2 m3; do holds "etcd's data is on the disk of $n" lab ssh $n test -d /var/lib/etcd-restored/member; done
   lose_first w1
 }
 
@@ -123,16 +131,36 @@ manual() {
   lose_first m2
 }
 
+names_only_m1() { hactl status | tee /dev/stderr >"$W/status" && grep "^endpoint  *$M1:6443 answers" "$W/status" && ! grep -E "$VIP:|load balancer|127.0.0.1" "$W/status"; }
+set_kubelets() { sed -i "s/^kind: KubeletConfiguration/&\n$1/" kubeadm.yaml; }
 external() {
-  begin 3 1
-  must "etcd runs on m2, m3 and w1" external_etcd m2 m3 w1
-  must "kubeadm init makes a cluster of m1 and w1" init_by_hand w1 < <(external_etcd_config)
+  begin 3 2
+  must "etcd is a service on m1, m2 and m3" external_etcd m1 m2 m3
+  must "m1 and w1 are a cluster with Kubespray's settings" kubespray_cluster
   must "an application runs" start_application
+  must "the kubelets have their own files, and clients use localhost" kubespray_clients
+  holds "adopt changes no node" adopts
+  cat "$W/said" hactl.yaml kubeadm.yaml
+  holds "it names the worker's proxy" grep 'w1: the proxy' "$W/said"
+  holds "the files are valid" hactl config validate
+  holds "diff is empty" hactl diff
+  holds "kubeconfig" hactl kubeconfig --out "$W/user.conf"
+  holds "names the endpoint" grep "server: https://$M1:6443" "$W/user.conf"
+  set_kubelets 'eventBurst: 88'
+  refuses 6 "diff names an option that overrides a setting" 'option --event-burst overrides' -- hactl diff
+  rm -r ./*
   must "adopt --vip" adopts --vip "$VIP"
   holds "only the VIP differs" only_vip_differs
+  holds "status names the endpoint that the cluster has" names_only_m1
+  cat "$W/said"
   add_masters
-  take_over $M1 4
-  lose_first w1
+  sed -i "s/^  - {name: w1, .*/&\n  - {name: w2, address: $(address w2)}/" hactl.yaml
+  set_kubelets 'maxPods: 200'
+  take_over $M1 5
+  holds "all kubelets have the new setting" within 30 takes_pods 200 m1 m2 w1 w2
+  holds "and keep their own" lab ssh w1 grep kubeReserved /etc/kubernetes/kubelet-config.yaml
+  holds "kube-proxy uses the VIP, because w2 has no proxy" grep "https://$VIP:" <(kubectl -n kube-system get configmap kube-proxy -o yaml)
+  lose_first w2
 }
 
 [ $# != 0 ] || set -- single manual external

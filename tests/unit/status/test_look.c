@@ -38,7 +38,7 @@ static void teach(struct remote *r, int i)
 		   stopped[i] ? "inactive" : "active");
 	pki_base64_encode(ca.cert_pem, strlen(ca.cert_pem), &b);
 	buf_printf(&b, "\ncert=broken.crt AAAA\nhostname=m%d\nsystemd=yes\naddr=eth0 127.0.0.1%d/24\n%skeepalived=2.2.7\ncurl=yes\narping=yes\nnft=yes\n"
-		   "keepalived_active=active\nhas=kubelet.conf\nclock_begin=%lld.0\nclock=%lld.9\n%send=1\n", i + 1, i + 1,
+		   "admin_server=https://127.0.0.11:6443\nkeepalived_active=active\nhas=kubelet.conf\nclock_begin=%lld.0\nclock=%lld.9\n%send=1\n", i + 1, i + 1,
 		   holds[i] ? "addr=eth0 127.0.0.9/32\n" : "", (long long)time(NULL) - slow_s, (long long)time(NULL) - slow_s,
 		   serves[i] ? "status_admin.conf={}\nhas=admin.conf\nhas=manifests/kube-apiserver.yaml\n" : "");
 	remote_fake_answer(r, "status_%s", 0, buf_str(&b), NULL);
@@ -287,9 +287,25 @@ static int release_certs(void **state)
 	return 0;
 }
 
+static void a_vip_that_the_cluster_lacks_is_not_its_endpoint(void **state)
+{
+	struct fixture f = { .st = { 0 } };
+
+	(void)state;
+	begin(&f);
+	f.inv.former_endpoint = "127.0.0.11:6443";
+	f.run.opt.file_is_optional = true;
+	status_look(&f.st);
+	assert_string_equal(f.st.inv->endpoint, "127.0.0.11:6443");
+	assert_true(says(&f, "is the address of m1"));
+	assert_false(says(&f, "load balancer"));
+	finish(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_vip_that_the_cluster_lacks_is_not_its_endpoint),
 		cmocka_unit_test(a_look_gathers_what_each_node_tells_and_names_those_that_do_not),
 		cmocka_unit_test(the_next_look_keeps_sessions_and_connects_to_those_that_are_back),
 		cmocka_unit_test(facts_that_were_just_read_serve_one_look_unless_the_run_changed_something),
