@@ -43,6 +43,8 @@ elif [ "$how" = reset ]; then
 			tail -n 5 "$dir/kubeadm-reset.log" >&2
 			exit 1
 		}
+		# kubeadm leaves a worker's CA in another certificatesDir, and then refuses the next join.
+		[ "$(ls -A "$pki" 2>/dev/null)" != ca.crt ] || rm "$pki/ca.crt"
 		data=$(head -n 1 "$resetting")
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
 	fi

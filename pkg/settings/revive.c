@@ -107,13 +107,10 @@ static void choose_keys(const struct node *n, const struct cluster_etcd *e)
 	for (size_t i = 0; i < all.n; i++) {
 		bool is_fixed = !plane_matches(all.v[i], SETTINGS_FILE "*") &&
 				plane_why_fixed(all.v[i]);
-		auto_free char *text = settings_describe(n, all.v[i]);
 
 		if (!may_be_cause(n, all.v[i], e))
 			continue;
 		strs_add(is_fixed ? &own->edits : &own->lags, all.v[i]);
-		if (!is_fixed && !n->run->dry_run)
-			run_note(n, "%s", text);
 	}
 }
 
@@ -138,12 +135,25 @@ static int look_plan(struct node *all, struct err *err)
 STEP(plan, .name = "settings-offline", .doing = "comparing the control plane with the files",
      .check = look_plan);
 
+static int tell_lags(struct run *r, struct err *err)
+{
+	(void)err;
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		for (size_t i = 0; i < settings_of(n)->lags.n; i++) {
+			auto_free char *text = settings_describe(n, settings_of(n)->lags.v[i]);
+
+			run_note(n, "%s", text);
+		}
+	return 0;
+}
+
 /* All nodes at once, because etcd's members need each other. */
 static int repair(struct run *r, struct err *err)
 {
 	run_warn(&r->all,
 		 "no API server answers; comparing the control plane with the files over SSH");
 	if (plan(&r->all, err) < 0 || settings_check(r, err) < 0 ||
+	    run_live(r, tell_lags, err) < 0 ||
 	    run_each(r, has_plane, (int)r->n, settings_change, err) < 0)
 		return -1;
 	if (r->would_change)

@@ -10,7 +10,10 @@
 #include "../steps/apply.h"
 #include "../steps/heard.h"
 #include "round/round.h"
+#include "adopt/adopt.h"
+#include "preflight/proxy.h"
 #include "settings/settings.h"
+
 #include "yaml/json.h"
 
 #define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n"
@@ -70,6 +73,7 @@ static bool answer_proof(const char *request, struct buf *body)
 {
 	static const char *const answers[][2] = {
 		{ "/namespaces/kube-system ", "{'metadata':{'uid':'ours'}}" },
+		{ "/configmaps/kube-proxy ", "{'data':{'kubeconfig.conf':'server: https://127.0.0.1:6443'}}" },
 		{ "/tokenreviews ", "{'status':{'authenticated':true}}" },
 		{ "GET /apis ", "{'groups':[{'versions':[{'groupVersion':'apps/v1'}]}]}" },
 		{ "/pods?dryRun", "{'spec':{'volumes':[]}}" },
@@ -689,6 +693,89 @@ static void the_data_directory_is_stored_without_a_restart_of_lost_members(void 
 	assert_null(strstr(json_find_text(w.cluster, "data.ClusterConfiguration"), "data-dir"));
 }
 
+/* ---- clusters of other installers ---- */
+
+static void reset_with_facts(const char *facts)
+{
+	reset();
+	for (int i = 0; i < SIM_NODES; i++)
+		w.sim.nodes[i].facts = facts;
+}
+
+static void a_kubelets_own_file_keeps_the_rest(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset_with_facts("kubelet_file=/etc/own.yaml\n");
+	w.edit = "protectKernelDefaults: True\001kubeReserved: {pid: '1000'}";
+	w.runs[1].pods = 110;
+	w.wanted.v = 1;
+	assert_diff("lags kubelet.maxPods on 2; lags kubelet.maxPods on 1; 0 unstored");
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+	assert_non_null(strstr(sim_text(w.sim.nodes, STAGED "kubelet.yaml", NULL), "protectKernelDefaults: true"));
+	assert_diff("0 unstored");
+	reset_with_facts("kubelet_options=config max-pods \n");
+	assert_runs(diff, &told);
+	assert_string_equal(told.warned, "the kubelet's option --max-pods overrides kubelet.maxPods");
+	reset_with_facts(NULL);
+}
+
+static int adopt(struct run *r, struct err *err)
+{
+	AUTO(adopt_release) struct adopt a = { .endpoint = strs_copy(r->inv->endpoint) };
+
+	buf_puts(&a.nodes, "controlPlane: [{name: m1, address: 127.0.1.11}]\n");
+	r->data = &a;
+	assert_int_equal(adopt_read_cluster(r, err), 0);
+	r->data = NULL;
+	assert_non_null(strstr(buf_str(&r->now->admin_conf), "https://" SIM_VIP));
+	assert_non_null(strstr(a.unmanaged.v[0], "m1, m2, m3: localhost in admin.conf"));
+	assert_non_null(strstr(buf_str(&a.kubeadm), "maxPods: 100"));
+	assert_null(strstr(buf_str(&a.kubeadm), "127.0.1.11"));
+	return 0;
+}
+
+static void adopt_takes_localhost_and_writes_no_nodes_address(void **state)
+{
+	auto_free char *url = buf_text("https://127.0.0.1:%d", w.sim.api.port), *facts = buf_text("admin_server=%s\n", url);
+	auto_buf struct buf conf = BUF_INIT;
+	struct told told;
+
+	(void)state;
+	reset_with_facts(facts);
+	kubeconfig_for(&conf, url, &w.sim.ca, &w.sim.client, "");
+	sim_file(w.sim.nodes, ADMIN_CONF, buf_str(&conf), 0600);
+	w.edit = "address: 127.0.1.11";
+	json_object_set_new(json_find(w.kubelet, "data"), "kubelet", json_string(KUBELET "maxPods: 100\naddress: 127.0.1.11\n"));
+	assert_runs(adopt, &told);
+	sim_put_admin_conf(w.sim.nodes);
+	reset_with_facts(NULL);
+}
+
+static int foresee_worker(struct run *r, struct err *err)
+{
+	assert_int_equal(cluster_open(r, err), 0);
+	r->nodes[2].listed = false;
+	*r->nodes[2].facts.manifests = '\0';
+	r->opt.reconfigures = false;
+	assert_int_equal(preflight_check_proxy(r, err), 0);
+	assert_int_equal(problem_count(r), 1);
+	r->opt.reconfigures = true;
+	assert_true(preflight_moves_proxy(r));
+	return 0;
+}
+
+static void a_new_worker_needs_a_proxy_or_the_vip(void **state)
+{
+	struct told told;
+
+	(void)state;
+	make_m3_a_worker();
+	assert_runs(foresee_worker, &told);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -710,8 +797,11 @@ int main(void)
 		cmocka_unit_test(nodes_that_are_not_ready_are_repaired),
 		cmocka_unit_test(the_file_goes_out_without_an_api),
 		cmocka_unit_test(the_earlier_file_takes_back_an_interrupted_change),
+		cmocka_unit_test(a_kubelets_own_file_keeps_the_rest),
+		cmocka_unit_test(adopt_takes_localhost_and_writes_no_nodes_address),
 		cmocka_unit_test(a_broken_worker_is_skipped_and_lags),
 		cmocka_unit_test(a_setting_can_be_tried_on_a_worker),
+		cmocka_unit_test(a_new_worker_needs_a_proxy_or_the_vip),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);
