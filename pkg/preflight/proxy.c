@@ -30,19 +30,25 @@ bool preflight_moves_proxy(const struct run *r)
 	return r->opt.reconfigures && run_has_vip(r) && has_such_worker(r);
 }
 
-int preflight_check_proxy(struct run *r, struct err *err)
+int preflight_has_local_proxy(struct run *r, struct err *err)
 {
 	auto_buf struct buf text = BUF_INIT;
 
-	if (!r->now->api || !has_such_worker(r) || preflight_moves_proxy(r) ||
-	    address_is_localhost(r->inv->endpoint))
-		return 0;
 	if (kube_config_map(r->now->api, "kube-proxy", "kubeconfig.conf", &text, err) < 0)
 		return -1;
 	const char *url = strstr(buf_str(&text), "https://");
 
-	if (!url || !address_is_localhost(url))
+	return url && address_is_localhost(url) && !address_is_localhost(r->inv->endpoint);
+}
+
+int preflight_check_proxy(struct run *r, struct err *err)
+{
+	if (!r->now->api || !has_such_worker(r) || preflight_moves_proxy(r))
 		return 0;
+	int is_local = preflight_has_local_proxy(r, err);
+
+	if (is_local <= 0)
+		return is_local;
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (joins_without_proxy(n))
 			PROBLEM(n, "worker-needs-proxy",

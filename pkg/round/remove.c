@@ -306,6 +306,13 @@ static bool is_drained(const struct node *n)
 
 int round_check_removal(struct run *r, struct err *err)
 {
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (is_drained(n) && r->inv->ncontrol_plane > 1 &&
+		    address_same(n->inv->address, r->inv->endpoint_host))
+			return err_set(err, ERR_CONFIG,
+				       "%s: its address is the cluster's endpoint; first set a VIP "
+				       "as the endpoint, and run 'hactl apply --reconfigure'",
+				       n->name);
 	return round_check_drain(r, is_drained, err) < 0 ? -1 : round_check_volumes(r, err);
 }
 

@@ -2,6 +2,7 @@
 #include "kubeadm/addons.h"
 #include "kube/dns.h"
 #include "kubeadm/releases.h"
+#include "preflight/proxy.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
 
@@ -110,12 +111,31 @@ static int check_dns_edits(struct run *r, const struct buf *image, struct err *e
 	return rc;
 }
 
+static int check_proxy(struct run *r, struct err *err)
+{
+	auto_buf struct buf image = BUF_INIT;
+	int rc = check_addon(r, &proxy, &image, err);
+
+	if (rc <= 0)
+		return rc;
+	pthread_mutex_lock(&r->lock);
+	rc = preflight_has_local_proxy(r, err);
+	pthread_mutex_unlock(&r->lock);
+	if (rc > 0)
+		run_warn(&r->all,
+			 "kubeadm moves kube-proxy from localhost to %s; unless that is highly "
+			 "available, set the server in the ConfigMap kube-proxy again after the "
+			 "upgrade",
+			 r->inv->endpoint);
+	return rc;
+}
+
 int upgrade_check_addons(struct run *r, struct err *err)
 {
-	auto_buf struct buf image = BUF_INIT, unused = BUF_INIT;
+	auto_buf struct buf image = BUF_INIT;
 	int replaces = check_addon(r, &dns, &image, err);
 
-	if (replaces < 0 || check_addon(r, &proxy, &unused, err) < 0)
+	if (replaces < 0 || check_proxy(r, err) < 0)
 		return -1;
 	return replaces ? check_dns_edits(r, &image, err) : 0;
 }

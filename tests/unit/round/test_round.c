@@ -342,6 +342,17 @@ static int remove_m2(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
 }
 
+static void the_endpoints_node_does_not_leave(void **state)
+{
+	struct inventory inv = { .ncontrol_plane = 3, .endpoint_host = "10.0.0.11" };
+	struct node n = { .name = "m1", .target = true, .inv = &(struct inv_node){ .address = "10.0.0.11" } };
+	auto_err struct err err = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(round_check_removal(&(struct run){ .inv = &inv, .nodes = &n, .n = 1 }, &err), -1);
+	assert_non_null(strstr(err.msg, "m1: its address is the cluster's endpoint"));
+}
+
 static void the_last_api_server_does_not_leave(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -777,6 +788,7 @@ int main(void)
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),
 		cmocka_unit_test(the_last_api_server_does_not_leave),
+		cmocka_unit_test(the_endpoints_node_does_not_leave),
 		cmocka_unit_test(such_a_member_leaves_with_its_node),
 		cmocka_unit_test(such_a_member_stays_if_another_fails_during_the_drain),
 		cmocka_unit_test(a_stopped_member_that_matches_no_node_is_named),
