@@ -8,6 +8,7 @@
 #include "config_findings.h"
 #include "inventory/inventory.h"
 #include "kubeadm/releases.h"
+#include "plane/options.h"
 #include "preflight/preflight.h"
 #include "remote/local.h"
 #include "session/options.h"
@@ -133,6 +134,21 @@ static const char *shown_name(const char *path)
 	return strcmp(path, "-") ? path : "standard input";
 }
 
+/* kubeadm takes such a file, so that is an error only with a hactl.yaml. */
+static void warn_of_etcd(struct validation *v, const char *name, const struct buf *text)
+{
+	auto_json json_t *settings = json_object();
+	auto_err struct err ignored = ERR_INIT;
+
+	if (!strstr(buf_str(text), "etcd") ||
+	    plane_read_doc(settings, PLANE_CLUSTER, name, text, &ignored) < 0)
+		return;
+	auto_free char *why = plane_judge_settings(settings, false);
+
+	if (why)
+		findings_add(&v->findings, name, why, false);
+}
+
 /* inv is the hactl.yaml that names it, or NULL. Returns 1 if it is valid. */
 static int check_kubeadm_file(struct validation *v, const char *name, const struct buf *text,
 			      const struct inventory *inv, char **why_not, struct err *err)
@@ -222,6 +238,8 @@ static int check_alone(struct validation *v, const char *path, const struct buf 
 			return 0;
 		}
 	is_valid = check_kubeadm_file(v, shown_name(path), text, NULL, &why_not, err);
+	if (is_valid > 0)
+		warn_of_etcd(v, shown_name(path), text);
 	if (is_valid >= 0)
 		findings_add_file(&v->findings, shown_name(path), is_valid,
 				  why_not ? NULL : v->release, why_not);

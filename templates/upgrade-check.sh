@@ -1,11 +1,11 @@
 # Looks for what an upgrade would remove, not start with, or not have room for. Changes nothing.
 # In: version (of the control plane; empty: do not look for edits), patches (kubeadm's directory, which may be missing),
 # pki and etcd (directories; no etcd if kubeadm has finished here), extra (MB that hactl will copy),
-# settings (the KubeletConfiguration that kubeadm writes to each node), hurry (yes: ask neither the API server nor kubeadm).
-# Prints 'flag NAME VALUE' for each option of the kubelet, 'edited FILE OPTION' for each option in a manifest
-# that kubeadm did not write, 'edited FILE LINE' for the first other line, 'unknown' if it cannot tell, 'room NEEDED
+# hurry (yes: ask neither the API server nor kubeadm).
+# Prints 'flag NAME VALUE' for each option of the kubelet, 'kubelet LINE' and 'etcd LINE' for their files, 'patch NAME' and
+# 'patched LINE' for the patches, 'newer' if only a newer kubeadm can compare the manifests, 'unknown' if none can, 'room NEEDED
 # LEFT DIRECTORY' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
-# 'uncounted' if it cannot ask for those, 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the manifests that have no patch.
+# 'uncounted' if it cannot ask for those, 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the whole manifests.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
 written='--pod-infra-container-image=|--container-runtime='
@@ -14,21 +14,12 @@ written='--pod-infra-container-image=|--container-runtime='
 	grep -hv '^ *[#;]' /etc/default/kubelet /etc/sysconfig/kubelet /etc/kubernetes/kubelet.env /etc/systemd/system/kubelet.service.d/*.conf | grep -oE -e "($written)[^ \"']*"
 } 2>/dev/null | sed -n 's/^--\([a-z0-9-]*\)=\{0,1\}/flag \1 /p'
 
-# Both are YAML, but a user may have written one of them: 5m is 5m0s.
-plain() { sed "s/ #.*//; s/[\"']//g; s/^[- ]*//; s/:  */: /; s/ *\$//; s/\([hm]\)0s\$/\1/; s/h0m\$/h/"; }
-# Prints each line with its parents, as in 'authentication.anonymous.enabled: true'.
-with_parents() {
-	awk '{ sub(/ *(#.*)?$/, ""); match($0, /^[- ]*/); while (n && depth[n] >= RLENGTH) n--; $0 = parents[n] substr($0, RLENGTH + 1) }
-		sub(/:$/, ".") { depth[++n] = RLENGTH; parents[n] = $0; next } NF'
-}
-[ -z "$settings" ] || ls "$patches"/kubeletconfiguration* >/dev/null 2>&1 || {
-	# kubeadm writes a zero for some fields that are not set
-	own=$({ echo "$settings" | with_parents && echo @node && with_parents </var/lib/kubelet/config.yaml; } | plain | awk '
-		$1 == "@node" { node = 1; next }
-		!node { has[$0]; sets[$1]; next }
-		$0 in has || /^(resolvConf|containerRuntimeEndpoint):/ || (/: (0s?|\{\}|null)$/ && !($1 in sets)) { next } 1' | paste -sd ' ')
-	[ -z "$own" ] || echo "edited kubelet.yaml $own"
-}
+# show LABEL [FILE...]
+show() { label=$1 && shift && awk -v label="$label" '{ print label " " $0 }' "$@" 2>/dev/null; }
+show kubelet /var/lib/kubelet/config.yaml
+[ -z "$patches" ] || for file in "$patches"/*; do
+	[ ! -f "$file" ] || { echo "patch ${file##*/}" && show patched "$file"; }
+done
 
 # kubeadm copies etcd's data before it upgrades etcd.
 [ -f /etc/kubernetes/manifests/etcd.yaml ] || etcd=
@@ -40,7 +31,7 @@ room /etc/kubernetes
 
 # Guides to a restore by hand let the manifest point at another directory.
 [ -z "$etcd" ] || grep -qs hostPath "$patches"/etcd* ||
-	plain </etc/kubernetes/manifests/etcd.yaml | grep -qxF -e "path: ${etcd%/}" -e "path: ${etcd%/}/" || echo "moved $etcd"
+	sed "s/ #.*//; s/[\"']//g; s/^[- ]*//; s/:  */: /; s/ *\$//" /etc/kubernetes/manifests/etcd.yaml | grep -qxF -e "path: ${etcd%/}" -e "path: ${etcd%/}/" || echo "moved $etcd"
 
 [ -z "${hurry:-}" ] || exit 0
 
@@ -69,27 +60,10 @@ metrics() {
 
 # kubeadm compares the other manifests with what it would write for this version today, without patches. A newer one
 # also shows what changes between the releases, apart from options.
-compare() { $1 upgrade diff "${version%% *}" 2>/dev/null; } # an interrupted upgrade leaves two versions
-only_options=
+compare() { $1 upgrade diff "${version%% *}" --context-lines 9999 2>/dev/null; } # an interrupted upgrade leaves two versions
 for kubeadm in kubeadm kubeadm.old newer; do
 	case $($kubeadm version -o short 2>/dev/null) in "${version%.*}".*) diff=$(compare $kubeadm) && break ;; esac
 done
-[ $kubeadm != newer ] || { only_options=yes && diff=$(compare kubeadm) || echo unknown; }
-{
-	sed -n 's/^ *- --/edited etcd.yaml --/p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | grep -vE -e "--data-dir=${etcd:-.*}/?\$" -e '--(name|snapshot-count=10000$|client-cert-auth)' \
-		-e '--(peer-)?(trusted-ca|cert|key)-file|--peer-client-cert-auth|--initial-(advertise|cluster)|--(advertise|listen)-(client|peer)-urls=[^,]*(,[^,]*)?$' \
-		-e '--listen-metrics-urls=http://(127.0.0.1|\[::1\]):2381$|--(experimental-)?(initial-corrupt-check|watch-progress-notify)|InitialCorruptCheck'
-	echo "$diff" | awk -v patches="$(ls "$patches" 2>/dev/null)" -v only_options=$only_options '
-		/^--- / { sub(".*/", "", $2); file = $2; next }
-		only_options && /--(insecure-)?port=0$/ { next } # kubeadm 1.22 and 1.23 dropped them
-		/^- *- --/ { sub(/^- *- /, ""); print "edited " file " " $0; next }
-		# kubeadm works these out each time
-		/^[- ]*(#|$|env:|value:|failureThreshold:|name: .*_(proxy|PROXY)$)/ { next }
-		/^-/ && !only_options && !index(patches, substr(file, 1, index(file, ".") - 1)) && !told[file]++ { sub(/^-[ -]*/, ""); print "edited " file " " $0 }'
-} |
-	while read -r edited file option; do
-		grep -rqsFe "$option" "$patches" </dev/null || echo "$edited $file $option"
-	done
-echo "$diff" | awk -v patches="$(ls "$patches" 2>/dev/null)" '
-	/^--- / { name = $2; gsub(/.*\/|\.yaml$/, "", name); shown = !index(patches, name) }
-	shown && NF { print "diff " $0 }'
+[ $kubeadm != newer ] || { echo newer && diff=$(compare kubeadm) || echo unknown; }
+show etcd /etc/kubernetes/manifests/etcd.yaml
+printf '%s\n' "$diff" | show diff

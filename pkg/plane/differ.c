@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/mask.h"
+#include "plane/masked.h"
 #include "plane/settings.h"
 
 #define MAX_VALUE 200 /* bytes shown of a value */
@@ -186,12 +187,12 @@ char *plane_show_key(const char *key)
 
 static bool is_secret(const char *key, const char *value)
 {
-	long long ns;
-
-	if (plane_matches(key, "*/@(extraEnvs/*|staticPodURLHeader*|containers|command|args)"))
+	if (plane_matches(
+		    key,
+		    "*/@(extraEnvs/"
+		    "*|staticPodURLHeader*|containers|initContainers|httpHeaders|command|args)"))
 		return true;
-	return plane_matches(key, "*/extraArgs/*@(secret|passw|token|credential)*") &&
-	       !plane_matches(value, "@(true|false|/*)") && kubeadm_duration(value, &ns) < 0;
+	return strstr(key, "/extraArgs/") && plane_looks_secret(strrchr(key, '/') + 1, value);
 }
 
 char *plane_show_value(const json_t *settings, const char *key)

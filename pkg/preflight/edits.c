@@ -1,34 +1,11 @@
 /* What the control planes of a cluster have, and kubeadm would not give to a node that joins. */
 #define _GNU_SOURCE
-#include <fnmatch.h>
 #include <string.h>
 
-#include "plane/options.h"
+#include "plane/edits.h"
 #include "preflight/etcd.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
-
-/* What kubeadm writes itself, in any release: cmd/kubeadm/app/phases/controlplane/manifests.go.
- * Patterns for "name=value". */
-static const char *const by_kubeadm[PLANE_PARTS] = {
-	[PLANE_API] =
-		"@(@(advertise-address|allow-privileged|client-ca-file|enable-bootstrap-token-auth|"
-		"etcd-@(cafile|certfile|keyfile|servers)|insecure-port|kubelet-client-*|"
-		"kubelet-preferred-address-types|proxy-client-*|requestheader-*|secure-port|"
-		"service-account-@(key-file|signing-key-file)|service-cluster-ip-range|"
-		"tls-@(cert|private-key)-file)=*|authorization-mode=Node,RBAC|"
-		"enable-admission-plugins=NodeRestriction|feature-gates=IPv6DualStack=*|"
-		"service-account-issuer=https://kubernetes.default.svc.*)",
-	[PLANE_MANAGER] =
-		"@(@(address|allocate-node-cidrs|*kubeconfig|*client-ca-file|cluster-cidr|"
-		"cluster-name|cluster-signing-@(cert|key)-file|leader-elect|node-cidr-mask-size|"
-		"port|"
-		"root-ca-file|service-account-private-key-file|service-cluster-ip-range|"
-		"use-service-account-credentials)=*|bind-address=127.0.0.1|"
-		"controllers=\\*,bootstrapsigner,tokencleaner|feature-gates=IPv6DualStack=*)",
-	[PLANE_SCHEDULER] = "@(@(address|*kubeconfig|leader-elect|port)=*|bind-address=127.0.0.1|"
-			    "feature-gates=IPv6DualStack=*)",
-};
 
 /* Lists the names of the pod's options that are neither kubeadm's nor in its ConfigMap. Values can
  * be secrets. */
@@ -45,7 +22,7 @@ static void list_edits(const struct run *r, enum plane_part part, struct strs *o
 		auto_free char *line = buf_text("%s --%s", plane_part_name(part), option),
 			       *name = MUST(strndup(option, strcspn(option, "=")));
 
-		if (fnmatch(by_kubeadm[part], option, FNM_EXTMATCH) != 0 && !strchr(option, '\n') &&
+		if (!plane_is_kubeadms(part, option) && !strchr(option, '\n') &&
 		    !strs_has(&configured, line) && !strs_has(out, name))
 			strs_add(out, name);
 	}

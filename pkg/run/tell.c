@@ -64,11 +64,10 @@ void run_todo(const struct node *n, const char *fmt, ...)
 	va_end(ap);
 }
 
-void run_todo_diff(const struct node *n, const char *diff)
+void run_show(struct node *n, void (*show)(struct node *n))
 {
-	if (n->run->dry_run)
-		run_tell(n->run,
-			 &(struct run_event){ .type = RUN_DIFF, .node = n->name, .text = diff });
+	if (n->run->dry_run && !n->rehearsing)
+		show(n);
 }
 
 static void add_masked(struct buf *out, const struct buf *in)
@@ -90,7 +89,7 @@ void run_todo_file(const struct node *n, const char *path, const struct buf *old
 	run_saw("%s differs", path);
 	if (!n->run->dry_run)
 		return;
-	name = buf_text("%s:%s", n->name, path);
+	name = n->name ? buf_text("%s:%s", n->name, path) : strs_copy(path);
 	add_masked(&a, old);
 	add_masked(&b, new);
 	if (diff_unified(name, &a, &b, 3, &diff, &err) < 0)

@@ -26,8 +26,8 @@ void run_flush(struct run *r);
 
 /* For checks: say what there is to do. A dry run shows it, and so does a change without effect. */
 void run_todo(const struct node *n, const char *fmt, ...) PRINTF(2, 3);
-/* diff is a unified diff, with secrets masked. */
-void run_todo_diff(const struct node *n, const char *diff);
+/* Calls show only if a dry run would print what it has to do: for details that cost time. */
+void run_show(struct node *n, void (*show)(struct node *n));
 /* Shows how a file would change. old is empty if the file is new. */
 void run_todo_file(const struct node *n, const char *path, const struct buf *old,
 		   const struct buf *new);

@@ -270,6 +270,8 @@ static int check_change(struct node *n, struct err *err)
 
 		run_todo(n, "%s", text);
 	}
+	if (keys.n)
+		run_show(n, settings_show);
 	return !keys.n && !own->is_unfinished;
 }
 

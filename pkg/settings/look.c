@@ -4,6 +4,7 @@
 
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
+#include "plane/edits.h"
 #include "run/script.h"
 #include "settings/parts.h"
 #include "tmpl/tmpl.h"
@@ -171,12 +172,17 @@ static int take_pod(struct node *n, const char *label, const struct buf *text, s
 	struct settings_node *own = settings_of(n);
 	json_t *to = *label == 'r' ? own->runs : *label == 'o' ? own->old : own->new;
 
-	for (enum plane_part part = 0; part < PLANE_PARTS; part++)
-		if (!strcmp(strchr(label, ':') + 1, plane_part_name(part)) &&
-		    !plane_read_pod(to, part, text))
+	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
+		if (strcmp(strchr(label, ':') + 1, plane_part_name(part)) != 0)
+			continue;
+		if (to != own->old)
+			buf_puts(to == own->runs ? &own->manifests[part] : &own->rendered[part],
+				 buf_str(text));
+		if (!plane_read_pod(to, part, text))
 			return err_set(err, ERR_FAILED,
 				       "%s%s.yaml is not the manifest of that pod; correct it",
 				       PLANE_MANIFESTS, plane_part_name(part));
+	}
 	return 0;
 }
 
@@ -220,10 +226,12 @@ static int take_all(struct node *n, char *output, struct err *err)
 
 /* ---- the verdict ---- */
 
-static bool is_nodes_own(const struct settings_node *own, const char *key)
+/* hactl does not apply patches to the kubelet's settings. */
+static bool is_edit(const struct settings_node *own, const char *key)
 {
-	return plane_is(key, PLANE_VARIES) ||
-	       (own->is_patched && plane_doc_of(key) == PLANE_KUBELET);
+	if (own->is_patched && plane_doc_of(key) == PLANE_KUBELET)
+		return false;
+	return plane_is_edit(own->runs, own->new, key);
 }
 
 static void judge(const struct node *n, const char *key)
@@ -247,7 +255,7 @@ static void judge(const struct node *n, const char *key)
 		 strs_has(&n->run->settings->pending, key) ||
 		 (plane_matches(key, PLANE_NAMES) && plane_value(own->new, key)))
 		strs_add(&own->lags, key);
-	else if (!is_nodes_own(own, key))
+	else if (is_edit(own, key))
 		strs_add(&own->edits, key);
 }
 
@@ -273,6 +281,10 @@ void settings_forget(struct settings_node *n)
 	strs_release(&n->lags);
 	strs_release(&n->edits);
 	strs_release(&n->missing);
+	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
+		buf_wipe(&n->manifests[part]);
+		buf_wipe(&n->rendered[part]);
+	}
 	plane_pod_release(&n->etcd);
 	free(n->unrendered);
 	*n = (struct settings_node){ .was_changed = n->was_changed,

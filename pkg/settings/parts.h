@@ -24,12 +24,13 @@
 #define SETTINGS_PROXY_SERVER "kubeProxy/kubeconfig" /* a key that only it has */
 
 struct settings_node {
-	json_t *runs;                  /* NULL unless the node is in the cluster, and was reached */
-	json_t *old, *new;             /* what it would have by the ConfigMaps, and by the target */
-	struct strs lags;              /* keys */
-	struct strs edits;             /* keys */
-	struct strs missing;           /* paths that the wanted control plane needs */
-	struct plane_pod etcd;         /* its manifest by the target */
+	json_t *runs;        /* NULL unless the node is in the cluster, and was reached */
+	json_t *old, *new;   /* what it would have by the ConfigMaps, and by the target */
+	struct strs lags;    /* keys */
+	struct strs edits;   /* keys */
+	struct strs missing; /* paths that the wanted control plane needs */
+	struct buf manifests[PLANE_PARTS], rendered[PLANE_PARTS]; /* the texts of runs and new */
+	struct plane_pod etcd;                                    /* its manifest by the target */
 	char *unrendered;              /* why its manifests are not compared; or NULL */
 	int64_t expires;               /* of the API server's certificate */
 	bool is_unfinished;            /* a change was cut short before the node worked again */
@@ -133,6 +134,13 @@ enum plane_part settings_part_of(const char *key);
 
 int settings_change(struct node *n, struct err *err);
 int settings_undo(struct node *n, struct err *err);
+
+/* ---- show.c ---- */
+
+/* For checks: a dry run shows the diffs of the files that the present pass writes on a node. */
+void settings_show(struct node *n);
+void settings_show_doc(const struct node *n, const char *path, enum plane_doc doc,
+		       const json_t *old, const json_t *new);
 
 /* ---- maps.c ---- */
 

@@ -103,6 +103,13 @@ bool settings_is_proxy_pending(const struct settings *s)
 	return false;
 }
 
+static void show_proxy(struct node *all)
+{
+	const struct settings *s = all->run->settings;
+
+	settings_show_doc(all, "ConfigMap kube-proxy", PLANE_PROXY, s->stored, s->target);
+}
+
 static int check_proxy(struct node *all, struct err *err)
 {
 	const struct settings *s = all->run->settings;
@@ -115,6 +122,7 @@ static int check_proxy(struct node *all, struct err *err)
 		    !plane_agree(s->stored, s->target, s->keys.v[i]))
 			run_todo(all, "%s", text);
 	}
+	run_show(all, show_proxy);
 	return settings_docs_agree(s->stored, s->target, PLANE_PROXY) &&
 	       !settings_is_proxy_pending(s);
 }

@@ -9,6 +9,8 @@
 #include "kubeadm/releases.h"
 #include "kubeadm/report.h"
 #include "machine/judge.h"
+#include "plane/options.h"
+#include "render/site.h"
 #include "run/start.h"
 #include "steps/files.h"
 
@@ -81,6 +83,33 @@ static void warn_as_if_new(const struct run *r, struct verdict *v)
 			verdict_add(v, false, "%s", line);
 }
 
+/* No kubeadm has rendered etcd's manifest yet, so this goes by the words in its patches. */
+static void judge_etcd_patches(const struct run *r, const struct steps_tree *t, struct verdict *v)
+{
+	auto_free char *dir = plane_clean_path(r->kubeadm.patches_dir),
+		       *why = site_judge_etcd(r->documents, false);
+	bool has_patches = false, has_volume = false;
+
+	for (size_t i = 0; i < t->paths.n; i++) {
+		const char *path = t->paths.v[i], *text = buf_str(&t->data[i]);
+
+		if (strncmp(path, dir, strlen(dir)) != 0)
+			continue;
+		has_patches = true;
+		if (!plane_matches(path + strlen(dir), "/etcd*.@(yaml|json)"))
+			continue;
+		has_volume |= strstr(text, "mountPath") != NULL;
+		if (strstr(text, "--force-new-cluster") &&
+		    !strstr(text, "--force-new-cluster=false"))
+			verdict_add(v, true,
+				    "%s in kubeadm.files has --force-new-cluster, which splits the "
+				    "cluster at etcd's next start; remove it",
+				    path);
+	}
+	if (why && has_patches && !has_volume)
+		verdict_add(v, v->creates, "%s: %s", r->inv->kubeadm.config, why);
+}
+
 static void judge_kubeadm(const struct run *r, struct verdict *v)
 {
 	const char *files = r->inv->kubeadm.files, *log = kubeadm_lost_audit_log(r->documents);
@@ -91,6 +120,8 @@ static void judge_kubeadm(const struct run *r, struct verdict *v)
 	if ((v->creates && run_check_site(r, false, &why) < 0) ||
 	    (files && steps_read_tree(files, &tree, &why) < 0))
 		verdict_take(v, v->creates, &why);
+	if (r->kubeadm.patches_dir)
+		judge_etcd_patches(r, &tree, v);
 	if (r->now->api)
 		judge_change(r, v);
 	if (r->now->api && r->opt.reconfigures && !v->errors.n)

@@ -3,32 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/mask.h"
 #include "cluster/etcd.h"
 #include "kubeadm/releases.h"
 #include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
+#include "upgrade/edits.h"
 #include "upgrade/upgrade.h"
 
 #define CHECK_MS 60000
-
-/* Returns false if the cluster's configuration has the option ("--name=value"), or the new release
- * does not. */
-static bool is_lost(const struct node *n, const char *component, const char *line)
-{
-	const char *option = strncmp(line, "--", 2) ? NULL : line + 2;
-	auto_free char *name = option ? MUST(strndup(option, strcspn(option, "="))) : NULL;
-
-	if (!option)
-		return true;
-	const char *value = option + strlen(name) + (option[strlen(name)] == '=');
-
-	if (!strcmp(component, "etcd"))
-		return !kubeadm_sets_etcd(n->run->now->documents, name, value);
-	return !releases_gone(releases_get(n->run->opt.upgrade.last), component, name, value);
-}
 
 static void tell_unknown(const struct node *n)
 {
@@ -44,28 +28,7 @@ static void tell_unknown(const struct node *n)
 			n->facts.kubeadm_text, n->facts.control_plane);
 }
 
-static void tell_edit(const struct node *n, const char *component, const char *edit)
-{
-	if (n->run->opt.upgrade.discard_edits)
-		run_warn(n, "the %s loses '%s' (--discard-edits)", component, edit);
-	else if (!strcmp(component, "kubelet"))
-		PROBLEM(n, "kubelet-edited",
-			"/var/lib/kubelet/config.yaml differs from the ConfigMap kubelet-config in "
-			"kube-system, and kubeadm would remove '%s'\n"
-			"to keep it, add it to the ConfigMap, or as a patch; otherwise use "
-			"--discard-edits",
-			edit);
-	else
-		PROBLEM(n, "manifest-edited",
-			"the manifest of %s was edited, and kubeadm would remove '%s'\n"
-			"to keep it, add it to the kubeadm file, or as a patch "
-			"(patches.directory), "
-			"and run 'hactl apply --reconfigure'; otherwise use --discard-edits",
-			component, edit);
-}
-
-/* Returns whether the line is an edit that kubeadm would remove. */
-static bool judge(const struct node *n, const char *line)
+static void judge(const struct node *n, const char *line)
 {
 	const struct release *to = releases_get(n->run->opt.upgrade.last);
 	const struct releases_option *gone;
@@ -73,11 +36,6 @@ static bool judge(const struct node *n, const char *line)
 	auto_err struct err ignored = ERR_INIT;
 	int needed, left, hours, end = 0;
 
-	if (sscanf(line, "edited %63[^.].yaml %n", name, &end) == 1 && end &&
-	    is_lost(n, name, line + end)) {
-		tell_edit(n, name, line + end);
-		return true;
-	}
 	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end &&
 	    (gone = releases_gone(to, "kubelet", name, line + end)))
 		PROBLEM(n, "kubelet-flag-removed",
@@ -111,27 +69,6 @@ static bool judge(const struct node *n, const char *line)
 		run_warn(n, "cannot read the API server's metrics, which show whether clients use "
 			    "APIs that will be gone; check that /etc/kubernetes/admin.conf works "
 			    "on the node");
-	return false;
-}
-
-/* lines: the output of upgrade-check.sh, or NULL. A plan shows edited manifests as a diff. */
-static void judge_all(const struct node *n, char *lines)
-{
-	auto_wipe struct buf diff = BUF_INIT;
-	bool edited = false;
-
-	for (char *line; (line = strsep(&lines, "\n"));) {
-		if (!strncmp(line, "diff --- ", 9))
-			buf_printf(&diff, "--- %s:%s\n", n->name, line + 9);
-		else if (!strncmp(line, "diff ", 5))
-			buf_printf(&diff, "%s\n", line + 5);
-		else
-			edited |= judge(n, line);
-	}
-	if (!edited || !diff.len)
-		return;
-	mask_secrets(diff.data);
-	run_todo_diff(n, diff.data);
 }
 
 int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
@@ -159,6 +96,17 @@ static const char *find_etcd_dir(const struct node *n)
 	return cluster.etcd_dir;
 }
 
+/* lines: the output of upgrade-check.sh, or NULL. */
+static void judge_all(const struct node *n, const char *settings, char *lines)
+{
+	AUTO(upgrade_release_files) struct upgrade_files files = { .part = PLANE_ETCD };
+
+	for (char *line; (line = strsep(&lines, "\n"));)
+		if (!upgrade_take_line(&files, line))
+			judge(n, line);
+	upgrade_judge_edits(n, &files, *n->facts.kubelet_file ? "" : settings, find_etcd_dir(n));
+}
+
 /* With hurry_ms, skips what is slow, and has that time limit. */
 static int ask_node(struct node *n, const char *settings, int size_mb, int hurry_ms,
 		    struct err *err)
@@ -170,7 +118,6 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 		{ "patches", steps_patches(n->run) },
 		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd", find_etcd_dir(n) },
-		{ "settings", *n->facts.kubelet_file ? "" : settings },
 		{ "hurry", hurry_ms ? "yes" : "" },
 		{ "extra", extra },
 		{ NULL, NULL },
@@ -179,6 +126,7 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 		.script = tmpl_text("upgrade-check.sh"),
 		.vars = vars,
 		.timeout_ms = hurry_ms ?: CHECK_MS,
+		.private = true,
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
@@ -186,7 +134,7 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	preflight_check_cgroups(n, n->run->opt.upgrade.last);
-	judge_all(n, res.out.len ? res.out.data : NULL);
+	judge_all(n, settings, res.out.len ? res.out.data : NULL);
 	pthread_mutex_unlock(&n->run->lock);
 	return 0;
 }

@@ -119,7 +119,7 @@ sed -i s/no-such-pod/etcd/ bin/kubeadm
 (export control_planes=1 && upgrade node) && ended $api && grep -q 'restart kubelet' systemctl || die "$(cat out systemctl)"
 program v1.34.3 >bin/kubeadm
 
-# ---- what a patch has set is no edit; only a kubeadm of the same minor release can compare all
+# ---- the files in which hactl looks for edits; only a kubeadm of the same minor release can compare all
 program v1.35.0 >bin/kubeadm
 cat >bin/kubeadm.old <<'END'
 #!/bin/sh
@@ -128,19 +128,12 @@ printf '%s\n' '--- /etc/kubernetes/manifests/kube-apiserver.yaml' '-    - --v=4'
 END
 chmod +x bin/kubeadm.old
 printf '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--v=4"}]' >patches/kube-apiserver+json.json
-[ "$(version=v1.34.3 patches=$work/patches pki= sh upgrade-check | grep edited)" = 'edited kube-apiserver.yaml --profiling=false' ] ||
-	die "$(version=v1.34.3 patches=$work/patches pki= sh upgrade-check)"
-[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep edited | cut -d ' ' -f 3- | xargs)" = '--v=4 --profiling=false cpu: 100m' ] || die "without patches, an edit is missing"
-[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep -c '^diff -')" = 5 ] || die "the diff is not complete"
-! version=v1.34.3 patches=$work/patches pki= sh upgrade-check | grep '^diff' || die "a patch looks like an edit"
-
-# ---- a kubelet's field has its parents, and a zero is an edit only where the cluster has another value
-cluster=$(printf '%s\n' 'authentication:' '  anonymous:' '    enabled: false' '  webhook:' '    enabled: true' 'clusterDNS:' '  - "10.96.0.10"' 'healthzPort: 1' 'syncFrequency: 5m')
-edits() { settings=$cluster version= patches= pki= sh upgrade-check | sed -n 's/^edited kubelet.yaml //p'; }
-echo "$cluster" | sed 's/^  - "\(.*\)"/- \1/; s/5m/5m0s/; $a logging:\n  verbosity: 0' >config.yaml
-[ -z "$(edits)" ] || die "$(edits)"
-sed -i 's/false/true/; s/Port: 1/Port: 0/' config.yaml
-[ "$(edits)" = 'authentication.anonymous.enabled: true healthzPort: 0' ] || die "$(edits)"
+printf 'maxPods: 1' >config.yaml
+version=v1.34.3 patches=$work/patches pki= sh upgrade-check >out
+for line in 'kubelet maxPods: 1' 'patch kube-apiserver+json.json' 'patched .*--v=4"}]' 'diff -  hostname: x'; do
+	grep -qx "$line" out || die "no '$line' in: $(cat out)"
+done
+! grep -x newer out || die "the earlier kubeadm was not asked"
 
 # ---- APIs that go
 printf '%s\n' '    - --advertise-address=fd00::1' '    - --secure-port=6443' >kubernetes/manifests/kube-apiserver.yaml
@@ -162,7 +155,7 @@ cat >kubernetes/manifests/etcd.yaml <<'END'
     - --feature-gates=InitialCorruptCheck=true
     - --quota-backend-bytes=8589934592
 END
-[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep etcd.yaml)" = 'edited etcd.yaml --quota-backend-bytes=8589934592' ] ||
+[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep -c '^etcd ')" = 6 ] ||
 	die "$(version=v1.34.3 patches= pki= sh upgrade-check)"
 # its data is elsewhere, after a restore by hand
 mkdir etcd
@@ -177,7 +170,7 @@ version= patches= pki= etcd= extra=0 sh upgrade-check | grep -q '^room 0 2 ' || 
 # a newer kubeadm can compare options
 sed 's/v1.34.1/v1.35.0/' bin/kubeadm.old >bin/kubeadm
 rm bin/kubeadm.old
-[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep edited | cut -d ' ' -f 3- | xargs)" = '--quota-backend-bytes=8589934592 --v=4 --profiling=false' ] ||
+[ "$(version=v1.34.3 patches= pki= sh upgrade-check | grep -c '^newer$\|^diff -')" = 6 ] ||
 	die "$(version=v1.34.3 patches= pki= sh upgrade-check)"
 echo 1 >fails
 program v1.35.0 >bin/kubeadm

@@ -10,9 +10,10 @@
 
 #include <cmocka.h>
 
+#include "../snapshot/stream.h"
 #include "../steps/apply.h"
 #include "cluster/cluster.h"
-#include "../snapshot/stream.h"
+#include "upgrade/edits.h"
 #include "upgrade/upgrade.h"
 
 static struct run_upgrade options;
@@ -317,6 +318,62 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 	sim_stop(&s);
 }
 
+#define POD(name) "kind: Pod\n" name "spec:\n" name "  containers:\n" name "  - command:\n"
+#define DIFF(lines) "diff --- /m/kube-scheduler.yaml\ndiff +++ new manifest\ndiff @@ -1 +1 @@\ndiff  " POD("diff  ") \
+	"diff      - kube-scheduler\n" lines "diff      name: kube-scheduler\n"
+#define ETCD(options) "etcd {kind: Pod, spec: {containers: [{name: etcd, command: [etcd, --data-dir=/data/, --name=m1, " \
+	"--initial-cluster-state=existing, '--listen-metrics-urls=http://[::1]:2381', '--listen-client-urls=a,b'" options "]}]}}"
+#define KUBELET(fields) "kubelet {kind: KubeletConfiguration, clusterDNS: [x], syncFrequency: 5m0s, " fields "}"
+
+static int look_at_edits(struct run *r, struct err *err)
+{
+	static const char *const cases[][2] = {
+		{ KUBELET("maxPods: 9, logging: {verbosity: 0}, resolvConf: /r"), NULL },
+		{ KUBELET("maxPods: 8"), "'maxPods: 8'" },
+		{ KUBELET(""), "'maxPods: (not set)'" },
+		{ KUBELET("maxPods: 9, healthzPort: 0"), "'healthzPort: 0'" },
+		{ "patch kubeletconfiguration.yaml\n" KUBELET(""), NULL },
+		{ DIFF("diff -    - \"--v=4\" # loud\ndiff +    - --v=4\n"), NULL },
+		{ DIFF("diff -    - \"--v=4\"\n"), "'--v=4'" },
+		{ DIFF("diff -    - --client-secret=abc\n"), "'--client-secret=***'" },
+		{ "patched value: --v=4\n" DIFF("diff -    - --v=4\n"), NULL },
+		{ DIFF("diff -    workingDir: /\n"), "workingDir: /" },
+		{ DIFF("diff -    env: [{name: NO_PROXY, value: x}]\n"), NULL },
+		{ "newer\n" DIFF("diff -    - --port=0\ndiff +    - --new=1\ndiff -    workingDir: /\n"), NULL },
+		{ ETCD(""), NULL },
+		{ ETCD(", --snapshot-count=5"), "'--snapshot-count=5'" },
+	};
+
+	r->opt.upgrade.last = options.version;
+	assert_int_equal(cluster_open(r, err), 0);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		AUTO(upgrade_release_files) struct upgrade_files files = { .part = PLANE_ETCD };
+		auto_free char *text = strs_copy(cases[i][0]);
+
+		for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
+			upgrade_take_line(&files, line);
+		problem_forget(r);
+		upgrade_judge_edits(r->nodes, &files, "kind: KubeletConfiguration\nclusterDNS:\n- x\nmaxPods: 9\nsyncFrequency: 5m\ncgroupDriver: systemd\n", "/data");
+		const char *said = r->now->nproblems ? r->now->problems[0].text : "";
+
+		if (r->now->nproblems != !!cases[i][1] || !strstr(said, cases[i][1] ?: ""))
+			fail_msg("case %zu: '%s'", i, said);
+	}
+	return 0;
+}
+
+static void edits_are_found_by_meaning_and_not_by_spelling(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	assert_int_equal(run_recipe_on(&s, look_at_edits, &told, &err), 0);
+	sim_stop(&s);
+}
+
 static int look_at_etcd(struct run *r, struct err *err)
 {
 	r->opt.upgrade = options;
@@ -462,6 +519,7 @@ int main(void)
 		cmocka_unit_test(no_node_is_drained_before_all_kubelets_are_installed),
 		cmocka_unit_test(a_kubelet_may_be_several_releases_behind),
 		cmocka_unit_test(before_1_31_a_patch_release_drains_until_containers_have_ended),
+		cmocka_unit_test(edits_are_found_by_meaning_and_not_by_spelling),
 		cmocka_unit_test(cgroup_v1_is_refused_where_the_new_release_needs_v2),
 		cmocka_unit_test(an_etcd_that_may_lose_its_voters_is_a_problem),
 		cmocka_unit_test(what_cannot_work_is_refused_first),

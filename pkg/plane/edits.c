@@ -1,0 +1,52 @@
+#include "plane/edits.h"
+
+bool plane_is_edit(const json_t *runs, const json_t *expected, const char *key)
+{
+	if (plane_agree(runs, expected, key) || plane_is(key, PLANE_VARIES))
+		return false;
+	return plane_value(runs, key) || !plane_is_added(expected, key);
+}
+
+void plane_list_edits(const json_t *runs, const json_t *expected, struct strs *keys)
+{
+	const char *key;
+
+	PLANE_EACH(key, runs)
+		if (plane_is_edit(runs, expected, key))
+			strs_add(keys, key);
+	PLANE_EACH(key, expected)
+		if (!json_object_get(runs, key) && plane_is_edit(runs, expected, key))
+			strs_add(keys, key);
+}
+
+/* See kubeadm's phases/controlplane/manifests.go and phases/etcd/local.go. */
+static const char *const by_kubeadm[PLANE_PARTS] = {
+	[PLANE_ETCD] = "@(@(name|?(peer-)@(client-cert-auth|@(trusted-ca|cert|key)-file)|"
+		       "initial-@(advertise-peer-urls|cluster)|"
+		       "?(experimental-)@(initial-corrupt-check|watch-progress-notify-interval))=*|"
+		       "@(advertise|listen)-@(client|peer)-urls=!(*,*,*)|snapshot-count=10000|"
+		       "listen-metrics-urls=http://@(127.0.0.1|?::1?):2381|"
+		       "feature-gates=InitialCorruptCheck=true)",
+	[PLANE_API] =
+		"@(@(advertise-address|allow-privileged|client-ca-file|enable-bootstrap-token-auth|"
+		"etcd-@(cafile|certfile|keyfile|servers)|insecure-port|kubelet-client-*|"
+		"kubelet-preferred-address-types|proxy-client-*|requestheader-*|secure-port|"
+		"service-account-@(key-file|signing-key-file)|service-cluster-ip-range|"
+		"tls-@(cert|private-key)-file)=*|authorization-mode=Node,RBAC|"
+		"enable-admission-plugins=NodeRestriction|feature-gates=IPv6DualStack=*|"
+		"service-account-issuer=https://kubernetes.default.svc.*)",
+	[PLANE_MANAGER] =
+		"@(@(address|allocate-node-cidrs|*kubeconfig|*client-ca-file|cluster-cidr|"
+		"cluster-name|cluster-signing-@(cert|key)-file|leader-elect|node-cidr-mask-size|"
+		"port|"
+		"root-ca-file|service-account-private-key-file|service-cluster-ip-range|"
+		"use-service-account-credentials)=*|bind-address=127.0.0.1|"
+		"controllers=\\*,bootstrapsigner,tokencleaner|feature-gates=IPv6DualStack=*)",
+	[PLANE_SCHEDULER] = "@(@(address|*kubeconfig|leader-elect|port)=*|bind-address=127.0.0.1|"
+			    "feature-gates=IPv6DualStack=*)",
+};
+
+bool plane_is_kubeadms(enum plane_part part, const char *option)
+{
+	return plane_matches(option, by_kubeadm[part]);
+}
