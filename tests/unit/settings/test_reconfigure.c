@@ -274,6 +274,34 @@ static void the_config_map_follows_the_first_node(void **state)
 	assert_false(told.changed);
 }
 
+static void hear_diffs(void *ctx, const struct run_event *e)
+{
+	(void)ctx;
+	if (e->type == RUN_DIFF)
+		buf_puts(&heard, e->text);
+}
+
+static int apply_with_diffs(struct run *r, struct err *err)
+{
+	buf_clear(&heard);
+	r->observer.event = hear_diffs;
+	return settings_apply(r, err);
+}
+
+static void a_dry_run_shows_the_diffs(void **state)
+{
+	struct told told;
+
+	(void)state;
+	reset();
+	w.sim.dry_run = true;
+	assert_runs(apply_with_diffs, &told);
+	w.sim.dry_run = false;
+	assert_heard("--- m3:/etc/kubernetes/manifests/kube-apiserver.yaml");
+	assert_heard("--v=2");
+	assert_heard("\n-maxPods: 100\n+maxPods: 200\n");
+}
+
 static void a_dry_run_and_plain_apply_change_nothing(void **state)
 {
 	struct told told;
@@ -783,6 +811,7 @@ int main(void)
 		cmocka_unit_test(a_restore_by_hand_is_exported_as_the_data_directory),
 		cmocka_unit_test(no_member_gets_a_start_that_it_would_not_survive),
 		cmocka_unit_test(the_data_directory_is_stored_without_a_restart_of_lost_members),
+		cmocka_unit_test(a_dry_run_shows_the_diffs),
 		cmocka_unit_test(a_dry_run_and_plain_apply_change_nothing),
 		cmocka_unit_test(a_new_file_without_a_volume_restarts_nothing),
 		cmocka_unit_test(a_fault_that_the_cluster_has_stops_no_other_change),

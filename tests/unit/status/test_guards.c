@@ -150,7 +150,7 @@ static void guards_of_restarts_and_upgrades_are_risks(void **state)
 	assert_int_equal(run(look), 0);
 	assert_string_equal(buf_str(&risks), "");
 	remote_fake_answer(s.nodes[1].fake, "allows_swap", 0, "swap\ndisabled\n", NULL);
-	remote_fake_answer(s.nodes[2].fake, "with_parents", 0, "room 90 80 /etc/kubernetes\n", NULL);
+	remote_fake_answer(s.nodes[2].fake, "show kubelet", 0, "room 90 80 /etc/kubernetes\n", NULL);
 	s.admission = "failed calling webhook a";
 	assert_int_equal(run(look), 0);
 	assert_risk("m2: before a restart or reboot: the kubelet does not start while swap is on");
