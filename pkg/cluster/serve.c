@@ -53,7 +53,7 @@ int cluster_count_serving(struct run *r, const struct node *but, struct strs *si
 		struct node *n = &r->nodes[i];
 		auto_err struct err why = ERR_INIT;
 
-		if (!n->inv->control_plane || n == but || n->leaving)
+		if (!n->inv->control_plane || n == but || n->leaving || n->skipped)
 			continue;
 		if (n->would_join || (n->address && cluster_check_api(n, &why) == 0))
 			serving++;

@@ -3,14 +3,15 @@
 
 #define NAME "hactl-proof"
 #define APPS "/apis/apps/v1/namespaces/kube-system"
+#define JOBS "/apis/batch/v1/namespaces/kube-system/jobs"
 #define BASELINE_MS 5000
 #define WORK_MS 30000 /* a new leader reads all objects first */
 
 #define LABELS "{\"" NAME "\": \"none\"}"
+#define CONTAINERS "\"containers\": [{\"name\": \"none\", \"image\": \"registry.k8s.io/pause:3.10\"}]"
 #define PODS(more) \
 	"{" more "\"selector\": {\"matchLabels\": " LABELS "}, \"template\": {\"metadata\": " \
-	"{\"labels\": " LABELS "}, \"spec\": {\"nodeSelector\": " LABELS ", \"containers\": " \
-	"[{\"name\": \"none\", \"image\": \"registry.k8s.io/pause:3.10\"}]}}}"
+	"{\"labels\": " LABELS "}, \"spec\": {\"nodeSelector\": " LABELS ", " CONTAINERS "}}}"
 #define OURS "?labelSelector=" NAME
 
 static const struct task {
@@ -21,6 +22,10 @@ static const struct task {
 	  "status.observedGeneration" },
 	{ "DaemonSet", APPS "/daemonsets", PODS(""), APPS "/daemonsets" OURS,
 	  "status.observedGeneration" },
+	{ "Job", JOBS,
+	  "{\"parallelism\": 0, \"template\": {\"spec\": {\"restartPolicy\": \"Never\", " CONTAINERS
+	  "}}}",
+	  JOBS OURS, "status.startTime" },
 	{ "Service", PROOF_SYSTEM "/services",
 	  "{\"clusterIP\": \"None\", \"selector\": " LABELS "}",
 	  "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices" OURS, "addressType" },
@@ -56,7 +61,7 @@ static int try_task(struct proof_ask *a, const struct task *t, struct err *err)
 /* Does not count on the garbage collector. */
 static int clean_up(struct proof_ask *a, const struct task *t, struct err *err)
 {
-	auto_free char *path = buf_text("%s/" NAME, t->collection);
+	auto_free char *path = buf_text("%s/" NAME "?propagationPolicy=Background", t->collection);
 
 	if (kube_delete(a->api, path, err) < 0)
 		return -1;

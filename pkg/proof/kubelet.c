@@ -53,7 +53,8 @@ int proof_ready(struct proof_ask *a, struct err *err)
 	return node ? 0 : -1;
 }
 
-/* Without a pod, the kubelet's list of pods takes the same way. */
+/* A pod may have lost its log, or there may be none. The kubelet's list of pods takes the same way.
+ */
 int proof_logs(struct proof_ask *a, struct err *err)
 {
 	auto_json json_t *answer = NULL;
@@ -74,7 +75,10 @@ int proof_logs(struct proof_ask *a, struct err *err)
 		path = buf_text("/api/v1/namespaces/%s/pods/%s/log?limitBytes=1&container=%s",
 				json_find_text(pod, "metadata.namespace"),
 				json_find_text(pod, "metadata.name"), kube_text(c, "name"));
-		return proof_try(a, path, err);
+		if (proof_try(a, path, err) == 0)
+			return 0;
+		err_clear(err);
+		break;
 	}
 	answer = get_of_node(a, "/proxy/runningpods/", err);
 	return answer ? 0 : -1;
@@ -97,6 +101,17 @@ static int read_configz(struct proof_ask *a, json_t *settings, struct err *err)
 	return plane_read_doc(settings, PLANE_KUBELET, "/configz", &text, err);
 }
 
+/* /configz fills in defaults, masks lists of headers, and has some durations as numbers. */
+static bool is_comparable(const json_t *shown, const json_t *wanted)
+{
+	if (json_is_boolean(wanted))
+		return true;
+	if (json_is_array(wanted) ||
+	    (json_is_string(wanted) && plane_matches(json_string_value(wanted), "?(0|0s)")))
+		return false;
+	return !shown || json_typeof(shown) == json_typeof(wanted);
+}
+
 /* A kubelet shows some values in another form, so one that has changed counts as taken. */
 int proof_kubelet_settings(struct proof_ask *a, struct err *err)
 {
@@ -110,8 +125,8 @@ int proof_kubelet_settings(struct proof_ask *a, struct err *err)
 	PLANE_EACH(key, a->kubelet) {
 		auto_free char *text = plane_describe(now, a->kubelet, key);
 
-		if (plane_value(a->kubelet, key) && !plane_agree(now, a->kubelet, key) &&
-		    plane_agree(now, before, key))
+		if (!plane_agree(now, a->kubelet, key) && plane_agree(now, before, key) &&
+		    is_comparable(json_object_get(now, key), json_object_get(a->kubelet, key)))
 			return err_set(err, ERR_UNHEALTHY,
 				       "%s, so an option or another file may override it", text);
 	}
@@ -119,6 +134,13 @@ int proof_kubelet_settings(struct proof_ask *a, struct err *err)
 }
 
 /* ---- pods ---- */
+
+static bool is_own_fault(const json_t *pod)
+{
+	return plane_matches(json_find_text(pod, "status.reason"),
+			     "@(DeadlineExceeded|Preempting)") ||
+	       plane_matches(json_find_text(pod, "status.message"), "*exceed@(s|ed) *limit*");
+}
 
 /* Only a pod that its kubelet has rejected or evicted has a reason. */
 int proof_pods(struct proof_ask *a, struct err *err)
@@ -133,10 +155,10 @@ int proof_pods(struct proof_ask *a, struct err *err)
 		const char *uid = json_find_text(pod, "metadata.uid");
 
 		if (!is_in_phase(pod, "Failed") || !json_find(pod, "status.reason") ||
-		    !strcmp(json_find_text(pod, "status.reason"), "DeadlineExceeded"))
+		    is_own_fault(pod))
 			continue;
 		json_object_set_new(failed, uid, json_true());
-		if (!json_object_get(before, uid))
+		if (before && !json_object_get(before, uid))
 			return err_set(err, ERR_UNHEALTHY, "%s/%s: %s",
 				       json_find_text(pod, "metadata.namespace"),
 				       json_find_text(pod, "metadata.name"),

@@ -10,8 +10,9 @@
 /* What is asked about: a node's API server and kubelet, or the cluster. */
 struct proof_subject {
 	struct node *node;
-	int port;     /* of its API server; 0 if it has none */
-	unsigned had; /* a bit for each question that it has passed */
+	int port;        /* of its API server; 0 if it has none */
+	unsigned had;    /* a bit for each question that it has passed */
+	unsigned failed; /* and for each that has failed, before or after the change */
 	bool has_baseline;
 	json_t *notes; /* what the questions keep from the baseline */
 };

@@ -4,6 +4,9 @@
 #define REFUSED_MS 15000 /* an API server that has just started does not know all roles yet */
 #define SILENT_MS 90000
 #define BASELINE_TRIES 2
+#define CLUSTER "*" /* in the place of a node's name */
+#define RECORD PROOF_SYSTEM "/configmaps/kubeadm-config"
+#define UNPROVEN "hactl-unproven" /* its annotation: a node and a question, as in proof_save() */
 
 enum scope { SERVER, KUBELET, CONTROLLERS };
 
@@ -171,7 +174,9 @@ static void take_baseline(struct proof *p, struct proof_subject *s)
 			continue;
 		if (answers && works_now(&a, q, &why))
 			s->had |= bit_of(q);
-		else if (!(s->had & bit_of(q)))
+		else
+			s->failed |= bit_of(q);
+		if (!(s->had & bit_of(q)))
 			strs_add(&left, q->name);
 	}
 	auto_free char *names = strs_join(&left, ", ");
@@ -190,10 +195,22 @@ static void begin(struct proof *p)
 			take_baseline(p, &p->subjects[i]);
 }
 
-void proof_baseline(struct proof *p, struct node *n)
+static bool has_passed(const struct proof_subject *s, proof_question *ask)
 {
+	const struct question *q = questions;
+
+	while (q->ask != ask)
+		q++;
+	return !(s->failed & bit_of(q));
+}
+
+bool proof_baseline(struct proof *p, struct node *n)
+{
+	struct proof_subject *s = subject_of(p, n);
+
 	begin(p);
-	take_baseline(p, subject_of(p, n));
+	take_baseline(p, s);
+	return has_passed(s, s->port ? proof_administrator : proof_ready);
 }
 
 void proof_baseline_controllers(struct proof *p)
@@ -214,11 +231,15 @@ json_t *proof_save(const struct proof *p)
 		if (json_object_size(names))
 			json_object_set(saved, s->node->name, names);
 	}
+	if (p->cluster.had)
+		json_object_set_new(saved, CLUSTER, json_true());
 	return saved;
 }
 
 void proof_resume(struct proof *p, const json_t *saved)
 {
+	if (json_object_get(saved, CLUSTER))
+		p->cluster.had = ~0U;
 	for (struct proof_subject *s = p->subjects; s < p->subjects + p->n; s++)
 		for (const struct question *q = questions; q->name; q++)
 			if (json_object_get(json_object_get(saved, s->node->name), q->name))
@@ -255,9 +276,34 @@ static int prove(struct proof *p, struct proof_subject *s, const json_t *kubelet
 	if (s->had && open_api(&a, err) < 0)
 		return -1;
 	for (const struct question *q = questions; q->name; q++)
-		if ((s->had & bit_of(q)) && applies(&a, q) && insist(&a, q, err) < 0)
+		if ((s->had & bit_of(q)) && applies(&a, q) && insist(&a, q, err) < 0) {
+			s->failed = bit_of(q);
 			return -1;
+		}
 	return 0;
+}
+
+static int annotate(struct run *r, const char *text, struct err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&r->lock);
+	rc = kube_patch(r->now->api, RECORD,
+			json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", UNPROVEN, text),
+			err);
+	pthread_mutex_unlock(&r->lock);
+	return rc;
+}
+
+/* The next run finds nothing to do on this node, and must not take that for success. */
+static void remember_failure(struct proof *p, const struct proof_subject *s)
+{
+	auto_free char *text = buf_text("{\"%s\":{\"%s\":true}}", s->node->name,
+					questions[__builtin_ctz(s->failed)].name);
+	auto_err struct err why = ERR_INIT;
+
+	if (annotate(p->run, text, &why) < 0)
+		run_warn(s->node, "cannot note the failure for the next run: %s", why.msg);
 }
 
 struct task {
@@ -274,6 +320,8 @@ static int look_node(struct node *n, struct err *err)
 		return 0;
 	if (t->change.take_back && why.kind == ERR_UNHEALTHY)
 		return t->change.take_back(n, &why, err);
+	if (why.kind == ERR_UNHEALTHY)
+		remember_failure(t->proof, subject_of(t->proof, n));
 	return err_set(err, why.kind, "%s", why.msg);
 }
 
@@ -296,7 +344,8 @@ static int look_cluster(struct node *all, struct err *err)
 	if (prove(p, &p->cluster, NULL, err) < 0)
 		return -1;
 	for (struct proof_subject *s = p->subjects; s < p->subjects + p->n; s++)
-		if (s->port && prove(p, s, NULL, err) < 0)
+		if (!s->node->skipped && (s->port || !s->has_baseline) &&
+		    prove(p, s, NULL, err) < 0)
 			return err_wrap(err, "%s", s->node->name);
 	return 0;
 }
@@ -309,4 +358,20 @@ int proof_cluster(struct proof *p, struct err *err)
 					  .live = true };
 
 	return run_step_with(&p->run->all, &step, p, err);
+}
+
+int proof_recheck(struct run *r, struct err *err)
+{
+	auto_json json_t *record = kube_get(r->now->api, RECORD, err),
+			 *failed = json_loads(json_find_text(record,
+							     "metadata.annotations." UNPROVEN),
+					      0, NULL);
+	auto_proof struct proof *p = proof_new(r);
+
+	if (!failed)
+		return record ? 0 : -1;
+	proof_resume(p, failed);
+	if (proof_cluster(p, err) < 0)
+		return -1;
+	return annotate(r, NULL, err);
 }

@@ -19,9 +19,9 @@ void proof_free(struct proof **p); /* *p may be NULL */
 /* Adds an API server on a node of another run. Call it before the first baseline. */
 void proof_add_server(struct proof *p, struct node *host, int port);
 
-/* Notes what works on the node and, the first time, on all servers. Names what does not. Not for a
- * dry run. */
-void proof_baseline(struct proof *p, struct node *n);
+/* Notes what works on the node and, the first time, on all servers. Names what does not. Returns
+ * false if its API server is down, or if it is a worker that is not Ready. Not for a dry run. */
+bool proof_baseline(struct proof *p, struct node *n);
 /* The same for the controllers. Only the leader runs them, so proof_cluster() asks. */
 void proof_baseline_controllers(struct proof *p);
 
@@ -35,6 +35,9 @@ struct proof_change {
 int proof_node(struct proof *p, struct node *n, const struct proof_change *change, struct err *err);
 /* The same after the last node, for all servers and the controllers. */
 int proof_cluster(struct proof *p, struct err *err);
+
+/* Asks the question again that has stopped an earlier run without a take_back. */
+int proof_recheck(struct run *r, struct err *err);
 
 /* Returns the questions that each server has passed. The caller frees it. */
 json_t *proof_save(const struct proof *p);

@@ -15,10 +15,13 @@ int proof_same_data(struct proof_ask *a, struct err *err)
 	return 0;
 }
 
-/* The server must decrypt each one to see that it lacks the label, and sends none. */
+/* The server must decrypt each one to see that it lacks the label, and sends none. Other namespaces
+ * can have too many, so one stands for them. */
 int proof_secrets(struct proof_ask *a, struct err *err)
 {
-	return proof_try(a, "/api/v1/secrets?labelSelector=hactl-proof", err);
+	if (proof_try(a, PROOF_SYSTEM "/secrets?labelSelector=hactl-proof", err) < 0)
+		return -1;
+	return proof_try(a, "/api/v1/secrets?limit=1", err);
 }
 
 /* Only Kubernetes' stable APIs count: an upgrade removes others. */
@@ -79,7 +82,12 @@ int proof_aggregation(struct proof_ask *a, struct err *err)
 	if (a->is_baseline && find_aggregated(a, err) < 0)
 		return -1;
 	path = json_string_value(proof_note(a, "aggregated", NULL));
-	return path ? proof_try(a, path, err) : 0;
+	if (!path || proof_try(a, path, err) == 0)
+		return 0;
+	if (err->kind == ERR_UNHEALTHY)
+		return -1;
+	err_clear(err); /* not a refusal: a drain may have moved its pod */
+	return 0;
 }
 
 /* Admission gives the pod its token and its priority. */
@@ -113,7 +121,25 @@ static bool is_absent(const struct run *r, const char *name)
 	return false;
 }
 
-/* A node that was deleted meanwhile, as by an autoscaler, has not failed. */
+static bool has_changed(const struct proof *p, const char *name)
+{
+	for (size_t i = 0; i < p->n; i++)
+		if (!strcmp(p->subjects[i].node->name, name))
+			return p->subjects[i].node->changed;
+	return false;
+}
+
+/* A kubelet reports it up to 10 s after its start, which is after its own proof. */
+static const char *find_pressure(const struct kube_node *k)
+{
+	for (size_t i = 0; i < k->ntaints; i++)
+		if (plane_matches(k->taints[i].key, "node.kubernetes.io/*-pressure"))
+			return k->taints[i].key;
+	return NULL;
+}
+
+/* A node that was deleted or turned off meanwhile, as by an autoscaler, has not failed by the
+ * change. */
 int proof_nodes(struct proof_ask *a, struct err *err)
 {
 	auto_kube_nodes struct kube_nodes nodes = { NULL, 0 };
@@ -128,8 +154,14 @@ int proof_nodes(struct proof_ask *a, struct err *err)
 		if (is_absent(a->proof->run, k->name))
 			continue;
 		if (k->ready)
-			json_object_set_new(ready, k->name, json_true());
-		else if (json_object_get(before, k->name))
+			json_object_set_new(ready, k->name, json_boolean(!find_pressure(k)));
+		if (find_pressure(k) && json_is_true(json_object_get(before, k->name)) &&
+		    has_changed(a->proof, k->name))
+			return err_set(err, ERR_UNHEALTHY, "%s has the taint %s", k->name,
+				       find_pressure(k));
+		if (!k->ready && json_object_get(before, k->name) && !k->cordoned &&
+		    (has_changed(a->proof, k->name) ||
+		     cluster_reaches(a->subject->node, k->internal_ip, PLANE_KUBELET_PORT)))
 			return err_set(err, ERR_FAILED, "%s is not Ready: %s", k->name,
 				       k->not_ready_reason);
 	}

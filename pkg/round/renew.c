@@ -10,6 +10,7 @@
 #include "cluster/clock.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
+#include "pki/pki.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
@@ -181,11 +182,26 @@ static int renew_node(struct node *n, struct err *err)
 	return wait_served(n, err);
 }
 
+/* Expired certificates would make it worse. */
+static bool can_restore(const struct node *n)
+{
+	for (size_t i = 0; i < n->replaced.n; i++) {
+		auto_err struct err ignored = ERR_INIT;
+		int64_t end;
+
+		if (pki_expiry("", n->replaced.v[i], strlen(n->replaced.v[i]), &end, &ignored) ==
+			    0 &&
+		    end < time(NULL))
+			return false;
+	}
+	return n->replaced.n;
+}
+
 static int restore_certs(struct node *n, const struct err *why, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = tmpl_text("certs-restore.sh"), .survives = true };
 
-	if (!n->replaced.n)
+	if (!can_restore(n))
 		return err_set(err, why->kind, "%s", why->msg);
 	if (remote_check(n->remote, &cmd, NULL, err) < 0 || restart_managers(n, err) < 0)
 		return err_wrap(err, "%s; cannot restore the earlier certificates", why->msg);

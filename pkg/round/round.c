@@ -61,7 +61,18 @@ static struct place *order(struct run *r, size_t *n)
 
 static int look_others(struct node *n, struct err *err)
 {
-	return cluster_wait_healthy(n->run, n, err);
+	auto_strs struct strs sick = STRS_INIT;
+	struct run *r = n->run;
+
+	if (cluster_wait_healthy(r, n, err) < 0)
+		return -1;
+	for (const struct node *o = r->nodes; o < r->nodes + r->n && !r->opt.allows_outage; o++)
+		if (o->skipped && o->inv->control_plane && !cluster_count_serving(r, n, &sick))
+			return err_set(
+				err, ERR_UNHEALTHY,
+				"no other API server answers; repair %s, or use --allow-outage",
+				o->name);
+	return 0;
 }
 
 /* An API server that has just started is slow until it has read everything. HAProxy would already

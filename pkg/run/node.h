@@ -26,7 +26,7 @@ struct node {
 	bool leaving;                 /* being removed: no longer a peer, a member or a backend */
 	bool would_join, would_leave; /* a dry run has planned that */
 	bool changed;
-	bool skipped;    /* a broken worker: the run continues without it */
+	bool skipped;    /* it is broken, and the run continues without it */
 	bool is_excused; /* it was not Ready when the run began, so the run does not wait for it */
 	void *ctx;       /* see run_step_with() */
 	struct buf report;                         /* diagnostics with secrets masked; or empty */

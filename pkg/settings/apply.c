@@ -63,21 +63,55 @@ static bool served_before(const struct node *n)
 	return !settings_of(n)->stopped_api;
 }
 
-static void take_back(struct run *r)
+static bool had_outage(const struct run *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->settings->nodes[i].stopped_api)
+			return r->inv->ncontrol_plane < 3;
+	return false;
+}
+
+/* Clients that have lost the API pause for up to a minute before they watch it again. */
+static int wake_clients(struct run *r, struct err *err)
+{
+	if (!had_outage(r))
+		return 0;
+	if (round_wait_managers(r, err) < 0)
+		return -1;
+	return settings_restart_proxy(r, err);
+}
+
+static int undo_nodes(struct run *r, struct err *err)
 {
 	static const struct round round = { .work = settings_undo,
 					    .serves = served_before,
 					    .repairs = true };
-	auto_err struct err why = ERR_INIT;
-	bool was_pending = r->settings->was_pending;
 
-	if (settings_restore_maps(r, &why) < 0 || settings_undo_hosted(r, &why) < 0 ||
-	    round_each(r, &round, &why) < 0 || (!was_pending && settings_unmark(r, &why) < 0))
-		run_warn(&r->all, "cannot restore all of the cluster: %s", why.msg);
+	return round_each(r, &round, err);
+}
+
+static int end_undo(struct run *r, struct err *err)
+{
+	return r->settings->was_pending ? 0 : settings_unmark(r, err);
+}
+
+/* The nodes come first: the ConfigMaps need the API that the change may have broken. */
+static void take_back(struct run *r)
+{
+	static run_recipe *const steps[] = { settings_undo_hosted,  undo_nodes,
+					     settings_restore_maps, end_undo,
+					     wake_clients,          NULL };
+	auto_err struct err why = ERR_INIT;
+
+	if (run_list(r, steps, &why) < 0)
+		run_warn(&r->all,
+			 "cannot restore all of the cluster: %s; put the earlier settings into the "
+			 "files, and run it again",
+			 why.msg);
 	else if (r->settings->before)
 		run_warn(&r->all,
-			 "took back the changes of this run, but not those of an interrupted "
-			 "one; put the earlier settings into the files, and run it again");
+			 "took back the changes of this run, but not those of an interrupted one; "
+			 "put the earlier settings into the files, and run it again");
 	else
 		run_note(&r->all, "the cluster has its earlier settings");
 }
@@ -86,7 +120,8 @@ static void take_back(struct run *r)
 static int look_leaders(struct node *all, struct err *err)
 {
 	struct settings *s = all->run->settings;
-	const char *idle = s->has_new_manager ? round_find_idle_manager(all->run) : NULL;
+	const char *idle = s->has_new_manager || s->before ? round_find_idle_manager(all->run) :
+							     NULL;
 
 	if (!idle)
 		return 0;

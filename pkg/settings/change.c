@@ -156,7 +156,9 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 {
 	static const struct settings_work none;
 	const struct settings_work *work = w ? w : &none;
-	int limit_ms = settings_of(n)->was_broken ? BROKEN_MS : n->run->kubeadm.patience_ms;
+	int limit_ms = settings_of(n)->was_broken && !n->inv->control_plane ?
+			       BROKEN_MS :
+			       n->run->kubeadm.patience_ms;
 	auto_buf struct buf function = BUF_INIT;
 
 	settings_of(n)->is_outdated = true;
@@ -227,10 +229,6 @@ static int await_effect(struct node *n, const struct settings_work *w, struct er
 
 static int tell_failure(struct node *n, const char *cause, int status, struct err *err)
 {
-	if (settings_of(n)->was_broken) {
-		settings_skip(n, cause);
-		return 0;
-	}
 	n->run->settings->has_broken = true;
 	return err_set(err, ERR_UNHEALTHY, "%s; %s", cause,
 		       status == REFUSED  ? "the node was not changed" :
@@ -275,18 +273,6 @@ static int check_change(struct node *n, struct err *err)
 	return !keys.n && !own->is_unfinished;
 }
 
-static bool is_ready(const struct node *n)
-{
-	const struct kube_node *k;
-	bool ready;
-
-	pthread_mutex_lock(&n->run->lock);
-	k = cluster_member(n->run, n->name);
-	ready = k && k->ready;
-	pthread_mutex_unlock(&n->run->lock);
-	return ready;
-}
-
 /* New names restart nothing, so all nodes get them at once. */
 static bool is_proven(const struct settings *s)
 {
@@ -298,9 +284,7 @@ static void take_baseline(struct node *n, const struct settings_work *w, json_t 
 {
 	struct settings *s = n->run->settings;
 
-	settings_of(n)->was_broken = !n->inv->control_plane && s->pass == SETTINGS_REST &&
-				     !is_ready(n);
-	proof_baseline(s->proof, n);
+	settings_of(n)->was_broken = !proof_baseline(s->proof, n) && s->pass == SETTINGS_REST;
 	if (w->restarts[PLANE_MANAGER] || w->restarts[PLANE_SCHEDULER])
 		s->has_new_manager = true;
 	if (w->restarts[PLANE_MANAGER] && s->pass == SETTINGS_REST)
@@ -325,6 +309,10 @@ static int apply_change(struct node *n, struct err *err)
 	    (w.restarts_kubelet && node_note_start(n, "date -u +%Y-%m-%dT%H:%M:%SZ", err) < 0) ||
 	    run_job(n, &w, &res, err) < 0)
 		return -1;
+	if (res.status && own->was_broken) {
+		settings_skip(n, buf_str(&res.out));
+		return 0;
+	}
 	if (res.status)
 		return tell_failure(n, buf_str(&res.out), res.status, err);
 	own->was_changed = n->run->settings->pass == SETTINGS_REST;

@@ -35,7 +35,7 @@ struct settings_node {
 	int64_t expires;               /* of the API server's certificate */
 	bool is_unfinished;            /* a change was cut short before the node worked again */
 	bool is_patched;               /* kubeadm's patches change its kubelet */
-	bool was_broken;               /* a worker that was not Ready before its change */
+	bool was_broken;               /* before its change, as proof_baseline() has found */
 	bool is_outdated;              /* it has changed since it was read */
 	bool was_changed, stopped_api; /* in the last pass of this run */
 };

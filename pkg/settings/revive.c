@@ -4,6 +4,7 @@
  */
 #include "cluster/etcd.h"
 #include "cluster/serve.h"
+#include "pki/pki.h"
 #include "settings/parts.h"
 #include "steps/kubeadm.h"
 
@@ -33,8 +34,8 @@ static struct node *find_seed(struct run *r)
 	return seed;
 }
 
-/* n is NULL for the endpoint. */
-static bool serves(struct run *r, const struct node *n)
+/* Returns the status of the answer, or 0. n is NULL for the endpoint. */
+static int ask(struct run *r, const struct node *n)
 {
 	const struct kube_request q = { .method = "GET",
 					.path = "/api/v1/nodes?limit=1",
@@ -43,10 +44,11 @@ static bool serves(struct run *r, const struct node *n)
 	auto_err struct err why = ERR_INIT;
 
 	kube_connect_to(r->now->api, n ? n->address : NULL, n ? node_plane(n)->api_port : 0);
-	if (kube_request(r->now->api, &q, &a, &why) == 0 && a.status == 200)
-		return true;
-	run_saw("%s", why.msg ? why.msg : "the API refuses the administrator");
-	return false;
+	if (kube_request(r->now->api, &q, &a, &why) < 0)
+		run_saw("%s", why.msg);
+	else
+		run_saw("the API answers with status %d", a.status);
+	return a.status;
 }
 
 static bool has_api(struct run *r)
@@ -55,10 +57,54 @@ static bool has_api(struct run *r)
 
 	do {
 		for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-			if (has_plane(n) && serves(r, n))
+			if (has_plane(n) && ask(r, n) == 200)
 				return true;
-	} while (!serves(r, NULL) && run_pause(r, &poll));
-	return serves(r, NULL);
+	} while (ask(r, NULL) != 200 && run_pause(r, &poll));
+	return ask(r, NULL) == 200;
+}
+
+static bool is_ready_on_node(const struct node *n)
+{
+	auto_free char *url = buf_text(strchr(n->address, ':') ? "https://[%s]:%d/readyz" :
+								 "https://%s:%d/readyz",
+				       n->address, node_plane(n)->api_port);
+	const struct remote_var vars[] = { { "url", url }, { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script = "curl -q -gksf --noproxy '*' --max-time 20 \"$url\"", .vars = vars
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	return remote_check(n->remote, &cmd, &res, &ignored) == 0 && res.out.len;
+}
+
+static bool has_expired(const struct kube *api)
+{
+	auto_err struct err ignored = ERR_INIT;
+	const struct buf *cert, *key;
+	int64_t end;
+
+	kube_identity(api, &cert, &key);
+	return pki_expiry(ADMIN_CONF, buf_str(cert), cert->len, &end, &ignored) < 0 ||
+	       end < time(NULL);
+}
+
+/* Returns how many nodes to repair at a time, or 0 if settings are not the cause. Servers that
+ * refuse only hactl take turns. Otherwise all go at once, because etcd's members need each other.
+ */
+static int choose_pace(struct run *r)
+{
+	if (has_expired(r->now->api) || has_api(r) || run_stopped(r))
+		return 0;
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		int status = has_plane(n) ? ask(r, n) : 0;
+
+		if (status == 401 || status == 403)
+			return 1;
+		if (has_plane(n) && is_ready_on_node(n))
+			return 0;
+	}
+	return (int)r->n;
 }
 
 /* ---- the plan ---- */
@@ -147,14 +193,17 @@ static int tell_lags(struct run *r, struct err *err)
 	return 0;
 }
 
-/* All nodes at once, because etcd's members need each other. */
 static int repair(struct run *r, struct err *err)
 {
+	int at_once = choose_pace(r);
+
+	if (!at_once)
+		return 0;
 	run_warn(&r->all,
 		 "no API server answers; comparing the control plane with the files over SSH");
 	if (plan(&r->all, err) < 0 || settings_check(r, err) < 0 ||
 	    run_live(r, tell_lags, err) < 0 ||
-	    run_each(r, has_plane, (int)r->n, settings_change, err) < 0)
+	    run_each(r, has_plane, at_once, settings_change, err) < 0)
 		return -1;
 	if (r->would_change)
 		return err_set(err, ERR_CHANGE,
@@ -174,7 +223,7 @@ int settings_revive(struct run *r, struct err *err)
 	if (!seed)
 		return 0;
 	r->now->seed = seed;
-	if (cluster_open_api(r, &ignored) == 0 && !has_api(r) && !run_stopped(r))
+	if (cluster_open_api(r, &ignored) == 0)
 		rc = repair(r, err);
 	kube_close(TAKE(r->now->api));
 	settings_free(r);

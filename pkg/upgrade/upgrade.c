@@ -319,6 +319,8 @@ static int upgrade(struct run *r, struct err *err)
 	run_phase(r, "upgrade");
 	if (run_each(r, NULL, 0, release, err) < 0 || steps_balance(r, err) < 0)
 		return -1;
+	if (run_live(r, proof_recheck, err) < 0)
+		return -1;
 	rc = upgrade_through(r, given, err);
 	r->opt.upgrade.version = r->opt.upgrade.last = given;
 	return rc;

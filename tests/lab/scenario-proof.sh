@@ -1,6 +1,6 @@
 #!/bin/bash
 # Settings with which the processes start and the cluster breaks are taken back, and a broken cluster is repaired by its
-# file alone. Name stages to run only those. MASTERS=3 uses three control-plane nodes.
+# file alone. Name stages to run only those. MASTERS=1 uses one control-plane node.
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -70,7 +70,7 @@ workers() {
   holds "and another node has not" max_pods_is m1 110
   file kubelet maxPods 88
   lab ssh w1 'systemctl mask --now containerd' 2>/dev/null
-  must "the worker loses its runtime" within 90 nodes_ready "${MASTERS:-1}"
+  must "the worker loses its runtime" within 90 nodes_ready "${MASTERS:-3}"
   refuses 7 "it is skipped" "w1: skipped" "m1: changed the settings" -- reconfigure
   cat "$W/said"
   refuses 6 "diff shows that it lags" "w1.*maxPods" -- hactl diff "${C[@]}"
@@ -84,7 +84,7 @@ workers() {
   holds "diff is empty, and verify passes" is_as_before
 }
 
-fresh "${MASTERS:-1}" 1
+fresh "${MASTERS:-3}" 1
 file
 sed -i "s#^  config: .*#  config: $W/kubeadm.yaml#" "$W/hactl.yaml"
 must "apply makes a cluster" hactl apply "${C[@]}"

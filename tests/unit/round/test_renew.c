@@ -183,9 +183,33 @@ static void wherever_it_ends_the_same_command_completes_it(void **state)
 	assert_true(n[0] > 20 && n[1] > 20);
 }
 
+static bool lose_roles(struct sim *s, const char *request, struct buf *body)
+{
+	if (*s->renewed && strstr(request, "system:kube-scheduler"))
+		buf_puts(body, "{}");
+	return body->len;
+}
+
+static void certificates_that_fail_the_proof_are_taken_back(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, SIM_ENDS_SOON);
+	s.asked = lose_roles;
+	s.patience_ms = 500;
+	assert_int_equal(run_recipe_on(&s, renew, &told, &err), -1);
+	assert_non_null(strstr(err.msg, "--skip-proof roles; hactl has restored the earlier certificates"));
+	assert_string_equal(s.renewed, "2 ");
+	sim_stop(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(certificates_that_fail_the_proof_are_taken_back),
 		cmocka_unit_test(a_working_cluster_renews_node_by_node_and_keeps_its_pods),
 		cmocka_unit_test(only_what_ends_in_time_is_renewed_or_all),
 		cmocka_unit_test(a_cluster_whose_certificates_have_expired_starts_again),

@@ -505,9 +505,41 @@ static int remove_snapshot(void **state)
 	return unlink(path) < 0 ? -1 : cleanup(state);
 }
 
+static bool is_noted; /* in kubeadm-config: that a question has failed */
+
+static bool lose_roles(struct sim *s, const char *request, struct buf *body)
+{
+	is_noted |= strstr(request, "hactl-unproven") && strstr(request, "{\\\"m2\\\":{\\\"roles\\\":true}}");
+	if (is_noted && strstr(request, "/configmaps/kubeadm-config "))
+		buf_puts(body, "{\"metadata\":{\"annotations\":{\"hactl-unproven\":\"{\\\"m2\\\":{\\\"roles\\\":true}}\"}}}");
+	else if (*s->upgrades && strstr(request, "system:kube-scheduler"))
+		buf_puts(body, "{}");
+	return body->len;
+}
+
+static void a_failed_proof_stops_this_run_and_the_next(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	s.asked = lose_roles;
+	s.patience_ms = 500;
+	for (int run = 0; run < 2; run++) {
+		auto_err struct err err = ERR_INIT;
+		struct told told;
+
+		assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
+		assert_non_null(strstr(err.msg, "m2: the proof 'roles' fails"));
+		assert_string_equal(s.upgrades, "apply2 ");
+	}
+	sim_stop(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_failed_proof_stops_this_run_and_the_next),
 		cmocka_unit_test(control_planes_come_first_and_the_leader_last),
 		cmocka_unit_test(clocks_must_agree_within_minutes),
 		cmocka_unit_test(after_a_pause_the_same_command_continues),
