@@ -78,9 +78,13 @@ $(B)/flags: FORCE
 $(OBJ) $(CMD_OBJ) $(LIB): $(B)/flags
 
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
-	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
+	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
 SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
 $(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request
+HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
+$(HOSTED): $(CMD_OBJ)
+$(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
+	kube_request kube_header kube_served clock_poll_pause round_watch_api)
 .PRECIOUS: $(B)/%.o
 
 check: check-layers check-corpus check-tests

@@ -1,0 +1,103 @@
+/* A hosted cluster through its commands. */
+#define _GNU_SOURCE
+#include "world.h"
+
+static void assert_replicas_have(const char *text, bool has)
+{
+	for (int i = 0; i < SIM_NODES; i++) {
+		assert_true(world_runs("control-plane", i) && world_runs("balancer", i) && world_etcd_runs(i));
+		assert_int_equal(world.host[i].member, SIM_STARTED);
+		assert_int_equal(world_mentions(world_pod("control-plane", i), text), has);
+	}
+}
+
+static void assert_only_reads(int status, const char *line)
+{
+	hactl(status, line);
+	assert_int_equal(world.writes, 0);
+}
+
+static void it_is_created_once_and_reset(void **state)
+{
+	(void)state;
+	assert_only_reads(0, "preflight");
+	assert_only_reads(ERR_CHANGE, "apply --dry-run");
+	assert_said("create the hosted control plane");
+	hactl(0, "apply");
+	assert_replicas_have("kube-apiserver:v1.34.1", true);
+	assert_only_reads(0, "apply");
+	assert_only_reads(0, "diff");
+	assert_only_reads(0, "status");
+	hactl(0, "reset --yes-destroy a");
+	assert_int_equal(json_object_size(world.hosts), 0);
+	for (int i = 0; i < SIM_NODES; i++)
+		assert_false(world.host[i].has_dir || json_object_size(world.host[i].labels));
+}
+
+static void a_setting_is_rolled_out_or_taken_back(void **state)
+{
+	(void)state;
+	hactl(0, "apply");
+	world_write("kubeadm.yaml", KUBEADM_YAML "apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}\n");
+	assert_only_reads(ERR_CHANGE, "diff");
+	assert_said("event-ttl");
+	assert_only_reads(ERR_CHANGE, "apply --reconfigure --dry-run");
+	hactl(0, "apply --reconfigure");
+	assert_replicas_have("--event-ttl=2h", true);
+	assert_only_reads(0, "diff");
+	world_write("kubeadm.yaml", KUBEADM_YAML "apiServer: {extraArgs: [{name: no-such-option, value: x}]}\n");
+	hactl(ERR_UNHEALTHY, "apply --reconfigure");
+	assert_replicas_have("--event-ttl=2h", true);
+}
+
+static void certificates_are_renewed_once(void **state)
+{
+	(void)state;
+	world.days = 40;
+	hactl(0, "apply");
+	auto_free char *revision = strs_copy(json_find_text(world_pod("control-plane", 0), "metadata.labels." HOSTED_REVISION));
+
+	world.days = 365;
+	hactl(0, "certs renew");
+	assert_replicas_have(revision, false);
+	int pods = world.pods;
+
+	hactl(0, "certs renew");
+	assert_int_equal(world.pods, pods);
+}
+
+static void it_is_upgraded_as_far_as_the_hosts(void **state)
+{
+	(void)state;
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	hactl(0, "apply");
+	assert_only_reads(ERR_CHANGE, "upgrade v1.34.1 --dry-run");
+	hactl(0, "upgrade v1.34.1");
+	assert_replicas_have("kube-apiserver:v1.34.1", true);
+	assert_only_reads(ERR_CONFIG, "upgrade v1.35.0");
+}
+
+static void a_snapshot_brings_back_the_data_and_all_replicas(void **state)
+{
+	(void)state;
+	hactl(0, "apply");
+	hactl(0, "etcd snapshot --with-pki a.db");
+	store_put(world.guest, MAPS "later", json_object());
+	hactl(0, "etcd restore a.db --yes-destroy a");
+	assert_null(json_object_get(world.guest, MAPS "later"));
+	assert_replicas_have("kube-apiserver:v1.34.1", true);
+	assert_only_reads(0, "diff");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		WORLD_TEST(it_is_created_once_and_reset),
+		WORLD_TEST(a_setting_is_rolled_out_or_taken_back),
+		WORLD_TEST(certificates_are_renewed_once),
+		WORLD_TEST(it_is_upgraded_as_far_as_the_hosts),
+		WORLD_TEST(a_snapshot_brings_back_the_data_and_all_replicas),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
