@@ -130,8 +130,11 @@ static inline void made_addon(const char *list, const char *name, const char *ta
 {
 	auto_free char *path = buf_text("/apis/apps/v1/namespaces/kube-system/%s/%s", list, name);
 
-	store_put(store, path, json_pack("{s:{s:{s:{s:[{s:s, s:o}]}}}}", "spec", "template", "spec", "containers", "name", name,
-					 "image", json_sprintf("registry.k8s.io/%s:%s", name, tag)));
+	store_put(store, path, json_pack("{s:{s:{s:{s:[{s:s}, {s:s}], s:[{s:s, s:o, s:{s:i}, s:{s:b}, s:{s:{s:s}, s:{s:s, s:s}}}]}}}}",
+		"spec", "template", "spec", "tolerations", "key", "CriticalAddonsOnly", "key", "node-role.kubernetes.io/control-plane",
+		"containers", "name", name, "image", json_sprintf("registry.k8s.io/%s:%s", name, tag),
+		"livenessProbe", "periodSeconds", 10, "securityContext", "allowPrivilegeEscalation", 0,
+		"resources", "limits", "memory", "170Mi", "requests", "cpu", "100m", "memory", "70Mi"));
 }
 
 static inline void made_maps(const json_t *settings, json_t *store)
