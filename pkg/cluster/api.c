@@ -52,6 +52,8 @@ bool cluster_reaches(const struct node *from, const char *address, int port)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
+	if (strlen(address) > 80 || strpbrk(address, "/?#@[]{}\\ ")) /* it may come from the API */
+		return false;
 	snprintf(url, sizeof(url), strchr(address, ':') ? "https://[%s]:%d" : "https://%s:%d",
 		 address, port);
 	return remote_run(from->remote, &cmd, &res, &ignored) == 0 &&
@@ -151,8 +153,11 @@ int cluster_read_documents(struct run *r, struct err *err)
 {
 	struct cluster *c = r->now;
 	auto_buf struct buf text = BUF_INIT;
-	int rc = kube_config_map(c->api, "kubeadm-config", "ClusterConfiguration", &text, err);
+	int rc = 1;
 
+	buf_puts(&text, buf_str(&c->recorded));
+	if (!text.len)
+		rc = kube_config_map(c->api, "kubeadm-config", "ClusterConfiguration", &text, err);
 	if (rc < 0)
 		return -1;
 	kubeadm_free(TAKE(c->documents));

@@ -338,6 +338,7 @@ void cluster_free(struct run *r)
 		net_free(TAKE(r->nodes[i].net));
 	buf_wipe(&c->admin_conf);
 	kubeadm_free(c->documents);
+	buf_wipe(&c->recorded);
 	buf_release(&c->ca_hash);
 	strs_release(&c->strangers);
 	free(c->former);

@@ -40,6 +40,9 @@ struct cluster {
 	struct buf admin_conf;
 	char *stored_endpoint;            /* see cluster_find_endpoint(); or NULL */
 	struct kubeadm_config *documents; /* as kubeadm keeps them in the cluster; or NULL */
+	/* A hosted cluster's ClusterConfiguration. It counts instead of the tenant's
+	 * kubeadm-config. */
+	struct buf recorded;
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;
 	char token[24];                /* this run's bootstrap token; empty if there is none */

@@ -49,10 +49,15 @@ struct hosted {
 	const char *images;              /* while the hosts pull them; with spaces between them */
 };
 
-/* What a control plane is made from. */
+/* Settings that only an upgrade takes from the operator's kubeadm file. */
+#define HOSTED_UPGRADED \
+	"@(?(dns/|etcd/local/)image@(Repository|Tag)|featureGates/*|@(dns|proxy)/disabled)"
+
+/* What a control plane is made from: the record and the operator's files, never the guest's API. */
 struct hosted_wish {
 	const json_t *settings; /* see plane/settings.h */
-	const json_t *files;    /* base64 by absolute paths; NULL keeps the present ones */
+	const json_t *files;    /* the operator's: base64 by absolute paths; may be NULL */
+	bool upgrades;          /* the version and HOSTED_UPGRADED can change */
 	bool renews;            /* all certificates */
 	bool restarts;          /* also pods that would not change */
 };
@@ -78,6 +83,21 @@ struct kube *hosted_open_api(const struct hosted *g, struct err *err) MUST_CHECK
 /* Lists the DaemonSets that were edited by hand. */
 void hosted_list_edits(const struct hosted *g, struct strs *out);
 
+/* ---- record.c ---- */
+
+/* Returns the ClusterConfiguration that the pods were last made from. The caller frees it. */
+json_t *hosted_settings(const struct hosted *g);
+/* Returns that part of settings, with kubeadm's defaults. The caller frees it. */
+json_t *hosted_complete(const json_t *settings);
+/* Lists the keys in which two such results differ. */
+void hosted_list_changes(const json_t *a, const json_t *b, struct strs *keys);
+/* Appends a kubeadm file that makes the same control plane. */
+void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out);
+/* Describes where the guest's kubeadm-config differs from the record, in a few single lines. */
+int hosted_list_drift(const struct hosted *g, struct strs *out, struct err *err) MUST_CHECK;
+/* A step that writes kubeadm-config from the record, if the guest's API is open. */
+int hosted_publish(struct run *r, struct err *err);
+
 /* ---- look.c ---- */
 
 struct hosted_replica {
@@ -101,7 +121,7 @@ int hosted_set_data_aside(const struct hosted *g, struct node *host, struct err 
 struct kube *hosted_open_etcd(const struct hosted *g, struct node *host, struct err *err)
 	MUST_CHECK;
 
-/* ---- check.c, life.c, kubeadm.c, roll.c: for a guest's run ---- */
+/* ---- check.c, life.c, kubeadm.c, change.c, roll.c: for a guest's run ---- */
 
 /* Adds what would keep a new guest from working to the run's problems. Changes nothing. */
 int hosted_find_problems(struct run *r, const struct hosted_wish *wish, struct err *err);
@@ -125,17 +145,24 @@ int hosted_check_release(const struct hosted *g, const char *version, struct err
 int hosted_sign_client(struct run *r, const char *user, const char *groups, int days,
 		       struct kube_config *out, struct err *err) MUST_CHECK;
 
-/* Returns the settings that the pods were last made from. The caller frees it. */
-json_t *hosted_settings(const struct hosted *g);
-/* Replaces the pods that the wish changes, one host at a time. ERR_UNHEALTHY with *is_broken: a
- * new one does not work. */
+/* Returns the key of a setting that must change in several steps, or NULL. */
+const char *hosted_find_unordered(const struct hosted *g, const struct hosted_wish *wish);
+/* The guards of hosted_change() alone, for a dry run. */
+int hosted_guard(const struct hosted *g, const struct hosted_wish *wish, struct err *err)
+	MUST_CHECK;
+/* Checks a wish, and stores it in the record. Once the guest exists, also replaces and proves its
+ * pods, one host at a time. ERR_UNHEALTHY with *is_broken: a new one does not work. */
 int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_broken,
 		  struct err *err) MUST_CHECK;
 /* Takes back the last change of this run, if there was one. */
 int hosted_revert(struct hosted *g, struct err *err) MUST_CHECK;
+/* The same after a failure, which stays the run's error. Prints the result. */
+void hosted_take_back(struct hosted *g);
+/* Returns true if a change has begun, and has not passed the proof. */
+bool hosted_is_unproven(const struct hosted *g);
 /* Sets or empties a field of the record: "upgrading" or "restoring". */
 int hosted_mark(struct hosted *g, const char *field, bool is_on, struct err *err) MUST_CHECK;
-/* Gives a guest whose API servers are all down the settings of the wish. */
+/* Gives a guest whose API servers are all down those settings of the wish that can change. */
 int hosted_revive(struct run *r, const struct hosted_wish *wish, struct err *err);
 bool hosted_is_down(const struct hosted *g);
 /* Returns 1 if a pod is older than its DaemonSet. */

@@ -39,7 +39,8 @@ int hosted_check_release(const struct hosted *g, const char *version, struct err
 
 const char *hosted_patches(const struct hosted *g)
 {
-	if (g->run == g->hosts || g->run->file_ignored)
+	if (g->run == g->hosts || g->run->file_ignored ||
+	    (hosted_exists(g) && !g->run->opt.reconfigures))
 		return hosted_text(g, "patches");
 	return g->run->kubeadm.patches_dir ? g->run->kubeadm.patches_dir : "";
 }

@@ -70,7 +70,9 @@ static int drop_outdated(struct hosted *g, struct err *err)
 
 static int start(struct hosted *g, struct err *err)
 {
-	if (hosted_store(g, g->wish, err) < 0 || drop_outdated(g, err) < 0)
+	bool is_broken = false;
+
+	if (hosted_change(g, g->wish, &is_broken, err) < 0 || drop_outdated(g, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {
 		auto_free char *url = hosted_peer_url(g, n);

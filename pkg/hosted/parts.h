@@ -4,6 +4,7 @@
 
 #include "hosted/hosted.h"
 #include "kube/object.h"
+#include "proof/proof.h"
 
 #define HOSTED_LABEL "hactl/hosted"      /* of its objects; the value is the guest's name */
 #define HOSTED_REVISION "hactl/revision" /* of pods: a checksum of all that they are made from */
@@ -27,6 +28,17 @@ int hosted_note(struct hosted *g, json_t *fields, struct err *err) MUST_CHECK;
  * them. */
 json_t *hosted_unpack(const json_t *secret);
 json_t *hosted_pack(const json_t *files);
+/* Returns who has edited a DaemonSet by hand, or NULL. Borrowed. */
+const char *hosted_find_editor(const struct hosted *g, enum hosted_object set);
+
+/* ---- record.c ---- */
+
+/* Sets now->recorded of a guest's run. */
+void hosted_share_settings(const struct hosted *g);
+/* Returns the record's files, with the given ones over them. The caller frees them. */
+json_t *hosted_merge_files(const struct hosted *g, const json_t *given);
+/* Deletes the files that are not given, and that nothing uses. All pods must be current. */
+int hosted_drop_unused(struct hosted *g, const json_t *given, struct err *err) MUST_CHECK;
 
 /* ---- look.c ---- */
 
@@ -88,6 +100,13 @@ json_t *hosted_describe_balancer(const struct hosted *g);
 
 /* Stores the files, the keys, the DaemonSets of etcd and the API servers, and the settings. */
 int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *err) MUST_CHECK;
+struct hosted_round {
+	struct proof *proof;                /* may be NULL */
+	bool restarts_plane, restarts_etcd; /* also if they are current */
+	bool is_broken;                     /* a result: a replica does not work */
+};
+/* Replaces the pods that are older than their DaemonSets, one host at a time. */
+int hosted_roll(struct hosted *g, struct hosted_round *round, struct err *err) MUST_CHECK;
 bool hosted_is_balanced(const struct hosted *g);
 int hosted_balance(struct hosted *g, struct err *err) MUST_CHECK;
 

@@ -45,12 +45,18 @@ static void keep_etcd(const struct hosted *g, const json_t *settings, json_t *po
 	json_t *image = json_object_get(first_container(json_find(g->objects[HOSTED_ETCD],
 								  "spec.template")),
 					"image");
+	auto_json json_t *runs = hosted_settings(g);
+	auto_strs struct strs keys = STRS_INIT;
 
-	if (image && !strcmp(hosted_text(g, "version"), kube_text(settings, "kubernetesVersion")))
+	hosted_list_changes(runs, settings, &keys);
+	for (size_t i = 0; i < keys.n; i++)
+		if (plane_matches(keys.v[i], "@(kubernetesVersion|?(etcd/local/)image*)"))
+			return;
+	if (image)
 		json_object_set(first_container(json_object_get(pods, "etcd")), "image", image);
 }
 
-int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *err)
+static int store(struct hosted *g, const struct hosted_wish *wish, struct err *err)
 {
 	auto_json json_t *present = hosted_files(g), *pods = hosted_make_pods(g, wish, err);
 	auto_free char *settings = MUST(json_dumps(wish->settings, JSON_COMPACT));
@@ -72,6 +78,19 @@ int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *e
 				     settings, "version",
 				     kube_text(wish->settings, "kubernetesVersion")),
 			   err);
+}
+
+/* The operator's checkout may lack a secret file of which the record has the only copy. */
+int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *err)
+{
+	auto_json json_t *settings = hosted_complete(wish->settings);
+	auto_json json_t *files = hosted_merge_files(g, wish->files);
+	struct hosted_wish whole = *wish;
+
+	whole.settings = settings;
+	if (hosted_exists(g))
+		whole.files = files;
+	return store(g, &whole, err);
 }
 
 /* ---- the round ---- */
@@ -97,27 +116,64 @@ static int end_pod(const struct hosted *g, enum hosted_object set, const struct 
 		       host->name, hosted_object_name(set));
 }
 
+static bool is_due(const struct hosted *g, const struct hosted_round *round, enum hosted_object set,
+		   const json_t *pod)
+{
+	bool always = set == HOSTED_ETCD ? round->restarts_etcd : round->restarts_plane;
+
+	return always || (pod && !hosted_is_current(g, set, pod));
+}
+
+/* An API server that is down can always go. So can its etcd, if there are too few to take turns. */
+static int make_way(const struct hosted *g, const struct node *host, bool ends_etcd,
+		    struct err *err)
+{
+	auto_hosted_view struct hosted_view view;
+
+	hosted_look(g, &view);
+	for (size_t i = 0; i < view.n; i++)
+		if (view.v[i].host == host && view.v[i].api_fault && (!ends_etcd || view.n < 3))
+			return 0;
+	return hosted_spare(g, host, err);
+}
+
+/* The record remembers the failure, not the tenant's kubeadm-config. */
+static int pass_on(struct node *host, const struct err *why, struct err *err)
+{
+	(void)host;
+	return err_set(err, why->kind, "%s", why->msg);
+}
+
+static int prove(const struct hosted *g, struct node *host, struct proof *proof, struct err *err)
+{
+	if (hosted_await(g, HOSTED_ETCD, host, err) < 0 ||
+	    hosted_await(g, HOSTED_PLANE, host, err) < 0)
+		return -1;
+	if (!proof)
+		return 0;
+	return proof_node(proof, host, &(struct proof_change){ .take_back = pass_on }, err);
+}
+
 /* The API server goes before its etcd, so that clients have left by then. */
-static int roll_host(struct hosted *g, struct node *host, bool always, bool *is_broken,
+static int roll_host(struct hosted *g, struct node *host, struct hosted_round *round,
 		     struct err *err)
 {
 	auto_json json_t *pods = hosted_list_pods(g, err);
 	const json_t *etcd = hosted_pod_on(pods, HOSTED_ETCD, host),
 		     *plane = hosted_pod_on(pods, HOSTED_PLANE, host);
-	bool ends_etcd = always || (etcd && !hosted_is_current(g, HOSTED_ETCD, etcd));
-	bool ends_plane = ends_etcd || (plane && !hosted_is_current(g, HOSTED_PLANE, plane));
+	bool ends_etcd = is_due(g, round, HOSTED_ETCD, etcd);
+	bool ends_plane = ends_etcd || is_due(g, round, HOSTED_PLANE, plane);
 	struct clock_poll checks = run_poll(g->run, CHECKS_MS, CHECKS_MS);
 
 	if (!pods)
 		return -1;
-	if (ends_plane &&
-	    (hosted_spare(g, host, err) < 0 || end_pod(g, HOSTED_PLANE, host, plane, err) < 0))
+	if (ends_plane && (make_way(g, host, ends_etcd, err) < 0 ||
+			   end_pod(g, HOSTED_PLANE, host, plane, err) < 0))
 		return -1;
 	if (ends_etcd && end_pod(g, HOSTED_ETCD, host, etcd, err) < 0)
 		return -1;
-	if (hosted_await(g, HOSTED_ETCD, host, err) < 0 ||
-	    hosted_await(g, HOSTED_PLANE, host, err) < 0) {
-		*is_broken = err->kind == ERR_UNHEALTHY;
+	if (prove(g, host, round->proof, err) < 0) {
+		round->is_broken = err->kind == ERR_UNHEALTHY;
 		return -1;
 	}
 	checks.deadline_ms = ends_plane ? clock_ms() + CHECKS_MS : 0;
@@ -128,67 +184,44 @@ static int roll_host(struct hosted *g, struct node *host, bool always, bool *is_
 	return 0;
 }
 
+/* Without a quorum, no member gets ready before the next one has started. */
+static int restart_leaderless(const struct hosted *g, const struct hosted_view *view,
+			      struct hosted_round *round, struct err *err)
+{
+	for (size_t i = 0; i < view->n; i++)
+		if (!view->v[i].etcd_fault || !view->v[i].api_fault)
+			return 0;
+	auto_json json_t *pods = hosted_list_pods(g, err);
+
+	if (!pods)
+		return -1;
+	for (const struct hosted_replica *r = view->v; r < view->v + view->n; r++) {
+		const json_t *pod = hosted_pod_on(pods, HOSTED_ETCD, r->host);
+
+		if (is_due(g, round, HOSTED_ETCD, pod) &&
+		    end_pod(g, HOSTED_ETCD, r->host, pod, err) < 0)
+			return -1;
+	}
+	round->restarts_etcd = false;
+	return 0;
+}
+
 /* Broken replicas go first, and etcd's leader last. */
-static int roll(struct hosted *g, bool always, bool *is_broken, struct err *err)
+int hosted_roll(struct hosted *g, struct hosted_round *round, struct err *err)
 {
 	auto_hosted_view struct hosted_view view;
 
 	hosted_look(g, &view);
+	if (restart_leaderless(g, &view, round, err) < 0)
+		return -1;
 	for (int turn = 0; turn < 3; turn++)
 		for (const struct hosted_replica *r = view.v; r < view.v + view.n; r++) {
 			int rank = r->api_fault ? 0 : r->etcd.id == view.etcd.leader ? 2 : 1;
 
-			if (rank == turn && roll_host(g, r->host, always, is_broken, err) < 0)
+			if (rank == turn && roll_host(g, r->host, round, err) < 0)
 				return -1;
 		}
 	return 0;
-}
-
-static int check_hosts(const struct hosted *g, struct err *err)
-{
-	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (hosted_is_on(g, n) && !n->remote)
-			return err_set(
-				err, ERR_UNHEALTHY,
-				"the host %s is unreachable; start it, or remove it from the "
-				"management cluster",
-				n->name);
-	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
-		if (hosted_is_on(g, n) && hosted_count(g) < 3)
-			return hosted_check_spare(g, n, err);
-	return 0;
-}
-
-int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_broken,
-		  struct err *err)
-{
-	if (hosted_check_whole(g, err) < 0 || check_hosts(g, err) < 0 ||
-	    hosted_check_release(g, kube_text(wish->settings, "kubernetesVersion"), err) < 0)
-		return -1;
-	for (int i = 0; i < HOSTED_OBJECTS; i++) {
-		json_decref(g->earlier[i]);
-		g->earlier[i] = json_incref(g->objects[i]);
-	}
-	return hosted_store(g, wish, err) < 0 ? -1 : roll(g, wish->restarts, is_broken, err);
-}
-
-int hosted_revert(struct hosted *g, struct err *err)
-{
-	bool is_broken = false;
-
-	if (!g->earlier[HOSTED_RECORD])
-		return 0;
-	for (enum hosted_object i = HOSTED_RECORD; i <= HOSTED_PLANE; i++) {
-		const char *field = i < HOSTED_ETCD ? "data" : "spec";
-
-		if (g->earlier[i] != g->objects[i] &&
-		    hosted_put(g, i,
-			       json_pack("{s:O*}", field, json_object_get(g->earlier[i], field)),
-			       err) < 0)
-			return -1;
-	}
-	json_decref(TAKE(g->earlier[HOSTED_RECORD]));
-	return roll(g, false, &is_broken, err);
 }
 
 int hosted_mark(struct hosted *g, const char *field, bool is_on, struct err *err)
@@ -205,30 +238,6 @@ bool hosted_is_down(const struct hosted *g)
 		if (!view.v[i].api_fault)
 			return false;
 	return view.n;
-}
-
-static int revive(struct node *all, struct err *err)
-{
-	struct hosted *g = all->run->hosted;
-	bool is_broken = false;
-
-	all->run->opt.allows_outage = true;
-	return hosted_change(g, g->wish, &is_broken, err);
-}
-
-STEP(revive_all, .name = "hosted-revive",
-     .doing = "starting the control plane with the settings of the files",
-     .action = "start the control plane with the settings of the files",
-     .done = "started the control plane with the settings of the files", .apply = revive);
-
-int hosted_revive(struct run *r, const struct hosted_wish *wish, struct err *err)
-{
-	int rc;
-
-	r->hosted->wish = wish;
-	rc = revive_all(&r->all, err);
-	r->hosted->wish = NULL;
-	return rc;
 }
 
 int hosted_is_outdated(const struct hosted *g, struct err *err)

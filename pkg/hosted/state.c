@@ -74,13 +74,6 @@ int hosted_check_whole(const struct hosted *g, struct err *err)
 		       g->name);
 }
 
-json_t *hosted_settings(const struct hosted *g)
-{
-	json_t *settings = json_loads(hosted_text(g, "settings"), 0, NULL);
-
-	return settings ? settings : json_object();
-}
-
 /* ---- Secrets ---- */
 
 /* A key has letters, digits, '.' and '-'. A '_' and two hex digits stand for any other byte. */
@@ -202,6 +195,7 @@ int hosted_read(struct hosted *g, struct err *err)
 	if (*hosted_text(g, "endpoint"))
 		g->port = address_port(hosted_text(g, "endpoint"));
 	read_certs(g);
+	hosted_share_settings(g);
 	return 0;
 }
 
@@ -235,6 +229,8 @@ int hosted_put(struct hosted *g, enum hosted_object which, json_t *body, struct 
 	g->objects[which] = stored;
 	if (which == HOSTED_KEYS)
 		read_certs(g);
+	if (which == HOSTED_RECORD)
+		hosted_share_settings(g);
 	return 0;
 }
 
@@ -244,16 +240,23 @@ int hosted_note(struct hosted *g, json_t *fields, struct err *err)
 	return hosted_put(g, HOSTED_RECORD, json_pack("{s:o}", "data", fields), err);
 }
 
-void hosted_list_edits(const struct hosted *g, struct strs *out)
+const char *hosted_find_editor(const struct hosted *g, enum hosted_object set)
 {
 	const json_t *entry;
 
+	JSON_EACH(entry, json_find(g->objects[set], "metadata.managedFields"))
+		if (json_find(entry, "fieldsV1.f:spec") &&
+		    strcmp(kube_text(entry, "manager"), "hactl") != 0)
+			return kube_text(entry, "manager");
+	return NULL;
+}
+
+void hosted_list_edits(const struct hosted *g, struct strs *out)
+{
 	for (enum hosted_object i = HOSTED_ETCD; i < HOSTED_OBJECTS; i++)
-		JSON_EACH(entry, json_find(g->objects[i], "metadata.managedFields"))
-			if (json_find(entry, "fieldsV1.f:spec") &&
-			    strcmp(kube_text(entry, "manager"), "hactl") != 0)
-				strs_printf(out, "the DaemonSet %s/%s was changed by %s", g->space,
-					    objects[i].name, kube_text(entry, "manager"));
+		if (hosted_find_editor(g, i))
+			strs_printf(out, "the DaemonSet %s/%s was changed by %s", g->space,
+				    objects[i].name, hosted_find_editor(g, i));
 }
 
 /* ---- a guest's run ---- */

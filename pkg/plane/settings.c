@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#define MAX_PREFIX 256 /* bytes; each key below it repeats them */
 #define LISTS "@(*ertSANs|extraVolumes|extraEnvs)" /* and extraArgs, from v1beta4 on */
 
 static const struct {
@@ -146,7 +147,7 @@ void plane_flatten(json_t *settings, const char *prefix, const json_t *map)
 		json_t *value = json_object_get(map, name);
 		auto_free char *key = buf_text("%s%s", prefix, name), *below = buf_text("%s/", key);
 
-		if (can_split(value))
+		if (can_split(value) && strlen(key) < MAX_PREFIX)
 			plane_flatten(settings, below, value);
 		else if (plane_matches(name, LISTS) || !strcmp(name, "extraArgs"))
 			add_items(settings, key, value);

@@ -138,6 +138,14 @@ static const char *find_pressure(const struct kube_node *k)
 	return NULL;
 }
 
+/* A tenant must not choose what a host calls. */
+static bool is_running(const struct proof_ask *a, const struct kube_node *k)
+{
+	if (a->subject->node->run != a->proof->run)
+		return inventory_node(a->proof->run->inv, k->name);
+	return cluster_reaches(a->subject->node, k->internal_ip, PLANE_KUBELET_PORT);
+}
+
 /* A node that was deleted or turned off meanwhile, as by an autoscaler, has not failed by the
  * change. */
 int proof_nodes(struct proof_ask *a, struct err *err)
@@ -160,8 +168,7 @@ int proof_nodes(struct proof_ask *a, struct err *err)
 			return err_set(err, ERR_UNHEALTHY, "%s has the taint %s", k->name,
 				       find_pressure(k));
 		if (!k->ready && json_object_get(before, k->name) && !k->cordoned &&
-		    (has_changed(a->proof, k->name) ||
-		     cluster_reaches(a->subject->node, k->internal_ip, PLANE_KUBELET_PORT)))
+		    (has_changed(a->proof, k->name) || is_running(a, k)))
 			return err_set(err, ERR_FAILED, "%s is not Ready: %s", k->name,
 				       k->not_ready_reason);
 	}

@@ -20,13 +20,16 @@ static bool is_due(const struct run *r)
 static int change(struct run *r, bool renews, struct err *err)
 {
 	auto_json json_t *settings = hosted_settings(r->hosted);
-	bool is_broken = false;
+	const struct hosted_wish wish = { .settings = settings, .renews = renews };
+	bool is_broken = false, served = !hosted_is_down(r->hosted);
 
 	/* a restart with the same settings harms less than a certificate that expires */
 	r->opt.allows_outage |= r->hosts->n < 3;
-	return hosted_change(r->hosted,
-			     &(struct hosted_wish){ .settings = settings, .renews = renews },
-			     &is_broken, err);
+	if (hosted_change(r->hosted, &wish, &is_broken, err) == 0)
+		return 0;
+	if (is_broken && served && renews)
+		hosted_take_back(r->hosted);
+	return -1;
 }
 
 static int renew(struct node *all, struct err *err)
@@ -40,7 +43,8 @@ static int check_pods(struct node *all, struct err *err)
 
 	if (is_outdated < 0)
 		return -1;
-	return run_done_if(!is_outdated, "a replica runs with earlier certificates");
+	return run_done_if(!is_outdated && !hosted_is_unproven(all->run->hosted),
+			   "a replica runs with earlier certificates, or has not passed the proof");
 }
 
 static int finish(struct node *all, struct err *err)

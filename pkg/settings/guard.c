@@ -130,6 +130,14 @@ static void check_newcomers(const struct run *r)
 			refuse_etcd(n, why);
 }
 
+void settings_refuse_order(const struct node *n, const char *key)
+{
+	PROBLEM(n, "change-needs-steps",
+		"API servers cannot change %s like this one at a time\n"
+		"%s",
+		strrchr(key, '/') + 1, plane_order_of(key));
+}
+
 static int check_order(struct node *n, struct err *err)
 {
 	const char *key, *order;
@@ -137,10 +145,7 @@ static int check_order(struct node *n, struct err *err)
 	if (settings_check_order(n, &key, &order, err) < 0)
 		return -1;
 	if (order)
-		PROBLEM(n, "change-needs-steps",
-			"API servers cannot change %s like this one at a time\n"
-			"%s",
-			strrchr(key, '/') + 1, order);
+		settings_refuse_order(n, key);
 	return 0;
 }
 
@@ -208,7 +213,7 @@ static int look(struct node *all, struct err *err)
 		check_reached(r, settings_moves_endpoint(r));
 	check_plugins(r);
 	check_newcomers(r);
-	return r->hosts ? check_order(all, err) : 0;
+	return r->hosts ? settings_check_hosted(r, err) : 0;
 }
 
 STEP(check_all, .name = "settings-check", .doing = "checking the change", .check = look);

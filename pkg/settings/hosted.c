@@ -21,17 +21,22 @@ int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *ed
 					    "of kubeadm.files is missing");
 	if (is_outdated > 0)
 		strs_add(lags, "a change has not reached all replicas");
+	else if (hosted_is_unproven(r->hosted))
+		strs_add(lags, "a change has not passed the proof");
 	hosted_list_edits(r->hosted, edits);
 	return is_outdated < 0 ? -1 : 0;
 }
 
-/* A file that has left kubeadm.files stays, as it does on a node. */
-static json_t *all_files(const struct run *r)
+int settings_check_hosted(struct run *r, struct err *err)
 {
-	json_t *files = hosted_files(r->hosted);
+	auto_json json_t *files = steps_encode_tree(&r->settings->files);
+	const struct hosted_wish wish = { .settings = r->settings->target, .files = files };
+	const char *unordered = hosted_find_unordered(r->hosted, &wish);
 
-	json_object_update_new(files, steps_encode_tree(&r->settings->files));
-	return files;
+	if (!unordered)
+		return hosted_guard(r->hosted, &wish, err);
+	settings_refuse_order(&r->all, unordered);
+	return 0;
 }
 
 static bool has_new_settings(const struct settings *s, struct node *all)
@@ -50,19 +55,6 @@ static bool has_new_settings(const struct settings *s, struct node *all)
 	return has_any;
 }
 
-/* An interrupted run may have given the pods settings that the files no longer have. */
-static bool has_other_settings(const struct run *r)
-{
-	auto_json json_t *runs = hosted_settings(r->hosted);
-	auto_strs struct strs keys = STRS_INIT;
-
-	plane_differ(r->settings->target, runs, true, &keys);
-	for (size_t i = 0; i < keys.n; i++)
-		if (plane_matches(keys.v[i], PLANE_EXTRAS))
-			return true;
-	return false;
-}
-
 static int check_plane(struct node *all, struct err *err)
 {
 	const struct run *r = all->run;
@@ -74,8 +66,7 @@ static int check_plane(struct node *all, struct err *err)
 		return -1;
 	for (size_t i = 0; i < lags.n; i++)
 		run_todo(all, "%s", lags.v[i]);
-	if (!has_new_settings(r->settings, all) && !lags.n && !has_other_settings(r) &&
-	    !(edits.n && r->opt.discards_edits))
+	if (!has_new_settings(r->settings, all) && !lags.n && !(edits.n && r->opt.discards_edits))
 		return 1;
 	if (edits.n && !r->opt.discards_edits)
 		return err_set(err, ERR_FAILED,
@@ -87,16 +78,15 @@ static int check_plane(struct node *all, struct err *err)
 static int change_plane(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	auto_json json_t *files = all_files(r), *settings = json_deep_copy(r->settings->target);
+	auto_json json_t *files = steps_encode_tree(&r->settings->files);
+	struct hosted_wish wish = { .settings = r->settings->target, .files = files };
 	auto_strs struct strs edits = STRS_INIT;
 	bool is_broken = false;
 	int rc;
 
 	hosted_list_edits(r->hosted, &edits);
-	json_object_set_new(settings, "kubernetesVersion",
-			    json_string(hosted_text(r->hosted, "version")));
-	rc = hosted_change(r->hosted, &(struct hosted_wish){ settings, files, false, edits.n },
-			   &is_broken, err);
+	wish.restarts = edits.n;
+	rc = hosted_change(r->hosted, &wish, &is_broken, err);
 	r->settings->has_broken = is_broken;
 	r->settings->has_new_plane = r->settings->has_new_manager = rc == 0;
 	return rc;

@@ -51,7 +51,6 @@ struct settings {
 	struct strs pending, begun; /* keys in SETTINGS_PENDING, and with those of this run */
 	struct steps_tree files;
 	struct settings_node *nodes; /* as in the run */
-	struct settings_node hosted; /* for &r->all: a hosted control plane, by its ConfigMap */
 	json_t *cluster_info;        /* that ConfigMap */
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
 	struct strs plugins;         /* objects that have the former endpoint */
@@ -185,7 +184,9 @@ int settings_revive(struct run *r, struct err *err);
 
 /* ---- hosted.c ---- */
 
-/* Describes where a hosted control plane lags behind the files, apart from its ConfigMap. */
+/* Adds what stands in the way to the run's problems. */
+int settings_check_hosted(struct run *r, struct err *err);
+/* Describes where a hosted control plane lags behind the files, apart from its settings. */
 int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *edits,
 			 struct err *err) MUST_CHECK;
 /* These do nothing for another cluster. */
@@ -198,8 +199,8 @@ int settings_undo_hosted(struct run *r, struct err *err);
 int settings_check(struct run *r, struct err *err);
 /* Returns true if the node's certificates can be signed there. */
 bool settings_can_sign(const struct node *n, const char *key);
-/* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. n is
- * &r->all for a hosted control plane. */
+void settings_refuse_order(const struct node *n, const char *key);
+/* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. */
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
 	MUST_CHECK;
 

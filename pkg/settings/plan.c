@@ -1,12 +1,15 @@
 /* Finds what the ConfigMaps and each node must get. */
 #define _GNU_SOURCE
+#include <limits.h>
 #include <string.h>
 
 #include "settings/parts.h"
 
+#define MAX_PENDING 4096 /* keys */
+
 struct settings_node *settings_of(const struct node *n)
 {
-	return n->name ? &n->run->settings->nodes[n - n->run->nodes] : &n->run->settings->hosted;
+	return &n->run->settings->nodes[n - n->run->nodes];
 }
 
 bool settings_is_known(const struct node *n)
@@ -38,7 +41,6 @@ void settings_free(struct run *r)
 		return;
 	for (struct settings_node *n = s->nodes; n < s->nodes + r->n; n++)
 		settings_forget(n);
-	settings_forget(&s->hosted);
 	free(s->nodes);
 	steps_release_settings(&s->read);
 	steps_release_tree(&s->files);
@@ -104,31 +106,35 @@ void settings_find_target(const struct run *r, struct settings *s)
 		plane_copy(s->target, s->read.wanted, "controlPlaneEndpoint");
 }
 
+/* A tenant can write the annotations, so they count only for what the workers run. */
+static void confine_to_workers(json_t *before)
+{
+	json_t *values = json_object_get(before, "values");
+	auto_json json_t *all = json_copy(values);
+	const char *key;
+
+	json_object_del(before, "proof");
+	PLANE_EACH(key, all)
+		if (plane_doc_of(key) == PLANE_CLUSTER)
+			json_object_del(values, key);
+}
+
 static void read_pending(struct settings *s)
 {
 	auto_free char *text = strs_copy(json_find_text(s->read.maps[PLANE_CLUSTER],
 							"metadata.annotations." SETTINGS_PENDING));
 
 	for (char *rest = text, *key; (key = strsep(&rest, "\n"));)
-		if (*key)
+		if (*key && strlen(key) <= PATH_MAX && s->pending.n < MAX_PENDING)
 			strs_add(&s->pending, key);
 	s->was_pending = s->pending.n;
 	if (s->was_pending)
 		s->before = json_loads(json_find_text(s->read.maps[PLANE_CLUSTER],
 						      "metadata.annotations." SETTINGS_BEFORE),
 				       0, NULL);
+	if (s->read.is_recorded)
+		confine_to_workers(s->before);
 	proof_resume(s->proof, json_object_get(s->before, "proof"));
-}
-
-/* For the guard of the order. */
-static void describe_hosted(struct settings *s)
-{
-	s->hosted.runs = json_incref(s->read.has);
-	s->hosted.new = json_incref(s->target);
-	for (size_t i = 0; i < s->keys.n; i++)
-		strs_add(&s->hosted.lags, s->keys.v[i]);
-	for (size_t i = 0; i < s->files.paths.n; i++)
-		strs_printf(&s->hosted.lags, SETTINGS_FILE "%s", s->files.paths.v[i]);
 }
 
 int settings_begin(struct run *r, struct err *err)
@@ -155,8 +161,6 @@ static int read_cluster(struct node *all, struct err *err)
 		return -1;
 	read_pending(s);
 	settings_find_target(r, s);
-	if (r->hosts)
-		describe_hosted(s);
 	return 0;
 }
 

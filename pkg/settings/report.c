@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/vip.h"
+#include "hosted/hosted.h"
 #include "settings/parts.h"
 #include "steps/steps.h"
 
@@ -281,10 +282,16 @@ static void list_uncompared(struct settings_report *out, const struct run *r)
 
 static int list_hosted(struct settings_report *out, const struct run *r, struct err *err)
 {
-	auto_strs struct strs lags = STRS_INIT, edits = STRS_INIT;
+	auto_strs struct strs lags = STRS_INIT, edits = STRS_INIT, drift = STRS_INIT;
 
-	if (settings_list_hosted(r, &lags, &edits, err) < 0)
+	if (settings_list_hosted(r, &lags, &edits, err) < 0 ||
+	    hosted_list_drift(r->hosted, &drift, err) < 0)
 		return -1;
+	for (size_t i = 0; i < drift.n; i++)
+		add(out,
+		    plain(PLANE_DRIFT, "kubeadm-config", strs_copy(drift.v[i]),
+			  APPLY " to write it again"),
+		    NULL);
 	for (size_t i = 0; i < lags.n; i++)
 		add(out, plain(PLANE_ROLLING, "hosted", strs_copy(lags.v[i]), STEPS_RECONFIGURE),
 		    NULL);

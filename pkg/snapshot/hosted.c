@@ -5,6 +5,8 @@
 #define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
 #include "hosted/hosted.h"
 #include "kit/kit.h"
@@ -187,6 +189,22 @@ static int check_keys(const struct run *r, struct err *err)
 	return r->now->restore->content.revision ? snapshot_compare_keys(r, path, &text, err) : 0;
 }
 
+/* A tenant can write any release into kubeadm-config. A later one than the record's is true only
+ * if the hosts can make it, and the snapshot is of an earlier cluster. */
+static bool believes_release(const struct hosted *g, const struct snapshot_work *w)
+{
+	const char *created = json_find_text(g->objects[HOSTED_NAMESPACE],
+					     "metadata.creationTimestamp");
+	auto_err struct err ignored = ERR_INIT;
+	struct tm tm = { 0 };
+	struct stat file;
+
+	if (!w->content.version || hosted_check_release(g, w->content.version, &ignored) < 0)
+		return false;
+	return !strptime(created, "%FT%TZ", &tm) || stat(w->source->file, &file) < 0 ||
+	       file.st_mtime < timegm(&tm);
+}
+
 static int check(struct run *r, struct err *err)
 {
 	const struct snapshot_work *w = r->now->restore;
@@ -202,7 +220,7 @@ static int check(struct run *r, struct err *err)
 			err, ERR_FAILED,
 			"the hosted cluster does not exist; unpack the snapshot's .pki.tar into "
 			"the directory kubeadm.files, and run 'hactl apply' first");
-	if (w->content.version && !releases_same_minor(runs, w->content.version) &&
+	if (believes_release(r->hosted, w) && !releases_same_minor(runs, w->content.version) &&
 	    releases_next(runs, w->content.version, next, &older) > 0)
 		return err_set(
 			err, ERR_FAILED,
@@ -218,5 +236,7 @@ int snapshot_restore_hosted(struct run *r, struct err *err)
 	    stop_plane(&r->all, err) < 0 || snapshot_restart_workers(r, err) < 0 ||
 	    start_plane(&r->all, err) < 0)
 		return -1;
-	return run_live(r, hosted_place, err);
+	if (run_live(r, hosted_place, err) < 0)
+		return -1;
+	return hosted_publish(r, err);
 }

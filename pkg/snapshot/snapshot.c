@@ -66,10 +66,13 @@ static int pack_node(struct node *n, struct buf *tar, struct buf *sums, struct e
 	return pack_encryption(n, tar, sums, err);
 }
 
-/* Its encryption configuration is in the operator's kubeadm.files. */
-static void pack_hosted(const struct run *r, struct buf *tar, struct buf *sums)
+/* The record may have the only copy of a file. */
+static int pack_hosted(const struct run *r, struct buf *tar, struct buf *sums, struct err *err)
 {
 	const struct strs *names = &run_plane(r)->shared;
+	auto_json json_t *files = hosted_files(r->hosted);
+	auto_wipe struct buf config = BUF_INIT;
+	const char *file;
 
 	for (size_t i = 0; i < names->n; i++) {
 		auto_free char *name = buf_text("pki/%s", names->v[i]),
@@ -78,7 +81,20 @@ static void pack_hosted(const struct run *r, struct buf *tar, struct buf *sums)
 
 		hosted_read_key(r->hosted, name, &data);
 		pack(tar, sums, path, &data);
+		json_object_del(files, path);
 	}
+	PLANE_EACH(file, files) {
+		const char *base64 = json_string_value(json_object_get(files, file)) ?: "";
+		auto_wipe struct buf data = BUF_INIT;
+
+		buf_reserve(&data, strlen(base64) + 1);
+		if (pki_base64_decode(base64, strlen(base64), &data, err) < 0)
+			return -1;
+		pack(tar, sums, file, &data);
+	}
+	hosted_write_kubeadm_file(r->hosted, &config);
+	pack(tar, sums, "/kubeadm.yaml", &config);
+	return 0;
 }
 
 static int save_pki(struct node *n, const char *snapshot, struct err *err)
@@ -88,9 +104,10 @@ static int save_pki(struct node *n, const char *snapshot, struct err *err)
 	auto_free char *path = buf_text("%s" SNAPSHOT_PKI_SUFFIX, snapshot);
 
 	buf_reserve(&tar, 256 << 10);
-	if (n->run->guest)
-		pack_hosted(n->run->guest, &tar, &sums);
-	else if (pack_node(n, &tar, &sums, err) < 0)
+	int rc = n->run->guest ? pack_hosted(n->run->guest, &tar, &sums, err) :
+				 pack_node(n, &tar, &sums, err);
+
+	if (rc < 0)
 		return -1;
 	tar_add(&tar, "SHA256SUMS", 0600, buf_str(&sums), sums.len);
 	tar_end(&tar);

@@ -100,5 +100,7 @@ int steps_host(struct run *r, struct err *err)
 		return -1;
 	if (!r->now->api && with_wish(r, hosted_create, err) < 0)
 		return -1;
-	return hosted_place(r, err);
+	if (hosted_place(r, err) < 0)
+		return -1;
+	return hosted_publish(r, err);
 }

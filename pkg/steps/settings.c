@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "hosted/hosted.h"
 #include "kubeadm/releases.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
@@ -78,6 +79,16 @@ static int read_components(struct run *r, struct steps_settings *s, struct err *
 	return plane_read_doc(s->has, PLANE_PROXY, "the ConfigMap kube-proxy", &proxy, err);
 }
 
+static void use_record(const struct run *r, struct steps_settings *s, struct buf *cluster)
+{
+	s->is_recorded = true;
+	buf_clear(cluster);
+	buf_puts(cluster, buf_str(&r->now->recorded));
+	json_object_set_new(s->maps[PLANE_CLUSTER], "data",
+			    json_pack("{s:s}", steps_settings_key(PLANE_CLUSTER),
+				      buf_str(cluster)));
+}
+
 int steps_read_settings(struct run *r, struct steps_settings *s, struct err *err)
 {
 	auto_buf struct buf cluster = BUF_INIT;
@@ -87,6 +98,8 @@ int steps_read_settings(struct run *r, struct steps_settings *s, struct err *err
 	s->has = json_object();
 	if (read_map(r, s, PLANE_CLUSTER, "kubeadm-config", &cluster, err) < 0)
 		return -1;
+	if (r->now->recorded.len)
+		use_record(r, s, &cluster);
 	if (!cluster.len)
 		return err_set(err, ERR_FAILED, "the ConfigMap kubeadm-config does not exist");
 	if (read_wanted(r, s, &cluster, err) < 0 ||
@@ -126,6 +139,8 @@ enum plane_kind steps_judge_setting(const struct steps_settings *s, const char *
 	}
 	if (plane_matches(key, "etcd/*") && is_external(s->has) != is_external(s->wanted))
 		why = "hactl cannot move the data between a stacked and an external etcd";
+	if (s->is_recorded && plane_matches(key, HOSTED_UPGRADED))
+		why = "the next upgrade takes it from the kubeadm file";
 	*advice = strs_copy(why ? why : STEPS_RECONFIGURE);
 	return why ? PLANE_FIXED : PLANE_ROLLING;
 }

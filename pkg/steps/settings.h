@@ -11,6 +11,7 @@
 
 struct steps_settings {
 	json_t *wanted, *has;
+	bool is_recorded; /* the ClusterConfiguration in has and maps is that of a hosted record */
 	char *paths[PLANE_DOCS];  /* of the ConfigMaps in the API */
 	json_t *maps[PLANE_DOCS]; /* these objects; empty if one does not exist */
 };

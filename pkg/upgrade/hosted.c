@@ -10,14 +10,11 @@
 
 int upgrade_has_hosted(struct run *r, struct err *err)
 {
-	struct kubeadm_facts cluster;
 	int is_outdated = hosted_is_outdated(r->hosted, err);
 
 	if (is_outdated < 0 || cluster_read_documents(r, err) < 0)
 		return -1;
-	kubeadm_facts(r->now->documents, &cluster);
-	return !is_outdated && upgrade_is_at(cluster.kubernetes_version, r) &&
-	       upgrade_is_at(hosted_text(r->hosted, "version"), r) &&
+	return !is_outdated && upgrade_is_at(hosted_text(r->hosted, "version"), r) &&
 	       !*hosted_text(r->hosted, "upgrading");
 }
 
@@ -44,15 +41,59 @@ int upgrade_check_hosted(struct run *r, struct err *err)
 
 static int check_plane(struct node *all, struct err *err)
 {
-	run_saw("a replica or kubeadm-config has the earlier version");
+	run_saw("a replica has the earlier version");
 	return upgrade_has_hosted(all->run, err);
 }
 
-/* The ConfigMaps have the settings, also for kubeadm's own upgrade. A replica that does not start
- * stays so, because etcd may have changed its data. */
-static int replace_pods(struct run *r, const json_t *settings, struct err *err)
+/* Returns the record's settings, with what only an upgrade takes from the files. The caller frees
+ * them. */
+static json_t *find_target(struct run *r, const json_t *of_files)
 {
-	const struct hosted_wish wish = { .settings = settings,
+	auto_json json_t *wanted = hosted_complete(of_files);
+	auto_strs struct strs keys = STRS_INIT;
+	json_t *target = hosted_settings(r->hosted);
+
+	hosted_list_changes(target, wanted, &keys);
+	for (size_t i = 0; i < keys.n && !r->file_ignored; i++) {
+		auto_free char *text = plane_describe(target, wanted, keys.v[i]);
+
+		if (!plane_matches(keys.v[i], HOSTED_UPGRADED))
+			continue;
+		run_note(&r->all, "the upgrade follows the kubeadm file: %s", text);
+		plane_copy(target, wanted, keys.v[i]);
+	}
+	json_object_set_new(target, "kubernetesVersion", json_string(r->opt.upgrade.version));
+	return target;
+}
+
+/* The settings of kubelets and kube-proxy only go back into the ConfigMaps that they are from. */
+static int fill(struct run *r, const json_t *of_maps, struct err *err)
+{
+	auto_json json_t *settings = hosted_settings(r->hosted);
+	const char *key;
+
+	PLANE_EACH(key, of_maps)
+		if (plane_doc_of(key) != PLANE_CLUSTER)
+			plane_copy(settings, of_maps, key);
+	return hosted_fill(r->hosted, settings, err);
+}
+
+/* The run that stores the version has stored the certificates before. */
+static bool renews(const struct run *r)
+{
+	auto_wipe struct buf key = BUF_INIT;
+
+	hosted_read_key(r->hosted, "pki/ca.key", &key);
+	return key.len && !upgrade_is_at(hosted_text(r->hosted, "version"), r);
+}
+
+/* A replica that does not start stays so, because etcd may have changed its data. */
+static int replace_pods(struct run *r, const struct steps_settings *s, struct err *err)
+{
+	auto_json json_t *target = find_target(r, s->wanted);
+	const struct hosted_wish wish = { .settings = target,
+					  .upgrades = true,
+					  .renews = renews(r),
 					  .restarts = r->opt.upgrade.discard_edits };
 	bool is_broken = false;
 
@@ -63,8 +104,7 @@ static int replace_pods(struct run *r, const json_t *settings, struct err *err)
 		return is_broken ? err_wrap(err, "correct the kubeadm file, run 'hactl apply "
 						 "--reconfigure', and upgrade again") :
 				   -1;
-	if (hosted_fill(r->hosted, settings, err) < 0 ||
-	    hosted_mark(r->hosted, "upgrading", false, err) < 0)
+	if (fill(r, s->has, err) < 0 || hosted_mark(r->hosted, "upgrading", false, err) < 0)
 		return -1;
 	return hosted_connect(r, err);
 }
@@ -79,9 +119,8 @@ static int upgrade_plane(struct node *all, struct err *err)
 
 	if (steps_read_settings(r, &s, err) < 0)
 		return -1;
-	json_object_set_new(s.has, "kubernetesVersion", json_string(r->opt.upgrade.version));
 	p = round_watch_api(r);
-	rc = replace_pods(r, s.has, err);
+	rc = replace_pods(r, &s, err);
 	round_tell_outage(r, p, since_ms);
 	return rc;
 }
@@ -96,6 +135,8 @@ int upgrade_hosted(struct run *r, struct err *err)
 
 	if (hosted_import(r->hosted, r->kit, version, err) < 0 ||
 	    hosted_import(r->hosted, r->opt.upgrade.archives, version, err) < 0)
+		return -1;
+	if (hosted_publish(r, err) < 0) /* the workers' kubeadm reads it */
 		return -1;
 	return upgrade_all(&r->all, err);
 }
