@@ -84,7 +84,7 @@ $(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
 $(HOSTED): $(CMD_OBJ)
 $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
-	kube_request kube_header kube_served clock_poll_pause round_watch_api)
+	kube_request kube_header kube_served clock_poll_pause round_watch_api pki_check_pair)
 .PRECIOUS: $(B)/%.o
 
 check: check-layers check-corpus check-tests

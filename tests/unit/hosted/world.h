@@ -319,6 +319,16 @@ int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct 
 	return 0;
 }
 
+typeof(pki_check_pair) __wrap_pki_check_pair;
+
+/* Reading each client's key would take most of a test's time. */
+int __wrap_pki_check_pair(const char *cert_name, const char *cert, size_t cert_len, const char *key_name, const char *key,
+			  size_t key_len, struct err *err)
+{
+	(void)cert, (void)key;
+	return cert_len && key_len ? 0 : err_set(err, ERR_FAILED, "'%s' does not match '%s'", key_name, cert_name);
+}
+
 /* ---- scripts ---- */
 
 typeof(remote_run) __wrap_remote_run, __real_remote_run, __wrap_remote_check, __real_remote_check;
