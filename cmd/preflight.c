@@ -116,7 +116,7 @@ static bool has_seen_any(const struct run *run)
 
 static enum err_kind verdict(const struct run *run)
 {
-	if (!has_seen_any(run->hosts && !run->n ? run->hosts : run))
+	if (!has_seen_any(run->n ? run : run_machines(run)))
 		return ERR_CONNECT;
 	return problem_count(run) ? ERR_FAILED : ERR_NONE;
 }
@@ -261,7 +261,7 @@ static int check(struct run *run, struct err *err)
 	if (rc == 0)
 		rc = node_facts_all(run, &found) < 0 || cluster_find(run, &found) < 0 ? -1 : 0;
 	if (rc == 0)
-		rc = steps_look_at_hosts(run, &found);
+		rc = run_list(run, run->now->ops->look_new, &found);
 	if (rc < 0 && found.kind != ERR_CONNECT) {
 		*err = found;
 		found = (struct err)ERR_INIT;

@@ -39,7 +39,7 @@ static int reset(struct run *r, struct err *err)
 	}
 	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
 	    hosted_check_consent(r, o->with_hosted, "deletes", err) < 0 ||
-	    (r->hosts && hosted_open(r, err) < 0) || steps_reset_all(r, err) < 0)
+	    steps_reset_all(r, err) < 0)
 		return -1;
 	if (run_plane(r)->external_etcd)
 		run_note(&r->all, "the external etcd still has the cluster's data; empty it before "

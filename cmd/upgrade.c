@@ -1,5 +1,3 @@
-#include <ctype.h>
-
 #include "cmd.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
@@ -48,15 +46,6 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
-/* Returns the version in hactl.yaml, or else in the kubeadm file. NULL if it is a label. */
-static const char *find_version(const struct run *r)
-{
-	const char *version = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-							   r->kubeadm.kubernetes_version;
-
-	return version && isdigit((unsigned char)version[*version == 'v']) ? version : NULL;
-}
-
 static int check_version(const struct upgrade_opts *o, const char *version, struct err *err)
 {
 	auto_free char *unknown = releases_warning(version);
@@ -84,7 +73,7 @@ static int upgrade(struct run *r, struct err *err)
 	const struct upgrade_opts *o = r->data;
 	const char *wanted = *o->operands ? *o->operands :
 			     r->kit       ? r->kit->kubernetes :
-					    find_version(r);
+					    run_wanted_version(r, NULL);
 	auto_free char *version = NULL;
 	int rc;
 

@@ -14,7 +14,7 @@
 
 struct node *addon_find_node(const struct run *r)
 {
-	r = r->hosts ? r->hosts : r;
+	r = run_machines(r);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->remote && n->inv->control_plane && n->facts.kubectl && !n->leaving &&
 		    (cluster_has(n) || n == r->now->seed))
@@ -69,7 +69,7 @@ static void write_objects(const json_t *objects, json_t *(*pick)(json_t *object)
 static int run_kubectl(struct node *n, const char *how, const char *names,
 		       struct remote_result *res, struct err *err)
 {
-	const struct run *r = n->run->guest ? n->run->guest : n->run;
+	const struct run *r = run_owner(n->run);
 	const struct addon *a = r->addons->current;
 	/* with one manager for all, an addon would remove another one's labels from a namespace */
 	auto_free char *manager = buf_text(ADDON_MANAGER "%s", key_of(a));

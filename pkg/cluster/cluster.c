@@ -193,14 +193,15 @@ static int check_members(struct run *run, struct err *err)
 	return 0;
 }
 
-static int look_for_cluster(struct node *all, struct err *err)
+int cluster_check_found(struct run *r, struct err *err)
 {
-	struct run *run = all->run;
+	if (check_members(r, err) < 0)
+		return -1;
+	return run_check_site(r, r->now->api, err);
+}
 
-	if (run->now->find_hosted)
-		return run->now->find_hosted(run, err) < 0 || check_members(run, err) < 0 ?
-			       -1 :
-			       run_check_site(run, run->now->api, err);
+int cluster_find_on_nodes(struct run *run, struct err *err)
+{
 	run->now->seed = find_seed(run);
 	if (!run->now->seed && run->nfailed)
 		return 0; /* already reported */
@@ -224,12 +225,22 @@ static int look_for_cluster(struct node *all, struct err *err)
 	run->now->certain = true;
 	vip_find_strangers(run, &run->now->members);
 	warn_of_strangers(run);
-	return check_members(run, err) < 0 ? -1 : run_check_site(run, true, err);
+	return cluster_check_found(run, err);
+}
+
+static int look_for_cluster(struct node *all, struct err *err)
+{
+	return run_list(all->run, all->run->now->ops->find, err);
+}
+
+const char *cluster_seed_version(const struct run *r)
+{
+	return r->now->api ? r->now->seed->facts.control_plane : "";
 }
 
 const char *cluster_version(const struct run *r)
 {
-	return r->hosts ? r->now->version : r->now->api ? r->now->seed->facts.control_plane : "";
+	return r->now->ops->version(r);
 }
 
 int cluster_find(struct run *r, struct err *err)

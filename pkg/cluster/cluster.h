@@ -7,6 +7,7 @@
 #define CLUSTER_CLUSTER_H
 
 #include "cluster/api.h"
+#include "cluster/ops.h"
 #include "cluster/problem.h"
 
 /* A PKI file, as read from the seed. name is relative to the PKI directory, or absolute. */
@@ -18,13 +19,11 @@ struct cluster_file {
 #define CLUSTER_MAX_PKI 16
 
 struct cluster {
+	const struct cluster_ops *ops; /* NULL in a run that only judges the files */
 	struct node *seed; /* control-plane node that has the cluster, or will create it */
 	bool certain;      /* it is certain whether there is a cluster */
-	/* For a hosted cluster, whose seed is a host: what finds it, and the release that it runs.
-	 */
-	int (*find_hosted)(struct run *r, struct err *err);
-	char version[32];
-	struct kube *api; /* NULL until there is a cluster */
+	char version[32];  /* of a hosted cluster, whose seed is a host */
+	struct kube *api;  /* NULL until there is a cluster */
 	bool direct; /* api uses the seed's own address, because the endpoint does not answer */
 	struct kube_nodes members; /* as last listed */
 	int64_t members_ms;        /* when that was; 0 to list them again */
@@ -77,5 +76,10 @@ bool cluster_check_member(const struct node *n, const struct kube_node *k,
 /* Refuses if a target is in another cluster than the other nodes: a wrong address in hactl.yaml
  * must not cost that cluster a node. */
 int cluster_check_same(const struct run *r, struct err *err);
+
+/* For pkg/kinds. */
+int cluster_find_on_nodes(struct run *r, struct err *err);
+int cluster_check_found(struct run *r, struct err *err);
+const char *cluster_seed_version(const struct run *r);
 
 #endif

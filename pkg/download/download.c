@@ -147,7 +147,7 @@ static char *copy_either(const char *given, const char *otherwise)
 static int imagine_node(struct download *d, struct err *err)
 {
 	const struct inventory *inv = d->run->inv;
-	const struct inv_node *first = (d->run->hosts ? d->run->hosts->inv : inv)->nodes;
+	const struct inv_node *first = run_machines(d->run)->inv->nodes;
 
 	d->here = (struct node){
 		.run = d->run, .inv = first, .name = first->name, .remote = remote_local()

@@ -201,4 +201,8 @@ int hosted_find_port(struct run *hosts, struct err *err) MUST_CHECK;
 /* For all guests: objects with name, endpoint, version, replicas and ready. The caller frees it. */
 json_t *hosted_summarize(struct kube *api, struct err *err) MUST_CHECK;
 
+/* For pkg/kinds. */
+int hosted_find(struct run *r, struct err *err);
+const char *hosted_version(const struct run *r);
+
 #endif

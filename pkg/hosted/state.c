@@ -321,8 +321,12 @@ int hosted_connect(struct run *r, struct err *err)
 	return 0;
 }
 
-/* In the place of cluster_find()'s own search. */
-static int find(struct run *r, struct err *err)
+const char *hosted_version(const struct run *r)
+{
+	return r->now->version;
+}
+
+int hosted_find(struct run *r, struct err *err)
 {
 	if (hosted_open(r, err) < 0 || hosted_check_whole(r->hosted, err) < 0 ||
 	    hosted_check_workers(r, err) < 0)
@@ -337,7 +341,6 @@ void hosted_attach(struct run *r, struct run *hosts)
 	hosts->guest = r;
 	r->hosted = hosted_new(r, hosts, r->inv->name);
 	r->hosted->port = r->inv->endpoint_port;
-	r->now->find_hosted = find;
 }
 
 void hosted_detach(struct run *r)

@@ -45,10 +45,7 @@ static char *running_version(const struct run *r)
 
 const char *machine_given_version(const struct run *r)
 {
-	const char *own = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-						       r->kubeadm.kubernetes_version;
-
-	return own || !r->hosts ? own : machine_given_version(r->hosts);
+	return run_given_version(r) ?: run_given_version(run_machines(r));
 }
 
 char *machine_wanted_version(const struct run *r)

@@ -1,7 +1,6 @@
 /* Tries the kubeadm file on a node before the node changes: its options, and the files that it
  * names. */
 #define _GNU_SOURCE
-#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
@@ -45,13 +44,7 @@ int preflight_try_options(struct node *n, const char *version, const char *repos
 
 static const char *version_for(const struct node *n)
 {
-	const struct run *r = n->run;
-	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-							  r->kubeadm.kubernetes_version;
-
-	if (wanted && isdigit((unsigned char)wanted[*wanted == 'v']))
-		return wanted;
-	return n->facts.kubeadm_text;
+	return run_wanted_version(n->run, n->facts.kubeadm_text);
 }
 
 /* Nodes that join take only the kubelet's options from the file, and the rest from the cluster. */

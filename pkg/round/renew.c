@@ -239,10 +239,13 @@ static int open_cluster(struct run *r, struct err *err)
 	return cluster_read_documents(r, err);
 }
 
-static int use_new_admin_conf(struct run *r, struct err *err)
+static int reopen(struct run *r, struct err *err)
 {
-	if (r->hosts)
-		return 0; /* it was opened after the renewal */
+	return run_list(r, r->now->ops->reopen, err);
+}
+
+int round_use_new_admin_conf(struct run *r, struct err *err)
+{
 	kube_close(TAKE(r->now->api));
 	return cluster_open_api(r, err);
 }
@@ -271,14 +274,14 @@ int round_renew_certs(struct run *r, struct err *err)
 	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
 	    cluster_check_signing_clocks(r, err) < 0)
 		return -1;
-	if (r->hosts && round_renew_hosted(r, err) < 0)
+	if (run_list(r, r->now->ops->renew, err) < 0)
 		return -1;
 	expired = any_is_expired(r);
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
 	    run_each(r, is_server, 0, round_renew_kubelet, err) < 0 ||
 	    run_each(r, is_worker, 0, round_renew_kubelet, err) < 0 ||
 	    run_each(r, run_target, 1, round_renew_serving, err) < 0 ||
-	    run_live(r, use_new_admin_conf, err) < 0)
+	    run_live(r, reopen, err) < 0)
 		return -1;
 	if (!expired)
 		return 0;

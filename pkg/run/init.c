@@ -1,5 +1,6 @@
 /* Prepares a run: which nodes take part, and what kubeadm's documents say. */
 #define _GNU_SOURCE
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,23 @@
 #include "run/start.h"
 
 #define MAX_KUBEADM_CONFIG (4 << 20)
+
+const char *run_given_version(const struct run *r)
+{
+	return r->inv->kubernetes_version ?: r->kubeadm.kubernetes_version;
+}
+
+const char *run_wanted_version(const struct run *r, const char *fallback)
+{
+	const char *given = run_given_version(r);
+
+	return given && isdigit((unsigned char)given[*given == 'v']) ? given : fallback;
+}
+
+bool run_has_stacked_etcd(const struct run *r)
+{
+	return !r->hosts && !run_plane(r)->external_etcd;
+}
 
 bool run_has_vip(const struct run *r)
 {

@@ -55,7 +55,7 @@ static void free_entry(struct entry *e)
 
 void run_tell(struct run *r, const struct run_event *event)
 {
-	r = r->guest ? r->guest : r;
+	r = run_owner(r);
 	struct run_queue *q = r->engine.queue;
 	struct entry *e = q ? calloc(1, sizeof(*e)) : NULL;
 

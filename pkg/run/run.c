@@ -123,10 +123,14 @@ static void leave(struct run *r, const struct step *s)
 	pthread_mutex_unlock(&r->engine.counting);
 }
 
-/* What happens to its hosts counts for a hosted cluster's run. */
-static struct run *owner_of(const struct node *n)
+struct run *run_owner(struct run *r)
 {
-	return n->run->guest ? n->run->guest : n->run;
+	return r->guest ? r->guest : r;
+}
+
+const struct run *run_machines(const struct run *r)
+{
+	return r->hosts ? r->hosts : r;
 }
 
 static int apply(struct node *n, const struct step *s, struct err *err)
@@ -140,7 +144,7 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_stopped(n->run) && !s->cleanup) {
 		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
 	} else {
-		__atomic_store_n(&owner_of(n)->attempted, true, __ATOMIC_RELAXED);
+		__atomic_store_n(&run_owner(n->run)->attempted, true, __ATOMIC_RELAXED);
 		rc = s->apply(n, err);
 	}
 	n->stale = true;
@@ -220,8 +224,8 @@ static void note_result(struct node *n, enum run_state state)
 	struct run *r = n->run;
 
 	pthread_mutex_lock(&r->engine.counting);
-	owner_of(n)->changed |= state == RUN_CHANGED;
-	owner_of(n)->would_change |= state == RUN_WOULD_CHANGE;
+	run_owner(n->run)->changed |= state == RUN_CHANGED;
+	run_owner(n->run)->would_change |= state == RUN_WOULD_CHANGE;
 	n->changed |= state == RUN_CHANGED;
 	if (state == RUN_FAILED) {
 		r->nfailed += !n->name || !n->failed;
@@ -292,7 +296,7 @@ int run_step_with(struct node *n, const struct step *s, void *ctx, struct err *e
 
 int run_list(struct run *r, run_recipe *const *list, struct err *err)
 {
-	for (; *list; list++)
+	for (; list && *list; list++)
 		if ((*list)(r, err) < 0)
 			return -1;
 	return 0;

@@ -29,7 +29,7 @@ struct run {
 	bool reads_health;    /* the first node_facts() also reads what status_look() needs */
 	bool installs_addons; /* and the network plugin */
 	const int *stop;      /* set by a signal handler to start no more steps; may be NULL */
-	pthread_mutex_t lock; /* for the API and the seed's session, while nodes run in parallel */
+	pthread_mutex_t lock; /* for *now and the seed's session, while nodes run in parallel */
 
 	struct kubeadm_config *documents; /* kubeadm.config, or NULL */
 	struct kubeadm_facts kubeadm;     /* what they set for new nodes */
@@ -59,6 +59,16 @@ struct run {
 	struct run_engine engine;
 };
 
+/* Returns the run of the command: for the hosts of a hosted cluster, that cluster's. */
+struct run *run_owner(struct run *r);
+/* Returns the run whose nodes have the control plane. */
+const struct run *run_machines(const struct run *r);
+/* Returns kubernetesVersion of hactl.yaml, or else of the kubeadm file, or NULL. It can be a label
+ * such as "stable-1.34". */
+const char *run_given_version(const struct run *r);
+/* Returns that if it is a version, and the fallback for a label or none. */
+const char *run_wanted_version(const struct run *r, const char *fallback);
+bool run_has_stacked_etcd(const struct run *r); /* on its own control-plane nodes */
 bool run_has_vip(const struct run *r);
 bool run_has_haproxy(const struct run *r);
 /* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Beside

@@ -11,6 +11,7 @@
 #include "connect/ask.h"
 #include "connect/connect.h"
 #include "hosted/hosted.h"
+#include "kinds/kinds.h"
 #include "kit/kit.h"
 #include "proof/proof.h"
 #include "run/limits.h"
@@ -128,6 +129,7 @@ static int prepare(struct output *out, const struct inventory *inv, const struct
 	rc = run_init(run, inv, opt, part, out->session, err);
 	run->opt.log_dir = out->dir;
 	cluster_new(run);
+	run->now->ops = &kinds_machines;
 	output_follow(out, run, &no_log);
 	ask_configure(out->display, &stop_asked);
 	run->parallel = out->opts->parallel;
@@ -166,6 +168,8 @@ static int prepare_hosts(struct hosts *h, struct run *guest, const struct sessio
 	    run_init(&h->run, &h->inv, &opt, session_ask_control_plane, NULL, err) < 0)
 		return -1;
 	cluster_new(&h->run);
+	h->run.now->ops = &kinds_machines;
+	guest->now->ops = &kinds_hosted;
 	h->run.dry_run = guest->dry_run;
 	h->run.stop = guest->stop;
 	hosted_attach(guest, &h->run);

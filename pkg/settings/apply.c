@@ -19,8 +19,11 @@ static bool has_newcomers(const struct run *r)
 
 static int add_names(struct run *r, struct err *err)
 {
-	if (r->hosts)
-		return 0; /* its replicas get them with the rest */
+	return run_list(r, r->now->ops->add_names, err);
+}
+
+int settings_add_names(struct run *r, struct err *err)
+{
 	r->settings->pass = SETTINGS_NEW_NAMES;
 	r->settings->has_new_names = true;
 	if (run_each(r, is_member_plane, 0, settings_change, err) < 0)
@@ -81,7 +84,12 @@ static int wake_clients(struct run *r, struct err *err)
 	return settings_restart_proxy(r, err);
 }
 
-static int undo_nodes(struct run *r, struct err *err)
+static int undo_settings(struct run *r, struct err *err)
+{
+	return run_list(r, r->now->ops->undo_settings, err);
+}
+
+int settings_undo_nodes(struct run *r, struct err *err)
 {
 	static const struct round round = { .work = settings_undo,
 					    .serves = served_before,
@@ -98,9 +106,8 @@ static int end_undo(struct run *r, struct err *err)
 /* The nodes come first: the ConfigMaps need the API that the change may have broken. */
 static void take_back(struct run *r)
 {
-	static run_recipe *const steps[] = { settings_undo_hosted,  undo_nodes,
-					     settings_restore_maps, end_undo,
-					     wake_clients,          NULL };
+	static run_recipe *const steps[] = { undo_settings, settings_restore_maps, end_undo,
+					     wake_clients, NULL };
 	auto_err struct err why = ERR_INIT;
 
 	if (run_list(r, steps, &why) < 0)
@@ -136,7 +143,12 @@ STEP(await_leaders, .name = "leaders",
      .doing = "waiting for the controller manager and the scheduler", .check = look_leaders,
      .live = true);
 
-static int change_nodes(struct run *r, struct err *err)
+static int change_settings(struct run *r, struct err *err)
+{
+	return run_list(r, r->now->ops->change_settings, err);
+}
+
+int settings_change_nodes(struct run *r, struct err *err)
 {
 	static const struct round round = { .work = change_node,
 					    .serves = keeps_serving,
@@ -162,11 +174,9 @@ static int store(struct run *r, struct err *err)
 
 static int roll_out(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = {
-		settings_change_hosted, change_nodes,    prove_cluster, store,
-		settings_change_proxy,  settings_unmark, NULL
-	};
-	static run_recipe *const trial[] = { change_nodes, NULL };
+	static run_recipe *const all[] = { change_settings,       prove_cluster,   store,
+					   settings_change_proxy, settings_unmark, NULL };
+	static run_recipe *const trial[] = { settings_change_nodes, NULL };
 
 	r->settings->pass = SETTINGS_REST;
 	if (run_list(r, settings_is_trial(r) ? trial : all, err) == 0)
@@ -253,8 +263,18 @@ static run_recipe *const growing[] = { excuse_broken,  add_names,     steps_endp
 static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
+static bool is_created(const struct run *r)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n == r->now->seed && n->facts.interrupted)
+			return false;
+	return r->now->api;
+}
+
 static int reconfigure(struct run *r, struct err *err)
 {
+	if (!is_created(r))
+		return run_list(r, creating, err);
 	if (plan(r, err) < 0)
 		return -1;
 	if (settings_is_trial(r))
@@ -266,16 +286,12 @@ static int reconfigure(struct run *r, struct err *err)
 
 int settings_apply(struct run *r, struct err *err)
 {
+	static run_recipe *const all[] = { steps_prepare, reconfigure, steps_check_absent, NULL };
 	int rc;
 
 	r->opt.reconfigures = true;
 	r->continues_with = "apply --reconfigure";
-	if (steps_prepare_with(r, settings_revive, err) < 0)
-		return -1;
-	if (r->now->api && (r->hosts || !r->now->seed->facts.interrupted))
-		rc = reconfigure(r, err);
-	else
-		rc = run_list(r, creating, err);
+	rc = run_list(r, all, err);
 	settings_free(r);
-	return rc < 0 ? -1 : steps_check_absent(r, err);
+	return rc;
 }

@@ -213,7 +213,7 @@ static int look(struct node *all, struct err *err)
 		check_reached(r, settings_moves_endpoint(r));
 	check_plugins(r);
 	check_newcomers(r);
-	return r->hosts ? settings_check_hosted(r, err) : 0;
+	return run_list(r, r->now->ops->check_settings, err);
 }
 
 STEP(check_all, .name = "settings-check", .doing = "checking the change", .check = look);

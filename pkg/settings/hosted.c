@@ -105,10 +105,10 @@ STEP(revert, .name = "hosted-undo", .doing = "restoring the control plane's sett
 
 int settings_change_hosted(struct run *r, struct err *err)
 {
-	return r->hosts ? change(&r->all, err) : 0;
+	return change(&r->all, err);
 }
 
 int settings_undo_hosted(struct run *r, struct err *err)
 {
-	return r->hosts ? revert(&r->all, err) : 0;
+	return revert(&r->all, err);
 }

@@ -1,7 +1,7 @@
 /*
- * Private to this module. A setting exists in three places: the files, the ConfigMaps, and each
- * node. A node that has the ConfigMap's value instead of the wanted one lags. One that has neither
- * was edited by hand.
+ * For this module and pkg/kinds. A setting exists in three places: the files, the ConfigMaps, and
+ * each node. A node that has the ConfigMap's value instead of the wanted one lags. One that has
+ * neither was edited by hand.
  */
 #ifndef SETTINGS_PARTS_H
 #define SETTINGS_PARTS_H
@@ -203,5 +203,10 @@ void settings_refuse_order(const struct node *n, const char *key);
 /* Sets *order to how a change must be split, or to NULL if nodes can make it one at a time. */
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
 	MUST_CHECK;
+
+/* For pkg/kinds. */
+int settings_add_names(struct run *r, struct err *err);
+int settings_change_nodes(struct run *r, struct err *err);
+int settings_undo_nodes(struct run *r, struct err *err);
 
 #endif

@@ -66,7 +66,7 @@ static void add_own_options(const struct run *r, struct settings *s)
 		if (plane_is_added(s->read.wanted, key) && !plane_value(s->target, key) &&
 		    !plane_matches(key, "etcd/*"))
 			plane_copy(s->target, s->read.wanted, key);
-	if (!run_plane(r)->external_etcd && !r->hosts) /* see pkg/steps/keep.c */
+	if (run_has_stacked_etcd(r)) /* see pkg/steps/keep.c */
 		json_object_set_new(s->target, "etcd/local/extraArgs/initial-cluster-state",
 				    json_string("existing"));
 }
@@ -224,7 +224,7 @@ bool settings_fits_data(const struct run *r, const char *dir)
 		if (!etcd->file || strcmp(n->plane.etcd_dir, clean) != 0)
 			return false;
 	}
-	return !r->hosts && !run_plane(r)->external_etcd;
+	return run_has_stacked_etcd(r);
 }
 
 /* Returns true if no member that is worth keeping has this option of etcd. */

@@ -22,13 +22,11 @@
 #define PART_MS (30 * 60 * 1000)
 #define READ_MS 60000
 
-struct node *snapshot_choose(struct run *r, struct err *err)
+struct node *snapshot_choose_host(struct run *r, struct err *err)
 {
 	auto_hosted_view struct hosted_view view = { .n = 0 };
 	struct node *chosen = NULL;
 
-	if (!r->hosts)
-		return cluster_choose_member(r, err);
 	if (hosted_open(r, err) < 0)
 		return NULL;
 	hosted_look(r->hosted, &view);

@@ -354,8 +354,13 @@ static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 	    run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
 		return -1;
 	run_phase(r, "restore");
-	if (r->hosts)
-		return snapshot_restore_hosted(r, err);
+	return run_list(r, r->now->ops->restore, err);
+}
+
+int snapshot_restore_nodes(struct run *r, struct err *err)
+{
+	const struct snapshot_work *w = r->now->restore;
+
 	if (hosted_check_consent(r, w->source->with_hosted, "stops, and may take back or lose,",
 				 err) < 0 ||
 	    prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)

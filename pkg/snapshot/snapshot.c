@@ -50,7 +50,7 @@ static int pack_encryption(struct node *n, struct buf *tar, struct buf *sums, st
 	return 0;
 }
 
-static int pack_node(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
+int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
 {
 	const struct cluster_file *files = n->run->now->pki;
 
@@ -67,8 +67,9 @@ static int pack_node(struct node *n, struct buf *tar, struct buf *sums, struct e
 }
 
 /* The record may have the only copy of a file. */
-static int pack_hosted(const struct run *r, struct buf *tar, struct buf *sums, struct err *err)
+int snapshot_pack_hosted(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
 {
+	const struct run *r = run_owner(n->run);
 	const struct strs *names = &run_plane(r)->shared;
 	auto_json json_t *files = hosted_files(r->hosted);
 	auto_wipe struct buf config = BUF_INIT;
@@ -104,10 +105,7 @@ static int save_pki(struct node *n, const char *snapshot, struct err *err)
 	auto_free char *path = buf_text("%s" SNAPSHOT_PKI_SUFFIX, snapshot);
 
 	buf_reserve(&tar, 256 << 10);
-	int rc = n->run->guest ? pack_hosted(n->run->guest, &tar, &sums, err) :
-				 pack_node(n, &tar, &sums, err);
-
-	if (rc < 0)
+	if (run_owner(n->run)->now->ops->pack_pki(n, &tar, &sums, err) < 0)
 		return -1;
 	tar_add(&tar, "SHA256SUMS", 0600, buf_str(&sums), sums.len);
 	tar_end(&tar);
@@ -133,22 +131,32 @@ static int add_piece(void *ctx, const void *data, size_t len, struct err *err)
 }
 
 /* gRPC needs a connection of its own. */
-static struct kube *open_hosted(struct node *host, struct etcd_state *state, struct err *err)
+struct kube *snapshot_open_hosted(struct node *n, struct etcd_state *state, struct err *err)
 {
-	auto_kube struct kube *k = hosted_open_etcd(host->run->guest->hosted, host, err);
+	const struct hosted *g = run_owner(n->run)->hosted;
+	auto_kube struct kube *k = hosted_open_etcd(g, n, err);
 
 	if (!k || etcd_state(k, ANSWER_MS, state, err) < 0)
 		return NULL;
-	return hosted_open_etcd(host->run->guest->hosted, host, err);
+	return hosted_open_etcd(g, n, err);
+}
+
+struct kube *snapshot_open_node(struct node *n, struct etcd_state *state, struct err *err)
+{
+	if (run_plane(n->run)->external_etcd)
+		return external_open(n, state, err);
+	return cluster_open_grpc(n, state, err);
+}
+
+struct node *snapshot_choose(struct run *r, struct err *err)
+{
+	return r->now->ops->choose_member(r, err);
 }
 
 static int copy(struct node *n, struct file_new *f, struct err *err)
 {
 	struct etcd_state state = { .db_size = 0 };
-	auto_kube struct kube *k = n->run->guest ? open_hosted(n, &state, err) :
-				   run_plane(n->run)->external_etcd ?
-						   external_open(n, &state, err) :
-						   cluster_open_grpc(n, &state, err);
+	auto_kube struct kube *k = run_owner(n->run)->now->ops->open_etcd(n, &state, err);
 	struct copy c = { f, 2 * state.db_size + (64 << 20) };
 
 	return k ? etcd_snapshot(k, add_piece, &c, err) : -1;

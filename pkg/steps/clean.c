@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "hosted/hosted.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
 #include "steps/kubeadm.h"
@@ -326,13 +325,20 @@ static bool is_control_plane(const struct node *n)
 	return n->inv->control_plane;
 }
 
-int steps_reset_all(struct run *r, struct err *err)
+int steps_reset_workers(struct run *r, struct err *err)
 {
 	if (cluster_check_same(r, err) < 0)
 		return -1;
 	run_phase(r, "reset");
-	if (run_each(r, is_worker, 0, steps_reset, err) < 0)
-		return -1;
-	return r->hosts ? hosted_remove(r, err) :
-			  run_each(r, is_control_plane, 0, steps_reset, err);
+	return run_each(r, is_worker, 0, steps_reset, err);
+}
+
+int steps_reset_control_plane(struct run *r, struct err *err)
+{
+	return run_each(r, is_control_plane, 0, steps_reset, err);
+}
+
+int steps_reset_all(struct run *r, struct err *err)
+{
+	return run_list(r, r->now->ops->reset, err);
 }

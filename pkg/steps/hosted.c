@@ -1,6 +1,5 @@
 /* Creates a control plane as pods of another cluster, in the place of kubeadm init. */
 #define _GNU_SOURCE
-#include <ctype.h>
 
 #include "hosted/hosted.h"
 #include "kit/kit.h"
@@ -26,14 +25,10 @@ json_t *steps_encode_tree(const struct steps_tree *t)
 /* Without a version in the files, it gets that of the kit, or of the management cluster. */
 static const char *version_of(const struct run *r)
 {
-	const char *wanted = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-							  r->kubeadm.kubernetes_version;
-
 	if (hosted_exists(r->hosted))
 		return hosted_text(r->hosted, "version");
-	if (wanted && isdigit((unsigned char)wanted[*wanted == 'v']))
-		return wanted;
-	return r->kit ? r->kit->kubernetes : r->now->seed->facts.kubeadm_text;
+	return run_wanted_version(r,
+				  r->kit ? r->kit->kubernetes : r->now->seed->facts.kubeadm_text);
 }
 
 /* hactl cannot look up the newest patch release for pods. */
@@ -74,8 +69,6 @@ static int with_wish(struct run *r,
 
 int steps_revive_hosted(struct run *r, struct err *err)
 {
-	if (!r->hosts || !r->opt.reconfigures)
-		return 0;
 	if (hosted_open(r, err) < 0)
 		return -1;
 	return hosted_exists(r->hosted) && hosted_is_down(r->hosted) ?
@@ -85,12 +78,12 @@ int steps_revive_hosted(struct run *r, struct err *err)
 
 int steps_look_at_hosts(struct run *r, struct err *err)
 {
-	return r->hosts && !r->now->api ? with_wish(r, hosted_find_problems, err) : 0;
+	return r->now->api ? 0 : with_wish(r, hosted_find_problems, err);
 }
 
 int steps_check_hosts(struct run *r, struct err *err)
 {
-	return r->hosts && !r->now->api ? with_wish(r, hosted_check, err) : 0;
+	return r->now->api ? 0 : with_wish(r, hosted_check, err);
 }
 
 int steps_host(struct run *r, struct err *err)

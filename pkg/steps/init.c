@@ -14,9 +14,7 @@
  * that in the source of packages. */
 static const char *choose_version(const struct run *run, const struct node *n, struct err *err)
 {
-	const char *wanted = run->inv->kubernetes_version    ? run->inv->kubernetes_version :
-			     run->kubeadm.kubernetes_version ? run->kubeadm.kubernetes_version :
-							       n->facts.kubeadm_text;
+	const char *wanted = run_given_version(run) ?: n->facts.kubeadm_text;
 	bool label = !isdigit((unsigned char)wanted[*wanted == 'v']);
 
 	if (label && run->opt.install &&

@@ -31,7 +31,7 @@ static void judge_ssh(const struct inv_ssh *ssh, struct verdict *v)
 static void judge_values(const struct run *r, struct verdict *v)
 {
 	const char *path = r->inv->kubeadm.config;
-	const char *version = r->inv->kubernetes_version ?: r->kubeadm.kubernetes_version;
+	const char *version = run_given_version(r);
 	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true };
 	auto_wipe struct buf text = BUF_INIT;
 

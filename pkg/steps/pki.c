@@ -71,21 +71,28 @@ static int read_pki(struct run *run, struct err *err)
 	return rc;
 }
 
-static int look_pki(struct node *all, struct err *err)
+static int hash_ca(struct run *r, const struct buf *ca, struct err *err)
 {
-	struct run *run = all->run;
-	const struct cluster_file *ca;
+	buf_release(&r->now->ca_hash);
+	return pki_discovery_hash(buf_str(ca), ca->len, &r->now->ca_hash, err);
+}
 
-	if (run->hosts) { /* workers need only this */
-		buf_release(&run->now->ca_hash);
-		return pki_discovery_hash(buf_str(kube_ca(run->now->api)),
-					  kube_ca(run->now->api)->len, &run->now->ca_hash, err);
-	}
+/* Workers need only this. */
+int steps_read_api_ca(struct run *r, struct err *err)
+{
+	return hash_ca(r, kube_ca(r->now->api), err);
+}
+
+int steps_read_seeds_pki(struct run *run, struct err *err)
+{
 	if (read_pki(run, err) < 0 || check_found(run, err) < 0 || check_pairs(run, err) < 0)
 		return err_wrap(err, "%s", run->now->seed->inv->name);
-	ca = find(run, "ca.crt");
-	buf_release(&run->now->ca_hash);
-	return pki_discovery_hash(buf_str(&ca->data), ca->data.len, &run->now->ca_hash, err);
+	return hash_ca(run, &find(run, "ca.crt")->data, err);
+}
+
+static int look_pki(struct node *all, struct err *err)
+{
+	return run_list(all->run, all->run->now->ops->read_pki, err);
 }
 
 /* Treats every file that is not known to be public as a key: those of an external etcd can have

@@ -8,45 +8,51 @@
 #include "steps/repair.h"
 #include "steps/steps.h"
 
-/* Continues after a failure, so that every problem is reported at once. */
-static int look(struct run *r, run_recipe *revive, struct err *err)
+static int check_new(struct run *r, struct err *err)
 {
+	return run_list(r, r->now->ops->check_new, err);
+}
+
+/* Continues after a failure, so that every problem is reported at once. */
+static int look(struct run *r, struct err *err)
+{
+	static run_recipe *const starting[] = { steps_start_kubelets, steps_revive_etcd, NULL };
+	static run_recipe *const finding[] = { cluster_find, steps_stop_removed, steps_register,
+					       NULL };
+	static run_recipe *const preparing[] = { check_new, steps_judge, addons_load,
+						 machine_prepare, NULL };
 	int rc = node_facts_all(r, err);
 
-	if (steps_check_restore(r, err) < 0 || steps_revive_hosted(r, err) < 0)
+	if (steps_check_restore(r, err) < 0)
 		return -1;
-	if (rc == 0 && (steps_start_kubelets(r, err) < 0 || steps_revive_etcd(r, err) < 0))
-		rc = -1;
-	if (rc == 0 && revive && revive(r, err) < 0)
+	if (rc == 0)
+		rc = run_list(r, starting, err);
+	if (rc == 0 && r->opt.reconfigures && run_list(r, r->now->ops->revive, err) < 0)
 		return -1;
-	rc |= cluster_find(r, err) < 0 || steps_stop_removed(r, err) < 0 ||
-			      steps_register(r, err) < 0 ?
-		      -1 :
-		      0;
-	if (rc == 0 && (steps_check_hosts(r, err) < 0 || steps_judge(r, err) < 0 ||
-			addons_load(r, err) < 0 || machine_prepare(r, err) < 0))
+	rc |= run_list(r, finding, err);
+	if (rc == 0 && run_list(r, preparing, err) < 0)
 		return -1;
 	rc |= preflight_check(r, false, err);
 	return rc < 0 ? -1 : addons_check_kubectl(r, err);
 }
 
-int steps_check_absent(const struct run *r, struct err *err)
+int steps_check_absent(struct run *r, struct err *err)
 {
 	auto_free char *failed = run_name_failed(r);
 
 	return failed ? err_set(err, ERR_CONNECT, "cannot connect to %s", failed) : 0;
 }
 
-int steps_prepare_with(struct run *r, run_recipe *revive, struct err *err)
+int steps_prepare(struct run *r, struct err *err)
 {
 	auto_err struct err absent = ERR_INIT;
 
 	if (steps_judge_early(r, err) < 0)
 		return -1;
 	if (node_connect_all(r, &absent) == 0)
-		return run_lock(r, err) < 0 ? -1 : look(r, revive, err);
+		return run_lock(r, err) < 0 ? -1 : look(r, err);
 	if (!r->untrusted && absent.kind == ERR_CONNECT && run_lock(r, err) == 0 &&
-	    look(r, revive, err) == 0 && r->now->api)
+	    look(r, err) == 0 && r->now->api)
 		return 0;
 	if (err->msg) { /* other nodes have problems, too */
 		err->kind = err->kind == ERR_FAILED && !r->now->api ? ERR_CONNECT : err->kind;
@@ -55,9 +61,4 @@ int steps_prepare_with(struct run *r, run_recipe *revive, struct err *err)
 	*err = absent;
 	absent = (struct err)ERR_INIT;
 	return -1;
-}
-
-int steps_prepare(struct run *r, struct err *err)
-{
-	return steps_prepare_with(r, NULL, err);
 }

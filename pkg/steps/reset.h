@@ -9,4 +9,8 @@ int steps_reset(struct node *n, struct err *err);
 /* Resets all nodes, workers first. Refuses if they are in different clusters. */
 int steps_reset_all(struct run *r, struct err *err);
 
+/* For pkg/kinds. */
+int steps_reset_workers(struct run *r, struct err *err);
+int steps_reset_control_plane(struct run *r, struct err *err);
+
 #endif

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "steps/settings.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "hosted/hosted.h"
@@ -47,14 +46,13 @@ static int read_map(struct run *r, struct steps_settings *s, enum plane_doc doc,
 static int read_wanted(const struct run *r, struct steps_settings *s, const struct buf *cluster,
 		       struct err *err)
 {
-	const char *asked = r->inv->kubernetes_version ? r->inv->kubernetes_version :
-							 r->kubeadm.kubernetes_version;
+	const char *asked = run_wanted_version(r, NULL);
 	auto_json json_t *has = json_object();
 	auto_wipe struct buf text = BUF_INIT;
 
 	if (plane_read_doc(has, PLANE_CLUSTER, "kubeadm-config", cluster, err) < 0)
 		return -1;
-	if (!asked || !isdigit((unsigned char)asked[*asked == 'v']))
+	if (!asked)
 		asked = json_find_text(has, "kubernetesVersion");
 	if (steps_render_init(r, r->now->seed, asked, &text, err) < 0)
 		return -1;

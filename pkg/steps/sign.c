@@ -63,13 +63,22 @@ int steps_render_signer(const struct node *n, struct buf *out, struct err *err)
 int steps_sign_client(const struct node *signer, const struct pki_client *who, int days,
 		      struct kube_config *out, struct err *err)
 {
+	return run_owner(signer->run)->now->ops->sign_client(signer, who, days, out, err);
+}
+
+int steps_sign_on_host(const struct node *signer, const struct pki_client *who, int days,
+		       struct kube_config *out, struct err *err)
+{
+	return hosted_sign_client(run_owner(signer->run), who->user, who->groups, days, out, err);
+}
+
+int steps_sign_on_node(const struct node *signer, const struct pki_client *who, int days,
+		       struct kube_config *out, struct err *err)
+{
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_wipe struct buf config = BUF_INIT;
 	char hours[16] = "";
 
-	if (signer->run->guest)
-		return hosted_sign_client(signer->run->guest, who->user, who->groups, days, out,
-					  err);
 	if (days)
 		snprintf(hours, sizeof(hours), "%dh", 24 * days);
 	if (steps_render_signer(signer, &config, err) < 0)

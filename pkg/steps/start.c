@@ -5,6 +5,7 @@
 
 #include "run/script.h"
 #include "steps/repair.h"
+#include "steps/steps.h"
 
 #define REGISTER_MS 60000 /* for the kubelet to start and to register its node */
 
@@ -43,16 +44,23 @@ int steps_start_kubelets(struct run *r, struct err *err)
 
 /* ---- Node objects that were deleted: the kubelet registers its node only when it starts ---- */
 
-static bool is_forgotten(const struct node *n)
+bool steps_has_seeds_ca(const struct node *n)
 {
 	const struct node *seed = n->run->now->seed;
 	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt"),
 				*ours = facts_pki(&seed->facts, "ca.crt");
 
-	if (n->run->hosts)
-		return is_in_a_cluster(n) && !n->listed &&
-		       address_same_server(n->facts.kubelet_server, n->run->inv->endpoint);
-	return is_in_a_cluster(n) && !n->listed && ca && ours && !strcmp(ca->sha256, ours->sha256);
+	return ca && ours && !strcmp(ca->sha256, ours->sha256);
+}
+
+bool steps_has_endpoint(const struct node *n)
+{
+	return address_same_server(n->facts.kubelet_server, n->run->inv->endpoint);
+}
+
+static bool is_forgotten(const struct node *n)
+{
+	return is_in_a_cluster(n) && !n->listed && n->run->now->ops->owns(n);
 }
 
 static int check_registered(struct node *n, struct err *err)

@@ -18,9 +18,7 @@ int steps_nodes(struct run *r, struct err *err);
  * needs to answer. Once there is a cluster, nodes that are off do not stop the others: they count
  * in r->nfailed, and steps_check_absent() fails at the end. */
 int steps_prepare(struct run *r, struct err *err);
-/* The same, with a repair that runs before the API is needed. */
-int steps_prepare_with(struct run *r, run_recipe *revive, struct err *err);
-int steps_check_absent(const struct run *r, struct err *err);
+int steps_check_absent(struct run *r, struct err *err);
 
 /* Waits for kubeadm of an earlier run, then finishes what that run began, or undoes it. */
 int steps_settle(struct run *r, struct err *err);
@@ -75,5 +73,12 @@ int steps_wait_ready(struct node *n, struct err *err);
  * removes it. Removes all other names. The node must be in now->members. */
 int steps_set_taints(struct run *r, const char *node, bool present, bool *changed, struct err *err)
 	MUST_CHECK;
+
+/* For pkg/kinds. */
+int steps_need_seed(struct run *r, struct err *err);
+int steps_read_seeds_pki(struct run *r, struct err *err);
+int steps_read_api_ca(struct run *r, struct err *err);
+bool steps_has_seeds_ca(const struct node *n);
+bool steps_has_endpoint(const struct node *n);
 
 #endif

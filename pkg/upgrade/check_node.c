@@ -211,7 +211,7 @@ int upgrade_check_learners(struct run *r, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 
-	if (run_plane(r)->external_etcd || r->hosts)
+	if (!run_has_stacked_etcd(r))
 		return 0;
 	if (cluster_ask_etcd(r, &e, err) < 0)
 		return -1;

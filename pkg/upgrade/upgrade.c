@@ -224,10 +224,16 @@ STEP(take_snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",
 
 static void tell_end(struct run *r, int nodes, int64_t ms)
 {
-	if (!nodes && r->hosts)
+	if (!nodes)
 		return;
 	run_note(&r->all, "upgraded %d node%s to %s in %d s", nodes, nodes == 1 ? "" : "s",
 		 r->opt.upgrade.version, (int)(ms / 1000));
+}
+
+int upgrade_has_only_nodes(struct run *r, struct err *err)
+{
+	(void)r, (void)err;
+	return 1;
 }
 
 /* Returns 1 if it paused. */
@@ -241,7 +247,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	};
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
-	int has_plane = n < 0 ? -1 : r->hosts ? upgrade_has_hosted(r, err) : 1;
+	int has_plane = n < 0 ? -1 : r->now->ops->is_upgraded(r, err);
 
 	/* it may have failed after the last node */
 	if (has_plane < 0 || (has_plane && !n))
@@ -249,13 +255,14 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
 	if (hosted_check_guests(r, r->opt.upgrade.version, err) < 0 ||
-	    (!has_plane && upgrade_check_hosted(r, err) < 0) || upgrade_check(r, err) < 0)
+	    (!has_plane && run_list(r, r->now->ops->check_upgrade, err) < 0) ||
+	    upgrade_check(r, err) < 0)
 		return -1;
 	if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
 		return -1;
 	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
-	if ((r->hosts ? upgrade_hosted(r, err) : upgrade_try_options(r, err)) < 0)
+	if (run_list(r, r->now->ops->upgrade, err) < 0)
 		return -1;
 	paused = round_each(r, &control_planes, err);
 	if (!paused && !r->would_change)

@@ -95,4 +95,7 @@ bool upgrade_can_overlap(const struct run *r);
 /* Returns whether the node is drained on the way to the last release. */
 bool upgrade_will_drain(const struct node *n);
 
+/* For pkg/kinds. */
+int upgrade_has_only_nodes(struct run *r, struct err *err);
+
 #endif

@@ -15,6 +15,7 @@
 #include "../fake.h"
 #include "cluster/cluster.h"
 #include "preflight/preflight.h"
+#include "kinds/kinds.h"
 #include "run/connect.h"
 #include "run/event.h"
 #include "run/node.h"
@@ -118,6 +119,7 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 	unlink(path);
 	assert_int_equal(run_init(&run, &inv, &opt, everyone, NULL, err), 0);
 	cluster_new(&run);
+	run.now->ops = &kinds_machines;
 	run.observer = (struct run_observer){ .event = collect, .ctx = problems };
 	run.parallel = 1;
 	rc = run_start(&run, look, err);

@@ -10,6 +10,7 @@
 
 #include "../fake.h"
 #include "cluster/vip.h"
+#include "kinds/kinds.h"
 #include "run/connect.h"
 #include "run/node.h"
 #include "run/start.h"
@@ -63,6 +64,7 @@ static void render(const char *yaml, size_t node, struct buf *conf, struct buf *
 	assert_int_equal(inventory_parse("f", yaml, strlen(yaml), &inv, &err), 0);
 	assert_int_equal(run_init(&run, &inv, &opt, helper, NULL, &err), 0);
 	cluster_new(&run);
+	run.now->ops = &kinds_machines;
 	run.parallel = 1;
 	assert_int_equal(run_start(&run, look, &err), 0);
 	assert_int_equal(vip_render_keepalived(&run, &run.nodes[node], conf, &check, &err), 0);

@@ -8,6 +8,7 @@
 
 #include "shortcut.h"
 #include "sim.h"
+#include "kinds/kinds.h"
 #include "run/start.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
@@ -155,6 +156,7 @@ static inline int run_recipe_on(struct sim *s, run_recipe *recipe, struct told *
 		return -1;
 	rc = run_init(&run, &inv, &opt, everyone, s, err);
 	cluster_new(&run);
+	run.now->ops = &kinds_machines;
 	run.observer = (struct run_observer){ .event = hear, .ctx = told };
 	run.dry_run = s->dry_run;
 	if (rc == 0)

@@ -1,0 +1,75 @@
+/* How a hosted cluster differs. cluster/ops.h explains the fields. */
+#include "kinds/kinds.h"
+
+#include "addons/addons.h"
+#include "hosted/hosted.h"
+#include "round/round.h"
+#include "settings/parts.h"
+#include "snapshot/restore.h"
+#include "steps/kubeadm.h"
+#include "steps/reset.h"
+#include "steps/steps.h"
+#include "upgrade/upgrade.h"
+
+#define LIST(...) ((run_recipe *const[]){ __VA_ARGS__, NULL })
+
+const struct cluster_ops kinds_machines = {
+	.find = LIST(cluster_find_on_nodes),
+	.version = cluster_seed_version,
+	.owns = steps_has_seeds_ca,
+
+	.endpoint = LIST(steps_need_seed, steps_settle, steps_make_room, steps_haproxy, steps_vip),
+	.nodes = LIST(steps_files, steps_init, addons_install_plugin, steps_join,
+		      addons_start_plugin, steps_ready, hosted_place, addons_install_others),
+	.read_pki = LIST(steps_read_seeds_pki),
+
+	.revive = LIST(settings_revive),
+	.add_names = LIST(settings_add_names),
+	.change_settings = LIST(settings_change_nodes),
+	.undo_settings = LIST(settings_undo_nodes),
+
+	.reopen = LIST(round_use_new_admin_conf),
+	.sign_client = steps_sign_on_node,
+
+	.is_upgraded = upgrade_has_only_nodes,
+	.upgrade = LIST(upgrade_try_options),
+
+	.choose_member = cluster_choose_member,
+	.open_etcd = snapshot_open_node,
+	.pack_pki = snapshot_pack_node,
+	.restore = LIST(snapshot_restore_nodes),
+
+	.reset = LIST(steps_reset_workers, steps_reset_control_plane),
+};
+
+const struct cluster_ops kinds_hosted = {
+	.find = LIST(hosted_find, cluster_check_found),
+	.version = hosted_version,
+	.owns = steps_has_endpoint,
+
+	.look_new = LIST(steps_look_at_hosts),
+	.check_new = LIST(steps_check_hosts),
+	.endpoint = LIST(steps_host, steps_settle),
+	.nodes = LIST(addons_install_plugin, steps_join, addons_start_plugin, steps_ready,
+		      addons_install_others),
+	.read_pki = LIST(steps_read_api_ca),
+
+	.revive = LIST(steps_revive_hosted),
+	.check_settings = LIST(settings_check_hosted),
+	.change_settings = LIST(settings_change_hosted, settings_change_nodes),
+	.undo_settings = LIST(settings_undo_hosted, settings_undo_nodes),
+
+	.renew = LIST(round_renew_hosted),
+	.sign_client = steps_sign_on_host,
+
+	.is_upgraded = upgrade_has_hosted,
+	.check_upgrade = LIST(upgrade_check_hosted),
+	.upgrade = LIST(upgrade_hosted),
+
+	.choose_member = snapshot_choose_host,
+	.open_etcd = snapshot_open_hosted,
+	.pack_pki = snapshot_pack_hosted,
+	.restore = LIST(snapshot_restore_hosted),
+
+	.reset = LIST(hosted_open, steps_reset_workers, hosted_remove),
+};
