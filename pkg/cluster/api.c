@@ -38,7 +38,20 @@ static int dial(void *ctx, const char *host, int port, int *fd, struct err *err)
 
 struct kube_dial cluster_dial(struct node *n)
 {
-	return (struct kube_dial){ n->remote && n->remote->ops->tunnel ? dial : NULL, n };
+	return (struct kube_dial){ n->remote && n->remote->ops->tunnel ? dial : NULL, n, NULL };
+}
+
+struct kube_dial cluster_share_seed(const struct run *r)
+{
+	struct kube_dial shared = cluster_dial(r->now->seed);
+
+	shared.in_use = &r->now->seed->tunnels;
+	return shared;
+}
+
+struct kube *cluster_open_server(const struct node *n)
+{
+	return kube_open_at(n->run->now->api, n->address, node_plane(n)->api_port);
 }
 
 /* Not through a tunnel: sshd would block the session until its own connection attempt has ended. */
@@ -62,7 +75,7 @@ bool cluster_reaches(const struct node *from, const char *address, int port)
 
 int cluster_open_api(struct run *run, struct err *err)
 {
-	const struct kube_dial session = cluster_dial(run->now->seed);
+	const struct kube_dial session = cluster_share_seed(run);
 	const char *const path = ADMIN_CONF;
 	bool found = false;
 
@@ -126,11 +139,16 @@ int cluster_read_members_patiently(struct run *run, struct err *err)
 	return -1;
 }
 
-int cluster_read_members_again(struct run *run, struct err *err)
+void cluster_forget_members(struct run *run)
 {
 	pthread_mutex_lock(&run->lock);
 	run->now->members_ms = 0;
 	pthread_mutex_unlock(&run->lock);
+}
+
+int cluster_read_members_again(struct run *run, struct err *err)
+{
+	cluster_forget_members(run);
 	return cluster_read_members_patiently(run, err);
 }
 

@@ -1,5 +1,6 @@
-/* The way to the cluster's API, and what it lists. Callers hold r->lock while nodes run in
- * parallel, unless a comment says otherwise. */
+/* The way to the cluster's API, and what it lists. A request needs no lock. While nodes run in
+ * parallel, callers hold r->lock for the members and the documents, unless a comment says
+ * otherwise. */
 #ifndef CLUSTER_API_H
 #define CLUSTER_API_H
 
@@ -13,6 +14,10 @@ bool cluster_has(const struct node *n);
 
 /* Returns how to connect through the node's session; empty if it cannot do that. */
 struct kube_dial cluster_dial(struct node *n);
+/* The same for the seed, and a client that other nodes' threads use. */
+struct kube_dial cluster_share_seed(const struct run *r);
+/* Opens the node's own API server. */
+struct kube *cluster_open_server(const struct node *n) MUST_CHECK;
 /* Returns true if something listens there, as seen from the node. */
 bool cluster_reaches(const struct node *from, const char *address, int port);
 int cluster_open_api(struct run *r, struct err *err) MUST_CHECK;
@@ -31,6 +36,8 @@ int cluster_read_members(struct run *r, struct err *err) MUST_CHECK;
 /* Does the same, but retries for some seconds, because etcd holds elections while nodes join. Takes
  * the lock itself. */
 int cluster_read_members_patiently(struct run *r, struct err *err) MUST_CHECK;
+/* Call it after a change of a Node. Takes the lock itself. */
+void cluster_forget_members(struct run *r);
 /* Lists them in any case. */
 int cluster_read_members_again(struct run *r, struct err *err) MUST_CHECK;
 const struct kube_node *cluster_member(const struct run *r, const char *name);

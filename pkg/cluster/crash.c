@@ -49,9 +49,7 @@ void cluster_watch_pods(const struct node *n, struct cluster_crash *c)
 {
 	if (clock_ms() < c->next_ms)
 		return;
-	pthread_mutex_lock(&n->run->lock);
 	read_pods(n, c);
-	pthread_mutex_unlock(&n->run->lock);
 	c->next_ms = clock_ms() + EVERY_MS + PER_NODE_MS * (int64_t)n->run->n;
 	if (c->text && !c->warned)
 		run_warn(n, "%s", c->text);

@@ -71,7 +71,7 @@ static struct kube *ask_over(const struct node *n, struct kube_dial dial,
 struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t deadline_ms,
 		      struct etcd_state *state, struct etcd_members *members, struct err *err)
 {
-	const struct kube_dial session = cluster_dial(n), direct = { NULL, NULL };
+	const struct kube_dial session = cluster_dial(n), direct = { .dial = NULL };
 	struct kube *k = ask_over(n, session, keys, deadline_ms, state, members, err);
 	auto_err struct err ignored = ERR_INIT;
 
@@ -113,7 +113,7 @@ struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct 
 	const struct plane *p = node_plane(n);
 	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
 	auto_kube struct kube *gateway = cluster_open_member(n, state, err);
-	struct kube_dial dial = { NULL, NULL };
+	struct kube_dial dial = { NULL, NULL, NULL };
 	struct kube *k;
 
 	if (!gateway || p->etcd.port == p->etcd_gateway.port)

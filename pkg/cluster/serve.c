@@ -9,38 +9,19 @@
 #define QUORUM_MS 15000
 #define PATIENCE_MS (4 * 60 * 1000) /* for a control plane that starts on a slow machine */
 
-/* Sends requests to the node's own API server, until release_api(). */
-static struct kube *borrow_api(const struct node *n)
-{
-	pthread_mutex_lock(&n->run->lock);
-	kube_connect_to(n->run->now->api, n->address, node_plane(n)->api_port);
-	return n->run->now->api;
-}
-
-static void release_api(struct run *r)
-{
-	const struct cluster *c = r->now;
-
-	kube_connect_to(c->api, c->direct ? c->seed->address : NULL,
-			c->direct ? node_plane(c->seed)->api_port : 0);
-	pthread_mutex_unlock(&r->lock);
-}
-
 /* /readyz also checks etcd, and fails as soon as the server shuts down. */
 int cluster_check_api(struct node *n, struct err *err)
 {
-	int rc = kube_healthy(borrow_api(n), ANSWER_MS, err);
+	auto_kube struct kube *k = cluster_open_server(n);
 
-	release_api(n->run);
-	return rc;
+	return kube_healthy(k, ANSWER_MS, err);
 }
 
 int cluster_served(struct node *n, int64_t *expires, struct err *err)
 {
-	int rc = kube_served(borrow_api(n), ANSWER_MS, expires, err);
+	auto_kube struct kube *k = cluster_open_server(n);
 
-	release_api(n->run);
-	return rc;
+	return kube_served(k, ANSWER_MS, expires, err);
 }
 
 int cluster_count_serving(struct run *r, const struct node *but, struct strs *sick)

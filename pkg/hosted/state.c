@@ -263,7 +263,7 @@ void hosted_list_edits(const struct hosted *g, struct strs *out)
 
 struct kube *hosted_open_api(const struct hosted *g, struct err *err)
 {
-	const struct kube_dial dial = cluster_dial(g->hosts->now->seed);
+	const struct kube_dial dial = cluster_share_seed(g->hosts);
 	auto_wipe struct buf text = BUF_INIT;
 
 	hosted_read_key(g, "admin.conf", &text);

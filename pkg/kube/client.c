@@ -8,37 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 
-#include "kube/config.h"
-#include "kube/transfer.h"
+#include "kube/parts.h"
 #include "pki/pki.h"
 
 #define ANSWER_MAX (32 * 1024 * 1024)
 #define CONNECT_MS 5000
 #define TOTAL_MS 15000
 #define RETRY_MS 30000 /* time for an API server to start, or the VIP to move */
-
-struct kube {
-	CURL *curl;
-	struct kube_config config;
-	struct kube_dial dial;
-	bool tunnel; /* a direct connection failed, and the tunnel worked */
-	bool tunnel_only;
-	int dialled, placeholder; /* sockets of the request through the tunnel */
-	bool anonymous;           /* sends no client certificate, and does not check the server's */
-	bool answered;            /* to some request, so this is the right server */
-	bool lost;                /* the last request got no connection or no answer */
-	bool peeks;               /* at the server's certificate, and nothing else */
-	struct buf served;        /* that certificate, from the last handshake */
-	const int *stop;          /* from kube_set_patience, or NULL */
-	int patience_ms;          /* 0 means RETRY_MS */
-	char *to_host;            /* from kube_connect_to, or NULL */
-	int to_port;
-	struct strs headers; /* of the last answer */
-	int ca_fd;           /* see http_trust_only() */
-	char *trust, *where; /* for messages */
-};
 
 int kube_init(struct err *err)
 {
@@ -77,6 +54,7 @@ struct kube *kube_open_config(struct kube_config *config, const struct kube_dial
 	*config = (struct kube_config){ 0 };
 	if (dial)
 		k->dial = *dial;
+	pthread_mutex_init(&k->lock, NULL);
 	k->ca_fd = -1;
 	k->curl = MUST(curl_easy_init());
 	k->trust = buf_text("the CA in '%s'", k->config.name);
@@ -94,6 +72,18 @@ struct kube *kube_open(const char *name, const char *text, size_t len, const str
 	return kube_open_config(&config, dial);
 }
 
+struct kube *kube_open_at(const struct kube *k, const char *host, int port)
+{
+	struct kube_config config;
+	struct kube *own;
+
+	kube_config_copy(&k->config, &config);
+	own = kube_open_config(&config, &k->dial);
+	kube_set_patience(own, k->patience_ms, k->stop);
+	kube_connect_to(own, host, port);
+	return own;
+}
+
 struct kube *kube_open_anonymous(const char *host, int port)
 {
 	struct kube_config config;
@@ -109,6 +99,7 @@ void kube_close(struct kube *k)
 {
 	if (!k)
 		return;
+	pthread_mutex_destroy(&k->lock);
 	curl_easy_cleanup(k->curl);
 	kube_config_release(&k->config);
 	free(k->to_host);
@@ -146,9 +137,7 @@ void kube_identity(const struct kube *k, const struct buf **cert, const struct b
 void kube_connect_to(struct kube *k, const char *host, int port)
 {
 	free(k->to_host);
-	k->to_host = host ? strdup(host) : NULL;
-	if (host && !k->to_host)
-		abort();
+	k->to_host = host ? strs_copy(host) : NULL;
 	k->to_port = port;
 	buf_clear(&k->served);
 	k->tunnel = k->tunnel_only;
@@ -323,7 +312,7 @@ static int finish(struct kube *k, CURLcode code, struct transfer *t, struct kube
 	};
 	long status = 0;
 
-	k->lost = transfer_lost(t, code);
+	a->may_return = k->answered && transfer_lost(t, code);
 	if (code != CURLE_OK)
 		return transfer_failed(k->curl, t, code, &words, err);
 	k->answered = true;
@@ -347,15 +336,16 @@ static bool unreachable_from_here(CURL *c, CURLcode code)
 	return code == CURLE_OPERATION_TIMEDOUT && !connected;
 }
 
-static int through_tunnel(struct kube *k, const struct kube_request *q, int timeout_ms,
-			  struct kube_answer *a, struct err *err)
+static int dial_and_send(struct kube *k, const struct kube_request *q, int timeout_ms,
+			 struct kube_answer *a, struct err *err)
 {
 	auto_transfer struct transfer t = { .max = ANSWER_MAX };
 	CURLcode code;
 
 	if (k->dial.dial(k->dial.ctx, target_host(k), target_port(k), &k->dialled, err) < 0) {
 		err->kind = ERR_CONNECT;
-		k->lost = true;
+		a->may_return = k->answered;
+		k->tunnel = k->tunnel_only; /* that machine may be gone for good */
 		return err_wrap(err, "%s: cannot connect through the SSH tunnel", k->where);
 	}
 	k->tunnel = true;
@@ -364,8 +354,21 @@ static int through_tunnel(struct kube *k, const struct kube_request *q, int time
 	return finish(k, code, &t, a, err);
 }
 
-int kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a,
-		 struct err *err)
+static int through_tunnel(struct kube *k, const struct kube_request *q, int timeout_ms,
+			  struct kube_answer *a, struct err *err)
+{
+	int rc;
+
+	if (!k->dial.in_use)
+		return dial_and_send(k, q, timeout_ms, a, err);
+	pthread_rwlock_rdlock(k->dial.in_use);
+	rc = dial_and_send(k, q, timeout_ms, a, err);
+	pthread_rwlock_unlock(k->dial.in_use);
+	return rc;
+}
+
+static int send_request(struct kube *k, const struct kube_request *q, struct kube_answer *a,
+			struct err *err)
 {
 	int timeout_ms = q->timeout_ms ? q->timeout_ms : TOTAL_MS;
 	int64_t deadline = clock_ms() + timeout_ms;
@@ -383,6 +386,17 @@ int kube_request(struct kube *k, const struct kube_request *q, struct kube_answe
 	if (through_tunnel(k, q, timeout_ms > 1000 ? timeout_ms : 1000, a, err) == 0)
 		return 0;
 	return k->tunnel ? -1 : err_wrap(err, "%s; and", direct.msg);
+}
+
+int kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a,
+		 struct err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&k->lock);
+	rc = send_request(k, q, a, err);
+	pthread_mutex_unlock(&k->lock);
+	return rc;
 }
 
 const char *kube_header(const struct kube *k, const char *name)
@@ -410,73 +424,6 @@ int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *er
 		return pki_expiry(k->where, k->served.data, k->served.len, expires, err);
 	return err_set(err, ERR_CONNECT, "%s",
 		       why.msg ? why.msg : "the server presents no certificate");
-}
-
-json_t *kube_parse(struct kube *k, const struct kube_request *q, const struct kube_answer *a,
-		   struct err *err)
-{
-	json_error_t where;
-	json_t *root = json_loadb(buf_str(&a->body), a->body.len, JSON_ALLOW_NUL, &where);
-
-	if (json_is_object(root))
-		return root;
-	if (root)
-		err_set(err, ERR_FAILED,
-			"%s: %s %s: the answer is not a JSON object; check that this is an API "
-			"server",
-			k->where, q->method, q->path);
-	else
-		err_set(err, ERR_FAILED,
-			"%s: %s %s: the answer is not JSON (line %d: %s); check that this is an "
-			"API server",
-			k->where, q->method, q->path, where.line, where.text);
-	json_decref(root);
-	return NULL;
-}
-
-static int refused_login(struct kube *k, struct err *err)
-{
-	time_t when = (time_t)k->config.cert_expires;
-	char text[32];
-	struct tm tm;
-
-	if (when > time(NULL) || !gmtime_r(&when, &tm))
-		return err_set(err, ERR_CONNECT,
-			       "%s: the client certificate in '%s' was refused; check that it "
-			       "belongs to this cluster",
-			       k->where, k->config.name);
-	strftime(text, sizeof(text), "%Y-%m-%d", &tm);
-	return err_set(err, ERR_CONNECT,
-		       "%s: the client certificate in '%s' expired on %s; run 'hactl certs renew'",
-		       k->where, k->config.name, text);
-}
-
-int kube_refused(struct kube *k, const struct kube_request *q, const struct kube_answer *a,
-		 struct err *err)
-{
-	auto_buf struct buf why = BUF_INIT;
-
-	if (k->anonymous && (a->status == 401 || a->status == 403))
-		return 0; /* an API server that requires a login is running */
-	if (a->status == 401)
-		return refused_login(k, err);
-	if (a->status >= 300 && a->status < 400)
-		return err_set(err, ERR_FAILED,
-			       "%s: %s %s: the answer is a redirect (HTTP %d), which an API server "
-			       "never sends; check the address",
-			       k->where, q->method, q->path, a->status);
-	transfer_quote_status(&why, &a->body);
-	if (strstr(buf_str(&why), "database space exceeded"))
-		return err_set(
-			err, ERR_FAILED,
-			"etcd's database has reached its quota; run 'hactl etcd defrag --disarm'");
-	return err_set(err, ERR_FAILED, "%s: %s %s: %s%sHTTP %d", k->where, q->method, q->path,
-		       buf_str(&why), why.len ? ", " : "", a->status);
-}
-
-bool kube_may_return(const struct kube *k)
-{
-	return k->answered && k->lost;
 }
 
 void kube_set_patience(struct kube *k, int patience_ms, const int *stop)

@@ -33,6 +33,9 @@ struct kube_request {
 struct kube_answer {
 	int status; /* HTTP status */
 	struct buf body;
+	/* There is no answer, but the server has answered before and only the connection was lost:
+	 * the VIP may have moved, or the API server may be restarting. */
+	bool may_return;
 };
 static inline void kube_answer_release(struct kube_answer *a)
 {
@@ -70,10 +73,6 @@ bool kube_passing(int status);
 
 /* Same for a refused GET: an API server that has just started does not know any roles yet. */
 bool kube_is_young(const struct kube_request *q, const struct kube_answer *a);
-
-/* Same after a request without an answer. Returns true if the server has answered before and only
- * the connection was lost: the VIP may have moved, or the API server may be restarting. */
-bool kube_may_return(const struct kube *k);
 
 /* Starts the time limit for such retries. kube_pause waits before the next one, and returns false
  * when the time is up or the run must stop. */

@@ -281,6 +281,21 @@ void kube_config_write(const struct kube_config *c, const char *name, struct buf
 	buf_puts(out, "\n");
 }
 
+void kube_config_copy(const struct kube_config *c, struct kube_config *out)
+{
+	*out = (struct kube_config){
+		.name = strs_copy(c->name),
+		.base = strs_copy(c->base),
+		.host = strs_copy(c->host),
+		.verify_name = strs_copy(c->verify_name),
+		.port = c->port,
+		.cert_expires = c->cert_expires,
+	};
+	buf_add(&out->ca, buf_str(&c->ca), c->ca.len);
+	buf_add(&out->cert, buf_str(&c->cert), c->cert.len);
+	buf_add(&out->key, buf_str(&c->key), c->key.len);
+}
+
 void kube_config_release(struct kube_config *c)
 {
 	free(c->name);

@@ -30,6 +30,7 @@ int kube_config_make(const char *name, const char *host, int port, const struct 
 /* Same without any certificate or key. */
 void kube_config_at(const char *name, const char *host, int port, struct kube_config *out);
 void kube_config_write(const struct kube_config *c, const char *name, struct buf *out);
+void kube_config_copy(const struct kube_config *c, struct kube_config *out);
 void kube_config_release(struct kube_config *c); /* wipes */
 
 #endif

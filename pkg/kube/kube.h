@@ -1,10 +1,12 @@
 /*
  * The parts of the Kubernetes API that hactl needs, over libcurl, with the client certificate of a
- * kubeconfig. Keys stay in memory. Not thread-safe: use a struct kube in one thread at a time.
+ * kubeconfig. Keys stay in memory. Threads can share a client: their requests take turns.
+ * kube_connect_to(), kube_served() and kube_header() need one that no other thread uses.
  */
 #ifndef KUBE_KUBE_H
 #define KUBE_KUBE_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,6 +23,7 @@ struct kube;
 struct kube_dial {
 	int (*dial)(void *ctx, const char *host, int port, int *fd, struct err *err);
 	void *ctx;
+	pthread_rwlock_t *in_use; /* held for reading while such a socket is open; may be NULL */
 };
 
 /* Call once, before starting threads. Makes the process ignore SIGPIPE. */
@@ -29,6 +32,8 @@ int kube_init(struct err *err) MUST_CHECK;
 /* Opens a kubeconfig with inline data (admin.conf). name is for messages. dial may be NULL. */
 struct kube *kube_open(const char *name, const char *text, size_t len, const struct kube_dial *dial,
 		       struct err *err) MUST_CHECK;
+/* Opens a client with the login of k, as after kube_connect_to(). */
+struct kube *kube_open_at(const struct kube *k, const char *host, int port) MUST_CHECK;
 /* Opens a server for kube_healthy() without a login. Any server can answer: its certificate is not
  * checked. */
 struct kube *kube_open_anonymous(const char *host, int port) MUST_CHECK;

@@ -183,7 +183,7 @@ static json_t *get_node(struct kube *k, const char *path, bool *again, struct er
 	auto_answer struct kube_answer a = { 0 };
 
 	if (kube_request(k, &q, &a, err) < 0) {
-		*again = kube_may_return(k);
+		*again = a.may_return;
 		return NULL;
 	}
 	if (a.status == 200)
@@ -221,7 +221,7 @@ static int patch_node(struct kube *k, const char *path, const json_t *node, json
 	};
 
 	if (kube_request(k, &q, &a, err) < 0) {
-		*again = kube_may_return(k);
+		*again = a.may_return;
 		return -1;
 	}
 	if (a.status == 200)

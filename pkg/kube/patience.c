@@ -31,7 +31,7 @@ int kube_send_patiently(struct kube *k, const struct kube_request *q, struct kub
 
 	for (*tries = 1;; ++*tries) {
 		int rc = kube_request(k, q, a, err);
-		bool again = rc < 0 ? kube_may_return(k) :
+		bool again = rc < 0 ? a->may_return :
 				      a->status != 409 &&
 					      (kube_passing(a->status) || kube_is_young(q, a));
 

@@ -220,7 +220,7 @@ int kube_evict(struct kube *k, const struct kube_pod *p, bool only_ask, struct b
 	};
 
 	if (kube_request(k, &q, &a, err) < 0) {
-		if (!kube_may_return(k))
+		if (!a.may_return)
 			return -1;
 		buf_puts(why, err->msg);
 		err_clear(err);

@@ -285,14 +285,9 @@ static int prove(struct proof *p, struct proof_subject *s, const json_t *kubelet
 
 static int annotate(struct run *r, const char *text, struct err *err)
 {
-	int rc;
-
-	pthread_mutex_lock(&r->lock);
-	rc = kube_patch(r->now->api, RECORD,
-			json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", UNPROVEN, text),
-			err);
-	pthread_mutex_unlock(&r->lock);
-	return rc;
+	return kube_patch(r->now->api, RECORD,
+			  json_pack("{s:{s:{s:s?}}}", "metadata", "annotations", UNPROVEN, text),
+			  err);
 }
 
 /* The next run finds nothing to do on this node, and must not take that for success. */

@@ -17,23 +17,13 @@ static bool stays(const struct kube_pod *p)
 
 static int list_pods(struct node *n, struct kube_pods *out, struct err *err)
 {
-	int rc;
-
-	pthread_mutex_lock(&n->run->lock);
-	rc = kube_list_pods(n->run->now->api, n->name, out, err);
-	pthread_mutex_unlock(&n->run->lock);
-	return rc;
+	return kube_list_pods(n->run->now->api, n->name, out, err);
 }
 
 static int evict(struct node *n, const struct kube_pod *p, bool only_ask, struct buf *why,
 		 struct err *err)
 {
-	int rc;
-
-	pthread_mutex_lock(&n->run->lock);
-	rc = kube_evict(n->run->now->api, p, only_ask, why, err);
-	pthread_mutex_unlock(&n->run->lock);
-	return rc;
+	return kube_evict(n->run->now->api, p, only_ask, why, err);
 }
 
 /* ---- what will block ---- */
@@ -70,9 +60,7 @@ static enum obstacle judge_refusal(struct node *n, const struct kube_pod *p, con
 		return strstr(why, "denied the request") ? YIELDING : WEBHOOK;
 	if (n->run->opt.drain.wait_for_budgets)
 		return YIELDING;
-	pthread_mutex_lock(&n->run->lock);
 	budget = kube_judge_budget(n->run->now->api, p, why);
-	pthread_mutex_unlock(&n->run->lock);
 	if (budget == KUBE_BUDGET_OWNED)
 		return YIELDING;
 	if (budget == KUBE_BUDGET_SEVERAL)
@@ -183,9 +171,7 @@ static int check_webhooks(struct node *n, struct err *err)
 	auto_strs struct strs hooks = STRS_INIT;
 	int rc;
 
-	pthread_mutex_lock(&n->run->lock);
 	rc = kube_list_webhooks(n->run->now->api, n->name, &hooks, err);
-	pthread_mutex_unlock(&n->run->lock);
 	for (size_t i = 0; rc == 0 && i < hooks.n; i++)
 		run_warn(n,
 			 "all pods of the webhook %s run here; the API depends on it, so run it on "
@@ -230,10 +216,8 @@ static int cordon(struct node *n, bool cordoned, struct err *err)
 	bool changed;
 	int rc;
 
-	pthread_mutex_lock(&n->run->lock);
 	rc = kube_cordon(n->run->now->api, n->name, cordoned, &changed, err);
-	n->run->now->members_ms = 0;
-	pthread_mutex_unlock(&n->run->lock);
+	cluster_forget_members(n->run);
 	return rc;
 }
 

@@ -84,9 +84,7 @@ static int read_finalizers(const struct node *n, struct buf *names, struct err *
 	auto_json json_t *node = NULL;
 	const json_t *name;
 
-	pthread_mutex_lock(&n->run->lock);
 	node = kube_get(n->run->now->api, path, err);
-	pthread_mutex_unlock(&n->run->lock);
 	buf_clear(names);
 	JSON_EACH(name, json_find(node, "metadata.finalizers"))
 		if (json_is_string(name))
@@ -117,12 +115,7 @@ static int await_finalizers(const struct node *n, struct err *err)
 
 static int delete_node(struct node *n, struct err *err)
 {
-	int rc;
-
-	pthread_mutex_lock(&n->run->lock);
-	rc = kube_delete_node(n->run->now->api, n->name, err);
-	pthread_mutex_unlock(&n->run->lock);
-	if (rc < 0)
+	if (kube_delete_node(n->run->now->api, n->name, err) < 0)
 		return -1;
 	return await_finalizers(n, err);
 }
@@ -139,7 +132,6 @@ static int delete_pods(struct node *n, bool only_count, struct err *err)
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
 	int rc, found = 0;
 
-	pthread_mutex_lock(&n->run->lock);
 	rc = kube_list_pods(n->run->now->api, n->name, &pods, err);
 	for (size_t i = 0; i < pods.n && rc == 0; i++) {
 		if (pods.v[i].is_static || pods.v[i].of_daemon_set)
@@ -147,18 +139,12 @@ static int delete_pods(struct node *n, bool only_count, struct err *err)
 		found++;
 		rc = only_count ? 0 : kube_delete_pod(n->run->now->api, &pods.v[i], err);
 	}
-	pthread_mutex_unlock(&n->run->lock);
 	return rc < 0 ? -1 : found;
 }
 
 static int read_lease(struct node *n, struct buf *when, struct err *err)
 {
-	int rc;
-
-	pthread_mutex_lock(&n->run->lock);
-	rc = kube_lease(n->run->now->api, "kube-node-lease", n->name, when, err);
-	pthread_mutex_unlock(&n->run->lock);
-	return rc;
+	return kube_lease(n->run->now->api, "kube-node-lease", n->name, when, err);
 }
 
 /* Returns true if something listens at the kubelet's port, as seen from another node. A busy
@@ -243,10 +229,8 @@ static int move_pods(struct node *n, struct err *err)
 	bool changed;
 	int rc;
 
-	pthread_mutex_lock(&n->run->lock);
 	rc = kube_set_taint_value(n->run->now->api, n->name, "node.kubernetes.io/out-of-service",
 				  "nodeshutdown", "NoExecute", true, &changed, err);
-	pthread_mutex_unlock(&n->run->lock);
 	if (rc < 0 || delete_pods(n, false, err) < 0)
 		return -1;
 	while ((rc = check_pods(n, err)) == 0 && run_pause(n->run, &poll))

@@ -184,12 +184,14 @@ static void say(const struct node *n, const char *why_again, const struct err *t
 	run_warn(n, "reconnecting%s: %.*s", why_again, (int)strcspn(told->msg, ";"), told->msg);
 }
 
-/* Takes the lock, because other nodes use the API through the seed's session. */
+/* Other nodes run scripts and reach the API through the seed's session. */
 static void replace(struct node *n, struct remote *fresh)
 {
 	pthread_mutex_lock(&n->run->lock);
+	pthread_rwlock_wrlock(&n->tunnels);
 	remote_close(n->remote);
 	n->remote = fresh;
+	pthread_rwlock_unlock(&n->tunnels);
 	pthread_mutex_unlock(&n->run->lock);
 }
 
@@ -277,7 +279,9 @@ static bool is_lost(struct node *n, struct err *why)
 	int rc;
 
 	pthread_mutex_lock(&n->run->lock);
+	pthread_rwlock_wrlock(&n->tunnels);
 	rc = remote_run(n->remote, &nothing, &res, why);
+	pthread_rwlock_unlock(&n->tunnels);
 	pthread_mutex_unlock(&n->run->lock);
 	return rc < 0 && why->kind == ERR_CONNECT;
 }

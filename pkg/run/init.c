@@ -100,6 +100,7 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 			r->nodes[r->n++] = (struct node){ .name = inv->nodes[i].name,
 							  .inv = &inv->nodes[i],
 							  .run = r,
+							  .tunnels = PTHREAD_RWLOCK_INITIALIZER,
 							  .stale = true,
 							  .target = takes >= RUN_TARGET,
 							  .bystander = takes == RUN_BYSTANDER,

@@ -2,6 +2,8 @@
 #ifndef RUN_NODE_H
 #define RUN_NODE_H
 
+#include <pthread.h>
+
 #include "inventory/inventory.h"
 #include "remote/remote.h"
 #include "run/diagnose.h"
@@ -11,6 +13,7 @@ struct node {
 	const char *name; /* NULL: it stands for the whole cluster, and has only run (run.all) */
 	const struct inv_node *inv;
 	struct run *run;
+	pthread_rwlock_t tunnels;     /* keeps the session while the shared API client uses it */
 	struct remote *remote;        /* its session, or NULL */
 	char *address;                /* numeric */
 	enum remote_contact contact;  /* how far node_connect() has come */

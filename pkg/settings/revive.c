@@ -42,9 +42,9 @@ static int ask(struct run *r, const struct node *n)
 					.timeout_ms = 5000 };
 	auto_answer struct kube_answer a = { 0 };
 	auto_err struct err why = ERR_INIT;
+	auto_kube struct kube *own = n ? cluster_open_server(n) : NULL;
 
-	kube_connect_to(r->now->api, n ? n->address : NULL, n ? node_plane(n)->api_port : 0);
-	if (kube_request(r->now->api, &q, &a, &why) < 0)
+	if (kube_request(own ?: r->now->api, &q, &a, &why) < 0)
 		run_saw("%s", why.msg);
 	else
 		run_saw("the API answers with status %d", a.status);

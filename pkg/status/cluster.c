@@ -70,7 +70,7 @@ const struct status_node *status_blocked_holder(const struct status *st)
 static struct kube *open_endpoint(const struct status *st, const struct status_node *n,
 				  struct err *err)
 {
-	struct kube_dial dial = { NULL, NULL };
+	struct kube_dial dial = { NULL, NULL, NULL };
 
 	if (!n)
 		return kube_open_anonymous(st->inv->endpoint_host, st->inv->endpoint_port);

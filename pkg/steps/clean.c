@@ -183,12 +183,10 @@ static int forget_node(struct node *n, struct err *err)
 
 	do {
 		err_clear(&why);
-		pthread_mutex_lock(&n->run->lock);
-		rc = n->run->now->api && cluster_member(n->run, n->name) ?
+		rc = n->run->now->api && cluster_lists(n) ?
 			     kube_delete_node(n->run->now->api, n->name, &why) :
 			     0;
-		n->run->now->members_ms = 0;
-		pthread_mutex_unlock(&n->run->lock);
+		cluster_forget_members(n->run);
 		if (rc == 0)
 			return 0;
 	} while (run_pause(n->run, &poll));

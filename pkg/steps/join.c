@@ -215,14 +215,14 @@ static int check_etcd(struct node *n, struct err *err)
 static int forget_predecessor(struct node *n, struct err *err)
 {
 	const struct kube_node *old;
-	int rc = 0;
+	bool is_replaced;
 
 	pthread_mutex_lock(&n->run->lock);
 	old = cluster_member(n->run, n->name);
-	if (old && !n->facts.has_kubelet_conf && address_same(old->internal_ip, n->address))
-		rc = kube_delete_node(n->run->now->api, n->name, err);
+	is_replaced = old && !n->facts.has_kubelet_conf &&
+		      address_same(old->internal_ip, n->address);
 	pthread_mutex_unlock(&n->run->lock);
-	return rc;
+	return is_replaced ? kube_delete_node(n->run->now->api, n->name, err) : 0;
 }
 
 static int run_join(struct node *n, const char *step, const char *part, struct err *err)
@@ -235,9 +235,7 @@ static int run_join(struct node *n, const char *step, const char *part, struct e
 		return -1;
 	if (steps_run_kubeadm(n, step, "join", part, &config, err) < 0)
 		return -1;
-	pthread_mutex_lock(&n->run->lock);
-	n->run->now->members_ms = 0;
-	pthread_mutex_unlock(&n->run->lock);
+	cluster_forget_members(n->run);
 	return 0;
 }
 

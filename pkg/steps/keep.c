@@ -19,9 +19,7 @@ static int read_config(struct run *run, struct buf *has, struct buf *wanted, str
 {
 	int rc;
 
-	pthread_mutex_lock(&run->lock);
 	rc = kube_config_map(run->now->api, MAP, KEY, has, err);
-	pthread_mutex_unlock(&run->lock);
 	return rc > 0 ? render_keep_etcd(has, wanted, err) : rc;
 }
 
@@ -44,10 +42,7 @@ static int apply_keep(struct node *n, struct err *err)
 
 	if (rc <= 0)
 		return rc;
-	pthread_mutex_lock(&run->lock);
-	rc = kube_replace_config_map(run->now->api, MAP, KEY, &has, &wanted, err);
-	pthread_mutex_unlock(&run->lock);
-	return rc;
+	return kube_replace_config_map(run->now->api, MAP, KEY, &has, &wanted, err);
 }
 
 int steps_keep_etcd(struct run *r, struct err *err)

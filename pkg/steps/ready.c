@@ -122,11 +122,20 @@ static bool has_control_plane_taint(const struct kube_node *k)
 	return has_taint(k, MASTER) || has_taint(k, CONTROL_PLANE);
 }
 
+static const struct release *release_of(struct run *run, const char *node)
+{
+	pthread_mutex_lock(&run->lock);
+	const struct kube_node *k = cluster_member(run, node);
+	const struct release *release = releases_get(k ? k->version : NULL);
+
+	pthread_mutex_unlock(&run->lock);
+	return release;
+}
+
 int steps_set_taints(struct run *run, const char *node, bool present, bool *changed,
 		     struct err *err)
 {
-	const struct kube_node *k = cluster_member(run, node);
-	const struct release *release = releases_get(k ? k->version : NULL);
+	const struct release *release = release_of(run, node);
 	const struct {
 		const char *key;
 		bool used;
@@ -144,7 +153,7 @@ int steps_set_taints(struct run *run, const char *node, bool present, bool *chan
 			return -1;
 		*changed |= did;
 	}
-	run->now->members_ms = 0;
+	cluster_forget_members(run);
 	return 0;
 }
 
@@ -229,12 +238,15 @@ static void add_role(const struct kube_node *k, struct strs *pairs)
 
 static int set_labels(const struct node *n, struct err *err)
 {
-	const struct kube_node *k = cluster_member(n->run, n->name);
+	const struct kube_node *k;
 	auto_strs struct strs pairs = STRS_INIT;
 	bool changed;
 
+	pthread_mutex_lock(&n->run->lock);
+	k = cluster_member(n->run, n->name);
 	if (k && lacks_role(n, k))
 		add_role(k, &pairs);
+	pthread_mutex_unlock(&n->run->lock);
 	for (size_t i = 0; i < n->inv->labels.n; i++) {
 		const char *eq = strchr(n->inv->labels.v[i], '=');
 
@@ -268,12 +280,9 @@ static int set_marks(struct node *n, struct err *err)
 
 static int apply_marks(struct node *n, struct err *err)
 {
-	int rc;
+	int rc = set_marks(n, err);
 
-	pthread_mutex_lock(&n->run->lock);
-	rc = set_marks(n, err);
-	n->run->now->members_ms = 0;
-	pthread_mutex_unlock(&n->run->lock);
+	cluster_forget_members(n->run);
 	return rc;
 }
 

@@ -50,9 +50,7 @@ static int check_removed(struct run *r, const struct addon *a, struct err *err)
 		tell_return(r, a, fix);
 		return 0;
 	}
-	pthread_mutex_lock(&r->lock);
 	has_map = kube_config_map(r->now->api, a->name, a->key, &text, err);
-	pthread_mutex_unlock(&r->lock);
 	fix = buf_text("run 'kubectl -n kube-system delete configmap %s'", a->name);
 	if (has_map > 0)
 		tell_return(r, a, fix);
@@ -66,9 +64,7 @@ static int check_addon(struct run *r, const struct addon *a, struct buf *image, 
 
 	if (is_disabled(r, a))
 		return 0;
-	pthread_mutex_lock(&r->lock);
 	exists = kube_addon_image(r->now->api, a->resource, a->name, image, err);
-	pthread_mutex_unlock(&r->lock);
 	return exists ? exists : check_removed(r, a, err);
 }
 
@@ -93,9 +89,7 @@ static int check_dns_edits(struct run *r, const struct buf *image, struct err *e
 
 	if (own_image)
 		strs_printf(&edits, "image: %.200s", buf_str(image));
-	pthread_mutex_lock(&r->lock);
 	rc = kube_dns_edits(r->now->api, &edits, err);
-	pthread_mutex_unlock(&r->lock);
 	list = strs_join(&edits, ", ");
 	if (edits.n && (r->opt.upgrade.discard_edits || *steps_patches(r)))
 		run_warn(&r->all, "the Deployment coredns loses %s, unless a patch sets it", list);
@@ -118,9 +112,7 @@ static int check_proxy(struct run *r, struct err *err)
 
 	if (rc <= 0)
 		return rc;
-	pthread_mutex_lock(&r->lock);
 	rc = preflight_has_local_proxy(r, err);
-	pthread_mutex_unlock(&r->lock);
 	if (rc > 0)
 		run_warn(&r->all,
 			 "kubeadm moves kube-proxy from localhost to %s; unless that is highly "

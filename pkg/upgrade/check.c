@@ -239,9 +239,7 @@ static int check_webhooks(struct run *r, int timeout_ms, struct err *err)
 	auto_buf struct buf why = BUF_INIT;
 	int rc;
 
-	pthread_mutex_lock(&r->lock);
 	rc = kube_try_webhooks(r->now->api, timeout_ms, &why, err);
-	pthread_mutex_unlock(&r->lock);
 	if (why.len)
 		PROBLEM(&r->all, "webhook-blocks-pods",
 			"the API cannot create pods in kube-system, and kubeadm would wait for "

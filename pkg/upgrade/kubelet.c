@@ -92,9 +92,7 @@ static int wait_for_kubelet(struct node *n, struct err *err)
 	bool ready = false;
 	int rc, tries = 0;
 
-	pthread_mutex_lock(&n->run->lock);
-	n->run->now->members_ms = 0;
-	pthread_mutex_unlock(&n->run->lock);
+	cluster_forget_members(n->run);
 	do {
 		if (++tries % 10 == 0 && keeps_crashing(n)) {
 			err_set(err, ERR_REMOTE, "the kubelet does not run");

@@ -253,10 +253,10 @@ static void explain_logs(const struct node *server, const struct verify_pod *p, 
 
 static void try_logs(struct verify *v, const struct node *server)
 {
-	struct kube *k = v->run->now->api;
+	auto_kube struct kube *k = kube_open_at(v->run->now->api, server->address,
+						node_plane(server)->api_port);
 	int left = PEERS_MAX;
 
-	kube_connect_to(k, server->address, node_plane(server)->api_port);
 	verify_each(v, p) {
 		auto_err struct err why = ERR_INIT;
 
@@ -265,8 +265,6 @@ static void try_logs(struct verify *v, const struct node *server)
 			break;
 		}
 	}
-	kube_connect_to(k, NULL, 0);
-	v->run->now->direct = false;
 }
 
 static int look_logs(struct node *all, struct err *err)

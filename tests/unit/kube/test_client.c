@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
+#include "kube/client.h"
 #include "server.h"
 
 static struct kube *open_server(const struct server *s)
@@ -434,6 +435,55 @@ static void another_target_is_checked_for_the_same_name(void **state)
 	server_stop(&two);
 }
 
+static void echo_path(void *ctx, const char *request, struct buf *answer)
+{
+	(void)ctx;
+	buf_printf(answer, "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n%.4s", request + strlen("GET "));
+}
+
+/* Returns k if each answer was to its own request. */
+static void *ask_often(void *k)
+{
+	static _Atomic int requests;
+
+	for (int i = 0; i < 25; i++) {
+		auto_free char *path = buf_text("/%03d", ++requests);
+		auto_answer struct kube_answer a = { 0 };
+		auto_err struct err err = ERR_INIT;
+
+		if (kube_request(k, &(struct kube_request){ .method = "GET", .path = path }, &a, &err) < 0 || strcmp(buf_str(&a.body), path))
+			return NULL;
+	}
+	return k;
+}
+
+static void threads_share_a_client_while_another_server_is_asked(void **state)
+{
+	struct server one, two;
+	pthread_t threads[4];
+	void *result;
+
+	(void)state;
+	server_start(&one);
+	server_start(&two);
+	one.respond = echo_path;
+	two.answers[0] = ANSWER_OK;
+	struct kube *k = open_server(&one), *other;
+
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(pthread_create(&threads[i], NULL, ask_often, k), 0);
+	other = kube_open_at(k, "127.0.0.1", two.port);
+	assert_healthy(other);
+	kube_close(other);
+	for (int i = 0; i < 4; i++) {
+		pthread_join(threads[i], &result);
+		assert_ptr_equal(result, k);
+	}
+	kube_close(k);
+	server_stop(&one);
+	server_stop(&two);
+}
+
 static void tls_server_name_is_what_the_certificate_is_checked_for(void **state)
 {
 	struct cert c = cert_make(&(struct cert_spec){ .cn = "x", .by = &test_ca, .san = "DNS:inner" });
@@ -491,6 +541,7 @@ int main(void)
 		cmocka_unit_test(a_certificate_from_the_future_points_to_the_clocks),
 		cmocka_unit_test(a_port_nobody_listens_on_is_told),
 		cmocka_unit_test(another_target_is_checked_for_the_same_name),
+		cmocka_unit_test(threads_share_a_client_while_another_server_is_asked),
 		cmocka_unit_test(tls_server_name_is_what_the_certificate_is_checked_for),
 		cmocka_unit_test(a_proxy_in_the_environment_is_not_used),
 	};

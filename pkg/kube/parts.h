@@ -1,0 +1,30 @@
+/* Private to client.c and answer.c. */
+#ifndef KUBE_PARTS_H
+#define KUBE_PARTS_H
+
+#include "kube/client.h"
+#include "kube/config.h"
+#include "kube/transfer.h"
+
+struct kube {
+	pthread_mutex_t lock; /* held during a request */
+	CURL *curl;
+	struct kube_config config;
+	struct kube_dial dial;
+	bool tunnel; /* a direct connection failed, and the tunnel worked */
+	bool tunnel_only;
+	int dialled, placeholder; /* sockets of the request through the tunnel */
+	bool anonymous;           /* sends no client certificate, and does not check the server's */
+	bool answered;            /* to some request, so this is the right server */
+	bool peeks;               /* at the server's certificate, and nothing else */
+	struct buf served;        /* that certificate, from the last handshake */
+	const int *stop;          /* from kube_set_patience, or NULL */
+	int patience_ms;          /* 0 means RETRY_MS */
+	char *to_host;            /* from kube_connect_to, or NULL */
+	int to_port;
+	struct strs headers; /* of the last answer */
+	int ca_fd;           /* see http_trust_only() */
+	char *trust, *where; /* for messages */
+};
+
+#endif
