@@ -10,27 +10,89 @@ export LAB_SSH_TIMEOUT=20
 
 but() { sed "$1" "$W/a.yaml" >"$W/bad.yaml" && hactl apply --install --config "$W/bad.yaml"; }
 
+KEYS=/etc/kubernetes/keys/encryption.yaml
+# options [NAME=VALUE...]: writes the guest's kubeadm file, with encryption and these options of the API server.
+options() {
+  local option list=''
+  for option; do list+=", {name: ${option%%=*}, value: '${option#*=}'}"; done
+  guest_file a "apiServer:
+  extraArgs: [{name: encryption-provider-config, value: $KEYS}$list]
+  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: ${KEYS%/*}, readOnly: true}]"
+}
+# new_key: for encryption, in kubeadm.files.
+new_key() {
+  mkdir -p "$W/files${KEYS%/*}" && echo 'kubeadm.files needs a file' >"$W/files/etc/kubernetes/notes"
+  cat >"$W/files$KEYS" <<K
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: '$(openssl rand -base64 32)'}]}}]}]
+K
+}
+has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = only-for-a ]; }
+
+# edit_all_fields: as the tenant, in kubeadm-config.
+edit_all_fields() {
+  local extras='extraArgs: [{name: tenant, value: x}], extraEnvs: [{name: tenant, value: x}]' image='imageRepository: images.lab/tenant'
+  local part="$extras, extraVolumes: [{name: tenant, hostPath: /tenant, mountPath: /tenant}]"
+  kubectl replace -f - <<C
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: kubeadm-config, namespace: kube-system}
+data:
+  ClusterConfiguration: |
+    apiVersion: kubeadm.k8s.io/v1beta4
+    kind: ClusterConfiguration
+    apiServer: {$part, certSANs: [tenant.lab]}
+    caCertificateValidityPeriod: 2h
+    certificateValidityPeriod: 1h
+    certificatesDir: /tenant
+    clusterName: tenant
+    controlPlaneEndpoint: $VIP:7999
+    controllerManager: {$part}
+    dns: {$image, imageTag: tenant, disabled: true}
+    encryptionAlgorithm: ECDSA-P256
+    etcd: {local: {$image, imageTag: tenant, dataDir: /tenant, $extras, serverCertSANs: [tenant.lab], peerCertSANs: [tenant.lab]}}
+    featureGates: {RootlessControlPlane: true}
+    $image
+    kubernetesVersion: v1.99.0
+    networking: {dnsDomain: tenant, podSubnet: 10.77.0.0/16, serviceSubnet: 10.78.0.0/16}
+    proxy: {disabled: true}
+    scheduler: {$part}
+C
+}
+# shape: what runs on the hosts, without the one option that the operator changes.
+shape() {
+  management -n hosted-a get pods -l app!=balancer -o json |
+    jq -eS '[.items[].spec | {containers, volumes} | .containers[].command |= map(select(startswith("--event-ttl=") | not))] | unique | select(length == 2)'
+}
+same_shape() { shape | diff "$W/shape" -; }
+
 changes_nothing() {
   { fingerprint; pods -n hosted-a; } >"$W/before"
-  hactl apply --install "${A[@]}" 2>&1 | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
+  hactl apply --install "$@" "${A[@]}" 2>&1 | tee /dev/stderr | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
 }
 create() {
+  must "the last release is built" build_released
   fresh --bare 3 1
   must "the management cluster is made" make_management
+  guest
+}
+guest() {
   describe_guest a 7443 w1
+  sed -i "s#^  config: .*#&\n  files: $W/files#" "$W/a.yaml"
+  new_key && options event-ttl=1h
   refuses 1 "a port in use is refused" 'ports 2379 to 2386 are in use' -- but s/:7443/:2379/
   refuses 1 "    also by preflight" 'problem: the ports 2379 to 2386 are in use' -- hactl preflight --config "$W/bad.yaml"
   refuses 3 "and a release that the hosts cannot make" 'cannot make a control plane of v1.30' -- but 's/^kubernetesVersion:.*/kubernetesVersion: v1.30.1/'
   refuses 1 "and an image that they cannot get" 'cannot get the image images.lab/none' -- but 's#images.lab/haproxy#images.lab/none#'
   refuses 3 "and a node of both clusters" 'is also the node m2' -- but "s/$(address w1)/$(address m2)/"
   holds "    none of them has left a namespace" eval '! management get namespace hosted-a'
-  must "apply is killed while the pods start" killed_in hosted-create apply --install "${A[@]}"
-  must "the same command makes the cluster" hactl apply --install --wait "${A[@]}"
-  show
+  must "the last release makes a hosted cluster with encryption" released apply --install --wait "${A[@]}"
   must "kubeconfig gives access" use_guest a
   must "it is healthy" within $PATIENCE healthy
-  holds "verify passes" hactl verify "${A[@]}"
-  holds "another apply changes nothing" changes_nothing
+  must "it takes a Secret" kubectl create secret generic mine --from-literal a=only-for-a
+  holds "diff is empty" hactl diff "${A[@]}"
+  holds "apply --reconfigure changes nothing" changes_nothing --reconfigure
 }
 
 look() {
@@ -39,7 +101,6 @@ look() {
   refuses 0 "the management cluster lists its guest" "a .*$VIP:7443" -- hactl status "${M[@]}"
   show
   refuses 0 "etcd status lists the members" m1 m2 m3 leader -- hactl etcd status "${A[@]}"
-  holds "diff is empty" hactl diff "${A[@]}"
   holds "a user gets a kubeconfig" hactl kubeconfig --user ann --group readers --out "$W/ann.conf" "${A[@]}"
   holds "the worker has no key of the control plane" lab ssh w1 '! grep -rl "PRIVATE KEY" /etc/kubernetes'
   holds "no host has one outside of its pods" lab ssh m1 '! grep -D skip -rlE "^-----BEGIN .*PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
@@ -53,41 +114,112 @@ look() {
 
 has_option() { local n; for n in $(masters); do lab ssh "$n" pgrep -f "'[k]ube-apiserver .*$1'" || return; done; }
 settings() {
-  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
-  refuses 6 "diff finds a new option" "event-ttl is not set, and should be '2h'" -- hactl diff "${A[@]}"
+  shape >"$W/shape"
+  must "a tenant edits every field of kubeadm-config" edit_all_fields
+  refuses 6 "diff names that" "in kubeadm-config, imageRepository is 'images.lab/tenant'" -- hactl diff "${A[@]}"
+  options event-ttl=2h
+  refuses 6 "and the operator's new option" "event-ttl is '1h', not '2h'" -- hactl diff "${A[@]}"
   unnoticed "apply --reconfigure" hactl apply --reconfigure "${A[@]}"
   holds "all API servers have it" has_option --event-ttl=2h
-  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}, {name: no-such-option, value: x}]}'
+  options event-ttl=2h no-such-option=x
   refuses 7 "an option that breaks one is taken back" 'unknown flag' -- hactl apply --reconfigure "${A[@]}"
   show
-  guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
+  options event-ttl=2h authorization-mode=RBAC
+  refuses 7 "and so is one that locks out the kubelets" "proof 'kubelet-login' fails" 'has its earlier settings' -- hactl apply --reconfigure "${A[@]}"
+  show
+  options event-ttl=2h
+  holds "the pods have no other change" same_shape
   holds "diff is empty" hactl diff "${A[@]}"
   must "the cluster is healthy" within $PATIENCE healthy
 }
 
 serial() { { op openssl s_client -connect "$(address "$1"):7444" </dev/null || :; } 2>/dev/null | openssl x509 -noout -serial; }
 runs() { kubectl version -o json | jq -e ".serverVersion.gitVersion | startswith(\"v$1\")" && kubectl get node w1 | grep "v$1"; }
-alone() {
+upgrade() {
   local before
-  pods -n kube-system >"$W/pods"
+  before=$(serial m2)
+  must "a tenant edits every field of kubeadm-config" edit_all_fields
   unnoticed "upgrade goes to $LAB_NEXT" hactl upgrade "v$LAB_NEXT" --install "${A[@]}"
   sed -i '/^kubernetesVersion:/d' "$W/a.yaml"
   holds "the API server and the worker run it" runs "$LAB_NEXT"
-  before=$(serial m2)
+  holds "an API server shows a new certificate" test "$(serial m2)" != "$before"
+  holds "the hosts have nothing of the tenant" eval 'management -n hosted-a get pods,configmaps -o yaml >"$W/all" && ! grep -E "tenant|10\.7[78]\.0" "$W/all"'
+  holds "diff is empty" hactl diff "${A[@]}"
+}
+
+renew() {
+  local before
+  before=$(serial m2) && shape >"$W/shape"
+  must "a tenant edits every field of kubeadm-config" edit_all_fields
   unnoticed "certs renew --all" hactl certs renew --all "${A[@]}"
   holds "an API server shows a new certificate" test "$(serial m2)" != "$before"
   refuses 0 "certs check lists it" apiserver.crt -- hactl certs check "${A[@]}"
+  holds "the pods have no other change" same_shape
+}
+
+# crash NAME: no API server of that guest starts any more.
+crash() {
+  management -n "hosted-$1" patch daemonset control-plane --type json -p '[{"op": "add", "path": "/spec/template/spec/containers/0/command/-", "value": "--bad"},
+    {"op": "replace", "path": "/spec/template/metadata/labels/hactl~1revision", "value": "bad"}]' && management -n "hosted-$1" delete pods -l app=control-plane
+}
+repair() {
+  must "no API server starts" crash a
+  new_key && options event-ttl=3h
+  refuses 1 "a repair with another key is refused" 'cannot change encryption-provider-config' -- hactl apply --reconfigure "${A[@]}"
+  rm "$W/files$KEYS"
+  must "a checkout without the key repairs them" hactl apply --reconfigure "${A[@]}"
+  show
+  holds "the Secret can be read" has_secret
+}
+
+restore() {
+  shape >"$W/shape"
   must "an object is written" write early
-  must "etcd snapshot" hactl etcd snapshot --with-pki "$W/a.db" "${A[@]}"
-  must "another one is written" write late
+  must "a tenant edits every field of kubeadm-config" edit_all_fields
+  must "etcd snapshot" hactl etcd snapshot "$W/a.db" "${A[@]}"
+  must "another object is written" write late
+  repair
   hactl etcd snapshot "$W/hosts.db" "${M[@]}" >/dev/null 2>&1
   refuses 5 "the management cluster's snapshot is refused" "is of the management cluster" -- hactl etcd restore --yes-destroy a "$W/hosts.db" "${A[@]}"
   must "etcd restore" hactl etcd restore --yes-destroy a "$W/a.db" "${A[@]}"
   show
   must "the cluster is healthy" within $PATIENCE healthy
   holds "it has only the first object" eval 'kubectl get configmap early && ! kubectl get configmap late'
-  holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
+  holds "the pods have no other change" same_shape
+  options event-ttl=2h
+  refuses 6 "diff knows the option that is newer than the snapshot" "event-ttl is '3h', not '2h'" -- hactl diff "${A[@]}"
+  options event-ttl=3h
+  holds "and is empty with it" hactl diff "${A[@]}"
+}
+
+alone() {
+  pods -n kube-system >"$W/pods"
+  upgrade
+  renew
+  restore
   holds "the management cluster has the same pods and containers" diff "$W/pods" <(pods -n kube-system)
+}
+
+# The laboratory's kubelets need their settings.
+unpack_keys() {
+  rm -r "$W/files" && mkdir "$W/files" && tar -xf "$W/last.db.pki.tar" -C "$W/files" --exclude kubeadm.yaml --exclude SHA256SUMS &&
+    { tar -xOf "$W/last.db.pki.tar" kubeadm.yaml && echo --- && cat "$LAB_RUN/kubeadm.yaml"; } >"$W/a-kubeadm.yaml"
+}
+again() {
+  shape >"$W/shape"
+  must "etcd snapshot --with-pki" hactl etcd snapshot --with-pki "$W/last.db" "${A[@]}"
+  holds "it has the Secret only encrypted" eval '! grep -q only-for-a "$W/last.db"'
+  must "the cluster is reset" hactl reset --yes-destroy a "${A[@]}"
+  must "the .pki.tar replaces the operator's files" unpack_keys
+  must "apply is killed while the pods start" killed_in hosted-create apply --install "${A[@]}"
+  must "the same command makes the cluster" hactl apply --install --wait "${A[@]}"
+  show
+  must "etcd restore" hactl etcd restore --yes-destroy a "$W/last.db" "${A[@]}"
+  must "it is healthy" within $PATIENCE healthy
+  holds "the earlier kubeconfig reads the Secret" has_secret
+  holds "the new pods are the same as those that a tenant has tried to change" same_shape
+  holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
+  holds "another apply changes nothing" changes_nothing
 }
 
 own_etcd() { local n; for n in $(masters | tail -n 2); do lab ssh "$n" pkill "-$1" -f "'[e]tcd .*:2379'"; done; }
@@ -162,8 +294,7 @@ two() {
   holds "the host has nothing of it" has_nothing a
   holds "b has the same pods and containers" diff "$W/pods" <(pods -n hosted-b)
   holds "and passes verify" hactl verify "${B[@]}"
-  management -n hosted-b patch daemonset control-plane --type json -p '[{"op": "add", "path": "/spec/template/spec/containers/0/command/-", "value": "--bad"},
-    {"op": "replace", "path": "/spec/template/metadata/labels/hactl~1revision", "value": "bad"}]' && management -n hosted-b delete pods -l app=control-plane
+  crash b
   holds "its only API server does not start; apply --reconfigure repairs it" hactl apply --reconfigure --allow-outage "${B[@]}"
   holds "its worker is removed" hactl remove --yes w2 "${B[@]}"
   holds "and joins again" hactl join --install "${B[@]}"
@@ -171,12 +302,12 @@ two() {
   holds "and b's data" lab ssh m1 test ! -e /var/lib/hactl/hosted
 }
 
-[ $# != 0 ] || set -- look settings alone quorum restart replace shrink two
+[ $# != 0 ] || set -- look settings alone again quorum restart replace shrink two
 [ "$1" = two ] || create
 for stage; do
   case $stage in
     look) look ;; settings) settings ;; alone) alone ;; quorum) quorum ;; restart) restart ;; replace) replace ;;
-    shrink) shrink ;; two) two ;;
+    upgrade) upgrade ;; renew) renew ;; restore) restore ;; again) again ;; shrink) shrink ;; two) two ;;
     *) fail "'$stage' is a stage of this scenario" ;;
   esac
 done
