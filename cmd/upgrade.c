@@ -46,6 +46,14 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
+/* Only --install can look up the newest patch of a minor release. */
+static const char *find_version(const struct run *r)
+{
+	const char *given = run_given_version(r), *minor = releases_without_label(given);
+
+	return run_wanted_version(r, r->opt.install && minor != given ? minor : NULL);
+}
+
 static int check_version(const struct upgrade_opts *o, const char *version, struct err *err)
 {
 	auto_free char *unknown = releases_warning(version);
@@ -73,7 +81,7 @@ static int upgrade(struct run *r, struct err *err)
 	const struct upgrade_opts *o = r->data;
 	const char *wanted = *o->operands ? *o->operands :
 			     r->kit       ? r->kit->kubernetes :
-					    run_wanted_version(r, NULL);
+					    find_version(r);
 	auto_free char *version = NULL;
 	int rc;
 

@@ -28,6 +28,9 @@ refused "binaries/kubeadm: No such file" --binaries binaries v1.34.3
 refused "'0' is not valid; use 'first' or a number" --pause-after 0 v1.34.3
 refused 'either --install or --binaries' --install --binaries . v1.34.3
 refused 'without a suffix; use v1.34.3$' --install 1.34.3-1.1
+{ cat hactl.yaml && echo 'kubernetesVersion: v1.99'; } >minor.yaml
+refused 'cannot check what Kubernetes v1.99 removes' -c minor.yaml --install
+refused 'name a version' -c minor.yaml
 mkdir 'i[1]' && : >'i[1]/a.tar'
 refused 'images: i.1./a.tar is empty' --images 'i[1]' v1.34.3
 refused 'has no \*.tar files' --images . v1.34.3
