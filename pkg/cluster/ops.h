@@ -28,6 +28,7 @@ struct cluster_ops {
 	/* apply --reconfigure */
 	cluster_part revive;         /* corrects settings with which no API server answers */
 	cluster_part add_names;      /* to certificates, before the endpoint moves or nodes join */
+	cluster_part move_seed;      /* to a new endpoint, after all others */
 	cluster_part check_settings; /* of what is on no node */
 	cluster_part change_settings, undo_settings;
 

@@ -25,6 +25,7 @@ const struct cluster_ops kinds_machines = {
 
 	.revive = LIST(settings_revive),
 	.add_names = LIST(settings_add_names),
+	.move_seed = LIST(settings_move_seed),
 	.change_settings = LIST(settings_change_nodes),
 	.undo_settings = LIST(settings_undo_nodes),
 

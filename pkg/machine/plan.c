@@ -28,7 +28,7 @@ static char *plain(const char *version)
  */
 static char *running_version(const struct run *r)
 {
-	char *oldest = r->hosts && is_version(r->now->version) ? plain(r->now->version) : NULL;
+	char *oldest = is_version(r->now->version) ? plain(r->now->version) : NULL;
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		auto_free char *all = strs_copy(

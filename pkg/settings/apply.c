@@ -263,12 +263,10 @@ static run_recipe *const growing[] = { excuse_broken,  add_names,     steps_endp
 static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
+/* The seed of a hosted cluster is a host, whose own state does not count. */
 static bool is_created(const struct run *r)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n == r->now->seed && n->facts.interrupted)
-			return false;
-	return r->now->api;
+	return r->now->api && (r->hosts || !r->now->seed->facts.interrupted);
 }
 
 static int reconfigure(struct run *r, struct err *err)

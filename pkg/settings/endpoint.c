@@ -268,7 +268,12 @@ int settings_move_endpoint(struct run *r, struct err *err)
 		if (n != r->now->seed && settings_is_known(n) && settings_change(n, err) < 0)
 			return -1;
 	if (change_maps(&r->all, err) < 0 || move_proxy(&r->all, err) < 0 ||
-	    (!r->hosts && settings_change(r->now->seed, err) < 0))
+	    run_list(r, r->now->ops->move_seed, err) < 0)
 		return -1;
 	return run_live(r, finish, err);
+}
+
+int settings_move_seed(struct run *r, struct err *err)
+{
+	return settings_change(r->now->seed, err);
 }

@@ -205,6 +205,7 @@ int settings_check_order(struct node *n, const char **key, const char **order, s
 	MUST_CHECK;
 
 /* For pkg/kinds. */
+int settings_move_seed(struct run *r, struct err *err);
 int settings_add_names(struct run *r, struct err *err);
 int settings_change_nodes(struct run *r, struct err *err);
 int settings_undo_nodes(struct run *r, struct err *err);

@@ -50,7 +50,7 @@ int upgrade_find_patch(struct run *r, const char *label, char version[32], struc
  * several. */
 static void find_oldest(const struct run *r, char oldest[32])
 {
-	snprintf(oldest, 32, "%s", r->hosts ? cluster_version(r) : "");
+	snprintf(oldest, 32, "%s", r->now->version);
 	for (size_t i = 0; i < r->n; i++) {
 		auto_free char *all = strs_copy(r->nodes[i].inv->control_plane &&
 								r->nodes[i].remote ?

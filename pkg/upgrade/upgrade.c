@@ -192,7 +192,7 @@ bool upgrade_has_begun(const struct run *r)
 		    (upgrade_was_interrupted(&r->nodes[i]) ||
 		     upgrade_is_at(r->nodes[i].facts.control_plane, r)))
 			return true;
-	return r->hosts && upgrade_is_at(cluster_version(r), r);
+	return upgrade_is_at(r->now->version, r);
 }
 
 static int save_snapshot(struct node *all, struct err *err)

@@ -321,7 +321,7 @@ int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct 
 
 typeof(pki_check_pair) __wrap_pki_check_pair;
 
-/* Reading each client's key would take most of a test's time. */
+/* Reading each client's key is slow. */
 int __wrap_pki_check_pair(const char *cert_name, const char *cert, size_t cert_len, const char *key_name, const char *key,
 			  size_t key_len, struct err *err)
 {
