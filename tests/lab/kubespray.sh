@@ -58,6 +58,7 @@ S
 kubespray_cluster() {
   kubespray_directories m1 && kubespray_directories w1 &&
     kubespray_config | lab ssh m1 'cat >/root/kubeadm.yaml && kubeadm init --config /root/kubeadm.yaml' &&
+    lab ssh m1 'sed -i /^dns:/d /root/kubeadm.yaml && kubeadm init phase addon coredns --config /root/kubeadm.yaml' &&
     lab ssh w1 "$(lab ssh m1 kubeadm token create --print-join-command)"
 }
 
