@@ -93,6 +93,8 @@ json_t *hosted_complete(const json_t *settings);
 void hosted_list_changes(const json_t *a, const json_t *b, struct strs *keys);
 /* Appends a kubeadm file that makes the same control plane. */
 void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out);
+/* Refuses the text of a tenant's ConfigMap if comparing it could take long. */
+int hosted_check_document(const char *name, const struct buf *text, struct err *err) MUST_CHECK;
 /* Describes where the guest's kubeadm-config differs from the record, in a few single lines. */
 int hosted_list_drift(const struct hosted *g, struct strs *out, struct err *err) MUST_CHECK;
 /* A step that writes kubeadm-config from the record, if the guest's API is open. */

@@ -7,7 +7,6 @@
 
 #define MAPS "/api/v1/namespaces/kube-system/configmaps"
 #define COPY MAPS "/kubeadm-config"
-#define MAX_GROWTH (64 << 10) /* bytes by which a copy that is compared exceeds the record */
 #define MAX_DRIFTS 40
 #define MAX_LINE 600
 
@@ -134,13 +133,30 @@ int hosted_drop_unused(struct hosted *g, const json_t *given, struct err *err)
 
 /* ---- kubeadm-config ---- */
 
+int hosted_check_document(const char *name, const struct buf *text, struct err *err)
+{
+	const struct yaml_limits limits = {
+		.bytes = 256 << 10, .depth = 32, .nodes = 20000, .plain_only = true
+	};
+	auto_err struct err quoted = ERR_INIT; /* would show a line, which may have a secret */
+	auto_yaml struct yaml_stream *s = yaml_parse(name, buf_str(text), text->len, &limits,
+						     &quoted);
+
+	if (s)
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "the ConfigMap %s is not YAML without aliases, of at most 256 KiB and 20000 "
+		       "values; correct it in the hosted cluster",
+		       name);
+}
+
 /* Returns NULL if the text is too large, or not a ClusterConfiguration. The caller frees it. */
-static json_t *parse_copy(const struct hosted *g, const struct buf *text)
+static json_t *parse_copy(const struct buf *text)
 {
 	auto_err struct err ignored = ERR_INIT;
 	auto_json json_t *copy = json_object();
 
-	if (text->len > g->run->now->recorded.len + MAX_GROWTH ||
+	if (hosted_check_document("kubeadm-config", text, &ignored) < 0 ||
 	    plane_read_doc(copy, PLANE_CLUSTER, "kubeadm-config", text, &ignored) < 0 ||
 	    !plane_has_doc(copy, PLANE_CLUSTER))
 		return NULL;
@@ -171,7 +187,9 @@ int hosted_list_drift(const struct hosted *g, struct strs *out, struct err *err)
 	if (kube_config_map(g->run->now->api, "kubeadm-config", "ClusterConfiguration", &text,
 			    err) < 0)
 		return -1;
-	auto_json json_t *own = hosted_settings(g), *copy = parse_copy(g, &text);
+	if (!strcmp(buf_str(&text), buf_str(&g->run->now->recorded)))
+		return 0;
+	auto_json json_t *own = hosted_settings(g), *copy = parse_copy(&text);
 
 	if (copy)
 		describe_drift(copy, own, out);

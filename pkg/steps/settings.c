@@ -39,7 +39,9 @@ static int read_map(struct run *r, struct steps_settings *s, enum plane_doc doc,
 	s->paths[doc] = kube_path(MAPS, name);
 	s->maps[doc] = kube_get(r->now->api, s->paths[doc], err);
 	buf_puts(text, kube_text(json_object_get(s->maps[doc], "data"), steps_settings_key(doc)));
-	return s->maps[doc] ? 0 : -1;
+	if (!s->maps[doc])
+		return -1;
+	return s->is_recorded && doc != PLANE_CLUSTER ? hosted_check_document(name, text, err) : 0;
 }
 
 /* A newer kubeadm on a node requests no other version. */

@@ -65,6 +65,7 @@ shape() {
   management -n hosted-a get pods -l app!=balancer -o json |
     jq -eS '[.items[].spec | {containers, volumes} | .containers[].command |= map(select(startswith("--event-ttl=") | not))] | unique | select(length == 2)'
 }
+lacks_edits() { management -n hosted-a get pods,configmaps -o yaml >"$W/all" && ! grep -E 'tenant|10\.7[78]\.0' "$W/all"; }
 same_shape() { shape | diff "$W/shape" -; }
 
 changes_nothing() {
@@ -143,7 +144,7 @@ upgrade() {
   sed -i '/^kubernetesVersion:/d' "$W/a.yaml"
   holds "the API server and the worker run it" runs "$LAB_NEXT"
   holds "an API server shows a new certificate" test "$(serial m2)" != "$before"
-  holds "the hosts have nothing of the tenant" eval 'management -n hosted-a get pods,configmaps -o yaml >"$W/all" && ! grep -E "tenant|10\.7[78]\.0" "$W/all"'
+  holds "the hosts have nothing of the tenant" lacks_edits
   holds "diff is empty" hactl diff "${A[@]}"
 }
 
@@ -208,7 +209,7 @@ unpack_keys() {
 again() {
   shape >"$W/shape"
   must "etcd snapshot --with-pki" hactl etcd snapshot --with-pki "$W/last.db" "${A[@]}"
-  holds "it has the Secret only encrypted" eval '! grep -q only-for-a "$W/last.db"'
+  holds "it has the Secret only encrypted" test "$(grep -c only-for-a "$W/last.db")" = 0
   must "the cluster is reset" hactl reset --yes-destroy a "${A[@]}"
   must "the .pki.tar replaces the operator's files" unpack_keys
   must "apply is killed while the pods start" killed_in hosted-create apply --install "${A[@]}"

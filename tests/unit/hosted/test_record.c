@@ -99,6 +99,9 @@ static void any_kubeadm_config_is_named_briefly_and_written_again(void **state)
 		hactl(0, "diff");
 	}
 	assert_int_equal(world.pods, pods);
+	store_put(world.guest, MAPS "kubelet-config", json_pack("{s:{s:s}}", "data", "kubelet", large));
+	hactl(ERR_CONFIG, "diff");
+	assert_said("256 KiB");
 }
 
 static void diff_follows_the_pods_after_a_restore(void **state)
