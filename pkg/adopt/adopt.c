@@ -150,6 +150,14 @@ static void copy_file(const struct run *r, const char *path)
 	strs_add(&t->paths, clean);
 }
 
+/* A volume can be a single file, such as the scheduler's configuration. */
+static void copy_mounted(const struct run *r, const struct plane_pod *pod)
+{
+	for (size_t i = 1; i < pod->mounts.n; i += 2)
+		if (plane_matches(pod->mounts.v[i], "*.@(yaml|yml|json)"))
+			copy_file(r, pod->mounts.v[i]);
+}
+
 static int copy_files(const struct run *r, struct err *err)
 {
 	const struct adopt *a = r->data;
@@ -162,6 +170,8 @@ static int copy_files(const struct run *r, struct err *err)
 	kubeadm_list_files(c, &needed, &read);
 	for (size_t i = 0; i < needed.n; i++)
 		copy_file(r, needed.v[i]);
+	for (enum plane_part part = 0; part < PLANE_PARTS; part++)
+		copy_mounted(r, &node_plane(r->now->seed)->pods[part]);
 	return 0;
 }
 
