@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "cmd.h"
+#include "hosted/hosted.h"
 #include "session/session.h"
 #include "session/ssh_only.h"
 #include "term/term.h"
@@ -28,6 +29,8 @@ static int save(struct run *run, struct err *err)
 	if (run_each(run, NULL, (int)run->n, session_connect_ssh_only, err) < 0 ||
 	    node_facts_all(run, err) < 0 || node_report_all(run, err) < 0)
 		return -1;
+	if (run->hosted)
+		hosted_collect_logs(run->hosted);
 	run_flush(run);
 	if (node_write_bundle(run, path, NULL, &written, err) < 0)
 		return -1;

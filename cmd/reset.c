@@ -38,7 +38,9 @@ static int reset(struct run *r, struct err *err)
 		return -1;
 	}
 	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
-	    hosted_check_consent(r, o->with_hosted, "deletes", err) < 0 ||
+	    hosted_check_loss(r,
+			      &(struct hosted_loss){ .all = "deletes", .agrees = o->with_hosted },
+			      err) < 0 ||
 	    steps_reset_all(r, err) < 0)
 		return -1;
 	if (run_plane(r)->external_etcd)

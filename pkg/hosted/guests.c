@@ -29,7 +29,7 @@ bool hosted_has_guests(const struct run *r)
 	return names.n && r->now->api;
 }
 
-int hosted_check_consent(const struct run *r, bool agrees, const char *what, struct err *err)
+static int check_consent(const struct run *r, bool agrees, const char *what, struct err *err)
 {
 	auto_strs struct strs names = STRS_INIT;
 
@@ -95,7 +95,9 @@ int hosted_make_way(struct node *host, struct err *err)
 {
 	if (!host->inv->control_plane || !hosted_has_guests(host->run))
 		return 0;
-	return check_quorums(host, err) < 0 ? -1 : yield(host, err);
+	if (hosted_check_loss(host->run, &(struct hosted_loss){ .pause = host }, err) < 0)
+		return -1;
+	return yield(host, err);
 }
 
 /* ---- a host that leaves ---- */
@@ -155,7 +157,11 @@ STEP(leave_all, .name = "hosted-leave", .doing = "removing its replicas of hoste
 
 int hosted_leave(struct node *host, struct err *err)
 {
-	return host->inv->control_plane && hosted_has_guests(host->run) ? leave_all(host, err) : 0;
+	if (!host->inv->control_plane || !hosted_has_guests(host->run))
+		return 0;
+	if (hosted_check_loss(host->run, &(struct hosted_loss){ .addresses = true }, err) < 0)
+		return -1;
+	return leave_all(host, err);
 }
 
 /* ---- all guests at a glance ---- */
@@ -198,10 +204,9 @@ json_t *hosted_summarize(struct kube *api, struct err *err)
 	return all;
 }
 
-int hosted_check_guests(struct run *r, const char *version, struct err *err)
+static int check_releases(struct run *r, const char *version, struct err *err)
 {
-	auto_json json_t *guests = hosted_has_guests(r) ? hosted_summarize(r->now->api, err) :
-							  json_array();
+	auto_json json_t *guests = hosted_summarize(r->now->api, err);
 	const json_t *guest;
 
 	JSON_EACH(guest, guests)
@@ -212,6 +217,19 @@ int hosted_check_guests(struct run *r, const char *version, struct err *err)
 				       kube_text(guest, "name"), kube_text(guest, "version"),
 				       version);
 	return guests ? 0 : -1;
+}
+
+int hosted_check_loss(struct run *r, const struct hosted_loss *loss, struct err *err)
+{
+	if (loss->all)
+		return check_consent(r, loss->agrees, loss->all, err);
+	if (!hosted_has_guests(r))
+		return 0;
+	if (loss->addresses && hosted_each(&r->all, hosted_check_address, err) < 0)
+		return -1;
+	if (loss->release && check_releases(r, loss->release, err) < 0)
+		return -1;
+	return loss->pause ? check_quorums(loss->pause, err) : 0;
 }
 
 char *hosted_who_has_port(const struct run *hosts, const json_t *guests, int first)

@@ -188,20 +188,35 @@ int hosted_place(struct run *r, struct err *err);
 
 /* Lists the guests of which its control-plane nodes have a directory. Needs no API. */
 void hosted_list_names(const struct run *r, struct strs *out);
-/* Fails with their names unless the user has agreed. what is a verb: "deletes". */
-int hosted_check_consent(const struct run *r, bool agrees, const char *what, struct err *err)
-	MUST_CHECK;
+/* What a change of a management cluster takes from its guests. Each pointer may be NULL. */
+struct hosted_loss {
+	bool addresses;      /* the VIPs that hactl.yaml lacks, and those of hosts that leave */
+	struct node *pause;  /* this host, for a while */
+	const char *release; /* the hosts' kubeadm, in exchange for this one */
+	const char *all;     /* their control planes; a verb: "deletes" */
+	bool agrees;         /* the user accepts the latter */
+};
+/* Refuses a loss that a guest cannot bear. Comes before every change of a management cluster. */
+int hosted_check_loss(struct run *r, const struct hosted_loss *loss, struct err *err) MUST_CHECK;
+/* Does that for the VIPs. With --reconfigure, also lets keepalived carry the address of
+ * formerEndpoint again if a guest has lost it. */
+int hosted_keep_addresses(struct run *r, struct err *err);
 /* Waits until each guest can do without the node for a while, and moves etcd's leadership away. */
 int hosted_make_way(struct node *host, struct err *err);
 /* Takes the node out of each guest. */
 int hosted_leave(struct node *host, struct err *err);
-/* Refuses a release of the hosts whose kubeadm could not maintain a guest. */
-int hosted_check_guests(struct run *r, const char *version, struct err *err) MUST_CHECK;
 /* Returns the lowest port from 7443 on that a new guest can have. */
 int hosted_find_port(struct run *hosts, struct err *err) MUST_CHECK;
 
 /* For all guests: objects with name, endpoint, version, replicas and ready. The caller frees it. */
 json_t *hosted_summarize(struct kube *api, struct err *err) MUST_CHECK;
+/* Returns when a guest's first certificate expires, in seconds since 1970; 0 if it is unknown. */
+int64_t hosted_first_expiry(struct kube *api, const char *name);
+
+/* ---- logs.c ---- */
+
+/* Puts the logs of a guest's replicas into the reports of the hosts. Needs no API. */
+void hosted_collect_logs(const struct hosted *g);
 
 /* For pkg/kinds. */
 int hosted_find(struct run *r, struct err *err);

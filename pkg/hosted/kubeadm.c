@@ -91,6 +91,11 @@ static json_t *read_files(char *text)
 	return files;
 }
 
+static bool is_off(const json_t *settings, const char *key)
+{
+	return json_is_true(json_object_get(settings, key));
+}
+
 /* Returns the files that it has made. The caller frees them. */
 static json_t *call(const struct hosted *g, const struct call *c, struct err *err)
 {
@@ -107,6 +112,8 @@ static json_t *call(const struct hosted *g, const struct call *c, struct err *er
 		{ "config", buf_str(&config) },
 		{ "files", buf_str(&files) },
 		{ "server", server },
+		{ "dns", is_off(c->settings, "dns/disabled") ? "" : "yes" },
+		{ "proxy", is_off(c->settings, "proxy/disabled") ? "" : "yes" },
 		{ "user", c->user ? c->user : "" },
 		{ "groups", c->groups ? c->groups : "" },
 		{ "hours", c->hours ? c->hours : "" },

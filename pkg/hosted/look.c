@@ -183,8 +183,13 @@ static int check_others(const struct hosted *g, const struct hosted_view *view,
 
 	if (!own || (own->api_fault && own->etcd_fault))
 		return 0;
+	/* a guest's own run waits for all replicas; the hosts' run only for what this one gives */
+	bool is_own_run = g->run != g->hosts;
+	bool needs_api = is_own_run || !own->api_fault;
+	bool needs_etcd = needs_api || view->etcd.running - 1 <= view->etcd.voting / 2;
+
 	for (const struct hosted_replica *r = view->v; r < view->v + view->n; r++)
-		if (r != own && (r->etcd_fault || r->api_fault))
+		if (r != own && (r->etcd_fault ? needs_etcd : r->api_fault && needs_api))
 			return err_set(err, r->etcd_fault ? ERR_QUORUM : ERR_UNHEALTHY,
 				       "the hosted cluster %s needs %s: its %s on %s: %s", g->name,
 				       host->name, r->etcd_fault ? "etcd" : "API server",

@@ -66,6 +66,11 @@ int hosted_await(const struct hosted *g, enum hosted_object set, struct node *ho
 	MUST_CHECK;
 bool hosted_is_current(const struct hosted *g, enum hosted_object set, const json_t *pod);
 
+/* ---- address.c ---- */
+
+/* A hosted_visit that refuses to drop the address of the guest's endpoint. */
+int hosted_check_address(struct hosted *g, struct node *all, struct err *err);
+
 /* ---- check.c ---- */
 
 /* Refuses workers that are nodes of the management cluster. */

@@ -199,6 +199,22 @@ int hosted_read(struct hosted *g, struct err *err)
 	return 0;
 }
 
+int64_t hosted_first_expiry(struct kube *api, const char *name)
+{
+	struct hosted *g = hosted_new(NULL, NULL, name);
+	auto_free char *path = path_of(g, HOSTED_KEYS, true);
+	auto_err struct err ignored = ERR_INIT;
+	int64_t first = 0;
+
+	g->objects[HOSTED_KEYS] = kube_get(api, path, &ignored);
+	read_certs(g);
+	for (size_t i = 0; i < g->certs.ncerts; i++)
+		if (!first || g->certs.certs[i].expires < first)
+			first = g->certs.certs[i].expires;
+	hosted_free(g);
+	return first;
+}
+
 /* Pods on the network of their node need the level privileged. */
 static json_t *metadata_of(const struct hosted *g, enum hosted_object which)
 {

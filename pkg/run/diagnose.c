@@ -134,6 +134,8 @@ int node_write_bundle(const struct run *run, const char *path, const struct node
 	*written = false;
 	for (size_t i = 0; i < run->n; i++)
 		add_node(&tar, &run->nodes[i], run->opt.log_dir, written);
+	for (size_t i = 0; run->hosts && i < run->hosts->n; i++)
+		add_node(&tar, &run->hosts->nodes[i], run->opt.log_dir, written);
 	for (; *written && more && more->name; more++)
 		tar_add(&tar, more->name, 0600, more->text, strlen(more->text));
 	tar_end(&tar);

@@ -361,9 +361,11 @@ int snapshot_restore_nodes(struct run *r, struct err *err)
 {
 	const struct snapshot_work *w = r->now->restore;
 
-	if (hosted_check_consent(r, w->source->with_hosted, "stops, and may take back or lose,",
-				 err) < 0 ||
-	    prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)
+	const struct hosted_loss loss = { .all = "stops, and may take back or lose,",
+					  .agrees = w->source->with_hosted };
+
+	if (hosted_check_loss(r, &loss, err) < 0 || prepare(r, w->source, err) < 0 ||
+	    replace_all(r, err) < 0)
 		return -1;
 	return run_live(r, find_restored, err);
 }

@@ -49,6 +49,8 @@ void status_ask_hosted(struct status *st)
 	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0)
 		status_list_nodes(st, k);
+	if (rc == 0 && st->listed_known)
+		status_ask_reach(st, k);
 }
 
 static void judge_replica(struct status *st, const struct hosted_replica *r)
@@ -152,14 +154,28 @@ json_t *status_replicas(const struct status *st)
 
 /* ---- a management cluster ---- */
 
+static void add_expiry(json_t *guest, struct kube *k)
+{
+	json_int_t expires = hosted_first_expiry(k, kube_text(guest, "name"));
+	char date[CLOCK_TEXT];
+
+	if (expires)
+		json_object_update_new(guest, json_pack("{s:s, s:I}", "expires",
+							clock_date((time_t)expires, date),
+							"expiresSeconds", expires));
+}
+
 void status_ask_guests(struct status *st, struct kube *k)
 {
+	json_t *guest;
 	auto_strs struct strs names = STRS_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
 	hosted_list_names(st->run, &names);
 	if (names.n)
 		st->guests = hosted_summarize(k, &ignored);
+	JSON_EACH(guest, st->guests)
+		add_expiry(guest, k);
 }
 
 static int count(const json_t *guest, const char *key)
@@ -167,9 +183,24 @@ static int count(const json_t *guest, const char *key)
 	return (int)json_integer_value(json_object_get(guest, key));
 }
 
+static void judge_expiry(struct status *st, const json_t *guest)
+{
+	int64_t expires = json_integer_value(json_object_get(guest, "expiresSeconds"));
+
+	if (expires && expires < st->now + (int64_t)SOON_DAYS * DAY)
+		RISK(&st->run->all, "guest-certificate-ends",
+		     "a certificate of the hosted cluster %s %s on %.10s\n"
+		     "run 'hactl certs renew' with its hactl.yaml",
+		     kube_text(guest, "name"), expires > st->now ? "expires" : "expired",
+		     kube_text(guest, "expires"));
+}
+
 void status_judge_guests(struct status *st)
 {
 	const json_t *g;
+
+	JSON_EACH(g, st->guests)
+		judge_expiry(st, g);
 
 	JSON_EACH(g, st->guests)
 		if (count(g, "ready") < (int)st->inv->ncontrol_plane)
@@ -184,7 +215,9 @@ void status_print_guests(const struct status *st, FILE *out)
 	const json_t *g;
 
 	JSON_EACH(g, st->guests)
-		term_printf(out, "hosts         %s at %s, %s; %d of %d replicas are ready\n",
+		term_printf(out, "hosts         %s at %s, %s; %d of %d replicas are ready%s%.10s\n",
 			    kube_text(g, "name"), kube_text(g, "endpoint"), kube_text(g, "version"),
-			    count(g, "ready"), count(g, "replicas"));
+			    count(g, "ready"), count(g, "replicas"),
+			    *kube_text(g, "expires") ? "; certificates until " : "",
+			    kube_text(g, "expires"));
 }

@@ -58,6 +58,8 @@ void status_list_nodes(struct status *st, struct kube *k);
 /* In the place of status_ask_endpoint(). */
 void status_ask_hosted(struct status *st);
 void status_judge_hosted(struct status *st);
+/* Adds risks for webhooks and aggregated APIs. Needs the list of nodes. */
+void status_ask_reach(struct status *st, struct kube *k);
 void status_ask_guests(struct status *st, struct kube *k);
 void status_judge_guests(struct status *st);
 

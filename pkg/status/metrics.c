@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "kube/client.h"
 #include "status/view.h"
 
 static void describe(const char *name, const char *help)
@@ -126,6 +127,25 @@ static void put_certificates(const struct status *st)
 	}
 }
 
+static void put_guests(const struct status *st)
+{
+	static const char metric[] = "hactl_hosted_certificate_expiry_seconds";
+	const json_t *guest;
+
+	if (st->guests)
+		describe(metric, "When the hosted cluster's first certificate expires, in seconds "
+				 "since 1970.");
+	JSON_EACH(guest, st->guests) {
+		int64_t expires = json_integer_value(json_object_get(guest, "expiresSeconds"));
+
+		if (!expires)
+			continue;
+		printf("%s{", metric);
+		put_label("hosted", kube_text(guest, "name"));
+		printf("} %" PRId64 "\n", expires);
+	}
+}
+
 void status_print_metrics(const struct status *st)
 {
 	describe("hactl_healthy", "Whether hactl status reports no problem.");
@@ -138,5 +158,6 @@ void status_print_metrics(const struct status *st)
 	put_external(st);
 	put_snapshot(st->run);
 	put_certificates(st);
+	put_guests(st);
 	fflush(stdout);
 }

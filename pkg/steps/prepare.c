@@ -1,5 +1,6 @@
 /* The beginning of apply, init and join, and of the half of replace that joins a node. */
 #include "addons/addons.h"
+#include "hosted/hosted.h"
 #include "machine/machine.h"
 #include "preflight/preflight.h"
 #include "run/connect.h"
@@ -19,8 +20,9 @@ static int look(struct run *r, struct err *err)
 	static run_recipe *const starting[] = { steps_start_kubelets, steps_revive_etcd, NULL };
 	static run_recipe *const finding[] = { cluster_find, steps_stop_removed, steps_register,
 					       NULL };
-	static run_recipe *const preparing[] = { check_new, steps_judge, addons_load,
-						 machine_prepare, NULL };
+	static run_recipe *const preparing[] = { hosted_keep_addresses, check_new,
+						 steps_judge,           addons_load,
+						 machine_prepare,       NULL };
 	int rc = node_facts_all(r, err);
 
 	if (steps_check_restore(r, err) < 0)

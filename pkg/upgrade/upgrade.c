@@ -254,7 +254,8 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return has_plane < 0 ? -1 : round_run_check(&r->all, err);
 	if (r->opt.upgrade.pause_after < 0) /* at the end of the release before */
 		return 1;
-	if (hosted_check_guests(r, r->opt.upgrade.version, err) < 0 ||
+	if (hosted_check_loss(r, &(struct hosted_loss){ .release = r->opt.upgrade.version }, err) <
+		    0 ||
 	    (!has_plane && run_list(r, r->now->ops->check_upgrade, err) < 0) ||
 	    upgrade_check(r, err) < 0)
 		return -1;

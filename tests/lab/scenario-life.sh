@@ -1,5 +1,5 @@
 #!/bin/bash
-# One cluster through its life, from bare hosts: apply, killed once and continued; status; a failover; settings; an upgrade; new certificates;
+# One cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; settings; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
@@ -136,6 +136,24 @@ restore() {
   holds "the Service answers" hello_answers w1
 }
 
+# In a subshell, because hosted.sh has functions of the same names.
+guest() (
+  # shellcheck source=/dev/null
+  . "$TOP/tests/lab/hosted.sh"
+  sed -E '/^(kubernetesVersion|networkPlugin):/d' "$W/hactl.yaml" >"$W/all.yaml"
+  describe_guest a 7443 && guest_file a "$1" && hactl "${@:2}" --config "$W/a.yaml"
+)
+host() {
+  local n setting='apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
+  [ "$K8S" != 1.20.2 ] || return 0   # hosts need 1.31
+  must "a hosted cluster without workers is made" guest '' apply
+  must "it gets a setting" guest "$setting" apply --reconfigure
+  for n in $(masters); do holds "its API server on $n has it" lab ssh "$n" pgrep -f "'[k]ube-apiserver .*--event-ttl=2h'"; done
+  must "it is reset" guest "$setting" reset --yes-destroy a
+  holds "its data is gone" lab ssh m1 test ! -e /var/lib/hactl/hosted/a
+  stage_ends
+}
+
 is_empty() {   # is_empty NODE
   lab ssh "$1" "! find /etc/kubernetes /var/lib/etcd -type f | grep . && ! ss -Hltn | grep -E ':(6443|2379|10250) ' && ! ip -o addr | grep ' $VIP/'"
 }
@@ -147,6 +165,7 @@ reset() {
 
 fresh --bare 3 1
 create
+host
 fail_over
 reconfigure
 upgrade

@@ -362,6 +362,8 @@ static inline void world_kubeadm(const struct remote_cmd *cmd, struct buf *out)
 		made_kubeconfig(settings, &world.ca, "user", world.days, out);
 	else
 		made_maps(settings, world.guest);
+	assert_int_equal(!*world_var(cmd, "dns"), !plane_is_default(settings, "dns/disabled"));
+	assert_int_equal(!*world_var(cmd, "proxy"), !plane_is_default(settings, "proxy/disabled"));
 }
 
 /* data may be NULL. */
