@@ -284,7 +284,7 @@ int hosted_revive(struct run *r, const struct hosted_wish *wish, struct err *err
 	if (hosted_guard(g, &repair, err) < 0 || run_step_with(&r->all, &step, &repair, err) < 0)
 		return -1;
 	json_decref(TAKE(g->earlier[HOSTED_RECORD])); /* no later failure leads back to that */
-	if (r->dry_run)
+	if (r->would_change)
 		return err_set(err, ERR_CHANGE,
 			       "dry run: nothing was changed; the other steps depend on the API");
 	return 0;
