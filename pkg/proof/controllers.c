@@ -8,7 +8,8 @@
 #define WORK_MS 30000 /* a new leader reads all objects first */
 
 #define LABELS "{\"" NAME "\": \"none\"}"
-#define CONTAINERS "\"containers\": [{\"name\": \"none\", \"image\": \"registry.k8s.io/pause:3.10\"}]"
+#define CONTAINERS \
+	"\"containers\": [{\"name\": \"none\", \"image\": \"registry.k8s.io/pause:3.10\"}]"
 #define PODS(more) \
 	"{" more "\"selector\": {\"matchLabels\": " LABELS "}, \"template\": {\"metadata\": " \
 	"{\"labels\": " LABELS "}, \"spec\": {\"nodeSelector\": " LABELS ", " CONTAINERS "}}}"
