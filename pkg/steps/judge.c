@@ -145,7 +145,8 @@ static void judge_hosts(const struct run *r, struct verdict *v)
 		verdict_take(v, true, &why);
 }
 
-void steps_judge_files(const struct run *r, struct verdict *v)
+/* Opens every file, and needs no node and no network. */
+static void judge_all(const struct run *r, struct verdict *v)
 {
 	auto_free char *doubt = releases_doubt(r->inv->kubernetes_version);
 
@@ -183,7 +184,7 @@ void steps_judge_alone(const struct inventory *inv, struct verdict *v)
 	if (rc < 0)
 		verdict_take(v, true, &why);
 	else
-		steps_judge_files(&run, v);
+		judge_all(&run, v);
 	cluster_free(&run);
 	run_release(&run);
 }
@@ -199,7 +200,7 @@ int steps_judge_early(const struct run *r, struct err *err)
 {
 	auto_verdict struct verdict v = { .creates = false };
 
-	steps_judge_files(r, &v);
+	judge_all(r, &v);
 	return refuse(&v, err);
 }
 
@@ -223,7 +224,7 @@ int steps_judge(struct run *r, struct err *err)
 	run_list_unfit(r, r->documents, &unfit);
 	if (unfit.n && r->opt.reconfigures && r->now->api)
 		(void)!cluster_read_documents(r, &unread);
-	steps_judge_files(r, &v);
+	judge_all(r, &v);
 	for (size_t i = 0; i < v.warnings.n; i++)
 		run_warn(&r->all, "%s", v.warnings.v[i]);
 	return refuse(&v, err);

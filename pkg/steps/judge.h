@@ -4,8 +4,6 @@
 
 #include "run/verdict.h"
 
-/* Opens every file, and needs no node and no network. */
-void steps_judge_files(const struct run *r, struct verdict *v);
 /* Does that as for 'apply --install' on bare machines. */
 void steps_judge_alone(const struct inventory *inv, struct verdict *v);
 /* Refuses what is wrong in whatever state the nodes are. */
