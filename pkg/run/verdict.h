@@ -1,4 +1,4 @@
-/* What is wrong with the files of a run. Each module judges its own, for steps_judge_files(). */
+/* What is wrong with the files of a run. Each module judges its own, for steps/judge.h. */
 #ifndef RUN_VERDICT_H
 #define RUN_VERDICT_H
 

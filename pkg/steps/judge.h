@@ -4,7 +4,7 @@
 
 #include "run/verdict.h"
 
-/* Does that as for 'apply --install' on bare machines. */
+/* Judges as for 'apply --install' on bare machines. Needs no node and no network. */
 void steps_judge_alone(const struct inventory *inv, struct verdict *v);
 /* Refuses what is wrong in whatever state the nodes are. */
 int steps_judge_early(const struct run *r, struct err *err) MUST_CHECK;
