@@ -134,6 +134,14 @@ int problem_fail(struct run *r, enum err_kind kind, struct err *err)
 	return err_set(err, kind, "%s", line);
 }
 
+void problem_skip_node(const struct problem *p)
+{
+	struct run *r = p->node->run;
+	auto_free char *why = buf_text("%s%s%s", p->text, p->fix ? "; " : "", p->fix ? p->fix : "");
+
+	node_skip(&r->nodes[p->node - r->nodes], why);
+}
+
 void problem_forget(struct run *r)
 {
 	while (r->now->nproblems)

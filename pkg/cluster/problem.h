@@ -35,6 +35,8 @@ void problem_raise_risks(struct run *r);
 int problem_stop(struct run *r, struct err *err) MUST_CHECK;
 /* Makes the last problem an error instead. Returns -1. */
 int problem_fail(struct run *r, enum err_kind kind, struct err *err);
+/* Continues without the node that has this problem. */
+void problem_skip_node(const struct problem *p);
 void problem_forget(struct run *r);
 /* Forgets all problems and risks that keep does not accept. */
 void problem_filter(struct run *r, bool (*keep)(const struct problem *p));

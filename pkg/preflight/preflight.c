@@ -371,6 +371,15 @@ static int tell_problems(struct run *run, struct err *err)
 		       found == 1 ? "" : "s", run->changed ? "else " : "");
 }
 
+/* A worker of the cluster that is broken does not hold up a change of the others' settings. */
+static bool stops_change(const struct problem *p)
+{
+	if (p->risk || !p->node->name || p->node->inv->control_plane || !cluster_has(p->node))
+		return true;
+	problem_skip_node(p);
+	return false;
+}
+
 static int look_preflight(struct node *all, struct err *err)
 {
 	struct run *run = all->run;
@@ -381,6 +390,8 @@ static int look_preflight(struct node *all, struct err *err)
 	if (!preflight_ignores(run, "Network"))
 		net_judge(run);
 	check_patience(run);
+	if (run->opt.reconfigures)
+		problem_filter(run, stops_change);
 	return tell_problems(run, err);
 }
 

@@ -51,6 +51,13 @@ int node_read_facts(struct node *n, bool health, int timeout_ms, struct err *err
 	return 0;
 }
 
+void node_skip(struct node *n, const char *why)
+{
+	if (!n->skipped)
+		run_warn(n, "skipped, so it keeps its earlier settings: %s", why);
+	n->skipped = true;
+}
+
 bool node_is_seen(const struct node *n)
 {
 	return n->remote && !n->stale;

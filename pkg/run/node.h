@@ -55,6 +55,8 @@ struct node {
 	bool vip_staged;           /* new keepalived files are on it, tested but not active */
 };
 
+/* Sets skipped, and names the node. */
+void node_skip(struct node *n, const char *why);
 /* Connected, and the facts are up to date. */
 bool node_is_seen(const struct node *n);
 /* Brings the facts up to date. Takes one round trip, or none if no step has changed the node, or

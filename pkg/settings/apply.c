@@ -220,7 +220,8 @@ static int excuse_broken(struct run *r, struct err *err)
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		const struct kube_node *k = cluster_member(r, n->name);
 
-		n->is_excused = n->skipped || (k && !k->ready && (*n->facts.cni || any_ready));
+		n->is_excused = n->skipped ||
+				(k && !k->ready && (any_ready || !n->remote || *n->facts.cni));
 	}
 	return 0;
 }

@@ -310,7 +310,7 @@ static int apply_change(struct node *n, struct err *err)
 	    run_job(n, &w, &res, err) < 0)
 		return -1;
 	if (res.status && own->was_broken) {
-		settings_skip(n, buf_str(&res.out));
+		node_skip(n, buf_str(&res.out));
 		return 0;
 	}
 	if (res.status)

@@ -182,7 +182,7 @@ static void check_reached(struct run *r, bool workers)
 		while (n < r->nodes + r->n && n->inv != inv)
 			n++;
 		if ((workers || r->now->members.v[i].control_plane) &&
-		    (n == r->nodes + r->n || !n->remote))
+		    (n == r->nodes + r->n || !n->remote || n->skipped))
 			PROBLEM(&r->all, "node-keeps-endpoint",
 				"%s would keep the earlier endpoint or VIP\n"
 				"add it to hactl.yaml and start it, or remove it from the cluster",
@@ -232,9 +232,7 @@ static bool stops_all(const struct problem *p)
 
 	if (!p->node->name || p->node->inv->control_plane || settings_moves_endpoint(r))
 		return true;
-	auto_free char *why = buf_text("%s%s%s", p->text, p->fix ? "; " : "", p->fix ? p->fix : "");
-
-	settings_skip(&r->nodes[p->node - r->nodes], why);
+	problem_skip_node(p);
 	return false;
 }
 

@@ -90,8 +90,6 @@ struct settings_node *settings_of(const struct node *n);
 bool settings_is_known(const struct node *n);
 /* Returns true if the run is about some workers only. The ConfigMaps then stay as they are. */
 bool settings_is_trial(const struct run *r);
-/* Continues without a worker, and names it. */
-void settings_skip(struct node *n, const char *why);
 /* Returns true if the nodes that have this setting all run the wanted value already. */
 bool settings_is_in_effect(const struct run *r, const char *key);
 /* Returns true if each etcd member has its data where kubeadm would put it with this dataDir, or

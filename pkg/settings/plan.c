@@ -26,13 +26,6 @@ bool settings_is_trial(const struct run *r)
 	return targets && targets < r->inv->nnodes;
 }
 
-void settings_skip(struct node *n, const char *why)
-{
-	if (!n->skipped)
-		run_warn(n, "skipped, so it keeps its earlier settings: %s", why);
-	n->skipped = true;
-}
-
 void settings_free(struct run *r)
 {
 	struct settings *s = TAKE(r->settings);
@@ -171,7 +164,7 @@ static int look_node(struct node *n, struct err *err)
 	if (n->inv->control_plane || !n->run->opt.reconfigures || err->kind == ERR_INTERRUPTED ||
 	    err->kind == ERR_CONNECT)
 		return -1;
-	settings_skip(n, err->msg);
+	node_skip(n, err->msg);
 	err_clear(err);
 	return 0;
 }

@@ -14,16 +14,40 @@ static int check_new(struct run *r, struct err *err)
 	return run_list(r, r->now->ops->check_new, err);
 }
 
+/* For a change of settings, a worker on which the part fails counts as one that is off. */
+static int despite_workers(struct run *r, run_recipe *part, struct err *err)
+{
+	size_t before = r->nfailed;
+
+	if (part(r, err) == 0)
+		return 0;
+	if (!r->opt.reconfigures || run_stopped(r) || r->untrusted || r->nfailed == before)
+		return -1;
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->failed && n->inv->control_plane)
+			return -1;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->failed)
+			remote_close(TAKE(n->remote));
+	err_clear(err);
+	return 0;
+}
+
+static int start_kubelets(struct run *r, struct err *err)
+{
+	return despite_workers(r, steps_start_kubelets, err);
+}
+
 /* Continues after a failure, so that every problem is reported at once. */
 static int look(struct run *r, struct err *err)
 {
-	static run_recipe *const starting[] = { steps_start_kubelets, steps_revive_etcd, NULL };
+	static run_recipe *const starting[] = { start_kubelets, steps_revive_etcd, NULL };
 	static run_recipe *const finding[] = { cluster_find, steps_stop_removed, steps_register,
 					       NULL };
 	static run_recipe *const preparing[] = { hosted_keep_addresses, check_new,
 						 steps_judge,           addons_load,
 						 machine_prepare,       NULL };
-	int rc = node_facts_all(r, err);
+	int rc = despite_workers(r, node_facts_all, err);
 
 	if (steps_check_restore(r, err) < 0)
 		return -1;

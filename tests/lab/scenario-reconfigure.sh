@@ -97,7 +97,7 @@ broken() {
   api+=$'\n  - {name: authorization-mode, value: "Node,Nonsense"}'
   refuses 7 "an option that breaks the API server is taken back" 'kube-apiserver does not come back: .*Nonsense' "has restored the node" -- reconfigure
   cat "$W/said"
-  api=$good manager='extraArgs: [{name: cluster-signing-cert-file, value: /none}]'
+  api=$good manager='extraArgs: [{name: cluster-signing-cert-file, value: /etc/kubernetes/pki/none}]'
   refuses 7 "so is one that only the leading controller manager reads" 'kube-controller-manager .*does not' "the cluster has its earlier settings" -- reconfigure
   cat "$W/said"
   manager=$good_manager kubelet='maxPods: -3'

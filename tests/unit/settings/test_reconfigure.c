@@ -537,6 +537,27 @@ static void a_broken_worker_is_skipped_and_lags(void **state)
 	assert_everywhere(w.wanted);
 }
 
+static void a_worker_that_is_off_or_unfit_is_skipped(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct sim_node *n = &w.sim.nodes[2];
+	struct told told;
+
+	(void)state;
+	make_m3_a_worker();
+	n->gone = n->unready = true;
+	assert_int_equal(run(settings_apply, &told, &err), -1);
+	assert_string_equal(err.msg, "cannot connect to 1 of 3 nodes");
+	assert_string_equal(w.events, "2c1");
+	n->gone = false;
+	n->facts = "kubeadm=\n";
+	assert_runs(settings_apply, &told);
+	assert_int_equal(told.unapplied, 1);
+	n->facts = NULL;
+	assert_runs(settings_apply, &told);
+	assert_everywhere(w.wanted);
+}
+
 static int try_on_m3(struct run *r, struct err *err)
 {
 	r->nodes[0].target = r->nodes[1].target = false;
@@ -829,6 +850,7 @@ int main(void)
 		cmocka_unit_test(a_kubelets_own_file_keeps_the_rest),
 		cmocka_unit_test(adopt_takes_localhost_and_writes_no_nodes_address),
 		cmocka_unit_test(a_broken_worker_is_skipped_and_lags),
+		cmocka_unit_test(a_worker_that_is_off_or_unfit_is_skipped),
 		cmocka_unit_test(a_setting_can_be_tried_on_a_worker),
 		cmocka_unit_test(a_new_worker_needs_a_proxy_or_the_vip),
 	};
