@@ -7,6 +7,8 @@ export LAB_SSH_TIMEOUT=20
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=hosted.sh
 . "$TOP/tests/lab/hosted.sh"
+# shellcheck source-path=SCRIPTDIR source=hosted-hosts.sh
+. "$TOP/tests/lab/hosted-hosts.sh"
 
 but() { sed "$1" "$W/a.yaml" >"$W/bad.yaml" && hactl apply --install --config "$W/bad.yaml"; }
 
@@ -111,6 +113,8 @@ look() {
   refuses 3 "and a hosted cluster as a host" 'is a hosted cluster' -- but "s#$W/hactl.yaml#$W/a.yaml#"
   refuses 2 "drill says that it is for the hosts" hosted -- hactl drill --yes "${A[@]}"
   refuses 2 "reset of the management cluster names its guest" 'hosted cluster a;.*--with-hosted' -- hactl reset --yes-destroy lab "${M[@]}"
+  hosts_keep_vip
+  hosts_show_guest
 }
 
 has_option() { local n; for n in $(masters); do lab ssh "$n" pgrep -f "'[k]ube-apiserver .*$1'" || return; done; }
@@ -165,6 +169,7 @@ crash() {
 }
 repair() {
   must "no API server starts" crash a
+  hosts_not_held_up
   new_key && options event-ttl=3h
   refuses 1 "a repair with another key is refused" 'cannot change encryption-provider-config' -- hactl apply --reconfigure "${A[@]}"
   rm "$W/files$KEYS"
@@ -295,6 +300,7 @@ two() {
   holds "the host has nothing of it" has_nothing a
   holds "b has the same pods and containers" diff "$W/pods" <(pods -n hosted-b)
   holds "and passes verify" hactl verify "${B[@]}"
+  guest_without_addons
   crash b
   holds "its only API server does not start; apply --reconfigure repairs it" hactl apply --reconfigure --allow-outage "${B[@]}"
   holds "its worker is removed" hactl remove --yes w2 "${B[@]}"
