@@ -85,6 +85,7 @@ HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
 $(HOSTED): $(CMD_OBJ)
 $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
 	kube_request kube_header kube_served clock_poll_pause round_watch_api pki_check_pair)
+$(B)/tests/unit/round/test_window: WRAP := -Wl,--wrap=kube_request
 .PRECIOUS: $(B)/%.o
 
 check: check-layers check-corpus check-tests
@@ -125,7 +126,7 @@ check-san:
 # Runs the tests that use threads with ThreadSanitizer: the pool, bootstraps of simulated nodes, and
 # SSH to real servers.
 THREADED := run/test_run run/test_pool run/test_lock remote/test_fake remote/test_log steps/test_bootstrap steps/test_lost \
-	steps/test_half_joined steps/test_past round/test_round probe/test_watch kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way
+	steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way
 check-tsan:
 	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
 	$(Q)printf '%s\n' $(THREADED:%=build-tsan/tests/unit/%) | FULL=1 TSAN_OPTIONS=halt_on_error=1 xargs -P 8 --process-slot-var=SLOT -n 1 tests/run.sh

@@ -23,6 +23,7 @@ static const struct cli_opt opts[] = {
 		 "with --reconfigure: replace what was edited by hand on the nodes"),
 	OPT_FLAG(struct apply_opts, allow_outage, 0, "allow-outage",
 		 "with --reconfigure: also restart a cluster with one or two control-plane nodes"),
+	SESSION_OPT_WINDOW,
 	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPTS_CHANGE,
 	OPT_END,
@@ -148,8 +149,9 @@ static int run(const void *data, char **operands, struct err *err)
 	if (!o->reconfigure && (o->discard_edits || o->allow_outage))
 		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
 			       o->discard_edits ? "discard-edits" : "allow-outage");
-	if (!o->reconfigure && o->run.skip_proof.n)
-		return err_set(err, ERR_USAGE, "apply: --skip-proof needs --reconfigure");
+	if (!o->reconfigure && (o->run.skip_proof.n || o->run.max_unavailable))
+		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
+			       o->run.max_unavailable ? "max-unavailable" : "skip-proof");
 	o->names = operands;
 	return session(&o->run, &s, err);
 }

@@ -23,6 +23,8 @@ static const struct cli_opt opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct restart_opts, drain.wait_for_budgets, 0, "wait-for-budgets",
 		 "cordon a node although a PodDisruptionBudget allows no eviction, and wait"),
+	SESSION_OPT_WINDOW,
+	SESSION_OPT_SKIP,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
@@ -44,6 +46,7 @@ static int restart(struct run *r, struct err *err)
 	if (o->reboot &&
 	    (round_check_reboot(r, err) < 0 || round_check_drain(r, run_target, err) < 0))
 		return -1;
+	round_tell_window(r);
 	return round_each(r, &round, err);
 }
 
@@ -75,7 +78,8 @@ const struct cli_cmd cmd_restart = {
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "
 		"drains each node, reboots its machine and waits until it is healthy: for kernel "
 		"updates.\n\n"
-		"One node at a time, the one with the VIP last. Before each, hactl waits until all "
+		"Workers go last, up to --max-unavailable at a time. Control-plane nodes go one at "
+		"a time, the one with the VIP last. Before each, hactl waits until all "
 		"other "
 		"control-plane nodes are healthy. etcd's quorum must allow it (exit status "
 		"9 if not), and the node hands over the VIP and etcd's leadership. Stops at the "

@@ -39,6 +39,8 @@ static const struct cli_opt opts[] = {
 		 "also evict pods with local data"),
 	OPT_FLAG(struct upgrade_opts, drain.wait_for_budgets, 0, "wait-for-budgets",
 		 "cordon a node although a PodDisruptionBudget allows no eviction, and wait"),
+	SESSION_OPT_WINDOW,
+	SESSION_OPT_SKIP,
 	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPT_DRY_RUN,
 	OPT_FLAG(struct upgrade_opts, run.dry_run, 0, "plan", "the same as --dry-run"),

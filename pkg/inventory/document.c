@@ -118,6 +118,9 @@ static json_t *schema_value(const struct inv_key *k);
 
 static json_t *schema_string(const struct inv_rule *rule)
 {
+	if (rule == &inv_count_rule)
+		return json_pack("{s:[s, s], s:s}", "type", "integer", "string", "pattern",
+				 rule->pattern);
 	return json_pack("{s:s, s:s*}", "type", "string", "pattern", rule ? rule->pattern : NULL);
 }
 

@@ -89,6 +89,7 @@ struct inventory {
 	const char *endpoint; /* host:port, always with the port */
 	const char *endpoint_host;
 	int endpoint_port;              /* default: 6443 */
+	const char *max_unavailable;    /* see inventory_count_of(); may be NULL */
 	const char *former_endpoint;    /* with or without a port; may be NULL */
 	const char *kubernetes_version; /* NULL for the version of kubeadm on the nodes */
 	const char *pod_subnet;         /* "10.244.0.0/16,fd01::/48"; may be NULL */
@@ -191,5 +192,9 @@ int inventory_duration_ms(const char *s, long *ms);
 void inventory_man(FILE *out);
 void inventory_markdown(FILE *out);
 void inventory_schema(FILE *out);
+
+/* Reads "3", or "10%" of all, rounded down to at least 1. Returns 0 if the text is not valid. */
+int inventory_count_of(const char *text, size_t all);
+#define INVENTORY_COUNT "a number from 1 to 1000, or a share from 1% to 100%"
 
 #endif

@@ -67,6 +67,7 @@ extern const struct inv_rule inv_subnets_rule;  /* ADDRESS/PREFIX[,ADDRESS/PREFI
 extern const struct inv_rule inv_vip_rule;      /* ADDRESS[/PREFIX] */
 extern const struct inv_rule inv_version_rule;
 extern const struct inv_rule inv_image_rule;
+extern const struct inv_rule inv_count_rule;
 extern const struct inv_rule inv_user_rule;
 extern const struct inv_rule inv_interface_rule;
 extern const struct inv_rule inv_path_rule;

@@ -427,3 +427,22 @@ const struct inv_rule inv_label_value_rule = {
 	NULL,
 	is_label_value,
 };
+
+int inventory_count_of(const char *text, size_t all)
+{
+	char *unit;
+	long count = strtol(text, &unit, 10);
+
+	if (!is_any_of(*text, "123456789") || (*unit && strcmp(unit, "%")) ||
+	    count > (*unit ? 100 : 1000))
+		return 0;
+	count = *unit ? count * (long)all / 100 : count;
+	return count ? (int)count : 1;
+}
+
+static bool is_count(const char *text)
+{
+	return inventory_count_of(text, 0);
+}
+
+const struct inv_rule inv_count_rule = { INVENTORY_COUNT, "^[1-9][0-9]*%?$", is_count };

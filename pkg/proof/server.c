@@ -115,18 +115,16 @@ int proof_new_pod(struct proof_ask *a, struct err *err)
 /* The API lists a node as Ready for a while after it has failed. */
 static bool is_absent(const struct run *r, const char *name)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (!strcmp(n->name, name))
-			return n->skipped || !n->remote;
-	return false;
+	const struct node *n = run_node(r, name);
+
+	return n && (n->skipped || !n->remote);
 }
 
 static bool has_changed(const struct proof *p, const char *name)
 {
-	for (size_t i = 0; i < p->n; i++)
-		if (!strcmp(p->subjects[i].node->name, name))
-			return p->subjects[i].node->changed;
-	return false;
+	const struct node *n = run_node(p->run, name);
+
+	return n && n->changed;
 }
 
 /* A kubelet reports it up to 10 s after its start, which is after its own proof. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cluster/problem.h"
-#include "round/round.h"
+#include "round/window.h"
 
 #define ASK_AGAIN_MS 2000
 
@@ -265,6 +265,8 @@ struct leaving {
 	struct kube_pods now;
 	struct buf why;                 /* one of them cannot leave yet, or takes long */
 	const struct kube_pod *refused; /* that one, if it cannot */
+	int going;                      /* pods that were evicted, and have not ended yet */
+	bool gives_way;
 };
 
 static void release_leaving(struct leaving *l)
@@ -284,6 +286,7 @@ static int evict_all(struct node *n, struct leaving *l, const struct kube_pods *
 
 	buf_clear(&l->why);
 	l->refused = NULL;
+	l->going = 0;
 	for (const struct kube_pod *p = pods->v; p < pods->v + pods->n; p++) {
 		auto_buf struct buf budget = BUF_INIT;
 
@@ -297,6 +300,7 @@ static int evict_all(struct node *n, struct leaving *l, const struct kube_pods *
 			l->refused = p;
 		}
 		slow = p;
+		l->going += !budget.len;
 	}
 	if (slow && !l->refused)
 		buf_printf(&l->why, "pod %s/%s has not ended yet", slow->space, slow->name);
@@ -326,6 +330,19 @@ static void tell_newcomers(struct node *n, const struct leaving *l)
 				 p->space, p->name);
 }
 
+/* While other nodes of the window use up the budget, the time does not run. */
+static bool keep_waiting(const struct node *n, struct leaving *l, struct clock_poll *poll)
+{
+	int64_t later_ms;
+
+	round_set_blocked(!l->going);
+	later_ms = l->going ? 0 : round_moved_ms();
+	if (later_ms)
+		poll->deadline_ms = later_ms + n->run->inv->timeouts.drain_ms;
+	l->gives_way = round_must_give_way();
+	return !l->gives_way && run_pause(n->run, poll);
+}
+
 /* Returns how many pods are left when the time is up. */
 static int empty(struct node *n, struct leaving *l, struct err *err)
 {
@@ -337,13 +354,28 @@ static int empty(struct node *n, struct leaving *l, struct err *err)
 	for (left = evict_all(n, l, &l->first, err); left > 0;
 	     left = evict_all(n, l, &l->now, err)) {
 		run_progress(n, "drain", buf_str(&l->why));
-		if (!run_pause(n->run, &poll))
+		if (!keep_waiting(n, l, &poll))
 			break;
 		kube_pods_release(&l->now);
 		if (list_pods(n, &l->now, err) < 0)
 			return -1;
 	}
 	return left;
+}
+
+/* Pods that other drains wait for may fit only on this node. */
+static int give_way(struct node *n, struct leaving *l, struct err *err)
+{
+	run_note(n, "takes pods again until earlier drains have ended: %s", buf_str(&l->why));
+	if (cordon(n, false, err) < 0)
+		return -1;
+	if (!round_await_turn())
+		return err_set(err, ERR_INTERRUPTED, "was not drained, because the run has ended");
+	release_leaving(l);
+	*l = (struct leaving){ .why = BUF_INIT };
+	if (cordon(n, true, err) < 0)
+		return -1;
+	return empty(n, l, err);
 }
 
 static void tell_timeout(const struct leaving *l, int left, struct err *err)
@@ -370,6 +402,9 @@ static int drain(struct node *n, struct err *err)
 	if (cordon(n, true, err) < 0)
 		return -1;
 	left = empty(n, &l, err);
+	if (left > 0 && l.gives_way)
+		left = give_way(n, &l, err);
+	round_set_blocked(false);
 	if (!left) {
 		tell_newcomers(n, &l);
 		emptied = n;
@@ -399,6 +434,22 @@ int round_drain(struct node *n, struct err *err)
 	return rc;
 }
 
+bool round_is_next(const struct kube_node *k)
+{
+	for (size_t i = 0; k && i < k->ntaints; i++)
+		if (!strcmp(k->taints[i].key, ROUND_NEXT))
+			return true;
+	return false;
+}
+
+int round_mark_next(const struct node *n, bool is_next, struct err *err)
+{
+	bool changed;
+
+	return kube_set_taint(n->run->now->api, n->name, ROUND_NEXT, "PreferNoSchedule", is_next,
+			      &changed, err);
+}
+
 static int check_uncordoned(struct node *n, struct err *err)
 {
 	const struct kube_node *k;
@@ -408,13 +459,15 @@ static int check_uncordoned(struct node *n, struct err *err)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
-	ours = k && k->cordoned_by_hactl;
+	ours = k && (k->cordoned_by_hactl || round_is_next(k));
 	pthread_mutex_unlock(&n->run->lock);
 	return run_done_if(!ours, "the node is cordoned");
 }
 
 static int uncordon(struct node *n, struct err *err)
 {
+	if (!n->inv->control_plane && round_mark_next(n, false, err) < 0)
+		return -1;
 	return cordon(n, false, err);
 }
 

@@ -9,7 +9,10 @@
 #include "cluster/vip.h"
 #include "hosted/hosted.h"
 #include "round/outage.h"
+#include "round/window.h"
 #include "steps/steps.h"
+
+#define MANY_WORKERS 10
 
 /* ---- the order ---- */
 
@@ -129,9 +132,9 @@ static int prepare(struct node *n, bool drains, struct err *err)
 		return -1;
 	if (hosted_make_way(n, err) < 0)
 		return -1;
-	if (n->run->inv->ncontrol_plane < 2)
+	if (n->run->inv->ncontrol_plane < 2 || !n->inv->control_plane)
 		return 0;
-	n->rests = n->inv->control_plane;
+	n->rests = true;
 	return steps_balance(n->run, err) < 0 ? -1 : round_yield(n, err);
 }
 
@@ -180,7 +183,7 @@ static int give_back(struct node *n, bool drained, struct err *err)
 	int rc = round_claim(n, err);
 
 	n->rests = false;
-	if (steps_balance(n->run, err) < 0)
+	if (n->inv->control_plane && steps_balance(n->run, err) < 0)
 		rc = -1;
 	return (drained && round_uncordon(n, err) < 0) || rc < 0 ? -1 : 0;
 }
@@ -244,36 +247,75 @@ int round_run_check(struct node *n, struct err *err)
 
 /* What all rounds of one round_each() share. */
 struct trip {
-	int *left;
+	const struct round *round; /* the present one */
+	pthread_mutex_t checking;  /* opt.check runs once at a time */
+	_Atomic bool has_worked;
+	int *left;           /* see struct round_workers */
 	struct proof *proof; /* NULL if there is none */
 	const struct proof_change *change;
 };
 
-static int accept_node(struct node *n, const struct trip *t, struct err *err)
+/* Returns 1 if the node needed anything. */
+static int visit(struct node *n, void *trip, struct err *err)
 {
+	struct trip *t = trip;
+	int rc = work_on(n, t->round, t->proof, err);
+
+	t->has_worked |= rc != 0;
+	if (rc <= 0)
+		return rc;
 	if (t->proof && proof_node(t->proof, n, t->change, err) < 0)
 		return -1;
-	return round_run_check(n, err);
+	pthread_mutex_lock(&t->checking);
+	rc = round_run_check(n, err);
+	pthread_mutex_unlock(&t->checking);
+	return rc < 0 ? -1 : 1;
 }
 
-/* Counts *left down to -1, unless it is 0. Returns 1 if a node needs work after that. */
-static int go_round(struct run *r, const struct round *round, const struct trip *t, struct err *err)
+/* Returns 1 if a node needs work after the pause. */
+static int visit_in_turn(struct node **nodes, size_t n, struct trip *t, struct err *err)
 {
-	int *left = t->left;
-	size_t n = 0;
-	struct place *list = order(r, &n);
-	int rc = 0;
+	for (size_t i = 0; i < n; i++) {
+		bool has_paused = *t->left < 0;
+		int todo = has_paused ? run_rehearse(nodes[i], t->round->work, err) :
+					visit(nodes[i], t, err);
 
-	for (size_t i = 0; i < n && !rc; i++) {
-		int todo = *left < 0 ? run_rehearse(list[i].node, round->work, err) :
-				       work_on(list[i].node, round, t->proof, err);
-
-		rc = todo <= 0 ? todo : *left < 0 ? 1 : accept_node(list[i].node, t, err);
-		if (todo > 0 && *left > 0 && !--*left)
-			*left = -1;
+		if (todo < 0)
+			return -1;
+		if (todo && has_paused)
+			return 1;
+		if (todo && *t->left > 0 && !--*t->left)
+			*t->left = -1;
 	}
-	free(list);
-	return rc;
+	return 0;
+}
+
+static int visit_workers(struct run *r, struct node **nodes, size_t n, struct trip *t,
+			 struct err *err)
+{
+	const struct round_workers workers = { nodes, n, visit, t, t->round->drains, t->left };
+	int begun = n > 1 && r->now->api && !r->dry_run ? round_slide(r, &workers, err) : 0;
+
+	if (begun < 0)
+		return -1;
+	return visit_in_turn(nodes + begun, n - (size_t)begun, t, err);
+}
+
+static int go_round(struct run *r, struct trip *t, struct err *err)
+{
+	size_t n = 0, servers = 0;
+	auto_free struct place *list = order(r, &n);
+	auto_free struct node **nodes = MUST(calloc(n + 1, sizeof(struct node *)));
+	int rc;
+
+	if (t->round->begin && run_live(r, t->round->begin, err) < 0)
+		return -1;
+	for (size_t i = 0; i < n; i++) {
+		nodes[i] = list[i].node;
+		servers += nodes[i]->inv->control_plane;
+	}
+	rc = visit_in_turn(nodes, servers, t, err);
+	return rc ? rc : visit_workers(r, nodes + servers, n - servers, t, err);
 }
 
 static void tell_order(struct run *r)
@@ -294,34 +336,53 @@ static void tell_order(struct run *r)
 			 r->opt.upgrade.pause_after);
 }
 
-static int go_rounds(struct run *r, const struct round *round, int *left, struct err *err)
+static int go_rounds(struct run *r, struct trip *t, struct err *err)
 {
-	auto_proof struct proof *proof = round->proves && !r->dry_run ? proof_new(r) : NULL;
-	const struct trip t = { left, proof, round->proves };
 	int rc = 0;
 
-	for (; round && rc == 0; round = round->next)
-		rc = round->begin && run_live(r, round->begin, err) < 0 ?
-			     -1 :
-			     go_round(r, round, &t, err);
+	for (; t->round && rc == 0; t->round = t->round->next)
+		rc = go_round(r, t, err);
 	return rc;
+}
+
+void round_tell_window(const struct run *r)
+{
+	int workers = 0, size = round_window_size(r);
+
+	for (size_t i = 0; i < r->n; i++)
+		workers += r->nodes[i].target && !r->nodes[i].inv->control_plane;
+	if (size > 1 && workers > 2)
+		run_note(&r->all, "after the first worker, up to %d are unavailable at a time",
+			 size);
+	else if (workers > MANY_WORKERS && !r->opt.max_unavailable && !r->inv->max_unavailable)
+		run_note(&r->all, "%d workers go one at a time; use --max-unavailable for more",
+			 workers);
 }
 
 int round_each(struct run *r, const struct round *round, struct err *err)
 {
 	int64_t since_ms = clock_ms();
 	int rc, never = 0;
+	auto_proof struct proof *proof = round->proves && !r->dry_run ? proof_new(r) : NULL;
+	struct trip t = { .round = round,
+			  .checking = PTHREAD_MUTEX_INITIALIZER,
+			  .left = r->dry_run ? &never : &r->opt.upgrade.pause_after,
+			  .proof = proof,
+			  .change = round->proves };
 	struct probe *p;
 
 	if (r->dry_run) {
 		tell_order(r);
-		return go_rounds(r, round, &never, err);
+		return go_rounds(r, &t, err);
 	}
 	run_phase(r, "round");
 	if (round_run_check(&r->all, err) < 0)
 		return -1;
 	p = round_watch_api(r);
-	rc = go_rounds(r, round, &r->opt.upgrade.pause_after, err);
-	round_tell_outage(r, p, since_ms);
+	rc = go_rounds(r, &t, err);
+	if (t.has_worked)
+		round_tell_outage(r, p, since_ms);
+	else
+		probe_close(p);
 	return rc;
 }

@@ -25,13 +25,15 @@ struct round {
 
 /*
  * Works on all targets: broken control-plane nodes first, then the others, etcd's leader and the
- * holder of the VIP last, then workers. Before each, all others must serve, etcd's quorum must
- * allow it, and the node hands over etcd's leadership and the VIP. Before the first and after each,
- * runs opt.check. Skips nodes that need nothing, stops at the first failure, and reports for how
- * long the API was unreachable. Returns 1 if it paused (opt.upgrade.pause_after). A dry run has the
- * same guards.
+ * holder of the VIP last, then workers in a window of opt.max_unavailable, each on a thread. Before
+ * each, all others must serve, etcd's quorum must allow it, and the node hands over etcd's
+ * leadership and the VIP. Before the first and after each, runs opt.check. Skips nodes that need
+ * nothing, stops at the first failure, and reports for how long the API was unreachable. Returns 1
+ * if it paused (opt.upgrade.pause_after). A dry run has the same guards.
  */
 int round_each(struct run *r, const struct round *round, struct err *err);
+/* Names the size of that window or, for many workers, the option for it. */
+void round_tell_window(const struct run *r);
 /* Like cluster_can_spare(), and its error names the option that overrides it. */
 int round_can_spare(const struct node *n, struct err *err) MUST_CHECK;
 /* Runs opt.check, if there is one. n is a node or &r->all. */

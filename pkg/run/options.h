@@ -38,6 +38,7 @@ struct run_options {
 	bool install;          /* install missing packages */
 	bool reconnects;       /* reconnect after a lost session, and repeat its step */
 	const struct strs *skipped_proofs; /* names of questions, see proof/proof.h; may be NULL */
+	const char *max_unavailable; /* workers of a round: "3" or "10%"; NULL: as in hactl.yaml */
 	struct run_drain drain;
 	struct run_upgrade upgrade;
 	int renew_days;      /* renew certificates that expire within this time */

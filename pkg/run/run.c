@@ -337,6 +337,14 @@ char *run_name_failed(const struct run *r)
 	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
 }
 
+const struct node *run_node(const struct run *r, const char *name)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (!strcmp(r->nodes[i].name, name))
+			return &r->nodes[i];
+	return NULL;
+}
+
 bool run_target(const struct node *n)
 {
 	return n->target;

@@ -69,6 +69,8 @@ const char *run_given_version(const struct run *r);
 /* Returns that if it is a version, and the fallback for a label or none. */
 const char *run_wanted_version(const struct run *r, const char *fallback);
 bool run_has_stacked_etcd(const struct run *r); /* on its own control-plane nodes */
+/* Returns NULL if no node of this name takes part. */
+const struct node *run_node(const struct run *r, const char *name);
 bool run_has_vip(const struct run *r);
 bool run_has_haproxy(const struct run *r);
 /* Returns "2 of 3 nodes", the name of the only target, or NULL if no node has failed. Beside

@@ -11,6 +11,8 @@ struct session_opts {
 	bool accept_new_host_keys, force, install, dry_run, wait, verbose;
 	struct strs yes; /* nodes that may be reset; an entry can be a comma-separated list */
 	struct strs skip_proof;
+	struct strs skip; /* workers that take no part, as in yes */
+	const char *max_unavailable;
 	int parallel;
 	int timeout_s; /* for the whole run; 0 for no limit */
 };
@@ -41,6 +43,13 @@ extern const struct cli_opt session_status_opts[]; /* the same, with -o promethe
 #define SESSION_OPT_SKIP_PROOF \
 	OPT_STRS(struct session_opts, skip_proof, 0, "skip-proof", "QUESTION", \
 		"accept that this question of the proof fails after the change")
+
+#define SESSION_OPT_WINDOW \
+	OPT_STR(struct session_opts, max_unavailable, 0, "max-unavailable", "N|P%", \
+		"work on up to N workers at a time, or on P% of them (default: 1)")
+#define SESSION_OPT_SKIP \
+	OPT_STRS(struct session_opts, skip, 0, "skip", "NODE", \
+		"skip this worker, such as one that is off")
 
 #define SESSION_OPT_DRY_RUN \
 	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \

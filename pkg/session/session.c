@@ -64,18 +64,35 @@ static bool confirm_reset(void *ctx, const char *node, const char *why)
 }
 
 /* Rejects names that are not nodes, because they are probably typos. */
-static int check_yes(const struct session_opts *o, const struct inventory *inv, struct err *err)
+static int check_list(const char *option, const struct strs *names, const struct inventory *inv,
+		      struct err *err)
 {
-	for (size_t i = 0; i < o->yes.n; i++) {
-		auto_free char *list = MUST(strdup(o->yes.v[i]));
+	for (size_t i = 0; i < names->n; i++) {
+		auto_free char *list = MUST(strdup(names->v[i]));
 		char *save = NULL;
 
 		for (char *name = strtok_r(list, ",", &save); name;
 		     name = strtok_r(NULL, ",", &save))
 			if (!inventory_named(inv, name, err))
-				return err_wrap(err, "--yes");
+				return err_wrap(err, "%s", option);
 	}
 	return 0;
+}
+
+static int check_options(const struct session_opts *o, const struct inventory *inv, struct err *err)
+{
+	if (check_list("--yes", &o->yes, inv, err) < 0 ||
+	    check_list("--skip", &o->skip, inv, err) < 0)
+		return -1;
+	for (size_t i = 0; i < inv->ncontrol_plane; i++)
+		if (is_named(&o->skip, inv->nodes[i].name))
+			return err_set(err, ERR_USAGE,
+				       "--skip: %s is a control-plane node; name only workers",
+				       inv->nodes[i].name);
+	if (o->max_unavailable && !inventory_count_of(o->max_unavailable, 0))
+		return err_set(err, ERR_USAGE, "--max-unavailable: '%s' is not valid; use %s",
+			       o->max_unavailable, INVENTORY_COUNT);
+	return proof_check_names(&o->skip_proof, err);
 }
 
 static bool is_meant(const struct inv_node *n, const char *name)
@@ -84,9 +101,13 @@ static bool is_meant(const struct inv_node *n, const char *name)
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
 }
 
-static enum run_part part(const void *session, const struct inv_node *n)
+static enum run_part part(const void *output, const struct inv_node *n)
 {
-	const struct session *s = session;
+	const struct output *out = output;
+	const struct session *s = out->session;
+
+	if (is_named(&out->opts->skip, n->name))
+		return RUN_ABSENT;
 
 	for (char **name = s->names; name && *name; name++)
 		if (is_meant(n, *name))
@@ -126,7 +147,7 @@ static int prepare(struct output *out, const struct inventory *inv, const struct
 	if (output_open_log(out, inv, &no_log, err) < 0)
 		return -1;
 	((struct connect *)opt->ctx)->log = log_hook(out->log);
-	rc = run_init(run, inv, opt, part, out->session, err);
+	rc = run_init(run, inv, opt, part, out, err);
 	run->opt.log_dir = out->dir;
 	cluster_new(run);
 	run->now->ops = &kinds_machines;
@@ -189,6 +210,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.install = o->install || o->from,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,
+		.max_unavailable = o->max_unavailable,
 		.skipped_proofs = &o->skip_proof,
 		.reconnects = s->changes,
 		.connect = connect_node,
@@ -201,10 +223,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;
 	int rc;
 
-	if ((o->from && !kit) || check_yes(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
+	if ((o->from && !kit) || check_options(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
 	    (s->accept && s->accept(s->data, inv, err) < 0))
-		return -1;
-	if (proof_check_names(&o->skip_proof, err) < 0)
 		return -1;
 	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
 	rc = prepare(out, inv, &opt, run, err);

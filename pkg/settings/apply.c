@@ -154,6 +154,9 @@ int settings_change_nodes(struct run *r, struct err *err)
 					    .serves = keeps_serving,
 					    .repairs = true };
 
+	if (r->settings->begun.n)
+		round_tell_window(r);
+
 	return round_each(r, &round, err);
 }
 

@@ -64,13 +64,11 @@ static int replace(struct run *r, const json_t *pod, int calm_ms, struct err *er
 /* The API lists a node as Ready for a while after it has failed. */
 static bool is_absent(const struct run *r, const char *name)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (!strcmp(n->name, name))
-			return n->skipped ||
-			       (!n->remote &&
-				!cluster_reaches(r->now->seed, n->address ? n->address : name,
-						 PLANE_KUBELET_PORT));
-	return false;
+	const struct node *n = run_node(r, name);
+
+	if (!n || n->remote)
+		return n && n->skipped;
+	return !cluster_reaches(r->now->seed, n->address ? n->address : name, PLANE_KUBELET_PORT);
 }
 
 int settings_restart_proxy(struct run *r, struct err *err)

@@ -188,7 +188,11 @@ static int check_strangers(struct run *r, struct err *err)
 	for (size_t i = 0; i < r->now->members.n; i++) {
 		const struct kube_node *k = &r->now->members.v[i];
 
-		if (inventory_node(r->inv, k->name))
+		auto_free char *why = inventory_node(r->inv, k->name) ?
+					      strs_copy("skipped") :
+					      buf_text("not in %s", r->inv->path);
+
+		if (run_node(r, k->name))
 			continue;
 		if (k->control_plane)
 			return err_set(err, ERR_CONFIG,
@@ -197,13 +201,14 @@ static int check_strangers(struct run *r, struct err *err)
 				       k->name, r->inv->path);
 		if (upgrade_has_begun(r) ||
 		    releases_allows_kubelet(r->opt.upgrade.last, k->version))
-			run_warn(&r->all, "%s is not in %s, and keeps kubelet %s", k->name,
-				 r->inv->path, k->version);
+			run_warn(&r->all, "%s is %s, and keeps kubelet %s", k->name, why,
+				 k->version);
 		else
 			PROBLEM(&r->all, "kubelet-too-old",
-				"%s is not in %s, and its kubelet %s is too old for Kubernetes %s\n"
-				"add it there, or run 'kubectl delete node %s' if it is gone",
-				k->name, r->inv->path, k->version, r->opt.upgrade.last, k->name);
+				"%s is %s, and its kubelet %s is too old for Kubernetes %s\n"
+				"upgrade it with the others, or run 'kubectl delete node %s' if it "
+				"is gone",
+				k->name, why, k->version, r->opt.upgrade.last, k->name);
 	}
 	return 0;
 }

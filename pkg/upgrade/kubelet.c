@@ -18,14 +18,27 @@ static bool has_substitute(const struct node *n)
 	return false;
 }
 
+/* Returns the version that the API lists, or NULL. Workers ask in parallel. The caller frees it. */
+static char *listed_version(const struct node *n)
+{
+	const struct kube_node *k;
+	char *version;
+
+	pthread_mutex_lock(&n->run->lock);
+	k = cluster_member(n->run, n->name);
+	version = k ? strs_copy(k->version) : NULL;
+	pthread_mutex_unlock(&n->run->lock);
+	return version;
+}
+
 /* A new minor release of the kubelet may start containers again. One that reports NotReady at its
  * start takes all pods of the node out of their Services for 10 s. */
 static bool disturbs_pods(const struct node *n, const char *version)
 {
-	const struct kube_node *k = cluster_member(n->run, n->name);
+	auto_free char *has = listed_version(n);
 
-	return k && strcmp(k->version, version) &&
-	       (!releases_same_minor(k->version, version) ||
+	return has && strcmp(has, version) &&
+	       (!releases_same_minor(has, version) ||
 		(!releases_get(version)->stays_ready && has_substitute(n)));
 }
 
@@ -43,9 +56,9 @@ bool upgrade_will_drain(const struct node *n)
  * next node may already be without its API server. So they end before it starts. */
 static bool keeps_static_pods(const struct node *n)
 {
-	const struct kube_node *k = cluster_member(n->run, n->name);
+	auto_free char *has = listed_version(n);
 
-	return !k || releases_same_minor(k->version, n->run->opt.upgrade.version);
+	return !has || releases_same_minor(has, n->run->opt.upgrade.version);
 }
 
 /* Sets *ready if the node also is Ready. Returns 1 if its kubelet has reported the new version. */

@@ -131,8 +131,7 @@ static int tell_absent(struct run *r)
 		absent |= !r->nodes[i].remote;
 	}
 	if (absent)
-		run_note(&r->all, "to upgrade without a worker that is off, remove it from %s",
-			 r->inv->path);
+		run_note(&r->all, "to upgrade without a worker that is off, use --skip NODE");
 	return -1;
 }
 
@@ -265,6 +264,8 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (run_list(r, r->now->ops->upgrade, err) < 0)
 		return -1;
+	if (with_kubelets)
+		round_tell_window(r);
 	paused = round_each(r, &control_planes, err);
 	if (!paused && !r->would_change)
 		tell_end(r, n, clock_ms() - since_ms);
