@@ -14,6 +14,7 @@ struct apply_opts {
 	struct session_opts run;
 	bool reconfigure, discard_edits, allow_outage;
 	char **names;
+	const char *again; /* the command that continues --reconfigure */
 };
 
 static const struct cli_opt opts[] = {
@@ -109,6 +110,7 @@ static int apply(struct run *r, struct err *err)
 	r->reads_health = r->installs_addons = true;
 	r->opt.discards_edits = o->discard_edits;
 	r->opt.allows_outage = o->allow_outage;
+	r->continues_with = o->again;
 	rc = o->reconfigure ? settings_apply(r, err) : steps_apply(r, err);
 	addons_free(r);
 	if (rc < 0 || (r->changed_plugin && verify_cluster(r, r->inv->timeouts.ready_ms, err) < 0))
@@ -129,6 +131,19 @@ static int check_names(const void *data, const struct inventory *inv, struct err
 				       "name no nodes, or only workers");
 	}
 	return 0;
+}
+
+/* Without its names, a trial would reach all nodes. The caller frees it. */
+static char *describe_command(const struct apply_opts *o, char **names)
+{
+	struct buf text = BUF_INIT;
+
+	buf_puts(&text, "apply --reconfigure");
+	for (size_t i = 0; i < o->run.skip_proof.n; i++)
+		buf_printf(&text, " --skip-proof %s", o->run.skip_proof.v[i]);
+	for (; *names; names++)
+		buf_printf(&text, " %s", *names);
+	return buf_detach(&text);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -152,6 +167,9 @@ static int run(const void *data, char **operands, struct err *err)
 	if (!o->reconfigure && (o->run.skip_proof.n || o->run.max_unavailable))
 		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
 			       o->run.max_unavailable ? "max-unavailable" : "skip-proof");
+	auto_free char *again = o->reconfigure ? describe_command(o, operands) : NULL;
+
+	o->again = again;
 	o->names = operands;
 	return session(&o->run, &s, err);
 }

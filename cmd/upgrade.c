@@ -89,7 +89,8 @@ static int upgrade(struct run *r, struct err *err)
 
 	if (!wanted)
 		return err_set(err, ERR_USAGE,
-			       "upgrade: name a version, or set kubernetesVersion in %s",
+			       "upgrade: name a version, or set kubernetesVersion in %s; without "
+			       "--install, it must be a patch release",
 			       r->inv->path);
 	version = releases_text(wanted, err);
 	if (!version || check_version(o, version, err) < 0) {

@@ -238,6 +238,16 @@ const char *cluster_seed_version(const struct run *r)
 	return r->now->api ? r->now->seed->facts.control_plane : "";
 }
 
+bool cluster_has_api(const struct run *r)
+{
+	return r->now->api;
+}
+
+bool cluster_has_finished_init(const struct run *r)
+{
+	return r->now->api && !r->now->seed->facts.interrupted;
+}
+
 const char *cluster_version(const struct run *r)
 {
 	return r->now->ops->version(r);

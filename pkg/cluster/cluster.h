@@ -81,5 +81,7 @@ int cluster_check_same(const struct run *r, struct err *err);
 int cluster_find_on_nodes(struct run *r, struct err *err);
 int cluster_check_found(struct run *r, struct err *err);
 const char *cluster_seed_version(const struct run *r);
+bool cluster_has_api(const struct run *r);
+bool cluster_has_finished_init(const struct run *r);
 
 #endif

@@ -15,6 +15,7 @@ typedef run_recipe *const *cluster_part;
 struct cluster_ops {
 	cluster_part find; /* the work of cluster_find() */
 	const char *(*version)(const struct run *r);
+	bool (*is_created)(const struct run *r);
 	/* Returns true if the node's kubelet was set up for this cluster. */
 	bool (*owns)(const struct node *n);
 

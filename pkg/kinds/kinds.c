@@ -16,6 +16,7 @@
 const struct cluster_ops kinds_machines = {
 	.find = LIST(cluster_find_on_nodes),
 	.version = cluster_seed_version,
+	.is_created = cluster_has_finished_init,
 	.owns = steps_has_seeds_ca,
 
 	.endpoint = LIST(steps_need_seed, steps_settle, steps_make_room, steps_haproxy, steps_vip),
@@ -46,6 +47,7 @@ const struct cluster_ops kinds_machines = {
 const struct cluster_ops kinds_hosted = {
 	.find = LIST(hosted_find, cluster_check_found),
 	.version = hosted_version,
+	.is_created = cluster_has_api,
 	.owns = steps_has_endpoint,
 
 	.look_new = LIST(steps_look_at_hosts),

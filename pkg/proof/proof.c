@@ -56,8 +56,9 @@ int proof_check_names(const struct strs *names, struct err *err)
 	for (size_t i = 0; i < names->n; i++)
 		if (!strs_has(&known, names->v[i]))
 			return err_set(err, ERR_USAGE,
-				       "--skip-proof: '%s' is not a question; use %s", names->v[i],
-				       choices);
+				       "--skip-proof: '%s' is not a question; use the option once "
+				       "for each of %s",
+				       names->v[i], choices);
 	return 0;
 }
 

@@ -267,15 +267,9 @@ static run_recipe *const growing[] = { excuse_broken,  add_names,     steps_endp
 static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
-/* The seed of a hosted cluster is a host, whose own state does not count. */
-static bool is_created(const struct run *r)
-{
-	return r->now->api && (r->hosts || !r->now->seed->facts.interrupted);
-}
-
 static int reconfigure(struct run *r, struct err *err)
 {
-	if (!is_created(r))
+	if (!r->now->ops->is_created(r))
 		return run_list(r, creating, err);
 	if (plan(r, err) < 0)
 		return -1;
@@ -292,7 +286,7 @@ int settings_apply(struct run *r, struct err *err)
 	int rc;
 
 	r->opt.reconfigures = true;
-	r->continues_with = "apply --reconfigure";
+	r->continues_with = r->continues_with ? r->continues_with : "apply --reconfigure";
 	rc = run_list(r, all, err);
 	settings_free(r);
 	return rc;

@@ -19,5 +19,7 @@ refused 2 'needs --reconfigure' apply --max-unavailable 2
 refused 2 'name only workers' restart --all --skip "$first"
 refused 2 'pod-token' apply --reconfigure --skip-proof tokens
 refused 2 'only workers' apply --reconfigure "$first"
+echo 'ssh: {port: 1}' >>hactl.yaml
+refused 4 "run 'hactl apply --reconfigure workers'" apply --reconfigure workers
 echo 'maxUnavailable: half' >>hactl.yaml
 refused 3 'use a number from 1 to 1000' config validate

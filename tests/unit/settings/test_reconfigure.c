@@ -548,7 +548,7 @@ static void a_worker_that_is_off_or_unfit_is_skipped(void **state)
 	n->gone = n->unready = true;
 	assert_int_equal(run(settings_apply, &told, &err), -1);
 	assert_string_equal(err.msg, "cannot connect to 1 of 3 nodes");
-	assert_string_equal(w.events, "2c1");
+	assert_string_equal(w.events, "21");
 	n->gone = false;
 	n->facts = "kubeadm=\n";
 	assert_runs(settings_apply, &told);
