@@ -72,7 +72,7 @@ same_shape() { shape | diff "$W/shape" -; }
 
 changes_nothing() {
   { fingerprint; pods -n hosted-a; } >"$W/before"
-  hactl apply --install "$@" "${A[@]}" 2>&1 | tee /dev/stderr | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
+  hactl apply "$@" "${A[@]}" 2>&1 | tee /dev/stderr | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
 }
 create() {
   must "the last release is built" build_released
@@ -225,7 +225,7 @@ again() {
   holds "the earlier kubeconfig reads the Secret" has_secret
   holds "the new pods are the same as those that a tenant has tried to change" same_shape
   holds "verify passes" within $PATIENCE hactl verify "${A[@]}"
-  holds "another apply changes nothing" changes_nothing
+  holds "another apply changes nothing" changes_nothing --install
 }
 
 own_etcd() { local n; for n in $(masters | tail -n 2); do lab ssh "$n" pkill "-$1" -f "'[e]tcd .*:2379'"; done; }
