@@ -622,7 +622,7 @@ install_service() {
 start_service() { systemctl -q is-active hactl-vip || (flock 9 && { systemctl -q is-active hactl-vip || install_service; }) 9>"$run.lock"; }
 
 # Finds and ends the processes of this node's control plane, and restarts its kubelet.
-# In: node (its name in the cluster).
+# In: node (its name in the cluster), kubelet_file.
 
 # pod_pids NAME: prints the processes of the static pod kube-system/NAME. A program's name proves nothing: other pods run
 # etcd, too. A process's cgroup has the UID of its pod, which has no dashes if the pod is static. The directory of the
@@ -630,7 +630,7 @@ start_service() { systemctl -q is-active hactl-vip || (flock 9 && { systemctl -q
 # it is enough that this kubelet runs the pod.
 pod_pids() (
 	set +ef
-	dir=$(sed -n 's/^podLogsDir: *//p' /var/lib/kubelet/config.yaml 2>/dev/null)
+	dir=$(sed -n 's/^podLogsDir: *//p' "${kubelet_file:-/var/lib/kubelet/config.yaml}" 2>/dev/null)
 	host=$(sed y/ABCDEFGHIJKLMNOPQRSTUVWXYZ/abcdefghijklmnopqrstuvwxyz/ /proc/sys/kernel/hostname 2>/dev/null)
 	grep -lsx "$(printf %.15s "$1")" /proc/[0-9]*/comm | while read -r file; do
 		process=${file%/comm}

@@ -16,6 +16,7 @@
 #include "../snapshot/stream.h"
 #include "run/connect.h"
 #include "run/start.h"
+#include "kinds/kinds.h"
 #include "snapshot/snapshot.h"
 #include "status/view.h"
 
@@ -134,6 +135,7 @@ static int begin(void **state)
 	assert_int_equal(inventory_load(t.path, &t.inv, &t.err), 0);
 	assert_int_equal(run_init(&t.run, &t.inv, &opt, everyone, NULL, &t.err), 0);
 	cluster_new(&t.run);
+	t.run.now->ops = &kinds_machines;
 	status_init(&t.st, &t.run);
 	return 0;
 }
