@@ -30,6 +30,20 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
+/* Nothing on a node shows that it needs no second restart. */
+static void tell_left(const struct run *r)
+{
+	auto_buf struct buf left = BUF_INIT;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && (n->failed || !(n->inv->control_plane ? n->changed : *n->started)))
+			buf_printf(&left, " %s", n->name);
+	if (r->changed && left.len)
+		run_note(&r->all,
+			 "to continue without restarting the others again, name these nodes:%s",
+			 left.data);
+}
+
 static int restart(struct run *r, struct err *err)
 {
 	const struct restart_opts *o = r->data;
@@ -43,11 +57,15 @@ static int restart(struct run *r, struct err *err)
 	r->opt.allows_outage = o->allow_outage;
 	if (cluster_open(r, err) < 0 || round_check_restart(r, o->reboot, err) < 0)
 		return -1;
-	if (o->reboot &&
-	    (round_check_reboot(r, err) < 0 || round_check_drain(r, run_target, err) < 0))
+	if (o->reboot && (round_check_reboot(r, err) < 0 ||
+			  run_each(r, run_target, 0, round_uncordon, err) < 0 ||
+			  round_check_drain(r, run_target, err) < 0))
 		return -1;
 	round_tell_window(r);
-	return round_each(r, &round, err);
+	if (round_each(r, &round, err) == 0)
+		return 0;
+	tell_left(r);
+	return -1;
 }
 
 static int run(const void *data, char **operands, struct err *err)

@@ -22,6 +22,7 @@ struct proof {
 	struct proof_subject *subjects, cluster;
 	size_t n;
 	struct buf token; /* of a pod, from before the first change; may be empty */
+	json_t *unproven; /* nodes that have failed, and were not taken back */
 	bool has_begun;
 };
 

@@ -77,6 +77,7 @@ struct proof *proof_new(struct run *r)
 	struct proof *p = MUST(calloc(1, sizeof(*p)));
 
 	p->run = r;
+	p->unproven = json_object();
 	p->cluster.node = &r->all;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		proof_add_server(p, n,
@@ -95,6 +96,7 @@ void proof_free(struct proof **proof)
 	for (size_t i = 0; i < p->n; i++)
 		json_decref(p->subjects[i].notes);
 	buf_wipe(&p->token);
+	json_decref(p->unproven);
 	free(p->subjects);
 	free(p);
 }
@@ -294,12 +296,16 @@ static int annotate(struct run *r, const char *text, struct err *err)
 /* The next run finds nothing to do on this node, and must not take that for success. */
 static void remember_failure(struct proof *p, const struct proof_subject *s)
 {
-	auto_free char *text = buf_text("{\"%s\":{\"%s\":true}}", s->node->name,
-					questions[__builtin_ctz(s->failed)].name);
 	auto_err struct err why = ERR_INIT;
+	auto_free char *text = NULL;
 
+	pthread_mutex_lock(&p->run->lock);
+	json_object_set_new(p->unproven, s->node->name,
+			    json_pack("{s:b}", questions[__builtin_ctz(s->failed)].name, 1));
+	text = MUST(json_dumps(p->unproven, JSON_COMPACT));
 	if (annotate(p->run, text, &why) < 0)
 		run_warn(s->node, "cannot note the failure for the next run: %s", why.msg);
+	pthread_mutex_unlock(&p->run->lock);
 }
 
 struct task {

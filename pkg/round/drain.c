@@ -371,6 +371,7 @@ static int give_way(struct node *n, struct leaving *l, struct err *err)
 		return -1;
 	if (!round_await_turn())
 		return err_set(err, ERR_INTERRUPTED, "was not drained, because the run has ended");
+	round_set_blocked(false);
 	release_leaving(l);
 	*l = (struct leaving){ .why = BUF_INIT };
 	if (cordon(n, true, err) < 0)
@@ -402,9 +403,8 @@ static int drain(struct node *n, struct err *err)
 	if (cordon(n, true, err) < 0)
 		return -1;
 	left = empty(n, &l, err);
-	if (left > 0 && l.gives_way)
+	while (left > 0 && l.gives_way)
 		left = give_way(n, &l, err);
-	round_set_blocked(false);
 	if (!left) {
 		tell_newcomers(n, &l);
 		emptied = n;
@@ -431,6 +431,7 @@ int round_drain(struct node *n, struct err *err)
 	int rc = run_step(n, &step, err);
 
 	emptied = NULL;
+	round_end_drain();
 	return rc;
 }
 
@@ -466,8 +467,10 @@ static int check_uncordoned(struct node *n, struct err *err)
 
 static int uncordon(struct node *n, struct err *err)
 {
-	if (!n->inv->control_plane && round_mark_next(n, false, err) < 0)
-		return -1;
+	auto_err struct err why = ERR_INIT;
+
+	if (!n->inv->control_plane && round_mark_next(n, false, &why) < 0)
+		run_warn(n, "cannot remove the taint " ROUND_NEXT ": %s", why.msg);
 	return cordon(n, false, err);
 }
 

@@ -156,7 +156,7 @@ static bool is_down(struct node *n)
 	return n->inv->control_plane && cluster_check_api(n, &ignored) < 0;
 }
 
-static int look_check(struct node *n, struct err *err)
+static int run_check(struct node *n, struct err *err)
 {
 	/* that of a node's shell does not have all */
 	auto_free char *path =
@@ -175,6 +175,17 @@ static int look_check(struct node *n, struct err *err)
 			  NULL, err);
 	remote_close(here);
 	return rc < 0 ? err_wrap(err, "--check") : 0;
+}
+
+/* It may only have missed the other workers of the window. */
+static int look_check(struct node *n, struct err *err)
+{
+	if (run_check(n, err) == 0)
+		return 0;
+	if (!round_await_others())
+		return -1;
+	err_clear(err);
+	return run_check(n, err);
 }
 
 /* Makes the node available again. */
@@ -229,6 +240,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 		rc = steps_wait_ready(n, err);
 	if (rc == 0)
 		return give_back(n, drains, err) < 0 ? -1 : 1;
+	round_doubt();
 	(void)!give_back(n, drains, &later);
 	return -1;
 }
@@ -266,6 +278,7 @@ static int visit(struct node *n, void *trip, struct err *err)
 		return rc;
 	if (t->proof && proof_node(t->proof, n, t->change, err) < 0)
 		return -1;
+	round_set_blocked(true);
 	pthread_mutex_lock(&t->checking);
 	rc = round_run_check(n, err);
 	pthread_mutex_unlock(&t->checking);
@@ -294,7 +307,9 @@ static int visit_workers(struct run *r, struct node **nodes, size_t n, struct tr
 			 struct err *err)
 {
 	const struct round_workers workers = { nodes, n, visit, t, t->round->drains, t->left };
-	int begun = n > 1 && r->now->api && !r->dry_run ? round_slide(r, &workers, err) : 0;
+	int begun = n > 1 && r->now->api && !r->dry_run && !t->round->next ?
+			    round_slide(r, &workers, err) :
+			    0;
 
 	if (begun < 0)
 		return -1;

@@ -18,7 +18,8 @@ struct round {
 	/* Each node that has changed must pass the proof, also in the next rounds; or NULL. */
 	const struct proof_change *proves;
 	bool repairs; /* a node whose API server is down does not wait for others that are, too */
-	const struct round *next; /* follows once this one is complete; or NULL */
+	const struct round *next; /* follows once this one is complete, and has the window; or NULL
+				   */
 	bool overlaps; /* next also works on each node of this one, while its control plane starts
 			*/
 };
@@ -34,6 +35,8 @@ struct round {
 int round_each(struct run *r, const struct round *round, struct err *err);
 /* Names the size of that window or, for many workers, the option for it. */
 void round_tell_window(const struct run *r);
+/* For the work of a worker that may fail: no other begins until it has ended. */
+void round_doubt(void);
 /* Like cluster_can_spare(), and its error names the option that overrides it. */
 int round_can_spare(const struct node *n, struct err *err) MUST_CHECK;
 /* Runs opt.check, if there is one. n is a node or &r->all. */

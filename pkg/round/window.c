@@ -10,7 +10,8 @@ struct slot {
 	pthread_t thread;
 	int64_t since_ms;
 	bool is_under_way, is_blocked, is_marked;
-	bool is_back;     /* from its work, which has removed the mark */
+	bool is_back; /* from its work, which has removed the mark */
+	bool has_drained, is_doubtful;
 	bool has_company; /* another has been under way at the same time */
 };
 
@@ -62,15 +63,31 @@ void round_set_blocked(bool is_blocked)
 	if (!own->is_blocked)
 		own->window->moved_ms = clock_ms();
 	own->is_blocked = is_blocked;
+	pthread_cond_broadcast(&own->window->changed);
 	pthread_mutex_unlock(&own->window->lock);
+}
+
+void round_end_drain(void)
+{
+	if (!own)
+		return;
+	pthread_mutex_lock(&own->window->lock);
+	own->has_drained = true;
+	pthread_mutex_unlock(&own->window->lock);
+	round_set_blocked(false);
+}
+
+static bool is_moving(const struct window *w)
+{
+	for (size_t i = w->joined; i < w->begun; i++)
+		if (w->slots[i].is_under_way && !w->slots[i].is_blocked)
+			return true;
+	return false;
 }
 
 static int64_t moved_ms(const struct window *w)
 {
-	for (size_t i = w->joined; i < w->begun; i++)
-		if (w->slots[i].is_under_way && !w->slots[i].is_blocked)
-			return clock_ms();
-	return w->moved_ms;
+	return is_moving(w) ? clock_ms() : w->moved_ms;
 }
 
 int64_t round_moved_ms(void)
@@ -88,7 +105,7 @@ int64_t round_moved_ms(void)
 static bool is_oldest(const struct slot *s)
 {
 	for (const struct slot *o = s->window->slots + s->window->joined; o < s; o++)
-		if (o->is_under_way)
+		if (o->is_under_way && !o->has_drained)
 			return false;
 	return true;
 }
@@ -122,6 +139,30 @@ bool round_await_turn(void)
 }
 
 /* ---- one worker ---- */
+
+void round_doubt(void)
+{
+	if (!own)
+		return;
+	pthread_mutex_lock(&own->window->lock);
+	own->is_doubtful = true;
+	pthread_mutex_unlock(&own->window->lock);
+}
+
+bool round_await_others(void)
+{
+	bool had_company;
+
+	if (!own)
+		return false;
+	pthread_mutex_lock(&own->window->lock);
+	own->is_doubtful = true;
+	while (is_moving(own->window))
+		wait_for_change(own->window);
+	had_company = own->has_company;
+	pthread_mutex_unlock(&own->window->lock);
+	return had_company;
+}
 
 static void count_result(struct slot *s, int rc, const struct err *why)
 {
@@ -213,6 +254,9 @@ static bool has_place(const struct window *w)
 {
 	int left = *w->workers->left;
 
+	for (size_t i = w->joined; i < w->begun; i++)
+		if (w->slots[i].is_under_way && w->slots[i].is_doubtful)
+			return false;
 	return w->proven && w->under_way < w->size && (!left || w->under_way < left);
 }
 
@@ -316,7 +360,8 @@ static void unmark_rest(const struct window *w)
 
 		if (s->is_marked && !s->is_back && round_mark_next(s->node, false, &why) < 0) {
 			run_warn(s->node, "cannot remove the taint " ROUND_NEXT ": %s", why.msg);
-			return;
+			if (why.kind == ERR_CONNECT)
+				return;
 		}
 	}
 }

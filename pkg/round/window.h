@@ -25,17 +25,22 @@ int round_window_size(const struct run *r);
  * begins. Reorders the nodes, and returns how many of them have begun, or -1. */
 int round_slide(struct run *r, const struct round_workers *workers, struct err *err) MUST_CHECK;
 
-/* ---- for the drain on a worker's thread; these do nothing on other threads ---- */
+/* ---- for a worker's thread; these do nothing on other threads ---- */
 
-/* Reports whether a budget holds up all that the drain has left. */
+/* Reports whether the worker only waits: for a budget, or for opt.check. */
 void round_set_blocked(bool is_blocked);
+void round_end_drain(void);
 /* Returns when the last worker under way became blocked, or now if one is not. 0 if no other has
  * begun beside this one. */
 int64_t round_moved_ms(void);
-/* Returns true if all have been blocked for a while, and another has begun earlier. They may wait
- * for each other's room. */
+/* Returns true if all have been blocked for a while, and another drain has begun earlier. They may
+ * wait for each other's room. */
 bool round_must_give_way(void);
-/* Waits until all that have begun earlier are finished. Returns false if the round ends instead. */
+/* Waits until all earlier drains have ended. Returns false if the round ends instead. */
 bool round_await_turn(void);
+
+/* Calls round_doubt(), and waits until all others are back or blocked. Returns false if there were
+ * none. */
+bool round_await_others(void);
 
 #endif

@@ -48,7 +48,7 @@ static int change_node(struct node *n, struct err *err)
 		return 0;
 	if (settings_change(n, err) < 0)
 		return -1;
-	if (n->skipped || settings_is_trial(n->run))
+	if (!settings_of(n)->was_changed || settings_is_trial(n->run))
 		return 0;
 	return settings_store(n, err);
 }

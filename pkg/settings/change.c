@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/serve.h"
+#include "round/round.h"
 #include "run/job.h"
 #include "run/script.h"
 #include "settings/parts.h"
@@ -241,6 +242,7 @@ static int take_back(struct node *n, const struct err *why, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
+	round_doubt();
 	if (run_stopped(n->run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the node");
 	if (run_job(n, NULL, &res, err) < 0)

@@ -32,6 +32,7 @@ static struct world {
 	int calls, killed_at, fails, pause_after;
 	int done, most_down, most_before_first, broken_budgets, refusals, gave_way, landed_on_next;
 	char progress[100];
+	const char *check;
 } w;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -225,7 +226,7 @@ static void hear(void *ctx, const struct run_event *e)
 
 static int run(const char *size)
 {
-	const struct run_options opt = { .patience_ms = 1, .upgrade.pause_after = w.pause_after };
+	const struct run_options opt = { .patience_ms = 1, .upgrade.pause_after = w.pause_after, .check = w.check };
 	auto_inventory struct inventory inv = { 0 };
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf file = BUF_INIT;
@@ -340,6 +341,23 @@ static void a_failure_and_a_pause_let_no_node_begin(void **state)
 	assert_left_clean(40, 5);
 }
 
+/* The check runs before the first worker, and after each. */
+static void a_check_that_fails_beside_other_workers_is_repeated(void **state)
+{
+	char path[] = "/tmp/window-XXXXXX";
+
+	(void)state;
+	close(mkstemp(path));
+	auto_free char *check = buf_text("echo >>%s; [ $(wc -l <%s) != 3 ]", path, path);
+
+	begin(3, 6);
+	w.check = check;
+	w.unit_ms = 300;
+	assert_int_equal(run("2"), 0);
+	unlink(path);
+	assert_left_clean(3, 2);
+}
+
 static void the_same_command_finishes_after_a_kill(void **state)
 {
 	int calls;
@@ -366,6 +384,7 @@ int main(void)
 		cmocka_unit_test(cordons_of_others_count_and_stay),
 		cmocka_unit_test(nodes_that_wait_for_each_other_take_turns),
 		cmocka_unit_test(a_failure_and_a_pause_let_no_node_begin),
+		cmocka_unit_test(a_check_that_fails_beside_other_workers_is_repeated),
 		cmocka_unit_test(the_same_command_finishes_after_a_kill),
 	};
 	auto_err struct err err = ERR_INIT;
