@@ -91,6 +91,8 @@ int hosted_guard(const struct hosted *g, const struct hosted_wish *wish, struct 
 		return err_set(err, ERR_CONFIG, "cannot make etcd's pods: %s", unsafe);
 	if (!hosted_exists(g))
 		return 0;
+	if (hosted_check_files(g, wish->files, err) < 0)
+		return -1;
 	if (unordered)
 		return err_set(err, ERR_FAILED,
 			       "API servers cannot change %s like this one at a time; %s",

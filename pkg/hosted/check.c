@@ -66,6 +66,10 @@ static int check_host(const struct hosted *g, struct node *host, struct err *err
 
 static bool misses_vip(const struct inventory *own, const struct inventory *hosts)
 {
+	auto_free char *former = address_of_url(hosts->former_endpoint ?: "");
+
+	if (*former && address_same(own->endpoint_host, former))
+		return false;
 	return hosts->vip.provider == INV_VIP_KEEPALIVED &&
 	       address_same(own->endpoint_host, own->endpoint_host) &&
 	       !address_same(own->endpoint_host, hosts->vip.address) &&

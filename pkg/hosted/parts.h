@@ -37,6 +37,8 @@ const char *hosted_find_editor(const struct hosted *g, enum hosted_object set);
 void hosted_share_settings(const struct hosted *g);
 /* Returns the record's files, with the given ones over them. The caller frees them. */
 json_t *hosted_merge_files(const struct hosted *g, const json_t *given);
+/* Refuses a damaged file in the place of encryption keys. */
+int hosted_check_files(const struct hosted *g, const json_t *given, struct err *err) MUST_CHECK;
 /* Deletes the files that are not given, and that nothing uses. All pods must be current. */
 int hosted_drop_unused(struct hosted *g, const json_t *given, struct err *err) MUST_CHECK;
 

@@ -104,18 +104,44 @@ static bool is_mounted(const struct hosted *g, const char *path)
 	return strstr(text, json_object_iter_key(json_object_iter(json_find(packed, "data"))));
 }
 
+static bool is_encryption_file(const char *base64)
+{
+	const struct yaml_limits limits = { .bytes = 1 << 20, .depth = 64 };
+	auto_err struct err ignored = ERR_INIT;
+	auto_wipe struct buf text = BUF_INIT;
+
+	buf_reserve(&text, strlen(base64) + 1);
+	if (pki_base64_decode(base64, strlen(base64), &text, &ignored) < 0)
+		return false;
+	auto_yaml struct yaml_stream *s = yaml_parse("", buf_str(&text), text.len, &limits,
+						     &ignored);
+
+	return s && strstr(buf_str(&text), "EncryptionConfig");
+}
+
+int hosted_check_files(const struct hosted *g, const json_t *given, struct err *err)
+{
+	auto_json json_t *files = hosted_files(g);
+	const char *path;
+
+	PLANE_EACH(path, given)
+		if (is_encryption_file(kube_text(files, path)) &&
+		    !is_encryption_file(kube_text(given, path)))
+			return err_set(err, ERR_CONFIG,
+				       "%s in kubeadm.files is not a valid "
+				       "EncryptionConfiguration, and would replace the cluster's "
+				       "keys; correct it, or remove it to keep them",
+				       path);
+	return 0;
+}
+
 /* Objects and snapshots may need an encryption key that no option names any more. */
 static bool is_used(const struct hosted *g, const char *path, const char *base64)
 {
 	auto_free char *patches = plane_clean_path(hosted_text(g, "patches"));
-	auto_err struct err ignored = ERR_INIT;
-	auto_wipe struct buf text = BUF_INIT;
 
-	if (is_mounted(g, path) || (*patches && !strncmp(path, patches, strlen(patches))))
-		return true;
-	buf_reserve(&text, strlen(base64) + 1);
-	return pki_base64_decode(base64, strlen(base64), &text, &ignored) < 0 ||
-	       strstr(buf_str(&text), "EncryptionConfig");
+	return is_mounted(g, path) || is_encryption_file(base64) ||
+	       (*patches && !strncmp(path, patches, strlen(patches)));
 }
 
 int hosted_drop_unused(struct hosted *g, const json_t *given, struct err *err)

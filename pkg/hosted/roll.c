@@ -137,21 +137,12 @@ static int make_way(const struct hosted *g, const struct node *host, bool ends_e
 	return hosted_spare(g, host, err);
 }
 
-/* The record remembers the failure, not the tenant's kubeadm-config. */
-static int pass_on(struct node *host, const struct err *why, struct err *err)
-{
-	(void)host;
-	return err_set(err, why->kind, "%s", why->msg);
-}
-
 static int prove(const struct hosted *g, struct node *host, struct proof *proof, struct err *err)
 {
 	if (hosted_await(g, HOSTED_ETCD, host, err) < 0 ||
 	    hosted_await(g, HOSTED_PLANE, host, err) < 0)
 		return -1;
-	if (!proof)
-		return 0;
-	return proof_node(proof, host, &(struct proof_change){ .take_back = pass_on }, err);
+	return proof ? proof_server(proof, host, err) : 0;
 }
 
 /* The API server goes before its etcd, so that clients have left by then. */

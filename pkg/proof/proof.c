@@ -339,6 +339,13 @@ int proof_node(struct proof *p, struct node *n, const struct proof_change *chang
 	return run_step_with(n, &step, &t, err);
 }
 
+int proof_server(struct proof *p, const struct node *host, struct err *err)
+{
+	if (prove(p, subject_of(p, host), NULL, err) < 0)
+		return err_wrap(err, "%s", host->name);
+	return 0;
+}
+
 static int look_cluster(struct node *all, struct err *err)
 {
 	struct proof *p = all->ctx;

@@ -35,6 +35,8 @@ struct proof_change {
 int proof_node(struct proof *p, struct node *n, const struct proof_change *change, struct err *err);
 /* The same after the last node, for all servers and the controllers. */
 int proof_cluster(struct proof *p, struct err *err);
+/* Asks again for an added server, inside the caller's own step. Remembers no failure. */
+int proof_server(struct proof *p, const struct node *host, struct err *err) MUST_CHECK;
 
 /* Asks the question again that has stopped an earlier run without a take_back. */
 int proof_recheck(struct run *r, struct err *err);

@@ -280,6 +280,18 @@ static void list_uncompared(struct settings_report *out, const struct run *r)
 	strs_add(&out->uncompared, "labels, taints and files that hactl.yaml does not name");
 }
 
+/* Earlier releases of hactl have recorded the images that a tenant chose. */
+static void list_unnamed_images(struct settings_report *out, const struct run *r)
+{
+	const struct settings *s = r->settings;
+	const char *key;
+
+	PLANE_EACH(key, s->read.has)
+		if (plane_matches(key, HOSTED_UPGRADED) && !plane_is_default(s->read.has, key) &&
+		    !json_object_get(s->read.wanted, key))
+			list_key(out, r, key);
+}
+
 static int list_hosted(struct settings_report *out, const struct run *r, struct err *err)
 {
 	auto_strs struct strs lags = STRS_INIT, edits = STRS_INIT, drift = STRS_INIT;
@@ -287,6 +299,7 @@ static int list_hosted(struct settings_report *out, const struct run *r, struct 
 	if (settings_list_hosted(r, &lags, &edits, err) < 0 ||
 	    hosted_list_drift(r->hosted, &drift, err) < 0)
 		return -1;
+	list_unnamed_images(out, r);
 	for (size_t i = 0; i < drift.n; i++)
 		add(out,
 		    plain(PLANE_DRIFT, "kubeadm-config", strs_copy(drift.v[i]),

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "cluster/order.h"
 #include "hosted/hosted.h"
 #include "kit/kit.h"
 #include "kube/client.h"
@@ -168,7 +169,7 @@ STEP(start_plane, .name = "etcd-restore", .doing = "starting etcd with the resto
      .action = "start etcd with the restored data", .done = "started etcd with the restored data",
      .apply = start);
 
-/* A volume can give the file another directory. */
+/* A volume from a patch can give the file another directory. */
 static int check_keys(const struct run *r, struct err *err)
 {
 	auto_json json_t *settings = hosted_settings(r->hosted), *files = hosted_files(r->hosted);
@@ -177,6 +178,9 @@ static int check_keys(const struct run *r, struct err *err)
 	auto_wipe struct buf text = BUF_INIT;
 
 	buf_reserve(&text, 1 << 20);
+	if (order_read_option(&(struct order_side){ settings, files, NULL }, PLANE_ENCRYPTION,
+			      &text, err) < 0)
+		return -1;
 	PLANE_EACH(name, files) {
 		const char *data = kube_text(files, name);
 

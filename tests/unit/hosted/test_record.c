@@ -158,6 +158,9 @@ static void a_repair_has_the_guards_and_keeps_the_key(void **state)
 	hactl(ERR_FAILED, "apply --reconfigure");
 	assert_said("cannot change encryption-provider-config like this");
 	assert_int_equal(world.writes, 0);
+	world_write(KEYS, ENCRYPTION("{"));
+	hactl(ERR_CONFIG, "apply --reconfigure");
+	assert_int_equal(world.writes, 0);
 	unlink(KEYS);
 	hactl(ERR_CHANGE, "apply --reconfigure --dry-run");
 	assert_int_equal(world.writes, 0);
@@ -219,6 +222,9 @@ static void an_upgrade_renews_and_takes_images_from_the_file(void **state)
 	assert_true(world_mentions(world_pod("control-plane", 0), "own.test/kube-apiserver"));
 	assert_false(world_mentions(world.hosts, "event-ttl"));
 	hactl(0, "certs renew --dry-run");
+	world_write("kubeadm.yaml", KUBEADM_YAML);
+	hactl(ERR_CHANGE, "diff");
+	assert_said("imageRepository is 'own.test'");
 }
 
 static void an_issuer_changes_only_in_steps(void **state)
