@@ -172,7 +172,7 @@ repair() {
   hosts_not_held_up
   new_key && options event-ttl=3h
   refuses 1 "a repair with another key is refused" 'cannot change encryption-provider-config' -- hactl apply --reconfigure "${A[@]}"
-  rm "$W/files$KEYS"
+  rm -r "$W/files${KEYS%/*}"
   must "a checkout without the key repairs them" hactl apply --reconfigure "${A[@]}"
   show
   holds "the Secret can be read" has_secret
