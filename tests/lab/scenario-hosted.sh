@@ -27,7 +27,7 @@ new_key() {
   cat >"$W/files$KEYS" <<K
 apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
-resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: '$(openssl rand -base64 32)'}]}}]}]
+resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: '$(openssl rand -base64 32)'}]}}, {identity: {}}]}]
 K
 }
 has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = only-for-a ]; }
