@@ -5,8 +5,6 @@
 #define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 
 #include "cluster/order.h"
 #include "hosted/hosted.h"
@@ -191,28 +189,34 @@ static int check_keys(const struct run *r, struct err *err)
 	return r->now->restore->content.revision ? snapshot_compare_keys(r, path, &text, err) : 0;
 }
 
-/* A tenant can write any release into kubeadm-config. A later one than the record's is true only
- * if the hosts can make it, and the snapshot is of an earlier cluster. */
-static bool believes_release(const struct hosted *g, const struct snapshot_work *w)
+/* A tenant can write any release into kubeadm-config. One that the hosts cannot make must not keep
+ * the cluster from its data. */
+static int check_release(struct run *r, const char *saved, struct err *err)
 {
-	const char *created = json_find_text(g->objects[HOSTED_NAMESPACE],
-					     "metadata.creationTimestamp");
-	auto_err struct err ignored = ERR_INIT;
-	struct tm tm = { 0 };
-	struct stat file;
+	const char *runs = hosted_text(r->hosted, "version");
+	auto_err struct err older = ERR_INIT, unknown = ERR_INIT;
+	char next[32];
 
-	if (!w->content.version || hosted_check_release(g, w->content.version, &ignored) < 0)
-		return false;
-	return !strptime(created, "%FT%TZ", &tm) || stat(w->source->file, &file) < 0 ||
-	       file.st_mtime < timegm(&tm);
+	if (!saved || releases_same_minor(runs, saved) ||
+	    releases_next(runs, saved, next, &older) <= 0)
+		snapshot_warn_of_release(r, runs);
+	else if (hosted_check_release(r->hosted, saved, &unknown) == 0)
+		return err_set(
+			err, ERR_FAILED,
+			"the snapshot is of %s, and the control plane runs %s; upgrade it first",
+			saved, runs);
+	else
+		run_warn(&r->all,
+			 "the snapshot's kubeadm-config names %.32s, and the control plane stays "
+			 "at %s; unless a tenant has written that, upgrade the hosts and this "
+			 "cluster, and restore it again",
+			 saved, runs);
+	return 0;
 }
 
 static int check(struct run *r, struct err *err)
 {
 	const struct snapshot_work *w = r->now->restore;
-	const char *runs = hosted_text(r->hosted, "version");
-	auto_err struct err older = ERR_INIT;
-	char next[32];
 
 	if (!w->source->file)
 		return err_set(err, ERR_USAGE,
@@ -222,13 +226,8 @@ static int check(struct run *r, struct err *err)
 			err, ERR_FAILED,
 			"the hosted cluster does not exist; unpack the snapshot's .pki.tar into "
 			"the directory kubeadm.files, and run 'hactl apply' first");
-	if (believes_release(r->hosted, w) && !releases_same_minor(runs, w->content.version) &&
-	    releases_next(runs, w->content.version, next, &older) > 0)
-		return err_set(
-			err, ERR_FAILED,
-			"the snapshot is of %s, and the control plane runs %s; upgrade it first",
-			w->content.version, runs);
-	snapshot_warn_of_release(r, runs);
+	if (check_release(r, w->content.version, err) < 0)
+		return -1;
 	return check_keys(r, err);
 }
 
