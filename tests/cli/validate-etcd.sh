@@ -13,7 +13,7 @@ echo 'spec: {priority: 1}' >files/etc/patches/etcd.yaml
 api='apiVersion: kubeadm.k8s.io/v1beta3'
 etcd() { printf '%s\n' "$api" 'kind: ClusterConfiguration' "etcd: {local: {$1}}" >kubeadm.yaml; }
 validate() { hactl config validate --kubeadm none "$@" >out 2>&1; }
-refused() { ! validate && grep -q "$1" out || die "$(cat kubeadm.yaml out)"; }
+refused() { { ! validate && grep -q "$1" out; } || die "$(cat kubeadm.yaml out)"; }
 
 for good in 'dataDir: /data' 'dataDir: /data/, extraArgs: {wal-dir: /data/wal}' 'extraArgs: {force-new-cluster: "false"}'; do
 	etcd "$good"
@@ -25,7 +25,7 @@ for bad in 'data-dir: /var/lib/etcd-restored' 'data-dir: /var/lib/etcd/../x' 'da
 	etcd "extraArgs: {$bad}"
 	refused 'inside its container'
 done
-validate kubeadm.yaml && grep -q 'warning.*inside its container' out || die "$(cat out)"
+{ validate kubeadm.yaml && grep -q 'warning.*inside its container' out; } || die "$(cat out)"
 
 printf '%s\n' --- "$api" 'kind: InitConfiguration' 'patches: {directory: /etc/patches}' >>kubeadm.yaml
 refused 'inside its container'

@@ -97,8 +97,10 @@ static inline int store_serve(json_t *store, const struct kube_request *q, struc
 
 	if (creates && (strstr(q->path, "dryRun") || !json_find(body, "metadata.name")))
 		return store_reply(out, 201, body);
-	if (!object && !creates && plane_matches(path, STORE_LISTS))
-		return store_reply(out, 200, list = store_list(store, path));
+	if (!object && !creates && plane_matches(path, STORE_LISTS)) {
+		list = store_list(store, path);
+		return store_reply(out, 200, list);
+	}
 	if (creates == !!object)
 		return store_reply(out, creates ? 409 : 404, NULL);
 	if (!strcmp(q->method, "GET"))

@@ -182,7 +182,7 @@ static inline int world_etcd(int host, const struct kube_request *q, struct buf 
 	if (!world_has_quorum())
 		return store_reply(out, 503, NULL);
 	world.writes += id || !strcmp(what, "add");
-	if (!strcmp(what, "add"))
+	if (!strcmp(what, "add") && q->body)
 		world.host[strstr(q->body, "127.0.1.1")[9] - '1'].member = SIM_LEARNER;
 	else if (!strcmp(what, "transfer-leadership"))
 		world.leader = meant;
