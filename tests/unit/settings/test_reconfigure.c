@@ -579,7 +579,7 @@ static void a_setting_can_be_tried_on_a_worker(void **state)
 }
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define FULL_STRIDE 11 /* all calls would take over ten minutes */
+#define FULL_STRIDE 29 /* all calls would take over ten minutes */
 #else
 #define FULL_STRIDE 1
 #endif

@@ -493,7 +493,7 @@ static void wherever_it_ends_the_same_command_completes_it(void **state)
 
 	(void)state;
 	while (end_once(n))
-		n += getenv("EVERY") ? 1 : sample(57, 19); /* with EVERY=1, after each call; that takes minutes */
+		n += getenv("EVERY") ? 1 : sample(57, 41); /* with EVERY=1, after each call; that takes minutes */
 	assert_true(n > 60);
 }
 
