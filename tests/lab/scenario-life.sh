@@ -145,7 +145,7 @@ guest() (
 )
 host() {
   local n setting='apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
-  [ "$K8S" != 1.20.2 ] || return 0   # hosts need 1.31
+  [ "$K8S" != 1.20.2 ] || { echo "NOT TESTED: a hosted cluster, whose hosts need Kubernetes 1.31"; return 0; }
   must "a hosted cluster without workers is made" guest '' apply
   must "it gets a setting" guest "$setting" apply --reconfigure
   for n in $(masters); do holds "its API server on $n has it" lab ssh "$n" pgrep -f "'[k]ube-apiserver .*--event-ttl=2h'"; done
