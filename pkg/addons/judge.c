@@ -146,8 +146,10 @@ static int adapt(const struct run *r, const struct reading *g, struct err *err)
 		return -1;
 	if (!g->verdict->creates && !r->now->api)
 		return 0;
-	if (addons_plugin_values(r, &values, err) < 0)
-		return -1;
+	if (addons_plugin_values(r, &values, err) < 0) {
+		refuse(g, !g->verdict->is_imagined, err);
+		return 0;
+	}
 	return has_objects ? addons_adapt_plugin(r, g->found, err) : 0;
 }
 

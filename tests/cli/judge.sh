@@ -27,6 +27,10 @@ kubeadm() { printf 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: %sConfiguration\n%
 daemon() { echo "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: $1}, spec: {template: {spec: {containers: [{name: $1, ${2:-}}]}}}}" >p.yaml; }
 own='kubeadm: {config: k.yaml}' cilium='networkPlugin: {name: cilium, values: v.yaml}'
 
+# A running cluster has a subnet for pods, also if its file names none.
+with 'networkPlugin: flannel' && sed -i /^podSubnet/d hactl.yaml
+ends 0 '^warning: .*set podSubnet' config validate --kubeadm none
+
 # ---- files
 : >empty && echo 'word: [hunter2' >junk && mkdir dir && mkfifo pipe && daemon net
 for file in absent empty junk dir; do

@@ -23,7 +23,7 @@ grep -qx 'networkPlugin: cilium' new && grep -qx 'podSubnet: 10.245.0.0/16' new 
 
 echo '{apiVersion: v1, kind: Namespace, metadata: {name: a}}' | tee v.yaml mine.yaml >a.yaml
 for plugin in none calico '{name: cilium, values: v.yaml}' '{manifest: mine.yaml}' "{name: flannel, version: 0.28.10, sha256: '$sum'}"; do
-	takes "networkPlugin: $plugin" 'podSubnet: 10.244.0.0/16'
+	takes "networkPlugin: $plugin"
 done
 refuses 'networkPlugin must be flannel, calico, cilium or none' 'networkPlugin: weave'
 refuses 'cilium comes as a chart' 'networkPlugin: {name: cilium, manifest: c.yaml}'
