@@ -30,6 +30,7 @@ static const struct cli_opt opts[] = {
 		"the cluster's name, as confirmation"),
 	OPT_FLAG(struct restore_opts, with_hosted, 0, "with-hosted",
 		 "also restore a cluster that hosts others, whose control planes stop meanwhile"),
+	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
@@ -49,18 +50,30 @@ static char *source_of(const struct restore_opts *o)
 	return buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
 }
 
+static int check_member(const char *name, const struct inventory *inv, struct err *err)
+{
+	const struct inv_node *n;
+
+	if (inv->hosted.config)
+		return err_set(err, ERR_USAGE,
+			       "a hosted cluster is restored from a file; copy "
+			       "/var/lib/hactl/hosted/%s/etcd/member/snap/db from a host, and use "
+			       "it with --skip-hash-check",
+			       inv->name);
+	n = inventory_named(inv, name, err);
+	if (n && !n->control_plane)
+		return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s", name,
+			       inv->path);
+	return n ? 0 : -1;
+}
+
 static int accept(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct restore_opts *o = data;
-	const struct inv_node *n = o->from ? inventory_named(inv, o->from, err) : NULL;
 	auto_free char *source = source_of(o), *what = NULL;
 
-	if (o->from && !n)
+	if (o->from && check_member(o->from, inv, err) < 0)
 		return err_wrap(err, "--from-member");
-	if (n && !n->control_plane)
-		return err_set(err, ERR_USAGE,
-			       "--from-member: '%s' is not a control-plane node in %s", o->from,
-			       inv->path);
 	if (o->run.dry_run)
 		return 0;
 	what = buf_text("This stops the API of cluster '%s', and replaces all its objects with "

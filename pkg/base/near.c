@@ -47,7 +47,7 @@ const char *near_match(const char *word, const char *const *candidates)
 	const char *best = NULL;
 	int least = LONGEST;
 
-	for (; *candidates; candidates++) {
+	for (; candidates && *candidates; candidates++) {
 		size_t longer = strlen(word), len = strlen(*candidates);
 		int d;
 

@@ -150,6 +150,23 @@ static int finish_proof(struct hosted *g, struct hosted_round *round, struct err
 	return -1;
 }
 
+int hosted_prove_data(struct run *r, struct err *err)
+{
+	const struct hosted *g = r->hosted;
+	auto_proof struct proof *p = proof_new(r);
+	auto_json json_t *demands = json_object();
+
+	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (hosted_is_on(g, n) && n->remote) {
+			proof_add_server(p, n, g->port + HOSTED_PORT_API);
+			json_object_set_new(demands, n->name,
+					    json_pack("{s:b, s:b}", "administrator", 1, "secrets",
+						      1));
+		}
+	proof_resume(p, demands);
+	return proof_cluster(p, err);
+}
+
 /* ---- there and back ---- */
 
 static void remember(struct hosted *g)

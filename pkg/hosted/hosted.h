@@ -156,6 +156,8 @@ int hosted_guard(const struct hosted *g, const struct hosted_wish *wish, struct 
  * pods, one host at a time. ERR_UNHEALTHY with *is_broken: a new one does not work. */
 int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_broken,
 		  struct err *err) MUST_CHECK;
+/* Proves that each replica serves restored data. A restore makes no pods, and has no baseline. */
+int hosted_prove_data(struct run *r, struct err *err);
 /* Takes back the last change of this run, if there was one. */
 int hosted_revert(struct hosted *g, struct err *err) MUST_CHECK;
 /* The same after a failure, which stays the run's error. Prints the result. */

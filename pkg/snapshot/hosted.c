@@ -218,9 +218,6 @@ static int check(struct run *r, struct err *err)
 {
 	const struct snapshot_work *w = r->now->restore;
 
-	if (!w->source->file)
-		return err_set(err, ERR_USAGE,
-			       "a hosted cluster is restored from a snapshot; name one");
 	if (!hosted_exists(r->hosted))
 		return err_set(
 			err, ERR_FAILED,
@@ -237,7 +234,7 @@ int snapshot_restore_hosted(struct run *r, struct err *err)
 	    stop_plane(&r->all, err) < 0 || snapshot_restart_workers(r, err) < 0 ||
 	    start_plane(&r->all, err) < 0)
 		return -1;
-	if (run_live(r, hosted_place, err) < 0)
+	if (run_live(r, hosted_place, err) < 0 || hosted_publish(r, err) < 0)
 		return -1;
-	return hosted_publish(r, err);
+	return run_live(r, hosted_prove_data, err);
 }

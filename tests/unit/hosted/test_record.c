@@ -280,6 +280,21 @@ static void the_record_remembers_a_failed_proof(void **state)
 	hactl(0, "upgrade v1.34.1 --discard-edits");
 }
 
+static void restored_replicas_are_proven(void **state)
+{
+	(void)state;
+	hactl(0, "apply");
+	hactl(0, "etcd snapshot a.db");
+	hactl(ERR_USAGE, "etcd restore --from-member m1 --yes-destroy a");
+	assert_said("--skip-hash-check");
+	hactl(ERR_USAGE, "restart m1");
+	harmful = "kube-apiserver";
+	world.asked = refuse_secrets;
+	hactl(ERR_UNHEALTHY, "etcd restore a.db --yes-destroy a");
+	assert_said("the proof 'secrets' fails");
+	hactl(0, "etcd restore a.db --yes-destroy a --skip-proof secrets");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -296,6 +311,7 @@ int main(void)
 		WORLD_TEST(an_issuer_changes_only_in_steps),
 		WORLD_TEST(a_harmful_setting_reaches_one_replica_and_is_taken_back),
 		WORLD_TEST(the_record_remembers_a_failed_proof),
+		WORLD_TEST(restored_replicas_are_proven),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
