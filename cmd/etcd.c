@@ -69,9 +69,8 @@ static void print_saved(const struct snapshot_opts *o, const char *path, const s
 		return;
 	}
 	term_printf(stdout, "%s: %.1f MB from %s%s\n", path, (double)size / 1e6,
-		    !n->run->guest && run_plane(n->run)->external_etcd ?
-			    "the external etcd, through " :
-			    "",
+		    run_plane(run_owner(n->run))->external_etcd ? "the external etcd, through " :
+								  "",
 		    n->name);
 	if (o->with_pki)
 		term_printf(stdout, "%s" SNAPSHOT_PKI_SUFFIX ": the cluster's keys\n", path);

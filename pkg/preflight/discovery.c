@@ -242,7 +242,7 @@ static void check_all(struct discovery *d)
 
 void preflight_foresee_join(struct run *r)
 {
-	check_all(&(struct discovery){ .run = r, .for_control_plane = !r->hosts });
+	check_all(&(struct discovery){ .run = r, .for_control_plane = r->inv->ncontrol_plane });
 }
 
 /* ---- before a join ---- */

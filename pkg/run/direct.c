@@ -52,7 +52,7 @@ void run_update_direct(struct run *r)
 		add_host(&more, n->facts.admin_server);
 		add_host(&more, n->facts.kubelet_server);
 	}
-	add_once(&more, r->guest ? r->guest->inv->endpoint_host : NULL);
+	add_once(&more, run_owner(r)->inv->endpoint_host);
 	add_etcd(&more, r);
 	buf_clear(&r->engine.direct);
 	buf_puts(&r->engine.direct, lasting);

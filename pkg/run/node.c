@@ -6,7 +6,7 @@
 static const char *chosen_socket(const struct node *n)
 {
 	const struct kubeadm_facts *k = &n->run->kubeadm;
-	bool joins = (n->inv != n->run->inv->nodes || n->run->hosts) && !n->facts.has_kubelet_conf;
+	bool joins = n->inv != run_machines(n->run)->inv->nodes && !n->facts.has_kubelet_conf;
 
 	return joins || (!k->cri_socket && *n->facts.cri_others) ? k->join_socket : k->cri_socket;
 }
