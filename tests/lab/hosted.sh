@@ -51,6 +51,8 @@ use_guest() {
   for field in client-certificate client-key; do sed -n "s/^ *$field-data: //p" "$W/admin.conf" | base64 -d; done >"$W/client.pem"
   for field in {0..19}; do printf -- '---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: probe-%d}\n' "$field"; done | kubectl create -f -
 }
+# Six control planes leave two slow cores no time for 45 connections a second.
+export PROBE_EVERY=0.2
 watch_guest() { VIP_PORT=$guest_port NODE_PORT=$((guest_port + 1)) watch; }
 
 show() { sed 's/^/      | /' "$W/said"; }
@@ -68,7 +70,7 @@ none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}"
 # unnoticed SENTENCE CMD...: as must, and no client of the hosted cluster notices.
 unnoticed() {
   local since
-  watch_guest && since=$(now)
+  PROBE_LIMIT=5 watch_guest && since=$(now)
   must "$@"
   show
   holds "    no request has failed" none_failed "$since" && show

@@ -12,6 +12,8 @@ asked every 40 ms, whether earlier probes were answered or not, and the nodes' o
 server is *gone* while a probe of the VIP fails though one of a node's own address, started within 200 ms,
 succeeds: so a machine that is too slow for all of them is not counted.
 
+With PROBE_EVERY (0.04 seconds), all these intervals grow alike.
+
 report prints five numbers of milliseconds, and how many probes and writes through the VIP failed, as 1/250:
     gone     the longest time from the start of a probe that found it gone to the next answer of the VIP
     total    all such times together
@@ -29,8 +31,9 @@ import ssl
 import sys
 import time
 
-EVERY = 0.04
+EVERY = float(os.environ.get("PROBE_EVERY", "0.04"))
 OTHERS = 5  # every how many rounds the nodes are asked, too
+NEAR = EVERY * OTHERS
 LIMIT = float(os.environ.get("PROBE_LIMIT", "2"))
 CLIENT = os.environ.get("PROBE_CLIENT")
 OBJECTS = 20  # writes of the same one could meet, and the API server repeats the later one
@@ -120,7 +123,7 @@ def report(path, since, until):
         vip = f.read().strip()
     answered = sorted(start for start, probes in rounds.items() if any(ok for a, (_, ok) in probes.items() if a != vip))
     ends = sorted(end for probes in rounds.values() for a, (end, ok) in probes.items() if ok and a != vip)
-    pauses = [(last + EVERY * OTHERS, end) for last, end in zip(ends, ends[1:]) if end - last > 0.5]
+    pauses = [(last + NEAR, end) for last, end in zip(ends, ends[1:]) if end - last > 2.5 * NEAR]
     outages, begun, back, seen = [], None, None, 0
     silent, since_silent, total, lost = 0, None, 0, 0
     # A probe that was sent to the old holder may succeed late, after TCP has sent it again.
@@ -142,7 +145,7 @@ def report(path, since, until):
                 since_silent = None
             back = back or end
             seen += 1
-        elif any(at <= start + 0.2 for at in answered[bisect.bisect_left(answered, start - 0.2):][:1]):
+        elif any(at <= start + NEAR for at in answered[bisect.bisect_left(answered, start - NEAR):][:1]):
             begun = begun or start
         else:
             since_silent = since_silent or start
