@@ -32,6 +32,7 @@ static const struct cli_opt opts[] = {
 
 #define PASSING_MS 20000 /* for a busy node to catch up */
 #define PATIENCE_MS 30000
+#define FIRST_PAUSE_MS 1000
 #define PAUSE_MS 5000    /* each check costs the nodes time */
 
 /* Leaves out the fix, because most problems pass by themselves. */
@@ -69,7 +70,7 @@ static int look_health(struct node *all, struct err *err)
 						  PAUSE_MS);
 	auto_status struct status st = { 0 };
 
-	poll.pause_ms = PAUSE_MS;
+	poll.pause_ms = FIRST_PAUSE_MS;
 	status_init(&st, r);
 	st.without_network = true;
 	st.nodes_ms = PATIENCE_MS;

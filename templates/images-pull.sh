@@ -1,7 +1,7 @@
 # Pulls images of a release, so that no client has to wait for the registry later.
 # In: version, repository (may be empty), socket (of the container runtime), names (a regular expression), how (list: only
-# prints what is missing; pull: prints what it leaves to kubeadm).
-case $how in list | pull) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
+# prints what is missing; pull: prints what it leaves to kubeadm; early: pulls what it can, while kubeadm may do so, too).
+case $how in list | pull | early) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -eu
 exec 3>&1
 c() { crictl ${socket:+--runtime-endpoint "$socket"} "$@" 2>&1; }
@@ -16,8 +16,11 @@ elif command -v ctr; then # newer packages of kubeadm bring no crictl
 else
 	exit 0 # kubeadm does it
 fi >/dev/null
-for image in $(kubeadm config images list --kubernetes-version "$version" ${repository:+--image-repository "$repository"} 2>/dev/null | grep -E "/($names):"); do
+# Begins at the other end than kubeadm, so that they do not work on the same images.
+in_order() { if [ "$how" = early ]; then tac; else cat; fi; }
+for image in $(kubeadm config images list --kubernetes-version "$version" ${repository:+--image-repository "$repository"} 2>/dev/null | grep -E "/($names):" | in_order); do
 	has "$image" >/dev/null && continue
+	[ "$how" != early ] || { pull "$image" || :; continue; }
 	# the cluster may use other ones of these, or none
 	case $image in
 	*/etcd:* | */pause:*) needed= ;;

@@ -33,7 +33,8 @@ drop_in keepalived.service '[Unit]' Wants=hactl-vip.service '[Service]' Restart=
 # At a shutdown, the VIP must leave before systemd stops etcd. systemd stops units in the reverse of their order.
 drop_in cri-containerd-.scope '[Unit]' Before=keepalived.service
 drop_in crio-.scope '[Unit]' Before=keepalived.service
-[ ! "${reload:-}" ] || systemctl daemon-reload
+# A reload can take a second. The first installation of the check has one, and so has each 'enable'.
+[ ! "${reload:-}" ] || [ ! -e /etc/systemd/system/hactl-vip.service ] || systemctl daemon-reload
 flock /run/hactl-vip.lock bash check_apiserver.sh install
 # A new VRRP instance begins with an election. With such a route, the node answers without having the address.
 bridge() { for address in ${bridged:-}; do ip route "$1" local "$address" dev lo metric 2 || :; done; }
@@ -45,7 +46,7 @@ if ! systemctl -q is-active keepalived; then
 elif [ $same = no ]; then
 	systemctl reload keepalived
 fi
-systemctl -q enable keepalived
+[ "$(systemctl is-enabled keepalived)" = enabled ] || systemctl -q enable keepalived
 for address in ${bridged:-}; do
 	sleep 1 # until the earlier instance has let go
 	for _ in $(seq 100); do

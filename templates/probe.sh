@@ -1,6 +1,6 @@
 # Tests the network and etcd's disk, on all nodes at the same time.
 # In: perl, python (netprobe.pl and netprobe.py), seconds, own, interface, ports, targets, peers,
-# word, etcd (its directory, or nothing if the disk is not tested).
+# word (nothing if the network is not tested), etcd (its directory, or nothing if the disk is not tested).
 umask 077
 work=$(mktemp -d) || { echo "cannot create a temporary directory" >&2; exit 1; }
 trap 'rm -rf "$work"' EXIT
@@ -19,6 +19,10 @@ if [ -n "$etcd" ]; then
 	file=$(mktemp "$dir/.hactl-disk-XXXXXX") && exec 8>>"$file" && rm -f "$file" || file=
 fi
 if [ -n "$file" ]; then
+	# An earlier run may still pull images; see images-early.sh.
+	if [ -s /run/hactl-pull ] && ! flock -n /run/hactl-pull true; then
+		kill "$(cat /run/hactl-pull)" && flock -w 2 /run/hactl-pull true
+	fi
 	(
 		trap 'exit 0' TERM
 		n=0
@@ -26,21 +30,31 @@ if [ -n "$file" ]; then
 			n=$((n + 1))
 			LC_ALL=C dd if=/dev/zero of=/proc/self/fd/8 bs=2300 count=1 oflag=append,dsync conv=notrunc 2>>"$work/disk" || break
 		done
+		: >"$work/written"
 	) &
 	writer=$!
 fi
+
+await_writer() {
+	for _ in $(seq 0.1 0.1 "$seconds"); do
+		[ -n "$file" ] && [ ! -e "$work/written" ] || break
+		sleep 0.1
+	done
+}
 
 for python3 in python3 /usr/libexec/platform-python ''; do
 	[ -n "$python3" ] && command -v "$python3" >/dev/null 2>&1 && break
 done
 set -- "$seconds" "$own" "$interface" "$ports" "$targets" "$peers" "$word"
-if command -v perl >/dev/null 2>&1 && perl -MSocket=pack_ip_mreq,pack_ipv6_mreq -e 1 2>/dev/null; then
+if [ -z "$word" ]; then
+	await_writer
+elif command -v perl >/dev/null 2>&1 && perl -MSocket=pack_ip_mreq,pack_ipv6_mreq -e 1 2>/dev/null; then
 	printf '%s' "$perl" | perl - "$@"
 elif [ -n "$python3" ]; then
 	printf '%s' "$python" | "$python3" - "$@"
 else
 	echo net_none=neither perl nor python3 is installed
-	[ "$disk" != yes ] || sleep "${seconds%.*}"
+	await_writer
 fi
 
 # Use the writes so far, and do not wait for a disk that hangs.

@@ -17,7 +17,7 @@
 
 struct attempt {
 	struct node *node;
-	const char *word;
+	const char *word; /* marks our packets; "" tests only the disk */
 	int window_ms;
 	bool started;
 	pthread_t thread;
@@ -263,13 +263,21 @@ static void try_all(struct run *run, const char *word, int window_ms)
 		all[i] = (struct attempt){ .node = &run->nodes[i],
 					   .word = word,
 					   .window_ms = window_ms };
-		if (node_is_seen(&run->nodes[i]))
+		if (node_is_seen(&run->nodes[i]) && (*word || net_tests_disk(&run->nodes[i])))
 			start(&all[i]);
 	}
 	for (size_t i = 0; i < run->n; i++)
 		if (all[i].started)
 			pthread_join(all[i].thread, NULL);
 	free(all);
+}
+
+void net_try_disks(struct run *run)
+{
+	try_all(run, "", FIRST_MS);
+	for (struct node *n = run->nodes; n < run->nodes + run->n; n++)
+		if (n->net && !n->net->writes)
+			net_free(TAKE(n->net));
 }
 
 static bool pair_failed(const struct node *from, const struct node *to)

@@ -32,6 +32,8 @@ struct net_test {
 
 /* Tests all nodes whose facts are known. Repeats the test if any pair fails. */
 void net_try(struct run *run);
+/* Tests only the disks, ahead of work that would slow them down. net_try() keeps the results. */
+void net_try_disks(struct run *run);
 void net_free(struct net_test *p); /* p may be NULL */
 
 /* Parses the output of the script. */

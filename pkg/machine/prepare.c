@@ -4,7 +4,9 @@
 
 #include "kit/kit.h"
 #include "machine/parts.h"
+#include "machine/pull.h"
 #include "preflight/preflight.h"
+#include "run/connect.h"
 
 static bool is_connected(const struct node *n)
 {
@@ -140,6 +142,8 @@ static int provide(struct node *n, struct err *err)
 		return -1;
 	if (n->target && (install(n, err) < 0 || machine_configure(n, err) < 0))
 		return -1;
+	if (machine_begin_pull(n, err) < 0)
+		return -1;
 	if (n->target && machine_renew_key(n, err) < 0)
 		return -1;
 	if (machine_open_firewall(n, err) < 0 || node_facts(n, err) < 0)
@@ -192,12 +196,25 @@ static int prepare(struct run *r, struct err *err)
 		n->machine->turns_swap_off = is_target(n) && !keeps_swap &&
 					     !machine_has_joined(n) &&
 					     !machine_is(n->machine, "container");
-	if (plan(r, err) < 0 || run_each(r, needs_sources, 0, check_sources, err) < 0 ||
-	    run_live(r, check_early, err) < 0 || run_each(r, is_connected, 0, provide, err) < 0)
+	if (plan(r, err) < 0 || run_each(r, needs_sources, 0, check_sources, err) < 0)
+		return -1;
+	if (machine_test_disks(r, err) < 0 || run_live(r, check_early, err) < 0 ||
+	    run_each(r, is_connected, 0, provide, err) < 0)
 		return -1;
 	if (r->would_change)
 		predict_all(r);
 	return 0;
+}
+
+/* Facts that were read during the steps lack the VIP. */
+static int ask_for_vip(struct run *r, struct err *err)
+{
+	bool lacks_answer = false;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (run_has_vip(r) && node_is_seen(n) && !*n->facts.vip_answers)
+			lacks_answer = n->stale = true;
+	return lacks_answer ? node_facts_all(r, err) : 0;
 }
 
 int machine_prepare(struct run *r, struct err *err)
@@ -219,5 +236,7 @@ int machine_prepare(struct run *r, struct err *err)
 	rc = prepare(r, err);
 	for (size_t i = 0; i < r->n; i++)
 		machine_release(TAKE(r->nodes[i].machine));
-	return rc;
+	if (rc < 0)
+		return -1;
+	return run_live(r, ask_for_vip, err);
 }

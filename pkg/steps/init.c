@@ -7,7 +7,6 @@
 #include "render/render.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
-#include "tmpl/tmpl.h"
 
 /* Returns the version from hactl.yaml, else from the kubeadm file, else that of the installed
  * kubeadm. Borrowed. kubeadm itself looks up a label such as stable-1, unless --install has done
@@ -100,36 +99,6 @@ static int apply_init(struct node *n, struct err *err)
 	return node_facts(n, err);
 }
 
-/* In the background, while the first node creates the cluster. kubeadm pulls what is missing. */
-static int begin_pull(struct node *n, struct err *err)
-{
-	auto_free char *script = buf_text("(%s) >/dev/null 2>&1 &", tmpl_text("images-pull.sh"));
-	const struct remote_var vars[] = {
-		{ "how", "pull" },
-		{ "version", n->facts.kubeadm_text },
-		{ "repository", n->run->kubeadm.image_repository },
-		{ "socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
-		{ "names", n->inv->control_plane ? "kube-.*|etcd|pause" : "kube-proxy|pause" },
-		{ NULL, NULL },
-	};
-	const struct remote_cmd cmd = {
-		.script = script, .vars = vars, .name = "images-pull.sh", .survives = true
-	};
-
-	return remote_check(n->remote, &cmd, NULL, err);
-}
-
-STEP(pull_early, .name = "pull-early", .doing = "pulling images", .check = begin_pull,
-     .live = true);
-
-static bool joins_later(const struct node *n)
-{
-	const struct run *r = n->run;
-
-	return r->opt.install && !r->kit && !r->now->api && n->target && n->remote &&
-	       n != r->now->seed;
-}
-
 int steps_init(struct run *r, struct err *err)
 {
 	static const struct step step = {
@@ -142,7 +111,5 @@ int steps_init(struct run *r, struct err *err)
 	};
 
 	run_phase(r, "init");
-	if (run_each(r, joins_later, 0, pull_early, err) < 0)
-		return -1;
 	return run_step(r->now->seed, &step, err) < 0 ? -1 : steps_keep_etcd(r, err);
 }

@@ -7,6 +7,7 @@
 #include "cluster/etcd.h"
 #include "kube/client.h"
 #include "kubeadm/releases.h"
+#include "pki/jws.h"
 #include "pki/pki.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
@@ -14,6 +15,7 @@
 
 #define TOKEN_TTL_S (15 * 60)
 #define SIGNATURE_MS 10000
+#define CLUSTER_INFO "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 /* etcd accepts one learner at a time, and kubeadm waits two minutes for its turn. */
 #define JOINS_AT_ONCE 2
 
@@ -54,23 +56,35 @@ static int make_token(struct run *run, int ttl_s, struct err *err)
 	return 0;
 }
 
-/* A new cluster signs for tokens once its controller manager runs. A kubeadm that comes earlier
- * waits 5 s until it looks again. */
+/* Adds the signature that the controller manager would. Returns false if that fails. */
+static bool sign_cluster_info(struct run *r, const char *key, const json_t *data)
+{
+	auto_buf struct buf signature = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+
+	pki_sign_with_token(r->now->token, kube_text(data, "kubeconfig"), &signature);
+	json_t *patch = json_pack("{s:{s:s}}", "data", key, buf_str(&signature));
+
+	return kube_patch(r->now->api, CLUSTER_INFO, patch, &ignored) == 0;
+}
+
+/* A kubeadm that finds no signature for its token waits 5 s. The controller manager of a node that
+ * this run has set up needs about as long to start. */
 static void await_signature(struct run *r)
 {
 	auto_free char *key = buf_text("jws-kubeconfig-%.6s", r->now->token);
 	struct clock_poll poll = run_poll(r, SIGNATURE_MS, 200);
-	bool is_awaited;
 
 	do {
 		auto_err struct err ignored = ERR_INIT;
-		auto_json json_t *info = kube_get(
-			r->now->api, "/api/v1/namespaces/kube-public/configmaps/cluster-info",
-			&ignored);
+		auto_json json_t *info = kube_get(r->now->api, CLUSTER_INFO, &ignored);
 		const json_t *data = json_object_get(info, "data");
 
-		is_awaited = data && !json_object_get(data, key);
-	} while (is_awaited && run_pause(r, &poll));
+		if (!data || json_object_get(data, key))
+			return;
+		if (r->now->seed->changed && sign_cluster_info(r, key, data))
+			return;
+	} while (run_pause(r, &poll));
 }
 
 static int look_token(struct node *all, struct err *err)

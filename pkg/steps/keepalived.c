@@ -191,7 +191,7 @@ static const char holder_script[] =
 	"ip -o addr show to \"$vip\" | grep -q . && echo yes || echo no\n"
 	"since=$(systemctl show -p ActiveEnterTimestampMonotonic --value keepalived)\n"
 	"read -r up _ </proc/uptime\n"
-	"echo $(( ${up%.*} * 1000 - ${since:-0} / 1000 ))\n";
+	"echo $(( ${up%.*}${up#*.}0 - ${since:-0} / 1000 ))\n";
 
 struct holders {
 	int n;

@@ -5,7 +5,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 mkdir lib tmp
 touch lib/.hactl-disk-before
 
-TMPDIR=$work/tmp etcd=$work/lib/etcd seconds=30 perl='sleep 30;' python='' own='' interface='' ports='' targets='' peers='' word='' \
+TMPDIR=$work/tmp etcd=$work/lib/etcd seconds=30 perl='sleep 30;' python='' own='' interface='' ports='' targets='' peers='' word=w \
 	setsid sh "$templates/probe.sh" >told 2>&1 &
 probe=$!
 n=0
