@@ -18,6 +18,8 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct upgrade_opts, run.install, 0, "install",
 		 "install the packages kubeadm, kubelet and kubectl of the new version"),
 	SESSION_OPT_FROM,
+	OPT_FLAG(struct upgrade_opts, upgrade.runtime, 0, "runtime",
+		 "upgrade containerd and runc; without VERSION, only these"),
 	OPT_STR(struct upgrade_opts, upgrade.binaries, 0, "binaries", "DIR",
 		"copy kubeadm, kubelet and kubectl from DIR on this machine to the nodes"),
 	OPT_STR(struct upgrade_opts, upgrade.images, 0, "images", "DIR",
@@ -78,7 +80,7 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 	return 0;
 }
 
-static int upgrade(struct run *r, struct err *err)
+static int upgrade_release(struct run *r, struct err *err)
 {
 	const struct upgrade_opts *o = r->data;
 	const char *wanted = *o->operands ? *o->operands :
@@ -97,14 +99,24 @@ static int upgrade(struct run *r, struct err *err)
 		err->kind = *o->operands ? ERR_USAGE : ERR_CONFIG;
 		return -1;
 	}
-	r->opt.drain = o->drain;
-	r->opt.check = o->check;
-	r->opt.upgrade = o->upgrade;
-	r->opt.allows_outage = o->allow_outage;
+
 	r->opt.upgrade.version = version;
 	rc = upgrade_cluster(r, err);
 	r->opt.upgrade.version = NULL;
 	return rc;
+}
+
+static int upgrade(struct run *r, struct err *err)
+{
+	const struct upgrade_opts *o = r->data;
+
+	r->opt.drain = o->drain;
+	r->opt.check = o->check;
+	r->opt.upgrade = o->upgrade;
+	r->opt.allows_outage = o->allow_outage;
+	if (o->upgrade.runtime && !*o->operands)
+		return upgrade_cluster(r, err);
+	return upgrade_release(r, err);
 }
 
 /* Returns the number of nodes, or -1 if text is not valid. */
@@ -123,6 +135,11 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "upgrade", .data = &o, .recipe = upgrade, .changes = true
 	};
 
+	if (o.upgrade.runtime && !*operands &&
+	    (o.run.install || o.upgrade.binaries || o.upgrade.images))
+		return err_set(err, ERR_USAGE,
+			       "upgrade: --runtime alone keeps the version of Kubernetes; name a "
+			       "VERSION, or omit --install, --binaries and --images");
 	if (o.run.from && o.upgrade.binaries)
 		return err_set(err, ERR_USAGE, "upgrade: use either --from or --binaries");
 	o.run.install |= o.run.from != NULL;
@@ -155,10 +172,16 @@ const struct cli_cmd cmd_upgrade = {
 		"earlier ones as NAME.old. Otherwise install the new kubeadm on all nodes first; "
 		"when the control planes are complete, hactl asks for the new kubelet. --images is "
 		"for nodes without a registry.\n\n"
+		"If a containerd that hactl has installed is too old for the new release, "
+		"--install and --from upgrade it while the node is drained. --runtime drains each "
+		"node for the newest patch release of containerd and runc, or for a release that "
+		"fits, also if hactl did not install the package. A containerd that does not come "
+		"back is put back.\n\n"
 		"If it is interrupted, run the same command again to continue. At the end, prints "
 		"for how long the API was unreachable.",
 	.examples = "hactl upgrade --install 1.34\n"
 		    "hactl upgrade --from offline\n"
+		    "hactl upgrade --runtime --max-unavailable 10%\n"
 		    "hactl upgrade v1.34.3 --binaries ./bin --images ./images",
 	.operands = "[VERSION]",
 	.max_operands = 1,

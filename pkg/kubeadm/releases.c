@@ -348,18 +348,6 @@ void releases_list_for_key(const char *version, struct strs *out)
 		strs_printf(out, "v1.%d", minor);
 }
 
-/* Source: containerd's RELEASES.md. */
-const char *releases_containerd(const char *version)
-{
-	int minor = releases_minor(version);
-
-	return minor < 30 ? "1.6" :
-	       minor < 34 ? "1.7.24" :
-	       minor < 36 ? "1.7.28" :
-	       minor < 37 ? "2.2" :
-			    "2.3";
-}
-
 /* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to
  * have. */
 bool releases_allows_runtime(const char *version, const char *runtime)

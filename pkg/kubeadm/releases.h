@@ -81,8 +81,13 @@ void releases_list_choices(int preferred, struct strs *out);
  * A repository shows it only after its next publication. So for weeks, only a release that is newer
  * than hactl may have it. version may be NULL. */
 void releases_list_for_key(const char *version, struct strs *out);
-/* Returns the oldest containerd that its project recommends for the release: "1.7.28". */
+/* Returns the oldest patch release of each containerd that its project recommends for the release:
+ * "1.7.28 or 2.1.5". All after the last one fit, too. */
 const char *releases_containerd(const char *version);
+bool releases_fits_containerd(const char *version, const char *containerd);
+/* Returns how safe this upgrade is, or 0 for a step back. */
+enum { RELEASES_LATER = 1, RELEASES_LONG_TERM, RELEASES_PATCH };
+int releases_rank_containerd(const char *from, const char *to);
 
 /* runtime is what a Node reports: "containerd://1.6.20". */
 bool releases_allows_runtime(const char *version, const char *runtime);

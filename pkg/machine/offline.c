@@ -58,6 +58,13 @@ static const char *file_name(const struct kit_file *f)
 	return strchr(f->path, '/') + 1;
 }
 
+void machine_list_kit(const struct kit *k, struct buf *files)
+{
+	for (const struct kit_file *f = k->v; f < k->v + k->n; f++)
+		if (f->kind == KIT_PACKAGE)
+			buf_printf(files, "%s ", file_name(f));
+}
+
 static int list_needed(const struct machine *m, const char *list, struct remote_result *res,
 		       struct err *err)
 {
@@ -65,9 +72,7 @@ static int list_needed(const struct machine *m, const char *list, struct remote_
 	auto_free char *names = strs_join(&m->names, " "), *extras = strs_join(&m->extras, " ");
 	auto_buf struct buf files = BUF_INIT;
 
-	for (const struct kit_file *f = k->v; f < k->v + k->n; f++)
-		if (f->kind == KIT_PACKAGE)
-			buf_printf(&files, "%s ", file_name(f));
+	machine_list_kit(k, &files);
 	const struct remote_var vars[] = { { "files", buf_str(&files) },
 					   { "names", names },
 					   { "extras", extras },
@@ -113,6 +118,23 @@ static int check_image_settings(const struct run *r, struct err *err)
 		       r->kit->dir, r->kit->image_settings, settings);
 }
 
+static int check_files(struct run *r, struct err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&r->lock);
+	rc = kit_check(r->kit, err);
+	pthread_mutex_unlock(&r->lock);
+	return rc;
+}
+
+int machine_check_kit_extras(const struct machine *m, struct err *err)
+{
+	if (check_system(m, true, err) < 0 || check_files(m->node->run, err) < 0)
+		return -1;
+	return m->extras.n ? rehearse(m, err) : 0;
+}
+
 int machine_check_kit(struct machine *m, struct err *err)
 {
 	struct run *r = m->node->run;
@@ -126,9 +148,7 @@ int machine_check_kit(struct machine *m, struct err *err)
 	rc = kit_has_images(m->node, r->kit, err);
 	if (rc < 0 || (rc && !needs_packages))
 		return rc < 0 ? -1 : 0;
-	pthread_mutex_lock(&r->lock);
-	rc = kit_check(r->kit, err);
-	pthread_mutex_unlock(&r->lock);
+	rc = check_files(r, err);
 	return rc == 0 && needs_packages ? rehearse(m, err) : rc;
 }
 

@@ -36,7 +36,7 @@ struct machine_script {
 	const char *name; /* of a template */
 	const char *how;
 	const struct remote_var *vars; /* may be NULL */
-	bool with_manager;             /* it comes after pm.sh */
+	bool with_manager; /* it comes after pm.sh; containerd-* also after their library */
 };
 /* res may be NULL. */
 int machine_run(struct node *n, const struct machine_script *s, struct remote_result *res,
@@ -106,6 +106,10 @@ int machine_check_sources(struct machine *m, struct err *err) MUST_CHECK;
 int machine_check_kit_version(const struct run *r, const char *version, struct err *err) MUST_CHECK;
 /* Checks that the kit is for this node, and has the packages of its plan. */
 int machine_check_kit(struct machine *m, struct err *err) MUST_CHECK;
+/* The same without its release and images. extras are in the package manager's form. */
+int machine_check_kit_extras(const struct machine *m, struct err *err) MUST_CHECK;
+/* Appends the names of its packages' files, each with a space. */
+void machine_list_kit(const struct kit *k, struct buf *files);
 /* Copies those that the node lacks to MACHINE_KIT. */
 int machine_send_packages(const struct machine *m, struct err *err) MUST_CHECK;
 

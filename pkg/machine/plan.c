@@ -108,7 +108,7 @@ static void plan_runtime(struct machine *m, const char *version)
 	const struct run *r = m->node->run;
 	bool fits = r->kit ? kit_find(r->kit, KIT_PACKAGE, "containerd") != NULL :
 			     !r->inv->mirrors.containerd.url &&
-				     strverscmp(offered, releases_containerd(version)) >= 0;
+				     releases_fits_containerd(version, offered);
 
 	if (machine_is_known(m) && !m->node->facts.cri_socket && !machine_has_joined(m->node) &&
 	    !machine_has_program(m, "containerd") && !machine_has_program(m, "crio") &&

@@ -48,6 +48,11 @@ static void add_variable(struct buf *script, const char *name, const char *value
 	buf_puts(script, "\n");
 }
 
+static bool is_for_containerd(const struct machine_script *s)
+{
+	return !strncmp(s->name, "containerd-", strlen("containerd-"));
+}
+
 /* The proxy and the logins are in the script's text, because variables are logged. */
 static int compose(const struct node *n, const struct machine_script *s, struct buf *script,
 		   struct err *err)
@@ -75,6 +80,8 @@ static int compose(const struct node *n, const struct machine_script *s, struct 
 	buf_puts(script, tmpl_text("machine-lib.sh"));
 	for (size_t i = 0; s->with_manager && i < sizeof(managers) / sizeof(*managers); i++)
 		buf_puts(script, tmpl_text(managers[i]));
+	if (is_for_containerd(s))
+		buf_puts(script, tmpl_text("containerd-lib.sh"));
 	buf_puts(script, tmpl_text(s->name));
 	return 0;
 }
@@ -150,7 +157,7 @@ int machine_run_job(struct node *n, const struct machine_script *s, struct err *
 		return -1;
 	const struct node_job job = {
 		.name = "packages",
-		.what = "the package manager",
+		.what = is_for_containerd(s) ? "the upgrade of containerd" : "the package manager",
 		.cmd = command(n, s, &script),
 		.on_line = tell_lock,
 		.ctx = &(struct lock_wait){ .node = n },

@@ -378,7 +378,9 @@ int machine_open_containerd(struct machine *m, const char *version, struct err *
 	if (open_source(m, MACHINE_CONTAINERD, buf_text("%s/linux", base_of(m, MACHINE_CONTAINERD)),
 			&versions, err) < 0)
 		return -1;
-	if (strverscmp(versions.v[0] + 1, least) >= 0)
+	/* An early containerd 2 is no reason to stop while 1.x would do. */
+	if (releases_fits_containerd(version, versions.v[0]) ||
+	    atoi(versions.v[0] + 1) > atoi(least))
 		return 0;
 	return err_set(err, ERR_FAILED,
 		       "%s has containerd %s, but Kubernetes %s needs %s; update that mirror",

@@ -21,7 +21,8 @@ struct run_upgrade {
 	const char *binaries, *images;   /* local directories to copy to the nodes; or NULL */
 	struct kit *programs, *archives; /* their files, during the upgrade */
 	bool discard_edits;              /* of manifests on the nodes */
-	int pause_after;                 /* stop after so many nodes; 0 means never, -1 now */
+	bool runtime;    /* containerd gets its newest patch release, also if it fits */
+	int pause_after; /* stop after so many nodes; 0 means never, -1 now */
 };
 
 /* In log_dir; its time is when this user last saved a snapshot of etcd. */

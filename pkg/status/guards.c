@@ -135,6 +135,7 @@ void status_judge_guards(struct status *st)
 	first = r->now->nproblems;
 	ask_each(r, foresee_restart);
 	make_risks(r, first, "a restart or reboot");
+	upgrade_judge_runtimes(r);
 	if (st->next_release.len)
 		judge_upgrade(st);
 }

@@ -164,7 +164,7 @@ static int look_health(struct node *all, struct err *err)
 	struct clock_poll poll = run_long_poll(r, any_was_interrupted(r) ? START_MS : HEALTHY_MS,
 					       1000);
 
-	if (upgrade_check_learners(r, err) < 0)
+	if (target_of(r) && upgrade_check_learners(r, err) < 0)
 		return -1;
 	for (;;) {
 		auto_strs struct strs sick = STRS_INIT;
@@ -233,7 +233,7 @@ static void tell_versions(struct node *n)
 			   k ? k->version :
 			       NULL;
 
-	if (n->target && from)
+	if (n->target && from && strcmp(from, target_of(n->run)))
 		run_todo(n, "would go from %.*s to %s", (int)strcspn(from, " "), from,
 			 target_of(n->run));
 }
@@ -379,20 +379,26 @@ static int check_restarts(struct run *r, struct err *err)
 	return rc;
 }
 
-int upgrade_check(struct run *r, struct err *err)
+int upgrade_check_health(struct run *r, struct err *err)
 {
 	static const struct step health = {
 		.name = "health",
 		.doing = "checking the cluster",
 		.check = look_health,
 	};
+
+	return run_step(&r->all, &health, err);
+}
+
+int upgrade_check(struct run *r, struct err *err)
+{
 	static const struct step plan = {
 		.name = "plan",
 		.doing = "planning the upgrade",
 		.check = look_plan,
 	};
 
-	if (run_step(&r->all, &health, err) < 0 || cluster_check_signing_clocks(r, err) < 0)
+	if (upgrade_check_health(r, err) < 0 || cluster_check_signing_clocks(r, err) < 0)
 		return -1;
 	if (check_restarts(r, err) < 0 ||
 	    run_each(r, upgrade_concerns, 0, upgrade_check_node, err) < 0 ||

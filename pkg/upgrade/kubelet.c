@@ -33,7 +33,7 @@ static char *listed_version(const struct node *n)
 
 /* A new minor release of the kubelet may start containers again. One that reports NotReady at its
  * start takes all pods of the node out of their Services for 10 s. */
-static bool disturbs_pods(const struct node *n, const char *version)
+bool upgrade_disturbs_pods(const struct node *n, const char *version)
 {
 	auto_free char *has = listed_version(n);
 
@@ -44,12 +44,14 @@ static bool disturbs_pods(const struct node *n, const char *version)
 
 static bool needs_drain(const struct node *n)
 {
-	return n->target && disturbs_pods(n, n->run->opt.upgrade.version);
+	return upgrade_runtime_is_due(n) ||
+	       (n->target && upgrade_disturbs_pods(n, n->run->opt.upgrade.version));
 }
 
 bool upgrade_will_drain(const struct node *n)
 {
-	return upgrade_concerns(n) && disturbs_pods(n, n->run->opt.upgrade.last);
+	return upgrade_runtime_is_due(n) ||
+	       (upgrade_concerns(n) && upgrade_disturbs_pods(n, n->run->opt.upgrade.last));
 }
 
 /* A kubelet of another minor release replaces static pods at some time after its start, while the
@@ -239,6 +241,9 @@ static int do_kubelet(struct node *n, struct err *err)
 		.apply = upgrade_kubelet,
 	};
 
+	/* first, because a node with the new kubelet is not drained again */
+	if (upgrade_runtime(n, err) < 0)
+		return -1;
 	if (!n->inv->control_plane && run_step(n, &settings, err) < 0)
 		return -1;
 	return run_step(n, &kubelet, err);

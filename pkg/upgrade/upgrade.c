@@ -12,6 +12,7 @@
 #include "cluster/etcd.h"
 #include "hosted/hosted.h"
 #include "kubeadm/releases.h"
+#include "machine/containerd.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/lock.h"
@@ -140,8 +141,8 @@ static int open_cluster(struct run *r, struct err *err)
 {
 	if (node_connect_all(r, err) < 0)
 		return tell_absent(r);
-	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, programs_finish, err) < 0 ||
-	    node_facts_all(r, err) < 0 ||
+	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, upgrade_settle_runtime, err) < 0 ||
+	    run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
 	    run_each(r, upgrade_was_interrupted, 0, settle, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
@@ -149,7 +150,9 @@ static int open_cluster(struct run *r, struct err *err)
 
 static int release(struct node *n, struct err *err)
 {
-	return round_claim(n, err) < 0 ? -1 : round_uncordon(n, err);
+	if (upgrade_confirm_runtime(n, err) < 0 || round_claim(n, err) < 0)
+		return -1;
+	return round_uncordon(n, err);
 }
 
 /* ---- all of it ---- */
@@ -290,6 +293,7 @@ static void tell_result(struct run *r, int releases)
 			 listed, target);
 }
 
+/* Returns 1 if it paused. */
 static int upgrade_through(struct run *r, const char *given, struct err *err)
 {
 	auto_free char *unknown = releases_warning(given);
@@ -303,19 +307,18 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 		run_warn(&r->all, "%s", unknown);
 	r->opt.upgrade.version = version;
 	r->opt.upgrade.last = target;
+	if (upgrade_plan_runtimes(r, err) < 0)
+		return -1;
 	do {
 		more = upgrade_next_release(r, target, version, &kubelets, err);
 		rc = more < 0 ? -1 : upgrade_to(r, kubelets, err);
 		releases++;
 	} while (!rc && more && !r->would_change);
-	if (rc > 0)
-		run_note(&r->all,
-			 "paused; check 'hactl status', then continue without --pause-after");
-	else if (!rc && more)
+	if (!rc && more)
 		run_note(&r->all, "then the same steps for %s", target);
 	else if (!rc)
 		tell_result(r, releases);
-	return rc < 0 ? -1 : 0;
+	return rc;
 }
 
 static int upgrade(struct run *r, struct err *err)
@@ -330,9 +333,12 @@ static int upgrade(struct run *r, struct err *err)
 		return -1;
 	if (run_live(r, proof_recheck, err) < 0)
 		return -1;
-	rc = upgrade_through(r, given, err);
+	rc = given ? upgrade_through(r, given, err) : upgrade_only_runtimes(r, err);
 	r->opt.upgrade.version = r->opt.upgrade.last = given;
-	return rc;
+	if (rc > 0)
+		run_note(&r->all,
+			 "paused; check 'hactl status', then continue without --pause-after");
+	return rc < 0 ? -1 : 0;
 }
 
 int upgrade_cluster(struct run *r, struct err *err)
@@ -340,5 +346,7 @@ int upgrade_cluster(struct run *r, struct err *err)
 	int rc = upgrade(r, err);
 
 	programs_close(r);
+	for (size_t i = 0; i < r->n; i++)
+		machine_drop_plan(&r->nodes[i]);
 	return rc;
 }

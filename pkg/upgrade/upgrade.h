@@ -4,7 +4,8 @@
 
 #include "cluster/cluster.h"
 
-/* Connects, and upgrades the cluster to opt.upgrade.version, one node at a time. */
+/* Connects, and upgrades the cluster to opt.upgrade.version, one node at a time. If that is NULL,
+ * upgrades only the container runtimes. */
 int upgrade_cluster(struct run *r, struct err *err);
 
 /* The quick guards of an upgrade to opt.upgrade.version. They add problems, and skip what does not
@@ -12,6 +13,9 @@ int upgrade_cluster(struct run *r, struct err *err);
 void upgrade_foresee(struct run *r);
 void upgrade_foresee_webhooks(struct run *r);
 void upgrade_foresee_node(struct node *n, const char *settings, int timeout_ms);
+
+/* Adds a risk for each containerd that does not fit its kubelet. */
+void upgrade_judge_runtimes(struct run *r);
 
 /* ---- its parts ---- */
 
@@ -38,6 +42,7 @@ bool upgrade_has_begun(const struct run *r);
 bool upgrade_concerns(const struct node *n);
 /* Checks the cluster and the nodes before anything changes. */
 int upgrade_check(struct run *r, struct err *err);
+int upgrade_check_health(struct run *r, struct err *err);
 
 /* Appends the KubeletConfiguration that kubeadm writes to all nodes, or nothing if there is
  * none. */
@@ -94,6 +99,22 @@ extern const struct round upgrade_kubelets;
 bool upgrade_can_overlap(const struct run *r);
 /* Returns whether the node is drained on the way to the last release. */
 bool upgrade_will_drain(const struct node *n);
+
+/* Returns whether a kubelet of this version needs a drain. */
+bool upgrade_disturbs_pods(const struct node *n, const char *version);
+
+/* ---- the container runtime ---- */
+
+/* Finds which nodes get another containerd, and names those that keep an old one. */
+int upgrade_plan_runtimes(struct run *r, struct err *err) MUST_CHECK;
+/* It is due with the last release. */
+bool upgrade_runtime_is_due(const struct node *n);
+int upgrade_runtime(struct node *n, struct err *err);
+/* These end an interrupted one. Only the second needs the API. */
+int upgrade_settle_runtime(struct node *n, struct err *err);
+int upgrade_confirm_runtime(struct node *n, struct err *err);
+/* A whole round. Returns 1 if it paused. */
+int upgrade_only_runtimes(struct run *r, struct err *err) MUST_CHECK;
 
 /* For pkg/kinds. */
 int upgrade_has_only_nodes(struct run *r, struct err *err);

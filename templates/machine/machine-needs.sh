@@ -5,4 +5,5 @@
 set -ef
 [ -z "$list" ] || { kit=$tmp/kit && mkdir "$kit" && printf %s "$list" >"$kit/Packages"; }
 pm use_kit "$kit"
+case "$extras " in *'- '*) apt_option APT::Get::Remove true ;; esac # one containerd takes the place of another
 pm lacks "$files" $(for name in $names; do pm pin "$name" "$version"; done) $extras

@@ -23,7 +23,7 @@ dnf_offers() {
 	for signed in 1 0; do # a mirror may have only the packages' own signatures
 		! dnf -q -y "$ALL" --setopt=reposdir="$tmp/sources" --setopt=cachedir="$tmp/cache" --setopt=logdir="$tmp" \
 			--setopt="hactl-$1.repo_gpgcheck=$signed" --setopt=timeout=20 --setopt=retries=1 \
-			${imagined:+--releasever="$major" --forcearch="$machine"} repoquery --arch "$machine,noarch" --qf '%{name} %{version}\n' kubeadm containerd.io 2>"$tmp/said" || return 0
+			${imagined:+--releasever="$major" --forcearch="$machine"} repoquery --arch "$machine,noarch" --qf '%{name} %{version}-%{release}\n' kubeadm containerd.io 2>"$tmp/said" || return 0
 		grep -q 'repomd.xml.asc' "$tmp/said" || break
 	done
 	{ grep -m 1 -o 'Status code: [0-9]*' "$tmp/said" || grep . "$tmp/said" | tail -n 1; } >&2
@@ -68,11 +68,14 @@ dnf_use_kit() {
 	printf '%s\n' '[hactl-kit]' name=hactl "baseurl=file://$1" gpgcheck=0 >"$tmp/kit/kit.repo"
 	dnf() { command dnf --setopt=reposdir="$tmp/kit" --setopt=cachedir="$tmp/cache" --setopt=install_weak_deps=0 "$@"; }
 }
+# Names the packages that rpm lists, although hactl has put the files of earlier ones back.
+replaced=/var/lib/hactl/runtime-replaced
 # dnf has no form of its plan for scripts, so these are all that the node does not have in this version.
 dnf_lacks() {
 	rpm -qa --qf '%{name}-%{version}-%{release}.%{arch}.rpm\n' >"$tmp/has"
 	# shellcheck disable=SC2086 # a list
 	printf '%s\n' $1 | grep -vxFf "$tmp/has" || :
+	cat $replaced 2>/dev/null || :
 }
 dnf_held() { :; }
 dnf_hold() { :; }

@@ -59,6 +59,7 @@ struct sim_node {
 	int upgraded, kubelet_upgraded;   /* index in sim_releases */
 	int new_kubeadm, new_kubelet;     /* the same for what hactl has installed; or 0 */
 	const char *kubelet; /* the version that the API lists until it is upgraded; NULL: v1.20.2 */
+	const char *runtime; /* as the API lists it; may be NULL */
 	bool cordoned;
 	bool cgroup_v1;
 	bool external_ca; /* it has no ca.key */
@@ -263,8 +264,8 @@ static inline void sim_describe(const struct sim *s, int i, struct buf *out)
 		   n->etcd && !n->unmarked ? "\"node-role.kubernetes.io/control-plane\":\"\"" : "",
 		   n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
 	buf_printf(out, "\"status\":{\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"127.0.1.1%d\"}],"
-		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
-		   i && s->exchanged ? 4 - i : i + 1, n->kubelet && !n->kubelet_upgraded ? n->kubelet : sim_releases[n->kubelet_upgraded], n->unready ? "Unknown" : "True");
+		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\",\"containerRuntimeVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
+		   i && s->exchanged ? 4 - i : i + 1, n->kubelet && !n->kubelet_upgraded ? n->kubelet : sim_releases[n->kubelet_upgraded], n->runtime ?: "", n->unready ? "Unknown" : "True");
 }
 
 static inline void sim_respond(void *ctx, const char *request, struct buf *answer)
