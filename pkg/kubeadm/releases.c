@@ -351,24 +351,20 @@ void releases_list_for_key(const char *version, struct strs *out)
 /* Source: containerd's RELEASES.md. */
 const char *releases_containerd(const char *version)
 {
-	static const struct {
-		int since;
-		const char *oldest;
-	} table[] = {
-		{ 37, "2.3.0" },
-		{ 36, "2.2.0" },
-		{ 35, "1.7.28 or 2.1.5" },
-		{ 34, "1.6.39, 1.7.28, 2.0.6 or 2.1.3" },
-		{ 33, "1.6.36, 1.7.24 or 2.0.4" },
-		{ 32, "1.6.36, 1.7.24 or 2.0.1" },
-		{ 31, "1.6.34 or 1.7.20" },
-		{ 30, "1.6.28 or 1.7.13" },
+	static const char *const oldest[] = {
+		[29] = "1.6.0",
+		[30] = "1.6.28 or 1.7.13",
+		[31] = "1.6.34 or 1.7.20",
+		[32] = "1.6.36, 1.7.24 or 2.0.1",
+		[33] = "1.6.36, 1.7.24 or 2.0.4",
+		[34] = "1.6.39, 1.7.28, 2.0.6 or 2.1.3",
+		[35] = "1.7.28 or 2.1.5",
+		[36] = "2.2.0",
+		[37] = "2.3.0",
 	};
+	_Static_assert(sizeof(oldest) / sizeof(*oldest) == NEWEST + 1, "add the new release");
 
-	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++)
-		if (releases_minor(version) >= table[i].since)
-			return table[i].oldest;
-	return "1.6.0";
+	return oldest[MAX(29, MIN(releases_minor(version), NEWEST))];
 }
 
 /* Since 1.26, the kubelet needs version 1 of the CRI, which containerd 1.6 was the first to
