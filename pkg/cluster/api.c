@@ -139,6 +139,19 @@ int cluster_read_members_patiently(struct run *run, struct err *err)
 	return -1;
 }
 
+int cluster_read_member(const struct node *n, struct err *err)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct kube_node *k;
+	bool is_updated;
+
+	pthread_mutex_lock(&n->run->lock);
+	k = (struct kube_node *)cluster_member(n->run, n->name);
+	is_updated = k && kube_update_node(n->run->now->api, k, &ignored) == 0;
+	pthread_mutex_unlock(&n->run->lock);
+	return is_updated ? 0 : cluster_read_members_patiently(n->run, err);
+}
+
 void cluster_forget_members(struct run *run)
 {
 	pthread_mutex_lock(&run->lock);

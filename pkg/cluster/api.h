@@ -36,6 +36,8 @@ int cluster_read_members(struct run *r, struct err *err) MUST_CHECK;
 /* Does the same, but retries for some seconds, because etcd holds elections while nodes join. Takes
  * the lock itself. */
 int cluster_read_members_patiently(struct run *r, struct err *err) MUST_CHECK;
+/* The same for a step that needs only its own node: the cost does not grow with the cluster. */
+int cluster_read_member(const struct node *n, struct err *err) MUST_CHECK;
 /* Call it after a change of a Node. Takes the lock itself. */
 void cluster_forget_members(struct run *r);
 /* Lists them in any case. */

@@ -193,6 +193,19 @@ static json_t *get_node(struct kube *k, const char *path, bool *again, struct er
 	return NULL;
 }
 
+int kube_update_node(struct kube *k, struct kube_node *node, struct err *err)
+{
+	auto_free char *path = kube_path("/api/v1/nodes/", node->name);
+	bool again;
+	auto_json json_t *object = get_node(k, path, &again, err);
+
+	if (!object)
+		return -1;
+	release_node(node);
+	read_node(object, node);
+	return 0;
+}
+
 /* Sends the node's resourceVersion, too. If another writer has changed the node, the server then
  * reports a conflict instead of losing that change. */
 static int patch_node(struct kube *k, const char *path, const json_t *node, json_t *patch,

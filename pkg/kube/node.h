@@ -38,6 +38,9 @@ void kube_nodes_release(struct kube_nodes *l);
 #define auto_kube_nodes AUTO(kube_nodes_release)
 int kube_list_nodes(struct kube *k, struct kube_nodes *out, struct err *err) MUST_CHECK;
 
+/* Replaces one node of such a list by its present state. Keeps it after a failure. */
+int kube_update_node(struct kube *k, struct kube_node *node, struct err *err) MUST_CHECK;
+
 /* Adds or removes a taint with this key and effect. Sets *changed to false if nothing had to
  * change. Retries after a write conflict. */
 int kube_set_taint(struct kube *k, const char *node, const char *key, const char *effect,

@@ -238,7 +238,7 @@ static int check_drained(struct node *n, struct err *err)
 	size_t left = 0;
 	bool cordoned;
 
-	if (cluster_read_members_patiently(n->run, err) < 0 || list_pods(n, &pods, err) < 0)
+	if (cluster_read_member(n, err) < 0 || list_pods(n, &pods, err) < 0)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
@@ -456,7 +456,7 @@ static int check_uncordoned(struct node *n, struct err *err)
 	const struct kube_node *k;
 	bool ours;
 
-	if (cluster_read_members_patiently(n->run, err) < 0)
+	if (cluster_read_member(n, err) < 0)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
