@@ -167,6 +167,7 @@ check-vm:
 # Tests 200 nodes, a quarter of them faulty. Takes minutes on two cores.
 check-scale: $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/scale/scale
+	$(Q)HACTL=$(B)/hactl tests/scale/growth
 
 bench:
 	$(Q).ci/deps check lab

@@ -376,6 +376,24 @@ static void the_same_command_finishes_after_a_kill(void **state)
 	}
 }
 
+/* Each run continues the one before, so that all of them together take as long as one. */
+static void two_hundred_workers_are_finished_after_several_kills(void **state)
+{
+	static const int calls[] = { 230, 611, 733 };
+
+	(void)state;
+	begin(MOST, 2 * MOST);
+	w.unit_ms = 1;
+	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++) {
+		w.killed_at = w.calls + calls[i];
+		assert_int_equal(run("10%"), -1);
+	}
+	assert_in_range(w.done, 20, MOST - 1);
+	w.killed_at = 0;
+	assert_int_equal(run("10%"), 0);
+	assert_left_clean(MOST, 20);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -386,6 +404,7 @@ int main(void)
 		cmocka_unit_test(a_failure_and_a_pause_let_no_node_begin),
 		cmocka_unit_test(a_check_that_fails_beside_other_workers_is_repeated),
 		cmocka_unit_test(the_same_command_finishes_after_a_kill),
+		cmocka_unit_test(two_hundred_workers_are_finished_after_several_kills),
 	};
 	auto_err struct err err = ERR_INIT;
 
