@@ -1,4 +1,5 @@
 #include "cmd.h"
+#include "round/record.h"
 #include "round/round.h"
 #include "session/session.h"
 
@@ -7,6 +8,7 @@ struct restart_opts {
 	struct run_drain drain;
 	bool all, reboot, allow_outage;
 	const char *check;
+	const char *command; /* as far as it decides what is restarted */
 };
 
 static const struct cli_opt opts[] = {
@@ -30,7 +32,7 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
-/* Nothing on a node shows that it needs no second restart. */
+/* Unlike the same command, this also works once the record has expired. */
 static void tell_left(const struct run *r)
 {
 	auto_buf struct buf left = BUF_INIT;
@@ -50,32 +52,51 @@ static int restart(struct run *r, struct err *err)
 	const struct round round = {
 		.work = o->reboot ? round_reboot : round_restart,
 		.drains = o->reboot ? run_target : NULL,
+		.finished = round_record_node,
 	};
 
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
 	r->opt.allows_outage = o->allow_outage;
-	if (cluster_open(r, err) < 0 || round_check_restart(r, o->reboot, err) < 0)
+	if (cluster_open(r, err) < 0)
+		return -1;
+	bool continues = round_skip_recorded(r, o->command);
+
+	if (round_check_restart(r, o->reboot, err) < 0)
 		return -1;
 	if (o->reboot && (round_check_reboot(r, err) < 0 ||
 			  run_each(r, run_target, 0, round_uncordon, err) < 0 ||
 			  round_check_drain(r, run_target, err) < 0))
 		return -1;
 	round_tell_window(r);
+	if (!continues && round_begin_record(r, o->command, err) < 0)
+		return -1;
 	if (round_each(r, &round, err) == 0)
-		return 0;
+		return round_end_record(r, err);
 	tell_left(r);
 	return -1;
 }
 
+/* The caller frees it. */
+static char *describe_command(const struct restart_opts *o, char **names)
+{
+	struct buf text = BUF_INIT;
+
+	buf_printf(&text, "restart%s%s", o->reboot ? " --reboot" : "", o->all ? " --all" : "");
+	for (; *names; names++)
+		buf_printf(&text, " %s", *names);
+	return buf_detach(&text);
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
-	const struct restart_opts *o = data;
+	struct restart_opts named = *(const struct restart_opts *)data, *o = &named;
+	auto_free char *command = describe_command(o, operands);
 	const struct session s = {
 		.command = "restart",
 		.names = operands,
 		.part = session_ask_control_plane,
-		.data = (void *)o,
+		.data = o,
 		.recipe = restart,
 		.changes = true,
 	};
@@ -85,6 +106,7 @@ static int run(const void *data, char **operands, struct err *err)
 	if (*operands && o->all)
 		return err_set(err, ERR_USAGE,
 			       "restart: name the nodes or use --all, but not both");
+	o->command = command;
 	return session(&o->run, &s, err);
 }
 
@@ -101,7 +123,8 @@ const struct cli_cmd cmd_restart = {
 		"other "
 		"control-plane nodes are healthy. etcd's quorum must allow it (exit status "
 		"9 if not), and the node hands over the VIP and etcd's leadership. Stops at the "
-		"first failure. At the end, prints for how long the API was unreachable.",
+		"first failure; within 4 hours, the same command continues, and names the nodes "
+		"that it skips. At the end, prints for how long the API was unreachable.",
 	.examples = "hactl restart control-plane\nhactl restart --all --reboot --check "
 		    "'./smoke-test.sh'",
 	.operands = "[NODE...]",

@@ -282,6 +282,8 @@ static int visit(struct node *n, void *trip, struct err *err)
 	pthread_mutex_lock(&t->checking);
 	rc = round_run_check(n, err);
 	pthread_mutex_unlock(&t->checking);
+	if (rc == 0 && t->round->finished)
+		rc = t->round->finished(n, err);
 	return rc < 0 ? -1 : 1;
 }
 

@@ -17,6 +17,7 @@ struct round {
 			     over; or NULL */
 	/* Each node that has changed must pass the proof, also in the next rounds; or NULL. */
 	const struct proof_change *proves;
+	run_work *finished; /* once the node is back and has passed opt.check; or NULL */
 	bool repairs; /* a node whose API server is down does not wait for others that are, too */
 	const struct round *next; /* follows once this one is complete, and has the window; or NULL
 				   */

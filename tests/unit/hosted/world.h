@@ -238,13 +238,18 @@ static inline int world_nodes(const struct kube_request *q, struct buf *out)
 	return store_reply(out, status, answer);
 }
 
+static inline bool world_is_about(const struct kube_request *q, const char *name)
+{
+	return strstr(q->path, name) || (q->body && memmem(q->body, q->len, name, strlen(name)));
+}
+
 static inline int world_management(const struct kube_request *q, struct buf *out)
 {
 	int status;
 
 	if (!strncmp(q->path, "/api/v1/nodes", 13))
 		status = world_nodes(q, out);
-	else if (strstr(q->path, "hosted") || strstr(q->path, "/namespaces?"))
+	else if (strstr(q->path, "hosted") || strstr(q->path, "/namespaces?") || world_is_about(q, "hactl-restart"))
 		status = store_serve(world.hosts, q, out);
 	else
 		return world_ask_sim(sim_respond, &world.sim, q, out);
@@ -402,6 +407,8 @@ static inline void world_script(struct world_host *h, const struct remote_cmd *c
 
 static inline int world_exec(typeof(remote_run) *run, struct remote *r, const struct remote_cmd *cmd, struct remote_result *res, struct err *err)
 {
+	if (remote_is_local(r))
+		return run(r, cmd, res, err);
 	struct world_host *h = &world.host[r->name[1] - '1'];
 	auto_buf struct buf unread = BUF_INIT;
 

@@ -1,0 +1,101 @@
+#include "round/record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "kube/client.h"
+#include "kube/object.h"
+
+#define MAPS "/api/v1/namespaces/kube-system/configmaps"
+#define NAME "hactl-restart"
+#define PATH MAPS "/" NAME
+/* The other keys are names of nodes, which have no underscore. */
+#define COMMAND "_command"
+#define TIME "_time"
+
+bool round_skip_recorded(struct run *r, const char *command)
+{
+	auto_err struct err why = ERR_INIT;
+	auto_json json_t *record = kube_get(r->now->api, PATH, &why);
+	const json_t *data = json_object_get(record, "data");
+	time_t last = strtoll(kube_text(data, TIME), NULL, 10), now = clock_wall_ms() / 1000;
+	auto_strs struct strs done = STRS_INIT;
+
+	if (!record)
+		run_warn(&r->all, "cannot check for an interrupted restart: %s", why.msg);
+	if (strcmp(kube_text(data, COMMAND), command) != 0 || last > now ||
+	    last < now - ROUND_RECORD_S)
+		return false;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && json_object_get(data, n->name)) {
+			n->target = false;
+			strs_add(&done, n->name);
+		}
+	auto_free char *names = strs_join(&done, " ");
+
+	if (done.n)
+		run_warn(&r->all,
+			 "skipping the nodes that an interrupted run of this command has "
+			 "restarted; to restart them again, name them: %s",
+			 names);
+	return done.n > 0;
+}
+
+static int remove_record(struct node *all, struct err *err)
+{
+	auto_err struct err why = ERR_INIT;
+
+	(void)err;
+	if (kube_delete(all->run->now->api, PATH, &why) < 0)
+		run_warn(all, "cannot delete the ConfigMap " NAME ": %s", why.msg);
+	return 0;
+}
+
+static int create_record(struct node *all, struct err *err)
+{
+	auto_json json_t *empty = json_pack("{s:{s:s}, s:{s:s}}", "metadata", "name", NAME, "data",
+					    COMMAND, (const char *)all->ctx);
+	auto_err struct err why = ERR_INIT;
+
+	remove_record(all, err);
+	auto_json json_t *stored = kube_store(all->run->now->api, "POST", MAPS, empty, &why);
+
+	if (!stored)
+		run_warn(all, "cannot create the ConfigMap " NAME ": %s", why.msg);
+	return 0;
+}
+
+static int add_node(struct node *n, struct err *err)
+{
+	auto_free char *now = buf_text("%lld", (long long)clock_wall_ms() / 1000);
+	json_t *patch = json_pack("{s:{s:s, s:s}}", "data", n->name, "done", TIME, now);
+	auto_err struct err why = ERR_INIT;
+
+	(void)err;
+	if (kube_patch(n->run->now->api, PATH, patch, &why) < 0)
+		run_warn(n, "cannot record its restart: %s", why.msg);
+	return 0;
+}
+
+#define RECORDING .name = "record", .doing = "recording the progress", .live = true
+
+int round_begin_record(struct run *r, const char *command, struct err *err)
+{
+	static const struct step step = { RECORDING, .check = create_record };
+
+	return run_step_with(&r->all, &step, (void *)command, err);
+}
+
+int round_record_node(struct node *n, struct err *err)
+{
+	static const struct step step = { RECORDING, .check = add_node, .cleanup = true };
+
+	return run_step(n, &step, err);
+}
+
+int round_end_record(struct run *r, struct err *err)
+{
+	static const struct step step = { RECORDING, .check = remove_record, .cleanup = true };
+
+	return run_step(&r->all, &step, err);
+}

@@ -1,0 +1,21 @@
+/*
+ * Nothing on a node shows that it needs no second restart. So the cluster has a record of the nodes
+ * that a restart has finished, until the last one. Without it, a run only repeats work: errors of
+ * the API are warnings.
+ */
+#ifndef ROUND_RECORD_H
+#define ROUND_RECORD_H
+
+#include "cluster/cluster.h"
+
+#define ROUND_RECORD_S (4L * 60 * 60) /* how long it is valid after its last node */
+
+/* Names the targets that an interrupted run of this command has finished, which are then no longer
+ * targets. Returns true if there are any. */
+bool round_skip_recorded(struct run *r, const char *command);
+/* Replaces any record by an empty one. */
+int round_begin_record(struct run *r, const char *command, struct err *err);
+int round_record_node(struct node *n, struct err *err);
+int round_end_record(struct run *r, struct err *err);
+
+#endif

@@ -1,0 +1,68 @@
+/* hactl restart continues an interrupted run, and skips no node otherwise. */
+#define _GNU_SOURCE
+#include "../hosted/world.h"
+
+#include "round/record.h"
+
+#define ALL "restart --all -c hosts.yaml"
+#define RECORD "/api/v1/namespaces/kube-system/configmaps/hactl-restart"
+
+static void assert_restarts(const char *line, const char *nodes)
+{
+	*world.sim.restarted = '\0';
+	hactl(0, line);
+	for (const char *n = "123"; *n; n++)
+		assert_int_equal(!strchr(world.sim.restarted, *n), !strchr(nodes, *n));
+	assert_null(json_object_get(world.hosts, RECORD));
+}
+
+/* The check also runs before the first node. */
+static void fail_after_m2(void)
+{
+	auto_free char *line = buf_text(ALL " --check cd\t%s;sh\tcheck", world.dir);
+
+	world_write("check", "echo >>checks; [ $(wc -l <checks) != 3 ]\n");
+	hactl(ERR_REMOTE, line);
+	assert_string_equal(world.sim.restarted, "2 3 ");
+}
+
+static void the_same_command_continues_once(void **state)
+{
+	(void)state;
+	fail_after_m2();
+	hactl(ERR_CHANGE, ALL " --dry-run");
+	assert_said("name them: m2\n");
+	assert_int_equal(world.writes, 0);
+	assert_restarts(ALL, "13");
+	assert_said("name them: m2\n");
+	assert_restarts(ALL, "123");
+}
+
+static void another_command_skips_nothing(void **state)
+{
+	(void)state;
+	fail_after_m2();
+	hactl(ERR_CHANGE, ALL " --reboot --dry-run");
+	assert_null(strstr(buf_str(&world.said), "skipping"));
+	assert_restarts("restart m2 -c hosts.yaml", "2");
+}
+
+static void an_old_record_skips_nothing(void **state)
+{
+	(void)state;
+	fail_after_m2();
+	json_object_set_new(json_object_get(json_object_get(world.hosts, RECORD), "data"), "_time",
+			    json_sprintf("%lld", (long long)time(NULL) - ROUND_RECORD_S - 1));
+	assert_restarts(ALL, "123");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		WORLD_TEST(the_same_command_continues_once),
+		WORLD_TEST(another_command_skips_nothing),
+		WORLD_TEST(an_old_record_skips_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
