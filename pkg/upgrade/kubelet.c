@@ -69,7 +69,7 @@ static int ask_kubelet(struct node *n, bool *ready, struct err *err)
 	const struct kube_node *k;
 	int rc;
 
-	if (cluster_read_members_patiently(n->run, err) < 0)
+	if (cluster_read_member(n, err) < 0)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
