@@ -258,6 +258,7 @@ int machine_upgrade_containerd(struct node *n, struct err *err)
 {
 	if (n->run->kit && machine_send_packages(n->machine, err) < 0)
 		return -1;
+	run_progress(n, "upgrade-runtime", "installing and checking the packages");
 	return run_job(n->machine, "upgrade", err);
 }
 
