@@ -36,6 +36,8 @@ drop_in crio-.scope '[Unit]' Before=keepalived.service
 # A reload can take a second. The first installation of the check has one, and so has each 'enable'.
 [ ! "${reload:-}" ] || [ ! -e /etc/systemd/system/hactl-vip.service ] || systemctl daemon-reload
 flock /run/hactl-vip.lock bash check_apiserver.sh install
+# An interrupted run may have written the files.
+! systemctl show -p NeedDaemonReload keepalived hactl-vip | grep -q =yes || systemctl daemon-reload
 # A new VRRP instance begins with an election. With such a route, the node answers without having the address.
 bridge() { for address in ${bridged:-}; do ip route "$1" local "$address" dev lo metric 2 || :; done; }
 trap 'bridge del' EXIT

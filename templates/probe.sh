@@ -21,7 +21,7 @@ fi
 if [ -n "$file" ]; then
 	# An earlier run may still pull images; see images-early.sh.
 	if [ -s /run/hactl-pull ] && ! flock -n /run/hactl-pull true; then
-		kill "$(cat /run/hactl-pull)" && flock -w 2 /run/hactl-pull true
+		kill "$(cut -d ' ' -f 1 /run/hactl-pull)" && flock -w 2 /run/hactl-pull true
 	fi
 	(
 		trap 'exit 0' TERM

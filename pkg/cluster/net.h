@@ -47,6 +47,8 @@ enum net_result net_vrrp(const struct node *from, const struct node *to);
 
 /* Reports problems and warnings from all results. */
 void net_judge(struct run *run);
+/* Reports only the problems that net_try_disks() has found. */
+void net_judge_disks(struct run *run);
 
 /* Only new members: the test would slow down an etcd that serves. */
 bool net_tests_disk(const struct node *n);

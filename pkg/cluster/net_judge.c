@@ -237,6 +237,11 @@ static void judge_endpoint(struct run *run)
 			run->inv->endpoint, from.n == 1 ? "the node" : list);
 }
 
+static bool is_too_slow(const struct net_test *p)
+{
+	return p && p->write_p99_ms > AWFUL_WRITE_MS && p->writes >= ENOUGH_WRITES;
+}
+
 /* A slow disk is a warning. Only a disk that is too slow for etcd's elections is a problem. */
 static void judge_disk(struct node *n)
 {
@@ -244,7 +249,7 @@ static void judge_disk(struct node *n)
 
 	if (!p || !p->writes)
 		return;
-	if (p->write_p99_ms > AWFUL_WRITE_MS && p->writes >= ENOUGH_WRITES)
+	if (is_too_slow(p))
 		PROBLEM(n, "etcd-disk-slow",
 			"etcd's disk is too slow: 1%% of writes take %.0f ms or more\n"
 			"put %s on a separate disk, preferably an SSD",
@@ -254,6 +259,13 @@ static void judge_disk(struct node *n)
 			 "etcd's disk is slow: 1%% of writes take %.0f ms or more (median %.1f ms, "
 			 "%d writes); for production, use one that stays below %d ms",
 			 p->write_p99_ms, p->write_ms, p->writes, SLOW_WRITE_MS);
+}
+
+void net_judge_disks(struct run *run)
+{
+	for (struct node *n = run->nodes; n < run->nodes + run->n; n++)
+		if (is_too_slow(n->net))
+			judge_disk(n);
 }
 
 static void judge_missing(struct node *n)

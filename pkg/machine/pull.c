@@ -8,7 +8,8 @@ static bool pulls(const struct node *n)
 {
 	const struct run *r = n->run;
 
-	return !r->kit && !r->now->api && r->now->certain && n->target && n->remote;
+	return r->opt.install && !r->kit && !r->now->api && r->now->certain && n->target &&
+	       n->remote;
 }
 
 static int look_disks(struct node *all, struct err *err)
@@ -53,8 +54,9 @@ static int begin_pull(struct node *n, struct err *err)
 		.vars = vars,
 		.survives = true,
 	};
+	auto_remote_result struct remote_result ignored = REMOTE_RESULT_INIT;
 
-	return remote_check(n->remote, &cmd, NULL, err);
+	return remote_run(n->remote, &cmd, &ignored, err);
 }
 
 STEP(pull_early, .name = "pull-early", .doing = "pulling images", .check = begin_pull,

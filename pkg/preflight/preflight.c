@@ -401,6 +401,8 @@ static int look_early(struct node *all, struct err *err)
 
 	check_nodes(all->run);
 	check_shared(all->run);
+	if (!preflight_ignores(all->run, "Network"))
+		net_judge_disks(all->run);
 	rc = tell_problems(all->run, err);
 	if (rc == 0)
 		problem_forget(all->run); /* risks, which the whole check finds again */

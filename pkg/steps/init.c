@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "kubeadm/releases.h"
+#include "machine/pull.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
@@ -99,6 +100,11 @@ static int apply_init(struct node *n, struct err *err)
 	return node_facts(n, err);
 }
 
+static bool joins_later(const struct node *n)
+{
+	return n != n->run->now->seed;
+}
+
 int steps_init(struct run *r, struct err *err)
 {
 	static const struct step step = {
@@ -111,5 +117,8 @@ int steps_init(struct run *r, struct err *err)
 	};
 
 	run_phase(r, "init");
+	/* the first attempt may have come before the clock was right, which TLS needs */
+	if (run_each(r, joins_later, 0, machine_begin_pull, err) < 0)
+		return -1;
 	return run_step(r->now->seed, &step, err) < 0 ? -1 : steps_keep_etcd(r, err);
 }

@@ -23,13 +23,16 @@ exit 1
 END
 chmod +x bin/*
 PATH=$work/bin:$PATH
-begin() { puller=$(cat "$templates/images-pull.sh") version=1 repository='' socket='' names='kube-.*|coredns' sh images-early; }
+begin() { puller=$(cat "$templates/images-pull.sh") version=$1 repository='' socket='' names='kube-.*|coredns' sh images-early; }
 
-said=$(begin 2>&1) || die "$said"
+said=$(begin 1 2>&1) || die "$said"
 timeout 60 cat reached >/dev/null || die "a pull that fails ends the others"
 first=$(cat lock)
-begin
+begin 1
 [ "$(cat lock)" = "$first" ] || die "a second pull runs beside the first"
+: >pulled
+begin 2
+timeout 60 cat reached >/dev/null || die "a pull of other images is not replaced"
 
 said=$(etcd=$work/lib/etcd seconds=60.0 word='' sh probe | xargs)
 [ "$said" = 'disk=1 2.000 2.000 probe_end=1' ] || die "the disk was not tested alone: $said"

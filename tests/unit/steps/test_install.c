@@ -122,6 +122,17 @@ static void modules_that_are_gone_stop_the_run_before_a_change(void **state)
 	assert_string_equal(told.step, "sources");
 }
 
+static void a_slow_disk_stops_the_run_before_a_change(void **state)
+{
+	(void)state;
+	make_bare();
+	s.dry_run = false;
+	answer("probe_end", 0, "disk=200 900 2000\n");
+	assert_int_equal(run_recipe_on(&s, prepare, &told, &why), -1);
+	assert_string_equal(told.problem, "etcd-disk-slow");
+	assert_false(told.changed);
+}
+
 static int install_tar(struct run *r, struct err *err)
 {
 	auto_machine struct machine m = { .node = r->nodes };
@@ -168,6 +179,7 @@ int main(void)
 		TEST(a_node_that_lacks_no_package_gets_the_extended_key),
 		TEST(a_chosen_release_comes_with_the_line_that_pins_it),
 		TEST(modules_that_are_gone_stop_the_run_before_a_change),
+		TEST(a_slow_disk_stops_the_run_before_a_change),
 		TEST(tar_is_installed_and_a_lock_is_named),
 	};
 
