@@ -1,4 +1,5 @@
 #include "verify/verify.h"
+#include "audit/audit.h"
 #include "cmd.h"
 #include "run/lock.h"
 #include "session/session.h"
@@ -8,7 +9,14 @@
  * connection. */
 #define FAILOVER_MS 60000
 
+struct verify_opts {
+	struct session_opts run;
+	bool security;
+};
+
 static const struct cli_opt opts[] = {
+	OPT_FLAG(struct verify_opts, security, 0, "security",
+		 "report the checks of the security profile " AUDIT_PROFILE " instead"),
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };
@@ -27,8 +35,21 @@ static int verify(struct run *r, struct err *err)
 	return verify_cluster(r, lacks_one ? FAILOVER_MS : PATIENCE_MS, err);
 }
 
+static int audit(struct run *r, struct err *err)
+{
+	return audit_cluster(r, session_is_json(r->data), err);
+}
+
 static int run(const void *data, char **operands, struct err *err)
 {
+	const struct verify_opts *o = data;
+	const struct session security = {
+		.command = "verify",
+		.part = session_ask_all,
+		.recipe = audit,
+		.data = (void *)&o->run,
+		.quiet = true,
+	};
 	const struct session s = {
 		.command = "verify",
 		.part = session_ask_all,
@@ -38,7 +59,7 @@ static int run(const void *data, char **operands, struct err *err)
 	};
 
 	(void)operands;
-	return session(data, &s, err);
+	return session(&o->run, o->security ? &security : &s, err);
 }
 
 const struct cli_cmd cmd_verify = {
@@ -53,10 +74,16 @@ const struct cli_cmd cmd_verify = {
 		       "network over SSH, "
 		       "and uses the node's own programs there. They are in the namespace "
 		       "kube-system, and hactl "
-		       "deletes them at the end.",
-	.examples = "hactl verify\nhactl verify -o json",
+		       "deletes them at the end.\n\n"
+		       "With --security, hactl starts no pod, changes nothing and needs no API. It "
+		       "reads the settings of the running programs, and the modes and owners of "
+		       "their files, on each node in hactl.yaml. The checks have the numbers of "
+		       "the CIS Kubernetes Benchmark 1.12. Each one has passed, has failed, is "
+		       "left out for a reason, or is not checked, such as on a node that is off. "
+		       "Exit status 7 means that one has failed or is not checked.",
+	.examples = "hactl verify\nhactl verify -o json\nhactl verify --security",
 	.opts = opts,
 	.common = session_common_opts,
-	.opts_size = sizeof(struct session_opts),
+	.opts_size = sizeof(struct verify_opts),
 	.run = run,
 };
