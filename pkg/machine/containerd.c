@@ -222,6 +222,16 @@ const char *machine_containerd_plan(const struct node *n)
 	return n->machine && n->machine->extras.n ? machine_fact(n->machine, "plan") : NULL;
 }
 
+bool machine_containerd_fits(const struct node *n, const char *version)
+{
+	return releases_fits_containerd(version, machine_fact(n->machine, "runtime"));
+}
+
+bool machine_has_unread_source(const struct node *n)
+{
+	return n->machine && machine_is(n->machine, "unread");
+}
+
 void machine_drop_plan(struct node *n)
 {
 	if (n->machine)
@@ -264,9 +274,11 @@ int machine_upgrade_containerd(struct node *n, struct err *err)
 
 int machine_read_containerd_stage(struct node *n, struct buf *started, struct err *err)
 {
-	/* runtime.tmp is from a job that has only begun. */
+	/* See settle in containerd-upgrade.sh. runtime.tmp is from a job that has only begun. */
 	const struct remote_cmd cmd = {
 		.script = "cd /var/lib/hactl 2>/dev/null || exit 0\n"
+			  "find runtime/started -mtime -1 2>/dev/null | grep -q . &&\n"
+			  "runtime/program --version | grep -qFf runtime/started &&\n"
 			  "cat runtime/started 2>/dev/null || [ ! -d runtime ] || echo\n"
 			  "[ ! -d runtime.tmp ] || echo\n",
 	};

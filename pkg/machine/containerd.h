@@ -12,6 +12,9 @@ int machine_plan_containerd(struct node *n, const char *version, bool is_asked, 
 	MUST_CHECK;
 /* Returns "containerd 1.7.24 to containerd.io 2.1.9-1", or NULL without a plan. Borrowed. */
 const char *machine_containerd_plan(const struct node *n);
+/* For the one that the node has now. Needs a plan. */
+bool machine_containerd_fits(const struct node *n, const char *version);
+bool machine_has_unread_source(const struct node *n);
 void machine_drop_plan(struct node *n);
 
 /* Follows the plan. Puts the earlier packages back if the node's own checks fail. */

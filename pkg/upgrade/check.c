@@ -99,7 +99,8 @@ static void check_runtime(const struct node *n, const struct kube_node *k)
 	if (!releases_allows_runtime(n->run->opt.upgrade.last, k->runtime))
 		PROBLEM(n, "runtime-too-old",
 			"Kubernetes %s does not work with %s\n"
-			"install containerd 1.6 or newer",
+			"install containerd 1.6 or newer first, such as with 'hactl upgrade "
+			"--runtime'",
 			n->run->opt.upgrade.last, k->runtime);
 }
 

@@ -249,11 +249,16 @@ static int do_kubelet(struct node *n, struct err *err)
 	return run_step(n, &kubelet, err);
 }
 
+static bool keeps_serving(const struct node *n)
+{
+	return keeps_static_pods(n) && !upgrade_runtime_is_due(n);
+}
+
 const struct round upgrade_kubelets = {
 	.begin = begin_kubelets,
 	.work = do_kubelet,
 	.drains = needs_drain,
-	.serves = keeps_static_pods,
+	.serves = keeps_serving,
 };
 
 /* A kubelet may be a patch release ahead of API servers. That saves time where it needs a drain.
@@ -263,7 +268,7 @@ bool upgrade_can_overlap(const struct run *r)
 	if (r->inv->ncontrol_plane < 3)
 		return false;
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && !keeps_static_pods(&r->nodes[i]))
+		if (r->nodes[i].inv->control_plane && !keeps_serving(&r->nodes[i]))
 			return false;
 	return (r->opt.install || r->opt.upgrade.binaries) &&
 	       !releases_get(r->opt.upgrade.version)->stays_ready;

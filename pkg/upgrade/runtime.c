@@ -81,7 +81,10 @@ bool upgrade_runtime_is_due(const struct node *n)
 {
 	const struct run_upgrade *u = &n->run->opt.upgrade;
 
-	return machine_containerd_plan(n) && (!u->last || upgrade_is_at(u->last, n->run));
+	if (!machine_containerd_plan(n))
+		return false;
+	return !u->last || upgrade_is_at(u->last, n->run) ||
+	       !machine_containerd_fits(n, u->version);
 }
 
 /* ---- one node ---- */
@@ -212,6 +215,18 @@ int upgrade_confirm_runtime(struct node *n, struct err *err)
 
 /* ---- without a new release ---- */
 
+static int end_without_work(struct run *r, struct err *err)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (machine_has_unread_source(n))
+			return err_set(err, ERR_FAILED,
+				       "%s: the source that it cannot read may have a newer "
+				       "containerd; repair or remove that source",
+				       n->name);
+	run_note(&r->all, "found no newer patch release of containerd or runc to install");
+	return round_run_check(&r->all, err);
+}
+
 int upgrade_only_runtimes(struct run *r, struct err *err)
 {
 	const struct round round = {
@@ -227,10 +242,8 @@ int upgrade_only_runtimes(struct run *r, struct err *err)
 		n->target = upgrade_runtime_is_due(n);
 		due += n->target;
 	}
-	if (!due) {
-		run_note(&r->all, "found no newer patch release of containerd or runc to install");
-		return round_run_check(&r->all, err);
-	}
+	if (!due)
+		return end_without_work(r, err);
 	if (upgrade_check_health(r, err) < 0 || round_check_restart(r, false, err) < 0 ||
 	    round_check_drain(r, run_target, err) < 0)
 		return -1;

@@ -107,7 +107,7 @@ bool upgrade_disturbs_pods(const struct node *n, const char *version);
 
 /* Finds which nodes get another containerd, and names those that keep an old one. */
 int upgrade_plan_runtimes(struct run *r, struct err *err) MUST_CHECK;
-/* It is due with the last release. */
+/* It is due with the last release, or with an earlier one that needs it. */
 bool upgrade_runtime_is_due(const struct node *n);
 int upgrade_runtime(struct node *n, struct err *err);
 /* These end an interrupted one. Only the second needs the API. */

@@ -2,7 +2,7 @@
 # In: socket, and how:
 #   upgrade: installs specs, after which package has the version. Puts the earlier ones back if it does not work.
 #            url, key and kit are as in machine-install.sh.
-#   settle:  puts them back if a power cut has ended that
+#   settle:  puts them back if a power cut has ended that; forgets them if the user has installed others, or the new ones have run for a day
 #   undo:    puts them back
 #   keep:    forgets them
 # $saved has the earlier packages and settings. $saved/started has the new version, once that has passed the checks here.
@@ -19,12 +19,17 @@ vital() {
 			for (i = 2; i <= NF; i++) if ($i != "false") print $1, $i }' | sort -u
 }
 sandbox() { dump | vital | sed -n 's/^sandbox //p'; }
+runtime_type() {
+	dump | tr -d "\"']" | awk '$1 == "default_runtime_name" { chosen = $3 } /^ *\[/ { name = $1; sub(/.*\.runtimes\./, "", name) }
+		$1 == "runtime_type" { types[name] = $3 } END { print types[chosen] ? types[chosen] : "io.containerd.runc.v2" }'
+}
 end_container() { ask tasks rm -f hactl-try; ask containers rm hactl-try; } >/dev/null 2>&1
 runs_container() {
 	image=$(sandbox)
-	[ "$(ask images ls -q "name==$image")" ] || timeout 120 crictl -r "unix://$socket" pull "$image" >/dev/null 2>&1
+	[ "$(ask images ls -q "name==$image")" ] || timeout 120 crictl -r "unix://$socket" pull "$image" >/dev/null 2>&1 ||
+		{ echo "cannot pull $image; set sandbox_image in $config to an image that the node has" && return 1; }
 	end_container
-	ask run -d --null-io "$image" hactl-try
+	ask run -d --null-io --runtime "$(runtime_type)" "$image" hactl-try
 	set -- $?
 	end_container
 	return "$1"
@@ -40,11 +45,13 @@ save() { # DIR
 		dump | sed -E '/^imports = /d; /^disabled_plugins/s/"(aufs|btrfs|devmapper|zfs)"/"io.containerd.snapshotter.v1.\1"/g' >"$1/converted" || return
 	fi
 	[ ! -e $limits ] || : >"$1/had-limits"
-	! runs_container >/dev/null 2>&1 || : >"$1/ran"
+	runs_container >/dev/null 2>&1 && : >"$1/ran" || echo "hactl: ctr cannot run the sandbox image, so the new containerd is not tried with a container"
+	ln -s "$program" "$1/program" && echo "$version" >"$1/next" || return
 	# Defaults can change, except for Debian's place of network plugins if they are only there.
-	{ cat "$config"; find "${config%/*}" -maxdepth 2 -name '*.toml' -exec cat {} +; } 2>/dev/null | vital >"$tmp/written"
-	[ "$(ls /opt/cni/bin 2>/dev/null)" ] || echo 'bin_dir /usr/lib/cni' >>"$tmp/written"
-	dump | vital | { grep -xFf "$tmp/written" || :; } >"$1/vital" && pm held $PACKAGES >"$1/held" && list_installed >"$1/names" &&
+	{ cat "$config"; find "${config%/*}" -maxdepth 2 -name '*.toml' -exec cat {} +; } 2>/dev/null | sed 's/#.*//' | tr -s "\"'[],= \t\r" '\n' >"$tmp/written"
+	[ "$(ls /opt/cni/bin 2>/dev/null)" ] || echo /usr/lib/cni >>"$tmp/written"
+	dump | vital | awk 'FILENAME != "-" { written[$0]; next } $2 in written' "$tmp/written" - >"$1/vital" &&
+		pm held $PACKAGES >"$1/held" && list_installed >"$1/names" &&
 		open_files >"$1/open-files" && program_version >"$1/version" && sync -f "$1"
 }
 forget() { sync -f "${program:-/usr}" && rm -rf $saved.tmp && mv $saved $saved.tmp && sync ${saved%/*} && rm -rf $saved.tmp; }
@@ -91,11 +98,27 @@ put_back() {
 		fail "cannot put containerd $(cat $saved/version) back from $saved; check 'journalctl -u containerd' on the node, then run the same command again"
 	forget
 }
+# The user may have repaired the node since the upgrade began.
+undo() {
+	[ ! -e "$config" ] || cmp -s $saved/config "$config" || cp -p --backup=numbered "$config" "$config.hactl-old"
+	put_back
+}
+settle() {
+	now=$(program_version)
+	if [ -e $saved/started ]; then
+		[ "$now" = "$(cat $saved/started)" ] && [ "$(find $saved/started -mtime -1)" ] || forget
+	elif [ "$now" ] && ! grep -qxF "$now" $saved/version $saved/next; then
+		forget
+	else
+		undo
+	fi
+}
 # The job's last lines become the error.
 quietly() { ("$@") >"$tmp/said" 2>&1 || { tail -n 3 "$tmp/said" && false; }; }
 
 upgrade() {
 	mkdir -p $saved.tmp # shows the next run that this job has begun
+	[ -d $saved ] || dump >/dev/null || fail "containerd cannot load $config; run 'containerd config dump' on the node, and correct what it names"
 	[ -z "$kit" ] || pm use_kit "$kit" || exit
 	[ -z "$url" ] || pm add_source containerd "$url" "$key"
 	pm repair
@@ -121,8 +144,8 @@ upgrade() {
 trap 'rm -rf "$tmp" $saved.tmp' EXIT
 case $how in
 upgrade) upgrade ;;
-settle) [ ! -d $saved ] || [ -e $saved/started ] || put_back ;;
-undo) [ ! -d $saved ] || put_back ;;
+settle) [ ! -d $saved ] || settle ;;
+undo) [ ! -d $saved ] || undo ;;
 keep) [ ! -d $saved ] || { rm -f "$replaced" && forget; } ;;
 *) echo "unknown word '$how'" >&2 && exit 2 ;;
 esac

@@ -21,7 +21,9 @@ tables() {
 }
 # Containers keep running while containerd restarts.
 update_config() {
-	text=$(sed "/^$MARK\$/,\$d" $config)$(! needs_tables || tables)
+	text=$(sed "/^$MARK\$/,\$d" $config)
+	needs_tables || [ "$text$(tables)" != "$(cat $config)" ] || return 0 # from before an upgrade, and not worth a restart
+	text=$text$(! needs_tables || tables)
 	[ "$text" != "$(cat $config)" ] || { needs_tables && [ $config -nt /run/containerd/containerd.sock ]; } || return 0
 	change "update the logins in $config, and restart containerd" || return 0
 	write $config.next "$text" 600

@@ -72,6 +72,10 @@ cmp first $config || die "the settings are not put back"
 cp before $config
 has 1.7.24 containerd
 
+# After another power cut, the user has installed a third version.
+run upgrade upgrade && rm $saved/started && echo 1.7.30 >root/version && run upgrade settle
+has 1.7.30 containerd.io
+
 run upgrade upgrade && run upgrade settle || die "$(cat said)"
 prints 2.1.9 cat $saved/started
 run upgrade keep

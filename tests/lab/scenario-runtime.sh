@@ -1,6 +1,7 @@
 #!/bin/bash
 # Nodes with Debian 13's containerd 1.7 get Docker's 2.x with the next release of Kubernetes, and then a later build of
 # that from a directory. A broken one is put back, although no source has the earlier package.
+#   scenario-runtime.sh window     instead: three prepared workers get a later runc, two at a time
 # shellcheck disable=SC2016,SC2034 # another shell expands it; mirror.sh uses these variables
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -49,6 +50,25 @@ killed() {
   { kill -KILL $run; wait $run; } 2>/dev/null
   return $status
 }
+
+# offer_runc NODE [SUFFIX]: its only source has an earlier containerd, and runc with that suffix to its version.
+offer_runc() {
+  rm -rf "$W/own"
+  deb "$W/own" runc "$(lab ssh "$1" "dpkg-query -Wf '\${Version}' runc")${2:-~}" libc6 "$(lab image)/usr/sbin/runc=/usr/sbin/runc" &&
+    deb "$W/own" containerd 1 runc && (cd "$W/own" && apt-ftparchive packages . >Packages) &&
+    tar -cC "$W" own | lab ssh "$1" 'tar -xC /srv && rm -f /etc/apt/sources.list.d/* && echo "deb [trusted=yes] file:/srv/own ./" >/etc/apt/sources.list'
+}
+window() {
+  fresh 1 3
+  must "m1's source has an earlier runc" offer_runc m1
+  for n in w1 w2 w3; do must "$n's has a later one" offer_runc $n +later; done
+  must "apply makes a cluster" hactl apply "${C[@]}"
+  must "--runtime upgrades the workers" hactl upgrade --runtime --max-unavailable 2 "${C[@]}"
+  tee "$W/run" <"$W/said" | sed 's/^/      /'
+  holds "    the last two together" awk '/drained the node/ { drained = NR } /went from/ && ++n == 2 { second = NR } END { exit drained > second }' "$W/run"
+  for n in w1 w2 w3; do holds "    $n has it" lab ssh $n 'dpkg -l runc | grep "^ii.*+later" && ! ls -d /var/lib/hactl/runtime*'; done
+}
+[ "${1:-}" != window ] || { window; exit; }
 
 fresh --bare 1 1
 must "the nodes' distribution has containerd 1.7" offer_debians

@@ -73,6 +73,7 @@ static void it_is_upgraded_as_far_as_the_hosts(void **state)
 	hactl(0, "apply");
 	assert_only_reads(ERR_CHANGE, "upgrade v1.34.1 --dry-run");
 	hactl(0, "upgrade v1.34.1");
+	assert_only_reads(0, "upgrade --runtime");
 	assert_replicas_have("kube-apiserver:v1.34.1", true);
 	assert_only_reads(ERR_CONFIG, "upgrade v1.35.0");
 }

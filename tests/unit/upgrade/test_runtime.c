@@ -113,6 +113,8 @@ static void it_takes_the_safest_step_that_fits(void **state)
 	assert_runs("upgrade(containerd.io=2.3.1 containerd- runc-) keep() ", NULL);
 	has("runtime=1.6.20\nruntime_package=containerd\n", "offers_containerd=yes\nnewer=containerd 1.7.1\n");
 	assert_runs("", NULL);
+	has("runtime=1.6.20\nruntime_package=containerd\n", "offers_containerd=yes\nunread=404\n");
+	assert_runs("", "may have a newer containerd");
 	has(PACKAGED, "offers_containerd.io=yes\n");
 	assert_runs("", "found no containerd for Kubernetes v1.20.2");
 	assert_string_equal(s.upgrades, "");
