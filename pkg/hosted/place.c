@@ -107,6 +107,18 @@ static int add_learner(struct hosted *g, const struct hosted_view *view, struct 
 	return 0;
 }
 
+/* etcd only reports that a member lags, also one whose pod cannot start. */
+static void note_fault(const struct hosted *g, const struct node *host)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *pods = hosted_list_pods(g, &ignored);
+	auto_free char *fault = kube_pod_fault(g->hosts->now->api,
+					       hosted_pod_on(pods, HOSTED_ETCD, host), 2);
+
+	if (fault)
+		run_saw("%s: %s", host->name, fault);
+}
+
 static int start_learner(struct hosted *g, struct node *host, struct err *err)
 {
 	struct clock_poll poll = run_poll(g->run, HOSTED_START_MS, 500);
@@ -129,6 +141,7 @@ static int start_learner(struct hosted *g, struct node *host, struct err *err)
 	    hosted_label(g, host, true, err) < 0)
 		return -1;
 	while (etcd_promote(k, ORDER_MS, own->id, err) < 0) {
+		note_fault(g, host);
 		if (!run_pause(g->run, &poll))
 			return err_wrap(err, "the new etcd member on %s does not catch up",
 					host->name);
