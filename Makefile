@@ -86,6 +86,8 @@ $(HOSTED): $(CMD_OBJ)
 $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
 	kube_request kube_header kube_served clock_poll_pause round_watch_api pki_check_pair)
 $(B)/tests/unit/round/test_window: WRAP := -Wl,--wrap=kube_request
+$(B)/tests/unit/keys/test_secrets: WRAP += -Wl,--wrap=snapshot_read
+$(B)/tests/unit/keys/test_kubelet: WRAP := -Wl,--wrap=remote_check
 .PRECIOUS: $(B)/%.o
 
 check: check-layers check-corpus check-tests

@@ -7,6 +7,7 @@
 #include "kubeconfig.h"
 #include "round/round.h"
 #include "session/session.h"
+#include "steps/security.h"
 #include "steps/steps.h"
 
 /* ---- push ---- */
@@ -45,7 +46,9 @@ static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 
 static int push(struct run *r, struct err *err)
 {
-	return cluster_open(r, err) < 0 ? -1 : steps_copy_pki(r, true, err);
+	if (cluster_open(r, err) < 0 || steps_copy_pki(r, true, err) < 0)
+		return -1;
+	return steps_own_files(r, err);
 }
 
 static int run_push(const void *data, char **operands, struct err *err)

@@ -209,8 +209,8 @@ const struct cli_cmd certs_check = {
 		"the names of the endpoint that the API server's certificate lacks. Also names "
 		"processes that still use an earlier certificate than the one on the disk.\n\n"
 		"Exit status: 7 if there is such a process, or if a certificate expires within the "
-		"time; 4 if a node could not be checked. kubelet.crt does not count: the kubelet "
-		"signs it itself, and the cluster does not check it.",
+		"time; 4 if a node could not be checked. kubelet.crt does not count if the kubelet "
+		"has signed it itself, because the cluster does not check it.",
 	.examples = "hactl certs check\nhactl certs check --within 90d || hactl certs renew",
 	.operands = "[NODE...]",
 	.max_operands = -1,

@@ -12,6 +12,7 @@
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 #include "term/term.h"
+#include "tmpl/tmpl.h"
 #include "yaml/yaml.h"
 
 struct render_opts {
@@ -161,14 +162,24 @@ static void print_source(struct render_request *w, const struct node *n, const c
 	w->printed = true;
 }
 
+static int render_policy(struct render_request *w, const struct node *n, struct err *err)
+{
+	auto_buf struct buf text = BUF_INIT;
+
+	buf_puts(&text, tmpl_text("audit-policy.yaml"));
+	return emit(w, n, PLANE_AUDIT_FILE, &text, err);
+}
+
 static int render_files(struct render_request *w, const struct node *n, struct err *err)
 {
 	auto_tree struct steps_tree t = { .paths = STRS_INIT };
 	const char *dir = n->run->inv->kubeadm.files;
 
-	if (!n->inv->control_plane || !dir || !(w->parts & FILES))
+	if (!n->inv->control_plane || !(w->parts & FILES))
 		return 0;
-	if (steps_read_tree(dir, &t, err) < 0)
+	if (n->run->inv->security.profile && render_policy(w, n, err) < 0)
+		return -1;
+	if (dir && steps_read_tree(dir, &t, err) < 0)
 		return -1;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (!w->opts->out)

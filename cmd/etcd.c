@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "cluster/etcd.h"
 #include "cmd.h"
+#include "keys/keys.h"
 #include "round/round.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
@@ -99,6 +100,9 @@ static int save(struct run *run, struct err *err)
 	if (!n || snapshot_save(n, path, o->with_pki, &size, err) < 0)
 		return -1;
 	note_time(run);
+	if (!o->with_pki && keys_use(run) == KEYS_OURS)
+		run_warn(&run->all, "this snapshot is not enough: its Secrets are encrypted, and "
+				    "the key is only on the control plane; use --with-pki");
 	if (o->keep)
 		remove_old(o->path, run->inv->name, o->keep);
 	run_flush(run);

@@ -43,6 +43,7 @@ before() {
 	[ ! -f /etc/kubernetes/kubelet.conf ] ||
 		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf >"$dir/cni-files" 2>/dev/null || :
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
+	[ -e "$dir/pki-before/ca.crt" ] || rm -f "$dir"/pki-before/hactl-*.yaml* # not the user's
 	[ ! -s "$dir/resetting" ] || return 0
 	[ -f /etc/kubernetes/manifests/etcd.yaml ] && data=$etcd_dir || data=
 	[ -z "$data" ] || keep_earlier_member "$data" "$dir/etcd-$(date -u +%Y%m%dT%H%M%SZ)" || return

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "adopt/parts.h"
+#include "keys/keys.h"
 #include "base/file.h"
 #include "kube/client.h"
 #include "settings/settings.h"
@@ -134,9 +135,10 @@ static void copy_file(const struct run *r, const char *path)
 	auto_free char *clean = plane_clean_path(path);
 	auto_wipe struct buf text = BUF_INIT;
 
-	if (is_kubeadms(r, clean) || strs_has(&t->paths, clean))
+	if (is_kubeadms(r, clean) || strs_has(&t->paths, clean) ||
+	    plane_matches(clean, "*/@(" PLANE_SECRETS_FILE "|" PLANE_AUDIT_FILE ")"))
 		return;
-	if (t->paths.n == STEPS_FILES_MAX || !plane_matches(clean, "/[!.]*/*") ||
+	if (t->paths.n == STEPS_USERS_FILES || !plane_matches(clean, "/[!.]*/*") ||
 	    strstr(clean, "/../") || !get(r->now->seed, clean, &text) ||
 	    !is_same_everywhere(r, clean, &text)) {
 		strs_printf(&a->differently,
@@ -199,12 +201,15 @@ static void advise(const struct run *r, const json_t *settings)
 int adopt_read_cluster(struct run *r, struct err *err)
 {
 	struct adopt *a = r->data;
-	auto_json json_t *settings = cluster_open(r, err) < 0 ? NULL :
-								settings_export(r, &a->edits, err);
+	auto_json json_t *settings = NULL;
 	auto_inventory struct inventory inv = { 0 };
 
+	r->reads_certs = true;
+	if (cluster_open(r, err) == 0)
+		settings = settings_export(r, &a->edits, err);
 	if (!settings)
 		return -1;
+	keys_set_use(r, settings, false); /* hactl.yaml has that */
 	write_kubeadm(r, settings, &a->kubeadm);
 	if (copy_files(r, err) < 0 || adopt_write_inventory(r, err) < 0)
 		return -1;

@@ -5,6 +5,7 @@
 #include "adopt/parts.h"
 #include "ha/found.h"
 #include "ha/ha.h"
+#include "keys/keys.h"
 #include "kube/client.h"
 #include "yaml/edit.h"
 
@@ -122,6 +123,19 @@ static void add_vip(const struct adopt *a, const struct target *t, const char *v
 		add_own_vrrp(t, out);
 }
 
+static void add_security(const struct run *r, struct buf *out)
+{
+	auto_free char *policy = keys_store(r)->option(r, PLANE_API_OPTION "audit-policy-file");
+	bool signs = keys_has_signed(r->now->seed), encrypts = keys_use(r) == KEYS_OURS,
+	     has_profile = plane_matches(policy, "*/" PLANE_AUDIT_FILE);
+
+	if (signs || encrypts || has_profile)
+		buf_printf(out,
+			   "security:\n  signKubeletCertificates: %s\n  encryptSecrets: %s\n%s",
+			   signs ? "true" : "false", encrypts ? "true" : "false",
+			   has_profile ? "  profile: cis-1.12\n" : "");
+}
+
 /* A name that leads to the VIP stays. The caller frees it. */
 static char *choose_endpoint(const struct run *r, const struct target *t, const char *vip,
 			     bool has_haproxy)
@@ -192,6 +206,7 @@ int adopt_write_inventory(struct run *r, struct err *err)
 	add_vip(a, &t, vip, out);
 	buf_printf(out, "kubeadm:\n  config: " ADOPT_KUBEADM "\n%s",
 		   a->files.paths.n ? "  files: " ADOPT_FILES "\n" : "");
+	add_security(r, out);
 	advise(a, r, endpoint);
 	return 0;
 }

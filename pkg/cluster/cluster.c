@@ -360,6 +360,9 @@ void cluster_free(struct run *r)
 	buf_wipe(&c->admin_conf);
 	kubeadm_free(c->documents);
 	buf_wipe(&c->recorded);
+	buf_release(&c->signer.ca);
+	buf_wipe(&c->signer.key);
+	buf_release(&c->signer.api);
 	buf_release(&c->ca_hash);
 	strs_release(&c->strangers);
 	free(c->former);

@@ -44,9 +44,12 @@ struct cluster {
 	struct buf recorded;
 	struct cluster_file pki[CLUSTER_MAX_PKI];
 	struct buf ca_hash;
-	char token[24];                /* this run's bootstrap token; empty if there is none */
-	bool token_used;               /* a running kubeadm still needs it */
-	struct snapshot_work *restore; /* while etcd is being restored; otherwise NULL */
+	struct {
+		struct buf ca, key, api; /* ca.crt, ca.key and apiserver.crt */
+	} signer;                        /* see keys_read_signer() */
+	char token[24];                  /* this run's bootstrap token; empty if there is none */
+	bool token_used;                 /* a running kubeadm still needs it */
+	struct snapshot_work *restore;   /* while etcd is being restored; otherwise NULL */
 	bool managers_work; /* the controller manager and the scheduler, when last checked */
 	struct problem *problems;
 	size_t nproblems;

@@ -5,6 +5,7 @@
 #include "run/run.h"
 
 struct etcd_state;
+struct keys_store;
 struct kube;
 struct kube_config;
 struct pki_client;
@@ -38,6 +39,10 @@ struct cluster_ops {
 	cluster_part reopen; /* the API, after the nodes' turn */
 	int (*sign_client)(const struct node *signer, const struct pki_client *who, int days,
 			   struct kube_config *out, struct err *err);
+
+	/* keys for Secrets */
+	const struct keys_store *keys;
+	cluster_part scrub; /* removes earlier values from the databases of etcd */
 
 	/* upgrade, before the nodes' turn */
 	run_recipe *is_upgraded;    /* returns 1 if only nodes can be left */

@@ -100,7 +100,7 @@ int hosted_guard(const struct hosted *g, const struct hosted_wish *wish, struct 
 	return check_fixed(g, wish, err);
 }
 
-static int check_hosts(const struct hosted *g, struct err *err)
+int hosted_check_hosts(const struct hosted *g, struct err *err)
 {
 	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
 		if (hosted_is_on(g, n) && !n->remote)
@@ -242,7 +242,7 @@ int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_bro
 		return -1;
 	if (!hosted_exists(g))
 		return hosted_store(g, wish, err);
-	if (check_hosts(g, err) < 0)
+	if (hosted_check_hosts(g, err) < 0)
 		return -1;
 	auto_proof struct proof *proof = hosted_is_down(g) ? NULL : proof_new(g->run);
 	struct hosted_round round = {

@@ -93,6 +93,9 @@ json_t *hosted_complete(const json_t *settings);
 void hosted_list_changes(const json_t *a, const json_t *b, struct strs *keys);
 /* Appends a kubeadm file that makes the same control plane. */
 void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out);
+/* Replaces a file while no pod runs. */
+int hosted_put_file(struct hosted *g, const char *path, const struct buf *text, struct err *err)
+	MUST_CHECK;
 /* Refuses the text of a tenant's ConfigMap if comparing it could take long. */
 int hosted_check_document(const char *name, const struct buf *text, struct err *err) MUST_CHECK;
 /* Describes where the guest's kubeadm-config differs from the record, in a few single lines. */
@@ -152,6 +155,8 @@ const char *hosted_find_unordered(const struct hosted *g, const struct hosted_wi
 /* The guards of hosted_change() alone, for a dry run. */
 int hosted_guard(const struct hosted *g, const struct hosted_wish *wish, struct err *err)
 	MUST_CHECK;
+/* Refuses if the replicas cannot be replaced one at a time. */
+int hosted_check_hosts(const struct hosted *g, struct err *err) MUST_CHECK;
 /* Checks a wish, and stores it in the record. Once the guest exists, also replaces and proves its
  * pods, one host at a time. ERR_UNHEALTHY with *is_broken: a new one does not work. */
 int hosted_change(struct hosted *g, const struct hosted_wish *wish, bool *is_broken,
@@ -172,6 +177,8 @@ bool hosted_is_down(const struct hosted *g);
 /* Returns 1 if a pod is older than its DaemonSet. */
 int hosted_is_outdated(const struct hosted *g, struct err *err) MUST_CHECK;
 
+/* Deletes etcd's history, and defragments one member at a time. */
+int hosted_scrub(struct run *r, struct err *err);
 /* Stops all pods but the balancer's. */
 int hosted_stop(struct hosted *g, struct err *err) MUST_CHECK;
 /* Starts etcd with the data on one host as the only member, and an API server beside it. */

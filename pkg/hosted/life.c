@@ -4,6 +4,7 @@
 
 #include "hosted/parts.h"
 
+#define SCRUB_MS (15 * 60 * 1000)
 #define GONE_MS (3 * 60 * 1000)
 
 static int wait_for_endpoint(struct hosted *g, struct err *err)
@@ -147,6 +148,31 @@ int hosted_start_alone(struct hosted *g, struct node *host, struct err *err)
 	    hosted_await(g, HOSTED_PLANE, host, err) < 0)
 		return -1;
 	return wait_for_endpoint(g, err);
+}
+
+static int scrub(struct node *all, struct err *err)
+{
+	const struct hosted *g = all->run->hosted;
+	auto_hosted_view struct hosted_view view;
+
+	hosted_look(g, &view);
+	for (const struct hosted_replica *r = view.v; r < view.v + view.n; r++) {
+		auto_kube struct kube *k = hosted_open_etcd(g, r->host, err);
+
+		if (!k || hosted_spare(g, r->host, err) < 0 ||
+		    etcd_compact(k, SCRUB_MS, r->etcd.revision, err) < 0 ||
+		    etcd_defragment(k, SCRUB_MS, err) < 0)
+			return err_wrap(err, "%s", r->host->name);
+	}
+	return 0;
+}
+
+STEP(scrub_all, .name = "defragment", .doing = "defragmenting etcd", .action = "defragment etcd",
+     .done = "defragmented etcd", .apply = scrub);
+
+int hosted_scrub(struct run *r, struct err *err)
+{
+	return scrub_all(&r->all, err);
 }
 
 /* ---- the end ---- */

@@ -94,6 +94,16 @@ json_t *hosted_merge_files(const struct hosted *g, const json_t *given)
 	return files;
 }
 
+int hosted_put_file(struct hosted *g, const char *path, const struct buf *text, struct err *err)
+{
+	auto_json json_t *files = hosted_files(g);
+	auto_wipe struct buf base64 = BUF_INIT;
+
+	pki_base64_encode(buf_str(text), text->len, &base64);
+	json_object_set_new(files, path, json_string(buf_str(&base64)));
+	return hosted_put(g, HOSTED_FILES, hosted_pack(files), err);
+}
+
 static bool is_mounted(const struct hosted *g, const char *path)
 {
 	auto_json json_t *one = json_pack("{s:s}", path, ""), *packed = hosted_pack(one);

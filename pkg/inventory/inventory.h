@@ -82,6 +82,7 @@ struct inv_registry {
 
 enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
 enum inv_load_balancer { INV_LB_NONE, INV_LB_HAPROXY };
+enum inv_profile { INV_PROFILE_NONE, INV_PROFILE_CIS };
 
 struct inventory {
 	char *path; /* as given, for messages; "-" is standard input */
@@ -140,6 +141,10 @@ struct inventory {
 		const char *files;  /* stands for / of the control-plane nodes; or NULL */
 		struct strs ignore_preflight_errors;
 	} kubeadm;
+	struct {
+		bool signs_kubelets, encrypts_secrets;
+		enum inv_profile profile;
+	} security;
 	struct {
 		const char *power_command; /* NULL if hactl drill must not cut the power */
 	} drill;

@@ -124,6 +124,32 @@ static const struct inv_key kubeadm_keys[] = {
 	{ .type = INV_END },
 };
 
+static const struct inv_key security_keys[] = {
+	{ .name = "signKubeletCertificates",
+	  .type = INV_BOOL,
+	  .offset = offsetof(struct inventory, security.signs_kubelets),
+	  .example = "true",
+	  .otherwise = "true with a profile, otherwise false",
+	  .help = "Whether the cluster's CA signs the serving certificate of each kubelet. Clients "
+		  "such as metrics-server can then verify the kubelets." },
+	{ .name = "encryptSecrets",
+	  .type = INV_BOOL,
+	  .offset = offsetof(struct inventory, security.encrypts_secrets),
+	  .example = "true",
+	  .otherwise = "true with a profile, otherwise false",
+	  .help = "Whether etcd stores Secrets encrypted, with a key that hactl makes. Snapshots "
+		  "then need --with-pki. An encryption file of your own takes precedence." },
+	{ .name = "profile",
+	  .type = INV_CHOICE,
+	  .offset = offsetof(struct inventory, security.profile),
+	  .choices = (const char *const[]){ "none", "cis-1.12", NULL },
+	  .fallback = "none",
+	  .help = "Settings from the CIS Kubernetes Benchmark of that edition, except those that "
+		  "break workloads. Values in your kubeadm file take precedence. Not for hosted "
+		  "clusters." },
+	{ .type = INV_END },
+};
+
 static const struct inv_key drill_keys[] = {
 	{ .name = "powerCommand",
 	  .type = INV_STR,
@@ -348,6 +374,10 @@ const struct inv_key inv_root_keys[] = {
 	  .type = INV_MAP,
 	  .keys = inv_download_keys,
 	  .help = "Settings for hactl download, which also uses mirrors." },
+	{ .name = "security",
+	  .type = INV_MAP,
+	  .keys = security_keys,
+	  .help = "Hardening. A running cluster gets it with hactl apply --reconfigure." },
 	{ .name = "drill",
 	  .type = INV_MAP,
 	  .offset = 0,

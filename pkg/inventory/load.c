@@ -201,8 +201,20 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 				  "a hosted cluster needs a name of at most %d characters without "
 				  "dots, for example name: team-a",
 				  HOSTED_NAME_MAX);
+	if (inv->security.profile)
+		return yaml_error(r->stream, yaml_find(root, "security.profile"), err,
+				  "a profile needs control-plane nodes; for a hosted cluster, use "
+				  "signKubeletCertificates and encryptSecrets");
 	inv->vip.provider = INV_VIP_NONE;
 	return 0;
+}
+
+static void complete_security(const struct yaml_node *root, struct inventory *inv)
+{
+	if (yaml_is_null(yaml_find(root, "security.signKubeletCertificates")))
+		inv->security.signs_kubelets = inv->security.profile;
+	if (yaml_is_null(yaml_find(root, "security.encryptSecrets")))
+		inv->security.encrypts_secrets = inv->security.profile;
 }
 
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
@@ -230,6 +242,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (check_password(r, root, &inv->ssh, err) < 0)
 		return -1;
 	complete_version(r, inv);
+	complete_security(root, inv);
 	if (read_nodes(r, root, inv, err) < 0) {
 		inv_keep_error(r, err);
 		return all_errors(r, err);

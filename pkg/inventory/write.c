@@ -244,7 +244,7 @@ static void add_nodes(struct buf *out, const struct draft *d, const struct inv_k
  * because no two maps use it for different values. */
 static const char *value_of(const struct draft *d, const struct inv_key *k, char port[16])
 {
-	if (k->required && k->choices)
+	if ((k->required && k->choices) || !strcmp(k->name, "signKubeletCertificates"))
 		return k->example;
 	if (!strcmp(k->name, "name"))
 		return d->cluster;
@@ -295,7 +295,7 @@ static void add_value(struct buf *out, const struct draft *d, const struct inv_k
 	buf_printf(out, "%s%s: ", value ? "" : "# ", k->name);
 	if (!value)
 		buf_puts(out, k->fallback ? k->fallback : k->example);
-	else if (k->type == INV_INT || k->choices)
+	else if (k->type == INV_INT || k->type == INV_BOOL || k->choices)
 		buf_puts(out, value);
 	else
 		add_scalar(out, value);

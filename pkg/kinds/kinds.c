@@ -3,6 +3,7 @@
 
 #include "addons/addons.h"
 #include "hosted/hosted.h"
+#include "keys/keys.h"
 #include "round/round.h"
 #include "settings/parts.h"
 #include "snapshot/restore.h"
@@ -32,6 +33,9 @@ const struct cluster_ops kinds_machines = {
 
 	.reopen = LIST(round_use_new_admin_conf),
 	.sign_client = steps_sign_on_node,
+
+	.keys = &keys_on_nodes,
+	.scrub = LIST(round_scrub),
 
 	.is_upgraded = upgrade_has_only_nodes,
 	.upgrade = LIST(upgrade_try_options),
@@ -64,6 +68,9 @@ const struct cluster_ops kinds_hosted = {
 
 	.renew = LIST(round_renew_hosted),
 	.sign_client = steps_sign_on_host,
+
+	.keys = &keys_in_record,
+	.scrub = LIST(hosted_scrub),
 
 	.is_upgraded = upgrade_has_hosted,
 	.check_upgrade = LIST(upgrade_check_hosted),

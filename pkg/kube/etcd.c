@@ -14,6 +14,7 @@
 #define MAX_MEMBERS 64
 #define MAX_ALARMS 64
 #define MAX_MESSAGE (1 << 20) /* of a snapshot; etcd sends 32 KiB in each */
+#define PAGE 12 /* values of 1.5 MiB fit into an answer */
 #define SILENCE_MS 60000
 
 struct kube *etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
@@ -242,6 +243,57 @@ int etcd_has_newer(struct kube *k, int timeout_ms, uint64_t revision, struct err
 	auto_json json_t *o = ask(k, "/v3/kv/range", body, timeout_ms, NULL, err);
 
 	return o ? json_array_size(json_object_get(o, "kvs")) > 0 : -1;
+}
+
+/* Returns the next keys below dir, after the one in last. The caller frees them. */
+static json_t *read_page(struct kube *k, int timeout_ms, const char *dir, const struct buf *last,
+			 struct err *err)
+{
+	auto_free char *end = buf_text("%s%c", dir, '/' + 1);
+	auto_buf struct buf body = BUF_INIT;
+
+	buf_printf(&body, "{\"limit\":%d,\"key\":\"", PAGE);
+	pki_base64_encode(buf_str(last), last->len + 1, &body); /* with the NUL */
+	buf_puts(&body, "\",\"range_end\":\"");
+	pki_base64_encode(end, strlen(end), &body);
+	buf_puts(&body, "\"}");
+	return ask(k, "/v3/kv/range", buf_str(&body), timeout_ms, NULL, err);
+}
+
+static int decode(const json_t *pair, const char *field, size_t max, struct buf *out,
+		  struct err *err)
+{
+	buf_clear(out);
+	return pki_base64_decode(kube_text(pair, field), strnlen(kube_text(pair, field), max), out,
+				 err);
+}
+
+int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit, void *ctx,
+	      struct err *err)
+{
+	auto_wipe struct buf key = BUF_INIT, start = BUF_INIT;
+	size_t count = PAGE;
+	int rc = 0;
+
+	buf_printf(&key, "%s/", dir);
+	while (!rc && count == PAGE) {
+		auto_json json_t *page = read_page(k, timeout_ms, dir, &key, err);
+		const json_t *pairs = json_object_get(page, "kvs");
+
+		if (!page)
+			return -1;
+		count = json_array_size(pairs);
+		for (size_t i = 0; !rc && i < count; i++) {
+			const json_t *pair = json_array_get(pairs, i);
+
+			if (decode(pair, "key", MAX_MESSAGE, &key, err) < 0 ||
+			    decode(pair, "value", 128, &start, err) < 0)
+				return -1;
+			rc = visit(ctx, buf_str(&key) + strnlen(buf_str(&key), strlen(dir) + 1),
+				   buf_str(&start), err);
+		}
+	}
+	return rc;
 }
 
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err)

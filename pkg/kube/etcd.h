@@ -68,6 +68,12 @@ int etcd_key_revision(struct kube *k, int timeout_ms, const char *key, uint64_t 
 /* Returns 1 if any key was written after this revision, or else 0. etcd reads all keys for that. */
 int etcd_has_newer(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 
+/* Calls visit for each key below dir, with the rest of the key and the first bytes of its value,
+ * until that does not return 0. Returns the last result. Holds only a few values at a time. */
+typedef int etcd_visit(void *ctx, const char *key, const char *start, struct err *err);
+int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit, void *ctx,
+	      struct err *err) MUST_CHECK;
+
 /* Deletes old versions of all keys, up to a revision. Succeeds if they are gone already. */
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 /* Returns unused space of this member to its file system. The member does not answer meanwhile. */

@@ -9,23 +9,9 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#define PEM_MAX (1024 * 1024)
+#include "pki/pem.h"
 
-static void free_x509(X509 **p)
-{
-	X509_free(*p);
-}
-static void free_pkey(EVP_PKEY **p)
-{
-	EVP_PKEY_free(*p);
-}
-static void free_bio(BIO **p)
-{
-	BIO_free(*p);
-}
-#define auto_x509 AUTO(free_x509)
-#define auto_pkey AUTO(free_pkey)
-#define auto_bio AUTO(free_bio)
+#define PEM_MAX (1024 * 1024)
 
 /* Without this callback, OpenSSL asks for the passphrase of an encrypted key on the terminal. */
 static int no_passphrase(char *out, int size, int writing, void *asked)

@@ -8,6 +8,7 @@
 #define PLANE_ETCD_OPTION "etcd/local/extraArgs/"
 #define PLANE_API_OPTION "apiServer/extraArgs/"
 #define PLANE_ENCRYPTION PLANE_API_OPTION "encryption-provider-config"
+#define PLANE_KUBELET_CA PLANE_API_OPTION "kubelet-certificate-authority"
 #define PLANE_ISSUER PLANE_API_OPTION "service-account-issuer"
 #define PLANE_SIGNING_KEY PLANE_API_OPTION "service-account-signing-key-file"
 #define PLANE_ACCEPTED_KEYS PLANE_API_OPTION "service-account-key-file"

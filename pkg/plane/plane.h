@@ -9,6 +9,9 @@
 #include "plane/pod.h"
 
 #define PLANE_KUBELET_PORT 10250
+/* hactl's files for the API server are in the PKI directory, which that mounts read-only. */
+#define PLANE_SECRETS_FILE "hactl-secrets.yaml"
+#define PLANE_AUDIT_FILE "hactl-audit.yaml"
 
 enum plane_part { PLANE_ETCD, PLANE_API, PLANE_MANAGER, PLANE_SCHEDULER, PLANE_PARTS };
 const char *plane_part_name(enum plane_part part); /* "kube-apiserver" */

@@ -6,6 +6,23 @@
 #include "preflight/etcd.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
+#include "render/render.h"
+
+static bool has_ring(const struct run *r)
+{
+	return plane_matches(node_plane(r->now->seed)->encryption_config, "*/" PLANE_SECRETS_FILE);
+}
+
+/* A restored ConfigMap can be older than 'security'. --reconfigure stores that before nodes join.
+ */
+static bool will_be_stored(const struct run *r, const char *name)
+{
+	unsigned parts = has_ring(r) ? RENDER_ENCRYPTION : 0;
+
+	if (r->inv->security.profile)
+		parts |= RENDER_CIS | RENDER_KUBELET_CA;
+	return r->opt.reconfigures && render_secures(parts, name);
+}
 
 /* Lists the names of the pod's options that are neither kubeadm's nor in its ConfigMap. Values can
  * be secrets. */
@@ -23,7 +40,8 @@ static void list_edits(const struct run *r, enum plane_part part, struct strs *o
 			       *name = MUST(strndup(option, strcspn(option, "=")));
 
 		if (!plane_is_kubeadms(part, option) && !strchr(option, '\n') &&
-		    !strs_has(&configured, line) && !strs_has(out, name))
+		    !strs_has(&configured, line) && !strs_has(out, name) &&
+		    !will_be_stored(r, name))
 			strs_add(out, name);
 	}
 }
@@ -47,8 +65,13 @@ static void compare_pod(const struct node *n, enum plane_part part)
 	list_edits(r, part, &names);
 	auto_free char *list = strs_join(&names, ", --");
 
-	if (part == PLANE_API && any_is_vital(&names) && !r->kubeadm.patches_dir &&
-	    !preflight_ignores(r, "ManifestEdits"))
+	if (has_ring(r) && strs_has(&names, "encryption-provider-config"))
+		PROBLEM(n, "join-lacks-keys",
+			"kubeadm-config is older than the encryption of Secrets, so this node's "
+			"API server could not read them\n"
+			"run 'hactl apply --reconfigure'");
+	else if (part == PLANE_API && any_is_vital(&names) && !r->kubeadm.patches_dir &&
+		 !preflight_ignores(r, "ManifestEdits"))
 		PROBLEM(n, "join-lacks-edits",
 			"the API server on %s was edited, and this node's would not get --%s\n"
 			"add these options and their volumes to apiServer in the kubeadm file, and "

@@ -77,6 +77,7 @@ static bool will_exist(const struct run *r, const char *path)
 	const char *const created[] = {
 		"?(/|/etcd|/etcd/*)",
 		"/@(admin|super-admin|kubelet|controller-manager|scheduler).conf",
+		("/@(" PLANE_SECRETS_FILE "|" PLANE_AUDIT_FILE ")"),
 		"/@(ca|sa|front-proxy-ca|front-proxy-client|apiserver|apiserver-*-client).*",
 		NULL,
 	};

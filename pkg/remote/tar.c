@@ -85,3 +85,19 @@ void tar_end(struct buf *tar)
 
 	buf_add(tar, zeros, sizeof(zeros));
 }
+
+void tar_read(const struct buf *tar, const char *ending, struct buf *out)
+{
+	for (size_t at = 0, len; at + BLOCK <= tar->len; at += member_size(len)) {
+		const struct header *h = (const struct header *)(tar->data + at);
+		size_t name_len = strnlen(h->name, sizeof(h->name)), n = strlen(ending);
+
+		len = strtoul(h->size, NULL, 8);
+		if (len > tar->len - at - BLOCK)
+			return;
+		if (name_len >= n && !memcmp(h->name + name_len - n, ending, n)) {
+			buf_add(out, h + 1, len);
+			return;
+		}
+	}
+}

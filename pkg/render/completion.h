@@ -71,6 +71,9 @@ int completion_change_argument(struct completion *c, enum kubeadm_kind kind, con
 
 int completion_node(struct completion *c, const struct completion_node *n) MUST_CHECK;
 
+/* Adds these parts of enum render_security, except the options that the file has. */
+int completion_secure(struct completion *c, unsigned parts, const char *pki_dir) MUST_CHECK;
+
 /* Keeps only documents of these kinds (one bit each), and of other API groups if foreign. */
 int completion_keep(struct completion *c, unsigned kinds, bool foreign) MUST_CHECK;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "render/completion.h"
+#include "yaml/json.h"
 
 static int check(const struct kubeadm_config *user, const struct render_init *in,
 		 const struct completion_node *n, struct err *err)
@@ -60,10 +61,43 @@ static int set_shutdown(struct completion *c)
 		       0;
 }
 
+static bool shares_collections(const struct yaml_node *n)
+{
+	if (n->alias)
+		return n->type != YAML_SCALAR;
+	for (const struct yaml_node *item = n->child; item; item = item->next)
+		if (shares_collections(item))
+			return true;
+	return false;
+}
+
+/* An option that is added below an anchor would reach other components, which may not know it. */
+static int expand_aliases(struct completion *c)
+{
+	const struct kubeadm_doc *d = kubeadm_doc(c->config, CLUSTER);
+	auto_yaml_edit struct yaml_edit e = YAML_EDIT_INIT;
+	auto_wipe struct buf text = BUF_INIT;
+	struct kubeadm_config *next;
+
+	if (!d || !shares_collections(d->root))
+		return 0;
+	auto_json json_t *values = yaml_to_json(d->root);
+
+	buf_puts(&text, "\n");
+	yaml_from_json(values, &text);
+	yaml_edit_splice(&e, d->root->start, d->root->end, buf_str(&text));
+	next = kubeadm_edited(c->config, &e, c->err);
+	if (!next)
+		return -1;
+	kubeadm_free(c->config);
+	c->config = next;
+	return 0;
+}
+
 static int complete(struct completion *c, const struct render_init *in,
 		    const struct completion_node *n)
 {
-	if (completion_node(c, n) < 0 ||
+	if (expand_aliases(c) < 0 || completion_node(c, n) < 0 ||
 	    completion_default(c, CLUSTER, "clusterName", in->cluster_name) < 0 ||
 	    completion_default(c, CLUSTER, "networking.podSubnet", in->pod_subnet) < 0 ||
 	    (in->is_imagined ?
@@ -75,7 +109,7 @@ static int complete(struct completion *c, const struct render_init *in,
 	    completion_set(c, CLUSTER, "certificatesDir", in->certificates_dir) < 0)
 		return -1;
 	if (completion_add(c, CLUSTER, "apiServer.certSANs", in->cert_sans) < 0 ||
-	    set_shutdown(c) < 0)
+	    set_shutdown(c) < 0 || completion_secure(c, in->security, in->pki_dir) < 0)
 		return -1;
 	/* "existing" if the document was copied from a cluster: see render_keep_etcd */
 	if (set_pre_vote(c) < 0 || completion_change_argument(c, CLUSTER, "etcd.local.extraArgs",

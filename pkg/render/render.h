@@ -8,6 +8,11 @@
 
 struct kubeadm_config;
 
+enum render_security { RENDER_ENCRYPTION = 1, RENDER_KUBELET_CA = 2, RENDER_CIS = 4 };
+
+/* Returns true if one of these parts sets an option of this name. */
+bool render_secures(unsigned parts, const char *option);
+
 struct render_init {
 	const char *kubeadm;            /* version on the first node; decides the API version */
 	const char *kubernetes_version; /* "v1.20.2", or a label such as "stable-1" */
@@ -20,6 +25,8 @@ struct render_init {
 	const char *const *ignore_preflight_errors; /* ends in NULL; may be NULL */
 	const char *certificates_dir;               /* takes the place of the user's; may be NULL */
 	const char *pod_subnet;                     /* may be NULL */
+	unsigned security;                          /* of enum render_security */
+	const char *pki_dir;                        /* for its files */
 	bool is_imagined; /* the node does not exist, and kubernetes_version replaces the user's */
 };
 

@@ -86,16 +86,30 @@ static int apply_disarm(struct node *all, struct err *err)
 	return patiently(disarm_all, all, err);
 }
 
+/* API servers do this every 5 minutes, but not while etcd refuses writes. */
+STEP(drop_history, .name = "compact", .doing = "deleting etcd's history",
+     .action = "delete etcd's history", .done = "deleted etcd's history", .apply = apply_compact);
+
+static int defragment_member(struct node *n, struct err *err)
+{
+	return n->inv->control_plane ? work(n, err) : 0;
+}
+
+int round_scrub(struct run *r, struct err *err)
+{
+	if (run_plane(r)->external_etcd) {
+		run_warn(&r->all,
+			 "snapshots of the external etcd still have the Secrets' earlier form; run "
+			 "'etcdctl compact', and then 'etcdctl defrag' on each member");
+		return 0;
+	}
+	if (drop_history(&r->all, err) < 0)
+		return -1;
+	return round_each(r, &(struct round){ .work = defragment_member }, err);
+}
+
 int round_defragment(struct run *r, bool disarm, struct err *err)
 {
-	/* API servers do this every 5 minutes, but not while etcd refuses writes. */
-	static const struct step history = {
-		.name = "compact",
-		.doing = "deleting etcd's history",
-		.action = "delete etcd's history",
-		.done = "deleted etcd's history",
-		.apply = apply_compact,
-	};
 	static const struct step alarm = {
 		.name = "disarm",
 		.doing = "clearing the NOSPACE alarm",
@@ -112,7 +126,7 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 	if (!space && !disarm)
 		run_warn(&r->all, "etcd refuses writes until its alarm is cleared; use --disarm");
 	disarm &= !space;
-	if ((disarm && run_step(&r->all, &history, err) < 0) || round_each(r, &round, err) < 0)
+	if ((disarm && drop_history(&r->all, err) < 0) || round_each(r, &round, err) < 0)
 		return -1;
 	return disarm ? run_step(&r->all, &alarm, err) : 0;
 }

@@ -17,6 +17,7 @@
 #include "run/job.h"
 #include "run/script.h"
 #include "steps/kubeadm.h"
+#include "steps/security.h"
 #include "tmpl/tmpl.h"
 
 #define RENEW_MS (5 * 60 * 1000)
@@ -280,6 +281,7 @@ int round_renew_certs(struct run *r, struct err *err)
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
 	    run_each(r, is_server, 0, round_renew_kubelet, err) < 0 ||
 	    run_each(r, is_worker, 0, round_renew_kubelet, err) < 0 ||
+	    steps_sign_kubelets(r, err) < 0 ||
 	    run_each(r, run_target, 1, round_renew_serving, err) < 0 ||
 	    run_live(r, reopen, err) < 0)
 		return -1;
@@ -300,7 +302,9 @@ static bool is_renewable(const struct node *n, const struct facts_cert *c)
 		if (!strcmp(c->name, names[i]))
 			return !run_plane(n->run)->external_etcd || !strstr(c->name, "etcd");
 	return !strcmp(c->name, CERTS_KUBELET) || !strcmp(c->name, CERTS_KUBELET_CONF) ||
-	       certs_is_harmless(c);
+	       certs_is_harmless(c) ||
+	       (!strcmp(c->name, CERTS_SELF_SIGNED) && keys_has_signed(n) &&
+		n->run->now->signer.key.len && !n->skipped);
 }
 
 /* A kubelet requests its next serving certificate when 10 to 30 % of the time is left. */

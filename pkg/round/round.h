@@ -114,6 +114,7 @@ int round_renew_serving(struct node *n, struct err *err);
 int round_defragment(struct run *r, bool disarm, struct err *err);
 
 /* For pkg/kinds. */
+int round_scrub(struct run *r, struct err *err);
 int round_use_new_admin_conf(struct run *r, struct err *err);
 
 #endif

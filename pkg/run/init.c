@@ -85,6 +85,7 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 	     struct err *err)
 {
 	*r = (struct run){ .inv = inv, .opt = *opt, .all.run = r, .api_gone_ms = -1 };
+	r->reads_certs = inv->security.signs_kubelets;
 	pthread_mutex_init(&r->lock, NULL);
 	pthread_mutex_init(&r->engine.counting, NULL);
 	pthread_cond_init(&r->engine.left, NULL);

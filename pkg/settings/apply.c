@@ -48,7 +48,8 @@ static int change_node(struct node *n, struct err *err)
 		return 0;
 	if (settings_change(n, err) < 0)
 		return -1;
-	if (!settings_of(n)->was_changed || settings_is_trial(n->run))
+	if (!settings_of(n)->was_changed || settings_is_trial(n->run) ||
+	    n->run->settings->only_ring)
 		return 0;
 	return settings_store(n, err);
 }
@@ -100,7 +101,7 @@ int settings_undo_nodes(struct run *r, struct err *err)
 
 static int end_undo(struct run *r, struct err *err)
 {
-	return r->settings->was_pending ? 0 : settings_unmark(r, err);
+	return r->settings->was_pending || r->settings->only_ring ? 0 : settings_unmark(r, err);
 }
 
 /* The nodes come first: the ConfigMaps need the API that the change may have broken. */
@@ -177,16 +178,30 @@ static int store(struct run *r, struct err *err)
 
 static int roll_out(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { change_settings,       prove_cluster,   store,
-					   settings_change_proxy, settings_unmark, NULL };
+	static run_recipe *const all[] = {
+		settings_sign_first,   change_settings, prove_cluster, store,
+		settings_change_proxy, settings_unmark, NULL
+	};
 	static run_recipe *const trial[] = { settings_change_nodes, NULL };
+	static run_recipe *const ring[] = { change_settings, NULL };
+	run_recipe *const *usual = settings_is_trial(r) ? trial : all;
 
 	r->settings->pass = SETTINGS_REST;
-	if (run_list(r, settings_is_trial(r) ? trial : all, err) == 0)
+	if (run_list(r, r->settings->only_ring ? ring : usual, err) == 0)
 		return 0;
 	if (r->settings->has_broken && !run_stopped(r))
 		take_back(r);
 	return -1;
+}
+
+int settings_roll_stage(struct run *r, const struct keys_ring *ring, struct err *err)
+{
+	if (settings_plan_stage(r, ring, err) < 0)
+		return -1;
+	settings_list_begun(r);
+	if (settings_check(r, err) < 0)
+		return -1;
+	return roll_out(r, err);
 }
 
 static int warn_of_rest(struct run *r, struct err *err)
@@ -232,7 +247,9 @@ static int excuse_broken(struct run *r, struct err *err)
 /* An interrupted round may have left a node without keepalived. */
 static int reclaim_vip(struct run *r, struct err *err)
 {
-	return r->settings->pending.n ? run_each(r, is_member_plane, 0, round_claim, err) : 0;
+	if (!r->settings->pending.n && !r->settings->ring.serial)
+		return 0;
+	return run_each(r, is_member_plane, 0, round_claim, err);
 }
 
 static int move_endpoint(struct run *r, struct err *err)
@@ -256,14 +273,17 @@ static int end_trial(struct run *r, struct err *err)
 }
 
 /* Settings come first, because they may be what the rest needs. */
-static run_recipe *const in_place[] = { excuse_broken, steps_endpoint, reclaim_vip,    roll_out,
-					warn_of_rest,  steps_nodes,    steps_settings, NULL };
+static run_recipe *const in_place[] = {
+	excuse_broken, steps_endpoint,         reclaim_vip,    roll_out, warn_of_rest,
+	steps_nodes,   settings_finish_stages, steps_settings, NULL,
+};
 /* Nodes join before any API server restarts: one control-plane node cannot be spared, but three
  * can. */
-static run_recipe *const growing[] = { excuse_broken,  add_names,     steps_endpoint,
-				       reclaim_vip,    move_endpoint, steps_nodes,
-				       plan_again,     roll_out,      warn_of_rest,
-				       steps_settings, NULL };
+static run_recipe *const growing[] = {
+	excuse_broken,  add_names,  steps_endpoint, reclaim_vip,  move_endpoint,
+	steps_nodes,    plan_again, roll_out,       warn_of_rest, settings_finish_stages,
+	steps_settings, NULL,
+};
 static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
@@ -275,6 +295,8 @@ static int reconfigure(struct run *r, struct err *err)
 		return -1;
 	if (settings_is_trial(r))
 		return run_list(r, some_workers, err);
+	if (settings_check_stages(r, err) < 0)
+		return -1;
 	if (settings_moves_endpoint(r) || r->now->vip_is_new || has_newcomers(r))
 		return run_list(r, growing, err);
 	return run_list(r, in_place, err);

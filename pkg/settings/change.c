@@ -56,7 +56,9 @@ static void add_key(const struct node *n, const char *key, struct settings_work 
 		strs_add(&w->certs, cert);
 	if (settings_part_of(key) < PLANE_PARTS)
 		w->writes[settings_part_of(key)] = true;
-	if (plane_matches(key, SETTINGS_FILE "*"))
+	if (settings_is_ring(key))
+		w->restarts[PLANE_API] = true;
+	else if (plane_matches(key, SETTINGS_FILE "*"))
 		add_file(n, key, w);
 	if (plane_matches(key, SETTINGS_SERVER "*"))
 		strs_add(&w->kubeconfigs, key + strlen(SETTINGS_SERVER));

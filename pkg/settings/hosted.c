@@ -16,9 +16,7 @@ int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *ed
 	PLANE_EACH(path, wanted)
 		if (!json_equal(json_object_get(has, path), json_object_get(wanted, path)))
 			strs_printf(lags, "%s %s", path,
-				    json_object_get(has, path) ?
-					    "differs from the one in kubeadm.files" :
-					    "of kubeadm.files is missing");
+				    settings_describe_file(path, json_object_get(has, path)));
 	if (is_outdated > 0)
 		strs_add(lags, "a change has not reached all replicas");
 	else if (hosted_is_unproven(r->hosted))
@@ -84,6 +82,8 @@ static int change_plane(struct node *all, struct err *err)
 	bool is_broken = false;
 	int rc;
 
+	if (r->settings->only_ring)
+		json_object_update_missing_new(files, hosted_files(r->hosted));
 	hosted_list_edits(r->hosted, &edits);
 	wish.restarts = edits.n;
 	rc = hosted_change(r->hosted, &wish, &is_broken, err);

@@ -240,6 +240,8 @@ static void judge(const struct node *n, const char *key)
 	bool changes = !plane_agree(own->old, own->new, key),
 	     is_old = plane_agree(own->runs, own->old, key);
 
+	if (n->run->settings->only_ring && !settings_is_ring(key))
+		return;
 	if (plane_agree(own->runs, own->new, key) ||
 	    plane_matches(key, "*/initial-cluster-state") ||
 	    (plane_is_added(own->new, key) && !plane_value(own->runs, key)))
@@ -330,7 +332,7 @@ static int ask(struct node *n, struct remote_result *res, struct err *err)
 	if (n->inv->control_plane && !settings_of(n)->unrendered) {
 		settings_write_config(n, r->settings->read.has, &old);
 		settings_write_config(n, r->settings->target, &new);
-		kubeadm_list_files(r->documents, &files, &read);
+		kubeadm_list_files(r->settings->only_ring ? NULL : r->documents, &files, &read);
 	}
 	auto_free char *script = settings_script(n, "", "settings-look.sh"),
 		       *paths = expect_files(n), *needed = strs_join(&files, "\n");

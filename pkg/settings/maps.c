@@ -44,7 +44,7 @@ static int mark(struct run *r, struct err *err)
 	struct settings *s = r->settings;
 	auto_free char *text = strs_join(&s->begun, "\n");
 
-	if (!s->is_marked && !s->is_offline &&
+	if (!s->is_marked && !s->is_offline && !s->only_ring &&
 	    annotate(r, *text ? text : NULL, settings_is_trial(r), err) < 0)
 		return -1;
 	s->is_marked = true;

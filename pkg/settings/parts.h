@@ -10,6 +10,7 @@
 #include "proof/proof.h"
 #include "settings/settings.h"
 #include "steps/files.h"
+#include "steps/security.h"
 #include "steps/settings.h"
 
 /* Keys that only nodes have. A path or the name of a kubeconfig follows. */
@@ -55,7 +56,11 @@ struct settings {
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
 	struct strs plugins;         /* objects that have the former endpoint */
 	struct proof *proof;
-	json_t *before; /* SETTINGS_BEFORE of an interrupted run, or NULL */
+	json_t *before;        /* SETTINGS_BEFORE of an interrupted run, or NULL */
+	struct keys_ring ring; /* that the API servers get; empty unless hactl encrypts */
+	bool encrypts;         /* the files ask for that */
+	bool begins_ring;      /* no API server has it yet */
+	bool only_ring;        /* nothing else changes */
 	enum settings_pass pass;
 	bool is_offline;         /* no API answers: see revive.c */
 	bool was_pending;        /* an interrupted run has left SETTINGS_PENDING */
@@ -83,6 +88,8 @@ int settings_begin(struct run *r, struct err *err) MUST_CHECK;
 void settings_find_target(const struct run *r, struct settings *s);
 /* Sets r->settings, or reads all of it again. */
 int settings_plan(struct run *r, struct err *err);
+/* The same for a stage of the keys. It changes nothing else, unless the option comes or goes. */
+int settings_plan_stage(struct run *r, const struct keys_ring *ring, struct err *err) MUST_CHECK;
 /* The same as if the files agreed with the ConfigMaps. */
 int settings_read(struct run *r, struct err *err);
 void settings_free(struct run *r);
@@ -99,6 +106,8 @@ bool settings_fits_data(const struct run *r, const char *dir);
 bool settings_discards(const struct node *n, const char *edit);
 /* Lists the keys that the present pass changes on a node. */
 void settings_select(const struct node *n, struct strs *keys);
+/* Returns how a file differs: "is missing". */
+const char *settings_describe_file(const char *path, bool exists);
 /* Describes a key of a node: "apiServer.extraArgs.v is '2', not '4'". The caller frees it. */
 char *settings_describe(const struct node *n, const char *key);
 
@@ -174,6 +183,28 @@ int settings_find_servers(struct run *r, struct err *err) MUST_CHECK;
 bool settings_accepts_server(const struct node *n, const char *kubeconfig, const char *url);
 bool settings_moves_endpoint(const struct run *r);
 int settings_move_endpoint(struct run *r, struct err *err);
+
+/* ---- apply.c ---- */
+
+/* Gives all API servers this ring, one at a time. */
+int settings_roll_stage(struct run *r, const struct keys_ring *ring, struct err *err) MUST_CHECK;
+
+/* ---- security.c ---- */
+
+/* Completes the wanted settings and the files. stage may be NULL for the cluster's present one. */
+int settings_plan_security(struct run *r, const struct keys_ring *stage, struct err *err)
+	MUST_CHECK;
+bool settings_is_ring(const char *key);
+/* Signs the kubelets' certificates, if API servers are about to demand them. */
+int settings_sign_first(struct run *r, struct err *err);
+
+/* ---- stages.c ---- */
+
+/* Returns what the Secrets lack, as a sentence; or NULL. */
+const char *settings_describe_secrets(const struct settings *s);
+int settings_check_stages(struct run *r, struct err *err);
+/* Once all API servers have the plan's ring, goes through the remaining stages. */
+int settings_finish_stages(struct run *r, struct err *err);
 
 /* ---- revive.c ---- */
 

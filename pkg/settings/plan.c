@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "settings/parts.h"
+#include "tmpl/tmpl.h"
 
 #define MAX_PENDING 4096 /* keys */
 
@@ -23,7 +24,7 @@ bool settings_is_trial(const struct run *r)
 
 	for (size_t i = 0; i < r->n; i++)
 		targets += r->nodes[i].target;
-	return targets && targets < r->inv->nnodes;
+	return !r->settings->only_ring && targets && targets < r->inv->nnodes;
 }
 
 void settings_free(struct run *r)
@@ -43,6 +44,7 @@ void settings_free(struct run *r)
 	strs_release(&s->servers);
 	strs_release(&s->plugins);
 	proof_free(&s->proof);
+	keys_wipe(&s->ring);
 	json_decref(s->before);
 	json_decref(s->target);
 	json_decref(s->stored);
@@ -132,6 +134,7 @@ static void read_pending(struct settings *s)
 
 int settings_begin(struct run *r, struct err *err)
 {
+	auto_free char *policy = plane_pki_path(run_plane(r), PLANE_AUDIT_FILE);
 	struct settings *s;
 
 	settings_free(r);
@@ -139,7 +142,11 @@ int settings_begin(struct run *r, struct err *err)
 	s->nodes = MUST(calloc(r->n + 1, sizeof(*s->nodes)));
 	s->pass = SETTINGS_REST;
 	s->proof = proof_new(r);
-	return r->inv->kubeadm.files ? steps_read_tree(r->inv->kubeadm.files, &s->files, err) : 0;
+	if (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &s->files, err) < 0)
+		return -1;
+	if (r->inv->security.profile)
+		steps_add_file(&s->files, policy, tmpl_text("audit-policy.yaml"));
+	return 0;
 }
 
 static int read_cluster(struct node *all, struct err *err)
@@ -152,7 +159,10 @@ static int read_cluster(struct node *all, struct err *err)
 	s = r->settings;
 	if (steps_read_settings(r, &s->read, err) < 0 || settings_find_servers(r, err) < 0)
 		return -1;
-	read_pending(s);
+	if (settings_plan_security(r, all->ctx, err) < 0)
+		return -1;
+	if (!s->only_ring)
+		read_pending(s);
 	settings_find_target(r, s);
 	return 0;
 }
@@ -169,19 +179,27 @@ static int look_node(struct node *n, struct err *err)
 	return 0;
 }
 
-STEP(read_maps, .name = "settings-read", .doing = "reading the cluster's settings",
-     .check = read_cluster);
+/* stage may be NULL. */
+static int read_maps(struct run *r, const struct keys_ring *stage, struct err *err)
+{
+	static const struct step step = { .name = "settings-read",
+					  .doing = "reading the cluster's settings",
+					  .check = read_cluster };
+
+	return run_step_with(&r->all, &step, (void *)stage, err);
+}
+
 STEP(read_node, .name = "settings-look", .doing = "reading the node's settings",
      .check = look_node);
 
 static bool is_listed(const struct node *n)
 {
-	return n->remote && n->listed;
+	return n->remote && n->listed && (n->inv->control_plane || !n->run->settings->only_ring);
 }
 
 int settings_read(struct run *r, struct err *err)
 {
-	if (read_maps(&r->all, err) < 0)
+	if (read_maps(r, NULL, err) < 0)
 		return -1;
 	json_decref(r->settings->target);
 	r->settings->target = json_deep_copy(r->settings->read.has);
@@ -262,8 +280,13 @@ static bool take_fixed(struct run *r)
 
 int settings_plan(struct run *r, struct err *err)
 {
+	return settings_plan_stage(r, NULL, err);
+}
+
+int settings_plan_stage(struct run *r, const struct keys_ring *ring, struct err *err)
+{
 	run_phase(r, "settings");
-	if (read_maps(&r->all, err) < 0 || run_each(r, is_listed, 0, read_node, err) < 0)
+	if (read_maps(r, ring, err) < 0 || run_each(r, is_listed, 0, read_node, err) < 0)
 		return -1;
 	return take_fixed(r) ? run_each(r, is_listed, 0, read_node, err) : 0;
 }
@@ -315,6 +338,13 @@ void settings_select(const struct node *n, struct strs *keys)
 			strs_add(keys, own->edits.v[i]);
 }
 
+const char *settings_describe_file(const char *path, bool exists)
+{
+	if (plane_matches(path, "*/@(" PLANE_AUDIT_FILE "|" PLANE_SECRETS_FILE ")"))
+		return exists ? "is outdated" : "is missing";
+	return exists ? "differs from the one in kubeadm.files" : "of kubeadm.files is missing";
+}
+
 char *settings_describe(const struct node *n, const char *key)
 {
 	const struct settings_node *own = settings_of(n);
@@ -322,9 +352,7 @@ char *settings_describe(const struct node *n, const char *key)
 
 	if (plane_matches(key, SETTINGS_FILE "*"))
 		return buf_text("%s %s", rest + 1,
-				plane_value(own->runs, key) ?
-					"differs from the one in kubeadm.files" :
-					"of kubeadm.files is missing");
+				settings_describe_file(key, plane_value(own->runs, key)));
 	if (plane_matches(key, SETTINGS_SERVER "*"))
 		return buf_text("%s uses %s, not %s", rest + 1, kube_text(own->runs, key),
 				kube_text(own->new, key));

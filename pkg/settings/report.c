@@ -313,6 +313,43 @@ static int list_hosted(struct settings_report *out, const struct run *r, struct 
 	return 0;
 }
 
+static int list_secured(struct settings_report *out, struct node *n, struct err *err)
+{
+	const char *why = keys_why_unsigned(n, 0);
+	auto_strs struct strs files = STRS_INIT;
+
+	if (why)
+		add(out,
+		    plain(PLANE_ROLLING, "security.signKubeletCertificates", strs_copy(why),
+			  STEPS_RECONFIGURE),
+		    n->name);
+	if (steps_list_open_files(n, &files, err) < 0)
+		return err_wrap(err, "%s", n->name);
+	for (size_t i = 0; i < files.n; i++)
+		add(out,
+		    plain(PLANE_ROLLING, "security.profile", strs_copy(files.v[i]),
+			  STEPS_RECONFIGURE),
+		    n->name);
+	return 0;
+}
+
+static int list_security(struct settings_report *out, struct run *r, struct err *err)
+{
+	const char *secrets = settings_describe_secrets(r->settings);
+
+	if (secrets)
+		add(out,
+		    plain(PLANE_ROLLING, "security.encryptSecrets", strs_copy(secrets),
+			  STEPS_RECONFIGURE),
+		    NULL);
+	if (r->inv->security.signs_kubelets && keys_read_signer(r, err) < 0)
+		return -1;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (settings_is_known(n) && list_secured(out, n, err) < 0)
+			return -1;
+	return 0;
+}
+
 static int list_all(struct run *r, struct settings_report *out, struct err *err)
 {
 	for (size_t i = 0; i < r->settings->keys.n; i++)
@@ -323,6 +360,8 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 					     (n->inv->control_plane && list_vip(out, n, err) < 0)))
 			return -1;
 	}
+	if (list_security(out, r, err) < 0)
+		return -1;
 	list_servers(out, r);
 	list_strangers(out, r);
 	list_uncompared(out, r);

@@ -123,6 +123,7 @@ static int read_settings(struct run *r, struct steps_settings *s, struct err *er
 	    remote_get(seed->remote, &path, 1, &kubelet, &found, MAX_KUBELET, err) < 0 ||
 	    plane_read_doc(s->wanted, PLANE_CLUSTER, "kubeadm's configuration", &file, err) < 0)
 		return -1;
+	keys_set_use(r, s->wanted, keys_use(r) == KEYS_OURS);
 	json_object_update(s->has, s->wanted);
 	if (plane_read_doc(s->wanted, PLANE_KUBELET, "kubeadm's configuration", &file, err) < 0)
 		return -1;

@@ -66,7 +66,7 @@ void settings_show(struct node *n)
 	for (size_t i = 0; i < t->paths.n; i++) {
 		auto_free char *key = buf_text(SETTINGS_FILE "%s", t->paths.v[i]);
 
-		if (strs_has(&w.keys, key))
+		if (strs_has(&w.keys, key) && !settings_is_ring(key))
 			show_users_file(n, t->paths.v[i], &t->data[i]);
 	}
 }

@@ -223,7 +223,7 @@ static int check(struct run *r, struct err *err)
 			err, ERR_FAILED,
 			"the hosted cluster does not exist; unpack the snapshot's .pki.tar into "
 			"the directory kubeadm.files, and run 'hactl apply' first");
-	if (check_release(r, w->content.version, err) < 0)
+	if (check_release(r, w->content.version, err) < 0 || snapshot_find_keys(r, err) < 0)
 		return -1;
 	return check_keys(r, err);
 }
@@ -232,7 +232,7 @@ int snapshot_restore_hosted(struct run *r, struct err *err)
 {
 	if (hosted_open(r, err) < 0 || check(r, err) < 0 || unpack_snapshot(&r->all, err) < 0 ||
 	    stop_plane(&r->all, err) < 0 || snapshot_restart_workers(r, err) < 0 ||
-	    start_plane(&r->all, err) < 0)
+	    snapshot_admit_keys(r, err) < 0 || start_plane(&r->all, err) < 0)
 		return -1;
 	if (run_live(r, hosted_place, err) < 0 || hosted_publish(r, err) < 0)
 		return -1;

@@ -114,8 +114,13 @@ int snapshot_compare_keys(const struct run *r, const char *path, const struct bu
 {
 	const struct yaml_limits limits = { .bytes = MAX_CONFIG, .depth = 32 };
 	auto_err struct err quoted = ERR_INIT; /* would show a line of the file */
+	auto_wipe struct buf next = BUF_INIT;
 	auto_yaml struct yaml_stream *s = NULL;
 
+	if (r->now->restore->ring.serial) {
+		keys_write(&r->now->restore->ring, &next);
+		text = &next;
+	}
 	if (!*path)
 		return compare(r->now->restore, path, NULL, err);
 	s = yaml_parse(path, buf_str(text), text->len, &limits, &quoted);

@@ -272,7 +272,7 @@ static int replace_all(struct run *r, struct err *err)
 	if (run_each(r, is_other, 0, stop_control_plane, err) < 0)
 		return -1;
 	/* before there is an API again: they must not compare its revision with the old one */
-	if (snapshot_restart_workers(r, err) < 0)
+	if (snapshot_restart_workers(r, err) < 0 || snapshot_admit_keys(r, err) < 0)
 		return -1;
 	return replace_data(r, err);
 }
@@ -297,7 +297,7 @@ static int prepare(struct run *r, const struct snapshot_source *source, struct e
 	if (!r->now->seed)
 		return err_set(err, ERR_CONNECT, "cannot reach %s, or it has no etcd",
 			       from ? from : "a control-plane node");
-	if (snapshot_check(r, err) < 0)
+	if (snapshot_find_keys(r, err) < 0 || snapshot_check(r, err) < 0)
 		return -1;
 	return source->file ? run_step(r->now->seed, &snapshot, err) : 0;
 }
@@ -328,8 +328,10 @@ static int find_restored(struct run *r, struct err *err)
 	if (r->now->restore->source->file)
 		tell_differences(r);
 	if (r->inv->ncontrol_plane > 1)
-		run_note(r->now->seed, "is the only control-plane node now; run 'hactl apply' to "
-				       "join the others again");
+		run_note(r->now->seed,
+			 "is the only control-plane node now; run 'hactl apply%s' to join the "
+			 "others again",
+			 r->now->restore->ring.stage ? " --reconfigure" : "");
 	return 0;
 }
 
@@ -379,5 +381,6 @@ int snapshot_restore(struct run *r, const struct snapshot_source *source, struct
 	rc = restore(r, &w, err);
 	r->now->restore = NULL;
 	snapshot_content_release(&w.content);
+	keys_wipe(&w.ring);
 	return rc;
 }

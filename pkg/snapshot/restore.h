@@ -3,6 +3,7 @@
 #define SNAPSHOT_RESTORE_H
 
 #include "cluster/cluster.h"
+#include "keys/keys.h"
 #include "snapshot/content.h"
 #include "snapshot/snapshot.h"
 
@@ -10,8 +11,9 @@
 struct snapshot_work {
 	const struct snapshot_source *source;
 	struct snapshot_content content; /* empty for a member's data */
-	uint64_t seen;                   /* the highest revision of a member, before the restore */
-	uint64_t revision;               /* at which etcd is to continue */
+	struct keys_ring ring; /* with the snapshot's keys; empty unless that needs others */
+	uint64_t seen;         /* the highest revision of a member, before the restore */
+	uint64_t revision;     /* at which etcd is to continue */
 };
 
 /* Returns true if the node has an etcd member, or had one before an interrupted restore. */
@@ -23,6 +25,11 @@ int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 /* Warns if the snapshot is of an earlier release than the control plane's version, or may be. */
 void snapshot_warn_of_release(struct run *r, const char *version);
 
+/* Finds keys of hactl that the snapshot needs and the API servers lack: retired ones, or those in
+ * its .pki.tar. The next two functions then count them. */
+int snapshot_find_keys(struct run *r, struct err *err) MUST_CHECK;
+/* Stores them for the API server that is about to start. */
+int snapshot_admit_keys(struct run *r, struct err *err) MUST_CHECK;
 /* Checks that the node's API server can read the snapshot's objects. */
 int snapshot_check_keys(struct node *n, struct err *err) MUST_CHECK;
 /* The same for the text of an encryption configuration. path is "" if there is none. */

@@ -33,9 +33,9 @@ static void pack(struct buf *tar, struct buf *sums, const char *path, const stru
 	tar_add(tar, path + 1, 0600, buf_str(data), data->len);
 }
 
-static int pack_encryption(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
+static int pack_encryption(struct node *n, const char *path, struct buf *tar, struct buf *sums,
+			   struct err *err)
 {
-	const char *path = node_plane(n)->encryption_config;
 	auto_wipe struct buf config = BUF_INIT;
 	bool found;
 
@@ -44,15 +44,18 @@ static int pack_encryption(struct node *n, struct buf *tar, struct buf *sums, st
 	buf_reserve(&config, 64 << 10);
 	if (remote_get(n->remote, &path, 1, &config, &found, MAX_FILE, err) < 0)
 		return -1;
-	if (!found)
+	if (found)
+		pack(tar, sums, path, &config);
+	else if (!strcmp(path, node_plane(n)->encryption_config))
 		return err_set(err, ERR_FAILED, "'%s' does not exist", path);
-	pack(tar, sums, path, &config);
 	return 0;
 }
 
 int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct err *err)
 {
 	const struct cluster_file *files = n->run->now->pki;
+	auto_free char *ring = node_pki_path(n, PLANE_SECRETS_FILE),
+		       *used = strs_copy(node_plane(n)->encryption_config);
 
 	n->run->now->seed = n;
 	if (steps_read_pki(n->run, err) < 0)
@@ -63,7 +66,10 @@ int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct
 		if (files[i].found)
 			pack(tar, sums, name, &files[i].data);
 	}
-	return pack_encryption(n, tar, sums, err);
+	/* earlier snapshots need its retired keys, also if it is no longer in use */
+	if (strcmp(ring, used) != 0 && pack_encryption(n, ring, tar, sums, err) < 0)
+		return -1;
+	return pack_encryption(n, used, tar, sums, err);
 }
 
 /* The record may have the only copy of a file. */

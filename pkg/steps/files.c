@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "steps/files.h"
+#include "steps/security.h"
 #include "steps/steps.h"
 
 #define MAX_SIZE (1 << 20)
@@ -36,8 +37,8 @@ static int check_entry(const struct steps_tree *t, FTSENT *e, struct err *err)
 			       "as etc/kubernetes, or remove it",
 			       e->fts_path, e->fts_name);
 	if (e->fts_info == FTS_D)
-		e->fts_number = (long)t->paths.n;
-	if (e->fts_info == FTS_DP && e->fts_level && e->fts_number == (long)t->paths.n)
+		e->fts_number = t->seen;
+	if (e->fts_info == FTS_DP && e->fts_level && e->fts_number == t->seen)
 		return err_set(err, ERR_CONFIG,
 			       "kubeadm.files: '%s' is empty, and only files are copied; remove "
 			       "it, and give its volume 'pathType: DirectoryOrCreate'",
@@ -51,11 +52,12 @@ static int add_file(struct steps_tree *t, const char *dir, FTSENT *e, struct err
 
 	if (check_entry(t, e, err) < 0)
 		return -1;
-	if (e->fts_info != FTS_F)
-		return 0;
-	if (n == STEPS_FILES_MAX)
+	t->seen += e->fts_info == FTS_F;
+	if (e->fts_info != FTS_F || !strcmp(e->fts_name, PLANE_SECRETS_FILE))
+		return 0; /* a copy of hactl's keys is outdated after a rotation */
+	if (n == STEPS_USERS_FILES)
 		return err_set(err, ERR_CONFIG, "kubeadm.files: '%s' has more than %d files", dir,
-			       STEPS_FILES_MAX);
+			       STEPS_USERS_FILES);
 	strs_add(&t->paths, e->fts_path + strlen(dir));
 	t->modes[n] = e->fts_statp->st_mode & S_IXUSR ? 0700 : 0600;
 	t->masks[n] = S_IRWXU | (e->fts_statp->st_mode & S_IRGRP ? S_IRWXG : 0) |
@@ -84,6 +86,17 @@ int steps_read_tree(const char *path, struct steps_tree *t, struct err *err)
 			rc = add_file(t, dir, e, err);
 	fts_close(fts);
 	return rc;
+}
+
+void steps_add_file(struct steps_tree *t, const char *path, const char *text)
+{
+	size_t n = t->paths.n;
+
+	if (strs_has(&t->paths, path))
+		return;
+	strs_add(&t->paths, path);
+	buf_puts(&t->data[n], text);
+	t->modes[n] = t->masks[n] = 0600;
 }
 
 enum state { SAME, MISSING, DIFFERENT };
@@ -189,5 +202,7 @@ static bool gets_files(const struct node *n)
 
 int steps_files(struct run *r, struct err *err)
 {
-	return r->inv->kubeadm.files ? run_each(r, gets_files, 0, copy_files, err) : 0;
+	if (r->inv->kubeadm.files && run_each(r, gets_files, 0, copy_files, err) < 0)
+		return -1;
+	return steps_own_files(r, err);
 }

@@ -9,16 +9,20 @@
 #include "base/strs.h"
 #include "yaml/json.h"
 
-#define STEPS_FILES_MAX 64
+#define STEPS_USERS_FILES 64
+#define STEPS_FILES_MAX (STEPS_USERS_FILES + 2) /* with hactl's keys and audit policy */
 
 struct steps_tree {
 	struct strs paths; /* on a node */
+	long seen;         /* files, also those that were skipped */
 	struct buf data[STEPS_FILES_MAX];
 	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
 	mode_t masks[STEPS_FILES_MAX]; /* the most that a replaced file may keep of its mode */
 };
 #define auto_tree AUTO(steps_release_tree)
 int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;
+/* Adds one of hactl's own, unless the user has one at that path. */
+void steps_add_file(struct steps_tree *t, const char *path, const char *text);
 void steps_release_tree(struct steps_tree *t);
 
 /* Returns them as base64, by their paths. The caller frees it. */

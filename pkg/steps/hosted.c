@@ -7,6 +7,7 @@
 #include "pki/pki.h"
 #include "steps/files.h"
 #include "steps/kubeadm.h"
+#include "steps/security.h"
 #include "steps/steps.h"
 
 json_t *steps_encode_tree(const struct steps_tree *t)
@@ -43,6 +44,24 @@ static void warn_of_other_minor(struct run *r, const char *version)
 			 version, minor, minor);
 }
 
+/* A repair keeps the encryption as it is. */
+static int add_ring(struct run *r, json_t *settings, struct steps_tree *tree, struct err *err)
+{
+	auto_ring struct keys_ring ring = { 0 };
+	auto_wipe struct buf text = BUF_INIT;
+	auto_free char *path = keys_path(r);
+
+	if (hosted_exists(r->hosted))
+		keys_set_use(r, settings, keys_use(r) == KEYS_OURS);
+	if (keys_use_in(r, settings) != KEYS_OURS)
+		return 0;
+	if (steps_first_ring(r, &ring, err) < 0)
+		return -1;
+	keys_write(&ring, &text);
+	steps_add_file(tree, path, buf_str(&text));
+	return 0;
+}
+
 static int with_wish(struct run *r,
 		     int (*work)(struct run *, const struct hosted_wish *, struct err *),
 		     struct err *err)
@@ -63,6 +82,8 @@ static int with_wish(struct run *r,
 			return -1;
 	json_object_set_new(settings, "kubernetesVersion", json_string(version));
 	snprintf(r->now->version, sizeof(r->now->version), "%s", version);
+	if (add_ring(r, settings, &tree, err) < 0)
+		return -1;
 	files = steps_encode_tree(&tree);
 	return work(r, &(struct hosted_wish){ .settings = settings, .files = files }, err);
 }

@@ -25,6 +25,20 @@ static const char *choose_version(const struct run *run, const struct node *n, s
 	return NULL;
 }
 
+/* An API server must not demand certificates of kubelets that hactl cannot sign. */
+static unsigned choose_security(const struct run *r, const struct node *n)
+{
+	bool lacks_key = facts_pki(&n->facts, "ca.crt") && !facts_pki(&n->facts, "ca.key");
+	bool demands = plane_option(&n->plane.pods[PLANE_API], "kubelet-certificate-authority");
+	unsigned parts = r->inv->security.encrypts_secrets ? RENDER_ENCRYPTION : 0;
+
+	if (!r->inv->security.profile)
+		return parts;
+	if (r->inv->security.signs_kubelets && (demands || !lacks_key))
+		parts |= RENDER_KUBELET_CA;
+	return parts | RENDER_CIS;
+}
+
 int steps_render_init(const struct run *run, const struct node *n, const char *given,
 		      struct buf *out, struct err *err)
 {
@@ -57,6 +71,8 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		.node_ip = node_ip,
 		.cri_socket = n->facts.cri_socket,
 		.schedulable = run->inv->schedulable,
+		.security = choose_security(run, n),
+		.pki_dir = run_plane(run)->pki_dir,
 		.ignore_preflight_errors = (const char *const *)ignored.v,
 	};
 

@@ -318,6 +318,7 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 
 	if (!l.log)
 		return -1;
+	n->is_new |= config != NULL;
 	fprintf(l.log, "# kubeadm %s\n", verb);
 	if (config && put_config(n, path, config, err) < 0)
 		rc = err_wrap(err, "kubeadm %s", verb);

@@ -4,6 +4,7 @@
 
 #include "cluster/crash.h"
 #include "kubeadm/releases.h"
+#include "steps/security.h"
 #include "steps/steps.h"
 
 #define MASTER "node-role.kubernetes.io/master"
@@ -309,7 +310,7 @@ static int finish(struct node *n, struct err *err)
 		.apply = apply_marks,
 	};
 
-	if (run_step(n, &marks, err) < 0)
+	if (run_step(n, &marks, err) < 0 || steps_close_files(n, err) < 0)
 		return -1;
 	return n->is_excused ? 0 : steps_wait_ready(n, err);
 }
@@ -338,7 +339,7 @@ STEP(spread_dns, .name = "dns", .doing = "spreading the pods of CoreDNS", .check
 int steps_ready(struct run *r, struct err *err)
 {
 	run_phase(r, "ready");
-	if (run_each(r, is_member_target, 0, finish, err) < 0)
+	if (steps_sign_kubelets(r, err) < 0 || run_each(r, is_member_target, 0, finish, err) < 0)
 		return -1;
 	return r->changed && inventory_has_plugin(r->inv) ? spread_dns(&r->all, err) : 0;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "hosted/hosted.h"
+#include "keys/keys.h"
 #include "kubeadm/releases.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
@@ -105,6 +106,8 @@ int steps_read_settings(struct run *r, struct steps_settings *s, struct err *err
 	if (read_wanted(r, s, &cluster, err) < 0 ||
 	    plane_read_cluster(s->has, &cluster, s->wanted, err) < 0)
 		return -1;
+	if (keys_use(r) == KEYS_USERS)
+		keys_set_use(r, s->wanted, false);
 	return read_components(r, s, err);
 }
 
@@ -176,6 +179,10 @@ static int check_settings(struct node *all, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	(void)err;
+	if (!all->run->opt.reconfigures && keys_check_settled(all->run, &why) < 0) {
+		run_warn(all, "%s", why.msg);
+		err_clear(&why);
+	}
 	if (compare_all(all->run, &why) < 0)
 		run_warn(all, "cannot compare the cluster's settings with hactl.yaml: %s", why.msg);
 	return 0;

@@ -32,7 +32,7 @@ int steps_balance(struct run *r, struct err *err);
  * VIP. */
 int steps_vip(struct run *r, struct err *err);
 
-/* Copies kubeadm.files to the control-plane nodes among the targets. */
+/* Copies kubeadm.files and hactl's own to the control-plane nodes among the targets. */
 int steps_files(struct run *r, struct err *err);
 
 /* Only notes the problems that steps_check_hosts() would stop for. */
@@ -57,7 +57,7 @@ int steps_allow_kubelet_calls(struct run *r, struct err *err);
 int steps_welcome(struct run *r, struct err *err);
 /* Joins all targets that are not in the cluster. Needs steps_copy_pki(). */
 int steps_join(struct run *r, struct err *err);
-/* Sets labels and taints, and waits until the nodes are Ready. */
+/* Signs kubelets' certificates, sets labels and taints, and waits until the nodes are Ready. */
 int steps_ready(struct run *r, struct err *err);
 /* Warns of settings that the cluster does not have, and counts them in r->unapplied. */
 int steps_settings(struct run *r, struct err *err);

@@ -1,6 +1,7 @@
 /* Upgrades a node's kubelet, with a drain if that disturbs its pods. */
 #include <string.h>
 
+#include "keys/keys.h"
 #include "kubeadm/releases.h"
 #include "round/round.h"
 #include "run/script.h"
@@ -196,6 +197,8 @@ static int upgrade_kubelet(struct node *n, struct err *err)
 	 * complete */
 	if (drop_flags(n, err) < 0 || programs_install(n, "kubectl kubelet", err) < 0 ||
 	    look_installed(n, err) < 0 || remote_check(n->remote, &clean, NULL, err) < 0)
+		return -1;
+	if (keys_sign_kubelet(n, false, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {
 		err_wrap(err, "cannot restart the kubelet");

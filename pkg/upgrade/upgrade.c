@@ -19,6 +19,7 @@
 #include "snapshot/snapshot.h"
 #include "steps/kubeadm.h"
 #include "steps/repair.h"
+#include "steps/security.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 #include "upgrade/upgrade.h"
@@ -261,7 +262,10 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 	    (!has_plane && run_list(r, r->now->ops->check_upgrade, err) < 0) ||
 	    upgrade_check(r, err) < 0)
 		return -1;
-	if (!upgrade_has_begun(r) && take_snapshot(&r->all, err) < 0)
+	if (!upgrade_has_begun(r) &&
+	    (keys_check_settled(r, err) < 0 || take_snapshot(&r->all, err) < 0))
+		return -1;
+	if (r->inv->security.signs_kubelets && keys_read_signer(r, err) < 0)
 		return -1;
 	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
@@ -338,7 +342,9 @@ static int upgrade(struct run *r, struct err *err)
 	if (rc > 0)
 		run_note(&r->all,
 			 "paused; check 'hactl status', then continue without --pause-after");
-	return rc < 0 ? -1 : 0;
+	if (rc < 0)
+		return -1;
+	return run_each(r, NULL, 0, steps_close_files, err);
 }
 
 int upgrade_cluster(struct run *r, struct err *err)

@@ -55,6 +55,8 @@ static struct world {
 	struct buf snapshot;   /* as etcd sends it */
 	/* Answers a request before the guest's API server on a host does, and returns the status; or 0. May be NULL. */
 	int (*asked)(int host, const struct kube_request *q, struct buf *out);
+	int (*heard)(int port, const struct kube_request *q, struct buf *out); /* the same for any request */
+	void (*started)(int host);                                             /* an API server; may be NULL */
 	char dir[32];
 	int out, errors, renewals;
 } world;
@@ -98,6 +100,8 @@ static inline void world_start_pod(const char *set, int host, const json_t *temp
 	json_object_set_new(pod, "status", json_pack("{s:s, s:[{s:s, s:b, s:i, s:{s:{}}}]}", "phase", "Running", "containerStatuses", "name", set,
 						     "ready", !fails, "restartCount", 3 * fails, "state", fails ? "terminated" : "running"));
 	store_put(world.hosts, path, pod);
+	if (world.started && !strcmp(set, "control-plane"))
+		world.started(host);
 	if (strcmp(set, "etcd"))
 		return;
 	h->has_dir = h->has_data = true;
@@ -282,8 +286,10 @@ static inline int world_target(struct kube *k, int *host)
 
 static inline int world_route(int host, int port, const struct kube_request *q, struct buf *out)
 {
-	int status = 0;
+	int status = world.heard ? world.heard(port, q, out) : 0;
 
+	if (status)
+		return status;
 	if (port == WORLD_PORT + HOSTED_PORT_ETCD)
 		return world_etcd(host, q, out);
 	world.writes += strcmp(q->method, "GET") && !strstr(q->path, "dryRun") && !strstr(q->path, "reviews");
@@ -469,7 +475,7 @@ static inline void world_print_to(int out, int errors)
 	dup2(errors, 2);
 }
 
-/* Runs a command line, whose words have one space between them, and asserts its exit status. */
+/* Runs a command line, whose words have one space between them, and asserts its exit status; -1 is any but 0. */
 static inline void hactl(int status, const char *line)
 {
 	auto_free char *words = buf_text("hactl %s", line);
@@ -488,6 +494,8 @@ static inline void hactl(int status, const char *line)
 	for (ssize_t n; (n = pread(fd, part, sizeof(part), (off_t)world.said.len)) > 0;)
 		buf_add(&world.said, part, (size_t)n);
 	close(fd);
+	if (status < 0 && err.kind)
+		return;
 	if ((int)err.kind != status)
 		fprintf(stderr, "$ hactl %s\n%s", line, buf_str(&world.said));
 	assert_int_equal(err.kind, status);
