@@ -102,6 +102,11 @@ lab() { "$LAB" "$@" 3>&-; }
 op() { HOME=$W/home "$LAB" op "$@" 3>&-; }
 exec_op() { HOME=$W/home exec "$LAB" op "$@" 3>&-; }   # in the background: the process is CMD itself
 hactl() { op setsid -w "$HACTL" "$@" </dev/null; }
+# ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
+hactl_at_home() {
+  install -d -m 700 ~root/.ssh
+  op setsid -w unshare -m sh -c "mount --bind '$W/home/.ssh' ~root/.ssh && exec \"\$@\"" - "$HACTL" "$@" </dev/null
+}
 kubectl() { op kubectl --kubeconfig "$W/admin.conf" "$@"; }
 masters() { lab status | awk '$1 ~ /^m/ && $3 == "running" {print $1}'; }
 everyone() { lab status | awk '$3 == "running" {print $1}'; }

@@ -12,9 +12,7 @@
 
 M1=10.230.255.11
 
-# ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
-install -d -m 700 ~root/.ssh
-hactl() { op setsid -w unshare -m sh -c "mount --bind '$W/home/.ssh' ~root/.ssh && exec \"\$@\"" - "$HACTL" "$@" </dev/null; }
+hactl() { hactl_at_home "$@"; }
 
 begin() {
   watch_end && watch_holders_end

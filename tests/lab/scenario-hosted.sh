@@ -1,6 +1,6 @@
 #!/bin/bash
 # A cluster whose control plane runs as pods of another one, from bare hosts. Name stages to run only those; 'two' has a
-# management cluster of its own.
+# management cluster of its own. 'replace' needs 'upgrade' before it: see tag_etcd.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -283,6 +283,16 @@ shrink() {
 
 has_nothing() { lab ssh m1 "! ls -d /var/lib/hactl/hosted/$1 /var/log/pods/hosted-$1_* 2>/dev/null | grep . && ! ss -Hltn | grep ':744[3-9] '" &&
   ! management get namespace "hosted-$1" && ! management get nodes --show-labels | grep "hosted.hactl/$1"; }
+secure_b() {
+  must "b takes a Secret" kubectl create secret generic mine --from-literal a=only-for-a
+  echo 'security: {signKubeletCertificates: true, encryptSecrets: true}' >>"$W/b.yaml"
+  must "it gets signed kubelets and encryption" hactl apply --reconfigure --allow-outage "${B[@]}"
+  show
+  sed -n 's/^ *certificate-authority-data: //p' "$W/admin.conf" | base64 -d >"$W/ca.crt"
+  holds "    its CA verifies the kubelet" op curl -sS --cacert "$W/ca.crt" "https://$(address w2):10250/healthz"
+  refuses 0 "    a snapshot warns" 'not enough' -- hactl etcd snapshot "$W/b.db" "${B[@]}"
+  holds "    and has the Secret only encrypted" test "$(grep -c only-for-a "$W/b.db")" = 0
+}
 two() {
   fresh --bare 1 2
   must "a management cluster of one node is made" make_management
@@ -301,8 +311,10 @@ two() {
   holds "b has the same pods and containers" diff "$W/pods" <(pods -n hosted-b)
   holds "and passes verify" hactl verify "${B[@]}"
   guest_without_addons
+  secure_b
   crash b
   holds "its only API server does not start; apply --reconfigure repairs it" hactl apply --reconfigure --allow-outage "${B[@]}"
+  holds "    with its Secret" has_secret
   holds "its worker is removed" hactl remove --yes w2 "${B[@]}"
   holds "and joins again" hactl join --install "${B[@]}"
   holds "reset --with-hosted deletes the management cluster" hactl reset --yes-destroy lab --with-hosted "${M[@]}"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# One cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; settings; an upgrade; new certificates;
+# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; settings; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
@@ -50,6 +50,7 @@ create() {
   stage_ends
   holds "another apply changes no file" changes_nothing apply --install
   holds "verify passes" hactl verify "${C[@]}"
+  must "a Secret is written" kubectl create secret generic life --from-literal a=in-plain-words
   holds "a node reaches the API through the Service kubernetes" ask_service w1 "https://$(service_address kubernetes)/livez"
   must "a Service with two pods is created" create_service
   holds "it answers" hello_answers m1
@@ -127,12 +128,15 @@ replace() {
 
 restore() {
   must "etcd snapshot saves the data and the keys" hactl etcd snapshot --with-pki "$W/life.db" "${C[@]}"
+  holds "the data has the Secret only encrypted" test "$(grep -c in-plain-words "$W/life.db")" = 0
   must "one more object is written" within $PATIENCE write life-3
   must "and one is deleted" kubectl delete configmap life-1
   must "etcd restore" hactl etcd restore --yes-destroy lab "$W/life.db" "${C[@]}"
   must "apply joins the other nodes again" hactl apply "${C[@]}"
   stage_ends
   holds "the cluster has exactly the snapshot's objects" objects_are 1 2
+  holds "and its Secret" kubectl get secret life
+  holds "all nodes still have the profile" hactl verify --security "${C[@]}"
   holds "the Service answers" hello_answers w1
 }
 
@@ -140,7 +144,7 @@ restore() {
 guest() (
   # shellcheck source=/dev/null
   . "$TOP/tests/lab/hosted.sh"
-  sed -E '/^(kubernetesVersion|networkPlugin):/d' "$W/hactl.yaml" >"$W/all.yaml"
+  sed -E '/^(kubernetesVersion|networkPlugin):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
   describe_guest a 7443 && guest_file a "$1" && hactl "${@:2}" --config "$W/a.yaml"
 )
 host() {
@@ -164,6 +168,7 @@ reset() {
 }
 
 fresh --bare 3 1
+echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
 create
 host
 fail_over
