@@ -72,8 +72,9 @@ int keys_rewrite(struct run *r, const struct keys_ring *ring, struct err *err) M
 int keys_read_signer(struct run *r, struct err *err) MUST_CHECK;
 /* Returns true if hactl has signed the kubelet's serving certificate. */
 bool keys_has_signed(const struct node *n);
-/* Returns true if hactl may replace it. The remaining functions need the signer. */
-bool keys_can_sign(const struct node *n);
+
+/* The remaining functions need the signer. */
+
 /* Returns true if an API server that verifies kubelets accepts it, or the one that hactl signs. */
 bool keys_will_verify(const struct node *n);
 /* Returns why hactl must sign one that lasts for so many days, or NULL. */

@@ -141,7 +141,7 @@ bool keys_has_signed(const struct node *n)
 	       !strcmp(who.groups, ORGANIZATION);
 }
 
-bool keys_can_sign(const struct node *n)
+static bool can_sign(const struct node *n)
 {
 	if (!n->remote || !cert_of(n))
 		return false;
@@ -157,7 +157,7 @@ bool keys_will_verify(const struct node *n)
 
 	if (!c || !address)
 		return false;
-	if (!keys_can_sign(n) || !n->run->now->signer.key.len)
+	if (!can_sign(n) || !n->run->now->signer.key.len)
 		return pki_signed_by(&c->pem, &n->run->now->signer.ca) &&
 		       pki_is_for(buf_str(&c->pem), c->pem.len, address);
 	list_hosts(n, &hosts);
@@ -178,7 +178,7 @@ const char *keys_why_unsigned(const struct node *n, int days)
 	const struct facts_cert *c = cert_of(n);
 	auto_strs struct strs hosts = STRS_INIT;
 
-	if (!c || !keys_can_sign(n) || !n->run->now->signer.key.len)
+	if (!c || !can_sign(n) || !n->run->now->signer.key.len)
 		return NULL;
 	if (!pki_signed_by(&c->pem, &n->run->now->signer.ca))
 		return "the kubelet's serving certificate is not from the cluster's CA";
@@ -218,7 +218,7 @@ int keys_sign_kubelet(struct node *n, bool restarts, struct err *err)
 	auto_strs struct strs hosts = STRS_INIT;
 	auto_buf struct buf cert = BUF_INIT;
 
-	if (!keys_can_sign(n) || !c->signer.key.len)
+	if (!can_sign(n) || !c->signer.key.len)
 		return 0;
 	list_hosts(n, &hosts);
 	auto_free char *name = buf_text("kubelet of %s", n->name); /* not a host name */

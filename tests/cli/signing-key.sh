@@ -4,6 +4,7 @@
 
 url=http://127.0.0.1:$port/404 top=www/404/core:/stable: arch=$(dpkg --print-architecture) # a path is not a status
 export GNUPGHOME="$work/gnupg" XDG_CACHE_HOME="$work/cache" no_proxy=127.0.0.1
+export https_proxy=http://127.0.0.1:$port # so that no mistake reaches a public source
 debian=www/404/debian/dists/trixie
 mkdir -m 700 gnupg && mkdir -p $debian/main/binary-$arch tree/DEBIAN tree/usr/bin
 gpg -q --batch --passphrase '' --faked-system-time 20200101T120000 --quick-gen-key mirror ed25519 sign 1d 2>/dev/null
@@ -25,7 +26,7 @@ for minor in 34 36 37 38; do
 	dir=$top/v1.$minor/deb && mkdir -p $dir && cp all.deb $dir && cp expired.asc $dir/Release.key
 	entries 1.$minor.2-1.1 kubeadm kubelet kubectl cri-tools >$dir/Packages && sign $dir
 done
-entries 9 containerd keepalived curl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates \
+entries 9.0.0 containerd keepalived curl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates \
 	chrony >$debian/main/binary-$arch/Packages && sign $debian trixie
 gpgconf --kill gpg-agent
 python3 "$tests/cli/download-server.py" $port &

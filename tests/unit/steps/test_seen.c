@@ -24,7 +24,7 @@ static bool answer(struct sim *s, const char *request, struct buf *body)
 		return put_json(body, "{'items':[{'metadata':{'name':'dns-1','namespace':'kube-system'},'status':{'containerStatuses':"
 				      "[{'name':'coredns','restartCount':1,'state':{'waiting':{'reason':'CrashLoopBackOff'}}}]}}]}");
 	if (strstr(request, "DELETE /api/v1/nodes/m3 ") || strstr(request, "GET /api/v1/nodes/m3 "))
-		return put_json(body, "{'metadata':{'name':'m3','finalizers':['example.com/node']}}");
+		return put_json(body, "{'metadata':{'name':'m3','finalizers':['example.com/node']},'spec':{'unschedulable':true}}");
 	return false;
 }
 
