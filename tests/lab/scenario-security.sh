@@ -45,7 +45,7 @@ start_client() {
 }
 had_no_error() {
   watch_end
-  cut -d ' ' -f 1,2 "$W/probes-secrets" | sort | uniq -c | tee /dev/stderr | [ "$(grep -c ' ok ')" = 4 ] && ! grep -Ev '^(ok|down) ' "$W/probes-secrets"
+  cut -d ' ' -f 1,2 "$W/probes-secrets" | sort | uniq -c | tee /dev/stderr | grep -c ' ok ' | grep -x 4 && ! grep -Ev '^(ok|down) ' "$W/probes-secrets"
 }
 
 create() {
