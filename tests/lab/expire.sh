@@ -48,3 +48,23 @@ expire_all() {
   for n in $(lab status | cut -d' ' -f1); do lab kill "$n"; done
   for n in $(lab status | cut -d' ' -f1); do lab boot "$n"; done
 }
+
+# ---- after a renewal
+
+mark_certificates() { local n; for n in m1 m2 m3; do lab ssh $n touch /etc/kubernetes/pki/made; done; }
+# serves_new NODE PORT FILE: a new client sees the certificate in the file, which is valid and newer than the mark.
+serves_new() {
+  local served
+  served=$({ op openssl s_client -connect "$(address "$1"):$2" </dev/null 2>"$W/tls" || :; } | openssl x509 2>>"$W/tls") &&
+    [ "$served" = "$(lab ssh "$1" openssl x509 -in "/etc/kubernetes/pki/$3")" ] &&
+    lab ssh "$1" "cd /etc/kubernetes/pki && [ $3 -nt made ] && openssl x509 -noout -checkend 0 -in $3" && return
+  echo "$1 port $2: not $3: $served"
+  cat "$W/tls"
+  return 1
+}
+all_serve_new() {
+  local n
+  for n in m1 m2 m3; do
+    serves_new $n 6443 apiserver.crt && serves_new $n 2379 etcd/server.crt && serves_new $n 2380 etcd/peer.crt || return
+  done
+}

@@ -234,6 +234,9 @@ holders_since() { several=$("$TOP/tests/lab/holders.py" report "$W/holders" "$1"
 # moves_since FROM: how often a node has got or lost the VIP.
 moves_since() { awk -v from="$1" '$1 >= from && has[$2] != $3 { n++ } { has[$2] = $3 } END { print n + 0 }' "$W/holders"; }
 
+# takeovers FROM: how often a node has got the VIP.
+takeovers() { awk -v from="$1" '$1 >= from && $3 && !has[$2] { n++ } { has[$2] = $3 } END { print n + 0 }' "$W/holders"; }
+
 # stolen: percent of the processors' time that other virtual machines took since `watch`. With more than a few, times say little.
 stolen() {
   { echo "$cpu_times"; head -n 1 /proc/stat; } |

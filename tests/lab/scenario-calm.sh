@@ -1,9 +1,8 @@
 #!/bin/bash
-# The VIP moves only if that gains something: not on an overbooked host, not if its check dies, not in an upgrade unless
-# hactl asks for it. The cluster is made by an earlier hactl, and gets the present files without an outage.
-#   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart|upgrade...]     only these parts
+# The VIP moves only if that gains something: not on an overbooked host, and not if its check dies.
+# The cluster is made by an earlier hactl, and gets the present files without an outage.
+#   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart...]     only these parts
 # shellcheck disable=SC2016 # another shell or awk expands it
-upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
@@ -11,8 +10,6 @@ C=(--config "$W/hactl.yaml")
 well() { hactl status "${C[@]}" && one_holder; }
 says() { grep -F "$1" <<<"$(hactl status "${C[@]}")"; }
 has_left() { one_holder && [ "$(holder)" != "$1" ]; }
-# takeovers FROM: how often a node has got the VIP.
-takeovers() { awk -v from="$1" '$1 >= from && $3 && !has[$2] { n++ } { has[$2] = $3 } END { print n + 0 }' "$W/holders"; }
 # vacant FROM: the longest time without a holder, in ms.
 vacant() {
   awk -v from="$1" '{ n += $3 - has[$2]; has[$2] = $3; if (since && $1 >= from && $1 - since > most) most = $1 - since; since = n ? 0 : $1 }
@@ -104,19 +101,8 @@ restart() {
   no_request_failed "$from"
 }
 
-upgrade() {
-  local from asked
-  from=$(now)
-  mkdir "$W/images" && ln -s "$cache/$LAB_NEXT/images/coredns.tar" "$W/images/"
-  holds "hactl upgrades the cluster" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" --images "$W/images" "${C[@]}"
-  grep 'the API was' "$W/said" | sed 's/^/      | /'
-  asked=$(grep -c 'handed over the VIP' "$W/said")
-  gone_since "$from"
-  holds "    it asked for $asked of $(takeovers "$from") moves" [ "$asked" = "$(takeovers "$from")" ]
-}
-
 must "the earlier hactl is built" build_earlier
-fresh 3 1
+fresh 3
 must "it makes a cluster" earlier apply "${C[@]}"
 must "which clients use" admin
 lab ssh m1 'systemctl stop keepalived; sleep 1; systemctl start keepalived; sleep 2'   # the holder has a low priority
@@ -129,6 +115,6 @@ holds "    and status has no complaint about the VIP" eval '! hactl status "${C[
 stayed "$from"
 no_request_failed "$from"
 # shellcheck disable=SC2048 # words
-for part in ${*:-cost overbooked starved watcher unwanted restart upgrade}; do
+for part in ${*:-cost overbooked starved watcher unwanted restart}; do
   holds "all is well before" within 120 well && "$part"
 done

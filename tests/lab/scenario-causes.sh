@@ -348,22 +348,6 @@ bundles() {
   there=''
 }
 
-# ---- what healthy nodes log is no cause
-
-has_no_cause() { tar xOf "$W/b.tar" "$1/report.txt" >"$W/report" && "$W/cause" "$W/report"; }
-healthy() {
-  local n
-  cc -I"$TOP/pkg" -o "$W/cause" "$TOP/tests/lab/cause.c" "${HACTL%/*}/libhactl.a" -lcrypto
-  fresh 3 1
-  must "a healthy cluster" hactl apply --config "$W/hactl.yaml"
-  holds "no cause was named meanwhile" test "$(grep -c 'likely cause' "$W/said")" = 0
-  rm -f "$W/b.tar"
-  must "and the reports of its nodes" hactl bundle --config "$W/hactl.yaml" --out "$W/b.tar"
-  for n in $(everyone); do holds "no rule matches on $n" has_no_cause "$n"; done
-  echo 'no space left on device' >>"$W/report"
-  refuses 1 "but one does with a line more" disk-full -- "$W/cause" "$W/report"
-}
-
 main() {
   local wanted=" $* " name where rest row
   while IFS= read -r row <&4; do
@@ -376,6 +360,5 @@ main() {
     check_row "${fields[@]}"
   done 4< <(table)
   [ $# != 0 ] && [[ $wanted != *" bundle "* ]] || bundles
-  [ $# != 0 ] && [[ $wanted != *" healthy "* ]] || healthy
 }
 main "$@"

@@ -1,10 +1,13 @@
 #!/bin/bash
 # hactl init, join --control-plane and join make a cluster of 3+1 that answers through the VIP. apply then changes nothing,
-# repairs what an unfinished run left, and follows a hactl.yaml that has changed.
+# repairs what an unfinished run left, and follows a hactl.yaml that has changed. Clients do not notice new certificates.
 #   scenario-cluster.sh [STAGE...]
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-choose_stages 'made again repair unlisted roles power by_hand kubeconfig' "$@"
+# shellcheck source-path=SCRIPTDIR source=expire.sh
+. "$TOP/tests/lab/expire.sh"
+choose_stages 'made logs again renew reconnect repair unlisted roles power by_hand kubeconfig' "$@"
+C=(--config "$W/hactl.yaml")
 
 # ---- what there is
 proxies_run() {
@@ -56,13 +59,61 @@ stage_made() {
   holds "no token of a join is left" no_tokens_left
 }
 
+# ---- what healthy nodes log is no cause
+has_no_cause() { tar xOf "$W/b.tar" "$1/report.txt" >"$W/report" && "$W/cause" "$W/report"; }
+stage_logs() {
+  local n
+  cc -I"$TOP/pkg" -o "$W/cause" "$TOP/tests/lab/cause.c" "${HACTL%/*}/libhactl.a" -lcrypto
+  holds "no run has named a cause" eval '! grep -r "likely cause" "$W/home/.local/state/hactl"'
+  must "bundle has the reports of the nodes" hactl bundle --out "$W/b.tar" "${C[@]}"
+  for n in $(everyone); do holds "no rule matches on $n" has_no_cause "$n"; done
+  echo 'no space left on device' >>"$W/report"
+  refuses 1 "but one does with a line more" disk-full -- "$W/cause" "$W/report"
+}
+
 # ---- again
 stage_again() {
   fingerprint >"$W/before"
   holds "apply again exits 0" hactl apply --config "$W/hactl.yaml"
   holds "and says that nothing changed" grep -Eiq 'nothing.*(change|to do)|unchanged|no change' "$W/said"
-  fingerprint >"$W/after"
-  holds "and leaves every file on every node as it was" diff "$W/before" "$W/after"
+  refuses 6 "restart has a dry run" 'in this order' 'would reboot' -- hactl restart --all --reboot --dry-run "${C[@]}"
+  refuses 6 "so has remove" 'm2: would remove its etcd member' 'm2: would reset' 'would configure keepalived' -- hactl remove m2 --dry-run "${C[@]}"
+  holds "they leave every file on every node as it was" diff "$W/before" <(fingerprint)
+  holds "without arguments, hactl finds the API" eval '(cd "$W" && hactl) | grep ": the API answers$"'
+}
+
+# ---- certificates, while clients use the API
+stage_renew() {
+  must "kubeconfig gives access" hactl kubeconfig "${C[@]}"
+  cp "$W/home/.kube/config" "$W/old.conf"
+  mark_certificates
+  holds "certs check is content" hactl certs check "${C[@]}"
+  refuses 7 "unless it asks about the next 400 days" 'm3 +etcd/peer.crt' 'w1 +kubelet-client-current.pem' -- hactl certs check --within 400d "${C[@]}"
+  refuses 0 "certs renew does nothing" 'nothing to change' -- hactl certs renew "${C[@]}"
+  watch
+  from=$(now)
+  holds "all certificates are renewed" hactl certs renew --all "${C[@]}"
+  holds "hactl sees each API server load its new one" bash -c '! grep "earlier certificate" "$0"' "$W/said"
+  gone_since "$from"
+  watch_end
+  holds "the API was always reachable" no_more "$total" 0
+  holds "every served certificate is the new one" all_serve_new
+  holds "no process uses an earlier one" hactl certs check "${C[@]}"
+  refuses 0 "another certs renew right after does nothing" 'nothing to change' -- hactl certs renew "${C[@]}"
+  holds "the operator's kubeconfig has a new one, too" eval '! cmp -s "$W/old.conf" "$W/home/.kube/config" && op kubectl get nodes'
+  holds "status finds the cluster healthy" hactl status "${C[@]}"
+}
+
+# ---- a restart that loses its connection
+# The kubelet numbers the logs of a container by its starts.
+starts() { lab ssh m2 'ls /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver' | sort -n | tail -n 1 | cut -d . -f 1; }
+stage_reconnect() {
+  started=$(starts)
+  lab ssh m2 systemd-run -q sh -c "'while pgrep -x kube-apiserver; do sleep 0.05; done; pkill -f ^sshd:.root'"
+  holds "restart loses its connection, and finishes" hactl restart m2 "${C[@]}"
+  cp "$W/said" "$W/lost"
+  holds "it has reconnected" grep 'm2: reconnecting' "$W/lost"
+  holds "and has restarted the pods only once" [ "$(starts)" = $((started + 1)) ]
 }
 
 # ---- marks of an unfinished run, and a VIP without a holder

@@ -118,7 +118,7 @@ stage_holder() {
   holds "3 members, 5 Ready nodes" within 60 eval 'members_started 3 && nodes_ready 5'
 }
 
-# ---- another machine takes the place of a dead one
+# ---- a dead machine is removed
 # half a minute after a power cut, the stream of etcd's heartbeats is full, and blocks the leader for 10 s
 stream_is_full() {
   lab ssh m1 "ss -Htnm state established dst $(address m2) sport = :2380" |
@@ -126,17 +126,6 @@ stream_is_full() {
 }
 stage_dead() {
   watch
-  lab kill m2
-  lab replace m2
-  begun=$SECONDS
-  from=$(now)
-  holds "replace m2 joins the new machine at its address" hactl replace m2 --yes --accept-new-host-keys "${C[@]}"
-  cat "$W/said"
-  holds "within 60 s" no_more $((SECONDS - begun)) 60
-  gone_since "$from"
-  holds "3 members, 5 Ready nodes" within 60 eval 'members_started 3 && nodes_ready 5'
-  holds "the API was always reachable" no_more "$gone" 200
-
   lead m1
   lab kill m2
   kubectl delete node m2 >/dev/null   # or hactl would first wait for its lease

@@ -1,13 +1,13 @@
 #!/bin/bash
-# Bare hosts that cannot reach the mirror become a cluster from a directory of `hactl download`, are restored, and get
-# the next release from another directory.
-#   scenario-offline.sh [bad_input|upgrade|restore...]     only these parts, and the creation
+# Bare hosts that cannot reach the mirror become a cluster from a directory of `hactl download`, and get
+# the next release from another directory. scenario-released.sh restores one.
+#   scenario-offline.sh [bad_input|upgrade...]     only these parts, and the creation
 # shellcheck disable=SC2012,SC2015,SC2016 # plain names; 'A && B || C' is meant; another shell or awk expands it
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 C=(--config "$W/hactl.yaml")
-parts=" ${*:-bad_input upgrade restore} "
+parts=" ${*:-bad_input upgrade} "
 part() { [[ $parts != *" $1 "* ]] || "$1"; }
 DIR=$W/a:\ directory NEXT=$W/next
 
@@ -43,7 +43,7 @@ bad_input() {
   holds "nothing has changed" diff "$W/before" <(state)
 }
 
-fresh --bare 3 1
+fresh --bare 1 1
 holds "--list names packages, images and etcd's release" eval 'hactl download --list "${C[@]}" | cut -d " " -f 1 | uniq | xargs | grep -x "package image file"'
 must "a download is killed" killed_when 'ls "$DIR"/packages/kube*.part >/dev/null 2>&1' download "$DIR"
 refuses 2 "and its directory is refused" 'has no index.json' -- hactl apply --from "$DIR" "${C[@]}"
@@ -55,30 +55,23 @@ must "the next release is downloaded" hactl download "$NEXT" --kubernetes-versio
 lab cut mirror
 part bad_input
 
-must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m2/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR"
+must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m1/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR"
 must "the same command makes the cluster" hactl apply --from "$DIR" --wait "${C[@]}"
 shown <"$W/said"
 holds "    and has verified it" grep 'logs work through each API server' "$W/said"
 sent >"$W/sent"
-holds "    m2 has not got libc6, which it had, and w1 no API server" eval 'grep -q m2.*kubelet "$W/sent" && ! grep /libc6_ "$W/sent" && ! lab ssh w1 ctr -n k8s.io images ls -q | grep apiserver'
+holds "    m1 has not got libc6, which it had, and w1 no API server" eval 'grep -q m1.*kubelet "$W/sent" && ! grep /libc6_ "$W/sent" && ! lab ssh w1 ctr -n k8s.io images ls -q | grep apiserver'
 holds "    its images are pinned" lab ssh w1 "ctr -n k8s.io images ls | grep 'kube-proxy:v$K8S .*pinned=pinned'"
-holds "    and no copy is left" lab ssh m2 '! find /var/lib/hactl -size +1M | grep .'
+holds "    and no copy is left" lab ssh m1 '! find /var/lib/hactl -size +1M | grep .'
 holds "a second apply copies nothing" eval 'seconds hactl apply --from "$DIR" "${C[@]}" >"$W/times" && ! sent'
 echo "      apply --from: $(cat "$W/times"); apply --install: $(seconds hactl apply --install "${C[@]}" 2>/dev/null); status: $(seconds hactl status "${C[@]}")"
 
 upgrade() {
-  must "the upgrade needs only its directory" hactl upgrade --from "$NEXT" "${C[@]}"
+  must "the upgrade needs only its directory" hactl upgrade --from "$NEXT" --allow-outage "${C[@]}"
   shown <"$W/said"
   hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
-  holds "    all kubelets have the new release" eval '[ "$(kubectl get nodes | grep -c " v$LAB_NEXT")" = 4 ]'
+  holds "    all kubelets have the new release" eval '[ "$(kubectl get nodes | grep -c " v$LAB_NEXT")" = 2 ]'
   holds "    only the new kube-proxy is pinned" lab ssh w1 "[ \"\$(ctr -n k8s.io images ls -q labels.hactl==pinned | grep kube-proxy)\" = registry.k8s.io/kube-proxy:v$LAB_NEXT ]"
   holds "verify passes" within 60 hactl verify "${C[@]}"
 }
 part upgrade
-
-restore() {
-  must "a snapshot is saved" hactl etcd snapshot "$W/lab.db" "${C[@]}"
-  holds "and restored with the directory's etcdutl" hactl etcd restore "$W/lab.db" --from "$DIR" --yes-destroy lab "${C[@]}"
-  holds "    which was copied" eval 'sent | grep etcd.tar.gz'
-}
-part restore

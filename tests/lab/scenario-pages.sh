@@ -1,7 +1,7 @@
 #!/bin/bash
 # The commands of the task pages in docs/, typed at a terminal in the situations that they are for. They differ
 # in addresses, and in where nodes without package sources get a new release from.
-#   scenario-pages.sh [reboot|upgrade|dead-node|expired-certificates|lost-quorum...]     only these, after the first
+#   scenario-pages.sh [STAGE...]
 # LAB_K8S is the release it begins with, LAB_NEXT the one it gets.
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -11,8 +11,7 @@ upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=expire.sh
 . "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
 
-pages=" ${*:-reboot upgrade dead-node expired-certificates lost-quorum} "
-wants() { [[ $pages == *" $1 "* ]]; }
+choose_stages 'reboot upgrade dead expired quorum lost address' "$@"
 new=$cache/$LAB_NEXT/bin
 
 # ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
@@ -25,24 +24,118 @@ typed() {
   case $status:$1 in 7:'hactl status' | 6:*' --dry-run') ;; *) return $status ;; esac
 }
 
-# commands PAGE [HEADING]: prints the commands below it, except for those that need the internet.
+# commands PAGE [HEADING]: prints the commands below it, except for those that need the internet, and a reboot
+# that the page repeats with --check.
 commands() {
   awk -v heading="${2:-}" -v except='apt-get |https://' -f "$TOP/tests/cli/commands.awk" "$TOP/docs/$1" |
-    sed "/upgrade --runtime/d; s/10\.0\.0\.9/$VIP/; s/config init /&--network-plugin none /; s#--install 1\.34#v$LAB_NEXT --binaries $new#"
+    sed "/upgrade --runtime/d; /--all --reboot$/d; s/10\.0\.0\.9/$VIP/; s/config init /&--network-plugin none /; s#--install 1\.34#v$LAB_NEXT --binaries $new#"
 }
 
-# follow PAGE [HEADING]: types them.
+# follow PAGE [HEADING]: types them. Their output is in $W/page.
 follow() {
   local command typed=0
+  : >"$W/page"
   while read -r command <&4; do
     typed=$((typed + 1))
     holds "$1: $command" typed "$command"
-    cat "$W/said"
+    tee -a "$W/page" <"$W/said"
   done 4< <(commands "$@")
   [ $typed != 0 ] || fail "$1 has commands under '${2:-}'"
 }
 works() { at_home hactl status && at_home hactl kubeconfig --out admin.conf && nodes_ready 4 && members_started 3; }
 page_done() { holds "    the cluster is whole" within 120 works; }
+
+# unnoticed MS PAGE [HEADING]: follows it under a client.
+unnoticed() {
+  local from
+  watch && from=$(now)
+  follow "${@:2}"
+  gone_since "$from"
+  watch_end
+  holds "    the API was unreachable for $1 ms at most" no_more "$total" "$1"
+}
+
+boots() { local n; for n in $(everyone); do echo "$n $(lab ssh "$n" cut -d "' '" -f 22 /proc/1/stat)"; done; }
+stage_reboot() {
+  boots >"$W/boots"
+  unnoticed 200 reboot.md
+  holds "    no machine waits for systemd's 90 s" awk -F '[(.]' '/: rebooted/ && $2 >= 60 { exit 1 }' "$W/page"
+  holds "    each has booted" [ "$(boots | grep -cvxFf "$W/boots")" = 4 ]
+  page_done
+}
+
+stage_upgrade() {
+  local from asked
+  watch_holders && sleep 1 && from=$(now)
+  follow upgrade.md
+  watch_holders_end
+  asked=$(grep -c 'handed over the VIP' "$W/page")
+  holds "    hactl has asked for $asked of $(takeovers "$from") moves of the VIP" [ "$asked" = "$(takeovers "$from")" ]
+  page_done
+  upgraded=yes
+}
+
+new_machines() {   # new_machines NODE...: with the cluster's release
+  local n
+  for n; do
+    lab replace "$n"
+    [ -z "${upgraded:-}" ] || tar -C "$new" -c kubeadm kubelet kubectl | lab ssh "$n" tar -C /usr/bin -x
+  done
+}
+
+stage_dead() {
+  new_machines m2
+  within 30 answers "$VIP"
+  unnoticed 200 dead-node.md "same name and address"
+  page_done
+  lab kill m2
+  follow dead-node.md "No new machine yet"
+  new_machines m2
+  follow dead-node.md "The new machine is ready"
+  page_done
+}
+
+stage_expired() {
+  expire_all
+  mark_certificates
+  refuses 7 "status says that all certificates have expired" 'm1: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
+    'w1: expired certificates: kubelet-client-current.pem' "run 'hactl certs renew'" -- at_home hactl status
+  follow expired-certificates.md
+  page_done
+  holds "    every served certificate is a new one" all_serve_new
+  refuses 0 "    another certs renew does nothing" 'nothing to change' -- at_home hactl certs renew
+}
+
+stage_quorum() {
+  must "an object is written" kubectl create configmap last
+  for n in m2 m3; do lab kill $n; done
+  follow lost-quorum.md "The quorum is lost"
+  follow lost-quorum.md "One control-plane node is left"
+  new_machines m2 m3
+  follow lost-quorum.md "Join new machines"
+  page_done
+  holds "    it has the object" kubectl get configmap last
+}
+
+# The commands of "No member is left" are the last two of these.
+stage_lost() {
+  must "an object is written" kubectl create configmap saved
+  follow lost-quorum.md "Save snapshots"
+  for n in m1 m2 m3 w1; do lab kill $n; done
+  new_machines m1 m2 m3 w1
+  follow lost-quorum.md "All machines are lost"
+  holds "    the old kubeconfig reads the object" kubectl get configmap saved
+  page_done
+}
+
+stage_address() {   # last, because the other pages need m2
+  lab kill m2
+  new_machines m4
+  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
+  follow dead-node.md "another address"
+  sed -i '/name: m2,/d' "$W/hactl.yaml"
+  page_done
+}
 
 fresh 3 1
 install -d -m 700 "$W/home/.ssh"
@@ -51,55 +144,4 @@ rm "$W/hactl.yaml"
 follow first-cluster.md
 holds "    the drill ends with its verdict" grep '^passed: the API was unreachable for' "$W/said"
 page_done
-
-wants reboot && {
-  follow reboot.md
-  page_done
-}
-wants upgrade && {
-  follow upgrade.md
-  page_done
-}
-wants dead-node && {
-  lab kill m2
-  lab replace m2
-  follow dead-node.md "same name and address"
-  page_done
-  lab kill m2
-  follow dead-node.md "No new machine yet"
-  lab replace m2
-  follow dead-node.md "The new machine is ready"
-  page_done
-}
-wants expired-certificates && {
-  expire_all
-  follow expired-certificates.md
-  page_done
-}
-wants lost-quorum && {
-  for n in m2 m3; do lab kill $n; done
-  follow lost-quorum.md "The quorum is lost"
-  follow lost-quorum.md "One control-plane node is left"
-  for n in m2 m3; do lab replace $n; done
-  follow lost-quorum.md "Join new machines"
-  page_done
-  follow lost-quorum.md "Save snapshots"
-  follow lost-quorum.md "No member is left"
-  page_done
-  for n in m1 m2 m3 w1; do lab kill $n; done
-  for n in m1 m2 m3 w1; do
-    lab replace $n
-    ! wants upgrade || tar -C "$new" -c kubeadm kubelet kubectl | lab ssh $n tar -C /usr/bin -x   # the snapshot's release
-  done
-  follow lost-quorum.md "All machines are lost"
-  page_done
-}
-wants dead-node && {   # last, because the other pages need m2
-  lab kill m2
-  lab replace m4
-  sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
-  follow dead-node.md "another address"
-  sed -i '/name: m2,/d' "$W/hactl.yaml"
-  page_done
-}
-exit 0
+run_stages

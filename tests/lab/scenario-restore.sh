@@ -1,12 +1,10 @@
 #!/bin/bash
-# etcd restore: from the last member, and from a snapshot, killed after each step and run again. Then one node serves
-# exactly the right objects, and apply joins the others again.
-#   scenario-restore.sh [STAGE...]
+# etcd restore: bad snapshots are refused, and a restore is killed after each step and run again. Then one node serves
+# exactly the right objects, and apply joins the others again. scenario-pages.sh loses the quorum, and all machines.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=whole.sh
 . "$TOP/tests/lab/whole.sh"
-choose_stages 'member snapshot lost' "$@"
 
 write() {   # write NAME COUNT: by 10 clients, as each waits for every answer
   local first writers=()
@@ -33,33 +31,13 @@ killed_once() {   # killed_once CMD...: CMD comes to exit 0 while the snapshot i
 }
 whole_again() { nodes_ready 4 && members_started 3 && same_objects; }
 
-# ---- from the last member
-stage_member() {
-  must "objects are written" write first 50
-  objects "$W/objects"
-  refuses 1 "a member does not replace a quorum" "etcd has a quorum" -- restore --from-member m1
-  holds "and nothing was changed" same_objects
-  for n in m2 m3; do
-    lab kill $n
-    rm -rf "$LAB_RUN/nodes/$n/disk/etcd/member"
-  done
-  must "m2 and m3 are lost; m1 goes on alone" restore --from-member m1
-  cat "$W/said"
-  holds "no object is lost" within 30 same_objects
-  for n in m2 m3; do lab boot $n; done
-  must "when they are back, apply joins them again" hactl apply --config "$C"
-  cat "$W/said"
-  holds "3 members, 4 Ready nodes, the same objects" within 60 whole_again
-}
-
-# ---- from a snapshot
 late() {   # the running containers of that pod
   local n
   for n in $(everyone); do
     lab ssh "$n" 'for c in $(ctr -n k8s.io c ls -q "labels.\"io.kubernetes.pod.namespace\"==late"); do ctr -n k8s.io t ls | grep "^$c .*RUNNING"; done'
   done
 }
-stage_snapshot() {
+from_snapshot() {
   must "objects are written" write before 500
   objects "$W/objects"
   must "a snapshot" hactl etcd snapshot "$W/lab.db" --with-pki --config "$C"
@@ -82,6 +60,8 @@ open(sys.argv[2], "wb").write(data)
 P
   refuses 1 "one that is cut off is refused" "cut.db: not a complete snapshot" -- restore "$W/cut.db"
   refuses 1 "one with a changed bit is refused" "changed.db: damaged" -- restore "$W/changed.db"
+  refuses 1 "a member does not replace a quorum" "etcd has a quorum" -- restore --from-member m1
+  refuses 1 "another cluster's snapshot is refused" "snapshot is of another cluster" -- restore "$W/other.db"
   lab ssh m1 mount -t tmpfs -o size=1m none /var/lib/etcd
   refuses 1 "without room on m1's disk, it is refused" "m1.*'/var/lib/etcd' has 1 MB left; [0-9]+ MB are needed" -- restore "$W/lab.db"
   lab ssh m1 umount /var/lib/etcd
@@ -117,29 +97,12 @@ P
   holds "apply again changes nothing" eval 'hactl apply --config "$C" 2>&1 | grep "nothing to change"'
 }
 
-# ---- all machines are lost
-stage_lost() {
-  objects "$W/objects"
-  must "a snapshot" hactl etcd snapshot "$W/last.db" --with-pki --config "$C"
-  for n in $(everyone); do lab replace "$n" & done
-  wait
-  sed '/name: \(m2\|m3\|w1\),/d; s/^workers:$/workers: []/' "$C" >"$W/one.yaml"
-  C=$W/one.yaml   # one node is enough until the data is back
-  : >"$LAB_RUN/known_hosts"
-  must "apply makes a cluster of new machines" hactl apply --accept-new-host-keys --config "$C"
-  refuses 1 "it does not take the snapshot of another cluster" "snapshot is of another cluster" -- restore "$W/last.db"
-  must "reset" hactl reset --yes-destroy lab --config "$C"
-  lab ssh m1 "tar -C / --exclude SHA256SUMS -xf -" <"$W/last.db.pki.tar"
-  must "with the keys of the old one, apply makes a cluster" hactl apply --config "$C"
-  must "that takes its snapshot" restore "$W/last.db"
-  cat "$W/said"
-  C=$W/hactl.yaml
-  must "apply joins the others" hactl apply --accept-new-host-keys --config "$C"
-  holds "the old admin.conf is good for 3 members, 4 Ready nodes, the same objects" within 60 whole_again
-}
-
 fresh 3 1
 C=$W/hactl.yaml
+sed '/name: \(m2\|m3\|w1\),/d; s/^workers:$/workers: []/' "$C" >"$W/one.yaml"
+must "there was another cluster" hactl apply --config "$W/one.yaml"
+must "with a snapshot" hactl etcd snapshot "$W/other.db" --config "$W/one.yaml"
+must "it is reset" hactl reset --yes-destroy lab --config "$W/one.yaml"
 must "apply makes a cluster" hactl apply --config "$C"
 hactl kubeconfig --out "$W/admin.conf" --config "$C"
-run_stages
+from_snapshot

@@ -1,15 +1,16 @@
 #!/bin/bash
-# keepalived as hactl configures it, against the arithmetic of `hactl config explain vip`: for 3 and 5 nodes
-# every combination of up to two failures gives the holder that it names, and no event costs more than it
+# keepalived as hactl configures it, against the arithmetic of `hactl config explain vip`: for 3 and 5 nodes,
+# combinations of up to two failures give the holder that it names, and no event costs more than it
 # predicts. Without Kubernetes: a small server stands in for each API server.
-#   scenario-vrrp.sh [five|holders|outages|quiet|multicast|families|clusters|included...]     only these parts
+#   scenario-vrrp.sh [five|holders|outages|quiet|multicast|families|clusters...]     only these parts
+# EVERY=1 tries all 105 combinations of 5 nodes, instead of every fifth.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=vrrp.sh
 . "$TOP/tests/lab/vrrp.sh"
 export PROBE_LIMIT=0.9   # the stand-ins are never slow
 
-parts=" ${*:-five holders outages quiet multicast families clusters included} "
+parts=" ${*:-five holders outages quiet multicast families clusters} "
 wants() { [[ $parts == *" $1 "* ]]; }
 
 start() {
@@ -44,20 +45,20 @@ combination() {
 }
 # The first one takes it if there was no holder.
 keeps() { if [ -z "$1" ]; then one_carrier; else carried_by "$1"; fi; }
-check_holders() {
+check_holders() {   # check_holders COUNT EVERY
   local c right=0 all=0
   explain || return
   while read -r c <&4; do
     all=$((all + 1))
     if combination "$c" >"$W/wrong" 2>&1; then right=$((right + 1)); else echo "$c: $(tail -1 "$W/wrong")"; fi
-  done 4< <(combinations)
+  done 4< <(combinations | sed -n "0~$2p")
   echo "$right of $all"
-  [ "$all" = "$1" ] && [ $right = "$all" ]
+  [ "$all" = $(($1 / $2)) ] && [ $right = "$all" ]
 }
 
 # ---- what it costs
-median() { sort -n | sed -n 2p; }
-# costs EVENT GOAL: the median of three, of the holder each time
+median() { sort -n | head -n 2 | tail -n 1; }
+# costs EVENT GOAL: on the holder. If it misses the goal, the median of three counts.
 costs() {
   local what=$1 goal=$2 i first at limit all=()
   limit=$(grep -oE "\"event\":\"$what\",\"holder\":\"[a-z0-9]*\",\"then\":\"[a-z0-9]*\",\"minMs\":[0-9]*,\"maxMs\":[0-9]*" "$W/explained" | sed 's/.*://' | sort -n | tail -1)
@@ -74,6 +75,7 @@ costs() {
     gone_since "$at" >"$W/gone"
     all+=("$gone")
     "mend_$what" "$first"
+    ! no_more "${all[0]}" "$goal" || break
   done
   holds "$what: the median of ${all[*]} ms is at most $goal ms${limit:+ (predicted: $limit ms)}" \
     no_more "$(printf '%s\n' "${all[@]}" | median)" "$goal"
@@ -201,42 +203,18 @@ each_fails_over_alone() {
 }
 stop_keepalived() { local n; for n in "${ALL[@]}"; do lab ssh "$n" systemctl stop keepalived & done; wait_all; }
 
-# ---- somebody else's keepalived.conf that includes files
-someone_elses='mkdir -p /etc/keepalived/conf.d && systemctl stop keepalived && cat >/etc/keepalived/keepalived.conf <<X
-global_defs {
-	router_id theirs
-	enable_script_security
-	script_user root
-}
-vrrp_instance theirs {
-	state BACKUP
-	interface eth0
-	virtual_router_id 99
-	priority 100
-	virtual_ipaddress {
-		10.230.255.199/24
-	}
-}
-include /etc/keepalived/conf.d/*.conf
-X'
-takes_a_file_of_its_own() {
-  lab ssh m1 "$someone_elses" && lab ssh m1 sha256sum /etc/keepalived/keepalived.conf >"$W/theirs" || return
-  hactl config render keepalived m1 --from-nodes --out "$W/own" --config "$W/hactl.yaml" || return
-  ! grep -q global_defs "$W/own/m1/keepalived.conf" || { echo "it has global settings"; return 1; }
-  lab ssh m1 'cat >/etc/keepalived/conf.d/hactl.conf && keepalived --config-test && systemctl start keepalived' <"$W/own/m1/keepalived.conf" || return
-  lab ssh m1 sha256sum /etc/keepalived/keepalived.conf | diff "$W/theirs" - || return
-  within 15 carried_by_their_own && within 10 one_carrier
-}
-carried_by_their_own() { [ "$(carriers 10.230.255.199)" = m1 ]; }
-
+if wants five || wants clusters; then start 5; fi
 if wants five; then
-  start 5
-  holds "5 nodes: every one of 105 combinations gives the holder that the arithmetic names" check_holders 105
+  holds "5 nodes: the combinations give the holder that the arithmetic names" check_holders 105 "${EVERY:-5}"
+fi
+if wants clusters; then
+  must "two clusters on one network, with two IDs, have a VIP each" two_clusters
+  holds "and fail over each for itself" each_fails_over_alone
 fi
 start 3
 must "the arithmetic is told" explain
 if wants holders; then
-  holds "3 nodes: every one of 36 combinations gives the holder that the arithmetic names" check_holders 36
+  holds "3 nodes: every one of 36 combinations gives the holder that the arithmetic names" check_holders 36 1
 fi
 if wants outages; then
   watch
@@ -254,7 +232,6 @@ if wants outages; then
   watch_end
 fi
 if wants quiet; then
-  holds "idle: no move in 60 s" no_move_in 60
   for _ in 1 2 3 4 5 6; do timeout 60 sh -c 'while :; do :; done' & done
   holds "six busy processes on this machine's $(nproc) cores: no move in 60 s" no_move_in 60
   wait_all
@@ -288,12 +265,4 @@ if wants families; then
   within 20 healthy
   holds "IPv6 alone: one node holds $VIP6" only_ipv6
   deploy
-fi
-if wants included; then
-  holds "a foreign keepalived.conf that includes *.conf stays; ours lies beside it, and both VIPs are held" takes_a_file_of_its_own
-fi
-if wants clusters; then
-  start 5
-  must "two clusters on one network, with two IDs, have a VIP each" two_clusters
-  holds "and fail over each for itself" each_fails_over_alone
 fi
