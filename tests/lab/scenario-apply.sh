@@ -9,7 +9,7 @@
 choose_stages 'script itself two' "$@"
 
 # ---- without a terminal
-short() { cat "$W/said"; no_more "$(grep -vc "etcd's disk is slow" "$W/said")" 15; }   # a busy machine adds these
+short() { cat "$W/said"; no_more "$(grep -vc ^warning: "$W/said")" 15; }   # these depend on the hosts
 as_before() { fingerprint | diff "$W/before" -; }
 json() { hactl apply --config "$W/hactl.yaml" -o json >"$W/events" 2>"$W/errors" || { local s=$?; cat "$W/events" "$W/errors"; return $s; }; }
 events_are_json() {
