@@ -163,7 +163,6 @@ static void plan_system(struct machine *m)
 	static const struct {
 		const char *program, *apt, *dnf;
 	} tools[] = {
-		{ "ip", "iproute2", "iproute" },
 		{ "ping", "iputils-ping", "iputils" },
 		{ "iptables", "iptables", "iptables-nft" },
 		{ "conntrack", "conntrack", "conntrack-tools" },
@@ -191,6 +190,13 @@ static void plan_unfinished(struct machine *m)
 		add(&m->extras, *one && !strstr(one, "-modules-extra-"), one); /* of one kernel */
 }
 
+static const char *ip_package(const struct machine *m)
+{
+	const char *manager = machine_fact(m, "manager");
+
+	return !strcmp(manager, "dnf") || !strcmp(manager, "yum") ? "iproute" : "iproute2";
+}
+
 void machine_plan(struct machine *m, const char *version)
 {
 	strs_release(&m->names);
@@ -199,6 +205,7 @@ void machine_plan(struct machine *m, const char *version)
 	plan_runtime(m, version);
 	plan_vip(m);
 	plan_unfinished(m);
+	add(&m->extras, !machine_has_program(m, "ip"), ip_package(m));
 	/* a machine that the user has prepared may have no source of packages */
 	if (machine_is_known(m) && !machine_has_joined(m->node) && (m->names.n || m->extras.n))
 		plan_system(m);

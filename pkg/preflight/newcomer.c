@@ -145,8 +145,8 @@ const char *preflight_second_address(const struct node *n, const char *first)
 /* The address that the node and its API server will have in the cluster. */
 static void check_address(struct node *n)
 {
-	if (!n->facts.naddrs && n->run->opt.install)
-		return; /* it gets ip */
+	if (!preflight_check_ip(n))
+		return;
 	if (!facts_addr(&n->facts, n->address))
 		PROBLEM(n, "address-not-on-node",
 			"no network interface has the address %s\n"

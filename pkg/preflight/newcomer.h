@@ -23,6 +23,9 @@ void newcomer_check_name_servers(const struct node *n);
 void newcomer_check_plugin(const struct node *n);
 /* kubeadm, the kubelet, a runtime, and what the VIP needs. */
 void preflight_check_programs(struct node *n);
+/* Returns false if the node lacks the program ip, so that its addresses are unknown. That is a
+ * problem without --install. */
+bool preflight_check_ip(const struct node *n);
 /* SELinux and AppArmor, on any node. */
 void preflight_check_confinement(struct node *n);
 

@@ -250,7 +250,8 @@ void preflight_check_identity(const struct node *n)
 	for (const struct node *other = n->run->nodes; other < n; other++)
 		if (node_is_seen(other))
 			check_clone(n, other);
-	if (k && n->target && *k->internal_ip && !facts_addr(&n->facts, k->internal_ip))
+	if (k && n->target && *k->internal_ip && preflight_check_ip(n) &&
+	    !facts_addr(&n->facts, k->internal_ip))
 		PROBLEM(n, "address-changed",
 			"no longer has its address in the cluster, %s\n"
 			"give it that address again, or run 'hactl remove %s' and join it again",

@@ -46,6 +46,26 @@ static void check_tools(struct node *n)
 			 missing[i].harm, missing[i].package);
 }
 
+static void report_missing(const struct node *n, const char *program, const char *package)
+{
+	auto_free char *command = install_command(&n->facts, package);
+
+	PROBLEM(n, "not-installed",
+		"%s is not installed\n"
+		"run hactl with --install, or install it yourself: %s",
+		program, command);
+}
+
+bool preflight_check_ip(const struct node *n)
+{
+	const struct facts *f = &n->facts;
+
+	if (!f->naddrs && !n->run->opt.install)
+		report_missing(n, "ip",
+			       os_is(f, "fedora") || os_is(f, "rhel") ? "iproute" : "iproute2");
+	return f->naddrs;
+}
+
 void preflight_check_programs(struct node *n)
 {
 	const struct facts *f = &n->facts;
@@ -60,15 +80,9 @@ void preflight_check_programs(struct node *n)
 		{ "tar", "", f->lacks_tar && !cluster_has(n) && !n->run->opt.install },
 	};
 
-	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
-		auto_free char *command = install_command(f, programs[i].name);
-
+	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++)
 		if (!*programs[i].version && programs[i].needed)
-			PROBLEM(n, "not-installed",
-				"%s is not installed\n"
-				"run hactl with --install, or install it yourself: %s",
-				programs[i].name, command);
-	}
+			report_missing(n, programs[i].name, programs[i].name);
 	check_tools(n);
 	if (!f->systemd)
 		PROBLEM(n, "systemd-missing",

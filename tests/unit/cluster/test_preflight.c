@@ -106,6 +106,8 @@ static int check(const char *const extra[3], struct strs *problems, struct err *
 		if (!extra[i])
 			continue;
 		buf_printf(&facts, good, i + 1, i + 1, i + 1, prefix);
+		if (strstr(extra[i], "without_ip="))
+			*strstr(facts.data, "addr=") = 'x';
 		buf_printf(&facts, "clock_begin=%lld.%03d000000\nclock=%lld.%03d000000\n%send=1\n", (long long)(now / 1000),
 			   (int)(now % 1000), (long long)(now / 1000), (int)(now % 1000), extra[i]);
 		remote_fake_answer(fakes[i], "put end 1", strcmp(extra[i], "SILENT") ? 0 : 1, buf_str(&facts), "no\n");
@@ -214,6 +216,16 @@ static void cgroup_v1_is_told_where_the_kubelet_needs_v2(void **state)
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
 	assert_non_null(strstr(problems.v[0], "m1: the node uses cgroup v1, and Kubernetes v1.36.1 needs cgroup v2"));
+}
+
+static void a_node_without_ip_has_no_wrong_address(void **state)
+{
+	CHECK("", "without_ip=yes\n", "");
+	(void)state;
+
+	assert_int_equal(rc, -1);
+	assert_int_equal(problems.n, 1);
+	assert_string_equal(problems.v[0], "m2: ip is not installed (run hactl with --install, or install it yourself: apt-get install -y iproute2)");
 }
 
 static void missing_controllers_and_tar_are_problems(void **state)
@@ -768,6 +780,7 @@ int main(void)
 		cmocka_unit_test(a_newer_kubernetes_is_warned_of_once),
 		cmocka_unit_test(every_problem_of_every_node_is_listed),
 		cmocka_unit_test(packages_that_their_repository_excludes_are_installed_by_the_command),
+		cmocka_unit_test(a_node_without_ip_has_no_wrong_address),
 		cmocka_unit_test(missing_controllers_and_tar_are_problems),
 		cmocka_unit_test(a_loopback_name_server_is_a_warning_if_pods_get_it),
 		cmocka_unit_test(a_plugin_needs_vxlan),

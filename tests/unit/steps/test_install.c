@@ -22,7 +22,7 @@
 	"mDMEXgyJwBYJKwYBBAHaRw8BAQdAWm/9pgbwNh+/zptAaSAFL0iKvGMPSWFJpdZJWnv7r0m0BHRlc3SIkAQTFggAOAIbAwULCQgH" \
 	"AgYVCgkICwIEFgIDAQIeAQIXgBYhBD4LczNpV8inm3Bynj9Qo1IFUNEDBQJrN+1HAAoJED9Qo1IFUNEDxFIBAMFh9G7qqKqrGHYv" \
 	"R7k0NMU6cVARVz2C8jo1PUISgfY+APwPbtasCBZoYAlgEFcxZVpAjeq90NCcKwcZVSc/8LtLBg=="
-#define PI "manager=apt\nid=ubuntu\nmajor=22\narch=aarch64\nkernel=5.15.0-1-raspi\nprograms=modprobe containerd \nhas_cas=yes\n"
+#define PI "manager=apt\nid=ubuntu\nmajor=22\narch=aarch64\nkernel=5.15.0-1-raspi\nprograms=ip modprobe containerd \nhas_cas=yes\n"
 
 static struct sim s;
 static struct told told;
@@ -143,11 +143,11 @@ static int install_tar(struct run *r, struct err *err)
 	return machine_install(&m, true, err);
 }
 
-static void tar_is_installed_and_a_lock_is_named(void **state)
+static void ip_and_tar_are_installed_and_a_lock_is_named(void **state)
 {
 	(void)state;
 	s.nodes[0].survey = "manager=apt\nlacks_tar=yes\n";
-	answer("extras='tar'", 0, "Waiting for cache lock: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt)...\n");
+	answer("extras='iproute2 tar'", 0, "Waiting for cache lock: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt)...\n");
 	assert_runs(install_tar);
 	assert_string_equal(told.noted, "waiting for the package manager's lock, held by process 7 (apt)");
 }
@@ -180,7 +180,7 @@ int main(void)
 		TEST(a_chosen_release_comes_with_the_line_that_pins_it),
 		TEST(modules_that_are_gone_stop_the_run_before_a_change),
 		TEST(a_slow_disk_stops_the_run_before_a_change),
-		TEST(tar_is_installed_and_a_lock_is_named),
+		TEST(ip_and_tar_are_installed_and_a_lock_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
