@@ -93,12 +93,25 @@ static bool same(const char *a, const char *b)
 	return a && b ? !strcmp(a, b) : a == b;
 }
 
+/* Returns the first line that the node can share without changing the order of its steps. */
+static size_t first_shared(const struct term *t, const char *node)
+{
+	for (size_t i = t->nlines; i--;) {
+		const struct term_line *l = &t->lines[i];
+
+		if (l->is_cluster_step || (!*l->label && strs_has(&l->nodes, node)))
+			return i;
+	}
+	return 0;
+}
+
 static struct term_line *line_of(struct term *t, const char *label, char *text,
 				 const struct term_event *e)
 {
+	size_t first = e->node && !*label ? first_shared(t, e->node) : 0;
 	struct term_line *l;
 
-	for (size_t i = 0; i < t->nlines && e->node; i++) {
+	for (size_t i = first; i < t->nlines && e->node; i++) {
 		l = &t->lines[i];
 		if (l->nodes.n && !strcmp(l->label, label) && !strcmp(l->text, text) &&
 		    same(l->more, e->more)) {
@@ -112,6 +125,7 @@ static struct term_line *line_of(struct term *t, const char *label, char *text,
 				 .text = text,
 				 .more = e->more ? strdup(e->more) : NULL,
 				 .nodes = STRS_INIT,
+				 .is_cluster_step = !e->node && !strcmp(e->kind, "step"),
 				 .at_ms = t->now_ms };
 	return l;
 }

@@ -15,6 +15,7 @@ struct term_line {
 	const char *label, *color; /* "warning: " and its escape sequence, or "" */
 	char *text, *more;         /* more may be NULL */
 	struct strs nodes;
+	bool is_cluster_step;
 	int step_ms;   /* the longest of them */
 	int64_t at_ms; /* when the first one reported it */
 };

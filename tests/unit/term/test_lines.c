@@ -56,6 +56,36 @@ static void fail_twice(struct term *t)
 	tell(t, "m2", TERM_FAILED, second);
 }
 
+static void plan(struct term *t, const char *node, const char *action)
+{
+	term_event(t, &(struct term_event){ .kind = "step", .node = node, .title = action, .mark = TERM_WOULD });
+}
+
+static void plan_round(struct term *t)
+{
+	plan(t, "m1", "check");
+	plan(t, "m1", "reboot");
+	plan(t, "m2", "check");
+	plan(t, "m2", "drain");
+	plan(t, "m2", "reboot");
+}
+
+static void plan_stages(struct term *t)
+{
+	plan(t, "m1", "restart");
+	plan(t, "m2", "restart");
+	plan(t, NULL, "switch keys");
+	plan(t, "m1", "restart");
+	plan(t, "m2", "restart");
+}
+
+static void shared_lines_keep_the_order_of_each_node(void **state)
+{
+	(void)state;
+	assert_prints(plan_round, "m1, m2: would check\nm1: would reboot\nm2: would drain\nm2: would reboot\n");
+	assert_prints(plan_stages, "m1, m2: would restart\nwould switch keys\nm1, m2: would restart\n");
+}
+
 static void a_long_error_stands_once(void **state)
 {
 	auto_free char *expected = buf_text("m1: %0400d; log: m1.log\nm2: failed in the same way as m1; log: m2.log\n", 0);
@@ -68,6 +98,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_long_step_is_named),
+		cmocka_unit_test(shared_lines_keep_the_order_of_each_node),
 		cmocka_unit_test(a_long_error_stands_once),
 	};
 
