@@ -128,6 +128,10 @@ static bool is_past(const struct status_node *n)
 
 static void judge_unreached(const struct status_node *n)
 {
+	const char *why = n->ssh.why ?: "not checked", *end = strrchr(why, ';');
+	bool has_advice = end && end[1] == ' ';
+	auto_free char *reason = MUST(strndup(why, has_advice ? (size_t)(end - why) : strlen(why)));
+
 	if (n->slow)
 		PROBLEM(n->node, "slow",
 			"does not report its state in time; its load is %s\n"
@@ -141,9 +145,9 @@ static void judge_unreached(const struct status_node *n)
 	else
 		PROBLEM(n->node, "unreachable",
 			"unreachable: %s\n"
-			"start the machine or correct the SSH login; only if the machine is gone "
-			"for good, run 'hactl remove --dead %s'",
-			n->ssh.why ? n->ssh.why : "not checked", n->inv->name);
+			"%s; only if the machine is gone for good, run 'hactl remove --dead %s'",
+			reason, has_advice ? end + 2 : "start the machine or correct the SSH login",
+			n->inv->name);
 }
 
 static void judge_node(struct status *st, const struct status_node *n)

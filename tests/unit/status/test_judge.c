@@ -476,6 +476,21 @@ static void an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_r
 	end(c);
 }
 
+static void an_unreachable_node_gets_its_advice_once(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	status_reply_set(&c->st.nodes[1].ssh, STATUS_BAD, 0, "no route");
+	status_reply_set(&c->st.nodes[2].ssh, STATUS_BAD, 0, "no answer; check that the node is up");
+	status_reply_set(&c->st.nodes[3].ssh, STATUS_BAD, 0, "login refused; run 'hactl ssh setup'");
+	status_judge(&c->st);
+	assert_said(c, false, "no route; start the machine or correct the SSH login; only if", "no answer; check that the node is up; only if",
+		    "login refused; run 'hactl ssh setup'; only if", NULL);
+	assert_string_equal(c->now.problems[1].text, "unreachable: no answer");
+	end(c);
+}
+
 static void a_holder_that_was_not_reached_may_be_the_one(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -781,6 +796,7 @@ int main(void)
 		cmocka_unit_test(a_holder_behind_a_closed_port_is_named),
 		cmocka_unit_test(api_servers_that_shut_down_without_a_delay_are_one_risk),
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
+		cmocka_unit_test(an_unreachable_node_gets_its_advice_once),
 		cmocka_unit_test(a_holder_that_was_not_reached_may_be_the_one),
 		cmocka_unit_test(a_node_that_is_down_is_named_and_so_is_what_is_left),
 		cmocka_unit_test(a_member_that_is_cut_off_is_no_lost_quorum),
