@@ -1,10 +1,12 @@
 #include <string.h>
 
-#include "kube/client.h"
+#include "kube/object.h"
 #include "kube/volume.h"
 
-#define FIRST_PAGE "/api/v1/persistentvolumes?limit=500"
-#define MAX_PAGES 400
+struct visitor {
+	void (*found)(void *ctx, const struct kube_volume *v);
+	void *ctx;
+};
 
 /* Returns NULL if there is none. */
 static const char *find_label(const struct strs *labels, const char *key)
@@ -81,9 +83,9 @@ bool kube_volume_fits(const struct kube_volume *v, const char *node, const struc
 	return !v->tied;
 }
 
-static void pass_if_bound(const json_t *item, void (*found)(void *ctx, const struct kube_volume *v),
-			  void *ctx)
+static int pass_if_bound(void *ctx, const json_t *item, struct err *err)
 {
+	const struct visitor *to = ctx;
 	const json_t *spec = json_object_get(item, "spec");
 	const json_t *ref = json_object_get(spec, "claimRef");
 	const json_t *required = json_object_get(json_object_get(spec, "nodeAffinity"), "required");
@@ -97,28 +99,15 @@ static void pass_if_bound(const json_t *item, void (*found)(void *ctx, const str
 		.terms = json_object_get(required, "nodeSelectorTerms"),
 	};
 
+	(void)err;
 	if (!strcmp(kube_text(json_object_get(item, "status"), "phase"), "Bound"))
-		found(ctx, &v);
+		to->found(to->ctx, &v);
+	return 0;
 }
 
 int kube_each_volume(struct kube *k, void (*found)(void *ctx, const struct kube_volume *v),
 		     void *ctx, struct err *err)
 {
-	auto_free char *path = strs_copy(FIRST_PAGE);
-
-	for (int pages = 0; pages < MAX_PAGES; pages++) {
-		auto_json json_t *page = kube_get(k, path, err);
-		const json_t *items = json_object_get(page, "items");
-		const char *token = kube_text(json_object_get(page, "metadata"), "continue");
-
-		if (!page)
-			return -1;
-		for (size_t i = 0; i < json_array_size(items); i++)
-			pass_if_bound(json_array_get(items, i), found, ctx);
-		if (!*token)
-			return 0;
-		free(path);
-		path = kube_path(FIRST_PAGE "&continue=", token);
-	}
-	return err_set(err, ERR_REMOTE, "the API's list of volumes does not end");
+	return kube_each(k, "/api/v1/persistentvolumes?limit=500", pass_if_bound,
+			 &(struct visitor){ found, ctx }, err);
 }

@@ -11,7 +11,7 @@ struct kube_volume {
 	const void *terms; /* for kube_volume_fits() */
 };
 
-/* Calls found for each bound volume, which is borrowed. Fails if there are more than 200,000. */
+/* Calls found for each bound volume, which is borrowed. Fails if there are more than 5 million. */
 int kube_each_volume(struct kube *k, void (*found)(void *ctx, const struct kube_volume *v),
 		     void *ctx, struct err *err) MUST_CHECK;
 
