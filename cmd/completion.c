@@ -23,7 +23,7 @@ const struct cli_cmd cmd_completion = {
 		"The script completes commands, options and the names of nodes. For an editor, "
 		"'hactl config schema' prints the JSON schema of hactl.yaml.",
 	.examples = "# in ~/.bashrc\n. <(hactl completion bash)\n"
-		    "# in ~/.zshrc\n. <(hactl completion zsh)\n"
+		    "# in ~/.zshrc, after compinit\n. <(hactl completion zsh)\n"
 		    "# in fish\nhactl completion fish | source\n",
 	.operands = "bash|zsh|fish",
 	.min_operands = 1,
