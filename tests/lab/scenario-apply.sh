@@ -69,7 +69,7 @@ C
   holds "no key and no token is said or logged" no_secret_said
   holds "apply --dry-run finds nothing left to do" dry
   holds "a second apply" hactl apply --config "$W/hactl.yaml"
-  holds "prints one line" no_more "$(wc -l <"$W/said")" 1
+  holds "prints one line, besides the warning about two members" no_more "$(grep -vc "worse than 1" "$W/said")" 1
   holds "a replaced file keeps its owner and mode, but a secret stays one" replaced
 }
 
