@@ -36,17 +36,37 @@ struct tables {
 	size_t n;
 };
 
+/* Returns an abbreviation that scripts could use before another option began alike, or NULL. */
+static const char *kept_abbreviation(const struct cli_cmd *cmd, const struct cli_opt *o)
+{
+	static const struct {
+		const char *command, *option, *abbreviation;
+	} kept[] = {
+		{ "certs renew", "all", "al" },
+		{ "certs renew", "config", "c" },
+	};
+
+	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
+		if (!strcmp(kept[i].command, cmd->name) && !strcmp(kept[i].option, o->long_name))
+			return kept[i].abbreviation;
+	return NULL;
+}
+
 static void make_tables(const struct cli_cmd *cmd, const char *mode, struct tables *t)
 {
 	const struct cli_opt *o;
 
 	*t = (struct tables){ .n = count(cmd->opts) + count(cmd->common) };
-	t->longs = MUST(calloc(t->n + 2, sizeof(*t->longs)));
+	t->longs = MUST(calloc(2 * t->n + 2, sizeof(*t->longs)));
 	buf_printf(&t->shorts, "%s:h", mode);
 	for (size_t i = 0; (o = nth(cmd, i)); i++) {
 		t->longs[i] = (struct option){ o->long_name,
 					       o->arg ? required_argument : no_argument, NULL,
 					       LONG + (int)i };
+		if (kept_abbreviation(cmd, o)) {
+			t->longs[t->n] = t->longs[i];
+			t->longs[t->n++].name = kept_abbreviation(cmd, o);
+		}
 		if (o->short_name)
 			buf_printf(&t->shorts, "%c%s", o->short_name, o->arg ? ":" : "");
 	}

@@ -22,6 +22,7 @@ refused 2 'pod-token' apply --reconfigure --skip-p tokens
 refused 2 "apply: unknown option '--skip'" apply --skip w1
 refused 2 "certs renew: unknown option '--skip'" certs renew --dry-run --skip=w1
 refused 2 "keys rotate ca: unknown option '--skip'" keys rotate ca --skip
+refused 3 'missing.yaml' certs renew --al --c missing.yaml
 refused 2 'only workers' apply --reconfigure "$first"
 echo 'ssh: {port: 1}' >>hactl.yaml
 refused 4 "run 'hactl apply --reconfigure workers'" apply --reconfigure workers
