@@ -190,7 +190,7 @@ stage_power() {
 # ---- a control-plane node leaves without hactl
 leave() {
   kubectl drain "$gone" --ignore-daemonsets --delete-emptydir-data --force --timeout 180s && lab ssh "$gone" kubeadm reset --force &&
-    kubectl delete node "$gone"
+    within 5 kubectl delete node "$gone"   # the VIP has to move first
 }
 stage_by_hand() {
   gone=$(holder)
