@@ -180,7 +180,8 @@ static int forget_host_key(struct run *r, struct err *err)
 	auto_err struct err why = ERR_INIT;
 
 	(void)err;
-	if (r->changed && connect_forget_key(inventory_node(r->inv, o->successor), &why) < 0)
+	if (r->changed &&
+	    connect_forget_key(r->opt.ctx, inventory_node(r->inv, o->successor), &why) < 0)
 		run_warn(&r->all, "%s", why.msg);
 	return 0;
 }

@@ -156,24 +156,22 @@ static int forget_name(const char *name, const char *file, struct err *err)
 	return rc;
 }
 
-int connect_forget_key(const struct inv_node *n, struct err *err)
+int connect_forget_key(struct connect *c, const struct inv_node *n, struct err *err)
 {
-	auto_connect struct connect c = { 0 };
+	const char *const usual[] = { c->known_hosts, NULL };
+	const struct login base = { .known_hosts = usual, .known = c->known };
 	auto_way struct way way = { 0 };
 	struct login_trust trust;
 	const char *file;
 	int rc;
 
-	connect_init(&c, false, false);
-	const char *const usual[] = { c.known_hosts, NULL };
-	const struct login base = { .known_hosts = usual, .known = c.known };
-
-	if (way_init(&way, n, c.confs, &base, err) < 0)
+	if (way_init(&way, n, c->confs, &base, err) < 0)
 		return -1;
 	rc = login_trust_init(&trust, &way.login, err);
 	file = way.login.known_hosts[0];
-	if (rc == 0 && access(file, F_OK) == 0)
+	if (rc == 0 && file && access(file, F_OK) == 0)
 		rc = forget_name(trust.names.exact.v[0], file, err);
 	login_trust_release(&trust);
+	login_known_expire(c->known);
 	return rc < 0 ? err_wrap(err, "%s: cannot forget the old host key", n->name) : 0;
 }

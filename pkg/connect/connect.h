@@ -51,8 +51,8 @@ struct remote *connect_node(void *ctx, const struct inv_node *n, const char *add
  * resolve its name. */
 bool connect_is_proxied(struct connect *c, const struct inv_node *n);
 
-/* Removes the node's host keys from the user's known_hosts file. */
-int connect_forget_key(const struct inv_node *n, struct err *err) MUST_CHECK;
+/* Removes the node's host keys from the user's known_hosts file, and from what c has read. */
+int connect_forget_key(struct connect *c, const struct inv_node *n, struct err *err) MUST_CHECK;
 
 /* For run_options.hostname. ctx is a struct connect. Borrowed. */
 const char *connect_hostname(void *ctx, const struct inv_node *n);

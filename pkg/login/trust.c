@@ -12,6 +12,7 @@
 struct known_file_list {
 	struct known_file_list *next;
 	char *key; /* the paths */
+	bool expired;
 	struct known_hosts hosts;
 	pthread_rwlock_t lock;
 };
@@ -49,6 +50,14 @@ void login_known_free(struct login_known *known)
 	free(known);
 }
 
+void login_known_expire(struct login_known *known)
+{
+	pthread_mutex_lock(&known->lock);
+	for (struct known_file_list *l = known->lists; l; l = l->next)
+		l->expired = true;
+	pthread_mutex_unlock(&known->lock);
+}
+
 static struct known_file_list *list_new(const char *key, const char *const *paths, struct err *err)
 {
 	struct known_file_list *l = MUST(calloc(1, sizeof(*l)));
@@ -70,7 +79,7 @@ static struct known_file_list *find_list(struct login_known *known, const char *
 	for (size_t i = 0; paths[i]; i++)
 		buf_printf(&key, "%s\n", paths[i]);
 	pthread_mutex_lock(&known->lock);
-	for (l = known->lists; l && strcmp(l->key, buf_str(&key)); l = l->next)
+	for (l = known->lists; l && (l->expired || strcmp(l->key, buf_str(&key))); l = l->next)
 		;
 	if (!l && (l = list_new(buf_str(&key), paths, err))) {
 		l->next = known->lists;

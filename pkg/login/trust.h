@@ -8,6 +8,8 @@
 /* Caches known_hosts files: each list of files is read once. Thread-safe. */
 struct login_known *login_known_new(void);
 void login_known_free(struct login_known *known); /* may be NULL */
+/* Later logins read the files again. Those under way keep what they have. */
+void login_known_expire(struct login_known *known);
 
 /* The keys that are valid for the host of one login. */
 struct login_trust {
