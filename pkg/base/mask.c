@@ -38,12 +38,25 @@ static void cover(char *from, const char *to)
 			*from = '*';
 }
 
+bool mask_is_checksum(const char *text, const char *s)
+{
+	static const char field[] = "sha256: ";
+	const size_t len = sizeof(field) - 1;
+
+	if (s > text && (s[-1] == '"' || s[-1] == '\''))
+		s--;
+	if ((size_t)(s - text) < len || memcmp(s - len, field, len))
+		return false;
+	s -= len;
+	return s == text || strchr(" \n{,", s[-1]);
+}
+
 /* Returns the length of the bootstrap token or certificate key at s, or 0. A token is
  * [a-z0-9]{6}.[a-z0-9]{16}, a certificate key 64 hex digits. Digests also have 64, but kubeadm
  * writes them as sha256:... */
 static size_t secret_at(const char *s, const char *text)
 {
-	bool digest = s - text >= 7 && !strncmp(s - 7, "sha256:", 7);
+	bool digest = (s - text >= 7 && !strncmp(s - 7, "sha256:", 7)) || mask_is_checksum(text, s);
 
 	if (run_of(s, is_token_char) == 6 && s[6] == '.' && run_of(s + 7, is_token_char) == 16)
 		return 23;

@@ -2,10 +2,14 @@
 #ifndef BASE_MASK_H
 #define BASE_MASK_H
 
+#include <stdbool.h>
+
 /* Masks secrets in text, character by character: bootstrap tokens, certificate keys, JSON web
  * tokens, private keys (PEM or base64, complete or not), and values after words such as auth_pass,
  * password: and --token, or in URLs. Keeps line endings. When in doubt, it masks too much. */
 void mask_secrets(char *text);
+/* Returns true if s, in text, is the value of a field "sha256". */
+bool mask_is_checksum(const char *text, const char *s);
 
 /* Masks only the passwords in URLs. */
 void mask_in_urls(char *text);

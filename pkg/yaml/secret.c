@@ -228,7 +228,9 @@ static void mask_words(struct masking *m, const char *text, const char *s, const
 
 	while (s < end) {
 		if (word_char(*s)) {
-			s = mask_word(m, s, end, s > text && s[-1] == ':', flow > 0);
+			bool after_sign = (s > text && s[-1] == ':') || mask_is_checksum(text, s);
+
+			s = mask_word(m, s, end, after_sign, flow > 0);
 			continue;
 		}
 		if (end - s > 3 && !memcmp(s, "://", 3)) {

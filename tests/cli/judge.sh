@@ -124,6 +124,8 @@ kubeadm Cluster 'scheduler: {extraArgs: [{name: config, value: /s/a}], extraVolu
 # ---- config render
 with 'networkPlugin: cilium' 'proxy: {urlFile: proxy}' 'containerd: {config: c.toml}' 'addons: [{name: a, manifest: p.yaml}]'
 for words in "k8sServiceHost: '127.0.0.9'" 'addon a: .*p.yaml' 'containerd.config: .*c.toml'; do ends 0 "$words" config render supplies; done
+with 'networkPlugin: flannel'
+ends 0 'sha256: [0-9a-f]' config render supplies
 
 # ---- a hosted endpoint
 with && mv hactl.yaml hosts.yaml

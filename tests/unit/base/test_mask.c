@@ -52,6 +52,10 @@ static void tokens_and_certificate_keys_are_hidden_wherever_they_stand(void **st
 	hides("[upload-certs] Using certificate key:\n0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n", hex);
 	leaves("--discovery-token-ca-cert-hash sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n");
 	leaves("--token-ttl 15m\n");
+	leaves("  sha256: 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n");
+	leaves("{sha256: '0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}");
+	hides("hmac-sha256: 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", hex);
+	hides("sha256: \n0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", hex);
 }
 
 static void web_tokens_are_hidden(void **state)
