@@ -184,18 +184,25 @@ int round_redirect_kubelets(struct run *r, struct err *err)
 	return run_each(r, names_target, 0, redirect_kubelet, err);
 }
 
-int round_yield_vip(struct node *n, struct err *err)
+static int yield_vip(struct node *n, bool is_repeat, struct err *err)
 {
-	static const struct step step = {
+	const struct step step = {
 		.name = "yield-vip",
 		.doing = "handing over the VIP",
 		.action = "hand over the VIP",
 		.done = "handed over the VIP",
 		.check = check_vip,
 		.apply = move_vip,
+		.live = is_repeat,
 	};
 
 	return n->inv->control_plane && run_has_vip(n->run) ? run_step(n, &step, err) : 0;
+}
+
+/* If round_yield() has moved the VIP, this only makes sure that it has not come back. */
+int round_yield_vip(struct node *n, struct err *err)
+{
+	return yield_vip(n, !run_has_haproxy(n->run) && (n->rests || n->leaving), err);
 }
 
 int round_yield(struct node *n, struct err *err)
@@ -214,7 +221,7 @@ int round_yield(struct node *n, struct err *err)
 		return -1;
 	/* HAProxy on this node passes requests on to the others. A move would cost those that are
 	 * under way. */
-	if (!run_has_haproxy(n->run) && round_yield_vip(n, err) < 0)
+	if (!run_has_haproxy(n->run) && yield_vip(n, false, err) < 0)
 		return -1;
 	return n->leaving ? 0 : lend_kubelet(n, err);
 }

@@ -85,9 +85,10 @@ static int check_kubelet(struct node *n, struct err *err)
 	bool ready;
 	int rc = ask_kubelet(n, &ready, err);
 
-	if (!rc && needs_drain(n))
-		run_todo(n, "would drain the node for the new kubelet");
-	return rc <= 0 ? rc : ready;
+	if (rc < 0)
+		return -1;
+	return run_done_if(rc && ready, "the node is not Ready with kubelet %s",
+			   n->run->opt.upgrade.version);
 }
 
 static bool keeps_crashing(struct node *n)

@@ -56,12 +56,27 @@ static void an_old_record_skips_nothing(void **state)
 	assert_restarts(ALL, "123");
 }
 
+static void a_dry_run_hands_over_the_vip_once(void **state)
+{
+	static const char *const lines[] = { ALL " --reboot --dry-run", "remove m1 -c hosts.yaml --dry-run" };
+	static const char step[] = "m1: would hand over the VIP";
+
+	(void)state;
+	remote_fake_answer(world.sim.nodes[0].fake, "ip -o addr show to", 0, "1: lo0 inet " SIM_VIP "/24\n", "");
+	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
+		hactl(ERR_CHANGE, lines[i]);
+		assert_said(step);
+		assert_null(strstr(strstr(buf_str(&world.said), step) + 1, step));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		WORLD_TEST(the_same_command_continues_once),
 		WORLD_TEST(another_command_skips_nothing),
 		WORLD_TEST(an_old_record_skips_nothing),
+		WORLD_TEST(a_dry_run_hands_over_the_vip_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

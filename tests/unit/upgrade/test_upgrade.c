@@ -460,6 +460,7 @@ static void a_dry_run_changes_nothing(void **state)
 	options.discard_edits = true;
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
 	assert_non_null(strstr(told.warned, "may lose edits"));
+	assert_null(strstr(told.noted, "would drain")); /* the drain is a step */
 	sim_stop(&s);
 }
 
