@@ -12,9 +12,11 @@
 #include "login/public.h"
 #include "login/secrets.h"
 #include "login/trust.h"
+#include "openssh/openssh.h"
 #include "session/session.h"
 #include "tmpl/tmpl.h"
 
+#define MAX_BASTIONS 8 /* in a row */
 #define USUAL_KEY "~/.ssh/id_ed25519"
 #define HOW_TO_COMPARE "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 
@@ -36,6 +38,7 @@ enum who { LOGIN_USER, LOGIN_ROOT, NLOGINS };
 struct logins {
 	struct login_refusal refusal; /* from the first attempt; may have an unknown host key */
 	bool works[NLOGINS], added;
+	bool is_hidden; /* behind a bastion whose host key was unknown */
 	struct buf key; /* the line for authorized_keys */
 };
 
@@ -89,6 +92,7 @@ static int look(struct node *n, struct err *err)
 {
 	auto_err struct err why = ERR_INIT;
 
+	node_of(n)->is_hidden = false;
 	if (try_keys(n, LOGIN_USER, &node_of(n)->refusal, &why) == 0)
 		return 0;
 	*err = why;
@@ -98,6 +102,25 @@ static int look(struct node *n, struct err *err)
 
 /* ---- host keys ---- */
 
+/* Returns true if node i found an unknown key. That of a bastion counts only for the first node. */
+static bool has_new_key(const struct run *run, size_t i)
+{
+	const struct login_refusal *r = &node_of(&run->nodes[i])->refusal;
+
+	for (size_t k = 0; r->bastion && k < i; k++)
+		if (!strcmp(buf_str(&r->line), buf_str(&node_of(&run->nodes[k])->refusal.line)))
+			return false;
+	return r->fingerprint.len;
+}
+
+/* The caller frees it. */
+static char *describe_key(const struct login_refusal *r)
+{
+	if (r->bastion)
+		return buf_text("%s of the bastion %s", buf_str(&r->fingerprint), r->bastion);
+	return strs_copy(buf_str(&r->fingerprint));
+}
+
 static size_t list_unknown(const struct run *run, struct buf *list)
 {
 	size_t n = 0;
@@ -105,11 +128,14 @@ static size_t list_unknown(const struct run *run, struct buf *list)
 	for (size_t i = 0; i < run->n; i++) {
 		const struct login_refusal *r = &node_of(&run->nodes[i])->refusal;
 
-		if (!r->fingerprint.len)
+		if (!has_new_key(run, i))
 			continue;
 		n++;
-		buf_printf(list, "  %s", run->nodes[i].name);
-		if (strcmp(run->nodes[i].name, run->nodes[i].inv->address))
+		if (r->bastion)
+			buf_printf(list, "  bastion %s", r->bastion);
+		else
+			buf_printf(list, "  %s", run->nodes[i].name);
+		if (!r->bastion && strcmp(run->nodes[i].name, run->nodes[i].inv->address))
 			buf_printf(list, " (%s)", run->nodes[i].inv->address);
 		buf_printf(list, "  %s\n", buf_str(&r->fingerprint));
 	}
@@ -127,20 +153,19 @@ static int check_host_keys(struct node *n, struct err *err)
 static int refuse_unknown(struct run *run, size_t n, struct err *err)
 {
 	for (size_t i = 0; i < run->n; i++) {
-		const struct login_refusal *r = &node_of(&run->nodes[i])->refusal;
+		auto_free char *key = describe_key(&node_of(&run->nodes[i])->refusal);
 
-		if (r->fingerprint.len)
-			PROBLEM(&run->nodes[i], "host-key-unknown", "unknown host key %s",
-				buf_str(&r->fingerprint));
+		if (has_new_key(run, i))
+			PROBLEM(&run->nodes[i], "host-key-unknown", "unknown host key %s", key);
 	}
 	problem_tell(run);
 	return err_set(err, ERR_CONNECT,
 		       "%zu host key%s unknown, and there is no terminal to ask on; compare with "
-		       "'" HOW_TO_COMPARE "' on the nodes, then use --accept-new-host-keys",
+		       "'" HOW_TO_COMPARE "' on each machine, then use --accept-new-host-keys",
 		       n, n == 1 ? " is" : "s are");
 }
 
-static int ask_for_host_keys(struct connect *c, const char *list, struct err *err)
+static int ask_for_host_keys(const struct run *run, const char *list, struct err *err)
 {
 	auto_buf struct buf prompt = BUF_INIT, answer = BUF_INIT;
 
@@ -148,10 +173,11 @@ static int ask_for_host_keys(struct connect *c, const char *list, struct err *er
 		   "Unknown host keys:\n%sCompare them with the output of '" HOW_TO_COMPARE
 		   "' on each machine.\nTrust these keys? [y/N] ",
 		   list);
-	if (login_secrets_ask(c->secrets, buf_str(&prompt), true, &answer, err) < 0)
+	if (login_secrets_ask(connect_of(run)->secrets, buf_str(&prompt), true, &answer, err) < 0)
 		return -1;
 	if (strcasecmp(buf_str(&answer), "y") && strcasecmp(buf_str(&answer), "yes"))
-		return err_set(err, ERR_CONNECT, "host keys not trusted; nothing was changed");
+		return err_set(err, ERR_CONNECT, "host keys not trusted%s",
+			       run->changed ? "" : "; nothing was changed");
 	return 0;
 }
 
@@ -162,8 +188,9 @@ static int record(struct run *run, struct err *err)
 
 	for (size_t i = 0; i < run->n; i++) {
 		struct login_refusal *r = &node_of(&run->nodes[i])->refusal;
+		auto_free char *key = describe_key(r);
 
-		if (!r->fingerprint.len)
+		if (!has_new_key(run, i))
 			continue;
 		if (!r->file)
 			return err_set(err, ERR_CONFIG,
@@ -171,9 +198,15 @@ static int record(struct run *run, struct err *err)
 				       buf_str(&r->line));
 		if (known_hosts_append(r->file, buf_str(&r->line), err) < 0)
 			return -1;
-		run_note(&run->nodes[i], "added host key %s to '%s'", buf_str(&r->fingerprint),
+		run_note(r->bastion ? &run->all : &run->nodes[i], "added host key %s to '%s'", key,
 			 r->file);
-		login_refusal_release(r);
+	}
+	for (size_t i = 0; i < run->n; i++) {
+		struct logins *node = node_of(&run->nodes[i]);
+
+		node->is_hidden = node->refusal.bastion;
+		if (node->refusal.fingerprint.len)
+			login_refusal_release(&node->refusal);
 	}
 	login_known_free(c->known); /* it caches the old files */
 	c->known = login_known_new();
@@ -189,7 +222,7 @@ static int apply_host_keys(struct node *all, struct err *err)
 
 	if (!setup.o->run.accept_new_host_keys && !login_secrets_can_ask(c->secrets))
 		return refuse_unknown(run, n, err);
-	if (!setup.o->run.accept_new_host_keys && ask_for_host_keys(c, buf_str(&list), err) < 0)
+	if (!setup.o->run.accept_new_host_keys && ask_for_host_keys(run, buf_str(&list), err) < 0)
 		return -1;
 	return record(run, err);
 }
@@ -327,16 +360,42 @@ STEP(test_login, .name = "key-login", .doing = "testing the login", .check = loo
 STEP(install_key, .name = "authorized-keys", .doing = "installing your SSH key",
      .action = "install your SSH key", .check = check_keys, .apply = apply_keys);
 
+STEP(record_host_keys, .name = "host-keys", .doing = "recording host keys",
+     .action = "record host keys", .done = "recorded host keys", .check = check_host_keys,
+     .apply = apply_host_keys);
+
+static bool is_hidden(const struct node *n)
+{
+	return node_of(n)->is_hidden;
+}
+
+static bool has_hidden(const struct run *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (is_hidden(&r->nodes[i]))
+			return true;
+	return false;
+}
+
+/* The keys behind a bastion can be read only after its own is trusted. */
+static int trust_hosts(struct run *r, struct err *err)
+{
+	struct connect *c = connect_of(r);
+
+	if (record_host_keys(&r->all, err) < 0)
+		return -1;
+	for (int hop = 0; hop < MAX_BASTIONS && has_hidden(r); hop++) {
+		openssh_bastions_free(c->bastions); /* it caches the refusal */
+		c->bastions = openssh_bastions_new();
+		if (run_each(r, is_hidden, (int)r->n, test_login, err) < 0 ||
+		    record_host_keys(&r->all, err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static int set_up(struct run *r, struct err *err)
 {
-	static const struct step host_keys = {
-		.name = "host-keys",
-		.doing = "recording host keys",
-		.action = "record host keys",
-		.done = "recorded host keys",
-		.check = check_host_keys,
-		.apply = apply_host_keys,
-	};
 	static const struct step own_key = {
 		.name = "own-key",
 		.doing = "looking for your SSH key",
@@ -347,7 +406,7 @@ static int set_up(struct run *r, struct err *err)
 	if (run_each(r, NULL, (int)r->n, test_login, err) < 0)
 		return -1;
 	run_phase(r, "host-keys");
-	if (run_step(&r->all, &host_keys, err) < 0 || run_step(&r->all, &own_key, err) < 0)
+	if (trust_hosts(r, err) < 0 || run_step(&r->all, &own_key, err) < 0)
 		return -1;
 	run_phase(r, "keys");
 	return run_each(r, NULL, (int)r->n, install_key, err);

@@ -2,8 +2,10 @@
 #include "connect/way.h"
 
 #include <arpa/inet.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { MAX_HOPS = 8 };
 
@@ -61,29 +63,37 @@ static const char *const *known_hosts_of(struct way *w, const struct inv_ssh *gi
 }
 
 /* Returns the default user on a bastion: as with ssh, the user who runs hactl. */
-static const char *own_name(void)
+static const char *own_name(struct way *w)
 {
 	const char *name = getenv("USER") ? getenv("USER") : getenv("LOGNAME");
+	struct passwd pw, *found = NULL;
+	char space[4096];
 
-	return name && *name && *name != '-' ? name : "root";
+	if (name && *name && *name != '-')
+		return name;
+	if (getpwuid_r(getuid(), &pw, space, sizeof(space), &found) || !found)
+		return "root";
+	strs_add(&w->names, pw.pw_name);
+	return w->names.v[w->names.n - 1];
 }
 
 static void fill(struct way *w, const struct stop *s, const struct inv_ssh *given,
 		 const struct openssh_conf *conf, const struct login *base)
 {
+	bool is_shared = conf->shared_known_hosts && !given->known_hosts_file;
 	struct login *o = &w->login;
 
 	*o = *base;
 	o->host = conf->hostname ? conf->hostname : s->host;
 	o->port = s->port ? s->port : conf->port;
-	o->user = s->user ? s->user : conf->user ? conf->user : s->bastion ? own_name() : "root";
+	o->user = s->user ? s->user : conf->user ? conf->user : s->bastion ? own_name(w) : "root";
 	o->identity_files = keys_of(w, s, given, conf);
 	o->certificate_files = list_of(&conf->certificate_files);
 	/* sshd counts each key */
 	o->identities_only = conf->identities_only || given->identity_file;
 	o->identity_agent = conf->identity_agent;
 	o->known_hosts = known_hosts_of(w, given, conf, base);
-	if (conf->shared_known_hosts && !given->known_hosts_file)
+	if (is_shared)
 		o->accept_new_host_key = false; /* the file is not the user's own */
 	o->host_key_alias = conf->host_key_alias;
 	o->connect_timeout_ms = given->connect_timeout_ms ? given->connect_timeout_ms :
@@ -95,9 +105,10 @@ static void fill(struct way *w, const struct stop *s, const struct inv_ssh *give
 		return;
 	/* The password and host key in hactl.yaml are for the nodes, not for bastions. */
 	o->password = o->password_file = o->host_key = NULL;
-	o->refusal = NULL;
+	if (o->refusal && (is_shared || !strcmp(o->known_hosts[0], "/dev/null")))
+		o->refusal = NULL; /* its key cannot be recorded */
 	o->keys_only = false;
-	o->own_password = true;
+	o->is_bastion = true;
 }
 
 /* Parses [user@]host[:port]. s points into text, which is changed. */

@@ -15,6 +15,11 @@ char *login_name(const struct login *l)
 	return buf_detach(&b);
 }
 
+const char *login_role(const struct login *l)
+{
+	return l->is_bastion ? "bastion" : "node";
+}
+
 int login_timeout_ms(const struct login *l)
 {
 	return l->connect_timeout_ms ? l->connect_timeout_ms : DEFAULT_TIMEOUT_MS;
@@ -24,7 +29,8 @@ void login_advise(const struct login *l, struct buf *out)
 {
 	auto_free char *bastion = l->via ? login_name(l->via) : NULL;
 
-	buf_puts(out, "; check that the node is up, its address is right, and sshd is running");
+	buf_printf(out, "; check that the %s is up, its address is right, and sshd is running",
+		   login_role(l));
 	if (bastion)
 		buf_printf(out,
 			   ", as seen from the bastion %s, which must allow forwarding "
@@ -53,5 +59,6 @@ void login_refusal_release(struct login_refusal *r)
 	buf_release(&r->fingerprint);
 	buf_release(&r->line);
 	free(r->file);
+	free(r->bastion);
 	*r = (struct login_refusal){ 0 };
 }

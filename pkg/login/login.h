@@ -19,6 +19,7 @@ struct login_refusal {
 	struct buf fingerprint; /* "TYPE SHA256:..." of an unknown host key, or empty */
 	struct buf line;        /* to add to known_hosts */
 	char *file;             /* the file to add it to; may be NULL */
+	char *bastion;          /* login_name() of the key's owner; NULL if that is the node */
 };
 void login_refusal_release(struct login_refusal *r);
 
@@ -33,7 +34,7 @@ struct login {
 	const char *identity_agent; /* a socket, "$NAME" or "none"; NULL: $SSH_AUTH_SOCK */
 	const char *password, *password_file; /* password wins; only the file's first line counts */
 	bool keys_only, no_keys;              /* try no password; try no key */
-	bool own_password;                    /* do not share typed passwords with other logins */
+	bool is_bastion;                      /* shares no typed password with other logins */
 	struct login_secrets *secrets;        /* required */
 
 	/* Required. known_hosts files; new host keys are added to the first one. */
@@ -57,6 +58,8 @@ struct login {
 
 /* Returns "user@host:port". The caller frees it. */
 char *login_name(const struct login *l);
+/* Returns "node" or "bastion". */
+const char *login_role(const struct login *l);
 /* Other threads may read l->contact. */
 void login_set_contact(const struct login *l, enum remote_contact contact);
 int login_timeout_ms(const struct login *l);

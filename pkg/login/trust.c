@@ -165,6 +165,7 @@ char *login_trust_order(const struct login_trust *t, const char *names)
 /* ---- checking a key ---- */
 
 struct shown_key {
+	const char *role;
 	const char *host; /* user@host:port */
 	const char *key;
 	size_t len;
@@ -192,7 +193,8 @@ static int refuse_unknown(const struct login_trust *t, const struct shown_key *s
 	const struct login *l = t->login;
 	auto_buf struct buf note = BUF_INIT;
 
-	if (l->refusal) {
+	if (l->refusal && !(l->is_bastion && t->authority)) {
+		l->refusal->bastion = l->is_bastion ? MUST(strdup(shown->host)) : NULL;
 		buf_puts(&l->refusal->fingerprint, buf_str(&shown->print));
 		buf_puts(&l->refusal->line, buf_str(&shown->line));
 		l->refusal->file = l->known_hosts[0] ? strdup(l->known_hosts[0]) : NULL;
@@ -204,8 +206,8 @@ static int refuse_unknown(const struct login_trust *t, const struct shown_key *s
 	return err_set(
 		err, ERR_CONNECT,
 		"%s: unknown host key %s%s; compare it with 'ssh-keygen -lf "
-		"/etc/ssh/ssh_host_ed25519_key.pub' on the node, then add this line to '%s'%s: %s",
-		shown->host, buf_str(&shown->print), buf_str(&note),
+		"/etc/ssh/ssh_host_ed25519_key.pub' on the %s, then add this line to '%s'%s: %s",
+		shown->host, buf_str(&shown->print), buf_str(&note), shown->role,
 		l->known_hosts[0] ? l->known_hosts[0] : "~/.ssh/known_hosts",
 		t->authority ? "" : ", or use --accept-new-host-keys", buf_str(&shown->line));
 }
@@ -220,15 +222,15 @@ static int refuse_changed(const struct shown_key *shown, const struct known_resu
 			       shown->host, buf_str(&shown->print), buf_str(&found->place));
 	if (found->verdict == KNOWN_OTHER_TYPE)
 		return err_set(err, ERR_CONNECT,
-			       "%s: the node has host key %s, but a key of another type is known "
+			       "%s: the %s has host key %s, but a key of another type is known "
 			       "(%s); if this is expected, add this line to the file: %s",
-			       shown->host, buf_str(&shown->print), buf_str(&found->place),
-			       buf_str(&shown->line));
+			       shown->host, shown->role, buf_str(&shown->print),
+			       buf_str(&found->place), buf_str(&shown->line));
 	return err_set(err, ERR_CONNECT,
 		       "%s: the host key has changed to %s and no longer matches %s; someone may "
-		       "be intercepting the connection; only if you know that the node was "
+		       "be intercepting the connection; only if you know that the %s was "
 		       "reinstalled, remove that line and run hactl again",
-		       shown->host, buf_str(&shown->print), buf_str(&found->place));
+		       shown->host, buf_str(&shown->print), buf_str(&found->place), shown->role);
 }
 
 static int refuse_pinned(const struct shown_key *shown, struct err *err)
@@ -314,7 +316,7 @@ static int judge(struct login_trust *t, const struct shown_key *shown,
 static struct shown_key show_key(const struct login_trust *t, const char *host, const char *key,
 				 size_t len)
 {
-	struct shown_key shown = { host, key, len, BUF_INIT, BUF_INIT };
+	struct shown_key shown = { login_role(t->login), host, key, len, BUF_INIT, BUF_INIT };
 
 	fingerprint(key, len, &shown.print);
 	known_hosts_line(&t->names, key, len, &shown.line);
