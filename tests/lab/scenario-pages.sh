@@ -80,7 +80,7 @@ new_machines() {   # new_machines NODE...: with the cluster's release
   local n
   for n; do
     lab replace "$n"
-    [ -z "${upgraded:-}" ] || tar -C "$new" -c kubeadm kubelet kubectl | lab ssh "$n" tar -C /usr/bin -x
+    [ -z "${upgraded:-}" ] || install "$new"/kube{adm,let,ctl} "$LAB_RUN/nodes/$n/root/usr/bin"
   done
 }
 
@@ -99,7 +99,7 @@ stage_dead() {
 stage_expired() {
   expire_all
   mark_certificates
-  refuses 7 "status says that all certificates have expired" 'm1: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
+  refuses 7 "status says that all certificates have expired" 'm1, m2, m3: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
     'w1: expired certificates: kubelet-client-current.pem' "run 'hactl certs renew'" -- at_home hactl status
   follow expired-certificates.md
   page_done
