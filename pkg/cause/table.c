@@ -76,7 +76,7 @@ const struct cause_rule cause_rules[] = {
 	{ "ca-expired", "certificates", "^expired ([^ ]*ca\\.crt)",
 	  "the CA certificate {1} has expired",
 	  "on a new cluster, create a new CA with 'kubeadm init phase certs'; on an existing one, "
-	  "rotate the CA" },
+	  "run 'hactl certs renew --ca'" },
 	{ "certificate-damaged", "certificates", "^damaged ([^ ]*ca\\.crt)",
 	  "{1} does not contain a certificate",
 	  "copy it from another control-plane node, or restore it from a copy; do not create a new "
@@ -91,8 +91,7 @@ const struct cause_rule cause_rules[] = {
 	{ "certificate-expired", "certificates", "^expired ([^ ]*kubelet-client-current\\.pem)",
 	  "the kubelet's client certificate {1} has expired", NEW_KUBELET_CONF },
 	{ "certificate-expired", "certificates", "^expired ([^ ]*)",
-	  "the certificate {1} has expired",
-	  "run 'kubeadm certs renew all' on the node, then restart its control plane" },
+	  "the certificate {1} has expired", "run 'hactl certs renew'" },
 	{ "certificate-expired", NULL,
 	  "x509: certificate has expired or is not yet valid: current time [^ ]+ is after",
 	  "a certificate has expired",

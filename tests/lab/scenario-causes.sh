@@ -45,7 +45,7 @@ hostname|both|init|1|m2|-|has the same host name as m1|hostnamectl
 ip-forward|blank|init|1|m1|-|IPv4 forwarding is off|sysctl
 resolv-conf|blank|init|5|m1|resolv-conf|/etc/no-such-resolv.conf|resolvConf
 remains|blank|init|1|m1|-|contains files of another cluster|kubeadm reset
-cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|kubeadm certs renew
+cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|hactl certs renew
 kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|journalctl -u kubelet
 manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
 etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
