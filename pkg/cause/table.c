@@ -95,8 +95,7 @@ const struct cause_rule cause_rules[] = {
 	{ "certificate-expired", NULL,
 	  "x509: certificate has expired or is not yet valid: current time [^ ]+ is after",
 	  "a certificate has expired",
-	  "find it with 'kubeadm certs check-expiration' on the node, and renew it with 'kubeadm "
-	  "certs renew all'" },
+	  "find it with 'hactl certs check', and run 'hactl certs renew'" },
 	{ "wrong-ca", "certificates", "^stranger ([^ ]+)",
 	  "{1} is signed by another CA; it was left by another cluster",
 	  "move the file away, or run 'kubeadm reset' if the node is not in a cluster, then run "
