@@ -96,6 +96,7 @@ static int use_proxy(struct run *r, struct err *err)
 	if (cluster_open(r, err) < 0)
 		return -1;
 	here = remote_local();
+	here->root = REMOTE_ROOT_NONE;
 	here->direct = r->nodes[1].remote->direct;
 	rc = remote_check(here, &(struct remote_cmd){ .script = "printenv NO_PROXY" }, &res, err);
 	remote_close(here);
