@@ -155,15 +155,15 @@ static inline void *server_serve(void *arg)
 }
 
 /* Returns a free index. A probe connects many times a second, so a slow test needs the places of
- * connections that have ended. */
+ * connections that have ended. Each has a descriptor, and most users can open only 1024. */
 static inline int server_place(struct server *s)
 {
-	if (s->connections < SERVER_MAX)
-		return s->connections++;
-	for (int i = 0; i < SERVER_MAX; i++)
+	for (int i = 0; s->connections >= SERVER_MAX / 4 && i < s->connections; i++)
 		if (pthread_tryjoin_np(s->threads[i], NULL) == 0)
 			return close(s->fds[i]), i;
-	abort();
+	if (s->connections == SERVER_MAX)
+		abort();
+	return s->connections++;
 }
 
 /* Serves a connected socket, which becomes the server's. */
