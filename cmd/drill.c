@@ -228,7 +228,7 @@ static int drill(struct run *run, struct err *err)
 	auto_err struct err why = ERR_INIT;
 	int rc;
 
-	if (cluster_open(run, err) < 0)
+	if (cluster_open(run, err) < 0 || drill_find_vip(run, err) < 0)
 		return -1;
 	run_flush(run);
 	choose(w, run);

@@ -93,16 +93,31 @@ static int take_nodes(struct drill *d, struct err *err)
 	return 0;
 }
 
+int drill_find_vip(struct run *run, struct err *err)
+{
+	const struct inventory *written = run->now->as_written ?: run->inv;
+
+	if (run_has_vip(run))
+		return 0;
+	if (written->vip.provider == INV_VIP_NONE)
+		return err_set(err, ERR_CONFIG, "%s has vip.provider: %s; drill needs a VIP",
+			       written->path, written->vip.kube_vip ? "kube-vip" : "none");
+	if (strcmp(written->endpoint, run->inv->endpoint))
+		return err_set(err, ERR_CONFIG,
+			       "the cluster does not have the VIP %s yet; run 'hactl apply "
+			       "--reconfigure' first",
+			       written->vip.address);
+	run->inv = written;
+	return 0;
+}
+
 struct drill *drill_open(struct run *run, const struct drill_options *o, struct err *err)
 {
 	struct drill *d = MUST(calloc(1, sizeof(*d)));
 
 	*d = (struct drill){ .run = run, .opt = *o, .open_ms = clock_ms() };
-	if (run->inv->vip.provider == INV_VIP_NONE) {
-		err_set(err, ERR_CONFIG, "%s has vip.provider: %s; drill needs a VIP",
-			run->inv->path, run->inv->vip.kube_vip ? "kube-vip" : "none");
-	} else if (take_nodes(d, err) == 0 && open_probe(d, err) == 0 &&
-		   (d->client = drill_client_open(run, err))) {
+	if (take_nodes(d, err) == 0 && open_probe(d, err) == 0 &&
+	    (d->client = drill_client_open(run, err))) {
 		d->watch = drill_watch_open(run, d->nodes, d->n);
 		return d;
 	}

@@ -83,6 +83,10 @@ struct drill_options {
 
 struct drill;
 
+/* Call it before drill_open. A drill writes no settings, so it also accepts a keepalived that hactl
+ * has not configured. */
+int drill_find_vip(struct run *run, struct err *err) MUST_CHECK;
+
 /* Starts to watch. run must have a cluster. Only its control-plane nodes are used. */
 struct drill *drill_open(struct run *run, const struct drill_options *o, struct err *err)
 	MUST_CHECK;
