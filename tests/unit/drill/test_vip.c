@@ -10,7 +10,6 @@
 #include "drill/drill.h"
 
 static const struct inventory written = {
-	.path = "hactl.yaml",
 	.endpoint = "10.0.0.9:6443",
 	.vip = { .provider = INV_VIP_KEEPALIVED, .address = "10.0.0.9" },
 };
