@@ -84,7 +84,9 @@ static bool next_line(const char **report, size_t *left, struct line *l)
 /* Without the CA's key, kubeadm can delete certificates, but not create them. */
 static char *advise(const struct cause_rule *r, bool external_ca)
 {
-	if (external_ca && strstr(r->remedy, "'kubeadm ") && strstr(r->text, "certificate"))
+	bool signs = strstr(r->remedy, "'kubeadm ") || strstr(r->remedy, "'hactl certs renew");
+
+	if (external_ca && signs && strstr(r->text, "certificate"))
 		return buf_text("get a new one from your external CA, and keep the other files");
 	if (external_ca && strstr(r->remedy, "kubeadm reset"))
 		return buf_text("first copy your external CA's files from /etc/kubernetes; %s",
