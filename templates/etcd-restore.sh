@@ -66,7 +66,7 @@ tool() {
 }
 
 # The database has etcd's release, and the CA's certificate in the ConfigMaps kube-root-ca.crt, unless these are
-# encrypted.
+# encrypted. In its first seconds, a cluster has it only in extension-apiserver-authentication.
 check_snapshot() {
 	db=$work/snapshot/db ca=$pki/ca.crt
 	of=$(grep -aoE 'clusterVersion[0-9]+\.[0-9]+' "$db" | sed 's/^[^0-9]*//' | sort -uV | tail -n 1)
@@ -78,7 +78,7 @@ check_snapshot() {
 		fail "the snapshot is of the management cluster; name one of this hosted cluster"
 	[ -s "$ca" ] || return 0
 	cat "$ca" "$pki/hactl-retired.pem" 2>/dev/null | awk '/-----END/ { print before } { before = last; last = $0 }' >"$work/snapshot/ca" || exit
-	grep -qaFf "$work/snapshot/ca" "$db" || ! LC_ALL=C grep -qzae 'ca\.crt...-----BEGIN CERT' "$db" ||
+	grep -qaFf "$work/snapshot/ca" "$db" || ! LC_ALL=C grep -qzaE '(ca\.crt|client-ca-file)...-----BEGIN CERT' "$db" ||
 		fail "the snapshot is of another cluster: it does not have the CA in '$ca'; to restore it all the same, unpack its .pki.tar in / first"
 }
 

@@ -115,6 +115,8 @@ ca kubernetes/pki/ca.crt
 ca other.crt
 snapshot_of other.crt 3.5
 ! part unpack && grep -q "^the snapshot is of another cluster: .* unpack its .pki.tar in / first" told || die "another cluster: $(cat told)"
+LC_ALL=C sed -i 's/ca\.crt/client-ca-file/g' state/restore/snapshot/db
+! part unpack && grep -q "^the snapshot is of another cluster" told || die "one without kube-root-ca.crt yet: $(cat told)"
 snapshot_of kubernetes/pki/ca.crt 3.6
 ! part unpack && grep -q "^the snapshot is of etcd 3.6, and the node has 3.5" told || die "a newer etcd: $(cat told)"
 snapshot_of kubernetes/pki/ca.crt 3.5
