@@ -204,10 +204,11 @@ stage_holders() {
   holds "the fault of another VRRP instance is not held against the holder" other_instance_fails
   backup=m2
   [ "$(holder)" != m2 ] || backup=m3
+  for n in m1 m2 m3; do lab ssh "$n" systemctl stop hactl-vip; done   # or the holder gives way within a second
   lab ssh $backup "ip addr add $VIP/24 dev eth0"
   holds "a backup that has the virtual IP by hand is named" says "$W/hactl.yaml" "$backup: has the VIP $VIP, but not from keepalived"
-  lab ssh $backup "ip addr del $VIP/24 dev eth0; systemctl start hactl-vip"
-  for n in m1 m2 m3; do lab ssh "$n" rm -f /run/hactl-vip.rival; done
+  lab ssh $backup "ip addr del $VIP/24 dev eth0"
+  for n in m1 m2 m3; do lab ssh "$n" systemctl start hactl-vip; done
   must "without it one node holds the virtual IP" within 10 one_holder
   lab ssh w1 "ip addr add $VIP/24 dev eth0"
   refuses 7 "a worker with the virtual IP is named as one of two holders" "is on 2 nodes at once: $(holder), w1" -- status
