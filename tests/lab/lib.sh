@@ -162,7 +162,7 @@ C
   echo "drill: {powerCommand: $W/power.sh}" >>"$W/hactl.yaml"
 }
 
-holders() { local n; for n in $(masters); do lab ssh "$n" ip -o addr show | grep " $VIP/" >/dev/null && echo "$n"; done; }
+holders() { local n; for n in $(masters); do lab ssh "$n" ip -o addr show </dev/null | grep " $VIP/" >/dev/null && echo "$n"; done; }
 one_holder() { [ "$(holders | wc -w)" = 1 ]; }
 holder() { holders | head -1; }
 answers() { op curl -skf -m 2 -o /dev/null "https://$1:6443/healthz"; }
