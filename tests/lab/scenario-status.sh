@@ -243,7 +243,7 @@ founds_nothing() {
   sleep 20
   says "$W/hactl.yaml" "2 of 3 voting members answer" && ! grep "are in different etcd clusters" "$W/status"
 }
-waits_without_advice() { grep "^checking.*m2: API server" "$W/said" && ! grep "^checking.*run .hactl" "$W/said"; }
+waits_without_advice() { grep 'progress: m2: ' "$(sed -n 's/^log: //p' "$W/said")" >"$W/progress" && ! grep "run .hactl" "$W/progress"; }
 stage_etcd() {
   # What an upgrade does to the first node's: from then on it needs its data.
   lab ssh m1 'kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system get configmap kubeadm-config -o jsonpath="{.data.ClusterConfiguration}" >/root/cluster.yaml
@@ -252,7 +252,7 @@ stage_etcd() {
   lab ssh m1 'mv /var/lib/etcd/member /var/lib/etcd/away; pkill -x etcd'
   holds "so that without them it does not start" within 60 says "$W/hactl.yaml" "m1: etcd: "
   holds "nor after a while" founds_nothing
-  lab ssh m1 'rm -rf /var/lib/etcd/member; mv /var/lib/etcd/away /var/lib/etcd/member; systemctl restart kubelet'
+  lab ssh m1 'rm -rf /var/lib/etcd/member; mv /var/lib/etcd/away /var/lib/etcd/member; pkill -KILL -x kube-apiserver; systemctl restart kubelet'
   holds "with them it does" within 300 hactl status --config "$W/hactl.yaml"
   lab ssh m2 mv /etc/kubernetes/manifests/etcd.yaml /root/
   refuses 7 "without the etcd of m2 apply ends with 7" "m2: etcd is not running" "the cluster is not healthy" -- hactl apply --config "$W/hactl.yaml"
