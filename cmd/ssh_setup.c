@@ -208,8 +208,7 @@ static int record(struct run *run, struct err *err)
 		if (node->refusal.fingerprint.len)
 			login_refusal_release(&node->refusal);
 	}
-	login_known_free(c->known); /* it caches the old files */
-	c->known = login_known_new();
+	login_known_expire(c->known);
 	return 0;
 }
 
