@@ -208,13 +208,6 @@ static int next_word(int argc, char **argv, const struct tables *t)
 	return 1;
 }
 
-/* Several commands have --skip NODE. In the others, it must not stand for --skip-proof. */
-static bool is_false_skip(const struct cli_opt *o, const char *word)
-{
-	return o && strcmp(o->long_name, "skip") &&
-	       (!strcmp(word, "--skip") || !strncmp(word, "--skip=", 7));
-}
-
 /* Parses the words before --. argv[0] is a program name, because getopt expects one. */
 static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
 		       struct err *err)
@@ -224,16 +217,14 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 	int c, rc = 0;
 
 	make_tables(cmd, "-", &t);
-	for (int at = 1; !rc && !out->help && (c = next_word(argc, argv, &t)) != -1; at = optind) {
-		const struct cli_opt *o = c == 1 ? list : find(cmd, c == ':' ? optopt : c);
+	while (!rc && !out->help && (c = next_word(argc, argv, &t)) != -1) {
+		const struct cli_opt *o = c == 1 ? list : find(cmd, c);
 
 		list = takes_more(o) ? o : list;
 		if (c == 1 && !list)
 			out->operands[out->noperands++] = optarg;
 		else if (c == 'h')
 			out->help = true;
-		else if (is_false_skip(o, argv[at]))
-			rc = err_set(err, ERR_USAGE, "%s: unknown option '--skip'", cmd->name);
 		else if (c == '?' || c == ':')
 			rc = refuse(cmd, c, argv, err);
 		else

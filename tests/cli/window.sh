@@ -18,10 +18,7 @@ done
 refused 2 'needs --reconfigure' apply --max-unavailable 2
 refused 2 'name only workers' restart --all --skip "$first"
 refused 2 'pod-token' apply --reconfigure --skip-proof tokens
-refused 2 'pod-token' apply --reconfigure --skip-p tokens
-refused 2 "apply: unknown option '--skip'" apply --skip w1
-refused 2 "certs renew: unknown option '--skip'" certs renew --dry-run --skip=w1
-refused 2 "keys rotate ca: unknown option '--skip'" keys rotate ca --skip
+refused 2 'pod-token' apply --reconfigure --skip tokens
 refused 3 'missing.yaml' certs renew --al --c missing.yaml
 refused 2 'only workers' apply --reconfigure "$first"
 echo 'ssh: {port: 1}' >>hactl.yaml
