@@ -368,14 +368,6 @@ static bool is_hidden(const struct node *n)
 	return node_of(n)->is_hidden;
 }
 
-static bool has_hidden(const struct run *r)
-{
-	for (size_t i = 0; i < r->n; i++)
-		if (is_hidden(&r->nodes[i]))
-			return true;
-	return false;
-}
-
 /* The keys behind a bastion can be read only after its own is trusted. */
 static int trust_hosts(struct run *r, struct err *err)
 {
@@ -383,7 +375,7 @@ static int trust_hosts(struct run *r, struct err *err)
 
 	if (record_host_keys(&r->all, err) < 0)
 		return -1;
-	for (int hop = 0; hop < MAX_BASTIONS && has_hidden(r); hop++) {
+	for (int hop = 0; hop < MAX_BASTIONS && run_any(r, is_hidden); hop++) {
 		openssh_bastions_free(c->bastions); /* it caches the refusal */
 		c->bastions = openssh_bastions_new();
 		if (run_each(r, is_hidden, (int)r->n, test_login, err) < 0 ||

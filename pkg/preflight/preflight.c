@@ -431,14 +431,6 @@ static bool joins(const struct node *n)
 	return is_newcomer(n) || joins_again(n);
 }
 
-static bool will_join(const struct run *run)
-{
-	for (size_t i = 0; i < run->n; i++)
-		if (joins(&run->nodes[i]))
-			return true;
-	return false;
-}
-
 static int look_network(struct node *all, struct err *err)
 {
 	struct node *seed = all->run->now->seed;
@@ -456,7 +448,7 @@ static int look_network(struct node *all, struct err *err)
 	if (seed && is_newcomer(seed) && !all->run->now->api && !seed->facts.interrupted &&
 	    newcomer_check_authorities(seed, err) < 0)
 		return -1;
-	if (all->run->now->api && will_join(all->run)) {
+	if (all->run->now->api && run_any(all->run, joins)) {
 		(void)!cluster_read_documents(all->run, &unread);
 		newcomer_check_discovery(all->run, joins);
 	}
@@ -479,7 +471,7 @@ int preflight_check(struct run *r, bool always, struct err *err)
 	};
 
 	run_phase(r, "preflight");
-	if ((always || will_join(r)) && run_step(&r->all, &probe, err) < 0)
+	if ((always || run_any(r, joins)) && run_step(&r->all, &probe, err) < 0)
 		return -1;
 	if ((r->documents || r->now->documents) &&
 	    run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)

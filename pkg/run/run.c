@@ -465,3 +465,11 @@ int run_start(struct run *r, run_recipe *recipe, struct err *err)
 	run_queue_free(TAKE(r->engine.queue));
 	return result(r, s.rc, err);
 }
+
+bool run_any(const struct run *r, run_pick *test)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (test(&r->nodes[i]))
+			return true;
+	return false;
+}

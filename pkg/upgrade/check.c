@@ -151,19 +151,11 @@ static int check_outage(struct run *r, struct err *err)
 	return 0;
 }
 
-static bool any_was_interrupted(const struct run *r)
-{
-	for (size_t i = 0; i < r->n; i++)
-		if (upgrade_was_interrupted(&r->nodes[i]))
-			return true;
-	return false;
-}
-
 static int look_health(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll = run_long_poll(r, any_was_interrupted(r) ? START_MS : HEALTHY_MS,
-					       1000);
+	struct clock_poll poll =
+		run_long_poll(r, run_any(r, upgrade_was_interrupted) ? START_MS : HEALTHY_MS, 1000);
 
 	if (target_of(r) && upgrade_check_learners(r, err) < 0)
 		return -1;
