@@ -193,7 +193,7 @@ static int refuse_unknown(const struct login_trust *t, const struct shown_key *s
 	const struct login *l = t->login;
 	auto_buf struct buf note = BUF_INIT;
 
-	if (l->refusal && !(l->is_bastion && t->authority)) {
+	if (l->refusal && !t->authority) {
 		l->refusal->bastion = l->is_bastion ? MUST(strdup(shown->host)) : NULL;
 		buf_puts(&l->refusal->fingerprint, buf_str(&shown->print));
 		buf_puts(&l->refusal->line, buf_str(&shown->line));

@@ -81,3 +81,9 @@ cp home/.ssh/known_hosts before
 setup 4 --accept-new-host-keys
 says 'the host key has changed'
 cmp -s home/.ssh/known_hosts before || die "known_hosts was changed"
+
+# nor is a key that a known authority has not signed
+sed 's/^/@cert-authority * /' other.pub | tee before >home/.ssh/known_hosts
+setup 4 --accept-new-host-keys
+says 'without a certificate from the @cert-authority'
+cmp -s home/.ssh/known_hosts before || die "known_hosts was changed"
