@@ -65,7 +65,7 @@ run() { output=$(PATH=$work/bin && exec "$bash" script "$@" 3>&1); }
 watcher=''
 stop_watcher() {
 	[ -n "$watcher" ] || return 0
-	pkill -KILL -s "$watcher" || :
+	while pkill -KILL -r D,R,S,T -s "$watcher"; do :; done # they may have forked meanwhile
 	wait "$watcher" 2>/dev/null || :
 	watcher=''
 }
