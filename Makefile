@@ -228,6 +228,7 @@ lint: check-format
 	$(Q)tests/lint -Ipkg -Icmd -DHACTL_VERSION='""' $(PKG_CFLAGS)
 
 # Needs cppcheck. memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
+lint-all: export LINT_NODES := 225000
 lint-all: lint
 	$(Q)cppcheck -q --enable=warning,performance,portability --error-exitcode=1 -Ipkg -Icmd \
 	-DHACTL_VERSION='""' --suppress=memleak --suppress=ctuuninitvar \
