@@ -217,10 +217,11 @@ static bool is_stray(const struct status_node *n)
 	return n->is_backup || n->is_fault || !n->inv->control_plane;
 }
 
-/* A backup that is the only holder has just taken over, and its journal lags behind. */
+/* A backup that is the only holder has just taken over, and its journal lags behind. A node
+ * that gives way to a rival keeps the VIP for a moment. */
 static bool has_stray_vip(const struct status *st, const struct status_node *n)
 {
-	return n->holds_vip && (st->holders > 1 ? is_stray(n) : n->is_fault);
+	return n->holds_vip && (st->holders > 1 ? is_stray(n) && !n->vip_rival : n->is_fault);
 }
 
 static void report_stray(const struct status_node *n, const char *vip)

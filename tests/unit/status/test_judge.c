@@ -316,6 +316,19 @@ static void a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way(void
 	end(c);
 }
 
+static void a_holder_that_is_giving_way_is_not_blamed(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[0].is_fault = c->st.nodes[0].vip_rival = true;
+	c->st.nodes[2].holds_vip = c->st.nodes[2].is_backup = true;
+	c->st.holders = 2;
+	status_judge(&c->st);
+	assert_said(c, false, "m3: has the VIP 10.0.0.9, but not from keepalived;", "is on 2 nodes", NULL);
+	end(c);
+}
+
 static void a_node_with_one_of_two_vips_is_a_problem(void **state)
 {
 	struct fixture *both = healthy(3), *one = healthy(3), *stray = healthy(3);
@@ -785,6 +798,7 @@ int main(void)
 		cmocka_unit_test(a_node_behind_the_address_of_another_is_a_problem),
 		cmocka_unit_test(two_holders_and_none_are_problems_of_their_own),
 		cmocka_unit_test(a_vip_that_was_added_by_hand_is_named_after_the_others_gave_way),
+		cmocka_unit_test(a_holder_that_is_giving_way_is_not_blamed),
 		cmocka_unit_test(a_node_with_one_of_two_vips_is_a_problem),
 		cmocka_unit_test(a_kubelet_without_resolv_conf_is_a_problem),
 		cmocka_unit_test(a_cause_that_has_ended_is_not_named),
