@@ -96,7 +96,7 @@ stage_refusals() {
 
   lab ssh m2 "cp /etc/kubernetes/manifests/kube-scheduler.yaml /root; sed -i 's/^\( *\)- --leader-elect=true/&\n\1- --v=3/' /etc/kubernetes/manifests/kube-scheduler.yaml"
   stops 1 "a manifest that was edited by hand" "m2: the manifest of kube-scheduler was edited, .*--v=3"
-  refuses 1 "which the plan shows as a diff" '^ *--- m2:/etc/kubernetes/manifests/kube-scheduler' '^ *- +- --v=3' -- hactl upgrade --plan "${U[@]}"
+  refuses 1 "which the plan shows as a diff" '^ *--- m2:/etc/kubernetes/manifests/kube-scheduler' '^ *- +- "--v=3"' -- hactl upgrade --plan "${U[@]}"
   lab ssh m2 "mv /root/kube-scheduler.yaml /etc/kubernetes/manifests/"
 
   learner=$(etcd member add late --learner --peer-urls=https://10.230.255.99:2380 | sed -n 's/^Member *\([0-9a-f]*\) added.*/\1/p')
