@@ -147,7 +147,7 @@ K
   mkdir "$W/bin"
   ln -s "$new"/bin/* "$W/bin/"
   ln -sf "$cache/$K8S/bin/kubeadm" "$W/bin/kubeadm"
-  refuses 5 "a program of the wrong release" "m1: .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
+  refuses 5 "a program of the wrong release" "m1[:,] .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
 
   kills 'copied|imported' 1 2 3 4 5
 
