@@ -82,7 +82,11 @@ settings() { kubectl -n kube-system get "$(kubectl -n kube-system get configmap 
 memory() { kubectl -n kube-system set resources deployment coredns --limits=memory="$1" >/dev/null; }
 has_expired() { op openssl s_client -connect "$(address "$sick"):6443" </dev/null &>"$W/handshake"; grep "has expired" "$W/handshake"; }
 is_valid() { ! has_expired; }
+servers() { local n; for n in m1 m2 m3; do lab ssh $n "pgrep -lx 'etcd|kube-apiserver'"; done; }
+same_servers() { servers | diff "$W/servers" - && [ "$(wc -l <"$W/servers")" = 6 ]; }
+# Without a probe: beside five nodes that receive programs, two cores are too few to answer it in time.
 stage_refusals() {
+  servers >"$W/servers"
   cm >"$W/cm.yaml"
   if [ "${K8S%.*}" != "${NEXT%.*}" ]; then   # options only go with a minor release
     sed 's/^\(  *\)kind: ClusterConfiguration/&\n\1featureGates: {EtcdLearnerMode: true}/' "$W/cm.yaml" | kubectl replace -f - >/dev/null
@@ -199,9 +203,7 @@ K
   lab ssh m2 "sed -i s/-restored// /etc/kubernetes/manifests/etcd.yaml; systemctl start kubelet"
   within 60 nodes_ready 5
 
-  gone_since "$from"
-  holds "the API was always reachable" no_more "$total" 500
-  holds "and never gone altogether" no_more "$silent" 500
+  holds "no API server or etcd member was restarted" same_servers
 }
 
 # ---- seen at the first node only
@@ -210,7 +212,10 @@ stage_rollout() {
   ln -s "$new/images/kube-apiserver.tar" "$W/images/"
   key=/etc/kubernetes/pki/etcd/server.key
   for n in m1 m2 m3; do lab ssh $n "mount --bind -o ro $key $key"; done
-  stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only"
+  stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only" \
+    "the API was always reachable"
+  watch   # all files are copied now
+  from=$(now)
   for n in m1 m2 m3; do lab ssh $n "umount $key"; done
   holds "with the image, the same command upgrades one node and pauses" hactl upgrade "${U[@]}" --pause-after first
   sed 's/^/      | /' "$W/said" | tail -4
@@ -258,7 +263,5 @@ refuses 1 "nodes without the new kubeadm are named" "m2.*: kubeadm is v$K8S, not
 sed "\$a kubernetesVersion: v$NEXT" "$W/hactl.yaml" >"$W/next.yaml"
 refuses 6 "apply does not upgrade, and names the command that does" "run 'hactl upgrade v$NEXT'" -- hactl apply --config "$W/next.yaml"
 
-watch
-from=$(now)
 versions >"$W/versions"
 run_stages
