@@ -104,6 +104,15 @@ static bool awaits_default(const struct node *n, const json_t *expected, const c
 		!releases_same_minor(n->facts.kubelet, cluster.kubernetes_version));
 }
 
+/* The node loses nothing by such a setting. Users add one for the new release, or for another node.
+ */
+static void tell_gain(const struct node *n, const json_t *expected, const char *key)
+{
+	auto_free char *text = describe(expected, key);
+
+	run_warn(n, "the kubelet gets '%s' from the ConfigMap kubelet-config", text);
+}
+
 static void judge_kubelet(const struct node *n, const struct buf *file, const char *settings)
 {
 	const struct buf stored = { (char *)settings, strlen(settings), 0 };
@@ -120,8 +129,10 @@ static void judge_kubelet(const struct node *n, const struct buf *file, const ch
 	for (size_t i = 0; i < keys.n; i++) {
 		auto_free char *text = describe(runs, keys.v[i]);
 
-		if (json_object_get(runs, keys.v[i]) || !awaits_default(n, expected, keys.v[i]))
+		if (json_object_get(runs, keys.v[i]))
 			strs_add(&edits, text);
+		else if (!awaits_default(n, expected, keys.v[i]))
+			tell_gain(n, expected, keys.v[i]);
 	}
 	auto_free char *all = strs_join(&edits, ", ");
 

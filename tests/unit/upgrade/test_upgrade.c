@@ -330,7 +330,7 @@ static int look_at_edits(struct run *r, struct err *err)
 	static const char *const cases[][2] = {
 		{ KUBELET("maxPods: 9, logging: {verbosity: 0}, resolvConf: /r"), NULL },
 		{ KUBELET("maxPods: 8"), "'maxPods: 8'" },
-		{ KUBELET(""), "'maxPods: (not set)'" },
+		{ KUBELET(""), NULL },
 		{ KUBELET("maxPods: 9, healthzPort: 0"), "'healthzPort: 0'" },
 		{ "patch kubeletconfiguration.yaml\n" KUBELET(""), NULL },
 		{ DIFF("diff -    - \"--v=4\" # loud\ndiff +    - --v=4\n"), NULL },
@@ -371,6 +371,7 @@ static void edits_are_found_by_meaning_and_not_by_spelling(void **state)
 	(void)state;
 	begin(&s, false);
 	assert_int_equal(run_recipe_on(&s, look_at_edits, &told, &err), 0);
+	assert_non_null(strstr(told.warned, "the kubelet gets 'maxPods: 9' from the ConfigMap"));
 	sim_stop(&s);
 }
 
