@@ -91,7 +91,42 @@ static char *describe(const json_t *runs, const char *key)
 	return buf_text("%s: %s", name, value ?: "(not set)");
 }
 
+/* ---- values that only grow ---- */
+
+static bool has_item(const json_t *list, const json_t *wanted)
+{
+	const json_t *item;
+
+	JSON_EACH(item, list)
+		if (json_equal(item, wanted))
+			return true;
+	return false;
+}
+
+/* Returns true for a list or a map that keeps all of its items. */
+static bool is_extended(const json_t *runs, const json_t *expected, const char *key)
+{
+	const json_t *old = json_object_get(runs, key), *new = json_object_get(expected, key),
+		     *item;
+	bool keeps = json_is_array(old) || json_is_object(old);
+	const char *name;
+
+	JSON_EACH(item, old)
+		keeps &= has_item(new, item);
+	PLANE_EACH(name, old)
+		keeps &= json_equal(json_object_get(old, name), json_object_get(new, name));
+	return keeps && new;
+}
+
 /* ---- the kubelet ---- */
+
+/* kubeadm writes "" or "0s" for a text or a time that is not set. */
+static bool is_set(const json_t *runs, const char *key)
+{
+	const json_t *value = json_object_get(runs, key);
+
+	return json_is_string(value) ? plane_value(runs, key) : value;
+}
 
 /* A newer kubeadm adds defaults to the ConfigMap before the node gets them. */
 static bool awaits_default(const struct node *n, const json_t *expected, const char *key)
@@ -129,7 +164,7 @@ static void judge_kubelet(const struct node *n, const struct buf *file, const ch
 	for (size_t i = 0; i < keys.n; i++) {
 		auto_free char *text = describe(runs, keys.v[i]);
 
-		if (json_object_get(runs, keys.v[i]))
+		if (is_set(runs, keys.v[i]) && !is_extended(runs, expected, keys.v[i]))
 			strs_add(&edits, text);
 		else if (!awaits_default(n, expected, keys.v[i]))
 			tell_gain(n, expected, keys.v[i]);
@@ -225,7 +260,8 @@ static void judge_manifest(const struct manifest *m)
 	for (size_t i = 0; i < keys.n; i++) {
 		auto_free char *text = describe(runs, keys.v[i]);
 
-		if (!plane_value(runs, keys.v[i]) || !loses(m, keys.v[i]))
+		if (!plane_value(runs, keys.v[i]) || is_extended(runs, expected, keys.v[i]) ||
+		    !loses(m, keys.v[i]))
 			continue;
 		tell_edit(m->node, plane_part_name(m->part), text);
 		is_edited = true;

@@ -321,15 +321,20 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 #define POD(name) "kind: Pod\n" name "spec:\n" name "  containers:\n" name "  - command:\n"
 #define DIFF(lines) "diff --- /m/kube-scheduler.yaml\ndiff +++ new manifest\ndiff @@ -1 +1 @@\ndiff  " POD("diff  ") \
 	"diff      - kube-scheduler\n" lines "diff      name: kube-scheduler\n"
+#define MOUNT(sign) DIFF("diff      volumeMounts:\ndiff      - name: v\ndiff        mountPath: /v\ndiff " sign "      readOnly: true\n") \
+	"diff    volumes: [{name: v, hostPath: {path: /v}}]\n"
 #define ETCD(options) "etcd {kind: Pod, spec: {containers: [{name: etcd, command: [etcd, --data-dir=/data/, --name=m1, " \
 	"--initial-cluster-state=existing, '--listen-metrics-urls=http://[::1]:2381', '--listen-client-urls=a,b'" options "]}]}}"
-#define KUBELET(fields) "kubelet {kind: KubeletConfiguration, clusterDNS: [x], syncFrequency: 5m0s, " fields "}"
+#define KUBELET(fields) "kubelet {kind: KubeletConfiguration, clusterDNS: [x, y], syncFrequency: 5m0s, " fields "}"
 
 static int look_at_edits(struct run *r, struct err *err)
 {
 	static const char *const cases[][2] = {
 		{ KUBELET("maxPods: 9, logging: {verbosity: 0}, resolvConf: /r"), NULL },
 		{ KUBELET("maxPods: 8"), "'maxPods: 8'" },
+		{ "kubelet {kind: KubeletConfiguration, syncFrequency: 0s}", NULL },
+		{ "kubelet {kind: KubeletConfiguration, clusterDNS: [y]}", NULL },
+		{ "kubelet {kind: KubeletConfiguration, clusterDNS: [y, z]}", "clusterDNS" },
 		{ KUBELET(""), NULL },
 		{ KUBELET("maxPods: 9, healthzPort: 0"), "'healthzPort: 0'" },
 		{ "patch kubeletconfiguration.yaml\n" KUBELET(""), NULL },
@@ -340,6 +345,8 @@ static int look_at_edits(struct run *r, struct err *err)
 		{ DIFF("diff -    workingDir: /\n"), "workingDir: /" },
 		{ DIFF("diff -    env: [{name: NO_PROXY, value: x}]\n"), NULL },
 		{ "newer\n" DIFF("diff -    - --port=0\ndiff +    - --new=1\ndiff -    workingDir: /\n"), NULL },
+		{ MOUNT("+"), NULL },
+		{ MOUNT("-"), "readOnly" },
 		{ ETCD(""), NULL },
 		{ ETCD(", --snapshot-count=5"), "'--snapshot-count=5'" },
 	};
@@ -353,7 +360,7 @@ static int look_at_edits(struct run *r, struct err *err)
 		for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
 			upgrade_take_line(&files, line);
 		problem_forget(r);
-		upgrade_judge_edits(r->nodes, &files, "kind: KubeletConfiguration\nclusterDNS:\n- x\nmaxPods: 9\nsyncFrequency: 5m\ncgroupDriver: systemd\n", "/data");
+		upgrade_judge_edits(r->nodes, &files, "kind: KubeletConfiguration\nclusterDNS:\n- x\n- y\nmaxPods: 9\nsyncFrequency: 5m\ncgroupDriver: systemd\n", "/data");
 		const char *said = r->now->nproblems ? r->now->problems[0].text : "";
 
 		if (r->now->nproblems != !!cases[i][1] || !strstr(said, cases[i][1] ?: ""))
