@@ -1,7 +1,7 @@
 #!/bin/bash
 # One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; settings; an upgrade; new certificates;
 # a dead node is replaced; snapshot and restore; reset. Nothing here depends on how fast the machine is.
-#   scenario-life.sh [--build]     only builds the images of its hosts
+#   scenario-life.sh --build     only builds the images of its hosts
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -168,7 +168,7 @@ reset() {
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
 }
 
-[ "${1:-}" != --build ] || { must "the hosts' images are built" lab build --bare; exit; }
+[ "${1:-}" != --build ] || { must "the images are built" lab build --bare; exit; }
 fresh --bare 3 1
 echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
 create
