@@ -110,6 +110,7 @@ part_network() {
   cut_20s
   holds "with the network of a node gone for 20 s the run ends" ends 'm[123]|API|endpoint'
   holds "no file is there in part" pki_parses
+  grep -qx 'status 0' "$W/ended" || { begin; cut_20s; holds "and again" ends 'm[123]|API|endpoint'; }
   must "the same command makes the cluster" hactl apply --config "$W/hactl.yaml"
   holds "it is whole" whole 3
 }

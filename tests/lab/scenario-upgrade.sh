@@ -213,7 +213,7 @@ stage_rollout() {
   key=/etc/kubernetes/pki/etcd/server.key
   for n in m1 m2 m3; do lab ssh $n "mount --bind -o ro $key $key"; done
   stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only" \
-    "the API was always reachable"
+    "the API was always reachable$"
   watch   # all files are copied now
   from=$(now)
   for n in m1 m2 m3; do lab ssh $n "umount $key"; done
