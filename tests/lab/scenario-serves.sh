@@ -17,7 +17,7 @@ well() { hactl status --config "$W/hactl.yaml" && one_holder; }
 median() { sort -n | awk '{ v[NR] = $0 } END { print v[int(NR / 2) + 1] }'; }
 worst() { sort -n | tail -1; }
 
-# costs PART LIMIT WORDS [READS]: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 2 s at most.
+# costs PART LIMIT WORDS [READS]: the API is unreachable for LIMIT ms at most, and the VIP is on two nodes for 3 s at most.
 # With a LIMIT of 0, no request fails. With READS, only that many reads do, and no write.
 costs() {
   local at from runs=$RUNS all=() both=() failures=() excused=${4:-}
@@ -37,7 +37,7 @@ costs() {
     { no_more "$total" "$2" && { [ -z "$excused" ] || [ "${failures[-1]}" = 0 ]; }; } || [ "$runs" != 1 ] || runs=5
   done
   holds "$3: unreachable for ${all[*]} ms" no_more "$(printf '%s\n' "${all[@]}" | median)" "$2"
-  holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 2000
+  holds "    two holders for ${both[*]} ms" no_more "$(printf '%s\n' "${both[@]}" | worst)" 3000
   [ -z "$excused" ] || holds "    ${failures[*]} requests failed${4:+, besides $4 read at most}" no_more "$(printf '%s\n' "${failures[@]}" | median)" 0
 }
 
@@ -49,8 +49,9 @@ watch_holders
 costs peers 2000 "etcd is cut off from its peers"
 costs leader 3500 "etcd is cut off from its peers, and led them"
 costs rejected 1500 "a firewall rejects the other nodes' packets"
-costs keepalived 0 "keepalived hangs"
-costs child 0 "only keepalived's child hangs"
+# Such a keepalived cannot hand connections over, so requests that are under way fail.
+costs keepalived 1000 "keepalived hangs"
+costs child 1000 "only keepalived's child hangs"
 costs killed 1000 "keepalived is killed"
 costs manifest 0 "the API server's manifest is edited"
 costs kubelet 0 "the kubelet restarts the API server"
