@@ -168,7 +168,7 @@ stays() {   # stays WORDS CMD...
   holds "all is well before" within 300 well || return
   from=$(now)
   holds "$1" "${@:2}"
-  holds "    and the VIP stays" no_more "$(moves_since "$from")" 0
+  holds "    and the VIP stays${ONCE:+, or moves once}" no_more "$(moves_since "$from")" $((${ONCE:-0} * 2))   # one node loses it, one gets it
 }
 election() {
   local at
@@ -209,7 +209,7 @@ slow_disks() {
 alike() {
   stays "etcd elects another leader" election
   stays "etcd is full, and the metrics say so once" no_space
-  stays "all disks are slow" slow_disks
+  ONCE=1 stays "all disks are slow" slow_disks   # the limit delays the members unevenly
 }
 part alike
 
