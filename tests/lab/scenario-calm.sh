@@ -2,6 +2,7 @@
 # The VIP moves only if that gains something: not on an overbooked host, and not if its check dies.
 # The cluster is made by an earlier hactl, and gets the present files without an outage.
 #   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart...]     only these parts
+# PERCENT (25) is an overbooked node's share of a CPU. A slow machine needs more: a holder must still answer now and then.
 # shellcheck disable=SC2016 # another shell or awk expands it
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -42,7 +43,7 @@ overbooked() {
   from=$(now)
   for _ in 1 2 3; do limit_all "${PERCENT:-25}" && sleep 30 && limit_all 0 && sleep 10; done
   gone_since "$from"
-  holds "all nodes have a quarter of a CPU, three times: at most 1 move ($(takeovers "$from"))" no_more "$(takeovers "$from")" 1
+  holds "all nodes have ${PERCENT:-25} % of a CPU, three times: at most 1 move ($(takeovers "$from"))" no_more "$(takeovers "$from")" 1
   holds "    and always a holder ($(vacant "$from") ms without)" no_more "$(vacant "$from")" 50
   [ "$(takeovers "$from")" = 0 ] || sleep 60   # until then, the new holder expects the load to follow the VIP
 }
