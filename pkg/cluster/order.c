@@ -8,20 +8,10 @@
 
 #define MAX_FILE (1 << 20)
 
-static bool has(const json_t *list, const json_t *value)
-{
-	const json_t *item;
-
-	JSON_EACH(item, list)
-		if (json_equal(item, value))
-			return true;
-	return false;
-}
-
 /* The first entry of a list writes, and all of them read. */
 static bool get_along(const json_t *a, const json_t *b)
 {
-	return has(a, json_array_get(b, 0)) && has(b, json_array_get(a, 0));
+	return json_has_item(a, json_array_get(b, 0)) && json_has_item(b, json_array_get(a, 0));
 }
 
 /* ---- files ---- */

@@ -93,16 +93,6 @@ static char *describe(const json_t *runs, const char *key)
 
 /* ---- values that only grow ---- */
 
-static bool has_item(const json_t *list, const json_t *wanted)
-{
-	const json_t *item;
-
-	JSON_EACH(item, list)
-		if (json_equal(item, wanted))
-			return true;
-	return false;
-}
-
 /* Returns true for a list or a map that keeps all of its items. */
 static bool is_extended(const json_t *runs, const json_t *expected, const char *key)
 {
@@ -112,7 +102,7 @@ static bool is_extended(const json_t *runs, const json_t *expected, const char *
 	const char *name;
 
 	JSON_EACH(item, old)
-		keeps &= has_item(new, item);
+		keeps &= json_has_item(new, item);
 	PLANE_EACH(name, old)
 		keeps &= json_equal(json_object_get(old, name), json_object_get(new, name));
 	return keeps && new;
@@ -139,8 +129,7 @@ static bool awaits_default(const struct node *n, const json_t *expected, const c
 		!releases_same_minor(n->facts.kubelet, cluster.kubernetes_version));
 }
 
-/* The node loses nothing by such a setting. Users add one for the new release, or for another node.
- */
+/* The node loses nothing by it. Users add a setting for the new release, or for another node. */
 static void tell_gain(const struct node *n, const json_t *expected, const char *key)
 {
 	auto_free char *text = describe(expected, key);

@@ -125,3 +125,13 @@ void yaml_from_json(const json_t *object, struct buf *out)
 {
 	write_block(object, 0, false, out);
 }
+
+bool json_has_item(const json_t *list, const json_t *wanted)
+{
+	const json_t *item;
+
+	JSON_EACH(item, list)
+		if (json_equal(item, wanted))
+			return true;
+	return false;
+}

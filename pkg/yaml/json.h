@@ -24,5 +24,6 @@ void yaml_from_json(const json_t *object, struct buf *out);
 json_t *json_find(const json_t *object, const char *path);
 /* Does the same for a string, and returns "" if there is none. */
 const char *json_find_text(const json_t *object, const char *path);
+bool json_has_item(const json_t *list, const json_t *wanted);
 
 #endif
