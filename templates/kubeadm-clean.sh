@@ -11,6 +11,16 @@ flock -w "$wait" 9 || exit 75
 [ "$how" != wait ] || exit 0
 [ -f "$begun" ] || [ -f "$resetting" ] || exit 0
 
+# Prints the CNI configurations that appeared after the node had joined. Without the list of kubeadm-run.sh, it goes
+# by the time of kubelet.conf, and so misses some if that was rewritten.
+plugin_files() {
+	if [ -f "$dir/cni-before" ]; then
+		find /etc/cni/net.d -type f | grep -vxFf "$dir/cni-before"
+	else
+		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf
+	fi
+}
+
 if [ "$how" = finish-init ]; then
 	# The phases that follow once the API answers. Each can be repeated.
 	for phase in 'upload-config all' mark-control-plane bootstrap-token 'kubelet-finalize all' 'addon all'; do
@@ -18,6 +28,7 @@ if [ "$how" = finish-init ]; then
 		kubeadm init phase $phase --config "$config" >/dev/null || exit
 	done
 elif [ "$how" = reset ]; then
+	[ ! -f /etc/kubernetes/kubelet.conf ] || plugin_files >"$dir/cni-files" 2>/dev/null
 	# If kubeadm failed in its own checks, there is nothing to reset.
 	if [ -f /etc/kubernetes/kubelet.conf ] || [ -f /etc/kubernetes/bootstrap-kubelet.conf ] ||
 	   [ -n "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ] || [ -f "$resetting" ]; then
@@ -49,7 +60,7 @@ elif [ "$how" = reset ]; then
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
 	fi
 	# Work on the earlier node cannot be finished on the new one.
-	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart"
+	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart" "$dir/cni-before"
 	if [ -d "$dir/conf-before" ]; then
 		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync || exit 1
 	fi

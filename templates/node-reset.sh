@@ -48,9 +48,6 @@ before() {
 	mkdir -p "$dir" || return
 	leave_vip
 	systemctl -q disable kubelet || : # if it started again, it would register the node
-	# Files that appeared after the node had joined are from the network plugin.
-	[ ! -f /etc/kubernetes/kubelet.conf ] ||
-		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf >"$dir/cni-files" 2>/dev/null || :
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
 	[ -e "$dir/pki-before/ca.crt" ] || rm -f "$dir"/pki-before/hactl-*.yaml* # not the user's
 	[ ! -s "$dir/resetting" ] || return 0
@@ -60,7 +57,7 @@ before() {
 }
 
 after() {
-	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || :
+	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || : # from kubeadm-clean.sh
 	if head -n 3 /etc/haproxy/haproxy.cfg 2>/dev/null | grep -q 'by hactl'; then stop haproxy; fi
 	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/* /etc/systemd/system/hactl-vip.service
 	for unit in keepalived.service cri-containerd-.scope crio-.scope; do

@@ -197,8 +197,6 @@ stage_reset() {
 stage_proxies() {
   local n
   must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
-  # A reset keeps a plugin's file that is older than kubelet.conf, and apply then asks to remove it.
-  for n in $(masters); do must "$n loses the earlier plugin's file" lab ssh "$n" rm -f /etc/cni/net.d/10-lab.conflist; done
   sed -i -E '/^(endpoint|vip|security|workers):|name: w1,/d' "$W/hactl.yaml"
   printf '%s\n' 'loadBalancer: local' "failover: {localAPI: $([ "$K8S" = 1.20.2 ] && echo false || echo true), nodeTimeout: 16s, evictAfter: 30s}" >>"$W/hactl.yaml"
   must "apply makes and verifies a cluster with proxies and fast failover" hactl apply --install "${C[@]}"
