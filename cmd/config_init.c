@@ -247,7 +247,7 @@ static int run(const void *data, char **operands, struct err *err)
 	    (o->hosted_by && find_endpoint(&in, operands, &endpoint, err) < 0))
 		return -1;
 	in.endpoint = endpoint ?: in.endpoint;
-	in.local_dns = can_have_local_dns(&in) && !kubeadm_disables(kubeadm.report.config, "dns");
+	in.local_dns = can_have_local_dns(&in) && !kubeadm_omits(kubeadm.report.config, "dns");
 	in.local_api = o->fast_failover && !why_no_local_api(&in);
 	return print_file(&in, &kubeadm, err);
 }

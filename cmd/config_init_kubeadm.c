@@ -140,18 +140,18 @@ static const char *choose_version(const char *option, const char *file)
 int init_kubeadm_take(struct init_kubeadm *k, struct strs *control_plane, struct inventory_init *in,
 		      struct err *err)
 {
+	k->report.version = in->version;
 	if (read_file(in->kubeadm_config, &k->report, err) < 0)
 		return -1;
 	if (!control_plane->n && !in->hosted_by)
 		return err_set(err, ERR_USAGE,
 			       "a kubeadm file does not list the nodes; add the control-plane "
 			       "nodes to the command, such as root@10.0.0.11-13");
-	if (strcmp(in->plugin, "none") != 0 &&
-	    (kubeadm_skips_proxy(k->report.config) || kubeadm_disables(k->report.config, "proxy")))
+	if (strcmp(in->plugin, "none") != 0 && kubeadm_omits(k->report.config, "proxy"))
 		return err_set(
 			err, ERR_CONFIG,
 			"%s turns kube-proxy off, which %s needs by default; use --network-plugin "
-			"none, then add your plugin and its values to hactl.yaml",
+			"none with --pod-subnet, then add your plugin and its values to hactl.yaml",
 			in->kubeadm_config, in->plugin);
 	const struct kubeadm_given given = kubeadm_read_given(k->report.config);
 

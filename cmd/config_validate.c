@@ -155,7 +155,10 @@ static void warn_of_etcd(struct validation *v, const char *name, const struct bu
 static int check_kubeadm_file(struct validation *v, const char *name, const struct buf *text,
 			      const struct inventory *inv, char **why_not, struct err *err)
 {
-	auto_kubeadm_report struct kubeadm_report report = { .is_completed = inv };
+	auto_kubeadm_report struct kubeadm_report report = {
+		.is_completed = inv,
+		.version = inv ? inv->kubernetes_version : NULL,
+	};
 
 	if (find_kubeadm(v, err) < 0)
 		return -1;

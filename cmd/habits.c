@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include "base/pattern.h"
 #include "cli/markdown.h"
 #include "cli/survey.h"
 #include "cmd.h"
@@ -38,9 +39,9 @@ static bool begins_with(const struct strs *operands, const char *words)
 }
 
 /* Leaves a pipe to the command, because it can be read only once, and a file with errors, too. */
-static bool may_name_node(const struct cli_survey *s)
+static bool may_name_node(const struct cli_survey *s, const char *word)
 {
-	const char *path = cli_survey_value(s, "config") ?: "hactl.yaml", *word = s->operands.v[0];
+	const char *path = cli_survey_value(s, "config") ?: "hactl.yaml";
 	auto_inventory struct inventory inv = { 0 };
 	auto_err struct err err = ERR_INIT;
 	struct stat st;
@@ -67,7 +68,7 @@ static void hint_at_command(const struct habit *h, const struct cli_survey *s, s
 	auto_strs struct strs words = split(h->words);
 
 	for (size_t i = 0; i < words.n && !hints->n; i++)
-		if (begins_with(&s->operands, words.v[i]) && !may_name_node(s))
+		if (begins_with(&s->operands, words.v[i]) && !may_name_node(s, s->operands.v[0]))
 			add_hint(s, words.v[i], h, hints);
 }
 
@@ -82,12 +83,27 @@ static void hint_at_flag(const struct habit *h, const struct cli_survey *s, stru
 		}
 }
 
+/* hactl has a -v, too, but without a level. */
+static bool has_log_level(char **words, const struct cli_survey *s)
+{
+	for (; *words && words[1]; words++)
+		if (pattern_matches("?(-)-v", *words, 0) && strs_has(&s->operands, words[1]) &&
+		    pattern_matches("[0-9]?(0)", words[1], 0) && !may_name_node(s, words[1]))
+			return true;
+	for (size_t i = 0; i < s->refused.n; i++)
+		if (pattern_matches("-v[0-9]?(0)", s->refused.v[i], 0))
+			return true;
+	return false;
+}
+
 int habits_check(char **words, struct err *err)
 {
 	auto_survey struct cli_survey s = { 0 };
 	auto_strs struct strs hints = STRS_INIT;
 
 	cli_survey(&cmd_hactl, words, &s);
+	if (has_log_level(words, &s))
+		strs_add(&s.refused, "-v");
 	for (const struct habit *h = habit_commands; s.operands.n && h->advice; h++)
 		if (applies(h, &s))
 			hint_at_command(h, &s, &hints);

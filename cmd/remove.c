@@ -132,6 +132,7 @@ static const struct cli_opt replace_opts[] = {
 	OPT_FLAG(struct remove_opts, run.install, 0, "install",
 		 "install and set up what NEW lacks"),
 	SESSION_OPT_FROM,
+	SESSION_OPT_REJOIN,
 	SESSION_OPTS_DRAIN(struct remove_opts),
 	OPT_FLAG(struct remove_opts, strands, 0, "allow-stale-proxies",
 		 "also remove the last API server in the proxy of a node that is off"),

@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Let node_exporter's textfile collector read the output of
 # 'hactl status -o prometheus', written every minute by a systemd timer or cron:
-#   cd /var/lib/node_exporter && { hactl status -o prometheus -c /etc/hactl/prod/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
+#   cd /var/lib/node_exporter && { hactl status -o prometheus --cluster-label -c /etc/hactl/prod/hactl.yaml >hactl.new; [ -s hactl.new ] && mv hactl.new hactl.prom; }
 groups:
   - name: hactl
     rules:
@@ -8,7 +8,7 @@ groups:
         expr: hactl_endpoint_up == 0
         for: 1m
       - alert: EtcdSurvivesNoFailure
-        expr: hactl_etcd_survives < 1
+        expr: hactl_etcd_survives < 1 and hactl_etcd_survives_known == 1
         for: 5m
       - alert: EtcdAlmostFull
         expr: hactl_etcd_size_bytes > 0.8 * hactl_etcd_quota_bytes

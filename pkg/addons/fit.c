@@ -284,14 +284,14 @@ static const char *other_cure(const char *plugin)
 
 bool addons_lacks_proxy(const struct run *r)
 {
-	return (!r->inv->hosted.config && kubeadm_skips_proxy(r->documents)) ||
+	return (!r->inv->hosted.config && kubeadm_skips(r->documents, "proxy")) ||
 	       kubeadm_disables(r->documents, "proxy");
 }
 
 static void check_proxy(const struct fit *f, const struct addons_seen *seen)
 {
 	const struct run *r = f->run;
-	bool is_skipped = !r->inv->hosted.config && kubeadm_skips_proxy(r->documents);
+	bool is_skipped = !r->inv->hosted.config && kubeadm_skips(r->documents, "proxy");
 	bool is_absent = addons_lacks_proxy(r);
 	const char *plugin = seen->is_partial ? NULL : f->plugin;
 

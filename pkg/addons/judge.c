@@ -178,7 +178,7 @@ static const char *imagine_dns_doubt(const struct run *r)
 {
 	if (!releases_prefers_same_node(run_given_version(r)))
 		return ADDON_DNS_TOO_OLD;
-	if (kubeadm_disables(r->documents, "dns"))
+	if (kubeadm_omits(r->documents, "dns"))
 		return ADDON_DNS_ABSENT;
 	return !inventory_has_plugin(r->inv) && addons_lacks_proxy(r) ? ADDON_DNS_NO_PROXY : NULL;
 }

@@ -324,11 +324,11 @@ const struct inv_key inv_root_keys[] = {
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, kubernetes_version),
 	  .rule = &inv_version_rule,
-	  .example = "v1.31.0",
+	  .example = "v1.36.2",
 	  .otherwise = "the version of kubeadm on the nodes; without one, the newest that hactl "
 		       "and the network plugin support",
-	  .help = "The Kubernetes version: v1.31.0, stable, or the newest patch release of a minor "
-		  "one, as v1.31 or stable-1.31." },
+	  .help = "The Kubernetes version: v1.36.2, stable, or the newest patch release of a minor "
+		  "one, as v1.36 or stable-1.36." },
 	{ .name = "podSubnet",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, pod_subnet),

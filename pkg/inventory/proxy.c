@@ -26,11 +26,14 @@ static const char *find_host(const char *url)
 
 static const char *url_fault(const char *url)
 {
+	const char *host = find_host(url);
+
 	if (*url != 'h' || !inventory_is_url(url))
 		return "is not a URL; write http:// and then USER:PASSWORD@HOST:PORT";
 	if (strpbrk(url, " \t"))
 		return "has a space in its URL; remove it, or write %20 in a password";
-	if (!strcspn(find_host(url), ":/?#") || strpbrk(find_host(url), "\"'\\$"))
+	if (!strcspn(host, ":/?#") || strpbrk(host, "\"'\\$") ||
+	    (*host == '[' && !strchr(host, ']')))
 		return "has no valid host; end the URL with HOST:PORT";
 	return NULL;
 }

@@ -338,8 +338,8 @@ const struct inv_rule inv_subnets_rule = {
 	is_subnets,
 };
 const struct inv_rule inv_version_rule = {
-	"a version such as v1.31.0, stable for the newest release, or v1.31 for the newest "
-	"patch of 1.31",
+	"a version such as v1.36.2, stable for the newest release, or v1.36 for the newest "
+	"patch of 1.36",
 	NULL,
 	is_version,
 };

@@ -30,7 +30,8 @@ bool inv_clean(const char *text, size_t len, struct buf *out)
 
 bool inv_may_be_secret(const char *field)
 {
-	static const char *const words[] = { "login", "pass", "cred", "auth", "token", NULL };
+	static const char *const words[] = { "login", "pass",   "cred", "auth",
+					     "token", "secret", NULL };
 
 	for (const char *const *word = words; *word; word++)
 		if (strcasestr(field, *word))

@@ -28,16 +28,21 @@ bool kubeadm_disables(const struct kubeadm_config *c, const char *addon)
 	return n && yaml_bool(n, &disabled) == 0 && disabled;
 }
 
-bool kubeadm_skips_proxy(const struct kubeadm_config *c)
+bool kubeadm_skips(const struct kubeadm_config *c, const char *addon)
 {
+	const char *phase = strcmp(addon, "dns") ? "addon/kube-proxy" : "addon/coredns";
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, INIT) : NULL;
 	const struct yaml_node *phases = d ? yaml_find(d->root, "skipPhases") : NULL;
 
 	for (const struct yaml_node *n = phases ? phases->child : NULL; n; n = n->next)
-		if (n->value &&
-		    (!strcmp(n->value, "addon") || !strcmp(n->value, "addon/kube-proxy")))
+		if (n->value && (!strcmp(n->value, "addon") || !strcmp(n->value, phase)))
 			return true;
 	return false;
+}
+
+bool kubeadm_omits(const struct kubeadm_config *c, const char *addon)
+{
+	return kubeadm_disables(c, addon) || kubeadm_skips(c, addon);
 }
 
 /* Returns NULL if the image is not the repository's CoreDNS, which has had two names. */

@@ -6,8 +6,9 @@
 
 /* addon is "dns" or "proxy". */
 bool kubeadm_disables(const struct kubeadm_config *c, const char *addon);
-/* Returns whether skipPhases of the InitConfiguration has kube-proxy. */
-bool kubeadm_skips_proxy(const struct kubeadm_config *c);
+/* Returns whether skipPhases of the InitConfiguration has it. */
+bool kubeadm_skips(const struct kubeadm_config *c, const char *addon);
+bool kubeadm_omits(const struct kubeadm_config *c, const char *addon); /* in either way */
 
 /* Returns whether kubeadm gives CoreDNS this image, by default or with this configuration. version
  * is the newest release that may have done so. */

@@ -349,10 +349,8 @@ static enum kubeadm_weight weigh_slip(const struct checking *c)
 
 static bool is_later_field(const struct checking *c, const char *name)
 {
-	enum kubeadm_api unused;
-
 	return !c->doc && c->map == kubeadm_kubelet_root(c->config) &&
-	       releases_has_later_field(kubeadm_needs(c->config, &unused, &unused), name);
+	       releases_has_later_field(kubeadm_checked_release(c->config), name);
 }
 
 static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
@@ -362,8 +360,10 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 	enum kubeadm_api other = c->doc ? other_version(c, key) : KUBEADM_NONE;
 	const struct kubeadm_field *home = find_parent(c->path[0], key);
 	const char *kind = find_kind(c, key);
-	auto_free char *near = nearest_field(parent, key->value);
+	auto_free char *near = nearest_field(parent, key->value), *nested = yaml_nest(key->value);
 
+	if (nested && kubeadm_field(parent, key->value, strcspn(key->value, ".")))
+		return fault(c, KUBEADM_STRICT, key, YAML_NOT_NESTED, key->value, nested);
 	if (other != KUBEADM_NONE)
 		return fault(
 			c, KUBEADM_STRICT, key, "%s has no field '%.100s' here, but %s does; %s",

@@ -66,6 +66,10 @@ bool kubeadm_is_public_token(const struct yaml_node *n);
 #define KUBEADM_DOCKERSHIM \
 	"Kubernetes 1.24 dropped dockershim; use another runtime's socket, such as " \
 	"unix:///run/containerd/containerd.sock"
+#define KUBEADM_MASTER_TAINT \
+	"since Kubernetes 1.24, the taint is node-role.kubernetes.io/control-plane"
+/* Returns the key of the taint node-role.kubernetes.io/master in a document, or NULL. */
+const struct yaml_node *kubeadm_find_master_taint(const struct yaml_node *root);
 #define KUBEADM_FROZEN "k8s.gcr.io gets no new images since April 2023; use registry.k8s.io"
 #define KUBEADM_REPOSITORIES 3
 /* Lists the fields of a ClusterConfiguration that name that registry. Returns their number. */
@@ -80,6 +84,8 @@ bool kubeadm_is_full(const struct kubeadm_report *r, enum kubeadm_weight weight)
 /* Adds a finding, unless the report is full. at may be NULL. */
 void kubeadm_find(const struct kubeadm_config *c, enum kubeadm_weight weight,
 		  const struct yaml_node *at, const char *fmt, ...) PRINTF(4, 5);
+/* Returns the release that the file is checked for, or NULL if none is named. */
+const char *kubeadm_checked_release(const struct kubeadm_config *c);
 void kubeadm_check_relations(const struct kubeadm_config *c, const struct kubeadm_doc *d);
 void kubeadm_check_examples(struct kubeadm_config *c);
 /* Also checks the components' documents. */

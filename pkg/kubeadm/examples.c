@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "kubeadm/config.h"
-#include "kubeadm/given.h"
 #include "kubeadm/releases.h"
 
 bool kubeadm_is_public_token(const struct yaml_node *n)
@@ -40,7 +39,7 @@ size_t kubeadm_list_frozen(const struct yaml_node *root,
 /* Releases before v1beta3 have all their images there. */
 static void check_registries(const struct kubeadm_config *c, const struct kubeadm_doc *d)
 {
-	const char *version = releases_without_label(kubeadm_read_given(c).version);
+	const char *version = kubeadm_checked_release(c);
 	enum kubeadm_api api = version || c->report->is_completed ? releases_get(version)->api :
 								    d->api;
 	const struct yaml_node *frozen[KUBEADM_REPOSITORIES];
@@ -50,14 +49,33 @@ static void check_registries(const struct kubeadm_config *c, const struct kubead
 		kubeadm_find(c, KUBEADM_ADVICE, frozen[i], KUBEADM_FROZEN);
 }
 
-static void check_socket(const struct kubeadm_config *c, const struct kubeadm_doc *d)
+const struct yaml_node *kubeadm_find_master_taint(const struct yaml_node *root)
 {
-	const char *version = releases_without_label(kubeadm_read_given(c).version);
-	const struct yaml_node *socket = yaml_find(d->root, "nodeRegistration.criSocket");
+	const struct yaml_node *taints = yaml_find(root, "nodeRegistration.taints");
 
-	if (version && releases_get(version)->socket_url && socket &&
-	    strstr(socket->value ?: "", "dockershim"))
+	for (const struct yaml_node *t = taints ? taints->child : NULL; t; t = t->next) {
+		const struct yaml_node *key = yaml_find(t, "key");
+
+		if (key && key->value && !strcmp(key->value, "node-role.kubernetes.io/master"))
+			return key;
+	}
+	return NULL;
+}
+
+/* Without a version, hactl installs a recent release. */
+static void check_registration(const struct kubeadm_config *c, const struct kubeadm_doc *d)
+{
+	const char *version = kubeadm_checked_release(c);
+	const struct yaml_node *socket = yaml_find(d->root, "nodeRegistration.criSocket");
+	const struct yaml_node *taint = kubeadm_find_master_taint(d->root);
+	const struct release *release = releases_get(version);
+
+	if (!version && !c->report->is_completed)
+		return;
+	if (release->socket_url && socket && strstr(socket->value ?: "", "dockershim"))
 		kubeadm_find(c, KUBEADM_ADVICE, socket, KUBEADM_DOCKERSHIM);
+	if (!release->master_taint && taint)
+		kubeadm_find(c, KUBEADM_ADVICE, taint, KUBEADM_MASTER_TAINT);
 }
 
 static void check_tokens(const struct kubeadm_config *c, const struct yaml_node *list)
@@ -82,7 +100,7 @@ void kubeadm_check_examples(struct kubeadm_config *c)
 		else if (d->kind == INIT)
 			check_tokens(c, yaml_get(d->root, "bootstrapTokens"));
 		if (d->kind == INIT || d->kind == JOIN)
-			check_socket(c, d);
+			check_registration(c, d);
 	}
 	c->phase = KUBEADM_FIELDS;
 }

@@ -188,7 +188,6 @@ static void look_at_cluster(const struct kubeadm_config *c, const struct yaml_no
 	const struct yaml_node *frozen[KUBEADM_REPOSITORIES];
 	size_t nfrozen = to >= KUBEADM_V1BETA3 ? kubeadm_list_frozen(root, frozen) : 0;
 	const struct yaml_node *n = scalar(root, "featureGates.PublicKeysECDSA");
-	auto_err struct err old = ERR_INIT;
 
 	if (n && to == KUBEADM_V1BETA4)
 		kubeadm_notice(c, n, notices,
@@ -196,11 +195,20 @@ static void look_at_cluster(const struct kubeadm_config *c, const struct yaml_no
 			       "encryptionAlgorithm: ECDSA-P256");
 	for (size_t i = 0; i < nfrozen; i++)
 		kubeadm_notice(c, frozen[i], notices, KUBEADM_FROZEN);
-	n = scalar(root, "kubernetesVersion");
-	if (n && releases_check_api(to, n->value, &old) < 0)
-		kubeadm_notice(c, n, notices,
-			       "%s: set a newer kubernetesVersion, or use --kubernetes-version %s",
-			       old.msg, n->value);
+}
+
+static void look_at_version(const struct kubeadm_config *c, const struct yaml_node *n,
+			    enum kubeadm_api to, struct strs *notices)
+{
+	const char *version = n ? releases_without_label(n->value) : NULL;
+	int first = releases_first_minor(to);
+
+	if (releases_minor(version) < first)
+		kubeadm_notice(
+			c, n, notices,
+			"the kubeadm of Kubernetes %s does not read %s; set kubernetesVersion "
+			"to 1.%d or newer, or convert with --kubernetes-version %s",
+			version, kubeadm_api_name(to), first, version);
 }
 
 static void look_at_socket(const struct kubeadm_config *c, const struct yaml_node *socket,
@@ -216,18 +224,11 @@ static void look_at_socket(const struct kubeadm_config *c, const struct yaml_nod
 static void look_at_registration(const struct kubeadm_config *c, const struct yaml_node *root,
 				 enum kubeadm_api to, struct strs *notices)
 {
-	const struct yaml_node *taints = yaml_find(root, "nodeRegistration.taints");
+	const struct yaml_node *taint = kubeadm_find_master_taint(root);
 
 	look_at_socket(c, scalar(root, "nodeRegistration.criSocket"), to, notices);
-	for (const struct yaml_node *t = taints ? taints->child : NULL; t; t = t->next) {
-		const struct yaml_node *key = scalar(t, "key");
-
-		if (key && to >= KUBEADM_V1BETA3 &&
-		    !strcmp(key->value, "node-role.kubernetes.io/master"))
-			kubeadm_notice(c, key, notices,
-				       "since Kubernetes 1.24, the taint is "
-				       "node-role.kubernetes.io/control-plane");
-	}
+	if (taint && to >= KUBEADM_V1BETA3)
+		kubeadm_notice(c, taint, notices, KUBEADM_MASTER_TAINT);
 }
 
 void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const struct release *r,
@@ -236,8 +237,11 @@ void kubeadm_notices(const struct kubeadm_config *c, enum kubeadm_api to, const 
 	if (kubeadm_table(to)->notice)
 		strs_printf(notices, "%s: %s", yaml_name(c->stream), kubeadm_table(to)->notice);
 	for (size_t i = 0; i < c->ndocs; i++) {
-		if (c->docs[i].kind == CLUSTER)
+		if (c->docs[i].kind == CLUSTER) {
 			look_at_cluster(c, c->docs[i].root, to, notices);
+			look_at_version(c, scalar(c->docs[i].root, "kubernetesVersion"), to,
+					notices);
+		}
 		if (c->docs[i].kind == INIT || c->docs[i].kind == JOIN)
 			look_at_registration(c, c->docs[i].root, to, notices);
 		if (c->docs[i].kind == RESET)

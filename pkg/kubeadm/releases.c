@@ -155,9 +155,14 @@ bool releases_validates(const char *kubeadm, enum kubeadm_api api)
 		(api == KUBEADM_V1BETA3 && v.minor < 37));
 }
 
+int releases_first_minor(enum kubeadm_api api)
+{
+	return (int)(releases_first(api) - releases);
+}
+
 int releases_check_api(enum kubeadm_api api, const char *version, struct err *err)
 {
-	int first = (int)(releases_first(api) - releases);
+	int first = releases_first_minor(api);
 	struct version v;
 
 	if (!parse(version, &v) || v.minor >= first - 1)

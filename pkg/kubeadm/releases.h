@@ -37,6 +37,7 @@ const struct release *releases_find(const char *version, struct err *err) MUST_C
 /* Returns the first release that reads an API version, or the newest one if the version is
  * experimental. */
 const struct release *releases_first(enum kubeadm_api api);
+int releases_first_minor(enum kubeadm_api api); /* 31 for v1beta4 */
 
 /* Refuses a text that is not a version. */
 int releases_check(const char *version, struct err *err) MUST_CHECK;

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "kubeadm/config.h"
+#include "kubeadm/given.h"
+#include "kubeadm/releases.h"
 
 static void read_place(const struct kubeadm_config *c, struct kubeadm_finding *f)
 {
@@ -112,6 +114,13 @@ void kubeadm_release_report(struct kubeadm_report *r)
 	free(r->v);
 	kubeadm_free(r->config);
 	*r = (struct kubeadm_report){ .n = 0 };
+}
+
+const char *kubeadm_checked_release(const struct kubeadm_config *c)
+{
+	const char *callers = c->report ? c->report->version : NULL;
+
+	return releases_without_label(callers ?: kubeadm_read_given(c).version);
 }
 
 const char *kubeadm_needs(const struct kubeadm_config *c, enum kubeadm_api *oldest,

@@ -28,6 +28,7 @@ struct kubeadm_report {
 	/* The caller sets this if hactl.yaml names the file. hactl then adds the
 	 * ClusterConfiguration and the discovery, and removes empty documents. */
 	bool is_completed;
+	const char *version; /* the caller's, which takes the place of the file's; may be NULL */
 };
 
 /* Fills a report that was zeroed. */

@@ -125,7 +125,10 @@ int preflight_judge_on(struct node *n, struct err *err)
 	const char *path = n->run->inv->kubeadm.config;
 	const struct preflight_judge j = { n->remote,   "kubeadm", n->facts.kubeadm_text,
 					   n->run->inv, false,     true };
-	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true };
+	auto_kubeadm_report struct kubeadm_report report = {
+		.is_completed = true,
+		.version = run_wanted_version(n->run, j.release),
+	};
 	auto_wipe struct buf text = BUF_INIT;
 	auto_free char *why_not = NULL;
 

@@ -110,9 +110,13 @@ int run_check_port(const struct run *r, struct err *err)
 			       "(endpoint in %s, localAPIEndpoint.bindPort in %s); use endpoint "
 			       "'%s:8443', or another bindPort",
 			       port, r->inv->path, whose, r->inv->endpoint_host);
-	return err_set(
-		err, ERR_CONFIG,
-		"the endpoint '%s' in %s has port %d, but the API servers use port %d "
-		"(localAPIEndpoint.bindPort in %s); use the same port, or loadBalancer: haproxy",
-		r->inv->endpoint, r->inv->path, r->inv->endpoint_port, port, whose);
+	auto_free char *fix =
+		run_has_proxies(r) ?
+			buf_text("with loadBalancer: local, give the endpoint port %d", port) :
+			strs_copy("use the same port, or loadBalancer: haproxy");
+
+	return err_set(err, ERR_CONFIG,
+		       "the endpoint '%s' in %s has port %d, but the API servers use port %d "
+		       "(localAPIEndpoint.bindPort in %s); %s",
+		       r->inv->endpoint, r->inv->path, r->inv->endpoint_port, port, whose, fix);
 }

@@ -32,15 +32,17 @@ extern const struct cli_opt session_timeout_opts[]; /* for a command without oth
 	OPT_FLAG(struct session_opts, force, 0, "overwrite-files", \
 		"replace configuration files that hactl did not write, keeping a copy"), \
 	OPT_FLAG(struct session_opts, force, 0, "force", "the same as --overwrite-files"), \
-	OPT_STRS(struct session_opts, rejoin, 0, "rejoin", "NODE", \
-		"reset NODE and join it again after an interrupted run, even if it is already" \
-		" in the cluster"), \
+	SESSION_OPT_REJOIN, \
 	OPT_OPTIONAL(struct session_opts, yes, 'y', "yes", "NODE", \
 		"with NODE, the same as --rejoin NODE; alone, it consents to nothing"), \
 	OPT_FLAG(struct session_opts, install, 0, "install", \
 		"install and set up what the nodes lack: containerd, Kubernetes' packages," \
 		" keepalived, kernel settings and firewall rules"), \
 	SESSION_OPT_FROM, SESSION_OPTS_LOCK
+#define SESSION_OPT_REJOIN \
+	OPT_STRS(struct session_opts, rejoin, 0, "rejoin", "NODE", \
+		"reset NODE and join it again after an interrupted run, even if it is already" \
+		" in the cluster")
 #define SESSION_OPT_FROM \
 	OPT_STR(struct session_opts, from, 0, "from", "DIR", \
 		"like --install, but with the packages and images that 'hactl download' has put" \

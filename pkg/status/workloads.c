@@ -166,8 +166,7 @@ static bool may_lack_proxy(const struct status *st)
 	for (size_t i = 0; i < st->n; i++)
 		if (pattern_matches(WITHOUT_PROXY, st->nodes[i].node->facts.cni ?: "", 0))
 			return true;
-	return kubeadm_skips_proxy(st->run->documents) ||
-	       kubeadm_disables(st->run->documents, "proxy");
+	return kubeadm_omits(st->run->documents, "proxy");
 }
 
 /* Users who replace an addon on purpose delete both objects. */

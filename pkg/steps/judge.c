@@ -34,7 +34,8 @@ static void judge_values(const struct run *r, struct verdict *v)
 {
 	const char *path = r->inv->kubeadm.config;
 	const char *version = run_given_version(r);
-	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true };
+	auto_kubeadm_report struct kubeadm_report report = { .is_completed = true,
+							     .version = version };
 	auto_wipe struct buf text = BUF_INIT;
 
 	if (v->creates && releases_predates_rules(version))
@@ -186,11 +187,35 @@ static void judge_version(const struct run *r, struct verdict *v)
 			    ours, r->inv->kubeadm.config, theirs);
 }
 
+/* These are warnings, because the nodes may have another kubeadm than that of the release. */
+static void judge_release(const struct run *r, struct verdict *v)
+{
+	const char *release = releases_without_label(run_given_version(r));
+	auto_strs struct strs removed = STRS_INIT;
+	enum kubeadm_api oldest, newest;
+
+	if (!r->documents)
+		return;
+	kubeadm_needs(r->documents, &oldest, &newest);
+	if (release && newest > releases_get(release)->api)
+		verdict_add(
+			v, false,
+			"%s is %s, which the kubeadm of Kubernetes %s does not read; use a newer "
+			"release, or convert the original file with 'hactl config migrate "
+			"--kubernetes-version %s'",
+			r->inv->kubeadm.config, kubeadm_api_name(newest), release, release);
+	kubeadm_list_removed(r->documents, release, &removed);
+	for (size_t i = 0; i < removed.n; i++)
+		verdict_add(v, false, "%s", removed.v[i]);
+}
+
 /* Opens every file, and needs no node and no network. */
 static void judge_all(const struct run *r, struct verdict *v)
 {
-	if (v->is_imagined) /* a run judges the nodes' own release */
+	if (v->is_imagined) { /* a run judges the nodes' own release */
 		judge_version(r, v);
+		judge_release(r, v);
+	}
 	judge_kubeadm(r, v);
 	judge_failover(r, v);
 	if (r->inv->hosted.config && v->creates)

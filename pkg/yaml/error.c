@@ -196,3 +196,14 @@ void yaml_notice(const struct yaml_stream *s, const struct yaml_node *n, struct 
 	add_place(&at, out, fmt, ap);
 	va_end(ap);
 }
+
+char *yaml_nest(const char *path)
+{
+	const char *dot = strchr(path, '.');
+
+	if (!dot || strlen(path) > 100)
+		return NULL;
+	auto_free char *inner = yaml_nest(dot + 1) ?: buf_text("%s: ...", dot + 1);
+
+	return buf_text("%.*s: {%s}", (int)(dot - path), path, inner);
+}

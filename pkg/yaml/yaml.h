@@ -109,4 +109,9 @@ void yaml_mask_secrets(const char *text, size_t len, struct buf *out);
 void yaml_notice(const struct yaml_stream *s, const struct yaml_node *at, struct buf *out,
 		 const char *fmt, ...) PRINTF(4, 5);
 
+/* Returns "a: {b: ...}" for the path "a.b", or NULL if it has no dot or is long. The caller frees
+ * it. */
+char *yaml_nest(const char *path);
+#define YAML_NOT_NESTED "unknown field '%s', which is a path; write '%s'"
+
 #endif

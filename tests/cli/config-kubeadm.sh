@@ -133,3 +133,49 @@ take --vip 10.0.0.9 10.0.0.11-13
 ends 2 migrate old.yaml new.yaml
 ends 2 migrate -o json
 has out '"file":null' '"kind":"usage"'
+sed -i 's/v1.18.6/stable-1.30/' old.yaml
+ends 0 migrate old.yaml --new-config k.yaml
+has said '1.31 or newer.*--kubernetes-version 1.30'
+ends 0 migrate old.yaml --kubernetes-version 1.30 --new-config k.yaml
+take --vip 10.0.0.9 10.0.0.11-13
+
+# ---- the release in hactl.yaml counts for the kubeadm file, too
+with_release() { sed -i '/^kubernetesVersion/d; /^failover/d; /localDNS/d' hactl.yaml && echo "kubernetesVersion: $1" >>hactl.yaml; }
+document v1beta1 Cluster 'apiServer: {extraArgs: {insecure-port: "0"}}' 'imageRepository: k8s.gcr.io' >k.yaml
+document v1beta1 Init 'nodeRegistration:' '  criSocket: /var/run/dockershim.sock' \
+	'  taints: [{key: node-role.kubernetes.io/master, effect: NoSchedule}]' >>k.yaml
+take --network-plugin none --pod-subnet 10.244.0.0/16 10.0.0.11-13
+has notes "dropped 'insecure-port'" 'dropped dockershim' 'the taint is' 'no new images'
+with_release v1.36
+check 3 --strict
+has said "dropped 'insecure-port'" 'dropped dockershim' 'the taint is' 'no new images'
+with_release v1.20.2
+check 0 --strict
+document v1beta4 Cluster >k.yaml
+check 3 --strict
+has said 'k.yaml is v1beta4.*--kubernetes-version v1.20.2'
+printf '%s\n' 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' 'defaultPodSysctls: {}' >k.yaml
+check 3 --strict
+with_release v1.37
+check 0 --strict
+
+document v1beta4 Init 'skipPhases: [addon/coredns]' >k.yaml
+take 10.0.0.11-13
+prints 0 eval "grep -c '^ *localDNS' hactl.yaml || :"
+echo 'failover: {localDNS: true}' >>hactl.yaml
+check 3 --strict
+
+# ---- a field's path, pasted from the manual
+document v1beta4 Cluster 'apiServer.certSANs: [api.invalid]' >k.yaml
+check 3 k.yaml
+has said "write 'apiServer: {certSANs: ...}'"
+echo 'mirrors.kubernetes.url: x' >>hactl.yaml
+check 3
+has said "write 'mirrors: {kubernetes: {url: ...}}'"
+
+# ---- a VIP at another port than the API servers, with proxies
+document v1beta4 Cluster 'controlPlaneEndpoint: 10.0.0.9:8443' >k.yaml
+ends 3 init --kubeadm-config k.yaml --fast-failover 10.0.0.11-13
+has said 'with loadBalancer: local, give the endpoint port 6443'
+sed -i s/8443/6443/ k.yaml
+take --fast-failover 10.0.0.11-13

@@ -25,7 +25,10 @@ ends 2 "'hactl join --print'" token create --help
 ends 2 "'hactl remove NODE'" reset -f
 ends 2 "'hactl certs renew --all'" -c missing.yaml certs renew --within 9d all
 ends 2 "--log-file -" init --v=5
-ends 2 "'hactl upgrade VERSION --dry-run'" upgrade plan -o json
+for line in 'init -v 5' 'init -v5' 'join m2 --v 10' 'upgrade -v 5 v1.36.2'; do eval "ends 2 '--log-file -' $line"; done
+ends 2 "'hactl join --control-plane'" join --experimental-control-plane
+ends 2 "--kubeadm-config FILE" config init --config kubeadm.yaml
+ends 2 "'hactl upgrade --install VERSION --dry-run'" upgrade plan -o json
 hactl upgrade plan -o json 2>errors | jq -e .error.kind >out || die "no error in JSON"
 
 # Each row of the page, typed as it stands: hactl gives its advice, or takes the words.
@@ -62,6 +65,7 @@ ends 2 "'w9' is not a node" -c all.yaml certs renew all w9
 cluster all | ends 2 "'w9' is not a node" certs renew all w9 -c -
 cluster all | ends 2 "'w9' is not a node" certs renew all w9 -c /dev/stdin
 ends 2 "'w9' is not a node" exec w9 -- kubectl --kubeconfig admin.conf
+cluster "'5'" | ends 2 "'5' is a control-plane node" join -v 5 -c -
 cluster phase >hactl.yaml
 ends 2 "'phase' is a control-plane node" join phase
 rm hactl.yaml

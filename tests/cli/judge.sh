@@ -75,6 +75,7 @@ refuses empty "mirrors: {kubernetes: {url: 'https://m', loginFile: empty}}"
 (ssh=', passwordFile: absent' && warns ssh.passwordFile)
 refuses 'not a URL' 'proxy: {urlFile: junk}'
 refuses port "proxy: {url: 'http://p:99999'}"
+echo 'http://me:hunter2@[::1:9' >proxy && refuses 'no valid host' 'proxy: {urlFile: proxy}'
 echo 'http://me:hunter2@p:99999' >proxy && refuses port 'proxy: {urlFile: proxy}'
 printf '\357\273\277http://me:hunter2@[::1]:3128/ \r\n' >proxy && takes 'proxy: {urlFile: proxy}'
 

@@ -19,7 +19,7 @@ try_guest() (
   describe_guest a 7443 && sed -i 's#/hactl.yaml,#/two.yaml,#' "$W/a.yaml" && released apply "${guest[@]}" || exit
   within 60 hactl status "${guest[@]}" && hactl diff "${guest[@]}" || exit
   guest_file a 'apiServer: {extraArgs: [{name: event-ttl, value: 2h}]}'
-  hactl apply --reconfigure "${guest[@]}" && lab ssh m1 pgrep -f "'[k]ube-apiserver .*--event-ttl=2h'" && hactl reset --yes-destroy a "${guest[@]}"
+  hactl apply --reconfigure --allow-outage "${guest[@]}" && lab ssh m1 pgrep -f "'[k]ube-apiserver .*--event-ttl=2h'" && hactl reset --yes-destroy a "${guest[@]}"
 )
 
 must "the earlier release is built" build_released
