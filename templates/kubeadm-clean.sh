@@ -11,16 +11,6 @@ flock -w "$wait" 9 || exit 75
 [ "$how" != wait ] || exit 0
 [ -f "$begun" ] || [ -f "$resetting" ] || exit 0
 
-# Prints the CNI configurations that appeared after the node had joined. Without the list of kubeadm-run.sh, it goes
-# by the time of kubelet.conf, and so misses some if that was rewritten.
-plugin_files() {
-	if [ -f "$dir/cni-before" ]; then
-		find /etc/cni/net.d -type f | grep -vxFf "$dir/cni-before"
-	else
-		find /etc/cni/net.d -type f -newer /etc/kubernetes/kubelet.conf
-	fi
-}
-
 if [ "$how" = finish-init ]; then
 	# The phases that follow once the API answers. Each can be repeated.
 	for phase in 'upload-config all' mark-control-plane bootstrap-token 'kubelet-finalize all' 'addon all'; do
@@ -28,7 +18,11 @@ if [ "$how" = finish-init ]; then
 		kubeadm init phase $phase --config "$config" >/dev/null || exit
 	done
 elif [ "$how" = reset ]; then
-	[ ! -f /etc/kubernetes/kubelet.conf ] || plugin_files >"$dir/cni-files" 2>/dev/null
+	# CNI files that appeared after the join are the plugin's, also if the node joins again before it leaves.
+	# kubelet.conf is rewritten for a new CA or endpoint. The CPU manager's state usually has the time of the first start.
+	[ ! -f /etc/kubernetes/kubelet.conf ] || for joined in /etc/kubernetes/kubelet.conf /var/lib/kubelet/cpu_manager_state; do
+		find /etc/cni/net.d -type f -newer "$joined" 2>/dev/null
+	done >>"$dir/cni-files"
 	# If kubeadm failed in its own checks, there is nothing to reset.
 	if [ -f /etc/kubernetes/kubelet.conf ] || [ -f /etc/kubernetes/bootstrap-kubelet.conf ] ||
 	   [ -n "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ] || [ -f "$resetting" ]; then
@@ -60,7 +54,7 @@ elif [ "$how" = reset ]; then
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
 	fi
 	# Work on the earlier node cannot be finished on the new one.
-	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart" "$dir/cni-before"
+	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart"
 	if [ -d "$dir/conf-before" ]; then
 		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync || exit 1
 	fi

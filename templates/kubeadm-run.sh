@@ -27,11 +27,8 @@ if [ "$verb" = upgrade ]; then
 	echo "$part $version" >"$dir/upgrading" || exit 1
 	sync "$dir/upgrading" 2>/dev/null
 elif [ "$part" != etcd ]; then
-	# The user's CNI configurations, which a reset keeps. cni-files has the plugin's, if the node joins again.
-	touch "$dir/cni-files"
-	find /etc/cni/net.d -type f 2>/dev/null | grep -vxFf "$dir/cni-files" >"$dir/cni-before"
 	echo "$verb$had" >"$begun" || exit 1
-	sync "$dir/cni-before" "$begun" 2>/dev/null # on disk before anything that kubeadm writes
+	sync "$begun" 2>/dev/null # on disk before anything that kubeadm writes
 	rm -f "$dir/resetting"
 fi
 systemctl -q enable --no-reload kubelet # kubeadm reloads systemd
@@ -196,7 +193,7 @@ if [ "$verb" = upgrade ]; then
 elif [ $rc = 0 ]; then
 	[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
 elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ]; then
-	rm -rf "$begun" "$dir/pki-before" "$dir/cni-before"
+	rm -rf "$begun" "$dir/pki-before"
 	rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
 fi
 exit $rc
