@@ -32,12 +32,13 @@ static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
 	auto_strs struct strs names = STRS_INIT;
 	auto_free char *all = NULL, *nested = yaml_nest(key->value),
 		       *first = MUST(strndup(key->value, strcspn(key->value, ".")));
+	const struct inv_key *outer = find_key(keys, first);
 	const char *meant;
 
 	list_names(keys, &names);
 	all = strs_join(&names, ", ");
 	meant = inv_meant_field(key->value, &names);
-	if (nested && strs_has(&names, first))
+	if (nested && outer && outer->type == INV_MAP)
 		(void)!yaml_error(r->stream, key, err, YAML_NOT_NESTED, key->value, nested);
 	else if (meant)
 		(void)!yaml_error(r->stream, key, err, "unknown field '%s'; did you mean '%s'?",

@@ -359,10 +359,12 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 	const char *here = c->doc ? kubeadm_api_name(c->doc->api) : "this document";
 	enum kubeadm_api other = c->doc ? other_version(c, key) : KUBEADM_NONE;
 	const struct kubeadm_field *home = find_parent(c->path[0], key);
+	const struct kubeadm_field *outer = kubeadm_field(parent, key->value,
+							  strcspn(key->value, "."));
 	const char *kind = find_kind(c, key);
 	auto_free char *near = nearest_field(parent, key->value), *nested = yaml_nest(key->value);
 
-	if (nested && kubeadm_field(parent, key->value, strcspn(key->value, ".")))
+	if (nested && outer && outer->type == STRUCT)
 		return fault(c, KUBEADM_STRICT, key, YAML_NOT_NESTED, key->value, nested);
 	if (other != KUBEADM_NONE)
 		return fault(

@@ -158,13 +158,12 @@ static void check_gate(const struct kubeadm_config *c, const struct kubeadm_doc 
 							   key->value, NULL);
 	const char *near = gone ? NULL : near_match(key->value, gates);
 	bool is_newer = version && releases_minor(version) > KUBEADM_CHECKED_MINOR;
+	bool is_refused = releases_gone(oldest, "kubeadm", key->value, NULL);
+	bool is_open = !version && !c->report->is_completed; /* else see kubeadm_list_removed() */
 
-	if (gone && (gone->gone <= KUBEADM_CHECKED_MINOR || is_newer) &&
-	    (!version || releases_gone(oldest, "kubeadm", key->value, NULL)))
-		kubeadm_find(c,
-			     releases_gone(oldest, "kubeadm", key->value, NULL) ? KUBEADM_REFUSED :
-										  KUBEADM_ADVICE,
-			     key, "kubeadm dropped '%s' in 1.%d; %s", key->value, gone->gone,
+	if (gone && (gone->gone <= KUBEADM_CHECKED_MINOR || is_newer) && (is_refused || is_open))
+		kubeadm_find(c, is_refused ? KUBEADM_REFUSED : KUBEADM_ADVICE, key,
+			     "kubeadm dropped '%s' in 1.%d; %s", key->value, gone->gone,
 			     gone->instead);
 	else if (near && strcmp(near, key->value) != 0)
 		REFUSE(c, key, "unknown feature gate '%.100s'; did you mean '%s'?", key->value,

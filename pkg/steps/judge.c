@@ -192,12 +192,16 @@ static void judge_release(const struct run *r, struct verdict *v)
 {
 	const char *release = releases_without_label(run_given_version(r));
 	auto_strs struct strs removed = STRS_INIT;
+	auto_err struct err error = ERR_INIT;
 	enum kubeadm_api oldest, newest;
 
 	if (!r->documents)
 		return;
-	kubeadm_needs(r->documents, &oldest, &newest);
-	if (release && newest > releases_get(release)->api)
+	const char *own = kubeadm_needs(r->documents, &oldest, &newest);
+	bool is_reported = releases_is_exact(own ?: "") &&
+			   releases_check_api(newest, own, &error) < 0;
+
+	if (release && newest > releases_get(release)->api && !is_reported)
 		verdict_add(
 			v, false,
 			"%s is %s, which the kubeadm of Kubernetes %s does not read; use a newer "

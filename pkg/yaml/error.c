@@ -201,7 +201,7 @@ char *yaml_nest(const char *path)
 {
 	const char *dot = strchr(path, '.');
 
-	if (!dot || strlen(path) > 100)
+	if (!dot || !dot[1] || strlen(path) > 100)
 		return NULL;
 	auto_free char *inner = yaml_nest(dot + 1) ?: buf_text("%s: ...", dot + 1);
 

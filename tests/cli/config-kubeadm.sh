@@ -128,6 +128,9 @@ ends 0 migrate old.yaml --allow-experimental-api --new-config k.yaml
 has said '--kubernetes-version v1.18.6'
 check 3 k.yaml
 has said '--kubernetes-version v1.18.6'
+echo 'kubernetesVersion: v1.18.6' >>hactl.yaml
+check 3
+prints 1 grep -c 'config migrate' said
 ends 0 migrate old.yaml --kubernetes-version v1.18.6 --new-config k.yaml
 take --vip 10.0.0.9 10.0.0.11-13
 ends 2 migrate old.yaml new.yaml
@@ -157,6 +160,11 @@ has said 'k.yaml is v1beta4.*--kubernetes-version v1.20.2'
 printf '%s\n' 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' 'defaultPodSysctls: {}' >k.yaml
 check 3 --strict
 with_release v1.37
+check 0 --strict
+document v1beta3 Cluster 'featureGates: {IPv6DualStack: true}' >k.yaml
+check 3 --strict
+prints 1 grep -c "dropped 'IPv6DualStack'" said
+with_release v1.22.3
 check 0 --strict
 
 document v1beta4 Init 'skipPhases: [addon/coredns]' >k.yaml
