@@ -218,12 +218,25 @@ static void advise_people(const struct status *st, struct problem *p)
 		problem_set_command(p, command);
 }
 
+/* Without an API, one node cannot become healthy while the others wait for their cure. */
+static bool can_repair_alone(const struct status *st, const struct problem *p)
+{
+	const struct cluster *c = st->run->now;
+
+	if (!p->node->name || st->listed_known || p->risk)
+		return p->node->name;
+	for (const struct problem *o = c->problems; o < c->problems + c->nproblems; o++)
+		if (o->node != p->node && o->node->name && !o->risk && status_next_cure(st, o))
+			return false;
+	return true;
+}
+
 static void advise_root(const struct status *st, struct problem *p)
 {
 	enum cure cure = status_next_cure(st, p);
 
 	if (cure)
-		advise(p, p->node->name ? "hactl repair NODE" : "hactl repair",
+		advise(p, can_repair_alone(st, p) ? "hactl repair NODE" : "hactl repair",
 		       p->row->then ? NULL : status_cure_text(cure));
 	else if (p->row->cure == CURE_MEMBER)
 		advise_member(st, p);

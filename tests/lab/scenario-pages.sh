@@ -100,7 +100,7 @@ stage_expired() {
   expire_all
   mark_certificates
   refuses 7 "status says that all certificates have expired" 'm1, m2, m3: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
-    'w1: expired certificates: kubelet-client-current.pem' "run 'hactl certs renew'" -- at_home hactl status
+    'w1: expired certificates: kubelet-client-current.pem' "run 'hactl repair' to renew" -- at_home hactl status
   follow expired-certificates.md
   page_done
   holds "    every served certificate is a new one" all_serve_new

@@ -7,6 +7,8 @@ export LAB_SSH_TIMEOUT=20
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=local.sh
 . "$TOP/tests/lab/local.sh"
+# shellcheck source-path=SCRIPTDIR source=expire.sh
+. "$TOP/tests/lab/expire.sh"
 declare -A code who where how
 names=()
 row() { names+=("$1") code[$1]=$2 who[$1]=$3 where[$1]=$4 how[$1]=$5; }
@@ -130,6 +132,12 @@ stage_shutdown() {
   must "    and start again" eval 'repair && works'
 }
 
+stage_expired() {
+  expire_all
+  holds "all certificates have expired" within "$PATIENCE" finds certificate-expired
+  must "    the first advice cures that" eval 'follow --yes && works'
+}
+
 # move NODE: it boots with an address that is higher by 10. 'lab ssh' no longer reaches it.
 move() {
   local n old new
@@ -178,5 +186,5 @@ stage_local() {
   ROWS=$WITH_PROXIES stage_rows
 }
 
-choose_stages 'create rows two kill dead drain shutdown majority address addresses single local' ${1:+create} "$@"
+choose_stages 'create rows two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
 run_stages

@@ -117,6 +117,17 @@ static void each_cause_stands_before_its_symptoms(void **state)
 	assert_non_null(strstr(json_find_text(find("m3", "etcd-member-damaged"), "text"), PANIC));
 }
 
+static void without_an_api_all_nodes_are_repaired_together(void **state)
+{
+	(void)state;
+	for (struct sim_node *n = m1; n <= m3; n++) {
+		n->facts = "status_lost=/etc/kubernetes/pki/etcd/peer.key\n";
+		end_etcd(n, "fatal: open peer.key: no such file or directory");
+	}
+	assert_status(look, ERR_UNHEALTHY);
+	assert_command(find("m1", "file-damaged"), "hactl,repair");
+}
+
 static void a_risk_keeps_the_exit_status(void **state)
 {
 	(void)state;
@@ -191,6 +202,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(each_cause_stands_before_its_symptoms, heal),
+		cmocka_unit_test_setup(without_an_api_all_nodes_are_repaired_together, heal),
 		cmocka_unit_test_setup(a_risk_keeps_the_exit_status, heal),
 		cmocka_unit_test_setup(a_risk_that_explains_a_problem_is_one, heal),
 		cmocka_unit_test_setup(no_certificate_is_promised_without_the_key_of_the_ca, heal),
