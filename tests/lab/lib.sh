@@ -230,6 +230,17 @@ nodes_ready() {
   kubectl get nodes --no-headers >"$W/nodes" && cat "$W/nodes" && [ "$(awk '$2 == "Ready"' "$W/nodes" | wc -l)" = "$1" ]
 }
 
+controller_leader() { kubectl -n kube-system get lease kube-controller-manager -o 'jsonpath={.spec.holderIdentity}' | cut -d _ -f 1; }
+dns_pods() { kubectl -n kube-system get pods -l k8s-app=kube-dns -o name "$@"; }
+move_dns_to() {
+  [ -z "$(dns_pods --field-selector "spec.nodeName=$1")" ] || return 0
+  kubectl cordon -l "kubernetes.io/hostname!=$1"
+  kubectl -n kube-system delete "$(dns_pods | sed -n 1p)"
+  kubectl -n kube-system rollout status deployment coredns --timeout 60s
+  kubectl uncordon -l "kubernetes.io/hostname!=$1"
+  dns_pods --field-selector "spec.nodeName=$1" | grep .
+}
+
 # ---- the API server, watched ----
 
 # admin: the operator gets admin.conf. `watch` then reads and writes an object instead of asking /healthz.

@@ -35,19 +35,9 @@ nothing_left() {
   done
 }
 
-dns_pods() { kubectl -n kube-system get pods -l k8s-app=kube-dns -o name "$@"; }
-move_dns_to() {
-  [ -z "$(dns_pods --field-selector "spec.nodeName=$1")" ] || return 0
-  kubectl cordon -l "kubernetes.io/hostname!=$1"
-  kubectl -n kube-system delete "$(dns_pods | sed -n 1p)"
-  kubectl -n kube-system rollout status deployment coredns --timeout 60s
-  kubectl uncordon -l "kubernetes.io/hostname!=$1"
-  dns_pods --field-selector "spec.nodeName=$1" | grep .
-}
-
 stage_power() {
   local client leader
-  leader=$(kubectl -n kube-system get lease kube-controller-manager -o 'jsonpath={.spec.holderIdentity}' | cut -d _ -f 1)
+  leader=$(controller_leader)
   must "$leader leads the controllers, and has a pod of CoreDNS" move_dns_to "$leader"
   ip netns exec "hl${LAB_ID:-}-w1" setpriv --pdeathsig TERM python3 "$TOP/tests/lab/inside.py" \
     "$(service_address kube-system kube-dns)" "$(service_address default kubernetes)" >"$W/inside" 3>&- &

@@ -18,10 +18,12 @@ install -d -m 700 "$W/home/.ssh"
 install -m 600 "$LAB_RUN/id_ed25519" "$LAB_RUN/known_hosts" "$W/home/.ssh/"
 # ssh looks for its files in the home directory that /etc/passwd has, whatever HOME is.
 mkdir -p ~root/.ssh
-# job HOST...: the example from docs/, with hactl in the PATH. These hosts have a pod network already.
+# job HOST...: the example from docs/, with hactl in the PATH. These hosts have a pod network already, and their kube-proxy
+# needs the lab's kubeadm file.
 job() {
   op setsid -w unshare -m env VIP="$VIP" PATH="$(dirname "$HACTL"):$PATH" \
-    sh -c "mount --bind '$W/home/.ssh' ~root/.ssh && cd '$W' && exec '$EXAMPLES/ci-cluster.sh' \"\$@\"" - --network-plugin none "$@" </dev/null
+    sh -c "mount --bind '$W/home/.ssh' ~root/.ssh && cd '$W' && exec '$EXAMPLES/ci-cluster.sh' \"\$@\"" - \
+    --network-plugin none --kubeadm-config "$LAB_RUN/kubeadm.yaml" "$@" </dev/null
 }
 must "a CI job makes the cluster" job root@m1 root@m2 root@m3
 readable() {
@@ -39,7 +41,7 @@ P
 holds "its output is one JSON object per line" readable
 holds "3 nodes are Ready through the VIP" nodes_ready 3
 holds "exactly one node holds the VIP" one_holder
-cp "$W/hactl.yaml" "$W/prod.yaml"
+sed '/^kubeadm:/d; /^  config:/d' "$W/hactl.yaml" >"$W/prod.yaml"
 
 refuses 4 "a login that is refused has its own exit status, and its node in the output" "^m1: .*nobody-here" -- job nobody-here@m1 root@m2 root@m3
 
@@ -95,6 +97,7 @@ lab kill m3
 within 30 kubectl get nodes
 holds "metrics without m3" collect
 holds "    and their alerts" fires 0 '' ClusterProblem EtcdSurvivesNoFailure
+holds "    but none for a quorum that is unknown" fires 0 '/survives_known/s/ .*/ 0/' ClusterProblem
 lab kill m2
 holds "metrics without a quorum" collect
 holds "    and their alerts" fires 0 '' ClusterProblem EtcdSurvivesNoFailure KubernetesEndpointDown
