@@ -51,11 +51,12 @@ brief timedatectl 2>/dev/null | sed -n 's/^ *\(System clock synchronized\|NTP se
 # Services that should run but do not: "masked NAME", "missing NAME", "stopped NAME", "failed NAME".
 section units
 # kubeadm starts the kubelet after configuring it. A keepalived that hactl did not set up may be
-# stopped.
+# stopped, and so may one that has handed over the VIP, while its timer waits.
 is_wanted() {
 	case $1 in
 	kubelet) [ -f /var/lib/kubelet/config.yaml ] ;;
-	keepalived) grep -qs 'Written by hactl' /etc/keepalived/*.conf /etc/keepalived/*/*.conf ;;
+	keepalived) grep -qs 'Written by hactl' /etc/keepalived/*.conf /etc/keepalived/*/*.conf &&
+		! systemctl -q is-active hactl-keepalived.timer ;;
 	esac
 }
 units=kubelet

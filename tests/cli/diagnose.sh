@@ -128,3 +128,20 @@ runtime() { # runtime FAULT LINE...
 runtime '' 'version = 2' 'SystemdCgroup = true'
 runtime cgroupfs 'version = 2' 'SystemdCgroup = false'
 runtime without-cri 'disabled_plugins = ["cri"]' 'version = 3'
+
+# ---- a keepalived that hactl has stopped for a handover is not a cause
+cat >bin/systemctl <<'END'
+#!/bin/sh
+case $* in
+*hactl-keepalived.timer) [ -e "$WORK/timer" ] ;;
+*show*) printf 'LoadState=loaded\nActiveState=inactive\n' ;;
+esac
+END
+mkdir keepalived
+echo '# Written by hactl' >keepalived/keepalived.conf
+sed -i "s#/etc/keepalived#$work/keepalived#g; 1i vip=192.0.2.9" script
+report 10.0.0.9
+section units | grep -qx 'stopped keepalived' || die "$(section units)"
+touch timer
+report 10.0.0.9
+[ "$(section units)" = 'stopped kubelet' ] || die "during a handover: $(section units)"
