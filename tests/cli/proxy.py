@@ -85,6 +85,9 @@ class Server:
     def shut_down(self):
         self.status, self.body = 500, "[+]etcd ok\n[-]shutdown failed: reason withheld\nreadyz check failed\n"
 
+    def forbid(self):
+        self.status, self.body = 403, '{"kind":"Status","status":"Failure","reason":"Forbidden","code":403}'
+
     def power_off(self):
         for s in self.sockets:
             with contextlib.suppress(OSError):  # it is closed
@@ -236,6 +239,22 @@ def own_server_is_last_resort(proxy, m1, m2, m3):
 def anonymous_is_refused(proxy, m1, m2, m3):
     m1.status, m2.status = 401, 403
     await_checks(m1, 5)
+    proxy.has(new=ALL, kept=ALL)
+
+
+@case()
+def starts_without_its_roles(proxy, m1, m2, m3):
+    m1.forbid()
+    await_checks(m1, 15)
+    proxy.has(new="m2 m3", kept=ALL)
+
+
+@case()
+def anonymous_is_forbidden(proxy, m1, m2, m3):
+    for server in m1, m2, m3:
+        server.forbid()
+    await_checks(m1, 3)
+    proxy.becomes("UP UP UP")
     proxy.has(new=ALL, kept=ALL)
 
 
