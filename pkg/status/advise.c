@@ -226,7 +226,7 @@ static bool can_repair_alone(const struct status *st, const struct problem *p)
 	if (!p->node->name || st->listed_known || p->risk)
 		return p->node->name;
 	for (const struct problem *o = c->problems; o < c->problems + c->nproblems; o++)
-		if (o->node != p->node && o->node->name && !o->risk && status_next_cure(st, o))
+		if (o->node != p->node && !o->risk && status_next_cure(st, o))
 			return false;
 	return true;
 }

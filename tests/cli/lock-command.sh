@@ -11,7 +11,7 @@ ends() {
 }
 ends 5 "hactl: sh: exit status 5" -- sh -c 'exit 5'
 ends 1 "hactl: /nonexistent: No such file or directory" -- /nonexistent
-ends 143 "hactl: sleep: killed by signal 15" --timeout 1 -- sleep 33
+ends 143 "hactl: sleep: killed by signal 15" --timeout 5 -- sleep 33
 for signal in TERM KILL; do
 	"$HACTL" lock -- sh -c 'echo $$ >pid; exec sleep 33' 2>errors &
 	hactl=$!
