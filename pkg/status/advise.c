@@ -218,17 +218,10 @@ static void advise_people(const struct status *st, struct problem *p)
 		problem_set_command(p, command);
 }
 
-/* Without an API, one node cannot become healthy while the others wait for their cure. */
+/* Without an API, a node may not become healthy until the others have had their cure, too. */
 static bool can_repair_alone(const struct status *st, const struct problem *p)
 {
-	const struct cluster *c = st->run->now;
-
-	if (!p->node->name || st->listed_known || p->risk)
-		return p->node->name;
-	for (const struct problem *o = c->problems; o < c->problems + c->nproblems; o++)
-		if (o->node != p->node && !o->risk && status_next_cure(st, o))
-			return false;
-	return true;
+	return p->node->name && (st->listed_known || p->risk);
 }
 
 static void advise_root(const struct status *st, struct problem *p)
