@@ -222,6 +222,7 @@ bench:
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
 	$(Q)HACTL=$(B)/hactl tests/bench/status
 	$(Q)HACTL=$(B)/hactl tests/bench/hosted
+	$(Q)HACTL=$(B)/hactl tests/bench/pods
 	$(Q)HACTL=$(B)/hactl LIB=$(abspath $(LIB)) tests/bench/copy
 
 # Takes half an hour on a quiet machine.
