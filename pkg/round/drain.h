@@ -31,7 +31,10 @@ int drain_need_successors(struct node *n, const struct kube_pods *pods, struct e
 
 /* ---- stuck.c ---- */
 
-/* Returns why the node cannot end its pods, or NULL. Does not ask the API again. */
+/* Reads the facts again if they say that the kubelet is down. They can be minutes old, and from the
+ * middle of a restart. */
+int drain_ask_kubelet(struct node *n, struct err *err) MUST_CHECK;
+/* Returns why the node cannot end its pods, or NULL. Does not ask the node or the API again. */
 const char *drain_why_stuck(const struct node *n);
 /* Fails if a drain would wait in vain for one of the pods. */
 int drain_need_kubelet(struct node *n, const struct kube_pods *pods, struct err *err) MUST_CHECK;

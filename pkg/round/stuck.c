@@ -15,6 +15,14 @@ static bool is_stopped(const struct node *n)
 	return unit && *unit && strcmp(unit, "active") && !*n->started;
 }
 
+int drain_ask_kubelet(struct node *n, struct err *err)
+{
+	if (!n->remote || !is_stopped(n))
+		return 0;
+	n->stale = true;
+	return node_facts(n, err);
+}
+
 const char *drain_why_stuck(const struct node *n)
 {
 	const struct kube_node *k;

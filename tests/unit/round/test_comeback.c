@@ -20,6 +20,7 @@ static struct scene {
 	int from, until; /* the questions that get it; until 0: all later ones */
 	bool two_owners, force, dry_run, removes, budget;
 	bool stopped, dies; /* the kubelet of m3; at the first eviction */
+	bool restarts, late; /* it is down while the facts are read; before the checks, or after them */
 	const char *ready;  /* the condition of m3 */
 	int questions, evictions;
 	bool killed, deleted, too_early;
@@ -105,11 +106,22 @@ static void respond(void *ctx, const char *request, struct buf *answer)
 		sim_respond(ctx, request, answer);
 }
 
+static void see_restart(struct run *r, struct err *err)
+{
+	s.nodes[2].kubelet_stopped = r->nodes[2].stale = true;
+	assert_int_equal(node_facts(&r->nodes[2], err), 0);
+	s.nodes[2].kubelet_stopped = false;
+}
+
 static int work(struct run *r, struct err *err)
 {
-	if (scene.removes)
-		return round_check_removal(r, err) < 0 ? -1 : round_remove(r, err);
-	return round_check_drain(r, run_target, err) < 0 ? -1 : round_drain(&r->nodes[2], err);
+	if (scene.restarts && !scene.late)
+		see_restart(r, err);
+	if ((scene.removes ? round_check_removal(r, err) : round_check_drain(r, run_target, err)) < 0)
+		return -1;
+	if (scene.restarts && scene.late)
+		see_restart(r, err);
+	return scene.removes ? round_remove(r, err) : round_drain(&r->nodes[2], err);
 }
 
 static int recipe(struct run *r, struct err *err)
@@ -239,6 +251,17 @@ static void a_dead_kubelet_stops_other_drains(void **state)
 	}
 }
 
+static void a_kubelet_that_runs_again_ends_its_pods(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(PLAY(.restarts = true, .late = i & 1, .removes = i & 2), DONE);
+		assert_int_equal(scene.evictions, 2);
+		assert_false(scene.killed || scene.deleted);
+		assert_null(strstr(buf_str(&heard), "is not running"));
+	}
+}
+
 static void a_removal_deletes_pods_once_their_containers_have_ended(void **state)
 {
 	(void)state;
@@ -290,6 +313,7 @@ int main(void)
 		cmocka_unit_test(a_webhook_may_fail_after_the_first_look),
 		cmocka_unit_test(the_successor_comes_from_the_template_or_the_pod),
 		cmocka_unit_test(a_dead_kubelet_stops_other_drains),
+		cmocka_unit_test(a_kubelet_that_runs_again_ends_its_pods),
 		cmocka_unit_test(a_removal_deletes_pods_once_their_containers_have_ended),
 		cmocka_unit_test(that_removal_respects_budgets_but_needs_no_webhook),
 	};
