@@ -159,7 +159,7 @@ static const char *why_no_local_api(const struct inventory_init *o)
 
 static void print_notes(const struct inventory_init *o, bool has_nodes)
 {
-	if (!has_nodes && (o->vip || o->load_balancer))
+	if (!has_nodes && !o->hosted_by)
 		fputs("hactl: warning: the nodes 192.0.2.11 to 192.0.2.13 are examples; name your "
 		      "hosts in the command, or edit the file\n",
 		      stderr);

@@ -73,7 +73,11 @@ static int run(const void *data, char **operands, struct err *err)
 		.changes = true,
 	};
 
-	(void)operands;
+	if (*operands)
+		return err_set(
+			err, ERR_USAGE,
+			"reset: expected no arguments, because it deletes the whole cluster; "
+			"use 'hactl remove NODE' for one node");
 	return session(&o->run, &s, err);
 }
 
@@ -87,6 +91,7 @@ const struct cli_cmd cmd_reset = {
 		"rules, package sources and disabled swap. Then 'hactl apply' creates "
 		"a new cluster on the same machines.",
 	.examples = "hactl reset --dry-run\nhactl reset\nhactl reset --yes-destroy prod",
+	.max_operands = -1,
 	.opts = opts,
 	.common = session_common_opts,
 	.opts_size = sizeof(struct reset_opts),

@@ -61,6 +61,7 @@ has hactl.yaml 'endpoint: 10.0.0.9:7443'
 # ---- without a kubeadm file
 init
 has out 'kubernetesAPICall: .*4m0s'
+has notes 'are examples'
 init --vip 10.0.0.9
 has notes 'are examples'
 init --vip 10.100.0.9 10.100.0.11-13

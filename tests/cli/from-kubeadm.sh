@@ -23,6 +23,7 @@ ends 2 "'hactl join' creates a token" join --log-file --token=$secret
 ends 2 "'hactl join --print'" token create $secret --print-join-command
 ends 2 "'hactl join --print'" token create --help
 ends 2 "'hactl remove NODE'" reset -f
+ends 2 "'hactl remove NODE'" reset m2 --yes-destroy kubernetes
 ends 2 "'hactl certs renew --all'" -c missing.yaml certs renew --within 9d all
 ends 2 "--log-file -" init --v=5
 for line in 'init -v 5' 'init -v5' 'join m2 --v 10' 'upgrade -v 5 v1.36.2'; do eval "ends 2 '--log-file -' $line"; done
