@@ -74,10 +74,9 @@ static int run(const void *data, char **operands, struct err *err)
 	};
 
 	if (*operands)
-		return err_set(
-			err, ERR_USAGE,
-			"reset: expected no arguments, because it deletes the whole cluster; "
-			"use 'hactl remove NODE' for one node");
+		return err_set(err, ERR_USAGE,
+			       "reset: deletes the whole cluster, and takes no arguments; "
+			       "to remove one node, run 'hactl remove NODE'");
 	return session(&o->run, &s, err);
 }
 

@@ -180,7 +180,7 @@ static int check_kubelet(struct node *n, const struct kube_pods *pods, bool rese
 {
 	const char *why;
 
-	if (cluster_read_member(n, err) < 0 || drain_ask_kubelet(n, err) < 0)
+	if (cluster_read_member(n, err) < 0 || drain_recheck_kubelet(n, err) < 0)
 		return -1;
 	if (!resets)
 		return drain_need_kubelet(n, pods, err);

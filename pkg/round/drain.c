@@ -204,7 +204,7 @@ static int drain(struct node *n, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 	int left;
 
-	if (drain_ask_kubelet(n, err) < 0 || cordon(n, true, err) < 0)
+	if (drain_recheck_kubelet(n, err) < 0 || cordon(n, true, err) < 0)
 		return -1;
 	left = empty(n, &l, err);
 	while (left > 0 && l.gives_way)

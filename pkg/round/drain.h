@@ -31,9 +31,9 @@ int drain_need_successors(struct node *n, const struct kube_pods *pods, struct e
 
 /* ---- stuck.c ---- */
 
-/* Reads the facts again if they say that the kubelet is down. They can be minutes old, and from the
- * middle of a restart. */
-int drain_ask_kubelet(struct node *n, struct err *err) MUST_CHECK;
+/* Reads the facts again if they show that the kubelet is not running: they may be minutes old, and
+ * from the middle of a restart. */
+int drain_recheck_kubelet(struct node *n, struct err *err) MUST_CHECK;
 /* Returns why the node cannot end its pods, or NULL. Does not ask the node or the API again. */
 const char *drain_why_stuck(const struct node *n);
 /* Fails if a drain would wait in vain for one of the pods. */

@@ -15,9 +15,10 @@ static bool is_stopped(const struct node *n)
 	return unit && *unit && strcmp(unit, "active") && !*n->started;
 }
 
-int drain_ask_kubelet(struct node *n, struct err *err)
+int drain_recheck_kubelet(struct node *n, struct err *err)
 {
-	if (!n->remote || !is_stopped(n))
+	/* a lost connection leaves no facts, and the step begins again */
+	if (!n->remote || (n->facts.is_complete && !is_stopped(n)))
 		return 0;
 	n->stale = true;
 	return node_facts(n, err);

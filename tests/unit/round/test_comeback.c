@@ -20,7 +20,9 @@ static struct scene {
 	int from, until; /* the questions that get it; until 0: all later ones */
 	bool two_owners, force, dry_run, removes, budget;
 	bool stopped, dies; /* the kubelet of m3; at the first eviction */
-	bool restarts, late; /* it is down while the facts are read; before the checks, or after them */
+	bool restarts;      /* it does not run while the facts are read */
+	bool late;          /* that happens after the checks */
+	bool cuts;          /* the next reading of facts loses its connection */
 	const char *ready;  /* the condition of m3 */
 	int questions, evictions;
 	bool killed, deleted, too_early;
@@ -115,6 +117,7 @@ static void see_restart(struct run *r, struct err *err)
 
 static int work(struct run *r, struct err *err)
 {
+	s.cuts = scene.cuts ? "put end 1" : NULL;
 	if (scene.restarts && !scene.late)
 		see_restart(r, err);
 	if ((scene.removes ? round_check_removal(r, err) : round_check_drain(r, run_target, err)) < 0)
@@ -132,7 +135,7 @@ static int recipe(struct run *r, struct err *err)
 	heard_begin(r);
 	if (cluster_open(r, err) < 0)
 		return -1;
-	r->opt.patience_ms = scene.until || scene.removes ? 20000 : 1;
+	r->opt.patience_ms = scene.until || scene.removes || scene.cuts ? 20000 : 1;
 	return heard_end(r, work(r, err));
 }
 
@@ -262,6 +265,15 @@ static void a_kubelet_that_runs_again_ends_its_pods(void **state)
 	}
 }
 
+static void a_lost_connection_hides_no_dead_kubelet(void **state)
+{
+	(void)state;
+	assert_int_equal(PLAY(.stopped = true, .cuts = true), ERR_UNHEALTHY);
+	assert_null(s.cuts);
+	assert_heard("its kubelet is not running");
+	assert_int_equal(s.writes, 0);
+}
+
 static void a_removal_deletes_pods_once_their_containers_have_ended(void **state)
 {
 	(void)state;
@@ -314,6 +326,7 @@ int main(void)
 		cmocka_unit_test(the_successor_comes_from_the_template_or_the_pod),
 		cmocka_unit_test(a_dead_kubelet_stops_other_drains),
 		cmocka_unit_test(a_kubelet_that_runs_again_ends_its_pods),
+		cmocka_unit_test(a_lost_connection_hides_no_dead_kubelet),
 		cmocka_unit_test(a_removal_deletes_pods_once_their_containers_have_ended),
 		cmocka_unit_test(that_removal_respects_budgets_but_needs_no_webhook),
 	};
