@@ -244,8 +244,10 @@ static int run(const char *size)
 	cluster_new(&r);
 	r.now->api = kube_open_anonymous("127.0.0.1", 1);
 	r.observer.event = hear;
-	for (size_t i = 0; i < r.n; i++)
+	for (size_t i = 0; i < r.n; i++) {
 		r.nodes[i].remote = remote_fake();
+		r.nodes[i].facts.is_complete = true;
+	}
 	rc = run_start(&r, patch_all, &err);
 	if (rc < 0 && !w.killed_at && !w.fails)
 		print_error("%s\n", err.msg);
