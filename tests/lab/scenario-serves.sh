@@ -8,8 +8,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=expire.sh
 . "$(dirname "${BASH_SOURCE[0]}")/expire.sh"
-# shellcheck source-path=SCRIPTDIR source=faults.sh
-. "$(dirname "${BASH_SOURCE[0]}")/faults.sh"
+# shellcheck source-path=SCRIPTDIR source=outages.sh
+. "$(dirname "${BASH_SOURCE[0]}")/outages.sh"
 RUNS=${RUNS:-1}
 parts=" ${*:-peers leader rejected keepalived child killed manifest kubelet reboot reboot_leader handover distant expired blind unheard vrrp alike named metrics sudden tools silent_first quorum} "
 
