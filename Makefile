@@ -98,18 +98,20 @@ $(B)/tests/unit/%.o: tests/unit/%.c | $(B)/flags
 	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -O0 -U_FORTIFY_SOURCE -c -o $@ $<
 
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
-	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
+	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(CLOCK) $(TEST_LIBS) $(PKG_LIBS)
 SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
-$(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request
+$(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
 $(HOSTED): $(CMD_OBJ)
 $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
-	kube_request kube_header kube_served clock_poll_pause round_watch_api pki_check_pair)
+	kube_request kube_header kube_served round_watch_api pki_check_pair)
 ROTATED := $(filter $(B)/tests/unit/rotate/%,$(UNIT_BIN))
 $(ROTATED): $(CMD_OBJ)
 $(ROTATED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check remote_get remote_put \
 	kube_request kube_header kube_served clock_poll_pause round_watch_api \
 	PEM_read_bio_X509 PEM_read_bio_PrivateKey X509_verify)
+CLOCKED := $(SIMULATED) $(HOSTED) $(ROTATED) $(patsubst %.c,$(B)/%,$(shell grep -l '\./clock\.h"' $(UNIT) /dev/null))
+$(CLOCKED): CLOCK := -Wl,--wrap=clock_gettime,--wrap=nanosleep
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
 $(B)/tests/unit/round/test_window: WRAP := -Wl,--wrap=kube_request
@@ -172,7 +174,7 @@ THREADED := run/test_run run/test_pool run/test_lock remote/test_fake remote/tes
 	steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way
 check-tsan:
 	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
-	$(Q)printf '%s\n' $(THREADED:%=build-tsan/tests/unit/%) | FULL=1 HANDSHAKES=1 LIMIT=2400 TSAN_OPTIONS=halt_on_error=1 xargs -P 8 --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)printf '%s\n' $(THREADED:%=build-tsan/tests/unit/%) | FULL=1 LIMIT=2400 TSAN_OPTIONS=halt_on_error=1 xargs -P 8 --process-slot-var=SLOT -n 1 tests/run.sh
 
 # Runs some of them, and tests that read outside input, under valgrind.
 GRINDED := run/test_run run/test_pool remote/test_run remote/test_files steps/test_bootstrap steps/test_half_joined ssh/test_exec

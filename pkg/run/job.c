@@ -203,11 +203,13 @@ static char *files_of(const struct node_job *job)
 int node_run_job(struct node *n, const struct node_job *job, struct remote_result *res,
 		 struct err *err)
 {
+	static _Atomic unsigned count; /* two jobs can begin within a millisecond */
 	auto_free char *files = files_of(job);
 	struct execution x = { .node = n, .job = job, .files = files };
 	int rc;
 
-	snprintf(x.id, sizeof(x.id), "%d-%lld", (int)getpid(), (long long)clock_wall_ms());
+	snprintf(x.id, sizeof(x.id), "%d-%lld%u", (int)getpid(), (long long)clock_wall_ms(),
+		 ++count);
 	n->again = false;
 	n->stale = true;
 	rc = wait_and_attend(&x, res, err);

@@ -231,17 +231,23 @@ static int fake_exec(struct remote *r, const struct remote_exec *e, struct remot
 	return 0;
 }
 
+static void drop_answer(struct answer **at)
+{
+	struct answer *a = *at;
+
+	*at = a->next;
+	free(a->match);
+	free(a->out);
+	free(a->err);
+	free(a);
+}
+
 static void fake_close(struct remote *r)
 {
 	struct fake *f = (struct fake *)r;
 
-	for (struct answer *a; (a = f->answers);) {
-		f->answers = a->next;
-		free(a->match);
-		free(a->out);
-		free(a->err);
-		free(a);
-	}
+	while (f->answers)
+		drop_answer(&f->answers);
 	for (struct file *file; (file = f->files);) {
 		f->files = file->next;
 		free(file->path);
@@ -305,6 +311,11 @@ void remote_fake_answer(struct remote *r, const char *match, int status, const c
 
 	*a = (struct answer){ f->answers, copy(match), copy(out), copy(err), status };
 	f->answers = a;
+	for (struct answer **at = &a->next; *at; at = &(*at)->next)
+		if (!strcmp((*at)->match, a->match)) {
+			drop_answer(at);
+			return;
+		}
 }
 
 void remote_fake_fail(struct remote *r, int nth)

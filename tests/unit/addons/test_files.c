@@ -104,7 +104,6 @@ static int begin(void **state)
 	sim.ran = kubectl;
 	sim.asked = keep_record;
 	sim.data = json_object();
-	sim.patience_ms = 20000;
 	for (int i = 0; i < SIM_NODES; i++)
 		sim.nodes[i].facts = "kubectl=yes\ncni=\n";
 	remote_fake_answer(sim.nodes[0].fake, APPLY, 0, NAMES, "");

@@ -1,7 +1,7 @@
 /*
  * The three simulated nodes as the hosts of the guest "a", which has no workers. Tests run whole
  * commands, in a directory with the guest's hactl.yaml and kubeadm.yaml, and with hosts.yaml.
- * Requests need no TLS, and pauses take no time.
+ * Requests need no TLS, and the clock is virtual.
  *
  * The linker sends the program's calls here: see HOSTED in the Makefile.
  */
@@ -13,6 +13,7 @@
 #include "../snapshot/stream.h"
 #include "connect/connect.h"
 #include "hosted/parts.h"
+#include "kube/parts.h"
 #include "round/outage.h"
 
 #define WORLD_PORT 7443
@@ -204,22 +205,10 @@ static inline int world_api(int host, const struct kube_request *q, struct buf *
 
 /* ---- the management cluster ---- */
 
-static inline int world_ask_sim(typeof(sim_respond) *respond, void *ctx, const struct kube_request *q, struct buf *out)
-{
-	auto_free char *request = buf_text("%s %s HTTP/1.1\r\n\r\n%.*s", q->method, q->path, (int)q->len, q->body ?: "");
-	auto_buf struct buf answer = BUF_INIT;
-
-	respond(ctx, request, &answer);
-	const char *body = strstr(answer.data, "\r\n\r\n") + 4;
-
-	buf_add(out, body, answer.len - (size_t)(body - answer.data));
-	return atoi(strchr(answer.data, ' '));
-}
-
 /* Adds labels to the nodes of sim.h. */
 static inline int world_nodes(const struct kube_request *q, struct buf *out)
 {
-	int status = world_ask_sim(sim_respond, &world.sim, q, out), number;
+	int status = sim_ask(sim_respond, &world.sim, q, out), number;
 	auto_json json_t *answer = json_loads(buf_str(out), 0, NULL), *patch = json_loadb(q->body ?: "", q->len, 0, NULL);
 	json_t *node;
 
@@ -247,7 +236,7 @@ static inline int world_management(const struct kube_request *q, struct buf *out
 	else if (strstr(q->path, "hosted") || strstr(q->path, "/namespaces?") || world_is_about(q, "hactl-restart"))
 		status = store_serve(world.hosts, q, out);
 	else
-		return world_ask_sim(sim_respond, &world.sim, q, out);
+		return sim_ask(sim_respond, &world.sim, q, out);
 	world_keep_set("etcd");
 	world_keep_set("control-plane");
 	world_keep_set("balancer");
@@ -256,7 +245,7 @@ static inline int world_management(const struct kube_request *q, struct buf *out
 
 /* ---- requests ---- */
 
-typeof(kube_request) __wrap_kube_request, __real_kube_request;
+typeof(kube_request) __wrap_kube_request;
 typeof(kube_header) __wrap_kube_header;
 typeof(kube_served) __wrap_kube_served;
 
@@ -293,15 +282,22 @@ static inline int world_route(int host, int port, const struct kube_request *q, 
 	return status;
 }
 
+/* The hosts' own, which hactl reaches through a session. */
+static inline int world_own_etcd(const struct kube *k, const struct kube_request *q, struct buf *out)
+{
+	const struct sim_remote *r = k->dial.ctx ? (struct sim_remote *)((const struct node *)k->dial.ctx)->remote : NULL;
+
+	return r && sim_etcd_listens(r) ? sim_ask(sim_etcd_respond, r->node, q, out) : 0;
+}
+
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
 {
 	int host = 1, port = world_target(k, &host);
 
-	if (port == sim_layout.etcd_port) /* through sim_tunnel() */
-		return __real_kube_request(k, q, a, err);
+	clock_spend(SIM_REQUEST_MS);
 	buf_clear(&a->body);
 	pthread_mutex_lock(&world_lock);
-	a->status = world_route(host, port, q, &a->body);
+	a->status = port == sim_layout.etcd_port ? world_own_etcd(k, q, &a->body) : world_route(host, port, q, &a->body);
 	pthread_mutex_unlock(&world_lock);
 	if (!a->status)
 		return err_set(err, ERR_CONNECT, "nothing listens at port %d", port);
@@ -335,7 +331,6 @@ int __wrap_pki_check_pair(const char *cert_name, const char *cert, size_t cert_l
 
 typeof(remote_run) __wrap_remote_run, __real_remote_run, __wrap_remote_check, __real_remote_check;
 typeof(connect_node) __wrap_connect_node;
-typeof(clock_poll_pause) __wrap_clock_poll_pause;
 typeof(round_watch_api) __wrap_round_watch_api;
 
 static inline const char *world_var(const struct remote_cmd *cmd, const char *name)
@@ -432,14 +427,6 @@ struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const ch
 {
 	(void)ctx;
 	return sim_connect(&world.sim, n, address, contact, err);
-}
-
-bool __wrap_clock_poll_pause(struct clock_poll *p)
-{
-	int64_t left = p->deadline_ms - clock_ms();
-
-	p->deadline_ms -= left / 2 + 1000;
-	return left > 0;
 }
 
 struct probe *__wrap_round_watch_api(struct run *r)

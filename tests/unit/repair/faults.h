@@ -77,7 +77,6 @@ static inline int heal(void **state)
 	}
 	sim.dry_run = sim.no_leader = sim.kubelet_port = false;
 	sim.pods = NULL;
-	sim.patience_ms = 1;
 	return 0;
 }
 

@@ -12,8 +12,6 @@
 #include "repair/repair.h"
 #include "snapshot/snapshot.h"
 
-#define LONG_MS 30000 /* patience where no wait runs out */
-
 static struct {
 	char done[400]; /* questions and changes, in their order */
 	const char *named;
@@ -183,14 +181,12 @@ static void a_damaged_member_returns_as_a_learner_after_a_snapshot(void **state)
 {
 	(void)state;
 	end_etcd(m3, PANIC);
-	sim.patience_ms = LONG_MS;
 	assert_run(repair, ERR_NONE, "ask snapshot1 remove3 learner3 start_member3 promote3 wake3");
 }
 
 static void an_interrupted_exchange_continues(void **state)
 {
 	(void)state;
-	sim.patience_ms = LONG_MS;
 	end_etcd(m3, "");
 	m3->member = SIM_NONE;
 	assert_run(repair, ERR_NONE, "ask snapshot1 learner3 start_member3 promote3 wake3");

@@ -1,6 +1,6 @@
 /*
  * Answers hactl's calls from model.h. After each effect, it checks the model and saves the state, which is what a kill at that moment
- * would leave. It opens no socket, and pauses take no time.
+ * would leave. It opens no socket, and the clock is virtual.
  *
  * The linker sends the program's calls here: see ROTATED in the Makefile.
  */
@@ -8,6 +8,7 @@
 #define TESTS_ROTATE_CALLS_H
 
 #define _GNU_SOURCE
+#include "../clock.h"
 #include "../command.h"
 #include "../fake.h"
 #include "../snapshot/stream.h"
@@ -244,7 +245,7 @@ typeof(remote_run) __wrap_remote_run, __real_remote_run, __wrap_remote_check, __
 typeof(remote_get) __wrap_remote_get, __real_remote_get;
 typeof(remote_put) __wrap_remote_put, __real_remote_put;
 typeof(connect_node) __wrap_connect_node;
-typeof(clock_poll_pause) __wrap_clock_poll_pause;
+typeof(clock_poll_pause) __wrap_clock_poll_pause, __real_clock_poll_pause;
 typeof(round_watch_api) __wrap_round_watch_api;
 
 static inline struct machine *machine(const char *name)
@@ -324,14 +325,13 @@ bool __wrap_clock_poll_pause(struct clock_poll *p)
 {
 	int64_t left = p->deadline_ms - clock_ms();
 
-	p->deadline_ms -= left / 2 + 1000;
 	p->max_ms = left > p->max_ms ? (int)left : p->max_ms; /* keeps the length of the whole wait */
 	pthread_mutex_lock(&site_lock);
 	EACH_NODE(n)
 		if (left <= 0 && p->max_ms >= 60000)
 			n->token = n->mounted;
 	pthread_mutex_unlock(&site_lock);
-	return left > 0;
+	return __real_clock_poll_pause(p);
 }
 
 struct probe *__wrap_round_watch_api(struct run *r)
@@ -493,6 +493,7 @@ typeof(kube_served) __wrap_kube_served;
 
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
 {
+	clock_spend(10);
 	buf_clear(&a->body);
 	pthread_mutex_lock(&site_lock);
 	a->status = route(k, q, &a->body);

@@ -135,7 +135,6 @@ static int recipe(struct run *r, struct err *err)
 	heard_begin(r);
 	if (cluster_open(r, err) < 0)
 		return -1;
-	r->opt.patience_ms = scene.until || scene.removes || scene.cuts ? 20000 : 1;
 	return heard_end(r, work(r, err));
 }
 

@@ -99,7 +99,6 @@ static void a_controller_manager_that_waits_is_started(void **state)
 	(void)state;
 	begin(&s, SIM_ENDED);
 	s.managers_wait = true;
-	s.patience_ms = 200;
 	assert_renews(&s, SOMETHING);
 	assert_false(s.managers_wait);
 	sim_stop(&s);
@@ -160,10 +159,9 @@ static bool lose_once(enum sim_certs certs, int nth)
 	s.fail_at = nth;
 	s.fail_late = nth % 2;
 	s.fail_for_good = true;
-	s.patience_ms = 1;
 	(void)run_recipe_on(&s, renew, &told, &err);
 	hit = *s.failed;
-	s.fail_at = s.patience_ms = 0;
+	s.fail_at = 0;
 	for (int i = 0; i < SIM_NODES; i++)
 		s.nodes[i].gone = false;
 	assert_renews(&s, ANYTHING);
@@ -199,7 +197,6 @@ static void certificates_that_fail_the_proof_are_taken_back(void **state)
 	(void)state;
 	begin(&s, SIM_ENDS_SOON);
 	s.asked = lose_roles;
-	s.patience_ms = 500;
 	assert_int_equal(run_recipe_on(&s, renew, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "--skip-proof roles; hactl has restored the earlier certificates"));
 	assert_string_equal(s.renewed, "2 ");

@@ -75,7 +75,6 @@ static void a_job_waits_for_an_earlier_one_and_is_repeated_if_it_dies_with_its_c
 		fail_msg("%s", err.msg);
 	assert_string_equal(s.restarted, "2 2 3 1 ");
 	s.nodes[0].busy = s.nodes[1].busy = s.nodes[2].busy = INT_MAX;
-	s.patience_ms = 1;
 	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
 	assert_int_equal(err.kind, ERR_LOCKED);
 	sim_stop(&s);
@@ -142,7 +141,6 @@ static void nothing_is_restarted_that_etcd_cannot_spare(void **state)
 	sim_start(&s);
 	assert_applies(&s, true);
 	s.nodes[2].etcd = false; /* a member that does not run */
-	s.patience_ms = 1;
 	assert_int_equal(run_recipe_on(&s, restart_all, &told, &err), -1);
 	assert_int_equal(err.kind, ERR_QUORUM);
 	assert_non_null(strstr(err.msg, "would lose its quorum; use --allow-outage"));
@@ -178,7 +176,6 @@ static void etcd_is_asked_again_if_no_member_answers(void **state)
 		fail_msg("%s", err.msg);
 	assert_int_equal(s.restarting, 0);
 	refusals = 1000;
-	s.patience_ms = 1;
 	assert_int_equal(run_recipe_on(&s, spare_m2_while_etcd_refuses, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "cannot tell whether etcd survives without m2"));
 	sim_stop(&s);
@@ -200,7 +197,6 @@ static void the_last_api_server_does_not_stop(void **state)
 	s.m3_is_worker = true;
 	if (apply(&s, &told, &err) < 0)
 		fail_msg("%s", err.msg);
-	s.patience_ms = 1;
 	s.api.off = "127.0.1.12";
 	assert_int_equal(run_recipe_on(&s, wait_for_others, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "not all other control-plane nodes are healthy: m2: "));
@@ -306,7 +302,6 @@ static void a_node_that_cannot_leave_serves_again(void **state)
 	(void)state;
 	sim_start(&s);
 	assert_applies(&s, true);
-	s.patience_ms = 1;
 	remote_fake_answer(s.nodes[2].fake, "is-active keepalived", 0, "no\n", "");
 	remote_fake_answer(s.nodes[2].fake, "ip -o addr show to", 0, "1: lo0 inet " SIM_VIP "/24\n", "");
 	assert_int_equal(run_recipe_on(&s, remove_m3, &told, &err), -1);
@@ -364,7 +359,6 @@ static void the_last_api_server_does_not_leave(void **state)
 	s.m3_is_worker = true;
 	if (apply(&s, &told, &err) < 0)
 		fail_msg("%s", err.msg);
-	s.patience_ms = 1;
 	s.api.off = "127.0.1.11";
 	assert_int_equal(run_recipe_on(&s, remove_m2, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "without m2, no API server would be left: m1: "));
@@ -384,7 +378,6 @@ static void start_with_odd_member(struct sim *s)
 	assert_applies(s, true);
 	s->other_names = true;
 	s->m3_peer = "192.0.2.13";
-	s->patience_ms = 1;
 }
 
 static void a_member_with_another_name_and_address_counts_too(void **state)
@@ -461,7 +454,6 @@ static void a_dead_nodes_pods_are_deleted_without_its_kubelet(void **state)
 	sim_start(&s);
 	assert_applies(&s, true);
 	s.nodes[2].gone = true;
-	s.patience_ms = 1;
 	s.pods = "{\"metadata\":{\"namespace\":\"default\",\"name\":\"db-0\",\"uid\":\"u\",\"ownerReferences\":"
 		 "[{\"kind\":\"StatefulSet\",\"controller\":true}]}}";
 	s.kubelet_port = true;
@@ -499,7 +491,6 @@ static void the_others_hang_up_on_a_silent_member_before_it_is_removed(void **st
 		sim_start(&s);
 		assert_applies(&s, true);
 		s.nodes[2].gone = dead;
-		s.patience_ms = 1;
 		if (run_recipe_on(&s, dead ? remove_dead_m3 : remove_m3, &told, &err) < 0)
 			fail_msg("%s", err.msg);
 		assert_int_equal(count_hang_ups(&s.nodes[0], "peer='127.0.1.13'"), dead);
@@ -519,7 +510,6 @@ static void a_peer_that_is_no_address_does_not_reach_ss(void **state)
 	assert_applies(&s, true);
 	s.nodes[2].gone = true;
 	s.m3_peer = "0.0.0.0 or";
-	s.patience_ms = 1;
 	if (run_recipe_on(&s, remove_dead_m3, &told, &err) < 0)
 		fail_msg("%s", err.msg);
 	assert_int_equal(s.taken_out, 1);
@@ -539,7 +529,6 @@ static bool lose_once(int nth)
 	assert_applies(&s, true);
 	s.fail_at = nth;
 	s.fail_late = nth % 2;
-	s.patience_ms = 1;
 	s.fail_for_good = true;
 	(void)run_recipe_on(&s, remove_m3, &told, &err);
 	hit = *s.failed;
@@ -579,7 +568,6 @@ static void a_machine_that_does_not_come_back_is_an_error(void **state)
 	(void)state;
 	sim_start(&s);
 	assert_applies(&s, true);
-	s.patience_ms = 1;
 	assert_int_equal(run_recipe_on(&s, reboot_m3, &told, &err), -1);
 	if (!strstr(err.msg, "m3: the machine did not come back after its reboot"))
 		fail_msg("%s", err.msg);
@@ -612,7 +600,6 @@ static void no_node_is_rebooted_before_the_last_one_is_ready(void **state)
 		remote_fake_answer(s.nodes[i].fake, "/proc/stat", 0, "2026-12-01T10:00:00Z\n", "");
 	}
 	s.nodes[1].unready = true;
-	s.patience_ms = 2000;
 	assert_int_equal(run_recipe_on(&s, reboot_two_workers, &told, &err), -1);
 	if (!strstr(err.msg, "m2: not Ready after "))
 		fail_msg("%s", err.msg);

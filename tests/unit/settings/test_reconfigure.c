@@ -175,7 +175,6 @@ static void reset(void)
 	sim_layout.etcd_dir = "/var/lib/etcd";
 	w.harms = NULL;
 	w.ignores_file = w.is_down = w.has_no_kubelet = false;
-	w.sim.patience_ms = 2000;
 }
 
 static int start(void **state)
@@ -186,7 +185,6 @@ static int start(void **state)
 	assert_applies(&w.sim, true);
 	w.sim.asked = answer_map;
 	w.sim.ran = run_change;
-	w.sim.patience_ms = 2000;
 	return 0;
 }
 
@@ -448,7 +446,6 @@ static void a_change_that_fails_the_proof_is_taken_back(void **state)
 		w.harms = harms[i][1];
 		w.harmed = harms[i][2];
 		w.ignores_file = !w.harms;
-		w.sim.patience_ms = 100;
 		if (run(of_node ? settings_apply : prove_controllers, &told, &err) == 0 || !strstr(err.msg, verdict))
 			fail_msg("%s: %s", harms[i][0], err.msg ? err.msg : "it passes");
 		assert_int_equal(err.kind, ERR_UNHEALTHY);
@@ -523,7 +520,6 @@ static void the_file_goes_out_without_an_api(void **state)
 	(void)state;
 	reset();
 	w.is_down = w.sim.no_leader = true;
-	w.sim.patience_ms = 300;
 	assert_runs(settings_apply, &told);
 	assert_everywhere(w.wanted);
 }
@@ -643,11 +639,9 @@ static void the_same_command_finishes_after_a_kill(void **state)
 		w.sim.fail_at = at / 2;
 		w.sim.fail_late = at % 2;
 		w.sim.fail_everywhere = true;
-		w.sim.patience_ms = 1;
 		(void)run(settings_apply, &told, &err);
 		w.sim.fail_at = 0;
 		w.sim.killed = false;
-		w.sim.patience_ms = 2000;
 		assert_runs(steps_apply, &told);
 		for (int i = 0; i < SIM_NODES; i++)
 			assert_true(told.unapplied || w.runs[i].v == w.wanted.v);

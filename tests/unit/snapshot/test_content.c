@@ -295,7 +295,6 @@ static int start_cluster(void **state)
 	(void)state;
 	sim_start(&s);
 	assert_applies(&s, true);
-	s.patience_ms = 1;
 	s.helpers = true;
 	source = (struct snapshot_source){ .file = path };
 	return 0;

@@ -44,14 +44,12 @@ static void start_cluster(struct sim *s)
 {
 	sim_start(s);
 	assert_applies(s, true);
-	s->patience_ms = 1;
 }
 
 static void lose(struct sim *s, bool gone)
 {
 	for (int i = 1; i < SIM_NODES; i++)
 		s->nodes[i].gone = s->nodes[i].off = gone;
-	s->patience_ms = gone ? 1 : 0;
 }
 
 static void assert_m1_alone(const struct sim *s)
@@ -113,7 +111,6 @@ static void a_member_replaces_no_quorum(void **state)
 	start_cluster(&s);
 	assert_int_equal(restore(&s, from_m1, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "etcd has a quorum"));
-	s.patience_ms = 0;
 	assert_applies(&s, false);
 	sim_stop(&s);
 }
@@ -203,7 +200,6 @@ static void a_snapshot_replaces_all_members(void **state)
 	piece = remote_fake_text(s.nodes[0].fake, "/var/lib/hactl/restore/snapshot/db", NULL);
 	assert_non_null(piece);
 	assert_memory_equal(piece, "etcd", 4);
-	s.patience_ms = 0;
 	assert_applies(&s, true);
 	assert_applies(&s, false);
 	sim_stop(&s);
@@ -220,7 +216,6 @@ static void a_node_that_was_off_during_a_restore_joins_again(void **state)
 	assert_restores(&s, from_file);
 	s.nodes[2].gone = s.nodes[2].off = false;
 	s.nodes[2].waits = true;
-	s.patience_ms = 0;
 	s.api.off = "127.0.1.13";
 	assert_applies(&s, true);
 	sim_stop(&s);
@@ -255,7 +250,6 @@ static void a_dry_run_stops_nothing(void **state)
 	assert_int_equal(restore(&s, from_file, &told, &err), 0);
 	s.dry_run = false;
 	assert_int_equal(s.unpacked, 0);
-	s.patience_ms = 0;
 	assert_applies(&s, false);
 	sim_stop(&s);
 }
@@ -291,7 +285,6 @@ static bool breaks_at(int at, bool late, run_recipe *recipe)
 
 	start_cluster(&s);
 	lose(&s, recipe == from_m1);
-	s.patience_ms = 1;
 	s.fail_at = at;
 	s.fail_late = late;
 	s.fail_for_good = true;

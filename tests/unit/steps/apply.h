@@ -97,7 +97,7 @@ static inline bool only_reads(const char *script)
 	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
 					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
 					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",
-					     "ls /var/lib/hactl/installing " };
+					     "ls /var/lib/hactl/installing ", "ss -Hltn sport" };
 
 	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
 		if (strstr(script, tmpl_text(templates[i])))

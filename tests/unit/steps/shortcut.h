@@ -1,56 +1,101 @@
 /*
- * Answers the two questions that hactl asks etcd all the time without TLS, whose handshakes would
- * take most of a test's time. It does not check the client's certificate and key either. With
- * HANDSHAKES=1, they take the same way as all other requests.
+ * Answers requests to the simulated API and etcd in the process, because TLS would take most of a test's time. It checks no
+ * certificate, and no probe measures outages. A test sets sim.uses_tls for all that; HANDSHAKES=1 gives TLS to all tests.
  *
  * The linker sends the program's calls here: see SIMULATED in the Makefile.
  */
 #ifndef TESTS_STEPS_SHORTCUT_H
 #define TESTS_STEPS_SHORTCUT_H
 
-#include "kube/client.h"
-#include "kube/config.h"
 #include "kube/etcd.h"
+#include "kube/parts.h"
+#include "probe/probe.h"
 #include "sim.h"
 
 typeof(etcd_open) __real_etcd_open, __wrap_etcd_open;
 typeof(kube_request) __real_kube_request, __wrap_kube_request;
+typeof(kube_served) __real_kube_served, __wrap_kube_served;
+typeof(probe_open) __real_probe_open, __wrap_probe_open;
 
-/* The client that this thread has opened last, and the node whose session it uses. */
-static _Thread_local struct kube *shortcut_client;
-static _Thread_local const struct node *shortcut_node;
+static inline bool shortcut_is_open(void)
+{
+	return sim_running && !sim_running->uses_tls;
+}
 
 struct kube *__wrap_etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
 			      const struct buf *key, const struct kube_dial *dial, struct err *err)
 {
 	struct kube_config config;
 
-	shortcut_client = NULL;
-	if (!dial->dial || getenv("HANDSHAKES"))
+	if (!dial->dial || !shortcut_is_open())
 		return __real_etcd_open(host, port, ca, cert, key, dial, err);
 	kube_config_at("etcd's client certificate", host, port, &config); /* without checking it */
 	buf_puts(&config.ca, buf_str(ca));
 	buf_puts(&config.cert, buf_str(cert));
 	buf_puts(&config.key, buf_str(key));
-	shortcut_client = kube_open_config(&config, dial);
-	shortcut_node = dial->ctx;
-	kube_tunnel_only(shortcut_client);
-	return shortcut_client;
+	struct kube *k = kube_open_config(&config, dial);
+
+	kube_tunnel_only(k);
+	return k;
 }
 
+/* Returns NULL if the real client must find out that nothing listens there. */
+static inline const struct server *shortcut_find(const struct kube *k)
+{
+	const char *host = k->to_host ?: k->config.host;
+	int port = k->to_host ? k->to_port : k->config.port;
+
+	if (!shortcut_is_open())
+		return NULL;
+	if (port == sim_running->api.port)
+		return &sim_running->api;
+	const struct sim_remote *r = k->tunnel_only ? (struct sim_remote *)((const struct node *)k->dial.ctx)->remote : NULL;
+
+	return r && !strcmp(host, "127.0.0.1") && port == sim_layout.etcd_port && sim_etcd_listens(r) ? &r->node->gateway : NULL;
+}
+
+static inline int shortcut_send(struct kube *k, const struct server *s, const struct kube_request *q, struct kube_answer *a,
+				struct err *err)
+{
+	a->may_return = k->answered;
+	if (s->off && !strcmp(s->off, k->to_host ?: k->config.host))
+		return err_set(err, ERR_CONNECT, "%s: the server has closed the connection", k->where);
+	buf_clear(&a->body);
+	a->status = sim_ask(s->respond, s->ctx, q, &a->body);
+	if (!a->status)
+		return err_set(err, ERR_CONNECT, "%s: the server has closed the connection", k->where);
+	k->answered = true;
+	a->may_return = false;
+	return 0;
+}
+
+/* A snapshot comes in pieces and with trailers, so it needs the real client. */
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
 {
-	bool frequent = !strcmp(q->path, "/v3/maintenance/status") || !strcmp(q->path, "/v3/cluster/member/list");
-	struct sim_remote *r = frequent && k == shortcut_client ? (struct sim_remote *)shortcut_node->remote : NULL;
-	auto_free char *request = buf_text("POST %s ", q->path);
-	auto_buf struct buf answer = BUF_INIT;
+	const struct server *s = q->take ? NULL : shortcut_find(k);
+	int rc;
 
-	if (!r || !sim_etcd_listens(r))
+	clock_spend(SIM_REQUEST_MS);
+	if (!s)
 		return __real_kube_request(k, q, a, err);
-	sim_etcd_respond(r->node, request, &answer);
-	a->status = atoi(strchr(answer.data, ' '));
-	buf_puts(&a->body, strstr(answer.data, "\r\n\r\n") + 4);
-	return 0;
+	pthread_mutex_lock(&k->lock);
+	rc = shortcut_send(k, s, q, a, err);
+	pthread_mutex_unlock(&k->lock);
+	return rc;
+}
+
+int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)
+{
+	const struct server *s = shortcut_find(k);
+
+	if (s && !s->off && !k->served.len)
+		buf_puts(&k->served, s == &sim_running->api ? sim_running->api_cert.cert_pem : sim_running->etcd_server.cert_pem);
+	return __real_kube_served(k, timeout_ms, expires, err);
+}
+
+struct probe *__wrap_probe_open(const struct probe_options *o, struct err *err)
+{
+	return clock_is_real ? __real_probe_open(o, err) : NULL;
 }
 
 #endif

@@ -7,14 +7,17 @@
 #define TESTS_STEPS_SIM_H
 
 #include "../kube/server.h"
-#include "base/clock.h"
+#include "../clock.h"
 #include "../fake.h"
+#include "kube/client.h"
 #include "run/event.h"
 #include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define SIM_FORBIDDEN "{\"code\":403}" /* as the body from sim.asked, it refuses the request */
 #define SIM_NODES 3
+#define SIM_REQUEST_MS 10 /* on the virtual clock */
+#define SIM_SCRIPT_MS 30
 #define SIM_VIP "127.0.1.9"
 #define SIM_NEXT "v1.21.1" /* for upgrades from v1.20.2 */
 #define SIM_LATER "v1.22.3"
@@ -100,7 +103,8 @@ struct sim {
 	const char *cuts;     /* a script with this in it loses its connection, once, and does its work; NULL: none does */
 	bool cut_for_good;    /* the node cannot be reached afterwards */
 	char failed[8]; /* the node whose call failed, or "" */
-	int patience_ms;
+	int patience_ms; /* for all waits; 0: their real limits */
+	bool uses_tls;   /* see shortcut.h */
 	int taken_out;  /* members of etcd, by hactl itself */
 	bool keeps_members;    /* etcd refuses to take one out */
 	bool breaks_etcd_join; /* the next one announces a member, and starts none */
@@ -158,6 +162,7 @@ struct sim {
 	void *data;             /* for these */
 	bool encrypts;          /* Secrets, with the keys in /etc/kubernetes/enc.yaml */
 };
+static struct sim *sim_running; /* the one that was started last */
 
 /* ---- etcd ---- */
 
@@ -359,6 +364,21 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 		   !works ? failure : strncmp(request, "POST", 4) ? "200 OK" : "201 Created", body.len);
 	buf_add(answer, buf_str(&body), body.len);
 	buf_release(&body);
+}
+
+/* Asks such a function without a connection. Returns the HTTP status, or 0 if it hangs up. */
+static inline int sim_ask(typeof(sim_respond) *respond, void *ctx, const struct kube_request *q, struct buf *out)
+{
+	auto_free char *request = buf_text("%s %s HTTP/1.1\r\n\r\n%.*s", q->method, q->path, (int)q->len, q->body ?: "");
+	auto_buf struct buf answer = BUF_INIT;
+
+	respond(ctx, request, &answer);
+	if (!answer.len)
+		return 0;
+	const char *body = strstr(answer.data, "\r\n\r\n") + 4;
+
+	buf_add(out, body, answer.len - (size_t)(body - answer.data));
+	return atoi(strchr(answer.data, ' '));
 }
 
 /* ---- a node ---- */
@@ -910,6 +930,7 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 	size_t before;
 	int rc;
 
+	clock_spend(SIM_SCRIPT_MS);
 	pthread_mutex_lock(&s->lock);
 	fails = sim_count(n);
 	if (r->lost || (fails && (!s->fail_late || s->calls != s->fail_at))) {
@@ -928,9 +949,13 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 	}
 	if (memmem(e->input, e->input_len, "time_connect", 12))
 		sim_reach(n, e);
-	sim_facts(n, &facts);
-	remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
-	buf_release(&facts);
+	if (memmem(e->input, e->input_len, "ss -Hltn sport", 14))
+		remote_fake_answer(n->fake, "ss -Hltn sport", 0, sim_etcd_runs(n) || n->waits ? "LISTEN\n" : "", "");
+	if (memmem(e->input, e->input_len, "put end 1", 9)) {
+		sim_facts(n, &facts);
+		remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
+		buf_release(&facts);
+	}
 	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
 			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
 			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
@@ -1051,7 +1076,8 @@ static inline void sim_start_node(struct sim *s, int number)
 
 static inline void sim_start(struct sim *s)
 {
-	*s = (struct sim){ .calls = 0 };
+	*s = (struct sim){ .uses_tls = getenv("HANDSHAKES") };
+	sim_running = s;
 	pthread_mutex_init(&s->lock, NULL);
 	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1 });
 	s->etcd_ca = cert_make(&(struct cert_spec){ .cn = "etcd-ca", .ca = 1 });
@@ -1077,6 +1103,7 @@ static inline void sim_stop(struct sim *s)
 	struct cert *const certs[] = { &s->ca, &s->etcd_ca, &s->etcd_server, &s->etcd_client, &s->front, &s->sa, &s->api_cert, &s->client,
 				      &s->ends_soon, &s->ended };
 
+	sim_running = NULL;
 	server_stop(&s->api);
 	for (int i = 0; i < SIM_NODES; i++) {
 		server_stop(&s->nodes[i].gateway);

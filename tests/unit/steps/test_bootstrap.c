@@ -35,7 +35,6 @@ static void the_holder_of_the_vip_can_be_a_node_that_hactl_does_not_reach(void *
 	sim_start(&s);
 	assert_applies(&s, true);
 	s.nodes[0].gone = true;
-	s.patience_ms = 1;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	if (!strstr(err.msg, "cannot connect to 1 of 3 nodes"))
 		fail_msg("%s", err.msg);

@@ -126,7 +126,6 @@ static void a_dry_run_on_a_cluster_changes_nothing(void **state)
 	assert_harmless(&s, reboot_all, true);
 	assert_harmless(&s, remove_last, true);
 	s.nodes[2].gone = true;
-	s.patience_ms = 1;
 	assert_harmless(&s, remove_last_as_dead, true);
 	s.nodes[2].gone = false;
 	s.nodes[1].kubelet_stopped = true;
@@ -152,7 +151,6 @@ static void a_dry_run_of_a_repair_changes_nothing(void **state)
 	strcpy(s.nodes[2].interrupted, "reset");
 	assert_harmless(&s, steps_apply, true);
 	s.nodes[1].off = s.nodes[2].off = true;
-	s.patience_ms = 1;
 	assert_harmless(&s, restore_from_m1, true);
 	sim_stop(&s);
 }

@@ -24,7 +24,6 @@ static void start_half_joined(struct sim *s, enum sim_member member, const char 
 	n->etcd = n->etcd_data = false;
 	n->member = member;
 	strcpy(n->interrupted, begun);
-	s->patience_ms = 1;
 }
 
 static void a_member_that_was_announced_and_never_started_is_taken_out_and_its_node_joins(void **state)
@@ -276,7 +275,6 @@ static void when_a_join_breaks_etcd_no_other_node_joins_it_and_the_next_run_comp
 
 	(void)state;
 	sim_start(&s);
-	s.patience_ms = 1;
 	s.breaks_etcd_join = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_int_equal(s.etcd_joins, 1);

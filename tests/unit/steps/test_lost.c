@@ -81,7 +81,6 @@ static void a_node_that_cannot_be_reached_again_is_named_and_its_kubeadm_said_to
 
 	(void)state;
 	sim_start(&s);
-	s.patience_ms = 1;
 	s.cuts = "part='\\''prepare'\\''";
 	s.cut_for_good = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
@@ -107,7 +106,6 @@ static void a_node_that_is_off_does_not_stop_the_others(void **state)
 
 	(void)state;
 	sim_start(&s);
-	s.patience_ms = 1;
 	s.nodes[1].gone = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_false(told.changed); /* it could be the one that has the cluster */
@@ -143,7 +141,6 @@ static bool fail_once(int nth, bool late)
 	bool hit;
 
 	sim_start(&s);
-	s.patience_ms = 1;
 	s.fail_at = nth;
 	s.fail_late = late;
 	s.fail_for_good = true;

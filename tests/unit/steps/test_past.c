@@ -92,7 +92,6 @@ static int start_cluster(void **state)
 {
 	start(state);
 	assert_applies(&s, true);
-	s.patience_ms = 1;
 	return 0;
 }
 
@@ -270,7 +269,6 @@ static void a_worker_that_does_not_register_is_named(void **state)
 	(void)state;
 	s.m3_is_worker = true;
 	s.late_m3 = 1000;
-	s.patience_ms = 1;
 	assert_int_equal(run(steps_apply), -1);
 	assert_non_null(strstr(why.msg, "m3: the kubelet has not registered the node within 180 s (timeouts.ready)"));
 }

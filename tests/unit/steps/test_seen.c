@@ -161,7 +161,6 @@ static void a_finalizer_is_named(void **state)
 	struct told told;
 
 	(void)state;
-	sim.patience_ms = 500;
 	assert_int_equal(run_recipe_on(&sim, remove_m3, &told, &err), -1);
 	if (!strstr(err.msg, "the finalizer example.com/node keeps the Node") || !strstr(err.msg, "kubectl patch node m3"))
 		fail_msg("%s", err.msg);

@@ -159,7 +159,6 @@ static void one_that_the_kubelet_cannot_use_is_put_back(void **state)
 {
 	(void)state;
 	comes_back_as = "containerd://Unknown";
-	s.patience_ms = 300;
 	assert_runs("upgrade(containerd=1.6.20-1) undo() ", "was put back: the kubelet reports the version Unknown");
 }
 

@@ -429,7 +429,6 @@ static void what_cannot_work_is_refused_first(void **state)
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.version = SIM_NEXT;
 	s.admission = "Internal error occurred: failed calling webhook";
-	s.patience_ms = 1;
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.images = "/nonexistent";
 	assert_refuses(&s, ERR_USAGE, "has no *.tar files");
@@ -442,7 +441,6 @@ static void two_control_plane_nodes_cannot_do_without_an_outage(void **state)
 
 	(void)state;
 	begin(&s, true);
-	s.patience_ms = 1;
 	assert_refuses(&s, ERR_QUORUM, "--allow-outage");
 	allows_outage = true;
 	assert_upgrades(&s, true);
@@ -484,10 +482,9 @@ static bool end_once(int nth)
 	s.fail_at = nth;
 	s.fail_late = nth % 2;
 	s.fail_everywhere = true;
-	s.patience_ms = 1;
 	(void)run_recipe_on(&s, upgrade, &told, &err);
 	hit = *s.failed;
-	s.fail_at = s.patience_ms = 0;
+	s.fail_at = 0;
 	s.killed = false;
 	if (run_recipe_on(&s, upgrade, &told, &err) < 0)
 		fail_msg("after call %d failed: %s", nth, err.msg);
@@ -533,7 +530,6 @@ static void a_failed_proof_stops_this_run_and_the_next(void **state)
 	(void)state;
 	begin(&s, false);
 	s.asked = lose_roles;
-	s.patience_ms = 500;
 	for (int run = 0; run < 2; run++) {
 		auto_err struct err err = ERR_INIT;
 		struct told told;
