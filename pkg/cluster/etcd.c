@@ -126,6 +126,32 @@ struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct 
 	return k;
 }
 
+static int listens(const struct node *n, struct err *err)
+{
+	auto_free char *port = buf_text("%d", node_plane(n)->etcd.port);
+	const struct remote_var vars[] = { { "port", port }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = "ss -Hltn sport = \":$port\"", .vars = vars };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	return remote_check(n->remote, &cmd, &res, err) < 0 ? -1 : res.out.len != 0;
+}
+
+int cluster_ask_member(struct node *n, struct err *why)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct etcd_state state;
+
+	if (!n->remote)
+		return err_set(why, ERR_CONNECT, "the node is unreachable");
+	auto_kube struct kube *k = cluster_open_member(n, &state, why);
+
+	if (!k)
+		return node_plane(n)->etcd.port && listens(n, &ignored) == 0 ? 0 : -1;
+	if (!state.leader)
+		err_set(why, ERR_UNHEALTHY, "its etcd member has no leader");
+	return state.leader != 0;
+}
+
 /* Marks the members that answer, and counts them. One that was removed may answer for a moment. */
 static void count(struct cluster_etcd *e)
 {

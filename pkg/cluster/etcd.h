@@ -26,6 +26,10 @@ struct kube *cluster_open_member(struct node *n, struct etcd_state *state, struc
 struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct err *err)
 	MUST_CHECK;
 
+/* Asks the node's own member once. Returns 1 if it has a leader, 0 if it has none or does not
+ * listen, and -1 if hactl cannot tell. Sets why unless it returns 1. */
+int cluster_ask_member(struct node *n, struct err *why) MUST_CHECK;
+
 /* The state of etcd: voting members, how many of them answer, and how many of these know a leader
  * (running). members has the same for each one: answers, and runs if it also votes and knows a
  * leader. Only one etcd cluster counts: the first with a leader or, without any, the first. */

@@ -160,11 +160,12 @@ static int prepare(struct node *n, const struct round *round, bool drains, struc
 /* Without its API server, the node has only its etcd member to lose. */
 static int repair(struct node *n, const struct round *round, struct err *err)
 {
-	auto_strs struct strs sick = STRS_INIT;
+	auto_err struct err why = ERR_INIT, ignored = ERR_INIT;
+	struct run *r = n->run;
 
-	if (!n->run->opt.allows_outage && cluster_count_serving(n->run, n, &sick) &&
-	    round_can_spare(n, err) < 0)
-		return -1;
+	if (!r->opt.allows_outage && r->inv->ncontrol_plane > 1 && round_can_spare(n, &why) < 0 &&
+	    cluster_ask_member(n, &ignored) != 0)
+		return err_set(err, why.kind, "%s", why.msg);
 	return round->work(n, err);
 }
 

@@ -524,6 +524,38 @@ static void the_file_goes_out_without_an_api(void **state)
 	assert_everywhere(w.wanted);
 }
 
+static int bad_from, readyz_asked;
+
+static bool stumble(struct sim *s, const char *request, struct buf *body)
+{
+	if (strstr(request, " /readyz") && ++readyz_asked >= bad_from && readyz_asked < bad_from + 2)
+		return buf_puts(body, "[-]etcd failed"), true;
+	return answer_map(s, request, body);
+}
+
+static void two_bad_answers_do_not_skip_the_quorums_check(void **state)
+{
+	(void)state;
+	for (bad_from = 1; bad_from <= 8; bad_from++) {
+		auto_err struct err err = ERR_INIT;
+		struct told told;
+		int rc;
+
+		reset();
+		readyz_asked = 0;
+		w.runs[1] = w.wanted;
+		w.sim.asked = stumble;
+		w.sim.nodes[1].off = true;
+		w.sim.api.off = "127.0.1.12";
+		rc = run(settings_apply, &told, &err);
+		w.sim.asked = answer_map;
+		w.sim.nodes[1].off = false;
+		w.sim.api.off = NULL;
+		assert_int_equal(rc, -1);
+		assert_string_equal(w.events, "");
+	}
+}
+
 /* Stops after the first node, which the ConfigMaps have followed. */
 static int stop_early(struct run *r, struct err *err)
 {
@@ -926,6 +958,7 @@ int main(void)
 		cmocka_unit_test(one_question_can_be_skipped),
 		cmocka_unit_test(nodes_that_are_not_ready_are_repaired),
 		cmocka_unit_test(the_file_goes_out_without_an_api),
+		cmocka_unit_test(two_bad_answers_do_not_skip_the_quorums_check),
 		cmocka_unit_test(the_earlier_file_takes_back_an_interrupted_change),
 		cmocka_unit_test(a_kubelets_own_file_keeps_the_rest),
 		cmocka_unit_test(adopt_takes_localhost_and_writes_no_nodes_address),
