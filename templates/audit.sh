@@ -63,7 +63,7 @@ secrets_provider() {
 		END { if (found) print first[found] }' | tr -d :
 }
 
-if runs kubelet "$(pgrep -ox kubelet)"; then
+if find_kubelet && runs kubelet "$own_pid"; then
 	path=$(option config) more=$(option config-dir)
 	if [ "$path" ]; then
 		config "$path"
@@ -80,7 +80,7 @@ if runs kubelet "$(pgrep -ox kubelet)"; then
 fi
 # shellcheck disable=SC2046 # a list
 files kubelet-unit $(systemctl show -p FragmentPath -p DropInPaths kubelet | cut -d= -f2-)
-if runs kube-proxy "$(pgrep -ox kube-proxy)"; then config_or_arguments config; fi
+if find_own kube-proxy 1 && runs kube-proxy "$own_pid"; then config_or_arguments config; fi
 [ "$control_plane" ] || exit 0
 
 if runs kube-apiserver "$(pod_pids kube-apiserver)"; then

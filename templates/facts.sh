@@ -1,7 +1,7 @@
 # Prints facts about a node, as lines of key=value without newlines in values.
 # In: vip, second_vip, endpoint_host, pki_dir, etcd_pki, etcd_dir, pki_files, keepalived_dir, sockets (of container runtimes),
 # haproxy (its name if the node needs it), proxy (the address for the node's proxy), hurry, asks_sshd, node (its name).
-# Changes only its cache in /run.
+# Runs after lib/processes.sh. Changes only its cache in /run.
 # Starts as few processes as possible: a small, busy machine starts only 50 per second. A missing key means "" or no.
 put() { printf '%s=%s\n' "$1" "$2"; }
 date +clock_begin=%s.%N
@@ -94,7 +94,7 @@ if [ ! -s /etc/kubernetes/kubelet.conf ] || [ "$provided" ]; then
 	! have containerd || ask_containerd &
 	# If the runtime has a proxy, whose URL may contain a password: its exceptions, between commas.
 	case $sockets in *crio*) runtime=crio ;; *containerd*) runtime=containerd ;; *) runtime='containerd|crio' ;; esac
-	put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox "$runtime" 2>/dev/null || echo none)/environ" | awk -F = '
+	! find_own "$runtime" || put runtime_no_proxy "$(tr '\0' '\n' 2>/dev/null <"/proc/$own_pid/environ" | awk -F = '
 		tolower($1) == "https_proxy" && $2 != "" { used = 1 }
 		tolower($1) == "no_proxy" { gsub(/ /, "", $2); direct = direct $2 "," }
 		END { if (used) print "," direct }')"
@@ -283,12 +283,14 @@ for f in /etc/kubernetes/manifests/* /var/lib/hactl/restore/manifests/*; do [ ! 
 	END { print "control_plane=" substr(releases (pods < 3 ? " none" : ""), 2) }' $found)
 # Prints the kubelet's command or, if it is not running, its unit and the files with its variables.
 kubelet_command() {
-	pid=$(pgrep -ox kubelet) && tr '\0' ' ' <"/proc/$pid/cmdline" && return
+	[ "$own_pid" ] && own_arguments && return
 	systemctl cat kubelet | awk '
 		sub(/^EnvironmentFile=-?/, "") { files[++n] = $0; next } 1
 		END { for (i = 1; i <= n; i++) while ((getline <files[i]) > 0) print }' | sed '/^[[:space:]]*[#;]/d; s/=--/ --/' | tr "\"'\\\\" '   '
 } 2>/dev/null
 kubelet_file=/var/lib/kubelet/config.yaml options='' previous=''
+own_pid=
+! names /etc/kubernetes/kubelet.conf $kubelet_file || find_kubelet
 set -f
 [ ! -s /etc/kubernetes/kubelet.conf ] || for word in $(kubelet_command); do
 	case $word in --*=*) name=${word%%=*} value=${word#*=} ;; *) name=$previous value=$word ;; esac
@@ -312,7 +314,7 @@ if [ -s /var/lib/kubelet/config.yaml ]; then
 	first_line /var/lib/kubelet/kubeadm-flags.env && after --resolv-conf= "$line" && resolv=${word%%\"*}
 	[ -e "$resolv" ] || [ "$kubelet_file" != /var/lib/kubelet/config.yaml ] || put resolv_missing "$resolv"
 	# A cloud provider may name the node, too.
-	[ "$hostname" = "$node" ] || tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline" |
+	[ "$hostname" = "$node" ] || own_arguments |
 		cat - /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet 2>/dev/null |
 		grep -qE '^[^#]*--(hostname-override|cloud-provider=[a-z])' || put kubelet_name "$hostname"
 fi

@@ -91,7 +91,7 @@ hurry() {
 	while sleep 0.5; do
 		name=$(sed -n 's#.*Mov[a-z]* new manifest to "[^"]*/\([a-z-]*\)\.yaml.*#\1#p' "$log" | tail -n 1)
 		[ "$name" != "$hurried" ] && [ -z "$(pod_pids "$name")" ] || continue
-		[ "$(readlink "/proc/$(pgrep -ox kubelet)/exe")" = "$(readlink -f "$(command -v kubelet)")" ] || return # a newer one was installed: not yet
+		find_kubelet && [ "$(readlink "/proc/$own_pid/exe")" = "$(readlink -f "$(command -v kubelet)")" ] || return # a newer one was installed: not yet
 		hurried=$name
 		# The only API server hangs without its etcd, and so would its clients.
 		[ "$name-$control_planes" != etcd-1 ] || [ -z "$stays_ready" ] || pod_signal KILL kube-apiserver

@@ -1,8 +1,8 @@
-# Prints what would keep this node from coming back, one word for each. Changes nothing.
+# Prints what would keep this node from coming back, one word for each. Runs after lib/processes.sh. Changes nothing.
 # In: reboots (yes: the whole machine starts again, not only the kubelet; maybe: either, for 'hactl status',
 # which reads the certificates itself).
 config=/var/lib/kubelet/config.yaml conf=/etc/kubernetes/kubelet.conf
-options=$(tr '\0' '\n' 2>/dev/null <"/proc/$(pgrep -ox kubelet)/cmdline")
+options=$(find_kubelet && own_arguments)
 
 for f in $(echo "$options" | sed -n 's/^--config=//p' | tail -n 1) $conf; do
 	case $options in *"=$f"*) [ -s "$f" ] || echo "missing $f" ;; esac
@@ -30,5 +30,5 @@ certificate() {
 
 [ "$reboots" ] || exit 0
 case $(systemctl is-enabled kubelet 2>/dev/null) in disabled | masked*) echo disabled ;; esac
-! pgrep -ax containerd | grep -qvE -e ' (-c|--config)[ =]' || ! command -v containerd >/dev/null ||
+! find_own containerd || own_arguments | grep -qE -e '^(-c|--config)(=|$)' || ! command -v containerd >/dev/null ||
 	containerd config dump >/dev/null 2>&1 || echo containerd

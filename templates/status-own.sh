@@ -19,17 +19,23 @@ last_error() {
 # Prints "runtime" if none runs, and "down|restarted NAMESPACE_POD-NODE LOG" for static pods. Their UIDs have no dashes.
 find_ended() {
   find /var/log/pods -mindepth 3 -maxdepth 3 -name '*.log' ! -path '*_????????-????-????-????-*' \
-    \( -mmin -6 -printf 'new %T@ %p\n' -o -printf 'old %T@ %p\n' \) 2>/dev/null | node=$node awk '
+    \( -mmin -6 -printf 'new %T@ %p\n' -o -printf 'old %T@ %p\n' \) 2>/dev/null | node=$node awk -v pod_in_cgroup="$pod_in_cgroup" '
     function first_line(file,   line) { getline line <file; close(file); return line }
+    function count_pods(dir,   line, n, most) { # as in lib/processes.sh
+      while ((getline line <(dir "/cgroup")) > 0) if ((n = gsub(pod_in_cgroup, "", line)) > most) most = n
+      close(dir "/cgroup")
+      return most
+    }
     function note_process(dir,   name, line) {
       name = first_line(dir "/comm")
-      if (name ~ /^(containerd|crio|dockerd)$/) runtime = 1
+      if (name ~ /^(containerd|crio|dockerd)$/ && count_pods(dir) <= around_node) runtime = 1
+      if (name ~ /^(etcd|kube-.*)$/ && count_pods(dir) > around_node + 1) return
       if (name ~ /^(pause|conmon|kworker.*)$/) return
       while ((getline line <(dir "/cgroup")) > 0)
         if (match(line, /[-\/]pod[0-9a-f]+[.\/]/)) { alive[substr(line, RSTART + 4, RLENGTH - 5)] = 1; programs[name] = 1; break }
       close(dir "/cgroup")
     }
-    BEGIN { while (ARGC > 1) note_process(ARGV[--ARGC]) }
+    BEGIN { around_node = count_pods("/proc/1"); while (ARGC > 1) note_process(ARGV[--ARGC]) }
     {
       split($3, part, "/"); uid = pod = part[5]; sub(/.*_/, "", uid); sub(/_[^_]*$/, "", pod)
       if (uid in alive) runs[pod] = 1

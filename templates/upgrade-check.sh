@@ -1,4 +1,5 @@
 # Looks for what an upgrade would remove, not start with, or not have room for. Changes nothing.
+# Runs after lib/processes.sh and lib/pods.sh.
 # In: version (of the control plane; empty: do not look for edits), patches (kubeadm's directory, which may be missing),
 # pki and etcd (directories; no etcd if kubeadm has finished here), extra (MB that hactl will copy),
 # hurry (yes: ask neither the API server nor kubeadm).
@@ -10,7 +11,7 @@
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
 written='--pod-infra-container-image=|--container-runtime='
 {
-	tr '\0' '\n' </proc/"$(pgrep -ox kubelet)"/cmdline | grep -vE -e "$written"
+	find_kubelet && own_arguments | grep -vE -e "$written"
 	grep -hv '^ *[#;]' /etc/default/kubelet /etc/sysconfig/kubelet /etc/kubernetes/kubelet.env /etc/systemd/system/kubelet.service.d/*.conf | grep -oE -e "($written)[^ \"']*"
 } 2>/dev/null | sed -n 's/^--\([a-z0-9-]*\)=\{0,1\}/flag \1 /p'
 
@@ -36,7 +37,7 @@ room /etc/kubernetes
 [ -z "${hurry:-}" ] || exit 0
 
 # The API server counts them since its start.
-hours=$(ps -C kube-apiserver -o etimes= | awk '{ seconds = $1 } END { print int(seconds / 3600) + 1 }')
+hours=$(pod_pids kube-apiserver | xargs -r ps -o etimes= -p | awk '{ seconds = $1 } END { print int(seconds / 3600) + 1 }')
 option() { sed -n "s/^ *- --$1=//p" /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null; }
 address=$(option advertise-address)
 case $address in *:*) address="[$address]" ;; esac

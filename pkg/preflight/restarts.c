@@ -80,9 +80,9 @@ static void judge(const struct node *n, const char *line)
 static int ask(struct node *n, const char *reboots, int timeout_ms, struct err *err)
 {
 	const struct remote_var vars[] = { { "reboots", reboots }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("restart-check.sh"),
-					.vars = vars,
-					.timeout_ms = timeout_ms };
+	auto_free char *script = buf_text("%s%s", tmpl_text("processes.sh"),
+					  tmpl_text("restart-check.sh"));
+	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = timeout_ms };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)

@@ -69,7 +69,7 @@ static char *unusual_certs(const struct plane *p)
 
 static void write_script(const struct facts_ask *ask, struct buf *out)
 {
-	buf_puts(out, tmpl_text("facts.sh"));
+	buf_printf(out, "%s%s", tmpl_text("processes.sh"), tmpl_text("facts.sh"));
 	if (ask->certs || ask->health)
 		buf_printf(out, "%s%s", tmpl_text("pods.sh"), tmpl_text("certs.sh"));
 	if (ask->health)

@@ -24,8 +24,9 @@ char *node_script(const struct node *n, const char *script)
 		remote_quote(&text, vars[i].value);
 		buf_puts(&text, "\n");
 	}
-	buf_printf(&text, "%s%s%s%s%s", tmpl_text("pods.sh"), tmpl_text("etcd-alone.sh"),
-		   tmpl_text("files.sh"), tmpl_text("bridge.sh"), script);
+	buf_printf(&text, "%s%s%s%s%s%s", tmpl_text("processes.sh"), tmpl_text("pods.sh"),
+		   tmpl_text("etcd-alone.sh"), tmpl_text("files.sh"), tmpl_text("bridge.sh"),
+		   script);
 	return buf_detach(&text);
 }
 

@@ -4,8 +4,8 @@
 
 #include "run/run.h"
 
-/* Returns the script after templates/lib/pods.sh, bridge.sh and these variables: node, and pki,
- * etcd_pki and etcd_dir as in node_plane(). The caller frees it. */
+/* Returns the script after templates/lib/processes.sh, pods.sh, bridge.sh and these variables:
+ * node, and pki, etcd_pki and etcd_dir as in node_plane(). The caller frees it. */
 char *node_script(const struct node *n, const char *script);
 
 /* Restarts the kubelet, and sets n->started. */

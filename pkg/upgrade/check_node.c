@@ -7,6 +7,7 @@
 #include "kubeadm/releases.h"
 #include "preflight/etcd.h"
 #include "preflight/preflight.h"
+#include "run/script.h"
 #include "steps/kubeadm.h"
 #include "tmpl/tmpl.h"
 #include "upgrade/edits.h"
@@ -116,14 +117,14 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 	const struct remote_var vars[] = {
 		{ "version", matters ? n->facts.control_plane : "" },
 		{ "patches", steps_patches(n->run) },
-		{ "pki", node_plane(n)->pki_dir },
 		{ "etcd", find_etcd_dir(n) },
 		{ "hurry", hurry_ms ? "yes" : "" },
 		{ "extra", extra },
 		{ NULL, NULL },
 	};
+	auto_free char *script = node_script(n, tmpl_text("upgrade-check.sh"));
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("upgrade-check.sh"),
+		.script = script,
 		.vars = vars,
 		.timeout_ms = hurry_ms ?: CHECK_MS,
 		.private = true,

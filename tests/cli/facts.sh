@@ -15,7 +15,8 @@ esac
 END
 printf '#!/bin/sh\nexit 1\n' >bin/ping
 chmod +x bin/*
-facts() { PATH=$work/bin:$PATH vip=10.0.0.9 second_vip=10.0.0.8 sh "$templates/facts.sh" >facts 2>errors || die "$(cat errors)"; }
+cat "$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
+facts() { PATH=$work/bin:$PATH vip=10.0.0.9 second_vip=10.0.0.8 sh facts.sh >facts 2>errors || die "$(cat errors)"; }
 
 echo 02:00:00:00:00:01 >owner
 facts
@@ -25,9 +26,8 @@ facts
 grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep -qx vip_mac=02:00:00:00:00:07 facts || die "$(grep vip facts)"
 
 # ---- a large program is asked for its version once, until its file changes
-sed "s#/run/hactl-version#$work/version#g" "$templates/facts.sh" >facts.sh
+sed -i "s#/run/hactl-version#$work/version#g" facts.sh
 sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/lib/pods.sh" "$templates/certs.sh" "$templates/status.sh" >health.sh
-source=$templates templates=$work
 kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
 for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
 	kubeadm $program
@@ -98,13 +98,14 @@ facts
 
 # ---- the file and the options of a kubelet: from its process or, without one, from its unit
 mkdir own own/7
-printf '#!/bin/sh\ncat own/pid\n' >own/pgrep
-printf '#!/bin/sh\n[ "$1" != cat ] || cat own/unit\n' >own/systemctl
-chmod +x own/pgrep own/systemctl
+echo kubelet >own/7/comm
+echo 0 >own/pid
+printf '#!/bin/sh\ncase $* in cat*) cat own/unit ;; *MainPID*) cat own/pid ;; esac\n' >own/systemctl
+chmod +x own/systemctl
 printf '%s\n' "EnvironmentFile=-$work/own/env" 'Environment="A=--config=/overridden"' 'ExecStart=/bin/kubelet $A $B' >own/unit
 printf '%s\n' 'B="--v=2 \' '--config=/etc/own.yaml"' '# --config=/comment' >own/env
 printf '%s\0' kubelet --config /etc/runs.yaml --max-pods=9 --config-dir=/d >own/7/cmdline
-sed 's#/proc/$pid#own/$pid#' facts.sh >own/facts.sh
+sed 's#"/proc/\$#"own/$#' facts.sh >own/facts.sh
 kubelet_has() { [ "$(PATH=$work/own:$work/bin:$PATH sh own/facts.sh | sed -n 's/^kubelet_\(file\|options\)=//p' | xargs)" = "$1" ] || die "the kubelet lacks $1"; }
 kubelet_has 'config v config /etc/own.yaml'
 echo 7 >own/pid
@@ -138,7 +139,8 @@ facts
 
 # ---- of two runtimes, the chosen one's proxy counts
 mkdir -p proc/containerd proc/crio
-sed -i "s#\"/proc/\$(pgrep#\"$work/proc/\$(pgrep#" facts.sh
+seq -s ' ' 30 | tee proc/containerd/stat >proc/crio/stat
+sed -i "s#\"/proc/\$own#\"$work/proc/\$own#" facts.sh
 printf '#!/bin/sh\necho "${2%%%%|*}"\n' >bin/pgrep
 chmod +x bin/pgrep
 for name in containerd crio; do printf 'HTTPS_PROXY=p\0NO_PROXY=%s\0' $name >proc/$name/environ; done
@@ -186,7 +188,7 @@ chmod +x bin/systemctl
 grep -qx kubelet_active=active facts || die "$(cat facts)"
 
 # ---- a scheduler that starts in the second in which its kubeconfig changes is not outdated
-{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$source/certs.sh"; } >certs.sh
+{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$templates/certs.sh"; } >certs.sh
 in_pod 7 kube-scheduler
 touch -d @1100.1 kubernetes/controller-manager.conf kubernetes/scheduler.conf
 echo 'btime 1000' >proc/stat # 1000.9, rounded down

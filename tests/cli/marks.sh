@@ -6,9 +6,11 @@ templates=$tests/../templates
 
 mkdir -p bin kubernetes pki state/settings state/runtime proc/7
 no_services bin
-printf '#!/bin/sh\necho 7\n' >bin/pgrep
+printf '#!/bin/sh\necho 7\n' >bin/systemctl
+echo kubelet >proc/7/comm
 echo any >kubernetes/kubelet.conf
-sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$work/state#g; s#/proc/\$pid#$work/proc/7#" "$templates/facts.sh" >facts.sh
+sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$work/state#g; s#\"/proc/\\\$#\"$work/proc/\$#" \
+	"$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
 facts() { PATH=$work/bin:$PATH pki_dir=$work/pki sh facts.sh >all 2>errors && grep -E "^($1)=" all; }
 
 for options in '--root-dir=/data/k --cert-dir=/data/pki' '--root-dir /other --v 2 --root_dir data/k/ --cert-dir /data/pki/'; do

@@ -41,6 +41,7 @@ for script in programs manifests-restore upgrade-check images-pull kubelet-serve
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/lib/kubelet#$work#g;s#/etc/apt/sources.list.d#$work/sources#g" \
 		"$templates/$script.sh" >$script
 done
+{ pods_library && cat upgrade-check; } >whole && mv whole upgrade-check
 kubeadm_script >kubeadm-run
 PATH=$work/bin:$PATH
 export PATH
@@ -102,7 +103,7 @@ cmp before kubernetes/kubelet.conf && [ ! -e state/kubelet-server ] || die "$(ca
 # ---- during an upgrade, it starts again for each new manifest, once the old pod has ended
 export stays_ready=yes
 # the kubelet that runs is the installed one: both are readlink
-printf '#!/bin/sh\n[ "$1" = -ox ] && echo self\n' >bin/pgrep
+printf '#!/bin/sh\n[ "$2" = kubelet ] && echo self\n' >bin/pgrep
 chmod +x bin/pgrep
 ln -sf "$(command -v readlink)" bin/kubelet
 printf '#!/bin/sh\necho "$*" >>%s/systemctl\n' "$work" >bin/systemctl
