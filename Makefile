@@ -131,6 +131,7 @@ check-layers: $(OBJ) $(CMD_OBJ)
 	$(Q)tests/words.sh
 	$(Q)tests/negations.sh
 	$(Q)tests/checks.py
+	$(Q)tests/calls.py $(B)/calls
 	$(Q)$(if $(SANFLAGS),,tests/symbols.sh $(B) $^)
 	$(Q)tests/ssh/check
 

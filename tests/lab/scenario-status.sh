@@ -40,7 +40,7 @@ stranger='vrrp_instance other {
   virtual_ipaddress { 10.230.255.99/24 }
 }'
 unmade() { local rc=0; preflight >"$W/unmade" || rc=$?; cat "$W/unmade"; [ $rc = 0 ] && grep -q 'm1: cannot test the network to and from this node: neither perl nor python3' "$W/unmade"; }
-on_fresh_hosts() {
+stage_preflight() {
   must "preflight finds nothing on fresh hosts" preflight
   holds "and tried each pair of nodes" grep -Eq '^  m2 +ok +- +ok +ok' "$W/said"
   holds "as data: 6443, 2379, 2380, 10250 and protocol 112 are open between all three, the disks were tried" open_pairs
@@ -286,7 +286,7 @@ fresh 3 2
 cp "$W/hactl.yaml" "$W/all.yaml"
 sed -i '/name: w2/d' "$W/hactl.yaml"
 if [ "${stages[0]}" = preflight ]; then
-  on_fresh_hosts
+  stage_preflight
   unset 'stages[0]'
   [ ${#stages[@]} != 0 ] || exit 0
 fi
