@@ -120,9 +120,13 @@ static int add_check(const struct run *r, size_t i, const char *name, const char
 	auto_free char *number = buf_text("%zu", i),
 		       *relay = buf_text(RELAY_NET ".%zu:%d", i + 1, relay_port),
 		       *interval = buf_text("%d", proxy_interval_s(r->inv));
-	const struct tmpl_var vars[] = { { "number", number },     { "name", name },
-					 { "server", server },     { "relay", relay },
-					 { "interval", interval }, { NULL, NULL } };
+	const struct tmpl_var vars[] = { { "number", number },
+					 { "name", name },
+					 { "server", server },
+					 { "relay", relay },
+					 { "interval", interval },
+					 { "roles", tmpl_text("roles-check.cfg") },
+					 { NULL, NULL } };
 
 	return tmpl_render("proxy-check.conf", vars, out, err);
 }

@@ -3,6 +3,7 @@ import contextlib
 import csv
 import ctypes
 import math
+import re
 import signal
 import socket
 import ssl
@@ -107,7 +108,8 @@ def ask(connection):
 
 
 class Proxy:
-    def __init__(self, host, name):
+    def __init__(self, host, name, backend):
+        self.backend = backend
         self.host, self.stats, self.log = host, name + ".sock", name + ".log"
         self.held = {}
 
@@ -124,7 +126,7 @@ class Proxy:
     def states(self):
         with socket.socket(socket.AF_UNIX) as s:
             s.connect(self.stats)
-            s.sendall(b"show stat api 4 -1\n")
+            s.sendall(f"show stat {self.backend} 4 -1\n".encode())
             return " ".join(row["status"].split()[0] for row in csv.DictReader(s.makefile()))
 
     def reach(self):
@@ -180,6 +182,7 @@ def power_cut(proxy, m1, m2, m3):
 
 
 @case()
+@case("_vip", "vip.conf")
 def shutdown(proxy, m1, m2, m3):
     m1.shut_down()
     await_checks(m1, 10)
@@ -236,6 +239,7 @@ def own_server_is_last_resort(proxy, m1, m2, m3):
 
 
 @case()
+@case("_vip", "vip.conf")
 def anonymous_is_refused(proxy, m1, m2, m3):
     m1.status, m2.status = 401, 403
     await_checks(m1, 5)
@@ -243,13 +247,36 @@ def anonymous_is_refused(proxy, m1, m2, m3):
 
 
 @case()
+@case("_vip", "vip.conf")
 def starts_without_its_roles(proxy, m1, m2, m3):
     m1.forbid()
     await_checks(m1, 15)
     proxy.has(new="m2 m3", kept=ALL)
 
 
+@case(conf="vip.conf")
+def returns_without_its_roles(proxy, m1, m2, m3):
+    m1.power_off()
+    wait("m1 down", lambda: proxy.states() == "DOWN UP UP")
+    m1.forbid()
+    m1.power_on()
+    await_checks(m1, 6)
+    proxy.has(new="m2 m3", kept="m2 m3")
+    m1.status, m1.body = 200, "ok"
+    proxy.becomes("UP UP UP")
+    proxy.has(new=ALL, kept="m2 m3")
+
+
+@case(conf="vip.conf")
+def all_without_etcd(proxy, m1, m2, m3):
+    for server in m1, m2, m3:
+        server.lose_etcd(True)
+    wait("all down", lambda: proxy.states() == "DOWN DOWN DOWN")
+    assert proxy.reach() == ALL
+
+
 @case()
+@case("_vip", "vip.conf")
 def anonymous_is_forbidden(proxy, m1, m2, m3):
     for server in m1, m2, m3:
         server.forbid()
@@ -288,12 +315,13 @@ def run(name):
     servers = [Server("m" + i, prefix + i) for i in "123"]
     with open(conf) as source, open(name + ".cfg", "w") as copy:
         text = source.read().replace("\ndefaults\n", "\ndefaults\n\toption log-health-checks\n")
-        copy.write(text.replace("/dev/log", "stderr").replace("/run/hactl-haproxy-local", "unix@" + name))
+        text = re.sub("/run/hactl-haproxy-(local|admin)", "unix@" + name, text.replace("/dev/log", "stderr"))
+        copy.write(text.replace("/run/hactl-haproxy", name + "-alive"))
     with open(name + ".log", "w") as log:
         haproxy = subprocess.Popen(["haproxy", "-db", "-f", name + ".cfg"], stderr=log)
     try:
         wait("the first checks", lambda: all(server.checks >= 3 for server in servers))
-        proxy = Proxy(host, name)
+        proxy = Proxy(host, name, "api_servers" if conf == "vip.conf" else "api")
         proxy.hold_each()
         work(proxy, *servers, **options)
     except Exception:

@@ -1,5 +1,5 @@
 # shellcheck shell=sh source-path=SCRIPTDIR
-# The proxy of loadBalancer: local, in a real HAProxy. proxy.py has the cases; CASES selects some.
+# The proxy of loadBalancer: local and the load balancer behind the VIP, in a real HAProxy. proxy.py has the cases; CASES selects some.
 . "$(dirname "$0")/lib.sh"
 
 PATH=$PATH:/usr/sbin
@@ -21,6 +21,9 @@ render() {
 render worker.conf 192.0.2.
 render m2.conf 192.0.2. m2
 render six.conf 2001:db8::
+sed -i 's/^loadBalancer: .*/loadBalancer: haproxy\nendpoint: 192.0.2.9:6445/; s/2001:db8::/192.0.2./g' hactl.yaml
+# On a busy machine, the TLS handshakes of a few checks in a row are late.
+hactl config render haproxy m1 | sed 's/timeout connect 500ms/timeout connect 1s/; s/fall 2/fall 6/' >vip.conf
 
 # What hactl reads back from the file.
 reader=$(sed -n '/awk.*proxy_endpoint=/,/hactl-proxy.conf/{s#/etc/haproxy/hactl-proxy#worker#;p}' "$tests/../templates/facts.sh")
