@@ -2,16 +2,20 @@
 # Prints what keeps a node's own programs from running. Needs no API. Runs after status.sh, and uses its functions and
 # those of facts.sh. Changes nothing. A healthy node starts only four processes for it.
 
-# Prints the error that has ended a program, from its log on standard input; or else the last line.
+# Prints the error that has ended a program, from its log on standard input; or else the last line. Go's line of a
+# panic lacks the reason that etcd's line before it has. The peers whose data differs are in earlier lines, too, with
+# their URLs; etcd 3.5 logs 0 as their IDs.
 last_error() {
   awk '{ sub(/^[^ ]+ std(out|err) [FP] /, "") }
-    /^(goroutine|\t| +-)/ || !NF { next }
+    /^(goroutine|\t| +-)/ || !NF || (/^panic: / && worst ~ /^."level":"panic"/) { next }
+    /found different hash values/ && match($0, /"remote-peer-endpoints":."[^"]+/) { peers = peers " " substr($0, RSTART + 26, RLENGTH - 26) }
     /^(panic: |fatal error: |unexpected fault|Error: |flag provided|invalid value|containerd: |F[0-9]+ )|level"?[:=]"?(fatal|panic)|"command failed"| C \| |Failed at step/ { worst = $0 }
     { last = $0 }
     END {
       text = worst ? worst : last
       sub(/^[IWEF][0-9]+ [^]]*\] ("command failed" err=)?/, "", text)
-      if (sub(/^."level":"(fatal|panic)".*"msg":"/, "fatal: ", text)) { sub(/","stacktrace.*/, "", text); sub(/",(.*,)?"error":"/, ": ", text) }
+      if (sub(/^."level":"(fatal|panic)".*"msg":"/, substr(text, 11, 5) ": ", text)) { sub(/","stacktrace.*/, "", text); sub(/",(.*,)?"error":"/, ": ", text) }
+      if (peers && text ~ /inconsistency with peers$/) text = text ":" peers
       print substr(text, 1, 400)
     }'
 }

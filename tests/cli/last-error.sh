@@ -11,6 +11,14 @@ prints 'panic: tocommit(9) is out of range' pod '{"level":"info","msg":"starting
 	'goroutine 1 [running]:' 'main.main()' '	main.go:31 +0x1d'
 prints 'fatal: discovery failed: wal: crc mismatch' pod \
 	'{"level":"fatal","ts":"1","msg":"discovery failed","dir":"/x","error":"wal: crc mismatch","stacktrace":"main.main"}' '{"level":"info"}'
+prints 'panic: failed to open database: input/output error' pod \
+	'{"level":"panic","msg":"failed to open database","path":"/x","error":"input/output error","stacktrace":"main.main"}' \
+	'panic: failed to open database' 'goroutine 1 [running]:'
+prints 'fatal: discovery failed: ec13 found data inconsistency with peers: https://10.0.0.2:2380 https://[fd00::3]:2380' pod \
+	'{"level":"warn","msg":"found different hash values from remote peer","remote-peer-id":"0","remote-peer-endpoints":["https://10.0.0.2:2380"]}' \
+	'{"level":"warn","msg":"found different compact revision values from remote peer","remote-peer-endpoints":["https://10.0.0.4:2380"]}' \
+	'{"level":"warn","msg":"found different hash values from remote peer","remote-peer-endpoints":["https://[fd00::3]:2380"],"remote-peer-hash":1}' \
+	'{"level":"fatal","msg":"discovery failed","error":"ec13 found data inconsistency with peers","stacktrace":"main.main"}'
 prints '03:04:05 C | etcdmain: proto: illegal wireType 7' pod '03:04:05 C | etcdmain: proto: illegal wireType 7' closed
 prints 'Error: unknown flag: --odd' pod 'Error: unknown flag: --odd' Usage: '      --v Level'
 prints 'flag provided but not defined: -odd' pod 'flag provided but not defined: -odd' Usage: '  etcd [flags]'
