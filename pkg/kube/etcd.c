@@ -1,21 +1,18 @@
 #define _GNU_SOURCE
 #include "kube/etcd.h"
 
-#include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "kube/client.h"
 #include "kube/config.h"
-#include "kube/transfer.h"
 #include "pki/pki.h"
 
 #define MAX_MEMBERS 64
 #define MAX_ALARMS 64
-#define MAX_MESSAGE (1 << 20) /* of a snapshot; etcd sends 32 KiB in each */
+#define MAX_KEY (1 << 20)
 #define PAGE 12 /* values of 1.5 MiB fit into an answer */
-#define SILENCE_MS 60000
 
 struct kube *etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
 		       const struct buf *key, const struct kube_dial *dial, struct err *err)
@@ -317,7 +314,7 @@ int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit
 		for (size_t i = 0; !rc && i < count; i++) {
 			const json_t *pair = json_array_get(pairs, i);
 
-			if (decode(pair, "key", MAX_MESSAGE, &key, err) < 0 ||
+			if (decode(pair, "key", MAX_KEY, &key, err) < 0 ||
 			    decode(pair, "value", 128, &start, err) < 0)
 				return -1;
 			rc = visit(ctx, buf_str(&key) + strnlen(buf_str(&key), strlen(dir) + 1),
@@ -342,113 +339,6 @@ int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *
 int etcd_defragment(struct kube *k, int timeout_ms, struct err *err)
 {
 	return order(k, "/v3/maintenance/defragment", "{}", timeout_ms, err);
-}
-
-/* ---- snapshots: over gRPC, because the gateway takes three times as long and four times the CPU
- * ---- */
-
-#define GRPC_HEAD 5 /* of each message: whether it is compressed, and its length */
-#define BLOB 3      /* in SnapshotResponse (etcd's rpc.proto) */
-
-struct stream {
-	struct buf message;
-	etcd_write *write;
-	void *ctx;
-};
-
-/* Reads one of Protobuf's numbers, which is 0 after the end. */
-static uint64_t read_number(const char **at, const char *end)
-{
-	uint64_t n = 0;
-
-	for (int shift = 0; *at < end && shift < 64; shift += 7) {
-		unsigned char c = (unsigned char)*(*at)++;
-
-		n |= (uint64_t)(c & 0x7f) << shift;
-		if (!(c & 0x80))
-			break;
-	}
-	return n;
-}
-
-/* A field is a number, or has one as its length. */
-static int take_message(const struct stream *s, struct err *err)
-{
-	const char *at = s->message.data + GRPC_HEAD, *end = s->message.data + s->message.len;
-
-	while (at < end) {
-		uint64_t field = read_number(&at, end), n = read_number(&at, end);
-
-		if ((field & 7) == 0)
-			continue;
-		if ((field & 7) != 2 || n > (uint64_t)(end - at))
-			return err_set(err, ERR_FAILED, "etcd's answer is not a snapshot");
-		if (field >> 3 == BLOB && s->write(s->ctx, at, (size_t)n, err) < 0)
-			return -1;
-		at += n;
-	}
-	return 0;
-}
-
-/* Returns how long the message is as far as that is known. */
-static size_t message_len(const struct buf *m)
-{
-	uint32_t len = 0;
-
-	if (m->len < GRPC_HEAD)
-		return GRPC_HEAD;
-	memcpy(&len, m->data + 1, sizeof(len));
-	return GRPC_HEAD + (size_t)be32toh(len);
-}
-
-static int take(void *ctx, const char *data, size_t len, struct err *err)
-{
-	struct stream *s = ctx;
-
-	while (len) {
-		size_t missing = message_len(&s->message) - s->message.len,
-		       n = len < missing ? len : missing;
-
-		buf_add(&s->message, data, n);
-		data += n;
-		len -= n;
-		if (message_len(&s->message) > MAX_MESSAGE)
-			return err_set(err, ERR_FAILED, "etcd's answer is not a snapshot");
-		if (s->message.len < message_len(&s->message))
-			continue;
-		if (take_message(s, err) < 0)
-			return -1;
-		buf_clear(&s->message);
-	}
-	return 0;
-}
-
-int etcd_snapshot(struct kube *k, etcd_write *write, void *ctx, struct err *err)
-{
-	static const char empty[GRPC_HEAD];
-	struct stream s = { BUF_INIT, write, ctx };
-	const struct kube_request q = {
-		.method = "POST",
-		.path = "/etcdserverpb.Maintenance/Snapshot",
-		.type = KUBE_GRPC,
-		.body = empty,
-		.len = sizeof(empty),
-		.timeout_ms = SILENCE_MS,
-		.take = take,
-		.ctx = &s,
-	};
-	auto_answer struct kube_answer a = { 0 };
-	auto_buf struct buf why = BUF_INIT;
-	int rc = kube_request(k, &q, &a, err);
-
-	buf_release(&s.message);
-	if (rc < 0 || (a.status == 200 && !strcmp(kube_header(k, "grpc-status"), "0")))
-		return rc;
-	if (a.status != 200)
-		return kube_refused(k, &q, &a, err);
-	transfer_quote(&why, kube_header(k, "grpc-message"), 1000);
-	return err_set(err, ERR_FAILED, "etcd ended the snapshot: %s",
-		       why.len ? buf_str(&why) : "unexpected answer");
 }
 
 void etcd_members_release(struct etcd_members *l)

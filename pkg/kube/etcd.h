@@ -1,6 +1,6 @@
 /*
  * Speaks with etcd's members over the JSON gateway, which etcd 3.4 and newer serve on the client
- * port (see "gRPC gateway" in etcd's documentation). Only snapshots come over gRPC itself.
+ * port (see "gRPC gateway" in etcd's documentation). Snapshots and hashes come over gRPC itself.
  *
  * Each answer is one member's view. Changes to the cluster and listing alarms need a leader.
  */
@@ -83,6 +83,16 @@ int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 /* Returns unused space of this member to its file system. The member does not answer meanwhile. */
 int etcd_defragment(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
+
+/* Hashes of two members can be compared only if compacted is the same. */
+struct etcd_hash {
+	uint32_t sum;
+	int64_t compacted; /* the revision of the last compaction, or -1 */
+};
+/* Hashes this member's keys and values up to a revision. Needs gRPC, because the gateway of etcd
+ * 3.4 lacks this call. */
+int etcd_hash(struct kube *k, int timeout_ms, uint64_t revision, struct etcd_hash *out,
+	      struct err *err) MUST_CHECK;
 
 /* Passes a copy of this member's database to write, piece by piece. It ends with the SHA-256 of
  * the rest, which the caller checks. Needs no leader. */
