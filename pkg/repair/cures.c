@@ -99,6 +99,7 @@ static const struct {
 	[CURE_MANIFESTS] = { .each = repair_manifests },
 	[CURE_PEER_URL] = { .each = repair_peer_url },
 	[CURE_MEMBER] = { .each = repair_member, .is_alone = true },
+	[CURE_COMPARE] = { .each = repair_member, .is_alone = true },
 	[CURE_LEARNERS] = { .all = repair_learners },
 	[CURE_SPACE] = { .all = make_space },
 	[CURE_PODS] = { .each = repair_pods, .is_alone = true },

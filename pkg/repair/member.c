@@ -48,10 +48,14 @@ static void ask_member(struct node *n, struct view *v)
 	v->through = n;
 }
 
-static int read_view(struct run *r, struct view *v, struct err *err)
+/* Leaves out the member to replace, which still runs if it has only an alarm. */
+static int read_view(const struct node *target, struct view *v, struct err *err)
 {
+	struct run *r = target->run;
+
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n->remote && status_member_runs(n->status->all, n->status))
+		if (n->remote && status_member_runs(n->status->all, n->status) &&
+		    !(n == target && n->status->own.differs))
 			ask_member(n, v);
 	if (v->client && !v->etcd.split && ha_survives_now(v->etcd.voting, v->etcd.running) >= 0)
 		return 0;
@@ -72,7 +76,7 @@ static int patiently(change *try, int limit_ms, struct node *n, struct err *err)
 		auto_view struct view v = { 0 };
 
 		err_clear(err);
-		if (read_view(n->run, &v, err) == 0 &&
+		if (read_view(n, &v, err) == 0 &&
 		    try(n, &v, n->name ? cluster_etcd_member(&v.etcd, n) : NULL, err) == 0)
 			return 0;
 		run_saw("%s", err->msg);
@@ -124,7 +128,7 @@ static int look_join(struct node *n, struct err *err)
 
 	if (!strstr(peer_url(n), n->address) || strchr(peer_url(n), ','))
 		return err_set(err, ERR_CONFIG, "etcd's peer URL is not at %s", n->address);
-	if (cluster_check_same(n->run, err) < 0 || read_view(n->run, &v, err) < 0 ||
+	if (cluster_check_same(n->run, err) < 0 || read_view(n, &v, err) < 0 ||
 	    check_members(n, &v, err) < 0 || render(n, &v, &manifest, err) < 0 ||
 	    steps_check_room(n, v.etcd.answers->db_size, err) < 0)
 		return -1;
@@ -148,7 +152,7 @@ static int save_snapshot(struct node *n, struct err *err)
 	auto_view struct view v = { 0 };
 	int64_t size;
 
-	if (read_view(n->run, &v, err) < 0 || file_make_room(path, err) < 0 ||
+	if (read_view(n, &v, err) < 0 || file_make_room(path, err) < 0 ||
 	    snapshot_save(v.through, path, false, &size, err) < 0)
 		return -1;
 	run_note(&n->run->all, "saved a snapshot of etcd to %s", path);
@@ -194,7 +198,7 @@ static int start_new(struct node *n, struct err *err)
 	auto_wipe struct buf manifest = BUF_INIT;
 	auto_view struct view v = { 0 };
 
-	if (patiently(try_addition, SETTLE_MS, n, err) < 0 || read_view(n->run, &v, err) < 0 ||
+	if (patiently(try_addition, SETTLE_MS, n, err) < 0 || read_view(n, &v, err) < 0 ||
 	    render(n, &v, &manifest, err) < 0)
 		return -1;
 	return repair_call(n, (struct repair_call){ .how = "start_member", .text = manifest.data },
@@ -228,9 +232,13 @@ STEP(promote, .name = "etcd-promote", .doing = "waiting until the new etcd membe
 
 int repair_member(struct node *n, struct err *err)
 {
-	static run_work *const steps[] = {
-		repair_check_kubelet, check_join, snapshot, leave, start, promote
-	};
+	static run_work *const steps[] = { repair_check_kubelet,
+					   check_join,
+					   repair_compare_members,
+					   snapshot,
+					   leave,
+					   start,
+					   promote };
 
 	n->etcd_id = 0;
 	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++)

@@ -53,6 +53,11 @@ run_recipe repair_addresses, repair_proxy, repair_dns;
 run_work repair_member, repair_peer_url;
 run_recipe repair_learners;
 
+/* ---- compare.c ---- */
+
+/* Fails unless the members on all other nodes have the same data. */
+run_work repair_compare_members;
+
 /* ---- dead.c ---- */
 
 run_work repair_taint;

@@ -233,6 +233,8 @@ static void advise_root(const struct status *st, struct problem *p)
 		       p->row->then ? NULL : status_cure_text(cure));
 	else if (p->row->cure == CURE_MEMBER)
 		advise_member(st, p);
+	else if (p->row->cure == CURE_COMPARE)
+		set_fix(p, status_advise_difference(st, p->node->status) ?: TAKE(p->fix));
 	else if (p->row->cure == CURE_SPACE && status_can_cure(st, NULL, CURE_SPACE))
 		set_fix(p, strs_copy("raise --quota-backend-bytes in " PLANE_MANIFESTS
 				     "etcd.yaml on one control-plane node after the other, then "

@@ -61,6 +61,7 @@ static const struct cure_row rows[] = {
 	{ "etcd-address-outdated", .breaks = ETCD, .cure = CURE_PEER_URL },
 	{ "etcd-member-damaged", .is = PART_ETCD, .breaks = ETCD | PART_MEMBERS,
 	  .cure = CURE_MEMBER },
+	{ "etcd-data-differs", .breaks = ETCD | PART_MEMBERS, .cure = CURE_COMPARE },
 	{ "manifest-differs", .is = PART_ETCD, .breaks = ETCD, .cure = CURE_PODS,
 	  .then = CURE_MANIFESTS, .may_pass = true },
 	{ "etcd-manifest-missing", .is = PART_ETCD, .breaks = ETCD },
@@ -169,6 +170,8 @@ const char *status_cure_text(enum cure cure)
 		[CURE_MANIFESTS] = "replace the manifest",
 		[CURE_PEER_URL] = "update the member",
 		[CURE_MEMBER] = "replace the member after a snapshot",
+		[CURE_COMPARE] =
+			"compare the other members, and replace this one only if they agree",
 		[CURE_LEARNERS] = "promote members that run, and remove those that never started",
 		[CURE_SPACE] = "compact and defragment it",
 		[CURE_PODS] = "start it again now",

@@ -28,6 +28,7 @@ enum cure {
 	CURE_MANIFESTS,
 	CURE_PEER_URL,
 	CURE_MEMBER,
+	CURE_COMPARE,
 	CURE_LEARNERS,
 	CURE_SPACE,
 	CURE_PODS,
@@ -77,6 +78,24 @@ bool status_member_runs(const struct status *st, const struct status_node *n);
 
 /* Returns true if another member is down. etcd then accepts no new one. */
 bool status_lacks_other_member(const struct status *st, const struct status_node *n);
+
+/* ---- differs.c ---- */
+
+/* In etcd's last error. status-own.sh appends the URLs of these peers. */
+#define STATUS_INCONSISTENT "found data inconsistency with peers"
+
+/* words is that error, or NULL. The alarm is CORRUPT. */
+void status_judge_difference(struct status_node *n, const char *words, bool has_alarm);
+/* Returns true if the peer's member runs, and the log of n's member names it as having other data.
+ */
+bool status_log_names(const struct status_node *n, const struct status_node *peer);
+/* Returns all such peers as "m2, m3", or NULL. The caller frees it. */
+char *status_named_peers(const struct status_node *n);
+/* Returns the command line that stops the node's member and renames its database, so that repair
+ * replaces it. The caller frees it. */
+char *status_discard_command(const struct node *n);
+/* Returns the next step if no cure is left, or NULL for the usual one. The caller frees it. */
+char *status_advise_difference(const struct status *st, const struct status_node *n);
 
 /* ---- advise.c ---- */
 

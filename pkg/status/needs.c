@@ -213,6 +213,7 @@ static const struct {
 	[CURE_MANIFESTS] = { .needs = NEEDS_SETTLED, can_write_manifests },
 	[CURE_PEER_URL] = { .needs = NEEDS_SETTLED | NEEDS_QUORUM },
 	[CURE_MEMBER] = { .needs = NEEDS_SETTLED | NEEDS_QUORUM, can_replace_member },
+	[CURE_COMPARE] = { .needs = NEEDS_SETTLED | NEEDS_QUORUM, can_replace_member },
 	[CURE_LEARNERS] = { .needs = NEEDS_QUORUM },
 	[CURE_SPACE] = { .needs = NEEDS_API | NEEDS_QUORUM },
 	[CURE_PODS] = { .needs = NEEDS_SETTLED, has_failing_pod },

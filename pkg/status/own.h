@@ -17,6 +17,9 @@ struct status_own {
 	char option[80];   /* that its kubelet refuses, without dashes; or "" */
 	bool is_empty;     /* its etcd has started a new cluster, without Kubernetes' objects */
 	bool is_damaged;   /* the data of its etcd member */
+	bool differs;      /* that data, from a peer's; either may be the intact one */
+	const char *other_data; /* ": URL URL" of the peers that etcd's log names, in lines; or NULL
+				 */
 	bool has_odd_manifest[PLANE_PARTS];
 };
 

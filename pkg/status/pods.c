@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "base/pattern.h"
+#include "status/cures.h"
 #include "status/look.h"
 
 #define MANAGER_PORT 10257
@@ -121,7 +122,7 @@ static void judge_manifest(const struct status *st, struct status_node *n, enum 
 		return;
 	}
 	if (peer && status_pod_fails_alone(n, part) && !status_pod_fails(peer, part) &&
-	    !n->own.is_damaged)
+	    !n->own.is_damaged && !n->own.differs)
 		difference = find_difference(n->node, peer->node, part);
 	n->own.has_odd_manifest[part] = difference;
 	if (difference)
@@ -147,8 +148,6 @@ static const char *find_damage(const struct status *st, const struct status_node
 
 	if (n->own.is_empty)
 		return "it has started again with an empty database";
-	if (has_alarm(n, "CORRUPT"))
-		return "its data differs from that of the other members";
 	if (!status_pod_fails(n, PLANE_ETCD))
 		return NULL;
 	if (st->etcd.leader && !st->etcd.split && n->listed &&
@@ -156,7 +155,8 @@ static const char *find_damage(const struct status *st, const struct status_node
 		return m ? "its new member has not started" : "the other members have removed it";
 	if (status_pod_is_down(n, PLANE_ETCD) && !n->node->facts.has_etcd_data)
 		return "its directory is empty, or its disk is not mounted";
-	if (words && pattern_matches(OF_DATA, words, 0) && !pattern_matches(OF_MACHINE, words, 0))
+	if (words && pattern_matches(OF_DATA, words, 0) && !pattern_matches(OF_MACHINE, words, 0) &&
+	    !strstr(words, STATUS_INCONSISTENT))
 		return words;
 	return NULL;
 }
@@ -181,6 +181,8 @@ static void judge_member(const struct status *st, struct status_node *n)
 			"etcd lists this member at its earlier address, %s\n"
 			"run 'etcdctl member update'",
 			known);
+	if (!damage)
+		status_judge_difference(n, last_words(n, PLANE_ETCD), has_alarm(n, "CORRUPT"));
 }
 
 /* One member's quota stops the writes of all. */
@@ -220,7 +222,7 @@ static void judge_process(const struct status_node *n, enum plane_part part)
 	const int ports[] = { p->etcd.port, p->api_port, MANAGER_PORT, SCHEDULER_PORT };
 	const char *words = last_words(n, part);
 
-	if (!words || (part == PLANE_ETCD && n->own.is_damaged))
+	if (!words || (part == PLANE_ETCD && (n->own.is_damaged || n->own.differs)))
 		return;
 	judge_port(n, part, ports[part]);
 	if (part == PLANE_ETCD) {

@@ -5,6 +5,8 @@
 #include "../steps/apply.h"
 
 #define PANIC "panic: tocommit(912) is out of range [lastIndex(7)]"
+#define DIFFERS "fatal: discovery failed: 66 found data inconsistency with peers:"
+#define PEER(number) " https://127.0.1.1" #number ":2380"
 #define BRIDGE_OFF "status_bridge_off=yes\n" /* a risk with a cure */
 
 static struct sim sim;
@@ -74,9 +76,11 @@ static inline int heal(void **state)
 		n->listed = true;
 		n->member = SIM_STARTED;
 		n->facts = NULL;
+		n->hash = n->compacted = 0;
+		n->has_alarm = false;
 	}
 	sim.dry_run = sim.no_leader = sim.kubelet_port = false;
-	sim.pods = NULL;
+	sim.pods = sim.grpc = NULL;
 	return 0;
 }
 

@@ -117,6 +117,27 @@ static void each_cause_stands_before_its_symptoms(void **state)
 	assert_non_null(strstr(json_find_text(find("m3", "etcd-member-damaged"), "text"), PANIC));
 }
 
+static void members_that_outvote_the_running_one_keep_their_data(void **state)
+{
+	(void)state;
+	end_etcd(m1, DIFFERS PEER(2));
+	end_etcd(m3, DIFFERS PEER(2));
+	assert_status(look, ERR_UNHEALTHY);
+	assert_non_null(strstr(json_find_text(find("m3", "etcd-data-differs"), "text"), "that of m2"));
+	assert_non_null(strstr(json_find_text(find("m3", "etcd-data-differs"), "fix"), "hactl exec m2 -- "));
+	assert_command(find("m3", "etcd-data-differs"), "");
+}
+
+static void a_member_starts_again_once_the_peer_that_differs_has_stopped(void **state)
+{
+	(void)state;
+	end_etcd(m2, PANIC);
+	end_etcd(m3, DIFFERS PEER(2));
+	assert_status(look, ERR_UNHEALTHY);
+	find("m3", "etcd-crashes");
+	assert_command(find("m2", "etcd-member-damaged"), "");
+}
+
 static void without_an_api_all_nodes_are_repaired_together(void **state)
 {
 	(void)state;
@@ -202,6 +223,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(each_cause_stands_before_its_symptoms, heal),
+		cmocka_unit_test_setup(members_that_outvote_the_running_one_keep_their_data, heal),
+		cmocka_unit_test_setup(a_member_starts_again_once_the_peer_that_differs_has_stopped, heal),
 		cmocka_unit_test_setup(without_an_api_all_nodes_are_repaired_together, heal),
 		cmocka_unit_test_setup(a_risk_keeps_the_exit_status, heal),
 		cmocka_unit_test_setup(a_risk_that_explains_a_problem_is_one, heal),

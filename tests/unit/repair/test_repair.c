@@ -16,6 +16,7 @@ static struct {
 	char done[400]; /* questions and changes, in their order */
 	const char *named;
 	bool declines, cures_fail, snapshot_fails, snapshot_ends_m2;
+	int lags;       /* so many hashes of m2 are from before a compaction */
 	size_t effects; /* of the last run: see count_effects() */
 	size_t writes;
 	struct told told;
@@ -46,9 +47,19 @@ static void answer_etcd(void *ctx, const char *request, struct buf *answer)
 	if (strstr(request, "/member/add ")) {
 		record(strstr(request, "\"isLearner\":true") ? "learner" : "voter", strstr(request, "//127.0.1.13:2380") ? 3 : 0);
 		m3->member = SIM_LEARNER;
+		m3->off = true; /* a member ends when it is removed */
 		buf_puts(answer, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}");
 		return;
 	}
+	if (m3->has_alarm && strstr(request, "/maintenance/alarm ")) {
+		const char *body = "{\"alarms\":[{\"memberID\":\"102\",\"alarm\":\"CORRUPT\"}]}";
+
+		m3->has_alarm = !strstr(request, "DEACTIVATE");
+		buf_printf(answer, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n%s", strlen(body), body);
+		return;
+	}
+	if (ctx == m2 && t.lags && strstr(request, "/HashKV "))
+		m2->hash = m2->compacted = --t.lags > 0;
 	if (id)
 		record(strstr(request, "/member/remove ") ? "remove" : "promote", atoi(id + 6) - 99);
 	sim_etcd_respond(ctx, request, answer);
@@ -225,6 +236,70 @@ static void the_quorum_is_checked_again_after_the_snapshot(void **state)
 	assert_int_equal(t.writes, 0);
 }
 
+/* ---- members with different data ---- */
+
+#define REPLACED "ask snapshot1 remove3 learner3 start_member3 promote3 wake3"
+
+static void assert_kept(const char *advice)
+{
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	assert_string_equal(t.told.step, "member-compare");
+	assert_int_equal(t.writes, 0);
+	if (!strstr(t.told.noted, advice))
+		fail_msg("noted '%s'", t.told.noted);
+}
+
+static void the_way_out_discards_the_peer_that_the_log_names(void **state)
+{
+	(void)state;
+	m2->hash = 1;
+	end_etcd(m3, DIFFERS PEER(2));
+	assert_kept("to keep the data of m1, m3, run: hactl exec m2 -- 'cd /var/lib/etcd/member/snap && ");
+	end_etcd(m3, DIFFERS PEER(1));
+	sim.dry_run = true;
+	assert_kept("to keep the data of m2, m3, run: hactl exec m1 -- ");
+}
+
+static void without_a_majority_the_user_chooses(void **state)
+{
+	(void)state;
+	m2->hash = 1;
+	end_etcd(m3, PANIC);
+	assert_kept("to keep the data of m2, run: hactl exec m1 -- ");
+}
+
+static void an_alarm_does_not_prove_which_member_is_wrong(void **state)
+{
+	(void)state;
+	m3->has_alarm = true;
+	m1->hash = 1;
+	assert_kept("to keep the data of m2, m3, run: hactl exec m1 -- ");
+	m1->hash = 0;
+	m3->hash = 1;
+	sim.patience_ms = LONG_MS;
+	assert_run(repair, ERR_NONE, REPLACED);
+}
+
+static void members_that_cannot_be_compared_stay_as_they_are(void **state)
+{
+	(void)state;
+	end_etcd(m3, PANIC);
+	m2->compacted = 1;
+	assert_kept("hash 0 at revision 0, compacted up to 1");
+	m2->compacted = 0;
+	sim.grpc = "14";
+	assert_kept("has no hash");
+}
+
+static void the_odd_member_is_replaced_once_a_compaction_has_ended(void **state)
+{
+	(void)state;
+	end_etcd(m3, DIFFERS PEER(1) PEER(2));
+	t.lags = 2;
+	sim.patience_ms = LONG_MS;
+	assert_run(repair, ERR_NONE, REPLACED);
+}
+
 /* ---- --dead ---- */
 
 #define POD "{\"metadata\":{\"name\":\"db-0\",\"namespace\":\"default\",\"uid\":\"1\"},\"status\":{\"phase\":\"Running\"}}"
@@ -275,6 +350,11 @@ int main(void)
 		cmocka_unit_test_setup(no_member_is_removed_without_a_snapshot, begin),
 		cmocka_unit_test_setup(two_damaged_members_of_three_stay_as_they_are, begin),
 		cmocka_unit_test_setup(the_quorum_is_checked_again_after_the_snapshot, begin),
+		cmocka_unit_test_setup(the_way_out_discards_the_peer_that_the_log_names, begin),
+		cmocka_unit_test_setup(without_a_majority_the_user_chooses, begin),
+		cmocka_unit_test_setup(an_alarm_does_not_prove_which_member_is_wrong, begin),
+		cmocka_unit_test_setup(members_that_cannot_be_compared_stay_as_they_are, begin),
+		cmocka_unit_test_setup(the_odd_member_is_replaced_once_a_compaction_has_ended, begin),
 		cmocka_unit_test_setup(a_machine_that_answers_is_not_dead, begin),
 		cmocka_unit_test_setup(a_dead_machine_loses_its_pods_after_consent_and_stays_a_member, begin),
 	};

@@ -49,6 +49,8 @@ struct sim_node {
 	bool boots;   /* comes back after a reboot */
 	bool unready; /* its kubelet does not start again */
 	int ahead;    /* changes that its etcd has and others do not */
+	char hash, compacted; /* of its etcd's data, and up to which revision; below 128 */
+	bool has_alarm; /* its etcd reports an error; the test lists the alarm */
 	bool off;     /* its etcd does not run */
 	bool off_in_drain; /* it stops when a pod is evicted */
 	bool foreign; /* its etcd is another cluster's */
@@ -214,7 +216,7 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	int status = 200;
 
 	pthread_mutex_lock(&s->lock);
-	s->writes += !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") &&
+	s->writes += !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") && !strstr(request, "/HashKV ") &&
 		     (!strstr(request, "/maintenance/alarm ") || strstr(request, "ACTIVATE"));
 	if (s->restarting && !s->full) {
 		s->restarting--;
@@ -235,6 +237,8 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	} else if (strstr(request, "/etcdserverpb.Maintenance/Snapshot ") && s->snapshot) {
 		s->copied = n->number;
 		buf_add(&body, buf_str(s->snapshot), s->snapshot->len);
+	} else if (strstr(request, "/etcdserverpb.Maintenance/HashKV ")) {
+		buf_add(&body, (char[]){ 0, 0, 0, 0, 4, 2 << 3, n->hash, 3 << 3, n->compacted }, 9);
 	} else if (strstr(request, "/maintenance/defragment ")) {
 		snprintf(s->defragmented + strlen(s->defragmented), 3, "%d ", n->number);
 		buf_puts(&body, "{}");
@@ -254,7 +258,7 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 			   99 + n->number, n->foreign ? 8 : 7, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
 		if (sim_has_quorum(s))
 			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
-		buf_puts(&body, "}");
+		buf_puts(&body, n->has_alarm ? ",\"errors\":[\"alarm\"]}" : "}");
 	} else {
 		status = 503;
 		buf_puts(&body, "{\"message\":\"etcdserver: no leader\"}");
