@@ -98,7 +98,7 @@ $(B)/tests/unit/%.o: tests/unit/%.c | $(B)/flags
 	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -O0 -U_FORTIFY_SOURCE -c -o $@ $<
 
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
-	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(CLOCK) $(TEST_LIBS) $(PKG_LIBS)
+	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
 SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
 $(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
@@ -108,13 +108,18 @@ $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run r
 ROTATED := $(filter $(B)/tests/unit/rotate/%,$(UNIT_BIN))
 $(ROTATED): $(CMD_OBJ)
 $(ROTATED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check remote_get remote_put \
-	kube_request kube_header kube_served clock_poll_pause round_watch_api \
-	PEM_read_bio_X509 PEM_read_bio_PrivateKey X509_verify)
-CLOCKED := $(SIMULATED) $(HOSTED) $(ROTATED) $(patsubst %.c,$(B)/%,$(shell grep -l '\./clock\.h"' $(UNIT) /dev/null))
-$(CLOCKED): CLOCK := -Wl,--wrap=clock_gettime,--wrap=nanosleep
+	kube_request kube_header kube_served clock_poll_pause round_watch_api X509_verify)
+MEMOIZED := $(sort $(SIMULATED) $(HOSTED) $(ROTATED))
+$(MEMOIZED): WRAP += -Wl,--wrap=PEM_read_bio_X509,--wrap=PEM_read_bio_PrivateKey
+CLOCKED := $(MEMOIZED) $(patsubst %.c,$(B)/%,$(shell grep -l '\./clock\.h"' $(UNIT) /dev/null))
+$(CLOCKED): WRAP += -Wl,--wrap=clock_gettime,--wrap=nanosleep
+SWEPT := $(patsubst %.c,$(B)/%,$(shell grep -l 'sweep\.h"' $(UNIT) /dev/null))
+$(SWEPT): WRAP += -Wl,--wrap=run_tell
+$(B)/tests/unit/sweep/test_machines: $(CMD_OBJ)
+$(B)/tests/unit/sweep/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
-$(B)/tests/unit/round/test_window: WRAP := -Wl,--wrap=kube_request
+$(B)/tests/unit/round/test_window: WRAP += -Wl,--wrap=kube_request
 $(B)/tests/unit/keys/test_secrets: WRAP += -Wl,--wrap=snapshot_read,--wrap=ask_is_possible,--wrap=ask_yes
 $(B)/tests/unit/keys/test_kubelet: WRAP := -Wl,--wrap=remote_check
 $(B)/tests/unit/tmpl/test_tmpl: $(B)/tests/templates.o
@@ -159,6 +164,10 @@ check-corpus: $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
 KILLED := $(patsubst %.c,$(B)/%,$(shell grep -l kill_stride $(UNIT) /dev/null))
 check-kills: $(KILLED)
 	$(Q)printf '%s\n' $^ | EVERY=1 LIMIT=14400 xargs -P 5 --process-slot-var=SLOT -n 1 tests/run.sh
+
+# Gives each simulated command a short fault at every moment, where 'make check' takes a sample.
+check-sweep: $(SWEPT)
+	$(Q)printf '%s\n' $^ | SWEEP=all LIMIT=14400 xargs -P "$$(nproc)" --process-slot-var=SLOT -n 1 tests/run.sh
 
 # FULL=1: more cases of long loops, and every transport. Without it, tests take a sample of them.
 check-san:
@@ -348,6 +357,6 @@ check-packages:
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-tests check-libssh2-1.11 check-corpus check-kills check-san sanitized fuzz format check-format lint lint-all install clean FORCE
+.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-tests check-libssh2-1.11 check-corpus check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)

@@ -144,15 +144,24 @@ put_line machine_id /etc/machine-id
 # for a unit that does not run. status.sh expects the kubelet last.
 [ -d /run/systemd/resolve ] && resolved=systemd-resolved || resolved=
 [ -f /etc/haproxy/hactl-proxy.conf ] && has_proxy=hactl-proxy || has_proxy=
-units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts keepalived $haproxy $has_proxy $resolved kubelet 2>/dev/null)
+units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts,Job keepalived $haproxy $has_proxy $resolved kubelet 2>/dev/null)
 printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 	case $key in
 	Id) unit=${value%.service} ;;
 	ActiveState) active=$value ;;
 	UnitFileState) enabled=$value ;;
-	'') put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled" ;;
+	NRestarts) restarts=$value ;;
+	Job) job=$value ;;
+	'')
+		case $active,$job in inactive,[1-9]* | failed,[1-9]*) active=activating ;; esac # it waits for its turn, as at boot
+		put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled"
+		[ "${restarts:-0}" = 0 ] || put "${unit}_restarted" yes
+		job= restarts=
+		;;
 	esac
 done
+# Seconds since PID 1 started. In a container, /proc/uptime is the host's.
+read -r up _ </proc/uptime && read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ ticks _ </proc/1/stat && put booted_s $((${up%.*} - ticks / 100))
 
 # Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only;
 # of the others, those that last longest come first.

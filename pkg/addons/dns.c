@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "addons/parts.h"
+#include "cluster/live.h"
 #include "kube/object.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
@@ -234,14 +235,14 @@ int addons_list_dns_nodes(struct kube *k, struct strs *nodes, struct err *err)
 	return list ? 0 : -1;
 }
 
-char *addons_name_without_dns(const struct run *r, const struct strs *nodes)
+char *addons_name_without_dns(const struct run *r, const struct strs *nodes, const json_t *unready)
 {
 	auto_strs struct strs names = STRS_INIT;
 
 	for (size_t i = 0; i < r->now->members.n; i++) {
 		const struct kube_node *n = &r->now->members.v[i];
 
-		if (n->ready && !strs_has(nodes, n->name) &&
+		if (!kube_why_unready(unready, n->name) && !strs_has(nodes, n->name) &&
 		    !strs_has(&n->labels, "kubernetes.io/os=windows"))
 			strs_add(&names, n->name);
 	}
@@ -253,15 +254,18 @@ static int look_pods(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
 	struct clock_poll poll = run_poll(r, r->inv->timeouts.ready_ms, 1000);
+	auto_json json_t *down = live_list_down(r, err);
 	auto_free char *names = NULL;
 
+	if (!down)
+		return -1;
 	do {
 		auto_strs struct strs nodes = STRS_INIT;
 
 		if (addons_list_dns_nodes(r->now->api, &nodes, err) < 0)
 			return -1;
 		free(names);
-		names = addons_name_without_dns(r, &nodes);
+		names = addons_name_without_dns(r, &nodes, down);
 		if (run_done_if(!*names, "CoreDNS is not ready on %.200s", names))
 			return 0;
 	} while (run_pause(r, &poll));

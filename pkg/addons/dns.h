@@ -30,6 +30,6 @@ int addons_compare_dns(const struct run *r, struct kube *k, struct addons_dns *o
 /* Lists the nodes that have a ready pod of any CoreDNS. */
 int addons_list_dns_nodes(struct kube *k, struct strs *nodes, struct err *err) MUST_CHECK;
 /* Returns the Ready nodes that are not among these, as "m1, w2" or "". The caller frees it. */
-char *addons_name_without_dns(const struct run *r, const struct strs *nodes);
+char *addons_name_without_dns(const struct run *r, const struct strs *nodes, const json_t *unready);
 
 #endif

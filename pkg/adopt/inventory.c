@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "adopt/parts.h"
+#include "cluster/live.h"
 #include "ha/found.h"
 #include "ha/ha.h"
 #include "keys/keys.h"
@@ -31,7 +32,7 @@ static void find_target(const struct run *r, struct target *t)
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->remote && facts_addr(&n->facts, t->address))
 			t->holder = n;
-	if (t->holder && t->holder->facts.keepalived_active)
+	if (t->holder && live_is_up(t->holder, LIVE_KEEPALIVED))
 		ha_read_conf(buf_str(&t->holder->facts.keepalived_conf), &t->conf);
 }
 
@@ -39,8 +40,8 @@ static void find_target(const struct run *r, struct target *t)
 static void find_own_vip(const struct run *r, struct target *t)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n && !t->holder; n++)
-		if (n->remote && n->facts.keepalived_active &&
-		    ha_is_ours(buf_str(&n->facts.keepalived_conf)))
+		if (n->remote && ha_is_ours(buf_str(&n->facts.keepalived_conf)) &&
+		    live_is_up(n, LIVE_KEEPALIVED))
 			t->holder = n;
 	if (t->holder)
 		ha_read_conf(buf_str(&t->holder->facts.keepalived_conf), &t->conf);

@@ -6,8 +6,10 @@
 #include "base/address.h"
 #include "cluster/cluster.h"
 #include "cluster/endpoint.h"
+#include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "remote/transport.h"
+#include "yaml/json.h"
 
 #define MAX_ADMIN_CONF (256 << 10)
 #define ELECTION_MS 30000 /* for etcd to have a leader again */
@@ -83,7 +85,7 @@ struct kube *cluster_open_server(const struct node *n)
 }
 
 /* Not through a tunnel: sshd would block the session until its own connection attempt has ended. */
-bool cluster_reaches(const struct node *from, const char *address, int port)
+int cluster_knock(const struct node *from, const char *address, int port, struct err *err)
 {
 	static const char script[] = "LC_ALL=C curl -q -ks --noproxy '*' --max-time 3 -o /dev/null "
 				     "-w '%{time_connect}' \"$url\" || :";
@@ -91,14 +93,21 @@ bool cluster_reaches(const struct node *from, const char *address, int port)
 	const struct remote_var vars[] = { { "url", url }, { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = script, .vars = vars, .timeout_ms = 10000 };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_err struct err ignored = ERR_INIT;
 
 	if (strlen(address) > 80 || strpbrk(address, "/?#@[]{}\\ ")) /* it may come from the API */
-		return false;
+		return 0;
 	snprintf(url, sizeof(url), strchr(address, ':') ? "https://[%s]:%d" : "https://%s:%d",
 		 address, port);
-	return remote_run(from->remote, &cmd, &res, &ignored) == 0 &&
-	       strtod(buf_str(&res.out), NULL) > 0;
+	if (remote_run(from->remote, &cmd, &res, err) < 0)
+		return -1;
+	return strtod(buf_str(&res.out), NULL) > 0;
+}
+
+bool cluster_reaches(const struct node *from, const char *address, int port)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	return cluster_knock(from, address, port, &ignored) > 0;
 }
 
 int cluster_open_api(struct run *run, struct err *err)
@@ -134,37 +143,51 @@ static void mark_members(struct run *run)
 		run->nodes[i].listed = cluster_member(run, run->nodes[i].name) != NULL;
 }
 
+static bool is_list_fresh(const struct run *run)
+{
+	return run->now->members_ms && clock_ms() - run->now->members_ms < MEMBERS_FRESH_MS;
+}
+
+bool cluster_has_just_listed(struct run *run)
+{
+	bool is_fresh;
+
+	pthread_mutex_lock(&run->lock);
+	is_fresh = is_list_fresh(run);
+	pthread_mutex_unlock(&run->lock);
+	return is_fresh;
+}
+
 int cluster_read_members(struct run *run, struct err *err)
 {
+	auto_json json_t *unready = json_object();
 	struct kube_nodes fresh = { NULL, 0 };
 
-	if (run->now->members_ms && clock_ms() - run->now->members_ms < MEMBERS_FRESH_MS)
+	if (is_list_fresh(run))
 		return 0;
-	if (kube_list_nodes(run->now->api, &fresh, err) < 0)
+	if (kube_list_nodes(run->now->api, &fresh, unready, err) < 0)
 		return -1;
 	kube_nodes_release(&run->now->members);
 	run->now->members = fresh;
 	run->now->members_ms = clock_ms();
 	mark_members(run);
+	live_keep_list(run, TAKE(unready));
 	return 0;
+}
+
+static int read_members(struct node *all, struct err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&all->run->lock);
+	rc = cluster_read_members(all->run, err);
+	pthread_mutex_unlock(&all->run->lock);
+	return rc;
 }
 
 int cluster_read_members_patiently(struct run *run, struct err *err)
 {
-	struct clock_poll poll = run_poll(run, ELECTION_MS, 500);
-	struct err why = ERR_INIT;
-	int rc;
-
-	do {
-		err_clear(&why);
-		pthread_mutex_lock(&run->lock);
-		rc = cluster_read_members(run, &why);
-		pthread_mutex_unlock(&run->lock);
-		if (rc == 0)
-			return 0;
-	} while (run_pause(run, &poll));
-	*err = why;
-	return -1;
+	return run_retry(&run->all, read_members, ELECTION_MS, err);
 }
 
 int cluster_read_member(const struct node *n, struct err *err)

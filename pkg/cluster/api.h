@@ -20,7 +20,10 @@ struct kube_dial cluster_share_seed(const struct run *r);
 bool cluster_is_proxy(const struct node *n, const char *host);
 /* Opens the node's own API server. */
 struct kube *cluster_open_server(const struct node *n) MUST_CHECK;
-/* Returns true if something listens there, as seen from the node. */
+/* Returns 1 if something listens there, as seen from the node, and -1 if that cannot be asked. */
+int cluster_knock(const struct node *from, const char *address, int port, struct err *err)
+	MUST_CHECK;
+/* The same for a caller that needs a yes. */
 bool cluster_reaches(const struct node *from, const char *address, int port);
 int cluster_open_api(struct run *r, struct err *err) MUST_CHECK;
 /* Returns from the seed's own address to the endpoint. */
@@ -40,6 +43,8 @@ int cluster_read_members(struct run *r, struct err *err) MUST_CHECK;
 int cluster_read_members_patiently(struct run *r, struct err *err) MUST_CHECK;
 /* The same for a step that needs only its own node: the cost does not grow with the cluster. */
 int cluster_read_member(const struct node *n, struct err *err) MUST_CHECK;
+/* Takes the lock itself. */
+bool cluster_has_just_listed(struct run *r);
 /* Call it after a change of a Node. Takes the lock itself. */
 void cluster_forget_members(struct run *r);
 /* Lists them in any case. */

@@ -9,6 +9,7 @@
 #include "cluster/clock.h"
 #include "cluster/endpoint.h"
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
 #include "run/connect.h"
@@ -360,6 +361,7 @@ void cluster_free(struct run *r)
 	problem_forget(r);
 	kube_close(c->api);
 	kube_nodes_release(&c->members);
+	live_free(r);
 	for (size_t i = 0; i < CLUSTER_MAX_PKI; i++) {
 		free(c->pki[i].name);
 		buf_wipe(&c->pki[i].data);

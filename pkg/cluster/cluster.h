@@ -27,6 +27,7 @@ struct cluster {
 	bool direct; /* api uses the seed's own address, because the endpoint does not answer */
 	struct kube_nodes members; /* as last listed */
 	int64_t members_ms;        /* when that was; 0 to list them again */
+	struct live_memory *live;  /* see cluster/live.h; may be NULL */
 	struct strs strangers;     /* addresses of control-plane nodes that are not in hactl.yaml */
 	char *former; /* the endpoint that it has instead of the wanted one, or formerEndpoint */
 	char *former_vip;  /* which keepalived moves along: "10.0.0.9/24"; both may be NULL */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/live.h"
 #include "ha/found.h"
 #include "ha/ha.h"
 #include "kube/client.h"
@@ -155,9 +156,13 @@ static bool uses_former(const struct node *n)
 	       !address_same_server(former, inventory_inside(n->run->inv).text);
 }
 
+/* status calls this, too, and cannot wait. */
 static bool is_member_with_conf(const struct node *n)
 {
-	return has_conf(n) && n->facts.has_kubelet_conf && n->facts.keepalived_active;
+	auto_err struct err ignored = ERR_INIT;
+
+	return has_conf(n) && n->facts.has_kubelet_conf &&
+	       (n->facts.keepalived_enabled || live_ask(n, LIVE_KEEPALIVED, &ignored) != 0);
 }
 
 /* Returns a copy that lasts as long as the cluster's state. Takes the text. */
@@ -220,9 +225,9 @@ static bool follow_proxies(struct run *r)
 void cluster_follow_endpoint(struct run *r)
 {
 	struct cluster *c = r->now;
-	bool is_former = find_node(r, uses_former),
-	     is_foreign = run_has_vip(r) && find_node(r, is_member_with_conf) &&
-			  !find_node(r, has_own_conf);
+	bool is_former = find_node(r, uses_former), is_foreign = run_has_vip(r) &&
+								 !find_node(r, has_own_conf) &&
+								 find_node(r, is_member_with_conf);
 
 	if (!r->opt.file_is_optional || c->as_written || follow_proxies(r) ||
 	    (!is_former && !is_foreign))

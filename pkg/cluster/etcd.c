@@ -5,12 +5,12 @@
 
 #include "base/clock.h"
 #include "cluster/external.h"
+#include "cluster/live.h"
 #include "ha/ha.h"
 
 #define ASK_MS 2000      /* for one answer */
 #define PATIENCE_MS 8000 /* for two answers, through the session and directly */
 #define REMOVE_MS 8000   /* etcd itself gives up after 7 s (3.4: ReqTimeout) */
-#define LEADER_PATIENCE_MS 15000
 #define MAX_PEM (256 << 10)
 #define DEFAULT_QUOTA (2LL << 30)
 
@@ -83,7 +83,7 @@ struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t dead
 	return k;
 }
 
-static bool has_member(const struct node *n)
+bool cluster_has_member(const struct node *n)
 {
 	return n->remote && n->inv->control_plane && n->facts.has_etcd_manifest && n->address;
 }
@@ -212,10 +212,10 @@ int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 	*out = (struct cluster_etcd){ .voting = 0 };
 	if (run_plane(run)->external_etcd)
 		return err_set(err, ERR_CONFIG, "hactl does not manage an external etcd");
-	if (run->now->seed && has_member(run->now->seed))
+	if (run->now->seed && cluster_has_member(run->now->seed))
 		ask_node(run->now->seed, out, &why);
 	for (size_t i = 0; i < run->n && !run_stopped(run); i++)
-		if (&run->nodes[i] != run->now->seed && has_member(&run->nodes[i]))
+		if (&run->nodes[i] != run->now->seed && cluster_has_member(&run->nodes[i]))
 			ask_node(&run->nodes[i], out, &why);
 	if (out->members.n) {
 		err_clear(&why);
@@ -336,10 +336,10 @@ int cluster_remove_member(struct run *run, const struct etcd_member *m, struct e
 	int rc = -1;
 
 	for (size_t i = 0; i < run->n && !m->answers; i++)
-		if (has_member(&run->nodes[i]))
+		if (cluster_has_member(&run->nodes[i]))
 			hang_up(&run->nodes[i], m);
 	for (size_t i = 0; i < run->n && rc < 0; i++) {
-		if (!has_member(&run->nodes[i]))
+		if (!cluster_has_member(&run->nodes[i]))
 			continue;
 		err_clear(&why);
 		rc = remove_by(&run->nodes[i], m->id, &why);
@@ -439,22 +439,19 @@ static int look_for_room(struct run *run, struct err *err)
 		       "other can join until it does; start its node, then run hactl again");
 }
 
-int cluster_need_leader(struct run *run, struct err *err)
+static int find_room(struct node *all, struct err *err)
 {
-	struct clock_poll poll = run_poll(run, LEADER_PATIENCE_MS, 1000);
-	struct err why = ERR_INIT;
 	int rc;
 
-	do {
-		err_clear(&why);
-		pthread_mutex_lock(&run->lock);
-		rc = look_for_room(run, &why);
-		pthread_mutex_unlock(&run->lock);
-		if (rc == 0)
-			return 0;
-	} while (run_pause(run, &poll));
-	*err = why;
-	return -1;
+	pthread_mutex_lock(&all->run->lock);
+	rc = look_for_room(all->run, err);
+	pthread_mutex_unlock(&all->run->lock);
+	return rc;
+}
+
+int cluster_need_leader(struct run *run, struct err *err)
+{
+	return run_retry(&run->all, find_room, LIVE_LAST_MS, err);
 }
 
 /* ---- the member to ask for more ---- */
@@ -477,7 +474,7 @@ struct node *cluster_choose_member(struct run *r, struct err *err)
 
 	if (run_plane(r)->external_etcd)
 		return external_choose_node(r, err);
-	if (cluster_ask_etcd(r, &e, err) < 0)
+	if (live_etcd(r, &e, err) < 0)
 		return NULL;
 	for (size_t i = 0; i < r->n; i++)
 		if (rank_of(&r->nodes[i], &e) > rank) {

@@ -26,7 +26,9 @@ struct kube *cluster_open_member(struct node *n, struct etcd_state *state, struc
 struct kube *cluster_open_grpc(struct node *n, struct etcd_state *state, struct err *err)
 	MUST_CHECK;
 
-/* Asks the node's own member once. Returns 1 if it has a leader, 0 if it has none or does not
+/* Returns true if hactl can ask a member on this node. */
+bool cluster_has_member(const struct node *n);
+/* Asks it once, for cluster/live.h. Returns 1 if it has a leader, 0 if it has none or does not
  * listen, and -1 if hactl cannot tell. Sets why unless it returns 1. */
 int cluster_ask_member(struct node *n, struct err *why) MUST_CHECK;
 
@@ -41,7 +43,8 @@ struct cluster_etcd {
 	struct etcd_state *answers;
 	size_t nanswers;
 };
-/* Asks the members one after the other, with short timeouts. Sets ERR_CONNECT if none is found. */
+/* Asks the members once, one after the other, with short timeouts. Sets ERR_CONNECT if none is
+ * found. It is for waits: a guard calls live_etcd(). */
 int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err) MUST_CHECK;
 /* Adds a member's answer. May exchange its list for another one; the caller still releases it. */
 void cluster_etcd_add(struct cluster_etcd *e, const struct etcd_state *state,

@@ -2,15 +2,15 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
 
 #define ANSWER_MS 3000
-#define QUORUM_MS 15000
 #define PATIENCE_MS (4 * 60 * 1000) /* for a control plane that starts on a slow machine */
 
 /* /readyz also checks etcd, and fails as soon as the server shuts down. */
-int cluster_check_api(struct node *n, struct err *err)
+int cluster_check_api(const struct node *n, struct err *err)
 {
 	auto_kube struct kube *k = cluster_open_server(n);
 
@@ -36,10 +36,10 @@ int cluster_count_serving(struct run *r, const struct node *but, struct strs *si
 
 		if (!n->inv->control_plane || n == but || n->leaving || n->skipped)
 			continue;
-		if (n->would_join || (n->address && cluster_check_api(n, &why) == 0))
+		if (n->would_join || live_ask(n, LIVE_API, &why) > 0)
 			serving++;
 		else
-			strs_printf(sick, "%s: %s", n->name, why.msg ? why.msg : "unreachable");
+			strs_printf(sick, "%s: %s", n->name, why.msg);
 	}
 	if (sick->n)
 		run_saw("%s", sick->v[0]);
@@ -50,37 +50,47 @@ int cluster_count_serving(struct run *r, const struct node *but, struct strs *si
  * NULL. */
 static const struct node *find_off(struct run *r, const struct node *but)
 {
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		auto_err struct err ignored = ERR_INIT;
-
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->inv->control_plane && n != but && !n->leaving && !n->remote &&
-		    (!n->address || cluster_check_api(n, &ignored) < 0))
+		    live_is_down(n, LIVE_API))
 			return n;
-	}
 	return NULL;
 }
 
-/* Returns true if the cluster has an API to protect. */
-static bool is_served(struct run *r, struct node *but, struct strs *sick)
+struct servers {
+	struct run *run;
+	const struct node *but; /* may be NULL */
+	bool asks_all;          /* that one, too */
+	struct strs *sick;
+};
+
+static bool none_serves(void *ctx)
 {
+	const struct servers *s = ctx;
 	auto_err struct err ignored = ERR_INIT;
 
-	return cluster_count_serving(r, but, sick) ||
-	       (but && but->address && cluster_check_api(but, &ignored) == 0);
+	return !cluster_count_serving(s->run, s->but, s->sick) &&
+	       !(s->asks_all && s->but && live_ask(s->but, LIVE_API, &ignored) > 0);
+}
+
+bool cluster_is_unserved(struct run *r, const struct node *but, struct strs *sick)
+{
+	return live_lasts(r, none_serves, &(struct servers){ r, but, false, sick });
 }
 
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 {
 	const struct node *off = find_off(r, but);
-	struct clock_poll poll = run_long_poll(r, PATIENCE_MS, 1000);
+	struct clock_poll poll = run_guard_poll(r, PATIENCE_MS, LIVE_LAST_MS, 1000);
 	auto_strs struct strs sick = STRS_INIT;
+	struct servers all = { r, but, true, &sick };
 
 	if (off)
 		return err_set(err, ERR_UNHEALTHY,
 			       "%s is unreachable; start it first or, if it is gone for good, run "
 			       "'hactl remove --dead %s'",
 			       off->name, off->name);
-	while (is_served(r, but, &sick) && sick.n)
+	while (!live_lasts(r, none_serves, &all) && sick.n)
 		if (!run_pause(r, &poll)) {
 			auto_free char *list = strs_join(&sick, "; ");
 
@@ -142,7 +152,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 /* A silent member may only be slow. */
 static int check_quorum(const struct node *n, bool lasting, struct err *err)
 {
-	struct clock_poll poll = run_poll(n->run, QUORUM_MS, 1000);
+	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 1000);
 	struct err why = ERR_INIT;
 	bool silent = false;
 
@@ -169,7 +179,7 @@ int cluster_can_spare(const struct node *n, struct err *err)
 /* A member of etcd is no use without an API server. */
 static int check_others(const struct node *n, struct err *err)
 {
-	struct clock_poll poll = run_poll(n->run, QUORUM_MS, 1000);
+	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 1000);
 	auto_strs struct strs sick = STRS_INIT;
 
 	while (!cluster_count_serving(n->run, n, &sick))
@@ -199,7 +209,7 @@ static int look_quorum(struct node *all, struct err *err)
 
 	if (run_plane(all->run)->external_etcd)
 		return 0;
-	if (cluster_ask_etcd(all->run, &e, &why) < 0) {
+	if (live_etcd(all->run, &e, &why) < 0) {
 		run_note(all, "cannot tell whether etcd survives another failure: %s", why.msg);
 		return 0;
 	}

@@ -5,16 +5,19 @@
 
 #include "cluster/cluster.h"
 
-/* Returns 0 if the node's own API server and its etcd answer. */
-int cluster_check_api(struct node *n, struct err *err) MUST_CHECK;
+/* Returns 0 if the node's own API server and its etcd answer. Asks once, so it is for waits: a
+ * guard calls live_works(). */
+int cluster_check_api(const struct node *n, struct err *err) MUST_CHECK;
 /* Sets *expires to the end of the certificate that the node's API server presents. */
 int cluster_served(struct node *n, int64_t *expires, struct err *err) MUST_CHECK;
 
 /* Counts the control-plane nodes that serve, but one (NULL: all). Sets sick to the others, each
  * with its reason. */
 int cluster_count_serving(struct run *r, const struct node *but, struct strs *sick);
-/* Waits until all control-plane nodes but one (NULL: all) serve. If none does, not even that one,
- * there is nothing to protect, and it returns at once. */
+/* Returns true if that count stays 0 for LIVE_LAST_MS. */
+bool cluster_is_unserved(struct run *r, const struct node *but, struct strs *sick);
+/* Waits until all control-plane nodes but one (NULL: all) serve. If none does for LIVE_LAST_MS, not
+ * even that one, there is nothing to protect, and it succeeds. */
 int cluster_wait_healthy(struct run *r, struct node *but, struct err *err) MUST_CHECK;
 
 /* May its pods stop for a while? May it leave for good? Sets ERR_QUORUM if not. */

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "cluster/vip.h"
 
 bool vip_is_on(const struct node *n)
@@ -208,10 +209,12 @@ size_t vip_missing_tools(const struct node *n, struct vip_tool missing[VIP_TOOLS
 
 bool vip_is_stale(const struct node *n)
 {
+	auto_err struct err ignored = ERR_INIT;
 	const struct facts *f = &n->facts;
 
-	return !run_has_vip(n->run) && f->keepalived_active && f->has_keepalived_conf &&
-	       ha_is_ours(buf_str(&f->keepalived_conf));
+	return !run_has_vip(n->run) && f->has_keepalived_conf &&
+	       ha_is_ours(buf_str(&f->keepalived_conf)) &&
+	       live_ask(n, LIVE_KEEPALIVED, &ignored) > 0;
 }
 
 char *vip_foreign_files(const struct node *n)

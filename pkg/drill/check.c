@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
 #include "kube/client.h"
@@ -114,17 +115,17 @@ int drill_check_worker(struct node *n, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "%s: is a control-plane node; correct its role in %s", n->name,
 			       n->run->inv->path);
-	if (k && k->ready && !strcmp(n->facts.kubelet_unit, "active"))
+	if (k && live_is_up(n, LIVE_READY) && live_is_up(n, LIVE_KUBELET))
 		return 0;
 	return err_set(err, ERR_UNHEALTHY, "%s: is not %s; check 'hactl status'", n->name,
-		       k ? "Ready" : "in the cluster");
+		       cluster_lists(n) ? "Ready" : "in the cluster");
 }
 
 static int check_node(struct drill *d, size_t i, struct strs *holders, struct err *err)
 {
 	struct node *n = d->nodes[i];
 
-	if (!n->facts.keepalived_active)
+	if (!live_is_up(n, LIVE_KEEPALIVED))
 		return err_set(err, ERR_UNHEALTHY, "%s: keepalived is not running", n->name);
 	if (!vip_is_on(n))
 		return 0;

@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "drill/break.h"
 #include "drill/client.h"
@@ -292,7 +293,7 @@ static bool is_whole(struct drill *d, struct drill_result *r)
 		return drill_check_worker(n, &err) == 0;
 	return all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY) &&
 	       cluster_check_api(n, &err) == 0 && node_read_facts(n, false, 0, &err) == 0 &&
-	       (n->facts.keepalived_active || !run_has_vip(d->run));
+	       (!run_has_vip(d->run) || live_ask(n, LIVE_KEEPALIVED, &err) > 0);
 }
 
 static int watch_restored(struct drill *d, struct drill_result *r, struct err *err)

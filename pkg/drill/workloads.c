@@ -5,10 +5,12 @@
 #include <unistd.h>
 
 #include "cluster/cluster.h"
+#include "cluster/live.h"
 #include "drill/app.h"
 #include "drill/client.h"
 #include "drill/effect.h"
 #include "tmpl/tmpl.h"
+#include "yaml/json.h"
 
 #define CALM_MS 6000
 #define START_MS 90000
@@ -156,13 +158,14 @@ static struct node *find_survivor(const struct node *victim, struct err *err)
 {
 	struct run *r = victim->run;
 	struct node *found = NULL;
+	auto_json json_t *down = live_list_down(r, err);
 
-	if (cluster_read_members_again(r, err) < 0)
+	if (!down)
 		return NULL;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		const struct kube_node *k = cluster_member(r, n->name);
 
-		if (n != victim && n->remote && k && k->ready &&
+		if (n != victim && n->remote && k && !kube_why_unready(down, n->name) &&
 		    (!found || found->inv->control_plane))
 			found = n;
 	}

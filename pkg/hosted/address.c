@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <string.h>
 
+#include "cluster/live.h"
 #include "cluster/vip.h"
 #include "ha/found.h"
 #include "ha/ha.h"
@@ -28,7 +29,7 @@ static void list_dropped(const struct node *n, struct strs *out)
 
 	if (n->leaving && !run_has_vip(n->run))
 		strs_add(out, hosted_address(n));
-	if (!ha_is_ours(conf) || (!run_has_vip(n->run) && !n->facts.keepalived_active))
+	if (!ha_is_ours(conf) || (!run_has_vip(n->run) && live_is_down(n, LIVE_KEEPALIVED)))
 		return;
 	ha_read_conf(conf, &f);
 	for (size_t i = 0; i < f.addresses.n; i++)

@@ -106,7 +106,7 @@ static int has_left(struct hosted *g, struct node *host, struct err *err)
 {
 	auto_hosted_view struct hosted_view view;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	const struct etcd_member *m = hosted_member_of(&view, host);
 
 	if (hosted_check_whole(g, err) < 0)
@@ -131,7 +131,7 @@ static int leave(struct hosted *g, struct node *host, struct err *err)
 
 	if (has_left(g, host, err) < 0 || hosted_spare(g, host, err) < 0)
 		return -1;
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	m = hosted_member_of(&view, host);
 	if (view.etcd.voting > 2 && hosted_clear(g, host, err) < 0)
 		return -1;

@@ -114,8 +114,12 @@ struct hosted_view {
 	struct hosted_replica *v; /* one for each host with the label */
 	size_t n;
 	struct cluster_etcd etcd;
+	bool is_settled; /* each fault has lasted */
 };
+/* Asks until each replica works or is down, as in cluster/live.h. hosted_glance() asks once. */
 void hosted_look(const struct hosted *g, struct hosted_view *out);
+void hosted_look_at_etcd(const struct hosted *g, struct hosted_view *out); /* waits only for that */
+void hosted_glance(const struct hosted *g, struct hosted_view *out);
 void hosted_release_view(struct hosted_view *view);
 #define auto_hosted_view AUTO(hosted_release_view)
 /* Runs a script with the variables dir and space. res may be NULL. */

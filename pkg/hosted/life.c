@@ -155,7 +155,7 @@ static int scrub(struct node *all, struct err *err)
 	const struct hosted *g = all->run->hosted;
 	auto_hosted_view struct hosted_view view;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	for (const struct hosted_replica *r = view.v; r < view.v + view.n; r++) {
 		auto_kube struct kube *k = hosted_open_etcd(g, r->host, err);
 

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "ha/ha.h"
 #include "hosted/parts.h"
 
@@ -114,7 +115,7 @@ static char *ask_etcd(const struct hosted *g, struct hosted_replica *r, struct c
 	return r->etcd.leader ? NULL : strs_copy("it has no leader");
 }
 
-void hosted_look(const struct hosted *g, struct hosted_view *out)
+void hosted_glance(const struct hosted *g, struct hosted_view *out)
 {
 	*out = (struct hosted_view){ .v = MUST(calloc(g->hosts->n + 1, sizeof(*out->v))) };
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {
@@ -127,6 +128,46 @@ void hosted_look(const struct hosted *g, struct hosted_view *out)
 		r->api_fault = n->remote ? ask_api(g, n) : strs_copy("the host was not reached");
 		r->etcd_fault = n->remote ? ask_etcd(g, r, &out->etcd) : strs_copy(r->api_fault);
 	}
+}
+
+/* Time does not bring a host that was not reached, or a vote to a learner. */
+static bool are_settled(const struct hosted *g, struct live_wait *w, const struct hosted_view *view,
+			bool needs_api)
+{
+	auto_free char *api = buf_text("%s api", g->name), *etcd = buf_text("%s etcd", g->name);
+	bool is_settled = true;
+
+	for (const struct hosted_replica *r = view->v; r < view->v + view->n; r++) {
+		if (!r->host->remote || r->etcd.learner)
+			continue;
+		is_settled &= !needs_api || live_is_settled(w, r->host, api, !r->api_fault);
+		is_settled &= live_is_settled(w, r->host, etcd, !r->etcd_fault);
+		if (r->etcd_fault || r->api_fault)
+			run_saw("%s: %s", r->host->name, r->etcd_fault ?: r->api_fault);
+	}
+	return is_settled;
+}
+
+static void look(const struct hosted *g, bool needs_api, struct hosted_view *out)
+{
+	struct live_wait w = live_begin(g->hosts);
+
+	for (hosted_glance(g, out); !are_settled(g, &w, out, needs_api); hosted_glance(g, out)) {
+		if (!run_pause(g->run, &w.poll))
+			return;
+		hosted_release_view(out);
+	}
+	out->is_settled = true;
+}
+
+void hosted_look(const struct hosted *g, struct hosted_view *out)
+{
+	look(g, true, out);
+}
+
+void hosted_look_at_etcd(const struct hosted *g, struct hosted_view *out)
+{
+	look(g, false, out);
 }
 
 void hosted_release_view(struct hosted_view *view)
@@ -223,6 +264,11 @@ int hosted_check_spare(const struct hosted *g, const struct node *host, struct e
 
 		if (g->run->opt.allows_outage || !own)
 			return 0;
+		if (!view.is_settled)
+			return err_set(err, ERR_UNHEALTHY,
+				       "cannot tell whether the hosted cluster %s needs %s: its "
+				       "replicas keep changing; run 'hactl status' for it",
+				       g->name, host->name);
 		if (view.n < 3 && !own->api_fault && !host->leaving)
 			return err_set(err, ERR_QUORUM,
 				       "the hosted cluster %s has %zu replica%s, and cannot spare "
@@ -237,12 +283,20 @@ int hosted_check_spare(const struct hosted *g, const struct node *host, struct e
 
 int hosted_spare(const struct hosted *g, const struct node *host, struct err *err)
 {
-	auto_hosted_view struct hosted_view view = { .n = 0 };
+	struct clock_poll poll;
 
 	if (hosted_check_spare(g, host, err) < 0)
 		return -1;
-	hosted_look(g, &view);
-	return move_leader(g, &view, host, err);
+	poll = run_poll(g->run, LIVE_LAST_MS, 1000);
+	do {
+		auto_hosted_view struct hosted_view view;
+
+		err_clear(err);
+		hosted_look_at_etcd(g, &view);
+		if (move_leader(g, &view, host, err) == 0)
+			return 0;
+	} while (run_pause(g->run, &poll));
+	return -1;
 }
 
 /* ---- pods ---- */

@@ -125,7 +125,7 @@ static int start_learner(struct hosted *g, struct node *host, struct err *err)
 	auto_hosted_view struct hosted_view view;
 	auto_strs struct strs members = STRS_INIT;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	const struct etcd_member *own = hosted_member_of(&view, host);
 	auto_kube struct kube *k = hosted_open_voter(g, &view, host, err);
 
@@ -172,7 +172,7 @@ static int place_on(struct hosted *g, struct node *host, struct err *err)
 	auto_json json_t *settings = hosted_settings(g);
 	auto_hosted_view struct hosted_view view;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	const struct etcd_member *m = hosted_member_of(&view, host);
 	bool is_lost = m && *m->name && !has_data(g, host);
 
@@ -191,7 +191,7 @@ static bool is_placed(const struct hosted *g)
 {
 	auto_hosted_view struct hosted_view view;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	for (size_t i = 0; i < view.etcd.members.n; i++)
 		if (is_left_behind(g, &view, &view.etcd.members.v[i]))
 			return false;
@@ -206,7 +206,7 @@ static int label_again(struct hosted *g, struct err *err)
 {
 	auto_hosted_view struct hosted_view view;
 
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
 		if (hosted_is_reached(n) && !hosted_is_on(g, n) && hosted_member_of(&view, n) &&
 		    has_data(g, n) &&
@@ -222,7 +222,7 @@ static int place_one(struct hosted *g, struct err *err)
 
 	if (hosted_open_ports(g, err) < 0 || label_again(g, err) < 0)
 		return -1;
-	hosted_look(g, &view);
+	hosted_look_at_etcd(g, &view);
 	for (size_t i = 0; i < view.etcd.members.n; i++)
 		if (is_left_behind(g, &view, &view.etcd.members.v[i]) &&
 		    hosted_remove_member(g, &view, &view.etcd.members.v[i], NULL, err) < 0)

@@ -131,7 +131,7 @@ static int make_way(const struct hosted *g, const struct node *host, bool ends_e
 	auto_hosted_view struct hosted_view view;
 
 	hosted_look(g, &view);
-	for (size_t i = 0; i < view.n; i++)
+	for (size_t i = 0; i < view.n && view.is_settled; i++)
 		if (view.v[i].host == host && view.v[i].api_fault && (!ends_etcd || view.n < 3))
 			return 0;
 	return hosted_spare(g, host, err);
@@ -180,7 +180,7 @@ static int restart_leaderless(const struct hosted *g, const struct hosted_view *
 			      struct hosted_round *round, struct err *err)
 {
 	for (size_t i = 0; i < view->n; i++)
-		if (!view->v[i].etcd_fault || !view->v[i].api_fault)
+		if (!view->is_settled || !view->v[i].etcd_fault || !view->v[i].api_fault)
 			return 0;
 	auto_json json_t *pods = hosted_list_pods(g, err);
 
@@ -228,7 +228,7 @@ bool hosted_is_down(const struct hosted *g)
 	for (size_t i = 0; i < view.n; i++)
 		if (!view.v[i].api_fault)
 			return false;
-	return view.n;
+	return view.n && view.is_settled;
 }
 
 int hosted_is_outdated(const struct hosted *g, struct err *err)

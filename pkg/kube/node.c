@@ -30,12 +30,26 @@ static void read_taints(const json_t *taints, struct kube_node *out)
 	};
 }
 
-static char *why_not_ready(const json_t *condition)
+static void note_readiness(const json_t *node, json_t *unready)
 {
-	const char *reason = kube_text(condition, "reason"),
-		   *message = kube_text(condition, "message");
+	const json_t *ready = item_where(json_find(node, "status.conditions"), "type", "Ready");
+	const char *reason = kube_text(ready, "reason"), *message = kube_text(ready, "message");
 
-	return buf_text("%s%s%s", reason, *reason && *message ? ": " : "", message);
+	if (strcmp(kube_text(ready, "status"), "True") != 0)
+		json_object_set_new(unready, json_find_text(node, "metadata.name"),
+				    json_pack("{s:s++, s:s}", "why", reason,
+					      *reason && *message ? ": " : "", message, "since",
+					      kube_text(ready, "lastTransitionTime")));
+}
+
+const char *kube_why_unready(const json_t *unready, const char *name)
+{
+	return json_string_value(json_object_get(json_object_get(unready, name), "why"));
+}
+
+const char *kube_unready_since(const json_t *unready, const char *name)
+{
+	return kube_text(json_object_get(unready, name), "since");
 }
 
 static void read_labels(const json_t *labels, struct kube_node *out)
@@ -82,7 +96,6 @@ static void read_node(const json_t *node, struct kube_node *out)
 		.internal_ip = strs_copy(kube_text(address, "address")),
 		.servers = strs_copy(
 			kube_text(json_object_get(metadata, "annotations"), KUBE_SERVERS)),
-		.ready = !strcmp(kube_text(ready, "status"), "True"),
 		.cordoned = json_is_true(
 			json_object_get(json_object_get(node, "spec"), "unschedulable")),
 		.cordoned_by_hactl = json_object_get(json_object_get(metadata, "annotations"),
@@ -92,7 +105,6 @@ static void read_node(const json_t *node, struct kube_node *out)
 		.control_plane = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
 				 json_object_get(labels, "node-role.kubernetes.io/master"),
 	};
-	out->not_ready_reason = out->ready ? strs_copy("") : why_not_ready(ready);
 	read_labels(labels, out);
 	read_plugin_addresses(json_object_get(metadata, "annotations"), out);
 	read_taints(json_object_get(json_object_get(node, "spec"), "taints"), out);
@@ -114,7 +126,6 @@ static void release_node(struct kube_node *n)
 	free(n->servers);
 	free(n->internal_ip);
 	free(n->heartbeat);
-	free(n->not_ready_reason);
 }
 
 void kube_nodes_release(struct kube_nodes *l)
@@ -126,14 +137,13 @@ void kube_nodes_release(struct kube_nodes *l)
 }
 
 /* Adds one page of nodes. *more is the path of the next page, or NULL. The caller frees it. */
-static int list_page(struct kube *k, const char *path, struct kube_nodes *out, char **more,
-		     struct err *err)
+static int list_page(struct kube *k, const char *path, struct kube_nodes *out, json_t *unready,
+		     char **more, struct err *err)
 {
 	const struct kube_request q = { .method = "GET", .path = path };
 	auto_answer struct kube_answer a = { 0 };
 	json_t *items, *item;
 	const char *token;
-	size_t i;
 
 	if (kube_request(k, &q, &a, err) < 0)
 		return -1;
@@ -145,7 +155,10 @@ static int list_page(struct kube *k, const char *path, struct kube_nodes *out, c
 		return -1;
 	items = json_object_get(root, "items");
 	out->v = MUST(realloc(out->v, (out->n + json_array_size(items) + 1) * sizeof(*out->v)));
-	json_array_foreach(items, i, item) read_node(item, &out->v[out->n++]);
+	JSON_EACH(item, items) {
+		read_node(item, &out->v[out->n++]);
+		note_readiness(item, unready);
+	}
 	token = kube_text(json_object_get(root, "metadata"), "continue");
 	*more = NULL;
 	if (*token) {
@@ -156,7 +169,7 @@ static int list_page(struct kube *k, const char *path, struct kube_nodes *out, c
 	return 0;
 }
 
-int kube_list_nodes(struct kube *k, struct kube_nodes *out, struct err *err)
+int kube_list_nodes(struct kube *k, struct kube_nodes *out, json_t *unready, struct err *err)
 {
 	auto_kube_nodes struct kube_nodes all = { NULL, 0 };
 	char *path, *more = NULL;
@@ -164,7 +177,7 @@ int kube_list_nodes(struct kube *k, struct kube_nodes *out, struct err *err)
 	path = buf_text("/api/v1/nodes?limit=%d", PAGE);
 	for (int pages = 0; path; pages++) {
 		int rc = pages < MAX_PAGES ?
-				 list_page(k, path, &all, &more, err) :
+				 list_page(k, path, &all, unready, &more, err) :
 				 err_set(err, ERR_REMOTE, "the API's list of nodes does not end");
 
 		free(path);
@@ -207,6 +220,17 @@ int kube_update_node(struct kube *k, struct kube_node *node, struct err *err)
 	release_node(node);
 	read_node(object, node);
 	return 0;
+}
+
+int kube_read_readiness(struct kube *k, const char *name, json_t *unready, struct err *err)
+{
+	auto_free char *path = kube_path("/api/v1/nodes/", name);
+	bool again;
+	auto_json json_t *object = get_node(k, path, &again, err);
+
+	if (object)
+		note_readiness(object, unready);
+	return object ? 0 : -1;
 }
 
 /* Sends the node's resourceVersion, too. If another writer has changed the node, the server then

@@ -2,6 +2,7 @@
 #ifndef KUBE_NODE_H
 #define KUBE_NODE_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -21,12 +22,9 @@ struct kube_taint {
 
 struct kube_node {
 	char *name, *version, *internal_ip;
-	char *runtime; /* "containerd://1.6.20", or "" */
-	char *servers; /* the annotation KUBE_SERVERS, or "" */
-	bool ready;
+	char *runtime;   /* "containerd://1.6.20", or "" */
+	char *servers;   /* the annotation KUBE_SERVERS, or "" */
 	char *heartbeat; /* last report, by the node's clock: "2026-12-18T22:00:00Z"; or "" */
-	char *not_ready_reason; /* "KubeletNotReady: message" from the Ready condition; "" if the
-				 * node is ready or has not reported yet */
 	bool cordoned, cordoned_by_hactl;
 	bool volumes;                 /* some are attached to it */
 	bool control_plane;           /* has the node-role label control-plane or master */
@@ -42,7 +40,17 @@ struct kube_nodes {
 };
 void kube_nodes_release(struct kube_nodes *l);
 #define auto_kube_nodes AUTO(kube_nodes_release)
-int kube_list_nodes(struct kube *k, struct kube_nodes *out, struct err *err) MUST_CHECK;
+/* Adds those that are not Ready to the object unready, which may be NULL. That changes by itself,
+ * so it is not part of a list that may be kept: see cluster/live.h. */
+int kube_list_nodes(struct kube *k, struct kube_nodes *out, json_t *unready, struct err *err)
+	MUST_CHECK;
+/* The same for one node. */
+int kube_read_readiness(struct kube *k, const char *name, json_t *unready, struct err *err)
+	MUST_CHECK;
+/* Returns "KubeletNotReady: message", "" before its first report, or NULL if it is Ready. */
+const char *kube_why_unready(const json_t *unready, const char *name);
+/* Returns "2026-12-18T22:00:00Z", or "". */
+const char *kube_unready_since(const json_t *unready, const char *name);
 
 /* Replaces one node of such a list by its present state. Keeps it after a failure. */
 int kube_update_node(struct kube *k, struct kube_node *node, struct err *err) MUST_CHECK;

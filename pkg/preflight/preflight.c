@@ -7,6 +7,7 @@
 
 #include "cluster/clock.h"
 #include "cluster/endpoint.h"
+#include "cluster/live.h"
 #include "cluster/net.h"
 #include "cluster/vip.h"
 #include "ha/found.h"
@@ -146,14 +147,15 @@ static void check_holder(struct node *n, const char *vip)
 	auto_ha_found struct ha_found conf = { .instances = 0 };
 
 	ha_read_conf(buf_str(&n->facts.keepalived_conf), &conf);
-	if (gets_new_vip(n->run) && !(n->facts.keepalived_active && ha_found_address(&conf, vip)))
+	if (gets_new_vip(n->run) &&
+	    !(ha_found_address(&conf, vip) && live_is_up(n, LIVE_KEEPALIVED)))
 		PROBLEM(n, "vip-held-by-other",
 			"has the VIP %s, but not from the service keepalived and its "
 			"/etc/keepalived/keepalived.conf\n"
 			"choose an unused address as the VIP; kube-vip or another keepalived can "
 			"go once the cluster has moved there",
 			vip);
-	if (!n->run->now->api && !n->facts.keepalived_active)
+	if (!n->run->now->api && !live_is_up(n, LIVE_KEEPALIVED))
 		PROBLEM(n, "vip-configured",
 			"has the VIP %s already\n"
 			"remove the address from the node's network configuration, then run 'ip "

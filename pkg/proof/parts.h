@@ -23,6 +23,7 @@ struct proof {
 	size_t n;
 	struct buf token; /* of a pod, from before the first change; may be empty */
 	json_t *unproven; /* nodes that have failed, and were not taken back */
+	_Atomic unsigned lasted, lasted_twice; /* questions that have kept failing in a baseline */
 	bool has_begun;
 };
 

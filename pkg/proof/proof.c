@@ -1,10 +1,11 @@
 /* The list of questions, the baseline, and the verdict. */
 #include "cluster/begun.h"
+#include "cluster/live.h"
 #include "proof/parts.h"
 
 #define REFUSED_MS 15000 /* an API server that has just started does not know all roles yet */
 #define SILENT_MS 90000
-#define BASELINE_TRIES 2
+#define SILENT (1U << 31) /* beside the bits of questions: the API does not serve hactl */
 #define CLUSTER "*" /* in the place of a node's name */
 #define RECORD PROOF_SYSTEM "/configmaps/kubeadm-config"
 #define UNPROVEN BEGUN_UNPROVEN /* its annotation: a node and a question, as in proof_save() */
@@ -157,39 +158,68 @@ static void end_pass(struct proof_ask *a)
 
 /* ---- before ---- */
 
-static bool works_now(struct proof_ask *a, const struct question *q, struct err *why)
+/* Asks what the subject has not passed yet. Returns a bit for each question that fails. */
+static unsigned ask_left(struct proof *p, struct proof_subject *s, unsigned left)
 {
-	for (int try = 0; try < BASELINE_TRIES; try++) {
-		err_clear(why);
-		if (q->ask(a, why) == 0)
-			return true;
+	AUTO(end_pass) struct proof_ask a = { .proof = p, .subject = s, .is_baseline = true };
+	auto_err struct err why = ERR_INIT;
+	bool answers = open_api(&a, &why) == 0 && questions->ask(&a, &why) == 0;
+	unsigned failed = 0;
+
+	if (answers && s->port && !p->token.len)
+		proof_choose_token(&a);
+	for (const struct question *q = questions; q->name; q++) {
+		if (!(left & bit_of(q)) || !applies(&a, q))
+			continue;
+		err_clear(&why);
+		if (answers && (q == questions || q->ask(&a, &why) == 0))
+			s->had |= bit_of(q);
+		else
+			failed |= bit_of(q);
 	}
-	return false;
+	return answers ? failed : failed | SILENT;
+}
+
+static unsigned bits_of(enum scope scope)
+{
+	unsigned bits = 0;
+
+	for (const struct question *q = questions; q->name; q++)
+		bits |= q->scope == scope ? bit_of(q) : 0;
+	return bits;
+}
+
+/* A question is skipped only if it keeps failing. One that has done so on two nodes that were Ready
+ * and had an API costs no further wait, and only gets a second try. */
+static unsigned ask_until_lasting(struct proof *p, struct proof_subject *s)
+{
+	unsigned failed = ask_left(p, s, ~0U);
+	bool is_down = (failed & bits_of(KUBELET)) && !(failed & SILENT) &&
+		       live_is_down(s->node, LIVE_READY);
+	unsigned known = p->lasted_twice | (is_down ? bits_of(KUBELET) : 0);
+	struct clock_poll poll = clock_poll_start(LIVE_LAST_MS, 1000);
+
+	do
+		failed = failed ? ask_left(p, s, failed) : 0;
+	while ((failed & ~known) && run_pause(p->run, &poll));
+	if (!(failed & SILENT) && !is_down) {
+		p->lasted_twice |= p->lasted & failed;
+		p->lasted |= failed;
+	}
+	return failed & ~SILENT;
 }
 
 static void take_baseline(struct proof *p, struct proof_subject *s)
 {
-	AUTO(end_pass) struct proof_ask a = { .proof = p, .subject = s, .is_baseline = true };
 	auto_strs struct strs left = STRS_INIT;
-	auto_err struct err why = ERR_INIT;
-	bool answers;
 
 	if (s->has_baseline || !p->run->now->api)
 		return;
 	s->has_baseline = true;
-	answers = open_api(&a, &why) == 0 && works_now(&a, questions, &why);
-	if (answers && s->port && !p->token.len)
-		proof_choose_token(&a);
-	for (const struct question *q = questions; q->name; q++) {
-		if (!applies(&a, q))
-			continue;
-		if (answers && works_now(&a, q, &why))
-			s->had |= bit_of(q);
-		else
-			s->failed |= bit_of(q);
-		if (!(s->had & bit_of(q)))
+	s->failed |= ask_until_lasting(p, s);
+	for (const struct question *q = questions; q->name; q++)
+		if (s->failed & ~s->had & bit_of(q))
 			strs_add(&left, q->name);
-	}
 	auto_free char *names = strs_join(&left, ", ");
 
 	if (left.n)

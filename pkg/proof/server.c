@@ -1,4 +1,5 @@
 /* What an API server has, and what it admits. */
+#include "cluster/live.h"
 #include "plane/settings.h"
 #include "proof/parts.h"
 
@@ -149,26 +150,27 @@ static bool is_running(const struct proof_ask *a, const struct kube_node *k)
 int proof_nodes(struct proof_ask *a, struct err *err)
 {
 	auto_kube_nodes struct kube_nodes nodes = { NULL, 0 };
-	auto_json json_t *ready = json_object();
+	auto_json json_t *ready = json_object(), *unready = json_object();
 	const json_t *before = proof_note(a, "ready", ready);
 
-	if (kube_list_nodes(a->api, &nodes, err) < 0)
+	if (kube_list_nodes(a->api, &nodes, unready, err) < 0)
 		return -1;
 	for (size_t i = 0; i < nodes.n; i++) {
 		const struct kube_node *k = &nodes.v[i];
+		const struct node *n = run_node(a->proof->run, k->name);
+		const char *why = kube_why_unready(unready, k->name);
 
 		if (is_absent(a->proof->run, k->name))
 			continue;
-		if (k->ready)
+		if (!why || (a->is_baseline && n && !live_is_down(n, LIVE_READY)))
 			json_object_set_new(ready, k->name, json_boolean(!find_pressure(k)));
 		if (find_pressure(k) && json_is_true(json_object_get(before, k->name)) &&
 		    has_changed(a->proof, k->name))
 			return err_set(err, ERR_UNHEALTHY, "%s has the taint %s", k->name,
 				       find_pressure(k));
-		if (!k->ready && json_object_get(before, k->name) && !k->cordoned &&
+		if (why && !a->is_baseline && json_object_get(before, k->name) && !k->cordoned &&
 		    (has_changed(a->proof, k->name) || is_running(a, k)))
-			return err_set(err, ERR_FAILED, "%s is not Ready: %s", k->name,
-				       k->not_ready_reason);
+			return err_set(err, ERR_FAILED, "%s is not Ready: %s", k->name, why);
 	}
 	return 0;
 }

@@ -89,19 +89,19 @@ static const char *find_list(const struct node *n)
 	return node_is_seen(n) ? n->facts.proxy.servers : k ? k->servers : "";
 }
 
-void proxy_judge(const struct node *n)
+void proxy_judge(const struct node *n, bool is_active)
 {
 	const char *list = find_list(n), *lag = NULL;
 	auto_proxy_servers struct proxy_servers s;
 
 	proxy_list_servers(n->run, PROXY_MEMBERS, &s);
 	if (node_is_seen(n))
-		lag = proxy_describe_lag(n, &s);
+		lag = proxy_describe(n, &s, is_active);
 	else if (*list && proxy_count_known(&s, list) < s.names.n)
 		lag = "does not list all API servers";
 	if (!lag)
 		return;
-	if (node_is_seen(n) && !proxy_runs(n))
+	if (node_is_seen(n) && !(is_active && proxy_has_address(n)))
 		PROBLEM(n, "proxy-stopped",
 			"the node's proxy to the API %s\n"
 			"run 'hactl apply'",

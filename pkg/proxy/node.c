@@ -4,6 +4,7 @@
 #include "base/address.h"
 #include "cluster/api.h"
 #include "cluster/cluster.h"
+#include "cluster/live.h"
 #include "kube/client.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
@@ -14,14 +15,19 @@ bool proxy_is_on(const struct node *n)
 	return n->remote && !n->leaving && n->facts.proxy.conf.len && !n->run->hosts;
 }
 
-bool proxy_runs(const struct node *n)
+bool proxy_has_address(const struct node *n)
 {
 	auto_free char *host = address_of_url(n->facts.proxy.endpoint);
 
-	return n->facts.proxy.is_active && facts_addr(&n->facts, host);
+	return facts_addr(&n->facts, host);
 }
 
 const char *proxy_describe_lag(const struct node *n, const struct proxy_servers *s)
+{
+	return proxy_describe(n, s, n->facts.proxy.conf.len && live_is_up(n, LIVE_PROXY));
+}
+
+const char *proxy_describe(const struct node *n, const struct proxy_servers *s, bool is_active)
 {
 	const struct facts_proxy *has = &n->facts.proxy;
 	auto_proxy_files struct proxy_files f = { 0 };
@@ -29,8 +35,8 @@ const char *proxy_describe_lag(const struct node *n, const struct proxy_servers 
 
 	if (!has->conf.len)
 		return "is not set up";
-	if (!proxy_runs(n))
-		return has->is_active ? "has lost its address" : "is not running";
+	if (!is_active || !proxy_has_address(n))
+		return is_active ? "has lost its address" : "is not running";
 	if (!has->is_enabled)
 		return "does not start at boot";
 	if (proxy_count_known(s, has->servers) < s->names.n)
@@ -129,12 +135,15 @@ static bool needs_proxy(const struct node *n)
 	       (run_has_proxies(n->run) && n->target && n->remote && !n->leaving && !n->skipped);
 }
 
-static bool is_cut_off(const struct node *n)
+static int revive_node(struct node *n, struct err *err)
 {
 	auto_proxy_servers struct proxy_servers s;
 
 	proxy_list_servers(n->run, PROXY_MEMBERS, &s);
-	return is_ours(n) && (!proxy_runs(n) || !proxy_count_known(&s, n->facts.proxy.servers));
+	if (proxy_has_address(n) && proxy_count_known(&s, n->facts.proxy.servers) &&
+	    !live_is_down(n, LIVE_PROXY))
+		return 0;
+	return lead_to_members(n, err);
 }
 
 int proxy_apply(struct run *r, struct err *err)
@@ -149,7 +158,7 @@ int proxy_update(struct run *r, struct err *err)
 
 static int revive(struct run *r, struct err *err)
 {
-	return run_each(r, is_cut_off, 0, lead_to_members, err);
+	return run_each(r, is_ours, 0, revive_node, err);
 }
 
 int proxy_revive(struct run *r, struct err *err)

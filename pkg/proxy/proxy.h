@@ -41,9 +41,11 @@ int proxy_interval_s(const struct inventory *inv);
 /* ---- node.c ---- */
 
 bool proxy_is_on(const struct node *n);
-bool proxy_runs(const struct node *n);
+bool proxy_has_address(const struct node *n);
 /* Returns what the node's proxy lacks, as "is not running"; or NULL. */
 const char *proxy_describe_lag(const struct node *n, const struct proxy_servers *s);
+/* The same for a caller that has the state of its unit. */
+const char *proxy_describe(const struct node *n, const struct proxy_servers *s, bool is_active);
 /* Sets up or updates the proxy of each node. */
 int proxy_apply(struct run *r, struct err *err);
 /* Only updates, and lists no node that has yet to join. Only warns of a proxy that fails. */
@@ -62,7 +64,7 @@ int proxy_check_file(const struct run *r, struct err *err) MUST_CHECK;
 /* Adds the problems that keep a node from getting its proxy. */
 void proxy_check_node(const struct node *n);
 /* Adds the problems and risks of a member's proxy. */
-void proxy_judge(const struct node *n);
+void proxy_judge(const struct node *n, bool is_active);
 /* Refuses if a node that cannot be reached would lose its last server with the targets. */
 int proxy_check_removal(struct run *r, struct err *err) MUST_CHECK;
 

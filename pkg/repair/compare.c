@@ -49,8 +49,7 @@ static uint64_t choose_revision(const struct votes *all)
 {
 	uint64_t revision = 0;
 
-	EACH_REMAINING(m, all)
-	{
+	EACH_REMAINING(m, all) {
 		auto_err struct err ignored = ERR_INIT;
 		struct etcd_state state;
 		auto_kube struct kube *k = cluster_open_member(m->node, &state, &ignored);
@@ -78,9 +77,9 @@ static bool ask_hashes(struct votes *all)
 
 	all->revision = choose_revision(all);
 	EACH_REMAINING(m, all)
-	are_comparable &= ask_hash(m, all->revision) == 0 &&
-			  m->hash.compacted == all->v->hash.compacted;
-	return are_comparable;
+		are_comparable &= ask_hash(m, all->revision) == 0 &&
+				  m->hash.compacted == all->v->hash.compacted;
+	return are_comparable && all->revision; /* for 0, each member hashes its own newest one */
 }
 
 static size_t count_same(const struct votes *all, const struct vote *as)
@@ -88,7 +87,7 @@ static size_t count_same(const struct votes *all, const struct vote *as)
 	size_t same = 0;
 
 	EACH_REMAINING(m, all)
-	same += m->hash.sum == as->hash.sum;
+		same += m->hash.sum == as->hash.sum;
 	return same;
 }
 
@@ -112,7 +111,7 @@ static void tell_hashes(struct votes *all)
 	auto_free char *peers = status_named_peers(own);
 
 	EACH_REMAINING(m, all)
-	tell_hash(all, m);
+		tell_hash(all, m);
 	if (peers)
 		run_note(own->node, "etcd's log names %s as having other data", peers);
 	if (own->etcd_reply.answer == STATUS_OK && ask_hash(all->own, all->revision) == 0)
@@ -128,8 +127,9 @@ static bool own_agrees(const struct votes *all, const struct vote *as)
 		return !own->why.msg && own->hash.compacted == as->hash.compacted &&
 		       own->hash.sum == as->hash.sum;
 	EACH_REMAINING(m, all)
-	if (status_log_names(own->node->status, m->node->status) == (m->hash.sum == as->hash.sum))
-		return false;
+		if (status_log_names(own->node->status, m->node->status) ==
+		    (m->hash.sum == as->hash.sum))
+			return false;
 	return true;
 }
 
@@ -138,8 +138,7 @@ static void tell_way(const struct votes *all, const struct vote *good)
 	auto_strs struct strs kept = STRS_INIT;
 	auto_buf struct buf commands = BUF_INIT;
 
-	EACH_REMAINING(m, all)
-	{
+	EACH_REMAINING(m, all) {
 		auto_free char *command = status_discard_command(m->node);
 
 		if (m->hash.sum == good->hash.sum)
@@ -160,8 +159,8 @@ static const struct vote *find_majority(const struct votes *all)
 	int needed = ha_majority((int)(all->own - all->v) + 1);
 
 	EACH_REMAINING(m, all)
-	if ((int)count_same(all, m) + own_agrees(all, m) >= needed)
-		return m;
+		if ((int)count_same(all, m) + own_agrees(all, m) >= needed)
+			return m;
 	return NULL;
 }
 
@@ -178,8 +177,8 @@ static int refuse(const struct votes *all, struct err *err)
 				      "and may stop the API for a minute");
 	}
 	EACH_REMAINING(m, all)
-	if (count_same(&(struct votes){ .v = all->v, .own = m }, m) == 0)
-		tell_way(all, m);
+		if (count_same(&(struct votes){ .v = all->v, .own = m }, m) == 0)
+			tell_way(all, m);
 	return err_set(err, ERR_UNHEALTHY,
 		       DIFFER ", and none has a majority; restore an earlier snapshot with 'hactl "
 			      "etcd restore FILE', or choose one of the lines above");

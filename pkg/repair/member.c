@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "cluster/live.h"
 #include "ha/ha.h"
 #include "preflight/etcd.h"
 #include "repair/parts.h"
@@ -31,7 +32,7 @@ static void release_view(struct view *v)
 }
 #define auto_view AUTO(release_view)
 
-static void ask_member(struct node *n, struct view *v)
+static bool ask_member(struct node *n, struct view *v)
 {
 	auto_etcd_members struct etcd_members members = { 0 };
 	auto_err struct err ignored = ERR_INIT;
@@ -39,24 +40,38 @@ static void ask_member(struct node *n, struct view *v)
 	auto_kube struct kube *k = cluster_open_member(n, &state, &ignored);
 
 	if (!k || !state.leader || etcd_list_members(k, ORDER_MS, &members, &ignored) < 0)
-		return;
+		return false;
 	cluster_etcd_add(&v->etcd, &state, &members);
 	if (v->client && state.id != state.leader)
-		return;
+		return true;
 	kube_close(v->client);
 	v->client = TAKE(k);
 	v->through = n;
+	return true;
 }
 
-/* Leaves out the member to replace, which still runs if it has only an alarm. */
-static int read_view(const struct node *target, struct view *v, struct err *err)
+/* Leaves out the member to replace, which still runs if it has only an alarm. Returns true if each
+ * other one runs, or is down. */
+static bool ask_members(const struct node *target, struct view *v, struct live_wait *w)
 {
-	struct run *r = target->run;
+	const struct run *r = target->run;
+	bool is_settled = true;
 
+	release_view(v);
+	*v = (struct view){ 0 };
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->remote && status_member_runs(n->status->all, n->status) &&
 		    !(n == target && n->status->own.differs))
-			ask_member(n, v);
+			is_settled &= live_is_settled(w, n, "quorum", ask_member(n, v));
+	return is_settled;
+}
+
+static int read_view(const struct node *target, struct view *v, struct err *err)
+{
+	struct live_wait w = live_begin(target->run);
+
+	while (!ask_members(target, v, &w) && run_pause(target->run, &w.poll))
+		continue;
 	if (v->client && !v->etcd.split && ha_survives_now(v->etcd.voting, v->etcd.running) >= 0)
 		return 0;
 	return err_set(err, ERR_QUORUM,

@@ -1,9 +1,11 @@
 /* Checks the cluster, runs the first cure, and checks again. */
 #include <string.h>
 
+#include "cluster/live.h"
 #include "repair/parts.h"
 #include "run/connect.h"
 #include "run/lock.h"
+#include "yaml/json.h"
 
 #define LOOK_MS 15000
 #define PAUSE_MS 2000
@@ -18,7 +20,10 @@ struct repair {
 	struct strs agreed; /* "CODE NODE" */
 	struct strs cured;  /* the same, for those that need only time */
 	struct strs awaited;
-	int64_t since_ms; /* the start, or the end of the last cure */
+	json_t *seen; /* for each such key: for how long the checks have had it, and the last that
+			 did */
+	int64_t checked_ms; /* when the last check ended */
+	int64_t since_ms;   /* the start, or the end of the last cure */
 };
 
 static void release_repair(struct repair *w)
@@ -28,6 +33,7 @@ static void release_repair(struct repair *w)
 	strs_release(&w->agreed);
 	strs_release(&w->cured);
 	strs_release(&w->awaited);
+	json_decref(w->seen);
 }
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): p is declared */
@@ -37,9 +43,15 @@ static void release_repair(struct repair *w)
 
 /* NOLINTEND(bugprone-macro-parentheses) */
 
+/* The caller frees it. */
+static char *key_of(const struct problem *p)
+{
+	return buf_text("%s %s", p->code, p->node->name ?: "");
+}
+
 static bool is_listed(const struct strs *l, const struct problem *p)
 {
-	auto_free char *key = buf_text("%s %s", p->code, p->node->name ?: "");
+	auto_free char *key = key_of(p);
 
 	return strs_has(l, key);
 }
@@ -47,6 +59,52 @@ static bool is_listed(const struct strs *l, const struct problem *p)
 static void add_to(struct strs *l, const struct problem *p)
 {
 	strs_printf(l, "%s %s", p->code, p->node->name ?: "");
+}
+
+/* ---- what has lasted ---- */
+
+/* The times add up, so that a fault whose symptoms alternate lasts, too. */
+static void note_seen(struct repair *w)
+{
+	int64_t now = clock_ms();
+
+	w->seen = w->seen ?: json_object();
+	EACH_PROBLEM(p, w->st.run) {
+		auto_free char *key = key_of(p);
+		json_int_t sum_ms = 0, last_ms = 0;
+
+		if (json_unpack(json_object_get(w->seen, key), "[II]", &sum_ms, &last_ms) == 0 &&
+		    last_ms != now)
+			sum_ms += last_ms == w->checked_ms ? now - last_ms : PAUSE_MS;
+		json_object_set_new(w->seen, key, json_pack("[II]", sum_ms, (json_int_t)now));
+	}
+	w->checked_ms = now;
+}
+
+static bool is_starting_server(const struct node *n)
+{
+	return n->inv->control_plane && live_is_starting(n);
+}
+
+/* A boot explains a service that does not work yet, but no file or setting that is wrong. */
+static bool is_of_boot(const struct problem *p)
+{
+	const struct cure_row *row = p->row;
+
+	if (p->risk || !(row->is || row->may_pass || !row->cure || row->cure == CURE_BALANCERS))
+		return false;
+	return p->node->name ? live_is_starting(p->node) :
+			       run_any(p->node->run, is_starting_server);
+}
+
+/* Such a problem gets neither a cure nor a verdict yet. A node may reboot again and again. */
+static bool is_young(const struct repair *w, const struct problem *p)
+{
+	auto_free char *key = key_of(p);
+	const json_t *sum_ms = json_array_get(json_object_get(w->seen, key), 0);
+
+	return (is_of_boot(p) && clock_ms() < w->since_ms + LIVE_BOOT_MS) ||
+	       json_integer_value(sum_ms) < LIVE_LAST_MS;
 }
 
 /* ---- the plan ---- */
@@ -82,6 +140,8 @@ static bool must_wait(const struct repair *w, const struct problem *p)
 {
 	const struct run *r = w->st.run;
 
+	if (is_young(w, p))
+		return true;
 	if (!p->row->may_pass && !is_listed(&w->cured, p))
 		return false;
 	return run_long_poll(r, 1, 1).deadline_ms &&
@@ -135,6 +195,7 @@ static int look(struct node *all, struct err *err)
 		n->failed = n->lost = false;
 	}
 	status_look(&w->st);
+	note_seen(w);
 	return run_stopped(r) ? err_set(err, ERR_INTERRUPTED, "interrupted") : 0;
 }
 
@@ -156,8 +217,9 @@ static void aim(struct repair *w, const struct problem *first, enum cure cure, s
 		n->target = !first->node->name && n->inv->control_plane && n->remote &&
 			    cluster_member(r, n->name);
 	EACH_PROBLEM(p, r) {
-		if (p != first && (repair_goes_alone(cure) || p->row != first->row ||
-				   cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
+		if (p != first &&
+		    (repair_goes_alone(cure) || p->row != first->row || is_young(w, p) ||
+		     cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
 			continue;
 		if (p->node->name)
 			r->nodes[p->node - r->nodes].target = true;
@@ -194,8 +256,9 @@ static const struct problem *find_pending(const struct repair *w)
 
 	EACH_PROBLEM(p, r)
 		if (cure_of(w, p) ||
-		    (is_recovering && !p->risk && !p->cause && is_meant(w, p->node) &&
-		     (p->row->may_pass || is_listed(&w->cured, p))))
+		    (!p->risk && !p->cause && is_meant(w, p->node) &&
+		     ((is_young(w, p) && !status_is_silent(&w->st)) ||
+		      (is_recovering && (p->row->may_pass || is_listed(&w->cured, p))))))
 			return p;
 	return NULL;
 }
@@ -221,6 +284,8 @@ static int advance(struct repair *w, struct err *err)
 	const struct problem *p = choose(w);
 	int64_t asked_ms = clock_ms();
 
+	if (p)
+		w->checked_ms = 0; /* no check sees the time of a question or a cure */
 	if (p && !is_listed(&w->agreed, p) && ask(w, err) < 0)
 		return -1;
 	if (p)

@@ -1,5 +1,7 @@
 /* Who takes part in a rotation. A node that misses a stage is locked out. */
+#include "cluster/live.h"
 #include "rotate/parts.h"
+#include "yaml/json.h"
 
 /* An extension changes no key, and an undo must always be possible. */
 static bool can_leave_out(const struct rotation *x, const struct kube_node *k)
@@ -7,7 +9,7 @@ static bool can_leave_out(const struct rotation *x, const struct kube_node *k)
 	return !k->control_plane && (x->wish->kind == ROTATE_EXTEND || x->undoes);
 }
 
-static int check_listed(const struct run *r, struct err *err)
+static int check_listed(const struct run *r, const json_t *down, struct err *err)
 {
 	for (size_t i = 0; i < r->now->members.n; i++) {
 		const struct kube_node *k = &r->now->members.v[i];
@@ -20,7 +22,8 @@ static int check_listed(const struct run *r, struct err *err)
 				       "each node needs the new keys, and %s is not in %s; add it "
 				       "there, or delete it from the cluster",
 				       k->name, r->inv->path);
-		if (n->skipped && n->is_excused && k->ready && !n->facts.has_kubelet_conf)
+		if (n->skipped && n->is_excused && !kube_why_unready(down, k->name) &&
+		    !n->facts.has_kubelet_conf)
 			return err_set(err, ERR_UNHEALTHY,
 				       "%s has joined meanwhile, and needs the new keys; run the "
 				       "same command again",
@@ -42,13 +45,15 @@ static void name_left_out(const struct run *r)
 /* A node that must join again has no keys to lose. */
 int rotate_choose_members(struct run *r, struct err *err)
 {
-	if (check_listed(r, err) < 0)
+	auto_json json_t *down = live_list_down(r, err);
+
+	if (!down || check_listed(r, down, err) < 0)
 		return -1;
 	name_left_out(r);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		const struct kube_node *k = cluster_member(r, n->name);
 
-		n->is_excused = !k || !k->ready;
+		n->is_excused = !k || kube_why_unready(down, n->name);
 		n->target = rotate_takes_part(n);
 		if (!n->target)
 			node_skip(n, "it is not in the cluster");
@@ -63,7 +68,8 @@ int rotate_choose_members(struct run *r, struct err *err)
 
 int rotate_check_members(struct run *r, struct err *err)
 {
-	if (cluster_read_members_again(r, err) < 0)
-		return -1;
-	return check_listed(r, err);
+	cluster_forget_members(r);
+	auto_json json_t *down = live_list_down(r, err);
+
+	return down ? check_listed(r, down, err) : -1;
 }

@@ -54,6 +54,7 @@ static bool has_api(struct run *r)
 	do
 		serving = cluster_count_serving(r, NULL, &sick);
 	while (sick.n && run_pause(r, &poll));
+	serving = serving || !cluster_is_unserved(r, NULL, &sick);
 	kube_close(TAKE(r->now->api));
 	return serving;
 }

@@ -178,15 +178,13 @@ struct survey {
 
 static int check_kubelet(struct node *n, const struct kube_pods *pods, bool resets, struct err *err)
 {
-	const char *why;
+	auto_err struct err why = ERR_INIT;
 
-	if (cluster_read_member(n, err) < 0 || drain_recheck_kubelet(n, err) < 0)
-		return -1;
 	if (!resets)
 		return drain_need_kubelet(n, pods, err);
-	why = drain_why_stuck(n);
-	if (why && pods->n)
-		run_warn(n, "%s, so the reset stops its pods, without their grace periods", why);
+	if (pods->n && drain_can_end_pods(n, &why) == 0)
+		run_warn(n, "%s, so the reset stops its pods, without their grace periods",
+			 why.msg);
 	return 0;
 }
 

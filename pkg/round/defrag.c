@@ -61,29 +61,24 @@ static int disarm_all(struct node *all, struct err *err)
 }
 
 /* etcd 3.4 fails its liveness probe while it has an alarm, so kubelets restart its members. */
-static int patiently(int (*ask)(struct node *, struct err *), struct node *all, struct err *err)
-{
-	struct clock_poll poll = run_poll(all->run, RESTART_MS, 1000);
-	int rc;
-
-	while ((rc = ask(all, err)) < 0 && run_pause(all->run, &poll))
-		err_clear(err);
-	return rc;
-}
-
 static int apply_compact(struct node *all, struct err *err)
 {
-	return patiently(compact, all, err);
+	return run_retry(all, compact, RESTART_MS, err);
 }
 
 static int check_disarmed(struct node *all, struct err *err)
 {
-	return patiently(check_alarm, all, err);
+	struct clock_poll poll = run_poll(all->run, RESTART_MS, 1000);
+	int rc;
+
+	while ((rc = check_alarm(all, err)) < 0 && run_pause(all->run, &poll))
+		err_clear(err);
+	return rc;
 }
 
 static int apply_disarm(struct node *all, struct err *err)
 {
-	return patiently(disarm_all, all, err);
+	return run_retry(all, disarm_all, RESTART_MS, err);
 }
 
 /* API servers do this every 5 minutes, but not while etcd refuses writes. */
@@ -120,7 +115,7 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 		.apply = apply_disarm,
 	};
 	const struct round round = { .work = work, .restarts_nothing = true };
-	int space = check_alarm(&r->all, err);
+	int space = check_disarmed(&r->all, err);
 
 	if (space < 0)
 		return -1;

@@ -31,9 +31,17 @@ static int cordon(struct node *n, bool cordoned, struct err *err)
 }
 
 /* On a stuck node that leaves the cluster, the reset ends the evicted pods. */
-static bool is_in_the_way(const struct node *n, const struct kube_pod *p)
+static bool awaits_ends(const struct node *n, const struct kube_pods *pods)
 {
-	return drain_waits_for(n, p) && !(p->ends && n->leaving && drain_why_stuck(n));
+	for (size_t i = 0; i < pods->n && n->leaving; i++)
+		if (pods->v[i].ends)
+			return !drain_is_stuck(n);
+	return true;
+}
+
+static bool is_in_the_way(const struct node *n, const struct kube_pod *p, bool awaits)
+{
+	return drain_waits_for(n, p) && (awaits || !p->ends);
 }
 
 /* The node whose pods drain() has seen leave, until its step ends. Later pods do not count. */
@@ -44,7 +52,7 @@ static int check_drained(struct node *n, struct err *err)
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
 	const struct kube_node *k;
 	size_t left = 0;
-	bool cordoned;
+	bool cordoned, awaits;
 
 	if (cluster_read_member(n, err) < 0 || list_pods(n, &pods, err) < 0)
 		return -1;
@@ -52,8 +60,9 @@ static int check_drained(struct node *n, struct err *err)
 	k = cluster_member(n->run, n->name);
 	cordoned = !k || k->cordoned; /* a node that was removed needs no drain */
 	pthread_mutex_unlock(&n->run->lock);
+	awaits = awaits_ends(n, &pods);
 	for (size_t i = 0; i < pods.n && n != emptied; i++)
-		left += is_in_the_way(n, &pods.v[i]);
+		left += is_in_the_way(n, &pods.v[i], awaits);
 	if (left)
 		run_todo(n, "would evict %zu pod%s", left, left == 1 ? "" : "s");
 	return !left && cordoned;
@@ -89,7 +98,7 @@ static int evict_all(struct node *n, struct leaving *l, const struct kube_pods *
 		     struct err *err)
 {
 	const struct kube_pod *slow = NULL;
-	bool again = pods != &l->first;
+	bool again = pods != &l->first, awaits = awaits_ends(n, pods);
 	int left = 0;
 
 	buf_clear(&l->why);
@@ -98,7 +107,7 @@ static int evict_all(struct node *n, struct leaving *l, const struct kube_pods *
 	for (const struct kube_pod *p = pods->v; p < pods->v + pods->n; p++) {
 		auto_buf struct buf budget = BUF_INIT;
 
-		if (!is_in_the_way(n, p) || (again && !is_among(p, &l->first)))
+		if (!is_in_the_way(n, p, awaits) || (again && !is_among(p, &l->first)))
 			continue;
 		left++;
 		if (!(again && p->ends) && evict(n, p, &budget, err) < 0)
@@ -161,7 +170,7 @@ static int empty(struct node *n, struct leaving *l, struct err *err)
 		if (!keep_waiting(n, l, &poll))
 			break;
 		kube_pods_release(&l->now);
-		if (cluster_read_member(n, err) < 0 || look_at_pods(n, &l->now, err) < 0)
+		if (look_at_pods(n, &l->now, err) < 0)
 			return -1;
 	}
 	return left;
@@ -204,7 +213,7 @@ static int drain(struct node *n, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 	int left;
 
-	if (drain_recheck_kubelet(n, err) < 0 || cordon(n, true, err) < 0)
+	if (cordon(n, true, err) < 0)
 		return -1;
 	left = empty(n, &l, err);
 	while (left > 0 && l.gives_way)

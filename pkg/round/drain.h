@@ -31,11 +31,9 @@ int drain_need_successors(struct node *n, const struct kube_pods *pods, struct e
 
 /* ---- stuck.c ---- */
 
-/* Reads the facts again if they show that the kubelet is not running: they may be minutes old, and
- * from the middle of a restart. */
-int drain_recheck_kubelet(struct node *n, struct err *err) MUST_CHECK;
-/* Returns why the node cannot end its pods, or NULL. Does not ask the node or the API again. */
-const char *drain_why_stuck(const struct node *n);
+/* Answers as live_works() does. */
+int drain_can_end_pods(const struct node *n, struct err *why) MUST_CHECK;
+bool drain_is_stuck(const struct node *n); /* it is certain that it cannot */
 /* Fails if a drain would wait in vain for one of the pods. */
 int drain_need_kubelet(struct node *n, const struct kube_pods *pods, struct err *err) MUST_CHECK;
 /* Ends the processes of the node's pods, without its kubelet and its container runtime. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
 #include "kube/client.h"
@@ -25,7 +26,7 @@ static int check_member(struct node *n, struct err *err)
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	const struct etcd_member *m;
 
-	if (cluster_ask_etcd(n->run, &e, err) < 0)
+	if (live_etcd(n->run, &e, err) < 0)
 		return -1;
 	if (cluster_etcd_member(&e, n))
 		return run_done_if(false, "etcd lists its member");
@@ -41,15 +42,23 @@ static int check_member(struct node *n, struct err *err)
 	return 1;
 }
 
+/* Each attempt checks the quorum again. */
 static int remove_member(struct node *n, struct err *err)
 {
-	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	const struct etcd_member *m;
+	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 1000);
 
-	if (cluster_can_lose(n, err) < 0 || cluster_ask_etcd(n->run, &e, err) < 0)
-		return -1;
-	m = cluster_etcd_member(&e, n);
-	return m ? cluster_remove_member(n->run, m, err) : 0;
+	do {
+		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+		const struct etcd_member *m;
+
+		err_clear(err);
+		if (live_etcd(n->run, &e, err) < 0 || cluster_can_lose(n, err) < 0)
+			return -1;
+		m = cluster_etcd_member(&e, n);
+		if (!m || cluster_remove_member(n->run, m, err) == 0)
+			return 0;
+	} while (run_pause(n->run, &poll));
+	return -1;
 }
 
 static int leave_etcd(struct node *n, struct err *err)
@@ -171,27 +180,29 @@ static int refuse_running(struct err *err)
 		       "or 'hactl replace OLD NEW' without --dead");
 }
 
+static bool is_silent(const struct node *n)
+{
+	auto_err struct err why = ERR_INIT;
+
+	return live_works(n, LIVE_READY, &why) == 0 && strstr(why.msg, "NodeStatusUnknown");
+}
+
 /* A machine that still runs would write to the same data as the new pods. The API calls a node
  * Ready for most of a minute after a power cut. */
 static int look_dead(struct node *n, struct err *err)
 {
-	struct clock_poll poll = run_poll(n->run, LEASE_MS, 1000);
 	auto_buf struct buf first = BUF_INIT;
-	const struct kube_node *k;
-	bool silent;
+	struct clock_poll poll;
 
 	if (check_node(n, err) < 0)
 		return -1;
 	if (has_kubelet(n))
 		return refuse_running(err);
-	pthread_mutex_lock(&n->run->lock);
-	k = cluster_member(n->run, n->name);
-	silent = !k || !strncmp(k->not_ready_reason, "NodeStatusUnknown", 17);
-	pthread_mutex_unlock(&n->run->lock);
-	if (silent)
+	if (!cluster_lists(n) || is_silent(n))
 		return 0;
 	if (read_lease(n, &first, err) < 0)
 		return -1;
+	poll = run_poll(n->run, LEASE_MS, 1000);
 	while (run_pause(n->run, &poll)) {
 		auto_buf struct buf now = BUF_INIT;
 
@@ -284,9 +295,11 @@ static int make_way(struct node *n, struct err *err)
 /* A StatefulSet starts a pod again once the API has lost the old one, so that must have ended. */
 static int leave_running(struct node *n, struct err *err)
 {
+	auto_err struct err why = ERR_INIT;
+
 	if (make_way(n, err) < 0)
 		return -1;
-	if (!drain_why_stuck(n) || !cluster_lists(n))
+	if (!cluster_lists(n) || drain_can_end_pods(n, &why) > 0)
 		return steps_reset(n, err);
 	if (steps_reset(n, err) < 0 || drain_end_containers(n, err) < 0)
 		return -1;

@@ -9,6 +9,7 @@
 #include "cluster/begun.h"
 #include "cluster/certs.h"
 #include "cluster/clock.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
 #include "pki/pki.h"
@@ -120,8 +121,10 @@ static int renew_certs(struct node *n, struct err *err)
 	return 0;
 }
 
+/* One that has restarted by itself has loaded the new certificate. */
 static int check_managers(struct node *n, struct err *err)
 {
+	n->stale |= n->facts.outdated.n && clock_ms() - n->facts.asked_ms > LIVE_LAST_MS;
 	if (node_facts(n, err) < 0)
 		return -1;
 	return run_done_if(!n->facts.outdated.n, "%s runs with an earlier certificate",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "cluster/vip.h"
 #include "hosted/hosted.h"
@@ -36,7 +37,7 @@ static int rank_of(struct node *n, const struct cluster_etcd *e)
 
 	if (!n->inv->control_plane)
 		return 4;
-	if (cluster_check_api(n, &ignored) < 0)
+	if (live_is_down(n, LIVE_API))
 		return 0;
 	if (run_has_vip(n->run) && vip_ask_holds(n, &ignored) > 0) /* it may have moved */
 		return 3;
@@ -50,8 +51,10 @@ static struct place *order(struct run *r, size_t *n)
 	struct place *list = MUST(calloc(r->n + 1, sizeof(*list)));
 	auto_err struct err ignored = ERR_INIT;
 
-	if (r->now->api)
-		(void)!cluster_ask_etcd(r, &e, &ignored);
+	if (r->now->api) {
+		live_settle_servers(r);
+		(void)!live_etcd(r, &e, &ignored);
+	}
 	for (size_t i = 0; i < r->n; i++)
 		if (r->nodes[i].target && r->nodes[i].remote)
 			list[(*n)++] = (struct place){ &r->nodes[i],
@@ -71,7 +74,7 @@ static int look_others(struct node *n, struct err *err)
 	if (cluster_wait_healthy(r, n, err) < 0)
 		return -1;
 	for (const struct node *o = r->nodes; o < r->nodes + r->n && !r->opt.allows_outage; o++)
-		if (o->skipped && o->inv->control_plane && !cluster_count_serving(r, n, &sick))
+		if (o->skipped && o->inv->control_plane && cluster_is_unserved(r, n, &sick))
 			return err_set(
 				err, ERR_UNHEALTHY,
 				"no other API server answers; repair %s, or use --allow-outage",
@@ -160,20 +163,13 @@ static int prepare(struct node *n, const struct round *round, bool drains, struc
 /* Without its API server, the node has only its etcd member to lose. */
 static int repair(struct node *n, const struct round *round, struct err *err)
 {
-	auto_err struct err why = ERR_INIT, ignored = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
 	struct run *r = n->run;
 
 	if (!r->opt.allows_outage && r->inv->ncontrol_plane > 1 && round_can_spare(n, &why) < 0 &&
-	    cluster_ask_member(n, &ignored) != 0)
+	    !live_is_down(n, LIVE_MEMBER))
 		return err_set(err, why.kind, "%s", why.msg);
 	return round->work(n, err);
-}
-
-static bool is_down(struct node *n)
-{
-	auto_err struct err ignored = ERR_INIT;
-
-	return n->inv->control_plane && cluster_check_api(n, &ignored) < 0;
 }
 
 static int run_check(struct node *n, struct err *err)
@@ -255,17 +251,18 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 	bool drains = round->drains && round->drains(n), serves = round->serves && round->serves(n);
 	auto_err struct err later = ERR_INIT;
 	int rc = count_work(n, round, err);
+	bool is_broken;
 
 	if (rc <= 0)
 		return rc;
 	if (proof)
 		proof_baseline(proof, n);
-	if (!n->run->dry_run && !(round->repairs && is_down(n)) &&
-	    spare_pods(n, round, ready, err) < 0)
+	is_broken = round->repairs && n->inv->control_plane && live_is_down(n, LIVE_API);
+	if (!n->run->dry_run && !is_broken && spare_pods(n, round, ready, err) < 0)
 		return -1;
 	if (serves && !drains)
 		return round->work(n, err) < 0 ? -1 : 1;
-	if (round->repairs && is_down(n))
+	if (is_broken)
 		return repair(n, round, err) < 0 ? -1 : 1;
 	rc = serves ? round_drain(n, err) : prepare(n, round, drains, err);
 	if (rc == 0)

@@ -1,44 +1,41 @@
 /* A node that cannot end its pods, because its kubelet or its container runtime is down. */
 #include <string.h>
 
+#include "cluster/live.h"
 #include "round/drain.h"
 #include "tmpl/tmpl.h"
 
 #define REPORT_MS 30000 /* for a kubelet that has just started, or had lost the API */
 #define END_MS 120000
+#define STOPPED "its kubelet is not running"
 
-/* The facts can be older than a start by this run. */
-static bool is_stopped(const struct node *n)
+static int explain(const char *reason, struct err *why)
 {
-	const char *unit = n->facts.kubelet_unit;
-
-	return unit && *unit && strcmp(unit, "active") && !*n->started;
+	err_clear(why);
+	err_set(why, ERR_UNHEALTHY, "%s", reason);
+	return 0;
 }
 
-int drain_recheck_kubelet(struct node *n, struct err *err)
+int drain_can_end_pods(const struct node *n, struct err *why)
 {
-	/* a lost connection leaves no facts, and the step begins again */
-	if (!n->remote || (n->facts.is_complete && !is_stopped(n)))
-		return 0;
-	n->stale = true;
-	return node_facts(n, err);
+	int runs = live_works(n, LIVE_KUBELET, why), ready;
+	auto_err struct err state = ERR_INIT;
+
+	if (!runs)
+		return explain(STOPPED, why);
+	ready = live_works(n, LIVE_READY, &state);
+	if (!ready && strstr(state.msg, "NodeStatusUnknown"))
+		return explain("its kubelet does not report to the API", why);
+	if (!ready && strstr(state.msg, "container runtime is down"))
+		return explain("its container runtime is down", why);
+	return ready < 0 && runs > 0 ? err_set(why, state.kind, "%s", state.msg) : runs;
 }
 
-const char *drain_why_stuck(const struct node *n)
+bool drain_is_stuck(const struct node *n)
 {
-	const struct kube_node *k;
-	const char *why = NULL;
+	auto_err struct err ignored = ERR_INIT;
 
-	if (is_stopped(n))
-		return "its kubelet is not running";
-	pthread_mutex_lock(&n->run->lock);
-	k = cluster_member(n->run, n->name);
-	if (k && strstr(k->not_ready_reason, "NodeStatusUnknown"))
-		why = "its kubelet does not report to the API";
-	else if (k && strstr(k->not_ready_reason, "container runtime is down"))
-		why = "its container runtime is down";
-	pthread_mutex_unlock(&n->run->lock);
-	return why;
+	return drain_can_end_pods(n, &ignored) == 0;
 }
 
 static bool waits_for_any(const struct node *n, const struct kube_pods *pods)
@@ -52,18 +49,20 @@ static bool waits_for_any(const struct node *n, const struct kube_pods *pods)
 int drain_need_kubelet(struct node *n, const struct kube_pods *pods, struct err *err)
 {
 	struct clock_poll poll = run_long_poll(n->run, REPORT_MS, DRAIN_ASK_AGAIN_MS);
-	const char *why;
+	auto_err struct err why = ERR_INIT;
+	int rc = 1;
 
-	while (waits_for_any(n, pods) && (why = drain_why_stuck(n))) {
-		run_saw("%s", why);
-		if (is_stopped(n) || !run_pause(n->run, &poll))
+	while (waits_for_any(n, pods) && !(rc = drain_can_end_pods(n, &why))) {
+		run_saw("%s", why.msg);
+		if (!strcmp(why.msg, STOPPED) || !run_pause(n->run, &poll))
 			return err_set(err, ERR_UNHEALTHY,
-				       "cannot drain the node: %s; run 'hactl repair %s'", why,
+				       "cannot drain the node: %s; run 'hactl repair %s'", why.msg,
 				       n->name);
-		if (cluster_read_member(n, err) < 0)
-			return -1;
 	}
-	return 0;
+	/* without an answer, the drain's own time limit decides */
+	return rc < 0 && why.kind == ERR_CONNECT && n->remote ?
+		       err_set(err, why.kind, "%s", why.msg) :
+		       0;
 }
 
 static int end_processes(struct node *n, const struct strs *uids, struct err *err)

@@ -24,7 +24,7 @@ static bool needs_question(const struct kube_pod *p, const struct drain_asked *a
 /* A stuck node loses its pods anyway, and one of them may be the webhook's. */
 static bool only_warns(const struct node *n)
 {
-	return n->run->opt.drain.force || drain_why_stuck(n);
+	return n->run->opt.drain.force || drain_is_stuck(n);
 }
 
 static enum kube_admission ask_patiently(struct node *n, const struct kube_pod *p, int patience_ms,
@@ -76,7 +76,7 @@ void drain_check_successors(struct node *n, const struct kube_pods *pods, struct
 	AUTO(drain_asked_release) struct drain_asked apart = { .controllers = STRS_INIT };
 	auto_buf struct buf why = BUF_INIT;
 
-	if (drain_why_stuck(n))
+	if (pods->n && drain_is_stuck(n))
 		asked = &apart; /* its warnings must not hide the problems of other nodes */
 	for (const struct kube_pod *p = pods->v; p < pods->v + pods->n; p++) {
 		const char *cure = find_cure(n, p, FIRST_LOOK_MS, asked, &why);

@@ -1,5 +1,7 @@
 #define _GNU_SOURCE
+#include "cluster/live.h"
 #include "round/window.h"
+#include "yaml/json.h"
 
 #define LOOK_MS 1000     /* a node that is down can come back without an event */
 #define GRIDLOCK_MS 30000
@@ -230,7 +232,7 @@ static bool is_taken(const struct window *w, const char *name)
 }
 
 /* Counts the workers that are down or cordoned, but for those under way and the next one. */
-static int count_others_down(const struct window *w)
+static int count_others_down(const struct window *w, const json_t *unready)
 {
 	const struct kube_nodes *all = &w->run->now->members;
 	int down = 0;
@@ -239,7 +241,8 @@ static int count_others_down(const struct window *w)
 	for (size_t i = 0; i < all->n; i++) {
 		const struct kube_node *k = &all->v[i];
 
-		down += !k->control_plane && (!k->ready || k->cordoned) && !is_taken(w, k->name);
+		down += !k->control_plane && (kube_why_unready(unready, k->name) || k->cordoned) &&
+			!is_taken(w, k->name);
 	}
 	pthread_mutex_unlock(&w->run->lock);
 	return down;
@@ -285,12 +288,12 @@ static bool can_begin(struct window *w)
 		return false;
 	pthread_mutex_unlock(&w->lock);
 	mark_next(w);
-	if (!is_alone)
-		(void)!cluster_read_members_patiently(w->run, &why);
+	auto_json json_t *unready = is_alone ? NULL : live_list_unready(w->run, &why);
+
 	pthread_mutex_lock(&w->lock);
 	if (!has_next(w) || !w->under_way)
 		return has_next(w);
-	return !why.msg && has_place(w) && w->under_way + count_others_down(w) < w->size;
+	return unready && has_place(w) && w->under_way + count_others_down(w, unready) < w->size;
 }
 
 static void show_progress(const struct window *w)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/vip.h"
 #include "round/round.h"
 #include "run/script.h"
@@ -25,7 +26,7 @@ static const struct etcd_member *find_successor(struct node *n, struct cluster_e
 	auto_err struct err ignored = ERR_INIT;
 	const struct etcd_member *own;
 
-	if (cluster_ask_etcd(n->run, e, &ignored) < 0)
+	if (live_etcd(n->run, e, &ignored) < 0)
 		return NULL;
 	own = cluster_etcd_member(e, n);
 	for (size_t i = 0; own && own->id == e->leader && i < e->members.n; i++)
@@ -42,12 +43,17 @@ static int check_leader(struct node *n, struct err *err)
 	return run_done_if(!find_successor(n, &e), "its etcd member is the leader");
 }
 
-static int move_leader(struct node *n, struct err *err)
+static int try_move(struct node *n, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	const struct etcd_member *next = find_successor(n, &e);
 
 	return next ? cluster_move_leader(n, next->id, err) : 0;
+}
+
+static int move_leader(struct node *n, struct err *err)
+{
+	return run_retry(n, try_move, LIVE_LAST_MS, err);
 }
 
 /* ---- the virtual IP ---- */

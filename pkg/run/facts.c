@@ -1,9 +1,11 @@
 #define _GNU_SOURCE
 #include "run/facts.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
 
@@ -133,6 +135,17 @@ static int parse_time(const char *value, int64_t *ms, struct err *err)
 
 /* The script's first timestamp is not before our request, and its last not after the answer. A
  * timestamp without fractions may be up to 1 s too early. */
+static int parse_booted(struct facts *f, const char *value, struct err *err)
+{
+	long seconds = strtol(value, NULL, 10);
+
+	(void)err;
+	f->booted_ms = isdigit((unsigned char)*value) && seconds < 86400 ?
+			       clock_ms() - 1000 * seconds :
+			       0;
+	return 0;
+}
+
 static int parse_clock_begin(struct facts *f, const char *value, struct err *err)
 {
 	if (parse_time(value, &f->clock_late_ms, err) < 0)
@@ -242,7 +255,7 @@ static int parse_begun(struct facts *f, const char *value, struct err *err)
  * number, an octal mode, or a function. */
 static const struct key {
 	const char *name;
-	enum { TEXT, FLAG, NUMBER, MODE, FUNCTION } type;
+	enum { TEXT, FLAG, NUMBER, MODE, UNIT, FUNCTION } type;
 	size_t offset;
 	const char *yes;
 	int (*parse)(struct facts *f, const char *value, struct err *err);
@@ -263,7 +276,7 @@ static const struct key {
 	{ "listen", FUNCTION, 0, NULL, parse_listen },
 	{ "keepalived", TEXT, offsetof(struct facts, keepalived), NULL, NULL },
 	{ "keepalived_enabled", FLAG, offsetof(struct facts, keepalived_enabled), "enabled", NULL },
-	{ "keepalived_active", FLAG, offsetof(struct facts, keepalived_active), "active", NULL },
+	{ "keepalived_active", UNIT, 0, NULL, NULL },
 	{ "file_keepalived.conf", FUNCTION, 0, NULL, parse_conf },
 	{ "file_check_apiserver.sh", FUNCTION, 0, NULL, parse_check },
 	{ "mode_keepalived.conf", MODE, offsetof(struct facts, keepalived_conf_mode), NULL, NULL },
@@ -271,7 +284,7 @@ static const struct key {
 	{ "keepalived_conf", TEXT, offsetof(struct facts, keepalived_conf_path), NULL, NULL },
 	{ "haproxy", TEXT, offsetof(struct facts, haproxy), NULL, NULL },
 	{ "haproxy_enabled", FLAG, offsetof(struct facts, haproxy_enabled), "enabled", NULL },
-	{ "haproxy_active", FLAG, offsetof(struct facts, haproxy_active), "active", NULL },
+	{ "haproxy_active", UNIT, 0, NULL, NULL },
 	{ "haproxy_untouched", FLAG, offsetof(struct facts, haproxy_cfg_packaged), "yes", NULL },
 	{ "file_haproxy.cfg", FUNCTION, 0, NULL, parse_haproxy },
 	{ "mode_haproxy.cfg", MODE, offsetof(struct facts, haproxy_cfg_mode), NULL, NULL },
@@ -280,7 +293,7 @@ static const struct key {
 	{ "proxy_endpoint", TEXT, offsetof(struct facts, proxy.endpoint), NULL, NULL },
 	{ "proxy_servers", TEXT, offsetof(struct facts, proxy.servers), NULL, NULL },
 	{ "proxy_route", TEXT, offsetof(struct facts, proxy.route), NULL, NULL },
-	{ "hactl-proxy_active", FLAG, offsetof(struct facts, proxy.is_active), "active", NULL },
+	{ "hactl-proxy_active", UNIT, 0, NULL, NULL },
 	{ "hactl-proxy_enabled", FLAG, offsetof(struct facts, proxy.is_enabled), "enabled", NULL },
 	{ "timers", FLAG, offsetof(struct facts, has_timers), "yes", NULL },
 	{ "drop_in_missing", FLAG, offsetof(struct facts, drop_in_missing), "yes", NULL },
@@ -306,7 +319,9 @@ static const struct key {
 	{ "systemd-resolved_active", FLAG, offsetof(struct facts, resolved), "active", NULL },
 	{ "resolv_conf", TEXT, offsetof(struct facts, resolv_conf), NULL, NULL },
 	{ "resolv_missing", TEXT, offsetof(struct facts, resolv_missing), NULL, NULL },
-	{ "kubelet_active", TEXT, offsetof(struct facts, kubelet_unit), NULL, NULL },
+	{ "kubelet_active", UNIT, 0, NULL, NULL },
+	{ "kubelet_restarted", UNIT, 0, NULL, NULL },
+	{ "booted_s", FUNCTION, 0, NULL, parse_booted },
 	{ "cni", TEXT, offsetof(struct facts, cni), NULL, NULL },
 	{ "has", FUNCTION, 0, NULL, parse_has },
 	{ "manifests", TEXT, offsetof(struct facts, manifests), NULL, NULL },
@@ -348,6 +363,14 @@ static const struct key {
 	{ "clock", FUNCTION, 0, NULL, parse_clock },
 };
 
+/* The last line of a key counts, as for the other facts. */
+static void keep_unit(struct facts *f, const char *key, const char *value)
+{
+	auto_free char *earlier = buf_detach(&f->units);
+
+	buf_printf(&f->units, "%s=%.20s\n%.200s", key, value, earlier ?: "");
+}
+
 static int parse_key(struct facts *f, const char *name, size_t len, const char *value,
 		     struct err *err)
 {
@@ -361,6 +384,7 @@ static int parse_key(struct facts *f, const char *name, size_t len, const char *
 		case FLAG: *(bool *)field = !strcmp(value, k->yes); return 0;
 		case NUMBER: *(int *)field = atoi(value); return 0;
 		case MODE: *(unsigned *)field = (unsigned)strtoul(value, NULL, 8); return 0;
+		case UNIT: keep_unit(f, k->name, value); return 0;
 		case FUNCTION: return k->parse(f, value, err);
 		}
 	}
@@ -431,6 +455,7 @@ void facts_release(struct facts *f)
 	strs_release(&f->trusted);
 	strs_release(&f->retired);
 	buf_wipe(&f->health);
+	buf_release(&f->units);
 	buf_wipe(&f->keepalived_conf);
 	buf_release(&f->check_script);
 	buf_release(&f->haproxy_cfg);

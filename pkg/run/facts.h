@@ -34,19 +34,18 @@ struct facts_proxy {
 	char *endpoint;        /* that it listens on; "" if the node has no proxy */
 	char *servers;         /* their addresses: " 10.0.0.1 10.0.0.2 " */
 	char *route;           /* that covers facts_ask.proxy, other than a default route; or "" */
-	bool is_active, is_enabled;
+	bool is_enabled;
 };
 
 struct facts {
 	char *hostname, *machine_id, *product_uuid, *os, *os_id, *keepalived, *haproxy, *kubelet,
 		*kubeadm_text;
-	bool systemd, keepalived_enabled, keepalived_active, kubelet_enabled;
-	bool haproxy_enabled, haproxy_active, haproxy_cfg_packaged;
+	bool systemd, keepalived_enabled, kubelet_enabled;
+	bool haproxy_enabled, haproxy_cfg_packaged;
 	bool etcd_disk_empty;          /* etcd's directory is a file system with only lost+found */
 	bool resolved;                 /* systemd-resolved is running; it has its own resolv.conf */
 	char *resolv_conf;             /* in the cluster's KubeletConfiguration; "" before a join */
 	char *resolv_missing;          /* the kubelet's resolv.conf if it does not exist, else "" */
-	char *kubelet_unit;            /* "active", "activating" (retrying), "failed", "inactive" */
 	char *keepalived_conf_path;    /* keepalived.conf, or hactl's file that it includes */
 	bool keepalived_conf_packaged; /* keepalived.conf is as its package installed it */
 	int swaps;
@@ -113,7 +112,9 @@ struct facts {
 	bool awaits_serving_cert; /* the kubelet has requested one, and has none yet */
 	struct strs outdated;     /* processes that still use an earlier certificate */
 	struct buf health; /* with facts_ask.health: all output, even if incomplete; has keys */
+	struct buf units;  /* lines on their states; private to cluster/live.h */
 	int64_t asked_ms;  /* a time of clock_ms() */
+	int64_t booted_ms; /* the same; 0 if it is unknown */
 	int64_t clock_early_ms, clock_late_ms; /* the node's clock minus ours is between these */
 };
 

@@ -19,21 +19,6 @@ const char *run_state_name(enum run_state s)
 	return names[s];
 }
 
-bool run_stopped(const struct run *r)
-{
-	return r->stop && __atomic_load_n(r->stop, __ATOMIC_RELAXED);
-}
-
-struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms)
-{
-	return clock_poll_start(r->opt.patience_ms ? r->opt.patience_ms : usual_ms, max_ms);
-}
-
-struct clock_poll run_long_poll(const struct run *r, int usual_ms, int max_ms)
-{
-	return r->dry_run ? (struct clock_poll){ 0 } : run_poll(r, usual_ms, max_ms);
-}
-
 static _Thread_local bool cut_short; /* a stop has ended this thread's wait */
 static _Thread_local bool timed_out; /* its time limit has */
 

@@ -247,8 +247,8 @@ void output_save_reports(const struct output *t, struct run *run)
 /* A network plugin that runs on other nodes needs a moment to reach a new one. */
 static bool needs_network(const struct run *run)
 {
-	for (size_t i = 0; run->without_network && i < run->now->members.n; i++)
-		if (run->now->members.v[i].ready)
+	for (const struct node *n = run->nodes; n < run->nodes + run->n; n++)
+		if (n->facts.cni && *n->facts.cni && n->facts.has_kubelet_conf)
 			return false;
 	return run->without_network;
 }

@@ -1,10 +1,12 @@
 /* hactl apply --reconfigure: the order of its parts. */
 #define _GNU_SOURCE
+#include "cluster/live.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "round/round.h"
 #include "settings/parts.h"
 #include "steps/steps.h"
+#include "yaml/json.h"
 
 static bool is_member_plane(const struct node *n)
 {
@@ -245,18 +247,14 @@ static int warn_of_rest(struct run *r, struct err *err)
 /* A repair demands only that it makes nothing worse. */
 static int excuse_broken(struct run *r, struct err *err)
 {
-	bool any_ready = false; /* otherwise, a node without a plugin waits for this run's */
+	auto_json json_t *down = r->now->api ? live_list_down(r, err) : json_object();
+	/* otherwise, a node without a plugin waits for this run's */
+	bool any_ready = json_object_size(down) < r->now->members.n;
 
-	(void)err;
-	for (size_t i = 0; i < r->now->members.n; i++)
-		any_ready |= r->now->members.v[i].ready;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		const struct kube_node *k = cluster_member(r, n->name);
-
-		n->is_excused = n->skipped ||
-				(k && !k->ready && (any_ready || !n->remote || *n->facts.cni));
-	}
-	return 0;
+	for (struct node *n = r->nodes; down && n < r->nodes + r->n; n++)
+		n->is_excused = n->skipped || (kube_why_unready(down, n->name) &&
+					       (any_ready || !n->remote || *n->facts.cni));
+	return down ? 0 : -1;
 }
 
 static int resume(struct run *r, struct err *err)

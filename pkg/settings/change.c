@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "round/round.h"
 #include "run/job.h"
@@ -212,7 +213,7 @@ static int check_effect(struct node *n, const struct settings_work *w, struct er
 
 	if (n->run->settings->is_offline)
 		return 0;
-	if (w->restarts[PLANE_API] && cluster_check_api(n, err) < 0)
+	if (w->restarts[PLANE_API] && live_works(n, LIVE_API, err) < 1)
 		return err_wrap(err, "kube-apiserver does not serve the administrator");
 	if (!strs_has(&w->certs, "apiserver"))
 		return 0;

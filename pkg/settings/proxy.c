@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "kube/object.h"
 #include "settings/parts.h"
 
@@ -61,6 +62,19 @@ static int replace(struct run *r, const json_t *pod, int calm_ms, struct err *er
 	return kube_delete(r->now->api, path, err) < 0 ? -1 : await(r, pod, calm_ms, err);
 }
 
+struct kubelet {
+	const struct node *from;
+	const char *address;
+};
+
+static bool is_silent(void *ctx)
+{
+	const struct kubelet *k = ctx;
+	auto_err struct err ignored = ERR_INIT;
+
+	return cluster_knock(k->from, k->address, PLANE_KUBELET_PORT, &ignored) == 0;
+}
+
 /* The API lists a node as Ready for a while after it has failed. */
 static bool is_absent(const struct run *r, const char *name)
 {
@@ -68,22 +82,22 @@ static bool is_absent(const struct run *r, const char *name)
 
 	if (!n || n->remote)
 		return n && n->skipped;
-	return !cluster_reaches(r->now->seed, n->address ? n->address : name, PLANE_KUBELET_PORT);
+	return live_lasts(r, is_silent, &(struct kubelet){ r->now->seed, n->address ?: name });
 }
 
 int settings_restart_proxy(struct run *r, struct err *err)
 {
-	auto_json json_t *pods = list_pods(r, err);
+	auto_json json_t *pods = list_pods(r, err), *down = pods ? live_list_down(r, err) : NULL;
 	int calm_ms = r->opt.patience_ms ? 0 : FIRST_CALM_MS;
 	const json_t *pod;
 
-	if (!pods || cluster_read_members(r, err) < 0)
+	if (!down)
 		return -1;
 	JSON_EACH(pod, json_object_get(pods, "items")) {
 		const char *node = json_find_text(pod, "spec.nodeName");
-		const struct kube_node *k = cluster_member(r, node);
+		const char *why = kube_why_unready(down, node);
 
-		if (!k || !(k->ready || strstr(k->not_ready_reason, "NetworkReady=false")) ||
+		if (!cluster_member(r, node) || (why && !strstr(why, "NetworkReady=false")) ||
 		    is_absent(r, node))
 			continue; /* it reads the ConfigMap when it starts again */
 		if (replace(r, pod, calm_ms, err) < 0)

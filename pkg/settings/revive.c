@@ -3,6 +3,7 @@
  * files alone decide. Only what the API needs changes, and the usual round does the rest.
  */
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "pki/pki.h"
 #include "settings/parts.h"
@@ -135,7 +136,7 @@ static bool may_be_cause(const struct node *n, const char *key, const struct clu
 	const struct etcd_member *m = cluster_etcd_member(e, n);
 
 	if (plane_doc_of(key) == PLANE_KUBELET)
-		return strcmp(n->facts.kubelet_unit, "active") != 0;
+		return live_is_down(n, LIVE_KUBELET);
 	if (settings_part_of(key) == PLANE_ETCD)
 		return !m || !m->runs;
 	return settings_part_of(key) == PLANE_API || plane_matches(key, SETTINGS_FILE "*");
@@ -173,7 +174,7 @@ static int look_plan(struct node *all, struct err *err)
 	settings_find_target(r, r->settings);
 	if (run_each(r, has_plane, 0, settings_look, err) < 0)
 		return -1;
-	(void)!cluster_ask_etcd(r, &e, &ignored);
+	(void)!live_etcd(r, &e, &ignored);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		choose_keys(n, &e);
 	return 0;

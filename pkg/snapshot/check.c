@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "ha/ha.h"
 #include "kubeadm/releases.h"
 #include "preflight/preflight.h"
@@ -74,19 +75,53 @@ static int check_newest(struct run *r, const struct cluster_etcd *e, struct err 
 		       newest->name, r->now->seed->name, newest->name);
 }
 
+struct absent {
+	struct run *run;
+	struct strs running;
+	struct err *err;
+};
+
+static bool is_absent(const struct node *n)
+{
+	return n->inv->control_plane && !n->remote && n->address;
+}
+
+static bool lack_quorum(void *ctx)
+{
+	struct absent *a = ctx;
+	const struct run *r = a->run;
+
+	strs_release(&a->running);
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		int runs = is_absent(n) ? cluster_knock(r->now->seed, n->address,
+							run_plane(r)->peer_port, a->err) :
+					  0;
+
+		if (runs < 0)
+			return false;
+		if (runs)
+			strs_add(&a->running, n->name);
+	}
+	return ha_survives_now((int)r->inv->ncontrol_plane, (int)a->running.n) < 0;
+}
+
 /* Members that hactl cannot stop would continue as a second cluster if they are a quorum. */
 static int check_absent(struct run *r, struct err *err)
 {
-	auto_strs struct strs running = STRS_INIT;
+	struct absent a = { r, STRS_INIT, err };
+	int count = 0;
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && !r->nodes[i].remote && r->nodes[i].address &&
-		    cluster_reaches(r->now->seed, r->nodes[i].address, run_plane(r)->peer_port))
-			strs_add(&running, r->nodes[i].name);
-	if (ha_survives_now((int)r->inv->ncontrol_plane, (int)running.n) < 0)
-		return 0;
-	auto_free char *list = strs_join(&running, ", ");
+		count += is_absent(&r->nodes[i]);
+	bool is_safe = ha_survives_now((int)r->inv->ncontrol_plane, count) < 0 ||
+		       live_lasts(r, lack_quorum, &a);
+	auto_free char *list = strs_join(&a.running, ", ");
 
+	strs_release(&a.running);
+	if (is_safe || err->msg)
+		return is_safe ? 0 : -1;
+	if (run_stopped(r))
+		return err_set(err, ERR_INTERRUPTED, "interrupted");
 	return err_set(err, ERR_CONNECT,
 		       "etcd still runs on %s, which hactl cannot reach by SSH; turn these "
 		       "machines off, or make them reachable",
@@ -109,8 +144,8 @@ static int check_state(struct run *r, struct err *err)
 	struct snapshot_work *w = r->now->restore;
 	auto_err struct err why = ERR_INIT;
 
-	if (cluster_ask_etcd(r, &e, &why) < 0 && why.kind == ERR_CONFIG)
-		return err_set(err, ERR_CONFIG, "%s", why.msg);
+	if (live_etcd(r, &e, &why) < 0 && (why.kind == ERR_CONFIG || e.nanswers || run_stopped(r)))
+		return err_set(err, why.kind, "%s", why.msg);
 	for (size_t i = 0; i < e.nanswers; i++)
 		w->seen = e.answers[i].revision > w->seen ? e.answers[i].revision : w->seen;
 	if (w->source->file || steps_is_restoring(r->now->seed))

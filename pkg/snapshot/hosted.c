@@ -29,7 +29,7 @@ struct node *snapshot_choose_host(struct run *r, struct err *err)
 
 	if (hosted_open(r, err) < 0)
 		return NULL;
-	hosted_look(r->hosted, &view);
+	hosted_look_at_etcd(r->hosted, &view);
 	for (size_t i = 0; i < view.n; i++)
 		if (!view.v[i].etcd_fault && (!chosen || view.v[i].etcd.id != view.etcd.leader))
 			chosen = view.v[i].host;

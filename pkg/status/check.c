@@ -16,7 +16,7 @@ void status_judge_check(const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
 
-	if (f->check_stopped && f->keepalived_active)
+	if (f->check_stopped && n->keepalived_active)
 		PROBLEM(n->node, "vip-check-stopped",
 			"the VIP's check is not running, or hangs\n"
 			"systemd starts it again within 20 s; if not, run 'hactl apply'");

@@ -11,6 +11,7 @@
 #include "run/lock.h"
 #include "status/look.h"
 #include "status/status.h"
+#include "yaml/json.h"
 
 #define TUNNEL_MS 2000 /* how long after the deadline a tunnel may still open */
 
@@ -43,10 +44,12 @@ static int64_t renewed(struct kube *k, const char *lease)
 
 void status_list_nodes(struct status *st, struct kube *k)
 {
+	auto_json json_t *unready = json_object();
 	auto_err struct err err = ERR_INIT;
 
-	if (st->listed_known || kube_list_nodes(k, &st->run->now->members, &err) < 0)
+	if (st->listed_known || kube_list_nodes(k, &st->run->now->members, unready, &err) < 0)
 		return;
+	st->unready = TAKE(unready);
 	st->listed_known = true;
 	status_ask_access(st, k);
 	status_ask_guests(st, k);
@@ -243,6 +246,7 @@ void status_combine(struct status *st)
 		struct status_node *n = &st->nodes[i];
 
 		n->listed = cluster_member(st->run, n->inv->name);
+		n->not_ready = kube_why_unready(st->unready, n->inv->name);
 		if (n->inv->control_plane && run_has_vip(st->run))
 			n->keepalived_conf = compare_conf(st, n);
 		st->has_cluster |= n->kubelet_server || status_is_settled(n);

@@ -12,7 +12,7 @@ void status_ask_dns(struct status *st, struct kube *k)
 void status_judge_dns(struct status *st)
 {
 	const struct run *r = st->run;
-	auto_free char *without = addons_name_without_dns(r, &st->dns_nodes);
+	auto_free char *without = addons_name_without_dns(r, &st->dns_nodes, st->unready);
 
 	if (st->dns_nodes.n == 1 && r->now->members.n > 1)
 		RISK(&r->all, "dns-on-one-node",

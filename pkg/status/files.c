@@ -159,7 +159,7 @@ static bool has_wrong_login(const struct status *st, const struct status_node *n
 
 	if (!server || strstr(n->last_words ?: "", "kubelet.conf\\\":"))
 		return true;
-	if (!n->listed || strncmp(n->listed->not_ready_reason, "NodeStatusUnknown", 17) != 0 ||
+	if (!n->not_ready || strncmp(n->not_ready, "NodeStatusUnknown", 17) != 0 ||
 	    !n->kubelet_active || n->own.old_address)
 		return false;
 	return is_foreign(&n->node->facts, CERTS_KUBELET, "ca.crt") ||

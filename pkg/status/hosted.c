@@ -37,7 +37,7 @@ void status_ask_hosted(struct status *st)
 		status_reply_set(&st->endpoint, STATUS_UNASKED, 0, why.msg);
 		return;
 	}
-	hosted_look(r->hosted, &st->replicas);
+	hosted_glance(r->hosted, &st->replicas);
 	st->etcd = st->replicas.etcd;
 	st->replicas.etcd = (struct cluster_etcd){ .voting = 0 };
 	since_ms = clock_ms();

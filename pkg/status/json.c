@@ -111,7 +111,7 @@ static json_t *keepalived_of(const struct status_node *n)
 					     "missing" };
 	const struct facts *f = &n->node->facts;
 
-	return json_pack("{s:b, s:b, s:o, s:s}", "active", f->keepalived_active, "enabled",
+	return json_pack("{s:b, s:b, s:o, s:s}", "active", n->keepalived_active, "enabled",
 			 f->keepalived_enabled, "version", text(f->keepalived), "configuration",
 			 confs[n->keepalived_conf]);
 }
@@ -142,13 +142,13 @@ static void set_seen(json_t *o, const struct status *st, const struct status_nod
 		json_object_set_new(o, "keepalived", keepalived_of(n));
 	if (run_has_proxies(st->run))
 		json_object_set_new(o, "proxy",
-				    json_pack("{s:b, s:b, s:o, s:o}", "active", f->proxy.is_active,
+				    json_pack("{s:b, s:b, s:o, s:o}", "active", n->proxy_active,
 					      "enabled", f->proxy.is_enabled, "version",
 					      text(f->haproxy), "address",
 					      text(f->proxy.endpoint)));
 	if (n->inv->control_plane && run_has_haproxy(st->run))
 		json_object_set_new(o, "haproxy",
-				    json_pack("{s:b, s:b, s:o}", "active", f->haproxy_active,
+				    json_pack("{s:b, s:b, s:o}", "active", n->haproxy_active,
 					      "enabled", f->haproxy_enabled, "version",
 					      text(f->haproxy)));
 }
@@ -162,8 +162,8 @@ static json_t *node(const struct status *st, const struct status_node *n)
 			      n->ssh.answer == STATUS_OK, "ssh", reply(&n->ssh));
 
 	json_object_set_new(o, "listed", st->listed_known ? json_boolean(k != NULL) : json_null());
-	json_object_set_new(o, "ready", k ? json_boolean(k->ready) : json_null());
-	json_object_set_new(o, "notReadyReason", text(k && !k->ready ? k->not_ready_reason : NULL));
+	json_object_set_new(o, "ready", k ? json_boolean(!n->not_ready) : json_null());
+	json_object_set_new(o, "notReadyReason", text(n->not_ready));
 	json_object_set_new(o, "kubeletVersion", text(k ? k->version : NULL));
 	if (n->inv->control_plane) {
 		json_object_set_new(o, "apiServer", reply(&n->api));

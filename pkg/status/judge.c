@@ -22,11 +22,11 @@ static void judge_listed(struct status *st, const struct status_node *n)
 	if (!k && n->kubelet_server)
 		PROBLEM(n->node, "not-listed",
 			"not in the cluster, although it has a kubelet configuration");
-	else if (k && !k->ready &&
+	else if (n->not_ready &&
 		 !(st->without_network && n->ssh.answer == STATUS_OK && !*n->node->facts.cni))
 		PROBLEM(n->node, "not-ready",
 			"not Ready: %s\ncheck 'journalctl -u kubelet' on the node",
-			*k->not_ready_reason ? k->not_ready_reason : "unknown reason");
+			*n->not_ready ? n->not_ready : "unknown reason");
 }
 
 static void judge_etcd(struct status *st, const struct status_node *n)
@@ -62,8 +62,6 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 
 static void judge_control_plane(struct status *st, const struct status_node *n)
 {
-	const struct facts *f = &n->node->facts;
-
 	if (n->api.answer == STATUS_BAD)
 		PROBLEM(n->node, "api-server-down",
 			"API server: %s\n"
@@ -78,12 +76,12 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 			"run 'hactl certs push' to copy it");
 	judge_etcd(st, n);
 	preflight_check_member(n->node);
-	if (run_has_vip(st->run) && !f->keepalived_active)
+	if (run_has_vip(st->run) && !n->keepalived_active)
 		PROBLEM(n->node, "keepalived-stopped",
 			"keepalived is not running\n"
 			"run 'systemctl start keepalived' on the node, or 'hactl apply'");
 	preflight_check_stale_keepalived(n->node);
-	if (run_has_haproxy(st->run) && !f->haproxy_active)
+	if (run_has_haproxy(st->run) && !n->haproxy_active)
 		PROBLEM(n->node, "haproxy-stopped",
 			"HAProxy is not running\n"
 			"run 'systemctl start haproxy' on the node, or 'hactl apply'");

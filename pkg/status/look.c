@@ -32,6 +32,7 @@ static void forget(struct status *st)
 	cluster_etcd_release(&st->etcd);
 	hosted_release_view(&st->replicas);
 	json_decref(TAKE(st->guests));
+	json_decref(TAKE(st->unready));
 	begun_release(&st->unfinished);
 	strs_release(&st->dns_nodes);
 	st->local_api = (struct proxy_service){ 0 };

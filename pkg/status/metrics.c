@@ -161,7 +161,7 @@ static int64_t node_reachable(const struct status_node *n)
 
 static int64_t node_ready(const struct status_node *n)
 {
-	return n->listed && n->listed->ready;
+	return n->listed && !n->not_ready;
 }
 
 static int64_t node_holds_vip(const struct status_node *n)

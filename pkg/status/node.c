@@ -155,6 +155,18 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 			set_text(&n->hosts[i], value);
 }
 
+static void take_unit(struct status_node *n, const char *line)
+{
+	static const char *const keys[] = { "kubelet_active=", "keepalived_active=",
+					    "haproxy_active=", "hactl-proxy_active=" };
+	bool *const states[] = { &n->kubelet_active, &n->keepalived_active, &n->haproxy_active,
+				 &n->proxy_active };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (!strncmp(line, keys[i], strlen(keys[i])))
+			*states[i] = !strcmp(line + strlen(keys[i]), "active");
+}
+
 /* Parses what status.sh has printed, and wipes it. */
 static void take_health(struct status_node *n)
 {
@@ -163,6 +175,7 @@ static void take_health(struct status_node *n)
 	for (char *rest = n->node->facts.health.data, *line; (line = strsep(&rest, "\n"));) {
 		char *eq = strchr(line, '=');
 
+		take_unit(n, line);
 		if (!eq || strncmp(line, prefix, sizeof(prefix) - 1))
 			continue;
 		*eq = '\0';
@@ -190,7 +203,6 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 		status_wipe_keys(n);
 		return -1;
 	}
-	n->kubelet_active = !strcmp(n->node->facts.kubelet_unit, "active");
 	return 0;
 }
 
@@ -374,7 +386,7 @@ static void confirm_check(struct status_node *n)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	n->check_fails &= n->api.answer == STATUS_OK && f->keepalived_active && !n->vip_rival &&
+	n->check_fails &= n->api.answer == STATUS_OK && n->keepalived_active && !n->vip_rival &&
 			  !f->check_stopped && !n->check_blind &&
 			  (!f->drop_in_missing ||
 			   strstr(buf_str(&f->check_script), HA_CHECK_SERVED));

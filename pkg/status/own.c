@@ -122,9 +122,8 @@ static void judge_plugin(const struct status *st, const struct status_node *n)
 {
 	const struct status_node *peer = status_find_peer(st, n);
 
-	if (st->with_workloads && n->listed &&
-	    strstr(n->listed->not_ready_reason, "NetworkReady=false") && !*n->node->facts.cni &&
-	    peer && *peer->node->facts.cni)
+	if (st->with_workloads && n->listed && strstr(n->not_ready ?: "", "NetworkReady=false") &&
+	    !*n->node->facts.cni && peer && *peer->node->facts.cni)
 		PROBLEM(n->node, "cni-config-missing",
 			"/etc/cni/net.d has no configuration, unlike on %s\n"
 			"check the network plugin's pod on the node, or restore its file there",

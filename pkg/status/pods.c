@@ -53,11 +53,20 @@ bool status_pod_fails(const struct status_node *n, enum plane_part part)
 	return status_pod_is_down(n, part) || answer_of(n, part) == STATUS_BAD;
 }
 
-/* Returns NULL if the pod works, or has not ended lately. */
+static bool hangs(const struct status_node *n, enum plane_part part)
+{
+	const struct status_reply *reply = part == PLANE_ETCD ? &n->etcd_reply : &n->api;
+
+	return part <= PLANE_API && strstr(reply->why ?: "", "no answer in time");
+}
+
+/* Returns NULL if the pod works, or has not ended lately. An earlier process's end does not explain
+ * one that hangs. */
 static const char *last_words(const struct status_node *n, enum plane_part part)
 {
-	const char *words = find_part(n, "down", part) ?: find_part(n, "restarted", part);
+	const char *words = find_part(n, "down", part);
 
+	words = words || hangs(n, part) ? words : find_part(n, "restarted", part);
 	if (!words || !status_pod_fails(n, part))
 		return NULL;
 	return *words && !strstr(words, "\"level\":\"info\"") ? words : "it has logged no error";

@@ -17,7 +17,7 @@ void status_judge_proxies(struct status *st)
 
 	for (size_t i = 0; i < st->n && run_has_proxies(st->run); i++)
 		if (st->nodes[i].kubelet_server || !st->nodes[i].node->remote)
-			proxy_judge(st->nodes[i].node);
+			proxy_judge(st->nodes[i].node, st->nodes[i].proxy_active);
 	if (st->local_api.is_harmful)
 		PROBLEM(all, "local-api-broken",
 			"failover.localAPI: %s\n"

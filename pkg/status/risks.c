@@ -170,12 +170,12 @@ static void risk_keepalived(struct status *st)
 		if (n->ssh.answer != STATUS_OK || !n->inv->control_plane ||
 		    (n->listed && !n->listed->control_plane))
 			continue;
-		if (n->node->facts.keepalived_active && ++active)
+		if (n->keepalived_active && ++active)
 			last = n->inv->name;
 		risk_conf(n);
 		risk_tools(n->node);
 		status_risk_check(n);
-		if (n->node->facts.keepalived_active && !n->node->facts.keepalived_enabled)
+		if (n->keepalived_active && !n->node->facts.keepalived_enabled)
 			RISK(n->node, "keepalived-disabled",
 			     "keepalived does not start at boot\n"
 			     "run 'systemctl enable keepalived' on the node");
@@ -227,7 +227,7 @@ static void risk_haproxy(struct status *st)
 		const struct status_node *n = &st->nodes[i];
 		const struct facts *f = &n->node->facts;
 
-		if (n->ssh.answer == STATUS_OK && n->inv->control_plane && f->haproxy_active &&
+		if (n->ssh.answer == STATUS_OK && n->inv->control_plane && n->haproxy_active &&
 		    !f->haproxy_enabled)
 			RISK(n->node, "haproxy-disabled",
 			     "HAProxy does not start at boot\n"

@@ -49,7 +49,7 @@ struct status_node {
 	char *load;      /* "60.12 on 2 CPUs"; NULL if unknown */
 	bool slow;       /* connected, but did not report its state in time */
 	bool slow_login; /* accepted the connection, but the login did not end in time */
-	bool kubelet_active;
+	bool kubelet_active, keepalived_active, haproxy_active, proxy_active;
 	char *last_words;         /* of a kubelet that crashes again and again; otherwise NULL */
 	char *kubelet_server;     /* "https://10.0.0.9:6443"; NULL without a kubelet.conf */
 	char *hosts[4];           /* IDs of the underlying machine; may be NULL or "" */
@@ -75,7 +75,8 @@ struct status_node {
 	struct status_own own;
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
-	struct buf admin_conf;          /* wiped after each check, as are etcd_keys */
+	const char *not_ready; /* why, if it is listed and not Ready; otherwise NULL. Borrowed. */
+	struct buf admin_conf; /* wiped after each check, as are etcd_keys */
 	struct etcd_keys etcd_keys;
 	const char *kubelet_settings; /* borrowed from struct status */
 };
@@ -96,6 +97,7 @@ struct status {
 	bool endpoint_tunnelled; /* it answers, but this machine cannot connect to it directly */
 	bool has_cluster;        /* a node is in a cluster, or could not be asked */
 	bool listed_known;       /* run->now->members is what the API lists now */
+	json_t *unready;         /* of these, for kube_why_unready(); may be NULL */
 	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970;
 					   0: unknown */
 	int holders;                    /* nodes that have the VIP; -1 if none was asked */

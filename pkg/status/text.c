@@ -41,7 +41,7 @@ static struct cell ready_cell(const struct status *st, const struct status_node 
 		return unknown;
 	if (!n->listed)
 		return cell(BAD, "absent");
-	return n->listed->ready ? cell(GOOD, "yes") : cell(BAD, "no");
+	return n->not_ready ? cell(BAD, "no") : cell(GOOD, "yes");
 }
 
 static struct cell kubelet_cell(const struct status_node *n)
@@ -102,7 +102,7 @@ static struct cell keepalived_cell(const struct status *st, const struct status_
 		return none;
 	if (n->ssh.answer != STATUS_OK)
 		return unknown;
-	if (!n->node->facts.keepalived_active)
+	if (!n->keepalived_active)
 		return cell(BAD, "stopped");
 	return cell(n->keepalived_conf <= STATUS_CONF_SAME ? GOOD : POOR, "runs%s",
 		    confs[n->keepalived_conf]);

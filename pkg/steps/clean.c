@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/live.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
 #include "steps/kubeadm.h"
@@ -71,14 +72,14 @@ static bool left_for_restore(const struct node *n)
 /* Returns why the node is in a running cluster, although a mark says that its init or join was
  * interrupted. NULL if it is not. kubeadm labels a control-plane node last, and no node joins
  * before init has finished. */
-static const char *membership_evidence(const struct node *n)
+static const char *membership_evidence(const struct node *n, bool is_down)
 {
 	const struct run *run = n->run;
 	const struct kube_node *k = run->now->api ? cluster_member(run, n->name) : NULL;
 
 	if (left_for_restore(n))
 		return NULL;
-	if (k && k->ready && k->control_plane && n->inv->control_plane)
+	if (k && !is_down && k->control_plane && n->inv->control_plane)
 		return "the API lists it as a Ready control-plane node";
 	for (size_t i = 0; i < run->n && n->facts.interrupted == FACTS_INIT; i++)
 		if (&run->nodes[i] != n && run->nodes[i].facts.has_kubelet_conf &&
@@ -88,12 +89,12 @@ static const char *membership_evidence(const struct node *n)
 }
 
 /* The caller holds the lock, because nodes run in parallel. */
-static int ask_first(struct node *n, struct err *err)
+static int ask_first(struct node *n, bool is_down, struct err *err)
 {
 	const struct run_options *opt = &n->run->opt;
 	bool last_copy = left_for_restore(n) && !n->run->now->api;
 	const char *why = last_copy ? "it may have the last copy of its cluster's keys and data" :
-				      membership_evidence(n);
+				      membership_evidence(n, is_down);
 
 	if (!why || (opt->confirm_reset && opt->confirm_reset(opt->yes_ctx, n->name, why)))
 		return 0;
@@ -195,6 +196,18 @@ static int forget_node(struct node *n, struct err *err)
 }
 
 /* Lists the nodes again first: kubeadm may have finished its last step since. */
+static bool would_lose_server(const struct node *n)
+{
+	const struct kube_node *k;
+	bool is_server;
+
+	pthread_mutex_lock(&n->run->lock);
+	k = n->run->now->api ? cluster_member(n->run, n->name) : NULL;
+	is_server = k && k->control_plane && !left_for_restore(n) && steps_would_reset(n);
+	pthread_mutex_unlock(&n->run->lock);
+	return is_server;
+}
+
 static int see_what_it_costs(struct node *n, struct err *err)
 {
 	struct run *run = n->run;
@@ -202,10 +215,12 @@ static int see_what_it_costs(struct node *n, struct err *err)
 
 	if (run->now->api && cluster_read_members_again(run, err) < 0)
 		return -1;
+	bool is_down = would_lose_server(n) && live_is_down(n, LIVE_READY);
+
 	pthread_mutex_lock(&run->lock);
 	n->spared = !steps_would_reset(n);
 	if (!n->spared)
-		rc = ask_first(n, err);
+		rc = ask_first(n, is_down, err);
 	pthread_mutex_unlock(&run->lock);
 	return rc;
 }

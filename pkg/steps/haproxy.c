@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "cluster/vip.h"
 #include "ha/ha.h"
 #include "steps/steps.h"
@@ -36,16 +37,17 @@ static int check_haproxy(struct node *n, struct err *err)
 {
 	auto_buf struct buf cfg = BUF_INIT;
 	const struct facts *f = &n->facts;
-	bool same;
+	bool same, runs;
 
 	if (node_facts(n, err) < 0 || vip_render_haproxy(n, &cfg, err) < 0)
 		return -1;
 	same = f->has_haproxy_cfg && is_same(&cfg, &f->haproxy_cfg) &&
 	       f->haproxy_cfg_mode == CFG_MODE;
-	if ((same && f->haproxy_enabled && f->haproxy_active) || is_left_alone(n))
+	runs = live_is_up(n, LIVE_HAPROXY);
+	if ((same && f->haproxy_enabled && runs) || is_left_alone(n))
 		return 1;
 	run_todo_file(n, CFG, &f->haproxy_cfg, &cfg);
-	if (!f->haproxy_active)
+	if (!runs)
 		run_todo(n, "would enable and start haproxy");
 	return 0;
 }

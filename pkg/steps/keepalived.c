@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/live.h"
 #include "cluster/vip.h"
 #include "ha/found.h"
 #include "ha/ha.h"
@@ -54,7 +55,7 @@ static void show_changes(struct node *n, const struct buf *conf, const struct bu
 	if (f->drop_in_missing)
 		run_todo(n,
 			 "would write the check's service and keepalived's drop-ins for systemd");
-	if (!f->keepalived_enabled || !f->keepalived_active)
+	if (!f->keepalived_enabled || !live_is_up(n, LIVE_KEEPALIVED))
 		run_todo(n, "would enable and start keepalived");
 	else if (f->check_stopped && !f->drop_in_missing)
 		run_todo(n, "would start the service hactl-vip");
@@ -85,8 +86,8 @@ int steps_has_keepalived(const struct node *n, struct err *err)
 		return -1;
 	return f->has_keepalived_conf && same(&conf, &f->keepalived_conf) && f->has_check_script &&
 	       same(&script, &f->check_script) && f->keepalived_conf_mode == CONF_MODE &&
-	       f->check_script_mode == CHECK_MODE && f->keepalived_enabled &&
-	       f->keepalived_active && !f->drop_in_missing && !f->check_stopped;
+	       f->check_script_mode == CHECK_MODE && f->keepalived_enabled && !f->drop_in_missing &&
+	       !f->check_stopped && live_is_up(n, LIVE_KEEPALIVED);
 }
 
 static int check_keepalived(struct node *n, struct err *err)
@@ -149,7 +150,7 @@ static bool hands_over(const struct node *n, struct strs *kept)
 	auto_err struct err ignored = ERR_INIT;
 	size_t held = 0;
 
-	if (!f->keepalived_active || vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
+	if (vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
 		return false;
 	ha_read_conf(buf_str(&f->keepalived_conf), &has);
 	ha_read_conf(buf_str(&conf), &gets);
@@ -158,8 +159,10 @@ static bool hands_over(const struct node *n, struct strs *kept)
 		if (ha_found_address(&has, a->address) && ha_found_address(&gets, a->address))
 			strs_add(kept, a->address);
 	}
-	return held && (!ha_is_ours(buf_str(&f->keepalived_conf)) ||
-			ha_found_address(&has, n->run->inv->vip.address) != has.addresses.v[0]);
+	return held &&
+	       (!ha_is_ours(buf_str(&f->keepalived_conf)) ||
+		ha_found_address(&has, n->run->inv->vip.address) != has.addresses.v[0]) &&
+	       !live_is_down(n, LIVE_KEEPALIVED);
 }
 
 static int apply_switch(struct node *n, struct err *err)
@@ -239,14 +242,16 @@ static const char *unseen_holder(const struct run *run)
 	return NULL;
 }
 
-/* Returns true if this run has found the API on the VIP, and one holder, and has changed nothing.
+/* Returns true if this run has just found the API on the VIP, and one holder, and has changed
+ * nothing.
  */
 static bool is_settled(const struct run *run)
 {
 	int holders = 0;
 
 	for (size_t i = 0; i < run->n; i++)
-		holders += node_is_seen(&run->nodes[i]) && vip_is_on(&run->nodes[i]);
+		holders += node_is_seen(&run->nodes[i]) && vip_is_on(&run->nodes[i]) &&
+			   clock_ms() - run->nodes[i].facts.asked_ms < LIVE_LAST_MS;
 	return holders == 1 && run->now->api && !run->now->direct && !run->changed;
 }
 
@@ -309,12 +314,11 @@ static bool changes_adverts(const struct node *n)
 	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	if (!n->facts.keepalived_active ||
-	    vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
+	if (vip_render_keepalived(n->run, n, &conf, &script, &ignored) < 0)
 		return true;
 	auto_free char *has = advert_lines(&n->facts.keepalived_conf), *wants = advert_lines(&conf);
 
-	return !has || !wants || strcmp(has, wants);
+	return !has || !wants || strcmp(has, wants) || live_is_down(n, LIVE_KEEPALIVED);
 }
 
 static int switch_in_turn(struct run *r, bool holders, struct err *err)
@@ -344,7 +348,7 @@ static bool is_old_holder(const struct node *n)
 
 static bool is_old_backup(const struct node *n)
 {
-	return n->vip_staged && n->facts.keepalived_active && !is_old_holder(n);
+	return n->vip_staged && !live_is_down(n, LIVE_KEEPALIVED) && !is_old_holder(n);
 }
 
 /* keepalived drops adverts with other addresses or of another version, and would take the VIP. */

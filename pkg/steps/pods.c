@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cluster/live.h"
 #include "kube/pod.h"
 #include "steps/steps.h"
 
@@ -21,24 +22,15 @@ static bool can_flap(const struct kube_pod *p)
 	       !(p->is_static && !strcmp(p->space, "kube-system"));
 }
 
-static bool is_ready(const struct node *n)
-{
-	pthread_mutex_lock(&n->run->lock);
-	const struct kube_node *k = cluster_member(n->run, n->name);
-	bool ready = k && k->ready;
-
-	pthread_mutex_unlock(&n->run->lock);
-	return ready;
-}
-
 void steps_list_ready_pods(const struct node *n, struct strs *out)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
-	auto_err struct err ignored = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
 
-	if (!n->run->now->api || !is_ready(n) ||
-	    kube_list_pods(n->run->now->api, n->name, &pods, &ignored) < 0)
+	if (!n->run->now->api || live_is_down(n, LIVE_READY))
 		return;
+	if (kube_list_pods(n->run->now->api, n->name, &pods, &why) < 0)
+		run_warn(n, "cannot list its pods, so hactl does not wait for them: %s", why.msg);
 	for (size_t i = 0; i < pods.n; i++)
 		if (pods.v[i].ready && can_flap(&pods.v[i]))
 			strs_add(out, pods.v[i].uid);
@@ -108,12 +100,26 @@ int steps_await_pods(struct node *n, const struct strs *uids, enum steps_pods ho
 	return run_step_with(n, &step, &(struct awaited){ uids, how }, err);
 }
 
+struct kept {
+	struct node *node;
+	struct strs *ready;
+};
+
+static int list_kept(void *ctx, struct err *err)
+{
+	const struct kept *k = ctx;
+
+	(void)err;
+	steps_list_ready_pods(k->node, k->ready);
+	return 0;
+}
+
 int steps_keep_pods(struct node *n, run_work *work, struct err *err)
 {
 	auto_strs struct strs ready = STRS_INIT;
 
-	steps_list_ready_pods(n, &ready);
-	if (work(n, err) < 0)
+	if (run_live_with(n->run, list_kept, &(struct kept){ n, &ready }, err) < 0 ||
+	    work(n, err) < 0)
 		return -1;
 	return *n->started ? steps_await_pods(n, &ready, STEPS_PODS_WARN, err) : 0;
 }

@@ -3,11 +3,13 @@
 #include <string.h>
 
 #include "cluster/crash.h"
+#include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "steps/protect.h"
 #include "steps/security.h"
 #include "steps/steps.h"
+#include "yaml/json.h"
 
 #define MASTER "node-role.kubernetes.io/master"
 #define CONTROL_PLANE "node-role.kubernetes.io/control-plane"
@@ -22,37 +24,43 @@ static bool is_member_target(const struct node *n)
 /* Checks once. *why is the reason if the node is not Ready. The caller frees it. */
 static int is_ready(struct node *n, bool *ready, char **why, struct err *err)
 {
+	auto_json json_t *unready = live_list_unready(n->run, err);
+	const char *reason = unready ? kube_why_unready(unready, n->name) : "";
 	const struct kube_node *k;
-	bool silent;
-	int rc;
 
 	pthread_mutex_lock(&n->run->lock);
-	rc = cluster_read_members(n->run, err);
-	k = rc == 0 ? cluster_member(n->run, n->name) : NULL;
-	silent = k && strcmp(k->heartbeat, n->started) < 0; /* from before the kubelet started */
-	*ready = k && k->ready && !silent;
-	free(*why);
-	*why = strdup(silent  ? "its kubelet has not reported since it started" :
-		      k       ? k->not_ready_reason :
-		      rc == 0 ? "the node is not in the cluster" :
-				"");
+	k = cluster_member(n->run, n->name);
+	if (unready && !k)
+		reason = "the node is not in the cluster";
+	else if (unready && strcmp(k->heartbeat, n->started) < 0)
+		reason = "its kubelet has not reported since it started";
 	pthread_mutex_unlock(&n->run->lock);
-	if (!*why)
-		abort();
-	return rc;
+	*ready = !reason;
+	free(*why);
+	*why = strs_copy(reason ?: "");
+	return unready ? 0 : -1;
+}
+
+/* Returns 0 if the API does not answer. */
+static int count_ready(struct run *r, bool only_schedulable)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *unready = live_list_unready(r, &ignored);
+	int count = 0;
+
+	pthread_mutex_lock(&r->lock);
+	for (size_t i = 0; unready && i < r->now->members.n; i++)
+		count += !kube_why_unready(unready, r->now->members.v[i].name) &&
+			 !(only_schedulable && r->now->members.v[i].cordoned);
+	pthread_mutex_unlock(&r->lock);
+	return count;
 }
 
 /* Returns whether the network plugin of hactl.yaml is in the cluster, and so will reach the node.
  */
 static bool awaits_plugin(struct run *r)
 {
-	bool is_there = r->addons;
-
-	pthread_mutex_lock(&r->lock);
-	for (size_t i = 0; i < r->now->members.n; i++)
-		is_there |= r->now->members.v[i].ready;
-	pthread_mutex_unlock(&r->lock);
-	return is_there && inventory_has_plugin(r->inv);
+	return inventory_has_plugin(r->inv) && (r->addons || count_ready(r, false));
 }
 
 static int explain_unready(struct node *n, const char *why, const struct cluster_crash *crash,
@@ -324,13 +332,8 @@ static int finish(struct node *n, struct err *err)
 bool steps_spread_dns(struct run *r)
 {
 	auto_err struct err why = ERR_INIT;
-	int ready = 0, rc;
+	int rc = count_ready(r, true) > 1 ? kube_spread_dns(r->now->api, &why) : 0;
 
-	pthread_mutex_lock(&r->lock);
-	for (size_t i = 0; i < r->now->members.n; i++)
-		ready += r->now->members.v[i].ready && !r->now->members.v[i].cordoned;
-	pthread_mutex_unlock(&r->lock);
-	rc = ready > 1 ? kube_spread_dns(r->now->api, &why) : 0;
 	if (rc > 0)
 		run_note(&r->all, "all pods of CoreDNS were on one node; one of them starts again");
 	if (rc < 0)

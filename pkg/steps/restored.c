@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "run/job.h"
 #include "run/script.h"
@@ -121,14 +122,13 @@ STEP(mark_for_join, .name = "rejoin", .doing = "preparing to join again",
 /* Returns true if its etcd may have stopped, or waits for members that have left. */
 static bool seems_stopped(struct node *n)
 {
-	const struct kube_node *k = cluster_member(n->run, n->name);
 	auto_err struct err ignored = ERR_INIT;
 
 	if (!n->target || !node_is_seen(n) || !n->inv->control_plane ||
 	    !n->facts.has_etcd_manifest || n->facts.interrupted)
 		return false;
-	return !k || !k->ready || !facts_listener(&n->facts, node_plane(n)->etcd.port) ||
-	       cluster_check_api(n, &ignored) < 0;
+	return !facts_listener(&n->facts, node_plane(n)->etcd.port) ||
+	       live_ask(n, LIVE_READY, &ignored) < 1 || live_ask(n, LIVE_API, &ignored) < 1;
 }
 
 static bool has_leader(struct node *n)
@@ -166,8 +166,7 @@ int steps_stop_removed(struct run *r, struct err *err)
 		return -1;
 	for (size_t i = 0; i < r->n && r->now->api; i++)
 		any |= seems_stopped(&r->nodes[i]);
-	if (!any || cluster_ask_etcd(r, &e, &ignored) < 0 || !e.running ||
-	    cluster_unknown_member(r, &e))
+	if (!any || live_etcd(r, &e, &ignored) < 0 || !e.running || cluster_unknown_member(r, &e))
 		return 0;
 	return stop_removed(r, &e, err);
 }

@@ -12,6 +12,7 @@
 
 #include "base/address.h"
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "ha/ha.h"
 #include "run/job.h"
 #include "run/script.h"
@@ -76,7 +77,7 @@ static int check_quorum(struct node *all, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 
 	(void)err;
-	return run_done_if(cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+	return run_done_if(live_etcd(run, &e, &ignored) < 0 || e.running ||
 				   ha_survives_now(e.voting, e.answering) >= 0 ||
 				   ha_survives_now(e.voting, e.answering + 1) < 0 ||
 				   !find_answering(run, &e) || !find_announced(run, &e),
@@ -195,7 +196,7 @@ static int revive(struct node *all, struct err *err)
 	auto_buf struct buf manifest = BUF_INIT;
 	struct node *n, *from;
 
-	if (cluster_ask_etcd(run, &e, err) < 0)
+	if (live_etcd(run, &e, err) < 0)
 		return -1;
 	n = find_announced(run, &e);
 	from = find_answering(run, &e);

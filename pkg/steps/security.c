@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/live.h"
 #include "preflight/preflight.h"
 #include "run/script.h"
 #include "steps/kubeadm.h"
@@ -217,11 +218,12 @@ static int sign_in_turn(struct run *r, struct err *err)
 		return -1;
 	problem_filter(r, skip_node);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		const struct kube_node *k = cluster_member(r, n->name);
-		bool was_ready = k && k->ready;
+		if (!is_due(n))
+			continue;
+		bool was_down = live_is_down(n, LIVE_READY);
 
-		if (is_due(n) && (steps_keep_pods(n, sign, err) < 0 ||
-				  (was_ready && steps_wait_ready(n, err) < 0)))
+		if (steps_keep_pods(n, sign, err) < 0 ||
+		    (!was_down && steps_wait_ready(n, err) < 0))
 			return -1;
 	}
 	return 0;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
 #include "steps/steps.h"
@@ -60,7 +61,7 @@ static int check_stale(struct node *all, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 
 	(void)err;
-	if (cluster_ask_etcd(run, &e, &ignored) < 0 || !find_stale(run, &e))
+	if (live_etcd(run, &e, &ignored) < 0 || !find_stale(run, &e))
 		return 1;
 	for (size_t i = 0; i < run->n; i++)
 		if (stale_member(&e, &run->nodes[i]))
@@ -110,7 +111,7 @@ static int apply_stale(struct node *all, struct err *err)
 		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 		struct node *n;
 
-		if (cluster_ask_etcd(run, &e, err) < 0)
+		if (live_etcd(run, &e, err) < 0)
 			return -1;
 		n = find_stale(run, &e);
 		if (!n)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/live.h"
 #include "run/script.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
@@ -16,11 +17,15 @@ static bool is_in_a_cluster(const struct node *n)
 
 static int check_kubelet(struct node *n, struct err *err)
 {
+	auto_err struct err why = ERR_INIT;
+
 	if (node_facts(n, err) < 0)
 		return -1;
-	return run_done_if(strcmp(n->facts.kubelet_unit, "inactive") &&
-				   strcmp(n->facts.kubelet_unit, "failed"),
-			   "the kubelet is %s", n->facts.kubelet_unit);
+	int is_started = live_works(n, LIVE_KUBELET_STARTED, &why);
+
+	if (is_started < 0 && why.kind != ERR_UNHEALTHY)
+		return err_set(err, why.kind, "%s", why.msg);
+	return run_done_if(is_started, "the %s", why.msg ?: "");
 }
 
 static int restart_kubelet(struct node *n, struct err *err)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/clock.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "kubeadm/releases.h"
 #include "preflight/etcd.h"
@@ -11,6 +12,7 @@
 #include "round/round.h"
 #include "steps/kubeadm.h"
 #include "upgrade/upgrade.h"
+#include "yaml/json.h"
 
 #define HEALTHY_MS 30000
 #define GLANCE_MS 500
@@ -129,13 +131,17 @@ static int list_sick(struct run *r, struct strs *sick, struct err *err)
 {
 	if (cluster_read_members_again(r, err) < 0)
 		return -1;
+	auto_json json_t *unready = live_list_unready(r, err);
+
+	if (!unready)
+		return -1;
 	for (size_t i = 0; i < r->n; i++) {
 		struct node *n = &r->nodes[i];
-		const struct kube_node *k = cluster_member(r, n->name);
+		const char *reason = kube_why_unready(unready, n->name);
 		auto_err struct err why = ERR_INIT;
 
-		if (k && !k->ready)
-			strs_printf(sick, "%s is not Ready: %s", n->name, k->not_ready_reason);
+		if (reason)
+			strs_printf(sick, "%s is not Ready: %s", n->name, reason);
 		else if (n->inv->control_plane && cluster_check_api(n, &why) < 0)
 			strs_printf(sick, "%s: %s", n->name, why.msg);
 	}
@@ -155,8 +161,8 @@ static int check_outage(struct run *r, struct err *err)
 static int look_health(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll =
-		run_long_poll(r, run_any(r, upgrade_was_interrupted) ? START_MS : HEALTHY_MS, 1000);
+	int limit_ms = run_any(r, upgrade_was_interrupted) ? START_MS : HEALTHY_MS;
+	struct clock_poll poll = run_guard_poll(r, limit_ms, LIVE_LAST_MS, 1000);
 
 	if (target_of(r) && upgrade_check_learners(r, err) < 0)
 		return -1;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "preflight/etcd.h"
 #include "preflight/preflight.h"
@@ -216,7 +217,7 @@ int upgrade_check_learners(struct run *r, struct err *err)
 
 	if (!run_has_stacked_etcd(r))
 		return 0;
-	if (cluster_ask_etcd(r, &e, err) < 0)
+	if (live_etcd(r, &e, err) < 0)
 		return -1;
 	for (size_t i = 0; i < e.members.n; i++)
 		if (e.members.v[i].learner)

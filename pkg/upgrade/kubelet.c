@@ -1,6 +1,7 @@
 /* Upgrades a node's kubelet, with a drain if that disturbs its pods. */
 #include <string.h>
 
+#include "cluster/live.h"
 #include "keys/keys.h"
 #include "kubeadm/releases.h"
 #include "round/round.h"
@@ -67,6 +68,7 @@ static bool keeps_static_pods(const struct node *n)
 /* Sets *ready if the node also is Ready. Returns 1 if its kubelet has reported the new version. */
 static int ask_kubelet(struct node *n, bool *ready, struct err *err)
 {
+	auto_err struct err ignored = ERR_INIT;
 	const struct kube_node *k;
 	int rc;
 
@@ -74,9 +76,9 @@ static int ask_kubelet(struct node *n, bool *ready, struct err *err)
 		return -1;
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
-	*ready = k && k->ready;
 	rc = k && upgrade_is_at(k->version, n->run);
 	pthread_mutex_unlock(&n->run->lock);
+	*ready = rc && live_ask(n, LIVE_READY, &ignored) > 0;
 	return rc;
 }
 
@@ -87,8 +89,8 @@ static int check_kubelet(struct node *n, struct err *err)
 
 	if (rc < 0)
 		return -1;
-	return run_done_if(rc && ready, "the node is not Ready with kubelet %s",
-			   n->run->opt.upgrade.version);
+	return run_done_if(ready || (rc && live_is_up(n, LIVE_READY)),
+			   "the node is not Ready with kubelet %s", n->run->opt.upgrade.version);
 }
 
 static bool keeps_crashing(struct node *n)

@@ -1,6 +1,7 @@
 /* Upgrades containerd on a drained node, and puts it back unless the kubelet works with it. */
 #include <string.h>
 
+#include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "machine/containerd.h"
 #include "round/round.h"
@@ -115,11 +116,9 @@ static bool reports(struct node *n, const char *version, struct err *why)
 		if (!k || strspn(has, "0123456789.") != strlen(version) ||
 		    strncmp(has, version, strlen(version)))
 			err_set(why, ERR_UNHEALTHY, "the kubelet reports the version %s", has);
-		else if (!k->ready)
-			err_set(why, ERR_UNHEALTHY, "%s", k->not_ready_reason);
 	}
 	pthread_mutex_unlock(&n->run->lock);
-	return !why->msg;
+	return !why->msg && live_ask(n, LIVE_READY, why) > 0;
 }
 
 static int confirm(struct node *n, struct err *err)

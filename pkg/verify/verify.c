@@ -3,8 +3,10 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "cluster/live.h"
 #include "pki/pki.h"
 #include "verify/parts.h"
+#include "yaml/json.h"
 
 #define START_MS 60000 /* at least, for a pod */
 
@@ -18,12 +20,12 @@ static bool has_pod(const struct node *n)
 	return pod_of(n)->node;
 }
 
-/* Pods would wait for these nodes in vain. */
-static bool can_run_pods(const struct node *n, const struct kube_node *k)
+/* Pods would wait in vain for a node that is down. why is its reason, or NULL. */
+static bool can_run_pods(const struct node *n, const char *why)
 {
-	if (k->ready)
+	if (!why)
 		return true;
-	if (strstr(k->not_ready_reason, "NetworkReady=false") && !*n->facts.cni)
+	if (strstr(why, "NetworkReady=false") && !*n->facts.cni)
 		PROBLEM(n, "no-network-plugin",
 			"cannot start pods: no network plugin is installed\n"
 			"set networkPlugin in %s, and run 'hactl apply'; if the cluster has one, "
@@ -33,7 +35,7 @@ static bool can_run_pods(const struct node *n, const struct kube_node *k)
 		PROBLEM(n, "pods-need-ready-node",
 			"cannot start pods, because it is not Ready: %s\n"
 			"run 'hactl status'",
-			k->not_ready_reason);
+			why);
 	return false;
 }
 
@@ -41,7 +43,10 @@ static int choose_nodes(struct verify *v, struct err *err)
 {
 	struct run *r = v->run;
 
-	if (cluster_read_members_again(r, err) < 0)
+	cluster_forget_members(r);
+	auto_json json_t *down = live_list_down(r, err);
+
+	if (!down)
 		return -1;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		const struct kube_node *k = cluster_member(r, n->name);
@@ -53,7 +58,7 @@ static int choose_nodes(struct verify *v, struct err *err)
 				"was not tested, because %s\n"
 				"run 'hactl status'",
 				k ? "hactl cannot reach it" : "it is not in the cluster");
-		else if (k && n->remote && can_run_pods(n, k))
+		else if (k && n->remote && can_run_pods(n, kube_why_unready(down, n->name)))
 			pod_of(n)->node = n;
 	}
 	return 0;

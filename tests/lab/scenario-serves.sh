@@ -239,8 +239,8 @@ named() {
   local n peers='--src-range 10.230.255.11-10.230.255.13' loss='INPUT -s 10.230.255.1 -m statistic --mode random --probability 0.05 -j DROP'
   local closed='INPUT -i eth0 -p tcp --dport 6443 -j DROP'
   for n in m1 m2 m3; do lab ssh "$n" "iptables -w -I $loss"; done
-  names "an etcd that hangs" "etcd: .*; .*run 'hactl restart m" 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
-  names "an API server that hangs" "API server: .*; .*run 'hactl restart m" \
+  names "an etcd that hangs" "etcd: .*; .*run 'hactl repair m" 'pkill -STOP -x etcd' 'pkill -CONT -x etcd'
+  names "an API server that hangs" "API server: .*; .*run 'hactl repair m" \
     'pkill -STOP -x kube-apiserver' 'pkill -CONT -x kube-apiserver'
   drop "an etcd without peers" "etcd is cut off.*check the network" '-p tcp --dport 2380' '-p tcp --dport 2380'
   drop "a node that reaches no peer" "etcd is cut off.*check the network" \

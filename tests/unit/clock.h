@@ -23,6 +23,7 @@ struct clock_sleeper {
 
 static _Atomic bool clock_is_real; /* for a test that measures; change it only between runs */
 static _Atomic int64_t clock_now_ms = 1000000;
+static _Atomic int64_t clock_slept_ms; /* the part of it that pauses have taken */
 static struct clock_sleeper *clock_sleepers; /* sorted by until_ms */
 static pthread_mutex_t clock_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t clock_changed = PTHREAD_COND_INITIALIZER;
@@ -79,8 +80,10 @@ static inline void clock_advance(const struct clock_sleeper *own)
 	if (!is_alone)
 		__real_nanosleep(&(struct timespec){ 0, 100000 }, NULL);
 	pthread_mutex_lock(&clock_lock);
-	if (is_alone && clock_sleepers == own && clock_now_ms < own->until_ms)
+	if (is_alone && clock_sleepers == own && clock_now_ms < own->until_ms) {
+		clock_slept_ms += own->until_ms - clock_now_ms;
 		clock_now_ms = own->until_ms;
+	}
 }
 
 int __wrap_nanosleep(const struct timespec *length, struct timespec *left)

@@ -75,7 +75,9 @@ static inline bool world_mentions(const json_t *object, const char *text)
 
 static inline bool world_runs(const char *set, int host)
 {
-	return !world.sim.nodes[host].gone && world_mentions(json_find(world_pod(set, host), "status"), "\"ready\": true");
+	const json_t *container = json_array_get(json_find(world_pod(set, host), "status.containerStatuses"), 0);
+
+	return !world.sim.nodes[host].gone && json_is_true(json_object_get(container, "ready"));
 }
 
 /* One with the option --no-such-option ends at once. */
@@ -249,19 +251,13 @@ typeof(kube_request) __wrap_kube_request;
 typeof(kube_header) __wrap_kube_header;
 typeof(kube_served) __wrap_kube_served;
 
-/* A client tells its target only in messages. Returns the port. */
-static inline int world_target(struct kube *k, int *host)
+/* Returns the port. Sets *host if the client connects to one of them. */
+static inline int world_target(const struct kube *k, int *host)
 {
-	auto_err struct err said = ERR_INIT;
-	int port = 0;
+	const char *address = k->to_host ?: k->config.host;
 
-	kube_refused(k, &(struct kube_request){ .method = "", .path = "" }, &(struct kube_answer){ .status = 500 }, &said);
-	const char *at = strstr(said.msg, " (at ");
-
-	if (sscanf(at ?: said.msg, at ? " (at 127.0.1.1%d port %d" : "https://127.0.1.1%d:%d", host, &port) != 2)
-		kube_server(k, &at, &port);
-	--*host;
-	return port;
+	*host = strncmp(address, "127.0.1.1", 9) ? 0 : address[9] - '1';
+	return k->to_host ? k->to_port : k->config.port;
 }
 
 static inline int world_route(int host, int port, const struct kube_request *q, struct buf *out)
@@ -292,15 +288,18 @@ static inline int world_own_etcd(const struct kube *k, const struct kube_request
 
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
 {
-	int host = 1, port = world_target(k, &host);
+	int host, port = world_target(k, &host), troubled = trouble_request(k, q, a, err);
 
 	clock_spend(SIM_REQUEST_MS);
+	if (troubled)
+		return troubled < 0 ? -1 : 0;
 	buf_clear(&a->body);
 	pthread_mutex_lock(&world_lock);
 	a->status = port == sim_layout.etcd_port ? world_own_etcd(k, q, &a->body) : world_route(host, port, q, &a->body);
 	pthread_mutex_unlock(&world_lock);
 	if (!a->status)
 		return err_set(err, ERR_CONNECT, "nothing listens at port %d", port);
+	trouble_answer(q, a);
 	return q->take && a->status == 200 ? q->take(q->ctx, a->body.data, a->body.len, err) : 0;
 }
 

@@ -213,10 +213,10 @@ static void garbage_is_not_taken_for_the_api(void **state)
 	s.answers[1] = server_json("200 OK", "[1]");
 	struct kube *k = open_server(&s);
 
-	assert_int_equal(kube_list_nodes(k, &nodes, &err), -1);
+	assert_int_equal(kube_list_nodes(k, &nodes, NULL, &err), -1);
 	assert_non_null(strstr(err.msg, "the answer is not JSON (line 1:"));
 	err_clear(&err);
-	assert_int_equal(kube_list_nodes(k, &nodes, &err), -1);
+	assert_int_equal(kube_list_nodes(k, &nodes, NULL, &err), -1);
 	assert_non_null(strstr(err.msg, "the answer is not a JSON object"));
 	kube_close(k);
 	server_stop(&s);

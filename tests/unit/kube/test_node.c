@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "server.h"
+#include "yaml/json.h"
 
 static struct server server;
 static struct kube *kube;
@@ -79,7 +80,7 @@ static void an_empty_page_does_not_end_a_list(void **state)
 	server.answers[1] = server.answers[3] = server_json("200 OK", "{\"items\":[{}]}");
 	assert_int_equal(kube_list_pods(kube, "w1", &pods, &err), 0);
 	assert_int_equal(pods.n, 1);
-	assert_int_equal(kube_list_nodes(kube, &nodes, &err), 0);
+	assert_int_equal(kube_list_nodes(kube, &nodes, NULL, &err), 0);
 	assert_int_equal(nodes.n, 1);
 }
 
@@ -104,24 +105,26 @@ static void nodes_of_all_pages_are_read(void **state)
 	(void)state;
 	server.answers[0] = server_json("200 OK", first_page);
 	server.answers[1] = server_json("200 OK", second_page);
-	assert_int_equal(kube_list_nodes(kube, &l, &err), 0);
+	auto_json json_t *unready = json_object();
+
+	assert_int_equal(kube_list_nodes(kube, &l, unready, &err), 0);
 	assert_sent(0, "GET /api/v1/nodes?limit=500 HTTP");
 	assert_sent(1, "GET /api/v1/nodes?limit=500&continue=a%2Fb%3D HTTP");
 	assert_int_equal(l.n, 4);
 	assert_string_equal(l.v[0].name, "m1");
 	assert_string_equal(l.v[0].version, "v1.20.2");
 	assert_string_equal(l.v[0].internal_ip, "10.0.0.1");
-	assert_true(l.v[0].ready && l.v[0].control_plane);
-	assert_string_equal(l.v[0].not_ready_reason, "");
+	assert_true(l.v[0].control_plane);
+	assert_null(kube_why_unready(unready, "m1"));
 	assert_int_equal(l.v[0].labels.n, 1);
 	assert_string_equal(l.v[0].labels.v[0], "node-role.kubernetes.io/master=");
 	assert_int_equal(l.v[0].ntaints, 2);
 	assert_string_equal(l.v[0].taints[0].key, "node-role.kubernetes.io/master");
 	assert_string_equal(l.v[0].taints[1].value, "v");
 	assert_string_equal(l.v[0].taints[1].effect, "NoExecute");
-	assert_false(l.v[1].ready || l.v[1].control_plane);
-	assert_string_equal(l.v[1].not_ready_reason, "KubeletNotReady: cni config uninitialized");
-	assert_string_equal(l.v[2].not_ready_reason, "");
+	assert_false(l.v[1].control_plane);
+	assert_string_equal(kube_why_unready(unready, l.v[1].name), "KubeletNotReady: cni config uninitialized");
+	assert_string_equal(kube_why_unready(unready, l.v[2].name), "");
 	assert_string_equal(l.v[3].name, "");
 }
 
@@ -133,7 +136,7 @@ static void a_failing_list_leaves_the_result_alone(void **state)
 	(void)state;
 	server.answers[0] = server_json("200 OK", first_page);
 	server.answers[1] = server_json("410 Gone", "{\"message\":\"the token is too old\"}");
-	assert_int_equal(kube_list_nodes(kube, &l, &err), -1);
+	assert_int_equal(kube_list_nodes(kube, &l, NULL, &err), -1);
 	assert_non_null(strstr(err.msg, "the token is too old, HTTP 410"));
 	assert_null(l.v);
 }
@@ -153,7 +156,7 @@ static void a_list_without_end_is_an_error(void **state)
 
 	(void)state;
 	server.respond = one_more_page;
-	assert_int_equal(kube_list_nodes(kube, &l, &err), -1);
+	assert_int_equal(kube_list_nodes(kube, &l, NULL, &err), -1);
 	assert_non_null(strstr(err.msg, "the API's list of nodes does not end"));
 	assert_null(l.v);
 	err_clear(&err);

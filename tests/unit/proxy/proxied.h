@@ -109,6 +109,7 @@ static inline void world_add(struct node *n, const struct proxy_servers *servers
 	buf_puts(&n->facts.proxy.conf, files.conf.data);
 	buf_puts(&n->facts.proxy.unit, files.unit.data);
 	n->remote = remote_fake();
+	remote_fake_answer(n->remote, "${unit}_active", 0, "hactl-proxy_active=active\n", "");
 	n->stale = false;
 	n->listed = n->facts.has_kubelet_conf = true;
 	n->facts.has_apiserver_manifest = n->inv->control_plane;

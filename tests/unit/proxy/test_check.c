@@ -15,10 +15,12 @@ static int check(struct run *r, struct err *err)
 	return 0;
 }
 
+static bool is_active = true;
+
 static int judge(struct run *r, struct err *err)
 {
 	(void)err;
-	proxy_judge(run_node(r, "w1"));
+	proxy_judge(run_node(r, "w1"), is_active);
 	return 0;
 }
 
@@ -74,8 +76,9 @@ static void a_running_node_is_judged_by_its_facts(void **state)
 	assert_quiet(judge);
 	buf_puts(&w1->facts.proxy.conf, "# edited\n");
 	assert_says(judge, "proxy-outdated: w1");
-	w1->facts.proxy.is_active = false;
+	is_active = false;
 	assert_says(judge, "proxy-stopped: w1");
+	is_active = true;
 }
 
 static void a_node_that_is_off_is_judged_by_its_record(void **state)

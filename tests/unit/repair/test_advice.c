@@ -187,6 +187,22 @@ static void a_full_disk_is_not_damaged_data(void **state)
 	assert_true(json_is_null(json_object_get(find("m3", "etcd-crashes"), "cause")));
 }
 
+static void an_earlier_end_does_not_explain_a_hang(void **state)
+{
+	(void)state;
+	m2->facts = "status_restarted=kube-system_kube-apiserver-m2 an ordinary last line\n";
+	trouble = (struct trouble){ .is_on = true, .kind = TROUBLE_STALL, .until_ms = clock_ms() + 3600000 };
+	sim.uses_tls = false;
+	assert_status(look, ERR_UNHEALTHY);
+	trouble.is_on = false;
+	find("m2", "api-server-down");
+	expect(!strstr(json_find_text(json_array_get(findings, 0), "code"), "crashes"), "no crash");
+	sim.api.off = "127.0.1.12";
+	assert_status(look, ERR_UNHEALTHY);
+	sim.api.off = NULL;
+	find("m2", "api-server-crashes");
+}
+
 static void two_damaged_members_of_three_need_a_restore(void **state)
 {
 	static const char restore[] = "hactl,etcd,restore,--from-member,m2,--skip-newest-check";
@@ -230,6 +246,7 @@ int main(void)
 		cmocka_unit_test_setup(a_risk_that_explains_a_problem_is_one, heal),
 		cmocka_unit_test_setup(no_certificate_is_promised_without_the_key_of_the_ca, heal),
 		cmocka_unit_test_setup(a_full_disk_is_not_damaged_data, heal),
+		cmocka_unit_test_setup(an_earlier_end_does_not_explain_a_hang, heal),
 		cmocka_unit_test_setup(two_damaged_members_of_three_need_a_restore, heal),
 		cmocka_unit_test_setup(no_restore_is_advised_while_a_node_can_bring_the_quorum_back, heal),
 		cmocka_unit_test_setup(the_only_member_needs_a_snapshot, heal),

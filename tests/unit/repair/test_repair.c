@@ -276,7 +276,6 @@ static void an_alarm_does_not_prove_which_member_is_wrong(void **state)
 	assert_kept("to keep the data of m2, m3, run: hactl exec m1 -- ");
 	m1->hash = 0;
 	m3->hash = 1;
-	sim.patience_ms = LONG_MS;
 	assert_run(repair, ERR_NONE, REPLACED);
 }
 
@@ -296,7 +295,6 @@ static void the_odd_member_is_replaced_once_a_compaction_has_ended(void **state)
 	(void)state;
 	end_etcd(m3, DIFFERS PEER(1) PEER(2));
 	t.lags = 2;
-	sim.patience_ms = LONG_MS;
 	assert_run(repair, ERR_NONE, REPLACED);
 }
 

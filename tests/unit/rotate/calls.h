@@ -8,10 +8,10 @@
 #define TESTS_ROTATE_CALLS_H
 
 #define _GNU_SOURCE
-#include "../clock.h"
 #include "../command.h"
 #include "../fake.h"
 #include "../snapshot/stream.h"
+#include "../trouble.h"
 #include "base/file.h"
 #include "connect/connect.h"
 #include "kube/parts.h"
@@ -137,8 +137,8 @@ static inline void print_facts(const struct machine *n, struct buf *out)
 
 	buf_printf(out, "clock_begin=%.3f\nhostname=%s\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\naddr=lo0 127.0.1.1%d/24\n"
 		   "swap=0\ncni=10-net.conflist\ncri_socket=/run/containerd/containerd.sock\ncurl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\n"
-		   "kubeadm=v1.34.1\nkubelet=v1.34.1\nkubelet_enabled=enabled\nkubelet_active=active\nkubelet_server=https://" VIP ":6443\n",
-		   clock, node_names[INDEX(n)], INDEX(n), INDEX(n) + 1);
+		   "kubeadm=v1.34.1\nkubelet=v1.34.1\nkubelet_enabled=enabled\nkubelet_active=%s\nkubelet_server=https://" VIP ":6443\n",
+		   clock, node_names[INDEX(n)], INDEX(n), INDEX(n) + 1, trouble_kubelet(INDEX(n)));
 	if (INDEX(n) < SERVERS)
 		buf_printf(out, "control_plane=v1.34.1\netcd_data=yes\nkeepalived_enabled=enabled\nkeepalived_active=%sactive\n", n->yields ? "in" : "");
 	if (INDEX(n) == now.holder)
@@ -212,7 +212,7 @@ static inline void run_script(struct machine *n, const struct remote_cmd *cmd, s
 
 	if (site.ran && site.ran(n, cmd, out))
 		return;
-	if (strstr(script, "put end 1"))
+	if (strstr(script, "put end 1") || strstr(script, tmpl_text("unit-state.sh")))
 		print_facts(n, out);
 	else if (strstr(script, tmpl_text("keys-place.sh")))
 		place_keys(n, cmd);
@@ -493,7 +493,11 @@ typeof(kube_served) __wrap_kube_served;
 
 int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kube_answer *a, struct err *err)
 {
+	int troubled = trouble_request(k, q, a, err);
+
 	clock_spend(10);
+	if (troubled)
+		return troubled < 0 ? -1 : 0;
 	buf_clear(&a->body);
 	pthread_mutex_lock(&site_lock);
 	a->status = route(k, q, &a->body);
@@ -502,6 +506,7 @@ int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kub
 	pthread_mutex_unlock(&site_lock);
 	if (!a->status)
 		return err_set(err, ERR_CONNECT, "no connection to %s", k->where);
+	trouble_answer(q, a);
 	return q->take && a->status == 200 ? q->take(q->ctx, a->body.data, a->body.len, err) : 0;
 }
 

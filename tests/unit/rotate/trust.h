@@ -7,36 +7,11 @@
 #include <pthread.h>
 
 #include "../certs.h"
+#include "../memo.h"
 #include "keys/keys.h"
 #include "kube/client.h"
 #include "pki/pem.h"
 #include "pki/sign.h"
-
-/* ---- OpenSSL is slow, so it sees each input only once, also from hactl ---- */
-
-static json_t *memo_index;
-static void **memo_values;
-static pthread_mutex_t memo_lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
-
-static inline void *memo_add(const char *key, void *value)
-{
-	size_t n = json_object_size(memo_index);
-
-	memo_index = memo_index ?: json_object();
-	if (!(n & (n + 1)))
-		memo_values = MUST(reallocarray(memo_values, 2 * n + 1, sizeof(void *)));
-	json_object_set_new_nocheck(memo_index, key, json_integer((json_int_t)n));
-	return memo_values[n] = value;
-}
-
-/* Evaluates value once for each key, which is given as for printf(). */
-#define MEMO(value, ...) ({ \
-	auto_free char *key_ = buf_text(__VA_ARGS__); \
-	pthread_mutex_lock(&memo_lock); \
-	const json_t *at_ = json_object_get(memo_index, key_); \
-	void *value_ = at_ ? memo_values[json_integer_value(at_)] : memo_add(key_, (void *)(intptr_t)(value)); \
-	pthread_mutex_unlock(&memo_lock); \
-	value_; })
 
 /* Equal texts get the same address. */
 static inline const char *keep(const char *text)
@@ -44,43 +19,7 @@ static inline const char *keep(const char *text)
 	return MEMO(strs_copy(text), "text %s", text);
 }
 
-/* Reads the next block whose label ends like this. Returns NULL if there is none. The caller frees it. */
-static inline char *next_block(BIO *bio, const char *label)
-{
-	auto_buf struct buf block = BUF_INIT;
-	char line[256];
-
-	while (BIO_gets(bio, line, sizeof(line)) > 0) {
-		if (!strncmp(line, "-----BEGIN", 10))
-			buf_clear(&block);
-		buf_puts(&block, line);
-		if (!strncmp(line, "-----END", 8) && strstr(line, label))
-			return buf_detach(&block);
-	}
-	return NULL;
-}
-
-typeof(PEM_read_bio_X509) __wrap_PEM_read_bio_X509, __real_PEM_read_bio_X509;
-typeof(PEM_read_bio_PrivateKey) __wrap_PEM_read_bio_PrivateKey, __real_PEM_read_bio_PrivateKey;
 typeof(X509_verify) __wrap_X509_verify, __real_X509_verify;
-
-X509 *__wrap_PEM_read_bio_X509(BIO *bio, X509 **out, pem_password_cb *ask, void *ctx)
-{
-	auto_free char *block = next_block(bio, "CERTIFICATE-");
-	auto_bio BIO *own = BIO_new_mem_buf(block ?: "", -1);
-	X509 *cert = block ? MEMO(__real_PEM_read_bio_X509(own, out, ask, ctx), "cert %s", block) : NULL;
-
-	return cert && X509_up_ref(cert) ? cert : __real_PEM_read_bio_X509(own, out, ask, ctx);
-}
-
-EVP_PKEY *__wrap_PEM_read_bio_PrivateKey(BIO *bio, EVP_PKEY **out, pem_password_cb *ask, void *ctx)
-{
-	auto_free char *block = next_block(bio, "PRIVATE KEY-");
-	auto_bio BIO *own = BIO_new_mem_buf(block ?: "", -1);
-	EVP_PKEY *key = block ? MEMO(__real_PEM_read_bio_PrivateKey(own, out, ask, ctx), "key %s", block) : NULL;
-
-	return key && EVP_PKEY_up_ref(key) ? key : NULL;
-}
 
 int __wrap_X509_verify(X509 *cert, EVP_PKEY *key)
 {

@@ -58,6 +58,16 @@ static bool put_node(struct buf *body)
 	return put_json(body, scene.ready) && put_json(body, "}]}}");
 }
 
+static bool put_nodes(struct buf *body)
+{
+	put_json(body, "{'items':[");
+	for (int i = 0; i < 2; i++) {
+		sim_describe(&s, i, body);
+		put_json(body, ",");
+	}
+	return put_node(body) && put_json(body, "]}");
+}
+
 static bool asked(struct sim *sim, const char *request, struct buf *body)
 {
 	(void)sim;
@@ -68,6 +78,8 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 	}
 	if (strstr(request, "GET /api/v1/nodes/m3 ") && scene.ready && (!scene.dies || scene.evictions))
 		return put_node(body);
+	if (strstr(request, "GET /api/v1/nodes?") && scene.ready && (!scene.dies || scene.evictions) && s.nodes[2].listed)
+		return put_nodes(body);
 	if (strstr(request, "GET /api/v1/namespaces/default/pods/db-"))
 		return put_pod(body, 0);
 	if (strstr(request, "GET /apis/apps/v1/namespaces/default/statefulsets/db "))
@@ -117,7 +129,8 @@ static void see_restart(struct run *r, struct err *err)
 
 static int work(struct run *r, struct err *err)
 {
-	s.cuts = scene.cuts ? "put end 1" : NULL;
+	s.cuts = scene.cuts ? SIM_UNIT : NULL;
+	clock_spend(5000); /* the facts are no longer fresh */
 	if (scene.restarts && !scene.late)
 		see_restart(r, err);
 	if ((scene.removes ? round_check_removal(r, err) : round_check_drain(r, run_target, err)) < 0)

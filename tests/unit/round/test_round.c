@@ -217,6 +217,30 @@ static int remove_m3(struct run *r, struct err *err)
 	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
 }
 
+static void a_cluster_is_created_restarted_and_left_through_tls_and_beside_the_probe(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.uses_tls = true;
+	assert_applies(&s, true);
+	clock_is_real = true;
+	int rc = run_recipe_on(&s, restart_all, &told, &err);
+
+	clock_is_real = false;
+	if (rc < 0)
+		fail_msg("%s", err.msg);
+	assert_string_equal(s.restarted, "2 3 1 ");
+	assert_true(s.api.connections > 0 && s.nodes[1].gateway.connections > 0);
+	if (run_recipe_on(&s, remove_m3, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_int_equal(s.taken_out, 1);
+	sim_stop(&s);
+}
+
 /* Its machine is off. */
 static int remove_dead_m3(struct run *r, struct err *err)
 {
@@ -763,6 +787,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_node_after_the_other_is_restarted_and_the_leader_last),
+		cmocka_unit_test(a_cluster_is_created_restarted_and_left_through_tls_and_beside_the_probe),
 		cmocka_unit_test(a_lost_connection_does_not_restart_a_node_twice),
 		cmocka_unit_test(a_job_waits_for_an_earlier_one_and_is_repeated_if_it_dies_with_its_connection),
 		cmocka_unit_test(a_job_that_fails_is_quoted_without_secrets_and_names_its_log),

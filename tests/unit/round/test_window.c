@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "../clock.h"
 #include "../fake.h"
 #include "kube/client.h"
 #include "round/round.h"
@@ -193,7 +194,7 @@ static int reboot(struct node *n, struct err *err)
 	if (node && node == w.fails)
 		return err_set(err, ERR_REMOTE, "does not boot");
 	set_down(node, true);
-	usleep((useconds_t)time_of(node) * 1000);
+	clock_sleep(time_of(node));
 	set_down(node, false);
 	return 0;
 }
@@ -226,7 +227,7 @@ static void hear(void *ctx, const struct run_event *e)
 
 static int run(const char *size)
 {
-	const struct run_options opt = { .patience_ms = 1, .upgrade.pause_after = w.pause_after, .check = w.check };
+	const struct run_options opt = { .upgrade.pause_after = w.pause_after, .check = w.check };
 	auto_inventory struct inventory inv = { 0 };
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf file = BUF_INIT;
@@ -410,5 +411,6 @@ int main(void)
 	};
 	auto_err struct err err = ERR_INIT;
 
+	clock_is_real = getenv("UNIT_MS");
 	return kube_init(&err) < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,7 +43,7 @@ static void what_the_script_prints_is_understood(void **state)
 	assert_string_equal(f.hostname, "m1");
 	assert_true(f.systemd);
 	assert_int_equal(f.swaps, 1);
-	assert_true(f.keepalived_active);
+	assert_non_null(strstr(f.units.data, "keepalived_active=active\n"));
 	assert_false(f.keepalived_enabled);
 	assert_string_equal(buf_str(&f.keepalived_conf), "# Written");
 	assert_int_equal(f.keepalived_conf_mode, 0600);

@@ -9,6 +9,7 @@
 
 #include "../steps/apply.h"
 #include "../steps/heard.h"
+#include "../sweep.h"
 #include "round/round.h"
 #include "adopt/adopt.h"
 #include "preflight/proxy.h"
@@ -556,6 +557,33 @@ static void two_bad_answers_do_not_skip_the_quorums_check(void **state)
 	}
 }
 
+static bool succeeds(void)
+{
+	struct err err = ERR_INIT;
+	struct told told;
+	int rc;
+
+	w.sim.uses_tls = false;
+	rc = run(settings_apply, &told, &err);
+	return sweep_ends(rc == 0 && !told.unapplied, err.msg);
+}
+
+static bool stops_no_other(void)
+{
+	w.runs[1] = w.wanted;
+	w.sim.nodes[1].off = true;
+	w.sim.api.off = "127.0.1.12";
+	return !succeeds() && !*w.events;
+}
+
+static void a_short_fault_drops_no_protection(void **state)
+{
+	(void)state;
+	reset();
+	sweep_healthy("reconfigure", succeeds);
+	sweep_degraded("reconfigure, while m2 is down", stops_no_other);
+}
+
 /* Stops after the first node, which the ConfigMaps have followed. */
 static int stop_early(struct run *r, struct err *err)
 {
@@ -892,9 +920,13 @@ static int adopt_proxies(struct run *r, struct err *err)
 {
 	(void)err;
 	assert_adopted(r, "172.31.0.1:6445", "*\nendpoint: ?(\")" SIM_VIP ":*\nloadBalancer: local\nlocalEndpoint: *172.31.0.1:6445*virtualRouterID*");
-	for (size_t i = 0; i < r->n; i++)
-		r->nodes[i].facts.keepalived_active = false;
+	for (size_t i = 0; i < r->n; i++) {
+		w.sim.nodes[i].keepalived = false;
+		r->nodes[i].facts.asked_ms = 0;
+	}
 	assert_adopted(r, "198.18.0.1:6445", "*kind: Cluster\nloadBalancer: local\nschedulable*]\nkubeadm:*");
+	for (size_t i = 0; i < r->n; i++)
+		w.sim.nodes[i].keepalived = true;
 	return 0;
 }
 
@@ -958,6 +990,7 @@ int main(void)
 		cmocka_unit_test(one_question_can_be_skipped),
 		cmocka_unit_test(nodes_that_are_not_ready_are_repaired),
 		cmocka_unit_test(the_file_goes_out_without_an_api),
+		cmocka_unit_test(a_short_fault_drops_no_protection),
 		cmocka_unit_test(two_bad_answers_do_not_skip_the_quorums_check),
 		cmocka_unit_test(the_earlier_file_takes_back_an_interrupted_change),
 		cmocka_unit_test(a_kubelets_own_file_keeps_the_rest),

@@ -40,16 +40,16 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 	c->inv_nodes[i] = (struct inv_node){ .name = master ? names[i] : "w1", .address = "10.0.0.1", .control_plane = master };
 	c->steps[i] = (struct node){ .name = c->inv_nodes[i].name, .inv = &c->inv_nodes[i], .run = &c->run };
 	c->steps[i].facts = (struct facts){ .has_admin_conf = master, .has_kubelet_conf = true, .has_etcd_manifest = master,
-					    .keepalived_active = master, .keepalived_enabled = master,
+					    .keepalived_enabled = master,
 					    .curl = master, .arping = master, .nft = master, .os_id = (char *)"ubuntu debian",
 					    .macs = macs[i], .vip_mac = (char *)"", .resolv_missing = (char *)"", .upgrading = (char *)"",
 					    .control_plane = (char *)"v1.33.4" };
-	c->listed[i] = (struct kube_node){ .name = (char *)c->inv_nodes[i].name, .ready = true, .not_ready_reason = (char *)"",
-					     .internal_ip = (char *)"", .control_plane = master, .version = (char *)"v1.33.4" };
+	c->listed[i] = (struct kube_node){ .name = (char *)c->inv_nodes[i].name, .internal_ip = (char *)"", .control_plane = master, .version = (char *)"v1.33.4" };
 	s->inv = &c->inv_nodes[i];
 	s->node = &c->steps[i];
 	s->ssh.answer = STATUS_OK;
 	s->kubelet_active = true;
+	s->keepalived_active = master;
 	s->kubelet_server = strdup("https://10.0.0.9:6443");
 	s->listed = &c->listed[i];
 	c->steps[i].facts.certs = calloc(2, sizeof(struct facts_cert));
@@ -482,8 +482,8 @@ static void an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_r
 	(void)state;
 	c->inv.load_balancer = INV_LB_HAPROXY;
 	for (int i = 0; i < 3; i++)
-		c->steps[i].facts.haproxy_active = c->steps[i].facts.haproxy_enabled = true;
-	c->steps[1].facts.haproxy_active = false;
+		c->st.nodes[i].haproxy_active = c->steps[i].facts.haproxy_enabled = true;
+	c->st.nodes[1].haproxy_active = false;
 	c->steps[2].facts.haproxy_enabled = false;
 	status_judge(&c->st);
 	assert_said(c, false, "m2: HAProxy is not running", NULL);
@@ -526,8 +526,7 @@ static void a_node_that_is_down_is_named_and_so_is_what_is_left(void **state)
 
 	(void)state;
 	status_reply_set(&c->st.nodes[2].ssh, STATUS_BAD, 0, "no route");
-	c->listed[2].ready = false;
-	c->listed[2].not_ready_reason = (char *)"NodeStatusUnknown: Kubelet stopped posting";
+	c->st.nodes[2].not_ready = "NodeStatusUnknown: Kubelet stopped posting";
 	c->st.etcd.running = 2;
 	status_judge(&c->st);
 	assert_said(c, false, "m3: unreachable: no route", "m3: not Ready: "
@@ -602,7 +601,7 @@ static void services_that_stand_still_are_problems(void **state)
 	(void)state;
 	c->st.nodes[3].kubelet_active = false;
 	c->st.nodes[2].last_words = strdup("unknown flag: --no");
-	c->steps[1].facts.keepalived_active = false;
+	c->st.nodes[1].keepalived_active = false;
 	status_reply_set(&c->st.nodes[2].api, STATUS_BAD, 0, "connection refused");
 	status_judge(&c->st);
 	assert_said(c, false, "m2: keepalived is not running",
@@ -622,6 +621,8 @@ static void a_keepalived_that_still_runs_behind_a_load_balancer_is_a_problem(voi
 	c->inv.vip.provider = INV_VIP_NONE;
 	c->steps[1].facts.keepalived_conf = conf;
 	c->steps[1].facts.has_keepalived_conf = true;
+	c->steps[1].facts.units = (struct buf){ .data = (char *)"keepalived_active=active\n" };
+	c->steps[1].facts.asked_ms = clock_ms() + 3600000;
 	status_judge(&c->st);
 	assert_said(c, false, "m2: keepalived is still running with hactl's configuration, "
 		"but vip.provider is none; run 'systemctl disable --now keepalived' on the node", NULL);

@@ -93,7 +93,8 @@ static inline bool only_m2(void *ctx, const char *node, const char *why)
 static inline bool only_reads(const char *script)
 {
 	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh", "upgrade-check.sh", "restart-check.sh",
-						 "machine-survey.sh", "machine-source.sh", "containerd-survey.sh", "containerd-try.sh", "settings-look.sh" };
+						 "machine-survey.sh", "machine-source.sh", "containerd-survey.sh", "containerd-try.sh", "settings-look.sh",
+						 "unit-state.sh" };
 	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
 					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
 					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",

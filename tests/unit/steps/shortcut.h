@@ -1,6 +1,6 @@
 /*
  * Answers requests to the simulated API and etcd in the process, because TLS would take most of a test's time. It checks no
- * certificate, and no probe measures outages. A test sets sim.uses_tls for all that; HANDSHAKES=1 gives TLS to all tests.
+ * certificate, and no probe measures outages. A test sets sim.uses_tls and clock_is_real for these; HANDSHAKES=1 gives TLS to all tests.
  *
  * The linker sends the program's calls here: see SIMULATED in the Makefile.
  */
@@ -54,18 +54,28 @@ static inline const struct server *shortcut_find(const struct kube *k)
 	return r && !strcmp(host, "127.0.0.1") && port == sim_layout.etcd_port && sim_etcd_listens(r) ? &r->node->gateway : NULL;
 }
 
+static inline bool shortcut_is_off(const struct kube *k, const struct server *s)
+{
+	return s->off && !strcmp(s->off, k->to_host ?: k->config.host);
+}
+
 static inline int shortcut_send(struct kube *k, const struct server *s, const struct kube_request *q, struct kube_answer *a,
 				struct err *err)
 {
 	a->may_return = k->answered;
-	if (s->off && !strcmp(s->off, k->to_host ?: k->config.host))
+	if (shortcut_is_off(k, s))
 		return err_set(err, ERR_CONNECT, "%s: the server has closed the connection", k->where);
+	int troubled = trouble_request(k, q, a, err);
+
+	if (troubled)
+		return troubled;
 	buf_clear(&a->body);
 	a->status = sim_ask(s->respond, s->ctx, q, &a->body);
 	if (!a->status)
 		return err_set(err, ERR_CONNECT, "%s: the server has closed the connection", k->where);
 	k->answered = true;
 	a->may_return = false;
+	trouble_answer(q, a);
 	return 0;
 }
 
@@ -81,14 +91,14 @@ int __wrap_kube_request(struct kube *k, const struct kube_request *q, struct kub
 	pthread_mutex_lock(&k->lock);
 	rc = shortcut_send(k, s, q, a, err);
 	pthread_mutex_unlock(&k->lock);
-	return rc;
+	return rc < 0 ? -1 : 0;
 }
 
 int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)
 {
 	const struct server *s = shortcut_find(k);
 
-	if (s && !s->off && !k->served.len)
+	if (s && !shortcut_is_off(k, s) && !k->served.len)
 		buf_puts(&k->served, s == &sim_running->api ? sim_running->api_cert.cert_pem : sim_running->etcd_server.cert_pem);
 	return __real_kube_served(k, timeout_ms, expires, err);
 }

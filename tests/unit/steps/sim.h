@@ -7,15 +7,16 @@
 #define TESTS_STEPS_SIM_H
 
 #include "../kube/server.h"
-#include "../clock.h"
 #include "../fake.h"
-#include "kube/client.h"
+#include "../memo.h"
+#include "../trouble.h"
 #include "run/event.h"
 #include "run/node.h"
 #include "tmpl/tmpl.h"
 
 #define SIM_FORBIDDEN "{\"code\":403}" /* as the body from sim.asked, it refuses the request */
 #define SIM_NODES 3
+#define SIM_UNIT "echo \"${unit}_active=$state\"" /* in unit-state.sh */
 #define SIM_REQUEST_MS 10 /* on the virtual clock */
 #define SIM_SCRIPT_MS 30
 #define SIM_VIP "127.0.1.9"
@@ -799,7 +800,7 @@ static inline void sim_tell_kubernetes(const struct sim_node *n, struct buf *out
 	if (remote_fake_text(n->fake, "/etc/kubernetes/admin.conf", NULL))
 		buf_puts(out, "has=admin.conf\n");
 	if (n->kubelet_conf)
-		buf_printf(out, "has=kubelet.conf\nkubelet_enabled=enabled\nkubelet_active=%s\n", n->kubelet_stopped ? "inactive" : "active");
+		buf_puts(out, "has=kubelet.conf\nkubelet_enabled=enabled\n");
 	if (n->apiserver)
 		buf_puts(out, "has=manifests/kube-apiserver.yaml\n");
 	if (n->etcd)
@@ -845,6 +846,22 @@ static inline void sim_tell_programs(const struct sim_node *n, struct buf *out)
 		   n->new_kubelet ? sim_releases[n->new_kubelet] : n->sim->old_kubelets ? "v1.20.2" : has);
 }
 
+static inline void sim_tell_units(const struct sim_node *n, struct buf *out)
+{
+	buf_printf(out, "kubelet_active=%s\nkeepalived_active=%sactive\n",
+		   n->kubelet_stopped || !n->kubelet_conf ? "inactive" : trouble_kubelet(n->number - 1), n->keepalived ? "" : "in");
+}
+
+/* What templates/unit-state.sh would print. Of two lines for a unit, the first one counts. */
+static inline void sim_answer_units(const struct sim_node *n)
+{
+	auto_buf struct buf out = BUF_INIT;
+
+	buf_puts(&out, n->facts ?: "");
+	sim_tell_units(n, &out);
+	remote_fake_answer(n->fake, SIM_UNIT, 0, out.data, "");
+}
+
 /* What templates/facts.sh would print now. */
 static inline void sim_facts(const struct sim_node *n, struct buf *out)
 {
@@ -869,11 +886,12 @@ static inline void sim_facts(const struct sim_node *n, struct buf *out)
 		buf_printf(out, "resolv_conf=%s\n", n->sim->resolv_conf);
 	if (n->sim->etcd_disks && !n->etcd_data)
 		buf_puts(out, "etcd_disk_empty=yes\n");
+	sim_tell_units(n, out);
 	buf_puts(out, n->facts ? n->facts : "");
 	if (n->sim->tells)
 		n->sim->tells(n, out);
 	if (n->keepalived)
-		buf_puts(out, "keepalived_enabled=enabled\nkeepalived_active=active\n");
+		buf_puts(out, "keepalived_enabled=enabled\n");
 	if (n->keepalived && n->number == 1)
 		buf_puts(out, "addr=lo0 " SIM_VIP "/24\n");
 	sim_tell_file(n, "keepalived.conf", "/etc/keepalived/keepalived.conf", out);
@@ -953,6 +971,8 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 	}
 	if (memmem(e->input, e->input_len, "time_connect", 12))
 		sim_reach(n, e);
+	if (memmem(e->input, e->input_len, SIM_UNIT, strlen(SIM_UNIT)))
+		sim_answer_units(n);
 	if (memmem(e->input, e->input_len, "ss -Hltn sport", 14))
 		remote_fake_answer(n->fake, "ss -Hltn sport", 0, sim_etcd_runs(n) || n->waits ? "LISTEN\n" : "", "");
 	if (memmem(e->input, e->input_len, "put end 1", 9)) {
@@ -1108,6 +1128,7 @@ static inline void sim_stop(struct sim *s)
 				      &s->ends_soon, &s->ended };
 
 	sim_running = NULL;
+	memo_forget();
 	server_stop(&s->api);
 	for (int i = 0; i < SIM_NODES; i++) {
 		server_stop(&s->nodes[i].gateway);

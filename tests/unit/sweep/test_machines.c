@@ -1,0 +1,219 @@
+/* Whole commands on machines, each with one short fault at every moment. */
+#define _GNU_SOURCE
+#include "../command.h"
+
+#include "../repair/faults.h"
+#include "../snapshot/stream.h"
+#include "../steps/apply.h"
+#include "../sweep.h"
+#include "connect/connect.h"
+
+#define WEB "{\"metadata\":{\"namespace\":\"default\",\"name\":\"web-1\",\"uid\":\"u\",\"ownerReferences\":" \
+	    "[{\"kind\":\"ReplicaSet\",\"controller\":true}]},\"spec\":{\"containers\":[{\"readinessProbe\":{}}]}," \
+	    "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}"
+
+static struct buf snapshot = BUF_INIT;
+
+static const struct row {
+	const char *name, *line;
+	void (*prepare)(void); /* on a complete cluster; may be NULL */
+	bool interrupts;       /* a member, so it must refuse while that of m2 is down */
+} *row;
+
+typeof(connect_node) __wrap_connect_node;
+
+struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+{
+	(void)ctx;
+	return sim_connect(&sim, n, address, contact, err);
+}
+
+static void give_vip(const struct sim_node *holder)
+{
+	for (const struct sim_node *n = sim.nodes; n <= m3; n++) {
+		remote_fake_answer(n->fake, "ip -o addr show to \"$vip\"", 0, n == holder ? SIM_VIP "\n" : "", "");
+		remote_fake_answer(n->fake, "/proc/uptime\necho $((", 0, n == holder ? "yes\n10000\n" : "no\n10000\n", "");
+	}
+}
+
+static bool move_vip(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "--unit=hactl-keepalived"))
+		give_vip(&sim.nodes[n->number % SIM_NODES]);
+	return false;
+}
+
+static bool drop_member(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "how='reset'"))
+		n->member = SIM_NONE;
+	return false;
+}
+
+/* apply ends with the checks of status. */
+static void tell_if_joined(const struct sim_node *n, struct buf *out)
+{
+	if (row && !strcmp(row->line, "apply") && n->etcd && sim_text(n, "/etc/kubernetes/admin.conf", NULL))
+		tell_health(n, out);
+}
+
+static void assert_line(const char *line)
+{
+	auto_buf struct buf said = BUF_INIT;
+
+	command_run(0, line, &said);
+}
+
+static const char *last_error(const struct buf *said)
+{
+	return strstr(buf_str(said), "hactl: ");
+}
+
+static bool succeeds(void)
+{
+	struct buf said = BUF_INIT;
+	int status = command_run(COMMAND_ANY, row->line, &said);
+
+	return sweep_ends(!status, last_error(&said));
+}
+
+static bool stops_no_other(void)
+{
+	struct buf said = BUF_INIT;
+	int status = command_run(COMMAND_ANY, row->line, &said);
+
+	return sweep_ends(status && sweep_changed_only("m2") && !sim.taken_out, last_error(&said));
+}
+
+/* ---- what the commands find ---- */
+
+static void no_cluster(void)
+{
+	sim_stop(&sim);
+	sim_start(&sim);
+	sim.uses_tls = false;
+	sim.tells = tell_if_joined;
+	describe(&sim, "hactl.yaml", "kubeadm.yaml");
+}
+
+static void without_m3(void)
+{
+	assert_line("remove m3 --yes");
+}
+
+static void m3_is_dead(void)
+{
+	m3->gone = m3->off = m3->unready = true;
+	sim.api.off = "127.0.1.13";
+}
+
+static void machines_reboot(void)
+{
+	for (struct sim_node *n = sim.nodes; n <= m3; n++)
+		n->boots = true;
+}
+
+static void next_release(void)
+{
+	sim.installed = SIM_NEXT;
+}
+
+static void etcd_is_full(void)
+{
+	sim.full = true;
+}
+
+/* The simulator expects that a member has left etcd before its node is reset. */
+static void members_may_go(void)
+{
+	sim.ran = drop_member;
+}
+
+static void has_snapshot(void)
+{
+	assert_line("etcd snapshot etcd.db");
+}
+
+static const struct row rows[] = {
+	{ "create", "apply", no_cluster, false },
+	{ "init", "init", no_cluster, false },
+	{ "apply again", "apply", NULL, false },
+	{ "join", "join --control-plane m3", without_m3, false },
+	{ "taint", "taint", NULL, false },
+	{ "push", "certs push", NULL, false },
+	{ "restart", "restart --all", NULL, true },
+	{ "restart the holder", "restart m1", NULL, true },
+	{ "reboot", "restart --reboot m3", machines_reboot, true },
+	{ "upgrade", "upgrade " SIM_NEXT, next_release, true },
+	{ "renew", "certs renew --all", NULL, true },
+	{ "defragment", "etcd defrag", NULL, true },
+	{ "disarm", "etcd defrag --disarm", etcd_is_full, true },
+	{ "remove", "remove m3 --yes", NULL, true },
+	{ "remove the leader", "remove m1 --yes", NULL, true },
+	{ "remove a dead node", "remove --dead m3 --yes", m3_is_dead, false },
+	{ "replace", "replace m2 m3 --yes", without_m3, false },
+	{ "restore", "etcd restore etcd.db --yes-destroy t", has_snapshot, false },
+	{ "reset", "reset --yes-destroy t", members_may_go, false },
+};
+#define ROWS (sizeof(rows) / sizeof(*rows))
+
+static void sweep_row(void **state)
+{
+	row = *state;
+	if (row->prepare)
+		row->prepare();
+	sweep_healthy(row->name, succeeds);
+	if (!row->interrupts)
+		return;
+	auto_free char *name = buf_text("%s, while m2 is down", row->name);
+
+	m2->off = true;
+	sim.api.off = "127.0.1.12";
+	sweep_degraded(name, stops_no_other);
+}
+
+static int start(void **state)
+{
+	(void)state;
+	sim_start(&sim);
+	sim.uses_tls = false;
+	assert_applies(&sim, true);
+	give_vip(sim.nodes);
+	sim.ran = move_vip;
+	sim.tells = tell_if_joined;
+	sim.snapshot = &snapshot;
+	sim.pods = WEB;
+	return 0;
+}
+
+static int stop(void **state)
+{
+	(void)state;
+	command_print_to(-1);
+	sim_stop(&sim);
+	return 0;
+}
+
+static int enter(void **state)
+{
+	snapshot_stream(&snapshot);
+	return setup(state) || chdir(dir) || setenv("HOME", dir, 1) || setenv("XDG_STATE_HOME", dir, 1);
+}
+
+static int leave(void **state)
+{
+	auto_free char *remove = buf_text("rm -r %s", dir);
+
+	(void)state;
+	buf_release(&snapshot);
+	return chdir("/") || system(remove);
+}
+
+int main(void)
+{
+	struct CMUnitTest tests[ROWS];
+
+	for (size_t i = 0; i < ROWS; i++)
+		tests[i] = (struct CMUnitTest){ rows[i].name, sweep_row, start, stop, (void *)&rows[i] };
+	return cmocka_run_group_tests(tests, enter, leave);
+}
