@@ -86,7 +86,7 @@ static int write_taints(void *change, struct err *err)
 
 	c->differs = false;
 	if (steps_set_taints(c->run, c->node, c->sets, &c->differs, err) < 0 ||
-	    cluster_read_members(c->run, err) < 0)
+	    cluster_read_members_again(c->run, err) < 0)
 		return -1;
 	free(*c->after);
 	*c->after = taints_of(c->run, c->node);

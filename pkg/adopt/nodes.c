@@ -207,7 +207,7 @@ static int look_nodes(struct node *n, struct err *err)
 	int port;
 
 	r->now->seed = n;
-	if (cluster_open_api(r, err) < 0 || cluster_read_members(r, err) < 0)
+	if (cluster_open_api(r, err) < 0 || cluster_read_members_patiently(r, err) < 0)
 		return -1;
 	auto_json json_t *servers = kube_get(
 		r->now->api,

@@ -94,6 +94,13 @@ int cluster_adopt(struct run *run, struct err *err)
 	return cluster_open_api(run, err) < 0 ? -1 : cluster_read_members_patiently(run, err);
 }
 
+static bool lists_nothing(void *run)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	return cluster_read_members(run, &ignored) < 0;
+}
+
 /* An interrupted init may have started an API server. If so, it lists the cluster's nodes. */
 static void look_at_unfinished(struct run *run)
 {
@@ -106,7 +113,7 @@ static void look_at_unfinished(struct run *run)
 		return;
 	run->now->direct = true;
 	kube_connect_to(run->now->api, n->address, node_plane(n)->api_port);
-	if (cluster_read_members(run, &why) == 0 && n->listed)
+	if (!live_lasts(run, lists_nothing, run) && n->listed)
 		return;
 	kube_close(run->now->api);
 	run->now->api = NULL;

@@ -30,13 +30,13 @@ static void read_taints(const json_t *taints, struct kube_node *out)
 	};
 }
 
-static void note_readiness(const json_t *node, json_t *unready)
+static void note_readiness(const char *name, const json_t *node, json_t *unready)
 {
 	const json_t *ready = item_where(json_find(node, "status.conditions"), "type", "Ready");
 	const char *reason = kube_text(ready, "reason"), *message = kube_text(ready, "message");
 
 	if (strcmp(kube_text(ready, "status"), "True") != 0)
-		json_object_set_new(unready, json_find_text(node, "metadata.name"),
+		json_object_set_new(unready, name,
 				    json_pack("{s:s++, s:s}", "why", reason,
 					      *reason && *message ? ": " : "", message, "since",
 					      kube_text(ready, "lastTransitionTime")));
@@ -157,7 +157,7 @@ static int list_page(struct kube *k, const char *path, struct kube_nodes *out, j
 	out->v = MUST(realloc(out->v, (out->n + json_array_size(items) + 1) * sizeof(*out->v)));
 	JSON_EACH(item, items) {
 		read_node(item, &out->v[out->n++]);
-		note_readiness(item, unready);
+		note_readiness(out->v[out->n - 1].name, item, unready);
 	}
 	token = kube_text(json_object_get(root, "metadata"), "continue");
 	*more = NULL;
@@ -229,7 +229,7 @@ int kube_read_readiness(struct kube *k, const char *name, json_t *unready, struc
 	auto_json json_t *object = get_node(k, path, &again, err);
 
 	if (object)
-		note_readiness(object, unready);
+		note_readiness(name, object, unready);
 	return object ? 0 : -1;
 }
 
