@@ -155,6 +155,21 @@ start() {
 	for name in $(among kubelet etcd kube-apiserver kube-controller-manager kube-scheduler); do await "$name" || return; done
 }
 
+# Prints the pods of the control plane that the running kubelet has refused.
+refused() {
+	journalctl -q -b -o cat _PID="$(pids kubelet)" | grep -E 'Failed to admit pod|Pod admission denied' |
+		sed -En 's#.*pod="kube-system/(etcd|kube-apiserver|kube-controller-manager|kube-scheduler)-.*#\1#p' | sort -u
+}
+# A kubelet that starts may judge pods by the room that its Node had with the other settings. It ends those that do not fit,
+# and admits them only at its next start.
+readmit() {
+	[ "$(among kubelet)" ] && names=$(refused) && [ "$names" ] || return 0
+	restart_kubelet
+	await kubelet || return
+	[ -z "$(refused)" ] || { cause="the kubelet refuses the pods of the control plane" && return 1; }
+	for name in $names; do await "$name" || return; done
+}
+
 # ---- all of it
 
 undo() {
@@ -162,7 +177,7 @@ undo() {
 	stop_pods
 	lost=$(files_restore)
 	[ -z "$(among etcd)" ] || ! grep -qE -e "$one_time" "$manifests/etcd.yaml" || sed -Ei "/$one_time/d" "$manifests/etcd.yaml"
-	start || return
+	start && readmit || return
 	[ -z "$lost" ] || { cause="cannot restore $lost" && return 1; }
 	rm -f "$state/trying"
 }

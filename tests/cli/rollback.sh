@@ -15,7 +15,8 @@ date() { echo >>"$top/clock" && wc -l <"$top/clock"; }
 pod_end() { :; }
 pod_pids() { echo 1; }
 start_etcd_alone() { false; }
-restart_kubelet() { [ -z "${cut:-}" ] || kill -9 $$; }
+restart_kubelet() { echo >>"$top/starts" && [ -z "${cut:-}" ] || kill -9 $$; }
+journalctl() { [ "$(wc -l <"$top/starts")" -gt "${refusals:-0}" ] || echo 'I0104 predicate.go:192] "Failed to admit pod, unexpected error" pod="kube-system/etcd-m2" err="no room"'; }
 curl() { if grep -q bad "$manifests/kube-apiserver.yaml"; then echo 500; else echo 200; fi; }
 render() { mkdir -p "$2" && sed "s/option: .*/option: $value/" "$manifests/kube-apiserver.yaml" >"$2/kube-apiserver.yaml"; }
 place_files() { [ -z "${policy:-}" ] || { echo "$policy" >"$new/0" && place 0 0666 "$top/the policy"; }; }
@@ -49,6 +50,13 @@ change value=b && has 0 v1 b
 change value=c && change how=undo && has 0 v1 b
 change value=c && sed -i s/v1/v2/ "$api" && change how=undo && has 2 v2 c
 change value=d && sed -i 's/d$/mine/' "$api" && change how=undo && has 4 v2 mine
+
+# A kubelet that starts may still see its Node's room from before the rollback, and refuse the control plane.
+for case in 0:0:1 1:0:2 2:4:2; do
+	fresh && change written= restarts=kubelet && : >"$top/starts"
+	change how=undo refusals=${case%%:*}
+	[ "${case#*:}" = "$status:$(wc -l <"$top/starts")" ] || die "$case: $status, $(wc -l "$top/starts"), $(cat said)"
+done
 
 for release in present earlier; do
 	event="$release, continued"
