@@ -16,7 +16,8 @@
 
 static json_t *memo_index;
 static void **memo_values;
-static pthread_mutex_t memo_lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
+static pthread_mutex_t memo_lock = PTHREAD_MUTEX_INITIALIZER;
+static _Thread_local int memo_depth; /* a value may need another one */
 
 static inline void *memo_add(const char *key, void *value)
 {
@@ -32,10 +33,12 @@ static inline void *memo_add(const char *key, void *value)
 /* Evaluates value once for each key, which is given as for printf(). */
 #define MEMO(value, ...) ({ \
 	auto_free char *key_ = buf_text(__VA_ARGS__); \
-	pthread_mutex_lock(&memo_lock); \
+	if (!memo_depth++) \
+		pthread_mutex_lock(&memo_lock); \
 	const json_t *at_ = json_object_get(memo_index, key_); \
 	void *value_ = at_ ? memo_values[json_integer_value(at_)] : memo_add(key_, (void *)(intptr_t)(value)); \
-	pthread_mutex_unlock(&memo_lock); \
+	if (!--memo_depth) \
+		pthread_mutex_unlock(&memo_lock); \
 	value_; })
 
 /* Reads the next block whose label ends like this. Returns NULL if there is none. The caller frees it. */

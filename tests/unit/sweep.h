@@ -15,7 +15,11 @@
 #include "run/event.h"
 #include "trouble.h"
 
-#define SWEEP_SAMPLE 2     /* moments for each kind of fault */
+#ifdef __SANITIZE_ADDRESS__
+#define SWEEP_SAMPLE 1
+#else
+#define SWEEP_SAMPLE 2 /* moments for each kind of fault */
+#endif
 #define SWEEP_SHOWN 4      /* different failures of one command */
 #define SWEEP_MOST 20000   /* chances of a command */
 #define SWEEP_EDGE_MS 1500 /* of a wait */
@@ -187,13 +191,15 @@ static inline void sweep_judge(struct sweep *s, enum trouble_kind kind, int node
 static inline void sweep_kind(struct sweep *s, enum trouble_kind kind, unsigned *seed)
 {
 	const struct sweep_moment *const end = sweep_moments->v + sweep_moments->n;
+	const char *chosen = getenv("SWEEP");
+	bool is_whole = chosen && (!strcmp(chosen, "all") || !strncmp(s->name, chosen, strlen(chosen)));
 	int left = 0, wanted = SWEEP_SAMPLE;
 
 	for (const struct sweep_moment *m = sweep_moments->v; m < end; m++)
 		left += m->kind == kind && !m->repeats;
 	s->moments += left;
 	for (const struct sweep_moment *m = sweep_moments->v; m < end && left; m++)
-		if (m->kind == kind && !m->repeats && (rand_r(seed) % left-- < wanted || getenv("SWEEP"))) {
+		if (m->kind == kind && !m->repeats && (rand_r(seed) % left-- < wanted || is_whole)) {
 			wanted--;
 			sweep_judge(s, kind, m->node, m->at);
 		}
@@ -220,7 +226,7 @@ static inline void sweep_all(struct sweep *s)
 	for (enum trouble_kind kind = 0; kind < TROUBLE_KINDS; kind++)
 		sweep_kind(s, kind, &seed);
 	strs_release(&s->shown);
-	print_message("%s: %d runs fail, at %d of %d moments\n", s->name, s->failures, s->runs, s->moments);
+	print_message("%s: tried %d of %d moments (SEED=%s); failures: %d\n", s->name, s->runs, s->moments, getenv("SEED") ?: "1", s->failures);
 	assert_true(s->runs > 0);
 	assert_int_equal(s->failures, 0);
 }

@@ -59,6 +59,7 @@ static inline int start_cluster(void **state)
 	assert_applies(&sim, true);
 	sim.tells = tell_health;
 	sim.names_learners = true;
+	sim.revision = 9;
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../steps/apply.h"
+#include "../sweep.h"
 #include "faults.h"
 #include "repair/repair.h"
 #include "snapshot/snapshot.h"
@@ -195,6 +196,23 @@ static void a_damaged_member_returns_as_a_learner_after_a_snapshot(void **state)
 	assert_run(repair, ERR_NONE, "ask snapshot1 remove3 learner3 start_member3 promote3 wake3");
 }
 
+static bool replaces_m3(void)
+{
+	struct err err = ERR_INIT;
+	int rc;
+
+	sim.uses_tls = false;
+	rc = run_recipe_on(&sim, repair, &t.told, &err);
+	return sweep_ends(rc == 0 && !strcmp(t.done, "ask snapshot1 remove3 learner3 start_member3 promote3 wake3"), err.msg ?: t.done);
+}
+
+static void a_short_fault_does_not_disturb_that(void **state)
+{
+	(void)state;
+	end_etcd(m3, PANIC);
+	sweep_healthy("repair of a damaged member", replaces_m3);
+}
+
 static void an_interrupted_exchange_continues(void **state)
 {
 	(void)state;
@@ -284,7 +302,7 @@ static void members_that_cannot_be_compared_stay_as_they_are(void **state)
 	(void)state;
 	end_etcd(m3, PANIC);
 	m2->compacted = 1;
-	assert_kept("hash 0 at revision 0, compacted up to 1");
+	assert_kept("hash 0 at revision 9, compacted up to 1");
 	m2->compacted = 0;
 	sim.grpc = "14";
 	assert_kept("has no hash");
@@ -344,6 +362,7 @@ int main(void)
 		cmocka_unit_test_setup(nothing_changes_without_consent, begin),
 		cmocka_unit_test_setup(a_dry_run_changes_nothing, begin),
 		cmocka_unit_test_setup(a_damaged_member_returns_as_a_learner_after_a_snapshot, begin),
+		cmocka_unit_test_setup(a_short_fault_does_not_disturb_that, begin),
 		cmocka_unit_test_setup(an_interrupted_exchange_continues, begin),
 		cmocka_unit_test_setup(no_member_is_removed_without_a_snapshot, begin),
 		cmocka_unit_test_setup(two_damaged_members_of_three_stay_as_they_are, begin),

@@ -118,6 +118,7 @@ struct sim {
 	const char *pods;      /* of m3, in JSON, until one is evicted; NULL: none */
 	int leader;            /* of etcd; 0 is m1 */
 	const char *etcd;      /* its version; NULL: 3.4.23 */
+	int revision;          /* of its data */
 	bool dry_run;
 	size_t writes;         /* requests that ask the API or etcd for a change */
 	const char *admission; /* the API's error for a new pod */
@@ -255,8 +256,8 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 		buf_puts(&body, !s->full ? "{}" :
 			 "{\"alarms\":[{\"memberID\":\"100\",\"alarm\":\"NOSPACE\"}]}");
 	} else if (strstr(request, "/maintenance/status ")) {
-		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\"},\"version\":\"%s\",\"raftIndex\":\"%d\"",
-			   99 + n->number, n->foreign ? 8 : 7, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
+		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\",\"revision\":\"%d\"},\"version\":\"%s\",\"raftIndex\":\"%d\"",
+			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
 		if (sim_has_quorum(s))
 			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
 		buf_puts(&body, n->has_alarm ? ",\"errors\":[\"alarm\"]}" : "}");

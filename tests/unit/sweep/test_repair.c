@@ -37,11 +37,21 @@ static bool changes_nothing(void)
 	return sweep_ends(rc == 0 && !questions && !told.changed, err.msg);
 }
 
+static bool wake(struct sim_node *n, const char *script)
+{
+	if (n == m2 && strstr(script, "how='wake'")) {
+		m2->off = false;
+		sim.api.off = NULL;
+	}
+	return false;
+}
+
 static bool stops_no_other(void)
 {
 	end_etcd(m2, "");
 	sim.api.off = "127.0.1.12";
-	return !changes_nothing() && sweep_changed_only("m2") && !sim.taken_out;
+	sim.ran = wake;
+	return !changes_nothing() && !m2->off && sweep_changed_only("m2") && !sim.taken_out;
 }
 
 static void a_short_fault_gets_no_cure(void **state)
