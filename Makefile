@@ -29,11 +29,12 @@ UNIT_BIN := $(UNIT:%.c=$(B)/%)
 
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wundef
+# Optimizing for a sanitizer takes longer than it saves.
 ifdef SAN
-SANFLAGS := -fsanitize=address,undefined -fno-sanitize-recover -fno-omit-frame-pointer -g1 -O1
+SANFLAGS := -fsanitize=address,undefined -fno-sanitize-recover -fno-omit-frame-pointer -g1 -O0
 endif
 ifdef TSAN
-SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -O1
+SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -O0
 endif
 ifndef SANFLAGS # sanitizers replace these checks
 HARDENED := -fPIE -fstack-protector-strong $(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
@@ -97,8 +98,9 @@ $(OBJ) $(CMD_OBJ) $(LIB): $(B)/flags
 $(B)/tests/unit/%.o: tests/unit/%.c | $(B)/flags
 	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -O0 -U_FORTIFY_SOURCE -c -o $@ $<
 
+QUICK_LD := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
-	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
+	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) $(QUICK_LD) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
 SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
 $(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
@@ -141,13 +143,17 @@ check-layers: $(OBJ) $(CMD_OBJ)
 	$(Q)tests/ssh/check
 
 # The tests that take longest start first. Under sanitizers, 12 at once starve each other.
-SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
+SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
 	%/check-script.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
 # These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
+# These use only the virtual clock, so a busy machine cannot fail them. SIMULATED_DONE=1 leaves them out.
+TIMELESS := $(filter-out %/test_round,$(MEMOIZED))
+check-simulated: $(TIMELESS)
+	$(Q)printf '%s\n' $(filter $^,$(SLOW)) $(filter-out $(SLOW),$^) | xargs -P "$$(nproc)" --process-slot-var=SLOT -n 1 tests/run.sh
 check-tests: $(UNIT_BIN) $(B)/hactl
-	$(Q)printf '%s\n' $(filter-out $(REPEATED),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,12) --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)printf '%s\n' $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(TIMELESS)),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,12) --process-slot-var=SLOT -n 1 tests/run.sh
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
@@ -173,10 +179,11 @@ check-sweep: $(SWEPT)
 check-san:
 	$(Q)$(MAKE) SAN=1 FULL=1 LIMIT=2400 check
 
-# Only compiles the tests of check-san and check-tsan.
+# Compiles the tests of check-san and check-tsan, and runs those of check-san that have no time limits.
 sanitized:
 	$(Q)$(MAKE) SAN=1 build-san/hactl $(UNIT:%.c=build-san/%)
 	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
+	$(Q)$(MAKE) SAN=1 FULL=1 LIMIT=2400 check-simulated
 
 # Runs the tests that use threads with ThreadSanitizer: the pool, bootstraps of simulated nodes, and
 # SSH to real servers.
@@ -357,6 +364,6 @@ check-packages:
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-tests check-libssh2-1.11 check-corpus check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
+.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-simulated check-tests check-libssh2-1.11 check-corpus check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)
