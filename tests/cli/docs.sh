@@ -2,7 +2,7 @@
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
-awk -f "$tests/cli/commands.awk" "$top/README.md" "$top"/docs/*.md | sed -n 's/ [>|].*//; /^hactl /p' | sort -u >commands
+awk -f "$tests/cli/commands.awk" "$top/README.md" "$top"/docs/*.md | sed -n "/ -- '/!s/ [>|].*//; /^hactl /p" | sort -u >commands
 [ "$(wc -l <commands)" -gt 15 ] || die "no commands in the documents"
 while read -r command; do
 	status=0

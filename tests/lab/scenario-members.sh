@@ -65,7 +65,7 @@ stage_diverged() {
 stage_booted() {
   state >"$W/before"
   must "m2 loses its power, and boots" eval 'lab kill m2 && lab boot m2 && within $PATIENCE lab ssh m2 true'
-  holds "    repair succeeds at once" repair
+  holds "    repair, run at once, waits for it and succeeds" repair
   cp "$W/said" "$W/repaired"
   holds "    without a plan" finds_nothing grep 'plan: ' "$W/repaired"
   holds "    and changes nothing" same_as "$W/before" state
