@@ -24,6 +24,7 @@ struct repair {
 			 did */
 	int64_t checked_ms; /* when the last check ended */
 	int64_t since_ms;   /* the start, or the end of the last cure */
+	int64_t hope_ms;    /* until when a cure that was possible may be so again */
 };
 
 static void release_repair(struct repair *w)
@@ -244,6 +245,7 @@ static int treat(struct repair *w, const struct problem *first, struct err *err)
 	else if (!r->nfailed)
 		run_warn(&r->all, "%s", why.msg);
 	w->since_ms = clock_ms();
+	w->hope_ms = 0;
 	return 0;
 }
 
@@ -257,7 +259,7 @@ static const struct problem *find_pending(const struct repair *w)
 	EACH_PROBLEM(p, r)
 		if (cure_of(w, p) ||
 		    (!p->risk && !p->cause && is_meant(w, p->node) &&
-		     ((is_young(w, p) && !status_is_silent(&w->st)) ||
+		     ((is_young(w, p) && !status_is_silent(&w->st)) || clock_ms() < w->hope_ms ||
 		      (is_recovering && (p->row->may_pass || is_listed(&w->cured, p))))))
 			return p;
 	return NULL;
@@ -290,6 +292,9 @@ static int advance(struct repair *w, struct err *err)
 		return -1;
 	if (p)
 		return clock_ms() - asked_ms > PAUSE_MS || treat(w, p, err) == 0 ? 1 : -1;
+	EACH_PROBLEM(due, w->st.run)
+		if (cure_of(w, due))
+			w->hope_ms = asked_ms + LIVE_LAST_MS;
 	p = find_pending(w);
 	if (p)
 		pause_for(w, p);

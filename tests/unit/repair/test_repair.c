@@ -10,6 +10,7 @@
 #include "../steps/apply.h"
 #include "../sweep.h"
 #include "faults.h"
+#include "cluster/live.h"
 #include "repair/repair.h"
 #include "snapshot/snapshot.h"
 
@@ -211,6 +212,13 @@ static void a_short_fault_does_not_disturb_that(void **state)
 	(void)state;
 	end_etcd(m3, PANIC);
 	sweep_healthy("repair of a damaged member", replaces_m3);
+	/* whatever the sample has had: an election that still goes on when the cure is due */
+	const struct sweep_moment *m = sweep_moments->v;
+
+	while (m->kind != TROUBLE_ELECTION || m->ms < sweep_moments->v->ms + LIVE_LAST_MS - TROUBLE_MS / 3)
+		assert_true(++m < sweep_moments->v + sweep_moments->n);
+	sweep_try(replaces_m3, m->kind, m->node, m->at);
+	assert_true(sweep_result->is_right);
 }
 
 static void an_interrupted_exchange_continues(void **state)
