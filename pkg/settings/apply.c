@@ -87,14 +87,14 @@ static bool had_outage(const struct run *r)
 	return false;
 }
 
-/* Clients that have lost the API pause for up to a minute before they watch it again. */
+int settings_wake_clients(struct run *r, struct err *err)
+{
+	return round_wait_managers(r, err) < 0 ? -1 : settings_restart_proxy(r, err);
+}
+
 static int wake_clients(struct run *r, struct err *err)
 {
-	if (!had_outage(r))
-		return 0;
-	if (round_wait_managers(r, err) < 0)
-		return -1;
-	return settings_restart_proxy(r, err);
+	return had_outage(r) ? settings_wake_clients(r, err) : 0;
 }
 
 static int undo_settings(struct run *r, struct err *err)

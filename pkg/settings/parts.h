@@ -191,6 +191,8 @@ int settings_move_endpoint(struct run *r, struct err *err);
 
 /* Gives all API servers this ring, one at a time. */
 int settings_roll_stage(struct run *r, const struct keys_ring *ring, struct err *err) MUST_CHECK;
+/* Clients that have lost the API pause for up to a minute before they watch it again. */
+int settings_wake_clients(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- security.c ---- */
 

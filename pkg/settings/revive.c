@@ -195,6 +195,15 @@ static int tell_lags(struct run *r, struct err *err)
 	return 0;
 }
 
+/* The usual round follows in any case, and may cure what fails here. */
+static void wake_clients(struct run *r)
+{
+	auto_err struct err why = ERR_INIT;
+
+	if (settings_wake_clients(r, &why) < 0)
+		run_warn(&r->all, "new Services may not work for another minute: %s", why.msg);
+}
+
 static int repair(struct run *r, struct err *err)
 {
 	int at_once = choose_pace(r);
@@ -210,9 +219,11 @@ static int repair(struct run *r, struct err *err)
 	if (r->would_change)
 		return err_set(err, ERR_CHANGE,
 			       "dry run: nothing was changed; the other steps depend on the API");
-	if (r->changed)
-		run_note(&r->all,
-			 "the nodes keep their earlier manifests in /var/lib/hactl/settings");
+	if (!r->changed)
+		return 0;
+	run_note(&r->all, "the nodes keep their earlier manifests in /var/lib/hactl/settings");
+	if (at_once > 1 || r->inv->ncontrol_plane == 1)
+		wake_clients(r);
 	return 0;
 }
 

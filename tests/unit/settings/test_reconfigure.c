@@ -41,6 +41,7 @@ static struct world {
 	bool ignores_file;          /* the kubelets read another one */
 	bool is_down;               /* no API server starts with --v=1 */
 	bool has_no_kubelet;        /* in the kubeadm file */
+	int proxy_lists;            /* of kube-proxy's pods, which precede their restart */
 	char events[64]; /* the nodes that changed, and 'c' for the ConfigMap */
 } w;
 
@@ -100,6 +101,7 @@ static bool answer_map(struct sim *s, const char *request, struct buf *body)
 		      strstr(request, "/configmaps/kubelet-config ") ? w.kubelet : NULL;
 
 	(void)s;
+	w.proxy_lists += strstr(request, "/pods?labelSelector=k8s-app%3Dkube-proxy ") != NULL;
 	if (!map)
 		return answer_proof(request, body);
 	if (!strncmp(request, "PATCH", 5)) {
@@ -521,8 +523,10 @@ static void the_file_goes_out_without_an_api(void **state)
 	(void)state;
 	reset();
 	w.is_down = w.sim.no_leader = true;
+	w.proxy_lists = 0;
 	assert_runs(settings_apply, &told);
 	assert_everywhere(w.wanted);
+	assert_int_equal(w.proxy_lists, 1);
 }
 
 static int bad_from, readyz_asked;
