@@ -32,9 +32,20 @@ static const char *const names[] = { "ready",   "api",        "member",  "kubele
 static struct live_memory *memory_of(const struct run *r)
 {
 	pthread_mutex_lock(&lock);
-	r->now->live = r->now->live ?: MUST(calloc(1, sizeof(*r->now->live)));
+	if (!r->now->live)
+		r->now->live = MUST(calloc(1, sizeof(*r->now->live)));
 	pthread_mutex_unlock(&lock);
-	return r->now->live;
+	return r->now->live; /* it never changes again */
+}
+
+static bool has_memory(const struct run *r)
+{
+	bool has;
+
+	pthread_mutex_lock(&lock);
+	has = r->now->live;
+	pthread_mutex_unlock(&lock);
+	return has;
 }
 
 static void end_spell(struct spell **at)
@@ -142,7 +153,7 @@ int live_ask(const struct node *n, enum live what, struct err *why)
 	struct live_wait w = live_begin(n->run);
 	enum live_answer a = live_ask_once(n, what, true, why);
 
-	if (a == LIVE_GOOD && n->run->now->live)
+	if (a == LIVE_GOOD && has_memory(n->run))
 		(void)note(&w, n->name, names[what], a);
 	return result_of(a);
 }
