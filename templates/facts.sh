@@ -144,7 +144,7 @@ put_line machine_id /etc/machine-id
 # for a unit that does not run. status.sh expects the kubelet last.
 [ -d /run/systemd/resolve ] && resolved=systemd-resolved || resolved=
 [ -f /etc/haproxy/hactl-proxy.conf ] && has_proxy=hactl-proxy || has_proxy=
-units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts,Job keepalived $haproxy $has_proxy $resolved kubelet 2>/dev/null)
+units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts,Job,MainPID keepalived $haproxy $has_proxy $resolved kubelet 2>/dev/null)
 printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 	case $key in
 	Id) unit=${value%.service} ;;
@@ -298,8 +298,8 @@ kubelet_command() {
 		END { for (i = 1; i <= n; i++) while ((getline <files[i]) > 0) print }' | sed '/^[[:space:]]*[#;]/d; s/=--/ --/' | tr "\"'\\\\" '   '
 } 2>/dev/null
 kubelet_file=/var/lib/kubelet/config.yaml options='' previous=''
-own_pid=
-! names /etc/kubernetes/kubelet.conf $kubelet_file || find_kubelet
+own_pid='' main_pid=${units##*MainPID=}
+! names /etc/kubernetes/kubelet.conf $kubelet_file || find_kubelet "${main_pid%%[!0-9]*}"
 set -f
 [ ! -s /etc/kubernetes/kubelet.conf ] || for word in $(kubelet_command); do
 	case $word in --*=*) name=${word%%=*} value=${word#*=} ;; *) name=$previous value=$word ;; esac

@@ -133,8 +133,6 @@ static int parse_time(const char *value, int64_t *ms, struct err *err)
 	return 0;
 }
 
-/* The script's first timestamp is not before our request, and its last not after the answer. A
- * timestamp without fractions may be up to 1 s too early. */
 static int parse_booted(struct facts *f, const char *value, struct err *err)
 {
 	long seconds = strtol(value, NULL, 10);
@@ -146,6 +144,8 @@ static int parse_booted(struct facts *f, const char *value, struct err *err)
 	return 0;
 }
 
+/* The script's first timestamp is not before our request, and its last not after the answer. A
+ * timestamp without fractions may be up to 1 s too early. */
 static int parse_clock_begin(struct facts *f, const char *value, struct err *err)
 {
 	if (parse_time(value, &f->clock_late_ms, err) < 0)

@@ -37,9 +37,10 @@ is_kubelet() {
 		! [ "/proc/$1/exe" -ef /bin/sh ] && ! [ "/proc/$1/exe" -ef /bin/bash ]
 }
 
-# Sets own_pid to the kubelet. Fails if it is not running. Its unit may start a wrapper, and systemd may not answer.
+# find_kubelet [MAINPID]: sets own_pid to the kubelet. Fails if it is not running. Its unit may start a wrapper, and systemd
+# may not answer.
 find_kubelet() {
-	own_pid=$(exec systemctl show -p MainPID --value kubelet 2>/dev/null) || :
+	own_pid=${1:-$(exec systemctl show -p MainPID --value kubelet 2>/dev/null)} || :
 	[ "$own_pid" != 0 ] || { own_pid= && return 1; }
 	is_kubelet "$own_pid" || find_own kubelet 0 "$own_pid"
 }
