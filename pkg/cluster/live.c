@@ -24,6 +24,8 @@ struct live_memory {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for each memory and its spells */
+/* The wait that this thread asks for. A list of Nodes continues its spells, however slow it is. */
+static _Thread_local const struct live_wait *asking;
 static const char *const names[] = { "ready",   "api",        "member",  "kubelet",
 				     "started", "keepalived", "haproxy", "proxy" };
 
@@ -164,8 +166,10 @@ int live_works(const struct node *n, enum live what, struct err *why)
 	bool is_first = true;
 
 	do {
+		asking = &w;
 		enum live_answer a = live_ask_once(n, what, is_first, why);
 
+		asking = NULL;
 		if (a == LIVE_HOPELESS)
 			return -1;
 		if (note(&w, n->name, names[what], a) && !gets_time(&w, n, a))
@@ -207,7 +211,7 @@ bool live_lasts(const struct run *r, bool (*is_bad)(void *ctx), void *ctx)
 void live_keep_list(struct run *r, json_t *unready)
 {
 	struct live_memory *m = memory_of(r);
-	struct live_wait w = live_begin(r);
+	struct live_wait w = asking && asking->run == r ? *asking : live_begin(r);
 
 	json_decref(m->unready);
 	m->unready = unready;
@@ -255,8 +259,10 @@ json_t *live_list_down(struct run *r, struct err *err)
 
 	do {
 		err_clear(err);
+		asking = &w;
 		auto_json json_t *unready = live_list_unready(r, err);
 
+		asking = NULL;
 		if (unready && are_down(&w, unready))
 			return TAKE(unready);
 	} while (r->now->api && run_pause(r, &w.poll));

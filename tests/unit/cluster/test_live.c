@@ -68,6 +68,21 @@ static void a_good_answer_or_a_long_silence_ends_that(struct run *r)
 	assert_answer(&r->nodes[1], LIVE_API, 0, ONE_WAIT);
 }
 
+static bool list_slowly(struct sim *sim, const char *request, struct buf *answer)
+{
+	(void)sim, (void)answer;
+	clock_spend(strstr(request, "GET /api/v1/nodes?") ? 6000 : 0);
+	return false;
+}
+
+static void down_lasts_behind_a_slow_api(struct run *r)
+{
+	m2->unready = true;
+	s.asked = list_slowly;
+	assert_answer(&r->nodes[1], LIVE_READY, 0, LIVE_LAST_MS, 2 * LIVE_LAST_MS);
+	s.asked = NULL;
+}
+
 static void a_stopped_service_is_down_at_once_but_not_one_that_starts(struct run *r)
 {
 	m2->keepalived = false;
@@ -143,6 +158,7 @@ int main(void)
 		CASE(what_works_costs_no_wait),
 		CASE(down_lasts_and_costs_one_wait),
 		CASE(a_good_answer_or_a_long_silence_ends_that),
+		CASE(down_lasts_behind_a_slow_api),
 		CASE(a_stopped_service_is_down_at_once_but_not_one_that_starts),
 		CASE(a_node_that_has_booted_gets_two_minutes),
 		CASE(no_answer_is_not_down),
