@@ -18,7 +18,7 @@ END
 sed 's/127.0.0.1/127.0.0.4/' hactl.yaml >dead.yaml
 logs=$XDG_STATE_HOME/hactl/prod/log
 x() { hactl exec --no-sudo "$@"; }
-newest() { ls -v "$logs" | tail -n 1; } # -v: process 10000 comes after 9999
+newest() { ls -t "$logs" | head -n 1; } # not by name: process numbers wrap around
 
 # ---- a file of its own, for its owner; what a user runs, and what it prints, is the user's to keep
 umask 0
