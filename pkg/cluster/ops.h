@@ -5,6 +5,7 @@
 #include "run/run.h"
 
 struct begun_list;
+struct cure;
 struct etcd_state;
 struct keys_store;
 struct kube;
@@ -22,6 +23,7 @@ struct cluster_ops {
 	bool (*owns)(const struct node *n);
 	/* Adds the marks of unfinished work that are on no node. May be NULL. */
 	void (*read_begun)(const struct run *r, struct begun_list *out);
+	const struct cure *const *cures; /* up to a NULL; see status/cures.h */
 
 	/* preflight and apply */
 	cluster_part look_new;  /* notes problems of a new control plane that are on no node */

@@ -45,6 +45,12 @@ const struct problem *problem_find(const struct node *n, const char *code)
 	return NULL;
 }
 
+void problem_set_fix(struct problem *p, char *text)
+{
+	free(p->fix);
+	p->fix = text;
+}
+
 void problem_set_command(struct problem *p, const char *words)
 {
 	auto_free char *copy = strs_copy(words);

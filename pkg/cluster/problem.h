@@ -13,7 +13,8 @@ struct problem {
 	struct strs command;     /* that cures it, as arguments; empty if there is none */
 	/* From status_advise(), until the list changes. */
 	const struct problem *cause; /* NULL unless this is a symptom */
-	const struct cure_row *row;
+	const struct cause_row *row;
+	const struct cure *cure, *then; /* the second follows if the first does not help; or NULL */
 };
 
 /* Adds a problem of a node or, with &r->all, of the cluster:
@@ -26,6 +27,8 @@ struct problem {
 struct problem *problem_last(const struct run *r);
 /* Returns NULL if the node has none with this code. */
 const struct problem *problem_find(const struct node *n, const char *code);
+/* Takes the text, which may be NULL. */
+void problem_set_fix(struct problem *p, char *text);
 /* words have single spaces between them. NODE stands for the node's name. */
 void problem_set_command(struct problem *p, const char *words);
 

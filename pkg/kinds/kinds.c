@@ -6,6 +6,7 @@
 #include "hosted/hosted.h"
 #include "keys/keys.h"
 #include "proxy/proxy.h"
+#include "repair/repair.h"
 #include "round/round.h"
 #include "settings/parts.h"
 #include "snapshot/restore.h"
@@ -22,6 +23,7 @@ const struct cluster_ops kinds_machines = {
 	.version = cluster_seed_version,
 	.is_created = cluster_has_finished_init,
 	.owns = steps_has_seeds_ca,
+	.cures = repair_cures,
 
 	.endpoint = LIST(steps_need_seed, proxy_apply, steps_settle, steps_timers, steps_make_room,
 			 steps_haproxy, steps_vip),
@@ -60,6 +62,7 @@ const struct cluster_ops kinds_hosted = {
 	.is_created = cluster_has_api,
 	.owns = steps_has_endpoint,
 	.read_begun = steps_read_hosted_marks,
+	.cures = repair_cures,
 
 	.look_new = LIST(steps_look_at_hosts),
 	.check_new = LIST(steps_check_hosts),

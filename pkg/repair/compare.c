@@ -206,5 +206,11 @@ static int compare(struct node *n, struct err *err)
 		"members; run 'hactl repair' again after etcd's next compaction, in 5 minutes");
 }
 
-REPAIR_STEP(repair_compare_members, .name = "member-compare",
-	    .doing = "comparing the data of the other etcd members", .check = compare)
+int repair_compare_members(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "member-compare",
+					  .doing = "comparing the data of the other etcd members",
+					  .check = compare };
+
+	return run_step(n, &step, err);
+}

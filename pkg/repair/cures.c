@@ -1,16 +1,24 @@
-/* The recipe of each cure, and what they all start from. */
+/* The list of cures, and what they all start from. */
 #include "kube/kube.h"
-#include "machine/machine.h"
 #include "preflight/preflight.h"
 #include "repair/parts.h"
-#include "round/round.h"
 #include "run/job.h"
 #include "run/lock.h"
 #include "run/script.h"
-#include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
 #define CALL_MS (15 * 60 * 1000) /* for a copy of etcd's data on a slow disk */
+
+const struct cure *const repair_cures[] = {
+	&repair_containerd,   &repair_runtime,   &repair_balancers, &repair_keepalived,
+	&repair_name,         &repair_resolver,  &repair_option,    &repair_checkpoint,
+	&repair_unit,         &repair_kubelet,   &repair_leases,    &repair_copies,
+	&repair_pods,         &repair_node,      &repair_files,     &repair_kubelet_files,
+	&repair_manifests,    &repair_addresses, &repair_proxy,     &repair_dns,
+	&repair_peer_url,     &repair_learners,  &repair_member,    &repair_difference,
+	&repair_taint,        &repair_swap,      &repair_kernel,    &repair_kubelet_login,
+	&repair_certificates, &repair_space,     &repair_apply,     NULL,
+};
 
 int repair_call(struct node *n, struct repair_call call, struct err *err)
 {
@@ -50,69 +58,10 @@ int repair_check_kubelet(struct node *n, struct err *err)
 	return problem_stop(n->run, err);
 }
 
-static int renew_expired(struct run *r, struct err *err)
+bool repair_has_server(const struct status *st, const struct status_node *n)
 {
-	kube_close(TAKE(r->now->api));
-	return round_renew_certs(r, err);
-}
-
-static int make_space(struct run *r, struct err *err)
-{
-	return round_defragment(r, true, err);
-}
-
-static int apply(struct run *r, struct err *err)
-{
-	int rc;
-
-	kube_close(TAKE(r->now->api));
-	r->now->direct = r->opt.file_is_optional = false;
-	rc = steps_apply(r, err);
-	r->opt.file_is_optional = true;
-	return rc;
-}
-
-static const struct {
-	run_work *each;
-	run_recipe *all;
-	bool is_alone;
-} recipes[CURES] = {
-	[CURE_ADDRESS] = { .all = repair_addresses },
-	[CURE_NAME] = { .each = repair_name },
-	[CURE_SWAP] = { .each = machine_turn_swap_off },
-	[CURE_KERNEL] = { .each = machine_restore_kernel },
-	[CURE_LEASES] = { .each = repair_leases },
-	[CURE_CONTAINERD] = { .each = repair_containerd },
-	[CURE_RUNTIME] = { .each = repair_runtime },
-	[CURE_BALANCERS] = { .each = repair_balancers },
-	[CURE_KEEPALIVED] = { .each = repair_keepalived },
-	[CURE_FILES] = { .each = repair_files },
-	[CURE_KUBELET_FILES] = { .each = repair_kubelet_files },
-	[CURE_KUBELET_LOGIN] = { .each = round_renew_kubelet },
-	[CURE_CERTIFICATES] = { .all = renew_expired },
-	[CURE_OPTION] = { .each = repair_option },
-	[CURE_CHECKPOINT] = { .each = repair_checkpoint },
-	[CURE_UNIT] = { .each = repair_unit },
-	[CURE_RESOLVER] = { .each = repair_resolver },
-	[CURE_KUBELET] = { .each = repair_kubelet },
-	[CURE_COPIES] = { .each = repair_copies, .is_alone = true },
-	[CURE_MANIFESTS] = { .each = repair_manifests },
-	[CURE_PEER_URL] = { .each = repair_peer_url },
-	[CURE_MEMBER] = { .each = repair_member, .is_alone = true },
-	[CURE_COMPARE] = { .each = repair_member, .is_alone = true },
-	[CURE_LEARNERS] = { .all = repair_learners },
-	[CURE_SPACE] = { .all = make_space },
-	[CURE_PODS] = { .each = repair_pods, .is_alone = true },
-	[CURE_NODE] = { .each = repair_node },
-	[CURE_APPLY] = { .all = apply },
-	[CURE_PROXY] = { .all = repair_proxy },
-	[CURE_DNS] = { .all = repair_dns },
-	[CURE_TAINT] = { .each = repair_taint },
-};
-
-bool repair_goes_alone(enum cure cure)
-{
-	return recipes[cure].is_alone;
+	(void)n;
+	return status_find_peer(st, NULL);
 }
 
 /* Unlike cluster_find(), this neither waits for the API nor takes a broken node for the seed. */
@@ -138,13 +87,12 @@ static int open_cluster(const struct status *st, struct err *err)
 	return 0;
 }
 
-static int run_recipe_of(struct run *r, enum cure cure, struct err *err)
+static int run_recipe_of(struct run *r, const struct cure *cure, struct err *err)
 {
-	return recipes[cure].all ? recipes[cure].all(r, err) :
-				   run_each(r, run_target, 1, recipes[cure].each, err);
+	return cure->all ? cure->all(r, err) : run_each(r, run_target, 1, cure->each, err);
 }
 
-int repair_run_cure(const struct status *st, enum cure cure, struct err *err)
+int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err)
 {
 	struct run *r = st->run;
 	int rc = -1;

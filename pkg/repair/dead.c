@@ -169,7 +169,14 @@ STEP(lift_taint, .name = "in-service", .doing = "removing the taint out-of-servi
      .action = "remove the taint out-of-service", .done = "removed the taint out-of-service",
      .apply = lift);
 
-int repair_taint(struct node *n, struct err *err)
+static int cure_taint(struct node *n, struct err *err)
 {
 	return await_cleanup(n, err) < 0 ? -1 : lift_taint(n, err);
 }
+
+const struct cure repair_taint = {
+	.text = "remove the taint",
+	.problems = "out-of-service",
+	.needs = NEEDS_API,
+	.each = cure_taint,
+};

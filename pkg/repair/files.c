@@ -152,9 +152,32 @@ static int replace_files(struct node *n, struct err *err)
 					0;
 }
 
-REPAIR_STEP(repair_files, .name = "files-replace", .doing = "replacing missing and damaged files",
-	    .action = "replace missing and damaged files",
-	    .done = "replaced missing and damaged files", .apply = replace_files)
+STEP(cure_files, .name = "files-replace", .doing = "replacing missing and damaged files",
+     .action = "replace missing and damaged files", .done = "replaced missing and damaged files",
+     .apply = replace_files);
+
+static bool can_replace_files(const struct status *st, const struct status_node *n)
+{
+	for (size_t i = 0; i < n->own.lost.n; i++) {
+		const char *path = n->own.lost.v[i];
+
+		if (status_is_kubelets(n->node, path))
+			continue;
+		if (status_phase_of(n->node, path) ?
+			    !(status_find_met(st, n) & NEEDS_CA) :
+			    !status_is_shared(n->node, path) || !status_find_peer(st, n))
+			return false;
+	}
+	return true;
+}
+
+const struct cure repair_files = {
+	.text = "replace that",
+	.problems = "file-damaged",
+	.needs = NEEDS_SETTLED,
+	.can = can_replace_files,
+	.each = cure_files,
+};
 
 /* ---- the kubelet ---- */
 
@@ -188,7 +211,7 @@ STEP(restart, .name = "restart-kubelet", .doing = "restarting the kubelet",
      .action = "restart the kubelet", .apply = repair_wake);
 
 /* kubeadm reads the settings with the kubelet's login. */
-int repair_kubelet_files(struct node *n, struct err *err)
+static int cure_kubelet_files(struct node *n, struct err *err)
 {
 	const struct strs *lost = &n->status->own.lost;
 	bool lacks_settings = strs_has(lost, facts_kubelet_file(&n->facts));
@@ -198,6 +221,24 @@ int repair_kubelet_files(struct node *n, struct err *err)
 		return -1;
 	return restart(n, err);
 }
+
+static bool can_write_kubelet(const struct status *st, const struct status_node *n)
+{
+	const struct facts *f = &n->node->facts;
+
+	if (strs_has(&n->own.lost, STATUS_KUBELET_CONF) && !(status_find_met(st, n) & NEEDS_CA))
+		return false;
+	return !strs_has(&n->own.lost, facts_kubelet_file(f)) ||
+	       (!*f->kubelet_file && (st->listed_known || n->inv->control_plane));
+}
+
+const struct cure repair_kubelet_files = {
+	.text = "write that again",
+	.problems = "kubelet-file-damaged",
+	.needs = NEEDS_SETTLED,
+	.can = can_write_kubelet,
+	.each = cure_kubelet_files,
+};
 
 /* ---- manifests ---- */
 
@@ -237,8 +278,41 @@ static int write_manifests(struct node *n, struct err *err)
 	return repair_wake(n, err);
 }
 
-REPAIR_STEP(repair_manifests, .name = "manifests-replace", .doing = "replacing manifests",
-	    .action = "replace manifests", .done = "replaced manifests", .apply = write_manifests)
+STEP(cure_manifests, .name = "manifests-replace", .doing = "replacing manifests",
+     .action = "replace manifests", .done = "replaced manifests", .apply = write_manifests);
+
+/* A copy gets only another name and address. */
+static bool can_copy_etcd(const struct node *peer, const struct node *n)
+{
+	const char *url = plane_option(&peer->plane.pods[PLANE_ETCD],
+				       "initial-advertise-peer-urls");
+
+	return strstr(url ?: "", peer->address) &&
+	       (!n->plane.pods[PLANE_ETCD].file ||
+		!strcmp(node_plane(n)->etcd_dir, node_plane(peer)->etcd_dir));
+}
+
+/* The files can stand in for a peer only where no other member's state matters. */
+static bool can_write_manifests(const struct status *st, const struct status_node *n)
+{
+	const struct status_node *peer = status_find_peer(st, n);
+
+	if (begun_find(&st->unfinished, BEGUN_UPGRADE) ||
+	    (peer && n->own.has_odd_manifest[PLANE_ETCD] && !can_copy_etcd(peer->node, n->node)))
+		return false;
+	if (peer)
+		return !strcmp(peer->node->facts.kubeadm_text, n->node->facts.kubeadm_text);
+	return !n->own.has_odd_manifest[PLANE_ETCD] || n->node->facts.has_etcd_data;
+}
+
+const struct cure repair_manifests = {
+	.text = "replace the manifest",
+	.problems = "@(manifest-damaged|etcd-quota-differs)",
+	.fallback = "manifest-differs",
+	.needs = NEEDS_SETTLED,
+	.can = can_write_manifests,
+	.each = cure_manifests,
+};
 
 /* ---- another address ---- */
 
@@ -307,7 +381,7 @@ static bool is_moving_server(const struct node *n)
 	return n->target && n->inv->control_plane;
 }
 
-int repair_addresses(struct run *r, struct err *err)
+static int cure_addresses(struct run *r, struct err *err)
 {
 	static run_recipe *const lists[] = { proxy_update, steps_haproxy, steps_vip, NULL };
 
@@ -315,6 +389,24 @@ int repair_addresses(struct run *r, struct err *err)
 		return -1;
 	return run_any(r, is_moving_server) ? run_list(r, lists, err) : 0;
 }
+
+static bool can_move(const struct status *st, const struct status_node *n)
+{
+	const char *old = n->own.old_address, *new = n->node->address;
+
+	return old && facts_addr(&n->node->facts, new) && !strchr(old, ':') == !strchr(new, ':') &&
+	       !address_same(old, st->inv->endpoint_host) &&
+	       !address_same(new, st->inv->endpoint_host) && !*n->node->facts.guests &&
+	       (!n->inv->control_plane || status_find_met(st, n) & NEEDS_CA);
+}
+
+const struct cure repair_addresses = {
+	.text = "move the node to its address in hactl.yaml",
+	.problems = "address-changed",
+	.needs = NEEDS_SETTLED,
+	.can = can_move,
+	.all = cure_addresses,
+};
 
 /* ---- addons ---- */
 
@@ -345,12 +437,28 @@ STEP(proxy, .name = "kube-proxy-create", .doing = "creating kube-proxy",
 STEP(dns, .name = "coredns-create", .doing = "creating CoreDNS", .action = "create CoreDNS",
      .done = "created CoreDNS", .apply = make_dns);
 
-int repair_proxy(struct run *r, struct err *err)
+static int cure_proxy(struct run *r, struct err *err)
 {
 	return proxy(r->now->seed, err);
 }
 
-int repair_dns(struct run *r, struct err *err)
+const struct cure repair_proxy = {
+	.text = "install it again with kubeadm's manifest",
+	.problems = "kube-proxy-missing",
+	.needs = NEEDS_API,
+	.can = repair_has_server,
+	.all = cure_proxy,
+};
+
+static int cure_dns(struct run *r, struct err *err)
 {
 	return dns(r->now->seed, err) < 0 ? -1 : run_live(r, addons_restore_dns, err);
 }
+
+const struct cure repair_dns = {
+	.text = "install it again with kubeadm's manifest",
+	.problems = "dns-missing",
+	.needs = NEEDS_API,
+	.can = repair_has_server,
+	.all = cure_dns,
+};

@@ -4,9 +4,11 @@
  * has not started, or has no vote yet.
  */
 #include <inttypes.h>
+#include <limits.h>
 #include <string.h>
 
 #include "base/file.h"
+#include "base/pattern.h"
 #include "cluster/live.h"
 #include "ha/ha.h"
 #include "preflight/etcd.h"
@@ -245,7 +247,7 @@ STEP(promote, .name = "etcd-promote", .doing = "waiting until the new etcd membe
      .action = "give the new etcd member a vote", .done = "gave the new etcd member a vote",
      .apply = promote_new);
 
-int repair_member(struct node *n, struct err *err)
+static int cure_member(struct node *n, struct err *err)
 {
 	static run_work *const steps[] = { repair_check_kubelet,
 					   check_join,
@@ -261,6 +263,118 @@ int repair_member(struct node *n, struct err *err)
 			return -1;
 	return 0;
 }
+
+/* etcd accepts no new member while one is down. */
+static bool lacks_other_member(const struct status *st, const struct status_node *n)
+{
+	const struct etcd_member *own = cluster_etcd_member(&st->etcd, n->node);
+
+	for (size_t i = 0; i < st->etcd.members.n; i++)
+		if (&st->etcd.members.v[i] != own && !st->etcd.members.v[i].runs)
+			return true;
+	return false;
+}
+
+/* A member that was forced to run alone has a quorum, too, but not most of the disks. */
+static bool can_replace_member(const struct status *st, const struct status_node *n)
+{
+	int others = 0, disks = 0;
+
+	for (const struct status_node *o = st->nodes; o < st->nodes + st->n; o++) {
+		others += o != n && status_member_runs(st, o);
+		disks += o->inv->control_plane &&
+			 (o->node->facts.has_etcd_data || o->ssh.answer != STATUS_OK);
+	}
+	return 2 * others > disks && others >= ha_majority(st->etcd.voting) &&
+	       !lacks_other_member(st, n) && *node_plane(n->node)->etcd_dir &&
+	       !plane_option(&n->node->plane.pods[PLANE_ETCD], "wal-dir");
+}
+
+static void advise_snapshot(const struct status *st, struct problem *p)
+{
+	auto_free char *stamp = buf_text("%s/" RUN_SNAPSHOT_STAMP, st->run->opt.log_dir ?: "");
+	auto_buf struct buf path = BUF_INIT;
+	auto_err struct err ignored = ERR_INIT;
+	bool is_known = file_read(stamp, PATH_MAX, &path, &ignored) == 0 &&
+			!pattern_matches("*[!-A-Za-z0-9_./+:]*", buf_str(&path), 0) &&
+			access(buf_str(&path), R_OK) == 0;
+	auto_free char *command = buf_text("hactl etcd restore %s", is_known ? path.data : "FILE");
+
+	status_advise_command(p, command, "restore your last snapshot, which loses later changes");
+}
+
+static size_t count_damaged(const struct status *st)
+{
+	size_t damaged = 0;
+
+	for (size_t i = 0; i < st->n; i++)
+		damaged += st->nodes[i].own.is_damaged;
+	return damaged;
+}
+
+/* While a node is off, a quorum may return with it. */
+static void advise_restore(const struct status *st, struct problem *p)
+{
+	size_t damaged = count_damaged(st), left = st->inv->ncontrol_plane - damaged;
+	const struct status_node *whole = NULL;
+
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
+		if (!n->own.is_damaged && n->inv->control_plane && n->ssh.answer == STATUS_OK &&
+		    n->node->facts.has_etcd_data &&
+		    (!whole || n->etcd.raft_index > whole->etcd.raft_index))
+			whole = n;
+	if (!left) {
+		advise_snapshot(st, p);
+	} else if (whole && damaged >= left) {
+		auto_free char *command = buf_text("hactl etcd restore --from-member %s%s",
+						   whole->inv->name,
+						   left == 1 ? " --skip-newest-check" : "");
+
+		status_advise_command(p, command, "continue with the data of that node");
+	}
+}
+
+static void advise_member(const struct status *st, struct problem *p)
+{
+	if (status_can_cure(st, p->node->status, p->cure))
+		status_advise_command(p, "hactl repair NODE",
+				      "continue, after you have corrected the error above");
+	else if (status_survives(st) < 0)
+		advise_restore(st, p);
+	else if (!st->etcd.split &&
+		 (count_damaged(st) > 1 || !lacks_other_member(st, p->node->status)))
+		status_advise_command(p, "hactl remove NODE", "reset the node, then join it again");
+}
+
+const struct cure repair_member = {
+	.text = "replace the member after a snapshot",
+	.problems = "etcd-member-damaged",
+	.needs = NEEDS_SETTLED | NEEDS_QUORUM,
+	.can = can_replace_member,
+	.is_alone = true,
+	.advise = advise_member,
+	.each = cure_member,
+};
+
+static void advise_difference(const struct status *st, struct problem *p)
+{
+	char *fix = status_can_cure(st, p->node->status, p->cure) ?
+			    strs_copy("keep this node's data, and follow the steps above") :
+			    status_advise_difference(st, p->node->status);
+
+	if (fix)
+		problem_set_fix(p, fix);
+}
+
+const struct cure repair_difference = {
+	.text = "compare the other members, and replace this one only if they agree",
+	.problems = "etcd-data-differs",
+	.needs = NEEDS_SETTLED | NEEDS_QUORUM,
+	.can = can_replace_member,
+	.is_alone = true,
+	.advise = advise_difference,
+	.each = cure_member,
+};
 
 /* ---- what an interruption or a move leaves ---- */
 
@@ -286,10 +400,17 @@ STEP(learners, .name = "etcd-learners", .doing = "promoting or removing unfinish
      .action = "promote or remove unfinished etcd members",
      .done = "promoted or removed unfinished etcd members", .apply = settle_learners);
 
-int repair_learners(struct run *r, struct err *err)
+static int cure_learners(struct run *r, struct err *err)
 {
 	return learners(&r->all, err);
 }
+
+const struct cure repair_learners = {
+	.text = "promote members that run, and remove those that never started",
+	.problems = "@(etcd-learner|etcd-member-not-started)",
+	.needs = NEEDS_QUORUM,
+	.all = cure_learners,
+};
 
 static int try_update(struct node *n, const struct view *v, const struct etcd_member *m,
 		      struct err *err)
@@ -302,6 +423,13 @@ static int update_url(struct node *n, struct err *err)
 	return patiently(try_update, SETTLE_MS, n, err);
 }
 
-REPAIR_STEP(repair_peer_url, .name = "etcd-update", .doing = "giving etcd the new address",
-	    .action = "give etcd the new address", .done = "gave etcd the new address",
-	    .apply = update_url)
+STEP(cure_peer_url, .name = "etcd-update", .doing = "giving etcd the new address",
+     .action = "give etcd the new address", .done = "gave etcd the new address",
+     .apply = update_url);
+
+const struct cure repair_peer_url = {
+	.text = "update the member",
+	.problems = "etcd-address-outdated",
+	.needs = NEEDS_SETTLED | NEEDS_QUORUM,
+	.each = cure_peer_url,
+};

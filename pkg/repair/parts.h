@@ -1,5 +1,4 @@
-/* The recipes of the cures. Private to this module. Each works on the targets, and finds the last
- * check's results in node.status. */
+/* The cures. Private to this module. */
 #ifndef REPAIR_PARTS_H
 #define REPAIR_PARTS_H
 
@@ -8,9 +7,9 @@
 
 /* ---- cures.c ---- */
 
-int repair_run_cure(const struct status *st, enum cure cure, struct err *err) MUST_CHECK;
-/* Returns true if the cluster must be checked again after each node. */
-bool repair_goes_alone(enum cure cure);
+int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err) MUST_CHECK;
+/* For cure.can: a control-plane node serves. */
+bool repair_has_server(const struct status *st, const struct status_node *n);
 
 /* A function of templates/repair/repair.sh. */
 struct repair_call {
@@ -25,33 +24,23 @@ int repair_wake(struct node *n, struct err *err) MUST_CHECK;
 /* Fails if the kubelet would not start again. */
 int repair_check_kubelet(struct node *n, struct err *err) MUST_CHECK;
 
-/* Defines a step for one function that changes a node. The next check shows its effect. */
-#define REPAIR_STEP(function, ...) \
-	int function(struct node *n, struct err *err) \
-	{ \
-		static const struct step step = { __VA_ARGS__ }; \
-\
-		return run_step(n, &step, err); \
-	}
-
 /* ---- services.c ---- */
 
-run_work repair_name, repair_containerd, repair_runtime, repair_balancers, repair_keepalived,
-	repair_option, repair_checkpoint, repair_unit, repair_resolver, repair_kubelet,
-	repair_copies, repair_pods, repair_leases, repair_node;
+extern const struct cure repair_containerd, repair_runtime, repair_balancers, repair_keepalived,
+	repair_name, repair_resolver, repair_option, repair_checkpoint, repair_unit, repair_kubelet,
+	repair_leases, repair_copies, repair_pods, repair_node;
 
 /* ---- files.c ---- */
 
 /* Appends a file of the node, which must exist. */
 int repair_read(const struct node *n, const char *path, struct buf *out, struct err *err)
 	MUST_CHECK;
-run_work repair_files, repair_kubelet_files, repair_manifests;
-run_recipe repair_addresses, repair_proxy, repair_dns;
+extern const struct cure repair_files, repair_kubelet_files, repair_manifests, repair_addresses,
+	repair_proxy, repair_dns;
 
 /* ---- member.c ---- */
 
-run_work repair_member, repair_peer_url;
-run_recipe repair_learners;
+extern const struct cure repair_member, repair_difference, repair_learners, repair_peer_url;
 
 /* ---- compare.c ---- */
 
@@ -60,6 +49,11 @@ run_work repair_compare_members;
 
 /* ---- dead.c ---- */
 
-run_work repair_taint;
+extern const struct cure repair_taint;
+
+/* ---- borrowed.c ---- */
+
+extern const struct cure repair_swap, repair_kernel, repair_kubelet_login, repair_certificates,
+	repair_space, repair_apply;
 
 #endif

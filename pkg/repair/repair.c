@@ -90,9 +90,7 @@ static bool is_starting_server(const struct node *n)
 /* A boot explains a service that does not work yet, but no file or setting that is wrong. */
 static bool is_of_boot(const struct problem *p)
 {
-	const struct cure_row *row = p->row;
-
-	if (p->risk || !(row->is || row->may_pass || !row->cure || row->cure == CURE_BALANCERS))
+	if (p->risk || !(p->row->is || p->row->may_pass || !p->cure || p->cure->is_of_boot))
 		return false;
 	return p->node->name ? live_is_starting(p->node) :
 			       run_any(p->node->run, is_starting_server);
@@ -130,11 +128,11 @@ static bool is_wanted(const struct repair *w, const struct problem *p)
 	return w->named.n || is_listed(&w->agreed, p);
 }
 
-static enum cure cure_of(const struct repair *w, const struct problem *p)
+static const struct cure *cure_of(const struct repair *w, const struct problem *p)
 {
-	enum cure cure = status_next_cure(&w->st, p);
+	const struct cure *cure = status_next_cure(&w->st, p);
 
-	return cure && is_wanted(w, p) ? cure : CURE_NONE;
+	return cure && is_wanted(w, p) ? cure : NULL;
 }
 
 static bool must_wait(const struct repair *w, const struct problem *p)
@@ -161,12 +159,11 @@ static const struct problem *choose(const struct repair *w)
 
 static void tell_cure(const struct repair *w, const struct problem *p)
 {
-	enum cure cure = cure_of(w, p), then = p->row->then;
+	const struct cure *cure = cure_of(w, p), *then = p->then;
 	bool has_second = cure != then && status_can_cure(&w->st, p->node->status, then);
 
-	run_note(p->node, "%s; plan: %s%s%s", p->text, status_cure_text(cure),
-		 has_second ? " or, if that does not help, " : "",
-		 has_second ? status_cure_text(then) : "");
+	run_note(p->node, "%s; plan: %s%s%s", p->text, cure->text,
+		 has_second ? " or, if that does not help, " : "", has_second ? then->text : "");
 }
 
 /* A cure can uncover another fault, which needs its own consent. */
@@ -210,7 +207,8 @@ static int check(struct repair *w, struct err *err)
 }
 
 /* Makes targets of the nodes that share this cure, and lists their problems. */
-static void aim(struct repair *w, const struct problem *first, enum cure cure, struct strs *treated)
+static void aim(struct repair *w, const struct problem *first, const struct cure *cure,
+		struct strs *treated)
 {
 	struct run *r = w->st.run;
 
@@ -218,9 +216,8 @@ static void aim(struct repair *w, const struct problem *first, enum cure cure, s
 		n->target = !first->node->name && n->inv->control_plane && n->remote &&
 			    cluster_member(r, n->name);
 	EACH_PROBLEM(p, r) {
-		if (p != first &&
-		    (repair_goes_alone(cure) || p->row != first->row || is_young(w, p) ||
-		     cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
+		if (p != first && (cure->is_alone || p->row != first->row || is_young(w, p) ||
+				   cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
 			continue;
 		if (p->node->name)
 			r->nodes[p->node - r->nodes].target = true;
@@ -232,7 +229,7 @@ static void aim(struct repair *w, const struct problem *first, enum cure cure, s
 /* A cure that fails does not stop the others. */
 static int treat(struct repair *w, const struct problem *first, struct err *err)
 {
-	enum cure cure = cure_of(w, first);
+	const struct cure *cure = cure_of(w, first);
 	auto_strs struct strs treated = STRS_INIT;
 	auto_err struct err why = ERR_INIT;
 	struct run *r = w->st.run;

@@ -1,8 +1,10 @@
-/* Cures what pkg/status finds. status/cures.h has which cure a problem gets. */
+/* Cures what pkg/status finds. */
 #ifndef REPAIR_REPAIR_H
 #define REPAIR_REPAIR_H
 
 #include "run/run.h"
+
+extern const struct cure *const repair_cures[]; /* for cluster_ops.cures */
 
 struct repair_wish {
 	bool has_names; /* only the targets are changed, and their risks count, too */

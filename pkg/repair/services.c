@@ -30,9 +30,15 @@ static int fit_containerd(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err) < 0 ? -1 : repair_wake(n, err);
 }
 
-REPAIR_STEP(repair_containerd, .name = "containerd", .doing = "configuring containerd",
-	    .action = "configure containerd for Kubernetes",
-	    .done = "configured containerd for Kubernetes", .apply = fit_containerd)
+STEP(cure_containerd, .name = "containerd", .doing = "configuring containerd",
+     .action = "configure containerd for Kubernetes",
+     .done = "configured containerd for Kubernetes", .apply = fit_containerd);
+
+const struct cure repair_containerd = {
+	.text = "correct and restart containerd",
+	.problems = "runtime-config-unfit",
+	.each = cure_containerd,
+};
 
 static int start_runtime(struct node *n, struct err *err)
 {
@@ -42,9 +48,15 @@ static int start_runtime(struct node *n, struct err *err)
 	return call(n, "start", unit, err);
 }
 
-REPAIR_STEP(repair_runtime, .name = "runtime-start", .doing = "starting the container runtime",
-	    .action = "start the container runtime", .done = "started the container runtime",
-	    .apply = start_runtime)
+STEP(cure_runtime, .name = "runtime-start", .doing = "starting the container runtime",
+     .action = "start the container runtime", .done = "started the container runtime",
+     .apply = start_runtime);
+
+const struct cure repair_runtime = {
+	.text = "start the container runtime",
+	.problems = "runtime-down",
+	.each = cure_runtime,
+};
 
 /* ---- the way to the API ---- */
 
@@ -62,18 +74,45 @@ static int start_balancers(struct node *n, struct err *err)
 	return call(n, "start", units, err);
 }
 
-REPAIR_STEP(repair_balancers, .name = "balancers-start",
-	    .doing = "starting the endpoint's services", .action = "start the endpoint's services",
-	    .done = "started the endpoint's services", .apply = start_balancers)
+STEP(cure_balancers, .name = "balancers-start", .doing = "starting the endpoint's services",
+     .action = "start the endpoint's services", .done = "started the endpoint's services",
+     .apply = start_balancers);
+
+static bool has_balancers(const struct status *st, const struct status_node *n)
+{
+	const struct facts *f = &n->node->facts;
+
+	if (!st->listed_known)
+		return true; /* the next cure cannot set them up */
+	if (run_has_proxies(st->run) && !(f->proxy.conf.len && f->proxy.unit.len))
+		return false;
+	return !n->inv->control_plane || ((!run_has_vip(st->run) || f->has_keepalived_conf) &&
+					  (!run_has_haproxy(st->run) || f->has_haproxy_cfg));
+}
+
+const struct cure repair_balancers = {
+	.text = "enable and start it",
+	.problems = "@(proxy-stopped|haproxy-stopped|keepalived-stopped|keepalived-disabled|"
+		    "haproxy-disabled)",
+	.can = has_balancers,
+	.is_of_boot = true,
+	.each = cure_balancers,
+};
 
 static int restart_keepalived(struct node *n, struct err *err)
 {
 	return call(n, "restart_keepalived", NULL, err);
 }
 
-REPAIR_STEP(repair_keepalived, .name = "keepalived-restart", .doing = "restarting keepalived",
-	    .action = "restart keepalived", .done = "restarted keepalived",
-	    .apply = restart_keepalived)
+STEP(cure_keepalived, .name = "keepalived-restart", .doing = "restarting keepalived",
+     .action = "restart keepalived", .done = "restarted keepalived", .apply = restart_keepalived);
+
+const struct cure repair_keepalived = {
+	.text = "restart keepalived",
+	.problems = "@(keepalived-hangs|vip-incomplete|vip-no-holder)",
+	.can = repair_has_server,
+	.each = cure_keepalived,
+};
 
 /* ---- the kubelet ---- */
 
@@ -84,10 +123,24 @@ static int set_name(struct node *n, struct err *err)
 	return call(n, "set_flag", flag, err);
 }
 
-REPAIR_STEP(repair_name, .name = "kubelet-name",
-	    .doing = "setting the kubelet's --hostname-override",
-	    .action = "set the kubelet's --hostname-override",
-	    .done = "set the kubelet's --hostname-override", .apply = set_name)
+STEP(cure_name, .name = "kubelet-name", .doing = "setting the kubelet's --hostname-override",
+     .action = "set the kubelet's --hostname-override",
+     .done = "set the kubelet's --hostname-override", .apply = set_name);
+
+/* Otherwise, the name in hactl.yaml may be the wrong one. */
+static bool is_listed(const struct status *st, const struct status_node *n)
+{
+	(void)st;
+	return n->listed;
+}
+
+const struct cure repair_name = {
+	.text = "give the kubelet the node's name",
+	.problems = "host-name-changed",
+	.needs = NEEDS_API,
+	.can = is_listed,
+	.each = cure_name,
+};
 
 static int set_resolver(struct node *n, struct err *err)
 {
@@ -96,47 +149,83 @@ static int set_resolver(struct node *n, struct err *err)
 	return call(n, "set_flag", flag, err);
 }
 
-REPAIR_STEP(repair_resolver, .name = "kubelet-resolver",
-	    .doing = "setting the kubelet's --resolv-conf",
-	    .action = "set the kubelet's --resolv-conf", .done = "set the kubelet's --resolv-conf",
-	    .apply = set_resolver)
+STEP(cure_resolver, .name = "kubelet-resolver", .doing = "setting the kubelet's --resolv-conf",
+     .action = "set the kubelet's --resolv-conf", .done = "set the kubelet's --resolv-conf",
+     .apply = set_resolver);
+
+const struct cure repair_resolver = {
+	.text = "use /etc/resolv.conf",
+	.problems = "resolv-conf-missing",
+	.each = cure_resolver,
+};
 
 static int remove_option(struct node *n, struct err *err)
 {
 	return call(n, "remove_flag", n->status->own.option, err);
 }
 
-REPAIR_STEP(repair_option, .name = "kubelet-flag", .doing = "removing the kubelet's flag",
-	    .action = "remove the kubelet's flag", .done = "removed the kubelet's flag",
-	    .apply = remove_option)
+STEP(cure_option, .name = "kubelet-flag", .doing = "removing the kubelet's flag",
+     .action = "remove the kubelet's flag", .done = "removed the kubelet's flag",
+     .apply = remove_option);
+
+/* A kubelet names only one of its unknown flags at a time. */
+static const char *option_of(const struct status_node *n)
+{
+	return n->own.option;
+}
+
+const struct cure repair_option = {
+	.text = "remove the flag",
+	.problems = "kubelet-option-unknown",
+	.variant = option_of,
+	.each = cure_option,
+};
 
 static int drop_checkpoints(struct node *n, struct err *err)
 {
 	return call(n, "drop_checkpoints", NULL, err);
 }
 
-REPAIR_STEP(repair_checkpoint, .name = "kubelet-checkpoints",
-	    .doing = "moving the kubelet's checkpoints aside",
-	    .action = "move the kubelet's checkpoints aside",
-	    .done = "moved the kubelet's checkpoints aside", .apply = drop_checkpoints)
+STEP(cure_checkpoint, .name = "kubelet-checkpoints",
+     .doing = "moving the kubelet's checkpoints aside",
+     .action = "move the kubelet's checkpoints aside",
+     .done = "moved the kubelet's checkpoints aside", .apply = drop_checkpoints);
+
+const struct cure repair_checkpoint = {
+	.text = "move them aside",
+	.problems = "kubelet-checkpoint-damaged",
+	.each = cure_checkpoint,
+};
 
 static int write_unit(struct node *n, struct err *err)
 {
 	return call(n, "write_unit", NULL, err);
 }
 
-REPAIR_STEP(repair_unit, .name = "kubelet-unit", .doing = "writing the kubelet's drop-in",
-	    .action = "write the kubelet's drop-in", .done = "wrote the kubelet's drop-in",
-	    .apply = write_unit)
+STEP(cure_unit, .name = "kubelet-unit", .doing = "writing the kubelet's drop-in",
+     .action = "write the kubelet's drop-in", .done = "wrote the kubelet's drop-in",
+     .apply = write_unit);
+
+const struct cure repair_unit = {
+	.text = "write its systemd drop-in again",
+	.problems = "kubelet-standalone",
+	.each = cure_unit,
+};
 
 static int start_kubelet(struct node *n, struct err *err)
 {
 	return call(n, "start", "kubelet", err);
 }
 
-REPAIR_STEP(repair_kubelet, .name = "kubelet", .doing = "starting the kubelet",
-	    .action = "enable and start the kubelet", .done = "enabled and started the kubelet",
-	    .apply = start_kubelet)
+STEP(cure_kubelet, .name = "kubelet", .doing = "starting the kubelet",
+     .action = "enable and start the kubelet", .done = "enabled and started the kubelet",
+     .apply = start_kubelet);
+
+const struct cure repair_kubelet = {
+	.text = "enable and start it",
+	.problems = "@(kubelet-stopped|kubelet-disabled)",
+	.each = cure_kubelet,
+};
 
 /* ---- pods ---- */
 
@@ -145,9 +234,15 @@ static int free_addresses(struct node *n, struct err *err)
 	return call(n, "free_addresses", NULL, err);
 }
 
-REPAIR_STEP(repair_leases, .name = "addresses-release", .doing = "releasing unused pod addresses",
-	    .action = "release unused pod addresses", .done = "released unused pod addresses",
-	    .apply = free_addresses)
+STEP(cure_leases, .name = "addresses-release", .doing = "releasing unused pod addresses",
+     .action = "release unused pod addresses", .done = "released unused pod addresses",
+     .apply = free_addresses);
+
+const struct cure repair_leases = {
+	.text = "release them",
+	.problems = "pod-addresses-leaked",
+	.each = cure_leases,
+};
 
 static int move_copies(struct node *n, struct err *err)
 {
@@ -159,18 +254,59 @@ static int move_copies(struct node *n, struct err *err)
 	return call(n, "discard", files.data, err) < 0 ? -1 : repair_wake(n, err);
 }
 
-REPAIR_STEP(repair_copies, .name = "manifest-copies", .doing = "moving copies of manifests aside",
-	    .action = "move copies of manifests aside", .done = "moved copies of manifests aside",
-	    .apply = move_copies)
+STEP(cure_copies, .name = "manifest-copies", .doing = "moving copies of manifests aside",
+     .action = "move copies of manifests aside", .done = "moved copies of manifests aside",
+     .apply = move_copies);
+
+/* Only kubeadm's names show which of two files is the copy. */
+static bool knows_originals(const struct status *st, const struct status_node *n)
+{
+	const struct strs *pairs = &n->node->facts.static_pods.copies;
+
+	(void)st;
+	for (size_t i = 1; i < pairs->n; i += 2)
+		if (!pattern_matches(
+			    "?(*/"
+			    ")@(etcd|kube-apiserver|kube-controller-manager|kube-scheduler).yaml",
+			    pairs->v[i], 0))
+			return false;
+	return true;
+}
+
+const struct cure repair_copies = {
+	.text = "move the copy aside",
+	.problems = "manifest-copied",
+	.can = knows_originals,
+	.is_alone = true,
+	.each = cure_copies,
+};
 
 STEP(wake, .name = "pods-start", .doing = "restarting the static pods that fail",
      .action = "restart the static pods that fail", .done = "restarted the static pods that failed",
      .apply = repair_wake);
 
-int repair_pods(struct node *n, struct err *err)
+static int cure_pods(struct node *n, struct err *err)
 {
 	return repair_check_kubelet(n, err) < 0 ? -1 : wake(n, err);
 }
+
+/* If its API server works, only hactl's way to etcd is broken. */
+static bool has_failing_pod(const struct status *st, const struct status_node *n)
+{
+	(void)st;
+	return n->api.answer != STATUS_OK || status_pod_is_down(n, PLANE_MANAGER) ||
+	       status_pod_is_down(n, PLANE_SCHEDULER);
+}
+
+const struct cure repair_pods = {
+	.text = "start it again now",
+	.problems = "@(manifest-differs|etcd-crashes|etcd-down|api-server-crashes|api-server-down|"
+		    "manager-crashes)",
+	.needs = NEEDS_SETTLED,
+	.can = has_failing_pod,
+	.is_alone = true,
+	.each = cure_pods,
+};
 
 static bool is_plugin(const json_t *pod)
 {
@@ -210,7 +346,25 @@ STEP(restart_node, .name = "node-restart", .doing = "restarting the runtime and 
      .action = "restart the runtime and the kubelet",
      .done = "restarted the runtime and the kubelet", .apply = restart_all);
 
-int repair_node(struct node *n, struct err *err)
+static int cure_node(struct node *n, struct err *err)
 {
 	return repair_check_kubelet(n, err) < 0 ? -1 : restart_node(n, err);
 }
+
+/* A restart does not bring a network plugin that no node has. */
+static bool can_restart_node(const struct status *st, const struct status_node *n)
+{
+	(void)n;
+	for (size_t i = 0; i < st->n; i++)
+		if (st->nodes[i].ssh.answer == STATUS_OK && *st->nodes[i].node->facts.cni)
+			return st->endpoint.answer == STATUS_OK;
+	return false;
+}
+
+const struct cure repair_node = {
+	.text = "restart its runtime, kubelet and network plugin",
+	.problems = "@(cni-config-missing|not-ready)",
+	.needs = NEEDS_SETTLED | NEEDS_API,
+	.can = can_restart_node,
+	.each = cure_node,
+};

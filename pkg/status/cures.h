@@ -1,83 +1,51 @@
-/* Which problem causes which, and what cures it. pkg/repair has the recipe of each cure. */
+/* What cures a problem. pkg/repair has the cures, and cluster_ops.cures lists them. */
 #ifndef STATUS_CURES_H
 #define STATUS_CURES_H
 
+#include "status/causes.h"
 #include "status/status.h"
 
-enum cure {
-	CURE_NONE,
-	CURE_ADDRESS,
-	CURE_NAME,
-	CURE_SWAP,
-	CURE_KERNEL,
-	CURE_LEASES,
-	CURE_CONTAINERD,
-	CURE_RUNTIME,
-	CURE_BALANCERS,
-	CURE_KEEPALIVED,
-	CURE_FILES,
-	CURE_KUBELET_FILES,
-	CURE_KUBELET_LOGIN,
-	CURE_CERTIFICATES,
-	CURE_OPTION,
-	CURE_CHECKPOINT,
-	CURE_UNIT,
-	CURE_RESOLVER,
-	CURE_KUBELET,
-	CURE_COPIES,
-	CURE_MANIFESTS,
-	CURE_PEER_URL,
-	CURE_MEMBER,
-	CURE_COMPARE,
-	CURE_LEARNERS,
-	CURE_SPACE,
-	CURE_PODS,
-	CURE_NODE,
-	CURE_APPLY,
-	CURE_PROXY,
-	CURE_DNS,
-	CURE_TAINT,
-	CURES,
-};
-
-/* What a problem is about. */
 enum {
-	PART_RUNTIME = 1 << 0,
-	PART_KUBELET = 1 << 1,
-	PART_READY = 1 << 2,
-	PART_ETCD = 1 << 3,
-	PART_API = 1 << 4,
-	PART_PODS = 1 << 5, /* the other static pods, and those of addons */
-	PART_VIP = 1 << 6,
-	PART_CLIENT = 1 << 7, /* of etcd's quorum, so another node can be the cause */
-	PART_MEMBERS = 1 << 8,
+	NEEDS_API = 1 << 0,
+	NEEDS_QUORUM = 1 << 1,
+	NEEDS_CA = 1 << 2,      /* its key, and no rotation under way */
+	NEEDS_SETTLED = 1 << 3, /* unfinished work owns the node's files */
 };
 
-struct cure_row {
-	const char *code;
-	unsigned is, breaks;  /* it is a symptom of an earlier row that breaks what it is */
-	enum cure cure, then; /* the second one follows if the first does not help */
-	/* For people, if hactl does not cure it: plain words, with NODE for the node's name. */
-	const char *command;
-	bool needs_no_api; /* that command */
-	bool may_pass;     /* by itself, as while a node starts */
+struct cure {
+	const char *text;     /* "start the kubelet" */
+	const char *problems; /* a pattern of the codes that get it first; may be NULL */
+	const char *fallback; /* and of those that get it if their first cure does not help */
+	/* With these two, hactl advises no cure that would be refused. n is NULL for a problem of
+	 * the cluster. */
+	unsigned needs;
+	bool (*can)(const struct status *st, const struct status_node *n);
+	/* One of them is the recipe. It works on the targets, and finds the last check's results in
+	 * node.status. */
+	run_work *each;
+	run_recipe *all;
+	bool is_alone;   /* the cluster must be checked again after each node */
+	bool is_of_boot; /* a node that starts may not need it */
+	/* Returns a text that changes if the cure is worth another try. May be NULL. */
+	const char *(*variant)(const struct status_node *n);
+	/* Sets the next step for people, if the cure is impossible or has failed. May be NULL. */
+	void (*advise)(const struct status *st, struct problem *p);
 };
 
 /* ---- cures.c ---- */
 
-/* In the order of causes, and of their cures. Ends with the row for all other codes. */
-const struct cure_row *status_find_row(const char *code);
-const char *status_cure_text(enum cure cure); /* "start the kubelet" */
-
-/* ---- needs.c ---- */
-
-/* Returns true if the cure has all that it needs. n is NULL for a problem of the cluster. */
-bool status_can_cure(const struct status *st, const struct status_node *n, enum cure cure);
+/* Returns a code's first or second cure, or NULL. */
+const struct cure *status_find_cure(const struct cure *const *all, const char *code,
+				    bool is_second);
+unsigned status_find_met(const struct status *st, const struct status_node *n); /* needs */
+/* Returns true if the cure has all that it needs. It may be NULL. */
+bool status_can_cure(const struct status *st, const struct status_node *n, const struct cure *cure);
+/* Returns the next one that has not been tried, or NULL. */
+const struct cure *status_next_cure(const struct status *st, const struct problem *p);
+void status_note_tried(struct status *st, const struct node *n, const struct cure *cure);
+bool status_has_ca(const struct status *st); /* its key, on a node that was reached */
 /* Returns true if the node's member votes and has a leader, in the cluster's etcd. */
 bool status_member_runs(const struct status *st, const struct status_node *n);
-
-/* Returns true if another member is down. etcd then accepts no new one. */
-bool status_lacks_other_member(const struct status *st, const struct status_node *n);
 
 /* ---- differs.c ---- */
 
@@ -94,15 +62,14 @@ char *status_named_peers(const struct status_node *n);
 /* Returns the command line that stops the node's member and renames its database, so that repair
  * replaces it. The caller frees it. */
 char *status_discard_command(const struct node *n);
-/* Returns the next step if no cure is left, or NULL for the usual one. The caller frees it. */
+/* Returns the next step if most members differ from one peer, or NULL. The caller frees it. */
 char *status_advise_difference(const struct status *st, const struct status_node *n);
 
 /* ---- advise.c ---- */
 
 /* Sorts the problems by causes, and gives each its command. */
 void status_advise(struct status *st);
-/* Returns the next one that has not been tried, or CURE_NONE. */
-enum cure status_next_cure(const struct status *st, const struct problem *p);
-void status_note_tried(struct status *st, const struct node *n, enum cure cure);
+/* Sets a problem's command, and its fix to "run 'COMMAND' to PURPOSE". purpose may be NULL. */
+void status_advise_command(struct problem *p, const char *command, const char *purpose);
 
 #endif

@@ -67,8 +67,6 @@ static bool is_outvoted(const struct status *st, const struct status_node *peer)
 
 char *status_advise_difference(const struct status *st, const struct status_node *n)
 {
-	if (status_can_cure(st, n, CURE_COMPARE))
-		return strs_copy("keep this node's data, and follow the steps above");
 	for (const struct status_node *o = st->nodes; o < st->nodes + st->n; o++) {
 		if (!status_log_names(n, o) || !is_outvoted(st, o))
 			continue;

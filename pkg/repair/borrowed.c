@@ -1,0 +1,96 @@
+/* Cures whose recipes are parts of other commands. */
+#include "machine/machine.h"
+#include "repair/parts.h"
+#include "round/round.h"
+#include "steps/steps.h"
+
+const struct cure repair_swap = {
+	.text = "turn swap off",
+	.problems = "@(swap-on|swap-stops-kubelet)",
+	.each = machine_turn_swap_off,
+};
+
+const struct cure repair_kernel = {
+	.text = "configure the kernel for pods",
+	.problems = "@(ip-forward-off|forwarding-off|bridge-unfiltered)",
+	.each = machine_restore_kernel,
+};
+
+const struct cure repair_kubelet_login = {
+	.text = "issue a new one",
+	.problems = "kubelet-certificate-missing",
+	.needs = NEEDS_SETTLED | NEEDS_CA,
+	.each = round_renew_kubelet,
+};
+
+static int renew_expired(struct run *r, struct err *err)
+{
+	kube_close(TAKE(r->now->api));
+	return round_renew_certs(r, err);
+}
+
+static bool can_renew(const struct status *st, const struct status_node *n)
+{
+	(void)n;
+	return status_has_ca(st);
+}
+
+const struct cure repair_certificates = {
+	.text = "renew them",
+	.problems = "certificate-expired",
+	.can = can_renew,
+	.all = renew_expired,
+};
+
+static int make_space(struct run *r, struct err *err)
+{
+	return round_defragment(r, true, err);
+}
+
+static void advise_quota(const struct status *st, struct problem *p)
+{
+	if (status_can_cure(st, NULL, p->cure))
+		problem_set_fix(p, strs_copy("raise --quota-backend-bytes in " PLANE_MANIFESTS
+					     "etcd.yaml on one control-plane node after the other, "
+					     "then run 'hactl repair'"));
+}
+
+const struct cure repair_space = {
+	.text = "compact and defragment it",
+	.problems = "etcd-full",
+	.needs = NEEDS_API | NEEDS_QUORUM,
+	.advise = advise_quota,
+	.all = make_space,
+};
+
+static int apply(struct run *r, struct err *err)
+{
+	int rc;
+
+	kube_close(TAKE(r->now->api));
+	r->now->direct = r->opt.file_is_optional = false;
+	rc = steps_apply(r, err);
+	r->opt.file_is_optional = true;
+	return rc;
+}
+
+/* A machine that was removed, or has never joined, is not broken. */
+static bool can_apply(const struct status *st, const struct status_node *n)
+{
+	bool joins = n && (!n->kubelet_server || n->node->facts.interrupted);
+
+	if (st->run->file_ignored || (joins && begun_find(&st->unfinished, BEGUN_ROTATION)))
+		return false;
+	return !n || n->listed || n->kubelet_server;
+}
+
+const struct cure repair_apply = {
+	.text = "apply hactl.yaml there",
+	.problems = "@(left-behind|proxy-without-server|vip-check-stopped|not-joined|not-listed|"
+		    "local-api-broken|kubelets-refuse-api-server)",
+	.fallback =
+		"@(proxy-stopped|haproxy-stopped|keepalived-stopped|etcd-learner|vip-no-holder)",
+	.needs = NEEDS_API,
+	.can = can_apply,
+	.all = apply,
+};

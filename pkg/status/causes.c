@@ -1,0 +1,139 @@
+/* Which problem causes which. */
+#include "status/causes.h"
+
+#include <string.h>
+
+/* A part, and all that stops with it. */
+#define API (PART_API | PART_READY | PART_VIP | PART_PODS)
+#define ETCD (PART_ETCD | API)
+#define KUBELET (PART_KUBELET | ETCD)
+#define ALL (PART_RUNTIME | KUBELET)
+
+static const struct cause_row rows[] = {
+	/* the machine */
+	{ "restore-unfinished", .breaks = ALL },
+	{ "left-behind", .breaks = ALL },
+	{ "unreachable", .breaks = PART_READY },
+	{ "disk-fault", .breaks = ALL },
+	{ "address-changed", .breaks = KUBELET },
+	{ "host-name-changed", .breaks = PART_READY },
+	{ "swap-on", .breaks = KUBELET },
+	{ .code = "ip-forward-off" },
+	{ .code = "forwarding-off" },
+	{ .code = "bridge-unfiltered" },
+	{ .code = "pod-addresses-leaked" },
+	{ "endpoint-not-resolved", .breaks = PART_READY },
+	{ "endpoint-not-vip", .breaks = PART_READY },
+
+	/* its services */
+	{ "runtime-config-damaged", .breaks = PART_RUNTIME },
+	{ "runtime-config-unfit", .breaks = KUBELET },
+	{ "runtime-down", .is = PART_RUNTIME, .breaks = KUBELET },
+	{ "containerd-would-not-start", .is = PART_RUNTIME },
+	{ "proxy-stopped", .breaks = PART_READY },
+	{ "proxy-without-server", .breaks = PART_READY },
+	{ "haproxy-stopped", .breaks = PART_VIP },
+	{ "keepalived-stopped", .breaks = PART_VIP },
+	{ "keepalived-hangs", .breaks = PART_VIP },
+	{ .code = "keepalived-disabled" },
+	{ .code = "haproxy-disabled" },
+
+	/* its files and its kubelet */
+	{ "ca-expired", .breaks = KUBELET, .command = "hactl certs renew --ca",
+	  .needs_no_api = true },
+	{ "file-damaged", .breaks = KUBELET },
+	{ "kubelet-file-damaged", .breaks = KUBELET },
+	{ "kubelet-certificate-missing", .breaks = KUBELET },
+	{ "certificate-expired", .breaks = KUBELET },
+	{ "kubelet-option-unknown", .breaks = KUBELET },
+	{ "kubelet-checkpoint-damaged", .breaks = KUBELET },
+	{ "kubelet-standalone", .breaks = KUBELET },
+	{ "resolv-conf-missing", .breaks = ETCD },
+	{ "kubelet-stopped", .is = PART_KUBELET, .breaks = ETCD },
+	{ "kubelet-crashes", .is = PART_KUBELET, .breaks = ETCD, .may_pass = true },
+	{ .code = "kubelet-disabled" },
+	{ "kubelet-file-missing", .is = PART_KUBELET },
+	{ "swap-stops-kubelet", .is = PART_KUBELET },
+
+	/* its control plane */
+	{ "manifest-copied", .breaks = ETCD },
+	{ "manifest-damaged", .breaks = ETCD },
+	{ "port-taken", .breaks = ETCD },
+	{ "etcd-address-outdated", .breaks = ETCD },
+	{ "etcd-member-damaged", .is = PART_ETCD, .breaks = ETCD | PART_MEMBERS },
+	{ "etcd-data-differs", .breaks = ETCD | PART_MEMBERS },
+	{ "manifest-differs", .is = PART_ETCD, .breaks = ETCD, .may_pass = true },
+	{ "etcd-manifest-missing", .is = PART_ETCD, .breaks = ETCD },
+	{ .code = "etcd-quota-differs" },
+	{ "etcd-full", .breaks = ETCD },
+	{ "etcd-crashes", .is = PART_ETCD, .breaks = ETCD, .may_pass = true },
+	{ "etcd-no-quorum", .is = PART_ETCD, .breaks = ETCD, .may_pass = true },
+	{ "etcd-learner", .is = PART_MEMBERS },
+	{ "etcd-member-not-started", .is = PART_MEMBERS },
+	{ "etcd-two-clusters", .is = PART_MEMBERS },
+	{ "etcd-alarm", .is = PART_MEMBERS },
+	{ "etcd-down", .is = PART_ETCD | PART_CLIENT, .breaks = ETCD, .may_pass = true },
+	{ "etcd-cut-off", .is = PART_ETCD, .breaks = API, .command = "hactl preflight",
+	  .needs_no_api = true, .may_pass = true },
+	{ "etcd-no-leader", .is = PART_ETCD | PART_CLIENT, .breaks = API, .may_pass = true },
+	{ "etcd-not-checked", .is = PART_ETCD },
+	{ "etcd-behind", .may_pass = true },
+	{ "api-server-crashes", .is = PART_API | PART_CLIENT, .breaks = API, .may_pass = true },
+	{ "api-server-down", .is = PART_API | PART_CLIENT, .breaks = API, .may_pass = true },
+	{ "api-server-not-checked", .is = PART_API },
+	{ "admin-conf-missing", .is = PART_API, .command = "hactl certs push" },
+	{ "manager-crashes", .is = PART_PODS | PART_CLIENT, .breaks = PART_PODS, .may_pass = true },
+	{ "scheduler-stopped", .is = PART_PODS, .may_pass = true },
+	{ "controller-manager-stopped", .is = PART_PODS, .may_pass = true },
+
+	/* the endpoint */
+	{ "vip-check-stopped", .is = PART_VIP, .may_pass = true },
+	{ "vip-check-fails", .is = PART_VIP, .may_pass = true },
+	{ "vip-incomplete", .may_pass = true },
+	{ "vip-no-holder", .is = PART_VIP, .breaks = PART_VIP, .may_pass = true },
+	{ "vip-several-holders", .command = "hactl preflight", .needs_no_api = true,
+	  .may_pass = true },
+	{ "endpoint-down", .is = PART_VIP, .may_pass = true },
+
+	/* what the API has */
+	{ "not-joined", .command = "hactl apply" },
+	{ "not-listed", .is = PART_KUBELET, .breaks = ETCD },
+	{ .code = "local-api-broken" },
+	{ .code = "kubelets-refuse-api-server" },
+	{ .code = "kube-proxy-missing" },
+	{ "kube-proxy-endpoint-dead", .command = "hactl apply --reconfigure" },
+	{ .code = "dns-missing" },
+	{ "dns-scaled-down",
+	  .command = "kubectl -n kube-system scale deployment coredns --replicas=2" },
+	{ "out-of-service", .is = PART_READY, .breaks = PART_READY },
+	{ "cni-config-missing", .is = PART_READY, .breaks = PART_READY, .may_pass = true },
+	{ "not-ready", .is = PART_READY, .may_pass = true },
+	{ "addon-crashes", .is = PART_PODS, .may_pass = true },
+	{ "likely-cause", .is = ALL | PART_CLIENT },
+	{ "slow", .may_pass = true },
+
+	/* decisions for people */
+	{ "cordoned", .command = "kubectl uncordon NODE" },
+	{ "certificate-expires-soon", .command = "hactl certs renew" },
+	{ "certificate-not-loaded", .command = "hactl restart NODE" },
+	{ "etcd-database-large", .command = "hactl etcd defrag" },
+	{ "etcd-database-unused", .command = "hactl etcd defrag" },
+	{ "keepalived-conf-differs", .command = "hactl apply --dry-run" },
+	{ "keepalived-conf-missing", .command = "hactl apply" },
+	{ "proxy-outdated", .command = "hactl apply" },
+	{ "local-api-differs", .command = "hactl apply" },
+	{ "local-dns-differs", .command = "hactl apply" },
+	{ "join-without-proxy", .command = "hactl apply --reconfigure" },
+	{ "join-address-differs", .command = "hactl apply --reconfigure" },
+	{ "no-cluster", .command = "hactl apply" },
+	{ NULL },
+};
+
+const struct cause_row *status_find_row(const char *code)
+{
+	const struct cause_row *row = rows;
+
+	while (row->code && strcmp(row->code, code) != 0)
+		row++;
+	return row;
+}
