@@ -14,9 +14,10 @@ struct door {
 	enum rotate_pair ca;
 };
 
-/* Status 403 means that the server knows the user. etcd refuses during the handshake. */
-static bool accepts(struct node *n, const struct door *d, const struct rotate_side *logins,
-		    struct err *why)
+/* Status 403 means that the server knows the user. etcd refuses during the handshake. Returns -1
+ * for the answer of a server that is busy. */
+static int accepts(struct node *n, const struct door *d, const struct rotate_side *logins,
+		   struct err *why)
 {
 	const struct kube_request q = { .method = "GET",
 					.path = d->ca == ROTATE_ETCD ? "/version" : "/healthz",
@@ -30,7 +31,9 @@ static bool accepts(struct node *n, const struct door *d, const struct rotate_si
 	err_clear(why);
 	if (d->host != n->address)
 		kube_tunnel_only(k);
-	return kube_request(k, &q, &a, why) == 0 && a.status != 401;
+	if (kube_request(k, &q, &a, why) < 0)
+		return 0;
+	return kube_passing(a.status) ? kube_refused(k, &q, &a, why) : a.status != 401;
 }
 
 /* A refusal proves something only if the same request with the new CA gets in. */
@@ -43,13 +46,16 @@ static int try_door(struct node *n, const struct door *d, struct err *err)
 	if (!d->port || !rotate_changes(logins, d->ca))
 		return 0;
 	do {
-		if (accepts(n, d, &logins->old, &why))
+		int takes_old = accepts(n, d, &logins->old, &why);
+
+		if (takes_old > 0)
 			return err_set(
 				err, ERR_UNHEALTHY,
 				"%s still accepts the old CA; remove that from its settings, and "
 				"run 'hactl restart %s', or use --skip-proof " PROOF_OLD_KEYS,
 				d->name, n->name);
-		if ((!why.msg || d->ca == ROTATE_ETCD) && accepts(n, d, &logins->new, &why))
+		if (!takes_old && (!why.msg || d->ca == ROTATE_ETCD) &&
+		    accepts(n, d, &logins->new, &why) > 0)
 			return 0;
 	} while (run_pause(n->run, &poll));
 	return err_set(err, ERR_UNHEALTHY,
