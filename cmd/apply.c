@@ -7,16 +7,15 @@
 #include "run/lock.h"
 #include "session/session.h"
 #include "settings/settings.h"
+#include "status/causes.h"
 #include "status/status.h"
 #include "steps/steps.h"
-#include "verify/verify.h"
 
 struct apply_opts {
 	struct session_opts run;
 	bool reconfigure, discard_edits, allow_outage, ignore_policies;
 	bool changes_proxies; /* a named node may enter their lists */
 	char **names;
-	const char *again; /* the command that continues --reconfigure */
 };
 
 static const struct cli_opt opts[] = {
@@ -30,6 +29,7 @@ static const struct cli_opt opts[] = {
 		 "with --reconfigure: switch failover.localAPI although it may break policies"),
 	SESSION_OPT_WINDOW,
 	SESSION_OPT_SKIP_PROOF,
+	SESSION_OPT_SKIP_VERIFY,
 	SESSION_OPTS_CHANGE,
 	OPT_END,
 };
@@ -56,13 +56,25 @@ static void warn_of_requests(const struct run *r)
 			run_warn(p->node, "%s; %s", p->text, p->fix);
 }
 
-/* A node that was skipped does not recover by itself. */
-static bool may_recover(const struct run *r)
+/* Time cures neither a node that was skipped, nor an old fault that has a command. */
+static bool may_pass(const struct problem *p)
 {
-	for (size_t i = 0; i < r->now->nproblems; i++)
-		if (!r->now->problems[i].risk && !r->now->problems[i].node->skipped)
-			return true;
-	return false;
+	const struct node *n = p->node;
+
+	if (!n->name)
+		return p->row->may_pass || !p->row->command;
+	return n->changed || (p->row->may_pass && n->target && !n->is_excused);
+}
+
+/* Returns a problem that is worth waiting for, or NULL. */
+static const struct problem *find_pending(const struct run *r, int64_t since_ms)
+{
+	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems;
+	     p++)
+		if (!p->risk && !p->cause && !p->node->skipped &&
+		    (may_pass(p) || clock_ms() < since_ms + PASSING_MS))
+			return p;
+	return NULL;
 }
 
 /* Waits longer if this run changed something. */
@@ -73,13 +85,16 @@ static int look_health(struct node *all, struct err *err)
 							       PASSING_MS,
 						  PAUSE_MS);
 	auto_status struct status st = { 0 };
+	int64_t since_ms = clock_ms();
+	const struct problem *p;
 
 	poll.pause_ms = FIRST_PAUSE_MS;
 	status_init(&st, r);
-	st.without_network = true;
+	st.without_network = st.with_workloads = true;
 	st.nodes_ms = PATIENCE_MS;
-	for (status_look(&st); may_recover(r) && run_pause(r, &poll); status_look(&st))
-		show_wait(r, r->now->problems);
+	for (status_look(&st); (p = find_pending(r, since_ms)) && run_pause(r, &poll);
+	     status_look(&st))
+		show_wait(r, p);
 	if (run_stopped(r))
 		return err_set(err, ERR_INTERRUPTED,
 			       "interrupted while checking the cluster's health");
@@ -116,12 +131,10 @@ static int apply(struct run *r, struct err *err)
 	r->opt.discards_edits = o->discard_edits;
 	r->opt.allows_outage = o->allow_outage;
 	r->opt.ignores_policies = o->ignore_policies;
-	r->continues_with = o->again;
+	r->continues_with = o->reconfigure ? session_typed() : NULL;
 	rc = o->reconfigure ? settings_apply(r, err) : steps_apply(r, err);
 	addons_free(r);
-	if (rc < 0 || (r->changed_plugin && verify_cluster(r, r->inv->timeouts.ready_ms, err) < 0))
-		return -1;
-	return check_health(r, err);
+	return rc < 0 ? -1 : check_health(r, err);
 }
 
 static int check_names(const void *data, const struct inventory *inv, struct err *err)
@@ -148,19 +161,6 @@ static enum run_part part(const void *data, const struct inv_node *n)
 
 	return !n->control_plane && o->changes_proxies ? RUN_BYSTANDER :
 							 session_ask_control_plane(data, n);
-}
-
-/* Without its names, a trial would reach all nodes. The caller frees it. */
-static char *describe_command(const struct apply_opts *o, char **names)
-{
-	struct buf text = BUF_INIT;
-
-	buf_puts(&text, "apply --reconfigure");
-	for (size_t i = 0; i < o->run.skip_proof.n; i++)
-		buf_printf(&text, " --skip-proof %s", o->run.skip_proof.v[i]);
-	for (; *names; names++)
-		buf_printf(&text, " %s", *names);
-	return buf_detach(&text);
 }
 
 /* Other commands have --skip NODE. Here, that is short for --skip-proof. */
@@ -202,9 +202,6 @@ static int run(const void *data, char **operands, struct err *err)
 	if (!o->reconfigure && (o->run.skip_proof.n || o->run.max_unavailable))
 		return err_set(err, ERR_USAGE, "apply: --%s needs --reconfigure",
 			       o->run.max_unavailable ? "max-unavailable" : "skip-proof");
-	auto_free char *again = o->reconfigure ? describe_command(o, operands) : NULL;
-
-	o->again = again;
 	o->names = operands;
 	return session(&o->run, &s, err);
 }
@@ -217,8 +214,9 @@ const struct cli_cmd cmd_apply = {
 		"Checks every node, configures the VIP, runs kubeadm init on the first "
 		"control-plane node, copies the PKI to the others, joins them and the "
 		"workers, and waits until every node is Ready or lacks only a network "
-		"plugin. It installs networkPlugin and addons, if hactl.yaml has them, and "
-		"runs 'hactl verify' after it has changed the plugin.\n\n"
+		"plugin. It installs networkPlugin and addons, if hactl.yaml has them. It "
+		"tests each new node with pods, and all nodes after a change of the plugin. Until "
+		"that test has passed, each apply repeats it.\n\n"
 		"With --install, the nodes need only sshd: hactl installs and sets up "
 		"everything else. It checks all of them before it changes one, and never "
 		"upgrades a node that has joined.\n\n"

@@ -4,6 +4,7 @@
 #include "session/session.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
+#include "verify/verify.h"
 
 static const struct cli_opt opts[] = {
 	SESSION_OPTS_CHANGE,
@@ -26,7 +27,9 @@ static int create(struct run *r, struct err *err)
 	    steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 || steps_files(r, err) < 0 ||
 	    steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
-	return steps_ready(r, err) < 0 ? -1 : steps_check_absent(r, err);
+	r->opt.skips_verify = true; /* the network plugin comes later */
+	return steps_ready(r, err) < 0 || verify_new_nodes(r, err) < 0 ? -1 :
+									 steps_check_absent(r, err);
 }
 
 static int init(struct run *r, struct err *err)

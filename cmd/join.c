@@ -14,6 +14,7 @@
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "term/term.h"
+#include "verify/verify.h"
 
 /* Leaves time to run the printed command by hand on another machine. */
 #define PRINTED_TTL_S (2 * 3600)
@@ -25,6 +26,7 @@ struct join_opts {
 
 static const struct cli_opt opts[] = {
 	SESSION_OPTS_CHANGE,
+	SESSION_OPT_SKIP_VERIFY,
 	OPT_FLAG(struct join_opts, control_plane, 0, "control-plane",
 		 "join control-plane nodes; copies the PKI and admin.conf to them first"),
 	OPT_FLAG(struct join_opts, print, 0, "print",
@@ -151,7 +153,7 @@ static int join(struct run *r, struct err *err)
 	    (w->opts->control_plane &&
 	     (round_aim_kubelets(r, err) < 0 || hosted_place(r, err) < 0)))
 		return -1;
-	return steps_check_absent(r, err);
+	return verify_new_nodes(r, err) < 0 ? -1 : steps_check_absent(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -187,10 +189,13 @@ const struct cli_cmd cmd_join = {
 	.name = "join",
 	.synonym = "add",
 	.summary = "add control-plane nodes or workers to the cluster",
-	.description = "Joins the workers in hactl.yaml or, with --control-plane, its "
-		       "control-plane nodes; name nodes to join only those. Nodes join in "
-		       "parallel, as far as etcd allows, with a bootstrap token that is valid for "
-		       "15 minutes and deleted afterwards. Every node verifies the cluster's CA.",
+	.description =
+		"Joins the workers in hactl.yaml or, with --control-plane, its "
+		"control-plane nodes; name nodes to join only those. Nodes join in "
+		"parallel, as far as etcd allows, with a bootstrap token that is valid for "
+		"15 minutes and deleted afterwards. Every node verifies the cluster's CA.\n\n"
+		"If the cluster has a pod network, hactl then tests each new node with pods. Exit "
+		"status 7 means that they do not work; the same command tests them again.",
 	.examples = "hactl join --control-plane\n"
 		    "hactl join w3 w4\n"
 		    "# for a machine that hactl cannot reach\n"

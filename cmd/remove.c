@@ -133,6 +133,7 @@ static const struct cli_opt replace_opts[] = {
 		 "install and set up what NEW lacks"),
 	SESSION_OPT_FROM,
 	SESSION_OPT_REJOIN,
+	SESSION_OPT_SKIP_VERIFY,
 	SESSION_OPTS_DRAIN(struct remove_opts),
 	OPT_FLAG(struct remove_opts, strands, 0, "allow-stale-proxies",
 		 "also remove the last API server in the proxy of a node that is off"),

@@ -72,6 +72,8 @@ const struct cli_cmd cmd_repair = {
 		       "healthy cluster. A problem must last 15 s, and a node gets 2 minutes after "
 		       "its boot. Name nodes to repair only "
 		       "these, including faults that do no harm yet.\n\n"
+		       "Before it ends with exit status 0, it tests the named nodes, or all, with "
+		       "pods as 'hactl verify' does. --dry-run and --dead start no pod.\n\n"
 		       "It replaces a damaged etcd member only while all others are healthy and "
 		       "have the same data, and "
 		       "after a snapshot. It never "

@@ -197,13 +197,15 @@ const struct cli_cmd cmd_status = {
 	.name = "status",
 	.synonym = "health",
 	.summary = "show the health of nodes, API, etcd, VIP and certificates",
-	.description = "Checks all nodes in parallel: API server, etcd member, keepalived and "
-		       "certificates, and which node holds the VIP. Takes at most 10 seconds, even "
-		       "if nodes are down, unless ssh.connectTimeout is longer; '?' marks what "
-		       "could not be checked. Problems and "
-		       "remaining single points of failure are listed below the table.\n\n"
-		       "Exit status: 0 healthy, 7 unhealthy, 4 neither a node nor the endpoint "
-		       "answers. With --watch and -o json, prints one object per refresh.",
+	.description =
+		"Checks all nodes in parallel: API server, etcd member, keepalived and "
+		"certificates, which node holds the VIP, and whether pods start and reach each "
+		"other, Services and DNS. Creates nothing. Takes at most 10 seconds, even "
+		"if nodes are down, unless ssh.connectTimeout is longer; '?' marks what "
+		"could not be checked. Problems and "
+		"remaining single points of failure are listed below the table.\n\n"
+		"Exit status: 0 healthy, 7 unhealthy, 4 neither a node nor the endpoint "
+		"answers. With --watch and -o json, prints one object per refresh.",
 	.examples = "hactl status\nhactl status --watch\nhactl status -o json | jq .etcd.survives\n"
 		    "hactl status -o prometheus >hactl.prom",
 	.opts = opts,

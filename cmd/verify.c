@@ -32,7 +32,9 @@ static int verify(struct run *r, struct err *err)
 		r->nodes[i].target = true;
 		lacks_one |= !r->nodes[i].remote;
 	}
-	return verify_cluster(r, lacks_one ? FAILOVER_MS : PATIENCE_MS, err);
+	if (verify_cluster(r, lacks_one ? FAILOVER_MS : PATIENCE_MS, err) < 0)
+		return -1;
+	return verify_note_passed(r, err);
 }
 
 static int audit(struct run *r, struct err *err)
@@ -65,22 +67,23 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_verify = {
 	.name = "verify",
 	.summary = "prove that pods, Services, DNS and logs work",
-	.description = "Starts a pod on each node, and tests that these pods reach each other, a "
-		       "new Service and "
-		       "DNS, and that each API server can read their logs. Names the link that is "
-		       "broken, with its "
-		       "likely cause. Exit status 7 means that one is.\n\n"
-		       "The pods run the pause image, which every node has. hactl enters their "
-		       "network over SSH, "
-		       "and uses the node's own programs there. They are in the namespace "
-		       "kube-system, and hactl "
-		       "deletes them at the end.\n\n"
-		       "With --security, hactl starts no pod, changes nothing and needs no API. It "
-		       "reads the settings of the running programs, and the modes and owners of "
-		       "their files, on each node in hactl.yaml. The checks have the numbers of "
-		       "the CIS Kubernetes Benchmark 1.12. Each one has passed, has failed, is "
-		       "left out for a reason, or is not checked, such as on a node that is off. "
-		       "Exit status 7 means that one has failed or is not checked.",
+	.description =
+		"Starts two pods on each node, and tests that these pods reach each other, a "
+		"new Service and "
+		"DNS, and that each API server can read their logs. Names the link that is "
+		"broken, with its "
+		"likely cause. Exit status 7 means that one is.\n\n"
+		"The pods run the pause image, which every node has. hactl enters their "
+		"network over SSH, "
+		"and uses the node's own programs there. They are in the namespace "
+		"kube-system, and hactl "
+		"deletes them at the end.\n\n"
+		"With --security, hactl starts no pod, changes nothing and needs no API. It "
+		"reads the settings of the running programs, and the modes and owners of "
+		"their files, on each node in hactl.yaml. The checks have the numbers of "
+		"the CIS Kubernetes Benchmark 1.12. Each one has passed, has failed, is "
+		"left out for a reason, or is not checked, such as on a node that is off. "
+		"Exit status 7 means that one has failed or is not checked.",
 	.examples = "hactl verify\nhactl verify -o json\nhactl verify --security",
 	.opts = opts,
 	.common = session_common_opts,

@@ -77,15 +77,17 @@ loops() {
 	while read -r key value _ || [ "$key" ]; do
 		case $key,$value in
 		nameserver,127.* | nameserver,::1 | nameserver,0.0.0.0) found=yes ;;
-		nameserver,?*) return 1 ;;
+		nameserver,?*) return 1 ;; # with key still set
 		esac
 	done <"$1"
 	[ "$found" ]
 }
-looping=' '
+looping=' ' empty=' '
 for f in /etc/resolv.conf /run/systemd/resolve/resolv.conf; do
-	[ ! -f $f ] || ! loops $f || looping="$looping$f "
+	[ -f $f ] || continue
+	if loops $f; then looping="$looping$f "; elif [ "$key" != nameserver ]; then empty="$empty$f "; fi
 done
+put resolv_empty "$empty"
 put resolv_loops "$looping"
 # Only matters until the node has joined.
 new=
@@ -253,8 +255,10 @@ untouched() {
 }
 ! untouched "$conf" keepalived || put keepalived_untouched yes
 [ -z "$haproxy" ] || ! untouched /etc/haproxy/haproxy.cfg haproxy || put haproxy_untouched yes
-# Without these booleans, SELinux does not let them connect to API servers.
-! first_line /sys/fs/selinux/enforce || [ "$line" != 1 ] || put selinux_denies "$(for name in keepalived_connect_any haproxy_connect_any; do
+# Without these booleans, SELinux does not let them connect to API servers. A node that is permissive may enforce after a reboot.
+! first_line /sys/fs/selinux/enforce || [ "$line" = 1 ] || put selinux_permissive yes
+[ -z "$line" ] || put selinux yes
+[ -z "$line" ] || put selinux_denies "$(for name in keepalived_connect_any haproxy_connect_any; do
 	case $(cat "/sys/fs/selinux/booleans/$name" 2>/dev/null) in 0*) printf '%s ' "$name" ;; esac
 done)"
 # A profile of AppArmor that is enforced needs local rules for hactl's files.
@@ -335,6 +339,7 @@ done
 ! names /var/lib/hactl/hosted/* || put guests "$found"
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
 put_line upgrading /var/lib/hactl/upgrading
+put_line untested /var/lib/hactl/untested
 put_line installing /var/lib/hactl/installing
 [ ! -e /var/lib/hactl/settings/trying ] || put trying yes
 [ ! -d /var/lib/hactl/runtime ] || put runtime yes

@@ -1,7 +1,8 @@
 # Finishes or resets what an interrupted run left on the node.
 # In: how (wait, reset, finish-init, finished), wait (seconds, for a kubeadm that is still running),
 # config (of init), pki and etcd_dir (directories), cri_socket (may be empty), member (gone: etcd does not list
-# this node; otherwise kubeadm removes its member).
+# this node; otherwise kubeadm removes its member), has_plugin (yes: the node joins again, and a DaemonSet will write its
+# CNI configuration). Runs after lib/network-clean.sh.
 case $how in wait | reset | finish-init | finished) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun resetting=/var/lib/hactl/resetting
@@ -48,6 +49,8 @@ elif [ "$how" = reset ]; then
 			tail -n 5 "$dir/kubeadm-reset.log" >&2
 			exit 1
 		}
+		# shellcheck disable=SC2046 # paths without spaces
+		clean_network $([ -z "${has_plugin:-}" ] || cat "$dir/cni-files" 2>/dev/null)
 		# kubeadm leaves a worker's CA in another certificatesDir, and then refuses the next join.
 		[ "$(ls -A "$pki" 2>/dev/null)" != ca.crt ] || rm "$pki/ca.crt"
 		data=$(head -n 1 "$resetting")

@@ -28,7 +28,8 @@ if [ "$verb" = upgrade ]; then
 	sync "$dir/upgrading" 2>/dev/null
 elif [ "$part" != etcd ]; then
 	echo "$verb$had" >"$begun" || exit 1
-	sync "$begun" 2>/dev/null # on disk before anything that kubeadm writes
+	echo join >"$dir/untested" || exit 1
+	sync "$begun" "$dir/untested" 2>/dev/null # on disk before anything that kubeadm writes
 	rm -f "$dir/resetting"
 fi
 systemctl -q enable --no-reload kubelet # kubeadm reloads systemd
@@ -193,7 +194,7 @@ if [ "$verb" = upgrade ]; then
 elif [ $rc = 0 ]; then
 	[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"
 elif [ ! -f /etc/kubernetes/kubelet.conf ] && [ -z "$(ls -A -I .kubelet-keep /etc/kubernetes/manifests 2>/dev/null)" ]; then
-	rm -rf "$begun" "$dir/pki-before"
+	rm -rf "$begun" "$dir/pki-before" "$dir/untested"
 	rmdir /etc/kubernetes/pki /etc/kubernetes 2>/dev/null
 fi
 exit $rc

@@ -90,9 +90,18 @@ sub try {	# starts to connect, unless it is connecting or connected
 	socket(my $s, $g->{host} =~ /:/ ? AF_INET6 : AF_INET, SOCK_STREAM, 0) or return;
 	fcntl($s, F_SETFL, O_NONBLOCK);
 	setsockopt($s, SOL_SOCKET, SO_LINGER, pack('ii', 1, 0));	# no TIME_WAIT
-	if (connect($s, address($g->{host}, $g->{port}))) { $g->{done} = 1; $g->{result} = 'ok' }
+	if (connect($s, address($g->{host}, $g->{port}))) { fill($g, $s) }
 	elsif ($! == EINPROGRESS) { $g->{socket} = $s }
 	else { settle($g, $!) }
+}
+
+# From struct tcp_info: the state, the segment size, the path's MTU, and the bytes that were acknowledged, with the SYN.
+sub state_of { unpack('C x15 L x40 L x56 Q', getsockopt($_[0], 6, 11) // '') }
+
+sub fill {	# sends one packet of full size, which the other kernel acknowledges
+	my ($g, $s) = @_;
+	@$g{qw(done result full sent)} = (1, 'ok', $s, now());
+	send($s, "\0" x ((state_of($s))[1] // 0), 0x4000);	# MSG_NOSIGNAL
 }
 
 sub settle {
@@ -106,6 +115,7 @@ my ($end, $next) = (now() + $seconds, 0);
 while ((my $time = now()) < $end) {
 	my ($in, $out) = ('', '');
 	try($_, $time) for @goals;
+	delete $_->{full} for grep { $_->{full} && ((state_of($_->{full}))[3] // 2) > 1 } @goals;
 	if ($sender && $time >= $next) {
 		send($sender, $probe, 0, address($_, 0)) for grep { ($_ =~ /:/ ? AF_INET6 : AF_INET) == $family } split /,/, $peers;
 		$next = $time + 0.3;
@@ -120,10 +130,14 @@ while ((my $time = now()) < $end) {
 	take_packet() if $raw && vec($in, fileno $raw, 1);
 	for my $g (grep { $_->{socket} && vec($out, fileno $_->{socket}, 1) } @goals) {
 		my $error = unpack('i', getsockopt($g->{socket}, SOL_SOCKET, SO_ERROR));
-		if ($error) { settle($g, $! = $error) } else { close $g->{socket}; undef $g->{socket}; $g->{done} = 1; $g->{result} = 'ok' }
+		if ($error) { settle($g, $! = $error) } else { fill($g, delete $g->{socket}) }
 	}
 }
 print "net_open=$_->{host} $_->{port} $_->{result}\n" for @goals;
+for my $g (grep { $_->{full} } @goals) {
+	my ($state, undef, $mtu, $acked) = state_of($g->{full});
+	print "net_large=$g->{host} $mtu\n" if $acked <= 1 && $state != 7 && now() > $g->{sent} + 1.5;	# 7: it was reset
+}
 print "net_heard=$_\n" for keys %heard;
 print "net_vrrp=$_\n" for keys %spoke;
 print "net_end=1\n";

@@ -67,10 +67,16 @@ def take_packets():
             heard.add(source[0].split("%")[0])
 
 
+# From struct tcp_info: the state, the segment size, the path's MTU, and the bytes that were acknowledged, with the SYN.
+def state_of(s):
+    return struct.unpack("=B15xI40xI56xQ", s.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 128).ljust(128, b"\xff"))
+
+
 class Goal:
     def __init__(self, text):
         self.host, self.port = text.split("/")
         self.result, self.again, self.socket = "timeout", 0, None
+        self.full, self.sent = None, 0  # the socket, until its packet of full size is acknowledged
 
     def attempt(self, now):
         if self.result == "ok" or self.socket or now < self.again:
@@ -83,8 +89,18 @@ class Goal:
         if error != errno.EINPROGRESS:
             self.settle(error)
 
+    def fill(self):
+        self.full, self.sent = self.socket, time.monotonic()
+        try:
+            self.full.send(bytes(state_of(self.full)[1]))
+        except OSError:
+            pass
+
     def settle(self, error):
-        self.socket.close()
+        if error:
+            self.socket.close()
+        else:
+            self.fill()
         self.socket, self.again = None, time.monotonic() + 0.3
         self.result = "refused" if error == errno.ECONNREFUSED else "error " + errno.errorcode.get(error, str(error)) if error else "ok"
 
@@ -95,6 +111,9 @@ while time.monotonic() < end:
     now = time.monotonic()
     for g in goals:
         g.attempt(now)
+        if g.full and state_of(g.full)[3] > 1:
+            g.full.close()
+            g.full = None
     if sender and now >= send_next:
         for peer in filter(None, peers.split(",")):
             try:
@@ -116,6 +135,10 @@ while time.monotonic() < end:
         busy[s].settle(s.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR))
 for g in goals:
     print("net_open=%s %s %s" % (g.host, g.port, g.result))
+    if g.full and time.monotonic() > g.sent + 1.5:
+        state, _, mtu, acked = state_of(g.full)
+        if acked <= 1 and state != 7:  # 7: it was reset
+            print("net_large=%s %d" % (g.host, mtu))
 for h in heard:
     print("net_heard=" + h)
 for v in spoke:

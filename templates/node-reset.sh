@@ -1,5 +1,5 @@
 # Functions that run before and after kubeadm resets a node that leaves its cluster.
-# In: keep (yes: the cluster still exists, so keep what 'hactl etcd restore' has moved aside), keepalived_conf
+# In: keep (yes: the cluster still exists, so keep what a restore or a repair has moved aside), keepalived_conf
 # (hactl's file), etcd_dir.
 dir=/var/lib/hactl
 
@@ -13,12 +13,6 @@ remove_ours() {
 	for f; do
 		if head -n 3 "$f" 2>/dev/null | grep -q 'by hactl'; then rm -f "$f"; fi
 	done
-}
-
-# clean_rules TOOL: removes the rules and chains of kube-proxy and the network plugin.
-clean_rules() {
-	command -v "$1-save" >/dev/null 2>&1 || return 0
-	"$1-save" 2>/dev/null | grep -Ev 'KUBE-|CNI-|cni0' | "$1-restore" 2>/dev/null || :
 }
 
 # Without an API server, the node must not take the VIP. Other VRRP instances of the user's own keepalived.conf stay.
@@ -68,13 +62,10 @@ after() {
 	rm -f /etc/systemd/system/kubelet.service.d/20-hactl-timers.conf
 	remove_proxy || return
 	systemctl daemon-reload
-	clean_rules iptables
-	clean_rules ip6tables
-	for i in kube-ipvs0 cni0 flannel.1; do ip link delete "$i" 2>/dev/null || :; done
 	rm -rf /run/hactl-jobs
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there
 	if [ "$keep" = yes ]; then
-		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' -exec rm -rf {} +
+		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' ! -name repaired -exec rm -rf {} +
 		rmdir "$dir" 2>/dev/null || :
 	else
 		rm -rf "$dir"

@@ -57,6 +57,13 @@ else
 	await_writer
 fi
 
+# The node's own rules that refuse all else, unless a firewall's chains or other rules come first.
+[ -z "$word" ] || { case $own in *:*) ip6tables -S ;; *) iptables -S ;; esac; } 2>/dev/null | awk '
+	$0 == "-P INPUT DROP" || /^-A INPUT -j (REJECT|DROP)/ { input = $0 }
+	/^-A FORWARD -j (REJECT|DROP)/ && !passes { print "net_forward=" $0; passes = 1 }
+	/^-A FORWARD / && !/ESTABLISHED|-j (KUBE-|DOCKER|LOG|REJECT|DROP)|docker0/ { passes = 1 }
+	END { if (input) print "net_input=" input }'
+
 # Use the writes so far, and do not wait for a disk that hangs.
 if [ -n "$file" ]; then
 	kill "$writer" 2>/dev/null

@@ -121,6 +121,15 @@ tell_leases() {
 	say leaked "$(leaked_leases | wc -l) $(timeout 3 journalctl -q -u kubelet -o cat --since -2min 2>/dev/null | grep -c 'no IP addresses available')"
 }
 
+# Only on a node that hactl has set up: on others, the rules are the user's.
+tell_firewall() {
+	[ -e /etc/sysctl.d/hactl.conf ] || [ -e /etc/firewalld/zones/hactl.xml ] || return 0
+	[ ! -e /run/firewalld ] || say firewall firewalld
+	[ ! -r /etc/ufw/ufw.conf ] || while read -r line; do
+		[ "$line" != ENABLED=yes ] || say firewall ufw
+	done </etc/ufw/ufw.conf
+}
+
 if [ -e /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ]; then
   say joined yes
   ended=$(find_ended)
@@ -133,5 +142,8 @@ if [ -e /etc/kubernetes/kubelet.conf ] || [ -e /var/lib/kubelet/config.yaml ]; t
   if [ "$ended${is_crashing:-}" ] || [ /etc/containerd/config.toml -nt /etc/kubernetes/kubelet.conf ]; then
     ! have containerd || ask_containerd | sed "s/^/status_/; $(grep -qs '^cgroupDriver: systemd' "$kubelet_file" || echo /cgroupfs/d)"
   fi
-  [ ! -d /sys/class/net/cni0/bridge ] || { first_line /proc/sys/net/bridge/bridge-nf-call-iptables && [ "$line" = 1 ]; } || say bridge_off yes
+  [ ! -d /sys/class/net/cni0/bridge ] || { first_line /proc/sys/net/bridge/bridge-nf-call-iptables && [ "$line" = 1 ]; } ||
+    say bridge_off "$(names /sys/class/net/cni0/brif/* && echo used || echo unused)"
+  [ ! -s /etc/kubernetes/super-admin.conf ] || say super_admin yes
+  tell_firewall
 fi

@@ -39,7 +39,7 @@ crashes() {
 }
 crashes && is_crashing=yes || is_crashing=
 [ -z "$is_crashing" ] || say last_words "$(timeout 3 journalctl -q -u kubelet -o cat -n 200 2>/dev/null |
-  sed -n 's/^[EF][0-9]\{4\} [^]]*\] //p; /^Error: \|^panic: \|: Failed at step /p' | tail -n 1 | cut -c 1-300)"
+  sed -n 's/^[EF][0-9]\{4\} [^]]*\] //p; /^Error: \|^panic: \|: Failed at step /p' | tail -n 1 | cut -c 1-600)"
 # The API server's delay, the kubelet's server, and each line of the files that hactl logs in with. Together, they
 # stay well below hactl's limit for all output.
 set --

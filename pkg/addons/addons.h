@@ -9,11 +9,13 @@
 int addons_load(struct run *r, struct err *err);
 /* Checks that a control-plane node has kubectl, if any addon needs it. */
 int addons_check_kubectl(struct run *r, struct err *err);
-/* Sets r->changed_plugin. */
+/* Marks the nodes as untested before it changes the plugin. */
 int addons_install_plugin(struct run *r, struct err *err);
 /* Applies what the plugin still needs once the nodes have joined, before they can be Ready. */
 int addons_start_plugin(struct run *r, struct err *err);
 int addons_install_others(struct run *r, struct err *err);
+/* Returns 1 if hactl has installed a network plugin, and its DaemonSet no longer exists. */
+int addons_lacks_plugin(struct kube *k, struct err *err) MUST_CHECK;
 void addons_free(struct run *r);
 /* Appends their sources, and the values that hactl sets. Needs no cluster and no network. */
 int addons_describe(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "addons/parts.h"
+#include "cluster/begun.h"
 #include "remote/files.h"
 #include "tmpl/tmpl.h"
 
@@ -342,6 +343,16 @@ static int apply_objects(struct run *r, const json_t *objects, bool awaits_opera
 	return -1;
 }
 
+static int mark_nodes(struct run *r, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && n->remote && !n->failed && cluster_has(n) &&
+		    strcmp(n->facts.untested ?: "", "plugin") != 0 &&
+		    begun_set_untested(n, "plugin", err) < 0)
+			return err_wrap(err, "%s", n->name);
+	return 0;
+}
+
 /* Applies what is due of the objects from start to before end, and takes it off that list. */
 static int apply_file(struct run *r, size_t start, size_t end, struct err *err)
 {
@@ -355,7 +366,8 @@ static int apply_file(struct run *r, size_t start, size_t end, struct err *err)
 			json_array_append(i < end ? now : later, json_array_get(all->due, n++));
 	if (!json_array_size(now))
 		return 0;
-	r->changed_plugin |= is_for_plugin;
+	if (is_for_plugin && mark_nodes(r, err) < 0)
+		return -1;
 	if (apply_objects(r, now,
 			  is_for_plugin && addon_has_custom(now) && follows_operator(all, end),
 			  err) < 0)

@@ -30,6 +30,17 @@ static bool is_from_hactl(const json_t *workload)
 	return false;
 }
 
+int addons_lacks_plugin(struct kube *k, struct err *err)
+{
+	auto_buf struct buf path = BUF_INIT;
+	int rc = kube_config_map(k, ADDON_RECORD, ADDON_WORKLOAD, &path, err);
+
+	if (rc <= 0 || !strstr(buf_str(&path), "/daemonsets/"))
+		return rc < 0 ? -1 : 0;
+	rc = exists(k, path.data, err);
+	return rc < 0 ? -1 : !rc;
+}
+
 /* Also finds one that hactl has installed, and that has not reached the nodes. */
 static int check_earlier_plugin(struct run *r, const struct addon *plugin, struct err *err)
 {

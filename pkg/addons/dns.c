@@ -213,26 +213,46 @@ int addons_restore_dns(struct run *r, struct err *err)
 
 /* ---- the pods ---- */
 
-static bool is_ready(const json_t *pod)
+static int port_of(const json_t *pod)
 {
-	json_t *condition;
+	const json_t *port;
 
-	JSON_EACH(condition, json_find(pod, "status.conditions"))
-		if (!strcmp(json_find_text(condition, "type"), "Ready") &&
-		    !strcmp(json_find_text(condition, "status"), "True"))
-			return !json_find(pod, "metadata.deletionTimestamp");
-	return false;
+	JSON_EACH(port, json_find(json_array_get(json_find(pod, "spec.containers"), 0), "ports"))
+		if (!strcmp(kube_text(port, "protocol"), "UDP"))
+			return (int)json_integer_value(json_find(port, "containerPort"));
+	return 53;
 }
 
-int addons_list_dns_nodes(struct kube *k, struct strs *nodes, struct err *err)
+static int note_pod(void *pods, const json_t *pod, struct err *err)
 {
-	auto_json json_t *list = kube_get(k, CORE "/pods?labelSelector=k8s-app%3Dkube-dns", err);
+	(void)err;
+	if (kube_is_true(pod, "Ready") && !json_find(pod, "metadata.deletionTimestamp"))
+		json_object_set_new(pods, json_find_text(pod, "spec.nodeName"),
+				    json_pack("{s:s, s:s, s:i}", "uid",
+					      json_find_text(pod, "metadata.uid"), "address",
+					      json_find_text(pod, "status.podIP"), "port",
+					      port_of(pod)));
+	return 0;
+}
+
+json_t *addons_list_dns_pods(struct kube *k, struct err *err)
+{
+	auto_json json_t *pods = MUST(json_object());
+
+	if (kube_each(k, CORE "/pods?labelSelector=k8s-app%3Dkube-dns&limit=100", note_pod, pods,
+		      err) < 0)
+		return NULL;
+	return TAKE(pods);
+}
+
+static int list_nodes(struct kube *k, struct strs *nodes, struct err *err)
+{
+	auto_json json_t *pods = addons_list_dns_pods(k, err);
+	const char *node;
 	json_t *pod;
 
-	JSON_EACH(pod, json_object_get(list, "items"))
-		if (is_ready(pod) && !strs_has(nodes, json_find_text(pod, "spec.nodeName")))
-			strs_add(nodes, json_find_text(pod, "spec.nodeName"));
-	return list ? 0 : -1;
+	json_object_foreach(pods, node, pod) strs_add(nodes, node);
+	return pods ? 0 : -1;
 }
 
 char *addons_name_without_dns(const struct run *r, const struct strs *nodes, const json_t *unready)
@@ -262,7 +282,7 @@ static int look_pods(struct node *all, struct err *err)
 	do {
 		auto_strs struct strs nodes = STRS_INIT;
 
-		if (addons_list_dns_nodes(r->now->api, &nodes, err) < 0)
+		if (list_nodes(r->now->api, &nodes, err) < 0)
 			return -1;
 		free(names);
 		names = addons_name_without_dns(r, &nodes, down);
@@ -355,6 +375,15 @@ static const char *doubt_plugin(struct kube *k)
 		       ADDON_DNS_CILIUM;
 }
 
+bool addons_misses_cache(struct kube *k)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *service = kube_get(k, CORE "/services/kube-dns-upstream", &ignored);
+
+	return json_object_size(service) &&
+	       strcmp(json_find_text(service, "spec.trafficDistribution"), "PreferSameNode") != 0;
+}
+
 int addons_apply_dns(struct run *r, struct err *err)
 {
 	struct work w = { .wish = r->inv->failover.local_dns };
@@ -365,5 +394,7 @@ int addons_apply_dns(struct run *r, struct err *err)
 		w.obstacle = doubt_plugin(r->now->api);
 	if (w.obstacle)
 		run_warn(&r->all, "failover.localDNS: %s", w.obstacle);
+	else if (w.wish == INV_ON && r->now->api && addons_misses_cache(r->now->api))
+		run_warn(&r->all, "failover.localDNS: " ADDONS_DNS_CACHE "; " ADDONS_DNS_CACHE_FIX);
 	return w.has_changed && w.wish != INV_OFF ? await_pods(&r->all, err) : 0;
 }

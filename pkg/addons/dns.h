@@ -9,6 +9,10 @@
 
 #define ADDONS_DNS "hactl-coredns" /* the DaemonSet */
 #define ADDONS_DNS_CHECK "check 'kubectl -n kube-system describe pods -l " ADDONS_DNS "'"
+#define ADDONS_DNS_CACHE \
+	"NodeLocal DNSCache asks the CoreDNS of any node, so a reboot fails some lookups"
+#define ADDONS_DNS_CACHE_FIX \
+	"set trafficDistribution: PreferSameNode in the Service kube-system/kube-dns-upstream"
 
 /* Follows hactl.yaml, and waits for the pods. Without the field, the cluster keeps what it has. */
 int addons_apply_dns(struct run *r, struct err *err);
@@ -26,9 +30,12 @@ struct addons_dns {
 };
 int addons_compare_dns(const struct run *r, struct kube *k, struct addons_dns *out, struct err *err)
 	MUST_CHECK;
+/* Returns true if the Service of that cache exists, and does not prefer the client's node. */
+bool addons_misses_cache(struct kube *k);
 
-/* Lists the nodes that have a ready pod of any CoreDNS. */
-int addons_list_dns_nodes(struct kube *k, struct strs *nodes, struct err *err) MUST_CHECK;
+/* Returns an object with the nodes that have a ready pod of any CoreDNS, each with the uid, address
+ * and UDP port of one. The caller frees it. */
+json_t *addons_list_dns_pods(struct kube *k, struct err *err) MUST_CHECK;
 /* Returns the Ready nodes that are not among these, as "m1, w2" or "". The caller frees it. */
 char *addons_name_without_dns(const struct run *r, const struct strs *nodes, const json_t *unready);
 

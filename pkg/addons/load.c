@@ -151,9 +151,10 @@ static int list_directory(const char *chart, struct buf *out, struct err *err)
 			vars, out, err);
 }
 
-/* Sets inputs to all that the result depends on. */
+/* Sets inputs to all that the result depends on, except the values in unnoted. */
 static int render(const struct run *r, const struct inv_addon *a, const char *version,
-		  struct buf *defaults, struct buf *inputs, struct buf *text, struct err *err)
+		  const char *unnoted, struct buf *defaults, struct buf *inputs, struct buf *text,
+		  struct err *err)
 {
 	auto_wipe struct buf values = BUF_INIT;
 	auto_free char *path = NULL;
@@ -165,6 +166,7 @@ static int render(const struct run *r, const struct inv_addon *a, const char *ve
 							  list_directory(a->chart, inputs, err))
 		return -1;
 	buf_printf(inputs, "\n%s\n%s\n%s", a->space, buf_str(defaults), buf_str(&values));
+	buf_puts(defaults, unnoted);
 	bool is_pulled = !path && (a->repository || inventory_is_url(a->chart));
 	const struct remote_var vars[] = {
 		{ "PATH", or_empty(getenv("PATH")) },
@@ -229,7 +231,8 @@ static int add_chart(const struct run *r, struct addon *a, const struct inv_addo
 
 	if (a->is_plugin && addons_plugin_values(r, &defaults, err) < 0)
 		return -1;
-	rc = render(r, inv, version, &defaults, &inputs, &text, err);
+	rc = render(r, inv, version, a->is_plugin ? addons_restart_values(r) : "", &defaults,
+		    &inputs, &text, err);
 	if (inputs.len)
 		pki_sha256(inputs.data, inputs.len, a->digest);
 	if (rc < 0)

@@ -88,6 +88,9 @@ int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err) MU
 /* Appends the values for its chart, which the user's override. */
 int addons_plugin_values(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
 /* Gives it the pod subnet, and keeps it off the VIP. */
+/* Returns the values with which a changed ConfigMap restarts the chart's pods, one at a time. They
+ * are no part of the digest: a cluster that lacks them gets them with its next change. */
+const char *addons_restart_values(const struct run *r);
 int addons_adapt_plugin(const struct run *r, json_t *objects, struct err *err) MUST_CHECK;
 /* Sets what Calico reads only when it creates its pools. Call it after the digest is set: these
  * values are no reason to restart a running plugin. */

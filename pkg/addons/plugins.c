@@ -280,6 +280,16 @@ int addons_plugin_values(const struct run *r, struct buf *out, struct err *err)
 	return 0;
 }
 
+const char *addons_restart_values(const struct run *r)
+{
+	return known(r->inv->plugin.name) ?
+		       "rollOutCiliumPods: true\noperator: {rollOutPods: true}\n"
+		       "updateStrategy: {rollingUpdate: {maxUnavailable: 1}}\n"
+		       "envoy: {rollOutPods: true, updateStrategy: {rollingUpdate: "
+		       "{maxUnavailable: 1}}}\n" :
+		       "";
+}
+
 int addons_adapt_plugin(const struct run *r, json_t *objects, struct err *err)
 {
 	const struct plugin *p = known(r->inv->plugin.name);

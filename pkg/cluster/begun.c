@@ -52,6 +52,7 @@ static const struct row {
 	[BEGUN_RESTART] = { "restart", "a restart has not reached all of its nodes", WORK_OTHER,
 			    ANY },
 	[BEGUN_DRILL] = { "drill", "a drill has not restored the node yet", WORK_OTHER, ANY },
+	[BEGUN_UNTESTED] = { "untested", "has not passed the test with pods yet", WORK_OTHER, ANY },
 };
 
 const char *begun_name(enum begun_mark mark)
@@ -75,7 +76,8 @@ static char *advice(const struct begun *b)
 	if (b->mark == BEGUN_MISSED_ROTATION)
 		return buf_text("run 'hactl %s'%s", b->command,
 				strcmp(b->command, "apply") ? ", then 'hactl apply'" : "");
-	return buf_text("finish it with 'hactl %s'", b->command);
+	return buf_text("finish it with 'hactl %s'%s", b->command,
+			b->mark == BEGUN_UNTESTED ? ", or add --no-verify to drop the test" : "");
 }
 
 char *begun_line(const struct begun *b)
@@ -112,6 +114,25 @@ int begun_open(struct run *r, enum work wanted, struct err *err)
 	    run_list(r, api, err) < 0)
 		return -1;
 	return begun_admit(r, wanted, err);
+}
+
+int begun_set_untested(struct node *n, const char *since, struct err *err)
+{
+	const struct remote_var vars[] = { { "since", since }, { NULL, NULL } };
+	const struct remote_cmd cmd = {
+		.script =
+			"mark=/var/lib/hactl/untested\n"
+			"[ \"$since\" ] || exec rm -f $mark\n"
+			"umask 077 && mkdir -p ${mark%/*} && echo \"$since\" >$mark && sync $mark",
+		.name = "untested",
+		.vars = vars,
+	};
+
+	if (remote_check(n->remote, &cmd, NULL, err) < 0)
+		return -1;
+	free(n->facts.untested);
+	n->facts.untested = strs_copy(since);
+	return 0;
 }
 
 static bool is_reported(const struct begun *b)

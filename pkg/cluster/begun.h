@@ -39,6 +39,7 @@ enum begun_mark {
 	BEGUN_PROOF,
 	BEGUN_RESTART,
 	BEGUN_DRILL,
+	BEGUN_UNTESTED,
 	BEGUN_MARKS,
 };
 
@@ -66,6 +67,9 @@ void begun_release(struct begun_list *l);
 /* Lists the marks in the facts and a hosted cluster's record, and those in api unless it is NULL.
  * Not while nodes run in parallel. */
 void begun_read(const struct run *r, struct kube *api, struct begun_list *out);
+/* Adds those in the API, and fails if it cannot read them. */
+int begun_read_api(const struct run *r, struct kube *api, struct begun_list *l, struct err *err)
+	MUST_CHECK;
 /* For ops->read_begun. The first returns the new entry, which is valid until the next one. */
 struct begun *begun_add(struct begun_list *l, enum begun_mark mark, const struct node *n,
 			const char *command, ...) PRINTF(4, 5);
@@ -84,6 +88,8 @@ const struct begun *begun_find(const struct begun_list *l, enum begun_mark mark)
 int begun_admit(const struct run *r, enum work wanted, struct err *err) MUST_CHECK;
 /* Like cluster_open(), for work that must be admitted. */
 int begun_open(struct run *r, enum work wanted, struct err *err) MUST_CHECK;
+/* Sets the node's mark BEGUN_UNTESTED, with a word of facts.untested. "" removes it. */
+int begun_set_untested(struct node *n, const char *since, struct err *err) MUST_CHECK;
 /* Returns "NODE: WHAT; finish it with 'hactl COMMAND'". The caller frees it. */
 char *begun_line(const struct begun *b);
 /* Adds a risk for each mark that no problem has reported yet. */

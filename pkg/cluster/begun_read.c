@@ -96,6 +96,8 @@ static void read_member(const struct node *n, struct begun_list *l)
 		add_upgrade(l, BEGUN_PACKAGES, n, f->installing, " --install");
 	if (f->upgrades_runtime)
 		begun_add(l, BEGUN_RUNTIME, n, "upgrade --runtime");
+	if (*f->untested)
+		begun_add(l, BEGUN_UNTESTED, n, "apply");
 	if (f->drilled)
 		begun_add(l, BEGUN_DRILL, n, "exec %s -- sh /run/hactl-drill/undo", n->name);
 }
@@ -183,11 +185,10 @@ static bool is_plain_restart(const char *command)
 	return !strncmp(command, "restart ", 8);
 }
 
-static void read_api(const struct run *r, struct kube *api, struct begun_list *l)
+int begun_read_api(const struct run *r, struct kube *api, struct begun_list *l, struct err *err)
 {
-	auto_err struct err ignored = ERR_INIT;
-	auto_json json_t *config = kube_get(api, MAPS "kubeadm-config", &ignored),
-			 *record = config ? kube_get(api, MAPS BEGUN_RESTART_MAP, &ignored) : NULL;
+	auto_json json_t *config = kube_get(api, MAPS "kubeadm-config", err),
+			 *record = config ? kube_get(api, MAPS BEGUN_RESTART_MAP, err) : NULL;
 	const json_t *annotations = json_find(config, "metadata.annotations");
 	const char *restart = begun_restart_command(record);
 
@@ -197,10 +198,13 @@ static void read_api(const struct run *r, struct kube *api, struct begun_list *l
 		add_upgrade(l, BEGUN_PROOF, &r->all, "", "");
 	if (is_plain_restart(restart))
 		begun_add(l, BEGUN_RESTART, &r->all, "%s", restart);
+	return record ? 0 : -1;
 }
 
 void begun_read(const struct run *r, struct kube *api, struct begun_list *out)
 {
+	auto_err struct err ignored = ERR_INIT;
+
 	begun_release(out);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (has_facts(n))
@@ -210,5 +214,5 @@ void begun_read(const struct run *r, struct kube *api, struct begun_list *out)
 	if (r->now->ops && r->now->ops->read_begun)
 		r->now->ops->read_begun(r, out);
 	if (api)
-		read_api(r, api, out);
+		(void)!begun_read_api(r, api, out, &ignored);
 }

@@ -74,6 +74,11 @@ static int wait_for_api(struct run *run, struct err *err)
 		err_clear(&why);
 		return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for the API");
 	}
+	if (strstr(why.msg, "HTTP 403")) {
+		*err = why;
+		return err_wrap(err,
+				"admin.conf has no rights, and 'hactl status' shows the way back");
+	}
 	if (cluster_need_quorum(run, err) < 0) {
 		err_clear(&why);
 		return err_wrap(err, "%s has a cluster, but its API does not answer",

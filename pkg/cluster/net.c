@@ -32,6 +32,9 @@ void net_free(struct net_test *p)
 	strs_release(&p->opened);
 	strs_release(&p->heard);
 	strs_release(&p->vrrp);
+	strs_release(&p->large);
+	free(p->input);
+	free(p->forward);
 	free(p);
 }
 
@@ -144,6 +147,12 @@ static void parse_line(struct net_test *p, const char *key, const char *value)
 		keep(&p->heard, value);
 	else if (!strcmp(key, "net_vrrp"))
 		keep(&p->vrrp, value);
+	else if (!strcmp(key, "net_large"))
+		keep(&p->large, value);
+	else if (!strcmp(key, "net_input") && !p->input)
+		p->input = strs_copy(value);
+	else if (!strcmp(key, "net_forward") && !p->forward)
+		p->forward = strs_copy(value);
 	else if (!strcmp(key, "net_error"))
 		p->speaks_vrrp = false;
 	else if (!strcmp(key, "net_none"))
@@ -288,7 +297,7 @@ static bool pair_failed(const struct node *from, const struct node *to)
 	for (size_t i = 0; i < n; i++)
 		if (net_port(from, to, ports[i]) > NET_OPEN)
 			return true;
-	return net_vrrp(from, to) > NET_OPEN;
+	return net_vrrp(from, to) > NET_OPEN || net_lost_size(from, to);
 }
 
 static bool some_pair_failed(const struct run *run)

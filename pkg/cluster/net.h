@@ -24,6 +24,8 @@ struct net_test {
 	struct strs opened;    /* "10.0.0.12 6443 ok" */
 	struct strs heard;     /* addresses whose protocol 112 packets arrived */
 	struct strs vrrp;      /* received adverts: "10.0.0.77 51 2" (sender, router ID, version) */
+	struct strs large;     /* hosts that get no packet of this size: "10.0.0.12 9000" */
+	char *input, *forward; /* its own iptables rules that refuse all else; may be NULL */
 	int writes;            /* to the disk; 0 if not measured */
 	double write_ms, write_p99_ms; /* median, 99th percentile */
 };
@@ -44,6 +46,8 @@ size_t net_ports(const struct node *from, const struct node *to, int ports[NET_P
 enum net_result net_port(const struct node *from, const struct node *to, int port);
 /* The result for protocol 112 from one control-plane node to another. */
 enum net_result net_vrrp(const struct node *from, const struct node *to);
+/* Returns the size of the packets that were lost although TCP connected, or 0. */
+int net_lost_size(const struct node *from, const struct node *to);
 
 /* Reports problems and warnings from all results. */
 void net_judge(struct run *run);

@@ -72,6 +72,17 @@ enum net_result net_vrrp(const struct node *from, const struct node *to)
 	return NET_SILENT;
 }
 
+int net_lost_size(const struct node *from, const struct node *to)
+{
+	size_t len = to->address ? strlen(to->address) : 0;
+
+	for (size_t i = 0; len && made(from) && i < from->net->large.n; i++)
+		if (!strncmp(from->net->large.v[i], to->address, len) &&
+		    from->net->large.v[i][len] == ' ')
+			return (int)strtol(from->net->large.v[i] + len, NULL, 10);
+	return 0;
+}
+
 static enum net_result endpoint_result(const struct node *from)
 {
 	const struct inventory *inv = from->run->inv;
@@ -109,13 +120,18 @@ static void judge_port(struct run *run, const struct node *to, int port)
 {
 	for (enum net_result how = NET_REFUSED; how <= NET_ERROR; how++) {
 		auto_free char *from = failing(run, to, port, how);
+		auto_free char *own =
+			to->net && to->net->input ?
+				buf_text("its own iptables rules, which have '%.100s', and in ",
+					 to->net->input) :
+				NULL;
 
 		if (*from)
 			PROBLEM(to, "port-blocked",
 				"TCP port %d cannot be reached from %s: %s\n"
-				"allow TCP port %d in the firewalls between them, or skip this "
+				"allow TCP port %d in %sthe firewalls between them, or skip this "
 				"check with kubeadm.ignorePreflightErrors: [Network]",
-				port, from, word_of(how), port);
+				port, from, word_of(how), port, own ?: "");
 	}
 }
 
@@ -129,6 +145,45 @@ static void judge_ports(struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		for (size_t p = 0; p < n; p++)
 			judge_port(run, &run->nodes[i], ports[p]);
+}
+
+/* ---- packets of full size, and forwarded ones ---- */
+
+static void judge_size(const struct run *run, const struct node *n)
+{
+	auto_strs struct strs others = STRS_INIT;
+	int size = 0;
+
+	for (const struct node *o = run->nodes; o < run->nodes + run->n; o++) {
+		if (!net_lost_size(n, o) || (o > n && net_lost_size(o, n))) /* each pair once */
+			continue;
+		size = net_lost_size(n, o);
+		strs_add(&others, o->name);
+	}
+	auto_free char *list = strs_join(&others, ", ");
+
+	if (others.n)
+		PROBLEM(n, "mtu-too-large",
+			"packets of %d bytes do not reach %s, although small ones do\n"
+			"lower the MTU of these nodes to that of the network between them",
+			size, list);
+}
+
+#define REFUSES "its own iptables rules refuse the packets of pods: %.100s"
+#define REMOVE_RULE "remove that rule, also from the saved ones, such as in /etc/iptables"
+
+/* Cilium puts its rules first, and Flannel and Calico last. The user's own plugin may do either. */
+static void judge_forwarding(const struct node *n)
+{
+	const struct inventory *inv = n->run->inv;
+
+	if (!n->net || !n->net->forward || !n->target || cluster_has(n) ||
+	    !strcmp(inv->plugin.name ?: "", "cilium"))
+		return;
+	if (inv->plugin.name && inv->nnodes > 1)
+		PROBLEM(n, "forwarding-refused", REFUSES "\n" REMOVE_RULE, n->net->forward);
+	else
+		run_warn(n, REFUSES "; " REMOVE_RULE, n->net->forward);
 }
 
 /* ---- VRRP ---- */
@@ -285,6 +340,8 @@ void net_judge(struct run *run)
 	for (size_t i = 0; i < run->n; i++) {
 		judge_missing(&run->nodes[i]);
 		judge_disk(&run->nodes[i]);
+		judge_size(run, &run->nodes[i]);
+		judge_forwarding(&run->nodes[i]);
 	}
 	judge_ports(run);
 	if (run_has_vip(run)) {

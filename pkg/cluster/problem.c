@@ -176,10 +176,15 @@ void problem_skip_node(const struct problem *p)
 	node_skip(&r->nodes[p->node - r->nodes], why);
 }
 
+void problem_forget_from(struct run *r, size_t first)
+{
+	while (r->now->nproblems > first)
+		release(&r->now->problems[--r->now->nproblems]);
+}
+
 void problem_forget(struct run *r)
 {
-	while (r->now->nproblems)
-		release(&r->now->problems[--r->now->nproblems]);
+	problem_forget_from(r, 0);
 	free(TAKE(r->now->problems));
 }
 

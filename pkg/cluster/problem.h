@@ -53,6 +53,7 @@ int problem_fail(struct run *r, enum err_kind kind, struct err *err);
 /* Continues without the node that has this problem. */
 void problem_skip_node(const struct problem *p);
 void problem_forget(struct run *r);
+void problem_forget_from(struct run *r, size_t first); /* an index of the list */
 /* Forgets all problems and risks that keep does not accept. */
 void problem_filter(struct run *r, bool (*keep)(const struct problem *p));
 

@@ -105,6 +105,8 @@ struct inv_endpoint {
 	int port;
 };
 
+#define INV_LEAST_TIMEOUT_MS 40000 /* the shortest default that Kubernetes has had */
+
 struct inventory {
 	char *path; /* as given, for messages; "-" is standard input */
 	const char *name;

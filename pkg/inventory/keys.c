@@ -122,7 +122,8 @@ static const struct inv_key kubeadm_keys[] = {
 	  .otherwise = "none",
 	  .help = "Preflight checks to ignore, like kubeadm's flag --ignore-preflight-errors. "
 		  "hactl also skips its own matching checks, and has three more names: Network "
-		  "(ports, VRRP and disks), Volumes (extraVolumes) and ProductUUID (duplicate "
+		  "(ports, packet sizes and filters, name servers, VRRP and disks), Volumes "
+		  "(extraVolumes) and ProductUUID (duplicate "
 		  "UUIDs)." },
 	{ .type = INV_END },
 };

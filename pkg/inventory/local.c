@@ -8,7 +8,6 @@
 #define LOCAL_FOUR "198.18.0.1" /* RFC 2544: for test networks, and never routed */
 #define LOCAL_SIX "[fd68:6163:746c::1]"
 #define LOCAL_PORT 6445
-#define LEAST_WITHOUT_PROXY_MS 40000 /* the shortest default that Kubernetes has had */
 
 struct inv_endpoint inventory_inside(const struct inventory *inv)
 {
@@ -133,7 +132,7 @@ static int check_without_proxy(const struct inv_reader *r, const struct yaml_nod
 		return refuse_field(r, root, inv, "failover.localAPI", "remove it", err);
 	if (timeout_ms && inv->hosted.config)
 		return refuse_field(r, root, inv, "failover.nodeTimeout", "remove it", err);
-	if (timeout_ms && timeout_ms < LEAST_WITHOUT_PROXY_MS)
+	if (timeout_ms && timeout_ms < INV_LEAST_TIMEOUT_MS)
 		return refuse_field(r, root, inv, "failover.nodeTimeout", "use at least 40s", err);
 	if (inv->local.text)
 		inv_warn(r, yaml_find(root, "localEndpoint"), inv,
@@ -152,7 +151,7 @@ int inv_read_local(struct inv_reader *r, const struct yaml_node *root, struct in
 				  "%s must be whole seconds", field);
 	if (inv->load_balancer != INV_LB_LOCAL)
 		return check_without_proxy(r, root, inv, err);
-	if (timeout_ms && timeout_ms < LEAST_WITHOUT_PROXY_MS && inv->ncontrol_plane == 2)
+	if (timeout_ms && timeout_ms < INV_LEAST_TIMEOUT_MS && inv->ncontrol_plane == 2)
 		inv_warn(r, yaml_find(root, "failover.nodeTimeout"), inv,
 			 "with 2 control-plane nodes, each can become NotReady while its API "
 			 "server restarts; add a third one");

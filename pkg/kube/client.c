@@ -16,7 +16,6 @@
 #define ANSWER_MAX (32 * 1024 * 1024)
 #define CONNECT_MS 5000
 #define TOTAL_MS 15000
-#define RETRY_MS 30000 /* time for an API server to start, or the VIP to move */
 
 int kube_init(struct err *err)
 {
@@ -91,6 +90,7 @@ struct kube *kube_open_at(const struct kube *k, const char *host, int port)
 	own->dial = k->dial;
 	strs_add_all(&own->behind, &k->behind);
 	kube_set_patience(own, k->patience_ms, k->stop);
+	own->deadline_ms = k->deadline_ms;
 	kube_connect_to(own, host, port);
 	return own;
 }
@@ -412,7 +412,7 @@ static int through_tunnel(struct kube *k, const struct kube_request *q, int time
 static int send_request(struct kube *k, const struct kube_request *q, struct kube_answer *a,
 			struct err *err)
 {
-	int timeout_ms = q->timeout_ms ? q->timeout_ms : TOTAL_MS;
+	int timeout_ms = kube_limit(k, q->timeout_ms ? q->timeout_ms : TOTAL_MS);
 	int64_t deadline = clock_ms() + timeout_ms;
 	auto_transfer struct transfer t = { .max = ANSWER_MAX };
 	auto_err struct err direct = ERR_INIT;
@@ -474,20 +474,4 @@ int kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *er
 		return pki_expiry(k->where, k->served.data, k->served.len, expires, err);
 	return err_set(err, ERR_CONNECT, "%s",
 		       why.msg ? why.msg : "the server presents no certificate");
-}
-
-void kube_set_patience(struct kube *k, int patience_ms, const int *stop)
-{
-	k->stop = stop;
-	k->patience_ms = patience_ms;
-}
-
-struct clock_poll kube_patience(const struct kube *k)
-{
-	return clock_poll_start(k->patience_ms ? k->patience_ms : RETRY_MS, 1000);
-}
-
-bool kube_pause(const struct kube *k, struct clock_poll *poll)
-{
-	return !(k->stop && __atomic_load_n(k->stop, __ATOMIC_RELAXED)) && clock_poll_pause(poll);
 }

@@ -74,6 +74,8 @@ bool kube_is_tunnelled(const struct kube *k);
  * may be electing a leader, or the API server may be restarting. patience_ms 0 means 30 s. Retries
  * stop early if *stop is set. */
 void kube_set_patience(struct kube *k, int patience_ms, const int *stop);
+/* Ends all requests and retries at this time of clock_ms(). 0 means never. */
+void kube_set_deadline(struct kube *k, int64_t deadline_ms);
 
 /* Returns 0 if GET /readyz (or /healthz on old servers) answers "ok" within timeout_ms. */
 int kube_healthy(struct kube *k, int timeout_ms, struct err *err) MUST_CHECK;
@@ -102,9 +104,10 @@ int kube_watch_lease(struct kube *k, const char *space, const char *name, int si
 int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struct err *err)
 	MUST_CHECK;
 
-/* Asks the API whether it would create a pod in kube-system. If a webhook fails to answer, appends
- * the error to why. timeout_ms 0 waits as long as the API server does. */
-int kube_try_webhooks(struct kube *k, int timeout_ms, struct buf *why, struct err *err) MUST_CHECK;
+/* Asks the API whether it would create a pod in the namespace. If a webhook fails to answer,
+ * appends the error to why. timeout_ms 0 waits as long as the API server does. */
+int kube_try_webhooks(struct kube *k, const char *space, int timeout_ms, struct buf *why,
+		      struct err *err) MUST_CHECK;
 
 /* Lists what CoreDNS's Deployment has and kubeadm's does not: "resources.limits.memory: 512Mi". */
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err) MUST_CHECK;

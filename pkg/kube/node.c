@@ -4,8 +4,8 @@
 
 #include "kube/client.h"
 
-#define PAGE 500      /* nodes per answer, about 6.5 KB each */
-#define MAX_PAGES 40   /* 20,000 nodes, four times what Kubernetes supports */
+#define PAGE 100      /* nodes per answer: about 6.5 KB each, and ten times that once parsed */
+#define MAX_PAGES 200  /* 20,000 nodes, four times what Kubernetes supports */
 
 /* Returns the first object in an array whose key has this value, or NULL. */
 static json_t *item_where(const json_t *array, const char *key, const char *value)
@@ -86,6 +86,7 @@ static void read_node(const json_t *node, struct kube_node *out)
 	const json_t *ready = item_where(json_object_get(status, "conditions"), "type", "Ready");
 	const json_t *address = item_where(json_object_get(status, "addresses"), "type",
 					   "InternalIP");
+	const json_t *subnet;
 
 	*out = (struct kube_node){
 		.name = strs_copy(kube_text(metadata, "name")),
@@ -105,6 +106,8 @@ static void read_node(const json_t *node, struct kube_node *out)
 		.control_plane = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
 				 json_object_get(labels, "node-role.kubernetes.io/master"),
 	};
+	JSON_EACH(subnet, json_find(node, "spec.podCIDRs"))
+		strs_add(&out->pod_subnets, json_string_value(subnet) ?: "");
 	read_labels(labels, out);
 	read_plugin_addresses(json_object_get(metadata, "annotations"), out);
 	read_taints(json_object_get(json_object_get(node, "spec"), "taints"), out);
@@ -119,6 +122,7 @@ static void release_node(struct kube_node *n)
 	}
 	free(n->taints);
 	strs_release(&n->labels);
+	strs_release(&n->pod_subnets);
 	strs_release(&n->plugin_addresses);
 	free(n->name);
 	free(n->version);

@@ -29,6 +29,7 @@ struct kube_node {
 	bool volumes;                 /* some are attached to it */
 	bool control_plane;           /* has the node-role label control-plane or master */
 	struct strs plugin_addresses; /* that Flannel or Calico takes for the node's */
+	struct strs pod_subnets;      /* one of each family, if the cluster hands them out */
 	struct strs labels;           /* "key=value" */
 	struct kube_taint *taints;
 	size_t ntaints;

@@ -2,6 +2,7 @@
 #include "kube/object.h"
 
 #include <string.h>
+#include <time.h>
 
 #include "base/mask.h"
 #include "base/pattern.h"
@@ -56,20 +57,22 @@ int kube_delete(struct kube *k, const char *path, struct err *err)
 	return a.status < 300 || a.status == 404 ? 0 : kube_refused(k, &q, &a, err);
 }
 
-/* Returns the last error in a log, or else its last line. */
+/* Returns the error that has ended a program, or else klog's last one, or else the last line. */
 static const char *find_error(char *log)
 {
-	const char *error = NULL, *last = "";
+	const char *error = NULL, *logged = NULL, *last = "";
 
 	for (char *rest = log, *line; (line = strsep(&rest, "\n"));) {
 		last = *line ? line : last;
 		if (strstr(line, "\"command failed\" err="))
 			error = strstr(line, "err=") + 4;
+		else if (pattern_matches("[EF][0-9][0-9][0-9][0-9] *] *", line, 0))
+			logged = strstr(line, "] ") + 2;
 		else if (pattern_matches("@(Error: |flag provided |invalid value |*\"fatal\")*",
 					 line, 0))
 			error = line + (strncmp(line, "Error: ", 7) ? 0 : 7);
 	}
-	return error ? error : last;
+	return error ?: logged ?: last;
 }
 
 static char *read_cause(struct kube *k, const json_t *pod, const char *container)
@@ -142,4 +145,67 @@ int kube_each(struct kube *k, const char *path,
 		next = kube_path(prefix, token);
 	}
 	return err_set(err, ERR_REMOTE, "the API's list %s has over %d pages", path, MAX_PAGES);
+}
+
+int64_t kube_time(const char *text)
+{
+	struct tm tm = { .tm_year = 0 };
+
+	return strptime(text, "%Y-%m-%dT%H:%M:%S", &tm) ? timegm(&tm) : 0;
+}
+
+const json_t *kube_condition(const json_t *object, const char *type)
+{
+	const json_t *condition;
+
+	JSON_EACH(condition, json_find(object, "status.conditions"))
+		if (!strcmp(kube_text(condition, "type"), type))
+			return condition;
+	return NULL;
+}
+
+bool kube_is_true(const json_t *object, const char *type)
+{
+	return !strcmp(kube_text(kube_condition(object, type), "status"), "True");
+}
+
+/* Of one second's events, the list has the latest last. */
+static int keep_later(void *seen, const json_t *event, struct err *err)
+{
+	const char *reason = kube_text(event, "reason");
+	json_t *totals = json_object_get(seen, "totals");
+
+	(void)err;
+	if (pattern_matches("@(Scheduled|SandboxChanged|DNSConfigForming|TaintManagerEviction)",
+			    reason, 0))
+		return 0;
+	json_object_set_new(totals, reason,
+			    json_integer(json_integer_value(json_object_get(totals, reason)) +
+					 (json_integer_value(json_find(event, "count")) ?: 1)));
+	if (strcmp(kube_text(event, "lastTimestamp"), json_find_text(seen, "last.lastTimestamp")) >=
+	    0)
+		json_object_set(seen, "last", (json_t *)event);
+	return 0;
+}
+
+json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err)
+{
+	auto_free char *space = kube_path("/api/v1/namespaces/",
+					  json_find_text(object, "metadata.namespace")),
+		       *list = buf_text("%s/events?limit=100&fieldSelector=involvedObject.uid%%3D",
+					space),
+		       *path = kube_path(list, json_find_text(object, "metadata.uid"));
+	auto_json json_t *seen = json_pack("{s:{}, s:{}}", "last", "totals");
+
+	if (kube_each(k, path, keep_later, seen, err) < 0)
+		return NULL;
+	const json_t *last = json_find(seen, "last"),
+		     *total = json_object_get(json_find(seen, "totals"), kube_text(last, "reason"));
+	auto_free char *message = strs_copy(kube_text(last, "message"));
+
+	mask_secrets(message);
+	return json_pack("{s:s, s:o, s:b, s:I}", "reason", kube_text(last, "reason"), "message",
+			 json_string_nocheck(message), "fails",
+			 !strcmp(kube_text(last, "type"), "Warning"), "count",
+			 json_integer_value(total));
 }

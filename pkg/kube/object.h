@@ -20,5 +20,13 @@ int kube_delete(struct kube *k, const char *path, struct err *err) MUST_CHECK;
 /* Returns why a container of the pod has ended more than so many times, or cannot start: "etcd
  * does not come back: ...". NULL if there is none. The caller frees it. */
 char *kube_pod_fault(struct kube *k, const json_t *pod, int restarts);
+/* Returns the last event of an object's progress or failure: its reason and message ("" if there is
+ * none), whether it fails, and the count of all with that reason. The caller frees it. */
+json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err) MUST_CHECK;
+
+/* Returns an entry of status.conditions, or NULL. Borrowed. */
+const json_t *kube_condition(const json_t *object, const char *type);
+bool kube_is_true(const json_t *object, const char *type); /* that condition */
+int64_t kube_time(const char *text); /* seconds since 1970; 0 if it is no time */
 
 #endif

@@ -20,6 +20,7 @@ struct kube {
 	struct buf served;        /* that certificate, from the last handshake */
 	const int *stop;          /* from kube_set_patience, or NULL */
 	int patience_ms;          /* 0 means RETRY_MS */
+	int64_t deadline_ms;      /* from kube_set_deadline, or 0 */
 	char *to_host;            /* from kube_connect_to, or NULL */
 	int to_port;
 	struct strs behind;  /* see struct kube_dial */
@@ -28,5 +29,8 @@ struct kube {
 	int ca_fd;           /* see http_trust_only() */
 	char *trust, *where; /* for messages */
 };
+
+/* Shortens a time limit to the deadline. */
+int kube_limit(const struct kube *k, int ms);
 
 #endif

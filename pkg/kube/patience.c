@@ -2,8 +2,37 @@
 #define _GNU_SOURCE
 #include <curl/curl.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "kube/client.h"
+#include "kube/parts.h"
+
+#define RETRY_MS 30000 /* time for an API server to start, or the VIP to move */
+
+void kube_set_patience(struct kube *k, int patience_ms, const int *stop)
+{
+	k->stop = stop;
+	k->patience_ms = patience_ms;
+}
+
+void kube_set_deadline(struct kube *k, int64_t deadline_ms)
+{
+	k->deadline_ms = deadline_ms;
+}
+
+int kube_limit(const struct kube *k, int ms)
+{
+	return k->deadline_ms ? MIN(ms, clock_timeout(k->deadline_ms, ms)) : ms;
+}
+
+struct clock_poll kube_patience(const struct kube *k)
+{
+	return clock_poll_start(kube_limit(k, k->patience_ms ? k->patience_ms : RETRY_MS), 1000);
+}
+
+bool kube_pause(const struct kube *k, struct clock_poll *poll)
+{
+	return !(k->stop && __atomic_load_n(k->stop, __ATOMIC_RELAXED)) && clock_poll_pause(poll);
+}
 
 bool kube_passing(int status)
 {

@@ -69,15 +69,17 @@ int kube_list_webhooks(struct kube *k, const char *node, struct strs *out, struc
 }
 
 /* A refusal does not count: a policy may accept other pods than this one. */
-int kube_try_webhooks(struct kube *k, int timeout_ms, struct buf *why, struct err *err)
+int kube_try_webhooks(struct kube *k, const char *space, int timeout_ms, struct buf *why,
+		      struct err *err)
 {
 	static const char pod[] =
 		"{\"metadata\":{\"generateName\":\"hactl-\","
 		"\"labels\":{\"tier\":\"control-plane\"}},"
 		"\"spec\":{\"containers\":[{\"name\":\"pause\",\"image\":\"pause\"}]}}";
+	auto_free char *path = buf_text("/api/v1/namespaces/%s/pods?dryRun=All", space);
 	const struct kube_request q = {
 		.method = "POST",
-		.path = "/api/v1/namespaces/kube-system/pods?dryRun=All",
+		.path = path,
 		.body = pod,
 		.len = strlen(pod),
 		.timeout_ms = timeout_ms ?: ADMISSION_MS,

@@ -470,6 +470,11 @@ bool releases_drops_flex_mount(const char *from, const char *to)
 	return !is_at_least(from, 36) && is_at_least(to, 36);
 }
 
+bool releases_begins_context_mounts(const char *from, const char *to)
+{
+	return !is_at_least(from, 37) && is_at_least(to, 37);
+}
+
 bool releases_predates_rules(const char *version)
 {
 	return releases_minor(releases_without_label(version)) < 34;

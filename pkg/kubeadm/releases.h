@@ -90,6 +90,8 @@ bool releases_has_later_field(const char *version, const char *name);
 bool releases_rotates_audit_logs(const char *version);
 /* Returns whether this upgrade ends the controller manager's mount for FlexVolume. */
 bool releases_drops_flex_mount(const char *from, const char *to);
+/* Returns true if kubelets then mount volumes with an SELinux context (pull request 139956). */
+bool releases_begins_context_mounts(const char *from, const char *to);
 /* Lists the minor releases ("v1.36") to look for in a mirror, which may lack some: the preferred
  * one, a few before it, and then the later ones. */
 void releases_list_choices(int preferred, struct strs *out);

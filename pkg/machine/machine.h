@@ -10,6 +10,7 @@
 int machine_prepare(struct run *r, struct err *err);
 /* Two of its steps, for a node that has joined. */
 int machine_restore_kernel(struct node *n, struct err *err);
+int machine_open_firewall(struct node *n, struct err *err);
 int machine_turn_swap_off(struct node *n, struct err *err);
 
 /* Installs these packages of Kubernetes, which have spaces between them. Those that were held stay

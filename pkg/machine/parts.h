@@ -141,7 +141,6 @@ int machine_install(const struct machine *m, bool holds, struct err *err) MUST_C
 
 int machine_configure(struct node *n, struct err *err);
 int machine_set_up_runtime(struct node *n, struct err *err);
-int machine_open_firewall(struct node *n, struct err *err);
 
 /* ---- readers that judge.c shares ---- */
 

@@ -82,7 +82,8 @@ static bool list_addresses(const struct run *r, struct strs *out)
 	}
 	for (const struct node *n = r->nodes; is_dual && n < r->nodes + r->n; n++) {
 		is_whole &= n->remote != NULL;
-		add_subnets(out, n->machine->second);
+		add_subnets(out, n->machine ? n->machine->second :
+					      preflight_second_address(n, n->address));
 	}
 	add_subnets(out, r->inv->vip.address);
 	add_subnets(out, r->inv->vip.second);

@@ -16,7 +16,13 @@ static void check_selinux(const struct node *n)
 {
 	const char *booleans = preflight_selinux_denies(n);
 
-	if (booleans)
+	if (booleans && n->facts.selinux_permissive)
+		run_warn(n,
+			 "once SELinux enforces, as after a reboot, HAProxy cannot connect to API "
+			 "servers; "
+			 "run hactl with --install, or 'setsebool -P %s' on the node",
+			 booleans);
+	else if (booleans)
 		PROBLEM(n, "selinux-denies",
 			"SELinux does not let HAProxy connect to API servers\n"
 			"run hactl with --install, or 'setsebool -P %s' on the node",

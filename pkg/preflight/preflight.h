@@ -22,6 +22,10 @@ int preflight_try_options(struct node *n, const char *version, const char *repos
 /* Adds a problem if the node is a clone of an earlier one, or has lost its address in the
  * cluster. */
 void preflight_check_identity(const struct node *n);
+/* Adds a problem and returns true if it has not joined, and has another node's kubelet
+ * certificate. */
+bool preflight_check_origin(const struct node *n);
+int preflight_refuse_clones(struct run *r, struct err *err);
 /* Adds problems and risks for the network settings that a node also needs after its join. */
 void preflight_check_network(struct node *n);
 void preflight_report_address(const struct node *n, const char *old);

@@ -1,6 +1,7 @@
 /* What a new node needs from its operating system. */
 #include <string.h>
 
+#include "kubeadm/addons.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
@@ -28,6 +29,21 @@ void newcomer_check_controllers(const struct node *n)
 			missing);
 }
 
+#define NO_SERVER "%s has no name server, so CoreDNS would not start"
+#define ADD_SERVER "add any address that is not a loopback one, even if nothing answers there"
+
+/* Only a problem if this run waits for a CoreDNS that nothing else can have configured. */
+static void report_no_server(const struct node *n, const char *file)
+{
+	const struct run *r = n->run;
+
+	if (r->now->api || !inventory_has_plugin(r->inv) || r->inv->naddons ||
+	    preflight_ignores(r, "Network"))
+		run_warn(n, NO_SERVER "; " ADD_SERVER, file);
+	else
+		PROBLEM(n, "no-name-server", NO_SERVER "\n" ADD_SERVER, file);
+}
+
 /* Only a warning: CoreDNS may be configured to forward elsewhere. */
 void newcomer_check_name_servers(const struct node *n)
 {
@@ -41,4 +57,6 @@ void newcomer_check_name_servers(const struct node *n)
 			 "and exit; use another name server, or set resolvConf in the "
 			 "KubeletConfiguration",
 			 file);
+	if (strstr(n->facts.resolv_empty, word) && !kubeadm_omits(n->run->documents, "dns"))
+		report_no_server(n, file);
 }

@@ -3,7 +3,7 @@
 
 #include "base/address.h"
 #include "cluster/cluster.h"
-#include "kube/object.h"
+#include "kube/policy.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "yaml/json.h"
@@ -16,7 +16,6 @@ struct side {
 };
 
 struct search {
-	const char *kind;
 	const struct side *before, *after;
 	struct strs *found;
 };
@@ -87,42 +86,24 @@ static bool may_concern_api(const json_t *policy)
 	return text && (strstr(text, "\"egress") || strstr(text, "kube-apiserver"));
 }
 
-static int visit(void *ctx, const json_t *policy, struct err *err)
+static int visit(void *ctx, const char *kind, const json_t *policy, struct err *err)
 {
 	const struct search *s = ctx;
-	const char *space = json_find_text(policy, "metadata.namespace");
-	bool may_break = strcmp(s->kind, "NetworkPolicy") ?
+	bool may_break = strcmp(kind, KUBE_POLICY) ?
 				 may_concern_api(policy) :
 				 count_allowed(policy, s->before) &&
 					 count_allowed(policy, s->after) < s->after->hosts.n;
+	auto_free char *name = kube_name_policy(kind, policy);
 
 	(void)err;
 	if (may_break && s->found->n < MAX_NAMES)
-		strs_printf(s->found, "%s %.63s%s%.253s", s->kind, space, *space ? "/" : "",
-			    json_find_text(policy, "metadata.name"));
+		strs_add(s->found, name);
 	return 0;
 }
 
-static int search_all(struct kube *k, struct search *s, struct err *err)
+static int visit_own(void *ctx, const json_t *policy, struct err *err)
 {
-	static const char *const kinds[][2] = {
-		{ "NetworkPolicy", "networking.k8s.io/v1/networkpolicies" },
-		{ "AdminNetworkPolicy", "policy.networking.k8s.io/v1alpha1/adminnetworkpolicies" },
-		{ "Calico's NetworkPolicy", "crd.projectcalico.org/v1/networkpolicies" },
-		{ "GlobalNetworkPolicy", "crd.projectcalico.org/v1/globalnetworkpolicies" },
-		{ "CiliumNetworkPolicy", "cilium.io/v2/ciliumnetworkpolicies" },
-		{ "CiliumClusterwideNetworkPolicy",
-		  "cilium.io/v2/ciliumclusterwidenetworkpolicies" },
-	};
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		auto_free char *path = buf_text("/apis/%s?limit=200", kinds[i][1]);
-
-		s->kind = kinds[i][0];
-		if (kube_each(k, path, visit, s, err) < 0)
-			return -1;
-	}
-	return 0;
+	return visit(ctx, KUBE_POLICY, policy, err);
 }
 
 int proxy_list_policies(const struct run *r, bool is_back, struct strs *out, struct err *err)
@@ -135,8 +116,21 @@ int proxy_list_policies(const struct run *r, bool is_back, struct strs *out, str
 	proxy_list_servers(r, PROXY_MEMBERS, &all);
 	const struct side proxies = { { &host, 1 }, address_port(endpoint) },
 			  servers = { all.addresses, run_plane(r)->api_port };
-	struct search s = { NULL, is_back ? &proxies : &servers, is_back ? &servers : &proxies,
-			    out };
+	struct search s = { is_back ? &proxies : &servers, is_back ? &servers : &proxies, out };
 
-	return search_all(r->now->api, &s, err);
+	return kube_each_policy(r->now->api, NULL, visit, &s, err);
+}
+
+int proxy_list_blocking(const struct run *r, struct kube *k, struct strs *out, struct err *err)
+{
+	const struct inv_endpoint inside = inventory_inside(r->inv);
+	auto_free char *host = strs_copy(inside.host);
+	auto_proxy_servers struct proxy_servers all;
+
+	proxy_list_servers(r, PROXY_MEMBERS, &all);
+	const struct side proxies = { { &host, 1 }, inside.port },
+			  servers = { all.addresses, run_plane(r)->api_port };
+
+	return kube_each(k, "/apis/networking.k8s.io/v1/networkpolicies?limit=200", visit_own,
+			 &(struct search){ &servers, &proxies, out }, err);
 }

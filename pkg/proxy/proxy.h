@@ -68,4 +68,10 @@ void proxy_judge(const struct node *n, bool is_active);
 /* Refuses if a node that cannot be reached would lose its last server with the targets. */
 int proxy_check_removal(struct run *r, struct err *err) MUST_CHECK;
 
+/* ---- ask.c ---- */
+
+/* Returns 1 if an API server answers the node through its proxy, and 0 if none does; why then has
+ * the reason, a newline and the fix. Returns -1 if it cannot tell. Thread-safe. */
+int proxy_ask(const struct node *n, struct err *why) MUST_CHECK;
+
 #endif

@@ -28,5 +28,8 @@ int proxy_restore_service(struct run *r, struct err *err);
  * is_back, to the servers again: "NetworkPolicy shop/egress". */
 int proxy_list_policies(const struct run *r, bool is_back, struct strs *out, struct err *err)
 	MUST_CHECK;
+/* Lists the policies of Kubernetes' own kind that allow the API servers, but not the proxies. */
+int proxy_list_blocking(const struct run *r, struct kube *k, struct strs *out, struct err *err)
+	MUST_CHECK;
 
 #endif

@@ -101,14 +101,27 @@ static const char *own_option(const struct kubeadm_config *c, const char *list, 
 	return n ? n->value : NULL;
 }
 
+double render_own_grace_s(const struct kubeadm_config *c)
+{
+	const char *grace = own_option(c, MANAGER, "node-monitor-grace-period");
+	long long ns;
+
+	return grace && kubeadm_duration(grace, &ns) == 0 ? (double)ns / 1e9 : 0;
+}
+
+double render_heartbeat_s(const struct kubeadm_config *c, const struct render_failover *f)
+{
+	long usual_s = f->node_timeout_s ? render_lease_s(f->node_timeout_s) : USUAL_LEASE_S;
+
+	return (double)(own_lease_s(c) ?: usual_s) / 4;
+}
+
 int render_check_failover(const struct kubeadm_config *c, const struct render_failover *f,
 			  struct err *err)
 {
-	const char *type = own_option(c, API, "endpoint-reconciler-type"),
-		   *grace = own_option(c, MANAGER, "node-monitor-grace-period");
-	double heartbeat_s = (double)(own_lease_s(c) ?: render_lease_s(f->node_timeout_s)) / 4;
-	double grace_s = f->node_timeout_s;
-	long long ns;
+	const char *type = own_option(c, API, "endpoint-reconciler-type");
+	double heartbeat_s = render_heartbeat_s(c, f),
+	       grace_s = render_own_grace_s(c) ?: f->node_timeout_s;
 
 	if (f->local_api && type && strcmp(type, "none") != 0)
 		return err_set(
@@ -116,8 +129,6 @@ int render_check_failover(const struct kubeadm_config *c, const struct render_fa
 			"failover.localAPI cannot work with endpoint-reconciler-type '%.40s' "
 			"in the kubeadm file; remove one of them",
 			type);
-	if (grace && kubeadm_duration(grace, &ns) == 0)
-		grace_s = (double)ns / 1e9;
 	if (f->node_timeout_s && grace_s < 3 * heartbeat_s)
 		return err_set(err, ERR_CONFIG,
 			       "failover.nodeTimeout: a grace period of %g s is too short for a "

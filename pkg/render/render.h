@@ -22,6 +22,9 @@ struct render_failover {
 };
 /* Returns the kubelets' nodeLeaseDurationSeconds. */
 int render_lease_s(int node_timeout_s);
+/* Returns node-monitor-grace-period of the user's file, or 0. c may be NULL. */
+double render_own_grace_s(const struct kubeadm_config *c);
+double render_heartbeat_s(const struct kubeadm_config *c, const struct render_failover *f);
 /* Refuses options of the user's file with which these cannot work. c may be NULL. */
 int render_check_failover(const struct kubeadm_config *c, const struct render_failover *f,
 			  struct err *err) MUST_CHECK;

@@ -12,7 +12,7 @@ const struct cure repair_swap = {
 
 const struct cure repair_kernel = {
 	.text = "configure the kernel for pods",
-	.problems = "@(ip-forward-off|forwarding-off|bridge-unfiltered)",
+	.problems = "@(ip-forward-off|forwarding-off|bridge-unfiltered|local-service-unreachable)",
 	.each = machine_restore_kernel,
 };
 
@@ -42,9 +42,17 @@ const struct cure repair_certificates = {
 	.all = renew_expired,
 };
 
+/* A full etcd accepts no writes, so a pause of its members costs nothing more. */
 static int make_space(struct run *r, struct err *err)
 {
-	return round_defragment(r, true, err);
+	bool is_whole = r->inv->ncontrol_plane > 2;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		n->target = n->inv->control_plane && status_member_runs(n->status->all, n->status);
+		is_whole &= !n->inv->control_plane ||
+			    (n->target && n->status->api.answer == STATUS_OK);
+	}
+	return is_whole ? round_defragment(r, true, err) : round_make_space(r, err);
 }
 
 static void advise_quota(const struct status *st, struct problem *p)
@@ -71,6 +79,9 @@ static int apply(struct run *r, struct err *err)
 	r->now->direct = r->opt.file_is_optional = false;
 	rc = steps_apply(r, err);
 	r->opt.file_is_optional = true;
+	if (rc < 0 && err->kind != ERR_INTERRUPTED)
+		run_note(&r->all,
+			 "continue with 'hactl apply', which has the options that may be needed");
 	return rc;
 }
 

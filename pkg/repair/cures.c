@@ -6,18 +6,49 @@
 #include "run/lock.h"
 #include "run/script.h"
 #include "tmpl/tmpl.h"
+#include "verify/verify.h"
 
 #define CALL_MS (15 * 60 * 1000) /* for a copy of etcd's data on a slow disk */
+/* For a link between pods. After an outage, kube-proxy waits for a dead connection. */
+#define HEALTHY_MS 20000
+#define RECOVERED_MS 60000
 
 const struct cure *const repair_cures[] = {
-	&repair_containerd,   &repair_runtime,   &repair_balancers, &repair_keepalived,
-	&repair_name,         &repair_resolver,  &repair_option,    &repair_checkpoint,
-	&repair_unit,         &repair_kubelet,   &repair_leases,    &repair_copies,
-	&repair_pods,         &repair_node,      &repair_files,     &repair_kubelet_files,
-	&repair_manifests,    &repair_addresses, &repair_proxy,     &repair_dns,
-	&repair_peer_url,     &repair_learners,  &repair_member,    &repair_difference,
-	&repair_taint,        &repair_swap,      &repair_kernel,    &repair_kubelet_login,
-	&repair_certificates, &repair_space,     &repair_apply,     NULL,
+	&repair_containerd,
+	&repair_runtime,
+	&repair_balancers,
+	&repair_keepalived,
+	&repair_name,
+	&repair_resolver,
+	&repair_option,
+	&repair_checkpoint,
+	&repair_unit,
+	&repair_kubelet,
+	&repair_leases,
+	&repair_copies,
+	&repair_pods,
+	&repair_node,
+	&repair_files,
+	&repair_kubelet_files,
+	&repair_manifests,
+	&repair_addresses,
+	&repair_proxy,
+	&repair_dns,
+	&repair_peer_url,
+	&repair_learners,
+	&repair_member,
+	&repair_difference,
+	&repair_taint,
+	&repair_swap,
+	&repair_kernel,
+	&repair_kubelet_login,
+	&repair_certificates,
+	&repair_space,
+	&repair_apply,
+	&repair_subnet,
+	&repair_firewall,
+	&repair_daemons,
+	NULL,
 };
 
 int repair_call(struct node *n, struct repair_call call, struct err *err)
@@ -64,6 +95,11 @@ bool repair_has_server(const struct status *st, const struct status_node *n)
 	return status_find_peer(st, NULL);
 }
 
+bool repair_has_api(const struct status *st, const struct status_node *n)
+{
+	return st->listed_known && (st->run->hosts || repair_has_server(st, n));
+}
+
 /* Unlike cluster_find(), this neither waits for the API nor takes a broken node for the seed. */
 static int open_cluster(const struct status *st, struct err *err)
 {
@@ -92,19 +128,61 @@ static int run_recipe_of(struct run *r, const struct cure *cure, struct err *err
 	return cure->all ? cure->all(r, err) : run_each(r, run_target, 1, cure->each, err);
 }
 
-int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err)
+static int begin(const struct status *st, struct err *err)
 {
 	struct run *r = st->run;
-	int rc = -1;
 
-	problem_forget(r);
 	cluster_forget_members(r);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		n->listed = st->listed_known ? cluster_member(r, n->name) != NULL :
 					       n->facts.has_kubelet_conf;
-	if (run_lock(r, err) == 0 && open_cluster(st, err) == 0)
-		rc = run_recipe_of(r, cure, err);
+	return run_lock(r, err) < 0 ? -1 : open_cluster(st, err);
+}
+
+static void end(struct run *r)
+{
 	kube_close(TAKE(r->now->api));
 	r->now->direct = false;
+}
+
+int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err)
+{
+	problem_forget(st->run);
+	int rc = begin(st, err) < 0 ? -1 : run_recipe_of(st->run, cure, err);
+
+	end(st->run);
 	return rc;
+}
+
+static int try_pods(const struct status *st, struct err *err)
+{
+	struct run *r = st->run;
+	size_t before = problem_count(r);
+
+	if (!st->listed_known)
+		return err_set(err, ERR_UNHEALTHY, "the API does not answer");
+	if (begin(st, err) < 0 || (!r->now->api && cluster_find(r, err) < 0) ||
+	    verify_targets(r, r->changed ? RECOVERED_MS : HEALTHY_MS, err) < 0)
+		return -1;
+	return problem_count(r) > before ? 0 : verify_note_passed(r, err);
+}
+
+int repair_try_pods(struct status *st, struct err *err)
+{
+	auto_err struct err why = ERR_INIT;
+	struct run *r = st->run;
+	int rc = try_pods(st, &why);
+
+	end(r);
+	for (size_t i = 0; i < st->n; i++) /* the test has listed the nodes again */
+		st->nodes[i].listed = cluster_member(r, r->nodes[i].name);
+	if (rc < 0 && (why.kind == ERR_INTERRUPTED || why.kind == ERR_LOCKED))
+		return err_set(err, why.kind, "%s", why.msg);
+	if (rc < 0)
+		PROBLEM(&r->all, "pods-not-tried",
+			"cannot try a pod: %.600s\n"
+			"correct that, then run 'hactl repair' again",
+			why.msg);
+	r->nfailed = 0;
+	return 0;
 }

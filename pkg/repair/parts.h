@@ -8,7 +8,10 @@
 /* ---- cures.c ---- */
 
 int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err) MUST_CHECK;
-/* For cure.can: a control-plane node serves. */
+/* Tests the targets with pods, and adds the problems that it finds. */
+int repair_try_pods(struct status *st, struct err *err) MUST_CHECK;
+/* For cure.can: the recipe gets an API; a control-plane node serves. */
+bool repair_has_api(const struct status *st, const struct status_node *n);
 bool repair_has_server(const struct status *st, const struct status_node *n);
 
 /* A function of templates/repair/repair.sh. */
@@ -29,6 +32,10 @@ int repair_check_kubelet(struct node *n, struct err *err) MUST_CHECK;
 extern const struct cure repair_containerd, repair_runtime, repair_balancers, repair_keepalived,
 	repair_name, repair_resolver, repair_option, repair_checkpoint, repair_unit, repair_kubelet,
 	repair_leases, repair_copies, repair_pods, repair_node;
+
+/* ---- network.c ---- */
+
+extern const struct cure repair_subnet, repair_firewall, repair_daemons;
 
 /* ---- files.c ---- */
 

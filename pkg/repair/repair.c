@@ -20,6 +20,7 @@ struct repair {
 	struct strs agreed; /* "CODE NODE" */
 	struct strs cured;  /* the same, for those that need only time */
 	struct strs awaited;
+	struct strs unproven; /* what the last test with pods has found, on any node */
 	json_t *seen; /* for each such key: for how long the checks have had it, and the last that
 			 did */
 	int64_t checked_ms; /* when the last check ended */
@@ -34,6 +35,7 @@ static void release_repair(struct repair *w)
 	strs_release(&w->agreed);
 	strs_release(&w->cured);
 	strs_release(&w->awaited);
+	strs_release(&w->unproven);
 	json_decref(w->seen);
 }
 
@@ -306,7 +308,51 @@ static bool is_left(const struct repair *w, const struct problem *p)
 
 	if (w->st.run->would_change && is_listed(&w->cured, root))
 		return false;
-	return is_listed(&w->agreed, root) || (!p->risk && is_meant(w, p->node));
+	return is_listed(&w->agreed, root) || is_listed(&w->unproven, p) ||
+	       (!p->risk && is_meant(w, p->node));
+}
+
+static bool keep_all(const struct problem *p)
+{
+	(void)p;
+	return true;
+}
+
+static int test_pods(void *ctx, struct err *err)
+{
+	struct repair *w = ctx;
+	struct run *r = w->st.run;
+	size_t first = r->now->nproblems;
+
+	problem_filter(r, keep_all); /* the list grows, and symptoms point into it */
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->target = is_meant(w, n);
+	if (repair_try_pods(&w->st, err) < 0)
+		return -1;
+	for (size_t i = first; i < r->now->nproblems; i++)
+		add_to(&w->unproven, &r->now->problems[i]);
+	status_advise(&w->st);
+	run_phase(r, "repair");
+	return 0;
+}
+
+/* No known problem proves nothing. Returns 1 after a cure for what the test has found; it has
+ * waited for that already. */
+static int prove(struct repair *w, struct err *err)
+{
+	strs_release(&w->unproven);
+	EACH_PROBLEM(p, w->st.run)
+		if (is_left(w, p))
+			return 0;
+	if (run_live_with(w->st.run, test_pods, w, err) < 0)
+		return -1;
+	EACH_PROBLEM(p, w->st.run)
+		if (w->unproven.n && cure_of(w, p))
+			return (!is_listed(&w->agreed, p) && ask(w, err) < 0) ||
+					       treat(w, p, err) < 0 ?
+				       -1 :
+				       1;
+	return 0;
 }
 
 static int conclude(struct repair *w, struct err *err)
@@ -359,6 +405,6 @@ int repair_cluster(struct run *r, const struct repair_wish *wish, struct err *er
 	int rc = begin(&w, r, err) < 0 ? -1 : 1;
 
 	while (rc > 0)
-		rc = check(&w, err) < 0 ? -1 : advance(&w, err);
+		rc = check(&w, err) < 0 ? -1 : advance(&w, err) ?: prove(&w, err);
 	return rc < 0 ? -1 : conclude(&w, err);
 }

@@ -2,10 +2,9 @@
 #include <string.h>
 
 #include "base/pattern.h"
-#include "kube/object.h"
 #include "repair/parts.h"
+#include "steps/network.h"
 #include "tmpl/tmpl.h"
-#include "yaml/json.h"
 
 static int call(struct node *n, const char *how, const char *with, struct err *err)
 {
@@ -181,18 +180,25 @@ const struct cure repair_option = {
 	.each = cure_option,
 };
 
-static int drop_checkpoints(struct node *n, struct err *err)
+static int drop_checkpoint(struct node *n, struct err *err)
 {
-	return call(n, "drop_checkpoints", NULL, err);
+	return call(n, "drop_checkpoint", n->status->own.checkpoint, err);
 }
 
 STEP(cure_checkpoint, .name = "kubelet-checkpoints",
-     .doing = "moving the kubelet's checkpoints aside",
-     .action = "move the kubelet's checkpoints aside",
-     .done = "moved the kubelet's checkpoints aside", .apply = drop_checkpoints);
+     .doing = "moving the kubelet's checkpoint aside",
+     .action = "move the kubelet's checkpoint aside",
+     .done = "moved the kubelet's checkpoint aside", .apply = drop_checkpoint);
+
+/* A kubelet names only one damaged file at a time. */
+static const char *checkpoint_of(const struct status_node *n)
+{
+	return n->own.checkpoint ?: "";
+}
 
 const struct cure repair_checkpoint = {
-	.text = "move them aside",
+	.text = "move it aside",
+	.variant = checkpoint_of,
 	.problems = "kubelet-checkpoint-damaged",
 	.each = cure_checkpoint,
 };
@@ -308,38 +314,12 @@ const struct cure repair_pods = {
 	.each = cure_pods,
 };
 
-static bool is_plugin(const json_t *pod)
-{
-	const json_t *owner = json_array_get(json_find(pod, "metadata.ownerReferences"), 0),
-		     *volume;
-
-	JSON_EACH(volume, json_find(pod, "spec.volumes"))
-		if (pattern_matches("/etc/cni/net.d?(/)", json_find_text(volume, "hostPath.path"),
-				    0))
-			return !strcmp(kube_text(owner, "kind"), "DaemonSet");
-	return false;
-}
-
 /* A plugin installs its files only when its pod starts. */
-static int restart_plugin(void *api, const json_t *pod, struct err *err)
-{
-	auto_free char *space = kube_path("/api/v1/namespaces/",
-					  json_find_text(pod, "metadata.namespace")),
-		       *pods = buf_text("%s/pods/", space),
-		       *path = kube_path(pods, json_find_text(pod, "metadata.name"));
-
-	return is_plugin(pod) ? kube_delete(api, path, err) : 0;
-}
-
 static int restart_all(struct node *n, struct err *err)
 {
-	auto_free char *path = kube_path("/api/v1/pods?limit=500&fieldSelector=spec.nodeName%3D",
-					 n->name);
-	struct kube *api = n->run->now->api;
-
 	if (call(n, "restart_node", NULL, err) < 0)
 		return -1;
-	return *n->facts.cni || !api ? 0 : kube_each(api, path, restart_plugin, api, err);
+	return *n->facts.cni || !n->run->now->api ? 0 : steps_restart_network(n, false, err);
 }
 
 STEP(restart_node, .name = "node-restart", .doing = "restarting the runtime and the kubelet",
@@ -364,6 +344,7 @@ static bool can_restart_node(const struct status *st, const struct status_node *
 const struct cure repair_node = {
 	.text = "restart its runtime, kubelet and network plugin",
 	.problems = "@(cni-config-missing|not-ready)",
+	.fallback = "@(pods-do-not-start|pod-does-not-start)",
 	.needs = NEEDS_SETTLED | NEEDS_API,
 	.can = can_restart_node,
 	.each = cure_node,

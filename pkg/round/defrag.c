@@ -104,16 +104,12 @@ int round_scrub(struct run *r, struct err *err)
 			  err);
 }
 
+STEP(clear_alarm, .name = "disarm", .doing = "clearing the NOSPACE alarm",
+     .action = "clear the NOSPACE alarm", .done = "cleared the NOSPACE alarm",
+     .check = check_disarmed, .apply = apply_disarm);
+
 int round_defragment(struct run *r, bool disarm, struct err *err)
 {
-	static const struct step alarm = {
-		.name = "disarm",
-		.doing = "clearing the NOSPACE alarm",
-		.action = "clear the NOSPACE alarm",
-		.done = "cleared the NOSPACE alarm",
-		.check = check_disarmed,
-		.apply = apply_disarm,
-	};
 	const struct round round = { .work = work, .restarts_nothing = true };
 	int space = check_disarmed(&r->all, err);
 
@@ -124,5 +120,12 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 	disarm &= !space;
 	if ((disarm && drop_history(&r->all, err) < 0) || round_each(r, &round, err) < 0)
 		return -1;
-	return disarm ? run_step(&r->all, &alarm, err) : 0;
+	return disarm ? clear_alarm(&r->all, err) : 0;
+}
+
+int round_make_space(struct run *r, struct err *err)
+{
+	if (drop_history(&r->all, err) < 0 || run_each(r, run_target, 1, work, err) < 0)
+		return -1;
+	return clear_alarm(&r->all, err);
 }

@@ -138,6 +138,8 @@ int round_renew_serving(struct node *n, struct err *err);
 /* Returns unused space of the database to the file systems, one member at a time. With disarm, also
  * makes a member writable that had reached its quota. */
 int round_defragment(struct run *r, bool disarm, struct err *err);
+/* The same for a full etcd, without the guards of a round: the API may pause. */
+int round_make_space(struct run *r, struct err *err);
 
 /* For pkg/kinds. */
 int round_scrub(struct run *r, struct err *err);

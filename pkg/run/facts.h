@@ -65,6 +65,7 @@ struct facts {
 	char *containerd;      /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
 	char *plugin_needs; /* what network plugins would miss, of "br_netfilter bin_dir vxlan" */
 	char *cgroups_missing;  /* controllers that kubeadm requires: "cpuset, memory", or "" */
+	char *resolv_empty;     /* files without a name server, as below */
 	char *resolv_loops;     /* files with only loopback name servers: " /etc/resolv.conf " */
 	char *sshd;             /* "10.0.0.11:22", until the node has joined; may be "" */
 	char *selinux_denies;   /* booleans that keepalived or HAProxy lack, or "" */
@@ -82,6 +83,9 @@ struct facts {
 	char *kubelet_options;            /* their names: "config max-pods " */
 	char *kubelet_name; /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
+	char *untested; /* since what it has not passed the test with pods: "join", "plugin" or ""
+			 */
+	bool has_selinux, selinux_permissive;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */

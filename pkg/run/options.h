@@ -39,6 +39,7 @@ struct run_options {
 	bool orders_timers;    /* it changes heartbeats and the grace period one after the other */
 	bool discards_edits;   /* that were made by hand, when it reconfigures */
 	bool file_is_optional; /* no node joins, so the cluster's settings are enough */
+	bool skips_verify;     /* new nodes lose their mark without the test with pods */
 	bool install;          /* install missing packages */
 	bool reconnects;       /* reconnect after a lost session, and repeat its step */
 	const struct strs *skipped_proofs; /* names of questions, see proof/proof.h; may be NULL */

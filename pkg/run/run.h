@@ -42,7 +42,6 @@ struct run {
 	int api_gone_ms;            /* during planned work; -1 if it was not measured */
 	int api_slow_ms;            /* outside of that time */
 	bool told_outage;
-	bool changed_plugin;         /* the network plugin */
 	int unapplied;               /* settings that the cluster did not get */
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
 	bool untrusted;              /* a host key was refused: do nothing on any node */

@@ -8,7 +8,7 @@
 struct session_opts {
 	const char *config, *log_file, *from;
 	int output; /* enum session_output */
-	bool accept_new_host_keys, force, install, dry_run, wait, verbose;
+	bool accept_new_host_keys, force, install, dry_run, wait, verbose, skip_verify;
 	struct cli_optional yes; /* its values count as rejoin */
 	struct strs rejoin; /* nodes that may be reset; an entry can be a comma-separated list */
 	struct strs skip_proof;
@@ -50,6 +50,9 @@ extern const struct cli_opt session_timeout_opts[]; /* for a command without oth
 #define SESSION_OPT_SKIP_PROOF \
 	OPT_STRS(struct session_opts, skip_proof, 0, "skip-proof", "TEST", \
 		"continue even if this smoke test fails, such as pod-token")
+#define SESSION_OPT_SKIP_VERIFY \
+	OPT_FLAG(struct session_opts, skip_verify, 0, "no-verify", \
+		"do not test new nodes with pods, and drop such a test that has not passed")
 
 #define SESSION_OPT_WINDOW \
 	OPT_STR(struct session_opts, max_unavailable, 0, "max-unavailable", "N|P%", \

@@ -218,6 +218,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.install = o->install || o->from,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,
+		.skips_verify = o->skip_verify,
 		.max_unavailable = o->max_unavailable,
 		.skipped_proofs = &o->skip_proof,
 		.reconnects = s->changes,
@@ -254,7 +255,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 }
 
 /* Each node's error has been printed already, so this replaces the message with how to continue. */
-static void sum_up(const struct session *s, const struct run *run, struct err *err)
+static void sum_up(const struct session *s, const struct session_opts *o, const struct run *run,
+		   struct err *err)
 {
 	auto_free char *failed = run_name_failed(run);
 	bool reached = err->kind != ERR_CONNECT;
@@ -266,12 +268,15 @@ static void sum_up(const struct session *s, const struct run *run, struct err *e
 	free(err->msg);
 	const char *what = reached ? "failed on" : "cannot connect to";
 
-	if (run->continues_with)
+	auto_free char *next = run->continues_with ? session_carry_options(o, run->continues_with) :
+						     NULL;
+
+	if (next)
 		err->msg = buf_text("%s %s; fix the cause, then run 'hactl %s' to continue", what,
-				    failed, run->continues_with);
+				    failed, next);
 	else if (run->attempted)
 		err->msg = buf_text("%s %s; fix the cause, then run 'hactl %s' again to continue",
-				    what, failed, s->command);
+				    what, failed, session_typed() ?: s->command);
 	else
 		err->msg = buf_text("%s %s; nothing was changed", what, failed);
 }
@@ -299,7 +304,7 @@ int session(const struct session_opts *o, const struct session *s, struct err *e
 		err->kind = ERR_CHANGE;
 	output_end(&out, &run, rc, err, start);
 	if (rc < 0 && (!s->quiet || s->sums_up) && !session_is_json(o))
-		sum_up(s, &run, err);
+		sum_up(s, o, &run, err);
 	cluster_free(&run);
 	run_release(&run);
 	return rc;

@@ -36,6 +36,13 @@ struct session {
 /* Runs a whole command: reads hactl.yaml, runs the recipe on its nodes and prints the result. */
 int session(const struct session_opts *o, const struct session *s, struct err *err) MUST_CHECK;
 
+/* Keeps the command line, for advice that repeats it. */
+void session_note_typed(char **argv);
+/* Returns it without the program, quoted for a shell; NULL if it is unknown. */
+const char *session_typed(void);
+/* Returns another command with those of the typed options that it needs. The caller frees it. */
+char *session_carry_options(const struct session_opts *o, const char *command);
+
 /* Returns the login name of the person who runs hactl, also under sudo. */
 const char *session_user(void);
 

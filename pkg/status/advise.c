@@ -25,6 +25,9 @@ static bool explains(const struct status *st, const struct problem *cause, const
 		return breaks & is;
 	if (cause->risk || (cause->node->name && !cause->node->inv->control_plane))
 		return false;
+	if (!cause->node->name &&
+	    breaks & is & (PART_START | PART_NETWORK | PART_SERVICES | PART_DNS))
+		return true;
 	if (p->node->name)
 		return is & PART_CLIENT && breaks & PART_ETCD &&
 		       (lacks_quorum(st) || !cause->node->name);

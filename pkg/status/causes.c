@@ -6,22 +6,25 @@
 /* A part, and all that stops with it. */
 #define API (PART_API | PART_READY | PART_VIP | PART_PODS)
 #define ETCD (PART_ETCD | API)
-#define KUBELET (PART_KUBELET | ETCD)
+#define KUBELET (PART_KUBELET | PART_START | ETCD)
 #define ALL (PART_RUNTIME | KUBELET)
+#define SERVICES (PART_SERVICES | PART_DNS)
+#define NETWORK (PART_NETWORK | SERVICES)
 
 static const struct cause_row rows[] = {
 	/* the machine */
 	{ "restore-unfinished", .breaks = ALL },
 	{ "left-behind", .breaks = ALL },
+	{ "node-is-clone", .breaks = ALL, .command = "hactl remove NODE" },
 	{ "unreachable", .breaks = PART_READY },
 	{ "disk-fault", .breaks = ALL },
 	{ "address-changed", .breaks = KUBELET },
 	{ "host-name-changed", .breaks = PART_READY },
 	{ "swap-on", .breaks = KUBELET },
-	{ .code = "ip-forward-off" },
-	{ .code = "forwarding-off" },
-	{ .code = "bridge-unfiltered" },
-	{ .code = "pod-addresses-leaked" },
+	{ "ip-forward-off", .breaks = NETWORK },
+	{ "forwarding-off", .breaks = NETWORK },
+	{ "bridge-unfiltered", .breaks = SERVICES },
+	{ "pod-addresses-leaked", .breaks = PART_START },
 	{ "endpoint-not-resolved", .breaks = PART_READY },
 	{ "endpoint-not-vip", .breaks = PART_READY },
 
@@ -32,6 +35,7 @@ static const struct cause_row rows[] = {
 	{ "containerd-would-not-start", .is = PART_RUNTIME },
 	{ "proxy-stopped", .breaks = PART_READY },
 	{ "proxy-without-server", .breaks = PART_READY },
+	{ "proxy-does-not-answer", .breaks = PART_READY, .may_pass = true },
 	{ "haproxy-stopped", .breaks = PART_VIP },
 	{ "keepalived-stopped", .breaks = PART_VIP },
 	{ "keepalived-hangs", .breaks = PART_VIP },
@@ -96,19 +100,47 @@ static const struct cause_row rows[] = {
 	{ "endpoint-down", .is = PART_VIP, .may_pass = true },
 
 	/* what the API has */
+	{ .code = "admin-forbidden" },
 	{ "not-joined", .command = "hactl apply" },
 	{ "not-listed", .is = PART_KUBELET, .breaks = ETCD },
-	{ .code = "local-api-broken" },
+	{ "local-api-broken", .breaks = PART_SERVICES },
 	{ .code = "kubelets-refuse-api-server" },
-	{ .code = "kube-proxy-missing" },
-	{ "kube-proxy-endpoint-dead", .command = "hactl apply --reconfigure" },
-	{ .code = "dns-missing" },
+	{ "kube-proxy-missing", .breaks = SERVICES },
+	{ "kube-proxy-endpoint-dead", .breaks = SERVICES, .command = "hactl apply --reconfigure" },
+	{ "dns-missing", .breaks = PART_DNS },
 	{ "dns-scaled-down",
 	  .command = "kubectl -n kube-system scale deployment coredns --replicas=2" },
 	{ "out-of-service", .is = PART_READY, .breaks = PART_READY },
+	{ "plugin-missing", .breaks = PART_READY | PART_START | NETWORK, .command = "hactl apply" },
+	{ "pod-subnet-outdated", .breaks = PART_START | PART_PODS | NETWORK },
+	{ "node-pressure", .breaks = PART_START | PART_PODS },
+	{ "plugin-fails", .is = PART_PODS, .breaks = PART_READY | PART_PODS | PART_START | NETWORK,
+	  .may_pass = true },
 	{ "cni-config-missing", .is = PART_READY, .breaks = PART_READY, .may_pass = true },
 	{ "not-ready", .is = PART_READY, .may_pass = true },
-	{ "addon-crashes", .is = PART_PODS, .may_pass = true },
+
+	/* what pods need, as status sees it, and as a test with pods does */
+	{ "plugin-not-ready", .is = PART_START, .may_pass = true },
+	{ "pods-do-not-start", .is = PART_START, .breaks = PART_PODS, .may_pass = true },
+	{ "pod-does-not-start", .is = PART_START },
+	{ "addon-crashes", .is = PART_PODS, .breaks = SERVICES, .may_pass = true },
+	{ "pod-network-down", .is = PART_NETWORK, .breaks = SERVICES, .may_pass = true },
+	{ "pods-unreachable", .is = PART_NETWORK },
+	{ "services-down", .is = PART_SERVICES | PART_API, .breaks = PART_DNS, .may_pass = true },
+	{ "service-unreachable", .is = PART_SERVICES },
+	{ "local-service-unreachable", .is = PART_SERVICES },
+	{ "dns-fails", .is = PART_DNS | PART_API, .may_pass = true },
+	{ "dns-silent", .is = PART_DNS },
+	{ "kubelet-unreachable", .is = PART_KUBELET, .may_pass = true },
+	{ "logs-unreachable", .is = PART_KUBELET },
+	{ "pod-mtu-too-large", .may_pass = true },
+	{ "system-pod-fails", .is = PART_PODS },
+	{ "system-pods-refused", .may_pass = true },
+	{ "dns-unplaced", .is = PART_PODS, .may_pass = true },
+	{ "webhook-down", .may_pass = true },
+	{ "webhook-fails", .may_pass = true },
+	{ "apiservice-down", .may_pass = true },
+	{ "checks-incomplete", .is = PART_API | PART_CLIENT, .may_pass = true },
 	{ "likely-cause", .is = ALL | PART_CLIENT },
 	{ "slow", .may_pass = true },
 

@@ -15,6 +15,10 @@ enum {
 	PART_VIP = 1 << 6,
 	PART_CLIENT = 1 << 7, /* of etcd's quorum, so another node can be the cause */
 	PART_MEMBERS = 1 << 8,
+	PART_START = 1 << 9,    /* of new pods */
+	PART_NETWORK = 1 << 10, /* of pods */
+	PART_SERVICES = 1 << 11,
+	PART_DNS = 1 << 12,
 };
 
 struct cause_row {

@@ -2,18 +2,19 @@
 #define _GNU_SOURCE
 #include <limits.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cluster/endpoint.h"
 #include "ha/ha.h"
-#include "kube/client.h"
+#include "kube/object.h"
 #include "run/lock.h"
 #include "status/look.h"
 #include "status/status.h"
 #include "yaml/json.h"
 
 #define TUNNEL_MS 2000 /* how long after the deadline a tunnel may still open */
+#define LEAST_API_MS 2500 /* for all requests, however long the nodes have taken */
+#define RETRY_MS 300
 
 /* Prefers one that was seen to work. Without an endpoint for people, that node's API server is
  * asked first. */
@@ -30,37 +31,55 @@ static const struct status_node *with_admin_conf(const struct status *st)
 }
 
 /* Returns seconds since 1970, or 0 if it is unknown. */
-static int64_t renewed(struct kube *k, const char *lease)
+static int64_t renewed(struct status *st, const char *lease)
 {
-	auto_buf struct buf when = BUF_INIT;
-	auto_err struct err ignored = ERR_INIT;
-	struct tm tm = { .tm_year = 0 };
+	auto_free char *path =
+		buf_text("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/%s", lease);
+	auto_err struct err why = ERR_INIT;
+	auto_json json_t *object = kube_get(st->api, path, &why);
 
-	if (kube_lease(k, "kube-system", lease, &when, &ignored) < 0 ||
-	    !strptime(buf_str(&when), "%Y-%m-%dT%H:%M:%S", &tm))
-		return 0;
-	return timegm(&tm);
+	if (!object)
+		status_note_blind(st, lease, why.msg);
+	return kube_time(json_find_text(object, "spec.renewTime"));
 }
 
-void status_list_nodes(struct status *st, struct kube *k)
+static bool list_nodes(struct status *st, struct kube *k)
 {
 	auto_json json_t *unready = json_object();
-	auto_err struct err err = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
 
-	if (st->listed_known || kube_list_nodes(k, &st->run->now->members, unready, &err) < 0)
-		return;
+	if (st->deadline_ms < clock_ms() + LEAST_API_MS && !st->blindness)
+		st->deadline_ms = clock_ms() + LEAST_API_MS;
+	kube_set_deadline(k, st->deadline_ms);
+	kube_set_patience(k, RETRY_MS, st->run->stop);
+	if (kube_list_nodes(k, &st->run->now->members, unready, &why) < 0) {
+		status_note_blind(st, "the cluster's nodes", why.msg);
+		return false;
+	}
+	strs_release(&st->unchecked); /* another server has answered */
+	free(TAKE(st->blindness));
 	st->unready = TAKE(unready);
+	return true;
+}
+
+void status_list_nodes(struct status *st, struct kube **client)
+{
+	auto_err struct err why = ERR_INIT;
+	struct kube *k = *client;
+
+	if (st->listed_known || !list_nodes(st, k))
+		return;
 	st->listed_known = true;
+	st->api = TAKE(*client);
 	status_ask_access(st, k);
 	status_ask_guests(st, k);
-	st->scheduler_s = renewed(k, "kube-scheduler");
-	st->manager_s = renewed(k, "kube-controller-manager");
-	kube_set_patience(k, 1, NULL);
-	begun_read(st->run, k, &st->unfinished);
+	st->scheduler_s = renewed(st, "kube-scheduler");
+	st->manager_s = renewed(st, "kube-controller-manager");
+	begun_read(st->run, NULL, &st->unfinished);
+	if (begun_read_api(st->run, k, &st->unfinished, &why) < 0)
+		status_note_blind(st, "unfinished work", why.msg);
 	status_ask_dns(st, k);
 	status_ask_proxies(st, k);
-	if (st->with_workloads)
-		status_ask_workloads(st, k);
 	if (st->with_guards)
 		status_ask_guards(st, k);
 }
@@ -133,7 +152,7 @@ static void list_nodes_at(struct status *st, const struct status_node *n)
 	kube_connect_to(own, n->node->address, node_plane(n->node)->api_port);
 	if (n->api_tunnelled)
 		kube_tunnel_only(own);
-	status_list_nodes(st, own);
+	status_list_nodes(st, &own);
 }
 
 void status_ask_endpoint(struct status *st, int64_t deadline_ms)
@@ -158,7 +177,7 @@ void status_ask_endpoint(struct status *st, int64_t deadline_ms)
 			 (int)(clock_ms() - since), err.msg);
 	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0 && first)
-		status_list_nodes(st, k);
+		status_list_nodes(st, &k);
 	for (size_t i = 0; i < st->n && !st->listed_known; i++)
 		list_nodes_at(st, &st->nodes[i]);
 }

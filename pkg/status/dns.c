@@ -3,10 +3,17 @@
 
 void status_ask_dns(struct status *st, struct kube *k)
 {
-	auto_err struct err ignored = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
+	const char *node;
+	json_t *pod;
 
-	if (addons_list_dns_nodes(k, &st->dns_nodes, &ignored) == 0)
-		(void)!addons_compare_dns(st->run, k, &st->local_dns, &ignored);
+	st->dns_pods = addons_list_dns_pods(k, &why);
+	json_object_foreach(st->dns_pods, node, pod) strs_add(&st->dns_nodes, node);
+	if (!st->dns_pods || addons_compare_dns(st->run, k, &st->local_dns, &why) < 0)
+		status_note_blind(st, "CoreDNS", why.msg);
+	else if (st->local_dns.is_on && addons_misses_cache(k))
+		RISK(&st->run->all, "local-dns-misses-cache",
+		     "failover.localDNS: " ADDONS_DNS_CACHE "\n" ADDONS_DNS_CACHE_FIX);
 }
 
 void status_judge_dns(struct status *st)

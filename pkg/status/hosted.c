@@ -48,9 +48,9 @@ void status_ask_hosted(struct status *st)
 			 (int)(clock_ms() - since_ms), why.msg);
 	st->endpoint_tunnelled = rc == 0 && kube_is_tunnelled(k);
 	if (rc == 0)
-		status_list_nodes(st, k);
-	if (rc == 0 && st->listed_known)
-		status_ask_reach(st, k);
+		status_list_nodes(st, &k);
+	if (st->api)
+		status_ask_reach(st, st->api);
 }
 
 static void judge_replica(struct status *st, const struct hosted_replica *r)
@@ -169,11 +169,11 @@ void status_ask_guests(struct status *st, struct kube *k)
 {
 	json_t *guest;
 	auto_strs struct strs names = STRS_INIT;
-	auto_err struct err ignored = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
 
 	hosted_list_names(st->run, &names);
-	if (names.n)
-		st->guests = hosted_summarize(k, &ignored);
+	if (names.n && !(st->guests = hosted_summarize(k, &why)))
+		status_note_blind(st, "hosted clusters", why.msg);
 	JSON_EACH(guest, st->guests)
 		add_expiry(guest, k);
 }

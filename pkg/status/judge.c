@@ -29,6 +29,20 @@ static void judge_listed(struct status *st, const struct status_node *n)
 			*n->not_ready ? n->not_ready : "unknown reason");
 }
 
+static void judge_taints(const struct status_node *n)
+{
+	const struct kube_node *k = n->listed;
+
+	for (size_t i = 0; k && i < k->ntaints; i++)
+		if (!strcmp(k->taints[i].key, KUBE_OUT_OF_SERVICE))
+			PROBLEM(n->node, "out-of-service",
+				"is running again, but still has the taint " KUBE_OUT_OF_SERVICE
+				"\n"
+				"reboot it to end its old containers, then run 'hactl repair'");
+	if (k && k->cordoned)
+		RISK(n->node, "cordoned", "is cordoned, so it takes no new pods");
+}
+
 static void judge_etcd(struct status *st, const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
@@ -75,6 +89,7 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 			"cannot check the API server: /etc/kubernetes/admin.conf is missing\n"
 			"run 'hactl certs push' to copy it");
 	judge_etcd(st, n);
+	status_judge_sync(n);
 	preflight_check_member(n->node);
 	if (run_has_vip(st->run) && !n->keepalived_active)
 		PROBLEM(n->node, "keepalived-stopped",
@@ -172,6 +187,8 @@ static void judge_node(struct status *st, struct status_node *n)
 		judge_listed(st, n);
 		return;
 	}
+	if (st->listed_known && preflight_check_origin(n->node))
+		return;
 	if (!n->kubelet_server && !(status_is_settled(n) && (n->listed || !st->listed_known))) {
 		PROBLEM(n->node, "not-joined",
 			"not in the cluster yet\n"
@@ -187,7 +204,7 @@ static void judge_node(struct status *st, struct status_node *n)
 	preflight_check_identity(n->node);
 	preflight_check_restored(n->node);
 	status_judge_own(st, n);
-	status_judge_taints(n);
+	judge_taints(n);
 	judge_cause(n);
 	if (n->last_words)
 		PROBLEM(n->node, "kubelet-crashes",
@@ -356,6 +373,14 @@ static void judge_endpoint(struct status *st)
 		st->endpoint.why);
 }
 
+/* Comes last, because it looks only at nodes that are up. */
+static void judge_pods(struct status *st)
+{
+	if (st->api && st->with_workloads)
+		status_judge_work(st);
+	status_judge_blind(st);
+}
+
 static void judge_guest(struct status *st)
 {
 	status_judge_hosted(st);
@@ -365,6 +390,7 @@ static void judge_guest(struct status *st)
 	judge_managers(st);
 	status_judge_dns(st);
 	status_judge_protection(st);
+	judge_pods(st);
 }
 
 void status_judge(struct status *st)
@@ -401,4 +427,5 @@ void status_judge(struct status *st)
 	status_judge_past(st);
 	status_judge_guests(st);
 	status_judge_risks(st);
+	judge_pods(st);
 }

@@ -35,11 +35,14 @@ static void forget(struct status *st)
 	json_decref(TAKE(st->unready));
 	begun_release(&st->unfinished);
 	strs_release(&st->dns_nodes);
+	json_decref(TAKE(st->dns_pods));
+	strs_release(&st->unchecked);
+	free(TAKE(st->blindness));
 	st->local_api = (struct proxy_service){ 0 };
 	st->local_dns = (struct addons_dns){ 0 };
 	buf_release(&st->next_release);
 	buf_release(&st->kubelet_settings);
-	st->listed_known = st->has_cluster = false;
+	st->listed_known = st->has_cluster = st->has_daemons = false;
 	st->leader = NULL;
 	st->reached = 0;
 	st->scheduler_s = st->manager_s = 0;
@@ -121,7 +124,9 @@ void status_look(struct status *st)
 	kube_nodes_release(&st->run->now->members);
 	st->now = (int64_t)time(NULL);
 	slow_ms = status_log_in_slowly(st);
-	ask_nodes(st, clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms));
+	st->deadline_ms = clock_ms() + (slow_ms > nodes_ms ? slow_ms : nodes_ms);
+	ask_nodes(st, st->deadline_ms);
+	st->deadline_ms += (int64_t)STATUS_REST_MS * nodes_ms / STATUS_NODES_MS;
 	run_find_missed(st->run);
 	(void)run_find_plane(st->run); /* the nodes with a control plane have used their own */
 	follow_endpoint(st);
@@ -137,6 +142,7 @@ void status_look(struct status *st)
 		status_wipe_keys(&st->nodes[i]);
 	status_combine(st);
 	status_judge(st);
+	kube_close(TAKE(st->api));
 	if (!st->listed_known)
 		begun_read(st->run, NULL, &st->unfinished);
 	begun_report(&st->unfinished);

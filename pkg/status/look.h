@@ -52,8 +52,14 @@ void status_ask_access(struct status *st, struct kube *k);
 void status_judge_past(struct status *st);
 void status_ask_proxies(struct status *st, struct kube *k);
 void status_judge_proxies(struct status *st);
-void status_ask_workloads(struct status *st, struct kube *k); /* adds problems */
-void status_judge_taints(const struct status_node *n);
+/* Checks that pods work. Needs st->api, and the problems of the nodes. */
+void status_judge_work(struct status *st);
+/* For a check that could not run. status_judge_blind() makes one problem of them. */
+void status_note_blind(struct status *st, const char *what, const char *why);
+void status_judge_blind(struct status *st);
+/* Sets sync_ms if the node's member is slow. usual_ms is the time of a request without a write. */
+void status_ask_sync(struct status_node *n, struct kube *etcd, int usual_ms);
+void status_judge_sync(const struct status_node *n);
 void status_ask_dns(struct status *st, struct kube *k);
 void status_judge_dns(struct status *st);
 
@@ -61,8 +67,8 @@ void status_judge_dns(struct status *st);
 void status_ask_guards(struct status *st, struct kube *k);
 void status_judge_guards(struct status *st);
 
-/* k is any API server that answers. */
-void status_list_nodes(struct status *st, struct kube *k);
+/* *client is any API server that answers. If it lists the nodes, it becomes st->api. */
+void status_list_nodes(struct status *st, struct kube **client);
 /* In the place of status_ask_endpoint(). */
 void status_ask_hosted(struct status *st);
 void status_judge_hosted(struct status *st);

@@ -344,6 +344,9 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 	if (k && n->etcd.leader && (n->etcd.has_errors || n->api.answer != STATUS_OK))
 		rc = etcd_list_alarms(k, clock_timeout(deadline_ms, REQUEST_MS), &n->alarms, &err);
 	settle(&n->etcd_reply, rc, since, &err);
+	if (rc == 0 && n->etcd.leader && !n->etcd.learner && n->api.answer == STATUS_OK &&
+	    n->all->with_workloads)
+		status_ask_sync(n, k, n->etcd_reply.ms / 2); /* etcd_ask() has sent two requests */
 	n->own.is_empty = k && is_empty(n, k);
 	if (k)
 		compare_served(n, k, node_plane(n->node)->etcd_cert, "etcd");

@@ -11,7 +11,8 @@
 
 #define MAX_LINES 400
 #define KEYS \
-	"@(joined|runtime|down|restarted|lost|absent|listener|node_ip|containerd|bridge_off|leaked)"
+	"@(joined|runtime|down|restarted|lost|absent|listener|node_ip|containerd|bridge_off|" \
+	"leaked|super_admin|firewall)"
 
 void status_own_take(struct status_own *o, const char *key, const char *value)
 {
@@ -106,16 +107,26 @@ static void judge_leases(const struct status_node *n)
 	problem_last(n->node->run)->risk = !strtol(refusals, NULL, 10);
 }
 
+/* The bridge of an earlier plugin has no pods. */
+static void judge_bridge(const struct status_node *n)
+{
+	const char *pods = status_own_find(&n->own, "bridge_off");
+
+	if (!pods)
+		return;
+	PROBLEM(n->node, "bridge-unfiltered",
+		"pods cannot reach Services on their own node: "
+		"net.bridge.bridge-nf-call-iptables is off\n"
+		"run 'modprobe br_netfilter' and 'sysctl -w "
+		"net.bridge.bridge-nf-call-iptables=1' on the node");
+	problem_last(n->node->run)->risk = strcmp(pods, "used") != 0;
+}
+
 static void judge_network(const struct status_node *n)
 {
 	judge_leases(n);
 	preflight_check_network(n->node);
-	if (status_own_find(&n->own, "bridge_off"))
-		RISK(n->node, "bridge-unfiltered",
-		     "pods cannot reach Services on their own node: "
-		     "net.bridge.bridge-nf-call-iptables is off\n"
-		     "run 'modprobe br_netfilter' and 'sysctl -w "
-		     "net.bridge.bridge-nf-call-iptables=1' on the node");
+	judge_bridge(n);
 }
 
 static void judge_plugin(const struct status *st, const struct status_node *n)
@@ -165,6 +176,21 @@ static void judge_runtime(const struct status_node *n)
 
 /* ---- the kubelet ---- */
 
+/* A damaged file is named. After a change of the machine's size, only the manager is. */
+static const char *find_checkpoint(const char *words)
+{
+	static const char *const files[] = { "cpu_manager_state", "memory_manager_state",
+					     "allocated_pods_state", "actuated_pods_state" };
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+		if (strstr(words, "could not restore state from checkpoint") &&
+		    strstr(words, files[i]))
+			return files[i];
+	if (strstr(words, "doesn't match with CPUs in state"))
+		return files[0];
+	return strstr(words, "expected machine state is different") ? files[1] : NULL;
+}
+
 static void judge_last_words(struct status_node *n)
 {
 	const char *words = n->last_words ?: "", *flag = strstr(words, "unknown flag: --");
@@ -176,10 +202,11 @@ static void judge_last_words(struct status_node *n)
 			n->own.option);
 	if (strstr(words, "swap") && n->node->facts.swaps)
 		preflight_report_swap(n->node);
-	if (strstr(words, "could not restore state from checkpoint"))
+	if ((n->own.checkpoint = find_checkpoint(words)))
 		PROBLEM(n->node, "kubelet-checkpoint-damaged",
-			"the kubelet cannot use its saved assignments of CPUs or memory\n"
-			"delete the file that it names");
+			"the kubelet cannot use its saved state in %s/%s\n"
+			"move that file aside, and restart the kubelet",
+			facts_kubelet_root(&n->node->facts), n->own.checkpoint);
 }
 
 static void judge_unit(const struct status_node *n)

@@ -11,13 +11,14 @@ struct status_node;
 
 /* From templates/status-own.sh, and what follows from it. */
 struct status_own {
-	struct strs lines; /* "KEY VALUE" */
-	struct strs lost;  /* paths of files that it needs, and that are missing or damaged */
-	char *old_address; /* that its files have, and the machine does not; or NULL */
-	char option[80];   /* that its kubelet refuses, without dashes; or "" */
-	bool is_empty;     /* its etcd has started a new cluster, without Kubernetes' objects */
-	bool is_damaged;   /* the data of its etcd member */
-	bool differs;      /* that data, from a peer's; either may be the intact one */
+	struct strs lines;      /* "KEY VALUE" */
+	struct strs lost;       /* paths of files that it needs, and that are missing or damaged */
+	char *old_address;      /* that its files have, and the machine does not; or NULL */
+	char option[80];        /* that its kubelet refuses, without dashes; or "" */
+	const char *checkpoint; /* the name of a file that its kubelet refuses; or NULL */
+	bool is_empty;   /* its etcd has started a new cluster, without Kubernetes' objects */
+	bool is_damaged; /* the data of its etcd member */
+	bool differs;    /* that data, from a peer's; either may be the intact one */
 	const char *other_data; /* ": URL URL" of the peers that etcd's log names, in lines; or NULL
 				 */
 	bool has_odd_manifest[PLANE_PARTS];

@@ -8,14 +8,16 @@
 void status_ask_access(struct status *st, struct kube *k)
 {
 	for (struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
-		auto_err struct err ignored = ERR_INIT;
+		auto_err struct err why = ERR_INIT;
 		struct pki_client who;
 
 		n->kubelets_refuse = n->ssh.answer == STATUS_OK &&
 				     certs_needs_binding(n->node, &who) &&
-				     kube_may_call_kubelets(k, who.user, &ignored) == 0;
-		if (ignored.msg)
+				     kube_may_call_kubelets(k, who.user, &why) == 0;
+		if (why.msg) {
+			status_note_blind(st, "the API servers' rights", why.msg);
 			return;
+		}
 	}
 }
 

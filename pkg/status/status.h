@@ -20,6 +20,7 @@
 /* Time limits of a check: for the nodes, and then for the endpoint. status.nodes_ms raises both. */
 #define STATUS_NODES_MS 7000
 #define STATUS_ENDPOINT_MS 2000
+#define STATUS_REST_MS 2500 /* for all that follows the nodes, with the time that they leave */
 
 #define STATUS_MAX_ETCD 64 /* endpoints of an external etcd */
 
@@ -71,6 +72,7 @@ struct status_node {
 	struct etcd_state etcd;      /* only if etcd_reply is STATUS_OK */
 	struct etcd_members members; /* as this member lists them */
 	struct strs alarms;
+	int sync_ms;                   /* of its member's disk, if that is slow; otherwise 0 */
 	struct external_etcd external; /* the endpoints of its API server */
 	struct status_own own;
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
@@ -96,6 +98,7 @@ struct status {
 	struct status_reply endpoint;
 	bool endpoint_tunnelled; /* it answers, but this machine cannot connect to it directly */
 	bool has_cluster;        /* a node is in a cluster, or could not be asked */
+	bool has_daemons;        /* of kube-proxy or a network plugin; only with_workloads */
 	bool listed_known;       /* run->now->members is what the API lists now */
 	json_t *unready;         /* of these, for kube_why_unready(); may be NULL */
 	int64_t scheduler_s, manager_s; /* when the active one last renewed its lease, since 1970;
@@ -107,14 +110,19 @@ struct status {
 	json_t *guests;              /* from hosted_summarize(); NULL if it hosts none */
 	struct begun_list unfinished;
 	struct strs dns_nodes; /* with a ready pod of CoreDNS */
+	json_t *dns_pods;      /* see addons_list_dns_pods(); may be NULL */
 	struct addons_dns local_dns;
 	struct proxy_service local_api;
-	const char *leader; /* name of etcd's leader; NULL if unknown */
-	int64_t now;        /* seconds since 1970 */
+	struct kube *api;      /* during a check; NULL if no server has listed the nodes */
+	int64_t deadline_ms;   /* of the whole check; a time of clock_ms() */
+	struct strs unchecked; /* what could not be checked, */
+	char *blindness;       /* and the first reason; or NULL */
+	const char *leader;    /* name of etcd's leader; NULL if unknown */
+	int64_t now;           /* seconds since 1970 */
 	int took_ms;
 	int reached;         /* number of nodes */
 	int nodes_ms;        /* time limit for the nodes; 0 means STATUS_NODES_MS */
-	bool with_workloads; /* also checks webhooks, kube-proxy and CoreDNS */
+	bool with_workloads; /* also checks that pods work */
 	struct strs tried;   /* see status_note_tried(); kept between checks */
 	bool with_guards;    /* also finds what would stop a restart, a join or an upgrade */
 	struct buf next_release, kubelet_settings; /* for the latter; may be empty */

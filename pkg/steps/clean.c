@@ -7,6 +7,7 @@
 #include "preflight/preflight.h"
 #include "run/job.h"
 #include "steps/kubeadm.h"
+#include "steps/network.h"
 #include "steps/repair.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
@@ -122,9 +123,10 @@ static int check_clean(struct node *n, struct err *err)
 	return run_done_if(!n->facts.interrupted, "/var/lib/hactl marks an interrupted run");
 }
 
-/* A node that leaves the cluster is also cleaned of what kubeadm does not remove. */
+/* A node that leaves the cluster also loses hactl's own files and services. */
 static void add_script(const struct node *n, struct buf *out)
 {
+	buf_puts(out, tmpl_text("network-clean.sh"));
 	if (n->leaving)
 		buf_printf(out, "%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
 			   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
@@ -147,6 +149,8 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 		{ "join_etcd_dir", run_plane(n->run)->etcd_dir },
 		{ "member", n->left_etcd ? "gone" : "" },
 		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
+		{ "has_plugin",
+		  remedy == RESET && !n->leaving && steps_has_plugin(n->run) ? "yes" : "" },
 		{ "keep", n->run->now->api ? "yes" : "" },
 		{ "keepalived_conf",
 		  n->facts.keepalived_conf_path ? n->facts.keepalived_conf_path : "" },

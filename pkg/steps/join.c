@@ -9,12 +9,14 @@
 #include "kubeadm/releases.h"
 #include "pki/jws.h"
 #include "pki/pki.h"
+#include "proxy/proxy.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 
 #define TOKEN_TTL_S (15 * 60)
 #define SIGNATURE_MS 10000
+#define PROXY_MS 60000 /* for a proxy to find an API server ready */
 #define CLUSTER_INFO "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 /* etcd accepts one learner at a time, and kubeadm waits two minutes for its turn. */
 #define JOINS_AT_ONCE 2
@@ -329,6 +331,30 @@ int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct st
 
 /* ---- the recipe ---- */
 
+static int look_proxy(struct node *n, struct err *err)
+{
+	struct clock_poll poll = run_poll(n->run, PROXY_MS, 1000);
+	auto_err struct err why = ERR_INIT;
+	int answers;
+
+	if (node_facts(n, err) < 0)
+		return -1;
+	do {
+		err_clear(&why);
+		answers = *n->facts.proxy.endpoint ? proxy_ask(n, &why) : 1;
+	} while (!answers && run_pause(n->run, &poll));
+	if (answers) /* kubeadm finds out if hactl cannot tell */
+		return 0;
+	int len = (int)strcspn(why.msg, "\n");
+
+	return err_set(err, ERR_FAILED, "cannot reach the API through its proxy: %.*s; %s", len,
+		       why.msg, why.msg + len + 1);
+}
+
+/* kubeadm would wait for 5 minutes, and name no cause. */
+STEP(reach_api, .name = "join-proxy", .doing = "asking the API through its proxy",
+     .check = look_proxy, .live = true);
+
 static int join(struct node *n, struct err *err)
 {
 	static const struct step part = {
@@ -357,6 +383,8 @@ static int join(struct node *n, struct err *err)
 		.apply = apply_worker,
 	};
 
+	if (run_has_proxies(n->run) && reach_api(n, err) < 0)
+		return -1;
 	return run_step(n,
 			!n->inv->control_plane ? &worker :
 			in_two_parts(n)        ? &part :

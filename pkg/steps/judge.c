@@ -16,6 +16,8 @@
 #include "steps/files.h"
 #include "steps/timers.h"
 
+#define FAST "remove it, and use the fields that 'hactl config init --fast-failover' writes"
+
 #define KUBEADM_FILE_MAX (4 << 20)
 
 /* A run reports these files when a login needs them. */
@@ -138,6 +140,36 @@ static void judge_kubeadm(const struct run *r, struct verdict *v)
 			    r->inv->kubeadm.config, log);
 }
 
+/* The rules for failover.nodeTimeout. They only warn here, because such clusters exist. */
+static void judge_grace(const struct run *r, const struct render_failover *f, struct verdict *v)
+{
+	double grace_s = render_own_grace_s(r->documents),
+	       heartbeat_s = render_heartbeat_s(r->documents, f);
+	bool is_short = grace_s * 1000 < INV_LEAST_TIMEOUT_MS;
+	const char *path = r->inv->kubeadm.config;
+
+	if (!grace_s)
+		return;
+	if (!f->node_timeout_s && grace_s < 3 * heartbeat_s)
+		verdict_add(v, false,
+			    "%s: node-monitor-grace-period of %g s is too short for a heartbeat "
+			    "every %g s, "
+			    "so healthy nodes can become NotReady; " FAST,
+			    path, grace_s, heartbeat_s);
+	if (is_short && !run_has_proxies(r))
+		verdict_add(v, false,
+			    "%s: with node-monitor-grace-period under 40 s and without "
+			    "loadBalancer: local, healthy nodes can become NotReady when an API "
+			    "server fails; " FAST,
+			    path);
+	else if (is_short && r->inv->ncontrol_plane == 2 && !f->node_timeout_s)
+		verdict_add(v, false,
+			    "%s: with this node-monitor-grace-period, each of 2 control-plane "
+			    "nodes can become "
+			    "NotReady while its API server restarts; add a third one",
+			    path);
+}
+
 static void judge_failover(const struct run *r, struct verdict *v)
 {
 	const struct render_failover f = steps_failover(r->inv);
@@ -145,12 +177,14 @@ static void judge_failover(const struct run *r, struct verdict *v)
 
 	if (render_check_failover(r->documents, &f, &why) < 0 || proxy_check_file(r, &why) < 0)
 		verdict_take(v, v->creates || r->opt.reconfigures, &why);
+	judge_grace(r, &f, v);
 	if (f.local_api && v->is_imagined && !releases_has_slices(run_given_version(r)))
 		verdict_add(v, true, "failover.localAPI needs Kubernetes 1.21; remove the field");
-	if (f.local_api && v->creates && !strcmp(r->inv->plugin.name ?: "", "cilium"))
+	if (f.local_api && (v->creates || r->opt.reconfigures) &&
+	    !strcmp(r->inv->plugin.name ?: "", "cilium"))
 		verdict_add(v, false,
 			    "failover.localAPI: Cilium's entity kube-apiserver then means the "
-			    "proxies, so policies that name it may not work");
+			    "pod's own node, so policies that name it allow all of its ports");
 }
 
 static void judge_hosts(const struct run *r, struct verdict *v)

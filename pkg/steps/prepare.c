@@ -57,8 +57,8 @@ static int admit(struct run *r, struct err *err)
 static int look(struct run *r, struct err *err)
 {
 	static run_recipe *const starting[] = { start_kubelets, steps_revive_etcd, NULL };
-	static run_recipe *const finding[] = { cluster_find, steps_stop_removed, proxy_revive,
-					       steps_register, NULL };
+	static run_recipe *const reviving[] = { steps_stop_removed, proxy_revive, steps_register,
+						NULL };
 	/* admit() asks again, because nodes that were left behind must now join */
 	static run_recipe *const preparing[] = {
 		admit,       steps_guard_security, hosted_keep_addresses, check_new,
@@ -73,7 +73,11 @@ static int look(struct run *r, struct err *err)
 	if (rc == 0 && r->opt.reconfigures &&
 	    (steps_guard_security(r, err) < 0 || run_list(r, r->now->ops->revive, err) < 0))
 		return -1;
-	rc |= run_list(r, finding, err);
+	int found = cluster_find(r, err);
+
+	if (found == 0 && preflight_refuse_clones(r, err) < 0)
+		return -1;
+	rc |= found < 0 ? -1 : run_list(r, reviving, err);
 	if (rc == 0 && run_list(r, preparing, err) < 0)
 		return -1;
 	rc |= preflight_check(r, false, err);

@@ -6,6 +6,7 @@
 #include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
+#include "steps/network.h"
 #include "steps/protect.h"
 #include "steps/security.h"
 #include "steps/steps.h"
@@ -56,11 +57,12 @@ static int count_ready(struct run *r, bool only_schedulable)
 	return count;
 }
 
-/* Returns whether the network plugin of hactl.yaml is in the cluster, and so will reach the node.
- */
+/* Returns whether a network plugin is in the cluster, and so will reach the node. */
 static bool awaits_plugin(struct run *r)
 {
-	return inventory_has_plugin(r->inv) && (r->addons || count_ready(r, false));
+	if (inventory_has_plugin(r->inv))
+		return r->addons || count_ready(r, false);
+	return count_ready(r, false) && steps_has_plugin(r);
 }
 
 static int explain_unready(struct node *n, const char *why, const struct cluster_crash *crash,
@@ -356,7 +358,8 @@ int steps_ready(struct run *r, struct err *err)
 {
 	run_phase(r, "ready");
 	if (steps_record_protection(r, err) < 0 || steps_sign_kubelets(r, err) < 0 ||
-	    proxy_record(r, err) < 0 || run_each(r, is_member_target, 0, finish, err) < 0)
+	    proxy_record(r, err) < 0 || run_each(r, is_member_target, 0, finish, err) < 0 ||
+	    steps_renew_subnets(r, err) < 0)
 		return -1;
 	return r->changed && inventory_has_plugin(r->inv) ? spread_dns(&r->all, err) : 0;
 }

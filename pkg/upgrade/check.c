@@ -253,6 +253,21 @@ static void warn_of_flex_volumes(struct run *r)
 				 options.v[i] + strlen(option));
 }
 
+static bool enforces_selinux(const struct node *n)
+{
+	return node_is_seen(n) && n->facts.has_selinux && !n->facts.selinux_permissive;
+}
+
+static void warn_of_contexts(struct run *r)
+{
+	if (releases_begins_context_mounts(cluster_version(r), r->opt.upgrade.last) &&
+	    run_any(r, enforces_selinux))
+		run_warn(
+			&r->all,
+			"Kubernetes 1.37 mounts some volumes with an SELinux context, so pods with "
+			"different labels can no longer share one; check its release notes first");
+}
+
 static void tell_versions(struct node *n)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
@@ -272,7 +287,7 @@ static int check_webhooks(struct run *r, int timeout_ms, struct err *err)
 	auto_buf struct buf why = BUF_INIT;
 	int rc;
 
-	rc = kube_try_webhooks(r->now->api, timeout_ms, &why, err);
+	rc = kube_try_webhooks(r->now->api, "kube-system", timeout_ms, &why, err);
 	if (why.len)
 		PROBLEM(&r->all, "webhook-blocks-pods",
 			"the API cannot create pods in kube-system, and kubeadm would wait for "
@@ -313,6 +328,7 @@ static int look_plan(struct node *all, struct err *err)
 		return -1;
 	warn_of_plugin(r);
 	warn_of_flex_volumes(r);
+	warn_of_contexts(r);
 	check_options(r);
 	upgrade_check_etcd_image(r);
 	for (size_t i = 0; i < r->n; i++)

@@ -1,11 +1,12 @@
-/* The links that need running pods: between them, to a Service, to DNS, and to their logs. */
+/* The links that need running pods: to a Service, to DNS, and to their logs. */
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "cluster/live.h"
 #include "tmpl/tmpl.h"
 #include "verify/parts.h"
 
-#define PEERS_MAX 16 /* that a pod connects to, and whose logs an API server is asked for */
+#define LOGS_MAX 16 /* pods whose logs an API server is asked for */
 #define LOG_MS 10000
 
 int verify_run(struct verify_pod *p, const char *how, const char *addresses, struct err *err)
@@ -16,7 +17,9 @@ int verify_run(struct verify_pod *p, const char *how, const char *addresses, str
 					   { "port", port },
 					   { "addresses", addresses },
 					   { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = tmpl_text("verify-pod.sh"), .vars = vars };
+	auto_free char *script = buf_text("%s%s", tmpl_text("pod-network.sh"),
+					  tmpl_text("verify-pod.sh"));
+	const struct remote_cmd cmd = { .script = script, .name = "verify-pod.sh", .vars = vars };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(p->node->remote, &cmd, &res, err) < 0)
@@ -26,134 +29,53 @@ int verify_run(struct verify_pod *p, const char *how, const char *addresses, str
 	return 0;
 }
 
-static struct verify_pod *pod_of(const struct node *n)
+bool verify_is_tested(const struct node *n)
 {
-	return &n->run->verify->pods[n - n->run->nodes];
+	return verify_pod_of(n)->address && !verify_pod_of(n)->is_witness;
 }
 
-static bool runs(const struct node *n)
+int verify_until(struct verify_pod *p, const char *how, const char *addresses,
+		 bool (*passes)(const struct verify *v, const struct verify_pod *p),
+		 struct err *err)
 {
-	return pod_of(n)->address;
-}
-
-/* Repeats the test on all nodes until it passes there, or the time is up. */
-static int try_until(struct node *n, const char *how, const char *addresses,
-		     bool (*passes)(const struct verify *v, const struct verify_pod *p),
-		     struct err *err)
-{
-	struct clock_poll poll = clock_poll_start(n->run->verify->patience_ms, 500);
+	struct run *r = p->node->run;
+	struct clock_poll poll = clock_poll_start(p->is_witness ? VERIFY_GLANCE_MS :
+								  r->verify->patience_ms,
+						  500);
 
 	do {
-		if (verify_run(pod_of(n), how, addresses, err) < 0)
+		if (verify_run(p, how, addresses, err) < 0)
 			return -1;
-		if (passes(n->run->verify, pod_of(n)))
+		if (passes(r->verify, p))
 			break;
-		cluster_watch_pods(n, &pod_of(n)->crash);
-	} while (run_pause(n->run, &poll));
+		cluster_watch_pods(p->node, &verify_pod_of(p->node)->crash);
+	} while (run_pause(r, &poll));
 	return 0;
 }
 
-static bool has_heard(const struct verify_pod *p, const char *address, const char *word)
+bool verify_has_heard(const struct verify_pod *p, const char *address, const char *word)
 {
 	auto_free char *line = buf_text("\n%s %s\n", address, word);
 
 	return strstr(buf_str(&p->said), line);
 }
 
-/* ---- from pod to pod ---- */
-
-/* Returns the i-th other pod that runs, beginning after p, or NULL. */
-static const struct verify_pod *peer_of(const struct verify *v, const struct verify_pod *p,
-					size_t i)
-{
-	size_t left = i;
-
-	for (size_t k = 1; k < v->run->n && i < PEERS_MAX; k++) {
-		const struct verify_pod *other = &v->pods[((size_t)(p - v->pods) + k) % v->run->n];
-
-		if (other->address && !left--)
-			return other;
-	}
-	return NULL;
-}
-
-static void list_unheard(const struct verify *v, const struct verify_pod *p, struct strs *silent,
-			 struct strs *cut)
-{
-	const struct verify_pod *peer;
-
-	for (size_t i = 0; (peer = peer_of(v, p, i)); i++)
-		if (!has_heard(p, peer->address, "ok"))
-			strs_add(has_heard(p, peer->address, "large") ? cut : silent,
-				 peer->node->name);
-}
-
-static bool reaches_peers(const struct verify *v, const struct verify_pod *p)
-{
-	auto_strs struct strs missing = STRS_INIT;
-
-	list_unheard(v, p, &missing, &missing);
-	return !missing.n;
-}
-
-static int look_peers(struct node *n, struct err *err)
-{
-	auto_buf struct buf addresses = BUF_INIT;
-	const struct verify_pod *peer;
-
-	for (size_t i = 0; (peer = peer_of(n->run->verify, pod_of(n), i)); i++)
-		buf_printf(&addresses, "%s ", peer->address);
-	return try_until(n, "connect", buf_str(&addresses), reaches_peers, err);
-}
-
-STEP(try_peers, .name = "verify-network", .doing = "connecting from pod to pod",
-     .check = look_peers);
-
-static const char *traffic_of(const struct node *n)
-{
-	if (strstr(n->facts.cni, "flannel") || strstr(n->facts.cni, "cilium"))
-		return "UDP port 8472";
-	return strstr(n->facts.cni, "calico") ?
-		       "UDP port 4789, TCP port 179 and forwarded packets" :
-		       "the network plugin's traffic and forwarded packets";
-}
-
-int verify_network(struct verify *v, struct err *err)
-{
-	if (run_each(v->run, runs, 0, try_peers, err) < 0)
-		return -1;
-	verify_each(v, p) {
-		auto_strs struct strs silent = STRS_INIT, cut = STRS_INIT;
-
-		if (p->address)
-			list_unheard(v, p, &silent, &cut);
-		auto_free char *some = strs_join(&silent, ", "), *others = strs_join(&cut, ", ");
-
-		if (silent.n)
-			PROBLEM(p->node, "pods-unreachable",
-				"its pods cannot reach those on %s\n"
-				"check that no firewall between these nodes blocks %s, and that "
-				"the plugin runs on them",
-				some, traffic_of(p->node));
-		if (cut.n)
-			PROBLEM(p->node, "large-packets-lost",
-				"its pods get only small packets from those on %s\n"
-				"lower the network plugin's MTU",
-				others);
-	}
-	return 0;
-}
-
 /* ---- a Service ---- */
+
+/* Not every plugin lets a pod connect to itself through a Service. */
+static struct verify_pod *client_of(const struct node *n)
+{
+	return verify_neighbor_of(n)->address ? verify_neighbor_of(n) : verify_pod_of(n);
+}
 
 static bool reaches_service(const struct verify *v, const struct verify_pod *p)
 {
-	return has_heard(p, v->service, "ok");
+	return verify_has_heard(client_of(p->node), v->service, "ok");
 }
 
 static int look_service(struct node *n, struct err *err)
 {
-	return try_until(n, "connect", n->run->verify->service, reaches_service, err);
+	return verify_until(client_of(n), "connect", n->run->verify->service, reaches_service, err);
 }
 
 STEP(try_service, .name = "verify-service", .doing = "connecting to a Service",
@@ -174,13 +96,45 @@ int verify_service(struct verify *v, struct err *err)
 {
 	bool is_everywhere = true;
 
-	if (run_each(v->run, runs, 0, try_service, err) < 0)
+	if (run_each(v->run, verify_is_tested, 0, try_service, err) < 0)
 		return -1;
 	verify_each(v, p)
 		is_everywhere &= !reaches_service(v, p);
 	verify_each(v, p)
-		if (p->address && !reaches_service(v, p))
+		if (verify_is_tested(p->node) && !reaches_service(v, p))
 			explain_service(v, p, is_everywhere);
+	return 0;
+}
+
+static bool has_neighbor(const struct node *n)
+{
+	return verify_is_tested(n) && verify_neighbor_of(n)->address;
+}
+
+static bool reaches_own_node(const struct verify *v, const struct verify_pod *p)
+{
+	return verify_has_heard(p, v->local_service, "ok");
+}
+
+static int look_local(struct node *n, struct err *err)
+{
+	return verify_until(verify_neighbor_of(n), "connect", n->run->verify->local_service,
+			    reaches_own_node, err);
+}
+
+STEP(try_local, .name = "verify-local-service", .doing = "connecting to a Service on the same node",
+     .check = look_local);
+
+int verify_local_service(struct verify *v, struct err *err)
+{
+	if (run_each(v->run, has_neighbor, 0, try_local, err) < 0)
+		return -1;
+	verify_each(v, p)
+		if (has_neighbor(p->node) && !reaches_own_node(v, verify_neighbor_of(p->node)))
+			PROBLEM(p->node, "local-service-unreachable",
+				"its pods cannot reach a Service whose pod is on the same node\n"
+				"check that net.bridge.bridge-nf-call-iptables is 1, and the "
+				"node's firewall");
 	return 0;
 }
 
@@ -188,12 +142,12 @@ int verify_service(struct verify *v, struct err *err)
 
 static bool reaches_api(const struct verify *v, const struct verify_pod *p)
 {
-	return has_heard(p, v->api, "ok");
+	return verify_has_heard(p, v->api, "ok");
 }
 
 static int look_api(struct node *n, struct err *err)
 {
-	return try_until(n, "api", n->run->verify->api, reaches_api, err);
+	return verify_until(verify_pod_of(n), "api", n->run->verify->api, reaches_api, err);
 }
 
 STEP(try_api, .name = "verify-api", .doing = "connecting from a pod to the API", .check = look_api);
@@ -210,10 +164,11 @@ static int find_api(struct verify *v, struct err *err)
 
 int verify_api_link(struct verify *v, struct err *err)
 {
-	if ((!v->api && find_api(v, err) < 0) || run_each(v->run, runs, 0, try_api, err) < 0)
+	if ((!v->api && find_api(v, err) < 0) ||
+	    run_each(v->run, verify_is_tested, 0, try_api, err) < 0)
 		return -1;
 	verify_each(v, p)
-		if (p->address && !reaches_api(v, p))
+		if (verify_is_tested(p->node) && !reaches_api(v, p))
 			PROBLEM(p->node, "pods-miss-proxy",
 				"its pods cannot reach the API at %s\n"
 				"check 'hactl status', and that the node's firewall and the "
@@ -235,19 +190,19 @@ static bool has_resolved(const struct verify *v, const struct verify_pod *p)
 
 static int look_dns(struct node *n, struct err *err)
 {
-	return try_until(n, "resolve", "", has_resolved, err);
+	return verify_until(verify_pod_of(n), "resolve", "", has_resolved, err);
 }
 
 STEP(try_dns, .name = "verify-dns", .doing = "resolving a name", .check = look_dns);
 
 int verify_dns(struct verify *v, struct err *err)
 {
-	if (run_each(v->run, runs, 0, try_dns, err) < 0)
+	if (run_each(v->run, verify_is_tested, 0, try_dns, err) < 0)
 		return -1;
 	auto_free char *fault = verify_find_fault(v, "k8s-app%3Dkube-dns", NULL);
 
 	verify_each(v, p)
-		if (p->address && !has_resolved(v, p))
+		if (verify_is_tested(p->node) && !has_resolved(v, p))
 			PROBLEM(p->node, "dns-silent",
 				"its pods cannot resolve kubernetes.default at %.*s%s%s\n"
 				"check 'kubectl -n kube-system logs -l k8s-app=kube-dns', and that "
@@ -290,27 +245,47 @@ static void explain_logs(const struct node *server, const struct verify_pod *p, 
 			p->node->name, why);
 }
 
+static bool has_logs(const struct verify *v, const struct verify_pod *p)
+{
+	return verify_is_tested(p->node) && !(v->tests && p->node->facts.awaits_serving_cert);
+}
+
+/* A kubelet loads a new certificate only after a while. */
 static void try_logs(struct verify *v, const struct node *server)
 {
 	auto_kube struct kube *k = kube_open_at(v->run->now->api, server->address,
 						node_plane(server)->api_port);
-	int left = PEERS_MAX;
+	struct clock_poll poll = clock_poll_start(VERIFY_GLANCE_MS, 1000);
+	auto_err struct err why = ERR_INIT;
+	int left = LOGS_MAX;
 
 	verify_each(v, p) {
-		auto_err struct err why = ERR_INIT;
-
-		if (p->address && left-- > 0 && read_log(k, p, &why) < 0) {
+		if (!has_logs(v, p) || left-- <= 0)
+			continue;
+		while (read_log(k, p, &why) < 0 && run_pause(v->run, &poll))
+			err_clear(&why);
+		if (why.msg) {
 			explain_logs(server, p, why.msg);
 			break;
 		}
 	}
 }
 
+/* Another node's API server that is down is no fault of the tested ones. */
+static bool must_serve(const struct node *n)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	if (!n->remote || !n->facts.has_apiserver_manifest)
+		return false;
+	return !n->run->verify->tests || verify_is_tested(n) || live_ask(n, LIVE_API, &ignored) > 0;
+}
+
 static int look_logs(struct node *all, struct err *err)
 {
 	(void)err;
 	for (const struct node *n = all->run->nodes; n < all->run->nodes + all->run->n; n++)
-		if (n->remote && n->facts.has_apiserver_manifest)
+		if (must_serve(n))
 			try_logs(all->run->verify, n);
 	return 0;
 }

@@ -2,11 +2,12 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/pattern.h"
 #include "kube/object.h"
 #include "verify/parts.h"
 
 #define SPACE "/api/v1/namespaces/kube-system"
-#define LABEL "hactl-verify"
+#define LABEL VERIFY_LABEL
 #define OURS "?labelSelector=" LABEL
 #define LIFE_S 1800 /* in case hactl is killed */
 
@@ -64,36 +65,60 @@ static json_t *describe_pod(const struct verify *v, const struct verify_pod *p)
 
 	json_object_set_new(spec, "activeDeadlineSeconds", json_integer(LIFE_S));
 	return json_pack("{s:{s:s, s:{s:s}}, s:o}", "metadata", "name", p->name, "labels", LABEL,
-			 v->id, "spec", spec);
+			 p == verify_pod_of(p->node) ? v->id : "neighbor", "spec", spec);
 }
 
-static int create_service(struct verify *v, struct err *err)
+/* A webhook that fails gives status 500. A missing account is a fault of the controllers. */
+static bool is_excused(const struct verify *v, const char *what, struct err *err)
 {
-	auto_free char *name = buf_text(LABEL "-%s", v->id);
-	auto_json json_t *service =
-		verify_post(v->run->now->api, SPACE "/services",
-			    json_pack("{s:{s:s, s:{s:s}}, s:{s:{s:s}, s:[{s:i}]}}", "metadata",
-				      "name", name, "labels", LABEL, v->id, "spec", "selector",
-				      LABEL, v->id, "ports", "port", VERIFY_PORT),
-			    err);
+	if (!v->tests || !pattern_matches("*HTTP @(400|403|422)", err->msg, 0) ||
+	    strstr(err->msg, "error looking up service account"))
+		return false;
+	run_warn(&v->run->all, "%s not checked, because the API refuses the test: %.500s", what,
+		 strstr(err->msg, ": POST ") ? strstr(strstr(err->msg, ": POST ") + 1, ": ") + 2 :
+					       err->msg);
+	err_clear(err);
+	return true;
+}
+
+/* Before 1.22, the API ignores the policy, and the local Service is like the other one. */
+static int create_service(struct verify *v, bool is_local, char **address, struct err *err)
+{
+	auto_free char *name = buf_text(LABEL "-%s%s", v->id, is_local ? "-local" : "");
+	auto_json json_t *service = verify_post(
+		v->run->now->api, SPACE "/services",
+		json_pack("{s:{s:s, s:{s:s}}, s:{s:{s:s}, s:[{s:i}], s:s*}}", "metadata", "name",
+			  name, "labels", LABEL, v->id, "spec", "selector", LABEL, v->id, "ports",
+			  "port", VERIFY_PORT, "internalTrafficPolicy", is_local ? "Local" : NULL),
+		err);
 
 	if (!service)
-		return -1;
-	v->service = strs_copy(kube_text(json_object_get(service, "spec"), "clusterIP"));
+		return is_excused(v, "Services are", err) ? 0 : -1;
+	*address = strs_copy(kube_text(json_object_get(service, "spec"), "clusterIP"));
 	return 0;
+}
+
+static void drop_rest(struct verify *v, struct verify_pod *first)
+{
+	verify_each_and_neighbor(v, p) if (p >= first) verify_pod_release(p);
 }
 
 int verify_create(struct verify *v, struct err *err)
 {
-	verify_each(v, p) {
+	verify_each_and_neighbor(v, p)
+	{
 		p->name = buf_text(LABEL "-%s-%d", v->id, (int)(p - v->pods));
 		auto_json json_t *made = request(v->run->now->api, "POST", VERIFY_PODS,
 						 describe_pod(v, p), err);
 
-		if (!made)
+		if (!made && !is_excused(v, "some pods are", err))
 			return -1;
+		if (!made)
+			drop_rest(v, p);
 	}
-	return create_service(v, err);
+	if (create_service(v, false, &v->service, err) < 0)
+		return -1;
+	return v->service && !v->only_api ? create_service(v, true, &v->local_service, err) : 0;
 }
 
 /* Returns the message of the object's last warning, or NULL. The caller frees it. */
@@ -122,6 +147,8 @@ static char *why_not_running(struct kube *k, const json_t *pod)
 	const char *reason = kube_text(field(container_of(pod), "state", "waiting"), "reason");
 	char *why = kube_pod_fault(k, pod, 1);
 
+	if (!why && *json_find_text(pod, "status.message"))
+		why = strs_copy(json_find_text(pod, "status.message"));
 	if (!why)
 		why = last_warning(k, json_find_text(pod, "metadata.name"));
 	return why ? why : strs_copy(*reason ? reason : json_find_text(pod, "status.phase"));
@@ -134,6 +161,8 @@ void verify_read_pod(struct verify_pod *p, const json_t *pod)
 	if (!*address || !field(container_of(pod), "state", "running")) {
 		free(p->why);
 		p->why = why_not_running(p->node->run->now->api, pod);
+		p->has_ended = !strcmp(json_find_text(pod, "status.phase"), "Failed");
+		p->lacks_room = !strncmp(json_find_text(pod, "status.reason"), "OutOf", 5);
 		return;
 	}
 	p->address = strs_copy(address);
@@ -143,19 +172,16 @@ void verify_read_pod(struct verify_pod *p, const json_t *pod)
 int verify_read_pods(struct verify *v, struct err *err)
 {
 	auto_json json_t *list = kube_get(v->run->now->api, VERIFY_PODS OURS, err);
-	int waiting = 0;
 	json_t *pod;
 
-	if (!list)
-		return -1;
-	verify_each(v, p) {
+	verify_each_and_neighbor(v, p)
+	{
 		JSON_EACH(pod, json_object_get(list, "items"))
 			if (!p->address &&
 			    !strcmp(kube_text(json_object_get(pod, "metadata"), "name"), p->name))
 				verify_read_pod(p, pod);
-		waiting += !p->address;
 	}
-	return waiting;
+	return list ? 0 : -1;
 }
 
 int verify_delete_each(struct kube *k, const char *path, const char *label, struct err *err)

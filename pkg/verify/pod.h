@@ -13,6 +13,8 @@ struct verify_pod {
 	char *image, *name, *uid;
 	char *address;              /* NULL until it runs */
 	char *why;                  /* it does not run; may be NULL */
+	bool has_ended, lacks_room; /* it will never run; because its node is full */
+	bool is_witness; /* on a node that is not tested; the others only need one that works */
 	struct cluster_crash crash; /* of another pod on the node */
 	struct buf said;            /* by the last test in it */
 };

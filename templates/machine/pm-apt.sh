@@ -37,10 +37,23 @@ apt_is_gone() {
 }
 apt_kernel_advice() { echo "run 'apt-get update && apt-get dist-upgrade' for a newer kernel"; }
 apt_add_key() { write "/etc/apt/keyrings/hactl-$1.asc" "$2"; }
+# Prints "URL SUITE" for each source, and fails if apt cannot read its list of them.
+# shellcheck disable=SC2016 # apt's variables
+apt_list_sources() { apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 2>"$tmp/unread"; }
+# apt refuses all work if two entries for one source have different keys.
 apt_add_source() {
+	ours=/etc/apt/sources.list.d/hactl-$1.sources
 	how=apply apt_keep_login "$1" "$2"
+	! is_ours "$ours" || rm "$ours"
+	known=$(apt_list_sources) || fail "apt cannot read its sources: $(head -n 1 "$tmp/unread")"
+	if [ "$1" = containerd ] && system && printf '%s\n' "$known" | sed 's#/ # #' | grep -qxF "$2/$ID $VERSION_CODENAME"; then
+		echo "hactl: using the node's own source for containerd"
+		return
+	fi
 	apt_add_key "$1" "$3"
-	write "/etc/apt/sources.list.d/hactl-$1.sources" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"
+	write "$ours" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"
+	apt_list_sources >/dev/null ||
+		{ rm "$ours" && fail "apt refuses hactl's source beside the node's own, so hactl has removed it: $(head -n 1 "$tmp/unread")"; }
 }
 apt_offered() { apt-cache policy "$1" 2>/dev/null | awk '$1 == "Candidate:" && $2 ~ /^[0-9]/ { print $2 }'; }
 apt_owns() { dpkg-query -S "$1" >/dev/null 2>&1; }

@@ -43,6 +43,9 @@ dnf_add_key() {
 dnf_add_source() {
 	dnf_add_key "$1" "$3"
 	write "/etc/yum.repos.d/hactl-$1.repo" "$(dnf_source "$1" "$2" "$key")" "$([ -z "$(login_for "$2")" ] || echo 600)"
+	# A source that dnf cannot read would stop every later installation.
+	said=$(dnf -q -y --disablerepo='*' --enablerepo="hactl-$1" makecache 2>&1) ||
+		{ rm "/etc/yum.repos.d/hactl-$1.repo" && fail "dnf cannot read hactl's source, so hactl has removed it: $(echo "$said" | tail -n 1)"; }
 }
 dnf_offered() { dnf -q -C "$ALL" repoquery --latest-limit 1 --qf '%{version}\n' "$1" 2>/dev/null | grep '^[0-9]' | tail -n 1; }
 dnf_owns() { rpm -qf "$1" >/dev/null 2>&1; }

@@ -6,6 +6,8 @@ umask 022
 conf_file=/etc/haproxy/hactl-proxy.conf unit_file=/etc/systemd/system/hactl-proxy.service
 trap 'rm -f $conf_file.new $unit_file.new' EXIT
 command -v haproxy >/dev/null || { echo "haproxy is not installed; install that package, or run hactl with --install" >&2 && exit 1; }
+# SELinux lets it neither listen nor connect without this, also on a node that enforces only after its next boot.
+! grep -qs ^0 /sys/fs/selinux/booleans/haproxy_connect_any || setsebool -P haproxy_connect_any=1
 mkdir -p /etc/haproxy
 printf %s "$conf" >$conf_file.new
 printf %s "$unit" >$unit_file.new

@@ -61,7 +61,7 @@ set_flag() {
 	edit $flags "s#^KUBELET_KUBEADM_ARGS=[\"']?#&--$1=$2 #"
   wake
 }
-drop_checkpoints() { discard "$kubelet_root/cpu_manager_state" "$kubelet_root/memory_manager_state" && wake; }
+drop_checkpoint() { discard "$kubelet_root/$1" && wake; }
 
 write_unit() {
   text="# Written by hactl.

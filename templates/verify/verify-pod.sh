@@ -1,27 +1,21 @@
-# Uses the network of a pod that runs only the pause image, with the node's own programs.
+# Uses the network of a pod that runs only the pause image, with the node's own programs. Runs after lib/pod-network.sh.
 # In: how, and all but 'image' need uid (the pod's):
-#   image:   prints the name of the node's pause image
+#   image:   prints the name of the node's pause image, unless it lacks a program for the other words
 #   serve:   answers on the port $port until the pod ends; the first line is its UID
 #   connect: prints "ADDRESS ok", or "ADDRESS large" if only large packets are lost, for each of $addresses that answers
 #   api:     prints "ADDRESS ok" if an API server answers at $addresses, which is one HOST:PORT
 #   resolve: prints the pod's name server, and the address that it gives for the Service kubernetes
 #   run:     runs the bash script $program, with the pod's root directory and $arguments
-# shellcheck disable=SC2013 # paths without spaces
 SIZE=20000 # of an answer: more than any packet has
 
 if [ "$how" = image ]; then
+	for tool in bash nsenter systemd-socket-activate; do command -v $tool >/dev/null || exit 0; done
 	{ ctr -n k8s.io images ls -q || crictl images | awk '{ print $1 ":" $2 }' || :; crio config | sed -n 's/^[# ]*pause_image = "\(.*\)"/\1/p'; } 2>/dev/null |
-		grep '/pause[^/@]*:[^@]*$' | sort -V | tail -n 1
+		grep '/pause[^/@]*:[^@]*$' | sort -V | tail -n 1 | grep . ||
+		containerd config dump 2>/dev/null | sed -En "s/^ *sandbox(_image)? = [\"'](.+)[\"']\$/\\2/p" | head -n 1
 	exit 0
 fi
-# A process's cgroup has the UID of its pod. A runtime's own processes may be in there, too.
-pid=''
-for file in $(grep -lsE "pod$(echo "$uid" | sed 's/-/[-_]/g')" /proc/[0-9]*/cgroup); do
-	process=${file%/cgroup}
-	[ "$(readlink "$process/ns/net")" = "$(readlink /proc/self/ns/net)" ] || pid=${process##*/}
-	[ ! -d "/proc/$pid/root/var/run/secrets" ] || break # the sandbox has no token
-done
-[ "$pid" ] || { echo "cannot find the processes of its pod" >&2; exit 1; }
+enter_pod "$uid" || { echo "cannot find the processes of its pod" >&2; exit 1; }
 
 ask() {
 	# shellcheck disable=SC2016 # the inner shell expands it

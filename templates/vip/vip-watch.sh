@@ -12,6 +12,8 @@ every() { ((now - ${due[$2]:-$NEVER} >= $1 - 20)) && due[$2]=$now; }
 # highest priority, so that no node takes the VIP from it. With a lower one, the VIP moves only if another node takes it.
 claim=''
 write_claim() { echo "$claim" >"$run.claim"; }
+# restorecon gives it a type that keepalived cannot read.
+label_claim() { [[ ! -e /sys/fs/selinux/enforce ]] || chcon -t keepalived_var_run_t "$run.claim" 2>/dev/null; }
 set_claim() {
 	local before=$claim
 	case $verdict in
@@ -152,7 +154,7 @@ resume() {
 	if ((${#others[@]})) && { ((preempt && !holds)) || has_given_way; }; then better=0 verdict=worse; fi
 	[[ ! -e $run.rival ]] || aside=$now entry_served=$now verdict=unheard
 	set_claim
-	chcon -t keepalived_var_run_t "$run.claim" 2>/dev/null
+	label_claim
 	[[ $(systemctl show -p NRestarts --value hactl-vip) != [1-9]* ]] || echo $((now / 1000)) >"$run.restarted"
 	rm -f "$run.run" # the check of an earlier hactl restarts keepalived if this file stays the same
 }
@@ -167,6 +169,7 @@ watch() {
 		hear
 		act
 		! every 300 guard || { restore_claim; guard_keepalived; }
+		! every 10000 label || label_claim
 		! every 1000 state || { write_state && tend_node; }
 		! every 5000 watchdog || { has_helpers || exit; systemd-notify WATCHDOG=1 & look_for_vip; }
 	done

@@ -46,16 +46,17 @@ denies 'curl '
 printf '%s\n' 'curl (complain)' 'libcurl (enforce)' >apparmor/profiles
 denies ''
 
-# ---- SELinux's booleans matter while it enforces
+# ---- SELinux's booleans matter while it is loaded
 mkdir -p selinux/booleans
 sed -i "s#/sys/fs/selinux#$work/selinux#g" facts.sh
 echo '0 0' >selinux/booleans/keepalived_connect_any
 echo '1 1' >selinux/booleans/haproxy_connect_any
 printf 0 >selinux/enforce
 facts
-! grep selinux facts || die "it is permissive"
+grep -qx selinux_permissive=yes facts && grep -qx 'selinux_denies=keepalived_connect_any ' facts || die "it is permissive"
 printf 1 >selinux/enforce
 facts
+! grep selinux_permissive facts || die "it enforces"
 grep -qx 'selinux_denies=keepalived_connect_any ' facts || die "$(grep selinux facts)"
 
 # ---- cgroup controllers, of v1 and v2

@@ -82,3 +82,16 @@ sed -i 's/^etcd:.*/controllerManager: {extraArgs: [{name: node-monitor-grace-per
 explains '^Services lead to its pods +27 to 32 s .* node-monitor-grace-period'
 sed -i s/30s/5s/ kubeadm.yaml
 says 3 'a grace period of 5 s is too short' hactl config explain failover
+
+# The rules of failover.nodeTimeout also hold for its option in the kubeadm file.
+grace() {
+	printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: ClusterConfiguration' \
+		"controllerManager: {extraArgs: [{name: node-monitor-grace-period, value: $1}]}" >kubeadm.yaml
+	init --kubeadm-config kubeadm.yaml 2>out
+}
+grace 16s
+says 0 'too short for a heartbeat every 10 s' hactl config validate
+grep -q 'without loadBalancer: local.*--fast-failover' out || die "$(cat out)"
+grace 45s
+hactl config validate >out 2>&1
+! grep grace out || die "45 s are enough"

@@ -16,7 +16,8 @@ rm -rf kubernetes/manifests/* kubernetes/pki
 [ -z "$cut" ] || { kill -KILL $PPID; exit; }
 rm -f kubernetes/kubelet.conf
 K
-chmod +x bin/kubeadm
+printf '#!/bin/sh\n' >bin/clean_network # reset-cni.sh has the real one
+chmod +x bin/*
 for t in kubeadm-clean facts; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/$t.sh" >$t
 done

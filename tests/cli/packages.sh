@@ -42,6 +42,18 @@ called '^dpkg .*--configure -a'
 called '^apt-mark hold kubeadm kubelet cri-tools containerd.io$'
 [ -z "$(ls root/var/lib/hactl)" ] || die "left: $(ls root/var/lib/hactl)"
 
+# apt refuses all work if two entries for one source have different keys.
+ours=root/etc/apt/sources.list.d/hactl-containerd.sources
+cp bin/apt-get usual
+fake apt-get "[ \$1 != indextargets ] || { [ ! -e $ours ] && cat sources; } || { echo 'E: Conflicting values' >&2; exit 100; }"
+echo 'http://m/linux/debian/ bookworm' >sources
+new_node || die "$(cat said)"
+[ ! -e $ours ] || die "the node has Docker's source, and gets another"
+echo 'http://M/linux/debian/ bookworm' >sources
+! new_node && grep -q 'has removed it: E: Conflicting' said || die "$(cat said)"
+[ ! -e $ours ] || die "apt stays broken"
+mv usual bin/apt-get
+
 # An upgrade follows the user's own source, and holds what was held.
 echo 'deb [signed-by=/k.gpg] https://m/core:/stable:/v1.33/deb/ /' >root/etc/apt/sources.list.d/mine.list
 run install names='kubeadm kubelet' version=1.35.1 || die "$(cat said)"

@@ -14,6 +14,11 @@ cut -d ' ' -f 1 "$top/templates/problems.txt" | grep -v '^#' | sort | diff codes
 ! grep -E '%[a-z.]| \.\.\.' page || die "that is a format"
 grep -A 3 '^.B swap-on$' page | grep -q '^Fix: run .*swapoff' || die "the fix is missing"
 
-sed -n 's/^\t{ "\([^"]*\)",.*/\1/p' "$top/pkg/status/cures.c" | sort >cured
-grep -qx swap-on cured || die "cannot read the table of cures"
-! comm -13 codes cured | grep . || die "pkg/status/cures.c has these codes twice, or no problem has them"
+sed -nE 's/^\t\{ (.code = )?"([^"]*)"[, ].*/\2/p' "$top/pkg/status/causes.c" | sort >caused
+grep -qx swap-on caused || die "cannot read the table of causes"
+! comm -13 codes caused | grep . || die "pkg/status/causes.c has these codes twice, or no problem has them"
+
+# A cure's place in the order is its problem's row.
+cat "$top"/pkg/repair/*.c | tr '\n' ' ' | grep -oE '(\.problems|\.fallback) = [^,]*|define LINKS[^"]*"[^"]*' | sed 's/^[^"]*//' | grep -oE '[a-z]+(-[a-z]+)+' | sort -u >cured
+grep -qx swap-on cured && grep -qx dns-fails cured || die "cannot read the cures"
+! comm -13 caused cured | grep . || die "these codes have a cure, and no row in pkg/status/causes.c"

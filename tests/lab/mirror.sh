@@ -125,7 +125,7 @@ registry_config() {   # registry_config ADDRESS
 own_images() (
   local program files=()
   KUBE=$1 GIVEN=
-  for program in /usr/bin/{bash,curl,ip,grep,sleep,mv}; do
+  for program in /usr/bin/{bash,chmod,curl,ip,grep,sleep,mv}; do
     [ -e "$ROOTFS$program" ] || program=/usr/sbin/${program##*/}
     files+=("$(realpath "$ROOTFS$program")=$program")
   done

@@ -5,6 +5,9 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "addons/parts.h"
 
@@ -156,10 +159,37 @@ static void only_the_default_version_has_a_checksum(void **state)
 	err_clear(&err);
 }
 
+/* The digest is that of 0.3.0 for this chart, so an unchanged file restarts no agent of such a cluster. */
+static void cilium_gets_values_that_restart_it_but_keeps_its_digest(void **state)
+{
+	char dir[] = "/tmp/chart-XXXXXX";
+	auto_free char *helm = buf_text("%s/helm", mkdtemp(dir)), *path = buf_text("%s:%s", dir, getenv("PATH"));
+	struct inventory inv = { .plugin = { .name = "cilium", .chart = dir, .space = "kube-system" }, .pod_subnet = "10.9.0.0/16",
+				 .endpoint = "10.0.0.9:6443", .endpoint_host = "10.0.0.9", .endpoint_port = 6443 };
+	struct cluster now = { 0 };
+	const struct run run = { .inv = &inv, .now = &now, .want.pod_subnet = (char *)"10.9.0.0/16" };
+	struct addon a = { .inv = &inv.plugin, .name = "cilium", .is_plugin = true };
+	FILE *f = fopen(helm, "w");
+
+	(void)state;
+	fputs("#!/bin/sh\nprintf 'apiVersion: v1\\nkind: ConfigMap\\nmetadata: {name: a}\\n'; cat\n", f);
+	fclose(f);
+	chmod(helm, 0755);
+	setenv("PATH", path, 1);
+	if (addon_load(&run, &a, "v1.34.3", &err) < 0)
+		fail_msg("%s", err.msg);
+	assert_string_equal(a.digest, "b2efb175f85702c266f1c9c19471a9772d3e1e004962d8e9ce1493eee3c33ba7");
+	assert_has(a.objects, "\"rollOutCiliumPods\":true");
+	assert_has(a.objects, "\"maxUnavailable\":1");
+	json_decref(a.objects);
+	assert_int_equal(unlink(helm) | rmdir(dir), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(values_keep_their_types),
+		cmocka_unit_test(cilium_gets_values_that_restart_it_but_keeps_its_digest),
 		cmocka_unit_test(other_text_is_refused_without_quoting_it),
 		cmocka_unit_test(flannel_gets_the_subnets_and_the_nodes_address),
 		cmocka_unit_test(calico_follows_the_node_unless_the_user_has_chosen),

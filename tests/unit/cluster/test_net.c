@@ -116,6 +116,20 @@ static void assert_told(struct lab *l, ...)
 		fail_msg("not wanted: '%s'", l->told.v[i]);
 }
 
+static void large_packets_and_a_nodes_own_rules_are_named(void **state)
+{
+	struct lab *l = make();
+
+	(void)state;
+	all_tried(l);
+	l->inv.plugin.name = "flannel";
+	l->nodes[3].target = true;
+	tried(l, 0, "", "net_large=10.0.0.51 9000\n");
+	tried(l, 3, "", "net_large=10.0.0.11 9000\nnet_forward=-A FORWARD -j REJECT\n");
+	assert_told(l, "w1: packets of 9000 bytes do not reach m1", "w1: its own iptables rules refuse the packets of pods: -A FORWARD", NULL);
+	end(l);
+}
+
 static void what_gets_through_is_no_problem(void **state)
 {
 	struct lab *l = make();
@@ -263,6 +277,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_gets_through_is_no_problem),
+		cmocka_unit_test(large_packets_and_a_nodes_own_rules_are_named),
 		cmocka_unit_test(a_blocked_port_names_who_cannot_reach_whom_and_how),
 		cmocka_unit_test(haproxys_port_is_tried_from_everywhere_when_it_is_not_the_api_servers),
 		cmocka_unit_test(a_refusal_where_nobody_could_listen_says_nothing),

@@ -108,8 +108,8 @@ static void nodes_of_all_pages_are_read(void **state)
 	auto_json json_t *unready = json_object();
 
 	assert_int_equal(kube_list_nodes(kube, &l, unready, &err), 0);
-	assert_sent(0, "GET /api/v1/nodes?limit=500 HTTP");
-	assert_sent(1, "GET /api/v1/nodes?limit=500&continue=a%2Fb%3D HTTP");
+	assert_sent(0, "GET /api/v1/nodes?limit=100 HTTP");
+	assert_sent(1, "GET /api/v1/nodes?limit=100&continue=a%2Fb%3D HTTP");
 	assert_int_equal(l.n, 4);
 	assert_string_equal(l.v[0].name, "m1");
 	assert_string_equal(l.v[0].version, "v1.20.2");

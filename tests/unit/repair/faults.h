@@ -3,11 +3,12 @@
 #define TESTS_REPAIR_FAULTS_H
 
 #include "../steps/apply.h"
+#include "../verify/pods.h"
 
 #define PANIC "panic: tocommit(912) is out of range [lastIndex(7)]"
 #define DIFFERS "fatal: discovery failed: 66 found data inconsistency with peers:"
 #define PEER(number) " https://127.0.1.1" #number ":2380"
-#define BRIDGE_OFF "status_bridge_off=yes\n" /* a risk with a cure */
+#define BRIDGE_OFF "status_bridge_off=unused\n" /* a risk with a cure */
 
 static struct sim sim;
 static struct sim_node *const m1 = &sim.nodes[0], *const m2 = &sim.nodes[1], *const m3 = &sim.nodes[2];
@@ -65,6 +66,7 @@ static inline int start_cluster(void **state)
 
 static inline int stop_cluster(void **state)
 {
+	pods_reset(&sim);
 	sim_stop(&sim);
 	return cleanup(state);
 }
@@ -82,6 +84,7 @@ static inline int heal(void **state)
 	}
 	sim.dry_run = sim.no_leader = sim.kubelet_port = false;
 	sim.pods = sim.grpc = NULL;
+	pods_reset(&sim);
 	return 0;
 }
 

@@ -69,10 +69,9 @@ static void answer_etcd(void *ctx, const char *request, struct buf *answer)
 
 static bool watch_api(struct sim *s, const char *request, struct buf *body)
 {
-	(void)s, (void)body;
 	if (!strncmp(request, "PATCH /api/v1/nodes/m", 21) && strstr(request, KUBE_OUT_OF_SERVICE))
 		record("taint", request[21] - '0');
-	return false;
+	return pods_answer(s, request, body);
 }
 
 /* What templates/repair/repair.sh does. */
@@ -142,9 +141,55 @@ static void a_healthy_cluster_is_left_alone_despite_a_risk(void **state)
 	(void)state;
 	m2->facts = BRIDGE_OFF;
 	assert_run(repair, ERR_NONE, "");
-	assert_int_equal(t.effects, 0);
 	assert_false(t.told.changed);
+	assert_int_equal(json_object_size(pods.all), 0);
 }
+
+/* ---- pods ---- */
+
+static void pods_are_tried_on_the_named_nodes_or_on_all(void **state)
+{
+	(void)state;
+	sim.dry_run = true;
+	assert_run(repair, ERR_NONE, "");
+	sim.dry_run = false;
+	t.named = "m2";
+	assert_run(repair, ERR_NONE, "");
+	assert_memory_equal(pods.made, ((int[]){ 0, 2, 0 }), sizeof(pods.made));
+	t.named = NULL;
+	assert_run(repair, ERR_NONE, "");
+	assert_memory_equal(pods.made, ((int[]){ 2, 4, 2 }), sizeof(pods.made));
+}
+
+static void a_fault_that_only_a_pod_shows_gets_its_cure(void **state)
+{
+	(void)state;
+	pods.stuck[1] = pods.restart_helps = true;
+	assert_run(repair, ERR_NONE, "ask");
+	assert_memory_equal(pods.restarted, ((int[]){ 0, 1, 0 }), sizeof(pods.restarted));
+}
+
+static void pods_that_do_not_work_are_a_problem_that_is_left(void **state)
+{
+	(void)state;
+	pods.cut[1] = true;
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	assert_string_equal(t.told.problem, "pods-unreachable");
+	assert_memory_equal(pods.restarted, ((int[]){ 0, 1, 0 }), sizeof(pods.restarted));
+}
+
+static void a_ready_plugin_stays_while_its_other_pods_fail(void **state)
+{
+	(void)state;
+	pods.cut[1] = true;
+	pods.rollout = "\"numberUnavailable\":1";
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	assert_int_equal(pods.restarted[1], 0);
+}
+
+/* ---- the plan ---- */
 
 static void only_named_nodes_are_repaired(void **state)
 {
@@ -364,6 +409,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_healthy_cluster_is_left_alone_despite_a_risk, begin),
+		cmocka_unit_test_setup(pods_are_tried_on_the_named_nodes_or_on_all, begin),
+		cmocka_unit_test_setup(a_fault_that_only_a_pod_shows_gets_its_cure, begin),
+		cmocka_unit_test_setup(pods_that_do_not_work_are_a_problem_that_is_left, begin),
+		cmocka_unit_test_setup(a_ready_plugin_stays_while_its_other_pods_fail, begin),
 		cmocka_unit_test_setup(only_named_nodes_are_repaired, begin),
 		cmocka_unit_test_setup(a_cure_that_does_not_help_is_not_tried_again, begin),
 		cmocka_unit_test_setup(a_node_that_is_off_does_not_stop_other_cures, begin),

@@ -118,7 +118,7 @@ static inline char *describe_file(const struct files *f, const char *path)
 		buf_printf(&out, "rotation=%.*s\n", (int)strcspn(text, "\n"), text);
 	if (!strcmp(name, PLANE_SECRETS_FILE))
 		buf_printf(&out, "ring=%.*s\n", (int)strcspn(strstr(text, "state: ") + 7, "\n"), strstr(text, "state: ") + 7);
-	if (plane_matches(name, "@(upgrading|installing|trying|runtime|undo)"))
+	if (plane_matches(name, "@(upgrading|installing|untested|trying|runtime|undo)"))
 		buf_printf(&out, "%s=%s\n", strcmp(name, "undo") ? name : "drilled", text);
 	if (plane_matches(name, "@(admin.conf|etcd/ca.crt|etcd/healthcheck-client.*)"))
 		for (const char *line = text; *line; line = strchr(line, '\n') + 1)

@@ -74,6 +74,10 @@ static bool run_marked(struct machine *n, const struct remote_cmd *cmd, struct b
 		buf_puts(out, file(&n->disk, STATE "installing"));
 	else if (strstr(cmd->script, "cat runtime/started"))
 		buf_puts(out, file(&n->disk, STATE "runtime"));
+	else if (!strcmp(name, "untested"))
+		set_file(&n->disk, STATE "untested", var(cmd, "since"));
+	else if (!strcmp(name, "verify-pod.sh"))
+		buf_puts(out, "\n"); /* no pause image, so no pod: verify/test_new.c has those */
 	else if (!strcmp(name, "kubeadm-clean.sh") && !strcmp(how, "reset"))
 		join_again(n);
 	else if (strcmp(how, "finished") != 0 && strcmp(how, "finish") != 0)
@@ -129,6 +133,7 @@ static void plant(enum begun_mark mark)
 		[BEGUN_PACKAGES] = { "m2", STATE "installing", "1.34.1 kubelet" },
 		[BEGUN_RUNTIME] = { "m2", STATE "runtime", "yes" },
 		[BEGUN_DRILL] = { "m2", "/run/hactl-drill/undo", "yes" },
+		[BEGUN_UNTESTED] = { "m2", STATE "untested", "join" },
 	};
 
 	if (files[mark][0])

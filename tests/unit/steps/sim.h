@@ -976,15 +976,15 @@ static inline int sim_exec(struct remote *remote, const struct remote_exec *e, s
 		sim_answer_units(n);
 	if (memmem(e->input, e->input_len, "ss -Hltn sport", 14))
 		remote_fake_answer(n->fake, "ss -Hltn sport", 0, sim_etcd_runs(n) || n->waits ? "LISTEN\n" : "", "");
+	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
+			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
+			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
+	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
 	if (memmem(e->input, e->input_len, "put end 1", 9)) {
 		sim_facts(n, &facts);
 		remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
 		buf_release(&facts);
 	}
-	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
-			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
-			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
-	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
 	sim_follow(n, e);
 	scripts = remote_fake_scripts(n->fake);
 	before = scripts->n;

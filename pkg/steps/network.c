@@ -1,0 +1,118 @@
+#include "steps/network.h"
+
+#include "cluster/begun.h"
+#include "cluster/subnet.h"
+#include "kube/daemon.h"
+#include "tmpl/tmpl.h"
+
+bool steps_has_plugin(const struct run *r)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *sets = r->now->api ? kube_list_daemons(r->now->api, &ignored) : NULL;
+
+	return kube_has_daemon(sets, kube_is_plugin);
+}
+
+/* ---- its pods ---- */
+
+struct restart {
+	struct kube *api;
+	bool spares_ready;
+};
+
+static int delete_pod(void *ctx, const json_t *pod, struct err *err)
+{
+	const struct restart *w = ctx;
+	auto_free char *space = kube_path("/api/v1/namespaces/",
+					  json_find_text(pod, "metadata.namespace")),
+		       *pods = buf_text("%s/pods/", space),
+		       *path = kube_path(pods, json_find_text(pod, "metadata.name"));
+
+	return w->spares_ready && kube_is_true(pod, "Ready") ? 0 : kube_delete(w->api, path, err);
+}
+
+/* Pods that fail elsewhere may have a new template or ConfigMap, which this one would get, too. */
+static bool is_doubtful(const json_t *set)
+{
+	return json_integer_value(json_find(set, "status.numberUnavailable")) ||
+	       json_integer_value(json_find(set, "status.updatedNumberScheduled")) <
+		       json_integer_value(json_find(set, "status.currentNumberScheduled"));
+}
+
+static int restart(struct node *n, bool with_proxy, bool is_careful, struct err *err)
+{
+	struct kube *api = n->run->now->api;
+	auto_json json_t *sets = kube_list_daemons(api, err);
+	const json_t *set;
+
+	JSON_EACH(set, sets)
+		if ((kube_is_plugin(set) || (with_proxy && kube_is_proxy(set))) &&
+		    kube_each_pod(api, set, n->name, delete_pod,
+				  &(struct restart){ api, is_careful && is_doubtful(set) },
+				  err) < 0)
+			return -1;
+	return sets ? 0 : -1;
+}
+
+int steps_restart_network(struct node *n, bool with_proxy, struct err *err)
+{
+	return restart(n, with_proxy, true, err);
+}
+
+/* ---- its subnet ---- */
+
+static int call(struct node *n, const char *line, struct err *err)
+{
+	auto_free char *script = buf_text("%s%s\n", tmpl_text("network-clean.sh"), line);
+	const struct remote_cmd cmd = { .script = script, .name = "network-clean.sh" };
+
+	n->stale = true;
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
+static int check_subnet(struct node *n, struct err *err)
+{
+	if (node_facts(n, err) < 0)
+		return -1;
+	const char *old = cluster_old_bridge(n);
+
+	return run_done_if(!old, "its bridge has %s", old);
+}
+
+/* The bridge goes last, because it shows that the work is due. */
+static int renew_subnet(struct node *n, struct err *err)
+{
+	if (begun_set_untested(n, "join", err) < 0 ||
+	    call(n, "forget_subnet /etc/cni/net.d/*.conf*", err) < 0 ||
+	    restart(n, false, false, err) < 0)
+		return -1;
+	return call(n, "drop_bridge", err);
+}
+
+int steps_renew_subnet(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "pod-subnet",
+		.doing = "moving its pods to its new subnet",
+		.action = "restart its pods in its new subnet",
+		.done = "restarted its pods in its new subnet",
+		.check = check_subnet,
+		.apply = renew_subnet,
+	};
+
+	return run_step(n, &step, err);
+}
+
+static bool has_old_subnet(const struct node *n)
+{
+	return n->target && cluster_old_bridge(n);
+}
+
+/* One at a time, because the check reads the facts of the others. */
+int steps_renew_subnets(struct run *r, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (has_old_subnet(n) && steps_has_plugin(r) && steps_renew_subnet(n, err) < 0)
+			return -1;
+	return 0;
+}

@@ -1,0 +1,42 @@
+# shellcheck shell=sh source-path=SCRIPTDIR
+# The network test sees a path that loses packets of full size, and the node's own rules that refuse all.
+templates=$(cd "$(dirname "$0")/../../templates" && pwd)
+. "$(dirname "$0")/lib.sh"
+
+mkdir bin
+printf '#!/bin/sh\ncat rules\n' >bin/iptables
+chmod +x bin/iptables
+filter() {
+	printf '%s\n' "$@" >rules
+	PATH=$work/bin:$PATH etcd='' seconds=0 perl='' python='' own='' interface='' ports='' targets='' peers='' word=w sh "$templates/probe.sh" | grep ^net_ | xargs
+}
+prints 'net_forward=-A FORWARD -j REJECT net_input=-A INPUT -j REJECT' filter '-A INPUT -j REJECT' '-A FORWARD -j DOCKER-USER' '-A FORWARD -j REJECT'
+prints '' filter '-P FORWARD DROP' '-A FORWARD -s 10.244.0.0/16 -j ACCEPT' '-A FORWARD -j REJECT'
+
+needs_root "packets of full size"
+# Two hosts with an MTU of 9000, and a switch between them. All of it ends with the namespaces.
+cat >path <<'S'
+set -e
+mount -t tmpfs none /run
+ip link add switch type bridge
+for host in 1 2; do
+	ip netns add h$host
+	ip link add p$host mtu "$1" type veth peer name eth0 mtu 9000 netns h$host
+	ip link set p$host master switch up
+	ip -n h$host address add 192.0.2.$host/24 dev eth0
+	ip -n h$host link set eth0 up
+done
+ip link set switch up
+for host in 1 2; do ip netns exec h$host "$2" "$3" 3.5 192.0.2.$host eth0 6443 192.0.2.$((3 - host))/6443 '' word & done
+wait
+S
+for mtu in 1500 9000; do
+	unshare -nm sh path $mtu perl "$templates/netprobe.pl" >perl.$mtu &
+	unshare -nm sh path $mtu python3 "$templates/netprobe.py" >python.$mtu &
+done
+wait
+for program in perl python; do
+	grep -qx 'net_large=192.0.2.[12] 9000' $program.1500 || die "$program: $(cat $program.1500)"
+	grep -q 'net_open=.* ok' $program.9000 || die "$program: $(cat $program.9000)"
+	! grep net_large $program.9000 || die "$program: these packets pass"
+done

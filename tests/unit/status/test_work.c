@@ -1,0 +1,204 @@
+/* status judges by what works for pods, and an application's own fault changes nothing. */
+#define _GNU_SOURCE
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "../repair/faults.h"
+#include "../steps/apply.h"
+#include "status/view.h"
+
+/* The answers have ' for ", @ for a time long ago, and ^ for now. */
+#define LIST(items) "{'items':[" items "]}"
+#define WAITS(spec) LIST("{'metadata':{'namespace':'shop','name':'a','uid':'1','creationTimestamp':'@'}," \
+			 "'spec':{'nodeName':'m2'" spec "},'status':{'startTime':'@','podIP':'10.244.1.9'}}")
+#define EVENT(type, reason, message, count) "{'type':'" type "','reason':'" reason "','message':'" message "','count':" #count ",'lastTimestamp':'@'}"
+#define SANDBOX(count) EVENT("Warning", "FailedCreatePodSandBox", "no bridge", count)
+#define SET(space, name, pod) "{'metadata':{'namespace':'" space "','name':'" name "'},'status':{'numberUnavailable':1}," \
+			      "'spec':{'selector':{'matchLabels':{'app':'x'}},'template':{'spec':{" pod "}}}}"
+#define PLUGIN SET("net", "plugin", "'hostNetwork':true,'volumes':[{'hostPath':{'path':'/etc/cni/net.d'}}]")
+#define POD(since, status) LIST("{'metadata':{'namespace':'net','name':'p','creationTimestamp':'" since "'},'spec':{'nodeName':'m2'},'status':{" status "}}")
+#define CRASHES POD("^", "'containerStatuses':[{'name':'c','restartCount':3,'state':{'waiting':{'reason':'CrashLoopBackOff'}}}]")
+#define DNS_POD(n) "{'metadata':{'uid':'" #n "'},'spec':{'nodeName':'m" #n "'},'status':{'podIP':'10.244." #n ".2','conditions':[{'type':'Ready','status':'True'}]}}"
+#define WITH_DNS { "kube-dns&", LIST(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) }, { "/daemonsets?", LIST(PLUGIN) }, \
+	{ "/services/kubernetes ", "{'spec':{'clusterIP':'10.96.0.1'}}" }, \
+	{ "/configz", "{'kubeletconfig':{'clusterDNS':['10.96.0.10'],'clusterDomain':'cluster.local'}}" }
+#define API_DOWN { "/apiservices?", LIST("{'metadata':{'name':'v1.m'},'spec':{'service':{}},'status':{'conditions':[{'type':'Available','status':'False'}]}}") }
+#define HOOK { "/validatingwebhookconfigurations?", LIST("{'webhooks':[{'rules':[{'apiGroups':[''],'resources':['pods'],'operations':['CREATE']}]}]}") }
+
+static const struct row {
+	const char *name;
+	const char *found; /* "NODE CODE" of the one problem, with " risk" if there is none and this is a risk; or "" */
+	const char *words; /* in its line; may be NULL */
+	const char *answers[7][2]; /* to requests with these words */
+	const char *packets[SIM_NODES], *facts, *admission, *spec; /* the last three are of m2 */
+	bool is_unready;
+} rows[] = {
+	{ .name = "healthy", .found = "", .answers = { WITH_DNS } },
+
+	{ "no rights", " admin-forbidden", "super-admin.conf", .answers = { { "/nodes?", SIM_FORBIDDEN } } },
+	{ "no list of pods", " checks-incomplete", "pods that wait", .answers = { { "/api/v1/pods?", SIM_FORBIDDEN } } },
+	{ "no list of leases", " checks-incomplete", "kube-scheduler", .answers = { { "/leases/", SIM_FORBIDDEN } } },
+
+	{ "no sandbox", "m2 pods-do-not-start", "shop/a: no bridge", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(1) "," SANDBOX(1)) } } },
+	{ "one failed sandbox", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(1)) } } },
+	{ "a pull after it", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(5) "," EVENT("Normal", "Pulling", "", 1)) } } },
+	{ "an unknown runtime class", "", .answers = { { "Pending", WAITS(",'runtimeClassName':'x'") }, { "/events?", LIST(SANDBOX(5)) } } },
+	{ "100m of memory", "", .answers = { { "Pending", WAITS(",'containers':[{'resources':{'limits':{'memory':'100m'}}}]") }, { "/events?", LIST(SANDBOX(5)) } } },
+	{ "a wrong image", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(EVENT("Warning", "Failed", "ErrImagePull", 9)) } } },
+	{ "a missing Secret", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(EVENT("Warning", "FailedMount", "no secret", 9)) } } },
+	{ "a full disk", "m2 pods-do-not-start", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(EVENT("Warning", "Failed", "No space left", 2)) } } },
+
+	{ "a crashing plugin", "m2 plugin-fails", "come back: address in use",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", CRASHES }, { "/log?", "E0103 1 main.go:380] address in use\nI0103 1 main.go:516] Stopping\n" } } },
+	{ "a plugin that is never ready", "m2 plugin-fails", "probe failed",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", POD("@", "") }, { "/events?", LIST(EVENT("Warning", "Unhealthy", "probe failed", 9)) } } },
+	{ "a rollout of the plugin", "", .spec = "'taints':[{'key':'node.cilium.io/agent-not-ready'}]",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", POD("^", "") }, { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(5)) } } },
+	{ "the plugin's taint", "m2 plugin-not-ready", .spec = "'taints':[{'key':'node.cilium.io/agent-not-ready'}]" },
+	{ "an application's DaemonSet", "", .answers = { { "/daemonsets?", LIST(SET("shop", "x", "")) }, { "app%3Dx", CRASHES } } },
+	{ "the same in kube-system", "m2 system-pod-fails risk", .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "")) }, { "app%3Dx", CRASHES } } },
+	{ "a crashing kube-proxy", "m2 addon-crashes",
+	  .answers = { { "/daemonsets?", LIST(SET("kube-system", "kube-proxy", "")) }, { "app%3Dx", CRASHES } } },
+	{ "pressure", "m2 node-pressure", "/var has used 95%", .spec = "'taints':[{'key':'node.kubernetes.io/disk-pressure'}]" },
+	{ "an earlier subnet", "m2 pod-subnet-outdated", "10.244.3.1", .spec = "'podCIDRs':['10.244.1.0/24']",
+	  .facts = "addr=cni0 10.244.3.1/24\ncni=10-flannel.conflist \n", .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
+
+	{ "a node whose pods reach none", "m2 pod-network-down", .answers = { WITH_DNS },
+	  .packets = { "10.244.2.2 lost\n", "10.244.1.2 lost\n10.244.3.2 lost\nservice lost\n", "10.244.2.2 lost\n" } },
+	{ "large packets", "m2 pod-mtu-too-large", .answers = { WITH_DNS }, .packets = { NULL, "10.244.1.2 large lost\n" } },
+	{ "no Services", "m2 services-down", .answers = { WITH_DNS }, .packets = { NULL, "service lost\ndns lost\n" } },
+	{ "a wrong domain", "m2 dns-fails", "NXDOMAIN", .answers = { WITH_DNS }, .packets = { NULL, "dns error NXDOMAIN\n" } },
+	{ "default deny", "m2 links-not-checked risk", "kube-system/deny", .packets = { NULL, "service lost\ndns lost\n" },
+	  .answers = { WITH_DNS, { "kube-system/networkpolicies", LIST("{'metadata':{'namespace':'kube-system','name':'deny'}}") } } },
+	{ "a policy for other pods", "m2 services-down", .packets = { NULL, "service lost\n" },
+	  .answers = { WITH_DNS, { "k8s.io/v1/namespaces/kube-system/networkpolicies", LIST("{'spec':{'podSelector':{'matchLabels':{'app':'x'}}}}") } } },
+	{ "an unfiltered bridge", "m2 bridge-unfiltered", .facts = "status_bridge_off=used\n" },
+	{ "a kubelet out of reach", "m2 kubelet-unreachable", .answers = { { "/m2/proxy/", SIM_FORBIDDEN } } },
+
+	{ "an API that is down", " apiservice-down risk", "delete apiservice v1.m", .answers = { API_DOWN } },
+	{ "a namespace waits for it", " apiservice-down", "namespace old",
+	  .answers = { API_DOWN, { "Terminating", LIST("{'metadata':{'name':'old'},'status':{'conditions':[{'type':'NamespaceDeletionDiscoveryFailure','status':'True'}]}}") } } },
+	{ "a webhook fails", " webhook-fails", "x509", .answers = { HOOK }, .admission = "failed calling webhook: x509" },
+	{ "a webhook denies", "", .answers = { HOOK }, .admission = "denied the request" },
+
+	{ "a hostPort on the proxy's", "m2 proxy-does-not-answer", "exec m2 -- iptables -t nat -F CNI-DN-9f", .is_unready = true,
+	  .facts = "proxy_endpoint=198.18.0.1:6445\nhactl-proxy_active=active\n" },
+
+	{ "a damaged checkpoint", "m2 kubelet-checkpoint-damaged", "/allocated_pods_state",
+	  .facts = "status_last_words=could not restore state from checkpoint: delete \"/var/lib/kubelet/allocated_pods_state\"\n" },
+	{ "other CPUs", "m2 kubelet-checkpoint-damaged", "/cpu_manager_state", .facts = "status_last_words=\"0-1\" doesn't match with CPUs in state\n" },
+};
+
+static const struct row *row;
+static char lines[2000], roots[200];
+static bool has_risk, has_words;
+
+static void expand(const char *text, struct buf *out)
+{
+	char date[CLOCK_TEXT];
+
+	for (; *text; text++)
+		if (*text == '@' || *text == '^')
+			buf_puts(out, clock_date(time(NULL) - (*text == '@' ? 200 : 0), date));
+		else
+			buf_add(out, *text == '\'' ? "\"" : text, 1);
+}
+
+static bool answer(struct sim *s, const char *request, struct buf *body)
+{
+	for (const char *const(*a)[2] = row->answers; (*a)[0]; a++)
+		if (strstr(request, (*a)[0]))
+			return expand((*a)[1], body), true;
+	if (!row->spec || !strstr(request, "GET /api/v1/nodes?"))
+		return false;
+	auto_buf struct buf second = BUF_INIT;
+
+	sim_describe(s, 1, &second);
+	buf_puts(body, "{\"items\":[");
+	sim_describe(s, 0, body);
+	buf_printf(body, ",%.*s", (int)(strstr(second.data, "\"spec\":{") + 8 - second.data), second.data);
+	expand(row->spec, body);
+	buf_printf(body, "%s,", strstr(second.data, "\"spec\":{") + 8);
+	sim_describe(s, 2, body);
+	buf_puts(body, "]}");
+	return true;
+}
+
+static int look(struct run *r, struct err *err)
+{
+	auto_status struct status st = { 0 };
+
+	(void)err;
+	status_init(&st, r);
+	st.with_workloads = true;
+	status_look(&st);
+	*lines = *roots = has_risk = has_words = 0;
+	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems; p++) {
+		auto_free char *line = problem_line(p), *risk = buf_text("%s %s risk", p->node->name ?: "", p->code);
+
+		snprintf(lines + strlen(lines), sizeof(lines) - strlen(lines), "%s: %s\n", p->code, line);
+		has_risk |= p->risk && !strcmp(risk, row->found);
+		has_words |= row->words && strstr(line, row->words);
+		if (!p->risk && !p->cause)
+			snprintf(roots + strlen(roots), sizeof(roots) - strlen(roots), "%s %s", p->node->name ?: "", p->code);
+	}
+	return 0;
+}
+
+static void a_clone_is_named_before_it_is_taken_for_a_node(void **state)
+{
+	struct cert copied = cert_make(&(struct cert_spec){ .cn = "system:node:m1" });
+	auto_buf struct buf facts = BUF_INIT;
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	heal(state);
+	sim.asked = NULL;
+	sim_tell_cert("kubelet-client-current.pem", &copied, &facts);
+	cert_release(&copied);
+	m3->facts = facts.data;
+	m3->listed = false;
+	assert_int_equal(apply(&sim, &told, &err), -1);
+	assert_string_equal(told.problem, "node-is-clone");
+	assert_false(told.changed);
+}
+
+static void judge_row(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	size_t writes = sim.writes;
+	struct told told;
+
+	row = *state;
+	heal(state);
+	sim.asked = answer;
+	sim.admission = row->admission;
+	m2->facts = row->facts;
+	m2->unready = row->is_unready;
+	remote_fake_answer(m2->fake, "dport $port", 0, "timed out\n-A CNI-DN-9f -p tcp --dport 6445 -j DNAT\n", "");
+	for (int i = 0; i < SIM_NODES; i++) {
+		auto_free char *said = buf_text("from dns\n%s", row->packets[i] ?: "");
+
+		remote_fake_answer(sim.nodes[i].fake, "echo from nowhere", 0, said, "");
+		remote_fake_answer(sim.nodes[i].fake, "df -Pi", 0, "the file system /var has used 95% of its space\n", "");
+	}
+	assert_int_equal(run_recipe_on(&sim, look, &told, &err), 0);
+	bool is_right = strstr(row->found, " risk") ? has_risk && !*roots : !strcmp(roots, row->found);
+
+	if (!is_right || (row->words && !has_words))
+		fail_msg("found:\n%s", lines);
+	assert_int_equal(sim.writes, writes);
+}
+
+int main(void)
+{
+	struct CMUnitTest tests[1 + sizeof(rows) / sizeof(*rows)] = { cmocka_unit_test(a_clone_is_named_before_it_is_taken_for_a_node) };
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		tests[1 + i] = (struct CMUnitTest){ rows[i].name, judge_row, NULL, NULL, (void *)&rows[i] };
+	return cmocka_run_group_tests(tests, start_cluster, stop_cluster);
+}

@@ -1,0 +1,116 @@
+/* Pods on the simulated cluster: what pkg/verify creates in the API, and what verify-pod.sh prints in them. */
+#ifndef TESTS_VERIFY_PODS_H
+#define TESTS_VERIFY_PODS_H
+
+#include "../steps/apply.h"
+#include "yaml/json.h"
+
+#define PODS_ERROR "failed to find plugin"
+#define PODS_PLUGIN \
+	"{\"metadata\":{\"namespace\":\"net\",\"name\":\"plugin\"},\"spec\":{\"selector\":{\"matchLabels\":{\"app\":\"plugin\"}}," \
+	"\"template\":{\"spec\":{\"hostNetwork\":true,\"volumes\":[{\"hostPath\":{\"path\":\"/etc/cni/net.d\"}}]}}},\"status\":{%s}}"
+
+static struct {
+	bool stuck[SIM_NODES], full[SIM_NODES]; /* pods do not start there */
+	bool cut[SIM_NODES];                    /* from the pods of all other nodes */
+	bool no_local[SIM_NODES];               /* Services */
+	bool refuses, has_policy;
+	bool restart_helps;      /* of the plugin's pod on a node that is stuck */
+	const char *rollout;     /* the status of the plugin's DaemonSet; may be NULL */
+	int made[SIM_NODES];     /* pods, so far */
+	int restarted[SIM_NODES]; /* the plugin's */
+	json_t *all;             /* that exist */
+} pods;
+
+/* Call it after a change of the faults. */
+static inline void pods_teach(struct sim *s)
+{
+	for (int i = 0; i < SIM_NODES; i++) {
+		auto_buf struct buf heard = BUF_INIT;
+
+		for (int k = 0; k < SIM_NODES; k++)
+			if (!pods.cut[i] && !pods.cut[k])
+				buf_printf(&heard, "10.244.%d.2 ok\n", k);
+		buf_printf(&heard, "10.96.0.5 ok\n%s", pods.no_local[i] ? "" : "10.96.0.6 ok\n");
+		remote_fake_answer(s->nodes[i].fake, "how='image'", 0, "pause:3.10\n", "");
+		remote_fake_answer(s->nodes[i].fake, "how='serve'", 0, "", "");
+		remote_fake_answer(s->nodes[i].fake, "how='connect'", 0, buf_str(&heard), "");
+		remote_fake_answer(s->nodes[i].fake, "how='resolve'", 0, "10.96.0.10\n10.96.0.1\n", "");
+		remote_fake_answer(s->nodes[i].fake, "mark=/var/lib/hactl/untested", 0, "", "");
+	}
+}
+
+static inline void pods_reset(struct sim *s)
+{
+	json_decref(pods.all);
+	memset(&pods, 0, sizeof(pods));
+	pods_teach(s);
+}
+
+static inline void pods_create(const char *text)
+{
+	json_t *pod = json_loads(text, 0, NULL);
+	int i = json_find_text(pod, "spec.nodeName")[1] - '1';
+	auto_free char *address = buf_text("10.244.%d.2", i);
+
+	json_object_set_new(pod, "status",
+			    pods.full[i]  ? json_pack("{s:s, s:s}", "phase", "Failed", "reason", "OutOfpods") :
+			    pods.stuck[i] ? json_pack("{s:s}", "phase", "Pending") :
+					    json_pack("{s:s, s:[{s:{s:{}}}]}", "podIP", address, "containerStatuses", "state", "running"));
+	pods.all = pods.all ?: json_object();
+	json_object_set_new(pods.all, json_find_text(pod, "metadata.name"), pod);
+	pods.made[i]++;
+}
+
+static inline void pods_list(struct buf *body)
+{
+	const char *name, *comma = "";
+	json_t *pod;
+
+	buf_puts(body, "{\"items\":[");
+	json_object_foreach(pods.all, name, pod) {
+		auto_free char *text = json_dumps(pod, 0);
+
+		buf_printf(body, "%s%s", comma, text);
+		comma = ",";
+	}
+	buf_puts(body, "]}");
+}
+
+/* For sim.asked. */
+static inline bool pods_answer(struct sim *s, const char *request, struct buf *body)
+{
+	char name[64];
+	int node;
+
+	(void)s;
+	if (strstr(request, "POST /api/v1/namespaces/kube-system/pods ")) {
+		if (!pods.refuses)
+			pods_create(strstr(request, "\r\n\r\n"));
+		buf_puts(body, pods.refuses ? SIM_FORBIDDEN : "{\"kind\":\"Pod\"}");
+	} else if (strstr(request, "POST /api/v1/namespaces/kube-system/services ")) {
+		buf_printf(body, "{\"spec\":{\"clusterIP\":\"10.96.0.%d\"}}", strstr(request, "\"Local\"") ? 6 : 5);
+	} else if (strstr(request, "/pods?labelSelector=hactl-verify")) {
+		pods_list(body);
+	} else if (sscanf(request, "DELETE /api/v1/namespaces/kube-system/pods/%63[a-z0-9-]", name) == 1) {
+		json_object_del(pods.all, name);
+	} else if (strstr(request, "/events?fieldSelector=type")) {
+		buf_puts(body, "{\"items\":[{\"message\":\"" PODS_ERROR "\"}]}");
+	} else if (strstr(request, " /apis/apps/v1/daemonsets?")) {
+		buf_printf(body, "{\"items\":[" PODS_PLUGIN "]}", pods.rollout ?: "");
+	} else if (sscanf(request, "GET /api/v1/namespaces/net/pods?limit=100&labelSelector=app%%3Dplugin&fieldSelector=spec.nodeName%%3Dm%d", &node) == 1) {
+		buf_printf(body, "{\"items\":[{\"metadata\":{\"namespace\":\"net\",\"name\":\"m%d\"},"
+				 "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}]}", node);
+	} else if (sscanf(request, "DELETE /api/v1/namespaces/net/pods/m%d", &node) == 1) {
+		pods.restarted[node - 1]++;
+		pods.stuck[node - 1] &= !pods.restart_helps;
+	} else if (pods.has_policy && strstr(request, "networking.k8s.io/v1/namespaces/kube-system/networkpolicies")) {
+		buf_puts(body, "{\"items\":[{\"metadata\":{\"namespace\":\"kube-system\",\"name\":\"deny\"},\"spec\":{\"podSelector\":{}}}]}");
+	} else {
+		return false;
+	}
+	buf_puts(body, body->len ? "" : "{}");
+	return true;
+}
+
+#endif

@@ -1,0 +1,187 @@
+/* apply tests the nodes that it adds with pods, until that has passed. */
+#define _GNU_SOURCE
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "../steps/apply.h"
+#include "pods.h"
+#include "verify/verify.h"
+
+#define UNTESTED "untested=join\n"
+
+static struct sim sim;
+static struct sim_node *const m2 = &sim.nodes[1], *const m3 = &sim.nodes[2];
+static struct told told;
+static bool skips;
+static char found[400]; /* "NODE CODE: TEXT;" for each problem */
+
+static bool run_script(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "since=''") && strstr(script, "mark=/var/lib/hactl/untested"))
+		n->facts = NULL;
+	return false;
+}
+
+static int apply_all(struct run *r, struct err *err)
+{
+	r->opt.skips_verify = skips;
+	int rc = steps_apply(r, err);
+
+	*found = '\0';
+	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems; p++)
+		if (!p->risk)
+			snprintf(found + strlen(found), sizeof(found) - strlen(found), "%s %s: %s;", p->node->name, p->code, p->text);
+	return rc;
+}
+
+static void assert_apply(enum err_kind status, const char *problems)
+{
+	auto_err struct err err = ERR_INIT;
+
+	pods_teach(&sim);
+	if (run_recipe_on(&sim, apply_all, &told, &err) != (status ? -1 : 0) || err.kind != status)
+		fail_msg("ended with %d: %s (%s)", err.kind, err.msg ?: "", found);
+	assert_string_equal(found, problems);
+	assert_int_equal(json_object_size(pods.all), 0);
+}
+
+static int begin(void **state)
+{
+	(void)state;
+	pods_reset(&sim);
+	m2->facts = NULL;
+	m3->facts = UNTESTED;
+	skips = sim.dry_run = false;
+	return 0;
+}
+
+static void a_cluster_without_marks_gets_no_pod(void **state)
+{
+	(void)state;
+	m3->facts = NULL;
+	assert_apply(ERR_NONE, "");
+	assert_int_equal(pods.made[0] + pods.made[1] + pods.made[2], 0);
+}
+
+static void the_mark_stays_until_the_test_passes(void **state)
+{
+	(void)state;
+	pods.stuck[2] = true;
+	for (int i = 0; i < 2; i++)
+		assert_apply(ERR_UNHEALTHY, "m3 pod-does-not-start: a pod does not start: " PODS_ERROR ";");
+	assert_non_null(m3->facts);
+	pods.stuck[2] = false;
+	assert_apply(ERR_NONE, "");
+	assert_null(m3->facts);
+	assert_int_equal(pods.made[2], 6);
+}
+
+static void an_option_drops_it(void **state)
+{
+	(void)state;
+	skips = pods.stuck[2] = true;
+	assert_apply(ERR_NONE, "");
+	assert_null(m3->facts);
+	assert_int_equal(pods.made[2], 0);
+}
+
+static void a_dry_run_names_it(void **state)
+{
+	(void)state;
+	sim.dry_run = true;
+	assert_apply(ERR_NONE, "");
+	assert_true(told.would_change);
+	assert_non_null(m3->facts);
+}
+
+static void only_the_node_that_differs_is_named(void **state)
+{
+	(void)state;
+	pods.cut[2] = true;
+	assert_apply(ERR_UNHEALTHY, "m3 pods-unreachable: its pods cannot reach those on m1, m2;");
+	m2->facts = UNTESTED;
+	assert_apply(ERR_UNHEALTHY, "m3 pods-unreachable: its pods cannot reach those on m1, m2;");
+}
+
+static void an_old_node_that_is_broken_fails_no_new_one(void **state)
+{
+	(void)state;
+	pods.cut[0] = true;
+	assert_apply(ERR_NONE, "");
+	m3->facts = UNTESTED;
+	pods.stuck[0] = true;
+	assert_apply(ERR_NONE, "");
+	assert_non_null(strstr(told.warned, "hactl repair m1"));
+}
+
+static void a_service_on_the_same_node_counts(void **state)
+{
+	(void)state;
+	pods.no_local[2] = true;
+	assert_apply(ERR_UNHEALTHY, "m3 local-service-unreachable: its pods cannot reach a Service whose pod is on the same node;");
+}
+
+static void what_is_ruled_out_is_not_checked(void **state)
+{
+	bool *const reasons[] = { &pods.has_policy, &pods.refuses, &pods.full[2] };
+
+	for (size_t i = 0; i < 3; i++) {
+		begin(state);
+		*reasons[i] = pods.cut[2] = true;
+		assert_apply(ERR_NONE, "");
+		assert_non_null(strstr(told.warned, "not checked"));
+		assert_null(m3->facts);
+	}
+}
+
+static void a_changed_plugin_must_reach_all_nodes_first(void **state)
+{
+	(void)state;
+	m3->facts = "untested=plugin\n";
+	pods.rollout = "\"desiredNumberScheduled\":3,\"updatedNumberScheduled\":1,\"numberUnavailable\":1";
+	assert_apply(ERR_UNHEALTHY, "");
+	assert_string_equal(told.step, "network-plugin-rollout");
+	assert_int_equal(pods.made[2], 0);
+	pods.rollout = "\"desiredNumberScheduled\":3,\"updatedNumberScheduled\":3";
+	assert_apply(ERR_NONE, "");
+	assert_null(m3->facts);
+}
+
+static int start(void **state)
+{
+	if (setup(state) < 0)
+		return -1;
+	sim_start(&sim);
+	assert_applies(&sim, true);
+	sim.asked = pods_answer;
+	sim.ran = run_script;
+	return 0;
+}
+
+static int stop(void **state)
+{
+	pods_reset(&sim);
+	sim_stop(&sim);
+	return cleanup(state);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_cluster_without_marks_gets_no_pod, begin),
+		cmocka_unit_test_setup(the_mark_stays_until_the_test_passes, begin),
+		cmocka_unit_test_setup(an_option_drops_it, begin),
+		cmocka_unit_test_setup(a_dry_run_names_it, begin),
+		cmocka_unit_test_setup(only_the_node_that_differs_is_named, begin),
+		cmocka_unit_test_setup(an_old_node_that_is_broken_fails_no_new_one, begin),
+		cmocka_unit_test_setup(a_service_on_the_same_node_counts, begin),
+		cmocka_unit_test_setup(what_is_ruled_out_is_not_checked, begin),
+		cmocka_unit_test_setup(a_changed_plugin_must_reach_all_nodes_first, begin),
+	};
+
+	return cmocka_run_group_tests(tests, start, stop);
+}
