@@ -188,6 +188,20 @@ static int keep_later(void *seen, const json_t *event, struct err *err)
 	return 0;
 }
 
+/* Drops what the kubelet and the runtime put before the cause. The caller frees it. */
+static char *shorten(const char *message)
+{
+	static const char *const leads[] = { "(combined from similar events): ", " desc = " };
+	const char *cause;
+
+	for (size_t i = 0; i < sizeof(leads) / sizeof(*leads); i++)
+		if ((cause = strstr(message, leads[i])))
+			message = cause + strlen(leads[i]);
+	if (pattern_matches("failed to setup network for sandbox \"*\": *", message, 0))
+		message = strstr(message, "\": ") + 3;
+	return strs_copy(message);
+}
+
 json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err)
 {
 	auto_free char *space = kube_path("/api/v1/namespaces/",
@@ -201,7 +215,7 @@ json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err)
 		return NULL;
 	const json_t *last = json_find(seen, "last"),
 		     *total = json_object_get(json_find(seen, "totals"), kube_text(last, "reason"));
-	auto_free char *message = strs_copy(kube_text(last, "message"));
+	auto_free char *message = shorten(kube_text(last, "message"));
 
 	mask_secrets(message);
 	return json_pack("{s:s, s:o, s:b, s:I}", "reason", kube_text(last, "reason"), "message",

@@ -180,6 +180,8 @@ static void warn_of_unfinished(struct run *r)
 		auto_free char *line = begun_line(&l.v[i]);
 		bool is_unapplied = l.v[i].mark == BEGUN_SETTINGS;
 
+		if (l.v[i].mark == BEGUN_UNTESTED && l.v[i].node->target)
+			continue; /* this run ends with the test */
 		if (!r->would_change || strcmp(l.v[i].command, "apply") != 0)
 			run_warn(&r->all, "%s%s", is_unapplied ? "not applied: " : "", line);
 		r->unapplied += is_unapplied;

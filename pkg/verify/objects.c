@@ -121,19 +121,15 @@ int verify_create(struct verify *v, struct err *err)
 	return v->service && !v->only_api ? create_service(v, true, &v->local_service, err) : 0;
 }
 
-/* Returns the message of the object's last warning, or NULL. The caller frees it. */
-static char *last_warning(struct kube *k, const char *name)
+/* Returns the message of the pod's last event if that is a warning, or NULL. The caller frees it.
+ */
+static char *last_warning(struct kube *k, const json_t *pod)
 {
-	auto_free char *path = kube_path(
-		SPACE "/events?fieldSelector=type%3DWarning,involvedObject.name%3D", name);
 	auto_err struct err ignored = ERR_INIT;
-	auto_json json_t *list = kube_get(k, path, &ignored);
-	const json_t *items = json_object_get(list, "items");
+	auto_json json_t *event = kube_last_event(k, pod, &ignored);
 
-	return json_array_size(items) ?
-		       strs_copy(kube_text(json_array_get(items, json_array_size(items) - 1),
-					   "message")) :
-		       NULL;
+	return json_is_true(json_find(event, "fails")) ? strs_copy(kube_text(event, "message")) :
+							 NULL;
 }
 
 static json_t *container_of(const json_t *pod)
@@ -150,7 +146,7 @@ static char *why_not_running(struct kube *k, const json_t *pod)
 	if (!why && *json_find_text(pod, "status.message"))
 		why = strs_copy(json_find_text(pod, "status.message"));
 	if (!why)
-		why = last_warning(k, json_find_text(pod, "metadata.name"));
+		why = last_warning(k, pod);
 	return why ? why : strs_copy(*reason ? reason : json_find_text(pod, "status.phase"));
 }
 

@@ -47,8 +47,7 @@ apt_add_source() {
 	! is_ours "$ours" || rm "$ours"
 	known=$(apt_list_sources) || fail "apt cannot read its sources: $(head -n 1 "$tmp/unread")"
 	if [ "$1" = containerd ] && system && printf '%s\n' "$known" | sed 's#/ # #' | grep -qxF "$2/$ID $VERSION_CODENAME"; then
-		echo "hactl: using the node's own source for containerd"
-		return
+		return # the node has its own entry
 	fi
 	apt_add_key "$1" "$3"
 	write "$ours" "$(apt_source "$1" "$2" "/etc/apt/keyrings/hactl-$1.asc")"

@@ -49,15 +49,15 @@ spec:
                 echo "Authorization: Bearer $token" |
                   curl -sf -m 2 -H @- --cacert $account/ca.crt "https://$KUBERNETES_SERVICE_HOST/api/v1/nodes?pretty=false"
               }
+              fail() { echo "{\"code\":999,\"msg\":\"$1\"}"; exit 1; }
               program() {   # runs on the node, with its sh
                 bridge=${0%/*}/bridge
-                fail() { echo "{\"code\":999,\"msg\":\"$1\"}"; exit 1; }
                 [ -x "$bridge" ] || fail "failed to find plugin bridge in path [${0%/*}]"
                 read -r subnet 2>/dev/null </run/flannel/subnet.env ||
                   { [ "$CNI_COMMAND" != ADD ] || fail 'open /run/flannel/subnet.env: no such file or directory'; subnet=192.0.2.0/24; }
                 sed 's#"type": *"lab"#"type":"bridge","ipam":{"type":"host-local","subnet":"'"$subnet"'"}#' | "$bridge"
               }
-              printf '#!/bin/sh\n%s\nprogram\n' "$(declare -f program)" >/programs/.new && chmod 755 /programs/.new && mv /programs/.new /programs/lab
+              printf '#!/bin/sh\n%s\nprogram\n' "$(declare -f fail program)" >/programs/.new && chmod 755 /programs/.new && mv /programs/.new /programs/lab
               echo '{"cniVersion":"0.4.0","name":"lab","plugins":[{"type":"lab","bridge":"cni0","isDefaultGateway":true,
                 "hairpinMode":true}]}' >/cni/.new && mv /cni/.new /cni/10-lab.conflist
               configure() {

@@ -34,8 +34,16 @@ status_is() {
 healthy() {
   status_is 0 '.healthy and .unfinished == [] and .etcd.voting == 3 and .etcd.survives == 1 and (.vip.holders | length) == 1 and [.nodes[].ready] == [true, true, true, true]'
 }
+no_alarm() {
+  hactl status -o json "${C[@]}" | jq -e '[.findings[] | select(.code | test("^(pods?|plugin|services|dns|addon|checks|webhook|system-pods)-")) | debug] == []' >&2
+  [ "${PIPESTATUS[1]}" = 0 ]
+}
+is_fit() { must "status finds 4 Ready nodes, 3 etcd members, 1 holder and no unfinished work" within $PATIENCE healthy; }
 # Each stage leaves the cluster fit for the next one.
-stage_ends() { must "status finds 4 Ready nodes, 3 etcd members, 1 holder and no unfinished work" within $PATIENCE healthy; }
+stage_ends() {
+  holds "status finds at once that pods work" no_alarm
+  is_fit
+}
 
 write() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\n' "$1" | kubectl apply -f -; }
 objects_are() { [ "$(kubectl get configmaps -o name | sed -n 's#.*/life-##p' | xargs | tee /dev/stderr)" = "$*" ]; }
@@ -77,7 +85,7 @@ stage_fail_over() {
   holds "status ends with 7: one other node holds the VIP, and etcd survives no more failure" within $PATIENCE \
     status_is 7 ".etcd.answering == 2 and .etcd.survives == 0 and (.vip.holders | length == 1 and . != [\"$dead\"])"
   lab boot "$dead"
-  stage_ends
+  is_fit
 }
 
 stage_repair() {

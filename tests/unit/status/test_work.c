@@ -44,6 +44,9 @@ static const struct row {
 	{ "no list of leases", " checks-incomplete", "kube-scheduler", .answers = { { "/leases/", SIM_FORBIDDEN } } },
 
 	{ "no sandbox", "m2 pods-do-not-start", "shop/a: no bridge", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(1) "," SANDBOX(1)) } } },
+	{ "the runtime's words", "m2 pods-do-not-start", "shop/a: no bridge", .answers = { { "Pending", WAITS("") },
+	  { "/events?", LIST(EVENT("Warning", "FailedCreatePodSandBox", "(combined from similar events): Failed to create pod sandbox: rpc error: "
+				   "code = Unknown desc = failed to setup network for sandbox \\'3f\\': no bridge", 3)) } } },
 	{ "one failed sandbox", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(1)) } } },
 	{ "a pull after it", "", .answers = { { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(5) "," EVENT("Normal", "Pulling", "", 1)) } } },
 	{ "an unknown runtime class", "", .answers = { { "Pending", WAITS(",'runtimeClassName':'x'") }, { "/events?", LIST(SANDBOX(5)) } } },

@@ -94,8 +94,8 @@ static inline bool pods_answer(struct sim *s, const char *request, struct buf *b
 		pods_list(body);
 	} else if (sscanf(request, "DELETE /api/v1/namespaces/kube-system/pods/%63[a-z0-9-]", name) == 1) {
 		json_object_del(pods.all, name);
-	} else if (strstr(request, "/events?fieldSelector=type")) {
-		buf_puts(body, "{\"items\":[{\"message\":\"" PODS_ERROR "\"}]}");
+	} else if (strstr(request, "/events?")) {
+		buf_puts(body, "{\"items\":[{\"type\":\"Warning\",\"message\":\"" PODS_ERROR "\"}]}");
 	} else if (strstr(request, " /apis/apps/v1/daemonsets?")) {
 		buf_printf(body, "{\"items\":[" PODS_PLUGIN "]}", pods.rollout ?: "");
 	} else if (sscanf(request, "GET /api/v1/namespaces/net/pods?limit=100&labelSelector=app%%3Dplugin&fieldSelector=spec.nodeName%%3Dm%d", &node) == 1) {
