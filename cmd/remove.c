@@ -15,6 +15,7 @@ struct remove_opts {
 	char **names;          /* of the nodes that leave */
 	const char *successor; /* for replace; may be one of them */
 	bool control_plane;    /* one of these leaves */
+	const char *apply;     /* the command that continues once the old machine has left */
 };
 
 static const struct cli_opt opts[] = {
@@ -176,7 +177,9 @@ static int forget_host_key(struct run *r, struct err *err)
 static int replace(struct run *r, struct err *err)
 {
 	const struct remove_opts *o = r->data;
-	struct round_exchange x = { .confirm = confirm, .forget_key = forget_host_key };
+	struct round_exchange x = { .confirm = confirm,
+				    .forget_key = forget_host_key,
+				    .apply = o->apply };
 
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		x.old = strcmp(n->name, *o->names) ? x.old : n;
@@ -208,6 +211,9 @@ static int run_replace(const void *data, char **operands, struct err *err)
 		.removes = !comes_back,
 	};
 
+	auto_free char *apply = session_carry_options(&o.run, "apply");
+
+	o.apply = apply;
 	o.names = old;
 	o.successor = comes_back ? operands[0] : operands[1];
 	o.dead = s.dead;

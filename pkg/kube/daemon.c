@@ -59,7 +59,8 @@ bool kube_is_rolled_out(const json_t *set)
 	return !strcmp(json_find_text(set, "spec.updateStrategy.type"), "OnDelete") ||
 	       (number(set, "status.observedGeneration") >= number(set, "metadata.generation") &&
 		number(set, "status.updatedNumberScheduled") >=
-			number(set, "status.desiredNumberScheduled"));
+			number(set, "status.desiredNumberScheduled") &&
+		!number(set, "status.numberUnavailable"));
 }
 
 /* Returns NULL for one that has only expressions. The caller frees it. */

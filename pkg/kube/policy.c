@@ -74,7 +74,7 @@ char *kube_name_policy(const char *kind, const json_t *policy)
 
 struct search {
 	const char *key;
-	char *name;
+	struct kube_policies *found;
 };
 
 /* Judges only the labels that a NetworkPolicy demands, and takes any expression for a match. */
@@ -86,21 +86,43 @@ static bool may_select(const json_t *policy, const char *own)
 	       !strcmp(kube_text(labels, "k8s-app"), "kube-dns");
 }
 
+static bool limits_egress(const char *kind, const json_t *policy)
+{
+	const json_t *types = json_find(policy, "spec.policyTypes");
+
+	return strcmp(kind, KUBE_POLICY) != 0 || json_array_size(types) != 1 ||
+	       strcmp(json_string_value(json_array_get(types, 0)) ?: "", "Ingress") != 0;
+}
+
 static int keep_first(void *ctx, const char *kind, const json_t *policy, struct err *err)
 {
-	struct search *s = ctx;
+	const struct search *s = ctx;
+	struct kube_policies *p = s->found;
 
 	(void)err;
-	if (!s->name && may_select(policy, s->key))
-		s->name = kube_name_policy(kind, policy);
+	if (!may_select(policy, s->key))
+		return 0;
+	p->any = p->any ?: kube_name_policy(kind, policy);
+	if (!p->egress && limits_egress(kind, policy))
+		p->egress = kube_name_policy(kind, policy);
+	if (!p->global && !json_find(policy, "metadata.namespace"))
+		p->global = kube_name_policy(kind, policy);
 	return 0;
 }
 
-int kube_find_system_policy(struct kube *k, const char *key, char **name, struct err *err)
+int kube_find_system_policies(struct kube *k, const char *key, struct kube_policies *found,
+			      struct err *err)
 {
-	struct search s = { key, NULL };
-	int rc = kube_each_policy(k, "kube-system", keep_first, &s, err);
+	int rc = kube_each_policy(k, "kube-system", keep_first, &(struct search){ key, found },
+				  err);
 
-	*name = s.name;
-	return s.name ? err_clear(err), 0 : rc;
+	return found->egress ? err_clear(err), 0 : rc;
+}
+
+void kube_policies_release(struct kube_policies *p)
+{
+	free(p->any);
+	free(p->egress);
+	free(p->global);
+	*p = (struct kube_policies){ 0 };
 }

@@ -13,10 +13,16 @@ int kube_each_policy(struct kube *k, const char *space, kube_policy_visit *visit
 /* Returns "KIND NAMESPACE/NAME". The caller frees it. */
 char *kube_name_policy(const char *kind, const json_t *policy);
 
-/* Sets *name to a policy that may apply to the pods of the DNS, or to other pods of kube-system;
- * or to NULL. These have only the label with this key, or any labels if it is NULL. The caller
- * frees it. */
-int kube_find_system_policy(struct kube *k, const char *key, char **name, struct err *err)
-	MUST_CHECK;
+/* The names of policies that may apply to some pods. Each is NULL if there is none. */
+struct kube_policies {
+	char *any, *egress; /* the second limits what the pods send */
+	char *global;       /* one without a namespace, which may also apply to nodes */
+};
+
+/* Finds those for the pods of the DNS, and for other pods of kube-system. These have only the label
+ * with this key, or any labels if it is NULL. */
+int kube_find_system_policies(struct kube *k, const char *key, struct kube_policies *found,
+			      struct err *err) MUST_CHECK;
+void kube_policies_release(struct kube_policies *p);
 
 #endif

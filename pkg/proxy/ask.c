@@ -37,14 +37,14 @@ static int explain(const struct node *n, const char *said, struct err *why)
 		(int)strlen(servers) - (*servers != '\0'), servers);
 }
 
-int proxy_ask(const struct node *n, struct err *why)
+int proxy_ask(const struct node *n, int64_t deadline_ms, struct err *why)
 {
 	const struct remote_var vars[] = { { "endpoint", n->facts.proxy.endpoint },
 					   { NULL, NULL } };
 	const struct remote_cmd cmd = { .script = tmpl_text("proxy-ask.sh"),
 					.name = "proxy-ask.sh",
 					.vars = vars,
-					.timeout_ms = ASK_MS };
+					.timeout_ms = clock_timeout(deadline_ms, ASK_MS) };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
 	if (remote_check(n->remote, &cmd, &res, why) < 0)

@@ -72,6 +72,6 @@ int proxy_check_removal(struct run *r, struct err *err) MUST_CHECK;
 
 /* Returns 1 if an API server answers the node through its proxy, and 0 if none does; why then has
  * the reason, a newline and the fix. Returns -1 if it cannot tell. Thread-safe. */
-int proxy_ask(const struct node *n, struct err *why) MUST_CHECK;
+int proxy_ask(const struct node *n, int64_t deadline_ms, struct err *why) MUST_CHECK;
 
 #endif

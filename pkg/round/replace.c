@@ -46,7 +46,6 @@ static int come_back(struct run *r, struct err *err)
 		n++;
 	n->dead = n->leaving = n->would_leave = false;
 	n->etcd_id = 0;
-	r->continues_with = "apply"; /* 'replace' would take the new machine for the old one */
 	return steps_apply(r, err);
 }
 
@@ -64,5 +63,8 @@ int round_replace(const struct round_exchange *x, struct err *err)
 	if (x->old != x->new)
 		return join(x->old, x->new, err);
 	run_todo(x->old, "would forget its host key, and join the new machine");
-	return run_live(r, x->forget_key, err) < 0 ? -1 : run_live(r, come_back, err);
+	if (run_live(r, x->forget_key, err) < 0)
+		return -1;
+	r->continues_with = x->apply; /* 'replace' would take the new machine for the old one */
+	return run_live(r, come_back, err);
 }

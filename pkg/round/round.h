@@ -116,6 +116,7 @@ struct round_exchange {
 	struct node *old, *new; /* the same if the new machine has the old one's address */
 	run_recipe *confirm;    /* asks the user before anything changes */
 	run_recipe *forget_key; /* of the old machine, once it is certain that this is off */
+	const char *apply;      /* that command with the user's options; must outlive the run */
 };
 /* Connects, joins the new node and removes the old one; a dead one first. */
 int round_replace(const struct round_exchange *x, struct err *err) MUST_CHECK;

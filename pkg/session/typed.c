@@ -49,10 +49,10 @@ char *session_carry_options(const struct session_opts *o, const char *command)
 	if (o->install && !strstr(command, " --install"))
 		add_word(&text, "--install");
 	add_option(&text, "--from", strstr(command, " --from") ? NULL : o->from);
-	add_option(&text, "--config", o->config);
-	if (o->accept_new_host_keys)
+	add_option(&text, "--config", strstr(command, " --config") ? NULL : o->config);
+	if (o->accept_new_host_keys && !strstr(command, " --accept-new"))
 		add_word(&text, "--accept-new-host-keys");
-	if (o->skip_verify)
+	if (o->skip_verify && !strstr(command, " --no-verify"))
 		add_word(&text, "--no-verify");
 	return text.data;
 }

@@ -105,13 +105,16 @@ static int check_webhooks(void *ctx, const json_t *item, struct err *err)
 }
 
 /* A webhook can also have a wrong certificate, or be out of the API server's reach. */
-static void try_pod(const struct status_work *w)
+static int try_pod(const struct status_work *w, struct err *err)
 {
 	auto_buf struct buf why = BUF_INIT;
-	auto_err struct err silence = ERR_INIT;
+	bool has_time = clock_ms() + ADMIT_MS <= w->st->deadline_ms;
 
-	if (kube_try_webhooks(w->api, "default", ADMIT_MS, &why, &silence) == 0 && !why.len)
-		return;
+	int rc = kube_try_webhooks(w->api, "default", ADMIT_MS, &why, err);
+
+	if (rc == 0 ? !why.len : !has_time)
+		return rc;
+	err_clear(err);
 	PROBLEM(&w->st->run->all, "webhook-fails",
 		"the API does not admit new pods: %.400s\n"
 		"check the webhooks that 'kubectl get validatingwebhookconfigurations,"
@@ -119,6 +122,7 @@ static void try_pod(const struct status_work *w)
 		"servers "
 		"reach them",
 		why.len ? why.data : "a dry run gets no answer in time");
+	return 0;
 }
 
 int status_check_webhooks(struct status_work *w, struct err *err)
@@ -134,9 +138,7 @@ int status_check_webhooks(struct status_work *w, struct err *err)
 		if (kube_each(w->api, path, check_webhooks, &s, err) < 0)
 			return -1;
 	}
-	if (s.guards_pods && !s.is_down)
-		try_pod(w);
-	return 0;
+	return s.guards_pods && !s.is_down ? try_pod(w, err) : 0;
 }
 
 /* ---- aggregated APIs ---- */

@@ -24,6 +24,9 @@ struct links {
 	struct status_work *work;
 	struct link *v; /* one for each node */
 	char *service;  /* the address of the Service kubernetes; NULL if nothing runs Services */
+	/* for packets from a pod of the DNS, and from another; read once a packet is lost */
+	struct kube_policies policies[2];
+	bool has_policies;
 };
 
 static struct link *link_of(const struct node *n)
@@ -77,7 +80,7 @@ static bool can_ask_kubelet(const struct node *n)
 	       !problem_find(n, "kubelet-serving-certificate-expired");
 }
 
-/* A kubelet without debugging handlers answers with 405. */
+/* A kubelet without debugging handlers answers with 404 or 405. */
 static void ask_kubelet(const struct status_work *w, const struct node *n)
 {
 	auto_kube struct kube *own = open_server(w, n);
@@ -90,7 +93,7 @@ static void ask_kubelet(const struct status_work *w, const struct node *n)
 	err_clear(&l->kubelet);
 	if (kube_request(own ?: w->api, &q, &a, &l->kubelet) < 0)
 		return;
-	if (a.status == 200 || a.status == 405)
+	if (a.status == 200 || a.status == 404 || a.status == 405)
 		l->settings = json_loadb(buf_str(&a.body), a.body.len, 0, NULL) ?: json_object();
 	else
 		kube_refused(own ?: w->api, &q, &a, &l->kubelet);
@@ -197,6 +200,34 @@ static bool has_lost(const struct node *n)
 	       strstr(buf_str(&link_of(n)->said), "\ndns error ");
 }
 
+/* Returns a policy that may forbid the node's packets, or NULL. No pod's policy for incoming
+ * packets affects the Service kubernetes. Borrowed. */
+static const char *find_policy(const struct node *n, bool to_pods)
+{
+	const struct links *all = n->run->all.ctx;
+	const struct kube_policies *p = &all->policies[has_said(n, "from", "other")];
+
+	return has_said(n, "from", "host") ? p->global : to_pods ? p->any : p->egress;
+}
+
+static bool is_excused(const struct node *n)
+{
+	return find_policy(n, !has_said(n, "service", "lost")) &&
+	       !strstr(buf_str(&link_of(n)->said), "\ndns error ");
+}
+
+static int read_policies(struct links *all, struct err *err)
+{
+	struct kube *api = all->work->api;
+
+	if (all->has_policies || !run_any(all->work->st->run, has_lost))
+		return 0;
+	all->has_policies = true;
+	if (kube_find_system_policies(api, NULL, &all->policies[1], err) < 0)
+		return -1;
+	return all->policies[1].any ? kube_find_system_policies(api, "", all->policies, err) : 0;
+}
+
 /* ---- all nodes ---- */
 
 static int try_node(struct node *n, struct err *err)
@@ -210,22 +241,25 @@ static int try_node(struct node *n, struct err *err)
 		ask_kubelet(all->work, n);
 	if (has_goal && is_settled(all->work, n) && (!l->said.len || has_lost(n)))
 		send_packets(all, n);
-	l->is_due = l->kubelet.msg || l->ssh.msg || has_lost(n);
+	l->is_due = false;
 	return 0;
 }
 
 static bool is_due(const struct node *n)
 {
-	return link_of(n)->is_due;
+	const struct link *l = link_of(n);
+
+	return l->is_due || l->kubelet.msg || l->ssh.msg || (has_lost(n) && !is_excused(n));
 }
 
 /* A pod of the DNS may have ended since it was listed, as in a rollout. */
-static int try_twice(struct status_work *w, struct err *err)
+static int try_twice(struct links *all, struct err *err)
 {
+	struct status_work *w = all->work;
 	struct run *r = w->st->run;
 	struct clock_poll poll = { .deadline_ms = w->st->deadline_ms, 300, 300 };
 
-	if (run_each(r, is_due, (int)r->n, try_node, err) < 0)
+	if (run_each(r, is_due, (int)r->n, try_node, err) < 0 || read_policies(all, err) < 0)
 		return -1;
 	if (!run_any(r, is_due) || clock_ms() + PACKETS_MS + poll.pause_ms > poll.deadline_ms ||
 	    !run_pause(r, &poll))
@@ -236,7 +270,7 @@ static int try_twice(struct status_work *w, struct err *err)
 		return -1;
 	json_decref(w->st->dns_pods);
 	w->st->dns_pods = pods;
-	return run_each(r, is_due, (int)r->n, try_node, err);
+	return run_each(r, is_due, (int)r->n, try_node, err) < 0 ? -1 : read_policies(all, err);
 }
 
 /* ---- the verdict ---- */
@@ -273,14 +307,15 @@ static void judge_packets(const struct links *all, const struct node *n)
 {
 	const char *error = strstr(buf_str(&link_of(n)->said), "\ndns error ");
 
-	judge_peers(n);
-	if (has_said(n, "service", "lost"))
+	if (!find_policy(n, true))
+		judge_peers(n);
+	if (has_said(n, "service", "lost") && !find_policy(n, false))
 		PROBLEM(n, "services-down",
 			"its pods cannot connect to the Service kubernetes at %s\n"
 			"check 'kubectl -n kube-system logs -l k8s-app=kube-proxy', and the node's "
 			"firewall",
 			all->service);
-	if (error || has_said(n, "dns", "lost"))
+	if (error || (has_said(n, "dns", "lost") && !find_policy(n, true)))
 		PROBLEM(n, "dns-fails",
 			"its pods cannot resolve kubernetes.default at %s: %s%.*s\n"
 			"check 'kubectl -n kube-system describe service kube-dns', CoreDNS's log, "
@@ -293,7 +328,7 @@ static void judge_packets(const struct links *all, const struct node *n)
 static int judge(const struct links *all, const struct node *n, struct err *err)
 {
 	const struct link *l = link_of(n);
-	auto_free char *policy = NULL;
+	const char *policy = has_lost(n) && is_excused(n) ? find_policy(n, true) : NULL;
 
 	if (l->kubelet.msg)
 		PROBLEM(n, "kubelet-unreachable",
@@ -304,10 +339,6 @@ static int judge(const struct links *all, const struct node *n, struct err *err)
 			l->kubelet.msg);
 	if (l->ssh.msg)
 		return err_set(err, l->ssh.kind, "%s: %s", n->name, l->ssh.msg);
-	if (has_lost(n) &&
-	    kube_find_system_policy(all->work->api, has_said(n, "from", "other") ? NULL : "k8s-app",
-				    &policy, err) < 0)
-		return -1;
 	if (policy || has_said(n, "from", "nowhere"))
 		RISK(n, "links-not-checked", "cannot check its pods' connections: %s %s",
 		     policy ?: "bash or nsenter", policy ? "may forbid them" : "is not installed");
@@ -342,7 +373,7 @@ int status_check_links(struct status_work *w, struct err *err)
 	r->all.ctx = &all;
 	for (size_t i = 0; i < r->n; i++)
 		v[i].is_due = status_is_up(&w->st->nodes[i]);
-	rc = find_service(&all, err) < 0 ? -1 : try_twice(w, err);
+	rc = find_service(&all, err) < 0 ? -1 : try_twice(&all, err);
 	for (size_t i = 0; i < r->n; i++) {
 		auto_err struct err why = ERR_INIT;
 
@@ -354,6 +385,8 @@ int status_check_links(struct status_work *w, struct err *err)
 		buf_release(&v[i].said);
 	}
 	r->all.ctx = callers;
+	kube_policies_release(&all.policies[0]);
+	kube_policies_release(&all.policies[1]);
 	free(all.service);
 	return rc;
 }

@@ -48,7 +48,7 @@ static int ask(struct node *n, struct err *err)
 	struct err *why = (struct err *)n->run->all.ctx + (n - n->run->nodes);
 
 	(void)err;
-	if (proxy_ask(n, why) != 0)
+	if (proxy_ask(n, n->status->all->deadline_ms, why) != 0)
 		err_clear(why); /* it is not Ready, and that is reported */
 	return 0;
 }

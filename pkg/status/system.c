@@ -127,8 +127,8 @@ static enum rank rank_of(const struct status_work *w, const json_t *workload)
 		return json_object_size(w->st->dns_pods) ? OTHER : VITAL;
 	if (kube_is_plugin(workload))
 		return PLUGIN;
-	return kube_is_proxy(workload) || !strcmp(json_find_text(pod, "spec.priorityClassName"),
-						  "system-node-critical") ?
+	return kube_is_proxy(workload) || !strcmp(json_find_text(pod, "metadata.labels.k8s-app"),
+						  "node-local-dns") ?
 		       VITAL :
 		       OTHER;
 }

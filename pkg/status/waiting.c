@@ -15,6 +15,7 @@
 /* Each pod costs a request. Those of one owner fail alike. */
 #define MAX_ON_NODE 8
 #define MAX_PODS 40
+#define NETWORK_WISHES "@(k8s.v1.cni.cncf.io/networks|cni.projectcalico.org/ip*|*gress-bandwidth)"
 #define DISK_MS 1500
 
 /* ---- pods ---- */
@@ -53,12 +54,16 @@ static bool is_demanding(const json_t *pod)
 	const char *key;
 	json_t *value;
 
-	json_object_foreach((json_t *)annotations, key,
-			    value) if (pattern_matches("@(k8s.v1.cni.cncf.io/"
-						       "networks|cni.projectcalico.org/ip*)",
-						       key, 0)) return true;
+	json_object_foreach((json_t *)annotations, key, value)
+	{
+		if (pattern_matches(NETWORK_WISHES, key, 0))
+			return true;
+	}
 	return json_find(pod, "spec.runtimeClassName") ||
 	       json_find(pod, "spec.securityContext.sysctls") ||
+	       json_find(pod, "spec.securityContext.seLinuxOptions") ||
+	       json_find(pod, "spec.securityContext.seccompProfile.localhostProfile") ||
+	       json_find(pod, "spec.securityContext.appArmorProfile.localhostProfile") ||
 	       json_find(pod, "spec.setHostnameAsFQDN") || json_find(pod, "spec.resourceClaims") ||
 	       json_is_false(json_find(pod, "spec.hostUsers")) || lacks_memory(pod);
 }
@@ -73,6 +78,8 @@ static bool is_of_node(const json_t *pod, const json_t *event)
 		return !is_demanding(pod) && !strstr(message, "OOM-killed");
 	if (strstr(message, "for volume \"kube-api-access"))
 		return !pattern_matches("*serviceaccount*not found*", message, 0);
+	if (pattern_matches("Failed@(Mount|MapVolume|AttachVolume)", reason, 0))
+		return false;
 	return pattern_matches(
 		"*@(no space left|too many open files|input/output error|snapshot "
 		"*does not exist|apparmor_parser|failed to start shim|services have not "

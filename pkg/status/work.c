@@ -14,9 +14,9 @@ static const struct {
 	{ "the nodes' pressure", status_check_taints },
 	{ "aggregated APIs", status_check_apis },
 	/* a fault lets these wait for timeouts */
-	{ "the nodes' proxies", status_check_proxies },
-	{ "the pod network", status_check_links },
 	{ "webhooks", status_check_webhooks },
+	{ "the pod network", status_check_links },
+	{ "the nodes' proxies", status_check_proxies },
 };
 
 bool status_is_up(const struct status_node *n)

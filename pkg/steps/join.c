@@ -341,7 +341,7 @@ static int look_proxy(struct node *n, struct err *err)
 		return -1;
 	do {
 		err_clear(&why);
-		answers = *n->facts.proxy.endpoint ? proxy_ask(n, &why) : 1;
+		answers = *n->facts.proxy.endpoint ? proxy_ask(n, clock_ms() + 10000, &why) : 1;
 	} while (!answers && run_pause(n->run, &poll));
 	if (answers) /* kubeadm finds out if hactl cannot tell */
 		return 0;

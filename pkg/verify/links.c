@@ -216,6 +216,7 @@ int verify_dns(struct verify *v, struct err *err)
 
 /* ---- logs ---- */
 
+/* A kubelet without debugging handlers answers with 405, and that is no fault of a new node. */
 static int read_log(struct kube *k, const struct verify_pod *p, struct err *err)
 {
 	auto_free char *path = buf_text(VERIFY_PODS "/%s/log?limitBytes=1", p->name);
@@ -224,7 +225,9 @@ static int read_log(struct kube *k, const struct verify_pod *p, struct err *err)
 
 	if (kube_request(k, &q, &a, err) < 0)
 		return -1;
-	return a.status == 200 ? 0 : kube_refused(k, &q, &a, err);
+	return a.status == 200 || (a.status == 405 && p->node->run->verify->tests) ?
+		       0 :
+		       kube_refused(k, &q, &a, err);
 }
 
 static void explain_logs(const struct node *server, const struct verify_pod *p, const char *why)

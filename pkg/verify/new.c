@@ -1,6 +1,7 @@
 /* A node is complete only once pods have worked on it. Until then, it has a mark. */
 #include <string.h>
 
+#include "base/pattern.h"
 #include "cluster/begun.h"
 #include "cluster/live.h"
 #include "kube/daemon.h"
@@ -83,8 +84,10 @@ static int look_rollout(struct node *all, struct err *err)
 		if (clock_ms() < moved_ms + STALL_MS)
 			continue;
 		if (waits_for_dead(r, set)) {
-			run_warn(all, "the network plugin's other pods restart only once all nodes "
-				      "are Ready");
+			if (updated < number(set, "status.desiredNumberScheduled"))
+				run_warn(all, "the network plugin's other pods restart only once "
+					      "all nodes "
+					      "are Ready");
 			return 0;
 		}
 		if (kube_each_pod(r->now->api, set, NULL, note_fault, all, err) < 0)
@@ -131,18 +134,37 @@ static int test(struct run *r, struct err *err)
 			    .patience_ms = r->inv->timeouts.ready_ms,
 			    .tests = is_untested,
 			    .witnesses = WITNESSES };
-	const char *again = r->continues_with;
 
 	if (run_any(r, has_new_plugin) && await_rollout(&r->all, err) < 0)
 		return -1;
 	problem_forget(r);
 	if (verify_test(&v, err) < 0)
 		return -1;
-	auto_free char *next = buf_text("fix the cause and run %s%s%s again, or add --no-verify",
-					again ? "'hactl " : "", again ?: "the same command",
-					again ? "'" : "");
+	auto_free char *again = r->continues_with ? buf_text("'hactl %s'", r->continues_with) :
+						    NULL,
+		       *next = buf_text("fix the cause and run %s again, or add --no-verify",
+					again ?: "the same command");
 
 	return verify_judge(r, next, err);
+}
+
+/* A runtime's package brings such a file. It makes the node Ready, but connects no nodes. */
+static bool has_own_network(const struct node *n)
+{
+	return n->facts.cni &&
+	       !pattern_matches("*(@(+([0-9])-podman|+([0-9])-crio|10-containerd-net)*([! ])?( ))",
+				n->facts.cni, 0);
+}
+
+static bool lacks_network(struct run *r)
+{
+	auto_err struct err ignored = ERR_INIT;
+
+	if (r->without_network || run_any(r, has_own_network))
+		return r->without_network;
+	auto_json json_t *sets = kube_list_daemons(r->now->api, &ignored);
+
+	return sets && !kube_has_daemon(sets, kube_is_plugin) && !inventory_has_plugin(r->inv);
 }
 
 static bool has_old_facts(const struct node *n)
@@ -156,7 +178,7 @@ int verify_new_nodes(struct run *r, struct err *err)
 		return -1;
 	if (!r->now->api || !run_any(r, is_untested))
 		return 0;
-	if (r->opt.skips_verify || r->without_network)
+	if (r->opt.skips_verify || lacks_network(r))
 		return run_each(r, is_untested, 0, drop, err);
 	return run_live(r, test, err) < 0 ? -1 : verify_note_passed(r, err);
 }

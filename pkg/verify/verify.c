@@ -272,11 +272,14 @@ static int try_services(struct verify *v, struct err *err)
 
 static int find_policy(struct verify *v, struct err *err)
 {
-	if (kube_find_system_policy(v->run->now->api, VERIFY_LABEL, &v->policy, err) < 0)
-		return -1;
+	struct kube_policies found = { 0 };
+	int rc = kube_find_system_policies(v->run->now->api, VERIFY_LABEL, &found, err);
+
+	v->policy = TAKE(found.any);
+	kube_policies_release(&found);
 	if (v->policy && v->tests && v->patience_ms > VERIFY_GLANCE_MS)
 		v->patience_ms = VERIFY_GLANCE_MS;
-	return 0;
+	return rc;
 }
 
 static bool is_tested(const struct node *n)

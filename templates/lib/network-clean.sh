@@ -3,10 +3,11 @@
 # without a reboot. Each function can be repeated, and none fails.
 
 # The names of their chains, and Flannel's and Cilium's comments.
-plugins_rules='KUBE-|CNI-|FLANNEL-|flanneld |CILIUM_|"?cilium[-:]|cali[-:]'
+plugins_rules='KUBE-|FLANNEL-|flanneld |CILIUM_|"?cilium[-:]|cali[-:]'
 
-# A pod may have used another backend than the node's own iptables.
+# A pod may have used another backend than the node's own iptables. Podman and nerdctl use the same CNI programs as pods.
 clean_rules() {
+	[ -d /run/libpod ] || [ -d /var/lib/nerdctl ] || plugins_rules="CNI-|$plugins_rules"
 	for tool in iptables ip6tables iptables-legacy ip6tables-legacy iptables-nft ip6tables-nft; do
 		rules=$("$tool-save") && printf '%s\n' "$rules" | grep -Eq "$plugins_rules" || continue
 		printf '%s\n' "$rules" | grep -Ev "$plugins_rules" | "$tool-restore"
@@ -50,12 +51,12 @@ forget_subnet() {
 	done
 }
 
-# Podman has its networks there, too. /run/calico and /run/cilium contain a mount of all control groups.
+# Podman and nerdctl have their networks there, too. /run/calico and /run/cilium contain a mount of all control groups.
 clean_state() {
-	own=$(cat /etc/cni/net.d/*.conf* | tr -d ' \t\n' | grep -oE '"name":"[A-Za-z0-9_-]+"' | head -n 1 | cut -d '"' -f 4)
-	for network in cbr0 k8s-pod-network "${own:-cbr0}"; do
-		[ "$network" = podman ] || rm -rf "/var/lib/cni/networks/${network:?}"
-	done
+	first=$(grep -LE '"name": *"(podman|bridge)"' /etc/cni/net.d/*.conf* | head -n 1)
+	own=$(tr -d ' \t\n' <"${first:-/dev/null}" | grep -oE '"name":"[A-Za-z0-9_-]+"' | head -n 1 | cut -d '"' -f 4)
+	case $first in *podman* | *nerdctl*) own='' ;; esac
+	for network in cbr0 k8s-pod-network $own; do rm -rf "/var/lib/cni/networks/${network:?}"; done
 	rm -rf /run/flannel /var/lib/cni/flannel /var/lib/calico/nodename /var/lib/calico/mtu /run/cilium/state
 	rm -rf /sys/fs/bpf/cilium /sys/fs/bpf/tc/globals/cilium_* /sys/fs/bpf/calico /sys/fs/bpf/tc/globals/cali_*
 }
@@ -72,6 +73,9 @@ clean_network() {
 # drop_bridge: while pods run. The kubelet gives those whose sandbox has ended a new one.
 # shellcheck disable=SC2013,SC3013 # paths without spaces; dash and BusyBox have -ef
 drop_bridge() {
+	for pod in $(crictl pods -q --state ready); do # CRI-O's sandboxes have no process
+		! crictl inspectp "$pod" | grep -Eq '"network": *"POD"' || crictl stopp "$pod" >/dev/null
+	done
 	for file in $(grep -lsx pause /proc/[0-9]*/comm); do
 		process=${file%/comm}
 		[ "$process/ns/net" -ef /proc/self/ns/net ] || ! grep -Eqs '[-/]pod[0-9a-f]{8}' "$process/cgroup" || kill "${process##*/}"

@@ -20,13 +20,15 @@ start_router() {
 
 # As a cloud's network does, the router leads to the pods of each node.
 route_pods() {
-  local file n
+  local subnet init n
   declare -A known
   while sleep 1; do
-    for file in "$RUN"/nodes/*/disk/up/etc/cni/net.d/10-lab.conflist; do
-      n=${file#"$RUN"/nodes/} n=${n%%/*}
-      [[ -f $file && $(<"$file") =~ [0-9.]+/24 && ${known[${BASH_REMATCH[0]}]:-} != "$n" ]] || continue
-      ! running "$n" || { known[${BASH_REMATCH[0]}]=$n && ip route replace "${BASH_REMATCH[0]}" via "$(address "$n")"; }
+    for n in $(nodes); do
+      running "$n" || continue
+      init=$(pgrep -xo systemd -P "$(pgrep -d, -P "$(pid "$n")")") || continue
+      subnet=$(cat "/proc/$init/root/run/flannel/subnet.env" "$RUN/nodes/$n/disk/up/etc/cni/net.d/10-lab.conflist") || :
+      [[ $subnet =~ [0-9.]+/24 && ${known[${BASH_REMATCH[0]}]:-} != "$n" ]] || continue
+      known[${BASH_REMATCH[0]}]=$n && ip route replace "${BASH_REMATCH[0]}" via "$(address "$n")"
     done
   done
 }

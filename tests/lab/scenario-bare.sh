@@ -114,7 +114,7 @@ links() {
   refuses 1 "a plugin beside the files of another one is refused" 'm1.*has another network plugin' -- hactl apply "${C[@]}"
   for n in m1 m2 m3; do lab ssh $n 'rm /etc/cni/net.d/*'; done
   must "the API server starts with its own certificate" hactl restart m1 "${C[@]}"
-  holds "apply brings the plugin back, and verifies it" eval 'hactl apply "${C[@]}" 2>&1 | grep "DNS answers"'
+  holds "apply brings the plugin back, and verifies it" eval 'hactl apply "${C[@]}" 2>&1 | grep "ended the test with pods"'
 }
 
 addons() {
@@ -150,7 +150,7 @@ part refusals
 part proxy
 part power
 must "one command makes the cluster" hactl apply --install --wait "${C[@]}"
-holds "    and has verified it" grep 'logs work through each API server' "$W/said"
+holds "    and has verified it" grep 'ended the test with pods' "$W/said"
 hactl kubeconfig --out "$W/admin.conf" "${C[@]}" 2>/dev/null
 held() { [ "$(lab ssh "$1" apt-mark showhold | xargs | tee /dev/stderr)" = 'containerd.io cri-tools kubeadm kubectl kubelet' ]; }
 for n in m2 w1; do holds "$n holds its packages" held $n; done

@@ -17,6 +17,11 @@ sed -i "s|^endpoint:.*|endpoint: '[$VIP]:6443'|;s|10\.230\.255\.\([0-9]*\)}|fd00
 refuses 1 "without forwarding the setting is named" 'IPv6 forwarding is off' 'sysctl -w net.ipv6.conf.all.forwarding=1' -- hactl apply --config "$W/hactl.yaml"
 holds "VRRP over IPv6 was tried before" not grep 'cannot test the network' "$W/said"
 for n in $(masters); do lab ssh "$n" sysctl -qw net.ipv6.conf.all.forwarding=1; done
+for i in 1 2 3; do   # the lab's own pod network has only IPv4
+  lab ssh "m$i" "sed -i -E 's#172.16.[0-9.]+/24#fd00:10:244:$i::/64#; s#0.0.0.0/0#::/0#' /etc/cni/net.d/10-lab.conflist
+    for other in 1 2 3; do [ \$other = $i ] || ip route add fd00:10:244:\$other::/64 via fd00:10:230:255::1\$other; done
+    ip route add default via fd00:10:230:255::1"
+done
 must "apply makes the cluster" hactl apply --config "$W/hactl.yaml"
 kubeconfig() { hactl kubeconfig --out "$W/admin.conf" --config "$W/hactl.yaml" && grep -F "server: https://[$VIP]:6443" "$W/admin.conf"; }
 must "kubeconfig points at the virtual IP" kubeconfig

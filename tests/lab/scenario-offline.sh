@@ -58,7 +58,7 @@ part bad_input
 must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m1/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR"
 must "the same command makes the cluster" hactl apply --from "$DIR" --wait "${C[@]}"
 shown <"$W/said"
-holds "    and has verified it" grep 'logs work through each API server' "$W/said"
+holds "    and has verified it" grep 'ended the test with pods' "$W/said"
 sent >"$W/sent"
 holds "    m1 has not got libc6, which it had, and w1 no API server" eval 'grep -q m1.*kubelet "$W/sent" && ! grep /libc6_ "$W/sent" && lacks apiserver lab ssh w1 ctr -n k8s.io images ls -q'
 holds "    its images are pinned" lab ssh w1 "ctr -n k8s.io images ls | grep 'kube-proxy:v$K8S .*pinned=pinned'"

@@ -59,7 +59,7 @@ static int agree(struct run *r, struct err *err)
 static int replace_m2_by_m3(struct run *r, struct err *err)
 {
 	only(r, "m2");
-	return round_replace(&(struct round_exchange){ &r->nodes[1], &r->nodes[2], agree, agree }, err);
+	return round_replace(&(struct round_exchange){ &r->nodes[1], &r->nodes[2], agree, agree, "apply" }, err);
 }
 
 static int renew_all(struct run *r, struct err *err)

@@ -146,6 +146,8 @@ static void a_changed_plugin_must_reach_all_nodes_first(void **state)
 	assert_apply(ERR_UNHEALTHY, "");
 	assert_string_equal(told.step, "network-plugin-rollout");
 	assert_int_equal(pods.made[2], 0);
+	pods.rollout = "\"desiredNumberScheduled\":3,\"updatedNumberScheduled\":3,\"numberUnavailable\":1";
+	assert_apply(ERR_UNHEALTHY, "");
 	pods.rollout = "\"desiredNumberScheduled\":3,\"updatedNumberScheduled\":3";
 	assert_apply(ERR_NONE, "");
 	assert_null(m3->facts);
