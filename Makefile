@@ -168,8 +168,8 @@ check-corpus: $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
 
 # Kills each simulated command at every point, where 'make check' takes a sample.
 KILLED := $(patsubst %.c,$(B)/%,$(shell grep -l kill_stride $(UNIT) /dev/null))
-check-kills: $(KILLED)
-	$(Q)printf '%s\n' $^ | EVERY=1 LIMIT=14400 xargs -P 5 --process-slot-var=SLOT -n 1 tests/run.sh
+check-kills: $(KILLED) tests/cli/maintenance.sh
+	$(Q)printf '%s\n' $^ | HACTL=$(abspath $(B)/hactl) EVERY=1 LIMIT=14400 xargs -P 5 --process-slot-var=SLOT -n 1 tests/run.sh
 
 # Gives each simulated command a short fault at every moment, where 'make check' takes a sample.
 check-sweep: $(SWEPT)

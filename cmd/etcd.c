@@ -12,6 +12,7 @@
 #include "round/round.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
+#include "snapshot/stored.h"
 #include "term/term.h"
 
 /* ---- snapshot ---- */
@@ -155,12 +156,8 @@ static const struct cli_cmd etcd_snapshot_cmd = {
 /* ---- verify ---- */
 
 struct verify_opts {
-	int output; /* enum session_output */
-};
-
-static const struct cli_opt verify_options[] = {
-	OPT_CHOICE(struct verify_opts, output, 'o', "output", session_outputs, "output format"),
-	OPT_END,
+	struct session_opts run;
+	const char *name; /* the argument */
 };
 
 static void print_counts(const char *path, const struct buf *counts, bool json)
@@ -194,24 +191,64 @@ static void print_failure(const char *reason, const struct err *err)
 	term_free(t);
 }
 
-static int run_verify(const void *data, char **operands, struct err *err)
+static int verify_file(const struct verify_opts *o, const char *path, struct err *err)
 {
-	const struct verify_opts *o = data;
 	auto_buf struct buf counts = BUF_INIT;
-	auto_free char *version = snapshot_version(*operands);
+	auto_free char *version = snapshot_version(path);
 	const char *reason;
 
-	if (version && o->output != SESSION_JSON)
+	if (version && !session_is_json(&o->run))
 		fprintf(stderr,
 			"hactl: note: to restore it on new machines, set 'kubernetesVersion: %s'\n",
 			version);
-	if (snapshot_verify(*operands, &counts, &reason, err) < 0) {
-		if (o->output == SESSION_JSON)
+	if (snapshot_verify(path, &counts, &reason, err) < 0) {
+		if (session_is_json(&o->run))
 			print_failure(reason, err);
 		return -1;
 	}
-	print_counts(*operands, &counts, o->output == SESSION_JSON);
+	print_counts(o->name, &counts, session_is_json(&o->run));
 	return 0;
+}
+
+struct fetch {
+	const char *name;
+	struct snapshot_copy copy;
+};
+
+static enum run_part fetch_part(const void *data, const struct inv_node *n)
+{
+	const char *name = ((const struct fetch *)data)->name;
+
+	return strstr(name, n->name) == name && name[strlen(n->name)] == ':' ? RUN_TARGET :
+									       RUN_ABSENT;
+}
+
+static int fetch(struct run *r, struct err *err)
+{
+	struct fetch *f = r->data;
+
+	return snapshot_fetch(r, f->name, &f->copy, err);
+}
+
+static int run_verify(const void *data, char **operands, struct err *err)
+{
+	struct verify_opts o = *(const struct verify_opts *)data;
+	struct fetch f = { .name = *operands };
+	const struct session s = { .command = "etcd verify",
+				   .part = fetch_part,
+				   .recipe = fetch,
+				   .data = &f,
+				   .quiet = true,
+				   .sums_up = true,
+				   .not_hosted = true };
+	int rc;
+
+	o.name = *operands;
+	if (!snapshot_is_stored(o.name))
+		return verify_file(&o, o.name, err);
+	rc = session(&o.run, &s, err) < 0 ? -1 : verify_file(&o, f.copy.path, err);
+	snapshot_delete_copy(&f.copy);
+	return rc;
 }
 
 static const struct cli_cmd etcd_verify_cmd = {
@@ -220,17 +257,20 @@ static const struct cli_cmd etcd_verify_cmd = {
 	.description =
 		"Checks the SHA-256, then restores the file on this machine into an etcd "
 		"that no other program can reach, and prints how many objects of each kind "
-		"it has. Also checks FILE.pki.tar, if it exists. Contacts no node.\n\n"
+		"it has. Also checks FILE.pki.tar, if it exists. Contacts no node, unless FILE is "
+		"a name from 'hactl etcd snapshots'.\n\n"
 		"Needs etcd and etcdctl of the cluster's minor release, etcdutl for etcd "
 		"3.6 and newer, and twice the size of the file in $TMPDIR (default: /tmp).\n\n"
-		"Every failure has exit status 1. With -o json, error.reason is bad-file, "
+		"Every failure of the file has exit status 1. With -o json, error.reason is "
+		"bad-file, "
 		"restore-failed, or etcd-missing if the checksum is right but these programs are "
 		"not installed.",
 	.examples = "hactl etcd verify prod.db",
 	.operands = "FILE",
 	.min_operands = 1,
 	.max_operands = 1,
-	.opts = verify_options,
+	.opts = session_timeout_opts,
+	.common = session_common_opts,
 	.opts_size = sizeof(struct verify_opts),
 	.run = run_verify,
 };
@@ -301,9 +341,13 @@ static const struct cli_cmd etcd_defrag_cmd = {
 	.run = run_defrag,
 };
 
-static const struct cli_cmd *const subs[] = { &cmd_etcd_status, &etcd_snapshot_cmd,
-					      &etcd_verify_cmd, &cmd_etcd_restore,
-					      &etcd_defrag_cmd, NULL };
+static const struct cli_cmd *const subs[] = { &cmd_etcd_status,
+					      &etcd_snapshot_cmd,
+					      &cmd_etcd_snapshots,
+					      &etcd_verify_cmd,
+					      &cmd_etcd_restore,
+					      &etcd_defrag_cmd,
+					      NULL };
 
 const struct cli_cmd cmd_etcd = {
 	.name = "etcd",

@@ -9,6 +9,7 @@
 #include "connect/ask.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
+#include "snapshot/stored.h"
 
 struct restore_opts {
 	struct session_opts run;
@@ -47,6 +48,8 @@ static char *source_of(const struct restore_opts *o)
 		strftime(saved, sizeof(saved), "%Y-%m-%d %H:%M", localtime_r(&st.st_mtime, &tm));
 	if (o->from)
 		return MUST(strdup(o->from));
+	if (snapshot_is_stored(o->file))
+		return buf_text("%s. Later changes are lost", o->file);
 	return buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
 }
 
@@ -85,7 +88,11 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 static int restore(struct run *r, struct err *err)
 {
 	const struct restore_opts *o = r->data;
-	const struct snapshot_source source = { o->file, o->from,
+	AUTO(snapshot_delete_copy) struct snapshot_copy copy = { 0 };
+
+	if (o->file && snapshot_is_stored(o->file) && snapshot_fetch(r, o->file, &copy, err) < 0)
+		return -1;
+	const struct snapshot_source source = { copy.path ?: o->file, o->from,
 						o->file ? o->skips_hash : o->skips_newest,
 						o->with_hosted };
 
@@ -107,8 +114,9 @@ static int run(const void *data, char **operands, struct err *err)
 
 	o.file = *operands;
 	if (!o.file == !o.from)
-		return err_set(err, ERR_USAGE, "etcd restore: use either FILE or --from-member");
-	if (o.file) {
+		return err_set(err, ERR_USAGE, "etcd restore: use either FILE or --from-member%s",
+			       o.file ? "" : "; 'hactl etcd snapshots' lists those on the nodes");
+	if (o.file && !snapshot_is_stored(o.file)) {
 		auto_close int fd = snapshot_open(o.file, o.skips_hash, &size, err);
 
 		if (fd < 0)
@@ -121,7 +129,8 @@ const struct cli_cmd cmd_etcd_restore = {
 	.name = "restore",
 	.summary = "restore etcd from a snapshot or from its last member",
 	.description =
-		"With FILE, replaces etcd's data with a snapshot. With --from-member, continues "
+		"With FILE, replaces etcd's data with a snapshot: a file on this machine, or a "
+		"name from 'hactl etcd snapshots'. With --from-member, continues "
 		"with the data of one member after the others are lost for good; refuses while "
 		"etcd has a quorum. Afterwards one control-plane node serves the cluster, and "
 		"'hactl apply' joins the others again. A hosted cluster needs FILE, and gets all "
@@ -134,6 +143,7 @@ const struct cli_cmd cmd_etcd_restore = {
 		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the "
 		"image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs nothing.",
 	.examples = "hactl etcd restore prod.db\n"
+		    "hactl etcd restore m2:20270104T120031Z\n"
 		    "# after all machines but m1 have died\n"
 		    "hactl etcd restore --from-member m1",
 	.operands = "[FILE]",

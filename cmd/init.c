@@ -4,6 +4,7 @@
 #include "session/session.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
+#include "units/units.h"
 #include "verify/verify.h"
 
 static const struct cli_opt opts[] = {
@@ -28,8 +29,9 @@ static int create(struct run *r, struct err *err)
 	    steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
-	return steps_ready(r, err) < 0 || verify_new_nodes(r, err) < 0 ? -1 :
-									 steps_check_absent(r, err);
+	return steps_ready(r, err) < 0 || units_apply(r, err) < 0 || verify_new_nodes(r, err) < 0 ?
+		       -1 :
+		       steps_check_absent(r, err);
 }
 
 static int init(struct run *r, struct err *err)

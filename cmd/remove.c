@@ -7,6 +7,7 @@
 #include "connect/connect.h"
 #include "round/round.h"
 #include "session/session.h"
+#include "units/maintenance.h"
 
 struct remove_opts {
 	struct session_opts run;
@@ -30,6 +31,13 @@ static const struct cli_opt opts[] = {
 	OPT_END,
 };
 
+static bool is_removed(const struct node *n)
+{
+	const struct remove_opts *o = n->run->data;
+
+	return n->target && (!o->successor || strcmp(o->successor, n->name) != 0);
+}
+
 /* Asks before anything is changed. Without a control-plane node, there would be no cluster. */
 static int confirm(struct run *r, struct err *err)
 {
@@ -48,6 +56,7 @@ static int confirm(struct run *r, struct err *err)
 		return err_set(err, ERR_QUORUM,
 			       "no control-plane node would be left; use 'hactl reset' to delete "
 			       "the cluster");
+	maintenance_note_snapshots(r, is_removed, "the reset deletes them");
 	run_flush(r);
 	list = strs_join(&names, ", ");
 	buf_puts(&question, "This ");
@@ -228,6 +237,8 @@ const struct cli_cmd cmd_remove = {
 		       "removes its etcd member, resets the machine, and deletes the Node. Refuses "
 		       "if etcd would lose its quorum (exit status 9). Pods that block the drain "
 		       "are listed before anything is changed.\n\n"
+		       "The reset deletes the node's snapshots, because they contain all Secrets. "
+		       "With --dead, they stay on its disk.\n\n"
 		       "hactl.yaml is not changed: delete the node there, too. Removing a node "
 		       "that has already left does nothing.",
 	.examples = "hactl remove w3\n# after a machine has died\nhactl remove --dead m2",

@@ -8,6 +8,7 @@
 #include "run/lock.h"
 #include "session/session.h"
 #include "steps/reset.h"
+#include "units/maintenance.h"
 
 struct reset_opts {
 	struct session_opts run;
@@ -41,8 +42,10 @@ static int reset(struct run *r, struct err *err)
 	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
 	    hosted_check_loss(r,
 			      &(struct hosted_loss){ .all = "deletes", .agrees = o->with_hosted },
-			      err) < 0 ||
-	    steps_reset_all(r, err) < 0)
+			      err) < 0)
+		return -1;
+	maintenance_note_snapshots(r, NULL, "the reset deletes them");
+	if (steps_reset_all(r, err) < 0)
 		return -1;
 	if (run_plane(r)->external_etcd)
 		run_note(&r->all, "the external etcd still has the cluster's data; empty it before "
@@ -54,8 +57,9 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 {
 	const struct reset_opts *o = data;
 	auto_free char *what =
-		buf_text("This deletes cluster '%s' with all its data, and resets %zu machines.",
-			 inv->name, inv->nnodes);
+		buf_text("This deletes cluster '%s' with all its data%s, and resets %zu machines.",
+			 inv->name, inv->maintenance.every_ms ? " and the nodes' snapshots" : "",
+			 inv->nnodes);
 
 	if (o->run.dry_run && !o->yes_destroy)
 		return 0;
@@ -84,7 +88,8 @@ const struct cli_cmd cmd_reset = {
 	.name = "reset",
 	.summary = "delete the cluster and reset all its machines",
 	.description =
-		"Deletes the cluster from the nodes in hactl.yaml, etcd's data included: workers "
+		"Deletes the cluster from the nodes in hactl.yaml, etcd's data and snapshots "
+		"included: workers "
 		"first. Works without an API, too. Packages, images, your own files and the data "
 		"of an external etcd stay. So does all that --install has set up, such as firewall "
 		"rules, package sources and disabled swap. Then 'hactl apply' creates "

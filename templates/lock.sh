@@ -14,6 +14,11 @@ if ! flock -n 9 && ! take_over 2>/dev/null && ! flock -w 1 9; then
 	head -c 500 /run/hactl.holder 2>/dev/null
 	exit 0
 fi
+# The timer begins nothing more while this lock is held.
+if [ -e /run/hactl-maintenance.lock ] && ! flock -w 3 /run/hactl-maintenance.lock true; then
+	printf '\n%s busy\nmaintenance\n' "$hactl_nonce"
+	exit 0
+fi
 printf '%s\n' "$who" "$(exec sh -c 'echo $PPID')" >/run/hactl.holder || exit 2
 printf '\n%s held\n' "$hactl_nonce"
 while timeout 15 sh -c 'read -r x' 9>&-; do

@@ -8,6 +8,7 @@
 #include "ha/ha.h"
 #include "keys/keys.h"
 #include "kube/client.h"
+#include "units/maintenance.h"
 #include "yaml/edit.h"
 
 /* What the endpoint leads to. */
@@ -264,5 +265,5 @@ int adopt_write_inventory(struct run *r, struct err *err)
 		buf_printf(out, "failover:\n%s", buf_str(&a->failover));
 	add_security(r, out);
 	advise(a, r, endpoint);
-	return 0;
+	return maintenance_export(r->now->seed, out, err);
 }

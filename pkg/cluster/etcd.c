@@ -413,7 +413,8 @@ int cluster_need_quorum(struct run *run, struct err *err)
 	return err_set(
 		err, ERR_QUORUM,
 		"etcd has no quorum: %d of %d members are running, %d are needed; stopped: %s; "
-		"start these nodes, or run 'hactl etcd restore' if they are lost for good",
+		"start these nodes, or run 'hactl etcd restore' if they are lost for good; 'hactl "
+		"etcd snapshots' lists the snapshots on the nodes",
 		e.answering, e.voting, ha_majority(e.voting), buf_str(&missing));
 }
 

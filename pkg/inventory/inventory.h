@@ -99,6 +99,14 @@ struct inv_security {
 	bool keeps_modes;       /* of a profile that the file lacks, and this run leaves on */
 };
 
+struct inv_maintenance {
+	bool is_given; /* the file has the field, perhaps to turn all off */
+	bool renews, etcd;
+	int every_ms; /* 0 without snapshots */
+	int keep, copy_timeout_ms;
+	const char *copy_command; /* may be NULL; can contain a secret */
+};
+
 struct inv_endpoint {
 	const char *text; /* host:port, always with the port */
 	const char *host;
@@ -172,6 +180,7 @@ struct inventory {
 		int node_timeout_ms, evict_after_ms; /* 0 if not set */
 	} failover;
 	struct inv_security security;
+	struct inv_maintenance maintenance;
 	struct {
 		const char *power_command; /* NULL if hactl drill must not cut the power */
 	} drill;
@@ -210,6 +219,7 @@ bool inventory_has_outside(const struct inventory *inv);
 int inventory_need_machines(const struct inventory *inv, struct err *err) MUST_CHECK;
 
 bool inventory_has_plugin(const struct inventory *inv);
+bool inventory_maintains(const struct inventory *inv); /* any task is on */
 bool inventory_is_url(const char *place);
 /* Appends the "USER:PASSWORD" of a loginFile, or nothing if path is NULL. field is for messages. */
 int inventory_read_login(const char *field, const char *path, struct buf *login, struct err *err)

@@ -464,6 +464,12 @@ const struct inv_key inv_root_keys[] = {
 	  .type = INV_MAP,
 	  .keys = security_keys,
 	  .help = "Hardening. A running cluster gets it with hactl apply --reconfigure." },
+	{ .name = "maintenance",
+	  .type = INV_MAP,
+	  .offset = offsetof(struct inventory, maintenance),
+	  .keys = inv_maintenance_keys,
+	  .help = "What a timer on each control-plane node does as root, while hactl does not run. "
+		  "'hactl apply' installs and removes it. Not for hosted clusters." },
 	{ .name = "drill",
 	  .type = INV_MAP,
 	  .offset = 0,

@@ -47,6 +47,7 @@ struct inv_key {
 	const struct inv_key *keys; /* of a map, or of each node in a list */
 	size_t size;                /* of an item of INV_LIST */
 	bool is_switch;             /* INV_BOOL: stored as enum inv_switch */
+	bool is_advised;            /* 'config init' writes the example */
 	bool has_short_form;        /* a single value stands for the first key of a map */
 	const char *like;           /* the key that documents the same keys, or NULL */
 	const char *example;        /* a value as written in the file */
@@ -57,7 +58,7 @@ struct inv_key {
 
 extern const struct inv_key inv_root_keys[];
 extern const struct inv_key inv_node_keys[], inv_ssh_keys[];
-extern const struct inv_key inv_vip_keys[];
+extern const struct inv_key inv_vip_keys[], inv_maintenance_keys[];
 extern const struct inv_key inv_taint_keys[];
 extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys[],
 	inv_proxy_keys[], inv_containerd_keys[], inv_download_keys[];

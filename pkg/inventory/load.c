@@ -205,6 +205,11 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 		return yaml_error(r->stream, yaml_find(root, "security.profile"), err,
 				  "a profile needs control-plane nodes; for a hosted cluster, use "
 				  "signKubeletCertificates and encryptSecrets");
+	if (inv->maintenance.is_given)
+		return yaml_error(r->stream, yaml_find(root, "maintenance"), err,
+				  "maintenance needs control-plane nodes; for a hosted cluster, "
+				  "remove it, and run "
+				  "'hactl certs renew' and 'hactl etcd snapshot' from a timer");
 	inv->vip.provider = INV_VIP_NONE;
 	return 0;
 }
@@ -271,6 +276,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 		return -1;
 	complete_version(r, inv);
 	complete_security(r, inv);
+	inv->maintenance.is_given = !yaml_is_null(yaml_find(root, "maintenance"));
 	if (read_nodes(r, root, inv, err) < 0) {
 		inv_keep_error(r, err);
 		return all_errors(r, err);

@@ -269,7 +269,8 @@ static bool endpoint_is_vip(const struct draft *d)
 /* Returns the draft's value for a key outside the node lists, or NULL. */
 static const char *value_of(const struct draft *d, const struct inv_key *k, char port[16])
 {
-	if ((k->required && k->choices) || takes_example(d, k->name))
+	if ((k->required && k->choices) || takes_example(d, k->name) ||
+	    (k->is_advised && !d->hosted_by))
 		return k->example;
 	if (!strcmp(k->name, "loadBalancer") && (d->fast_failover || !d->endpoint))
 		return "local";

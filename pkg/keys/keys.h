@@ -110,5 +110,7 @@ bool keys_will_verify(const struct node *n);
 const char *keys_why_unsigned(const struct node *n, int days);
 /* Without restarts, the caller restarts the kubelet next. Nodes can call it in parallel. */
 int keys_sign_kubelet(struct node *n, bool restarts, struct err *err) MUST_CHECK;
+/* Returns true if maintenance is on, and hactl has signed it for less than the CA's life. */
+bool keys_ends_early(const struct node *n);
 
 #endif

@@ -179,7 +179,15 @@ static int64_t next_expiry(const struct node *n)
 	struct pki_block ca = { .expires = in_a_year };
 
 	pki_describe(&n->run->now->signer.ca, &ca, 1);
-	return ca.expires < in_a_year ? ca.expires : in_a_year;
+	return ca.expires < in_a_year || n->run->inv->maintenance.renews ? ca.expires : in_a_year;
+}
+
+bool keys_ends_early(const struct node *n)
+{
+	const struct facts_cert *ca = facts_cert(&n->facts, "ca.crt");
+
+	return n->run->inv->maintenance.renews && ca && keys_has_signed(n) &&
+	       cert_of(n)->expires + DAY < ca->expires;
 }
 
 const char *keys_why_unsigned(const struct node *n, int days)

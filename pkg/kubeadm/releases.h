@@ -142,7 +142,12 @@ bool releases_has_dns(const char *version, const char *tag);
 bool releases_prefers_same_node(const char *version);
 /* Returns the default of node-monitor-grace-period. */
 int releases_node_grace_s(const char *version);
-bool releases_has_slices(const char *version); /* EndpointSlices of discovery.k8s.io/v1 */
+bool releases_has_slices(const char *version);
+bool releases_reloads_serving_cert(const char *version);
+	/* its kubelet, without a restart */ /* EndpointSlices
+						of
+						discovery.k8s.io/v1
+					      */
 
 /* Returns the version in kubeadm's form, "v1.34.3". The caller frees it. */
 char *releases_text(const char *version, struct err *err) MUST_CHECK;

@@ -15,3 +15,8 @@ bool releases_has_slices(const char *version)
 {
 	return releases_minor(releases_without_label(version)) >= 21;
 }
+
+bool releases_reloads_serving_cert(const char *version)
+{
+	return releases_minor(releases_without_label(version)) >= 32;
+}

@@ -131,6 +131,14 @@ static void plan_vip(struct machine *m)
 	add(&m->extras, tools && !f->arping, is_apt ? "iputils-arping" : "iputils");
 }
 
+static void plan_maintenance(struct machine *m)
+{
+	bool is_on = m->node->inv->control_plane && inventory_maintains(m->node->run->inv);
+
+	add(&m->extras, is_on && !m->node->facts.curl, "curl");
+	add(&m->extras, is_on && !machine_has_program(m, "openssl"), "openssl");
+}
+
 char *machine_modules_package(const struct machine *m)
 {
 	const char *kernel = machine_fact(m, "kernel");
@@ -203,6 +211,7 @@ void machine_plan(struct machine *m, const char *version)
 	plan_kubernetes(m, version);
 	plan_runtime(m, version);
 	plan_vip(m);
+	plan_maintenance(m);
 	plan_unfinished(m);
 	add(&m->extras, !machine_has_program(m, "ip"), ip_package(m));
 	/* a machine that the user has prepared may have no source of packages */
@@ -278,6 +287,7 @@ void machine_predict(const struct machine *m)
 	set(&f->plugin_needs, !machine_is(m, "container") || !machine_is(m, "lacks_module"), "");
 	f->swaps = m->turns_swap_off ? 0 : f->swaps;
 	f->curl |= strs_has(&m->extras, "curl");
+	f->lacks_openssl &= !strs_has(&m->extras, "openssl");
 	f->nft |= strs_has(&m->extras, "nftables");
 	f->arping |= strs_has(&m->extras, "iputils-arping") || strs_has(&m->extras, "iputils");
 	f->kubectl |= strs_has(&m->names, "kubectl");

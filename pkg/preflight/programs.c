@@ -69,6 +69,7 @@ bool preflight_check_ip(const struct node *n)
 void preflight_check_programs(struct node *n)
 {
 	const struct facts *f = &n->facts;
+	bool maintains = n->target && n->inv->control_plane && inventory_maintains(n->run->inv);
 	const struct {
 		const char *name, *version;
 		bool needed;
@@ -77,7 +78,10 @@ void preflight_check_programs(struct node *n)
 		{ "haproxy", f->haproxy, run_needs_haproxy(n) },
 		{ "kubeadm", f->kubeadm_text, true },
 		{ "kubelet", f->kubelet, true },
-		{ "tar", "", f->lacks_tar && !cluster_has(n) && !n->run->opt.install },
+		{ "tar", "",
+		  f->lacks_tar && (maintains || !cluster_has(n)) && !n->run->opt.install },
+		{ "curl", "", maintains && !f->curl },
+		{ "openssl", "", maintains && f->lacks_openssl },
 	};
 
 	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++)

@@ -181,7 +181,8 @@ static int refuse(const struct votes *all, struct err *err)
 			tell_way(all, m);
 	return err_set(err, ERR_UNHEALTHY,
 		       DIFFER ", and none has a majority; restore an earlier snapshot with 'hactl "
-			      "etcd restore FILE', or choose one of the lines above");
+			      "etcd restore FILE' ('hactl etcd snapshots' lists those on the "
+			      "nodes), or choose one of the lines above");
 }
 
 static int compare(struct node *n, struct err *err)

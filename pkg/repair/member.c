@@ -300,7 +300,9 @@ static void advise_snapshot(const struct status *st, struct problem *p)
 			access(buf_str(&path), R_OK) == 0;
 	auto_free char *command = buf_text("hactl etcd restore %s", is_known ? path.data : "FILE");
 
-	status_advise_command(p, command, "restore your last snapshot, which loses later changes");
+	status_advise_command(p, command,
+			      "restore your last snapshot, which loses later changes; 'hactl etcd "
+			      "snapshots' lists those on the nodes");
 }
 
 static size_t count_damaged(const struct status *st)

@@ -10,6 +10,7 @@
 #include "settings/settings.h"
 #include "snapshot/snapshot.h"
 #include "steps/steps.h"
+#include "units/maintenance.h"
 
 /* ---- before ---- */
 
@@ -305,6 +306,10 @@ static int finish(struct run *r, struct err *err)
 	if (!x->undoes && x->kind != ROTATE_EXTEND && rotate_changes(x, ROTATE_CLUSTER))
 		run_note(&r->all, "saved join commands have the old CA's hash; get a new one with "
 				  "'hactl join --print'");
+	if (!x->undoes && x->kind != ROTATE_EXTEND)
+		maintenance_note_snapshots(r, NULL,
+					   "until newer ones replace them, they and their copies "
+					   "have the earlier keys");
 	if (!x->undoes)
 		run_note(&r->all, "save the keys with 'hactl etcd snapshot --with-pki FILE'");
 	return 0;

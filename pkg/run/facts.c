@@ -116,13 +116,6 @@ static int parse_retired(struct facts *f, const char *value, struct err *err)
 	return 0;
 }
 
-static int parse_outdated(struct facts *f, const char *value, struct err *err)
-{
-	(void)err;
-	strs_add(&f->outdated, value);
-	return 0;
-}
-
 static int parse_time(const char *value, int64_t *ms, struct err *err)
 {
 	double seconds;
@@ -252,10 +245,10 @@ static int parse_begun(struct facts *f, const char *value, struct err *err)
 }
 
 /* One entry per key that facts.sh prints: a text, a flag that is set if the value is `yes`, a
- * number, an octal mode, or a function. */
+ * number, an octal mode, a list of lines, or a function. */
 static const struct key {
 	const char *name;
-	enum { TEXT, FLAG, NUMBER, MODE, UNIT, FUNCTION } type;
+	enum { TEXT, FLAG, NUMBER, MODE, UNIT, LINES, FUNCTION } type;
 	size_t offset;
 	const char *yes;
 	int (*parse)(struct facts *f, const char *value, struct err *err);
@@ -312,6 +305,8 @@ static const struct key {
 	{ "cgroups_missing", TEXT, offsetof(struct facts, cgroups_missing), NULL, NULL },
 	{ "resolv_loops", TEXT, offsetof(struct facts, resolv_loops), NULL, NULL },
 	{ "lacks_tar", FLAG, offsetof(struct facts, lacks_tar), "yes", NULL },
+	{ "lacks_openssl", FLAG, offsetof(struct facts, lacks_openssl), "yes", NULL },
+	{ "own", LINES, offsetof(struct facts, own), NULL, NULL },
 	{ "cgroup_v1", TEXT, offsetof(struct facts, cgroup_v1), NULL, NULL },
 	{ "selinux_denies", TEXT, offsetof(struct facts, selinux_denies), NULL, NULL },
 	{ "apparmor_denies", TEXT, offsetof(struct facts, apparmor_denies), NULL, NULL },
@@ -355,7 +350,7 @@ static const struct key {
 	{ "begun", FUNCTION, 0, NULL, parse_begun },
 	{ "pki", FUNCTION, 0, NULL, parse_pki },
 	{ "cert", FUNCTION, 0, NULL, parse_cert },
-	{ "outdated", FUNCTION, 0, NULL, parse_outdated },
+	{ "outdated", LINES, offsetof(struct facts, outdated), NULL, NULL },
 	{ "kubeadm", FUNCTION, 0, NULL, parse_kubeadm },
 	{ "kubelet", TEXT, offsetof(struct facts, kubelet), NULL, NULL },
 	{ "vip_answers", TEXT, offsetof(struct facts, vip_answers), NULL, NULL },
@@ -389,6 +384,7 @@ static int parse_key(struct facts *f, const char *name, size_t len, const char *
 		case NUMBER: *(int *)field = atoi(value); return 0;
 		case MODE: *(unsigned *)field = (unsigned)strtoul(value, NULL, 8); return 0;
 		case UNIT: keep_unit(f, k->name, value); return 0;
+		case LINES: strs_add(field, value); return 0;
 		case FUNCTION: return k->parse(f, value, err);
 		}
 	}
@@ -456,6 +452,7 @@ void facts_release(struct facts *f)
 	plane_manifests_release(&f->static_pods);
 	strs_release(&f->listening);
 	strs_release(&f->outdated);
+	strs_release(&f->own);
 	strs_release(&f->trusted);
 	strs_release(&f->retired);
 	buf_wipe(&f->health);

@@ -104,9 +104,10 @@ struct facts {
 	bool check_stopped; /* the service hactl-vip exists, but has not reported lately */
 	unsigned keepalived_conf_mode, check_script_mode;
 	struct buf haproxy_cfg;
-	bool has_haproxy_cfg, curl, arping, nft, kubectl, lacks_tar;
+	bool has_haproxy_cfg, curl, arping, nft, kubectl, lacks_tar, lacks_openssl;
 	unsigned haproxy_cfg_mode;
 	struct facts_proxy proxy;
+	struct strs own; /* lines on what hactl has put on the node; see units/units.h */
 	bool has_timers; /* its kubelet, from failover.nodeTimeout */
 	struct facts_file *pki;
 	size_t npki;

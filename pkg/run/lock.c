@@ -20,6 +20,7 @@
 #define LOOK_AGAIN_MS 2000
 #define LOCK_TIMEOUT_MS 20000
 #define MOVE_MS 3000
+#define MAINTENANCE "maintenance" /* as a holder: it ends by itself, so each run waits */
 
 struct run_lock {
 	struct run *run;
@@ -221,6 +222,17 @@ static int hold_node(struct node *n, struct remote *remote, struct buf *who, str
 	return rc;
 }
 
+/* The same while other nodes stay locked. */
+static int hold_after_timer(struct node *n, struct remote *remote, struct buf *who, struct err *err)
+{
+	int rc;
+
+	while ((rc = hold_node(n, remote, who, err)) == 0 && !strcmp(buf_str(who), MAINTENANCE) &&
+	       !run_stopped(n->run))
+		buf_clear(who);
+	return rc;
+}
+
 static int lock_node(struct node *n, struct buf *who, struct err *err)
 {
 	int rc = hold_node(n, n->remote, who, err);
@@ -269,13 +281,16 @@ static int take(struct run *run, struct err *err)
 
 		if (rc)
 			return rc < 0 ? -1 : start_keeper(run->held, err);
-		if (!run->opt.wait)
+		bool is_timer = !strcmp(buf_str(&who), MAINTENANCE);
+
+		if (!run->opt.wait && !is_timer)
 			return err_set(err, ERR_LOCKED,
 				       "%s: another run is changing this cluster: %s; use --wait "
 				       "to wait for it",
 				       busy->name, buf_str(&who));
 		if (!said)
-			run_note(busy, "waiting for another run: %s", buf_str(&who));
+			run_note(busy, "waiting for %s%s",
+				 is_timer ? "" : "another run: ", buf_str(&who));
 		said = true;
 		if (!run_pause(run, &poll))
 			return err_set(err, ERR_INTERRUPTED,
@@ -300,7 +315,7 @@ void run_lock_again(struct node *n)
 	if (locked)
 		return;
 	/* without the mutex, so that the other locks are kept alive */
-	rc = hold_node(n, n->remote, &who, &ignored);
+	rc = hold_after_timer(n, n->remote, &who, &ignored);
 	pthread_mutex_lock(&l->mutex);
 	if (rc == 1)
 		add_node(l, n);
@@ -317,7 +332,7 @@ int run_lock_move(struct node *n, struct remote *fresh, struct err *err)
 		return 0;
 	for (;;) { /* a run that waits for the lock holds each node for a moment when it tries */
 		auto_buf struct buf who = BUF_INIT;
-		int rc = hold_node(n, fresh, &who, err);
+		int rc = hold_after_timer(n, fresh, &who, err);
 
 		if (rc)
 			return rc < 0 ? -1 : 0;

@@ -6,6 +6,7 @@
 #include "round/round.h"
 #include "settings/parts.h"
 #include "steps/steps.h"
+#include "units/units.h"
 #include "verify/verify.h"
 #include "yaml/json.h"
 
@@ -352,8 +353,8 @@ static int reconfigure(struct run *r, struct err *err)
 
 int settings_apply(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { steps_prepare, reconfigure, verify_new_nodes,
-					   steps_check_absent, NULL };
+	static run_recipe *const all[] = { steps_prepare,    reconfigure,        units_apply,
+					   verify_new_nodes, steps_check_absent, NULL };
 	int rc;
 
 	r->opt.reconfigures = r->opt.orders_timers = true;

@@ -10,6 +10,7 @@
 #include "settings/parts.h"
 #include "steps/protect.h"
 #include "steps/steps.h"
+#include "units/units.h"
 
 #define APPLY "run 'hactl apply'"
 #define DISCARD "add that to the kubeadm file, or run 'hactl apply --reconfigure --discard-edits'"
@@ -256,6 +257,19 @@ static void list_marks(struct settings_report *out, const struct node *n)
 		list_unreached(out, n);
 }
 
+static void list_units(struct settings_report *out, const struct node *n)
+{
+	for (const struct unit *const *u = units_all; *u && settings_is_known(n); u++) {
+		const char *lag = units_describe_lag(n, *u);
+
+		if (lag)
+			add(out,
+			    plain(PLANE_COMMAND, (*u)->field,
+				  buf_text("%s: %s %s", (*u)->field, (*u)->started, lag), APPLY),
+			    n->name);
+	}
+}
+
 static void list_strangers(struct settings_report *out, const struct run *r)
 {
 	for (size_t i = 0; i < r->now->members.n; i++)
@@ -419,6 +433,7 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 		list_key(out, r, r->settings->keys.v[i]);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		list_marks(out, n);
+		list_units(out, n);
 		if (settings_is_known(n) && (list_node(out, n, err) < 0 ||
 					     (n->inv->control_plane && list_vip(out, n, err) < 0)))
 			return -1;

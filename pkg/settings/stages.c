@@ -2,6 +2,7 @@
 #include "round/round.h"
 #include "settings/parts.h"
 #include "steps/steps.h"
+#include "units/maintenance.h"
 
 const char *settings_describe_secrets(const struct settings *s)
 {
@@ -76,6 +77,10 @@ static int finish(struct run *r, struct keys_ring *ring, bool encrypts, struct e
 		if (enter(r, ring, err) < 0)
 			return -1;
 	}
+	if (ring->active && !r->would_change)
+		maintenance_note_snapshots(r, NULL,
+					   "until newer ones replace them, they and their copies "
+					   "have the Secrets in their earlier form");
 	if (ring->active && !r->would_change)
 		run_note(&r->all,
 			 "all Secrets have the key %s; save it with 'hactl etcd snapshot "

@@ -9,6 +9,7 @@
 #include "ha/ha.h"
 #include "status/view.h"
 #include "term/term.h"
+#include "units/maintenance.h"
 
 static json_t *text(const char *s)
 {
@@ -127,6 +128,23 @@ static json_t *certs_of(const struct status_node *n)
 	return a;
 }
 
+static json_t *maintenance_of(const struct node *n)
+{
+	json_t *tasks = json_object();
+	struct maintenance_result r;
+
+	for (enum maintenance_task task = 0; task < MAINTENANCE_TASKS; task++)
+		if (maintenance_read_result(n, task, &r))
+			json_object_set_new(tasks, r.task,
+					    json_pack("{s:o, s:o, s:o, s:b}", "lastSuccess",
+						      r.success ? date(r.success) : json_null(),
+						      "lastFailure",
+						      r.failure ? date(r.failure) : json_null(),
+						      "error", text(r.error), "overdue",
+						      maintenance_is_overdue(n, task)));
+	return tasks;
+}
+
 /* Adds what was read over SSH. Only for nodes that were reached. */
 static void set_seen(json_t *o, const struct status *st, const struct status_node *n)
 {
@@ -136,6 +154,8 @@ static void set_seen(json_t *o, const struct status *st, const struct status_nod
 			    json_pack("{s:b, s:o, s:o}", "active", n->kubelet_active, "version",
 				      text(f->kubelet), "server", text(n->kubelet_server)));
 	json_object_set_new(o, "certificates", certs_of(n));
+	if (units_has(n->node, &units_maintenance))
+		json_object_set_new(o, "maintenance", maintenance_of(n->node));
 	if (n->inv->control_plane && run_has_vip(st->run))
 		json_object_set_new(o, "holdsVip", json_boolean(n->holds_vip));
 	if (n->inv->control_plane && run_has_vip(st->run))

@@ -299,7 +299,7 @@ static void judge_quorum(struct status *st)
 		PROBLEM(&st->run->all, "etcd-no-quorum",
 			"etcd may have no quorum: %d of %d members answer, %d are needed\n"
 			"start the stopped nodes, or run 'hactl etcd restore' if they are lost for "
-			"good",
+			"good; 'hactl etcd snapshots' lists the snapshots on the nodes",
 			st->etcd.running, voting, ha_majority(voting));
 }
 

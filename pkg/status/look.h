@@ -40,6 +40,7 @@ void status_judge_external(struct status *st);
 void status_judge(struct status *st);
 void status_judge_vip(struct status *st);
 void status_judge_risks(struct status *st);
+void status_judge_unattended(struct status *st);
 void status_judge_protection(struct status *st);
 void status_judge_check(const struct status_node *n); /* the VIP's */
 void status_risk_check(const struct status_node *n);

@@ -8,6 +8,7 @@
 
 #include "kube/client.h"
 #include "status/status.h"
+#include "units/maintenance.h"
 
 #define NO_SAMPLE INT64_MIN
 #define LABELS_MAX 3
@@ -92,6 +93,35 @@ static void put_guests(const struct writer *w)
 
 		put_sample(w, LABELS(kube_text(guest, "name")), expires ?: NO_SAMPLE);
 	}
+}
+
+static void put_tasks(const struct writer *w, bool successes)
+{
+	struct maintenance_result r;
+
+	for (const struct status_node *n = w->st->nodes; n < w->st->nodes + w->st->n; n++)
+		for (enum maintenance_task t = 0;
+		     t < MAINTENANCE_TASKS && n->ssh.answer == STATUS_OK; t++)
+			if (maintenance_read_result(n->node, t, &r))
+				put_sample(w, LABELS(n->inv->name, r.task),
+					   successes ?
+						   r.success :
+						   r.error || maintenance_is_overdue(n->node, t));
+}
+
+static void put_successes(const struct writer *w)
+{
+	put_tasks(w, true);
+}
+
+static void put_failures(const struct writer *w)
+{
+	put_tasks(w, false);
+}
+
+static bool has_maintenance(const struct status *st)
+{
+	return inventory_maintains(st->inv);
 }
 
 static int64_t reachable(const struct status *st)
@@ -282,6 +312,17 @@ static const struct metric metrics[] = {
 	  .exists = has_snapshot,
 	  .of_cluster = snapshot_time,
 	  .help = "When this user last ran hactl etcd snapshot, in seconds since 1970." },
+	{ .name = "hactl_maintenance_success_seconds",
+	  .labels = { "node", "task" },
+	  .exists = has_maintenance,
+	  .put_samples = put_successes,
+	  .help = "When the task last succeeded on the node, in seconds since 1970; 0 if it never "
+		  "has. The tasks are certificates, etcd, snapshots and copy." },
+	{ .name = "hactl_maintenance_failing",
+	  .labels = { "node", "task" },
+	  .exists = has_maintenance,
+	  .put_samples = put_failures,
+	  .help = "Whether the task's last attempt has failed, or its next success is overdue." },
 	{ .name = "hactl_certificate_expiry_seconds",
 	  .labels = { "node" },
 	  .of_node = node_expiry,

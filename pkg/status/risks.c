@@ -486,4 +486,5 @@ void status_judge_risks(struct status *st)
 	risk_certs(st);
 	risk_etcd(st);
 	status_judge_protection(st);
+	status_judge_unattended(st);
 }

@@ -7,6 +7,7 @@
 #include "ha/ha.h"
 #include "status/view.h"
 #include "term/term.h"
+#include "units/maintenance.h"
 
 enum tone { PLAIN, GOOD, POOR, BAD, FAINT };
 
@@ -251,6 +252,28 @@ static void print_certs(const struct status *st, FILE *out)
 			    whose->inv->name, clock_date((time_t)c->expires, date));
 }
 
+/* Each task has the time of the node that is furthest behind. */
+static void print_maintenance(const struct status *st, FILE *out)
+{
+	auto_buf struct buf line = BUF_INIT;
+	struct maintenance_result r;
+	char date[CLOCK_TEXT];
+
+	for (enum maintenance_task t = 0; t < MAINTENANCE_TASKS; t++) {
+		int64_t oldest = INT64_MAX;
+
+		for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
+			if (n->ssh.answer == STATUS_OK && maintenance_read_result(n->node, t, &r) &&
+			    r.success < oldest)
+				oldest = r.success;
+		if (oldest != INT64_MAX)
+			buf_printf(&line, "%s %s %s", line.len ? "," : "", r.task,
+				   oldest ? clock_date((time_t)oldest, date) : "none yet");
+	}
+	if (line.len)
+		fprintf(out, "maintenance   last success:%s\n", line.data);
+}
+
 /* Prints the problems, or else the risks. */
 static void print_findings(const struct cluster *c, bool risks, bool color, FILE *out)
 {
@@ -321,6 +344,7 @@ void status_print_text(const struct status *st, bool color, FILE *out)
 	fputs("etcd          ", out);
 	status_print_etcd(st, out);
 	print_certs(st, out);
+	print_maintenance(st, out);
 	status_print_guests(st, out);
 	status_print_problems(st->run, color, out);
 }

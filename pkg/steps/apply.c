@@ -1,6 +1,7 @@
 /* The whole way from machines to a cluster. */
 #include "steps/steps.h"
 
+#include "units/units.h"
 #include "verify/verify.h"
 
 /* Without the node that would create it, the cluster must exist. */
@@ -21,10 +22,10 @@ int steps_nodes(struct run *r, struct err *err)
 
 int steps_apply(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = {
-		steps_prepare,    steps_endpoint,     steps_nodes, steps_settings,
-		verify_new_nodes, steps_check_absent, NULL
-	};
+	static run_recipe *const all[] = { steps_prepare,      steps_endpoint,
+					   steps_nodes,        units_apply,
+					   steps_settings,     verify_new_nodes,
+					   steps_check_absent, NULL };
 
 	return run_list(r, all, err);
 }

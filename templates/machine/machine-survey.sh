@@ -7,7 +7,7 @@ put arch "$(uname -m)"
 put kernel "$(uname -r)"
 ! in_container || put container yes
 put free_mb "$(df -Pm /usr /var | awk 'NR > 1 && (!n++ || $4 < least) { least = $4 } END { print least }')"
-put programs "$(for name in kubectl crictl containerd crio dockerd ip ping curl nft iptables conntrack pgrep modprobe; do
+put programs "$(for name in kubectl crictl containerd crio dockerd ip ping curl openssl nft iptables conntrack pgrep modprobe; do
 	! has $name || printf '%s ' $name
 done)"
 [ ! -s /etc/ssl/certs/ca-certificates.crt ] && [ ! -s /etc/pki/tls/certs/ca-bundle.crt ] || put has_cas yes

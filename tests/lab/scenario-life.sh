@@ -1,10 +1,10 @@
 #!/bin/bash
-# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a repair; settings; an upgrade; new certificates;
+# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a repair; settings; an upgrade; new certificates; maintenance;
 # a dead node is replaced; snapshot and restore; reset; a new cluster with proxies and no VIP.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over repair bad_setting good_setting upgrade renew replace restore reset proxies'
+ALL='create host fail_over repair bad_setting good_setting upgrade renew maintain replace restore reset proxies'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -146,6 +146,21 @@ stage_renew() {
   stage_ends
 }
 
+one_new() { [ "$(served | grep -cvxFf "$W/serials")" = 1 ]; }
+stage_maintain() {
+  holds "each node has saved a snapshot by itself" within $PATIENCE \
+    status_is 0 '[.nodes[].maintenance.snapshots.lastSuccess | select(.)] | length == 3'
+  holds "etcd verify takes one from the list" hactl etcd verify "$(hactl etcd snapshots -o json "${C[@]}" | jq -r '.snapshots[-1].name')" "${C[@]}"
+  served >"$W/serials"
+  must "an API server's certificate has 30 days left" lab ssh m2 \
+    'cd /etc/kubernetes/pki && openssl x509 -in apiserver.crt -CA ca.crt -CAkey ca.key -days 30 -out apiserver.new && cat apiserver.new >apiserver.crt && rm apiserver.new'
+  refuses 6 "a dry run names it" 'm2: would renew apiserver$' -- hactl maintenance --dry-run "${C[@]}"
+  must "maintenance renews it" hactl maintenance "${C[@]}"
+  holds "only that server shows a new one" one_new
+  holds "certs check finds none due" hactl certs check "${C[@]}"
+  stage_ends
+}
+
 nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/stderr)" = "$*" ]; }
 stage_replace() {
   lab kill m2
@@ -178,7 +193,7 @@ stage_restore() {
 guest() (
   # shellcheck source=/dev/null
   . "$TOP/tests/lab/hosted.sh"
-  sed -E '/^(kubernetesVersion|networkPlugin):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
+  sed -E '/^(kubernetesVersion|networkPlugin|maintenance):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
   describe_guest a 7443 && guest_file a "$1" && hactl "${@:2}" --config "$W/a.yaml"
 )
 stage_host() {
@@ -193,7 +208,7 @@ stage_host() {
 }
 
 is_empty() {   # is_empty NODE
-  lacks "^/|:(6443|2379|10250) | $VIP/" lab ssh "$1" 'find /etc/kubernetes /var/lib/etcd -type f 2>/dev/null; ss -Hltn && ip -o addr'
+  lacks "^/|:(6443|2379|10250) | $VIP/" lab ssh "$1" 'find /etc/kubernetes /etc/hactl /var/lib/etcd /var/lib/hactl -type f 2>/dev/null; ss -Hltn && ip -o addr'
 }
 stage_reset() {
   local n
@@ -219,5 +234,6 @@ choose_stages "$ALL" ${1:+create} "$@"
 [ -z "$only" ] || { must "the images are built" lab build --bare; exit; }
 fresh --bare 3 1
 echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
+echo 'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"
 cp "$LAB_RUN/kubeadm.yaml" "$W/kubeadm.good"
 run_stages

@@ -1,0 +1,81 @@
+/* The fields for what nodes do while hactl does not run. */
+#include "inventory/inventory.h"
+#include "inventory/keys.h"
+
+#define MINUTE_MS (60L * 1000)
+#define DAY_MS (24 * 60 * MINUTE_MS)
+
+/* Offsets in struct inv_maintenance. */
+static const struct inv_key snapshot_keys[] = {
+	{ .name = "every",
+	  .type = INV_DURATION,
+	  .offset = offsetof(struct inv_maintenance, every_ms),
+	  .required = true,
+	  .min = MINUTE_MS,
+	  .max = DAY_MS,
+	  .example = "12h",
+	  .is_advised = true,
+	  .help = "How often each node saves one. The nodes take turns within that time." },
+	{ .name = "keep",
+	  .type = INV_INT,
+	  .offset = offsetof(struct inv_maintenance, keep),
+	  .min = 1,
+	  .max = 1000,
+	  .fallback = "6",
+	  .example = "6",
+	  .is_advised = true,
+	  .help = "How many each node keeps. It deletes the oldest only after it has checked a new "
+		  "one." },
+	{ .name = "copyCommand",
+	  .type = INV_STR,
+	  .offset = offsetof(struct inv_maintenance, copy_command),
+	  .rule = &inv_command_rule,
+	  .secret = true,
+	  .example = "rclone copy \"$1\" backup:prod",
+	  .otherwise = "none; the snapshots are lost with the machines",
+	  .help = "A shell command that the node runs as root for each new snapshot. $1 is the "
+		  "snapshot, and $2 an archive "
+		  "with the cluster's keys. A restore on new machines needs both." },
+	{ .name = "copyTimeout",
+	  .type = INV_DURATION,
+	  .offset = offsetof(struct inv_maintenance, copy_timeout_ms),
+	  .min = 1000,
+	  .max = DAY_MS,
+	  .fallback = "30m",
+	  .help = "Time limit for copyCommand." },
+	{ .type = INV_END },
+};
+
+const struct inv_key inv_maintenance_keys[] = {
+	{ .name = "renewCertificates",
+	  .type = INV_BOOL,
+	  .offset = offsetof(struct inv_maintenance, renews),
+	  .fallback = "false",
+	  .example = "true",
+	  .is_advised = true,
+	  .help = "Whether a node renews its certificates once a third of their period is left, "
+		  "and at boot if they have expired. "
+		  "hactl then signs the kubelets' serving certificates for as long as the CA "
+		  "lasts." },
+	{ .name = "etcd",
+	  .type = INV_BOOL,
+	  .offset = offsetof(struct inv_maintenance, etcd),
+	  .fallback = "false",
+	  .example = "true",
+	  .is_advised = true,
+	  .help = "Whether a node defragments its etcd member, recovers from a full database, and "
+		  "hands over the leadership "
+		  "if its disk is slow. Not for an external etcd." },
+	{ .name = "snapshots",
+	  .type = INV_MAP,
+	  .keys = snapshot_keys,
+	  .otherwise = "none",
+	  .help = "Snapshots of each node's etcd member, in its /var/lib/hactl/snapshots. Not for "
+		  "an external etcd." },
+	{ .type = INV_END },
+};
+
+bool inventory_maintains(const struct inventory *inv)
+{
+	return inv->maintenance.renews || inv->maintenance.etcd || inv->maintenance.every_ms;
+}

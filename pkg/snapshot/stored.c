@@ -1,0 +1,180 @@
+#define _GNU_SOURCE
+#include "snapshot/stored.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/pattern.h"
+#include "pki/pki.h"
+#include "run/connect.h"
+#include "run/send.h"
+#include "snapshot/snapshot.h"
+#include "units/maintenance.h"
+
+#define STAMP "+([0-9])T+([0-9])Z"
+#define PIECE (8 << 20)
+#define MAX_KEYS (16 << 20)
+#define LIST "run 'hactl etcd snapshots' to list them"
+
+static int by_time(const void *a, const void *b)
+{
+	const struct snapshot_stored *x = a, *y = b;
+
+	return (x->time > y->time) - (x->time < y->time) ?: strcmp(x->node->name, y->node->name);
+}
+
+int snapshot_list_stored(const struct node *n, struct snapshot_store *out, struct err *err)
+{
+	const struct remote_cmd cmd = {
+		.name = "list the snapshots",
+		.script = "for file in " MAINTENANCE_SNAPSHOTS "/[0-9]*/*.db; do\n"
+			  "\tread -r time revision _ <\"${file%/*}/about\" || continue\n"
+			  "\t[ -e \"${file%/*}/copied\" ] && copied=1 || copied=0\n"
+			  "\techo \"$time $revision $(stat -c %s \"$file\") $copied $file\"\n"
+			  "done 2>/dev/null\n",
+	};
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	if (remote_check(n->remote, &cmd, &res, err) < 0)
+		return -1;
+	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));) {
+		struct snapshot_stored s = { .node = n };
+		int copied;
+
+		// NOLINTNEXTLINE(cert-err34-c): a wrong number names no snapshot
+		if (sscanf(line, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %d %699s", &s.time,
+			   &s.revision, &s.size, &copied, s.path) != 5)
+			continue;
+		s.is_copied = copied;
+		clock_stamp(s.time, s.stamp);
+		out->v = MUST(realloc(out->v, (out->n + 1) * sizeof(*out->v)));
+		out->v[out->n++] = s;
+	}
+	if (out->n)
+		qsort(out->v, out->n, sizeof(*out->v), by_time);
+	return 0;
+}
+
+bool snapshot_is_stored(const char *name)
+{
+	return pattern_matches("+([!/:]):" STAMP, name, 0) && access(name, F_OK) < 0;
+}
+
+/* ---- fetching ---- */
+
+static int read_piece(const struct node *n, const char *path, int64_t from, struct buf *out,
+		      struct err *err)
+{
+	auto_free char *script =
+		buf_text("[ -r \"$file\" ] || { echo \"$file is gone\" >&2; exit 1; }\n"
+			 "dd if=\"$file\" bs=%d skip=%" PRId64 " count=1 2>/dev/null | base64 -w 0",
+			 PIECE, from / PIECE);
+	const struct remote_var vars[] = { { "file", path }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = script,
+					.name = "read a snapshot",
+					.vars = vars,
+					.private = true,
+					.timeout_ms = 600000,
+					.max_output = 2 * (size_t)PIECE };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	buf_reserve(out, PIECE + 4);
+	return remote_check(n->remote, &cmd, &res, err) < 0 ?
+		       -1 :
+		       pki_base64_decode(buf_str(&res.out), res.out.len, out, err);
+}
+
+static int fetch_file(const struct snapshot_stored *s, const char *suffix, const char *target,
+		      struct err *err)
+{
+	auto_free char *from = buf_text("%s%s", s->path, suffix),
+		       *to = buf_text("%s%s", target, suffix);
+	struct node_bar bar = { s->node, "fetch-snapshot", "the snapshot", s->size, 0 };
+	auto_file_new struct file_new f = { 0 };
+
+	if (file_begin(&f, to, err) < 0)
+		return -1;
+	for (int64_t done = 0; done <= (*suffix ? MAX_KEYS : s->size); done += PIECE) {
+		auto_wipe struct buf piece = BUF_INIT;
+
+		if (!node_show_bar(&bar, done))
+			return err_set(err, ERR_INTERRUPTED,
+				       "interrupted while fetching the snapshot");
+		if (read_piece(s->node, from, done, &piece, err) < 0 ||
+		    file_add(&f, buf_str(&piece), piece.len, err) < 0)
+			return -1;
+		if (piece.len < PIECE)
+			break;
+	}
+	return file_finish(&f, err);
+}
+
+struct request {
+	const char *name;
+	struct snapshot_copy *copy;
+};
+
+static int fetch(const struct snapshot_stored *s, struct snapshot_copy *c, struct err *err)
+{
+	auto_free char *dir = buf_text("%s/hactl-snapshot.XXXXXX", getenv("TMPDIR") ?: "/tmp");
+	int64_t size;
+
+	snapshot_delete_copy(c);
+	if (!mkdtemp(dir))
+		return err_errno(err, "%s", dir);
+	c->dir = TAKE(dir);
+	c->path = buf_text("%s/%s:%s", c->dir, s->node->name, s->stamp);
+	if (fetch_file(s, "", c->path, err) < 0 ||
+	    fetch_file(s, SNAPSHOT_PKI_SUFFIX, c->path, err) < 0)
+		return -1;
+	auto_close int fd = snapshot_open(c->path, false, &size, err);
+
+	return fd < 0 ? -1 : 0;
+}
+
+static int look_fetch(struct node *n, struct err *err)
+{
+	const struct request *q = n->ctx;
+	struct snapshot_store all = { 0 };
+	int rc = snapshot_list_stored(n, &all, err);
+	auto_free struct snapshot_stored *v = all.v;
+
+	for (size_t i = 0; i < all.n; i++)
+		if (!strcmp(v[i].stamp, strchr(q->name, ':') + 1))
+			return fetch(&v[i], q->copy, err);
+	return rc < 0 ? -1 :
+			err_set(err, ERR_FAILED, "'%s' is not among its snapshots; " LIST, q->name);
+}
+
+int snapshot_fetch(struct run *r, const char *name, struct snapshot_copy *out, struct err *err)
+{
+	static const struct step step = { .name = "fetch-snapshot",
+					  .doing = "fetching the snapshot",
+					  .check = look_fetch };
+	auto_free char *node = MUST(strndup(name, strcspn(name, ":")));
+	struct node *n = (struct node *)run_node(r, node);
+
+	if (!n || !n->inv->control_plane)
+		return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s; " LIST,
+			       node, r->inv->path);
+	if (node_connect_all(r, err) < 0)
+		return -1;
+	if (!n->remote)
+		return err_set(err, ERR_CONNECT,
+			       "cannot reach %s; choose a snapshot of another node", node);
+	return run_step_with(n, &step, &(struct request){ name, out }, err);
+}
+
+void snapshot_delete_copy(struct snapshot_copy *c)
+{
+	if (c->dir) {
+		file_keep_newest(c->dir, "*Z*", 0);
+		rmdir(c->dir);
+	}
+	free(c->dir);
+	free(c->path);
+	*c = (struct snapshot_copy){ 0 };
+}

@@ -1,0 +1,148 @@
+/* Finds what would take a cluster down that is left alone. */
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "keys/keys.h"
+#include "kube/object.h"
+#include "kubeadm/releases.h"
+#include "pki/sign.h"
+#include "status/look.h"
+#include "units/maintenance.h"
+
+#define DAY 86400LL
+#define CA_DAYS 180
+#define USER_DAYS 30
+#define OFF_DAYS 21 /* a kubelet renews its certificate at least 36 days before the end */
+#define KUBECONFIG_MAX (4 << 20)
+
+static void judge_task(const struct node *n, enum maintenance_task task)
+{
+	struct maintenance_result r;
+	char date[CLOCK_TEXT];
+
+	if (!maintenance_read_result(n, task, &r))
+		return;
+	if (r.error)
+		RISK(n, "maintenance-fails",
+		     "maintenance (%s) fails: %.400s\n"
+		     "then run 'hactl maintenance' to try again",
+		     r.task, r.error);
+	else if (maintenance_is_overdue(n, task))
+		RISK(n, "maintenance-overdue",
+		     "maintenance (%s) has not succeeded since %s\n"
+		     "run 'hactl maintenance', and check 'journalctl -u hactl-maintenance' on the "
+		     "node",
+		     r.task, r.success ? clock_date(r.success, date) : "it was installed");
+}
+
+static void judge_node(const struct node *n)
+{
+	for (const struct unit *const *u = units_all; *u; u++) {
+		const char *lag = (*u)->is_wanted(n) ? units_describe_lag(n, *u) : NULL;
+
+		if (lag)
+			RISK(n, "unit-differs", "%s: %s %s\nrun 'hactl apply'", (*u)->field,
+			     (*u)->started, lag);
+	}
+	for (enum maintenance_task task = 0; task < MAINTENANCE_TASKS; task++)
+		judge_task(n, task);
+	if (keys_ends_early(n))
+		RISK(n, "kubelet-certificate-not-renewed",
+		     "maintenance cannot renew its kubelet's serving certificate\n"
+		     "run 'hactl %s' once, which signs it for as long as the CA lasts",
+		     releases_reloads_serving_cert(n->facts.kubelet) ? "apply" :
+								       "certs renew --all");
+}
+
+static void judge_absence(const struct status *st, const struct status_node *n)
+{
+	int64_t heard = n->listed && n->not_ready ? kube_time(n->listed->heartbeat) : 0;
+
+	if (heard && !n->inv->control_plane && st->now - heard > OFF_DAYS * DAY)
+		RISK(n->node, "worker-off-too-long",
+		     "has been away for %lld days, and its kubelet's certificate can expire after "
+		     "36\n"
+		     "start it, and run 'hactl repair %s' if it does not become Ready",
+		     (long long)((st->now - heard) / DAY), n->inv->name);
+}
+
+static void judge_cas(const struct status *st, const struct node *n)
+{
+	const struct facts *f = &n->facts;
+
+	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
+		if (certs_is_ca(c) && c->expires > st->now + USER_DAYS * DAY &&
+		    c->expires < st->now + CA_DAYS * DAY) {
+			RISK(&st->run->all, "ca-not-renewed",
+			     "the CA %s expires in %lld days, and no node can renew it\n"
+			     "run 'hactl certs renew --ca'",
+			     c->name, (long long)((c->expires - st->now) / DAY));
+			return;
+		}
+}
+
+/* One that was signed for a short time is meant to end. */
+static bool ends_soon(const struct status *st, const char *base64, const struct buf *ca,
+		      int64_t *left)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_buf struct buf pem = BUF_INIT;
+	struct pki_block b = { .expires = 0 };
+
+	if (pki_base64_decode(base64, strcspn(base64, " \r\n"), &pem, &ignored) < 0)
+		return false;
+	pki_describe(&pem, &b, 1);
+	*left = b.expires - st->now;
+	return *left < USER_DAYS * DAY && b.expires - b.begins > 3 * USER_DAYS * DAY &&
+	       pki_signed_by(&pem, ca);
+}
+
+static void judge_kubeconfig(const struct status *st, const struct node *n)
+{
+	static const char field[] = "client-certificate-data: ";
+	const char *list = getenv("KUBECONFIG") ?: "~/.kube/config";
+	auto_free char *first = MUST(strndup(list, strcspn(list, ":"))),
+		       *path = file_resolve(first, NULL);
+	const struct facts_cert *ca = facts_cert(&n->facts, "ca.crt");
+	auto_err struct err ignored = ERR_INIT;
+	auto_wipe struct buf text = BUF_INIT;
+	struct stat file;
+	int64_t left;
+
+	if (!ca || stat(path, &file) < 0 || !S_ISREG(file.st_mode) ||
+	    file_read(path, KUBECONFIG_MAX, &text, &ignored) < 0)
+		return;
+	for (const char *at = buf_str(&text); (at = strstr(at, field));)
+		if (ends_soon(st, at += strlen(field), &ca->pem, &left)) {
+			RISK(&st->run->all, "kubeconfig-expires-soon",
+			     "your certificate in %s %s, and nothing renews it\n"
+			     "run 'hactl kubeconfig'",
+			     path, left > 0 ? "expires within 30 days" : "has expired");
+			return;
+		}
+}
+
+void status_judge_unattended(struct status *st)
+{
+	const struct node *witness = NULL;
+
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
+		judge_absence(st, n);
+		if (n->ssh.answer != STATUS_OK || !status_is_settled(n))
+			continue;
+		judge_node(n->node);
+		witness = witness ?: n->node;
+	}
+	if (witness) {
+		judge_cas(st, witness);
+		judge_kubeconfig(st, witness);
+	}
+	if (!st->inv->maintenance.is_given && !st->inv->hosted.config)
+		RISK(&st->run->all, "maintenance-off",
+		     "nothing renews the certificates or saves snapshots while hactl does not run\n"
+		     "add 'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: "
+		     "12h}}' to %s, and run 'hactl apply'",
+		     st->inv->path);
+}

@@ -1,0 +1,340 @@
+#define _GNU_SOURCE
+#include "units/maintenance.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/duration.h"
+#include "cluster/etcd.h"
+#include "keys/keys.h"
+#include "kubeadm/releases.h"
+#include "run/job.h"
+#include "tmpl/tmpl.h"
+#include "yaml/edit.h"
+
+#define SCRIPT "/etc/hactl/maintenance"
+#define CONF SCRIPT ".conf"
+#define COPY SCRIPT ".copy"
+#define RUN_MS (30 * 60 * 1000)
+#define SLACK_S 900 /* for a run of hactl, or a slow task before it */
+
+static const char *const names[MAINTENANCE_TASKS] = { "certificates", "etcd", "snapshots", "copy" };
+
+static bool has_task(const struct node *n, enum maintenance_task task)
+{
+	const struct inv_maintenance *m = &n->run->inv->maintenance;
+	const bool wanted[] = { m->renews, m->etcd, m->every_ms, m->every_ms && m->copy_command };
+
+	return n->inv->control_plane && wanted[task] &&
+	       (task == MAINTENANCE_CERTIFICATES || !run_plane(n->run)->external_etcd);
+}
+
+static bool is_wanted(const struct node *n)
+{
+	return has_task(n, MAINTENANCE_CERTIFICATES) || has_task(n, MAINTENANCE_ETCD) ||
+	       has_task(n, MAINTENANCE_SAVE);
+}
+
+/* ---- its files ---- */
+
+static void put_server(struct buf *out, const char *name, const char *host, int port)
+{
+	auto_free char *text = buf_text(strchr(host ?: "", ':') ? "[%s]:%d" : "%s:%d", host ?: "",
+					port);
+
+	units_put(out, name, host && port ? text : "");
+}
+
+static void put_number(struct buf *out, const char *name, int64_t value)
+{
+	buf_printf(out, "%s='%" PRId64 "'\n", name, value);
+}
+
+static void put_pki_file(struct buf *out, const char *name, const struct plane *p, const char *file)
+{
+	auto_free char *path = plane_pki_path(p, file);
+
+	units_put(out, name, path);
+}
+
+static void put_keys(const struct plane *p, struct buf *out)
+{
+	auto_free char *ring = plane_pki_path(p, PLANE_SECRETS_FILE);
+	auto_strs struct strs paths = STRS_INIT;
+
+	for (size_t i = 0; i < p->shared.n; i++) {
+		auto_free char *path = plane_pki_path(p, p->shared.v[i]);
+
+		strs_add(&paths, path);
+	}
+	if (!strs_has(&paths, ring))
+		strs_add(&paths, ring);
+	if (*p->encryption_config && !strs_has(&paths, p->encryption_config))
+		strs_add(&paths, p->encryption_config);
+	buf_puts(out, "keys=(");
+	for (size_t i = 0; i < paths.n; i++) {
+		buf_puts(out, "\n\t");
+		remote_quote(out, paths.v[i]);
+	}
+	buf_puts(out, "\n)\n");
+}
+
+static void put_plane(const struct node *n, struct buf *out)
+{
+	const struct plane *p = node_plane(n);
+
+	units_put(out, "pki", p->pki_dir);
+	units_put(out, "etcd_pki", p->etcd_pki_dir);
+	units_put(out, "etcd_dir", *p->etcd_dir ? p->etcd_dir : "/var/lib");
+	units_put(out, "etcd_prefix",
+		  plane_option(&p->pods[PLANE_API], "etcd-prefix") ?: "/registry");
+	put_number(out, "quota", cluster_etcd_quota(n));
+	put_server(out, "api", n->address, p->api_port);
+	put_server(out, "etcd", p->external_etcd ? NULL : p->etcd.host, p->etcd.port);
+	put_server(out, "gateway", p->etcd_gateway.host, p->etcd_gateway.port);
+	put_pki_file(out, "api_cert", p, p->api_cert);
+	put_pki_file(out, "etcd_cert", p, p->etcd_cert);
+	put_keys(p, out);
+}
+
+static void write_conf(const struct node *n, struct buf *out)
+{
+	const struct inventory *inv = n->run->inv;
+	/* behind HAProxy, the VIP does not depend on this node's API server */
+	const char *vip = run_has_vip(n->run) && !run_has_haproxy(n->run) ? inv->vip.address : NULL;
+	auto_buf struct buf tasks = BUF_INIT;
+
+	for (enum maintenance_task t = 0; t < MAINTENANCE_COPY; t++)
+		if (has_task(n, t))
+			buf_printf(&tasks, "%s%s", tasks.len ? " " : "", names[t]);
+	buf_puts(out, "# Written by hactl, from hactl.yaml and the node's manifests. Times are in "
+		      "seconds.\n");
+	units_put(out, "tasks", buf_str(&tasks));
+	put_number(out, "every", inv->maintenance.every_ms / 1000);
+	put_number(out, "keep", inv->maintenance.keep);
+	put_number(out, "copy_timeout", inv->maintenance.copy_timeout_ms / 1000);
+	units_put(out, "cluster", inv->name);
+	units_put(out, "node", n->name);
+	units_put(out, "vip", vip ?: "");
+	put_server(out, "entry", vip, inv->endpoint_port);
+	units_put(out, "kubelet_file", facts_kubelet_file(&n->facts));
+	units_put(out, "kubelet_root", facts_kubelet_root(&n->facts));
+	units_put(out, "kubelet_pki", facts_kubelet_pki(&n->facts));
+	put_plane(n, out);
+}
+
+static int render(const struct node *n, struct units_files *f, struct err *err)
+{
+	const struct tmpl_var parts[] = {
+		{ "certificates", tmpl_text("maintenance-certificates.sh") },
+		{ "etcd", tmpl_text("maintenance-etcd.sh") },
+		{ "snapshots", tmpl_text("maintenance-snapshots.sh") },
+		{ "pods", tmpl_text("pods.sh") },
+		{ NULL, NULL },
+	};
+
+	write_conf(n, units_add_file(f, CONF));
+	if (has_task(n, MAINTENANCE_COPY))
+		buf_printf(units_add_file(f, COPY), "%s\n", n->run->inv->maintenance.copy_command);
+	buf_puts(units_add_file(f, "/etc/systemd/system/hactl-maintenance.service"),
+		 tmpl_text("maintenance.service"));
+	buf_puts(units_add_file(f, "/etc/systemd/system/hactl-maintenance.timer"),
+		 tmpl_text("maintenance.timer"));
+	return tmpl_render("maintenance.sh", parts, units_add_file(f, SCRIPT), err);
+}
+
+const struct unit units_maintenance = {
+	.name = "maintenance",
+	.field = "maintenance",
+	.started = "hactl-maintenance.timer",
+	.is_wanted = is_wanted,
+	.render = render,
+	.install = { .name = "maintenance",
+		     .doing = "configuring maintenance",
+		     .action = "configure maintenance",
+		     .done = "configured maintenance" },
+	.remove = { .name = "maintenance-remove",
+		    .doing = "turning maintenance off",
+		    .action = "turn maintenance off, and keep the snapshots",
+		    .done = "turned maintenance off, and kept the snapshots" },
+};
+
+static void export_duration(const struct buf *conf, const char *name, const char *field,
+			    struct buf *out)
+{
+	auto_free char *seconds = units_get(conf, name);
+	char text[DURATION_TEXT];
+
+	buf_printf(out, "    %s: %s\n", field,
+		   duration_text(atoi(seconds) * DURATION_SECOND, text));
+}
+
+int maintenance_export(const struct node *n, struct buf *out, struct err *err)
+{
+	auto_wipe struct buf conf = BUF_INIT, copy = BUF_INIT;
+
+	if (!units_has(n, &units_maintenance))
+		return 0;
+	if (units_read_file(n, CONF, &conf, err) < 0 || units_read_file(n, COPY, &copy, err) < 0)
+		return -1;
+	auto_free char *tasks = units_get(&conf, "tasks"), *keep = units_get(&conf, "keep");
+
+	buf_printf(out, "maintenance:\n  renewCertificates: %s\n  etcd: %s\n",
+		   strstr(tasks, "certificates") ? "true" : "false",
+		   strstr(tasks, "etcd") ? "true" : "false");
+	if (!strstr(tasks, "snapshots"))
+		return 0;
+	buf_printf(out, "  snapshots:\n    keep: %d\n", atoi(keep));
+	export_duration(&conf, "every", "every", out);
+	export_duration(&conf, "copy_timeout", "copyTimeout", out);
+	if (!copy.len)
+		return 0;
+	copy.data[strcspn(copy.data, "\n")] = '\0';
+	buf_puts(out, "    copyCommand: ");
+	yaml_quote(out, copy.data, true);
+	buf_puts(out, "\n");
+	return 0;
+}
+
+/* ---- its results ---- */
+
+bool maintenance_read_result(const struct node *n, enum maintenance_task task,
+			     struct maintenance_result *out)
+{
+	char *rest = (char *)(units_find_fact(n, "result", names[task]) ?: "");
+
+	out->task = names[task];
+	out->success = strtoll(rest, &rest, 10);
+	out->failure = strtoll(rest, &rest, 10);
+	rest += strspn(rest, " ");
+	out->error = *rest ? rest : NULL;
+	return has_task(n, task) && units_has(n, &units_maintenance);
+}
+
+bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
+{
+	const struct inv_maintenance *m = &n->run->inv->maintenance;
+	const int64_t interval_s[] = { 3600, 0, m->every_ms / 1000,
+				       m->every_ms / 1000 + m->copy_timeout_ms / 1000 };
+	int64_t now = time(NULL) + n->facts.clock_early_ms / 1000,
+		installed = atoll(units_find_fact(n, "result", "installed") ?: "0");
+	struct maintenance_result r;
+
+	if (!maintenance_read_result(n, task, &r) ||
+	    (n->facts.booted_ms && clock_ms() < n->facts.booted_ms + SLACK_S * 1000L))
+		return false;
+	return now - (r.success > installed ? r.success : installed) > interval_s[task] + SLACK_S;
+}
+
+void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		int count = atoi(units_find_fact(n, "count", "snapshots") ?: "0");
+
+		if (count && n->remote && (!pick || pick(n)))
+			run_note(n, "has %d snapshot%s in " MAINTENANCE_SNAPSHOTS "; %s", count,
+				 count == 1 ? "" : "s", fate);
+	}
+}
+
+/* ---- running it ---- */
+
+struct hearing {
+	struct node *node;
+	struct strs failures;
+};
+
+static void hear(void *ctx, const char *line)
+{
+	struct hearing *h = ctx;
+
+	if (!strncmp(line, "due: ", 5)) {
+		run_would(h->node, line + 5);
+	} else if (!strncmp(line, "did: ", 5)) {
+		run_note(h->node, "%s", line + 5);
+		h->node->run->changed = h->node->changed = true;
+	} else if (!strncmp(line, "failed: ", 8)) {
+		strs_add(&h->failures, line + 8);
+	}
+}
+
+static int list_due(struct hearing *h, struct err *err)
+{
+	const struct remote_cmd cmd = { .script = "bash " SCRIPT " dry", .timeout_ms = RUN_MS };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	if (remote_check(h->node->remote, &cmd, &res, err) < 0)
+		return -1;
+	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
+		hear(h, line);
+	return 0;
+}
+
+static int look_tasks(struct node *n, struct err *err)
+{
+	struct hearing h = { .node = n };
+	const struct node_job job = { .name = "maintenance",
+				      .cmd = { .script = "bash " SCRIPT " now",
+					       .timeout_ms = RUN_MS },
+				      .on_line = hear,
+				      .ctx = &h };
+	int rc = n->run->dry_run ? list_due(&h, err) : node_job(n, &job, err);
+	auto_free char *failures = strs_join(&h.failures, "\n    ");
+
+	strs_release(&h.failures);
+	return rc == 0 && *failures ? err_set(err, ERR_FAILED, "%s", failures) : rc;
+}
+
+int maintenance_run(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "maintenance-run",
+					  .doing = "running the due tasks",
+					  .check = look_tasks };
+
+	if (!units_has(n, &units_maintenance))
+		return err_set(err, ERR_CONFIG,
+			       "%s: maintenance is not installed; set that field in %s, and run "
+			       "'hactl apply'",
+			       n->name, n->run->inv->path);
+	return run_step(n, &step, err);
+}
+
+/* ---- the kubelets' serving certificates ---- */
+
+static bool can_extend(const struct node *n)
+{
+	return n->target && n->remote && !n->skipped && keys_ends_early(n) &&
+	       releases_reloads_serving_cert(n->facts.kubelet);
+}
+
+static int check_serving(struct node *n, struct err *err)
+{
+	if (node_facts(n, err) < 0)
+		return -1;
+	return run_done_if(!keys_ends_early(n),
+			   "the kubelet's serving certificate ends before the CA");
+}
+
+static int extend_serving(struct node *n, struct err *err)
+{
+	n->stale = true;
+	return keys_sign_kubelet(n, false, err);
+}
+
+STEP(extend, .name = "extend-kubelet", .doing = "extending the kubelet's serving certificate",
+     .action = "extend the kubelet's serving certificate",
+     .done = "extended the kubelet's serving certificate", .check = check_serving,
+     .apply = extend_serving);
+
+int maintenance_finish(struct run *r, struct err *err)
+{
+	const struct inv_maintenance *m = &r->inv->maintenance;
+
+	if (run_plane(r)->external_etcd && (m->etcd || m->every_ms))
+		run_warn(&r->all, "maintenance does not reach an external etcd; remove its fields "
+				  "etcd and snapshots, and run 'hactl etcd snapshot' from a timer");
+	int can_sign = run_any(r, can_extend) ? keys_read_signer(r, err) : 0;
+
+	return can_sign > 0 ? run_each(r, can_extend, 0, extend, err) : can_sign;
+}

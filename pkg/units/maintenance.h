@@ -1,0 +1,40 @@
+/* The timer that renews certificates, looks after etcd and saves snapshots: templates/maintenance.
+ */
+#ifndef UNITS_MAINTENANCE_H
+#define UNITS_MAINTENANCE_H
+
+#include "units/units.h"
+
+#define MAINTENANCE_SNAPSHOTS "/var/lib/hactl/snapshots"
+
+enum maintenance_task {
+	MAINTENANCE_CERTIFICATES,
+	MAINTENANCE_ETCD,
+	MAINTENANCE_SAVE,
+	MAINTENANCE_COPY,
+	MAINTENANCE_TASKS
+};
+
+struct maintenance_result {
+	const char *task;         /* "certificates" */
+	int64_t success, failure; /* the last ones, by the node's clock, since 1970; 0 if there is
+				     none */
+	const char *error;        /* NULL unless the failure is the later one. Borrowed. */
+};
+/* Returns false unless hactl.yaml gives the node this task, and the node has the timer. */
+bool maintenance_read_result(const struct node *n, enum maintenance_task task,
+			     struct maintenance_result *out);
+/* Returns true if the task has had time for a success, and has had none. */
+bool maintenance_is_overdue(const struct node *n, enum maintenance_task task);
+
+/* Runs the node's due tasks now. A dry run lists them. */
+int maintenance_run(struct node *n, struct err *err) MUST_CHECK;
+/* Appends the field of hactl.yaml that gives the node what it has. */
+int maintenance_export(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
+/* Prints "has N snapshots, " and the fate, for each node that pick accepts and that has some. */
+void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate);
+
+/* For units_apply(): what the field means beside the timer. */
+int maintenance_finish(struct run *r, struct err *err) MUST_CHECK;
+
+#endif
