@@ -142,9 +142,11 @@ static int check_names(const void *data, const struct inventory *inv, struct err
 	struct apply_opts *o = (struct apply_opts *)data;
 
 	for (char **name = o->names; *name; name++) {
-		const struct inv_node *n = inventory_node(inv, *name);
+		bool has_plane = !strcmp(*name, "control-plane");
 
-		if (n ? !n->control_plane : strcmp(*name, "control-plane") != 0)
+		for (size_t i = 0; i < inv->ncontrol_plane; i++)
+			has_plane |= inventory_selects(inv, *name, &inv->nodes[i]);
+		if (!has_plane)
 			continue;
 		o->changes_proxies = inv->load_balancer == INV_LB_LOCAL;
 		if (o->reconfigure)
@@ -184,6 +186,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.data = o,
 		.accept = check_names,
 		.names = operands,
+		.takes_groups = true,
 		.part = part,
 		.recipe = apply,
 		.changes = true,
@@ -221,7 +224,7 @@ const struct cli_cmd cmd_apply = {
 		"everything else. It checks all of them before it changes one, and never "
 		"upgrades a node that has joined.\n\n"
 		"Run it again at any time: it skips what is done and continues an "
-		"interrupted run. Name nodes to work only on those.\n\n"
+		"interrupted run. Name nodes or groups to work only on those.\n\n"
 		"Without --reconfigure, it restarts no running control plane. It may restart a "
 		"kubelet, such as for a signed certificate, and with --install also containerd.\n\n"
 		"Exit status 6 means that the cluster lacks "

@@ -7,6 +7,7 @@
 #include "cluster/vip.h"
 #include "cmd.h"
 #include "config_failover.h"
+#include "config_reserve.h"
 #include "ha/predict.h"
 #include "session/session.h"
 #include "term/term.h"
@@ -15,6 +16,7 @@ struct explain_opts {
 	const char *config;
 	int output; /* enum session_output */
 	bool all;
+	struct config_size size;
 };
 
 static const struct cli_opt opts[] = {
@@ -24,6 +26,12 @@ static const struct cli_opt opts[] = {
 		   "output format (default: text)"),
 	OPT_FLAG(struct explain_opts, all, 0, "all",
 		 "list every combination of up to two failures"),
+	OPT_INT(struct explain_opts, size.cpus, 0, "cpus", "N",
+		"for reserve: the node's CPUs (default: 4)"),
+	OPT_STR(struct explain_opts, size.memory, 0, "memory", "SIZE",
+		"for reserve: its memory (default: 8Gi)"),
+	OPT_STR(struct explain_opts, size.disk, 0, "disk", "SIZE",
+		"for reserve: its disk (default: 100Gi)"),
 	OPT_END,
 };
 
@@ -359,10 +367,15 @@ static int run(const void *data, char **operands, struct err *err)
 	auto_inventory struct inventory inv = { 0 };
 	struct proof p = { .inv = &inv };
 
+	if (*operands && !strcmp(*operands, "reserve"))
+		return config_explain_reserve(&o->size, o->output == SESSION_JSON, err);
+	if (o->size.cpus || o->size.memory || o->size.disk)
+		return err_set(err, ERR_USAGE,
+			       "--cpus, --memory and --disk are only for the topic reserve");
 	if (*operands && !strcmp(*operands, "failover"))
 		return explain_failover(o, err);
 	if (*operands && strcmp(*operands, "vip"))
-		return err_set(err, ERR_USAGE, "unknown topic '%s'; use vip or failover",
+		return err_set(err, ERR_USAGE, "unknown topic '%s'; use vip, failover or reserve",
 			       *operands);
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
 	    inventory_need_machines(&inv, err) < 0)
@@ -414,9 +427,12 @@ const struct cli_cmd config_explain = {
 		"up to two failures.\n\n"
 		"failover prints what the loss of a node costs pods on the others: DNS, the API, "
 		"Services, controllers, and the time until its pods are replaced. It computes that "
-		"from hactl.yaml and the timers in the kubeadm file, also without a node.",
-	.examples = "hactl config explain vip\nhactl config explain failover",
-	.operands = "[vip|failover]",
+		"from hactl.yaml and the timers in the kubeadm file, also without a node.\n\n"
+		"reserve prints what a node of a given size keeps from its pods with 'reserve: "
+		"auto', and why.",
+	.examples = "hactl config explain vip\nhactl config explain failover\n"
+		    "hactl config explain reserve --cpus 2 --memory 4Gi",
+	.operands = "[vip|failover|reserve]",
 	.max_operands = 1,
 	.opts = opts,
 	.opts_size = sizeof(struct explain_opts),

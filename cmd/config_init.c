@@ -248,6 +248,7 @@ static int run(const void *data, char **operands, struct err *err)
 		return -1;
 	in.endpoint = endpoint ?: in.endpoint;
 	in.local_dns = can_have_local_dns(&in) && !kubeadm_omits(kubeadm.report.config, "dns");
+	in.is_too_old_for_reserve = !releases_has_config_dir(in.version);
 	in.local_api = o->fast_failover && !why_no_local_api(&in);
 	return print_file(&in, &kubeadm, err);
 }

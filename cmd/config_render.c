@@ -17,6 +17,7 @@
 #include "session/session.h"
 #include "steps/files.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "term/term.h"
 #include "tmpl/tmpl.h"
@@ -46,8 +47,9 @@ enum part {
 	HAPROXY = 8,
 	FILES = 16,
 	PROXY = 32,
-	ALL = 63,
-	SUPPLIES = 64
+	GROUPS = 64,
+	ALL = 127,
+	SUPPLIES = 128
 };
 
 struct render_request {
@@ -189,11 +191,12 @@ static int render_kubeadm(struct render_request *w, const struct run *run, struc
 }
 
 /* Prints where a file of kubeadm.files comes from, and no text: it may have secrets of any kind. */
-static void print_source(struct render_request *w, const struct node *n, const char *path)
+static void print_source(struct render_request *w, const struct node *n, const char *dir,
+			 const char *path)
 {
 	auto_free char *source = NULL;
 
-	if (asprintf(&source, "%s%s", n->run->inv->kubeadm.files, path) < 0)
+	if (asprintf(&source, "%s%s", dir, path) < 0)
 		abort();
 	if (session_is_json(&w->opts->run))
 		term_print_json(stdout, json_pack("{s:s, s:o, s:o}", "node", n->name, "name",
@@ -226,8 +229,43 @@ static int render_files(struct render_request *w, const struct node *n, struct e
 		return -1;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (!w->opts->out)
-			print_source(w, n, t.paths.v[i]);
+			print_source(w, n, dir, t.paths.v[i]);
 		else if (write_out(w, n, t.paths.v[i] + 1, &t.data[i], err) < 0)
+			return -1;
+	return 0;
+}
+
+static int render_marks(struct render_request *w, const struct node *n, struct err *err)
+{
+	const struct inv_node *own = n->inv;
+	auto_buf struct buf text = BUF_INIT;
+
+	for (size_t i = 0; i < own->labels.n; i++)
+		buf_printf(&text, "label %s\n", own->labels.v[i]);
+	for (const struct inv_taint *t = own->taints; t && t < own->taints + own->ntaints; t++)
+		buf_printf(&text, "taint %s%s%s:%s\n", t->key, *t->value ? "=" : "", t->value,
+			   t->effect);
+	for (size_t i = 0; i < own->packages.n; i++)
+		buf_printf(&text, "package %s\n", own->packages.v[i]);
+	return own->managed.n || own->packages.n || (w->parts == GROUPS && text.len) ?
+		       emit(w, n, "groups.txt", &text, err) :
+		       0;
+}
+
+static int render_groups(struct render_request *w, const struct node *n, struct err *err)
+{
+	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+
+	if (!(w->parts & GROUPS))
+		return 0;
+	if (render_marks(w, n, err) < 0 || steps_read_outfit(n->inv, &t, err) < 0)
+		return -1;
+	steps_add_kubelet_files(n, &t);
+	steps_add_patches(n, &t);
+	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
+		if (t.tops[i] && !w->opts->out)
+			print_source(w, n, t.tops[i], t.paths.v[i]);
+		else if (emit(w, n, t.paths.v[i] + !!w->opts->out, &t.data[i], err) < 0)
 			return -1;
 	return 0;
 }
@@ -327,7 +365,7 @@ static int render_nodes(struct render_request *w, struct run *run, struct err *e
 			continue;
 		if (render_keepalived(w, run, n, err) < 0 || render_haproxy(w, run, n, err) < 0 ||
 		    render_proxy(w, n, err) < 0 || render_kubeadm(w, run, n, err) < 0 ||
-		    render_files(w, n, err) < 0)
+		    render_files(w, n, err) < 0 || render_groups(w, n, err) < 0)
 			return err_wrap(err, "%s", n->name);
 	}
 	return 0;
@@ -404,6 +442,7 @@ static enum part part_named(const char *word)
 	       !strcmp(word, "check")      ? CHECK :
 	       !strcmp(word, "kubeadm")    ? KUBEADM :
 	       !strcmp(word, "files")      ? FILES :
+	       !strcmp(word, "groups")     ? GROUPS :
 	       !strcmp(word, "supplies")   ? SUPPLIES :
 					     0;
 }
@@ -428,7 +467,7 @@ static int run(const void *data, char **operands, struct err *err)
 	if (*operands)
 		return err_set(err, ERR_USAGE,
 			       "'%s' is not one of keepalived, check, haproxy, proxy, kubeadm, "
-			       "files, supplies",
+			       "files, groups, supplies",
 			       wish.parts == ALL ? wish.node : *operands);
 	return session(&o->run, &s, err);
 }
@@ -443,11 +482,13 @@ const struct cli_cmd config_render = {
 		"and for 'proxy'.\n\n"
 		"'proxy' is the script that sets up a node's proxy of loadBalancer: local. Without "
 		"NODE, it fits every worker.\n\n"
+		"'groups' is what a node gets from its groups and, with --from-nodes, its "
+		"reserve.\n\n"
 		"'supplies' lists the mirrors, the proxy, and the sources of the addons and the "
 		"network plugin, with the values that hactl gives its chart.",
 	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
 		    "rendered",
-	.operands = "[keepalived|check|haproxy|proxy|kubeadm|files|supplies] [NODE]",
+	.operands = "[keepalived|check|haproxy|proxy|kubeadm|files|groups|supplies] [NODE]",
 	.max_operands = 2,
 	.opts = opts,
 	.common = session_common_opts,

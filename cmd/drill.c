@@ -17,7 +17,7 @@
 /* Those between all and return are in the order of enum drill_kind. */
 static const char *const scenarios[] = { "all",     "stop",  "api",       "api-crash", "api-hang",
 					 "restart", "etcd",  "etcd-hang", "vrrp",      "isolate",
-					 "network", "power", "return",    NULL };
+					 "network", "power", "reboot",    "return",    NULL };
 enum { UNSET = -1, ALL, FIRST, RETURN = FIRST + DRILL_KINDS };
 static const char *const powers[] = { "command", "sysrq", NULL };
 
@@ -106,7 +106,7 @@ static void choose(struct drill_request *w, const struct run *r)
 		w->kinds[w->n++] = power ? DRILL_POWER : DRILL_NETWORK;
 	else if (scenario != ALL)
 		w->kinds[w->n++] = (enum drill_kind)(scenario - FIRST);
-	for (int kind = 0; scenario == ALL && kind < DRILL_KINDS - !power; kind++)
+	for (int kind = 0; scenario == ALL && kind < DRILL_POWER + power; kind++)
 		if (can_break(w->opts, r, kind))
 			w->kinds[w->n++] = (enum drill_kind)kind;
 }
@@ -129,7 +129,7 @@ static int accept_node(const struct drill_opts *o, const struct inventory *inv, 
 		return 0;
 	return err_set(err, ERR_USAGE,
 		       "scenario '%s' needs a control-plane node, but %s is a worker; use "
-		       "'network' or 'power'",
+		       "'network', 'power' or 'reboot'",
 		       scenarios[o->scenario], o->node);
 }
 
@@ -368,7 +368,8 @@ const struct cli_cmd cmd_drill = {
 		"(stops etcd and freezes the kubelet), etcd-hang (freezes etcd), vrrp (drops VRRP "
 		"packets), isolate (cuts the node off the other control-plane nodes), network "
 		"(cuts it off the whole network), power (cuts its power; needs drill.powerCommand "
-		"or --power sysrq), return (counts only the outage when the node returns).\n\n"
+		"or --power sysrq), reboot (runs 'systemctl reboot' without a drain; only on "
+		"request), return (counts only the outage when the node returns).\n\n"
 		"Without --scenario, hactl runs all that apply. If hactl.yaml has "
 		"drill.powerCommand, it then also cuts the node's power. --dry-run lists the "
 		"scenarios, and checks that the cluster can survive them.\n\n"
@@ -381,7 +382,7 @@ const struct cli_cmd cmd_drill = {
 		"that watches. Exit status 7 means that a scenario was over budget, or that no "
 		"node or several nodes hold the VIP at its end.\n\n"
 		"--node breaks another node than the holder. A worker has the scenarios network, "
-		"power and return.\n\n"
+		"power, reboot and return.\n\n"
 		"--workloads also measures from a pod on another node: DNS, new connections to the "
 		"Service kubernetes, an idle watch with the timers of client-go, and a Service "
 		"with one of its two pods on the broken node. It adds the pause of the "

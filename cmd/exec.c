@@ -341,6 +341,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "exec",
 		.names = operands,
+		.takes_groups = true,
 		.recipe = exec,
 		.hear = hear,
 		.data = &x,

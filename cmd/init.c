@@ -2,6 +2,7 @@
 #include "cmd.h"
 #include "proxy/proxy.h"
 #include "session/session.h"
+#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "units/units.h"
@@ -25,8 +26,8 @@ static int create(struct run *r, struct err *err)
 		return -1;
 	narrow_targets(r);
 	if (proxy_apply(r, err) < 0 || steps_settle(r, err) < 0 || steps_timers(r, err) < 0 ||
-	    steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 || steps_files(r, err) < 0 ||
-	    steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
+	    steps_outfit(r, err) < 0 || steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 ||
+	    steps_files(r, err) < 0 || steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
 	return steps_ready(r, err) < 0 || units_apply(r, err) < 0 || verify_new_nodes(r, err) < 0 ?

@@ -11,6 +11,7 @@
 #include "round/round.h"
 #include "session/session.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "term/term.h"
@@ -145,7 +146,7 @@ static int join(struct run *r, struct err *err)
 	const struct join_request *w = r->data;
 
 	if (steps_prepare(r, err) < 0 || cluster_need(r, err) < 0 || proxy_apply(r, err) < 0 ||
-	    steps_settle(r, err) < 0 || steps_timers(r, err) < 0)
+	    steps_settle(r, err) < 0 || steps_timers(r, err) < 0 || steps_outfit(r, err) < 0)
 		return -1;
 	if (w->opts->control_plane && (steps_make_room(r, err) < 0 || steps_haproxy(r, err) < 0 ||
 				       steps_vip(r, err) < 0 || steps_files(r, err) < 0))

@@ -48,6 +48,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "repair",
 		.names = operands,
+		.takes_groups = true,
 		.dead = o.dead,
 		.part = o.dead ? session_ask_control_plane : session_ask_all,
 		.data = &o,

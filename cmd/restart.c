@@ -7,7 +7,7 @@ struct restart_opts {
 	struct session_opts run;
 	struct run_drain drain;
 	bool all, reboot, allow_outage;
-	const char *check;
+	const char *check, *exec;
 	const char *command; /* as far as it decides what is restarted */
 };
 
@@ -15,6 +15,9 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct restart_opts, all, 0, "all", "restart all nodes"),
 	OPT_FLAG(struct restart_opts, reboot, 0, "reboot",
 		 "drain each node and reboot its machine"),
+	OPT_STR(struct restart_opts, exec, 0, "exec", "COMMAND",
+		"with --reboot: run COMMAND as root on each node once it is drained, such as an "
+		"update"),
 	OPT_STR(struct restart_opts, check, 0, "check", "COMMAND",
 		"run COMMAND on this machine first and after each node, and stop if it fails"),
 	OPT_FLAG(struct restart_opts, allow_outage, 0, "allow-outage",
@@ -53,6 +56,7 @@ static int restart(struct run *r, struct err *err)
 
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
+	r->opt.exec = o->exec;
 	r->opt.allows_outage = o->allow_outage;
 	if (cluster_open(r, err) < 0)
 		return -1;
@@ -80,6 +84,8 @@ static char *describe_command(const struct restart_opts *o, char **names)
 	buf_printf(&text, "restart%s%s", o->reboot ? " --reboot" : "", o->all ? " --all" : "");
 	for (; *names; names++)
 		buf_printf(&text, " %s", *names);
+	if (o->exec) /* which may have a secret */
+		buf_puts(&text, " --exec COMMAND");
 	return buf_detach(&text);
 }
 
@@ -90,6 +96,7 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "restart",
 		.names = operands,
+		.takes_groups = true,
 		.part = session_ask_control_plane,
 		.data = o,
 		.recipe = restart,
@@ -101,6 +108,10 @@ static int run(const void *data, char **operands, struct err *err)
 	if (*operands && o->all)
 		return err_set(err, ERR_USAGE,
 			       "restart: name the nodes or use --all, but not both");
+	if (o->exec && (!o->reboot || !*o->exec))
+		return err_set(err, ERR_USAGE,
+			       "restart: --exec needs a command and --reboot; without a reboot, "
+			       "use 'hactl exec'");
 	o->command = command;
 	return session(&o->run, &s, err);
 }
@@ -112,7 +123,8 @@ const struct cli_cmd cmd_restart = {
 	.description =
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "
 		"drains each node, reboots its machine and waits until it is healthy: for kernel "
-		"updates.\n\n"
+		"updates. --exec first runs a shell command there, within timeouts.install. If it "
+		"fails, or changes the version of Kubernetes, hactl stops before the reboot.\n\n"
 		"Workers go last, up to --max-unavailable at a time. Control-plane nodes go one at "
 		"a time, the one with the VIP last. Before each, hactl waits until all "
 		"other "

@@ -146,18 +146,18 @@ put_line machine_id /etc/machine-id
 # for a unit that does not run. status.sh expects the kubelet last.
 [ -d /run/systemd/resolve ] && resolved=systemd-resolved || resolved=
 [ -f /etc/haproxy/hactl-proxy.conf ] && has_proxy=hactl-proxy || has_proxy=
-names /etc/systemd/system/hactl-maintenance.timer && own_units=$found || own_units=
+names /etc/systemd/system/hactl-maintenance.timer /etc/systemd/system/hactl-shutdown.service && own_units=$found || own_units=
 units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts,Job,MainPID keepalived $haproxy $has_proxy $own_units $resolved kubelet 2>/dev/null)
 printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 	case $key in
-	Id) unit=${value%.service} ;;
+	Id) id=$value unit=${value%.service} ;;
 	ActiveState) active=$value ;;
 	UnitFileState) enabled=$value ;;
 	NRestarts) restarts=$value ;;
 	Job) job=$value ;;
 	'')
 		case $active,$job in inactive,[1-9]* | failed,[1-9]*) active=activating ;; esac # it waits for its turn, as at boot
-		case $unit in hactl-maintenance.timer) put own "unit $unit $active $enabled" ;; esac
+		case $id in hactl-maintenance.timer | hactl-shutdown.service) put own "unit $id $active $enabled" ;; esac
 		put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled"
 		[ "${restarts:-0}" = 0 ] || put "${unit}_restarted" yes
 		job= restarts=
@@ -241,16 +241,6 @@ if [ -s /etc/systemd/system/hactl-vip.service ]; then
 else
 	put drop_in_missing yes
 fi
-# See units/units.h.
-set --
-for f in /etc/hactl/maintenance* /etc/systemd/system/hactl-maintenance.*; do [ ! -f "$f" ] || set -- "$@" "$f"; done
-[ $# = 0 ] || sha256sum "$@" | while read -r sum f; do put own "file $f $sum"; done
-for f in /var/lib/hactl/maintenance/*.result; do
-	! first_line "$f" || { f=${f##*/} && put own "result ${f%.*} $line"; }
-done
-set -- /var/lib/hactl/snapshots/[0-9]*
-[ ! -d "$1" ] || put own "count snapshots $#"
-have openssl || put lacks_openssl yes
 for tool in curl nft kubectl; do ! have $tool || put $tool yes; done
 have tar || put lacks_tar yes
 ! after iputils "$(arping -V 2>&1)" || put arping yes # another program has this name

@@ -40,7 +40,7 @@ remove_proxy() {
 before() {
 	umask 077
 	mkdir -p "$dir" || return
-	remove_unit maintenance || return
+	remove_unit maintenance && remove_unit shutdown && remove_outfit || return
 	leave_vip
 	systemctl -q disable kubelet || : # if it started again, it would register the node
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists

@@ -202,16 +202,17 @@ static void advise(const struct run *r, const json_t *settings)
 int adopt_read_cluster(struct run *r, struct err *err)
 {
 	struct adopt *a = r->data;
-	auto_json json_t *settings = NULL;
+	auto_json json_t *settings = NULL, *kubelets = json_object();
 	auto_inventory struct inventory inv = { 0 };
 
 	r->reads_certs = true;
 	if (cluster_open(r, err) == 0)
-		settings = settings_export(r, &a->edits, err);
+		settings = settings_export(r, kubelets, &a->edits, err);
 	if (!settings)
 		return -1;
 	keys_set_use(r, settings, false); /* hactl.yaml has that */
 	adopt_take_failover(r, settings);
+	adopt_take_groups(r, kubelets);
 	write_kubeadm(r, settings, &a->kubeadm);
 	if (copy_files(r, err) < 0 || adopt_write_inventory(r, err) < 0)
 		return -1;

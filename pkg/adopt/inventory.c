@@ -265,5 +265,7 @@ int adopt_write_inventory(struct run *r, struct err *err)
 		buf_printf(out, "failover:\n%s", buf_str(&a->failover));
 	add_security(r, out);
 	advise(a, r, endpoint);
-	return maintenance_export(r->now->seed, out, err);
+	return maintenance_export(r->now->seed, out, err) < 0 ?
+		       -1 :
+		       units_export_shutdown(r->now->seed, out, err);
 }

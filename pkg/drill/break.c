@@ -90,12 +90,26 @@ static int reset(struct drill_damage *dm, struct err *err)
 	return remote_check(dm->node->remote, &cmd, NULL, err);
 }
 
+/* As a person would, without a drain. */
+static int reboot(struct drill_damage *dm, struct err *err)
+{
+	const struct remote_cmd cmd = {
+		.script = ": >" DRILL_REBOOTS " && systemd-run -q --on-active 1 --timer-property "
+			  "AccuracySec=100ms systemctl reboot",
+		.timeout_ms = COMMAND_TIMEOUT_MS
+	};
+
+	return remote_check(dm->node->remote, &cmd, NULL, err);
+}
+
 int drill_break(struct drill_damage *dm, struct err *err)
 {
 	const char *command = dm->node->run->inv->drill.power_command;
 
 	if (drill_traits[dm->kind].cuts_off)
 		run_lock_leave(dm->node);
+	if (dm->kind == DRILL_REBOOT)
+		return reboot(dm, err);
 	if (dm->kind != DRILL_POWER)
 		return run_break(dm, err);
 	if (dm->sysrq)
@@ -141,7 +155,7 @@ int drill_restore(struct drill_damage *dm, struct err *err)
 {
 	int rc;
 
-	if (dm->kind != DRILL_POWER)
+	if (!drill_traits[dm->kind].boots)
 		return restore_node(dm, err);
 	if (dm->sysrq || !dm->power)
 		return 0;

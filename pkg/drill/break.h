@@ -5,6 +5,8 @@
 #include "drill/drill.h"
 
 /* Something that is broken, or about to be. */
+#define DRILL_REBOOTS "/run/hactl-drill-reboot" /* exists until the machine has done that */
+
 struct drill_damage {
 	struct node *node;
 	enum drill_kind kind;

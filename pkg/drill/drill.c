@@ -46,7 +46,9 @@ const struct drill_trait drill_traits[DRILL_KINDS] = {
 	[DRILL_NETWORK] = { "network", "cutting the node off the network", .takes_member = true,
 			    .cuts_off = true, .takes_api = true },
 	[DRILL_POWER] = { "power", "cutting its power", .takes_member = true, .cuts_off = true,
-			  .takes_api = true },
+			  .takes_api = true, .boots = true },
+	[DRILL_REBOOT] = { "reboot", "rebooting it", .takes_member = true, .cuts_off = true,
+			   .takes_api = true, .boots = true },
 };
 
 /* Skips the endpoint if it exists only on the nodes. */
@@ -240,7 +242,7 @@ static bool has_struck(struct drill *d, const struct drill_result *r)
 	auto_err struct err ignored = ERR_INIT;
 
 	if (drill_worker(d)) /* a cut of the network spares SSH */
-		return r->kind != DRILL_POWER ||
+		return !drill_traits[r->kind].boots ||
 		       remote_check(drill_worker(d)->remote, &nothing, NULL, &ignored) < 0;
 	return !drill_traits[r->kind].takes_api ||
 	       has_failed(d, (unsigned)r->node + 1, r->break_ms);
@@ -248,7 +250,8 @@ static bool has_struck(struct drill *d, const struct drill_result *r)
 
 static int wait_for_strike(struct drill *d, struct drill_result *r, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(STRIKE_MS, 50);
+	int limit_ms = STRIKE_MS + (r->kind == DRILL_REBOOT ? d->run->inv->shutdown_ms : 0);
+	struct clock_poll poll = clock_poll_start(limit_ms, 50);
 
 	while (!has_struck(d, r)) {
 		if (run_pause(d->run, &poll))
@@ -257,9 +260,27 @@ static int wait_for_strike(struct drill *d, struct drill_result *r, struct err *
 			return interrupted(r, err);
 		return err_set(err, ERR_FAILED, "%s%s still works %d s after it was stopped",
 			       drill_worker(d) ? "" : "the API server on ", d->nodes[r->node]->name,
-			       STRIKE_MS / 1000);
+			       limit_ms / 1000);
 	}
 	r->struck_ms = clock_ms();
+	return 0;
+}
+
+/* Its earlier system may accept logins for a while. */
+static int await_boot(struct drill *d, struct drill_result *r, struct err *err)
+{
+	const struct remote_cmd cmd = { .script = "[ ! -e " DRILL_REBOOTS " ]",
+					.timeout_ms = SSH_MS };
+	struct clock_poll poll = clock_poll_start(BOOT_MS, 1000);
+	struct node *n = d->nodes[r->node];
+
+	while (node_renew(n, err) < 0 || remote_check(n->remote, &cmd, NULL, err) < 0) {
+		if (!run_pause(d->run, &poll) && !run_stopped(d->run))
+			return err_wrap(err, "%s did not come back after its reboot", n->name);
+		err_clear(err);
+		if (run_stopped(d->run))
+			return interrupted(r, err);
+	}
 	return 0;
 }
 
@@ -271,6 +292,8 @@ static int watch_broken(struct drill *d, struct drill_result *r, struct err *err
 
 	if (wait_for_strike(d, r, err) < 0)
 		return -1;
+	if (r->kind == DRILL_REBOOT)
+		return await_boot(d, r, err);
 	poll = clock_poll_start(d->opt.hold_ms, d->workloads ? 500 : 100);
 	do {
 		now = clock_ms();
@@ -286,7 +309,7 @@ static bool is_whole(struct drill *d, struct drill_result *r)
 	struct node *n = d->nodes[r->node];
 	auto_err struct err err = ERR_INIT;
 
-	if (r->kind == DRILL_POWER && !d->booted && node_renew(n, &err) < 0)
+	if (drill_traits[r->kind].boots && !d->booted && node_renew(n, &err) < 0)
 		return false;
 	d->booted = true;
 	if (drill_worker(d))
@@ -298,7 +321,8 @@ static bool is_whole(struct drill *d, struct drill_result *r)
 
 static int watch_restored(struct drill *d, struct drill_result *r, struct err *err)
 {
-	struct clock_poll poll = clock_poll_start(r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS, 200);
+	struct clock_poll poll = clock_poll_start(drill_traits[r->kind].boots ? BOOT_MS : WHOLE_MS,
+						  200);
 	bool whole;
 
 	d->booted = false;
@@ -309,7 +333,7 @@ static int watch_restored(struct drill *d, struct drill_result *r, struct err *e
 			err, ERR_UNHEALTHY,
 			"%s was restored, but is not healthy after %d s; check 'hactl status'",
 			d->nodes[r->node]->name,
-			(r->kind == DRILL_POWER ? BOOT_MS : WHOLE_MS) / 1000);
+			(drill_traits[r->kind].boots ? BOOT_MS : WHOLE_MS) / 1000);
 	if (whole) {
 		r->whole_ms = clock_ms();
 		run_lock_again(d->nodes[r->node]);

@@ -26,6 +26,7 @@ enum drill_kind {
 	DRILL_ISOLATE,
 	DRILL_NETWORK,
 	DRILL_POWER,
+	DRILL_REBOOT, /* only on request */
 	DRILL_KINDS
 };
 #define DRILL_LIMIT_MS 900 /* slower answers count as failed */
@@ -35,6 +36,7 @@ struct drill_trait {
 	bool cuts_off;     /* the node cannot be reached meanwhile */
 	bool takes_api;    /* its own API server stops answering, after a while */
 	bool needs_vip;
+	bool boots; /* the machine starts again */
 };
 extern const struct drill_trait drill_traits[DRILL_KINDS];
 static inline const char *drill_kind_name(enum drill_kind kind)

@@ -18,6 +18,8 @@ static const char *type_of(const struct inv_key *k)
 	case INV_DURATION: return "duration";
 	case INV_STRS: return "list of words";
 	case INV_HOPS: return "word or list of words";
+	case INV_GROUPS: return "map of maps";
+	case INV_SETTINGS:
 	case INV_LABELS:
 	case INV_MAP: return k->has_short_form ? "word or map" : "map";
 	case INV_LIST: return k->has_short_form ? "list of files" : "list of maps";
@@ -91,7 +93,9 @@ static void print_rows(const struct inv_key *keys, const char *path, FILE *out)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
 		auto_free char *below = buf_text("%s%s%s.", path, k->name,
-						 k->type == INV_MAP ? "" : "[]");
+						 k->type == INV_MAP    ? "" :
+						 k->type == INV_GROUPS ? ".NAME" :
+									 "[]");
 		auto_buf struct buf text = BUF_INIT;
 
 		add_help(k, &text);
@@ -171,6 +175,10 @@ static json_t *schema_value(const struct inv_key *k)
 	case INV_NODES:
 		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
 				 "items", schema_object(k->keys));
+	case INV_GROUPS:
+		return json_pack("{s:[s, s], s:o}", "type", "object", "null",
+				 "additionalProperties", schema_object(k->keys));
+	case INV_SETTINGS: return json_pack("{s:s}", "type", "object");
 	case INV_MAP: return schema_map(k);
 	case INV_LIST: return json_pack("{s:s, s:o}", "type", "array", "items", schema_map(k));
 	case INV_RETIRED: return json_pack("{s:b}", "deprecated", true);

@@ -48,6 +48,13 @@ struct inv_node {
 	struct strs labels;       /* "key=value" */
 	struct inv_taint *taints;
 	size_t ntaints;
+	struct strs groups; /* only for inventory_selects() */
+	/* From its groups, as may be labels and taints: */
+	struct strs managed; /* those of them that leave the node with hactl.yaml: "label KEY",
+				"taint KEY:EFFECT" */
+	struct strs packages, modules, sysctls; /* the last are "name=value" */
+	struct strs files;                      /* resolved directories that stand for its / */
+	struct json_t *kubelet;                 /* fields of its KubeletConfiguration, or NULL */
 };
 
 #define INV_MANIFESTS_MAX 16
@@ -181,6 +188,9 @@ struct inventory {
 	} failover;
 	struct inv_security security;
 	struct inv_maintenance maintenance;
+	int shutdown_ms;    /* 0 without gracefulShutdown */
+	int reserves;       /* 1 for auto */
+	struct strs groups; /* their names */
 	struct {
 		const char *power_command; /* NULL if hactl drill must not cut the power */
 	} drill;
@@ -233,6 +243,20 @@ const struct inv_node *inventory_node(const struct inventory *inv, const char *n
 /* The same for a name that the user typed. The error suggests a similar one. */
 const struct inv_node *inventory_named(const struct inventory *inv, const char *name,
 				       struct err *err) MUST_CHECK;
+
+/* Returns true if the name is the node's, or that of one of its groups. */
+bool inventory_selects(const struct inventory *inv, const char *name, const struct inv_node *n);
+bool inventory_is_group(const struct inventory *inv, const char *name); /* under 'groups' */
+bool inventory_fits_group(const char *field); /* of KubeletConfiguration */
+/* Returns the node's taint with the same key and effect, or NULL. */
+const struct inv_taint *inventory_find_taint(const struct inv_node *n,
+					     const struct inv_taint *like);
+/* Visits each map of the kubelet's fields as it is in the file, for messages with their lines. */
+struct yaml_stream;
+struct yaml_node;
+typedef void inventory_visit(void *ctx, const struct yaml_stream *stream,
+			     const struct yaml_node *map);
+void inventory_each_kubelet(const struct inventory *inv, inventory_visit *visit, void *ctx);
 
 /* Parses "10s", "1500ms", "2m" or a number of seconds, as in hactl.yaml. Returns -1 on error. */
 int inventory_duration_ms(const char *s, long *ms);

@@ -219,50 +219,6 @@ static const struct inv_key drill_keys[] = {
 	{ .type = INV_END },
 };
 
-#define ONE_DAY_MS (24 * 60 * 60 * 1000)
-
-static const struct inv_key timeout_keys[] = {
-	{ .name = "kubeadm",
-	  .type = INV_DURATION,
-	  .offset = offsetof(struct inventory, timeouts.kubeadm_ms),
-	  .min = 1000,
-	  .max = ONE_DAY_MS,
-	  .fallback = "15m",
-	  .help = "Time limit for kubeadm init or join on a node, including image downloads. When "
-		  "it is reached, hactl reports the likely cause; kubeadm keeps running, and the "
-		  "next run waits for it." },
-	{ .name = "silence",
-	  .type = INV_DURATION,
-	  .offset = offsetof(struct inventory, timeouts.silence_ms),
-	  .min = 1000,
-	  .max = ONE_DAY_MS,
-	  .fallback = "10m",
-	  .help = "How long kubeadm can run without output. It prints nothing while it pulls "
-		  "images, and for up to 4 minutes while it waits for the control plane." },
-	{ .name = "install",
-	  .type = INV_DURATION,
-	  .offset = offsetof(struct inventory, timeouts.install_ms),
-	  .min = 1000,
-	  .max = ONE_DAY_MS,
-	  .fallback = "15m",
-	  .help = "Time limit for installing packages on a node." },
-	{ .name = "ready",
-	  .type = INV_DURATION,
-	  .offset = offsetof(struct inventory, timeouts.ready_ms),
-	  .min = 1000,
-	  .max = ONE_DAY_MS,
-	  .fallback = "3m",
-	  .help = "Time limit for a node to become Ready after it has joined." },
-	{ .name = "drain",
-	  .type = INV_DURATION,
-	  .offset = offsetof(struct inventory, timeouts.drain_ms),
-	  .min = 1000,
-	  .max = ONE_DAY_MS,
-	  .fallback = "10m",
-	  .help = "Time limit for draining a node. When it is reached, hactl uncordons the node." },
-	{ .type = INV_END },
-};
-
 static const struct inv_key hosted_keys[] = {
 	{ .name = "config",
 	  .type = INV_PATH,
@@ -392,6 +348,15 @@ const struct inv_key inv_root_keys[] = {
 	  .like = "controlPlane",
 	  .otherwise = "none",
 	  .help = "The workers, with the same fields as controlPlane." },
+	{ .name = "groups",
+	  .type = INV_GROUPS,
+	  .keys = inv_group_keys,
+	  .example = "{storage: {labels: {disk: ssd}, packages: [open-iscsi]}}",
+	  .otherwise = "none",
+	  .help = "Settings for some nodes, by the name that these list in their own groups. The "
+		  "groups all, control-plane and "
+		  "workers need no list. The name also selects the nodes in apply, restart, exec, "
+		  "repair and --skip." },
 	{ .name = "ssh",
 	  .type = INV_MAP,
 	  .offset = offsetof(struct inventory, ssh),
@@ -470,6 +435,28 @@ const struct inv_key inv_root_keys[] = {
 	  .keys = inv_maintenance_keys,
 	  .help = "What a timer on each control-plane node does as root, while hactl does not run. "
 		  "'hactl apply' installs and removes it. Not for hosted clusters." },
+	{ .name = "gracefulShutdown",
+	  .type = INV_DURATION,
+	  .offset = offsetof(struct inventory, shutdown_ms),
+	  .min = 5000,
+	  .max = 1200000,
+	  .example = "60s",
+	  .is_advised = true,
+	  .otherwise = "none; a reboot is like a power cut for pods",
+	  .help = "The longest time that pods can delay a reboot or power-off. The node first "
+		  "takes them out of their "
+		  "Services. 'hactl apply' installs and removes that unit." },
+	{ .name = "reserve",
+	  .type = INV_CHOICE,
+	  .offset = offsetof(struct inventory, reserves),
+	  .choices = (const char *const[]){ "none", "auto", NULL },
+	  .fallback = "none",
+	  .example = "auto",
+	  .is_advised = true,
+	  .help = "auto keeps memory, CPU, disk and process IDs from pods, by each node's size, "
+		  "and gives etcd and the API "
+		  "server requests. It needs Kubernetes 1.30. 'hactl config explain reserve' "
+		  "prints the amounts." },
 	{ .name = "drill",
 	  .type = INV_MAP,
 	  .offset = 0,
@@ -478,7 +465,7 @@ const struct inv_key inv_root_keys[] = {
 	{ .name = "timeouts",
 	  .type = INV_MAP,
 	  .offset = 0,
-	  .keys = timeout_keys,
+	  .keys = inv_timeout_keys,
 	  .help = "Time limits for slow steps. ssh.connectTimeout limits connecting, and --timeout "
 		  "the whole run. hactl closes a connection that is silent for 10 seconds." },
 	{ .type = INV_END },

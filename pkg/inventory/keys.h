@@ -22,11 +22,14 @@ enum inv_type {
 	INV_DURATION, /* int, milliseconds */
 	INV_STRS,     /* struct strs */
 	INV_HOPS,     /* a string: a value or a list joined by commas; for none, the key's word */
-	INV_LABELS,   /* struct strs, "key=value", from a map */
-	INV_TAINTS,   /* taints and ntaints of a node */
-	INV_MAP,      /* a nested map: its keys' offsets start at this key's offset */
-	INV_LIST,     /* of maps: a pointer to items of the key's size, followed by their number */
-	INV_NODES,    /* read in load.c */
+	INV_LABELS, /* struct strs, "key=value", from a map; with a rule for its keys, any text is a
+		       value */
+	INV_TAINTS, /* taints and ntaints of a node */
+	INV_MAP,    /* a nested map: its keys' offsets start at this key's offset */
+	INV_LIST,   /* of maps: a pointer to items of the key's size, followed by their number */
+	INV_NODES,  /* read in load.c */
+	INV_GROUPS, /* read in groups.c */
+	INV_SETTINGS, /* a map of another program's fields, as a struct yaml_node */
 	INV_RETIRED,  /* any value, without effect; help is what applies instead, as in a message */
 };
 
@@ -57,8 +60,8 @@ struct inv_key {
 #define INV_NOWHERE ((size_t)-1)
 
 extern const struct inv_key inv_root_keys[];
-extern const struct inv_key inv_node_keys[], inv_ssh_keys[];
-extern const struct inv_key inv_vip_keys[], inv_maintenance_keys[];
+extern const struct inv_key inv_node_keys[], inv_ssh_keys[], inv_group_keys[];
+extern const struct inv_key inv_vip_keys[], inv_maintenance_keys[], inv_timeout_keys[];
 extern const struct inv_key inv_taint_keys[];
 extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys[],
 	inv_proxy_keys[], inv_containerd_keys[], inv_download_keys[];
@@ -75,7 +78,7 @@ extern const struct inv_rule inv_user_rule;
 extern const struct inv_rule inv_interface_rule;
 extern const struct inv_rule inv_path_rule;
 extern const struct inv_rule inv_program_rule; /* path on a node */
-extern const struct inv_rule inv_command_rule;
+extern const struct inv_rule inv_command_rule, inv_line_rule;
 extern const struct inv_rule inv_variable_rule; /* name of an environment variable */
 extern const struct inv_rule inv_hop_rule;      /* [USER@]HOST[:PORT] */
 extern const struct inv_rule inv_host_key_rule; /* TYPE BASE64 [COMMENT] */

@@ -173,6 +173,13 @@ const struct inv_key inv_node_keys[] = {
 	  .otherwise = "the key in known_hosts",
 	  .help = "The node's SSH host key, as in its /etc/ssh/ssh_host_*_key.pub. hactl then "
 		  "accepts only this key and ignores known_hosts." },
+	{ .name = "groups",
+	  .type = INV_STRS,
+	  .offset = offsetof(struct inv_node, groups),
+	  .rule = &inv_name_rule,
+	  .example = "[storage]",
+	  .otherwise = "none",
+	  .help = "The groups whose settings the node gets." },
 	{ .name = "labels",
 	  .type = INV_LABELS,
 	  .offset = offsetof(struct inv_node, labels),

@@ -281,7 +281,8 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 		inv_keep_error(r, err);
 		return all_errors(r, err);
 	}
-	if (check_unique(r, root, inv, err) < 0 || inv_read_supplies(r, root, inv, err) < 0)
+	if (check_unique(r, root, inv, err) < 0 || inv_read_groups(r, root, inv, err) < 0 ||
+	    inv_read_supplies(r, root, inv, err) < 0)
 		return -1;
 	inv_read_retired(r, root, inv);
 	if (inv->hosted.config && check_hosted(r, root, inv, err) < 0)
@@ -295,6 +296,7 @@ static void free_reader(struct inv_reader *r)
 {
 	if (!r)
 		return;
+	inv_release_groups(r);
 	yaml_stream_free(r->stream);
 	strs_release(&r->strings);
 	strs_release(&r->errors);
@@ -387,10 +389,9 @@ int inventory_load(const char *path, struct inventory *inv, struct err *err)
 
 void inventory_release(struct inventory *inv)
 {
-	for (size_t i = 0; i < inv->nnodes; i++) {
-		strs_release(&inv->nodes[i].labels);
-		free(inv->nodes[i].taints);
-	}
+	for (size_t i = 0; i < inv->nnodes; i++)
+		inv_release_node(&inv->nodes[i]);
+	strs_release(&inv->groups);
 	free(inv->nodes);
 	free(inv->addons);
 	free(inv->plugin.manifests);

@@ -1,8 +1,10 @@
 #include "inventory/inventory.h"
 
+#include <jansson.h>
 #include <string.h>
 
 #include "base/near.h"
+#include "inventory/read.h"
 
 const struct inv_node *inventory_node(const struct inventory *inv, const char *name)
 {
@@ -21,6 +23,10 @@ const struct inv_node *inventory_named(const struct inventory *inv, const char *
 
 	if (found)
 		return found;
+	if (inventory_is_group(inv, name))
+		return err_set(err, ERR_USAGE, "'%s' is a group in %s; here, name each node", name,
+			       inv->path),
+		       NULL;
 	for (size_t i = 0; i < inv->nnodes; i++)
 		strs_add(&names, inv->nodes[i].name);
 	meant = near_match(name, (const char *const *)names.v);
@@ -40,4 +46,17 @@ int inventory_need_machines(const struct inventory *inv, struct err *err)
 		       "this command needs control-plane nodes, and %s is a hosted cluster; use it "
 		       "with '-c %s' for the hosts",
 		       inv->name, inv->hosted.config);
+}
+
+void inv_release_node(struct inv_node *n)
+{
+	strs_release(&n->labels);
+	free(n->taints);
+	strs_release(&n->groups);
+	strs_release(&n->managed);
+	strs_release(&n->packages);
+	strs_release(&n->modules);
+	strs_release(&n->sysctls);
+	strs_release(&n->files);
+	json_decref(n->kubelet);
 }

@@ -276,11 +276,14 @@ static int read_labels(struct inv_reader *r, const struct yaml_node *n, const st
 	const char *key = NULL, *value = NULL;
 
 	if (n->type != YAML_MAP)
-		return yaml_error(r->stream, n, err, "%s must be a map, such as {zone: a}",
-				  k->name);
+		return yaml_error(r->stream, n, err, "%s must be a map, such as %s", k->name,
+				  k->example);
 	for (const struct yaml_node *i = n->child; i; i = i->next) {
-		if (read_text(r, i->key, "label key", &inv_label_key_rule, false, &key, err) < 0 ||
-		    read_text(r, i, "label value", &inv_label_value_rule, false, &value, err) < 0)
+		if (read_text(r, i->key, k->rule ? "name" : "label key",
+			      k->rule ?: &inv_label_key_rule, false, &key, err) < 0 ||
+		    read_text(r, i, k->rule ? "value" : "label value",
+			      k->rule ? &inv_line_rule : &inv_label_value_rule, false, &value,
+			      err) < 0)
 			return -1;
 		strs_printf(list, "%s=%s", key, value);
 		if (list->n > INV_ITEMS_MAX)
@@ -410,7 +413,14 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	case INV_TAINTS: return read_taints(r, n, k, (struct inv_node *)field, err);
 	case INV_MAP: return read_fields(r, n, k, field, err);
 	case INV_LIST: return read_list(r, n, k, field, err);
+	case INV_SETTINGS:
+		*(const struct yaml_node **)field = n;
+		return n->type == YAML_MAP ?
+			       0 :
+			       yaml_error(r->stream, n, err, "%s must be a map, such as %s",
+					  k->name, k->example);
 	case INV_NODES:
+	case INV_GROUPS:
 	case INV_RETIRED: return 0;
 	case INV_END: break;
 	}

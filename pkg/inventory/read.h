@@ -7,11 +7,21 @@
 #include "inventory/keys.h"
 #include "yaml/yaml.h"
 
+struct inv_group {
+	const char *name;
+	const struct yaml_node *at, *kubelet; /* the latter may be NULL */
+	struct inv_node marks;                /* only its labels and taints */
+	struct strs packages, modules, sysctls;
+	const char *files;
+};
+
 struct inv_reader {
 	const char *path; /* of the file, or "-" */
 	struct yaml_stream *stream;
 	struct strs strings; /* created while reading; stream holds the others */
 	struct strs errors;  /* all errors so far, because reading continues after one */
+	struct inv_group *groups;
+	size_t ngroups;
 };
 
 enum { INV_ERRORS_MAX = 20 };
@@ -60,6 +70,12 @@ bool inv_is_url_rule(const struct inv_rule *rule);
 bool inv_has_login(const char *url);
 int inv_check_path(const struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
 		   const char *path, struct err *err) MUST_CHECK;
+
+/* Reads them once the nodes are read. */
+int inv_read_groups(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
+		    struct err *err) MUST_CHECK;
+void inv_release_groups(struct inv_reader *r);
+void inv_release_node(struct inv_node *n);
 
 /* Checks the rules between the fields of addons, mirrors and the proxy. */
 int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,

@@ -372,6 +372,7 @@ const struct inv_rule inv_program_rule = {
 	is_program,
 };
 const struct inv_rule inv_command_rule = { "a command on one line", "^.+$", is_command };
+const struct inv_rule inv_line_rule = { "a text on one line", "^.+$", is_command };
 const struct inv_rule inv_variable_rule = {
 	"the name of an environment variable, not the password itself",
 	"^[A-Za-z_][A-Za-z0-9_]{0,127}$",

@@ -23,7 +23,8 @@ struct draft {
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
 	int port;            /* the same for all hosts, or 0 */
-	bool full, local_dns, local_api, fast_failover, haproxy, schedulable;
+	bool full, local_dns, local_api, fast_failover, haproxy, schedulable,
+		is_too_old_for_reserve;
 };
 
 int inventory_parse_host(const char *text, struct inventory_host *h, struct err *err)
@@ -259,6 +260,14 @@ static bool takes_example(const struct draft *d, const char *name)
 	return !strcmp(name, "signKubeletCertificates") || !strcmp(name, "protect");
 }
 
+/* The root's fields also fit a hosted cluster. */
+static bool takes_advice(const struct draft *d, const struct inv_key *k)
+{
+	if (!strcmp(k->name, "reserve"))
+		return !d->is_too_old_for_reserve;
+	return k->is_advised && (!d->hosted_by || !strcmp(k->name, "gracefulShutdown"));
+}
+
 static bool endpoint_is_vip(const struct draft *d)
 {
 	auto_free char *host = address_of_url(d->endpoint ?: "");
@@ -269,8 +278,7 @@ static bool endpoint_is_vip(const struct draft *d)
 /* Returns the draft's value for a key outside the node lists, or NULL. */
 static const char *value_of(const struct draft *d, const struct inv_key *k, char port[16])
 {
-	if ((k->required && k->choices) || takes_example(d, k->name) ||
-	    (k->is_advised && !d->hosted_by))
+	if ((k->required && k->choices) || takes_example(d, k->name) || takes_advice(d, k))
 		return k->example;
 	if (!strcmp(k->name, "loadBalancer") && (d->fast_failover || !d->endpoint))
 		return "local";
@@ -451,6 +459,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.schedulable = o->schedulable,
 		.ncontrol_plane = SIZE_MAX,
 		.full = o->full,
+		.is_too_old_for_reserve = o->is_too_old_for_reserve,
 		.local_dns = o->local_dns,
 		.local_api = o->local_api,
 		.fast_failover = o->fast_failover,

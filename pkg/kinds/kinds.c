@@ -11,6 +11,7 @@
 #include "settings/parts.h"
 #include "snapshot/restore.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
@@ -25,8 +26,8 @@ const struct cluster_ops kinds_machines = {
 	.owns = steps_has_seeds_ca,
 	.cures = repair_cures,
 
-	.endpoint = LIST(steps_need_seed, proxy_apply, steps_settle, steps_timers, steps_make_room,
-			 steps_haproxy, steps_vip),
+	.endpoint = LIST(steps_need_seed, proxy_apply, steps_settle, steps_timers, steps_outfit,
+			 steps_make_room, steps_haproxy, steps_vip),
 	.nodes = LIST(steps_files, steps_init, addons_install_plugin, steps_join,
 		      addons_start_plugin, steps_ready, round_aim_kubelets, hosted_place,
 		      addons_apply_dns, addons_install_others),
@@ -66,7 +67,7 @@ const struct cluster_ops kinds_hosted = {
 
 	.look_new = LIST(steps_look_at_hosts),
 	.check_new = LIST(steps_check_hosts),
-	.endpoint = LIST(steps_host, steps_settle),
+	.endpoint = LIST(steps_host, steps_settle, steps_outfit),
 	.nodes = LIST(addons_install_plugin, steps_join, addons_start_plugin, steps_ready,
 		      addons_apply_dns, addons_install_others),
 	.read_pki = LIST(steps_read_api_ca),

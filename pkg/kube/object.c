@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "kube/object.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <time.h>
 
@@ -222,4 +223,18 @@ json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err)
 			 json_string_nocheck(message), "fails",
 			 !strcmp(kube_text(last, "type"), "Warning"), "count",
 			 json_integer_value(total));
+}
+
+double kube_quantity(const char *text)
+{
+	static const char units[] = "KMGTP";
+	char *unit;
+	double value = strtod(text, &unit);
+	const char *last = *unit ? strchr(units, toupper((unsigned char)*unit)) : NULL;
+
+	if (*unit == 'm')
+		return value;
+	for (const char *u = units; last && u <= last; u++)
+		value *= unit[1] == 'i' ? 1024 : 1000;
+	return value * 1000;
 }

@@ -10,6 +10,8 @@ json_t *kube_store(struct kube *k, const char *method, const char *path, const j
 		   struct err *err) MUST_CHECK;
 /* Creates or changes the object at path with a server-side apply, which wins all conflicts. */
 int kube_apply(struct kube *k, const char *path, const json_t *object, struct err *err) MUST_CHECK;
+/* Reads "250m" or "2Gi", in thousandths. */
+double kube_quantity(const char *text);
 /* Calls visit for each object of a list, up to its first failure. path has a query with a limit. */
 int kube_each(struct kube *k, const char *path,
 	      int (*visit)(void *ctx, const json_t *object, struct err *err), void *ctx,

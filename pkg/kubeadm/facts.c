@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "base/pattern.h"
 #include "kubeadm/config.h"
 
 #include <limits.h>
@@ -196,4 +197,17 @@ void kubeadm_list_etcd(const struct kubeadm_config *c, struct strs *urls)
 	for (const struct yaml_node *url = list ? list->child : NULL; url; url = url->next)
 		if (url->value)
 			strs_add(urls, url->value);
+}
+
+json_t *kubeadm_read_kubelet(const struct kubeadm_config *c)
+{
+	return kubeadm_kubelet_root(c) ? yaml_to_json(kubeadm_kubelet_root(c)) : NULL;
+}
+
+bool kubeadm_has_graceful_shutdown(const struct kubeadm_config *c)
+{
+	auto_json json_t *kubelet = kubeadm_read_kubelet(c);
+
+	return json_array_size(json_find(kubelet, "shutdownGracePeriodByPodPriority")) ||
+	       pattern_matches("*[1-9]*", json_find_text(kubelet, "shutdownGracePeriod"), 0);
 }

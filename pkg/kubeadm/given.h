@@ -3,6 +3,7 @@
 #define KUBEADM_GIVEN_H
 
 #include "kubeadm/kubeadm.h"
+#include "yaml/json.h"
 
 /* Each is NULL if the file has no value. */
 struct kubeadm_given {
@@ -13,5 +14,8 @@ struct kubeadm_given {
 
 /* c may be NULL. The strings are borrowed from it. */
 struct kubeadm_given kubeadm_read_given(const struct kubeadm_config *c);
+/* Returns its KubeletConfiguration, or NULL. The caller frees it. */
+json_t *kubeadm_read_kubelet(const struct kubeadm_config *c);
+bool kubeadm_has_graceful_shutdown(const struct kubeadm_config *c); /* the kubelet's own */
 
 #endif

@@ -143,11 +143,12 @@ bool releases_prefers_same_node(const char *version);
 /* Returns the default of node-monitor-grace-period. */
 int releases_node_grace_s(const char *version);
 bool releases_has_slices(const char *version);
+bool releases_has_config_dir(const char *version); /* its kubelet */
 bool releases_reloads_serving_cert(const char *version);
-	/* its kubelet, without a restart */ /* EndpointSlices
-						of
-						discovery.k8s.io/v1
-					      */
+/* its kubelet, without a restart */ /* EndpointSlices
+					of
+					discovery.k8s.io/v1
+				      */
 
 /* Returns the version in kubeadm's form, "v1.34.3". The caller frees it. */
 char *releases_text(const char *version, struct err *err) MUST_CHECK;

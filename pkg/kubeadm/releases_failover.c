@@ -20,3 +20,8 @@ bool releases_reloads_serving_cert(const char *version)
 {
 	return releases_minor(releases_without_label(version)) >= 32;
 }
+
+bool releases_has_config_dir(const char *version)
+{
+	return releases_minor(releases_without_label(version)) >= 30;
+}

@@ -107,6 +107,15 @@ void kubeadm_validate(const char *name, const char *text, size_t len, struct kub
 			     "first document; end them with LF or CRLF");
 }
 
+void kubeadm_validate_kubelet(const struct yaml_stream *stream, const struct yaml_node *map,
+			      struct kubeadm_report *out)
+{
+	struct kubeadm_config c = { .stream = (struct yaml_stream *)stream, .report = out };
+
+	out->is_completed = true;
+	kubeadm_check_component(&c, kubeadm_components, map);
+}
+
 void kubeadm_release_report(struct kubeadm_report *r)
 {
 	for (size_t i = 0; i < r->n; i++)

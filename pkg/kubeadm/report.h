@@ -33,6 +33,11 @@ struct kubeadm_report {
 
 /* Fills a report that was zeroed. */
 void kubeadm_validate(const char *name, const char *text, size_t len, struct kubeadm_report *out);
+/* The same for fields of KubeletConfiguration within another file. */
+struct yaml_stream;
+struct yaml_node;
+void kubeadm_validate_kubelet(const struct yaml_stream *stream, const struct yaml_node *map,
+			      struct kubeadm_report *out);
 void kubeadm_release_report(struct kubeadm_report *r);
 #define auto_kubeadm_report AUTO(kubeadm_release_report)
 

@@ -172,6 +172,16 @@ static int describe(struct machine_order *o, struct err *err)
 	return 0;
 }
 
+static void add_packages_of_all(struct machine *m)
+{
+	const struct inventory *inv = m->node->run->inv;
+
+	for (const struct inv_node *n = inv->nodes; n < inv->nodes + inv->nnodes; n++)
+		for (size_t i = 0; i < n->packages.n; i++)
+			if (!strs_has(&m->extras, n->packages.v[i]))
+				strs_add(&m->extras, n->packages.v[i]);
+}
+
 int machine_order(struct machine_order *o, struct buf *list, struct err *err)
 {
 	auto_buf struct buf offered = BUF_INIT;
@@ -187,6 +197,7 @@ int machine_order(struct machine_order *o, struct buf *list, struct err *err)
 		return -1;
 	o->version = strs_copy(m->version);
 	machine_plan(m, m->version);
+	add_packages_of_all(m);
 	return machine_check_sources(m, err) < 0 ? -1 : run(o, "list", "", "", list, err);
 }
 

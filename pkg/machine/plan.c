@@ -212,6 +212,8 @@ void machine_plan(struct machine *m, const char *version)
 	plan_runtime(m, version);
 	plan_vip(m);
 	plan_maintenance(m);
+	for (char **name = m->node->inv->packages.v; name && *name; name++)
+		add(&m->extras, !facts_own(&m->node->facts, "package", *name), *name);
 	plan_unfinished(m);
 	add(&m->extras, !machine_has_program(m, "ip"), ip_package(m));
 	/* a machine that the user has prepared may have no source of packages */
@@ -288,6 +290,8 @@ void machine_predict(const struct machine *m)
 	f->swaps = m->turns_swap_off ? 0 : f->swaps;
 	f->curl |= strs_has(&m->extras, "curl");
 	f->lacks_openssl &= !strs_has(&m->extras, "openssl");
+	for (size_t i = 0; i < m->extras.n; i++)
+		strs_printf(&f->own, "package %s ", m->extras.v[i]);
 	f->nft |= strs_has(&m->extras, "nftables");
 	f->arping |= strs_has(&m->extras, "iputils-arping") || strs_has(&m->extras, "iputils");
 	f->kubectl |= strs_has(&m->names, "kubectl");

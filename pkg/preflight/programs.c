@@ -2,7 +2,9 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/pattern.h"
 #include "cluster/vip.h"
+#include "kubeadm/releases.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"
 
@@ -66,6 +68,36 @@ bool preflight_check_ip(const struct node *n)
 	return f->naddrs;
 }
 
+static void check_own_kubelet(const struct node *n)
+{
+	const struct facts *f = &n->facts;
+	bool is_ours = facts_own(f, "file",
+				 "/etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf");
+
+	if (!n->inv->kubelet && !n->run->inv->reserves)
+		return;
+	if (*f->kubelet && !releases_has_config_dir(f->kubelet))
+		PROBLEM(n, "kubelet-lacks-config-dir",
+			"reserve, and kubelet in a group, need Kubernetes 1.30, but its kubelet is "
+			"%s\n"
+			"upgrade first, or remove these fields",
+			f->kubelet);
+	else if (*f->kubelet_file ||
+		 (!is_ours && pattern_matches("?(* )config-dir *", f->kubelet_options, 0)))
+		PROBLEM(n, "kubelet-has-own-files",
+			"its kubelet has its own --config or --config-dir, so it would not read "
+			"the settings of reserve or a group\n"
+			"remove that option, or these fields");
+}
+
+static void check_outfit(const struct node *n)
+{
+	for (size_t i = 0; i < n->inv->packages.n; i++)
+		if (!facts_own(&n->facts, "package", n->inv->packages.v[i]))
+			report_missing(n, n->inv->packages.v[i], n->inv->packages.v[i]);
+	check_own_kubelet(n);
+}
+
 void preflight_check_programs(struct node *n)
 {
 	const struct facts *f = &n->facts;
@@ -88,6 +120,8 @@ void preflight_check_programs(struct node *n)
 		if (!*programs[i].version && programs[i].needed)
 			report_missing(n, programs[i].name, programs[i].name);
 	check_tools(n);
+	if (n->target)
+		check_outfit(n);
 	if (!f->systemd)
 		PROBLEM(n, "systemd-missing",
 			"systemd is not running\n"

@@ -1,6 +1,7 @@
 /* What a node's kubelet does for its pods. */
 #include <ctype.h>
 
+#include "kube/object.h"
 #include "plane/settings.h"
 #include "proof/parts.h"
 
@@ -167,21 +168,6 @@ int proof_pods(struct proof_ask *a, struct err *err)
 	return 0;
 }
 
-/* Reads "250m" or "2Gi", in thousandths. */
-static double read_quantity(const char *text)
-{
-	static const char units[] = "KMGTP";
-	char *unit;
-	double value = strtod(text, &unit);
-	const char *last = *unit ? strchr(units, toupper((unsigned char)*unit)) : NULL;
-
-	if (*unit == 'm')
-		return value;
-	for (const char *u = units; last && u <= last; u++)
-		value *= unit[1] == 'i' ? 1024 : 1000;
-	return value * 1000;
-}
-
 static double sum_requests(const struct proof_ask *a, const char *resource)
 {
 	const json_t *pod, *c;
@@ -191,9 +177,9 @@ static double sum_requests(const struct proof_ask *a, const char *resource)
 	{
 		if (!is_in_phase(pod, "Running"))
 			continue;
-		sum += strcmp(resource, "pods") ? 0 : read_quantity("1");
+		sum += strcmp(resource, "pods") ? 0 : kube_quantity("1");
 		JSON_EACH(c, json_find(pod, "spec.containers"))
-			sum += read_quantity(
+			sum += kube_quantity(
 				kube_text(json_find(c, "resources.requests"), resource));
 	}
 	return sum;
@@ -211,7 +197,7 @@ int proof_room(struct proof_ask *a, struct err *err)
 		const char *has = kube_text(json_find(node, "status.allocatable"), resources[i]);
 		double needs = sum_requests(a, resources[i]);
 
-		if (*has && needs > read_quantity(has))
+		if (*has && needs > kube_quantity(has))
 			return err_set(err, ERR_UNHEALTHY,
 				       "they request %s %.15g, and it offers %s", resources[i],
 				       needs / 1000, has);

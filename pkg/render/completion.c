@@ -285,6 +285,23 @@ static int set_no_taints(struct completion *c, const struct completion_node *n)
 	return kubeadm_set(&c->config, c->api, n->kind, "nodeRegistration.taints", &none, c->err);
 }
 
+/* So that the Node has them before a pod is scheduled. */
+static int add_own(struct completion *c, const struct completion_node *n)
+{
+	static const char args[] = "nodeRegistration.kubeletExtraArgs";
+	const struct render_own *own = &n->own;
+
+	if (own->labels && *own->labels &&
+	    completion_argument(c, n->kind, args, "node-labels", own->labels) < 0)
+		return -1;
+	if (own->taints && *own->taints && !given(c->config, n->kind, "nodeRegistration.taints") &&
+	    completion_argument(c, n->kind, args, "register-with-taints", own->taints) < 0)
+		return -1;
+	return c->api < KUBEADM_V1BETA3 ?
+		       0 :
+		       completion_default(c, n->kind, "patches.directory", own->patches);
+}
+
 int completion_node(struct completion *c, const struct completion_node *n)
 {
 	auto_free char *address = NULL;
@@ -296,7 +313,7 @@ int completion_node(struct completion *c, const struct completion_node *n)
 	}
 	if (completion_default(c, n->kind, "nodeRegistration.name", n->name) < 0 ||
 	    set_socket(c, n) < 0 || add_node_ip(c, n) < 0 || add_resolv_conf(c, n) < 0 ||
-	    set_no_taints(c, n) < 0)
+	    add_own(c, n) < 0 || set_no_taints(c, n) < 0)
 		return -1;
 	if (c->api < KUBEADM_V1BETA2)
 		return 0;

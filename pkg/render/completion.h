@@ -4,6 +4,7 @@
 
 #include "kubeadm/migrate.h"
 #include "kubeadm/releases.h"
+#include "render/render.h"
 
 struct completion {
 	struct kubeadm_config *config; /* the result so far */
@@ -20,6 +21,7 @@ struct completion_node {
 	const char *name, *address, *node_ip, *cri_socket, *resolv_conf;
 	const char *const *ignore_preflight_errors;
 	bool untainted;
+	struct render_own own;
 };
 
 /* Starts from the user's documents, or from those in templates/ if user is NULL, and converts them

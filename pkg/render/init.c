@@ -144,6 +144,7 @@ int render_init(const struct kubeadm_config *user, const struct render_init *in,
 		.cri_socket = in->cri_socket,
 		.ignore_preflight_errors = in->ignore_preflight_errors,
 		.untainted = in->schedulable,
+		.own = in->own,
 	};
 	struct completion c;
 	int rc;

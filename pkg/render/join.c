@@ -183,6 +183,7 @@ int render_join(const struct kubeadm_config *user, const struct render_join *in,
 		.resolv_conf = in->resolv_conf,
 		.ignore_preflight_errors = in->ignore_preflight_errors,
 		.untainted = in->control_plane && in->schedulable,
+		.own = in->own,
 	};
 	struct completion c;
 	int rc;

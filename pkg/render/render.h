@@ -31,6 +31,13 @@ int render_check_failover(const struct kubeadm_config *c, const struct render_fa
 /* Returns true if the file has a KubeletConfiguration. c may be NULL. */
 bool render_has_kubelet(const struct kubeadm_config *c);
 
+/* What hactl.yaml has for one node. Each may be NULL or empty, and the user's file takes
+ * precedence. */
+struct render_own {
+	const char *labels, *taints; /* as the kubelet's options have them */
+	const char *patches;         /* a directory */
+};
+
 struct render_init {
 	const char *kubeadm;            /* version on the first node; decides the API version */
 	const char *kubernetes_version; /* "v1.20.2", or a label such as "stable-1" */
@@ -47,6 +54,7 @@ struct render_init {
 	unsigned security;                          /* of enum render_security */
 	const char *pki_dir;                        /* for its files */
 	struct render_failover failover;
+	struct render_own own;
 	bool creates;     /* a cluster; single phases keep kubeadm's time limit for the API */
 	bool is_imagined; /* the node does not exist, and kubernetes_version replaces the user's */
 };
@@ -85,6 +93,7 @@ struct render_join {
 	bool control_plane;
 	bool schedulable; /* a control-plane node without its taint (taints: []) */
 	int bind_port;    /* default: 6443 */
+	struct render_own own;
 	const char *const *ignore_preflight_errors;
 };
 /*

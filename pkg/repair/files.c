@@ -199,8 +199,7 @@ static int write_settings(struct node *n, struct err *err)
 {
 	if (!n->run->now->api)
 		return call_with_files(n, "make_settings", NULL, err);
-	return repair_call(n,
-			   (struct repair_call){ .how = "fetch_settings", steps_patches(n->run) },
+	return repair_call(n, (struct repair_call){ .how = "fetch_settings", steps_patches(n) },
 			   err);
 }
 

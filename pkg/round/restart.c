@@ -146,6 +146,26 @@ static int reboot(struct node *n, struct err *err)
 	return node_note_start(n, booted, err);
 }
 
+static int run_command(struct node *n, struct err *err)
+{
+	const struct remote_var vars[] = { { "command", n->run->opt.exec }, { NULL, NULL } };
+	const struct node_job job = {
+		.name = "exec",
+		.what = "the command",
+		.cmd = { .script = tmpl_text("restart-exec.sh"),
+			 .name = "restart-exec.sh",
+			 .vars = vars,
+			 .timeout_ms = n->run->inv->timeouts.install_ms,
+			 .private = true },
+	};
+
+	n->stale = true;
+	return node_job(n, &job, err);
+}
+
+STEP(execute, .name = "exec", .doing = "running the command", .action = "run the command",
+     .done = "ran the command", .apply = run_command);
+
 int round_reboot(struct node *n, struct err *err)
 {
 	static const struct step step = {
@@ -156,7 +176,9 @@ int round_reboot(struct node *n, struct err *err)
 		.apply = reboot,
 	};
 
-	return round_yield_vip(n, err) < 0 ? -1 : run_step(n, &step, err);
+	if (round_yield_vip(n, err) < 0 || (n->run->opt.exec && execute(n, err) < 0))
+		return -1;
+	return run_step(n, &step, err);
 }
 
 int round_check_reboot(const struct run *r, struct err *err)

@@ -232,6 +232,17 @@ static int parse_kubeadm(struct facts *f, const char *value, struct err *err)
 	return *value ? releases_check(value, err) : 0;
 }
 
+static int parse_size(struct facts *f, const char *value, struct err *err)
+{
+	char *rest;
+
+	(void)err;
+	f->size.cpus = (int)(strtoul(value, &rest, 10) & 0xffff);
+	f->size.memory_mib = (int64_t)(strtoull(rest, &rest, 10) & 0x3ffffff);
+	f->size.disk_mib = (int64_t)(strtoull(rest, &rest, 10) & 0xffffffffff);
+	return 0;
+}
+
 /* A power cut can damage the mark. The node then starts over. */
 static int parse_begun(struct facts *f, const char *value, struct err *err)
 {
@@ -307,6 +318,7 @@ static const struct key {
 	{ "lacks_tar", FLAG, offsetof(struct facts, lacks_tar), "yes", NULL },
 	{ "lacks_openssl", FLAG, offsetof(struct facts, lacks_openssl), "yes", NULL },
 	{ "own", LINES, offsetof(struct facts, own), NULL, NULL },
+	{ "size", FUNCTION, 0, NULL, parse_size },
 	{ "cgroup_v1", TEXT, offsetof(struct facts, cgroup_v1), NULL, NULL },
 	{ "selinux_denies", TEXT, offsetof(struct facts, selinux_denies), NULL, NULL },
 	{ "apparmor_denies", TEXT, offsetof(struct facts, apparmor_denies), NULL, NULL },

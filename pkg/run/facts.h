@@ -37,6 +37,11 @@ struct facts_proxy {
 	bool is_enabled;
 };
 
+struct facts_size {
+	int cpus;                     /* 0 if the size is unknown */
+	int64_t memory_mib, disk_mib; /* the latter of the kubelet's directory */
+};
+
 struct facts {
 	char *hostname, *machine_id, *product_uuid, *os, *os_id, *keepalived, *haproxy, *kubelet,
 		*kubeadm_text;
@@ -107,7 +112,8 @@ struct facts {
 	bool has_haproxy_cfg, curl, arping, nft, kubectl, lacks_tar, lacks_openssl;
 	unsigned haproxy_cfg_mode;
 	struct facts_proxy proxy;
-	struct strs own; /* lines on what hactl has put on the node; see units/units.h */
+	struct strs own; /* lines of templates/facts-own.sh; read them with facts_own() */
+	struct facts_size size;
 	bool has_timers; /* its kubelet, from failover.nodeTimeout */
 	struct facts_file *pki;
 	size_t npki;
@@ -127,13 +133,14 @@ struct facts_ask {
 	const char *vip, *second_vip; /* may be NULL */
 	const char *sockets;          /* of container runtimes, between spaces; may be NULL */
 	const char *endpoint_host, *node;
-	const char *proxy;         /* the address that it should have; may be NULL */
-	const struct plane *plane; /* for its paths */
-	bool certs;                /* read all certificates, too */
-	bool sshd;                 /* also if the node has joined */
-	bool health;               /* the same, and run status.sh */
-	bool haproxy;              /* otherwise, all facts about it are empty */
-	int timeout_ms;            /* 0 means 2 min */
+	const char *proxy;              /* the address that it should have; may be NULL */
+	const char *packages, *patches; /* see facts-own.sh; may be NULL */
+	const struct plane *plane;      /* for its paths */
+	bool certs;                     /* read all certificates, too */
+	bool sshd;                      /* also if the node has joined */
+	bool health;                    /* the same, and run status.sh */
+	bool haproxy;                   /* otherwise, all facts about it are empty */
+	int timeout_ms;                 /* 0 means 2 min */
 };
 
 /* Replaces the contents of f. Takes one round trip. */
@@ -150,6 +157,9 @@ void facts_drop_unused_certs(struct facts *f, const struct plane *p);
 int facts_parse(const char *text, struct facts *f, struct err *err) MUST_CHECK;
 void facts_release(struct facts *f);
 
+/* A pattern for the CNI files of runtimes' packages. They make a node Ready, but connect no nodes.
+ */
+#define FACTS_RUNTIMES_CNI "+([0-9])-@(podman|crio|containerd-net)*([! ])"
 #define FACTS_KUBELET_FILE "/var/lib/kubelet/config.yaml" /* kubeadm writes it */
 /* Returns the path of the file that the kubelet reads its settings from. */
 const char *facts_kubelet_file(const struct facts *f);
@@ -158,6 +168,12 @@ const char *facts_kubelet_root(const struct facts *f);
 const char *facts_kubelet_pki(const struct facts *f);
 /* Returns true if both nodes have the record of the same rotation. */
 bool facts_share_rotation(const struct facts *a, const struct facts *b);
+
+/* Returns the value of a line of facts.own, or NULL if there is none. name may be NULL for any.
+ * Borrowed. */
+const char *facts_own(const struct facts *f, const char *kind, const char *name);
+/* Lists the names of a kind that has no values. */
+void facts_list_own(const struct facts *f, const char *kind, struct strs *out);
 
 /* Returns the resolv.conf that kubeadm chooses on this node. */
 const char *facts_resolv_conf(const struct facts *f);

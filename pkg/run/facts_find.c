@@ -71,3 +71,24 @@ const char *facts_kubelet_file(const struct facts *f)
 {
 	return f->kubelet_file && *f->kubelet_file ? f->kubelet_file : FACTS_KUBELET_FILE;
 }
+
+const char *facts_own(const struct facts *f, const char *kind, const char *name)
+{
+	auto_free char *start = buf_text("%s %s%s", kind, name ?: "", name ? " " : "");
+
+	for (size_t i = 0; i < f->own.n; i++)
+		if (!strncmp(f->own.v[i], start, strlen(start)))
+			return f->own.v[i] + strlen(start);
+	return NULL;
+}
+
+void facts_list_own(const struct facts *f, const char *kind, struct strs *out)
+{
+	size_t len = strlen(kind);
+
+	for (size_t i = 0; i < f->own.n; i++)
+		if (!strncmp(f->own.v[i], kind, len) && f->own.v[i][len] == ' ' &&
+		    f->own.v[i][len + 1])
+			strs_printf(out, "%.*s", (int)(strlen(f->own.v[i]) - len - 2),
+				    f->own.v[i] + len + 1);
+}

@@ -69,7 +69,8 @@ static char *unusual_certs(const struct plane *p)
 
 static void write_script(const struct facts_ask *ask, struct buf *out)
 {
-	buf_printf(out, "%s%s", tmpl_text("processes.sh"), tmpl_text("facts.sh"));
+	buf_printf(out, "%s%s%s", tmpl_text("processes.sh"), tmpl_text("facts.sh"),
+		   tmpl_text("facts-own.sh"));
 	if (ask->certs || ask->health)
 		buf_printf(out, "%s%s", tmpl_text("pods.sh"), tmpl_text("certs.sh"));
 	if (ask->health)
@@ -117,6 +118,8 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		{ "haproxy", ask->haproxy ? "haproxy" : "" },
 		{ "asks_sshd", ask->sshd ? "yes" : "" },
 		{ "hurry", ask->health ? "yes" : "" },
+		{ "packages", ask->packages ?: "" },
+		{ "patches", ask->patches ?: "/nonexistent" },
 		{ "keepalived_dir", "/etc/keepalived" },
 		{ NULL, NULL },
 	};

@@ -53,6 +53,16 @@ bool run_needs_haproxy(const struct node *n)
 	return run_has_proxies(n->run) || (n->inv->control_plane && run_has_haproxy(n->run));
 }
 
+const char *run_patches(const struct node *n, bool is_wanted)
+{
+	bool has_own = facts_own(&n->facts, "file", RUN_PATCHES "/kube-apiserver#hactl.yaml");
+
+	return n->run->kubeadm.patches_dir ?:
+		       has_own || (is_wanted && n->run->inv->reserves && n->inv->control_plane) ?
+		       RUN_PATCHES :
+		       NULL;
+}
+
 static int load_documents(struct run *r, struct err *err)
 {
 	const char *path = r->inv->kubeadm.config;

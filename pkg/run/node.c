@@ -16,10 +16,14 @@ static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 	const struct run *r = n->run;
 	const char *init = r->kubeadm.cri_socket, *join = r->kubeadm.join_socket;
 	auto_free char *sockets = buf_text("%s %s", init ? init : "", join ? join : "");
+	auto_free char *packages = strs_join(&n->inv->packages, " "),
+		       *patches = plane_clean_path(r->kubeadm.patches_dir ?: RUN_PATCHES);
 	/* An unused VIP takes 1 s, so machine_prepare() asks a new node once, at its end. */
 	bool asks_vip = run_has_vip(r) && (!n->machine || n->facts.has_kubelet_conf || r->dry_run);
 	const struct facts_ask ask = {
 		.sockets = sockets,
+		.packages = packages,
+		.patches = patches,
 		.endpoint_host = r->inv->endpoint_host,
 		.vip = asks_vip ? r->inv->vip.address : NULL,
 		.second_vip = asks_vip ? r->inv->vip.second : NULL,

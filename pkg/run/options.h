@@ -48,6 +48,7 @@ struct run_options {
 	struct run_upgrade upgrade;
 	int renew_days;      /* renew certificates that expire within this time */
 	bool renew_all;      /* renew all of the control plane */
+	const char *exec;    /* runs on each node before its reboot; or NULL */
 	const char *check;   /* runs on this machine after each node of a round, which stops if it
 				fails; or NULL */
 	int patience_ms;     /* for an API that does not answer; 0 means 30 s */

@@ -72,6 +72,10 @@ bool run_has_stacked_etcd(const struct run *r); /* on its own control-plane node
 const struct node *run_node(const struct run *r, const char *name);
 /* Compares the facts of all nodes, and sets missed_rotation in each. */
 void run_find_missed(struct run *r);
+#define RUN_PATCHES "/etc/hactl/patches" /* for those of a reserve, if the user has no directory */
+/* Returns the directory of kubeadm's patches for a node as it is or, with is_wanted, as it should
+ * be. NULL if there is none. */
+const char *run_patches(const struct node *n, bool is_wanted);
 bool run_has_vip(const struct run *r);
 bool run_has_haproxy(const struct run *r);    /* behind the VIP */
 bool run_has_proxies(const struct run *r);    /* on every node */

@@ -7,6 +7,7 @@
 struct output {
 	const struct session_opts *opts;
 	const struct session *session;
+	const struct inventory *inv;
 	struct term *display;
 	struct log *log;
 	bool answered; /* to the first signal */

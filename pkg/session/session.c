@@ -50,6 +50,16 @@ static bool is_named(const struct strs *yes, const char *node)
 	return false;
 }
 
+static bool is_skipped(const struct session_opts *o, const struct inventory *inv,
+		       const struct inv_node *n)
+{
+	for (size_t i = 0; i < inv->groups.n; i++)
+		if (is_named(&o->skip, inv->groups.v[i]) &&
+		    inventory_selects(inv, inv->groups.v[i], n))
+			return true;
+	return is_named(&o->skip, n->name);
+}
+
 static bool confirm_reset(void *ctx, const char *node, const char *why)
 {
 	const struct session_opts *o = ctx;
@@ -80,7 +90,8 @@ static int check_list(const char *option, const struct strs *names, const struct
 
 		for (char *name = strtok_r(list, ",", &save); name;
 		     name = strtok_r(NULL, ",", &save))
-			if (!inventory_named(inv, name, err))
+			if (!(inventory_is_group(inv, name) && !strcmp(option, "--skip")) &&
+			    !inventory_named(inv, name, err))
 				return err_wrap(err, "%s", option);
 	}
 	return 0;
@@ -93,7 +104,7 @@ static int check_options(const struct session_opts *o, const struct inventory *i
 	    check_list("--skip", &o->skip, inv, err) < 0)
 		return -1;
 	for (size_t i = 0; i < inv->ncontrol_plane; i++)
-		if (is_named(&o->skip, inv->nodes[i].name))
+		if (is_skipped(o, inv, &inv->nodes[i]))
 			return err_set(err, ERR_USAGE,
 				       "--skip: %s is a control-plane node; name only workers",
 				       inv->nodes[i].name);
@@ -103,8 +114,11 @@ static int check_options(const struct session_opts *o, const struct inventory *i
 	return proof_check_names(&o->skip_proof, err);
 }
 
-static bool is_meant(const struct inv_node *n, const char *name)
+static bool is_meant(const struct session *s, const struct inventory *inv, const struct inv_node *n,
+		     const char *name)
 {
+	if (s->takes_groups && !s->dead)
+		return inventory_selects(inv, name, n);
 	return !strcmp(name, n->name) ||
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
 }
@@ -114,11 +128,11 @@ static enum run_part part(const void *output, const struct inv_node *n)
 	const struct output *out = output;
 	const struct session *s = out->session;
 
-	if (is_named(&out->opts->skip, n->name))
+	if (is_skipped(out->opts, out->inv, n))
 		return RUN_ABSENT;
 
 	for (char **name = s->names; name && *name; name++)
-		if (is_meant(n, *name))
+		if (is_meant(s, out->inv, n, *name))
 			return s->dead ? RUN_DEAD : RUN_TARGET;
 	if (s->part && !(s->names && !*s->names))
 		return s->part(s->data, n);
@@ -131,9 +145,12 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 		bool found = false;
 
 		for (size_t i = 0; i < inv->nnodes; i++)
-			found |= is_meant(&inv->nodes[i], *name);
+			found |= is_meant(s, inv, &inv->nodes[i], *name);
 		if (!found && !strcmp(*name, "workers"))
 			return err_set(err, ERR_USAGE, "%s has no workers", inv->path);
+		if (!found && s->takes_groups && !s->dead && inventory_is_group(inv, *name))
+			return err_set(err, ERR_USAGE, "the group '%s' in %s has no nodes", *name,
+				       inv->path);
 		if (!found && !strcmp(*name, "all"))
 			return err_set(err, ERR_USAGE,
 				       "'all' is not a node in %s; 'hactl help %s' explains how to "
@@ -155,6 +172,7 @@ static int prepare(struct output *out, const struct inventory *inv, const struct
 	if (output_open_log(out, inv, &no_log, err) < 0)
 		return -1;
 	((struct connect *)opt->ctx)->log = log_hook(out->log);
+	out->inv = inv;
 	rc = run_init(run, inv, opt, part, out, err);
 	run->opt.log_dir = out->dir;
 	cluster_new(run);

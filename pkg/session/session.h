@@ -13,7 +13,8 @@ struct session {
 	/* [NODE...] as typed: names, 'control-plane' or 'workers', up to a NULL. These nodes are
 	 * the run's targets; an empty list means all nodes. */
 	char **names;
-	bool dead; /* their machines are gone for good: do not contact them */
+	bool takes_groups; /* and the names of groups */
+	bool dead;         /* their machines are gone for good: do not contact them */
 	/* How the other nodes take part. NULL: not at all or, without a list, all as targets. */
 	enum run_part (*part)(const void *data, const struct inv_node *n);
 	/* Checks the command line against the inventory. May be NULL. */

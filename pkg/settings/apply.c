@@ -5,6 +5,7 @@
 #include "proxy/service.h"
 #include "round/round.h"
 #include "settings/parts.h"
+#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "units/units.h"
 #include "verify/verify.h"
@@ -333,7 +334,7 @@ static run_recipe *const growing[] = {
 	steps_settings,
 	NULL,
 };
-static run_recipe *const some_workers[] = { roll_out, warn_of_rest, end_trial, NULL };
+static run_recipe *const some_workers[] = { steps_outfit, roll_out, warn_of_rest, end_trial, NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
 static int reconfigure(struct run *r, struct err *err)

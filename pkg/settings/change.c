@@ -8,6 +8,7 @@
 #include "run/job.h"
 #include "run/script.h"
 #include "settings/parts.h"
+#include "steps/outfit.h"
 
 #define STAGED "/var/lib/hactl/settings/new/"
 #define BROKEN_MS 20000 /* for a kubelet that did not work before */
@@ -37,12 +38,16 @@ static bool is_within(const char *path, const char *dir)
 /* A file that is new matters only to a pod that gets a new option for it. */
 static void add_file(const struct node *n, const char *key, struct settings_work *w)
 {
-	const char *path = key + strlen(SETTINGS_FILE), *patches = n->run->kubeadm.patches_dir;
+	const char *path = key + strlen(SETTINGS_FILE), *patches = run_patches(n, true);
 
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
 		const struct plane_pod *pod = &node_plane(n)->pods[part];
 
-		w->writes[part] |= pod->file && patches && is_within(path, patches);
+		bool is_for_other = plane_matches(path, "*#hactl.yaml") &&
+				    !strstr(strrchr(path, '/'), plane_part_name(part));
+
+		w->writes[part] |= pod->file && patches && is_within(path, patches) &&
+				   !is_for_other;
 		for (size_t i = 1; i < pod->mounts.n && plane_value(settings_of(n)->runs, key);
 		     i += 2)
 			w->restarts[part] |= is_within(path, pod->mounts.v[i]);
@@ -64,6 +69,7 @@ static void add_key(const struct node *n, const char *key, struct settings_work 
 	if (plane_matches(key, SETTINGS_SERVER "*"))
 		strs_add(&w->kubeconfigs, key + strlen(SETTINGS_SERVER));
 	w->writes_kubelet |= plane_doc_of(key) == PLANE_KUBELET;
+	w->writes_own |= plane_matches(key, SETTINGS_OWN "*");
 }
 
 void settings_find_work(const struct node *n, struct settings_work *w)
@@ -77,7 +83,8 @@ void settings_find_work(const struct node *n, struct settings_work *w)
 	w->restarts[PLANE_API] |= w->restarts[PLANE_ETCD];
 	w->restarts[PLANE_MANAGER] |= strs_has(&w->kubeconfigs, "controller-manager.conf");
 	w->restarts[PLANE_SCHEDULER] |= strs_has(&w->kubeconfigs, "scheduler.conf");
-	w->restarts_kubelet = w->writes_kubelet || strs_has(&w->keys, SETTINGS_TIMERS) ||
+	w->restarts_kubelet = w->writes_kubelet || w->writes_own ||
+			      strs_has(&w->keys, SETTINGS_TIMERS) ||
 			      strs_has(&w->kubeconfigs, "kubelet.conf");
 }
 
@@ -105,17 +112,34 @@ static void write_configs(const struct node *n, const struct settings_work *w, s
 		if (settings_cert_of(key))
 			plane_copy(cluster, goal, key);
 	if (n->inv->control_plane)
-		settings_write_config(n, cluster, kubeadm);
+		settings_write_config(n, cluster, true, kubeadm);
 	plane_write_doc(goal, PLANE_KUBELET, kubelet);
+}
+
+/* Adds the node's own files to the tree if they change. Lists the paths to place or, if the tree
+ * lacks them, to delete. */
+static void list_files(const struct node *n, const struct settings_work *w, struct steps_tree *t,
+		       struct strs *paths)
+{
+	settings_read_tree(n, t);
+	for (size_t i = 0; i < w->keys.n; i++)
+		if (plane_matches(w->keys.v[i], SETTINGS_FILE "*"))
+			strs_add(paths, w->keys.v[i] + strlen(SETTINGS_FILE));
+	if (!w->writes_own)
+		return;
+	steps_add_kubelet_files(n, t);
+	strs_add(paths, STEPS_KUBELET_FILE);
+	strs_add(paths, STEPS_KUBELET_UNIT);
 }
 
 /* Copies the new files to the node. Appends the function place_files. */
 static int stage(struct node *n, const struct settings_work *w, struct buf *function,
 		 struct err *err)
 {
-	const struct steps_tree *t = &n->run->settings->files;
+	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	const struct steps_tree *t = &tree;
 	auto_wipe struct buf kubeadm = BUF_INIT, kubelet = BUF_INIT;
-	auto_strs struct strs paths = STRS_INIT;
+	auto_strs struct strs paths = STRS_INIT, changed = STRS_INIT;
 	const char *timers = kube_text(settings_of(n)->new, SETTINGS_TIMERS);
 	struct remote_file files[STEPS_FILES_MAX + 3];
 	size_t count = 0;
@@ -133,10 +157,15 @@ static int stage(struct node *n, const struct settings_work *w, struct buf *func
 						       0600 };
 		buf_puts(function, " && place timers 0600 \"$timers\"");
 	}
+	list_files(n, w, &tree, &changed);
+	for (size_t i = 0; i < changed.n; i++) {
+		if (strs_has(&t->paths, changed.v[i]))
+			continue;
+		buf_puts(function, " && file_drop ");
+		remote_quote(function, changed.v[i]);
+	}
 	for (size_t i = 0; i < t->paths.n; i++) {
-		auto_free char *key = buf_text(SETTINGS_FILE "%s", t->paths.v[i]);
-
-		if (!strs_has(&w->keys, key))
+		if (!strs_has(&changed, t->paths.v[i]))
 			continue;
 		strs_printf(&paths, STAGED "%zu", i);
 		files[count++] = (struct remote_file){ paths.v[paths.n - 1], buf_str(&t->data[i]),
@@ -172,7 +201,7 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 			       n->run->kubeadm.patience_ms;
 	auto_buf struct buf function = BUF_INIT;
 
-	settings_of(n)->is_outdated = true;
+	settings_of(n)->is_outdated = n->stale = true;
 	if (w && stage(n, w, &function, err) < 0)
 		return -1;
 	auto_free char *script = settings_script(n, buf_str(&function), "settings-change.sh"),
@@ -318,6 +347,7 @@ static void take_baseline(struct node *n, const struct settings_work *w, json_t 
 	for (size_t i = 0; i < w->keys.n; i++)
 		if (plane_doc_of(w->keys.v[i]) == PLANE_KUBELET)
 			plane_copy(*kubelet, settings_of(n)->new, w->keys.v[i]);
+	settings_expect_in_proof(n, &w->keys, *kubelet);
 }
 
 static int apply_change(struct node *n, struct err *err)

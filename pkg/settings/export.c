@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "kubeadm/releases.h"
 #include "settings/parts.h"
 
 /* Variables and repeated options came with v1beta4. */
@@ -64,7 +65,22 @@ static void drop_unshared(const json_t *has, json_t *settings, struct strs *left
 	}
 }
 
-static void take_edits(const struct node *n, bool has_data_dir, json_t *settings, struct strs *left)
+/* Returns false if a group cannot have it. */
+static bool take_kubelet(const struct node *n, const char *key, json_t *value, json_t *all)
+{
+	auto_free char *usual = buf_text("kubelet/%s", key + strcspn(key, "/:") + 1),
+		       *field = buf_text("%.*s", (int)strcspn(usual + 8, "/"), usual + 8);
+
+	if (!value || *n->facts.kubelet_file || !inventory_fits_group(field) || *field == '-' ||
+	    !releases_has_config_dir(n->facts.kubelet))
+		return false;
+	if (!json_object_get(all, n->name))
+		json_object_set_new(all, n->name, json_object());
+	return json_object_set(json_object_get(all, n->name), usual, value) == 0;
+}
+
+static void take_edits(const struct node *n, bool has_data_dir, json_t *settings, json_t *kubelets,
+		       struct strs *left)
 {
 	const struct settings_node *own = settings_of(n);
 	const char *once = plane_find_one_time(&n->plane.pods[PLANE_ETCD]);
@@ -84,12 +100,18 @@ static void take_edits(const struct node *n, bool has_data_dir, json_t *settings
 			continue;
 		if (is_shared(n, own->edits.v[i]))
 			plane_copy(settings, own->runs, own->edits.v[i]);
-		else
+		else if (plane_doc_of(own->edits.v[i]) != PLANE_KUBELET ||
+			 !take_kubelet(n, own->edits.v[i],
+				       json_object_get(own->runs, own->edits.v[i]), kubelets))
 			strs_printf(left, "%s: %s", n->name, text);
 	}
+	for (size_t i = 0; i < own->lags.n; i++)
+		if (plane_matches(own->lags.v[i], SETTINGS_OWN "*"))
+			take_kubelet(n, own->lags.v[i],
+				     settings_own_value(own->runs, own->lags.v[i]), kubelets);
 }
 
-json_t *settings_export(struct run *r, struct strs *left, struct err *err)
+json_t *settings_export(struct run *r, json_t *own, struct strs *left, struct err *err)
 {
 	json_t *settings = NULL;
 
@@ -99,7 +121,7 @@ json_t *settings_export(struct run *r, struct strs *left, struct err *err)
 		bool has_data_dir = take_data_dir(r, settings);
 
 		for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-			take_edits(n, has_data_dir, settings, left);
+			take_edits(n, has_data_dir, settings, own, left);
 	}
 	settings_free(r);
 	return settings;

@@ -159,7 +159,9 @@ static int check_node(struct node *n, struct err *err)
 	check_edits(n, &w);
 	check_needs(n, &w);
 	check_etcd(n, &w);
-	return check_order(n, err) < 0 ? err_wrap(err, "%s", n->name) : 0;
+	return settings_check_own(n, &w, err) < 0 || check_order(n, err) < 0 ?
+		       err_wrap(err, "%s", n->name) :
+		       0;
 }
 
 /* Returns true if the former endpoint stops answering, or leaves the certificates. */

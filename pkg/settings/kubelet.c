@@ -59,12 +59,12 @@ static bool overrides(const char *option, const char *field)
 
 char *settings_find_override(const struct node *n, const char *key)
 {
-	if (plane_doc_of(key) != PLANE_KUBELET)
+	if (plane_doc_of(key) != PLANE_KUBELET && !plane_matches(key, SETTINGS_OWN "*"))
 		return NULL;
 	auto_free char *options = strs_copy(n->facts.kubelet_options), *path = plane_show_key(key);
 
 	for (char *rest = options, *option; (option = strsep(&rest, " "));)
-		if (overrides(option, key + strlen("kubelet/")))
+		if (overrides(option, key + strcspn(key, "/:") + 1))
 			return buf_text("the kubelet's option --%s overrides %s", option, path);
 	return NULL;
 }

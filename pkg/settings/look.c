@@ -7,6 +7,7 @@
 #include "plane/edits.h"
 #include "run/script.h"
 #include "settings/parts.h"
+#include "steps/outfit.h"
 #include "tmpl/tmpl.h"
 
 #define LOOK_MS (12 * 60 * 1000) /* it may wait for the change of an earlier run */
@@ -42,9 +43,10 @@ static const char *advertised(const struct node *n)
 	return option ? option : n->address;
 }
 
-void settings_write_config(const struct node *n, const json_t *settings, struct buf *out)
+void settings_write_config(const struct node *n, const json_t *settings, bool is_wanted,
+			   struct buf *out)
 {
-	const char *patches = n->run->kubeadm.patches_dir, *socket = n->facts.cri_socket;
+	const char *patches = run_patches(n, is_wanted), *socket = n->facts.cri_socket;
 	auto_free char *url = buf_text("unix://%s", socket ? socket : "/run/none.sock");
 	auto_json json_t *cluster = json_deep_copy(settings);
 	auto_json json_t *init = json_pack("{s:s, s:s, s:{s:s, s:i}, s:{s:s, s:s}}", "apiVersion",
@@ -210,6 +212,8 @@ static int take(struct node *n, const char *label, const struct buf *text, struc
 		plane_pod_read("etcd.yaml", text, &own->etcd);
 	if (plane_matches(label, "@(runs|old|new):*"))
 		return take_pod(n, label, text, err);
+	if (!strcmp(label, "own"))
+		return settings_take_own(own->runs, text, err);
 	return strcmp(label, "kubelet") ? 0 : take_kubelet(n, text, err);
 }
 
@@ -238,6 +242,14 @@ static bool is_edit(const struct settings_node *own, const char *key)
 	return plane_is_edit(own->runs, own->new, key);
 }
 
+/* An edit that hactl.yaml has taken over moves to the node's own file. */
+static bool is_now_own(const struct settings_node *own, const char *key)
+{
+	return plane_doc_of(key) == PLANE_KUBELET && !own->is_patched &&
+	       json_equal(settings_own_value(own->new, key), json_object_get(own->runs, key)) &&
+	       is_edit(own, key);
+}
+
 static void judge(const struct node *n, const char *key)
 {
 	struct settings_node *own = settings_of(n);
@@ -257,9 +269,9 @@ static void judge(const struct node *n, const char *key)
 		settings_judge_own_file(n, key);
 	else if ((changes && is_old) ||
 		 (plane_is(key, PLANE_ONE_TIME) && !plane_value(own->new, key)) ||
-		 plane_matches(key,
-			       "@(" SETTINGS_FILE "|" SETTINGS_SERVER "|" SETTINGS_TIMERS ")*") ||
-		 strs_has(&n->run->settings->pending, key) ||
+		 plane_matches(key, "@(" SETTINGS_FILE "|" SETTINGS_SERVER "|" SETTINGS_OWN
+				    "|" SETTINGS_TIMERS ")*") ||
+		 is_now_own(own, key) || strs_has(&n->run->settings->pending, key) ||
 		 (plane_matches(key, PLANE_NAMES) && plane_value(own->new, key)))
 		strs_add(&own->lags, key);
 	else if (is_edit(own, key))
@@ -316,16 +328,20 @@ static char *why_unrendered(const struct node *n)
 /* Returns their paths as lines. The caller frees them. */
 static char *expect_files(const struct node *n)
 {
-	const struct steps_tree *t = &n->run->settings->files;
+	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_strs struct strs paths = STRS_INIT;
 
-	for (size_t i = 0; i < t->paths.n && n->inv->control_plane; i++) {
-		auto_free char *key = buf_text(SETTINGS_FILE "%s", t->paths.v[i]);
+	settings_read_tree(n, &t);
+	for (size_t i = 0; i < t.paths.n; i++) {
+		auto_free char *key = buf_text(SETTINGS_FILE "%s", t.paths.v[i]);
 		char sum[65];
 
-		pki_sha256(buf_str(&t->data[i]), t->data[i].len, sum);
+		pki_sha256(buf_str(&t.data[i]), t.data[i].len, sum);
 		json_object_set_new_nocheck(settings_of(n)->new, key, json_string(sum));
 	}
-	return n->inv->control_plane ? strs_join(&t->paths, "\n") : strs_copy("");
+	strs_add_all(&paths, &t.paths);
+	steps_list_patches(n, &paths);
+	return strs_join(&paths, "\n");
 }
 
 static int ask(struct node *n, struct remote_result *res, struct err *err)
@@ -335,8 +351,8 @@ static int ask(struct node *n, struct remote_result *res, struct err *err)
 	auto_strs struct strs files = STRS_INIT, read = STRS_INIT;
 
 	if (n->inv->control_plane && !settings_of(n)->unrendered) {
-		settings_write_config(n, r->settings->read.has, &old);
-		settings_write_config(n, r->settings->target, &new);
+		settings_write_config(n, r->settings->read.has, false, &old);
+		settings_write_config(n, r->settings->target, false, &new);
 		kubeadm_list_files(r->settings->only_ring ? NULL : r->documents, &files, &read);
 	}
 	auto_free char *script = settings_script(n, "", "settings-look.sh"),
@@ -344,7 +360,7 @@ static int ask(struct node *n, struct remote_result *res, struct err *err)
 	const struct remote_var vars[] = {
 		{ "old", buf_str(&old) },
 		{ "new", buf_str(&new) },
-		{ "patches", r->kubeadm.patches_dir ? r->kubeadm.patches_dir : "" },
+		{ "patches", run_patches(n, false) ?: "" },
 		{ "paths", paths },
 		{ "needed", needed },
 		{ "waits", r->held ? "yes" : "" },
@@ -382,7 +398,8 @@ int settings_look(struct node *n, struct err *err)
 	own->new = json_object();
 	own->unrendered = n->inv->control_plane ? why_unrendered(n) : NULL;
 	settings_take_timers(n, "");
-	if (ask(n, &res, err) < 0 || take_all(n, res.out.data, err) < 0) {
+	if (settings_expect_own(n, err) < 0 || ask(n, &res, err) < 0 ||
+	    take_all(n, res.out.data, err) < 0) {
 		settings_forget(own);
 		own->is_outdated = true;
 		return -1;

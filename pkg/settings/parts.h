@@ -17,6 +17,7 @@
 /* Keys that only nodes have. A path or the name of a kubeconfig follows. */
 #define SETTINGS_FILE "kubeadm.files:"
 #define SETTINGS_SERVER "endpoint:"
+#define SETTINGS_OWN "groups.kubelet:" /* in STEPS_KUBELET_FILE; the rest is as after "kubelet/" */
 #define SETTINGS_TIMERS "failover.nodeTimeout" /* the text of STEPS_TIMERS */
 
 /* On kubeadm-config: the keys that a run has begun to change. The ConfigMap changes after the
@@ -119,8 +120,9 @@ char *settings_describe(const struct node *n, const char *key);
 /* Reads the node, and fills settings_of(n). */
 int settings_look(struct node *n, struct err *err) MUST_CHECK;
 void settings_forget(struct settings_node *n);
-/* Writes the node's configuration for kubeadm's phases. */
-void settings_write_config(const struct node *n, const json_t *settings, struct buf *out);
+/* Writes the node's configuration for kubeadm's phases. For is_wanted, see run_patches(). */
+void settings_write_config(const struct node *n, const json_t *settings, bool is_wanted,
+			   struct buf *out);
 /* Returns a script of templates/settings with its library. The caller frees it. */
 char *settings_script(const struct node *n, const char *functions, const char *name);
 /* Returns kubeadm's name of the certificate that a key is about, or NULL. */
@@ -132,7 +134,7 @@ const char *settings_cert_of(const char *key);
 struct settings_work {
 	struct strs keys;
 	bool writes[PLANE_PARTS], restarts[PLANE_PARTS]; /* its manifest, and its pod */
-	bool writes_kubelet, restarts_kubelet;
+	bool writes_kubelet, writes_own, restarts_kubelet;
 	struct strs certs, kubeconfigs;
 };
 void settings_find_work(const struct node *n, struct settings_work *out);
@@ -143,6 +145,26 @@ enum plane_part settings_part_of(const char *key);
 
 int settings_change(struct node *n, struct err *err);
 int settings_undo(struct node *n, struct err *err);
+
+/* ---- own.c ---- */
+
+/* Adds the keys of a STEPS_KUBELET_FILE. */
+int settings_take_own(json_t *settings, const struct buf *text, struct err *err) MUST_CHECK;
+/* Adds those that the node should have. */
+int settings_expect_own(const struct node *n, struct err *err) MUST_CHECK;
+/* Returns the value of that file for a key of either kind, or NULL. Borrowed. */
+json_t *settings_own_value(const json_t *settings, const char *key);
+/* Return a key's name in hactl.yaml, its value or NULL, and a sentence. The caller frees them. */
+char *settings_name_own(const struct node *n, const char *key);
+char *settings_show_own(const json_t *settings, const char *key);
+char *settings_describe_own(const struct node *n, const char *key);
+/* Sets the values that the kubelet must show after a change of these keys. */
+void settings_expect_in_proof(const struct node *n, const struct strs *keys, json_t *kubelet);
+/* Adds a problem if the node's pods would not fit. */
+int settings_check_own(const struct node *n, const struct settings_work *w, struct err *err)
+	MUST_CHECK;
+/* Reads the files that the node's control plane should have. */
+void settings_read_tree(const struct node *n, struct steps_tree *t);
 
 /* ---- show.c ---- */
 

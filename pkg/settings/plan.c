@@ -356,6 +356,12 @@ char *settings_describe(const struct node *n, const char *key)
 		return buf_text("the kubelet %s the client timers of " SETTINGS_TIMERS,
 				plane_value(own->new, key) ? "lacks" : "still has");
 
+	if (plane_matches(key, SETTINGS_OWN "*"))
+		return settings_describe_own(n, key);
+	if (plane_matches(key, SETTINGS_FILE "*#hactl.yaml"))
+		return buf_text("reserve: %s %s the requests for its size",
+				strstr(key, "/etcd#") ? "etcd" : "the API server",
+				plane_value(own->new, key) ? "lacks" : "still has");
 	if (plane_matches(key, SETTINGS_FILE "*"))
 		return buf_text("%s %s", rest + 1,
 				settings_describe_file(key, plane_value(own->runs, key)));

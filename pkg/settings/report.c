@@ -8,6 +8,7 @@
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "settings/parts.h"
+#include "steps/outfit.h"
 #include "steps/protect.h"
 #include "steps/steps.h"
 #include "units/units.h"
@@ -68,10 +69,14 @@ static void add_of_node(struct settings_report *out, const struct node *n, const
 			enum plane_kind kind, const char *advice)
 {
 	const struct settings_node *own = settings_of(n);
-	auto_free char *path = plane_show_key(key);
+	bool is_own = plane_matches(key, SETTINGS_OWN "*");
+	auto_free char *path = is_own ? settings_name_own(n, key) : plane_show_key(key);
 	struct settings_difference d = plain(kind, path, settings_describe(n, key), advice);
 
-	if (!plane_matches(key, "@(" SETTINGS_FILE "*|" SETTINGS_TIMERS ")")) {
+	if (is_own) {
+		d.has = settings_show_own(own->runs, key);
+		d.wants = settings_show_own(own->new, key);
+	} else if (!plane_matches(key, "@(" SETTINGS_FILE "*|" SETTINGS_TIMERS ")")) {
 		d.has = plane_show_value(own->runs, key);
 		d.wants = plane_show_value(own->new, key);
 	}
@@ -270,6 +275,26 @@ static void list_units(struct settings_report *out, const struct node *n)
 	}
 }
 
+static int list_outfit(struct settings_report *out, const struct node *n, struct err *err)
+{
+	auto_strs struct strs lags = STRS_INIT, marks = STRS_INIT;
+
+	if (steps_list_outfit(n, &lags, err) < 0)
+		return -1;
+	steps_list_stale_marks(n, &marks);
+	for (size_t i = 0; i < marks.n; i++)
+		add(out,
+		    plain(PLANE_COMMAND, *marks.v[i] == 't' ? "taints" : "labels",
+			  buf_text("the %s has left hactl.yaml", marks.v[i]), APPLY),
+		    n->name);
+	for (size_t i = 0; i < lags.n; i += 2)
+		add(out,
+		    plain(PLANE_COMMAND, lags.v[i], buf_text("%s: %s", lags.v[i], lags.v[i + 1]),
+			  strstr(lags.v[i], "packages") ? "run 'hactl apply --install'" : APPLY),
+		    n->name);
+	return 0;
+}
+
 static void list_strangers(struct settings_report *out, const struct run *r)
 {
 	for (size_t i = 0; i < r->now->members.n; i++)
@@ -434,8 +459,9 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		list_marks(out, n);
 		list_units(out, n);
-		if (settings_is_known(n) && (list_node(out, n, err) < 0 ||
-					     (n->inv->control_plane && list_vip(out, n, err) < 0)))
+		if (settings_is_known(n) &&
+		    (list_node(out, n, err) < 0 || list_outfit(out, n, err) < 0 ||
+		     (n->inv->control_plane && list_vip(out, n, err) < 0)))
 			return -1;
 	}
 	if (list_security(out, r, err) < 0 || list_dns(out, r, err) < 0 ||

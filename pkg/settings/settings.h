@@ -26,8 +26,10 @@ void settings_release_report(struct settings_report *report);
 int settings_compare(struct run *r, struct settings_report *out, struct err *err) MUST_CHECK;
 
 /* Returns the settings of the ConfigMaps, with the edits by hand that all nodes share and that a
- * kubeadm file can express. Lists the others in *left. The caller frees the result. */
-json_t *settings_export(struct run *r, struct strs *left, struct err *err) MUST_CHECK;
+ * kubeadm file can express. Adds what only some kubelets have to own, with keys such as
+ * "kubelet/maxPods" below each node's name. Lists the rest in *left. The caller frees the result.
+ */
+json_t *settings_export(struct run *r, json_t *own, struct strs *left, struct err *err) MUST_CHECK;
 
 /* Does all that steps_apply() does, and rolls out changed settings. Connects to the nodes. */
 int settings_apply(struct run *r, struct err *err);

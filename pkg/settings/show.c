@@ -33,7 +33,7 @@ void settings_show_doc(const struct node *n, const char *path, enum plane_doc do
 
 static void show_users_file(struct node *n, const char *path, const struct buf *new)
 {
-	const char *patches = n->run->kubeadm.patches_dir;
+	const char *patches = run_patches(n, true);
 	auto_err struct err why = ERR_INIT;
 	auto_wipe struct buf old = BUF_INIT;
 	bool found;
@@ -48,12 +48,14 @@ static void show_users_file(struct node *n, const char *path, const struct buf *
 
 void settings_show(struct node *n)
 {
-	const struct steps_tree *t = &n->run->settings->files;
+	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	const struct steps_tree *t = &tree;
 	const struct settings_node *own = settings_of(n);
 	auto_json json_t *goal = json_deep_copy(own->runs);
 	auto_settings_work struct settings_work w;
 
 	settings_find_work(n, &w);
+	settings_read_tree(n, &tree);
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
 		auto_free char *path = buf_text(PLANE_MANIFESTS "%s.yaml", plane_part_name(part));
 

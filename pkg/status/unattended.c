@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "keys/keys.h"
 #include "kube/object.h"
+#include "kubeadm/given.h"
 #include "kubeadm/releases.h"
 #include "pki/sign.h"
 #include "status/look.h"
@@ -124,6 +125,44 @@ static void judge_kubeconfig(const struct status *st, const struct node *n)
 		}
 }
 
+static bool reserves(const json_t *kubelet)
+{
+	return json_find(kubelet, "kubeReserved.memory") ||
+	       json_find(kubelet, "systemReserved.memory");
+}
+
+/* On such nodes, one Deployment can take all members down together. */
+static void judge_sharing(const struct status *st)
+{
+	auto_json json_t *kubelet = kubeadm_read_kubelet(st->run->documents);
+	auto_strs struct strs bare = STRS_INIT, shared = STRS_INIT;
+
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n && st->inv->schedulable;
+	     n++) {
+		if (!n->inv->control_plane || n->ssh.answer != STATUS_OK ||
+		    !n->node->facts.has_kubelet_conf)
+			continue;
+		if (!reserves(kubelet) && !reserves(n->inv->kubelet) &&
+		    !(st->inv->reserves &&
+		      facts_own(&n->node->facts, "file", "/etc/hactl/kubelet.d/50-hactl.conf")))
+			strs_add(&bare, n->inv->name);
+		if (n->node->facts.has_etcd_data && facts_own(&n->node->facts, "shared", "etcd"))
+			strs_add(&shared, n->inv->name);
+	}
+	auto_free char *first = strs_join(&bare, ", "), *second = strs_join(&shared, ", ");
+
+	if (bare.n)
+		RISK(&st->run->all, "no-reserve",
+		     "%s: pods can take all memory and CPU from the control plane\n"
+		     "set 'reserve: auto' in %s, and run 'hactl apply --reconfigure'",
+		     first, st->inv->path);
+	if (shared.n)
+		RISK(&st->run->all, "etcd-disk-shared",
+		     "%s: pods can fill the file system of etcd's data\n"
+		     "mount a separate file system there",
+		     second);
+}
+
 void status_judge_unattended(struct status *st)
 {
 	const struct node *witness = NULL;
@@ -135,6 +174,7 @@ void status_judge_unattended(struct status *st)
 		judge_node(n->node);
 		witness = witness ?: n->node;
 	}
+	judge_sharing(st);
 	if (witness) {
 		judge_cas(st, witness);
 		judge_kubeconfig(st, witness);

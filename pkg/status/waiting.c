@@ -186,6 +186,17 @@ static void report_pressure(const struct status_node *n, const char *kind)
 			       "process IDs");
 }
 
+/* A script may install that controller after 'hactl apply'. */
+static void report_waiting(const struct status_work *w, const struct status_node *n,
+			   const char *key)
+{
+	PROBLEM(n->node, "node-uninitialized",
+		"takes no new pods until a controller removes the taint %.300s\n"
+		"install or check that controller, such as your cloud's controller manager",
+		key);
+	problem_last(w->st->run)->risk = w->st->without_network;
+}
+
 static void judge_taint(const struct status_work *w, const struct status_node *n, const char *key)
 {
 	if (pattern_matches("node.kubernetes.io/@(disk|memory|pid)-pressure", key, 0))
@@ -197,6 +208,8 @@ static void judge_taint(const struct status_work *w, const struct status_node *n
 			"takes no new pods until its network plugin removes the taint %.300s\n"
 			"check the network plugin's pod on the node",
 			key);
+	else if (pattern_matches("*/@(uninitialized|unregistered)", key, 0) && status_is_up(n))
+		report_waiting(w, n, key);
 }
 
 int status_check_taints(struct status_work *w, struct err *err)

@@ -128,9 +128,10 @@ static void add_script(const struct node *n, struct buf *out)
 {
 	buf_puts(out, tmpl_text("network-clean.sh"));
 	if (n->leaving)
-		buf_printf(out, "%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
-			   tmpl_text("units.sh"), tmpl_text("earlier-member.sh"),
-			   tmpl_text("node-reset.sh"), tmpl_text("kubeadm-clean.sh"));
+		buf_printf(out, "%s%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
+			   tmpl_text("outfit.sh"), tmpl_text("units.sh"),
+			   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
+			   tmpl_text("kubeadm-clean.sh"));
 	else
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
 }

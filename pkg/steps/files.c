@@ -35,15 +35,15 @@ static int add_file(struct steps_tree *t, const struct entry *e, struct err *err
 
 	if (e->parent && !e->parent->parent)
 		return err_set(err, ERR_CONFIG,
-			       "kubeadm.files: '%s' would become /%s; move it to a directory such "
+			       "%s: '%s' would become /%s; move it to a directory such "
 			       "as etc/kubernetes, or remove it",
-			       e->path, path_name(e->path));
+			       t->field ?: "kubeadm.files", e->path, path_name(e->path));
 	t->seen++;
 	if (!strcmp(path_name(e->path), PLANE_SECRETS_FILE))
 		return 0; /* a copy of hactl's keys is outdated after a rotation */
 	if (n == STEPS_USERS_FILES)
-		return err_set(err, ERR_CONFIG, "kubeadm.files: '%s' has more than %d files",
-			       e->top, STEPS_USERS_FILES);
+		return err_set(err, ERR_CONFIG, "%s: '%s' has more than %d files",
+			       t->field ?: "kubeadm.files", e->top, STEPS_USERS_FILES);
 	strs_add(&t->paths, e->path + strlen(e->top));
 	t->modes[n] = e->st.st_mode & S_IXUSR ? 0700 : 0600;
 	t->masks[n] = S_IRWXU | (e->st.st_mode & S_IRGRP ? S_IRWXG : 0) |
@@ -76,9 +76,9 @@ static int add_directory(struct steps_tree *t, const struct entry *e, struct err
 	closedir(dir);
 	if (rc == 0 && e->parent && t->seen == before)
 		return err_set(err, ERR_CONFIG,
-			       "kubeadm.files: '%s' is empty, and only files are copied; remove "
+			       "%s: '%s' is empty, and only files are copied; remove "
 			       "it, and give its volume 'pathType: DirectoryOrCreate'",
-			       e->path);
+			       t->field ?: "kubeadm.files", e->path);
 	return rc;
 }
 
@@ -96,8 +96,8 @@ static int add_entry(struct steps_tree *t, struct entry *e, struct err *err)
 		return err_errno(err, "%s", e->path);
 	if (stat(e->path, &e->st) < 0)
 		return err_set(err, ERR_CONFIG,
-			       "kubeadm.files: the link '%s' leads nowhere; correct or remove it",
-			       e->path);
+			       "%s: the link '%s' leads nowhere; correct or remove it",
+			       t->field ?: "kubeadm.files", e->path);
 	if (S_ISREG(e->st.st_mode))
 		return add_file(t, e, err);
 	if (S_ISDIR(e->st.st_mode) && !is_cycle(e))

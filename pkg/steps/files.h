@@ -10,14 +10,17 @@
 #include "yaml/json.h"
 
 #define STEPS_USERS_FILES 64
-#define STEPS_FILES_MAX (STEPS_USERS_FILES + 2) /* with hactl's keys and audit policy */
+#define STEPS_FILES_MAX (STEPS_USERS_FILES + 6) /* with hactl's own */
 
 struct steps_tree {
+	const char *field; /* of hactl.yaml, for messages; NULL means kubeadm.files */
 	struct strs paths; /* on a node */
 	long seen;         /* files, also those that were skipped */
 	struct buf data[STEPS_FILES_MAX];
-	mode_t modes[STEPS_FILES_MAX]; /* only for root: a file may be secret */
-	mode_t masks[STEPS_FILES_MAX]; /* the most that a replaced file may keep of its mode */
+	mode_t modes[STEPS_FILES_MAX];     /* only for root: a file may be secret */
+	mode_t masks[STEPS_FILES_MAX];     /* the most that a replaced file may keep of its mode */
+	const char *tops[STEPS_FILES_MAX]; /* in a tree of several directories, where each is from;
+					      or NULL */
 };
 #define auto_tree AUTO(steps_release_tree)
 int steps_read_tree(const char *dir, struct steps_tree *t, struct err *err) MUST_CHECK;

@@ -8,6 +8,7 @@
 #include "proxy/service.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "steps/protect.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
@@ -63,8 +64,14 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		strs_add(&sans, inventory_inside(run->inv).host);
 	if (former)
 		strs_add(&sans, former);
+	auto_buf struct buf labels = BUF_INIT, taints = BUF_INIT;
+
+	steps_list_first_marks(n->inv, &labels, &taints);
 	steps_list_ignored(n, &ignored);
 	const struct render_init in = {
+		.own = { labels.data, taints.data,
+			 n->inv->control_plane && run->inv->reserves ? run_patches(n, true) :
+								       NULL },
 		.kubeadm = n->facts.kubeadm_text,
 		.kubernetes_version = version,
 		.cluster_name = run->inv->name,

@@ -12,6 +12,7 @@
 #include "proxy/proxy.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "steps/steps.h"
 
 #define TOKEN_TTL_S (15 * 60)
@@ -146,8 +147,14 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 	auto_strs struct strs ignored = STRS_INIT;
 	auto_free char *node_ip = steps_node_ip(n);
 
+	auto_buf struct buf labels = BUF_INIT, taints = BUF_INIT;
+
+	steps_list_first_marks(n->inv, &labels, &taints);
 	steps_list_ignored(n, &ignored);
 	const struct render_join in = {
+		.own = { labels.data, taints.data,
+			 n->inv->control_plane && run->inv->reserves ? run_patches(n, true) :
+								       NULL },
 		.kubeadm = n->facts.kubeadm_text,
 		.endpoint = inventory_inside(run->inv).text,
 		.outside = run->inv->endpoint,

@@ -14,6 +14,7 @@
 #include "render/site.h"
 #include "run/start.h"
 #include "steps/files.h"
+#include "steps/outfit.h"
 #include "steps/timers.h"
 
 #define FAST "remove it, and use the fields that 'hactl config init --fast-failover' writes"
@@ -256,6 +257,7 @@ static void judge_all(const struct run *r, struct verdict *v)
 	}
 	judge_kubeadm(r, v);
 	judge_failover(r, v);
+	steps_judge_outfits(r, v);
 	if (r->inv->hosted.config && v->creates)
 		judge_hosts(r, v);
 	machine_judge(r, v);

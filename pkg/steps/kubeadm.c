@@ -271,11 +271,11 @@ char *steps_node_ip(const struct node *n)
 	return buf_text("%s%s%s", first, second ? "," : "", second ? second : "");
 }
 
-const char *steps_patches(const struct run *r)
+const char *steps_patches(const struct node *n)
 {
-	bool reads = releases_get(r->opt.upgrade.version)->api >= KUBEADM_V1BETA3;
+	bool reads = releases_get(n->run->opt.upgrade.version)->api >= KUBEADM_V1BETA3;
 
-	return reads && r->kubeadm.patches_dir ? r->kubeadm.patches_dir : "";
+	return (reads ? run_patches(n, false) : NULL) ?: "";
 }
 
 static int run_job(struct listener *l, const char *verb, const char *part, const char *config,
@@ -295,7 +295,7 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 		{ "limit", limit },
 		{ "version", r->opt.upgrade.version ? r->opt.upgrade.version : "" },
 		{ "ignored", ignored },
-		{ "patches", steps_patches(r) },
+		{ "patches", steps_patches(n) },
 		{ "external_ca", n->facts.external_ca ? "yes" : "" },
 		{ "control_planes", count },
 		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },

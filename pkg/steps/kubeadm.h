@@ -25,7 +25,7 @@ int steps_run_kubeadm(struct node *n, const char *step, const char *verb, const 
 		      const struct buf *config, struct err *err) MUST_CHECK;
 
 /* Returns the directory on the nodes with patches for an upgrade, or "". */
-const char *steps_patches(const struct run *r);
+const char *steps_patches(const struct node *n);
 
 /* Returns the addresses that the node's kubelet reports: one or, in a dual-stack cluster, one of
  * each family. The caller frees them. */

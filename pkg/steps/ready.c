@@ -7,6 +7,7 @@
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "steps/network.h"
+#include "steps/outfit.h"
 #include "steps/protect.h"
 #include "steps/security.h"
 #include "steps/steps.h"
@@ -326,7 +327,8 @@ static int finish(struct node *n, struct err *err)
 		.apply = apply_marks,
 	};
 
-	if (run_step(n, &marks, err) < 0 || steps_close_files(n, err) < 0)
+	if (run_step(n, &marks, err) < 0 || steps_settle_marks(n, err) < 0 ||
+	    steps_close_files(n, err) < 0)
 		return -1;
 	return n->is_excused ? 0 : steps_wait_ready(n, err);
 }

@@ -202,7 +202,7 @@ int maintenance_export(const struct node *n, struct buf *out, struct err *err)
 bool maintenance_read_result(const struct node *n, enum maintenance_task task,
 			     struct maintenance_result *out)
 {
-	char *rest = (char *)(units_find_fact(n, "result", names[task]) ?: "");
+	char *rest = (char *)(facts_own(&n->facts, "result", names[task]) ?: "");
 
 	out->task = names[task];
 	out->success = strtoll(rest, &rest, 10);
@@ -218,7 +218,7 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 	const int64_t interval_s[] = { 3600, 0, m->every_ms / 1000,
 				       m->every_ms / 1000 + m->copy_timeout_ms / 1000 };
 	int64_t now = time(NULL) + n->facts.clock_early_ms / 1000,
-		installed = atoll(units_find_fact(n, "result", "installed") ?: "0");
+		installed = atoll(facts_own(&n->facts, "result", "installed") ?: "0");
 	struct maintenance_result r;
 
 	if (!maintenance_read_result(n, task, &r) ||
@@ -230,7 +230,7 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		int count = atoi(units_find_fact(n, "count", "snapshots") ?: "0");
+		int count = atoi(facts_own(&n->facts, "count", "snapshots") ?: "0");
 
 		if (count && n->remote && (!pick || pick(n)))
 			run_note(n, "has %d snapshot%s in " MAINTENANCE_SNAPSHOTS "; %s", count,

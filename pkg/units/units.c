@@ -11,7 +11,7 @@
 
 #define FILE_MAX (64 << 10)
 
-const struct unit *const units_all[] = { &units_maintenance, NULL };
+const struct unit *const units_all[] = { &units_maintenance, &units_shutdown, NULL };
 
 /* ---- files ---- */
 
@@ -53,20 +53,10 @@ int units_read_file(const struct node *n, const char *path, struct buf *out, str
 
 /* ---- what a node has ---- */
 
-const char *units_find_fact(const struct node *n, const char *kind, const char *name)
-{
-	auto_free char *start = buf_text("%s %s ", kind, name);
-	const struct strs *all = &n->facts.own;
-
-	for (size_t i = 0; i < all->n; i++)
-		if (!strncmp(all->v[i], start, strlen(start)))
-			return all->v[i] + strlen(start);
-	return NULL;
-}
-
 static size_t count_files(const struct node *n, const struct unit *u)
 {
-	auto_free char *pattern = buf_text("file /etc/@(hactl/|systemd/system/hactl-)%s*", u->name);
+	auto_free char *pattern =
+		buf_text("file /etc/@(hactl/|systemd/system/?(*.scope.d/)hactl-)%s*", u->name);
 	size_t count = 0;
 
 	for (size_t i = 0; i < n->facts.own.n; i++)
@@ -89,7 +79,7 @@ static bool has_files(const struct node *n, const struct unit *u)
 		return false;
 	for (size_t i = 0; i < f.n; i++) {
 		pki_sha256(buf_str(&f.texts[i]), f.texts[i].len, sum);
-		if (strcmp(units_find_fact(n, "file", f.paths[i]) ?: "", sum) != 0)
+		if (strcmp(facts_own(&n->facts, "file", f.paths[i]) ?: "", sum) != 0)
 			return false;
 	}
 	return f.n == count_files(n, u);
@@ -101,7 +91,7 @@ const char *units_describe_lag(const struct node *n, const struct unit *u)
 		return units_has(n, u) ? "is installed, but hactl.yaml does not ask for it" : NULL;
 	if (!units_has(n, u))
 		return "is not installed";
-	if (strcmp(units_find_fact(n, "unit", u->started) ?: "", "active enabled") != 0)
+	if (strcmp(facts_own(&n->facts, "unit", u->started) ?: "", "active enabled") != 0)
 		return "is stopped, or does not start at boot";
 	return has_files(n, u) ? NULL : "has other settings, or is from another release of hactl";
 }

@@ -20,7 +20,7 @@ struct buf *units_add_file(struct units_files *f, const char *path);
 void units_put(struct buf *out, const char *name, const char *value);
 
 struct unit {
-	/* Its files are /etc/hactl/NAME* and /etc/systemd/system/hactl-NAME.*. */
+	/* templates/lib/units.sh has the paths of its files. */
 	const char *name;
 	const char *field;   /* of hactl.yaml */
 	const char *started; /* what systemd starts at boot: "hactl-maintenance.timer" */
@@ -28,7 +28,7 @@ struct unit {
 	int (*render)(const struct node *n, struct units_files *out, struct err *err);
 	struct step install, remove; /* without functions */
 };
-extern const struct unit units_maintenance;
+extern const struct unit units_maintenance, units_shutdown;
 extern const struct unit *const units_all[]; /* ends in NULL */
 
 bool units_has(const struct node *n, const struct unit *u);
@@ -37,8 +37,9 @@ const char *units_describe_lag(const struct node *n, const struct unit *u);
 /* Installs, updates and removes them on the targets that have joined. */
 int units_apply(struct run *r, struct err *err) MUST_CHECK;
 
-/* Returns the rest of the line of facts.own that begins with these words, or NULL. Borrowed. */
-const char *units_find_fact(const struct node *n, const char *kind, const char *name);
+/* Appends the field of hactl.yaml that gives the node what it has. */
+int units_export_shutdown(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
+
 /* Reads a file of hactl's. Appends nothing if it does not exist. */
 int units_read_file(const struct node *n, const char *path, struct buf *out, struct err *err)
 	MUST_CHECK;

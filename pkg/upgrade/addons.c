@@ -91,7 +91,8 @@ static int check_dns_edits(struct run *r, const struct buf *image, struct err *e
 		strs_printf(&edits, "image: %.200s", buf_str(image));
 	rc = kube_dns_edits(r->now->api, &edits, err);
 	list = strs_join(&edits, ", ");
-	if (edits.n && (r->opt.upgrade.discard_edits || *steps_patches(r)))
+	if (edits.n &&
+	    (r->opt.upgrade.discard_edits || (r->kubeadm.patches_dir && *steps_patches(&r->all))))
 		run_warn(&r->all, "the Deployment coredns loses %s, unless a patch sets it", list);
 	else if (edits.n)
 		PROBLEM(&r->all, "dns-edited",

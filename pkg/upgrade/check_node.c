@@ -117,7 +117,7 @@ static int ask_node(struct node *n, const char *settings, int size_mb, int hurry
 	auto_free char *extra = buf_text("%d", size_mb);
 	const struct remote_var vars[] = {
 		{ "version", matters ? n->facts.control_plane : "" },
-		{ "patches", steps_patches(n->run) },
+		{ "patches", steps_patches(n) },
 		{ "etcd", find_etcd_dir(n) },
 		{ "hurry", hurry_ms ? "yes" : "" },
 		{ "extra", extra },

@@ -148,12 +148,9 @@ static int test(struct run *r, struct err *err)
 	return verify_judge(r, next, err);
 }
 
-/* A runtime's package brings such a file. It makes the node Ready, but connects no nodes. */
 static bool has_own_network(const struct node *n)
 {
-	return n->facts.cni &&
-	       !pattern_matches("*(@(+([0-9])-podman|+([0-9])-crio|10-containerd-net)*([! ])?( ))",
-				n->facts.cni, 0);
+	return n->facts.cni && !pattern_matches("*(" FACTS_RUNTIMES_CNI "?( ))", n->facts.cni, 0);
 }
 
 static bool lacks_network(struct run *r)

@@ -27,10 +27,12 @@ file_swap() {
 	set -- "$1" "$(readlink -m "$2")"
 	file_keep "$2" && file_claim "$1" "$2" && (umask 022 && mkdir -p "${2%/*}") && file_replace "$1" "$2"
 }
+# file_drop FILE
+file_drop() { set -- "$(readlink -m "$1")" && file_keep "$1" && mkdir -p "$kept/placed${1%/*}" && echo absent >>"$kept/placed$1" && rm -f "$1"; }
 
 files_kept() { find "$kept/absent" "$kept/before" -type f ! -name '.*.hactl' ! -name .hactl-new -printf '/%P\n' 2>/dev/null || :; }
 file_is_earlier() { if [ -e "$kept/before$1" ]; then cmp -s "$kept/before$1" "$1"; else [ ! -e "$1" ]; fi; }
-file_is_placed() { [ -e "$1" ] && grep -qsxF "$(sha256sum <"$1")" "$kept/placed$1"; }
+file_is_placed() { grep -qsxF "$(if [ -e "$1" ]; then sha256sum <"$1"; else echo absent; fi)" "$kept/placed$1"; }
 file_put_back() { if [ -e "$kept/before$1" ]; then file_replace "$kept/before$1" "$1"; else rm -f "$1"; fi; }
 
 # Claims the kept files as they are now, after another program has written them.

@@ -1,5 +1,6 @@
-# shellcheck shell=sh disable=SC2154
-# hactl's units that work while it does not run. NAME has the files /etc/hactl/NAME* and /etc/systemd/system/hactl-NAME.*.
+# shellcheck shell=sh disable=SC2154,SC2010,SC2143
+# hactl's units that work while it does not run. NAME has the files /etc/hactl/NAME*, and hactl-NAME.* among the
+# units and the drop-ins of scopes.
 
 # start_unit NAME. In: started (the unit that starts at boot), files (all that it still has, each between spaces).
 start_unit() {
@@ -12,8 +13,8 @@ start_unit() {
 }
 
 remove_unit() {
-	set -- "$1" /etc/hactl/"$1"* /etc/systemd/system/hactl-"$1".*
-	[ -e "$2" ] || [ -e "$3" ] || return 0
+	set -- "$1" /etc/hactl/"$1"* /etc/systemd/system/hactl-"$1".* /etc/systemd/system/*.scope.d/hactl-"$1".*
+	[ "$(ls -d "$@" 2>/dev/null | grep ^/)" ] || return 0
 	[ "$1" != maintenance ] || systemctl stop hactl-copy 2>/dev/null
 	for file in /etc/systemd/system/hactl-"$1".*; do [ ! -e "$file" ] || systemctl -q disable --now "${file##*/}" || return; done
 	rm -rf "/var/lib/hactl/${1:?}" "/run/hactl-$1" && shift && rm -f "$@" || return

@@ -6,7 +6,7 @@ list_saved() { saved=("$snapshots"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]); [[
 
 # Prints the share of its disk at which the kubelet evicts pods.
 eviction_percent() {
-	{ grep -hsE '(node|image)fs.available' "$kubelet_file" "${kubelet_file%/*}"/hactl.d/*.conf | grep -oE '[0-9]+(\.[0-9]+)?%' || echo 15; } |
+	{ grep -hsE '(node|image)fs.available' "$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -oE '[0-9]+(\.[0-9]+)?%' || echo 15; } |
 		sed 's/[.%].*//' | sort -n | tail -n 1
 }
 

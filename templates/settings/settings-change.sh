@@ -150,7 +150,7 @@ stop_pods() {
 }
 start() {
 	touch "$state/started"
-	[ ! -e "$kept/placed$timers" ] || systemctl daemon-reload
+	[ ! -d "$kept/placed${timers%/*}" ] || systemctl daemon-reload
 	[ ! -s "$state/restarts" ] || start_etcd_alone || restart_kubelet
 	for name in $(among kubelet etcd kube-apiserver kube-controller-manager kube-scheduler); do await "$name" || return; done
 }

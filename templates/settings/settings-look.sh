@@ -44,7 +44,7 @@ done
 
 set --
 for pair in "kubelet=$kubelet_file" "cert:apiserver=$pki/apiserver.crt" "cert:etcd-server=$etcd_pki/server.crt" \
-	"cert:etcd-peer=$etcd_pki/peer.crt" "timers=$timers"; do
+	"cert:etcd-peer=$etcd_pki/peer.crt" "timers=$timers" own=/etc/hactl/kubelet.d/50-hactl.conf; do
 	[ ! -s "${pair#*=}" ] || set -- "$@" "label=${pair%%=*}" "${pair#*=}"
 done
 for name in ${old:+etcd kube-apiserver kube-controller-manager kube-scheduler}; do

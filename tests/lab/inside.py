@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""inside.py DNS API: a client for a node's network namespace. Takes the addresses of the Services kube-dns and kubernetes.
+"""inside.py DNS API [HTTP]: a client for a node's network namespace. Takes the addresses of kube-dns, kubernetes and another Service.
 
 It asks each of them four times a second over a new connection, with a limit of 2 s, and prints each failure with its time.
-At SIGTERM, it prints 'NAME: F of N failed, over S s' for 'dns' and 'api'.
+At SIGTERM, it prints 'NAME: F of N failed, over S s' for each.
 """
 import signal
 import socket
@@ -34,6 +34,13 @@ def api():
             raise OSError(answer)
 
 
+def service():
+    with socket.create_connection((sys.argv[3], 80), LIMIT) as s:
+        s.sendall(b"GET /health HTTP/1.0\r\n\r\n")
+        if not s.recv(12).endswith(b" 200"):
+            raise OSError("a wrong answer")
+
+
 def ask(question):
     begun = time.time()
     try:
@@ -43,7 +50,7 @@ def ask(question):
         print(f"{begun:.1f} {question.__name__} {why}\n", end="", flush=True)
 
 
-failed, rounds = {dns: [], api: []}, 0
+failed, rounds = {one: [] for one in [dns, api, service][:len(sys.argv) - 1]}, 0
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 while not signal.sigtimedwait([signal.SIGTERM], 0.25):
     rounds += 1

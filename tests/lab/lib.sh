@@ -200,6 +200,8 @@ answers() { op curl -skf -m 2 -o /dev/null "https://$1:6443/healthz"; }
 
 # give_etcdctl NODE...: bare hosts have none.
 give_etcdctl() { local n; for n; do lab ssh "$n" install /dev/stdin /usr/local/bin/etcdctl <"$(lab image)/usr/bin/etcdctl" || return; done; }
+# with_etcd CMD...: the operator has etcd's programs, as 'hactl etcd verify' needs them.
+with_etcd() { mkdir -p "$W/etcd" && ln -sf "$(lab image)"/usr/bin/etcd* "$W/etcd" && PATH=$W/etcd:$PATH "$@"; }
 etcdctl() {
   lab ssh "$1" "ETCDCTL_API=3 etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/pki/etcd/ca.crt \
     --cert=/etc/kubernetes/pki/etcd/server.crt --key=/etc/kubernetes/pki/etcd/server.key ${*:2}"

@@ -21,7 +21,7 @@ stage_snapshots() {
   must "m2 saves and copies a snapshot by itself" within 300 newest m2 "$since"
   name=$(newest m2 "$since")
   must "the namespace is deleted" kubectl delete namespace shop
-  holds "etcd verify takes $name" hactl etcd verify "$name" "${C[@]}"
+  holds "etcd verify takes $name" with_etcd hactl etcd verify "$name" "${C[@]}"
   must "etcd restore takes it" hactl etcd restore "$name" --yes-destroy lab "${C[@]}"
   must "apply joins the other nodes again" hactl apply "${C[@]}"
   holds "the Secret is back" eval 'log_in && kubectl -n shop get secret key'

@@ -1,10 +1,10 @@
 #!/bin/bash
-# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a repair; settings; an upgrade; new certificates; maintenance;
+# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings; an upgrade; new certificates; maintenance;
 # a dead node is replaced; snapshot and restore; reset; a new cluster with proxies and no VIP.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over repair bad_setting good_setting upgrade renew maintain replace restore reset proxies'
+ALL='create host fail_over reboot repair bad_setting good_setting upgrade renew maintain replace restore reset proxies'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -62,6 +62,10 @@ killed_while_joining() {
 created() {
   give_etcdctl m1 m2 m3 && hactl kubeconfig --out "$W/admin.conf" "${C[@]}" && nodes_ready 4 && members_started 3 && pki_whole && no_leftovers
 }
+has_group() {
+  [ "$K8S" = 1.20.2 ] || { [ "$(kubectl get nodes -l disk=ssd -o 'jsonpath={.items[*].status.capacity.pods}')" = 60 ] &&
+    lab ssh w1 'command -v arping && sysctl -n net.core.somaxconn | grep -x 4321'; }
+}
 stage_create() {
   must "apply is killed while control-plane nodes join" killed_while_joining
   must "the same command makes the cluster" hactl apply --install --wait "${C[@]}"
@@ -69,6 +73,7 @@ stage_create() {
   stage_ends
   holds "another apply changes no file" changes_nothing apply --install
   holds "verify passes" hactl verify "${C[@]}"
+  holds "the worker has its group's label, setting, package and sysctl" has_group
   must "a Secret is written" kubectl create secret generic life --from-literal a=in-plain-words
   holds "a node reaches the API through the Service kubernetes" ask_service w1 "https://$(service_address kubernetes)/livez"
   must "a Service with two pods is created" create_service
@@ -86,6 +91,12 @@ stage_fail_over() {
     status_is 7 ".etcd.answering == 2 and .etcd.survives == 0 and (.vip.holders | length == 1 and . != [\"$dead\"])"
   lab boot "$dead"
   is_fit
+}
+
+stage_reboot() {
+  must "a command runs on the worker, and it reboots" hactl restart --reboot w1 --exec 'touch /root/ran' "${C[@]}"
+  holds "it has left in order, and has its group's settings" eval 'lab ssh w1 "test -e /root/ran && journalctl -t hactl-shutdown | grep \"left after\"" && has_group'
+  stage_ends
 }
 
 stage_repair() {
@@ -125,6 +136,7 @@ stage_upgrade() {
   holds "all kubelets and control planes run $LAB_NEXT" within $PATIENCE all_run "v$LAB_NEXT"
   stage_ends
   holds "another upgrade changes no file" changes_nothing upgrade "${to[@]}"
+  holds "the worker still has its group's settings" has_group
   holds "the Service answers" hello_answers w1
 }
 
@@ -150,7 +162,7 @@ one_new() { [ "$(served | grep -cvxFf "$W/serials")" = 1 ]; }
 stage_maintain() {
   holds "each node has saved a snapshot by itself" within $PATIENCE \
     status_is 0 '[.nodes[].maintenance.snapshots.lastSuccess | select(.)] | length == 3'
-  holds "etcd verify takes one from the list" hactl etcd verify "$(hactl etcd snapshots -o json "${C[@]}" | jq -r '.snapshots[-1].name')" "${C[@]}"
+  holds "etcd verify takes one from the list" with_etcd hactl etcd verify "$(hactl etcd snapshots -o json "${C[@]}" | jq -r '.snapshots[-1].name')" "${C[@]}"
   served >"$W/serials"
   must "an API server's certificate has 30 days left" lab ssh m2 \
     'cd /etc/kubernetes/pki && openssl x509 -in apiserver.crt -CA ca.crt -CAkey ca.key -days 30 -out apiserver.new && cat apiserver.new >apiserver.crt && rm apiserver.new'
@@ -193,7 +205,7 @@ stage_restore() {
 guest() (
   # shellcheck source=/dev/null
   . "$TOP/tests/lab/hosted.sh"
-  sed -E '/^(kubernetesVersion|networkPlugin|maintenance):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
+  sed -E '/^(kubernetesVersion|networkPlugin|maintenance|groups|reserve):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
   describe_guest a 7443 && guest_file a "$1" && hactl "${@:2}" --config "$W/a.yaml"
 )
 stage_host() {
@@ -235,5 +247,8 @@ choose_stages "$ALL" ${1:+create} "$@"
 fresh --bare 3 1
 echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
 echo 'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"
+echo 'gracefulShutdown: 20s' >>"$W/hactl.yaml"
+[ "$K8S" = 1.20.2 ] || printf '%s\n' 'reserve: auto' \
+  'groups: {workers: {labels: {disk: ssd}, kubelet: {maxPods: 60}, packages: [iputils-arping], sysctls: {net.core.somaxconn: 4321}}}' >>"$W/hactl.yaml"
 cp "$LAB_RUN/kubeadm.yaml" "$W/kubeadm.good"
 run_stages

@@ -11,17 +11,19 @@ longest_pause() {
   sed -En 's/.*"renewTime": "(.*)".*/\1/p' "$W/lease" | sort -u | date -f - +%s%3N |
     awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }'
 }
-none_failed() { cat "$W/inside" && [ "$(grep -cE '^(dns|api): 0 of [1-9]' "$W/inside")" = 2 ]; }
-# unnoticed ARGUMENT...: of hactl
-unnoticed() {
-  local client follower
-  ip netns exec "hl${LAB_ID:-}-w1" setpriv --pdeathsig TERM "$TOP/tests/lab/inside.py" 10.96.0.10 10.96.0.1 >"$W/inside" 3>&- &
+none_failed() { cat "$W/inside" && [ "$(grep -cE '^(dns|api): 0 of [1-9]' "$W/inside")" = 2 ] && ! grep -q '^service: [1-9]' "$W/inside"; }
+# beside_client CMD...: CLIENT is another node for the client, and SERVICE one more address. With MAY_FAIL, it only prints the failures.
+beside_client() {
+  local client follower title=${*#hactl}
+  ip netns exec "hl${LAB_ID:-}-${CLIENT:-w1}" setpriv --pdeathsig TERM "$TOP/tests/lab/inside.py" 10.96.0.10 10.96.0.1 ${SERVICE:+"$SERVICE"} >"$W/inside" 3>&- &
   client=$!
   follow_lease >"$W/lease" 3>&- &
   follower=$!
-  holds "$*" hactl "$@" "${C[@]}"
+  holds "${title% --config*}" "$@"
   kill $client $follower
   wait $client $follower
-  holds "    $(tail -n 2 "$W/inside" | xargs)" none_failed
+  title=$(grep ' failed, over' "$W/inside" | xargs)
+  if [ "${MAY_FAIL:-}" ]; then echo "      $title"; else holds "    $title" none_failed; fi
   echo "      the controller manager's lease was not renewed for up to $(longest_pause) ms"
 }
+unnoticed() { beside_client hactl "$@" "${C[@]}"; }

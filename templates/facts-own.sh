@@ -1,0 +1,51 @@
+# shellcheck shell=sh disable=SC2154
+# Prints what hactl has put on a node, as lines of 'own=KIND NAME [VALUE]'. Runs after facts.sh. Changes nothing.
+# In: packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir.
+set --
+[ ! -f /etc/hactl/files ] || while IFS= read -r f; do
+	put own "wrote $f "
+	[ ! -f "$f" ] || set -- "$@" "$f"
+done </etc/hactl/files
+for f in /etc/hactl/maintenance* /etc/hactl/shutdown* /etc/hactl/kubelet.d/50-hactl.conf "$patches"/*'#hactl.yaml' \
+	/etc/systemd/system/hactl-maintenance.* /etc/systemd/system/hactl-shutdown.* /etc/systemd/system/*.d/hactl-shutdown.conf \
+	/etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf; do
+	[ ! -f "$f" ] || set -- "$@" "$f"
+done
+[ $# = 0 ] || sha256sum "$@" | while IFS= read -r line; do put own "file ${line#*  } ${line%% *}"; done
+[ ! -f /etc/hactl/marks ] || while read -r line; do put own "mark $line "; done </etc/hactl/marks
+
+for f in /var/lib/hactl/maintenance/*.result; do
+	! first_line "$f" || { f=${f##*/} && put own "result ${f%.*} $line"; }
+done
+set -- /var/lib/hactl/snapshots/[0-9]*
+[ ! -d "$1" ] || put own "count snapshots $#"
+have openssl || put lacks_openssl yes
+
+# shellcheck disable=SC2086,SC2016 # a list; dpkg's format
+if [ "$packages" ] && have dpkg-query; then
+	dpkg-query -W -f '${db:Status-Status} ${Package}\n' $packages 2>/dev/null | sed -n 's/^installed \(.*\)/own=package \1 /p'
+else
+	for name in $packages; do ! rpm -q --whatprovides "$name" >/dev/null 2>&1 || put own "package $name "; done
+fi
+[ ! -f /etc/modules-load.d/hactl-groups.conf ] || while read -r name; do
+	case $name in '#'* | '') continue ;; esac
+	put own "module $name "
+	# A module that is built in, or has another name, lacks that directory.
+	[ -d "/sys/module/$name" ] || [ -d "/sys/module/$(echo "$name" | tr - _)" ] ||
+		{ modprobe -qn "$name" && ! modprobe -qn --first-time "$name"; } 2>/dev/null || put own "inactive $name "
+done </etc/modules-load.d/hactl-groups.conf
+[ ! -f /etc/sysctl.d/zz-hactl-groups.conf ] || awk -F = '/^[^#]/ {
+	wanted = substr($0, length($1) + 2); has = ""; file = $1
+	gsub(/\//, "|", file); gsub(/\./, "/", file); gsub(/\|/, ".", file)
+	getline has <("/proc/sys/" file)
+	gsub(/[ \t]+/, " ", has); gsub(/[ \t]+/, " ", wanted)
+	print "own=sysctl " $0 " "
+	if (has != wanted) print "own=inactive " $0 " " }' /etc/sysctl.d/zz-hactl-groups.conf
+
+# The node's size, and whether pods can fill etcd's file system.
+read -r _ memory _ </proc/meminfo
+[ -d "${kubelet_root:=/var/lib/kubelet}" ] && set -- "$kubelet_root" || set -- /var/lib
+# shellcheck disable=SC2046 # numbers
+set -- $(stat -Lfc '%b %S %i' "$1" "$etcd_dir" 2>/dev/null)
+put size "$cpus $((memory / 1024)) $((${1:-0} * ${2:-0} / 1048576))"
+[ "${1:-} ${3:-}" != "${4:-?} ${6:-}" ] || put own "shared etcd "
