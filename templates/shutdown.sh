@@ -89,7 +89,7 @@ mark "nodes/$node" >/dev/null || has_api=''
 pods=$(cut -d ' ' -f 1 <<<"$containers" | sort -u | { while read -r uid; do [[ ! $uid ]] || leave_services "$uid" & done; wait; })
 [[ $has_api ]] || echo "the API does not answer, so the pods stay in their Services"
 [[ ! $has_api ]] || sleep 3 # the EndpointSlices change, and each node follows
-# Controllers that have to start anew elsewhere use the time of the pods.
+# Controllers that have to start elsewhere do so while the pods end.
 for name in controller-manager scheduler; do end_leader $name & done
 begun=$SECONDS
 (stop_pods 1 $((limit - 3)))

@@ -122,9 +122,8 @@ static const char *const resources[] = { "cpu", "memory" };
 static double read_setting(const json_t *settings, const char *map, const char *name, double whole)
 {
 	auto_free char *key = buf_text("kubelet/%s/%s", map, name);
-	const char *text =
-		json_string_value(settings_own_value(settings, key) ?: json_object_get(settings, key)) ?:
-			"";
+	const json_t *value = settings_own_value(settings, key) ?: json_object_get(settings, key);
+	const char *text = json_string_value(value) ?: "";
 
 	return strchr(text, '%') ? whole * strtod(text, NULL) / 100 : kube_quantity(text);
 }

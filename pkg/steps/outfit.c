@@ -15,9 +15,12 @@
 #define MODULES "/etc/modules-load.d/hactl-groups.conf"
 #define SYSCTLS "/etc/sysctl.d/zz-hactl-groups.conf"
 #define OTHERS_FILES \
-	"@(/@(proc|sys|dev|run)/*|/var/lib/@(hactl|etcd)/*|/var/lib/kubelet/@(config.yaml|kubeadm-flags.env|pki/*)|" \
-	"/etc/kubernetes/@(pki/*|@(*admin|*kubelet|controller-manager|scheduler).conf|manifests/@(etcd|kube-apiserver|kube-controller-manager|kube-scheduler).yaml)|" \
-	"/etc/hactl/@(maintenance*|shutdown*|files|marks|@(kubelet.d|patches|before)/*)|/etc/keepalived/@(keepalived.conf|check_apiserver.sh)|" \
+	"@(/@(proc|sys|dev|run)/*|/var/lib/@(hactl|etcd)/*|" \
+	"/var/lib/kubelet/@(config.yaml|kubeadm-flags.env|pki/*)|" \
+	"/etc/kubernetes/@(pki/*|@(*admin|*kubelet|controller-manager|scheduler).conf|" \
+	"manifests/@(etcd|kube-apiserver|kube-controller-manager|kube-scheduler).yaml)|" \
+	"/etc/hactl/@(maintenance*|shutdown*|files|marks|@(kubelet.d|patches|before)/*)|" \
+	"/etc/keepalived/@(keepalived.conf|check_apiserver.sh)|" \
 	"/etc/@(systemd/system|haproxy|sysctl.d|modules-load.d)/*hactl*)"
 
 /* ---- what it should have ---- */

@@ -249,9 +249,7 @@ static void hear(void *ctx, const char *line)
 {
 	struct hearing *h = ctx;
 
-	if (!strncmp(line, "due: ", 5)) {
-		run_would(h->node, line + 5);
-	} else if (!strncmp(line, "did: ", 5)) {
+	if (!strncmp(line, "did: ", 5)) {
 		run_note(h->node, "%s", line + 5);
 		h->node->run->changed = h->node->changed = true;
 	} else if (!strncmp(line, "failed: ", 8)) {
@@ -259,17 +257,19 @@ static void hear(void *ctx, const char *line)
 	}
 }
 
-static int list_due(struct hearing *h, struct err *err)
+static int look_due(struct node *n, struct err *err)
 {
 	const struct remote_cmd cmd = { .script = "bash " SCRIPT " dry", .timeout_ms = RUN_MS };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
-	if (remote_check(h->node->remote, &cmd, &res, err) < 0)
+	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
-		hear(h, line);
+		if (!strncmp(line, "due: ", 5))
+			run_would(n, line + 5);
 	return 0;
 }
+STEP(list_due, .name = "maintenance-due", .doing = "listing the due tasks", .check = look_due)
 
 static int look_tasks(struct node *n, struct err *err)
 {
@@ -279,25 +279,23 @@ static int look_tasks(struct node *n, struct err *err)
 					       .timeout_ms = RUN_MS },
 				      .on_line = hear,
 				      .ctx = &h };
-	int rc = n->run->dry_run ? list_due(&h, err) : node_job(n, &job, err);
+	int rc = node_job(n, &job, err);
 	auto_free char *failures = strs_join(&h.failures, "\n    ");
 
 	strs_release(&h.failures);
 	return rc == 0 && *failures ? err_set(err, ERR_FAILED, "%s", failures) : rc;
 }
+STEP(run_tasks, .name = "maintenance-run", .doing = "running the due tasks", .check = look_tasks,
+     .live = true)
 
 int maintenance_run(struct node *n, struct err *err)
 {
-	static const struct step step = { .name = "maintenance-run",
-					  .doing = "running the due tasks",
-					  .check = look_tasks };
-
 	if (!units_has(n, &units_maintenance))
 		return err_set(err, ERR_CONFIG,
 			       "%s: maintenance is not installed; set that field in %s, and run "
 			       "'hactl apply'",
 			       n->name, n->run->inv->path);
-	return run_step(n, &step, err);
+	return list_due(n, err) < 0 ? -1 : run_tasks(n, err);
 }
 
 /* ---- the kubelets' serving certificates ---- */

@@ -3,7 +3,9 @@
 #include "units/units.h"
 
 #define REST_S 60 /* for all steps but that of the pods */
-#define SCOPES "# Written by hactl. A container stops after that unit.\n[Unit]\nBefore=hactl-shutdown.service\n"
+#define SCOPES \
+	"# Written by hactl. A container stops after that unit.\n" \
+	"[Unit]\nBefore=hactl-shutdown.service\n"
 
 static bool is_wanted(const struct node *n)
 {

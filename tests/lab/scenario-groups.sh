@@ -55,7 +55,7 @@ stage_break() {
 }
 
 stage_upgrade() {
-  must "upgrade" hactl upgrade "v$LAB_NEXT" "${next[@]}" "${C[@]}"
+  must "upgrade" hactl upgrade "v$LAB_NEXT" --allow-outage "${next[@]}" "${C[@]}"
   edit '/^kubernetesVersion:/d'
   install=("${next[@]}")
   holds "    w1 keeps it all" has w1 "$(storage ssd 60 4321)"
