@@ -12,11 +12,14 @@ groups:
         for: 5m
       - alert: EtcdAlmostFull
         expr: hactl_etcd_size_bytes > 0.8 * hactl_etcd_quota_bytes
-      - alert: SnapshotIsOld # if the same user runs 'hactl etcd snapshot' every day
-        expr: time() - hactl_etcd_snapshot_seconds > 2 * 86400
+      - alert: SnapshotIsOld # without maintenance.snapshots, if the same user runs 'hactl etcd snapshot' every day
+        expr: time() - hactl_etcd_snapshot_seconds > 2 * 86400 unless on (cluster) hactl_maintenance_success_seconds{task="snapshots"}
       - alert: SnapshotIsMissing
-        expr: absent(hactl_etcd_snapshot_seconds)
+        expr: absent(hactl_etcd_snapshot_seconds) and on () absent(hactl_maintenance_success_seconds{task="snapshots"})
         for: 2d
+      - alert: MaintenanceFails # or is overdue; the tasks are certificates, etcd, snapshots and copy
+        expr: hactl_maintenance_failing == 1
+        for: 30m
       - alert: CertificateExpires
         expr: hactl_certificate_expiry_seconds - time() < 14 * 86400
       - alert: ClusterProblem
