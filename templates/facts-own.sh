@@ -21,9 +21,10 @@ set -- /var/lib/hactl/snapshots/[0-9]*
 [ ! -d "$1" ] || put own "count snapshots $#"
 have openssl || put lacks_openssl yes
 
-# shellcheck disable=SC2086,SC2016 # a list; dpkg's format
+# shellcheck disable=SC2016 # dpkg's format
 if [ "$packages" ] && have dpkg-query; then
-	dpkg-query -W -f '${db:Status-Status} ${Package}\n' $packages 2>/dev/null | sed -n 's/^installed \(.*\)/own=package \1 /p'
+	dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' 2>/dev/null | awk -v wanted=" $packages " -F '[ ,]+' '
+		$1 == "installed" { for (i = 2; i <= NF; i++) if ($i != "" && index(wanted, " " $i " ")) print "own=package " $i " " }'
 else
 	for name in $packages; do ! rpm -q --whatprovides "$name" >/dev/null 2>&1 || put own "package $name "; done
 fi
@@ -38,6 +39,8 @@ done </etc/modules-load.d/hactl-groups.conf
 	wanted = substr($0, length($1) + 2); has = ""; file = $1
 	gsub(/\//, "|", file); gsub(/\./, "/", file); gsub(/\|/, ".", file)
 	getline has <("/proc/sys/" file)
+	while ((getline line <"/etc/hactl/sysctls") > 0) seen[line]
+	if (($0 "|" has) in seen) has = wanted
 	gsub(/[ \t]+/, " ", has); gsub(/[ \t]+/, " ", wanted)
 	print "own=sysctl " $0 " "
 	if (has != wanted) print "own=inactive " $0 " " }' /etc/sysctl.d/zz-hactl-groups.conf

@@ -17,7 +17,7 @@ remove_ours() {
 
 # Without an API server, the node must not take the VIP. Other VRRP instances of the user's own keepalived.conf stay.
 leave_vip() {
-	systemctl stop hactl-keepalived.timer 2>/dev/null || : # it would start keepalived again
+	systemctl stop hactl-keepalived.timer hactl-maintenance-vip.timer 2>/dev/null || : # they would start keepalived again
 	case $keepalived_conf in
 	'' | /etc/keepalived/keepalived.conf) stop keepalived ;;
 	*)

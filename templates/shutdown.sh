@@ -46,7 +46,7 @@ leave_services() {
 	dir=$(sed -n 's/^podLogsDir: *//p' "$kubelet_file")
 	logs=("${dir:-/var/log/pods}"/*_"$1") && IFS=_ read -r space name _ <<<"${logs[0]##*/}"
 	[[ ! $has_api ]] || object=$(mark "namespaces/$space/pods/$name")
-	[[ ! $object =~ \"terminationGracePeriodSeconds\":([0-9]+) ]] || grace=${BASH_REMATCH[1]}
+	[[ ! $object =~ .*\"terminationGracePeriodSeconds\":([0-9]+) ]] || grace=${BASH_REMATCH[1]} # those of probes come first
 	[[ ! $object =~ \"priority\":[12][0-9]{9}[,}] && $object != *'"kind":"DaemonSet"'* ]] || turn=2
 	[[ $object || $space != @(kube-*|*-system) ]] || turn=2
 	echo "$1 $turn $grace"
@@ -96,5 +96,8 @@ begun=$SECONDS
 (stop_pods 2 $((limit - SECONDS + begun > 3 ? limit - SECONDS + begun : 3)))
 wait
 # While it shuts down, an API server leaves the VIP, the proxies and its Service. etcd hands over its leadership.
-for name in kube-apiserver etcd; do pod_end TERM $name; done
+# Without a delay, it would end before the VIP has moved; keepalived's own stop then has the order.
+if grep -qs shutdown-delay-duration /etc/kubernetes/manifests/kube-apiserver.yaml || ! systemctl -q is-active keepalived; then
+	for name in kube-apiserver etcd; do pod_end TERM $name; done
+fi
 echo "left after $SECONDS s"

@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 
 #include "base/address.h"
+#include "base/pattern.h"
 #include "inventory/read.h"
 #include "yaml/edit.h"
 
@@ -24,7 +25,7 @@ struct draft {
 	char user[USER_MAX]; /* the same for all hosts, or "" */
 	int port;            /* the same for all hosts, or 0 */
 	bool full, local_dns, local_api, fast_failover, haproxy, schedulable,
-		is_too_old_for_reserve;
+		is_too_old_for_reserve, has_external_etcd;
 };
 
 int inventory_parse_host(const char *text, struct inventory_host *h, struct err *err)
@@ -265,6 +266,8 @@ static bool takes_advice(const struct draft *d, const struct inv_key *k)
 {
 	if (!strcmp(k->name, "reserve"))
 		return !d->is_too_old_for_reserve;
+	if (d->has_external_etcd && pattern_matches("@(etcd|snapshots|every|keep)", k->name, 0))
+		return false;
 	return k->is_advised && (!d->hosted_by || !strcmp(k->name, "gracefulShutdown"));
 }
 
@@ -460,6 +463,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.ncontrol_plane = SIZE_MAX,
 		.full = o->full,
 		.is_too_old_for_reserve = o->is_too_old_for_reserve,
+		.has_external_etcd = o->has_external_etcd,
 		.local_dns = o->local_dns,
 		.local_api = o->local_api,
 		.fast_failover = o->fast_failover,

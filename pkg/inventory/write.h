@@ -18,7 +18,7 @@ struct inventory_init {
 	const char *endpoint;                    /* NULL for that of vip or load_balancer */
 	const char *kubeadm_config, *first_name; /* may be NULL */
 	bool haproxy, schedulable;
-	bool local_dns, local_api, is_too_old_for_reserve;
+	bool local_dns, local_api, is_too_old_for_reserve, has_external_etcd;
 	bool fast_failover; /* loadBalancer: local, nodeTimeout and evictAfter */
 	bool full;          /* describe every field, also those that have their default */
 };

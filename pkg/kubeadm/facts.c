@@ -204,10 +204,8 @@ json_t *kubeadm_read_kubelet(const struct kubeadm_config *c)
 	return kubeadm_kubelet_root(c) ? yaml_to_json(kubeadm_kubelet_root(c)) : NULL;
 }
 
-bool kubeadm_has_graceful_shutdown(const struct kubeadm_config *c)
+bool kubeadm_has_graceful_shutdown(const json_t *kubelet)
 {
-	auto_json json_t *kubelet = kubeadm_read_kubelet(c);
-
 	return json_array_size(json_find(kubelet, "shutdownGracePeriodByPodPriority")) ||
 	       pattern_matches("*[1-9]*", json_find_text(kubelet, "shutdownGracePeriod"), 0);
 }

@@ -16,6 +16,6 @@ struct kubeadm_given {
 struct kubeadm_given kubeadm_read_given(const struct kubeadm_config *c);
 /* Returns its KubeletConfiguration, or NULL. The caller frees it. */
 json_t *kubeadm_read_kubelet(const struct kubeadm_config *c);
-bool kubeadm_has_graceful_shutdown(const struct kubeadm_config *c); /* the kubelet's own */
+bool kubeadm_has_graceful_shutdown(const json_t *kubelet); /* the kubelet's own */
 
 #endif

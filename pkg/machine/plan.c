@@ -135,7 +135,7 @@ static void plan_maintenance(struct machine *m)
 {
 	bool is_on = m->node->inv->control_plane && inventory_maintains(m->node->run->inv);
 
-	add(&m->extras, is_on && !m->node->facts.curl, "curl");
+	add(&m->extras, (is_on || m->node->run->inv->shutdown_ms) && !m->node->facts.curl, "curl");
 	add(&m->extras, is_on && !machine_has_program(m, "openssl"), "openssl");
 }
 

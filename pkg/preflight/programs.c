@@ -112,7 +112,7 @@ void preflight_check_programs(struct node *n)
 		{ "kubelet", f->kubelet, true },
 		{ "tar", "",
 		  f->lacks_tar && (maintains || !cluster_has(n)) && !n->run->opt.install },
-		{ "curl", "", maintains && !f->curl },
+		{ "curl", "", (maintains || (n->target && n->run->inv->shutdown_ms)) && !f->curl },
 		{ "openssl", "", maintains && f->lacks_openssl },
 	};
 

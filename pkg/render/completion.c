@@ -285,17 +285,39 @@ static int set_no_taints(struct completion *c, const struct completion_node *n)
 	return kubeadm_set(&c->config, c->api, n->kind, "nodeRegistration.taints", &none, c->err);
 }
 
-/* So that the Node has them before a pod is scheduled. */
-static int add_own(struct completion *c, const struct completion_node *n)
+/* Appends to the kubelet's option, which starts with first unless the file has it. */
+static int extend_option(struct completion *c, const struct completion_node *n, const char *name,
+			 const char *first, const char *more)
 {
 	static const char args[] = "nodeRegistration.kubeletExtraArgs";
-	const struct render_own *own = &n->own;
+	const char *has = args_value(given(c->config, n->kind, args), name), *start = has ?: first;
+	auto_free char *all = buf_text("%s%s%s", start, *start ? "," : "", more ?: "");
 
-	if (own->labels && *own->labels &&
-	    completion_argument(c, n->kind, args, "node-labels", own->labels) < 0)
-		return -1;
-	if (own->taints && *own->taints && !given(c->config, n->kind, "nodeRegistration.taints") &&
-	    completion_argument(c, n->kind, args, "register-with-taints", own->taints) < 0)
+	if (!more || !*more)
+		return 0;
+	return (has ? completion_change_argument : completion_argument)(c, n->kind, args, name,
+									all);
+}
+
+static const char *text_of(const struct yaml_node *map, const char *key)
+{
+	const struct yaml_node *n = yaml_get(map, key);
+
+	return n && n->value ? n->value : "";
+}
+
+/* So that the Node has them before a pod is scheduled. The option replaces kubeadm's taints. */
+static int add_own(struct completion *c, const struct completion_node *n)
+{
+	const struct yaml_node *list = given(c->config, n->kind, "nodeRegistration.taints");
+	const struct render_own *own = &n->own;
+	auto_buf struct buf taints = BUF_INIT;
+
+	for (const struct yaml_node *t = list ? list->child : NULL; t; t = t->next)
+		buf_printf(&taints, "%s%s=%s:%s", taints.len ? "," : "", text_of(t, "key"),
+			   text_of(t, "value"), text_of(t, "effect"));
+	if (extend_option(c, n, "node-labels", "", own->labels) < 0 ||
+	    extend_option(c, n, "register-with-taints", buf_str(&taints), own->taints) < 0)
 		return -1;
 	return c->api < KUBEADM_V1BETA3 ?
 		       0 :

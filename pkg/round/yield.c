@@ -106,7 +106,8 @@ static int ask_vip(const struct run *r, struct err *err)
 
 static int move_vip(struct node *n, struct err *err)
 {
-	static const char script[] = "systemctl stop hactl-keepalived.timer 2>/dev/null\n"
+	static const char script[] = "systemctl stop hactl-keepalived.timer "
+				     "hactl-maintenance-vip.timer 2>/dev/null\n"
 				     /* or systemd-run refuses the name */
 				     "systemctl reset-failed hactl-keepalived.service 2>/dev/null\n"
 				     "systemd-run -q --unit=hactl-keepalived --on-active=" TIMER

@@ -334,7 +334,8 @@ static run_recipe *const growing[] = {
 	steps_settings,
 	NULL,
 };
-static run_recipe *const some_workers[] = { steps_outfit, roll_out, warn_of_rest, end_trial, NULL };
+static run_recipe *const some_workers[] = { steps_outfit, steps_mark_groups, roll_out,
+					    warn_of_rest, end_trial,         NULL };
 static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
 
 static int reconfigure(struct run *r, struct err *err)

@@ -42,7 +42,9 @@ int settings_expect_own(const struct node *n, struct err *err)
 	auto_tree struct steps_tree t = { .paths = STRS_INIT };
 	struct settings_node *own = settings_of(n);
 
-	if (facts_own(&n->facts, "file", STEPS_KUBELET_UNIT))
+	/* a unit that lacks kubeadm's variable ignores the drop-in */
+	if (facts_own(&n->facts, "file", STEPS_KUBELET_UNIT) &&
+	    plane_matches(n->facts.kubelet_options ?: "", "?(?(* )config-dir *)"))
 		json_object_set_new(own->runs, UNIT, json_pack("[b]", true));
 	steps_add_kubelet_files(n, &t);
 	if (!t.paths.n)
@@ -222,10 +224,13 @@ static int check_room(const struct node *n, struct err *err)
 int settings_check_own(const struct node *n, const struct settings_work *w, struct err *err)
 {
 	const struct settings_node *own = settings_of(n);
+	bool has_new_requests = false;
 
-	if (!w->writes_own || !n->facts.size.cpus || !n->run->now->api)
+	for (size_t i = 0; i < w->keys.n && n->run->inv->reserves; i++)
+		has_new_requests |= plane_matches(w->keys.v[i], "*#hactl.yaml");
+	if (!(w->writes_own || has_new_requests) || !n->facts.size.cpus || !n->run->now->api)
 		return 0;
-	if (find_offered(n, own->new, 0) >= find_offered(n, own->runs, 0) &&
+	if (!has_new_requests && find_offered(n, own->new, 0) >= find_offered(n, own->runs, 0) &&
 	    find_offered(n, own->new, 1) >= find_offered(n, own->runs, 1))
 		return 0;
 	return check_room(n, err);

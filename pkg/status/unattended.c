@@ -76,7 +76,7 @@ static void judge_cas(const struct status *st, const struct node *n)
 	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
 		if (certs_is_ca(c) && c->expires > st->now + USER_DAYS * DAY &&
 		    c->expires < st->now + CA_DAYS * DAY) {
-			RISK(&st->run->all, "ca-not-renewed",
+			RISK(&st->run->all, "ca-needs-renewal",
 			     "the CA %s expires in %lld days, and no node can renew it\n"
 			     "run 'hactl certs renew --ca'",
 			     c->name, (long long)((c->expires - st->now) / DAY));
@@ -182,7 +182,7 @@ void status_judge_unattended(struct status *st)
 	if (!st->inv->maintenance.is_given && !st->inv->hosted.config)
 		RISK(&st->run->all, "maintenance-off",
 		     "nothing renews the certificates or saves snapshots while hactl does not run\n"
-		     "add 'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: "
-		     "12h}}' to %s, and run 'hactl apply'",
+		     "add 'maintenance: {renewCertificates: true%s}' to %s, and run 'hactl apply'",
+		     run_has_stacked_etcd(st->run) ? ", etcd: true, snapshots: {every: 12h}" : "",
 		     st->inv->path);
 }

@@ -70,8 +70,8 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 	steps_list_ignored(n, &ignored);
 	const struct render_init in = {
 		.own = { labels.data, taints.data,
-			 n->inv->control_plane && run->inv->reserves ? run_patches(n, true) :
-								       NULL },
+			 steps_find_patches(n,
+					    !n->facts.has_kubelet_conf || run->opt.reconfigures) },
 		.kubeadm = n->facts.kubeadm_text,
 		.kubernetes_version = version,
 		.cluster_name = run->inv->name,

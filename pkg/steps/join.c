@@ -152,9 +152,7 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 	steps_list_first_marks(n->inv, &labels, &taints);
 	steps_list_ignored(n, &ignored);
 	const struct render_join in = {
-		.own = { labels.data, taints.data,
-			 n->inv->control_plane && run->inv->reserves ? run_patches(n, true) :
-								       NULL },
+		.own = { labels.data, taints.data, steps_find_patches(n, true) },
 		.kubeadm = n->facts.kubeadm_text,
 		.endpoint = inventory_inside(run->inv).text,
 		.outside = run->inv->endpoint,

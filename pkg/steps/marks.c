@@ -9,11 +9,13 @@
 #define RECORD "/etc/hactl/marks"
 /* A kubelet may not set these itself. */
 #define RESTRICTED "?(*.)@(kubernetes|k8s).io/*"
+#define ALLOWED "@(?(*.)@(kubelet|node).kubernetes.io/*|topology.kubernetes.io/@(region|zone)=*)"
 
 void steps_list_first_marks(const struct inv_node *n, struct buf *labels, struct buf *taints)
 {
 	for (size_t i = 0; i < n->labels.n && n->managed.n; i++)
-		if (!pattern_matches(RESTRICTED, n->labels.v[i], 0))
+		if (!pattern_matches(RESTRICTED, n->labels.v[i], 0) ||
+		    pattern_matches(ALLOWED, n->labels.v[i], 0))
 			buf_printf(labels, "%s%s", labels->len ? "," : "", n->labels.v[i]);
 	for (size_t i = 0; i < n->ntaints && n->managed.n; i++)
 		buf_printf(taints, "%s%s=%s:%s", i ? "," : "", n->taints[i].key, n->taints[i].value,

@@ -2,6 +2,7 @@
 #include "steps/outfit.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/pattern.h"
 #include "cluster/problem.h"
@@ -19,7 +20,8 @@
 	"/var/lib/kubelet/@(config.yaml|kubeadm-flags.env|pki/*)|" \
 	"/etc/kubernetes/@(pki/*|@(*admin|*kubelet|controller-manager|scheduler).conf|" \
 	"manifests/@(etcd|kube-apiserver|kube-controller-manager|kube-scheduler).yaml)|" \
-	"/etc/hactl/@(maintenance*|shutdown*|files|marks|@(kubelet.d|patches|before)/*)|" \
+	"/etc/hactl/@(maintenance*|shutdown*|files|marks|sysctls|@(kubelet.d|patches|before)/*)|" \
+	"/etc/containerd/config.toml|*/kubelet.service.d/10-kubeadm.conf|" \
 	"/etc/keepalived/@(keepalived.conf|check_apiserver.sh)|" \
 	"/etc/@(systemd/system|haproxy|sysctl.d|modules-load.d)/*hactl*)"
 
@@ -39,7 +41,7 @@ static int merge_file(struct steps_tree *to, struct steps_tree *from, size_t i, 
 	if (pattern_matches(OTHERS_FILES, path, 0))
 		return err_set(err, ERR_CONFIG,
 			       "files: '%s%s' would replace a file of kubeadm, hactl or the "
-			       "kernel; remove it",
+			       "kernel; remove it, or use a drop-in file",
 			       dir, path);
 	while (at < to->paths.n && strcmp(to->paths.v[at], path) != 0)
 		at++;
@@ -58,7 +60,7 @@ static int merge_file(struct steps_tree *to, struct steps_tree *from, size_t i, 
 			       STEPS_USERS_FILES);
 	strs_add(&to->paths, path);
 	buf_add(&to->data[at], buf_str(&from->data[i]), from->data[i].len);
-	to->modes[at] = from->modes[i];
+	to->modes[at] = from->masks[i] & (from->modes[i] & S_IXUSR ? 0755 : 0644);
 	to->masks[at] = from->masks[i];
 	to->tops[at] = dir;
 	return 0;
@@ -106,6 +108,12 @@ static void judge_node(const struct run *r, const struct inv_node *n, struct ver
 
 	if (steps_read_outfit(n, &t, &why) < 0)
 		verdict_take(v, true, &why);
+	else if (n->control_plane && run_has_haproxy(r) &&
+		 strs_has(&t.paths, "/etc/haproxy/haproxy.cfg"))
+		verdict_add(v, true,
+			    "files: hactl writes /etc/haproxy/haproxy.cfg on %s; remove it from "
+			    "that node's groups",
+			    n->name);
 	else if (n->control_plane && r->inv->kubeadm.files &&
 		 steps_read_tree(r->inv->kubeadm.files, &planes, &why) == 0)
 		for (size_t i = 0; i < t.paths.n; i++)
@@ -116,25 +124,74 @@ static void judge_node(const struct run *r, const struct inv_node *n, struct ver
 					t.tops[i], t.paths.v[i]);
 }
 
+/* The kubelet then refuses to start, instead of setting them. */
+static void judge_kernel(const struct inv_node *n, const json_t *file, struct verdict *v)
+{
+	const json_t *protects = json_object_get(n->kubelet, "protectKernelDefaults") ?:
+					 json_object_get(file, "protectKernelDefaults");
+
+	for (size_t i = 0; i < n->sysctls.n && json_is_true(protects); i++)
+		if (pattern_matches("@(@(vm.overcommit_memory|kernel.panic_on_oops)=!(1)|"
+				    "kernel.panic=!(10)|vm.panic_on_oom=!(0))",
+				    n->sysctls.v[i], 0))
+			verdict_add(v, true,
+				    "with %s and protectKernelDefaults, the kubelet of %s would "
+				    "not start; remove one of them",
+				    n->sysctls.v[i], n->name);
+}
+
+static void judge_patches(const struct run *r, struct verdict *v)
+{
+	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_err struct err reported = ERR_INIT;
+
+	if (!r->inv->reserves || !r->kubeadm.patches_dir || !r->inv->kubeadm.files ||
+	    steps_read_tree(r->inv->kubeadm.files, &t, &reported) < 0)
+		return;
+	for (size_t i = 0; i < t.paths.n; i++) {
+		const char *path = t.paths.v[i], *text = buf_str(&t.data[i]);
+
+		if (pattern_matches("*/kubeletconfiguration*", path, 0) &&
+		    (strstr(text, "Reserved") || strstr(text, "evictionHard") ||
+		     strstr(text, "podPidsLimit")))
+			verdict_add(v, false,
+				    "reserve wins over the patch %s; move its reserves and "
+				    "thresholds to a group, or to the kubeadm file",
+				    path);
+		if (pattern_matches("*/@(etcd|kube-apiserver)*.@(yaml|json)", path, 0) &&
+		    strstr(text, "limits") && !strstr(text, "requests"))
+			verdict_add(v, false,
+				    "the limits in the patch %s may be below the requests of "
+				    "reserve; set requests there, too",
+				    path);
+	}
+}
+
 void steps_judge_outfits(const struct run *r, struct verdict *v)
 {
-	bool needs_dir = r->inv->reserves;
+	auto_json json_t *file = kubeadm_read_kubelet(r->documents);
+	bool needs_dir = r->inv->reserves, ends_pods = kubeadm_has_graceful_shutdown(file);
 	size_t errors = v->errors.n;
 
 	for (const struct inv_node *n = r->inv->nodes; n < r->inv->nodes + r->inv->nnodes; n++) {
 		needs_dir |= n->kubelet != NULL;
+		ends_pods |= kubeadm_has_graceful_shutdown(n->kubelet);
 		if (n->files.n && v->errors.n == errors)
 			judge_node(r, n, v);
+		if (v->errors.n == errors)
+			judge_kernel(n, file, v);
 	}
+	judge_patches(r, v);
 	inventory_each_kubelet(r->inv, judge_kubelet, v);
 	if (needs_dir && v->is_imagined && !releases_has_config_dir(run_given_version(r)))
 		verdict_add(v, true,
 			    "reserve, and kubelet in a group, need Kubernetes 1.30; remove them, "
 			    "or choose a newer release");
-	if (r->inv->shutdown_ms && kubeadm_has_graceful_shutdown(r->documents))
+	if (r->inv->shutdown_ms && ends_pods)
 		verdict_add(v, false,
 			    "the kubelet's shutdownGracePeriod ends pods before gracefulShutdown "
-			    "takes them out of their Services; remove it from the kubeadm file");
+			    "takes them out of their Services; remove it from the kubeadm file or "
+			    "the group");
 }
 
 /* ---- what it has ---- */

@@ -35,6 +35,8 @@ void steps_add_reserve(const struct node *n, json_t *own);
 void steps_add_kubelet_files(const struct node *n, struct steps_tree *t);
 /* The same for the patches that give etcd and the API server their requests. */
 void steps_add_patches(const struct node *n, struct steps_tree *t);
+/* Returns their directory if the node has them or, with is_wanted, should have them. Or NULL. */
+const char *steps_find_patches(const struct node *n, bool is_wanted);
 /* Lists the paths of these patches, whether the node needs them or not. */
 void steps_list_patches(const struct node *n, struct strs *paths);
 
@@ -47,5 +49,7 @@ void steps_list_first_marks(const struct inv_node *n, struct buf *labels, struct
 void steps_list_stale_marks(const struct node *n, struct strs *out);
 /* Removes these, and records the present ones on the node. */
 int steps_settle_marks(struct node *n, struct err *err);
+/* Both sets and settles them, on the members that have any. */
+int steps_mark_groups(struct run *r, struct err *err);
 
 #endif

@@ -316,7 +316,7 @@ int steps_wait_ready(struct node *n, struct err *err)
 	return run_step(n, &step, err);
 }
 
-static int finish(struct node *n, struct err *err)
+static int mark(struct node *n, struct err *err)
 {
 	static const struct step marks = {
 		.name = "labels-taints",
@@ -327,8 +327,22 @@ static int finish(struct node *n, struct err *err)
 		.apply = apply_marks,
 	};
 
-	if (run_step(n, &marks, err) < 0 || steps_settle_marks(n, err) < 0 ||
-	    steps_close_files(n, err) < 0)
+	return run_step(n, &marks, err) < 0 ? -1 : steps_settle_marks(n, err);
+}
+
+static bool has_group_marks(const struct node *n)
+{
+	return n->target && n->listed && (n->inv->managed.n || facts_own(&n->facts, "mark", NULL));
+}
+
+int steps_mark_groups(struct run *r, struct err *err)
+{
+	return run_each(r, has_group_marks, 0, mark, err);
+}
+
+static int finish(struct node *n, struct err *err)
+{
+	if (mark(n, err) < 0 || steps_close_files(n, err) < 0)
 		return -1;
 	return n->is_excused ? 0 : steps_wait_ready(n, err);
 }

@@ -127,6 +127,18 @@ void steps_list_patches(const struct node *n, struct strs *paths)
 		strs_printf(paths, "%s/%s#hactl.yaml", dir, patched[i]);
 }
 
+const char *steps_find_patches(const struct node *n, bool is_wanted)
+{
+	auto_strs struct strs paths = STRS_INIT;
+
+	steps_list_patches(n, &paths);
+	if (!paths.n)
+		return NULL;
+	bool has_them = facts_own(&n->facts, "file", paths.v[1]);
+
+	return (is_wanted ? n->run->inv->reserves : has_them) ? run_patches(n, is_wanted) : NULL;
+}
+
 void steps_add_patches(const struct node *n, struct steps_tree *t)
 {
 	const struct steps_reserve s = steps_size_reserve(&n->facts.size);

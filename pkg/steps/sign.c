@@ -7,6 +7,7 @@
 #include "hosted/hosted.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
+#include "steps/outfit.h"
 #include "tmpl/tmpl.h"
 
 static int need_ca_key(const struct node *n, struct err *err)
@@ -31,6 +32,7 @@ static int render_with(const struct node *n, const struct kubeadm_config *docume
 		.advertise_address = n->address,
 		.cri_socket = n->facts.cri_socket,
 		.certificates_dir = node_plane(n)->pki_dir,
+		.own.patches = steps_find_patches(n, false),
 	};
 	struct kubeadm_facts f;
 

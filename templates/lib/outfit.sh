@@ -37,6 +37,11 @@ activate() {
 		file=/proc/sys/$(echo "${line%%=*}" | tr ./ /.)
 		[ -e "$file" ] || { echo "the kernel has no ${line%%=*}; correct the name, or add the module that has it" >&2 && exit 1; }
 		[ "$(cat "$file")" = "${line#*=}" ] || printf '%s\n' "${line#*=}" >"$file" || { echo "the kernel refuses $line" >&2 && exit 1; }
+		echo "$line|$(cat "$file")" # the kernel may print a value in another form
+	done >$outfit/sysctls || return
+	# A runtime reads its files at its start, and a node that has not joined has no pods.
+	[ -e /etc/kubernetes/kubelet.conf ] || for name in containerd crio; do
+		! grep -qs "^/etc/$name/" $outfit/files || systemctl try-restart $name || return
 	done
 }
 
@@ -44,6 +49,6 @@ activate() {
 remove_outfit() {
 	while IFS= read -r taken 2>/dev/null <$outfit/files; do give_back "$taken" || return; done 2>/dev/null
 	rm -f /etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf
-	rm -rf $outfit/files $outfit/marks $outfit/before $outfit/kubelet.d $outfit/patches
+	rm -rf $outfit/files $outfit/sysctls $outfit/marks $outfit/before $outfit/kubelet.d $outfit/patches
 	rmdir $outfit 2>/dev/null || :
 }

@@ -9,6 +9,7 @@ start_unit() {
 	done
 	(umask 077 && mkdir -p "/var/lib/hactl/$1" && date +%s >"/var/lib/hactl/$1/installed.result") || return
 	rm -f "/run/hactl-$1"/*.pause
+	[ "$1" != maintenance ] || bash /etc/hactl/maintenance remember # the node may be switched off before the timer's first run
 	systemctl daemon-reload && systemctl -q enable --now "$started"
 }
 

@@ -150,7 +150,7 @@ check_served() { await 70 serves "$@" || fail "$1 does not serve $2; run 'hactl 
 # An API server has a certificate for calls to itself, which it creates at its start, for a year or more. Each node restarts
 # on another day, and waits for its peers as long as it can.
 renew_loopback() {
-	local server days=60
+	local server days=60 reply id leader size used revision lease
 	inspect < <(served "$api" -servername apiserver-loopback-client) && ((left < days * 86400)) || return 0
 	for server in "${servers[@]}"; do
 		[[ ! $server < $api ]] || ((days--))
@@ -158,7 +158,11 @@ renew_loopback() {
 	done
 	((left < days * 86400)) && served "$api" -servername apiserver-loopback-client | openssl x509 -noout -subject | grep -q loopback &&
 		may "restart the API server, for its internal certificate" || return 0
-	pod_end TERM kube-apiserver && await 180 request -kfo /dev/null "https://$api/readyz" || fail "the API server is not ready after its restart" || return
+	! ask_member "$gateway" || claim turn 600 || return 0
+	((${#servers[@]} < 2)) || yield_vip || error='' # it must restart in any case
+	pod_end TERM kube-apiserver && await 180 request -kfo /dev/null "https://$api/readyz" || fail "the API server is not ready after its restart"
+	claim_vip
+	[[ ! $error ]] || return
 	did "restarted the API server, for its internal certificate"
 }
 

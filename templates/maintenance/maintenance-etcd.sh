@@ -29,12 +29,12 @@ list_peers() {
 }
 is_lower() { ((${#1} < ${#2})) || [[ ${#1} = "${#2}" && $1 < $2 ]]; } # IDs have 64 bits without a sign
 
-# claim KEY SECONDS: succeeds for only one node in that time, and sets lease.
+# claim KEY SECONDS: succeeds for only one node in that time, and sets lease. The key's value is the leader.
 claim() {
 	local key
 	key=$(printf /hactl/%s "$1" | base64) && lease=$(number ID "$(call lease/grant "{\"TTL\":$2}")") || return
 	[[ $(call kv/txn "{\"compare\":[{\"key\":\"$key\",\"target\":\"VERSION\",\"version\":0}],
-		\"success\":[{\"requestPut\":{\"key\":\"$key\",\"lease\":\"$lease\"}}]}") = *'"succeeded":'*true* ]] || { release && false; }
+		\"success\":[{\"requestPut\":{\"key\":\"$key\",\"value\":\"$(base64 <<<"$leader")\",\"lease\":\"$lease\"}}]}") = *'"succeeded":'*true* ]] || { release && false; }
 }
 release() { call lease/revoke "{\"ID\":\"$lease\"}" >/dev/null; }
 lead() { call maintenance/transfer-leadership "{\"targetID\":\"$1\"}" >/dev/null || fail "cannot hand over etcd's leadership"; }
@@ -50,27 +50,35 @@ yield_vip() {
 }
 claim_vip() { ! systemctl -q is-active hactl-maintenance-vip.timer || { systemctl start keepalived && systemctl stop hactl-maintenance-vip.timer; }; }
 
+can_copy() { has_room "$etcd_dir" "$used" 1 || fail "$etcd_dir has no room for a defragmented copy; free some space"; }
 defragment() {
-	has_room "$etcd_dir" "$used" 1 || fail "$etcd_dir has no room for a defragmented copy; free some space" || return
+	can_copy || return
 	call maintenance/defragment '{}' --max-time 300 >/dev/null || fail "cannot defragment etcd's member; check its log" || return
 	did "defragmented etcd's member"
 }
-# The member does not answer meanwhile, so all others must. Prints the ID of one.
+# The member does not answer meanwhile, so all others must. Prints the ID of one, but not of a leader that has left a slow disk.
 find_successor() (
-	for peer in "${peers[@]}"; do ask_member "$peer" && [[ $reply != *isLearner* ]] || exit; done
-	echo "$id"
+	slow=$(call kv/range "{\"key\":\"$(printf /hactl/leadership | base64)\"}") best=''
+	for peer in "${peers[@]}"; do
+		ask_member "$peer" && [[ $reply != *isLearner* ]] || exit
+		[[ $best && $slow != *"\"$(base64 <<<"$best")\""* ]] || best=$id
+	done
+	echo "$best"
 )
+peer_serves() { local peer; for peer in "${peers[@]}"; do ! request -kfo /dev/null "https://${peer%:*}:${api##*:}/readyz" || return 0; done; false; }
 tidy() {
 	local successor
 	((size - used >= size * 45 / 100 && size - used >= (quota < 400 << 20 ? quota / 4 : 100 << 20))) || return 0
-	list_peers && ((${#peers[@]} >= 2)) && find_successor >/dev/null && may "defragment etcd's member" && claim turn 600 || return 0
+	! is_paused tidy || { error=$(<"$run/tidy.error") && return; }
+	list_peers && ((${#peers[@]} >= 2)) && find_successor >/dev/null && peer_serves && can_copy && may "defragment etcd's member" && claim turn 600 || return 0
 	successor=$(find_successor) && ask_own && { [[ $leader != "$id" ]] || lead "$successor"; } && yield_vip && defragment
 	claim_vip
+	[[ ! $error ]] || { echo "$error" >"$run/tidy.error" && pause tidy 3600; } # each try moves the VIP
 	await 10 release
 }
 
 # A full etcd grants no lease, so the members go in the order of their IDs.
-is_swollen() { ((size - used > size / 10)); }
+is_swollen() { ((size - used > size / 10 || (size > quota * 9 / 10 && used <= quota * 9 / 10))); }
 follows_peer() (
 	own=$id
 	for peer in "${peers[@]}"; do ! { ask_member "$peer" && is_lower "$id" "$own" && is_swollen; } || exit 0; done
@@ -87,7 +95,7 @@ make_room() {
 	[[ ! $error ]] || return
 	if is_swollen && { [[ $mode = now ]] || ! follows_peer; }; then defragment && ask_own || return; fi
 	((used <= quota * 9 / 10)) || fail "etcd is full of live data; delete objects, or raise its quota-backend-bytes" || return
-	all_have_room || { [[ $mode = now ]] || fail "etcd is full, and waits until its other members are defragmented"; return; }
+	all_have_room || { [[ $mode = now ]] || fail "etcd is full, and waits until its other members are defragmented"; return 1; }
 	for member in $(call maintenance/alarm '{"action":"GET"}' | tr '{' '\n' | grep NOSPACE | grep -oE '[0-9]+'); do
 		call maintenance/alarm "{\"action\":\"DEACTIVATE\",\"memberID\":\"$member\",\"alarm\":\"NOSPACE\"}" >/dev/null ||
 			fail "cannot clear etcd's alarm" || return
@@ -123,7 +131,7 @@ task_etcd() {
 	ask_own || return
 	case $reply in
 	*CORRUPT*) fail "etcd has the alarm CORRUPT; run 'hactl repair'" ;;
-	*NOSPACE*) make_room ;;
+	*NOSPACE*) make_room || return ;;
 	*) tidy && leave_slow_disk ;;
 	esac
 	[[ $error ]] || record etcd

@@ -4,10 +4,14 @@
 # Sets saved to these directories, the oldest first.
 list_saved() { saved=("$snapshots"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]); [[ -d ${saved[0]} ]] || saved=(); }
 
-# Prints the share of its disk at which the kubelet evicts pods.
+# Prints the largest share of its disk at which the kubelet evicts pods, in percent. A threshold may be a size, too.
 eviction_percent() {
-	{ grep -hsE '(node|image)fs.available' "$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -oE '[0-9]+(\.[0-9]+)?%' || echo 15; } |
-		sed 's/[.%].*//' | sort -n | tail -n 1
+	local all block limit
+	read -r all _ block < <(stat -fc '%b %a %S' "$snapshots")
+	{ grep -hsoE '(node|image)fs.available"?: *"?[0-9.]+(%|[kKMGT]i?)?' "$kubelet_file" /etc/hactl/kubelet.d/*.conf || echo 15%; } | sed 's/.*[:" ]//; y/k/K/' |
+		while read -r limit; do
+			if [[ $limit = *% ]]; then echo "${limit%%[.%]*}"; else echo $(($(numfmt --from=auto "$limit") * 100 / (all * block))); fi
+		done | sort -n | tail -n 1
 }
 
 # The etcdctl of the member's own image fits its release.
@@ -46,10 +50,11 @@ check_member() {
 }
 
 save() {
-	local new=$snapshots/new serial=${1##*/} name margin=$(($(eviction_percent) + 5))
+	local new=$snapshots/new serial=${1##*/} name margin
 	mkdir -p "$snapshots" && rm -rf "$new" "$snapshots/old"
+	margin=$(($(eviction_percent) + 5))
 	has_room "$snapshots" $((size + size / 10)) $margin ||
-		fail "a snapshot would leave less than $margin % of $snapshots unused; free some space, or lower maintenance.snapshots.keep" || return
+		fail "a snapshot would leave less than $margin % of $snapshots unused; free some space, or delete the oldest ones there and lower maintenance.snapshots.keep" || return
 	name=$cluster-$node-$(date -ud "@$now" +%Y%m%dT%H%M%SZ).db
 	mkdir "$new" && save_data "$new/$name" && save_keys "$new/$name.pki.tar" && echo "$now $revision $rank $((${#peers[@]} + 1))" >"$new/about" &&
 		sync "$new"/* "$new" && mv -T "$new" "$snapshots/$(printf %08d $((10#0$serial + 1)))" && sync "$snapshots" ||
@@ -61,9 +66,10 @@ prune() {
 	while ((${#saved[@]} > keep)); do mv -T "${saved[0]}" "$snapshots/old" && rm -rf "$snapshots/old" && list_saved || return; done
 }
 
-# Each node has its own moment in the interval, by its member's rank.
+# Each node has its own moment in the interval, by its member's rank. Only a new snapshot ends an error.
 is_snapshot_due() {
-	local taken members offset
+	local taken members offset failure
+	! { read -r _ _ failure 2>/dev/null <"$state/snapshots.result" && [[ $failure ]]; } || return 0
 	read -r taken _ rank members 2>/dev/null <"$1/about" && ((members)) || return 0
 	offset=$((every * rank / members))
 	(((now - offset) / every != (taken - offset) / every))

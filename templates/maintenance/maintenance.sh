@@ -55,9 +55,13 @@ is_unlocked() { [[ ! -e $1 ]] || flock -n "$1" true; }
 [[ -s /etc/kubernetes/kubelet.conf ]] || exit 0
 [[ -d $state && -d $run ]] || mkdir -p "$state" "$run" || exit
 [[ $mode != copy ]] || { copy_snapshot "$2"; exit; }
+[[ $mode != remember ]] || { read_cluster; exit 0; }
 # A run of hactl takes its own lock first, and then waits for this one.
 exec 9>>"$run.lock" && flock -w 900 9 || exit
-[[ $mode != timer ]] || { is_unlocked /run/hactl.lock && is_unlocked /var/lib/hactl/lock; } || exit 0
+if [[ $mode = timer ]] && ! { is_unlocked /run/hactl.lock && is_unlocked /var/lib/hactl/lock; }; then
+	echo "$now" >"$state/installed.result" # no task is overdue for that
+	exec rm -f "$run/certificates.pause"   # the cluster's configuration may change
+fi
 for task in $tasks; do
 	error=''
 	must_wait "$task" || "task_$task"

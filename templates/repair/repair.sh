@@ -66,12 +66,13 @@ drop_checkpoint() { discard "$kubelet_root/$1" && wake; }
 write_unit() {
   text="# Written by hactl.
 [Service]
+Environment=\"KUBELET_CONFIG_ARGS=--config=$kubelet_file\"
 EnvironmentFile=-$flags
 EnvironmentFile=-/etc/default/kubelet
 EnvironmentFile=-/etc/sysconfig/kubelet
 ExecStart=
 ExecStart=$(command -v kubelet) --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf \
---config=$kubelet_file \$KUBELET_KUBEADM_ARGS \$KUBELET_EXTRA_ARGS
+\$KUBELET_CONFIG_ARGS \$KUBELET_KUBEADM_ARGS \$KUBELET_EXTRA_ARGS
 "
   write /etc/systemd/system/kubelet.service.d/10-kubeadm.conf
   systemctl daemon-reload

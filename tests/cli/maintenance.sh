@@ -59,7 +59,8 @@ curl() {
 	/livez) echo "date: $(date -uRd "${PEERS_TIME:-now}")" ;;
 	*/status) echo "{\"header\":{\"member_id\":\"$host\",\"revision\":\"7\"},\"dbSize\":\"$size\",\"leader\":\"${LEADER:-1}\",\"errors\":[\"$(cat "$WORK/alarm")\"],\"dbSizeInUse\":\"$used\"}" ;;
 	*/list) printf '{"ID":"%s","clientURLs":["https://%s:2379"]},' 1 1 2 2 3 3 ;;
-	*/range) [[ $EMPTY ]] || echo '{"count":"1"}' ;;
+	*/range) [[ $EMPTY ]] || echo "{\"value\":\"$(base64 <<<"$SLOW")\",\"count\":\"1\"}" ;;
+	/readyz) [[ $host != @($UNREADY) ]] ;;
 	*/grant) echo '{"ID":"5"}' ;;
 	*/txn) [[ $TAKEN ]] || echo '{"succeeded":true}' ;;
 	*/defragment) note defragment && echo "$used $used" >"$WORK/member.$host" ;;
@@ -128,6 +129,8 @@ begin certificates && touch $pki/hactl-rotation && does 'failed: *waits for unfi
 begin certificates && flock node/run/hactl.lock bash script >said && [ ! -s said ] || die "it does not step back: $(cat said)"
 keeps_files "a run of hactl"
 
+begin certificates && mode=remember does '' && [ -s $results/kubeadm.yaml ] || die "the configuration is not kept"
+
 # A run waits for it.
 { echo 'hactl_nonce=x who=me' && sed "s#/run/#$work/node/run/#g; s/flock -w 3/flock -w 0/" "$templates/lock.sh"; } >lock
 [ "$(flock node/run/hactl-maintenance.lock sh lock </dev/null | xargs)" = 'x busy maintenance' ] || die "a run takes the lock meanwhile"
@@ -138,8 +141,14 @@ begin etcd && does ''
 echo 900 100 >member.2
 touch down.3 && does '' && rm down.3
 does '' TAKEN=yes
+does '' UNREADY='1|3'
+does 'failed: *no room*' FREE=10 && [ ! -s calls ] || die "it hands over in vain: $(cat calls)"
+for _ in 1 2; do does 'failed: *no other node has taken the VIP;' UNREADY=vip; done
+[ "$(grep -c 'stop keepalived' calls)" = 1 ] || die "the VIP flaps: $(cat calls)"
+unpause && : >calls
 mode=dry does "due: defragment etcd's member;"
-does "did: defragmented etcd's member;" LEADER=2
+does "did: defragmented etcd's member;" LEADER=2 SLOW=1
+grep -q 'lead.*"3"' calls || die "a slow disk leads again: $(cat calls)"
 [ "$(grep -oE '^(lead|stop keepalived|defragment|start keepalived)' calls | xargs)" = 'lead stop keepalived defragment start keepalived' ] || die "$(cat calls)"
 
 begin etcd && echo NOSPACE >alarm
@@ -147,9 +156,10 @@ for member in 1 2 3; do echo 1001 100 >member.$member; done
 does 'failed: *waits until*'
 echo 100 100 >member.1 && does 'did: defragmented*failed: *waits until*'
 echo 100 100 >member.3 && does "did: cleared etcd's alarm NOSPACE;"
+echo 950 880 >member.2 && does "did: defragmented*cleared*"
 echo 1001 990 >member.2 && does 'failed: *full of live data*'
 echo NOSPACE CORRUPT >alarm && does 'failed: *CORRUPT*'
-[ "$(grep -c disarm calls)" = 1 ] || die "$(cat calls)"
+[ "$(grep -c disarm calls)" = 2 ] || die "$(cat calls)"
 
 # syncs OWN FIRST THIRD: another 100 have taken so many seconds
 syncs() {
@@ -179,7 +189,10 @@ age 1 && does 'failed: *no data of Kubernetes;' EMPTY=yes
 age 1 && does 'failed: *less than 20 %*' FREE=20000
 echo 'evictionHard: {nodefs.available: 30%}' >kubelet.yaml
 age 1 && does 'failed: *less than 35 %*' FREE=30000
+echo '  nodefs.available: "40Ki"' >kubelet.yaml
+age 1 && does 'failed: *less than 45 %*' FREE=30000
 touch damaged && age 1 && does 'failed: *damaged*' && has 00000002 00000003 && rm damaged
+age "$(date +%s)" && does 'did: saved*' && grep -qE '^[0-9]+ [0-9]+ +$' $results/snapshots.result || die "an error that has ended stays"
 
 # shellcheck disable=SC2016
 echo 'echo secret; sleep "$PAUSE"; cp "$1" "$2" "$WORK/keys"' >node/etc/hactl/maintenance.copy

@@ -4,6 +4,7 @@
 cluster_of_one
 mkdir -p .state/hactl/prod
 touch .state/hactl/prod/snapshot
+echo 'maintenance: {renewCertificates: true}' >>hactl.yaml
 hactl status -o prometheus >out 2>errors || [ $? = 7 ] || die "exit status $?: $(cat errors)"
 grep -qx 'hactl_healthy 0' out || die "healthy: $(cat out)"
 grep -qx 'hactl_problem{code="no-cluster",node="",risk="0"} 1' out || die "no problem: $(cat out)"
