@@ -71,8 +71,8 @@ stage_replace() {
   holds "    its Node was registered with the taint" lab ssh w1 grep -F storage=true:NoSchedule /var/lib/kubelet/kubeadm-flags.env
   must "the group reboots" hactl restart --reboot storage --exec 'echo "$HOSTNAME" >/root/ran' "${C[@]}"
   holds "    w1 keeps it all, and has run the command" eval 'has w1 "$(storage ssd 60 4321)" && lab ssh w1 test -e /root/ran'
-  refuses 1 "a command that fails stops the round" 'w1: .*no such update' -- hactl restart --reboot workers --exec 'echo no such update; exit 9' "${C[@]}"
-  refuses 1 "so does one that changes Kubernetes" 'has changed Kubernetes' -- \
+  refuses 5 "a command that fails stops the round" 'w1: .*no such update' -- hactl restart --reboot workers --exec 'echo no such update; exit 9' "${C[@]}"
+  refuses 5 "so does one that changes Kubernetes" 'has changed Kubernetes' -- \
     hactl restart --reboot w2 --exec 'printf "#!/bin/sh\necho v9.9.9\n" >/usr/local/bin/kubeadm && chmod +x /usr/local/bin/kubeadm && hash -r' "${C[@]}"
   lab ssh w2 rm /usr/local/bin/kubeadm
   holds "    the same nodes then reboot" hactl restart --reboot workers "${C[@]}"

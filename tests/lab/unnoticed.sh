@@ -24,6 +24,6 @@ beside_client() {
   wait $client $follower
   title=$(grep ' failed, over' "$W/inside" | xargs)
   if [ "${MAY_FAIL:-}" ]; then echo "      $title"; else holds "    $title" none_failed; fi
-  echo "      the controller manager's lease was not renewed for up to $(longest_pause) ms"
+  ! grep -q renewTime "$W/lease" || echo "      the controller manager's lease was not renewed for up to $(longest_pause) ms"
 }
 unnoticed() { beside_client hactl "$@" "${C[@]}"; }

@@ -753,7 +753,7 @@ static int export(struct run *r, struct err *err)
 	auto_strs struct strs left = STRS_INIT;
 
 	assert_int_equal(cluster_open(r, err), 0);
-	auto_json json_t *settings = settings_export(r, &left, err);
+	auto_json json_t *own = json_object(), *settings = settings_export(r, own, &left, err);
 
 	assert_string_equal(json_find_text(settings, "etcd/local/dataDir"), "/restored");
 	assert_non_null(json_object_get(settings, "etcd/local/extraArgs/quota-backend-bytes"));
