@@ -136,6 +136,7 @@ check-layers: $(OBJ) $(CMD_OBJ)
 	$(Q)tests/layers.sh
 	$(Q)tests/sizes.sh
 	$(Q)tests/words.sh
+	$(Q)tests/libraries.sh
 	$(Q)tests/negations.sh
 	$(Q)tests/checks.py
 	$(Q)tests/calls.py $(B)/calls

@@ -6,6 +6,7 @@
 #include "session/session.h"
 
 static const struct cli_opt opts[] = {
+	SESSION_OPT_NEEDLESS_YES,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,

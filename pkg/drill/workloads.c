@@ -76,8 +76,10 @@ static void *run_client(void *arg)
 		{ "arguments", w->app.arguments },
 		{ NULL, NULL },
 	};
+	auto_free char *script = buf_text("%s%s", tmpl_text("pod-network.sh"),
+					  tmpl_text("verify-pod.sh"));
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("verify-pod.sh"),
+		.script = script,
 		.vars = vars,
 		.timeout_ms = CLIENT_MS,
 		.silence_ms = SILENCE_MS,

@@ -144,7 +144,7 @@ ends 0 migrate old.yaml --kubernetes-version 1.30 --new-config k.yaml
 take --vip 10.0.0.9 10.0.0.11-13
 
 # ---- the release in hactl.yaml counts for the kubeadm file, too
-with_release() { sed -i '/^kubernetesVersion/d; /^failover/d; /localDNS/d' hactl.yaml && echo "kubernetesVersion: $1" >>hactl.yaml; }
+with_release() { sed -i '/^kubernetesVersion/d; /^failover/d; /localDNS/d; /^reserve/d' hactl.yaml && echo "kubernetesVersion: $1" >>hactl.yaml; }
 document v1beta1 Cluster 'apiServer: {extraArgs: {insecure-port: "0"}}' 'imageRepository: k8s.gcr.io' >k.yaml
 document v1beta1 Init 'nodeRegistration:' '  criSocket: /var/run/dockershim.sock' \
 	'  taints: [{key: node-role.kubernetes.io/master, effect: NoSchedule}]' >>k.yaml

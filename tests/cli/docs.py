@@ -37,6 +37,8 @@ def paths(schema, at=""):
         yield from paths(field, f"{at}.{name}")
     for choice in schema.get("anyOf", []):
         yield from paths(choice, at)
+    if isinstance(schema.get("additionalProperties"), dict):
+        yield from paths(schema["additionalProperties"], at + ".name")
     if "items" in schema:
         yield from paths(schema["items"], at + "[]")
 

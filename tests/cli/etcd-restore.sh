@@ -5,7 +5,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 
 hactl config init --vip 10.0.0.9 10.0.0.11 >hactl.yaml
 either="hactl: etcd restore: use either FILE or --from-member"
-fails 2 "$either" hactl etcd restore
+fails 2 "$either; 'hactl etcd snapshots' lists those on the nodes" hactl etcd restore
 fails 2 "$either" hactl etcd restore a.db --from-member m1
 fails 2 "hactl: --from-member: 'm9' is not a node in hactl.yaml; did you mean 'm1'?" hactl etcd restore --from-member m9
 fails 2 "hactl: --yes-destroy: the cluster in hactl.yaml is 'kubernetes', not 'x'" \

@@ -52,7 +52,8 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 [ -z "$(begun)" ] || die "a node that was joined by hand: begun is '$(begun)'"
 
 # A node that leaves keeps the data that a restore of etcd has moved aside. A cluster that is deleted does not.
-sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/lib/earlier-member.sh" "$templates/node-reset.sh" >node-reset
+sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
+	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
 for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool
@@ -68,7 +69,7 @@ PATH=$work/bin:$PATH keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/usual time
 [ ! -e usual/member ] && [ -d state/etcd-*/earlier-member ] || die "older data stays, or is lost: $(find usual state)"
 PATH=$work/bin:$PATH keep='' timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
 [ ! -e state ] || die "after reset: $(ls state)"
-grep -qx 'stop hactl-keepalived.timer' units || die "keepalived starts again: $(cat units)"
+grep -qx 'stop hactl-keepalived.timer hactl-maintenance-vip.timer' units || die "keepalived starts again: $(cat units)"
 grep -q 'disable --now keepalived' units || die "keepalived goes on: $(cat units)"
 
 # The user's own keepalived.conf includes hactl's file: its other instances stay.

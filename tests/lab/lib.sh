@@ -248,7 +248,7 @@ move_dns_to() {
 # admin: the operator gets admin.conf. `watch` then reads and writes an object instead of asking /healthz.
 admin() {
   local field
-  lab ssh m1 cat /etc/kubernetes/admin.conf >"$W/admin.conf"
+  lab ssh m1 cat /etc/kubernetes/admin.conf | sed "s|server: https://198.18.*|server: https://$VIP:6443|" >"$W/admin.conf"
   for field in client-certificate client-key; do sed -n "s/^ *$field-data: //p" "$W/admin.conf" | base64 -d; done >"$W/client.pem"
   for field in {0..19}; do printf -- '---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: probe-%d}\n' "$field"; done | kubectl create -f -
 }

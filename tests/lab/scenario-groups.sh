@@ -89,12 +89,12 @@ stage_adopt() {
 
 stage_leave() {
   edit 's/, groups: \[storage\]//; /^reserve:/d'
-  must "w1 leaves its group, and all lose the reserve" hactl apply --reconfigure "${C[@]}"
+  must "w1 leaves its group, and all lose the reserve" hactl apply --reconfigure --allow-outage "${C[@]}"
   holds "    only the package and the live sysctl stay" has w1 'disk=null site=a taints= maxPods=110 arping=/usr/bin/arping modules= somaxconn=4321 issue=Debian odd='
   holds "    etcd has kubeadm's request" within 60 requests 100m
   holds "    diff is empty" hactl diff "${C[@]}"
   echo 'reserve: auto' >>"$W/hactl.yaml"
-  must "the reserve returns" hactl apply --reconfigure "${C[@]}"
+  must "the reserve returns" hactl apply --reconfigure --allow-outage "${C[@]}"
   holds "    with etcd's request" within 60 requests 250m
   holds "    diff is empty" hactl diff "${C[@]}"
   must "reset" hactl reset --yes-destroy lab "${C[@]}"

@@ -21,10 +21,10 @@
 static const char *const local_paths[] = {
 	"ssh.identityFile", "ssh.passwordFile", "ssh.sudoPasswordFile", "ssh.config", "ssh.knownHostsFile",
 	"kubeadm.config", "kubeadm.files", ".manifest", ".chart", ".values", "kubernetes.key", "containerd.key", "download.key",
-	"registries.ca", "proxy.urlFile", "containerd.config", "hostedBy", "hostedBy.config", NULL,
+	"registries.ca", "proxy.urlFile", "containerd.config", "hostedBy", "hostedBy.config", "all.files", NULL,
 };
-/* A command for the shell of this machine, by design. */
-static const char *const commands[] = { "drill.powerCommand", NULL };
+/* Commands for a shell, by design; and values that only become data in a file, as tests/cli/groups.sh checks. */
+static const char *const commands[] = { "drill.powerCommand", "copyCommand", "all.kubelet", "all.sysctls", NULL };
 /* Words of keepalived.conf, which ends a word at a blank and has its own special characters. */
 static const char *const keepalived_words[] = { "vip.interface", NULL };
 
@@ -128,7 +128,7 @@ static void walk(json_t *config, const char *prefix, json_t *parent, const json_
 			continue;
 		assert_true(is_accepted(config) || strstr(prefix, "taints") || strstr(prefix, "workers") ||
 			    strstr(prefix, "addons") || strstr(prefix, "registries") || strstr(prefix, "networkPlugin") ||
-			    strstr(prefix, "hostedBy"));
+			    strstr(prefix, "hostedBy") || strstr(prefix, "snapshots"));
 		assert_true(asprintf(&key, "%s%s%s", prefix, *prefix ? "." : "", name) > 0);
 		try_at(config, key, parent, name);
 		if (added) {
@@ -136,6 +136,12 @@ static void walk(json_t *config, const char *prefix, json_t *parent, const json_
 			json_object_set_new(parent, name, items ? json_pack("[o]", child) : child);
 		} else if (json_is_array(child)) {
 			child = json_array_get(child, 0);
+		}
+		if (!strcmp(name, "groups") && !*prefix) {
+			json_object_set_new(parent, name, json_pack("{s:{}}", "all"));
+			walk(config, "groups.all", json_object_get(json_object_get(parent, name), "all"),
+			     json_object_get(property, "additionalProperties"));
+			json_object_del(parent, name);
 		}
 		if (inner && json_is_object(child))
 			walk(config, key, child, items ? items : property);

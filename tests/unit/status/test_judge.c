@@ -56,6 +56,7 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 	c->steps[i].facts.certs[0] = (struct facts_cert){ strdup("apiserver.crt"), NOW + YEAR, BUF_INIT };
 	c->steps[i].facts.certs[1] = (struct facts_cert){ strdup("etcd/ca.crt"), NOW + YEAR, BUF_INIT };
 	c->steps[i].facts.ncerts = 2;
+	strs_add(&c->steps[i].facts.own, "file /etc/hactl/kubelet.d/50-hactl.conf 0");
 	if (!master)
 		return;
 	s->api.answer = s->etcd_reply.answer = STATUS_OK;
@@ -71,6 +72,7 @@ static struct fixture *healthy(size_t n)
 	c->inv = (struct inventory){ .path = (char *)"hactl.yaml", .name = "t", .endpoint = "10.0.0.9:6443", .endpoint_host = "10.0.0.9",
 				     .schedulable = true, .nodes = c->inv_nodes, .nnodes = n + 1, .ncontrol_plane = n };
 	c->inv.vip.address = "10.0.0.9";
+	c->inv.reserves = c->inv.maintenance.is_given = true;
 	c->run = (struct run){ .inv = &c->inv,
 			       .now = &c->now,
 			       .nodes = c->steps,
@@ -100,6 +102,7 @@ static void end(struct fixture *c)
 			free((void *)c->steps[i].facts.certs[k].name);
 		free(c->steps[i].facts.certs);
 		strs_release(&c->steps[i].facts.outdated);
+		strs_release(&c->steps[i].facts.own);
 	}
 	c->st.etcd = (struct cluster_etcd){ .voting = 0 }; /* its members are not on the heap */
 	status_release(&c->st);
@@ -670,6 +673,19 @@ static void copies_of_super_admin_conf_are_a_risk(void **state)
 	end(c);
 }
 
+static void a_control_plane_that_pods_can_starve_is_a_risk(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	strs_release(&c->steps[1].facts.own);
+	strs_add(&c->steps[2].facts.own, "shared etcd ");
+	c->steps[2].facts.has_etcd_data = true;
+	status_judge(&c->st);
+	assert_said(c, true, "m2: pods can take all memory", "m3: pods can fill the file system of etcd's data", NULL);
+	end(c);
+}
+
 static void single_points_of_failure_are_named(void **state)
 {
 	struct fixture *c = healthy(4);
@@ -845,6 +861,7 @@ int main(void)
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_a_problem),
 		cmocka_unit_test(certificates_that_expired_are_problems_and_those_that_will_are_risks),
 		cmocka_unit_test(copies_of_super_admin_conf_are_a_risk),
+		cmocka_unit_test(a_control_plane_that_pods_can_starve_is_a_risk),
 		cmocka_unit_test(single_points_of_failure_are_named),
 		cmocka_unit_test(a_control_plane_node_that_nobody_looks_after_is_named),
 		cmocka_unit_test(nodes_that_an_upgrade_has_not_reached_are_named),

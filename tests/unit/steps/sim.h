@@ -218,7 +218,7 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 	int status = 200;
 
 	pthread_mutex_lock(&s->lock);
-	s->writes += !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") && !strstr(request, "/HashKV ") &&
+	s->writes += strncmp(request, "GET ", 4) && !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") && !strstr(request, "/HashKV ") &&
 		     (!strstr(request, "/maintenance/alarm ") || strstr(request, "ACTIVATE"));
 	if (s->restarting && !s->full) {
 		s->restarting--;
