@@ -80,6 +80,7 @@ static void show(void *ctx, const struct run_event *e)
 	struct output *t = ctx;
 	bool diff = e->type == RUN_DIFF;
 
+	stop_check_time(); /* a quick run has no tick */
 	answer_signal(t);
 	log_event(t->log, e);
 	if (t->session->hear) {

@@ -39,7 +39,7 @@ refused 'files: missing|' missing
 refused 'kubelet: {maxPods: many}|' 'hactl.yaml:10:.*maxPods'
 refused 'kubelet: {cgroupDriver: cgroupfs}|' 'must be the same for all nodes'
 refused 'sysctls: {net.ipv4.ip_forward: 0}|' 'would cut pods off'
-refused 'sysctls: {a.b: "1\nb.c=2"}|' 'not valid'
+refused 'sysctls: {a.b: "1\nb.c=2"}|' 'control character'
 refused 'sysctls: {kernel.panic: 0}|kubelet: {protectKernelDefaults: true}' 'would not start'
 refused 'sysctls: {net/../x: 0}|' 'not valid'
 refused 'packages: [curl-]|' 'not valid'

@@ -85,7 +85,8 @@ grep -qx 'reload-or-restart keepalived' units && ! grep -q 'disable --now keepal
 mkdir -p etcd/member kubernetes/pki
 rm etc/kubernetes/manifests/etcd.yaml reset
 echo x >kubernetes/kubelet.conf
-sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$templates/lib/earlier-member.sh" "$templates/node-reset.sh" >leave
+sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
+	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/node-reset.sh" >leave
 { echo before && echo '(' && cat kubeadm-clean && echo ') && after'; } >>leave
 PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout 60 sh leave </dev/null || die "the node cannot leave"
 grep -q -- '--skip-phases remove-etcd-member' reset && [ -d etcd/member ] || die "the data of an external etcd is lost: $(cat reset)"

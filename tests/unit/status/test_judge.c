@@ -44,7 +44,7 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 					    .curl = master, .arping = master, .nft = master, .os_id = (char *)"ubuntu debian",
 					    .macs = macs[i], .vip_mac = (char *)"", .resolv_missing = (char *)"", .upgrading = (char *)"",
 					    .control_plane = (char *)"v1.33.4" };
-	c->listed[i] = (struct kube_node){ .name = (char *)c->inv_nodes[i].name, .internal_ip = (char *)"", .control_plane = master, .version = (char *)"v1.33.4" };
+	c->listed[i] = (struct kube_node){ .name = (char *)c->inv_nodes[i].name, .internal_ip = (char *)"", .heartbeat = (char *)"", .control_plane = master, .version = (char *)"v1.33.4" };
 	s->inv = &c->inv_nodes[i];
 	s->node = &c->steps[i];
 	s->ssh.answer = STATUS_OK;
