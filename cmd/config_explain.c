@@ -380,6 +380,11 @@ static int run(const void *data, char **operands, struct err *err)
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
 	    inventory_need_machines(&inv, err) < 0)
 		return -1;
+	if (!*operands && !o->all && inv.vip.provider == INV_VIP_NONE &&
+	    inv.load_balancer == INV_LB_LOCAL) {
+		print_warnings(&inv);
+		return config_explain_failover(&inv, o->output == SESSION_JSON, err);
+	}
 	if (inv.vip.kube_vip)
 		return err_set(err, ERR_CONFIG,
 			       "%s has vip.provider: kube-vip; hactl cannot predict how a VIP that "

@@ -162,6 +162,7 @@ int init_kubeadm_take(struct init_kubeadm *k, struct strs *control_plane, struct
 		      "--name\n",
 		      stderr);
 	in->version = choose_version(in->version, if_allowed(&inv_version_rule, given.version));
+	in->has_version_elsewhere = in->version && in->version == given.version;
 	in->pod_subnet = in->pod_subnet ?: given.pod_subnet;
 	in->service_subnet = in->service_subnet ?: given.service_subnet;
 	if (in->hosted_by)

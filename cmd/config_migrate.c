@@ -129,6 +129,18 @@ static int write_in_place(const char *path, const struct buf *text, struct err *
 	return 0;
 }
 
+static bool would_lose(const char *path, const struct buf *text)
+{
+	auto_err struct err unread = ERR_INIT;
+	auto_wipe struct buf has = BUF_INIT;
+	struct stat st;
+
+	if (!strcmp(path, "-") || stat(path, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_size)
+		return false;
+	return file_read(path, text->len, &has, &unread) < 0 ||
+	       strcmp(buf_str(&has), buf_str(text)) != 0;
+}
+
 /* Writes the result where the options ask for it. Sets *shown to what belongs on stdout. */
 static int deliver(const struct migrate_opts *o, bool changed, const struct buf *result,
 		   const struct buf *diff, const struct buf **shown, struct err *err)
@@ -138,6 +150,8 @@ static int deliver(const struct migrate_opts *o, bool changed, const struct buf 
 	*shown = &nothing;
 	if (o->in_place)
 		return changed ? write_in_place(o->old_config, result, err) : 0;
+	if (o->new_config && would_lose(o->new_config, result))
+		return write_in_place(o->new_config, result, err);
 	if (o->new_config && strcmp(o->new_config, "-"))
 		return file_replace(o->new_config, o->old_config, buf_str(result), result->len,
 				    err);

@@ -292,6 +292,11 @@ static int run(const void *data, char **operands, struct err *err)
 		strs_add(&paths, o->config ? o->config : "hactl.yaml");
 	for (char **path = operands; *path; path++)
 		strs_add(&paths, *path);
+	if (o->strict && cli_has_warned())
+		findings_add(&v.findings, paths.v[0],
+			     "the command line has a warning; to check several files, name them "
+			     "without -c",
+			     false);
 	rc = check_all(&v, &paths, err);
 	if (rc == 0)
 		findings_print(&v.findings, o->output == SESSION_JSON);

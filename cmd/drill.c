@@ -23,16 +23,18 @@ static const char *const powers[] = { "command", "sysrq", NULL };
 
 struct drill_opts {
 	struct session_opts run;
-	int scenario, power, repeat;
+	int scenarios; /* a bit for each */
+	int power, repeat;
 	int64_t budget_ms, hold_ms, settle_ms;
 	const char *report, *node;
 	bool workloads;
 };
 
 static const struct cli_opt opts[] = {
-	OPT_CHOICE(struct drill_opts, scenario, 0, "scenario", scenarios,
-		   "what to break (default: all, which includes a power cut if drill.powerCommand "
-		   "or --power sysrq is set)"),
+	OPT_CHOICES(struct drill_opts, scenarios, "scenario", scenarios,
+		    "what to break; can be repeated (default: all, which includes a power cut if "
+		    "drill.powerCommand "
+		    "or --power sysrq is set)"),
 	OPT_STR(struct drill_opts, node, 0, "node", "NODE",
 		"break this node, which can be a worker (default: the holder of the VIP, or else "
 		"the controller manager's leader)"),
@@ -58,7 +60,7 @@ static const struct cli_opt opts[] = {
 };
 
 static const struct drill_opts defaults = {
-	.scenario = UNSET, .budget_ms = 2000, .hold_ms = UNSET, .settle_ms = 8000, .repeat = 1
+	.budget_ms = 2000, .hold_ms = UNSET, .settle_ms = 8000, .repeat = 1
 };
 
 struct drill_request {
@@ -97,17 +99,16 @@ static bool can_break(const struct drill_opts *o, const struct run *r, int kind)
 
 static void choose(struct drill_request *w, const struct run *r)
 {
-	const struct inventory *inv = r->inv;
-	bool power = inv->drill.power_command || w->opts->power;
-	int scenario = w->opts->scenario == UNSET && !w->opts->workloads ? ALL : w->opts->scenario;
+	const struct drill_opts *o = w->opts;
+	bool power = r->inv->drill.power_command || o->power;
+	int named = o->scenarios ?: 1 << (o->workloads ? RETURN : ALL);
 
+	if (named & 1 << RETURN) /* a power cut, if that is possible */
+		named |= 1 << (FIRST + (power ? DRILL_POWER : DRILL_NETWORK));
 	w->n = 0;
-	if (scenario == RETURN || scenario == UNSET) /* a power cut, if that is possible */
-		w->kinds[w->n++] = power ? DRILL_POWER : DRILL_NETWORK;
-	else if (scenario != ALL)
-		w->kinds[w->n++] = (enum drill_kind)(scenario - FIRST);
-	for (int kind = 0; scenario == ALL && kind < DRILL_POWER + power; kind++)
-		if (can_break(w->opts, r, kind))
+	for (int kind = 0; kind < DRILL_KINDS; kind++)
+		if (named & 1 << (FIRST + kind) ||
+		    (named & 1 << ALL && kind < DRILL_POWER + power && can_break(o, r, kind)))
 			w->kinds[w->n++] = (enum drill_kind)kind;
 }
 
@@ -120,38 +121,39 @@ static enum run_part part(const void *ctx, const struct inv_node *n)
 	return session_ask_control_plane(ctx, n);
 }
 
-static int accept_node(const struct drill_opts *o, const struct inventory *inv, struct err *err)
+static int accept_kind(const struct drill_opts *o, const struct inventory *inv, int kind,
+		       struct err *err)
 {
-	if (!inventory_named(inv, o->node, err))
-		return -1;
-	if (!breaks_worker(o, inv) || o->scenario < FIRST || o->scenario == RETURN ||
-	    drill_traits[o->scenario - FIRST].cuts_off)
-		return 0;
-	return err_set(err, ERR_USAGE,
-		       "scenario '%s' needs a control-plane node, but %s is a worker; use "
-		       "'network', 'power' or 'reboot'",
-		       scenarios[o->scenario], o->node);
+	const struct drill_trait *t = &drill_traits[kind];
+
+	if (t->needs_vip && inv->vip.provider == INV_VIP_NONE)
+		return err_set(err, ERR_CONFIG,
+			       "scenario '%s' needs a VIP with keepalived, but %s has none; use "
+			       "--workloads with another scenario, such as 'network'",
+			       t->name, inv->path);
+	if (breaks_worker(o, inv) && !t->cuts_off)
+		return err_set(err, ERR_USAGE,
+			       "scenario '%s' needs a control-plane node, but %s is a worker; use "
+			       "'network', 'power' or 'reboot'",
+			       t->name, o->node);
+	if (kind == DRILL_POWER && !o->power && !inv->drill.power_command)
+		return err_set(err, ERR_CONFIG,
+			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
+			       inv->path);
+	return 0;
 }
 
 /* Runs before hactl connects to the nodes. */
 static int accept_wish(const void *ctx, const struct inventory *inv, struct err *err)
 {
 	const struct drill_request *w = ctx;
-	int scenario = w->opts->scenario;
 
-	if (scenario >= FIRST && scenario < RETURN && drill_traits[scenario - FIRST].needs_vip &&
-	    inv->vip.provider == INV_VIP_NONE)
-		return err_set(err, ERR_CONFIG,
-			       "scenario '%s' needs a VIP with keepalived, but %s has none; use "
-			       "--workloads with another scenario, such as 'network'",
-			       scenarios[scenario], inv->path);
-	if (w->opts->node && accept_node(w->opts, inv, err) < 0)
+	if (w->opts->node && !inventory_named(inv, w->opts->node, err))
 		return -1;
-	if (w->opts->scenario == FIRST + DRILL_POWER && !w->opts->power &&
-	    !inv->drill.power_command)
-		return err_set(err, ERR_CONFIG,
-			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
-			       inv->path);
+	for (int kind = 0; kind < DRILL_KINDS; kind++)
+		if (w->opts->scenarios & 1 << (FIRST + kind) &&
+		    accept_kind(w->opts, inv, kind, err) < 0)
+			return -1;
 	return session_is_confirmed(&w->opts->run) ?
 		       0 :
 		       ask_need_terminal("drill interrupts the API;", err);
@@ -289,7 +291,7 @@ static int drill(struct run *run, struct err *err)
 	struct drill_report report = {
 		.budget_ms = (int)w->opts->budget_ms,
 		.v = results,
-		.only_return = w->opts->scenario == RETURN,
+		.only_return = w->opts->scenarios == 1 << RETURN,
 	};
 	auto_err struct err why = ERR_INIT;
 	int rc;

@@ -33,8 +33,8 @@ static const struct cli_opt opts[] = {
 		"context name (default: the name of the cluster)"),
 	OPT_STR(struct kubeconfig_opts, user, 0, "user", "NAME",
 		"for this user instead of you; needs --group and --out"),
-	OPT_STR(struct kubeconfig_opts, group, 0, "group", "GROUP,...",
-		"the user's groups (default: those of admin.conf, with all rights)"),
+	OPT_JOINED(struct kubeconfig_opts, group, "group", "GROUP,...", ",",
+		   "the user's groups (default: those of admin.conf, with all rights)"),
 	OPT_TIME(struct kubeconfig_opts, valid_ms, CLI_DAYS, "valid",
 		 "let the certificate expire after this long, such as 8h or 30d; needs --out "
 		 "(default: a year)"),
@@ -334,10 +334,13 @@ static int write_usual(const struct run *run, const struct access *a, const char
 static int write_out(const struct run *run, const struct access *a, struct err *err)
 {
 	const struct kubeconfig_opts *o = run->data;
+	char date[CLOCK_TEXT];
 
 	if (write_alone(run, a, o->out, "--out", err) < 0)
 		return -1;
 	term_printf(stderr, "%s written\n", o->out);
+	term_printf(stderr, "its certificate expires on %s\n",
+		    clock_date(a->login.cert_expires, date));
 	report(run, a, o->out, o->context ? o->context : run->inv->name);
 	return 0;
 }

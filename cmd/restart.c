@@ -18,8 +18,9 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct restart_opts, exec, 0, "exec", "COMMAND",
 		"with --reboot: run COMMAND as root on each node once it is drained, such as an "
 		"update"),
-	OPT_STR(struct restart_opts, check, 0, "check", "COMMAND",
-		"run COMMAND on this machine first and after each node, and stop if it fails"),
+	OPT_JOINED(struct restart_opts, check, "check", "COMMAND", CLI_ALL_PASS,
+		   "run COMMAND on this machine first and after each node, and stop if it fails; "
+		   "can be repeated"),
 	OPT_FLAG(struct restart_opts, allow_outage, 0, "allow-outage",
 		 "also restart a cluster with one or two control-plane nodes"),
 	SESSION_OPTS_DRAIN(struct restart_opts),

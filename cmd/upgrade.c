@@ -24,8 +24,9 @@ static const struct cli_opt opts[] = {
 		"copy kubeadm, kubelet and kubectl from DIR on this machine to the nodes"),
 	OPT_STR(struct upgrade_opts, upgrade.images, 0, "images", "DIR",
 		"import the container images DIR/*.tar on the nodes"),
-	OPT_STR(struct upgrade_opts, check, 0, "check", "COMMAND",
-		"run COMMAND on this machine first and after each node, and stop if it fails"),
+	OPT_JOINED(struct upgrade_opts, check, "check", "COMMAND", CLI_ALL_PASS,
+		   "run COMMAND on this machine first and after each node, and stop if it fails; "
+		   "can be repeated"),
 	OPT_STR(struct upgrade_opts, pause_after, 0, "pause-after", "first|N",
 		"stop after the first node, or after N nodes; the same command continues"),
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
@@ -87,7 +88,8 @@ static int upgrade_release(struct run *r, struct err *err)
 
 	if (!wanted)
 		return err_set(err, ERR_USAGE,
-			       "upgrade: name a version, or set kubernetesVersion in %s; without "
+			       "upgrade: name a version, or set kubernetesVersion in %s to a "
+			       "number, not a label such as stable; without "
 			       "--install, it must be a patch release",
 			       r->inv->path);
 	version = releases_text(wanted, err);

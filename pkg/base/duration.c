@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define DIGITS "0123456789"
 
@@ -32,15 +33,28 @@ static bool take_number(const char **at, int64_t *n)
 	return len > 0;
 }
 
-/* Returns 0 unless the text continues with a unit that is smaller than the previous one. */
+/* Returns what follows a decimal point, from 0 to under 1. */
+static double take_fraction(const char **at)
+{
+	double sum = 0, place = 1;
+
+	if (**at != '.' || !strspn(*at + 1, DIGITS))
+		return 0;
+	while (strspn(++*at, DIGITS))
+		sum += (**at - '0') * (place /= 10);
+	return sum;
+}
+
+/* Returns 0 unless the text continues with a unit that is smaller than the previous one. Only M has
+ * no capital form, because it may mean a month. */
 static int64_t take_unit(const char **at, int64_t previous)
 {
-	const char *name = *at;
+	const char *name = *at + (**at == ' ');
 	size_t len = strcspn(name, DIGITS);
 
-	*at += len;
-	for (const struct unit *u = units; u->name; u++)
-		if (u->ms < previous && strlen(u->name) == len && !memcmp(u->name, name, len))
+	*at = name + len;
+	for (const struct unit *u = units; u->name && *name != 'M'; u++)
+		if (u->ms < previous && strlen(u->name) == len && !strncasecmp(u->name, name, len))
 			return u->ms;
 	return 0;
 }
@@ -53,10 +67,13 @@ int duration_parse(const char *text, int64_t bare_unit, int64_t *ms)
 	do {
 		if (!take_number(&text, &n))
 			return -1;
+		double fraction = take_fraction(&text);
+
 		unit = is_bare ? bare_unit : take_unit(&text, unit);
 		if (!unit && (n || !is_bare))
 			return -1;
-		if (__builtin_mul_overflow(n, unit, &n) || __builtin_add_overflow(sum, n, &sum))
+		if (__builtin_mul_overflow(n, unit, &n) || __builtin_add_overflow(sum, n, &sum) ||
+		    __builtin_add_overflow(sum, (int64_t)(fraction * (double)unit + 0.5), &sum))
 			return -1;
 	} while (*text);
 	*ms = sum;

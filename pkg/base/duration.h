@@ -13,7 +13,7 @@
 /* Parses 1500ms, 10s, 5m, 8h, 30d, or falling units such as 1m30s. A bare number counts in
  * bare_unit; 0 never needs a unit. Returns -1 on error or overflow. The caller checks the range. */
 int duration_parse(const char *text, int64_t bare_unit, int64_t *ms);
-#define DURATION_PATTERN "^([0-9]+|([0-9]+(ms|s|m|h|d))+)$"
+#define DURATION_PATTERN "^([0-9]+|([0-9]+(\\.[0-9]+)? ?(ms|[smhdSHD]))+)$"
 
 /* Writes a duration in the largest unit that divides it, such as 1500ms, 90s or 1d. Returns text.
  */

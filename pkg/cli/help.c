@@ -187,7 +187,7 @@ static void group_help(const struct cli_cmd *cmd, const char *path, FILE *out)
 static void leaf_help(const struct cli_cmd *cmd, FILE *out)
 {
 	static const struct cli_opt help[] = {
-		{ CLI_FLAG, 'h', "help", NULL, "show this help", 0, NULL },
+		{ CLI_FLAG, 'h', "help", NULL, "show this help", 0, NULL, NULL },
 		OPT_END,
 	};
 	size_t column = widest_option(cmd->opts,

@@ -2,16 +2,11 @@
 #include "cli/parse.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <getopt.h>
-#include <limits.h>
 #include <string.h>
 
 #include "base/buf.h"
-#include "base/duration.h"
 #include "base/near.h"
-
-#define LONGEST_DAYS 36500
 
 enum { LONG = 256 }; /* getopt's value for the first long option */
 
@@ -173,6 +168,16 @@ static int needs_value(const struct cli_opt *o, struct err *err)
 		       o->long_name, o->arg, o->help);
 }
 
+static bool has_option(const struct cli_cmd *cmd, const char *name)
+{
+	const struct cli_opt *o;
+
+	for (size_t i = 0; (o = nth(cmd, i)); i++)
+		if (!strcmp(o->long_name, name))
+			return true;
+	return false;
+}
+
 /* Explains why getopt returned '?' or ':' for the word before optind. */
 static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err)
 {
@@ -182,6 +187,11 @@ static int refuse(const struct cli_cmd *cmd, int c, char **argv, struct err *err
 		return needs_value(o, err);
 	if (o || optopt == 'h')
 		return err_set(err, ERR_USAGE, "--%s takes no value", o ? o->long_name : "help");
+	if (optopt == 'y' && has_option(cmd, "yes-destroy"))
+		return err_set(err, ERR_USAGE,
+			       "%s: -y is not enough here; use --yes-destroy NAME, with the "
+			       "cluster's name",
+			       cmd->name);
 	if (optopt)
 		return err_set(err, ERR_USAGE, "%s: unknown option '-%c'", cmd->name, optopt);
 	return unknown(cmd, argv[optind - 1], err);
@@ -200,96 +210,6 @@ static int refuse_swallowed(const struct cli_opt *o, struct err *err)
 	return err_set(err, ERR_USAGE,
 		       "--%s needs a value, but '%s' is an option; add the value, as in --%s=VALUE",
 		       o->long_name, optarg, o->long_name);
-}
-
-static int store_int(const struct cli_opt *o, int *field, const char *arg, struct err *err)
-{
-	char *end;
-	long n;
-
-	errno = 0;
-	n = strtol(arg, &end, 10);
-	if (errno || end == arg || *end || n < INT_MIN || n > INT_MAX)
-		return err_set(err, ERR_USAGE, "--%s: '%s' is not a number", o->long_name, arg);
-	if (n < 0)
-		return err_set(err, ERR_USAGE, "--%s: %ld is less than 0", o->long_name, n);
-	*field = (int)n;
-	return 0;
-}
-
-static int refuse_time(const struct cli_opt *o, const char *arg, struct err *err)
-{
-	int64_t ms;
-
-	if (*arg == '-' && duration_parse(arg + 1, 1, &ms) == 0)
-		return err_set(err, ERR_USAGE, "--%s: %s is less than 0", o->long_name, arg);
-	if (o->type == CLI_TIME && duration_parse(arg, 1, &ms) == 0)
-		return err_set(err, ERR_USAGE, "--%s: '%s' needs a unit: %sms or %ss", o->long_name,
-			       arg, arg, arg);
-	return err_set(err, ERR_USAGE,
-		       "--%s: '%s' is not a time; use whole numbers with a unit, such as %s",
-		       o->long_name, arg, o->type == CLI_DAYS ? "8h or 30d" : "1500ms, 90s or 5m");
-}
-
-static int store_time(const struct cli_opt *o, int64_t *ms, const char *arg, struct err *err)
-{
-	int64_t bare_unit = o->type == CLI_SECONDS ? DURATION_SECOND :
-			    o->type == CLI_DAYS    ? DURATION_DAY :
-						     DURATION_NEEDS_UNIT;
-
-	if (duration_parse(arg + strspn(arg, " \t+"), bare_unit, ms) < 0)
-		return refuse_time(o, arg, err);
-	if (*ms > LONGEST_DAYS * DURATION_DAY)
-		return err_set(err, ERR_USAGE, "--%s: '%s' is too long; use at most %dd",
-			       o->long_name, arg, LONGEST_DAYS);
-	return 0;
-}
-
-static void store_optional(struct cli_optional *field, const char *arg)
-{
-	if (arg)
-		strs_add(&field->values, arg);
-	else
-		field->is_plain = true;
-}
-
-static int store_choice(const struct cli_opt *o, int *field, const char *arg, struct err *err)
-{
-	auto_strs struct strs all = STRS_INIT;
-	auto_free char *words = NULL;
-
-	for (int i = 0; o->choices[i]; i++) {
-		if (!strcmp(o->choices[i], arg)) {
-			*field = i;
-			return 0;
-		}
-		strs_add(&all, o->choices[i]);
-	}
-	words = strs_choices(&all);
-	return err_set(err, ERR_USAGE, "--%s must be %s, not '%s'", o->long_name, words, arg);
-}
-
-static int store(const struct cli_opt *o, void *opts, const char *arg, struct err *err)
-{
-	void *field = (char *)opts + o->offset;
-
-	switch (o->type) {
-	case CLI_FLAG: *(bool *)field = true; return 0;
-	case CLI_STR:
-		if (!*arg) /* as in --out "$UNSET" */
-			return err_set(err, ERR_USAGE, "--%s needs a value, not ''", o->long_name);
-		*(const char **)field = arg;
-		return 0;
-	case CLI_INT: return store_int(o, field, arg, err);
-	case CLI_STRS: strs_add(field, arg); return 0;
-	case CLI_CHOICE: return store_choice(o, field, arg, err);
-	case CLI_OPTIONAL: store_optional(field, arg); return 0;
-	case CLI_TIME:
-	case CLI_SECONDS:
-	case CLI_DAYS: return store_time(o, field, arg, err);
-	case CLI_END: break;
-	}
-	abort();
 }
 
 static bool takes_more(const struct cli_opt *o)
@@ -316,11 +236,35 @@ static const char *take_value(const struct cli_opt *o, char **argv)
 	return optarg;
 }
 
+static size_t index_of(const struct cli_cmd *cmd, const struct cli_opt *o)
+{
+	size_t i = 0;
+
+	while (nth(cmd, i) != o)
+		i++;
+	return i;
+}
+
+/* Nodes can have commas between them, as they can in options. */
+static void add_operand(const struct cli_cmd *cmd, char *word, struct cli_parsed *out)
+{
+	size_t first = out->texts.n;
+
+	if (cmd->operands && strstr(cmd->operands, "NODE...") && strchr(word, ','))
+		cli_split(word, &out->texts);
+	if (first == out->texts.n)
+		out->operands[out->noperands++] = word;
+	while (first < out->texts.n)
+		out->operands[out->noperands++] = out->texts.v[first++];
+}
+
 /* Parses the words before --. argv[0] is a program name, because getopt expects one. */
 static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
 		       struct err *err)
 {
-	const struct cli_opt *list = NULL;
+	auto_free const char **last = MUST(
+		calloc(count(cmd->opts) + count(cmd->common) + 1, sizeof(*last)));
+	const struct cli_opt *list = NULL, *flag = NULL;
 	struct tables t;
 	int c, rc = 0;
 
@@ -329,8 +273,10 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 		const struct cli_opt *o = c == 1 ? list : find(cmd, c);
 
 		list = takes_more(o) ? o : list;
+		if (c == 1 && flag)
+			out->flag = flag->long_name;
 		if (c == 1 && !list)
-			out->operands[out->noperands++] = optarg;
+			add_operand(cmd, optarg, out);
 		else if (c == 'h')
 			out->help = true;
 		else if (c == '?' || c == ':')
@@ -338,7 +284,8 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 		else if (has_swallowed_option(o, argv))
 			rc = refuse_swallowed(o, err);
 		else
-			rc = store(o, out->opts, take_value(o, argv), err);
+			rc = cli_store(o, &last[index_of(cmd, o)], take_value(o, argv), out, err);
+		flag = o && !o->arg ? o : NULL;
 	}
 	free_tables(&t);
 	return rc;
@@ -349,11 +296,13 @@ int cli_parse(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parse
 {
 	size_t size = cmd->opts_size ? cmd->opts_size : 1;
 	auto_free char **words = MUST(calloc((size_t)argc + 2, sizeof(*words)));
+	size_t most = 1;
 	int n = 0;
 
+	for (int i = 0; i < argc; i++)
+		most += 1 + strlen(argv[i]) / 2; /* with commas */
 	*out = (struct cli_parsed){ .opts = MUST(calloc(1, size)),
-				    .operands = MUST(
-					    calloc((size_t)argc + 1, sizeof(*out->operands))) };
+				    .operands = MUST(calloc(most, sizeof(*out->operands))) };
 	if (cmd->defaults)
 		memcpy(out->opts, cmd->defaults, cmd->opts_size);
 	for (; n < argc && strcmp(argv[n], "--"); n++)
@@ -373,6 +322,8 @@ void cli_parsed_release(const struct cli_cmd *cmd, struct cli_parsed *p)
 	for (size_t i = 0; (o = nth(cmd, i)); i++)
 		if (o->type == CLI_STRS || o->type == CLI_OPTIONAL) /* which begins with its list */
 			strs_release((struct strs *)((char *)p->opts + o->offset));
+	strs_release(&p->warnings);
+	strs_release(&p->texts);
 	free(p->opts);
 	free(p->operands);
 }

@@ -121,7 +121,8 @@ static const struct inv_key kubeadm_keys[] = {
 	  .example = "[Swap]",
 	  .otherwise = "none",
 	  .help = "Preflight checks to ignore, like kubeadm's flag --ignore-preflight-errors. "
-		  "hactl also skips its own matching checks, and has three more names: Network "
+		  "hactl also skips its own matching checks, and has four more names: "
+		  "ManifestEdits (manifests that were edited by hand), Network "
 		  "(ports, packet sizes and filters, name servers, VRRP and disks), Volumes "
 		  "(extraVolumes) and ProductUUID (duplicate "
 		  "UUIDs)." },

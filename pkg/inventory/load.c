@@ -316,6 +316,7 @@ static int parse(const char *path, const char *text, size_t len, struct inventor
 
 	*inv = (struct inventory){ .path = MUST(strdup(path)), .owner = r };
 	r->path = inv->path;
+	r->inv = inv;
 	r->stream = yaml_parse(name, text, len, &limits, err);
 	if (r->stream && !read_cluster(r, inv, err))
 		return 0;

@@ -7,6 +7,7 @@
 
 #include "base/duration.h"
 #include "base/file.h"
+#include "base/pattern.h"
 #include "inventory/inventory.h"
 
 enum { STRING_MAX = 4096, HOPS_MAX = 8 };
@@ -151,6 +152,10 @@ static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
 		*index = (int)all.n - 1;
 		return 0;
 	}
+	for (size_t i = 0; i < all.n && n->type == YAML_SCALAR; i++)
+		if (!strcasecmp(all.v[i], n->value))
+			return yaml_error(r->stream, n, err, "%s '%s' is not valid; write '%s'",
+					  k->name, n->value, all.v[i]);
 	words = strs_choices(&all);
 	return yaml_error(r->stream, n, err, "%s must be %s%s%s", k->name, words,
 			  k->advice ? "; " : "", k->advice ?: "");
@@ -173,10 +178,26 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 				  "manifest is one file; use manifests for several");
 	if (read_text(r, n, k->name, k->rule, k->secret, value, err) < 0)
 		return -1;
+	if (k->rule == &inv_subnets_rule && strchr(*value, ',')) {
+		const char *second = strchr(*value, ',') + 1;
+
+		path = buf_text("%.*s%s", (int)(second - *value), *value,
+				second + strspn(second, " "));
+		*value = keep(r, path);
+		return 0;
+	}
+	if (k->rule == &inv_host_rule &&
+	    pattern_matches("+([0-9]).+([0-9]).+([0-9]).+([0-9])-+([0-9.])", *value, 0))
+		inv_warn(r, n, r->inv,
+			 "this range counts as one DNS name; list each node, as 'hactl config "
+			 "init' does for a range");
 	if (k->rule == &inv_place_rule && inventory_is_url(*value))
 		return 0;
 	if (k->type == INV_PATH && (!k->word || strcmp(*value, k->word))) {
-		path = file_resolve(*value, r->path);
+		path = file_resolve(*value, strncmp(r->path, "/dev/", 5) ||
+							    !strncmp(r->path, "/dev/shm/", 9) ?
+						    r->path :
+						    NULL);
 		*value = keep(r, path);
 		return inv_check_path(r, n, k, *value, err);
 	}
@@ -427,6 +448,19 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	abort();
 }
 
+/* A template whose variable is not set leaves an empty value. The fields of security have their own
+ * rule. */
+static void warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
+{
+	auto_free char *text = buf_text(
+		"%s is empty, and counts as missing; give it a value, or remove it", k->name);
+	auto_free char *secure = buf_text("security.%s", k->name);
+
+	if ((k->type <= INV_DURATION || k->type == INV_HOPS) &&
+	    yaml_find(yaml_root(r->stream, 0), secure) != n)
+		inv_warn(r, n, r->inv, text);
+}
+
 int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct inv_key *keys,
 		 void *base, struct err *err)
 {
@@ -443,10 +477,15 @@ int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct
 				  map->key && map->key->value ? " " : "this ", all);
 	}
 	check_map(r, map, keys);
-	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX; n = n->next)
-		if (!yaml_is_null(n) && is_known(n->key, keys) &&
-		    read_value(r, n, find_key(keys, n->key->value), base, err) < 0)
+	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX;
+	     n = n->next) {
+		if (!is_known(n->key, keys))
+			continue;
+		if (yaml_is_null(n))
+			warn_of_empty(r, n, find_key(keys, n->key->value));
+		else if (read_value(r, n, find_key(keys, n->key->value), base, err) < 0)
 			inv_keep_error(r, err);
+	}
 	return inv_errors_since(r, before, err);
 }
 

@@ -16,7 +16,8 @@ struct inv_group {
 };
 
 struct inv_reader {
-	const char *path; /* of the file, or "-" */
+	const char *path;      /* of the file, or "-" */
+	struct inventory *inv; /* gets the warnings; only while it is read */
 	struct yaml_stream *stream;
 	struct strs strings; /* created while reading; stream holds the others */
 	struct strs errors;  /* all errors so far, because reading continues after one */

@@ -333,7 +333,8 @@ const struct inv_rule inv_vip_rule = {
 	is_vip,
 };
 const struct inv_rule inv_subnets_rule = {
-	"a subnet such as 10.244.0.0/16, or one of each family with a comma between them",
+	"a subnet such as 10.244.0.0/16 for pods or 10.96.0.0/12 for Services, or one of each "
+	"family with a comma between them",
 	NULL,
 	is_subnets,
 };

@@ -453,7 +453,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.hosted_by = o->hosted_by,
 		.endpoint = has_endpoint ? o->endpoint ?: endpoint : NULL,
 		.vip = o->load_balancer || !has_endpoint ? "" : vip,
-		.version = o->version,
+		.version = o->has_version_elsewhere ? NULL : o->version,
 		.plugin = plugin,
 		.subnets = { o->pod_subnet, o->service_subnet },
 		.kubeadm_config = o->kubeadm_config,

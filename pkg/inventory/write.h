@@ -19,8 +19,9 @@ struct inventory_init {
 	const char *kubeadm_config, *first_name; /* may be NULL */
 	bool haproxy, schedulable;
 	bool local_dns, local_api, is_too_old_for_reserve, has_external_etcd;
-	bool fast_failover; /* loadBalancer: local, nodeTimeout and evictAfter */
-	bool full;          /* describe every field, also those that have their default */
+	bool has_version_elsewhere; /* in the kubeadm file, so it is not written */
+	bool fast_failover;         /* loadBalancer: local, nodeTimeout and evictAfter */
+	bool full;                  /* describe every field, also those that have their default */
 };
 int inventory_write_new(const struct inventory_init *o, struct buf *out, struct err *err)
 	MUST_CHECK;

@@ -14,8 +14,6 @@ static int check(const struct kubeadm_config *user, const struct render_init *in
 		return 0;
 	if (completion_check_endpoint(user, CLUSTER, "controlPlaneEndpoint", in->endpoint,
 				      in->outside, err) < 0 ||
-	    completion_check(user, CLUSTER, "kubernetesVersion", in->kubernetes_version,
-			     "the Kubernetes version to install", same_version, err) < 0 ||
 	    completion_check(user, CLUSTER, "networking.podSubnet", in->pod_subnet,
 			     "podSubnet in hactl.yaml", same_name, err) < 0 ||
 	    completion_check(user, CLUSTER, "networking.serviceSubnet", in->service_subnet,
@@ -24,13 +22,15 @@ static int check(const struct kubeadm_config *user, const struct render_init *in
 	return completion_check_node(user, n, err);
 }
 
-/* Replaces a label such as stable-1 in the user's document. */
+/* Replaces a label such as stable-1 in the user's document, and a version that hactl.yaml
+ * overrides. */
 static int set_version(struct completion *c, const char *version)
 {
 	const struct kubeadm_doc *d = kubeadm_doc(c->config, CLUSTER);
 	const struct yaml_node *n = d ? yaml_get(d->root, "kubernetesVersion") : NULL;
 
-	if (n && n->value && version && same_version(n->value, "label"))
+	if (n && n->value && version &&
+	    (same_version(n->value, "label") || !same_version(n->value, version)))
 		return completion_set(c, CLUSTER, "kubernetesVersion", version);
 	return completion_default(c, CLUSTER, "kubernetesVersion", version);
 }

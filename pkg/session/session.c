@@ -114,6 +114,21 @@ static int check_options(const struct session_opts *o, const struct inventory *i
 	return proof_check_names(&o->skip_proof, err);
 }
 
+/* 'apply -y w1' reads like 'apply w1 -y'. Scripts use that form, so only a person is asked. */
+static int check_yes(const struct session_opts *o, const struct session *s, struct err *err)
+{
+	auto_free char *list = strs_join(&o->yes.values, " "),
+		       *question = buf_text("'--yes %s' does not select that node: hactl works on "
+					    "all nodes, and may reset it. Continue? [y/N] ",
+					    list);
+
+	if (!o->yes.values.n || o->dry_run || (s->names && *s->names) || !is_declined(question))
+		return 0;
+	return err_set(err, ERR_USAGE,
+		       "nothing was changed; to select nodes, run 'hactl %s %s --yes'", s->command,
+		       list);
+}
+
 static bool is_meant(const struct session *s, const struct inventory *inv, const struct inv_node *n,
 		     const char *name)
 {
@@ -252,7 +267,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	int rc;
 
 	if ((o->from && !kit) || check_options(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
-	    (s->accept && s->accept(s->data, inv, err) < 0))
+	    check_yes(o, s, err) < 0 || (s->accept && s->accept(s->data, inv, err) < 0))
 		return -1;
 	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
 	rc = prepare(out, inv, &opt, run, err);

@@ -22,7 +22,8 @@ static const char *choose_version(const struct run *run, const struct node *n, s
 	bool label = !isdigit((unsigned char)wanted[*wanted == 'v']);
 
 	if (label && run->opt.install &&
-	    releases_same_minor(releases_without_label(wanted), n->facts.kubeadm_text))
+	    (!strchr(wanted, '.') ||
+	     releases_same_minor(releases_without_label(wanted), n->facts.kubeadm_text)))
 		return n->facts.kubeadm_text;
 	if (label || releases_check_install(n->facts.kubeadm_text, wanted, err) == 0)
 		return wanted;

@@ -198,6 +198,19 @@ static void judge_hosts(const struct run *r, struct verdict *v)
 		verdict_take(v, true, &why);
 }
 
+/* The rest of nodeTimeout is for the checks that confirm a failure, and for the next heartbeat. */
+static void judge_checks(const struct run *r, struct verdict *v)
+{
+	int interval_s = proxy_interval_s(r->inv), timeout_ms = r->inv->failover.node_timeout_ms;
+
+	if (run_has_proxies(r) && timeout_ms && 2000L * interval_s > timeout_ms)
+		verdict_add(v, false,
+			    "with %zu nodes, the proxies check an API server only every %d s, so "
+			    "one that hangs can make healthy nodes NotReady; set "
+			    "failover.nodeTimeout to at least %ds",
+			    r->inv->nnodes, interval_s, 2 * interval_s);
+}
+
 static void judge_version(const struct run *r, struct verdict *v)
 {
 	const char *ours = r->inv->kubernetes_version, *theirs = r->kubeadm.kubernetes_version;
@@ -218,7 +231,8 @@ static void judge_version(const struct run *r, struct verdict *v)
 		verdict_add(v, false, "networkPlugin: %s", unfit);
 	if (ours && theirs && releases_is_exact(ours) && releases_is_exact(theirs) &&
 	    strcmp(ours + (*ours == 'v'), theirs + (*theirs == 'v')) != 0)
-		verdict_add(v, false, "kubernetesVersion is %s, but %s has %s; remove it there",
+		verdict_add(v, false,
+			    "kubernetesVersion is %s, which wins, but %s has %s; remove it there",
 			    ours, r->inv->kubeadm.config, theirs);
 }
 
@@ -253,6 +267,7 @@ static void judge_all(const struct run *r, struct verdict *v)
 {
 	if (v->is_imagined) { /* a run judges the nodes' own release */
 		judge_version(r, v);
+		judge_checks(r, v);
 		judge_release(r, v);
 	}
 	judge_kubeadm(r, v);

@@ -119,11 +119,12 @@ renew_control_plane() {
 
 # A kubelet that runs renews its own before the last tenth of its life.
 renew_kubelet() {
-	local current=$kubelet_pki/kubelet-client-current.pem new=$run/stage/new.conf ca=$pki/ca
+	local current=$kubelet_pki/kubelet-client-current.pem new=$run/stage/new.conf ca=$pki/ca life=()
+	((period == 365 * 86400)) || life=(--validity-period "${period}s") # older releases have neither another period nor that option
 	grep -qF "$current" /etc/kubernetes/kubelet.conf || return 0
 	! { is_usable "$current" && ((left > (left - begins) / 50)); } || return 0
 	check_ca "the kubelet's certificate" && may "renew the kubelet's certificate" && make_stage &&
-		staged_kubeadm kubeconfig user --org system:nodes --client-name "system:node:$node" >"$new" || return
+		staged_kubeadm kubeconfig user --org system:nodes --client-name "system:node:$node" "${life[@]}" >"$new" || return
 	is_usable "$new" || fail "kubeadm has not signed a certificate for the kubelet" || return
 	: >"$state/restart.kubelet" && { cert_of "$new" && key_of "$new"; } | store "$kubelet_pki/kubelet-client-hactl.pem" &&
 		ln -sf kubelet-client-hactl.pem "$current" || fail "cannot write $current" || return

@@ -23,7 +23,7 @@ the address of m1, 10.0.0.11, is in the podSubnet 10.0.0.0/16; $fix" hactl confi
 validate 10.244.0.0/23 2>&1 | grep -q 'enough for 2 nodes, not for 3' || die 'a /23 has room for 3 nodes'
 fails 0 'standard input: valid' validate 10.244.0.0/16
 fails 0 'standard input: valid' validate 10.244.0.0/16,fd00:244::/56
-fails 2 "hactl: --pod-subnet '10.244.0.0/16,10.245.0.0/16' is not valid; use a subnet such as 10.244.0.0/16, or one of each family with a comma between them" \
+fails 2 "hactl: --pod-subnet '10.244.0.0/16,10.245.0.0/16' is not valid; use a subnet such as 10.244.0.0/16 for pods or 10.96.0.0/12 for Services, or one of each family with a comma between them" \
 	hactl config init --vip 10.0.0.9 --pod-subnet 10.244.0.0/16,10.245.0.0/16 10.0.0.11
 
 # ---- ranges, an external load balancer, and the release

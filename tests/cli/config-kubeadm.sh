@@ -21,7 +21,7 @@ for api in v1beta1 v1beta2 v1beta3 v1beta4; do
 	document $api Cluster 'clusterName: prod' 'kubernetesVersion: v1.36.2' 'controlPlaneEndpoint: 10.0.0.9' \
 		'networking: {podSubnet: 172.20.0.0/16, serviceSubnet: 172.21.0.0/16}' >>k.yaml
 	take 10.0.0.11-13
-	has hactl.yaml '^name: prod' 'Version: v1.36.2' '^endpoint: 10.0.0.9:6443' '^podSubnet: 172.20' \
+	has hactl.yaml '^name: prod' '^endpoint: 10.0.0.9:6443' '^podSubnet: 172.20' \
 		'^serviceSubnet: 172.21' 'name: first, address: 10.0.0.12' '^  config: k.yaml'
 done
 check 0 --strict

@@ -69,7 +69,7 @@ explains '^controllers do nothing +none +13 to 24 s '
 init
 sed -i '/^endpoint:/d; /^failover:/d; /localDNS/d' hactl.yaml
 echo 'loadBalancer: local' >>hactl.yaml
-says 3 "has no VIP: each node reaches the API through its own proxy; run 'hactl config explain failover'" hactl config explain
+says 3 "has no VIP: each node reaches the API through its own proxy; run 'hactl config explain failover'" hactl config explain vip
 for scenario in stop vrrp; do
 	says 3 "scenario '$scenario' needs a VIP" hactl drill --workloads --scenario $scenario </dev/null
 done

@@ -24,7 +24,8 @@ grep -q 'certificateValidityPeriod: 2160h' "${pki%%/stage/*}/stage/kubeadm.yaml"
 case $3 in
 etcd-*) sign "$pki/etcd/ca" 90 "$pki/etcd/${3#etcd-}.crt" ;;
 *.conf) sign "$pki/ca" 90 "$pki/../$3" ;;
---org) sign "$pki/ca" 90 "$pki/user.conf" && cat "$pki/user.conf" ;;
+--org) case $* in *"--validity-period 7776000s"*) ;; *) exit 1 ;; esac
+	sign "$pki/ca" 90 "$pki/user.conf" && cat "$pki/user.conf" ;;
 *) sign "$pki/ca" 90 "$pki/$3.crt" ;;
 esac
 S

@@ -23,13 +23,26 @@ check_times() {
 	while read -r option; do
 		parses "$@" "$option" 1500ms "$option" 90s "$option" 1m30s "$option" 8h "$option" 2d
 		! hactl "$@" "$option" soon --help >out 2>&1 || die "$name $option takes any word"
+		hactl "$@" "$option" 3600 --help >out 2>&1 || { grep -q 'needs a unit' out && continue; }
+		grep -q '3600 days' out || [ "$option" = --timeout ] || [ "$option" = --interval ] || die "$name $option: a bare number has no warning"
 	done <timed
+}
+
+# A second value is used, too, or it causes a warning.
+check_repeats() {
+	sed -En 's/^(-., )?(--[a-z-]*)=[A-Z][^ |]* .*/\2/p' options >valued
+	while read -r option; do
+		case $option in --check | --group | --skip | --skip-proof | --rejoin | --workers) continue ;; esac
+		hactl "$@" "$option" 1s "$option" 2s --help >out 2>&1 || parses "$@" "$option" 1 "$option" 2
+		grep -q -e "$option has several values" out || die "$name $option: the first value is dropped without a word"
+	done <valued
 }
 
 check_command() {
 	name=$* kind=$(kind_of "$*")
 	awk '/^  (-.,|   ) --/ { print "" } { $1 = $1; printf "%s ", $0 } !NF { print "" }' help | grep -e '^-' >options
 	check_times "$@"
+	check_repeats "$@"
 	! has '^--force ' || needs '^--force the same as --'
 	[ "$kind" != files ] || return 0
 	needs '^--timeout=TIME ' '^-o, --output=text.json'
@@ -65,7 +78,7 @@ fails 2 "hactl: --reconfigure takes no value" hactl apply --re=m1
 fails 2 "hactl: apply: '--f' matches several options; write it out" hactl apply --f
 
 # ---- bad values
-fails 2 "hactl: --timeout: '1.5h' is not a time; use whole numbers with a unit, such as 1500ms, 90s or 5m" hactl diff --timeout 1.5h
+fails 2 "hactl: --timeout: '1,5h' is not a time; use a number with a unit, such as 1500ms, 90s or 5m" hactl diff --timeout 1,5h
 fails 2 "hactl: --within: '36501' is too long; use at most 36500d" hactl certs check --within 36501
 fails 2 "hactl: --hold: use at most 10m" hactl drill --hold 601s
 fails 2 "hactl: --interval: use at least 1s" hactl status --interval 999ms

@@ -15,7 +15,6 @@ prints 'm1 m2 m3 w1' sh -c 'echo $("$HACTL" complete -- join -c made.yaml "" | c
 
 # The commands that need no machines.
 rm hactl.yaml
-ln -s "${readme%/*}/docs" docs
 sed -n '/^\*\*Try\*\*/,/^\*\*Run\*\*/s/^    //p' "$readme" >try
 prints 3 grep -c ^hactl try
 . ./try >out 2>notes

@@ -20,6 +20,8 @@ static void units_add_up(void **state)
 	assert_int_equal(parsed("1m30s", DURATION_NEEDS_UNIT), 90000);
 	assert_int_equal(parsed("1d2h3m4s5ms", DURATION_NEEDS_UNIT), 93784005);
 	assert_int_equal(parsed("010s", DURATION_DAY), 10000);
+	assert_int_equal(parsed("0.5m", DURATION_NEEDS_UNIT), 30000);
+	assert_int_equal(parsed("0.29 S", DURATION_NEEDS_UNIT), 290);
 }
 
 static void the_caller_gives_a_bare_number_its_unit(void **state)
@@ -33,7 +35,7 @@ static void the_caller_gives_a_bare_number_its_unit(void **state)
 
 static void other_texts_and_overflows_are_refused(void **state)
 {
-	static const char *const bad[] = { "", "s", "-1s", "1 s", "1.5s", "1m30", "1s1m", "1s1s", "0x", "1M", "9223372036854775808ms", "9223372036854776", "106751991167d24h" };
+	static const char *const bad[] = { "", "s", "-1s", "1  s", "1.s", ".5s", "1.5", "1m30", "1s1m", "1s1s", "0x", "1M", "9223372036854775808ms", "9223372036854776", "106751991167d24h" };
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)

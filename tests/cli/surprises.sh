@@ -1,0 +1,65 @@
+# Ordinary slips get a warning or their cause, and ordinary spellings work.
+. "$(dirname "$0")/lib.sh"
+
+# says STATUS PATTERN ARGUMENT...
+says() {
+	want=$1 pattern=$2 status=0 && shift 2
+	hactl "$@" >said 2>&1 || status=$?
+	[ $status = "$want" ] && grep -Eq -e "$pattern" said || die "$*: exit $status, not '$pattern': $(cat said)"
+}
+with() { printf '%s\n' 'apiVersion: hactl/v1' 'kind: Cluster' 'endpoint: 10.0.0.9' \
+	'controlPlane: [{name: m1, address: 10.0.0.11}, {name: m2, address: 10.0.0.12}, {name: m3, address: 10.0.0.13}]' "$@" >hactl.yaml; }
+
+# ---- fields
+
+hactl config schema | python3 -c '
+import json, sys
+def walk(schema, start, end):
+    for name, field in schema.get("properties", {}).items():
+        if "properties" in field:
+            walk(field, f"{start}{name}: {{", end + "}")
+        elif not field.get("deprecated") and ("enum" in field or {"string", "boolean", "integer"} & set(json.dumps(field.get("type")).split(chr(34)))):
+            print(name, f"{start}{name}: {end}")
+walk(json.load(sys.stdin), "", "")' >empty
+[ "$(wc -l <empty)" -gt 50 ] || die "the walk misses fields: $(cat empty)"
+while read -r name line; do
+	with "$line"
+	! hactl config validate --strict >said 2>&1 || die "an empty $name is valid"
+done <empty
+with loadBalancer: && says 0 'loadBalancer is empty' config validate
+with 'loadBalancer: Local' && says 3 "write 'local'" config validate
+with 'serviceSubnet: 10.96.0.0' && says 3 '10.96.0.0/12 for Services' config validate
+with 'workers: [{name: w, address: 10.0.0.51-60}]' && says 3 'one DNS name' config validate --strict
+with 'podSubnet: 10.244.0.0/16, fd00:10:244::/56' && says 0 '10.244.0.0/16,fd00' config render kubeadm m1
+with 'loadBalancer: local' 'failover: {nodeTimeout: 0.5m}' 'vip: {advertInterval: 0.2s}' && says 0 ': valid' config validate --strict
+hactl config init --fast-failover 10.0.0.11-13 --workers 10.0.1.1-200 >hactl.yaml 2>/dev/null
+says 3 'only every 16 s.*at least 32s' config validate --strict
+
+# ---- options
+
+with
+cp hactl.yaml other.yaml
+says 0 '--config has several values' config validate -c other.yaml -c hactl.yaml
+says 3 'command line has a warning' config validate --strict -c other.yaml -c hactl.yaml
+says 2 '3600 means 3600 days' kubeconfig --valid 3600
+says 2 'use --yes-destroy NAME' reset -y
+says 2 '--cluster-label takes no value' status --cluster-label prod
+says 2 "'m9' is not a node" restart m1,m9
+says 2 "'nothing'" apply --skip-proof pod-token,nothing
+with 'workers: [{name: w1, address: 10.0.0.51}]'
+says 2 "scenario 'etcd' needs a control-plane node" drill --node w1 --scenario etcd --scenario network --yes
+hactl --help | awk '/:$/ { n = 0 } /^  [a-z]/ && ++n > 10 { exit 1 }' || die "a group of the help has more than ten commands"
+
+# ---- files
+
+printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta3' 'kind: ClusterConfiguration' 'kubernetesVersion: v1.35.1' >k.yaml
+says 0 'old file saved' config migrate k.yaml --new-config other.yaml
+grep -q hactl/v1 other.yaml.bak || die "the overwritten file is lost"
+hactl config init --kubeadm-config other.yaml 10.0.0.11-13 >hactl.yaml 2>/dev/null
+! grep ^kubernetesVersion hactl.yaml || die "the version is in two files"
+says 0 'leads? to its pods' config explain
+echo 'kubernetesVersion: v1.36.2' >>hactl.yaml
+says 0 'which wins' config validate
+says 0 'kubernetesVersion: v1.36.2' config render kubeadm
+# shellcheck disable=SC2016 # bash expands it
+bash -c '"$HACTL" config validate -c <(cat hactl.yaml)' >said 2>&1 || die "a pipe: $(cat said)"
