@@ -162,6 +162,13 @@ int init_kubeadm_take(struct init_kubeadm *k, struct strs *control_plane, struct
 		      "--name\n",
 		      stderr);
 	in->version = choose_version(in->version, if_allowed(&inv_version_rule, given.version));
+	if (in->version && given.version && releases_is_exact(in->version) &&
+	    releases_is_exact(given.version) &&
+	    strcmp(in->version + (*in->version == 'v'), given.version + (*given.version == 'v')) !=
+		    0)
+		return err_set(err, ERR_CONFIG,
+			       "--kubernetes-version is %s, but %s has %s; remove one of them",
+			       in->version, in->kubeadm_config, given.version);
 	in->has_version_elsewhere = in->version && in->version == given.version;
 	in->pod_subnet = in->pod_subnet ?: given.pod_subnet;
 	in->service_subnet = in->service_subnet ?: given.service_subnet;

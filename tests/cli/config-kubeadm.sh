@@ -27,7 +27,7 @@ done
 check 0 --strict
 take --full --kubernetes-version 1.36 10.0.0.11-13
 prints 1 grep -c k.yaml hactl.yaml
-sed -i s/v1.36.2/v1.36.3/ hactl.yaml
+echo 'kubernetesVersion: v1.36.3' >>hactl.yaml
 check 0
 has said 'k.yaml has v1.36.2'
 ends 3 init --kubeadm-config k.yaml --kubernetes-version 1.36.3 10.0.0.11-13
