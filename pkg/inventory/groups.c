@@ -25,6 +25,22 @@ bool inventory_is_group(const struct inventory *inv, const char *name)
 
 /* ---- what a group must not undo ---- */
 
+#define QUANTITY "+([0-9.])?([mkMGTP]|[KMGTP]i|e+([0-9]))"
+#define RESERVED(map) \
+	{ map, "!(cpu|memory|ephemeral-storage|pid)", NULL, REFUSED, \
+	  "is unknown; use cpu, memory, ephemeral-storage or pid" }, \
+	{ map, "*", "!(" QUANTITY ")", REFUSED, "needs an amount such as 500m or 2Gi" }, \
+	{ map, "cpu", "[1-9][0-9]+([0-9])", WARNED, "counts whole cores; add m for thousandths" }, \
+	{ map, "@(memory|ephemeral-storage)", "[1-9]?([0-9])?([0-9])?([0-9])?([0-9])", WARNED, \
+	  "counts bytes; add a unit such as Mi" }
+#define EVICTION(map) \
+	{ map, "!(@(?(allocatableM|m)emory|pid).available|" \
+	       "@(node|image|container)fs.@(available|inodesFree))", \
+	  NULL, REFUSED, "is not a signal; use one such as memory.available or nodefs.available" }, \
+	{ map, "*", "!(" QUANTITY "|+([0-9.])%)", REFUSED, "needs an amount such as 500Mi or 10%" }, \
+	{ map, "@(memory|*fs).available", "[1-9]?([0-9])?([0-9])?([0-9])", WARNED, \
+	  "counts bytes; add % or a unit such as Mi" }
+
 static const struct limit {
 	const char *field, *keys;
 	const char *values; /* that are harmful; NULL for any */
@@ -60,6 +76,13 @@ static const struct limit {
 	  "opens the kubelet's API without a login; remove it" },
 	{ "kubelet", "@(makeIPTablesUtilChains|streamingConnectionIdleTimeout)", "@([fF]alse|0|0s)",
 	  AUDITED, "turns a protection off; remove it" },
+	{ "kubelet", "*", "?(~|null)", REFUSED, "is empty; give it a value, or remove it" },
+	{ "kubelet", "!(podPidsLimit|oomScoreAdj|maximumDeadContainers*)", "-+([0-9])", REFUSED,
+	  "is less than 0; correct it" },
+	RESERVED("kubelet.kubeReserved"),
+	RESERVED("kubelet.systemReserved"),
+	EVICTION("kubelet.evictionHard"),
+	EVICTION("kubelet.evictionSoft"),
 	{ "packages", "@(kube@(adm|let|ctl)|containerd?(.io)|cri-o)", NULL, REFUSED,
 	  "is chosen by hactl; remove it" },
 };
@@ -68,7 +91,7 @@ bool inventory_fits_group(const char *field)
 {
 	for (const struct limit *l = limits; l < limits + sizeof(limits) / sizeof(*limits); l++)
 		if (l->weight != WARNED && !strcmp(l->field, "kubelet") &&
-		    pattern_matches(l->keys, field, 0))
+		    !strchr("*!", *l->keys) && pattern_matches(l->keys, field, 0))
 			return false;
 	return true;
 }
@@ -76,20 +99,36 @@ bool inventory_fits_group(const char *field)
 static int check_limit(const struct inv_reader *r, const struct inv_group *g, const struct limit *l,
 		       struct inventory *inv, struct err *err)
 {
-	const struct yaml_node *all = yaml_get(g->at, l->field);
+	const struct yaml_node *all = yaml_find(g->at, l->field);
 
 	for (const struct yaml_node *n = all ? all->child : NULL; n; n = n->next) {
 		const char *key = (n->key ?: n)->value ?: "";
 		auto_free char *text = buf_text("%.100s %s", key, l->why);
 
 		if (!pattern_matches(l->keys, key, 0) ||
-		    !pattern_matches(l->values ?: "*", n->value ?: "", 0))
+		    !pattern_matches(l->values ?: "*", n->value ?: "{}", 0))
 			continue;
 		if (l->weight == REFUSED || (l->weight == AUDITED && inv->security.profile))
 			return yaml_error(r->stream, n->key ?: n, err, "%s", text);
 		inv_warn(r, n, inv, text);
 	}
 	return 0;
+}
+
+/* No node lists the built-in groups, so nothing else would show that one is misspelled. */
+static void warn_of_slip(const struct inv_reader *r, const struct inv_group *g,
+			 struct inventory *inv)
+{
+	const char *meant = near_match(g->name, (const char *const[]){ "all", "control-plane",
+								       "workers", NULL });
+	auto_free char *text = buf_text("no node is in this group; did you mean '%s'?",
+					meant ?: "");
+
+	for (size_t i = 0; i < inv->nnodes; i++)
+		if (inventory_selects(inv, g->name, &inv->nodes[i]))
+			return;
+	if (meant && strcmp(meant, g->name) != 0)
+		inv_warn(r, g->at, inv, text);
 }
 
 static int read_group(struct inv_reader *r, struct inv_group *g, struct inventory *inv,
@@ -107,6 +146,7 @@ static int read_group(struct inv_reader *r, struct inv_group *g, struct inventor
 				  "'%s' is the name of a node; choose another one for the group",
 				  g->name);
 	strs_add(&inv->groups, g->name);
+	warn_of_slip(r, g, inv);
 	if (yaml_is_null(g->at))
 		return 0;
 	if (inv_read_map(r, g->at, inv_group_keys, g, err) < 0)
@@ -190,10 +230,11 @@ static const struct yaml_node *place_of(const struct inv_group *g, const struct 
 static int compare(const struct pair *p, struct err *err)
 {
 	static const char *const maps[] = { "labels", "sysctls", "kubelet" };
+	const struct strs own = p->node->labels;
 
 	for (size_t i = 0; i < sizeof(maps) / sizeof(*maps); i++)
 		if (compare_maps(p, yaml_get(p->a->at, maps[i]), yaml_get(p->b->at, maps[i]),
-				 i ? NULL : &p->node->labels, err) < 0)
+				 i ? NULL : &own, err) < 0)
 			return -1;
 	for (size_t i = 0; i < p->a->marks.ntaints; i++) {
 		const struct inv_taint *t = &p->a->marks.taints[i],
@@ -288,7 +329,7 @@ static int resolve(const struct inv_reader *r, const struct inventory *inv, stru
 	size_t count = 0;
 
 	for (const struct inv_group *g = r->groups; g && g < r->groups + r->ngroups; g++)
-		if (inventory_selects(inv, g->name, n))
+		if (g->name && inventory_selects(inv, g->name, n))
 			own[count++] = g;
 	for (size_t i = 0; i < count; i++)
 		for (size_t j = 0; j < i; j++)

@@ -456,7 +456,8 @@ static void warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const
 		"%s is empty, and counts as missing; give it a value, or remove it", k->name);
 	auto_free char *secure = buf_text("security.%s", k->name);
 
-	if ((k->type <= INV_DURATION || k->type == INV_HOPS) &&
+	if ((k->type <= INV_DURATION || k->type == INV_HOPS ||
+	     pattern_matches("@(maintenance|snapshots)", k->name, 0)) &&
 	    yaml_find(yaml_root(r->stream, 0), secure) != n)
 		inv_warn(r, n, r->inv, text);
 }

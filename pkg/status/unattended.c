@@ -28,7 +28,7 @@ static void judge_task(const struct node *n, enum maintenance_task task)
 	if (r.error)
 		RISK(n, "maintenance-fails",
 		     "maintenance (%s) fails: %.400s\n"
-		     "then run 'hactl maintenance' to try again",
+		     "fix that cause, and run 'hactl maintenance' to try again",
 		     r.task, r.error);
 	else if (maintenance_is_overdue(n, task))
 		RISK(n, "maintenance-overdue",

@@ -1,3 +1,4 @@
+#include "base/pattern.h"
 #include "proxy/proxy.h"
 #include "steps/judge.h"
 
@@ -211,6 +212,32 @@ static void judge_checks(const struct run *r, struct verdict *v)
 			    r->inv->nnodes, interval_s, 2 * interval_s);
 }
 
+static void judge_copy(const struct run *r, struct verdict *v)
+{
+	const char *command = r->inv->maintenance.copy_command;
+	const struct remote_var vars[] = { { "text", command }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = "printf '%s\\n' \"$text\" | sh -n",
+					.vars = vars };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err why = ERR_INIT;
+
+	if (!command)
+		return;
+	struct remote *here = remote_local();
+
+	here->root = REMOTE_ROOT_NONE;
+	if (remote_check(here, &cmd, &res, &why) < 0 && res.status == 2) /* an image may have no sh
+									  */
+		verdict_add(v, true,
+			    "copyCommand is not valid for sh; check its quotes, and its end");
+	else if (!pattern_matches("@(*$?({)[@*]*|*$?({)1*$?({)2*|*$?({)2*$?({)1*)", command, 0) ||
+		 pattern_matches("* @('|“)$[12]@('|”)*", command, 0))
+		verdict_add(v, false,
+			    "copyCommand does not get both files; write \"$1\" for the snapshot, "
+			    "and \"$2\" for its keys");
+	remote_close(here);
+}
+
 static void judge_version(const struct run *r, struct verdict *v)
 {
 	const char *ours = r->inv->kubernetes_version, *theirs = r->kubeadm.kubernetes_version;
@@ -273,6 +300,7 @@ static void judge_all(const struct run *r, struct verdict *v)
 	judge_kubeadm(r, v);
 	judge_failover(r, v);
 	steps_judge_outfits(r, v);
+	judge_copy(r, v);
 	if (r->inv->hosted.config && v->creates)
 		judge_hosts(r, v);
 	machine_judge(r, v);

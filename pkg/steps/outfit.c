@@ -15,6 +15,7 @@
 
 #define MODULES "/etc/modules-load.d/hactl-groups.conf"
 #define SYSCTLS "/etc/sysctl.d/zz-hactl-groups.conf"
+#define LEFTOVERS "@(*~|*/.*.sw[op]|*/.DS_Store)" /* of editors */
 #define OTHERS_FILES \
 	"@(/@(proc|sys|dev|run)/*|/var/lib/@(hactl|etcd)/*|" \
 	"/var/lib/kubelet/@(config.yaml|kubeadm-flags.env|pki/*)|" \
@@ -80,11 +81,18 @@ int steps_read_outfit(const struct inv_node *n, struct steps_tree *t, struct err
 {
 	for (size_t d = 0; d < n->files.n; d++) {
 		auto_tree struct steps_tree one = { .field = "files" };
+		struct stat st;
 
+		if (stat(n->files.v[d], &st) < 0 || !S_ISDIR(st.st_mode))
+			return err_set(err, ERR_CONFIG,
+				       "files: '%s', in a group of %s, is not a directory; name "
+				       "one that stands for /",
+				       n->files.v[d], n->name);
 		if (steps_read_tree(n->files.v[d], &one, err) < 0)
 			return -1;
 		for (size_t i = 0; i < one.paths.n; i++)
-			if (merge_file(t, &one, i, n->files.v[d], err) < 0)
+			if (!pattern_matches(LEFTOVERS, one.paths.v[i], 0) &&
+			    merge_file(t, &one, i, n->files.v[d], err) < 0)
 				return -1;
 	}
 	add_lines(t, MODULES, &n->modules);

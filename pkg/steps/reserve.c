@@ -145,8 +145,8 @@ void steps_add_patches(const struct node *n, struct steps_tree *t)
 	auto_strs struct strs paths = STRS_INIT;
 
 	steps_list_patches(n, &paths);
-	for (size_t i = !run_has_stacked_etcd(n->run);
-	     i < paths.n && n->run->inv->reserves && n->facts.size.cpus; i++) {
+	for (size_t i = run_has_stacked_etcd(n->run) ? 0 : 1;
+	     i < 2 && paths.n && n->run->inv->reserves && n->facts.size.cpus; i++) {
 		auto_free char *text = buf_text(
 			"# Written by hactl, for reserve in hactl.yaml.\n"
 			"spec:\n  containers:\n  - name: %s\n    resources:\n      requests:\n"

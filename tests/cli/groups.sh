@@ -41,6 +41,12 @@ refused 'kubelet: {cgroupDriver: cgroupfs}|' 'must be the same for all nodes'
 refused 'sysctls: {net.ipv4.ip_forward: 0}|' 'would cut pods off'
 refused 'sysctls: {a.b: "1\nb.c=2"}|' 'control character'
 refused 'sysctls: {kernel.panic: 0}|kubelet: {protectKernelDefaults: true}' 'would not start'
+refused 'kubelet: {systemReserved: {memory: 2GB}}|' 'needs an amount'
+refused 'kubelet: {evictionHard: {memory.availble: 1Gi}}|' 'is not a signal'
+refused 'kubelet: {maxPods: }|' 'is empty'
+refused 'files: a/etc/x|' 'is not a directory'
+with 'kubelet: {kubeReserved: {cpu: "500"}}|' && says 0 'counts whole cores' config validate
+MORE='  worker: {}' with '|' && says 0 "did you mean 'workers'" config validate
 refused 'sysctls: {net/../x: 0}|' 'not valid'
 refused 'packages: [curl-]|' 'not valid'
 refused 'modules: ["a; b"]|' 'not valid'

@@ -32,6 +32,13 @@ with 'serviceSubnet: 10.96.0.0' && says 3 '10.96.0.0/12 for Services' config val
 with 'workers: [{name: w, address: 10.0.0.51-60}]' && says 3 'one DNS name' config validate --strict
 with 'podSubnet: 10.244.0.0/16, fd00:10:244::/56' && says 0 '10.244.0.0/16,fd00' config render kubeadm m1
 with 'loadBalancer: local' 'failover: {nodeTimeout: 0.5m}' 'vip: {advertInterval: 0.2s}' && says 0 ': valid' config validate --strict
+with 'maintenance:' && says 3 'maintenance is empty' config validate --strict
+# shellcheck disable=SC2016 # the nodes expand it
+{
+	with 'maintenance: {snapshots: {every: 1h, copyCommand: cp "$1 /a}}' && says 3 'not valid for sh' config validate
+	with 'maintenance: {snapshots: {every: 1h, copyCommand: cp "$1" /a}}' && says 3 'both files' config validate --strict
+	with 'maintenance: {snapshots: {every: 1h, copyCommand: cp "$1" "$2" /a}}' && says 0 ': valid' config validate --strict
+}
 hactl config init --fast-failover 10.0.0.11-13 --workers 10.0.1.1-200 >hactl.yaml 2>/dev/null
 says 3 'only every 16 s.*at least 32s' config validate --strict
 
