@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2015
 # Prints what hactl has put on a node, as lines of 'own=KIND NAME [VALUE]'. Runs after facts.sh. Changes nothing.
 # In: packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir.
 set --

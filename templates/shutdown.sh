@@ -1,6 +1,6 @@
 #!/bin/bash
 # Written by hactl. 'hactl apply' overwrites your changes.
-# shellcheck disable=SC2154,SC1083,SC1054,SC1091 # variables of shutdown.conf, and the place of a part
+# shellcheck disable=SC2015,SC2154,SC1091 # variables of shutdown.conf
 #
 # Lets this node leave in order when its machine shuts down. systemd runs it after the kubelet has stopped, and while the
 # runtime, the network and the volumes still work. It deletes nothing: the next kubelet reports the node and its pods again.
@@ -10,7 +10,7 @@ export LC_ALL=C
 . /etc/hactl/shutdown.conf || exit
 [[ $(systemctl is-system-running) = stopping && -s /etc/kubernetes/kubelet.conf ]] || exit 0
 
-{{pods}}
+#{{pods}}
 # ---- The API
 
 value() { sed -n "s/^ *$1: *//p" "/etc/kubernetes/$2.conf"; }
@@ -77,8 +77,8 @@ stop_pods() {
 end_leader() {
 	local lease=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-$1 holder
 	[[ $(pod_pids "kube-$1") ]] && pod_end TERM "kube-$1" && [[ $has_api ]] || return 0
-	holder=$(ask "$1" $lease | grep -o "\"holderIdentity\":\"$(uname -n)_[-0-9a-f]*\"") || return 0
-	ask "$1" $lease -o /dev/null -X PUT -H 'Content-Type: application/json' -d "$(ask "$1" $lease | grep -F "$holder" | sed 's/"holderIdentity":"[^"]*"/"holderIdentity":""/')"
+	holder=$(ask "$1" "$lease" | grep -o "\"holderIdentity\":\"$(uname -n)_[-0-9a-f]*\"") || return 0
+	ask "$1" "$lease" -o /dev/null -X PUT -H 'Content-Type: application/json' -d "$(ask "$1" "$lease" | grep -F "$holder" | sed 's/"holderIdentity":"[^"]*"/"holderIdentity":""/')"
 }
 
 # ---- In this order

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2015
 # Removes what kube-proxy, Flannel, Calico and Cilium leave on a node, so that it can get another pod subnet or plugin
 # without a reboot. Each function can be repeated, and none fails.
 

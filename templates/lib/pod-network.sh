@@ -8,7 +8,7 @@ enter_pod() {
 		process=${file%/cgroup}
 		if [ ! -e "$process/ns/net" ] || [ "$process/ns/net" -ef /proc/self/ns/net ]; then continue; fi
 		pid=${process##*/}
-		[ -d "$process/root/var/run/secrets" ] || break # the sandbox has no token
+		[ ! -d "$process/root/var/run/secrets" ] || break # the sandbox has no token
 	done
 	[ "$pid" ]
 }

@@ -15,6 +15,7 @@ apt_fetch() {
 }
 apt_key_url() { if [ "$1" = kubernetes ]; then echo "$2/deb/Release.key"; else system && echo "$2/$ID/gpg"; fi; }
 apt_source() { # NAME URL KEY_FILE
+	# shellcheck disable=SC2153 # the library sets it
 	printf '%s\n' "$OURS" 'Types: deb' "Signed-By: $3"
 	if [ "$1" = kubernetes ]; then
 		printf '%s\n' "URIs: $2/deb/" 'Suites: /'

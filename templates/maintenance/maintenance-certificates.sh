@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2015,SC2034
 # ---- Certificates. This needs neither the API nor another node.
 
 # embedded FIELD KUBECONFIG

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2015,SC2034
 # ---- Snapshots. Each has a directory with a serial number, so that a wrong clock cannot make a new one the oldest.
 
 # Sets saved to these directories, the oldest first.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Written by hactl. 'hactl apply' overwrites your changes.
-# shellcheck disable=SC2154,SC2034,SC1083,SC1054,SC1091 # variables of maintenance.conf, and places of the parts
+# shellcheck disable=SC2154,SC2034,SC1091 # variables of maintenance.conf
 #
 # Looks after this control-plane node while hactl does not run. hactl-maintenance.timer starts it about once a minute.
 # 'journalctl -u hactl-maintenance' has what it did. With 'now', hactl runs it; with 'dry', it prints what is due.
@@ -34,10 +34,10 @@ request() { curl -q -gs --noproxy '*' --max-time 5 "$@"; }
 # await SECONDS COMMAND...
 await() { local end=$((SECONDS + $1)); until "${@:2}"; do ((SECONDS < end)) && sleep 1 || return; done; }
 
-{{certificates}}
-{{etcd}}
-{{snapshots}}
-{{pods}}
+#{{certificates}}
+#{{etcd}}
+#{{snapshots}}
+#{{pods}}
 # ---- The tasks
 
 # Sets error to the mark of hactl's unfinished work that a task would disturb.

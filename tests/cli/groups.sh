@@ -1,4 +1,5 @@
 # Groups and the reserve, without nodes: what a node gets, what is refused, and the node's side of its files.
+# shellcheck disable=SC2015 # die follows any failure
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 

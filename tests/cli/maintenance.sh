@@ -1,12 +1,13 @@
 # The nodes' maintenance script on stand-ins for kubeadm, etcd and systemd. With EVERY=1, it is killed before each change of a file.
+# shellcheck disable=SC2015,SC2086 # die follows any failure; paths without spaces
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 pki=node/etc/kubernetes/pki saved=node/var/lib/hactl/snapshots results=node/var/lib/hactl/maintenance
 mkdir -p bin $pki/etcd node/etc/hactl node/run node/kubelet node/var/lib/hactl
 parts=$templates/maintenance/maintenance
-sed -e "/^{{pods}}/{r $templates/lib/pods.sh" -e 'd;}' "$parts.sh" >whole
-for part in certificates etcd snapshots; do sed -i -e "/^{{$part}}/{r $parts-$part.sh" -e 'd;}' whole; done
+sed -e "/^#{{pods}}/{r $templates/lib/pods.sh" -e 'd;}' "$parts.sh" >whole
+for part in certificates etcd snapshots; do sed -i -e "/^#{{$part}}/{r $parts-$part.sh" -e 'd;}' whole; done
 sed -E "s#([ =(\"])/(etc|var|run)/#\1$work/node/\2/#g; s#run/stage/etc#run/stage$work/node/etc#g; s#stage\"\{/etc#stage\"{$work/node/etc#" whole >script
 
 # sign CA DAYS FILE: a key and its certificate, or a kubeconfig

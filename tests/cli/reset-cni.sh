@@ -1,4 +1,5 @@
 # A node that leaves loses the CNI configurations that appeared in its cluster, and keeps those that it had before.
+# shellcheck disable=SC2015 # die follows any failure
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 

@@ -1,4 +1,5 @@
 # Ordinary slips get a warning or their cause, and ordinary spellings work.
+# shellcheck disable=SC2015 # die follows any failure
 . "$(dirname "$0")/lib.sh"
 
 # says STATUS PATTERN ARGUMENT...

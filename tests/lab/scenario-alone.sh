@@ -7,6 +7,7 @@ export LAB_SSH_TIMEOUT=20
 C=(--config "$W/hactl.yaml")
 YEAR=${YEAR:-15}
 
+# shellcheck disable=SC2120 # eval passes it
 log_in() { lab ssh "${1:-m1}" cat /etc/kubernetes/admin.conf >"$W/admin.conf"; }
 write() { log_in && kubectl create configmap "w$RANDOM$RANDOM" --request-timeout 10s; }
 is_healthy() { hactl status -o json "${C[@]}" | jq -e '.healthy and ([.findings[].code | select(test("^maintenance|^unit|renewed")) | debug] == [])'; }

@@ -245,9 +245,8 @@ stage_proxies() {
 choose_stages "$ALL" ${1:+create} "$@"
 [ -z "$only" ] || { must "the images are built" lab build --bare; exit; }
 fresh --bare 3 1
-echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
-echo 'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"
-echo 'gracefulShutdown: 20s' >>"$W/hactl.yaml"
+printf '%s\n' 'security: {profile: cis-1.12}' 'gracefulShutdown: 20s' \
+  'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"
 [ "$K8S" = 1.20.2 ] || printf '%s\n' 'reserve: auto' \
   'groups: {workers: {labels: {disk: ssd}, kubelet: {maxPods: 60}, packages: [iputils-arping], sysctls: {net.core.somaxconn: 4321}}}' >>"$W/hactl.yaml"
 cp "$LAB_RUN/kubeadm.yaml" "$W/kubeadm.good"
