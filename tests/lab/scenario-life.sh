@@ -165,7 +165,8 @@ stage_maintain() {
   holds "etcd verify takes one from the list" with_etcd hactl etcd verify "$(hactl etcd snapshots -o json "${C[@]}" | jq -r '.snapshots[-1].name')" "${C[@]}"
   served >"$W/serials"
   must "an API server's certificate has 30 days left" lab ssh m2 \
-    'cd /etc/kubernetes/pki && openssl x509 -in apiserver.crt -CA ca.crt -CAkey ca.key -days 30 -out apiserver.new && cat apiserver.new >apiserver.crt && rm apiserver.new'
+    'cd /etc/kubernetes/pki && openssl x509 -in apiserver.crt -x509toreq -key apiserver.key -copy_extensions copy |
+      openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -set_serial 4242 -days 30 -out apiserver.new && cat apiserver.new >apiserver.crt && rm apiserver.new'
   refuses 6 "a dry run names it" 'm2: would renew apiserver$' -- hactl maintenance --dry-run "${C[@]}"
   must "maintenance renews it" hactl maintenance "${C[@]}"
   holds "only that server shows a new one" one_new
