@@ -148,7 +148,7 @@ static int start_pods(struct drill_app *a, struct err *err)
 			return -1;
 	for (int i = 0; i < DRILL_PODS; i++)
 		if (wait_for_pod(a, &a->pods[i], err) < 0 ||
-		    (i != DRILL_POD_CLIENT && verify_run(&a->pods[i], "serve", "", err) < 0))
+		    (i != DRILL_POD_CLIENT && verify_run(&a->pods[i], "serve", "lasting", err) < 0))
 			return err_wrap(err, "%s", a->pods[i].node->name);
 	return 0;
 }

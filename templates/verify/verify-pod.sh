@@ -1,7 +1,8 @@
 # Uses the network of a pod that runs only the pause image, with the node's own programs. Runs after lib/pod-network.sh.
 # In: how, and all but 'image' need uid (the pod's):
 #   image:   prints the name of the node's pause image, unless it lacks a program for the other words
-#   serve:   answers on the port $port until the pod ends; the first line is its UID
+#   serve:   answers on the port $port until the pod ends; the first line is its UID. If $addresses is 'lasting', a
+#            shutdown ends it with the pod, and not with the SSH session
 #   connect: prints "ADDRESS ok", or "ADDRESS large" if only large packets are lost, for each of $addresses that answers
 #   api:     prints "ADDRESS ok" if an API server answers at $addresses, which is one HOST:PORT
 #   resolve: prints the pod's name server, and the address that it gives for the Service kubernetes
@@ -24,6 +25,11 @@ ask() {
 }
 case $how in
 serve) # among the pod's processes, so that it ends with them
+	[ "$addresses" != lasting ] || sed -En 's/^[0-9]+:(name=systemd)?://p' "/proc/$pid/cgroup" | while read -r group; do
+		for top in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
+			[ ! -e "$top$group/cgroup.procs" ] || echo $$ >"$top$group/cgroup.procs"
+		done
+	done 2>/dev/null
 	setsid -f nsenter -t "$pid" -n -p systemd-socket-activate --listen "$port" --accept --inetd \
 		sh -c "echo \"\$0\"; sleep 0.05; head -c $SIZE /dev/zero" "$uid" </dev/null >/dev/null 2>&1
 	;;
