@@ -261,10 +261,7 @@ static int render_groups(struct render_request *w, const struct node *n, struct 
 	if (render_marks(w, n, err) < 0 || steps_read_outfit(n->inv, &t, err) < 0)
 		return -1;
 	if (n->run->inv->reserves && !n->facts.size.cpus && w->parts == GROUPS && !w->rehearsal)
-		fprintf(stderr,
-			"hactl: note: the reserve depends on the size of %s; add --from-nodes to "
-			"see it\n",
-			n->name);
+		fputs("hactl: note: the reserve needs the node's size; add --from-nodes\n", stderr);
 	steps_add_kubelet_files(n, &t);
 	steps_add_patches(n, &t);
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)

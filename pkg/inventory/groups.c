@@ -36,8 +36,9 @@ bool inventory_is_group(const struct inventory *inv, const char *name)
 #define EVICTION(map) \
 	{ map, "!(@(?(allocatableM|m)emory|pid).available|" \
 	       "@(node|image|container)fs.@(available|inodesFree))", \
-	  NULL, REFUSED, "is not a signal; use one such as memory.available or nodefs.available" }, \
-	{ map, "*", "!(" QUANTITY "|+([0-9.])%)", REFUSED, "needs an amount such as 500Mi or 10%" }, \
+	  NULL, REFUSED, "is not a signal; use one such as memory.available" }, \
+	{ map, "*", "!(" QUANTITY "|+([0-9.])%)", REFUSED, \
+	  "needs an amount such as 500Mi or 10%" }, \
 	{ map, "@(memory|*fs).available", "[1-9]?([0-9])?([0-9])?([0-9])", WARNED, \
 	  "counts bytes; add % or a unit such as Mi" }
 

@@ -7,7 +7,6 @@
 
 #include "base/duration.h"
 #include "base/file.h"
-#include "base/pattern.h"
 #include "inventory/inventory.h"
 
 enum { STRING_MAX = 4096, HOPS_MAX = 8 };
@@ -186,11 +185,7 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 		*value = keep(r, path);
 		return 0;
 	}
-	if (k->rule == &inv_host_rule &&
-	    pattern_matches("+([0-9]).+([0-9]).+([0-9]).+([0-9])-+([0-9.])", *value, 0))
-		inv_warn(r, n, r->inv,
-			 "this range counts as one DNS name; list each node, as 'hactl config "
-			 "init' does for a range");
+	inv_warn_of_range(r, n, k);
 	if (k->rule == &inv_place_rule && inventory_is_url(*value))
 		return 0;
 	if (k->type == INV_PATH && (!k->word || strcmp(*value, k->word))) {
@@ -448,20 +443,6 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	abort();
 }
 
-/* A template whose variable is not set leaves an empty value. The fields of security have their own
- * rule. */
-static void warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
-{
-	auto_free char *text = buf_text(
-		"%s is empty, and counts as missing; give it a value, or remove it", k->name);
-	auto_free char *secure = buf_text("security.%s", k->name);
-
-	if ((k->type <= INV_DURATION || k->type == INV_HOPS ||
-	     pattern_matches("@(maintenance|snapshots)", k->name, 0)) &&
-	    yaml_find(yaml_root(r->stream, 0), secure) != n)
-		inv_warn(r, n, r->inv, text);
-}
-
 int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct inv_key *keys,
 		 void *base, struct err *err)
 {
@@ -483,7 +464,7 @@ int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct
 		if (!is_known(n->key, keys))
 			continue;
 		if (yaml_is_null(n))
-			warn_of_empty(r, n, find_key(keys, n->key->value));
+			inv_warn_of_empty(r, n, find_key(keys, n->key->value));
 		else if (read_value(r, n, find_key(keys, n->key->value), base, err) < 0)
 			inv_keep_error(r, err);
 	}

@@ -27,6 +27,9 @@ struct inv_reader {
 
 enum { INV_ERRORS_MAX = 20 };
 
+void inv_warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k);
+void inv_warn_of_range(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k);
+
 /* Adds err to the errors, up to INV_ERRORS_MAX, and clears it. Reading can continue. */
 void inv_keep_error(struct inv_reader *r, struct err *err);
 /* Returns 0 if there are no errors after the first `before` ones, else -1 with the next. Always -1

@@ -56,7 +56,8 @@ extern const struct cli_opt session_timeout_opts[]; /* for a command without oth
 
 #define SESSION_OPT_WINDOW \
 	OPT_STR(struct session_opts, max_unavailable, 0, "max-unavailable", "N|P%", \
-		"work on up to N workers at a time, or on P% of them (default: maxUnavailable, or 1)")
+		"work on up to N workers at a time, or on P% of them " \
+		"(default: maxUnavailable, or 1)")
 #define SESSION_OPT_SKIP \
 	OPT_STRS(struct session_opts, skip, 0, "skip", "NODE", \
 		"skip this worker, such as one that is off")

@@ -1,0 +1,27 @@
+/* Warnings for values that are valid, but hardly what was meant. */
+#include "base/pattern.h"
+#include "inventory/inventory.h"
+#include "inventory/read.h"
+
+/* A template whose variable is not set leaves an empty value. The fields of security have their own
+ * rule. */
+void inv_warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
+{
+	auto_free char *text = buf_text(
+		"%s is empty, and counts as missing; give it a value, or remove it", k->name);
+	auto_free char *secure = buf_text("security.%s", k->name);
+
+	if ((k->type <= INV_DURATION || k->type == INV_HOPS ||
+	     pattern_matches("@(maintenance|snapshots)", k->name, 0)) &&
+	    yaml_find(yaml_root(r->stream, 0), secure) != n)
+		inv_warn(r, n, r->inv, text);
+}
+
+void inv_warn_of_range(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
+{
+	if (k->rule == &inv_host_rule &&
+	    pattern_matches("+([0-9]).+([0-9]).+([0-9]).+([0-9])-+([0-9.])", n->value, 0))
+		inv_warn(r, n, r->inv,
+			 "this range counts as one DNS name; list each node, as 'hactl config "
+			 "init' does for a range");
+}
