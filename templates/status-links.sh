@@ -8,11 +8,18 @@ others() {
 	for logs in /var/log/pods/kube-system_*_????????-????-????-????-*; do printf '%s\n' "${logs##*_}"; done | paste -sd '|'
 }
 
+# A bridge's port then drops what the pod sends to itself through a Service.
+lacks_hairpin() {
+	read -r link <"/proc/$pid/root/sys/class/net/eth0/iflink" && port=$(grep -lx "$link" /sys/class/net/*/ifindex) &&
+		grep -qx 0 "${port%/*}/brport/hairpin_mode"
+} 2>/dev/null
+
 if ! command -v bash >/dev/null || ! command -v nsenter >/dev/null; then
 	echo from nowhere
 	exit 0
 elif enter_pod "$uid"; then
 	echo from dns
+	[ -z "$dns" ] || ! lacks_hairpin || dns=127.0.0.1 # the Service may lead back to this pod
 elif enter_pod "$(others | grep -v '?')"; then
 	echo from other
 else # a node itself need not reach pods elsewhere, and has no route to Services without a default one
