@@ -4,6 +4,7 @@
 
 #include "base/pattern.h"
 #include "kube/object.h"
+#include "run/wait.h"
 #include "verify/parts.h"
 
 #define SPACE "/api/v1/namespaces/kube-system"
@@ -68,11 +69,14 @@ static json_t *describe_pod(const struct verify *v, const struct verify_pod *p)
 			 p == verify_pod_of(p->node) ? v->id : "neighbor", "spec", spec);
 }
 
+#define NO_ACCOUNT "error looking up service account"
+#define ACCOUNT_MS 60000
+
 /* A webhook that fails gives status 500. A missing account is a fault of the controllers. */
 static bool is_excused(const struct verify *v, const char *what, struct err *err)
 {
 	if (!v->tests || !pattern_matches("*HTTP @(400|403|422)", err->msg, 0) ||
-	    strstr(err->msg, "error looking up service account"))
+	    strstr(err->msg, NO_ACCOUNT))
 		return false;
 	run_warn(&v->run->all, "%s not checked, because the API refuses the test: %.500s", what,
 		 strstr(err->msg, ": POST ") ? strstr(strstr(err->msg, ": POST ") + 1, ": ") + 2 :
@@ -103,13 +107,26 @@ static void drop_rest(struct verify *v, struct verify_pod *first)
 	verify_each_and_neighbor(v, p) if (p >= first) verify_pod_release(p);
 }
 
+/* In a new cluster, the controllers create the pod's account only once they have a leader. */
+static json_t *create_pod(const struct verify *v, const struct verify_pod *p, struct err *err)
+{
+	struct clock_poll poll = run_poll(v->run, ACCOUNT_MS, 500);
+
+	for (;; err_clear(err)) {
+		json_t *made = request(v->run->now->api, "POST", VERIFY_PODS, describe_pod(v, p),
+				       err);
+
+		if (made || !strstr(err->msg, NO_ACCOUNT) || !run_pause(v->run, &poll))
+			return made;
+	}
+}
+
 int verify_create(struct verify *v, struct err *err)
 {
 	verify_each_and_neighbor(v, p)
 	{
 		p->name = buf_text(LABEL "-%s-%d", v->id, (int)(p - v->pods));
-		auto_json json_t *made = request(v->run->now->api, "POST", VERIFY_PODS,
-						 describe_pod(v, p), err);
+		auto_json json_t *made = create_pod(v, p, err);
 
 		if (!made && !is_excused(v, "some pods are", err))
 			return -1;

@@ -300,7 +300,7 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 	if (!works) {
 		buf_puts(&body, "{\"kind\":\"Status\",\"message\":\"etcdserver: request timed out\"}");
 	} else if (s->asked && s->asked(s, request, &body)) {
-		works = strcmp(buf_str(&body), SIM_FORBIDDEN) != 0;
+		works = strncmp(buf_str(&body), SIM_FORBIDDEN, sizeof(SIM_FORBIDDEN) - 2) != 0; /* it may have a message */
 		failure = "403 Forbidden";
 	} else if (strstr(request, "/subjectaccessreviews")) {
 		buf_printf(&body, "{\"status\":{\"allowed\":%s}}", s->lacks_binding ? "false" : "true");

@@ -15,6 +15,7 @@ static struct {
 	bool cut[SIM_NODES];                    /* from the pods of all other nodes */
 	bool no_local[SIM_NODES];               /* Services */
 	bool refuses, has_policy;
+	int lacks_account; /* for so many requests */
 	bool restart_helps;      /* of the plugin's pod on a node that is stuck */
 	const char *rollout;     /* the status of the plugin's DaemonSet; may be NULL */
 	int made[SIM_NODES];     /* pods, so far */
@@ -84,7 +85,10 @@ static inline bool pods_answer(struct sim *s, const char *request, struct buf *b
 	int node;
 
 	(void)s;
-	if (strstr(request, "POST /api/v1/namespaces/kube-system/pods ")) {
+	if (strstr(request, "POST /api/v1/namespaces/kube-system/pods ") && pods.lacks_account) {
+		pods.lacks_account--;
+		buf_puts(body, "{\"code\":403,\"kind\":\"Status\",\"message\":\"error looking up service account kube-system/default\"}");
+	} else if (strstr(request, "POST /api/v1/namespaces/kube-system/pods ")) {
 		if (!pods.refuses)
 			pods_create(strstr(request, "\r\n\r\n"));
 		buf_puts(body, pods.refuses ? SIM_FORBIDDEN : "{\"kind\":\"Pod\"}");

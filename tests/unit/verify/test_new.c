@@ -125,6 +125,14 @@ static void a_service_on_the_same_node_counts(void **state)
 	assert_apply(ERR_UNHEALTHY, "m3 local-service-unreachable: its pods cannot reach a Service whose pod is on the same node;");
 }
 
+static void the_test_waits_for_the_account_of_a_new_cluster(void **state)
+{
+	(void)state;
+	pods.lacks_account = 2;
+	pods.no_local[2] = true;
+	assert_apply(ERR_UNHEALTHY, "m3 local-service-unreachable: its pods cannot reach a Service whose pod is on the same node;");
+}
+
 static void what_is_ruled_out_is_not_checked(void **state)
 {
 	bool *const reasons[] = { &pods.has_policy, &pods.refuses, &pods.full[2] };
@@ -176,6 +184,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_cluster_without_marks_gets_no_pod, begin),
 		cmocka_unit_test_setup(the_mark_stays_until_the_test_passes, begin),
+		cmocka_unit_test_setup(the_test_waits_for_the_account_of_a_new_cluster, begin),
 		cmocka_unit_test_setup(an_option_drops_it, begin),
 		cmocka_unit_test_setup(a_dry_run_names_it, begin),
 		cmocka_unit_test_setup(only_the_node_that_differs_is_named, begin),
