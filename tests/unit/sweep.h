@@ -8,7 +8,11 @@
 #ifndef TESTS_SWEEP_H
 #define TESTS_SWEEP_H
 
+#include <glob.h>
+#include <sched.h>
+#include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include "base/strs.h"
@@ -126,13 +130,43 @@ static inline void sweep_in_copy(sweep_command *command)
 	_exit(0);
 }
 
+static inline int sweep_count_awake(void)
+{
+	glob_t found;
+	int awake = 0;
+
+	assert_int_equal(glob("/proc/self/task/*/stat", 0, NULL, &found), 0);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		FILE *f = fopen(found.gl_pathv[i], "re");
+		char state;
+
+		awake += !f || fscanf(f, "%*d (%*[^)]) %c", &state) != 1 || state != 'S';
+		if (f)
+			fclose(f);
+	}
+	globfree(&found);
+	return awake;
+}
+
+/* A server's thread that is just starting can hold a lock of the sanitizer's allocator, which nobody would release in the copy. */
+static inline pid_t sweep_fork(void)
+{
+	while (sweep_count_awake() > 1)
+		sched_yield();
+	fflush(NULL);
+	pid_t pid = fork();
+
+	if (!pid)
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+	return pid;
+}
+
 static inline void sweep_try(sweep_command *command, enum trouble_kind kind, int node, int at)
 {
 	int status;
 
 	*sweep_result = (struct sweep_result){ .is_right = false };
-	fflush(NULL);
-	pid_t pid = fork();
+	pid_t pid = sweep_fork();
 
 	if (!pid) {
 		trouble = (struct trouble){ .is_on = true, .kind = kind, .node = node, .at = at, .counted = at ? NULL : sweep_count };
