@@ -166,6 +166,7 @@ printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 done
 # Seconds since PID 1 started. In a container, /proc/uptime is the host's.
 read -r up _ </proc/uptime && read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ ticks _ </proc/1/stat && put booted_s $((${up%.*} - ticks / 100))
+[ ! -e /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! find_own kube-apiserver 1 || put api_started_s $((${up%.*} - own_since / 100))
 
 # Interfaces, "name address/prefix" on each line, and all link-layer addresses. IPv6 has addresses for a day only;
 # of the others, those that last longest come first.

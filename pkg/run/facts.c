@@ -126,14 +126,24 @@ static int parse_time(const char *value, int64_t *ms, struct err *err)
 	return 0;
 }
 
+static int64_t time_ago(const char *seconds)
+{
+	long n = strtol(seconds, NULL, 10);
+
+	return isdigit((unsigned char)*seconds) && n < 86400 ? clock_ms() - 1000 * n : 0;
+}
+
 static int parse_booted(struct facts *f, const char *value, struct err *err)
 {
-	long seconds = strtol(value, NULL, 10);
-
 	(void)err;
-	f->booted_ms = isdigit((unsigned char)*value) && seconds < 86400 ?
-			       clock_ms() - 1000 * seconds :
-			       0;
+	f->booted_ms = time_ago(value);
+	return 0;
+}
+
+static int parse_api_start(struct facts *f, const char *value, struct err *err)
+{
+	(void)err;
+	f->api_started_ms = time_ago(value);
 	return 0;
 }
 
@@ -328,6 +338,7 @@ static const struct key {
 	{ "resolv_missing", TEXT, offsetof(struct facts, resolv_missing), NULL, NULL },
 	{ "kubelet_active", UNIT, 0, NULL, NULL },
 	{ "kubelet_restarted", UNIT, 0, NULL, NULL },
+	{ "api_started_s", FUNCTION, 0, NULL, parse_api_start },
 	{ "booted_s", FUNCTION, 0, NULL, parse_booted },
 	{ "cni", TEXT, offsetof(struct facts, cni), NULL, NULL },
 	{ "has", FUNCTION, 0, NULL, parse_has },

@@ -1,6 +1,7 @@
 /* The links that need running pods: to a Service, to DNS, and to their logs. */
 #define _GNU_SOURCE
 #include <string.h>
+#include <sys/param.h>
 
 #include "cluster/live.h"
 #include "tmpl/tmpl.h"
@@ -8,6 +9,9 @@
 
 #define LOGS_MAX 16 /* pods whose logs an API server is asked for */
 #define LOG_MS 10000
+/* A client that has lost its API server several times pauses for up to so long before it lists
+ * again: client-go's reflector.go. */
+#define RELIST_MS 60000
 
 int verify_run(struct verify_pod *p, const char *how, const char *addresses, struct err *err)
 {
@@ -34,14 +38,24 @@ bool verify_is_tested(const struct node *n)
 	return verify_pod_of(n)->address && !verify_pod_of(n)->is_witness;
 }
 
+/* kube-proxy learns of a new Service only after that pause. */
+static int find_patience(const struct run *r)
+{
+	int64_t left_ms = 0;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->remote && n->facts.api_started_ms)
+			left_ms = MAX(left_ms, n->facts.api_started_ms + RELIST_MS - clock_ms());
+	return r->verify->patience_ms + (r->verify->policy ? 0 : (int)left_ms);
+}
+
 int verify_until(struct verify_pod *p, const char *how, const char *addresses,
 		 bool (*passes)(const struct verify *v, const struct verify_pod *p),
 		 struct err *err)
 {
 	struct run *r = p->node->run;
-	struct clock_poll poll = clock_poll_start(p->is_witness ? VERIFY_GLANCE_MS :
-								  r->verify->patience_ms,
-						  500);
+	int patience_ms = p->is_witness ? VERIFY_GLANCE_MS : find_patience(r);
+	struct clock_poll poll = clock_poll_start(patience_ms, 500);
 
 	do {
 		if (verify_run(p, how, addresses, err) < 0)

@@ -161,6 +161,46 @@ static void a_changed_plugin_must_reach_all_nodes_first(void **state)
 	assert_null(m3->facts);
 }
 
+static int64_t restarted_ms;
+
+static void tell_restart(const struct sim_node *n, struct buf *out)
+{
+	if (n == m2)
+		buf_printf(out, "api_started_s=%d\n", (int)(clock_ms() - restarted_ms) / 1000);
+}
+
+static int verify_all(struct run *r, struct err *err)
+{
+	if (cluster_open(r, err) < 0)
+		return -1;
+	for (size_t i = 0; i < r->n; i++)
+		r->nodes[i].target = true;
+	return verify_cluster(r, 10000, err);
+}
+
+/* Returns for how many seconds verify has tried a Service that m3 never gets. */
+static int64_t measure_patience(int64_t since_ms)
+{
+	auto_err struct err err = ERR_INIT;
+	int64_t began_ms = clock_ms();
+
+	restarted_ms = began_ms - since_ms;
+	assert_int_equal(run_recipe_on(&sim, verify_all, &told, &err), -1);
+	assert_int_equal(err.kind, ERR_UNHEALTHY);
+	return (clock_ms() - began_ms) / 1000;
+}
+
+static void kube_proxy_gets_time_after_a_restart_of_an_api_server(void **state)
+{
+	(void)state;
+	pods.no_local[2] = true;
+	pods_teach(&sim);
+	sim.tells = tell_restart;
+	assert_in_range(measure_patience(600000), 9, 30);
+	assert_in_range(measure_patience(5000), 64, 85);
+	sim.tells = NULL;
+}
+
 static int start(void **state)
 {
 	if (setup(state) < 0)
@@ -192,6 +232,7 @@ int main(void)
 		cmocka_unit_test_setup(a_service_on_the_same_node_counts, begin),
 		cmocka_unit_test_setup(what_is_ruled_out_is_not_checked, begin),
 		cmocka_unit_test_setup(a_changed_plugin_must_reach_all_nodes_first, begin),
+		cmocka_unit_test_setup(kube_proxy_gets_time_after_a_restart_of_an_api_server, begin),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);
