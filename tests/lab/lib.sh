@@ -152,6 +152,8 @@ masters() { lab status | awk '$1 ~ /^m/ && $3 == "running" {print $1}'; }
 everyone() { lab status | awk '$3 == "running" {print $1}'; }
 some_run() { [ -n "$(everyone)" ] || { echo "no node runs at $(now)"; return 1; }; }   # a loop over none would pass
 address() { lab status | awk -v n="$1" '$1 == n {print $2}'; }
+booted() { lab ssh "$1" cut -d "' '" -f 22 /proc/1/stat; }
+has_booted() { local now; now=$(booted "$1") && [ "$now" != "$2" ]; }   # has_booted NODE BOOTED: again
 
 # fresh [OPTION...] [MASTERS [WORKERS]]: new hosts, and the configuration for them in $W/hactl.yaml.
 fresh() {
@@ -171,14 +173,17 @@ with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /e
 
 EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
 RELEASED=51592e53   # 0.1.0
+LAST=753534c4   # 0.3.0
 build_earlier() {
   local dir=$cache/hactl-$EARLIER
   [ ! -x "$dir/build/hactl" ] || return 0
-  mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" build/hactl
+  mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" CFLAGS=-O0 build/hactl
 }
 earlier() { HACTL=$cache/hactl-$EARLIER/build/hactl hactl "$@"; }
 build_released() { EARLIER=$RELEASED build_earlier; }
 released() { EARLIER=$RELEASED earlier "$@"; }
+build_last() { EARLIER=$LAST build_earlier; }
+last_release() { build_last && EARLIER=$LAST earlier "$@"; }
 
 # power_command: lets `hactl drill` cut a node's power. The command enters the namespaces of this shell, because
 # hactl runs in the operator's.

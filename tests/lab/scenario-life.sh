@@ -1,10 +1,10 @@
 #!/bin/bash
 # One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings; an upgrade; new certificates; maintenance;
-# a dead node is replaced; snapshot and restore; reset; a new cluster with proxies and no VIP.
+# a dead node is replaced; snapshot and restore; reset; a cluster of the last release gets new keys; a new cluster with proxies and no VIP.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over reboot repair bad_setting good_setting upgrade renew maintain replace restore reset proxies'
+ALL='create host fail_over reboot drill repair bad_setting good_setting upgrade renew maintain replace restore reset earlier proxies'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -96,6 +96,14 @@ stage_fail_over() {
 stage_reboot() {
   must "a command runs on the worker, and it reboots" hactl restart --reboot w1 --exec 'touch /root/ran' "${C[@]}"
   holds "it has left in order, and has its group's settings" eval 'lab ssh w1 "test -e /root/ran && journalctl -t hactl-shutdown | grep \"left after\"" && has_group'
+  stage_ends
+}
+
+stage_drill() {
+  holds "a drill reboots the worker under a client" hactl drill --scenario reboot --node w1 --workloads --yes --settle 1s --budget 3600s -o json "${C[@]}"
+  cp "$W/said" "$W/drill"
+  holds "DNS, the API and a Service have answered it" jq -Rne \
+    '[inputs | fromjson? | select(.event == "scenario").workloads | (.dns, .api, .service).requests | debug | .sent > .failed] == [true, true, true]' "$W/drill"
   stage_ends
 }
 
@@ -229,6 +237,21 @@ stage_reset() {
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
 }
 
+# One node is enough.
+stage_earlier() {
+  local command one=(--config "$W/one.yaml")
+  must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
+  sed -E '/^(security|workers|maintenance|groups|reserve|gracefulShutdown):|name: (m[2-9]|w1),/d' "$W/hactl.yaml" >"$W/one.yaml"
+  must "the last release makes a cluster" last_release apply --install "${one[@]}"
+  must "and a kubeconfig" last_release kubeconfig --out "$W/old.conf" "${one[@]}"
+  grep -E '^(maintenance|gracefulShutdown):' "$W/hactl.yaml" >>"$W/one.yaml"
+  must "this release adds its fields" hactl apply --install "${one[@]}"
+  holds "the kubeconfig works" op kubectl --kubeconfig "$W/old.conf" get nodes
+  must "keys rotate ca" hactl keys rotate ca --allow-outage --yes-destroy lab "${one[@]}"
+  refuses 1 "the kubeconfig no longer does" 'logged in|credentials' -- op kubectl --kubeconfig "$W/old.conf" --insecure-skip-tls-verify get nodes
+  for command in status diff verify; do holds "$command passes" hactl $command "${one[@]}"; done
+}
+
 # The worker stays empty, which saves time.
 stage_proxies() {
   local n
@@ -244,7 +267,11 @@ stage_proxies() {
 }
 
 choose_stages "$ALL" ${1:+create} "$@"
-[ -z "$only" ] || { must "the images are built" lab build --bare; exit; }
+[ -z "$only" ] || {
+  must "the images are built" lab build --bare
+  [[ " ${stages[*]} " != *' earlier '* ]] || must "and so is the last release" build_last
+  exit
+}
 fresh --bare 3 1
 printf '%s\n' 'security: {profile: cis-1.12}' 'gracefulShutdown: 20s' \
   'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"

@@ -12,11 +12,9 @@ C=(--config "$W/hactl.yaml")
 # shellcheck source-path=SCRIPTDIR source=unnoticed.sh
 . "$TOP/tests/lab/unnoticed.sh"
 
-booted() { lab ssh "$1" cut -d "' '" -f 22 /proc/1/stat; }
 is_whole() {
   nodes_ready 4 && hactl status "${C[@]}" >/dev/null && [ "$(kubectl get pods -l app=hello -o json | jq '[.items[].status.containerStatuses[0] | select(.ready)] | length')" = 4 ]
 }
-has_booted() { local now; now=$(booted "$1") && [ "$now" != "$2" ]; }
 # reboot NODE: returns when it serves again.
 reboot() {
   local before
