@@ -12,12 +12,37 @@
 #include "proxy/proxy.h"
 #include "round/drain.h"
 #include "round/volumes.h"
+#include "run/script.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
 
 #define LEASE_MS 12000   /* kubelets renew their leases every 10 s */
 /* Before 1.26, the API detaches volumes of a silent kubelet after 6 min. */
 #define VOLUMES_MS (7 * 60 * 1000)
+
+/* ---- the API server ---- */
+
+static int end_server(struct node *n, struct err *err)
+{
+	auto_free char *script =
+		node_script(n, "systemctl stop kubelet && pod_end TERM kube-apiserver\n");
+	const struct remote_cmd cmd = { .script = script, .name = "stop the API server" };
+
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
+/* It needs its etcd member to leave the Service kubernetes, and to answer its last requests. */
+STEP(stop_server, .name = "api-stop", .doing = "stopping its API server",
+     .action = "stop its API server", .apply = end_server);
+
+static int start_kubelet(struct node *n, struct err *err)
+{
+	return remote_check(n->remote, &(struct remote_cmd){ .script = "systemctl start kubelet" },
+			    NULL, err);
+}
+
+STEP(start_server, .name = "api-start", .doing = "starting its API server",
+     .action = "start its API server", .apply = start_kubelet, .cleanup = true);
 
 /* ---- etcd ---- */
 
@@ -75,6 +100,18 @@ static int leave_etcd(struct node *n, struct err *err)
 	if (n->inv->control_plane && !run_plane(n->run)->external_etcd)
 		return run_step(n, &step, err);
 	return 0;
+}
+
+static int leave_control_plane(struct node *n, struct err *err)
+{
+	auto_err struct err later = ERR_INIT;
+
+	if (!n->facts.has_apiserver_manifest)
+		return leave_etcd(n, err);
+	if (stop_server(n, err) == 0 && leave_etcd(n, err) == 0)
+		return 0;
+	(void)!start_server(n, &later);
+	return -1;
 }
 
 /* ---- the Node object ---- */
@@ -278,13 +315,16 @@ int round_free_pods(struct node *n, struct err *err)
 /* ---- all of it ---- */
 
 /* If it fails, the node serves again. */
-static int make_way(struct node *n, struct err *err)
+static int make_way(struct node *n, bool *ends_pods, struct err *err)
 {
-	auto_err struct err later = ERR_INIT;
+	auto_err struct err why = ERR_INIT, later = ERR_INIT;
 
 	if (round_drain(n, err) == 0 && round_yield_leases(n, err) == 0 &&
-	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 && leave_etcd(n, err) == 0)
-		return 0;
+	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0) {
+		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
+		if (leave_control_plane(n, err) == 0)
+			return 0;
+	}
 	if (!n->facts.has_kubelet_conf)
 		return -1; /* an earlier run has reset it */
 	(void)!round_claim(n, &later);
@@ -295,11 +335,11 @@ static int make_way(struct node *n, struct err *err)
 /* A StatefulSet starts a pod again once the API has lost the old one, so that must have ended. */
 static int leave_running(struct node *n, struct err *err)
 {
-	auto_err struct err why = ERR_INIT;
+	bool ends_pods = false;
 
-	if (make_way(n, err) < 0)
+	if (make_way(n, &ends_pods, err) < 0)
 		return -1;
-	if (!cluster_lists(n) || drain_can_end_pods(n, &why) > 0)
+	if (ends_pods)
 		return steps_reset(n, err);
 	if (steps_reset(n, err) < 0 || drain_end_containers(n, err) < 0)
 		return -1;

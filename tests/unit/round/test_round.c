@@ -281,6 +281,29 @@ static void a_node_leaves_etcd_its_machine_and_the_api_and_can_join_again(void *
 	sim_stop(&s);
 }
 
+static enum sim_member member_at_stop;
+
+static bool note_stop(struct sim_node *n, const char *script)
+{
+	if (n->number == 3 && strstr(script, "stop kubelet && pod_end TERM kube-apiserver"))
+		member_at_stop = n->member;
+	return false;
+}
+
+/* Only with etcd can it leave the Service kubernetes, and answer its last requests. */
+static void the_api_server_ends_before_its_member_leaves(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	s.ran = note_stop;
+	assert_left(&s, true);
+	assert_int_not_equal(member_at_stop, SIM_NONE);
+	sim_stop(&s);
+}
+
 static void another_clusters_node_is_not_reset(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -797,6 +820,7 @@ int main(void)
 		cmocka_unit_test(etcd_is_asked_again_if_no_member_answers),
 		cmocka_unit_test(the_last_api_server_does_not_stop),
 		cmocka_unit_test(a_node_leaves_etcd_its_machine_and_the_api_and_can_join_again),
+		cmocka_unit_test(the_api_server_ends_before_its_member_leaves),
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),
 		cmocka_unit_test(the_last_api_server_does_not_leave),
