@@ -59,7 +59,7 @@ static int restart(struct run *r, struct err *err)
 	r->opt.check = o->check;
 	r->opt.exec = o->exec;
 	r->opt.allows_outage = o->allow_outage;
-	if (cluster_open(r, err) < 0)
+	if ((o->reboot && round_await_reboots(r, o->command, err) < 0) || cluster_open(r, err) < 0)
 		return -1;
 	bool continues = round_skip_recorded(r, o->command);
 

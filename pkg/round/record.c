@@ -6,6 +6,8 @@
 #include "cluster/begun.h"
 #include "kube/client.h"
 #include "kube/object.h"
+#include "run/connect.h"
+#include "run/lock.h"
 
 #define MAPS "/api/v1/namespaces/kube-system/configmaps"
 #define NAME BEGUN_RESTART_MAP
@@ -13,6 +15,7 @@
 /* The other keys are names of nodes, which have no underscore. */
 #define COMMAND "_command"
 #define TIME "_time"
+#define RETURN_MS (5 * 60 * 1000)
 
 bool round_skip_recorded(struct run *r, const char *command)
 {
@@ -39,6 +42,61 @@ bool round_skip_recorded(struct run *r, const char *command)
 			 names);
 	return done.n > 0;
 }
+
+/* ---- a reboot that has outlasted its run ---- */
+
+static bool is_away(const struct node *n)
+{
+	return n->may_be_away && !n->remote;
+}
+
+static bool was_interrupted(const struct run *r, const char *command)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *record = r->now->api ? kube_get(r->now->api, PATH, &ignored) : NULL;
+
+	return !strcmp(begun_restart_command(record), command);
+}
+
+static int look_return(struct node *n, struct err *err)
+{
+	struct clock_poll poll = run_poll(n->run, RETURN_MS, 5000);
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)err;
+	run_note(n, "may still be rebooting; waiting for up to %d minutes", RETURN_MS / 60000);
+	while (run_pause(n->run, &poll) && node_renew(n, &ignored) < 0)
+		err_clear(&ignored);
+	return 0;
+}
+
+STEP(await_return, .name = "reboot-wait", .doing = "waiting for the machine", .check = look_return,
+     .live = true);
+
+static int await_reboots(struct run *r, const char *command, struct err *err)
+{
+	if (node_connect_all(r, err) < 0)
+		return -1;
+	if (!run_any(r, is_away))
+		return 0;
+	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || cluster_find(r, err) < 0)
+		return -1;
+	return was_interrupted(r, command) ? run_each(r, is_away, 0, await_return, err) : 0;
+}
+
+int round_await_reboots(struct run *r, const char *command, struct err *err)
+{
+	int rc;
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->may_be_away = n->target;
+	rc = await_reboots(r, command, err);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->may_be_away = false;
+	return rc;
+}
+
+/* ---- writing it ---- */
 
 static int remove_record(struct node *all, struct err *err)
 {

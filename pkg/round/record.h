@@ -11,6 +11,9 @@
 /* Names the targets that an interrupted run of this command has finished, which are then no longer
  * targets. Returns true if there are any. */
 bool round_skip_recorded(struct run *r, const char *command);
+/* Before cluster_open(): gives targets time to return that an interrupted run of this command may
+ * have left rebooting. */
+int round_await_reboots(struct run *r, const char *command, struct err *err);
 /* Replaces any record by an empty one. */
 int round_begin_record(struct run *r, const char *command, struct err *err);
 int round_record_node(struct node *n, struct err *err);

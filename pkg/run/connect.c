@@ -92,6 +92,10 @@ static int look_session(struct node *n, struct err *err)
 	n->remote = open_session(n, &n->contact, err);
 	if (n->contact == REMOTE_UNTRUSTED || (n->contact == REMOTE_STRANGER && !n->bystander))
 		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
+	if (!n->remote && n->may_be_away && n->contact < REMOTE_STRANGER) {
+		err_clear(err);
+		return 0;
+	}
 	return n->remote ? 0 : leave_out(n, err);
 }
 

@@ -70,11 +70,31 @@ static void a_dry_run_hands_over_the_vip_once(void **state)
 	}
 }
 
+static void the_same_command_waits_for_a_node_that_still_reboots(void **state)
+{
+	struct sim_node *m3 = &world.sim.nodes[2];
+	int64_t began_ms;
+
+	(void)state;
+	hactl(ERR_CONNECT, "restart --reboot m3 -c hosts.yaml");
+	began_ms = clock_ms();
+	hactl(ERR_CONNECT, ALL " --reboot");
+	hactl(ERR_CONNECT, "restart --reboot m3 --dry-run -c hosts.yaml");
+	assert_in_range(clock_ms() - began_ms, 0, 30000);
+	hactl(ERR_CONNECT, "restart --reboot m3 -c hosts.yaml");
+	assert_said("m3: may still be rebooting");
+	m3->back_ms = clock_ms() + 100000;
+	m3->boots = true;
+	remote_fake_answer(m3->fake, "kernel/random/boot_id", 0, "third\n", "");
+	assert_restarts("restart --reboot m3 -c hosts.yaml", "3");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		WORLD_TEST(the_same_command_continues_once),
 		WORLD_TEST(another_command_skips_nothing),
+		WORLD_TEST(the_same_command_waits_for_a_node_that_still_reboots),
 		WORLD_TEST(an_old_record_skips_nothing),
 		WORLD_TEST(a_dry_run_hands_over_the_vip_once),
 	};

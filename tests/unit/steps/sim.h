@@ -47,6 +47,7 @@ struct sim_node {
 	struct server gateway;  /* of its etcd */
 	bool unmarked; /* without the label that a join sets last of all */
 	bool gone;    /* nobody connects to it */
+	int64_t back_ms; /* when it is no longer gone; 0: never */
 	bool boots;   /* comes back after a reboot */
 	bool unready; /* its kubelet does not start again */
 	int ahead;    /* changes that its etcd has and others do not */
@@ -1072,6 +1073,7 @@ static inline struct remote *sim_connect(void *ctx, const struct inv_node *inv, 
 		abort();
 	*r = (struct sim_remote){ .remote = { .ops = s->on_m1 && inv->name[1] == '1' ? &here : &ops, .name = inv->name, .log = s->log }, .node = &s->nodes[inv->name[1] - '1'] };
 	pthread_mutex_lock(&s->lock);
+	r->node->gone &= !r->node->back_ms || clock_ms() < r->node->back_ms;
 	fails = sim_count(r->node) || r->node->gone;
 	pthread_mutex_unlock(&s->lock);
 	if (!fails)
