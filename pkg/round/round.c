@@ -11,6 +11,7 @@
 #include "hosted/hosted.h"
 #include "round/dns.h"
 #include "round/outage.h"
+#include "round/service.h"
 #include "round/window.h"
 #include "steps/steps.h"
 
@@ -452,6 +453,7 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 			  .left = r->dry_run ? &never : &r->opt.upgrade.pause_after,
 			  .proof = proof,
 			  .change = round->proves };
+	struct round_service service = { NULL, NULL };
 	struct probe *p;
 
 	if (r->dry_run) {
@@ -461,12 +463,16 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 	run_phase(r, "round");
 	if (round_run_check(&r->all, err) < 0)
 		return -1;
+	round_note_service(r, &service);
 	p = round_watch_api(r);
 	rc = go_rounds(r, &t, err);
 	if (t.has_worked)
 		round_tell_outage(r, p, since_ms);
 	else
 		probe_close(p);
+	if (rc >= 0 && t.has_worked && round_await_service(r, &service, err) < 0)
+		rc = -1;
+	round_service_release(&service);
 	if (rc == 0 && t.has_worked && spreads_dns(round))
 		return round_spread_dns(&r->all, err);
 	return rc;

@@ -102,8 +102,8 @@ stage_reboot() {
 stage_drill() {
   holds "a drill reboots the worker under a client" hactl drill --scenario reboot --node w1 --workloads --yes --settle 1s --budget 3600s -o json "${C[@]}"
   cp "$W/said" "$W/drill"
-  holds "DNS, the API and a Service have answered it" jq -Rne \
-    '[inputs | fromjson? | select(.event == "scenario").workloads | (.dns, .api, .service).requests | debug | .sent > .failed] == [true, true, true]' "$W/drill"
+  holds "DNS, the API and a Service answer it in the end" jq -Rne \
+    '[inputs | fromjson? | select(.event == "scenario").workloads | .dns, .api, .service | debug | .open] == [false, false, false]' "$W/drill"
   stage_ends
 }
 

@@ -203,6 +203,53 @@ static void the_last_api_server_does_not_stop(void **state)
 	sim_stop(&s);
 }
 
+static bool tell_service(struct sim *s, const char *request, struct buf *body)
+{
+	(void)s;
+	if (!strstr(request, "/services/kubernetes "))
+		return false;
+	buf_puts(body, "{\"spec\":{\"clusterIP\":\"10.96.0.1\"}}");
+	return true;
+}
+
+static bool lose_service(struct sim_node *n, const char *script)
+{
+	if (n->sim->service_ms && strstr(script, "kubelet did not start $name again"))
+		n->sim->service_ms = clock_ms() + 50000;
+	return false;
+}
+
+static int restart_with_outage(struct run *r, struct err *err)
+{
+	r->opt.allows_outage = true;
+	return restart_all(r, err);
+}
+
+/* kube-proxy has seen the last API server leave, and pauses before it asks again. */
+static void after_an_outage_the_service_kubernetes_must_return(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.m3_is_worker = true;
+	if (apply(&s, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+	s.asked = tell_service;
+	s.ran = lose_service;
+	int64_t began_ms = clock_ms();
+
+	assert_int_equal(run_recipe_on(&s, restart_with_outage, &told, &err), 0);
+	assert_in_range(clock_ms() - began_ms, 0, 40000); /* it did not work before */
+	s.service_ms = 1;
+	assert_int_equal(run_recipe_on(&s, restart_with_outage, &told, &err), 0);
+	assert_true(clock_ms() >= s.service_ms);
+	assert_null(strstr(told.warned, "Service kubernetes"));
+	sim_stop(&s);
+}
+
 /* ---- leaving ---- */
 
 static bool is_m3(const struct node *n)
@@ -820,6 +867,7 @@ int main(void)
 		cmocka_unit_test(etcd_is_asked_again_if_no_member_answers),
 		cmocka_unit_test(the_last_api_server_does_not_stop),
 		cmocka_unit_test(a_node_leaves_etcd_its_machine_and_the_api_and_can_join_again),
+		cmocka_unit_test(after_an_outage_the_service_kubernetes_must_return),
 		cmocka_unit_test(the_api_server_ends_before_its_member_leaves),
 		cmocka_unit_test(another_clusters_node_is_not_reset),
 		cmocka_unit_test(a_worker_leaves_although_it_has_an_etcd_of_its_own),

@@ -98,6 +98,7 @@ struct sim {
 	bool fail_late; /* the call has its effect, and the connection is lost before its answer */
 	const struct remote_log *log; /* of every connection; NULL: none */
 	const char *security; /* its value in hactl.yaml, or NULL */
+	int64_t service_ms;   /* from when on nodes can connect to the Service kubernetes; 0: never */
 	bool m3_is_worker;    /* in hactl.yaml */
 	const char *files;    /* kubeadm.files in it, or NULL */
 	int late_m3;          /* how many lists of nodes lack it after it has joined */
@@ -940,6 +941,8 @@ static inline void sim_reach(struct sim_node *n, const struct remote_exec *e)
 	int port = url ? atoi(url + sizeof(start) + 1) : 0;
 	bool there = port == 10250 ? n->sim->kubelet_port : port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
 
+	if (memmem(e->input, e->input_len, "https://10.96.0.1:443", 21))
+		there = n->sim->service_ms && clock_ms() >= n->sim->service_ms;
 	remote_fake_answer(n->fake, "time_connect", 0, there ? "0.000312" : "0.000000", "");
 }
 
