@@ -77,6 +77,14 @@ static int restart(struct run *r, struct err *err)
 	return -1;
 }
 
+/* After an outage, hactl waits for the workers' kube-proxy, too. */
+static enum run_part part(const void *data, const struct inv_node *n)
+{
+	const struct restart_opts *o = data;
+
+	return n->control_plane ? RUN_HELPER : o->allow_outage ? RUN_BYSTANDER : RUN_ABSENT;
+}
+
 /* The caller frees it. */
 static char *describe_command(const struct restart_opts *o, char **names)
 {
@@ -98,7 +106,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "restart",
 		.names = operands,
 		.takes_groups = true,
-		.part = session_ask_control_plane,
+		.part = part,
 		.data = o,
 		.recipe = restart,
 		.changes = true,

@@ -5,6 +5,7 @@
 #include "kube/client.h"
 #include "round/round.h"
 #include "run/script.h"
+#include "tmpl/tmpl.h"
 
 #define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"
 #define TAKEOVER_MS 6000 /* candidates ask every 2 to 4.4 s */
@@ -89,6 +90,8 @@ static int give_up(struct node *n, const char *name, bool waits, struct err *err
 	} while (lease && waits && !*holder_of(lease) && run_pause(n->run, &poll));
 	if (!lease || !is_on(n, holder_of(lease)))
 		return lease ? 0 : -1;
+	if (!strs_has(&n->ended, name))
+		strs_add(&n->ended, name);
 	if (end_process(n, name, err) < 0 || release(n->run, name, holder_of(lease), err) < 0)
 		return -1;
 	return 1;
@@ -125,4 +128,29 @@ int round_yield_leases(struct node *n, struct err *err)
 	if (!n->inv->control_plane || !n->run->now->api || !has_successors(n))
 		return 0;
 	return run_step(n, &step, err);
+}
+
+/* Whether they work is for the proof to find. */
+static int await_ended(struct node *n, struct err *err)
+{
+	auto_free char *script = node_script(n, tmpl_text("pods-await.sh")),
+		       *ended = strs_join(&n->ended, " ");
+	const struct remote_var vars[] = { { "ended", ended }, { NULL, NULL } };
+	const struct remote_cmd cmd = { .script = script, .name = "pods-await.sh", .vars = vars };
+
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
+int round_await_ended(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "managers-start",
+		.doing = "waiting for the controller manager and the scheduler",
+		.check = await_ended,
+		.live = true,
+	};
+	int rc = n->ended.n ? run_step(n, &step, err) : 0;
+
+	strs_release(&n->ended);
+	return rc;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/api.h"
 #include "cluster/begun.h"
 #include "kube/client.h"
 #include "kube/object.h"
@@ -16,6 +17,7 @@
 #define COMMAND "_command"
 #define TIME "_time"
 #define RETURN_MS (5 * 60 * 1000)
+#define REFUSALS 4 /* of a login; a machine that boots admits only root at first */
 
 bool round_skip_recorded(struct run *r, const char *command)
 {
@@ -62,26 +64,41 @@ static int look_return(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, RETURN_MS, 5000);
 	auto_err struct err ignored = ERR_INIT;
+	int refusals = 0;
 
 	(void)err;
 	run_note(n, "may still be rebooting; waiting for up to %d minutes", RETURN_MS / 60000);
-	while (run_pause(n->run, &poll) && node_renew(n, &ignored) < 0)
+	while (refusals < REFUSALS && run_pause(n->run, &poll) && node_renew(n, &ignored) < 0) {
+		refusals += n->contact >= REMOTE_ANSWERS;
 		err_clear(&ignored);
+	}
 	return 0;
 }
 
 STEP(await_return, .name = "reboot-wait", .doing = "waiting for the machine", .check = look_return,
      .live = true);
 
+static bool has_majority(const struct run *r)
+{
+	size_t up = 0;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		up += n->inv->control_plane && n->remote;
+	return !r->inv->ncontrol_plane || 2 * up > r->inv->ncontrol_plane;
+}
+
 static int await_reboots(struct run *r, const char *command, struct err *err)
 {
 	if (node_connect_all(r, err) < 0)
 		return -1;
-	if (!run_any(r, is_away))
+	if (!run_any(r, is_away) || !has_majority(r)) /* the record needs the API */
 		return 0;
 	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
-	return was_interrupted(r, command) ? run_each(r, is_away, 0, await_return, err) : 0;
+	if (was_interrupted(r, command) && run_each(r, is_away, 0, await_return, err) < 0)
+		return -1;
+	cluster_end_direct(r);
+	return 0;
 }
 
 int round_await_reboots(struct run *r, const char *command, struct err *err)

@@ -24,8 +24,9 @@
 
 static int end_server(struct node *n, struct err *err)
 {
-	auto_free char *script =
-		node_script(n, "systemctl stop kubelet && pod_end TERM kube-apiserver\n");
+	auto_free char *script = node_script(
+		n, "systemctl stop kubelet || ! systemctl -q is-active kubelet || exit\n"
+		   "pod_end TERM kube-apiserver\n");
 	const struct remote_cmd cmd = { .script = script, .name = "stop the API server" };
 
 	return remote_check(n->remote, &cmd, NULL, err);
@@ -100,18 +101,6 @@ static int leave_etcd(struct node *n, struct err *err)
 	if (n->inv->control_plane && !run_plane(n->run)->external_etcd)
 		return run_step(n, &step, err);
 	return 0;
-}
-
-static int leave_control_plane(struct node *n, struct err *err)
-{
-	auto_err struct err later = ERR_INIT;
-
-	if (!n->facts.has_apiserver_manifest)
-		return leave_etcd(n, err);
-	if (stop_server(n, err) == 0 && leave_etcd(n, err) == 0)
-		return 0;
-	(void)!start_server(n, &later);
-	return -1;
 }
 
 /* ---- the Node object ---- */
@@ -318,15 +307,18 @@ int round_free_pods(struct node *n, struct err *err)
 static int make_way(struct node *n, bool *ends_pods, struct err *err)
 {
 	auto_err struct err why = ERR_INIT, later = ERR_INIT;
+	bool serves = n->facts.has_apiserver_manifest;
 
 	if (round_drain(n, err) == 0 && round_yield_leases(n, err) == 0 &&
 	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0) {
 		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
-		if (leave_control_plane(n, err) == 0)
+		if ((!serves || stop_server(n, err) == 0) && leave_etcd(n, err) == 0)
 			return 0;
 	}
 	if (!n->facts.has_kubelet_conf)
 		return -1; /* an earlier run has reset it */
+	if (serves)
+		(void)!start_server(n, &later);
 	(void)!round_claim(n, &later);
 	(void)!round_uncordon(n, &later);
 	return -1;

@@ -262,7 +262,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 	if (!n->run->dry_run && !is_broken && spare_pods(n, round, ready, err) < 0)
 		return -1;
 	if (serves && !drains)
-		return round->work(n, err) < 0 ? -1 : 1;
+		return round->work(n, err) < 0 || round_await_ended(n, err) < 0 ? -1 : 1;
 	if (is_broken)
 		return repair(n, round, err) < 0 ? -1 : 1;
 	rc = serves ? round_drain(n, err) : prepare(n, round, drains, err);
@@ -271,7 +271,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 	if (rc == 0 && round->overlaps && work_on(n, round->next, proof, NULL, err) < 0)
 		rc = -1;
 	if (rc == 0 && n->inv->control_plane)
-		rc = run_step(n, &healthy, err);
+		rc = run_step(n, &healthy, err) < 0 ? -1 : round_await_ended(n, err);
 	if (rc == 0 && !round->repairs && *n->started && cluster_lists(n)) /* its kubelet */
 		rc = steps_wait_ready(n, err);
 	if (rc == 0)

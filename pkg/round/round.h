@@ -62,6 +62,8 @@ int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
 /* Ends the controller manager and the scheduler if they lead. */
 int round_yield_leases(struct node *n, struct err *err);
+/* After the work: waits until those run again. */
+int round_await_ended(struct node *n, struct err *err) MUST_CHECK;
 /* Makes kubelets use the endpoint if they name a target's API server. */
 int round_redirect_kubelets(struct run *r, struct err *err);
 

@@ -92,7 +92,7 @@ static int look_session(struct node *n, struct err *err)
 	n->remote = open_session(n, &n->contact, err);
 	if (n->contact == REMOTE_UNTRUSTED || (n->contact == REMOTE_STRANGER && !n->bystander))
 		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
-	if (!n->remote && n->may_be_away && n->contact < REMOTE_STRANGER) {
+	if (!n->remote && n->may_be_away && n->contact < REMOTE_ANSWERS) {
 		err_clear(err);
 		return 0;
 	}
@@ -269,6 +269,8 @@ int node_renew(struct node *n, struct err *err)
 	enum remote_contact contact = REMOTE_SILENT;
 	struct remote *fresh = open_session(n, &contact, err);
 
+	if (!n->remote)
+		n->contact = contact;
 	if (!fresh)
 		return -1;
 	run_lock_forget(n);

@@ -204,6 +204,7 @@ static void release_node(struct node *n)
 	plane_release(&n->plane);
 	free(n->asked_paths);
 	strs_release(&n->replaced);
+	strs_release(&n->ended);
 	remote_close(n->remote);
 	free(n->address);
 	free(n->log_path);

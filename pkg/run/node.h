@@ -52,6 +52,7 @@ struct node {
 	const struct kit *images; /* that it imports now */
 	bool images_left;         /* for kubeadm to pull */
 	struct strs replaced; /* certificates that this run has asked kubeadm to renew, as PEM */
+	struct strs ended;    /* static pods that have led, and may not run again yet */
 	bool kubelet_renewed; /* its certificate, by this run */
 	const struct round *shown; /* the last round that a dry run has shown for it */
 	bool vip_staged;           /* new keepalived files are on it, tested but not active */

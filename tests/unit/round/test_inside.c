@@ -20,6 +20,7 @@ static struct scene {
 	int wins_back;    /* so many new processes on m3 */
 	bool is_overtaken; /* m1 takes the lease while the process ends */
 	char events[16];  /* 'e' for an end, 'r' for a release */
+	int awaited;      /* how often hactl has waited for the ended process */
 } w;
 
 static void list_pods(const char *node, struct buf *body)
@@ -79,6 +80,7 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 
 static bool ran(struct sim_node *n, const char *script)
 {
+	w.awaited += n->number == 3 && strstr(script, "ended='kube-controller-manager'");
 	if (!strstr(script, "leader='kube-controller-manager'"))
 		return false;
 	w.events[strlen(w.events)] = n->number == 3 ? 'e' : '?';
@@ -112,6 +114,16 @@ static void play(run_recipe *recipe, struct scene scene)
 	s.nodes[2].cordoned = false;
 	if (run_recipe_on(&s, recipe, &told, &err) < 0)
 		fail_msg("%s", err.msg);
+}
+
+/* The kubelet pauses before it starts a container that has ended twice. */
+static void a_leader_that_was_ended_runs_again_afterwards(void **state)
+{
+	(void)state;
+	play(restart_m3, (struct scene){ .holder = "m3_a" });
+	assert_int_equal(w.awaited, 1);
+	play(restart_m3, (struct scene){ .holder = "m1_a" });
+	assert_int_equal(w.awaited, 0);
 }
 
 static void a_drain_keeps_a_ready_pod_of_dns(void **state)
@@ -184,6 +196,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_drain_keeps_a_ready_pod_of_dns),
+		cmocka_unit_test(a_leader_that_was_ended_runs_again_afterwards),
 		cmocka_unit_test(a_round_leaves_dns_on_two_nodes),
 		cmocka_unit_test(a_lease_is_released_only_after_its_process_has_ended),
 	};

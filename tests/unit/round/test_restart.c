@@ -89,12 +89,23 @@ static void the_same_command_waits_for_a_node_that_still_reboots(void **state)
 	assert_restarts("restart --reboot m3 -c hosts.yaml", "3");
 }
 
+static void without_a_quorum_a_reboot_names_the_nodes_that_do_not_answer(void **state)
+{
+	(void)state;
+	for (int i = 2; i >= 0; i--) {
+		world.sim.nodes[i].gone = true;
+		hactl(ERR_CONNECT, ALL " --reboot");
+		assert_said("cannot connect to ");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		WORLD_TEST(the_same_command_continues_once),
 		WORLD_TEST(another_command_skips_nothing),
 		WORLD_TEST(the_same_command_waits_for_a_node_that_still_reboots),
+		WORLD_TEST(without_a_quorum_a_reboot_names_the_nodes_that_do_not_answer),
 		WORLD_TEST(an_old_record_skips_nothing),
 		WORLD_TEST(a_dry_run_hands_over_the_vip_once),
 	};

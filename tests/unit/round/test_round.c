@@ -332,7 +332,7 @@ static enum sim_member member_at_stop;
 
 static bool note_stop(struct sim_node *n, const char *script)
 {
-	if (n->number == 3 && strstr(script, "stop kubelet && pod_end TERM kube-apiserver"))
+	if (n->number == 3 && strstr(script, "|| exit\npod_end TERM kube-apiserver"))
 		member_at_stop = n->member;
 	return false;
 }
