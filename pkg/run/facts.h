@@ -125,7 +125,8 @@ struct facts {
 	struct buf health; /* with facts_ask.health: all output, even if incomplete; has keys */
 	struct buf units;  /* lines on their states; private to cluster/live.h */
 	int64_t asked_ms;  /* a time of clock_ms() */
-	int64_t booted_ms, api_started_ms; /* the same; 0 if it is unknown */
+	int64_t booted_ms; /* the same; 0 if it is unknown */
+	int64_t api_started_ms;                /* likewise */
 	int64_t clock_early_ms, clock_late_ms; /* the node's clock minus ours is between these */
 };
 
