@@ -19,6 +19,17 @@
 #include "steps/reset.h"
 #include "steps/steps.h"
 
+static void start_with_two_members(struct sim *s)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	sim_start(s);
+	s->m3_is_worker = true;
+	if (apply(s, &told, &err) < 0)
+		fail_msg("%s", err.msg);
+}
+
 static int restart_all(struct run *r, struct err *err)
 {
 	const struct round round = { .work = round_restart };
@@ -193,10 +204,7 @@ static void the_last_api_server_does_not_stop(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	s.m3_is_worker = true;
-	if (apply(&s, &told, &err) < 0)
-		fail_msg("%s", err.msg);
+	start_with_two_members(&s);
 	s.api.off = "127.0.1.12";
 	assert_int_equal(run_recipe_on(&s, wait_for_others, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "not all other control-plane nodes are healthy: m2: "));
@@ -233,10 +241,7 @@ static void after_an_outage_the_service_kubernetes_must_return(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	s.m3_is_worker = true;
-	if (apply(&s, &told, &err) < 0)
-		fail_msg("%s", err.msg);
+	start_with_two_members(&s);
 	s.asked = tell_service;
 	s.ran = lose_service;
 	int64_t began_ms = clock_ms();
@@ -413,10 +418,7 @@ static void a_worker_leaves_although_it_has_an_etcd_of_its_own(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	s.m3_is_worker = true;
-	if (apply(&s, &told, &err) < 0)
-		fail_msg("%s", err.msg);
+	start_with_two_members(&s);
 	s.nodes[2].etcd_data = true;
 	if (run_recipe_on(&s, remove_m3, &told, &err) < 0)
 		fail_msg("%s", err.msg);
@@ -449,10 +451,7 @@ static void the_last_api_server_does_not_leave(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	s.m3_is_worker = true;
-	if (apply(&s, &told, &err) < 0)
-		fail_msg("%s", err.msg);
+	start_with_two_members(&s);
 	s.api.off = "127.0.1.11";
 	assert_int_equal(run_recipe_on(&s, remove_m2, &told, &err), -1);
 	assert_non_null(strstr(err.msg, "without m2, no API server would be left: m1: "));
