@@ -81,3 +81,13 @@ struct drill_effect drill_effect(const struct probe_log *log, enum drill_row row
 				      .ms = restore_ms - break_ms,
 				      .open = true };
 }
+
+int64_t drill_measured_until(const struct drill_result *r)
+{
+	return r->kind == DRILL_REBOOT ? r->end_ms : r->restore_ms;
+}
+
+struct drill_effect drill_effect_of(const struct drill_result *r, enum drill_row row)
+{
+	return drill_effect(&r->samples, row, r->break_ms, drill_measured_until(r));
+}

@@ -2,7 +2,7 @@
 #ifndef DRILL_EFFECT_H
 #define DRILL_EFFECT_H
 
-#include "probe/probe.h"
+#include "drill/drill.h"
 
 /* The rows of the report, and the targets of the samples. */
 enum drill_row {
@@ -39,5 +39,9 @@ struct drill_effect {
 /* log must be sorted. */
 struct drill_effect drill_effect(const struct probe_log *log, enum drill_row row, int64_t break_ms,
 				 int64_t restore_ms);
+
+/* A reboot ends by itself, and perhaps before its effects do, so the time after it counts, too. */
+int64_t drill_measured_until(const struct drill_result *r);
+struct drill_effect drill_effect_of(const struct drill_result *r, enum drill_row row);
 
 #endif

@@ -164,7 +164,7 @@ static void add_holders(const struct picture *p, const struct drill_report *r,
 static void add_workload(const struct picture *p, const struct drill_result *one,
 			 enum drill_row row, double y)
 {
-	struct drill_effect e = drill_effect(&one->samples, row, one->break_ms, one->restore_ms);
+	struct drill_effect e = drill_effect_of(one, row);
 	bool is_event = drill_rows[row].measure == DRILL_EVENT;
 
 	add_text(p->out, LEFT - 10, y + 13, "e", drill_rows[row].lane);
@@ -174,7 +174,7 @@ static void add_workload(const struct picture *p, const struct drill_result *one
 	}
 	add_bar(p, p->from_ms, p->to_ms, y, BAR, "none");
 	if (!is_event && !e.open)
-		add_bar(p, p->from_ms, one->restore_ms, y, BAR, "ok");
+		add_bar(p, p->from_ms, drill_measured_until(one), y, BAR, "ok");
 	if (!is_event || !e.open)
 		add_bar(p, e.from_ms, e.from_ms + e.ms, y, BAR, is_event ? "wait" : "bad");
 }

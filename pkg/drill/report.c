@@ -40,6 +40,7 @@ static char *effect_text(const struct drill_effect *e, enum drill_measure measur
 
 static void print_workloads(const struct drill_report *r, const struct drill_result *one, FILE *out)
 {
+	bool stays_away = drill_traits[one->kind].cuts_off && one->kind != DRILL_REBOOT;
 	bool open = false;
 	int others = 0;
 
@@ -48,20 +49,19 @@ static void print_workloads(const struct drill_report *r, const struct drill_res
 		"shortened by");
 	for (int row = 0; row < DRILL_ROWS; row++) {
 		const struct drill_row_trait *t = &drill_rows[row];
-		struct drill_effect e = drill_effect(&one->samples, row, one->break_ms,
-						     one->restore_ms);
+		struct drill_effect e = drill_effect_of(one, row);
 		auto_free char *time = effect_text(&e, t->measure),
 			       *failed = buf_text("%d of %d", e.failed, e.sent);
 
 		fprintf(out, ROW, t->title, time, e.failed ? failed : "-", t->setting);
-		open |= e.open && (t->measure != DRILL_EVENT || drill_traits[one->kind].cuts_off);
+		open |= e.open && (t->measure != DRILL_EVENT || stays_away);
 		others += e.failed_outside;
 	}
 	if (others)
 		fprintf(out, "%d more request%s failed at other times\n", others,
 			others == 1 ? "" : "s");
 	if (open)
-		fputs("the node was restored before every row had ended; use a longer --hold, such "
+		fputs("the scenario was over before every row had ended; use a longer --hold, such "
 		      "as 8m\n",
 		      out);
 }
@@ -150,8 +150,7 @@ static void print_row_median(const struct drill_report *r, enum drill_kind kind,
 	for (const struct drill_result *one = r->v; one < r->v + r->n; one++) {
 		if (one->kind != kind || !one->seen_from)
 			continue;
-		struct drill_effect e = drill_effect(&one->samples, row, one->break_ms,
-						     one->restore_ms);
+		struct drill_effect e = drill_effect_of(one, row);
 
 		ms[n++] = e.ms;
 		open |= e.open;
@@ -205,8 +204,7 @@ static json_t *workloads_json(const struct drill_result *one)
 	json_t *all = json_pack("{s:s}", "seenFrom", one->seen_from);
 
 	for (int row = 0; row < DRILL_ROWS; row++) {
-		struct drill_effect e = drill_effect(&one->samples, row, one->break_ms,
-						     one->restore_ms);
+		struct drill_effect e = drill_effect_of(one, row);
 		json_t *o = json_pack("{s:I, s:I, s:b, s:s?}", "atMs",
 				      (json_int_t)(e.from_ms - one->break_ms), "ms",
 				      (json_int_t)e.ms, "open", e.open, "shortenedBy",

@@ -18,6 +18,12 @@ struct drill {
 	bool booted; /* the node can be reached again after its power was cut */
 };
 
+/* The probe's target 0 is the endpoint, which is skipped if it exists only on the nodes. */
+static inline unsigned drill_first_target(const struct drill *d)
+{
+	return inventory_has_outside(d->run->inv) ? 0 : 1;
+}
+
 /* Returns the node to break if it is a worker, or NULL. */
 static inline struct node *drill_worker(const struct drill *d)
 {
@@ -30,6 +36,8 @@ static inline const struct node *drill_survivor(const struct drill *d)
 	return d->nodes[d->victim == 0];
 }
 
+/* Replaces d->client. Has the form that run_live_with() takes. */
+int drill_open_client(void *drill, struct err *err) MUST_CHECK;
 /* Returns the index of the node that leads the controller manager, or -1. */
 int drill_find_leader(struct drill *d, struct err *err) MUST_CHECK;
 /* Fails unless it can be reached and is Ready. */

@@ -244,13 +244,14 @@ void drill_workloads_close(struct drill_workloads *w)
 	free(w);
 }
 
-bool drill_workloads_done(struct drill_workloads *w, int64_t break_ms)
+bool drill_workloads_done(struct drill_workloads *w, const struct drill_result *r)
 {
 	auto_probe_log struct probe_log log = { 0 };
 
 	copy_log(w, &log);
 	for (int row = 0; row < DRILL_ROWS && !w->ended; row++)
-		if (drill_effect(&log, row, break_ms, clock_ms()).open)
+		if ((!r->restore_ms || drill_rows[row].measure != DRILL_EVENT) &&
+		    drill_effect(&log, row, r->break_ms, clock_ms()).open)
 			return false;
 	return true;
 }

@@ -11,8 +11,8 @@ struct drill_workloads *drill_workloads_open(struct node *victim, const struct n
 					     struct err *err) MUST_CHECK;
 void drill_workloads_close(struct drill_workloads *w); /* w may be NULL */
 
-/* Returns true if a longer fault would show nothing more. */
-bool drill_workloads_done(struct drill_workloads *w, int64_t break_ms);
+/* Returns true if waiting would show nothing more. Events count only while the node is away. */
+bool drill_workloads_done(struct drill_workloads *w, const struct drill_result *r);
 /* Sets seen_from and samples of r. Fails if the client has ended early. */
 int drill_workloads_read(struct drill_workloads *w, struct drill_result *r, struct err *err)
 	MUST_CHECK;

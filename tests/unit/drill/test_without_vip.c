@@ -6,8 +6,9 @@
 
 #include <cmocka.h>
 
-#include "../../../pkg/drill/drill.c" // NOLINT(bugprone-suspicious-include): tests its static functions
+#include "../../../pkg/drill/scenario.c" // NOLINT(bugprone-suspicious-include): tests its static functions
 #include "../kube/server.h"
+#include "base/file.h"
 #include "drill/report.h"
 
 static struct server endpoint, servers[2];

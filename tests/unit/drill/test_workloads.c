@@ -90,6 +90,29 @@ static void reports_have_each_row_with_its_setting(void **state)
 	drill_result_release(&one);
 }
 
+/* Requests fail in the 6th second, and the machine has booted after 12. */
+static void a_quick_reboot_is_measured_beyond_the_boot(void **state)
+{
+	struct node m1 = { .name = "m1" }, w2 = { .name = "w2" };
+	struct drill drill = { .nodes = { &m1, &w2 }, .n = 1 };
+	struct drill_result one = { .kind = DRILL_REBOOT, .node = 1, .break_ms = BREAK, .restore_ms = BREAK + 12000,
+				    .end_ms = BREAK + 50000, .seen_from = "m1" };
+	const struct drill_report report = { .inv = &(struct inventory){ 0 }, .drill = &drill, .v = &one, .n = 1 };
+	auto_free char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	(void)state;
+	for (int s = 0; s < 50; s++)
+		probe_log_add(&one.samples, (struct probe_sample){ BREAK + s * 1000, 5, DRILL_ROW_SERVICE, s == 5 || s == 6 });
+	drill_report_text(&report, out);
+	drill_report_json(&report, &one, out);
+	assert_int_equal(fclose(out), 0);
+	assert_non_null(strstr(text, "\"service\":{\"atMs\":5000,\"ms\":1300,\"open\":false"));
+	assert_null(strstr(text, "--hold")); /* although no pod was replaced */
+	drill_result_release(&one);
+}
+
 /* ---- the application, in an API that keeps objects by their paths ---- */
 
 static json_t *stored;
@@ -185,6 +208,7 @@ int main(void)
 		cmocka_unit_test(only_the_time_of_the_fault_counts),
 		cmocka_unit_test(a_short_fault_gives_lower_bounds),
 		cmocka_unit_test(reports_have_each_row_with_its_setting),
+		cmocka_unit_test(a_quick_reboot_is_measured_beyond_the_boot),
 		cmocka_unit_test(the_application_leaves_nothing_wherever_it_stops),
 	};
 
