@@ -144,8 +144,9 @@ build_registry() {
   { echo $PLUGIN "$d/images/plugin.tar"; echo $BALANCER "$d/images/haproxy.tar"
     while read -r name; do echo "$name $KUBE/images/$(basename "${name%%:*}").tar"; done <"$KUBE/references"; } |
     unshare --net --pid --fork --kill-child sh -ec 'ip link set lo up; docker-registry serve "$0" &
+      until ss -Hltn | grep -q :5000; do kill -0 $!; sleep 0.1; done   # or skopeo may fall back to HTTP, and give up
       while read -r name file; do
-        skopeo --insecure-policy copy -q --retry-times 5 --dest-tls-verify=false "docker-archive:$file" "docker://127.0.0.1:5000/${name#*/}"
+        skopeo --insecure-policy copy -q --dest-tls-verify=false "docker-archive:$file" "docker://127.0.0.1:5000/${name#*/}"
       done' "$d/config.yml" >"$KUBE/registry.log" 2>&1 || die "the images are not in the registry: $KUBE/registry.log"
   rm -r "$d"
 }
