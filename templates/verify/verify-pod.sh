@@ -25,9 +25,10 @@ ask() {
 }
 case $how in
 serve) # among the pod's processes, so that it ends with them
+	read -r self _ </proc/self/stat # $$ is the parent of this subshell
 	[ "$addresses" != lasting ] || sed -En 's/^[0-9]+:(name=systemd)?://p' "/proc/$pid/cgroup" | while read -r group; do
 		for top in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
-			[ ! -e "$top$group/cgroup.procs" ] || echo $$ >"$top$group/cgroup.procs"
+			[ ! -e "$top$group/cgroup.procs" ] || echo "$self" >"$top$group/cgroup.procs"
 		done
 	done 2>/dev/null
 	setsid -f nsenter -t "$pid" -n -p systemd-socket-activate --listen "$port" --accept --inetd \

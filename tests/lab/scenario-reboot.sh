@@ -44,7 +44,8 @@ stage_leader() {
 }
 stage_drill() {
   holds "drill --scenario reboot" hactl drill --scenario reboot --workloads --yes --settle 1s "${C[@]}"
-  tail -n 22 "$W/said" | sed 's/^/      | /'
+  tail -n 22 "$W/said" | tee "$W/drill" | sed 's/^/      | /'
+  holds "it reports no failed request of its pod" test "$(grep -cE ' failed for +none ' "$W/drill")" = 3
   must "the cluster is whole" within 300 is_whole
 }
 stage_update() {
