@@ -55,7 +55,6 @@ use_guest() {
 export PROBE_EVERY=0.2
 watch_guest() { VIP_PORT=$guest_port NODE_PORT=$((guest_port + 1)) watch; }
 
-show() { sed 's/^/      | /' "$W/said"; }
 # status_is NAME EXIT CONDITION: of jq, on the JSON.
 status_is() {
   local status=0
@@ -77,16 +76,8 @@ unnoticed() {
   watch_end
 }
 
-# killed_in STEP COMMAND...: hactl is killed 5 s after that step has begun.
-killed_in() {
-  local runner
-  : >"$W/run"
-  exec_op "$HACTL" "${@:2}" --log-file "$W/run" >"$W/killed" 2>&1 </dev/null &
-  runner=$!
-  within 200 eval "grep \"'$1' started\" $W/run || ! kill -0 $runner" && sleep 5
-  { kill -KILL $runner; wait $runner; } 2>/dev/null
-  [ $? = 137 ] || ! cat "$W/killed"
-}
+# killed_in STEP COMMAND...: 5 s after that step has begun.
+killed_in() { LATER=5 killed_when "grep \"'$1' started\" $W/killed.log" "${@:2}"; }
 
 # replica_mib HOST NAME: the proportional memory of all the guest's processes there.
 replica_mib() {

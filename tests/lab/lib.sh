@@ -21,6 +21,7 @@ VIP=10.230.255.168
 export OPENSSL_CONF=$TOP/tests/openssl.cnf   # probes cost twice as much where slow curves are preferred
 LAB_RUN=${LAB_RUN:-/run/hactl-lab${LAB_ID:-}}
 W=$(mktemp -d)
+C=(--config "$W/hactl.yaml")
 passed=0 failed=0 ours='' prober='' gone='' total='' back='' silent='' alone='' lost='' unwritten='' watcher='' several='' cpu_times=''
 exec 3>&1     # the last line goes here also when a command with redirected output was interrupted
 trap finish EXIT
@@ -57,6 +58,7 @@ shown() {
   tail -8 "$W/shown" | sed 's/^/      | /'
   [ "$(wc -l <"$W/shown")" -le 8 ] || { echo '      (before that)'; head -n -8 "$W/shown" | sed 's/^/      | /'; }
 }
+show() { sed 's/^/      | /' "$W/said"; }
 
 # holds SENTENCE CMD...: CMD exits 0. What it said is in $W/said when it has ended.
 holds() {
@@ -146,6 +148,21 @@ hactl() { op setsid -w "$HACTL" "$@" </dev/null; }
 hactl_at_home() {
   install -d -m 700 ~root/.ssh
   op setsid -w unshare -m sh -c "mount --bind '$W/home/.ssh' ~root/.ssh && exec \"\$@\"" - "$HACTL" "$@" </dev/null
+}
+# killed_when TEST ARGUMENT...: hactl is killed as soon as the shell's TEST holds, or LATER seconds after that. Fails if it has
+# ended before. Its output is in $W/killed, its log in $W/killed.log, and the output of TEST in $W/last.
+killed_when() {
+  local runner until=$((SECONDS + 900)) met=yes
+  : >"$W/killed" && : >"$W/killed.log"
+  exec_op "$HACTL" "${@:2}" --log-file "$W/killed.log" </dev/null >"$W/killed" 2>&1 &
+  runner=$!
+  until eval "$1" >"$W/last" 2>&1; do
+    kill -0 $runner 2>/dev/null && [ $SECONDS -lt $until ] || { met='' && break; }
+    sleep 0.05
+  done
+  sleep "${LATER:-0}"
+  { kill -KILL $runner; wait $runner; } 2>/dev/null
+  [[ $? = 137 && $met ]] || ! cat "$W/killed"
 }
 kubectl() { op kubectl --kubeconfig "$W/admin.conf" "$@"; }
 masters() { lab status | awk '$1 ~ /^m/ && $3 == "running" {print $1}'; }

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # What the scenarios of loadBalancer: local share.
-C=(--config "$W/hactl.yaml")
 PROXY=198.18.0.1:6445
 # shellcheck disable=SC2034 # the scenarios use it
 FAST='localAPI: true, nodeTimeout: 16s, evictAfter: 30s'

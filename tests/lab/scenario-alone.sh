@@ -4,7 +4,6 @@
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 YEAR=${YEAR:-15}
 
 # shellcheck disable=SC2120 # eval passes it

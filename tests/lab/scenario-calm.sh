@@ -6,7 +6,6 @@
 # shellcheck disable=SC2016 # another shell or awk expands it
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 
 well() { hactl status "${C[@]}" && one_holder; }
 says() { grep -F "$1" <<<"$(hactl status "${C[@]}")"; }

@@ -7,7 +7,6 @@
 # shellcheck source-path=SCRIPTDIR source=expire.sh
 . "$TOP/tests/lab/expire.sh"
 choose_stages 'made logs again renew reconnect repair unlisted roles power by_hand kubeconfig' "$@"
-C=(--config "$W/hactl.yaml")
 
 # ---- what there is
 proxies_run() {

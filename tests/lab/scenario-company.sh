@@ -4,7 +4,6 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 # shellcheck disable=SC2016 # another shell expands it
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 PROXY=http://10.230.255.2:3128
 export LAB_LOGINS=$W/logins
 

@@ -3,7 +3,6 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-C=(--config "$W/hactl.yaml")
 declare -A clients
 
 system() { kubectl -n kube-system "$@"; }

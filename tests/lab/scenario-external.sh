@@ -8,7 +8,6 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=external-etcd.sh
 . "$TOP/tests/lab/external-etcd.sh"
 
-C=(--config "$W/hactl.yaml")
 MEMBERS=(m2 m3 w1)
 
 # status_is EXIT CONDITION: of jq, on the JSON.
@@ -20,7 +19,6 @@ status_is() {
 }
 healthy() { status_is 0 '.etcd.external and .etcd.survives == 1 and [.etcd.endpoints[].hasLeader] == [true, true, true]'; }
 only_down() { status_is 7 ".seconds < 10 and .etcd.survives == 0 and [.findings[] | select(.risk | not) | .code] == [\"etcd-endpoint-down\"]"; }
-show() { sed 's/^/      | /' "$W/said"; }
 processes() { local n; for n in "${MEMBERS[@]}"; do lab ssh "$n" systemctl show -p MainPID external-etcd || return; done; }
 
 create() {

@@ -3,7 +3,6 @@
 #   scenario-field.sh [hardened|external_ca|dual_stack|crash|unfit...]     only these parts
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 
 has_said() { grep -E -- "$1" "$W/applied"; }
 sshd_option() { lab ssh "$1" "echo '$2' >>/etc/ssh/sshd_config.d/lab.conf && systemctl reload ssh" && within 5 lab ssh "$1" true; }

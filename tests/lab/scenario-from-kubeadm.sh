@@ -21,7 +21,7 @@ kind: InitConfiguration
 bootstrapTokens: [{token: abcdef.0123456789abcdef, ttl: 24h0m0s}]
 ---
 Y
-mapfile -t lines < <(sed -n '/^hactl /s/ *\(#.*\)\?$//p' "$TOP/docs/from-kubeadm.md")
+mapfile -t lines < <(sed -n '/^\x60\{3\}sh/,/^\x60\{3\}/ { /^hactl /s/ *\(#.*\)\?$//p; }' "$TOP/docs/from-kubeadm.md")
 for line in "${lines[@]}"; do must "$line" type_line "$line"; done
 cp home/.kube/config admin.conf
 holds "3 nodes are Ready" within 60 nodes_ready 3

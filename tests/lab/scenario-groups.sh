@@ -7,7 +7,6 @@ upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 install=(--install) next=(--install)
 ODD='/etc/it'\''s $(touch x) odd'
 

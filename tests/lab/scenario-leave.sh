@@ -215,7 +215,6 @@ stage_reset() {
 }
 
 fresh 3 2
-C=(--config "$W/hactl.yaml")
 must "apply makes a cluster" hactl apply "${C[@]}"
 hactl kubeconfig --out "$W/admin.conf" "${C[@]}"
 run_stages

@@ -20,7 +20,6 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=service.sh
 . "$TOP/tests/lab/service.sh"
 
-C=(--config "$W/hactl.yaml")
 release=$K8S written=(1)
 PATIENCE=300   # seconds for what Kubernetes does by itself; only a failure takes that long
 

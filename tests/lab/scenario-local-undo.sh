@@ -16,12 +16,7 @@ stage_create() {
   printf '%s\n' 'loadBalancer: local' "failover: {$FAST}" >>"$W/hactl.yaml"
 }
 
-# killed_at REGEX
-killed_at() {
-  exec_op "$HACTL" "${CHANGE[@]}" --wait </dev/null &>"$W/killed" &
-  within 200 grep -E "$1" "$W/killed" || { cat "$W/killed"; return 1; }
-  kill -KILL $!
-}
+killed_at() { killed_when "grep '$1' $W/killed" "${CHANGE[@]}" --wait; }
 stage_kill() { holds "the change is killed after the first kubelet" killed_at 'w1: moved to the endpoint'; }
 
 wall() { lab ssh w1 iptables -w -t raw "$1" PREROUTING -i cni0 -d "$2" -j DROP; }

@@ -5,7 +5,6 @@
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 PATIENCE=${PATIENCE:-120}
 
 repair() { hactl repair --yes "$@" "${C[@]}"; }

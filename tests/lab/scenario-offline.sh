@@ -6,21 +6,10 @@
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 parts=" ${*:-bad_input upgrade} "
 part() { [[ $parts != *" $1 "* ]] || "$1"; }
 DIR=$W/a:\ directory NEXT=$W/next
 
-# killed_when TEST COMMAND...: hactl is killed as soon as the shell's TEST holds.
-killed_when() {
-  local run status=0 until=$((SECONDS + 120))
-  exec_op "$HACTL" "${@:2}" "${C[@]}" </dev/null >"$W/run" 2>&1 &
-  run=$!
-  until eval "$1"; do kill -0 $run && [ $SECONDS -lt $until ] || { status=1; break; }; sleep 0.02; done
-  { kill -KILL $run; wait $run; } 2>/dev/null
-  cat "$W/run"
-  return $status
-}
 state() { lab ssh m1 'dpkg -l | cksum; ls /var/lib/hactl /etc/containerd 2>&1 || :'; }
 sent() { grep ": send .*status" "$(ls -t "$W"/home/.local/state/hactl/lab/log/* | head -n 1)"; }
 seconds() { local begun; begun=$(date +%s%3N) && "$@" >/dev/null && echo "$(($(date +%s%3N) - begun)) ms"; }
@@ -45,7 +34,7 @@ bad_input() {
 
 fresh --bare 1 1
 holds "--list names packages, images and etcd's release" eval 'hactl download --list "${C[@]}" | cut -d " " -f 1 | uniq | xargs | grep -x "package image file"'
-must "a download is killed" killed_when 'ls "$DIR"/packages/kube*.part >/dev/null 2>&1' download "$DIR"
+must "a download is killed" killed_when 'ls "$DIR"/packages/kube*.part' download "$DIR" "${C[@]}"
 refuses 2 "and its directory is refused" 'has no index.json' -- hactl apply --from "$DIR" "${C[@]}"
 must "the same command finishes" hactl download "$DIR" "${C[@]}"
 shown <"$W/said"
@@ -55,7 +44,7 @@ must "the next release is downloaded" hactl download "$NEXT" --kubernetes-versio
 lab cut mirror
 part bad_input
 
-must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m1/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR"
+must "apply is killed during a copy" killed_when '[ "$(find "$LAB_RUN"/nodes/m1/root/var/lib/hactl/packages -name "kube*.part" -size +0 2>/dev/null)" ]' apply --from "$DIR" "${C[@]}"
 must "the same command makes the cluster" hactl apply --from "$DIR" --wait "${C[@]}"
 shown <"$W/said"
 holds "    and has verified it" grep 'ended the test with pods' "$W/said"

@@ -11,7 +11,6 @@ upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=past-etcd.sh
 . "$TOP/tests/lab/past-etcd.sh"
 
-C=(--config "$W/hactl.yaml")
 MANIFESTS=/etc/kubernetes/manifests PKI=/etc/kubernetes/pki
 
 with_file() { sed "s#^  config: .*#  config: $1#" "$W/hactl.yaml" >"$W/other.yaml" && hactl "${@:2}" --config "$W/other.yaml"; }   # with_file KUBEADM_FILE COMMAND...

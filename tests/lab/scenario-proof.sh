@@ -5,8 +5,6 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-C=(--config "$W/hactl.yaml")
-
 # file [PART NAME VALUE]: the kubeadm file has only this setting.
 file() {
   local cluster='' kubelet=''

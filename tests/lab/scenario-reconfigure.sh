@@ -4,7 +4,6 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-C=(--config "$W/hactl.yaml")
 POLICY=$W/files/etc/kubernetes/audit/policy.yaml
 api='' manager='' scheduler='' etcd='' kubelet='' proxy='' names=''
 
@@ -134,16 +133,7 @@ edits() {
   api=$good && rm "${POLICY%/*}/keys.yaml" && write_file
 }
 
-killed_at() {   # killed_at REGEX
-  local runner
-  write_file && : >"$W/run"
-  exec_op "$HACTL" apply --reconfigure --wait "${C[@]}" --log-file "$W/run" >/dev/null 2>&1 </dev/null &
-  runner=$!
-  within 200 grep -E "$1" "$W/run" || cat "$W/run"
-  sleep 2
-  { kill -KILL $runner; wait $runner; } 2>/dev/null
-  [ $? = 137 ]
-}
+killed_at() { write_file && LATER=2 killed_when "grep \"$1\" $W/killed.log" apply --reconfigure --wait "${C[@]}"; }
 killed() {
   local since
   since=$(now)

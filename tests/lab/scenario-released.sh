@@ -5,7 +5,6 @@ upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 TWO=(--config "$W/two.yaml")
 
 RELEASED=${1:-79505d09}

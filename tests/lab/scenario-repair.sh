@@ -61,11 +61,7 @@ stage_two() {
   refuses 6 "    the snapshot could be restored" would -- hactl etcd restore --dry-run "$(find "$W/home" -name 'before-repair-*.db' | sort | tail -n 1)" "${C[@]}"
 }
 
-killed_at() {
-  exec_op "$HACTL" repair --yes --wait "${C[@]}" </dev/null &>"$W/killed" &
-  within "$PATIENCE" grep -E "$1" "$W/killed" || { cat "$W/killed"; return 1; }
-  kill -KILL $!
-}
+killed_at() { killed_when "grep '$1' $W/killed" repair --yes --wait "${C[@]}"; }
 stage_kill() {
   holds "a member is damaged" eval 'cause database-zeroed && within $PATIENCE finds etcd-member-damaged'
   holds "    repair is killed after the removal" killed_at 'removed its etcd member'

@@ -5,7 +5,6 @@
 export LAB_SSH_TIMEOUT=3
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 
 # The image of kube-proxy has no shell, so the pod uses the guest's.
 start() {

@@ -19,16 +19,7 @@ write() {   # write NAME COUNT: by 10 clients, as each waits for every answer
 objects() { kubectl get configmaps -n default -o name >"$1"; }
 same_objects() { objects "$W/now" && diff "$W/objects" "$W/now"; }
 restore() { hactl etcd restore --yes-destroy lab --config "$C" "$@"; }
-killed_once() {   # killed_once CMD...: CMD comes to exit 0 while the snapshot is being restored, which is then killed
-  local restorer status
-  : >"$W/killed" # what the run before has said does not count
-  exec_op "$HACTL" etcd restore --yes-destroy lab --config "$C" "$W/lab.db" >"$W/killed" 2>&1 </dev/null &
-  restorer=$!
-  within 120 "$@"
-  status=$?
-  { kill -KILL $restorer; wait $restorer; } 2>/dev/null
-  [ $? = 137 ] && [ $status = 0 ]
-}
+killed_once() { killed_when "${*@Q}" etcd restore --yes-destroy lab --config "$C" "$W/lab.db"; }
 whole_again() { nodes_ready 4 && members_started 3 && same_objects; }
 
 late() {   # the running containers of that pod

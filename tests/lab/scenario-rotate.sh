@@ -6,11 +6,10 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-C=(--config "$W/hactl.yaml") YES=(--yes-destroy lab)
+YES=(--yes-destroy lab)
 PKI=/etc/kubernetes/pki
 export KUBECONFIG=$W/admin.conf   # the operator's own, which hactl renews
 
-show() { sed 's/^/      | /' "$W/said"; }
 rotate() { hactl keys rotate "$@" "${YES[@]}" "${C[@]}"; }
 keys_are() { hactl keys status -o json "${C[@]}" | jq -ec "del(.keys), ($1)"; }
 with() { op kubectl --kubeconfig "$W/$1" "${@:2}"; }
@@ -130,15 +129,7 @@ timed() {
 }
 
 # killed_in STAGE SECONDS: so long after its first node.
-killed_in() {
-  local runner
-  : >"$W/killed"
-  exec_op "$HACTL" keys rotate all --wait "${YES[@]}" "${C[@]}" >"$W/killed" 2>&1 </dev/null &
-  runner=$!
-  within 900 eval "sed -n '/^stage .$1/,\$p' $W/killed | grep 'changed the keys' || ! kill -0 $runner" && sleep "$2"
-  { kill -KILL $runner; wait $runner; } 2>/dev/null
-  [ $? = 137 ] || ! cat "$W/killed"
-}
+killed_in() { LATER=$2 killed_when "sed -n '/^stage .$1/,\$p' $W/killed | grep 'changed the keys'" keys rotate all --wait "${YES[@]}" "${C[@]}"; }
 leak() {
   local stage watch
   must "admin.conf leaks" steal
@@ -162,7 +153,7 @@ leak() {
   holds "    keys status has a new key for Secrets, and the pod" keys_are \
     '.rotation == null and .oldTokens == [] and any(.podsWithOldCA[]; test("reader")) and any(.keys[]; .state == "retired")'
   hactl keys status "${C[@]}"
-  holds "    no log has a key" eval "! grep -rlE --include '*.log' 'PRIVATE KEY-|UFJJVkFURSBLRVk|BSSVZBVEUgS0VZ' $W/home"
+  holds "    no log has a key" eval "! grep -rlE --include '*.log' 'PRIVATE KEY-|UFJJVkFURSBLRVk|BSSVZBVEUgS0VZ' $W/home $W/killed.log"
   all_is_dead
   all_works
   holds "    verify --security passes" hactl verify --security "${C[@]}"

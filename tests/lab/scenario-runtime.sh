@@ -6,7 +6,6 @@
 upgrades=yes
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 CACHE=$cache PARTS=${LAB_PARTS:-forky} SUITE=${LAB_SUITE:-bookworm}
 # shellcheck source-path=SCRIPTDIR source=mirror.sh
 . "$TOP/tests/lab/mirror.sh"
@@ -41,14 +40,6 @@ is_held() { lab ssh "$1" "dpkg -l $2 | grep '^hi .* $3' && ! ls -d /var/lib/hact
 pulls() {
   kubectl run pull --image "$BALANCER" --image-pull-policy Always --restart Never --command -- /usr/sbin/haproxy -v &&
     kubectl wait --for 'jsonpath={.status.phase}=Succeeded' --timeout 40s pod/pull && kubectl delete pod pull
-}
-killed() {
-  local run status=0
-  exec_op "$HACTL" "$@" </dev/null &
-  run=$!
-  within 60 lab ssh m1 test -d /var/lib/hactl/runtime || status=1
-  { kill -KILL $run; wait $run; } 2>/dev/null
-  return $status
 }
 
 # offer_runc NODE [SUFFIX]: its only source has an earlier containerd, and runc with that suffix to its version.
@@ -100,7 +91,7 @@ must "the source gets a later build" offer 3
 refuses 6 "    which --runtime finds" '"upgrade-runtime"' -- hactl "${runtime[@]}" --dry-run -o json --skip w1
 must "download brings it" hactl download "$W/kit" --kubernetes-version "$LAB_NEXT" "${C[@]}"
 rm -r "$LAB_RUN/www/linux"
-holds "--runtime --from is killed while m1 installs it" killed "${runtime[@]}" --from "$W/kit"
+holds "--runtime --from is killed while m1 installs it" killed_when 'lab ssh m1 test -d /var/lib/hactl/runtime' "${runtime[@]}" --from "$W/kit"
 holds "the same command completes that" hactl "${runtime[@]}" --from "$W/kit" --wait --max-unavailable 2
 sed 's/^/      /' "$W/said"
 for n in m1 w1; do holds "    on $n" is_held $n containerd.io '2.*-3 '; done

@@ -3,7 +3,6 @@
 export LAB_SUITE=trixie LAB_RUST=1 LAB_K8S=1.34.3 LAB_NEXT=
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 
 says() { local want=$1; shift; "$@" 2>&1 | tee /dev/stderr | grep -E -- "$want" >/dev/null; }
 is_healthy() { within 60 hactl status "${C[@]}"; }

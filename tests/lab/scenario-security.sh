@@ -6,12 +6,10 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-C=(--config "$W/hactl.yaml")
 RING=/etc/kubernetes/pki/hactl-secrets.yaml
 LOG=/var/log/kubernetes/audit/audit.log
 CLIENT=(python3 "$TOP/tests/lab/secret-client.py" "$W/client.pem")
 
-show() { sed 's/^/      | /' "$W/said"; }
 secure() { sed -i '/^security:/d' "$W/hactl.yaml" && echo "security: {$1}" >>"$W/hactl.yaml"; }
 has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = in-plain-words ]; }
 keys_are() { hactl keys status -o json "${C[@]}" | jq -ec "(.rotation, [.keys[] | select(.kind == \"secrets\").state]), ($1)"; }
@@ -89,17 +87,9 @@ profile() {
   must "it is saved" hactl etcd snapshot "$W/first.db" "${C[@]}"
 }
 
-logs_lack_keys() { lab ssh m1 cat $RING | grep -o '[A-Za-z0-9+/]\{43\}=' >"$W/keys" && finds_nothing grep -rlFf "$W/keys" "$W/home" "$W/killed"; }
+logs_lack_keys() { lab ssh m1 cat $RING | grep -o '[A-Za-z0-9+/]\{43\}=' >"$W/keys" && finds_nothing grep -rlFf "$W/keys" "$W/home" "$W"/killed*; }
 # killed_in STAGE SECONDS: so long after its first node.
-killed_in() {
-  local runner
-  : >"$W/killed"
-  exec_op "$HACTL" keys rotate secrets --wait "${C[@]}" >"$W/killed" 2>&1 </dev/null &
-  runner=$!
-  within 600 eval "sed -n '/stage $1 of 3/,\$p' $W/killed | grep 'changed the settings' || ! kill -0 $runner" && sleep "$2"
-  { kill -KILL $runner; wait $runner; } 2>/dev/null
-  [ $? = 137 ] || ! cat "$W/killed"
-}
+killed_in() { LATER=$2 killed_when "sed -n '/stage $1 of 3/,\$p' $W/killed | grep 'changed the settings'" keys rotate secrets --wait "${C[@]}"; }
 rotate() {
   local stage
   lab ssh m3 systemctl stop ssh \; systemd-run -q --on-active=8 --timer-property=AccuracySec=1 systemctl start ssh

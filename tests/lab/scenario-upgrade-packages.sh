@@ -6,7 +6,6 @@ export LAB_K8S=1.32.3 LAB_NEXT=1.34.3
 BETWEEN=1.33.4
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-C=(--config "$W/hactl.yaml")
 U=(--install "${LAB_NEXT%.*}" --allow-outage "${C[@]}")
 SOURCE=http://10.230.255.1/core:/stable:/v${K8S%.*}
 export GNUPGHOME=$W/gnupg

@@ -13,7 +13,6 @@ choose_stages 'refusals rollout' "$@"
 
 NEXT=$LAB_NEXT
 new=$cache/$NEXT
-C=(--config "$W/hactl.yaml")
 # The nodes have all images already: copying them all takes minutes on a small machine.
 mkdir "$W/images"
 ln -s "$new/images/coredns.tar" "$W/images/"
@@ -29,23 +28,13 @@ all_run() {
 }
 # begun_on: sets node to the one on which kubeadm works
 begun_on() { for node in m1 m2 m3; do ! lab ssh $node "ls /var/lib/hactl/upgrading" || return 0; done; return 1; }
-# killed_when CMD...: CMD comes to exit 0 during an upgrade, which is then killed
-killed_when() {
-  local run
-  : >"$W/killed" # what the run before has said does not count
-  exec_op "$HACTL" upgrade "${U[@]}" </dev/null >"$W/killed" 2>&1 &
-  run=$!
-  within 240 "$@" || return
-  { kill -KILL $run; wait $run; } 2>/dev/null
-  [ $? = 137 ]
-}
 # step_done VERBS: the upgrade has finished such a step, and has not been killed after that one before.
 step_done() { grep -E "^[mw][0-9].*: ($1)" "$W/killed" | sed 's/ (.*//' | grep -m 1 -vxFf "$W/steps"; }
 unchanged() { "$@" 2>&1 | tee "$W/again" && grep -q "all nodes already run v$NEXT" "$W/again"; }
 kills() {   # kills VERBS NUMBER...
   local i
   for i in "${@:2}"; do
-    holds "it is killed after a step, $i of 10" killed_when step_done "$1"
+    holds "it is killed after a step, $i of 10" killed_when "step_done '$1'" upgrade "${U[@]}"
     tee -a "$W/steps" <"$W/last" | sed 's/^/      | /'
   done
 }
@@ -223,7 +212,7 @@ stage_rollout() {
   refuses 6 "mixed versions are named" "w1.*: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
   # interrupted
-  holds "it is killed while kubeadm works" killed_when begun_on
+  holds "it is killed while kubeadm works" killed_when begun_on upgrade "${U[@]}"
   lab kill "$node"
   lab boot "$node"
   within 60 lab ssh "$node" true

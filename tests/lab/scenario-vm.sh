@@ -7,8 +7,6 @@
 # shellcheck source-path=SCRIPTDIR source=service.sh
 . "$TOP/tests/lab/service.sh"
 
-C=(--config "$W/hactl.yaml")
-
 # ---- a guest as a worker
 
 is_ordinary() {

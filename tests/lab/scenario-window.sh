@@ -5,8 +5,6 @@
 # shellcheck source-path=SCRIPTDIR source=service.sh
 . "$TOP/tests/lab/service.sh"
 
-C=(--config "$W/hactl.yaml")
-
 # A pod serves until kube-proxy has dropped it.
 deploy() {
   create_service && kubectl patch deployment hello -p '{"spec": {"replicas": 4, "template": {"spec": {"terminationGracePeriodSeconds": 6,

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Runs hactl beside a client on w1. Needs C, its options, and the files of `admin`.
+# Runs hactl beside a client on w1. Needs the files of `admin`.
 
 # Prints the times at which a holder has renewed the lease. The watch ends when the VIP moves, so this asks.
 follow_lease() {
