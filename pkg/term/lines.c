@@ -5,6 +5,7 @@
 #include "term/view.h"
 
 #define SHARE_MS 300       /* nodes that report the same within this time share a line */
+#define HELD_MS 1000 /* at most, while more lines come */
 #define PROGRESS_MS 10000 /* longer steps print how far they are */
 #define REMINDER_MS 30000
 #define LONG_FAILURE 300 /* characters */
@@ -149,7 +150,8 @@ void term_lines_event(struct term *t, const struct term_event *e)
 
 static bool is_due(const struct term *t)
 {
-	return t->nlines && t->now_ms - t->lines[0].at_ms >= SHARE_MS;
+	return t->nlines && (t->now_ms - t->lines[t->nlines - 1].at_ms >= SHARE_MS ||
+			     t->now_ms - t->lines[0].at_ms >= HELD_MS);
 }
 
 /* Prints the names in the order of hactl.yaml. */

@@ -89,8 +89,10 @@ fires() {
 lab ssh m1 mkdir /var/lib/node_exporter
 must "the command in hactl-alerts.yaml writes metrics that promtool accepts" collect
 holds "no alert fires for a healthy cluster" fires 0 ''
-holds "alerts after 3 days" fires 3 '' StatusIsOld SnapshotIsOld
-holds "alerts after 355 days" fires 355 '' StatusIsOld SnapshotIsOld CertificateExpires
+holds "alerts after 3 days" fires 3 '' StatusIsOld
+holds "    and without maintenance" fires 3 /maintenance/d StatusIsOld SnapshotIsOld
+holds "alerts for a task that fails" fires 0 '/maintenance_failing.*snapshots/s/ .*/ 1/' MaintenanceFails
+holds "alerts after 355 days" fires 355 '' StatusIsOld CertificateExpires
 holds "alerts without metrics" fires 0 '/^hactl/d' StatusIsMissing SnapshotIsMissing
 holds "alerts for a database of 2 GB" fires 0 '/etcd_size_bytes/s/ .*/ 2000000000/' EtcdAlmostFull
 lab kill m3

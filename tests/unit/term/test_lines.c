@@ -86,6 +86,27 @@ static void shared_lines_keep_the_order_of_each_node(void **state)
 	assert_prints(plan_stages, "m1, m2: would restart\nwould switch keys\nm1, m2: would restart\n");
 }
 
+static void note_at(struct term *t, int ms, const char *node, const char *text)
+{
+	term_event(t, &(struct term_event){ .kind = "note", .node = node, .text = text, .ms = ms });
+}
+
+static void follow_an_older_line(struct term *t)
+{
+	note_at(t, 0, "m1", "first");
+	note_at(t, 310, "m1", "second");
+	note_at(t, 320, "m2", "second");
+	for (int i = 0; i < 4; i++)
+		term_tick(t);
+	note_at(t, 800, "m2", "first");
+}
+
+static void a_line_waits_for_other_nodes_whatever_came_before(void **state)
+{
+	(void)state;
+	assert_prints(follow_an_older_line, "m1: first\nm1, m2: second\nm2: first\n");
+}
+
 static void a_long_error_stands_once(void **state)
 {
 	auto_free char *expected = buf_text("m1: %0400d; log: m1.log\nm2: failed in the same way as m1; log: m2.log\n", 0);
@@ -99,6 +120,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_long_step_is_named),
 		cmocka_unit_test(shared_lines_keep_the_order_of_each_node),
+		cmocka_unit_test(a_line_waits_for_other_nodes_whatever_came_before),
 		cmocka_unit_test(a_long_error_stands_once),
 	};
 
