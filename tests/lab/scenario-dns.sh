@@ -82,6 +82,7 @@ stage_power() {
   lose_no_lookup "in the power cut"
   lab boot "$victim"
   holds "it returns" within 180 nodes_ready 4
+  holds "and so do its pods of CoreDNS" system rollout status deployment coredns --timeout 180s
 }
 
 turn_off() {

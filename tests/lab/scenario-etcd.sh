@@ -112,7 +112,7 @@ holds "--keep removes the old one" eval 'e snapshot "$backups" --keep 1 && [ ! -
 
 # ---- a full database
 refuses 1 "etcd is filled" 'database space exceeded' -- eval '(load fill 1500 100000)'
-refuses 7 "status shows the alarm" "the database is full" "hactl etcd defrag --disarm" -- e status
+refuses 7 "status shows the alarm" "the database is full" "run .hactl repair. to compact" -- e status
 cat "$W/said"
 holder=$(holder)
 watch
