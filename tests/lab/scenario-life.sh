@@ -171,12 +171,14 @@ stage_maintain() {
     status_is 0 '[.nodes[].maintenance.snapshots.lastSuccess | select(.)] | length == 3'
   holds "etcd verify takes one from the list" with_etcd hactl etcd verify "$(hactl etcd snapshots -o json "${C[@]}" | jq -r '.snapshots[-1].name')" "${C[@]}"
   served >"$W/serials"
+  must "m2's timer stops, or it might be quicker" lab ssh m2 'systemctl stop hactl-maintenance.timer && flock /run/hactl-maintenance.lock true'
   must "an API server's certificate has 30 days left" lab ssh m2 \
     'cd /etc/kubernetes/pki && openssl x509 -in apiserver.crt -x509toreq -key apiserver.key -copy_extensions copy |
       openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -set_serial 4242 -days 30 -out apiserver.new && cat apiserver.new >apiserver.crt && rm apiserver.new'
   refuses 6 "a dry run names it" 'm2: would renew apiserver$' -- hactl maintenance --dry-run "${C[@]}"
   must "maintenance renews it" hactl maintenance "${C[@]}"
   holds "only that server shows a new one" one_new
+  lab ssh m2 systemctl start hactl-maintenance.timer
   holds "certs check finds none due" hactl certs check "${C[@]}"
   stage_ends
 }
