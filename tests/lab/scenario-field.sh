@@ -86,10 +86,12 @@ readdress() { ip -n "hl${LAB_ID:-}-w1" -batch - <<<"addr del 10.230.255.$1/24 de
 moved() {
   sed -i 's/^w1,/&10.230.255.61,/' "$LAB_RUN/known_hosts"
   sed 's/255\.51/255.61/' "$W/hactl.yaml" >"$W/moved.yaml"
+  ip -n "hl${LAB_ID:-}-w1" -4 route save proto boot >"$W/routes"   # they go with the address
   readdress 51 61
   refuses 7 "status names a node whose address has changed" 'w1: no longer has its address' -- hactl status --config "$W/moved.yaml"
   refuses 1 "and so does apply" 'w1: no longer has its address' -- hactl apply --config "$W/moved.yaml"
   readdress 61 51
+  ip -n "hl${LAB_ID:-}-w1" route restore <"$W/routes"
 }
 
 # Each node gets its certificates and kubeconfigs, but not the key that has signed them.
