@@ -43,8 +43,8 @@ static const struct cli_opt opts[] = {
 	OPT_TIME(struct drill_opts, budget_ms, CLI_TIME, "budget",
 		 "longest acceptable outage per scenario (default: 2s)"),
 	OPT_TIME(struct drill_opts, hold_ms, CLI_TIME, "hold",
-		 "restore the node at the latest after this long (default: 20s; 2m with "
-		 "--workloads)"),
+		 "restore the node at the latest after this long; after a reboot, wait this long "
+		 "for the workloads to recover (default: 20s; 2m with --workloads)"),
 	OPT_TIME(struct drill_opts, settle_ms, CLI_TIME, "settle",
 		 "keep measuring for this long after recovery (default: 8s)"),
 	OPT_INT(struct drill_opts, repeat, 0, "repeat", "N",
