@@ -339,7 +339,7 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 	auto_kube struct kube *k = etcd_ask(n->node, keys, deadline_ms, &n->etcd, &n->members,
 					    &err);
 
-	rc = k ? 0 : -1;
+	rc = k || n->etcd.learner ? 0 : -1; /* a learner only tells its state */
 	/* This needs a quorum, so it also tests a member whose API server fails. */
 	if (k && n->etcd.leader && (n->etcd.has_errors || n->api.answer != STATUS_OK))
 		rc = etcd_list_alarms(k, clock_timeout(deadline_ms, REQUEST_MS), &n->alarms, &err);

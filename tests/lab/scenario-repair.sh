@@ -61,11 +61,11 @@ stage_two() {
   refuses 6 "    the snapshot could be restored" would -- hactl etcd restore --dry-run "$(find "$W/home" -name 'before-repair-*.db' | sort | tail -n 1)" "${C[@]}"
 }
 
-killed_at() { killed_when "grep '$1' $W/killed" repair --yes --wait "${C[@]}"; }
+killed_after() { killed_when "grep \"'$1' changed\" $W/killed.log" repair --yes --wait "${C[@]}"; }
 stage_kill() {
   holds "a member is damaged" eval 'cause database-zeroed && within $PATIENCE finds etcd-member-damaged'
-  holds "    repair is killed after the removal" killed_at 'removed its etcd member'
-  holds "    and after the new member's start" killed_at 'started a new member'
+  holds "    repair is killed after the removal" killed_after etcd-leave
+  holds "    and after the new member's start" killed_after etcd-start
   must "    the same command finishes" eval 'repair --wait && works'
 }
 

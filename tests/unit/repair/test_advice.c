@@ -235,6 +235,18 @@ static void the_only_member_needs_a_snapshot(void **state)
 	assert_command(find("m1", "etcd-member-damaged"), "hactl,etcd,restore,FILE");
 }
 
+static void a_learner_is_not_down(void **state)
+{
+	const json_t *f;
+
+	(void)state;
+	m3->member = SIM_LEARNER;
+	assert_status(look, ERR_UNHEALTHY);
+	find("", "etcd-learner");
+	JSON_EACH(f, findings)
+		expect(!is(f, "m3", "etcd-down"), "no etcd-down");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -250,6 +262,7 @@ int main(void)
 		cmocka_unit_test_setup(two_damaged_members_of_three_need_a_restore, heal),
 		cmocka_unit_test_setup(no_restore_is_advised_while_a_node_can_bring_the_quorum_back, heal),
 		cmocka_unit_test_setup(the_only_member_needs_a_snapshot, heal),
+		cmocka_unit_test_setup(a_learner_is_not_down, heal),
 	};
 
 	return cmocka_run_group_tests(tests, start_cluster, stop_cluster);

@@ -226,6 +226,9 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 		s->restarting--;
 		status = 503;
 		buf_puts(&body, "{\"message\":\"etcdserver: server stopped\"}");
+	} else if (n->member == SIM_LEARNER && !strstr(request, "/maintenance/status ")) {
+		status = 503;
+		buf_puts(&body, "{\"message\":\"etcdserver: rpc not supported for learner\"}");
 	} else if (strstr(request, "/member/list ")) {
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
@@ -262,6 +265,8 @@ static inline void sim_etcd_respond(void *ctx, const char *request, struct buf *
 			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
 		if (sim_has_quorum(s))
 			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
+		if (n->member == SIM_LEARNER)
+			buf_puts(&body, ",\"isLearner\":true");
 		buf_puts(&body, n->has_alarm ? ",\"errors\":[\"alarm\"]}" : "}");
 	} else {
 		status = 503;
