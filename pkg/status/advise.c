@@ -28,6 +28,8 @@ static bool explains(const struct status *st, const struct problem *cause, const
 	if (!cause->node->name &&
 	    breaks & is & (PART_START | PART_NETWORK | PART_SERVICES | PART_DNS))
 		return true;
+	if (p->node->name && !strcmp(cause->row->code, "etcd-learner")) /* it serves no client */
+		return is & (PART_API | PART_READY | PART_PODS) && p->node->status->etcd.learner;
 	if (p->node->name)
 		return is & PART_CLIENT && breaks & PART_ETCD &&
 		       (lacks_quorum(st) || !cause->node->name);

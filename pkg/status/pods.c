@@ -113,7 +113,7 @@ bool status_pod_fails_alone(const struct status_node *n, enum plane_part part)
 		return status_pod_is_down(n, part);
 	return status_pod_fails(n, part) &&
 	       (part == PLANE_ETCD || run_plane(n->node->run)->external_etcd ||
-		(n->etcd_reply.answer == STATUS_OK && n->etcd.leader));
+		(n->etcd_reply.answer == STATUS_OK && n->etcd.leader && !n->etcd.learner));
 }
 
 static void judge_manifest(const struct status *st, struct status_node *n, enum plane_part part)

@@ -241,10 +241,13 @@ static void a_learner_is_not_down(void **state)
 
 	(void)state;
 	m3->member = SIM_LEARNER;
+	sim.api.off = "127.0.1.13";
 	assert_status(look, ERR_UNHEALTHY);
+	sim.api.off = NULL;
 	find("", "etcd-learner");
 	JSON_EACH(f, findings)
 		expect(!is(f, "m3", "etcd-down"), "no etcd-down");
+	assert_string_equal(json_find_text(find("m3", "api-server-down"), "cause.code"), "etcd-learner");
 }
 
 int main(void)
