@@ -100,8 +100,22 @@ hurry() {
 		start_etcd_alone || [ -z "$stays_ready" ] || restart_kubelet
 	done
 }
+
+# kubeadm restarts etcd first. Its API server would stay in the Service kubernetes, where requests hang, and could not leave it
+# later. So it ends before, while the kubelet is paused. The timer is for a job that is killed meanwhile.
+end_api_server() (
+	kill -s STOP "$own_pid" || exit
+	! systemd-run -q --collect --on-active 15s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" ||
+		pod_end TERM kube-apiserver
+	kill -s CONT "$own_pid"
+)
+precede_etcd() {
+	[ "$control_planes" != 1 ] && [ -f /etc/kubernetes/manifests/etcd.yaml ] && find_kubelet || return
+	until grep -q 'staticpods. Preparing for' "$log"; do sleep 0.02; done # kubeadm then makes three keys
+	! grep -q 'Preparing for "etcd"' "$log" || end_api_server
+}
 upgrade() {
-	(hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
+	(precede_etcd; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
 	with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@"
 	rc=$?
 	# its test pod has 15 s to start, and etcd may rename a file while it is copied

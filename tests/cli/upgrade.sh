@@ -121,6 +121,23 @@ in_pod $api kube-apiserver
 sed -i s/no-such-pod/etcd/ bin/kubeadm
 : >systemctl
 (export control_planes=1 && upgrade node) && ended $api && grep -q 'restart kubelet' systemctl || die "$(cat out systemctl)"
+# one of several ends before its etcd, while the kubelet cannot stop that
+mkdir running && cp "$(command -v sleep)" running/kubelet && : >kubernetes/manifests/etcd.yaml
+running/kubelet 60 &
+kubelet=$!
+sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; for _ in $(seq 600); do sleep 0.1; done' - $kubelet &
+in_pod $! kube-apiserver
+until [ -e serves ]; do sleep 0.1; done
+printf '#!/bin/sh\ncase $* in *MainPID*) echo %s ;; esac\n' $kubelet >bin/systemctl
+printf '#!/bin/sh\necho "$*" >%s/timer\n' "$work" >bin/systemd-run && chmod +x bin/systemd-run
+cat >bin/kubeadm <<END
+#!/bin/sh
+echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
+until [ -s kubelet-state ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
+END
+(export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
+kill $kubelet
+rm kubernetes/manifests/etcd.yaml
 program v1.34.3 >bin/kubeadm
 
 # ---- the files in which hactl looks for edits; only a kubeadm of the same minor release can compare all

@@ -12,6 +12,7 @@ import threading
 import time
 
 LIMIT = 2
+PUBLIC = b"/api/v1/namespaces/kube-public/configmaps/cluster-info"  # needs etcd, and no login
 QUESTION = b"\0\7\1\0\0\1\0\0\0\0\0\0\12kubernetes\7default\3svc\7cluster\5local\0\0\1\0\1"
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
@@ -28,7 +29,7 @@ def dns():
 
 def api():
     with socket.create_connection((sys.argv[2], 443), LIMIT) as plain, tls.wrap_socket(plain) as s:
-        s.sendall(b"GET /version HTTP/1.0\r\n\r\n")
+        s.sendall(b"GET %s HTTP/1.0\r\n\r\n" % PUBLIC)
         answer = s.recv(12)
         if not answer.endswith(b" 200"):
             raise OSError(answer)
