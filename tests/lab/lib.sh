@@ -153,6 +153,7 @@ hactl_at_home() {
 # ended before. Its output is in $W/killed, its log in $W/killed.log, and the output of TEST in $W/last.
 killed_when() {
   local runner until=$((SECONDS + 900)) met=yes
+  [ ! -s "$W/killed.log" ] || cat "$W/killed.log" >>"$W/home/killed-earlier.log"
   : >"$W/killed" && : >"$W/killed.log"
   exec_op "$HACTL" "${@:2}" --log-file "$W/killed.log" </dev/null >"$W/killed" 2>&1 &
   runner=$!

@@ -11,7 +11,10 @@ service_leads_to() {
   [ "$(kubectl get endpointslices -l kubernetes.io/service-name=kubernetes -o json | jq -r '[.items[].endpoints[]?.addresses[]] | unique | join(" ")' | tee /dev/stderr)" = "$*" ]
 }
 
-# An event that repeats raises its count.
-given_up() { kubectl get events -A -o json | jq -c '[.items[] | select(.reason == "NodeNotReady" and .involvedObject.kind == "Node" and .source.component != "kubelet") | [.involvedObject.name, .count]]' || echo "no answer at $(now)"; }
+# An event that repeats raises its count, and an old one expires.
+given_up() {
+  kubectl get events -A -o json | jq -c '.items[] | select(.reason == "NodeNotReady" and .involvedObject.kind == "Node" and .source.component != "kubelet") |
+    [.involvedObject.name, .metadata.name, .count]' || echo "no answer at $(now)"
+}
 note_ready() { given_up >"$W/given-up"; }
-stayed_ready() { same_as "$W/given-up" given_up; }
+stayed_ready() { finds_nothing grep -vxFf "$W/given-up" <(given_up); }

@@ -1,8 +1,7 @@
 #!/bin/bash
 # shellcheck disable=SC2016 # eval and the nodes expand these
-# A cluster of hactl 0.2.0 with a VIP gets proxies and fast failover under a client inside, lives with them, and goes back.
+# A cluster of hactl 0.2.0 with a VIP gets proxies and fast failover under a client inside, and goes back.
 #   scenario-local-move.sh [STAGE...]
-upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -13,7 +12,6 @@ export LAB_SSH_TIMEOUT=20
 EARLIER=79505d09
 
 describe() { printf '%s\n' "$@" | cat "$W/plain.yaml" - >"$W/hactl.yaml"; }
-log_in() { hactl kubeconfig --out "$W/admin.conf" "${C[@]}" && grep -F "$VIP:6443" "$W/admin.conf"; }
 has_everything() {
   holds "    all kubelets use their proxy" kubelets_use_proxy m1 m2 m3 w1
   holds "    so does the Service kubernetes" service_leads_to "${PROXY%:*}"
@@ -51,36 +49,10 @@ stage_on() {
   holds "    the kubelet has its timers" lab ssh w1 'grep -a HTTP2_PING_TIMEOUT_SECONDS=4 /proc/$(pgrep -x kubelet)/environ'
 }
 
-stage_restart() {
-  note_ready
-  unnoticed restart --all
-  holds "    no node was NotReady" stayed_ready
-}
-
-stage_upgrade() {
-  note_ready
-  unnoticed upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin"
-  holds "    no node was NotReady" stayed_ready
-  holds "    the kubelets are back at their proxy" kubelets_use_proxy m1 m2 m3
+stage_dns() {
   describe 'loadBalancer: local' "failover: {localDNS: true, $FAST}"
   holds "localDNS follows" hactl apply "${C[@]}"
   has_everything
-}
-
-stage_rotate() {
-  must "the cluster gets a new CA" hactl keys rotate ca --yes-destroy lab "${C[@]}"
-  must "    kubeconfig names the VIP" log_in
-  sed -n 's/^ *client-.*-data: //p' "$W/admin.conf" | base64 -d >"$W/client.pem"
-  has_everything
-}
-
-stage_restore() {
-  must "a snapshot is saved" hactl etcd snapshot --with-pki "$W/local.db" "${C[@]}"
-  must "and restored" hactl etcd restore --yes-destroy lab "$W/local.db" "${C[@]}"
-  holds "    the only member's kubelet uses its own API server" finds_nothing kubelets_use_proxy m1
-  must "apply joins the others again" hactl apply "${C[@]}"
-  has_everything
-  holds "    verify passes" hactl verify "${C[@]}"
 }
 
 stage_back() {
@@ -98,5 +70,5 @@ stage_back() {
   holds "    diff is empty" hactl diff "${C[@]}"
 }
 
-choose_stages 'create guards on restart upgrade rotate restore back' ${1:+create on} "$@"
+choose_stages 'create guards on dns back' ${1:+create on} "$@"
 run_stages

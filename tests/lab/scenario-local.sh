@@ -53,7 +53,7 @@ stage_crash() {
   must "the cluster is healthy" within 180 healthy
 }
 
-only_lost() { given_up | jq -e --slurpfile before "$W/given-up" "(. - \$before[0] | map(.[0]) | unique) == [\"$1\"]"; }
+only_lost() { given_up | jq -se --slurpfile before "$W/given-up" "(. - \$before | map(.[0]) | unique) == [\"$1\"]"; }
 stage_drill() {
   local victim
   for victim in '' w1; do

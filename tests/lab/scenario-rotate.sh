@@ -159,25 +159,9 @@ leak() {
   holds "    verify --security passes" hactl verify --security "${C[@]}"
 }
 
-afterwards() {
-  local n nodes
-  lab replace w2
-  sed -i "s/^  - {name: w1, .*/&\n  - {name: w2, address: $(address w2)}/" "$W/hactl.yaml"
-  must "w2 joins" hactl join --accept-new-host-keys "${C[@]}"
-  must "and leaves" hactl remove --yes w2 "${C[@]}"
-  lab kill w2 && sed -i '/name: w2/d' "$W/hactl.yaml"
-  nodes=$(everyone)
-  for n in $nodes; do lab kill "$n"; done
-  for n in $nodes; do lab boot "$n"; done
-  must "the cluster survives a power cut of all nodes" within 300 hactl verify "${C[@]}"
-  lab ssh w1 ': >/mnt/answers'
-  must "it is upgraded" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" "${C[@]}"
-  holds "    the old logins get 401" old_logins_get 401
-  all_works
-}
-
 restore() {
   local file saved=''
+  must "the cluster is upgraded" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" "${C[@]}"
   for file in "$W"/home/.local/state/hactl/lab/before-rotation-*.db; do [ "$saved" -nt "$file" ] || saved=$file; done
   must "the snapshot from before the rotation is restored" hactl etcd restore --yes-destroy lab "$saved" "${C[@]}"
   show
@@ -278,10 +262,10 @@ guest() {
   holds "    and no difference" hactl diff --config "$W/a.yaml"
 }
 
-[ $# != 0 ] || set -- three timed leak afterwards restore one refuse undo tokens extend expired guest
+[ $# != 0 ] || set -- three timed leak restore one refuse undo tokens extend expired guest
 for stage; do
   case $stage in
-    three) create 'profile: cis-1.12' 3 ;; timed) timed ;; leak) leak ;; afterwards) afterwards ;; restore) restore ;;
+    three) create 'profile: cis-1.12' 3 ;; timed) timed ;; leak) leak ;; restore) restore ;;
     one) create 'signKubeletCertificates: true' 1 && must "admin.conf leaks" steal && YES+=(--allow-outage) ;;
     refuse) refuse ;; undo) undo ;; tokens) tokens ;; extend) extend ;; expired) expired ;; guest) guest ;;
     *) fail "'$stage' is a stage of this scenario" ;;

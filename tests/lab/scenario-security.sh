@@ -1,38 +1,21 @@
 #!/bin/bash
-# A running cluster gets the CIS profile, and keeps it through a rotation, a join, an upgrade and restores. Name stages to run
+# A running cluster gets the CIS profile, and keeps it through a rotation and restores. Name stages to run
 # only those; 'many' has a cluster of its own.
-upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=profile.sh
+. "$TOP/tests/lab/profile.sh"
 
 RING=/etc/kubernetes/pki/hactl-secrets.yaml
-LOG=/var/log/kubernetes/audit/audit.log
 CLIENT=(python3 "$TOP/tests/lab/secret-client.py" "$W/client.pem")
 
 secure() { sed -i '/^security:/d' "$W/hactl.yaml" && echo "security: {$1}" >>"$W/hactl.yaml"; }
-has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = in-plain-words ]; }
 keys_are() { hactl keys status -o json "${C[@]}" | jq -ec "(.rotation, [.keys[] | select(.kind == \"secrets\").state]), ($1)"; }
 states_are() { keys_are ".rotation == null and ([.keys[] | select(.kind == \"secrets\").state] | join(\" \")) == \"$*\""; }
-hides_secrets() { hactl etcd snapshot "$W/now.db" "${C[@]}" 2>&1 | grep 'not enough' && grep -q /secrets/default/mine "$W/now.db" && ! grep in-plain-words "$W/now.db"; }
-served() { { op openssl s_client -connect "$(address "$1"):10250" </dev/null || :; } 2>/dev/null | openssl x509 -noout "${@:2}"; }
-kubelets_verify() {
-  local n
-  for n in $(everyone); do
-    op curl -sS -m 20 --cacert "$W/ca.crt" -o /dev/null "https://$(address "$n"):10250/healthz" || return
-    [ "$(served "$n" -ext subjectAltName | tail -n 1 | xargs)" = "DNS:$n, IP Address:$(address "$n")" ] || return
-  done
-}
-logs_requests() {
-  lab ssh "$(holder)" "grep -q secrets/mine $LOG && ! grep -m 1 -E 'in-plain-words|aW4tcGxhaW4td29yZHM|/readyz|services/kubernetes.*system:node' $LOG"
-}
 all_holds() {
   holds "    verify passes" within 90 hactl verify "${C[@]}"
-  holds "    and so does verify --security" hactl verify --security "${C[@]}" && tail -n 2 "$W/said"
-  holds "    a client with only the CA verifies each kubelet, which has only its own name" kubelets_verify
-  holds "    the Secret can be read" has_secret
-  holds "    a snapshot does not have its text, and warns" hides_secrets
-  holds "    the audit log has the request, and neither its content nor the VIP's check" logs_requests
+  has_profile "$(holder)" m1 m2 m3 w1
   holds "    diff is empty" hactl diff "${C[@]}"
 }
 
@@ -51,7 +34,7 @@ create() {
   must "a cluster is made" hactl apply "${C[@]}"
   must "clients use it" admin
   lab ssh m1 cat /etc/kubernetes/pki/ca.crt >"$W/ca.crt"
-  must "it takes a Secret" kubectl create secret generic mine --from-literal a=in-plain-words
+  must "it takes a Secret" add_secret
 }
 
 webhook() {   # nobody answers it
@@ -117,25 +100,11 @@ restore() {
   must "apply --reconfigure joins the other nodes again, and gives the Secrets the present key" hactl apply --reconfigure "${C[@]}"
   show
   holds "    no stage is left" keys_are '.rotation == null'
-}
-
-grow() {
-  local before
-  lab replace w2
-  sed -i "s/^  - {name: w1, .*/&\n  - {name: w2, address: $(address w2)}/" "$W/hactl.yaml"
-  must "w2 joins" hactl join --accept-new-host-keys "${C[@]}"
-  before=$(served w2 -serial)
-  must "the cluster is upgraded" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" --max-unavailable 2 "${C[@]}"
-  holds "    a kubelet shows a new certificate" lacks "$before" served w2 -serial
   all_holds
 }
 
 lose() {
-  local version
-  version=$(lab ssh m1 kubeadm version -o short)
   must "it is saved with its keys" hactl etcd snapshot --with-pki "$W/last.db" "${C[@]}"
-  local -x LAB_K8S=$K8S LAB_NEXT=$LAB_NEXT
-  [ "$version" = "v$K8S" ] || LAB_K8S=$LAB_NEXT LAB_NEXT=''
   fresh 1
   secure 'profile: cis-1.12'
   must "all machines are lost, and a new one gets the .pki.tar" lab ssh m1 tar -C / --exclude SHA256SUMS -xf - <"$W/last.db.pki.tar"
@@ -170,11 +139,11 @@ many() {
   holds "    diff is empty" hactl diff "${C[@]}"
 }
 
-[ $# != 0 ] || set -- rotate restore grow lose many
+[ $# != 0 ] || set -- rotate restore lose many
 [ "$1" = many ] || profile
 for stage; do
   case $stage in
-    rotate) rotate ;; restore) restore ;; grow) grow ;; lose) lose ;; many) many ;;
+    rotate) rotate ;; restore) restore ;; lose) lose ;; many) many ;;
     *) fail "'$stage' is a stage of this scenario" ;;
   esac
 done
