@@ -111,8 +111,8 @@ end_api_server() (
 )
 precede_etcd() {
 	[ "$control_planes" != 1 ] && [ -f /etc/kubernetes/manifests/etcd.yaml ] && find_kubelet || return
-	until grep -q 'staticpods. Preparing for' "$log"; do sleep 0.02; done # kubeadm then makes three keys
-	! grep -q 'Preparing for "etcd"' "$log" || end_api_server
+	until grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; do sleep 0.02; done
+	! grep -q 'Preparing for "etcd"' "$log" || end_api_server # kubeadm first makes three keys
 }
 upgrade() {
 	(precede_etcd; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
