@@ -109,10 +109,11 @@ end_api_server() (
 		pod_end TERM kube-apiserver
 	kill -s CONT "$own_pid"
 )
+# The kubelet must pause after kubeadm has announced etcd, and before it has renewed etcd's certificates and moves the manifest.
 precede_etcd() {
 	[ "$control_planes" != 1 ] && [ -f /etc/kubernetes/manifests/etcd.yaml ] && find_kubelet || return
 	until grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; do sleep 0.02; done
-	! grep -q 'Preparing for "etcd"' "$log" || end_api_server # kubeadm first makes three keys
+	! grep -q 'Preparing for "etcd"' "$log" || end_api_server
 }
 upgrade() {
 	(precede_etcd; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
