@@ -28,13 +28,13 @@ all_run() {
 }
 # begun_on: sets node to the one on which kubeadm works
 begun_on() { for node in m1 m2 m3; do ! lab ssh $node "ls /var/lib/hactl/upgrading" || return 0; done; return 1; }
-# step_done VERBS: the upgrade has finished such a step, and has not been killed after that one before.
-step_done() { grep -E "^[mw][0-9].*: ($1)" "$W/killed" | sed 's/ (.*//' | grep -m 1 -vxFf "$W/steps"; }
+# step_done STEPS: the upgrade has finished such a step, and has not been killed after that one before.
+step_done() { grep -oE "[mw][0-9]: step '($1)' changed" "$W/killed.log" | grep -m 1 -vxFf "$W/steps"; }
 unchanged() { "$@" 2>&1 | tee "$W/again" && grep -q "all nodes already run v$NEXT" "$W/again"; }
-kills() {   # kills VERBS NUMBER...
+kills() {   # kills STEPS NUMBER...: with one node at a time, so that each run leaves steps for the next
   local i
   for i in "${@:2}"; do
-    holds "it is killed after a step, $i of 10" killed_when "step_done '$1'" upgrade "${U[@]}"
+    holds "it is killed after a step, $i of 10" killed_when "step_done '$1'" upgrade --parallel 1 "${U[@]}"
     tee -a "$W/steps" <"$W/last" | sed 's/^/      | /'
   done
 }
@@ -142,7 +142,7 @@ K
   ln -sf "$cache/$K8S/bin/kubeadm" "$W/bin/kubeadm"
   refuses 5 "a program of the wrong release" "m1[:,] .*the new kubeadm is v$K8S, not v$NEXT" -- hactl upgrade "v$NEXT" --binaries "$W/bin" "${C[@]}"
 
-  kills 'copied|imported' 1 2 3 4 5
+  kills 'programs|images' 1 2 3 4 5
 
   for option in "feature-gates Gone=true: unrecognized feature gate: Gone" "gone 1: unknown flag: --gone"; do
     read -r name value error <<<"$option"
@@ -216,7 +216,7 @@ stage_rollout() {
   lab kill "$node"
   lab boot "$node"
   within 60 lab ssh "$node" true
-  kills 'handed|upgraded|drained' 6 7 8 9 10
+  kills 'yield-vip|upgrade|upgrade-kubelet|drain' 6 7 8 9 10
 
   for n in w1 w2; do lab ssh $n "echo KUBELET_EXTRA_ARGS=--no-such-flag >/etc/default/kubelet"; done
   refuses 5 "a kubelet that does not come back" "w1: .*the kubelet does not run; likely cause: .*no-such-flag" -- hactl upgrade "${U[@]}"
