@@ -211,7 +211,8 @@ undo() {
 tokens() {
   lab ssh w1 'cat >/etc/cni/net.d/plugin-kubeconfig' <"$W/old-token"
   refuses 7 "a network plugin with an old token holds up the rotation" 'plugin-kubeconfig on w1' -- rotate all
-  holds "    keys status lists it" keys_are '.rotation.stage == "sign" and (.oldTokens | length) == 1'
+  holds "    keys status lists it, and the token in a Secret" keys_are '.rotation.stage == "sign" and
+    (.oldTokens | length == 2 and (first | test("plugin-kubeconfig on w1")) and last == "the Secret default/robot")'
   must "--now finishes it" rotate all --now
   show
   all_is_dead
