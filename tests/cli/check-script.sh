@@ -217,6 +217,10 @@ routed '' || die "keepalived stops on a node without the VIP: $(cat routed)"
 touch holds
 run stopping
 routed 'forward add' || die "keepalived stops on the holder: $(cat routed)"
+rm bin/sleep && stand_in sleep "[ \$1 = 0.1 ] || echo wait >>routed; exec $(command -v sleep) \$1" && : >routed # 0.1 is arping's
+run stopping
+routed 'forward wait add' || die "a slow rule shortens the time for open connections: $(cat routed)"
+ln -sf "$(command -v sleep)" bin && printf 'forward\nadd\n' >routed
 echo running >system
 # This shell would leave it a zombie while it waits for the script.
 { sleep 60 & echo $! >api && wait; } 2>/dev/null &

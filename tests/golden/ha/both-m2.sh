@@ -566,9 +566,8 @@ let_go() {
 	timeout 0.5 nft delete table netdev hactl 2>/dev/null
 }
 drain() {
-	sleep 0.3 &
 	forward >/dev/null 2>&1
-	wait $!
+	sleep 0.25 # for open connections; on a busy node, the rule alone can take that long
 	linger
 }
 
