@@ -102,11 +102,11 @@ hurry() {
 }
 
 # kubeadm restarts etcd first. Its API server would stay in the Service kubernetes, where requests hang, and could not leave it
-# later. So it ends before, while the kubelet is paused. The timer is for a job that is killed meanwhile.
+# later. So it ends before, while the kubelet is paused. The timer keeps the pause below the shortest nodeTimeout, also if the job is killed.
 end_api_server() (
 	kill -s STOP "$own_pid" || exit
-	! systemd-run -q --collect --on-active 15s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" ||
-		pod_end TERM kube-apiserver
+	! systemd-run -q --collect --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" ||
+		grep -qi 'manifests of etcd are equal, skipping' "$log" || pod_end TERM kube-apiserver
 	kill -s CONT "$own_pid"
 )
 # The kubelet must pause after kubeadm has announced etcd, and before it has renewed etcd's certificates and moves the manifest.

@@ -136,7 +136,18 @@ echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
 until [ -s kubelet-state ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
 END
 (export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
-kill $kubelet
+grep -q -- '--on-active [1-8]s' timer || die "the pause and a heartbeat can outlast a nodeTimeout of 12 s: $(cat timer)"
+sleep 60 &
+api=$!
+in_pod $api kube-apiserver
+: >timer
+cat >bin/kubeadm <<END
+#!/bin/sh
+printf '[upgrade/staticpods] %s\n' 'Preparing for "etcd" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'
+until [ -s timer ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
+END
+(export control_planes=3 && upgrade apply) && grep -q '^State:.S' /proc/$api/status || die "the API server ends although etcd stays: $(cat out)"
+kill $kubelet $api
 rm kubernetes/manifests/etcd.yaml
 program v1.34.3 >bin/kubeadm
 
