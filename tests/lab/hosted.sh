@@ -34,9 +34,11 @@ guest_file() {
 # describe_guest NAME PORT [WORKER]: writes $W/NAME.yaml.
 describe_guest() {
   guest_file "$1" ''
+  sed 's/"hairpinMode":true/&,"ipMasq":true/' "$TOP/tests/lab/plugin.yaml" >"$W/plugin.yaml"   # the hosts have no route to its pods
   {
     sed -E "/^(controlPlane|workers|vip|schedulable):|name: [mw][0-9]/d; s/^name:.*/name: $1/; s/:6443$/:$2/
-      s#^podSubnet:.*#podSubnet: 10.245.0.0/16#; s#config: .*/kubeadm.yaml#config: $W/$1-kubeadm.yaml#" "$W/all.yaml"
+      s#^podSubnet:.*#podSubnet: 10.245.0.0/16#; s#config: .*/kubeadm.yaml#config: $W/$1-kubeadm.yaml#
+      s#$LAB_RUN/plugin.yaml#$W/plugin.yaml#" "$W/all.yaml"
     echo "hostedBy: {config: $W/hactl.yaml, balancerImage: 'images.lab/haproxy:1'}"
     [ $# = 2 ] || echo "workers: [{name: $3, address: $(address "$3")}]"
   } >"$W/$1.yaml"
