@@ -22,7 +22,7 @@ export OPENSSL_CONF=$TOP/tests/openssl.cnf   # probes cost twice as much where s
 LAB_RUN=${LAB_RUN:-/run/hactl-lab${LAB_ID:-}}
 W=$(mktemp -d)
 C=(--config "$W/hactl.yaml")
-passed=0 failed=0 ours='' prober='' gone='' total='' back='' silent='' alone='' lost='' unwritten='' watcher='' several='' cpu_times=''
+passed=0 failed=0 kept=0 ours='' prober='' gone='' total='' back='' silent='' alone='' lost='' unwritten='' watcher='' several='' cpu_times=''
 exec 3>&1     # the last line goes here also when a command with redirected output was interrupted
 trap finish EXIT
 trap 'failed=$((failed + 1)); exit 130' INT TERM HUP
@@ -32,7 +32,6 @@ finish() {   # finish [STATUS]: of the scenario, if another trap ran first
   [ "$status" = 0 ] || [ "$failed" != 0 ] || fail "the scenario runs to its end (exit $status)" >&3
   watch_end
   watch_holders_end
-  [ -z "${KEEP:-}" ] || [ "$failed" = 0 ] || keep "$KEEP/${0##*/}.$$" 2>/dev/null
   away
   rm -rf "$W"
   echo "$passed passed, $failed failed" >&3
@@ -43,8 +42,8 @@ finish() {   # finish [STATUS]: of the scenario, if another trap ran first
 
 keep() {
   local n
-  mkdir -p "$1"
-  cp -a "$W/home/.local/state/hactl" "$W"/probes* "$W/holders" "$1"
+  mkdir -p "$1" && kept=$failed
+  cp -a "$W/home/.local/state/hactl" "$W"/probes* "$W/holders" "$W"/{,home/}killed*.log "$1"
   for n in ${ours:+$(everyone)}; do
     lab ssh "$n" 'journalctl --merge -o short-precise; tail -n +1 /var/log/pods/*/*/*' >"$1/$n.log"
   done
@@ -182,7 +181,11 @@ fresh() {
   lab config >"$W/hactl.yaml"
   [ -x "$HACTL" ] || { fail "$HACTL is built"; exit 1; }
 }
-away() { [ -z "$ours" ] || lab down; ours=''; }
+away() {
+  [ -z "${KEEP:-}" ] || [ "$failed" = "$kept" ] || keep "$KEEP/${0##*/}.$$.$failed" 2>/dev/null
+  [ -z "$ours" ] || lab down
+  ours=''
+}
 
 # For bare hosts.
 install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${*:2}"; }
