@@ -95,16 +95,26 @@ int hosted_store(struct hosted *g, const struct hosted_wish *wish, struct err *e
 
 /* ---- the round ---- */
 
-/* Returns when the pod is gone. Its DaemonSet starts the next one. */
-static int end_pod(const struct hosted *g, enum hosted_object set, const struct node *host,
-		   const json_t *pod, struct err *err)
+static char *path_of(const struct hosted *g, const json_t *pod)
 {
-	auto_free char *path = buf_text("/api/v1/namespaces/%s/pods/%s", g->space,
-					json_find_text(pod, "metadata.name"));
+	return buf_text("/api/v1/namespaces/%s/pods/%s", g->space,
+			json_find_text(pod, "metadata.name"));
+}
+
+/* Its DaemonSet starts the next one when it is gone. pod may be NULL, here and below. */
+static int delete_pod(const struct hosted *g, const json_t *pod, struct err *err)
+{
+	auto_free char *path = path_of(g, pod);
+
+	return pod ? kube_delete(g->hosts->now->api, path, err) : 0;
+}
+
+static int await_end(const struct hosted *g, enum hosted_object set, const struct node *host,
+		     const json_t *pod, struct err *err)
+{
+	auto_free char *path = path_of(g, pod);
 	struct clock_poll poll = run_poll(g->run, END_MS, 250);
 
-	if (pod && kube_delete(g->hosts->now->api, path, err) < 0)
-		return -1;
 	do {
 		auto_json json_t *now = pod ? kube_get(g->hosts->now->api, path, err) :
 					      json_object();
@@ -145,7 +155,10 @@ static int prove(const struct hosted *g, struct node *host, struct proof *proof,
 	return proof ? proof_server(proof, host, err) : 0;
 }
 
-/* The API server goes before its etcd, so that clients have left by then. */
+/*
+ * Both pods are deleted at once. etcd's preStop hook lets the API server's clients leave first,
+ * and is over before the next API server could get ready with the etcd that ends.
+ */
 static int roll_host(struct hosted *g, struct node *host, struct hosted_round *round,
 		     struct err *err)
 {
@@ -158,10 +171,11 @@ static int roll_host(struct hosted *g, struct node *host, struct hosted_round *r
 
 	if (!pods)
 		return -1;
-	if (ends_plane && (make_way(g, host, ends_etcd, err) < 0 ||
-			   end_pod(g, HOSTED_PLANE, host, plane, err) < 0))
-		return -1;
-	if (ends_etcd && end_pod(g, HOSTED_ETCD, host, etcd, err) < 0)
+	etcd = ends_etcd ? etcd : NULL;
+	if (ends_plane &&
+	    (make_way(g, host, ends_etcd, err) < 0 || delete_pod(g, plane, err) < 0 ||
+	     delete_pod(g, etcd, err) < 0 || await_end(g, HOSTED_PLANE, host, plane, err) < 0 ||
+	     await_end(g, HOSTED_ETCD, host, etcd, err) < 0))
 		return -1;
 	if (prove(g, host, round->proof, err) < 0) {
 		round->is_broken = err->kind == ERR_UNHEALTHY;
@@ -190,7 +204,8 @@ static int restart_leaderless(const struct hosted *g, const struct hosted_view *
 		const json_t *pod = hosted_pod_on(pods, HOSTED_ETCD, r->host);
 
 		if (is_due(g, round, HOSTED_ETCD, pod) &&
-		    end_pod(g, HOSTED_ETCD, r->host, pod, err) < 0)
+		    (delete_pod(g, pod, err) < 0 ||
+		     await_end(g, HOSTED_ETCD, r->host, pod, err) < 0))
 			return -1;
 	}
 	round->restarts_etcd = false;

@@ -67,13 +67,23 @@ static void certificates_are_renewed_once(void **state)
 	assert_int_equal(world.pods, pods);
 }
 
+/* Such an API server gets ready, and its clients hang when that etcd ends. */
+static int beside_old_etcd;
+static void note_etcd(int host)
+{
+	beside_old_etcd += !json_equal(json_find(world_pod("etcd", host), "metadata.labels"),
+				       json_find(json_object_get(world.hosts, SETS "etcd"), "spec.template.metadata.labels"));
+}
+
 static void it_is_upgraded_as_far_as_the_hosts(void **state)
 {
 	(void)state;
 	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
 	hactl(0, "apply");
 	assert_only_reads(ERR_CHANGE, "upgrade v1.34.1 --dry-run");
+	world.started = note_etcd;
 	hactl(0, "upgrade v1.34.1");
+	assert_int_equal(beside_old_etcd, 0);
 	assert_only_reads(0, "upgrade --runtime");
 	assert_replicas_have("kube-apiserver:v1.34.1", true);
 	assert_only_reads(ERR_CONFIG, "upgrade v1.35.0");

@@ -239,6 +239,8 @@ static inline int world_management(const struct kube_request *q, struct buf *out
 		status = store_serve(world.hosts, q, out);
 	else
 		return sim_ask(sim_respond, &world.sim, q, out);
+	if (!strcmp(q->method, "DELETE") && strstr(q->path, "/pods/")) /* its successor takes a moment */
+		return status;
 	world_keep_set("etcd");
 	world_keep_set("control-plane");
 	world_keep_set("balancer");
