@@ -167,9 +167,12 @@ crash() {
   management -n "hosted-$1" patch daemonset control-plane --type json -p '[{"op": "add", "path": "/spec/template/spec/containers/0/command/-", "value": "--bad"},
     {"op": "replace", "path": "/spec/template/metadata/labels/hactl~1revision", "value": "bad"}]' && management -n "hosted-$1" delete pods -l app=control-plane
 }
+hosts_are_untouched() { holds "the management cluster has the same pods and containers" same_as "$W/pods" pods -n kube-system; }
 repair() {
   must "no API server starts" crash a
+  [ ! -e "$W/pods" ] || hosts_are_untouched
   hosts_not_held_up
+  pods -n kube-system >"$W/pods"
   new_key && options event-ttl=3h
   refuses 1 "a repair with another key is refused" 'cannot change encryption-provider-config' -- hactl apply --reconfigure "${A[@]}"
   rm -r "$W/files${KEYS%/*}"
@@ -203,7 +206,7 @@ alone() {
   upgrade
   renew
   restore
-  holds "the management cluster has the same pods and containers" same_as "$W/pods" pods -n kube-system
+  hosts_are_untouched
 }
 
 # The laboratory's kubelets need their settings.
