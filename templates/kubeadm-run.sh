@@ -103,17 +103,24 @@ hurry() {
 
 # kubeadm restarts etcd first. Its API server would stay in the Service kubernetes, where requests hang, and could not leave it
 # later. So it ends before, while the kubelet is paused. The timer keeps the pause below the shortest nodeTimeout, also if the job is killed.
+# Fails if kubeadm announces no pod within 2 s.
 end_api_server() (
-	kill -s STOP "$own_pid" || exit
-	! systemd-run -q --collect --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" ||
-		grep -qi 'manifests of etcd are equal, skipping' "$log" || pod_end TERM kube-apiserver
-	kill -s CONT "$own_pid"
+	kill -s STOP "$own_pid" || exit 0
+	trap 'kill -s CONT "$own_pid"; systemctl stop "hactl-pause-$1.timer"' EXIT
+	systemd-run -q --collect --unit "hactl-pause-$1" --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" || exit 0
+	for try in $(seq 20); do ! announced || break; sleep 0.1; done
+	announced || exit
+	! grep -q 'Preparing for "etcd"' "$log" || grep -qi 'manifests of etcd are equal, skipping' "$log" || pod_end TERM kube-apiserver || :
 )
-# The kubelet must pause after kubeadm has announced etcd, and before it has renewed etcd's certificates and moves the manifest.
+announced() { grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; }
+# The kubelet must pause before etcd's manifest moves. After its announcement, kubeadm only renews etcd's certificates, which
+# leaves no time with ECDSA keys or an external CA. So the pause begins before it copies etcd's data, and again if that takes long.
 precede_etcd() {
 	[ "$control_planes" != 1 ] && [ -f /etc/kubernetes/manifests/etcd.yaml ] && find_kubelet || return
-	until grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; do sleep 0.02; done
-	! grep -q 'Preparing for "etcd"' "$log" || end_api_server
+	until announced || grep -q Pod-hosted "$log"; do sleep 0.02; done
+	! end_api_server early || return 0
+	until announced; do sleep 0.02; done
+	end_api_server late
 }
 upgrade() {
 	(precede_etcd; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed

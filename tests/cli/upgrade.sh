@@ -147,7 +147,19 @@ printf '[upgrade/staticpods] %s\n' 'Preparing for "etcd" upgrade' 'Current and n
 until [ -s timer ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
 END
 (export control_planes=3 && upgrade apply) && grep -q '^State:.S' /proc/$api/status || die "the API server ends although etcd stays: $(cat out)"
-kill $kubelet $api
+# with ECDSA keys, the announcement is too late for the pause; but a long copy of etcd's data does not prolong it
+cat >bin/kubeadm <<END
+#!/bin/sh
+comes_to() { for _ in \$(seq 200); do ! grep -q "^State:.\$1" /proc/$kubelet/status || return 0; sleep 0.05; done; exit 1; }
+echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to version "v1.34.3"...'
+comes_to T
+comes_to S && kill -0 $api || exit
+echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
+comes_to T
+comes_to S
+END
+(export control_planes=3 && upgrade node) && ended $api || die "the kubelet pauses too late, or for too long: $(cat out)"
+kill $kubelet
 rm kubernetes/manifests/etcd.yaml
 program v1.34.3 >bin/kubeadm
 
