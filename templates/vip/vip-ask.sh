@@ -4,7 +4,7 @@
 #   unready   it still does, but /readyz fails: it starts, or shuts down
 #   refuses   nothing listens
 #   fails     anything else, such as a timeout or an expired certificate
-# It also reports "blind REASON" if it cannot ask, or cannot see all.
+# It also reports "blind REASON" if it cannot ask, or cannot see all, and "admitted" when the own server accepts its login.
 
 QUESTIONS=60 # for each connection; only a new one shows that a certificate has expired
 readyz='readyz?exclude=etcd&exclude=etcd-readiness'
@@ -53,7 +53,7 @@ grade() {
 # Reports curl's answers until it ends, or must start again with other options. Clients may use another name or CA than
 # this check, so of all faults of a server's certificate only its expiry (10) counts.
 relay() {
-	local status tls error ms ready grade files=$has_files
+	local status tls error ms ready grade files=$has_files last=''
 	while read_transfer; do
 		((error != 37)) || { echo "blind curl-denied" && sleep 5 && return; }
 		ms=0
@@ -67,6 +67,8 @@ relay() {
 		grade "$ready" "$status"
 		echo "$1 $grade $ms"
 		[[ $1 != own || $status != 40[13] ]] || echo "blind certificate"
+		[[ $1 != own || $status != 200 || $last == 200 ]] || echo admitted
+		last=$status
 	done
 }
 

@@ -111,6 +111,7 @@ heard() { # LINE
 	address) look_for_vip ;;
 	port | *' refused') heard_port ;;
 	'blind '*) heard_blind "$what" ;;
+	admitted) [[ $blind != certificate ]] || blind='' ;;
 	'rival '[0-9]) heard_rival "$what" ;;
 	*' '*' '*[!0-9]* | *' ') ;;
 	'own '*' '* | 'again serves '*) heard_own "$what" "$ms" ;;

@@ -160,6 +160,8 @@ rm kubelet.pem
 is_blind "the kubelet has no certificate" certificate
 certify kubelet.pem 127.0.0.1 1
 soon "it uses a new certificate at once" is_logged 12 'object 200'
+soon "it is seen to work" is_logged 12 'object 200' 4
+! grep certificate vip.state || die "it stays blind after it has logged in, as after every join"
 mv bin/curl .
 is_blind "without curl" no-curl
 stand_in curl "echo \"curl: (37) Couldn't open file\"; echo '000 0.000100 0'"
