@@ -97,6 +97,8 @@ stage_dead() {
 }
 
 stage_expired() {
+  sed -i 's/renewCertificates: true/renewCertificates: false/' "$W/hactl.yaml"   # or the nodes would renew them when they boot
+  must "maintenance leaves the certificates alone" at_home hactl apply
   expire_all
   mark_certificates
   refuses 7 "status says that all certificates have expired" 'm1, m2, m3: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
