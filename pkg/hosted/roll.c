@@ -5,6 +5,7 @@
 #include "hosted/parts.h"
 
 #define END_MS 60000
+#define HOOK_MS 3000 /* the shutdown delay that etcd's preStop hook covers */
 #define CHECKS_MS 1500 /* until HAProxy has seen that an API server is back */
 
 static const json_t *revision_of(const json_t *set)
@@ -109,21 +110,60 @@ static int delete_pod(const struct hosted *g, const json_t *pod, struct err *err
 	return pod ? kube_delete(g->hosts->now->api, path, err) : 0;
 }
 
-static int await_end(const struct hosted *g, enum hosted_object set, const struct node *host,
-		     const json_t *pod, struct err *err)
+/* Returns 1 if the pod goes in that time. */
+static int goes(const struct hosted *g, const json_t *pod, struct clock_poll poll, struct err *err)
 {
 	auto_free char *path = path_of(g, pod);
-	struct clock_poll poll = run_poll(g->run, END_MS, 250);
 
 	do {
 		auto_json json_t *now = pod ? kube_get(g->hosts->now->api, path, err) :
 					      json_object();
 
 		if (!json_object_size(now))
-			return now ? 0 : -1;
+			return now ? 1 : -1;
 	} while (run_pause(g->run, &poll));
+	return 0;
+}
+
+static int await_end(const struct hosted *g, enum hosted_object set, const struct node *host,
+		     const json_t *pod, struct err *err)
+{
+	int gone = goes(g, pod, run_poll(g->run, END_MS, 250), err);
+
+	if (gone)
+		return gone < 0 ? -1 : 0;
 	return err_set(err, ERR_FAILED, "%s: the pod of %s does not end; check the host's kubelet",
 		       host->name, hosted_object_name(set));
+}
+
+static int shutdown_delay_ms(const json_t *plane)
+{
+	static const char option[] = "--shutdown-delay-duration=";
+	const json_t *word;
+	long long ns = 0;
+
+	JSON_EACH(word, json_object_get(first_container(plane), "command"))
+		if (json_is_string(word) &&
+		    !strncmp(json_string_value(word), option, strlen(option)) &&
+		    kubeadm_duration(json_string_value(word) + strlen(option), &ns) < 0)
+			ns = 0;
+	return ns / 1000000 < END_MS ? ns / 1000000 : END_MS;
+}
+
+/*
+ * etcd must end after the API server's clients have left, and before the next API server could get
+ * ready with it. So its preStop hook runs during the last seconds of the API server's shutdown.
+ */
+static int end_replica(const struct hosted *g, const struct node *host, const json_t *plane,
+		       const json_t *etcd, struct err *err)
+{
+	int lead_ms = shutdown_delay_ms(plane) - HOOK_MS;
+
+	if (delete_pod(g, plane, err) < 0 ||
+	    (lead_ms > 0 && goes(g, plane, clock_poll_start(lead_ms, 250), err) < 0) ||
+	    delete_pod(g, etcd, err) < 0 || await_end(g, HOSTED_PLANE, host, plane, err) < 0)
+		return -1;
+	return await_end(g, HOSTED_ETCD, host, etcd, err);
 }
 
 static bool is_due(const struct hosted *g, const struct hosted_round *round, enum hosted_object set,
@@ -155,10 +195,6 @@ static int prove(const struct hosted *g, struct node *host, struct proof *proof,
 	return proof ? proof_server(proof, host, err) : 0;
 }
 
-/*
- * Both pods are deleted at once. etcd's preStop hook lets the API server's clients leave first,
- * and is over before the next API server could get ready with the etcd that ends.
- */
 static int roll_host(struct hosted *g, struct node *host, struct hosted_round *round,
 		     struct err *err)
 {
@@ -171,11 +207,8 @@ static int roll_host(struct hosted *g, struct node *host, struct hosted_round *r
 
 	if (!pods)
 		return -1;
-	etcd = ends_etcd ? etcd : NULL;
-	if (ends_plane &&
-	    (make_way(g, host, ends_etcd, err) < 0 || delete_pod(g, plane, err) < 0 ||
-	     delete_pod(g, etcd, err) < 0 || await_end(g, HOSTED_PLANE, host, plane, err) < 0 ||
-	     await_end(g, HOSTED_ETCD, host, etcd, err) < 0))
+	if (ends_plane && (make_way(g, host, ends_etcd, err) < 0 ||
+			   end_replica(g, host, plane, ends_etcd ? etcd : NULL, err) < 0))
 		return -1;
 	if (prove(g, host, round->proof, err) < 0) {
 		round->is_broken = err->kind == ERR_UNHEALTHY;

@@ -89,6 +89,39 @@ static void it_is_upgraded_as_far_as_the_hosts(void **state)
 	assert_only_reads(ERR_CONFIG, "upgrade v1.35.0");
 }
 
+/* The pod of an API server with a delay of 4 s stays until etcd's is deleted. */
+static char *ending;
+static int64_t ending_since_ms;
+static int spared;
+static int end_slowly(int port, const struct kube_request *q, struct buf *out)
+{
+	if (port != world.sim.api.port || strcmp(q->method, "DELETE"))
+		return 0;
+	if (strstr(q->path, "/pods/control-plane-")) {
+		ending = buf_text("%.*s", (int)strcspn(q->path, "?"), q->path);
+		ending_since_ms = clock_ms();
+		return store_reply(out, 200, NULL);
+	}
+	if (ending && strstr(q->path, "/pods/etcd-")) {
+		spared += clock_ms() - ending_since_ms >= 1000;
+		store_delete(world.hosts, ending);
+		free(ending);
+		ending = NULL;
+	}
+	return 0;
+}
+
+static void etcd_outlasts_a_longer_shutdown(void **state)
+{
+	(void)state;
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("kubeadm.yaml", KUBEADM_YAML "apiServer: {extraArgs: [{name: shutdown-delay-duration, value: 4s}]}\n");
+	hactl(0, "apply");
+	world.heard = end_slowly;
+	hactl(0, "upgrade v1.34.1");
+	assert_int_equal(spared, SIM_NODES);
+}
+
 static void a_snapshot_brings_back_the_data_and_all_replicas(void **state)
 {
 	(void)state;
@@ -144,6 +177,7 @@ int main(void)
 		WORLD_TEST(a_setting_is_rolled_out_or_taken_back),
 		WORLD_TEST(certificates_are_renewed_once),
 		WORLD_TEST(it_is_upgraded_as_far_as_the_hosts),
+		WORLD_TEST(etcd_outlasts_a_longer_shutdown),
 		WORLD_TEST(a_snapshot_brings_back_the_data_and_all_replicas),
 		WORLD_TEST(local_dns_survives_a_restore_and_an_upgrade),
 	};
