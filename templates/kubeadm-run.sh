@@ -105,11 +105,12 @@ hurry() {
 # later. So it ends before, while the kubelet is paused. The timer keeps the pause below the shortest nodeTimeout, also if the job is killed.
 # Fails if kubeadm announces no pod within 2 s.
 end_api_server() (
-	kill -s STOP "$own_pid" || exit 0
-	trap 'kill -s CONT "$own_pid"; systemctl stop "hactl-pause-$1.timer"' EXIT
 	systemd-run -q --collect --unit "hactl-pause-$1" --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" || exit 0
+	trap 'kill -s CONT "$own_pid"; systemctl stop "hactl-pause-$1.timer" 2>/dev/null' EXIT
+	kill -s STOP "$own_pid" || exit 0
 	for try in $(seq 20); do ! announced || break; sleep 0.1; done
 	announced || exit
+	sleep 0.05 # for kubeadm to compare the manifests
 	! grep -q 'Preparing for "etcd"' "$log" || grep -qi 'manifests of etcd are equal, skipping' "$log" || pod_end TERM kube-apiserver || :
 )
 announced() { grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; }

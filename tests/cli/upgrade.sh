@@ -129,36 +129,47 @@ sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serv
 in_pod $! kube-apiserver
 until [ -e serves ]; do sleep 0.1; done
 printf '#!/bin/sh\ncase $* in *MainPID*) echo %s ;; esac\n' $kubelet >bin/systemctl
-printf '#!/bin/sh\necho "$*" >%s/timer\n' "$work" >bin/systemd-run && chmod +x bin/systemd-run
+printf '#!/bin/sh\necho "$* $(grep State /proc/%s/status)" >%s/timer\n' $kubelet "$work" >bin/systemd-run && chmod +x bin/systemd-run
 cat >bin/kubeadm <<END
 #!/bin/sh
 echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
 until [ -s kubelet-state ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
 END
 (export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
+grep -q sleeping timer || die "a kill before the timer is set would leave the kubelet paused: $(cat timer)"
 grep -q -- '--on-active [1-8]s' timer || die "the pause and a heartbeat can outlast a nodeTimeout of 12 s: $(cat timer)"
 sleep 60 &
 api=$!
 in_pod $api kube-apiserver
-: >timer
+: >systemctl && echo "echo \"\$*\" >>$work/systemctl" >>bin/systemctl
 cat >bin/kubeadm <<END
 #!/bin/sh
 printf '[upgrade/staticpods] %s\n' 'Preparing for "etcd" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'
-until [ -s timer ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
+until grep -qs 'stop .*timer' systemctl; do sleep 0.1; done
 END
 (export control_planes=3 && upgrade apply) && grep -q '^State:.S' /proc/$api/status || die "the API server ends although etcd stays: $(cat out)"
 # with ECDSA keys, the announcement is too late for the pause; but a long copy of etcd's data does not prolong it
-cat >bin/kubeadm <<END
+copying() { # copying CHECKS: of kubeadm, while it copies
+	cat >bin/kubeadm <<END
 #!/bin/sh
-comes_to() { for _ in \$(seq 200); do ! grep -q "^State:.\$1" /proc/$kubelet/status || return 0; sleep 0.05; done; exit 1; }
+is() { grep -q "^State:.\$1" /proc/$kubelet/status; }
+comes_to() { for _ in \$(seq 200); do ! is \$1 || return 0; sleep 0.05; done; exit 1; }
 echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to version "v1.34.3"...'
 comes_to T
-comes_to S && kill -0 $api || exit
+$1 || exit
 echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
 comes_to T
 comes_to S
 END
-(export control_planes=3 && upgrade node) && ended $api || die "the kubelet pauses too late, or for too long: $(cat out)"
+	(export control_planes=3 && upgrade node) && ended $api
+}
+: >systemctl
+copying "comes_to S && kill -0 $api" || die "the kubelet pauses too late, or for too long: $(cat out)"
+grep -q 'stop hactl-pause-early.timer' systemctl || die "the first timer can end the second pause: $(cat systemctl)"
+sleep 60 &
+api=$!
+in_pod $api kube-apiserver
+copying 'sleep 0.8 && is T' || die "the pause does not outlast a short copy: $(cat out)"
 kill $kubelet
 rm kubernetes/manifests/etcd.yaml
 program v1.34.3 >bin/kubeadm
