@@ -102,7 +102,7 @@ hurry() {
 }
 
 # kubeadm restarts etcd first. Its API server would stay in the Service kubernetes, where requests hang, and could not leave it
-# later. So it ends before, while the kubelet is paused. The timer keeps the pause below the shortest nodeTimeout, also if the job is killed.
+# later. So it ends before, while the kubelet is paused. The timer limits each pause, also if the job is killed.
 # Fails if kubeadm announces no pod within 2 s.
 end_api_server() (
 	systemd-run -q --collect --unit "hactl-pause-$1" --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" || exit 0
