@@ -157,11 +157,15 @@ is_blind() {
 echo damaged >kubelet.pem
 is_blind "curl cannot read the kubelet's certificate" certificate
 rm kubelet.pem
+stop_watcher
+prepare | sed 's/now - blind_at < 8000/1/' >script # so that time does not end it
+! prepare | cmp -s - script || die "write_state has changed"
 is_blind "the kubelet has no certificate" certificate
 certify kubelet.pem 127.0.0.1 1
 soon "it uses a new certificate at once" is_logged 12 'object 200'
-soon "it is seen to work" is_logged 12 'object 200' 4
-! grep certificate vip.state || die "it stays blind after it has logged in, as after every join"
+soon "it is no longer blind once it has logged in, as after every join" grep -q ' ready - - ' vip.state
+stop_watcher
+prepare >script
 mv bin/curl .
 is_blind "without curl" no-curl
 stand_in curl "echo \"curl: (37) Couldn't open file\"; echo '000 0.000100 0'"
