@@ -65,7 +65,10 @@ async def ask(address, context, text):
         line = await reader.readline()
         if line and not tls.session_reused:
             context.sessions[host] = tls.session
-        return line[9:12].decode()
+        status = line[9:12].decode()
+        if status.startswith("5"):
+            status += ":" + "_".join((await reader.read()).partition(b"\r\n\r\n")[2].decode(errors="replace").split())[:300]
+        return status
     finally:
         writer.transport.abort()
 
