@@ -2,15 +2,15 @@
 #include "config_render.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "addons/addons.h"
-#include "base/address.h"
 #include "base/file.h"
 #include "base/mask.h"
 #include "cluster/cluster.h"
 #include "cluster/vip.h"
 #include "cmd.h"
-#include "kubeadm/given.h"
+#include "config_addresses.h"
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "run/start.h"
@@ -103,6 +103,17 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 	return term_print_file(stdout, &safe) ? 0 : err_errno(err, "standard output");
 }
 
+/* The check has hundreds of lines, which would push all other files off a terminal. */
+static int emit_check(struct render_request *w, const struct node *n, struct buf *text,
+		      struct err *err)
+{
+	auto_buf struct buf hint = BUF_INIT;
+	bool is_read = !w->opts->out && !session_is_json(&w->opts->run) && isatty(STDOUT_FILENO);
+
+	buf_printf(&hint, "# for this long script, run 'hactl config render check %s'\n", n->name);
+	return emit(w, n, "check_apiserver.sh", is_read && w->parts == ALL ? &hint : text, err);
+}
+
 static int render_keepalived(struct render_request *w, const struct run *run, const struct node *n,
 			     struct err *err)
 {
@@ -118,7 +129,7 @@ static int render_keepalived(struct render_request *w, const struct run *run, co
 			       "hactl.yaml, or use --from-nodes");
 	if (w->parts & KEEPALIVED && emit(w, n, "keepalived.conf", &conf, err) < 0)
 		return -1;
-	return w->parts & CHECK ? emit(w, n, "check_apiserver.sh", &check, err) : 0;
+	return w->parts & CHECK ? emit_check(w, n, &check, err) : 0;
 }
 
 static int render_haproxy(struct render_request *w, const struct run *run, const struct node *n,
@@ -312,52 +323,6 @@ static void note_version(const struct render_request *w, const struct run *run)
 			usual);
 }
 
-/* Files that are only for reading can do without an address. */
-static int resolve_nodes(const struct render_request *w, struct run *run, struct err *err)
-{
-	bool is_for_use = w->opts->out || w->opts->from_nodes || w->parts == PROXY;
-	auto_strs struct strs unknown = STRS_INIT;
-
-	for (struct node *n = run->nodes; n < run->nodes + run->n; n++) {
-		if (n->address || node_resolve(n, err) == 0)
-			continue;
-		if (is_for_use || err->kind != ERR_CONNECT)
-			return err_wrap(err, "%s", n->name);
-		err_clear(err);
-		strs_add(&unknown, n->inv->address);
-	}
-	auto_free char *names = strs_join(&unknown, ", ");
-
-	if (unknown.n)
-		fprintf(stderr,
-			"hactl: note: cannot resolve %s, so the files have placeholders; check the "
-			"names, or use IP addresses\n",
-			names);
-	return 0;
-}
-
-/* Placeholders are from ranges for tests and examples. The caller frees it. */
-static char *imagine_address(const struct run *run, size_t i)
-{
-	const char *own = run->nodes[i].inv->address, *services = run_plane(run)->service_subnet;
-	const char *advertised = i ? NULL : kubeadm_read_given(run->documents).node_address;
-
-	if (address_same(own, own))
-		return strs_copy(own);
-	if (advertised)
-		return strs_copy(advertised);
-	if (services[strcspn(services, ".:")] == ':')
-		return buf_text("2001:db8::%zx", i + 1);
-	return buf_text("198.19.%zu.%zu", i / 250, i % 250 + 1);
-}
-
-static void fill_addresses(struct run *run)
-{
-	for (size_t i = 0; i < run->n; i++)
-		if (!run->nodes[i].address)
-			run->nodes[i].address = imagine_address(run, i);
-}
-
 static int render_nodes(struct render_request *w, struct run *run, struct err *err)
 {
 	for (size_t i = 0; i < run->n; i++) {
@@ -376,16 +341,17 @@ static int render_nodes(struct render_request *w, struct run *run, struct err *e
 static int render(struct run *run, struct err *err)
 {
 	struct render_request *w = run->data;
+	bool is_for_use = w->opts->out || w->opts->from_nodes || w->parts == PROXY;
 
 	if (w->parts == SUPPLIES)
 		return render_supplies(w, run, err);
 	if (w->opts->from_nodes && (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0))
 		return -1;
 	run_flush(run);
-	if (resolve_nodes(w, run, err) < 0 || run_check_port(run, err) < 0 ||
+	if (config_resolve_nodes(run, is_for_use, err) < 0 || run_check_port(run, err) < 0 ||
 	    (w->parts & (KUBEADM | FILES) && run_check_site(run, false, err) < 0))
 		return -1;
-	fill_addresses(run);
+	config_fill_addresses(run);
 	if (w->parts & KUBEADM && !w->opts->from_nodes)
 		note_version(w, run);
 	if (w->parts & KEEPALIVED && !w->opts->from_nodes && !w->opts->out &&
@@ -421,7 +387,7 @@ int config_rehearse(const struct inventory *inv, struct err *err)
 			  err);
 
 	cluster_new(&run);
-	fill_addresses(&run);
+	config_fill_addresses(&run);
 	if (rc == 0)
 		rc = render_nodes(&w, &run, err);
 	cluster_free(&run);
