@@ -123,6 +123,7 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		.kubernetes_version = text(cluster, "kubernetesVersion"),
 		/* the default until 1.24 */
 		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images : "",
+		.key_algorithm = text(cluster, "encryptionAlgorithm"),
 		.etcd_dir = etcd_dir ? etcd_dir : "/var/lib/etcd",
 		.etcd_tag = text(cluster, "etcd.local.imageTag"),
 		.external_etcd = cluster && !yaml_is_null(yaml_find(cluster, "etcd.external")),

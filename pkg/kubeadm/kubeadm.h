@@ -44,6 +44,7 @@ struct kubeadm_facts {
 	const char *control_plane_endpoint; /* NULL if not set */
 	const char *kubernetes_version;     /* NULL if not set */
 	const char *image_repository;       /* "" for kubeadm's default */
+	const char *key_algorithm;          /* encryptionAlgorithm; NULL if not set */
 	bool external_etcd;
 	const char *etcd_dir; /* "/var/lib/etcd" */
 	const char *etcd_tag; /* of its image; NULL for kubeadm's default */

@@ -371,6 +371,7 @@ bool releases_confuses_etcd(const char *version, const char *etcd, enum releases
 	} fixed[] = {
 		[RELEASES_ETCD_LEARNERS] = { 5, 24 },
 		[RELEASES_ETCD_REMOVED] = { 5, 26 },
+		[RELEASES_ETCD_3_6] = { 5, 32 },
 		[RELEASES_ETCD_3_7] = { 6, 11 },
 	};
 	int minor, patch, next;
@@ -457,7 +458,9 @@ bool releases_has_later_field(const char *version, const char *name)
 {
 	if (!strcmp(name, "memoryReservationPolicy") || !strcmp(name, "tlsCurvePreferences"))
 		return is_at_least(version, 36);
-	return !strcmp(name, "defaultPodSysctls") && is_at_least(version, 37);
+	if (!strcmp(name, "defaultPodSysctls"))
+		return is_at_least(version, 37);
+	return !strcmp(name, "serverCertificateKeyAlgorithm") && is_at_least(version, 38);
 }
 
 bool releases_rotates_audit_logs(const char *version)

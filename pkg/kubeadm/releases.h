@@ -116,9 +116,14 @@ const char *releases_needed_containerd(const char *version);
 bool releases_allows_runtime(const char *version, const char *runtime);
 
 /* etcd 3.6 reads its members from another place, where earlier patch releases of 3.5 left voting
- * members as learners (etcd's issue 20793), or members that had been removed (20967). etcd's guide
- * to 3.7 asks for a patch release of 3.6. */
-enum releases_etcd_fix { RELEASES_ETCD_LEARNERS, RELEASES_ETCD_REMOVED, RELEASES_ETCD_3_7 };
+ * members as learners (etcd's issue 20793), or members that had been removed (20967). etcd's guides
+ * to 3.6 and 3.7 each ask for a patch release of the one before. */
+enum releases_etcd_fix {
+	RELEASES_ETCD_LEARNERS,
+	RELEASES_ETCD_REMOVED,
+	RELEASES_ETCD_3_6,
+	RELEASES_ETCD_3_7
+};
 
 /* Returns whether the present etcd ("3.5.21") lacks the fix, and this release has a later minor
  * release of etcd. */

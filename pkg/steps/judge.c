@@ -289,6 +289,20 @@ static void judge_release(const struct run *r, struct verdict *v)
 		verdict_add(v, false, "%s", removed.v[i]);
 }
 
+/* kubeadm 1.38 can create such keys, but pkg/pki reads only RSA and ECDSA. */
+static void judge_keys(const struct run *r, struct verdict *v)
+{
+	struct kubeadm_facts facts;
+
+	kubeadm_facts(r->documents, &facts);
+	if (facts.key_algorithm && !strncmp(facts.key_algorithm, "ML-DSA", strlen("ML-DSA")))
+		verdict_add(
+			v, false,
+			"hactl cannot use ML-DSA keys; set encryptionAlgorithm in %s to an RSA or "
+			"ECDSA algorithm",
+			r->inv->kubeadm.config);
+}
+
 /* Opens every file, and needs no node and no network. */
 static void judge_all(const struct run *r, struct verdict *v)
 {
@@ -298,6 +312,7 @@ static void judge_all(const struct run *r, struct verdict *v)
 		judge_release(r, v);
 	}
 	judge_kubeadm(r, v);
+	judge_keys(r, v);
 	judge_failover(r, v);
 	steps_judge_outfits(r, v);
 	judge_copy(r, v);

@@ -206,9 +206,14 @@ static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
 	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
 		run_warn(&r->all, "with etcd 3.6, members that were removed can return on any "
 				  "cluster that skips etcd 3.5.26, and stop it; "
-				  "upgrade etcd to 3.5.26 or newer first, with etcd.local.imageTag "
+				  "upgrade etcd to 3.5.32 or newer first, with etcd.local.imageTag "
 				  "in the ConfigMap kubeadm-config "
 				  "(https://etcd.io/blog/2025/zombie_members_upgrade/)");
+	else if (lacks_fix(r, e, RELEASES_ETCD_3_6))
+		run_warn(&r->all, "etcd's guide asks for 3.5.32 or newer before an upgrade to 3.6, "
+				  "although kubeadm installs an older one; to follow the guide, "
+				  "upgrade etcd first, with etcd.local.imageTag in the ConfigMap "
+				  "kubeadm-config (see 'etcd' in docs/upgrade.md)");
 }
 
 int upgrade_check_learners(struct run *r, struct err *err)

@@ -11,10 +11,12 @@ doubted() { # VERSION
 		kind: KubeletConfiguration
 		tlsCurvePreferences: [29]
 		defaultPodSysctls: {}
+		serverCertificateKeyAlgorithm: ECDSA-P256
 		neverHeardOf: 1
 	END
 	hactl config validate kubeadm.yaml 2>&1 | sed -n "s/.*has no field '\([^']*\)'.*/\1/p" | xargs
 }
-prints 'tlsCurvePreferences defaultPodSysctls neverHeardOf' doubted v1.35.1
-prints 'defaultPodSysctls neverHeardOf' doubted v1.36.2
-prints neverHeardOf doubted v1.37.3
+prints 'tlsCurvePreferences defaultPodSysctls serverCertificateKeyAlgorithm neverHeardOf' doubted v1.35.1
+prints 'defaultPodSysctls serverCertificateKeyAlgorithm neverHeardOf' doubted v1.36.2
+prints 'serverCertificateKeyAlgorithm neverHeardOf' doubted v1.37.3
+prints neverHeardOf doubted v1.38.0

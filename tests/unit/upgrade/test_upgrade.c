@@ -412,6 +412,14 @@ static void an_etcd_that_may_lose_its_voters_is_a_problem(void **state)
 	assert_non_null(strstr(told.warned, "members that were removed can return"));
 	assert_non_null(strstr(told.warned, "on any cluster"));
 	assert_non_null(strstr(told.warned, "3.5.26"));
+	assert_non_null(strstr(told.warned, "upgrade etcd to 3.5.32"));
+	s.etcd = "3.5.31";
+	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
+	assert_string_equal(told.problem, "");
+	assert_non_null(strstr(told.warned, "guide asks for 3.5.32"));
+	s.etcd = "3.5.32";
+	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
+	assert_null(strstr(told.warned, "etcd"));
 	sim_stop(&s);
 }
 
