@@ -85,8 +85,8 @@ static void print_settings(const struct proof *p)
 	printf("VRRP version 3, virtual router ID %d, one advert every %d ms over %s\n",
 	       p->inv->vip.virtual_router_id, t->advert_ms,
 	       p->inv->vip.unicast ? "unicast" : "multicast");
-	printf("the holder asks its %s every %d ms, and gives way if another node is clearly "
-	       "better\n",
+	printf("the holder asks its %s every %d ms, and gives the VIP up if that fails or is slow "
+	       "while another node answers\n",
 	       has_haproxy(p) ? "HAProxy" : "API server", HA_LOOK_MS);
 	if (has_haproxy(p))
 		puts("if an API server or etcd stops, HAProxy sends clients to the others and the "

@@ -69,6 +69,7 @@ extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys
 extern const struct inv_rule inv_name_rule;     /* for nodes and clusters: RFC 1123 */
 extern const struct inv_rule inv_host_rule;     /* address or DNS name */
 extern const struct inv_rule inv_endpoint_rule; /* HOST[:PORT] */
+extern const struct inv_rule inv_local_rule;    /* the same; local.c refuses a name */
 extern const struct inv_rule inv_subnets_rule;  /* ADDRESS/PREFIX[,ADDRESS/PREFIX] */
 extern const struct inv_rule inv_vip_rule;      /* ADDRESS[/PREFIX] */
 extern const struct inv_rule inv_version_rule;

@@ -327,6 +327,11 @@ const struct inv_rule inv_endpoint_rule = {
 	NULL,
 	is_endpoint,
 };
+const struct inv_rule inv_local_rule = {
+	"ADDRESS or ADDRESS:PORT, with IPv6 in brackets",
+	NULL,
+	is_endpoint,
+};
 const struct inv_rule inv_vip_rule = {
 	"an IPv4 or IPv6 address, with or without a prefix length, such as 10.0.0.9 or 10.0.0.9/24",
 	NULL,

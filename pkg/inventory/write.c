@@ -231,6 +231,17 @@ static void add_host(struct buf *out, const struct draft *d, const struct invent
 	buf_puts(out, user || port ? "}}\n" : "}\n");
 }
 
+static void add_fields(struct buf *out, int depth, const char *title, const struct inv_key *keys)
+{
+	add_comment(out, depth, title);
+	for (const struct inv_key *k = keys; k->type; k++) {
+		auto_free char *text = buf_text("%s: %s", k->name, k->help);
+
+		if (k->type != INV_RETIRED)
+			add_comment(out, depth, text);
+	}
+}
+
 static void add_nodes(struct buf *out, const struct draft *d, const struct inv_key *k, bool workers)
 {
 	size_t from = workers ? d->ncontrol_plane : 0, to = workers ? d->nhosts : d->ncontrol_plane;
@@ -240,14 +251,8 @@ static void add_nodes(struct buf *out, const struct draft *d, const struct inv_k
 	buf_printf(out, "%s:%s\n", k->name, from == to ? " []" : "");
 	for (size_t i = from; i < to; i++)
 		add_host(out, d, &d->hosts[i]);
-	if (workers || !d->full)
-		return;
-	add_comment(out, 1, "Each node:");
-	for (const struct inv_key *n = k->keys; n->type; n++) {
-		auto_free char *text = buf_text("%s: %s", n->name, n->help);
-
-		add_comment(out, 1, text);
-	}
+	if (!workers && d->full)
+		add_fields(out, 1, "Each node:", k->keys);
 }
 
 static bool takes_example(const struct draft *d, const char *name)
@@ -347,6 +352,8 @@ static void add_value(struct buf *out, const struct draft *d, const struct inv_k
 	else
 		add_scalar(out, value);
 	buf_puts(out, "\n");
+	if (d->full && k->keys)
+		add_fields(out, depth + 1, k->type == INV_MAP ? "As a map:" : "Each one:", k->keys);
 }
 
 static void add_keys(struct buf *out, const struct draft *d, const struct inv_key *keys, int depth)

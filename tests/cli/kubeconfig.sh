@@ -167,6 +167,9 @@ gets 0 'mine written' env SUDO_USER=joe "$HACTL" kubeconfig --out mine
 gets 0 'jane.conf written' hactl kubeconfig --user "jane o'neil" --group devs,ops --valid 3d --out jane.conf --context lab
 [ "$(subject jane.conf)" = "subject=O = devs, O = ops, CN = jane o'neil" ] && grep -q '^current-context: lab$' jane.conf || die "another user: $(subject jane.conf)"
 certificate_in jane.conf | openssl x509 -noout -checkend $((4 * 86400)) >/dev/null && die "valid for longer than three days"
+gets 0 "expires on $(certificate_in jane.conf | openssl x509 -noout -enddate -dateopt iso_8601 | cut -c 10-13)-" \
+	hactl kubeconfig --user joe --group devs --group ops --valid 3d --out joe.conf
+prints 'subject=O = devs, O = ops, CN = joe' subject joe.conf
 gets 2 '--user needs --out FILE' hactl kubeconfig --user jane
 gets 2 '--user needs --group' hactl kubeconfig --user jane --out jane.conf
 for valid in 8h=480m 2=2880m; do

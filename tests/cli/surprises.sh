@@ -42,6 +42,16 @@ with 'maintenance:' && says 3 'maintenance is empty' config validate --strict
 }
 hactl config init --fast-failover 10.0.0.11-13 --workers 10.0.1.1-200 >hactl.yaml 2>/dev/null
 says 3 'only every 16 s.*at least 32s' config validate --strict
+hactl config init --full 10.0.0.11-13 >full.yaml 2>/dev/null
+hactl config schema | python3 -c '
+import json, sys
+json.load(sys.stdin, object_hook=lambda o: [print(k) for k, v in o.get("properties", {}).items() if not v.get("deprecated")] and o or o)' | sort -u |
+	grep -Evx 'value|effect' >names # of a taint, which are in its description
+[ "$(wc -l <names)" -gt 100 ] || die "the walk misses fields: $(cat names)"
+while read -r name; do grep -q "^[ #]*$name:" full.yaml || die "--full does not describe $name"; done <names
+with 'kubeadm: {config: keys.yaml}'
+echo '{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, encryptionAlgorithm: ML-DSA-65}' >keys.yaml
+says 3 'cannot use ML-DSA keys' config validate --strict
 
 # ---- options
 
@@ -57,6 +67,15 @@ says 2 "'nothing'" apply --skip-proof pod-token,nothing
 with 'workers: [{name: w1, address: 10.0.0.51}]'
 says 2 "scenario 'etcd' needs a control-plane node" drill --node w1 --scenario etcd --scenario network --yes
 hactl --help | awk '/:$/ { n = 0 } /^  [a-z]/ && ++n > 10 { exit 1 }' || die "a group of the help has more than ten commands"
+
+# ---- on a terminal
+
+typed() { TERM=dumb "$tests/lab/typist.py" "$@" >said 2>&1; }
+with 'ssh: {port: 1}' 'workers: [{name: w1, address: 127.0.0.1}]' && sed -i 's/10\.0\.0\./127.0.1./g' hactl.yaml
+! typed -a 'y/N' n -- "$HACTL" apply -y w1 && grep -q "nothing was changed.*'hactl apply w1 --yes'" said || die "apply -y w1: $(cat said)"
+says 4 'selects no node' apply -y w1 </dev/null
+typed -- "$HACTL" config render && [ "$(grep -c 'config render check m' said)" = 3 ] && [ "$(wc -l <said)" -lt 300 ] || die "render: $(head said)"
+prints 3 sh -c '"$HACTL" config render 2>/dev/null | grep -c "^write_claim()"'
 
 # ---- files
 

@@ -47,6 +47,15 @@ static void another_command_skips_nothing(void **state)
 	assert_restarts("restart m2 -c hosts.yaml", "2");
 }
 
+static void every_check_must_pass(void **state)
+{
+	(void)state;
+	hactl(ERR_REMOTE, ALL " --check false --check true");
+	hactl(ERR_REMOTE, ALL " --check true\t#last --check false");
+	assert_string_equal(world.sim.restarted, "");
+	assert_restarts(ALL " --check exit\t0 --check true", "123");
+}
+
 static void an_old_record_skips_nothing(void **state)
 {
 	(void)state;
@@ -106,6 +115,7 @@ int main(void)
 		WORLD_TEST(another_command_skips_nothing),
 		WORLD_TEST(the_same_command_waits_for_a_node_that_still_reboots),
 		WORLD_TEST(without_a_quorum_a_reboot_names_the_nodes_that_do_not_answer),
+		WORLD_TEST(every_check_must_pass),
 		WORLD_TEST(an_old_record_skips_nothing),
 		WORLD_TEST(a_dry_run_hands_over_the_vip_once),
 	};
