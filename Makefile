@@ -1,7 +1,7 @@
 # Targets: make, make demo, make test, make check, make docs, make dist, make install or uninstall DESTDIR=... PREFIX=...
 # V=1 shows commands, WERROR=1 stops at warnings. SAN=1 adds sanitizers, TSAN=1 ThreadSanitizer.
 # The caller can set CC, CFLAGS, CPPFLAGS and LDFLAGS.
-VERSION := 0.3.0
+VERSION := 0.4.0
 PREFIX ?= /usr/local
 CC ?= cc
 CFLAGS ?= -O2 -g
