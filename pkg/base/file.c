@@ -187,6 +187,17 @@ int file_replace(const char *path, const char *like, const void *data, size_t le
 	return write_renamed(real ? real : path, &looks, data, len, err);
 }
 
+#define COPY_MAX (64 << 20)
+
+static int copy(const char *from, const char *to, struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT;
+
+	if (file_read(from, COPY_MAX, &text, err) < 0)
+		return -1;
+	return file_replace(to, from, buf_str(&text), text.len, err);
+}
+
 int file_backup(const char *path, char **name, struct err *err)
 {
 	auto_free char *real = realpath(path, NULL);
@@ -196,13 +207,14 @@ int file_backup(const char *path, char **name, struct err *err)
 	for (int i = 0; i < 1000; i++) {
 		auto_free char *other = i ? buf_text("%s.bak.%d", real, i) :
 					    buf_text("%s.bak", real);
+		int failure = link(real, other) == 0 ? 0 : errno;
 
-		if (link(real, other) == 0) {
-			*name = TAKE(other);
-			return 0;
-		}
-		if (errno != EEXIST)
-			return err_errno(err, "cannot back up: %s", other);
+		if (failure == EEXIST)
+			continue;
+		if (failure && copy(real, other, err) < 0)
+			return err_wrap(err, "cannot back up");
+		*name = TAKE(other);
+		return 0;
 	}
 	return err_set(err, ERR_FAILED, "%s: too many backups", path);
 }

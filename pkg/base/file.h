@@ -37,8 +37,8 @@ void file_release(struct file_new *f);
 int file_replace(const char *path, const char *like, const void *data, size_t len, struct err *err)
 	MUST_CHECK;
 
-/* Keeps the old file under a free name (a hard link): path.bak, path.bak.1, and so on. The caller
- * frees *name. */
+/* Keeps the old file under a free name (a hard link, or else a copy): path.bak, path.bak.1, and so
+ * on. The caller frees *name. */
 int file_backup(const char *path, char **name, struct err *err) MUST_CHECK;
 
 /* Removes all files in dir that match a shell pattern, except the last n in alphabetical order.

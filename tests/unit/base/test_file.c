@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,10 +44,40 @@ static void a_pipe_is_written_and_not_replaced(void **state)
 	rmdir(dir);
 }
 
+/* As on FAT, and on some shared folders of virtual machines. */
+int link(const char *from, const char *to)
+{
+	(void)from;
+	errno = access(to, F_OK) == 0 ? EEXIST : EPERM;
+	return -1;
+}
+
+static void a_backup_needs_no_hard_link(void **state)
+{
+	char path[] = "/tmp/file.XXXXXX";
+	auto_free char *first = NULL, *second = NULL;
+	auto_err struct err err = ERR_INIT;
+	auto_buf struct buf text = BUF_INIT;
+
+	(void)state;
+	close(mkstemp(path));
+	assert_int_equal(file_write(path, "one", 3, 0600, &err), 0);
+	assert_int_equal(file_backup(path, &first, &err), 0);
+	assert_int_equal(file_write(path, "two", 3, 0600, &err), 0);
+	assert_int_equal(file_backup(path, &second, &err), 0);
+	assert_int_equal(file_read(first, 9, &text, &err), 0);
+	assert_int_equal(file_read(second, 9, &text, &err), 0);
+	assert_string_equal(buf_str(&text), "onetwo");
+	unlink(path);
+	unlink(first);
+	unlink(second);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_pipe_is_written_and_not_replaced),
+		cmocka_unit_test(a_backup_needs_no_hard_link),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
