@@ -46,9 +46,9 @@ ip-forward|blank|init|1|m1|-|IPv4 forwarding is off|sysctl
 resolv-conf|blank|init|5|m1|resolv-conf|/etc/no-such-resolv.conf|resolvConf
 remains|blank|init|1|m1|-|contains files of another cluster|kubeadm reset
 cert-expired|living|apply|4|m1|certificate-expired|certificate /etc/kubernetes/pki/apiserver.crt has expired|hactl certs renew
-kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|journalctl -u kubelet
+kubelet-stopped|living|status|7|m1|kubelet-down|kubelet is not running|hactl repair
 manifest|living|apply|4|m1|manifest-broken|cannot read the static pod manifest /etc/kubernetes/manifests/kube-apiserver.yaml|kubeadm init phase
-etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|kubeadm reset
+etcd-damaged|living|apply|4|m1|etcd-data-damaged|etcd data is corrupt|hactl repair
 token|joining|apply|5|m2|token-unknown|bootstrap token has expired or does not exist|creates a new token
 other-ca|joining|apply|1|cluster-info|-|has a different CA|certificate-authority-data
 route|joining|apply|1|m2|-|endpoint 10.230.255.168:6443 answers on this machine, but cannot be reached|routes
