@@ -284,7 +284,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 static void tell_result(struct run *r, int releases)
 {
 	const char *target = r->opt.upgrade.last,
-		   *listed = releases_without_label(r->inv->kubernetes_version);
+		   *listed = releases_without_label(run_given_version(r));
 	bool is_its_minor = releases_same_minor(listed, target) && !releases_is_exact(listed);
 
 	if (releases > 1 && r->api_gone_ms >= 0)
@@ -295,8 +295,9 @@ static void tell_result(struct run *r, int releases)
 	if (!r->changed && !r->would_change)
 		run_note(&r->all, "all nodes already run %s", target);
 	else if (r->changed && listed && !is_its_minor && !upgrade_is_at(listed, r))
-		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s", r->inv->path,
-			 listed, target);
+		run_note(&r->all, "kubernetesVersion in %s is still %s; set it to %s",
+			 r->inv->kubernetes_version ? r->inv->path : r->inv->kubeadm.config, listed,
+			 target);
 }
 
 /* Returns 1 if it paused. */

@@ -423,6 +423,22 @@ static void an_etcd_that_may_lose_its_voters_is_a_problem(void **state)
 	sim_stop(&s);
 }
 
+static void the_file_with_the_old_version_is_named(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	s.kubeadm_file = "{apiVersion: kubeadm.k8s.io/v1beta2, kind: ClusterConfiguration, "
+			 "kubernetesVersion: v1.20.2}";
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
+	assert_non_null(strstr(told.noted, "is still v1.20.2; set it to " SIM_NEXT));
+	assert_null(strstr(told.noted, "hactl.yaml"));
+	sim_stop(&s);
+}
+
 static void what_cannot_work_is_refused_first(void **state)
 {
 	struct sim s;
@@ -554,6 +570,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_failed_proof_stops_this_run_and_the_next),
 		cmocka_unit_test(control_planes_come_first_and_the_leader_last),
+		cmocka_unit_test(the_file_with_the_old_version_is_named),
 		cmocka_unit_test(clocks_must_agree_within_minutes),
 		cmocka_unit_test(after_a_pause_the_same_command_continues),
 		cmocka_unit_test(it_continues_where_kubeadm_failed),
