@@ -92,7 +92,7 @@ static int read_timer(const json_t *settings, enum timer t, long long *ms, struc
 		return 0;
 	if (kubeadm_duration(text, &ns) < 0 || ns < 0)
 		return err_set(err, ERR_CONFIG, "%s is not valid; use %s", name,
-			       *timers[t].unit ? "a number of seconds" : "a duration such as 20s");
+			       *timers[t].unit ? "a number of seconds" : "a duration such as 50s");
 	*ms = ns / 1000000;
 	return 0;
 }

@@ -212,7 +212,7 @@ static int print_file(const struct inventory_init *in, const struct init_kubeadm
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct init_opts *o = data;
-	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT;
+	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT, ranges = STRS_INIT;
 	auto_init_kubeadm struct init_kubeadm kubeadm = { .note = NULL };
 	auto_free char *endpoint = NULL;
 
@@ -225,7 +225,12 @@ static int run(const void *data, char **operands, struct err *err)
 	for (size_t i = 0; i < o->workers.n; i++)
 		split(o->workers.v[i], &workers);
 	for (char **host = operands; *host; host++)
-		if (inventory_expand_range(*host, &control_plane, err) < 0)
+		if (**host)
+			split(*host, &ranges);
+		else
+			strs_add(&ranges, ""); /* an empty variable is an error */
+	for (size_t i = 0; i < ranges.n; i++)
+		if (inventory_expand_range(ranges.v[i], &control_plane, err) < 0)
 			return -1;
 	struct inventory_init in = {
 		.vip = o->vip,

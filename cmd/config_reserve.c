@@ -61,7 +61,8 @@ static void print_text(const struct facts_size *size, const struct steps_reserve
 	print_row("API server's memory", s->api_mib, "Mi", "an eighth, up to 8 GiB");
 	printf("\nA worker's pods get %lld MiB (%lld %%) and %dm, and each pod up to %d "
 	       "processes.\n"
-	       "The shares are of the memory with the kernel's own part, rounded to a usual size.\n"
+	       "The shares are of the memory plus 3 %% for the kernel, rounded to 256 MiB or 1 "
+	       "GiB.\n"
 	       "Values in a group or in the kubeadm file take precedence.\n",
 	       (long long)left, (long long)(100 * left / size->memory_mib),
 	       1000 * size->cpus - s->cpu_m, s->pod_pids);

@@ -294,8 +294,8 @@ static int run(const void *data, char **operands, struct err *err)
 		strs_add(&paths, *path);
 	if (o->strict && cli_has_warned())
 		findings_add(&v.findings, paths.v[0],
-			     "the command line has a warning; to check several files, name them "
-			     "without -c",
+			     "the command line has a warning; give each option once, and name "
+			     "several files without -c",
 			     false);
 	rc = check_all(&v, &paths, err);
 	if (rc == 0)

@@ -36,7 +36,8 @@ static const struct cli_opt opts[] = {
 	OPT_JOINED(struct kubeconfig_opts, group, "group", "GROUP,...", ",",
 		   "the user's groups (default: those of admin.conf, with all rights)"),
 	OPT_TIME(struct kubeconfig_opts, valid_ms, CLI_DAYS, "valid",
-		 "let the certificate expire after this long, such as 8h or 30d; needs --out "
+		 "let the certificate expire after this long, such as 8h or 30d; a bare number "
+		 "counts days; needs --out "
 		 "(default: a year)"),
 	OPT_FLAG(struct kubeconfig_opts, admin, 0, "admin",
 		 "use the certificate of admin.conf instead of a new one"),

@@ -26,13 +26,15 @@ bool inventory_is_group(const struct inventory *inv, const char *name)
 /* ---- what a group must not undo ---- */
 
 #define QUANTITY "+([0-9.])?([mkMGTP]|[KMGTP]i|e+([0-9]))"
+#define MILLI "counts thousandths of a byte; write Mi instead of m"
 #define RESERVED(map) \
 	{ map, "!(cpu|memory|ephemeral-storage|pid)", NULL, REFUSED, \
 	  "is unknown; use cpu, memory, ephemeral-storage or pid" }, \
 	{ map, "*", "!(" QUANTITY ")", REFUSED, "needs an amount such as 500m or 2Gi" }, \
 	{ map, "cpu", "[1-9][0-9]+([0-9])", WARNED, "counts whole cores; add m for thousandths" }, \
 	{ map, "@(memory|ephemeral-storage)", "[1-9]?([0-9])?([0-9])?([0-9])?([0-9])", WARNED, \
-	  "counts bytes; add a unit such as Mi" }
+	  "counts bytes; add a unit such as Mi" }, \
+	{ map, "@(memory|ephemeral-storage)", "*m", WARNED, MILLI }
 #define EVICTION(map) \
 	{ map, "!(@(?(allocatableM|m)emory|pid).available|" \
 	       "@(node|image|container)fs.@(available|inodesFree))", \
@@ -40,7 +42,8 @@ bool inventory_is_group(const struct inventory *inv, const char *name)
 	{ map, "*", "!(" QUANTITY "|+([0-9.])%)", REFUSED, \
 	  "needs an amount such as 500Mi or 10%" }, \
 	{ map, "@(memory|*fs).available", "[1-9]?([0-9])?([0-9])?([0-9])", WARNED, \
-	  "counts bytes; add % or a unit such as Mi" }
+	  "counts bytes; add % or a unit such as Mi" }, \
+	{ map, "@(memory|*fs).available", "*m", WARNED, MILLI }
 
 static const struct limit {
 	const char *field, *keys;
@@ -80,6 +83,8 @@ static const struct limit {
 	{ "kubelet", "*", "?(~|null)", REFUSED, "is empty; give it a value, or remove it" },
 	{ "kubelet", "!(podPidsLimit|oomScoreAdj|maximumDeadContainers*)", "-+([0-9])", REFUSED,
 	  "is less than 0; correct it" },
+	{ "kubelet", "containerLogMaxSize", "!(" QUANTITY ")", REFUSED,
+	  "needs an amount such as 50Mi" },
 	RESERVED("kubelet.kubeReserved"),
 	RESERVED("kubelet.systemReserved"),
 	EVICTION("kubelet.evictionHard"),

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/near.h"
+#include "base/pattern.h"
 #include "kubeadm/args.h"
 #include "kubeadm/releases.h"
 #include "kubeadm/values.h"
@@ -41,6 +42,21 @@ static bool lacks(const struct yaml_node *map, const char *path)
 	return yaml_is_null(n) || (n->type == YAML_SCALAR && !n->len);
 }
 
+/* Kubernetes' programs do not start with such a value. The two exceptions count seconds. */
+static void check_unit(const struct kubeadm_config *c, const struct yaml_node *arg)
+{
+	const struct yaml_node *name = arg->key ?: find(arg, "name", YAML_SCALAR),
+			       *value = arg->key ? arg : find(arg, "value", YAML_SCALAR);
+
+	if (name && name->value && value && value->value && value->len < 10 &&
+	    pattern_matches("[1-9]*([0-9])", value->value, 0) &&
+	    pattern_matches("*-@(period|duration|ttl|timeout|interval|deadline)", name->value, 0) &&
+	    !pattern_matches("@(min-request-timeout|eviction-max-pod-grace-period)", name->value,
+			     0))
+		kubeadm_find(c, KUBEADM_ADVICE, value, "%.100s needs a unit, as in %ss",
+			     name->value, value->value);
+}
+
 static void check_arguments(const struct kubeadm_config *c, const struct kubeadm_doc *d,
 			    const char *path)
 {
@@ -51,6 +67,8 @@ static void check_arguments(const struct kubeadm_config *c, const struct kubeadm
 		if (n->key ? !n->key->len :
 			     (n->type == YAML_MAP || yaml_is_null(n)) && lacks(n, "name"))
 			REFUSE(c, key_of(n), "the argument has no name; add one, or remove it");
+		else if (strncmp(path, "etcd", strlen("etcd")) != 0) /* it counts milliseconds */
+			check_unit(c, n);
 }
 
 /* ---- ClusterConfiguration ---- */

@@ -3,6 +3,7 @@
 #include "steps/judge.h"
 
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "addons/judge.h"
@@ -199,17 +200,23 @@ static void judge_hosts(const struct run *r, struct verdict *v)
 		verdict_take(v, true, &why);
 }
 
-/* The rest of nodeTimeout is for the checks that confirm a failure, and for the next heartbeat. */
+#define CONFIRM_S 10 /* three checks of templates/proxy that time out */
+
+/* The longer the interval, the longer the heartbeats that fit the grace period. */
 static void judge_checks(const struct run *r, struct verdict *v)
 {
-	int interval_s = proxy_interval_s(r->inv), timeout_ms = r->inv->failover.node_timeout_ms;
+	int interval_s = proxy_interval_s(r->inv),
+	    needed_s = interval_s + MAX(CONFIRM_S, interval_s);
+	double own_s = render_own_grace_s(r->documents),
+	       grace_s = own_s ?: r->inv->failover.node_timeout_ms / 1000.0;
 
-	if (run_has_proxies(r) && timeout_ms && 2000L * interval_s > timeout_ms)
-		verdict_add(v, false,
-			    "with %zu nodes, the proxies check an API server only every %d s, so "
-			    "one that hangs can make healthy nodes NotReady; set "
-			    "failover.nodeTimeout to at least %ds",
-			    r->inv->nnodes, interval_s, 2 * interval_s);
+	if (run_has_proxies(r) && grace_s && grace_s < needed_s)
+		verdict_add(
+			v, false,
+			"with %zu nodes, the proxies check an API server only every %d s, so "
+			"one that hangs can make healthy nodes NotReady; set %s to at least %ds",
+			r->inv->nnodes, interval_s,
+			own_s ? "node-monitor-grace-period" : "failover.nodeTimeout", needed_s);
 }
 
 static void judge_copy(const struct run *r, struct verdict *v)
@@ -243,21 +250,33 @@ static void judge_version(const struct run *r, struct verdict *v)
 	const char *ours = r->inv->kubernetes_version, *theirs = r->kubeadm.kubernetes_version;
 	const char *release = releases_without_label(ours);
 	auto_err struct err old = ERR_INIT;
-	auto_free char *doubt = releases_doubt(ours);
+	auto_free char *doubt = ours ? releases_doubt(ours) :
+				       releases_warning(releases_without_label(theirs));
 	auto_free char *unfit = releases_doubt_plugin(ours ?: theirs, r->inv->plugin.name,
 						      r->inv->plugin.version);
 
-	if (doubt && plane_matches(release, "1.[23]"))
+	if (doubt && ours && plane_matches(release, "1.[23]"))
 		verdict_add(
 			v, true,
 			"kubernetesVersion: %s, and write v%s0 if a YAML tool has dropped the zero",
 			doubt, release);
 	else if (doubt)
-		verdict_add(v, !releases_find(release, &old), "kubernetesVersion: %s", doubt);
+		verdict_add(v, ours && !releases_find(release, &old), "kubernetesVersion: %s",
+			    doubt);
 	if (unfit && !doubt)
 		verdict_add(v, false, "networkPlugin: %s", unfit);
-	if (ours && theirs && releases_is_exact(ours) && releases_is_exact(theirs) &&
-	    strcmp(ours + (*ours == 'v'), theirs + (*theirs == 'v')) != 0)
+}
+
+/* A version of the kubeadm file is lost unless that of hactl.yaml is the same, or more exact. */
+static void judge_both_versions(const struct run *r, struct verdict *v)
+{
+	const char *ours = r->inv->kubernetes_version, *theirs = r->kubeadm.kubernetes_version;
+	const char *own = releases_without_label(ours), *other = releases_without_label(theirs);
+
+	if (!ours || !releases_same_minor(other, other))
+		return;
+	if (releases_is_exact(other) ? strcmp(own + (*own == 'v'), other + (*other == 'v')) != 0 :
+				       !releases_same_minor(own, other))
 		verdict_add(v, false,
 			    "kubernetesVersion is %s, which wins, but %s has %s; remove it there",
 			    ours, r->inv->kubeadm.config, theirs);
@@ -308,9 +327,11 @@ static void judge_all(const struct run *r, struct verdict *v)
 {
 	if (v->is_imagined) { /* a run judges the nodes' own release */
 		judge_version(r, v);
-		judge_checks(r, v);
 		judge_release(r, v);
 	}
+	if (v->is_imagined || v->creates)
+		judge_both_versions(r, v);
+	judge_checks(r, v);
 	judge_kubeadm(r, v);
 	judge_keys(r, v);
 	judge_failover(r, v);

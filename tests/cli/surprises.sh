@@ -33,6 +33,14 @@ with 'serviceSubnet: 10.96.0.0' && says 3 '10.96.0.0/12 for Services' config val
 with 'workers: [{name: w, address: 10.0.0.51-60}]' && says 3 'one DNS name' config validate --strict
 with 'podSubnet: 10.244.0.0/16, fd00:10:244::/56' && says 0 '10.244.0.0/16,fd00' config render kubeadm m1
 with 'loadBalancer: local' 'failover: {nodeTimeout: 0.5m}' 'vip: {advertInterval: 0.2s}' && says 0 ': valid' config validate --strict
+for line in networkPlugin: groups: 'groups: {all: {kubelet: }}' 'workers: [{name: w, address: 10.0.0.51, labels: }]'; do
+	with "$line" && says 3 ' is empty' config validate --strict
+done
+with 'loadBalancer: null' 'name: ~' && says 0 ': valid' config validate --strict # as Terraform writes what is not set
+for field in 'systemReserved: {memory: 500m}' 'evictionHard: {memory.available: 500m}'; do
+	with "groups: {all: {kubelet: {$field}}}" && says 3 'thousandths of a byte' config validate --strict
+done
+with 'groups: {all: {kubelet: {containerLogMaxSize: 50MB}}}' && says 3 'such as 50Mi' config validate
 with 'maintenance:' && says 3 'maintenance is empty' config validate --strict
 # shellcheck disable=SC2016 # the nodes expand it
 {
@@ -42,6 +50,15 @@ with 'maintenance:' && says 3 'maintenance is empty' config validate --strict
 }
 hactl config init --fast-failover 10.0.0.11-13 --workers 10.0.1.1-200 >hactl.yaml 2>/dev/null
 says 3 'only every 16 s.*at least 32s' config validate --strict
+hactl config init --fast-failover 10.0.0.11-13 --workers 10.0.1.1-197 >hactl.yaml 2>/dev/null
+says 3 'only every 8 s.*at least 18s' config validate --strict
+sed -i 's/nodeTimeout: .*/nodeTimeout: 18s/' hactl.yaml && says 0 ': valid' config validate --strict
+manager() { echo "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, controllerManager: {extraArgs: [{name: $1, value: '$2'}]}}" >k.yaml; }
+echo 'kubeadm: {config: k.yaml}' >>hactl.yaml
+manager node-monitor-grace-period 17s && says 3 'set node-monitor-grace-period to at least 18s' config validate --strict
+manager node-monitor-grace-period 40 && says 3 'needs a unit, as in 40s' config validate --strict --kubeadm none k.yaml
+manager kube-api-burst 40 && says 0 ': valid' config validate --strict --kubeadm none k.yaml
+says 0 'address: 10.0.0.13' config init 10.0.0.11,10.0.0.12-13
 hactl config init --full 10.0.0.11-13 >full.yaml 2>/dev/null
 hactl config schema | python3 -c '
 import json, sys
@@ -85,8 +102,12 @@ grep -q hactl/v1 other.yaml.bak || die "the overwritten file is lost"
 hactl config init --kubeadm-config other.yaml 10.0.0.11-13 >hactl.yaml 2>/dev/null
 ! grep ^kubernetesVersion hactl.yaml || die "the version is in two files"
 says 0 'leads? to its pods' config explain
-echo 'kubernetesVersion: v1.36.2' >>hactl.yaml
-says 0 'which wins' config validate
+sed -i s/v1.35.1/v1.99.0/ other.yaml && says 3 'kubernetesVersion: .*1.99' config validate --strict --kubeadm none
+sed -i s/v1.99.0/v1.35.1/ other.yaml
+for version in stable v1.35 stable-1.34 v1.36.2; do
+	sed -i /^kubernetesVersion/d hactl.yaml && echo "kubernetesVersion: $version" >>hactl.yaml
+	says 0 'which wins' config validate
+done
 says 0 'kubernetesVersion: v1.36.2' config render kubeadm
 # shellcheck disable=SC2016 # bash expands it
 bash -c '"$HACTL" config validate -c <(cat hactl.yaml)' >said 2>&1 || die "a pipe: $(cat said)"
