@@ -85,7 +85,9 @@ ending_ca() {
 }
 
 copies_and_names() {
-  lab ssh m2 "cp $MANIFESTS/kube-scheduler.yaml{,.bak}"
+  local old
+  old=$(lab ssh m2 "pgrep -x kube-scheduler && cp $MANIFESTS/kube-scheduler.yaml{,.bak}")
+  within 15 lab ssh m2 "pgrep -x kube-scheduler | grep -vx $old"   # the kubelet may replace the pod with the copy's
   lab ssh w1 hostname w1.example.com
   refuses 0 "status names a copied manifest and a new host name" "m2: .*kube-scheduler.yaml.bak" "w1: the host name is 'w1.example.com'" -- hactl status "${C[@]}"
   refuses 1 "both stop an upgrade" "m2: .*kube-scheduler.yaml.bak" "w1: the host name" -- plan_upgrade
