@@ -275,6 +275,8 @@ int remote_run(struct remote *r, const struct remote_cmd *cmd, struct remote_res
 	auto_buf struct buf name = BUF_INIT;
 	struct log_call call;
 
+	if (!r)
+		return err_set(err, ERR_CONNECT, "the SSH connection is closed");
 	log_name(cmd, &name);
 	log_begin(&call, r, buf_str(&name), cmd);
 	return log_end(&call, run(r, cmd, res, err), res, err);

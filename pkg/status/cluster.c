@@ -128,8 +128,8 @@ static int ask_health(const struct status *st, const struct status_node *through
 	status_watchdog_stop(&w);
 	if (rc == 0 || !late || !through || kube_is_tunnelled(k))
 		return rc;
-	run_lock_forget(through->node);
-	remote_close(TAKE(through->node->remote)); /* sshd blocks it while it tries to connect */
+	status_reconnect(through->node->status); /* sshd blocks the session while it tries to
+						    connect */
 	err_clear(err);
 	return err_set(
 		err, ERR_CONNECT,

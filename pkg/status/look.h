@@ -21,6 +21,8 @@ void status_watchdog_stop(struct status_watchdog *w);
 /* Connects to nodes whose ssh.connectTimeout the user has raised, before the check's time limit
  * begins. Returns the longest of these timeouts in ms, or 0. */
 int status_log_in_slowly(struct status *st);
+/* Replaces the node's SSH session. It has none afterwards if that fails. */
+void status_reconnect(struct status_node *n);
 /* Asks a node everything that it can answer alone. Never fails. */
 int status_ask_node(struct node *n, struct err *err);
 /* Opens the API with the node's admin.conf: directly or, if this machine cannot reach it, through

@@ -206,6 +206,15 @@ static int gather(struct status_node *n, int64_t deadline_ms, struct err *err)
 	return 0;
 }
 
+void status_reconnect(struct status_node *n)
+{
+	auto_err struct err ignored = ERR_INIT; /* the checks that need the session report it */
+
+	run_lock_forget(n->node);
+	remote_close(TAKE(n->node->remote));
+	(void)connect_node(n, clock_ms() + CONNECT_MS, &ignored);
+}
+
 /* Closes a session that failed, so that the next try connects again. */
 static int try_to_reach(struct status_node *n, int64_t deadline_ms, struct err *err)
 {

@@ -90,9 +90,21 @@ static void files_put_can_be_got(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
+static void a_closed_session_fails_a_script(void **state)
+{
+	const struct remote_cmd cmd = { .script = "true" };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err err = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(remote_check(NULL, &cmd, &res, &err), -1);
+	assert_int_equal(err.kind, ERR_CONNECT);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_closed_session_fails_a_script),
 		TEST(scripts_are_kept_and_answered),
 		TEST(a_script_nobody_taught_is_an_error),
 		TEST(the_call_that_shall_fail_fails),
