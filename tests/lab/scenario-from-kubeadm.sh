@@ -42,8 +42,8 @@ Y
   holds "diff is empty" hactl diff
   holds "verify passes" hactl verify
 }
-stage_install() { supply=--install create; }
-stage_from() { supply='--from offline' create; }
+stage_install() { supply=--install && create; }
+stage_from() { supply='--from offline' && create; }
 
 choose_stages 'install from' "$@"
 run_stages
