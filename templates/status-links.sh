@@ -33,10 +33,10 @@ export service dns peers question mtu
 
 # shellcheck disable=SC2016 # the inner shell expands it
 nsenter -t "$pid" -n bash -c '
-# Prints the code of the answer. The builtin printf would end a packet at each newline.
+# Prints the code of the answer. printf may end a write at each newline, so sed joins the parts to one packet.
 ask() {
 	for _ in 1 2; do
-		head=$({ env printf "$question" >&0 && exec timeout 1 od -An -tu1 -N4; } <>"/dev/udp/$1")
+		head=$({ printf "$question" | sed "" >&3 && exec timeout 1 od -An -tu1 -N4 <&3; } 3<>"/dev/udp/$1")
 		[ -z "$head" ] || { echo $((${head##* } & 15)); return; }
 	done
 	return 1

@@ -1,0 +1,25 @@
+#!/bin/sh
+# status asks the DNS in one packet, also where printf ends a write at each newline, as that of uutils does.
+# shellcheck disable=SC2016 # other shells expand it
+. "${0%/*}/lib.sh"
+
+mkdir bin
+stand_in() { printf '#!/bin/bash\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
+stand_in printf 'printf "$@"'
+stand_in nsenter 'exec "${@:4}"'
+stand_in ping :
+python3 -c '
+import socket
+with socket.socket(type=socket.SOCK_DGRAM) as s:
+    s.bind(("127.0.0.1", 0))
+    s.settimeout(60)
+    print(s.getsockname()[1], flush=True)
+    packet, sender = s.recvfrom(512)
+    print(packet.hex(), flush=True)
+    s.sendto(b"ha\x85\x80", sender)' >heard &
+until [ -s heard ]; do sleep 0.05; done
+
+{ echo 'enter_pod() { pid=$$; }' && cat "$tests/../templates/status-links.sh"; } >script
+PATH=$work/bin:$PATH uid=1 service='' dns='' peers=127.0.0.1/$(cat heard) question='ha\0\012k\012\0\1' sh script >said
+wait $!
+prints 6861000a6b0a0001 tail -n 1 heard
