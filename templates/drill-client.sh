@@ -47,7 +47,7 @@ ask_dns() {
 	for label in kubernetes default ${domain//./ }; do add_text "$label"; done
 	add 0 0 1 0 1
 	{
-		printf %b "$bytes" | dd obs=512 >&5 # bash would send a packet for each line
+		printf %b "$bytes" | sed '' >&5 # bash, and the dd of uutils, would send a packet for each line
 		[[ $(timeout $LIMIT od -An -N4 -tx1 <&5) = *0 ]] # the response code
 	} 5<>"/dev/udp/$resolver/$DNS_PORT"
 }
