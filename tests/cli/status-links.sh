@@ -1,7 +1,8 @@
 #!/bin/sh
 # status asks the DNS in one packet, also where printf ends a write at each newline, as that of uutils does.
 # shellcheck disable=SC2016 # other shells expand it
-. "${0%/*}/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "$0")/lib.sh"
 
 mkdir bin
 stand_in() { printf '#!/bin/bash\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
