@@ -311,10 +311,7 @@ static void judge_release(const struct run *r, struct verdict *v)
 /* kubeadm 1.38 can create such keys, but pkg/pki reads only RSA and ECDSA. */
 static void judge_keys(const struct run *r, struct verdict *v)
 {
-	struct kubeadm_facts facts;
-
-	kubeadm_facts(r->documents, &facts);
-	if (facts.key_algorithm && !strncmp(facts.key_algorithm, "ML-DSA", strlen("ML-DSA")))
+	if (!strncmp(r->kubeadm.key_algorithm ?: "", "ML-DSA", strlen("ML-DSA")))
 		verdict_add(
 			v, false,
 			"hactl cannot use ML-DSA keys; set encryptionAlgorithm in %s to an RSA or "
