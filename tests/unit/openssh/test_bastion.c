@@ -220,7 +220,7 @@ static void a_node_that_is_not_there_is_told_from_its_bastion(void **state)
 
 	(void)state;
 	way_init(&w);
-	close(listen_anywhere(&w.node.login.port));
+	w.node.login.port = reserve_port();
 	assert_refused(&w, "no answer; check that the node is up", "as seen from the bastion ");
 	w.node.login.host = "no-such-name.invalid";
 	assert_refused(&w, "@no-such-name.invalid:", "as seen from the bastion ");
@@ -232,7 +232,7 @@ static void a_bastion_that_is_not_there_is_told_from_its_nodes(void **state)
 
 	(void)state;
 	way_init(&w);
-	close(listen_anywhere(&w.first.login.port));
+	w.first.login.port = reserve_port();
 	assert_refused(&w, "cannot reach the node through its bastion: ", "Connection refused");
 }
 

@@ -52,7 +52,7 @@ static void a_closed_port_is_told_with_the_systems_reason(void **state)
 	int port;
 
 	(void)state;
-	close(listen_anywhere(&port));
+	port = reserve_port();
 	assert_fails("127.0.0.1", port, 5000, "cannot connect: Connection refused", "sshd is running");
 }
 

@@ -148,7 +148,7 @@ static void a_port_nobody_listens_on_is_an_error(void **state)
 	int port, fd = -1;
 
 	(void)state;
-	close(listen_anywhere(&port));
+	port = reserve_port();
 #ifdef OVER_OPENSSH /* which says so by an end of the stream */
 	char byte;
 
