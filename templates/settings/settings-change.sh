@@ -110,9 +110,10 @@ answers() {
 pids() { if [ "$1" = kubelet ]; then systemctl show -p MainPID --value kubelet | grep -vx 0; else pod_pids "$1"; fi; }
 # Prints the logs of the containers that have started since the restart, the newest last.
 logs() { find "$(setting podLogsDir /var/log/pods)"/kube-system_"$1"-*/"$1" -name '*.log' -newer "$state/started" -printf '%T@ %p\n' 2>/dev/null | sort -n | cut -d ' ' -f 2-; }
+wake() { woken=yes; start_etcd_alone || restart_kubelet; }
 keeps_ending() {
 	if [ "$1" = kubelet ]; then
-		systemctl show -p SubState --value kubelet | grep -qE 'auto-restart|failed'
+		systemctl show -p SubState --value kubelet | grep -qE 'auto-restart|failed' && { [ "$woken" ] || { wake; false; }; }
 	else
 		[ "$woken" ] && [ -z "$now" ] && [ "$(logs "$1")" ] && [ $((ended += 1)) -ge 20 ]
 	fi
@@ -123,15 +124,15 @@ last_error() {
 			s/.*\("Failed to [^"]*"\) err="\(.*\)"$/\2/p; s/.*"level":"\(fatal\|panic\)".*"msg"://p' | tail -n 1 | sed 's/\\"/"/g' | cut -c 1-400
 }
 
-# await NAME: until the same process has answered for 3 s. Sets cause otherwise. A pod that has ended gets one more start,
-# without the kubelet's back-off: it may only have waited for etcd.
+# await NAME: until the same process has answered for 3 s. Sets cause otherwise. What has ended gets one more start,
+# without a back-off: a pod may only have waited for etcd, and a kubelet can panic by chance while cAdvisor starts.
 await() {
 	calm=0 ended=0 last='' answer='' since=$(date +%s) woken=
 	while now=$(pids "$1"); [ $(($(date +%s) - since)) -lt "$limit" ]; do
 		if [ "$now" ] && [ "$now" = "$last" ] && answers "$1"; then calm=$((calm + 1)); else calm=0; fi
 		[ $calm -lt 6 ] || return 0
 		! keeps_ending "$1" || break
-		[ "$now$woken" ] || [ $(($(date +%s) - since)) -lt 8 ] || { woken=yes; start_etcd_alone || restart_kubelet; }
+		[ "$now$woken" ] || [ $(($(date +%s) - since)) -lt 8 ] || wake
 		last=$now
 		sleep 0.5
 	done

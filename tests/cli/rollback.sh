@@ -8,7 +8,8 @@ export top state="$top/state" manifests="$top/manifests" pki="$top/pki" etcd_pki
 export kubelet_file="$top/kubelet.yaml" PATH="$top/bin:$PATH"
 api=$manifests/kube-apiserver.yaml
 cat >stand-ins <<'END'
-systemctl() { if grep -qs bad "$pki/kubelet.crt"; then echo 0; else echo 1; fi; }
+is_down() { grep -qs bad "$pki/kubelet.crt" || [ "$(cat "$top/starts" 2>/dev/null | wc -l)" -le "${crashes:--1}" ]; }
+systemctl() { if ! is_down; then echo 1; elif [ "$3" = SubState ]; then echo auto-restart; else echo 0; fi; }
 sync() { :; }
 sleep() { :; }
 date() { echo >>"$top/clock" && wc -l <"$top/clock"; }
@@ -107,4 +108,14 @@ for case in good:0 bad:1; do
 	run security/kubelet-serving cert=${case%:*} restarts=yes address=127.0.0.1
 	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:} good" ] || die "$case: $status, $(cat said)"
 	prints '' find "$top" -name 'hactl-serving*' -o -name '*.hactl'
+done
+
+# A kubelet can crash at its start by chance. Only a second crash counts against the change.
+for case in 1:0 2:3; do
+	fresh && change written= restarts=kubelet crashes=${case%:*}
+	[ "$status" = "${case#*:}" ] || die "settings, $case: $status, $(cat said)"
+done
+for case in '1:0 good' '2:1 first'; do
+	fresh && run security/kubelet-serving cert=good restarts=yes address=127.0.0.1 crashes="${case%:*}"
+	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:}" ] || die "a certificate, $case: $status, $(cat said)"
 done
