@@ -27,11 +27,9 @@ locate() {
 	copy=$run/stage${file/#"$etcd_pki"/$pki/etcd}
 }
 
+as_admin() { request -f --cacert "$pki/ca.crt" --cert <(cert_of /etc/kubernetes/admin.conf) --key <(key_of /etc/kubernetes/admin.conf) "$@"; }
 # Without an API, kubeadm would use its defaults. So the node keeps the cluster's configuration, and the list of API servers.
-ask_api() {
-	request -f --cacert "$pki/ca.crt" --cert <(cert_of /etc/kubernetes/admin.conf) --key <(key_of /etc/kubernetes/admin.conf) \
-		"https://$api/api/v1/namespaces/kube-system/$1pretty=false"
-}
+ask_api() { as_admin "https://$api/api/v1/namespaces/kube-system/$1pretty=false"; }
 read_cluster() {
 	local text='"ClusterConfiguration":"(([^"\]|\\.)*)"' duration='certificateValidityPeriod"?: *"?(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?'
 	if [[ $mode != dry && $(ask_api 'configmaps/kubeadm-config?') =~ $text ]]; then
@@ -103,6 +101,10 @@ renew() {
 	if [[ $1 = *.conf ]]; then replace "$copy" "$file"; else replace "${copy%crt}key" "${file%crt}key" "$copy" "$file"; fi && did "renewed $1"
 }
 
+# An API server that finds its new certificate in a handshake with a kubelet closes that connection, too (client-go's
+# cert_rotation.go). So that no user's request is the first, this one is. Upgrade forces a new connection; the cache lasts 1 s.
+dial_kubelet() { sleep 1 && as_admin -o /dev/null -H 'Connection: Upgrade' -H 'Upgrade: none' --http1.1 "https://$api/api/v1/nodes/$node/proxy/healthz" || :; }
+
 # Once one is due, those that would follow soon go with it.
 renew_control_plane() {
 	local name file ca copy is_due='' soon=()
@@ -114,7 +116,9 @@ renew_control_plane() {
 		((left >= period / 3)) || is_due=yes
 		((left >= period / 2)) || soon+=("$name")
 	done
-	[[ ! $is_due ]] || for name in "${soon[@]}"; do renew "$name"; done
+	[[ ! $is_due ]] || for name in "${soon[@]}"; do
+		renew "$name" && [[ $name = apiserver-kubelet-client ]] && dial_kubelet
+	done
 }
 
 # A kubelet that runs renews its own before the last tenth of its life.

@@ -58,6 +58,7 @@ curl() {
 	case $path in
 	*kubeadm-config*) printf %s '{"data":{"ClusterConfiguration":"apiVersion: kubeadm.k8s.io/v1beta4\ncertificateValidityPeriod: 2160h0m0s\nx: \"y\"\n"}}' ;;
 	*pods*) printf '"advertise-address.endpoint":"%s",' a1:1 a2:1 a3:1 ;;
+	*/nodes/m1/proxy/healthz*) [[ $* != *Upgrade* ]] || note dial ;;
 	/livez) echo "date: $(date -uRd "${PEERS_TIME:-now}")" ;;
 	*/status) echo "{\"header\":{\"member_id\":\"$host\",\"revision\":\"7\"},\"dbSize\":\"$size\",\"leader\":\"${LEADER:-1}\",\"errors\":[\"$(cat "$WORK/alarm")\"],\"dbSizeInUse\":\"$used\"}" ;;
 	*/list) printf '{"ID":"%s","clientURLs":["https://%s:2379"]},' 1 1 2 2 3 3 ;;
@@ -123,6 +124,10 @@ touch down.a1 down.a2 && sign $pki/ca -1 $pki/apiserver.crt && echo bridge >$pki
 mode=dry does 'due: renew apiserver;'
 unpause && does 'did: renewed apiserver;'
 [ "$(tail -n 1 $pki/apiserver.crt)" = bridge ] || die "the bridge is lost"
+
+! grep dial calls || die "the API server's connections to kubelets end in vain"
+sign $pki/ca 1 $pki/apiserver-kubelet-client.crt && rm down.* && unpause && does 'did: renewed apiserver-kubelet-client;'
+grep -q dial calls || die "a user's request would be the first with the new certificate"
 
 begin certificates && does 'failed: *clock differs*' PEERS_TIME='1 year ago' && keeps_files "a wrong clock"
 begin certificates && rm $pki/ca.key && does 'failed: *without*ca.key*'
