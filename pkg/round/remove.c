@@ -309,8 +309,8 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 	auto_err struct err why = ERR_INIT, later = ERR_INIT;
 	bool serves = n->facts.has_apiserver_manifest;
 
-	if (round_drain(n, err) == 0 && round_yield_leases(n, err) == 0 &&
-	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0) {
+	if (round_drain(n, err) == 0 && round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
+	    round_yield_leases(n, err) == 0) {
 		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
 		if ((!serves || stop_server(n, err) == 0) && leave_etcd(n, err) == 0)
 			return 0;

@@ -155,10 +155,9 @@ static int prepare(struct node *n, const struct round *round, bool drains, struc
 	if (!n->inv->control_plane || !has_stand_in(n))
 		return 0;
 	n->rests = true;
-	if (steps_balance(n->run, err) < 0 ||
-	    (!round->restarts_nothing && round_yield_leases(n, err) < 0))
+	if (steps_balance(n->run, err) < 0 || round_yield(n, err) < 0)
 		return -1;
-	return round_yield(n, err);
+	return round->restarts_nothing ? 0 : round_yield_leases(n, err);
 }
 
 /* Without its API server, the node has only its etcd member to lose. */

@@ -19,7 +19,7 @@ static struct scene {
 	char holder[8];   /* of the controller manager's lease */
 	int wins_back;    /* so many new processes on m3 */
 	bool is_overtaken; /* m1 takes the lease while the process ends */
-	char events[16];  /* 'e' for an end, 'r' for a release */
+	char events[16];  /* 'e' for an end, 'r' for a release, 'v' for the handover of the VIP */
 	int awaited;      /* how often hactl has waited for the ended process */
 } w;
 
@@ -81,6 +81,10 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 static bool ran(struct sim_node *n, const char *script)
 {
 	w.awaited += n->number == 3 && strstr(script, "ended='kube-controller-manager'");
+	if (strstr(script, "systemctl stop keepalived")) {
+		w.events[strlen(w.events)] = 'v';
+		remote_fake_answer(n->fake, "ip -o addr show to", 0, "", "");
+	}
 	if (!strstr(script, "leader='kube-controller-manager'"))
 		return false;
 	w.events[strlen(w.events)] = n->number == 3 ? 'e' : '?';
@@ -155,6 +159,15 @@ static void a_round_leaves_dns_on_two_nodes(void **state)
 	assert_true(w.n == 2 && !*w.events);
 }
 
+/* Processes that start can slow the API server down until the VIP's check gives way, which drops requests. */
+static void the_vip_leaves_before_the_leaders_restart(void **state)
+{
+	(void)state;
+	remote_fake_answer(s.nodes[2].fake, "ip -o addr show to", 0, "1: lo0 inet " SIM_VIP "/24\n", "");
+	play(restart_m3, (struct scene){ .holder = "m3_a" });
+	assert_string_equal(w.events, "ver");
+}
+
 static void a_lease_is_released_only_after_its_process_has_ended(void **state)
 {
 	(void)state;
@@ -198,6 +211,7 @@ int main(void)
 		cmocka_unit_test(a_drain_keeps_a_ready_pod_of_dns),
 		cmocka_unit_test(a_leader_that_was_ended_runs_again_afterwards),
 		cmocka_unit_test(a_round_leaves_dns_on_two_nodes),
+		cmocka_unit_test(the_vip_leaves_before_the_leaders_restart),
 		cmocka_unit_test(a_lease_is_released_only_after_its_process_has_ended),
 	};
 
