@@ -60,8 +60,8 @@ int round_run_check(struct node *n, struct err *err);
 int round_yield(struct node *n, struct err *err);
 int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
-/* Ends the controller manager and the scheduler if they lead. Call it after round_yield(): their
- * restart slows the node's API server down, which must have no clients by then. */
+/* Ends the controller manager and the scheduler if they lead. Where the node yields, do that
+ * first: their restart can slow its API server down. */
 int round_yield_leases(struct node *n, struct err *err);
 /* After the work: waits until those run again. */
 int round_await_ended(struct node *n, struct err *err) MUST_CHECK;
