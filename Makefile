@@ -1,6 +1,6 @@
 # Targets: make, make demo, make test, make check, make docs, make dist, make install or uninstall DESTDIR=... PREFIX=...
 # V=1 shows commands, WERROR=1 stops at warnings. SAN=1 adds sanitizers, TSAN=1 ThreadSanitizer.
-# The caller can set CC, CFLAGS, CPPFLAGS and LDFLAGS.
+# Needs GCC 16 or newer. The caller can set CC, CFLAGS, CPPFLAGS and LDFLAGS.
 VERSION := 0.4.0
 PREFIX ?= /usr/local
 CC ?= cc
@@ -27,7 +27,7 @@ OBJ := $(SRC:%.c=$(B)/%.o) $(B)/templates.o
 CMD_OBJ := $(CMD:%.c=$(B)/%.o) $(B)/commit.o
 UNIT_BIN := $(UNIT:%.c=$(B)/%)
 
-WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
+WARN := -Wall -Wextra -Wshadow -Wmissing-prototypes \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wundef
 # Optimizing for a sanitizer takes longer than it saves.
 ifdef SAN
@@ -37,12 +37,13 @@ ifdef TSAN
 SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -O0
 endif
 ifndef SANFLAGS # sanitizers replace these checks
-HARDENED := -fPIE -fstack-protector-strong $(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+HARDENED := -fPIE -fstack-protector-strong -fstack-clash-protection $(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 override LDFLAGS += -pie -Wl,-z,relro,-z,now
 endif
 # musl gives a thread only 128 kB otherwise.
 override LDFLAGS += -Wl,-z,stack-size=1048576
-override CFLAGS += -std=gnu11 $(WARN) $(HARDENED) $(SANFLAGS) $(if $(WERROR),-Werror) $(PKG_CFLAGS)
+STD := -std=gnu23
+override CFLAGS += $(STD) $(WARN) $(HARDENED) $(SANFLAGS) $(if $(WERROR),-Werror) $(PKG_CFLAGS)
 override CPPFLAGS += -Ipkg -Icmd -MMD -MP -DHACTL_VERSION='"$(VERSION)"'
 SETTINGS = $(CC) $(CFLAGS) $(CPPFLAGS) $(SRC) $(CMD) $(TMPL)
 Q := $(if $(V),,@)
@@ -61,7 +62,7 @@ $(B)/%.o: %.c | $(B)/flags
 	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
 
 $(B)/templates.o $(B)/commit.o $(B)/tests/templates.o: %.o: %.c
-	$(call say,CC,$@)$(CC) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
+	$(call say,CC,$@)$(CC) $(CPPFLAGS) --embed-dir=. $(CFLAGS) -c -o $@ $<
 
 $(B)/templates.c: templates/embed.sh $(TMPL) $(B)/flags
 	$(call say,EMBED,$@)mkdir -p $(@D) && templates/embed.sh $(TMPL) >$@.tmp && mv $@.tmp $@
@@ -89,14 +90,17 @@ docs: $(B)/hactl
 	$(Q)set -e; for page in $(GENERATED); do \
 	$< document "$$(basename $$page .md)" >$(B)/page.md; install -D -m 644 $(B)/page.md $$page; done
 
-# Everything is rebuilt when the compiler, its flags or the lists of files change.
+# Everything is rebuilt when the compiler, its flags or the lists of files change. Only then is the compiler
+# checked: 'sudo make install' may find an older cc.
+IS_RECENT = printf '\043if __GNUC__ >= 16 || __clang_major__ >= 22\nrecent\n\043endif\n' | $(CC) -E - | grep -qx recent
 $(B)/flags: FORCE
-	$(Q)mkdir -p $(B); echo '$(SETTINGS)' | cmp -s - $@ || echo '$(SETTINGS)' >$@
+	$(Q)mkdir -p $(B); echo '$(SETTINGS)' | cmp -s - $@ || if $(IS_RECENT); then echo '$(SETTINGS)' >$@; else \
+	echo "hactl needs GCC 16 or newer; set CC, or see 'From source' in docs/get.md" >&2; exit 1; fi
 $(OBJ) $(CMD_OBJ) $(LIB): $(B)/flags
 
 # Optimizing a test takes longer than running it.
 $(B)/tests/unit/%.o: tests/unit/%.c | $(B)/flags
-	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -O0 -U_FORTIFY_SOURCE -c -o $@ $<
+	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -O0 -U_FORTIFY_SOURCE -Itests/include -c -o $@ $<
 
 QUICK_LD := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
@@ -263,7 +267,7 @@ bench-limits:
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/limits
 
-CLANG_FORMAT ?= clang-format-19
+CLANG_FORMAT ?= clang-format-22
 FORMATTED = $(wildcard cmd/*.[ch] pkg/*/*.[ch])
 format:
 	$(Q)$(CLANG_FORMAT) -i $(FORMATTED)
@@ -272,7 +276,7 @@ check-format:
 	$(Q)$(CLANG_FORMAT) --dry-run -Werror $(FORMATTED)
 
 lint: check-format
-	$(Q)tests/lint -Ipkg -Icmd -DHACTL_VERSION='""' $(PKG_CFLAGS)
+	$(Q)tests/lint $(STD) -Itests/include -Ipkg -Icmd -DHACTL_VERSION='""' $(PKG_CFLAGS)
 
 # Needs cppcheck. memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
 lint-all: export LINT_NODES := 225000
@@ -281,12 +285,12 @@ lint-all: lint
 	-DHACTL_VERSION='""' --suppress=memleak --suppress=ctuuninitvar \
 	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/ssh/login.c \
 	--suppress=returnDanglingLifetime:pkg/drill/watch.c cmd pkg
-	$(Q)printf '%s\n' $(SRC) $(CMD) | xargs -P 2 -n 8 sh -c 'clang-tidy --quiet "$$@" -- -std=gnu11 \
+	$(Q)printf '%s\n' $(SRC) $(CMD) | xargs -P 2 -n 8 sh -c 'clang-tidy-22 --quiet "$$@" -- $(STD) \
 	-Ipkg -Icmd -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
 
 fuzz: $(FUZZ:tests/fuzz/%.c=build-fuzz/%)
 build-fuzz/%: tests/fuzz/%.c $(SRC) $(B)/templates.c
-	$(call say,FUZZ,$@)mkdir -p $(@D) && clang -g -O1 -Ipkg -DHACTL_VERSION='"$(VERSION)"' -fsanitize=fuzzer,address,undefined \
+	$(call say,FUZZ,$@)mkdir -p $(@D) && clang-22 $(STD) -g -O1 --embed-dir=. -Ipkg -DHACTL_VERSION='"$(VERSION)"' -fsanitize=fuzzer,address,undefined \
 	$(PKG_CFLAGS) -o $@ $^ $(PKG_LIBS)
 
 ZSH_FUNCTIONS = $(PREFIX)/share/zsh/site-functions

@@ -3,7 +3,6 @@
 #define CMD_CONFIG_FINDINGS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/strs.h"
 

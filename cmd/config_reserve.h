@@ -1,8 +1,6 @@
 #ifndef CONFIG_RESERVE_H
 #define CONFIG_RESERVE_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 /* As typed; each is 0 or NULL for its default. */

@@ -2,7 +2,6 @@
 #ifndef HABITS_H
 #define HABITS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/err.h"

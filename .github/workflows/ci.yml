@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: debian:12
+      image: debian:testing # has GCC 16
       options: --init --privileged # tests create namespaces
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git make
@@ -26,14 +26,27 @@ jobs:
       - run: make -j"$(nproc)" WERROR=1 all check
       - run: make lint
       - run: make -j"$(nproc)" WERROR=1 check-san
-      - if: github.ref_type == 'tag'
-        name: Build and check the release
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: debian:12 # a release has its libraries
+      options: --init --privileged
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates git make
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --system safe.directory "$PWD"
+      - name: Build and check the release
         run: |
-          test "hactl ${GITHUB_REF_NAME#v}" = "$(build/hactl version | head -n 1)"
+          grep -qxF "VERSION := ${GITHUB_REF_NAME#v}" Makefile
           make check-dist PARTS='files static amd64 again'
           awk -v version="${GITHUB_REF_NAME#v}" '/^## / { on = $2 == version; next } on' CHANGELOG.md >build/notes.md
-      - if: github.ref_type == 'tag'
-        uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: |
@@ -41,8 +54,7 @@ jobs:
             build/notes.md
 
   publish:
-    if: github.ref_type == 'tag'
-    needs: test
+    needs: release
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,8 +1,8 @@
 #include "base/duration.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -26,8 +26,7 @@ static bool take_number(const char **at, int64_t *n)
 
 	*n = 0;
 	for (size_t i = 0; i < len; i++)
-		if (__builtin_mul_overflow(*n, 10, n) ||
-		    __builtin_add_overflow(*n, (*at)[i] - '0', n))
+		if (ckd_mul(n, *n, 10) || ckd_add(n, *n, (*at)[i] - '0'))
 			return false;
 	*at += len;
 	return len > 0;
@@ -72,8 +71,8 @@ int duration_parse(const char *text, int64_t bare_unit, int64_t *ms)
 		unit = is_bare ? bare_unit : take_unit(&text, unit);
 		if (!unit && (n || !is_bare))
 			return -1;
-		if (__builtin_mul_overflow(n, unit, &n) || __builtin_add_overflow(sum, n, &sum) ||
-		    __builtin_add_overflow(sum, (int64_t)(fraction * (double)unit + 0.5), &sum))
+		if (ckd_mul(&n, n, unit) || ckd_add(&sum, sum, n) ||
+		    ckd_add(&sum, sum, (int64_t)(fraction * (double)unit + 0.5)))
 			return -1;
 	} while (*text);
 	*ms = sum;

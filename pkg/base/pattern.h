@@ -3,7 +3,6 @@
 #define BASE_PATTERN_H
 
 #include <fnmatch.h>
-#include <stdbool.h>
 
 /* flags may have FNM_PATHNAME and FNM_CASEFOLD. The pattern must not be outside input. */
 bool pattern_matches(const char *pattern, const char *text, int flags);

@@ -1,7 +1,6 @@
 #include "base/toml.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define DEPTH_MAX 64

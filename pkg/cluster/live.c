@@ -25,7 +25,7 @@ struct live_memory {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for each memory and its spells */
 /* The wait that this thread asks for. A list of Nodes continues its spells, however slow it is. */
-static _Thread_local const struct live_wait *asking;
+static thread_local const struct live_wait *asking;
 static const char *const names[] = { "ready",   "api",        "member",  "kubelet",
 				     "started", "keepalived", "haproxy", "proxy" };
 

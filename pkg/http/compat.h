@@ -2,8 +2,6 @@
 #ifndef HTTP_COMPAT_H
 #define HTTP_COMPAT_H
 
-#include <stdbool.h>
-
 #include <curl/curl.h>
 
 #include "base/buf.h"

@@ -14,7 +14,6 @@
 #ifndef KEYS_RING_H
 #define KEYS_RING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -231,9 +231,9 @@ bool known_hosts_types(const struct known_hosts *k, const struct known_names *na
 void known_hosts_lines(const struct known_hosts *k, const struct known_names *names,
 		       const char *name, bool revoked_only, struct buf *out)
 {
-	static const char *const markers[] = {
-		[PLAIN] = "", [AUTHORITY] = "@cert-authority ", [REVOKED] = "@revoked "
-	};
+	static const char *const markers[] = { [PLAIN] = "",
+					       [AUTHORITY] = "@cert-authority ",
+					       [REVOKED] = "@revoked " };
 	size_t next = 0;
 
 	for (const struct known_line *l; (l = next_line(k, names, &next));) {

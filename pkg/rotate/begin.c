@@ -200,7 +200,7 @@ int rotate_make_bridge(struct run *r, struct err *err)
 					 .only_servers = true,
 					 .keeps_key = true,
 					 .begins = rotate_now(r) - ROTATE_EARLY,
-					 .expires = rotate_now(r) + CA_YEARS *ROTATE_YEAR };
+					 .expires = rotate_now(r) + CA_YEARS * ROTATE_YEAR };
 
 	if (!rotate_changes(x, ROTATE_CLUSTER) || x->new.bridge.len)
 		return 0;

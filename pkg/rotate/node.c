@@ -1,5 +1,6 @@
 /* Which files a node has at each stage. */
 #define _GNU_SOURCE
+#include "base/path.h"
 #include "cluster/certs.h"
 #include "kubeadm/releases.h"
 #include "rotate/parts.h"
@@ -190,7 +191,7 @@ static int reissue(const struct plan *p, const struct file *f, const struct buf 
 		order.expires = expiry(cert);
 	}
 	if (pki_reissue(&p->signer->pairs[f->pair], &order, out, err) < 0)
-		return err_wrap(err, "%s", basename(f->name));
+		return err_wrap(err, "%s", path_name(f->name));
 	if (f->traits & BRIDGED)
 		buf_puts(&out->pub, buf_str(&p->signer->bridge));
 	return 0;

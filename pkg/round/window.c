@@ -32,7 +32,7 @@ struct window {
 	struct err failure;
 };
 
-static _Thread_local struct slot *own;
+static thread_local struct slot *own;
 
 int round_window_size(const struct run *r)
 {

@@ -9,7 +9,7 @@
 #define FIRST_MS 2000 /* most waits are over by then */
 #define AGAIN_MS 10000
 
-static _Thread_local struct {
+static thread_local struct {
 	struct run_watched in;
 	char text[600];
 	int64_t show_ms; /* when a wait reports it next; 0 before the first pause */

@@ -4,7 +4,6 @@
 #define RUN_SEEN_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 #include "base/err.h"
 

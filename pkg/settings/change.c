@@ -57,11 +57,12 @@ static void add_file(const struct node *n, const char *key, struct settings_work
 static void add_key(const struct node *n, const char *key, struct settings_work *w)
 {
 	const char *cert = settings_cert_of(key);
+	enum plane_part part = settings_part_of(key);
 
 	if (cert && !strs_has(&w->certs, cert))
 		strs_add(&w->certs, cert);
-	if (settings_part_of(key) < PLANE_PARTS)
-		w->writes[settings_part_of(key)] = true;
+	if (part < PLANE_PARTS)
+		w->writes[part] = true;
 	if (settings_is_ring(key))
 		w->restarts[PLANE_API] = true;
 	else if (plane_matches(key, SETTINGS_FILE "*"))

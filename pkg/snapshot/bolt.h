@@ -2,7 +2,6 @@
 #ifndef SNAPSHOT_BOLT_H
 #define SNAPSHOT_BOLT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A part of the file. */

@@ -2,8 +2,6 @@
 #ifndef STATUS_CAUSES_H
 #define STATUS_CAUSES_H
 
-#include <stdbool.h>
-
 /* What a problem is about. */
 enum {
 	PART_RUNTIME = 1 << 0,

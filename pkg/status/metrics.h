@@ -2,7 +2,6 @@
 #ifndef STATUS_METRICS_H
 #define STATUS_METRICS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct status;

@@ -164,7 +164,8 @@ static void judge_containerd(const struct status_node *n)
 
 static void judge_runtime(const struct status_node *n)
 {
-	const char *line = status_own_find(&n->own, "runtime"), *words = strchr(line ?: "", ' ');
+	const char *line = status_own_find(&n->own, "runtime");
+	const char *words = line ? strchr(line, ' ') : nullptr;
 
 	judge_containerd(n);
 	if (words)

@@ -63,7 +63,7 @@ static void check_ways(struct run *r)
 	(void)!run_each(r, is_cut_off, (int)r->n, ask, &none);
 	r->all.ctx = callers;
 	for (size_t i = 0; i < r->n; err_clear(&why[i++])) {
-		const char *fix = strrchr(why[i].msg ?: "", '\n');
+		const char *fix = why[i].msg ? strrchr(why[i].msg, '\n') : nullptr;
 
 		if (fix)
 			PROBLEM(&r->nodes[i], "proxy-does-not-answer",

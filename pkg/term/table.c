@@ -30,7 +30,7 @@ static void draw_row(struct term *t, const struct term_row *r, int name_width, i
 	if (seconds > 0)
 		snprintf(time, sizeof(time), "  %lld s", seconds);
 	line = buf_text("%c %-*s  %s%s%s%s", "|/-\\"[t->now_ms / 100 % 4], name_width,
-			r -> node ? r -> node : "all", r->doing, r->text ? ": " : "",
+			r->node ? r->node : "all", r->doing, r->text ? ": " : "",
 			r->text ? r->text : "", time);
 	if (strlen(line) >= (size_t)columns)
 		line[columns - 1] = '\0';

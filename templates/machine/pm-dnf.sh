@@ -1,5 +1,5 @@
 # pm.sh for the family of Red Hat.
-# shellcheck disable=SC2086,SC2317 # lists and plain words; called by name
+# shellcheck disable=SC2086,SC2317,SC2329 # lists and plain words; called by name
 
 has dnf || dnf() { yum --disableexcludes=all "$@"; }
 dnf_fetch() { curl_fetch "$@"; }

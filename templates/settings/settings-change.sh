@@ -5,7 +5,7 @@
 # a lasting copy of the manifests), and in $state/new: kubeadm.yaml, and the files of that function.
 # $state has the earlier files (see lib/files.sh), and $state/trying exists until the node works.
 # Prints the cause last. Exit status: 2 nothing was changed, 3 the node was restored, 4 it does not work even so.
-# shellcheck disable=SC2086,SC2317 # lists and plain words; called by name
+# shellcheck disable=SC2086,SC2317,SC2329 # lists and plain words; called by name
 new=$state/new kept=$state
 # No etcd starts with this line: not from a new patch, and not from its earlier manifest.
 one_time="^ *- [\"']?--force-new-cluster(=[1tT][a-zA-Z]*)?[\"']? *(#.*)?\$"

@@ -80,7 +80,7 @@ renew
 grep -q 'm1: renewed certificates' out && grep -q '^kind: ClusterConfiguration' config || die "$(cat out)"
 for f in prod.yaml config; do
 	! certificate_in .kube/$f | cmp -s - once || die "$f has the earlier certificate: $(cat out)"
-	certificate_in .kube/$f | openssl x509 -noout -subject -checkend $((360 * 86400)) | grep -q 'O = ops, O = admins' || die "$f: another user"
+	certificate_in .kube/$f | openssl x509 -noout -subject -nameopt oneline -checkend $((360 * 86400)) | grep -q 'O = ops, O = admins' || die "$f: another user"
 done
 [ "$(head -n 1 .kube/config)" = '# mine' ] || die "$(cat .kube/config)"
 hactl certs check --within 100 >out 2>errors && die "the CA expires in 30 days: $(cat out errors)"

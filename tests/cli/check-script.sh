@@ -20,7 +20,7 @@ touch etc/kubelet.conf routed services
 # ---- certificates
 certify() { # certify FILE ADDRESS DAYS [CA]
 	openssl req -new -key key -subj /CN=x -addext "subjectAltName=IP:$2" |
-		openssl x509 -req -CA "${4:-ca}.crt" -CAkey key -days "$3" -copy_extensions copy 2>/dev/null | cat - key >new && mv new "$1"
+		"$tests/cli/x509-days" "$3" -CA "${4:-ca}.crt" -CAkey key -copy_extensions copy 2>/dev/null | cat - key >new && mv new "$1"
 }
 openssl ecparam -genkey -name prime256v1 -noout -out key
 for ca in ca other; do openssl req -x509 -key key -subj /CN=$ca -out $ca.crt; done

@@ -21,7 +21,7 @@ user() {
 		  script_user root
 		}
 		vrrp_script $1 {
-		  script "/bin/true"
+		  script "$(realpath /bin/true)"
 		  interval 3
 		}
 		vrrp_instance INGRESS {

@@ -161,7 +161,7 @@ gets 3 "m1 belongs to the cluster at '203.0.113.6:6443'" hactl kubeconfig --admi
 mv "$etc/admin.conf.good" "$etc/admin.conf"
 
 # ---- a certificate for each person
-subject() { certificate_in "$1" | openssl x509 -noout -subject; }
+subject() { certificate_in "$1" | openssl x509 -noout -subject -nameopt oneline; }
 gets 0 'mine written' env SUDO_USER=joe "$HACTL" kubeconfig --out mine
 [ "$(subject mine)" = 'subject=CN = joe' ] && grep -q '^kind: ClusterConfiguration' user-config || die "another user: $(subject mine)"
 gets 0 'jane.conf written' hactl kubeconfig --user "jane o'neil" --group devs,ops --valid 3d --out jane.conf --context lab

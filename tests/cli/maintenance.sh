@@ -10,12 +10,13 @@ sed -e "/^#{{pods}}/{r $templates/lib/pods.sh" -e 'd;}' "$parts.sh" >whole
 for part in certificates etcd snapshots; do sed -i -e "/^#{{$part}}/{r $parts-$part.sh" -e 'd;}' whole; done
 sed -E "s#([ =(\"])/(etc|var|run)/#\1$work/node/\2/#g; s#run/stage/etc#run/stage$work/node/etc#g; s#stage\"\{/etc#stage\"{$work/node/etc#" whole >script
 
+cp "$tests/cli/x509-days" bin
 # sign CA DAYS FILE: a key and its certificate, or a kubeconfig
 cat >bin/sign <<'S'
 #!/bin/sh
 [ "$3" = "${3%.conf}" ] && stem=${3%.crt} || stem=$(mktemp -u -p "$WORK")
 openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$stem.key" -subj /CN=x 2>/dev/null |
-	openssl x509 -req -CA "$1.crt" -CAkey "$1.key" -days "$2" -set_serial $$ -out "$stem.crt" 2>/dev/null || exit
+	x509-days "$2" -CA "$1.crt" -CAkey "$1.key" -set_serial $$ -out "$stem.crt" 2>/dev/null || exit
 [ "$3" = "$stem.crt" ] || printf '  client-certificate-data: %s\n  client-key-data: %s\n' "$(base64 -w 0 "$stem.crt")" "$(base64 -w 0 "$stem.key")" >"$3"
 S
 cat >bin/unshare <<'S'

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What 'hactl version' prints, where its commit comes from, and that 'make uninstall' undoes 'make install'.
+# What 'hactl version' prints, where its commit comes from, which compiler make needs, and that 'make uninstall' undoes 'make install'.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 top=$tests/..
@@ -23,6 +23,16 @@ echo >>clone/.gitattributes
 prints "$commit-modified" clone/packaging/commit
 git -C clone archive HEAD | tar -xC clone/unpacked
 prints "$commit" clone/unpacked/packaging/commit
+
+# A compiler that claims to be the GCC in CLAIM.
+# shellcheck disable=SC2016 # the script expands it
+printf '#!/bin/sh\nexec %s -U__clang_major__ -U__GNUC__ -D__GNUC__=$CLAIM "$@"\n' "${CC:-cc}" | install /dev/stdin claims
+made_with() { CLAIM=$1 MAKEFLAGS='' make -C "$top" B="$work/other" CC="$work/claims" "$2"; }
+! made_with 15 all >said 2>&1 || die "an old compiler builds it"
+grep -q 'needs GCC 16' said || die "an old compiler: $(cat said)"
+! grep '^  CC' said || die "an old compiler is not refused at once"
+made_with 16 "$work/other/flags" >said
+made_with 15 "$work/other/flags" >said || die "after a build, sudo's older compiler is refused"
 
 mkdir -p built root/usr/bin
 for name in hactl hactl.schema.json "$top"/man/*.in; do touch "built/$(basename "$name" .in)"; done

@@ -17,7 +17,7 @@
 static json_t *memo_index;
 static void **memo_values;
 static pthread_mutex_t memo_lock = PTHREAD_MUTEX_INITIALIZER;
-static _Thread_local int memo_depth; /* a value may need another one */
+static thread_local int memo_depth; /* a value may need another one */
 
 static inline void *memo_add(const char *key, void *value)
 {

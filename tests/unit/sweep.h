@@ -10,10 +10,14 @@
 
 #include <glob.h>
 #include <sched.h>
+#include <setjmp.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+
+#include <cmocka.h>
 
 #include "base/strs.h"
 #include "run/event.h"

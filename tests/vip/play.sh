@@ -1,7 +1,7 @@
 #!/bin/bash
 # Plays the cases on standard input to the watcher's decision, with simulated time and servers. See the file cases.
 # shellcheck disable=SC2034,SC2154 # shared with the templates
-# shellcheck disable=SC2015,SC2317 # 'A && B || C' is meant; called by name
+# shellcheck disable=SC2015,SC2317,SC2329 # 'A && B || C' is meant; called by name
 templates=$(dirname "${BASH_SOURCE[0]}")/../../templates/vip
 run=$(mktemp -d)/vip
 trap 'rm -r "${run%/*}"' EXIT

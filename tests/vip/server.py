@@ -18,6 +18,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def setup(self):
         self.number = self.server.server_address[0].split(".")[-1]
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile="ca.crt")
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Go, unlike Python 3.13, accepts a CA without keyUsage
         context.verify_mode = ssl.CERT_OPTIONAL
         context.load_cert_chain(f"cert.{self.number}")
         self.request = context.wrap_socket(self.request, server_side=True)

@@ -4,9 +4,12 @@
 
 #include <arpa/inet.h>
 #include <pthread.h>
+#include <setjmp.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <sys/socket.h>
 
+#include <cmocka.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 

@@ -106,7 +106,7 @@ static inline void assert_kept(const char *pattern)
 
 static inline void edit(struct machine *n, const char *path, const char *old, const char *new)
 {
-	const char *text = file(&n->disk, path), *at = MUST(strstr(text, old));
+	const char *text = file(&n->disk, path), *at = MUST((char *)strstr(text, old));
 	auto_free char *changed = buf_text("%.*s%s%s", (int)(at - text), text, new, at + strlen(old));
 
 	set_file(&n->disk, path, changed);

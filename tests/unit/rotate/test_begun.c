@@ -208,7 +208,7 @@ static const char *first_command(const json_t *marks)
 	JSON_EACH(word, json_object_get(json_array_get(marks, 0), "command"))
 		buf_printf(&line, " %s", json_string_value(word));
 	assert_memory_equal(buf_str(&line), " hactl ", 7);
-	return keep(line.data + 7);
+	return keep(buf_str(&line) + 7);
 }
 
 static void print_row(enum begun_mark mark, struct buf *out)
