@@ -85,7 +85,7 @@ ssh-keygen -q -t ed25519 -N 'key secret' -a 2 -f locked
 ssh-keygen -q -t ed25519 -N '' -f other
 ssh-agent -D -a "$work/agent" >/dev/null 2>&1 &
 servers="$servers $!"
-until [ -S agent ]; do sleep 0.1; done
+until SSH_AUTH_SOCK=$work/agent ssh-add -l >/dev/null 2>&1 || [ $? != 2 ]; do sleep 0.1; done
 SSH_AUTH_SOCK=$work/agent ssh-add -q other 2>/dev/null
 cp id.pub id.kept
 cp locked.pub id.pub

@@ -86,9 +86,10 @@ static void start_agent(const char *keys)
 		execlp("ssh-agent", "ssh-agent", "-D", "-a", path, NULL);
 		_exit(127);
 	}
-	while (access(path, F_OK) < 0)
-		assert_true(clock_poll_pause(&p));
 	setenv("SSH_AUTH_SOCK", path, 1);
+	/* The socket exists before the agent listens. ssh-add ends with 2 if it reaches none. */
+	while (system("ssh-add -l >/dev/null 2>&1; [ $? != 2 ]"))
+		assert_true(clock_poll_pause(&p));
 	if (*keys)
 		SYSTEM("cd %s && ssh-add -q %s 2>/dev/null", sshd.dir, keys);
 }
