@@ -191,13 +191,14 @@ static int fetch_as(const struct kit_fetch *f, const char *login, const char *pa
 	auto_free char *part = buf_text("%s.part", path);
 	auto_close int fd = open(
 		part, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC | (f->sha256 ? 0 : O_TRUNC), 0644);
-	struct download d = { .f = f, .login = login, .fd = fd, .size = lseek(fd, 0, SEEK_END) };
-	bool was_begun = d.size > 0;
+	struct download d = { .f = f, .login = login, .fd = fd };
 	char has[65] = "";
 	int rc;
 
-	if (d.size < 0)
+	if (fd < 0 || (d.size = lseek(fd, 0, SEEK_END)) < 0)
 		return err_errno(err, "cannot write %s", part);
+	bool was_begun = d.size > 0;
+
 	rc = d.size >= f->max ? 0 : complete(&d, path, has, err);
 	if (!rc && was_begun && start_again(&d))
 		rc = complete(&d, path, has, err);

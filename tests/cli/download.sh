@@ -39,6 +39,10 @@ for fault in 'changed/has the checksum' 'longer/has more than' 'to-file/cannot d
 	! ls kit/packages/libnl_* 2>/dev/null || die "${fault%%/*}: a file is left"
 done
 refuses '1 of the .* files in kit cannot be used: packages/libnl_1_.* is missing' apply --from kit
+part=kit/packages/libnl_1_$arch.deb.part
+mkdir "$part"
+refuses "cannot write .*$part: Is a directory" download kit
+rmdir "$part"
 
 # ---- it keeps what is right, and replaces the rest
 echo >>kit/packages/kmod_1_$arch.deb
