@@ -146,7 +146,7 @@ static int provide(struct node *n, struct err *err)
 		return -1;
 	if (n->target && machine_renew_key(n, err) < 0)
 		return -1;
-	if (machine_open_firewall(n, err) < 0 || node_facts(n, err) < 0)
+	if (machine_open_firewall(n, err) < 0 || node_facts_again(n, err) < 0)
 		return -1;
 	return n->target ? kit_import_images(n, n->run->kit, err) : 0;
 }

@@ -366,8 +366,8 @@ int round_check_renewed(struct run *r, struct err *err)
 
 		if (!n->target)
 			continue;
-		if (node_facts(n, err) < 0)
-			return err_wrap(err, "%s", n->name);
+		if (node_facts_again(n, err) < 0)
+			return -1;
 		list_left(n, &left);
 		for (size_t i = 0; i < n->facts.ncerts; i++)
 			check_left(n, &n->facts.certs[i], &left);

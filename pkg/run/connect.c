@@ -129,6 +129,17 @@ int node_connect(struct node *n, struct err *err)
 
 STEP(gather_facts, .name = "facts", .doing = "reading the node's state", .check = look_facts);
 
+int node_facts_again(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "facts",
+		.doing = "reading the node's state",
+		.check = node_facts,
+	};
+
+	return n->stale ? run_step(n, &step, err) : 0;
+}
+
 static bool is_connected(const struct node *n)
 {
 	return n->remote;

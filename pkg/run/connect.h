@@ -18,6 +18,8 @@ int node_connect(struct node *n, struct err *err);
 int node_connect_all(struct run *r, struct err *err);
 /* Reads the facts of all connected nodes. Also leaves out helpers that fail. */
 int node_facts_all(struct run *r, struct err *err);
+/* node_facts() for use between steps: it survives a lost connection, and its error names n. */
+int node_facts_again(struct node *n, struct err *err) MUST_CHECK;
 
 /* Replaces the node's session with a new one, which ends its lock. If that fails, keeps the old
  * session, because others may use it. */

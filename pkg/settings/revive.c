@@ -6,6 +6,7 @@
 #include "cluster/live.h"
 #include "cluster/serve.h"
 #include "pki/pki.h"
+#include "run/connect.h"
 #include "settings/parts.h"
 #include "steps/kubeadm.h"
 
@@ -242,5 +243,5 @@ int settings_revive(struct run *r, struct err *err)
 	settings_free(r);
 	if (rc < 0)
 		return -1;
-	return run_each(r, has_plane, 0, node_facts, err);
+	return run_each(r, has_plane, 0, node_facts_again, err);
 }

@@ -17,6 +17,7 @@
 #include "cluster/vip.h"
 #include "ha/found.h"
 #include "ha/ha.h"
+#include "run/connect.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
@@ -360,7 +361,7 @@ static int switch_holder_alone(struct run *r, struct err *err)
 		holder++;
 	if (holder == r->nodes + r->n)
 		return 0;
-	if (run_each(r, is_staged, 0, node_facts, err) < 0 ||
+	if (run_each(r, is_staged, 0, node_facts_again, err) < 0 ||
 	    run_each(r, is_old_backup, 0, stand_by, err) < 0)
 		return -1;
 	return run_each(r, is_old_holder, 1, activate, err);

@@ -5,6 +5,7 @@
 #include "cluster/begun.h"
 #include "cluster/live.h"
 #include "kube/daemon.h"
+#include "run/connect.h"
 #include "verify/parts.h"
 
 #define WITNESSES 2 /* with two, a fault of one does not look like the new node's */
@@ -164,14 +165,14 @@ static bool lacks_network(struct run *r)
 	return sets && !kube_has_daemon(sets, kube_is_plugin) && !inventory_has_plugin(r->inv);
 }
 
-static bool has_old_facts(const struct node *n)
+static bool is_connected_target(const struct node *n)
 {
-	return n->target && n->remote && n->stale;
+	return n->target && n->remote;
 }
 
 int verify_new_nodes(struct run *r, struct err *err)
 {
-	if (run_each(r, has_old_facts, 0, node_facts, err) < 0)
+	if (run_each(r, is_connected_target, 0, node_facts_again, err) < 0)
 		return -1;
 	if (!r->now->api || !run_any(r, is_untested))
 		return 0;
