@@ -273,6 +273,9 @@ static struct curl_slist *set_request(CURL *c, const struct kube_request *q)
 			abort();
 		curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
 	}
+	if (q->upgrades && (!curl_slist_append(list, "Connection: Upgrade") ||
+			    !curl_slist_append(list, "Upgrade: none")))
+		abort();
 	if (q->body) {
 		if (!curl_slist_append(list, type))
 			abort();

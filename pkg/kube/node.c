@@ -416,6 +416,19 @@ int kube_cordon(struct kube *k, const char *node, bool cordoned, bool *changed, 
 	return change_node(k, node, edit_cordon, &cordoned, changed, err);
 }
 
+void kube_dial_kubelet(struct kube *k, const char *name)
+{
+	auto_free char *node = kube_path("/api/v1/nodes/", name),
+		       *path = buf_text("%s/proxy/healthz", node);
+	const struct kube_request q = {
+		.method = "GET", .path = path, .upgrades = true, .timeout_ms = 3000
+	};
+	auto_answer struct kube_answer a = { 0 };
+	auto_err struct err ignored = ERR_INIT;
+
+	(void)!kube_request(k, &q, &a, &ignored);
+}
+
 int kube_delete_node(struct kube *k, const char *name, struct err *err)
 {
 	auto_free char *path = kube_path("/api/v1/nodes/", name);

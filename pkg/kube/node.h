@@ -74,6 +74,9 @@ int kube_set_labels(struct kube *k, const char *node, const char *const *pairs, 
 int kube_cordon(struct kube *k, const char *node, bool cordoned, bool *changed, struct err *err)
 	MUST_CHECK;
 
+/* Makes the API server open a new connection to this node's kubelet, whatever comes of it. */
+void kube_dial_kubelet(struct kube *k, const char *name);
+
 /* Succeeds if there is none. */
 int kube_delete_node(struct kube *k, const char *name, struct err *err) MUST_CHECK;
 

@@ -169,6 +169,15 @@ STEP(wait_served, .name = "certs-served",
      .doing = "waiting until the API server uses its new certificate", .check = wait_until_served,
      .live = true);
 
+/* An API server that finds its new certificate in a handshake with a kubelet closes that
+ * connection, too (client-go's cert_rotation.go). It should not be a user's. */
+static void use_client_cert(const struct node *n)
+{
+	auto_kube struct kube *k = cluster_open_server(n);
+
+	kube_dial_kubelet(k, n->name);
+}
+
 /* One node of the round. */
 static int renew_node(struct node *n, struct err *err)
 {
@@ -182,9 +191,11 @@ static int renew_node(struct node *n, struct err *err)
 
 	if (!n->inv->control_plane)
 		return 0;
-	if (do_certs(n, err) < 0 || run_step(n, &managers, err) < 0)
+	if (do_certs(n, err) < 0 || run_step(n, &managers, err) < 0 || wait_served(n, err) < 0)
 		return -1;
-	return wait_served(n, err);
+	if (n->replaced.n)
+		use_client_cert(n);
+	return 0;
 }
 
 /* Expired certificates would make it worse. */

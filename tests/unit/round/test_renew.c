@@ -16,7 +16,7 @@
 enum change { NOTHING, SOMETHING, ANYTHING };
 
 static bool all;
-static int days;
+static int days, dials;
 
 static int renew(struct run *r, struct err *err)
 {
@@ -203,9 +203,33 @@ static void certificates_that_fail_the_proof_are_taken_back(void **state)
 	sim_stop(&s);
 }
 
+static bool count_dials(struct sim *s, const char *request, struct buf *body)
+{
+	(void)body;
+	dials += *s->renewed && strstr(request, "/nodes/m2/proxy/healthz ") && strstr(request, "Connection: Upgrade");
+	return false;
+}
+
+/* The first connection to a kubelet with the new certificate breaks, and it should not be a user's. */
+static void hactl_is_the_first_to_use_a_new_client_certificate(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	begin(&s, SIM_FRESH);
+	s.nodes[1].certs = SIM_ENDS_SOON;
+	s.asked = count_dials;
+	assert_renews(&s, SOMETHING);
+	assert_int_equal(dials, 1);
+	assert_renews(&s, NOTHING);
+	assert_int_equal(dials, 1);
+	sim_stop(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(hactl_is_the_first_to_use_a_new_client_certificate),
 		cmocka_unit_test(certificates_that_fail_the_proof_are_taken_back),
 		cmocka_unit_test(a_working_cluster_renews_node_by_node_and_keeps_its_pods),
 		cmocka_unit_test(only_what_ends_in_time_is_renewed_or_all),

@@ -382,7 +382,8 @@ static inline void sim_respond(void *ctx, const char *request, struct buf *answe
 /* Asks such a function without a connection. Returns the HTTP status, or 0 if it hangs up. */
 static inline int sim_ask(typeof(sim_respond) *respond, void *ctx, const struct kube_request *q, struct buf *out)
 {
-	auto_free char *request = buf_text("%s %s HTTP/1.1\r\n\r\n%.*s", q->method, q->path, (int)q->len, q->body ?: "");
+	auto_free char *request = buf_text("%s %s HTTP/1.1\r\n%s\r\n%.*s", q->method, q->path,
+					   q->upgrades ? "Connection: Upgrade\r\n" : "", (int)q->len, q->body ?: "");
 	auto_buf struct buf answer = BUF_INIT;
 
 	respond(ctx, request, &answer);
