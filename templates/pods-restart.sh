@@ -12,6 +12,7 @@ for name in $names; do
 	for try in $(seq 500); do # hactl does not wait longer
 		[ -z "$(pod_pids "$name")" ] || continue 2
 		[ "$try" != 10 ] || start_etcd_alone || restart_kubelet
+		[ "$try" != 29 ] || systemctl -q is-active kubelet || restart_kubelet # it can panic by chance
 		[ "$try" -lt 30 ] || systemctl -q is-active kubelet || { echo "the kubelet does not run" >&2; exit 1; }
 		sleep 0.5
 	done

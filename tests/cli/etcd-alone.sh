@@ -16,6 +16,7 @@ END
 chmod +x bin/kubeadm
 # This kubelet starts etcd only if its API answers or refuses.
 cat >stand-ins <<'END'
+is_down() { [ "$api" = broken ] || [ "$(wc -l <starts)" -le "${panics:--1}" ]; }
 systemctl() {
 	case $* in
 	*ExecStart*) echo '{ path=/kubelet ; argv[]=/kubelet $ARGS ; ignore_errors=no ; pid=1 }' ;;
@@ -23,8 +24,8 @@ systemctl() {
 	'restart kubelet')
 		uses=$(sed -n 's#^ExecStart=/kubelet $ARGS --kubeconfig=##p' loaded)
 		sed 's/.*://' "${uses:-kubernetes/kubelet.conf}" >>starts
-		[ "$api" = broken ] || { [ "$api" = hangs ] && [ -z "$uses" ]; } || echo 1 >runs ;;
-	*is-active*) [ "$api" != broken ] ;;
+		is_down || { [ "$api" = hangs ] && [ -z "$uses" ]; } || echo 1 >runs ;;
+	*is-active*) ! is_down ;;
 	esac
 }
 curl() { case $* in */nodes/m1) [ "$api" = serves ] ;; *) echo 200 ;; esac; }
@@ -56,6 +57,9 @@ done
 api=hangs
 prints '1 6443' starts kubeadm-run verb=upgrade part=node limit=60 control_planes=3
 prints 6443 starts pods-restart names=kube-scheduler kubelet=yes
-prints '1 6443 1 6443' starts pods-restart names=etcd kubelet=yes api=broken
+prints '1 6443 1 6443 6443' starts pods-restart names=etcd kubelet=yes api=broken
+grep -q 'does not run' errors || die "a kubelet that keeps ending is not reported"
+prints '6443 6443' starts pods-restart names=etcd api=serves panics=1
+[ ! -s errors ] || die "one panic of the kubelet fails the restart"
 rm kubernetes/manifests/etcd.yaml
 prints 6443 starts pods-restart names=etcd kubelet=yes
