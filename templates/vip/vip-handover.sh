@@ -26,6 +26,14 @@ reset_connections() {
 	ip route del local "$vip" dev lo metric 1
 	ss -Ktn state connected src "$source" # clients on this node have connected again meanwhile
 } >/dev/null 2>&1
+# The next holder drops those resets, because they come from an address of its own. So it ends the connections to the
+# VIP's API port that have no other end on this node.
+reset_own_clients() {
+	local from to
+	ss -Htn state established dst "$entry" | while read -r _ _ from to _; do
+		[[ $(ss -Htn state connected src "$to" dst "$from") ]] || ss -Ktn src "$from" dst "$to"
+	done
+} >/dev/null 2>&1
 let_go() {
 	reset_connections
 	ip route del local "$arp" dev lo metric 1 2>/dev/null

@@ -101,6 +101,7 @@ look_for_vip() {
 	local has=0
 	! has_vip || has=1
 	((has || !holds)) || : >>"$run.lingers" # tend_node resets the connections
+	((!has || holds)) || { reset_own_clients & }
 	((has == holds)) || heard_vip $has
 }
 
@@ -151,7 +152,7 @@ has_given_way() { grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' "$run.state"; }
 # Continues where an earlier watcher has ended. With preempt, a node takes the VIP back only after it has served.
 resume() {
 	clock
-	! has_vip || holds=1
+	! has_vip || { holds=1; reset_own_clients & }
 	if ((${#others[@]})) && { ((preempt && !holds)) || has_given_way; }; then better=0 verdict=worse; fi
 	[[ ! -e $run.rival ]] || aside=$now entry_served=$now verdict=unheard
 	set_claim

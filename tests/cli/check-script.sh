@@ -48,6 +48,8 @@ esac'
 stand_in systemd-notify 'echo "$*" >notified'
 stand_in ss 'case $* in
 -K*) echo "reset $*" >>routed ;;
+*"established dst 127.0.0.9:"*) cat clients 2>/dev/null ;;
+*"connected src vip:1 dst "*) grep -Fx "$7" accepted ;;
 *established*) cat connections 2>/dev/null ;;
 *) [ ! -e listens ] || echo LISTEN ;;
 esac'
@@ -92,7 +94,7 @@ soon() {
 		! "$@" 2>/dev/null || return 0
 		sleep 0.05
 	done
-	die "$words: $(cat vip.state vip.claim journal)"
+	die "$words: $(cat vip.state vip.claim journal routed)"
 }
 claims() { [ "$(cat vip.claim)" = "$1" ]; }
 is_logged() { [ "$(grep -c "$2" "log.$1")" -ge "${3:-1}" ]; }
@@ -121,10 +123,19 @@ holds no
 soon "without the VIP, it has the priority 1" claims -224
 echo serves >does.12
 soon "it recovers" claims 0
-routed '' || die "a holder that hangs forwards connections"
+soon "a holder that hangs forwards nothing, and cleans up a few seconds after the move" routed del
+: >routed
 
+printf '0 0 a:%s vip:1\n' 1 2 3 >clients
+echo a:2 >accepted
 holds yes
 soon "it holds the VIP again" claims 29
+soon "it resets its own connections to the former holder, and no others" routed 'reset -Ktn src a:1 dst vip:1 reset -Ktn src a:3 dst vip:1'
+: >routed
+start_watcher
+soon "so does a watcher that starts on the holder" routed 'reset -Ktn src a:1 dst vip:1 reset -Ktn src a:3 dst vip:1'
+soon "and that one has heard its server" test -s vip.served
+rm clients && : >routed
 echo unready >does.12
 soon "a holder that shuts down hands its connections over" routed 'forward add del'
 soon "and gives way" claims -223

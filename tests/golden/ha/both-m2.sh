@@ -387,6 +387,7 @@ look_for_vip() {
 	local has=0
 	! has_vip || has=1
 	((has || !holds)) || : >>"$run.lingers" # tend_node resets the connections
+	((!has || holds)) || { reset_own_clients & }
 	((has == holds)) || heard_vip $has
 }
 
@@ -437,7 +438,7 @@ has_given_way() { grep -Eqs '^[0-9]+ (worse|cut-off|unheard)' "$run.state"; }
 # Continues where an earlier watcher has ended. With preempt, a node takes the VIP back only after it has served.
 resume() {
 	clock
-	! has_vip || holds=1
+	! has_vip || { holds=1; reset_own_clients & }
 	if ((${#others[@]})) && { ((preempt && !holds)) || has_given_way; }; then better=0 verdict=worse; fi
 	[[ ! -e $run.rival ]] || aside=$now entry_served=$now verdict=unheard
 	set_claim
@@ -560,6 +561,14 @@ reset_connections() {
 	ss -Ktn state connected src "$source"
 	ip route del local "$vip" dev lo metric 1
 	ss -Ktn state connected src "$source" # clients on this node have connected again meanwhile
+} >/dev/null 2>&1
+# The next holder drops those resets, because they come from an address of its own. So it ends the connections to the
+# VIP's API port that have no other end on this node.
+reset_own_clients() {
+	local from to
+	ss -Htn state established dst "$entry" | while read -r _ _ from to _; do
+		[[ $(ss -Htn state connected src "$to" dst "$from") ]] || ss -Ktn src "$from" dst "$to"
+	done
 } >/dev/null 2>&1
 let_go() {
 	reset_connections
