@@ -341,6 +341,7 @@ for who in kubelet admin; do
 done
 ! names /var/lib/hactl/hosted/* || put guests "$found"
 [ ! -e /run/hactl-drill/undo ] || put drilled yes
+[ ! -e /run/hactl-watches ] || put stale_watches yes
 put_line upgrading /var/lib/hactl/upgrading
 put_line untested /var/lib/hactl/untested
 put_line installing /var/lib/hactl/installing

@@ -63,7 +63,7 @@ after() {
 	rm -f /etc/systemd/system/kubelet.service.d/20-hactl-timers.conf
 	remove_proxy || return
 	systemctl daemon-reload
-	rm -rf /run/hactl-jobs
+	rm -rf /run/hactl-jobs /run/hactl-watches
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there
 	if [ "$keep" = yes ]; then
 		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' ! -name repaired -exec rm -rf {} +

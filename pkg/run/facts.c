@@ -370,6 +370,7 @@ static const struct key {
 	{ "selinux_permissive", FLAG, offsetof(struct facts, selinux_permissive), "yes", NULL },
 	{ "selinux", FLAG, offsetof(struct facts, has_selinux), "yes", NULL },
 	{ "drilled", FLAG, offsetof(struct facts, drilled), "yes", NULL },
+	{ "stale_watches", FLAG, offsetof(struct facts, stale_watches), "yes", NULL },
 	{ "begun", FUNCTION, 0, NULL, parse_begun },
 	{ "pki", FUNCTION, 0, NULL, parse_pki },
 	{ "cert", FUNCTION, 0, NULL, parse_cert },

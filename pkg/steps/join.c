@@ -307,6 +307,24 @@ static bool joins_etcd(const struct node *n)
 	return joins(n) && n->inv->control_plane && n->facts.interrupted;
 }
 
+static bool joins_without_learner(const struct node *n)
+{
+	return is_missing(n) && in_two_parts(n);
+}
+
+/* By the API's list, because a member may be beyond the reach of SSH. */
+static bool adds_second_member(const struct run *r)
+{
+	for (size_t i = 0; i < r->now->members.n; i++) {
+		const struct kube_node *k = &r->now->members.v[i];
+		const struct node *n = run_node(r, k->name);
+
+		if (k->control_plane && !(n && (n == r->now->seed || is_missing(n))))
+			return false;
+	}
+	return run_any(r, joins_without_learner);
+}
+
 /* ---- the command as text ---- */
 
 static void add_option(struct buf *out, const char *option, const char *value)
@@ -436,18 +454,21 @@ int steps_join(struct run *r, struct err *err)
 		.cleanup = true,
 		.live = true,
 	};
+	bool adds_second;
 	int rc;
 
 	if (prepare_cluster(r, err) < 0)
 		return -1;
 	if (!any_is_missing(r))
-		return 0;
+		return steps_renew_watches(r, false, err);
+	adds_second = adds_second_member(r);
 	if (run_live(r, copy_pki, err) < 0)
 		return -1;
 	run_phase(r, "join");
-	if (run_step(&r->all, &token, err) < 0)
+	if ((adds_second && steps_doubt_watches(r, err) < 0) || run_step(&r->all, &token, err) < 0)
 		return -1;
 	rc = run_each(r, is_missing, 0, join, err);
 	rc |= run_each(r, joins_etcd, 1, join_etcd, err);
-	return run_step(&r->all, &end, err) < 0 ? -1 : rc;
+	rc |= run_step(&r->all, &end, err);
+	return steps_renew_watches(r, adds_second, err) < 0 ? -1 : rc;
 }

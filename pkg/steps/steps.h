@@ -58,6 +58,11 @@ int steps_allow_kubelet_calls(struct run *r, struct err *err);
 int steps_welcome(struct run *r, struct err *err);
 /* Joins all targets that are not in the cluster. Needs steps_copy_pki(). */
 int steps_join(struct run *r, struct err *err);
+/* Marks the seed, before a second etcd member joins that is no learner. */
+int steps_doubt_watches(struct run *r, struct err *err) MUST_CHECK;
+/* Restarts the marked node's API server once another one answers. is_doubted: this run has set the
+ * mark, so the facts lack it. */
+int steps_renew_watches(struct run *r, bool is_doubted, struct err *err) MUST_CHECK;
 /* Signs kubelets' certificates, sets labels and taints, and waits until the nodes are Ready. */
 int steps_ready(struct run *r, struct err *err);
 /* Warns of settings that the cluster does not have, and counts them in r->unapplied. */

@@ -38,6 +38,154 @@ static void a_member_that_was_announced_and_never_started_is_taken_out_and_its_n
 	sim_stop(&s);
 }
 
+static int restarts[SIM_NODES];
+
+static bool count_restarts(struct sim_node *n, const char *script)
+{
+	restarts[n->number - 1] += strstr(script, "ended='kube-apiserver'") && strstr(script, "pod_end TERM \"$ended\"");
+	return false;
+}
+
+/* Kubernetes 1.20 has no learners. A third member costs no quorum. */
+static void the_first_api_server_restarts_after_the_second_member_has_joined(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.ran = count_restarts;
+	assert_applies(&s, true);
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
+	s.nodes[2].etcd = s.nodes[2].etcd_data = false;
+	s.nodes[2].member = SIM_ANNOUNCED;
+	strcpy(s.nodes[2].interrupted, "join");
+	assert_applies(&s, true);
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
+	sim_stop(&s);
+}
+
+static void a_node_that_fails_does_not_prevent_that_restart(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	memset(restarts, 0, sizeof(restarts));
+	sim_start(&s);
+	s.ran = count_restarts;
+	s.cuts = "part='\\''prepare'\\''";
+	s.cut_for_good = true;
+	assert_int_equal(apply(&s, &told, &err), -1);
+	assert_string_equal(told.step, "join-control-plane");
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
+	s.nodes[1].gone = s.nodes[2].gone = false;
+	assert_applies(&s, true);
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
+	sim_stop(&s);
+}
+
+static bool is_marked;
+
+static bool keep_mark(struct sim_node *n, const char *script)
+{
+	if (n->gone) /* the script has not arrived */
+		return true;
+	if (n->number == 1 && strstr(script, ": >/run/hactl-watches"))
+		is_marked = true;
+	if (n->number == 1 && strstr(script, "rm -f /run/hactl-watches"))
+		is_marked = false;
+	return count_restarts(n, script);
+}
+
+static void tell_mark(const struct sim_node *n, struct buf *facts)
+{
+	if (n->number == 1 && is_marked)
+		buf_puts(facts, "stale_watches=yes\n");
+}
+
+static void the_next_run_makes_up_for_that_restart(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	memset(restarts, 0, sizeof(restarts));
+	sim_start(&s);
+	s.ran = keep_mark;
+	s.tells = tell_mark;
+	s.cuts = "pod_end TERM \"$ended\"";
+	s.cut_for_good = true;
+	assert_int_equal(apply(&s, &told, &err), -1);
+	assert_string_equal(told.step, "end-watches");
+	assert_int_equal(restarts[0], 0);
+	s.nodes[0].gone = false;
+	for (int run = 0; run < 2; run++) {
+		assert_applies(&s, true);
+		assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
+	}
+	sim_stop(&s);
+}
+
+static int marked;
+
+static void tell_marked(const struct sim_node *n, struct buf *facts)
+{
+	if (n->number == marked && !restarts[marked - 1])
+		buf_puts(facts, "stale_watches=yes\n");
+}
+
+static void that_restart_is_for_the_marked_node_beside_any_server_that_answers(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	assert_applies(&s, true);
+	memset(restarts, 0, sizeof(restarts));
+	s.ran = count_restarts;
+	s.tells = tell_marked;
+	marked = 2;
+	assert_applies(&s, true);
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 0, 1 }), sizeof(restarts));
+	marked = 1;
+	s.nodes[1].apiserver = false;
+	(void)!apply(&s, &told, &err); /* it may report m2 */
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1, 1 }), sizeof(restarts));
+	sim_stop(&s);
+}
+
+static int join_alone(struct run *r, struct err *err)
+{
+	return steps_prepare(r, err) < 0 ? -1 : steps_join(r, err);
+}
+
+static void a_dry_run_names_that_restart(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.dry_run = true;
+	assert_int_equal(run_recipe_on(&s, join_alone, &told, &err), 0);
+	assert_string_equal(told.noted, "would restart the API server");
+	s.dry_run = false;
+	assert_applies(&s, true);
+	s.nodes[2].etcd = s.nodes[2].etcd_data = s.nodes[2].apiserver = false;
+	s.nodes[2].kubelet_conf = s.nodes[2].listed = false;
+	s.nodes[2].member = SIM_NONE;
+	s.dry_run = true;
+	assert_int_equal(run_recipe_on(&s, join_alone, &told, &err), 0);
+	assert_true(told.would_change);
+	assert_null(strstr(told.noted, "API server"));
+	sim_stop(&s);
+}
+
 static int stop_after_the_removal(struct run *r, struct err *err)
 {
 	r->stop = &((struct sim *)r->opt.ctx)->taken_out;
@@ -366,6 +514,11 @@ int main(void)
 		cmocka_unit_test(etcd_has_no_room_for_a_member_while_one_that_was_announced_has_not_started),
 		cmocka_unit_test(etcd_has_no_room_for_a_member_while_it_has_no_leader),
 		cmocka_unit_test(etcd_has_room_when_all_members_run_and_where_it_cannot_be_asked),
+		cmocka_unit_test(the_first_api_server_restarts_after_the_second_member_has_joined),
+		cmocka_unit_test(a_node_that_fails_does_not_prevent_that_restart),
+		cmocka_unit_test(the_next_run_makes_up_for_that_restart),
+		cmocka_unit_test(that_restart_is_for_the_marked_node_beside_any_server_that_answers),
+		cmocka_unit_test(a_dry_run_names_that_restart),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
