@@ -116,6 +116,7 @@ static bool spares_successor(const char *message)
 		"cannot create resource",
 		"cannot set blockOwnerDeletion",
 		"kubernetes-admin",
+		"The POST operation against Pod", /* Kubernetes 1.20's words for the conflict */
 		NULL,
 	};
 

@@ -205,6 +205,7 @@ static void a_refusal_of_only_the_question_does_not(void **state)
 {
 	static const struct answer answers[] = {
 		{ 403, "pods \"db-0\" is forbidden: exceeded quota: all" },
+		{ 500, "The POST operation against Pod could not be completed at this time, please try again." },
 		{ 403, "pods is forbidden: User \"ops\" cannot create resource \"pods\"" },
 		{ 400, "admission webhook \"a\" does not support dry run" },
 		{ 400, "admission webhook \"a\" denied the request: kubernetes-admin is no controller" },
