@@ -166,7 +166,10 @@ case $1 in
     { $c tasks kill -s KILL "$p"; [ "$p" = "$2" ] || { $c tasks rm -f "$p"; $c containers rm "$p"; }; } >/dev/null 2>&1
   done
   exit 0;;
- rmp) shift; for p do [ "$p" = -f ] || { $c tasks rm -f "$p"; $c containers rm "$p"; } 2>/dev/null; done; exit 0;;
+ rmp) shift; for p do [ "$p" = -f ] || { $c tasks rm -f "$p"; $c containers rm "$p"; } 2>/dev/null; done
+  # containerd 1 would still list them to the kubelet, which then never finishes deleting their pods.
+  ! containerd --version | grep -q ' v\?1\.' || { systemctl reset-failed containerd; systemctl restart containerd; }
+  exit 0;;
  *) exit 0;;
 esac
 C

@@ -96,18 +96,19 @@ build_archive() {
 }
 
 build_packages() {
-  local top=$KUBE/packages/deb version=$K8S-1.1 plugin files=()
+  local top=$KUBE/packages/deb version=$K8S-1.1 plugin files=() keep=()
   say "the mirror's packages of Kubernetes $K8S"
   rm -rf "$KUBE/packages" && mkdir -p "$top"
   for plugin in bridge host-local loopback portmap; do files+=("$ROOTFS/usr/lib/cni/$plugin=/opt/cni/bin/$plugin"); done
   : >"$top/keep"
+  [[ $K8S = 1.20.* ]] || keep=("$top/keep=/etc/kubernetes/manifests/.kubelet-keep")   # its kubeadm would refuse to join
   sed 's#^ pull).*# pull) $c images pull --hosts-dir /etc/containerd/certs.d "$2";;#' "$ROOTFS/usr/bin/crictl" | install /dev/stdin "$top/crictl"
   deb "$top" kubernetes-cni 1.1.1-1.1 libc6 "${files[@]}"
   deb "$top" cri-tools "${K8S%.*}.0-1.1" dash "$top/crictl=/usr/bin/crictl"
   deb "$top" kubeadm "$version" libc6 "$KUBE/bin/kubeadm=/usr/bin/kubeadm"
   deb "$top" kubectl "$version" libc6 "$KUBE/bin/kubectl=/usr/bin/kubectl"
   deb "$top" kubelet "$version" 'iptables, kubernetes-cni, mount, util-linux' "$KUBE/bin/kubelet=/usr/bin/kubelet" \
-    "$ROOTFS/etc/systemd/system/kubelet.service=/usr/lib/systemd/system/kubelet.service" "$top/keep=/etc/kubernetes/manifests/.kubelet-keep"
+    "$ROOTFS/etc/systemd/system/kubelet.service=/usr/lib/systemd/system/kubelet.service" "${keep[@]}"
   rm "$top/keep" "$top/crictl"
   publish_flat "$top"
   cp "$MIRROR/key.asc" "$top/Release.key"
@@ -204,7 +205,7 @@ mirrors:
   kubernetes: {url: 'http://$NET.2', key: $RUN/key.asc$packages}
   containerd: {url: 'http://$NET.2', key: $RUN/key.asc$packages}
   registries:
-    - {name: registry.k8s.io, url: 'https://$NET.2:5000', ca: $RUN/ca.crt$registry}
+    - {name: $(sed 's#/.*##; q' "$KUBE/references"), url: 'https://$NET.2:5000', ca: $RUN/ca.crt$registry}
     - {name: ${PLUGIN%%/*}, url: 'https://$NET.2:5000', ca: $RUN/ca.crt$registry}
 C
 }
