@@ -48,12 +48,14 @@ overbooked() {
   [ "$(takeovers "$from")" = 0 ] || sleep 60   # until then, the new holder expects the load to follow the VIP
 }
 
-is_taken() { [ "$(takeovers "$1")" = 1 ]; }
+another_holds() { awk -v at="-$1$" '$2 !~ at { n += $3 - has[$2]; has[$2] = $3 } END { exit !n }' "$W/holders"; }
+# After a late advert, another node has the VIP only until the next one.
+is_taken() { local from; another_holds "$1" && from=$(now) && sleep 1 && another_holds "$1" && [ "$(takeovers "$from")" = 0 ]; }
 starves() {
-  local at from status
-  at=$(holder) from=$(now)
+  local at status
+  at=$(holder)
   lab slow "$at" 5
-  within 9 is_taken "$from"
+  within 9 is_taken "$at"
   status=$?
   lab slow "$at" 0
   [ $status = 0 ] && within 5 has_left "$at"
