@@ -106,6 +106,13 @@ static int restart_m3(struct run *r, struct err *err)
 	return heard_end(r, cluster_open(r, err) < 0 ? -1 : round_each(r, &(struct round){ .work = round_restart, .restarts_nothing = w.restarts_nothing }, err));
 }
 
+static int remove_m3(struct run *r, struct err *err)
+{
+	heard_begin(r);
+	r->nodes[0].target = r->nodes[1].target = false;
+	return heard_end(r, cluster_open(r, err) < 0 ? -1 : round_remove(r, err));
+}
+
 static void play(run_recipe *recipe, struct scene scene)
 {
 	auto_err struct err err = ERR_INIT;
@@ -168,6 +175,16 @@ static void the_vip_leaves_before_the_leaders_restart(void **state)
 	assert_string_equal(w.events, "ver");
 }
 
+/* The last test, because m3 is gone afterwards. */
+static void and_before_those_of_a_node_that_leaves(void **state)
+{
+	(void)state;
+	remote_fake_answer(s.nodes[2].fake, "ip -o addr show to", 0, "1: lo0 inet " SIM_VIP "/24\n", "");
+	remote_fake_answer(s.nodes[2].fake, "leader='kube-controller-manager'", 0, "", "");
+	play(remove_m3, (struct scene){ .holder = "m3_a" });
+	assert_string_equal(w.events, "ver");
+}
+
 static void a_lease_is_released_only_after_its_process_has_ended(void **state)
 {
 	(void)state;
@@ -213,6 +230,7 @@ int main(void)
 		cmocka_unit_test(a_round_leaves_dns_on_two_nodes),
 		cmocka_unit_test(the_vip_leaves_before_the_leaders_restart),
 		cmocka_unit_test(a_lease_is_released_only_after_its_process_has_ended),
+		cmocka_unit_test(and_before_those_of_a_node_that_leaves),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);
