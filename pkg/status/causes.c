@@ -116,6 +116,7 @@ static const struct cause_row rows[] = {
 	{ "node-pressure", .breaks = PART_START | PART_PODS },
 	{ "plugin-fails", .is = PART_PODS, .breaks = PART_READY | PART_PODS | PART_START | NETWORK,
 	  .may_pass = true },
+	{ "network-pod-stuck", .breaks = PART_START | NETWORK, .may_pass = true },
 	{ "cni-config-missing", .is = PART_READY, .breaks = PART_READY, .may_pass = true },
 	{ "not-ready", .is = PART_READY, .may_pass = true },
 

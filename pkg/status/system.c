@@ -12,6 +12,7 @@
 
 #define START_S 60  /* for a pod to become ready, as in a rollout */
 #define PULL_S 600  /* the same while it pulls its image */
+#define END_S 60    /* for a pod to end, after its grace period */
 #define MAX_FAULTS 5 /* of one workload: each costs a request */
 /* The configurations of network plugins that can replace kube-proxy. */
 #define WITHOUT_PROXY "*@(cilium|calico|router|antrea|ovn|multus)*"
@@ -68,14 +69,39 @@ static void report_pod(const struct search *s, const struct node *n, const json_
 		     name, fault);
 }
 
+/* A DaemonSet replaces a pod only after it has ended. deletionTimestamp is the end of its grace
+ * period. */
+static void check_end(struct search *s, const json_t *pod)
+{
+	const struct status *st = s->work->st;
+	const struct node *n = run_node(st->run, json_find_text(pod, "spec.nodeName"));
+	int64_t due = kube_time(json_find_text(pod, "metadata.deletionTimestamp"));
+
+	if (!n || !due || st->now - due < END_S || !status_is_up(n->status))
+		return;
+	auto_free char *space = kube_path("", json_find_text(pod, "metadata.namespace")),
+		       *name = kube_path("", json_find_text(pod, "metadata.name"));
+
+	PROBLEM(n, "network-pod-stuck",
+		"pod %.63s/%.253s stays Terminating, so no new one can start\n"
+		"check its finalizers and the kubelet's log, or run 'kubectl -n %.63s delete pod "
+		"%.253s --force'",
+		space, name, space, name);
+	s->faults++;
+}
+
 static int check_pod(void *ctx, const json_t *pod, struct err *err)
 {
 	struct search *s = ctx;
 	const struct node *n = status_node_of(s->work, pod);
 	auto_free char *fault = NULL;
 
-	if (!n || kube_is_true(pod, "Ready") || s->faults == MAX_FAULTS ||
+	if (s->faults == MAX_FAULTS ||
 	    pattern_matches("@(Failed|Succeeded)", json_find_text(pod, "status.phase"), 0))
+		return 0;
+	if (s->is_network)
+		check_end(s, pod);
+	if (!n || kube_is_true(pod, "Ready"))
 		return 0;
 	if (find_fault(s->work, pod, &fault, err) < 0)
 		return -1;
@@ -113,7 +139,8 @@ static int check_daemon(struct search *s, const json_t *set, struct err *err)
 		return -1;
 	if (!strcmp(kube_text(event, "reason"), "FailedCreate"))
 		report_refused(s, set, kube_text(event, "message"));
-	if (!number(set, "status.numberUnavailable"))
+	/* a pod that does not end can still count as available */
+	if (!number(set, "status.numberUnavailable") && (!s->is_network || kube_is_rolled_out(set)))
 		return 0;
 	return kube_each_pod(s->work->api, set, NULL, check_pod, s, err);
 }

@@ -22,6 +22,9 @@
 #define PLUGIN SET("net", "plugin", "'hostNetwork':true,'volumes':[{'hostPath':{'path':'/etc/cni/net.d'}}]")
 #define POD(since, status) LIST("{'metadata':{'namespace':'net','name':'p','creationTimestamp':'" since "'},'spec':{'nodeName':'m2'},'status':{" status "}}")
 #define CRASHES POD("^", "'containerStatuses':[{'name':'c','restartCount':3,'state':{'waiting':{'reason':'CrashLoopBackOff'}}}]")
+#define ENDS(due, status) LIST("{'metadata':{'namespace':'net','name':'p','deletionTimestamp':'" due "'},'spec':{'nodeName':'m2'},'status':{" status "}}")
+#define ROLLING_PROXY "{'metadata':{'namespace':'kube-system','name':'kube-proxy'},'spec':{'selector':{'matchLabels':{'app':'x'}}}," \
+		      "'status':{'desiredNumberScheduled':3,'currentNumberScheduled':3,'updatedNumberScheduled':1}}"
 #define DNS_POD(n) "{'metadata':{'uid':'" #n "'},'spec':{'nodeName':'m" #n "'},'status':{'podIP':'10.244." #n ".2','conditions':[{'type':'Ready','status':'True'}]}}"
 #define WITH_DNS { "kube-dns&", LIST(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) }, { "/daemonsets?", LIST(PLUGIN) }, \
 	{ "/services/kubernetes ", "{'spec':{'clusterIP':'10.96.0.1'}}" }, \
@@ -66,6 +69,14 @@ static const struct row {
 	{ "the same in kube-system", "m2 system-pod-fails risk", .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "")) }, { "app%3Dx", CRASHES } } },
 	{ "a crashing kube-proxy", "m2 addon-crashes",
 	  .answers = { { "/daemonsets?", LIST(SET("kube-system", "kube-proxy", "")) }, { "app%3Dx", CRASHES } } },
+	{ "a plugin that does not end", "m2 network-pod-stuck", "-n net delete pod p --force",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", ENDS("@", "") } } },
+	{ "a kube-proxy that does not end, and still counts as ready", "m2 network-pod-stuck", .packets = { NULL, "dns lost\n" },
+	  .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, WITH_DNS, { "app%3Dx", ENDS("@", "'conditions':[{'type':'Ready','status':'True'}]") } } },
+	{ "one that is ending", "", .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, { "app%3Dx", ENDS("^", "") } } },
+	{ "one that has ended", "", .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, { "app%3Dx", ENDS("@", "'phase':'Succeeded'") } } },
+	{ "one on a node that is not Ready", "m2 not-ready", .is_unready = true, .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", ENDS("@", "") } } },
+	{ "an agent that does not end", "", .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "")) }, { "app%3Dx", ENDS("@", "") } } },
 	{ "no cloud controller", "m2 node-uninitialized", .spec = "'taints':[{'key':'node.cloudprovider.kubernetes.io/uninitialized'}]" },
 	{ "the runtime's CNI file", "m2 plugin-hidden", "10-containerd-net", .facts = "cni=10-flannel.conflist 10-containerd-net.conflist \n",
 	  .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
