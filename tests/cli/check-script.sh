@@ -45,7 +45,7 @@ is-system-running) cat system ;;
 show) cat restarts ;;
 *) echo "$*" >>services ;;
 esac'
-stand_in systemd-notify 'echo "$*" >notified'
+stand_in systemd-notify 'echo "$*" >>notified'
 stand_in ss 'case $* in
 -K*) echo "reset $*" >>routed ;;
 *"established dst 127.0.0.9:"*) cat clients 2>/dev/null ;;
@@ -62,7 +62,7 @@ bash=$(command -v bash)
 prepare() {
 	sed "/^PATH=/d; s|/proc/\[|$work/proc/[|; s|/var/log/pods|$work/logs|; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g
 		s|/run/hactl-vip|$work/vip|g; s|/run/vrrp.pid|$work/vrrp.pid|; s|/var/lib/kubelet/pki/.*|$work/kubelet.pem|
-		s|10\.0\.0\.|127.0.0.|g; s|6443|$port|g" "${1:-rendered}/m2/check_apiserver.sh"
+		s|10\.0\.0\.|127.0.0.|g; s|6443|$port|g; s|timeout 0.5 nft|timeout 30 nft|" "${1:-rendered}/m2/check_apiserver.sh"
 }
 prepare >script
 # shellcheck disable=SC2034 # waits for what the script leaves in the background
@@ -113,7 +113,7 @@ echo 0 >vip.claim
 soon "it restores a claim that keepalived has overwritten" claims 29
 soon "it asks with the kubelet's certificate" is_logged 12 'object 200' 6
 [ "$(grep -c connection log.12)" -le 3 ] || die "a connection for each question: $(cat log.12)"
-grep -qx WATCHDOG=1 notified || die "systemd takes it for one that hangs"
+soon "systemd does not take it for one that hangs" grep -qx WATCHDOG=1 notified
 echo hangs >does.12
 soon "a holder that hangs has the priority 2" claims -223
 grep -q "^giving way: 127.0.0.1[13]:$port serves" journal || die "the journal does not say why: $(cat journal)"

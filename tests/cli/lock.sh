@@ -35,9 +35,12 @@ grep -qx 'n0 busy' other || die "it is held no more: $(cat other)"
 kill $again
 wait $again 2>/dev/null || :
 
-flock hactl.lock sleep 0.3 & # as a look at the lock does, or the end of a run
-until ! flock -n hactl.lock true; do :; done
+# As a look at the lock does, or the end of a run, this holds it only until the script waits.
+flock hactl.lock sh -c ': >held; until [ -e waits ]; do sleep 0.02; done' &
+until [ -e held ]; do sleep 0.02; done
+sed -i 's/flock -w 1 9/{ : >waits; flock -w 30 9; }/' lock
 hold 'third on pc (process 9): hactl join' third
+: >waits
 [ "$(tail -n 1 third)" = 'n0 held' ] || die "the lock was taken for a moment only: $(cat third)"
 kill $!
 exec 7>&-

@@ -42,7 +42,7 @@ export WORK="$work" PATH="$work/bin:$PATH"
 
 # A member's file has its size, the part in use, and the sum and number of its syncs. Its ID is its host.
 cat >node/etc/hactl/maintenance.conf <<'S'
-PATH=$WORK/bin:$PATH tasks=$TASKS every=3600 keep=2 copy_timeout=1 cluster=prod node=m1 vip=192.0.2.9 entry=vip:1 quota=1000 etcd_prefix=/registry
+PATH=$WORK/bin:$PATH tasks=$TASKS every=3600 keep=2 copy_timeout=${COPY_TIMEOUT:-60} cluster=prod node=m1 vip=192.0.2.9 entry=vip:1 quota=1000 etcd_prefix=/registry
 pki=$WORK/node/etc/kubernetes/pki etcd_pki=$pki/etcd etcd_dir=$WORK kubelet_pki=$WORK/node/kubelet kubelet_file=$WORK/kubelet.yaml
 api=a1:1 etcd=2:1 gateway=2:1 api_cert=$pki/apiserver.crt etcd_cert=$etcd_pki/server.crt keys=("$pki"/{ca.crt,ca.key,missing})
 note() { echo "$*" >>"$WORK/calls"; }
@@ -204,7 +204,7 @@ age "$(date +%s)" && does 'did: saved*' && grep -qE '^[0-9]+ [0-9]+ +$' $results
 
 # shellcheck disable=SC2016
 echo 'echo secret; sleep "$PAUSE"; cp "$1" "$2" "$WORK/keys"' >node/etc/hactl/maintenance.copy
-age "$(date +%s)" && does '*started to copy*' PAUSE=9 && grep -q 'not ended within 1 s' $results/copy.result || die "$(cat $results/copy.result)"
+age "$(date +%s)" && does '*started to copy*' PAUSE=9 COPY_TIMEOUT=1 && grep -q 'not ended within 1 s' $results/copy.result || die "$(cat $results/copy.result)"
 does '' PAUSE=0
 mode=now does '*started to copy*' PAUSE=0 && [ "$(echo keys/*.db* | wc -w)" = 2 ] || die "no copy"
 mode=now does ''

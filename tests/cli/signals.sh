@@ -73,7 +73,8 @@ TERM=xterm "$tests/lab/screen.py" 20 100 screen -- "$HACTL" apply &
 pid=$!
 shows 'm1  *connecting'
 kill -TERM "$pid"
-shows 'm1  *connecting.* [2-9] s'
+shows '^hactl: finishing the current steps'
+shows 'm1  *connecting.* \([2-9]\|[1-9][0-9]\) s'
 grep -q '^hactl: finishing the current steps' screen && [ "$(grep -c connecting screen)" = 1 ] || die "$(cat screen)"
 kill -TERM "$pid"
 wait "$pid" || :

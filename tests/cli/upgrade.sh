@@ -125,9 +125,14 @@ sed -i s/no-such-pod/etcd/ bin/kubeadm
 mkdir running && cp "$(command -v sleep)" running/kubelet && : >kubernetes/manifests/etcd.yaml
 running/kubelet 60 &
 kubelet=$!
-sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; for _ in $(seq 600); do sleep 0.1; done' - $kubelet &
-in_pod $! kube-apiserver
-until [ -e serves ]; do sleep 0.1; done
+start_api() { # it records the kubelet's state when it ends
+	rm -f kubelet-state serves
+	sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; for _ in $(seq 600); do sleep 0.1; done' - $kubelet &
+	api=$!
+	in_pod $api kube-apiserver
+	until [ -e serves ]; do sleep 0.1; done
+}
+start_api
 printf '#!/bin/sh\ncase $* in *MainPID*) echo %s ;; esac\n' $kubelet >bin/systemctl
 printf '#!/bin/sh\necho "$* $(grep State /proc/%s/status)" >%s/timer\n' $kubelet "$work" >bin/systemd-run && chmod +x bin/systemd-run
 cat >bin/kubeadm <<END
@@ -138,16 +143,14 @@ END
 (export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
 grep -q sleeping timer || die "a kill before the timer is set would leave the kubelet paused: $(cat timer)"
 grep -q -- '--on-active [1-8]s' timer || die "the pause and a heartbeat can outlast a nodeTimeout of 12 s: $(cat timer)"
-sleep 60 &
-api=$!
-in_pod $api kube-apiserver
+start_api
 : >systemctl && echo "echo \"\$*\" >>$work/systemctl" >>bin/systemctl
 cat >bin/kubeadm <<END
 #!/bin/sh
 printf '[upgrade/staticpods] %s\n' 'Preparing for "etcd" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'
 until grep -qs 'stop .*timer' systemctl; do sleep 0.1; done
 END
-(export control_planes=3 && upgrade apply) && grep -q '^State:.S' /proc/$api/status || die "the API server ends although etcd stays: $(cat out)"
+(export control_planes=3 && upgrade apply) && [ ! -e kubelet-state ] && kill -0 $api || die "the API server ends although etcd stays: $(cat out)"
 # with ECDSA keys, the announcement is too late for the pause; but a long copy of etcd's data does not prolong it
 copying() { # copying CHECKS: of kubeadm, while it copies
 	cat >bin/kubeadm <<END
@@ -158,17 +161,15 @@ echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane ins
 comes_to T
 $1 || exit
 echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
-comes_to T
+until [ -s kubelet-state ]; do sleep 0.1; done
 comes_to S
 END
-	(export control_planes=3 && upgrade node) && ended $api
+	(export control_planes=3 && upgrade node) && [ "$(cat kubelet-state)" = T ]
 }
 : >systemctl
-copying "comes_to S && kill -0 $api" || die "the kubelet pauses too late, or for too long: $(cat out)"
+copying "comes_to S && [ ! -e kubelet-state ]" || die "the kubelet pauses too late, or for too long: $(cat out)"
 grep -q 'stop hactl-pause-early.timer' systemctl || die "the first timer can end the second pause: $(cat systemctl)"
-sleep 60 &
-api=$!
-in_pod $api kube-apiserver
+start_api
 copying 'sleep 0.8 && is T' || die "the pause does not outlast a short copy: $(cat out)"
 kill $kubelet
 rm kubernetes/manifests/etcd.yaml
