@@ -63,6 +63,13 @@ bool kube_is_rolled_out(const json_t *set)
 		!number(set, "status.numberUnavailable"));
 }
 
+bool kube_surges(const json_t *set)
+{
+	const char *path = "spec.updateStrategy.rollingUpdate.maxSurge"; /* a number, or "10%" */
+
+	return number(set, path) || strpbrk(json_find_text(set, path), "123456789");
+}
+
 /* Returns NULL for one that has only expressions. The caller frees it. */
 static char *selector_of(const json_t *workload)
 {

@@ -13,6 +13,8 @@ bool kube_is_proxy(const json_t *set); /* kube-proxy */
 bool kube_has_daemon(const json_t *sets, bool (*test)(const json_t *set));
 /* Returns true if all of its pods have its present template, or it replaces none by itself. */
 bool kube_is_rolled_out(const json_t *set);
+/* Returns true if it starts a node's new pod before the old one has ended. */
+bool kube_surges(const json_t *set);
 
 /* Calls visit for the pods that a DaemonSet or Deployment selects. node may be NULL for all. */
 int kube_each_pod(struct kube *k, const json_t *workload, const char *node,

@@ -116,7 +116,6 @@ static const struct cause_row rows[] = {
 	{ "node-pressure", .breaks = PART_START | PART_PODS },
 	{ "plugin-fails", .is = PART_PODS, .breaks = PART_READY | PART_PODS | PART_START | NETWORK,
 	  .may_pass = true },
-	{ "network-pod-stuck", .breaks = PART_START | NETWORK, .may_pass = true },
 	{ "cni-config-missing", .is = PART_READY, .breaks = PART_READY, .may_pass = true },
 	{ "not-ready", .is = PART_READY, .may_pass = true },
 
@@ -125,6 +124,7 @@ static const struct cause_row rows[] = {
 	{ "pods-do-not-start", .is = PART_START, .breaks = PART_PODS, .may_pass = true },
 	{ "pod-does-not-start", .is = PART_START },
 	{ "addon-crashes", .is = PART_PODS, .breaks = SERVICES, .may_pass = true },
+	{ "network-pod-stuck", .breaks = SERVICES, .may_pass = true },
 	{ "pod-network-down", .is = PART_NETWORK, .breaks = SERVICES, .may_pass = true },
 	{ "pods-unreachable", .is = PART_NETWORK },
 	{ "services-down", .is = PART_SERVICES | PART_API, .breaks = PART_DNS, .may_pass = true },

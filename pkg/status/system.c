@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "base/pattern.h"
 #include "cluster/api.h"
+#include "cluster/live.h"
 #include "cluster/subnet.h"
 #include "kubeadm/addons.h"
 #include "status/work.h"
@@ -25,6 +26,7 @@ struct search {
 	struct status_work *work;
 	enum rank rank;
 	bool is_network; /* other pods of the node wait for this one */
+	bool surges;     /* a new pod starts while the old one ends */
 	int faults;
 };
 
@@ -69,23 +71,23 @@ static void report_pod(const struct search *s, const struct node *n, const json_
 		     name, fault);
 }
 
-/* A DaemonSet replaces a pod only after it has ended. deletionTimestamp is the end of its grace
- * period. */
+/* deletionTimestamp is the end of the pod's grace period. */
 static void check_end(struct search *s, const json_t *pod)
 {
 	const struct status *st = s->work->st;
 	const struct node *n = run_node(st->run, json_find_text(pod, "spec.nodeName"));
 	int64_t due = kube_time(json_find_text(pod, "metadata.deletionTimestamp"));
 
-	if (!n || !due || st->now - due < END_S || !status_is_up(n->status))
+	if (!n || !due || st->now - due < END_S || !status_is_up(n->status) || live_is_starting(n))
 		return;
 	auto_free char *space = kube_path("", json_find_text(pod, "metadata.namespace")),
 		       *name = kube_path("", json_find_text(pod, "metadata.name"));
 
 	PROBLEM(n, "network-pod-stuck",
 		"pod %.63s/%.253s stays Terminating, so no new one can start\n"
-		"check its finalizers and the kubelet's log, or run 'kubectl -n %.63s delete pod "
-		"%.253s --force'",
+		"check its finalizers and the kubelet's log, and once its containers have ended, "
+		"run "
+		"'kubectl -n %.63s delete pod %.253s --force'",
 		space, name, space, name);
 	s->faults++;
 }
@@ -99,7 +101,7 @@ static int check_pod(void *ctx, const json_t *pod, struct err *err)
 	if (s->faults == MAX_FAULTS ||
 	    pattern_matches("@(Failed|Succeeded)", json_find_text(pod, "status.phase"), 0))
 		return 0;
-	if (s->is_network)
+	if (s->is_network && !s->surges)
 		check_end(s, pod);
 	if (!n || kube_is_true(pod, "Ready"))
 		return 0;
@@ -139,7 +141,7 @@ static int check_daemon(struct search *s, const json_t *set, struct err *err)
 		return -1;
 	if (!strcmp(kube_text(event, "reason"), "FailedCreate"))
 		report_refused(s, set, kube_text(event, "message"));
-	/* a pod that does not end can still count as available */
+	/* in a rollout, a pod that does not end can still count as available */
 	if (!number(set, "status.numberUnavailable") && (!s->is_network || kube_is_rolled_out(set)))
 		return 0;
 	return kube_each_pod(s->work->api, set, NULL, check_pod, s, err);
@@ -168,7 +170,8 @@ int status_check_daemons(struct status_work *w, struct err *err)
 	JSON_EACH(set, w->daemons) {
 		struct search s = { .work = w,
 				    .rank = rank_of(w, set),
-				    .is_network = kube_is_plugin(set) || kube_is_proxy(set) };
+				    .is_network = kube_is_plugin(set) || kube_is_proxy(set),
+				    .surges = kube_surges(set) };
 
 		w->st->has_daemons |= s.is_network;
 		if ((s.is_network ||

@@ -23,8 +23,10 @@
 #define POD(since, status) LIST("{'metadata':{'namespace':'net','name':'p','creationTimestamp':'" since "'},'spec':{'nodeName':'m2'},'status':{" status "}}")
 #define CRASHES POD("^", "'containerStatuses':[{'name':'c','restartCount':3,'state':{'waiting':{'reason':'CrashLoopBackOff'}}}]")
 #define ENDS(due, status) LIST("{'metadata':{'namespace':'net','name':'p','deletionTimestamp':'" due "'},'spec':{'nodeName':'m2'},'status':{" status "}}")
-#define ROLLING_PROXY "{'metadata':{'namespace':'kube-system','name':'kube-proxy'},'spec':{'selector':{'matchLabels':{'app':'x'}}}," \
-		      "'status':{'desiredNumberScheduled':3,'currentNumberScheduled':3,'updatedNumberScheduled':1}}"
+#define SURGING_PROXY(surge) "{'metadata':{'namespace':'kube-system','name':'kube-proxy'}," \
+			     "'spec':{'selector':{'matchLabels':{'app':'x'}},'updateStrategy':{'rollingUpdate':{'maxSurge':" surge "}}}," \
+			     "'status':{'desiredNumberScheduled':3,'currentNumberScheduled':3,'updatedNumberScheduled':1}}"
+#define ROLLING_PROXY SURGING_PROXY("0")
 #define DNS_POD(n) "{'metadata':{'uid':'" #n "'},'spec':{'nodeName':'m" #n "'},'status':{'podIP':'10.244." #n ".2','conditions':[{'type':'Ready','status':'True'}]}}"
 #define WITH_DNS { "kube-dns&", LIST(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) }, { "/daemonsets?", LIST(PLUGIN) }, \
 	{ "/services/kubernetes ", "{'spec':{'clusterIP':'10.96.0.1'}}" }, \
@@ -75,6 +77,12 @@ static const struct row {
 	  .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, WITH_DNS, { "app%3Dx", ENDS("@", "'conditions':[{'type':'Ready','status':'True'}]") } } },
 	{ "one that is ending", "", .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, { "app%3Dx", ENDS("^", "") } } },
 	{ "one that has ended", "", .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, { "app%3Dx", ENDS("@", "'phase':'Succeeded'") } } },
+	{ "one beside its successor", "", .answers = { { "/daemonsets?", LIST(SURGING_PROXY("1") "," SURGING_PROXY("'10%'")) }, { "app%3Dx", ENDS("@", "") } } },
+	{ "one with a surge of 0%", "m2 network-pod-stuck", .answers = { { "/daemonsets?", LIST(SURGING_PROXY("'0%'")) }, { "app%3Dx", ENDS("@", "") } } },
+	{ "one on a node that has just booted", "", .facts = "booted_s=20\n", .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, { "app%3Dx", ENDS("@", "") } } },
+	{ "one beside a fault that it does not explain", "m2 network-pod-stuckm2 pod-network-down",
+	  .answers = { { "/daemonsets?", LIST(ROLLING_PROXY) }, WITH_DNS, { "app%3Dx", ENDS("@", "") } },
+	  .packets = { "10.244.2.2 lost\n", "10.244.1.2 lost\n10.244.3.2 lost\n", "10.244.2.2 lost\n" } },
 	{ "one on a node that is not Ready", "m2 not-ready", .is_unready = true, .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "app%3Dx", ENDS("@", "") } } },
 	{ "an agent that does not end", "", .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "")) }, { "app%3Dx", ENDS("@", "") } } },
 	{ "no cloud controller", "m2 node-uninitialized", .spec = "'taints':[{'key':'node.cloudprovider.kubernetes.io/uninitialized'}]" },
