@@ -7,6 +7,7 @@
 #include "addons/addons.h"
 #include "base/file.h"
 #include "base/mask.h"
+#include "base/near.h"
 #include "cluster/cluster.h"
 #include "cluster/vip.h"
 #include "cmd.h"
@@ -52,12 +53,17 @@ enum part {
 	SUPPLIES = 128
 };
 
+/* In the order of their bits. */
+static const char *const part_names[] = { "keepalived", "check",  "kubeadm",  "haproxy", "files",
+					  "proxy",      "groups", "supplies", NULL };
+
 struct render_request {
 	const struct render_opts *opts;
 	enum part parts;
 	const char *node; /* NULL for all nodes */
 	bool rehearsal;   /* renders, but neither prints nor writes */
 	bool printed;
+	bool has_file; /* in any form of output */
 };
 
 static int write_out(struct render_request *w, const struct node *n, const char *name,
@@ -85,6 +91,7 @@ static int emit(struct render_request *w, const struct node *n, const char *name
 {
 	auto_buf struct buf safe = BUF_INIT;
 
+	w->has_file = true;
 	if (w->rehearsal)
 		return 0;
 	if (w->opts->out)
@@ -238,6 +245,7 @@ static int render_files(struct render_request *w, const struct node *n, struct e
 		return -1;
 	if (dir && steps_read_tree(dir, &t, err) < 0)
 		return -1;
+	w->has_file |= t.paths.n > 0;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (!w->opts->out)
 			print_source(w, n, dir, t.paths.v[i]);
@@ -271,10 +279,9 @@ static int render_groups(struct render_request *w, const struct node *n, struct 
 		return 0;
 	if (render_marks(w, n, err) < 0 || steps_read_outfit(n->inv, &t, err) < 0)
 		return -1;
-	if (n->run->inv->reserves && !n->facts.size.cpus && w->parts == GROUPS && !w->rehearsal)
-		fputs("hactl: note: the reserve needs the node's size; add --from-nodes\n", stderr);
 	steps_add_kubelet_files(n, &t);
 	steps_add_patches(n, &t);
+	w->has_file |= t.paths.n > 0;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (t.tops[i] && !w->opts->out)
 			print_source(w, n, t.tops[i], t.paths.v[i]);
@@ -368,6 +375,11 @@ static int render(struct run *run, struct err *err)
 	if (render_nodes(w, run, err) < 0)
 		return -1;
 	w->rehearsal = false;
+	if (w->parts == GROUPS && run->inv->reserves && !w->opts->from_nodes)
+		fputs("hactl: note: the reserve needs the node's size; add --from-nodes\n", stderr);
+	else if (!w->has_file)
+		term_printf(stderr, "hactl: note: %s gives %s no such file\n", run->inv->path,
+			    w->node ?: "the nodes");
 	return render_nodes(w, run, err);
 }
 
@@ -398,21 +410,20 @@ int config_rehearse(const struct inventory *inv, struct err *err)
 static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 {
 	const struct render_request *w = ctx;
+	const char *meant = w->node && w->parts == ALL ? near_match(w->node, part_names) : NULL;
 
+	if (meant && !inventory_node(inv, w->node) && !inventory_is_group(inv, w->node))
+		return err_set(err, ERR_USAGE, "'%s' is not a node in %s; did you mean '%s'?",
+			       w->node, inv->path, meant);
 	return !w->node || inventory_named(inv, w->node, err) ? 0 : -1;
 }
 
 static enum part part_named(const char *word)
 {
-	return !strcmp(word, "haproxy")    ? HAPROXY :
-	       !strcmp(word, "keepalived") ? KEEPALIVED :
-	       !strcmp(word, "proxy")      ? PROXY :
-	       !strcmp(word, "check")      ? CHECK :
-	       !strcmp(word, "kubeadm")    ? KUBEADM :
-	       !strcmp(word, "files")      ? FILES :
-	       !strcmp(word, "groups")     ? GROUPS :
-	       !strcmp(word, "supplies")   ? SUPPLIES :
-					     0;
+	for (int i = 0; part_names[i]; i++)
+		if (!strcmp(word, part_names[i]))
+			return 1 << i;
+	return 0;
 }
 
 static int run(const void *data, char **operands, struct err *err)

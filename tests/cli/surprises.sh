@@ -112,3 +112,15 @@ done
 says 0 'kubernetesVersion: v1.36.2' config render kubeadm
 # shellcheck disable=SC2016 # bash expands it
 bash -c '"$HACTL" config validate -c <(cat hactl.yaml)' >said 2>&1 || die "a pipe: $(cat said)"
+
+# ---- config render explains an empty result, and a misspelled kind of file
+hactl config init --vip 10.0.0.9 10.0.0.11-13 >hactl.yaml 2>/dev/null
+says 0 'hactl.yaml gives the nodes no such file' config render haproxy
+says 2 "did you mean 'keepalived'" config render keepalive
+hactl config render groups >said 2>&1
+[ "$(grep -c 'the reserve needs' said)" = 1 ] || die "the note is not there once: $(cat said)"
+for options in '' '-o json' '--out rendered'; do
+	# shellcheck disable=SC2086 # a list of words
+	hactl config render kubeadm $options >said 2>&1
+	! grep 'no such file' said || die "render $options overlooks its files"
+done
