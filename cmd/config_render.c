@@ -410,12 +410,16 @@ int config_rehearse(const struct inventory *inv, struct err *err)
 static int accept(const void *ctx, const struct inventory *inv, struct err *err)
 {
 	const struct render_request *w = ctx;
-	const char *meant = w->node && w->parts == ALL ? near_match(w->node, part_names) : NULL;
 
-	if (meant && !inventory_node(inv, w->node) && !inventory_is_group(inv, w->node))
-		return err_set(err, ERR_USAGE, "'%s' is not a node in %s; did you mean '%s'?",
-			       w->node, inv->path, meant);
-	return !w->node || inventory_named(inv, w->node, err) ? 0 : -1;
+	if (!w->node || inventory_named(inv, w->node, err))
+		return 0;
+	const char *meant = w->parts == ALL ? near_match(w->node, part_names) : NULL;
+
+	if (!meant || strchr(err->msg, ';')) /* it has a next step already */
+		return -1;
+	err_clear(err);
+	return err_set(err, ERR_USAGE, "'%s' is not a node in %s; did you mean '%s'?", w->node,
+		       inv->path, meant);
 }
 
 static enum part part_named(const char *word)

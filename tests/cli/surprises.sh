@@ -124,3 +124,5 @@ for options in '' '-o json' '--out rendered'; do
 	hactl config render kubeadm $options >said 2>&1
 	! grep 'no such file' said || die "render $options overlooks its files"
 done
+sed -i 's/name: [^,]*,\( address: 10.0.0.11\)/name: proxy1,\1/' hactl.yaml
+says 2 "did you mean 'proxy1'" config render proxy2
