@@ -275,8 +275,7 @@ const struct cli_cmd config_init = {
 		       "With flannel or calico, the file turns on failover.localDNS, unless you "
 		       "name a release before 1.34.\n\n"
 		       "With nodes but no --vip or --load-balancer, the file has loadBalancer: "
-		       "local and no "
-		       "endpoint. The nodes can then be in different subnets.\n\n"
+		       "local and no endpoint. The nodes can then be in different subnets.\n\n"
 		       "--fast-failover sets loadBalancer: local, nodeTimeout: 16s, evictAfter: "
 		       "30s and, except with cilium or before 1.21, localAPI. A node that only "
 		       "stalls then also loses its traffic, and later its pods.",

@@ -86,8 +86,7 @@ static void check_end(struct search *s, const json_t *pod)
 	PROBLEM(n, "network-pod-stuck",
 		"pod %.63s/%.253s stays Terminating, so no new one can start\n"
 		"check its finalizers and the kubelet's log, and once its containers have ended, "
-		"run "
-		"'kubectl -n %.63s delete pod %.253s --force'",
+		"run 'kubectl -n %.63s delete pod %.253s --force'",
 		space, name, space, name);
 	s->faults++;
 }
