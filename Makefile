@@ -133,20 +133,6 @@ $(B)/tests/templates.c: templates/embed.sh tests/unit/tmpl/odd.cfg
 	$(call say,EMBED,$@)mkdir -p $(@D) && $^ >$@
 .PRECIOUS: $(B)/%.o $(B)/tests/unit/%.o
 
-check: check-layers check-corpus check-tests
-	@echo "check: all passed"
-
-check-layers: $(OBJ) $(CMD_OBJ)
-	$(Q)tests/layers.sh
-	$(Q)tests/sizes.sh
-	$(Q)tests/words.sh
-	$(Q)tests/libraries.sh
-	$(Q)tests/negations.sh
-	$(Q)tests/checks.py
-	$(Q)tests/calls.py $(B)/calls
-	$(Q)$(if $(SANFLAGS),,tests/symbols.sh $(B) $^)
-	$(Q)tests/ssh/check
-
 # The tests that take longest start first. Under sanitizers, 12 at once starve each other.
 SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
 	%/check-script.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
@@ -155,10 +141,20 @@ SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
 # These use only the virtual clock, so a busy machine cannot fail them. SIMULATED_DONE=1 leaves them out.
 TIMELESS := $(filter-out %/test_round,$(MEMOIZED))
+# These read the source, and the last ones the inputs that fuzzing has found.
+READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations.sh checks.py ssh/check) \
+	'tests/calls.py $(B)/calls' 'tests/symbols.sh $(B)'
+REPLAYS := $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
+REPLAYED := $(foreach name,$(notdir $(CORPORA)),'$(B)/tests/fuzz/fuzz_$(name) tests/fuzz/corpus/$(name)')
+EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) tests/each
+
+check: $(UNIT_BIN) $(REPLAYS) $(B)/hactl
+	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(TIMELESS)),$(SLOW) \
+	$(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
+check-source: $(B)/hactl
+	$(Q)$(EACH) "$$(nproc)" $(READING)
 check-simulated: $(TIMELESS)
-	$(Q)printf '%s\n' $(filter $^,$(SLOW)) $(filter-out $(SLOW),$^) | xargs -P "$$(nproc)" --process-slot-var=SLOT -n 1 tests/run.sh
-check-tests: $(UNIT_BIN) $(B)/hactl
-	$(Q)printf '%s\n' $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(TIMELESS)),$(SLOW) $(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) | HACTL=$(abspath $(B)/hactl) xargs -P $(if $(SANFLAGS),5,12) --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)$(EACH) "$$(nproc)" $(filter $^,$(SLOW)) $(filter-out $(SLOW),$^)
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
@@ -166,19 +162,16 @@ check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
 
 # Runs the inputs that fuzzing has found, without a fuzzer.
 $(B)/tests/fuzz/%: tests/fuzz/%.c tests/fuzz/replay.c $(LIB)
-	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) -UNDEBUG $(CFLAGS) -Wno-missing-prototypes $(LDFLAGS) -o $@ $(filter %.c,$^) $(LIB) $(PKG_LIBS)
-
-check-corpus: $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
-	$(Q)for t in $^; do $$t tests/fuzz/corpus/$${t##*/fuzz_} || exit 1; done
+	$(call say,CC,$@)mkdir -p $(@D) && $(CC) $(CPPFLAGS) -UNDEBUG $(CFLAGS) -O0 -U_FORTIFY_SOURCE -Wno-missing-prototypes $(LDFLAGS) $(QUICK_LD) -o $@ $(filter %.c,$^) $(LIB) $(PKG_LIBS)
 
 # Kills each simulated command at every point, where 'make check' takes a sample.
 KILLED := $(patsubst %.c,$(B)/%,$(shell grep -l kill_stride $(UNIT) /dev/null))
 check-kills: $(KILLED) tests/cli/maintenance.sh
-	$(Q)printf '%s\n' $^ | HACTL=$(abspath $(B)/hactl) EVERY=1 LIMIT=14400 xargs -P 5 --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)EVERY=1 LIMIT=14400 $(EACH) 5 $^
 
 # Gives each simulated command a short fault at every moment, where 'make check' takes a sample.
 check-sweep: $(SWEPT)
-	$(Q)printf '%s\n' $^ | SWEEP=all LIMIT=14400 xargs -P "$$(nproc)" --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)SWEEP=all LIMIT=14400 $(EACH) "$$(nproc)" $^
 
 # FULL=1: more cases of long loops, and every transport. Without it, tests take a sample of them.
 check-san:
@@ -196,7 +189,7 @@ THREADED := run/test_run run/test_pool run/test_lock remote/test_fake remote/tes
 	steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way
 check-tsan:
 	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
-	$(Q)printf '%s\n' $(THREADED:%=build-tsan/tests/unit/%) | FULL=1 LIMIT=2400 TSAN_OPTIONS=halt_on_error=1 xargs -P 8 --process-slot-var=SLOT -n 1 tests/run.sh
+	$(Q)FULL=1 LIMIT=2400 TSAN_OPTIONS=halt_on_error=1 tests/each 8 $(THREADED:%=build-tsan/tests/unit/%)
 
 # Runs some of them, and tests that read outside input, under valgrind.
 GRINDED := run/test_run run/test_pool remote/test_run remote/test_files steps/test_bootstrap steps/test_half_joined ssh/test_exec
@@ -369,6 +362,6 @@ check-packages:
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-layers check-simulated check-tests check-libssh2-1.11 check-corpus check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
+.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)

@@ -1,9 +1,10 @@
 #!/bin/sh
-# symbols.sh BUILD OBJECT...: every external symbol must be used outside its file, or in it and in a
+# symbols.sh BUILD: every external symbol must be used outside its file, or in it and in a
 # test. Its name must begin with the name of its module, or with the first word of a file name in
 # the module.
 build=$1
-shift
+# shellcheck disable=SC2046 # paths without spaces
+set -- "$build"/*.o $(ls cmd/*.c pkg/*/*.c | sed "s|.*|$build/&|; s|c\$|o|")
 nm -A "$@" | awk '
 	{ split($1, at, ":"); file = at[1]; type = $(NF - 1); symbol = $NF }
 	type ~ /^[TDBRC]$/ && file ~ /\/pkg\// { home[symbol] = file }
