@@ -24,6 +24,7 @@ ${CC:-cc} -std=gnu23 -Wall -Wextra -Werror $sanitize -I"$top/pkg" -I"$top/cmd" -
 	$(pkg-config --cflags --libs yaml-0.1 libssh2 openssl libcurl jansson) -pthread || die "the example does not compile"
 mkdir tests
 ln -s "$tests/cli/lib.sh" "$tests/ssh" tests
+ln -s "$tests/cli" .
 cp hello.sh tests
 needs_root "the example cannot run"
 HACTL=$work/hactl sh tests/hello.sh || die "the example's test fails"
