@@ -106,8 +106,10 @@ QUICK_LD := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
 	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) $(QUICK_LD) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
 SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
-$(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open
+$(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open,--wrap=curl_easy_setopt
+$(SIMULATED): $(B)/tests/unit/steps/shortcut.o
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
+$(SIMULATED) $(HOSTED): $(B)/tests/unit/steps/sim.o
 $(HOSTED): $(CMD_OBJ)
 $(HOSTED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check \
 	kube_request kube_header kube_served round_watch_api pki_check_pair)
@@ -116,8 +118,10 @@ $(ROTATED): $(CMD_OBJ)
 $(ROTATED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run remote_check remote_get remote_put \
 	kube_request kube_header kube_served clock_poll_pause round_watch_api X509_verify)
 MEMOIZED := $(sort $(SIMULATED) $(HOSTED) $(ROTATED))
+$(MEMOIZED): $(B)/tests/unit/memo.o $(B)/tests/unit/trouble.o
 $(MEMOIZED): WRAP += -Wl,--wrap=PEM_read_bio_X509,--wrap=PEM_read_bio_PrivateKey
 CLOCKED := $(MEMOIZED) $(patsubst %.c,$(B)/%,$(shell grep -l '\./clock\.h"' $(UNIT) /dev/null))
+$(CLOCKED): $(B)/tests/unit/clock.o
 $(CLOCKED): WRAP += -Wl,--wrap=clock_gettime,--wrap=nanosleep
 SWEPT := $(patsubst %.c,$(B)/%,$(shell grep -l 'sweep\.h"' $(UNIT) /dev/null))
 $(SWEPT): WRAP += -Wl,--wrap=run_tell
@@ -140,7 +144,7 @@ SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/
 # These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
 # These use only the virtual clock, so a busy machine cannot fail them. SIMULATED_DONE=1 leaves them out.
-TIMELESS := $(filter-out %/test_round,$(MEMOIZED))
+TIMELESS := $(MEMOIZED)
 # These read the source, and the last ones the inputs that fuzzing has found.
 READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations.sh checks.py ssh/check) \
 	'tests/calls.py $(B)/calls' 'tests/symbols.sh $(B)'
@@ -364,4 +368,4 @@ clean:
 
 .PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
--include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(UNIT_BIN:=.d)
+-include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(wildcard $(B)/tests/unit/*.d $(B)/tests/unit/*/*.d)

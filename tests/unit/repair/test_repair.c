@@ -19,7 +19,7 @@ static struct {
 	const char *named;
 	bool declines, cures_fail, snapshot_fails, snapshot_ends_m2;
 	int lags;       /* so many hashes of m2 are from before a compaction */
-	size_t effects; /* of the last run: see count_effects() */
+	size_t effects; /* of the last run: see sim_count_effects() */
 	size_t writes;
 	struct told told;
 } t;
@@ -114,13 +114,13 @@ static void assert_run(run_recipe *recipe, enum err_kind status, const char *don
 {
 	auto_err struct err err = ERR_INIT;
 	const char *scripts[SIM_NODES];
-	size_t effects = count_effects(&sim, scripts), writes = sim.writes;
+	size_t effects = sim_count_effects(&sim, scripts), writes = sim.writes;
 
 	*t.done = '\0';
 	if (run_recipe_on(&sim, recipe, &t.told, &err) != (status ? -1 : 0) || err.kind != status || strcmp(t.done, done))
 		fail_msg("did '%s', and ended with %d: %s (step '%s', problem '%s')", t.done, err.kind, err.msg ?: "",
 			 t.told.step, t.told.problem);
-	t.effects = count_effects(&sim, scripts) - effects;
+	t.effects = sim_count_effects(&sim, scripts) - effects;
 	t.writes = sim.writes - writes;
 }
 

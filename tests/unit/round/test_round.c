@@ -279,12 +279,11 @@ static void a_cluster_is_created_restarted_and_left_through_tls_and_beside_the_p
 	sim_start(&s);
 	s.uses_tls = true;
 	assert_applies(&s, true);
-	clock_is_real = true;
-	int rc = run_recipe_on(&s, restart_all, &told, &err);
-
-	clock_is_real = false;
-	if (rc < 0)
+	s.has_probe = true;
+	if (run_recipe_on(&s, restart_all, &told, &err) < 0)
 		fail_msg("%s", err.msg);
+	s.has_probe = false;
+	assert_int_equal(s.probes, 1);
 	assert_string_equal(s.restarted, "2 3 1 ");
 	assert_true(s.api.connections > 0 && s.nodes[1].gateway.connections > 0);
 	if (run_recipe_on(&s, remove_m3, &told, &err) < 0)

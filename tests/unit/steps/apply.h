@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "shortcut.h"
 #include "sim.h"
 #include "kinds/kinds.h"
 #include "run/start.h"
@@ -89,51 +88,14 @@ static inline bool only_m2(void *ctx, const char *node, const char *why)
 	return !strcmp(node, "m2");
 }
 
-/* Scripts that only read, and the frame of remote_get(). */
-static inline bool only_reads(const char *script)
-{
-	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh", "upgrade-check.sh", "restart-check.sh",
-						 "machine-survey.sh", "machine-source.sh", "containerd-survey.sh", "containerd-try.sh", "settings-look.sh",
-						 "unit-state.sh" };
-	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
-					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
-					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",
-					     "ls /var/lib/hactl/installing ", "ss -Hltn sport" };
-
-	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
-		if (strstr(script, tmpl_text(templates[i])))
-			return true;
-	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
-		if (strstr(script, lines[i]))
-			return true;
-	return false;
-}
-
-/* Counts the scripts that may have changed a node, the files put there, and the writes to the API
- * and etcd. Sets scripts to each node's last such script. */
-static inline size_t count_effects(const struct sim *s, const char *scripts[SIM_NODES])
-{
-	size_t n = s->writes;
-
-	for (int i = 0; i < SIM_NODES; i++) {
-		const struct strs *ran = remote_fake_scripts(s->nodes[i].fake);
-
-		n += remote_fake_puts(s->nodes[i].fake)->n;
-		for (size_t k = 0; k < ran->n; k++)
-			if (!only_reads(ran->v[k]))
-				n++, scripts[i] = ran->v[k];
-	}
-	return n;
-}
-
 /* Dry runs are the same code as real ones, so an effect in a check would reach the nodes. */
-static inline int run_dry(const struct sim *s, struct run *r, run_recipe *recipe, struct err *err)
+static inline int run_dry(struct sim *s, struct run *r, run_recipe *recipe, struct err *err)
 {
 	const char *before[SIM_NODES] = { 0 }, *after[SIM_NODES] = { 0 };
-	size_t effects = count_effects(s, before);
+	size_t effects = sim_count_effects(s, before);
 	int rc = run_start(r, recipe, err);
 
-	effects = count_effects(s, after) - effects;
+	effects = sim_count_effects(s, after) - effects;
 	for (int i = 0; i < SIM_NODES; i++)
 		if (after[i] != before[i])
 			fail_msg("a dry run ran this on m%d:\n%.900s", i + 1, after[i]);

@@ -1,23 +1,24 @@
 /*
  * Answers requests to the simulated API and etcd in the process, because TLS would take most of a test's time. It checks no
- * certificate, and no probe measures outages. A test sets sim.uses_tls and clock_is_real for these; HANDSHAKES=1 gives TLS to all tests.
+ * certificate, and no probe measures outages. A test sets sim.uses_tls and sim.has_probe for these; HANDSHAKES=1 gives TLS to all tests.
  *
  * The linker sends the program's calls here: see SIMULATED in the Makefile.
  */
-#ifndef TESTS_STEPS_SHORTCUT_H
-#define TESTS_STEPS_SHORTCUT_H
-
+#define _GNU_SOURCE
 #include "kube/etcd.h"
 #include "kube/parts.h"
 #include "probe/probe.h"
 #include "sim.h"
 
+#define HANG_MS (5 * 60000L)
+
 typeof(etcd_open) __real_etcd_open, __wrap_etcd_open;
 typeof(kube_request) __real_kube_request, __wrap_kube_request;
 typeof(kube_served) __real_kube_served, __wrap_kube_served;
 typeof(probe_open) __real_probe_open, __wrap_probe_open;
+typeof(curl_easy_setopt) __real_curl_easy_setopt, __wrap_curl_easy_setopt;
 
-static inline bool shortcut_is_open(void)
+static bool shortcut_is_open(void)
 {
 	return sim_running && !sim_running->uses_tls;
 }
@@ -40,7 +41,7 @@ struct kube *__wrap_etcd_open(const char *host, int port, const struct buf *ca, 
 }
 
 /* Returns NULL if the real client must find out that nothing listens there. */
-static inline const struct server *shortcut_find(const struct kube *k)
+static const struct server *shortcut_find(const struct kube *k)
 {
 	const char *host = k->to_host ?: k->config.host;
 	int port = k->to_host ? k->to_port : k->config.port;
@@ -54,12 +55,12 @@ static inline const struct server *shortcut_find(const struct kube *k)
 	return r && !strcmp(host, "127.0.0.1") && port == sim_layout.etcd_port && sim_etcd_listens(r) ? &r->node->gateway : NULL;
 }
 
-static inline bool shortcut_is_off(const struct kube *k, const struct server *s)
+static bool shortcut_is_off(const struct kube *k, const struct server *s)
 {
 	return s->off && !strcmp(s->off, k->to_host ?: k->config.host);
 }
 
-static inline int shortcut_send(struct kube *k, const struct server *s, const struct kube_request *q, struct kube_answer *a,
+static int shortcut_send(struct kube *k, const struct server *s, const struct kube_request *q, struct kube_answer *a,
 				struct err *err)
 {
 	a->may_return = k->answered;
@@ -103,9 +104,35 @@ int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct 
 	return __real_kube_served(k, timeout_ms, expires, err);
 }
 
+/* A run on the virtual clock could end before the probe's first answer. */
 struct probe *__wrap_probe_open(const struct probe_options *o, struct err *err)
 {
-	return clock_is_real ? __real_probe_open(o, err) : NULL;
+	struct probe *p = sim_running && sim_running->has_probe ? __real_probe_open(o, err) : NULL;
+	auto_probe_log struct probe_log log = { 0 };
+
+	while (p && !log.n) {
+		usleep(1000);
+		probe_read(p, 0, &log);
+	}
+	if (p)
+		sim_running->probes += log.v->result == PROBE_OK;
+	return p;
 }
 
-#endif
+/* libcurl measures its limits in real time, which a busy machine could exceed. */
+CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
+{
+	bool is_limit = option == CURLOPT_TIMEOUT_MS || option == CURLOPT_CONNECTTIMEOUT_MS;
+	CURLcode code;
+	va_list args;
+
+	va_start(args);
+	if (option < CURLOPTTYPE_OBJECTPOINT)
+		code = __real_curl_easy_setopt(curl, option, is_limit ? HANG_MS : va_arg(args, long));
+	else if (option >= CURLOPTTYPE_OFF_T && option < CURLOPTTYPE_BLOB)
+		code = __real_curl_easy_setopt(curl, option, va_arg(args, curl_off_t));
+	else
+		code = __real_curl_easy_setopt(curl, option, va_arg(args, void *));
+	va_end(args);
+	return code;
+}

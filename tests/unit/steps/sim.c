@@ -1,0 +1,1014 @@
+#define _GNU_SOURCE
+#include "sim.h"
+
+struct sim_layout sim_layout = { "/etc/kubernetes/pki", "/var/lib/etcd", 2379, 2380 };
+struct sim *sim_running;
+
+/* ---- etcd ---- */
+
+static bool sim_etcd_runs(const struct sim_node *n)
+{
+	return !n->off && n->etcd && n->member >= SIM_LEARNER && n->certs != SIM_ENDED;
+}
+
+bool sim_has_quorum(const struct sim *s)
+{
+	int voting = 0, running = 0;
+
+	for (int i = 0; i < SIM_NODES; i++) {
+		bool votes = s->nodes[i].member == SIM_ANNOUNCED || s->nodes[i].member == SIM_STARTED;
+
+		voting += votes;
+		running += votes && sim_etcd_runs(&s->nodes[i]);
+	}
+	return !s->no_leader && running > voting / 2;
+}
+
+static void sim_list_members(const struct sim *s, struct buf *body)
+{
+	buf_puts(body, "{\"members\":[");
+	for (int i = 0, n = 0; i < SIM_NODES; i++) {
+		enum sim_member m = s->nodes[i].member;
+
+		if (m == SIM_NONE)
+			continue;
+		buf_printf(body, "%s{\"ID\":\"%d\",\"peerURLs\":[\"https://", n++ ? "," : "", 100 + i);
+		if (i == 2 && s->m3_peer)
+			buf_puts(body, s->m3_peer);
+		else
+			buf_printf(body, "127.0.1.1%d", i + 1);
+		buf_printf(body, ":%d\"]%s", sim_layout.peer_port, m == SIM_LEARNER ? ",\"isLearner\":true" : "");
+		if (m == SIM_STARTED || (s->names_learners && sim_etcd_runs(&s->nodes[i])))
+			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : "m", i + 1);
+		buf_puts(body, "}");
+	}
+	buf_puts(body, "]}");
+}
+
+void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
+{
+	struct sim_node *n = ctx;
+	struct sim *s = n->sim;
+	const char *id = strstr(request, "{\"ID\":\"");
+	struct buf body = BUF_INIT;
+	int status = 200;
+
+	pthread_mutex_lock(&s->lock);
+	s->writes += strncmp(request, "GET ", 4) && !strstr(request, "/member/list ") && !strstr(request, "/maintenance/status ") && !strstr(request, "/HashKV ") &&
+		     (!strstr(request, "/maintenance/alarm ") || strstr(request, "ACTIVATE"));
+	if (s->restarting && !s->full) {
+		s->restarting--;
+		status = 503;
+		buf_puts(&body, "{\"message\":\"etcdserver: server stopped\"}");
+	} else if (n->member == SIM_LEARNER && !strstr(request, "/maintenance/status ")) {
+		status = 503;
+		buf_puts(&body, "{\"message\":\"etcdserver: rpc not supported for learner\"}");
+	} else if (strstr(request, "/member/list ")) {
+		sim_list_members(s, &body);
+	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
+		s->nodes[atoi(id + 7) - 100].member = SIM_NONE;
+		__atomic_add_fetch(&s->taken_out, 1, __ATOMIC_RELAXED);
+		buf_puts(&body, "{}");
+	} else if (strstr(request, "/member/promote ") && id && sim_has_quorum(s)) {
+		s->nodes[atoi(id + 7) - 100].member = SIM_STARTED;
+		buf_puts(&body, "{}");
+	} else if (strstr(request, "/transfer-leadership ")) {
+		s->leader = atoi(strstr(request, "\"targetID\":\"") + 12) - 100;
+		buf_puts(&body, "{}");
+	} else if (strstr(request, "/etcdserverpb.Maintenance/Snapshot ") && s->snapshot) {
+		s->copied = n->number;
+		buf_add(&body, buf_str(s->snapshot), s->snapshot->len);
+	} else if (strstr(request, "/etcdserverpb.Maintenance/HashKV ")) {
+		buf_add(&body, (char[]){ 0, 0, 0, 0, 4, 2 << 3, n->hash, 3 << 3, n->compacted }, 9);
+	} else if (strstr(request, "/maintenance/defragment ")) {
+		snprintf(s->defragmented + strlen(s->defragmented), 3, "%d ", n->number);
+		buf_puts(&body, "{}");
+	} else if (strstr(request, "/kv/range ")) {
+		buf_puts(&body, s->range && !strstr(request, "min_mod_revision") ? s->range : "{}");
+	} else if (strstr(request, "/kv/compaction ")) {
+		status = s->compacted ? 400 : s->drops_compaction ? 503 : 200;
+		buf_puts(&body, s->compacted ? "{\"message\":\"etcdserver: mvcc: required revision has been compacted\",\"code\":11}" : "{}");
+		s->compacted = true;
+	} else if (strstr(request, "/maintenance/alarm ")) {
+		if (strstr(request, "DEACTIVATE") && strstr(request, "\"memberID\":\"100\""))
+			s->full = false;
+		buf_puts(&body, !s->full ? "{}" :
+			 "{\"alarms\":[{\"memberID\":\"100\",\"alarm\":\"NOSPACE\"}]}");
+	} else if (strstr(request, "/maintenance/status ")) {
+		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\",\"revision\":\"%d\"},\"version\":\"%s\",\"raftIndex\":\"%d\"",
+			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
+		if (sim_has_quorum(s))
+			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
+		if (n->member == SIM_LEARNER)
+			buf_puts(&body, ",\"isLearner\":true");
+		buf_puts(&body, n->has_alarm ? ",\"errors\":[\"alarm\"]}" : "}");
+	} else {
+		status = 503;
+		buf_puts(&body, "{\"message\":\"etcdserver: no leader\"}");
+	}
+	pthread_mutex_unlock(&s->lock);
+	buf_printf(answer, "HTTP/1.1 %d X\r\nGrpc-Status: %s\r\nContent-Length: %zu\r\n\r\n", status,
+		   s->grpc ? s->grpc : "0", body.len);
+	buf_add(answer, buf_str(&body), body.len);
+	buf_release(&body);
+}
+
+/* ---- the API ---- */
+
+void sim_describe(const struct sim *s, int i, struct buf *out)
+{
+	const struct sim_node *n = &s->nodes[i];
+
+	buf_printf(out, "{\"metadata\":{\"name\":\"m%d\",\"labels\":{%s},\"annotations\":{%s}},\"spec\":{%s},", i + 1,
+		   n->etcd && !n->unmarked ? "\"node-role.kubernetes.io/control-plane\":\"\"" : "",
+		   n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
+	buf_printf(out, "\"status\":{\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"127.0.1.1%d\"}],"
+		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\",\"containerRuntimeVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
+		   i && s->exchanged ? 4 - i : i + 1, n->kubelet && !n->kubelet_upgraded ? n->kubelet : sim_releases[n->kubelet_upgraded], n->runtime ?: "", n->unready ? "Unknown" : "True");
+}
+
+void sim_respond(void *ctx, const char *request, struct buf *answer)
+{
+	struct sim *s = ctx;
+	struct buf body = BUF_INIT;
+	const char *failure = "500 Internal Server Error";
+	bool works;
+
+	pthread_mutex_lock(&s->lock);
+	s->writes += strncmp(request, "GET ", 4) && !strstr(request, "dryRun");
+	works = sim_has_quorum(s) && !s->killed;
+	if (!works) {
+		buf_puts(&body, "{\"kind\":\"Status\",\"message\":\"etcdserver: request timed out\"}");
+	} else if (s->asked && s->asked(s, request, &body)) {
+		works = strncmp(buf_str(&body), SIM_FORBIDDEN, sizeof(SIM_FORBIDDEN) - 2) != 0; /* it may have a message */
+		failure = "403 Forbidden";
+	} else if (strstr(request, "/subjectaccessreviews")) {
+		buf_printf(&body, "{\"status\":{\"allowed\":%s}}", s->lacks_binding ? "false" : "true");
+	} else if (strstr(request, "/tokenreviews ")) {
+		buf_puts(&body, "{\"status\":{\"authenticated\":true}}");
+	} else if (strstr(request, "/proxy/configz ")) {
+		buf_puts(&body, "{\"kubeletconfig\":{\"maxPods\":200}}");
+	} else if (strstr(request, "/clusterrolebindings ")) {
+		s->lacks_binding = false;
+		buf_puts(&body, "{}");
+	} else if (strstr(request, " /livez") || strstr(request, " /readyz")) {
+		buf_puts(&body, "ok");
+	} else if (!strncmp(request, "GET /api/v1/pods?fieldSelector=spec.nodeName%3Dm3&", 50) && s->pods) {
+		buf_printf(&body, "{\"items\":[%s]}", s->pods);
+	} else if (strstr(request, "/eviction ") && s->two_budgets) {
+		works = false;
+		buf_puts(&body, "{\"message\":\"This pod has more than one PodDisruptionBudget\"}");
+	} else if (strstr(request, "/pods?dryRun=All ") && s->admission) {
+		works = false;
+		if (strstr(s->admission, "denied the request"))
+			failure = "400 Bad Request";
+		buf_printf(&body, "{\"message\":\"%s\"}", s->admission);
+	} else if (strstr(request, "/eviction ")) {
+		s->evicted += !strstr(request, "dryRun");
+		s->pods = strstr(request, "dryRun") ? s->pods : NULL;
+		for (int i = 0; i < SIM_NODES; i++)
+			s->nodes[i].off |= s->nodes[i].off_in_drain && !s->pods;
+		buf_puts(&body, "{}");
+	} else if (!strncmp(request, "DELETE /api/v1/namespaces/default/pods/", 39) && strstr(request, "\"gracePeriodSeconds\":0")) {
+		s->pods = NULL;
+		buf_puts(&body, "{}");
+	} else if (!strncmp(request, "PATCH /api/v1/nodes/m", 21) && strstr(request, "unschedulable")) {
+		s->nodes[request[21] - '1'].cordoned = strstr(request, "\"unschedulable\":true");
+		buf_puts(&body, "{}");
+	} else if (!strncmp(request, "GET /api/v1/nodes/m", 19)) {
+		sim_describe(s, request[19] - '1', &body);
+	} else if (!strncmp(request, "GET /api/v1/nodes", 17)) {
+		buf_puts(&body, "{\"kind\":\"NodeList\",\"items\":[");
+		for (int i = 0, n = 0; i < SIM_NODES; i++)
+			if (s->nodes[i].listed && (i != 2 || !s->late_m3)) {
+				buf_puts(&body, n++ ? "," : "");
+				sim_describe(s, i, &body);
+			}
+		buf_puts(&body, "]}");
+		s->late_m3 -= s->late_m3 && s->nodes[2].listed;
+	} else if (strstr(request, "/namespaces/kube-system/leases/")) {
+		s->renewals += !s->managers_wait;
+		buf_printf(&body, "{\"spec\":{\"renewTime\":\"%d\"}}", s->renewals);
+	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->installed) {
+		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/v1beta2\\n"
+			   "kind: ClusterConfiguration\\nkubernetesVersion: %s\\n\"}}", sim_releases[s->applied]);
+	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->settings) {
+		s->kept |= !strncmp(request, "PATCH", 5) && strstr(request, "initial-cluster-state: existing");
+		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"%s%s\"}}", s->settings,
+			   s->kept ? "etcd: {local: {extraArgs: {initial-cluster-state: existing}}}\\n" : "");
+	} else if (strstr(request, "/configmaps/kubelet-config-1.20 ") && s->settings) {
+		buf_puts(&body, "{\"data\":{\"kubelet\":\"apiVersion: kubelet.config.k8s.io/v1beta1\\n"
+				"kind: KubeletConfiguration\\nmaxPods: 200\\n\"}}");
+	} else {
+		int node;
+
+		s->tokens_ended += !strncmp(request, "DELETE /api/v1/namespaces/kube-system/secrets/bootstrap-token-", 62);
+		if (sscanf(request, "DELETE /api/v1/nodes/m%d", &node) == 1)
+			s->nodes[node - 1].listed = false;
+		if (sscanf(request, "PATCH /api/v1/nodes/m%d", &node) == 1 && strstr(request, "\"labels\""))
+			s->nodes[node - 1].unmarked = false;
+		buf_puts(&body, "{}");
+	}
+	pthread_mutex_unlock(&s->lock);
+	buf_printf(answer, "HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
+		   !works ? failure : strncmp(request, "POST", 4) ? "200 OK" : "201 Created", body.len);
+	buf_add(answer, buf_str(&body), body.len);
+	buf_release(&body);
+}
+
+int sim_ask(typeof(sim_respond) *respond, void *ctx, const struct kube_request *q, struct buf *out)
+{
+	auto_free char *request = buf_text("%s %s HTTP/1.1\r\n%s\r\n%.*s", q->method, q->path,
+					   q->upgrades ? "Connection: Upgrade\r\n" : "", (int)q->len, q->body ?: "");
+	auto_buf struct buf answer = BUF_INIT;
+
+	respond(ctx, request, &answer);
+	if (!answer.len)
+		return 0;
+	const char *body = strstr(answer.data, "\r\n\r\n") + 4;
+
+	buf_add(out, body, answer.len - (size_t)(body - answer.data));
+	return atoi(strchr(answer.data, ' '));
+}
+
+/* ---- a node ---- */
+
+/* The caller frees it. */
+static char *sim_path(const char *name)
+{
+	return *name == '/' ? strs_copy(name) : buf_text("%s/%s", sim_layout.pki, name);
+}
+
+const char *sim_text(const struct sim_node *n, const char *name, mode_t *mode)
+{
+	auto_free char *path = sim_path(name);
+
+	return remote_fake_text(n->fake, path, mode);
+}
+
+void sim_file(struct sim_node *n, const char *name, const char *text, mode_t mode)
+{
+	auto_free char *path = sim_path(name);
+
+	remote_fake_file(n->fake, path, text, mode);
+}
+
+static void sim_kubeconfig(const struct sim *s, struct buf *out)
+{
+	char url[64];
+
+	snprintf(url, sizeof(url), "https://" SIM_VIP ":%d", s->api.port);
+	kubeconfig_for(out, url, &s->ca, &s->client, "");
+}
+
+void sim_put_admin_conf(struct sim_node *n)
+{
+	struct buf conf = BUF_INIT;
+
+	sim_kubeconfig(n->sim, &conf);
+	sim_file(n, "/etc/kubernetes/admin.conf", buf_str(&conf), 0600);
+	buf_release(&conf);
+}
+
+static void sim_start_etcd(struct sim_node *n)
+{
+	sim_file(n, "etcd/healthcheck-client.crt", n->sim->etcd_client.cert_pem, 0644);
+	sim_file(n, "etcd/healthcheck-client.key", n->sim->etcd_client.key_pem, 0600);
+	sim_file(n, "/etc/kubernetes/manifests/etcd.yaml",
+		 "spec:\n  containers:\n  - command:\n    - etcd\n    - --initial-cluster=m1=https://127.0.1.11:2380\n"
+		 "    - --listen-peer-urls=https://127.0.1.11:2380\n    - --name=m1\n", 0600);
+	n->etcd = n->etcd_data = true;
+	n->member = SIM_STARTED;
+}
+
+void sim_init(struct sim_node *n)
+{
+	const struct sim *s = n->sim;
+
+	sim_file(n, "ca.crt", s->ca.cert_pem, 0644);
+	sim_file(n, "ca.key", s->ca.key_pem, 0600);
+	sim_file(n, "etcd/ca.crt", s->etcd_ca.cert_pem, 0644);
+	sim_file(n, "etcd/ca.key", s->etcd_ca.key_pem, 0600);
+	sim_file(n, "front-proxy-ca.crt", s->front.cert_pem, 0644);
+	sim_file(n, "front-proxy-ca.key", s->front.key_pem, 0600);
+	sim_file(n, "sa.pub", s->sa.pub_pem, 0644);
+	sim_file(n, "sa.key", s->sa.key_pem, 0600);
+	sim_put_admin_conf(n);
+	n->kubelet_conf = n->apiserver = n->listed = true;
+	sim_start_etcd(n);
+	*n->interrupted = '\0';
+}
+
+static bool sim_shared_pki_is_there(const struct sim_node *n)
+{
+	static const char *const names[] = { "ca.crt", "ca.key", "sa.key", "etcd/ca.key", "front-proxy-ca.key" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (!sim_text(n, names[i], NULL))
+			return false;
+	return true;
+}
+
+static int sim_release_in(const char *script)
+{
+	const char *version = strstr(script, "version='");
+
+	if (!version)
+		return 0;
+	version += strlen("version='");
+	version += *version == 'v';
+	return !strncmp(version, &SIM_LATER "'"[1], strlen(SIM_LATER)) ? 2 : !strncmp(version, &SIM_NEXT "'"[1], strlen(SIM_NEXT));
+}
+
+/* One node after the other, and no kubelet before all control planes. */
+static int sim_upgrade(struct sim_node *n, const char *script)
+{
+	struct sim *s = n->sim;
+	const char *part = strstr(script, "part='apply'") ? "apply" : "node";
+
+	int release = sim_release_in(script);
+
+	assert_true(release);
+	snprintf(s->upgrades + strlen(s->upgrades), sizeof(s->upgrades) - strlen(s->upgrades), "%s%d ", part, n->number);
+	s->applied = *part == 'a' ? release : s->applied;
+	assert_int_equal(s->applied, release);
+	n->upgraded = n->apiserver ? release : 0;
+	*n->upgrading = '\0';
+	if (!s->breaks_upgrade)
+		return 0;
+	snprintf(n->upgrading, sizeof(n->upgrading), "%s %s", part, sim_releases[release]);
+	s->breaks_upgrade = false;
+	return SIM_BREAKS;
+}
+
+/* What templates/kubeadm-run.sh does; the words are its variables. */
+static int sim_kubeadm(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "verb='upgrade'"))
+		return sim_upgrade(n, script);
+	if (strstr(script, "verb='init'"))
+		return sim_init(n), 0;
+	if (n->sim->m3_is_worker && n->number == 3) {
+		n->kubelet_conf = n->listed = true;
+		return 0;
+	}
+	if ((n->listed && !n->kubelet_conf) || !sim_shared_pki_is_there(n))
+		return 1;
+	n->kubelet_conf = n->apiserver = n->listed = true;
+	if (strstr(script, "part='prepare'")) {
+		strcpy(n->interrupted, "join");
+	} else {
+		if (n->member != SIM_NONE || n->etcd_data || !sim_has_quorum(n->sim))
+			return 1;
+		n->sim->etcd_joins++;
+		if (n->sim->breaks_etcd_join) {
+			n->sim->breaks_etcd_join = false;
+			n->member = SIM_ANNOUNCED;
+			return SIM_BREAKS;
+		}
+		sim_start_etcd(n);
+		n->unmarked = false;
+		*n->interrupted = '\0';
+	}
+	return 0;
+}
+
+/* What templates/kubeadm-clean.sh does. */
+static void sim_clean(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "how='reset'")) {
+		if (strstr(script, "member='gone'") && !(n->off && n->sim->other_names))
+			assert_int_equal(n->member, SIM_NONE);
+		else if (n->etcd && sim_has_quorum(n->sim))
+			n->member = SIM_NONE;
+		n->kubelet_conf = n->apiserver = n->etcd = false;
+		n->etcd_data &= n->sim->m3_is_worker && n->number == 3; /* of another program */
+	}
+	if (!strstr(script, "how='wait'"))
+		*n->interrupted = '\0';
+}
+
+/* Others that have not started have no name yet, but a number. */
+static void sim_initial_cluster(const struct sim_node *n, struct buf *out)
+{
+	const char *comma = "--initial-cluster=";
+
+	for (int i = 0; i < SIM_NODES; i++) {
+		const struct sim_node *o = &n->sim->nodes[i];
+
+		if (o->member == SIM_NONE)
+			continue;
+		if (o == n || o->member == SIM_STARTED)
+			buf_printf(out, "%sm%d=", comma, i + 1);
+		else
+			buf_printf(out, "%s%x=", comma, 100 + i);
+		buf_printf(out, "https://127.0.1.1%d:2380", i + 1);
+		comma = ",";
+	}
+	buf_puts(out, "\n");
+}
+
+/* What templates/etcd-start.sh does. */
+static void sim_revive(struct sim_node *n, const char *script)
+{
+	char name[32], url[64];
+	struct buf list = BUF_INIT;
+
+	assert_int_equal(n->member, SIM_ANNOUNCED);
+	if (!n->etcd) {
+		snprintf(name, sizeof(name), "--name=m%d\n", n->number);
+		snprintf(url, sizeof(url), "--listen-peer-urls=https://127.0.1.1%d:2380\n", n->number);
+		sim_initial_cluster(n, &list);
+		assert_non_null(strstr(script, name));
+		assert_non_null(strstr(script, url));
+		assert_non_null(strstr(script, buf_str(&list)));
+		assert_non_null(strstr(script, "    - --initial-cluster-state=existing\n"));
+	}
+	buf_release(&list);
+	sim_start_etcd(n);
+}
+
+void sim_take_id(struct sim_node *n, const char *script, size_t len)
+{
+	const char *at = memmem(script, len, "id='", 4);
+
+	assert_non_null(at);
+	at += 4 + strspn(at + 4, "\\'");
+	snprintf(n->id, sizeof(n->id), "%.*s", (int)strcspn(at, "\\'"), at);
+}
+
+/* What templates/job.sh says: how a job that ran ended, or that it did not begin. */
+static void sim_follow(struct sim_node *n, const struct remote_exec *e)
+{
+	char last[sizeof(n->id)];
+
+	if (n->quiet && memmem(e->input, e->input_len, "read -r who begin", 17)) {
+		remote_fake_answer(n->fake, "read -r who begin", --n->quiet ? 77 : 0, "ab", ""); /* no whole line */
+		return;
+	}
+	if (n->busy && memmem(e->input, e->input_len, "\njob() {", 8))
+		remote_fake_answer(n->fake, "\njob() {", n->busy > 1 ? 75 : 0, "", "");
+	if (!memmem(e->input, e->input_len, "\nheard='", 8))
+		return;
+	strcpy(last, n->id);
+	sim_take_id(n, e->input, e->input_len);
+	remote_fake_answer(n->fake, "\nheard='", strcmp(last, n->id) ? 74 : n->job_dies ? 76 : 0, "", "");
+}
+
+/* It registers the node if the API does not list it, but cannot give itself a role. */
+static void sim_restart_kubelet(struct sim_node *n)
+{
+	n->kubelet_upgraded = n->new_kubelet ? n->new_kubelet : (n->sim->installed && !strcmp(n->sim->installed, SIM_NEXT));
+	for (int i = 0; i < SIM_NODES; i++)
+		assert_true(n->sim->nodes[i].upgraded >= n->kubelet_upgraded || !n->sim->nodes[i].apiserver);
+	n->kubelet_stopped = n->sim->managers_wait = false;
+	n->unmarked |= !n->listed;
+	n->listed = n->kubelet_conf;
+}
+
+static void sim_add_number(char list[64], const struct sim_node *n)
+{
+	snprintf(list + strlen(list), 3, "%d ", n->number);
+}
+
+/* What templates/certs-renew.sh does, and pods-restart.sh if that follows. */
+static void sim_renew(struct sim_node *n, const char *script)
+{
+	struct sim *s = n->sim;
+
+	assert_non_null(strstr(script, "kind: InitConfiguration"));
+	assert_non_null(strstr(script, s->configured ? s->configured : ""));
+	n->managers_outdated = !strstr(script, "kubelet did not start $name again");
+	n->certs = SIM_FRESH;
+	sim_add_number(s->renewed, n);
+	if (!n->managers_outdated)
+		sim_add_number(s->restarted, n);
+}
+
+/* What templates/etcd-restore.sh does. */
+static void sim_restore(struct sim_node *n, const char *script)
+{
+	struct sim *s = n->sim;
+
+	if (strstr(script, "how='unpack'")) {
+		s->unpacked++;
+	} else if (strstr(script, "how='stop'")) {
+		n->etcd = n->apiserver = false;
+		strcpy(n->interrupted, "restore");
+	} else if (strstr(script, "how='leave'")) {
+		assert_true(n->etcd || !strcmp(n->interrupted, "restore"));
+		n->etcd = n->apiserver = n->etcd_data = false;
+		strcpy(n->interrupted, "join after restore");
+	} else if (strstr(script, "how='start'")) {
+		for (int i = 0; i < SIM_NODES; i++) {
+			assert_true(&s->nodes[i] == n || !s->nodes[i].etcd || s->nodes[i].gone);
+			s->nodes[i].member = SIM_NONE;
+		}
+		n->apiserver = false;
+		n->etcd = n->etcd_data = true;
+		n->off = n->damaged;
+		n->member = SIM_STARTED;
+		s->leader = n->number - 1;
+		strcpy(n->interrupted, "restore");
+	} else if (strstr(script, "how='finish'")) {
+		n->apiserver = true;
+		*n->interrupted = '\0';
+	}
+}
+
+static void sim_reboot(struct sim_node *n)
+{
+	n->gone = !n->boots;
+	sim_add_number(n->sim->restarted, n);
+	remote_fake_answer(n->fake, "kernel/random/boot_id", 0, "another\n", "");
+}
+
+/* What templates/programs.sh and machine-install.sh install. */
+static void sim_install(struct sim_node *n, const char *script)
+{
+	*(strstr(script, "names='kubeadm'") ? &n->new_kubeadm : &n->new_kubelet) = sim_release_in(script);
+}
+
+/* Returns the script's exit status. */
+static int sim_effect(struct sim_node *n, const char *script)
+{
+	int status = 0;
+
+	if ((strstr(script, "\njob() {") && n->busy && --n->busy) || (n->sim->ran && n->sim->ran(n, script)))
+		return 0;
+	if (strstr(script, "\njob() {"))
+		sim_take_id(n, script, strlen(script));
+	if (strstr(script, "kubeadm init --config \"$config\"")) {
+		status = sim_kubeadm(n, script);
+		assert_true(status == 0 || status == SIM_BREAKS);
+		n->kubeadms++;
+	} else if (strstr(script, "\nheard='"))
+		n->followed++;
+	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
+		assert_true(n->kubelet_conf);
+	else if (strstr(script, "how='install'") || strstr(script, tmpl_text("machine-install.sh")))
+		sim_install(n, script);
+	else if (strstr(script, "force-new-cluster"))
+		sim_restore(n, script);
+	else if (strstr(script, "certs renew all"))
+		sim_renew(n, script);
+	else if (strstr(script, "names='kube-controller-manager kube-scheduler'"))
+		n->managers_outdated = false;
+	else if (strstr(script, "ln -sf kubelet-client-hactl.pem"))
+		n->kubelet_ended = false;
+	else if (strstr(script, "kubelet did not start $name again")) {
+		sim_add_number(n->sim->restarted, n);
+		if (strstr(script, "kubelet='yes'"))
+			sim_restart_kubelet(n);
+	}
+	else if (strstr(script, "/etc/kubernetes/.etcd.hactl"))
+		sim_revive(n, script);
+	else if (strstr(script, "systemctl reboot) "))
+		sim_reboot(n);
+	else if (strstr(script, "; restart_kubelet\n"))
+		sim_restart_kubelet(n);
+	else if (strstr(script, "/etc/sysctl.d/hactl.conf") && strstr(script, "how='apply'"))
+		n->forwarding_off = false;
+	else if (strstr(script, "finish-init"))
+		sim_clean(n, script);
+	else if (strstr(script, "mv -f .keepalived.conf.hactl \"$conf\"")) {
+		mode_t mode;
+		const char *conf = remote_fake_text(n->fake, "/etc/keepalived/.keepalived.conf.hactl", &mode);
+		const char *check = remote_fake_text(n->fake, "/etc/keepalived/.check_apiserver.sh.hactl", &mode);
+
+		assert_non_null(conf);
+		assert_non_null(check);
+		sim_file(n, "/etc/keepalived/keepalived.conf", conf, 0600);
+		sim_file(n, "/etc/keepalived/check_apiserver.sh", check, 0755);
+		n->keepalived = true;
+	}
+	return status;
+}
+
+static void sim_tell_file(const struct sim_node *n, const char *key, const char *path, struct buf *out)
+{
+	mode_t mode;
+	const char *text = remote_fake_text(n->fake, path, &mode);
+
+	if (!text)
+		return;
+	buf_printf(out, "file_%s=", key);
+	pki_base64_encode(text, strlen(text), out);
+	buf_printf(out, "\nmode_%s=%o\n", key, mode);
+}
+
+static void sim_tell_pki(const struct sim_node *n, const char *name, struct buf *out)
+{
+	char sha[65];
+	const char *text;
+	mode_t mode;
+
+	text = sim_text(n, name, &mode);
+	if (!text || (n->external_ca && !strcmp(name, "ca.key")))
+		return;
+	pki_sha256(text, strlen(text), sha);
+	buf_printf(out, "pki=%s %s %o\n", name, sha, mode);
+}
+
+void sim_tell_pod(const char *name, const char *options, struct buf *out)
+{
+	buf_printf(out, "manifest=/etc/kubernetes/manifests/%1$s.yaml\t{kind: Pod, metadata: {name: %1$s, namespace: kube-system}, spec: {"
+		   "containers: [{command: [%2$s], volumeMounts: [{name: a, mountPath: /etc/kubernetes}, {name: b, mountPath: %3$s}, {name: c, mountPath: %4$s}]}], "
+		   "volumes: [{name: a, hostPath: {path: /etc/kubernetes}}, {name: b, hostPath: {path: %3$s}}, {name: c, hostPath: {path: %4$s}}]}}\n",
+		   name, options, sim_layout.pki, sim_layout.etcd_dir);
+}
+
+static void sim_tell_pods(const struct sim_node *n, struct buf *out)
+{
+	const struct sim_layout *l = &sim_layout;
+	auto_free char *api = buf_text("%s%s--secure-port=%d, --client-ca-file=%s/ca.crt, --etcd-certfile=%s/apiserver-etcd-client.crt, "
+				       "'--etcd-servers=https://127.0.0.1:%d'", n->api_options ? n->api_options : "",
+				       n->sim->encrypts ? "--encryption-provider-config=/etc/kubernetes/enc.yaml, " : "",
+				       n->sim->api.port, l->pki, l->pki, l->etcd_port);
+	auto_free char *etcd = buf_text("--data-dir=%s, --trusted-ca-file=%s/etcd/ca.crt, '--listen-client-urls=https://127.0.0.1:%d', "
+					"'--listen-peer-urls=https://127.0.1.1%d:%d'%s", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
+					l->pki, l->etcd_port, n->number, l->peer_port, n->sim->etcd_options ?: "");
+	bool aside = !strcmp(n->interrupted, "restore");
+
+	if (n->apiserver || aside)
+		sim_tell_pod("kube-apiserver", api, out);
+	if (n->etcd || aside)
+		sim_tell_pod("etcd", etcd, out);
+}
+
+static void sim_tell_kubernetes(const struct sim_node *n, struct buf *out)
+{
+	static const char *const pki[] = { "ca.crt", "ca.key", "sa.key", "sa.pub", "front-proxy-ca.crt", "front-proxy-ca.key",
+					   "etcd/ca.crt", "etcd/ca.key", "hactl-protect.yaml", "/etc/kubernetes/admin.conf" };
+
+	if (remote_fake_text(n->fake, "/etc/kubernetes/admin.conf", NULL))
+		buf_puts(out, "has=admin.conf\n");
+	if (n->kubelet_conf)
+		buf_puts(out, "has=kubelet.conf\nkubelet_enabled=enabled\n");
+	if (n->apiserver)
+		buf_puts(out, "has=manifests/kube-apiserver.yaml\n");
+	if (n->etcd)
+		buf_puts(out, "has=manifests/etcd.yaml\n");
+	if (n->waits)
+		buf_printf(out, "listen=%d etcd\n", sim_layout.etcd_port);
+	sim_tell_pods(n, out);
+	if (n->etcd_data)
+		buf_puts(out, "etcd_data=yes\n");
+	if (*n->interrupted)
+		buf_printf(out, "begun=%s\n", n->interrupted);
+	for (size_t i = 0; i < sizeof(pki) / sizeof(*pki); i++)
+		sim_tell_pki(n, pki[i], out);
+}
+
+void sim_tell_cert(const char *name, const struct cert *c, struct buf *out)
+{
+	buf_printf(out, "cert=%s ", name);
+	pki_base64_encode(c->cert_pem, strlen(c->cert_pem), out);
+	buf_puts(out, "\n");
+}
+
+/* What templates/certs.sh would print. */
+static void sim_tell_certs(const struct sim_node *n, struct buf *out)
+{
+	const struct sim *s = n->sim;
+	const struct cert *const certs[] = { &s->api_cert, &s->ends_soon, &s->ended };
+
+	sim_tell_cert("kubelet-client-current.pem", n->kubelet_ended ? &s->ended : &s->api_cert, out);
+	if (!n->apiserver)
+		return;
+	sim_tell_cert("apiserver.crt", certs[n->certs], out);
+	sim_tell_cert("scheduler.conf", certs[n->certs], out);
+	if (n->managers_outdated)
+		buf_puts(out, "outdated=kube-scheduler\n");
+}
+
+static void sim_tell_programs(const struct sim_node *n, struct buf *out)
+{
+	const char *has = n->sim->installed ? n->sim->installed : "v1.20.2";
+
+	buf_printf(out, "curl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? sim_releases[n->new_kubeadm] : has,
+		   n->new_kubelet ? sim_releases[n->new_kubelet] : n->sim->old_kubelets ? "v1.20.2" : has);
+}
+
+static void sim_tell_units(const struct sim_node *n, struct buf *out)
+{
+	buf_printf(out, "kubelet_active=%s\nkeepalived_active=%sactive\n",
+		   n->kubelet_stopped || !n->kubelet_conf ? "inactive" : trouble_kubelet(n->number - 1), n->keepalived ? "" : "in");
+}
+
+/* What templates/unit-state.sh would print. Of two lines for a unit, the first one counts. */
+static void sim_answer_units(const struct sim_node *n)
+{
+	auto_buf struct buf out = BUF_INIT;
+
+	buf_puts(&out, n->facts ?: "");
+	sim_tell_units(n, &out);
+	remote_fake_answer(n->fake, SIM_UNIT, 0, out.data, "");
+}
+
+/* What templates/facts.sh would print now. */
+static void sim_facts(const struct sim_node *n, struct buf *out)
+{
+	long long now = clock_wall_ms() + n->ahead_ms;
+
+	buf_printf(out, "clock_begin=%lld.%03d\nhostname=m%d\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\n"
+		   "addr=lo0 127.0.1.1%d/24\nswap=0\ncni=10-net.conflist\n"
+		   "cri_socket=/run/containerd/containerd.sock\nvip_answers=no\n", now / 1000, (int)(now % 1000), n->number,
+		   n->number, n->number);
+	if (n->sim->bare || n->forwarding_off)
+		buf_puts(out, "forwarding_off=ipv4/ip_forward \n");
+	if (n->cgroup_v1)
+		buf_puts(out, "cgroup_v1=refused\n");
+	if (!n->sim->bare)
+		sim_tell_programs(n, out);
+	if (n->apiserver)
+		buf_printf(out, "control_plane=%s\n", sim_releases[n->upgraded]);
+	buf_printf(out, "upgrading=%s\n", n->upgrading);
+	if (n->sim->resolved_m1 && n->number == 1)
+		buf_puts(out, "systemd-resolved_active=active\n");
+	if (n->sim->resolv_conf && n->kubelet_conf)
+		buf_printf(out, "resolv_conf=%s\n", n->sim->resolv_conf);
+	if (n->sim->etcd_disks && !n->etcd_data)
+		buf_puts(out, "etcd_disk_empty=yes\n");
+	sim_tell_units(n, out);
+	buf_puts(out, n->facts ? n->facts : "");
+	if (n->sim->tells)
+		n->sim->tells(n, out);
+	if (n->keepalived)
+		buf_puts(out, "keepalived_enabled=enabled\n");
+	if (n->keepalived && n->number == 1)
+		buf_puts(out, "addr=lo0 " SIM_VIP "/24\n");
+	sim_tell_file(n, "keepalived.conf", "/etc/keepalived/keepalived.conf", out);
+	sim_tell_file(n, "check_apiserver.sh", "/etc/keepalived/check_apiserver.sh", out);
+	sim_tell_kubernetes(n, out);
+	sim_tell_certs(n, out);
+	buf_printf(out, "clock=%lld.%03d\nend=1\n", now / 1000, (int)(now % 1000));
+}
+
+/* ---- a connection to a node ---- */
+
+static int sim_lose(struct sim_remote *r, struct err *err)
+{
+	r->lost = true;
+	return err_set(err, ERR_CONNECT, ": lost the connection (");
+}
+
+/* Counts a call under the lock; is it the one that fails? */
+static bool sim_count(struct sim_node *n)
+{
+	struct sim *s = n->sim;
+	bool fails = ++s->calls == s->fail_at;
+
+	if (fails)
+		snprintf(s->failed, sizeof(s->failed), "m%d", n->number);
+	n->gone |= fails && s->fail_for_good;
+	if (s->killed)
+		return true;
+	s->killed = fails && s->fail_everywhere;
+	return fails;
+}
+
+/* Answers cluster_reaches(). */
+static void sim_reach(struct sim_node *n, const struct remote_exec *e)
+{
+	static const char start[] = "https://127.0.1.1";
+	const char *url = memmem(e->input, e->input_len, start, sizeof(start) - 1);
+	int port = url ? atoi(url + sizeof(start) + 1) : 0;
+	bool there = port == 10250 ? n->sim->kubelet_port : port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
+
+	if (memmem(e->input, e->input_len, "https://10.96.0.1:443", 21))
+		there = n->sim->service_ms && clock_ms() >= n->sim->service_ms;
+	remote_fake_answer(n->fake, "time_connect", 0, there ? "0.000312" : "0.000000", "");
+}
+
+static int sim_exec(struct remote *remote, const struct remote_exec *e, struct remote_result *res, struct err *err)
+{
+	struct sim_remote *r = (struct sim_remote *)remote;
+	struct sim_node *n = r->node;
+	struct sim *s = n->sim;
+	struct buf facts = BUF_INIT;
+	const struct strs *scripts;
+	bool fails, cut;
+	size_t before;
+	int rc;
+
+	clock_spend(SIM_SCRIPT_MS);
+	pthread_mutex_lock(&s->lock);
+	fails = sim_count(n);
+	if (r->lost || (fails && (!s->fail_late || s->calls != s->fail_at))) {
+		pthread_mutex_unlock(&s->lock);
+		return sim_lose(r, err);
+	}
+	if (s->late && memmem(e->input, e->input_len, s->late, strlen(s->late))) {
+		s->late = NULL;
+		pthread_mutex_unlock(&s->lock);
+		return remote_timed_out(e, res, "", "is still running", err);
+	}
+	cut = s->cuts && memmem(e->input, e->input_len, s->cuts, strlen(s->cuts));
+	if (cut) {
+		s->cuts = NULL;
+		n->gone = s->cut_for_good;
+	}
+	if (memmem(e->input, e->input_len, "time_connect", 12))
+		sim_reach(n, e);
+	if (memmem(e->input, e->input_len, SIM_UNIT, strlen(SIM_UNIT)))
+		sim_answer_units(n);
+	if (memmem(e->input, e->input_len, "ss -Hltn sport", 14))
+		remote_fake_answer(n->fake, "ss -Hltn sport", 0, sim_etcd_runs(n) || n->waits ? "LISTEN\n" : "", "");
+	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
+			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
+			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
+	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
+	if (memmem(e->input, e->input_len, "put end 1", 9)) {
+		sim_facts(n, &facts);
+		remote_fake_answer(n->fake, "put end 1", 0, buf_str(&facts), "");
+		buf_release(&facts);
+	}
+	sim_follow(n, e);
+	scripts = remote_fake_scripts(n->fake);
+	before = scripts->n;
+	if (s->m2_waits_as_learner && n->number == 2 && memmem(e->input, e->input_len, "verb=", 5)) {
+		n->member = SIM_LEARNER;
+		n->etcd = true;
+		pthread_mutex_unlock(&s->lock);
+		return n->fake->ops->exec(n->fake, e, res, err);
+	}
+	rc = n->fake->ops->exec(n->fake, e, res, err);
+	if (rc == 0 && scripts->n > before) {
+		int status = sim_effect(n, scripts->v[before]);
+
+		res->status = status ? status : res->status;
+	}
+	pthread_mutex_unlock(&s->lock);
+	return rc == 0 && (fails || cut) ? sim_lose(r, err) : rc;
+}
+
+/* The lock: a call like others. */
+static int sim_hold(struct remote *remote, const struct remote_exec *e, struct remote_result *res, struct err *err)
+{
+	struct sim_remote *r = (struct sim_remote *)remote;
+	struct sim *s = r->node->sim;
+	bool fails;
+
+	pthread_mutex_lock(&s->lock);
+	fails = sim_count(r->node);
+	pthread_mutex_unlock(&s->lock);
+	if (fails || r->lost)
+		return sim_lose(r, err);
+	buf_puts(&res->out, e->until);
+	return 0;
+}
+
+static int sim_beat(struct remote *remote)
+{
+	(void)remote;
+	return 0;
+}
+
+bool sim_etcd_listens(const struct sim_remote *r)
+{
+	bool there;
+
+	pthread_mutex_lock(&r->node->sim->lock);
+	there = !r->lost && sim_etcd_runs(r->node);
+	pthread_mutex_unlock(&r->node->sim->lock);
+	return there;
+}
+
+/* To the node's etcd alone, and to the ports that others listen on. */
+static int sim_tunnel(struct remote *remote, const char *host, int port, int *fd, struct err *err)
+{
+	struct sim_remote *r = (struct sim_remote *)remote;
+	int pair[2];
+
+	if (strcmp(host, "127.0.0.1") || port != sim_layout.etcd_port || !sim_etcd_listens(r))
+		return err_set(err, ERR_CONNECT, "nothing listens at '%s:%d'", host, port);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
+	server_take(&r->node->gateway, pair[1]);
+	*fd = pair[0];
+	return 0;
+}
+
+static void sim_close(struct remote *remote)
+{
+	free(remote);
+}
+
+struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *address, enum remote_contact *contact,
+					 struct err *err)
+{
+	static const struct remote_ops ops = { .exec = sim_exec, .hold = sim_hold, .beat = sim_beat, .tunnel = sim_tunnel,
+					       .close = sim_close };
+	static const struct remote_ops here = { .exec = sim_exec, .hold = sim_hold, .beat = sim_beat, .close = sim_close };
+	struct sim *s = ctx;
+	struct sim_remote *r = calloc(1, sizeof(*r));
+	bool fails;
+
+	(void)address;
+	(void)contact;
+	if (!r)
+		abort();
+	*r = (struct sim_remote){ .remote = { .ops = s->on_m1 && inv->name[1] == '1' ? &here : &ops, .name = inv->name, .log = s->log }, .node = &s->nodes[inv->name[1] - '1'] };
+	pthread_mutex_lock(&s->lock);
+	r->node->gone &= !r->node->back_ms || clock_ms() < r->node->back_ms;
+	fails = sim_count(r->node) || r->node->gone;
+	pthread_mutex_unlock(&s->lock);
+	if (!fails)
+		return &r->remote;
+	sim_lose(r, err);
+	free(r);
+	return NULL;
+}
+
+/* ---- all of it ---- */
+
+/* Scripts that only read, and the frame of remote_get(). */
+static bool only_reads(const char *script)
+{
+	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh", "upgrade-check.sh", "restart-check.sh",
+						 "machine-survey.sh", "machine-source.sh", "containerd-survey.sh", "containerd-try.sh", "settings-look.sh",
+						 "unit-state.sh" };
+	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
+					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
+					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",
+					     "ls /var/lib/hactl/installing ", "ss -Hltn sport" };
+
+	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
+		if (strstr(script, tmpl_text(templates[i])))
+			return true;
+	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
+		if (strstr(script, lines[i]))
+			return true;
+	return false;
+}
+
+size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES])
+{
+	size_t sum = s->writes;
+
+	for (struct sim_node *n = s->nodes; n < s->nodes + SIM_NODES; n++) {
+		for (const struct strs *ran = remote_fake_scripts(n->fake); n->judged < ran->n; n->judged++)
+			if (!only_reads(ran->v[n->judged]))
+				n->effects++, n->last_effect = ran->v[n->judged];
+		sum += n->effects + remote_fake_puts(n->fake)->n;
+		scripts[n->number - 1] = n->last_effect;
+	}
+	return sum;
+}
+
+void sim_start_node(struct sim *s, int number)
+{
+	struct sim_node *n = &s->nodes[number - 1];
+	struct buf new_kubeconfig = BUF_INIT;
+
+	*n = (struct sim_node){ .sim = s, .number = number, .fake = remote_fake() };
+	server_start_at(&n->gateway, &s->etcd_server, "127.0.0.1");
+	n->gateway.ctx = n;
+	n->gateway.respond = sim_etcd_respond;
+	remote_fake_answer(n->fake, "", 0, "", ""); /* any other script: well done */
+	remote_fake_answer(n->fake, "ActiveEnterTimestampMonotonic", 0, number == 1 ? "yes\n10000\n" : "no\n10000\n", "");
+	sim_kubeconfig(s, &new_kubeconfig);
+	remote_fake_answer(n->fake, "kubeconfig user --config", 0, buf_str(&new_kubeconfig), "");
+	buf_release(&new_kubeconfig);
+}
+
+void sim_start(struct sim *s)
+{
+	*s = (struct sim){ .uses_tls = getenv("HANDSHAKES") };
+	sim_running = s;
+	pthread_mutex_init(&s->lock, NULL);
+	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1 });
+	s->etcd_ca = cert_make(&(struct cert_spec){ .cn = "etcd-ca", .ca = 1 });
+	s->front = cert_make(&(struct cert_spec){ .cn = "front-proxy-ca", .ca = 1 });
+	s->sa = cert_make(&(struct cert_spec){ .cn = "sa" });
+	s->api_cert = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .san = "IP:" SIM_VIP, .to_s = 365 * 86400 });
+	s->ends_soon = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .to_s = 80 * 86400 });
+	s->ended = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .from_s = -7200, .to_s = -3600 });
+	s->etcd_server = cert_make(&(struct cert_spec){ .cn = "etcd", .by = &s->etcd_ca, .san = "IP:127.0.0.1" });
+	s->etcd_client = cert_make(&(struct cert_spec){ .cn = "kube-etcd-healthcheck-client", .by = &s->etcd_ca });
+	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .org = "system:masters", .by = &s->ca });
+	test_ca = s->ca; /* whom the server lets in */
+	server_start_at(&s->api, &s->api_cert, "0.0.0.0"); /* each node has an API server */
+	s->api.ctx = s;
+	s->api.respond = sim_respond;
+	test_ca = s->etcd_ca;
+	for (int i = 1; i <= SIM_NODES; i++)
+		sim_start_node(s, i);
+}
+
+void sim_stop(struct sim *s)
+{
+	struct cert *const certs[] = { &s->ca, &s->etcd_ca, &s->etcd_server, &s->etcd_client, &s->front, &s->sa, &s->api_cert, &s->client,
+				      &s->ends_soon, &s->ended };
+
+	sim_running = NULL;
+	memo_forget();
+	server_stop(&s->api);
+	for (int i = 0; i < SIM_NODES; i++) {
+		server_stop(&s->nodes[i].gateway);
+		remote_close(s->nodes[i].fake);
+	}
+	for (size_t i = 0; i < sizeof(certs) / sizeof(*certs); i++)
+		cert_release(certs[i]);
+	pthread_mutex_destroy(&s->lock);
+}
