@@ -1,5 +1,6 @@
 #!/bin/sh
-# The VIP's check as a program: with curl and servers, but with stand-ins for the system. vip-decide.sh has its decisions.
+# The VIP's check as a program: with curl and servers, but with stand-ins for the system and the clock.
+# vip-decide.sh has its decisions, and vip-guards.sh each of its functions.
 . "${0%/*}/lib.sh"
 
 cat >hactl.yaml <<'END'
@@ -26,22 +27,21 @@ openssl ecparam -genkey -name prime256v1 -noout -out key
 for ca in ca other; do openssl req -x509 -key key -subj /CN=$ca -out $ca.crt; done
 cp ca.crt etc/pki
 certify kubelet.pem 127.0.0.1 1
-for n in 11 12 13; do certify cert.$n 127.0.0.$n 1 && echo serves >does.$n; done
+for n in 9 11 12 13; do certify cert.$n 127.0.0.$n 1 && echo serves >does.$n; done
+echo hangs >does.9
 
 # ---- stand-ins. The script finds nothing but them and harmless tools: it stops and restarts services.
-stand_in() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
+virtual_time
 stand_in ip 'case $* in
-*monitor*) exec tail -f addresses ;;
+*monitor*) exec cat <>addresses ;;
 neigh*) echo "$4 dev eth0 lladdr 02:00:00:00:00:0$(printf %x "${4##*.}") REACHABLE" ;;
 route*) echo "$2" >>routed ;;
 *) [ ! -e holds ] || echo "2: eth0 inet 127.0.0.9/24" ;;
 esac'
 stand_in nft 'case $* in *"ip daddr 127.0.0.9 "*"fwd ip to 127.0.0.9 device \"eth0\""*) echo forward >>routed ;; esac'
-stand_in arping '[ "$1" = -D ] || exit
-until [ -s taken ]; do sleep 0.1; done
+stand_in arping '[ "$1" = -D ] && [ -e taken ] || exit
 echo "Unicast reply from 127.0.0.9 [$(cat taken)]  0.7ms"'
 stand_in systemctl 'case $1 in
-is-system-running) cat system ;;
 show) cat restarts ;;
 *) echo "$*" >>services ;;
 esac'
@@ -50,19 +50,19 @@ stand_in ss 'case $* in
 -K*) echo "reset $*" >>routed ;;
 *"established dst 127.0.0.9:"*) cat clients 2>/dev/null ;;
 *"connected src vip:1 dst "*) grep -Fx "$7" accepted ;;
-*established*) cat connections 2>/dev/null ;;
-*) [ ! -e listens ] || echo LISTEN ;;
+-Hltn*) echo LISTEN ;;
 esac'
 stand_in chcon :
-for tool in cat cp curl cut find flock grep head mkdir mkfifo mv rm sed seq sleep stdbuf tail timeout touch; do
+for tool in cat curl find grep mkdir mkfifo rm stdbuf; do
 	ln -s "$(command -v $tool)" bin
 done
-touch addresses listens restarts
+touch restarts
+mkfifo addresses go paused
 bash=$(command -v bash)
 prepare() {
 	sed "/^PATH=/d; s|/proc/\[|$work/proc/[|; s|/var/log/pods|$work/logs|; s|/etc/kubernetes|$work/etc|g; s|/var/lib/hactl|$work/var|g
 		s|/run/hactl-vip|$work/vip|g; s|/run/vrrp.pid|$work/vrrp.pid|; s|/var/lib/kubelet/pki/.*|$work/kubelet.pem|
-		s|10\.0\.0\.|127.0.0.|g; s|6443|$port|g; s|timeout 0.5 nft|timeout 30 nft|" "${1:-rendered}/m2/check_apiserver.sh"
+		s|10\.0\.0\.|127.0.0.|g; s|6443|$port|g; s|^watch) |&. '$tests/vip/lockstep.sh'; |" "${1:-rendered}/m2/check_apiserver.sh"
 }
 prepare >script
 # shellcheck disable=SC2034 # waits for what the script leaves in the background
@@ -80,25 +80,29 @@ start_watcher() {
 	rm -f vip.state vip.served log.*
 	setsid env PATH="$work/bin" "$bash" script watch >journal 2>&1 &
 	watcher=$!
+	meet ': <paused'
 }
-python3 "$tests/vip/server.py" "$port" 11 12 13 &
+meet() { timeout "$PATIENCE" sh -c "$1" || die "the watcher hangs or has ended: $(cat journal)"; }
+python3 "$tests/vip/server.py" "$port" 9 11 12 13 &
 servers=$!
 trap 'stop_watcher; kill $servers; rm -rf "$work"' EXIT
 trap 'exit 143' TERM INT
 
-# soon WORDS COMMAND...
+await "the servers" test -e listening
+
+# soon WORDS COMMAND...: it succeeds within 6 s of the watcher's time.
 soon() {
 	words=$1
 	shift
-	for _ in $(seq 600); do
+	for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do
+		meet ': >go; : <paused'
 		! "$@" 2>/dev/null || return 0
-		sleep 0.05
 	done
 	die "$words: $(cat vip.state vip.claim journal routed)"
 }
 claims() { [ "$(cat vip.claim)" = "$1" ]; }
 is_logged() { [ "$(grep -c "$2" "log.$1")" -ge "${3:-1}" ]; }
-holds() { if [ "$1" = yes ]; then touch holds; else rm holds; fi && echo event >>addresses; }
+holds() { if [ "$1" = yes ]; then touch holds; else rm holds; fi && touch moved && meet 'echo event >addresses'; }
 routed() { [ "$(xargs <routed)" = "$1" ]; }
 
 # ---- the claim is added to the priority 225
@@ -123,6 +127,7 @@ holds no
 soon "without the VIP, it has the priority 1" claims -224
 echo serves >does.12
 soon "it recovers" claims 0
+touch -c -d '-3 seconds' vip.lingers
 soon "a holder that hangs forwards nothing, and cleans up a few seconds after the move" routed del
 : >routed
 
@@ -168,26 +173,17 @@ is_blind() {
 echo damaged >kubelet.pem
 is_blind "curl cannot read the kubelet's certificate" certificate
 rm kubelet.pem
-stop_watcher
-prepare | sed 's/now - blind_at < 8000/1/' >script # so that time does not end it
-! prepare | cmp -s - script || die "write_state has changed"
 is_blind "the kubelet has no certificate" certificate
 certify kubelet.pem 127.0.0.1 1
 soon "it uses a new certificate at once" is_logged 12 'object 200'
 soon "it is no longer blind once it has logged in, as after every join" grep -q ' ready - - ' vip.state
-stop_watcher
-prepare >script
-mv bin/curl .
-is_blind "without curl" no-curl
-stand_in curl "echo \"curl: (37) Couldn't open file\"; echo '000 0.000100 0'"
-is_blind "curl may not open its FIFO" curl-denied
-mv curl bin
 
 # ---- keepalived hangs
 cp "$(command -v sleep)" keepalived
-./keepalived 600 &
+./keepalived 9000 &
 servers="$servers $!"
 echo $! >vrrp.pid
+await "keepalived's start" grep -q '(keepalived) S' "/proc/$!/stat"
 echo 1 >restarts
 : >services
 start_watcher
@@ -206,91 +202,15 @@ rm var/resetting
 soon "keepalived stops" grep -qx -- '--no-block disable --now keepalived' services
 stop_watcher
 
-# ---- etcd was gone for so long that API servers have ended: the kubelet must start them at once
-rm bin/curl listens
-stand_in curl 'case $* in
-*/health) cat health ;;
-*:2379/v3/cluster/member/list) echo "{\"header\":{\"member_id\":\"7\"},\"members\":[{\"ID\":\"7\"},{\"ID\":\"18446744073709551615\"}]}" ;;
-*:2379/v3/*) echo "$*" | grep -o "{.*" >>transferred ;;
-esac'
-prepare | sed 's/^watch) watch/watch) grade=refuses; start_api/' >script
-restarts_kubelet() { : >services && run watch && grep -q 'try-restart kubelet' services; }
-echo false >health
-! restarts_kubelet || die "the kubelet is restarted without etcd"
-echo true >health
-! restarts_kubelet || die "the kubelet is restarted after a short outage"
-touch -d '-2 minutes' vip.no-etcd
-touch listens
-! restarts_kubelet || die "the kubelet is restarted although an API server runs"
-rm listens
-restarts_kubelet || die "the kubelet does not start the API server"
-! restarts_kubelet || die "the kubelet is restarted again"
-
-# ---- when keepalived stops, the node answers open requests for a moment
-rm holds
-: >routed
-run stopping
-routed '' || die "keepalived stops on a node without the VIP: $(cat routed)"
-touch holds
-run stopping
-routed 'forward add' || die "keepalived stops on the holder: $(cat routed)"
-rm bin/sleep && stand_in sleep "[ \$1 = 0.1 ] || echo wait >>routed; exec $(command -v sleep) \$1" && : >routed # 0.1 is arping's
-run stopping
-routed 'forward wait add' || die "a slow rule shortens the time for open connections: $(cat routed)"
-ln -sf "$(command -v sleep)" bin && printf 'forward\nadd\n' >routed
-echo running >system
-# This shell would leave it a zombie while it waits for the script.
-{ sleep 60 & echo $! >api && wait; } 2>/dev/null &
-until [ -s api ]; do sleep 0.05; done
-api=$(cat api)
-in_pod $api kube-apiserver kube-system_kube-apiserver-m2
-run stopped
-routed 'forward add del' || die "keepalived has stopped: $(cat routed)"
-[ ! -e transferred ] || die "etcd changes its leader although only keepalived stops"
-kill -0 $api || die "the API server ends although only keepalived stops"
-echo '0 0 127.0.0.9:6443 127.0.0.51:40000' >connections
-: >routed
-run stopped
-routed del || die "a node that has the VIP resets its connections: $(cat routed)"
-rm holds
-run stopped
-reset='reset -Ktn state connected src 127.0.0.9'
-routed "del add $reset del $reset del" || die "a former holder keeps its connections: $(cat routed)"
-printf '0 9 a:%s b:6443 timer:(%s)\n' 1 on,1.6sec,3 2 on,3.2sec,4 3 persist,9sec,7 4 keepalive,1sec,0 5 on,1min,10 >connections
-prepare | sed 's/^watch) watch/watch) end_unanswered/' >script
-: >routed
-run watch
-routed 'reset -Ktn src a:2 dst b:6443 reset -Ktn src a:5 dst b:6443' || die "HAProxy's unanswered connections: $(cat routed)"
-rm connections
-touch holds
-echo stopping >system
-run stopped
-! kill -0 $api 2>/dev/null || die "at a shutdown, the API server does not end before etcd"
-grep -qxF '{"targetID":"18446744073709551615"} https://127.0.0.12:2379/v3/maintenance/transfer-leadership' transferred ||
-	die "etcd's leader does not hand over at a shutdown"
-echo 02:00:00:00:00:0E >taken
-for _ in $(seq 50); do # on a busy machine, the router misses its 50 ms
-	: >routed
-	run stopping
-	! routed add || break
-done
-routed add || die "keepalived stops where a router answers for every address: $(cat routed)"
-
 # ---- vip.notify: one call at a time, and none for a state that has passed
-cat >follow <<'END'
-#!/bin/sh
-echo "begins: $*" >>followed
-until [ -e release ]; do /bin/sleep 0.05; done
-echo ends >>followed
-END
-chmod +x follow
-sed "s|^vip: {|&notify: $work/follow, |" hactl.yaml >notify.yaml
+stand_in follow 'echo "begins: $*" >>followed' 'await "the release" test -e release' 'echo ends >>followed'
+sed "s|^vip: {|&notify: $work/bin/follow, |" hactl.yaml >notify.yaml
 hactl config render check m2 --config notify.yaml --out again >list 2>&1 || die "$(cat list)"
 prepare again >script
 touch holds
 (
 	run INSTANCE control_plane MASTER 102 &
-	until [ -s followed ]; do /bin/sleep 0.05; done
+	await "the first call" test -s followed
 	run INSTANCE control_plane BACKUP 102 &
 	run INSTANCE control_plane FAULT 102 &
 	run INSTANCE control_plane MASTER 102 &

@@ -3,6 +3,7 @@
 
 does.NUMBER says what it does: serves, hangs or unready. cert.NUMBER has its certificate and key, ca.crt signs those of
 clients. It adds a line to log.NUMBER for each connection and each request for an object.
+The file 'listening' appears when all servers listen.
 """
 import http.server
 import ssl
@@ -47,3 +48,4 @@ class Server(http.server.ThreadingHTTPServer):
 
 for number in sys.argv[2:]:
     threading.Thread(target=Server((f"127.0.0.{number}", int(sys.argv[1])), Handler).serve_forever).start()
+Path("listening").touch()
