@@ -105,22 +105,19 @@ int pki_random_text(char *out, size_t n, struct err *err)
 
 static const char base64_set[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-static int base64_value(char c)
-{
-	const char *at = c ? strchr(base64_set, c) : NULL;
-
-	return at ? (int)(at - base64_set) : -1;
-}
-
 /* OpenSSL's decoders ignore damage. This one is as strict as Go's base64.StdEncoding, which reads
  * kubeconfigs: line ends are fine anywhere, padding is required, and nothing follows it. */
 int pki_base64_decode(const char *text, size_t len, struct buf *out, struct err *err)
 {
 	unsigned bits = 0, digits = 0, pad = 0;
+	signed char values[256];
 
+	memset(values, -1, sizeof(values));
+	for (int i = 0; i < 64; i++)
+		values[(int)base64_set[i]] = (signed char)i;
 	buf_reserve(out, out->len + len / 4 * 3 + 3);
 	for (size_t i = 0; i < len; i++) {
-		int value = base64_value(text[i]);
+		int value = (int)values[(unsigned char)text[i]];
 
 		if (text[i] == '\n' || text[i] == '\r')
 			continue;
@@ -134,7 +131,8 @@ int pki_base64_decode(const char *text, size_t len, struct buf *out, struct err 
 		bits = bits << 6 | (unsigned)value;
 		if (++digits < 4)
 			continue;
-		buf_add(out, (char[]){ (char)(bits >> 16), (char)(bits >> 8), (char)bits }, 3);
+		memcpy(out->data + out->len, (char[]){ bits >> 16, bits >> 8, bits, '\0' }, 4);
+		out->len += 3;
 		bits = digits = 0;
 	}
 	if (digits + pad != 0 && digits + pad != 4)
