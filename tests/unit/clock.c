@@ -6,11 +6,13 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 struct clock_sleeper {
 	int64_t until_ms;
 	struct clock_sleeper *next;
+	int looks;
 };
 
 _Atomic bool clock_is_real;
@@ -62,13 +64,14 @@ static bool clock_is_alone(void)
 }
 
 /* The caller holds the lock, and sleeps first. */
-static void clock_advance(const struct clock_sleeper *own)
+static void clock_advance(struct clock_sleeper *own)
 {
 	pthread_mutex_unlock(&clock_lock);
 	bool is_alone = clock_is_alone();
+	int looks = own->looks++;
 
-	if (!is_alone)
-		__real_nanosleep(&(struct timespec){ 0, 100000 }, NULL);
+	if (!is_alone) /* longer each time, or a busy machine would get busier */
+		__real_nanosleep(&(struct timespec){ 0, 200000L << MIN(looks, 4) }, NULL);
 	pthread_mutex_lock(&clock_lock);
 	if (is_alone && clock_sleepers == own && clock_now_ms < own->until_ms) {
 		clock_slept_ms += own->until_ms - clock_now_ms;
@@ -78,7 +81,7 @@ static void clock_advance(const struct clock_sleeper *own)
 
 int __wrap_nanosleep(const struct timespec *length, struct timespec *left)
 {
-	struct clock_sleeper own = { clock_now_ms + length->tv_sec * 1000 + length->tv_nsec / 1000000, NULL }, **at;
+	struct clock_sleeper own = { clock_now_ms + length->tv_sec * 1000 + length->tv_nsec / 1000000, NULL, 0 }, **at;
 
 	if (clock_is_real)
 		return __real_nanosleep(length, left);

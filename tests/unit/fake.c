@@ -30,6 +30,39 @@ struct fake {
 	_Atomic int fail_in; /* calls; 0: never */
 };
 
+unsigned sample_seed(void)
+{
+	static bool is_printed;
+	unsigned seed = (unsigned)strtoul(getenv("SEED") ?: "1", NULL, 10);
+
+	if (!is_printed)
+		fprintf(stderr, "the sample of cases is that of SEED=%u\n", seed);
+	is_printed = true;
+	return seed;
+}
+
+int sample_first(int step)
+{
+	static unsigned state;
+
+	state = state ?: sample_seed();
+	return kill_stride(0, 1) ? 0 : rand_r(&state) % step;
+}
+
+/* strstr() is slow for a long text. */
+bool has_template(const char *script, const char *name)
+{
+	const char *text = tmpl_text(name);
+	size_t len = strlen(text);
+	char start[64];
+
+	snprintf(start, sizeof(start), "%s", text);
+	for (const char *at = script; (at = strstr(at, start)); at++)
+		if (!strncmp(at, text, len))
+			return true;
+	return false;
+}
+
 static char *copy(const char *s)
 {
 	char *c = strdup(s ? s : "");
@@ -204,9 +237,9 @@ static int answer(struct fake *f, const struct remote_exec *e, struct remote_res
 	script += strlen("hactl_script=");
 	unquote(&script, &text);
 	script = buf_str(&text);
-	if (strstr(script, tmpl_text("remote-get.sh")))
+	if (has_template(script, "remote-get.sh"))
 		return answer_get(f, script, &body->out);
-	if (strstr(script, tmpl_text("remote-room.sh")))
+	if (has_template(script, "remote-room.sh"))
 		return 0;
 	return answer_script(f, script, body, err);
 }

@@ -22,6 +22,15 @@ static inline int kill_stride(int step, int full)
 	return getenv("EVERY") ? 1 : sample(step, full);
 }
 
+/* Returns SEED, by default 1, which chooses each sample. Prints it once, so that a failure can be repeated. */
+unsigned sample_seed(void);
+
+/* Returns the case below step at which such a loop begins: SEED chooses it. With FULL=1 or EVERY=1, it is 0. */
+int sample_first(int step);
+
+/* Returns true if the script contains the whole text of this template. */
+bool has_template(const char *script, const char *name);
+
 struct remote *remote_fake(void);
 
 /* Sets the result of scripts that contain match, also in the variable assignments before them. The

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "pki/pem.h"
+#include "pki/pki.h"
 
 static json_t *memo_index;
 static void **memo_values;
@@ -58,8 +59,19 @@ static char *next_block(BIO *bio, const char *label)
 	return NULL;
 }
 
+typeof(d2i_X509) __wrap_d2i_X509, __real_d2i_X509;
 typeof(PEM_read_bio_X509) __wrap_PEM_read_bio_X509, __real_PEM_read_bio_X509;
 typeof(PEM_read_bio_PrivateKey) __wrap_PEM_read_bio_PrivateKey, __real_PEM_read_bio_PrivateKey;
+
+X509 *__wrap_d2i_X509(X509 **out, const unsigned char **der, long len)
+{
+	char sum[65];
+
+	pki_sha256(*der, (size_t)len, sum);
+	X509 *cert = MEMO(__real_d2i_X509(out, der, len), "cert %s", sum);
+
+	return cert && X509_up_ref(cert) ? cert : NULL;
+}
 
 X509 *__wrap_PEM_read_bio_X509(BIO *bio, X509 **out, pem_password_cb *ask, void *ctx)
 {

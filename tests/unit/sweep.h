@@ -20,14 +20,11 @@
 #include <cmocka.h>
 
 #include "base/strs.h"
+#include "fake.h"
 #include "run/event.h"
 #include "trouble.h"
 
-#ifdef __SANITIZE_ADDRESS__
-#define SWEEP_SAMPLE 1
-#else
-#define SWEEP_SAMPLE 2 /* moments for each kind of fault */
-#endif
+#define SWEEP_SAMPLE 2     /* moments of a command; with FULL=1, of each kind of fault */
 #define SWEEP_SHOWN 4      /* different failures of one command */
 #define SWEEP_MOST 20000   /* chances of a command */
 #define SWEEP_EDGE_MS 1500 /* of a wait */
@@ -226,7 +223,8 @@ static inline void sweep_judge(struct sweep *s, enum trouble_kind kind, int node
 	print_error("%s: %s%s at %d:%s\n", s->name, kinds[kind], kind >= TROUBLE_KUBELET ? trouble_nodes[node] : "", at, wrong.data);
 }
 
-static inline void sweep_kind(struct sweep *s, enum trouble_kind kind, unsigned *seed)
+/* kinds has a bit for each kind of fault. */
+static inline void sweep_kinds(struct sweep *s, unsigned kinds, unsigned *seed)
 {
 	const struct sweep_moment *const end = sweep_moments->v + sweep_moments->n;
 	const char *chosen = getenv("SWEEP");
@@ -234,12 +232,12 @@ static inline void sweep_kind(struct sweep *s, enum trouble_kind kind, unsigned 
 	int left = 0, wanted = SWEEP_SAMPLE;
 
 	for (const struct sweep_moment *m = sweep_moments->v; m < end; m++)
-		left += m->kind == kind && !m->repeats;
+		left += (kinds >> m->kind & 1) && !m->repeats;
 	s->moments += left;
 	for (const struct sweep_moment *m = sweep_moments->v; m < end && left; m++)
-		if (m->kind == kind && !m->repeats && (rand_r(seed) % left-- < wanted || is_whole)) {
+		if ((kinds >> m->kind & 1) && !m->repeats && (rand_r(seed) % left-- < wanted || is_whole)) {
 			wanted--;
-			sweep_judge(s, kind, m->node, m->at);
+			sweep_judge(s, m->kind, m->node, m->at);
 		}
 }
 
@@ -250,7 +248,7 @@ static inline void *sweep_share(size_t size)
 
 static inline void sweep_all(struct sweep *s)
 {
-	unsigned seed = (unsigned)strtoul(getenv("SEED") ?: "1", NULL, 10);
+	unsigned seed = sample_seed();
 
 	sweep_result = sweep_result ?: sweep_share(sizeof(*sweep_result));
 	sweep_moments = sweep_moments ?: sweep_share(sizeof(*sweep_moments));
@@ -261,10 +259,10 @@ static inline void sweep_all(struct sweep *s)
 		fail_msg("%s ends wrongly without a fault: %s\n%s", s->name, s->usual.failure, s->usual.steps);
 	for (const char *c = s->name; *c; c++)
 		seed = 31 * seed + (unsigned char)*c;
-	for (enum trouble_kind kind = 0; kind < TROUBLE_KINDS; kind++)
-		sweep_kind(s, kind, &seed);
+	for (int i = 0; i < sample(1, TROUBLE_KINDS); i++)
+		sweep_kinds(s, getenv("FULL") ? 1U << i : ~0U, &seed);
 	strs_release(&s->shown);
-	print_message("%s: tried %d of %d moments (SEED=%s); failures: %d\n", s->name, s->runs, s->moments, getenv("SEED") ?: "1", s->failures);
+	print_message("%s: tried %d of %d moments (SEED=%u); failures: %d\n", s->name, s->runs, s->moments, sample_seed(), s->failures);
 	assert_true(s->runs > 0);
 	assert_int_equal(s->failures, 0);
 }

@@ -198,6 +198,8 @@ static inline int world_api(int host, const struct kube_request *q, struct buf *
 		return status;
 	if (plane_matches(q->path, "/@(ready|live)z*"))
 		buf_puts(out, "ok");
+	else if (plane_matches(q->path, "@(*reviews|*/default/token|/apis|/apis/*labelSelector=hactl-proof)")) /* smoke tests */
+		buf_puts(out, "{\"status\":{\"allowed\":true,\"authenticated\":true}}");
 	else if (strstr(q->path, "/leases/kube-"))
 		buf_printf(out, "{\"spec\":{\"renewTime\":\"%d\"}}", ++world.renewals);
 	else

@@ -222,7 +222,7 @@ static void a_rotation_continues_wherever_it_ends(void **state)
 	size_t keys = 2;
 
 	assert_settled(1, keys);
-	for (int at = 3; at < writes - 4; at += kill_stride(writes / 4, writes / 4)) {
+	for (int at = 3 + sample_first(writes - 7); at < writes - 4; at += kill_stride(writes, writes / 4)) {
 		m.dies_at = at;
 		hactl(-1, ROTATE);
 		m.dies_at = 0;

@@ -212,16 +212,16 @@ static inline void run_script(struct machine *n, const struct remote_cmd *cmd, s
 
 	if (site.ran && site.ran(n, cmd, out))
 		return;
-	if (strstr(script, "put end 1") || strstr(script, tmpl_text("unit-state.sh")))
+	if (strstr(script, "put end 1") || has_template(script, "unit-state.sh"))
 		print_facts(n, out);
-	else if (strstr(script, tmpl_text("keys-place.sh")))
+	else if (has_template(script, "keys-place.sh"))
 		place_keys(n, cmd);
-	else if (strstr(script, tmpl_text("keys-users.sh")))
+	else if (has_template(script, "keys-users.sh"))
 		buf_printf(out, "/var/lib/kubelet/pods/1/token:%s\n/etc/cni/net.d/calico-kubeconfig:%s\n", n->mounted,
 			   INDEX(n) == SERVERS && site.cni_token ? site.cni_token : "");
-	else if (strstr(script, tmpl_text("proof-token.sh")))
+	else if (has_template(script, "proof-token.sh"))
 		buf_puts(out, n->mounted);
-	else if (strstr(script, tmpl_text("client-cert.sh")))
+	else if (has_template(script, "client-cert.sh"))
 		buf_puts(out, new_login(&n->disk, var(cmd, "user"), var(cmd, "groups")));
 	else if (strstr(script, "force-new-cluster"))
 		restore_etcd(n, var(cmd, "how"));
@@ -229,7 +229,7 @@ static inline void run_script(struct machine *n, const struct remote_cmd *cmd, s
 		set_file(&n->disk, var(cmd, "record"), "");
 	else if (strstr(script, "; restart_kubelet\n"))
 		restart_counted(n, KUBELET);
-	else if (strstr(script, tmpl_text("kubelet-server.sh")))
+	else if (has_template(script, "kubelet-server.sh"))
 		n->is_lent = *var(cmd, "server");
 	else if (strstr(script, "systemctl start keepalived"))
 		n->yields = strstr(script, "systemctl stop keepalived");

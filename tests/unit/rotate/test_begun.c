@@ -7,11 +7,7 @@
 #define STATE "/var/lib/hactl/"
 #define CONFIG SYSTEM "/configmaps/kubeadm-config"
 #define GOLDEN "tests/golden/unfinished.txt"
-#ifdef __SANITIZE_ADDRESS__
 #define PAIR_STRIDE 13
-#else
-#define PAIR_STRIDE 1
-#endif
 
 static struct state clean, rotating;
 static struct keys_ring ring;
@@ -58,15 +54,15 @@ static bool run_marked(struct machine *n, const struct remote_cmd *cmd, struct b
 {
 	const char *name = cmd->name ?: "", *how = var(cmd, "how");
 
-	if (strstr(cmd->script, tmpl_text("settings-look.sh")))
+	if (has_template(cmd->script, "settings-look.sh"))
 		print_settings(n, out);
-	else if (strstr(cmd->script, tmpl_text("settings-change.sh")))
+	else if (has_template(cmd->script, "settings-change.sh"))
 		change_settings(n);
 	else if (!strcmp(var(cmd, "verb"), "upgrade"))
 		set_file(&n->disk, STATE "upgrading", "");
-	else if (strstr(cmd->script, tmpl_text("machine-install.sh")))
+	else if (has_template(cmd->script, "machine-install.sh"))
 		set_file(&n->disk, STATE "installing", "");
-	else if (strstr(cmd->script, tmpl_text("containerd-upgrade.sh")))
+	else if (has_template(cmd->script, "containerd-upgrade.sh"))
 		set_file(&n->disk, STATE "runtime", "");
 	else if (!strcmp(name, "exec") && strstr(cmd->script, "/run/hactl-drill/undo"))
 		set_file(&n->disk, "/run/hactl-drill/undo", "");
@@ -282,10 +278,12 @@ static void follow_advice(int one, int other)
 
 static void the_named_commands_end_each_mark_and_pair(void **state)
 {
+	int pairs = sample_first(PAIR_STRIDE);
+
 	(void)state;
 	for (int one = 0; one < BEGUN_MARKS; one++)
 		for (int other = one; other < BEGUN_MARKS; other++)
-			if (one == other || (!(is_ring(one) && is_ring(other)) && (one + other) % PAIR_STRIDE == 0))
+			if (one == other || (!(is_ring(one) && is_ring(other)) && pairs++ % sample(PAIR_STRIDE, 1) == 0))
 				follow_advice(one, other);
 }
 

@@ -125,7 +125,7 @@ static bool is_on_record(const char *text)
 static void the_same_command_finishes_after_a_kill(void **state)
 {
 	(void)state;
-	for (int i = whole.n - 2; i >= 0; i -= kill_stride(79, STRIDE)) {
+	for (int i = whole.n - 2 - sample_first(131); i >= 0; i -= kill_stride(131, STRIDE)) {
 		now = whole.v[i];
 		bool has_keys = is_on_record(" ");
 
@@ -198,7 +198,7 @@ static void an_undo_works_from_each_pause_and_after_a_kill(void **state)
 		now = has_signed ? signing : trusting;
 		undo();
 		back = history;
-		for (int i = getenv("EVERY") ? back.n - 2 : sample(back.n / 2, back.n - 2); i > 0; i -= kill_stride(MAX_MOMENTS, STRIDE)) {
+		for (int i = back.n - 2 - sample_first(back.n - 2); i > 0; i -= kill_stride(MAX_MOMENTS, STRIDE)) {
 			now = back.v[i];
 			assert_no_effect(ERR_FAILED, ALL, "finish it with 'hactl " UNDO "'");
 			undo();
@@ -209,7 +209,7 @@ static void an_undo_works_from_each_pause_and_after_a_kill(void **state)
 static void an_undo_works_within_a_stage_until_the_last_one(void **state)
 {
 	(void)state;
-	for (int i = 0; i < whole.n; i += kill_stride(89, STRIDE)) {
+	for (int i = sample_first(131); i < whole.n; i += kill_stride(131, STRIDE)) {
 		now = whole.v[i];
 		cut_power();
 		if (!is_on_record(" "))
@@ -544,7 +544,7 @@ static void extend_with_kills(void)
 	extend();
 	assert_int_equal(site.restarts[API], SERVERS);
 	moments = history;
-	for (int i = kill_stride(20, 1); i < moments.n - 1; i += kill_stride(MAX_MOMENTS, STRIDE)) {
+	for (int i = 1 + sample_first(moments.n - 2); i < moments.n - 1; i += kill_stride(MAX_MOMENTS, STRIDE)) {
 		now = moments.v[i];
 		extend();
 	}

@@ -171,7 +171,7 @@ static bool lose_once(enum sim_certs certs, int nth)
 
 static void wherever_it_ends_the_same_command_completes_it(void **state)
 {
-	int n[] = { 1, 2 };
+	int n[] = { 1 + sample_first(25), 2 + sample_first(25) };
 
 	(void)state;
 	while (lose_once(SIM_ENDS_SOON, n[0]))

@@ -634,7 +634,7 @@ static bool lose_once(int nth)
 
 static void wherever_a_removal_ends_the_same_command_completes_it(void **state)
 {
-	int n = 1;
+	int n = 1 + sample_first(9);
 
 	(void)state;
 	while (lose_once(n))

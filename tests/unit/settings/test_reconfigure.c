@@ -689,14 +689,14 @@ static void a_setting_can_be_tried_on_a_worker(void **state)
 /* At calls to a node, before and after their effect. */
 static void the_same_command_finishes_after_a_kill(void **state)
 {
-	int calls, stride = kill_stride(23, 11);
+	int calls, stride = kill_stride(47, 11);
 	struct told told;
 
 	(void)state;
 	reset();
 	assert_runs(settings_apply, &told);
 	calls = w.sim.calls;
-	for (int at = 2; at < 2 * calls + 2; at += stride) {
+	for (int at = 2 + sample_first(stride); at < 2 * calls + 2; at += stride) {
 		auto_err struct err err = ERR_INIT;
 
 		reset();

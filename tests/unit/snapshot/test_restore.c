@@ -298,9 +298,9 @@ static bool breaks_at(int at, bool late, run_recipe *recipe)
 static void the_same_command_continues_after_an_interruption(void **state)
 {
 	(void)state;
-	for (int at = 1; breaks_at(at, at % 2, from_m1); at += kill_stride(15, 5))
+	for (int at = 1 + sample_first(29); breaks_at(at, at % 2, from_m1); at += kill_stride(29, 5))
 		;
-	for (int at = 1; breaks_at(at, at % 2, from_file); at += kill_stride(15, 5))
+	for (int at = 1 + sample_first(29); breaks_at(at, at % 2, from_file); at += kill_stride(29, 5))
 		;
 }
 

@@ -546,7 +546,7 @@ static int sim_effect(struct sim_node *n, const char *script)
 		n->followed++;
 	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
 		assert_true(n->kubelet_conf);
-	else if (strstr(script, "how='install'") || strstr(script, tmpl_text("machine-install.sh")))
+	else if (strstr(script, "how='install'") || has_template(script, "machine-install.sh"))
 		sim_install(n, script);
 	else if (strstr(script, "force-new-cluster"))
 		sim_restore(n, script);
@@ -934,7 +934,7 @@ static bool only_reads(const char *script)
 					     "ls /var/lib/hactl/installing ", "ss -Hltn sport" };
 
 	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
-		if (strstr(script, tmpl_text(templates[i])))
+		if (has_template(script, templates[i]))
 			return true;
 	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++)
 		if (strstr(script, lines[i]))
@@ -963,6 +963,7 @@ void sim_start_node(struct sim *s, int number)
 
 	*n = (struct sim_node){ .sim = s, .number = number, .fake = remote_fake() };
 	server_start_at(&n->gateway, &s->etcd_server, "127.0.0.1");
+	shutdown(n->gateway.listen_fd, SHUT_RDWR); /* it has only tunnels, and each thread slows the clock */
 	n->gateway.ctx = n;
 	n->gateway.respond = sim_etcd_respond;
 	remote_fake_answer(n->fake, "", 0, "", ""); /* any other script: well done */

@@ -157,7 +157,7 @@ static bool fail_once(int nth, bool late)
 
 static void whichever_call_fails_the_error_names_node_and_step_and_the_next_run_completes(void **state)
 {
-	int n = 1;
+	int n = 1 + sample_first(9);
 
 	(void)state;
 	while (fail_once(n, n % 2 == 0)) /* late and early by turns, and the other way round in lose_once */
@@ -204,7 +204,7 @@ static bool lose_once(int nth, bool late)
 
 static void whichever_connection_is_lost_the_same_run_completes(void **state)
 {
-	int n = 1;
+	int n = 1 + sample_first(9);
 
 	(void)state;
 	while (lose_once(n, n % 2))

@@ -519,7 +519,7 @@ static bool end_once(int nth)
 
 static void wherever_it_ends_the_same_command_completes_it(void **state)
 {
-	int n = 1;
+	int n = 1 + sample_first(57);
 
 	(void)state;
 	while (end_once(n))
