@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "base/clock.h"
 #include "base/resolve.h"
 

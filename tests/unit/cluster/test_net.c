@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "cluster/net.h"
 #include "run/event.h"
@@ -289,5 +290,6 @@ int main(void)
 		cmocka_unit_test(pairs_that_fail_are_tried_once_more),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/mask.h"
@@ -826,5 +827,6 @@ int main(void)
 		cmocka_unit_test(secrets_are_masked_in_what_people_see),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "cluster/vip.h"
 #include "kinds/kinds.h"
@@ -133,5 +134,6 @@ int main(void)
 		cmocka_unit_test(an_old_haproxy_gets_no_rule_that_it_rejects),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "drill/drill.h"
 #include "drill/break.h"
@@ -167,7 +168,7 @@ static struct remote *connect_fake(void *ctx, const struct inv_node *n, const ch
 	(void)address;
 	*contact = REMOTE_ANSWERS;
 	if (is_dead) {
-		sleep(4);
+		slow_wake_keeper();
 		err_set(err, ERR_CONNECT, "%s: no route", n->name);
 	} else {
 		r = remote_fake();
@@ -239,5 +240,6 @@ int main(void)
 		cmocka_unit_test(a_node_that_is_gone_is_no_matter_of_who_keeps_the_lock),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../../../pkg/drill/scenario.c" // NOLINT(bugprone-suspicious-include): tests its static functions
 #include "../kube/server.h"
 #include "base/file.h"
@@ -54,18 +55,14 @@ static struct drill *open_drill(enum inv_load_balancer kind)
 	return drill_open(&run, &(struct drill_options){ .every_ms = 100, .workloads = true }, &err);
 }
 
-static void await_probe(struct drill *d, unsigned target)
+static bool has_answered(struct drill *d, unsigned target)
 {
-	for (struct clock_poll poll = clock_poll_start(30000, 50); clock_poll_pause(&poll);) {
-		auto_probe_log struct probe_log log = { 0 };
+	auto_probe_log struct probe_log log = { 0 };
 
-		drill_read(d, 0, &log);
-		struct probe_counts c = probe_count(&log, target, 0, INT64_MAX);
+	drill_read(d, 0, &log);
+	struct probe_counts c = probe_count(&log, target, 0, INT64_MAX);
 
-		if (c.requests > c.failed)
-			return;
-	}
-	fail();
+	return c.requests > c.failed;
 }
 
 /* Closes the drill. Returns its text, JSON and HTML. */
@@ -114,10 +111,10 @@ static void clients_avoid_the_leader_and_the_proxies_address(void **state)
 		assert_int_equal(d->victim = drill_find_leader(d, &err), i);
 		assert_int_equal(writes[!i], 0);
 		assert_int_equal(move_client(d, &err), 0);
-		for (struct clock_poll poll = clock_poll_start(30000, 50); !writes[!i];)
-			assert_true(clock_poll_pause(&poll));
+		AWAIT(writes[!i]);
 	}
-	await_probe(d, 2);
+	slow_pass(1000); /* the targets begin one after the other */
+	AWAIT(has_answered(d, 2));
 	assert_true(is_steady(d, 0, 0));
 	assert_int_equal(endpoint.connections, 0);
 	auto_free char *text = finish(d);
@@ -133,7 +130,7 @@ static void an_external_load_balancer_is_measured(void **state)
 	struct drill *d = open_drill(INV_LB_NONE);
 
 	(void)state;
-	await_probe(d, 0);
+	AWAIT(has_answered(d, 0));
 	auto_free char *text = finish(d);
 
 	assert_non_null(strstr(text, "\"withinBudget\":true"));

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "../kube/server.h"
 #include "cluster/cluster.h"
@@ -212,5 +213,6 @@ int main(void)
 		cmocka_unit_test(the_application_leaves_nothing_wherever_it_stops),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../certs.h"
 #include "keys/keys.h"
 #include "pki/sign.h"
@@ -168,5 +169,6 @@ int main(void)
 		cmocka_unit_test(a_users_certificate_stays_and_so_do_all_without_the_key),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, begin, NULL);
 }

@@ -244,6 +244,15 @@ static inline void server_start(struct server *s)
 	server_start_with(s, &test_server);
 }
 
+static inline int server_requests(struct server *s)
+{
+	pthread_mutex_lock(&s->lock);
+	int n = s->requests;
+
+	pthread_mutex_unlock(&s->lock);
+	return n;
+}
+
 static inline void server_stop(struct server *s)
 {
 	shutdown(s->listen_fd, SHUT_RDWR);

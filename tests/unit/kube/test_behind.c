@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "server.h"
 
 static struct server a, b;
@@ -91,5 +92,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_chosen_server_has_no_stand_in, begin, end),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

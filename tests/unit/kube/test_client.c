@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "../fake.h"
+#include "../slow.h"
 #include "base/clock.h"
 #include "kube/client.h"
 #include "server.h"
@@ -269,20 +271,30 @@ static void a_broken_handshake_does_not_blame_the_port(void **state)
 	server_stop(&s);
 }
 
+static void *skip_once_asked(void *server)
+{
+	AWAIT(server_requests(server));
+	slow_on_idle = slow_pass;
+	return NULL;
+}
+
 static void a_server_that_does_not_answer_is_given_up_in_time(void **state)
 {
 	auto_err struct err err = ERR_INIT;
+	int64_t start = clock_ms(), passed = slow_passed_ms;
+	pthread_t thread;
 	struct server s;
-	int64_t start;
 
 	(void)state;
 	server_start(&s);
 	s.answers[0] = ANSWER_STALL;
+	assert_int_equal(pthread_create(&thread, NULL, skip_once_asked, &s), 0);
 	struct kube *k = open_server(&s);
 
-	start = clock_ms();
-	assert_int_equal(kube_healthy(k, 300, &err), -1);
-	assert_in_range(clock_ms() - start, 250, 10000);
+	assert_int_equal(kube_healthy(k, 3000, &err), -1);
+	pthread_join(thread, NULL);
+	slow_on_idle = NULL;
+	assert_true(clock_ms() - start >= 2950 && slow_passed_ms - passed <= 4000);
 	assert_int_equal(err.kind, ERR_CONNECT);
 	assert_non_null(strstr(err.msg, "no answer in time; the server hangs"));
 	kube_close(k);
@@ -313,7 +325,7 @@ static void another_ca_is_told_from_other_faults(void **state)
 	static const char *const names[] = { "kubernetes", "none" };
 
 	(void)state;
-	for (int i = 0; i < 4; i++) {
+	for (int i = 0; i < sample(3, 4); i++) {
 		struct cert foreign = cert_make(&(struct cert_spec){
 				.cn = names[i % 2], .ca = 1, .rsa = i / 2 });
 
@@ -546,5 +558,6 @@ int main(void)
 		cmocka_unit_test(a_proxy_in_the_environment_is_not_used),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

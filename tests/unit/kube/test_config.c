@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "server.h"
 
 static struct buf good;

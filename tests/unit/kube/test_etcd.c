@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "kube/etcd.h"
 #include "server.h"
 
@@ -227,5 +228,6 @@ int main(void)
 		cmocka_unit_test(with_a_tunnel_the_direct_way_is_never_tried),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

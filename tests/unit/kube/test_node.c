@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "server.h"
 #include "yaml/json.h"
 
@@ -424,5 +425,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(labels_that_differ_are_set, start, stop),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

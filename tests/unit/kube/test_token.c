@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include <jansson.h>
 
+#include "../slow.h"
 #include "server.h"
 
 static struct server server;
@@ -191,5 +192,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_id_that_is_none_is_not_sent, start, stop),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "server.h"
 
 struct tunnel {
@@ -146,5 +147,6 @@ int main(void)
 		cmocka_unit_test(a_server_that_fails_after_connecting_does_not_open_the_tunnel),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "../await.h"
 #include "remote/remote.h"
 #include "login/secrets.h"
 
@@ -31,14 +31,12 @@ static int reply(void *ctx, const char *prompt, bool echo, struct buf *answer, s
 {
 	struct person *p = ctx;
 	const char *text = p->answers[p->asked];
-	struct clock_poll poll = clock_poll_start(5000, 20);
 
 	assert_int_equal(atomic_fetch_add(&p->at_once, 1), 0);
 	assert_false(echo);
 	snprintf(p->prompts[p->asked++], sizeof(p->prompts[0]), "%s", prompt);
-	clock_poll_pause(&poll);
-	while (p->waits && !remote_interrupted() && clock_poll_pause(&poll))
-		;
+	usleep(20000); /* gives a second question the chance to overlap */
+	AWAIT(!p->waits || remote_interrupted());
 	atomic_fetch_sub(&p->at_once, 1);
 	if (p->waits)
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
@@ -350,13 +348,9 @@ static void different_passwords_are_kept_apart(void **state)
 	login_secrets_free(s);
 }
 
-static void *interrupt(void *unused)
+static void *interrupt(void *person)
 {
-	struct clock_poll p = clock_poll_start(1000, 100);
-
-	(void)unused;
-	clock_poll_pause(&p);
-	clock_poll_pause(&p);
+	AWAIT(((struct person *)person)->at_once);
 	remote_interrupt(true);
 	return NULL;
 }
@@ -372,7 +366,7 @@ static void an_interrupt_ends_the_question_and_all_who_wait(void **state)
 	(void)state;
 	for (int i = 0; i < 8; i++)
 		places[i] = (struct place){ .takes = "right" };
-	assert_int_equal(pthread_create(&t, NULL, interrupt, NULL), 0);
+	assert_int_equal(pthread_create(&t, NULL, interrupt, &person), 0);
 	run(s, places, 8);
 	pthread_join(t, NULL);
 	remote_interrupt(false);

@@ -9,6 +9,7 @@
 
 #include <pthread.h>
 
+#include "../fake.h"
 #include "../ssh/sshd.h"
 
 static struct sshd node, bastion, second;
@@ -117,17 +118,6 @@ static void assert_refused(const struct way *w, const char *a, const char *b)
 	assert_non_null(strstr(err.msg, b));
 }
 
-static int count_in_log(const struct sshd *d, const char *text)
-{
-	auto_buf struct buf log = BUF_INIT;
-	int n = 0;
-
-	sshd_read(d, "log", &log);
-	for (const char *at = buf_str(&log); (at = strstr(at, text)); at++)
-		n++;
-	return n;
-}
-
 static void a_node_is_reached_through_a_bastion(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -176,22 +166,22 @@ static void *connect_and_run(void *arg)
 
 static void many_nodes_share_one_connection_to_the_bastion(void **state)
 {
-	int before = count_in_log(&bastion, "Accepted publickey");
+	int before = sshd_count_in_log(&bastion, "Accepted publickey");
 	pthread_t threads[MANY];
 	auto_way struct way w;
 	void *r[MANY];
 
 	(void)state;
 	way_init(&w);
-	for (int i = 0; i < MANY; i++)
+	for (int i = 0; i < sample(3, MANY); i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, connect_and_run, &w), 0);
-	for (int i = 0; i < MANY; i++)
+	for (int i = 0; i < sample(3, MANY); i++)
 		pthread_join(threads[i], &r[i]);
-	for (int i = 0; i < MANY; i++) {
+	for (int i = 0; i < sample(3, MANY); i++) {
 		assert_non_null(r[i]);
 		remote_close(r[i]);
 	}
-	assert_int_equal(count_in_log(&bastion, "Accepted publickey") - before, 1);
+	assert_int_equal(sshd_count_in_log(&bastion, "Accepted publickey") - before, 1);
 }
 
 static void a_port_behind_the_node_is_reached_through_both(void **state)
@@ -287,13 +277,20 @@ static void hang_up(const struct sshd *d)
 	sshd_signal(d, "KILL");
 }
 
+/* The end of the old connection is noticed after a second. */
+static struct remote *connect_later(const struct way *w)
+{
+	auto_err struct err err = ERR_INIT;
+
+	slow_pass(1000);
+	return connect_way(w, &err);
+}
+
 static void a_lost_bastion_is_connected_to_again(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_cmd cmd = { .script = "sleep 60" };
-	struct clock_poll poll = clock_poll_start(60000, 100);
-	int64_t start_ms = clock_ms();
+	const struct remote_cmd cmd = { .script = "sleep 3600" };
 	auto_way struct way w;
 	struct remote *r;
 
@@ -304,12 +301,8 @@ static void a_lost_bastion_is_connected_to_again(void **state)
 	hang_up(&bastion);
 	assert_int_equal(remote_run(r, &cmd, &res, &err), -1);
 	assert_non_null(strstr(err.msg, "lost the connection"));
-	assert_true(clock_ms() - start_ms < 50000);
 	remote_close(r);
-	do /* the end of the old connection is noticed within a second */
-		err_clear(&err);
-	while (!(r = connect_way(&w, &err)) && clock_poll_pause(&poll));
-	assert_non_null(r);
+	AWAIT(r = connect_later(&w));
 	assert_works(r);
 	remote_close(r);
 }
@@ -318,7 +311,6 @@ static void a_bastion_that_comes_back_is_connected_to_again(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_way struct way w;
-	struct clock_poll poll = clock_poll_start(60000, 100);
 	struct remote *held, *r = NULL;
 
 	(void)state;
@@ -329,12 +321,7 @@ static void a_bastion_that_comes_back_is_connected_to_again(void **state)
 	sshd_stop(&bastion);
 	assert_refused(&w, "bastion", "127.0.0.1");
 	sshd_run(&bastion);
-	while (!r && clock_poll_pause(&poll)) {
-		err_clear(&err);
-		r = connect_way(&w, &err);
-	}
-	if (!r)
-		fail_msg("%s", err.msg);
+	AWAIT(r = connect_later(&w));
 	assert_works(r);
 	remote_close(r);
 	remote_close(held);
@@ -373,7 +360,7 @@ static void a_node_that_does_not_answer_its_bastion_is_told(void **state)
 	hole_open(&hole);
 	way_init(&w);
 	w.node.login.port = hole.port;
-	w.node.login.connect_timeout_ms = 1000;
+	w.node.login.connect_timeout_ms = 1;
 	assert_refused(&w, "no answer; check", "as seen from the bastion");
 	hole_close(&hole);
 }
@@ -390,7 +377,7 @@ static void *connect_in_vain(void *arg)
 static void dead_nodes_hold_up_no_others(void **state)
 {
 	enum { DEAD = 3, LIVING = 6 };
-	int before = count_in_log(&bastion, "Accepted publickey"), after;
+	int before = sshd_count_in_log(&bastion, "Accepted publickey"), after;
 	pthread_t dead[DEAD], living[LIVING];
 	auto_way struct way w, vain;
 	struct hole hole;
@@ -401,12 +388,11 @@ static void dead_nodes_hold_up_no_others(void **state)
 	way_init(&w);
 	way_init(&vain);
 	vain.node.login.port = hole.port;
-	vain.node.login.connect_timeout_ms = 100000;
 	for (int i = 0; i < DEAD; i++)
 		assert_int_equal(pthread_create(&dead[i], NULL, connect_in_vain, &vain), 0);
-	for (int i = 0; i < LIVING; i++)
+	for (int i = 0; i < sample(2, LIVING); i++)
 		assert_int_equal(pthread_create(&living[i], NULL, connect_and_run, &w), 0);
-	for (int i = 0; i < LIVING; i++) {
+	for (int i = 0; i < sample(2, LIVING); i++) {
 		pthread_join(living[i], &r);
 		assert_non_null(r);
 		remote_close(r);
@@ -415,7 +401,7 @@ static void dead_nodes_hold_up_no_others(void **state)
 	for (int i = 0; i < DEAD; i++)
 		pthread_join(dead[i], NULL);
 	remote_interrupt(false);
-	after = count_in_log(&bastion, "Accepted publickey") - before;
+	after = sshd_count_in_log(&bastion, "Accepted publickey") - before;
 	assert_in_range(after, 1, 2 * DEAD + 2); /* 1: the living were done before the dead were tried */
 	hole_close(&hole);
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "../slow.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "openssh/conf.h"

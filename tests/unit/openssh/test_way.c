@@ -11,6 +11,7 @@
 #include <pthread.h>
 
 #define OVER_OPENSSH
+#include "../fake.h"
 #include "../ssh/sshd.h"
 
 static struct sshd sshd;
@@ -64,17 +65,13 @@ static int count_processes(const char *dir)
 
 static void assert_nothing_stays(const char *dir)
 {
-	struct clock_poll p = clock_poll_start(60000, 50);
-
 	assert_int_equal(*dir, '/');
-	while (count_processes(dir) || access(dir, F_OK) == 0)
-		assert_true(clock_poll_pause(&p));
+	AWAIT(access(dir, F_OK) < 0 && !count_processes(dir));
 }
 
 /* Connects in another process, which waits until it is killed. */
 static pid_t connect_elsewhere(int port, char dir[64])
 {
-	struct clock_poll p = clock_poll_start(60000, 50);
 	pid_t pid = fork();
 
 	if (!pid) {
@@ -83,13 +80,11 @@ static pid_t connect_elsewhere(int port, char dir[64])
 
 		sshd_client_init(&c, &sshd, "id");
 		c.login.port = port;
-		c.login.connect_timeout_ms = 8000;
 		(void)!log_in(&c.login, &err);
 		pause();
 		_exit(0);
 	}
-	for (find_way(port, dir); !*dir || !count_processes(dir); find_way(port, dir))
-		assert_true(clock_poll_pause(&p));
+	AWAIT(find_way(port, dir), *dir && count_processes(dir));
 	return pid;
 }
 
@@ -115,61 +110,80 @@ static void a_program_that_is_killed_leaves_nothing(void **state)
 {
 	char dir[64];
 	pid_t pid = connect_elsewhere(sshd.port, dir);
-	struct clock_poll p = clock_poll_start(60000, 50);
 	auto_free char *ctl = NULL;
 
 	(void)state;
 	assert_true(asprintf(&ctl, "%s/ctl", dir) > 0);
-	while (access(ctl, F_OK) < 0)
-		assert_true(clock_poll_pause(&p));
+	AWAIT(!access(ctl, F_OK));
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	assert_nothing_stays(dir);
 }
 
+/* ssh stays until its attempt ends: here by the server, in the next test by its time limit. */
 static void a_program_that_is_killed_while_it_connects_leaves_nothing(void **state)
 {
 	int port;
 	auto_close int fd = listen_anywhere(&port); /* says nothing */
 	char dir[64];
 	pid_t pid = connect_elsewhere(port, dir);
+	int connection = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
 
 	(void)state;
-	assert_true(fd >= 0);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
+	assert_int_equal(close(connection), 0);
 	assert_nothing_stays(dir);
 }
 
-static void interrupt_now(int sig)
+/* hactl's clock is slow, so only ssh's own limit can end this. */
+static void ssh_gives_up_a_server_that_says_nothing(void **state)
 {
-	(void)sig;
+	auto_err struct err err = ERR_INIT;
+	auto_client struct sshd_client c;
+	char dir[64];
+
+	(void)state;
+	sshd_client_init(&c, &sshd, "id");
+	auto_close int fd = listen_anywhere(&c.login.port);
+
+	assert_true(fd >= 0);
+	c.login.connect_timeout_ms = 1000;
+	assert_null(log_in(&c.login, &err));
+	assert_int_equal(err.kind, ERR_CONNECT);
+	find_way(c.login.port, dir);
+	assert_string_equal(dir, "");
+}
+
+static void *interrupt_once_connected(void *listener)
+{
+	poll(&(struct pollfd){ .fd = *(int *)listener, .events = POLLIN }, 1, -1);
 	remote_interrupt(true);
+	return NULL;
 }
 
 static void an_interrupt_ends_connecting_and_leaves_nothing(void **state)
 {
-	int port;
-	auto_close int fd = listen_anywhere(&port);
-	char dir[64];
-
 	(void)state;
-	assert_true(fd >= 0);
-	signal(SIGALRM, interrupt_now);
-	for (int after_ms = 0; after_ms <= 300; after_ms += 300) {
+	for (int later = 0; later < 2; later++) {
 		auto_err struct err err = ERR_INIT;
 		auto_client struct sshd_client c;
+		pthread_t thread;
+		char dir[64];
 
 		sshd_client_init(&c, &sshd, "id");
-		c.login.port = port;
-		if (after_ms)
-			ualarm(after_ms * 1000, 0);
+		auto_close int fd = listen_anywhere(&c.login.port);
+
+		if (later)
+			assert_int_equal(pthread_create(&thread, NULL, interrupt_once_connected, &fd), 0);
 		else
 			remote_interrupt(true);
 		assert_null(log_in(&c.login, &err));
+		if (later)
+			pthread_join(thread, NULL);
 		remote_interrupt(false);
 		assert_int_equal(err.kind, ERR_INTERRUPTED);
-		find_way(port, dir);
+		find_way(c.login.port, dir);
 		assert_string_equal(dir, "");
 	}
 }
@@ -194,11 +208,11 @@ static void many_connect_at_once(void **state)
 	char *why[6], dir[64];
 
 	(void)state;
-	for (int i = 0; i < 6; i++)
+	for (int i = 0; i < sample(3, 6); i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, connect_and_run, NULL), 0);
-	for (int i = 0; i < 6; i++)
+	for (int i = 0; i < sample(3, 6); i++)
 		pthread_join(threads[i], (void **)&why[i]);
-	for (int i = 0; i < 6; i++)
+	for (int i = 0; i < sample(3, 6); i++)
 		if (why[i])
 			fail_msg("%s", why[i]);
 	find_way(sshd.port, dir);
@@ -233,22 +247,46 @@ static void a_command_goes_nowhere_else_if_its_connection_is_gone(void **state)
 }
 
 /* Dead though its machine lives: nothing but the missing answer tells. */
-static void a_server_that_stopped_is_noticed_in_ten_seconds(void **state)
+static void a_server_that_stopped_is_noticed(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_cmd cmd = { .script = "kill -STOP $PPID; echo $PPID; sleep 30" };
-	struct remote *r = sshd_connect(&sshd, "id", &err);
-	int64_t begun = clock_ms();
+	const struct remote_cmd cmd = { .script = "sleep 3600", .timeout_ms = REMOTE_NO_TIMEOUT };
+	int64_t begun_ns = slow_real_ns(CLOCK_MONOTONIC);
+	auto_client struct sshd_client c;
+	struct remote *r;
 
 	(void)state;
+	sshd_client_init(&c, &sshd, "id");
+	c.login.alive_interval_ms = sample(1000, 0);
+	r = log_in(&c.login, &err);
 	assert_non_null(r);
+	r->root = REMOTE_ROOT_NONE;
+	sshd_signal(&sshd, "STOP");
 	assert_int_equal(remote_run(r, &cmd, &res, &err), -1);
 	assert_int_equal(err.kind, ERR_CONNECT);
 	assert_non_null(strstr(err.msg, "lost the connection"));
-	assert_in_range(clock_ms() - begun, 5000, 25000); /* 9 s, and what a busy machine adds */
+	assert_true(slow_real_ns(CLOCK_MONOTONIC) - begun_ns >= sample(2, 5) * SLOW_NS);
 	remote_close(r);
 	sshd_signal(&sshd, "KILL");
+}
+
+/* ssh gives up after CountMax + 1 intervals. tests/bench/ssh measures that. */
+static void ssh_is_set_to_wait_nine_seconds_for_a_silent_server(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	auto_client struct sshd_client c;
+	struct remote *r;
+	char dir[64];
+
+	(void)state;
+	sshd_client_init(&c, &sshd, "id");
+	c.login.alive_interval_ms = 0;
+	r = log_in(&c.login, &err);
+	assert_non_null(r);
+	find_way(sshd.port, dir);
+	SYSTEM("[ $(ssh -G -F %s/conf node | grep -cx -e 'serveraliveinterval 3' -e 'serveralivecountmax 2') = 2 ]", dir);
+	remote_close(r);
 }
 
 int main(void)
@@ -257,10 +295,12 @@ int main(void)
 		cmocka_unit_test(closing_leaves_nothing),
 		cmocka_unit_test(a_program_that_is_killed_leaves_nothing),
 		cmocka_unit_test(a_program_that_is_killed_while_it_connects_leaves_nothing),
+		cmocka_unit_test(ssh_gives_up_a_server_that_says_nothing),
 		cmocka_unit_test(an_interrupt_ends_connecting_and_leaves_nothing),
 		cmocka_unit_test(many_connect_at_once),
 		cmocka_unit_test(a_command_goes_nowhere_else_if_its_connection_is_gone),
-		cmocka_unit_test(a_server_that_stopped_is_noticed_in_ten_seconds),
+		cmocka_unit_test(ssh_is_set_to_wait_nine_seconds_for_a_silent_server),
+		cmocka_unit_test(a_server_that_stopped_is_noticed),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

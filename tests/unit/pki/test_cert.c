@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../certs.h"
 #include "pki/pki.h"
 

@@ -6,21 +6,17 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../kube/server.h"
 #include "base/clock.h"
 #include "probe/probe.h"
 
-/* Seldom enough that a slow machine does not run out of the server's connections. */
-#define EVERY_MS 150
+#define EVERY_MS 20
 #define LIMIT_MS 3000
 
-static bool is_gentle;
-
-/* Asks 127.0.0.1:port until there are n results, or 15 s have passed. */
-static void ask(int port, const char *name, const struct cert *ca, size_t n, struct probe_log *out)
+static struct probe *ask(int port, const char *name, const struct cert *ca, bool is_gentle)
 {
 	const struct probe_target target = { .host = "127.0.0.1", .port = port, .path = "/livez", .every_ms = EVERY_MS };
-	struct clock_poll poll = clock_poll_start(15000, 20);
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf pem = BUF_INIT;
 	struct probe *p;
@@ -29,12 +25,23 @@ static void ask(int port, const char *name, const struct cert *ca, size_t n, str
 	p = probe_open(&(struct probe_options){ .targets = &target, .n = 1, .name = name, .ca = &pem,
 						.limit_ms = LIMIT_MS, .is_gentle = is_gentle }, &err);
 	assert_non_null(p);
-	do {
-		probe_log_release(out);
-		probe_read(p, 0, out);
-	} while (out->n < n && clock_poll_pause(&poll));
-	probe_close(p);
-	assert_true(out->n >= n);
+	return p;
+}
+
+static size_t read_log(struct probe *p, struct probe_log *out)
+{
+	probe_log_release(out);
+	probe_read(p, 0, out);
+	return out->n;
+}
+
+/* Lets the next request be due, until there are n results. */
+static void ask_until(struct probe *p, size_t n, struct probe_log *out)
+{
+	for (size_t had; (had = read_log(p, out)) < n;) {
+		slow_pass(EVERY_MS);
+		AWAIT(read_log(p, out) > had);
+	}
 }
 
 static enum probe_result first_result(const char *answer, const char *name, const struct cert *ca)
@@ -45,7 +52,14 @@ static enum probe_result first_result(const char *answer, const char *name, cons
 	server_start(&s);
 	for (int i = 0; i < SERVER_MAX; i++)
 		s.answers[i] = answer;
-	ask(s.port, name, ca, 1, &l);
+	struct probe *p = ask(s.port, name, ca, false);
+
+	if (!strcmp(answer, ANSWER_STALL)) {
+		AWAIT(server_requests(&s));
+		slow_pass(LIMIT_MS);
+	}
+	AWAIT(read_log(p, &l));
+	probe_close(p);
 	server_stop(&s);
 	return l.v[0].result;
 }
@@ -61,7 +75,13 @@ static void a_request_that_hangs_hides_nothing(void **state)
 	s.answers[0] = ANSWER_STALL;
 	for (int i = 1; i < SERVER_MAX; i++)
 		s.answers[i] = ANSWER_OK;
-	ask(s.port, "127.0.0.1", &test_ca, 5, &l);
+	struct probe *p = ask(s.port, "127.0.0.1", &test_ca, false);
+
+	AWAIT(server_requests(&s));
+	ask_until(p, 4, &l);
+	slow_pass(LIMIT_MS);
+	AWAIT(read_log(p, &l) && l.v[0].result == PROBE_TIMEOUT);
+	probe_close(p);
 	server_stop(&s);
 	for (size_t i = 0; i < l.n; i++) {
 		timeouts += l.v[i].result == PROBE_TIMEOUT;
@@ -69,7 +89,7 @@ static void a_request_that_hangs_hides_nothing(void **state)
 		if (l.v[i].result == PROBE_TIMEOUT)
 			assert_true(l.v[i].took_ms >= LIMIT_MS - 5);
 	}
-	assert_true(answers >= 3);
+	assert_true(answers >= 4);
 	assert_int_equal(answers + timeouts, l.n);
 }
 
@@ -82,9 +102,11 @@ static void a_gentle_probe_spares_a_server_that_hangs(void **state)
 	server_start(&s);
 	for (int i = 0; i < SERVER_MAX; i++)
 		s.answers[i] = ANSWER_STALL;
-	is_gentle = true;
-	ask(s.port, "127.0.0.1", &test_ca, 2, &l);
-	is_gentle = false;
+	struct probe *p = ask(s.port, "127.0.0.1", &test_ca, true);
+
+	AWAIT(server_requests(&s));
+	AWAIT(slow_pass(250), read_log(p, &l) >= 2);
+	probe_close(p);
 	server_stop(&s);
 	assert_true(l.v[1].ms - l.v[0].ms >= 1000);
 }
@@ -115,7 +137,10 @@ static void nobody_there_is_refused_at_once(void **state)
 	int fd, port = closed_port(&fd);
 
 	(void)state;
-	ask(port, "127.0.0.1", &test_ca, 3, &l);
+	struct probe *p = ask(port, "127.0.0.1", &test_ca, false);
+
+	ask_until(p, 3, &l);
+	probe_close(p);
 	for (size_t i = 0; i < l.n; i++)
 		assert_int_equal(l.v[i].result, PROBE_REFUSED);
 	close(fd);

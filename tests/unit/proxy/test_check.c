@@ -1,5 +1,6 @@
 /* What is checked before a node gets a proxy, while it has one, and before a server leaves. */
 #define _GNU_SOURCE
+#include "../slow.h"
 #include "proxied.h"
 
 #include "preflight/newcomer.h"
@@ -156,5 +157,6 @@ int main(void)
 		WORLD_TEST(the_interval_doubles_with_the_cluster),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

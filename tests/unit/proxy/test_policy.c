@@ -1,5 +1,6 @@
 /* Which network policies may break when the Service kubernetes gets other endpoints. */
 #define _GNU_SOURCE
+#include "../slow.h"
 #include "proxied.h"
 
 #include "proxy/service.h"
@@ -93,5 +94,6 @@ int main(void)
 		WORLD_TEST(an_unreadable_list_is_an_error),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

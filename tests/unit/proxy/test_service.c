@@ -1,5 +1,6 @@
 /* The objects of failover.localAPI. */
 #define _GNU_SOURCE
+#include "../slow.h"
 #include "proxied.h"
 
 #include "proxy/service.h"
@@ -151,5 +152,6 @@ int main(void)
 		WORLD_TEST(restored_data_follows_the_present_cluster),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

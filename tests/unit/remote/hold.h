@@ -4,29 +4,28 @@
 
 #include <string.h>
 
-#include "base/clock.h"
+#include "../await.h"
 #include "remote/hold.h"
 
 static const char hold_script[] =
 	"printf '\\n%s held\\n' \"$hactl_nonce\"\n"
-	"while timeout 20 sh -c 'read -r x'; do echo beat >>\"$file\"; done\n"
+	"while read -r x; do echo beat >>\"$file\"; done\n"
 	"echo end >>\"$file\"\n";
+
+static inline bool hold_has(struct remote *r, const struct remote_var *vars, const char *want)
+{
+	const struct remote_cmd cmd = { .script = "cat \"$file\" 2>/dev/null; :", .vars = vars, .timeout_ms = HANG_MS };
+	auto_err struct err err = ERR_INIT;
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	assert_int_equal(remote_run(r, &cmd, &res, &err), 0);
+	return strstr(buf_str(&res.out), want);
+}
 
 /* Until the file holds what is wanted; the session is in use meanwhile. */
 static inline void hold_wait(struct remote *r, const struct remote_var *vars, const char *want)
 {
-	const struct remote_cmd cmd = { .script = "cat \"$file\" 2>/dev/null; :", .vars = vars };
-	struct clock_poll poll = clock_poll_start(60000, 100);
-
-	do {
-		auto_err struct err err = ERR_INIT;
-		auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-		assert_int_equal(remote_run(r, &cmd, &res, &err), 0);
-		if (strstr(buf_str(&res.out), want))
-			return;
-	} while (clock_poll_pause(&poll));
-	fail_msg("'%s' does not come", want);
+	AWAIT(hold_has(r, vars, want));
 }
 
 static inline void hold_check(struct remote *r, const char *file)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "../slow.h"
 #include "base/file.h"
 #include "remote/remote.h"
 #include "tmpl/tmpl.h"

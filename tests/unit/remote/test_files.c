@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../slow.h"
 #include "base/file.h"
 #include "remote/transport.h"
 

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../slow.h"
 #include "../hostile.h"
 #include "remote/remote.h"
 

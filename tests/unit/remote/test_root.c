@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../slow.h"
 #include "base/file.h"
 #include "remote/remote.h"
 

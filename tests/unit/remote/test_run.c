@@ -12,7 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../slow.h"
 #include "base/clock.h"
+#include "endless.h"
 #include "hold.h"
 #include "remote/transport.h"
 
@@ -131,17 +133,33 @@ static void note_line(void *ctx, int fd, const char *line, size_t len)
 	buf_puts(ctx, "\n");
 }
 
+static char heard[] = "/tmp/test_run.XXXXXX";
+
+/* Two streams have no common order, so the script waits until its file has the last line. */
+static void answer_line(void *ctx, int fd, const char *line, size_t len)
+{
+	FILE *f = fopen(heard, "a");
+
+	note_line(ctx, fd, line, len);
+	fprintf(f, "%.*s\n", (int)len, line);
+	fclose(f);
+}
+
 static void lines_come_without_the_frame(void **state)
 {
+	auto_close int fd = mkstemp(heard);
+	const struct remote_var vars[] = { { "heard", heard }, { NULL, NULL } };
 	auto_buf struct buf seen = BUF_INIT;
 	auto_result struct result r = run(&(struct remote_cmd){
-		.script = "echo a; echo; echo b; sleep 0.1; echo e >&2; sleep 0.1; printf 'c\n\n"
-			"'; printf end",
-		.on_line = note_line,
+		.script = "await() { until grep -q $1 $heard; do sleep 0.02; done; }\n"
+			  "echo a; echo; echo b; await b; echo e >&2; await e; printf 'c\n\n'; printf end",
+		.vars = vars,
+		.on_line = answer_line,
 		.ctx = &seen,
 	});
 
 	(void)state;
+	assert_true(fd >= 0 && !unlink(heard));
 	assert_int_equal(r.rc, 0);
 	assert_string_equal(buf_str(&seen), "1:a\n1:\n1:b\n2:e\n1:c\n1:\n1:end\n");
 	assert_string_equal(buf_str(&r.res.out), "a\n\nb\nc\n\nend");
@@ -160,20 +178,14 @@ static void too_much_output_is_an_error(void **state)
 
 static void a_script_that_does_not_end_is_killed_with_its_children(void **state)
 {
-	int64_t start = clock_ms();
 	auto_result struct result r = run(&(struct remote_cmd){
-		.script = "sleep 33 & echo $!; wait", .timeout_ms = 2000 });
-	struct clock_poll p = clock_poll_start(25000, 50);
-	int pid;
+		.script = ENDLESS, .timeout_ms = HANG_MS, .on_line = endless_expire });
 
 	(void)state;
 	assert_int_equal(r.rc, -1);
 	assert_int_equal(r.err.kind, ERR_REMOTE);
-	assert_true(clock_ms() - start < 25000);
-	assert_int_equal(sscanf(buf_str(&r.res.out), "%d", &pid), 1);
-	while (!kill(pid, 0) && clock_poll_pause(&p))
-		;
-	assert_int_equal(kill(pid, 0), -1);
+	assert_int_equal(atoi(buf_str(&r.res.out)), endless_pid);
+	endless_await_end();
 }
 
 static void a_script_that_prints_nothing_is_given_up_before_its_time(void **state)
@@ -185,7 +197,9 @@ static void a_script_that_prints_nothing_is_given_up_before_its_time(void **stat
 					.timeout_ms = REMOTE_NO_TIMEOUT };
 
 	(void)state;
+	slow_on_idle = slow_pass;
 	assert_int_equal(remote_run(r, &cmd, &res, &err), -1);
+	slow_on_idle = NULL;
 	assert_int_equal(err.kind, ERR_REMOTE);
 	assert_string_equal(err.msg, "a command printed nothing for 1 s; it was stopped");
 	assert_int_equal(res.late, REMOTE_TOO_SILENT);
@@ -209,15 +223,12 @@ static void output_puts_off_the_end_of_patience_but_not_the_end_of_time(void **s
 
 static void an_interrupt_ends_the_wait(void **state)
 {
-	int64_t start = clock_ms();
-
 	(void)state;
 	remote_interrupt(true);
-	auto_result struct result r = run_script("sleep 33");
+	auto_result struct result r = run(&(struct remote_cmd){ .script = ENDLESS, .timeout_ms = REMOTE_NO_TIMEOUT });
 	remote_interrupt(false);
 	assert_int_equal(r.rc, -1);
 	assert_int_equal(r.err.kind, ERR_INTERRUPTED);
-	assert_true(clock_ms() - start < 25000);
 }
 
 static void a_failed_check_shows_the_end_of_stderr(void **state)

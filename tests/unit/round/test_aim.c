@@ -1,5 +1,6 @@
 /* Which API server a control-plane kubelet gets in a cluster with proxies. */
 #define _GNU_SOURCE
+#include "../slow.h"
 #include "../proxy/proxied.h"
 
 #include "round/round.h"
@@ -72,5 +73,6 @@ int main(void)
 		WORLD_TEST(it_leaves_a_proxy_that_is_about_to_go),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }

@@ -369,7 +369,7 @@ static void the_same_command_finishes_after_a_kill(void **state)
 	begin(5, 10);
 	assert_int_equal(run("3"), 0);
 	calls = w.calls;
-	for (int at = 1; at < calls; at += kill_stride(7, 1)) {
+	for (int at = 1; at < calls; at += kill_stride(23, 1)) {
 		begin(5, 10);
 		w.killed_at = at;
 		(void)run("3");

@@ -1,4 +1,5 @@
 /* The lock on nodes whose sessions come and go within a run. */
+#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "run/lock.h"
 
@@ -42,6 +44,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	run_unlock(&run);
+	slow_keeper.cond = NULL;
 	for (size_t i = 0; i < 2; i++)
 		remote_close(nodes[i].remote);
 	return 0;
@@ -174,6 +177,7 @@ static void a_command_under_the_lock_ends_with_it(void **state)
 	assert_true(run_lock_guards(&run, pid));
 	for (int i = 0; i < 2; i++)
 		remote_fake_fail(nodes[i].remote, 1);
+	slow_wake_keeper();
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM);
 	assert_false(run_lock_guards(&run, 0));
@@ -192,5 +196,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_lock_that_somebody_else_took_meanwhile_ends_the_run, setup, teardown),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "base/strs.h"
 #include "run/event.h"
@@ -550,5 +552,6 @@ int main(void)
 		TEST(a_stop_hides_no_other_failure),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@
 
 #include <pthread.h>
 
-#include "sshd.h"
+#include "peer.h"
 
 static struct sshd sshd;
 
@@ -53,25 +53,25 @@ static void a_closed_port_is_told_with_the_systems_reason(void **state)
 
 	(void)state;
 	port = reserve_port();
-	assert_fails("127.0.0.1", port, 5000, "cannot connect: Connection refused", "sshd is running");
+	assert_fails("127.0.0.1", port, HANG_MS, "cannot connect: Connection refused", "sshd is running");
 }
 
 static void a_name_that_has_no_address_is_told(void **state)
 {
 	(void)state;
-	assert_fails("no such name", 22, 5000, "cannot resolve 'no such name'", "use an IP address");
+	assert_fails("no such name", 22, HANG_MS, "cannot resolve 'no such name'", "use an IP address");
 }
 
 static void a_server_that_says_nothing_runs_into_the_timeout(void **state)
 {
-	int64_t start = clock_ms();
+	pthread_t thread;
 	int port;
 	auto_close int fd = listen_anywhere(&port);
 
 	(void)state;
-	assert_fails("127.0.0.1", port, 400, "timed out (key exchange)", "raise ssh.connectTimeout");
-	assert_true(clock_ms() - start < 30000);
-	assert_true(fd >= 0);
+	assert_int_equal(pthread_create(&thread, NULL, peer_be_silent, &fd), 0);
+	assert_fails("127.0.0.1", port, HANG_MS, "timed out (key exchange)", "raise ssh.connectTimeout");
+	pthread_join(thread, NULL);
 }
 
 /* Drops the first connections, as sshd does beyond MaxStartups, and hands on the others. */
@@ -104,44 +104,23 @@ static void a_dropped_connection_is_tried_again(void **state)
 	(void)state;
 	d.fd = listen_anywhere(&port);
 	assert_int_equal(pthread_create(&thread, NULL, drop_connections, &d), 0);
+	slow_on_pause = slow_pass;
 	assert_fails("127.0.0.1", port, 1500, "the connection was dropped before the login", "MaxStartups is large enough");
+	slow_on_pause = NULL;
 	shutdown(d.fd, SHUT_RDWR);
 	pthread_join(thread, NULL);
 	close(d.fd);
-	assert_true(d.seen >= 2);
-}
-
-static void *hang_up_soon(void *fd)
-{
-	clock_poll_pause(&(struct clock_poll){ INT64_MAX, 300, 300 });
-	shutdown(*(int *)fd, SHUT_RDWR);
-	return NULL;
+	assert_in_range(d.seen, 2, 4); /* no more fit into the limit */
 }
 
 /* sshd refuses all others while one connection has not logged in. */
 static void a_connection_that_comes_through_later_logs_in(void **state)
 {
-	struct sockaddr_in addr = { .sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) } };
-	auto_close int hog = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	auto_err struct err err = ERR_INIT;
-	auto_buf struct buf log = BUF_INIT;
 	struct remote *r;
-	pthread_t thread;
-	char byte;
 
 	(void)state;
-	sshd_start(&sshd, "MaxStartups 1:100:1");
-	sshd_know(&sshd, "ed25519");
-	addr.sin_port = htons((uint16_t)sshd.port);
-	assert_int_equal(connect(hog, (struct sockaddr *)&addr, sizeof(addr)), 0);
-	assert_int_equal(recv(hog, &byte, 1, 0), 1);
-	assert_int_equal(pthread_create(&thread, NULL, hang_up_soon, &hog), 0);
-	r = sshd_connect(&sshd, "id", &err);
-	pthread_join(thread, NULL);
-	assert_non_null(r);
+	crowd_comes_through(&sshd, 1, &r);
 	remote_close(r);
-	sshd_read(&sshd, "log", &log);
-	assert_non_null(strstr(buf_str(&log), "MaxStartups"));
 	sshd_stop(&sshd);
 }
 
@@ -171,7 +150,9 @@ static void a_server_that_is_no_sshd_is_told(void **state)
 	(void)state;
 	d.fd = listen_anywhere(&port);
 	assert_int_equal(pthread_create(&thread, NULL, drop_connections, &d), 0);
+	slow_on_pause = slow_pass;
 	assert_fails("127.0.0.1", port, 700, "the connection was dropped before the login", "check that sshd listens there");
+	slow_on_pause = NULL;
 	shutdown(d.fd, SHUT_RDWR);
 	pthread_join(thread, NULL);
 	close(d.fd);

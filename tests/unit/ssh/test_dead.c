@@ -8,12 +8,12 @@
 #include <cmocka.h>
 
 #include <net/if.h>
-#include <pthread.h>
 #include <sched.h>
 #include <sys/ioctl.h>
 
+#include "peer.h"
 #include "remote/hold.h"
-#include "sshd.h"
+#include "ssh/session.h"
 
 static struct sshd dead, living;
 
@@ -55,31 +55,11 @@ static int teardown(void **state)
 	return 0;
 }
 
-struct patient {
-	struct remote *r;
-	int ms;         /* until it was given up */
-	char said[500];
-	pthread_t thread;
-};
-
-static void *wait_for_it(void *arg)
-{
-	auto_err struct err err = ERR_INIT;
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_cmd cmd = { .script = "sleep 60", .timeout_ms = 40000 };
-	struct patient *p = arg;
-	int64_t start_ms = clock_ms();
-
-	assert_int_equal(remote_run(p->r, &cmd, &res, &err), -1);
-	p->ms = (int)(clock_ms() - start_ms);
-	snprintf(p->said, sizeof(p->said), "%s", err.msg);
-	return NULL;
-}
-
-static void patient_start(struct patient *p, const struct sshd *d, const struct login *via, int alive_ms)
+static struct remote *connect_to(const struct sshd *d, const struct login *via, int alive_ms)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_client struct sshd_client c, key;
+	struct remote *r;
 
 	sshd_client_init(&c, d, "id");
 	sshd_client_init(&key, &dead, "id"); /* logs in everywhere */
@@ -87,79 +67,47 @@ static void patient_start(struct patient *p, const struct sshd *d, const struct 
 	c.login.alive_interval_ms = alive_ms;
 	c.login.alive_count = 3;
 	c.login.via = via;
-	p->r = log_in(&c.login, &err);
-	if (!p->r)
-		fail_msg("%s", err.msg);
-	p->r->root = REMOTE_ROOT_NONE;
-	assert_int_equal(pthread_create(&p->thread, NULL, wait_for_it, p), 0);
-}
-
-static void assert_given_up(struct patient *p, int least_ms, int most_ms, const char *said)
-{
-	int64_t start_ms;
-
-	pthread_join(p->thread, NULL);
-	print_message("given up after %d ms\n", p->ms);
-	if (p->ms < least_ms || p->ms > most_ms || !strstr(p->said, said))
-		print_error("after %d ms: %s\n", p->ms, p->said);
-	assert_in_range(p->ms, least_ms, most_ms);
-	assert_non_null(strstr(p->said, said));
-	start_ms = clock_ms();
-	remote_close(p->r);
-	assert_true(clock_ms() - start_ms < 20000);
-}
-
-static void assert_lives(void)
-{
-	auto_err struct err err = ERR_INIT;
-	auto_client struct sshd_client c, key;
-	struct remote *r;
-
-	sshd_client_init(&c, &living, "id");
-	sshd_client_init(&key, &dead, "id");
-	c.login.identity_files = key.login.identity_files;
 	r = log_in(&c.login, &err);
 	if (!r)
 		fail_msg("%s", err.msg);
-	remote_close(r);
+	r->root = REMOTE_ROOT_NONE;
+	return r;
 }
 
-static void let_commands_start(void)
+static void stop_beside_a_login(const struct sshd *d)
 {
-	clock_poll_pause(&(struct clock_poll){ INT64_MAX, 500, 500 });
+	peer_stop(d);
+	remote_close(connect_to(&living, NULL, 0));
 }
 
 static void a_stopped_sshd_is_noticed_in_ten_seconds_or_what_is_asked_for(void **state)
 {
-	struct patient usual = { 0 }, quick = { 0 };
-
 	(void)state;
-	patient_start(&usual, &dead, NULL, 0);
-	patient_start(&quick, &dead, NULL, 1000);
-	let_commands_start();
-	sshd_signal(&dead, "STOP");
-	assert_lives();
-	assert_given_up(&quick, 3000, 30000, "no data for 3 s");
-	assert_given_up(&usual, 9000, 35000, "no data for 9 s");
+	peer_assert_lost(connect_to(&dead, NULL, 0), (struct peer_fault){ stop_beside_a_login, &dead }, 9000, "no data for 9 s");
+	peer_assert_lost(connect_to(&dead, NULL, 1000), (struct peer_fault){ peer_stop, &dead }, 3000, "no data for 3 s");
 	sshd_signal(&dead, "KILL");
 }
 
 static void a_stopped_bastion_is_noticed(void **state)
 {
 	auto_client struct sshd_client bastion;
-	struct patient p = { 0 };
 
 	(void)state;
 	bastions = openssh_bastions_new();
 	sshd_client_init(&bastion, &dead, "id");
-	bastion.login.alive_interval_ms = 1000;
-	bastion.login.alive_count = 3;
-	patient_start(&p, &living, &bastion.login, 0);
-	let_commands_start();
-	sshd_signal(&dead, "STOP");
-	assert_given_up(&p, 2000, 30000, "lost the connection");
+	peer_assert_lost(connect_to(&living, &bastion.login, 0), (struct peer_fault){ peer_stop, &dead }, 9000, "");
 	sshd_signal(&dead, "KILL");
 	openssh_bastions_free(bastions);
+}
+
+/* Lets a beat be due, and waits for the answer to its keep-alive. */
+static void assert_beat_is_answered(struct remote *r)
+{
+	slow_pass(3000);
+	assert_int_equal(remote_keep_alive(r), 0);
+	struct ssh_session *s = (struct ssh_session *)r;
+
+	AWAIT(s->received != s->held.seen || poll(&(struct pollfd){ .fd = s->fd, .events = POLLIN }, 1, 0));
 }
 
 /* Nothing comes back from a node that is dead behind its bastion, and what is sent to it is taken. */
@@ -169,7 +117,6 @@ static void a_held_command_behind_a_bastion_is_known_to_be_lost(void **state)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_client struct sshd_client c, via;
 	const struct remote_cmd cmd = { .script = "printf '\\n%s held\\n' \"$hactl_nonce\"; while read -r x; do :; done" };
-	struct clock_poll poll = clock_poll_start(60000, 100);
 	struct remote *r;
 
 	(void)state;
@@ -183,30 +130,30 @@ static void a_held_command_behind_a_bastion_is_known_to_be_lost(void **state)
 		fail_msg("%s", err.msg);
 	r->root = REMOTE_ROOT_NONE;
 	assert_int_equal(remote_hold(r, &cmd, &res, &err), 1);
-	for (struct clock_poll calm = clock_poll_start(8000, 100); clock_poll_pause(&calm);)
-		assert_int_equal(remote_keep_alive(r), 0);
+	for (int i = 0; i < 5; i++)
+		assert_beat_is_answered(r);
 	sshd_signal(&dead, "STOP");
-	while (remote_keep_alive(r) == 0)
-		assert_true(clock_poll_pause(&poll));
+	AWAIT(slow_pass(3000), remote_keep_alive(r) < 0);
 	sshd_signal(&dead, "CONT");
 	remote_close(r);
 	openssh_bastions_free(bastions);
 }
 
+static void pull_cable(const struct sshd *)
+{
+	set_loopback(false);
+}
+
 static void a_pulled_cable_is_noticed_too(void **state)
 {
-	struct patient p = { 0 };
-
 	(void)state;
 	if (!own_network) {
 		print_message("NOT TESTED: without root no cable can be pulled\n");
 		skip();
 	}
-	patient_start(&p, &living, NULL, 1000);
-	let_commands_start();
-	set_loopback(false);
-	assert_given_up(&p, 1500, 30000, "lost the connection");
+	peer_assert_lost(connect_to(&living, NULL, 1000), (struct peer_fault){ pull_cable, NULL }, 3000, "");
 	set_loopback(true);
+	sshd_signal(&living, "KILL");
 }
 
 int main(void)

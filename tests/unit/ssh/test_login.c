@@ -26,7 +26,7 @@ static pid_t agent; /* 0: none runs */
 #define NODES 16
 #endif
 
-/* sshd accepts all keys but those that begin with s. */
+/* sshd accepts all keys but those that begin with s. An RSA key takes long to make, so a sample writes one in all formats. */
 static int setup(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -37,14 +37,16 @@ static int setup(void **state)
 	SYSTEM("cd %s && exec >/dev/null && gen() { ssh-keygen -q -C '' -f \"$@\"; } && "
 	       "gen p256 -N '' -t ecdsa && gen p384 -N '' -t ecdsa -b 384 && gen p521 -N '' -t ecdsa -b 521 && "
 	       "gen p256-pem -N '' -t ecdsa -m PEM && gen p384-pkcs8 -N '' -t ecdsa -b 384 -m PKCS8 && "
-	       "gen rsa -N '' -t rsa -b 2048 && gen rsa-long -N '' -t rsa -b %d && gen rsa-pem -N '' -t rsa -b 2048 -m PEM && "
-	       "gen l-ed25519 -N secret -a 2 -t ed25519 && gen l-p256 -N secret -a 2 -t ecdsa && gen l-rsa -N secret -a 2 -t rsa -b 2048 && "
-	       "gen l-pem -N secret -t rsa -b 2048 -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
-	       "gen l-gcm -N secret -a 2 -t ecdsa -Z aes256-gcm@openssh.com && "
-	       "gen l-chacha -N secret -a 2 -t ed25519 -Z chacha20-poly1305@openssh.com && "
-	       "cat *.pub >authorized_keys && gen slocked -N secret -a 2 -t ed25519 && "
+	       "gen rsa -N '' -t rsa -b 2048 && rsa() { bits=$1 && shift && if [ \"$FULL\" ]; then gen \"$@\" -t rsa -b $bits; "
+	       "else cp rsa $1 && cp rsa.pub $1.pub && ssh-keygen -q -p -f \"$@\"; fi; } && "
+	       "rsa 3072 rsa-long -N '' && rsa 2048 rsa-pem -N '' -m PEM && "
+	       "gen l-ed25519 -N secret -a 1 -t ed25519 && gen l-p256 -N secret -a 1 -t ecdsa && rsa 2048 l-rsa -N secret -a 1 && "
+	       "rsa 2048 l-pem -N secret -m PEM && gen l-pkcs8 -N secret -t ecdsa -m PKCS8 && "
+	       "gen l-gcm -N secret -a 1 -t ecdsa -Z aes256-gcm@openssh.com && "
+	       "gen l-chacha -N secret -a 1 -t ed25519 -Z chacha20-poly1305@openssh.com && "
+	       "cat *.pub >authorized_keys && gen slocked -N secret -a 1 -t ed25519 && "
 	       "rm l-pem.pub l-chacha.pub p521.pub && for i in 1 2 3 4 5 6; do gen s$i -N '' -t ed25519; done",
-	       sshd.dir, sample(2048, 3072));
+	       sshd.dir);
 	return ssh_init(&err);
 }
 
@@ -77,7 +79,6 @@ static void start(const char *extra)
 static void start_agent(const char *keys)
 {
 	auto_free char *path = sshd_path(&sshd, "agent");
-	struct clock_poll p = clock_poll_start(60000, 50);
 
 	unlink(path);
 	agent = fork();
@@ -88,8 +89,7 @@ static void start_agent(const char *keys)
 	}
 	setenv("SSH_AUTH_SOCK", path, 1);
 	/* The socket exists before the agent listens. ssh-add ends with 2 if it reaches none. */
-	while (system("ssh-add -l >/dev/null 2>&1; [ $? != 2 ]"))
-		assert_true(clock_poll_pause(&p));
+	AWAIT(!system("ssh-add -l >/dev/null 2>&1; [ $? != 2 ]"));
 	if (*keys)
 		SYSTEM("cd %s && ssh-add -q %s 2>/dev/null", sshd.dir, keys);
 }
@@ -220,20 +220,20 @@ static void *connect_once(void *login)
 
 static void many_nodes_share_one_question(void **state)
 {
-	enum { N = NODES };
+	const int n = sample(4, NODES);
 	struct person person = { "secret", 0 };
 	auto_user struct user u;
-	pthread_t threads[N];
-	void *r[N];
+	pthread_t threads[NODES];
+	void *r[NODES];
 
 	(void)state;
 	start(NULL);
 	user_init(&u, "l-ed25519", &person);
-	for (int i = 0; i < N; i++)
+	for (int i = 0; i < n; i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, connect_once, &u.client.login), 0);
-	for (int i = 0; i < N; i++)
+	for (int i = 0; i < n; i++)
 		pthread_join(threads[i], &r[i]);
-	for (int i = 0; i < N; i++) {
+	for (int i = 0; i < n; i++) {
 		assert_non_null(r[i]);
 		remote_close(r[i]);
 	}
@@ -321,10 +321,12 @@ static bool is_reached(const struct server *s)
 
 static void servers_of_hardening_guides_are_reached(void **state)
 {
-	const struct remote_cmd cmd = { .script = "head -c 5000000 /dev/zero", .max_output = 6 << 20 };
+	const size_t size = (size_t)sample(1500000, 5000000); /* more than RekeyLimit */
+	auto_free char *script = buf_text("head -c %zu /dev/zero", size);
+	const struct remote_cmd cmd = { .script = script, .max_output = 6 << 20, .timeout_ms = HANG_MS };
 
 	(void)state;
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_rsa && cp host_ed25519 kept", sshd.dir);
+	SYSTEM("cd %s && cp rsa host_rsa && cp rsa.pub host_rsa.pub && cp host_ed25519 kept", sshd.dir);
 	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i++) {
 		const struct server *s = &servers[i];
 		bool rsa = strstr(s->config, "rsa-sha2");
@@ -341,7 +343,7 @@ static void servers_of_hardening_guides_are_reached(void **state)
 			fail_msg("%s: %s", s->config, u.err.msg);
 		if (r) {
 			r->root = REMOTE_ROOT_NONE;
-			if (remote_run(r, &cmd, &res, &u.err) < 0 || res.out.len != 5000000)
+			if (remote_run(r, &cmd, &res, &u.err) < 0 || res.out.len != size)
 				fail_msg("%s: %s", s->config, u.err.msg);
 		}
 		remote_close(r);
@@ -395,7 +397,7 @@ static void a_refusal_names_keys_and_reasons_and_the_next_step(void **state)
 static void an_impatient_sshd_is_connected_to_again(void **state)
 {
 	(void)state;
-	for (int tries = 1; tries <= 4; tries++) {
+	for (int tries = 1; tries <= 4; tries += sample(3, 1)) {
 		auto_free char *config = NULL;
 		auto_user struct user u;
 
@@ -455,7 +457,7 @@ static void a_host_known_by_its_rsa_key_is_left_to_openssh(void **state)
 
 	(void)state;
 	start(NULL);
-	SYSTEM("cd %s && ssh-keygen -q -t rsa -b 2048 -N '' -f host_known", sshd.dir);
+	SYSTEM("cd %s && cp rsa.pub host_known.pub", sshd.dir);
 	sshd_know(&sshd, "known");
 	user_init(&u, "id", NULL);
 	assert_null(ssh_connect(&u.client.login, &remedy, &u.err));

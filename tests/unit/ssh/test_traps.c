@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "../fake.h"
+#include "peer.h"
 #include "traps.h"
 
 #define MUCH (4 << 20) /* twice the window */
@@ -83,50 +85,52 @@ static void trap_04_exit_status_zero_alone_is_no_success(void **state)
 	assert_non_null(r);
 	assert_int_equal(trap_exec(node, "kill -KILL $$", NULL, 0, &res, &err), 0);
 	assert_true(res.status >= 128);
-	trap_fails(node, "kill -KILL $$", 60000, ERR_REMOTE, "ended before its script");
-	trap_fails(r, "kill -KILL $PPID; sleep 5", 60000, ERR_CONNECT, "lost the connection");
+	trap_fails(node, "kill -KILL $$", HANG_MS, ERR_REMOTE, "ended before its script");
+	trap_fails(r, "kill -KILL $PPID; sleep 5", HANG_MS, ERR_CONNECT, "lost the connection");
 	remote_close(r);
+}
+
+static void expire_and_skip(void *, int fd, const char *data, size_t len)
+{
+	endless_expire(NULL, fd, data, len);
+	slow_skip_waits(true);
 }
 
 static void trap_05_a_process_that_keeps_the_output_meets_the_deadline(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_exec held = { .command = "sleep 100 & echo on", .max_output = 100, .timeout_ms = 500 };
+	const struct remote_exec held = { .command = "sleep 3600 & echo $!", .max_output = 100, .timeout_ms = HANG_MS,
+					  .on_output = expire_and_skip };
 	struct remote *r = sshd_connect(&sshd, "id", &err);
-	int64_t begun = clock_ms();
 
 	(void)state;
 	assert_non_null(r);
 	assert_int_equal(r->ops->exec(r, &held, &res, &err), -1);
+	slow_skip_waits(false);
+	assert_true(endless_pid > 1 && !kill(endless_pid, SIGKILL));
 	assert_int_equal(err.kind, ERR_REMOTE);
 	assert_non_null(strstr(err.msg, "it may be waiting for input"));
-	assert_true(clock_ms() - begun < 50000);
 	remote_close(r);
-	trap_prints(node, "sleep 4 </dev/null >/dev/null 2>&1 & echo on", "on\n");
+	auto_free char *pid = trap_output(node, "sleep 3600 </dev/null >/dev/null 2>&1 & echo $!", HANG_MS);
+
+	assert_true(atoi(pid) > 1 && !kill(atoi(pid), SIGKILL));
 }
 
 static void trap_06_what_ran_ends_with_its_connection(void **state)
 {
 	auto_err struct err err = ERR_INIT;
-	auto_free char *script = NULL;
-	struct clock_poll p = clock_poll_start(60000, 50);
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	const struct remote_cmd cmd = { .script = ENDLESS, .timeout_ms = HANG_MS, .on_line = endless_expire };
 	struct remote *r = sshd_connect(&sshd, "id", &err);
-	pid_t pid = 0;
 
 	(void)state;
 	assert_non_null(r);
-	assert_true(asprintf(&script, "echo $$ >%s/pid; sleep 60; :", sshd.dir) > 0);
-	trap_fails(r, script, 1500, ERR_REMOTE, "did not finish within");
+	assert_int_equal(remote_run(r, &cmd, &res, &err), -1);
+	assert_int_equal(err.kind, ERR_REMOTE);
+	assert_non_null(strstr(err.msg, "did not finish within"));
 	remote_close(r);
-
-	auto_buf struct buf text = BUF_INIT;
-
-	sshd_read(&sshd, "pid", &text);
-	pid = (pid_t)atoi(buf_str(&text));
-	assert_true(pid > 1);
-	while (!kill(pid, 0))
-		assert_true(clock_poll_pause(&p));
+	endless_await_end();
 }
 
 struct putter {
@@ -189,7 +193,6 @@ static void *connect_and_run(void *sshd_of_test)
 	struct remote *r;
 
 	sshd_client_init(&c, sshd_of_test, "id");
-	c.login.connect_timeout_ms = 60000;
 	r = log_in(&c.login, &err);
 	if (!r)
 		return strdup(err.msg);
@@ -216,16 +219,19 @@ static void connect_at_once(struct sshd *d, int n)
 
 static void trap_10_connections_dropped_by_max_startups_come_through(void **state)
 {
-	auto_buf struct buf log = BUF_INIT;
+	struct remote *r[8];
 	struct sshd few;
+	int same = 0;
 
 	(void)state;
 	sshd_prepare(&few);
-	sshd_start(&few, "MaxStartups 1:90:3");
-	sshd_know(&few, "ed25519");
-	connect_at_once(&few, 8);
-	sshd_read(&few, "log", &log);
-	assert_non_null(strstr(buf_str(&log), "MaxStartups"));
+	crowd_comes_through(&few, 8, r);
+	for (int i = 0; i < 8; i++) {
+		same += crowd.first_ms[i] == crowd.first_ms[0];
+		trap_prints(r[i], "echo in", "in\n");
+		remote_close(r[i]);
+	}
+	assert_true(same < 8); /* random pauses keep them from coming back together */
 	sshd_remove(&few);
 }
 
@@ -234,7 +240,7 @@ static void trap_11_nodes_behind_a_bastion_share_its_connection(void **state)
 	auto_client struct sshd_client outer, inner;
 	auto_buf struct buf before = BUF_INIT, after = BUF_INIT;
 	struct remote *r[6];
-	int n = 0;
+	int n = 0, nodes = sample(2, 6);
 
 	(void)state;
 	bastions = openssh_bastions_new();
@@ -242,7 +248,7 @@ static void trap_11_nodes_behind_a_bastion_share_its_connection(void **state)
 	sshd_client_init(&inner, &sshd, "id");
 	inner.login.via = &outer.login;
 	sshd_read(&sshd, "log", &before);
-	for (int i = 0; i < 6; i++) {
+	for (int i = 0; i < nodes; i++) {
 		auto_err struct err err = ERR_INIT;
 
 		r[i] = log_in(&inner.login, &err);
@@ -250,7 +256,7 @@ static void trap_11_nodes_behind_a_bastion_share_its_connection(void **state)
 			fail_msg("%s", err.msg);
 		r[i]->root = REMOTE_ROOT_NONE;
 	}
-	for (int i = 0; i < 6; i++) {
+	for (int i = 0; i < nodes; i++) {
 		trap_prints(r[i], "echo in", "in\n");
 		remote_close(r[i]);
 	}
@@ -258,14 +264,14 @@ static void trap_11_nodes_behind_a_bastion_share_its_connection(void **state)
 	sshd_read(&sshd, "log", &after);
 	for (const char *at = buf_str(&after) + before.len; (at = strstr(at, "Accepted publickey")); at++)
 		n++;
-	assert_int_equal(n, 6 + 1);
+	assert_int_equal(n, nodes + 1);
 }
 
 /* MaxSessions is 1 here: each channel is closed before the next is opened. */
 static void trap_12_one_channel_at_a_time_is_enough(void **state)
 {
 	(void)state;
-	for (int i = 0; i < 15; i++)
+	for (int i = 0; i < sample(5, 15); i++)
 		trap_prints(node, "echo in", "in\n");
 }
 
@@ -362,7 +368,7 @@ static void trap_17_a_forced_command_is_told(void **state)
 		struct remote *r = trap_forced(&sshd, forced[i].options, &err);
 
 		assert_non_null(r);
-		trap_fails(r, "echo never", 60000, ERR_CONNECT, forced[i].said);
+		trap_fails(r, "echo never", HANG_MS, ERR_CONNECT, forced[i].said);
 		remote_close(r);
 	}
 }
@@ -392,7 +398,7 @@ static void trap_18_what_sudo_refuses_is_told(void **state)
 		sshd_write(&sshd, "bin/sudo", script);
 		SYSTEM("chmod +x %s/bin/sudo", sshd.dir);
 		r->root = REMOTE_ROOT_SUDO;
-		trap_fails(r, "echo never", 60000, ERR_CONNECT, sudos[i].said);
+		trap_fails(r, "echo never", HANG_MS, ERR_CONNECT, sudos[i].said);
 		remote_close(r);
 	}
 }
@@ -412,7 +418,7 @@ static void trap_19_a_command_that_reads_its_input_finds_the_end(void **state)
 static void trap_20_a_banner_and_a_version_addendum_do_no_harm(void **state)
 {
 	(void)state;
-	SYSTEM("ssh-keyscan -p %d 127.0.0.1 2>&1 | grep -q of-a-hardening-guide", sshd.port);
+	SYSTEM("ssh-keyscan -T 600 -t ed25519 -p %d 127.0.0.1 2>&1 | grep -q of-a-hardening-guide", sshd.port);
 	trap_prints(node, "echo in", "in\n");
 }
 
@@ -429,21 +435,21 @@ static void trap_22_an_agent_that_hangs_keeps_nobody_longer_than_the_timeout(voi
 	auto_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	auto_free char *path = sshd_path(&sshd, "agent");
 	auto_err struct err err = ERR_INIT;
-	int64_t begun = clock_ms();
 	auto_client struct sshd_client c;
+	pthread_t thread;
 	struct remote *r;
 
 	(void)state;
 	snprintf(addr.path, sizeof(addr.path), "%s", path);
 	assert_int_equal(bind(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
-	assert_int_equal(listen(fd, 4), 0); /* and nobody accepts */
+	assert_int_equal(listen(fd, 4), 0);
+	assert_int_equal(pthread_create(&thread, NULL, peer_be_silent, &fd), 0);
 	sshd_client_init(&c, &sshd, "id");
 	c.login.identity_agent = path;
 	c.login.identity_files = NULL;
-	c.login.connect_timeout_ms = 1500;
 	r = log_in(&c.login, &err);
 	remote_close(r); /* a key of the user's own may be taken here */
-	assert_true(clock_ms() - begun < 50000);
+	pthread_join(thread, NULL);
 }
 
 /* A listener whose queue is full answers no more than a dead machine. */
@@ -455,7 +461,7 @@ static void trap_23_connecting_to_a_black_hole_ends_in_time(void **state)
 	auto_err struct err err = ERR_INIT;
 	auto_client struct sshd_client c;
 	int filling[8];
-	int64_t begun;
+	int64_t begun, passed = slow_passed_ms;
 
 	(void)state;
 	assert_int_equal(bind(fd, (struct sockaddr *)&addr, len), 0);
@@ -469,9 +475,11 @@ static void trap_23_connecting_to_a_black_hole_ends_in_time(void **state)
 	c.login.port = ntohs(addr.sin_port);
 	c.login.connect_timeout_ms = 700;
 	begun = clock_ms();
+	slow_skip_waits(true);
 	assert_null(log_in(&c.login, &err));
+	slow_skip_waits(false);
 	assert_non_null(strstr(err.msg, "no answer"));
-	assert_in_range(clock_ms() - begun, 600, 20000);
+	assert_true(clock_ms() - begun >= 700 && slow_passed_ms - passed <= 800);
 	for (int i = 0; i < 8; i++)
 		close(filling[i]);
 }
@@ -484,22 +492,23 @@ static void trap_24_no_number_of_libssh2_is_all_that_is_said(void **state)
 		{ "AuthorizedKeysFile none", "hactl ssh setup" },
 		{ "AllowUsers nobody-else", "hactl ssh setup" },
 	};
+	struct sshd other;
 
 	(void)state;
+	sshd_prepare(&other);
 	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i++) {
 		auto_err struct err err = ERR_INIT;
 		auto_client struct sshd_client c;
-		struct sshd other;
 
-		sshd_prepare(&other);
 		sshd_start(&other, servers[i].extra);
 		sshd_know(&other, "ed25519");
 		sshd_client_init(&c, &other, "id");
 		assert_null(log_in(&c.login, &err));
 		if (!strstr(err.msg, servers[i].said) || strstr(err.msg, "libssh2 error"))
 			fail_msg("%s", err.msg);
-		sshd_remove(&other);
+		sshd_stop(&other);
 	}
+	sshd_remove(&other);
 }
 
 int main(void)

@@ -181,7 +181,7 @@ static void commands_wait_while_a_tunnel_is_open(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	const struct remote_cmd cmd = { .script = ":", .timeout_ms = 300 };
+	const struct remote_cmd cmd = { .script = ":", .timeout_ms = 1 };
 	int fd;
 
 	(void)state;

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "../kube/server.h"
 #include "../snapshot/stream.h"
@@ -326,5 +327,6 @@ int main(void)
 		TEST(a_restore_is_refused),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_certs, release_certs);
 }

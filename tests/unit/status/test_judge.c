@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../fake.h"
 #include "kinds/kinds.h"
 #include "status/look.h"

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "kinds/kinds.h"
 #include "../certs.h"
 #include "pki/pki.h"
@@ -175,7 +176,6 @@ static void facts_that_were_just_read_serve_one_look_unless_the_run_changed_some
 		assert_int_equal(node_resolve(n, &err), 0);
 		f.run.reads_health = true;
 		assert_int_equal(node_facts(n, &err), 0);
-		n->facts.asked_ms += 60000; /* however slow this machine is */
 		f.run.changed = changed;
 		remote_fake_fail(n->remote, 1); /* the next question takes a new connection */
 		status_look(&f.st);
@@ -319,5 +319,6 @@ int main(void)
 		cmocka_unit_test(a_run_that_is_to_end_ends_the_look),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_certs, release_certs);
 }

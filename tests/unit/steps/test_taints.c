@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "../kube/server.h"
 #include "steps/steps.h"
 
@@ -95,5 +96,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_node_loses_every_name, start, stop),
 	};
 
+	slow_on_pause = slow_pass;
 	return cmocka_run_group_tests(tests, make_test_certs, release_test_certs);
 }
