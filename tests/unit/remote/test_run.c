@@ -221,14 +221,41 @@ static void output_puts_off_the_end_of_patience_but_not_the_end_of_time(void **s
 	assert_int_equal(remote_deadline(&(struct remote_exec){ .silence_ms = 0 }, &res, 500), 500);
 }
 
+static void interrupt_at_line(void *, int, const char *, size_t)
+{
+	remote_interrupt(true);
+}
+
 static void an_interrupt_ends_the_wait(void **state)
 {
+	auto_result struct result r = run(&(struct remote_cmd){
+		.script = ENDLESS, .timeout_ms = REMOTE_NO_TIMEOUT, .on_line = interrupt_at_line });
+
 	(void)state;
-	remote_interrupt(true);
-	auto_result struct result r = run(&(struct remote_cmd){ .script = ENDLESS, .timeout_ms = REMOTE_NO_TIMEOUT });
 	remote_interrupt(false);
 	assert_int_equal(r.rc, -1);
 	assert_int_equal(r.err.kind, ERR_INTERRUPTED);
+}
+
+static volatile sig_atomic_t child_has_ended;
+
+static void note_child(int)
+{
+	child_has_ended = true;
+}
+
+/* A shell that has just begun can catch the signal before it starts the program that the signal is meant for. */
+static void nothing_starts_after_an_interrupt(void **state)
+{
+	(void)state;
+	signal(SIGCHLD, note_child);
+	remote_interrupt(true);
+	auto_result struct result r = run_script(ENDLESS);
+	remote_interrupt(false);
+	signal(SIGCHLD, SIG_DFL);
+	assert_int_equal(r.rc, -1);
+	assert_int_equal(r.err.kind, ERR_INTERRUPTED);
+	assert_false(child_has_ended);
 }
 
 static void a_failed_check_shows_the_end_of_stderr(void **state)
@@ -285,6 +312,7 @@ int main(void)
 		cmocka_unit_test(a_script_that_prints_nothing_is_given_up_before_its_time),
 		cmocka_unit_test(output_puts_off_the_end_of_patience_but_not_the_end_of_time),
 		cmocka_unit_test(an_interrupt_ends_the_wait),
+		cmocka_unit_test(nothing_starts_after_an_interrupt),
 		cmocka_unit_test(a_failure_does_not_quote_private_output),
 		cmocka_unit_test(a_held_script_runs_beside_others_and_hears_of_us),
 		cmocka_unit_test(a_failed_check_shows_the_end_of_stderr),
