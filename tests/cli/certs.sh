@@ -32,6 +32,13 @@ kubeadm: {config: kubeadm.yaml}
 END
 printf 'apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %s}\n' "$api" >kubeadm.yaml
 
+cp /bin/sh kube-scheduler # the name counts
+mkdir -p "$run./proc" "$run./logs/kube-system_kube-scheduler-m1_$(printf %032d 1)"
+echo "0::/kubepods/pod$(printf %032d 1)/1" >cgroup
+while [ -e cgroup ]; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
+servers="$servers $!"
+is_older() { pid=$(ls "$run./proc") && [ "$pid" ] && [ "$(ps -o etimes= -p "$pid")" -ge "$1" ]; }
+
 # ---- check
 status=0
 hactl certs check --within 528h >out 2>errors || status=$?
@@ -47,13 +54,7 @@ hactl certs check --within 5d -o json >out 2>errors || status=$?
 [ $status = 7 ] && grep -q '"notValidFor":\["127.0.0.1"\].*"outdated":\["kube-apiserver"\]' out || die "exit $status: $(cat out errors)"
 
 # ---- renew; a scheduler that has started before its file changed starts again
-cp /bin/sh kube-scheduler # the name counts
-mkdir -p "$run./proc" "$run./logs/kube-system_kube-scheduler-m1_$(printf %032d 1)"
-echo "0::/kubepods/pod$(printf %032d 1)/1" >cgroup
-while sleep 0.1; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
-servers="$servers $!"
-until [ -n "$(ls "$run./proc")" ]; do sleep 0.1; done
-sleep 2 # the time of its start is known to a second
+await 'an old scheduler' is_older 2 # the time of its start is known to a second
 sign 200 >scheduler
 admin_conf scheduler >"$etc/scheduler.conf"
 cp "$etc/scheduler.conf" "$etc/controller-manager.conf"

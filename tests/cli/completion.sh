@@ -96,7 +96,7 @@ zpty -r shell line $'*\n<*>*'
 line=${${line##*$'\n'<}%%>*}
 print -r -- "$line"
 EOF
-	zsh_makes() { prints "$1" timeout 60 zsh -f type.zsh "$2"; }
+	zsh_makes() { prints "$1" timeout "$PATIENCE" zsh -f type.zsh "$2"; }
 	zsh_makes 'hactl join alpha' 'hactl join al'
 	zsh_makes '~/bin/hactl join alpha' '~/bin/hactl join al'
 	zsh_makes 'hactl join --output=json' 'hactl join --output=j'

@@ -15,8 +15,10 @@ printf '#!/bin/sh\n' | tee bin/crictl bin/ss bin/journalctl bin/keepalived >/dev
 chmod +x bin/*
 export WORK="$work"
 mkdir state
+virtual_time
+echo 5000.00 0 >uptime
 sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g
-	s#/etc/kubernetes/manifests#$work/manifests#g" "$top/templates/diagnose.sh" >script
+	s#/etc/kubernetes/manifests#$work/manifests#g; s#/proc/uptime#$work/uptime#" "$top/templates/diagnose.sh" >script
 # report ENDPOINT: what a node with that endpoint says
 report() {
 	PATH=$work/bin:$PATH vip='' endpoint=$1 pki_dir=$work/pki lines=20 recent_s=900 sh script >report 2>errors ||
@@ -41,7 +43,7 @@ cp api.crt pki/apiserver.crt
 touch pki/ca.key
 
 # ---- a pod at its own limit is no matter of the node's, the kernel without any memory is
-now=$(cut -d. -f1 /proc/uptime)
+now=5000
 cat >kernel <<END
 [$now.000001] oom-kill:constraint=CONSTRAINT_MEMCG,nodemask=(null),oom_memcg=/kubepods/burstable/pod1,task=shop,pid=2
 [$now.000002] Memory cgroup out of memory: Killed process 2 (shop)
@@ -93,11 +95,11 @@ section certificates | grep -qx "stranger $work/pki/apiserver.crt" || die "anoth
 
 # ---- a fault that was over when the node last served does not explain the next one
 mkdir -p pods/kube-system_etcd-m1_1/etcd
-for age in 90 35; do echo "$(date -d "-$age sec" +%Y-%m-%dT%H:%M:%S) stderr F $age s ago"; done >pods/kube-system_etcd-m1_1/etcd/0.log
+for age in 90 35; do echo "$(date -d "@$(($(bin/date +%s) - age))" +%Y-%m-%dT%H:%M:%S) stderr F $age s ago"; done >pods/kube-system_etcd-m1_1/etcd/0.log
 rm -f state/started
 report 10.0.0.9
 section containers | grep -q '90 s ago' || die "without a check: $(section containers)"
-echo $(($(cut -d. -f1 /proc/uptime) - 40)) >vip.served
+echo $((now - 40)) >vip.served
 report 10.0.0.9
 section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s ago' || die "$(section containers)"
 
@@ -105,6 +107,7 @@ section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s 
 printf '#!/bin/sh\necho "process manifest file $*"; echo other\n' >bin/journalctl
 mkdir manifests
 touch manifests/etcd.yaml
+virtual_time # sets the clock
 report 10.0.0.9
 [ "$(section kubelet | sed 's/.*since //' | xargs)" = "other @$(stat -c %Z manifests/etcd.yaml)" ] || die "$(section kubelet)"
 

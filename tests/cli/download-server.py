@@ -1,4 +1,4 @@
-"""download-server.py PORT: serves www/ with ranges, and notes each request in 'requests'.
+"""download-server.py PORT: serves www/ with ranges, and notes each request in 'requests'. Creates 'listens'.
 
 A line "END FAULT" in the file 'faults' applies once to a path that ends so. If the file 'authorization' exists,
 each request needs that header, and /elsewhere/PATH refuses it."""
@@ -57,4 +57,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
+server = http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
+pathlib.Path("listens").touch()
+server.serve_forever()

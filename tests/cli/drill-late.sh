@@ -82,7 +82,7 @@ late network 'no tool'
 
 # A crash gives the API server no time to hand over, and the kubelet starts it again only when the node is restored.
 sed -i "1i pod_pids() { cat $work/\$1.pid; }" break-text undo-text
-sleep 60 &
+idle &
 echo $! >kube-apiserver.pid
 late api-crash 'no tool'
 [ "$status" = 0 ] || die "api-crash: $(cat errors)"

@@ -7,13 +7,8 @@ mkdir -p kubernetes/manifests run state bin
 touch kubernetes/manifests/etcd.yaml
 echo '    server: https://127.0.0.9:6443' | tee before >kubernetes/kubelet.conf
 ln -s /bin/true bin/systemd-run
-cat >bin/kubeadm <<'END'
-#!/bin/sh
-rm runs
-echo 'Moved new manifest to "/manifests/etcd.yaml"'
-until grep -q 6443 starts; do sleep 0.1; done
-END
-chmod +x bin/kubeadm
+stand_in kubeadm 'rm runs' "echo 'Moved new manifest to \"/manifests/etcd.yaml\"'" "await 'the restart' grep -q 6443 starts"
+no_limits
 # This kubelet starts etcd only if its API answers or refuses.
 cat >stand-ins <<'END'
 is_down() { [ "$api" = broken ] || [ "$(wc -l <starts)" -le "${panics:--1}" ]; }
@@ -32,7 +27,8 @@ curl() { case $* in */nodes/m1) [ "$api" = serves ] ;; *) echo 200 ;; esac; }
 pod_pids() { cat runs 2>/dev/null || :; }
 pod_end() { [ "$2" != etcd ] || rm -f runs; }
 place_files() { :; }
-sleep() { command sleep 0.01; }
+sleep() { clock=$((${clock:-0} + 1)) && { [ -z "${verb:-}" ] || command sleep 0.02; }; } # only kubeadm runs beside its script
+date() { echo $((${clock:-0} / 2)); }
 sync() { :; }
 END
 export PATH="$work/bin:$PATH" pki="$work/pki" state="$work/state" manifests="$work/kubernetes/manifests"

@@ -41,10 +41,10 @@ fresh() {
 	cp -a kubernetes/manifests before
 	: >calls
 }
-part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki etcd_dir=$work/etcd how=$1 with='' size=${size:-0} timeout 60 sh etcd-restore >told 2>&1; }
+part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki etcd_dir=$work/etcd how=$1 with='' size=${size:-0} timeout "$PATIENCE" sh etcd-restore >told 2>&1; }
 begun() {
 	vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
-		PATH=$work/quiet:$PATH timeout 60 sh facts 2>/dev/null | sed -n 's/^begun=//p'
+		PATH=$work/quiet:$PATH timeout "$PATIENCE" sh facts 2>/dev/null | sed -n 's/^begun=//p'
 }
 kept() { [ "$(cat state/etcd-*/member/wal/0)" = data ] && diff -r before state/etcd-*/manifests; }
 

@@ -41,7 +41,7 @@ prints '1 etcd-missing' reason whole.db "PATH=$work/without-etcd"
 mkdir bin
 cat >bin/etcd <<'END'
 #!/bin/sh
-case " $* " in *" --listen-client-urls unix://"*) exec sleep 60 ;; esac
+case " $* " in *" --listen-client-urls unix://"*) exec sleep 1h ;; esac
 END
 cat >bin/etcdctl <<'END'
 #!/bin/sh

@@ -77,9 +77,13 @@ grep -qx 'hactl: command not run on 2 of 3 nodes: a host key was refused' errors
 # ---- data: bytes that are no UTF-8 too
 x m1 -o json -- 'printf "a\\n\\377b"; echo e >&2; exit 2' >out 2>errors || [ $? = 2 ] || die "json: status"
 grep -q '^{"node":"m1","status":2,"stdout":"a\\n.*b","stderr":"e\\n","seconds":[0-9.]*}$' out || die "json: $(cat out)"
-x m1 -o json --timeout 1 -- 'echo begun; exec sleep 33' >out 2>errors || [ $? = 5 ] || die "json: status of a time-out"
-grep -q '"stdout":"begun\\n"' out || die "json: output of a time-out: $(cat out)"
-grep -q '^{"node":"m1","status":null,.*"error":".*did not finish within 1 s.*was stopped' out || die "json: $(cat out)"
+times_out() {
+	x m1 -o json --timeout "$1" -- 'echo begun; exec sleep 1h' >out 2>errors && status=0 || status=$?
+	grep -q '"stdout":"begun\\n"' out
+}
+long_enough 1 times_out
+[ $status = 5 ] || die "json: status of a time-out"
+grep -q '^{"node":"m1","status":null,.*"error":".*did not finish within '"$tried"' s.*was stopped' out || die "json: $(cat out)"
 
 # ---- lines of many nodes are never mixed
 x -- 'i=0; while [ $i -lt 100 ]; do printf "%s" abc; printf "%s\n" "defghijklmnopqrstuvwxyz $i"; i=$((i + 1)); done' >out
@@ -90,19 +94,13 @@ x -- 'i=0; while [ $i -lt 100 ]; do printf "%s" abc; printf "%s\n" "defghijklmno
 : >pids
 "$HACTL" exec --no-sudo m1 w1 -- "echo \$\$ >>$work/pids; while :; do sleep 0.2; done" >out 2>errors &
 pid=$!
-until [ "$(wc -l <pids)" = 2 ]; do sleep 0.1; done
+await 'both commands' awk 'END { exit NR != 2 }' pids
 kill -TERM "$pid" # sh has background jobs ignore SIGINT
 status=0
 wait "$pid" || status=$?
 [ "$status" = 130 ] || die "interrupted: $status"
 grep -qx 'hactl: interrupted; stopped the command on 2 of 2 nodes' errors || die "interrupted: $(cat errors)"
-for p in $(cat pids); do
-	for wait in $(seq 100); do
-		kill -0 "$p" 2>/dev/null || break
-		sleep 0.1
-	done
-	! kill -0 "$p" 2>/dev/null || die "a command goes on after Ctrl-C"
-done
+for p in $(cat pids); do await 'the end of a command after Ctrl-C' is_gone "$p"; done
 
 # ---- cloud images let a key in as root only to say whose it is
 serve host log "ForceCommand echo 'Please login as the user \"ubuntu\" rather than the user \"root\".'; echo; sleep 10; exit 142"

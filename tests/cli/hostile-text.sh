@@ -111,7 +111,7 @@ for name in ca healthcheck-client; do cp api.crt "$etc/pki/etcd/$name.crt"; done
 cp api.key "$etc/pki/etcd/healthcheck-client.key"
 /usr/bin/python3 hostile.py api "$address" 2>api.log & # not by the function, whose shell alone would end
 servers="$servers $!"
-until [ -e listens ]; do sleep 0.1; done
+await 'the API server' test -e listens
 admin_conf api.crt | sed "s#https://[^\"]*#https://$address:6443#" >"$etc/admin.conf"
 
 # The node does what it is asked, and 'how' changes what it says of itself. Without 'how', it runs nothing, and says the words.
@@ -138,7 +138,7 @@ config() {
 		name: prod
 		endpoint: $1
 		vip: {$2}
-		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: 60s, config: none}
+		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s, config: none}
 		controlPlane:
 		  - {name: m1, address: $address}
 		${3-}
@@ -181,9 +181,11 @@ for n in clock_begin pki kubeadm; do
 done
 n=locked
 hostile words holder >"$run.holder"
-flock -F "$run.lock" sleep 20 &
-servers="$servers $!"
+exec 8>"$run.lock"
+flock 8
+stand_in flock '[ "$1" != -w ] || set -- -n "$3"' 'exec /usr/bin/flock "$@"' && mv bin/flock "$tools"
 says lock
+exec 8>&-
 rm how
 n=words
 set -- apply 'ssh setup' 'lock -- true' 'drill --yes' 'exec -- true' 'etcd defrag' # the others fail in the same code as apply

@@ -23,7 +23,7 @@ config() {
 		kind: Cluster
 		endpoint: 192.0.2.9:6443
 		vip: {provider: none}
-		ssh: {user: '$user', identityFile: id, knownHostsFile: known, connectTimeout: 60s, config: none, transport: $1${2:+, $2}}
+		ssh: {user: '$user', identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s, config: none, transport: $1${2:+, $2}}
 		controlPlane:
 		  - {name: m1, address: $host, ssh: {port: $port}}
 	END
@@ -144,10 +144,9 @@ refused "a machine that accepts everybody"
 # ---- lines without end before the version: the time for connecting holds
 play node log --flood
 for transport in libssh2 openssh; do
-	config $transport && sed -i 's/connectTimeout: 60s/connectTimeout: 1s/' hactl.yaml
-	begun=$(date +%s)
+	config $transport && sed -i "s/connectTimeout: ${PATIENCE}s/connectTimeout: 200ms/" hactl.yaml
 	refused "a flood, $transport"
-	[ $(($(date +%s) - begun)) -lt 50 ] || die "a flood, $transport: $(($(date +%s) - begun)) s"
+	grep -q 'timed out\|No SSH version received' errors || die "a flood, $transport: $(cat errors)"
 done
 
 # ---- whoever accepts everybody, and whose output looks like a key: an unknown machine is known under its own name only

@@ -1,9 +1,7 @@
 # A job whose connection was lost is found again: the rest of its output, and how it ended.
 . "$(dirname "$0")/lib.sh"
 
-mkdir bin
-echo '#!/bin/sh' >bin/sleep
-chmod +x bin/sleep
+virtual_time
 mkfifo pace
 {
 	# The job prints the words that it reads, and ends with a number.
@@ -12,24 +10,25 @@ mkfifo pace
 			while read -r word; do
 				case $word in
 				[0-9]*) exit "$word" ;;
-				daemon) /bin/sleep 30 & echo $! >daemon ;;
+				daemon) /bin/sleep 1h & echo $! >daemon ;;
 				umask) umask ;;
 				*) echo "$word" ;;
 				esac
 			done <pace
 		}
 	END
-	sed "s#/var/lib/hactl#$work/state#g; s/flock -w 5/flock -w \$quiet/" "$tests/../templates/job.sh"
+	sed "s#/var/lib/hactl#$work/state#g" "$tests/../templates/job.sh"
 } >job
-export quiet=20 job_files="$work/state/test" job_appends='' PATH="$work/bin:$PATH"
+export job_files="$work/state/test" job_appends='' PATH="$work/bin:$PATH"
 
 # begin ID: a job that has printed two lines when what follows it is killed, as sshd's end would.
 begin() {
+	: >told
 	job_id=$1 setsid sh job >told 2>&1 &
 	runner=$!
 	exec 7>pace
 	printf 'one\ntwo\n' >&7
-	for _ in $(seq 200); do [ "$(wc -l <told)" = 2 ] && break; /bin/sleep 0.05; done
+	await 'two lines' grep -qx two told
 	[ "$(cat told)" = "$(printf 'one\ntwo')" ] || die "it printed: $(cat told)"
 	pkill -P $runner -x tail
 	kill $runner
@@ -43,7 +42,8 @@ follow() {
 ends() { exec 7>&-; wait; flock state/lock true; }
 
 begin first
-(/bin/sleep 0.3; printf 'three\n0\n' >&7) &
+: >told
+(await 'the rest of the output' grep -qx two told && printf 'three\n0\n' >&7) &
 follow first 4 0 'a job that succeeds'
 [ "$(cat told)" = "$(printf 'two\nthree')" ] || die "after 'one' it printed: $(cat told)"
 ends
@@ -59,8 +59,8 @@ ends
 [ "$(xargs <state/test.log)" = 'one two three one two' ] || die "its log: $(cat state/test.log)"
 
 begin third
-quiet=0.1 follow third 8 77 'a job that prints nothing'
-follow other '' 75 'a second job'
+FLOCK_WAIT=0 follow third 8 77 'a job that prints nothing'
+FLOCK_WAIT=0 follow other '' 75 'a second job'
 printf 'umask\ndaemon\n77\n' >&7
 follow third 8 1 'a job that leaves a process behind, and ends with a status of job.sh'
 kill "$(cat daemon)"

@@ -5,7 +5,6 @@ mkdir -p bin kubernetes state
 echo '    server: https://10.0.0.9:6443' >kubernetes/kubelet.conf
 printf '#!/bin/sh\necho kubeadm >>%s/order\n' "$work" >bin/kubeadm
 printf '#!/bin/sh\n' >bin/systemctl
-printf '#!/bin/sh\n' >bin/sleep
 printf '#!/bin/sh\necho "    commonName                = system:node:m2"\n' >bin/openssl
 # The third answer is that of a kubelet that has looked.
 cat >bin/curl <<END
@@ -17,6 +16,7 @@ printf '{"status": {\n "capacity": {"ephemeral-storage": "9"},\n "allocatable": 
 END
 chmod +x bin/*
 kubeadm_script >run
+kubeadm_time
 
 PATH=$work/bin:$PATH verb=join part=etcd config=$work/join.yaml pki=$work/kubernetes/pki limit=10 sh run >told 2>&1 || die "$(cat told)"
 url=https://10.0.0.9:6443/api/v1/nodes/m2

@@ -4,13 +4,8 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p bin kubernetes/manifests
-cat >bin/kubeadm <<'K'
-#!/bin/sh
-echo '[kubelet-start] Starting the kubelet'
-until grep -qs 200 asked; do sleep 0.1; done
-until [ "$first" = 200 ] || grep -q restart calls; do sleep 0.1; done
-sleep 0.2
-K
+# When the script has nothing more to do for the kubelet, it sleeps for 5 s.
+stand_in kubeadm "echo '[kubelet-start] Starting the kubelet'" "await 'the script' grep -qx 5 slept"
 cat >bin/curl <<'K'
 #!/bin/sh
 if [ -e asked ]; then echo 200 >asked; else echo "$first" >asked; fi
@@ -23,6 +18,7 @@ kubeadm_script | sed "s#/var/lib/kubelet#$work/kubelet#" >kubeadm-run
 export PATH="$work/bin:$PATH" verb=join part=all config="$work/join.yaml" limit=30
 for case in 000:1 200:0; do
 	rm -f asked calls
-	first=${case%:*} timeout 60 sh kubeadm-run >told 2>&1 || die "join: $(cat told)"
+	kubeadm_time
+	first=${case%:*} sh kubeadm-run >told 2>&1 || die "join: $(cat told)"
 	[ "$(grep -c 'restart kubelet' calls)" = "${case#*:}" ] || die "$case: $(cat calls)"
 done

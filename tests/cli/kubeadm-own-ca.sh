@@ -17,10 +17,11 @@ for t in kubeadm-clean node-reset; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g;s#$work/etc/kubernetes#$work/kubernetes#g" "$templates/$t.sh" >$t
 done
 kubeadm_script >kubeadm-run
+kubeadm_time
 export PATH="$work/bin:$PATH" pki="$work/kubernetes/pki" verb=init part=all config="$work/init.yaml" limit=20 wait=0 member=gone
-timeout 60 sh kubeadm-run >told 2>&1 || die "init: $(cat told)"
+timeout "$PATIENCE" sh kubeadm-run >told 2>&1 || die "init: $(cat told)"
 [ ! -e kubernetes/pki/.hactl-begun ] || die "a mark is left"
 (cat node-reset && echo before && cat kubeadm-clean) >reset
-how=reset timeout 60 sh reset >told 2>&1 || die "reset: $(cat told)"
+how=reset timeout "$PATIENCE" sh reset >told 2>&1 || die "reset: $(cat told)"
 [ "$(ls kubernetes/pki)" = ca.crt ] && grep -qx own kubernetes/pki/ca.crt || die "after the reset: $(ls kubernetes/pki)"
 [ ! -e state/pki-before ] || die "a copy of the keys is left"

@@ -23,11 +23,11 @@ for t in kubeadm-clean facts; do
 done
 facts() {
 	PATH=$work/bin:$PATH vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
-		etcd_dir=$work/etcd timeout 60 sh facts 2>/dev/null
+		etcd_dir=$work/etcd timeout "$PATIENCE" sh facts 2>/dev/null
 }
 begun() { facts | sed -n 's/^begun=//p'; }
 clean() {
-	PATH=$work/bin:$PATH how=reset wait=0 etcd_dir=$work/etcd config=$work/init.yaml pki=$work/kubernetes/pki cri_socket='' member=gone timeout 60 sh kubeadm-clean >told 2>&1
+	PATH=$work/bin:$PATH how=reset wait=0 etcd_dir=$work/etcd config=$work/init.yaml pki=$work/kubernetes/pki cri_socket='' member=gone timeout "$PATIENCE" sh kubeadm-clean >told 2>&1
 }
 
 [ "$(begun)" = join ] || die "before: begun is '$(begun)'"
@@ -61,13 +61,13 @@ for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables
 done
 printf '#!/bin/sh\necho "$*" >>units\n' >bin/systemctl
 mkdir -p state/etcd-20261223T100000Z/member
-PATH=$work/bin:$PATH keep=yes timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
+PATH=$work/bin:$PATH keep=yes timeout "$PATIENCE" sh node-reset </dev/null || die "node-reset.sh failed"
 [ "$(ls state)" = etcd-20261223T100000Z ] || die "after remove: $(ls state)"
 mkdir -p usual/member # from before etcd's volume was moved by hand
 mkdir -p etc/kubernetes/manifests && touch etc/kubernetes/manifests/etcd.yaml
-PATH=$work/bin:$PATH keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/usual timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
+PATH=$work/bin:$PATH keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/usual timeout "$PATIENCE" sh node-reset </dev/null || die "node-reset.sh failed"
 [ ! -e usual/member ] && [ -d state/etcd-*/earlier-member ] || die "older data stays, or is lost: $(find usual state)"
-PATH=$work/bin:$PATH keep='' timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
+PATH=$work/bin:$PATH keep='' timeout "$PATIENCE" sh node-reset </dev/null || die "node-reset.sh failed"
 [ ! -e state ] || die "after reset: $(ls state)"
 grep -qx 'stop hactl-keepalived.timer hactl-maintenance-vip.timer' units || die "keepalived starts again: $(cat units)"
 grep -q 'disable --now keepalived' units || die "keepalived goes on: $(cat units)"
@@ -77,7 +77,7 @@ mkdir -p etc/keepalived/conf.d
 echo '# Written by hactl. x' >etc/keepalived/conf.d/hactl.conf
 echo 'include conf.d/*.conf' >etc/keepalived/keepalived.conf
 : >units
-PATH=$work/bin:$PATH keep=yes keepalived_conf=$work/etc/keepalived/conf.d/hactl.conf timeout 60 sh node-reset </dev/null || die "node-reset.sh failed"
+PATH=$work/bin:$PATH keep=yes keepalived_conf=$work/etc/keepalived/conf.d/hactl.conf timeout "$PATIENCE" sh node-reset </dev/null || die "node-reset.sh failed"
 [ "$(find etc/keepalived -type f)" = etc/keepalived/keepalived.conf ] || die "what is left of keepalived: $(find etc/keepalived)"
 grep -qx 'reload-or-restart keepalived' units && ! grep -q 'disable --now keepalived' units || die "the user's keepalived: $(cat units)"
 
@@ -88,5 +88,5 @@ echo x >kubernetes/kubelet.conf
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
 	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/node-reset.sh" >leave
 { echo before && echo '(' && cat kubeadm-clean && echo ') && after'; } >>leave
-PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout 60 sh leave </dev/null || die "the node cannot leave"
+PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout "$PATIENCE" sh leave </dev/null || die "the node cannot leave"
 grep -q -- '--skip-phases remove-etcd-member' reset && [ -d etcd/member ] || die "the data of an external etcd is lost: $(cat reset)"

@@ -1,18 +1,16 @@
 # While kubeadm waits, a pod that crashes is named, and a kubelet that crashes again and again ends the wait.
 . "$(dirname "$0")/lib.sh"
 
-mkdir bin
-program() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
-program sleep 'echo >>rounds'
-program kubeadm 'cat prints; until [ -e ended ] || [ "$(wc -l <rounds)" -gt "$patience" ]; do /bin/sleep 0.05; done; [ ! -e ended ]'
-program pkill ': >ended'
-program systemctl 'wc -l <rounds'
+virtual_time 'await kubeadm test -e printed' '[ "$(wc -l <slept)" -le "$rounds" ] || { : >enough && idle; }'
+stand_in kubeadm 'cat prints && : >printed' 'await "the last round" test -e ended -o -e enough' '[ ! -e ended ]'
+stand_in pkill ': >ended'
+stand_in systemctl 'wc -l <slept'
 etcd=pods/kube-system_etcd-m1_1/etcd
 mkdir -p $etcd
 # crashed NUMBER WHEN ERROR
 crashed() { echo "2026-01-01T00:00:00Z stderr F {\"level\":\"fatal\",\"error\":\"$3\"}" >"$etcd/$1.log" && touch -d "$2" "$etcd/$1.log"; }
 kubeadm_script >run
-init() { : >rounds && PATH=$work/bin:$PATH patience=$1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
+init() { : >slept && rm -f printed enough && PATH=$work/bin:$PATH rounds=$1 verb=init part=all config=init.yaml pki=$work/kubernetes/pki limit=30 sh run >out 2>&1; }
 
 echo '[preflight] Pulling images' >prints
 crashed 7 '-1 hour' 'before the reset'

@@ -189,7 +189,7 @@ sed 's/b.{"items.*/open("nodes", "rb").read())/' api >api.py
 rm api.port
 /usr/bin/python3 api.py 2>/dev/null &
 servers="$servers $!"
-until [ -s api.port ]; do sleep 0.1; done
+await 'the API server' test -s api.port
 sed -i "s/127.0.0.1:$api/198.18.0.1:6445/" "$etc/admin.conf"
 api=$(cat api.port)
 cp api.key "$etc/pki/ca.key"

@@ -11,17 +11,18 @@ ends() {
 }
 ends 5 "hactl: sh: exit status 5" -- sh -c 'exit 5'
 ends 1 "hactl: /nonexistent: No such file or directory" -- /nonexistent
-ends 143 "hactl: sleep: killed by signal 15" --timeout 5 -- sleep 33
+times_out() {
+	hactl lock --timeout "$1ms" -- sh -c ': >started; exec sleep 1h' 2>errors && status=0 || status=$?
+	[ -e started ]
+}
+long_enough 1000 times_out
+[ $status = 143 ] && grep -qFx 'hactl: sh: killed by signal 15' errors || die "after its time: exit $status: $(cat errors)"
 for signal in TERM KILL; do
-	"$HACTL" lock -- sh -c 'echo $$ >pid; exec sleep 33' 2>errors &
+	"$HACTL" lock -- sh -c 'echo $$ >pid; exec sleep 1h' 2>errors &
 	hactl=$!
-	until [ -s pid ]; do sleep 0.05; done
+	await 'the command' test -s pid
 	kill -$signal $hactl
 	wait $hactl || :
-	for i in $(seq 50); do
-		kill -0 "$(cat pid)" 2>/dev/null || break
-		sleep 0.1
-	done
-	! kill -0 "$(cat pid)" 2>/dev/null || die "after SIG$signal the command goes on: $(cat errors)"
+	await "the command's end after SIG$signal" is_gone "$(cat pid)"
 	rm pid
 done

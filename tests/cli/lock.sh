@@ -5,12 +5,14 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 sed "s#/run/hactl#$work/hactl#g" "$templates/lock.sh" >lock
 hactl_nonce=n0
 export hactl_nonce
+no_limits
 
 # hold WHO OUT: takes the lock, or is told that it is busy; its stdin stays open like that of a lost session.
 mkfifo silence
 hold() {
-  who=$1 sh lock <silence >"$2" &
-  until [ -s "$2" ]; do sleep 0.02; done
+  rm -f "$2"
+  PATH=$work/bin:$PATH who=$1 sh lock <silence >"$2" 7>&- &
+  await "the answer to $1" test -s "$2"
 }
 exec 7<>silence
 
@@ -18,7 +20,7 @@ hold 'op on pc (process 7): hactl join' first
 first=$!
 [ "$(tail -n 1 first)" = 'n0 held' ] || die "the first: $(cat first)"
 
-hold 'other on pc (process 8): hactl join' other
+FLOCK_WAIT=0 hold 'other on pc (process 8): hactl join' other
 wait $!
 grep -qx 'n0 busy' other || die "another is not told: $(cat other)"
 [ "$(sed -n '/busy/{n;p;}' other)" = 'op on pc (process 7): hactl join' ] || die "who has it: $(cat other)"
@@ -27,18 +29,18 @@ kill -0 $first || die "somebody else's lock was ended"
 hold 'op on pc (process 7): hactl join' again
 again=$!
 [ "$(tail -n 1 again)" = 'n0 held' ] || die "the same run: $(cat again)"
-! kill -0 $first 2>/dev/null || die "the lost session's script goes on"
+await "the end of the lost session's script" is_gone $first
 
-hold 'other on pc (process 8): hactl join' other
+FLOCK_WAIT=0 hold 'other on pc (process 8): hactl join' other
 wait $!
 grep -qx 'n0 busy' other || die "it is held no more: $(cat other)"
 kill $again
 wait $again 2>/dev/null || :
 
 # As a look at the lock does, or the end of a run, this holds it only until the script waits.
-flock hactl.lock sh -c ': >held; until [ -e waits ]; do sleep 0.02; done' &
-until [ -e held ]; do sleep 0.02; done
-sed -i 's/flock -w 1 9/{ : >waits; flock -w 30 9; }/' lock
+(flock 9 && : >held && await 'the script' test -e waits) 9>>hactl.lock 7>&- &
+await 'the lock' test -e held
+sed -i 's/flock -w 1 9/{ : >waits; &; }/' lock
 hold 'third on pc (process 9): hactl join' third
 : >waits
 [ "$(tail -n 1 third)" = 'n0 held' ] || die "the lock was taken for a moment only: $(cat third)"

@@ -11,7 +11,7 @@ kind: Cluster
 name: prod
 endpoint: 192.0.2.9:6443
 vip: {provider: none}
-ssh: {user: '$(id -un)', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: 20s}
+ssh: {user: '$(id -un)', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s}
 controlPlane:
   - {name: m1, address: 127.0.0.1}
 END

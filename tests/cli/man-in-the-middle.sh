@@ -31,12 +31,7 @@ END
 	} >"$2.conf"
 	/usr/sbin/sshd -D -r -e -f "$2.conf" 2>>"$2" &
 	pids="$pids $!"
-	tries=0
-	until grep -qs "listening on 127.0.0.$4 " "$2"; do
-		tries=$((tries + 1))
-		[ $tries -lt 100 ] || die "sshd does not start: $(cat "$2")"
-		sleep 0.1
-	done
+	await sshd grep -qs "listening on 127.0.0.$4 " "$2"
 }
 first=29
 [ -z "${FULL:-}" ] || { first=1; start host log-a 1 16; }
@@ -46,7 +41,7 @@ start host log-m32 32 32
 
 {
 	printf 'apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: 10.99.0.9:6443\n'
-	printf 'ssh: {user: %s, port: %d, identityFile: id, knownHostsFile: known}\n' "$(id -un)" $port
+	printf 'ssh: {user: %s, port: %d, identityFile: id, knownHostsFile: known, connectTimeout: %ds}\n' "$(id -un)" $port $PATIENCE
 	echo 'controlPlane:'
 	seq $first 32 | sed 's/.*/  - {name: m&, address: 127.0.0.&}/'
 } >hactl.yaml

@@ -42,16 +42,18 @@ prints "$volume/token:eyJa.eyJb" env kubelet_root='the disk' sh users.sh
 
 # ---- only the containers of the named static pod end
 named=$(printf %032d 1)
-sleep 30 &
+idle &
 sandbox=$!
-sleep 30 &
+idle &
 other=$!
-sh -c 'trap "rm -r proc/$$; exit 0" TERM; : >started; for _ in $(seq 300); do sleep 0.1; done; exit 1' &
-mounter=$!
+mkfifo never
+sh -c 'trap "rm -r proc/$$; exit 0" TERM; : >started; read -r _ <>never; exit 1' &
+mounter=$! servers=$!
 in_pod $sandbox pause vip "$named"
 in_pod $mounter vip vip "$named"
 in_pod $other vip
-until [ -e started ]; do sleep 0.1; done
-sed "s#/proc/#$work/proc/#" "$templates/security/keys-mounters.sh" | mounters=" $named" sh -eu
+await 'the pod' test -e started
+virtual_time "await 'the end of the pod' is_gone $mounter"
+sed "s#/proc/#$work/proc/#" "$templates/security/keys-mounters.sh" | PATH=$work/bin:$PATH mounters=" $named" sh -eu
 wait $mounter || die "the pod got no SIGTERM"
 kill $sandbox $other

@@ -15,7 +15,7 @@ config() {
 		kind: Cluster
 		endpoint: 192.0.2.9:6443
 		vip: {provider: none}
-		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: 20s, config: none${1:+, $1}}
+		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s, config: none${1:+, $1}}
 		controlPlane:
 		  - {name: m1, address: 127.0.0.1}
 	END
@@ -85,8 +85,7 @@ ssh-keygen -q -t ed25519 -N 'key secret' -a 2 -f locked
 ssh-keygen -q -t ed25519 -N '' -f other
 ssh-agent -D -a "$work/agent" >/dev/null 2>&1 &
 servers="$servers $!"
-until SSH_AUTH_SOCK=$work/agent ssh-add -l >/dev/null 2>&1 || [ $? != 2 ]; do sleep 0.1; done
-SSH_AUTH_SOCK=$work/agent ssh-add -q other 2>/dev/null
+await 'the agent' env SSH_AUTH_SOCK="$work/agent" ssh-add -q other
 cp id.pub id.kept
 cp locked.pub id.pub
 serve node log.locked

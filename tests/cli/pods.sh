@@ -3,7 +3,9 @@
 . "$(dirname "$0")/lib.sh"
 
 isolate
-start() { sleep 60 & pid=$! servers="$servers $!" && in_pod "$pid" "$@"; }
+virtual_time
+PATH=$work/bin:$PATH
+start() { idle & pid=$! servers="$servers $!" && in_pod "$pid" "$@"; }
 
 start etcd && own=$pid
 start etcd shop_etcd-0 0a1b2c3d-0000-4000-8000-00000000cafe && application=$pid

@@ -5,15 +5,10 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 mkdir lib tmp
 touch lib/.hactl-disk-before
 
-TMPDIR=$work/tmp etcd=$work/lib/etcd seconds=30 perl='sleep 30;' python='' own='' interface='' ports='' targets='' peers='' word=w \
+TMPDIR=$work/tmp etcd=$work/lib/etcd seconds=$PATIENCE perl="sleep $PATIENCE;" python='' own='' interface='' ports='' targets='' peers='' word=w \
 	setsid sh "$templates/probe.sh" >told 2>&1 &
 probe=$!
-n=0
-until cat tmp/*/disk 2>/dev/null | grep -q copied; do
-	n=$((n + 1))
-	[ $n -lt 600 ] || die "nothing was written in a minute: $(cat told)"
-	sleep 0.1
-done
+await 'a write' grep -rqs copied tmp
 kill -KILL -"$probe"
 wait "$probe" 2>/dev/null || :
 left=$(ls -A lib)

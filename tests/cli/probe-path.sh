@@ -27,14 +27,19 @@ for host in 1 2; do
 	ip -n h$host link set eth0 up
 done
 ip link set switch up
-for host in 1 2; do ip netns exec h$host "$2" "$3" 3.5 192.0.2.$host eth0 6443 192.0.2.$((3 - host))/6443 '' word & done
+for host in 1 2; do ip netns exec h$host "$2" "$3" "$4" 192.0.2.$host eth0 6443 192.0.2.$((3 - host))/6443 '' word & done
 wait
 S
-for mtu in 1500 9000; do
-	unshare -nm sh path $mtu perl "$templates/netprobe.pl" >perl.$mtu &
-	unshare -nm sh path $mtu python3 "$templates/netprobe.py" >python.$mtu &
-done
-wait
+# probe SECONDS: a verdict needs both hosts to meet, and 1.5 s after that.
+probe() {
+	for mtu in 1500 9000; do
+		unshare -nm sh path $mtu perl "$templates/netprobe.pl" "$1" >perl.$mtu &
+		unshare -nm sh path $mtu python3 "$templates/netprobe.py" "$1" >python.$mtu &
+	done
+	wait
+	grep -q net_large perl.1500 && grep -q net_large python.1500 && grep -q ' ok$' perl.9000 && grep -q ' ok$' python.9000
+}
+long_enough 3 probe
 for program in perl python; do
 	grep -qx 'net_large=192.0.2.[12] 9000' $program.1500 || die "$program: $(cat $program.1500)"
 	grep -q 'net_open=.* ok' $program.9000 || die "$program: $(cat $program.9000)"

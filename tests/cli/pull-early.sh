@@ -13,7 +13,7 @@ cat >bin/crictl <<'END'
 #!/bin/sh
 [ "$1" != info ] || exit 0
 [ "$1" != pull ] || echo "$2" >>pulled
-[ "$*" != 'pull r.io/kube-proxy:1' ] || { echo >reached; sleep 100; }
+[ "$*" != 'pull r.io/kube-proxy:1' ] || { echo >reached; sleep 1h; }
 exit 1
 END
 cat >bin/dd <<'END'
@@ -22,18 +22,19 @@ flock -n lock true && echo '2300 bytes copied, 0.002 s' >&2
 exit 1
 END
 chmod +x bin/*
+no_limits
 PATH=$work/bin:$PATH
 begin() { puller=$(cat "$templates/images-pull.sh") version=$1 repository='' socket='' names='kube-.*|coredns' sh images-early; }
 
 said=$(begin 1 2>&1) || die "$said"
-timeout 60 cat reached >/dev/null || die "a pull that fails ends the others"
+timeout "$PATIENCE" cat reached >/dev/null || die "a pull that fails ends the others"
 first=$(cat lock)
 begin 1
 [ "$(cat lock)" = "$first" ] || die "a second pull runs beside the first"
 : >pulled
 begin 2
-timeout 60 cat reached >/dev/null || die "a pull of other images is not replaced"
+timeout "$PATIENCE" cat reached >/dev/null || die "a pull of other images is not replaced"
 
-said=$(etcd=$work/lib/etcd seconds=60.0 word='' sh probe | xargs)
+said=$(etcd=$work/lib/etcd seconds=$PATIENCE.0 word='' sh probe | xargs)
 [ "$said" = 'disk=1 2.000 2.000 probe_end=1' ] || die "the disk was not tested alone: $said"
 [ "$(xargs <pulled)" = 'r.io/coredns:1 r.io/kube-proxy:1' ] || die "$(cat pulled)"

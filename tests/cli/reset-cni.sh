@@ -11,7 +11,7 @@ here() { sed "s#/sys/#$work/sys/#g;s#/var/lib/#$work/#g;s#/run/#$work/run/#g;s#/
 here "$templates/lib/network-clean.sh" "$templates/kubeadm-clean.sh" >clean
 { here "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/node-reset.sh" && echo 'before && (' && cat clean && echo ') && after'; } >leave
 
-run() { PATH=$work/bin:$PATH wait=0 member=gone how=reset timeout 60 sh "$1" </dev/null >told 2>&1 || die "$1: $(cat told)"; }
+run() { PATH=$work/bin:$PATH wait=0 member=gone how=reset timeout "$PATIENCE" sh "$1" </dev/null >told 2>&1 || die "$1: $(cat told)"; }
 ago() { hours=$1 && shift && touch -d "$hours hours ago" "$@"; }
 join() { mkdir -p etc/kubernetes/pki kubelet && ago "$1" etc/kubernetes/kubelet.conf kubelet/cpu_manager_state; }
 begin() { ago 4 etc/cni/net.d/own && join 3 && ago 2 etc/cni/net.d/plugin; }

@@ -11,7 +11,7 @@ kind: Cluster
 name: prod
 endpoint: 192.0.2.9:6443
 vip: {provider: none}
-ssh: {user: '$(id -un)', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: 20s}
+ssh: {user: '$(id -un)', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s}
 controlPlane:
   - {name: m1, address: 127.0.0.1}
 END
@@ -37,16 +37,16 @@ begin() {
 	rm -f errors
 	"$@" >out 2>errors &
 	pid=$!
-	until grep -qs 'a single control-plane node is not highly available' errors && grep -q " 0100007F:$(printf %04X "$port") 01 " /proc/net/tcp; do
-		kill -0 "$pid" 2>/dev/null || die "it ended by itself: $(cat errors)"
-		sleep 0.1
-	done
+	await 'the step that connects' eval 'is_connecting || is_gone "$pid"'
+	! is_gone "$pid" || die "it ended by itself: $(cat errors)"
 }
+is_connecting() {
+	grep -qs 'a single control-plane node is not highly available' errors && grep -q " 0100007F:$(printf %04X "$port") 01 " /proc/net/tcp
+}
+is_stopping() { grep -q '^hactl: finishing the current steps; press Ctrl-C again to stop now$' errors; }
 says_stopping() {
-	until grep -q '^hactl: finishing the current steps; press Ctrl-C again to stop now$' errors; do
-		kill -0 "$pid" 2>/dev/null || die "$1: it does not say what it does: $(cat errors)"
-		sleep 0.1
-	done
+	await "the answer to $1" eval 'is_stopping || is_gone "$pid"'
+	is_stopping || die "$1: it does not say what it does: $(cat errors)"
 	kill -0 "$pid" || die "$1: the first ends it: $(cat errors)"
 }
 ends_now() {
@@ -65,10 +65,7 @@ for signal in TERM HUP; do
 done
 
 # ---- on a terminal, the table does not erase what hactl answers to Ctrl-C
-shows() {
-	for _ in $(seq 300); do ! grep -qs "$1" screen || return 0; sleep 0.1; done
-	die "the terminal lacks '$1': $(cat screen)"
-}
+shows() { await 'the terminal' grep -qs "$1" screen; }
 TERM=xterm "$tests/lab/screen.py" 20 100 screen -- "$HACTL" apply &
 pid=$!
 shows 'm1  *connecting'
@@ -90,13 +87,16 @@ ends_now nohup
 
 # ---- a hactl that was stopped for a while takes its own absence for no silence of the node's
 kill -CONT "${servers##* }"
+mkfifo go
 printf 'Host *\n  ServerAliveInterval 1\n  ServerAliveCountMax 3\n' >alive
 sed "s|^ssh: {|&config: alive, |" hactl.yaml >alive.yaml
-"$HACTL" exec --no-sudo -c alive.yaml m1 -- 'sleep 6; echo out' >out 2>errors &
+"$HACTL" exec --no-sudo -c alive.yaml m1 -- "cd $work; exec 3<>go; : >started; head -n 1 <&3" >out 2>errors &
 pid=$!
-sleep 1
+await 'the command' test -e started
 kill -STOP "$pid"
-sleep 4
+sleep 4 # at least
 kill -CONT "$pid" || die "it ended before: $(cat errors)"
+for task in /proc/$pid/task/*; do await 'a turn of each thread' eval 'in_state S ${task##*/} || is_gone ${task##*/}'; done
+echo out 1<>go
 wait "$pid" || die "it ends with $?: $(cat errors)"
 [ "$(cat out)" = 'm1: out' ] || die "stopped and continued: $(cat out)"

@@ -30,9 +30,8 @@ entries 9.0.0 containerd keepalived curl nftables iputils-arping iputils-ping ip
 	chrony >$debian/main/binary-$arch/Packages && sign $debian trixie
 gpgconf --kill gpg-agent
 python3 "$tests/cli/download-server.py" $port &
-server=$!
-trap 'kill $server; rm -rf "$work"' EXIT
-until curl -s -o /dev/null $url; do sleep 0.1; done
+servers="$servers $!"
+await 'the mirror' test -e listens
 
 lists() { # lists KEY [LINE]
 	cat >hactl.yaml <<-END

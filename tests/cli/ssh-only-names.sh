@@ -25,7 +25,7 @@ nodes() {
 		endpoint: 127.0.0.1:$port
 		vip: {provider: none}
 		kubernetesVersion: v1.34.0
-		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, config: config, connectTimeout: 20s}
+		ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, config: config, connectTimeout: ${PATIENCE}s}
 		controlPlane:
 	END
 	printf '  - {%s}\n' "$@" >>hactl.yaml

@@ -12,7 +12,7 @@ HostKey $work/host_key
 AuthorizedKeysFile $work/authorized_keys
 StrictModes no
 UsePAM $([ "$(id -u)" = 0 ] && echo no || echo yes)
-PidFile none
+PidFile $work/pid
 SetEnv SHLVL=2
 PasswordAuthentication no
 KbdInteractiveAuthentication no
@@ -21,7 +21,8 @@ END
 : >authorized_keys
 [ "$(id -u)" != 0 ] || mkdir -p /run/sshd
 /usr/sbin/sshd -D -f "$work/sshd_config" -E "$work/log" &
-trap 'kill $!; rm -rf "$work"' EXIT
+servers=$!
+await sshd has_written pid $!
 cat >hactl.yaml <<END
 apiVersion: hactl/v1
 kind: Cluster
@@ -29,7 +30,7 @@ name: t
 endpoint: 10.99.0.9:6443
 controlPlane:
   - {name: m1, address: 127.0.0.1}
-ssh: {user: $(id -un), port: $port, identityFile: key, knownHostsFile: home/.ssh/known_hosts}
+ssh: {user: $(id -un), port: $port, identityFile: key, knownHostsFile: home/.ssh/known_hosts, connectTimeout: ${PATIENCE}s}
 END
 print=$(ssh-keygen -lf host_key.pub | cut -d' ' -f2)
 says() { grep -qF -- "$1" errors || die "does not say '$1': $(cat errors)"; }
@@ -46,12 +47,7 @@ setup() {
 setup 2 nosuch
 says "'nosuch' is not a node in hactl.yaml"
 
-tries=0
-until setup 4 && grep -q 'unknown host key' errors; do
-	tries=$((tries + 1))
-	sleep 0.1
-	[ $tries -lt 100 ] || die "sshd does not answer: $(cat errors log)"
-done
+setup 4
 says "m1: unknown host key ssh-ed25519 $print"
 says 'then use --accept-new-host-keys'
 [ ! -e home/.ssh/known_hosts ] || die "a host key was recorded"

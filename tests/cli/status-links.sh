@@ -4,21 +4,21 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-mkdir bin
-stand_in() { printf '#!/bin/bash\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
-stand_in printf 'printf "$@"'
-stand_in nsenter 'exec "${@:4}"'
-stand_in ping :
+no_limits
+in_bash() { printf '#!/bin/bash\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
+in_bash printf 'printf "$@"'
+in_bash nsenter 'exec "${@:4}"'
+in_bash ping :
 python3 -c '
-import socket
+import socket, sys
 with socket.socket(type=socket.SOCK_DGRAM) as s:
     s.bind(("127.0.0.1", 0))
-    s.settimeout(60)
+    s.settimeout(int(sys.argv[1]))
     print(s.getsockname()[1], flush=True)
     packet, sender = s.recvfrom(512)
     print(packet.hex(), flush=True)
-    s.sendto(b"ha\x85\x80", sender)' >heard &
-until [ -s heard ]; do sleep 0.05; done
+    s.sendto(b"ha\x85\x80", sender)' $PATIENCE >heard &
+await 'the DNS server' test -s heard
 
 { echo 'enter_pod() { pid=$$; }' && cat "$tests/../templates/status-links.sh"; } >script
 PATH=$work/bin:$PATH uid=1 service='' dns='' peers=127.0.0.1/$(cat heard) question='ha\0\012k\012\0\1' sh script >said

@@ -32,28 +32,31 @@ grep -q "correct ssh.identityFile[^;]*$" out && ! grep -q -e --dead out || die "
 
 # Nor because it starves: its kernel accepts connections, and sshd never gets to them.
 starved() {
-	/usr/bin/python3 -c 'import os, re, socket, subprocess, sys
+	/usr/bin/python3 -c 'import os, re, select, socket, subprocess, sys
 s = socket.create_server(("127.0.0.1", 0))
 text = re.sub(r"port: \d+", "port: %d" % s.getsockname()[1], open("hactl.yaml").read())
-open("starved.yaml", "w").write(text.replace("60s", "300ms, transport: " + sys.argv[1]))
-subprocess.run([os.environ["HACTL"], "status", "-c", "starved.yaml"])' "$1" >out 2>&1
+open("starved.yaml", "w").write(re.sub(r"connectTimeout: \w+", "connectTimeout: %sms, transport: %s" % tuple(sys.argv[1:]), text))
+subprocess.run([os.environ["HACTL"], "status", "-c", "starved.yaml"])
+sys.exit(not select.select([s], [], [], 0)[0])' "$1" $transport >out 2>&1
 }
 for transport in auto openssh; do
-	starved $transport
+	long_enough 300 starved
 	grep -q "m1: may be overloaded: .*; check 'top'" out && ! grep -q -e --dead out || die "starved, $transport: $(cat out)"
 done
 
 # A node that is too slow to report its state: the API servers are asked from here.
-printf '#!/bin/sh\nexec sleep 20\n' >"$tools/ip"
-chmod +x "$tools/ip"
-sed 's/connectTimeout: 60s/connectTimeout: 11s/' hactl.yaml >hasty.yaml
-status=0
-hactl status -c hasty.yaml >out 2>errors || status=$?
+stand_in ip ': >"$work/asked"' idle && mv bin/ip "$tools"
+too_slow() {
+	sed "s/connectTimeout: ${PATIENCE}s/connectTimeout: $1s/" hactl.yaml >hasty.yaml
+	hactl status -c hasty.yaml >out 2>errors && status=0 || status=$?
+	[ -e asked ]
+}
+long_enough 11 too_slow
 [ "$status" = 7 ] || die "a slow node: exit status $status: $(cat errors out)"
 grep -Eq "^endpoint +127.0.0.1:$api answers in [0-9]+ ms" out || die "a slow node: $(cat out)"
 grep -Eq '^  m1: does not report its state in time; its load is [0-9.]+ on [0-9]+ CPUs?; ' out || die "a slow node: $(cat out)"
 ! grep -q unreachable out || die "a slow node is unreachable: $(cat out)"
 if [ "${FULL:-}" ]; then # it gets all of a raised ssh.connectTimeout
 	printf '#!/bin/sh\nrm "$0"\nexec sleep 8\n' >"$tools/ip"
-	hactl certs check --within 5d >out 2>&1 || die "with a timeout of 60 s: $(cat out)"
+	hactl certs check --within 5d >out 2>&1 || die "with a long timeout: $(cat out)"
 fi

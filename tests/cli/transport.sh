@@ -18,7 +18,7 @@ config() {
 		kind: Cluster
 		endpoint: 192.0.2.9:6443
 		vip: {provider: none}
-		ssh: {user: '$user', identityFile: id, knownHostsFile: known, connectTimeout: 60s, config: none, transport: $1}
+		ssh: {user: '$user', identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s, config: none, transport: $1}
 		controlPlane:
 		  - {name: m1, address: 127.0.0.1, ssh: {port: $plain}}
 		workers:
@@ -74,7 +74,7 @@ if [ -e "$device" ]; then
 	ssh-keygen -q -p -N 'a secret' -f fido
 	config auto
 	sed -i 's/identityFile: id,/identityFile: fido,/; s/config: none/config: device/' hactl.yaml
-	typed() { TERM=dumb timeout 60 "$tests/lab/typist.py" "$@" -- "$HACTL" exec --no-sudo m1 -- echo in >out; }
+	typed() { TERM=dumb timeout "$PATIENCE" "$tests/lab/typist.py" "$@" -- "$HACTL" exec --no-sudo m1 -- echo in >out; }
 	typed -a 'passphrase.*: $' 'a secret' || die "a key on a device with a passphrase: $(cat out)"
 	serve host log 'PasswordAuthentication yes'
 	echo "[127.0.0.1]:$port $(key_of host)" >>known

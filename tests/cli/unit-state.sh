@@ -5,16 +5,18 @@ templates=$tests/../templates
 mkdir bin
 printf '#!/bin/sh\ncase $* in *ActiveState*) cat shown ;; esac\n' >bin/systemctl
 chmod +x bin/systemctl
-cat "$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
+read -r up _ </proc/uptime
+echo "$up 0" >uptime # this clock stands still
+sed 's#/proc/uptime#uptime#' "$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
+sed 's#/proc/uptime#uptime#' "$templates/unit-state.sh" >unit-state.sh
 
 # shows STATE JOB RESTARTS SECONDS: since the kubelet became active.
 shows() {
-	read -r up _ </proc/uptime
 	printf 'NRestarts=%s\nId=kubelet.service\nActiveState=%s\nJob=%s\nActiveEnterTimestampMonotonic=%s000000\n' \
 		"$3" "$1" "$2" $((${up%.*} - $4)) >shown
 }
 prints() { PATH=$work/bin:$PATH unit=kubelet sh "$1" >out 2>errors; grep -qx "$2" out || die "$1 lacks $2: $(cat shown out errors)"; }
-both() { prints "$templates/unit-state.sh" "kubelet_active=$1" && prints facts.sh "kubelet_active=$1"; }
+both() { prints unit-state.sh "kubelet_active=$1" && prints facts.sh "kubelet_active=$1"; }
 
 shows active '' 0 0 && both active
 shows inactive '' 0 60 && both inactive
@@ -23,5 +25,4 @@ shows active '' 4 60 && both active
 prints facts.sh kubelet_restarted=yes
 prints facts.sh 'booted_s=[0-9][0-9]*'
 shows active '' 4 -900 && both active # with lxcfs, the two clocks differ
-sed 's#/proc/uptime#uptime#' "$templates/unit-state.sh" >frozen.sh
-shows active '' 4 1 && echo "$up 0" >uptime && prints frozen.sh kubelet_active=activating
+shows active '' 4 1 && prints unit-state.sh kubelet_active=activating

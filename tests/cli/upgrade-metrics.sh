@@ -14,14 +14,12 @@ certificate admin
 echo 'apiserver_requested_deprecated_apis{group="policy",removed_release="1.25",resource="podsecuritypolicies",subresource="",version="v1beta1"} 1' >metrics
 
 # It accepts only the administrator, and ends after the three requests below.
-timeout 60 openssl s_server -accept 127.0.0.1:0 -naccept 3 -WWW -cert pki/ca.crt -key pki/ca.key \
+timeout "$PATIENCE" openssl s_server -accept 127.0.0.1:0 -naccept 3 -WWW -cert pki/ca.crt -key pki/ca.key \
 	-CAfile admin.crt -Verify 1 -verify_return_error >server 2>&1 </dev/null &
-until port=$(sed -n 's/^ACCEPT .*://p' server) && [ "$port" ]; do
-	kill -0 $! || die "$(cat server)"
-	sleep 0.1
-done
+await 'the server' grep -qs '^ACCEPT .*:' server
+port=$(sed -n 's/^ACCEPT .*://p' server)
 printf '    - --%s\n' advertise-address=127.0.0.1 "secure-port=$port" >kubernetes/manifests/kube-apiserver.yaml
-printf '#!/bin/sh\n{ echo "$*"; env; } >>called\nexec %s "$@"\n' "$(command -v curl)" >bin/curl
+printf '#!/bin/sh\n{ echo "$*"; env; } >>called\nexec %s "$@" --max-time %s\n' "$(command -v curl)" $PATIENCE >bin/curl
 chmod +x bin/curl
 check() { PATH=$PWD/bin:$PATH version='' patches='' pki=$PWD/pki sh upgrade-check >out 2>&1; }
 

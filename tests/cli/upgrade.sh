@@ -43,6 +43,7 @@ for script in programs manifests-restore upgrade-check images-pull kubelet-serve
 done
 { pods_library && cat upgrade-check; } >whole && mv whole upgrade-check
 kubeadm_script >kubeadm-run
+kubeadm_time
 PATH=$work/bin:$PATH
 export PATH
 
@@ -107,71 +108,69 @@ printf '#!/bin/sh\n[ "$2" = kubelet ] && echo self\n' >bin/pgrep
 chmod +x bin/pgrep
 ln -sf "$(command -v readlink)" bin/kubelet
 printf '#!/bin/sh\necho "$*" >>%s/systemctl\n' "$work" >bin/systemctl
-cat >bin/kubeadm <<'END'
-#!/bin/sh
-echo '[upgrade/staticpods] Moved new manifest to "/etc/kubernetes/manifests/no-such-pod.yaml" and backed up old manifest'
-while ! grep -q 'restart kubelet' systemctl; do sleep 0.1; done
-END
+stand_in kubeadm "echo '[upgrade/staticpods] Moved new manifest to \"/etc/kubernetes/manifests/no-such-pod.yaml\" and backed up old manifest'" \
+	"await 'the restart' grep -q 'restart kubelet' systemctl"
 upgrade node || die "$(cat out)"
 [ "$(grep -c 'restart kubelet' systemctl)" = 1 ] || die "$(cat systemctl)"
 # the only API server ends first if it has lost its etcd
-sleep 60 &
+idle &
 api=$!
 in_pod $api kube-apiserver
 sed -i s/no-such-pod/etcd/ bin/kubeadm
 : >systemctl
 (export control_planes=1 && upgrade node) && ended $api && grep -q 'restart kubelet' systemctl || die "$(cat out systemctl)"
 # one of several ends before its etcd, while the kubelet cannot stop that
-mkdir running && cp "$(command -v sleep)" running/kubelet && : >kubernetes/manifests/etcd.yaml
-running/kubelet 60 &
-kubelet=$!
+mkdir running && cp /bin/sleep running/kubelet && : >kubernetes/manifests/etcd.yaml
+running/kubelet 1h &
+export kubelet=$!
+servers="$servers $kubelet"
+await 'the kubelet' grep -q '(kubelet) S' /proc/$kubelet/stat
+mkfifo never
 start_api() { # it records the kubelet's state when it ends
 	rm -f kubelet-state serves
-	sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; for _ in $(seq 600); do sleep 0.1; done' - $kubelet &
-	api=$!
+	sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; read -r _ <>never' - $kubelet &
+	export api=$!
+	servers="$servers $api"
 	in_pod $api kube-apiserver
-	until [ -e serves ]; do sleep 0.1; done
+	await 'the API server' test -e serves
 }
+# The script sleeps 0.2 s between its looks at a process that ends, and 0.05 s once the kubelet is paused and the pod announced.
+ends_in_time='case $1 in 0.05) await "the pause" in_state T $kubelet ;; 0.2) await "the end of the API server" is_gone $api ;; esac'
+kubeadm_time "$ends_in_time"
 start_api
 printf '#!/bin/sh\ncase $* in *MainPID*) echo %s ;; esac\n' $kubelet >bin/systemctl
 printf '#!/bin/sh\necho "$* $(grep State /proc/%s/status)" >%s/timer\n' $kubelet "$work" >bin/systemd-run && chmod +x bin/systemd-run
-cat >bin/kubeadm <<END
-#!/bin/sh
-echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
-until [ -s kubelet-state ] && grep -q '^State:.S' /proc/$kubelet/status; do sleep 0.1; done
-END
+replaces_etcd='echo "[upgrade/staticpods] Preparing for \"etcd\" upgrade" && : >announced
+await "the end of the API server" test -s kubelet-state
+await "the end of the pause" in_state S $kubelet'
+stand_in kubeadm "$replaces_etcd"
 (export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
 grep -q sleeping timer || die "a kill before the timer is set would leave the kubelet paused: $(cat timer)"
 grep -q -- '--on-active [1-8]s' timer || die "the pause and a heartbeat can outlast a nodeTimeout of 12 s: $(cat timer)"
 start_api
 : >systemctl && echo "echo \"\$*\" >>$work/systemctl" >>bin/systemctl
-cat >bin/kubeadm <<END
-#!/bin/sh
-printf '[upgrade/staticpods] %s\n' 'Preparing for "etcd" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'
-until grep -qs 'stop .*timer' systemctl; do sleep 0.1; done
-END
+stand_in kubeadm "printf '[upgrade/staticpods] %s\n' 'Preparing for \"etcd\" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'" \
+	"await 'the end of the pause' grep -q 'stop .*timer' systemctl"
 (export control_planes=3 && upgrade apply) && [ ! -e kubelet-state ] && kill -0 $api || die "the API server ends although etcd stays: $(cat out)"
 # with ECDSA keys, the announcement is too late for the pause; but a long copy of etcd's data does not prolong it
-copying() { # copying CHECKS: of kubeadm, while it copies
-	cat >bin/kubeadm <<END
-#!/bin/sh
-is() { grep -q "^State:.\$1" /proc/$kubelet/status; }
-comes_to() { for _ in \$(seq 200); do ! is \$1 || return 0; sleep 0.05; done; exit 1; }
-echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to version "v1.34.3"...'
-comes_to T
-$1 || exit
-echo '[upgrade/staticpods] Preparing for "etcd" upgrade'
-until [ -s kubelet-state ]; do sleep 0.1; done
-comes_to S
-END
+# copying TENTHS STATE: the copy lasts for so many of the script's sleeps, or until the pause ends. Then the kubelet has that state.
+copying() {
+	rm -f copies copied announced
+	kubeadm_time "$ends_in_time" '[ $1 != 0.1 ] || await "the copy" test -e copies' \
+		"[ \$(grep -cx 0.1 slept) -lt $1 ] || { : >copied && await 'the announcement' test -e announced; }"
+	stand_in kubeadm "echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to version \"v1.34.3\"...'" \
+		'await "the pause" in_state T $kubelet && : >copies' \
+		'await "the end of the copy" eval "[ -e copied ] || in_state S $kubelet"' \
+		"in_state $2 $kubelet && [ ! -e kubelet-state ] || exit" "$replaces_etcd"
 	(export control_planes=3 && upgrade node) && [ "$(cat kubelet-state)" = T ]
 }
 : >systemctl
-copying "comes_to S && [ ! -e kubelet-state ]" || die "the kubelet pauses too late, or for too long: $(cat out)"
+copying 70 S || die "the kubelet pauses too late, or for too long: $(cat out)"
 grep -q 'stop hactl-pause-early.timer' systemctl || die "the first timer can end the second pause: $(cat systemctl)"
 start_api
-copying 'sleep 0.8 && is T' || die "the pause does not outlast a short copy: $(cat out)"
+copying 8 T || die "the pause does not outlast a short copy: $(cat out)"
 kill $kubelet
+kubeadm_time
 rm kubernetes/manifests/etcd.yaml
 program v1.34.3 >bin/kubeadm
 

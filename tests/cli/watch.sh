@@ -12,22 +12,18 @@ kind: Cluster
 name: prod
 endpoint: 192.0.2.9
 vip: {provider: none}
-ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: 60s, config: none}
+ssh: {user: '$user', port: $port, identityFile: id, knownHostsFile: known, connectTimeout: ${PATIENCE}s, config: none}
 controlPlane:
   - {name: m1, address: 127.0.0.1}
 END
 "$top/tests/lab/screen.py" 60 40 screen -- "$HACTL" status --watch --interval 1 &
 watcher=$!
 servers="$servers $watcher"
+is_whole() { [ -e screen ] && cp screen picture && grep -q '^ply. to create it$' picture; }
 for picture in first second third; do
 	rm -f screen
-	tries=0
-	until grep -qs '^ply. to create it$' screen; do
-		tries=$((tries + 1))
-		[ $tries -lt 300 ] || die "no $picture picture: $(cat screen)"
-		sleep 0.1
-	done
-	[ "$(head -n 1 screen)" = 'prod at 192.0.2.9:6443: 1 problem' ] && [ "$(grep -c '^NODE' screen)" = 1 ] || die "the $picture picture: $(cat screen)"
+	await "the $picture picture" is_whole
+	[ "$(head -n 1 picture)" = 'prod at 192.0.2.9:6443: 1 problem' ] && [ "$(grep -c '^NODE' picture)" = 1 ] || die "the $picture picture: $(cat picture)"
 done
 kill "$watcher" # types Ctrl-C
 wait "$watcher" && status=0 || status=$?
@@ -36,7 +32,7 @@ wait "$watcher" && status=0 || status=$?
 # It ends with its reader, also if nothing changes.
 for output in json text; do
 	{
-		timeout 60 "$HACTL" status --watch --interval 1 -o $output 2>errors || echo $? >status
+		timeout "$PATIENCE" "$HACTL" status --watch --interval 1 -o $output 2>errors || echo $? >status
 	} | head -n 1 >out
 	[ "$(cat status)" = 1 ] && grep -q 'cannot write all output' errors || die "$output without a reader: exit $(cat status): $(cat errors)"
 done
