@@ -49,6 +49,8 @@ mock() {
 	local name
 	for name; do eval "$name() { called $name \"\$@\"; }"; done
 }
+# mock_job NAME: a stand-in that is listed with "&" if it runs in the background, where it cannot hold the watcher up.
+mock_job() { mock "$1" && on "$1*" 'if ((BASHPID == row_pid)); then list "$@"; else list "$@" "&"; fi'; }
 mock arping chcon curl flock ip kill nft sleep ss systemctl systemd-notify timeout
 on 'ip -o addr show to 10.0.0.9' '((!has_it)) || echo "2: eth0 inet 10.0.0.9/24"'
 
@@ -112,7 +114,7 @@ row() { eval "$code"; }
 try_row() { # NUMBER
 	local code=${rows[$1]%% =>*} want=${rows[$1]#* =>} got
 	[[ ${rows[$1]} == *' =>'* ]] || { echo "FAIL: ${wheres[$1]}: the row has no '=>'" && return 1; }
-	got=$(cd "$top/$1" && ulimit -t 120 && eval "${eaches[$1]}" </dev/null 2>&1 8>&1)
+	got=$(cd "$top/$1" && ulimit -t 120 && row_pid=$BASHPID && eval "${eaches[$1]}" </dev/null 2>&1 8>&1)
 	got=${got//$'\n'/; } want=${want# }
 	[[ $got == "$want" ]] || { printf 'FAIL: %s: %s\n  got:  %s\n  want: %s\n' "${wheres[$1]}" "$code" "$got" "$want" && return 1; }
 } >&2
