@@ -15,7 +15,6 @@ printf '#!/bin/sh\n' | tee bin/crictl bin/ss bin/journalctl bin/keepalived >/dev
 chmod +x bin/*
 export WORK="$work"
 mkdir state
-virtual_time
 echo 5000.00 0 >uptime
 sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g
 	s#/etc/kubernetes/manifests#$work/manifests#g; s#/proc/uptime#$work/uptime#" "$top/templates/diagnose.sh" >script
@@ -41,6 +40,7 @@ sign api ca 'subjectAltName=DNS:api.lan,IP:10.0.0.9'
 cp ca.crt pki/ca.crt
 cp api.crt pki/apiserver.crt
 touch pki/ca.key
+virtual_time # its clock stands still from here on
 
 # ---- a pod at its own limit is no matter of the node's, the kernel without any memory is
 now=5000
@@ -107,7 +107,7 @@ section containers | grep -q '35 s ago' && ! section containers | grep -q '90 s 
 printf '#!/bin/sh\necho "process manifest file $*"; echo other\n' >bin/journalctl
 mkdir manifests
 touch manifests/etcd.yaml
-virtual_time # sets the clock
+virtual_time # sets the clock again
 report 10.0.0.9
 [ "$(section kubelet | sed 's/.*since //' | xargs)" = "other @$(stat -c %Z manifests/etcd.yaml)" ] || die "$(section kubelet)"
 
