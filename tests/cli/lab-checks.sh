@@ -38,3 +38,16 @@ verdict ok same_as text echo a
 verdict FAIL same_as text echo b
 verdict FAIL same_as text sh -c 'echo a; exit 7'
 verdict FAIL same_as empty false
+
+# moves ok|FAIL 'TIME NODE HAS'...: since the time 10, before which m1 has taken the VIP
+moves() {
+	want=$1 && shift
+	printf '%s\n' '1 m1 1' '1 m2 0' "$@" >holders
+	# shellcheck disable=SC2016 # the scenario expands it
+	verdict "$want" eval 'cp holders "$W" && moved_once 10'
+}
+moves ok '11 m2 1' '12 m1 0'
+moves ok '11 m3 1' '11.1 m3 0' '13 m2 1' '14 m1 0'
+moves FAIL
+moves FAIL '11 m2 1' '12 m1 0' '15 m1 1' '15.1 m2 0' '18 m2 1' '18.1 m1 0'
+moves FAIL '11 m2 1' '11.1 m2 0' '12 m2 1' '12.1 m2 0' '13 m2 1' '13.1 m2 0' '14 m2 1'

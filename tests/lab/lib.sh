@@ -308,6 +308,15 @@ moves_since() { awk -v from="$1" '$1 >= from && has[$2] != $3 { n++ } { has[$2] 
 # takeovers FROM: how often a node has got the VIP.
 takeovers() { awk -v from="$1" '$1 >= from && $3 && !has[$2] { n++ } { has[$2] = $3 } END { print n + 0 }' "$W/holders"; }
 
+# moved_once FROM: one node has taken the VIP for a second or longer. After a late advert, a node has it only until the next
+# one; that may happen twice.
+moved_once() {
+  awk -v from="$1" '$1 >= from && $3 && !has[$2] { all++; since[$2] = $1 }
+    !$3 && since[$2] { brief += $1 - since[$2] < 1; since[$2] = 0 }
+    { has[$2] = $3 }
+    END { print all + 0 " takeovers, " brief + 0 " of them brief"; exit all - brief != 1 || brief > 2 }' "$W/holders"
+}
+
 # stolen: percent of the processors' time that other virtual machines took since `watch`. With more than a few, times say little.
 stolen() {
   { echo "$cpu_times"; head -n 1 /proc/stat; } |

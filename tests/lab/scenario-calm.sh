@@ -52,16 +52,16 @@ another_holds() { awk -v at="-$1$" '$2 !~ at { n += $3 - has[$2]; has[$2] = $3 }
 # After a late advert, another node has the VIP only until the next one.
 is_taken() { local from; another_holds "$1" && from=$(now) && sleep 1 && another_holds "$1" && [ "$(takeovers "$from")" = 0 ]; }
 starves() {
-  local at status
-  at=$(holder)
+  local at from status
+  at=$(holder) from=$(now)
   lab slow "$at" 5
   within 9 is_taken "$at"
   status=$?
   lab slow "$at" 0
-  [ $status = 0 ] && within 5 has_left "$at"
+  [ $status = 0 ] && within 5 has_left "$at" && sleep 10 && moved_once "$from"
 }
 starved() {
-  holds "a holder with 5 % of a CPU gives way within 10 s" starves
+  holds "a holder with 5 % of a CPU gives way within 10 s, and the VIP moves only once" starves
   watch_end
   within 60 well && sleep 20
   holds "    also without clients" starves
