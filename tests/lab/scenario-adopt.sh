@@ -73,7 +73,8 @@ take_over() {
 }
 
 lose_first() {
-  hactl kubeconfig --admin --out "$W/admin.conf" --force >/dev/null 2>&1 || lab ssh m2 cat /etc/kubernetes/admin.conf >"$W/admin.conf"
+  rm -f "$W/admin.conf"
+  must "kubeconfig --admin" hactl kubeconfig --admin --out "$W/admin.conf"
   lab kill m1
   holds "m1 loses power; a write through the VIP succeeds" within 60 kubectl --server "https://$VIP:6443" --request-timeout 3s label --overwrite namespace default after=cut
   [ $# = 0 ] || holds "and $1 still reports" within 60 reports "$1" "$(date -u -d '+3 seconds' +%FT%T)"
