@@ -1,9 +1,10 @@
 #!/bin/sh
-# Fails if a function has more than 60 lines, a C file more than 500, or a line more than 100 columns.
+# Fails if a function has more than 60 lines, a C file more than 500, or a line more than 100 columns. The last
+# holds for the scripts of maintenance and of the shutdown, too.
 set -eu
 cd "$(dirname "$0")/.."
 
-find cmd pkg -name '*.[ch]' | sort | xargs awk '
+find cmd pkg templates -name '*.[ch]' -o -name 'maintenance*.sh' -o -name 'shutdown*.sh' | sort | xargs awk '
 	FNR == 1 { start = 0 }
 	/^\{/ { start = FNR }
 	/^\}/ && start {

@@ -1,0 +1,78 @@
+# Each guard of the nodes' own snapshots. One is due every hour, and two are kept. The node's moment is 20 minutes past.
+# shellcheck disable=SC2015,SC2086,SC2016 # die follows any failure; paths without spaces; another shell expands it
+. "$(dirname "$0")/lib.sh"
+. "$tests/unattended/maintenance.sh"
+make_node
+
+SAVED='did: saved the snapshot prod-m1-*Z.db;'
+has() { [ "$(cd $saved && echo *)" = "$*" ] || die "it has $(cd $saved && echo *), not $*"; }
+next() { later 3600 && does "$SAVED" '' "$@"; }
+
+# ---- when one is due
+
+begin snapshots && mode=dry does 'due: save a snapshot;' '' && [ ! -e $saved ] || die "a dry run writes"
+does "$SAVED" '' && result snapshots "$NOW 0"
+[ -z "$(find $saved -perm /077)" ] || die "others can read snapshots"
+mkdir keys && (cd keys && tar -xf ../$saved/0*/*.pki.tar && sha256sum -c SHA256SUMS | grep -c OK | grep -qx 2) || die "the keys are not whole"
+[ ! -e $run/keys ] || die "copies of the keys stay"
+later 1199 && does '' ''
+later 1 && does "$SAVED" ''
+next && has 00000002 00000003
+later -99999 && does "$SAVED" '' && has 00000003 00000004
+: >$saved/00000004/about && does "$SAVED" ''
+
+# ---- a failure pushes none out
+
+begin snapshots && next && next && cp -a node two
+# refuses OUTPUT VARIABLE=VALUE...
+refuses() {
+	output=$1 && shift
+	does "failed: snapshots: $output" '' "$@" && has 00000001 00000002
+	unpause
+}
+later 3600
+refuses '*does not answer*' DOWN=2
+refuses '*CORRUPT*' ALARM=CORRUPT
+refuses '*does not list*' FAILS='*/list'
+refuses '*no quorum, or no data of Kubernetes;' EMPTY=yes
+refuses '*has no etcdctl*' FAILS='find etcdctl'
+refuses 'etcdctl fails: its reason;' FAILS=etcdctl
+refuses '*damaged*' DAMAGED=/dev/null
+refuses '*damaged*' SAVES=1000
+for step in 'mkdir*/new' 'sed*ca.key' 'sha256sum*ca.key' 'tar*' 'sync*/new' 'mv*'; do refuses 'cannot write to *' FAILS="$step"; done
+
+refuses '*less than 20 %*' FREE=20109
+echo 'evictionHard: {nodefs.available: 30%}' >node/kubelet/config.yaml && refuses '*less than 35 %*' FREE=30000
+echo '  imagefs.available: "40Ki"' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 45 %*' FREE=30000
+
+# It tries again after 5 minutes, until one is saved.
+does 'failed: *' '' FAILS=etcdctl
+later 299 && does '' ''
+later 1 && does "$SAVED" '' && result snapshots "$NOW $((NOW - 300))"
+echo "1 $NOW an error" >$state/snapshots.result && does "$SAVED" ''
+
+# What a kill has left goes, and a directory that cannot be deleted stays.
+begin snapshots && next && next && mkdir $saved/new $saved/old && touch $saved/old/part && next && has 00000002 00000003
+next FAILS='mv*/old' && has 00000002 00000003 00000004
+
+# During a rotation, it saves only the keys that sign.
+saves_lines() { [ "$(tar -xOf $saved/00000001/*.tar --wildcards '*/ca.crt' '*/ca.key' | xargs)" = "$1" ] || die "the keys are not '$1'"; }
+two_keys() { begin snapshots && printf '%s\n' new -----END old -----END | tee $pki/ca.crt >$pki/ca.key; }
+two_keys && next && saves_lines 'new -----END old -----END new -----END old -----END'
+two_keys && touch $pki/hactl-rotation && next && saves_lines 'new -----END new -----END old -----END'
+
+# ---- copies
+
+STARTED='did: started to copy *;'
+copies() { begin snapshots && rm -f copied && echo 'echo secret; [ -s "$1" ] && [ -s "$2" ] && echo "$1" >>copied && exit ${STATUS:-0}' >node/etc/hactl/maintenance.copy; }
+copies && does 'failed: *' '' DOWN=2
+does "$SAVED" '' COPYING=yes
+mode=dry does 'due: copy *' ''
+does 'failed: copy: cannot start*' '' FAILS=systemd-run
+does "$STARTED" '' FAILS='timeout sh*' && result copy "0 $NOW *not ended within 60 s*"
+later 599 && does '' ''
+later 1 && does "$STARTED" '' STATUS=3 && result copy "0 $NOW *with status 3*"
+! grep -q secret $state/copy.result && [ -z "$(find $state/copy.log -perm /077)" ] || die "others can read its output"
+mode=now does "$STARTED" '' && result copy "$NOW $NOW"
+mode=now does '' ''
+unpause && later 3600 && does "$SAVED$STARTED" '' && [ ! -e $run/copy.pause ] || die "a success makes it pause"
