@@ -83,7 +83,9 @@ leave_services() {
 # shellcheck disable=SC2013 # words
 all_leave_services() {
 	local uid
-	for uid in $(sort -uk 1,1 <<<"$containers" | cut -d ' ' -f 1); do leave_services "$uid" & done
+	for uid in $(sort -uk 1,1 <<<"$containers" | cut -d ' ' -f 1); do
+		leave_services "$uid" &
+	done
 	wait
 }
 
