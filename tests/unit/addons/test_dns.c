@@ -58,7 +58,7 @@ static bool answer(struct sim *sim, const char *request, struct buf *body)
 	else if (asks(request, "GET", "/services/kube-dns ") && !api.lacks_service)
 		text = buf_text("{'spec':{%s}}", api.prefers ? "'trafficDistribution':'PreferSameNode'" : "");
 	else if (asks(request, "GET", " /version "))
-		text = buf_text("{'gitVersion':'%s'}", api.version ?: "v1.34.3");
+		text = buf_text("{'gitVersion':'%s'}", api.version ?: SIM_PREVIOUS);
 	else if (asks(request, "GET", "/pods?labelSelector=k8s-app%3Dkube-dns"))
 		text = buf_text("{'items':[%s]}", api.pods ?: POD("m1", "True") "," POD("m2", "True") "," POD("m3", "True"));
 	else if (asks(request, "GET", "/deployments/coredns "))
@@ -71,7 +71,7 @@ static bool answer(struct sim *sim, const char *request, struct buf *body)
 static int with_wish(struct run *r, struct err *err)
 {
 	((struct inventory *)r->inv)->failover.local_dns = wish;
-	r->opt.upgrade.version = recipe == upgrade_cluster ? SIM_NEXT : NULL;
+	r->opt.upgrade.version = recipe == upgrade_cluster ? SIM_RELEASE : NULL;
 	if (recipe != steps_apply && recipe != upgrade_cluster && cluster_open(r, err) < 0)
 		return -1;
 	buf_clear(&heard);
@@ -210,7 +210,7 @@ static int diff(struct run *r, struct err *err)
 static void diff_lists_it(void **state)
 {
 	(void)state;
-	s.installed = sim_releases[0];
+	s.installed = SIM_PREVIOUS;
 	run(diff, INV_ON);
 	assert_heard("false, not true");
 	run(addons_apply_dns, INV_ON);
@@ -228,7 +228,7 @@ static void an_upgrade_keeps_it(void **state)
 	run(addons_apply_dns, INV_ON);
 	snapshot_stream(&snapshot);
 	s.snapshot = &snapshot;
-	s.installed = SIM_NEXT;
+	s.installed = SIM_RELEASE;
 	run(upgrade_cluster, INV_KEEP);
 	assert_on("coredns:2");
 	api.prefers = false; /* as if hactl had been killed after kubeadm */
@@ -249,7 +249,7 @@ static int begin(void **state)
 {
 	if (setup(state) < 0)
 		return -1;
-	sim_start(&s);
+	sim_start_with(&s, SIM_PREVIOUS);
 	s.asked = answer;
 	assert_applies(&s, true);
 	return 0;
@@ -257,7 +257,7 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-	auto_free char *saved = buf_text("%s/etcd-v1.20.2.db", dir);
+	auto_free char *saved = buf_text("%s/etcd-" SIM_PREVIOUS ".db", dir);
 
 	sim_stop(&s);
 	buf_release(&heard);

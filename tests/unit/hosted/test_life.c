@@ -24,7 +24,7 @@ static void it_is_created_once_and_reset(void **state)
 	assert_only_reads(ERR_CHANGE, "apply --dry-run");
 	assert_said("create the hosted control plane");
 	hactl(0, "apply");
-	assert_replicas_have("kube-apiserver:v1.34.1", true);
+	assert_replicas_have("kube-apiserver:" SIM_RELEASE, true);
 	assert_only_reads(0, "apply");
 	assert_only_reads(0, "diff");
 	assert_only_reads(0, "status");
@@ -78,15 +78,15 @@ static void note_etcd(int host)
 static void it_is_upgraded_as_far_as_the_hosts(void **state)
 {
 	(void)state;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	hactl(0, "apply");
-	assert_only_reads(ERR_CHANGE, "upgrade v1.34.1 --dry-run");
+	assert_only_reads(ERR_CHANGE, "upgrade " SIM_RELEASE " --dry-run");
 	world.started = note_etcd;
-	hactl(0, "upgrade v1.34.1");
+	hactl(0, "upgrade " SIM_RELEASE);
 	assert_int_equal(beside_old_etcd, 0);
 	assert_only_reads(0, "upgrade --runtime");
-	assert_replicas_have("kube-apiserver:v1.34.1", true);
-	assert_only_reads(ERR_CONFIG, "upgrade v1.35.0");
+	assert_replicas_have("kube-apiserver:" SIM_RELEASE, true);
+	assert_only_reads(ERR_CONFIG, "upgrade v1.99.0 --allow-unknown");
 }
 
 /* The pod of an API server with a delay of 4 s stays until etcd's is deleted. */
@@ -114,11 +114,11 @@ static int end_slowly(int port, const struct kube_request *q, struct buf *out)
 static void etcd_outlasts_a_longer_shutdown(void **state)
 {
 	(void)state;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	world_write("kubeadm.yaml", KUBEADM_YAML "apiServer: {extraArgs: [{name: shutdown-delay-duration, value: 4s}]}\n");
 	hactl(0, "apply");
 	world.heard = end_slowly;
-	hactl(0, "upgrade v1.34.1");
+	hactl(0, "upgrade " SIM_RELEASE);
 	assert_int_equal(spared, SIM_NODES);
 }
 
@@ -130,7 +130,7 @@ static void a_snapshot_brings_back_the_data_and_all_replicas(void **state)
 	store_put(world.guest, MAPS "later", json_object());
 	hactl(0, "etcd restore a.db --yes-destroy a");
 	assert_null(json_object_get(world.guest, MAPS "later"));
-	assert_replicas_have("kube-apiserver:v1.34.1", true);
+	assert_replicas_have("kube-apiserver:" SIM_RELEASE, true);
 	assert_only_reads(0, "diff");
 }
 
@@ -145,7 +145,7 @@ static bool has_local_dns(void)
 static int overwrite_service(int port, const struct kube_request *q, struct buf *out)
 {
 	(void)q, (void)out;
-	if (port == WORLD_PORT + HOSTED_PORT_API && !world_mentions(world_pod("control-plane", 0), "v1.34.1"))
+	if (port == WORLD_PORT + HOSTED_PORT_API && !world_mentions(world_pod("control-plane", 0), SIM_RELEASE))
 		store_put(world.guest, DNS_SERVICE, json_object());
 	return 0;
 }
@@ -153,7 +153,7 @@ static int overwrite_service(int port, const struct kube_request *q, struct buf 
 static void local_dns_survives_a_restore_and_an_upgrade(void **state)
 {
 	(void)state;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.34.0\nfailover: {localDNS: true}\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v" SIM_MINOR ".0" "\nfailover: {localDNS: true}\n");
 	hactl(0, "apply");
 	assert_said("no effect without kubeadm's Deployment");
 	store_put(world.guest, DNS_SERVICE, json_object());
@@ -165,7 +165,7 @@ static void local_dns_survives_a_restore_and_an_upgrade(void **state)
 	hactl(0, "etcd restore a.db --yes-destroy a");
 	assert_said("restored failover.localDNS");
 	world.heard = overwrite_service;
-	hactl(0, "upgrade v1.34.1 --discard-edits");
+	hactl(0, "upgrade " SIM_RELEASE " --discard-edits");
 	assert_said("restored failover.localDNS");
 	assert_true(has_local_dns());
 }

@@ -37,11 +37,11 @@ static void edit_all_fields(void)
 
 static void a_tenants_edits_reach_no_host(void **state)
 {
-	static const char *const lines[] = { "apply --reconfigure", "upgrade v1.34.1 --discard-edits", "certs renew --all",
+	static const char *const lines[] = { "apply --reconfigure", "upgrade " SIM_RELEASE " --discard-edits", "certs renew --all",
 					     "etcd snapshot a.db", "etcd restore a.db --yes-destroy a", NULL };
 
 	(void)state;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	hactl(0, "apply");
 	world_write("hactl.yaml", GUEST_YAML);
 	edit_all_fields();
@@ -214,11 +214,11 @@ static void an_upgrade_renews_and_takes_images_from_the_file(void **state)
 {
 	(void)state;
 	world.days = 20;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	hactl(0, "apply");
 	world.days = 365;
 	world_write("kubeadm.yaml", OPTIONS(TTL) "imageRepository: own.test\n");
-	hactl(0, "upgrade v1.34.1 --discard-edits");
+	hactl(0, "upgrade " SIM_RELEASE " --discard-edits");
 	assert_true(world_mentions(world_pod("control-plane", 0), "own.test/kube-apiserver"));
 	assert_false(world_mentions(world.hosts, "event-ttl"));
 	hactl(0, "certs renew --dry-run");
@@ -267,17 +267,17 @@ static void a_harmful_setting_reaches_one_replica_and_is_taken_back(void **state
 static void the_record_remembers_a_failed_proof(void **state)
 {
 	(void)state;
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	hactl(0, "apply");
-	harmful = "v1.34.1";
+	harmful = SIM_RELEASE;
 	world.asked = refuse_secrets;
 	for (int i = 0; i < 2; i++) {
-		hactl(ERR_UNHEALTHY, "upgrade v1.34.1 --discard-edits");
+		hactl(ERR_UNHEALTHY, "upgrade " SIM_RELEASE " --discard-edits");
 		assert_said("the proof 'secrets' fails");
 		assert_false(world_mentions(world_pod("control-plane", 2), harmful));
 	}
 	world.asked = NULL;
-	hactl(0, "upgrade v1.34.1 --discard-edits");
+	hactl(0, "upgrade " SIM_RELEASE " --discard-edits");
 }
 
 static void restored_replicas_are_proven(void **state)

@@ -14,6 +14,7 @@
 #include "connect/connect.h"
 #include "hosted/parts.h"
 #include "kube/parts.h"
+#include "kubeadm/releases.h"
 #include "round/outage.h"
 
 #define WORLD_PORT 7443
@@ -165,8 +166,8 @@ static inline int world_etcd(int host, const struct kube_request *q, struct buf 
 	if (!strcmp(what, "list"))
 		return world_list_members(out);
 	if (!strcmp(what, "status")) {
-		buf_printf(out, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"9\"},\"version\":\"3.6.4\",\"raftIndex\":\"8\",\"leader\":\"%d\"}",
-			   100 + host, world_has_quorum() ? 100 + world.leader : 0);
+		buf_printf(out, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"9\"},\"version\":\"%s.4\",\"raftIndex\":\"8\",\"leader\":\"%d\"}",
+			   100 + host, releases_get(SIM_RELEASE)->etcd, world_has_quorum() ? 100 + world.leader : 0);
 		return 200;
 	}
 	if (!strcmp(what, "Snapshot")) {
@@ -485,7 +486,7 @@ static inline int world_start(void **state)
 	world.ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1, .to_s = 3650 * 86400L });
 	snapshot_stream(&world.snapshot);
 	sim_start(&world.sim);
-	world.sim.installed = "v1.34.1";
+	world.sim.installed = SIM_RELEASE;
 	for (int i = 0; i < SIM_NODES; i++) {
 		sim_init(&world.sim.nodes[i]);
 		world.sim.nodes[i].keepalived = true;

@@ -51,16 +51,21 @@ static inline void end_etcd(struct sim_node *n, const char *words)
 	etcd_words[n->number - 1] = words;
 }
 
+static inline void start_release(const char *release)
+{
+	sim_start_with(&sim, release);
+	assert_applies(&sim, true);
+	sim.tells = tell_health;
+	sim.names_learners = true;
+	sim.revision = 9;
+}
+
 /* All tests of a program share one cluster, because 'apply' takes longer than any of them. */
 static inline int start_cluster(void **state)
 {
 	if (setup(state) < 0)
 		return -1;
-	sim_start(&sim);
-	assert_applies(&sim, true);
-	sim.tells = tell_health;
-	sim.names_learners = true;
-	sim.revision = 9;
+	start_release(SIM_RELEASE);
 	return 0;
 }
 

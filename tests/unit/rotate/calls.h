@@ -137,10 +137,10 @@ static inline void print_facts(const struct machine *n, struct buf *out)
 
 	buf_printf(out, "clock_begin=%.3f\nhostname=%s\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\naddr=lo0 127.0.1.1%d/24\n"
 		   "swap=0\ncni=10-net.conflist\ncri_socket=/run/containerd/containerd.sock\ncurl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\n"
-		   "kubeadm=v1.34.1\nkubelet=v1.34.1\nkubelet_enabled=enabled\nkubelet_active=%s\nkubelet_server=https://" VIP ":6443\n",
-		   clock, node_names[INDEX(n)], INDEX(n), INDEX(n) + 1, trouble_kubelet(INDEX(n)));
+		   "kubeadm=%s\nkubelet=%s\nkubelet_enabled=enabled\nkubelet_active=%s\nkubelet_server=https://" VIP ":6443\n",
+		   clock, node_names[INDEX(n)], INDEX(n), INDEX(n) + 1, model_release, model_release, trouble_kubelet(INDEX(n)));
 	if (INDEX(n) < SERVERS)
-		buf_printf(out, "control_plane=v1.34.1\netcd_data=yes\nkeepalived_enabled=enabled\nkeepalived_active=%sactive\n", n->yields ? "in" : "");
+		buf_printf(out, "control_plane=%s\netcd_data=yes\nkeepalived_enabled=enabled\nkeepalived_active=%sactive\n", model_release, n->yields ? "in" : "");
 	if (INDEX(n) == now.holder)
 		buf_puts(out, "addr=lo0 " VIP "/24\n");
 	if (n->has_left)
@@ -367,15 +367,15 @@ static inline int ask_etcd(const struct machine *own, const struct kube_request 
 		if (!n->has_left && !n->was_removed)
 			json_array_append_new(members, json_pack("{s:o, s:s, s:[o]}", "ID", json_sprintf("%d", 100 + INDEX(n)), "name", node_names[INDEX(n)],
 								 "peerURLs", json_sprintf("https://127.0.1.1%d:2380", INDEX(n) + 1)));
-	return reply(q, out, json_pack("{s:{s:o, s:s}, s:s, s:s, s:o, s:O}", "header", "member_id", json_sprintf("%d", 100 + INDEX(own)), "cluster_id", "7",
-				       "version", "3.6.4", "raftIndex", "8", "leader", json_sprintf("%d", 100 + now.leader), "members", members));
+	return reply(q, out, json_pack("{s:{s:o, s:s}, s:s+, s:s, s:o, s:O}", "header", "member_id", json_sprintf("%d", 100 + INDEX(own)), "cluster_id", "7",
+				       "version", releases_get(model_release)->etcd, ".4", "raftIndex", "8", "leader", json_sprintf("%d", 100 + now.leader), "members", members));
 }
 
 static inline int print_node(const struct machine *n, struct buf *out)
 {
 	buf_printf(out, "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"status\":{\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"127.0.1.1%d\"}],"
-		   "\"nodeInfo\":{\"kubeletVersion\":\"v1.34.1\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}", node_names[INDEX(n)],
-		   INDEX(n) < SERVERS ? "\"node-role.kubernetes.io/control-plane\":\"\"" : "", INDEX(n) + 1, n->is_down ? "Unknown" : "True");
+		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}", node_names[INDEX(n)],
+		   INDEX(n) < SERVERS ? "\"node-role.kubernetes.io/control-plane\":\"\"" : "", INDEX(n) + 1, model_release, n->is_down ? "Unknown" : "True");
 	return 200;
 }
 

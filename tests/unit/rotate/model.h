@@ -349,12 +349,21 @@ static inline void fill_stored_token(void)
 					   CODED(token_of(file(&now.nodes->loaded[MANAGER], PKI "sa.key")))));
 }
 
+static const char *model_release;
+
+static inline void set_release(const char *release)
+{
+	model_release = release;
+	put_object(SYSTEM "/configmaps/kubeadm-config", json_pack("{s:{s:o}}", "data", "ClusterConfiguration",
+		   json_sprintf("apiVersion: kubeadm.k8s.io/%s\nkind: ClusterConfiguration\nclusterName: t\nkubernetesVersion: %s\n"
+				"controlPlaneEndpoint: " VIP ":6443\n", kubeadm_api_name(releases_get(release)->api), release)));
+}
+
 static inline void make_objects(const struct files *f)
 {
 	put_object(SYSTEM, json_pack("{s:{s:s}}", "metadata", "uid", "7"));
 	put_object(SHOP "/pods/web", json_pack("{s:{s:s}}", "metadata", "uid", "1"));
-	put_object(SYSTEM "/configmaps/kubeadm-config", json_pack("{s:{s:s}}", "data", "ClusterConfiguration",
-		   "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nclusterName: t\nkubernetesVersion: v1.34.1\ncontrolPlaneEndpoint: " VIP ":6443\n"));
+	set_release(SIM_RELEASE);
 	put_object(CLUSTER_INFO, json_pack("{s:{s:s}}", "data", "kubeconfig", kubeconfig_of(file(f, PKI "ca.crt"), NULL)));
 	put_object(AUTHENTICATION, json_pack("{s:{s:s, s:s}}", "data", "client-ca-file", file(f, PKI "ca.crt"),
 					     "requestheader-client-ca-file", file(f, PKI "front-proxy-ca.crt")));

@@ -138,6 +138,7 @@ static inline int site_start(void **state)
 		usual = now;
 	}
 	now = first = usual;
+	model_release = SIM_RELEASE;
 	return 0;
 }
 

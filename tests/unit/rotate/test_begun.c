@@ -124,9 +124,9 @@ static void plant(enum begun_mark mark)
 	static const char *const files[BEGUN_MARKS][3] = {
 		[BEGUN_RESTORE] = { "m1", BEGUN, "restore" },
 		[BEGUN_JOIN] = { "m3", BEGUN, "join" },
-		[BEGUN_UPGRADE] = { "m2", STATE "upgrading", "node v1.34.1" },
+		[BEGUN_UPGRADE] = { "m2", STATE "upgrading", "node " SIM_RELEASE },
 		[BEGUN_NODE_SETTINGS] = { "m2", STATE "settings/trying", "yes" },
-		[BEGUN_PACKAGES] = { "m2", STATE "installing", "1.34.1 kubelet" },
+		[BEGUN_PACKAGES] = { "m2", STATE "installing", SIM_MINOR ".1 kubelet" },
 		[BEGUN_RUNTIME] = { "m2", STATE "runtime", "yes" },
 		[BEGUN_DRILL] = { "m2", "/run/hactl-drill/undo", "yes" },
 		[BEGUN_UNTESTED] = { "m2", STATE "untested", "join" },
@@ -209,7 +209,7 @@ static const char *first_command(const json_t *marks)
 
 static void print_row(enum begun_mark mark, struct buf *out)
 {
-	static const char *const lines[] = { "apply -n", "join --print", "replace --dead m3 -n", "apply --reconfigure -n", "upgrade v1.34.2 -n",
+	static const char *const lines[] = { "apply -n", "join --print", "replace --dead m3 -n", "apply --reconfigure -n", "upgrade v" SIM_MINOR ".2 -n",
 					     "upgrade --runtime -n", "certs renew --all -n", "certs push -n", "certs renew --ca -n",
 					     "keys rotate secrets -n", "keys rotate ca -n", "restart m2 -n", "remove w1 -n", "etcd defrag -n",
 					     "etcd restore saved.db -n" };
@@ -291,13 +291,13 @@ static void a_mark_cannot_add_to_the_command(void **state)
 {
 	(void)state;
 	now = clean;
-	set_file(&machine("w1")->disk, STATE "upgrading", "node v1.34.1;reboot --check id");
+	set_file(&machine("w1")->disk, STATE "upgrading", "node " SIM_RELEASE ";reboot --check id");
 	put_object(SYSTEM "/configmaps/hactl-restart", json_pack("{s:{s:s, s:o}}", "data", "_command", "restart w1 --check id",
 								 "_time", json_sprintf("%lld", (long long)time(NULL))));
 	auto_json json_t *marks = list_marks();
 
 	assert_int_equal(json_array_size(marks), 1);
-	assert_string_equal(first_command(marks), "upgrade v1.34.1");
+	assert_string_equal(first_command(marks), "upgrade " SIM_RELEASE);
 }
 
 int main(void)

@@ -646,7 +646,7 @@ static void keys_that_are_not_kubeadms_are_refused(void **state)
 
 static void other_commands_refuse_meanwhile(void **state)
 {
-	static const char *const lines[] = { "certs renew --all", EXTEND, "certs push", "upgrade v1.34.2", "apply --reconfigure",
+	static const char *const lines[] = { "certs renew --all", EXTEND, "certs push", "upgrade v" SIM_MINOR ".2", "apply --reconfigure",
 					     "keys rotate secrets", ROTATE("ca"), ROTATE("tokens") };
 
 	(void)state;

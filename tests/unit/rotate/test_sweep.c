@@ -31,11 +31,22 @@ static void sweep_line(void **state)
 	sweep_degraded(name, stops_no_other);
 }
 
+static void sweep_old_release(void **state)
+{
+	line = *state;
+	set_release(SIM_OLD);
+	set_file(&now.nodes->disk, ETC "super-admin.conf", "");
+	restart_all();
+	first = now;
+	sweep_healthy("rotate with " SIM_OLD, succeeds);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		{ "rotate", sweep_line, site_start, site_stop, (char[]){ ROTATE("all") } },
 		{ "extend", sweep_line, site_start, site_stop, (char[]){ "certs renew --ca" } },
+		{ "rotate with " SIM_OLD, sweep_old_release, site_start, site_stop, (char[]){ ROTATE("ca") } },
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

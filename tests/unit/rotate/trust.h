@@ -8,8 +8,10 @@
 
 #include "../certs.h"
 #include "../memo.h"
+#include "../release.h"
 #include "keys/keys.h"
 #include "kube/client.h"
+#include "kubeadm/releases.h"
 #include "pki/pem.h"
 #include "pki/sign.h"
 

@@ -55,7 +55,7 @@ static void a_working_cluster_renews_node_by_node_and_keeps_its_pods(void **stat
 
 	(void)state;
 	begin(&s, SIM_ENDS_SOON);
-	s.settings = "apiVersion: kubeadm.k8s.io/v1beta2\\nkind: ClusterConfiguration\\nkubernetesVersion: v1.20.2\\n"
+	s.settings = "apiVersion: kubeadm.k8s.io/v1beta4\\nkind: ClusterConfiguration\\nkubernetesVersion: " SIM_RELEASE "\\n"
 		     "clusterName: its-own\\n";
 	s.configured = "clusterName: its-own";
 	assert_renews(&s, SOMETHING);

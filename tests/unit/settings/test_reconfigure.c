@@ -18,7 +18,7 @@
 
 #include "yaml/json.h"
 
-#define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n"
+#define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
 #define KUBELET "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
 #define STAGED "/var/lib/hactl/settings/new/"
 
@@ -52,9 +52,14 @@ static int number_after(const char *text, const char *word)
 	return (int)strtol(text + strspn(text, "\"'"), NULL, 10);
 }
 
+static int verbosity_in(const char *config)
+{
+	return number_after(strstr(config, "name: v,") ?: strstr(config, "name: v\n") ?: "", "value: ");
+}
+
 static struct values stored(void)
 {
-	return (struct values){ number_after(json_find_text(w.cluster, "data.ClusterConfiguration"), " v: "),
+	return (struct values){ verbosity_in(json_find_text(w.cluster, "data.ClusterConfiguration")),
 				number_after(json_find_text(w.kubelet, "data.kubelet"), "maxPods: ") };
 }
 
@@ -148,7 +153,7 @@ static bool run_change(struct sim_node *n, const char *script)
 	} else if (n->number != w.breaks) {
 		w.before[i] = w.runs[i];
 		if (strstr(script, "written='kube-apiserver'"))
-			w.runs[i].v = number_after(sim_text(n, STAGED "kubeadm.yaml", NULL), " v: ");
+			w.runs[i].v = verbosity_in(sim_text(n, STAGED "kubeadm.yaml", NULL));
 		if (strstr(script, "place kubelet.yaml"))
 			w.runs[i].pods = number_after(sim_text(n, STAGED "kubelet.yaml", NULL), "maxPods: ");
 	}
@@ -162,9 +167,10 @@ static bool run_change(struct sim_node *n, const char *script)
 
 static void reset(void)
 {
-	auto_free char *cluster = buf_text(CLUSTER "kubernetesVersion: v1.20.2\nclusterName: t\ncontrolPlaneEndpoint: " SIM_VIP ":%d\n"
-						   "apiServer: {extraArgs: { v: '1', shutdown-delay-duration: 3s}}\n"
-						   "etcd: {local: {extraArgs: {initial-cluster-state: existing}}}\n", w.sim.api.port);
+	auto_free char *cluster = buf_text(CLUSTER "kubernetesVersion: " SIM_RELEASE "\nclusterName: t\ncontrolPlaneEndpoint: " SIM_VIP ":%d\n"
+						   "apiServer: {extraArgs: [ {name: v, value: '1'}, {name: shutdown-delay-duration, value: 3s},\n"
+						   "  {name: shutdown-watch-termination-grace-period, value: 5s}]}\n"
+						   "etcd: {local: {extraArgs: [{name: initial-cluster-state, value: existing}]}}\n", w.sim.api.port);
 
 	json_decref(w.cluster);
 	json_decref(w.kubelet);
@@ -204,8 +210,8 @@ static int run(run_recipe *recipe, struct told *told, struct err *err)
 {
 	free(w.file);
 	w.sim.kubeadm_file = w.file = buf_text(
-		"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
-		"apiServer: {extraArgs: {v: '%d'%s}}\netcd: {local: {%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.etcd, w.wanted.pods);
+		"apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n---\n" CLUSTER
+		"apiServer: {extraArgs: [{name: v, value: '%d'}%s]}\netcd: {local: {%s}}\n---\n" KUBELET "maxPods: %d\n", w.sim.api.port, w.wanted.v, w.option, w.etcd, w.wanted.pods);
 	if (w.has_no_kubelet)
 		*strstr(w.file, "---\n" KUBELET) = '\0';
 	at_start = stored();
@@ -722,7 +728,7 @@ static void a_new_file_without_a_volume_restarts_nothing(void **state)
 
 	(void)state;
 	reset();
-	w.option = ", audit-policy-file: /etc/policy.yaml";
+	w.option = ", {name: audit-policy-file, value: /etc/policy.yaml}";
 	assert_int_equal(run(settings_apply, &told, &err), -1);
 	assert_int_equal(err.kind, ERR_CONFIG);
 	assert_non_null(strstr(err.msg, "apiServer.extraVolumes"));
@@ -736,8 +742,8 @@ static void a_fault_that_the_cluster_has_stops_no_other_change(void **state)
 
 	(void)state;
 	reset();
-	w.option = ", anonymous-auth: 'false'";
-	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, ", shutdown");
+	w.option = ", {name: anonymous-auth, value: 'false'}";
+	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, ", {name: shutdown");
 
 	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_sprintf("%.*s%s%s", (int)(rest - old), old, w.option, rest));
 	assert_runs(settings_apply, &told);
@@ -829,9 +835,9 @@ static void the_data_directory_is_stored_without_a_restart_of_lost_members(void 
 
 	(void)state;
 	reset();
-	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, "initial-cluster");
+	const char *old = json_find_text(w.cluster, "data.ClusterConfiguration"), *rest = strstr(old, "{name: initial-cluster");
 
-	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_sprintf("%.*sdata-dir: /lost, %s", (int)(rest - old), old, rest));
+	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_sprintf("%.*s{name: data-dir, value: /lost}, %s", (int)(rest - old), old, rest));
 	w.wanted = w.runs[0];
 	w.etcd = "dataDir: /lost";
 	w.sim.etcd_options = ", --data-dir=/lost";
@@ -941,9 +947,9 @@ static void adopt_writes_proxies_and_failover(void **state)
 	(void)state;
 	reset_with_facts("timers=yes\n");
 	json_object_set_new(json_find(w.cluster, "data"), "ClusterConfiguration", json_string(
-		CLUSTER "kubernetesVersion: v1.20.2\napiServer: {extraArgs: { v: '1', endpoint-reconciler-type: none,\n"
-		"  default-not-ready-toleration-seconds: '99', default-unreachable-toleration-seconds: '30'}}\n"
-		"controllerManager: {extraArgs: {node-monitor-grace-period: 16s, node-monitor-period: 1s}}\n"));
+		CLUSTER "kubernetesVersion: " SIM_RELEASE "\napiServer: {extraArgs: [ {name: v, value: '1'}, {name: endpoint-reconciler-type, value: none},\n"
+		"  {name: default-not-ready-toleration-seconds, value: '99'}, {name: default-unreachable-toleration-seconds, value: '30'}]}\n"
+		"controllerManager: {extraArgs: [{name: node-monitor-grace-period, value: 16s}, {name: node-monitor-period, value: 1s}]}\n"));
 	w.edit = "nodeLeaseDurationSeconds: 12";
 	json_object_set_new(json_find(w.kubelet, "data"), "kubelet", json_string(KUBELET "maxPods: 100\nnodeLeaseDurationSeconds: 12\n"));
 	assert_runs(adopt_proxies, &told);

@@ -223,9 +223,9 @@ static void an_api_server_without_encryption_gets_the_retired_key(void **state)
 static void releases_must_let_the_nodes_join_again(void **state)
 {
 	(void)state;
-	make((struct db_change[]){ { .key = MAP, .value = "\nkubernetesVersion: " SIM_NEXT "\n" }, { 0 } });
+	make((struct db_change[]){ { .key = MAP, .value = "\nkubernetesVersion: " SIM_RELEASE "\n" }, { 0 } });
 	assert_refused("found 1 problem");
-	make((struct db_change[]){ { .key = MAP, .value = "\nkubernetesVersion: v1.20.0\n" }, { 0 } });
+	make((struct db_change[]){ { .key = MAP, .value = "\nkubernetesVersion: v" SIM_PREVIOUS_MINOR ".0\n" }, { 0 } });
 	s.nodes[1].new_kubelet = 1;
 	assert_refused("found 1 problem");
 }
@@ -247,7 +247,7 @@ static void an_earlier_or_unknown_release_is_named(void **state)
 	s.dry_run = true;
 	assert_warns("other", "cannot read the snapshot's release");
 	assert_null(snapshot_version(path));
-	assert_warns("\nkubernetesVersion: v1.19.1\n", "v1.19.1, and the control plane stays");
+	assert_warns("\nkubernetesVersion: " SIM_EARLIER "\n", SIM_EARLIER ", and the control plane stays");
 	assert_warns("\nkubernetesVersion: v1.17.3\n", "with 'kubernetesVersion: v1.17.3'");
 	auto_free char *version = snapshot_version(path);
 
@@ -293,7 +293,7 @@ static void etcd_must_be_in_reach_afterwards(void **state)
 static int start_cluster(void **state)
 {
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_PREVIOUS);
 	assert_applies(&s, true);
 	s.helpers = true;
 	source = (struct snapshot_source){ .file = path };

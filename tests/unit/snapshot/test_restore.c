@@ -82,7 +82,7 @@ static void the_last_member_becomes_the_cluster_and_the_others_join_when_they_ar
 	assert_applies(&s, true);
 	assert_applies(&s, false);
 	assert_int_equal(s.nodes[0].kubeadms, 1);
-	assert_int_equal(s.nodes[2].kubeadms, 4);
+	assert_int_equal(s.nodes[2].kubeadms, 2);
 	sim_stop(&s);
 }
 

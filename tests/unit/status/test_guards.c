@@ -32,8 +32,8 @@ static bool answer(struct sim *sim, const char *request, struct buf *body)
 		pki_base64_encode(ca->cert_pem, strlen(ca->cert_pem), body);
 		buf_puts(body, "\"}}");
 	} else if (strstr(request, "/kubeadm-config ")) {
-		buf_printf(body, "{\"kind\":\"ConfigMap\",\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/v1beta2\\n"
-				 "kind: ClusterConfiguration\\nkubernetesVersion: v1.20.2\\n%s\\n\"}}", maps.settings ?: usual);
+		buf_printf(body, "{\"kind\":\"ConfigMap\",\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/v1beta4\\n"
+				 "kind: ClusterConfiguration\\nkubernetesVersion: " SIM_PREVIOUS "\\n%s\\n\"}}", maps.settings ?: usual);
 	}
 	return body->len;
 }
@@ -97,7 +97,7 @@ static void assert_risk(const char *text)
 static int start(void **state)
 {
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_PREVIOUS);
 	assert_applies(&s, true);
 	maps = (struct maps){ .ca = NULL };
 	s.asked = answer;
@@ -155,7 +155,7 @@ static void guards_of_restarts_and_upgrades_are_risks(void **state)
 	assert_int_equal(run(look), 0);
 	assert_risk("m2: before a restart or reboot: the kubelet does not start while swap is on");
 	assert_risk("m2: before a restart or reboot: the kubelet does not start at boot");
-	assert_risk("m3: before an upgrade to 1.21: the disk of /etc/kubernetes has 80 MB left");
+	assert_risk("m3: before an upgrade to " SIM_MINOR ": the disk of /etc/kubernetes has 80 MB left");
 	assert_risk("before an upgrade: the API cannot create pods");
 }
 

@@ -67,15 +67,17 @@ static inline void describe(const struct sim *s, const char *path, const char *k
 	if (s->kubeadm_file)
 		fputs(s->kubeadm_file, k);
 	else
-		fprintf(k, "apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
-			s->api.port);
+		fprintf(k, "apiVersion: kubeadm.k8s.io/%s\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
+			sim_api_version(s), s->api.port);
+	if (s->pod_subnet || s->etcd_disks)
+		fprintf(k, "---\napiVersion: kubeadm.k8s.io/%s\nkind: ClusterConfiguration\n", sim_api_version(s));
 	if (s->pod_subnet)
-		fprintf(k, "---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\nnetworking: {podSubnet: %s}\n", s->pod_subnet);
+		fprintf(k, "networking: {podSubnet: %s}\n", s->pod_subnet);
 	if (s->etcd_disks)
-		fputs("---\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\netcd: {local: {dataDir: /data/etcd}}\n", k);
+		fputs("etcd: {local: {dataDir: /data/etcd}}\n", k);
 	if (s->max_pods)
-		fprintf(k, "kubernetesVersion: v1.21.0\n---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
-			   "maxPods: %d\n", s->max_pods);
+		fprintf(k, "kubernetesVersion: %s\n---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+			   "maxPods: %d\n", s->releases[1], s->max_pods);
 	fclose(f);
 	fclose(k);
 }

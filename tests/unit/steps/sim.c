@@ -1,8 +1,23 @@
 #define _GNU_SOURCE
 #include "sim.h"
 
+#include "kubeadm/releases.h"
+#include "steps/kubeadm.h"
+
+#define ROLE "node-role.kubernetes.io/"
+
 struct sim_layout sim_layout = { "/etc/kubernetes/pki", "/var/lib/etcd", 2379, 2380 };
 struct sim *sim_running;
+
+static const struct release *sim_release(const struct sim *s)
+{
+	return releases_get(s->releases[s->applied]);
+}
+
+const char *sim_api_version(const struct sim *s)
+{
+	return kubeadm_api_name(sim_release(s)->api);
+}
 
 /* ---- etcd ---- */
 
@@ -95,8 +110,8 @@ void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
 		buf_puts(&body, !s->full ? "{}" :
 			 "{\"alarms\":[{\"memberID\":\"100\",\"alarm\":\"NOSPACE\"}]}");
 	} else if (strstr(request, "/maintenance/status ")) {
-		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\",\"revision\":\"%d\"},\"version\":\"%s\",\"raftIndex\":\"%d\"",
-			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ? s->etcd : "3.4.23", 8 + n->ahead);
+		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\",\"revision\":\"%d\"},\"version\":\"%s%s\",\"raftIndex\":\"%d\"",
+			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ?: sim_release(s)->etcd, s->etcd ? "" : ".23", 8 + n->ahead);
 		if (sim_has_quorum(s))
 			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
 		if (n->member == SIM_LEARNER)
@@ -119,12 +134,25 @@ void sim_describe(const struct sim *s, int i, struct buf *out)
 {
 	const struct sim_node *n = &s->nodes[i];
 
-	buf_printf(out, "{\"metadata\":{\"name\":\"m%d\",\"labels\":{%s},\"annotations\":{%s}},\"spec\":{%s},", i + 1,
-		   n->etcd && !n->unmarked ? "\"node-role.kubernetes.io/control-plane\":\"\"" : "",
-		   n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
+	buf_printf(out, "{\"metadata\":{\"name\":\"m%d\",\"labels\":{", i + 1);
+	if (n->etcd && !n->unmarked)
+		buf_printf(out, "\"" ROLE "control-plane\":\"\",\"%s\":\"\"",
+			   sim_release(s)->master_taint ? ROLE "master" : "node.kubernetes.io/exclude-from-external-load-balancers");
+	buf_printf(out, "},\"annotations\":{%s}},\"spec\":{%s", n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
+	if (n->tainted)
+		buf_printf(out, "%s\"taints\":[{\"key\":\"" ROLE "%s\",\"effect\":\"NoSchedule\"}]", n->cordoned ? "," : "",
+			   sim_release(s)->control_plane_taint ? "control-plane" : "master");
+	buf_puts(out, "},");
 	buf_printf(out, "\"status\":{\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"127.0.1.1%d\"}],"
 		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\",\"containerRuntimeVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
-		   i && s->exchanged ? 4 - i : i + 1, n->kubelet && !n->kubelet_upgraded ? n->kubelet : sim_releases[n->kubelet_upgraded], n->runtime ?: "", n->unready ? "Unknown" : "True");
+		   i && s->exchanged ? 4 - i : i + 1, n->kubelet && !n->kubelet_upgraded ? n->kubelet : s->releases[n->kubelet_upgraded], n->runtime ?: "", n->unready ? "Unknown" : "True");
+}
+
+static bool sim_is_for_map(const char *request, const char *name)
+{
+	auto_free char *path = buf_text("/configmaps/%s ", name);
+
+	return strstr(request, path);
 }
 
 void sim_respond(void *ctx, const char *request, struct buf *answer)
@@ -190,13 +218,15 @@ void sim_respond(void *ctx, const char *request, struct buf *answer)
 		s->renewals += !s->managers_wait;
 		buf_printf(&body, "{\"spec\":{\"renewTime\":\"%d\"}}", s->renewals);
 	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->installed) {
-		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/v1beta2\\n"
-			   "kind: ClusterConfiguration\\nkubernetesVersion: %s\\n\"}}", sim_releases[s->applied]);
+		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/%s\\n"
+			   "kind: ClusterConfiguration\\nkubernetesVersion: %s\\n\"}}", sim_api_version(s), s->releases[s->applied]);
 	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->settings) {
-		s->kept |= !strncmp(request, "PATCH", 5) && strstr(request, "initial-cluster-state: existing");
+		s->kept |= !strncmp(request, "PATCH", 5) && strstr(request, "initial-cluster-state") && strstr(request, ": existing");
 		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"%s%s\"}}", s->settings,
-			   s->kept ? "etcd: {local: {extraArgs: {initial-cluster-state: existing}}}\\n" : "");
-	} else if (strstr(request, "/configmaps/kubelet-config-1.20 ") && s->settings) {
+			   !s->kept                              ? "" :
+			   sim_release(s)->api < KUBEADM_V1BETA4 ? "etcd: {local: {extraArgs: {initial-cluster-state: existing}}}\\n" :
+								   "etcd: {local: {extraArgs: [{name: initial-cluster-state, value: existing}]}}\\n");
+	} else if (sim_is_for_map(request, sim_release(s)->kubelet_config) && s->settings) {
 		buf_puts(&body, "{\"data\":{\"kubelet\":\"apiVersion: kubelet.config.k8s.io/v1beta1\\n"
 				"kind: KubeletConfiguration\\nmaxPods: 200\\n\"}}");
 	} else {
@@ -207,6 +237,8 @@ void sim_respond(void *ctx, const char *request, struct buf *answer)
 			s->nodes[node - 1].listed = false;
 		if (sscanf(request, "PATCH /api/v1/nodes/m%d", &node) == 1 && strstr(request, "\"labels\""))
 			s->nodes[node - 1].unmarked = false;
+		if (sscanf(request, "PATCH /api/v1/nodes/m%d", &node) == 1 && strstr(request, "\"taints\""))
+			s->nodes[node - 1].tainted = strstr(request, ROLE);
 		buf_puts(&body, "{}");
 	}
 	pthread_mutex_unlock(&s->lock);
@@ -253,21 +285,26 @@ void sim_file(struct sim_node *n, const char *name, const char *text, mode_t mod
 	remote_fake_file(n->fake, path, text, mode);
 }
 
-static void sim_kubeconfig(const struct sim *s, struct buf *out)
+static void sim_kubeconfig(const struct sim *s, const struct cert *client, struct buf *out)
 {
 	char url[64];
 
 	snprintf(url, sizeof(url), "https://" SIM_VIP ":%d", s->api.port);
-	kubeconfig_for(out, url, &s->ca, &s->client, "");
+	kubeconfig_for(out, url, &s->ca, client, "");
+}
+
+static void sim_put_login(struct sim_node *n, const char *path, const struct cert *client)
+{
+	struct buf conf = BUF_INIT;
+
+	sim_kubeconfig(n->sim, client, &conf);
+	sim_file(n, path, buf_str(&conf), 0600);
+	buf_release(&conf);
 }
 
 void sim_put_admin_conf(struct sim_node *n)
 {
-	struct buf conf = BUF_INIT;
-
-	sim_kubeconfig(n->sim, &conf);
-	sim_file(n, "/etc/kubernetes/admin.conf", buf_str(&conf), 0600);
-	buf_release(&conf);
+	sim_put_login(n, "/etc/kubernetes/admin.conf", &n->sim->client);
 }
 
 static void sim_start_etcd(struct sim_node *n)
@@ -294,6 +331,8 @@ void sim_init(struct sim_node *n)
 	sim_file(n, "sa.pub", s->sa.pub_pem, 0644);
 	sim_file(n, "sa.key", s->sa.key_pem, 0600);
 	sim_put_admin_conf(n);
+	if (sim_release(s)->super_admin_conf)
+		sim_put_login(n, "/etc/kubernetes/super-admin.conf", &s->super_admin);
 	n->kubelet_conf = n->apiserver = n->listed = true;
 	sim_start_etcd(n);
 	*n->interrupted = '\0';
@@ -309,15 +348,18 @@ static bool sim_shared_pki_is_there(const struct sim_node *n)
 	return true;
 }
 
-static int sim_release_in(const char *script)
+/* Returns the index in sim.releases of the version that a script is for, or 0. */
+static int sim_release_in(const struct sim *s, const char *script)
 {
 	const char *version = strstr(script, "version='");
+	char name[32] = "v";
 
-	if (!version)
-		return 0;
-	version += strlen("version='");
-	version += *version == 'v';
-	return !strncmp(version, &SIM_LATER "'"[1], strlen(SIM_LATER)) ? 2 : !strncmp(version, &SIM_NEXT "'"[1], strlen(SIM_NEXT));
+	if (version)
+		sscanf(version + strcspn(version, "0123456789"), "%30[^']", name + 1);
+	for (int i = 0; s->releases[i]; i++)
+		if (!strcmp(s->releases[i], name))
+			return i;
+	return 0;
 }
 
 /* One node after the other, and no kubelet before all control planes. */
@@ -326,7 +368,7 @@ static int sim_upgrade(struct sim_node *n, const char *script)
 	struct sim *s = n->sim;
 	const char *part = strstr(script, "part='apply'") ? "apply" : "node";
 
-	int release = sim_release_in(script);
+	int release = sim_release_in(s, script);
 
 	assert_true(release);
 	snprintf(s->upgrades + strlen(s->upgrades), sizeof(s->upgrades) - strlen(s->upgrades), "%s%d ", part, n->number);
@@ -336,9 +378,65 @@ static int sim_upgrade(struct sim_node *n, const char *script)
 	*n->upgrading = '\0';
 	if (!s->breaks_upgrade)
 		return 0;
-	snprintf(n->upgrading, sizeof(n->upgrading), "%s %s", part, sim_releases[release]);
+	snprintf(n->upgrading, sizeof(n->upgrading), "%s %s", part, s->releases[release]);
 	s->breaks_upgrade = false;
 	return SIM_BREAKS;
+}
+
+/* The other nodes and the API answer meanwhile. */
+static void sim_pause(struct sim *s, int ms)
+{
+	pthread_mutex_unlock(&s->lock);
+	clock_sleep(ms);
+	pthread_mutex_lock(&s->lock);
+}
+
+/* etcd accepts one learner at a time, and kubeadm waits two minutes for its turn. */
+static bool sim_await_turn(struct sim *s)
+{
+	for (int waited_s = 0, i = 0; i < SIM_NODES; i++)
+		if (s->nodes[i].member == SIM_LEARNER) {
+			if (++waited_s > 120)
+				return false;
+			sim_pause(s, 1000);
+			i = -1;
+		}
+	return true;
+}
+
+static int sim_join_etcd(struct sim_node *n)
+{
+	struct sim *s = n->sim;
+	bool learns = sim_release(s)->learners;
+
+	if (n->member != SIM_NONE || n->etcd_data || !sim_has_quorum(s))
+		return 1;
+	if (learns && !sim_await_turn(s))
+		return SIM_BREAKS;
+	s->etcd_joins++;
+	n->member = learns ? SIM_LEARNER : SIM_ANNOUNCED;
+	if (s->breaks_etcd_join) {
+		s->breaks_etcd_join = false;
+		return SIM_BREAKS;
+	}
+	n->etcd = true;
+	if (learns)
+		sim_pause(s, SIM_LEARNER_MS);
+	assert_int_not_equal(n->member, SIM_NONE); /* hactl must leave it alone */
+	s->learners += learns;
+	sim_start_etcd(n);
+	n->unmarked = false;
+	*n->interrupted = '\0';
+	return 0;
+}
+
+/* kubeadm taints a control-plane node unless its configuration lists the taints. */
+static void sim_read_config(struct sim_node *n, const char *path)
+{
+	const char *config = sim_text(n, path, NULL);
+
+	assert_non_null(config);
+	n->tainted = !strstr(config, "taints:");
 }
 
 /* What templates/kubeadm-run.sh does; the words are its variables. */
@@ -346,31 +444,23 @@ static int sim_kubeadm(struct sim_node *n, const char *script)
 {
 	if (strstr(script, "verb='upgrade'"))
 		return sim_upgrade(n, script);
-	if (strstr(script, "verb='init'"))
-		return sim_init(n), 0;
+	if (strstr(script, "verb='init'")) {
+		sim_read_config(n, STEPS_INIT_CONFIG);
+		sim_init(n);
+		return 0;
+	}
 	if (n->sim->m3_is_worker && n->number == 3) {
 		n->kubelet_conf = n->listed = true;
 		return 0;
 	}
 	if ((n->listed && !n->kubelet_conf) || !sim_shared_pki_is_there(n))
 		return 1;
-	n->kubelet_conf = n->apiserver = n->listed = true;
-	if (strstr(script, "part='prepare'")) {
-		strcpy(n->interrupted, "join");
-	} else {
-		if (n->member != SIM_NONE || n->etcd_data || !sim_has_quorum(n->sim))
-			return 1;
-		n->sim->etcd_joins++;
-		if (n->sim->breaks_etcd_join) {
-			n->sim->breaks_etcd_join = false;
-			n->member = SIM_ANNOUNCED;
-			return SIM_BREAKS;
-		}
-		sim_start_etcd(n);
-		n->unmarked = false;
-		*n->interrupted = '\0';
-	}
-	return 0;
+	/* a member that votes at once can cost the quorum, so it must join in a part of its own */
+	assert_true(sim_release(n->sim)->learners || !strstr(script, "part='all'"));
+	sim_read_config(n, STEPS_JOIN_CONFIG);
+	n->kubelet_conf = n->apiserver = n->listed = n->unmarked = true;
+	strcpy(n->interrupted, "join");
+	return strstr(script, "part='prepare'") ? 0 : sim_join_etcd(n);
 }
 
 /* What templates/kubeadm-clean.sh does. */
@@ -458,7 +548,7 @@ static void sim_follow(struct sim_node *n, const struct remote_exec *e)
 /* It registers the node if the API does not list it, but cannot give itself a role. */
 static void sim_restart_kubelet(struct sim_node *n)
 {
-	n->kubelet_upgraded = n->new_kubelet ? n->new_kubelet : (n->sim->installed && !strcmp(n->sim->installed, SIM_NEXT));
+	n->kubelet_upgraded = n->new_kubelet ? n->new_kubelet : (n->sim->installed && !strcmp(n->sim->installed, n->sim->releases[1] ?: ""));
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_true(n->sim->nodes[i].upgraded >= n->kubelet_upgraded || !n->sim->nodes[i].apiserver);
 	n->kubelet_stopped = n->sim->managers_wait = false;
@@ -526,7 +616,7 @@ static void sim_reboot(struct sim_node *n)
 /* What templates/programs.sh and machine-install.sh install. */
 static void sim_install(struct sim_node *n, const char *script)
 {
-	*(strstr(script, "names='kubeadm'") ? &n->new_kubeadm : &n->new_kubelet) = sim_release_in(script);
+	*(strstr(script, "names='kubeadm'") ? &n->new_kubeadm : &n->new_kubelet) = sim_release_in(n->sim, script);
 }
 
 /* Returns the script's exit status. */
@@ -676,6 +766,8 @@ static void sim_tell_certs(const struct sim_node *n, struct buf *out)
 	sim_tell_cert("kubelet-client-current.pem", n->kubelet_ended ? &s->ended : &s->api_cert, out);
 	if (!n->apiserver)
 		return;
+	if (sim_text(n, "/etc/kubernetes/super-admin.conf", NULL))
+		sim_tell_cert("super-admin.conf", certs[n->certs], out);
 	sim_tell_cert("apiserver.crt", certs[n->certs], out);
 	sim_tell_cert("scheduler.conf", certs[n->certs], out);
 	if (n->managers_outdated)
@@ -684,10 +776,10 @@ static void sim_tell_certs(const struct sim_node *n, struct buf *out)
 
 static void sim_tell_programs(const struct sim_node *n, struct buf *out)
 {
-	const char *has = n->sim->installed ? n->sim->installed : "v1.20.2";
+	const char *has = n->sim->installed ? n->sim->installed : *n->sim->releases;
 
-	buf_printf(out, "curl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? sim_releases[n->new_kubeadm] : has,
-		   n->new_kubelet ? sim_releases[n->new_kubelet] : n->sim->old_kubelets ? "v1.20.2" : has);
+	buf_printf(out, "curl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? n->sim->releases[n->new_kubeadm] : has,
+		   n->new_kubelet ? n->sim->releases[n->new_kubelet] : n->sim->old_kubelets ? *n->sim->releases : has);
 }
 
 static void sim_tell_units(const struct sim_node *n, struct buf *out)
@@ -722,7 +814,7 @@ static void sim_facts(const struct sim_node *n, struct buf *out)
 	if (!n->sim->bare)
 		sim_tell_programs(n, out);
 	if (n->apiserver)
-		buf_printf(out, "control_plane=%s\n", sim_releases[n->upgraded]);
+		buf_printf(out, "control_plane=%s\n", n->sim->releases[n->upgraded]);
 	buf_printf(out, "upgrading=%s\n", n->upgrading);
 	if (n->sim->resolved_m1 && n->number == 1)
 		buf_puts(out, "systemd-resolved_active=active\n");
@@ -781,6 +873,15 @@ static void sim_reach(struct sim_node *n, const struct remote_exec *e)
 	remote_fake_answer(n->fake, "time_connect", 0, there ? "0.000312" : "0.000000", "");
 }
 
+static void sim_answer_survey(const struct sim_node *n)
+{
+	auto_free char *usual = buf_text("manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
+					 "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
+					 "own_source=https://example.org/core:/stable:/v1.%d\n", releases_minor(*n->sim->releases));
+
+	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: usual, "");
+}
+
 static int sim_exec(struct remote *remote, const struct remote_exec *e, struct remote_result *res, struct err *err)
 {
 	struct sim_remote *r = (struct sim_remote *)remote;
@@ -815,9 +916,7 @@ static int sim_exec(struct remote *remote, const struct remote_exec *e, struct r
 		sim_answer_units(n);
 	if (memmem(e->input, e->input_len, "ss -Hltn sport", 14))
 		remote_fake_answer(n->fake, "ss -Hltn sport", 0, sim_etcd_runs(n) || n->waits ? "LISTEN\n" : "", "");
-	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: "manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
-			   "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
-			   "own_source=https://example.org/core:/stable:/v1.20\n", "");
+	sim_answer_survey(n);
 	remote_fake_answer(n->fake, "/etc/sysctl.d/hactl.conf", 0, n->forwarding_off ? "set forwarding\n" : "", "");
 	if (memmem(e->input, e->input_len, "put end 1", 9)) {
 		sim_facts(n, &facts);
@@ -834,11 +933,8 @@ static int sim_exec(struct remote *remote, const struct remote_exec *e, struct r
 		return n->fake->ops->exec(n->fake, e, res, err);
 	}
 	rc = n->fake->ops->exec(n->fake, e, res, err);
-	if (rc == 0 && scripts->n > before) {
-		int status = sim_effect(n, scripts->v[before]);
-
-		res->status = status ? status : res->status;
-	}
+	if (rc == 0 && scripts->n > before && sim_effect(n, scripts->v[before]) == SIM_BREAKS) /* the frame ends with the status */
+		res->out.data[res->out.len - 2] = res->err.data[res->err.len - 2] = '0' + SIM_BREAKS;
 	pthread_mutex_unlock(&s->lock);
 	return rc == 0 && (fails || cut) ? sim_lose(r, err) : rc;
 }
@@ -927,7 +1023,7 @@ static bool only_reads(const char *script)
 {
 	static const char *const templates[] = { "facts.sh", "probe.sh", "diagnose.sh", "status.sh", "upgrade-check.sh", "restart-check.sh",
 						 "machine-survey.sh", "machine-source.sh", "containerd-survey.sh", "containerd-try.sh", "settings-look.sh",
-						 "unit-state.sh" };
+						 "unit-state.sh", "kubeadm-judge.sh" };
 	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
 					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
 					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",
@@ -968,14 +1064,27 @@ void sim_start_node(struct sim *s, int number)
 	n->gateway.respond = sim_etcd_respond;
 	remote_fake_answer(n->fake, "", 0, "", ""); /* any other script: well done */
 	remote_fake_answer(n->fake, "ActiveEnterTimestampMonotonic", 0, number == 1 ? "yes\n10000\n" : "no\n10000\n", "");
-	sim_kubeconfig(s, &new_kubeconfig);
+	sim_kubeconfig(s, &s->client, &new_kubeconfig);
 	remote_fake_answer(n->fake, "kubeconfig user --config", 0, buf_str(&new_kubeconfig), "");
 	buf_release(&new_kubeconfig);
 }
 
-void sim_start(struct sim *s)
+static const char *const *sim_releases_from(const char *release)
 {
-	*s = (struct sim){ .uses_tls = getenv("HANDSHAKES") };
+	static const char *const all[] = { SIM_OLD, SIM_OLD_NEXT, SIM_OLD_LATER, SIM_EARLIER, SIM_PREVIOUS, SIM_RELEASE, NULL };
+	const char *const *at = all;
+
+	if (releases_minor(SIM_RELEASE) != releases_minor(NULL))
+		fail_msg("hactl's default release is now 1.%d; change tests/unit/release.h", releases_minor(NULL));
+	while (*at && strcmp(*at, release) != 0)
+		at++;
+	assert_non_null(*at);
+	return at;
+}
+
+void sim_start_with(struct sim *s, const char *release)
+{
+	*s = (struct sim){ .releases = sim_releases_from(release), .uses_tls = getenv("HANDSHAKES") };
 	sim_running = s;
 	pthread_mutex_init(&s->lock, NULL);
 	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1 });
@@ -987,7 +1096,9 @@ void sim_start(struct sim *s)
 	s->ended = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .from_s = -7200, .to_s = -3600 });
 	s->etcd_server = cert_make(&(struct cert_spec){ .cn = "etcd", .by = &s->etcd_ca, .san = "IP:127.0.0.1" });
 	s->etcd_client = cert_make(&(struct cert_spec){ .cn = "kube-etcd-healthcheck-client", .by = &s->etcd_ca });
-	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .org = "system:masters", .by = &s->ca });
+	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .by = &s->ca,
+						   .org = sim_release(s)->super_admin_conf ? "kubeadm:cluster-admins" : "system:masters" });
+	s->super_admin = cert_make(&(struct cert_spec){ .cn = "kubernetes-super-admin", .org = "system:masters", .by = &s->ca });
 	test_ca = s->ca; /* whom the server lets in */
 	server_start_at(&s->api, &s->api_cert, "0.0.0.0"); /* each node has an API server */
 	s->api.ctx = s;
@@ -997,10 +1108,15 @@ void sim_start(struct sim *s)
 		sim_start_node(s, i);
 }
 
+void sim_start(struct sim *s)
+{
+	sim_start_with(s, SIM_RELEASE);
+}
+
 void sim_stop(struct sim *s)
 {
 	struct cert *const certs[] = { &s->ca, &s->etcd_ca, &s->etcd_server, &s->etcd_client, &s->front, &s->sa, &s->api_cert, &s->client,
-				      &s->ends_soon, &s->ended };
+				      &s->ends_soon, &s->ended, &s->super_admin };
 
 	sim_running = NULL;
 	memo_forget();

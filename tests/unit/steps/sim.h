@@ -9,6 +9,7 @@
 #include "../kube/server.h"
 #include "../fake.h"
 #include "../memo.h"
+#include "../release.h"
 #include "../trouble.h"
 #include "run/event.h"
 #include "run/node.h"
@@ -19,10 +20,8 @@
 #define SIM_UNIT "echo \"${unit}_active=$state\"" /* in unit-state.sh */
 #define SIM_REQUEST_MS 10 /* on the virtual clock */
 #define SIM_SCRIPT_MS 30
+#define SIM_LEARNER_MS 3000 /* until it has caught up */
 #define SIM_VIP "127.0.1.9"
-#define SIM_NEXT "v1.21.1" /* for upgrades from v1.20.2 */
-#define SIM_LATER "v1.22.3"
-static const char *const sim_releases[] = { "v1.20.2", SIM_NEXT, SIM_LATER };
 
 /* Where the control plane is. A test may set another one before it starts a cluster. */
 struct sim_layout {
@@ -45,6 +44,7 @@ struct sim_node {
 	bool keepalived, kubelet_conf, apiserver, etcd, etcd_data, listed;
 	enum sim_member member; /* what etcd's list says of it, whether it runs or not */
 	struct server gateway;  /* of its etcd */
+	bool tainted;  /* as a control-plane node */
 	bool unmarked; /* without the label that a join sets last of all */
 	bool gone;    /* nobody connects to it */
 	int64_t back_ms; /* when it is no longer gone; 0: never */
@@ -64,9 +64,9 @@ struct sim_node {
 	enum sim_certs certs;   /* of its control plane */
 	bool kubelet_ended;     /* the certificate of its kubelet */
 	bool managers_outdated; /* they have not started since the certificates were renewed */
-	int upgraded, kubelet_upgraded;   /* index in sim_releases */
+	int upgraded, kubelet_upgraded;   /* index in sim.releases */
 	int new_kubeadm, new_kubelet;     /* the same for what hactl has installed; or 0 */
-	const char *kubelet; /* the version that the API lists until it is upgraded; NULL: v1.20.2 */
+	const char *kubelet; /* the version that the API lists until it is upgraded; NULL: the first */
 	const char *runtime; /* as the API lists it; may be NULL */
 	bool cordoned;
 	bool cgroup_v1;
@@ -87,10 +87,11 @@ struct sim_node {
 
 struct sim {
 	struct sim_node nodes[SIM_NODES];
+	const char *const *releases; /* the one that the cluster starts with, and the later ones; then NULL */
 	struct server api;
 	struct cert ca, api_cert, client, front, sa;
 	struct cert etcd_ca, etcd_server, etcd_client;
-	struct cert ends_soon, ended;
+	struct cert ends_soon, ended, super_admin;
 	pthread_mutex_t lock;
 	bool m2_waits_as_learner; /* in its join, while the others answer */
 	int calls;      /* that reached any node in this run */
@@ -117,12 +118,13 @@ struct sim {
 	bool keeps_members;    /* etcd refuses to take one out */
 	bool breaks_etcd_join; /* the next one announces a member, and starts none */
 	int etcd_joins;
+	int learners;          /* that kubeadm has added and promoted */
 	const char *m3_peer;   /* the address that its member was announced with; NULL: its own */
 	bool other_names;      /* members are not named after their nodes */
 	int tokens_ended;
 	const char *pods;      /* of m3, in JSON, until one is evicted; NULL: none */
 	int leader;            /* of etcd; 0 is m1 */
-	const char *etcd;      /* its version; NULL: 3.4.23 */
+	const char *etcd;      /* its version; NULL: that of the cluster's release */
 	int revision;          /* of its data */
 	bool dry_run;
 	size_t writes;         /* requests that ask the API or etcd for a change */
@@ -145,7 +147,7 @@ struct sim {
 	const char *settings; /* of the cluster, as its ConfigMap has them in JSON; NULL: it has no such map */
 	bool kept;             /* they tell etcd to start with its own data only */
 	const char *pod_subnet; /* in the kubeadm file */
-	int max_pods;           /* in the kubeadm file, with v1.21.0; the cluster, v1.20.2, has 200 */
+	int max_pods;           /* in the kubeadm file, with the next release; the cluster has 200 */
 	bool resolved_m1;       /* the first node has systemd-resolved, the others have not */
 	const char *resolv_conf; /* what the cluster tells kubelets; NULL: as the first node has it */
 	bool kubelet_port;      /* a dead node's kubelet takes connections */
@@ -153,9 +155,9 @@ struct sim {
 	const char *etcd_options; /* the last ones of each member, after a comma; or NULL */
 	bool etcd_disks;        /* new ones, with lost+found, on /data/etcd */
 	bool bare;              /* the nodes have no packages yet; --install */
-	const char *installed;  /* release of kubeadm and kubelet on the nodes' disks; NULL: v1.20.2 */
-	bool old_kubelets;      /* only kubeadm is of that release, the kubelets are v1.20.2 */
-	int applied;            /* index in sim_releases: the cluster's settings */
+	const char *installed;  /* release of kubeadm and kubelet on the nodes' disks; NULL: the first */
+	bool old_kubelets;      /* only kubeadm is of that release, the kubelets of the first */
+	int applied;            /* index in sim.releases: the cluster's settings */
 	char upgrades[64];      /* "apply2 node3 ", in their order */
 	bool breaks_upgrade;    /* the next one fails when its work is done */
 	int renewals;           /* of leases by the controller manager and the scheduler */
@@ -179,6 +181,9 @@ struct sim_remote {
 	struct sim_node *node;
 	bool lost;
 };
+
+/* Returns "v1beta4": what the cluster's kubeadm reads. */
+const char *sim_api_version(const struct sim *s);
 
 bool sim_has_quorum(const struct sim *s);
 void sim_etcd_respond(void *ctx, const char *request, struct buf *answer);
@@ -212,6 +217,9 @@ struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *ad
 size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES]);
 
 void sim_start_node(struct sim *s, int number);
+
+/* Starts machines that have the programs of a release of release.h. sim_start() takes the default one. */
+void sim_start_with(struct sim *s, const char *release);
 void sim_start(struct sim *s);
 void sim_stop(struct sim *s);
 

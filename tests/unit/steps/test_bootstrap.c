@@ -131,7 +131,7 @@ static void an_upgrade_will_tell_etcd_to_keep_its_cluster(void **state)
 
 	(void)state;
 	sim_start(&s);
-	s.settings = "apiVersion: kubeadm.k8s.io/v1beta2\\nkind: ClusterConfiguration\\nkubernetesVersion: v1.20.2\\n";
+	s.settings = "apiVersion: kubeadm.k8s.io/v1beta4\\nkind: ClusterConfiguration\\nkubernetesVersion: " SIM_RELEASE "\\n";
 	assert_applies(&s, true);
 	assert_true(s.kept);
 	assert_applies(&s, false);
@@ -146,9 +146,9 @@ static void what_a_cluster_does_not_take_over_is_named(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_PREVIOUS);
 	assert_applies(&s, true);
-	assert_true(asprintf(&settings, "apiVersion: kubeadm.k8s.io/v1beta2\\nkind: ClusterConfiguration\\nkubernetesVersion: v1.20.2\\n"
+	assert_true(asprintf(&settings, "apiVersion: kubeadm.k8s.io/v1beta4\\nkind: ClusterConfiguration\\nkubernetesVersion: " SIM_PREVIOUS "\\n"
 			     "clusterName: t\\ncontrolPlaneEndpoint: " SIM_VIP ":%d\\napiServer: {certSANs: [" SIM_VIP "]}\\n"
 			     "networking: {podSubnet: 10.1.0.0/16}\\n", s.api.port) > 0);
 	s.settings = settings;
@@ -169,6 +169,8 @@ static void what_a_cluster_does_not_take_over_is_named(void **state)
 	sim_stop(&s);
 }
 
+#define RESOLV_CONF "- name: resolv-conf\n    value: /etc/resolv.conf"
+
 static void each_node_gets_what_only_it_needs(void **state)
 {
 	mode_t mode;
@@ -184,7 +186,7 @@ static void each_node_gets_what_only_it_needs(void **state)
 	assert_non_null(init);
 	assert_non_null(join);
 	assert_null(strstr(init, "resolv-conf"));
-	assert_non_null(strstr(join, "resolv-conf: /etc/resolv.conf"));
+	assert_non_null(strstr(join, RESOLV_CONF));
 	assert_non_null(strstr(init, "DirAvailable--data-etcd"));
 	assert_non_null(strstr(join, "DirAvailable--data-etcd"));
 	sim_stop(&s);
@@ -205,7 +207,7 @@ static void a_node_has_its_own_resolv_conf_after_the_first_one_has_left(void **s
 	assert_applies(&s, true);
 	join = remote_fake_text(s.nodes[2].fake, STEPS_JOIN_CONFIG, &mode);
 	assert_non_null(join);
-	assert_non_null(strstr(join, "resolv-conf: /etc/resolv.conf"));
+	assert_non_null(strstr(join, RESOLV_CONF));
 	sim_stop(&s);
 }
 
@@ -339,12 +341,12 @@ static void a_node_with_a_newer_kubelet_than_the_control_plane_does_not_join(voi
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_PREVIOUS);
 	assert_applies(&s, true);
 	server_stop(&s.nodes[2].gateway);
 	remote_close(s.nodes[2].fake);
 	sim_start_node(&s, 3);
-	s.installed = SIM_NEXT;
+	s.installed = SIM_RELEASE;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_string_equal(told.problem, "kubelet-newer");
 	assert_false(told.changed);

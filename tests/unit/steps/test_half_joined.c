@@ -19,7 +19,7 @@ static void start_half_joined(struct sim *s, enum sim_member member, const char 
 {
 	struct sim_node *n = &s->nodes[2];
 
-	sim_start(s);
+	sim_start_with(s, member == SIM_ANNOUNCED ? SIM_OLD : SIM_RELEASE); /* a later kubeadm announces only learners */
 	assert_applies(s, true);
 	n->etcd = n->etcd_data = false;
 	n->member = member;
@@ -52,7 +52,7 @@ static void the_first_api_server_restarts_after_the_second_member_has_joined(voi
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD);
 	s.ran = count_restarts;
 	assert_applies(&s, true);
 	assert_memory_equal(restarts, ((int[SIM_NODES]){ 1 }), sizeof(restarts));
@@ -72,7 +72,7 @@ static void a_node_that_fails_does_not_prevent_that_restart(void **state)
 
 	(void)state;
 	memset(restarts, 0, sizeof(restarts));
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD);
 	s.ran = count_restarts;
 	s.cuts = "part='\\''prepare'\\''";
 	s.cut_for_good = true;
@@ -112,7 +112,7 @@ static void the_next_run_makes_up_for_that_restart(void **state)
 
 	(void)state;
 	memset(restarts, 0, sizeof(restarts));
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD);
 	s.ran = keep_mark;
 	s.tells = tell_mark;
 	s.cuts = "pod_end TERM \"$ended\"";
@@ -170,7 +170,7 @@ static void a_dry_run_names_that_restart(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD);
 	s.dry_run = true;
 	assert_int_equal(run_recipe_on(&s, join_alone, &told, &err), 0);
 	assert_string_equal(told.noted, "would restart the API server");
@@ -422,10 +422,42 @@ static void when_a_join_breaks_etcd_no_other_node_joins_it_and_the_next_run_comp
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD);
 	s.breaks_etcd_join = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_int_equal(s.etcd_joins, 1);
+	assert_applies(&s, true);
+	sim_stop(&s);
+}
+
+static void learners_join_in_one_part_and_no_api_server_restarts(void **state)
+{
+	struct sim s;
+
+	(void)state;
+	memset(restarts, 0, sizeof(restarts));
+	sim_start(&s);
+	s.ran = count_restarts;
+	assert_applies(&s, true);
+	assert_int_equal(s.learners, 2);
+	assert_int_equal(s.nodes[1].kubeadms + s.nodes[2].kubeadms, 2);
+	assert_memory_equal(restarts, ((int[SIM_NODES]){ 0 }), sizeof(restarts));
+	sim_stop(&s);
+}
+
+static void the_learner_of_a_join_that_fails_makes_room_for_the_other_node(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	sim_start(&s);
+	s.breaks_etcd_join = true;
+	assert_int_equal(apply(&s, &told, &err), -1);
+	assert_string_equal(told.step, "join-control-plane");
+	assert_int_equal(s.taken_out, 1);
+	assert_int_equal(s.learners, 1);
 	assert_applies(&s, true);
 	sim_stop(&s);
 }
@@ -511,6 +543,8 @@ int main(void)
 		cmocka_unit_test(a_member_of_another_etcd_does_not_count),
 		cmocka_unit_test(of_two_members_that_were_announced_the_one_that_starts_is_told_from_the_other),
 		cmocka_unit_test(when_a_join_breaks_etcd_no_other_node_joins_it_and_the_next_run_completes),
+		cmocka_unit_test(learners_join_in_one_part_and_no_api_server_restarts),
+		cmocka_unit_test(the_learner_of_a_join_that_fails_makes_room_for_the_other_node),
 		cmocka_unit_test(etcd_has_no_room_for_a_member_while_one_that_was_announced_has_not_started),
 		cmocka_unit_test(etcd_has_no_room_for_a_member_while_it_has_no_leader),
 		cmocka_unit_test(etcd_has_room_when_all_members_run_and_where_it_cannot_be_asked),

@@ -12,13 +12,21 @@
 
 #include "apply.h"
 
+static const char *release;
+static bool has_learners; /* without them, a node joins in two parts */
+
+static const char *first_part(void)
+{
+	return has_learners ? "verb='\\''join'\\''" : "part='\\''prepare'\\''";
+}
+
 static void assert_each_kubeadm_ran_once(const struct sim *s, int followed)
 {
 	int n = 0;
 
 	assert_int_equal(s->nodes[0].kubeadms, 1);
 	for (int i = 1; i < SIM_NODES; i++)
-		assert_int_equal(s->nodes[i].kubeadms, 2); /* in two parts */
+		assert_int_equal(s->nodes[i].kubeadms, has_learners ? 1 : 2);
 	for (int i = 0; i < SIM_NODES; i++)
 		n += s->nodes[i].followed;
 	if (followed >= 0)
@@ -27,13 +35,13 @@ static void assert_each_kubeadm_ran_once(const struct sim *s, int followed)
 
 static void a_connection_that_is_lost_while_kubeadm_runs_is_made_again_and_kubeadm_followed(void **state)
 {
-	static const char *const scripts[] = { "verb='\\''init'\\''", "part='\\''prepare'\\''", "part='\\''etcd'\\''" };
+	const char *const scripts[] = { "verb='\\''init'\\''", first_part(), "part='\\''etcd'\\''" };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(scripts) / sizeof(*scripts); i++) {
+	for (size_t i = 0; i < (has_learners ? 2 : 3); i++) {
 		struct sim s;
 
-		sim_start(&s);
+		sim_start_with(&s, release);
 		s.cuts = scripts[i];
 		assert_applies(&s, true);
 		assert_null(s.cuts);
@@ -60,7 +68,7 @@ static void while_kubeadm_waits_a_lasting_cause_is_named_once(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, release);
 	s.nodes[0].quiet = 4;
 	s.nodes[1].quiet = 2;
 	remote_fake_answer(s.nodes[0].fake, "section kubelet", 0, "== units\nfailed keepalived\n== kubelet\ndial tcp 10.0.0.9:6443: i/o timeout\n", "");
@@ -80,8 +88,8 @@ static void a_node_that_cannot_be_reached_again_is_named_and_its_kubeadm_said_to
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
-	s.cuts = "part='\\''prepare'\\''";
+	sim_start_with(&s, release);
+	s.cuts = first_part();
 	s.cut_for_good = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_int_equal(err.kind, ERR_CONNECT);
@@ -105,7 +113,7 @@ static void a_node_that_is_off_does_not_stop_the_others(void **state)
 	struct sim s;
 
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, release);
 	s.nodes[1].gone = true;
 	assert_int_equal(apply(&s, &told, &err), -1);
 	assert_false(told.changed); /* it could be the one that has the cluster */
@@ -140,7 +148,7 @@ static bool fail_once(int nth, bool late)
 	struct sim s;
 	bool hit;
 
-	sim_start(&s);
+	sim_start_with(&s, release);
 	s.fail_at = nth;
 	s.fail_late = late;
 	s.fail_for_good = true;
@@ -157,11 +165,11 @@ static bool fail_once(int nth, bool late)
 
 static void whichever_call_fails_the_error_names_node_and_step_and_the_next_run_completes(void **state)
 {
-	int n = 1 + sample_first(9);
+	int n = 1 + sample_first(17);
 
 	(void)state;
 	while (fail_once(n, n % 2 == 0)) /* late and early by turns, and the other way round in lose_once */
-		n += kill_stride(9, 1);
+		n += kill_stride(17, 1);
 	assert_true(n > 30); /* a bootstrap of three nodes takes more calls than that */
 }
 
@@ -184,7 +192,7 @@ static bool lose_once(int nth, bool late)
 	struct sim s;
 	bool hit;
 
-	sim_start(&s);
+	sim_start_with(&s, release);
 	s.fail_at = nth;
 	s.fail_late = late;
 	if (apply(&s, &told, &err) < 0) {
@@ -204,12 +212,27 @@ static bool lose_once(int nth, bool late)
 
 static void whichever_connection_is_lost_the_same_run_completes(void **state)
 {
-	int n = 1 + sample_first(9);
+	int n = 1 + sample_first(17);
 
 	(void)state;
 	while (lose_once(n, n % 2))
-		n += kill_stride(9, 1);
+		n += kill_stride(17, 1);
 	assert_true(n > 30);
+}
+
+static int with_learners(void **state)
+{
+	release = SIM_RELEASE;
+	has_learners = true;
+	return setup(state);
+}
+
+static int without_learners(void **state)
+{
+	(void)state;
+	release = SIM_OLD;
+	has_learners = false;
+	return 0;
 }
 
 int main(void)
@@ -223,5 +246,5 @@ int main(void)
 		cmocka_unit_test(whichever_call_fails_the_error_names_node_and_step_and_the_next_run_completes),
 	};
 
-	return cmocka_run_group_tests(tests, setup, cleanup);
+	return cmocka_run_group_tests(tests, with_learners, NULL) + cmocka_run_group_tests(tests, without_learners, cleanup);
 }

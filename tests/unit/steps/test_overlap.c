@@ -52,7 +52,7 @@ static void pulls_follow_all_disk_tests_and_precede_the_waits(void **state)
 	(void)state;
 	assert_applies(&s, true);
 	assert_string_equal(buf_str(&of_node[0]), "VDPVNAK");
-	assert_string_equal(buf_str(&of_node[2]), "VDPVNAPKK");
+	assert_string_equal(buf_str(&of_node[2]), "VDPVNAPK");
 	assert_null(strchr(strchr(buf_str(&of_all), 'P'), 'D'));
 }
 

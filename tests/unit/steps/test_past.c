@@ -10,8 +10,8 @@
 #include "apply.h"
 #include "round/round.h"
 
-#define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterConfiguration\n"
-#define SETTINGS "apiVersion: kubeadm.k8s.io/v1beta2\\nkind: ClusterConfiguration\\nkubernetesVersion: "
+#define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
+#define SETTINGS "apiVersion: kubeadm.k8s.io/v1beta4\\nkind: ClusterConfiguration\\nkubernetesVersion: "
 
 static struct sim s;
 static struct told told;
@@ -169,12 +169,12 @@ static void a_join_names_the_edits_that_it_would_lack(void **state)
 {
 	(void)state;
 	assert_runs(remove_m3);
-	s.settings = SETTINGS "v1.20.2\\n";
+	s.settings = SETTINGS SIM_RELEASE "\\n";
 	s.encrypts = s.kept = true;
 	assert_int_equal(run(steps_apply), -1);
 	assert_string_equal(told.problem, "join-lacks-edits");
 	assert_false(s.nodes[2].kubelet_conf);
-	s.settings = SETTINGS "v1.20.2\\napiServer: {extraArgs: {encryption-provider-config: /etc/kubernetes/enc.yaml}}\\n";
+	s.settings = SETTINGS SIM_RELEASE "\\napiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]}\\n";
 	s.lacks_binding = true;
 	assert_runs(steps_apply);
 	assert_cluster(&s);
@@ -184,7 +184,7 @@ static void a_join_names_the_edits_that_it_would_lack(void **state)
 static void so_does_the_join_after_a_restore(void **state)
 {
 	(void)state;
-	s.settings = SETTINGS "v1.20.2\\n";
+	s.settings = SETTINGS SIM_RELEASE "\\n";
 	s.encrypts = s.kept = true;
 	s.nodes[2].facts = "begun=join after restore\n";
 	assert_int_equal(run(steps_apply), -1);
@@ -195,8 +195,8 @@ static void so_does_the_join_after_a_restore(void **state)
 static bool take_version(struct sim *sim, const char *request, struct buf *body)
 {
 	(void)body;
-	if (!strncmp(request, "PATCH", 5) && strstr(request, "kubernetesVersion: v1.20.2"))
-		sim->settings = SETTINGS "v1.20.2\\n";
+	if (!strncmp(request, "PATCH", 5) && strstr(request, "kubernetesVersion: " SIM_RELEASE))
+		sim->settings = SETTINGS SIM_RELEASE "\\n";
 	return false;
 }
 
@@ -204,11 +204,11 @@ static void a_node_joins_at_the_release_that_runs(void **state)
 {
 	(void)state;
 	assert_runs(remove_m3);
-	s.settings = SETTINGS "v1.20.0\\n";
+	s.settings = SETTINGS "v" SIM_MINOR ".0" "\\n";
 	s.kept = true;
 	s.asked = take_version;
 	assert_runs(steps_apply);
-	assert_string_equal(s.settings, SETTINGS "v1.20.2\\n");
+	assert_string_equal(s.settings, SETTINGS SIM_RELEASE "\\n");
 }
 
 static void replace_is_one_run_that_can_be_rehearsed(void **state)
@@ -312,7 +312,7 @@ static void a_cluster_lives_at_other_paths_and_ports_without_a_file(void **state
 {
 	const struct sim_layout usual = sim_layout;
 	auto_free char *file = buf_text(CLUSTER "certificatesDir: /srv/pki\netcd: {local: {dataDir: /data/etcd}}\n---\n"
-					"apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
+					"apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nlocalAPIEndpoint: {bindPort: %d}\n",
 					s.api.port);
 
 	(void)state;

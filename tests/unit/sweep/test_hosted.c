@@ -56,7 +56,7 @@ static void new_setting(void)
 
 static void older_release(void)
 {
-	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: v1.33.5\n");
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	create();
 }
 
@@ -69,7 +69,7 @@ static void has_snapshot(void)
 static const struct row rows[] = {
 	{ "create", "apply", nothing, false },
 	{ "reconfigure", "apply --reconfigure", new_setting, true },
-	{ "upgrade", "upgrade v1.34.1", older_release, true },
+	{ "upgrade", "upgrade " SIM_RELEASE, older_release, true },
 	{ "renew", "certs renew --all", create, true },
 	{ "restore", "etcd restore a.db --yes-destroy a", has_snapshot, false },
 	{ "reset", "reset --yes-destroy a", create, false },

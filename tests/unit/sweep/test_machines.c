@@ -18,6 +18,8 @@ static const struct row {
 	const char *name, *line;
 	void (*prepare)(void); /* on a complete cluster; may be NULL */
 	bool interrupts;       /* a member, so it must refuse while that of m2 is down */
+	int learners;          /* that join etcd */
+	const char *release;   /* NULL: the default one */
 } *row;
 
 typeof(connect_node) __wrap_connect_node;
@@ -72,9 +74,9 @@ static const char *last_error(const struct buf *said)
 static bool succeeds(void)
 {
 	struct buf said = BUF_INIT;
-	int status = command_run(COMMAND_ANY, row->line, &said);
+	int before = sim.learners, status = command_run(COMMAND_ANY, row->line, &said);
 
-	return sweep_ends(!status, last_error(&said));
+	return sweep_ends(!status, last_error(&said)) && sweep_ends(sim.learners - before == row->learners, "another number of learners has joined");
 }
 
 static bool stops_no_other(void)
@@ -90,7 +92,7 @@ static bool stops_no_other(void)
 static void no_cluster(void)
 {
 	sim_stop(&sim);
-	sim_start(&sim);
+	sim_start_with(&sim, *sim.releases);
 	sim.uses_tls = false;
 	sim.tells = tell_if_joined;
 	describe(&sim, "hactl.yaml", "kubeadm.yaml");
@@ -115,7 +117,7 @@ static void machines_reboot(void)
 
 static void next_release(void)
 {
-	sim.installed = SIM_NEXT;
+	sim.installed = sim.releases[1];
 }
 
 static void etcd_is_full(void)
@@ -135,25 +137,27 @@ static void has_snapshot(void)
 }
 
 static const struct row rows[] = {
-	{ "create", "apply", no_cluster, false },
-	{ "init", "init", no_cluster, false },
-	{ "apply again", "apply", NULL, false },
-	{ "join", "join --control-plane m3", without_m3, false },
-	{ "taint", "taint", NULL, false },
-	{ "push", "certs push", NULL, false },
-	{ "restart", "restart --all", NULL, true },
-	{ "restart the holder", "restart m1", NULL, true },
-	{ "reboot", "restart --reboot m3", machines_reboot, true },
-	{ "upgrade", "upgrade " SIM_NEXT, next_release, true },
-	{ "renew", "certs renew --all", NULL, true },
-	{ "defragment", "etcd defrag", NULL, true },
-	{ "disarm", "etcd defrag --disarm", etcd_is_full, true },
-	{ "remove", "remove m3 --yes", NULL, true },
-	{ "remove the leader", "remove m1 --yes", NULL, true },
-	{ "remove a dead node", "remove --dead m3 --yes", m3_is_dead, false },
-	{ "replace", "replace m2 m3 --yes", without_m3, false },
-	{ "restore", "etcd restore etcd.db --yes-destroy t", has_snapshot, false },
-	{ "reset", "reset --yes-destroy t", members_may_go, false },
+	{ "create", "apply", no_cluster, false, 2, NULL },
+	{ "create without learners", "apply", no_cluster, false, 0, SIM_OLD },
+	{ "init", "init", no_cluster, false, 0, NULL },
+	{ "apply again", "apply", NULL, false, 0, NULL },
+	{ "join", "join --control-plane m3", without_m3, false, 1, NULL },
+	{ "taint", "taint", NULL, false, 0, NULL },
+	{ "push", "certs push", NULL, false, 0, NULL },
+	{ "restart", "restart --all", NULL, true, 0, NULL },
+	{ "restart the holder", "restart m1", NULL, true, 0, NULL },
+	{ "reboot", "restart --reboot m3", machines_reboot, true, 0, NULL },
+	{ "upgrade", "upgrade " SIM_RELEASE, next_release, true, 0, SIM_PREVIOUS },
+	{ "renew", "certs renew --all", NULL, true, 0, NULL },
+	{ "defragment", "etcd defrag", NULL, true, 0, NULL },
+	{ "disarm", "etcd defrag --disarm", etcd_is_full, true, 0, NULL },
+	{ "remove", "remove m3 --yes", NULL, true, 0, NULL },
+	{ "remove the leader", "remove m1 --yes", NULL, true, 0, NULL },
+	{ "remove a dead node", "remove --dead m3 --yes", m3_is_dead, false, 0, NULL },
+	{ "replace", "replace m2 m3 --yes", without_m3, false, 1, NULL },
+	{ "replace without learners", "replace m2 m3 --yes", without_m3, false, 0, SIM_OLD },
+	{ "restore", "etcd restore etcd.db --yes-destroy t", has_snapshot, false, 0, NULL },
+	{ "reset", "reset --yes-destroy t", members_may_go, false, 0, NULL },
 };
 #define ROWS (sizeof(rows) / sizeof(*rows))
 
@@ -174,8 +178,7 @@ static void sweep_row(void **state)
 
 static int start(void **state)
 {
-	(void)state;
-	sim_start(&sim);
+	sim_start_with(&sim, ((const struct row *)*state)->release ?: SIM_RELEASE);
 	sim.uses_tls = false;
 	assert_applies(&sim, true);
 	give_vip(sim.nodes);

@@ -90,11 +90,21 @@ static void a_node_that_has_just_booted_gets_time_to_start(void **state)
 	assert_int_not_equal(questions, 0);
 }
 
+static void an_old_release_gets_none_either(void **state)
+{
+	(void)state;
+	sim_stop(&sim);
+	start_release(SIM_OLD);
+	questions = 0;
+	sweep_healthy("repair with " SIM_OLD, changes_nothing);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_short_fault_gets_no_cure),
 		cmocka_unit_test(a_node_that_has_just_booted_gets_time_to_start),
+		cmocka_unit_test(an_old_release_gets_none_either),
 	};
 
 	return cmocka_run_group_tests(tests, start_cluster, stop_cluster);

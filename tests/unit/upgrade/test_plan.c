@@ -83,7 +83,7 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 {
 	auto_free char *settings = buf_text(
 		"{'data':{'ClusterConfiguration':'apiVersion: kubeadm.k8s.io/v1beta4\\n"
-		"kind: ClusterConfiguration\\nkubernetesVersion: v1.20.2\\n%s\\n'}}",
+		"kind: ClusterConfiguration\\nkubernetesVersion: " SIM_OLD "\\n%s\\n'}}",
 		scene.settings ? scene.settings : "");
 
 	(void)sim;
@@ -100,8 +100,8 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 
 static int plan(struct run *r, struct err *err)
 {
-	r->opt.upgrade = (struct run_upgrade){ .version = SIM_NEXT,
-					       .last = scene.last ? scene.last : SIM_NEXT,
+	r->opt.upgrade = (struct run_upgrade){ .version = SIM_OLD_NEXT,
+					       .last = scene.last ? scene.last : SIM_OLD_NEXT,
 					       .discard_edits = scene.discards };
 	heard_begin(r);
 	if (cluster_open(r, err) < 0 || cluster_read_documents(r, err) < 0)
@@ -233,7 +233,7 @@ static void options_that_are_gone_are_named(void **state)
 static void what_a_node_reports_is_judged(void **state)
 {
 	(void)state;
-	remote_fake_answer(s.nodes[0].fake, "version='v1.20.2'", 0,
+	remote_fake_answer(s.nodes[0].fake, "version='" SIM_OLD "'", 0,
 			   "flag register-schedulable true\nuncounted\n", "");
 	EXPECT("--register-schedulable", .last = "v1.34.3");
 	EXPECT(NULL, .last = "v1.33.4");
@@ -244,9 +244,9 @@ static int start(void **state)
 {
 	if (setup(state) < 0)
 		return -1;
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD); /* so that each later release can be the target */
 	assert_applies(&s, true);
-	s.installed = SIM_NEXT;
+	s.installed = SIM_OLD_NEXT;
 	s.asked = asked;
 	s.dry_run = true;
 	return 0;

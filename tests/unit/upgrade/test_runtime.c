@@ -52,7 +52,7 @@ static void has(const char *installed, const char *offers)
 static int begin(void **state)
 {
 	(void)state;
-	sim_start(&s);
+	sim_start_with(&s, SIM_OLD); /* whose kubelet works with each containerd here */
 	assert_applies(&s, true);
 	s.ran = ran;
 	has(PACKAGED, OFFERS);
@@ -116,20 +116,20 @@ static void it_takes_the_safest_step_that_fits(void **state)
 	has("runtime=1.6.20\nruntime_package=containerd\n", "offers_containerd=yes\nunread=404\n");
 	assert_runs("", "may have a newer containerd");
 	has(PACKAGED, "offers_containerd.io=yes\n");
-	assert_runs("", "found no containerd for Kubernetes v1.20.2");
+	assert_runs("", "found no containerd for Kubernetes " SIM_OLD);
 	assert_string_equal(s.upgrades, "");
 }
 
 static void only_hactls_own_package_follows_a_release(void **state)
 {
-	auto_free char *saved = buf_text("%s/etcd-v1.20.2.db", dir);
+	auto_free char *saved = buf_text("%s/etcd-" SIM_OLD ".db", dir);
 	auto_buf struct buf snapshot = BUF_INIT;
 
 	(void)state;
 	snapshot_stream(&snapshot);
 	s.snapshot = &snapshot;
-	s.installed = SIM_NEXT;
-	options = (struct run_upgrade){ .version = SIM_NEXT };
+	s.installed = SIM_OLD_NEXT;
+	options = (struct run_upgrade){ .version = SIM_OLD_NEXT };
 	s.dry_run = true;
 	assert_runs("", NULL);
 	assert_non_null(strstr(told.warned, "hactl did not install it; use --runtime"));

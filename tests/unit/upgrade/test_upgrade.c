@@ -29,10 +29,10 @@ static int upgrade(struct run *r, struct err *err)
 	return upgrade_cluster(r, err);
 }
 
-/* A cluster of v1.20.2, with programs of SIM_NEXT on its nodes. */
-static void begin(struct sim *s, bool with_worker)
+/* A cluster of this release, with programs of the next one on its nodes. */
+static void begin_with(struct sim *s, const char *release, bool with_worker)
 {
-	sim_start(s);
+	sim_start_with(s, release);
 	s->m3_is_worker = with_worker;
 	if (with_worker) {
 		auto_err struct err err = ERR_INIT;
@@ -42,12 +42,24 @@ static void begin(struct sim *s, bool with_worker)
 	} else {
 		assert_applies(s, true);
 	}
-	s->installed = SIM_NEXT;
+	s->installed = s->releases[1];
 	if (!snapshot.len)
 		snapshot_stream(&snapshot);
 	s->snapshot = &snapshot;
 	allows_outage = false;
-	options = (struct run_upgrade){ .version = SIM_NEXT };
+	options = (struct run_upgrade){ .version = s->installed };
+}
+
+static void begin(struct sim *s, bool with_worker)
+{
+	begin_with(s, SIM_PREVIOUS, with_worker);
+}
+
+static void remove_saved(const char *release)
+{
+	auto_free char *saved = buf_text("%s/etcd-%s.db", dir, release);
+
+	assert_int_equal(unlink(saved), 0);
 }
 
 static void assert_upgrades(struct sim *s, bool changes)
@@ -149,7 +161,7 @@ static void copied_programs_are_also_installed(void **state)
 
 	(void)state;
 	begin(&s, false);
-	s.installed = "v1.20.2";
+	s.installed = SIM_PREVIOUS;
 	options.binaries = dir;
 	for (size_t i = 0; i < 3; i++) {
 		auto_free char *path = buf_text("%s/%s", dir, names[i]);
@@ -173,22 +185,21 @@ static void kubelets_that_may_not_lag_behind_follow_on_the_way(void **state)
 	struct sim s;
 
 	(void)state;
-	begin(&s, false);
-	s.installed = sim_releases[0];
+	begin_with(&s, SIM_OLD, false);
+	s.installed = SIM_OLD;
 	for (int i = 0; i < SIM_NODES; i++) {
 		remote_fake_answer(s.nodes[i].fake, "stable:/v1.21'", 0, "kubeadm 1.21.1-1.1", "");
 		remote_fake_answer(s.nodes[i].fake, "stable:/v1.22'", 0, "kubeadm 1.22.3-1.1", "");
 	}
 	installs = true;
 	options.version = "v1.22.30";
-	assert_refuses(&s, ERR_FAILED, "has no kubeadm v1.22.30; use one that it has, such as " SIM_LATER);
+	assert_refuses(&s, ERR_FAILED, "has no kubeadm v1.22.30; use one that it has, such as " SIM_OLD_LATER);
 	options.version = "v1.22";
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_string_equal(s.upgrades, "apply2 node3 node1 apply2 node3 node1 ");
-	auto_free char *saved = buf_text("%s/etcd-" SIM_NEXT ".db", dir);
-
-	assert_int_equal(unlink(saved), 0);
+	remove_saved(SIM_OLD);
+	remove_saved(SIM_OLD_NEXT);
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_true(s.nodes[i].upgraded == 2 && s.nodes[i].kubelet_upgraded == 2);
 	sim_stop(&s);
@@ -199,18 +210,16 @@ static void a_release_on_the_way_is_finished_first(void **state)
 	struct sim s;
 
 	(void)state;
-	begin(&s, false);
+	begin_with(&s, SIM_EARLIER, false);
 	assert_upgrades(&s, true);
-	strcpy(s.nodes[0].upgrading, "node " SIM_NEXT);
+	strcpy(s.nodes[0].upgrading, "node " SIM_PREVIOUS);
 	*s.upgrades = '\0';
-	options.version = SIM_LATER;
+	options.version = SIM_RELEASE;
 	installs = true;
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_int_equal(strncmp(s.upgrades, "node1 apply", 11), 0);
-	auto_free char *saved = buf_text("%s/etcd-" SIM_NEXT ".db", dir);
-
-	assert_int_equal(unlink(saved), 0);
+	remove_saved(SIM_EARLIER);
 	sim_stop(&s);
 }
 
@@ -220,7 +229,7 @@ static void an_image_that_only_kubeadm_can_pull_stops_nothing(void **state)
 
 	(void)state;
 	begin(&s, false);
-	remote_fake_answer(s.nodes[0].fake, "crictl ${socket", 0, "r.io/kube-proxy:" SIM_NEXT "\n", "");
+	remote_fake_answer(s.nodes[0].fake, "crictl ${socket", 0, "r.io/kube-proxy:" SIM_RELEASE "\n", "");
 	assert_upgrades(&s, true);
 	sim_stop(&s);
 }
@@ -235,7 +244,7 @@ static void no_node_is_drained_before_all_kubelets_are_installed(void **state)
 	begin(&s, false);
 	s.old_kubelets = true;
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
-	assert_non_null(strstr(err.msg, "install kubelet " SIM_NEXT " on all nodes"));
+	assert_non_null(strstr(err.msg, "install kubelet " SIM_RELEASE " on all nodes"));
 	assert_string_equal(told.step, "kubelet-installed");
 	assert_string_equal(s.upgrades, "apply2 node3 node1 ");
 	s.old_kubelets = false;
@@ -249,8 +258,8 @@ static void a_kubelet_may_be_several_releases_behind(void **state)
 
 	(void)state;
 	begin(&s, false);
-	s.nodes[2].kubelet = "v1.19.7";
-	assert_refuses(&s, ERR_CONFIG, "run 'hactl upgrade v1.20.2' first");
+	s.nodes[2].kubelet = "v1.30.7";
+	assert_refuses(&s, ERR_CONFIG, "run 'hactl upgrade " SIM_PREVIOUS "' first");
 	for (int i = 0; i < SIM_NODES; i++)
 		s.nodes[i].upgraded = true;
 	s.applied = true;
@@ -269,7 +278,7 @@ static void before_1_31_a_patch_release_drains_until_containers_have_ended(void 
 	struct sim s;
 
 	(void)state;
-	begin(&s, false);
+	begin_with(&s, SIM_OLD, false);
 	assert_upgrades(&s, true);
 	*s.restarted = '\0';
 	s.nodes[2].kubelet = "v1.21.0";
@@ -281,6 +290,7 @@ static void before_1_31_a_patch_release_drains_until_containers_have_ended(void 
 		assert_false(s.nodes[2].cordoned);
 	}
 	assert_string_equal(s.restarted, ""); /* its control plane */
+	remove_saved(SIM_OLD);
 	sim_stop(&s);
 }
 
@@ -306,7 +316,7 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 	struct sim s;
 
 	(void)state;
-	begin(&s, false);
+	begin_with(&s, SIM_OLD, false);
 	options.discard_edits = true;
 	s.nodes[1].cgroup_v1 = true;
 	options.version = "v1.34.2";
@@ -399,7 +409,7 @@ static void an_etcd_that_may_lose_its_voters_is_a_problem(void **state)
 	struct sim s;
 
 	(void)state;
-	begin(&s, false);
+	begin_with(&s, SIM_OLD, false);
 	options.version = "v1.34.2";
 	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
 	assert_string_equal(told.problem, "");
@@ -431,10 +441,10 @@ static void the_file_with_the_old_version_is_named(void **state)
 
 	(void)state;
 	begin(&s, false);
-	s.kubeadm_file = "{apiVersion: kubeadm.k8s.io/v1beta2, kind: ClusterConfiguration, "
-			 "kubernetesVersion: v1.20.2}";
+	s.kubeadm_file = "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, "
+			 "kubernetesVersion: " SIM_PREVIOUS "}";
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
-	assert_non_null(strstr(told.noted, "is still v1.20.2; set it to " SIM_NEXT));
+	assert_non_null(strstr(told.noted, "is still " SIM_PREVIOUS "; set it to " SIM_RELEASE));
 	assert_null(strstr(told.noted, "hactl.yaml"));
 	sim_stop(&s);
 }
@@ -445,13 +455,13 @@ static void what_cannot_work_is_refused_first(void **state)
 
 	(void)state;
 	begin(&s, false);
-	options.version = "v1.20.1";
+	options.version = "v" SIM_PREVIOUS_MINOR ".1";
 	assert_refuses(&s, ERR_CONFIG, "cannot downgrade");
-	options.version = "v1.23.4";
-	assert_refuses(&s, ERR_CONFIG, "upgrade to a release of v1.21 first");
-	options.version = "v1.21.9";
+	options.version = "v1.99.4";
+	assert_refuses(&s, ERR_CONFIG, "upgrade to a release of v" SIM_MINOR " first");
+	options.version = "v" SIM_MINOR ".9";
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
-	options.version = SIM_NEXT;
+	options.version = SIM_RELEASE;
 	s.admission = "Internal error occurred: failed calling webhook";
 	assert_refuses(&s, ERR_FAILED, "nothing was changed");
 	options.images = "/nonexistent";
@@ -482,7 +492,7 @@ static void a_dry_run_changes_nothing(void **state)
 	begin(&s, false);
 	s.dry_run = true;
 	s.admission = "admission webhook denied the request"; /* it may accept kubeadm's pods */
-	remote_fake_answer(s.nodes[0].fake, "version='v1.20.2'", 0, "unknown\n", ""); /* whether manifests were edited */
+	remote_fake_answer(s.nodes[0].fake, "version='" SIM_PREVIOUS "'", 0, "unknown\n", ""); /* whether manifests were edited */
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
 	assert_string_equal(s.upgrades, "");
 	assert_string_equal(told.problem, "manifests-not-compared");
@@ -529,7 +539,7 @@ static void wherever_it_ends_the_same_command_completes_it(void **state)
 
 static int remove_snapshot(void **state)
 {
-	auto_free char *path = buf_text("%s/etcd-v1.20.2.db", dir);
+	auto_free char *path = buf_text("%s/etcd-" SIM_PREVIOUS ".db", dir);
 
 	buf_release(&snapshot);
 	return unlink(path) < 0 ? -1 : cleanup(state);
