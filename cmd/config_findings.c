@@ -27,6 +27,7 @@ static const char *read_place(const char *text, const char *file, json_t *findin
 	int line, column, used = 0;
 
 	for (const char *at = text; (at = strchr(at, ':')); at++)
+		// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 		if (sscanf(at, ":%9d:%9d: %n", &line, &column, &used) == 2 && used) {
 			json_object_update_new(finding,
 					       json_pack("{s:o, s:i, s:i}", "file",

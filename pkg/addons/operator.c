@@ -4,6 +4,7 @@
 
 #include "addons/parts.h"
 #include "base/address.h"
+#include "base/number.h"
 
 /* Returns "" for the core group. The caller frees it. */
 static char *group_of(const json_t *object)
@@ -117,8 +118,8 @@ static bool lies_in(const char *pool, const char *subnet)
 
 	strsep(&inner_bits, "/");
 	strsep(&outer_bits, "/");
-	return inner_bits && outer_bits && atoi(inner_bits) >= atoi(outer_bits) &&
-	       address_same_subnet(inner, outer, atoi(outer_bits));
+	return inner_bits && outer_bits && number_at(inner_bits) >= number_at(outer_bits) &&
+	       address_same_subnet(inner, outer, number_at(outer_bits));
 }
 
 bool addon_needs_nat(const char *subnet)

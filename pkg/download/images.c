@@ -209,6 +209,7 @@ static char *etcd_version(const struct strs *images)
 		const char *tag = strstr(images->v[i], "/etcd:");
 		unsigned int parts[3];
 
+		// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 		if (tag && sscanf(tag + 6 + (tag[6] == 'v'), "%3u.%3u.%3u", parts, parts + 1,
 				  parts + 2) == 3)
 			return buf_text("v%u.%u.%u", parts[0], parts[1], parts[2]);

@@ -27,6 +27,7 @@ static bool next_package(const char **at, struct package *p)
 {
 	int len;
 
+	// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 	if (sscanf(*at, "%199s %18" SCNd64 " %64s %1999s%n", p->file, &p->size, p->sha256, p->url,
 		   &len) != 4)
 		return false;

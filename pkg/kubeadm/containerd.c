@@ -9,6 +9,7 @@ static int containerd_number(const char *text)
 {
 	int major, series, patch = 0;
 
+	// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 	if (sscanf(text + (*text == 'v'), "%3d.%3d.%3d", &major, &series, &patch) < 2)
 		return 0;
 	return (major * 1000 + series) * 1000 + patch;

@@ -18,10 +18,9 @@ struct release {
 	bool master_taint, control_plane_taint; /* what kubeadm sets on control-plane nodes */
 	bool socket_url;                        /* criSocket is a URL, not a path */
 	bool learners;                          /* kubeadm adds etcd members as learners */
-	bool super_admin_conf; /* until init has finished, only super-admin.conf has rights */
-	bool needs_cgroup_v2;  /* the kubelet does not start with cgroup v1 */
-	bool systemd_cgroups;  /* kubeadm configures kubelets for systemd's control groups */
-	bool ends_watches;     /* an API server that shuts down can end its watches */
+	bool needs_cgroup_v2;                   /* the kubelet does not start with cgroup v1 */
+	bool systemd_cgroups; /* kubeadm configures kubelets for systemd's control groups */
+	bool ends_watches;    /* an API server that shuts down can end its watches */
 	bool stays_ready; /* a kubelet that starts does not report NotReady (pull request 124430) */
 	bool asks_cgroups; /* the kubelet asks the runtime for its cgroup driver (KEP 4033) */
 	int kubelet_skew;  /* how many releases behind kubelets can be when kubeadm upgrades a

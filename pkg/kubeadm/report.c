@@ -16,6 +16,7 @@ static void read_place(const struct kubeadm_config *c, struct kubeadm_finding *f
 	int used = 0;
 
 	while ((at = strchr(at, ':')) &&
+	       // NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 	       (sscanf(at, ":%9d:%9d:%n", &f->line, &f->column, &used) != 2 || !used))
 		at++;
 	if (!at)

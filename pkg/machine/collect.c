@@ -4,6 +4,7 @@
 #include <sys/utsname.h>
 
 #include "base/file.h"
+#include "base/number.h"
 #include "kit/fetch.h"
 #include "machine/parts.h"
 #include "pki/pgp.h"
@@ -83,7 +84,7 @@ static void imagine(struct machine *m, const struct system *s, const char *arch)
 
 	strs_printf(&m->survey, "manager=%s", manager);
 	strs_printf(&m->survey, "id=%.*s", id, s->name);
-	strs_printf(&m->survey, "major=%d", atoi(release));
+	strs_printf(&m->survey, "major=%d", number_at(release));
 	strs_printf(&m->survey, "arch=%s", strcmp(arch, "amd64") ? "aarch64" : "x86_64");
 	strs_add(&m->survey, "like=rhel");
 	if (!s->codename) /* with apt, it comes as a dependency of dpkg */

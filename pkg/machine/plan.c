@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/number.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
@@ -230,7 +231,7 @@ static bool installs_runtime(const struct machine *m)
 void machine_add_problems(const struct machine *m)
 {
 	const struct node *n = m->node;
-	int free_mb = atoi(machine_fact(m, "free_mb"));
+	int free_mb = number_at(machine_fact(m, "free_mb"));
 	int needed_mb = (m->extras.n ? TOOLS_MB : 0) + (m->names.n ? KUBERNETES_MB : 0) +
 			(installs_runtime(m) ? CONTAINERD_MB : 0) +
 			(m->names.n ? KIT_UNPACKED * kit_size_mb(n->run->kit, KIT_IMAGE) : 0);

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "base/number.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "machine/parts.h"
@@ -439,7 +440,7 @@ int machine_open_containerd(struct machine *m, const char *version, struct err *
 		return -1;
 	/* An early containerd 2 is no reason to stop while 1.x would do. */
 	if (releases_fits_containerd(version, versions.v[0]) ||
-	    atoi(versions.v[0] + 1) > atoi(least))
+	    number_at(versions.v[0] + 1) > number_at(least))
 		return 0;
 	return err_set(err, ERR_FAILED,
 		       "%s has containerd %s, but Kubernetes %s needs %s; update that mirror",

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
+#include "base/number.h"
 #include "machine/parts.h"
 
 int machine_survey(struct machine *m, struct err *err)
@@ -44,7 +45,7 @@ bool machine_is_known(const struct machine *m)
 {
 	const char *id = machine_fact(m, "id"), *arch = machine_fact(m, "arch"),
 		   *manager = machine_fact(m, "manager");
-	int major = atoi(machine_fact(m, "major"));
+	int major = number_at(machine_fact(m, "major"));
 
 	if (strcmp(arch, "x86_64") && strcmp(arch, "aarch64"))
 		return false;

@@ -56,6 +56,7 @@ static int find_start(struct remote *r, const struct remote_source *s, const cha
 		return -1;
 	if (!strncmp(buf_str(&res.out), "whole\n", 6))
 		return 1;
+	// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
 	sscanf(buf_str(&res.out), "%18" SCNd64 " %18" SCNd64, &has, &free_kib);
 	*from = has > 0 && has <= s->size ? has : 0;
 	if ((s->size - *from) >> 10 < free_kib)

@@ -44,8 +44,8 @@ int snapshot_list_stored(const struct node *n, struct snapshot_store *out, struc
 		struct snapshot_stored s = { .node = n };
 		int copied;
 
-		// NOLINTNEXTLINE(cert-err34-c): a wrong number names no snapshot
-		if (sscanf(line, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %d %699s", &s.time,
+		// NOLINTNEXTLINE(bugprone-unchecked-*): the widths prevent an overflow
+		if (sscanf(line, "%18" SCNd64 " %18" SCNd64 " %18" SCNd64 " %1d %699s", &s.time,
 			   &s.revision, &s.size, &copied, s.path) != 5)
 			continue;
 		s.is_copied = copied;

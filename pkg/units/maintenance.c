@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/number.h"
 #include "cluster/etcd.h"
 #include "keys/keys.h"
 #include "kubeadm/releases.h"
@@ -167,7 +168,7 @@ static void export_duration(const struct buf *conf, const char *name, const char
 	char text[DURATION_TEXT];
 
 	buf_printf(out, "    %s: %s\n", field,
-		   duration_text(atoi(seconds) * DURATION_SECOND, text));
+		   duration_text(number_at(seconds) * DURATION_SECOND, text));
 }
 
 int maintenance_export(const struct node *n, struct buf *out, struct err *err)
@@ -185,7 +186,7 @@ int maintenance_export(const struct node *n, struct buf *out, struct err *err)
 		   strstr(tasks, "etcd") ? "true" : "false");
 	if (!strstr(tasks, "snapshots"))
 		return 0;
-	buf_printf(out, "  snapshots:\n    keep: %d\n", atoi(keep));
+	buf_printf(out, "  snapshots:\n    keep: %d\n", number_at(keep));
 	export_duration(&conf, "every", "every", out);
 	export_duration(&conf, "copy_timeout", "copyTimeout", out);
 	if (!copy.len)
@@ -218,7 +219,7 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 	const int64_t interval_s[] = { 3600, 0, m->every_ms / 1000,
 				       m->every_ms / 1000 + m->copy_timeout_ms / 1000 };
 	int64_t now = time(NULL) + n->facts.clock_early_ms / 1000,
-		installed = atoll(facts_own(&n->facts, "result", "installed") ?: "0");
+		installed = strtoll(facts_own(&n->facts, "result", "installed") ?: "", NULL, 10);
 	struct maintenance_result r;
 
 	if (!maintenance_read_result(n, task, &r) ||
@@ -230,7 +231,7 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		int count = atoi(facts_own(&n->facts, "count", "snapshots") ?: "0");
+		int count = number_at(facts_own(&n->facts, "count", "snapshots"));
 
 		if (count && n->remote && (!pick || pick(n)))
 			run_note(n, "has %d snapshot%s in " MAINTENANCE_SNAPSHOTS "; %s", count,

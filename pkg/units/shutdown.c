@@ -1,4 +1,5 @@
 /* The unit of gracefulShutdown: templates/shutdown.sh. */
+#include "base/number.h"
 #include "tmpl/tmpl.h"
 #include "units/units.h"
 
@@ -63,6 +64,6 @@ int units_export_shutdown(const struct node *n, struct buf *out, struct err *err
 		return -1;
 	auto_free char *limit = units_get(&conf, "limit");
 
-	buf_printf(out, "gracefulShutdown: %ds\n", atoi(limit));
+	buf_printf(out, "gracefulShutdown: %ds\n", number_at(limit));
 	return 0;
 }

@@ -40,9 +40,9 @@ static void each_release_is_as_its_change_log_says(void **state)
 	assert_string_equal(r->kubelet_config, "kubelet-config");
 	assert_true(r->master_taint && r->control_plane_taint && r->socket_url);
 	r = releases_get("1.28.0");
-	assert_true(!r->master_taint && r->control_plane_taint && !r->learners && !r->super_admin_conf);
+	assert_true(!r->master_taint && r->control_plane_taint && !r->learners);
 	r = releases_get("1.29.0");
-	assert_true(r->learners && r->super_admin_conf && !r->needs_cgroup_v2);
+	assert_true(r->learners && !r->needs_cgroup_v2);
 	r = releases_get("1.35.0");
 	assert_int_equal(r->api, KUBEADM_V1BETA4);
 	assert_string_equal(r->etcd, "3.6");
