@@ -1,16 +1,19 @@
 /*
  * A slow clock, for tests with real servers and processes. A time limit of 100 ms in hactl or libcurl lasts a
  * minute, so a busy machine does not reach it. A test that needs a limit to expire lets the time pass, after
- * the event that must come first. Other processes and the kernel keep the real time.
+ * the event that must come first. Other processes keep the real time.
  *
  * The functions at the end replace those of the C library. Simulated clusters use clock.h instead.
  */
 #ifndef TESTS_SLOW_H
 #define TESTS_SLOW_H
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdint.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -133,6 +136,15 @@ int __poll_chk(struct pollfd *fds, nfds_t n, int ms, size_t size);
 int __poll_chk(struct pollfd *fds, nfds_t n, int ms, size_t)
 {
 	return poll(fds, n, ms);
+}
+
+/* The kernel would end a connection whose peer reads nothing for seconds. */
+int setsockopt(int fd, int level, int name, const void *value, socklen_t size)
+{
+	bool is_limit = level == IPPROTO_TCP && name == TCP_USER_TIMEOUT;
+	int ms = is_limit ? *(const int *)value * SLOW_FACTOR : 0;
+
+	return (int)syscall(SYS_setsockopt, fd, level, name, is_limit ? &ms : value, size);
 }
 
 /* Short waits only look for an interrupt, so they keep their length. */

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "connect/way.h"
 
 /* An account other than root, even if root runs the test. */

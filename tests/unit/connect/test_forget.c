@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "../slow.h"
 #include "connect/connect.h"
 #include "login/login.h"
 #include "login/trust.h"

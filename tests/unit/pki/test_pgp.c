@@ -88,7 +88,12 @@ static void anything_else_is_refused(void **state)
 static int setup(void **state)
 {
 	(void)state;
-	return mkdtemp(home) ? 0 : -1;
+	if (!mkdtemp(home))
+		return -1;
+	/* gpg would wait only seconds for an agent that it starts. */
+	auto_buf struct buf out = run("gpg-agent --daemon >/dev/null 2>&1");
+
+	return (int)out.len;
 }
 
 static int cleanup(void **state)

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../slow.h"
 #include "base/strs.h"
 #include "run/event.h"
 #include "../fake.h"

@@ -114,7 +114,6 @@ static inline void peer_assert_lost(struct remote *r, struct peer_fault fault, i
 	bool is_direct = !((struct ssh_session *)r)->stream; /* else ssh may pass on earlier data at any time */
 	int rc = remote_run(r, &cmd, &res, &err);
 	int64_t took = clock_ms() - begun, skipped = slow_passed_ms - passed;
-	bool is_noticed = rc < 0 && strstr(err.msg, "no data"); /* else the kernel was first, on the real clock */
 
 	remote_close(r);
 	slow_skip_waits(false);
@@ -122,7 +121,7 @@ static inline void peer_assert_lost(struct remote *r, struct peer_fault fault, i
 	kill(endless_pid, SIGKILL);
 	assert_int_equal(rc, -1);
 	if (err.kind != ERR_CONNECT || !strstr(err.msg, "lost the connection") || !strstr(err.msg, said) ||
-	    (is_noticed && took < limit_ms) || (is_direct && skipped > limit_ms + 1000))
+	    took < limit_ms || (is_direct && skipped > limit_ms + 1000))
 		fail_msg("after %d ms: %s", (int)took, err.msg);
 	assert_true(slow_passed_ms - passed - skipped <= 2000); /* closing waits for no answer */
 }
