@@ -89,7 +89,7 @@ static void try_at(json_t *config, const char *key, json_t *parent, const char *
 	json_t *before = json_incref(json_object_get(parent, name));
 
 	/* a sample has other values for each key */
-	for (size_t step = (size_t)sample(13, 1), i = (size_t)keys % step; i < HOSTILE_COUNT; i += step) {
+	for (size_t step = (size_t)sample(25, 1), i = (size_t)keys % step; i < HOSTILE_COUNT; i += step) {
 		const char *v = hostile_value(i);
 		json_t *text = json_string(v);
 

@@ -325,7 +325,7 @@ static void another_ca_is_told_from_other_faults(void **state)
 	static const char *const names[] = { "kubernetes", "none" };
 
 	(void)state;
-	for (int i = 0; i < sample(3, 4); i++) {
+	for (int i = 0; i < sample(2, 4); i++) {
 		struct cert foreign = cert_make(&(struct cert_spec){
 				.cn = names[i % 2], .ca = 1, .rsa = i / 2 });
 

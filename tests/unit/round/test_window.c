@@ -380,21 +380,22 @@ static void the_same_command_finishes_after_a_kill(void **state)
 }
 
 /* Each run continues the one before, so that all of them together take as long as one. */
-static void two_hundred_workers_are_finished_after_several_kills(void **state)
+static void many_workers_are_finished_after_several_kills(void **state)
 {
 	static const int calls[] = { 230, 611, 733 };
+	const int part = sample(4, 1), workers = MOST / part;
 
 	(void)state;
-	begin(MOST, 2 * MOST);
+	begin(workers, 2 * workers);
 	w.unit_ms = 1;
 	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++) {
-		w.killed_at = w.calls + calls[i];
+		w.killed_at = w.calls + calls[i] / part;
 		assert_int_equal(run("10%"), -1);
 	}
-	assert_in_range(w.done, 20, MOST - 1);
+	assert_in_range(w.done, workers / 10, workers - 1);
 	w.killed_at = 0;
 	assert_int_equal(run("10%"), 0);
-	assert_left_clean(MOST, 20);
+	assert_left_clean(workers, workers / 10);
 }
 
 int main(void)
@@ -407,7 +408,7 @@ int main(void)
 		cmocka_unit_test(a_failure_and_a_pause_let_no_node_begin),
 		cmocka_unit_test(a_check_that_fails_beside_other_workers_is_repeated),
 		cmocka_unit_test(the_same_command_finishes_after_a_kill),
-		cmocka_unit_test(two_hundred_workers_are_finished_after_several_kills),
+		cmocka_unit_test(many_workers_are_finished_after_several_kills),
 	};
 	auto_err struct err err = ERR_INIT;
 

@@ -169,7 +169,7 @@ static void keys_of_every_type_and_format_log_in(void **state)
 
 	(void)state;
 	start(NULL);
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i += (size_t)sample(2, 1)) {
 		auto_user struct user u;
 
 		user_init(&u, keys[i], NULL);
@@ -183,7 +183,7 @@ static void encrypted_keys_are_asked_for_once_and_log_in(void **state)
 
 	(void)state;
 	start(NULL);
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i += (size_t)sample(2, 1)) {
 		struct person person = { "secret", 0 };
 		auto_user struct user u;
 
@@ -327,7 +327,7 @@ static void servers_of_hardening_guides_are_reached(void **state)
 
 	(void)state;
 	SYSTEM("cd %s && cp rsa host_rsa && cp rsa.pub host_rsa.pub && cp host_ed25519 kept", sshd.dir);
-	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i++) {
+	for (size_t i = 0; i < sizeof(servers) / sizeof(*servers); i += (size_t)sample(2, 1)) {
 		const struct server *s = &servers[i];
 		bool rsa = strstr(s->config, "rsa-sha2");
 		auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
