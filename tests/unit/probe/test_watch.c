@@ -93,6 +93,16 @@ static void a_request_that_hangs_hides_nothing(void **state)
 	assert_int_equal(answers + timeouts, l.n);
 }
 
+static int left_ms;
+
+/* The probe's own waits move the clock, so it misses no moment at which it could ask. */
+static void pass_what_is_left(int ms)
+{
+	slow_pass(ms);
+	if ((left_ms -= ms) <= 0)
+		slow_on_idle = NULL;
+}
+
 static void a_gentle_probe_spares_a_server_that_hangs(void **state)
 {
 	auto_probe_log struct probe_log l = { 0 };
@@ -105,7 +115,9 @@ static void a_gentle_probe_spares_a_server_that_hangs(void **state)
 	struct probe *p = ask(s.port, "127.0.0.1", &test_ca, true);
 
 	AWAIT(server_requests(&s));
-	AWAIT(slow_pass(250), read_log(p, &l) >= 2);
+	left_ms = LIMIT_MS + 2000;
+	slow_on_idle = pass_what_is_left;
+	AWAIT(!slow_on_idle && read_log(p, &l) >= 2);
 	probe_close(p);
 	server_stop(&s);
 	assert_true(l.v[1].ms - l.v[0].ms >= 1000);
