@@ -119,7 +119,7 @@ $(ROTATED): WRAP := $(patsubst %,-Xlinker --wrap=%,main connect_node remote_run 
 	kube_request kube_header kube_served clock_poll_pause round_watch_api X509_verify)
 MEMOIZED := $(sort $(SIMULATED) $(HOSTED) $(ROTATED))
 $(MEMOIZED): $(B)/tests/unit/memo.o $(B)/tests/unit/trouble.o
-$(MEMOIZED): WRAP += -Wl,--wrap=d2i_X509,--wrap=PEM_read_bio_X509,--wrap=PEM_read_bio_PrivateKey
+$(MEMOIZED): WRAP += -Wl,--wrap=d2i_X509,--wrap=PEM_read_bio_X509,--wrap=PEM_read_bio_PrivateKey,--wrap=PEM_read_bio_PUBKEY
 CLOCKED := $(MEMOIZED) $(patsubst %.c,$(B)/%,$(shell grep -l '\./clock\.h"' $(UNIT) /dev/null))
 $(CLOCKED): $(B)/tests/unit/clock.o
 $(CLOCKED): WRAP += -Wl,--wrap=clock_gettime,--wrap=nanosleep

@@ -53,11 +53,10 @@ int sample_first(int step)
 bool has_template(const char *script, const char *name)
 {
 	const char *text = tmpl_text(name);
-	size_t len = strlen(text);
-	char start[64];
+	size_t len = strlen(text), part = len < 200 ? len : 200;
+	const char *end = script + strlen(script);
 
-	snprintf(start, sizeof(start), "%s", text);
-	for (const char *at = script; (at = strstr(at, start)); at++)
+	for (const char *at = script; (at = memmem(at, (size_t)(end - at), text, part)); at++)
 		if (!strncmp(at, text, len))
 			return true;
 	return false;

@@ -61,6 +61,7 @@ static char *next_block(BIO *bio, const char *label)
 
 typeof(d2i_X509) __wrap_d2i_X509, __real_d2i_X509;
 typeof(PEM_read_bio_X509) __wrap_PEM_read_bio_X509, __real_PEM_read_bio_X509;
+typeof(PEM_read_bio_PUBKEY) __wrap_PEM_read_bio_PUBKEY, __real_PEM_read_bio_PUBKEY;
 typeof(PEM_read_bio_PrivateKey) __wrap_PEM_read_bio_PrivateKey, __real_PEM_read_bio_PrivateKey;
 
 X509 *__wrap_d2i_X509(X509 **out, const unsigned char **der, long len)
@@ -82,13 +83,23 @@ X509 *__wrap_PEM_read_bio_X509(BIO *bio, X509 **out, pem_password_cb *ask, void 
 	return cert && X509_up_ref(cert) ? cert : __real_PEM_read_bio_X509(own, out, ask, ctx);
 }
 
-EVP_PKEY *__wrap_PEM_read_bio_PrivateKey(BIO *bio, EVP_PKEY **out, pem_password_cb *ask, void *ctx)
+static EVP_PKEY *read_key(typeof(PEM_read_bio_PUBKEY) *read, const char *label, BIO *bio, EVP_PKEY **out, pem_password_cb *ask, void *ctx)
 {
-	auto_free char *block = next_block(bio, "PRIVATE KEY-");
+	auto_free char *block = next_block(bio, label);
 	auto_bio BIO *own = BIO_new_mem_buf(block ?: "", -1);
-	EVP_PKEY *key = block ? MEMO(__real_PEM_read_bio_PrivateKey(own, out, ask, ctx), "key %s", block) : NULL;
+	EVP_PKEY *key = block ? MEMO(read(own, out, ask, ctx), "key %s", block) : NULL;
 
 	return key && EVP_PKEY_up_ref(key) ? key : NULL;
+}
+
+EVP_PKEY *__wrap_PEM_read_bio_PrivateKey(BIO *bio, EVP_PKEY **out, pem_password_cb *ask, void *ctx)
+{
+	return read_key(__real_PEM_read_bio_PrivateKey, "PRIVATE KEY-", bio, out, ask, ctx);
+}
+
+EVP_PKEY *__wrap_PEM_read_bio_PUBKEY(BIO *bio, EVP_PKEY **out, pem_password_cb *ask, void *ctx)
+{
+	return read_key(__real_PEM_read_bio_PUBKEY, "PUBLIC KEY-", bio, out, ask, ctx);
 }
 
 void memo_forget(void)

@@ -9,7 +9,6 @@
 #define TESTS_SWEEP_H
 
 #include <glob.h>
-#include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -24,7 +23,7 @@
 #include "run/event.h"
 #include "trouble.h"
 
-#define SWEEP_SAMPLE 2     /* moments of a command; with FULL=1, of each kind of fault */
+#define SWEEP_SAMPLE 2     /* moments for each kind of fault with FULL=1; without it, a command gets one */
 #define SWEEP_SHOWN 4      /* different failures of one command */
 #define SWEEP_MOST 20000   /* chances of a command */
 #define SWEEP_EDGE_MS 1500 /* of a wait */
@@ -153,7 +152,7 @@ static inline int sweep_count_awake(void)
 static inline pid_t sweep_fork(void)
 {
 	while (sweep_count_awake() > 1)
-		sched_yield();
+		usleep(200);
 	fflush(NULL);
 	pid_t pid = fork();
 
@@ -229,7 +228,7 @@ static inline void sweep_kinds(struct sweep *s, unsigned kinds, unsigned *seed)
 	const struct sweep_moment *const end = sweep_moments->v + sweep_moments->n;
 	const char *chosen = getenv("SWEEP");
 	bool is_whole = chosen && (!strcmp(chosen, "all") || !strncmp(s->name, chosen, strlen(chosen)));
-	int left = 0, wanted = SWEEP_SAMPLE;
+	int left = 0, wanted = sample(1, SWEEP_SAMPLE);
 
 	for (const struct sweep_moment *m = sweep_moments->v; m < end; m++)
 		left += (kinds >> m->kind & 1) && !m->repeats;

@@ -126,7 +126,7 @@ CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
 	CURLcode code;
 	va_list args;
 
-	va_start(args);
+	va_start(args, option);
 	if (option < CURLOPTTYPE_OBJECTPOINT)
 		code = __real_curl_easy_setopt(curl, option, is_limit ? HANG_MS : va_arg(args, long));
 	else if (option >= CURLOPTTYPE_OFF_T && option < CURLOPTTYPE_BLOB)

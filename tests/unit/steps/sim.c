@@ -540,7 +540,7 @@ static void sim_follow(struct sim_node *n, const struct remote_exec *e)
 		remote_fake_answer(n->fake, "\njob() {", n->busy > 1 ? 75 : 0, "", "");
 	if (!memmem(e->input, e->input_len, "\nheard='", 8))
 		return;
-	strcpy(last, n->id);
+	memcpy(last, n->id, sizeof(last));
 	sim_take_id(n, e->input, e->input_len);
 	remote_fake_answer(n->fake, "\nheard='", strcmp(last, n->id) ? 74 : n->job_dies ? 76 : 0, "", "");
 }
@@ -866,7 +866,7 @@ static void sim_reach(struct sim_node *n, const struct remote_exec *e)
 	static const char start[] = "https://127.0.1.1";
 	const char *url = memmem(e->input, e->input_len, start, sizeof(start) - 1);
 	int port = url ? atoi(url + sizeof(start) + 1) : 0;
-	bool there = port == 10250 ? n->sim->kubelet_port : port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
+	bool there = port == 10250 ? n->sim->kubelet_port : url && port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
 
 	if (memmem(e->input, e->input_len, "https://10.96.0.1:443", 21))
 		there = n->sim->service_ms && clock_ms() >= n->sim->service_ms;

@@ -116,7 +116,7 @@ struct sim {
 	int probes;      /* whose first request was served */
 	int taken_out;  /* members of etcd, by hactl itself */
 	bool keeps_members;    /* etcd refuses to take one out */
-	bool breaks_etcd_join; /* the next one announces a member, and starts none */
+	bool breaks_etcd_join; /* the next one adds a member or learner, and starts none */
 	int etcd_joins;
 	int learners;          /* that kubeadm has added and promoted */
 	const char *m3_peer;   /* the address that its member was announced with; NULL: its own */
