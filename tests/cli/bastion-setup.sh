@@ -33,7 +33,7 @@ def read(fd):
 sys.exit(os.waitstatus_to_exitcode(pty.spawn([os.environ["HACTL"], "ssh", "setup"], read)))
 END
 
-setup 4 1 python3 answer.py y n
+setup 4 1 /usr/bin/python3 answer.py y n
 once "bastion $user@127.0.0.1:$near  ssh-ed25519 $(print_of near)"
 once "bastion $user@127.0.0.1:$far  ssh-ed25519 $(print_of far)"
 ! grep 'nothing was changed' said || die "a key was added"

@@ -6,6 +6,7 @@
 sed -n 's/^option hactl \(.*\)=$/\1/p' "$tests/cli/interface.txt" | grep '^[a-z]' >options
 [ "$(wc -l <options)" -gt 100 ] || die "too few options: $(cat options)"
 while read -r words; do
+	sampled 7 || continue
 	if [ "${words##* }" = --yes ]; then # its value is optional
 		# shellcheck disable=SC2086 # a command and its option
 		fails 2 "hactl: --dry-run takes no value" hactl $words --dry-run=x
@@ -32,6 +33,7 @@ ssh: {port: 1}
 controlPlane: [{name: m1, address: 127.0.1.1}, {name: m2, address: 127.0.1.2}, {name: m3, address: 127.0.1.3}]
 END
 for command in reset 'keys rotate all' 'etcd restore --from-member m1' 'remove m2' 'replace m2' drill; do
+	sampled 2 || continue
 	status=0
 	# shellcheck disable=SC2086 # words
 	TERM=dumb "$tests/lab/typist.py" -a 'continue: ' kubernetes -- "$HACTL" $command -o json >typed 2>&1 || status=$?

@@ -35,22 +35,22 @@ printf 'apiVersion: kubeadm.k8s.io/v1beta2\nkind: InitConfiguration\nlocalAPIEnd
 cp /bin/sh kube-scheduler # the name counts
 mkdir -p "$run./proc" "$run./logs/kube-system_kube-scheduler-m1_$(printf %032d 1)"
 echo "0::/kubepods/pod$(printf %032d 1)/1" >cgroup
-while [ -e cgroup ]; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
+while kill -0 $$; do ./kube-scheduler -c "cp cgroup $run./proc/\$\$; tail --pid=$$ -f /dev/null; :" || :; done 2>/dev/null &
 servers="$servers $!"
 is_older() { pid=$(ls "$run./proc") && [ "$pid" ] && [ "$(ps -o etimes= -p "$pid")" -ge "$1" ]; }
 
 # ---- check
 status=0
-hactl certs check --within 528h >out 2>errors || status=$?
+patiently "$HACTL" certs check --within 528h >out 2>errors || status=$?
 [ $status = 7 ] || die "exit $status: $(cat out errors)"
 grep -Eq '^m1 +apiserver.crt +[0-9-]+ +(19|20) days +ca$' out && grep -Eq '^m1 +admin.conf .* ca$' out || die "$(cat out errors)"
-hactl certs check --within 5 >out 2>errors || die "$(cat out errors)"
+patiently "$HACTL" certs check --within 5 >out 2>errors || die "$(cat out errors)"
 status=0
-hactl certs check --within soon 2>errors || status=$?
+patiently "$HACTL" certs check --within soon 2>errors || status=$?
 [ $status = 2 ] && grep -q "'soon' is not a time; .* 30d" errors || die "exit $status: $(cat errors)"
 sign 21 IP:127.0.0.9 >"$pki/apiserver.crt"
 status=0
-hactl certs check --within 5d -o json >out 2>errors || status=$?
+patiently "$HACTL" certs check --within 5d -o json >out 2>errors || status=$?
 [ $status = 7 ] && grep -q '"notValidFor":\["127.0.0.1"\].*"outdated":\["kube-apiserver"\]' out || die "exit $status: $(cat out errors)"
 
 # ---- renew; a scheduler that has started before its file changed starts again
@@ -61,11 +61,13 @@ cp "$etc/scheduler.conf" "$etc/controller-manager.conf"
 env PATH=/nonexistent "$HACTL" kubeconfig --context work --group ops,admins --valid 20d --out .kube/prod.yaml 2>errors || die "$(cat errors)"
 { echo '# mine'; cat .kube/prod.yaml; } >.kube/config
 certificate_in .kube/prod.yaml >once
-hactl certs check --within 5d >out 2>errors && die "$(cat out)"
+patiently "$HACTL" certs check --within 5d >out 2>errors && die "$(cat out)"
 grep -q "^m1: kube-scheduler, kube-apiserver: still using an earlier certificate; run 'hactl restart m1'" out || die "$(cat out)"
 cp served.crt "$pki/apiserver.crt"
-hactl certs renew --within 10d >out 2>&1 && grep -q '^done' out && [ ! -e config ] || die "$(cat out)"
-hactl certs check --within 5d >out 2>errors || die "$(cat out)"
+# The smoke tests cannot pass here. hactl skips them itself, but only after it has tried for half a minute.
+untried='--skip-proof kubelet-login,pod-token,new-token,roles,kubelet-settings,nodes'
+hactl certs renew --within 10d $([ "${FULL:-}" ] || echo "$untried") >out 2>&1 && grep -q '^done' out && [ ! -e config ] || die "$(cat out)"
+patiently "$HACTL" certs check --within 5d >out 2>errors || die "$(cat out)"
 hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out && grep -q 'within 10 days; use --all' out || die "$(cat out)"
 status=0
 hactl certs renew --within 27d --dry-run >out 2>&1 || status=$?
@@ -73,7 +75,7 @@ hactl certs renew --within 27d --dry-run >out 2>&1 || status=$?
 # It renews what it can, but the CA is due, too.
 renew() {
 	status=0
-	hactl certs renew "$@" >out 2>&1 || status=$?
+	hactl certs renew $untried "$@" >out 2>&1 || status=$?
 	[ $status = 7 ] && [ "$(grep -c '^problem' out)" = 1 ] && grep -q 'the CA ca.crt expires on' out &&
 		grep -q 'certs renew --ca' out || die "exit $status: $(cat out)"
 }
@@ -84,9 +86,9 @@ for f in prod.yaml config; do
 	certificate_in .kube/$f | openssl x509 -noout -subject -nameopt oneline -checkend $((360 * 86400)) | grep -q 'O = ops, O = admins' || die "$f: another user"
 done
 [ "$(head -n 1 .kube/config)" = '# mine' ] || die "$(cat .kube/config)"
-hactl certs check --within 100 >out 2>errors && die "the CA expires in 30 days: $(cat out errors)"
+patiently "$HACTL" certs check --within 100 >out 2>errors && die "the CA expires in 30 days: $(cat out errors)"
 renew && ! grep renewed.cert out || die "$(cat out)"
-hactl certs renew --all --within 10d >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"
+hactl certs renew $untried --all --within 10d >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"
 
 # ---- those that a manifest or a kubeconfig names count, wherever they are; others do not
 mkdir own
@@ -99,7 +101,7 @@ cat >"$etc/manifests/kube-apiserver.yaml" <<END
   containers: [{command: [--tls-sni-cert-key=/tls/api.pem, --secure-port=$api], volumeMounts: [{name: a, mountPath: /tls}]}],
   volumes: [{name: a, hostPath: {path: $work/own}}]}}
 END
-hactl certs check --within 5d >out 2>errors && die "$(cat out)"
+patiently "$HACTL" certs check --within 5d >out 2>errors && die "$(cat out)"
 grep -Eq "^m1 +$work/own/api.pem .* [23] days" out && grep -Eq '^m1 +kubelet.conf .* [34] days' out && ! grep unused out || die "$(cat out errors)"
 sign 400 >own/kubelet.pem
 status=0

@@ -62,6 +62,7 @@ prints 'offers_containerd=yes newer=containerd 1.7.24~ds1-6+deb13u1 offers_conta
 
 for case in 'removes:would remove docker.io' 'install:cannot be installed' 'start:does not start, so 1.7.24 was put back' \
 	"cri:plugin 'cri'" 'settings:ignores .*config_path' 'rare:ignores .*: rare, .*delete them' 'runc:cannot run a container'; do
+	sampled 3 || continue
 	! run upgrade upgrade FAULT="${case%%:*}" && grep -q "${case#*:}" said || die "$case: $(cat said)"
 	has 1.7.24 containerd
 done

@@ -51,6 +51,7 @@ cat >kernel <<END
 END
 report 10.0.0.9
 [ -z "$(section kernel)" ] || die "a pod at its limit: $(section kernel)"
+[ "${FULL:-}" ] || sed -i '/^section disk/,/^$/d' script # it starts a third of the processes
 echo "[$now.000004] Out of memory: Killed process 3 (etcd)" >>kernel
 report 10.0.0.9
 section kernel | grep -q 'process 3' || die "the kernel's word is missing: $(section kernel)"

@@ -1,6 +1,7 @@
 """docs.py PAGE...: checks the examples in Markdown, manual pages and scripts with $HACTL. Runs none of them.
 
 A YAML block is a part of hactl.yaml, unless it has another apiVersion or begins with a comment that names its file.
+With EVERY_NTH=N, it checks a sample, which SEED chooses.
 """
 import collections
 import functools
@@ -10,6 +11,7 @@ import re
 import shlex
 import subprocess
 import sys
+import zlib
 
 # Fields in running text that are neither in hactl.yaml nor in a kubeadm file. Options, which have a dash, need no entry.
 FOREIGN = {"hostNetwork", "ipam.mode", "l7Proxy", "envoy.enabled", "kubeProxyReplacement", "k8sServiceHost", "encapsulation",
@@ -154,9 +156,16 @@ def examples(name):
     return markdown(page) if name.endswith(".md") else manual(page)
 
 
+def is_sampled(example):
+    nth = int(os.environ.get("EVERY_NTH", 1))
+    return nth == 1 or (zlib.crc32(example.encode()) + int(os.environ["SEED"])) % nth == 0
+
+
 counts = collections.Counter()
 for name in sys.argv[1:]:
     for check, example in examples(name):
+        if not is_sampled(example):
+            continue
         counts[check.__name__] += 1
         if fault := check(example):
             counts["wrong"] += 1

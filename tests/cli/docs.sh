@@ -5,6 +5,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 awk -f "$tests/cli/commands.awk" "$top/README.md" "$top"/docs/*.md | sed -n "/ -- '/!s/ [>|].*//; /^hactl /p" | sort -u >commands
 [ "$(wc -l <commands)" -gt 15 ] || die "no commands in the documents"
 while read -r command; do
+	sampled 4 || continue
 	status=0
 	case $command in 'hactl adopt '*) : >hactl.yaml ;; *) rm -f hactl.yaml ;; esac # or it would contact its host
 	eval "$command" >out 2>&1 </dev/null || status=$? # there is no hactl.yaml here
@@ -15,7 +16,7 @@ while read -r command; do
 done <commands
 
 hactl document man >commands.man
-python3 "$tests/cli/docs.py" "$top/README.md" "$top"/docs/*.md "$top"/docs/reference/*.md "$top"/docs/examples/*.sh "$top"/man/*.in commands.man >out 2>&1 || die "$(cat out)"
+EVERY_NTH=$([ "${FULL:-}" ] && echo 1 || echo 4) SEED=$SEED /usr/bin/python3 "$tests/cli/docs.py" "$top/README.md" "$top"/docs/*.md "$top"/docs/reference/*.md "$top"/docs/examples/*.sh "$top"/man/*.in commands.man >out 2>&1 || die "$(cat out)"
 
 cat >wrong.md <<'END'
 `kubernetesVersion: new`, `vip.prempt`, `schedulabel: true`, `provider: mine` and `hactl apply --instal-all`.
@@ -35,4 +36,4 @@ for n in m1; do
 ```
 END
 printf '%s\n' '.BR "vip.provider: mine" ,' .nf 'hactl status \-\-bad' .fi >wrong.man
-! python3 "$tests/cli/docs.py" wrong.md wrong.man >out && [ "$(grep -c '^wrong\.' out)" = 11 ] || die "wrong examples pass: $(cat out)"
+! /usr/bin/python3 "$tests/cli/docs.py" wrong.md wrong.man >out && [ "$(grep -c '^wrong\.' out)" = 11 ] || die "wrong examples pass: $(cat out)"

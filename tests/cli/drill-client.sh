@@ -13,7 +13,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a
 cp cert $account/ca.crt
 printf %900s '' | tr ' ' t >$account/token
 printf 'search kube-system.svc.our.test svc.our.test our.test\nnameserver 127.0.0.1\n' >pod/etc/resolv.conf
-python3 "$tests/cli/drill-client.py" >mock 2>mock.errors &
+/usr/bin/python3 "$tests/cli/drill-client.py" >mock 2>mock.errors &
 servers=$!
 await 'the servers' test -s mock
 sed "s/^DNS_PORT=.*/$(cat mock)/; s/^IDLE=.*/IDLE=1 PING=1/; s/^WATCHES=.*/WATCHES=1/" "$tests/../templates/drill-client.sh" >client

@@ -117,6 +117,7 @@ rm kubernetes/kubelet.conf
 printf '#!/bin/sh\ncat dump\n' >bin/containerd
 runtime() { printf '  [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.%s.options]\n    SystemdCgroup = %s\n' "$@"; }
 for row in 'runc false true cgroupfs' 'runc true false' 'nvidia true false cgroupfs' 'nvidia false true' 'kata true false'; do
+	sampled 2 || continue
 	set -- $row
 	{ echo "default_runtime_name = \"$1\""; runtime runc $2; runtime nvidia $3; } >dump
 	facts
@@ -181,6 +182,7 @@ done
 yes "#" | head -c 500000 >>kubernetes/admin.conf
 facts
 [ "$(wc -c <facts)" -lt 200000 ] && grep -q healthcheck-client.key=key facts || die "a large file crowds out the rest"
+[ "${FULL:-}" ] || echo 'a: 1' >kubernetes/admin.conf
 
 # ---- nothing needs room in /tmp, where an old bash keeps here-documents
 printf '#!/bin/sh\necho Id=kubelet.service; echo ActiveState=active\n' >bin/systemctl
@@ -203,6 +205,7 @@ outdated 9700 || die "it started at 1097.9: $(cat errors)"
 # ---- keepalived's name for the directory of its file
 mkdir -p keepalived
 for row in '${_PWD}/conf.d /conf.d/hactl.conf' '$_PWD /hactl.conf' 'conf.d /conf.d/hactl.conf' '${DIR}/a /keepalived.conf'; do
+	sampled 2 || continue
 	echo "include ${row% *}/*.conf" >keepalived/keepalived.conf
 	(export keepalived_dir="$work/keepalived" && facts)
 	grep -qx "keepalived_conf=$work/keepalived${row#* }" facts || die "$row: $(grep ^keepalived_conf facts)"

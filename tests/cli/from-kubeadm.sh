@@ -34,7 +34,7 @@ hactl upgrade plan -o json 2>errors | jq -e .error.kind >out || die "no error in
 
 # Each row of the page, typed as it stands: hactl gives its advice, or takes the words.
 hactl document from-kubeadm >page.md
-python3 - <<'END'
+/usr/bin/python3 - <<'END'
 import os, re, subprocess
 
 def hactl(line):
@@ -54,7 +54,7 @@ for words, *after, advice in rows:
             usage = hactl(f"{line} x --help").stdout
             assert usage and (after or f"Usage: hactl {line} [" in usage), f"no advice for '{line}'"
 END
-python3 "$tests/cli/docs.py" page.md >out 2>&1 || die "$(cat out)"
+/usr/bin/python3 "$tests/cli/docs.py" page.md >out 2>&1 || die "$(cat out)"
 [ ! -e "$XDG_STATE_HOME" ] || die "a run has begun"
 
 # Nodes and values can have kubeadm's words as names. Each command ends before it connects.

@@ -148,12 +148,14 @@ config "$address:6443" 'provider: none' >hactl.yaml
 config api.example:6443 'address: 192.0.2.9, interface: eth9' 'workers: [{name: w1, address: 127.0.0.2}]' >new.yaml
 
 mkdir said
-# says COMMAND...: as text and as JSON; a sample has the JSON of 'status' and 'etcd' only
+# says COMMAND...: as text and as JSON. A sample has 'status', also as JSON, and some others. It lacks 'remove' on a
+# member, which repeats its requests for a quarter of a minute.
 says() {
+	case ${FULL:+all}$n:$* in member:status) ;; member:remove*) return 0 ;; *) sampled 4 || return 0 ;; esac
 	outputs="text json"
 	case ${FULL:+all}$1 in all* | status | etcd) ;; *) outputs=text ;; esac
 	for output in $outputs; do
-		hactl "$@" -o $output </dev/null >"said/$n $* $output" 2>errors && status=0 || status=$?
+		$([ "$1" != status ] || echo patiently) "$HACTL" "$@" -o $output </dev/null >"said/$n $* $output" 2>errors && status=0 || status=$?
 		[ $status -lt 128 ] && [ $status != 2 ] || die "$*: exit $status: $(cat errors)"
 		cat errors >>"said/$n $* $output"
 	done
@@ -195,8 +197,10 @@ for command; do
 	says $command
 done
 hostile check said/* || die "a command let it through"
-for name in alarm cert cri_others effect endpoint_addresses etcd-version holder hostname keepalived kubeadm kubelet listen locked_by lost member \
-	message node outdated peer pki pod reason refusal runtime status_last_words status_server stranger taint taint-value; do
+names='alarm cert cri_others effect endpoint_addresses etcd-version holder hostname keepalived kubeadm kubelet listen locked_by lost member
+	message node outdated peer pki pod reason refusal runtime status_last_words status_server stranger taint taint-value'
+[ "${FULL:-}" ] || names='alarm lost member message outdated reason runtime stranger' # those of 'status'
+for name in $names; do
 	grep -qa "@$name@" said/*text || die "no command says the words of '$name': $(grep -a 'in time\|timed out' said/*text)"
 done
 
@@ -207,6 +211,7 @@ printf 'apiVersion: kubeadm.k8s.io/v1beta3\nkind: ClusterConfiguration # evil%s\
 { cat hactl.yaml; echo 'kubeadm: {config: kubeadm.yaml}'; } >file.yaml
 migrate='config migrate --old-config kubeadm.yaml'
 for command in "$migrate" "$migrate --diff" 'config render kubeadm -c file.yaml --kubeadm-version v1.34.3'; do
+	sampled 3 || continue
 	hactl $command >piped 2>errors || die "$command: $(cat errors)"
 	grep -q "evil$marks" piped || die "$command changes what goes to a pipe: $(cat piped)"
 	TERM=xterm "$tests/lab/typist.py" -- "$HACTL" $command >"said/$command"
@@ -217,6 +222,7 @@ grep -q "evil$marks" new-kubeadm.yaml || die "a file is changed"
 # ---- and nodes, to a terminal that hactl itself steers
 echo '/^end=1$/e cat facts' >how
 for command in "exec -- cat $work/words" status 'apply --dry-run' ${FULL:+'certs check' taint}; do
+	sampled 3 || continue
 	TERM=xterm "$tests/lab/typist.py" -- "$HACTL" $command >said/shown || :
 	grep -q '@[a-z-]*@' said/shown || die "$command on a terminal: $(cat said/shown)"
 	hostile check said/shown || die "$command on a terminal"

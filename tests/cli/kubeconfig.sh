@@ -3,6 +3,7 @@
 
 cluster_of_one
 can_sign
+hactl() { patiently "$HACTL" "$@"; }
 
 # ---- kubectl merges; in a sample or without the real one, a small one that reads only files like these
 [ "${FULL:-}" ] && command -v kubectl >/dev/null || {
@@ -99,9 +100,9 @@ grep -q 'namespace: mine' own || die "the namespace is gone: $(cat own)"
 sed -i "s/^users:/- context: {cluster: other, user: prod}\n  name: other\n&/; s/client-cert.*/token: abc}/" shared
 gets 0 "this one is named 'prod-2'" env KUBECONFIG="$work/shared" "$HACTL" kubeconfig
 grep -q 'token: abc' shared || die "another cluster's login is gone: $(cat shared)"
-gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --out shared
+! sampled 4 || gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --out shared
 chmod 400 own
-gets 1 "$work/own: read-only" env KUBECONFIG="$work/own" "$HACTL" kubeconfig
+! sampled 4 || gets 1 "$work/own: read-only" env KUBECONFIG="$work/own" "$HACTL" kubeconfig
 if [ "$(id -u)" = 0 ]; then
 	chmod 600 own
 	chown 65534 own
@@ -117,12 +118,12 @@ refuses() {
 	gets "$1" "$work/.kube/config:" hactl kubeconfig
 	cmp dotfiles/config bad || die "$2: the file was changed"
 }
-refuses 3 's/^clusters:/clusters: [/'
-refuses 1 's/^    server:/    certificate-authority: missing.crt\n&/'
+! sampled 4 || refuses 3 's/^clusters:/clusters: [/'
+! sampled 4 || refuses 1 's/^    server:/    certificate-authority: missing.crt\n&/'
 
 { cat before; echo ---; cat before; } >two
 cp two dotfiles/config
-gets 1 'has several documents' hactl kubeconfig
+! sampled 4 || gets 1 'has several documents' hactl kubeconfig
 cmp dotfiles/config two || die "the file was changed"
 cp before dotfiles/config
 runs=
@@ -136,11 +137,11 @@ cp before dotfiles/config
 mkdir broken
 printf '#!/bin/sh\n' >broken/kubectl
 chmod +x broken/kubectl
-gets 1 "kubectl's output" env PATH="$work/broken:$PATH" "$HACTL" kubeconfig
+! sampled 4 || gets 1 "kubectl's output" env PATH="$work/broken:$PATH" "$HACTL" kubeconfig
 cmp dotfiles/config before || die "a kubectl that prints nothing empties the file"
 mkfifo pipe
-gets 1 'not a regular file' env KUBECONFIG="$work/pipe" "$HACTL" kubeconfig
-gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --out dotfiles/config
+! sampled 4 || gets 1 'not a regular file' env KUBECONFIG="$work/pipe" "$HACTL" kubeconfig
+! sampled 4 || gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --out dotfiles/config
 cmp dotfiles/config before || die "--out replaced other clusters"
 gets 2 'is not a name' hactl kubeconfig --context ../x
 
@@ -148,16 +149,16 @@ gets 2 'is not a name' hactl kubeconfig --context ../x
 alone() { env PATH=/nonexistent "$HACTL" kubeconfig --admin "$@"; }
 gets 0 "run 'export KUBECONFIG=$work/.kube/prod.yaml'" alone
 cmp .kube/prod.yaml once || die "not the same: $(cat .kube/prod.yaml)"
-gets 0 "$work/.kube/prod.yaml written" alone
+! sampled 4 || gets 0 "$work/.kube/prod.yaml written" alone
 cp before .kube/prod.yaml
-gets 1 "$work/.kube/prod.yaml: exists, and is not a kubeconfig of this cluster; choose another name with --context" alone
+! sampled 4 || gets 1 "$work/.kube/prod.yaml: exists, and is not a kubeconfig of this cluster; choose another name with --context" alone
 cmp .kube/prod.yaml before || die "another cluster's file was replaced"
 gets 0 "$work/.kube/a.yaml written" alone --context a
 [ "$(grep -c 'name: a$' .kube/a.yaml)" = 3 ] || die "not its names: $(cat .kube/a.yaml)"
 
 # ---- a node that sends the operator elsewhere
 sed -i.good "s#https://127.0.0.1:$api#https://203.0.113.6:6443#" "$etc/admin.conf"
-gets 3 "m1 belongs to the cluster at '203.0.113.6:6443'" hactl kubeconfig --admin
+! sampled 4 || gets 3 "m1 belongs to the cluster at '203.0.113.6:6443'" hactl kubeconfig --admin
 mv "$etc/admin.conf.good" "$etc/admin.conf"
 
 # ---- a certificate for each person
@@ -173,6 +174,7 @@ prints 'subject=O = devs, O = ops, CN = joe' subject joe.conf
 gets 2 '--user needs --out FILE' hactl kubeconfig --user jane
 gets 2 '--user needs --group' hactl kubeconfig --user jane --out jane.conf
 for valid in 8h=480m 2=2880m; do
+	sampled 2 || continue
 	gets 0 'short.conf written' hactl kubeconfig --valid "${valid%=*}" --out short.conf
 	prints "${valid#*=}" cat period
 done
@@ -180,7 +182,7 @@ gets 2 '--valid needs --out FILE' hactl kubeconfig --valid 3d
 gets 2 "--valid: '3w' is not a time" hactl kubeconfig --valid 3w --out jane.conf
 gets 2 'leave out --user' hactl kubeconfig --admin --valid 3d
 rm "$etc/pki/ca.key"
-gets 1 'use --admin' hactl kubeconfig
+! sampled 4 || gets 1 'use --admin' hactl kubeconfig
 
 # ---- with proxies, admin.conf has an address that only nodes reach. Only m1 runs an API server.
 openssl req -x509 -key api.key -days 30 -subj /CN=api -CA api.crt -CAkey api.key \
@@ -226,13 +228,14 @@ prints '127.0.0.1 127.0.0.5 127.0.0.6' servers_in mine
 
 # ---- another cluster has the same names
 sed 's/127.0.0/203.0.113/; s/authority-data: .*/authority-data: QQ==/' mine >twin
-gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --admin --out twin
+! sampled 4 || gets 1 'is not a kubeconfig of this cluster' hactl kubeconfig --admin --out twin
 gets 0 "switched to context 'prod-2-m1'" env KUBECONFIG="$work/twin" "$HACTL" kubeconfig --admin
 prints 3 grep -c 203.0.113 twin
 
 # ---- an endpoint replaces the contexts of the servers, and one from before the proxies
 printf 'endpoint: 127.0.0.99\nvip: {provider: none}\n' >>hactl.yaml
 for file in mine once; do
+	sampled 2 || continue
 	gets 0 "switched to context 'prod'" env KUBECONFIG="$work/$file" "$HACTL" kubeconfig --admin
 	prints 127.0.0.99 servers_in $file
 done

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Each link and picture in the documents leads to a file and heading that exist, and README.md lists every page.
-cd "$(dirname "$0")/../.." && exec python3 - <<'END'
+cd "$(dirname "$0")/../.." && exec /usr/bin/python3 - <<'END'
 import pathlib, re, sys
 
 def anchors(page):

@@ -10,11 +10,13 @@ refuses() { # WORDS LINE
 	done
 }
 for login in u:s3cret u:s3/cret 'u:s3 cret' 'u:s?#"cret' u:s@cret a@b.org:s3cret :s3cret u:12/cret s3cret; do
+	sampled 4 || continue
 	refuses 'set loginFile' "mirrors: {kubernetes: {url: 'https://$login@m'}}"
 	refuses 'set loginFile' "addons: [{name: a, chart: 'oci://$login@m/a', version: 1.0.0}]"
 	refuses 'set urlFile' "proxy: {url: '$login@m:3128'}"
 done
 for login in u:s3cret u:s3/cret 'u:s3 cret' u:s@cret; do
+	sampled 4 || continue
 	refuses urk "download: {urk: 'https://$login@m'}"
 	refuses 'not valid' "kubernetesVersion: 'ftp://$login@m'"
 	! hactl status --config "https://$login@m" >out 2>&1 || die "an address counts as a file"

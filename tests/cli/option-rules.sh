@@ -18,7 +18,6 @@ needs() { for pattern; do has "$pattern" || die "$name lacks $pattern"; done; }
 parses() { hactl "$@" --help >out 2>&1 || die "$*: $(cat out)"; }
 
 check_times() {
-	! grep -E -e '=(SECONDS|MINUTES|HOURS|DAYS|MS|DURATION) |=N .*(second|minute|hour|day|long)' options || die "$name: use OPT_TIME"
 	sed -n 's/.*\(--[a-z-]*\)=TIME .*/\1/p' options >timed
 	while read -r option; do
 		parses "$@" "$option" 1500ms "$option" 90s "$option" 1m30s "$option" 8h "$option" 2d
@@ -41,8 +40,11 @@ check_repeats() {
 check_command() {
 	name=$* kind=$(kind_of "$*")
 	awk '/^  (-.,|   ) --/ { print "" } { $1 = $1; printf "%s ", $0 } !NF { print "" }' help | grep -e '^-' >options
-	check_times "$@"
-	check_repeats "$@"
+	! grep -E -e '=(SECONDS|MINUTES|HOURS|DAYS|MS|DURATION) |=N .*(second|minute|hour|day|long)' options || die "$name: use OPT_TIME"
+	if sampled 5; then
+		check_times "$@"
+		check_repeats "$@"
+	fi
 	! has '^--force ' || needs '^--force the same as --'
 	[ "$kind" != files ] || return 0
 	needs '^--timeout=TIME ' '^-o, --output=text.json'

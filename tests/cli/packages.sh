@@ -104,7 +104,7 @@ fake dnf '[ ! -s locked ] || { sed -i 1d locked; echo "Failed to obtain rpm tran
 seq 2 >locked
 run install extras=tar && grep -q 'transaction lock' said && [ "$(grep -c '^dnf install' calls)" = 3 ] || die "$(cat said calls)"
 mkdir kit tree/repodata && echo list >tree/repodata/repomd.xml && tar -cf kit/Packages -C tree repodata
-ln -s "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
+ln -s /usr/bin/python3 bin/python3
 run needs kit=kit list= files=tar.rpm && [ -s kit/repodata/repomd.xml ] || die "a kit without tar: $(cat said)"
 run source how=gone name=kernel-modules-extra-6.12
 prints "run 'dnf install --best kernel kernel-modules-extra'" cat said

@@ -34,7 +34,7 @@ S
 probe() {
 	for mtu in 1500 9000; do
 		unshare -nm sh path $mtu perl "$templates/netprobe.pl" "$1" >perl.$mtu &
-		unshare -nm sh path $mtu python3 "$templates/netprobe.py" "$1" >python.$mtu &
+		unshare -nm sh path $mtu /usr/bin/python3 "$templates/netprobe.py" "$1" >python.$mtu &
 	done
 	wait
 	grep -q net_large perl.1500 && grep -q net_large python.1500 && grep -q ' ok$' perl.9000 && grep -q ' ok$' python.9000

@@ -1,8 +1,11 @@
-"""proxy.py [CASE]: runs a case of proxy.sh in an empty network namespace, or lists the cases."""
+"""proxy.py [CASE]: runs a case of proxy.sh in an empty network namespace, or lists the cases.
+
+HAProxy's clock has no stand-in. So only with FULL=1 does it keep its timeouts, and are the cases listed that reach one."""
 import contextlib
 import csv
 import ctypes
 import math
+import os
 import re
 import signal
 import socket
@@ -15,9 +18,11 @@ import time
 
 SO_ATTACH_FILTER, SO_DETACH_FILTER = 26, 27
 DROP_ALL = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))  # BPF: return 0
-PATIENCE_S = 60
+PATIENCE_S = 300
 ETCD_TIMEOUT_S = 2
 CASES = {}
+FULL = bool(os.environ.get("FULL"))
+TIMED = re.compile("power_cut|.*one_dead|own_server|returns_|busy|frozen")
 
 
 def spawn(work, *args):
@@ -76,12 +81,11 @@ class Server:
         time.sleep(max(0, began + ETCD_TIMEOUT_S - time.monotonic()))
         return 500, "[+]ping ok\n[-]etcd failed: reason withheld\n[+]shutdown ok\nreadyz check failed\n"
 
-    def lose_etcd(self, caches, after_s=0, for_s=math.inf):
-        begin = time.monotonic() + after_s
-        self.caches, self.stall = caches, (begin, begin + for_s)
+    def lose_etcd(self, caches, at=None):
+        self.caches, self.stall = caches, (at or time.monotonic(), math.inf)
 
-    def regain_etcd(self):
-        self.stall = (math.inf, math.inf)
+    def regain_etcd(self, at=0):
+        self.stall = (self.stall[0], at)
 
     def shut_down(self):
         self.status, self.body = 500, "[+]etcd ok\n[-]shutdown failed: reason withheld\nreadyz check failed\n"
@@ -153,6 +157,17 @@ def await_checks(server, count):
     wait(f"{count} checks of {server.name}", lambda: server.checks >= goal)
 
 
+def stall_until(proxy, states, *plans):
+    """A plan is a server, whether it caches, and the seconds from and to which it lacks etcd. The ends wait for the states."""
+    began = time.monotonic()
+    for server, caches, from_s, _ in plans:
+        server.lose_etcd(caches, began + from_s)
+    proxy.becomes(states)
+    began = max(began, time.monotonic() - min(to_s for *_, to_s in plans))
+    for server, _, _, to_s in plans:
+        server.regain_etcd(began + to_s)
+
+
 def case(variant="", conf="worker.conf", **options):
     def add(work):
         CASES[work.__name__ + variant] = (work, conf, options)
@@ -193,9 +208,7 @@ def shutdown(proxy, m1, m2, m3):
 @case("_cached", caches=(True, True, True))
 @case("_mixed", caches=(True, False, True))
 def stall(proxy, m1, m2, m3, caches):
-    for server, cached, after_s in zip((m1, m2, m3), caches, (0, 2, 2)):
-        server.lose_etcd(cached, after_s, for_s=12)
-    proxy.becomes("NOLB NOLB NOLB")
+    stall_until(proxy, "NOLB NOLB NOLB", *zip((m1, m2, m3), caches, (0, 2, 2), (12, 14, 14)))
     proxy.becomes("UP UP UP")
     proxy.has(new=ALL, kept=ALL)
 
@@ -204,9 +217,7 @@ def stall(proxy, m1, m2, m3, caches):
 def stall_with_one_dead(proxy, m1, m2, m3):
     m1.power_off()
     proxy.becomes("DOWN UP UP")
-    m2.lose_etcd(True, 0, for_s=13)
-    m3.lose_etcd(False, 2, for_s=9)
-    proxy.becomes("DOWN NOLB NOLB")
+    stall_until(proxy, "DOWN NOLB NOLB", (m2, True, 0, 13), (m3, False, 2, 11))
     proxy.becomes("DOWN UP UP")
     proxy.has(new="m2 m3", kept="m2 m3")
 
@@ -316,6 +327,8 @@ def run(name):
     with open(conf) as source, open(name + ".cfg", "w") as copy:
         text = source.read().replace("\ndefaults\n", "\ndefaults\n\toption log-health-checks\n")
         text = re.sub("/run/hactl-haproxy-(local|admin)", "unix@" + name, text.replace("/dev/log", "stderr"))
+        if not FULL and not TIMED.match(name):
+            text = re.sub(r"timeout (connect|check) \w+", rf"timeout \1 {PATIENCE_S}s", text)
         copy.write(text.replace("/run/hactl-haproxy", name + "-alive"))
     with open(name + ".log", "w") as log:
         haproxy = subprocess.Popen(["haproxy", "-db", "-f", name + ".cfg"], stderr=log)
@@ -338,4 +351,4 @@ if __name__ == "__main__":
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
         run(sys.argv[1])
     else:
-        print(*CASES)
+        print(*(name for name in CASES if FULL or not TIMED.match(name)))

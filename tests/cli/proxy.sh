@@ -35,4 +35,6 @@ unshare -n true 2>/dev/null || { echo "NOT TESTED: this machine has no network n
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api -keyout api.key -out api.crt 2>/dev/null
 
 # They mostly wait, so all run at once.
-echo "${CASES:-$(/usr/bin/python3 "$tests/cli/proxy.py")}" | xargs -n 1 -P 0 unshare -n /usr/bin/python3 "$tests/cli/proxy.py"
+cases=${CASES:-}
+[ "$cases" ] || for name in $(/usr/bin/python3 "$tests/cli/proxy.py"); do ! sampled 4 || cases="$cases $name"; done
+echo "$cases" | xargs -n 1 -P 0 unshare -n /usr/bin/python3 "$tests/cli/proxy.py"

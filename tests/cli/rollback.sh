@@ -54,12 +54,14 @@ change value=d && sed -i 's/d$/mine/' "$api" && change how=undo && has 4 v2 mine
 
 # A kubelet that starts may still see its Node's room from before the rollback, and refuse the control plane.
 for case in 0:0:1 1:0:2 2:4:2; do
+	sampled 3 || continue
 	fresh && change written= restarts=kubelet && : >"$top/starts"
 	change how=undo refusals=${case%%:*}
 	[ "${case#*:}" = "$status:$(wc -l <"$top/starts")" ] || die "$case: $status, $(wc -l "$top/starts"), $(cat said)"
 done
 
 for release in present earlier; do
+	sampled 3 || continue
 	event="$release, continued"
 	fresh && change value=bad policy=one cut=yes && leave_as $release
 	change value=bad cut=yes
@@ -72,8 +74,11 @@ for release in present earlier; do
 	touch "$state/trying" # another interrupted attempt
 	change value=bad && has 3 v2 b
 	prints one cat "$top/the policy"
+done
 
+for release in present earlier; do
 	for file in pki/ca.crt pki/sa.pub pki/front-proxy-client.crt bin/kubelet 'the policy'; do
+		sampled 10 || continue
 		event="$release, new $file"
 		fresh && change value=b policy=one cut=yes && leave_as $release
 		echo later >"$top/$file"
@@ -82,16 +87,18 @@ for release in present earlier; do
 	done
 done
 
-event='copies of logins from an earlier release'
-fresh && change value=b cut=yes && leave_as earlier
-mkdir "$state/before$pki" && echo expired >"$state/before$pki/apiserver.crt"
-change value=bad && has 3 v1 a
-prints first cat "$pki/apiserver.crt"
-echo 'client-certificate-data: new' >"$top/admin.conf"
-change value=b cut=yes && leave_as earlier
-echo 'client-certificate-data: leaked' >"$state/before$top/admin.conf"
-change value=bad && has 3 v1 b
-grep -q new "$top/admin.conf" || die "the leaked login is back"
+if sampled 3; then
+	event='copies of logins from an earlier release'
+	fresh && change value=b cut=yes && leave_as earlier
+	mkdir "$state/before$pki" && echo expired >"$state/before$pki/apiserver.crt"
+	change value=bad && has 3 v1 a
+	prints first cat "$pki/apiserver.crt"
+	echo 'client-certificate-data: new' >"$top/admin.conf"
+	change value=b cut=yes && leave_as earlier
+	echo 'client-certificate-data: leaked' >"$state/before$top/admin.conf"
+	change value=bad && has 3 v1 b
+	grep -q new "$top/admin.conf" || die "the leaked login is back"
+fi
 
 # ---- certificates
 pair() { echo "$status $(cat "$pki/apiserver.crt") $(cat "$pki/apiserver.key") $(stat -Lc %a "$pki/apiserver.key")"; }
@@ -112,10 +119,12 @@ done
 
 # A kubelet can crash at its start by chance. Only a second crash counts against the change.
 for case in 1:0 2:3; do
+	sampled 2 || continue
 	fresh && change written= restarts=kubelet crashes=${case%:*}
 	[ "$status" = "${case#*:}" ] || die "settings, $case: $status, $(cat said)"
 done
 for case in '1:0 good' '2:1 first'; do
+	sampled 2 || continue
 	fresh && run security/kubelet-serving cert=good restarts=yes address=127.0.0.1 crashes="${case%:*}"
 	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:}" ] || die "a certificate, $case: $status, $(cat said)"
 done

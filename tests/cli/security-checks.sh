@@ -143,7 +143,7 @@ workers: [{name: w1, address: 127.0.0.1}]
 END
 touch -d tomorrow config
 report 7 -o json
-python3 - <<'END' || die "$(cat out)"
+/usr/bin/python3 - <<'END' || die "$(cat out)"
 import json
 report = json.load(open("out"))
 checks = {c["id"]: c for c in report["checks"]}

@@ -9,5 +9,6 @@ stand_in ssh-add 'await "the socket" test -e "$work/early"' "$(command -v ssh-ad
 ssh-keygen -q -t rsa -b 2048 -N '' -f rsa
 cat rsa.pub >>id.pub
 sed -i 's/identityFile: id,/identityFile: rsa,/' hactl.yaml
-PATH=$work/bin:$PATH hactl exec --no-sudo m1 -- echo in >out 2>&1 || die "$(cat out)"
+PATH=$work/bin:$PATH
+patiently "$HACTL" exec --no-sudo m1 -- echo in >out 2>&1 || die "$(cat out)"
 [ -e refused ] || die "it has not used its own agent"

@@ -9,7 +9,7 @@ in_bash() { printf '#!/bin/bash\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 in_bash printf 'printf "$@"'
 in_bash nsenter 'exec "${@:4}"'
 in_bash ping :
-python3 -c '
+/usr/bin/python3 -c '
 import socket, sys
 with socket.socket(type=socket.SOCK_DGRAM) as s:
     s.bind(("127.0.0.1", 0))

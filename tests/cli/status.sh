@@ -2,6 +2,7 @@
 . "$(dirname "$0")/lib.sh"
 
 cluster_of_one
+hactl() { patiently "$HACTL" "$@"; }
 mkdir -p .state/hactl/prod
 touch .state/hactl/prod/snapshot
 echo 'maintenance: {renewCertificates: true}' >>hactl.yaml
@@ -46,17 +47,15 @@ done
 
 # A node that is too slow to report its state: the API servers are asked from here.
 stand_in ip ': >"$work/asked"' idle && mv bin/ip "$tools"
-too_slow() {
-	sed "s/connectTimeout: ${PATIENCE}s/connectTimeout: $1s/" hactl.yaml >hasty.yaml
-	hactl status -c hasty.yaml >out 2>errors && status=0 || status=$?
-	[ -e asked ]
-}
-long_enough 11 too_slow
+sed "s/connectTimeout: ${PATIENCE}s/connectTimeout: 11s/" hactl.yaml >hasty.yaml
+(await 'the script' test -e asked && skip_time 11) &
+status=0
+hactl status -c hasty.yaml >out 2>errors || status=$?
 [ "$status" = 7 ] || die "a slow node: exit status $status: $(cat errors out)"
 grep -Eq "^endpoint +127.0.0.1:$api answers in [0-9]+ ms" out || die "a slow node: $(cat out)"
 grep -Eq '^  m1: does not report its state in time; its load is [0-9.]+ on [0-9]+ CPUs?; ' out || die "a slow node: $(cat out)"
 ! grep -q unreachable out || die "a slow node is unreachable: $(cat out)"
 if [ "${FULL:-}" ]; then # it gets all of a raised ssh.connectTimeout
 	printf '#!/bin/sh\nrm "$0"\nexec sleep 8\n' >"$tools/ip"
-	hactl certs check --within 5d >out 2>&1 || die "with a long timeout: $(cat out)"
+	"$HACTL" certs check --within 5d >out 2>&1 || die "with a long timeout: $(cat out)"
 fi

@@ -13,7 +13,7 @@ with() { printf '%s\n' 'apiVersion: hactl/v1' 'kind: Cluster' 'endpoint: 10.0.0.
 
 # ---- fields
 
-hactl config schema | python3 -c '
+hactl config schema | /usr/bin/python3 -c '
 import json, sys
 def walk(schema, start, end):
     for name, field in schema.get("properties", {}).items():
@@ -24,6 +24,7 @@ def walk(schema, start, end):
 walk(json.load(sys.stdin), "", "")' >empty
 [ "$(wc -l <empty)" -gt 50 ] || die "the walk misses fields: $(cat empty)"
 while read -r name line; do
+	sampled 5 || continue
 	with "$line"
 	! hactl config validate --strict >said 2>&1 || die "an empty $name is valid"
 done <empty
@@ -60,7 +61,7 @@ manager node-monitor-grace-period 40 && says 3 'needs a unit, as in 40s' config 
 manager kube-api-burst 40 && says 0 ': valid' config validate --strict --kubeadm none k.yaml
 says 0 'address: 10.0.0.13' config init 10.0.0.11,10.0.0.12-13
 hactl config init --full 10.0.0.11-13 >full.yaml 2>/dev/null
-hactl config schema | python3 -c '
+hactl config schema | /usr/bin/python3 -c '
 import json, sys
 json.load(sys.stdin, object_hook=lambda o: [print(k) for k, v in o.get("properties", {}).items() if not v.get("deprecated")] and o or o)' | sort -u |
 	grep -Evx 'value|effect' >names # of a taint, which are in its description
