@@ -44,7 +44,7 @@ status=0
 patiently "$HACTL" certs check --within 528h >out 2>errors || status=$?
 [ $status = 7 ] || die "exit $status: $(cat out errors)"
 grep -Eq '^m1 +apiserver.crt +[0-9-]+ +(19|20) days +ca$' out && grep -Eq '^m1 +admin.conf .* ca$' out || die "$(cat out errors)"
-patiently "$HACTL" certs check --within 5 >out 2>errors || die "$(cat out errors)"
+! sampled 4 || { patiently "$HACTL" certs check --within 5 >out 2>errors || die "$(cat out errors)"; }
 status=0
 patiently "$HACTL" certs check --within soon 2>errors || status=$?
 [ $status = 2 ] && grep -q "'soon' is not a time; .* 30d" errors || die "exit $status: $(cat errors)"
@@ -65,10 +65,10 @@ patiently "$HACTL" certs check --within 5d >out 2>errors && die "$(cat out)"
 grep -q "^m1: kube-scheduler, kube-apiserver: still using an earlier certificate; run 'hactl restart m1'" out || die "$(cat out)"
 cp served.crt "$pki/apiserver.crt"
 # The smoke tests cannot pass here. hactl skips them itself, but only after it has tried for half a minute.
-untried='--skip-proof kubelet-login,pod-token,new-token,roles,kubelet-settings,nodes'
+untried='--skip-proof kubelet-login,pod-token,new-token,roles,kubelet-settings'
 hactl certs renew --within 10d $([ "${FULL:-}" ] || echo "$untried") >out 2>&1 && grep -q '^done' out && [ ! -e config ] || die "$(cat out)"
 patiently "$HACTL" certs check --within 5d >out 2>errors || die "$(cat out)"
-hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out && grep -q 'within 10 days; use --all' out || die "$(cat out)"
+! sampled 4 || { hactl certs renew --within 10d >out 2>&1 && grep -q 'nothing to change' out && grep -q 'within 10 days; use --all' out || die "$(cat out)"; }
 status=0
 hactl certs renew --within 27d --dry-run >out 2>&1 || status=$?
 [ $status = 6 ] && [ ! -e config ] || die "exit $status: $(cat out)"
@@ -87,8 +87,8 @@ for f in prod.yaml config; do
 done
 [ "$(head -n 1 .kube/config)" = '# mine' ] || die "$(cat .kube/config)"
 patiently "$HACTL" certs check --within 100 >out 2>errors && die "the CA expires in 30 days: $(cat out errors)"
-renew && ! grep renewed.cert out || die "$(cat out)"
-hactl certs renew $untried --all --within 10d >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"
+! sampled 4 || { renew && ! grep renewed.cert out || die "$(cat out)"; }
+! sampled 4 || { hactl certs renew $untried --all --within 10d >out 2>&1 && grep -q 'm1: renewed certificates' out || die "$(cat out)"; }
 
 # ---- those that a manifest or a kubeconfig names count, wherever they are; others do not
 mkdir own

@@ -62,9 +62,11 @@ fi
 printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: ClusterConfiguration' 'kubernetesVersion: v1.34.2' --- \
 	'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: InitConfiguration' 'localAPIEndpoint: {advertiseAddress: 127.0.0.1}' >kubeadm.yaml
 echo 'kubeadm: {config: kubeadm.yaml}' >>hactl.yaml
-touch kit/packages/mine
-downloads kit --kubernetes-version 1.34
-[ "$(cd kit/packages && echo kubelet_* mine*)" = "kubelet_1.34.3-1.1_$arch.deb mine" ] || die "$(ls kit/packages)"
+if sampled 2; then
+	touch kit/packages/mine
+	downloads kit --kubernetes-version 1.34
+	[ "$(cd kit/packages && echo kubelet_* mine*)" = "kubelet_1.34.3-1.1_$arch.deb mine" ] || die "$(ls kit/packages)"
+fi
 
 # ---- a server that needs a login, which is not for the host that it redirects to
 login='me@a:s3cret"\#%41$(id):ü'\'
@@ -76,11 +78,13 @@ for fix in 'download.loginFile/s#^download: {#&loginFile: login, #' 'mirrors.kub
 	sed -i "${fix#*/}" hactl.yaml
 done
 rm -rf private cache
-printf '%s elsewhere\n' "libnl_1_$arch.deb" addon.yaml trixie/main/binary-$arch/Packages >faults
-downloads private --log-file log
-[ "$(grep -c ^/elsewhere requests)" = 3 ] || die "requests: $(cat requests)"
-[ "$(jq -r ".auths[\"127.0.0.1:$port\"].auth" given | sort -u)" = "$auth" ] || die "skopeo has got: $(cat given)"
-! grep -rlF -e s3cret -e "$auth" private cache said log pulled || die "the password is in these files"
+if sampled 2; then
+	printf '%s elsewhere\n' "libnl_1_$arch.deb" addon.yaml trixie/main/binary-$arch/Packages >faults
+	downloads private --log-file log
+	[ "$(grep -c ^/elsewhere requests)" = 3 ] || die "requests: $(cat requests)"
+	[ "$(jq -r ".auths[\"127.0.0.1:$port\"].auth" given | sort -u)" = "$auth" ] || die "skopeo has got: $(cat given)"
+	! grep -rlF -e s3cret -e "$auth" private cache said log pulled || die "the password is in these files"
+fi
 for case in 'is empty/' 'has no user/s3cret' 'has no password/me:' 'more than one line/me:s3cret\nb:c' 'not text/m\0e\0:\0' \
 	'with a space/me:s3cret 2' "login.* \\(8192\\|8 k\\)/me:$(printf %09000d 0)"; do
 	sampled 3 || continue

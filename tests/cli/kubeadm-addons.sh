@@ -17,6 +17,7 @@ case "\$*" in *rollout*) shift \$((\$# - 1)) && echo "\$1" >>$work/order && fals
 END
 chmod +x bin/*
 kubeadm_script >run
+# shellcheck disable=SC2119 # it needs no lines
 kubeadm_time
 
 # upgrades PHASES CHANGES: prints what has happened. The rollouts never end.

@@ -17,7 +17,7 @@ with socket.socket(type=socket.SOCK_DGRAM) as s:
     print(s.getsockname()[1], flush=True)
     packet, sender = s.recvfrom(512)
     print(packet.hex(), flush=True)
-    s.sendto(b"ha\x85\x80", sender)' $PATIENCE >heard &
+    s.sendto(b"ha\x85\x80", sender)' "$PATIENCE" >heard &
 await 'the DNS server' test -s heard
 
 { echo 'enter_pod() { pid=$$; }' && cat "$tests/../templates/status-links.sh"; } >script

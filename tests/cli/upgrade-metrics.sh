@@ -19,7 +19,7 @@ timeout "$PATIENCE" openssl s_server -accept 127.0.0.1:0 -naccept 3 -WWW -cert p
 await 'the server' grep -qs '^ACCEPT .*:' server
 port=$(sed -n 's/^ACCEPT .*://p' server)
 printf '    - --%s\n' advertise-address=127.0.0.1 "secure-port=$port" >kubernetes/manifests/kube-apiserver.yaml
-printf '#!/bin/sh\n{ echo "$*"; env; } >>called\nexec %s "$@" --max-time %s\n' "$(command -v curl)" $PATIENCE >bin/curl
+printf '#!/bin/sh\n{ echo "$*"; env; } >>called\nexec %s "$@" --max-time %s\n' "$(command -v curl)" "$PATIENCE" >bin/curl
 chmod +x bin/curl
 check() { PATH=$PWD/bin:$PATH version='' patches='' pki=$PWD/pki sh upgrade-check >out 2>&1; }
 
