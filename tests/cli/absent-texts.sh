@@ -8,7 +8,7 @@ negated='((!|not|finds_nothing) (grep|says|has_said)|(^|[{"&[:space:]] )lacks) '
 quoted="'[^']*'|\"[^\"]*\""
 for file in "$tests"/cli/*.sh "$tests"/lab/*.sh; do
 	grep -Ev "^[[:space:]]*#|$negated" "$file" >supplied || :
-	echo 'deprecated API, SECURITY VIOLATION, not used' >>supplied # kubeadm and keepalived print these
+	echo 'deprecated API, SECURITY VIOLATION, not used, Bind to port' >>supplied # kubeadm, keepalived and sshd print these
 	grep -Eo "$negated(-[a-zA-Z-]* |\"[\$][^ ]*\" )*($quoted)" "$file" | sed "s/^[^'\"]*//" |
 		grep -Eo '\<[A-Za-z]+( [A-Za-z]+)+\>' | while read -r phrase; do
 		echo "$phrase" >>phrases
