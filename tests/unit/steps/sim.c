@@ -14,6 +14,11 @@ static const struct release *sim_release(const struct sim *s)
 	return releases_get(s->releases[s->applied]);
 }
 
+static bool sim_has_super_admin(const struct sim *s)
+{
+	return releases_minor(s->releases[s->applied]) >= 29;
+}
+
 const char *sim_api_version(const struct sim *s)
 {
 	return kubeadm_api_name(sim_release(s)->api);
@@ -331,7 +336,7 @@ void sim_init(struct sim_node *n)
 	sim_file(n, "sa.pub", s->sa.pub_pem, 0644);
 	sim_file(n, "sa.key", s->sa.key_pem, 0600);
 	sim_put_admin_conf(n);
-	if (sim_release(s)->super_admin_conf)
+	if (sim_has_super_admin(s))
 		sim_put_login(n, "/etc/kubernetes/super-admin.conf", &s->super_admin);
 	n->kubelet_conf = n->apiserver = n->listed = true;
 	sim_start_etcd(n);
@@ -1097,7 +1102,7 @@ void sim_start_with(struct sim *s, const char *release)
 	s->etcd_server = cert_make(&(struct cert_spec){ .cn = "etcd", .by = &s->etcd_ca, .san = "IP:127.0.0.1" });
 	s->etcd_client = cert_make(&(struct cert_spec){ .cn = "kube-etcd-healthcheck-client", .by = &s->etcd_ca });
 	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .by = &s->ca,
-						   .org = sim_release(s)->super_admin_conf ? "kubeadm:cluster-admins" : "system:masters" });
+						   .org = sim_has_super_admin(s) ? "kubeadm:cluster-admins" : "system:masters" });
 	s->super_admin = cert_make(&(struct cert_spec){ .cn = "kubernetes-super-admin", .org = "system:masters", .by = &s->ca });
 	test_ca = s->ca; /* whom the server lets in */
 	server_start_at(&s->api, &s->api_cert, "0.0.0.0"); /* each node has an API server */
