@@ -1,7 +1,10 @@
 /* Looks things up in a node's facts. */
 #include <string.h>
 
+#include "base/pattern.h"
 #include "run/facts.h"
+
+#define USERS_KINDS "@(file|wrote|mark|package|module|sysctl|inactive)"
 
 const char *facts_kubelet_root(const struct facts *f)
 {
@@ -75,10 +78,14 @@ const char *facts_kubelet_file(const struct facts *f)
 const char *facts_own(const struct facts *f, const char *kind, const char *name)
 {
 	auto_free char *start = buf_text("%s %s%s", kind, name ?: "", name ? " " : "");
+	/* A name from the user may have spaces, so it ends at the line's last one. */
+	bool is_users = name && pattern_matches(USERS_KINDS, kind, 0);
+	size_t len = strlen(start);
 
 	for (size_t i = 0; i < f->own.n; i++)
-		if (!strncmp(f->own.v[i], start, strlen(start)))
-			return f->own.v[i] + strlen(start);
+		if (!strncmp(f->own.v[i], start, len) &&
+		    !(is_users && strchr(f->own.v[i] + len, ' ')))
+			return f->own.v[i] + len;
 	return NULL;
 }
 

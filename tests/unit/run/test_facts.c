@@ -124,11 +124,28 @@ static void subnets_are_compared_bit_by_bit(void **state)
 	assert_false(address_same("10.0.0.1", "10.0.0.11"));
 }
 
+static void a_name_is_not_found_by_its_beginning(void **state)
+{
+	const char *lines[] = { "file /etc/a copy 11", "file /etc/a  22", "file /etc/a 33", "wrote /etc/a copy ", "inactive a.b=1 2 ", "result etcd 1 2 it has failed" };
+	const struct facts f = { .own = { (char **)lines, sizeof(lines) / sizeof(*lines) } };
+
+	(void)state;
+	assert_string_equal(facts_own(&f, "file", "/etc/a"), "33");
+	assert_string_equal(facts_own(&f, "file", "/etc/a "), "22");
+	assert_string_equal(facts_own(&f, "file", "/etc/a copy"), "11");
+	assert_null(facts_own(&f, "wrote", "/etc/a"));
+	assert_non_null(facts_own(&f, "wrote", NULL));
+	assert_null(facts_own(&f, "inactive", "a.b=1"));
+	assert_non_null(facts_own(&f, "inactive", "a.b=1 2"));
+	assert_string_equal(facts_own(&f, "result", "etcd"), "1 2 it has failed");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_the_script_prints_is_understood),
 		cmocka_unit_test(things_are_found_by_name),
+		cmocka_unit_test(a_name_is_not_found_by_its_beginning),
 		cmocka_unit_test(a_script_that_broke_off_is_an_error),
 		cmocka_unit_test(whole_seconds_are_an_interval),
 		cmocka_unit_test(nonsense_is_named),
