@@ -151,6 +151,12 @@ static int64_t expiry(const struct buf *cert)
 	return block.expires;
 }
 
+/* Neither the kubelet nor maintenance can renew that one. */
+static bool ends_with_ca(const struct plan *p, const struct file *f)
+{
+	return p->node->run->inv->maintenance.renews && !strcmp(f->name, KUBELET CERTS_SELF_SIGNED);
+}
+
 /* A power cut may have come between a key and its certificate. Some end when their CA does. */
 static bool is_due(const struct plan *p, const struct file *f, const struct buf *cert)
 {
@@ -161,6 +167,8 @@ static bool is_due(const struct plan *p, const struct file *f, const struct buf 
 		return false;
 	if (p->is_pending || !pki_signed_by(cert, ca))
 		return true;
+	if (p->x->kind == ROTATE_EXTEND && ends_with_ca(p, f))
+		return expiry(cert) < expiry(ca);
 	return p->x->kind == ROTATE_EXTEND && expiry(cert) == expiry(other) &&
 	       expiry(cert) < rotate_now(p->node->run) + ROTATE_YEAR;
 }
@@ -187,6 +195,8 @@ static int reissue(const struct plan *p, const struct file *f, const struct buf 
 		keys_list_hosts(p->node, &hosts);
 		order.hosts = &hosts;
 		order.usage = "serverAuth";
+		if (ends_with_ca(p, f))
+			order.expires = expiry(&p->signer->pairs[f->pair].pub);
 	} else if (expiry(cert) > order.expires) {
 		order.expires = expiry(cert);
 	}

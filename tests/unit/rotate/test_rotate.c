@@ -565,6 +565,25 @@ static void expired_cas_can_be_extended(void **state)
 	extend_with_kills();
 }
 
+static void assert_kubelets_last(const char *line)
+{
+	hactl(0, line);
+	EACH_NODE(n)
+		assert_int_equal(ASN1_TIME_compare(X509_get0_notAfter(cert_of(file(&n->disk, KUBELET_CERT))),
+						   X509_get0_notAfter(cert_of(file(&n->disk, PKI "ca.crt")))), 0);
+}
+
+static void with_maintenance_a_kubelets_certificate_lasts_as_long_as_the_ca(void **state)
+{
+	(void)state;
+	write_local("hactl.yaml", HACTL_YAML "maintenance: {renewCertificates: true}\n");
+	assert_kubelets_last(EXTEND);
+	now = first;
+	assert_kubelets_last(ALL);
+	now = signing;
+	assert_kubelets_last(UNDO);
+}
+
 /* ---- refusals ---- */
 
 static void dry_runs_have_no_effect(void **state)
@@ -829,6 +848,7 @@ int main(void)
 		SITE_TEST(now_does_not_wait),
 		SITE_TEST(an_extension_revokes_nothing),
 		SITE_TEST(expired_cas_can_be_extended),
+		SITE_TEST(with_maintenance_a_kubelets_certificate_lasts_as_long_as_the_ca),
 		SITE_TEST(dry_runs_have_no_effect),
 		SITE_TEST(bad_input_changes_nothing),
 		SITE_TEST(keys_that_are_not_kubeadms_are_refused),
