@@ -29,6 +29,17 @@ static void check_selinux(const struct node *n)
 			booleans);
 }
 
+/* Returns the fields whose scripts call curl on the node, or NULL. */
+static const char *find_curl_users(const struct node *n)
+{
+	const struct inventory *inv = n->run->inv;
+	const struct inv_maintenance *m = &inv->maintenance;
+
+	if (n->inv->control_plane && (m->renews || m->etcd || m->every_ms))
+		return inv->shutdown_ms ? "maintenance and gracefulShutdown" : "maintenance";
+	return inv->shutdown_ms ? "gracefulShutdown" : NULL;
+}
+
 static void check_apparmor(struct node *n)
 {
 	const char *denied = n->facts.apparmor_denies;
@@ -36,6 +47,9 @@ static void check_apparmor(struct node *n)
 	if (strstr(denied, "curl") && n->inv->control_plane && run_has_vip(n->run))
 		run_warn(n, "AppArmor confines curl, so the VIP stays on this node if it stops "
 			    "serving; " HA_APPARMOR_CURL);
+	if (strstr(denied, "curl") && find_curl_users(n))
+		run_warn(n, "AppArmor confines curl, which breaks %s; " HA_APPARMOR_CURL,
+			 find_curl_users(n));
 	if (strstr(denied, "haproxy") && run_needs_haproxy(n))
 		PROBLEM(n, "apparmor-denies",
 			"AppArmor does not let HAProxy create its sockets\n"

@@ -62,6 +62,7 @@ static enum run_part everyone(const void *ctx, const struct inv_node *n)
 static int impatient; /* warnings of a timeout */
 static int loops; /* warnings of a name server */
 static int proxied; /* warnings of a proxy */
+static int confined; /* warnings of curl that name a field */
 static int newer; /* warnings of a release that hactl does not have yet */
 static int single_stack; /* warnings of a node without an IPv6 address */
 
@@ -70,6 +71,7 @@ static void collect(void *ctx, const struct run_event *e)
 	impatient += e->type == RUN_WARNING && strstr(e->text, "timeouts.kubeadm in ") && strstr(e->text, " is 300 s, but kubeadm may wait for 2400 s");
 	loops += e->type == RUN_WARNING && strstr(e->text, "CoreDNS would ask itself");
 	proxied += e->type == RUN_WARNING && strstr(e->text, "add 10.96.0.0/12 to its NO_PROXY");
+	confined += e->type == RUN_WARNING && strstr(e->text, "confines curl") && (strstr(e->text, "maintenance") || strstr(e->text, "gracefulShutdown"));
 	newer += e->type == RUN_WARNING && strstr(e->text, "Kubernetes 1.99 is newer");
 	single_stack += e->type == RUN_WARNING && strstr(e->text, "has no IPv6 address beside 10.0.0.1");
 	if (e->type == RUN_PROBLEM)
@@ -332,6 +334,24 @@ static void haproxy_needs_a_rule_of_apparmor(void **state)
 	assert_int_equal(rc, -1);
 	assert_int_equal(problems.n, 1);
 	assert_non_null(strstr(problems.v[0], "m2: AppArmor does not let HAProxy create its sockets"));
+}
+
+static void a_confined_curl_is_warned_of_for_each_field_that_needs_it(void **state)
+{
+	static const char *const fields[] = { "", "maintenance: {etcd: true}\n", "maintenance: {renewCertificates: true}\n",
+					      "maintenance: {snapshots: {every: 1h}}\n", "gracefulShutdown: 60s\n" };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+		auto_free char *lines = buf_text("vip: {provider: none}\n%s", fields[i]);
+
+		vip = lines;
+		confined = 0;
+		CHECK("", "apparmor_denies=curl \n", "");
+		vip = "";
+		assert_int_equal(rc, 0);
+		assert_int_equal(confined, i > 0);
+	}
 }
 
 static void haproxy_needs_its_own_selinux_boolean(void **state)
@@ -791,6 +811,7 @@ int main(void)
 		cmocka_unit_test(forwarding_that_kubeadm_needs_is_told_unless_ignored),
 		cmocka_unit_test(the_check_needs_no_selinux_boolean),
 		cmocka_unit_test(haproxy_needs_a_rule_of_apparmor),
+		cmocka_unit_test(a_confined_curl_is_warned_of_for_each_field_that_needs_it),
 		cmocka_unit_test(haproxy_needs_its_own_selinux_boolean),
 		cmocka_unit_test(one_of_several_runtimes_must_be_chosen),
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_told),
