@@ -14,7 +14,7 @@ last_error() {
     END {
       text = worst ? worst : last
       sub(/^[IWEF][0-9]+ [^]]*\] ("command failed" err=)?/, "", text)
-      if (sub(/^."level":"(fatal|panic)".*"msg":"/, substr(text, 11, 5) ": ", text)) { sub(/","stacktrace.*/, "", text); sub(/",(.*,)?"error":"/, ": ", text) }
+      if (sub(/^."level":"(fatal|panic)".*"msg":"/, substr(text, 11, 5) ": ", text)) { sub(/","stacktrace.*/, "", text); sub(/",(.*,)?"(error|panic)":"/, ": ", text) }
       if (peers && text ~ /inconsistency with peers$/) text = text ":" peers
       print substr(text, 1, 400)
     }'

@@ -14,6 +14,8 @@ prints 'fatal: discovery failed: wal: crc mismatch' pod \
 prints 'panic: failed to open database: input/output error' pod \
 	'{"level":"panic","msg":"failed to open database","path":"/x","error":"input/output error","stacktrace":"main.main"}' \
 	'panic: failed to open database' 'goroutine 1 [running]:'
+prints 'panic: execute job failed: unmarshal should never fail' pod \
+	'{"level":"panic","msg":"execute job failed","job":"server_applyAll","panic":"unmarshal should never fail","stacktrace":"main.main"}'
 prints 'fatal: discovery failed: ec13 found data inconsistency with peers: https://10.0.0.2:2380 https://[fd00::3]:2380' pod \
 	'{"level":"warn","msg":"found different hash values from remote peer","remote-peer-id":"0","remote-peer-endpoints":["https://10.0.0.2:2380"]}' \
 	'{"level":"warn","msg":"found different compact revision values from remote peer","remote-peer-endpoints":["https://10.0.0.4:2380"]}' \
