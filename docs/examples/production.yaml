@@ -25,7 +25,7 @@ maintenance:
   snapshots:
     every: 12h
     keep: 6
-    copyCommand: install -D -m 600 -t /mnt/backup/data "$1" && install -D -m 600 -t /mnt/backup/keys "$2"
+    copyCommand: mountpoint /mnt/backup && install -D -m 600 -t /mnt/backup/data "$1" && install -D -m 600 -t /mnt/backup/keys "$2"
 groups:
   storage:
     labels: {disk: ssd}
