@@ -253,6 +253,17 @@ static int compare(const struct pair *p, struct err *err)
 	return 0;
 }
 
+/* Compares two groups once for all nodes, and again for each only if they differ. */
+static int compare_once(const struct pair *p, bool *agrees, struct err *err)
+{
+	const struct inv_node plain = { .name = p->node->name };
+	auto_err struct err ignored = ERR_INIT;
+
+	if (!*agrees)
+		*agrees = compare(&(struct pair){ p->reader, &plain, p->a, p->b }, &ignored) == 0;
+	return *agrees ? 0 : compare(p, err);
+}
+
 /* ---- a node ---- */
 
 static void add_new(struct strs *to, const struct strs *from)
@@ -262,12 +273,22 @@ static void add_new(struct strs *to, const struct strs *from)
 			strs_add(to, from->v[i]);
 }
 
-static void take_marks(struct inv_node *n, const struct inv_node *from)
+/* Adds the key of KEY=VALUE to a set. Returns false if it was there. */
+static bool add_key(json_t *keys, const char *pair)
+{
+	size_t before = json_object_size(keys);
+
+	json_object_setn_new_nocheck(keys, pair, strcspn(pair, "="), json_true());
+	return json_object_size(keys) > before;
+}
+
+/* keys has those of the node's labels. */
+static void take_marks(struct inv_node *n, const struct inv_node *from, json_t *keys)
 {
 	for (size_t i = 0; i < from->labels.n; i++) {
 		size_t len = strcspn(from->labels.v[i], "=");
 
-		if (has_key(&n->labels, from->labels.v[i], len))
+		if (!add_key(keys, from->labels.v[i]))
 			continue;
 		strs_add(&n->labels, from->labels.v[i]);
 		strs_printf(&n->managed, "label %.*s", (int)len, from->labels.v[i]);
@@ -282,12 +303,12 @@ static void take_marks(struct inv_node *n, const struct inv_node *from)
 	}
 }
 
-static void take(struct inv_node *n, const struct inv_group *g)
+static void take(struct inv_node *n, const struct inv_group *g, json_t *label_keys)
 {
 	auto_json json_t *kubelet = g->kubelet && g->kubelet->child ? yaml_to_json(g->kubelet) :
 								      NULL;
 
-	take_marks(n, &g->marks);
+	take_marks(n, &g->marks, label_keys);
 	add_new(&n->packages, &g->packages);
 	add_new(&n->modules, &g->modules);
 	add_new(&n->sysctls, &g->sysctls);
@@ -329,9 +350,10 @@ static int check_names(const struct inv_reader *r, const struct yaml_node *list,
 }
 
 static int resolve(const struct inv_reader *r, const struct inventory *inv, struct inv_node *n,
-		   struct err *err)
+		   bool agree[GROUPS_MAX][GROUPS_MAX], struct err *err)
 {
 	const struct inv_group *own[GROUPS_OF_NODE + 2];
+	auto_json json_t *label_keys = json_object();
 	size_t count = 0;
 
 	for (const struct inv_group *g = r->groups; g && g < r->groups + r->ngroups; g++)
@@ -339,10 +361,13 @@ static int resolve(const struct inv_reader *r, const struct inventory *inv, stru
 			own[count++] = g;
 	for (size_t i = 0; i < count; i++)
 		for (size_t j = 0; j < i; j++)
-			if (compare(&(struct pair){ r, n, own[j], own[i] }, err) < 0)
+			if (compare_once(&(struct pair){ r, n, own[j], own[i] },
+					 &agree[own[j] - r->groups][own[i] - r->groups], err) < 0)
 				return -1;
+	for (size_t i = 0; i < n->labels.n; i++)
+		add_key(label_keys, n->labels.v[i]);
 	for (size_t i = 0; i < count; i++)
-		take(n, own[i]);
+		take(n, own[i], label_keys);
 	return 0;
 }
 
@@ -359,6 +384,7 @@ int inv_read_groups(struct inv_reader *r, const struct yaml_node *root, struct i
 		    struct err *err)
 {
 	const struct yaml_node *all = yaml_get(root, "groups");
+	bool agree[GROUPS_MAX][GROUPS_MAX] = {};
 	size_t repelling = 0;
 
 	if (!yaml_is_null(all) && all->type != YAML_MAP)
@@ -379,7 +405,7 @@ int inv_read_groups(struct inv_reader *r, const struct yaml_node *root, struct i
 
 		if ((n->groups.n &&
 		     check_names(r, inv_node_at(root, inv, i, "groups"), inv, err) < 0) ||
-		    resolve(r, inv, n, err) < 0)
+		    resolve(r, inv, n, agree, err) < 0)
 			return -1;
 		repelling += repels_dns(inv, n);
 	}

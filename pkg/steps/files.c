@@ -62,6 +62,7 @@ static int add_directory(struct steps_tree *t, const struct entry *e, struct err
 {
 	DIR *dir = opendir(e->path);
 	long before = t->seen;
+	bool is_empty = true;
 	int rc = 0;
 
 	if (!dir)
@@ -70,10 +71,16 @@ static int add_directory(struct steps_tree *t, const struct entry *e, struct err
 		auto_free char *path = buf_text("%s/%s", e->path, d->d_name);
 		struct entry child = { .parent = e, .top = e->top, .path = path };
 
-		if (!is_skipped(e, d->d_name))
-			rc = add_entry(t, &child, err);
+		if (is_skipped(e, d->d_name))
+			continue;
+		is_empty = false;
+		rc = add_entry(t, &child, err);
 	}
 	closedir(dir);
+	if (rc == 0 && e->parent && t->seen == before && !is_empty)
+		return err_set(err, ERR_CONFIG,
+			       "%s: '%s' has no regular file, and only those are copied; remove it",
+			       t->field ?: "kubeadm.files", e->path);
 	if (rc == 0 && e->parent && t->seen == before)
 		return err_set(err, ERR_CONFIG,
 			       "%s: '%s' is empty, and only files are copied; remove "

@@ -132,6 +132,19 @@ static void judge_node(const struct run *r, const struct inv_node *n, struct ver
 					t.tops[i], t.paths.v[i]);
 }
 
+/* Adds a worker's directories to judged. Returns false if an earlier worker has the same. */
+static bool has_new_files(const struct inv_node *n, struct strs *judged)
+{
+	auto_free char *dirs = strs_join(&n->files, "\n");
+
+	if (n->control_plane)
+		return true;
+	if (strs_has(judged, dirs))
+		return false;
+	strs_add(judged, dirs);
+	return true;
+}
+
 /* The kubelet then refuses to start, instead of setting them. */
 static void judge_kernel(const struct inv_node *n, const json_t *file, struct verdict *v)
 {
@@ -180,11 +193,12 @@ void steps_judge_outfits(const struct run *r, struct verdict *v)
 	auto_json json_t *file = kubeadm_read_kubelet(r->documents);
 	bool needs_dir = r->inv->reserves, ends_pods = kubeadm_has_graceful_shutdown(file);
 	size_t errors = v->errors.n;
+	auto_strs struct strs judged = STRS_INIT;
 
 	for (const struct inv_node *n = r->inv->nodes; n < r->inv->nodes + r->inv->nnodes; n++) {
 		needs_dir |= n->kubelet != NULL;
 		ends_pods |= kubeadm_has_graceful_shutdown(n->kubelet);
-		if (n->files.n && v->errors.n == errors)
+		if (n->files.n && v->errors.n == errors && has_new_files(n, &judged))
 			judge_node(r, n, v);
 		if (v->errors.n == errors)
 			judge_kernel(n, file, v);

@@ -37,6 +37,8 @@ refused 'sysctls: {a.b: 1}|sysctls: {a.b: 2}' 'lines 10 and 11'
 refused 'files: a|files: b' "a/etc/x' and '.*b/etc/x' differ"
 refused 'files: c|' 'would replace a file of kubeadm'
 refused 'files: missing|' missing
+mkdir -p pipes/etc && mkfifo pipes/etc/fifo
+refused 'files: pipes|' "pipes/etc' has no regular file"
 refused 'kubelet: {maxPods: many}|' 'hactl.yaml:10:.*maxPods'
 refused 'kubelet: {cgroupDriver: cgroupfs}|' 'must be the same for all nodes'
 refused 'sysctls: {net.ipv4.ip_forward: 0}|' 'would cut pods off'
@@ -57,6 +59,14 @@ MORE='kubernetesVersion: v1.29.9' refused 'kubelet: {maxPods: 9}|' 'need Kuberne
 with 'kubelet: {readOnlyPort: 10255}|' && says 0 'warning.*without a login' config validate
 with 'kubelet: {maxPod: 9}|' && says 3 'maxPod' config validate --strict
 with '|' && sed -i 's/\[a, b\]/[a, storage]/' hactl.yaml && says 3 "'storage' is not in groups" config validate
+
+# Nodes with the same groups share one check of their files, but a node's own label settles only its own conflict.
+more_workers() { sed -i "s/^workers: .*}/&$(for i in 2 3 4 5 6 7 8 9; do printf ', {name: w%s, address: 10.0.0.5%s, groups: [a, b]}' $i $i; done)/" hactl.yaml; }
+bytes_read() { sh -c '"$HACTL" config validate >/dev/null && sed -n "s/^rchar: //p" /proc/$$/io'; }
+mkdir -p large/etc && head -c 1000000 /dev/zero >large/etc/x
+with 'files: large|' && one=$(bytes_read) && more_workers && nine=$(bytes_read) || die "cannot count the bytes"
+[ $((nine - one)) -lt 1000000 ] || die "one worker: $one bytes; nine: $nine"
+with 'labels: {x: 1}|labels: {x: 2}' 'labels: {x: 3}' && more_workers && says 3 'w2 is in the groups a and b' config validate
 
 # A slip must not destroy a whole group.
 with '|'
