@@ -1,6 +1,7 @@
 # Functions that run before and after kubeadm resets a node that leaves its cluster.
 # In: keep (yes: the cluster still exists, so keep what a restore or a repair has moved aside), keepalived_conf
 # (hactl's file), etcd_dir.
+# Runs after lib/state.sh. Prints "kept PATH" for each such copy.
 dir=/var/lib/hactl
 
 stop() {
@@ -48,7 +49,23 @@ before() {
 	[ ! -s "$dir/resetting" ] || return 0
 	[ -f /etc/kubernetes/manifests/etcd.yaml ] && data=$etcd_dir || data=
 	[ -z "$data" ] || keep_earlier_member "$data" "$dir/etcd-$(date -u +%Y%m%dT%H%M%SZ)" || return
-	echo "${data:--}" >"$dir/resetting" && sync "$dir/resetting"
+	echo "${data:--}" >"$dir/resetting" && sync -d "$dir/resetting"
+}
+
+# Each name that a release of hactl has used in $dir.
+delete_state() {
+	delete_snapshots "$dir/snapshots" || return
+	for guest in "$dir"/hosted/*; do [ ! -d "$guest/etcd" ] && [ ! -d "$guest/root" ] || delete_guest "$guest" || return; done
+	for job in "$dir"/*.job; do delete_own "${job%job}log" "$job" || return; done
+	for name in begun cni-before cni-files conf-before ended hosted images installing kubeadm.log kubeadm-init.yaml kubeadm-join.yaml \
+		kubeadm-reset.log kubelet-server lock maintenance member packages pki-before preparing resetting restore run runtime \
+		runtime.tmp runtime-replaced settings shutdown started untested upgrade upgrading; do
+		delete_own "$dir/$name" || return
+	done
+	delete_own "$dir"/.hactl.* "$dir"/maintenance/*.result || return
+	[ "$keep" = yes ] || delete_own "$dir"/etcd-[0-9]*T*Z "$dir"/repaired/[0-9]*T*Z "$dir/repaired" || return
+	[ "$keep" != yes ] || for copy in "$dir"/etcd-[0-9]*T*Z "$dir/repaired"; do [ ! -d "$copy" ] || echo "kept $copy"; done
+	rmdir "$dir" 2>/dev/null || :
 }
 
 after() {
@@ -65,10 +82,5 @@ after() {
 	systemctl daemon-reload
 	rm -rf /run/hactl-jobs /run/hactl-watches
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there
-	if [ "$keep" = yes ]; then
-		find "$dir" -mindepth 1 -maxdepth 1 ! -name 'etcd-*T*Z' ! -name repaired -exec rm -rf {} +
-		rmdir "$dir" 2>/dev/null || :
-	else
-		rm -rf "$dir"
-	fi
+	delete_state
 }

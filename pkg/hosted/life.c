@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "hosted/parts.h"
+#include "tmpl/tmpl.h"
 
 #define SCRUB_MS (15 * 60 * 1000)
 #define GONE_MS (3 * 60 * 1000)
@@ -247,16 +248,17 @@ static int close_ports(const struct hosted *g, struct err *err)
 static int remove_all(struct node *all, struct err *err)
 {
 	struct hosted *g = all->run->hosted;
+	auto_free char *script =
+		buf_text("%sdelete_guest \"$dir\" || exit\n"
+			 "rm -rf /var/log/pods/\"$space\"_* /var/log/containers/*_\"$space\"_*\n"
+			 "rmdir \"${dir%%/*}\" 2>/dev/null || :",
+			 tmpl_text("state.sh"));
 
 	if (hosted_stop(g, err) < 0 || close_ports(g, err) < 0 || delete_namespace(g, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {
 		n->stale = true;
-		if (n->remote && hosted_run(g, n,
-					    "rm -rf \"$dir\" /var/log/pods/\"$space\"_* "
-					    "/var/log/containers/*_\"$space\"_*\n"
-					    "rmdir \"${dir%/*}\" 2>/dev/null || :",
-					    NULL, err) < 0)
+		if (n->remote && hosted_run(g, n, script, NULL, err) < 0)
 			return -1;
 	}
 	return 0;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/pattern.h"
 #include "cluster/live.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
@@ -128,12 +129,23 @@ static void add_script(const struct node *n, struct buf *out)
 {
 	buf_puts(out, tmpl_text("network-clean.sh"));
 	if (n->leaving)
-		buf_printf(out, "%s%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
-			   tmpl_text("outfit.sh"), tmpl_text("units.sh"),
+		buf_printf(out, "%s%s%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
+			   tmpl_text("outfit.sh"), tmpl_text("units.sh"), tmpl_text("state.sh"),
 			   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
 			   tmpl_text("kubeadm-clean.sh"));
 	else
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
+}
+
+static void warn_of_copies(struct node *n, char *printed)
+{
+	for (const char *line; (line = strsep(&printed, "\n"));)
+		if (pattern_matches("kept /var/lib/hactl/+([a-zA-Z0-9-])", line, 0))
+			run_warn(n,
+				 "keeps a copy from before a restore or repair, which can have all "
+				 "Secrets or keys; if you do not need it, run 'rm -r %s' on the "
+				 "node",
+				 line + strlen("kept "));
 }
 
 static int run_clean(struct node *n, enum remedy remedy, struct err *err)
@@ -177,6 +189,7 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 	if (res.status)
 		return err_set(err, ERR_REMOTE, "cannot clean up after the interrupted run: %s",
 			       buf_str(&res.err));
+	warn_of_copies(n, res.out.data);
 	return node_facts(n, err);
 }
 

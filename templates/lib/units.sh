@@ -18,7 +18,8 @@ remove_unit() {
 	[ "$(ls -d "$@" 2>/dev/null | grep ^/)" ] || return 0
 	[ "$1" != maintenance ] || systemctl stop hactl-copy 2>/dev/null
 	for file in /etc/systemd/system/hactl-"$1".*; do [ ! -e "$file" ] || systemctl -q disable --now "${file##*/}" || return; done
-	rm -rf "/var/lib/hactl/${1:?}" "/run/hactl-$1" && shift && rm -f "$@" || return
+	mountpoint -q "/var/lib/hactl/$1" || rm -rf "/var/lib/hactl/${1:?}" || return
+	rm -rf "/var/lib/hactl/$1"/*.result "/run/hactl-$1" && shift && rm -f "$@" || return
 	rmdir /etc/hactl 2>/dev/null
 	systemctl daemon-reload
 }

@@ -390,7 +390,7 @@ static inline void world_script(struct world_host *h, const struct remote_cmd *c
 		buf_puts(out, "no\n");
 	if (strstr(script, "rm -rf \"$dir/etcd\""))
 		h->has_data = false;
-	if (strstr(script, "rm -rf \"$dir\" ")) {
+	if (strstr(script, "delete_guest \"$dir\"")) {
 		world_replace_etcd(NULL);
 		h->has_dir = h->has_data = false;
 	}

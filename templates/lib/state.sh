@@ -1,0 +1,33 @@
+# shellcheck shell=sh
+# Deletes hactl's files in /var/lib/hactl. The user may have mounts, links and files there, too.
+
+# delete_tree PATH...: like rm -rf, but a mount point stays with all that is on it.
+delete_tree() (
+	for path; do
+		if [ -L "$path" ] || [ ! -d "$path" ]; then
+			rm -f "$path" || exit
+		elif ! mountpoint -q "$path"; then
+			find "$path" -mindepth 1 -maxdepth 1 ! -type d -exec rm -f {} + || exit
+			for below in "$path"/* "$path"/.[!.]* "$path"/..?*; do
+				[ ! -d "$below" ] || delete_tree "$below" || exit
+			done
+			rmdir "$path" 2>/dev/null || :
+		fi
+	done
+)
+
+# delete_own PATH...: also keeps a PATH that is a link, because hactl makes none.
+delete_own() {
+	for own; do
+		[ -L "$own" ] || [ ! -e "$own" ] || delete_tree "$own" || return
+	done
+}
+
+# delete_guest DIR: the data of a hosted cluster, also if DIR or its etcd has a file system of its own.
+delete_guest() { delete_own "$1/etcd/member" "$1/etcd" "$1"/etcd-[0-9]*T*Z "$1/restore" "$1/root" "$1"; }
+
+# delete_snapshots DIR
+delete_snapshots() {
+	delete_own "$1"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] "$1/new" "$1/old" || return
+	mountpoint -q "$1" || rmdir "$1" 2>/dev/null || :
+}
