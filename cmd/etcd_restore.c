@@ -2,14 +2,20 @@
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
 #include "cmd.h"
 #include "connect/ask.h"
+#include "run/lock.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
 #include "snapshot/stored.h"
+#include "status/status.h"
+
+#define SERVICE_MS 90000 /* kube-proxy waits up to 60 s before it connects again */
+#define PAUSE_MS 3000
 
 struct restore_opts {
 	struct session_opts run;
@@ -85,6 +91,50 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 	return ask_destroy(o->yes_destroy, inv, what, err);
 }
 
+static bool is_service_down(const struct problem *p)
+{
+	return !strcmp(p->code, "services-down");
+}
+
+static bool misses_service(struct status *st)
+{
+	status_look(st);
+	problem_filter(st->run, is_service_down);
+	return problem_count(st->run);
+}
+
+/* Only warns: the data is restored, and a repetition would not help. */
+static int look_service(struct node *all, struct err *)
+{
+	struct run *r = all->run;
+	struct clock_poll poll = run_poll(r, SERVICE_MS, PAUSE_MS);
+	auto_status struct status st = { 0 };
+
+	status_init(&st, r);
+	st.without_network = st.with_workloads = true;
+	while (misses_service(&st) && run_pause(r, &poll))
+		;
+	for (size_t i = 0; i < r->now->nproblems; i++)
+		run_warn(r->now->problems[i].node, "%s; %s", r->now->problems[i].text,
+			 r->now->problems[i].fix);
+	problem_forget(r);
+	return 0;
+}
+
+static int await_service(struct run *r, struct err *err)
+{
+	static const struct step step = {
+		.name = "api-service",
+		.doing = "waiting until pods reach the API",
+		.check = look_service,
+	};
+
+	if (r->would_change)
+		return 0;
+	run_unlock(r); /* status_look closes slow sessions */
+	return run_step(&r->all, &step, err);
+}
+
 static int restore(struct run *r, struct err *err)
 {
 	const struct restore_opts *o = r->data;
@@ -96,7 +146,7 @@ static int restore(struct run *r, struct err *err)
 						o->file ? o->skips_hash : o->skips_newest,
 						o->with_hosted };
 
-	return snapshot_restore(r, &source, err);
+	return snapshot_restore(r, &source, err) < 0 ? -1 : await_service(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -137,7 +187,8 @@ const struct cli_cmd cmd_etcd_restore = {
 		"its replicas back at once. hactl does not restore an external etcd.\n\n"
 		"Everything is checked and prepared before the control plane stops, also whether "
 		"the API servers have the keys for the snapshot's Secrets. The command succeeds "
-		"when etcd serves the snapshot's data and the API server is ready. If it "
+		"when etcd serves the snapshot's data and the API server is ready. It then waits "
+		"up to 90 s until pods reach the API, and warns if they do not. If it "
 		"is interrupted, run it again. The old data stays in /var/lib/hactl/etcd-TIME on "
 		"each node; delete it when you no longer need it.\n\n"
 		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the "

@@ -238,7 +238,9 @@ const struct cli_cmd cmd_remove = {
 		       "if etcd would lose its quorum (exit status 9). Pods that block the drain "
 		       "are listed before anything is changed.\n\n"
 		       "The reset deletes the node's snapshots, because they contain all Secrets. "
-		       "With --dead, they stay on its disk.\n\n"
+		       "With --dead, they stay on its disk. What a restore or repair has set aside "
+		       "stays, too: /var/lib/hactl/etcd-TIME is a whole database, and may be its "
+		       "only copy. hactl prints how to delete each.\n\n"
 		       "hactl.yaml is not changed: delete the node there, too. Removing a node "
 		       "that has already left does nothing.",
 	.examples = "hactl remove w3\n# after a machine has died\nhactl remove --dead m2",

@@ -27,6 +27,7 @@ static struct site {
 	const char *saved;     /* the objects in the last snapshot */
 	const struct files *stubborn; /* a process that also accepts the first keys, or NULL */
 	int stale_requests;
+	bool has_kube_proxy;
 	int probes; /* each node has a pod that is not ready for so many requests after its kubelet starts */
 	int unready[NODES], most_unready; /* requests that are left; nodes at a time */
 	/* Acts on a script before the model does. true: done. May be NULL. */
@@ -441,6 +442,8 @@ static inline int ask_api(const struct files *api, const struct kube_request *q,
 		buf_printf(out, "{\"spec\":{\"renewTime\":\"%d\"}}", ++site.renewals);
 	else if (strstr(path, "/metrics"))
 		buf_printf(out, "\nserviceaccount_stale_tokens_total %d\n", site.stale_requests);
+	else if (site.has_kube_proxy && plane_matches(path, "/apis/apps/v1/daemonsets*"))
+		buf_puts(out, "{\"items\":[{\"metadata\":{\"namespace\":\"kube-system\",\"name\":\"kube-proxy\"}}]}");
 	else if (plane_matches(path, "/apis/apps/*@(dns|kube-proxy)*"))
 		buf_puts(out, "{}");
 	else if (strstr(path, "/apis") || (strstr(path, "Selector=") && !strstr(path, "Selector=status.phase%3DRunning")))

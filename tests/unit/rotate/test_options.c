@@ -25,7 +25,8 @@ static _Atomic int resets;
 static bool count_reset(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
 {
 	(void)n;
-	(void)out;
+	if (!strcmp(var(cmd, "keep"), "yes"))
+		buf_puts(out, "kept /var/lib/hactl/etcd-20270101T000000Z\n");
 	resets += !strcmp(var(cmd, "how"), "reset");
 	return !strcmp(cmd->name ?: "", "kubeadm-clean.sh");
 }
@@ -84,13 +85,44 @@ static void only_its_name_allows_the_reset_of_a_node(void **state)
 	assert_int_equal(resets, 1);
 	hactl(COMMAND_ANY, "apply -y m3");
 	assert_said("use the clearer --rejoin m3");
+	assert_said("run 'rm -r /var/lib/hactl/etcd-20270101T000000Z' on the node");
 	assert_int_equal(resets, 2);
+}
+
+static _Atomic int losses;
+
+static bool lose_packets(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
+{
+	if (strcmp(cmd->name ?: "", "status-links.sh") != 0)
+		return false;
+	buf_puts(out, INDEX(n) == SERVERS && losses-- > 0 ? "from dns\nservice lost\n" : "from dns\n");
+	return true;
+}
+
+static void a_restore_waits_until_pods_reach_the_api(void **state)
+{
+	(void)state;
+	site.has_kube_proxy = true;
+	site.ran = lose_packets;
+	put_object("/api/v1/namespaces/default/services/kubernetes", json_pack("{s:{s:s}}", "spec", "clusterIP", "10.96.0.1"));
+	hactl(0, "etcd snapshot old.db");
+	const struct state saved = now;
+
+	losses = 6;
+	hactl(0, "etcd restore old.db --yes-destroy t");
+	assert_true(losses < 0);
+	assert_null(strstr(site.said.data, "cannot connect to the Service"));
+	now = saved;
+	losses = INT_MAX;
+	hactl(0, "etcd restore old.db --yes-destroy t");
+	assert_said("w1: its pods cannot connect to the Service kubernetes");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_dry_reset_needs_no_name, start, site_stop),
+		cmocka_unit_test_setup_teardown(a_restore_waits_until_pods_reach_the_api, start, site_stop),
 		cmocka_unit_test_setup_teardown(a_dry_taint_shows_the_result, start, site_stop),
 		cmocka_unit_test_setup_teardown(a_dry_drill_has_the_guards, start, site_stop),
 		cmocka_unit_test_setup_teardown(only_its_name_allows_the_reset_of_a_node, start, site_stop),
