@@ -23,7 +23,7 @@ trap 'rm -f "$tmp"' EXIT
 	[ ! -f "$file" ] || sed -e '$a\' "$file"
 	printf '%s\n' "$key"
 } >"$tmp" || exit 1
-sync "$tmp" 2>/dev/null
+sync -d "$tmp" 2>/dev/null
 mv -f "$tmp" "$file" || exit 1
 # sshd (StrictModes) rejects files that other users can write to.
 chmod 700 "$dir" && chmod 600 "$file" || exit 1

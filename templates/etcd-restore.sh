@@ -111,7 +111,7 @@ stop() {
 	for name in kube-apiserver kube-controller-manager kube-scheduler etcd; do
 		from=$manifests/$name.yaml to=$work/manifests/$name.yaml
 		if [ -s "$from" ] && [ ! -e "$to" ]; then
-			cp -p "$from" "$work/part" && sync "$work/part" && mv "$work/part" "$to" || exit
+			cp -p "$from" "$work/part" && sync -d "$work/part" && mv "$work/part" "$to" || exit
 		fi
 		rm -f "$from"
 	done
@@ -123,7 +123,7 @@ keep() {
 	if [ -d "$data/member" ] && [ ! -d "$work/member" ]; then
 		rm -rf "$work/part"
 		cp -al "$data/member" "$work/part" 2>/dev/null || { rm -rf "$work/part" && cp -a "$data/member" "$work/part"; } || exit
-		sync
+		sync -f "$work/part"
 		mv "$work/part" "$work/member" || exit
 	fi
 	rm -rf "$data/member"
@@ -137,14 +137,14 @@ store() {
 # place NAME [OPTION]: lets the kubelet start the pod.
 place() {
 	sed "s/^\( *\)- [\"']\{0,1\}--data-dir=.*/&${2:+\\n\\1- $2}/" "$work/manifests/$1.yaml" >/etc/kubernetes/.hactl-restore &&
-		sync /etc/kubernetes/.hactl-restore && mv -f /etc/kubernetes/.hactl-restore "$manifests/$1.yaml" || exit
+		sync -d /etc/kubernetes/.hactl-restore && mv -f /etc/kubernetes/.hactl-restore "$manifests/$1.yaml" || exit
 }
 
 leave() {
 	stop
 	keep
 	keep_earlier_member "$data" "$work" || exit
-	mkdir -p "${begun%/*}" && echo 'join after restore' >"$begun" && sync "$begun" || exit
+	mkdir -p "${begun%/*}" && echo 'join after restore' >"$begun" && sync -d "$begun" || exit
 	store
 	restart_kubelet # for other pods
 }
@@ -156,7 +156,7 @@ start() {
 	[ -z "$with" ] || from=$work/snapshot/data/member flag=
 	[ -d "$from" ] || fail "'$data' has no data of etcd"
 	mkdir -p -m 700 "$data"
-	cp -a "$from" "$data/member" && chown -R --reference="$data" "$data/member" && sync || exit
+	cp -a "$from" "$data/member" && chown -R --reference="$data" "$data/member" && sync -f "$data/member" || exit
 	place etcd $flag
 	restart_kubelet
 }

@@ -10,7 +10,7 @@ for need in "$etcd_pki/ca.crt" "$etcd_pki/server.crt" "$etcd_pki/server.key" "$e
 done
 if [ -n "$manifest" ] && [ ! -s "$file" ]; then
 	mkdir -p /etc/kubernetes/manifests && printf '%s' "$manifest" >/etc/kubernetes/.etcd.hactl || exit 1
-	sync /etc/kubernetes/.etcd.hactl 2>/dev/null # write the content to disk before the rename
+	sync -d /etc/kubernetes/.etcd.hactl 2>/dev/null # write the content to disk before the rename
 	mv -f /etc/kubernetes/.etcd.hactl "$file" || exit 1
 fi
 restart_kubelet

@@ -43,7 +43,7 @@ elif [ "$how" = reset ]; then
 		# kubeadm reset deletes the mark with the PKI, long before it ends.
 		if [ ! -s "$resetting" ] || [ -n "$data" ]; then
 			echo "${data:--}" >"$resetting" || exit 1
-			sync "$resetting" 2>/dev/null
+			sync -d "$resetting" 2>/dev/null
 		fi
 		kubeadm reset --force ${skip:+--skip-phases "$skip"} ${cri_socket:+--cri-socket "$cri_socket"} </dev/null >"$dir/kubeadm-reset.log" 2>&1 || {
 			tail -n 5 "$dir/kubeadm-reset.log" >&2
@@ -59,10 +59,10 @@ elif [ "$how" = reset ]; then
 	# Work on the earlier node cannot be finished on the new one.
 	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart"
 	if [ -d "$dir/conf-before" ]; then
-		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync || exit 1
+		cp -a "$dir"/conf-before/* /etc/kubernetes/ && sync -f /etc/kubernetes || exit 1
 	fi
 	if [ -d "$dir/pki-before" ]; then
-		mkdir -p "$pki" && cp -a "$dir/pki-before/." "$pki/" && sync && rm -rf "$dir/pki-before" || exit 1
+		mkdir -p "$pki" && cp -a "$dir/pki-before/." "$pki/" && sync -f "$pki" && rm -rf "$dir/pki-before" || exit 1
 	fi
 fi
 rm -rf "$begun" "$dir/conf-before"

@@ -25,11 +25,11 @@ fi
 if [ "$verb" = upgrade ]; then
 	[ ! -e "$dir/upgrading" ] || had=upgrading
 	echo "$part $version" >"$dir/upgrading" || exit 1
-	sync "$dir/upgrading" 2>/dev/null
+	sync -d "$dir/upgrading" 2>/dev/null
 elif [ "$part" != etcd ]; then
 	echo "$verb$had" >"$begun" || exit 1
 	echo join >"$dir/untested" || exit 1
-	sync "$begun" "$dir/untested" 2>/dev/null # on disk before anything that kubeadm writes
+	sync -d "$begun" "$dir/untested" 2>/dev/null # on disk before anything that kubeadm writes
 	rm -f "$dir/resetting"
 fi
 systemctl -q enable --no-reload kubelet # kubeadm reloads systemd

@@ -5,5 +5,5 @@ conf=/etc/kubernetes/kubelet.conf current=$kubelet_pki/kubelet-client-current.pe
 ln -sf kubelet-client-hactl.pem "$current"
 umask 077
 sed -E "s#^( *client-(certificate|key))(-data)?: .*#\1: $current#" $conf >$conf.hactl
-sync $conf.hactl
+sync -d $conf.hactl
 if cmp -s $conf.hactl $conf; then rm $conf.hactl; else mv $conf.hactl $conf; fi

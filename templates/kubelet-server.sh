@@ -11,5 +11,5 @@ elif [ ! -s "$own" ]; then
 fi
 umask 077
 text=$(sed "s#^\( *server: \).*#\1$server#" "$conf") && printf '%s\n' "$text" | file_stage "$conf" || exit
-{ [ -z "$own" ] || sync "$own"; } && file_commit "$conf" || exit
+{ [ -z "$own" ] || sync -d "$own"; } && file_commit "$conf" || exit
 [ -z "$own" ] || [ "$(cat "$own")" != "$server" ] || rm -f "$own"

@@ -18,7 +18,7 @@ prepare() {
 	chmod 755 "$new.part"
 	has=$(version_of "$new.part")
 	[ "${has%%+*}" = "$version" ] || { echo "the new $name is ${has:-not a program}, not $version" >&2; exit 1; }
-	sync "$new.part" 2>/dev/null || :
+	sync -d "$new.part" 2>/dev/null || :
 	mv -f "$new.part" "$new"
 	rm -f "$file"
 }

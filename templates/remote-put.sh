@@ -267,7 +267,7 @@ choose
 unpack
 verify
 # shellcheck disable=SC2086
-sync $staged 2>/dev/null
+sync -d $staged 2>/dev/null
 keep_old
 begun=yes
 for base in $bases; do

@@ -120,10 +120,10 @@ int begun_set_untested(struct node *n, const char *since, struct err *err)
 {
 	const struct remote_var vars[] = { { "since", since }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
-		.script =
-			"mark=/var/lib/hactl/untested\n"
-			"[ \"$since\" ] || exec rm -f $mark\n"
-			"umask 077 && mkdir -p ${mark%/*} && echo \"$since\" >$mark && sync $mark",
+		.script = "mark=/var/lib/hactl/untested\n"
+			  "[ \"$since\" ] || exec rm -f $mark\n"
+			  "umask 077 && mkdir -p ${mark%/*} && echo \"$since\" >$mark && "
+			  "sync -d $mark",
 		.name = "untested",
 		.vars = vars,
 	};

@@ -139,8 +139,8 @@ static int stop(struct node *all, struct err *err)
 static int start(struct node *all, struct err *err)
 {
 	static const char place[] =
-		"mv \"$dir/restore/snapshot/data\" \"$dir/etcd\" && sync && rm -rf "
-		"\"$dir/restore\"";
+		"mv \"$dir/restore/snapshot/data\" \"$dir/etcd\" && sync -f \"$dir/etcd\" && "
+		"rm -rf \"$dir/restore\"";
 	struct hosted *g = all->run->hosted;
 	const struct snapshot_content *c = &all->run->now->restore->content;
 	struct node *first = g->hosts->now->seed;

@@ -85,7 +85,7 @@ static int apply_record(struct node *n, struct err *err)
 		.vars = vars,
 		.script = "[ \"$lines\" ] || exec rm -f " RECORD "\n"
 			  "mkdir -p /etc/hactl && printf '%s\\n' \"$lines\" >" RECORD
-			  ".new && sync " RECORD ".new && mv " RECORD ".new " RECORD,
+			  ".new && sync -d " RECORD ".new && mv " RECORD ".new " RECORD,
 	};
 	auto_strs struct strs stale = STRS_INIT;
 

@@ -186,7 +186,7 @@ static int drop_flags(struct node *n, struct err *err)
 	const struct remote_cmd cmd = {
 		.vars = vars,
 		.script = "flags=/var/lib/kubelet/kubeadm-flags.env\n"
-			  "[ ! -f $flags ] || { sed -i \"$orders\" $flags && sync $flags; }",
+			  "[ ! -f $flags ] || { sed -i \"$orders\" $flags && sync -d $flags; }",
 	};
 
 	return orders.len ? remote_check(n->remote, &cmd, NULL, err) : 0;

@@ -33,4 +33,4 @@ find image/blobs -type f -size -1000k -exec cat {} + | grep -aq "\"architecture\
 	{ rm -rf "$file.d" && echo "it is not for $arch" >&2 && exit 1; }
 tar -cf "$file" -C image oci-layout index.json blobs
 rm -rf "$file.d"
-sync "$file"
+sync -d "$file"

@@ -16,7 +16,7 @@ with_bridge() (
 	# shellcheck disable=SC2016
 	unshare -m sh -c 'mount --bind "$1.key" "$2.key" && mount --bind "$1.crt" "$2.crt" && shift 2 && exec "$@"' sh "$copy" "$file" "$@" || status=$?
 	if [ $status = 0 ]; then
-		add_bridge "$copy.crt" && sync "$copy.key" "$copy.crt" && mv "$copy.key" "$file.key" && mv "$copy.crt" "$file.crt" || status=1
+		add_bridge "$copy.crt" && sync -d "$copy.key" "$copy.crt" && mv "$copy.key" "$file.key" && mv "$copy.crt" "$file.crt" || status=1
 	fi
 	rm -f "$copy.key" "$copy.crt"
 	exit $status

@@ -6,5 +6,5 @@ keep_earlier_member() (
 	old=${join_etcd_dir:+$join_etcd_dir/member}
 	[ -d "$old" ] && [ "$(realpath -m "$1")" != "$(realpath "$join_etcd_dir")" ] || exit 0
 	[ ! -f "$old/snap/db" ] || flock -n "$old/snap/db" true || exit 0
-	mkdir -p "$2" && cp -aT "$old" "$2/earlier-member" && sync && rm -rf "$old"
+	mkdir -p "$2" && cp -aT "$old" "$2/earlier-member" && sync -f "$2" && rm -rf "$old"
 )

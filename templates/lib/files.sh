@@ -4,10 +4,10 @@
 # file_next FILE: prints the place of its next version. The kubelet skips manifests whose names begin with a dot.
 file_next() { set -- "$(readlink -m "$1")" && printf '%s\n' "${1%/*}/.${1##*/}.hactl"; }
 # file_stage FILE: standard input becomes its next version, with the same owner and mode.
-file_stage() { set -- "$1" "$(file_next "$1")" && { [ ! -e "$1" ] || cp -p "$1" "$2"; } && cat >"$2" && sync "$2"; }
+file_stage() { set -- "$1" "$(file_next "$1")" && { [ ! -e "$1" ] || cp -p "$1" "$2"; } && cat >"$2" && sync -d "$2"; }
 file_commit() { mv -f "$(file_next "$1")" "$(readlink -m "$1")"; }
 # file_replace SOURCE FILE: it gets the owner and mode of SOURCE.
-file_replace() { set -- "$1" "$2" "$(file_next "$2")" && cp -p "$1" "$3" && sync "$3" && file_commit "$2"; }
+file_replace() { set -- "$1" "$2" "$(file_next "$2")" && cp -p "$1" "$3" && sync -d "$3" && file_commit "$2"; }
 
 # ---- a change that can be taken back
 # In: kept (a directory). Under each file's path, $kept/before has its earlier version, or $kept/absent a mark that it had
@@ -21,7 +21,7 @@ file_keep() {
 	if [ -e "$1" ]; then file_replace "$1" "$kept/before$1"; else touch "$kept/absent$1"; fi
 }
 # file_claim SOURCE FILE: records that the change gives FILE this content.
-file_claim() { set -- "$1" "$kept/placed$(readlink -m "$2")" && mkdir -p "${2%/*}" && sha256sum <"$1" >>"$2" && sync "$2"; }
+file_claim() { set -- "$1" "$kept/placed$(readlink -m "$2")" && mkdir -p "${2%/*}" && sha256sum <"$1" >>"$2" && sync -d "$2"; }
 # file_swap SOURCE FILE
 file_swap() {
 	set -- "$1" "$(readlink -m "$2")"

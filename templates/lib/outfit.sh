@@ -7,8 +7,8 @@ take_over() {
 	! grep -qsxF -e "$1" $outfit/files || return 0
 	mkdir -p $outfit && (umask 077 && mkdir -p "$outfit/before${1%/*}") || return
 	[ ! -d "$1" ] || { echo "$1 is a directory on the node" >&2 && return 1; }
-	{ [ ! -e "$1" ] && [ ! -L "$1" ]; } || { cp -a "$1" "$outfit/before$1" && sync; } || return
-	printf '%s\n' "$1" >>$outfit/files && sync $outfit/files
+	{ [ ! -e "$1" ] && [ ! -L "$1" ]; } || { cp -a "$1" "$outfit/before$1" && sync -f "$outfit/before${1%/*}"; } || return
+	printf '%s\n' "$1" >>$outfit/files && sync -d $outfit/files
 }
 
 # keep_access FILE MASK: it gets the owner of the one that it has replaced, and of that mode what MASK has.
@@ -21,7 +21,8 @@ give_back() {
 	rm -f "$1" || return
 	{ [ ! -e "$outfit/before$1" ] && [ ! -L "$outfit/before$1" ]; } || cp -a "$outfit/before$1" "$1" || return
 	grep -vxF -e "$1" $outfit/files >$outfit/files.new || :
-	sync && mv $outfit/files.new $outfit/files && rm -f "$outfit/before$1"
+	[ ! -d "${1%/*}" ] || sync -f "${1%/*}" || return
+	sync -d $outfit/files.new && mv $outfit/files.new $outfit/files && rm -f "$outfit/before$1"
 	case $1 in */systemd/*) systemctl daemon-reload ;; esac
 }
 

@@ -34,7 +34,7 @@ fetch_later_key() {
 }
 follow_own_sources() {
 	for f in $(own_sources); do
-		sed -i "s#\(/core:/stable:/v\)1\.[0-9]*/#\1$(echo "$version" | cut -d . -f 1,2)/#" "$f" && sync "$f"
+		sed -i "s#\(/core:/stable:/v\)1\.[0-9]*/#\1$(echo "$version" | cut -d . -f 1,2)/#" "$f" && sync -d "$f"
 	done
 	[ -z "$(own_sources)" ] || pm renew_key
 }

@@ -17,7 +17,7 @@ change() { [ "$how" = apply ] || { echo "$*" && false; }; }
 write() {
 	{ [ ! -s "$1" ] || is_ours "$1" || [ "${2#"$OURS"}" = "$2" ] || cp -p "$1" "$1.before-hactl"; } &&
 		mkdir -p "${1%/*}" && (umask 077 && printf '%s\n' "$2" >"$1.new") && chmod "${3:-644}" "$1.new" &&
-		sync "$1.new" && mv -f "$1.new" "$1" || fail "cannot write $1"
+		sync -d "$1.new" && mv -f "$1.new" "$1" || fail "cannot write $1"
 }
 # updates FILE TEXT [MODE]: succeeds if it has written the file.
 updates() { [ "$2" != "$(cat "$1" 2>/dev/null)" ] && change "write $1" && write "$@"; }

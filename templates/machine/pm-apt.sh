@@ -91,7 +91,7 @@ apt_restore_tar() {
 		print substr $data, 0, oct $size if $name =~ m{^\./(usr/)?bin/tar$} }' >"$tmp/tar"
 	[ -s "$tmp/tar" ] || fail "dpkg needs tar, and its package has none; install tar yourself"
 	install "$tmp/tar" /usr/bin/tar.new
-	sync /usr/bin/tar.new
+	sync -d /usr/bin/tar.new
 	mv /usr/bin/tar.new /usr/bin/tar
 	apt_install --reinstall --allow-downgrades "$spec"
 }
@@ -133,7 +133,7 @@ apt_renew_key() {
 	for copy in "$tmp/later" "$tmp/published" "$key"; do
 		said=$(keyring --import-options no-import-clean --import <"$copy" 2>&1) || fail "cannot renew the key in $key: $said"
 	done
-	keyring $form --export >"$key.new" && [ -s "$key.new" ] && sync "$key.new" && mv "$key.new" "$key"
+	keyring $form --export >"$key.new" && [ -s "$key.new" ] && sync -d "$key.new" && mv "$key.new" "$key"
 }
 apt_list_own() {
 	apt_fetch "$tmp/list" "$1/deb/Packages" && awk '$1 == "Package:" { name = $2 } $1 == "Version:" { print name, $2 }' "$tmp/list"

@@ -12,7 +12,7 @@ mkdir -p /etc/haproxy
 printf %s "$conf" >$conf_file.new
 printf %s "$unit" >$unit_file.new
 said=$(haproxy -c -f $conf_file.new 2>&1) || { printf 'HAProxy rejects the new configuration:\n%s\n' "$said" >&2 && exit 1; }
-sync $conf_file.new $unit_file.new
+sync -d $conf_file.new $unit_file.new
 mv $unit_file.new $unit_file
 mv $conf_file.new $conf_file
 systemctl -q is-enabled hactl-proxy 2>/dev/null || systemctl -q enable hactl-proxy

@@ -8,7 +8,7 @@ aside=/var/lib/hactl/repaired/$stamp manifests=/etc/kubernetes/manifests flags=/
 fail() { echo "$*" >&2 && exit 1; }
 
 # keep FILE...: before a change.
-keep() { for f; do [ ! -f "$f" ] || [ -e "$aside$f" ] || { mkdir -p "$aside${f%/*}" && cp -p "$f" "$aside$f" && sync "$aside$f"; }; done; }
+keep() { for f; do [ ! -f "$f" ] || [ -e "$aside$f" ] || { mkdir -p "$aside${f%/*}" && cp -p "$f" "$aside$f" && sync -d "$aside$f"; }; done; }
 discard() { keep "$@" && rm -f "$@"; }
 # edit FILE EXPRESSION
 edit() { keep "$1" && sed -E "$2" "$1" | file_stage "$1" && file_commit "$1"; }

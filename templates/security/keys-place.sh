@@ -13,10 +13,10 @@ stage() { [ -z "$text" ] || { decode >/dev/null && decode | file_stage "$file"; 
 discard() { rm -f "$(file_next "$file")"; }
 place() { if [ "$text" ]; then file_commit "$file"; else rm -f "$(readlink -m "$file")"; fi; }
 
-{ each stage && echo yes >>"$pending" && sync "$pending"; } || { each discard; exit 1; }
+{ each stage && echo yes >>"$pending" && sync -d "$pending"; } || { each discard; exit 1; }
 trap 'systemctl start kubelet 9>&-' EXIT
 systemctl stop kubelet
 each place
-sync "$pki"
+sync -f "$pki"
 restart
 rm "$pending"

@@ -80,7 +80,7 @@ begin() {
 	if [ ! -e "$state/trying" ] || ! is_same_era || [ "$(files_foreign)" ]; then
 		echo none >"$kept/era" && files_forget && note_era || return
 	fi
-	for name in $restarts; do echo "$name"; done >>"$state/restarts" && : >"$state/trying" && sync "$state/restarts" "$state/trying"
+	for name in $restarts; do echo "$name"; done >>"$state/restarts" && : >"$state/trying" && sync -d "$state/restarts" "$state/trying"
 }
 
 # ---- processes

@@ -10,7 +10,7 @@ mkdir "$pki"
 	cat <<'EOF'
 systemctl() { echo "$1 with $(cat "$pki/ca.crt")" >>calls; }
 restart() { [ -s "$pki/hactl-restart" ] && [ ! -e broken ] && systemctl restart; }
-sync() { [ "${1##*/}" != "${unwritable:-}" ]; }
+sync() { [ "${2##*/}" != "${unwritable:-}" ]; }
 EOF
 	cat "$tests/../templates/lib/files.sh" "$tests/../templates/security/keys-place.sh"
 } >script
