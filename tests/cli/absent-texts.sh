@@ -6,13 +6,14 @@
 
 negated='((!|not|finds_nothing) (grep|says|has_said)|(^|[{"&[:space:]] )lacks) '
 quoted="'[^']*'|\"[^\"]*\""
+tr -cs '[:print:]' '\n' <"$HACTL" | grep ' ' >texts
 for file in "$tests"/cli/*.sh "$tests"/lab/*.sh; do
 	grep -Ev "^[[:space:]]*#|$negated" "$file" >supplied || :
 	echo 'deprecated API, SECURITY VIOLATION, not used, Bind to port' >>supplied # kubeadm, keepalived and sshd print these
 	grep -Eo "$negated(-[a-zA-Z-]* |\"[\$][^ ]*\" )*($quoted)" "$file" | sed "s/^[^'\"]*//" |
 		grep -Eo '\<[A-Za-z]+( [A-Za-z]+)+\>' | while read -r phrase; do
 		echo "$phrase" >>phrases
-		grep -aqF "$phrase" supplied "$HACTL" || echo "${file#"$tests"/}: hactl never prints '$phrase'"
+		grep -aqF "$phrase" supplied texts || echo "${file#"$tests"/}: hactl never prints '$phrase'"
 	done
 done >dead
 [ "$(wc -l <phrases)" -gt 10 ] || die "the tests have too few negated searches: $(cat phrases)"

@@ -17,6 +17,7 @@ take() { init --kubeadm-config k.yaml "$@"; }
 
 # ---- values
 for api in v1beta1 v1beta2 v1beta3 v1beta4; do
+	[ $api = v1beta4 ] || sampled 3 || continue
 	document $api Init 'nodeRegistration: {name: First}' 'localAPIEndpoint: {advertiseAddress: 10.0.0.12}' >k.yaml
 	document $api Cluster 'clusterName: prod' 'kubernetesVersion: v1.36.2' 'controlPlaneEndpoint: 10.0.0.9' \
 		'networking: {podSubnet: 172.20.0.0/16, serviceSubnet: 172.21.0.0/16}' >>k.yaml
@@ -87,6 +88,7 @@ has said 'write v1.30'
 # ---- values from examples
 token=abcdef.0123456789abcdef
 for item in "token: $token" "{token: '$token', ttl: 1h}" "{description: &t $token, token: *t}" "<<: {token: $token}"; do
+	sampled 4 || continue
 	document v1beta4 Init bootstrapTokens: "- $item" '- token: my0own.aaaaaaaaaaaaaaaa' 'timeouts: {kubernetesAPICall: 9m}' >k.yaml
 	document v1beta4 Cluster 'imageRepository: k8s.gcr.io' >>k.yaml
 	take 10.0.0.11

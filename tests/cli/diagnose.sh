@@ -123,6 +123,7 @@ printf '#!/bin/sh\ncat "$WORK/config.toml"\n' >bin/containerd
 chmod +x bin/containerd
 echo 'cgroupDriver: systemd' >kubelet/config.yaml
 runtime() { # runtime FAULT LINE...
+	sampled 3 || return 0
 	want=$1
 	shift
 	printf '%s\n' "$@" >config.toml

@@ -16,7 +16,7 @@ while read -r command; do
 done <commands
 
 hactl document man >commands.man
-EVERY_NTH=$([ "${FULL:-}" ] && echo 1 || echo 4) SEED=$SEED /usr/bin/python3 "$tests/cli/docs.py" "$top/README.md" "$top"/docs/*.md "$top"/docs/reference/*.md "$top"/docs/examples/*.sh "$top"/man/*.in commands.man >out 2>&1 || die "$(cat out)"
+every_nth 4 /usr/bin/python3 "$tests/cli/docs.py" "$top/README.md" "$top"/docs/*.md "$top"/docs/reference/*.md "$top"/docs/examples/*.sh "$top"/man/*.in commands.man >out 2>&1 || die "$(cat out)"
 
 cat >wrong.md <<'END'
 `kubernetesVersion: new`, `vip.prempt`, `schedulabel: true`, `provider: mine` and `hactl apply --instal-all`.

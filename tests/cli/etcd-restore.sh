@@ -48,10 +48,10 @@ begun() {
 }
 kept() { [ "$(cat state/etcd-*/member/wal/0)" = data ] && diff -r before state/etcd-*/manifests; }
 
-step=6 kill_at=0
-[ -z "${FULL:-}" ] || step=2
+kill_at=0
 export kill_at
-for kill_at in $(seq 1 $step 41); do
+for kill_at in $(seq 1 2 41); do
+	[ $kill_at = 41 ] || sampled 6 || continue
 	rm -rf before
 	fresh
 	part leave && break
@@ -63,7 +63,8 @@ kept || die "old data is lost"
 [ ! -e etcd/member ] && [ -z "$(ls kubernetes/manifests)" ] || die "the node has etcd still"
 [ "$(begun)" = "join after restore" ] || die "after leave: begun is '$(begun)'"
 
-for kill_at in $(seq 1 $step 41); do
+for kill_at in $(seq 1 2 41); do
+	[ $kill_at = 41 ] || sampled 6 || continue
 	rm -rf before
 	fresh
 	part start && break

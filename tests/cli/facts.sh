@@ -82,6 +82,7 @@ printf '#!/bin/sh\ntest -e loadable\n' >bin/modprobe
 chmod +x bin/modprobe
 prints 'plugin_needs=.* vxlan'
 for reason in vxlan container loadable; do
+	sampled 3 || continue
 	mkdir $reason && prints 'plugin_needs=[a-z_]*' && rmdir $reason
 done
 
@@ -117,7 +118,7 @@ rm kubernetes/kubelet.conf
 printf '#!/bin/sh\ncat dump\n' >bin/containerd
 runtime() { printf '  [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.%s.options]\n    SystemdCgroup = %s\n' "$@"; }
 for row in 'runc false true cgroupfs' 'runc true false' 'nvidia true false cgroupfs' 'nvidia false true' 'kata true false'; do
-	sampled 2 || continue
+	sampled 5 || continue
 	set -- $row
 	{ echo "default_runtime_name = \"$1\""; runtime runc $2; runtime nvidia $3; } >dump
 	facts
@@ -205,7 +206,7 @@ outdated 9700 || die "it started at 1097.9: $(cat errors)"
 # ---- keepalived's name for the directory of its file
 mkdir -p keepalived
 for row in '${_PWD}/conf.d /conf.d/hactl.conf' '$_PWD /hactl.conf' 'conf.d /conf.d/hactl.conf' '${DIR}/a /keepalived.conf'; do
-	sampled 2 || continue
+	sampled 4 || continue
 	echo "include ${row% *}/*.conf" >keepalived/keepalived.conf
 	(export keepalived_dir="$work/keepalived" && facts)
 	grep -qx "keepalived_conf=$work/keepalived${row#* }" facts || die "$row: $(grep ^keepalived_conf facts)"

@@ -34,7 +34,7 @@ hactl upgrade plan -o json 2>errors | jq -e .error.kind >out || die "no error in
 
 # Each row of the page, typed as it stands: hactl gives its advice, or takes the words.
 hactl document from-kubeadm >page.md
-/usr/bin/python3 - <<'END'
+every_nth 4 /usr/bin/python3 - <<'END'
 import os, re, subprocess
 
 def hactl(line):
@@ -45,7 +45,8 @@ def code(cell):
 
 rows = [line[2:-3].split(" | ") for line in open("page.md") if line.startswith("| `")]
 assert len(rows) > 50
-for words, *after, advice in rows:
+nth = int(os.environ["EVERY_NTH"])
+for words, *after, advice in rows[int(os.environ["SEED"]) % nth::nth]:
     for quoted in code(advice):
         assert re.match(r"hactl |kubeadm\.\w+$|[\w.]+: \S+$", quoted), f"docs.py does not check '{quoted}'"
     for word in code(words):
@@ -54,7 +55,7 @@ for words, *after, advice in rows:
             usage = hactl(f"{line} x --help").stdout
             assert usage and (after or f"Usage: hactl {line} [" in usage), f"no advice for '{line}'"
 END
-/usr/bin/python3 "$tests/cli/docs.py" page.md >out 2>&1 || die "$(cat out)"
+every_nth 4 /usr/bin/python3 "$tests/cli/docs.py" page.md >out 2>&1 || die "$(cat out)"
 [ ! -e "$XDG_STATE_HOME" ] || die "a run has begun"
 
 # Nodes and values can have kubeadm's words as names. Each command ends before it connects.

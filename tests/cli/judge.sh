@@ -34,6 +34,7 @@ ends 0 '^warning: .*set podSubnet' config validate --kubeadm none
 # ---- files
 : >empty && echo 'word: [hunter2' >junk && mkdir dir && mkfifo pipe && daemon net
 for file in absent empty junk dir; do
+	sampled 3 || continue
 	all_refuse $file "addons: [{name: a, manifest: $file}]"
 	refuses $file "networkPlugin: {manifests: [p.yaml, $file]}"
 	refuses $file "addons: [{name: a, chart: $file}]"
@@ -63,6 +64,7 @@ text = """
 END
 takes 'containerd: {config: c.toml}'
 for line in 'a = text' 'a = "open' '[t' 'a = [1' 'a: 1' 'a = True' 'a = 1 x = 2' "a = $(printf %099d 0 | tr 0 '[')"; do
+	sampled 3 || continue
 	{ cat c.toml && echo "$line"; } >bad.toml
 	refuses 'bad.toml:8:' 'containerd: {config: bad.toml}'
 done
@@ -81,6 +83,7 @@ printf '\357\273\277http://me:hunter2@[::1]:3128/ \r\n' >proxy && takes 'proxy: 
 
 # ---- kube-proxy
 for way in 'Init skipPhases: [addon/kube-proxy]' 'Init skipPhases: [addon]' 'Cluster proxy: {disabled: true}'; do
+	sampled 3 || continue
 	kubeadm "${way%% *}" "${way#* }"
 	for plugin in flannel calico cilium; do refuses "no kube-proxy, and $plugin" "$own" "networkPlugin: $plugin"; done
 done

@@ -67,9 +67,9 @@ check() {
 	rm kubernetes/kubelet.conf
 	prints ,5, fact runtime_no_proxy
 }
-check 0:: '' "$systemd"
-check 4:memory: '' "$cgroupfs"
-check 0:: "$cgroupfs" "$systemd"
+! sampled 3 || check 0:: '' "$systemd"
+! sampled 3 || check 4:memory: '' "$cgroupfs"
+! sampled 3 || check 0:: "$cgroupfs" "$systemd"
 check 4:memory: "$systemd" "$cgroupfs"
 
 # ---- the oldest process counts, whatever its PID

@@ -32,7 +32,7 @@ refused() { # refused WHAT SENTENCE
 types() {
 	want=$1 status=0
 	shift
-	TERM=dumb "$tests/lab/typist.py" "$@" -- "$HACTL" exec --no-sudo -- echo in >typed 2>&1 || status=$?
+	TERM=dumb "$tests/lab/typist.py" -d 0 "$@" -- "$HACTL" exec --no-sudo -- echo in >typed 2>&1 || status=$?
 	[ "$status" = "$want" ] || die "exit $status, not $want: $(cat typed log)"
 	! grep -qE 'open sesame|slip|123456' typed || die "what was typed is shown: $(cat typed)"
 }
@@ -101,13 +101,12 @@ cp id.kept id.pub
 
 # ---- certificates of users
 ssh-keygen -q -t ed25519 -N '' -f ca
-for type in ed25519 ecdsa rsa; do
-	ssh-keygen -q -t $type -b "$([ $type = rsa ] && echo 2048 || echo 256)" -N '' -f "c-$type"
-	ssh-keygen -q -s ca -I me -n "$user" "c-$type.pub"
-done
 serve node log.ca "TrustedUserCAKeys $work/ca.pub
 AuthorizedKeysFile none"
 for type in ed25519 ecdsa rsa; do
+	sampled 3 || continue
+	ssh-keygen -q -t $type -b "$([ $type = rsa ] && echo 2048 || echo 256)" -N '' -f "c-$type"
+	ssh-keygen -q -s ca -I me -n "$user" "c-$type.pub"
 	config "identityFile: c-$type" && sed -i 's/identityFile: id, //' hactl.yaml
 	enters "a certificate of $type"
 done
