@@ -22,6 +22,7 @@ start() {
 	ln -sf /bin/sh "$name"
 	"./$name" -c 'read -r _ <never' "$name" "$@" &
 	servers="$servers $!"
+	await "$name" grep -qaF "./$name" /proc/$!/cmdline
 	echo $! >"$file"
 	uid=$(printf %032d $!)
 	mkdir -p "$run./proc" "$run./logs/kube-system_$name-m1_$uid"
