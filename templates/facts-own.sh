@@ -17,6 +17,9 @@ done
 for f in /var/lib/hactl/maintenance/*.result; do
 	! first_line "$f" || { f=${f##*/} && put own "result ${f%.*} $line"; }
 done
+for f in /run/hactl-maintenance/*.waits; do
+	! first_line "$f" || { f=${f##*/} && put own "waits ${f%.*} $line"; }
+done
 set -- /var/lib/hactl/snapshots/[0-9]*
 [ ! -d "$1" ] || put own "count snapshots $#"
 have openssl || put lacks_openssl yes

@@ -136,11 +136,12 @@ static json_t *maintenance_of(const struct node *n)
 	for (enum maintenance_task task = 0; task < MAINTENANCE_TASKS; task++)
 		if (maintenance_read_result(n, task, &r))
 			json_object_set_new(tasks, r.task,
-					    json_pack("{s:o, s:o, s:o, s:b}", "lastSuccess",
+					    json_pack("{s:o, s:o, s:o, s:o, s:b}", "lastSuccess",
 						      r.success ? date(r.success) : json_null(),
 						      "lastFailure",
 						      r.failure ? date(r.failure) : json_null(),
-						      "error", text(r.error), "overdue",
+						      "error", text(r.error), "waitsFor",
+						      text(r.waits_for), "overdue",
 						      maintenance_is_overdue(n, task)));
 	return tasks;
 }

@@ -25,17 +25,27 @@ static void judge_task(const struct node *n, enum maintenance_task task)
 
 	if (!maintenance_read_result(n, task, &r))
 		return;
-	if (r.error)
+	bool is_overdue = maintenance_is_overdue(n, task);
+	const char *since = r.success ? clock_date(r.success, date) : "it was installed";
+	const char *way_out = r.waits_for ? strrchr(r.waits_for, ';') : nullptr;
+
+	if (is_overdue && way_out)
+		RISK(n, "maintenance-waits",
+		     "maintenance (%s) has not succeeded since %s, because it waits for "
+		     "%.*s\n%.400s",
+		     r.task, since, (int)(way_out - r.waits_for), r.waits_for,
+		     way_out + strspn(way_out, "; "));
+	else if (r.error)
 		RISK(n, "maintenance-fails",
 		     "maintenance (%s) fails: %.400s\n"
 		     "fix that cause, and run 'hactl maintenance' to try again",
 		     r.task, r.error);
-	else if (maintenance_is_overdue(n, task))
+	else if (is_overdue)
 		RISK(n, "maintenance-overdue",
 		     "maintenance (%s) has not succeeded since %s\n"
 		     "run 'hactl maintenance', and check 'journalctl -u hactl-maintenance' on the "
 		     "node",
-		     r.task, r.success ? clock_date(r.success, date) : "it was installed");
+		     r.task, since);
 }
 
 static void judge_node(const struct node *n)
@@ -47,8 +57,6 @@ static void judge_node(const struct node *n)
 			RISK(n, "unit-differs", "%s: %s %s\nrun 'hactl apply'", (*u)->field,
 			     (*u)->started, lag);
 	}
-	for (enum maintenance_task task = 0; task < MAINTENANCE_TASKS; task++)
-		judge_task(n, task);
 	if (keys_ends_early(n))
 		RISK(n, "kubelet-certificate-not-renewed",
 		     "maintenance cannot renew its kubelet's serving certificate\n"
@@ -169,7 +177,11 @@ void status_judge_unattended(struct status *st)
 
 	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
 		judge_absence(st, n);
-		if (n->ssh.answer != STATUS_OK || !status_is_settled(n))
+		if (n->ssh.answer != STATUS_OK)
+			continue;
+		for (enum maintenance_task task = 0; task < MAINTENANCE_TASKS; task++)
+			judge_task(n->node, task);
+		if (!status_is_settled(n))
 			continue;
 		judge_node(n->node);
 		witness = witness ?: n->node;

@@ -18,7 +18,8 @@
 #define CONF SCRIPT ".conf"
 #define COPY SCRIPT ".copy"
 #define RUN_MS (30 * 60 * 1000)
-#define SLACK_S 900 /* for a run of hactl, or a slow task before it */
+#define SLACK_S 900   /* for a slow task before it */
+#define EXCUSE_S 3600 /* for a run of hactl, or for whatever else it waits for */
 
 static const char *const names[MAINTENANCE_TASKS] = { "certificates", "etcd", "snapshots", "copy" };
 
@@ -210,6 +211,9 @@ bool maintenance_read_result(const struct node *n, enum maintenance_task task,
 	out->failure = strtoll(rest, &rest, 10);
 	rest += strspn(rest, " ");
 	out->error = *rest ? rest : NULL;
+	out->waits_for = facts_own(&n->facts, "waits", names[task]);
+	if (task == MAINTENANCE_COPY && !out->waits_for)
+		out->waits_for = facts_own(&n->facts, "waits", names[MAINTENANCE_SAVE]);
 	return has_task(n, task) && units_has(n, &units_maintenance);
 }
 
@@ -225,7 +229,8 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 	if (!maintenance_read_result(n, task, &r) ||
 	    (n->facts.booted_ms && clock_ms() < n->facts.booted_ms + SLACK_S * 1000L))
 		return false;
-	return now - (r.success > installed ? r.success : installed) > interval_s[task] + SLACK_S;
+	return now - (r.success > installed ? r.success : installed) >
+	       interval_s[task] + SLACK_S + (r.waits_for ? EXCUSE_S : 0);
 }
 
 void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate)
@@ -250,7 +255,9 @@ static void hear(void *ctx, const char *line)
 {
 	struct hearing *h = ctx;
 
-	if (!strncmp(line, "did: ", 5)) {
+	if (!strncmp(line, "due: ", 5)) {
+		run_would(h->node, line + 5);
+	} else if (!strncmp(line, "did: ", 5)) {
 		run_note(h->node, "%s", line + 5);
 		h->node->run->changed = h->node->changed = true;
 	} else if (!strncmp(line, "failed: ", 8)) {
@@ -266,28 +273,51 @@ static int look_due(struct node *n, struct err *err)
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
-		if (!strncmp(line, "due: ", 5))
-			run_would(n, line + 5);
+		hear(n->ctx, line);
 	return 0;
 }
-STEP(list_due, .name = "maintenance-due", .doing = "listing the due tasks", .check = look_due)
 
 static int look_tasks(struct node *n, struct err *err)
 {
-	struct hearing h = { .node = n };
+	struct hearing *h = n->ctx;
 	const struct node_job job = { .name = "maintenance",
 				      .cmd = { .script = "bash " SCRIPT " now",
 					       .timeout_ms = RUN_MS },
 				      .on_line = hear,
-				      .ctx = &h };
-	int rc = node_job(n, &job, err);
-	auto_free char *failures = strs_join(&h.failures, "\n    ");
+				      .ctx = h };
 
-	strs_release(&h.failures);
-	return rc == 0 && *failures ? err_set(err, ERR_FAILED, "%s", failures) : rc;
+	strs_release(&h->failures); /* those that the listing has predicted */
+	return node_job(n, &job, err);
 }
-STEP(run_tasks, .name = "maintenance-run", .doing = "running the due tasks", .check = look_tasks,
-     .live = true)
+
+static int report_failures(struct node *n, struct err *err)
+{
+	const struct hearing *h = n->ctx;
+	auto_free char *failures = strs_join(&h->failures, "\n    ");
+
+	return *failures ? err_set(err, ERR_FAILED, "%s", failures) : 0;
+}
+
+static int run_due(struct node *n, struct err *err)
+{
+	static const struct step steps[] = {
+		{ .name = "maintenance-due", .doing = "listing the due tasks", .check = look_due },
+		{ .name = "maintenance-run",
+		  .doing = "running the due tasks",
+		  .check = look_tasks,
+		  .live = true },
+		{ .name = "maintenance-result",
+		  .doing = "checking the tasks",
+		  .check = report_failures },
+	};
+	struct hearing h = { .node = n };
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < sizeof(steps) / sizeof(*steps); i++)
+		rc = run_step_with(n, &steps[i], &h, err);
+	strs_release(&h.failures);
+	return rc < 0 ? -1 : 0;
+}
 
 int maintenance_run(struct node *n, struct err *err)
 {
@@ -296,7 +326,7 @@ int maintenance_run(struct node *n, struct err *err)
 			       "%s: maintenance is not installed; set that field in %s, and run "
 			       "'hactl apply'",
 			       n->name, n->run->inv->path);
-	return list_due(n, err) < 0 ? -1 : run_tasks(n, err);
+	return run_due(n, err);
 }
 
 /* ---- the kubelets' serving certificates ---- */

@@ -20,6 +20,7 @@ struct maintenance_result {
 	int64_t success, failure; /* the last ones, by the node's clock, since 1970; 0 if there is
 				     none */
 	const char *error;        /* NULL unless the failure is the later one. Borrowed. */
+	const char *waits_for;    /* "WHAT; NEXT STEP", or NULL. Borrowed. */
 };
 /* Returns false unless hactl.yaml gives the node this task, and the node has the timer. */
 bool maintenance_read_result(const struct node *n, enum maintenance_task task,

@@ -126,7 +126,7 @@ check_issuer() {
 stage_file() {
 	cp -p "$2" "$2.hactl" || return
 	cat "$1" >"$2.hactl" || return
-	sync "$2.hactl"
+	sync -d "$2.hactl"
 }
 # replace NEW FILE [NEW FILE]: all are on the disk before the first gets its name.
 replace() {
@@ -143,7 +143,7 @@ replace() {
 }
 # must_restart NAME: the mark comes first, so that a kill cannot lose the restart.
 must_restart() {
-	{ : >"$state/restart.$1" && sync "$state"; } || fail "cannot write to $state"
+	{ : >"$state/restart.$1" && sync -d "$state"; } || fail "cannot write to $state"
 }
 
 renew() {
@@ -269,6 +269,11 @@ all_peers_ready() {
 		is_ready "$server" || return
 	done
 }
+take_turn() {
+	[[ $etcd ]] || return 0
+	ask_member "$gateway" || return
+	claim turn 600
+}
 restart_api() {
 	pod_end TERM kube-apiserver || fail "cannot stop the API server" || return
 	await 180 is_ready "$api" || fail "the API server is not ready after its restart" || return
@@ -281,10 +286,25 @@ renew_loopback() {
 	((left < days * DAY)) || return 0
 	((left < 20 * DAY)) || all_peers_ready || return 0
 	may "restart the API server, for its internal certificate" || return 0
-	! ask_member "$gateway" || claim turn 600 || return 0
+	((left < (days - 50) * DAY)) || take_turn || return 0
 	((${#servers[@]} < 2)) || (yield_vip) # it must restart even if that fails
 	restart_api
 	claim_vip
+}
+
+# Succeeds if a certificate is in the last twelfth of its period: 30 days of a year. Only dates
+# count, because a run of hactl may be writing the files.
+is_expiring() {
+	local name file ca copy period servers begins left public
+	read_cluster
+	for name in $(list_certificates); do
+		locate "$name"
+		inspect < <(cert_of "$file") || continue
+		((left >= period / 12)) || return 0
+	done
+	! is_kubelet_due || return 0
+	inspect_loopback || return
+	((left < 10 * DAY))
 }
 
 check_servers() {

@@ -142,6 +142,25 @@ tidy() {
 
 fits() { (($1 <= quota * 9 / 10)); }
 is_swollen() { ((size - used > size / 10)) || { ! fits "$size" && fits "$used"; }; }
+# is_busy ADDRESS: a member that defragments is silent. That can last for 10 minutes.
+is_busy() {
+	local file=$run/silent.$1 since=0 asked=0
+	! ask_member "$1" || { rm -f "$file"; return 1; }
+	read -r since asked 2>/dev/null <"$file"
+	((now - asked <= 600)) || since=$now # it may have answered meanwhile
+	((now >= asked)) || since=$now       # the clock was set back
+	echo "$since $now" >"$file"
+	((now - since < 600))
+}
+check_peers() {
+	local peer reply id leader size used revision
+	read_clock
+	for peer in "${peers[@]}"; do
+		! is_busy "$peer" || fail "etcd is full, and waits for its member on ${peer%:*}," \
+			"which may be defragmenting; check that node, or wait 10 minutes"
+	done
+	[[ ! $error ]]
+}
 has_turn() (
 	own=$id
 	[[ $mode != now ]] || exit 0 # hactl takes one node at a time
@@ -179,6 +198,7 @@ start_controllers() {
 	done
 }
 make_room() {
+	local is_full=''
 	list_peers || return
 	may "compact and defragment the full etcd, and clear its alarm" || return
 	call kv/compaction "{\"revision\":\"$revision\",\"physical\":true}" --max-time 120 \
@@ -186,16 +206,17 @@ make_room() {
 	await 3 eval 'ask_own && is_swollen'
 	[[ ! $error ]] || return
 	if is_swollen && has_turn; then
+		check_peers || return
 		defragment || return
 		ask_own || return
 	fi
 	fits "$used" || fail "etcd is full of live data;" \
 		"delete objects, or raise its quota-backend-bytes" || return
-	if ! all_have_room; then
-		[[ $mode != now ]] || return # the last node clears the alarm
-		fail "etcd is full, and waits until its other members are defragmented"
-		return
-	fi
+	all_have_room || is_full=yes
+	check_peers || return
+	[[ ! $is_full || $mode != now ]] || return # the last node clears the alarm
+	[[ ! $is_full ]] || fail "etcd is full, and waits until its other members are" \
+		"defragmented; check their maintenance with 'hactl status'" || return
 	clear_alarm || return
 	start_controllers
 }

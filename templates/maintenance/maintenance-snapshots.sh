@@ -8,26 +8,107 @@ list_saved() {
 	[[ -d ${saved[0]} ]] || saved=()
 }
 
-# Prints the largest share of its disk at which the kubelet evicts pods, in percent. A threshold may
-# be a size, too.
-eviction_percent() {
-	local all block limit threshold='(node|image)fs.available"?: *"?[0-9.]+(%|[kKMGT]i?)?'
-	read -r all _ block < <(stat -fc '%b %a %S' "$snapshots")
-	{ grep -hsoE "$threshold" "$kubelet_file" /etc/hactl/kubelet.d/*.conf || echo 15%; } |
-		sed 's/.*[:" ]//; y/k/K/' | while read -r limit; do
-		case $limit in
-		*%) echo "${limit%%[.%]*}" ;;
-		*) echo $(($(numfmt --from=auto "$limit") * 100 / (all * block))) ;;
-		esac
-	done | sort -n | tail -n 1
+# ---- Pruning
+
+# is_apart TIME TIME SECONDS: in either direction, because the clock may have been set back.
+is_apart() {
+	local distance=$((${1:-0} - ${2:-0}))
+	((${distance#-} >= $3))
 }
-check_room() {
-	local margin=$(($(eviction_percent) + 5))
-	has_room "$snapshots" $((size + size / 10)) $margin ||
+# is_held DIRECTORY: a restore may have been the wrong choice.
+is_held() {
+	local since
+	read -r since 2>/dev/null <"$1/restored"
+	! is_apart "$now" "$since" $((keep * every > DAY ? keep * every : DAY))
+}
+# Sets spare to the snapshots that can go, the oldest first. A burst counts as one snapshot.
+list_spare() {
+	local i taken counted=0 last=0 slack=$((every / 10))
+	list_saved
+	spare=()
+	for ((i = ${#saved[@]} - 1; i >= 0; i--)); do
+		taken=0
+		read -r taken _ 2>/dev/null <"${saved[i]}/about"
+		if ((counted < keep)) && is_apart "$last" "$taken" $((every - slack)); then
+			last=$taken counted=$((counted + 1))
+			continue
+		fi
+		((${#saved[@]} - i > keep)) || continue
+		is_apart "$now" "$taken" $((keep * every - slack)) || continue
+		! is_held "${saved[i]}" || continue
+		spare=("${saved[i]}" "${spare[@]}")
+	done
+}
+awaits_copy() { [[ -e /etc/hactl/maintenance.copy && ! -e $1/copied ]]; }
+delete() { mv -T "$1" "$snapshots/old" && rm -rf "$snapshots/old"; }
+prune() {
+	local dir spare
+	list_spare
+	for dir in "${spare[@]}"; do
+		! awaits_copy "$dir" || continue
+		delete "$dir"
+	done
+	list_saved
+}
+
+# was_restored NEWEST: a restore gives each member another ID, or an earlier revision.
+was_restored() {
+	local before=0 member=$id
+	read -r _ before _ <"$1/about"
+	read -r member <"$1/member"
+	[[ $member != "$id" ]] || ((revision < before))
+} 2>/dev/null
+hold_all() {
+	local dir
+	for dir in "${saved[@]}"; do
+		[[ ! -e $dir/restored ]] || continue
+		store "$dir/restored" <<<"$now" || return
+	done
+}
+
+# ---- Room
+
+# The kubelet's main file replaces the default thresholds, but a drop-in only adds to them.
+has_default_thresholds() {
+	! grep -qs evictionHard "$kubelet_file" ||
+		grep -qsE 'mergeDefaultEvictionSettings"?: *true' "$kubelet_file"
+}
+# thresholds FILE_SYSTEM DEFAULT: prints those at which the kubelet evicts pods.
+thresholds() {
+	grep -hsoE "$1"'.available"?: *"?[0-9.]+(%|[kKMGT]i?)?' \
+		"$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -o '[^:" ]*$' && return
+	! has_default_thresholds || echo "$2"
+}
+# Prints the largest one, in percent of the disk. A threshold may be a size, too.
+eviction_percent() {
+	local all block limit most=0
+	read -r all _ block < <(stat -fc '%b %a %S' "$snapshots")
+	for limit in $(thresholds nodefs 10%; thresholds imagefs 15%); do
+		case $limit in
+		*%) limit=$((10#0${limit%%[.%]*})) ;;
+		*) limit=$(($(numfmt --from=auto "${limit/k/K}") * 100 / (all * block))) ;;
+		esac
+		((limit < 100)) || continue # that turns the eviction off
+		most=$((limit > most ? limit : most))
+	done
+	echo $most
+}
+# A copyCommand that fails for weeks must not end the node's own snapshots.
+free_room() {
+	local dir spare needed=$((size + size / 10)) margin=$(($(eviction_percent) + 5))
+	list_spare
+	for dir in "${spare[@]}"; do
+		! has_room "$snapshots" $needed $margin || break
+		delete "$dir" && did "deleted the old snapshot $dir to make room for a new one"
+	done
+	list_saved
+	has_room "$snapshots" $needed $margin ||
 		fail "a snapshot would leave less than $margin % of $snapshots unused;" \
 			"free some space, or delete the oldest ones there and lower" \
 			"maintenance.snapshots.keep"
 }
+
+# ---- Saving
 
 # The etcdctl of the member's own image fits its release.
 find_etcdctl() {
@@ -88,16 +169,18 @@ write_snapshot() {
 	save_data "$new/$1" || return
 	save_keys "$new/$1.pki.tar" || return
 	echo "$now $revision $rank $((${#peers[@]} + 1))" >"$new/about" || return
-	sync "$new"/* "$new" || return
+	echo "$id" >"$new/member" || return
+	sync -d "$new"/* "$new" || return
 	mv -T "$new" "$2" || return
-	sync "$snapshots"
+	sync -d "$snapshots"
 }
 # save NEWEST
 save() {
 	local serial=${1##*/} name
 	mkdir -p "$snapshots"
 	rm -rf "$snapshots"/{new,old}
-	check_room || return
+	! was_restored "$1" || hold_all || fail "cannot write to $snapshots" || return
+	free_room || return
 	name=$cluster-$node-$(date -ud "@$now" +%Y%m%dT%H%M%SZ).db
 	if ! write_snapshot "$name" "$snapshots/$(printf %08d $((10#0$serial + 1)))"; then
 		rm -rf "$snapshots/new"
@@ -105,14 +188,6 @@ save() {
 		return
 	fi
 	did "saved the snapshot $name"
-}
-prune() {
-	list_saved
-	while ((${#saved[@]} > keep)); do
-		mv -T "${saved[0]}" "$snapshots/old" || return
-		rm -rf "$snapshots/old"
-		list_saved
-	done
 }
 
 # is_snapshot_due NEWEST: each node has its own moment in the interval, by its member's rank.
@@ -135,30 +210,48 @@ save_if_due() {
 	prune
 }
 
-# In a unit of its own, without the lock. The output may have secrets, so only root reads it.
+# ---- Copies. They run in a unit of their own, without the lock.
+
+# The output may have secrets, so only root reads it.
 copy_snapshot() {
-	local data=("$1"/*.db) status=0 log=$state/copy.log
+	local data=("$1"/*.db)
 	timeout -k 10 "$copy_timeout" sh /etc/hactl/maintenance.copy "${data[0]}"{,.pki.tar} \
-		</dev/null >"$log" 2>&1 || status=$?
-	read_clock
-	case $status in
-	0) : >"$1/copied" && record copy ;;
-	124 | 137) record copy "copyCommand has not ended within $copy_timeout s; check $log" ;;
-	*) record copy "copyCommand has ended with status $status; check $log" ;;
+		</dev/null &>>"$state/copy.log"
+	case $? in
+	0) : >"$1/copied" ;;
+	124 | 137) fail "copyCommand has not ended within $copy_timeout s" ;;
+	*) fail "copyCommand has ended with status $?" ;;
 	esac
-	((!status)) || pause copy 600
+}
+# copy_snapshots DIRECTORY...: one that fails does not stop the others.
+copy_snapshots() {
+	local dir error=''
+	: >"$state/copy.log"
+	for dir; do
+		copy_snapshot "$dir" || record copy "$error; check $state/copy.log"
+	done
+	read_clock
+	[[ $error ]] || { record copy; return; }
+	pause copy 600
 }
 start_copy() {
-	[[ -e /etc/hactl/maintenance.copy ]] || return 0
-	((${#saved[@]})) || return 0
-	[[ ! -e ${saved[-1]}/copied ]] || return 0
+	local dir missing=()
+	ends_wait copy
+	for dir in "${saved[@]}"; do
+		! awaits_copy "$dir" || missing+=("$dir")
+	done
+	((${#missing[@]})) || return 0
 	! is_paused copy || return 0
-	! systemctl -q is-active hactl-copy || return 0
-	may "copy the newest snapshot" || return 0
+	if systemctl -q is-active hactl-copy; then
+		[[ $mode = timer ]] || return 0
+		waits copy "an earlier copy; check 'systemctl status hactl-copy' on the node"
+		return
+	fi
+	may "copy the new snapshots" || return 0
 	systemd-run -q --collect --unit hactl-copy -p User=root \
-		/bin/bash /etc/hactl/maintenance copy "${saved[-1]}" ||
+		/bin/bash /etc/hactl/maintenance copy "${missing[@]}" ||
 		{ record copy "cannot start copyCommand"; return; }
-	did "started to copy the newest snapshot"
+	did "started to copy the new snapshots"
 }
 
 task_snapshots() {

@@ -54,7 +54,7 @@ is_paused() {
 store() {
 	cat >"$1.new" || return
 	[[ -s $1.new ]] || return
-	sync "$1.new" || return
+	sync -d "$1.new" || return
 	mv "$1.new" "$1"
 }
 request() { curl -q -gs --noproxy '*' --max-time 5 "$@"; }
@@ -72,40 +72,84 @@ await() {
 #{{etcd}}
 #{{snapshots}}
 #{{pods}}
-# ---- The tasks
+# ---- What a task waits for. That is no failure; 'hactl status' has the reason once it is overdue.
 
-# Sets error to the mark of hactl's unfinished work that a task would disturb.
-must_wait() {
-	local mark marks=(/var/lib/hactl/{restore/manifests,resetting,settings/trying,runtime})
-	marks+=(/etc/kubernetes/pki/.hactl-begun /run/hactl-drill/undo)
-	[[ $1 = snapshots ]] || marks+=(/var/lib/hactl/{upgrading,installing})
-	[[ $1 != certificates ]] || marks+=("$pki/hactl-rotation")
-	for mark in "${marks[@]}"; do
+# waits TASK REASON
+waits() {
+	[[ $mode = timer ]] || { echo "failed: $1: waits for $2"; return; }
+	echo "${2//[^[:print:]]/ }" >"$run/$1.waits"
+}
+ends_wait() {
+	[[ $mode != dry ]] || return 0
+	[[ ! -e $run/$1.waits ]] || rm "$run/$1.waits"
+}
+
+is_locked() { [[ -e $1 ]] && ! flock -n "$1" true; }
+# The processes of a job write to its log. The user's command is one of them, without the lock.
+describe_job() {
+	local process log pids=()
+	for process in /proc/[0-9]*; do
+		[[ $process/fd/9 -ef /var/lib/hactl/lock ]] || continue
+		[[ -f $process/fd/1 ]] || continue # hactl follows the job
+		log=$(readlink "$process/fd/1")
+	done
+	for process in /proc/[0-9]*; do
+		[[ ! $process/fd/1 -ef $log ]] || pids+=("${process##*/}")
+	done
+	echo "a job of an earlier run, whose log is $log;" \
+		"end it with 'kill ${pids[*]:0:30}' on the node"
+}
+# Prints who has a lock of hactl.
+find_lock() {
+	[[ $mode = timer ]] || return # hactl itself has them
+	if is_locked /run/hactl.lock; then
+		echo "a run of hactl ($(head -n 1 /run/hactl.holder)); end that run"
+	elif is_locked /var/lib/hactl/lock; then
+		describe_job
+	fi
+}
+# find_mark FILE...: sets reason to the first mark of unfinished work that exists.
+find_mark() {
+	local mark
+	for mark; do
 		[[ -e $mark ]] || continue
-		error="waits for unfinished work ($mark);"
-		error+=" 'hactl status' names the command that ends it"
+		reason="unfinished work ($mark); run the command that 'hactl status' names for it"
 		return 0
 	done
 	return 1
 }
-is_locked() { [[ -e $1 ]] && ! flock -n "$1" true; }
+# must_wait TASK: sets reason.
+must_wait() {
+	local own=/var/lib/hactl
+	# These replace the node's keys.
+	! find_mark "$own"/{restore/manifests,resetting} || return 0
+	! find_mark /etc/kubernetes/pki/.hactl-begun || return 0
+	[[ $1 != certificates ]] || ! find_mark "$pki/hactl-rotation" || return 0
+	reason=$lock
+	find_mark "$own"/{settings/trying,runtime} /run/hactl-drill/undo
+	[[ $1 = snapshots ]] || find_mark "$own"/{upgrading,installing}
+	[[ $reason ]] || return
+	[[ $1 != certificates ]] || ! is_expiring
+}
+
+# ---- The tasks
 
 read_clock
 [[ -s /etc/kubernetes/kubelet.conf ]] || exit 0
 [[ -d $state && -d $run ]] || mkdir -p "$state" "$run"
 case $mode in
-copy) copy_snapshot "$2"; exit ;;
+copy) copy_snapshots "${@:2}"; exit ;;
 remember) remember_cluster; exit 0 ;;
 esac
 # A run of hactl takes its own lock first, and then waits for this one.
 exec 9>>"$run.lock"
 flock -w 900 9 || exit
-if [[ $mode = timer ]] && { is_locked /run/hactl.lock || is_locked /var/lib/hactl/lock; }; then
-	echo "$now" >"$state/installed.result" # no task is overdue for that
-	exec rm -f "$run/certificates.pause"   # the cluster's configuration may change
-fi
+lock=$(find_lock)
+[[ ! $lock ]] || rm -f "$run/certificates.pause" # the cluster's configuration may change
 for task in $tasks; do
+	! must_wait "$task" || { waits "$task" "$reason"; continue; }
+	ends_wait "$task"
 	error=''
-	must_wait "$task" || "task_$task"
+	"task_$task"
 	[[ ! $error ]] || record "$task" "$error"
 done

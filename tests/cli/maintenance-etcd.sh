@@ -87,6 +87,24 @@ has 2 950 880 && full 'did: defragmented*;did: cleared*' 'compact;defragment;cle
 has 2 800 700 && full 'did: defragmented*;did: cleared*' 'compact;defragment;clear 1;'
 has 2 1001 990 && full 'failed: etcd: *full of live data*' 'compact;'
 
+# A member that defragments is silent. It counts as busy for 10 minutes, also for hactl.
+SILENT='failed: etcd: etcd is full, and waits for its member on *;'
+for silent in 1 3; do
+	begin etcd && has 2 1001 100 && full "$SILENT" 'compact;' DOWN=$silent
+done
+later 300 && mode=now full "$SILENT" 'compact;' DOWN=3
+later 299 && full "$SILENT" 'compact;' DOWN=3
+later 1 && full 'did: defragmented*;did: cleared*' 'compact;defragment;clear 1;' DOWN=3
+# That time also passes while another member has the turn.
+begin etcd && has 1 1001 100 && has 2 1001 100 && full "$SILENT" 'compact;' DOWN=3
+has 1 100 100 && later 600 && full 'did: defragmented*;did: cleared*' '*' DOWN=3
+# An answer ends that time. So do a gap in which this node did not ask, and a clock that is set back.
+full 'did: cleared*' '*' && full "$SILENT" 'compact;' DOWN=3
+later 900 && full "$SILENT" 'compact;' DOWN=3
+later 500 && full "$SILENT" 'compact;' DOWN=3
+later -9999 && full "$SILENT" 'compact;' DOWN=3
+later 600 && full 'did: cleared*' '*' DOWN=3
+
 # IDs are compared as numbers of 64 bits.
 has 2 1001 100 && has 1 1001 100 && has 10 1001 100
 full "$WAITS" 'compact;' IDS=1844674407370955161

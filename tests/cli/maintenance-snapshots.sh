@@ -17,9 +17,35 @@ mkdir keys && (cd keys && tar -xf ../$saved/0*/*.pki.tar && sha256sum -c SHA256S
 [ ! -e $run/keys ] || die "copies of the keys stay"
 later 1199 && does '' ''
 later 1 && does "$SAVED" ''
-next && has 00000002 00000003
-later -99999 && does "$SAVED" '' && has 00000003 00000004
-: >$saved/00000004/about && does "$SAVED" ''
+later -99999 && does "$SAVED" ''
+: >$saved/00000003/about && does "$SAVED" ''
+
+# ---- how far back a user can go
+
+# burst: one more, a second later.
+burst() { later 1 && echo '1 1 an error' >$state/snapshots.result && does "$SAVED" '' "$@"; }
+begin snapshots && next && next && later -300 && next && has 00000002 00000003
+burst && burst && has 00000002 00000003 00000004 00000005
+next && has 00000003 00000004 00000005 00000006
+next && has 00000006 00000007
+later 99999 && next && burst && burst && has 00000007 00000008 00000009 00000010
+later 99999 && next && has 00000010 00000011
+begin snapshots && next && burst && later 99999 && next KEEP=3 && has 00000001 00000002 00000003
+begin snapshots && next KEEP=1 && burst KEEP=1 && has 00000001 00000002
+later -99999 && next KEEP=1 && has 00000003
+
+# After a restore, the member has another ID, or an earlier revision. What is older stays for a day.
+for restored in IDS=9 REVISION=6; do
+	begin snapshots && next KEEP=1 && next KEEP=1 $restored && next KEEP=1 $restored && has 00000001 00000003
+done
+later $((21 * 3600)) && next KEEP=1 IDS=8 && has 00000001 00000003 00000004
+next KEEP=1 IDS=8 && has 00000003 00000005
+begin snapshots && next && next KEEP=25 IDS=9 && echo $((NOW - 22 * 3600)) >$saved/00000001/restored
+echo 1 | tee $saved/00000001/about >$saved/00000002/about
+for serial in $(seq 10 40); do mkdir $saved/000000$serial && echo $((serial * 3600)) >$saved/000000$serial/about; done
+later 3600 && next KEEP=25 IDS=9 && [ -e $saved/00000001 ] && [ ! -e $saved/00000002 ] || die "it stays for less than 'keep' intervals"
+begin snapshots && next KEEP=1 && rm $saved/00000001/member && next KEEP=1 && has 00000002
+mkdir $saved/00000002/restored.new && later 3600 && errors='*' does 'failed: snapshots: cannot write *' '' KEEP=1 IDS=9 && has 00000002
 
 # ---- a failure pushes none out
 
@@ -42,6 +68,11 @@ refuses '*damaged*' SAVES=1000
 for step in 'mkdir*/new' 'sed*ca.key' 'sha256sum*ca.key' 'tar*' 'sync*/new' 'mv*'; do refuses 'cannot write to *' FAILS="$step"; done
 
 refuses '*less than 20 %*' FREE=20109
+echo 'evictionHard: {nodefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 20 %*' FREE=1
+echo 'evictionHard: {imagefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 15 %*' FREE=1
+echo 'evictionHard: {nodefs.available: "100%"}' >node/kubelet/config.yaml && refuses '*less than 10 %*' FREE=1
+: >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 5 %*' FREE=1
+echo 'mergeDefaultEvictionSettings: true' >>node/kubelet/config.yaml && refuses '*less than 20 %*' FREE=1
 echo 'evictionHard: {nodefs.available: 30%}' >node/kubelet/config.yaml && refuses '*less than 35 %*' FREE=30000
 echo '  imagefs.available: "40Ki"' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 45 %*' FREE=30000
 
@@ -66,9 +97,9 @@ two_keys && touch $pki/hactl-rotation && next && saves_lines 'new -----END new -
 STARTED='did: started to copy *;'
 copies() { begin snapshots && rm -f copied && echo 'echo secret; [ -s "$1" ] && [ -s "$2" ] && echo "$1" >>copied && exit ${STATUS:-0}' >node/etc/hactl/maintenance.copy; }
 copies && does 'failed: *' '' DOWN=2
-does "$SAVED" '' COPYING=yes
+does "$SAVED" '' COPYING=yes && is_like $run/copy.waits 'an earlier copy*'
 mode=dry does 'due: copy *' ''
-does 'failed: copy: cannot start*' '' FAILS=systemd-run
+does 'failed: copy: cannot start*' '' FAILS=systemd-run && [ ! -e $run/copy.waits ] || die 'the copy still waits'
 does "$STARTED" '' FAILS='timeout sh*' && result copy "0 $NOW *not ended within 60 s*"
 later 599 && does '' ''
 later 1 && does "$STARTED" '' STATUS=3 && result copy "0 $NOW *with status 3*"
@@ -76,3 +107,17 @@ later 1 && does "$STARTED" '' STATUS=3 && result copy "0 $NOW *with status 3*"
 mode=now does "$STARTED" '' && result copy "$NOW $NOW"
 mode=now does '' ''
 unpause && later 3600 && does "$SAVED$STARTED" '' && [ ! -e $run/copy.pause ] || die "a success makes it pause"
+
+# Each one whose copy has failed stays, and is copied later, the oldest first.
+fail_copy() { later 3600 && does "$SAVED$STARTED" '' KEEP=1 STATUS=1; }
+was_copied() { [ "$(sed 's#.*/0*\([0-9]*\)/.*#\1#' copied | xargs)" = "$*" ] || die "not $*: $(cat copied)"; }
+copies && fail_copy && fail_copy && fail_copy && has 00000001 00000002 00000003
+rm copied && mode=now does "$STARTED" '' FAILS='timeout*00000002*' && was_copied 1 3 && result copy "0 $NOW *not ended*"
+rm copied && mode=now does "$STARTED" '' && was_copied 2 && result copy "$NOW $NOW"
+later 3600 && does "$SAVED$STARTED" '' KEEP=1 && has 00000004
+
+# They give way only to a new snapshot that has no room.
+copies && fail_copy && fail_copy && fail_copy && fail_copy && later 3600
+mode=dry does 'due: save*' '' KEEP=1 ROOM_FOR=3 && has 00000001 00000002 00000003 00000004
+does "did: deleted *00000001 *;did: deleted *00000002 *;$SAVED$STARTED" '' KEEP=1 STATUS=1 ROOM_FOR=3 && has 00000003 00000004 00000005
+later 3600 && does 'did: deleted *;did: deleted *;*failed: snapshots: *less than*' '' KEEP=1 STATUS=1 ROOM_FOR=1 && has 00000005

@@ -16,30 +16,70 @@ all_due && ! FAILS='flock -w*' bash script >said && [ ! -s said ] || die "two ru
 
 # ---- unfinished work
 
-# waits MARK OUTPUT
-waits() {
-	all_due && mkdir -p "node/${1%/*}" && touch "node/$1"
-	does "$2" '*'
+# waiting TASK...: only these wait, for a reason like $reason.
+waiting() {
+	[ "$(find $run -name '*.waits' -printf '%f\n' | sort | xargs)" = "$(for task; do echo $task.waits; done | xargs)" ] ||
+		die "not only '$*' wait: $(ls $run)"
+	for task; do is_like $run/$task.waits "$reason;" || die "$task waits for $(cat $run/$task.waits)"; done
 }
-WAITS='failed: *: waits for unfinished work (*);*'
-for mark in var/lib/hactl/restore/manifests var/lib/hactl/resetting var/lib/hactl/settings/trying var/lib/hactl/runtime \
-	etc/kubernetes/pki/.hactl-begun run/hactl-drill/undo; do
-	waits $mark "$WAITS;$WAITS;$WAITS;" && ! grep did: said || die "$mark"
+# marks MARK [DAYS]: the API server's certificate has so many left.
+marks() {
+	all_due && mkdir -p "node/${1%/*}" && touch "node/$1" && sign $pki/ca "${2:-8}" $pki/apiserver.crt
+	mode=remember does '' '' && reason="unfinished work (*$1); *"
+}
+for mark in var/lib/hactl/restore/manifests var/lib/hactl/resetting etc/kubernetes/pki/.hactl-begun; do
+	marks $mark 1 && does '' '' && waiting certificates etcd snapshots
 done
-for mark in upgrading installing; do waits var/lib/hactl/$mark "$WAITS;$WAITS;$SAVED"; done
-waits etc/kubernetes/pki/hactl-rotation "$WAITS;$TIDIED$SAVED"
+for mark in var/lib/hactl/settings/trying var/lib/hactl/runtime run/hactl-drill/undo; do
+	marks $mark && does '' '' && waiting certificates etcd snapshots
+done
+sign $pki/ca 7 $pki/apiserver.crt && does "$RENEWED" '' && waiting etcd snapshots
+for mark in upgrading installing; do marks var/lib/hactl/$mark && does "$SAVED" '' && waiting certificates etcd; done
+sign $pki/ca 7 $pki/apiserver.crt && does "$RENEWED" ''
+marks etc/kubernetes/pki/hactl-rotation 1 && does "$TIDIED$SAVED" '*' && waiting certificates
+mode=now does 'failed: certificates: waits for unfinished work*' ''
+
+# Waiting is no failure, and makes nothing due.
+all_due && does "$RENEWED$TIDIED$SAVED" '*' && touch node/var/lib/hactl/resetting && unpause
+does '' '' && result snapshots "$NOW 0"
+rm node/var/lib/hactl/resetting && reason='*' && mode=dry does '' '' && waiting certificates etcd snapshots
+does '' '' && waiting
 
 # ---- locks
 
-for lock in node/run/hactl.lock node/var/lib/hactl/lock; do
-	all_due && mkdir $run && echo "$NOW $((NOW + 9))" >$run/certificates.pause
-	exec 8>$lock && flock 8
-	does '' ''
-	[ ! -e $run/certificates.pause ] || die "it would miss a new configuration of the cluster"
-	mode=now does "$RENEWED$TIDIED$SAVED" '*'
-	exec 8>&-
-	later 3600 && does "$SAVED" ''
-done
+all_due && mode=remember does '' '' && echo "$NOW $((NOW + 9))" >$run/certificates.pause
+printf 'alice on ops1: hactl lock\033\n4711\n' >node/run/hactl.holder
+exec 8>node/run/hactl.lock && flock 8
+reason='a run of hactl (alice on ops1: hactl lock ); end *'
+does '' '' && waiting certificates etcd snapshots
+[ -z "$(find $state -name '*.result')" ] || die "the lock counts as a success, or as a failure"
+[ ! -e $run/certificates.pause ] || die "it would miss a new configuration of the cluster"
+mode=now does "$RENEWED$TIDIED$SAVED" '*'
+
+# Close to an expiry, it renews. A run that is writing a key is no expiry.
+echo other >$pki/apiserver.key && echo half >$pki/etcd/server.crt && does '' ''
+cp first/etc/kubernetes/pki/etcd/server.* $pki/etcd
+sign $pki/ca 8 $pki/apiserver.crt && does '' ''
+sign $pki/ca 7 $pki/../admin.conf && does "${RENEWED}did: renewed admin.conf;" '' && waiting etcd snapshots
+give_kubelet 1 -$((99 * 86400)) && does "did: renewed the kubelet's*" '*'
+sign localhost-loopback 10 node/loopback.crt && does '' ''
+sign localhost-loopback 9 node/loopback.crt && does 'did: restarted the API server*' '*'
+touch $pki/hactl-rotation && does '' '' && rm $pki/hactl-rotation node/loopback.crt
+exec 8>&-
+does '' '' && waiting
+
+# A job keeps its lock after its run has ended. The way out ends the job and the user's command.
+mkdir node/run/hactl-jobs
+mkfifo begun
+(exec 9>node/var/lib/hactl/lock && flock 9 && { (idle) 9>&- & } && echo $! >begun && idle) >node/run/hactl-jobs/restart-exec.log &
+job=$! servers=$!
+read -r command <begun
+reason="a job of an earlier run, whose log is $work/node/run/hactl-jobs/restart-exec.log; end it with 'kill *' on the node"
+does '' '' && waiting certificates etcd snapshots
+pids=$(sed "s/.*'kill \(.*\)'.*/\1/" $run/etcd.waits)
+[ "$(printf '%s\n' $pids | sort)" = "$(printf '%s\n' $job $command | sort)" ] || die "it names $pids, not $job and $command"
+kill $pids && ended $job
+does '' '' && waiting
 
 # A run waits for it.
 { echo 'hactl_nonce=x who=me' && sed "s#/run/#$work/node/run/#g; s/flock -w 3/flock -w 0/" "$templates/lock.sh"; } >lock

@@ -13,6 +13,7 @@
 #include "kinds/kinds.h"
 #include "status/look.h"
 #include "status/status.h"
+#include "units/maintenance.h"
 
 #define NOW 1760000000 /* in October 2025 */
 #define YEAR (365 * 86400)
@@ -687,6 +688,34 @@ static void a_control_plane_that_pods_can_starve_is_a_risk(void **state)
 	end(c);
 }
 
+static bool snapshots_wait(int minutes, const char *waits, const char *risk)
+{
+	struct fixture *c = healthy(3);
+	struct strs *own = &c->steps[0].facts.own;
+
+	c->inv.maintenance.every_ms = 3600 * 1000;
+	strs_add(own, "file /etc/hactl/maintenance 0");
+	strs_printf(own, "result snapshots %lld 0", (long long)time(NULL) - minutes * 60);
+	strs_add(own, waits);
+	status_judge(&c->st);
+	assert_said(c, true, risk, NULL);
+	bool is_overdue = maintenance_is_overdue(&c->steps[0], MAINTENANCE_SAVE);
+
+	end(c);
+	return is_overdue;
+}
+
+static void a_lock_excuses_maintenance_for_an_hour(void **state)
+{
+	static const char lock[] = "waits snapshots a run of hactl (hactl lock -- a; b); end that run";
+
+	(void)state;
+	assert_false(snapshots_wait(60, "", NULL));
+	assert_true(snapshots_wait(76, "", "; run 'hactl maintenance'"));
+	assert_false(snapshots_wait(120, lock, NULL));
+	assert_true(snapshots_wait(136, lock, "because it waits for a run of hactl (hactl lock -- a; b); end that run"));
+}
+
 static void single_points_of_failure_are_named(void **state)
 {
 	struct fixture *c = healthy(4);
@@ -861,6 +890,7 @@ int main(void)
 		cmocka_unit_test(services_that_stand_still_are_problems),
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_a_problem),
 		cmocka_unit_test(certificates_that_expired_are_problems_and_those_that_will_are_risks),
+		cmocka_unit_test(a_lock_excuses_maintenance_for_an_hour),
 		cmocka_unit_test(copies_of_super_admin_conf_are_a_risk),
 		cmocka_unit_test(a_control_plane_that_pods_can_starve_is_a_risk),
 		cmocka_unit_test(single_points_of_failure_are_named),
