@@ -3,7 +3,7 @@
 #include "tmpl/tmpl.h"
 #include "units/units.h"
 
-#define REST_S 60 /* for all steps but that of the pods */
+#define REST_S 90 /* for all steps but that of the pods */
 #define SCOPES \
 	"# Written by hactl. A container stops after that unit.\n" \
 	"[Unit]\nBefore=hactl-shutdown.service\n"

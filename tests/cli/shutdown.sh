@@ -26,13 +26,29 @@ process() {
 	printf 'State: S (sleeping)\nPPid:\t%s\n' "${3:-1}" >node/proc/$pid/status
 }
 container() { id=$(printf %064d $((pid + 1))) && process "$1" "/kubepods.slice/kubepods-pod${uid%-*}_a.slice/cri-containerd-$id.scope"; }
-# pod NAME [SPEC [METADATA]]: it has one container of that name.
-pod() {
-	uid=$pid-a && mkdir -p "${logs:-node/var/log/pods}/${space:-shop}_$1_$uid" && container "$1"
-	printf '{"metadata":{"name":"%s","namespace":"%s","uid":"%s"%s},"spec":{"containers":[{"name":"%s","livenessProbe":{%s}}],%s},"status":{"containerStatuses":[{"name":"%s","containerID":"containerd://%s"}]}}\n' \
-		"$1" "${space:-shop}" "$uid" "${3:+,$3}" "$1" '"terminationGracePeriodSeconds":1' \
-		"${2:-\"priority\":0},\"restartPolicy\":\"Always\",\"terminationGracePeriodSeconds\":${grace:-30}" "$1" "$id" >"node/pods/$1"
+# members KIND NAME[:FIELDS]...: starts these containers, and adds them to spec and status.
+members() {
+	kind=$1 specs='' statuses='' && shift
+	for member; do
+		container "${member%%:*}"
+		case $member in *:*) fields=,${member#*:} ;; *) fields='' ;; esac
+		specs=$specs${specs:+,}'{"name":"'${member%%:*}'","livenessProbe":{"terminationGracePeriodSeconds":1}'$fields'}'
+		statuses='{"name":"'${member%%:*}'","containerID":"containerd://'$id'"}'${statuses:+,}$statuses
+	done
+	spec=$spec,\"${kind}s\":[$specs] status=$status,\"${kind}Statuses\":[$statuses]
 }
+# pod NAME[:FIELDS] [SPEC [METADATA [INIT_CONTAINER...]]]: it has one container of that name.
+pod() {
+	name=${1%%:*} uid=$pid-a && mkdir -p "${logs:-node/var/log/pods}/${space:-shop}_${name}_$uid"
+	metadata='"annotations":{"a\"}]":"\\","$(touch hurt)":"x"},"name":"'$name'","namespace":"'${space:-shop}'","uid":"'$uid\"${3:+,$3}
+	spec='"tolerations":[{},{"a":[]}],"restartPolicy":"'${policy:-Always}'","terminationGracePeriodSeconds":'${grace:-30}${2:+,$2}
+	status='"podIP":"'${address:-192.0.2.7}\"
+	members container "$1"
+	[ $# -le 3 ] || { shift 3 && members initContainer "$@"; }
+	printf '{"metadata":{%s},"spec":{%s},"status":{%s}}\n' "$metadata" "$spec" "$status" >"node/pods/$name"
+}
+hook() { printf '"lifecycle":{"preStop":{%s}}' "$1"; }
+SIDECAR='"restartPolicy":"Always"'
 
 shut_down() {
 	: >calls && : >clock
@@ -59,7 +75,7 @@ rm node/etc/hactl/shutdown.conf && ! bash script 2>errors && [ "$(wc -l <errors)
 
 # ---- the order
 
-begin && pod web && pod agent '' '"ownerReferences":[{"kind":"DaemonSet"}]' && pod dns '"priority":2000000000' && pod big '"priority":999999999'
+begin && pod web && pod agent '' '"ownerReferences":[{"kind":"DaemonSet","name":"a"}]' && pod dns '"priority":2000000000' && pod big '"priority":999999999'
 shut_down "$ALL"
 in_order 'mark m1' 'mark shop/pods/web at 0' 'TERM web at 3' 'web ends' 'TERM agent' 'agent ends' 'end kube-apiserver' 'end etcd'
 in_order 'big ends' 'TERM dns' 'dns ends' 'end kube-apiserver'
@@ -69,7 +85,11 @@ done
 never KILL
 [ "$(grep -c 'released the lease\|^stopped' said)" = 5 ] || die "$(cat said)"
 
-begin && logs=node/elsewhere pod web && echo "podLogsDir: $work/node/elsewhere" >node/kubelet.yaml
+# It stops the kubelet itself, which would start the pods again.
+begin && pod web && process kubelet / && shut_down KUBELET=$pid && in_order 'kubelet ends' 'mark m1' && never KILL
+begin && process stubborn / && shut_down KUBELET=$pid && in_order 'KILL kubelet at 5' 'mark m1'
+
+begin && pod web
 shut_down && in_order 'mark shop/pods/web' 'TERM web' && never 'end |put |stopped (kube|etcd)'
 
 # Without the API, it knows only the namespaces.
@@ -77,6 +97,8 @@ begin && pod web && space=kube-system pod dns && space=calico-system pod plugin
 shut_down "$ALL" 'FAILS=mark m1'
 in_order 'TERM web at 0' 'web ends' 'TERM dns' 'end kube-apiserver' && in_order 'web ends' 'TERM plugin'
 never 'mark .*pods|put |marked' && grep -q 'API does not answer' said || die "$(cat said)"
+begin && logs=node/elsewhere space=kube-system pod dns && pod web && echo "podLogsDir: $work/node/elsewhere" >node/kubelet.yaml
+shut_down FAILS=list && in_order 'web ends' 'TERM dns' && grep -q 'does not list the pods' said || die "$(cat said)"
 begin && space=kube-system pod web && pod dns '"priority":2000000000' && shut_down && in_order 'web ends' 'TERM dns'
 
 # ---- which processes
@@ -89,7 +111,53 @@ process sshd "/system.slice/docker-$(printf %064d 9).scope"
 shut_down && in_order 'TERM web' && in_order 'TERM first' && never 'child|pause|conmon|shim|etcd|sshd'
 begin && pod web && shut_down CRICTL=yes && in_order 'crictl stops web within 17' && never TERM
 
+# ---- preStop hooks
+
+begin && pod "web:$(hook '"exec":{"command":["sh","-c","echo \"$(touch hurt)\" 100%s \\n \u003e\u0026\n",""]}')"
+process second "$(cut -c 4- node/proc/$pid/cgroup)"
+cp -a node hooked && shut_down && in_order 'mark shop/pods/web' 'ctr runs' 'TERM web'
+grep -qxF 'ctr runs <sh><-c><echo "$(touch hurt)" 100%s \n >&N><> in web for 17 s at 3' calls && [ ! -e hurt ] || die "$(cat calls)"
+never 'has failed'
+cp -a hooked/. node && shut_down CRIO=yes CRICTL=yes && in_order 'crictl runs <sh>' 'crictl stops web'
+cp -a hooked/. node && shut_down 'FAILS=ctr runs*' && in_order 'TERM web at 3' && grep -q '^shop/web: .*preStop.* web has failed' said || die "$(cat said)"
+begin && pod "web:$(hook '"exec":{"command":["quit"]}')" && shut_down && in_order 'ctr runs' 'web ends' && never TERM
+begin && grace=0 pod "web:$(hook '"exec":{"command":["a"]}')" && shut_down && never runs
+begin && pod "web:$(hook '"sleep":{"seconds":5}')" && shut_down && in_order 'TERM web at 8'
+begin && grace=4 pod "web:$(hook '"sleep":{"seconds":99}')" && shut_down && in_order 'TERM web at 7'
+
+# gets REQUEST HTTP_GET
+gets() {
+	begin && pod 'web:"ports":[{"name":"a","containerPort":1},{"name":"admin","containerPort":99}],'"$(hook "\"httpGet\":{$2}")"
+	shut_down && grep -qxF "GET $1 for 17 s at 3" calls && in_order GET 'TERM web' || die "$(cat calls)"
+}
+gets 'http://192.0.2.7:80/quit?a&b ()' '"path":"/quit?a\u0026b","port":80,"scheme":"HTTP"'
+address=2001:db8::7 gets 'https://[2001:db8::7]:99/quit (A: b C: d)' \
+	'"path":"quit","port":"admin","scheme":"HTTPS","httpHeaders":[{"name":"A","value":"b"},{"name":"C","value":"d"}]'
+gets 'http://other:80/ ()' '"host":"other","port":80,"scheme":"HTTP"'
+
+# ---- sidecars end last, in the reverse of their order. Their hooks run at once.
+
+begin && pod "web:$(hook '"sleep":{"seconds":5}')" '' '' "mesh:$SIDECAR" "logs:$SIDECAR,$(hook '"exec":{"command":["a"]}')" setup
+shut_down && in_order 'ctr runs <a> in logs' 'TERM logs at 8' && in_order 'web ends' 'TERM logs' 'logs ends' 'TERM mesh'
+in_order 'TERM setup' 'setup ends' 'TERM logs'
+begin && grace=5 pod stubborn '' '' "mesh:$SIDECAR" && shut_down && in_order 'TERM mesh at 8' && never 'KILL mesh'
+
+# ---- work that was cut short runs again: the runtime must not keep its exit status
+
+begin && policy=Never pod job && policy=OnFailure pod retried && pod web && pod 'once:"restartPolicy":"Never"'
+policy=Never pod finished '' '' "mesh:$SIDECAR" && echo 'State: Z' >node/proc/$((pid - 1))/status
+pod starting '' '' setup
+rm -r hooked && cp -a node hooked && shut_down
+for name in job retried once setup; do in_order "$name ends" "ctr removes $name"; done
+in_order 'disrupted job' && never 'removes (web|mesh|finished|starting)|disrupted (web|retried)|TERM finished'
+cp -a hooked/. node && shut_down CRIO=yes CRICTL=yes && in_order 'job ends' 'crictl removes job'
+cp -a hooked/. node && shut_down 'FAILS=mark m1' && in_order 'job ends' 'ctr removes job'
+begin && policy=Never pod job && shut_down 'FAILS=ctr removes job at [34]' && in_order 'ctr removes job at 5' && never cannot
+begin && policy=Never pod job && shut_down 'FAILS=ctr removes*' && grep -q '^shop/job: cannot remove' said || die "$(cat said)"
+
 # ---- the limits
+
+begin && grace=5 pod "stubborn:$(hook '"exec":{"command":["hang"]}')" && shut_down && in_order 'TERM stubborn at 8' 'KILL stubborn at 10'
 
 begin && grace=5 pod stubborn && shut_down && in_order 'TERM stubborn at 3' 'KILL stubborn at 8'
 begin && pod stubborn1 && pod stubborn2 '"priority":2000000000' && shut_down && in_order 'KILL stubborn1 at 20' 'KILL stubborn2 at 23'
@@ -104,3 +172,9 @@ shut_down "$ALL" 'FAILS=put*' && never released
 shut_down "$ALL" KEEPALIVED=yes && never 'apiserver|etcd'
 echo '- --shutdown-delay-duration=5s' >$etc/manifests/kube-apiserver.yaml
 shut_down "$ALL" KEEPALIVED=yes && in_order 'end kube-apiserver' 'end etcd'
+
+# ---- the unit: no other one waits for it at boot, so it can close no cycle
+
+unit=$tests/../templates/shutdown.service
+grep -qx DefaultDependencies=no "$unit" && [ "$(grep ^Before= "$unit")" = Before=shutdown.target ] && grep -qx Conflicts=shutdown.target "$unit" ||
+	die "the unit changes the order at boot, or does not stop at a shutdown"
