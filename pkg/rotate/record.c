@@ -186,7 +186,7 @@ static int delete_record(struct node *n, struct err *err)
 {
 	auto_free char *path = node_pki_path(n, RECORD);
 	const struct remote_var vars[] = { { "record", path }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = "rm -f \"$record\" && sync -f \"${record%/*}\"",
+	const struct remote_cmd cmd = { .script = "rm -f \"$record\" && sync -d \"${record%/*}\"",
 					.vars = vars };
 
 	return remote_check(n->remote, &cmd, NULL, err);

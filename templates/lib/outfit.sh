@@ -21,7 +21,7 @@ give_back() {
 	rm -f "$1" || return
 	{ [ ! -e "$outfit/before$1" ] && [ ! -L "$outfit/before$1" ]; } || cp -a "$outfit/before$1" "$1" || return
 	grep -vxF -e "$1" $outfit/files >$outfit/files.new || :
-	[ ! -d "${1%/*}" ] || sync -f "${1%/*}" || return
+	[ ! -d "${1%/*}" ] || sync -d "${1%/*}" || return
 	sync -d $outfit/files.new && mv $outfit/files.new $outfit/files && rm -f "$outfit/before$1"
 	case $1 in */systemd/*) systemctl daemon-reload ;; esac
 }

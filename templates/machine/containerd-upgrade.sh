@@ -51,7 +51,7 @@ save() { # DIR
 		pm held $PACKAGES >"$1/held" && list_installed >"$1/names" &&
 		open_files >"$1/open-files" && program_version >"$1/version" && sync -f "$1"
 }
-forget() { sync -f "${program:-/usr}" && rm -rf $saved.tmp && mv $saved $saved.tmp && sync -f ${saved%/*} && rm -rf $saved.tmp; }
+forget() { sync -f "${program:-/usr}" && rm -rf $saved.tmp && mv $saved $saved.tmp && sync -d ${saved%/*} && rm -rf $saved.tmp; }
 
 # A package brings its own settings, and Docker's turn off what Kubernetes needs.
 restore_config() {
@@ -90,7 +90,7 @@ find_fault() {
 	[ ! -e $saved/ran ] || said=$(runs_container 2>&1) || echo "cannot run a container ($(echo "$said" | tail -n 1 | cut -c -200))"
 }
 put_back() {
-	rm -f $saved/started && sync -f $saved
+	rm -f $saved/started && sync -d $saved
 	[ -e $saved/had-limits ] || rm -f $limits
 	restore_config && pm restore $saved && restore_config && { [ ! -s $saved/held ] || pm hold $(cat $saved/held) >/dev/null; } && start ||
 		fail "cannot put containerd $(cat $saved/version) back from $saved; check 'journalctl -u containerd' on the node, then run the same command again"
@@ -122,7 +122,7 @@ upgrade() {
 	pm repair
 	pm refresh 2>/dev/null
 	quietly pm prepare $specs || exit
-	[ -d $saved ] || { save $saved.tmp && mv $saved.tmp $saved && sync -f ${saved%/*}; } ||
+	[ -d $saved ] || { save $saved.tmp && mv $saved.tmp $saved && sync -d ${saved%/*}; } ||
 		fail "cannot save the present containerd in $saved; free some space"
 	rm -f $saved/started
 	fault="cannot be installed"

@@ -17,6 +17,6 @@ place() { if [ "$text" ]; then file_commit "$file"; else rm -f "$(readlink -m "$
 trap 'systemctl start kubelet 9>&-' EXIT
 systemctl stop kubelet
 each place
-sync -f "$pki"
+sync -d "$pki"
 restart
 rm "$pending"
