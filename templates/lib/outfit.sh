@@ -20,6 +20,7 @@ keep_access() {
 give_back() {
 	rm -f "$1" || return
 	{ [ ! -e "$outfit/before$1" ] && [ ! -L "$outfit/before$1" ]; } || cp -a "$outfit/before$1" "$1" || return
+	[ -L "$1" ] || [ ! -f "$1" ] || sync -d "$1" || return
 	grep -vxF -e "$1" $outfit/files >$outfit/files.new || :
 	[ ! -d "${1%/*}" ] || sync -d "${1%/*}" || return
 	sync -d $outfit/files.new && mv $outfit/files.new $outfit/files && rm -f "$outfit/before$1"
