@@ -98,10 +98,10 @@ read_pods() {
 	done < <(flatten "[.]($fields|containerID|containerPort|podIP|preStop[.].*)$" <<<"$list")
 }
 # find_entry LIST FIELD PATTERN: sets entry to the path of the first one whose field matches. Each
-# has a name.
+# has a name, or is a port.
 find_entry() {
 	local i
-	for ((i = 0; ${#api[$1.$i.name]}; i++)); do
+	for ((i = 0; ${#api[$1.$i.name]} + ${#api[$1.$i.containerPort]}; i++)); do
 		# shellcheck disable=SC2053 # a pattern
 		[[ ${api[$1.$i.$2]} != $3 ]] || { entry=$1.$i; return 0; }
 	done
@@ -138,8 +138,10 @@ list_containers() {
 	}'
 }
 
+# within SECONDS PROGRAM...: ctr would pass a SIGTERM on, and keep waiting.
+within() { timeout -s KILL "$@"; }
 # Nodes with containerd need not have crictl.
-has_ctr() { timeout 2 ctr -n k8s.io containers info "$id" &>/dev/null; }
+has_ctr() { within 2 ctr -n k8s.io containers info "$id" &>/dev/null; }
 
 # The hooks get their path and their seconds.
 exec_hook() {
@@ -149,7 +151,7 @@ exec_hook() {
 		command+=("$word")
 	done
 	! has_ctr || runtime=(ctr -n k8s.io tasks exec --exec-id hactl-shutdown)
-	timeout "$2" "${runtime[@]}" "$id" "${command[@]}"
+	within "$2" "${runtime[@]}" "$id" "${command[@]}"
 }
 list_headers() {
 	local i value
@@ -183,7 +185,7 @@ run_hook() {
 # signal SECONDS PID...: crictl sends the signal that the image asks for.
 signal() {
 	local pid end=$((SECONDS + $1))
-	timeout $(($1 + 2)) crictl stop --timeout "$1" "$id" &>/dev/null
+	within $(($1 + 2)) crictl stop --timeout "$1" "$id" &>/dev/null
 	for pid in "${@:2}"; do
 		! is_running "$pid" || kill -TERM "$pid"
 	done
@@ -198,7 +200,7 @@ signal() {
 forget() {
 	local runtime=(crictl)
 	! has_ctr || runtime=(ctr -n k8s.io containers)
-	await $((SECONDS + 3)) timeout 3 "${runtime[@]}" rm "$id" &>/dev/null
+	await $((SECONDS + 3)) within 3 "${runtime[@]}" rm "$id" &>/dev/null
 }
 
 # ---- Pods. They end as the kubelet would end them, but not all need to be in the API.
@@ -224,7 +226,6 @@ is_needed() {
 # A Job's podFailurePolicy can ignore a pod that has this condition.
 leave_services() {
 	local more=''
-	[[ $pod != none ]] || return 0
 	[[ ${api[$pod.spec.restartPolicy]} != Never ]] ||
 		more=$(condition DisruptionTarget True TerminationByKubelet)
 	mark "namespaces/${title%/*}/pods/${title#*/}" "$more"

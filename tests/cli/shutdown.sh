@@ -98,7 +98,7 @@ shut_down "$ALL" 'FAILS=mark m1'
 in_order 'TERM web at 0' 'web ends' 'TERM dns' 'end kube-apiserver' && in_order 'web ends' 'TERM plugin'
 never 'mark .*pods|put |marked' && grep -q 'API does not answer' said || die "$(cat said)"
 begin && logs=node/elsewhere space=kube-system pod dns && pod web && echo "podLogsDir: $work/node/elsewhere" >node/kubelet.yaml
-shut_down FAILS=list && in_order 'web ends' 'TERM dns' && grep -q 'does not list the pods' said || die "$(cat said)"
+shut_down FAILS=list && in_order 'mark kube-system/pods/dns' 'web ends' 'TERM dns' && grep -q 'does not list the pods' said || die "$(cat said)"
 begin && space=kube-system pod web && pod dns '"priority":2000000000' && shut_down && in_order 'web ends' 'TERM dns'
 
 # ---- which processes
@@ -127,7 +127,7 @@ begin && grace=4 pod "web:$(hook '"sleep":{"seconds":99}')" && shut_down && in_o
 
 # gets REQUEST HTTP_GET
 gets() {
-	begin && pod 'web:"ports":[{"name":"a","containerPort":1},{"name":"admin","containerPort":99}],'"$(hook "\"httpGet\":{$2}")"
+	begin && pod 'web:"ports":[{"containerPort":1},{"name":"admin","containerPort":99}],'"$(hook "\"httpGet\":{$2}")"
 	shut_down && grep -qxF "GET $1 for 17 s at 3" calls && in_order GET 'TERM web' || die "$(cat calls)"
 }
 gets 'http://192.0.2.7:80/quit?a&b ()' '"path":"/quit?a\u0026b","port":80,"scheme":"HTTP"'
