@@ -24,8 +24,8 @@ static const struct inv_key snapshot_keys[] = {
 	  .fallback = "6",
 	  .example = "6",
 	  .is_advised = true,
-	  .help = "How many each node keeps. It deletes the oldest only after it has checked a new "
-		  "one." },
+	  .help = "How many each node keeps at least, an interval apart. It deletes an older one "
+		  "only after it has checked a new one, and not soon after a restore." },
 	{ .name = "copyCommand",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inv_maintenance, copy_command),
@@ -33,7 +33,7 @@ static const struct inv_key snapshot_keys[] = {
 	  .secret = true,
 	  .example = "rclone copy \"$1\" backup:prod",
 	  .otherwise = "none; the snapshots are lost with the machines",
-	  .help = "A shell command that the node runs as root for each new snapshot. $1 is the "
+	  .help = "A shell command that the node runs as root for each snapshot. $1 is the "
 		  "snapshot, and $2 an archive "
 		  "with the cluster's keys. A restore on new machines needs both." },
 	{ .name = "copyTimeout",

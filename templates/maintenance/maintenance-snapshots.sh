@@ -15,11 +15,13 @@ is_apart() {
 	local distance=$((${1:-0} - ${2:-0}))
 	((${distance#-} >= $3))
 }
-# is_held DIRECTORY: a restore may have been the wrong choice.
+# is_held DIRECTORY: a restore may have been the wrong choice. The file has the times of the first
+# and the last one since this snapshot.
 is_held() {
-	local since
-	read -r since 2>/dev/null <"$1/restored"
-	! is_apart "$now" "$since" $((keep * every > DAY ? keep * every : DAY))
+	local first last span=$((keep * every > DAY ? keep * every : DAY))
+	read -r first last 2>/dev/null <"$1/restored"
+	! is_apart "$first" "$last" $((7 * DAY)) || return # daily restores would fill the disk
+	! is_apart "$now" "$last" $span
 }
 # Sets spare to the snapshots that can go, the oldest first. A burst counts as one snapshot.
 list_spare() {
@@ -53,16 +55,16 @@ prune() {
 
 # was_restored NEWEST: a restore gives each member another ID, or an earlier revision.
 was_restored() {
-	local before=0 member=$id
+	local before=0 member=''
 	read -r _ before _ <"$1/about"
 	read -r member <"$1/member"
 	[[ $member != "$id" ]] || ((revision < before))
 } 2>/dev/null
 hold_all() {
-	local dir
+	local dir first
 	for dir in "${saved[@]}"; do
-		[[ ! -e $dir/restored ]] || continue
-		store "$dir/restored" <<<"$now" || return
+		read -r first _ 2>/dev/null <"$dir/restored" || first=$now
+		store "$dir/restored" <<<"$first $now" || return
 	done
 }
 
@@ -76,7 +78,7 @@ has_default_thresholds() {
 # thresholds FILE_SYSTEM DEFAULT: prints those at which the kubelet evicts pods.
 thresholds() {
 	grep -hsoE "$1"'.available"?: *"?[0-9.]+(%|[kKMGT]i?)?' \
-		"$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -o '[^:" ]*$' && return
+		"$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -o '[^:" ]*$'
 	! has_default_thresholds || echo "$2"
 }
 # Prints the largest one, in percent of the disk. A threshold may be a size, too.
@@ -95,17 +97,23 @@ eviction_percent() {
 }
 # A copyCommand that fails for weeks must not end the node's own snapshots.
 free_room() {
-	local dir spare needed=$((size + size / 10)) margin=$(($(eviction_percent) + 5))
+	local dir spare bytes gain=0 needed=$((size + size / 10))
+	local margin=$(($(eviction_percent) + 5))
 	list_spare
 	for dir in "${spare[@]}"; do
-		! has_room "$snapshots" $needed $margin || break
-		delete "$dir" && did "deleted the old snapshot $dir to make room for a new one"
+		read -r bytes _ < <(du -sb "$dir")
+		gain=$((gain + bytes))
 	done
-	list_saved
-	has_room "$snapshots" $needed $margin ||
+	has_room "$snapshots" $((needed - gain)) $margin ||
 		fail "a snapshot would leave less than $margin % of $snapshots unused;" \
 			"free some space, or delete the oldest ones there and lower" \
-			"maintenance.snapshots.keep"
+			"maintenance.snapshots.keep" || return
+	for dir in "${spare[@]}"; do
+		! has_room "$snapshots" $needed $margin || break
+		delete "$dir" || fail "cannot delete $dir" || return
+		did "deleted the old snapshot $dir to make room for a new one"
+	done
+	list_saved
 }
 
 # ---- Saving

@@ -109,6 +109,7 @@ later 600 && full 'did: cleared*' '*' DOWN=3
 has 2 1001 100 && has 1 1001 100 && has 10 1001 100
 full "$WAITS" 'compact;' IDS=1844674407370955161
 full "did: defragmented*;$WAITS" 'compact;defragment;' MEMBERS='2 3 10'
+has 9 1001 100 && full "$WAITS" 'compact;' MEMBERS='9 10' ETCD=10:1
 
 # hactl takes the nodes one by one, in its own order.
 begin etcd && has 1 1001 100 && has 2 1001 100

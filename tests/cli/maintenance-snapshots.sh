@@ -38,14 +38,19 @@ later -99999 && next KEEP=1 && has 00000003
 for restored in IDS=9 REVISION=6; do
 	begin snapshots && next KEEP=1 && next KEEP=1 $restored && next KEEP=1 $restored && has 00000001 00000003
 done
-later $((21 * 3600)) && next KEEP=1 IDS=8 && has 00000001 00000003 00000004
-next KEEP=1 IDS=8 && has 00000003 00000005
-begin snapshots && next && next KEEP=25 IDS=9 && echo $((NOW - 22 * 3600)) >$saved/00000001/restored
+later $((21 * 3600)) && next KEEP=1 REVISION=6 && has 00000001 00000004
+next KEEP=1 REVISION=6 && has 00000005
+# Each further restore begins that day again, for a week.
+begin snapshots && next KEEP=1
+for day in 1 2 3 4 5 6 7 8; do later $((22 * 3600)) && next KEEP=1 IDS=$day; done
+[ -e $saved/00000001 ] || die "a second restore has lost the snapshot from before the first"
+later $((22 * 3600)) && next KEEP=1 IDS=9 && [ ! -e $saved/00000001 ] || die "daily restores fill the disk"
+begin snapshots && next && next KEEP=25 IDS=9 && echo $((NOW - 22 * 3600)) $((NOW - 22 * 3600)) >$saved/00000001/restored
 echo 1 | tee $saved/00000001/about >$saved/00000002/about
-for serial in $(seq 10 40); do mkdir $saved/000000$serial && echo $((serial * 3600)) >$saved/000000$serial/about; done
+for serial in $(seq 10 40); do mkdir $saved/000000$serial && echo 92 >$saved/000000$serial/member && echo $((serial * 3600)) >$saved/000000$serial/about; done
 later 3600 && next KEEP=25 IDS=9 && [ -e $saved/00000001 ] && [ ! -e $saved/00000002 ] || die "it stays for less than 'keep' intervals"
-begin snapshots && next KEEP=1 && rm $saved/00000001/member && next KEEP=1 && has 00000002
-mkdir $saved/00000002/restored.new && later 3600 && errors='*' does 'failed: snapshots: cannot write *' '' KEEP=1 IDS=9 && has 00000002
+begin snapshots && next KEEP=1 && rm $saved/00000001/member && next KEEP=1 && has 00000001 00000002 # 0.4.0 has not written it
+mkdir $saved/00000002/restored.new && later 3600 && errors='*' does 'failed: snapshots: cannot write *' '' KEEP=1 IDS=9
 
 # ---- a failure pushes none out
 
@@ -69,7 +74,7 @@ for step in 'mkdir*/new' 'sed*ca.key' 'sha256sum*ca.key' 'tar*' 'sync*/new' 'mv*
 
 refuses '*less than 20 %*' FREE=20109
 echo 'evictionHard: {nodefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 20 %*' FREE=1
-echo 'evictionHard: {imagefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 15 %*' FREE=1
+echo 'evictionMinimumReclaim: {imagefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 20 %*' FREE=1
 echo 'evictionHard: {nodefs.available: "100%"}' >node/kubelet/config.yaml && refuses '*less than 10 %*' FREE=1
 : >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 5 %*' FREE=1
 echo 'mergeDefaultEvictionSettings: true' >>node/kubelet/config.yaml && refuses '*less than 20 %*' FREE=1
@@ -119,5 +124,6 @@ later 3600 && does "$SAVED$STARTED" '' KEEP=1 && has 00000004
 # They give way only to a new snapshot that has no room.
 copies && fail_copy && fail_copy && fail_copy && fail_copy && later 3600
 mode=dry does 'due: save*' '' KEEP=1 ROOM_FOR=3 && has 00000001 00000002 00000003 00000004
+does '*failed: snapshots: cannot delete*' '' KEEP=1 STATUS=1 ROOM_FOR=3 FAILS='mv*/old' && unpause
 does "did: deleted *00000001 *;did: deleted *00000002 *;$SAVED$STARTED" '' KEEP=1 STATUS=1 ROOM_FOR=3 && has 00000003 00000004 00000005
-later 3600 && does 'did: deleted *;did: deleted *;*failed: snapshots: *less than*' '' KEEP=1 STATUS=1 ROOM_FOR=1 && has 00000005
+later 3600 && does '*failed: snapshots: *less than*' '' KEEP=1 STATUS=1 ROOM_FOR=1 && has 00000003 00000004 00000005
