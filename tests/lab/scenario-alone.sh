@@ -1,6 +1,6 @@
 #!/bin/bash
 # A cluster with 'maintenance' and the CIS profile, while hactl does not run. The stage 'years' takes three times YEAR (15) minutes.
-#   scenario-alone.sh [snapshots|full|slow|years|lost...]
+#   scenario-alone.sh [snapshots|second_try|full|slow|years|lost...]
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -27,6 +27,35 @@ stage_snapshots() {
   holds "the Secret is back" eval 'log_in && kubectl -n shop get secret key'
   holds "m2 still has that snapshot" eval "hactl etcd snapshots --config $W/hactl.yaml | grep $name"
   holds "all tasks work" within 200 is_healthy
+}
+
+run_timers() { local n; for n in $(masters); do lab ssh "$n" systemctl start hactl-maintenance || return; done; }
+# save_on NODE: its snapshots become 13 hours older, so one is due.
+save_on() {
+  # shellcheck disable=SC2016 # the node expands it
+  lab ssh "$1" 'flock /run/hactl-maintenance.lock sh -ec "for f in /var/lib/hactl/snapshots/0*/about; do read -r t rest <\$f; echo \$((t - 46800)) \$rest >\$f; done"
+    systemctl start hactl-maintenance'
+}
+last_of() { hactl etcd snapshots -o json "${C[@]}" | jq -er --arg n "$1" "[.snapshots[] | select(.node == \$n)][-1].${2:-name}"; }
+stage_second_try() {
+  local wrong right
+  cp "$W/hactl.yaml" "$W/usual.yaml" && sed -i 's/every: 2m, keep: 4/every: 12h, keep: 1/' "$W/hactl.yaml"
+  must "the nodes keep one snapshot" hactl apply "${C[@]}"
+  must "m1 saves one" save_on m1
+  must "a Secret is written" eval 'log_in && kubectl create secret generic second --from-literal a=b'
+  must "m2 saves one" save_on m2
+  wrong=$(last_of m1) right=$(last_of m2 file)
+  must "etcd restore takes that of m1" hactl etcd restore "$wrong" --yes-destroy lab "${C[@]}"
+  holds "the timers run before apply" run_timers
+  must "apply joins the other nodes again" hactl apply "${C[@]}"
+  refuses 1 "the Secret is missing" 'not found' -- eval 'log_in && kubectl get secret second'
+  holds "the timers run twice, and save nothing on m2" eval "run_timers && run_timers && [ \"\$(last_of m2 file)\" = '$right' ]"
+  must "m2's next snapshot is due, and saved" eval "save_on m2 && [ \"\$(last_of m2 file)\" != '$right' ]"
+  right=$(hactl etcd snapshots -o json "${C[@]}" | jq -er --arg file "$right" '.snapshots[] | select(.file == $file).name')
+  must "etcd restore takes m2's earlier one" hactl etcd restore "$right" --yes-destroy lab "${C[@]}"
+  mv "$W/usual.yaml" "$W/hactl.yaml"
+  must "apply joins the other nodes again" hactl apply "${C[@]}"
+  holds "the Secret is back" eval 'log_in && kubectl get secret second'
 }
 
 fill() {
@@ -117,7 +146,7 @@ stage_lost() {
   holds "the Secret is back" eval 'log_in && kubectl get secret last'
 }
 
-choose_stages 'snapshots full slow years lost' "$@"
+choose_stages 'snapshots second_try full slow years lost' "$@"
 fresh 3 1
 cat >>"$W/hactl.yaml" <<'C'
 security: {profile: cis-1.12}

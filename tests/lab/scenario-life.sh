@@ -4,7 +4,7 @@
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over reboot drill repair bad_setting good_setting upgrade renew maintain replace restore reset earlier proxies'
+ALL='create host fail_over reboot shutdown drill repair bad_setting good_setting upgrade renew maintain replace restore reset earlier proxies'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -19,6 +19,8 @@ export LAB_SSH_TIMEOUT=20
 . "$TOP/tests/lab/whole.sh"
 # shellcheck source-path=SCRIPTDIR source=service.sh
 . "$TOP/tests/lab/service.sh"
+# shellcheck source-path=SCRIPTDIR source=shutdown.sh
+. "$TOP/tests/lab/shutdown.sh"
 
 release=$K8S written=(1)
 PATIENCE=300   # seconds for what Kubernetes does by itself; only a failure takes that long
@@ -94,7 +96,20 @@ stage_fail_over() {
 
 stage_reboot() {
   must "a command runs on the worker, and it reboots" hactl restart --reboot w1 --exec 'touch /root/ran' "${C[@]}"
-  holds "it has left in order, and has its group's settings" eval 'lab ssh w1 "test -e /root/ran && journalctl -t hactl-shutdown | grep \"left after\"" && has_group'
+  holds "it has left in order" left_in_order w1 'stopped the pods'
+  holds "the command has run, and the worker has its group's settings" eval 'lab ssh w1 test -e /root/ran && has_group'
+  stage_ends
+}
+
+stage_shutdown() {
+  local leader servers=('stopped kube-apiserver' 'stopped etcd')
+  leader=$(controller_leader)
+  must "a Job and a pod run on $leader, whose controller manager leads" create_tenants "$leader"
+  lab ssh "$leader" grep -q shutdown-delay-duration /etc/kubernetes/manifests/kube-apiserver.yaml || [ "$K8S" != 1.20.2 ] || servers=()
+  must "it reboots without hactl" reboot_plainly "$leader"
+  holds "it has left its Services, and stopped its pods, its API server and etcd" left_in_order "$leader" 'stopped the pods' "${servers[@]}"
+  holds "it has released the lease before its API server ended" left_in_order "$leader" 'released the lease of kube-controller-manager' "${servers[@]}"
+  check_tenants "$leader"
   stage_ends
 }
 

@@ -10,15 +10,14 @@ export LAB_SSH_TIMEOUT=20
 . "$TOP/tests/lab/service.sh"
 # shellcheck source-path=SCRIPTDIR source=unnoticed.sh
 . "$TOP/tests/lab/unnoticed.sh"
+# shellcheck source-path=SCRIPTDIR source=shutdown.sh
+. "$TOP/tests/lab/shutdown.sh"
 
 is_whole() {
   nodes_ready 4 && hactl status "${C[@]}" >/dev/null && [ "$(kubectl get pods -l app=hello -o json | jq '[.items[].status.containerStatuses[0] | select(.ready)] | length')" = 4 ]
 }
 # reboot NODE: returns when it serves again.
-reboot() {
-  local before
-  before=$(booted "$1") && lab ssh "$1" systemd-run -q --on-active 1 systemctl reboot && within 300 has_booted "$1" "$before" && within 300 is_whole
-}
+reboot() { reboot_plainly "$1" && within 300 is_whole; }
 # pod NAME NODE SCRIPT [CPU]
 pod() {
   jq -n --arg name "$1" --arg node "$2" --arg script "$3" --arg cpu "${4:-0}" --arg image "$IMAGE" '{apiVersion: "v1", kind: "Pod", metadata: {name: $name, labels: {app: "test"}},
@@ -31,7 +30,9 @@ stage_worker() {
   must "a pod needs 10 s to save its data" pod saver w1 'trap "sleep 10; echo saved >>/data/saved; exit" TERM; sleep infinity & wait'
   lab ssh w1 systemctl restart kubelet hactl-shutdown
   holds "a restart of the kubelet and the unit ends no pod" finds_nothing lab ssh w1 test -e /root/saved
+  must "a Job, a preStop hook and a sidecar run there" create_tenants w1
   CLIENT=m1 beside_client reboot w1
+  check_tenants w1
   holds "    the pod has saved its data, and still exists" eval 'lab ssh w1 grep saved /root/saved && kubectl delete pod saver --now'
 }
 leader() { local n; n=$(controller_leader); lead "$n" >/dev/null; for other in m1 m2 m3; do [ "$(holder)" = "$n" ] || lab ssh "$(holder)" systemctl restart keepalived; : $other; sleep 2; done; echo "$n"; }
