@@ -143,8 +143,6 @@ SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
 # These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
-# These use only the virtual clock, so a busy machine cannot fail them. SIMULATED_DONE=1 leaves them out.
-TIMELESS := $(MEMOIZED)
 # These read the source, and the last ones the inputs that fuzzing has found.
 READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations.sh checks.py ssh/check) \
 	'tests/calls.py $(B)/calls' 'tests/symbols.sh $(B)'
@@ -153,11 +151,12 @@ REPLAYED := $(foreach name,$(notdir $(CORPORA)),'$(B)/tests/fuzz/fuzz_$(name) te
 EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) tests/each
 
 check: $(UNIT_BIN) $(REPLAYS) $(B)/hactl
-	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(TIMELESS)),$(SLOW) \
+	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(MEMOIZED)),$(SLOW) \
 	$(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
 check-source: $(B)/hactl
 	$(Q)$(EACH) "$$(nproc)" $(READING)
-check-simulated: $(TIMELESS)
+# These use only the virtual clock. SIMULATED_DONE=1 leaves them out of the above.
+check-simulated: $(MEMOIZED)
 	$(Q)$(EACH) "$$(nproc)" $(filter $^,$(SLOW)) $(filter-out $(SLOW),$^)
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
@@ -198,7 +197,7 @@ check-tsan:
 # Runs some of them, and tests that read outside input, under valgrind.
 GRINDED := run/test_run run/test_pool remote/test_run remote/test_files steps/test_bootstrap steps/test_half_joined ssh/test_exec
 check-valgrind: $(GRINDED:%=$(B)/tests/unit/%)
-	$(Q)for t in $^; do valgrind -q --error-exitcode=9 --leak-check=full --show-leak-kinds=definite,indirect --trace-children=no $$t \
+	$(Q)for t in $^; do timeout 3600 valgrind -q --error-exitcode=9 --leak-check=full --show-leak-kinds=definite,indirect --trace-children=no $$t \
 	>$$t.log 2>&1 || { cat $$t.log; exit 1; }; echo "  ok $$t"; done
 
 # These targets ($(NEEDS_DEPS)) install dependencies first. They look for libraries only afterwards,
@@ -240,6 +239,7 @@ bench:
 	$(Q)HACTL=$(B)/hactl tests/bench/migrate
 	$(Q)HACTL=$(B)/hactl tests/bench/validate
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
+	$(Q)LIB=$(abspath $(LIB)) tests/bench/ssh
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
 	$(Q)HACTL=$(B)/hactl tests/bench/status
 	$(Q)HACTL=$(B)/hactl tests/bench/hosted
