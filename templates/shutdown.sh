@@ -189,7 +189,7 @@ signal() {
 	for pid in "${@:2}"; do
 		! is_running "$pid" || kill -TERM "$pid"
 	done
-	! await $end has_ended "${@:2}" || return 0
+	await $end has_ended "${@:2}"
 	for pid in "${@:2}"; do
 		! is_running "$pid" || kill -KILL "$pid"
 	done

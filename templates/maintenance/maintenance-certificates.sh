@@ -57,9 +57,10 @@ remember_cluster() {
 }
 # Sets servers, and period to the life of a new certificate.
 read_cluster() {
-	local time=() field='certificateValidityPeriod"?: *"?(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?'
+	local field='certificateValidityPeriod"?: *"?(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?'
 	mapfile -t servers <"$state/servers"
-	[[ ! $(cat "$state/kubeadm.yaml") =~ $field ]] || time=("${BASH_REMATCH[@]}")
+	[[ $(cat "$state/kubeadm.yaml") =~ $field ]]
+	local time=("${BASH_REMATCH[@]}")
 	period=$((10#0${time[2]} * 3600 + 10#0${time[4]} * 60 + 10#0${time[6]}))
 	((period)) || period=$((365 * DAY))
 } 2>/dev/null

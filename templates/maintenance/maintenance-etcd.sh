@@ -28,15 +28,14 @@ ask_own() { ask_member "$gateway" || fail "etcd's member does not answer, or has
 is_lower() { ((${#1} < ${#2})) || [[ ${#1} = "${#2}" && $1 < $2 ]]; } # IDs have 64 bits, no sign
 # Sets peers to the addresses of the other members, and rank to the number of those with a lower ID.
 list_peers() {
-	local list member other host url='"clientURLs": ?\["https://([^"]*):[0-9]+'
+	local list member other url='"clientURLs": ?\["https://([^"]*):[0-9]+'
 	list=$(call cluster/member/list '{}') || fail "etcd does not list its members" || return
 	peers=() rank=0
 	while read -r member; do
 		take other ID "$member" || continue
 		[[ $other != "$id" ]] || continue
-		host=unstarted.invalid
-		[[ ! $member =~ $url ]] || host=${BASH_REMATCH[1]}
-		peers+=("$host:${gateway##*:}")
+		[[ $member =~ $url ]]
+		peers+=("${BASH_REMATCH[1]:-unstarted.invalid}:${gateway##*:}")
 		! is_lower "$other" "$id" || ((++rank))
 	done <<<"${list//\{/$'\n'}"
 }
@@ -123,7 +122,7 @@ tidy() {
 	((size - used >= size * 45 / 100)) || return 0
 	((size - used >= (quota < 400 << 20 ? quota / 4 : 100 << 20))) || return 0
 	! is_paused tidy || fail "$(<"$run/tidy.error")" || return
-	list_peers || return
+	list_peers
 	((${#peers[@]} >= 2)) || return 0 # etcd would stop meanwhile
 	find_successor >/dev/null || return 0
 	peer_serves || return 0
@@ -153,13 +152,13 @@ is_busy() {
 	((now - since < 600))
 }
 check_peers() {
-	local peer reply id leader size used revision
+	local peer busy='' reply id leader size used revision
 	read_clock
 	for peer in "${peers[@]}"; do
-		! is_busy "$peer" || fail "etcd is full, and waits for its member on ${peer%:*}," \
-			"which may be defragmenting; check that node, or wait 10 minutes"
+		! is_busy "$peer" || busy=${peer%:*}
 	done
-	[[ ! $error ]]
+	[[ ! $busy ]] || fail "etcd is full, and waits for its member on $busy, which may be" \
+		"defragmenting; check that node, or wait 10 minutes"
 }
 has_turn() (
 	own=$id

@@ -154,9 +154,8 @@ save_keys() (
 		sed "$part" "$file" >"$run/keys$file" || exit
 		packed+=("${file#/}")
 	done
-	cd "$run/keys" || exit
-	sha256sum "${packed[@]}" >SHA256SUMS || exit
-	tar --format=ustar -cf "$1" "${packed[@]}" SHA256SUMS
+	(cd "$run/keys" && sha256sum "${packed[@]}" >SHA256SUMS) || exit
+	tar -C "$run/keys" --format=ustar -cf "$1" "${packed[@]}" SHA256SUMS
 )
 
 # A member that has lost its data, or its peers, must not push good snapshots out.

@@ -17,6 +17,7 @@ sign $pki/ca 29 $pki/apiserver.crt && sign $pki/etcd/ca 44 $pki/etcd/server.crt 
 later 3599 && does '' '' && later -3599
 mode=dry does 'due: renew etcd-server;due: renew apiserver;due: renew scheduler.conf;' ''
 unpause && does 'did: renewed etcd-server;did: renewed apiserver;did: renewed scheduler.conf;' 'end kube-scheduler;'
+[ -z "$(find $state -name 'restart.*')" ] || die "a mark for a restart stays"
 [ ! -e $run/stage ] || die "copies of the keys stay"
 unpause && does '' ''
 
@@ -69,6 +70,7 @@ due && refuses 'kubeadm has not renewed apiserver;' SIGNS=nothing
 due && refuses 'kubeadm has not renewed apiserver;' SIGNS=-1
 for step in 'cp*.crt.hactl' 'cat>' 'sync*.crt.hactl'; do due && refuses 'cannot write *apiserver.crt;' "FAILS=$step"; done
 due && refuses 'cannot replace *apiserver.key;' 'FAILS=mv*.key'
+due -1 && mkdir -p $state/restart.kubelet && errors='*' does 'failed: *' '*' && unchanged
 due -1 && does 'failed: certificates: cannot write to *' "$ALL" 'FAILS=sync*/maintenance' && unchanged
 
 # After a failure, or without the cluster's configuration, it checks again in 5 minutes. With a short life, it does so sooner.
@@ -101,6 +103,7 @@ keeps() {
 	cmp old $kubelet || die "the kubelet's certificate has changed: $(cat said)"
 }
 lapsed && rm $pki/ca.key && keeps '*without *ca.key*' ''
+lapsed && give_kubelet 1 -$((99 * 86400)) && cp $kubelet old && echo damaged >$pki/ca.crt && keeps '*ca.crt is not valid*' ''
 lapsed && keeps '*clock differs*' '' SKEW_a1=999 SKEW_a3=999
 lapsed && keeps 'kubeadm fails*' '' 'FAILS=kubeadm*'
 lapsed && keeps 'kubeadm has not signed*' 'sign *s;' SIGNS=-1

@@ -9,7 +9,7 @@ has() { echo "$2 $3" >"node/member.$1"; } # MEMBER SIZE USED
 begin etcd
 does '' '' && result etcd "$NOW 0"
 does 'failed: etcd: *does not answer*' '' DOWN=2 && result etcd "$NOW $NOW etcd's member does not answer*"
-does 'failed: etcd: *no leader;' '' LEADER=none
+does 'failed: etcd: *no leader;' '' LEADERLESS=2 ALARM=NOSPACE
 has 2 900 100
 does 'failed: etcd: *CORRUPT*' '' ALARM=CORRUPT
 does 'failed: etcd: *CORRUPT*' '' ALARM='NOSPACE CORRUPT'
@@ -98,6 +98,9 @@ later 1 && full 'did: defragmented*;did: cleared*' 'compact;defragment;clear 1;'
 # That time also passes while another member has the turn.
 begin etcd && has 1 1001 100 && has 2 1001 100 && full "$SILENT" 'compact;' DOWN=3
 has 1 100 100 && later 600 && full 'did: defragmented*;did: cleared*' '*' DOWN=3
+begin etcd && has 2 1001 100 && full "$SILENT" 'compact;' LEADERLESS=1
+later 600 && full 'did: defragmented*;did: cleared*' '*' LEADERLESS=1
+begin etcd && full "$SILENT" 'compact;' DOWN=3 && later 600
 # An answer ends that time. So do a gap in which this node did not ask, and a clock that is set back.
 full 'did: cleared*' '*' && full "$SILENT" 'compact;' DOWN=3
 later 900 && full "$SILENT" 'compact;' DOWN=3
@@ -145,9 +148,12 @@ is_slow && syncs 30 1 1 && does '' ''
 syncs 30 1 1 && leads '' '' && syncs 30 1 1 && leads '' '' # and so has another leader
 syncs 30 1 1 && leads '' '' FAILS='[13]/*status'
 syncs 30 1 1 && leads '' 'claim;release;' FAILS=claim
-syncs 30 1 1 && leads 'failed: etcd: cannot hand over*' 'claim;lead 3;release;' FAILS='lead*'
+later 60 && syncs 30 1 1 && leads 'failed: etcd: cannot hand over*' 'claim;lead 3;release;' FAILS='lead*'
+result etcd "$((NOW - 60)) $NOW cannot *"
 syncs 30 1 2 && mode=dry leads 'due: hand over*' ''
 leads 'did: handed over*300 ms here, and 10 ms on 1;' 'claim;lead 1;'
 syncs 30 1 2 && leads 'did: handed over*20 ms on 3;' 'claim;lead 3;' DOWN=1
+syncs 30 1 1 && leads '*' '*'
+syncs 30 1 1 && leads 'did: handed over*' 'claim;lead 1;' FAILS='3/metrics'
 syncs 30 1 1 && echo "900 100 $(cut -d ' ' -f 3- node/member.2)" >size && mv size node/member.2
 leads 'failed: etcd: *no room*' '' FREE=10

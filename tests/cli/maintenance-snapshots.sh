@@ -71,6 +71,7 @@ refuses 'etcdctl fails: its reason;' FAILS=etcdctl
 refuses '*damaged*' DAMAGED=/dev/null
 refuses '*damaged*' SAVES=1000
 for step in 'mkdir*/new' 'sed*ca.key' 'sha256sum*ca.key' 'tar*' 'sync*/new' 'mv*'; do refuses 'cannot write to *' FAILS="$step"; done
+for file in about member; do refuses 'cannot write to *' UNWRITABLE=$file; done
 
 refuses '*less than 20 %*' FREE=20109
 echo 'evictionHard: {nodefs.available: 5%}' >node/etc/hactl/kubelet.d/50-hactl.conf && refuses '*less than 20 %*' FREE=1
@@ -86,6 +87,8 @@ does 'failed: *' '' FAILS=etcdctl
 later 299 && does '' ''
 later 1 && does "$SAVED" '' && result snapshots "$NOW $((NOW - 300))"
 echo "1 $NOW an error" >$state/snapshots.result && does "$SAVED" ''
+
+next FAILS='find etcdctl' RUNNING=etcd
 
 # What a kill has left goes, and a directory that cannot be deleted stays.
 begin snapshots && next && next && mkdir $saved/new $saved/old && touch $saved/old/part && next && has 00000002 00000003

@@ -89,7 +89,7 @@ never KILL
 begin && pod web && process kubelet / && shut_down KUBELET=$pid && in_order 'kubelet ends' 'mark m1' && never KILL
 begin && process stubborn / && shut_down KUBELET=$pid && in_order 'KILL kubelet at 5' 'mark m1'
 
-begin && pod web
+begin && pod web && rm -r node/var/log
 shut_down && in_order 'mark shop/pods/web' 'TERM web' && never 'end |put |stopped (kube|etcd)'
 
 # Without the API, it knows only the namespaces.
