@@ -14,7 +14,7 @@ echo 'cat "${0%/*}/$1"' >own/maintenance
 # ends STATUS OUTPUT [OPTION]
 ends() {
 	hactl maintenance ${3:+"$3"} >said 2>&1 && status=0 || status=$?
-	{ [ $status = "$1" ] && grep -q "$2" said; } || die "exit $status: $(cat said)"
+	{ [ "$status" = "$1" ] && grep -q "$2" said; } || die "exit $status: $(cat said)"
 }
 printf '%s\n' 'due: renew apiserver' 'failed: etcd: no leader' >own/dry
 echo 'did: renewed apiserver' >own/now

@@ -72,7 +72,7 @@ does '' '' && waiting
 mkdir node/run/hactl-jobs
 mkfifo begun
 (exec 9>node/var/lib/hactl/lock && flock 9 && { (idle) 9>&- & } && echo $! >begun && idle) >node/run/hactl-jobs/restart-exec.log &
-job=$! servers=$!
+job=$!
 read -r command <begun
 reason="a job of an earlier run, whose log is $work/node/run/hactl-jobs/restart-exec.log; end it with 'kill *' on the node"
 does '' '' && waiting certificates etcd snapshots
