@@ -222,6 +222,7 @@ save_if_due() {
 # The output may have secrets, so only root reads it.
 copy_snapshot() {
 	local data=("$1"/*.db)
+	echo "copying ${data[0]}" >>"$state/copy.log"
 	timeout -k 10 "$copy_timeout" sh /etc/hactl/maintenance.copy "${data[0]}"{,.pki.tar} \
 		</dev/null &>>"$state/copy.log"
 	case $? in

@@ -121,6 +121,7 @@ fail_copy() { later 3600 && does "$SAVED$STARTED" '' KEEP=1 STATUS=1; }
 was_copied() { [ "$(sed 's#.*/0*\([0-9]*\)/.*#\1#' copied | xargs)" = "$*" ] || die "not $*: $(cat copied)"; }
 copies && fail_copy && fail_copy && fail_copy && has 00000001 00000002 00000003
 rm copied && mode=now does "$STARTED" '' FAILS='timeout*00000002*' && was_copied 1 3 && result copy "0 $NOW *not ended*"
+[ "$(grep -c '^copying .*Z.db$' $state/copy.log)" = 3 ] || die "the log does not name the snapshots: $(cat $state/copy.log)"
 rm copied && mode=now does "$STARTED" '' && was_copied 2 && result copy "$NOW $NOW"
 later 3600 && does "$SAVED$STARTED" '' KEEP=1 && has 00000004
 
