@@ -106,6 +106,7 @@ STARTED='did: started to copy *;'
 copies() { begin snapshots && rm -f copied && echo 'echo secret; [ -s "$1" ] && [ -s "$2" ] && echo "$1" >>copied && exit ${STATUS:-0}' >node/etc/hactl/maintenance.copy; }
 copies && does 'failed: *' '' DOWN=2
 does "$SAVED" '' COPYING=yes && is_like $run/copy.waits 'an earlier copy*'
+mode=now does '' '' COPYING=yes
 mode=dry does 'due: copy *' ''
 does 'failed: copy: cannot start*' '' FAILS=systemd-run && [ ! -e $run/copy.waits ] || die 'the copy still waits'
 does "$STARTED" '' FAILS='timeout sh*' && result copy "0 $NOW *not ended within 60 s*"
@@ -115,6 +116,7 @@ later 1 && does "$STARTED" '' STATUS=3 && result copy "0 $NOW *with status 3*"
 mode=now does "$STARTED" '' && result copy "$NOW $NOW"
 mode=now does '' ''
 unpause && later 3600 && does "$SAVED$STARTED" '' && [ ! -e $run/copy.pause ] || die "a success makes it pause"
+result copy "$NOW $((NOW - 3600))"
 
 # Each one whose copy has failed stays, and is copied later, the oldest first.
 fail_copy() { later 3600 && does "$SAVED$STARTED" '' KEEP=1 STATUS=1; }
