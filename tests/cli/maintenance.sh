@@ -8,6 +8,7 @@ all_due() { begin 'certificates etcd snapshots' && sign $pki/ca 29 $pki/apiserve
 RENEWED='did: renewed apiserver;' TIDIED='did: defragmented *;' SAVED='did: saved *;'
 
 all_due && does "$RENEWED$TIDIED$SAVED" '*'
+[ ! -e node/var/lib/hactl/lock ] || die "it creates hactl's lock"
 all_due && : >$pki/../kubelet.conf && does '' ''
 all_due && mode=remember does '' '' && mode=dry does 'due: renew apiserver;due: defragment *;due: save *;' ''
 [ -z "$(find node -name '*.result' -o -name '*.pause')" ] || die "a dry run writes"
@@ -74,6 +75,8 @@ mkfifo begun
 (exec 9>node/var/lib/hactl/lock && flock 9 && { (idle) 9>&- & } && echo $! >begun && idle) >node/run/hactl-jobs/restart-exec.log &
 job=$!
 read -r command <begun
+(exec 9>node/var/lib/hactl/lock && echo >begun && idle) >/dev/null & # as hactl follows the job
+read -r _ <begun
 reason="a job of an earlier run, whose log is $work/node/run/hactl-jobs/restart-exec.log; end it with 'kill *' on the node"
 does '' '' && waiting certificates etcd snapshots
 pids=$(sed "s/.*'kill \(.*\)'.*/\1/" $run/etcd.waits)
