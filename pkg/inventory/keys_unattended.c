@@ -24,8 +24,8 @@ static const struct inv_key snapshot_keys[] = {
 	  .fallback = "6",
 	  .example = "6",
 	  .is_advised = true,
-	  .help = "How many each node keeps at least, an interval apart. It deletes an older one "
-		  "only after it has checked a new one, and not soon after a restore." },
+	  .help = "How many each node keeps at least, an interval apart. It keeps older ones "
+		  "that are not copied yet, or are from before a recent restore." },
 	{ .name = "copyCommand",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inv_maintenance, copy_command),
