@@ -1,17 +1,13 @@
 /* hactl etcd: copies of etcd's data, and its size. */
 #define _GNU_SOURCE
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "cluster/etcd.h"
 #include "cmd.h"
-#include "keys/keys.h"
 #include "round/round.h"
 #include "session/session.h"
-#include "snapshot/snapshot.h"
+#include "snapshot/backup.h"
 #include "snapshot/stored.h"
 #include "term/term.h"
 
@@ -19,64 +15,47 @@
 
 struct snapshot_opts {
 	struct session_opts run;
+	struct snapshot_wish wish;
 	bool with_pki;
-	int keep;
-	const char *path; /* the argument */
 };
 
 static const struct cli_opt snapshot_options[] = {
-	OPT_FLAG(struct snapshot_opts, with_pki, 0, "with-pki",
-		 "also save the cluster's keys, certificates and encryption configuration, in "
-		 "FILE.pki.tar"),
-	OPT_INT(struct snapshot_opts, keep, 0, "keep", "N",
+	OPT_INT(struct snapshot_opts, wish.keep, 0, "keep", "N",
 		"keep only the newest N snapshots of this cluster in the directory FILE (default: "
 		"all)"),
+	OPT_STR(struct snapshot_opts, wish.keys_dir, 0, "pki-dir", "DIR",
+		"save the keys in DIR (default: beside the snapshot)"),
+	OPT_FLAG(struct snapshot_opts, wish.omits_keys, 0, "no-pki", "do not save the keys"),
+	OPT_FLAG(struct snapshot_opts, with_pki, 0, "with-pki",
+		 "save the keys, which is the default"),
 	SESSION_OPT_TIMEOUT,
 	OPT_END,
 };
 
-static bool is_directory(const char *path)
+static json_t *json_path(const char *path)
 {
-	struct stat st;
-
-	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	return path ? term_json_string(path) : json_null();
 }
 
-/* Returns FILE or, if that is a directory, a new name in it. The caller frees it. */
-static char *name_snapshot(const char *path, const char *cluster)
-{
-	char stamp[CLOCK_TEXT];
-
-	if (!is_directory(path))
-		return MUST(strdup(path));
-	return buf_text("%s/%s-%s.db", path, cluster, clock_stamp(time(NULL), stamp));
-}
-
-static void remove_old(const char *dir, const char *cluster, int keep)
-{
-	static const char *const suffixes[] = { ".db", ".db" SNAPSHOT_PKI_SUFFIX };
-
-	for (int i = 0; i < 2; i++) {
-		auto_free char *pattern = buf_text("%s-????????T??????Z%s", cluster, suffixes[i]);
-
-		file_keep_newest(dir, pattern, keep);
-	}
-}
-
-static void print_saved(const struct snapshot_opts *o, const char *path, const struct node *n,
-			int64_t size)
+static void print_saved(const struct snapshot_opts *o, const struct snapshot_backup *b,
+			const struct node *n)
 {
 	if (session_is_json(&o->run)) {
-		term_print_json(stdout, json_pack("{s:o, s:s, s:I}", "file", term_json_string(path),
-						  "node", n->name, "bytes", (json_int_t)size));
+		term_print_json(stdout,
+				json_pack("{s:o, s:s, s:I, s:o, s:o}", "file", json_path(b->path),
+					  "node", n->name, "bytes", (json_int_t)b->size, "pkiFile",
+					  json_path(b->keys), "earlierFile",
+					  json_path(b->earlier)));
 		return;
 	}
-	term_printf(stdout, "%s: %.1f MB from %s%s\n", path, (double)size / 1e6,
+	term_printf(stdout, "%s: %.1f MB from %s%s\n", b->path, (double)b->size / 1e6,
 		    run_plane(run_owner(n->run))->external_etcd ? "the external etcd, through " :
 								  "",
 		    n->name);
-	if (o->with_pki)
-		term_printf(stdout, "%s" SNAPSHOT_PKI_SUFFIX ": the cluster's keys\n", path);
+	if (b->keys)
+		term_printf(stdout, "%s: the cluster's keys\n", b->keys);
+	if (b->earlier)
+		term_printf(stdout, "%s: the earlier file\n", b->earlier);
 }
 
 /* For the advice and the metrics of 'hactl status'. */
@@ -93,23 +72,17 @@ static void note_snapshot(const struct run *run, const char *saved)
 static int save(struct run *run, struct err *err)
 {
 	const struct snapshot_opts *o = run->data;
-	auto_free char *path = name_snapshot(o->path, run->inv->name);
+	AUTO(snapshot_backup_release) struct snapshot_backup b = { .size = 0 };
 	struct node *n;
-	int64_t size;
 
 	if (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0)
 		return -1;
 	n = snapshot_choose(run, err);
-	if (!n || snapshot_save(n, path, o->with_pki, &size, err) < 0)
+	if (!n || snapshot_back_up(n, &o->wish, &b, err) < 0)
 		return -1;
-	note_snapshot(run, path);
-	if (!o->with_pki && keys_use(run) == KEYS_OURS)
-		run_warn(&run->all, "this snapshot is not enough: its Secrets are encrypted, and "
-				    "the key is only on the control plane; use --with-pki");
-	if (o->keep)
-		remove_old(o->path, run->inv->name, o->keep);
+	note_snapshot(run, b.path);
 	run_flush(run);
-	print_saved(o, path, n, size);
+	print_saved(o, &b, n);
 	return 0;
 }
 
@@ -124,26 +97,32 @@ static int run_snapshot(const void *data, char **operands, struct err *err)
 		.quiet = true,
 	};
 
-	o.path = *operands;
-	if (o.keep && !is_directory(o.path))
-		return err_set(err, ERR_USAGE, "etcd snapshot: --keep needs a directory, not '%s'",
-			       o.path);
+	o.wish.path = *operands;
+	if (o.with_pki && o.wish.omits_keys)
+		return err_set(err, ERR_USAGE, "etcd snapshot: use either --with-pki or --no-pki");
+	if (snapshot_check_wish(&o.wish, err) < 0)
+		return err_wrap(err, "etcd snapshot");
 	return session(&o.run, &s, err);
 }
 
 static const struct cli_cmd etcd_snapshot_cmd = {
 	.name = "snapshot",
 	.synonym = "backup",
-	.summary = "save etcd's data to a file on this machine",
+	.summary = "save etcd's data and the cluster's keys on this machine",
 	.description =
 		"Copies the database from a healthy member that does not lead, checks its "
 		"SHA-256, and only then gives the file its name. etcdutl and etcdctl can "
-		"restore it. If FILE is a directory, the name is CLUSTER-TIME.db. hactl reaches an "
-		"external etcd with the endpoints and the certificate of the API servers.\n\n"
-		"The file contains all Secrets, and has mode 0600. A restore on new "
-		"machines also needs what --with-pki saves.",
+		"restore it. hactl reaches an external etcd with the endpoints and the certificate "
+		"of the API servers.\n\n"
+		"FILE.pki.tar gets the CAs and the keys for tokens and Secrets. A restore on new "
+		"machines needs both files. Both have mode 0600, because they reveal all Secrets "
+		"and give full access to the cluster.\n\n"
+		"If FILE exists, it is kept with its keys as FILE.bak, or else as FILE.bak.1, and "
+		"so on. For regular backups, name a directory and use --keep. The name is then "
+		"CLUSTER-TIME-ID.db, where ID is the start of the UID of the namespace "
+		"kube-system. --keep deletes only files with the same CLUSTER and ID.",
 	.examples = "hactl etcd snapshot prod.db\n"
-		    "hactl etcd snapshot /var/backups/prod --with-pki --keep 14",
+		    "hactl etcd snapshot /var/backups/prod --keep 14 --pki-dir /mnt/vault/prod",
 	.operands = "FILE",
 	.min_operands = 1,
 	.max_operands = 1,

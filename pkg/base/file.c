@@ -71,14 +71,17 @@ static int write_all(int fd, const char *data, size_t len)
 	return 0;
 }
 
+char *file_dir(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return MUST(slash ? strndup(path, (size_t)(slash - path) + (slash == path)) : strdup("."));
+}
+
 static int sync_dir_of(const char *path)
 {
-	auto_free char *dir = MUST(strdup(path));
-	char *slash = strrchr(dir, '/');
-
-	if (slash)
-		slash[slash == dir] = '\0';
-	auto_close int fd = open(slash ? dir : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_free char *dir = file_dir(path);
+	auto_close int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	return fd < 0 ? -1 : fsync(fd);
 }
@@ -109,12 +112,41 @@ static bool is_special(const char *path)
 	return stat(path, &st) == 0 && !S_ISREG(st.st_mode);
 }
 
+/* Returns -1 if the file system has no such files, or if they could not get a name without /proc.
+ */
+static int open_nameless(const char *path)
+{
+	auto_free char *dir = file_dir(path);
+
+	return access("/proc/self/fd", F_OK) < 0 ? -1 :
+						   open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+}
+
+/* A link replaces no file, so the name is a temporary one. */
+static int give_name(struct file_new *f)
+{
+	auto_free char *self = buf_text("/proc/self/fd/%d", f->fd);
+
+	for (int i = 0; !f->tmp; i++) {
+		auto_free char *name = buf_text("%s.%06d", f->path, i);
+
+		if (linkat(AT_FDCWD, self, AT_FDCWD, name, AT_SYMLINK_FOLLOW) == 0)
+			f->tmp = TAKE(name);
+		else if (errno != EEXIST)
+			return -1;
+	}
+	return 0;
+}
+
 int file_begin(struct file_new *f, const char *path, struct err *err)
 {
 	if (is_special(path))
 		return err_set(err, ERR_FAILED, "%s: is not a regular file; use another name",
 			       path);
-	*f = (struct file_new){ .path = MUST(strdup(path)), .tmp = buf_text("%s.XXXXXX", path) };
+	*f = (struct file_new){ .path = MUST(strdup(path)), .fd = open_nameless(path) };
+	if (f->fd >= 0)
+		return 0;
+	f->tmp = buf_text("%s.XXXXXX", path);
 	f->fd = mkostemp(f->tmp, O_CLOEXEC);
 	return f->fd < 0 ? err_errno(err, "%s", path) : 0;
 }
@@ -126,7 +158,7 @@ int file_add(struct file_new *f, const void *data, size_t len, struct err *err)
 
 int file_finish(struct file_new *f, struct err *err)
 {
-	if (fsync(f->fd) < 0 || rename(f->tmp, f->path) < 0)
+	if (fsync(f->fd) < 0 || give_name(f) < 0 || rename(f->tmp, f->path) < 0)
 		return err_errno(err, "%s", f->path);
 	free(TAKE(f->tmp));
 	return sync_dir_of(f->path) < 0 ? err_errno(err, "%s", f->path) : 0;

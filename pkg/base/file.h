@@ -16,8 +16,10 @@ int file_write(const char *path, const void *data, size_t len, mode_t mode, stru
 	MUST_CHECK;
 
 /*
- * Writes a file piece by piece. It has mode 0600, and a temporary name until file_finish().
- * Releasing it earlier deletes it. path cannot be a device or a pipe.
+ * Writes a file piece by piece. It has mode 0600, and no name until file_finish(), so that not even
+ * a kill leaves a part behind; where the file system cannot do that, it has a temporary name.
+ * Releasing it earlier deletes it. path cannot be a device or a pipe. Until file_finish(), it can
+ * change to another name in its directory.
  */
 struct file_new {
 	char *path, *tmp;
@@ -49,6 +51,9 @@ void file_keep_newest(const char *dir, const char *pattern, int n);
 int file_mkdirs(const char *path, mode_t mode, struct err *err) MUST_CHECK;
 /* Creates the directory that a file will be in, with mode 0700. */
 int file_make_room(const char *path, struct err *err) MUST_CHECK;
+
+/* Returns the directory that path is in. The caller frees it. */
+char *file_dir(const char *path);
 
 /* Expands "~" and "~/x". Other relative paths start in the directory of the file base, or in the
  * current directory if base is NULL or "-". The caller frees the result. */

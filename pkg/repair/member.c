@@ -163,17 +163,9 @@ STEP(check_join, .name = "member-check", .doing = "checking that a new etcd memb
 
 static int save_snapshot(struct node *n, struct err *err)
 {
-	char stamp[CLOCK_TEXT];
-	auto_free char *path = buf_text("%s/before-repair-%s.db", n->run->opt.log_dir,
-					clock_stamp(time(NULL), stamp));
 	auto_view struct view v = { 0 };
-	int64_t size;
 
-	if (read_view(n, &v, err) < 0 || file_make_room(path, err) < 0 ||
-	    snapshot_save(v.through, path, false, &size, err) < 0)
-		return -1;
-	run_note(&n->run->all, "saved a snapshot of etcd to %s", path);
-	return 0;
+	return read_view(n, &v, err) < 0 ? -1 : snapshot_save(v.through, n, "repair", err);
 }
 
 STEP(snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",

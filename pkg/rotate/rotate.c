@@ -1,7 +1,4 @@
 /* The recipes of a rotation. */
-#include <time.h>
-
-#include "base/file.h"
 #include "cluster/begun.h"
 #include "cluster/serve.h"
 #include "rotate/parts.h"
@@ -49,20 +46,10 @@ static int plan_secrets(struct run *r, struct err *err)
 
 static int save_all(struct node *all, struct err *err)
 {
-	struct run *r = all->run;
-	struct node *seed = r->now->seed, *n = snapshot_choose(r, err);
-	char now[CLOCK_TEXT];
-	auto_free char *path = buf_text("%s/before-rotation-%.13s%.2s-%.4s.db", r->opt.log_dir,
-					clock_date(time(NULL), now), now + strlen("2027-01-31T23:"),
-					r->now->rotation->id);
-	int64_t size;
+	struct node *n = snapshot_choose(all->run, err);
 
-	if (!n || file_mkdirs(r->opt.log_dir, 0700, err) < 0 ||
-	    snapshot_save(n, path, true, &size, err) < 0)
-		return err_wrap(err, "cannot save etcd and the keys");
-	r->now->seed = seed;
-	run_note(all, "saved etcd and the keys to %s and its " SNAPSHOT_PKI_SUFFIX, path);
-	return 0;
+	return n ? snapshot_save(n, NULL, "rotation", err) :
+		   err_wrap(err, "cannot save etcd and the keys");
 }
 
 STEP(take_snapshot, .name = "snapshot", .doing = "saving etcd and the keys",
@@ -311,7 +298,7 @@ static int finish(struct run *r, struct err *err)
 					   "until newer ones replace them, they and their copies "
 					   "have the earlier keys");
 	if (!x->undoes)
-		run_note(&r->all, "save the keys with 'hactl etcd snapshot --with-pki FILE'");
+		run_note(&r->all, "save the keys with 'hactl etcd snapshot FILE'");
 	return 0;
 }
 

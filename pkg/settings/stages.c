@@ -83,8 +83,7 @@ static int finish(struct run *r, struct keys_ring *ring, bool encrypts, struct e
 					   "have the Secrets in their earlier form");
 	if (ring->active && !r->would_change)
 		run_note(&r->all,
-			 "all Secrets have the key %s; save it with 'hactl etcd snapshot "
-			 "--with-pki FILE'",
+			 "all Secrets have the key %s; save it with 'hactl etcd snapshot FILE'",
 			 ring->v->name);
 	return 0;
 }

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "snapshot/content.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -165,6 +166,20 @@ static char *find_version(struct bolt_bytes config_map)
 	return take_word(&config_map, "\n");
 }
 
+/* A UID is the first text with this form, in protobuf as in JSON. */
+static uint32_t find_id(struct bolt_bytes object)
+{
+	char uid[36 + 1] = "";
+
+	for (; object.len >= sizeof(uid) - 1; take(&object, 1)) {
+		memcpy(uid, object.at, sizeof(uid) - 1);
+		if (strspn(uid, "0123456789abcdef-") == sizeof(uid) - 1 &&
+		    strchr(uid, '-') == uid + 8)
+			return (uint32_t)strtoul(uid, NULL, 16);
+	}
+	return 0;
+}
+
 static void note_object(struct snapshot_content *out, const struct change *c)
 {
 	struct bolt_bytes key = c->key, value = c->value;
@@ -175,6 +190,8 @@ static void note_object(struct snapshot_content *out, const struct change *c)
 		out->plain_secrets = true;
 	else if (skip(&key, "/registry/configmaps/kube-system/kubeadm-config") && !key.len)
 		out->version = find_version(value);
+	else if (skip(&key, "/registry/namespaces/kube-system") && !key.len)
+		out->id = find_id(value);
 	if (c->expires || c->revision <= out->witness_revision)
 		return;
 	free(out->witness);

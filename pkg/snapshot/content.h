@@ -20,6 +20,7 @@ struct snapshot_content {
 	char *witness;     /* the newest key that does not expire, or NULL */
 	uint64_t witness_revision;
 	char *version; /* kubernetesVersion in kubeadm's ConfigMap, or NULL */
+	uint32_t id;   /* the start of the UID of the namespace kube-system, or 0 */
 	bool plain_secrets;
 	struct snapshot_sample samples[SNAPSHOT_MAX_SAMPLES];
 	size_t nsamples;

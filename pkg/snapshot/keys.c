@@ -96,7 +96,7 @@ static int compare(const struct snapshot_work *w, const char *path, const struct
 				"the snapshot has objects that were encrypted with the key '%s' "
 				"(%s), but %s%s does not have that key; add it after the present "
 				"keys, under that name; %s" SNAPSHOT_PKI_SUFFIX
-				" has it if the snapshot was saved with --with-pki",
+				" has it, unless the snapshot was saved without its keys",
 				s->name, s->provider,
 				*path ? "" : "the API server's --encryption-provider-config", path,
 				w->source->file);

@@ -57,10 +57,12 @@ int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct
 	const struct cluster_file *files = n->run->now->pki;
 	auto_free char *ring = node_pki_path(n, PLANE_SECRETS_FILE),
 		       *used = strs_copy(node_plane(n)->encryption_config);
+	struct node *seed = n->run->now->seed;
+	int rc;
 
 	n->run->now->seed = n;
-	if (steps_read_pki(n->run, err) < 0)
-		return -1;
+	rc = steps_read_seeds_pki(n->run, err);
+	n->run->now->seed = seed;
 	for (size_t i = 0; i < CLUSTER_MAX_PKI && files[i].name; i++) {
 		auto_free char *name = node_pki_path(n, files[i].name);
 		auto_buf struct buf signer = BUF_INIT;
@@ -75,7 +77,7 @@ int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct
 	/* earlier snapshots need its retired keys, also if it is no longer in use */
 	if (strcmp(ring, used) != 0 && pack_encryption(n, ring, tar, sums, err) < 0)
 		return -1;
-	return pack_encryption(n, used, tar, sums, err);
+	return pack_encryption(n, used, tar, sums, err) < 0 ? -1 : rc;
 }
 
 /* The record may have the only copy of a file. */
@@ -111,18 +113,18 @@ int snapshot_pack_hosted(struct node *n, struct buf *tar, struct buf *sums, stru
 	return 0;
 }
 
-static int save_pki(struct node *n, const char *snapshot, struct err *err)
+/* The data is worth more than a key that a broken node lacks. */
+static int take_keys(struct node *n, struct snapshot *s, struct err *err)
 {
-	auto_wipe struct buf tar = BUF_INIT;
 	auto_buf struct buf sums = BUF_INIT;
-	auto_free char *path = buf_text("%s" SNAPSHOT_PKI_SUFFIX, snapshot);
 
-	buf_reserve(&tar, 256 << 10);
-	if (run_owner(n->run)->now->ops->pack_pki(n, &tar, &sums, err) < 0)
-		return -1;
-	tar_add(&tar, "SHA256SUMS", 0600, buf_str(&sums), sums.len);
-	tar_end(&tar);
-	return file_write(path, tar.data, tar.len, 0600, err);
+	buf_reserve(&s->keys, 256 << 10);
+	if (run_owner(n->run)->now->ops->pack_pki(n, &s->keys, &sums, &s->lack) < 0 &&
+	    (s->lack.kind == ERR_CONNECT || s->lack.kind == ERR_INTERRUPTED))
+		return err_set(err, s->lack.kind, "%s", s->lack.msg);
+	tar_add(&s->keys, "SHA256SUMS", 0600, buf_str(&sums), sums.len);
+	tar_end(&s->keys);
+	return 0;
 }
 
 /* ---- the database ---- */
@@ -166,11 +168,10 @@ struct node *snapshot_choose(struct run *r, struct err *err)
 	return r->now->ops->choose_member(r, err);
 }
 
-static int copy(struct node *n, struct file_new *f, struct err *err)
+static int copy(struct node *n, struct snapshot *s, struct err *err)
 {
-	struct etcd_state state = { .db_size = 0 };
-	auto_kube struct kube *k = run_owner(n->run)->now->ops->open_etcd(n, &state, err);
-	struct copy c = { f, 2 * state.db_size + (64 << 20) };
+	auto_kube struct kube *k = run_owner(n->run)->now->ops->open_etcd(n, &s->state, err);
+	struct copy c = { &s->data, 2 * s->state.db_size + (64 << 20) };
 
 	return k ? etcd_snapshot(k, add_piece, &c, err) : -1;
 }
@@ -190,17 +191,28 @@ static int check(int fd, int64_t *size, struct err *err)
 	return 0;
 }
 
-int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err)
+int snapshot_take(struct node *n, const char *path, bool with_keys, struct snapshot *out,
+		  struct err *err)
 {
-	auto_file_new struct file_new f = { 0 };
-
-	if (file_begin(&f, path, err) < 0)
+	if (file_begin(&out->data, path, err) < 0)
 		return -1;
-	if (copy(n, &f, err) < 0 || check(f.fd, size, err) < 0)
+	if (copy(n, out, err) < 0 || check(out->data.fd, &out->size, err) < 0)
 		return err_wrap(err, "copying from %s", n->name);
-	if (with_pki && save_pki(n, path, err) < 0)
-		return -1;
-	return file_finish(&f, err);
+	return with_keys ? take_keys(n, out, err) : 0;
+}
+
+uint32_t snapshot_cluster_id(const struct snapshot *s)
+{
+	AUTO(snapshot_content_release) struct snapshot_content c = { .revision = 0 };
+
+	return snapshot_read(s->data.fd, &c) && c.id ? c.id : (uint32_t)s->state.cluster;
+}
+
+void snapshot_release(struct snapshot *s)
+{
+	file_release(&s->data);
+	buf_wipe(&s->keys);
+	err_clear(&s->lack);
 }
 
 /* ---- verification ---- */

@@ -2,17 +2,35 @@
 #ifndef SNAPSHOT_SNAPSHOT_H
 #define SNAPSHOT_SNAPSHOT_H
 
+#include "base/file.h"
 #include "cluster/cluster.h"
+#include "kube/etcd.h"
 
 /* Returns the node or, for a hosted cluster, the host whose member can best be copied. */
 struct node *snapshot_choose(struct run *r, struct err *err) MUST_CHECK;
 
-/*
- * Copies the data of the node's member to a file that etcd's own tools can restore, and checks it
- * before the file gets its name. with_pki adds a tar beside it, with what else a restore on new
- * machines needs. An external etcd is copied through the node.
- */
-int snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err)
+/* A copy that has no name yet. */
+struct snapshot {
+	struct file_new data; /* etcd's own tools can restore it */
+	int64_t size;
+	struct etcd_state state; /* of the member, when the copy began */
+	struct buf keys;         /* a tar, with what else a restore on new machines needs */
+	struct err lack;         /* why that is incomplete, if it is */
+};
+void snapshot_release(struct snapshot *s);
+#define auto_snapshot AUTO(snapshot_release)
+
+/* Copies the data of the node's member into the directory of path, and checks it. An external etcd
+ * is copied through the node. */
+int snapshot_take(struct node *n, const char *path, bool with_keys, struct snapshot *out,
+		  struct err *err) MUST_CHECK;
+/* Returns the start of the UID of the namespace kube-system, which outlasts restores and new CAs.
+ * If the snapshot does not show that, returns a part of etcd's own ID. */
+uint32_t snapshot_cluster_id(const struct snapshot *s);
+
+/* Saves a snapshot of from's member with its keys, before work such as an "upgrade". It is stored
+ * on that node or, if that fails, on another control-plane node than broken, which may be NULL. */
+int snapshot_save(struct node *from, const struct node *broken, const char *work, struct err *err)
 	MUST_CHECK;
 #define SNAPSHOT_PKI_SUFFIX ".pki.tar"
 

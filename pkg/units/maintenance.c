@@ -132,6 +132,7 @@ static int render(const struct node *n, struct units_files *f, struct err *err)
 		{ "certificates", tmpl_text("maintenance-certificates.sh") },
 		{ "etcd", tmpl_text("maintenance-etcd.sh") },
 		{ "snapshots", tmpl_text("maintenance-snapshots.sh") },
+		{ "eviction", tmpl_text("eviction.sh") },
 		{ "pods", tmpl_text("pods.sh") },
 		{ NULL, NULL },
 	};

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "addons/dns.h"
-#include "base/file.h"
 #include "cluster/begun.h"
 #include "cluster/etcd.h"
 #include "hosted/hosted.h"
@@ -202,24 +201,14 @@ static int save_snapshot(struct node *all, struct err *err)
 {
 	const struct run *r = all->run;
 	struct node *n = snapshot_choose(all->run, err);
-	struct kubeadm_facts cluster;
-	int64_t size;
-
-	kubeadm_facts(r->now->documents, &cluster);
-	const char *version = cluster.kubernetes_version ? cluster.kubernetes_version : "unknown";
-	auto_free char *path = buf_text("%s/etcd-%.*s.db", r->opt.log_dir,
-					(int)strcspn(version, "/"), version);
 
 	if (!n && run_plane(r)->external_etcd && err->kind == ERR_CONFIG) {
 		run_warn(all, "saved no snapshot: %s", err->msg);
 		err_clear(err);
 		return 0;
 	}
-	if (!n || file_mkdirs(r->opt.log_dir, 0700, err) < 0 ||
-	    snapshot_save(n, path, false, &size, err) < 0)
-		return err_wrap(err, "cannot save a snapshot of etcd");
-	run_note(all, "saved a snapshot of etcd to %s", path);
-	return 0;
+	return n ? snapshot_save(n, NULL, "upgrade", err) :
+		   err_wrap(err, "cannot save a snapshot of etcd");
 }
 
 STEP(take_snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",

@@ -28,6 +28,6 @@ delete_guest() { delete_own "$1/etcd/member" "$1/etcd" "$1"/etcd-[0-9]*T*Z "$1/r
 
 # delete_snapshots DIR
 delete_snapshots() {
-	delete_own "$1"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] "$1/new" "$1/old" || return
+	delete_own "$1"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] "$1"/[0-9]*T*Z-* "$1/new" "$1/old" "$1/arriving" || return
 	mountpoint -q "$1" || rmdir "$1" 2>/dev/null || :
 }

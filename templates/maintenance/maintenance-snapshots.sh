@@ -70,31 +70,6 @@ hold_all() {
 
 # ---- Room
 
-# The kubelet's main file replaces the default thresholds, but a drop-in only adds to them.
-has_default_thresholds() {
-	! grep -qs evictionHard "$kubelet_file" ||
-		grep -qsE 'mergeDefaultEvictionSettings"?: *true' "$kubelet_file"
-}
-# thresholds FILE_SYSTEM DEFAULT: prints those at which the kubelet evicts pods.
-thresholds() {
-	grep -hsoE "$1"'.available"?: *"?[0-9.]+(%|[kKMGT]i?)?' \
-		"$kubelet_file" /etc/hactl/kubelet.d/*.conf | grep -o '[^:" ]*$'
-	! has_default_thresholds || echo "$2"
-}
-# Prints the largest one, in percent of the disk. A threshold may be a size, too.
-eviction_percent() {
-	local all block limit most=0
-	read -r all _ block < <(stat -fc '%b %a %S' "$snapshots")
-	for limit in $(thresholds nodefs 10%; thresholds imagefs 15%); do
-		case $limit in
-		*%) limit=$((10#0${limit%%[.%]*})) ;;
-		*) limit=$(($(numfmt --from=auto "${limit/k/K}") * 100 / (all * block))) ;;
-		esac
-		((limit < 100)) || continue # that turns the eviction off
-		most=$((limit > most ? limit : most))
-	done
-	echo $most
-}
 # A copyCommand that fails for weeks must not end the node's own snapshots.
 free_room() {
 	local dir spare bytes gain=0 needed=$((size + size / 10))

@@ -71,6 +71,7 @@ await() {
 #{{certificates}}
 #{{etcd}}
 #{{snapshots}}
+#{{eviction}}
 #{{pods}}
 # ---- What a task waits for. That is no failure; 'hactl status' has the reason once it is overdue.
 

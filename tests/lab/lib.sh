@@ -226,6 +226,8 @@ answers() { op curl -skf -m 2 -o /dev/null "https://$1:6443/healthz"; }
 
 # give_etcdctl NODE...: bare hosts have none.
 give_etcdctl() { local n; for n; do lab ssh "$n" install /dev/stdin /usr/local/bin/etcdctl <"$(lab image)/usr/bin/etcdctl" || return; done; }
+# saved_before WORK OPTION...: prints the name of the nodes' newest snapshot from before such work, if they have one.
+saved_before() { hactl etcd snapshots -o json "${@:2}" | jq -r --arg dir "-$1/" '[.snapshots[] | select(.file | contains($dir))][-1].name // empty'; }
 # with_etcd CMD...: the operator has etcd's programs, as 'hactl etcd verify' needs them.
 with_etcd() { mkdir -p "$W/etcd" && ln -sf "$(lab image)"/usr/bin/etcd* "$W/etcd" && PATH=$W/etcd:$PATH "$@"; }
 etcdctl() {

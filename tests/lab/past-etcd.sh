@@ -48,7 +48,7 @@ join_after_edits() {
 }
 
 restore_after_rotation() {
-  must "a snapshot has the Secret" hactl etcd snapshot --with-pki "$W/secret.db" "${C[@]}"
+  must "a snapshot has the Secret" hactl etcd snapshot "$W/secret.db" "${C[@]}"
   holds "its tar has the keys, from their volume" tar -tf "$W/secret.db.pki.tar" "${KEYS#/}"
   keys m1 second
   refuses 1 "with another key of the same name, a restore is refused" "encrypted with the key 'key1' .*secret.db.pki.tar" -- restore "$W/secret.db"

@@ -4,7 +4,7 @@
 add_secret() { kubectl create secret generic mine --from-literal a=in-plain-words -o name; }
 has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = in-plain-words ]; }
 hides_secrets() {
-  hactl etcd snapshot "$W/now.db" "${C[@]}" 2>&1 | grep 'not enough' && grep -q /secrets/default/mine "$W/now.db" && ! grep in-plain-words "$W/now.db"
+  hactl etcd snapshot "$W/now.db" "${C[@]}" && tar -tf "$W/now.db.pki.tar" | grep hactl-secrets.yaml && grep -q /secrets/default/mine "$W/now.db" && ! grep in-plain-words "$W/now.db"
 }
 served() { { op openssl s_client -connect "$(address "$1"):10250" </dev/null || :; } 2>/dev/null | openssl x509 -noout "${@:2}"; }
 kubelets_verify() {

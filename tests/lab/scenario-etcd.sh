@@ -53,7 +53,7 @@ writer=$!
 sleep 12
 must "clients write" test -s "$W/writes"
 from=$(now)
-holds "a snapshot during 200 writes per second" elsewhere etcd snapshot "$backups" --with-pki --config "$C"
+holds "a snapshot during 200 writes per second" elsewhere etcd snapshot "$backups" --config "$C"
 to=$(now)
 kill "$writer"
 wait "$writer" 2>/dev/null
@@ -83,7 +83,7 @@ holds "the latency of writes does not double" latency
 cat "$W/said"
 
 # ---- what the file is worth
-db=$(echo "$backups"/lab-*Z.db)
+db=$(echo "$backups"/lab-*Z-*.db)
 holds "only its owner can read it, and the keys" \
   [ "$(stat -c %a "$db" "$db.pki.tar" | xargs)" = "600 600" ]
 holds "etcd's own tool accepts it" op etcdctl snapshot status "$db"

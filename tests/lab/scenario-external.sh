@@ -39,7 +39,7 @@ check() {
   show
 }
 
-save() { hactl etcd snapshot --with-pki "$W/$1" "${C[@]}"; }
+save() { hactl etcd snapshot "$W/$1" "${C[@]}"; }
 restores() { lab ssh w1 "cat >/tmp/$1 && \$(command -v etcdutl etcdctl | head -n 1) snapshot restore /tmp/$1 --data-dir /tmp/$1.d && grep -q probe-19 /tmp/$1.d/member/snap/db" <"$W/$1"; }
 snapshot() {
   holds "etcd snapshot saves the data" save whole.db

@@ -216,7 +216,7 @@ unpack_keys() {
 }
 again() {
   shape >"$W/shape"
-  must "etcd snapshot --with-pki" hactl etcd snapshot --with-pki "$W/last.db" "${A[@]}"
+  must "etcd snapshot" hactl etcd snapshot "$W/last.db" "${A[@]}"
   holds "it has the Secret only encrypted" test "$(grep -c only-for-a "$W/last.db")" = 0
   must "the cluster is reset" hactl reset --yes-destroy a "${A[@]}"
   must "the .pki.tar replaces the operator's files" unpack_keys
@@ -293,7 +293,7 @@ secure_b() {
   show
   sed -n 's/^ *certificate-authority-data: //p' "$W/admin.conf" | base64 -d >"$W/ca.crt"
   holds "    its CA verifies the kubelet" op curl -sS --cacert "$W/ca.crt" "https://$(address w2):10250/healthz"
-  refuses 0 "    a snapshot warns" 'not enough' -- hactl etcd snapshot "$W/b.db" "${B[@]}"
+  refuses 0 "    a snapshot has the keys" "b.db.pki.tar: the cluster's keys" -- hactl etcd snapshot "$W/b.db" "${B[@]}"
   holds "    and has the Secret only encrypted" test "$(grep -c only-for-a "$W/b.db")" = 0
 }
 two() {

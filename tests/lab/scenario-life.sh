@@ -127,6 +127,8 @@ stage_repair() {
     status_is 7 'any(.findings[]; .code == "etcd-member-damaged" and .command == ["hactl", "repair", "m3"])'
   must "repair replaces it" hactl repair --yes m3 "${C[@]}"
   holds "and keeps its data" lab ssh m3 'ls /var/lib/hactl/etcd-*/member/wal'
+  refuses 6 "a node has a snapshot from before, which can be restored" would -- hactl etcd restore --dry-run "$(saved_before repair "${C[@]}")" "${C[@]}"
+  holds "and this machine has none" prints_nothing find "$W/home" -name '*.db*'
   stage_ends
 }
 
@@ -213,7 +215,7 @@ stage_replace() {
 }
 
 stage_restore() {
-  must "etcd snapshot saves the data and the keys" hactl etcd snapshot --with-pki "$W/life.db" "${C[@]}"
+  must "etcd snapshot saves the data and the keys" hactl etcd snapshot "$W/life.db" "${C[@]}"
   holds "the data has the Secret only encrypted" test "$(grep -c in-plain-words "$W/life.db")" = 0
   must "one more object is written" within $PATIENCE write life-3
   must "and one is deleted" kubectl delete configmap life-1

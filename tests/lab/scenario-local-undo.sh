@@ -12,7 +12,7 @@ CHANGE=(apply --reconfigure --allow-outage "${C[@]}")
 stage_create() {
   fresh 1 1
   must "apply makes a cluster" eval 'hactl apply "${C[@]}" && admin'
-  must "a snapshot is saved" hactl etcd snapshot --with-pki "$W/before.db" "${C[@]}"
+  must "a snapshot is saved" hactl etcd snapshot "$W/before.db" "${C[@]}"
   printf '%s\n' 'loadBalancer: local' "failover: {$FAST}" >>"$W/hactl.yaml"
 }
 

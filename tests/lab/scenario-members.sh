@@ -53,7 +53,7 @@ stage_diverged() {
   refuses 7 "    repair refuses" 'm2: etcd has the hash [0-9]+' 'm3: etcd has the hash [0-9]+' 'm1: .*log names m2 ' 'nothing was changed' -- repair
   way=$(sed -n 's/.*to keep the data of m3, m1, run: //p' "$W/said")
   holds "    and changes nothing" same_as "$W/before" state
-  holds "    not even with a snapshot" prints_nothing find "$W/home" -name 'before-repair-*'
+  holds "    not even with a snapshot" prints_nothing saved_before repair "${C[@]}"
   must "the way out that it prints works" paste_line "$way"
   holds "    the cluster is healthy" within "$PATIENCE" healthy
   holds "    all members have the intact value" eval 'serves m1 intact-canary && serves m2 intact-canary && serves m3 intact-canary'

@@ -58,7 +58,7 @@ stage_two() {
   holds "    neither has changed a file" same_as "$W/before" fingerprint
   must "    one repair cures both" eval 'repair && works'
   holds "    m3 keeps the damaged data" lab ssh m3 'ls /var/lib/hactl/etcd-*/member/snap/db'
-  refuses 6 "    the snapshot could be restored" would -- hactl etcd restore --dry-run "$(find "$W/home" -name 'before-repair-*.db' | sort | tail -n 1)" "${C[@]}"
+  refuses 6 "    the snapshot could be restored" would -- hactl etcd restore --dry-run "$(saved_before repair "${C[@]}")" "${C[@]}"
 }
 
 killed_after() { killed_when "grep \"'$1' changed\" $W/killed.log" repair --yes --wait "${C[@]}"; }
@@ -121,7 +121,7 @@ stage_drain() {
 # The steps of docs/troubleshooting.md.
 stage_shutdown() {
   local n
-  holds "all nodes shut down" eval 'hactl etcd snapshot --with-pki "$W/last.db" "${C[@]}" &&
+  holds "all nodes shut down" eval 'hactl etcd snapshot "$W/last.db" "${C[@]}" &&
     hactl exec w1 "${C[@]}" -- systemd-run --on-active=5 --timer-property=AccuracySec=1 poweroff &&
     hactl exec m1 m2 m3 "${C[@]}" -- systemd-run --on-active=5 --timer-property=AccuracySec=1 poweroff && within 200 prints_nothing everyone'
   for n in m1 m2 m3 w1; do lab kill $n; lab boot $n; done

@@ -33,7 +33,7 @@ late() {   # the running containers of that pod
 from_snapshot() {
   must "objects are written" write before 500
   objects "$W/objects"
-  must "a snapshot" hactl etcd snapshot "$W/lab.db" --with-pki --config "$C"
+  must "a snapshot" hactl etcd snapshot "$W/lab.db" --config "$C"
   python3 - "$W/lab.db" "$W/newer.db" <<'P'
 import hashlib, re, sys
 

@@ -160,9 +160,9 @@ leak() {
 }
 
 restore() {
-  local file saved=''
+  local saved
+  saved=$(saved_before rotation "${C[@]}")
   must "the cluster is upgraded" hactl upgrade "v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin" "${C[@]}"
-  for file in "$W"/home/.local/state/hactl/lab/before-rotation-*.db; do [ "$saved" -nt "$file" ] || saved=$file; done
   must "the snapshot from before the rotation is restored" hactl etcd restore --yes-destroy lab "$saved" "${C[@]}"
   show
   must "the other nodes join again" hactl apply "${C[@]}"

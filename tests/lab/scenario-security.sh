@@ -104,7 +104,7 @@ restore() {
 }
 
 lose() {
-  must "it is saved with its keys" hactl etcd snapshot --with-pki "$W/last.db" "${C[@]}"
+  must "it is saved with its keys" hactl etcd snapshot "$W/last.db" "${C[@]}"
   fresh 1
   secure 'profile: cis-1.12'
   must "all machines are lost, and a new one gets the .pki.tar" lab ssh m1 tar -C / --exclude SHA256SUMS -xf - <"$W/last.db.pki.tar"

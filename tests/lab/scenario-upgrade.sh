@@ -196,7 +196,7 @@ K
 }
 
 # ---- seen at the first node only
-saved() { ls -l "$W"/home/.local/state/hactl/lab/etcd-v"$K8S".db; }
+saved() { saved_before upgrade "${C[@]}" | grep .; }
 stage_rollout() {
   ln -s "$new/images/kube-apiserver.tar" "$W/images/"
   key=/etc/kubernetes/pki/etcd/server.key

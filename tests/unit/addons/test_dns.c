@@ -257,11 +257,8 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-	auto_free char *saved = buf_text("%s/etcd-" SIM_PREVIOUS ".db", dir);
-
 	sim_stop(&s);
 	buf_release(&heard);
-	unlink(saved);
 	return cleanup(state);
 }
 

@@ -249,9 +249,8 @@ static void snapshots_find_their_keys(void **state)
 {
 	(void)state;
 	create(ON);
-	hactl(0, "etcd snapshot b.db");
-	assert_said("not enough");
-	save("etcd snapshot --with-pki a.db");
+	hactl(0, "etcd snapshot --no-pki b.db");
+	save("etcd snapshot a.db");
 	hactl(0, ROTATE);
 	hactl(0, "etcd restore b.db --yes-destroy a");
 	assert_refused(ERR_CHANGE, "diff", "restored Secrets");

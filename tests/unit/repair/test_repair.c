@@ -33,11 +33,10 @@ static void record(const char *what, int node)
 
 typeof(snapshot_save) __wrap_snapshot_save;
 
-int __wrap_snapshot_save(struct node *n, const char *path, bool with_pki, int64_t *size, struct err *err)
+int __wrap_snapshot_save(struct node *n, const struct node *broken, const char *, struct err *err)
 {
-	(void)path, (void)with_pki;
+	assert_ptr_not_equal(n, broken);
 	record("snapshot", n->name[1] - '0');
-	*size = 1;
 	m2->off |= t.snapshot_ends_m2;
 	return t.snapshot_fails ? err_set(err, ERR_FAILED, "no space left") : 0;
 }

@@ -299,7 +299,8 @@ int __wrap_remote_put(struct remote *r, const struct remote_file *files, size_t 
 	for (const struct remote_file *f = files; f < files + n; f++) {
 		auto_free char *text = strndup(f->data, f->len);
 
-		set_file(&machine(r->name)->disk, f->path, text);
+		if (!strstr(f->path, "/snapshots/")) /* no part of the node's setup */
+			set_file(&machine(r->name)->disk, f->path, text);
 	}
 	note_effect();
 	pthread_mutex_unlock(&site_lock);

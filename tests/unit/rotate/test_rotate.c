@@ -105,8 +105,8 @@ static void a_second_rotation_keeps_the_first_pods_and_prints_no_key(void **stat
 	assert_non_null(strstr(read_local("log"), "keys-place.sh"));
 	assert_no_secret(read_local("log"));
 	assert_no_secret(site.said.data);
-	assert_int_equal(glob("{.,*,*/*,*/*/*}/before-rotation-*", GLOB_BRACE, NULL, &saved), 0);
-	assert_int_equal(saved.gl_pathc, 2);
+	assert_said("saved a snapshot of etcd as m");
+	assert_int_equal(glob("{.,*,*/*,*/*/*}/*.{db*,pki.tar}", GLOB_BRACE, NULL, &saved), GLOB_NOMATCH);
 	globfree(&saved);
 }
 

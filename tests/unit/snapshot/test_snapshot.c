@@ -17,7 +17,7 @@
 #include "base/file.h"
 #include "cluster/etcd.h"
 #include "run/connect.h"
-#include "snapshot/snapshot.h"
+#include "snapshot/backup.h"
 #include "stream.h"
 
 static char *path_of(const char *name)
@@ -33,15 +33,16 @@ static bool with_pki;
 static int save(struct run *r, struct err *err)
 {
 	auto_free char *path = path_of("snapshot");
-	int64_t size = 0;
+	const struct snapshot_wish wish = { .path = path, .omits_keys = !with_pki };
+	AUTO(snapshot_backup_release) struct snapshot_backup b = { .size = 0 };
 	struct node *n;
 
 	if (node_connect_all(r, err) < 0 || node_facts_all(r, err) < 0)
 		return -1;
 	n = cluster_choose_member(r, err);
-	if (!n || snapshot_save(n, path, with_pki, &size, err) < 0)
+	if (!n || snapshot_back_up(n, &wish, &b, err) < 0)
 		return -1;
-	assert_int_equal(size, sizeof(database));
+	assert_int_equal(b.size, sizeof(database));
 	return 0;
 }
 

@@ -177,10 +177,10 @@ static void assert_status(const char *line, const char *findings)
 static enum err_kind save(void)
 {
 	struct node *n = cluster_choose_member(&t.run, &t.err);
-	int64_t size;
+	auto_snapshot struct snapshot s = { .size = 0 };
 
-	if (n && snapshot_save(n, t.path, false, &size, &t.err) == 0)
-		assert_int_equal(size, sizeof(database));
+	if (n && snapshot_take(n, t.path, false, &s, &t.err) == 0)
+		assert_int_equal(s.size, sizeof(database));
 	return t.err.kind;
 }
 

@@ -1043,6 +1043,19 @@ static bool only_reads(const char *script)
 	return false;
 }
 
+int sim_count_snapshots(const struct sim *s)
+{
+	int count = 0;
+
+	for (const struct sim_node *n = s->nodes; n < s->nodes + SIM_NODES; n++) {
+		const struct strs *ran = remote_fake_scripts(n->fake);
+
+		for (size_t i = 0; i < ran->n; i++)
+			count += has_template(ran->v[i], "snapshot-store.sh") && strstr(ran->v[i], "how='keep'");
+	}
+	return count;
+}
+
 size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES])
 {
 	size_t sum = s->writes;

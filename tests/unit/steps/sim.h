@@ -216,6 +216,9 @@ struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *ad
  * and etcd. Sets scripts to each node's last such script. */
 size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES]);
 
+/* Counts the snapshots that hactl has stored on the nodes. */
+int sim_count_snapshots(const struct sim *s);
+
 void sim_start_node(struct sim *s, int number);
 
 /* Starts machines that have the programs of a release of release.h. sim_start() takes the default one. */

@@ -122,7 +122,6 @@ static void it_takes_the_safest_step_that_fits(void **state)
 
 static void only_hactls_own_package_follows_a_release(void **state)
 {
-	auto_free char *saved = buf_text("%s/etcd-" SIM_OLD ".db", dir);
 	auto_buf struct buf snapshot = BUF_INIT;
 
 	(void)state;
@@ -140,7 +139,7 @@ static void only_hactls_own_package_follows_a_release(void **state)
 	has(PACKAGED "runtime_is_ours=yes\n", OFFERS);
 	assert_runs("upgrade(containerd=1.6.20-1) keep() ", NULL);
 	assert_true(m3->kubelet_upgraded);
-	assert_int_equal(unlink(saved), 0);
+	assert_int_equal(sim_count_snapshots(&s), 1);
 }
 
 static void the_next_run_reads_the_stage_from_the_node(void **state)

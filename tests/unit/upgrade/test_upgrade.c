@@ -55,13 +55,6 @@ static void begin(struct sim *s, bool with_worker)
 	begin_with(s, SIM_PREVIOUS, with_worker);
 }
 
-static void remove_saved(const char *release)
-{
-	auto_free char *saved = buf_text("%s/etcd-%s.db", dir, release);
-
-	assert_int_equal(unlink(saved), 0);
-}
-
 static void assert_upgrades(struct sim *s, bool changes)
 {
 	auto_err struct err err = ERR_INIT;
@@ -198,8 +191,7 @@ static void kubelets_that_may_not_lag_behind_follow_on_the_way(void **state)
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_string_equal(s.upgrades, "apply2 node3 node1 apply2 node3 node1 ");
-	remove_saved(SIM_OLD);
-	remove_saved(SIM_OLD_NEXT);
+	assert_int_equal(sim_count_snapshots(&s), 2);
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_true(s.nodes[i].upgraded == 2 && s.nodes[i].kubelet_upgraded == 2);
 	sim_stop(&s);
@@ -219,7 +211,7 @@ static void a_release_on_the_way_is_finished_first(void **state)
 	assert_upgrades(&s, true);
 	installs = false;
 	assert_int_equal(strncmp(s.upgrades, "node1 apply", 11), 0);
-	remove_saved(SIM_EARLIER);
+	assert_int_equal(sim_count_snapshots(&s), 2);
 	sim_stop(&s);
 }
 
@@ -290,7 +282,7 @@ static void before_1_31_a_patch_release_drains_until_containers_have_ended(void 
 		assert_false(s.nodes[2].cordoned);
 	}
 	assert_string_equal(s.restarted, ""); /* its control plane */
-	remove_saved(SIM_OLD);
+	assert_int_equal(sim_count_snapshots(&s), 1);
 	sim_stop(&s);
 }
 
@@ -539,10 +531,8 @@ static void wherever_it_ends_the_same_command_completes_it(void **state)
 
 static int remove_snapshot(void **state)
 {
-	auto_free char *path = buf_text("%s/etcd-" SIM_PREVIOUS ".db", dir);
-
 	buf_release(&snapshot);
-	return unlink(path) < 0 ? -1 : cleanup(state);
+	return cleanup(state);
 }
 
 static bool is_noted; /* in kubeadm-config: that a question has failed */
