@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/pattern.h"
 #include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
@@ -129,10 +130,18 @@ static int check_yes(const struct session_opts *o, const struct session *s, stru
 		       list);
 }
 
+/* One word must not destroy many nodes. */
+static bool needs_each_name(const struct session *s)
+{
+	return s->removes || s->dead;
+}
+
 static bool is_meant(const struct session *s, const struct inventory *inv, const struct inv_node *n,
 		     const char *name)
 {
-	if (s->takes_groups && !s->dead)
+	if (needs_each_name(s))
+		return !strcmp(name, n->name);
+	if (s->takes_groups)
 		return inventory_selects(inv, name, n);
 	return !strcmp(name, n->name) ||
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
@@ -161,6 +170,10 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 
 		for (size_t i = 0; i < inv->nnodes; i++)
 			found |= is_meant(s, inv, &inv->nodes[i], *name);
+		if (!found && needs_each_name(s) &&
+		    pattern_matches("@(all|control-plane|workers)", *name, 0))
+			return err_set(err, ERR_USAGE, "'%s' is a group; here, name each node",
+				       *name);
 		if (!found && !strcmp(*name, "workers"))
 			return err_set(err, ERR_USAGE, "%s has no workers", inv->path);
 		if (!found && s->takes_groups && !s->dead && inventory_is_group(inv, *name))

@@ -11,7 +11,7 @@ struct session {
 	const char *command;
 	const char *inventory; /* a text in the place of hactl.yaml; may be NULL */
 	/* [NODE...] as typed: names, 'control-plane' or 'workers', up to a NULL. These nodes are
-	 * the run's targets; an empty list means all nodes. */
+	 * the run's targets; an empty list means all nodes. With dead or removes, only names. */
 	char **names;
 	bool takes_groups; /* and the names of groups */
 	bool dead;         /* their machines are gone for good: do not contact them */

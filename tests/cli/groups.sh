@@ -70,10 +70,16 @@ with 'labels: {x: 1}|labels: {x: 2}' 'labels: {x: 3}' && more_workers && says 3 
 
 # A slip must not destroy a whole group.
 with '|'
-for command in 'remove a --yes' 'replace a --yes' 'repair --dead a --yes' 'apply --rejoin a'; do
-	# shellcheck disable=SC2086
-	says 2 "'a' is a group" $command
+for group in a workers control-plane all; do
+	for command in remove 'remove w1' 'remove --dead' 'remove --dry-run' replace 'repair --dead'; do
+		# shellcheck disable=SC2086
+		says 2 "'$group' is a group" $command $group --yes
+	done
+	says 2 "'$group' is a group" replace $group w1 --yes
+	says 2 "'$group' is (a group|not a node)" replace w1 $group --yes
+	says 2 "'$group' is (a group|not a node)" apply --rejoin $group
 done
+says 2 "'a' is a group" apply --rejoin a
 MORE='  control-plane: {}' with '|' && says 2 'm1 is a control-plane node' restart --all --skip control-plane
 says 2 'needs a command and --reboot' restart a --exec true
 
