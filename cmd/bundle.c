@@ -62,7 +62,8 @@ const struct cli_cmd cmd_bundle = {
 	.summary = "collect logs and diagnostics from all nodes in one tar file",
 	.description = "Includes the logs of the kubelet, keepalived, the container runtime and "
 		       "the control plane's containers, static pods, ports, routes, disks, memory, "
-		       "expired certificates, and kubeadm's output. Keys and tokens are masked; "
+		       "expired certificates, and kubeadm's output. Keys, tokens and passwords are "
+		       "masked; "
 		       "addresses and host names are not. Prints the name of the file.\n\n"
 		       "hactl also writes a bundle when kubeadm fails.",
 	.examples = "hactl bundle\nhactl bundle --out /tmp/problem.tar",

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/mask_fields.h"
+
 #define PEM_LINE 40 /* characters; only the last line of a PEM text is shorter */
 
 static bool is_token_char(char c)
@@ -70,26 +72,6 @@ static void mask_after(char *text, const char *word)
 		at += strlen(word);
 		at += strspn(at, " \t:=\"'\\");
 		for (; *at && !strchr(" \t\r\n\"'\\", *at); at++)
-			*at = '*';
-	}
-}
-
-/* Masks the value after any spelling of "password", but only if it has a ':' or '=': the word is
- * common in normal text. */
-static void mask_passwords(char *text)
-{
-	static const char word[] = "passw";
-
-	for (char *at = text; (at = strcasestr(at, word));) {
-		bool path = at > text && at[-1] == '/'; /* "/etc/passwd: ..." */
-
-		at += strlen(word);
-		at += run_of(at, is_token_char);
-		at += strspn(at, "\"'\\");
-		if (path || (*at != ':' && *at != '='))
-			continue;
-		at += strspn(at, " \t:=\"'\\");
-		for (; *at && !strchr(" \t\r\n\"'\\,", *at); at++)
 			*at = '*';
 	}
 }
@@ -250,15 +232,23 @@ static void mask_web_tokens(char *text)
 
 void mask_secrets(char *text)
 {
-	static const char *const words[] = {
-		"auth_pass",       "token:",   "\"token\"", "tlsBootstrapToken",
-		"certificateKey",  "--token ", "--token=",  "--certificate-key",
-		"client-key-data", "Bearer ",  NULL
-	};
+	static const char *const words[] = { "auth_pass",
+					     "token:",
+					     "\"token\"",
+					     "tlsBootstrapToken",
+					     "certificateKey",
+					     "--token ",
+					     "--token=",
+					     "--certificate-key",
+					     "client-key-data",
+					     "Bearer ",
+					     "uthorization: Basic ",
+					     "\"Basic ",
+					     NULL };
 
 	for (const char *const *w = words; *w; w++)
 		mask_after(text, *w);
-	mask_passwords(text);
+	mask_fields(text);
 	mask_in_urls(text);
 	mask_private_keys(text);
 	mask_base64_keys(text);

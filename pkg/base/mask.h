@@ -5,8 +5,9 @@
 #include <stdbool.h>
 
 /* Masks secrets in text, character by character: bootstrap tokens, certificate keys, JSON web
- * tokens, private keys (PEM or base64, complete or not), and values after words such as auth_pass,
- * password: and --token, or in URLs. Keeps line endings. When in doubt, it masks too much. */
+ * tokens, private keys (PEM or base64, complete or not), passwords in URLs, and the values of
+ * fields, options and variables such as auth_pass, --token and DB_PASSWORD. Keeps line endings.
+ * When in doubt, it masks too much. */
 void mask_secrets(char *text);
 /* Returns true if s, in text, is the value of a field "sha256". */
 bool mask_is_checksum(const char *text, const char *s);

@@ -113,8 +113,11 @@ static void add_variables(struct buf *out, const struct remote_cmd *cmd)
 	for (const struct remote_var *v = cmd->vars; v && v->name; v++) {
 		if (!*v->value)
 			continue;
-		buf_printf(out, "    %s=", v->name);
-		add_words(out, v->value, MAX_VALUE);
+		auto_wipe struct buf pair = BUF_INIT; /* the name can show that it is a secret */
+
+		buf_printf(&pair, "%s=%s", v->name, v->value);
+		buf_puts(out, "    ");
+		add_words(out, pair.data, strlen(v->name) + 1 + MAX_VALUE);
 		buf_puts(out, "\n");
 	}
 }

@@ -19,9 +19,9 @@
 #define CAUSE_RECENT "900" /* seconds; older messages do not explain a failure now */
 
 /* Appends a report as text: makes other bytes visible, and masks secrets. */
-static void add_text(struct buf *out, const struct buf *in)
+static void add_text(struct buf *out, const char *text, size_t len)
 {
-	safe_add(out, buf_str(in), in->len, "\n\t");
+	safe_add(out, text, len, "\n\t");
 	if (out->len)
 		mask_secrets(out->data);
 }
@@ -51,7 +51,7 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 	if (remote_run(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	buf_wipe(&n->report);
-	add_text(&n->report, &res.out);
+	add_text(&n->report, buf_str(&res.out), res.out.len);
 	return 0;
 }
 
@@ -108,6 +108,15 @@ int node_report_all(struct run *r, struct err *err)
 
 /* ---- the bundle ---- */
 
+/* A log was masked line by line, and perhaps by an earlier release. */
+static void add_file(struct buf *tar, const char *name, const char *text, size_t len)
+{
+	auto_wipe struct buf safe = BUF_INIT;
+
+	add_text(&safe, text, len);
+	tar_add(tar, name, 0600, buf_str(&safe), safe.len);
+}
+
 /* Adds a node's report, and the log of its kubeadm. */
 static void add_node(struct buf *tar, const struct node *n, const char *log_dir, bool *any)
 {
@@ -119,11 +128,11 @@ static void add_node(struct buf *tar, const struct node *n, const char *log_dir,
 	name = buf_text("%.60s/kubeadm.log", n->name);
 	path = buf_text("%s/%s.log", log_dir, n->name);
 	if (n->report.len) {
-		tar_add(tar, report, 0600, n->report.data, n->report.len);
+		add_file(tar, report, n->report.data, n->report.len);
 		*any = true;
 	}
-	if (file_read(path, MAX_LOG, &log, &none) == 0) /* was masked when written */
-		tar_add(tar, name, 0600, buf_str(&log), log.len);
+	if (file_read(path, MAX_LOG, &log, &none) == 0)
+		add_file(tar, name, buf_str(&log), log.len);
 }
 
 int node_write_bundle(const struct run *run, const char *path, const struct node_bundle_file *more,
@@ -137,7 +146,7 @@ int node_write_bundle(const struct run *run, const char *path, const struct node
 	for (size_t i = 0; run->hosts && i < run->hosts->n; i++)
 		add_node(&tar, &run->hosts->nodes[i], run->opt.log_dir, written);
 	for (; *written && more && more->name; more++)
-		tar_add(&tar, more->name, 0600, more->text, strlen(more->text));
+		add_file(&tar, more->name, more->text, strlen(more->text));
 	tar_end(&tar);
 	return *written ? file_write(path, buf_str(&tar), tar.len, 0600, err) : 0;
 }

@@ -122,7 +122,9 @@ const char *__tsan_default_options(void) __attribute__((alias("__asan_default_op
 /* A time that grows with the square of the length would let one node stop the run for hours. */
 static void long_lines_of_a_hostile_node_are_no_trouble(void **state)
 {
-	static const char *const parts[] = { "eyJ", "-----END PRIVATE KEY-----", "://", "passw" };
+	static const char *const parts[] = { "eyJ", "-----END PRIVATE KEY-----", "://", "passw", "value:", "name:", "--a \\",
+					     /* these are masked */ "value:name:A_TOKEN:", "{A_TOKEN ", "Name:A,Value:", "\ntoken: |" };
+	const size_t harmless = 7;
 
 	(void)state;
 	meter.page_size = (size_t)sysconf(_SC_PAGESIZE);
@@ -137,6 +139,8 @@ static void long_lines_of_a_hostile_node_are_no_trouble(void **state)
 		memcpy(meter.text, line.data, line.len);
 		strcpy(meter.text + line.len, " abcdef.0123456789abcdef\n");
 		assert_in_range(count_passes(), 1, MAX_PASSES);
+		if (i >= harmless)
+			continue;
 		assert_true(!memcmp(meter.text, line.data, line.len));
 		assert_string_equal(meter.text + line.len, " ***********************\n");
 	}
@@ -197,6 +201,74 @@ static void passwords_are_hidden_behind_their_word_and_in_urls(void **state)
 	leaves("Get \"https://10.0.0.1:6443/healthz\": dial tcp 10.0.0.1:6443: connect: connection refused\n");
 }
 
+static void the_value_of_a_secret_name_is_hidden(void **state)
+{
+	static const char *const texts[] = {
+		"DB_PASSWORD=s3cret", "export PGPASSWORD='a s3cret'", "DB_PASSWORD = \"a\\\" s3cret\"", "MYSQL_PWD=a,s3cret",
+		"db.pass=s3cret", "AWS_SECRET_ACCESS_KEY=/s3cret", "SECRET_KEY_BASE=s3cret", "STRIPE_KEY=s3cret", "GITHUB_TOKEN: s3cret",
+		"TOKEN=s3cret", "Env:[A=b API_TOKEN=s3cret]", "{\"clientSecret\":\"a s3cret\"}", "{'apiKey': 's3cret'}",
+		"msg=\"got {\\\"db_password\\\":\\\"a s3cret\\\"}\"", "  secret: s3cret\n", "  - Password: a long s3cret\n",
+		"passphrase: |\n  a\n  s3cret\n", "--oidc-client-secret=s3cret", "--db-password s3cret", "[\"--password\",\"s3cret\"]",
+		"https://m/a?x=1&access_token=s3cret", "auth = \"s3cret\"", "Authorization: Basic s3cret", "X-Api-Key: s3cret",
+		"Authorization = \"Basic s3cret\"", "{User:me Password:s3cret}", "DB_PASSWORD=\"a s3cret", "PASSWORD2=s3cret",
+		"DB_PASSWORD={s3cret", "credentials=s3cret",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		hides(texts[i], "s3cret");
+}
+
+static void values_in_lists_of_variables_are_hidden(void **state)
+{
+	static const char *const texts[] = {
+		"Name:DB_PASSWORD,Value:s3cret",
+		"Env:[]EnvVar{EnvVar{Name:A,Value:b,ValueFrom:nil,},EnvVar{Name:database,Value:a b,c:s3cret,ValueFrom:nil,},}",
+		"{Name:DB_PASSWORD Value:a s3cret ValueFrom:nil}",
+		"v1.EnvVar{Name:\"DB_PASSWORD\", Value:\"a s3cret\", ValueFrom:(*v1.EnvVarSource)(nil)}",
+		"[{A b nil} {DB_PASSWORD a s3cret nil}]",
+		"&KeyValue{Key:DB_PASSWORD,Value:s3cret,}",
+		"{\"name\":\"DATABASE\",\"value\":\"s3cret\"}",
+		"{\"key\":\"db_password\",\"value\":\"s3cret\"}",
+		"err=\"{\\\"name\\\":\\\"DB_PASSWORD\\\",\\\"value\\\":\\\"a s3cret\\\"}\"",
+		"{\n  \"name\": \"DB_PASSWORD\",\n  \"value\": \"s3cret\"\n}",
+		"{\"value\":\"s3cret\",\"name\":\"DB_PASSWORD\"}",
+		"- name: DB_PASSWORD\n  value: a s3cret\n",
+		"- name: db-password\r\n  value: 's3cret'\r\n",
+		"- value: s3cret\n  name: DB_PASSWORD\n",
+		"- {name: API_TOKEN, value: s3cret}",
+		"- name: API_TOKEN\n  value: >-\n    a\n\n    s3cret\n",
+		" - name: DB_PASSWORD\n-  value: old\n+  value: s3cret\n",
+		"08:00:00Z stderr F - name: DB_PASSWORD\n08:00:00Z stderr F   value: s3cret\n",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		hides(texts[i], "s3cret");
+}
+
+static void ordinary_text_stays(void **state)
+{
+	static const char *const texts[] = {
+		"Invalid value: \"a\": spec.name: Required value", "cannot read the secret: forbidden", "secret \"db\" not found",
+		"secret=\"kube-system/db\"", "secretName: db\n", "SecretKeyRef:&SecretKeySelector{Key:password,}", "Secret:nil,",
+		"Secret:&SecretVolumeSource{SecretName:db,}", "AutomountServiceAccountToken:*true,", "\"secret\":{\"a\":1}",
+		"--enable-bootstrap-token-auth=true", "--tls-private-key-file=/a.key --kubelet-client-key=/etc/a.key", "--key=value",
+		"DB_PASSWORD_FILE=/run/a TOKEN_TTL=15m", "PWD=/root", "bypass=yes compass: north", "PASS: 3 tests", "MONKEY=a",
+		"Toleration{Key:a,Operator:Equal,Value:b,}", "- name: audit-log-maxage\n  value: \"30\"\n",
+		"- name: DB_PASSWORD\n  valueFrom:\n    secretKeyRef:\n      name: db\n      key: password\n- name: A\n  value: b\n",
+		"- name: A\n  value: b\n- name: DB_PASSWORD\n  valueFrom: {}\n", "--ask-password --verbose", "password:\nnext line",
+		"[{\"name\":\"A_TOKEN\"},{\"value\":\"b\"}]", "- name: token-auth-file\n  value: /a\n", "invalid credentials: denied",
+	};
+	char text[] = "DB_PASSWORD=a USER=b {Name:A,Value:c,ValueFrom:nil,} \"A_TOKEN=d\",\"e\"\n- name: A_TOKEN\n  value: |\n    f\n- name: g";
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		leaves(texts[i]);
+	mask_secrets(text);
+	assert_string_equal(text, "DB_PASSWORD=* USER=b {Name:A,Value:*,ValueFrom:nil,} \"A_TOKEN=*\",\"e\"\n- name: A_TOKEN\n  value: *\n*****\n- name: g");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -207,6 +279,9 @@ int main(void)
 		cmocka_unit_test(a_private_key_that_is_cut_off_is_hidden),
 		cmocka_unit_test(a_private_key_is_hidden_as_base64),
 		cmocka_unit_test(passwords_are_hidden_behind_their_word_and_in_urls),
+		cmocka_unit_test(the_value_of_a_secret_name_is_hidden),
+		cmocka_unit_test(values_in_lists_of_variables_are_hidden),
+		cmocka_unit_test(ordinary_text_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
