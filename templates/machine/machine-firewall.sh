@@ -47,10 +47,33 @@ $(printf '<port protocol="tcp" port="%s"/>\n' $ports)
 ufw_rules() {
 	for port in $ports; do echo "allow $port/tcp"; done
 	for source in $sources; do echo "allow from $source"; done
-	for subnet in $subnets; do printf 'route allow %s %s\n' from "$subnet" to "$subnet"; done
+	if [ "$is_open" ]; then
+		for subnet in $subnets; do printf 'route allow %s %s\n' from "$subnet" to "$subnet"; done
+	else
+		for source in $sources; do echo "route allow from $source"; done
+	fi
+}
+# guard_pods [6]: ufw's own rules cannot match DNAT. Its default policy would come too late, after a plugin's rule that
+# accepts all packets for pods. A reload could flush the rules of others.
+guard_pods() {
+	file=$(readlink -m "/etc/ufw/after$1.rules") MARK='hactl: only nodes, pods and Services reach pods'
+	[ -f "$file" ] || return 0
+	rules=$(for subnet in $subnets; do
+		case $1$subnet in 6*:*) ;; *:*) continue ;; *) [ -z "$1" ] || continue ;; esac
+		echo "-I ufw$1-after-forward -d $subnet -m conntrack --ctstate DNAT -j ACCEPT"
+		echo "-A ufw$1-after-forward -d $subnet -j DROP"
+	done)
+	[ "$rules" ] || return 0
+	updates "$file" "$(sed "/^# BEGIN $MARK\$/,/^# END $MARK\$/d" "$file" &&
+		printf '%s\n' "# BEGIN $MARK" '*filter' "$rules" COMMIT "# END $MARK")" "$(stat -c %a "$file")" || :
+	echo "$rules" | while read -r verb rule; do
+		"ip$1tables" -w -C $rule 2>/dev/null || ! change "add the rule '$rule'" || "ip$1tables" -w "$verb" $rule
+	done
 }
 with_ufw() {
 	added=$(ufw show added | sed 's/^ufw //')
+	# Earlier releases let everyone route to pods, and clients may depend on that.
+	is_open=$(echo "$added" | grep "^route allow to .* comment 'hactl'\$") || :
 	echo "$added" | sed -n "s/ comment 'hactl'\$//p" | while read -r rule; do
 		[ -z "$whole" ] || ufw_rules | grep -qxF "$rule" || ! change "delete ufw's rule '$rule'" ||
 			ufw $(echo "$rule" | sed 's/allow/delete &/') >/dev/null
@@ -59,6 +82,7 @@ with_ufw() {
 		echo "$added" | sed "s/ comment .*//" | grep -qxF "$rule" || ! change "add ufw's rule '$rule'" ||
 			ufw $rule comment hactl >/dev/null
 	done
+	[ "$is_open" ] || for family in '' 6; do guard_pods "$family"; done
 }
 
 if has firewall-cmd && systemctl -q is-active firewalld; then
