@@ -5,6 +5,7 @@
 #include "cmd.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
+#include "round/copies.h"
 #include "round/round.h"
 #include "session/session.h"
 #include "units/maintenance.h"
@@ -12,19 +13,24 @@
 struct remove_opts {
 	struct session_opts run;
 	struct run_drain drain;
-	bool dead, strands;
+	bool dead, strands, loses_volumes;
 	char **names;          /* of the nodes that leave */
 	const char *successor; /* for replace; may be one of them */
 	bool control_plane;    /* one of these leaves */
 	const char *apply;     /* the command that continues once the old machine has left */
 };
 
+#define OPTS_LEAVE \
+	SESSION_OPTS_DRAIN(struct remove_opts), \
+	OPT_FLAG(struct remove_opts, loses_volumes, 0, "allow-volume-loss", \
+		"also remove a node that has the only copy of a volume"), \
+	OPT_FLAG(struct remove_opts, strands, 0, "allow-stale-proxies", \
+		"also remove the last API server in the proxy of a node that is off")
+
 static const struct cli_opt opts[] = {
 	OPT_FLAG(struct remove_opts, dead, 0, "dead",
 		 "the machines are gone for good; do not contact them"),
-	SESSION_OPTS_DRAIN(struct remove_opts),
-	OPT_FLAG(struct remove_opts, strands, 0, "allow-stale-proxies",
-		 "also remove the last API server in the proxy of a node that is off"),
+	OPTS_LEAVE,
 	SESSION_OPT_YES,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
@@ -56,7 +62,10 @@ static int confirm(struct run *r, struct err *err)
 		return err_set(err, ERR_QUORUM,
 			       "no control-plane node would be left; use 'hactl reset' to delete "
 			       "the cluster");
-	maintenance_note_snapshots(r, is_removed, "the reset deletes them");
+	maintenance_note_snapshots(r, is_removed,
+				   round_keeps_a_snapshot(r) ?
+					   "the reset deletes the scheduled ones" :
+					   "they move to a node that stays, if that has none");
 	run_flush(r);
 	list = strs_join(&names, ", ");
 	buf_puts(&question, "This ");
@@ -79,12 +88,18 @@ static void tell_left(const struct run *r)
 				 r->inv->path);
 }
 
+static void take_options(struct run *r, const struct remove_opts *o)
+{
+	r->opt.drain = o->drain;
+	r->opt.strands = o->strands;
+	r->opt.loses_volumes = o->loses_volumes;
+}
+
 static int remove_nodes(struct run *r, struct err *err)
 {
 	const struct remove_opts *o = r->data;
 
-	r->opt.drain = o->drain;
-	r->opt.strands = o->strands;
+	take_options(r, o);
 	if (cluster_open(r, err) < 0 || round_check_removal(r, err) < 0 || confirm(r, err) < 0 ||
 	    round_remove(r, err) < 0)
 		return -1;
@@ -144,9 +159,7 @@ static const struct cli_opt replace_opts[] = {
 	SESSION_OPT_FROM,
 	SESSION_OPT_REJOIN,
 	SESSION_OPT_SKIP_VERIFY,
-	SESSION_OPTS_DRAIN(struct remove_opts),
-	OPT_FLAG(struct remove_opts, strands, 0, "allow-stale-proxies",
-		 "also remove the last API server in the proxy of a node that is off"),
+	OPTS_LEAVE,
 	SESSION_OPT_YES,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
@@ -194,8 +207,7 @@ static int replace(struct run *r, struct err *err)
 		x.old = strcmp(n->name, *o->names) ? x.old : n;
 		x.new = strcmp(n->name, o->successor) ? x.new : n;
 	}
-	r->opt.drain = o->drain;
-	r->opt.strands = o->strands;
+	take_options(r, o);
 	if (round_replace(&x, err) < 0)
 		return -1;
 	tell_left(r);
@@ -233,16 +245,19 @@ const struct cli_cmd cmd_remove = {
 	.name = "remove",
 	.synonym = "delete",
 	.summary = "remove nodes from the cluster for good",
-	.description = "One node at a time: drains it, hands over the VIP and etcd's leadership, "
-		       "removes its etcd member, resets the machine, and deletes the Node. Refuses "
-		       "if etcd would lose its quorum (exit status 9). Pods that block the drain "
-		       "are listed before anything is changed.\n\n"
-		       "The reset deletes the node's snapshots, because they contain all Secrets. "
-		       "With --dead, they stay on its disk. What a restore or repair has set aside "
-		       "stays, too: /var/lib/hactl/etcd-TIME is a whole database, and may be its "
-		       "only copy. hactl prints how to delete each.\n\n"
-		       "hactl.yaml is not changed: delete the node there, too. Removing a node "
-		       "that has already left does nothing.",
+	.description =
+		"One node at a time: drains it, hands over the VIP and etcd's leadership, "
+		"removes its etcd member, resets the machine, and deletes the Node. Refuses "
+		"if etcd would lose its quorum (exit status 9). Pods that block the drain "
+		"and volumes that only these nodes have stop it before anything is changed.\n\n"
+		"No secret of hactl's stays on the machine, unless it is --dead. What a restore "
+		"or repair has set aside moves to /var/lib/hactl/removed on a control-plane "
+		"node that stays. So do the snapshots from before an upgrade, and the scheduled "
+		"ones if no other node has any. The "
+		"passwords of mirrors and the proxy are deleted, so the machine needs "
+		"--install to join again.\n\n"
+		"hactl.yaml is not changed: delete the node there, too. Removing a node "
+		"that has already left does nothing.",
 	.examples = "hactl remove w3\n# after a machine has died\nhactl remove --dead m2",
 	.operands = "NODE...",
 	.min_operands = 1,

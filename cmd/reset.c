@@ -92,8 +92,9 @@ const struct cli_cmd cmd_reset = {
 		"included: workers "
 		"first. Works without an API, too. Packages, images, your own files and the data "
 		"of an external etcd stay. So does all that --install has set up, such as firewall "
-		"rules, package sources and disabled swap. Then 'hactl apply' creates "
-		"a new cluster on the same machines.",
+		"rules and disabled swap, but not the passwords of mirrors and the proxy. Then "
+		"'hactl apply' creates a new cluster on the same machines; with such passwords, it "
+		"needs --install.",
 	.examples = "hactl reset --dry-run\nhactl reset\nhactl reset --yes-destroy prod",
 	.max_operands = -1,
 	.opts = opts,

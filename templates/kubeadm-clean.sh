@@ -2,7 +2,7 @@
 # In: how (wait, reset, finish-init, finished), wait (seconds, for a kubeadm that is still running),
 # config (of init), pki and etcd_dir (directories), cri_socket (may be empty), member (gone: etcd does not list
 # this node; otherwise kubeadm removes its member), has_plugin (yes: the node joins again, and a DaemonSet will write its
-# CNI configuration). Runs after lib/network-clean.sh.
+# CNI configuration), leaves (yes: it does not join again). Runs after lib/network-clean.sh.
 case $how in wait | reset | finish-init | finished) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
 dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun resetting=/var/lib/hactl/resetting
@@ -55,6 +55,13 @@ elif [ "$how" = reset ]; then
 		[ "$(ls -A "$pki" 2>/dev/null)" != ca.crt ] || rm "$pki/ca.crt"
 		data=$(head -n 1 "$resetting")
 		case $data in /?*) rm -rf "$data/member" || exit 1 ;; esac
+		# kubeadm empties only the default certificatesDir. Another one can have the user's files, too.
+		if [ "${leaves:-}" ] && [ -d "$pki" ]; then
+			names='ca sa front-proxy-ca front-proxy-client apiserver apiserver-kubelet-client'
+			case $data in /?*) names="$names apiserver-etcd-client etcd/ca etcd/server etcd/peer etcd/healthcheck-client" ;; esac
+			for name in $names; do rm -f "$pki/$name.crt" "$pki/$name.key" "$pki/$name.pub" || exit 1; done
+			rm -f "$pki/hactl-secrets.yaml" "$pki/hactl-audit.yaml" "$pki"/hactl-*.pem || exit 1
+		fi
 	fi
 	# Work on the earlier node cannot be finished on the new one.
 	rm -rf "$dir/upgrading" "$dir/settings/trying" "$pki/hactl-rotation" "$pki/hactl-restart"

@@ -1,7 +1,7 @@
 # Functions that run before and after kubeadm resets a node that leaves its cluster.
 # In: keep (yes: the cluster still exists, so keep what a restore or a repair has moved aside), keepalived_conf
 # (hactl's file), etcd_dir.
-# Runs after lib/state.sh. Prints "kept PATH" for each such copy.
+# Runs after lib/state.sh. node-copies.sh moves such copies to another node.
 dir=/var/lib/hactl
 
 stop() {
@@ -63,9 +63,9 @@ delete_state() {
 		delete_own "$dir/$name" || return
 	done
 	delete_own "$dir"/.hactl.* "$dir"/maintenance/*.result || return
-	[ "$keep" = yes ] || delete_own "$dir"/etcd-[0-9]*T*Z "$dir"/repaired/[0-9]*T*Z "$dir/repaired" || return
-	[ "$keep" != yes ] || for copy in "$dir"/etcd-[0-9]*T*Z "$dir/repaired"; do [ ! -d "$copy" ] || echo "kept $copy"; done
-	rmdir "$dir" 2>/dev/null || :
+	[ "$keep" = yes ] || delete_own "$dir"/etcd-[0-9]*T*Z "$dir"/repaired/[0-9]*T*Z "$dir/repaired" \
+		"$dir"/removed/*-[0-9]*T*Z-*.tar.gz* "$dir/removed" || return
+	rmdir "$dir/repaired" "$dir" 2>/dev/null || :
 }
 
 after() {

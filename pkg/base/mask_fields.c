@@ -88,10 +88,11 @@ static bool is_secret(struct span name)
 {
 	/* clang-format off */
 	static const char *const secret[] = {
-		"password", "passwords", "passwd", "passphrase", "_pass", "_pwd", "_pw", "secret", "token",
-		"credential", "credentials", "apikey", "api_key", "accesskey", "access_key", "secretkey",
-		"secret_key", "privatekey", "private_key", "encryptionkey", "encryption_key", "accountkey",
-		"account_key", "masterkey", "master_key", NULL
+		"password", "passwords", "passwd", "passphrase", "_pass", "_pwd", "_pw", "secret",
+		"token", "credential", "credentials", "apikey", "api_key", "accesskey",
+		"access_key", "secretkey", "secret_key", "privatekey", "private_key",
+		"encryptionkey", "encryption_key", "accountkey", "account_key", "masterkey",
+		"master_key", NULL
 	};
 	static const char *const about_one[] = {
 		"file", "path", "dir", "name", "ttl", "url", "ref", "_id", "type", "length", NULL

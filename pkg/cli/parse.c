@@ -53,6 +53,7 @@ static const struct {
 	{ NULL, "allow-pod-loss" },
 	{ NULL, "overwrite-files" },
 	{ NULL, "rejoin" },
+	{ NULL, "allow-volume-loss" },
 };
 
 static size_t generation(const struct cli_cmd *cmd, const struct cli_opt *o)

@@ -6,10 +6,12 @@
 
 #include "cluster/etcd.h"
 #include "cluster/live.h"
+#include "cluster/problem.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
 #include "kube/client.h"
 #include "proxy/proxy.h"
+#include "round/copies.h"
 #include "round/drain.h"
 #include "round/volumes.h"
 #include "run/script.h"
@@ -309,7 +311,8 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 	auto_err struct err why = ERR_INIT, later = ERR_INIT;
 	bool serves = n->facts.has_apiserver_manifest;
 
-	if (round_drain(n, err) == 0 && round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
+	if (round_drain(n, err) == 0 && round_check_volumes_again(n->run, err) == 0 &&
+	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
 	    round_yield_leases(n, err) == 0) {
 		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
 		if ((!serves || stop_server(n, err) == 0) && leave_etcd(n, err) == 0)
@@ -324,18 +327,22 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 	return -1;
 }
 
+/* The reset sets aside the data of an earlier member. */
+static int move_new_copies(void *node, struct err *err)
+{
+	return round_move_copies(node, err);
+}
+
 /* A StatefulSet starts a pod again once the API has lost the old one, so that must have ended. */
 static int leave_running(struct node *n, struct err *err)
 {
 	bool ends_pods = false;
 
-	if (make_way(n, &ends_pods, err) < 0)
+	if (make_way(n, &ends_pods, err) < 0 || steps_reset(n, err) < 0)
 		return -1;
-	if (ends_pods)
-		return steps_reset(n, err);
-	if (steps_reset(n, err) < 0 || drain_end_containers(n, err) < 0)
+	if (!ends_pods && (drain_end_containers(n, err) < 0 || round_free_pods(n, err) < 0))
 		return -1;
-	return round_free_pods(n, err);
+	return run_live_with(n->run, move_new_copies, n, err);
 }
 
 /* Its pods and its etcd member go before the Node. */
@@ -348,7 +355,7 @@ static int leave(struct node *n, struct err *err)
 {
 	n->leaving = true;
 	if ((n->dead && round_check_off(n, err) < 0) || cluster_can_lose(n, err) < 0 ||
-	    hosted_leave(n, err) < 0)
+	    (!n->dead && round_move_copies(n, err) < 0) || hosted_leave(n, err) < 0)
 		return -1;
 	if ((n->dead ? leave_dead(n, err) : leave_running(n, err)) < 0)
 		return -1;
@@ -363,6 +370,8 @@ static bool is_drained(const struct node *n)
 
 int round_check_removal(struct run *r, struct err *err)
 {
+	size_t before = problem_count(r);
+
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (is_drained(n) && r->inv->ncontrol_plane > 1 &&
 		    address_same(n->inv->address, r->inv->endpoint_host))
@@ -370,9 +379,10 @@ int round_check_removal(struct run *r, struct err *err)
 				       "%s: its address is the cluster's endpoint; first set a VIP "
 				       "as the endpoint, and run 'hactl apply --reconfigure'",
 				       n->name);
-	if (proxy_check_removal(r, err) < 0)
+	if (proxy_check_removal(r, err) < 0 || round_find_volumes(r, err) < 0 ||
+	    drain_check_before_reset(r, is_drained, err) < 0)
 		return -1;
-	return drain_check_before_reset(r, is_drained, err) < 0 ? -1 : round_check_volumes(r, err);
+	return problem_count(r) > before ? problem_stop(r, err) : 0;
 }
 
 int round_remove(struct run *r, struct err *err)

@@ -2,12 +2,13 @@
 
 #include "round/volumes.h"
 #include "cluster/cluster.h"
+#include "cluster/problem.h"
 #include "kube/volume.h"
 
 struct search {
 	struct run *run;
 	struct strs *claims; /* that the pods of each target use, by the node's index */
-	struct strs *lines;  /* the warnings, in the same way */
+	struct strs *lines;  /* what would be lost, in the same way */
 };
 
 static bool is_target(const struct run *r, const char *name)
@@ -48,6 +49,12 @@ static bool has_data(const struct search *s, size_t i, const struct kube_volume 
 			 v->host_path && strs_has(&s->claims[i], v->claim);
 }
 
+/* The data of a dead node, or of one that has left, is out of the cluster's reach already. */
+static bool can_be_saved(const struct node *n)
+{
+	return !n->dead && cluster_member(n->run, n->name);
+}
+
 static void judge(void *ctx, const struct kube_volume *v)
 {
 	const struct search *s = ctx;
@@ -58,14 +65,13 @@ static void judge(void *ctx, const struct kube_volume *v)
 	for (size_t i = 0; i < s->run->n; i++)
 		if (has_data(s, i, v)) {
 			strs_add(&names, s->run->nodes[i].name);
-			last = i;
+			if (names.n == 1 || can_be_saved(&s->run->nodes[i]))
+				last = i;
 		}
 	if (!names.n || (v->tied && fits_another_node(s->run, v)))
 		return;
 	list = strs_join(&names, ", ");
-	strs_printf(&s->lines[last],
-		    "the volume %s of the claim %s is only on %s, so its pods %s; restore its data "
-		    "to a new claim on another node",
+	strs_printf(&s->lines[last], "the volume %s of the claim %s is only on %s, so its pods %s",
 		    v->name, v->claim, list,
 		    v->tied ? "cannot start elsewhere" : "start elsewhere without the data");
 }
@@ -91,7 +97,24 @@ static int search(struct search *s, struct err *err)
 	return kube_each_volume(r->now->api, judge, s, err);
 }
 
-int round_check_volumes(struct run *r, struct err *err)
+static void tell(struct node *n, const char *loss, bool warns)
+{
+	bool stops;
+
+	pthread_mutex_lock(&n->run->lock);
+	stops = can_be_saved(n) && !n->run->opt.loses_volumes;
+	pthread_mutex_unlock(&n->run->lock);
+	if (stops)
+		PROBLEM(n, "volume-only-copy",
+			"%s\n"
+			"copy its data to a claim on another node and delete this claim, or use "
+			"--allow-volume-loss",
+			loss);
+	else if (warns)
+		run_warn(n, "%s; restore its data to a new claim on another node", loss);
+}
+
+static int find(struct run *r, bool warns, struct err *err)
 {
 	auto_free struct strs *lists = MUST(calloc(2 * r->n, sizeof(*lists)));
 	struct search s = { .run = r, .claims = lists, .lines = lists + r->n };
@@ -104,9 +127,25 @@ int round_check_volumes(struct run *r, struct err *err)
 	pthread_mutex_unlock(&r->lock);
 	for (size_t i = 0; i < r->n; i++) {
 		for (size_t k = 0; k < s.lines[i].n; k++)
-			run_warn(&r->nodes[i], "%s", s.lines[i].v[k]);
+			tell(&r->nodes[i], s.lines[i].v[k], warns);
 		strs_release(&s.lines[i]);
 		strs_release(&s.claims[i]);
 	}
 	return rc < 0 ? err_wrap(err, "cannot check for local volumes") : 0;
+}
+
+int round_find_volumes(struct run *r, struct err *err)
+{
+	return find(r, true, err);
+}
+
+int round_check_volumes_again(struct run *r, struct err *err)
+{
+	size_t before = problem_count(r);
+
+	if (r->opt.loses_volumes)
+		return 0;
+	if (find(r, false, err) < 0)
+		return -1;
+	return problem_count(r) > before ? problem_fail(r, ERR_FAILED, err) : 0;
 }

@@ -4,8 +4,11 @@
 
 #include "run/run.h"
 
-/* Warns of each bound PersistentVolume that only the targets have, dead ones included. Needs an
- * open cluster. Fails only if the API does. */
-int round_check_volumes(struct run *r, struct err *err) MUST_CHECK;
+/* Adds a problem for each bound PersistentVolume that only the targets have. Only warns with
+ * opt.loses_volumes, or if they are dead or have left. Needs an open cluster. Fails only if the API
+ * does. */
+int round_find_volumes(struct run *r, struct err *err) MUST_CHECK;
+/* After a drain: fails if such a volume has been bound meanwhile. */
+int round_check_volumes_again(struct run *r, struct err *err) MUST_CHECK;
 
 #endif

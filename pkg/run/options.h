@@ -33,6 +33,7 @@ struct run_options {
 	bool wait;             /* wait for another run's lock */
 	bool replaces_files;   /* also those that hactl did not write */
 	bool allows_outage;    /* a round also runs if the API cannot stay reachable */
+	bool loses_volumes;    /* a running node can leave with the only copy of a volume */
 	bool strands;          /* a server can leave although a proxy lists no other */
 	bool ignores_policies; /* that a change of the Service kubernetes may break */
 	bool reconfigures;     /* the cluster may differ from the files: pkg/settings */

@@ -2,6 +2,7 @@
 #ifndef RUN_SEND_H
 #define RUN_SEND_H
 
+#include "base/file.h"
 #include "run/node.h"
 
 /* A file on this machine. */
@@ -26,5 +27,9 @@ struct node_bar {
 /* Shows it at most once a second. bar is a struct node_bar. Returns false if the run has stopped.
  */
 bool node_show_bar(void *bar, int64_t done);
+
+/* Appends a file of the bar's node. Stops soon after max bytes. */
+int node_receive(struct node_bar *bar, const char *path, int64_t max, struct file_new *to,
+		 struct err *err) MUST_CHECK;
 
 #endif

@@ -8,14 +8,12 @@
 
 #include "base/file.h"
 #include "base/pattern.h"
-#include "pki/pki.h"
 #include "run/connect.h"
 #include "run/send.h"
 #include "snapshot/snapshot.h"
 #include "units/maintenance.h"
 
 #define STAMP "+([0-9])T+([0-9])Z"
-#define PIECE (8 << 20)
 #define MAX_KEYS (16 << 20)
 #define LIST "run 'hactl etcd snapshots' to list them"
 
@@ -65,28 +63,6 @@ bool snapshot_is_stored(const char *name)
 
 /* ---- fetching ---- */
 
-static int read_piece(const struct node *n, const char *path, int64_t from, struct buf *out,
-		      struct err *err)
-{
-	auto_free char *script =
-		buf_text("[ -r \"$file\" ] || { echo \"$file is gone\" >&2; exit 1; }\n"
-			 "dd if=\"$file\" bs=%d skip=%" PRId64 " count=1 2>/dev/null | base64 -w 0",
-			 PIECE, from / PIECE);
-	const struct remote_var vars[] = { { "file", path }, { NULL, NULL } };
-	const struct remote_cmd cmd = { .script = script,
-					.name = "read a snapshot",
-					.vars = vars,
-					.private = true,
-					.timeout_ms = 600000,
-					.max_output = 2 * (size_t)PIECE };
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-
-	buf_reserve(out, PIECE + 4);
-	return remote_check(n->remote, &cmd, &res, err) < 0 ?
-		       -1 :
-		       pki_base64_decode(buf_str(&res.out), res.out.len, out, err);
-}
-
 static int fetch_file(const struct snapshot_stored *s, const char *suffix, const char *target,
 		      struct err *err)
 {
@@ -95,20 +71,9 @@ static int fetch_file(const struct snapshot_stored *s, const char *suffix, const
 	struct node_bar bar = { s->node, "fetch-snapshot", "the snapshot", s->size, 0 };
 	auto_file_new struct file_new f = { 0 };
 
-	if (file_begin(&f, to, err) < 0)
+	if (file_begin(&f, to, err) < 0 ||
+	    node_receive(&bar, from, *suffix ? MAX_KEYS : s->size, &f, err) < 0)
 		return -1;
-	for (int64_t done = 0; done <= (*suffix ? MAX_KEYS : s->size); done += PIECE) {
-		auto_wipe struct buf piece = BUF_INIT;
-
-		if (!node_show_bar(&bar, done))
-			return err_set(err, ERR_INTERRUPTED,
-				       "interrupted while fetching the snapshot");
-		if (read_piece(s->node, from, done, &piece, err) < 0 ||
-		    file_add(&f, buf_str(&piece), piece.len, err) < 0)
-			return -1;
-		if (piece.len < PIECE)
-			break;
-	}
 	return file_finish(&f, err);
 }
 

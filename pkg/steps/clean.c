@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/pattern.h"
 #include "cluster/live.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
@@ -137,17 +136,6 @@ static void add_script(const struct node *n, struct buf *out)
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
 }
 
-static void warn_of_copies(struct node *n, char *printed)
-{
-	for (const char *line; (line = strsep(&printed, "\n"));)
-		if (pattern_matches("kept /var/lib/hactl/+([a-zA-Z0-9-])", line, 0))
-			run_warn(n,
-				 "keeps a copy from before a restore or repair, which can have all "
-				 "Secrets or keys; if you do not need it, run 'rm -r %s' on the "
-				 "node",
-				 line + strlen("kept "));
-}
-
 static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 {
 	auto_buf struct buf script = BUF_INIT;
@@ -164,6 +152,7 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 		{ "cri_socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
 		{ "has_plugin",
 		  remedy == RESET && !n->leaving && steps_has_plugin(n->run) ? "yes" : "" },
+		{ "leaves", n->leaving ? "yes" : "" },
 		{ "keep", n->run->now->api ? "yes" : "" },
 		{ "keepalived_conf",
 		  n->facts.keepalived_conf_path ? n->facts.keepalived_conf_path : "" },
@@ -189,7 +178,6 @@ static int run_clean(struct node *n, enum remedy remedy, struct err *err)
 	if (res.status)
 		return err_set(err, ERR_REMOTE, "cannot clean up after the interrupted run: %s",
 			       buf_str(&res.err));
-	warn_of_copies(n, res.out.data);
 	return node_facts(n, err);
 }
 
@@ -343,7 +331,7 @@ int steps_reset(struct node *n, struct err *err)
 		.apply = reset_machine,
 	};
 
-	return run_step(n, &step, err);
+	return run_step(n, &step, err) < 0 ? -1 : steps_delete_secrets(n, err);
 }
 
 /* ---- all machines ---- */

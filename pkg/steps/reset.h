@@ -6,6 +6,8 @@
 
 /* Resets a machine to what it was before it joined, as far as hactl and kubeadm have changed it. */
 int steps_reset(struct node *n, struct err *err);
+/* Its last part: deletes the passwords of mirrors and proxies, and the files of kubeadm.files. */
+int steps_delete_secrets(struct node *n, struct err *err);
 /* Resets all nodes, workers first. Refuses if they are in different clusters. */
 int steps_reset_all(struct run *r, struct err *err);
 

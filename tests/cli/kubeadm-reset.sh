@@ -81,6 +81,12 @@ PATH=$work/bin:$PATH keep=yes keepalived_conf=$work/etc/keepalived/conf.d/hactl.
 [ "$(find etc/keepalived -type f)" = etc/keepalived/keepalived.conf ] || die "what is left of keepalived: $(find etc/keepalived)"
 grep -qx 'reload-or-restart keepalived' units && ! grep -q 'disable --now keepalived' units || die "the user's keepalived: $(cat units)"
 
+# kubeadm leaves the keys in another certificatesDir. A node that leaves loses them, but not the user's other files.
+mkdir -p ssl/etcd && (cd ssl && touch ca.key sa.key front-proxy-ca.key etcd/ca.key apiserver.key hactl-secrets.yaml hactl-signer.pem mine.key)
+mkdir -p state && echo "$work/etcd" >state/resetting
+PATH=$work/bin:$PATH how=reset wait=0 member=gone leaves=yes pki=$work/ssl timeout "$PATIENCE" sh kubeadm-clean || die "the node cannot leave"
+prints ssl/mine.key find ssl -type f
+
 # Data without etcd's manifest is an external etcd's. kubeadm's phase remove-etcd-member would delete it.
 mkdir -p etcd/member kubernetes/pki
 rm etc/kubernetes/manifests/etcd.yaml reset

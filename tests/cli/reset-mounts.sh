@@ -17,8 +17,9 @@ leave() { PATH=$work/bin:$PATH keep=$1 timeout "$PATIENCE" sh leave </dev/null >
 only_stay() {
 	make_files "$@" lock settings/before/etc/a snapshots/00000001/a.db snapshots/new/a.db snapshots/old/a.db maintenance/etcd.result \
 		hosted/a/etcd/member/db hosted/a/root/etc/key etcd-20270101T000000Z/member/db repaired/20270101T000000Z/a \
-		../etc/hactl/maintenance
+		removed/m2-20270101T000000Z-0.tar.gz ../etc/hactl/maintenance ../etc/hactl/maintenance.copy
 	leave ''
+	[ ! -e etc/hactl ] || die "left: $(ls etc/hactl)"
 	[ "$(find -L state -type f -printf '%P\n' 2>/dev/null | sort)" = "$(printf '%s\n' "$@" | sort)" ] || die "$*: left: $(find -L state)"
 	[ $# -gt 0 ] || [ ! -e state ] || die "left: $(find state)"
 	rm -rf state
@@ -29,7 +30,7 @@ only_stay .mounted 'my file' notes.log etcd-backup/a.db
 only_stay snapshots/.mounted snapshots/before-upgrade.db snapshots/2027/a.db snapshots/000000012/a.db
 only_stay snapshots/mine.db
 only_stay backup/.mounted backup/a.db
-for mount in maintenance hosted hosted/a hosted/a/etcd repaired 'settings/a b'; do only_stay "$mount/.mounted" "$mount/mine"; done
+for mount in maintenance hosted hosted/a hosted/a/etcd repaired removed 'settings/a b'; do only_stay "$mount/.mounted" "$mount/mine"; done
 mkdir state elsewhere && ln -s ../elsewhere state/snapshots
 only_stay snapshots/mine.db
 
@@ -38,10 +39,10 @@ mkdir -p state/settings && ln -s ../../elsewhere state/settings/link
 only_stay
 [ -e elsewhere/mine.db ] || die "a link was followed"
 
-# A node that leaves a running cluster names the copies that it keeps.
-make_files etcd-20270101T000000Z/member/db repaired/20270101T000000Z/a snapshots/00000001/a.db
+# A node that leaves a running cluster keeps these copies, until they have moved.
+make_files etcd-20270101T000000Z/member/db repaired/20270101T000000Z/a removed/a.tar.gz snapshots/00000001/a.db
 leave yes
-prints "$(printf "kept $work/state/%s\n" etcd-20270101T000000Z repaired)" cat told
+prints "$(printf '%s\n' etcd-20270101T000000Z removed repaired)" ls state
 rm -r state
 
 # Each name that hactl uses there goes, also those of earlier releases.

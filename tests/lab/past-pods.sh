@@ -107,9 +107,10 @@ Y
 local_volume() {
   must "a bound volume is only on w1" bind_volume ledger w1
   must "another one is on w1 and m1" bind_volume mirror 'w1, m1'
-  refuses 6 "remove names the first with its claim" "volume ledger-data of the claim default/ledger is only on w1" -- \
+  refuses 1 "remove stops for the first, and names its claim" "volume ledger-data of the claim default/ledger is only on w1" -- \
     hactl remove w1 --dry-run "${C[@]}"
   holds "and no other" test "$(grep -c 'of the claim' "$W/said")" = 1
+  refuses 6 "a flag overrides that" "volume ledger-data" -- hactl remove w1 --allow-volume-loss --dry-run "${C[@]}"
   holds "the volumes are deleted" kubectl delete pvc/ledger pvc/mirror pv/ledger-data pv/mirror-data --timeout=120s
 }
 

@@ -25,8 +25,7 @@ static _Atomic int resets;
 static bool count_reset(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
 {
 	(void)n;
-	if (!strcmp(var(cmd, "keep"), "yes"))
-		buf_puts(out, "kept /var/lib/hactl/etcd-20270101T000000Z\n");
+	(void)out;
 	resets += !strcmp(var(cmd, "how"), "reset");
 	return !strcmp(cmd->name ?: "", "kubeadm-clean.sh");
 }
@@ -85,7 +84,6 @@ static void only_its_name_allows_the_reset_of_a_node(void **state)
 	assert_int_equal(resets, 1);
 	hactl(COMMAND_ANY, "apply -y m3");
 	assert_said("use the clearer --rejoin m3");
-	assert_said("run 'rm -r /var/lib/hactl/etcd-20270101T000000Z' on the node");
 	assert_int_equal(resets, 2);
 }
 

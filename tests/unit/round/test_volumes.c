@@ -3,6 +3,7 @@
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"
+#include "round/round.h"
 #include "round/volumes.h"
 
 #define NODE(name, labels) \
@@ -34,7 +35,7 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 	else if (strstr(request, "/persistentvolumes?"))
 		text = strs_copy("{'metadata':{'continue':'next'},'items':[]}");
 	else if (strstr(request, "spec.nodeName%3Dm3&"))
-		text = strs_copy("{'items':[{'metadata':{'namespace':'shop'},'spec':{'volumes':"
+		text = strs_copy("{'items':[{'metadata':{'namespace':'shop'},'status':{'phase':'Succeeded'},'spec':{'volumes':"
 				 "[{'persistentVolumeClaim':{'claimName':'ledger'}}]}}]}");
 	return text && put_json(body, text);
 }
@@ -49,7 +50,7 @@ static int check(struct run *r, struct err *err)
 	r->nodes[1].target = with_m2;
 	r->nodes[2].dead = true;
 	heard_begin(r);
-	return round_check_volumes(r, err);
+	return heard_end(r, round_find_volumes(r, err));
 }
 
 static bool is_named(const char *its_phase, const char *its_spec)
@@ -108,6 +109,58 @@ static void a_volume_of_two_nodes_is_named_if_both_leave(void **state)
 	assert_heard("only on m2, m3");
 }
 
+static bool allows_loss;
+
+static int check_removal(struct run *r, struct err *err)
+{
+	if (cluster_open(r, err) < 0)
+		return -1;
+	r->nodes[0].target = r->nodes[1].target = false;
+	r->opt.loses_volumes = allows_loss;
+	heard_begin(r);
+	return heard_end(r, round_check_removal(r, err));
+}
+
+static int bind_meanwhile(struct run *r, struct err *err)
+{
+	phase = "Available";
+	assert_int_equal(check_removal(r, err), 0);
+	phase = "Bound";
+	return round_remove(r, err);
+}
+
+static void the_only_copy_stops_the_removal_of_a_running_node(void **state)
+{
+	auto_err struct err err = ERR_INIT, later = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	phase = "Bound";
+	spec = TERMS(HOSTS("'m3'"));
+	assert_int_equal(run_recipe_on(&s, check_removal, &told, &err), -1);
+	assert_heard("volume-only-copy");
+	assert_heard("--allow-volume-loss");
+	assert_int_equal(run_recipe_on(&s, bind_meanwhile, &told, &later), -1);
+	assert_non_null(strstr(later.msg, "--allow-volume-loss"));
+}
+
+static void a_flag_overrides_that_and_a_node_that_has_left_needs_none(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	phase = "Bound";
+	spec = TERMS(HOSTS("'m3'"));
+	for (int i = 0; i < 2; i++) {
+		allows_loss = !i;
+		m3_has_left = i;
+		assert_int_equal(run_recipe_on(&s, check_removal, &told, &err), 0);
+		assert_heard(WARNING);
+	}
+	m3_has_left = false;
+}
+
 static int start(void **state)
 {
 	if (setup(state) < 0)
@@ -132,6 +185,8 @@ int main(void)
 		cmocka_unit_test(a_volume_that_only_the_target_has_is_named),
 		cmocka_unit_test(other_volumes_are_not),
 		cmocka_unit_test(a_volume_of_two_nodes_is_named_if_both_leave),
+		cmocka_unit_test(the_only_copy_stops_the_removal_of_a_running_node),
+		cmocka_unit_test(a_flag_overrides_that_and_a_node_that_has_left_needs_none),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

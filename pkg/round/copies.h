@@ -1,0 +1,13 @@
+/* Data of which a node that leaves may have the only copy. */
+#ifndef ROUND_COPIES_H
+#define ROUND_COPIES_H
+
+#include "run/run.h"
+
+/* Returns true if a control-plane node that stays has a snapshot. */
+bool round_keeps_a_snapshot(const struct run *r);
+/* Moves what restores and repairs have set aside to a control-plane node that stays; also the
+ * timer's snapshots, unless one is kept. A step. */
+int round_move_copies(struct node *n, struct err *err);
+
+#endif
