@@ -101,7 +101,7 @@ replace_moved() {
   refuses 6 "replace has a dry run" "m4: would join" "m2: would reset" -- hactl replace m2 m4 --dry-run --accept-new-host-keys "${C[@]}"
   must "m4 replaces m2" hactl replace m2 m4 --yes "${C[@]}"
   holds "etcd has 3 members" test "$(members m1 | wc -l)" = 3
-  holds "m1 has its older data" lab ssh m1 'tar -tzf "$(ls -t /var/lib/hactl/removed/m2-* | head -n 1)" | grep earlier-member'
+  holds "m1 has its older data" lab ssh m1 'cat /var/lib/hactl/removed/m2-* | tar -tzi | grep earlier-member'
   must "m4 leaves, and m2 joins again" hactl replace m4 m2 --yes "${C[@]}"
   sed -i '/name: m4,/d' "$W/hactl.yaml"
   lab kill m4
