@@ -130,7 +130,7 @@ $(B)/tests/unit/sweep/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
 $(B)/tests/unit/round/test_window: WRAP += -Wl,--wrap=kube_request
-$(B)/tests/unit/keys/test_secrets: WRAP += -Wl,--wrap=snapshot_read,--wrap=ask_is_possible,--wrap=ask_yes
+$(B)/tests/unit/keys/test_secrets: WRAP += -Wl,--wrap=snapshot_read
 $(B)/tests/unit/keys/test_kubelet: WRAP := -Wl,--wrap=remote_check
 $(B)/tests/unit/tmpl/test_tmpl: $(B)/tests/templates.o
 $(B)/tests/templates.c: templates/embed.sh tests/unit/tmpl/odd.cfg

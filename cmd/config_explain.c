@@ -6,6 +6,7 @@
 
 #include "cluster/vip.h"
 #include "cmd.h"
+#include "config_defaults.h"
 #include "config_failover.h"
 #include "config_reserve.h"
 #include "ha/predict.h"
@@ -349,7 +350,8 @@ static void print_warnings(const struct inventory *inv)
 			term_printf(stderr, "warning: %s\n", inv->warnings.v[i]);
 }
 
-static int explain_failover(const struct explain_opts *o, struct err *err)
+static int explain_file(const struct explain_opts *o, typeof(config_explain_failover) *explain,
+			struct err *err)
 {
 	auto_inventory struct inventory inv = { 0 };
 
@@ -358,7 +360,7 @@ static int explain_failover(const struct explain_opts *o, struct err *err)
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0)
 		return -1;
 	print_warnings(&inv);
-	return config_explain_failover(&inv, o->output == SESSION_JSON, err);
+	return explain(&inv, o->output == SESSION_JSON, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -373,9 +375,12 @@ static int run(const void *data, char **operands, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "--cpus, --memory and --disk are only for the topic reserve");
 	if (*operands && !strcmp(*operands, "failover"))
-		return explain_failover(o, err);
+		return explain_file(o, config_explain_failover, err);
+	if (*operands && !strcmp(*operands, "defaults"))
+		return explain_file(o, config_explain_defaults, err);
 	if (*operands && strcmp(*operands, "vip"))
-		return err_set(err, ERR_USAGE, "unknown topic '%s'; use vip, failover or reserve",
+		return err_set(err, ERR_USAGE,
+			       "unknown topic '%s'; use vip, failover, reserve or defaults",
 			       *operands);
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
 	    inventory_need_machines(&inv, err) < 0)
@@ -422,7 +427,7 @@ static int run(const void *data, char **operands, struct err *err)
 
 const struct cli_cmd config_explain = {
 	.name = "explain",
-	.summary = "show what a failure costs clients of the VIP, and pods",
+	.summary = "show what a failure costs, and what a cluster gets by default",
 	.description =
 		"vip, the default, prints the VRRP settings and priorities that follow from "
 		"hactl.yaml and, "
@@ -434,10 +439,13 @@ const struct cli_cmd config_explain = {
 		"Services, controllers, and the time until its pods are replaced. It computes that "
 		"from hactl.yaml and the timers in the kubeadm file, also without a node.\n\n"
 		"reserve prints what a node of a given size keeps from its pods with 'reserve: "
-		"auto', and why.",
+		"auto', and why.\n\n"
+		"defaults lists the fields that protect a cluster, each with the value that a new "
+		"one gets, and why. In JSON, each has field, value, why, and origin: file, default "
+		"or left-out. 'hactl diff' also has cluster and never-chosen.",
 	.examples = "hactl config explain vip\nhactl config explain failover\n"
 		    "hactl config explain reserve --cpus 2 --memory 4Gi",
-	.operands = "[vip|failover|reserve]",
+	.operands = "[vip|failover|reserve|defaults]",
 	.max_operands = 1,
 	.opts = opts,
 	.opts_size = sizeof(struct explain_opts),

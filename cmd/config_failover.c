@@ -101,9 +101,9 @@ static bool has_local_dns(const struct inventory *inv)
 {
 	auto_verdict struct verdict v = { 0 };
 
+	steps_judge_alone(inv, &v);
 	if (inv->failover.local_dns != INV_ON)
 		return false;
-	steps_judge_alone(inv, &v);
 	if (v.dns_doubt)
 		fprintf(stderr, "warning: failover.localDNS: %s\n", v.dns_doubt);
 	return !v.dns_doubt;

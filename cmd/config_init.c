@@ -138,15 +138,6 @@ static int check_hosts(char *const *hosts, struct err *err)
 	return 0;
 }
 
-/* Cilium routes Services by itself, and so may a plugin that the user installs. */
-static bool can_have_local_dns(const struct inventory_init *o)
-{
-	const char *plugin = o->plugin;
-
-	return releases_prefers_same_node(o->version) &&
-	       (!strcmp(plugin, "flannel") || !strcmp(plugin, "calico"));
-}
-
 /* Returns NULL if the cluster can have it. */
 static const char *why_no_local_api(const struct inventory_init *o)
 {
@@ -252,8 +243,6 @@ static int run(const void *data, char **operands, struct err *err)
 	    (o->hosted_by && find_endpoint(&in, operands, &endpoint, err) < 0))
 		return -1;
 	in.endpoint = endpoint ?: in.endpoint;
-	in.local_dns = can_have_local_dns(&in) && !kubeadm_omits(kubeadm.report.config, "dns");
-	in.is_too_old_for_reserve = !releases_has_config_dir(in.version);
 	in.local_api = o->fast_failover && !why_no_local_api(&in);
 	return print_file(&in, &kubeadm, err);
 }
@@ -272,8 +261,8 @@ const struct cli_cmd config_init = {
 		       "save hactl.yaml in the current directory.\n\n"
 		       "If the file would not pass 'config validate' and 'config render', hactl "
 		       "prints only the errors, with exit status 3.\n\n"
-		       "With flannel or calico, the file turns on failover.localDNS, unless you "
-		       "name a release before 1.34.\n\n"
+		       "The file has only what differs from the defaults. Without workers, it has "
+		       "schedulable: true.\n\n"
 		       "With nodes but no --vip or --load-balancer, the file has loadBalancer: "
 		       "local and no endpoint. The nodes can then be in different subnets.\n\n"
 		       "--fast-failover sets loadBalancer: local, nodeTimeout: 16s, evictAfter: "

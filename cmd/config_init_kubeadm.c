@@ -98,7 +98,6 @@ static int take_endpoint(struct init_kubeadm *k, const char *endpoint, const str
 	struct kubeadm_facts f;
 
 	kubeadm_facts(k->report.config, &f);
-	in->has_external_etcd = f.external_etcd;
 	if (endpoint && inventory_parse_host(endpoint, &file, err) < 0)
 		return err_wrap(err, "controlPlaneEndpoint in %s", in->kubeadm_config);
 	if (endpoint && address_is_localhost(endpoint))

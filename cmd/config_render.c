@@ -4,7 +4,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "addons/addons.h"
 #include "base/file.h"
 #include "base/mask.h"
 #include "base/near.h"
@@ -12,6 +11,8 @@
 #include "cluster/vip.h"
 #include "cmd.h"
 #include "config_addresses.h"
+#include "config_supplies.h"
+#include "defaults/defaults.h"
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "run/start.h"
@@ -50,12 +51,13 @@ enum part {
 	PROXY = 32,
 	GROUPS = 64,
 	ALL = 127,
-	SUPPLIES = 128
+	SUPPLIES = 128,
+	DEFAULTS = 256
 };
 
 /* In the order of their bits. */
-static const char *const part_names[] = { "keepalived", "check",  "kubeadm",  "haproxy", "files",
-					  "proxy",      "groups", "supplies", NULL };
+static const char *const part_names[] = { "keepalived", "check",  "kubeadm",  "haproxy",  "files",
+					  "proxy",      "groups", "supplies", "defaults", NULL };
 
 struct render_request {
 	const struct render_opts *opts;
@@ -290,30 +292,22 @@ static int render_groups(struct render_request *w, const struct node *n, struct 
 	return 0;
 }
 
-static void describe(struct buf *out, const char *field, const char *value)
-{
-	if (value)
-		buf_printf(out, "%s: %s\n", field, value);
-}
-
 /* They are the same for all nodes. */
 static int render_supplies(struct render_request *w, const struct run *run, struct err *err)
 {
-	const struct inventory *inv = run->inv;
 	auto_buf struct buf text = BUF_INIT;
 
-	if (config_check(inv, err) < 0)
-		return -1;
-	describe(&text, "packages of Kubernetes", inv->mirrors.kubernetes.url ?: "no mirror");
-	describe(&text, "packages of containerd", inv->mirrors.containerd.url ?: "no mirror");
-	for (size_t i = 0; i < inv->mirrors.nregistries; i++)
-		describe(&text, inv->mirrors.registries[i].name, inv->mirrors.registries[i].url);
-	describe(&text, "proxy.url", inv->proxy.url);
-	describe(&text, "proxy.urlFile", inv->proxy.url_file);
-	describe(&text, "containerd.config", inv->containerd_config);
-	if (addons_describe(run, &text, err) < 0)
+	if (config_describe_supplies(run, &text, err) < 0)
 		return -1;
 	return emit(w, run->nodes, "supplies.txt", &text, err);
+}
+
+static int render_defaults(struct render_request *w, const struct run *run, struct err *err)
+{
+	auto_buf struct buf text = BUF_INIT;
+
+	defaults_describe(run->inv, true, &text);
+	return emit(w, run->nodes, "defaults.txt", &text, err);
 }
 
 static void note_version(const struct render_request *w, const struct run *run)
@@ -345,6 +339,16 @@ static int render_nodes(struct render_request *w, struct run *run, struct err *e
 	return 0;
 }
 
+/* The release decides about some defaults. */
+static int resolve(const struct render_request *w, struct run *run, struct err *err)
+{
+	if (w->opts->kubeadm_version) {
+		free(run->nodes->facts.kubeadm_text);
+		run->nodes->facts.kubeadm_text = strs_copy(w->opts->kubeadm_version);
+	}
+	return defaults_resolve(run, err);
+}
+
 static int render(struct run *run, struct err *err)
 {
 	struct render_request *w = run->data;
@@ -355,6 +359,10 @@ static int render(struct run *run, struct err *err)
 	if (w->opts->from_nodes && (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0))
 		return -1;
 	run_flush(run);
+	if (resolve(w, run, err) < 0)
+		return -1;
+	if (w->parts == DEFAULTS)
+		return render_defaults(w, run, err);
 	if (config_resolve_nodes(run, is_for_use, err) < 0 || run_check_port(run, err) < 0 ||
 	    (w->parts & (KUBEADM | FILES) && run_check_site(run, false, err) < 0))
 		return -1;
@@ -380,6 +388,8 @@ static int render(struct run *run, struct err *err)
 	else if (!w->has_file)
 		term_printf(stderr, "hactl: note: %s gives %s no such file\n", run->inv->path,
 			    w->node ?: "the nodes");
+	if (w->parts == ALL && !w->node && !w->opts->out && render_defaults(w, run, err) < 0)
+		return -1;
 	return render_nodes(w, run, err);
 }
 
@@ -400,7 +410,7 @@ int config_rehearse(const struct inventory *inv, struct err *err)
 
 	cluster_new(&run);
 	config_fill_addresses(&run);
-	if (rc == 0)
+	if (rc == 0 && (rc = defaults_resolve(&run, err)) == 0)
 		rc = render_nodes(&w, &run, err);
 	cluster_free(&run);
 	run_release(&run);
@@ -450,7 +460,7 @@ static int run(const void *data, char **operands, struct err *err)
 	if (*operands)
 		return err_set(err, ERR_USAGE,
 			       "'%s' is not one of keepalived, check, haproxy, proxy, kubeadm, "
-			       "files, groups, supplies",
+			       "files, groups, supplies, defaults",
 			       wish.parts == ALL ? wish.node : *operands);
 	return session(&o->run, &s, err);
 }
@@ -468,10 +478,13 @@ const struct cli_cmd config_render = {
 		"'groups' is what a node gets from its groups and, with --from-nodes, its "
 		"reserve.\n\n"
 		"'supplies' lists the mirrors, the proxy, and the sources of the addons and the "
-		"network plugin, with the values that hactl gives its chart.",
+		"network plugin, with the values that hactl gives its chart.\n\n"
+		"'defaults' lists the fields that protect a cluster, with their values and the "
+		"reasons: for a new cluster or, with --from-nodes, for the one that runs.",
 	.examples = "hactl config render keepalived m1\nhactl config render --from-nodes --out "
 		    "rendered",
-	.operands = "[keepalived|check|haproxy|proxy|kubeadm|files|groups|supplies] [NODE]",
+	.operands =
+		"[keepalived|check|haproxy|proxy|kubeadm|files|groups|supplies|defaults] [NODE]",
 	.max_operands = 2,
 	.opts = opts,
 	.common = session_common_opts,

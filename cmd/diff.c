@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cmd.h"
+#include "defaults/defaults.h"
 #include "session/session.h"
 #include "settings/settings.h"
 #include "term/term.h"
@@ -45,8 +46,13 @@ static void print_list(const char *heading, const struct strs *list)
 		putchar('\n');
 }
 
-static void print_text(const struct settings_report *report)
+static void print_text(const struct inventory *inv, const struct settings_report *report)
 {
+	auto_buf struct buf defaults = BUF_INIT;
+
+	defaults_describe(inv, false, &defaults);
+	if (defaults.len)
+		printf("Without a line in hactl.yaml:\n%s\n", buf_str(&defaults));
 	for (enum plane_kind kind = 0; kind < PLANE_KINDS; kind++)
 		print_kind(report, kind);
 	print_list("All nodes run these. 'hactl apply --reconfigure' stores them for joins and "
@@ -59,7 +65,7 @@ static void print_text(const struct settings_report *report)
 		puts("no differences");
 }
 
-static void print_json(const struct settings_report *report)
+static void print_json(const struct inventory *inv, const struct settings_report *report)
 {
 	json_t *list = json_array();
 
@@ -72,9 +78,10 @@ static void print_json(const struct settings_report *report)
 						      term_json_list(&d->nodes), "text",
 						      term_json_string(d->text), "advice",
 						      term_json_string(d->advice)));
-	term_print_json(stdout, json_pack("{s:o, s:o, s:o}", "differences", list, "notStored",
+	term_print_json(stdout, json_pack("{s:o, s:o, s:o, s:o}", "differences", list, "notStored",
 					  term_json_list(&report->unstored), "notCompared",
-					  term_json_list(&report->uncompared)));
+					  term_json_list(&report->uncompared), "defaults",
+					  defaults_list(inv)));
 }
 
 static int compare(struct run *r, struct err *err)
@@ -87,9 +94,9 @@ static int compare(struct run *r, struct err *err)
 		return -1;
 	run_flush(r);
 	if (session_is_json(r->data))
-		print_json(&report);
+		print_json(r->inv, &report);
 	else
-		print_text(&report);
+		print_text(r->inv, &report);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		err->kind = n->remote ? err->kind : ERR_CONNECT;
 	err->kind = report.n ? ERR_CHANGE : err->kind; /* the output is the message */
@@ -119,7 +126,8 @@ const struct cli_cmd cmd_diff = {
 		"the kubelets and kube-proxy, kubeadm.files, the names in certificates, the "
 		"endpoint, the VIP, failover, nodes, labels and taints. It changes nothing, masks "
 		"secrets, "
-		"and lists what it has not compared.\n\n"
+		"and lists what it has not compared, and what each missing line means for this "
+		"cluster.\n\n"
 		"Each difference has a kind. rolling: 'hactl apply --reconfigure' rolls it out. "
 		"command: another command does it. fixed: a running cluster cannot get it. drift: "
 		"a node was edited by hand.\n\n"

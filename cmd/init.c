@@ -1,4 +1,5 @@
 #include "addons/addons.h"
+#include "addons/dns.h"
 #include "cmd.h"
 #include "proxy/proxy.h"
 #include "session/session.h"
@@ -30,7 +31,8 @@ static int create(struct run *r, struct err *err)
 	    steps_files(r, err) < 0 || steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
-	return steps_ready(r, err) < 0 || units_apply(r, err) < 0 || verify_new_nodes(r, err) < 0 ?
+	return steps_ready(r, err) < 0 || addons_apply_dns(r, err) < 0 || units_apply(r, err) < 0 ||
+			       verify_new_nodes(r, err) < 0 ?
 		       -1 :
 		       steps_check_absent(r, err);
 }

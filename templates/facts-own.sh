@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2015
 # Prints what hactl has put on a node, as lines of 'own=KIND NAME [VALUE]'. Runs after facts.sh. Changes nothing.
-# In: packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir.
+# In: packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir, pki_dir.
 set --
 [ ! -f /etc/hactl/files ] || while IFS= read -r f; do
 	put own "wrote $f "
@@ -13,6 +13,19 @@ for f in /etc/hactl/maintenance* /etc/hactl/shutdown* /etc/hactl/kubelet.d/50-ha
 done
 [ $# = 0 ] || sha256sum "$@" | while IFS= read -r line; do put own "file ${line#*  } ${line%% *}"; done
 [ ! -f /etc/hactl/marks ] || while read -r line; do put own "mark $line "; done </etc/hactl/marks
+
+# What a missing line of hactl.yaml keeps.
+! first_line "$pki_dir/hactl-choices.yaml" || put own "record choices $line"
+[ ! -f "$pki_dir/hactl-protect.yaml" ] || put own "record protect - $(tail -n 1 "$pki_dir/hactl-protect.yaml")"
+for f in /etc/hactl/maintenance.conf /etc/hactl/shutdown.conf; do
+	[ ! -f $f ] || while IFS="'" read -r name line _; do
+		case $name in tasks= | every= | keep= | copy_timeout= | limit=) put own "setting ${name%=} $line" ;; esac
+	done <$f
+done
+! IFS= read -r line 2>/dev/null </etc/hactl/maintenance.copy || put own "setting copy $line"
+[ ! -s "$pki_dir/hactl-audit.yaml" ] || put own "setting audit -"
+f=/etc/hactl/kubelet.d/50-hactl.conf
+[ ! -f $f ] || [ "$(grep -c -e pid.available -e imagefs.inodesFree -e ephemeral-storage $f)" -lt 3 ] || put own "setting reserve -"
 
 for f in /var/lib/hactl/maintenance/*.result; do
 	! first_line "$f" || { f=${f##*/} && put own "result ${f%.*} $line"; }

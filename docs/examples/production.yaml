@@ -15,16 +15,10 @@ workers:
 
 schedulable: true
 loadBalancer: local            # a proxy on each node, for the cluster's own clients
-failover: {localDNS: true, localAPI: true, nodeTimeout: 16s, evictAfter: 30s}
-security: {profile: cis-1.12, protect: true}
-reserve: auto
-gracefulShutdown: 60s
+failover: {localAPI: true, nodeTimeout: 16s, evictAfter: 30s}
+security: {profile: cis-1.12}
 maintenance:
-  renewCertificates: true
-  etcd: true
   snapshots:
-    every: 12h
-    keep: 6
     copyCommand: mountpoint /mnt/backup && install -D -m 600 -t /mnt/backup/data "$1" && install -D -m 600 -t /mnt/backup/keys "$2"
 groups:
   storage:

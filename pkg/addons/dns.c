@@ -135,6 +135,14 @@ static int read_dns(struct kube *k, enum inv_switch wish, struct dns *d, struct 
 	return 0;
 }
 
+int addons_has_dns(struct kube *k)
+{
+	auto_err struct err unknown = ERR_INIT;
+	auto_json json_t *set = kube_get(k, DAEMON_SET, &unknown);
+
+	return set ? json_find(set, POD) != NULL : -1;
+}
+
 int addons_compare_dns(const struct run *r, struct kube *k, struct addons_dns *out, struct err *err)
 {
 	auto_dns struct dns d = { 0 };
@@ -170,7 +178,7 @@ static int check_removal(const struct dns *d, struct err *err)
 	return 0;
 }
 
-/* Returns 1 after a change. The DaemonSet comes first and goes last, because it is the record. */
+/* Returns 1 after a change. The DaemonSet comes first and goes last. */
 static int converge(const struct run *r, enum inv_switch wish, struct err *err)
 {
 	struct kube *k = r->now->api;
@@ -207,7 +215,7 @@ void addons_mend_dns(const struct run *r)
 int addons_restore_dns(struct run *r, struct err *err)
 {
 	(void)err;
-	try_to_converge(r, r->inv->failover.local_dns == INV_ON ? INV_ON : INV_KEEP);
+	try_to_converge(r, r->inv->failover.local_dns);
 	return 0;
 }
 

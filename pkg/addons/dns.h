@@ -1,6 +1,6 @@
 /*
  * failover.localDNS: a DaemonSet with the pods of kubeadm's CoreDNS, and a Service that prefers the
- * client's node. The DaemonSet is the only record that a cluster has it.
+ * client's node.
  */
 #ifndef ADDONS_DNS_H
 #define ADDONS_DNS_H
@@ -14,13 +14,16 @@
 #define ADDONS_DNS_CACHE_FIX \
 	"set trafficDistribution: PreferSameNode in the Service kube-system/kube-dns-upstream"
 
-/* Follows hactl.yaml, and waits for the pods. Without the field, the cluster keeps what it has. */
+/* Returns 1 if the cluster has the DaemonSet, 0 if not, and -1 if the API does not tell. */
+int addons_has_dns(struct kube *k);
+/* Follows hactl.yaml, and waits for the pods. */
 int addons_apply_dns(struct run *r, struct err *err);
 /* Repairs it in a cluster that has it, whatever hactl.yaml has. */
 int addons_keep_dns(struct run *r, struct err *err);
 /* The same within another step, after kubeadm has replaced CoreDNS. Only warns of a failure. */
 void addons_mend_dns(const struct run *r);
-/* The same after a restore, and adds it if hactl.yaml has it. Only warns of a failure. */
+/* The same after a restore, and adds or removes it as the cluster has chosen. Only warns of a
+ * failure. */
 int addons_restore_dns(struct run *r, struct err *err);
 
 struct addons_dns {

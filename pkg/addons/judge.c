@@ -183,6 +183,14 @@ static const char *imagine_dns_doubt(const struct run *r)
 	return !inventory_has_plugin(r->inv) && addons_lacks_proxy(r) ? ADDON_DNS_NO_PROXY : NULL;
 }
 
+bool addons_may_ignore_dns(const struct run *r)
+{
+	auto_verdict struct verdict v = { .is_imagined = true };
+
+	judge_files(r, &v);
+	return v.dns_doubt || addons_lacks_proxy(r);
+}
+
 void addons_judge(const struct run *r, struct verdict *v)
 {
 	judge_files(r, v);

@@ -17,5 +17,7 @@ struct addons_seen {
 void addons_judge_fit(const struct run *r, const struct addons_seen *seen, struct verdict *v);
 /* Returns true if the kubeadm file leaves kube-proxy out. */
 bool addons_lacks_proxy(const struct run *r);
+/* Returns true if Services may not prefer a pod's own node, which failover.localDNS needs. */
+bool addons_may_ignore_dns(const struct run *r);
 
 #endif

@@ -41,9 +41,11 @@ bool addon_has_workload(const struct addon *a, const char *path);
 /* ---- why failover.localDNS does not work, or may not ---- */
 
 #define ADDON_DNS_TOO_OLD \
-	"it has no effect before Kubernetes 1.34; remove it, or run 'hactl apply' after an upgrade"
+	"it has no effect before Kubernetes 1.34; set it to false, or run 'hactl apply' " \
+	"after an upgrade"
 #define ADDON_DNS_ABSENT \
-	"it has no effect without kubeadm's Deployment coredns and Service kube-dns; remove it"
+	"it has no effect without kubeadm's Deployment coredns and Service kube-dns; set it " \
+	"to false"
 #define ADDON_DNS_CILIUM \
 	"Cilium sends lookups to any node; set 'loadBalancer.serviceTopology: true' in its " \
 	"values, with a release that supports PreferSameNode"

@@ -210,7 +210,7 @@ int adopt_read_cluster(struct run *r, struct err *err)
 		settings = settings_export(r, kubelets, &a->edits, err);
 	if (!settings)
 		return -1;
-	keys_set_use(r, settings, false); /* hactl.yaml has that */
+	keys_set_use(r, settings, false); /* hactl adds that option */
 	adopt_take_failover(r, settings);
 	adopt_take_groups(r, kubelets);
 	write_kubeadm(r, settings, &a->kubeadm);

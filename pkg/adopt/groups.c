@@ -7,15 +7,6 @@
 #include "steps/outfit.h"
 #include "yaml/edit.h"
 
-/* Returns true if the control plane has the patches of a reserve. */
-static bool has_reserve(const struct run *r)
-{
-	auto_strs struct strs paths = STRS_INIT;
-
-	steps_list_patches(r->now->seed, &paths);
-	return paths.n && facts_own(&r->now->seed->facts, "file", paths.v[paths.n - 1]);
-}
-
 static void drop_reserve(const struct node *n, json_t *own)
 {
 	auto_json json_t *reserve = json_object(), *flat = json_object();
@@ -81,7 +72,7 @@ void adopt_take_groups(const struct run *r, json_t *kubelets)
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		json_t *own = json_object_get(kubelets, n->name);
 
-		if (own && has_reserve(r))
+		if (own && r->inv->reserves)
 			drop_reserve(n, own);
 		if (json_object_size(own))
 			join_group(&a->nodes, n->name, find_group(r, groups, own));
@@ -99,6 +90,4 @@ void adopt_take_groups(const struct run *r, json_t *kubelets)
 		strs_add(&a->differently,
 			 "keep the kubelets' settings that are now in groups through upgrades, "
 			 "once you have run 'hactl apply --reconfigure'");
-	if (has_reserve(r))
-		buf_puts(&a->nodes, "reserve: auto\n");
 }

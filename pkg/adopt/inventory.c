@@ -4,11 +4,10 @@
 
 #include "adopt/parts.h"
 #include "cluster/live.h"
+#include "defaults/defaults.h"
 #include "ha/found.h"
 #include "ha/ha.h"
-#include "keys/keys.h"
 #include "kube/client.h"
-#include "units/maintenance.h"
 #include "yaml/edit.h"
 
 /* What the endpoint leads to. */
@@ -145,19 +144,6 @@ static void add_vip(const struct adopt *a, const struct target *t, const char *v
 		add_own_vrrp(t, out);
 }
 
-static void add_security(const struct run *r, struct buf *out)
-{
-	auto_free char *policy = keys_store(r)->option(r, PLANE_API_OPTION "audit-policy-file");
-	bool signs = keys_has_signed(r->now->seed), encrypts = keys_use(r) == KEYS_OURS,
-	     has_profile = plane_matches(policy, "*/" PLANE_AUDIT_FILE);
-
-	if (signs || encrypts || has_profile)
-		buf_printf(out,
-			   "security:\n  signKubeletCertificates: %s\n  encryptSecrets: %s\n%s",
-			   signs ? "true" : "false", encrypts ? "true" : "false",
-			   has_profile ? "  profile: cis-1.12\n" : "");
-}
-
 /* Returns true if these nodes get their proxies' address without localEndpoint. */
 static bool has_usual_proxies(const struct adopt *a)
 {
@@ -255,7 +241,7 @@ int adopt_write_inventory(struct run *r, struct err *err)
 		add_proxies(a, out);
 	else if (!address_same_server(endpoint, a->endpoint))
 		add_field(out, "formerEndpoint", a->endpoint);
-	buf_printf(out, "schedulable: %s\n%s%s", a->is_schedulable ? "true" : "false",
+	buf_printf(out, "%s%s%s", a->is_schedulable ? "schedulable: true\n" : "",
 		   has_haproxy ? "loadBalancer: haproxy\n" : "", buf_str(&a->nodes));
 	if (endpoint)
 		add_vip(a, &t, vip, out);
@@ -263,9 +249,7 @@ int adopt_write_inventory(struct run *r, struct err *err)
 		   a->files.paths.n ? "  files: " ADOPT_FILES "\n" : "");
 	if (a->failover.len)
 		buf_printf(out, "failover:\n%s", buf_str(&a->failover));
-	add_security(r, out);
+	defaults_export(r->inv, out);
 	advise(a, r, endpoint);
-	return maintenance_export(r->now->seed, out, err) < 0 ?
-		       -1 :
-		       units_export_shutdown(r->now->seed, out, err);
+	return 0;
 }

@@ -242,9 +242,16 @@ int cluster_find_on_nodes(struct run *run, struct err *err)
 	return cluster_check_found(run, err);
 }
 
+int cluster_resolve(struct run *r, struct err *err)
+{
+	return r->now->ops ? r->now->ops->resolve(r, err) : 0;
+}
+
 static int look_for_cluster(struct node *all, struct err *err)
 {
-	return run_list(all->run, all->run->now->ops->find, err);
+	return run_list(all->run, all->run->now->ops->find, err) < 0 ?
+		       -1 :
+		       cluster_resolve(all->run, err);
 }
 
 const char *cluster_seed_version(const struct run *r)
@@ -362,6 +369,7 @@ int cluster_check_same(const struct run *r, struct err *err)
 void cluster_new(struct run *r)
 {
 	r->now = MUST(calloc(1, sizeof(*r->now)));
+	r->resolve = cluster_resolve;
 }
 
 void cluster_free(struct run *r)

@@ -64,6 +64,8 @@ void cluster_free(struct run *r);
 
 /* Finds out whether there is a cluster and, if so, lists its nodes. Waits for its API. */
 int cluster_find(struct run *r, struct err *err);
+/* Gives the missing lines of hactl.yaml their values. cluster_find() and node_facts_all() do. */
+int cluster_resolve(struct run *r, struct err *err);
 /* Fails if there is no cluster. */
 int cluster_need(struct run *r, struct err *err);
 /* Connects to the nodes, locks the cluster if the run takes locks, and finds it. Fails if there is

@@ -16,7 +16,8 @@ struct pki_client;
 typedef run_recipe *const *cluster_part;
 
 struct cluster_ops {
-	cluster_part find; /* the work of cluster_find() */
+	cluster_part find;   /* the work of cluster_find() */
+	run_recipe *resolve; /* the missing lines of hactl.yaml: defaults/defaults.h */
 	const char *(*version)(const struct run *r);
 	bool (*is_created)(const struct run *r);
 	/* Returns true if the node's kubelet was set up for this cluster. */

@@ -57,6 +57,7 @@ struct hosted {
 struct hosted_wish {
 	const json_t *settings; /* see plane/settings.h */
 	const json_t *files;    /* the operator's: base64 by absolute paths; may be NULL */
+	const char *choices;    /* of a new cluster: its HOSTED_CHOICES; may be NULL */
 	bool upgrades;          /* the version and HOSTED_UPGRADED can change */
 	bool renews;            /* all certificates */
 	bool restarts;          /* also pods that would not change */
@@ -72,6 +73,7 @@ int hosted_open(struct run *r, struct err *err) MUST_CHECK;
 /* Opens its API as r->now->api, and waits until that answers. */
 int hosted_connect(struct run *r, struct err *err) MUST_CHECK;
 bool hosted_exists(const struct hosted *g);
+#define HOSTED_CHOICES "choices" /* see defaults/record.c */
 /* Returns a field of the record, or "". */
 const char *hosted_text(const struct hosted *g, const char *key);
 /* Appends one of kubeadm's files: "pki/ca.crt", "admin.conf". */

@@ -47,8 +47,8 @@ static int begin(struct hosted *g, struct err *err)
 	    hosted_put(g, HOSTED_NAMESPACE, json_object(), err) < 0)
 		return -1;
 	if (hosted_note(g,
-			json_pack("{s:s, s:s}", "endpoint", inv->endpoint, "balancerImage",
-				  inv->hosted.balancer_image),
+			json_pack("{s:s, s:s, s:s*}", "endpoint", inv->endpoint, "balancerImage",
+				  inv->hosted.balancer_image, HOSTED_CHOICES, g->wish->choices),
 			err) < 0)
 		return -1;
 	for (const struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {

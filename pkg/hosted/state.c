@@ -313,7 +313,7 @@ int hosted_open(struct run *r, struct err *err)
 			"the name '%s' is in use by the hosted cluster at %s, whose endpoint "
 			"cannot change; correct the name or the endpoint in %s",
 			g->name, endpoint, r->inv->path);
-	return 0;
+	return cluster_resolve(r, err);
 }
 
 int hosted_connect(struct run *r, struct err *err)

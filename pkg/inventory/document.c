@@ -5,7 +5,7 @@
 #include "base/duration.h"
 #include "cli/cli.h"
 #include "inventory/inventory.h"
-#include "inventory/keys.h"
+#include "inventory/read.h"
 
 static const char *type_of(const struct inv_key *k)
 {
@@ -21,7 +21,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_GROUPS: return "map of maps";
 	case INV_SETTINGS:
 	case INV_LABELS:
-	case INV_MAP: return k->has_short_form ? "word or map" : "map";
+	case INV_MAP: return k->has_short_form || k->word ? "word or map" : "map";
 	case INV_LIST: return k->has_short_form ? "list of files" : "list of maps";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
@@ -39,8 +39,8 @@ static void add_allowed(const struct inv_key *k, struct buf *out)
 	if (k->type == INV_INT)
 		buf_printf(out, " From %ld to %ld.", k->min, k->max);
 	if (k->type == INV_DURATION)
-		buf_printf(out, " From %s to %s.", duration_text(k->min, min),
-			   duration_text(k->max, max));
+		buf_printf(out, " From %s to %s%s.", duration_text(k->min, min),
+			   duration_text(k->max, max), k->word ? ", or none" : "");
 	if (k->rule && k->type != INV_PATH)
 		buf_printf(out, " Valid: %s.", k->rule->allowed);
 	for (int i = 0; k->choices && k->choices[i]; i++)
@@ -54,6 +54,8 @@ static void add_default(const struct inv_key *k, struct buf *out)
 
 	if (k->required)
 		buf_puts(out, k->unless ? " Usually required." : " Required.");
+	else if (k->safe)
+		buf_printf(out, " Default: %s; a running cluster keeps what it has.", k->safe);
 	else if (value)
 		buf_printf(out, " Default: %s.", value);
 }
@@ -186,21 +188,29 @@ static json_t *schema_value(const struct inv_key *k)
 	}
 }
 
+static json_t *schema_field(const struct inv_key *k)
+{
+	if (!inv_off_word(k) || k->type == INV_BOOL || k->type == INV_CHOICE)
+		return schema_value(k);
+	return json_pack("{s:[o, {s:[s, b]}]}", "anyOf", schema_value(k), "enum", "none", false);
+}
+
 static json_t *schema_object(const struct inv_key *keys)
 {
 	json_t *required = json_array(), *fields = json_object();
 
 	for (const struct inv_key *k = keys; k->type; k++) {
 		bool bare = k->type == INV_INT || k->type == INV_BOOL; /* written without quotes */
-		json_t *field = schema_value(k);
+		const char *usual = k->safe ?: k->fallback;
+		json_t *field = schema_field(k);
 		auto_buf struct buf help = BUF_INIT;
 
 		add_help(k, &help);
 		json_object_set_new(field, "description", json_string(buf_str(&help)));
-		if (k->fallback)
+		if (usual)
 			json_object_set_new(field, "default",
-					    bare ? json_loads(k->fallback, JSON_DECODE_ANY, NULL) :
-						   json_string(k->fallback));
+					    bare ? json_loads(usual, JSON_DECODE_ANY, NULL) :
+						   json_string(usual));
 		if (k->required && !k->unless)
 			json_array_append_new(required, json_string(k->name));
 		json_object_set_new(fields, k->name, field);

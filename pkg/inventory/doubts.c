@@ -7,20 +7,17 @@
 static bool may_be_empty(const struct inv_key *k)
 {
 	if (k->type == INV_MAP)
-		return !k->has_short_form &&
-		       !pattern_matches("@(maintenance|snapshots)", k->name, 0);
+		return !k->has_short_form;
 	return k->type == INV_NODES || k->type == INV_LIST || k->type == INV_RETIRED;
 }
 
-/* A template whose variable is not set leaves an empty value, while null is written on purpose. The
- * fields of security have their own rule. */
+/* A template whose variable is not set leaves an empty value, while null is written on purpose. */
 void inv_warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
 {
 	auto_free char *text = buf_text(
 		"%s is empty, and counts as missing; give it a value, or remove it", k->name);
-	auto_free char *secure = buf_text("security.%s", k->name);
 
-	if (!may_be_empty(k) && !n->len && yaml_find(yaml_root(r->stream, 0), secure) != n)
+	if (!may_be_empty(k) && !n->len)
 		inv_warn(r, n, r->inv, text);
 }
 

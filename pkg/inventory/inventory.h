@@ -91,23 +91,20 @@ enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
 enum inv_load_balancer { INV_LB_NONE, INV_LB_HAPROXY, INV_LB_LOCAL };
 enum inv_profile { INV_PROFILE_NONE, INV_PROFILE_CIS };
 
-enum inv_given { INV_MISSING, INV_EMPTY, INV_GIVEN };
-enum inv_switch { INV_KEEP, INV_OFF, INV_ON }; /* the first if the file has no value */
+enum inv_switch { INV_KEEP, INV_OFF, INV_ON }; /* the first if hactl cannot tell what is wanted */
 
 struct inv_security {
-	bool signs_kubelets, encrypts_secrets, protects;
+	bool signs_kubelets, encrypts_secrets;
 	enum inv_profile profile;
-	struct {
-		enum inv_given signs, encrypts, profile, protect;
-	} given;
-	/* From the cluster, see steps/protect.h: */
-	bool is_settled;
-	bool verifies_kubelets; /* API servers demand certificates from the cluster's CA */
-	bool keeps_modes;       /* of a profile that the file lacks, and this run leaves on */
+	/* From pkg/defaults: */
+	bool verifies_kubelets;  /* API servers demand certificates from the cluster's CA */
+	bool refuses_encryption; /* it was turned off, so a restore does not turn it on */
 };
 
+#define INV_SNAPSHOTS "maintenance.snapshots"
+#define INV_SNAPSHOTS_EVERY INV_SNAPSHOTS ".every"
+
 struct inv_maintenance {
-	bool is_given; /* the file has the field, perhaps to turn all off */
 	bool renews, etcd;
 	int every_ms; /* 0 without snapshots */
 	int keep, copy_timeout_ms;
@@ -197,8 +194,9 @@ struct inventory {
 	struct {
 		int kubeadm_ms, silence_ms, install_ms, ready_ms, drain_ms;
 	} timeouts;
-	struct strs warnings; /* "file:line:column: ...", for example about quorum */
-	void *owner;          /* holds the strings */
+	struct strs warnings;   /* "file:line:column: ...", for example about quorum */
+	struct json_t *origins; /* of the fields that protect; private to pkg/defaults */
+	void *owner;            /* holds the strings */
 };
 
 /* Reads a file, or standard input if path is "-". */
@@ -214,8 +212,6 @@ int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts,
 /* Returns "an Ansible inventory" or the like, or NULL if the text is of no other known tool. */
 const char *inventory_name_other(const char *text, size_t len);
 
-/* Returns the one part that a run can change: its defaults depend on the cluster. */
-struct inv_security *inventory_security(const struct inventory *inv);
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
 

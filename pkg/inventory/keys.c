@@ -134,8 +134,7 @@ static const struct inv_key failover_keys[] = {
 	  .type = INV_BOOL,
 	  .is_switch = true,
 	  .offset = offsetof(struct inventory, failover.local_dns),
-	  .example = "true",
-	  .otherwise = "what the cluster has, at first false",
+	  .safe = "true",
 	  .help = "Whether CoreDNS runs on every node, and pods prefer the one on their node. DNS "
 		  "lookups on other nodes then keep working when a node fails. It needs Kubernetes "
 		  "1.34, and kube-proxy or a replacement that supports PreferSameNode. 'hactl "
@@ -176,34 +175,27 @@ static const struct inv_key security_keys[] = {
 	{ .name = "signKubeletCertificates",
 	  .type = INV_BOOL,
 	  .offset = offsetof(struct inventory, security.signs_kubelets),
-	  .example = "true",
-	  .otherwise = "true with a profile, otherwise false",
+	  .safe = "true",
 	  .help = "Whether the cluster's CA signs the serving certificate of each kubelet. Clients "
 		  "such as metrics-server can then verify the kubelets." },
 	{ .name = "encryptSecrets",
 	  .type = INV_BOOL,
 	  .offset = offsetof(struct inventory, security.encrypts_secrets),
-	  .example = "true",
-	  .otherwise = "true with a profile, otherwise false",
+	  .safe = "true",
 	  .help = "Encryption at rest: whether etcd stores Secrets encrypted, with a key that "
-		  "hactl generates. Snapshots then need --with-pki. Your own "
+		  "hactl generates. Your own "
 		  "EncryptionConfiguration takes precedence." },
 	{ .name = "profile",
 	  .type = INV_CHOICE,
 	  .offset = offsetof(struct inventory, security.profile),
 	  .choices = (const char *const[]){ "none", "cis-1.12", NULL },
-	  .fallback = "none",
+	  .safe = "none",
 	  .help = "Settings from the CIS Kubernetes Benchmark of that edition, except those that "
 		  "break workloads. Values in your kubeadm file take precedence. Not for hosted "
 		  "clusters." },
 	{ .name = "protect",
-	  .type = INV_BOOL,
-	  .offset = offsetof(struct inventory, security.protects),
-	  .example = "true",
-	  .otherwise = "what the cluster has recorded, at first false",
-	  .help = "Whether profile, encryptSecrets and signKubeletCertificates stay on if they are "
-		  "removed from the file. Only an explicit false or none then turns one off. The "
-		  "cluster stores this setting until you set protect: false." },
+	  .type = INV_RETIRED,
+	  .help = "a missing line never turns a setting off" },
 	{ .type = INV_END },
 };
 
@@ -441,19 +433,16 @@ const struct inv_key inv_root_keys[] = {
 	  .offset = offsetof(struct inventory, shutdown_ms),
 	  .min = 5000,
 	  .max = 1200000,
-	  .example = "60s",
-	  .is_advised = true,
-	  .otherwise = "none; a reboot is like a power cut for pods",
+	  .safe = "1m",
+	  .word = "none",
 	  .help = "The longest time that pods can delay a reboot or power-off. The node first "
 		  "takes them out of their "
-		  "Services. 'hactl apply' installs and removes that unit." },
+		  "Services. With none, a reboot is like a power cut for them." },
 	{ .name = "reserve",
 	  .type = INV_CHOICE,
 	  .offset = offsetof(struct inventory, reserves),
 	  .choices = (const char *const[]){ "none", "auto", NULL },
-	  .fallback = "none",
-	  .example = "auto",
-	  .is_advised = true,
+	  .safe = "auto",
 	  .help = "auto keeps memory, CPU, disk and process IDs from pods, by each node's size, "
 		  "and gives etcd and the API "
 		  "server requests. It needs Kubernetes 1.30. 'hactl config explain reserve' "

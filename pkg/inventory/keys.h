@@ -41,7 +41,8 @@ struct inv_key {
 	const char *unless;    /* a field beside it with which it is not required; or NULL */
 	const char *fallback;  /* the fixed default as written in the file, or NULL */
 	const char *otherwise; /* the default in words, if it is not a fixed value */
-	const char *word;      /* special value: not a path (INV_PATH), or no hops (INV_HOPS) */
+	const char *safe;      /* what a new cluster gets without the line: inventory/safe.h */
+	const char *word; /* special value: not a path (INV_PATH), no hops (INV_HOPS), or off */
 	const struct inv_rule *rule; /* for a string, or each item of a list */
 	const char *const *choices;  /* ends in NULL */
 	const char *former;         /* INV_CHOICE: accepted like the last choice, but not offered */
@@ -50,7 +51,6 @@ struct inv_key {
 	const struct inv_key *keys; /* of a map, or of each node in a list */
 	size_t size;                /* of an item of INV_LIST */
 	bool is_switch;             /* INV_BOOL: stored as enum inv_switch */
-	bool is_advised;            /* 'config init' writes the example */
 	bool has_short_form;        /* a single value stands for the first key of a map */
 	const char *like;           /* the key that documents the same keys, or NULL */
 	const char *example;        /* a value as written in the file */

@@ -10,20 +10,17 @@ static const struct inv_key snapshot_keys[] = {
 	{ .name = "every",
 	  .type = INV_DURATION,
 	  .offset = offsetof(struct inv_maintenance, every_ms),
-	  .required = true,
 	  .min = MINUTE_MS,
 	  .max = DAY_MS,
-	  .example = "12h",
-	  .is_advised = true,
+	  .safe = "12h",
+	  .word = "none",
 	  .help = "How often each node saves one. The nodes take turns within that time." },
 	{ .name = "keep",
 	  .type = INV_INT,
 	  .offset = offsetof(struct inv_maintenance, keep),
 	  .min = 1,
 	  .max = 1000,
-	  .fallback = "6",
-	  .example = "6",
-	  .is_advised = true,
+	  .safe = "6",
 	  .help = "How many each node keeps at least, an interval apart. It keeps older ones "
 		  "that are not copied yet, or are from before a recent restore." },
 	{ .name = "copyCommand",
@@ -32,16 +29,18 @@ static const struct inv_key snapshot_keys[] = {
 	  .rule = &inv_command_rule,
 	  .secret = true,
 	  .example = "rclone copy \"$1\" backup:prod",
-	  .otherwise = "none; the snapshots are lost with the machines",
+	  .safe = "none",
+	  .word = "none",
 	  .help = "A shell command that the node runs as root for each snapshot. $1 is the "
 		  "snapshot, and $2 an archive "
-		  "with the cluster's keys. A restore on new machines needs both." },
+		  "with the cluster's keys. A restore on new machines needs both. With none, the "
+		  "snapshots are lost with the machines." },
 	{ .name = "copyTimeout",
 	  .type = INV_DURATION,
 	  .offset = offsetof(struct inv_maintenance, copy_timeout_ms),
 	  .min = 1000,
 	  .max = DAY_MS,
-	  .fallback = "30m",
+	  .safe = "30m",
 	  .help = "Time limit for copyCommand." },
 	{ .type = INV_END },
 };
@@ -50,9 +49,7 @@ const struct inv_key inv_maintenance_keys[] = {
 	{ .name = "renewCertificates",
 	  .type = INV_BOOL,
 	  .offset = offsetof(struct inv_maintenance, renews),
-	  .fallback = "false",
-	  .example = "true",
-	  .is_advised = true,
+	  .safe = "true",
 	  .help = "Whether a node renews its certificates once a third of their period is left, "
 		  "and at boot if they have expired. "
 		  "hactl then signs the kubelets' serving certificates for as long as the CA "
@@ -60,17 +57,16 @@ const struct inv_key inv_maintenance_keys[] = {
 	{ .name = "etcd",
 	  .type = INV_BOOL,
 	  .offset = offsetof(struct inv_maintenance, etcd),
-	  .fallback = "false",
-	  .example = "true",
-	  .is_advised = true,
+	  .safe = "true",
 	  .help = "Whether a node defragments its etcd member, recovers from a full database, and "
 		  "hands over the leadership "
 		  "if its disk is slow. Not for an external etcd." },
 	{ .name = "snapshots",
 	  .type = INV_MAP,
 	  .keys = snapshot_keys,
-	  .otherwise = "none",
-	  .help = "Snapshots of each node's etcd member, in its /var/lib/hactl/snapshots. Not for "
+	  .word = "none",
+	  .help = "Snapshots of each node's etcd member, in its /var/lib/hactl/snapshots. none "
+		  "turns them off. Not for "
 		  "an external etcd." },
 	{ .type = INV_END },
 };

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "ha/ha.h"
 #include "inventory/read.h"
+#include "yaml/json.h"
 
 enum { BYTES_MAX = 1 << 20, DEPTH_MAX = 8, LABEL_MAX = 63, HOSTED_NAME_MAX = 40 };
 
@@ -205,49 +206,13 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 		return yaml_error(r->stream, yaml_find(root, "security.profile"), err,
 				  "a profile needs control-plane nodes; for a hosted cluster, use "
 				  "signKubeletCertificates and encryptSecrets");
-	if (inv->maintenance.is_given)
+	if (!yaml_is_null(yaml_find(root, "maintenance")))
 		return yaml_error(r->stream, yaml_find(root, "maintenance"), err,
 				  "maintenance needs control-plane nodes; for a hosted cluster, "
 				  "remove it, and run "
 				  "'hactl certs renew' and 'hactl etcd snapshot' from a timer");
 	inv->vip.provider = INV_VIP_NONE;
 	return 0;
-}
-
-/* A template whose variable is not set leaves an empty value. */
-static enum inv_given find_given(const struct inv_reader *r, const char *path,
-				 enum inv_given parent, struct inventory *inv)
-{
-	const struct yaml_node *n = yaml_find(yaml_root(r->stream, 0), path);
-	auto_free char *warning = buf_text(
-		"%s is empty, which turns nothing off in a running cluster; give it a value", path);
-
-	if (!n)
-		return parent == INV_EMPTY ? INV_EMPTY : INV_MISSING;
-	if (!yaml_is_null(n))
-		return INV_GIVEN;
-	inv_warn(r, n, inv, warning);
-	return INV_EMPTY;
-}
-
-static void complete_security(const struct inv_reader *r, struct inventory *inv)
-{
-	enum inv_given all = find_given(r, "security", INV_GIVEN, inv);
-	struct inv_security *s = &inv->security;
-
-	s->given.protect = find_given(r, "security.protect", all, inv);
-	s->given.profile = find_given(r, "security.profile", all, inv);
-	s->given.signs = find_given(r, "security.signKubeletCertificates", s->given.profile, inv);
-	s->given.encrypts = find_given(r, "security.encryptSecrets", s->given.profile, inv);
-	if (s->given.signs != INV_GIVEN)
-		s->signs_kubelets = s->profile;
-	if (s->given.encrypts != INV_GIVEN)
-		s->encrypts_secrets = s->profile;
-}
-
-struct inv_security *inventory_security(const struct inventory *inv)
-{
-	return (struct inv_security *)&inv->security;
 }
 
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
@@ -275,8 +240,6 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (check_password(r, root, &inv->ssh, err) < 0)
 		return -1;
 	complete_version(r, inv);
-	complete_security(r, inv);
-	inv->maintenance.is_given = !yaml_is_null(yaml_find(root, "maintenance"));
 	if (read_nodes(r, root, inv, err) < 0) {
 		inv_keep_error(r, err);
 		return all_errors(r, err);
@@ -314,7 +277,9 @@ static int parse(const char *path, const char *text, size_t len, struct inventor
 	const char *name = strcmp(path, "-") ? path : "standard input";
 	struct inv_reader *r = MUST(calloc(1, sizeof(*r)));
 
-	*inv = (struct inventory){ .path = MUST(strdup(path)), .owner = r };
+	*inv = (struct inventory){ .path = MUST(strdup(path)),
+				   .origins = json_object(),
+				   .owner = r };
 	r->path = inv->path;
 	r->inv = inv;
 	r->stream = yaml_parse(name, text, len, &limits, err);
@@ -401,6 +366,7 @@ void inventory_release(struct inventory *inv)
 	strs_release(&inv->proxy.except);
 	strs_release(&inv->kubeadm.ignore_preflight_errors);
 	strs_release(&inv->warnings);
+	json_decref(inv->origins);
 	free_reader(inv->owner);
 	free(inv->path);
 	*inv = (struct inventory){ 0 };

@@ -11,7 +11,7 @@
 
 enum { STRING_MAX = 4096, HOPS_MAX = 8 };
 
-static const struct inv_key *find_key(const struct inv_key *keys, const char *name)
+const struct inv_key *inv_find_key(const struct inv_key *keys, const char *name)
 {
 	for (; keys->type; keys++)
 		if (!strcmp(keys->name, name))
@@ -32,7 +32,7 @@ static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
 	auto_strs struct strs names = STRS_INIT;
 	auto_free char *all = NULL, *nested = yaml_nest(key->value),
 		       *first = MUST(strndup(key->value, strcspn(key->value, ".")));
-	const struct inv_key *outer = find_key(keys, first);
+	const struct inv_key *outer = inv_find_key(keys, first);
 	const char *meant;
 
 	list_names(keys, &names);
@@ -53,7 +53,7 @@ static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
 
 static bool is_known(const struct yaml_node *key, const struct inv_key *keys)
 {
-	return key->value && find_key(keys, key->value);
+	return key->value && inv_find_key(keys, key->value);
 }
 
 static void check_map(struct inv_reader *r, const struct yaml_node *map, const struct inv_key *keys)
@@ -128,7 +128,7 @@ static int read_text(const struct inv_reader *r, const struct yaml_node *n, cons
 	return 0;
 }
 
-static int choice_of(const char *const *choices, const char *value)
+int inv_choice_of(const char *const *choices, const char *value)
 {
 	for (int i = 0; choices[i]; i++)
 		if (!strcmp(choices[i], value))
@@ -142,7 +142,7 @@ static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
 	auto_strs struct strs all = STRS_INIT;
 	auto_free char *words = NULL;
 
-	*index = n->type == YAML_SCALAR ? choice_of(k->choices, n->value) : -1;
+	*index = n->type == YAML_SCALAR ? inv_choice_of(k->choices, n->value) : -1;
 	if (*index >= 0)
 		return 0;
 	for (int i = 0; k->choices[i]; i++)
@@ -172,7 +172,7 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 		*value = k->choices[index];
 		return 0;
 	}
-	if (n->type == YAML_SEQ && k == find_key(inv_plugin_keys, "manifest"))
+	if (n->type == YAML_SEQ && k == inv_find_key(inv_plugin_keys, "manifest"))
 		return yaml_error(r->stream, n, err,
 				  "manifest is one file; use manifests for several");
 	if (read_text(r, n, k->name, k->rule, k->secret, value, err) < 0)
@@ -219,9 +219,9 @@ static int read_number(const struct inv_reader *r, const struct yaml_node *n,
 		if (n->type != YAML_SCALAR || inventory_duration_ms(n->value, &v) < 0 ||
 		    v < k->min || v > k->max)
 			return yaml_error(r->stream, n, err,
-					  "%s must be a duration from %s to %s, in ms, s, m or h",
+					  "%s must be a duration from %s to %s, in ms, s, m or h%s",
 					  k->name, duration_text(k->min, min),
-					  duration_text(k->max, max));
+					  duration_text(k->max, max), k->word ? ", or none" : "");
 	} else if (yaml_int(&bare, &v) < 0 || v < k->min || v > k->max) {
 		return yaml_error(r->stream, n, err, "%s must be a number from %ld to %ld", k->name,
 				  k->min, k->max);
@@ -313,14 +313,14 @@ static int read_labels(struct inv_reader *r, const struct yaml_node *n, const st
 static int split_taint(struct inv_reader *r, const struct yaml_node *n, struct inv_taint *t,
 		       struct err *err)
 {
-	const struct inv_key *effect = find_key(inv_taint_keys, "effect");
+	const struct inv_key *effect = inv_find_key(inv_taint_keys, "effect");
 	auto_free char *text = MUST(strdup(n->value));
 	char *colon, *equals;
 	int index;
 
 	colon = strrchr(text, ':');
 	if (has_control(n->value, n->len) || !colon ||
-	    (index = choice_of(effect->choices, colon + 1)) < 0)
+	    (index = inv_choice_of(effect->choices, colon + 1)) < 0)
 		return yaml_error(r->stream, n, err,
 				  "a taint must be KEY[=VALUE]:EFFECT, with the effect NoSchedule, "
 				  "PreferNoSchedule or NoExecute");
@@ -400,6 +400,15 @@ static int read_list(struct inv_reader *r, const struct yaml_node *n, const stru
 	return 0;
 }
 
+/* Where one of false and none turns a field off, the other does, too. */
+static bool is_off(const struct yaml_node *n, const struct inv_key *k)
+{
+	bool is_true;
+
+	return inv_off_word(k) && n->type == YAML_SCALAR &&
+	       (!strcmp(n->value, "none") || (yaml_bool(n, &is_true) == 0 && !is_true));
+}
+
 static int read_value(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k,
 		      void *base, struct err *err)
 {
@@ -409,6 +418,12 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 	bool is_true;
 
 	assert(k->offset != INV_NOWHERE || k->type == INV_CHOICE); /* nowhere is only an int */
+	if (is_off(n, k)) {
+		const struct inv_key *first = k->keys ?: k;
+
+		inv_set_text(first, field + (k->keys ? first->offset : 0), inv_off_word(first));
+		return 0;
+	}
 	switch (k->type) {
 	case INV_STR:
 	case INV_PATH: return read_string(r, n, k, (const char **)field, err);
@@ -454,9 +469,10 @@ int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct
 
 		list_names(keys, &names);
 		all = strs_join(&names, ", ");
-		return yaml_error(r->stream, map, err, "%s%smust be a map with the fields %s",
+		return yaml_error(r->stream, map, err, "%s%smust be %sa map with the fields %s",
 				  map->key && map->key->value ? map->key->value : "",
-				  map->key && map->key->value ? " " : "this ", all);
+				  map->key && map->key->value ? " " : "this ",
+				  inv_off_word(keys) && keys->word ? "none, or " : "", all);
 	}
 	check_map(r, map, keys);
 	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX;
@@ -464,33 +480,9 @@ int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct
 		if (!is_known(n->key, keys))
 			continue;
 		if (yaml_is_null(n))
-			inv_warn_of_empty(r, n, find_key(keys, n->key->value));
-		else if (read_value(r, n, find_key(keys, n->key->value), base, err) < 0)
+			inv_warn_of_empty(r, n, inv_find_key(keys, n->key->value));
+		else if (read_value(r, n, inv_find_key(keys, n->key->value), base, err) < 0)
 			inv_keep_error(r, err);
 	}
 	return inv_errors_since(r, before, err);
-}
-
-void inv_defaults(const struct inv_key *keys, void *base)
-{
-	long ms = 0;
-
-	for (const struct inv_key *k = keys; k->type; k++) {
-		char *field = k->offset == INV_NOWHERE ? NULL : (char *)base + k->offset;
-
-		if (k->type == INV_MAP)
-			inv_defaults(k->keys, field);
-		if (!k->fallback || !field)
-			continue;
-		if (k->type == INV_STR)
-			*(const char **)field = k->fallback;
-		else if (k->type == INV_BOOL)
-			*(bool *)field = !strcmp(k->fallback, "true");
-		else if (k->type == INV_INT)
-			*(int *)field = atoi(k->fallback);
-		else if (k->type == INV_CHOICE)
-			*(int *)field = choice_of(k->choices, k->fallback);
-		else if (k->type == INV_DURATION && !inventory_duration_ms(k->fallback, &ms))
-			*(int *)field = (int)ms;
-	}
 }

@@ -44,6 +44,13 @@ enum { INV_ITEMS_MAX = 1000 };
 int inv_read_map(struct inv_reader *r, const struct yaml_node *map, const struct inv_key *keys,
 		 void *base, struct err *err) MUST_CHECK;
 
+const struct inv_key *inv_find_key(const struct inv_key *keys, const char *name);
+int inv_choice_of(const char *const *choices, const char *value); /* -1 if it is none of them */
+/* Returns the value that turns a field with a safe value off, or NULL. */
+const char *inv_off_word(const struct inv_key *k);
+/* Sets a single value from a text that outlives it. Returns false if that is not valid. */
+bool inv_set_text(const struct inv_key *k, void *field, const char *text);
+
 /* Sets the fixed defaults in base. Call it before reading. */
 void inv_defaults(const struct inv_key *keys, void *base);
 

@@ -6,13 +6,18 @@
 void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
 		      struct inventory *inv)
 {
-	const struct yaml_node *provider = yaml_find(root, "vip.provider");
+	const struct yaml_node *provider = yaml_find(root, "vip.provider"),
+			       *protect = yaml_find(root, "security.protect");
+	bool protects;
 
 	inv->vip.kube_vip = !yaml_is_null(provider) && !strcmp(provider->value, "kube-vip");
 	if (inv->vip.kube_vip)
 		inv_warn(r, provider, inv,
 			 "hactl does not manage kube-vip, and treats its VIP as an external load "
 			 "balancer; copy its manifest to new control-plane nodes yourself");
+	if (!yaml_is_null(protect) && yaml_bool(protect, &protects) == 0 && !protects)
+		inv_warn(r, protect, inv,
+			 "security.protect has no effect; to turn a setting off, set it to false");
 	for (const struct inv_key *k = inv_vip_keys; k->type; k++) {
 		auto_free char *path = buf_text("vip.%s", k->name);
 		const struct yaml_node *at = yaml_find(root, path);

@@ -10,7 +10,6 @@
 #include <sys/socket.h>
 
 #include "base/address.h"
-#include "base/pattern.h"
 #include "inventory/read.h"
 #include "yaml/edit.h"
 
@@ -24,8 +23,7 @@ struct draft {
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
 	int port;            /* the same for all hosts, or 0 */
-	bool full, local_dns, local_api, fast_failover, haproxy, schedulable,
-		is_too_old_for_reserve, has_external_etcd;
+	bool full, local_api, fast_failover, haproxy, schedulable;
 };
 
 int inventory_parse_host(const char *text, struct inventory_host *h, struct err *err)
@@ -206,7 +204,7 @@ static void add_comment(struct buf *out, int depth, const char *text)
 
 static void add_help(struct buf *out, int depth, const struct inv_key *k)
 {
-	const char *fallback = k->fallback ? k->fallback : k->otherwise;
+	const char *fallback = k->safe ?: k->fallback ?: k->otherwise;
 	auto_free char *text = buf_text("%s%s%s%s", k->help, fallback ? " Default: " : "",
 					fallback ? fallback : "", fallback ? "." : "");
 
@@ -257,23 +255,9 @@ static void add_nodes(struct buf *out, const struct draft *d, const struct inv_k
 
 static bool takes_example(const struct draft *d, const char *name)
 {
-	if (!strcmp(name, "localDNS"))
-		return d->local_dns;
 	if (!strcmp(name, "localAPI"))
 		return d->local_api;
-	if (!strcmp(name, "nodeTimeout") || !strcmp(name, "evictAfter"))
-		return d->fast_failover;
-	return !strcmp(name, "signKubeletCertificates") || !strcmp(name, "protect");
-}
-
-/* The root's fields also fit a hosted cluster. */
-static bool takes_advice(const struct draft *d, const struct inv_key *k)
-{
-	if (!strcmp(k->name, "reserve"))
-		return !d->is_too_old_for_reserve;
-	if (d->has_external_etcd && pattern_matches("@(etcd|snapshots|every|keep)", k->name, 0))
-		return false;
-	return k->is_advised && (!d->hosted_by || !strcmp(k->name, "gracefulShutdown"));
+	return d->fast_failover && (!strcmp(name, "nodeTimeout") || !strcmp(name, "evictAfter"));
 }
 
 static bool endpoint_is_vip(const struct draft *d)
@@ -286,7 +270,7 @@ static bool endpoint_is_vip(const struct draft *d)
 /* Returns the draft's value for a key outside the node lists, or NULL. */
 static const char *value_of(const struct draft *d, const struct inv_key *k, char port[16])
 {
-	if ((k->required && k->choices) || takes_example(d, k->name) || takes_advice(d, k))
+	if ((k->required && k->choices) || takes_example(d, k->name))
 		return k->example;
 	if (!strcmp(k->name, "loadBalancer") && (d->fast_failover || !d->endpoint))
 		return "local";
@@ -346,7 +330,7 @@ static void add_value(struct buf *out, const struct draft *d, const struct inv_k
 	indent(out, depth);
 	buf_printf(out, "%s%s: ", value ? "" : "# ", k->name);
 	if (!value)
-		buf_puts(out, k->fallback ? k->fallback : k->example);
+		buf_puts(out, k->fallback ?: k->example ?: k->safe);
 	else if (k->type == INV_INT || k->type == INV_BOOL || k->choices)
 		buf_puts(out, value);
 	else
@@ -466,12 +450,9 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.kubeadm_config = o->kubeadm_config,
 		.first_name = o->first_name,
 		.haproxy = o->haproxy,
-		.schedulable = o->schedulable,
+		.schedulable = o->schedulable || (!o->hosted_by && !(o->workers && *o->workers)),
 		.ncontrol_plane = SIZE_MAX,
 		.full = o->full,
-		.is_too_old_for_reserve = o->is_too_old_for_reserve,
-		.has_external_etcd = o->has_external_etcd,
-		.local_dns = o->local_dns,
 		.local_api = o->local_api,
 		.fast_failover = o->fast_failover,
 	};
@@ -485,13 +466,12 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 	if (!rc) {
 		choose_subnets(&d);
 		share(&d);
-		buf_printf(out, "# A %s Kubernetes cluster. See hactl.yaml(5).\n",
-			   o->hosted_by ? "hosted" : "highly available");
-		buf_puts(out, d.full ? "# Commented-out fields show the default or an example.\n" :
-				       "# 'hactl config init --full' describes all fields.\n");
-		buf_puts(
-			out,
-			"# 'hactl help config schema' shows how to get completion in an editor.\n");
+		buf_puts(out, d.full ?
+				      "# Commented-out fields show the default or an example.\n"
+				      "# 'hactl help config schema' shows how to get completion in "
+				      "an editor.\n" :
+				      "# 'hactl config explain defaults' shows what else this "
+				      "cluster gets. See hactl.yaml(5).\n");
 		add_keys(out, &d, inv_root_keys, 0);
 	}
 	free(d.hosts);

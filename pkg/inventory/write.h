@@ -17,8 +17,7 @@ struct inventory_init {
 	const char *hosted_by;                   /* needs endpoint; then it has only workers */
 	const char *endpoint;                    /* NULL for that of vip or load_balancer */
 	const char *kubeadm_config, *first_name; /* may be NULL */
-	bool haproxy, schedulable;
-	bool local_dns, local_api, is_too_old_for_reserve, has_external_etcd;
+	bool haproxy, schedulable, local_api;
 	bool has_version_elsewhere; /* in the kubeadm file, so it is not written */
 	bool fast_failover;         /* loadBalancer: local, nodeTimeout and evictAfter */
 	bool full;                  /* describe every field, also those that have their default */

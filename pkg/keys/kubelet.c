@@ -147,8 +147,7 @@ bool keys_should_sign(const struct node *n)
 {
 	const struct inv_security *s = &n->run->inv->security;
 
-	return s->signs_kubelets ||
-	       (s->verifies_kubelets && (n->is_new || s->given.signs != INV_GIVEN));
+	return s->signs_kubelets || (s->verifies_kubelets && n->is_new);
 }
 
 static bool can_sign(const struct node *n)

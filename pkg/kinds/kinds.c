@@ -3,6 +3,7 @@
 
 #include "addons/addons.h"
 #include "addons/dns.h"
+#include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "keys/keys.h"
 #include "proxy/proxy.h"
@@ -21,6 +22,7 @@
 
 const struct cluster_ops kinds_machines = {
 	.find = LIST(cluster_find_on_nodes),
+	.resolve = defaults_resolve,
 	.version = cluster_seed_version,
 	.is_created = cluster_has_finished_init,
 	.owns = steps_has_seeds_ca,
@@ -59,6 +61,7 @@ const struct cluster_ops kinds_machines = {
 
 const struct cluster_ops kinds_hosted = {
 	.find = LIST(hosted_find, cluster_check_found),
+	.resolve = defaults_resolve,
 	.version = hosted_version,
 	.is_created = cluster_has_api,
 	.owns = steps_has_endpoint,

@@ -31,7 +31,7 @@ void plane_list_shared(struct plane *p, const char *const external[3])
 			strs_add(&p->shared, etcd[i]);
 	strs_add(&p->shared, PLANE_BRIDGE_FILE);
 	strs_add(&p->shared, PLANE_RETIRED_FILE);
-	strs_add(&p->shared, PLANE_PROTECT_FILE);
+	strs_add(&p->shared, PLANE_CHOICES_FILE);
 }
 
 void plane_from_kubeadm(const struct kubeadm_facts *k, struct plane *out)

@@ -15,7 +15,8 @@
 /* After a rotation, the control-plane nodes share two more. With the bridge, clients that know only
  * an earlier CA verify a server: it is the present CA, signed by the one before. */
 #define PLANE_BRIDGE_FILE "hactl-bridge.pem"
-#define PLANE_PROTECT_FILE "hactl-protect.yaml" /* see keys/protect.h */
+#define PLANE_CHOICES_FILE "hactl-choices.yaml" /* see defaults/record.c */
+#define PLANE_PROTECT_FILE "hactl-protect.yaml" /* becomes part of that */
 #define PLANE_RETIRED_FILE "hactl-retired.pem" /* each earlier ca.crt and sa.pub */
 
 enum plane_part { PLANE_ETCD, PLANE_API, PLANE_MANAGER, PLANE_SCHEDULER, PLANE_PARTS };

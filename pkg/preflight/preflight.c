@@ -286,7 +286,8 @@ static void check_member(struct node *n)
 							  run_plane(run)->shared.v[i]);
 		const struct facts_file *its = facts_pki(&n->facts, run_plane(run)->shared.v[i]);
 
-		if (ours && (!its || strcmp(ours->sha256, its->sha256)))
+		if (ours && (!its || strcmp(ours->sha256, its->sha256)) &&
+		    strcmp(ours->name, PLANE_CHOICES_FILE) != 0) /* every apply updates it */
 			strs_add(&differ, run_plane(run)->shared.v[i]);
 	}
 	list = strs_join(&differ, ", ");

@@ -79,5 +79,7 @@ int preflight_judge(const struct preflight_judge *j, const struct buf *text,
 		    struct kubeadm_report *report, char **why_not, struct err *err) MUST_CHECK;
 /* Does that for the kubeadm file of a run, on the node that will create the cluster. */
 int preflight_judge_on(struct node *n, struct err *err) MUST_CHECK;
+/* Returns true if its kubelet would read the settings of a reserve or a group. */
+bool preflight_reads_config_dir(const struct node *n);
 
 #endif

@@ -68,26 +68,43 @@ bool preflight_check_ip(const struct node *n)
 	return f->naddrs;
 }
 
-static void check_own_kubelet(const struct node *n)
+static bool has_own_files(const struct facts *f)
 {
-	const struct facts *f = &n->facts;
 	bool is_ours = facts_own(f, "file",
 				 "/etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf");
 
+	return *f->kubelet_file ||
+	       (!is_ours && pattern_matches("?(* )config-dir *", f->kubelet_options, 0));
+}
+
+static bool is_too_old(const struct facts *f)
+{
+	return *f->kubelet && !releases_has_config_dir(f->kubelet);
+}
+
+bool preflight_reads_config_dir(const struct node *n)
+{
+	return !is_too_old(&n->facts) && !has_own_files(&n->facts);
+}
+
+static void check_own_kubelet(const struct node *n)
+{
+	const struct facts *f = &n->facts;
+
 	if (!n->inv->kubelet && !n->run->inv->reserves)
 		return;
-	if (*f->kubelet && !releases_has_config_dir(f->kubelet))
+	if (is_too_old(f))
 		PROBLEM(n, "kubelet-lacks-config-dir",
 			"reserve, and kubelet in a group, need Kubernetes 1.30, but its kubelet is "
 			"%s\n"
-			"upgrade first, or remove these fields",
+			"upgrade first, or set 'reserve: none' and remove the group's kubelet",
 			f->kubelet);
-	else if (*f->kubelet_file ||
-		 (!is_ours && pattern_matches("?(* )config-dir *", f->kubelet_options, 0)))
+	else if (has_own_files(f))
 		PROBLEM(n, "kubelet-has-own-files",
 			"its kubelet has its own --config or --config-dir, so it would not read "
 			"the settings of reserve or a group\n"
-			"remove that option, or these fields");
+			"remove that option, or set 'reserve: none' and remove the group's "
+			"kubelet");
 }
 
 static void check_outfit(const struct node *n)

@@ -322,7 +322,7 @@ int round_renew_due(struct run *r, struct err *err)
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
 	    run_each(r, is_locked_out, 0, round_renew_kubelet, err) < 0 ||
 	    round_kubelets(r, has_login, round_renew_kubelet, STEPS_PODS_WARN, err) < 0 ||
-	    steps_sign_kubelets(r, err) < 0 ||
+	    steps_renew_kubelets(r, err) < 0 ||
 	    round_kubelets(r, run_target, round_renew_serving, STEPS_PODS_WARN, err) < 0 ||
 	    run_live(r, reopen, err) < 0)
 		return -1;

@@ -1,7 +1,6 @@
 /* Puts one machine in the place of another, under one lock. */
 #include "cluster/begun.h"
 #include "round/round.h"
-#include "steps/protect.h"
 #include "steps/steps.h"
 
 static int join(struct node *old, struct node *new, struct err *err)
@@ -31,8 +30,7 @@ static int prepare(const struct round_exchange *x, struct err *err)
 		return -1;
 	x->new->target = false;
 	x->old->target = true;
-	if (round_check_removal(r, err) < 0 ||
-	    steps_settle_security(r, STEPS_LOWERS_SIGNING, err) < 0)
+	if (round_check_removal(r, err) < 0)
 		return -1;
 	return x->confirm(r, err);
 }

@@ -188,7 +188,7 @@ int node_facts_all(struct run *r, struct err *err)
 		warn_of_file(r);
 	run_find_missed(r);
 	run_update_direct(r);
-	return rc;
+	return r->resolve && r->resolve(r, err) < 0 ? -1 : rc;
 }
 
 /* ---- lost sessions ---- */

@@ -58,9 +58,6 @@ struct run_options {
 	 * means no. */
 	bool (*confirm_reset)(void *yes_ctx, const char *node, const char *why);
 	void *yes_ctx;
-	/* Asks a question that scripts need not answer: returns false without a terminal. May be
-	 * NULL. */
-	bool (*is_declined)(const char *question);
 	/* Connects to a node at its numeric address. The run owns the session. Writes
 	 * *contact meanwhile, which other threads may read. */
 	struct remote *(*connect)(void *ctx, const struct inv_node *node, const char *address,

@@ -18,8 +18,9 @@ struct run {
 	struct cluster *now;         /* the cluster as it is: cluster/cluster.h */
 	struct run_options opt;
 	struct run_observer observer;
-	void *data;         /* the command's own */
-	struct node *nodes; /* those that take part, in the order of hactl.yaml */
+	run_recipe *resolve; /* completes inv from what is known by now; may be NULL */
+	void *data;          /* the command's own */
+	struct node *nodes;  /* those that take part, in the order of hactl.yaml */
 	size_t n;
 	struct node all;
 	int parallel; /* nodes at a time; 0 means run_parallel() */

@@ -273,7 +273,6 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.ctx = &connect,
 		.confirm_reset = confirm_reset,
 		.yes_ctx = (void *)o,
-		.is_declined = is_declined,
 	};
 	AUTO(release_hosts) struct hosts hosts = { .inv.path = NULL };
 	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;

@@ -1,6 +1,7 @@
 /* hactl apply --reconfigure: the order of its parts. */
 #define _GNU_SOURCE
 #include "cluster/live.h"
+#include "defaults/defaults.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "round/round.h"
@@ -353,10 +354,18 @@ static int reconfigure(struct run *r, struct err *err)
 	return run_list(r, in_place, err);
 }
 
+/* A setting that needs restarts counts as turned off only when they are done. */
+static int record_choices(struct run *r, struct err *err)
+{
+	return run_live(r, defaults_record, err);
+}
+
 int settings_apply(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { steps_prepare,    reconfigure,        units_apply,
-					   verify_new_nodes, steps_check_absent, NULL };
+	static run_recipe *const all[] = {
+		steps_prepare,    reconfigure,        record_choices, units_apply,
+		verify_new_nodes, steps_check_absent, NULL,
+	};
 	int rc;
 
 	r->opt.reconfigures = r->opt.orders_timers = true;

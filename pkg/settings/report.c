@@ -9,7 +9,7 @@
 #include "proxy/service.h"
 #include "settings/parts.h"
 #include "steps/outfit.h"
-#include "steps/protect.h"
+#include "defaults/defaults.h"
 #include "steps/steps.h"
 #include "units/units.h"
 
@@ -378,12 +378,12 @@ static int list_secured(struct settings_report *out, struct node *n, struct err 
 
 static int list_security(struct settings_report *out, struct run *r, struct err *err)
 {
-	const char *secrets = settings_describe_secrets(r->settings),
-		   *record = steps_describe_protection(r);
+	const char *secrets = settings_describe_secrets(r->settings);
 
-	if (record)
+	if (!defaults_is_recorded(r))
 		add(out,
-		    plain(PLANE_ROLLING, "security.protect", strs_copy(record), STEPS_RECONFIGURE),
+		    plain(PLANE_COMMAND, "choices",
+			  strs_copy("the cluster has not recorded its choices"), APPLY),
 		    NULL);
 	if (secrets)
 		add(out,
@@ -475,11 +475,8 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 
 int settings_compare(struct run *r, struct settings_report *out, struct err *err)
 {
-	int rc;
+	int rc = settings_plan(r, err) < 0 ? -1 : list_all(r, out, err);
 
-	if (steps_settle_security(r, STEPS_LOWERS_NOTHING, err) < 0)
-		return -1;
-	rc = settings_plan(r, err) < 0 ? -1 : list_all(r, out, err);
 	settings_free(r);
 	return rc;
 }

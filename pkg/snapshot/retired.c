@@ -132,13 +132,11 @@ static bool needs_ring(const struct run *r, const struct snapshot_content *c)
 	return c->revision && keys_use(r) == KEYS_OURS;
 }
 
-/* Encrypted Secrets stay so, unless the file forbids it. A retired key may have leaked, so a new
+/* Encrypted Secrets stay so, unless that was turned off. A retired key may have leaked, so a new
  * one writes. */
 static int choose_writer(const struct run *r, struct keys_ring *ring, struct err *err)
 {
-	const struct inv_security *s = &r->inv->security;
-
-	if (keys_use(r) == KEYS_OURS || (s->given.encrypts == INV_GIVEN && !s->encrypts_secrets))
+	if (keys_use(r) == KEYS_OURS || r->inv->security.refuses_encryption)
 		return 0;
 	return keys_start(ring, err);
 }

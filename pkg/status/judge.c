@@ -389,7 +389,6 @@ static void judge_guest(struct status *st)
 	judge_endpoint(st);
 	judge_managers(st);
 	status_judge_dns(st);
-	status_judge_protection(st);
 	judge_pods(st);
 }
 

@@ -114,6 +114,13 @@ static void follow_endpoint(struct status *st)
 	st->inv = st->run->inv;
 }
 
+static void resolve(struct status *st)
+{
+	auto_err struct err none = ERR_INIT;
+
+	cluster_resolve(st->run, &none);
+}
+
 void status_look(struct status *st)
 {
 	int nodes_ms = st->nodes_ms ? st->nodes_ms : STATUS_NODES_MS, slow_ms;
@@ -129,6 +136,7 @@ void status_look(struct status *st)
 	st->deadline_ms += (int64_t)STATUS_REST_MS * nodes_ms / STATUS_NODES_MS;
 	run_find_missed(st->run);
 	(void)run_find_plane(st->run); /* the nodes with a control plane have used their own */
+	resolve(st);
 	follow_endpoint(st);
 	st->now -= cluster_own_clock_ms(st->run) / 1000;
 	for (size_t i = 0; i < st->n; i++)

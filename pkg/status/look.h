@@ -43,7 +43,6 @@ void status_judge(struct status *st);
 void status_judge_vip(struct status *st);
 void status_judge_risks(struct status *st);
 void status_judge_unattended(struct status *st);
-void status_judge_protection(struct status *st);
 void status_judge_check(const struct status_node *n); /* the VIP's */
 void status_risk_check(const struct status_node *n);
 void status_reply_set(struct status_reply *r, enum status_answer answer, int ms, const char *why);

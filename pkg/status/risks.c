@@ -5,7 +5,6 @@
 #include <strings.h>
 
 #include "ha/ha.h"
-#include "keys/protect.h"
 #include "kubeadm/releases.h"
 #include "status/look.h"
 #include "status/status.h"
@@ -458,15 +457,6 @@ static void risk_etcd(struct status *st)
 	}
 }
 
-void status_judge_protection(struct status *st)
-{
-	if (keys_use(st->run) == KEYS_OURS && !keys_protection(st->run))
-		RISK(&st->run->all, "encryption-unprotected",
-		     "Secrets are encrypted, but a hactl.yaml without that setting would decrypt "
-		     "them\n"
-		     "set security.protect to true, and run 'hactl apply'");
-}
-
 void status_judge_risks(struct status *st)
 {
 	risk_numbers(st);
@@ -485,6 +475,5 @@ void status_judge_risks(struct status *st)
 	status_judge_dns(st);
 	risk_certs(st);
 	risk_etcd(st);
-	status_judge_protection(st);
 	status_judge_unattended(st);
 }

@@ -191,10 +191,4 @@ void status_judge_unattended(struct status *st)
 		judge_cas(st, witness);
 		judge_kubeconfig(st, witness);
 	}
-	if (!st->inv->maintenance.is_given && !st->inv->hosted.config)
-		RISK(&st->run->all, "maintenance-off",
-		     "nothing renews the certificates or saves snapshots while hactl does not run\n"
-		     "add 'maintenance: {renewCertificates: true%s}' to %s, and run 'hactl apply'",
-		     run_has_stacked_etcd(st->run) ? ", etcd: true, snapshots: {every: 12h}" : "",
-		     st->inv->path);
 }

@@ -39,8 +39,9 @@ static int add_file(struct steps_tree *t, const struct entry *e, struct err *err
 			       "as etc/kubernetes, or remove it",
 			       t->field ?: "kubeadm.files", e->path, path_name(e->path));
 	t->seen++;
-	if (!strcmp(path_name(e->path), PLANE_SECRETS_FILE))
-		return 0; /* a copy of hactl's keys is outdated after a rotation */
+	if (plane_matches(path_name(e->path), "@(" PLANE_SECRETS_FILE "|" PLANE_CHOICES_FILE
+					      "|" PLANE_PROTECT_FILE ")"))
+		return 0; /* hactl changes these on the nodes, so a copy is soon outdated */
 	if (n == STEPS_USERS_FILES)
 		return err_set(err, ERR_CONFIG, "%s: '%s' has more than %d files",
 			       t->field ?: "kubeadm.files", e->top, STEPS_USERS_FILES);

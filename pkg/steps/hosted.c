@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 
 #include "cluster/begun.h"
+#include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
@@ -86,7 +87,12 @@ static int with_wish(struct run *r,
 	if (add_ring(r, settings, &tree, err) < 0)
 		return -1;
 	files = steps_encode_tree(&tree);
-	return work(r, &(struct hosted_wish){ .settings = settings, .files = files }, err);
+	auto_free char *choices = defaults_wanted_record(r);
+
+	return work(r,
+		    &(struct hosted_wish){
+			    .settings = settings, .files = files, .choices = choices },
+		    err);
 }
 
 int steps_revive_hosted(struct run *r, struct err *err)

@@ -3,13 +3,13 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "defaults/defaults.h"
 #include "kubeadm/releases.h"
 #include "machine/pull.h"
 #include "proxy/service.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
 #include "steps/outfit.h"
-#include "steps/protect.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 
@@ -153,9 +153,10 @@ int steps_init(struct run *r, struct err *err)
 	/* the first attempt may have come before the clock was right, which TLS needs */
 	if (run_each(r, joins_later, 0, machine_begin_pull, err) < 0)
 		return -1;
-	if (run_step(r->now->seed, &step, err) < 0 || steps_keep_etcd(r, err) < 0 ||
-	    proxy_apply_service(r, err) < 0)
+	/* Once it has keys, a cluster counts as running. A dry run shows this with steps_ready().
+	 */
+	if (run_live(r, defaults_record, err) < 0 || run_step(r->now->seed, &step, err) < 0 ||
+	    steps_keep_etcd(r, err) < 0)
 		return -1;
-	return run_live(r, steps_record_protection, err); /* a dry run shows it with steps_ready()
-							   */
+	return proxy_apply_service(r, err);
 }

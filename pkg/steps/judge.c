@@ -8,6 +8,7 @@
 
 #include "addons/judge.h"
 #include "cluster/cluster.h"
+#include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "kubeadm/releases.h"
 #include "kubeadm/report.h"
@@ -362,7 +363,7 @@ void steps_judge_alone(const struct inventory *inv, struct verdict *v)
 	*v = (struct verdict){ .is_imagined = true, .creates = true, .is_bare = true };
 	cluster_new(&run);
 	run.installs_addons = true;
-	if (rc < 0)
+	if (rc < 0 || defaults_resolve(&run, &why) < 0)
 		verdict_take(v, true, &why);
 	else
 		judge_all(&run, v);

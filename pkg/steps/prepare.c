@@ -1,6 +1,7 @@
 /* The beginning of apply, init and join, and of the half of replace that joins a node. */
 #include "addons/addons.h"
 #include "cluster/begun.h"
+#include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "machine/machine.h"
 #include "preflight/preflight.h"
@@ -8,7 +9,6 @@
 #include "run/connect.h"
 #include "run/lock.h"
 #include "steps/judge.h"
-#include "steps/protect.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
 
@@ -60,18 +60,17 @@ static int look(struct run *r, struct err *err)
 	static run_recipe *const reviving[] = { steps_stop_removed, proxy_revive, steps_register,
 						NULL };
 	/* admit() asks again, because nodes that were left behind must now join */
-	static run_recipe *const preparing[] = {
-		admit,       steps_guard_security, hosted_keep_addresses, check_new,
-		steps_judge, addons_load,          machine_prepare,       NULL
-	};
+	static run_recipe *const preparing[] = { admit,           hosted_keep_addresses,
+						 check_new,       steps_judge,
+						 addons_load,     machine_prepare,
+						 defaults_settle, NULL };
 	int rc = despite_workers(r, node_facts_all, err);
 
 	if (admit(r, err) < 0)
 		return -1;
 	if (rc == 0)
 		rc = run_list(r, starting, err);
-	if (rc == 0 && r->opt.reconfigures &&
-	    (steps_guard_security(r, err) < 0 || run_list(r, r->now->ops->revive, err) < 0))
+	if (rc == 0 && r->opt.reconfigures && run_list(r, r->now->ops->revive, err) < 0)
 		return -1;
 	int found = cluster_find(r, err);
 

@@ -8,7 +8,7 @@
 #include "proxy/proxy.h"
 #include "steps/network.h"
 #include "steps/outfit.h"
-#include "steps/protect.h"
+#include "defaults/defaults.h"
 #include "steps/security.h"
 #include "steps/steps.h"
 #include "yaml/json.h"
@@ -373,7 +373,7 @@ STEP(spread_dns, .name = "dns", .doing = "spreading the pods of CoreDNS", .check
 int steps_ready(struct run *r, struct err *err)
 {
 	run_phase(r, "ready");
-	if (steps_record_protection(r, err) < 0 || steps_sign_kubelets(r, err) < 0 ||
+	if (defaults_record(r, err) < 0 || steps_sign_kubelets(r, err) < 0 ||
 	    proxy_record(r, err) < 0 || run_each(r, is_member_target, 0, finish, err) < 0 ||
 	    steps_renew_subnets(r, err) < 0)
 		return -1;

@@ -251,28 +251,39 @@ static void warn_of_unverified(const struct run *r)
 				 "logs and exec need a serving certificate from the cluster's CA");
 }
 
-/* Without the setting, only 'certs renew' renews them. It does not settle 'security'. */
 static bool needs_signer(const struct node *n)
 {
-	return is_member(n) &&
-	       (keys_should_sign(n) || (keys_has_signed(n) && !n->run->inv->security.is_settled));
+	return is_member(n) && keys_should_sign(n);
 }
 
-int steps_sign_kubelets(struct run *r, struct err *err)
+static bool was_signed(const struct node *n)
 {
-	if (!run_any(r, needs_signer))
-		return 0;
+	return is_member(n) && keys_has_signed(n);
+}
+
+static int sign_kubelets(struct run *r, struct err *err)
+{
 	if (read_signer(&r->all, err) < 0 || run_each(r, is_new, 0, sign, err) < 0)
 		return -1;
 	warn_of_unverified(r);
 	return sign_in_turn(r, err);
 }
 
+int steps_sign_kubelets(struct run *r, struct err *err)
+{
+	return run_any(r, needs_signer) ? sign_kubelets(r, err) : 0;
+}
+
+int steps_renew_kubelets(struct run *r, struct err *err)
+{
+	return run_any(r, was_signed) ? sign_kubelets(r, err) : steps_sign_kubelets(r, err);
+}
+
 /* ---- modes and owners ---- */
 
 static bool restricts_files(const struct node *n)
 {
-	return n->run->inv->security.profile || n->run->inv->security.keeps_modes;
+	return n->run->inv->security.profile;
 }
 
 static int visit_files(struct node *n, const char *how, struct remote_result *res, struct err *err)

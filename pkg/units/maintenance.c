@@ -5,14 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/number.h"
 #include "cluster/etcd.h"
 #include "keys/keys.h"
 #include "kubeadm/releases.h"
 #include "run/job.h"
 #include "tmpl/tmpl.h"
-#include "yaml/edit.h"
 
 #define SCRIPT "/etc/hactl/maintenance"
 #define CONF SCRIPT ".conf"
@@ -163,43 +161,6 @@ const struct unit units_maintenance = {
 		    .done = "turned maintenance off, and kept the snapshots" },
 };
 
-static void export_duration(const struct buf *conf, const char *name, const char *field,
-			    struct buf *out)
-{
-	auto_free char *seconds = units_get(conf, name);
-	char text[DURATION_TEXT];
-
-	buf_printf(out, "    %s: %s\n", field,
-		   duration_text(number_at(seconds) * DURATION_SECOND, text));
-}
-
-int maintenance_export(const struct node *n, struct buf *out, struct err *err)
-{
-	auto_wipe struct buf conf = BUF_INIT, copy = BUF_INIT;
-
-	if (!units_has(n, &units_maintenance))
-		return 0;
-	if (units_read_file(n, CONF, &conf, err) < 0 || units_read_file(n, COPY, &copy, err) < 0)
-		return -1;
-	auto_free char *tasks = units_get(&conf, "tasks"), *keep = units_get(&conf, "keep");
-
-	buf_printf(out, "maintenance:\n  renewCertificates: %s\n  etcd: %s\n",
-		   strstr(tasks, "certificates") ? "true" : "false",
-		   strstr(tasks, "etcd") ? "true" : "false");
-	if (!strstr(tasks, "snapshots"))
-		return 0;
-	buf_printf(out, "  snapshots:\n    keep: %d\n", number_at(keep));
-	export_duration(&conf, "every", "every", out);
-	export_duration(&conf, "copy_timeout", "copyTimeout", out);
-	if (!copy.len)
-		return 0;
-	copy.data[strcspn(copy.data, "\n")] = '\0';
-	buf_puts(out, "    copyCommand: ");
-	yaml_quote(out, copy.data, true);
-	buf_puts(out, "\n");
-	return 0;
-}
-
 /* ---- its results ---- */
 
 bool maintenance_read_result(const struct node *n, enum maintenance_task task,
@@ -323,10 +284,11 @@ static int run_due(struct node *n, struct err *err)
 int maintenance_run(struct node *n, struct err *err)
 {
 	if (!units_has(n, &units_maintenance))
-		return err_set(err, ERR_CONFIG,
-			       "%s: maintenance is not installed; set that field in %s, and run "
-			       "'hactl apply'",
-			       n->name, n->run->inv->path);
+		return err_set(
+			err, ERR_CONFIG,
+			"%s: maintenance is not installed; run 'hactl apply', which installs "
+			"it unless it is turned off",
+			n->name);
 	return run_due(n, err);
 }
 

@@ -30,8 +30,6 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task);
 
 /* Runs the node's due tasks now. A dry run lists them. */
 int maintenance_run(struct node *n, struct err *err) MUST_CHECK;
-/* Appends the field of hactl.yaml that gives the node what it has. */
-int maintenance_export(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
 /* Prints "has N snapshots, " and the fate, for each node that pick accepts and that has some. */
 void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate);
 

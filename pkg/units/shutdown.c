@@ -1,5 +1,4 @@
 /* The unit of gracefulShutdown: templates/shutdown.sh. */
-#include "base/number.h"
 #include "tmpl/tmpl.h"
 #include "units/units.h"
 
@@ -53,17 +52,3 @@ const struct unit units_shutdown = {
 		    .action = "turn the graceful shutdown off",
 		    .done = "turned the graceful shutdown off" },
 };
-
-int units_export_shutdown(const struct node *n, struct buf *out, struct err *err)
-{
-	auto_buf struct buf conf = BUF_INIT;
-
-	if (!units_has(n, &units_shutdown))
-		return 0;
-	if (units_read_file(n, "/etc/hactl/shutdown.conf", &conf, err) < 0)
-		return -1;
-	auto_free char *limit = units_get(&conf, "limit");
-
-	buf_printf(out, "gracefulShutdown: %ds\n", number_at(limit));
-	return 0;
-}

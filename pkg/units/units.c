@@ -9,8 +9,6 @@
 #include "tmpl/tmpl.h"
 #include "units/maintenance.h"
 
-#define FILE_MAX (64 << 10)
-
 const struct unit *const units_all[] = { &units_maintenance, &units_shutdown, NULL };
 
 /* ---- files ---- */
@@ -33,22 +31,6 @@ void units_put(struct buf *out, const char *name, const char *value)
 	buf_printf(out, "%s=", name);
 	remote_quote(out, value);
 	buf_puts(out, "\n");
-}
-
-char *units_get(const struct buf *text, const char *name)
-{
-	auto_free char *start = buf_text("\n%s='", name);
-	const char *at = strstr(buf_str(text), start);
-
-	at = at ? at + strlen(start) : "";
-	return buf_text("%.*s", (int)strcspn(at, "'\n"), at);
-}
-
-int units_read_file(const struct node *n, const char *path, struct buf *out, struct err *err)
-{
-	bool found;
-
-	return remote_get(n->remote, &path, 1, out, &found, FILE_MAX, err);
 }
 
 /* ---- what a node has ---- */
@@ -88,7 +70,7 @@ static bool has_files(const struct node *n, const struct unit *u)
 const char *units_describe_lag(const struct node *n, const struct unit *u)
 {
 	if (!u->is_wanted(n))
-		return units_has(n, u) ? "is installed, but hactl.yaml does not ask for it" : NULL;
+		return units_has(n, u) ? "is installed, but is turned off" : NULL;
 	if (!units_has(n, u))
 		return "is not installed";
 	if (strcmp(facts_own(&n->facts, "unit", u->started) ?: "", "active enabled") != 0)

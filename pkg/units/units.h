@@ -37,13 +37,4 @@ const char *units_describe_lag(const struct node *n, const struct unit *u);
 /* Installs, updates and removes them on the targets that have joined. */
 int units_apply(struct run *r, struct err *err) MUST_CHECK;
 
-/* Appends the field of hactl.yaml that gives the node what it has. */
-int units_export_shutdown(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
-
-/* Reads a file of hactl's. Appends nothing if it does not exist. */
-int units_read_file(const struct node *n, const char *path, struct buf *out, struct err *err)
-	MUST_CHECK;
-/* Returns the value that units_put() has written, or "". The caller frees it. */
-char *units_get(const struct buf *text, const char *name);
-
 #endif

@@ -19,7 +19,8 @@
 #include "run/lock.h"
 #include "snapshot/snapshot.h"
 #include "steps/kubeadm.h"
-#include "steps/protect.h"
+#include "defaults/defaults.h"
+#include "units/units.h"
 #include "steps/repair.h"
 #include "steps/security.h"
 #include "steps/steps.h"
@@ -317,6 +318,14 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 	return rc;
 }
 
+/* Also on the nodes that had nothing to upgrade. */
+static int update_units(struct run *r, struct err *err)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->target = true;
+	return defaults_record(r, err) < 0 ? -1 : units_apply(r, err);
+}
+
 static int upgrade(struct run *r, struct err *err)
 {
 	const char *given = r->opt.upgrade.version;
@@ -327,8 +336,7 @@ static int upgrade(struct run *r, struct err *err)
 	    begun_admit(r, WORK_UPGRADE, err) < 0)
 		return -1;
 	run_phase(r, "upgrade");
-	if (steps_settle_security(r, STEPS_LOWERS_NOTHING, err) < 0 ||
-	    run_each(r, NULL, 0, upgrade_confirm_runtime, err) < 0 ||
+	if (defaults_settle(r, err) < 0 || run_each(r, NULL, 0, upgrade_confirm_runtime, err) < 0 ||
 	    round_resume(r, true, err) < 0 || addons_keep_dns(r, err) < 0 ||
 	    round_aim_kubelets(r, err) < 0)
 		return -1;
@@ -339,7 +347,7 @@ static int upgrade(struct run *r, struct err *err)
 			 "paused; check 'hactl status', then continue without --pause-after");
 	if (rc < 0 || round_aim_kubelets(r, err) < 0)
 		return -1;
-	return run_each(r, NULL, 0, steps_close_files, err);
+	return run_each(r, NULL, 0, steps_close_files, err) < 0 ? -1 : update_units(r, err);
 }
 
 int upgrade_cluster(struct run *r, struct err *err)

@@ -60,9 +60,9 @@ fields() {
 	grep -E '^ *(endpoint|provider|loadBalancer|local[A-Za-z]*|nodeTimeout|evictAfter):' hactl.yaml | xargs
 }
 timers='nodeTimeout: 16s evictAfter: 30s'
-fast="localDNS: true localAPI: true $timers"
+fast="localAPI: true $timers"
 for full in '' --full; do
-	prints 'loadBalancer: local localDNS: true' fields $full
+	prints 'loadBalancer: local' fields $full
 	grep -q 'a context for each API server' said || die "no note: $(cat said)"
 	prints "loadBalancer: local $fast" fields --fast-failover $full
 	prints "endpoint: 10.0.0.9:6443 loadBalancer: local $fast" fields --fast-failover --vip 10.0.0.9 $full

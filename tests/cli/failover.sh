@@ -1,5 +1,5 @@
 # shellcheck shell=sh source-path=SCRIPTDIR
-# failover.localDNS in 'config init' and 'config validate', and 'config explain failover'.
+# failover.localDNS by default and in 'config validate', and 'config explain failover'.
 . "$(dirname "$0")/lib.sh"
 
 init() { hactl config init --vip 127.0.0.9 127.0.0.11-13 "$@" >hactl.yaml; }
@@ -18,15 +18,16 @@ explains() {
 init
 explains '^some DNS lookups fail +none +none ' '^Services lead to its pods +40 to 60 s +63 to 79 s ' \
 	'^controllers do nothing +none +13 to 24 s ' '^its pods are not replaced +340 to 360 s +363 to 379 s '
-sed -i 's/localDNS: true/localDNS: false/' hactl.yaml
+echo 'failover: {localDNS: false}' >>hactl.yaml
 explains '^some DNS lookups fail +40 to 60 s +63 to 79 s '
 sed -i 's/localDNS: false/localDNS: 3/' hactl.yaml
 says 3 'localDNS must be true or false' hactl config validate
 
 # ---- where it does not work
-for option in --network-plugin=none --network-plugin=cilium --kubernetes-version=1.33 --kubernetes-version=stable-1.31; do
+for option in --network-plugin=cilium --kubernetes-version=1.33 --kubernetes-version=stable-1.31; do
 	init $option
-	! grep -q failover hactl.yaml || die "config init $option turns it on"
+	explains '^failover.localDNS: not in effect'
+	says 0 valid hactl config validate --strict
 done
 turn_on
 says 0 'no effect before Kubernetes 1.34' hactl config validate
@@ -52,6 +53,7 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 nodeLeaseDurationSeconds: 12
 END
+turn_on
 explains "without kubeadm's Deployment" '^some DNS lookups fail +13 to 18 s +29 to 41 s '
 hactl config explain failover -o json >all.json 2>out
 jq -e '.effects[] | select(.name == "replacement") | .worker == {minMs: 43000, maxMs: 48000}' all.json >out || die "$(cat all.json)"
@@ -67,7 +69,7 @@ explains '^controllers do nothing +none +13 to 24 s '
 
 # ---- a proxy on every node
 init
-sed -i '/^endpoint:/d; /^failover:/d; /localDNS/d' hactl.yaml
+sed -i '/^endpoint:/d' hactl.yaml
 echo 'loadBalancer: local' >>hactl.yaml
 says 3 "has no VIP: each node reaches the API through its own proxy; run 'hactl config explain failover'" hactl config explain vip
 for scenario in stop vrrp; do

@@ -85,10 +85,6 @@ says 2 'needs a command and --reboot' restart a --exec true
 
 # ---- the reserve
 
-hactl config init 10.0.0.11-13 >new.yaml
-[ "$(grep -cE '^(reserve: auto|gracefulShutdown: 60s|  renewCertificates: true|    every: 12h)$' new.yaml)" = 4 ] || die "$(cat new.yaml)"
-hactl config init --kubernetes-version 1.29 10.0.0.11-13 >new.yaml
-! grep ^reserve new.yaml || die "1.29 has no --config-dir"
 says 0 'pods get 6[0-9]{3} MiB \(8[0-9] %\)' config explain reserve --memory 8Gi
 says 0 '"memoryMiB": ?409' config explain reserve --cpus 2 --memory 1970Mi -o json
 says 2 'use a size' config explain reserve --memory 8

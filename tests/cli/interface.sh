@@ -29,7 +29,7 @@ commands() {
 fields() {
 	hactl document config-schema | jq -r '
 		def below(at): ((.properties // {} | to_entries[] | (at + "." + .key) as $p | $p, (.value | below($p))),
-			(.enum[]? | at + "=" + .), ((.items // empty, .anyOf[]?) | below(at)));
+			(.enum[]? | "\(at)=\(.)"), ((.items // empty, .anyOf[]?) | below(at)));
 		below("") | "field " + .[1:]'
 }
 

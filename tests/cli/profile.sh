@@ -3,19 +3,17 @@
 . "$(dirname "$0")/lib.sh"
 
 hactl config init --vip 127.0.0.9 127.0.0.11-13 --network-plugin none >new.yaml 2>out || die "$(cat out)"
-grep -qx '  signKubeletCertificates: true' new.yaml || die "config init does not sign kubelets"
-grep -qx '  protect: true' new.yaml || die "config init does not protect"
 
 # render SECURITY FIELDS: of the ClusterConfiguration
 render() {
-	{ sed '/^security:/,$d' new.yaml && echo "security: {$1}" && echo 'kubeadm: {config: kubeadm.yaml}'; } >hactl.yaml
+	{ cat new.yaml && echo "security: {$1}" && echo 'kubeadm: {config: kubeadm.yaml}'; } >hactl.yaml
 	printf 'apiVersion: kubeadm.k8s.io/v1beta3\nkind: ClusterConfiguration\n%s\n' "$2" >kubeadm.yaml
 	hactl config render --kubeadm-version v1.30.1 >out 2>&1
 }
 has() { for text; do grep -qE -- "$text" out || die "'$text' is not in: $(cat out)"; done; }
 lacks() { for text; do ! grep -E -- "$text" out || die "it has '$text'"; done; }
 
-render 'signKubeletCertificates: true' ''
+render 'encryptSecrets: false' ''
 lacks profiling encryption-provider kubelet-certificate-authority 'kind: Policy'
 render 'profile: cis-1.12' 'certificatesDir: /srv/pki'
 has 'profiling: .false' 'provider-config: /srv/pki/hactl-secrets.yaml' 'authority: /srv/pki/ca.crt' 'name: hactl-audit' 'kind: Policy'
@@ -32,9 +30,9 @@ scheduler: {extraArgs: {<<: *args}}'
 
 ! render 'profile: cis-1.12' 'apiServer: {extraVolumes: [{name: a, hostPath: /a, mountPath: /var/log/kubernetes/audit, readOnly: true}]}' ||
 	die "the log is on a read-only volume"
-render 'profile: ~' '' || die "an empty value is refused: $(cat out)"
+render 'profile: ' '' || die "an empty value is refused: $(cat out)"
 hactl config validate >out 2>&1 || die "$(cat out)"
-has 'security.profile is empty'
+has 'profile is empty'
 ! render 'profile: ""' '' || die "an empty text is a profile"
 ! render 'encryptSecrets: ""' '' || die "an empty text is false"
 ! render 'profile: cis-9' '' || die "an unknown profile is accepted"

@@ -26,7 +26,7 @@ for minor in 34 36 37 38; do
 	dir=$top/v1.$minor/deb && mkdir -p $dir && cp all.deb $dir && cp expired.asc $dir/Release.key
 	entries 1.$minor.2-1.1 kubeadm kubelet kubectl cri-tools >$dir/Packages && sign $dir
 done
-entries 9.0.0 containerd keepalived curl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates \
+entries 9.0.0 containerd keepalived curl openssl nftables iputils-arping iputils-ping iproute2 iptables conntrack procps kmod ca-certificates \
 	chrony >$debian/main/binary-$arch/Packages && sign $debian trixie
 gpgconf --kill gpg-agent
 /usr/bin/python3 "$tests/cli/download-server.py" $port &

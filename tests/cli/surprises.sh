@@ -42,7 +42,7 @@ for field in 'systemReserved: {memory: 500m}' 'evictionHard: {memory.available: 
 	with "groups: {all: {kubelet: {$field}}}" && says 3 'thousandths of a byte' config validate --strict
 done
 with 'groups: {all: {kubelet: {containerLogMaxSize: 50MB}}}' && says 3 'such as 50Mi' config validate
-with 'maintenance:' && says 3 'maintenance is empty' config validate --strict
+with 'gracefulShutdown:' && says 3 'gracefulShutdown is empty' config validate --strict
 # shellcheck disable=SC2016 # the nodes expand it
 {
 	with 'maintenance: {snapshots: {every: 1h, copyCommand: cp "$1 /a}}' && says 3 'not valid for sh' config validate

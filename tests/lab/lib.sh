@@ -194,7 +194,8 @@ with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /e
 
 EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
 RELEASED=51592e53   # 0.1.0
-LAST=753534c4   # 0.3.0
+THIRD=753534c4   # 0.3.0
+LAST=e5e27d97   # 0.4.0
 build_earlier() {
   local dir=$cache/hactl-$EARLIER
   [ ! -x "$dir/build/hactl" ] || return 0

@@ -53,7 +53,7 @@ kept_pods() { pods | diff "$W/pods" -; }
 adopts() { fingerprint >"$W/before" && hactl adopt "$@" root@$M1 && fingerprint | diff "$W/before" -; }
 only_vip_differs() {
   hactl diff -o json >"$W/diff.json"
-  [ $? = 6 ] && jq -e '[.differences[].path] | debug | all(test("^(vip$|endpoint:|apiServer.certSANs)"))' "$W/diff.json"
+  [ $? = 6 ] && jq -e '[.differences[].path] | debug | all(test("^(vip$|endpoint:|apiServer.certSANs|maintenance$|choices$)"))' "$W/diff.json"
 }
 add_masters() { sed -i "s/^  - {name: m1, .*/&\n  - {name: m2, address: $(address m2)}\n  - {name: m3, address: $(address m3)}/" hactl.yaml; }
 none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
@@ -95,7 +95,7 @@ single() {
   lab ssh m3 mkdir -p /var/lib/rancher/k3s/agent
   refuses 3 "and a node of k3s" "is a node of k3s" -- hactl adopt "root@$(address m3)"
   must "adopt --vip" adopts --vip "$VIP"
-  holds "only the VIP differs" only_vip_differs
+  holds "only the VIP and the maintenance differ" only_vip_differs
   holds "status works before the cluster has it" hactl status
   holds "and so does etcd snapshot" hactl etcd snapshot "$W/snapshot.db"
   add_masters
@@ -119,7 +119,7 @@ manual() {
   must "adopt --vip" adopts --vip "$VIP"
   cat "$W/said" hactl.yaml kubeadm.yaml
   holds "it has found keepalived" grep 'carried by a keepalived that hactl did not configure' "$W/said"
-  holds "only the VIP differs" only_vip_differs
+  holds "only the VIP and the maintenance differ" only_vip_differs
   holds "status works before hactl has configured it" hactl status
   watch_holders && since=$(now)
   take_over "$VIP" 3
@@ -149,7 +149,7 @@ external() {
   refuses 6 "diff names an option that overrides a setting" 'option --event-burst overrides' -- hactl diff
   rm -r ./*
   must "adopt --vip" adopts --vip "$VIP"
-  holds "only the VIP differs" only_vip_differs
+  holds "only the VIP and the maintenance differ" only_vip_differs
   holds "status names the endpoint that the cluster has" names_only_m1
   cat "$W/said"
   add_masters

@@ -106,6 +106,7 @@ count_one_node() {
 choose_stages "restart edit upgrade power" "$@"
 [ "$(cut -d. -f2 <<<"$K8S")" -ge 34 ] || { pass "Kubernetes $K8S cannot prefer the same node, so nothing is tested"; exit; }
 fresh 3 1
+set_field false
 must "apply makes a cluster" hactl apply "${C[@]}"
 admin >/dev/null
 turn_on

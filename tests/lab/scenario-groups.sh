@@ -81,18 +81,18 @@ stage_adopt() {
   mkdir -p "$W/adopted" "$W/home/.ssh"
   cp "$LAB_RUN"/{id_ed25519,known_hosts} "$W/home/.ssh"
   lab ssh w2 'echo "registryBurst: 17" >>/var/lib/kubelet/config.yaml'
-  holds "adopt writes groups, and the reserve" eval '(cd "$W/adopted" && hactl_at_home adopt "root@$(address m1)" && cat hactl.yaml &&
-    [ "$(grep -cE "groups: \[group-|maxPods: [36]0|registryBurst: 17|^reserve: auto" hactl.yaml)" = 6 ])'
+  holds "adopt writes groups" eval '(cd "$W/adopted" && hactl_at_home adopt "root@$(address m1)" && cat hactl.yaml &&
+    [ "$(grep -cE "groups: \[group-|maxPods: [36]0|registryBurst: 17" hactl.yaml)" = 5 ])'
   lab ssh w2 sed -i /registryBurst/d /var/lib/kubelet/config.yaml
 }
 
 stage_leave() {
-  edit 's/, groups: \[storage\]//; /^reserve:/d'
+  edit 's/, groups: \[storage\]//; s/^reserve: auto/reserve: none/'
   must "w1 leaves its group, and all lose the reserve" hactl apply --reconfigure --allow-outage "${C[@]}"
   holds "    only the package and the live sysctl stay" has w1 'disk=null site=a taints= maxPods=110 arping=/usr/bin/arping modules= somaxconn=4321 issue=Debian odd='
   holds "    etcd has kubeadm's request" within 60 requests 100m
   holds "    diff is empty" hactl diff "${C[@]}"
-  echo 'reserve: auto' >>"$W/hactl.yaml"
+  edit 's/^reserve: none/reserve: auto/'
   must "the reserve returns" hactl apply --reconfigure --allow-outage "${C[@]}"
   holds "    with etcd's request" within 60 requests 250m
   holds "    diff is empty" hactl diff "${C[@]}"

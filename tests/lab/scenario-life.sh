@@ -1,5 +1,5 @@
 #!/bin/bash
-# One hardened cluster through its life, from bare hosts: apply, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings; an upgrade; new certificates; maintenance;
+# One cluster through its life, from bare hosts and the shortest file: init and join, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings and hardening; an upgrade; new certificates; maintenance;
 # a dead node is replaced; snapshot and restore; reset; a cluster of the last release gets new keys; a new cluster with proxies and no VIP.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
@@ -22,7 +22,7 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=shutdown.sh
 . "$TOP/tests/lab/shutdown.sh"
 
-release=$K8S written=(1)
+release=$K8S written=(1) hardened='' turned_off=''
 PATIENCE=300   # seconds for what Kubernetes does by itself; only a failure takes that long
 
 # status_is EXIT CONDITION: of jq, on the JSON.
@@ -55,7 +55,7 @@ changes_nothing() {
 }
 
 killed_while_joining() {
-  begin --install
+  VERB=join begin --control-plane --install
   reaches 'm[23]: joining the control plane' || return
   { kill -KILL "$runner"; wait "$runner"; } 2>/dev/null
   [ $? = 137 ]
@@ -67,15 +67,26 @@ has_group() {
   [ "$K8S" = 1.20.2 ] || { [ "$(kubectl get nodes -l disk=ssd -o 'jsonpath={.items[*].status.capacity.pods}')" = 60 ] &&
     lab ssh w1 'command -v arping && sysctl -n net.core.somaxconn | grep -x 4321'; }
 }
+migrate() {
+  printf 'apiVersion: kubeadm.k8s.io/v1beta1\nkind: ClusterConfiguration\ncontrolPlaneEndpoint: %s:6443\n---\n' $VIP | cat - "$W/kubeadm.good" >"$W/old.yaml"
+  rm "$LAB_RUN/kubeadm.yaml" && hactl config migrate --old-config "$W/old.yaml" --new-config "$LAB_RUN/kubeadm.yaml" --kubernetes-version "$K8S"
+}
+is_encrypted() { etcdctl m1 get "/registry/secrets/default/$1" | grep -ac k8s:enc:secretbox; }
 stage_create() {
-  must "apply is killed while control-plane nodes join" killed_while_joining
-  must "the same command makes the cluster" hactl apply --install --wait "${C[@]}"
+  must "config migrate converts an old kubeadm file" migrate
+  must "init creates the control plane" hactl init --install "${C[@]}"
+  must "join is killed while control-plane nodes join" killed_while_joining
+  must "the same command joins them" hactl join --control-plane --install --wait "${C[@]}"
+  [ "$K8S" = 1.20.2 ] ||
+    echo 'groups: {workers: {labels: {disk: ssd}, kubelet: {maxPods: 60}, packages: [iputils-arping], sysctls: {net.core.somaxconn: 4321}}}' >>"$W/hactl.yaml"
+  must "apply joins the worker" hactl apply --install "${C[@]}"
   must "4 nodes, 3 etcd members and one PKI, and nothing is left of the first run" created
   stage_ends
   holds "another apply changes no file" changes_nothing apply --install
   holds "verify passes" hactl verify "${C[@]}"
   holds "the worker has its group's label, setting, package and sysctl" has_group
   must "a Secret is written" kubectl create secret generic life --from-literal a=in-plain-words
+  holds "etcd has it encrypted" is_encrypted life
   holds "a node reaches the API through the Service kubernetes" ask_service w1 "https://$(service_address kubernetes)/livez"
   must "a Service with two pods is created" create_service
   holds "it answers" hello_answers m1
@@ -144,8 +155,10 @@ stage_bad_setting() {
   stage_ends
 }
 stage_good_setting() {
-  must "a setting of the kubelets is rolled out" with_setting kubelet.config.k8s.io/v1beta1 KubeletConfiguration 'maxPods: 77'
-  holds "diff is empty" hactl diff "${C[@]}"
+  echo 'security: {profile: cis-1.12}' >>"$W/hactl.yaml"
+  must "a setting of the kubelets and the CIS profile are rolled out" with_setting kubelet.config.k8s.io/v1beta1 KubeletConfiguration 'maxPods: 77'
+  sed -i /^security:/d "$W/hactl.yaml" && hardened=yes
+  holds "diff is empty, also without the profile's line" hactl diff "${C[@]}"
   stage_ends
 }
 
@@ -197,8 +210,13 @@ stage_maintain() {
   holds "only that server shows a new one" one_new
   lab ssh m2 systemctl start hactl-maintenance.timer
   holds "certs check finds none due" hactl certs check "${C[@]}"
+  echo 'maintenance: {snapshots: none}' | cat "$W/hactl.yaml" - >"$W/off.yaml"
+  must "another file turns the snapshots off" hactl apply --config "$W/off.yaml"
+  turned_off=yes
   stage_ends
 }
+saves_nothing() { local n; for n in $(masters); do lab ssh "$n" grep -Fx "\"tasks='certificates etcd'\"" /etc/hactl/maintenance.conf || return; done; }
+stays_off() { [ -z "$turned_off" ] || holds "the snapshots are still off on all nodes" saves_nothing; }
 
 nodes_are() { [ "$(kubectl get nodes -o name | cut -d / -f 2 | xargs | tee /dev/stderr)" = "$*" ]; }
 stage_replace() {
@@ -211,6 +229,7 @@ stage_replace() {
   holds "all run $release" within $PATIENCE all_run "v$release"
   holds "the API lists m4 in the place of m2" nodes_are m1 m3 m4 w1
   holds "etcd has 3 members" within $PATIENCE members_started 3
+  stays_off
   stage_ends
 }
 
@@ -224,7 +243,8 @@ stage_restore() {
   stage_ends
   holds "the cluster has exactly the snapshot's objects" objects_are "${written[@]}"
   holds "and its Secret" kubectl get secret life
-  holds "all nodes still have the profile" hactl verify --security "${C[@]}"
+  [ -z "$hardened" ] || holds "all nodes still have the profile" hactl verify --security "${C[@]}"
+  stays_off
   holds "the Service answers" hello_answers w1
 }
 
@@ -232,7 +252,7 @@ stage_restore() {
 guest() (
   # shellcheck source=/dev/null
   . "$TOP/tests/lab/hosted.sh"
-  sed -E '/^(kubernetesVersion|networkPlugin|maintenance|groups|reserve):/d; s/profile: cis-1.12/encryptSecrets: true/' "$W/hactl.yaml" >"$W/all.yaml"
+  sed -E '/^(kubernetesVersion|networkPlugin|groups):/d' "$W/hactl.yaml" >"$W/all.yaml"
   describe_guest a 7443 && guest_file a "$1" && hactl "${@:2}" --config "$W/a.yaml"
 )
 stage_host() {
@@ -259,11 +279,11 @@ stage_reset() {
 stage_earlier() {
   local command one=(--config "$W/one.yaml")
   must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
-  sed -E '/^(security|workers|maintenance|groups|reserve|gracefulShutdown):|name: (m[2-9]|w1),/d' "$W/hactl.yaml" >"$W/one.yaml"
+  sed -E '/^(workers|groups):|name: (m[2-9]|w1),/d' "$W/hactl.yaml" >"$W/one.yaml"
   must "the last release makes a cluster" last_release apply --install "${one[@]}"
   must "and a kubeconfig" last_release kubeconfig --out "$W/old.conf" "${one[@]}"
-  grep -E '^(maintenance|gracefulShutdown):' "$W/hactl.yaml" >>"$W/one.yaml"
-  must "this release adds its fields" hactl apply --install "${one[@]}"
+  must "this release applies the same file" hactl apply --install "${one[@]}"
+  holds "the node now renews and saves snapshots" lab ssh m1 grep -Fx "\"tasks='certificates snapshots'\"" /etc/hactl/maintenance.conf
   holds "the kubeconfig works" op kubectl --kubeconfig "$W/old.conf" get nodes
   must "keys rotate ca" hactl keys rotate ca --allow-outage --yes-destroy lab "${one[@]}"
   refuses 1 "the kubeconfig no longer does" 'logged in|credentials' -- op kubectl --kubeconfig "$W/old.conf" --insecure-skip-tls-verify get nodes
@@ -274,7 +294,7 @@ stage_earlier() {
 stage_proxies() {
   local n
   must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
-  sed -i -E '/^(endpoint|vip|security|workers):|name: w1,/d' "$W/hactl.yaml"
+  sed -i -E '/^(endpoint|vip|workers):|name: w1,/d' "$W/hactl.yaml"
   printf '%s\n' 'loadBalancer: local' "failover: {localAPI: $([ "$K8S" = 1.20.2 ] && echo false || echo true), nodeTimeout: 16s, evictAfter: 30s}" >>"$W/hactl.yaml"
   must "apply makes and verifies a cluster with proxies and fast failover" hactl apply --install "${C[@]}"
   holds "diff is empty" hactl diff "${C[@]}"
@@ -291,9 +311,5 @@ choose_stages "$ALL" ${1:+create} "$@"
   exit
 }
 fresh --bare 3 1
-printf '%s\n' 'security: {profile: cis-1.12}' 'gracefulShutdown: 20s' \
-  'maintenance: {renewCertificates: true, etcd: true, snapshots: {every: 12h}}' >>"$W/hactl.yaml"
-[ "$K8S" = 1.20.2 ] || printf '%s\n' 'reserve: auto' \
-  'groups: {workers: {labels: {disk: ssd}, kubelet: {maxPods: 60}, packages: [iputils-arping], sysctls: {net.core.somaxconn: 4321}}}' >>"$W/hactl.yaml"
 cp "$LAB_RUN/kubeadm.yaml" "$W/kubeadm.good"
 run_stages

@@ -90,12 +90,12 @@ burn() {
 }
 stage_busy() {
   burn busy-write-with-reserve
-  sed -i '/^reserve:/d' "$W/hactl.yaml"
+  echo 'reserve: none' >>"$W/hactl.yaml"
   must "the cluster loses its reserve" hactl apply --reconfigure "${C[@]}"
   burn busy-write-without
 }
 stage_without() {
-  sed -i '/^gracefulShutdown:/d' "$W/hactl.yaml"
+  echo 'gracefulShutdown: none' >>"$W/hactl.yaml"
   must "apply removes the unit" hactl apply "${C[@]}"
   MAY_FAIL=1 CLIENT=m1 beside_client reboot w1
   MAY_FAIL=1 beside_client reboot "$(leader)"

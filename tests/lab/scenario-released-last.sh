@@ -20,11 +20,9 @@ must "it saves a snapshot with the keys" last_release etcd snapshot --with-pki "
 
 holds "this release finds the cluster healthy" hactl status "${C[@]}"
 unnoticed apply
-sed -n '/^### Move from/,/^## / { /^   \x60\{3\}yaml/,/^   \x60\{3\}$/ s/^   \([a-z]\)/\1/p; /^## /q; }' "$TOP/CHANGELOG.md" >>"$W/hactl.yaml"
-unnoticed apply --from "$W/now"
-echo 'reserve: auto' >>"$W/hactl.yaml"
-unnoticed apply --reconfigure
-holds "status misses no new field" lacks 'maintenance-off|no-reserve' hactl status -o json "${C[@]}"
+printf '%s\n' 'maintenance: {etcd: true}' 'gracefulShutdown: 60s' 'reserve: auto' >>"$W/hactl.yaml"
+unnoticed apply --reconfigure --from "$W/now"
+holds "status misses no field" lacks 'unit-differs|no-reserve' hactl status -o json "${C[@]}"
 holds "diff is empty" hactl diff "${C[@]}"
 holds "the nodes save snapshots" hactl maintenance "${C[@]}"
 

@@ -45,7 +45,7 @@ holds "with the reserve, it outlasts a pod that takes all memory" suffer "$MEMOR
 shown <"$W/said"
 holds "and one that takes all process IDs" suffer "$PROCESSES"
 shown <"$W/said"
-sed -i '/^reserve:/d' "$W/hactl.yaml"
+sed -i 's/^reserve: auto/reserve: none/' "$W/hactl.yaml"
 must "it loses the reserve" within 200 hactl apply --reconfigure vm "${C[@]}"
 suffer "$MEMORY" | shown
 within 300 nodes_ready 2

@@ -31,6 +31,7 @@ had_no_error() {
 
 create() {
   fresh "$@"
+  secure 'encryptSecrets: false, signKubeletCertificates: false'
   must "a cluster is made" hactl apply "${C[@]}"
   must "clients use it" admin
   lab ssh m1 cat /etc/kubernetes/pki/ca.crt >"$W/ca.crt"
@@ -51,7 +52,7 @@ profile() {
   create 3 1
   refuses 7 "verify --security finds what is missing" '1\.2\.15' -- hactl verify --security "${C[@]}" && tail -n 2 "$W/said"
   must "it is saved" hactl etcd snapshot "$W/plain.db" "${C[@]}"
-  secure 'profile: cis-1.12'
+  secure 'profile: cis-1.12, encryptSecrets: true, signKubeletCertificates: true'
   fingerprint >"$W/before"
   refuses 6 "diff knows all three" 'not encrypted' 'serving certificate' profiling 'has mode 644' -- hactl diff "${C[@]}"
   refuses 6 "a dry run shows the stages" 'would sign' 'stage 3 of 3' -- hactl apply --reconfigure --dry-run "${C[@]}"
@@ -129,7 +130,7 @@ many() {
   show
   holds "    a snapshot does not have its text" hides_secrets
   must "it gets 10000 more" op "${CLIENT[@]}" fill $VIP 10000
-  secure 'signKubeletCertificates: true'
+  secure 'encryptSecrets: false'
   must "all are decrypted" peak_kib apply --reconfigure --allow-outage "${C[@]}"
   show
   # shellcheck disable=SC2016 # for awk

@@ -79,7 +79,7 @@ runner=''
 
 # begin [OPTION...]: hactl apply starts in the background, as $runner, and writes to $W/run.
 # shellcheck disable=SC2120 # few have options
-begin() { : >"$W/run"; exec_op setsid "$HACTL" apply --verbose "$@" --config "$W/hactl.yaml" </dev/null >"$W/run" 2>&1 & runner=$!; }
+begin() { : >"$W/run"; exec_op setsid "$HACTL" "${VERB:-apply}" --verbose "$@" --config "$W/hactl.yaml" </dev/null >"$W/run" 2>&1 & runner=$!; }
 runs() { kill -0 "$runner" 2>/dev/null; }
 
 # reaches REGEX: the run says it; not when the run ends before.

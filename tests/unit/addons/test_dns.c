@@ -11,9 +11,10 @@
 
 #define POD(node, ready) "{'spec':{'nodeName':'" node "'},'status':{'conditions':[{'type':'Ready','status':'" ready "'}]}}"
 
+#define OFF "failover: {localDNS: false}\n"
+
 static struct sim s;
 static struct told told;
-static enum inv_switch wish;
 static run_recipe *recipe;
 static struct api {
 	json_t *set;
@@ -70,7 +71,6 @@ static bool answer(struct sim *sim, const char *request, struct buf *body)
 
 static int with_wish(struct run *r, struct err *err)
 {
-	((struct inventory *)r->inv)->failover.local_dns = wish;
 	r->opt.upgrade.version = recipe == upgrade_cluster ? SIM_RELEASE : NULL;
 	if (recipe != steps_apply && recipe != upgrade_cluster && cluster_open(r, err) < 0)
 		return -1;
@@ -85,7 +85,7 @@ static bool run(run_recipe *what, enum inv_switch value)
 	size_t before = s.writes;
 
 	recipe = what;
-	wish = value;
+	s.fields = value == INV_KEEP ? NULL : value == INV_ON ? "failover: {localDNS: true}\n" : OFF;
 	if (run_recipe_on(&s, with_wish, &told, &why) < 0)
 		fail_msg("%s", why.msg);
 	return s.writes != before;
@@ -139,7 +139,7 @@ static void the_last_dns_stays(void **state)
 	(void)state;
 	run(addons_apply_dns, INV_ON);
 	api.is_scaled_down = true;
-	wish = INV_OFF;
+	s.fields = OFF;
 	for (int dry = 1; dry >= 0; dry--) {
 		auto_err struct err why = ERR_INIT;
 
@@ -179,6 +179,15 @@ static void an_earlier_snapshot_gets_it(void **state)
 	assert_false(run(addons_restore_dns, INV_KEEP));
 	run(addons_restore_dns, INV_ON);
 	assert_on("coredns:1");
+}
+
+static void a_restore_does_not_undo_an_off(void **state)
+{
+	(void)state;
+	run(steps_apply, INV_OFF);
+	run(addons_apply_dns, INV_ON); /* as the snapshot has it */
+	run(addons_restore_dns, INV_KEEP);
+	assert_false(api.set || api.prefers);
 }
 
 static void status_names_the_risks(void **state)
@@ -242,6 +251,8 @@ static int forget(void **state)
 	(void)state;
 	json_decref(api.set);
 	api = (struct api){ 0 };
+	for (int i = 0; i < SIM_NODES; i++)
+		sim_file(s.nodes + i, PLANE_CHOICES_FILE, "", 0600);
 	return 0;
 }
 
@@ -251,8 +262,9 @@ static int begin(void **state)
 		return -1;
 	sim_start_with(&s, SIM_PREVIOUS);
 	s.asked = answer;
+	s.fields = OFF;
 	assert_applies(&s, true);
-	return 0;
+	return forget(state);
 }
 
 static int end(void **state)
@@ -267,6 +279,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(apply_follows_the_field, forget),
 		cmocka_unit_test_teardown(the_last_dns_stays, forget),
+		cmocka_unit_test_teardown(a_restore_does_not_undo_an_off, forget),
 		cmocka_unit_test_teardown(obstacles_are_named, forget),
 		cmocka_unit_test_teardown(an_earlier_snapshot_gets_it, forget),
 		cmocka_unit_test_teardown(status_names_the_risks, forget),

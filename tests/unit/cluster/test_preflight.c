@@ -338,8 +338,11 @@ static void haproxy_needs_a_rule_of_apparmor(void **state)
 
 static void a_confined_curl_is_warned_of_for_each_field_that_needs_it(void **state)
 {
-	static const char *const fields[] = { "", "maintenance: {etcd: true}\n", "maintenance: {renewCertificates: true}\n",
-					      "maintenance: {snapshots: {every: 1h}}\n", "gracefulShutdown: 60s\n" };
+	static const char *const fields[] = { "maintenance: {etcd: false, renewCertificates: false, snapshots: none}\ngracefulShutdown: none\n",
+					      "maintenance: {renewCertificates: false, snapshots: none}\ngracefulShutdown: none\n",
+					      "maintenance: {etcd: false, snapshots: none}\ngracefulShutdown: none\n",
+					      "maintenance: {etcd: false, renewCertificates: false}\ngracefulShutdown: none\n",
+					      "maintenance: {etcd: false, renewCertificates: false, snapshots: none}\n" };
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {

@@ -4,13 +4,13 @@
 
 #include <sys/stat.h>
 
-#include "connect/ask.h"
 #include "keys/keys.h"
 #include "snapshot/restore.h"
 
 #define SECRETS 30
 #define RING ETC "pki/" PLANE_SECRETS_FILE
 #define ON GUEST_YAML "security: {encryptSecrets: true}\n"
+#define OFF GUEST_YAML "security: {encryptSecrets: false}\n"
 #define ROTATE "keys rotate secrets"
 
 static struct model {
@@ -21,8 +21,6 @@ static struct model {
 	int status;           /* and this answer, for each tenth Secret; or 0 */
 	const char *answer;
 	bool passes_trial;
-	int questions;
-	char reply; /* at the terminal; 0 without one */
 	int dies_at;          /* all requests fail after so many writes; 0: never */
 } m;
 
@@ -125,20 +123,6 @@ bool __wrap_snapshot_read(int fd, struct snapshot_content *out)
 	return true;
 }
 
-typeof(ask_is_possible) __wrap_ask_is_possible;
-typeof(ask_yes) __wrap_ask_yes;
-
-bool __wrap_ask_is_possible(void)
-{
-	return m.reply;
-}
-
-bool __wrap_ask_yes(const char *question)
-{
-	m.questions += strstr(question, "Turn these settings off?") != NULL;
-	return m.reply == 'y';
-}
-
 static void create(const char *file)
 {
 	memset(&m, 0, sizeof(m));
@@ -180,7 +164,7 @@ static void assert_refused(int status, const char *command, const char *text)
 static void encryption_goes_on_and_off(void **state)
 {
 	(void)state;
-	create(GUEST_YAML);
+	create(OFF);
 	save("etcd snapshot plain.db");
 	assert_refused(ERR_CONFIG, ROTATE, "encryptSecrets");
 	world_write("hactl.yaml", ON);
@@ -193,7 +177,7 @@ static void encryption_goes_on_and_off(void **state)
 	assert_settled(1, 1);
 	assert_true(m.rewrites == SECRETS && m.defrags == SIM_NODES);
 	hactl(0, "etcd restore plain.db --yes-destroy a");
-	world_write("hactl.yaml", GUEST_YAML);
+	world_write("hactl.yaml", OFF);
 	hactl(0, "apply --reconfigure");
 	assert_settled(0, 1);
 	assert_false(world_mentions(world_pod("control-plane", 0), "encryption-provider-config"));
@@ -240,7 +224,7 @@ static void no_key_retires_while_etcd_has_a_secret_of_it(void **state)
 	hactl(-1, ROTATE);
 	assert_said("the Secret team/s29 in its earlier form");
 	assert_refused(0, "keys status", "stage 2 of 3 is under way");
-	world_write("hactl.yaml", GUEST_YAML);
+	world_write("hactl.yaml", OFF);
 	assert_refused(ERR_FAILED, "apply --reconfigure", "finish it with 'hactl keys rotate secrets'");
 	assert_int_equal(m.unreadable, 0);
 }
@@ -270,47 +254,34 @@ static void snapshots_find_their_keys(void **state)
 	assert_settled(1, 2);
 }
 
-static void a_missing_line_decrypts_only_after_a_warning(void **state)
+static void a_missing_line_decrypts_nothing(void **state)
 {
 	(void)state;
-	create(ON);
-	assert_refused(0, "status -o json", "encryption-unprotected");
-	world_write("hactl.yaml", GUEST_YAML "security:\n  encryptSecrets:\n");
-	assert_refused(0, "apply --reconfigure", "stays on");
-	world_write("hactl.yaml", GUEST_YAML);
-	m.reply = 'n';
-	assert_refused(ERR_CHANGE, "diff", "decrypts all Secrets");
-	assert_refused(ERR_CHANGE, "apply", "decrypts all Secrets");
-	assert_refused(ERR_CHANGE, "apply --reconfigure --dry-run", "decrypts all Secrets");
-	assert_refused(ERR_INTERRUPTED, "apply --reconfigure", "cancelled");
-	m.reply = 'y';
-	hactl(0, "apply --reconfigure");
-	assert_int_equal(m.questions, 2);
-	assert_settled(0, 1);
-}
-
-static void protection_outlasts_files_and_restores(void **state)
-{
-	(void)state;
-	create(ON);
+	create(GUEST_YAML);
+	assert_settled(1, 1);
 	save("etcd snapshot a.db");
-	world_write("hactl.yaml", GUEST_YAML "security: {protect: true}\n");
-	assert_refused(ERR_CHANGE, "diff", "not recorded");
-	assert_refused(ERR_CHANGE, "apply --dry-run", "would record security.protect");
-	hactl(0, "apply");
+	world_write("hactl.yaml", GUEST_YAML "security:\n  encryptSecrets:\n  protect: false\n");
+	assert_refused(0, "apply --reconfigure", "nothing to change");
 	world_write("hactl.yaml", GUEST_YAML);
-	hactl(0, "status -o json");
-	assert_null(strstr(buf_str(&world.said), "encryption-unprotected"));
 	hactl(0, ROTATE);
 	hactl(0, "etcd restore a.db --yes-destroy a");
 	hactl(0, "apply --reconfigure");
 	assert_settled(1, 2);
-	world_write("hactl.yaml", GUEST_YAML "security: {encryptSecrets: false}\n");
+	world_write("hactl.yaml", OFF);
 	assert_refused(ERR_CHANGE, "apply --reconfigure --dry-run", "no longer encrypt");
-	world_write("hactl.yaml", GUEST_YAML "security: {encryptSecrets: true, protect: false}\n");
-	hactl(0, "apply");
+}
+
+static void an_off_outlasts_files_and_restores(void **state)
+{
+	(void)state;
+	create(GUEST_YAML);
+	save("etcd snapshot a.db");
+	world_write("hactl.yaml", OFF);
+	hactl(0, "apply --reconfigure");
 	world_write("hactl.yaml", GUEST_YAML);
-	assert_refused(ERR_CHANGE, "diff", "decrypts all Secrets");
+	hactl(0, "etcd restore a.db --yes-destroy a");
+	hactl(0, "apply --reconfigure");
+	assert_settled(0, 1);
 }
 
 static void a_decrypted_cluster_takes_an_encrypted_snapshot(void **state)
@@ -318,7 +289,7 @@ static void a_decrypted_cluster_takes_an_encrypted_snapshot(void **state)
 	(void)state;
 	create(ON);
 	save("etcd snapshot a.db");
-	world_write("hactl.yaml", GUEST_YAML "security: {encryptSecrets: false}\n");
+	world_write("hactl.yaml", OFF);
 	hactl(0, "apply --reconfigure");
 	assert_refused(ERR_CHANGE, "etcd restore a.db --dry-run", "the snapshot's keys");
 	hactl(0, "etcd restore a.db --yes-destroy a");
@@ -344,7 +315,7 @@ static void each_secret_that_cannot_be_rewritten_is_named(void **state)
 	};
 
 	(void)state;
-	create(GUEST_YAML);
+	create(OFF);
 	world_write("hactl.yaml", ON);
 	m.status = 404;
 	m.answer = "{\"details\": {\"kind\": \"secrets\"}}";
@@ -380,15 +351,15 @@ static void assert_turns_back(const char *from, const char *to, size_t active)
 static void an_unfinished_encryption_turns_back(void **state)
 {
 	(void)state;
-	create(GUEST_YAML);
-	assert_turns_back(GUEST_YAML, ON, 0);
+	create(OFF);
+	assert_turns_back(OFF, ON, 0);
 }
 
 static void an_unfinished_decryption_turns_back(void **state)
 {
 	(void)state;
 	create(ON);
-	assert_turns_back(ON, GUEST_YAML, 1);
+	assert_turns_back(ON, OFF, 1);
 }
 
 static void a_users_file_is_left_alone(void **state)
@@ -428,8 +399,8 @@ int main(void)
 		WORLD_TEST(a_rotation_continues_wherever_it_ends),
 		WORLD_TEST(no_key_retires_while_etcd_has_a_secret_of_it),
 		WORLD_TEST(snapshots_find_their_keys),
-		WORLD_TEST(a_missing_line_decrypts_only_after_a_warning),
-		WORLD_TEST(protection_outlasts_files_and_restores),
+		WORLD_TEST(a_missing_line_decrypts_nothing),
+		WORLD_TEST(an_off_outlasts_files_and_restores),
 		WORLD_TEST(a_decrypted_cluster_takes_an_encrypted_snapshot),
 		WORLD_TEST(each_secret_that_cannot_be_rewritten_is_named),
 		WORLD_TEST(an_unfinished_encryption_turns_back),

@@ -67,6 +67,7 @@ static void confinement_matters_on_workers_with_a_proxy(void **state)
 	assert_says(check, "selinux-denies: w1");
 	assert_heard("apparmor-denies: w1");
 	inv.load_balancer = INV_LB_HAPROXY;
+	inv.shutdown_ms = 0;
 	assert_quiet(check);
 }
 

@@ -124,6 +124,8 @@ static inline char *describe_file(const struct files *f, const char *path)
 	if (plane_matches(name, "@(admin.conf|etcd/ca.crt|etcd/healthcheck-client.*)"))
 		for (const char *line = text; *line; line = strchr(line, '\n') + 1)
 			buf_printf(&out, "status_%s=%.*s\n", strrchr(path, '/') + 1, (int)strcspn(line, "\n"), line);
+	if (!strcmp(name, PLANE_CHOICES_FILE))
+		buf_printf(&out, "own=record choices %s", text);
 	if (!strcmp(path, BEGUN))
 		buf_printf(&out, "begun=%s\n", text);
 	if (plane_matches(name, "@(ca.crt|sa.pub|hactl-retired.pem)"))

@@ -171,7 +171,8 @@ static int start(void **state)
 	site_start(state);
 	site.ran = run_marked;
 	site.tolerated = "";
-	write_local("hactl.yaml", HACTL_YAML "vip: {provider: none}\nschedulable: true\nsecurity: {encryptSecrets: true}\n");
+	write_local("hactl.yaml", HACTL_YAML "vip: {provider: none}\nschedulable: true\nsecurity: {encryptSecrets: true}\n"
+					     "maintenance: {renewCertificates: false, snapshots: none}\n");
 	assert_int_equal(keys_start(&ring, &err), 0);
 	EACH_SERVER(n) {
 		set_ring(n, &ring);

@@ -191,6 +191,7 @@ static int start(void **state)
 	if (setup(state) < 0)
 		return -1;
 	sim_start(&w.sim);
+	w.sim.fields = "failover: {localDNS: false}\n"; /* it has no CoreDNS */
 	assert_applies(&w.sim, true);
 	w.sim.asked = answer_map;
 	w.sim.ran = run_change;
@@ -866,7 +867,7 @@ static void a_kubelets_own_file_keeps_the_rest(void **state)
 	w.edit = "protectKernelDefaults: True\001kubeReserved: {pid: '1000'}";
 	w.runs[1].pods = 110;
 	w.wanted.v = 1;
-	assert_diff("lags kubelet.maxPods on 2; lags kubelet.maxPods on 1; 0 unstored");
+	assert_diff("lags maintenance on 3; lags gracefulShutdown on 3; lags kubelet.maxPods on 2; lags kubelet.maxPods on 1; 0 unstored");
 	assert_runs(settings_apply, &told);
 	assert_everywhere(w.wanted);
 	assert_non_null(strstr(sim_text(w.sim.nodes, STAGED "kubelet.yaml", NULL), "protectKernelDefaults: true"));
@@ -934,7 +935,7 @@ static int adopt_proxies(struct run *r, struct err *err)
 		w.sim.nodes[i].keepalived = false;
 		r->nodes[i].facts.asked_ms = 0;
 	}
-	assert_adopted(r, "198.18.0.1:6445", "*kind: Cluster\nloadBalancer: local\nschedulable*]\nkubeadm:*");
+	assert_adopted(r, "198.18.0.1:6445", "*kind: Cluster\nloadBalancer: local\ncontrolPlane*]\nkubeadm:*");
 	for (size_t i = 0; i < r->n; i++)
 		w.sim.nodes[i].keepalived = true;
 	return 0;

@@ -74,7 +74,7 @@ static struct fixture *healthy(size_t n)
 	c->inv = (struct inventory){ .path = (char *)"hactl.yaml", .name = "t", .endpoint = "10.0.0.9:6443", .endpoint_host = "10.0.0.9",
 				     .schedulable = true, .nodes = c->inv_nodes, .nnodes = n + 1, .ncontrol_plane = n };
 	c->inv.vip.address = "10.0.0.9";
-	c->inv.reserves = c->inv.maintenance.is_given = true;
+	c->inv.reserves = true;
 	c->run = (struct run){ .inv = &c->inv,
 			       .now = &c->now,
 			       .nodes = c->steps,

@@ -60,8 +60,7 @@ static inline void describe(const struct sim *s, const char *path, const char *k
 		s->api.port);
 	for (int i = 1; i <= SIM_NODES; i++)
 		fprintf(f, "%s  - {name: m%d, address: 127.0.1.1%d}\n", i == 3 && s->m3_is_worker ? "workers:\n" : "", i, i);
-	if (s->security)
-		fprintf(f, "security: %s\n", s->security);
+	fputs(s->fields ?: "", f);
 	if (!s->kubeadm_file || *s->kubeadm_file)
 		fprintf(f, "kubeadm: {config: %s%s%s}\n", kubeadm, s->files ? ", files: " : "", s->files ? s->files : "");
 	if (s->kubeadm_file)

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "sim.h"
+#include "own.h"
 
 #include "kubeadm/releases.h"
 #include "steps/kubeadm.h"
@@ -633,6 +634,7 @@ static int sim_effect(struct sim_node *n, const char *script)
 		return 0;
 	if (strstr(script, "\njob() {"))
 		sim_take_id(n, script, strlen(script));
+	own_follow(n, script);
 	if (strstr(script, "kubeadm init --config \"$config\"")) {
 		status = sim_kubeadm(n, script);
 		assert_true(status == 0 || status == SIM_BREAKS);
@@ -699,7 +701,7 @@ static void sim_tell_pki(const struct sim_node *n, const char *name, struct buf 
 	mode_t mode;
 
 	text = sim_text(n, name, &mode);
-	if (!text || (n->external_ca && !strcmp(name, "ca.key")))
+	if (!text || !*text || (n->external_ca && !strcmp(name, "ca.key")))
 		return;
 	pki_sha256(text, strlen(text), sha);
 	buf_printf(out, "pki=%s %s %o\n", name, sha, mode);
@@ -734,7 +736,7 @@ static void sim_tell_pods(const struct sim_node *n, struct buf *out)
 static void sim_tell_kubernetes(const struct sim_node *n, struct buf *out)
 {
 	static const char *const pki[] = { "ca.crt", "ca.key", "sa.key", "sa.pub", "front-proxy-ca.crt", "front-proxy-ca.key",
-					   "etcd/ca.crt", "etcd/ca.key", "hactl-protect.yaml", "/etc/kubernetes/admin.conf" };
+					   "etcd/ca.crt", "etcd/ca.key", PLANE_CHOICES_FILE, "/etc/kubernetes/admin.conf" };
 
 	if (remote_fake_text(n->fake, "/etc/kubernetes/admin.conf", NULL))
 		buf_puts(out, "has=admin.conf\n");
@@ -783,7 +785,8 @@ static void sim_tell_programs(const struct sim_node *n, struct buf *out)
 {
 	const char *has = n->sim->installed ? n->sim->installed : *n->sim->releases;
 
-	buf_printf(out, "curl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? n->sim->releases[n->new_kubeadm] : has,
+	buf_puts(out, n->lacks_curl ? "" : "curl=yes\n");
+	buf_printf(out, "nft=yes\narping=yes\nkeepalived=2.2.7\nkubeadm=%s\nkubelet=%s\n", n->new_kubeadm ? n->sim->releases[n->new_kubeadm] : has,
 		   n->new_kubelet ? n->sim->releases[n->new_kubelet] : n->sim->old_kubelets ? *n->sim->releases : has);
 }
 
@@ -839,6 +842,7 @@ static void sim_facts(const struct sim_node *n, struct buf *out)
 	sim_tell_file(n, "check_apiserver.sh", "/etc/keepalived/check_apiserver.sh", out);
 	sim_tell_kubernetes(n, out);
 	sim_tell_certs(n, out);
+	own_tell(n, out);
 	buf_printf(out, "clock=%lld.%03d\nend=1\n", now / 1000, (int)(now % 1000));
 }
 
@@ -881,7 +885,7 @@ static void sim_reach(struct sim_node *n, const struct remote_exec *e)
 static void sim_answer_survey(const struct sim_node *n)
 {
 	auto_free char *usual = buf_text("manager=apt\nid=debian\nmajor=12\narch=x86_64\ncontainer=yes\n"
-					 "programs=ip ping curl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
+					 "programs=ip ping curl openssl nft iptables conntrack pgrep modprobe containerd \nhas_cas=yes\n"
 					 "own_source=https://example.org/core:/stable:/v1.%d\n", releases_minor(*n->sim->releases));
 
 	remote_fake_answer(n->fake, "put manager", 0, n->survey ?: usual, "");

@@ -69,7 +69,7 @@ struct sim_node {
 	const char *kubelet; /* the version that the API lists until it is upgraded; NULL: the first */
 	const char *runtime; /* as the API lists it; may be NULL */
 	bool cordoned;
-	bool cgroup_v1;
+	bool cgroup_v1, lacks_curl;
 	bool external_ca; /* it has no ca.key */
 	char upgrading[32]; /* what a kubeadm upgrade that failed was to do */
 	char interrupted[24];
@@ -100,7 +100,7 @@ struct sim {
 	bool fail_everywhere, killed; /* and nothing else can, as if hactl had been killed; it was */
 	bool fail_late; /* the call has its effect, and the connection is lost before its answer */
 	const struct remote_log *log; /* of every connection; NULL: none */
-	const char *security; /* its value in hactl.yaml, or NULL */
+	const char *fields;   /* more lines of hactl.yaml, or NULL */
 	int64_t service_ms;   /* from when on nodes can connect to the Service kubernetes; 0: never */
 	bool m3_is_worker;    /* in hactl.yaml */
 	const char *files;    /* kubeadm.files in it, or NULL */

@@ -22,7 +22,7 @@
 	"mDMEXgyJwBYJKwYBBAHaRw8BAQdAWm/9pgbwNh+/zptAaSAFL0iKvGMPSWFJpdZJWnv7r0m0BHRlc3SIkAQTFggAOAIbAwULCQgH" \
 	"AgYVCgkICwIEFgIDAQIeAQIXgBYhBD4LczNpV8inm3Bynj9Qo1IFUNEDBQJrN+1HAAoJED9Qo1IFUNEDxFIBAMFh9G7qqKqrGHYv" \
 	"R7k0NMU6cVARVz2C8jo1PUISgfY+APwPbtasCBZoYAlgEFcxZVpAjeq90NCcKwcZVSc/8LtLBg=="
-#define PI "manager=apt\nid=ubuntu\nmajor=22\narch=aarch64\nkernel=5.15.0-1-raspi\nprograms=ip modprobe containerd \nhas_cas=yes\n"
+#define PI "manager=apt\nid=ubuntu\nmajor=22\narch=aarch64\nkernel=5.15.0-1-raspi\nprograms=ip openssl modprobe containerd \nhas_cas=yes\n"
 
 static struct sim s;
 static struct told told;
@@ -147,7 +147,7 @@ static void ip_and_tar_are_installed_and_a_lock_is_named(void **state)
 {
 	(void)state;
 	s.nodes[0].survey = "manager=apt\nlacks_tar=yes\n";
-	answer("extras='iproute2 tar'", 0, "Waiting for cache lock: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt)...\n");
+	answer("extras='openssl iproute2 tar'", 0, "Waiting for cache lock: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt)...\n");
 	assert_runs(install_tar);
 	assert_string_equal(told.noted, "waiting for the package manager's lock, held by process 7 (apt)");
 }

@@ -1,0 +1,178 @@
+#include <string.h>
+#include <unistd.h>
+
+#include "defaults/fields.h"
+#include "hosted/hosted.h"
+#include "inventory/safe.h"
+#include "kube/client.h"
+
+#define SETTLED "settled" /* beside the fields in inventory.origins */
+
+static bool has_server(const struct node *n)
+{
+	return n->inv->control_plane && n->facts.has_apiserver_manifest &&
+	       n->facts.interrupted != FACTS_INIT && n->facts.interrupted != FACTS_RESET;
+}
+
+bool defaults_has_plane(const struct run *r)
+{
+	return r->hosted ? hosted_exists(r->hosted) : run_any(r, has_server);
+}
+
+/* A CA alone is no cluster's: users bring their own. */
+static bool has_keys(const struct node *n)
+{
+	return n->inv->control_plane && facts_pki(&n->facts, "sa.key");
+}
+
+static bool brings_keys(const struct run *r)
+{
+	auto_free char *key = plane_pki_path(run_plane(r), "sa.key"),
+		       *copy = buf_text("%s%s", r->inv->kubeadm.files ?: "", key);
+
+	return r->inv->kubeadm.files && access(copy, F_OK) == 0;
+}
+
+static bool was_asked(const struct node *n)
+{
+	return n->facts.asked_ms || n->failed;
+}
+
+static bool may_hide_cluster(const struct node *n)
+{
+	return n->inv->control_plane && !n->facts.is_complete;
+}
+
+static bool is_running(const struct run *r)
+{
+	return defaults_has_plane(r) || run_any(r, has_keys) || brings_keys(r) ||
+	       (run_any(r, was_asked) && run_any(r, may_hide_cluster));
+}
+
+bool defaults_is_off(const struct field *f, const char *value)
+{
+	return !strcmp(value, inventory_off_value(f->name) ?: "");
+}
+
+const char *defaults_origin(const struct inventory *inv, const char *field)
+{
+	return kube_text(json_object_get(inv->origins, field), "origin");
+}
+
+static void note(const struct run *r, const struct field *f, const char *origin, const char *why)
+{
+	json_object_set_new(r->inv->origins, f->name,
+			    json_pack("{s:s, s:s}", "origin", origin, "why", why));
+}
+
+static bool set(const struct run *r, const struct field *f, const char *value)
+{
+	return value && inventory_set((struct inventory *)r->inv, f->name, value);
+}
+
+static const char *find_kept(struct run *r, const struct field *f, const json_t *record)
+{
+	const char *recorded = json_string_value(json_object_get(record, f->name));
+
+	if (!defaults_has_plane(r))
+		return recorded;
+	if (f->restarts)
+		return f->see(r) ?: recorded && defaults_is_off(f, recorded) ? recorded : nullptr;
+	return recorded ?: f->see(r);
+}
+
+static bool keep(struct run *r, const struct field *f, const json_t *record)
+{
+	const char *kept = find_kept(r, f, record);
+	bool is_off = kept && defaults_is_off(f, kept);
+
+	if ((is_off && f->parent && inventory_gives(r->inv, f->parent)) || !set(r, f, kept))
+		return false;
+	note(r, f, FROM_CLUSTER,
+	     is_off ? "it was turned off in this cluster" : "the cluster has it");
+	return true;
+}
+
+static void give_default(struct run *r, const struct field *f)
+{
+	auto_free char *obstacle = f->rule_out ? f->rule_out(r) : nullptr;
+
+	set(r, f, obstacle ? inventory_off_value(f->name) : inventory_safe_value(f->name));
+	note(r, f, obstacle ? LEFT_OUT : FROM_DEFAULT, obstacle ?: "the default");
+}
+
+/* record is NULL for a new cluster. What a cluster was seen to have stays, because the run's own
+ * work may hide it for a while. */
+static void resolve(struct run *r, const struct field *f, const json_t *record)
+{
+	if (inventory_gives(r->inv, f->name)) {
+		note(r, f, FROM_FILE, "hactl.yaml has it");
+	} else if (!strcmp(defaults_origin(r->inv, f->name), FROM_CLUSTER) ||
+		   (record && keep(r, f, record))) {
+		return;
+	} else if (!record || (f->spreads && f->spreads(r))) {
+		give_default(r, f);
+	} else {
+		set(r, f, inventory_off_value(f->name));
+		note(r, f, NEVER_CHOSEN, "the cluster runs without it");
+	}
+}
+
+int defaults_resolve(struct run *r, struct err *)
+{
+	if (json_object_get(r->inv->origins, SETTLED))
+		return 0;
+	auto_json json_t *record = is_running(r) ? defaults_read_record(r) : nullptr;
+
+	for (const struct field *f = defaults_fields; f->name; f++)
+		if (f->needs_nodes && r->inv->hosted.config)
+			set(r, f, inventory_off_value(f->name));
+		else
+			resolve(r, f, record);
+	defaults_conclude(r);
+	return 0;
+}
+
+static void tell_left_out(const struct run *r)
+{
+	auto_json json_t *by_reason = json_object();
+	const char *why;
+	json_t *names;
+
+	for (const struct field *f = defaults_fields; f->name; f++) {
+		if (strcmp(defaults_origin(r->inv, f->name), LEFT_OUT) != 0)
+			continue;
+		why = kube_text(json_object_get(r->inv->origins, f->name), "why");
+		const char *earlier = kube_text(by_reason, why);
+
+		json_object_set_new(by_reason, why,
+				    json_sprintf("%s%s%s", earlier, *earlier ? ", " : "",
+						 f->parent ?: f->name));
+	}
+	json_object_foreach(by_reason, why, names)
+		run_note(&r->all, "left out %s: %s", json_string_value(names), why);
+}
+
+static void tell_spread(const struct run *r)
+{
+	for (const struct field *f = defaults_fields; f->name && defaults_has_plane(r); f++) {
+		const char *off = inventory_off_value(f->name);
+
+		if (off && !strcmp(defaults_origin(r->inv, f->name), FROM_DEFAULT) &&
+		    !(f->parent && inventory_gives(r->inv, f->parent)) && !f->restarts)
+			run_note(&r->all, "%s is on by default; to turn it off, set it to %s in %s",
+				 f->parent ?: f->name, off, r->inv->path);
+	}
+}
+
+int defaults_settle(struct run *r, struct err *err)
+{
+	if (json_object_get(r->inv->origins, SETTLED))
+		return 0;
+	if (defaults_resolve(r, err) < 0)
+		return -1;
+	json_object_set_new(r->inv->origins, SETTLED, json_true());
+	tell_left_out(r);
+	tell_spread(r);
+	return 0;
+}
