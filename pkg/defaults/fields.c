@@ -28,7 +28,7 @@ static bool asks_for_profile(const struct run *r)
 	return r->inv->security.profile && inventory_gives(r->inv, "security.profile");
 }
 
-/* Returns a setting of facts-own.sh. What a worker says reaches no control plane's unit. */
+/* Returns a setting of facts-own.sh. Those of control-plane nodes come first. */
 static const char *setting(const struct run *r, const char *name, bool of_workers)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
@@ -322,6 +322,7 @@ void defaults_conclude(struct run *r)
 	inv->security.refuses_encryption = !inv->security.encrypts_secrets &&
 					   plane_matches(defaults_origin(inv, ENCRYPTS),
 							 "@(" FROM_FILE "|" FROM_CLUSTER ")");
-	if (!strcmp(defaults_origin(inv, "failover.localDNS"), NEVER_CHOSEN))
+	if (plane_matches(defaults_origin(inv, "failover.localDNS"),
+			  "@(" NEVER_CHOSEN "|" LEFT_OUT ")"))
 		inv->failover.local_dns = INV_KEEP; /* the API may not have answered */
 }

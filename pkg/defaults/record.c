@@ -77,8 +77,11 @@ static void enter(struct run *r, const struct field *f, json_t *record)
 	const char *origin = defaults_origin(r->inv, f->name);
 	bool is_off = defaults_is_off(f, value);
 
-	if (!*origin || (is_off && !plane_matches(origin, "@(" FROM_FILE "|" FROM_CLUSTER ")")))
+	if (!*origin || (is_off && !plane_matches(origin, "@(" FROM_FILE "|" FROM_CLUSTER ")"))) {
+		if (!defaults_has_plane(r)) /* an earlier attempt to create it may have had that */
+			json_object_del(record, f->name);
 		return;
+	}
 	if (is_off && f->restarts && defaults_has_plane(r) && f->see(r))
 		return; /* the wish has not been rolled out */
 	if (!is_off && inventory_is_secret(f->name))

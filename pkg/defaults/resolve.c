@@ -101,6 +101,16 @@ static void give_default(struct run *r, const struct field *f)
 	note(r, f, obstacle ? LEFT_OUT : FROM_DEFAULT, obstacle ?: "the default");
 }
 
+static void go_without(const struct run *r, const struct field *f)
+{
+	set(r, f, inventory_off_value(f->name));
+	if (defaults_has_plane(r) || defaults_is_off(f, inventory_safe_value(f->name)))
+		note(r, f, NEVER_CHOSEN, "the cluster runs without it");
+	else
+		note(r, f, LEFT_OUT,
+		     "a cluster with existing keys gets only what hactl.yaml asks for");
+}
+
 /* record is NULL for a new cluster. What a cluster was seen to have stays, because the run's own
  * work may hide it for a while. */
 static void resolve(struct run *r, const struct field *f, const json_t *record)
@@ -113,8 +123,7 @@ static void resolve(struct run *r, const struct field *f, const json_t *record)
 	} else if (!record || (f->spreads && f->spreads(r))) {
 		give_default(r, f);
 	} else {
-		set(r, f, inventory_off_value(f->name));
-		note(r, f, NEVER_CHOSEN, "the cluster runs without it");
+		go_without(r, f);
 	}
 }
 

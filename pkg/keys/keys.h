@@ -110,7 +110,9 @@ bool keys_will_verify(const struct node *n);
 const char *keys_why_unsigned(const struct node *n, int days);
 /* Without restarts, the caller restarts the kubelet next. Nodes can call it in parallel. */
 int keys_sign_kubelet(struct node *n, bool restarts, struct err *err) MUST_CHECK;
-/* Returns true if maintenance is on, and hactl has signed it for less than the CA's life. */
+/* Returns true if the cluster is to run unattended, so that these last as long as the CA. */
+bool keys_sign_for_good(const struct run *r);
+/* Returns true if it is, and hactl has signed this one for less. */
 bool keys_ends_early(const struct node *n);
 
 #endif

@@ -172,20 +172,25 @@ bool keys_will_verify(const struct node *n)
 	return strs_has(&hosts, address);
 }
 
+bool keys_sign_for_good(const struct run *r)
+{
+	return r->inv->maintenance.renews || r->hosts;
+}
+
 static int64_t next_expiry(const struct node *n)
 {
 	int64_t in_a_year = time(NULL) + n->facts.clock_early_ms / 1000 + 365 * DAY;
 	struct pki_block ca = { .expires = in_a_year };
 
 	pki_describe(&n->run->now->signer.ca, &ca, 1);
-	return ca.expires < in_a_year || n->run->inv->maintenance.renews ? ca.expires : in_a_year;
+	return ca.expires < in_a_year || keys_sign_for_good(n->run) ? ca.expires : in_a_year;
 }
 
 bool keys_ends_early(const struct node *n)
 {
 	const struct facts_cert *ca = facts_cert(&n->facts, "ca.crt");
 
-	return n->run->inv->maintenance.renews && ca && keys_has_signed(n) &&
+	return keys_sign_for_good(n->run) && ca && keys_has_signed(n) &&
 	       cert_of(n)->expires + DAY < ca->expires;
 }
 

@@ -56,7 +56,7 @@ static void plan_all(struct run *r, const char *version)
 /* Without it, the same files may build another release later, also after the loss of all nodes. */
 static void tell_pin(struct run *r, const char *version)
 {
-	if (version && !r->now->api && !r->hosts && !machine_given_version(r))
+	if (version && !r->now->api && !r->hosts && !strchr(machine_given_version(r) ?: "", '.'))
 		run_note(&r->all,
 			 "chose Kubernetes %s; to pin it, add 'kubernetesVersion: %s' to %s",
 			 version, version, r->inv->path);

@@ -154,7 +154,7 @@ static int64_t expiry(const struct buf *cert)
 /* Neither the kubelet nor maintenance can renew that one. */
 static bool ends_with_ca(const struct plan *p, const struct file *f)
 {
-	return p->node->run->inv->maintenance.renews && !strcmp(f->name, KUBELET CERTS_SELF_SIGNED);
+	return keys_sign_for_good(p->node->run) && !strcmp(f->name, KUBELET CERTS_SELF_SIGNED);
 }
 
 /* A power cut may have come between a key and its certificate. Some end when their CA does. */

@@ -306,6 +306,20 @@ static void list_strangers(struct settings_report *out, const struct run *r)
 			    r->now->members.v[i].name);
 }
 
+static bool has_cni(const struct node *n)
+{
+	return settings_is_known(n) && *n->facts.cni;
+}
+
+static void list_plugin(struct settings_report *out, const struct run *r)
+{
+	if (inventory_has_plugin(r->inv) && run_any(r, settings_is_known) && !run_any(r, has_cni))
+		add(out,
+		    plain(PLANE_COMMAND, "networkPlugin", strs_copy("no node has a network plugin"),
+			  APPLY),
+		    NULL);
+}
+
 static void list_uncompared(struct settings_report *out, const struct run *r)
 {
 	const struct steps_settings *s = &r->settings->read;
@@ -468,6 +482,7 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 	    list_proxies(out, r, err) < 0)
 		return -1;
 	list_servers(out, r);
+	list_plugin(out, r);
 	list_strangers(out, r);
 	list_uncompared(out, r);
 	return r->hosts ? list_hosted(out, r, err) : 0;

@@ -13,6 +13,19 @@
 #define LAG 5000
 #define IDLE_S 60
 
+static bool has_cni(const struct node *n)
+{
+	return n->facts.cni && *n->facts.cni;
+}
+
+static const char *advise_unready(const struct status *st, const struct status_node *n)
+{
+	if (!strstr(n->not_ready, "NetworkReady=false") || run_any(st->run, has_cni))
+		return "check 'journalctl -u kubelet' on the node";
+	return "set networkPlugin in hactl.yaml and run 'hactl apply', or install a plugin "
+	       "yourself";
+}
+
 static void judge_listed(struct status *st, const struct status_node *n)
 {
 	const struct kube_node *k = n->listed;
@@ -24,9 +37,8 @@ static void judge_listed(struct status *st, const struct status_node *n)
 			"not in the cluster, although it has a kubelet configuration");
 	else if (n->not_ready &&
 		 !(st->without_network && n->ssh.answer == STATUS_OK && !*n->node->facts.cni))
-		PROBLEM(n->node, "not-ready",
-			"not Ready: %s\ncheck 'journalctl -u kubelet' on the node",
-			*n->not_ready ? n->not_ready : "unknown reason");
+		PROBLEM(n->node, "not-ready", "not Ready: %s\n%s",
+			*n->not_ready ? n->not_ready : "unknown reason", advise_unready(st, n));
 }
 
 static void judge_taints(const struct status_node *n)

@@ -231,9 +231,20 @@ static void the_record_of_protect_moves(void **)
 static void existing_keys_count_as_a_running_cluster(void **)
 {
 	sim_file(s.nodes, "sa.key", s.sa.key_pem, 0600);
-	MEANS(NULL, "renewCertificates=true default", "reserve=none never-chosen", "encryptSecrets=false never-chosen");
+	MEANS(NULL, "renewCertificates=true default", "reserve=none left-out", "encryptSecrets=false left-out");
 	sim_file(s.nodes, PLANE_CHOICES_FILE, "{\"serial\": 2, \"reserve\": \"auto\", \"maintenance.snapshots.every\": \"none\"}\n", 0600);
 	MEANS(NULL, "reserve=auto cluster", "every=none cluster");
+}
+
+static void a_new_cluster_ignores_the_record_of_an_earlier_one(void **)
+{
+	sim_file(s.nodes, PLANE_CHOICES_FILE, "{\"serial\": 2, \"gracefulShutdown\": \"5m\", \"maintenance.etcd\": \"false\"}\n", 0600);
+	s.m3_is_worker = s.nodes[2].lacks_curl = true;
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	assert_int_equal(apply(&s, &told, &err), 0);
+	MEANS(NULL, "etcd=true cluster", "gracefulShutdown=none never-chosen");
 }
 
 static void a_default_that_cannot_work_is_left_out(void **)
@@ -268,6 +279,7 @@ int main(void)
 		TEST(a_wish_that_was_not_rolled_out_leaves_with_its_line),
 		TEST(the_record_of_protect_moves),
 		TEST(existing_keys_count_as_a_running_cluster),
+		TEST(a_new_cluster_ignores_the_record_of_an_earlier_one),
 		TEST(a_default_that_cannot_work_is_left_out),
 	};
 

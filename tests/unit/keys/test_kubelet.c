@@ -88,6 +88,24 @@ static void a_node_gets_only_its_own_names(void **state)
 	assert_gets(claim(3, "10.0.0.52"), "10.0.0.52");
 }
 
+static void a_hosted_clusters_worker_gets_the_life_of_the_ca(void **state)
+{
+	struct node *n = claim(2, "10.0.0.51");
+	struct facts_cert both[2];
+
+	(void)state;
+	inv.maintenance.renews = false;
+	assert_gets(n, "w1 10.0.0.51");
+	both[0] = served;
+	both[1] = (struct facts_cert){ .name = (char *)"ca.crt", .expires = served.expires + 3000 * 86400L };
+	n->facts.certs = both;
+	n->facts.ncerts = 2;
+	assert_false(keys_ends_early(n));
+	r.hosts = &r;
+	assert_true(keys_ends_early(n));
+	r.hosts = NULL;
+}
+
 static void it_is_for_no_client_and_ends_with_the_ca(void **state)
 {
 	struct node *n = claim(2, "10.0.0.51");
@@ -164,6 +182,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_node_gets_only_its_own_names),
+		cmocka_unit_test(a_hosted_clusters_worker_gets_the_life_of_the_ca),
 		cmocka_unit_test(it_is_for_no_client_and_ends_with_the_ca),
 		cmocka_unit_test(a_new_kubelet_is_signed_if_api_servers_verify_it),
 		cmocka_unit_test(a_users_certificate_stays_and_so_do_all_without_the_key),

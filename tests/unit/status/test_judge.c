@@ -525,6 +525,19 @@ static void a_holder_that_was_not_reached_may_be_the_one(void **state)
 	end(c);
 }
 
+static void a_cluster_without_a_plugin_is_told_the_field(void **state)
+{
+	struct fixture *c = healthy(3);
+
+	(void)state;
+	c->st.nodes[2].not_ready = "KubeletNotReady: NetworkReady=false";
+	for (size_t i = 0; i < c->run.n; i++)
+		c->steps[i].facts.cni = (char *)"";
+	status_judge(&c->st);
+	assert_said(c, false, "set networkPlugin in hactl.yaml", NULL);
+	end(c);
+}
+
 static void a_node_that_is_down_is_named_and_so_is_what_is_left(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -882,6 +895,7 @@ int main(void)
 		cmocka_unit_test(an_haproxy_that_stopped_is_a_problem_and_one_that_does_not_start_a_risk),
 		cmocka_unit_test(an_unreachable_node_gets_its_advice_once),
 		cmocka_unit_test(a_holder_that_was_not_reached_may_be_the_one),
+		cmocka_unit_test(a_cluster_without_a_plugin_is_told_the_field),
 		cmocka_unit_test(a_node_that_is_down_is_named_and_so_is_what_is_left),
 		cmocka_unit_test(a_member_that_is_cut_off_is_no_lost_quorum),
 		cmocka_unit_test(lost_quorum_is_said_once_with_the_numbers),

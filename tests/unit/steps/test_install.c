@@ -105,6 +105,10 @@ static void a_chosen_release_comes_with_the_line_that_pins_it(void **state)
 	answer("how='gone'", 0, "update it\n"); /* ends the run before other notes */
 	assert_int_equal(run_recipe_on(&s, prepare, &told, &why), -1);
 	assert_has(told.noted, "add 'kubernetesVersion: v1.37.2'");
+	version = "stable";
+	err_clear(&why);
+	assert_int_equal(run_recipe_on(&s, prepare, &told, &why), -1);
+	assert_has(told.noted, "add 'kubernetesVersion: v1.37.2'");
 	version = "stable-1.37";
 	err_clear(&why);
 	assert_int_equal(run_recipe_on(&s, prepare, &told, &why), -1);
