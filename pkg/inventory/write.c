@@ -466,12 +466,12 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 	if (!rc) {
 		choose_subnets(&d);
 		share(&d);
-		buf_puts(out, d.full ?
-				      "# Commented-out fields show the default or an example.\n"
-				      "# 'hactl help config schema' shows how to get completion in "
-				      "an editor.\n" :
-				      "# 'hactl config explain defaults' shows what else this "
-				      "cluster gets. See hactl.yaml(5).\n");
+		buf_puts(out, d.full ? "# Commented-out fields show the default or an example.\n" :
+				       "# 'hactl config explain defaults' shows what else this "
+				       "cluster gets. See hactl.yaml(5).\n");
+		buf_puts(
+			out,
+			"# 'hactl help config schema' shows how to get completion in an editor.\n");
 		add_keys(out, &d, inv_root_keys, 0);
 	}
 	free(d.hosts);
