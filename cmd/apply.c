@@ -71,7 +71,7 @@ static const struct problem *find_pending(const struct run *r, int64_t since_ms)
 {
 	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems;
 	     p++)
-		if (!p->risk && !p->cause && !p->node->skipped &&
+		if (!p->risk && !p->cause && !p->node->skipped && !p->row->stays &&
 		    (may_pass(p) || clock_ms() < since_ms + PASSING_MS))
 			return p;
 	return NULL;

@@ -218,8 +218,7 @@ static int run_verify(const void *data, char **operands, struct err *err)
 				   .recipe = fetch,
 				   .data = &f,
 				   .quiet = true,
-				   .sums_up = true,
-				   .not_hosted = true };
+				   .sums_up = true };
 	int rc;
 
 	o.name = *operands;

@@ -65,7 +65,8 @@ static int check_member(const char *name, const struct inventory *inv, struct er
 
 	if (inv->hosted.config)
 		return err_set(err, ERR_USAGE,
-			       "a hosted cluster is restored from a file; copy "
+			       "a hosted cluster is restored from a snapshot; if 'hactl etcd "
+			       "snapshots' lists none, copy "
 			       "/var/lib/hactl/hosted/%s/etcd/member/snap/db from a host, and use "
 			       "it with --skip-hash-check",
 			       inv->name);

@@ -35,7 +35,7 @@ static void print_table(const struct run *r, const struct snapshot_store *all)
 		width = (int)strlen(n->name) > width ? (int)strlen(n->name) : width;
 	if (!all->n) {
 		printf("no snapshots on the nodes; %s\n",
-		       r->inv->maintenance.every_ms ?
+		       r->guest || r->inv->maintenance.every_ms ?
 			       "check 'hactl status'" :
 			       "set maintenance.snapshots in hactl.yaml to get some");
 		return;
@@ -48,10 +48,11 @@ static void print_table(const struct run *r, const struct snapshot_store *all)
 		       s->revision, (double)s->size / 1e6, s->is_copied ? "yes" : "no");
 }
 
-static int list(struct run *r, struct err *err)
+static int list(struct run *own, struct err *err)
 {
+	const struct run *r = run_machines(own);
 	struct snapshot_store all = { 0 };
-	int rc = node_connect_all(r, err), reached = 0;
+	int rc = node_connect_all(own, err), reached = 0;
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n && rc == 0; n++)
 		if (n->remote && ++reached && snapshot_list_stored(n, &all, err) < 0)
@@ -59,9 +60,9 @@ static int list(struct run *r, struct err *err)
 	if (rc == 0 && !reached)
 		rc = err_set(err, ERR_CONNECT,
 			     "cannot reach any control-plane node; use a copy from copyCommand");
-	run_flush(r);
+	run_flush(own);
 	if (rc == 0)
-		(session_is_json(r->data) ? print_json : print_table)(r, &all);
+		(session_is_json(own->data) ? print_json : print_table)(r, &all);
 	free(all.v);
 	return rc;
 }
@@ -74,7 +75,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.recipe = list,
 		.data = (void *)data,
 		.quiet = true,
-		.not_hosted = true,
 	};
 
 	(void)operands;
@@ -86,7 +86,8 @@ const struct cli_cmd cmd_etcd_snapshots = {
 	.summary = "list the snapshots that the nodes have saved",
 	.description = "Lists what maintenance.snapshots has saved on the control-plane nodes that "
 		       "hactl reaches, "
-		       "the oldest first. Needs no API. 'hactl etcd verify' and 'hactl etcd "
+		       "the oldest first; for a hosted cluster, what its hosts have saved of it. "
+		       "Needs no API. 'hactl etcd verify' and 'hactl etcd "
 		       "restore' take a name from the first column. "
 		       "Choose by the time: the newest snapshot may be from after the accident.",
 	.examples = "hactl etcd snapshots\nhactl etcd restore m2:20270104T120031Z",

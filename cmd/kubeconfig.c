@@ -10,7 +10,9 @@
 #include "base/duration.h"
 #include "base/file.h"
 #include "cmd.h"
+#include "hosted/hosted.h"
 #include "kubeconfig.h"
+#include "pki/sign.h"
 #include "remote/frame.h"
 #include "remote/transport.h"
 #include "session/session.h"
@@ -40,7 +42,8 @@ static const struct cli_opt opts[] = {
 		 "counts days; needs --out "
 		 "(default: a year)"),
 	OPT_FLAG(struct kubeconfig_opts, admin, 0, "admin",
-		 "use the certificate of admin.conf instead of a new one"),
+		 "use the certificate of admin.conf instead of a new one; in a hosted cluster, "
+		 "a copy for a year"),
 	SESSION_OPT_TIMEOUT,
 	OPT_END,
 };
@@ -64,7 +67,8 @@ static int choose_client(const struct kubeconfig_opts *o, const struct kube_conf
 {
 	if (pki_client(ADMIN_CONF, buf_str(&admin->cert), admin->cert.len, who, err) < 0)
 		return -1;
-	snprintf(who->user, sizeof(who->user), "%s", o->user ? o->user : session_user());
+	if (!o->admin)
+		snprintf(who->user, sizeof(who->user), "%s", o->user ? o->user : session_user());
 	if (o->group)
 		snprintf(who->groups, sizeof(who->groups), "%s", o->group);
 	return 0;
@@ -84,6 +88,18 @@ int kubeconfig_sign(const struct run *run, const struct pki_client *who, int min
 				out, err);
 }
 
+/* A hosted cluster's admin.conf lasts as long as its CA, which is too long for a copy. */
+static bool lasts_years(const struct run *run, const struct kube_config *admin)
+{
+	auto_wipe struct buf key = BUF_INIT;
+	struct pki_block cert = { .expires = 0 };
+
+	if (run->hosted)
+		hosted_read_key(run->hosted, "pki/ca.key", &key);
+	pki_describe(&admin->cert, &cert, 1);
+	return key.len && cert.expires > time(NULL) + 366 * 86400LL;
+}
+
 static int make_config(struct run *run, struct kube_config *out, struct err *err)
 {
 	const struct kubeconfig_opts *o = run->data;
@@ -94,7 +110,7 @@ static int make_config(struct run *run, struct kube_config *out, struct err *err
 
 	if (kube_config_read(ADMIN_CONF, buf_str(admin_conf), admin_conf->len, &admin, err) < 0)
 		return -1;
-	if (o->admin) {
+	if (o->admin && !lasts_years(run, &admin)) {
 		*out = admin;
 		admin = (struct kube_config){ 0 };
 		return 0;

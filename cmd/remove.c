@@ -62,10 +62,12 @@ static int confirm(struct run *r, struct err *err)
 		return err_set(err, ERR_QUORUM,
 			       "no control-plane node would be left; use 'hactl reset' to delete "
 			       "the cluster");
-	maintenance_note_snapshots(r, is_removed,
-				   round_keeps_a_snapshot(r) ?
-					   "the reset deletes the scheduled ones" :
-					   "they move to a node that stays, if that has none");
+	const char *fate = round_keeps_a_snapshot(r) ?
+				   "the reset deletes the scheduled ones" :
+				   "they move to a node that stays, if that has none";
+
+	maintenance_note_snapshots(r, is_removed, fate);
+	maintenance_note_guests(r, is_removed, fate);
 	run_flush(r);
 	list = strs_join(&names, ", ");
 	buf_puts(&question, "This ");

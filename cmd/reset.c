@@ -44,7 +44,13 @@ static int reset(struct run *r, struct err *err)
 			      &(struct hosted_loss){ .all = "deletes", .agrees = o->with_hosted },
 			      err) < 0)
 		return -1;
-	maintenance_note_snapshots(r, NULL, "the reset deletes them");
+	if (r->hosted && hosted_open(r, err) < 0)
+		return -1;
+	maintenance_note_snapshots(r, NULL,
+				   r->hosted && !hosted_exists(r->hosted) ?
+					   "they stay for a restore, so delete them yourself" :
+					   "the reset deletes them");
+	maintenance_note_guests(r, NULL, "the reset deletes them");
 	if (steps_reset_all(r, err) < 0)
 		return -1;
 	if (run_plane(r)->external_etcd)
@@ -58,7 +64,10 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 	const struct reset_opts *o = data;
 	auto_free char *what =
 		buf_text("This deletes cluster '%s' with all its data%s, and resets %zu machines.",
-			 inv->name, inv->maintenance.every_ms ? " and the nodes' snapshots" : "",
+			 inv->name,
+			 inv->hosted.config        ? " and the hosts' snapshots of it" :
+			 inv->maintenance.every_ms ? " and the nodes' snapshots" :
+						     "",
 			 inv->nnodes);
 
 	if (o->run.dry_run && !o->yes_destroy)

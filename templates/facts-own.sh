@@ -19,7 +19,7 @@ done
 [ ! -f "$pki_dir/hactl-protect.yaml" ] || put own "record protect - $(tail -n 1 "$pki_dir/hactl-protect.yaml")"
 for f in /etc/hactl/maintenance.conf /etc/hactl/shutdown.conf; do
 	[ ! -f $f ] || while IFS="'" read -r name line _; do
-		case $name in tasks= | every= | keep= | copy_timeout= | limit=) put own "setting ${name%=} $line" ;; esac
+		case $name in tasks= | every= | keep= | copy_timeout= | limit= | hosted=) put own "setting ${name%=} $line" ;; esac
 	done <$f
 done
 ! IFS= read -r line 2>/dev/null </etc/hactl/maintenance.copy || put own "setting copy $line"
@@ -35,6 +35,14 @@ for f in /run/hactl-maintenance/*.waits; do
 done
 set -- /var/lib/hactl/snapshots/[0-9]*
 [ ! -d "$1" ] || put own "count snapshots $#"
+for f in /var/lib/hactl/snapshots/hosted/*; do
+	set -- "$f"/[0-9]*
+	[ ! -d "$1" ] || put own "saved ${f##*/} $#"
+done
+# Since when the node has each hosted cluster's member.
+for f in /var/lib/hactl/hosted/*; do
+	[ ! -d "$f/etcd/member" ] || put own "replica ${f##*/} $(stat -c %Y "$f/etcd")"
+done
 have openssl || put lacks_openssl yes
 
 # shellcheck disable=SC2016 # dpkg's format

@@ -14,8 +14,9 @@ fail() { echo "$*" >&2 && exit 1; }
 # Prints their paths below $dir, which have no spaces.
 copies() (
 	cd $dir 2>/dev/null || exit 0
-	for copy in etcd-[0-9]*T*Z repaired/[0-9]*T*Z hosted/*/etcd-[0-9]*T*Z snapshots/[0-9]*T*Z-* \
-		${snapshots:+snapshots/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]}; do
+	serial='[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]'
+	for copy in etcd-[0-9]*T*Z repaired/[0-9]*T*Z hosted/*/etcd-[0-9]*T*Z snapshots/[0-9]*T*Z-* snapshots/hosted/*/[0-9]*T*Z-* \
+		${snapshots:+snapshots/$serial snapshots/hosted/*/$serial}; do
 		case $copy in *[!A-Za-z0-9./-]*) continue ;; esac
 		[ -L "$copy" ] || [ ! -d "$copy" ] || mountpoint -q "$copy" || [ -z "$(find "$copy" -xdev ! -type d | head -n 1)" ] || echo "$copy"
 	done

@@ -17,11 +17,11 @@ groups:
       - alert: SnapshotIsMissing
         expr: absent(hactl_etcd_snapshot_seconds) and on () absent(hactl_maintenance_success_seconds{task="snapshots"})
         for: 2d
-      - alert: MaintenanceFails # or is overdue; the tasks are certificates, etcd, snapshots and copy
+      - alert: MaintenanceFails # or is overdue; the tasks are certificates, etcd, snapshots and copy, also for hosted clusters
         expr: hactl_maintenance_failing == 1
         for: 30m
-      - alert: CertificateExpires
-        expr: hactl_certificate_expiry_seconds - time() < 14 * 86400
+      - alert: CertificateExpires # with a short certificateValidityPeriod, rely on ClusterProblem instead
+        expr: (hactl_certificate_expiry_seconds or hactl_hosted_certificate_expiry_seconds) - time() < 14 * 86400
       - alert: ClusterProblem
         expr: hactl_problem{risk="0"} == 1
         for: 5m

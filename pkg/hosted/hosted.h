@@ -105,6 +105,12 @@ int hosted_list_drift(const struct hosted *g, struct strs *out, struct err *err)
 /* A step that writes kubeadm-config from the record, if the guest's API is open. */
 int hosted_publish(struct run *r, struct err *err);
 
+/* ---- period.c ---- */
+
+bool hosted_ends_before_ca(const struct hosted *g, const struct facts_cert *c);
+/* Returns the first certificate that a renewal would extend to the end of the CA, or NULL. */
+const struct facts_cert *hosted_find_short_lived(const struct hosted *g);
+
 /* ---- look.c ---- */
 
 struct hosted_replica {
@@ -194,6 +200,8 @@ int hosted_scrub(struct run *r, struct err *err);
 int hosted_stop(struct hosted *g, struct err *err) MUST_CHECK;
 /* Starts etcd with the data on one host as the only member, and an API server beside it. */
 int hosted_start_alone(struct hosted *g, struct node *host, struct err *err) MUST_CHECK;
+/* Deletes the snapshots only of a guest that exists. Those of a lost one may be all that is left.
+ */
 int hosted_remove(struct run *r, struct err *err);
 
 /* ---- place.c ---- */

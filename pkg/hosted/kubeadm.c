@@ -236,6 +236,7 @@ int hosted_make_keys(struct hosted *g, const struct hosted_wish *wish, struct er
 	 * new one restarts the API servers. */
 	if (!json_object_get(keys, DIR "pki/apiserver.crt"))
 		add_hosts(g, settings, "apiServer/certSANs");
+	hosted_set_period(g, settings);
 	made = call(g,
 		    &(struct call){
 			    .how = "keys", .settings = settings, .keys = keys, .files = files },

@@ -7,6 +7,7 @@
 
 #define SCRUB_MS (15 * 60 * 1000)
 #define GONE_MS (3 * 60 * 1000)
+#define SNAPSHOTS "/var/lib/hactl/snapshots/hosted/"
 
 static int wait_for_endpoint(struct hosted *g, struct err *err)
 {
@@ -206,8 +207,9 @@ static int abandon_pods(const struct hosted *g, struct err *err)
 		if (n->remote || !hosted_is_host(n))
 			continue;
 		run_warn(&g->run->all,
-			 "the host %s is unreachable, and keeps %s; delete that if it comes back",
-			 n->name, g->dir);
+			 "the host %s is unreachable, and keeps %s and " SNAPSHOTS
+			 "%s; delete them if it comes back",
+			 n->name, g->dir, g->name);
 		if (kube_delete(g->hosts->now->api, path, err) < 0)
 			return -1;
 	}
@@ -245,16 +247,31 @@ static int close_ports(const struct hosted *g, struct err *err)
 	return 0;
 }
 
+/* Comes before the record goes, which shows that they are not the remains of a lost cluster. */
+static int delete_snapshots(const struct hosted *g, struct err *err)
+{
+	auto_free char *script = buf_text("%sdelete_snapshots " SNAPSHOTS "\"${dir##*/}\"",
+					  tmpl_text("state.sh"));
+
+	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++)
+		if (n->remote && hosted_exists(g) && hosted_run(g, n, script, NULL, err) < 0)
+			return -1;
+	return 0;
+}
+
 static int remove_all(struct node *all, struct err *err)
 {
 	struct hosted *g = all->run->hosted;
 	auto_free char *script =
 		buf_text("%sdelete_guest \"$dir\" || exit\n"
 			 "rm -rf /var/log/pods/\"$space\"_* /var/log/containers/*_\"$space\"_*\n"
+			 "rm -f /var/lib/hactl/maintenance/*.\"${dir##*/}\".result "
+			 "/run/hactl-maintenance/*.\"${dir##*/}\".*\n"
 			 "rmdir \"${dir%%/*}\" 2>/dev/null || :",
 			 tmpl_text("state.sh"));
 
-	if (hosted_stop(g, err) < 0 || close_ports(g, err) < 0 || delete_namespace(g, err) < 0)
+	if (hosted_stop(g, err) < 0 || close_ports(g, err) < 0 || delete_snapshots(g, err) < 0 ||
+	    delete_namespace(g, err) < 0)
 		return -1;
 	for (struct node *n = g->hosts->nodes; n < g->hosts->nodes + g->hosts->n; n++) {
 		n->stale = true;

@@ -9,6 +9,8 @@
 #define HOSTED_LABEL "hactl/hosted"      /* of its objects; the value is the guest's name */
 #define HOSTED_REVISION "hactl/revision" /* of pods: a checksum of all that they are made from */
 #define HOSTED_ROOT "/var/lib/hactl/hosted/"
+#define HOSTED_PERIOD "certificateValidityPeriod" /* a setting */
+#define HOSTED_OWN_PERIOD "ownPeriod"             /* in the record, if the operator has set that */
 #define HOSTED_START_MS (4 * 60 * 1000)
 
 /* ---- state.c ---- */
@@ -35,6 +37,10 @@ const char *hosted_find_editor(const struct hosted *g, enum hosted_object set);
 
 /* Sets now->recorded of a guest's run. */
 void hosted_share_settings(const struct hosted *g);
+/* Keeps the result of hosted_write_kubeadm_file() in the record, for the hosts' snapshots. */
+int hosted_note_kubeadm_file(struct hosted *g, struct err *err) MUST_CHECK;
+/* A step that does so for all guests of a management cluster. */
+int hosted_note_kubeadm_files(struct run *r, struct err *err) MUST_CHECK;
 /* Returns the record's files, with the given ones over them. The caller frees them. */
 json_t *hosted_merge_files(const struct hosted *g, const json_t *given);
 /* Refuses a damaged file in the place of encryption keys. */
@@ -96,6 +102,13 @@ int hosted_make_keys(struct hosted *g, const struct hosted_wish *wish, struct er
 /* Returns kubeadm's static pods, by their names. The caller frees them. */
 json_t *hosted_make_pods(struct hosted *g, const struct hosted_wish *wish, struct err *err)
 	MUST_CHECK;
+
+/* ---- period.c ---- */
+
+/* Returns true if the operator's kubeadm file sets a period or, without that file, has set one. */
+bool hosted_has_own_period(const struct hosted *g);
+/* Lets new certificates end with the CA, unless the operator has chosen a period. */
+void hosted_set_period(const struct hosted *g, json_t *settings);
 
 /* ---- pods.c ---- */
 

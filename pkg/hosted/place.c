@@ -276,5 +276,9 @@ STEP(place, .name = "hosted-place", .doing = "placing hosted control planes on t
 
 int hosted_place(struct run *r, struct err *err)
 {
-	return r->hosted || hosted_has_guests(r) ? place(&r->all, err) : 0;
+	if (r->hosted)
+		return place(&r->all, err);
+	if (!hosted_has_guests(r))
+		return 0;
+	return place(&r->all, err) < 0 ? -1 : hosted_note_kubeadm_files(r, err);
 }

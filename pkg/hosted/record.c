@@ -7,6 +7,7 @@
 
 #define MAPS "/api/v1/namespaces/kube-system/configmaps"
 #define COPY MAPS "/kubeadm-config"
+#define KUBEADM_FILE "kubeadmFile" /* in the record, as base64 */
 #define MAX_DRIFTS 40
 #define MAX_LINE 600
 
@@ -77,6 +78,8 @@ void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out)
 					   "InitConfiguration", "patches", "directory",
 					   hosted_text(g, "patches"));
 
+	if (plane_is_default(settings, HOSTED_PERIOD) && !*hosted_text(g, HOSTED_OWN_PERIOD))
+		json_object_del(settings, HOSTED_PERIOD); /* it would count as a choice */
 	plane_write_doc(settings, PLANE_CLUSTER, out);
 	if (!*hosted_text(g, "patches"))
 		return;
@@ -87,6 +90,57 @@ void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out)
 int hosted_put_text(struct hosted *g, const char *field, const char *text, struct err *err)
 {
 	return hosted_note(g, json_pack("{s:s}", field, text), err);
+}
+
+/* The caller frees it. */
+static char *encode_kubeadm_file(const struct hosted *g)
+{
+	auto_wipe struct buf text = BUF_INIT, base64 = BUF_INIT;
+
+	hosted_write_kubeadm_file(g, &text);
+	pki_base64_encode(buf_str(&text), text.len, &base64);
+	return strs_copy(buf_str(&base64));
+}
+
+static int has_kubeadm_file(struct hosted *g, struct node *, struct err *)
+{
+	auto_free char *file = encode_kubeadm_file(g);
+
+	return run_done_if(!strcmp(file, hosted_text(g, KUBEADM_FILE)),
+			   "the record of %s lacks its kubeadm file", g->name);
+}
+
+int hosted_note_kubeadm_file(struct hosted *g, struct err *err)
+{
+	auto_free char *file = encode_kubeadm_file(g);
+
+	if (!strcmp(file, hosted_text(g, KUBEADM_FILE)))
+		return 0;
+	return hosted_put_text(g, KUBEADM_FILE, file, err);
+}
+
+static int give_kubeadm_file(struct hosted *g, struct node *, struct err *err)
+{
+	return hosted_note_kubeadm_file(g, err) < 0 ? -1 : 1;
+}
+
+static int check_files(struct node *all, struct err *err)
+{
+	return hosted_each(all, has_kubeadm_file, err);
+}
+
+static int note_files(struct node *all, struct err *err)
+{
+	return hosted_each(all, give_kubeadm_file, err) < 0 ? -1 : 0;
+}
+
+STEP(note_all, .name = "hosted-record", .doing = "preparing the hosted clusters' snapshots",
+     .action = "prepare the hosted clusters' snapshots",
+     .done = "prepared the hosted clusters' snapshots", .check = check_files, .apply = note_files);
+
+int hosted_note_kubeadm_files(struct run *r, struct err *err)
+{
+	return note_all(&r->all, err);
 }
 
 int hosted_put_setting(struct hosted *g, const char *key, const char *value, struct err *err)

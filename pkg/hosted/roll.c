@@ -74,11 +74,14 @@ static int store(struct hosted *g, const struct hosted_wish *wish, struct err *e
 			return -1;
 	if (wish->restarts && hosted_put(g, HOSTED_BALANCER, hosted_describe_balancer(g), err) < 0)
 		return -1;
-	return hosted_note(g,
-			   json_pack("{s:s, s:s, s:s}", "patches", hosted_patches(g), "settings",
-				     settings, "version",
-				     kube_text(wish->settings, "kubernetesVersion")),
-			   err);
+	if (hosted_note(g,
+			json_pack("{s:s, s:s, s:s, s:s}", "patches", hosted_patches(g), "settings",
+				  settings, "version",
+				  kube_text(wish->settings, "kubernetesVersion"), HOSTED_OWN_PERIOD,
+				  hosted_has_own_period(g) ? "yes" : ""),
+			err) < 0)
+		return -1;
+	return hosted_note_kubeadm_file(g, err);
 }
 
 /* The operator's checkout may lack a secret file of which the record has the only copy. */

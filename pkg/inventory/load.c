@@ -208,9 +208,8 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 				  "signKubeletCertificates and encryptSecrets");
 	if (!yaml_is_null(yaml_find(root, "maintenance")))
 		return yaml_error(r->stream, yaml_find(root, "maintenance"), err,
-				  "maintenance needs control-plane nodes; for a hosted cluster, "
-				  "remove it, and run "
-				  "'hactl certs renew' and 'hactl etcd snapshot' from a timer");
+				  "the hosts maintain a hosted cluster by their own hactl.yaml; "
+				  "remove maintenance here");
 	inv->vip.provider = INV_VIP_NONE;
 	return 0;
 }

@@ -163,6 +163,7 @@ struct kubeadm_given kubeadm_read_given(const struct kubeadm_config *c)
 		.service_subnet = text(cluster, "networking.serviceSubnet"),
 		.node_name = text(init, "nodeRegistration.name"),
 		.node_address = text(init, "localAPIEndpoint.advertiseAddress"),
+		.certificate_period = text(cluster, "certificateValidityPeriod"),
 		.has_no_taints = taints && !taints->value && !taints->child,
 	};
 }

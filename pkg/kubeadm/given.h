@@ -9,7 +9,8 @@
 struct kubeadm_given {
 	const char *cluster_name, *endpoint, *version, *pod_subnet, *service_subnet;
 	const char *node_name, *node_address; /* of the first node */
-	bool has_no_taints;                   /* that node has "taints: []" */
+	const char *certificate_period;
+	bool has_no_taints; /* that node has "taints: []" */
 };
 
 /* c may be NULL. The strings are borrowed from it. */

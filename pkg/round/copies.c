@@ -28,12 +28,24 @@ static bool stays(const struct node *n)
 	return n->inv->control_plane && n->remote && !n->target && !n->failed && cluster_has(n);
 }
 
-bool round_keeps_a_snapshot(const struct run *r)
+static bool keeps(const struct run *r, const char *kind, const char *name)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (stays(n) && facts_own(&n->facts, "count", "snapshots"))
+		if (stays(n) && facts_own(&n->facts, kind, name))
 			return true;
 	return false;
+}
+
+bool round_keeps_a_snapshot(const struct run *r)
+{
+	auto_strs struct strs guests = STRS_INIT;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		facts_list_saved_guests(&n->facts, &guests);
+	for (size_t i = 0; i < guests.n; i++)
+		if (!keeps(r, "saved", guests.v[i]))
+			return false;
+	return keeps(r, "count", "snapshots");
 }
 
 /* The control plane of a hosted cluster is on its hosts. Returns NULL if there is none. */

@@ -357,6 +357,8 @@ static void check_left(const struct node *n, const struct facts_cert *c, const s
 	if (!certs_ends_within(n, c, days) || (is_renewable(n, c) && !strs_has(left, c->name)))
 		return;
 	clock_date((time_t)c->expires, date);
+	if (certs_is_ca(c) && n->run->hosted)
+		return;
 	if (certs_is_ca(c))
 		PROBLEM(n, "ca-not-renewed",
 			"the CA %s expires on %.10s\n"
@@ -383,6 +385,8 @@ int round_check_renewed(struct run *r, struct err *err)
 		for (size_t i = 0; i < n->facts.ncerts; i++)
 			check_left(n, &n->facts.certs[i], &left);
 	}
+	if (r->hosted)
+		round_check_hosted_cas(r);
 	problem_tell(r);
 	if (!problem_count(r))
 		return 0;

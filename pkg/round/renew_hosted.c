@@ -7,14 +7,32 @@
 
 #define DAY 86400
 
+static bool ends_soon(const struct run *r, const struct facts_cert *c)
+{
+	return c->expires <= time(NULL) + (int64_t)r->opt.renew_days * DAY;
+}
+
 static bool is_due(const struct run *r)
 {
 	const struct facts *f = &r->hosted->certs;
 
 	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
-		if (!certs_is_ca(c) && c->expires <= time(NULL) + (int64_t)r->opt.renew_days * DAY)
+		if (hosted_ends_before_ca(r->hosted, c) && ends_soon(r, c))
 			return true;
-	return r->opt.renew_all;
+	return r->opt.renew_all || hosted_find_short_lived(r->hosted);
+}
+
+void round_check_hosted_cas(struct run *r)
+{
+	const struct facts *f = &r->hosted->certs;
+	char date[CLOCK_TEXT];
+
+	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
+		if (certs_is_ca(c) && ends_soon(r, c))
+			PROBLEM(&r->all, "hosted-ca-ends",
+				"the CA %s expires on %.10s, and hactl cannot extend it\n"
+				"move the workloads to a new hosted cluster",
+				c->name, clock_date(c->expires, date));
 }
 
 static int change(struct run *r, bool renews, struct err *err)

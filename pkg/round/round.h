@@ -135,6 +135,8 @@ bool round_has_expired(const struct run *r); /* a certificate of a control-plane
 int round_check_renewed(struct run *r, struct err *err) MUST_CHECK;
 /* The part for a hosted control plane, which needs no API of that cluster. */
 int round_renew_hosted(struct run *r, struct err *err);
+/* Adds a problem for each CA of a hosted cluster that ends within opt.renew_days. */
+void round_check_hosted_cas(struct run *r);
 /* The parts for a kubelet: its client certificate, and the one that it has signed itself. */
 bool round_kubelet_is_due(const struct node *n, int days);
 int round_renew_kubelet(struct node *n, struct err *err);

@@ -176,6 +176,8 @@ bool facts_share_rotation(const struct facts *a, const struct facts *b);
 const char *facts_own(const struct facts *f, const char *kind, const char *name);
 /* Lists the names of a kind that has no values. */
 void facts_list_own(const struct facts *f, const char *kind, struct strs *out);
+/* Adds the hosted clusters of which the node has snapshots. */
+void facts_list_saved_guests(const struct facts *f, struct strs *out);
 
 /* Returns the resolv.conf that kubeadm chooses on this node. */
 const char *facts_resolv_conf(const struct facts *f);

@@ -1,4 +1,5 @@
 /* Looks things up in a node's facts. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/pattern.h"
@@ -87,6 +88,15 @@ const char *facts_own(const struct facts *f, const char *kind, const char *name)
 		    !(is_users && strchr(f->own.v[i] + len, ' ')))
 			return f->own.v[i] + len;
 	return NULL;
+}
+
+void facts_list_saved_guests(const struct facts *f, struct strs *out)
+{
+	char name[64];
+
+	for (size_t i = 0; i < f->own.n; i++)
+		if (sscanf(f->own.v[i], "saved %63s", name) == 1)
+			strs_add(out, name);
 }
 
 void facts_list_own(const struct facts *f, const char *kind, struct strs *out)

@@ -124,9 +124,7 @@ int snapshot_save(struct node *from, const struct node *broken, const char *work
 {
 	struct run *owner = run_owner(from->run);
 	auto_free char *here = buf_text("%s/new.db", owner->opt.log_dir),
-		       *dir = owner->hosted ? buf_text(MAINTENANCE_SNAPSHOTS "/hosted/%s",
-						       owner->inv->name) :
-					      strs_copy(MAINTENANCE_SNAPSHOTS);
+		       *dir = maintenance_snapshots_of(from);
 	auto_snapshot struct snapshot s = { .size = 0 };
 
 	if (file_make_room(here, err) < 0 || snapshot_take(from, here, true, &s, err) < 0 ||

@@ -26,9 +26,12 @@ static int by_time(const void *a, const void *b)
 
 int snapshot_list_stored(const struct node *n, struct snapshot_store *out, struct err *err)
 {
+	auto_free char *dir = maintenance_snapshots_of(n);
+	const struct remote_var vars[] = { { "saved", dir }, { NULL, NULL } };
 	const struct remote_cmd cmd = {
 		.name = "list the snapshots",
-		.script = "for file in " MAINTENANCE_SNAPSHOTS "/[0-9]*/*.db; do\n"
+		.vars = vars,
+		.script = "for file in \"$saved\"/[0-9]*/*.db; do\n"
 			  "\tread -r time revision _ <\"${file%/*}/about\" || continue\n"
 			  "\t[ -e \"${file%/*}/copied\" ] && copied=1 || copied=0\n"
 			  "\techo \"$time $revision $(stat -c %s \"$file\") $copied $file\"\n"
@@ -120,11 +123,11 @@ int snapshot_fetch(struct run *r, const char *name, struct snapshot_copy *out, s
 					  .doing = "fetching the snapshot",
 					  .check = look_fetch };
 	auto_free char *node = MUST(strndup(name, strcspn(name, ":")));
-	struct node *n = (struct node *)run_node(r, node);
+	struct node *n = (struct node *)run_node(run_machines(r), node);
 
 	if (!n || !n->inv->control_plane)
 		return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s; " LIST,
-			       node, r->inv->path);
+			       node, run_machines(r)->inv->path);
 	if (node_connect_all(r, err) < 0)
 		return -1;
 	if (!n->remote)

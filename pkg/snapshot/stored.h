@@ -16,7 +16,7 @@ struct snapshot_store {
 	struct snapshot_stored *v; /* the oldest first; the caller frees it */
 	size_t n;
 };
-/* Adds those of a node. */
+/* Adds those of a node or, in the run of a hosted cluster, those that a host has of it. */
 int snapshot_list_stored(const struct node *n, struct snapshot_store *out, struct err *err)
 	MUST_CHECK;
 

@@ -147,7 +147,7 @@ static const struct cause_row rows[] = {
 
 	/* decisions for people */
 	{ "cordoned", .command = "kubectl uncordon NODE" },
-	{ "certificate-expires-soon", .command = "hactl certs renew" },
+	{ "certificate-ends", .stays = true },
 	{ "certificate-not-loaded", .command = "hactl restart NODE" },
 	{ "etcd-database-large", .command = "hactl etcd defrag" },
 	{ "etcd-database-unused", .command = "hactl etcd defrag" },

@@ -26,6 +26,7 @@ struct cause_row {
 	const char *command;
 	bool needs_no_api; /* that command */
 	bool may_pass;     /* by itself, as while a node starts */
+	bool stays;        /* until a person acts, so no command waits for its end */
 };
 
 /* The rows are in the order of causes, and of their cures. The last one is for all other codes. */

@@ -5,12 +5,14 @@
 
 #include "kube/client.h"
 #include "run/connect.h"
+#include "status/jobs.h"
 #include "status/look.h"
 #include "status/view.h"
 #include "term/term.h"
 
 #define DAY 86400
 #define SOON_DAYS 30
+#define RENEW_GUEST "run 'hactl certs renew' with its hactl.yaml"
 
 /* ---- a guest ---- */
 
@@ -82,7 +84,6 @@ const struct facts_cert *status_first_hosted(const struct status *st)
 void status_judge_hosted(struct status *st)
 {
 	struct node *all = &st->run->all;
-	const struct facts_cert *first = status_first_hosted(st);
 
 	if (st->endpoint.answer == STATUS_UNASKED && st->endpoint.why)
 		PROBLEM(all, "etcd-hosts-unknown",
@@ -108,16 +109,31 @@ void status_judge_hosted(struct status *st)
 		     "failure\n"
 		     "give the management cluster three control-plane nodes",
 		     st->replicas.n);
-	if (first && first->expires < st->now + (int64_t)SOON_DAYS * DAY)
-		RISK(all, "hosted-certificate-ends",
-		     "the certificate %s expires within %d days\n"
-		     "run 'hactl certs renew'",
-		     first->name, SOON_DAYS);
+	status_judge_expiry(st);
+	status_judge_jobs(st);
 }
 
 static const char *role_of(const struct status *st, const struct hosted_replica *r)
 {
 	return r->etcd_fault ? "down" : r->etcd.id == st->etcd.leader ? "leader" : "follower";
+}
+
+void status_print_last_snapshot(const struct status *st, FILE *out)
+{
+	int64_t last = st->run->hosted ? status_last_snapshot(st, st->run->hosted->name) : -1;
+	char date[CLOCK_TEXT];
+
+	if (last >= 0)
+		fprintf(out, "maintenance   last snapshot on the hosts: %s\n",
+			last ? clock_date(last, date) : "none yet");
+}
+
+json_t *status_last_snapshot_of(const struct status *st, const char *guest)
+{
+	int64_t last = status_last_snapshot(st, guest);
+	char date[CLOCK_TEXT];
+
+	return last > 0 ? json_string(clock_date(last, date)) : json_null();
 }
 
 void status_print_replicas(const struct status *st, FILE *out)
@@ -174,8 +190,11 @@ void status_ask_guests(struct status *st, struct kube *k)
 	hosted_list_names(st->run, &names);
 	if (names.n && !(st->guests = hosted_summarize(k, &why)))
 		status_note_blind(st, "hosted clusters", why.msg);
-	JSON_EACH(guest, st->guests)
+	JSON_EACH(guest, st->guests) {
 		add_expiry(guest, k);
+		json_object_set_new(guest, "lastSnapshot",
+				    status_last_snapshot_of(st, kube_text(guest, "name")));
+	}
 }
 
 static int count(const json_t *guest, const char *key)
@@ -186,13 +205,14 @@ static int count(const json_t *guest, const char *key)
 static void judge_expiry(struct status *st, const json_t *guest)
 {
 	int64_t expires = json_integer_value(json_object_get(guest, "expiresSeconds"));
+	auto_free char *what = buf_text("a certificate of the hosted cluster %s",
+					kube_text(guest, "name"));
 
-	if (expires && expires < st->now + (int64_t)SOON_DAYS * DAY)
-		RISK(&st->run->all, "guest-certificate-ends",
-		     "a certificate of the hosted cluster %s %s on %.10s\n"
-		     "run 'hactl certs renew' with its hactl.yaml",
-		     kube_text(guest, "name"), expires > st->now ? "expires" : "expired",
-		     kube_text(guest, "expires"));
+	if (!expires || status_report_ending(st, &st->run->all, what, expires, RENEW_GUEST))
+		return;
+	if (expires < st->now + (int64_t)SOON_DAYS * DAY)
+		RISK(&st->run->all, "guest-certificate-ends", "%s expires on %.10s\n" RENEW_GUEST,
+		     what, kube_text(guest, "expires"));
 }
 
 void status_judge_guests(struct status *st)
@@ -201,6 +221,7 @@ void status_judge_guests(struct status *st)
 
 	JSON_EACH(g, st->guests)
 		judge_expiry(st, g);
+	status_judge_jobs(st);
 
 	JSON_EACH(g, st->guests)
 		if (count(g, "ready") < (int)st->inv->ncontrol_plane)

@@ -309,6 +309,9 @@ void status_print_json(const struct status *st)
 	json_object_set_new(o, "unfinished", unfinished(&st->unfinished));
 	if (st->run->hosts)
 		json_object_set_new(o, "replicas", status_replicas(st));
+	if (st->run->hosted)
+		json_object_set_new(o, "lastSnapshot",
+				    status_last_snapshot_of(st, st->run->hosted->name));
 	if (st->guests)
 		json_object_set(o, "hosted", st->guests);
 	term_print_json(stdout, o);

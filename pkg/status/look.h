@@ -42,6 +42,10 @@ void status_judge_external(struct status *st);
 void status_judge(struct status *st);
 void status_judge_vip(struct status *st);
 void status_judge_risks(struct status *st);
+void status_judge_expiry(struct status *st);
+/* Adds a problem and returns true if a certificate that nothing renews is close to its end. */
+bool status_report_ending(const struct status *st, const struct node *n, const char *what,
+			  int64_t expires, const char *advice);
 void status_judge_unattended(struct status *st);
 void status_judge_check(const struct status_node *n); /* the VIP's */
 void status_risk_check(const struct status_node *n);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "kube/client.h"
+#include "status/jobs.h"
 #include "status/status.h"
 #include "units/maintenance.h"
 
@@ -86,8 +87,11 @@ static void put_problems(const struct writer *w)
 
 static void put_guests(const struct writer *w)
 {
+	const struct facts_cert *own = status_first_hosted(w->st);
 	const json_t *guest;
 
+	if (own)
+		put_sample(w, LABELS(w->st->inv->name), own->expires);
 	JSON_EACH(guest, w->st->guests) {
 		int64_t expires = json_integer_value(json_object_get(guest, "expiresSeconds"));
 
@@ -109,19 +113,38 @@ static void put_tasks(const struct writer *w, bool successes)
 						   r.error || maintenance_is_overdue(n->node, t));
 }
 
+static void put_job(const struct writer *w, const struct status_job *job, int64_t value)
+{
+	auto_free char *task = buf_text("%s.%s", job->result.task, job->guest);
+
+	put_sample(w, LABELS(job->host->name, w->st->run->hosted ? job->result.task : task), value);
+}
+
+static void put_job_success(void *w, const struct status_job *job)
+{
+	put_job(w, job, job->result.success);
+}
+
+static void put_job_failure(void *w, const struct status_job *job)
+{
+	put_job(w, job, job->result.error || job->is_overdue);
+}
+
 static void put_successes(const struct writer *w)
 {
 	put_tasks(w, true);
+	status_each_job(w->st, put_job_success, (void *)w);
 }
 
 static void put_failures(const struct writer *w)
 {
 	put_tasks(w, false);
+	status_each_job(w->st, put_job_failure, (void *)w);
 }
 
 static bool has_maintenance(const struct status *st)
 {
-	return inventory_maintains(st->inv);
+	return inventory_maintains(st->inv) || st->run->hosted;
 }
 
 static int64_t reachable(const struct status *st)
@@ -231,11 +254,6 @@ static bool has_snapshot(const struct status *st)
 	return snapshot_time(st) != NO_SAMPLE;
 }
 
-static bool has_guests(const struct status *st)
-{
-	return st->guests;
-}
-
 /* ---- the table ---- */
 
 static const struct metric metrics[] = {
@@ -317,7 +335,8 @@ static const struct metric metrics[] = {
 	  .exists = has_maintenance,
 	  .put_samples = put_successes,
 	  .help = "When the task last succeeded on the node, in seconds since 1970; 0 if it never "
-		  "has. The tasks are certificates, etcd, snapshots and copy." },
+		  "has. The tasks are certificates, etcd, snapshots and copy; a management "
+		  "cluster also has snapshots.NAME and certificates.NAME for each hosted one." },
 	{ .name = "hactl_maintenance_failing",
 	  .labels = { "node", "task" },
 	  .exists = has_maintenance,
@@ -329,7 +348,6 @@ static const struct metric metrics[] = {
 	  .help = "When the node's first certificate expires, in seconds since 1970." },
 	{ .name = "hactl_hosted_certificate_expiry_seconds",
 	  .labels = { "hosted" },
-	  .exists = has_guests,
 	  .put_samples = put_guests,
 	  .help = "When the hosted cluster's first certificate expires, in seconds since 1970." },
 	{ .name = NULL },

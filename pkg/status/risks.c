@@ -9,8 +9,6 @@
 #include "status/look.h"
 #include "status/status.h"
 
-#define SOON_DAYS 30
-#define DAY 86400
 #define UNUSED_MUCH (500LL << 20) /* of etcd's database, in bytes */
 
 const struct facts_cert *status_first_cert(const struct status_node *n)
@@ -74,26 +72,10 @@ static void risk_super_admin(struct status *st)
 
 static void risk_certs(struct status *st)
 {
-	const struct status_node *whose = NULL;
-	const struct facts_cert *c = status_first_of_all(st, &whose);
-	int64_t days = c ? (c->expires - st->now) / DAY : 0;
-	const char *s = days == 1 ? "" : "s";
-
 	for (size_t i = 0; i < st->n; i++)
 		risk_outdated(&st->nodes[i]);
 	risk_super_admin(st);
-	if (!c || c->expires <= st->now || days >= SOON_DAYS)
-		return;
-	if (certs_is_ca(c))
-		RISK(whose->node, "ca-expires-soon",
-		     "certificate %s expires in %lld day%s\n"
-		     "create a new CA before then",
-		     c->name, (long long)days, s);
-	else if (strcmp(c->name, CERTS_SERVING))
-		RISK(whose->node, "certificate-expires-soon",
-		     "certificate %s expires in %lld day%s\n"
-		     "run 'hactl certs renew'",
-		     c->name, (long long)days, s);
+	status_judge_expiry(st);
 }
 
 /* ---- the control plane ---- */

@@ -272,6 +272,7 @@ static void print_maintenance(const struct status *st, FILE *out)
 	}
 	if (line.len)
 		fprintf(out, "maintenance   last success:%s\n", line.data);
+	status_print_last_snapshot(st, out);
 }
 
 /* Prints the problems, or else the risks. */

@@ -30,6 +30,8 @@ json_t *status_etcd(const struct status *st);
 /* For a hosted cluster, and for one that hosts others. */
 void status_print_replicas(const struct status *st, FILE *out);
 json_t *status_replicas(const struct status *st);
+void status_print_last_snapshot(const struct status *st, FILE *out);
+json_t *status_last_snapshot_of(const struct status *st, const char *guest); /* a time, or null */
 void status_print_guests(const struct status *st, FILE *out);
 
 /* Lists the states whose changes are worth a line: "m1: READY: yes". */

@@ -16,6 +16,7 @@
 #define CONF SCRIPT ".conf"
 #define COPY SCRIPT ".copy"
 #define RUN_MS (30 * 60 * 1000)
+#define RENEWAL_S 3600 /* between two checks of the certificates */
 #define SLACK_S 900   /* for a slow task before it */
 #define EXCUSE_S 3600 /* for a run of hactl, or for whatever else it waits for */
 
@@ -114,6 +115,7 @@ static void write_conf(const struct node *n, struct buf *out)
 	put_number(out, "every", inv->maintenance.every_ms / 1000);
 	put_number(out, "keep", inv->maintenance.keep);
 	put_number(out, "copy_timeout", inv->maintenance.copy_timeout_ms / 1000);
+	units_put(out, "hosted", "/var/lib/hactl/hosted");
 	units_put(out, "cluster", inv->name);
 	units_put(out, "node", n->name);
 	units_put(out, "vip", vip ?: "");
@@ -131,6 +133,7 @@ static int render(const struct node *n, struct units_files *f, struct err *err)
 		{ "etcd", tmpl_text("maintenance-etcd.sh") },
 		{ "snapshots", tmpl_text("maintenance-snapshots.sh") },
 		{ "eviction", tmpl_text("eviction.sh") },
+		{ "hosted", tmpl_text("maintenance-hosted.sh") },
 		{ "pods", tmpl_text("pods.sh") },
 		{ NULL, NULL },
 	};
@@ -163,46 +166,129 @@ const struct unit units_maintenance = {
 
 /* ---- its results ---- */
 
-bool maintenance_read_result(const struct node *n, enum maintenance_task task,
-			     struct maintenance_result *out)
+/* name is that of the task, or TASK.GUEST. */
+static void read_result(const struct node *n, enum maintenance_task task, const char *name,
+			struct maintenance_result *out)
 {
-	char *rest = (char *)(facts_own(&n->facts, "result", names[task]) ?: "");
+	char *rest = (char *)(facts_own(&n->facts, "result", name) ?: "");
 
 	out->task = names[task];
 	out->success = strtoll(rest, &rest, 10);
 	out->failure = strtoll(rest, &rest, 10);
 	rest += strspn(rest, " ");
 	out->error = *rest ? rest : NULL;
-	out->waits_for = facts_own(&n->facts, "waits", names[task]);
-	if (task == MAINTENANCE_COPY && !out->waits_for)
-		out->waits_for = facts_own(&n->facts, "waits", names[MAINTENANCE_SAVE]);
+	out->waits_for =
+		facts_own(&n->facts, "waits", name) ?:
+			facts_own(&n->facts, "waits",
+				  names[task == MAINTENANCE_COPY ? MAINTENANCE_SAVE : task]);
+}
+
+bool maintenance_read_result(const struct node *n, enum maintenance_task task,
+			     struct maintenance_result *out)
+{
+	read_result(n, task, names[task], out);
 	return has_task(n, task) && units_has(n, &units_maintenance);
+}
+
+static int64_t read_number(const struct node *n, const char *kind, const char *name)
+{
+	return strtoll(facts_own(&n->facts, kind, name) ?: "", NULL, 10);
+}
+
+/* The task has existed since that time, or since the timer was installed. */
+static bool is_late(const struct node *n, const struct maintenance_result *r, int64_t interval_s,
+		    int64_t since)
+{
+	int64_t now = time(NULL) + n->facts.clock_early_ms / 1000,
+		installed = read_number(n, "result", "installed");
+
+	if (n->facts.booted_ms && clock_ms() < n->facts.booted_ms + SLACK_S * 1000L)
+		return false;
+	since = installed > since ? installed : since;
+	return now - (r->success > since ? r->success : since) >
+	       interval_s + SLACK_S + (r->waits_for ? EXCUSE_S : 0);
 }
 
 bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 {
 	const struct inv_maintenance *m = &n->run->inv->maintenance;
-	const int64_t interval_s[] = { 3600, 0, m->every_ms / 1000,
+	const int64_t interval_s[] = { RENEWAL_S, 0, m->every_ms / 1000,
 				       m->every_ms / 1000 + m->copy_timeout_ms / 1000 };
-	int64_t now = time(NULL) + n->facts.clock_early_ms / 1000,
-		installed = strtoll(facts_own(&n->facts, "result", "installed") ?: "", NULL, 10);
 	struct maintenance_result r;
 
-	if (!maintenance_read_result(n, task, &r) ||
-	    (n->facts.booted_ms && clock_ms() < n->facts.booted_ms + SLACK_S * 1000L))
-		return false;
-	return now - (r.success > installed ? r.success : installed) >
-	       interval_s[task] + SLACK_S + (r.waits_for ? EXCUSE_S : 0);
+	return maintenance_read_result(n, task, &r) && is_late(n, &r, interval_s[task], 0);
+}
+
+static bool is_running(const struct node *n)
+{
+	return !strcmp(facts_own(&n->facts, "unit", units_maintenance.started) ?: "",
+		       "active enabled");
+}
+
+/* A timer that has just been installed again has not had its try. */
+bool maintenance_renews(const struct node *n)
+{
+	struct maintenance_result r;
+
+	return maintenance_read_result(n, MAINTENANCE_CERTIFICATES, &r) && is_running(n) &&
+	       (!r.error || r.failure < read_number(n, "result", "installed")) &&
+	       !maintenance_is_overdue(n, MAINTENANCE_CERTIFICATES);
+}
+
+bool maintenance_read_hosted(const struct node *n, enum maintenance_task task, const char *guest,
+			     struct maintenance_result *out, bool *is_overdue)
+{
+	auto_free char *name = buf_text("%s.%s", names[task], guest);
+	int64_t since = read_number(n, "replica", guest);
+
+	read_result(n, task, name, out);
+	*is_overdue = is_late(n, out,
+			      task == MAINTENANCE_SAVE ? read_number(n, "setting", "every") :
+							 RENEWAL_S,
+			      since);
+	return (task == MAINTENANCE_SAVE || task == MAINTENANCE_CERTIFICATES) && since &&
+	       is_running(n) && facts_own(&n->facts, "setting", "hosted") &&
+	       strstr(facts_own(&n->facts, "setting", "tasks") ?: "", names[task]);
+}
+
+char *maintenance_snapshots_of(const struct node *n)
+{
+	return n->run->guest ? buf_text(MAINTENANCE_HOSTED "%s", n->run->guest->inv->name) :
+			       strs_copy(MAINTENANCE_SNAPSHOTS);
+}
+
+static void note_count(const struct node *to, const struct node *n, int count, const char *guest,
+		       const char *fate)
+{
+	if (count && n->remote)
+		run_note(to, "%s%shas %d snapshot%s in %s%s; %s", to == n ? "" : n->name,
+			 to == n ? "" : " ", count, count == 1 ? "" : "s",
+			 guest ? MAINTENANCE_HOSTED : MAINTENANCE_SNAPSHOTS, guest ?: "", fate);
 }
 
 void maintenance_note_snapshots(const struct run *r, run_pick *pick, const char *fate)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		int count = number_at(facts_own(&n->facts, "count", "snapshots"));
+	const char *guest = r->hosts ? r->inv->name : NULL;
+	const struct run *machines = run_machines(r);
 
-		if (count && n->remote && (!pick || pick(n)))
-			run_note(n, "has %d snapshot%s in " MAINTENANCE_SNAPSHOTS "; %s", count,
-				 count == 1 ? "" : "s", fate);
+	for (const struct node *n = machines->nodes; n < machines->nodes + machines->n; n++)
+		if (!pick || pick(n))
+			note_count(guest ? &r->all : n, n,
+				   number_at(guest ? facts_own(&n->facts, "saved", guest) :
+						     facts_own(&n->facts, "count", "snapshots")),
+				   guest, fate);
+}
+
+void maintenance_note_guests(const struct run *r, run_pick *pick, const char *fate)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		auto_strs struct strs guests = STRS_INIT;
+
+		if (!pick || pick(n))
+			facts_list_saved_guests(&n->facts, &guests);
+		for (size_t i = 0; i < guests.n; i++)
+			note_count(n, n, number_at(facts_own(&n->facts, "saved", guests.v[i])),
+				   guests.v[i], fate);
 	}
 }
 

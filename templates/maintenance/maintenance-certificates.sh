@@ -275,10 +275,11 @@ take_turn() {
 	ask_member "$gateway" || return
 	claim turn 600
 }
+stop_own_api() { pod_end TERM kube-apiserver; }
 restart_api() {
-	pod_end TERM kube-apiserver || fail "cannot stop the API server" || return
+	"${stop_api:-stop_own_api}" || fail "cannot stop the API server" || return
 	await 180 is_ready "$api" || fail "the API server is not ready after its restart" || return
-	did "restarted the API server, for its internal certificate"
+	did "restarted the API server${guest:+ of $guest}, for its internal certificate"
 }
 renew_loopback() {
 	local server days=60 reply id leader size used revision lease
@@ -286,7 +287,7 @@ renew_loopback() {
 	for server in "${servers[@]}"; do [[ ! $server < $api ]] || ((days--)); done
 	((left < days * DAY)) || return 0
 	((left < 20 * DAY)) || all_peers_ready || return 0
-	may "restart the API server, for its internal certificate" || return 0
+	may "restart the API server${guest:+ of $guest}, for its internal certificate" || return 0
 	((left < (days - 50) * DAY)) || take_turn || return 0
 	((${#servers[@]} < 2)) || (yield_vip) # it must restart even if that fails
 	restart_api
@@ -312,7 +313,7 @@ check_servers() {
 	check_served "$api" "$api_cert" || return
 	[[ ! $etcd ]] || check_served "$etcd" "$etcd_cert"
 }
-task_certificates() {
+renew_own() {
 	local period servers=() begins left public seconds=3600
 	! is_paused certificates || return 0
 	rm -rf "$run/stage"
@@ -327,4 +328,9 @@ task_certificates() {
 	[[ $error ]] || record certificates
 	[[ ! $error && -s $state/kubeadm.yaml ]] || seconds=300
 	pause certificates $((period / 30 < seconds ? period / 30 : seconds))
+}
+task_certificates() {
+	renew_own
+	[[ ! $reason ]] || return 0 # only the node's own expiry overrides a wait
+	each_guest certificates renew_guest
 }

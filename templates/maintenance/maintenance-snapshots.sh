@@ -50,7 +50,6 @@ prune() {
 		! awaits_copy "$dir" || continue
 		delete "$dir"
 	done
-	list_saved
 }
 
 # was_restored NEWEST: a restore gives each member another ID, or an earlier revision.
@@ -70,10 +69,13 @@ hold_all() {
 
 # ---- Room
 
-# A copyCommand that fails for weeks must not end the node's own snapshots.
+# A copyCommand that fails for weeks must not end the node's own snapshots. A hosted cluster leaves
+# room for those of its hosts, and of the smaller ones.
 free_room() {
 	local dir spare bytes gain=0 needed=$((size + size / 10))
 	local margin=$(($(eviction_percent) + 5))
+	[[ ! $guest ]] || ((margin += 5))
+	[[ ! $guest ]] || ((needed *= 2))
 	list_spare
 	for dir in "${spare[@]}"; do
 		read -r bytes _ < <(du -sb "$dir")
@@ -122,15 +124,15 @@ save_keys() (
 	mkdir -p "$run/keys"
 	packed=()
 	for file in "${keys[@]}"; do
-		[[ -e $file ]] || continue
+		[[ -e $root$file ]] || continue
 		part='/^-----END/q'
-		[[ -e $pki/hactl-rotation && $file = @(*ca.crt|*/sa.pub) ]] || part=''
+		[[ -e $root$pki/hactl-rotation && $file = @(*ca.crt|*/sa.pub) ]] || part=''
 		mkdir -p "$run/keys${file%/*}"
-		sed "$part" "$file" >"$run/keys$file" || exit
+		sed "$part" "$root$file" >"$run/keys$file" || exit
 		packed+=("${file#/}")
 	done
-	(cd "$run/keys" && sha256sum "${packed[@]}" >SHA256SUMS) || exit
-	tar -C "$run/keys" --format=ustar -cf "$1" "${packed[@]}" SHA256SUMS
+	(cd "$run/keys" && sha256sum -- "${packed[@]}" >SHA256SUMS) || exit
+	tar -C "$run/keys" --format=ustar -cf "$1" -- "${packed[@]}" SHA256SUMS
 )
 
 # A member that has lost its data, or its peers, must not push good snapshots out.
@@ -175,20 +177,25 @@ save() {
 # is_snapshot_due NEWEST: each node has its own moment in the interval, by its member's rank.
 is_snapshot_due() {
 	local taken rank members=0 offset failure=''
-	read -r _ _ failure 2>/dev/null <"$state/snapshots.result"
+	read -r _ _ failure 2>/dev/null <"$state/$job.result"
 	[[ ! $failure ]] || return 0 # only a new snapshot ends an error
 	read -r taken _ rank members 2>/dev/null <"$1/about"
 	((members)) || return 0
 	offset=$((every * rank / members))
 	(((now - offset) / every != (taken - offset) / every))
 }
-save_if_due() {
+is_due() {
+	list_saved
 	is_snapshot_due "${saved[*]: -1}" || return
-	! is_paused snapshots || return
+	! is_paused "$job"
+}
+# One that hangs must leave most of the time to the others.
+save_member() {
+	local begun=$SECONDS
 	check_member || return
-	may "save a snapshot" || return
-	save "${saved[*]: -1}" || { pause snapshots 300; return; }
-	record snapshots
+	may "save a snapshot${guest:+ of the hosted cluster $guest}" || return
+	save "${saved[*]: -1}" || { pause "$job" $((300 + 10 * (SECONDS - begun))); return; }
+	record "$job"
 	prune
 }
 
@@ -220,7 +227,8 @@ copy_snapshots() {
 start_copy() {
 	local dir missing=()
 	ends_wait copy
-	for dir in "${saved[@]}"; do
+	for dir in "$snapshots"{,/hosted/*}/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]; do
+		[[ -d $dir ]] || continue
 		! awaits_copy "$dir" || missing+=("$dir")
 	done
 	((${#missing[@]})) || return 0
@@ -239,7 +247,7 @@ start_copy() {
 
 task_snapshots() {
 	local saved reply id leader size used revision peers rank
-	list_saved
-	save_if_due
+	! is_due || save_member
+	each_guest snapshots save_guest
 	start_copy
 }

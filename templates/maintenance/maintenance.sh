@@ -11,6 +11,7 @@ umask 077
 . /etc/hactl/maintenance.conf || exit
 mode=${1:-timer} state=/var/lib/hactl/maintenance run=/run/hactl-maintenance
 snapshots=/var/lib/hactl/snapshots
+guest='' root='' job=snapshots # see visit
 DAY=86400
 
 read_clock() { printf -v now '%(%s)T' -1; }
@@ -72,6 +73,7 @@ await() {
 #{{etcd}}
 #{{snapshots}}
 #{{eviction}}
+#{{hosted}}
 #{{pods}}
 # ---- What a task waits for. That is no failure; 'hactl status' has the reason once it is overdue.
 

@@ -65,19 +65,19 @@ proxy=http://proxy node apply runtime && node apply leave && [ -e etc/systemd/sy
 state=var/lib/hactl snapshots=''
 copies() { here "$templates/lib/state.sh" "$templates/node-copies.sh" | how=$1 node=m2 snapshots=$snapshots file=${2:-} size=${3:-0} sh; }
 prints '' copies check
-moved='etcd-20270101T000000Z/member/db hosted/a/etcd-20270101T000000Z/db repaired/20270101T000000Z/etc/a.key snapshots/20270101T000000Z-upgrade/a.db'
-for name in $moved snapshots/00000001/a.db etcd-backup/a.db hosted/a/etcd/db; do put "$state/$name" "$name"; done
+moved='etcd-20270101T000000Z/member/db hosted/a/etcd-20270101T000000Z/db repaired/20270101T000000Z/etc/a.key snapshots/20270101T000000Z-upgrade/a.db snapshots/hosted/a/20270101T000000Z-upgrade/a.db'
+for name in $moved snapshots/00000001/a.db snapshots/hosted/a/00000001/a.db etcd-backup/a.db hosted/a/etcd/db; do put "$state/$name" "$name"; done
 ln -s etcd-backup $state/etcd-20270202T000000Z
-[ "$(copies check | grep -c '^copy ')" = 4 ] || die "$(copies check)"
+[ "$(copies check | grep -c '^copy ')" = 5 ] || die "$(copies check)"
 program tar 'exit 2'
-! copies pack 2>said && [ "$(copies check | grep -c '^copy ')" = 4 ] || die "a failure of tar loses data"
+! copies pack 2>said && [ "$(copies check | grep -c '^copy ')" = 5 ] || die "a failure of tar loses data"
 rm bin/tar
 copies pack >said && read -r _ size name <said && prints "archive $size $name" copies check || die "$(cat said)"
 [ "$(tar -tzf "$state/removed/$name" | grep -v '/$' | sort | xargs)" = "$moved" ] || die "$(tar -tzf "$state/removed/$name")"
 case $name in m2-*Z-"$(sha256sum <"$state/removed/$name" | cut -c -16)".tar.gz) ;; *) die "its name is $name" ;; esac
 [ "$(stat -c %a "$state/removed/$name")" = 600 ] || die "others can read it"
-copies delete "$name" && prints 'etcd-backup/a.db hosted/a/etcd/db snapshots/00000001/a.db' sh -c "cd $state && find * -type f | sort | xargs"
+copies delete "$name" && prints 'etcd-backup/a.db hosted/a/etcd/db snapshots/00000001/a.db snapshots/hosted/a/00000001/a.db' sh -c "cd $state && find * -type f | sort | xargs"
 snapshots=yes
-copies pack >said && read -r _ size name <said && prints snapshots/00000001/a.db tar -xzOf "$state/removed/$name" || die "$(cat said)"
+copies pack >said && read -r _ size name <said && prints "$(printf 'snapshots/%s00000001/a.db\n' '' hosted/a/)" tar -xzOf "$state/removed/$name" || die "$(cat said)"
 program df 'echo a 1 1 3000 1 /'
 copies room "$name" 1000000 && ! copies room "$name" 2000000 2>said || die "half of the unused space is not the limit"

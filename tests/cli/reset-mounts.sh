@@ -17,7 +17,7 @@ leave() { PATH=$work/bin:$PATH keep=$1 timeout "$PATIENCE" sh leave </dev/null >
 only_stay() {
 	make_files "$@" lock settings/before/etc/a snapshots/00000001/a.db snapshots/new/a.db snapshots/old/a.db maintenance/etcd.result \
 		hosted/a/etcd/member/db hosted/a/root/etc/key etcd-20270101T000000Z/member/db repaired/20270101T000000Z/a \
-		removed/m2-20270101T000000Z-0.tar.gz ../etc/hactl/maintenance ../etc/hactl/maintenance.copy
+		snapshots/hosted/a/00000001/a.db snapshots/hosted/b/new/a.db removed/m2-20270101T000000Z-0.tar.gz ../etc/hactl/maintenance ../etc/hactl/maintenance.copy
 	leave ''
 	[ ! -e etc/hactl ] || die "left: $(ls etc/hactl)"
 	[ "$(find -L state -type f -printf '%P\n' 2>/dev/null | sort)" = "$(printf '%s\n' "$@" | sort)" ] || die "$*: left: $(find -L state)"
@@ -28,7 +28,7 @@ only_stay() {
 only_stay
 only_stay .mounted 'my file' notes.log etcd-backup/a.db
 only_stay snapshots/.mounted snapshots/before-upgrade.db snapshots/2027/a.db snapshots/000000012/a.db
-only_stay snapshots/mine.db
+only_stay snapshots/mine.db snapshots/hosted/a/mine.db
 only_stay backup/.mounted backup/a.db
 for mount in maintenance hosted hosted/a hosted/a/etcd repaired removed 'settings/a b'; do only_stay "$mount/.mounted" "$mount/mine"; done
 mkdir state elsewhere && ln -s ../elsewhere state/snapshots

@@ -36,7 +36,7 @@ describe_guest() {
   guest_file "$1" ''
   sed 's/"hairpinMode":true/&,"ipMasq":true/' "$TOP/tests/lab/plugin.yaml" >"$W/plugin.yaml"   # the hosts have no route to its pods
   {
-    sed -E "/^(controlPlane|workers|vip|schedulable):|name: [mw][0-9]/d; s/^name:.*/name: $1/; s/:6443$/:$2/
+    sed -E "/^(controlPlane|workers|vip|schedulable|maintenance):|name: [mw][0-9]/d; s/^name:.*/name: $1/; s/:6443$/:$2/
       s#^podSubnet:.*#podSubnet: 10.245.0.0/16#; s#config: .*/kubeadm.yaml#config: $W/$1-kubeadm.yaml#
       s#$LAB_RUN/plugin.yaml#$W/plugin.yaml#" "$W/all.yaml"
     echo "hostedBy: {config: $W/hactl.yaml, balancerImage: 'images.lab/haproxy:1'}"
@@ -77,6 +77,14 @@ unnoticed() {
   holds "    no request has failed, of 5 a second with ${PROBE_LIMIT:-2} s each" none_failed "$since" && show
   watch_end
 }
+
+# ends_with_ca NAME: each certificate of its control plane, within an hour.
+ends_with_ca() {
+  hactl certs check -o json --config "$W/$1.yaml" | jq -e '.nodes[0].certificates | debug | (.[] | select(.name == "ca.crt").expires | fromdate) as $ca |
+    length > 12 and all(.expires | fromdate - $ca | fabs < 3600)'
+}
+# saved_since NAME TIME [FIELD]: prints the newest snapshot that a host has saved after that time.
+saved_since() { hactl etcd snapshots -o json --config "$W/$1.yaml" | jq -er "[.snapshots[] | select((.time | fromdate) > $2)][-1].${3:-name}"; }
 
 # killed_in STEP COMMAND...: 5 s after that step has begun.
 killed_in() { LATER=5 killed_when "grep \"'$1' started\" $W/killed.log" "${@:2}"; }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A cluster whose control plane runs as pods of another one, from bare hosts. Name stages to run only those; 'two' has a
-# management cluster of its own. 'replace' needs 'upgrade' before it: see tag_etcd.
+# A cluster whose control plane runs as pods of another one, from bare hosts. Name stages to run only those; 'two' and
+# 'unasked' have management clusters of their own. 'replace' needs 'upgrade' before it: see tag_etcd.
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -106,7 +106,7 @@ look() {
   refuses 0 "etcd status lists the members" m1 m2 m3 leader -- hactl etcd status "${A[@]}"
   holds "a user gets a kubeconfig" hactl kubeconfig --user ann --group readers --out "$W/ann.conf" "${A[@]}"
   holds "the worker has no key of the control plane" finds_nothing lab ssh w1 'grep -rl "PRIVATE KEY" /etc/kubernetes'
-  holds "no host has one outside of its pods" lab ssh m1 'test -d /var/lib/hactl/hosted && ! grep -D skip -rqE "^-----BEGIN .*PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
+  holds "no host has one outside of its pods and snapshots" lab ssh m1 'test -d /var/lib/hactl/hosted && ! flock /run/hactl-maintenance.lock grep -D skip -rqE "^-----BEGIN .*PRIVATE KEY" /var/lib/hactl/hosted /run/hactl*'
   refuses 0 "config init picks the next port" "endpoint: $VIP:7453" -- hactl config init --hosted-by "$W/hactl.yaml" --name b
   refuses 3 "a name in use is refused" "name 'a' is in use" -- but s/:7443/:7453/
   refuses 1 "and the port of another guest" 'in use by the hosted cluster a' -- but 's/^name: a/name: b/; /^workers:/d'
@@ -148,6 +148,7 @@ upgrade() {
   sed -i '/^kubernetesVersion:/d' "$W/a.yaml"
   holds "the API server and the worker run it" runs "$LAB_NEXT"
   holds "an API server shows a new certificate" lacks "$before" serial m2
+  holds "all end with the CA" ends_with_ca a
   holds "the hosts have nothing of the tenant" lacks_edits
   holds "diff is empty" hactl diff "${A[@]}"
 }
@@ -324,13 +325,71 @@ two() {
   holds "and b's data" lab ssh m1 test ! -e /var/lib/hactl/hosted
 }
 
-[ $# != 0 ] || set -- look settings alone again quorum restart replace move shrink two
-[ "$1" = two ] || create
+# same_keys FILE: a host's .pki.tar has what 'etcd snapshot' saves.
+same_keys() {
+  hactl etcd snapshot "$W/b.db" "${B[@]}" && lab ssh m1 cat "$1.pki.tar" >"$W/last.db.pki.tar" &&
+    diff <(tar -xOf "$W/b.db.pki.tar" SHA256SUMS | sort) <(tar -xOf "$W/last.db.pki.tar" SHA256SUMS | sort)
+}
+api_of_b() { lab ssh m1 "ss -Hltnp 'sport = :7454' | grep -o 'pid=[0-9]*'"; }
+# The script counts the internal certificate as due, and looks only at b.
+renew_loopback_of_b() {
+  lab ssh m1 "sed -E 's/\b60 \* DAY/9999 * DAY/; s/days=60/days=9999/; s/^\trenew_own\$//; s#\"/\*/etcd/member#\"/b/etcd/member#' /etc/hactl/maintenance >/root/due && bash /root/due now"
+}
+unasked() {
+  local name since pid
+  must "an earlier release is built" build_last
+  fresh --bare 1 1
+  echo "maintenance: {renewCertificates: true, snapshots: {every: 1m, keep: 9, copyCommand: 'cp \"\$1\" \"\$2\" /root'}}" >>"$W/hactl.yaml"
+  must "a management cluster of one node is made" make_management
+  describe_guest a 7443
+  sed -i '/^networkPlugin:/d' "$W/a.yaml"
+  must "that release makes a" last_release apply --wait "${A[@]}"
+  refuses 0 "status names its certificates of a year" "run 'hactl certs renew' once" -- hactl status "${A[@]}"
+  holds "the host saves a snapshot of it" within $PATIENCE saved_since a 0
+  refuses 0 "the hosts' apply completes its record" "prepared the hosted clusters' snapshots" -- hactl apply --wait "${M[@]}"
+  must "certs renew" hactl certs renew --wait "${A[@]}"
+  holds "its certificates end with its CA" ends_with_ca a
+  refuses 0 "its reset names the snapshots" 'm1 has .* snapshot.*the reset deletes them' -- hactl reset --wait --yes-destroy a "${A[@]}"
+  holds "    and they are gone" lab ssh m1 'test ! -e /var/lib/hactl/snapshots/hosted/a && ! ls /var/lib/hactl/maintenance/*.a.*'
+
+  describe_guest b 7453 w1
+  echo 'security: {signKubeletCertificates: true, encryptSecrets: true}' >>"$W/b.yaml"
+  must "b is made" hactl apply --install --wait "${B[@]}"
+  holds "its certificates end with its CA" ends_with_ca b
+  holds "    and so does its kubelet's" lab ssh w1 openssl x509 -noout -checkend $((3600 * 86400)) -in /var/lib/kubelet/pki/kubelet.crt
+  must "it takes a Secret" eval 'use_guest b && kubectl create secret generic mine --from-literal a=only-for-a'
+  refuses 1 "the kubeconfig of --admin lasts only a year" 'will expire' -- openssl x509 -noout -checkend $((366 * 86400)) -in "$W/client.pem"
+  since=$(date +%s)
+  must "the host saves a snapshot by itself" within $PATIENCE saved_since b "$since"
+  name=$(saved_since b "$since")
+  holds "    with the keys that etcd snapshot saves" same_keys "$(saved_since b "$since" file)"
+  holds "    and copies it" within 30 lab ssh m1 "ls /root/lab-hosted-b-m1-${name#*:}.db.pki.tar"
+  holds "etcd verify takes $name" with_etcd hactl etcd verify "$name" "${B[@]}"
+  must "the Secret is deleted" kubectl delete secret mine
+  must "etcd restore takes $name" hactl etcd restore --wait --yes-destroy b "$name" "${B[@]}"
+  holds "the Secret is back" has_secret
+  pid=$(api_of_b)
+  refuses 0 "the host restarts the API server for its internal certificate" 'did: restarted the API server of b' -- renew_loopback_of_b
+  holds "    another one serves" lacks "$pid" api_of_b
+  holds "status has the snapshot, and no risk about it" within $PATIENCE status_is b 0 '.lastSnapshot and all(.findings[].code; test("certificate|hosted-(maint|snap)") | not)'
+
+  must "the management cluster loses b" management delete namespace hosted-b
+  refuses 0 "its reset keeps the snapshots" 'they stay for a restore' -- hactl reset --wait --yes-destroy b "${B[@]}"
+  mkdir -p "$W/files" && tar -xf "$W/last.db.pki.tar" -C "$W/files" --exclude kubeadm.yaml --exclude SHA256SUMS
+  sed -i "s#^  config: .*#&\n  files: $W/files#" "$W/b.yaml"
+  must "the host's .pki.tar makes it again" hactl apply --install --wait "${B[@]}"
+  must "etcd restore takes $name" hactl etcd restore --wait --yes-destroy b "$name" "${B[@]}"
+  holds "the earlier kubeconfig reads the Secret" has_secret
+  holds "the certificates end with the earlier CA" ends_with_ca b
+}
+
+[ $# != 0 ] || set -- look settings alone again quorum restart replace move shrink two unasked
+[[ $1 = @(two|unasked) ]] || create
 for stage; do
   case $stage in
     look) look ;; settings) settings ;; alone) alone ;; quorum) quorum ;; restart) restart ;; replace) replace ;;
     upgrade) upgrade ;; renew) renew ;; restore) restore ;; again) again ;; shrink) shrink ;; two) two ;;
-    repair) repair ;; move) hosts_move ;;
+    unasked) unasked ;; repair) repair ;; move) hosts_move ;;
     *) fail "'$stage' is a stage of this scenario" ;;
   esac
 done

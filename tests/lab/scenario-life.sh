@@ -249,6 +249,10 @@ stage_restore() {
 }
 
 # In a subshell, because hosted.sh has functions of the same names.
+with_hosted() (
+  # shellcheck source=/dev/null
+  . "$TOP/tests/lab/hosted.sh" && "$@"
+)
 guest() (
   # shellcheck source=/dev/null
   . "$TOP/tests/lab/hosted.sh"
@@ -261,8 +265,11 @@ stage_host() {
   must "a hosted cluster without workers is made" guest '' apply
   must "it gets a setting" guest "$setting" apply --reconfigure
   for n in $(masters); do holds "its API server on $n has it" lab ssh "$n" pgrep -f "'[k]ube-apiserver .*--event-ttl=2h'"; done
+  holds "its certificates end with its CA" with_hosted ends_with_ca a
+  must "a host's timer runs" lab ssh m1 'systemctl start hactl-maintenance && systemctl start hactl-maintenance'
+  holds "it has saved a snapshot, which etcd verify takes" with_etcd guest "$setting" etcd verify "$(with_hosted saved_since a 0)"
   must "it is reset" guest "$setting" reset --yes-destroy a
-  holds "its data is gone" lab ssh m1 test ! -e /var/lib/hactl/hosted/a
+  holds "its data and its snapshots are gone" lab ssh m1 test ! -e /var/lib/hactl/hosted/a -a ! -e /var/lib/hactl/snapshots/hosted/a
   stage_ends
 }
 

@@ -38,9 +38,9 @@ static inline void made_names(const json_t *settings, struct buf *out)
 			buf_printf(out, ",%s:%s", isdigit(strrchr(key, '/')[1]) ? "IP" : "DNS", strrchr(key, '/') + 1);
 }
 
-static inline void made_kubeconfig(const json_t *settings, const struct cert *ca, const char *name, long days, struct buf *out)
+static inline void made_kubeconfig(const json_t *settings, const struct cert *ca, const char *name, long life_s, struct buf *out)
 {
-	struct cert c = cert_make(&(struct cert_spec){ .cn = name, .by = ca, .to_s = days * 86400 });
+	struct cert c = cert_make(&(struct cert_spec){ .cn = name, .by = ca, .to_s = life_s });
 	auto_free char *url = buf_text("https://%s", kube_text(settings, "controlPlaneEndpoint"));
 	auto_buf struct buf text = BUF_INIT;
 
@@ -50,7 +50,7 @@ static inline void made_kubeconfig(const json_t *settings, const struct cert *ca
 }
 
 /* Makes those that files lacks. One CA signs all. */
-static inline void made_keys(const json_t *settings, const char *files, const struct cert *ca, long days, struct buf *out)
+static inline void made_keys(const json_t *settings, const char *files, const struct cert *ca, long life_s, struct buf *out)
 {
 	static const char *const certs[] = { "pki/ca", "pki/etcd/ca", "pki/front-proxy-ca", "pki/sa", "pki/apiserver", "pki/etcd/server",
 					     "pki/etcd/peer", "pki/etcd/healthcheck-client", "pki/apiserver-kubelet-client", NULL };
@@ -66,7 +66,7 @@ static inline void made_keys(const json_t *settings, const char *files, const st
 
 		if (made_keep(files, certs[i], suffix, out) && made_keep(files, certs[i], ".key", out))
 			continue;
-		struct cert made = cert_make(&(struct cert_spec){ .cn = certs[i], .by = ca, .san = names.data, .to_s = days * 86400 });
+		struct cert made = cert_make(&(struct cert_spec){ .cn = certs[i], .by = ca, .san = names.data, .to_s = life_s });
 		const struct cert *c = i < 3 ? ca : &made;
 
 		made_print(certs[i], suffix, i == 3 ? c->pub_pem : c->cert_pem, out);
@@ -75,7 +75,7 @@ static inline void made_keys(const json_t *settings, const char *files, const st
 	}
 	for (int i = 0; users[i]; i++)
 		if (!made_keep(files, users[i], ".conf", out))
-			made_kubeconfig(settings, ca, users[i], days, out);
+			made_kubeconfig(settings, ca, users[i], life_s, out);
 }
 
 static inline void made_volume(json_t *mounts, json_t *volumes, const char *name, const char *from, const char *to)

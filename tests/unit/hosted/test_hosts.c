@@ -64,7 +64,7 @@ static void the_first_expiry_is_found(void **state)
 {
 	(void)state;
 	world.days = 9;
-	hactl(0, "apply");
+	hactl(ERR_UNHEALTHY, "apply");
 	auto_free char *url = buf_text("https://" SIM_VIP ":%d", world.sim.api.port);
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf conf = BUF_INIT;

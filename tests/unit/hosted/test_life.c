@@ -58,7 +58,7 @@ static void certificates_are_renewed_once(void **state)
 	hactl(0, "apply");
 	auto_free char *revision = strs_copy(json_find_text(world_pod("control-plane", 0), "metadata.labels." HOSTED_REVISION));
 
-	world.days = 365;
+	world.days = 0;
 	hactl(0, "certs renew");
 	assert_replicas_have(revision, false);
 	int pods = world.pods;

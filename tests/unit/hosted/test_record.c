@@ -216,7 +216,7 @@ static void an_upgrade_renews_and_takes_images_from_the_file(void **state)
 	world.days = 20;
 	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
 	hactl(0, "apply");
-	world.days = 365;
+	world.days = 0;
 	world_write("kubeadm.yaml", OPTIONS(TTL) "imageRepository: own.test\n");
 	hactl(0, "upgrade " SIM_RELEASE " --discard-edits");
 	assert_true(world_mentions(world_pod("control-plane", 0), "own.test/kube-apiserver"));

@@ -30,7 +30,8 @@ struct world_host {
 	bool has_dir, has_data;
 	enum sim_member member;
 	json_t *labels;
-	char facts[128];
+	const char *timer; /* its lines of facts-own.sh; may be NULL */
+	char facts[512];
 };
 
 static struct world {
@@ -39,7 +40,7 @@ static struct world {
 	json_t *saved;         /* the guest's, at its last snapshot */
 	struct world_host host[SIM_NODES];
 	struct cert ca;
-	long days;             /* of new certificates */
+	long days;             /* of new certificates; 0 for the period of kubeadm's configuration */
 	int leader, pods;      /* of the guest's etcd; how many have ever started */
 	int writes;            /* to the APIs and etcd, by the last command */
 	struct buf said;       /* its stdout and stderr */
@@ -317,7 +318,7 @@ const char *__wrap_kube_header(const struct kube *k, const char *name)
 int __wrap_kube_served(struct kube *k, int timeout_ms, int64_t *expires, struct err *err)
 {
 	(void)k, (void)timeout_ms, (void)err;
-	*expires = time(NULL) + world.days * 86400;
+	*expires = time(NULL) + (world.days ?: 365) * 86400;
 	return 0;
 }
 
@@ -351,16 +352,20 @@ static inline void world_kubeadm(const struct remote_cmd *cmd, struct buf *out)
 	auto_json json_t *settings = json_object();
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf config = BUF_INIT;
+	long long period_ns;
 
 	buf_puts(&config, world_var(cmd, "config"));
 	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
 		assert_true(plane_read_doc(settings, doc, "config", &config, &err) >= 0);
+	assert_int_equal(kubeadm_duration(json_string_value(json_object_get(settings, HOSTED_PERIOD)) ?: "8760h", &period_ns), 0);
+	long life_s = world.days * 86400 ?: (long)(period_ns / 1000000000);
+
 	if (!strcmp(how, "keys"))
-		made_keys(settings, world_var(cmd, "files"), &world.ca, world.days, out);
+		made_keys(settings, world_var(cmd, "files"), &world.ca, life_s, out);
 	else if (!strcmp(how, "pods"))
 		made_pods(settings, out);
 	else if (!strcmp(how, "user"))
-		made_kubeconfig(settings, &world.ca, "user", world.days, out);
+		made_kubeconfig(settings, &world.ca, "user", life_s, out);
 	else
 		made_maps(settings, world.guest);
 	assert_int_equal(!*world_var(cmd, "dns"), !plane_is_default(settings, "dns/disabled"));
@@ -390,6 +395,8 @@ static inline void world_script(struct world_host *h, const struct remote_cmd *c
 		buf_puts(out, "no\n");
 	if (strstr(script, "rm -rf \"$dir/etcd\""))
 		h->has_data = false;
+	if (strstr(script, "delete_snapshots /var/lib/hactl/snapshots/hosted/"))
+		h->timer = NULL;
 	if (strstr(script, "delete_guest \"$dir\"")) {
 		world_replace_etcd(NULL);
 		h->has_dir = h->has_data = false;
@@ -408,7 +415,7 @@ static inline int world_exec(typeof(remote_run) *run, struct remote *r, const st
 	struct world_host *h = &world.host[r->name[1] - '1'];
 	auto_buf struct buf unread = BUF_INIT;
 
-	snprintf(h->facts, sizeof(h->facts), "control_plane=%s\n%s", world.sim.installed, h->has_dir ? "guests=a \n" : "");
+	snprintf(h->facts, sizeof(h->facts), "control_plane=%s\n%s%s", world.sim.installed, h->has_dir ? "guests=a \n" : "", h->timer ?: "");
 	if (run(r, cmd, res, err) < 0)
 		return -1;
 	pthread_mutex_lock(&world_lock);
@@ -482,7 +489,7 @@ static inline void world_write_files(void)
 static inline int world_start(void **state)
 {
 	(void)state;
-	world = (struct world){ .hosts = json_object(), .guest = json_object(), .days = 365, .dir = "/tmp/hosted-XXXXXX" };
+	world = (struct world){ .hosts = json_object(), .guest = json_object(), .dir = "/tmp/hosted-XXXXXX" };
 	world.ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1, .to_s = 3650 * 86400L });
 	snapshot_stream(&world.snapshot);
 	sim_start(&world.sim);

@@ -10,6 +10,7 @@
 
 #include "../slow.h"
 #include "../fake.h"
+#include "../certs.h"
 #include "kinds/kinds.h"
 #include "status/look.h"
 #include "status/status.h"
@@ -33,6 +34,8 @@ struct fixture {
 static char *names[] = { (char *)"m1", (char *)"m2", (char *)"m3", (char *)"m4", (char *)"m5" };
 
 static char macs[][20] = { "02:00:00:00:00:01", "02:00:00:00:00:02", "02:00:00:00:00:03", "02:00:00:00:00:04", "02:00:00:00:00:05", "02:00:00:00:00:06" };
+
+static struct facts_file ca_keys[] = { { .name = (char *)"ca.key" }, { .name = (char *)"etcd/ca.key" } };
 
 static void make_node(struct fixture *c, size_t i, size_t n)
 {
@@ -61,6 +64,8 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 	strs_add(&c->steps[i].facts.own, "file /etc/hactl/kubelet.d/50-hactl.conf 0");
 	if (!master)
 		return;
+	c->steps[i].facts.pki = ca_keys;
+	c->steps[i].facts.npki = 2;
 	s->api.answer = s->etcd_reply.answer = STATUS_OK;
 	s->etcd = (struct etcd_state){ .id = i + 1, .leader = 1, .db_size = 1000000 };
 	s->keepalived_conf = STATUS_CONF_SAME;
@@ -666,11 +671,104 @@ static void certificates_that_expired_are_problems_and_those_that_will_are_risks
 	assert_said(c, true, "m2: certificate apiserver.crt expires in 29 days; run 'hactl certs renew'", NULL);
 	problem_forget(&c->run);
 	m2[0].expires = NOW + YEAR;
-	m2[1].expires = NOW + 86400;
+	m2[1].expires = NOW + 14 * 86400;
 	strs_add(&c->steps[2].facts.outdated, "etcd");
 	status_judge(&c->st);
 	assert_said(c, true, "m3: etcd: still using an earlier certificate; run 'hactl restart m3'",
-		    "m2: certificate etcd/ca.crt expires in 1 day; create a new CA", NULL);
+		    "m2: certificate etcd/ca.crt expires in 14 days; run 'hactl certs renew --ca'", NULL);
+	end(c);
+}
+
+#define TIMER "file /etc/hactl/maintenance 0"
+#define RUNS "unit hactl-maintenance.timer active enabled"
+
+/* m2 has a certificate that ends in 13 days, and a timer with these lines of facts-own.sh. problem may be NULL. */
+static void assert_ending(const char *name, const char *timer, const char *runs, const char *result, bool has_keys, const char *problem)
+{
+	struct fixture *c = healthy(3);
+	struct facts *m2 = &c->steps[1].facts;
+
+	c->inv.maintenance.renews = *timer;
+	for (int i = 0; i < 3 && !has_keys; i++)
+		c->steps[i].facts.npki = 0;
+	free((void *)m2->certs[0].name);
+	m2->certs[0] = (struct facts_cert){ strdup(name), NOW + 13 * 86400, BUF_INIT };
+	strs_add(&m2->own, timer);
+	strs_add(&m2->own, runs);
+	strs_add(&m2->own, result);
+	strs_printf(&m2->own, "result installed %lld", (long long)time(NULL) - (*result ? 86400 : 0));
+	status_judge_expiry(&c->st);
+	assert_said(c, false, problem, NULL);
+	assert_said(c, true, NULL);
+	end(c);
+}
+
+static void a_certificate_that_nothing_renews_is_a_problem_14_days_ahead(void **state)
+{
+	static const char renew[] = "and nothing renews it; run 'hactl certs renew'", elsewhere[] = "get a new one from where it came";
+	long long now = time(NULL);
+	auto_free char *works = buf_text("result certificates %lld 0", now), *fails = buf_text("result certificates %lld %lld no room", now - 1, now),
+		       *stalls = buf_text("result certificates %lld 0", now - 7200), *failed = buf_text("result certificates %lld 1 no room", now);
+
+	(void)state;
+	assert_ending("apiserver.crt", TIMER, RUNS, works, true, NULL);
+	assert_ending("apiserver.crt", TIMER, RUNS, "", true, NULL);     /* as after apply */
+	assert_ending("apiserver.crt", TIMER, RUNS, failed, true, NULL); /* before the last apply */
+	assert_ending(CERTS_KUBELET, TIMER, RUNS, works, true, NULL);
+	assert_ending("apiserver.crt", "", "", "", true, renew);
+	assert_ending("apiserver.crt", "none", "", "", true, renew);
+	assert_ending("apiserver.crt", TIMER, "unit hactl-maintenance.timer inactive enabled", works, true, renew);
+	assert_ending("apiserver.crt", TIMER, RUNS, fails, true, renew);
+	assert_ending("apiserver.crt", TIMER, RUNS, stalls, true, renew);
+	assert_ending("apiserver.crt", TIMER, RUNS, "", false, elsewhere);
+	assert_ending("front-proxy-client.crt", TIMER, RUNS, works, true, elsewhere);
+	assert_ending("/etc/own/serving.crt", TIMER, RUNS, works, true, elsewhere);
+	assert_ending(CERTS_KUBELET_CONF, TIMER, RUNS, works, true, renew);
+	assert_ending(CERTS_SERVING, TIMER, RUNS, works, true, "approve the kubelet's request");
+	assert_ending("ca.crt", TIMER, RUNS, works, true, "run 'hactl certs renew --ca'");
+	assert_ending("ca.crt", TIMER, RUNS, works, false, elsewhere);
+}
+
+static void a_kubelet_renews_its_own_until_the_last_part_of_its_life(void **state)
+{
+	struct fixture *c = healthy(3);
+	struct facts_cert *own = c->steps[3].facts.certs;
+	struct cert made = cert_make(&(struct cert_spec){ .cn = "w1", .to_s = 10 * 86400 });
+
+	(void)state;
+	free((void *)own->name);
+	*own = (struct facts_cert){ strdup(CERTS_KUBELET), NOW + 86400, BUF_INIT };
+	buf_puts(&own->pem, made.cert_pem);
+	status_judge_expiry(&c->st);
+	assert_said(c, false, NULL);
+	own->expires = NOW + 3600;
+	status_judge_expiry(&c->st);
+	assert_said(c, false, "w1: certificate kubelet-client-current.pem expires on", NULL);
+	buf_release(&own->pem);
+	cert_release(&made);
+	end(c);
+}
+
+static void the_hosts_report_the_certificates_and_snapshots_of_their_guests(void **state)
+{
+	struct fixture *c = healthy(3);
+	struct strs *own = &c->steps[1].facts.own;
+	struct remote session = { .name = NULL };
+
+	(void)state;
+	c->st.guests = json_pack("[{s:s, s:i, s:I}, {s:s, s:i, s:I}]", "name", "a", "ready", 3, "expiresSeconds", (json_int_t)NOW + 13 * 86400,
+				 "name", "b", "ready", 3, "expiresSeconds", (json_int_t)NOW + 14 * 86400);
+	c->steps[1].remote = &session;
+	c->steps[1].facts.guests = (char *)"a b ";
+	strs_add(own, RUNS);
+	strs_add(own, "setting hosted /var/lib/hactl/hosted");
+	strs_add(own, "setting tasks snapshots");
+	strs_printf(own, "replica a %lld", (long long)time(NULL));
+	strs_printf(own, "replica b %lld", (long long)time(NULL));
+	strs_add(own, "result snapshots.b 0 1 no room");
+	status_judge_guests(&c->st);
+	assert_said(c, false, "a certificate of the hosted cluster a expires on", NULL);
+	assert_said(c, true, "a certificate of the hosted cluster b expires on", "(snapshots) of the hosted cluster b on m2: no room", NULL);
 	end(c);
 }
 
@@ -905,6 +1003,9 @@ int main(void)
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_a_problem),
 		cmocka_unit_test(certificates_that_expired_are_problems_and_those_that_will_are_risks),
 		cmocka_unit_test(a_lock_excuses_maintenance_for_an_hour),
+		cmocka_unit_test(a_certificate_that_nothing_renews_is_a_problem_14_days_ahead),
+		cmocka_unit_test(a_kubelet_renews_its_own_until_the_last_part_of_its_life),
+		cmocka_unit_test(the_hosts_report_the_certificates_and_snapshots_of_their_guests),
 		cmocka_unit_test(copies_of_super_admin_conf_are_a_risk),
 		cmocka_unit_test(a_control_plane_that_pods_can_starve_is_a_risk),
 		cmocka_unit_test(single_points_of_failure_are_named),

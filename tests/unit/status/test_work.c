@@ -185,7 +185,7 @@ static int look(struct run *r, struct err *err)
 
 static void a_clone_is_named_before_it_is_taken_for_a_node(void **state)
 {
-	struct cert copied = cert_make(&(struct cert_spec){ .cn = "system:node:m1" });
+	struct cert copied = cert_make(&(struct cert_spec){ .cn = "system:node:m1", .to_s = 365 * 86400 });
 	auto_buf struct buf facts = BUF_INIT;
 	auto_err struct err err = ERR_INIT;
 	struct told told;

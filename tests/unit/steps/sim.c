@@ -1109,16 +1109,16 @@ void sim_start_with(struct sim *s, const char *release)
 	*s = (struct sim){ .releases = sim_releases_from(release), .uses_tls = getenv("HANDSHAKES") };
 	sim_running = s;
 	pthread_mutex_init(&s->lock, NULL);
-	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1 });
-	s->etcd_ca = cert_make(&(struct cert_spec){ .cn = "etcd-ca", .ca = 1 });
-	s->front = cert_make(&(struct cert_spec){ .cn = "front-proxy-ca", .ca = 1 });
+	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1, .to_s = 3650 * 86400L });
+	s->etcd_ca = cert_make(&(struct cert_spec){ .cn = "etcd-ca", .ca = 1, .to_s = 3650 * 86400L });
+	s->front = cert_make(&(struct cert_spec){ .cn = "front-proxy-ca", .ca = 1, .to_s = 3650 * 86400L });
 	s->sa = cert_make(&(struct cert_spec){ .cn = "sa" });
 	s->api_cert = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .san = "IP:" SIM_VIP, .to_s = 365 * 86400 });
 	s->ends_soon = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .to_s = 80 * 86400 });
 	s->ended = cert_make(&(struct cert_spec){ .cn = "kube-apiserver", .by = &s->ca, .from_s = -7200, .to_s = -3600 });
 	s->etcd_server = cert_make(&(struct cert_spec){ .cn = "etcd", .by = &s->etcd_ca, .san = "IP:127.0.0.1" });
-	s->etcd_client = cert_make(&(struct cert_spec){ .cn = "kube-etcd-healthcheck-client", .by = &s->etcd_ca });
-	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .by = &s->ca,
+	s->etcd_client = cert_make(&(struct cert_spec){ .cn = "kube-etcd-healthcheck-client", .by = &s->etcd_ca, .to_s = 365 * 86400 });
+	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .by = &s->ca, .to_s = 365 * 86400,
 						   .org = sim_has_super_admin(s) ? "kubeadm:cluster-admins" : "system:masters" });
 	s->super_admin = cert_make(&(struct cert_spec){ .cn = "kubernetes-super-admin", .org = "system:masters", .by = &s->ca });
 	test_ca = s->ca; /* whom the server lets in */
