@@ -61,6 +61,7 @@ mode=now does "$RENEWED$TIDIED$SAVED" '*'
 echo other >$pki/apiserver.key && echo half >$pki/etcd/server.crt && does '' ''
 cp first/etc/kubernetes/pki/etcd/server.* $pki/etcd
 sign $pki/ca 8 $pki/apiserver.crt && does '' ''
+give_kubelet 5 -86400 && does '' '' # a short life is no expiry
 sign $pki/ca 7 $pki/../admin.conf && does "${RENEWED}did: renewed admin.conf;" '' && waiting etcd snapshots
 give_kubelet 1 -$((99 * 86400)) && does "did: renewed the kubelet's*" '*'
 sign localhost-loopback 10 node/loopback.crt && does '' ''
