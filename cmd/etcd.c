@@ -2,10 +2,10 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "base/file.h"
 #include "cluster/etcd.h"
 #include "cmd.h"
 #include "round/round.h"
+#include "run/stamp.h"
 #include "session/session.h"
 #include "snapshot/backup.h"
 #include "snapshot/stored.h"
@@ -58,17 +58,6 @@ static void print_saved(const struct snapshot_opts *o, const struct snapshot_bac
 		term_printf(stdout, "%s: the earlier file\n", b->earlier);
 }
 
-/* For the advice and the metrics of 'hactl status'. */
-static void note_snapshot(const struct run *run, const char *saved)
-{
-	auto_free char *whole = realpath(saved, NULL);
-	auto_free char *path = buf_text("%s/" RUN_SNAPSHOT_STAMP, run->opt.log_dir);
-	auto_err struct err ignored = ERR_INIT;
-
-	if (file_mkdirs(run->opt.log_dir, 0700, &ignored) == 0)
-		(void)!file_write(path, whole ?: "", strlen(whole ?: ""), 0600, &ignored);
-}
-
 static int save(struct run *run, struct err *err)
 {
 	const struct snapshot_opts *o = run->data;
@@ -80,7 +69,7 @@ static int save(struct run *run, struct err *err)
 	n = snapshot_choose(run, err);
 	if (!n || snapshot_back_up(n, &o->wish, &b, err) < 0)
 		return -1;
-	note_snapshot(run, b.path);
+	run_write_stamp(run, b.path);
 	run_flush(run);
 	print_saved(o, &b, n);
 	return 0;

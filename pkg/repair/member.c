@@ -13,6 +13,7 @@
 #include "ha/ha.h"
 #include "preflight/etcd.h"
 #include "repair/parts.h"
+#include "run/stamp.h"
 #include "snapshot/snapshot.h"
 #include "steps/repair.h"
 
@@ -284,7 +285,7 @@ static bool can_replace_member(const struct status *st, const struct status_node
 
 static void advise_snapshot(const struct status *st, struct problem *p)
 {
-	auto_free char *stamp = buf_text("%s/" RUN_SNAPSHOT_STAMP, st->run->opt.log_dir ?: "");
+	auto_free char *stamp = run_find_stamp(st->run);
 	auto_buf struct buf path = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
 	bool is_known = file_read(stamp, PATH_MAX, &path, &ignored) == 0 &&

@@ -25,8 +25,6 @@ struct run_upgrade {
 	int pause_after; /* stop after so many nodes; 0 means never, -1 now */
 };
 
-/* In log_dir; its time is when this user last saved a snapshot of etcd, and it has that path. */
-#define RUN_SNAPSHOT_STAMP "snapshot"
 
 struct run_options {
 	const char *who;       /* describes this run to others, in one line; NULL to take no lock */

@@ -9,6 +9,7 @@
 #include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "ha/ha.h"
+#include "session/leftovers.h"
 #include "session/log.h"
 #include "session/stop.h"
 #include "term/term.h"
@@ -201,6 +202,23 @@ static void explain_yes(struct term *t, const struct strs *nodes)
 	term_event(t, &(struct term_event){ .kind = "note", .text = text });
 }
 
+static void warn_of_leftovers(const struct output *t)
+{
+	auto_free char *state = file_dir(t->dir);
+	auto_strs struct strs files = STRS_INIT;
+
+	leftovers_list(state, !t->opts->dry_run, &files);
+	if (!files.n)
+		return;
+	auto_free char *list = strs_join(&files, "\n    "),
+		       *text = buf_text("an earlier release has left Secrets or keys in these files; "
+					"delete them, or move them to your backups:\n    %s",
+					list);
+
+	log_line(t->log, NULL, "warning: %s", text);
+	term_event(t->display, &(struct term_event){ .kind = "warning", .text = text });
+}
+
 void output_follow(struct output *t, struct run *run, const struct err *no_log)
 {
 	t->display = open_display(t, run, t->session->quiet);
@@ -208,6 +226,8 @@ void output_follow(struct output *t, struct run *run, const struct err *no_log)
 		warn_of_inventory(t->display, t->session, run);
 	if (no_log->msg && !t->session->quiet)
 		warn_of_log(t->display, no_log);
+	if (t->session->changes && !t->session->quiet && !t->session->hear)
+		warn_of_leftovers(t);
 	if (t->opts->yes.values.n)
 		explain_yes(t->display, &t->opts->yes.values);
 	run->observer = (struct run_observer){ show, tick, t };

@@ -1,9 +1,12 @@
 #define _GNU_SOURCE
 #include "snapshot/stored.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -85,6 +88,30 @@ struct request {
 	struct snapshot_copy *copy;
 };
 
+/* It has a session of its own, so a signal to hactl's process group misses it. hactl works
+ * without it. */
+static void start_janitor(struct snapshot_copy *c)
+{
+	const char *const argv[] = { "sh", "-c", "trap '' TERM; read -r _; rm -rf -- \"$0\"", c->dir,
+				     NULL };
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attr;
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return;
+	posix_spawn_file_actions_init(&files);
+	posix_spawn_file_actions_adddup2(&files, ends[0], 0);
+	posix_spawnattr_init(&attr);
+	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID);
+	if (posix_spawn(&c->janitor, "/bin/sh", &files, &attr, (char *const *)argv, environ))
+		c->janitor = 0;
+	posix_spawnattr_destroy(&attr);
+	posix_spawn_file_actions_destroy(&files);
+	close(ends[0]);
+	c->pipe = ends[1];
+}
+
 static int fetch(const struct snapshot_stored *s, struct snapshot_copy *c, struct err *err)
 {
 	auto_free char *dir = buf_text("%s/hactl-snapshot.XXXXXX", getenv("TMPDIR") ?: "/tmp");
@@ -95,6 +122,7 @@ static int fetch(const struct snapshot_stored *s, struct snapshot_copy *c, struc
 		return err_errno(err, "%s", dir);
 	c->dir = TAKE(dir);
 	c->path = buf_text("%s/%s:%s", c->dir, s->node->name, s->stamp);
+	start_janitor(c);
 	if (fetch_file(s, "", c->path, err) < 0 ||
 	    fetch_file(s, SNAPSHOT_PKI_SUFFIX, c->path, err) < 0)
 		return -1;
@@ -142,6 +170,10 @@ void snapshot_delete_copy(struct snapshot_copy *c)
 		file_keep_newest(c->dir, "*Z*", 0);
 		rmdir(c->dir);
 	}
+	if (c->pipe)
+		close(c->pipe);
+	if (c->janitor)
+		waitpid(c->janitor, NULL, 0);
 	free(c->dir);
 	free(c->path);
 	*c = (struct snapshot_copy){ 0 };

@@ -26,6 +26,8 @@ bool snapshot_is_stored(const char *name);
 /* A copy on this machine, with its keys beside it, in a private directory. */
 struct snapshot_copy {
 	char *dir, *path;
+	pid_t janitor; /* deletes it once the pipe closes, also if hactl is killed */
+	int pipe;
 };
 /* Connects to the node, and fetches it. */
 int snapshot_fetch(struct run *r, const char *name, struct snapshot_copy *out, struct err *err)

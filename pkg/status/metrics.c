@@ -8,6 +8,7 @@
 
 #include "kube/client.h"
 #include "status/jobs.h"
+#include "run/stamp.h"
 #include "status/status.h"
 #include "units/maintenance.h"
 
@@ -201,7 +202,7 @@ static int64_t etcd_endpoints_up(const struct status *st)
 /* Cron jobs that fail are seldom noticed. */
 static int64_t snapshot_time(const struct status *st)
 {
-	auto_free char *path = buf_text("%s/" RUN_SNAPSHOT_STAMP, st->run->opt.log_dir);
+	auto_free char *path = run_find_stamp(st->run);
 	struct stat stamp;
 
 	return stat(path, &stamp) < 0 ? NO_SAMPLE : stamp.st_mtime;

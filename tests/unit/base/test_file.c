@@ -73,11 +73,32 @@ static void a_backup_needs_no_hard_link(void **state)
 	unlink(second);
 }
 
+/* A kill runs no cleanup. */
+static void a_file_has_no_name_until_it_is_whole(void **state)
+{
+	char dir[] = "/tmp/file.XXXXXX";
+	auto_err struct err err = ERR_INIT;
+	auto_file_new struct file_new f = { 0 };
+	auto_free char *path = buf_text("%s/secret", mkdtemp(dir)), *in_the_way = buf_text("%s.000000", path);
+	auto_close int nameless = open(dir, O_TMPFILE | O_RDWR, 0600);
+	struct stat st;
+
+	(void)state;
+	assert_int_equal(file_begin(&f, path, &err), 0);
+	assert_int_equal(file_add(&f, "key", 3, &err), 0);
+	assert_int_equal(fstat(f.fd, &st), 0);
+	assert_int_equal(st.st_nlink, nameless < 0);
+	assert_int_equal(mkdir(in_the_way, 0700), 0);
+	assert_int_equal(file_finish(&f, &err), 0);
+	assert_int_equal(unlink(path) | rmdir(in_the_way) | rmdir(dir), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_pipe_is_written_and_not_replaced),
 		cmocka_unit_test(a_backup_needs_no_hard_link),
+		cmocka_unit_test(a_file_has_no_name_until_it_is_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
