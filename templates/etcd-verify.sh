@@ -13,8 +13,10 @@ peer=unix://peer:1 client=unix://client:1
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$client
 etcd=
 dir=$(mktemp -d "${TMPDIR:-/tmp}/hactl-etcd.XXXXXX") || exit
-trap 'kill $etcd 2>/dev/null; wait; rm -rf "$dir"' EXIT
-trap 'exit 143' TERM INT HUP
+# When hactl is killed, the output closes and a signal follows. Neither may end the deletion.
+clean() { trap '' TERM INT HUP PIPE; kill -KILL $etcd; wait; etcd=; rm -rf "$dir"; } 2>/dev/null
+trap clean EXIT
+trap 'clean; exit 143' TERM INT HUP PIPE
 cd "$dir" || exit
 fail() {
 	grep -Em 1 '^(Error|panic):' log >&2 || tail -n 1 log >&2

@@ -4,7 +4,7 @@ command -v helm >/dev/null ||
 	{ echo "helm is not installed on this machine; install it as https://helm.sh/docs/intro/install/ describes" >&2; exit 1; }
 tmp=$(mktemp -d) || exit
 trap 'rm -rf "$tmp"' EXIT
-trap 'exit 1' HUP INT TERM
+trap 'rm -rf "$tmp"; exit 1' HUP INT TERM PIPE
 
 quoted() { printf %s "$1" | sed "s/'/''/g; s/.*/'&'/"; }
 # pull DIRECTORY: saves the chart there. helm's options for a password would show it to all users of this machine.

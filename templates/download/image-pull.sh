@@ -10,7 +10,7 @@ mkdir -p "$file.d"
 if [ "$login" ]; then
 	DOCKER_CONFIG=$(mktemp -d)
 	trap 'rm -rf "$DOCKER_CONFIG"' EXIT
-	trap 'exit 1' HUP INT TERM
+	trap 'rm -rf "$DOCKER_CONFIG"; exit 1' HUP INT TERM PIPE
 	export DOCKER_CONFIG REGISTRY_AUTH_FILE="$DOCKER_CONFIG/config.json"
 	printf '{"auths": {"%s": {"auth": "%s"}}}\n' "${source%%/*}" "$(printf %s "$login" | base64 -w 0)" >"$REGISTRY_AUTH_FILE"
 fi
