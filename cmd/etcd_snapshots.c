@@ -84,8 +84,8 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_etcd_snapshots = {
 	.name = "snapshots",
 	.summary = "list the snapshots that the nodes have saved",
-	.description = "Lists what maintenance.snapshots has saved on the control-plane nodes that "
-		       "hactl reaches, "
+	.description = "Lists what maintenance.snapshots, upgrades, repairs and rotations have "
+		       "saved on the control-plane nodes that hactl reaches, "
 		       "the oldest first; for a hosted cluster, what its hosts have saved of it. "
 		       "Needs no API. 'hactl etcd verify' and 'hactl etcd "
 		       "restore' take a name from the first column. "

@@ -211,9 +211,10 @@ static void warn_of_leftovers(const struct output *t)
 	if (!files.n)
 		return;
 	auto_free char *list = strs_join(&files, "\n    "),
-		       *text = buf_text("an earlier release has left Secrets or keys in these files; "
-					"delete them, or move them to your backups:\n    %s",
-					list);
+		       *text = buf_text(
+			       "an earlier release has left Secrets or keys in these files; "
+			       "delete them, or move them to your backups:\n    %s",
+			       list);
 
 	log_line(t->log, NULL, "warning: %s", text);
 	term_event(t->display, &(struct term_event){ .kind = "warning", .text = text });

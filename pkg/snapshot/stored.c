@@ -92,8 +92,8 @@ struct request {
  * without it. */
 static void start_janitor(struct snapshot_copy *c)
 {
-	const char *const argv[] = { "sh", "-c", "trap '' TERM; read -r _; rm -rf -- \"$0\"", c->dir,
-				     NULL };
+	const char *const argv[] = { "sh", "-c", "trap '' TERM; read -r _; rm -rf -- \"$0\"",
+				     c->dir, NULL };
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
 	int ends[2];

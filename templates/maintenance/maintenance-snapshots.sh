@@ -117,7 +117,7 @@ save_data() {
 		fail "etcdctl fails: ${said##*$'\n'}" || return
 	is_whole "$1" || fail "the new snapshot is damaged; check the node's disk"
 }
-# As 'hactl etcd snapshot --with-pki' does. A new cluster could not finish a rotation, so it gets
+# As 'hactl etcd snapshot' does. A new cluster could not finish a rotation, so it gets
 # only the keys that sign.
 save_keys() (
 	trap 'rm -rf "$run/keys"' EXIT
@@ -158,6 +158,12 @@ write_snapshot() {
 	mv -T "$new" "$2" || return
 	sync -d "$snapshots"
 }
+# Prints '-' and the start of the UID of kube-system, unless that is encrypted.
+cluster_id() {
+	call kv/range "{\"key\":\"$(encode "$etcd_prefix/namespaces/kube-system")\"}" |
+		sed -n 's/.*"value":"\([^"]*\)".*/\1/p' | base64 -d |
+		grep -aoE '[0-9a-f]{8}(-[0-9a-f]{4}){4}' | sed 's/-.*//; s/^/-/; q'
+}
 # save NEWEST
 save() {
 	local serial=${1##*/} name
@@ -165,7 +171,7 @@ save() {
 	rm -rf "$snapshots"/{new,old}
 	! was_restored "$1" || hold_all || fail "cannot write to $snapshots" || return
 	free_room || return
-	name=$cluster-$node-$(date -ud "@$now" +%Y%m%dT%H%M%SZ).db
+	name=$cluster-$node-$(date -ud "@$now" +%Y%m%dT%H%M%SZ)$(cluster_id).db
 	if ! write_snapshot "$name" "$snapshots/$(printf %08d $((10#0$serial + 1)))"; then
 		rm -rf "$snapshots/new"
 		fail "${error:-cannot write to $snapshots}"

@@ -36,7 +36,6 @@ lists() {
 hactl status >said 2>&1 || : # a cron job would show them to no one
 lists "$*" --dry-run
 lists "$*"
-cat said
 lists ''
 touch "$state/prod/etcd-v1.35.0.db" && lists "$state/prod/etcd-v1.35.0.db"
 ls "$@" >/dev/null || die "they were deleted"
