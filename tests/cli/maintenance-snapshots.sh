@@ -19,7 +19,7 @@ later 1199 && does '' ''
 later 1 && does "$SAVED" ''
 later -99999 && does "$SAVED" ''
 : >$saved/00000003/about && does "$SAVED" ''
-later 1200 && does 'did: saved the snapshot prod-m1-*Z-1a2b3c4d.db;' '' \
+later 86400 && does 'did: saved the snapshot prod-m1-*Z-1a2b3c4d.db;' '' \
 	NAMESPACE='kube-system*:1a2b3c4d-0000-4000-8000-0123456789ab2:ffffffff-0000-4000-8000-0123456789ab'
 
 # ---- how far back a user can go

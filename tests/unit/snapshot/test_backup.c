@@ -15,6 +15,7 @@
 #include "../steps/apply.h"
 #include "database.h"
 #include "run/connect.h"
+#include "run/stamp.h"
 #include "snapshot/backup.h"
 #include "stream.h"
 
@@ -218,6 +219,19 @@ static void without_all_keys_it_saves_the_data_and_fails(void **)
 	SAVE("a.db", .omits_keys = true);
 }
 
+static void clusters_with_one_name_do_not_share_their_last_snapshot(void **)
+{
+	const struct inventory ours = { .endpoint_host = "a" }, theirs = { .endpoint_host = "b" };
+	const struct run a = { .inv = &ours, .opt.log_dir = "." }, b = { .inv = &theirs, .opt.log_dir = "." };
+
+	put("a.db", "data");
+	run_write_stamp(&a, "a.db");
+	auto_free char *own = run_find_stamp(&a), *other = run_find_stamp(&b);
+
+	assert_true(holds(own, "/a.db"));
+	assert_int_equal(count(other), 0);
+}
+
 /* ---- on a node ---- */
 
 #define KEYS "/var/lib/hactl/snapshots/arriving/keys"
@@ -277,6 +291,7 @@ int main(void)
 		TEST(keys_go_elsewhere_or_nowhere),
 		TEST(only_the_clusters_own_files_are_pruned),
 		TEST(without_all_keys_it_saves_the_data_and_fails),
+		TEST(clusters_with_one_name_do_not_share_their_last_snapshot),
 		TEST(a_repair_stores_both_on_a_node_and_prunes_the_others),
 		TEST(a_missing_key_stops_no_repair),
 		TEST(another_node_takes_what_a_full_one_cannot),
