@@ -1,4 +1,4 @@
-# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2016 # the node expands them
+# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2015,SC2016 # die follows any failure; the node expands them
 # The fields that protect a cluster, without nodes: their defaults, their off values, and what a node reports of them.
 . "$(dirname "$0")/lib.sh"
 

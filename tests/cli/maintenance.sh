@@ -9,6 +9,7 @@ RENEWED='did: renewed apiserver;' TIDIED='did: defragmented *;' SAVED='did: save
 
 all_due && does "$RENEWED$TIDIED$SAVED" '*'
 [ ! -e node/var/lib/hactl/lock ] || die "it creates hactl's lock"
+for lost in $run $state; do unpause && rm -r "$lost" && does '*' '*' && result etcd '*'; done # a boot empties /run
 all_due && : >$pki/../kubelet.conf && does '' ''
 all_due && mode=remember does '' '' && mode=dry does 'due: renew apiserver;due: defragment *;due: save *;' ''
 [ -z "$(find node -name '*.result' -o -name '*.pause')" ] || die "a dry run writes"
@@ -62,7 +63,8 @@ echo other >$pki/apiserver.key && echo half >$pki/etcd/server.crt && does '' ''
 cp first/etc/kubernetes/pki/etcd/server.* $pki/etcd
 sign $pki/ca 8 $pki/apiserver.crt && does '' ''
 give_kubelet 5 -86400 && does '' '' # a short life is no expiry
-sign $pki/ca 7 $pki/../admin.conf && does "${RENEWED}did: renewed admin.conf;" '' && waiting etcd snapshots
+sign $pki/ca 7 $pki/../admin.conf && does 'failed: certificates: *' '' FAILS='kubeadm*' && waiting etcd snapshots && unpause
+does "${RENEWED}did: renewed admin.conf;" '' && waiting etcd snapshots
 give_kubelet 1 -$((99 * 86400)) && does "did: renewed the kubelet's*" '*'
 sign localhost-loopback 10 node/loopback.crt && does '' ''
 sign localhost-loopback 9 node/loopback.crt && does 'did: restarted the API server*' '*'

@@ -29,6 +29,13 @@ names='kube-apiserver etcd kube-controller-manager kube-scheduler' sh restart ||
 for pid in "$own" "$cgroupfs" "$without_logs" "$renamed"; do ended "$pid" || die "$(cat "proc/$pid/comm") still runs"; done
 for pid in "$application" "$namesake" "$static" "$hosted" "$service" "$nested"; do kill -0 "$pid" || die "it has ended $(ls -d logs/*"$pid")"; done
 
+signal() { sh -c "$(pods_library && echo "pod_signal KILL $1")"; }
+start kube-apiserver
+signal kube-apiserver || die "the API server has got no signal"
+ended "$pid" || die "the API server still runs"
+kill -0 "$hosted" || die "another API server has got the signal"
+! signal kube-proxy || die "a pod that does not run takes a signal"
+
 start etcd && own=$pid
 mv logs elsewhere
 echo "podLogsDir: $work/elsewhere" >kubelet/config.yaml
