@@ -1,5 +1,6 @@
 /* How long a guest's certificates last. Their keys lie beside the CA's, so a short life protects
  * nothing. */
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
@@ -56,7 +57,7 @@ void hosted_set_period(const struct hosted *g, json_t *settings)
 				json_object_get(all, "caCertificateValidityPeriod"));
 	else if (end > now)
 		json_object_set_new(settings, HOSTED_PERIOD,
-				    json_sprintf("%llds", (long long)(end - now + MARGIN_S)));
+				    json_sprintf("%" PRId64 "s", end - now + MARGIN_S));
 }
 
 bool hosted_ends_before_ca(const struct hosted *g, const struct facts_cert *c)

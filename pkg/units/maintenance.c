@@ -219,10 +219,13 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 	return maintenance_read_result(n, task, &r) && is_late(n, &r, interval_s[task], 0);
 }
 
-static bool is_running(const struct node *n)
+/* By the node's own settings, whatever hactl.yaml asks for. */
+static bool runs_task(const struct node *n, enum maintenance_task task)
 {
-	return !strcmp(facts_own(&n->facts, "unit", units_maintenance.started) ?: "",
-		       "active enabled");
+	const char *state = facts_own(&n->facts, "unit", units_maintenance.started) ?: "";
+
+	return !strcmp(state, "active enabled") &&
+	       strstr(facts_own(&n->facts, "setting", "tasks") ?: "", names[task]);
 }
 
 /* A timer that has just been installed again has not had its try. */
@@ -230,9 +233,9 @@ bool maintenance_renews(const struct node *n)
 {
 	struct maintenance_result r;
 
-	return maintenance_read_result(n, MAINTENANCE_CERTIFICATES, &r) && is_running(n) &&
-	       (!r.error || r.failure < read_number(n, "result", "installed")) &&
-	       !maintenance_is_overdue(n, MAINTENANCE_CERTIFICATES);
+	read_result(n, MAINTENANCE_CERTIFICATES, names[MAINTENANCE_CERTIFICATES], &r);
+	return runs_task(n, MAINTENANCE_CERTIFICATES) && !is_late(n, &r, RENEWAL_S, 0) &&
+	       (!r.error || r.failure < read_number(n, "result", "installed"));
 }
 
 bool maintenance_read_hosted(const struct node *n, enum maintenance_task task, const char *guest,
@@ -247,8 +250,7 @@ bool maintenance_read_hosted(const struct node *n, enum maintenance_task task, c
 							 RENEWAL_S,
 			      since);
 	return (task == MAINTENANCE_SAVE || task == MAINTENANCE_CERTIFICATES) && since &&
-	       is_running(n) && facts_own(&n->facts, "setting", "hosted") &&
-	       strstr(facts_own(&n->facts, "setting", "tasks") ?: "", names[task]);
+	       runs_task(n, task) && facts_own(&n->facts, "setting", "hosted");
 }
 
 char *maintenance_snapshots_of(const struct node *n)

@@ -22,7 +22,8 @@ host a 7443 && host b 7453
 mkdir -p first/var/lib/hactl/hosted/a.copy/etcd/member first/var/lib/hactl/hosted/elsewhere/root
 a=node/objects/hosted-a
 
-OWN='did: saved the snapshot prod-m1-*Z.db;' A='did: saved the snapshot prod-hosted-a-m1-*Z.db;' B='did: saved the snapshot prod-hosted-b-m1-*Z.db;'
+saves() { echo "did: saved the snapshot prod-$1-????????T??????Z.db;"; }
+OWN=$(saves m1) A=$(saves hosted-a-m1) B=$(saves hosted-b-m1)
 has() { [ "$(cd $saved/hosted/a && echo *)" = "$*" ] || die "it has $(cd $saved/hosted/a && echo *), not $*"; }
 next() { later 3600 && does "$OWN$A$B" '' "$@"; }
 no_keys_stay() { [ -z "$(find $run -type f ! -name '*.pause' ! -name '*.waits')" ] || die "keys stay: $(find $run -type f)"; }
@@ -56,7 +57,7 @@ does "${A}failed: snapshots.b: *no data*;failed: snapshots: *no data*" '' PREFIX
 only_a_fails() {
 	output=$1 && shift
 	does "${OWN}failed: snapshots.a: $output;$B" '' "$@" && result snapshots.a "0 $NOW *" && result snapshots "$NOW 0" && no_keys_stay
-	[ -z "$(find $saved -path '*/a/*')" ] || die "it has saved a part"
+	[ -z "$(find $saved -path '*/a/*')" ] && [ ! -e $run/snapshots.a.waits ] || die "it has saved a part, or waits"
 	begin snapshots
 }
 begin snapshots
@@ -67,6 +68,8 @@ only_a_fails 'cannot write to *' FAILS='mkdir*my keys'
 rm $a/configmaps.cluster && only_a_fails '*has no record of it; *delete */hosted/a and */snapshots/hosted/a'
 rm $a/secrets.keys && only_a_fails '*lacks*keys'
 does "$A${B}failed: snapshots: *" '' DOWN=2
+begin snapshots && does "${OWN}failed: snapshots.a: *;failed: snapshots.b: cannot write *;" '' FAILS='mkdir -p */guest' && [ ! -e $saved/hosted ] ||
+	die "it saves one without the kubeadm file"
 
 # It tries again until one is saved, and later if the failure took long.
 begin snapshots && does '*failed*' '' FAILS='etcdctl *:7445' && later 299 && does '' '' && later 1 && does "$A" ''

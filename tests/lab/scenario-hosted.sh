@@ -343,7 +343,8 @@ unasked() {
   must "a management cluster of one node is made" make_management
   describe_guest a 7443
   sed -i '/^networkPlugin:/d' "$W/a.yaml"
-  must "that release makes a" last_release apply --wait "${A[@]}"
+  sed /^maintenance:/d "$W/hactl.yaml" >"$W/old-hosts.yaml" && sed "s#$W/hactl.yaml#$W/old-hosts.yaml#" "$W/a.yaml" >"$W/old.yaml"
+  must "that release makes a" last_release apply --wait --config "$W/old.yaml"
   refuses 0 "status names its certificates of a year" "run 'hactl certs renew' once" -- hactl status "${A[@]}"
   holds "the host saves a snapshot of it" within $PATIENCE saved_since a 0
   refuses 0 "the hosts' apply completes its record" "prepared the hosted clusters' snapshots" -- hactl apply --wait "${M[@]}"
@@ -363,7 +364,7 @@ unasked() {
   must "the host saves a snapshot by itself" within $PATIENCE saved_since b "$since"
   name=$(saved_since b "$since")
   holds "    with the keys that etcd snapshot saves" same_keys "$(saved_since b "$since" file)"
-  holds "    and copies it" within 30 lab ssh m1 "ls /root/lab-hosted-b-m1-${name#*:}.db.pki.tar"
+  holds "    and copies it" within 30 lab ssh m1 "ls /root/lab-hosted-b-m1-${name#*:}*.db.pki.tar"
   holds "etcd verify takes $name" with_etcd hactl etcd verify "$name" "${B[@]}"
   must "the Secret is deleted" kubectl delete secret mine
   must "etcd restore takes $name" hactl etcd restore --wait --yes-destroy b "$name" "${B[@]}"

@@ -679,7 +679,7 @@ static void certificates_that_expired_are_problems_and_those_that_will_are_risks
 	end(c);
 }
 
-#define TIMER "file /etc/hactl/maintenance 0"
+#define TIMER "setting tasks certificates snapshots"
 #define RUNS "unit hactl-maintenance.timer active enabled"
 
 /* m2 has a certificate that ends in 13 days, and a timer with these lines of facts-own.sh. problem may be NULL. */
@@ -688,7 +688,7 @@ static void assert_ending(const char *name, const char *timer, const char *runs,
 	struct fixture *c = healthy(3);
 	struct facts *m2 = &c->steps[1].facts;
 
-	c->inv.maintenance.renews = *timer;
+	c->inv.maintenance.renews = true;
 	for (int i = 0; i < 3 && !has_keys; i++)
 		c->steps[i].facts.npki = 0;
 	free((void *)m2->certs[0].name);
@@ -716,7 +716,7 @@ static void a_certificate_that_nothing_renews_is_a_problem_14_days_ahead(void **
 	assert_ending("apiserver.crt", TIMER, RUNS, failed, true, NULL); /* before the last apply */
 	assert_ending(CERTS_KUBELET, TIMER, RUNS, works, true, NULL);
 	assert_ending("apiserver.crt", "", "", "", true, renew);
-	assert_ending("apiserver.crt", "none", "", "", true, renew);
+	assert_ending("apiserver.crt", "setting tasks snapshots", RUNS, "", true, renew);
 	assert_ending("apiserver.crt", TIMER, "unit hactl-maintenance.timer inactive enabled", works, true, renew);
 	assert_ending("apiserver.crt", TIMER, RUNS, fails, true, renew);
 	assert_ending("apiserver.crt", TIMER, RUNS, stalls, true, renew);
