@@ -40,11 +40,9 @@ bool inv_set_text(const struct inv_key *k, void *field, const char *text)
 void inv_defaults(const struct inv_key *keys, void *base)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
-		char *field = k->offset == INV_NOWHERE ? nullptr : (char *)base + k->offset;
-
 		if (k->type == INV_MAP)
-			inv_defaults(k->keys, field);
-		else if (field && (k->safe || k->fallback))
-			inv_set_text(k, field, k->safe ?: k->fallback);
+			inv_defaults(k->keys, (char *)base + k->offset);
+		else if (k->offset != INV_NOWHERE && (k->safe || k->fallback))
+			inv_set_text(k, (char *)base + k->offset, k->safe ?: k->fallback);
 	}
 }

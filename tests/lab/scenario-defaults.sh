@@ -15,8 +15,9 @@ gets() {
     jq -r '[.defaults[] | select(.value | test("^(false|none)$") | not) | "\(.field | split(".")[-1])=\(.value)"] | join(" ")' "$W/diff.json" | tee /dev/stderr | grep -xF "$1"
 }
 has_snapshot() { hactl maintenance "${C[@]}" && hactl etcd snapshots "${C[@]}" | grep '^m1:'; }
+is_in_use() { admin && kubectl -n kube-system wait --for condition=Ready pods --all --timeout 180s && processes >"$W/processes"; }
 takes_apply() {
-  must "clients use it" eval 'admin && kubectl -n kube-system wait --for condition=Ready pods --all --timeout 180s && processes >"$W/processes"'
+  must "clients use it" is_in_use
   unnoticed apply
   holds "    no process has restarted" same_as "$W/processes" processes
   holds "    diff is empty, and the cluster has $1" gets "$1"

@@ -55,7 +55,7 @@ changes_nothing() {
 }
 
 killed_while_joining() {
-  VERB=join begin --control-plane --install
+  VERB='join' begin --control-plane --install
   reaches 'm[23]: joining the control plane' || return
   { kill -KILL "$runner"; wait "$runner"; } 2>/dev/null
   [ $? = 137 ]

@@ -18,7 +18,7 @@
 #define ALL_OFF "maintenance: {renewCertificates: false, etcd: none, snapshots: none}\ngracefulShutdown: false\n"
 #define TUNED "maintenance: {snapshots: {every: 1h, keep: 30, copyTimeout: 5m, copyCommand: 'cp \"$@\" /secret'}}\ngracefulShutdown: 5m\n"
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
-#define EACH(n) for (struct sim_node *n = s.nodes; n < s.nodes + SIM_NODES; n++)
+#define EACH_NODE for (struct sim_node *n = s.nodes; n < s.nodes + SIM_NODES; n++)
 
 static struct sim s;
 static struct buf result, exported;
@@ -78,7 +78,7 @@ static void assert_units(const char *tasks, bool shuts_down)
 {
 	auto_free char *line = buf_text("\ntasks='%s'\n", tasks);
 
-	EACH(n) {
+	EACH_NODE {
 		const char *conf = own_text(n, "/etc/hactl/maintenance.conf");
 
 		if (*tasks ? !strstr(conf, line) : *conf)
@@ -90,13 +90,13 @@ static void assert_units(const char *tasks, bool shuts_down)
 static void create_as_earlier(const char *fields)
 {
 	applies(fields, true);
-	EACH(n)
+	EACH_NODE
 		sim_file(n, PLANE_CHOICES_FILE, "", 0600);
 }
 
 static void run_with(const char *options)
 {
-	EACH(n)
+	EACH_NODE
 		n->api_options = options;
 }
 
@@ -109,7 +109,7 @@ static void a_new_cluster_gets_all(void **)
 	      "gracefulShutdown=1m default");
 	applies(NULL, true);
 	assert_units("certificates etcd snapshots", true);
-	EACH(n)
+	EACH_NODE
 		assert_true(*own_text(n, PLANE_SECRETS_FILE));
 	applies(NULL, false);
 }
@@ -170,7 +170,7 @@ static void a_node_that_missed_an_off_does_not_undo_it(void **)
 static void a_damaged_record_turns_nothing_off(void **)
 {
 	applies(TUNED, true);
-	EACH(n)
+	EACH_NODE
 		sim_file(n, PLANE_CHOICES_FILE, "{\"serial\": 9, \"gracefulSh\n", 0600);
 	MEANS(NULL, "every=1h cluster", "gracefulShutdown=5m cluster", "etcd=true cluster");
 }
@@ -220,10 +220,10 @@ static void a_wish_that_was_not_rolled_out_leaves_with_its_line(void **)
 static void the_record_of_protect_moves(void **)
 {
 	create_as_earlier(NULL);
-	EACH(n)
+	EACH_NODE
 		sim_file(n, PLANE_PROTECT_FILE, "protect: true\nsignKubeletCertificates: true\n", 0600);
 	applies("security: {protect: true}\n", true);
-	EACH(n)
+	EACH_NODE
 		assert_false(*own_text(n, PLANE_PROTECT_FILE));
 	MEANS(NULL, "signKubeletCertificates=true cluster");
 }
