@@ -62,7 +62,7 @@ spec: {type: NodePort, externalTrafficPolicy: Local, selector: {app: $1}, ports:
 Y
 }
 # arrives RUN... ADDRESS PORT: the pod has no server, so it refuses. A firewall drops the packet, or finds no route.
-arrives() { "${@:1:$#-2}" timeout 3 bash -s <<<": </dev/tcp/${*: -2:1}/${*: -1}" 2>&1 | grep 'Connection refused'; }
+arrives() { grep 'Connection refused' <<<"$("${@:1:$#-2}" timeout 3 bash -s <<<": </dev/tcp/${*: -2:1}/${*: -1}" 2>&1)"; }
 is_barred() { ! arrives "$@"; }
 guards_pods() {
   local pod port
