@@ -83,7 +83,7 @@ keeps_open() {
     hactl apply --install --no-verify "${C[@]}" && arrives op "$(kubectl get pod "$1" -o 'jsonpath={.status.podIP}')" 80
 }
 
-has_login() { lab ssh "$1" "grep -rlsF -e '%41@:;=' -e $(tr -d '\n' <"$W/registry" | base64 -w 0) /etc /var/lib/hactl /run/hactl*" | grep .; }
+has_login() { lab ssh "$1" "grep -rlsF -D skip -e '%41@:;=' -e $(tr -d '\n' <"$W/registry" | base64 -w 0) /etc /var/lib/hactl /run/hactl*" | grep .; }
 lacks_login() { ! has_login "$1"; }
 leaves_nothing() {
   local copy=etcd-20270101T000000Z
