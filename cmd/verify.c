@@ -70,8 +70,8 @@ const struct cli_cmd cmd_verify = {
 	.description =
 		"Starts two pods on each node, and tests that these pods reach each other, a "
 		"new Service and "
-		"DNS, and that each API server can read their logs. Names the link that is "
-		"broken, with its "
+		"DNS, that a NetworkPolicy is enforced, and that each API server can read their "
+		"logs. Names the link that is broken, with its "
 		"likely cause. Exit status 7 means that one is.\n\n"
 		"The pods run the pause image, which every node has. hactl enters their "
 		"network over SSH, "

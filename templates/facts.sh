@@ -71,6 +71,10 @@ fi
 # The kernel loads vxlan when it is needed. A container does not see the modules of its host.
 [ -d /sys/module/vxlan ] || [ -e /run/systemd/container ] || ! have modprobe || modprobe -qn vxlan 2>/dev/null || needs="$needs vxlan"
 put plugin_needs "$needs"
+# It also loads nft_queue when it is needed. A bare node has no modprobe yet.
+[ -d /sys/module/nft_queue ] ||
+	{ first_line /proc/sys/kernel/osrelease && grep -qs '/nft_queue\.ko' "/lib/modules/$line/modules.dep" "/lib/modules/$line/modules.builtin"; } ||
+	gzip -dc /proc/config.gz 2>/dev/null | grep -qx CONFIG_NFT_QUEUE=y || put lacks_queue yes
 # Succeeds if a resolv.conf has name servers, and all are on the loopback interface.
 loops() {
 	found=

@@ -9,7 +9,7 @@
 int addons_load(struct run *r, struct err *err);
 /* Checks that a control-plane node has kubectl, if any addon needs it. */
 int addons_check_kubectl(struct run *r, struct err *err);
-/* Marks the nodes as untested before it changes the plugin. */
+/* Also applies networkPlugin.policies. Marks the nodes as untested before it changes either. */
 int addons_install_plugin(struct run *r, struct err *err);
 /* Applies what the plugin still needs once the nodes have joined, before they can be Ready. */
 int addons_start_plugin(struct run *r, struct err *err);

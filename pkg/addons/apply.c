@@ -215,13 +215,15 @@ bool addon_has_workload(const struct addon *a, const char *path)
 	return false;
 }
 
-static int record(struct kube *k, const struct addon *a, struct err *err)
+int addon_write_record(const struct run *r, const struct addon *a, const char *digest,
+		       struct err *err)
 {
+	struct kube *k = r->now->api;
 	auto_free char *path = buf_text(RECORD_PATH "%s&force=true", key_of(a)),
 		       *workload = addon_workload(a);
-	auto_json json_t *map = json_pack("{s:s, s:s, s:{s:s}, s:{s:s, s:s*}}", "apiVersion", "v1",
+	auto_json json_t *map = json_pack("{s:s, s:s, s:{s:s}, s:{s:s*, s:s*}}", "apiVersion", "v1",
 					  "kind", "ConfigMap", "metadata", "name", ADDON_RECORD,
-					  "data", key_of(a), a->digest, ADDON_WORKLOAD,
+					  "data", key_of(a), digest, ADDON_WORKLOAD,
 					  a->is_plugin ? workload : NULL);
 	auto_free char *body = MUST(json_dumps(map, JSON_COMPACT));
 	const struct kube_request q = { .method = "PATCH",
@@ -358,7 +360,8 @@ static int apply_file(struct run *r, size_t start, size_t end, struct err *err)
 {
 	struct addons *all = r->addons;
 	auto_json json_t *now = MUST(json_array()), *later = MUST(json_array());
-	bool is_for_plugin = all->current < all->v + addons_count_early(all);
+	bool is_for_plugin = all->current == &all->policies ||
+			     all->current < all->v + addons_count_early(all);
 	size_t n = 0;
 
 	for (size_t i = start; i < json_array_size(all->current->objects); i++)
@@ -390,10 +393,10 @@ static int apply_addon(struct node *all, struct err *err)
 	}
 	if (apply_file(r, start, json_array_size(a->objects), err) < 0)
 		return -1;
-	return record(r->now->api, a, err);
+	return addon_write_record(r, a, a->digest, err);
 }
 
-static int install(struct run *r, const struct addon *a, struct err *err)
+int addon_install(struct run *r, const struct addon *a, struct err *err)
 {
 	auto_free char *doing = buf_text("installing %s", a->name),
 		       *action = buf_text("install %s", a->name),
@@ -418,7 +421,7 @@ static int install_range(struct run *r, const char *phase, size_t start, size_t 
 	if (start < end)
 		run_phase(r, phase);
 	for (size_t i = start; i < end; i++)
-		if (install(r, &r->addons->v[i], err) < 0)
+		if (addon_install(r, &r->addons->v[i], err) < 0)
 			return -1;
 	return 0;
 }
@@ -433,9 +436,9 @@ static size_t count_before_join(const struct run *r)
 
 int addons_install_plugin(struct run *r, struct err *err)
 {
-	if (!r->addons)
-		return 0;
-	return install_range(r, "network-plugin", 0, count_before_join(r), err);
+	if (r->addons && install_range(r, "network-plugin", 0, count_before_join(r), err) < 0)
+		return -1;
+	return addon_apply_policies(r, err);
 }
 
 int addons_start_plugin(struct run *r, struct err *err)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "addons/parts.h"
+#include "addons/policies.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
 
@@ -173,7 +174,7 @@ int addons_load(struct run *r, struct err *err)
 
 	addons_free(r);
 	if (!r->installs_addons || !r->now->seed ||
-	    (!inventory_has_plugin(r->inv) && !r->inv->naddons))
+	    (!inventory_has_plugin(r->inv) && !r->inv->naddons && !addons_wants_policies(r)))
 		return 0;
 	list_addons(r);
 	return run_step(&r->all, &step, err);
@@ -236,6 +237,7 @@ void addons_free(struct run *r)
 	for (size_t i = 0; r->addons && i < r->addons->n; i++)
 		json_decref(r->addons->v[i].objects);
 	if (r->addons) {
+		json_decref(r->addons->policies.objects);
 		json_decref(r->addons->due);
 		free(r->addons->v);
 	}

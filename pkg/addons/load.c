@@ -204,7 +204,7 @@ static void fill_namespaces(json_t *objects, const char *space)
 						"Namespace", "metadata", "name", space));
 }
 
-static void set_digest(struct addon *a)
+void addon_set_digest(struct addon *a)
 {
 	auto_free char *all = MUST(json_dumps(a->objects, JSON_COMPACT | JSON_SORT_KEYS));
 
@@ -283,7 +283,7 @@ int addon_load(const struct run *r, struct addon *a, const char *version, struct
 		return -1;
 	fill_namespaces(a->objects, inv.space);
 	if (!inv.chart)
-		set_digest(a);
+		addon_set_digest(a);
 	if (a->is_plugin)
 		addons_set_first_pools(a->inv, a->objects);
 	return 0;

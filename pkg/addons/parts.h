@@ -17,6 +17,8 @@ struct addon {
 struct addons {
 	struct addon *v; /* the plugin first */
 	size_t n;
+	struct addon policies;      /* has objects if it is to be installed */
+	bool lacks_image;           /* of that addon */
 	struct addons_needs *needs; /* during addons_list_needs(); otherwise NULL */
 	const struct addon *current;
 	json_t *due; /* the objects of current that are to be applied */
@@ -28,9 +30,15 @@ struct addons {
 #define ADDON_WORKLOAD "network.workload" /* its key for the plugin's addon_workload() */
 #define ADDON_MANAGER "hactl-" /* and an addon's key: the manager of its fields */
 
+#define ADDON_NO_IMAGE "no-image" /* in the place of a digest: a node could not pull it */
+
 /* Appends the digest with which it was last applied. Returns 0 if it never was. */
 int addon_read_record(const struct run *r, const struct addon *a, struct buf *digest,
 		      struct err *err) MUST_CHECK;
+/* NULL removes the digest. */
+int addon_write_record(const struct run *r, const struct addon *a, const char *digest,
+		       struct err *err) MUST_CHECK;
+int addon_install(struct run *r, const struct addon *a, struct err *err) MUST_CHECK;
 /* Returns a control-plane node with kubectl, or NULL. */
 struct node *addon_find_node(const struct run *r);
 /* Returns the path in the API of its first DaemonSet or else Deployment, or "". The caller frees
@@ -67,6 +75,19 @@ bool addon_is(const json_t *object, const char *kind);
 /* Sets objects and digest. version is that of Kubernetes. A chart that cannot be rendered has its
  * digest all the same. */
 int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
+	MUST_CHECK;
+
+void addon_set_digest(struct addon *a); /* from its objects */
+
+/* ---- policies.c ---- */
+
+/* Installs what addons_prepare_policies() has chosen, or removes it. */
+int addon_apply_policies(struct run *r, struct err *err) MUST_CHECK;
+
+/* ---- pull.c ---- */
+
+/* Sets *why to the first failure and its fix. The caller frees it. A dry run pulls nothing. */
+int addon_pull(struct run *r, run_pick *pick, const char *image, char **why, struct err *err)
 	MUST_CHECK;
 
 /* ---- operator.c ---- */

@@ -5,6 +5,7 @@
 
 #include "addons/dns.h"
 #include "addons/judge.h"
+#include "addons/policies.h"
 #include "inventory/safe.h"
 #include "keys/keys.h"
 #include "kit/kit.h"
@@ -218,6 +219,22 @@ static char *rule_out_dns(struct run *r)
 	return addons_may_ignore_dns(r) ? strs_copy("Services do not use kube-proxy") : nullptr;
 }
 
+/* ---- NetworkPolicies ---- */
+
+static const char *see_policies(struct run *r)
+{
+	auto_err struct err unknown = ERR_INIT;
+
+	return addons_has_policies(r, &unknown) > 0 ? "true" : nullptr;
+}
+
+static const char *exempt_plugin(const struct run *r)
+{
+	return strcmp(r->inv->plugin.name ?: "", "flannel") != 0 ?
+		       "the network plugin may enforce them itself" :
+		       nullptr;
+}
+
 /* ---- security ---- */
 
 static bool is_in_kubeadm_file(const struct run *r, const char *option)
@@ -306,12 +323,19 @@ const struct field defaults_fields[] = {
 	{ "gracefulShutdown", see_shutdown, .rule_out = rule_out_shutdown },
 	{ RESERVE, see_reserve, rule_out_reserve, .restarts = true },
 	{ "failover.localDNS", see_dns, .rule_out = rule_out_dns },
+	{ ADDONS_POLICIES, see_policies, addons_rule_out_policies, cluster_has_api,
+	  .exempt = exempt_plugin, .is_addon = true, .restarts = true },
 	{ "security.profile", see_profile, .restarts = true, .needs_nodes = true },
 	{ "security.signKubeletCertificates", see_signing, rule_out_signing,
 	  .spreads = asks_for_profile },
 	{ ENCRYPTS, see_encryption, rule_out_encryption, asks_for_profile, .restarts = true },
 	{ nullptr },
 };
+
+static bool is_undecided(const struct inventory *inv, const char *field)
+{
+	return plane_matches(defaults_origin(inv, field), "@(" NEVER_CHOSEN "|" LEFT_OUT ")");
+}
 
 void defaults_conclude(struct run *r)
 {
@@ -322,7 +346,8 @@ void defaults_conclude(struct run *r)
 	inv->security.refuses_encryption = !inv->security.encrypts_secrets &&
 					   plane_matches(defaults_origin(inv, ENCRYPTS),
 							 "@(" FROM_FILE "|" FROM_CLUSTER ")");
-	if (plane_matches(defaults_origin(inv, "failover.localDNS"),
-			  "@(" NEVER_CHOSEN "|" LEFT_OUT ")"))
+	if (is_undecided(inv, "failover.localDNS"))
 		inv->failover.local_dns = INV_KEEP; /* the API may not have answered */
+	if (is_undecided(inv, ADDONS_POLICIES))
+		inv->plugin.policies = INV_KEEP;
 }

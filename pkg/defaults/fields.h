@@ -16,6 +16,11 @@ struct field {
 	const char *parent; /* if hactl.yaml has that map, the field is on; may be NULL */
 	bool restarts;    /* so a cluster has it only once it runs with it, whatever is recorded */
 	bool needs_nodes; /* of a control plane: hosted clusters have no such field */
+	/* Returns why the default does not concern the cluster, which is worth no note, or NULL.
+	 * May be NULL. */
+	const char *(*exempt)(const struct run *r);
+	bool is_addon; /* only apply installs it, so a running cluster records it once it shows it
+			*/
 };
 extern const struct field defaults_fields[]; /* up to a NULL name */
 /* Sets what follows from the fields in run.inv, beside their values. */

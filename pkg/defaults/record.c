@@ -84,7 +84,8 @@ static void enter(struct run *r, const struct field *f, json_t *record)
 	}
 	if (is_off && f->restarts && defaults_has_plane(r) && f->see(r))
 		return; /* the wish has not been rolled out */
-	if (!is_off && inventory_is_secret(f->name))
+	if (!is_off &&
+	    (inventory_is_secret(f->name) || (f->is_addon && defaults_has_plane(r) && !f->see(r))))
 		json_object_del(record, f->name);
 	else
 		json_object_set_new(record, f->name, json_string(value));

@@ -120,6 +120,9 @@ static void resolve(struct run *r, const struct field *f, const json_t *record)
 	} else if (!strcmp(defaults_origin(r->inv, f->name), FROM_CLUSTER) ||
 		   (record && keep(r, f, record))) {
 		return;
+	} else if (f->exempt && f->exempt(r)) {
+		set(r, f, inventory_off_value(f->name));
+		note(r, f, NEVER_CHOSEN, f->exempt(r));
 	} else if (!record || (f->spreads && f->spreads(r))) {
 		give_default(r, f);
 	} else {
@@ -172,6 +175,21 @@ static void tell_spread(const struct run *r)
 			run_note(&r->all, "%s is on by default; to turn it off, set it to %s in %s",
 				 f->parent ?: f->name, off, r->inv->path);
 	}
+}
+
+int defaults_leave_out(struct run *r, const char *field, const char *why, struct err *err)
+{
+	const struct field *f = defaults_fields;
+
+	while (strcmp(f->name, field) != 0)
+		f++;
+	if (plane_matches(defaults_origin(r->inv, field), "@(" FROM_FILE "|" FROM_CLUSTER ")"))
+		return err_set(err, ERR_CONFIG, "%s: %s", field, why);
+	set(r, f, inventory_off_value(field));
+	note(r, f, LEFT_OUT, why);
+	defaults_conclude(r);
+	run_note(&r->all, "left out %s: %s", field, why);
+	return 0;
 }
 
 int defaults_settle(struct run *r, struct err *err)

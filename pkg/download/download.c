@@ -8,6 +8,7 @@
 
 #include "addons/addons.h"
 #include "base/file.h"
+#include "defaults/defaults.h"
 #include "download/parts.h"
 
 static int look_packages(struct node *all, struct err *err)
@@ -172,7 +173,7 @@ static int collect(struct download *d, struct err *err)
 	d->order.top = d->top;
 	d->order.work = d->work;
 	run_phase(d->run, "download");
-	if (packages(all, err) < 0)
+	if (packages(all, err) < 0 || defaults_resolve(d->run, err) < 0)
 		return -1;
 	if (addons(all, err) < 0 || images(all, err) < 0 || etcd(all, err) < 0)
 		return -1;

@@ -4,7 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "addons/policies.h"
 #include "base/file.h"
+#include "defaults/defaults.h"
 #include "download/parts.h"
 #include "kit/fetch.h"
 #include "pki/pki.h"
@@ -46,6 +48,13 @@ static void add_image(struct download *d, const char *image)
 	strs_add(&d->images, image);
 }
 
+/* A cluster with Flannel that is created without the controller can get it later. */
+static bool may_get_policies(const struct run *r)
+{
+	return addons_wants_policies(r) || (r->inv->plugin.policies != INV_OFF &&
+					    !strcmp(r->inv->plugin.name ?: "", "flannel"));
+}
+
 int download_list_images(struct download *d, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -65,6 +74,8 @@ int download_list_images(struct download *d, struct err *err)
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
 			add_image(d, line);
+	if (may_get_policies(d->run))
+		add_image(d, ADDONS_POLICIES_IMAGE);
 	if (d->run->hosts)
 		add_image(d, d->run->inv->hosted.balancer_image);
 	return 0;
@@ -171,6 +182,17 @@ static int keep_image(struct download *d, const char *image, struct err *err)
 	return file_write(note, f->sha256, strlen(f->sha256), 0644, err);
 }
 
+/* A mirror may have only the images that a cluster cannot do without. */
+static int do_without(struct download *d, const char *image, struct err *err)
+{
+	if (strcmp(image, ADDONS_POLICIES_IMAGE) != 0 || run_stopped(d->run))
+		return -1;
+	auto_free char *why = strs_copy(err->msg);
+
+	err_clear(err);
+	return defaults_leave_out(d->run, ADDONS_POLICIES, why, err);
+}
+
 int download_images(struct download *d, struct err *err)
 {
 	for (size_t i = 0; i < d->images.n && !run_stopped(d->run); i++) {
@@ -192,7 +214,7 @@ int download_images(struct download *d, struct err *err)
 				 "imagePullPolicy: IfNotPresent",
 				 image);
 		run_progress(&d->run->all, "download", progress);
-		if (d->kit && keep_image(d, image, err) < 0)
+		if (d->kit && keep_image(d, image, err) < 0 && do_without(d, image, err) < 0)
 			return -1;
 	}
 	return run_stopped(d->run) ?

@@ -72,6 +72,7 @@ struct inv_addon {
 					chart */
 	size_t nmanifests;
 	struct strs images; /* that the plugin's operator starts */
+	int policies;       /* of the plugin: an enum inv_switch */
 };
 
 struct inv_mirror {

@@ -153,6 +153,16 @@ const struct inv_key inv_plugin_keys[] = {
 	  .offset = offsetof(struct inv_addon, images),
 	  .rule = &inv_image_rule,
 	  .help = "The images that the plugin's operator starts, for 'hactl download'." },
+	{ .name = "policies",
+	  .type = INV_BOOL,
+	  .offset = offsetof(struct inv_addon, policies),
+	  .is_switch = true,
+	  .safe = "true",
+	  .help = "Whether the controller kube-network-policies enforces NetworkPolicies. Each "
+		  "node "
+		  "needs its image, and the kernel module nft_queue. Without the line, only "
+		  "flannel gets it, and a running cluster only while it has no policy. calico and "
+		  "cilium do not need it. With false, hactl also checks no policy." },
 	LOGIN_KEY("loginFile", offsetof(struct inv_addon, login_file),
 		  "the URL of your manifest or chart"),
 	{ .type = INV_END },

@@ -314,6 +314,7 @@ static const struct key {
 	{ "check_stopped", FLAG, offsetof(struct facts, check_stopped), "yes", NULL },
 	{ "curl", FLAG, offsetof(struct facts, curl), "yes", NULL },
 	{ "kubectl", FLAG, offsetof(struct facts, kubectl), "yes", NULL },
+	{ "lacks_queue", FLAG, offsetof(struct facts, lacks_queue), "yes", NULL },
 	{ "plugin_needs", TEXT, offsetof(struct facts, plugin_needs), NULL, NULL },
 	{ "nft", FLAG, offsetof(struct facts, nft), "yes", NULL },
 	{ "arping", FLAG, offsetof(struct facts, arping), "yes", NULL },

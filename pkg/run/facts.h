@@ -69,6 +69,7 @@ struct facts {
 	char *cgroup_v1;       /* "allowed" or "refused" by its kubelet; "" with cgroup v2 */
 	char *containerd;      /* its fault: "broken", "without-cri", "[tells-]cgroupfs", "" */
 	char *plugin_needs; /* what network plugins would miss, of "br_netfilter bin_dir vxlan" */
+	bool lacks_queue;   /* the kernel has no nft_queue */
 	char *cgroups_missing;  /* controllers that kubeadm requires: "cpuset, memory", or "" */
 	char *resolv_empty;     /* files without a name server, as below */
 	char *resolv_loops;     /* files with only loopback name servers: " /etc/resolv.conf " */

@@ -280,4 +280,12 @@ int settings_add_names(struct run *r, struct err *err);
 int settings_change_nodes(struct run *r, struct err *err);
 int settings_undo_nodes(struct run *r, struct err *err);
 
+/* ---- report.c, report_addons.c ---- */
+
+/* Adds a difference in a boolean field that 'hactl apply' corrects. */
+void settings_list_switch(struct settings_report *out, const char *field, const char *lag, bool has,
+			  bool wants);
+int settings_list_addons(struct settings_report *out, const struct run *r, struct err *err)
+	MUST_CHECK;
+
 #endif

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "addons/dns.h"
 #include "cluster/vip.h"
 #include "hosted/hosted.h"
 #include "proxy/proxy.h"
@@ -412,23 +411,14 @@ static int list_security(struct settings_report *out, struct run *r, struct err 
 	return 0;
 }
 
-static int list_dns(struct settings_report *out, const struct run *r, struct err *err)
+void settings_list_switch(struct settings_report *out, const char *field, const char *lag, bool has,
+			  bool wants)
 {
-	struct settings_difference d;
-	struct addons_dns dns;
+	auto d = plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), APPLY);
 
-	if (addons_compare_dns(r, r->now->api, &dns, err) < 0)
-		return -1;
-	if (dns.obstacle)
-		strs_printf(&out->uncompared, "failover.localDNS: %s", dns.obstacle);
-	if (!dns.lag)
-		return 0;
-	d = plain(PLANE_COMMAND, "failover.localDNS", buf_text("failover.localDNS: %s", dns.lag),
-		  APPLY);
-	d.has = strs_copy(dns.is_on ? "true" : "false");
-	d.wants = strs_copy(r->inv->failover.local_dns == INV_OFF ? "false" : "true");
+	d.has = strs_copy(has ? "true" : "false");
+	d.wants = strs_copy(wants ? "true" : "false");
 	add(out, d, NULL);
-	return 0;
 }
 
 static void list_proxy(struct settings_report *out, const struct node *n,
@@ -478,7 +468,7 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 		     (n->inv->control_plane && list_vip(out, n, err) < 0)))
 			return -1;
 	}
-	if (list_security(out, r, err) < 0 || list_dns(out, r, err) < 0 ||
+	if (list_security(out, r, err) < 0 || settings_list_addons(out, r, err) < 0 ||
 	    list_proxies(out, r, err) < 0)
 		return -1;
 	list_servers(out, r);

@@ -10,6 +10,7 @@ static const struct {
 	{ "DaemonSets", status_check_daemons },
 	{ "the Deployments of kube-system", status_check_deployments },
 	{ "kube-proxy, CoreDNS and the network plugin", status_check_addons },
+	{ "NetworkPolicies", status_check_policies },
 	{ "pods that wait", status_check_waiting },
 	{ "the nodes' pressure", status_check_taints },
 	{ "aggregated APIs", status_check_apis },

@@ -20,6 +20,7 @@ status_check status_check_daemons, status_check_deployments, status_check_addons
 status_check status_check_waiting, status_check_taints;                           /* waiting.c */
 status_check status_check_webhooks, status_check_apis;                            /* apis.c */
 status_check status_check_links;                                                  /* links.c */
+status_check status_check_policies;                                               /* policies.c */
 status_check status_check_proxies;                                                /* proxy.c */
 
 /* Returns true if the node is reachable and Ready, and its kubelet runs. */

@@ -1,5 +1,6 @@
 /* The beginning of apply, init and join, and of the half of replace that joins a node. */
 #include "addons/addons.h"
+#include "addons/policies.h"
 #include "cluster/begun.h"
 #include "defaults/defaults.h"
 #include "hosted/hosted.h"
@@ -53,6 +54,15 @@ static int admit(struct run *r, struct err *err)
 	return begun_admit(r, run_any(r, joins) ? WORK_JOIN : WORK_REPAIR, err);
 }
 
+static int prepare_policies(struct run *r, struct err *err)
+{
+	auto_free char *why = nullptr;
+
+	if (addons_prepare_policies(r, &why, err) < 0)
+		return -1;
+	return why ? defaults_leave_out(r, ADDONS_POLICIES, why, err) : 0;
+}
+
 /* Continues after a failure, so that every problem is reported at once. */
 static int look(struct run *r, struct err *err)
 {
@@ -80,7 +90,7 @@ static int look(struct run *r, struct err *err)
 	if (rc == 0 && run_list(r, preparing, err) < 0)
 		return -1;
 	rc |= preflight_check(r, false, err);
-	return rc < 0 ? -1 : addons_check_kubectl(r, err);
+	return rc < 0 || addons_check_kubectl(r, err) < 0 ? -1 : prepare_policies(r, err);
 }
 
 int steps_check_absent(struct run *r, struct err *err)

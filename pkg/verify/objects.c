@@ -1,4 +1,4 @@
-/* The pods and the Service of a test, in the API. */
+/* The pods, Services and NetworkPolicy of a test, in the API. */
 #define _GNU_SOURCE
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #include "verify/parts.h"
 
 #define SPACE "/api/v1/namespaces/kube-system"
+#define POLICIES "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"
 #define LABEL VERIFY_LABEL
 #define OURS "?labelSelector=" LABEL
 #define LIFE_S 1800 /* in case hactl is killed */
@@ -100,6 +101,23 @@ static int create_service(struct verify *v, bool is_local, char **address, struc
 		return is_excused(v, "Services are", err) ? 0 : -1;
 	*address = strs_copy(kube_text(json_object_get(service, "spec"), "clusterIP"));
 	return 0;
+}
+
+int verify_create_policy(struct verify *v, struct err *err)
+{
+	auto_free char *name = buf_text(LABEL "-%s", v->id);
+	json_t *spec = json_pack("{s:{s:[{s:s, s:s}]}, s:[{s:[{s:{s:{s:s}}}]}]}", "podSelector",
+				 "matchExpressions", "key", LABEL, "operator", "Exists", "ingress",
+				 "from", "podSelector", "matchLabels", LABEL, v->id);
+	auto_json json_t *policy = verify_post(v->run->now->api, POLICIES,
+					       json_pack("{s:{s:s, s:{s:s}}, s:o}", "metadata",
+							 "name", name, "labels", LABEL, v->id,
+							 "spec", spec),
+					       err);
+
+	if (!policy)
+		return is_excused(v, "NetworkPolicies are", err) ? 0 : -1;
+	return 1;
 }
 
 static void drop_rest(struct verify *v, struct verify_pod *first)
@@ -222,7 +240,8 @@ int verify_delete(struct verify *v, struct err *err)
 {
 	struct kube *k = v->run->now->api;
 
-	if (verify_delete_each(k, SPACE "/services", LABEL, err) < 0)
+	if (verify_delete_each(k, POLICIES, LABEL, err) < 0 ||
+	    verify_delete_each(k, SPACE "/services", LABEL, err) < 0)
 		return -1;
 	return verify_delete_each(k, VERIFY_PODS, LABEL, err);
 }

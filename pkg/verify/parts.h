@@ -2,6 +2,7 @@
 #ifndef VERIFY_PARTS_H
 #define VERIFY_PARTS_H
 
+#include "kube/enforcer.h"
 #include "verify/pod.h"
 #include "verify/verify.h"
 
@@ -15,12 +16,14 @@ struct verify {
 	char *service, *local_service; /* addresses; the second leads to the client's node */
 	char *api; /* the endpoint to test; NULL until the Service kubernetes is read */
 	bool only_api;
-	run_pick *tests; /* NULL for a test that the user has asked for, which excuses nothing */
-	int witnesses;   /* how many other nodes may get a pod */
-	char *policy;    /* that may forbid the links; or NULL */
+	run_pick *tests;   /* NULL for a test that the user has asked for, which excuses nothing */
+	int witnesses;     /* how many other nodes may get a pod */
+	char *policy;      /* that may forbid the links; or NULL */
+	bool has_policies; /* the cluster, in any namespace */
+	const char *policy_advice; /* for one that is not enforced */
 };
 
-#define VERIFY_LABEL "hactl-verify"
+#define VERIFY_LABEL KUBE_TEST_LABEL
 #define VERIFY_GLANCE_MS 10000 /* for what may fail without making the test fail */
 
 #define verify_first(v, p, count) \
@@ -51,6 +54,8 @@ int verify_judge(struct run *r, const char *next, struct err *err) MUST_CHECK;
 
 /* Drops the pods that an admission rule refuses, if the test excuses that. */
 int verify_create(struct verify *v, struct err *err) MUST_CHECK;
+/* Returns 0 if an admission rule refuses it and the test excuses that, and otherwise 1. */
+int verify_create_policy(struct verify *v, struct err *err) MUST_CHECK;
 /* Sets address or why of each pod. */
 int verify_read_pods(struct verify *v, struct err *err) MUST_CHECK;
 int verify_delete(struct verify *v, struct err *err) MUST_CHECK;
@@ -61,6 +66,12 @@ char *verify_find_fault(struct verify *v, const char *label, const char *node);
 /* ---- network.c ---- */
 
 int verify_network(struct verify *v, struct err *err) MUST_CHECK; /* adds problems */
+
+/* ---- policy.c ---- */
+
+/* Returns 1 if it has created a NetworkPolicy, and 0 if there is nothing to test. */
+int verify_begin_policy(struct verify *v, struct err *err) MUST_CHECK;
+int verify_policy(struct verify *v, struct err *err) MUST_CHECK; /* adds problems */
 
 /* ---- links.c ---- */
 

@@ -282,6 +282,24 @@ static int find_policy(struct verify *v, struct err *err)
 	return rc;
 }
 
+/* Other work does not fail for a node that enforces no policy while the cluster has none. */
+static int try_policy(struct verify *v, struct err *err)
+{
+	struct cluster *now = v->run->now;
+	size_t before = now->nproblems;
+	int rc = verify_begin_policy(v, err);
+
+	if (rc > 0)
+		rc = try_link(v, verify_policy, "a NetworkPolicy is enforced on each node", err);
+	if (!v->tests || v->has_policies)
+		return rc;
+	for (const struct problem *p = now->problems + before; p < now->problems + now->nproblems;
+	     p++)
+		run_warn(p->node, "%s; %s", p->text, p->fix);
+	problem_forget_from(v->run, before);
+	return rc;
+}
+
 static bool is_tested(const struct node *n)
 {
 	return has_pod(n) && !verify_pod_of(n)->is_witness;
@@ -314,6 +332,8 @@ static int try_links(struct verify *v, struct err *err)
 		works = try_link(v, verify_network, "pods reach each other across nodes", err);
 	if (works > 0)
 		works = try_services(v, err);
+	if (works > 0)
+		works = try_policy(v, err);
 	return works < 0 || try_link(v, verify_logs, "logs work through each API server", err) < 0 ?
 		       -1 :
 		       0;

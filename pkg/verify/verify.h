@@ -6,7 +6,8 @@
 
 /*
  * Starts pods on each node that the run has reached, and tests the network between them, a
- * Service, DNS, and logs through each API server. Each link gets patience_ms to begin to work.
+ * Service, DNS, a NetworkPolicy, and logs through each API server. Each link gets patience_ms to
+ * begin to work.
  * Reports those that do not as problems, and then fails with ERR_UNHEALTHY. Deletes its objects in
  * any case, also those of an earlier run, so the run must have the lock.
  */

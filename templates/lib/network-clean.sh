@@ -12,7 +12,7 @@ clean_rules() {
 		rules=$("$tool-save") && printf '%s\n' "$rules" | grep -Eq "$plugins_rules" || continue
 		printf '%s\n' "$rules" | grep -Ev "$plugins_rules" | "$tool-restore"
 	done
-	nft list tables | grep -E ' (kube-proxy|flannel-ipv[46]|calico)$' | while read -r _ family table; do
+	nft list tables | grep -E ' (kube-proxy|kube-network-policies|flannel-ipv[46]|calico)$' | while read -r _ family table; do
 		nft delete table "$family" "$table"
 	done
 	ipset list -n | grep -E '^(KUBE-|cali[46]0|cilium_)' | while read -r name; do ipset destroy "$name"; done

@@ -15,7 +15,7 @@ refused() { ! hactl config validate >said 2>&1 && grep -qF "$1" said || die "not
 init
 [ "$(grep -o '^[a-z][A-Za-z]*' hactl.yaml | xargs)" = 'apiVersion kind endpoint podSubnet networkPlugin schedulable controlPlane' ] || die "$(cat hactl.yaml)"
 gets renewCertificates=true/default etcd=true/default every=12h/default keep=6/default gracefulShutdown=1m/default reserve=auto/default \
-	localDNS=true/default signKubeletCertificates=true/default encryptSecrets=true/default profile=none/default
+	localDNS=true/default policies=true/default signKubeletCertificates=true/default encryptSecrets=true/default profile=none/default
 is_valid
 hactl config render >out 2>&1 && grep -q hactl-secrets.yaml out && grep -Eq '^ +reserve +auto +the default$' out || die "$(cat out)"
 init --full && is_valid && gets every=12h/default

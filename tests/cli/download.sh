@@ -29,6 +29,28 @@ if sampled 2; then
 	grep -q "$url/operator.yaml" said && grep -q 'list them in networkPlugin.images' said || die "$(cat said)"
 fi
 
+# ---- Flannel's controller for NetworkPolicies, which a mirror may lack
+printf '%s\n' "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {net-conf.json: '{}'}}" --- \
+	'{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: a}, spec: {template: {spec: {containers: [{name: kube-flannel}]}}}}' >flannel.yml
+flannel() { printf '%s\n' 'podSubnet: 10.244.0.0/16' "networkPlugin: {name: flannel, manifest: flannel.yml$1}" | cat hactl.yaml - >flannel.yaml; }
+flannel ''
+export LACKED_IMAGE=kube-network-policies
+downloads policies -c flannel.yaml
+grep -q 'left out networkPlugin.policies' said && ! grep kube-network-policies policies/index.json || die "$(cat said)"
+unset LACKED_IMAGE
+if sampled 2; then
+	flannel ', policies: true'
+	export LACKED_IMAGE=kube-network-policies
+	refuses 'networkPlugin.policies: cannot download' download policies -c flannel.yaml
+	unset LACKED_IMAGE
+	flannel ''
+	downloads policies -c flannel.yaml
+	grep -q kube-network-policies policies/index.json || die "the controller's image is missing"
+	flannel ', policies: false'
+	downloads --list -c flannel.yaml
+	! grep kube-network-policies said || die "false downloads the image"
+fi
+
 # ---- a server that misbehaves
 printf '%s\n' "libnl_1_$arch.deb 429" "kmod_1_$arch.deb 302" "curl_1_$arch.deb cut" "procps_1_$arch.deb cut" "procps_1_$arch.deb no-ranges" >faults
 downloads kit

@@ -86,6 +86,17 @@ for reason in vxlan container loadable; do
 	mkdir $reason && prints 'plugin_needs=[a-z_]*' && rmdir $reason
 done
 
+# ---- the kernel has nft_queue if it is loaded, installed, or built in
+sed -i "s#/lib/modules/\$line#$work/modules#g; s#/proc/config.gz#config.gz#" facts.sh
+mkdir modules
+echo kernel/net/netfilter/nfnetlink_queue.ko: >modules/modules.dep
+echo '# CONFIG_NFT_QUEUE is not set' | gzip >config.gz
+prints lacks_queue=yes
+has_queue() { facts && ! grep lacks_queue facts || die "nft_queue is $1"; }
+mkdir nft_queue && has_queue loaded && rmdir nft_queue
+echo kernel/net/netfilter/nft_queue.ko.xz: >modules/modules.dep && has_queue installed && rm modules/modules.dep
+echo CONFIG_NFT_QUEUE=y | gzip >config.gz && has_queue 'built in'
+
 # ---- a node whose kubelet.conf comes from an external CA has not joined yet
 mkdir kubernetes
 sed -i "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/kubelet#$work/kubelet#g" facts.sh

@@ -31,6 +31,12 @@
 #define WITH_DNS { "kube-dns&", LIST(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) }, { "/daemonsets?", LIST(PLUGIN) }, \
 	{ "/services/kubernetes ", "{'spec':{'clusterIP':'10.96.0.1'}}" }, \
 	{ "/configz", "{'kubeletconfig':{'clusterDNS':['10.96.0.10'],'clusterDomain':'cluster.local'}}" }
+#define RUNS(space, name, image) "{'metadata':{'namespace':'" space "','name':'" name "'},'spec':{'selector':{'matchLabels':{'app':'" name "'}}," \
+				 "'template':{'spec':{'hostNetwork':true,'containers':[{'image':'" image "'}]}}}}"
+#define FLANNEL RUNS("net", "ds", "ghcr.io/flannel-io/flannel:v0.28.9")
+#define CONTROLLER { "/daemonsets?", LIST(FLANNEL "," RUNS("kube-system", "hactl-policies", "kube-network-policies:v1")) }
+#define READY_ON(nodes) { "app%3Dhactl-policies", LIST(nodes) }
+#define POLICY(labels) { "k8s.io/v1/networkpolicies", LIST("{'metadata':{'namespace':'shop','name':'db','labels':{" labels "}}}") }
 #define API_DOWN { "/apiservices?", LIST("{'metadata':{'name':'v1.m'},'spec':{'service':{}},'status':{'conditions':[{'type':'Available','status':'False'}]}}") }
 #define HOOK { "/validatingwebhookconfigurations?", LIST("{'webhooks':[{'rules':[{'apiGroups':[''],'resources':['pods'],'operations':['CREATE']}]}]}") }
 
@@ -40,7 +46,7 @@ static const struct row {
 	const char *words; /* in its line; may be NULL */
 	const char *answers[7][2]; /* to requests with these words */
 	const char *packets[SIM_NODES], *facts, *admission, *spec; /* the last three are of m2 */
-	bool is_unready;
+	bool is_unready, declines; /* the second: networkPlugin.policies is false */
 } rows[] = {
 	{ .name = "healthy", .found = "", .answers = { WITH_DNS } },
 
@@ -112,6 +118,18 @@ static const struct row {
 	  .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "'priorityClassName':'system-node-critical'")) }, { "app%3Dx", CRASHES } } },
 	{ "an unfiltered bridge", "m2 bridge-unfiltered", .facts = "status_bridge_off=used\n" },
 	{ "a kubelet out of reach", "m2 kubelet-unreachable", .answers = { { "/m2/proxy/", SIM_FORBIDDEN } } },
+
+	{ "a policy under Flannel", " policies-unenforced", "shop/db", .answers = { { "/daemonsets?", LIST(FLANNEL) }, POLICY("") } },
+	{ "the same on purpose", "", .declines = true, .answers = { { "/daemonsets?", LIST(FLANNEL) }, POLICY("") } },
+	{ "Flannel without a policy", "", .answers = { { "/daemonsets?", LIST(FLANNEL) } } },
+	{ "a policy that verify has left", "", .answers = { { "/daemonsets?", LIST(FLANNEL) }, POLICY("'hactl-verify':'x'") } },
+	{ "a policy under an unknown plugin", "", .answers = { { "/daemonsets?", LIST(RUNS("net", "ds", "own:1")) }, POLICY("") } },
+	{ "the user's own controller", "", .answers = { { "/daemonsets?", LIST(FLANNEL "," RUNS("net", "own", "kube-router:2")) }, POLICY("") } },
+	{ "hactl's controller", "", .answers = { CONTROLLER, POLICY(""), READY_ON(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) } },
+	{ "a node without its pod", "m2 policy-controller-down", .answers = { CONTROLLER, POLICY(""), READY_ON(DNS_POD(1) "," DNS_POD(3)) } },
+	{ "a node without the queue", "m2 policies-lack-queue", .facts = "lacks_queue=yes\n",
+	  .answers = { CONTROLLER, POLICY(""), READY_ON(DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)) } },
+	{ "the same without a policy", "", .facts = "lacks_queue=yes\n", .answers = { CONTROLLER } },
 
 	{ "an API that is down", " apiservice-down risk", "delete apiservice v1.m", .answers = { API_DOWN } },
 	{ "a namespace waits for it", " apiservice-down", "namespace old",
@@ -211,6 +229,7 @@ static void judge_row(void **state)
 	heal(state);
 	sim.asked = answer;
 	sim.admission = row->admission;
+	sim.fields = row->declines ? "networkPlugin: {policies: false}\n" : NULL;
 	m2->facts = row->facts;
 	m2->unready = row->is_unready;
 	remote_fake_answer(m2->fake, "dport $port", 0, "timed out\n-A CNI-DN-9f -p tcp --dport 6445 -j DNAT\n", "");

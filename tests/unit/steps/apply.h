@@ -58,7 +58,7 @@ static inline void describe(const struct sim *s, const char *path, const char *k
 	assert_non_null(k);
 	fprintf(f, "apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: " SIM_VIP ":%d\nschedulable: true\ncontrolPlane:\n",
 		s->api.port);
-	for (int i = 1; i <= SIM_NODES; i++)
+	for (int i = 1; i <= SIM_NODES - s->without_m3; i++)
 		fprintf(f, "%s  - {name: m%d, address: 127.0.1.1%d}\n", i == 3 && s->m3_is_worker ? "workers:\n" : "", i, i);
 	fputs(s->fields ?: "", f);
 	if (!s->kubeadm_file || *s->kubeadm_file)

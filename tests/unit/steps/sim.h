@@ -102,6 +102,7 @@ struct sim {
 	const struct remote_log *log; /* of every connection; NULL: none */
 	const char *fields;   /* more lines of hactl.yaml, or NULL */
 	int64_t service_ms;   /* from when on nodes can connect to the Service kubernetes; 0: never */
+	bool without_m3;      /* in hactl.yaml */
 	bool m3_is_worker;    /* in hactl.yaml */
 	const char *files;    /* kubeadm.files in it, or NULL */
 	int late_m3;          /* how many lists of nodes lack it after it has joined */

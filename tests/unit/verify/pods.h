@@ -6,6 +6,7 @@
 #include "yaml/json.h"
 
 #define PODS_ERROR "failed to find plugin"
+#define PODS_POLICIES "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"
 #define PODS_PLUGIN \
 	"{\"metadata\":{\"namespace\":\"net\",\"name\":\"plugin\"},\"spec\":{\"selector\":{\"matchLabels\":{\"app\":\"plugin\"}}," \
 	"\"template\":{\"spec\":{\"hostNetwork\":true,\"volumes\":[{\"hostPath\":{\"path\":\"/etc/cni/net.d\"}}]}}},\"status\":{%s}}"
@@ -15,6 +16,10 @@ static struct {
 	bool cut[SIM_NODES];                    /* from the pods of all other nodes */
 	bool no_local[SIM_NODES];               /* Services */
 	bool refuses, has_policy;
+	bool has_controller, has_other_policy; /* the second in another namespace */
+	bool is_open[SIM_NODES], is_closed[SIM_NODES]; /* whatever the test's policy allows */
+	bool tests_policy;                             /* that one exists */
+	int tested_policies;
 	int lacks_account; /* for so many requests */
 	bool restart_helps;      /* of the plugin's pod on a node that is stuck */
 	const char *rollout;     /* the status of the plugin's DaemonSet; may be NULL */
@@ -101,7 +106,18 @@ static inline bool pods_answer(struct sim *s, const char *request, struct buf *b
 	} else if (strstr(request, "/events?")) {
 		buf_puts(body, "{\"items\":[{\"type\":\"Warning\",\"message\":\"" PODS_ERROR "\"}]}");
 	} else if (strstr(request, " /apis/apps/v1/daemonsets?")) {
-		buf_printf(body, "{\"items\":[" PODS_PLUGIN "]}", pods.rollout ?: "");
+		buf_printf(body, "{\"items\":[" PODS_PLUGIN "%s]}", pods.rollout ?: "",
+			   pods.has_controller ? ",{\"metadata\":{\"namespace\":\"kube-system\",\"name\":\"hactl-policies\"}}" : "");
+	} else if (strstr(request, "POST " PODS_POLICIES " ")) {
+		pods.tests_policy = true;
+		pods.tested_policies++;
+		buf_puts(body, "{\"kind\":\"NetworkPolicy\"}");
+	} else if (strstr(request, PODS_POLICIES "?labelSelector=hactl-verify")) {
+		buf_puts(body, pods.tests_policy ? "{\"items\":[{\"metadata\":{\"name\":\"test\"}}]}" : "{}");
+	} else if (strstr(request, "DELETE " PODS_POLICIES "/test")) {
+		pods.tests_policy = false;
+	} else if (pods.has_other_policy && strstr(request, "networking.k8s.io/v1/networkpolicies")) {
+		buf_puts(body, "{\"items\":[{\"metadata\":{\"namespace\":\"shop\",\"name\":\"db\"}}]}");
 	} else if (sscanf(request, "GET /api/v1/namespaces/net/pods?limit=100&labelSelector=app%%3Dplugin&fieldSelector=spec.nodeName%%3Dm%d", &node) == 1) {
 		buf_printf(body, "{\"items\":[{\"metadata\":{\"namespace\":\"net\",\"name\":\"m%d\"},"
 				 "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}]}", node);

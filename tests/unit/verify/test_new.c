@@ -19,8 +19,19 @@ static struct told told;
 static bool skips;
 static char found[400]; /* "NODE CODE: TEXT;" for each problem */
 
+/* A pod and its neighbor have the same address here. Only the pod asks two under the policy. */
+static void answer_under_policy(struct sim_node *n, const char *script)
+{
+	auto_free char *own = buf_text("addresses='10.244.%d.2'", n->number - 1);
+	bool passes = strstr(script, own) ? pods.is_open[n->number - 1] : !pods.is_closed[n->number - 1];
+
+	remote_fake_answer(n->fake, "how='connect'", 0, passes ? "10.244.0.2 ok\n10.244.1.2 ok\n10.244.2.2 ok\n" : "", "");
+}
+
 static bool run_script(struct sim_node *n, const char *script)
 {
+	if (pods.tests_policy && strstr(script, "how='connect'"))
+		answer_under_policy(n, script);
 	if (strstr(script, "since=''") && strstr(script, "mark=/var/lib/hactl/untested"))
 		n->facts = NULL;
 	return false;
@@ -47,6 +58,7 @@ static void assert_apply(enum err_kind status, const char *problems)
 		fail_msg("ended with %d: %s (%s)", err.kind, err.msg ?: "", found);
 	assert_string_equal(found, problems);
 	assert_int_equal(json_object_size(pods.all), 0);
+	assert_false(pods.tests_policy);
 }
 
 static int begin(void **state)
@@ -56,6 +68,7 @@ static int begin(void **state)
 	m2->facts = NULL;
 	m3->facts = UNTESTED;
 	skips = sim.dry_run = false;
+	sim.fields = NULL;
 	return 0;
 }
 
@@ -201,6 +214,56 @@ static void kube_proxy_gets_time_after_a_restart_of_an_api_server(void **state)
 	sim.tells = NULL;
 }
 
+#define IGNORED "policy-ignored: its pods accept a connection that a NetworkPolicy denies;"
+
+static void a_new_node_must_enforce_the_policies_that_exist(void **state)
+{
+	(void)state;
+	pods.has_controller = pods.has_other_policy = pods.is_open[2] = true;
+	assert_apply(ERR_UNHEALTHY, "m3 " IGNORED);
+	pods.is_open[2] = false;
+	pods.is_closed[2] = true;
+	assert_apply(ERR_UNHEALTHY, "m3 policy-denies-too-much: its pods cannot make a connection that a NetworkPolicy allows;");
+	pods.is_closed[2] = false;
+	assert_apply(ERR_NONE, "");
+	assert_int_equal(pods.tested_policies, 3);
+	m3->facts = UNTESTED;
+	pods.has_other_policy = false;
+	pods.is_open[2] = true;
+	assert_apply(ERR_NONE, "");
+	assert_non_null(strstr(told.warned, "accept a connection"));
+}
+
+static void assert_verifies(const char *problem, int tested)
+{
+	auto_err struct err err = ERR_INIT;
+
+	pods_teach(&sim);
+	pods.tested_policies = 0;
+	assert_int_equal(run_recipe_on(&sim, verify_all, &told, &err), *problem ? -1 : 0);
+	assert_string_equal(told.problem, problem);
+	assert_int_equal(pods.tested_policies, tested);
+	assert_false(pods.tests_policy);
+}
+
+static void verify_tries_a_policy_where_one_should_work(void **state)
+{
+	(void)state;
+	assert_verifies("", 0);
+	pods.has_other_policy = true; /* under an unknown plugin */
+	assert_verifies("", 1);
+	pods.is_open[1] = true;
+	assert_verifies("policy-ignored", 1);
+	pods.has_other_policy = false;
+	pods.has_controller = true;
+	assert_verifies("policy-ignored", 1);
+	pods.has_policy = true; /* which may allow all */
+	assert_verifies("", 0);
+	pods.has_policy = false;
+	sim.fields = "networkPlugin: {policies: false}\n";
+	assert_verifies("", 0);
+}
+
 static int start(void **state)
 {
 	if (setup(state) < 0)
@@ -232,6 +295,8 @@ int main(void)
 		cmocka_unit_test_setup(a_service_on_the_same_node_counts, begin),
 		cmocka_unit_test_setup(what_is_ruled_out_is_not_checked, begin),
 		cmocka_unit_test_setup(a_changed_plugin_must_reach_all_nodes_first, begin),
+		cmocka_unit_test_setup(a_new_node_must_enforce_the_policies_that_exist, begin),
+		cmocka_unit_test_setup(verify_tries_a_policy_where_one_should_work, begin),
 		cmocka_unit_test_setup(kube_proxy_gets_time_after_a_restart_of_an_api_server, begin),
 	};
 
