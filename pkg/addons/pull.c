@@ -26,7 +26,8 @@ static void note_failure(struct node *n, const struct remote_result *res)
 	}
 	pthread_mutex_lock(&n->run->lock);
 	if (!*p->why)
-		*p->why = buf_text("%s: %.600s; add the image to the nodes' registry, or set "
+		*p->why = buf_text("%s: %.600s; add it to the registry, or use --from with a new "
+				   "'hactl download', or set "
 				   "networkPlugin.policies to false",
 				   n->name, said);
 	pthread_mutex_unlock(&n->run->lock);
