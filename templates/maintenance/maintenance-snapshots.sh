@@ -74,8 +74,8 @@ hold_all() {
 free_room() {
 	local dir spare bytes gain=0 needed=$((size + size / 10))
 	local margin=$(($(eviction_percent) + 5))
-	[[ ! $guest ]] || ((margin += 5))
 	[[ ! $guest ]] || ((needed *= 2))
+	[[ ! $guest ]] || ((needed += 2 * 10#0$(stat -c %s "$etcd_dir/member/snap/db" 2>/dev/null)))
 	list_spare
 	for dir in "${spare[@]}"; do
 		read -r bytes _ < <(du -sb "$dir")

@@ -77,9 +77,10 @@ begin snapshots && does "${OWN}failed: snapshots.a: *;" '' FAILS='mkdir*/a/new' 
 does "$B" '' && later 3600 && does "$OWN$B" '' && later 7200 && does "$OWN$A$B" ''
 begin snapshots && mode=now does "$OWN$A$B" '' LASTS='mkdir*/new'
 
-# They leave room for the host's own, and for those of smaller ones. Each takes 110 bytes.
-begin snapshots && does "${OWN}failed: snapshots.a: *less than 25 %*;failed: snapshots.b: *" '' FREE=25219
-unpause && does "$A$B" '' FREE=25220
+# They leave room for the host's own, and for those of smaller ones. Each takes 110 bytes, and the host's database has 500.
+mkdir -p member/snap && head -c 500 /dev/zero >member/snap/db
+begin snapshots && does "${OWN}failed: snapshots.a: *less than 20 %*;failed: snapshots.b: *" '' FREE=21219
+unpause && does "$A$B" '' FREE=21220
 
 # ---- waiting
 
