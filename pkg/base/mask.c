@@ -243,6 +243,8 @@ void mask_secrets(char *text)
 					     "client-key-data",
 					     "Bearer ",
 					     "uthorization: Basic ",
+					     "uthorization: bearer ",
+					     "uthorization: token ",
 					     "\"Basic ",
 					     NULL };
 

@@ -54,6 +54,11 @@ static bool is(struct span s, const char *word)
 	return length(s) == strlen(word) && !strncasecmp(s.from, word, length(s));
 }
 
+static bool ends_with(struct span s, const char *word)
+{
+	return length(s) >= strlen(word) && !memcmp(s.to - strlen(word), word, strlen(word));
+}
+
 static bool is_upper_case(struct span s)
 {
 	for (const char *c = s.from; c < s.to; c++)
@@ -95,17 +100,21 @@ static bool is_secret(struct span name)
 		"master_key", NULL
 	};
 	static const char *const about_one[] = {
-		"file", "path", "dir", "name", "ttl", "url", "ref", "_id", "type", "length", NULL
+		"file", "path", "dir", "name", "ttl", "url", "ref", "_id", "type", "length", "env",
+		"authentication", NULL
 	};
 	/* clang-format on */
 	char plain[NAME_MAX_LEN + 1];
 
 	normalize(name, plain);
-	if (ends_with_any(plain, secret))
+	if (ends_with_any(plain, secret) || ends_with(name, "Pwd") || ends_with(name, "_AUTH") ||
+	    (length(name) > 4 && (ends_with(name, "Pass") || ends_with(name, "PASS"))))
 		return true;
-	return is_upper_case(name) && !ends_with_any(plain, about_one) &&
-	       (strstr(plain, "passw") || strstr(plain, "secret_") || strstr(plain, "token_") ||
-		strstr(plain, "_key"));
+	if (ends_with_any(plain, about_one))
+		return false;
+	return strstr(plain, "passw") ||
+	       (is_upper_case(name) &&
+		(strstr(plain, "secret_") || strstr(plain, "token_") || strstr(plain, "_key")));
 }
 
 /* ---- values ---- */
@@ -174,24 +183,75 @@ static bool ends_dump(const char *s)
 		       starts_with(s, ",}") || starts_with(s, ",XXX_");
 }
 
+/* The value can have several lines, and a log may have cut it off. */
+static char *end_in_dump(char *s, const char *end)
+{
+	char *last;
+
+	while (s < end && *s != '\n' && *s != '\r' && !ends_dump(s))
+		s++;
+	for (last = s; last < end && strchr("\r\n", *s) && !starts_with(last, "Value:"); last++)
+		if (starts_with(last, ",ValueFrom:"))
+			return last;
+	return s;
+}
+
+static char *end_of_word(char *s, const char *end)
+{
+	while (s < end && !isspace((unsigned char)*s) && !is_next_field(s) &&
+	       !(quote_at(s) && strchr(" ,]}\r\n", s[quote_at(s)])))
+		s++;
+	return s;
+}
+
+/* A shell's word goes on after a quote, as in 'a'\''b'. */
+static struct span quoted_value(char *quote, const char *end)
+{
+	struct span value = in_quotes(quote, end);
+	char *next = value.to + quote_at(value.to);
+
+	if (next > value.to && (isalnum((unsigned char)*next) || quote_at(next)) &&
+	    end_of_word(next, end) > next)
+		value.to = end_of_word(next, end);
+	return value;
+}
+
 static struct span value_of(const struct field *f, const char *end)
 {
 	char *s = f->value;
 
-	if (quote_at(s))
-		return in_quotes(s, end);
+	if (quote_at(s) && !f->is_in_dump)
+		return quoted_value(s, end);
 	if (f->is_in_yaml && (*s == '|' || *s == '>'))
 		s = end_of_block(s, end, (size_t)(f->name.from - f->line));
 	else if (f->is_in_yaml)
 		s = end_of_line(s, end);
 	else if (f->is_in_dump)
-		while (s < end && *s != '\n' && *s != '\r' && !ends_dump(s))
-			s++;
+		s = end_in_dump(s, end);
 	else
-		while (s < end && !isspace((unsigned char)*s) && !is_next_field(s) &&
-		       !(quote_at(s) && strchr(" ,]}\r\n", s[quote_at(s)])))
-			s++;
+		s = end_of_word(s, end);
 	return (struct span){ f->value, s };
+}
+
+/* Returns true if the value ends at s. */
+static bool ends_value(const struct field *f, const char *s)
+{
+	if (quote_at(f->value))
+		return quote_at(s);
+	if (f->is_in_yaml)
+		return strchr(",#\r\n", s[strspn(s, " ")]);
+	return quote_at(s) || strchr(" \t,;>)]}\r\n", *s);
+}
+
+static bool is_structure(const struct field *f)
+{
+	char *s = f->value;
+
+	if (f->sign != ':' || is(f->name, "value") ||
+	    memmem(f->name.from, length(f->name), "assw", 4))
+		return false;
+	return *s == '{' || *s == '[' || starts_with(s, "(*") ||
+	       (*s == '&' && *name_at(s + 1).to == '{');
 }
 
 /* Returns true for a switch, a structure or a path of the system. */
@@ -200,12 +260,12 @@ static bool is_harmless(const struct field *f)
 	char *s = f->value + quote_at(f->value);
 	struct span word = name_at(s + (*s == '*' || *s == '<' || *s == '&'));
 
+	if (f->is_in_dump)
+		return false;
 	if (is(word, "true") || is(word, "false") || is(word, "nil") || is(word, "null"))
-		return true;
-	if (f->sign == ':' && s == f->value &&
-	    (*s == '{' || *s == '[' || starts_with(s, "(*") || (*s == '&' && *word.to == '{')))
-		return true;
-	return starts_with(s, "/etc/") || starts_with(s, "/var/") || starts_with(s, "/run/");
+		return ends_value(f, word.to);
+	return is_structure(f) || starts_with(s, "/etc/") || starts_with(s, "/var/") ||
+	       starts_with(s, "/run/");
 }
 
 static char *cover(struct span s)
@@ -218,19 +278,37 @@ static char *cover(struct span s)
 
 /* ---- fields ---- */
 
+/* Also passes the second character of "=>", ":=" and "==". An empty value can precede a secret. */
+static char *after_sign(char *sign)
+{
+	char *s = sign + 1, *next;
+
+	s += (*s == '=' || (*s == '>' && *sign == '=')) && (s[1] == ' ' || quote_at(s + 1));
+	next = s + strspn(s, " \t");
+	return *sign == '=' && *name_at(next).to == '=' && is_secret(name_at(next)) ? s : next;
+}
+
+/* Go writes ",Value:x" or " Value:x" as it is, but ", Value:\"x\"" with quotes. */
+static bool begins_dump(const struct field *f)
+{
+	const char *s = f->name.from;
+
+	if (!starts_with(s, "Value:"))
+		return false;
+	return (s > f->line && s[-1] == ',') || (f->name.to[1] != ' ' && !quote_at(f->name.to + 1));
+}
+
 /* Returns false if no value follows the name. */
 static bool read_field(const struct scan *sc, struct span name, struct field *f)
 {
 	char *s = name.to + quote_at(name.to), *sign = s + strspn(s, " \t");
 
 	*f = (struct field){ .name = name, .line = sc->line, .is_quoted = s > name.to };
-	if (*sign == '=' || *s == ':') {
+	if (*sign == '=' || (*sign == ':' && (sign == s || f->is_quoted || sign[1] == '='))) {
 		f->sign = *sign;
-		f->value = sign + 1;
-		if (f->sign == ':' || sign > s)
-			f->value += strspn(f->value, " \t");
+		f->is_in_dump = begins_dump(f);
+		f->value = f->is_in_dump ? sign + 1 : after_sign(sign);
 		f->is_in_yaml = f->sign == ':' && sc->is_line_blank && f->value > sign + 1;
-		f->is_in_dump = starts_with(name.from, "Value:") && f->value == sign + 1;
 		return true;
 	}
 	f->sign = ' ';
@@ -249,7 +327,8 @@ static bool has_secret(const struct field *f)
 	    *name_at(f->value + quote_at(f->value)).to == '/')
 		return false;
 	if (is_prose && f->name.to[1] == ' ' && !is_upper_case(f->name) &&
-	    (is(f->name, "secret") || is(f->name, "credentials") || is(f->name, "credential")))
+	    (is(f->name, "secret") || ends_with(f->name, ".Secret") || is(f->name, "credentials") ||
+	     is(f->name, "credential")))
 		return false;
 	if (is(f->name, "passwd") && f->name.from > f->line && f->name.from[-1] == '/')
 		return false;
@@ -310,15 +389,24 @@ static char *mask_field(struct scan *sc, struct span name)
 	return next;
 }
 
+static bool is_comment_or_empty(const char *line)
+{
+	return strchr("#\r\n", line[strspn(line, " \t+-")]);
+}
+
 void mask_fields(char *text)
 {
 	struct scan sc = { .end = text + strlen(text), .line = text, .is_line_blank = true };
 
 	for (char *s = text; *s;) {
 		if (*s == '\n') {
+			sc.hiding -= sc.hiding > 0 && !is_comment_or_empty(sc.line);
 			sc.line = ++s;
 			sc.is_line_blank = true;
-			sc.hiding -= sc.hiding > 0;
+		} else if (*s == '\\' && (s[1] == 'n' || s[1] == 't') &&
+			   isupper((unsigned char)s[2])) {
+			s += 2; /* the letter is no part of the name */
+			sc.is_line_blank = false;
 		} else if (is_name_char(*s) && (*s != '-' || s[1] != ' ')) {
 			s = mask_field(&sc, name_at(s));
 			sc.is_line_blank = false;

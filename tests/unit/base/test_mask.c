@@ -123,7 +123,8 @@ const char *__tsan_default_options(void) __attribute__((alias("__asan_default_op
 static void long_lines_of_a_hostile_node_are_no_trouble(void **state)
 {
 	static const char *const parts[] = { "eyJ", "-----END PRIVATE KEY-----", "://", "passw", "value:", "name:", "--a \\",
-					     /* these are masked */ "value:name:A_TOKEN:", "{A_TOKEN ", "Name:A,Value:", "\ntoken: |" };
+					     /* these are masked */ "value:name:A_TOKEN:", "{A_TOKEN ", "Name:A,Value:", "\ntoken: |",
+					     "Name:A,Value:a\n", "token='a'" };
 	const size_t harmless = 7;
 
 	(void)state;
@@ -211,7 +212,12 @@ static void the_value_of_a_secret_name_is_hidden(void **state)
 		"passphrase: |\n  a\n  s3cret\n", "--oidc-client-secret=s3cret", "--db-password s3cret", "[\"--password\",\"s3cret\"]",
 		"https://m/a?x=1&access_token=s3cret", "auth = \"s3cret\"", "Authorization: Basic s3cret", "X-Api-Key: s3cret",
 		"Authorization = \"Basic s3cret\"", "{User:me Password:s3cret}", "DB_PASSWORD=\"a s3cret", "PASSWORD2=s3cret",
-		"DB_PASSWORD={s3cret", "credentials=s3cret",
+		"DB_PASSWORD={s3cret", "credentials=s3cret", "db_password_prod=s3cret", "passwordbase64=s3cret", "password= s3cret",
+		"password=null!s3cret", "password: true s3cret", "password: [s3cret]", "{\"passwords\":[\"s3cret\"]}", "password:{s3cret}",
+		"\"password\" : \"s3cret\"", ":password => \"s3cret\"", "password := \"s3cret\"", "SSHPASS=s3cret", "dbPass=s3cret",
+		"Uid=a;Pwd=s3cret;", "REDISCLI_AUTH=s3cret", "msg=\"a\\nSTRIPE_KEY=s3cret\"", "DB_PASSWORD='a'\\''s3cret'",
+		"DB_PASSWORD='a'\"'\"'s3cret'", "authorization: bearer s3cret", "Authorization: token s3cret",
+		"A_TOKEN= DB_PASSWORD=\"a s3cret\"",
 	};
 
 	(void)state;
@@ -224,6 +230,14 @@ static void values_in_lists_of_variables_are_hidden(void **state)
 	static const char *const texts[] = {
 		"Name:DB_PASSWORD,Value:s3cret",
 		"Env:[]EnvVar{EnvVar{Name:A,Value:b,ValueFrom:nil,},EnvVar{Name:database,Value:a b,c:s3cret,ValueFrom:nil,},}",
+		"Name:CONFIG,Value:{\"a\":\"s3cret\"},ValueFrom:nil,",
+		"Name:CONFIG,Value:[s3cret],ValueFrom:nil,",
+		"Name:CONFIG,Value:true s3cret,ValueFrom:nil,",
+		"Name:CONFIG,Value: a s3cret,ValueFrom:nil,",
+		"Name:CONFIG,Value:\"a\" s3cret,ValueFrom:nil,",
+		"Name:CONFIG,Value:a\nb\ns3cret\n,ValueFrom:nil,",
+		"{\"name\":\"DB_PASSWORD\",\"value\":\"true s3cret\"}",
+		"- name: DB_PASSWORD\n  # of the shop\n\n  value: s3cret\n",
 		"{Name:DB_PASSWORD Value:a s3cret ValueFrom:nil}",
 		"v1.EnvVar{Name:\"DB_PASSWORD\", Value:\"a s3cret\", ValueFrom:(*v1.EnvVarSource)(nil)}",
 		"[{A b nil} {DB_PASSWORD a s3cret nil}]",
@@ -259,6 +273,8 @@ static void ordinary_text_stays(void **state)
 		"- name: DB_PASSWORD\n  valueFrom:\n    secretKeyRef:\n      name: db\n      key: password\n- name: A\n  value: b\n",
 		"- name: A\n  value: b\n- name: DB_PASSWORD\n  valueFrom: {}\n", "--ask-password --verbose", "password:\nnext line",
 		"[{\"name\":\"A_TOKEN\"},{\"value\":\"b\"}]", "- name: token-auth-file\n  value: /a\n", "invalid credentials: denied",
+		"failed to list *v1.Secret: Get \"https://m\": EOF", "passwordFile: a.txt", "PasswordAuthentication=no", "token=true a",
+		"{\"A_TOKEN\":false}", "secret:\n  secretName: a\n",
 	};
 	char text[] = "DB_PASSWORD=a USER=b {Name:A,Value:c,ValueFrom:nil,} \"A_TOKEN=d\",\"e\"\n- name: A_TOKEN\n  value: |\n    f\n- name: g";
 
