@@ -39,6 +39,10 @@ for f in /var/lib/hactl/snapshots/hosted/*; do
 	set -- "$f"/[0-9]*
 	[ ! -d "$1" ] || put own "saved ${f##*/} $#"
 done
+for f in /var/lib/hactl/snapshots/. /var/lib/hactl/snapshots/hosted/*; do
+	set -- "$f"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]
+	[ ! -d "$1" ] || put own "scheduled ${f##*/} "
+done
 # Since when the node has each hosted cluster's member.
 for f in /var/lib/hactl/hosted/*; do
 	[ ! -d "$f/etcd/member" ] || put own "replica ${f##*/} $(stat -c %Y "$f/etcd")"

@@ -17,7 +17,7 @@ copies() (
 	serial='[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]'
 	for copy in etcd-[0-9]*T*Z repaired/[0-9]*T*Z hosted/*/etcd-[0-9]*T*Z snapshots/[0-9]*T*Z-* snapshots/hosted/*/[0-9]*T*Z-* \
 		${snapshots:+snapshots/$serial snapshots/hosted/*/$serial}; do
-		case $copy in *[!A-Za-z0-9./-]*) continue ;; esac
+		case $copy in *[!A-Za-z0-9./-]*) continue ;; snapshots/*Z-*) is_stored "$copy" || continue ;; esac
 		[ -L "$copy" ] || [ ! -d "$copy" ] || mountpoint -q "$copy" || [ -z "$(find "$copy" -xdev ! -type d | head -n 1)" ] || echo "$copy"
 	done
 )

@@ -62,10 +62,10 @@ delete_state() {
 		runtime.tmp runtime-replaced settings shutdown started untested upgrade upgrading; do
 		delete_own "$dir/$name" || return
 	done
-	delete_own "$dir"/.hactl.* "$dir"/maintenance/*.result || return
+	delete_own "$dir"/.hactl.* "$dir"/maintenance/*.result "$dir"/removed/.new "$dir"/removed/*.tar.gz.*.part || return
 	[ "$keep" = yes ] || delete_own "$dir"/etcd-[0-9]*T*Z "$dir"/repaired/[0-9]*T*Z "$dir/repaired" \
 		"$dir"/removed/*-[0-9]*T*Z-*.tar.gz* "$dir/removed" || return
-	rmdir "$dir/repaired" "$dir" 2>/dev/null || :
+	rmdir "$dir/removed" "$dir/repaired" "$dir" 2>/dev/null || :
 }
 
 after() {

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Stores the snapshots from before upgrades, repairs and rotations. Each has a directory TIME-WORK beside the timer's, which
-# neither counts nor deletes it. Runs after lib/eviction.sh.
+# neither counts nor deletes it. Runs after lib/eviction.sh and lib/state.sh.
 # In: how (a function below), snapshots, now. For prepare: size, and reserve (percent of the disk). For keep:
 # target (TIME-WORK), name and revision.
 umask 077
@@ -10,7 +10,8 @@ WEEK=604800
 # Keeps the newest one, and those of the last week. The clock may have been set back.
 prune() {
 	rm -rf "$arriving" || return
-	set -- "$snapshots"/[0-9]*T*Z-*
+	set --
+	for stored in "$snapshots"/[0-9]*T*Z-*; do ! is_stored "$stored" || set -- "$@" "$stored"; done
 	while [ $# -gt 1 ]; do
 		taken=$now
 		read -r taken _ 2>/dev/null <"$1/about"

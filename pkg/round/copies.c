@@ -14,6 +14,7 @@
 
 #define DIR "/var/lib/hactl/removed"
 #define STEP_NAME "move-copies"
+#define OWN_CLUSTER "." /* in the facts; the other names are those of hosted ones */
 #define SUFFIX ".tar.gz"
 #define SUM_DIGITS 16 /* in an archive's name */
 #define PACK_MS (60 * 60 * 1000)
@@ -28,24 +29,24 @@ static bool stays(const struct node *n)
 	return n->inv->control_plane && n->remote && !n->target && !n->failed && cluster_has(n);
 }
 
-static bool keeps(const struct run *r, const char *kind, const char *name)
+static bool keeps(const struct run *r, const char *cluster)
 {
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (stays(n) && facts_own(&n->facts, kind, name))
+		if (stays(n) && facts_own(&n->facts, "scheduled", cluster))
 			return true;
 	return false;
 }
 
 bool round_keeps_a_snapshot(const struct run *r)
 {
-	auto_strs struct strs guests = STRS_INIT;
+	auto_strs struct strs clusters = STRS_INIT;
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		facts_list_saved_guests(&n->facts, &guests);
-	for (size_t i = 0; i < guests.n; i++)
-		if (!keeps(r, "saved", guests.v[i]))
+		facts_list_own(&n->facts, "scheduled", &clusters);
+	for (size_t i = 0; i < clusters.n; i++)
+		if (!keeps(r, clusters.v[i]))
 			return false;
-	return keeps(r, "count", "snapshots");
+	return keeps(r, OWN_CLUSTER);
 }
 
 /* The control plane of a hosted cluster is on its hosts. Returns NULL if there is none. */
@@ -119,7 +120,8 @@ static int fetch(const struct node *n, const struct archive *a, const char *path
 
 	if (file_begin(f, here, err) < 0)
 		return -1;
-	unlink(f->tmp);
+	if (f->tmp)
+		unlink(f->tmp);
 	if (node_receive(&bar, path, a->size, f, err) < 0 ||
 	    pki_sha256_file_hex(f->fd, lseek(f->fd, 0, SEEK_END), sum, err) < 0)
 		return -1;

@@ -4,7 +4,8 @@
 
 #include "run/run.h"
 
-/* Returns true if a control-plane node that stays has a snapshot, also of each hosted cluster. */
+/* Returns true if a control-plane node that stays has a scheduled snapshot, also of each hosted
+ * cluster. */
 bool round_keeps_a_snapshot(const struct run *r);
 /* Moves what restores and repairs have set aside to a control-plane node that stays; also the
  * timer's snapshots, unless one is kept. A step. */

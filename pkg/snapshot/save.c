@@ -30,7 +30,7 @@ static int call(struct node *n, const char *how, const struct delivery *d, struc
 	auto_free char *now = buf_text("%" PRId64, d->time),
 		       *size = buf_text("%" PRId64, d->snapshot->size),
 		       *revision = buf_text("%" PRIu64, d->snapshot->state.revision),
-		       *script = buf_text("%s%s", tmpl_text("eviction.sh"),
+		       *script = buf_text("%s%s%s", tmpl_text("eviction.sh"), tmpl_text("state.sh"),
 					  tmpl_text("snapshot-store.sh"));
 	const struct remote_var vars[] = {
 		{ "how", how },

@@ -26,10 +26,20 @@ delete_own() {
 # delete_guest DIR: the data of a hosted cluster, also if DIR or its etcd has a file system of its own.
 delete_guest() { delete_own "$1/etcd/member" "$1/etcd" "$1"/etcd-[0-9]*T*Z "$1/restore" "$1/root" "$1"; }
 
+# is_stored PATH: a snapshot from before risky work. Under another name, it is the user's.
+is_stored() {
+	case ${1##*/} in
+	*[!0-9T]*Z-*) return 1 ;;
+	*Z-upgrade | *Z-repair | *Z-rotation) [ -d "$1" ] && [ ! -L "$1" ] ;;
+	*) return 1 ;;
+	esac
+}
+
 # delete_snapshots DIR: also those of hosted clusters below it.
 delete_snapshots() {
 	for guests in "$1"/hosted/*; do [ -L "$guests" ] || [ ! -d "$guests" ] || (delete_snapshots "$guests") || return; done
 	mountpoint -q "$1/hosted" || rmdir "$1/hosted" 2>/dev/null || :
-	delete_own "$1"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] "$1"/[0-9]*T*Z-* "$1/new" "$1/old" "$1/arriving" || return
+	for stored in "$1"/[0-9]*T*Z-*; do ! is_stored "$stored" || delete_own "$stored" || return; done
+	delete_own "$1"/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9] "$1/new" "$1/old" "$1/arriving" || return
 	mountpoint -q "$1" || rmdir "$1" 2>/dev/null || :
 }

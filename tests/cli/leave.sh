@@ -78,6 +78,10 @@ case $name in m2-*Z-"$(sha256sum <"$state/removed/$name" | cut -c -16)".tar.gz) 
 [ "$(stat -c %a "$state/removed/$name")" = 600 ] || die "others can read it"
 copies delete "$name" && prints 'etcd-backup/a.db hosted/a/etcd/db snapshots/00000001/a.db snapshots/hosted/a/00000001/a.db' sh -c "cd $state && find * -type f | sort | xargs"
 snapshots=yes
+scheduled() { { grep -E '^(put|have|first_line)\(\)' "$templates/facts.sh" && here "$templates/facts-own.sh"; } | etcd_dir=$work sh | sed -n 's/^own=scheduled //p' | xargs; }
+mkdir -p $state/snapshots/2027 $state/snapshots/hosted/b/20270101T000000Z-upgrade
+prints '. a' scheduled
 copies pack >said && read -r _ size name <said && prints "$(printf 'snapshots/%s00000001/a.db\n' '' hosted/a/)" tar -xzOf "$state/removed/$name" || die "$(cat said)"
+prints '' scheduled
 program df 'echo a 1 1 3000 1 /'
 copies room "$name" 1000000 && ! copies room "$name" 2000000 2>said || die "half of the unused space is not the limit"

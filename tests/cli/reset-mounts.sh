@@ -41,8 +41,10 @@ only_stay
 
 # A node that leaves a running cluster keeps these copies, until they have moved.
 make_files etcd-20270101T000000Z/member/db repaired/20270101T000000Z/a removed/a.tar.gz snapshots/00000001/a.db
+make_files removed/.new removed/m2-20270101T000000Z-0.tar.gz.0.part # of interrupted runs, with Secrets
 leave yes
 prints "$(printf '%s\n' etcd-20270101T000000Z removed repaired)" ls state
+prints a.tar.gz ls -A state/removed
 rm -r state
 
 # Each name that hactl uses there goes, also those of earlier releases.

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 
 templates=$tests/../templates DAY=86400
-sed "s#/etc/hactl#$work/etc#" "$templates/lib/eviction.sh" "$templates/snapshot-store.sh" >script
+sed "s#/etc/hactl#$work/etc#" "$templates/lib/eviction.sh" "$templates/lib/state.sh" "$templates/snapshot-store.sh" >script
 stand_in stat 'echo 1000 200 1000' # 20 % of 1 MB are unused
 
 # call HOW DAY [SIZE]
@@ -39,4 +39,10 @@ call prepare 99 120000
 echo 'evictionHard: {nodefs.available: 90k}' >kubelet.yaml
 fails 1 "it would leave less than 9 % of $work/saved unused; free some space" call prepare 99 120000
 
-sh -c ". $templates/lib/state.sh && delete_snapshots saved" && has mine
+# A user who has renamed or copied one wants to keep it.
+cp -r saved/12T0Z-upgrade saved/12T0Z-upgrade.keep && cp -r saved/12T0Z-upgrade saved/11T0Z-keep && touch saved/2027-01-01T10:00Z-mine.db
+call prune 99
+has 00000001 11T0Z-keep 12T0Z-upgrade 12T0Z-upgrade.keep 2027-01-01T10:00Z-mine.db mine
+
+sh -c ". $templates/lib/state.sh && delete_snapshots saved"
+has 11T0Z-keep 12T0Z-upgrade.keep 2027-01-01T10:00Z-mine.db mine

@@ -7,7 +7,8 @@
 
 static struct {
 	const char *name, *base64;
-	bool is_gone;
+	const char *facts[NODES]; /* more lines; may be NULL */
+	bool is_gone, packs_snapshots;
 	struct buf calls;
 } w;
 
@@ -23,6 +24,8 @@ static bool answer(struct machine *n, const struct remote_cmd *cmd, struct buf *
 	if (!strcmp(name, "node-copies.sh")) {
 		if (strcmp(how, "check") != 0)
 			note(n, how);
+		if (!strcmp(how, "check"))
+			w.packs_snapshots = *var(cmd, "snapshots");
 		w.is_gone |= !strcmp(how, "delete");
 		if (!w.is_gone)
 			buf_printf(out, "archive 4 %s\n", w.name);
@@ -34,6 +37,8 @@ static bool answer(struct machine *n, const struct remote_cmd *cmd, struct buf *
 	} else if (!strcmp(name, "machine-leave.sh")) {
 		buf_printf(out, "delete a login\n%s", var(cmd, "files"));
 	} else {
+		if (strstr(cmd->script, "put end 1"))
+			buf_puts(out, w.facts[INDEX(n)] ?: "");
 		return false;
 	}
 	return true;
@@ -84,6 +89,25 @@ static void a_node_cannot_choose_the_path(void **state)
 	assert_int_equal(w.calls.len, 0);
 }
 
+static void assert_packs_snapshots(bool packs, const char *m1, const char *m3)
+{
+	w.facts[0] = m1;
+	w.facts[2] = m3;
+	hactl(COMMAND_ANY, "remove m3 --dry-run");
+	assert_said("would move");
+	assert_int_equal(w.packs_snapshots, packs);
+}
+
+/* An upgrade's snapshot can be months old. */
+static void only_scheduled_snapshots_make_others_spare(void **state)
+{
+	(void)state;
+	assert_packs_snapshots(true, "own=count snapshots 1\n", "own=scheduled . \n");
+	assert_packs_snapshots(false, "own=scheduled . \n", "own=scheduled . \n");
+	assert_packs_snapshots(true, "own=scheduled . \nown=saved a 1\n", "own=scheduled a \n");
+	assert_packs_snapshots(false, "own=scheduled . \nown=scheduled a \n", "own=scheduled a \n");
+}
+
 static void each_way_out_deletes_the_credentials(void **state)
 {
 	(void)state;
@@ -113,6 +137,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_archive_moves_to_a_node_that_stays, start, stop),
 		cmocka_unit_test_setup_teardown(a_damaged_archive_stays_and_so_does_the_node, start, stop),
 		cmocka_unit_test_setup_teardown(a_node_cannot_choose_the_path, start, stop),
+		cmocka_unit_test_setup_teardown(only_scheduled_snapshots_make_others_spare, start, stop),
 		cmocka_unit_test_setup_teardown(each_way_out_deletes_the_credentials, start, stop),
 		cmocka_unit_test_setup_teardown(of_the_users_files_only_copies_are_named, start, stop),
 	};
