@@ -204,7 +204,7 @@ static char *end_of_word(char *s, const char *end)
 	return s;
 }
 
-/* A shell's word goes on after a quote, as in 'a'\''b'. */
+/* A shell's word continues after a quote, as in 'a'\''b'. */
 static struct span quoted_value(char *quote, const char *end)
 {
 	struct span value = in_quotes(quote, end);
