@@ -60,7 +60,7 @@ elif [ "$how" = reset ]; then
 			names='ca sa front-proxy-ca front-proxy-client apiserver apiserver-kubelet-client'
 			case $data in /?*) names="$names apiserver-etcd-client etcd/ca etcd/server etcd/peer etcd/healthcheck-client" ;; esac
 			for name in $names; do rm -f "$pki/$name.crt" "$pki/$name.key" "$pki/$name.pub" || exit 1; done
-			rm -f "$pki/hactl-secrets.yaml" "$pki/hactl-audit.yaml" "$pki"/hactl-*.pem || exit 1
+			for name in secrets audit choices protect; do rm -f "$pki/hactl-$name.yaml" "$pki"/hactl-*.pem || exit 1; done
 		fi
 	fi
 	# Work on the earlier node cannot be finished on the new one.

@@ -1,8 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Stores the snapshots from before upgrades, repairs and rotations. Each has a directory TIME-WORK beside the timer's, which
 # neither counts nor deletes it. Runs after lib/eviction.sh and lib/state.sh.
-# In: how (a function below), snapshots, now. For prepare: size, and reserve (percent of the disk). For keep:
-# target (TIME-WORK), name and revision.
+# In: how (a function below), snapshots, now. For prepare: size. For keep: target (TIME-WORK), name and revision.
 umask 077
 arriving=$snapshots/arriving
 WEEK=604800
@@ -21,13 +20,20 @@ prune() {
 	done
 }
 
+# The kubelet must not begin to evict pods for it. On a disk that is fuller already, it changes nothing.
 prepare() {
 	prune && mkdir -p "$arriving" || return
-	margin=$(($(eviction_percent) + reserve))
+	margin=$(eviction_percent)
 	# shellcheck disable=SC2046 # numbers
 	set -- $(stat -fc '%b %a %S' "$snapshots")
-	[ $((($2 * $3 - size) * 100)) -lt $(($1 * $3 * margin)) ] || return 0
-	echo "it would leave less than $margin % of $snapshots unused; free some space" >&2
+	unused=$(($2 * $3)) threshold=$(($1 * $3 * margin / 100))
+	if [ $unused -ge $threshold ] && [ $((unused - size)) -lt $threshold ]; then
+		echo "it would leave less than $margin % of $snapshots unused; free some space" >&2
+	elif [ $unused -lt $threshold ] && [ $((2 * size)) -gt $unused ]; then
+		echo "it would take more than half of the room in $snapshots; free some space" >&2
+	else
+		return 0
+	fi
 	return 1
 }
 

@@ -13,10 +13,12 @@
 #include "kubeadm/addons.h"
 #include "kubeadm/given.h"
 #include "kubeadm/releases.h"
+#include "pki/pki.h"
 #include "preflight/preflight.h"
 #include "render/render.h"
 
 #define ENCRYPTS "security.encryptSecrets"
+#define COPIES INV_SNAPSHOTS ".copyCommand"
 #define RESERVE "reserve"
 
 static bool always(const struct run *)
@@ -52,10 +54,16 @@ static const char *find_release(const struct run *r)
 
 /* ---- the units ---- */
 
+/* An upgrade installs only Kubernetes and the runtime. */
+static bool installs(const struct run *r, const char *package)
+{
+	return r->opt.install && !r->opt.upgrade.version && !r->opt.upgrade.runtime &&
+	       (!r->kit || kit_find(r->kit, KIT_PACKAGE, package));
+}
+
 static bool lacks(const struct run *r, bool is_missing, const char *package)
 {
-	return is_missing &&
-	       (!r->opt.install || (r->kit && !kit_find(r->kit, KIT_PACKAGE, package)));
+	return is_missing && !installs(r, package);
 }
 
 static const char *find_missing(const struct node *n, bool maintains)
@@ -149,8 +157,19 @@ static const char *see_copy_timeout(struct run *r)
 	return has_task(r, "snapshots") ? setting(r, "copy_timeout", false) : nullptr;
 }
 
+/* The record has only its checksum. A node that was down may have an earlier command. */
 static const char *see_copy(struct run *r)
 {
+	auto_json json_t *record = defaults_read_record(r);
+	char sum[65];
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		const char *command = facts_own(&n->facts, "setting", "copy") ?: "";
+
+		pki_sha256(command, strlen(command), sum);
+		if (!strcmp(sum, kube_text(record, COPIES)))
+			return command;
+	}
 	return setting(r, "copy", false);
 }
 
@@ -181,9 +200,12 @@ static bool is_recorded_as(const struct run *r, const char *field, const char *v
 	return !strcmp(kube_text(record, field), value);
 }
 
-/* Only workers show that of a hosted cluster, and a run may have none of them. */
+/* Only workers show that of a hosted cluster. A run may have none, or one that has missed an off.
+ */
 static const char *see_reserve(struct run *r)
 {
+	if (r->hosts && is_recorded_as(r, RESERVE, "none"))
+		return nullptr;
 	bool is_on = !r->hosts              ? run_any(r, has_patches) :
 		     run_any(r, has_joined) ? setting(r, RESERVE, true) != nullptr :
 					      is_recorded_as(r, RESERVE, "auto");
@@ -271,12 +293,13 @@ static const char *see_profile(struct run *r)
 	return audits || run_any(r, has_whole_profile) ? "cis-1.12" : nullptr;
 }
 
-/* Signed certificates outlast their setting. */
+/* Signed certificates outlast their setting, and signing the others would restart their kubelets.
+ */
 static const char *see_signing(struct run *r)
 {
 	const char *recorded = defaults_read_protected_signing(r);
 
-	if (run_any(r, keys_has_signed))
+	if (run_any(r, keys_has_signed) && (recorded || !run_any(r, keys_signs_itself)))
 		return recorded ?: "true";
 	return runs_with(r, PLANE_KUBELET_CA, "ca.crt") || !strcmp(recorded ?: "", "true") ?
 		       "true" :
@@ -318,7 +341,7 @@ const struct field defaults_fields[] = {
 	{ INV_SNAPSHOTS_EVERY, see_every, rule_out_etcd, always, INV_SNAPSHOTS,
 	  .needs_nodes = true },
 	{ INV_SNAPSHOTS ".keep", see_keep, .spreads = always, .needs_nodes = true },
-	{ INV_SNAPSHOTS ".copyCommand", see_copy, .needs_nodes = true },
+	{ COPIES, see_copy, .needs_nodes = true },
 	{ INV_SNAPSHOTS ".copyTimeout", see_copy_timeout, .spreads = always, .needs_nodes = true },
 	{ "gracefulShutdown", see_shutdown, .rule_out = rule_out_shutdown },
 	{ RESERVE, see_reserve, rule_out_reserve, .restarts = true },

@@ -35,7 +35,8 @@ void defaults_conclude(struct run *r);
 
 const char *defaults_origin(const struct inventory *inv, const char *field); /* "" if it has none */
 bool defaults_is_off(const struct field *f, const char *value);
-/* Returns true if a control plane shows its settings. */
+/* These return true if a control plane shows its settings. */
+bool defaults_has_server(const struct node *n);
 bool defaults_has_plane(const struct run *r);
 
 /* Returns the latest record, a map of fields to values. It may be empty. The caller frees it. */

@@ -10,6 +10,7 @@
 #include "hosted/hosted.h"
 #include "inventory/safe.h"
 #include "kube/client.h"
+#include "pki/pki.h"
 
 #define SERIAL "serial"
 #define RECORD_MAX 4096
@@ -17,6 +18,23 @@
 static const char *text_of(const struct node *n)
 {
 	return n->inv->control_plane ? facts_own(&n->facts, "record", "choices") ?: "" : "";
+}
+
+/* A machine that is about to join may still have the record of another cluster. */
+static bool belongs(const struct node *n)
+{
+	const struct facts_file *own = facts_pki(&n->facts, "ca.crt");
+
+	if (!n->inv->control_plane || !defaults_has_plane(n->run))
+		return n->inv->control_plane && facts_pki(&n->facts, "sa.key");
+	for (const struct node *o = n->run->nodes; o < n->run->nodes + n->run->n; o++) {
+		const struct facts_file *ca = facts_pki(&o->facts, "ca.crt");
+
+		if (defaults_has_server(o) &&
+		    (o == n || (own && ca && !strcmp(own->sha256, ca->sha256))))
+			return true;
+	}
+	return false;
 }
 
 static json_int_t serial_of(const json_t *record)
@@ -54,7 +72,8 @@ json_t *defaults_read_record(const struct run *r)
 	if (r->hosted)
 		take_later(&latest, hosted_text(r->hosted, HOSTED_CHOICES));
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		take_later(&latest, text_of(n));
+		if (belongs(n))
+			take_later(&latest, text_of(n));
 	if (r->inv->kubeadm.files && !defaults_has_plane(r))
 		take_copy(r, &latest);
 	return latest;
@@ -65,7 +84,7 @@ const char *defaults_read_protected_signing(const struct run *r)
 	const char *text = r->hosted ? hosted_text(r->hosted, "protect") : "";
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n && !*text; n++)
-		text = n->inv->control_plane ? facts_own(&n->facts, "record", "protect") ?: "" : "";
+		text = belongs(n) ? facts_own(&n->facts, "record", "protect") ?: "" : "";
 	return !*text ? nullptr : strstr(text, "Certificates: false") ? "false" : "true";
 }
 
@@ -76,6 +95,7 @@ static void enter(struct run *r, const struct field *f, json_t *record)
 	auto_free char *value = inventory_get(r->inv, f->name);
 	const char *origin = defaults_origin(r->inv, f->name);
 	bool is_off = defaults_is_off(f, value);
+	char sum[65];
 
 	if (!*origin || (is_off && !plane_matches(origin, "@(" FROM_FILE "|" FROM_CLUSTER ")"))) {
 		if (!defaults_has_plane(r)) /* an earlier attempt to create it may have had that */
@@ -84,11 +104,13 @@ static void enter(struct run *r, const struct field *f, json_t *record)
 	}
 	if (is_off && f->restarts && defaults_has_plane(r) && f->see(r))
 		return; /* the wish has not been rolled out */
-	if (!is_off &&
-	    (inventory_is_secret(f->name) || (f->is_addon && defaults_has_plane(r) && !f->see(r))))
+	pki_sha256(value, strlen(value), sum);
+	if (!is_off && f->is_addon && defaults_has_plane(r) && !f->see(r))
 		json_object_del(record, f->name);
 	else
-		json_object_set_new(record, f->name, json_string(value));
+		json_object_set_new(record, f->name,
+				    json_string(!is_off && inventory_is_secret(f->name) ? sum :
+											  value));
 }
 
 char *defaults_wanted_record(struct run *r)

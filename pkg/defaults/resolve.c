@@ -8,7 +8,7 @@
 
 #define SETTLED "settled" /* beside the fields in inventory.origins */
 
-static bool has_server(const struct node *n)
+bool defaults_has_server(const struct node *n)
 {
 	return n->inv->control_plane && n->facts.has_apiserver_manifest &&
 	       n->facts.interrupted != FACTS_INIT && n->facts.interrupted != FACTS_RESET;
@@ -16,7 +16,7 @@ static bool has_server(const struct node *n)
 
 bool defaults_has_plane(const struct run *r)
 {
-	return r->hosted ? hosted_exists(r->hosted) : run_any(r, has_server);
+	return r->hosted ? hosted_exists(r->hosted) : run_any(r, defaults_has_server);
 }
 
 /* A CA alone is no cluster's: users bring their own. */
@@ -70,14 +70,24 @@ static bool set(const struct run *r, const struct field *f, const char *value)
 	return value && inventory_set((struct inventory *)r->inv, f->name, value);
 }
 
+static bool is_ruled_out(struct run *r, const struct field *f)
+{
+	auto_free char *obstacle = f->rule_out ? f->rule_out(r) : nullptr;
+
+	return obstacle;
+}
+
 static const char *find_kept(struct run *r, const struct field *f, const json_t *record)
 {
 	const char *recorded = json_string_value(json_object_get(record, f->name));
+	bool is_off = recorded && defaults_is_off(f, recorded);
 
+	if (!is_off && inventory_is_secret(f->name))
+		recorded = nullptr; /* only its checksum */
 	if (!defaults_has_plane(r))
-		return recorded;
+		return is_off || !is_ruled_out(r, f) ? recorded : nullptr;
 	if (f->restarts)
-		return f->see(r) ?: recorded && defaults_is_off(f, recorded) ? recorded : nullptr;
+		return f->see(r) ?: is_off ? recorded : nullptr;
 	return recorded ?: f->see(r);
 }
 
@@ -101,11 +111,13 @@ static void give_default(struct run *r, const struct field *f)
 	note(r, f, obstacle ? LEFT_OUT : FROM_DEFAULT, obstacle ?: "the default");
 }
 
-static void go_without(const struct run *r, const struct field *f)
+static void go_without(struct run *r, const struct field *f)
 {
 	set(r, f, inventory_off_value(f->name));
 	if (defaults_has_plane(r) || defaults_is_off(f, inventory_safe_value(f->name)))
 		note(r, f, NEVER_CHOSEN, "the cluster runs without it");
+	else if (is_ruled_out(r, f))
+		give_default(r, f); /* for its reason */
 	else
 		note(r, f, LEFT_OUT,
 		     "a cluster with existing keys gets only what hactl.yaml asks for");
@@ -165,6 +177,11 @@ static void tell_left_out(const struct run *r)
 		run_note(&r->all, "left out %s: %s", json_string_value(names), why);
 }
 
+static bool is_spared(const struct node *n)
+{
+	return n->inv->control_plane && !n->target;
+}
+
 static void tell_spread(const struct run *r)
 {
 	for (const struct field *f = defaults_fields; f->name && defaults_has_plane(r); f++) {
@@ -172,8 +189,11 @@ static void tell_spread(const struct run *r)
 
 		if (off && !strcmp(defaults_origin(r->inv, f->name), FROM_DEFAULT) &&
 		    !(f->parent && inventory_gives(r->inv, f->parent)) && !f->restarts)
-			run_note(&r->all, "%s is on by default; to turn it off, set it to %s in %s",
-				 f->parent ?: f->name, off, r->inv->path);
+			run_note(&r->all,
+				 "%s is on by default%s; to turn it off, set it to %s in %s",
+				 f->parent ?: f->name,
+				 run_any(r, is_spared) ? " from the next 'hactl apply'" : "", off,
+				 r->inv->path);
 	}
 }
 

@@ -97,6 +97,7 @@ int keys_keep_retired(struct run *r, struct err *err);
 int keys_read_signer(struct run *r, struct err *err) MUST_CHECK;
 /* Returns true if hactl has signed the kubelet's serving certificate. */
 bool keys_has_signed(const struct node *n);
+bool keys_signs_itself(const struct node *n); /* as a kubelet does by default */
 /* Returns true if hactl.yaml or the API servers demand that. */
 bool keys_should_sign(const struct node *n);
 

@@ -143,6 +143,11 @@ bool keys_has_signed(const struct node *n)
 	       !strcmp(who.groups, ORGANIZATION);
 }
 
+bool keys_signs_itself(const struct node *n)
+{
+	return cert_of(n) && !keys_has_signed(n) && certs_is_harmless(cert_of(n));
+}
+
 bool keys_should_sign(const struct node *n)
 {
 	const struct inv_security *s = &n->run->inv->security;

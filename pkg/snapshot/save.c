@@ -38,7 +38,6 @@ static int call(struct node *n, const char *how, const struct delivery *d, struc
 		{ "now", now },
 		{ "size", size },
 		{ "revision", revision },
-		{ "reserve", n->run->guest ? "10" : "0" }, /* for the hosts' own snapshots */
 		{ "target", d->target ?: "" },
 		{ "name", d->name ?: "" },
 		{ "kubelet_file", facts_kubelet_file(&n->facts) },

@@ -82,7 +82,7 @@ PATH=$work/bin:$PATH keep=yes keepalived_conf=$work/etc/keepalived/conf.d/hactl.
 grep -qx 'reload-or-restart keepalived' units && ! grep -q 'disable --now keepalived' units || die "the user's keepalived: $(cat units)"
 
 # kubeadm leaves the keys in another certificatesDir. A node that leaves loses them, but not the user's other files.
-mkdir -p ssl/etcd && (cd ssl && touch ca.key sa.key front-proxy-ca.key etcd/ca.key apiserver.key hactl-secrets.yaml hactl-signer.pem mine.key)
+mkdir -p ssl/etcd && (cd ssl && touch ca.key sa.key front-proxy-ca.key etcd/ca.key apiserver.key hactl-secrets.yaml hactl-choices.yaml hactl-signer.pem mine.key)
 mkdir -p state && echo "$work/etcd" >state/resetting
 PATH=$work/bin:$PATH how=reset wait=0 member=gone leaves=yes pki=$work/ssl timeout "$PATIENCE" sh kubeadm-clean || die "the node cannot leave"
 prints ssl/mine.key find ssl -type f

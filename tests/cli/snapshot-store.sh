@@ -10,7 +10,7 @@ stand_in stat 'echo 1000 200 1000' # 20 % of 1 MB are unused
 # call HOW DAY [SIZE]
 call() {
 	PATH=$work/bin:$PATH how=$1 snapshots=$work/saved now=$(($2 * DAY)) size=${3:-1} revision=7 target=$2T0Z-upgrade name=a.db \
-		reserve=${reserve:-0} kubelet_file=kubelet.yaml sh script
+		kubelet_file=kubelet.yaml sh script
 }
 store() { call prepare "$1" && echo data >saved/arriving/data && echo keys >saved/arriving/keys && call keep "$1"; }
 has() { prints "$*" sh -c 'cd saved && echo *'; }
@@ -33,11 +33,15 @@ has 00000001 12T0Z-upgrade arriving mine
 # The kubelet must not evict pods for it.
 call prepare 99 50000
 fails 1 "it would leave less than 15 % of $work/saved unused; free some space" call prepare 99 50001
-(reserve=10 && fails 1 "it would leave less than 25 % of $work/saved unused; free some space" call prepare 99)
 echo 'evictionHard: {nodefs.available: 08%}' >kubelet.yaml
 call prepare 99 120000
 echo 'evictionHard: {nodefs.available: 90k}' >kubelet.yaml
 fails 1 "it would leave less than 9 % of $work/saved unused; free some space" call prepare 99 120000
+
+# Below the threshold, it changes nothing for the kubelet, and a repair must not depend on it.
+echo 'evictionHard: {nodefs.available: 21%}' >kubelet.yaml
+call prepare 99 100000
+fails 1 "it would take more than half of the room in $work/saved; free some space" call prepare 99 100001
 
 # A user who has renamed or copied one wants to keep it.
 cp -r saved/12T0Z-upgrade saved/12T0Z-upgrade.keep && cp -r saved/12T0Z-upgrade saved/11T0Z-keep && touch saved/2027-01-01T10:00Z-mine.db

@@ -247,6 +247,81 @@ static void a_new_cluster_ignores_the_record_of_an_earlier_one(void **)
 	MEANS(NULL, "etcd=true cluster", "gracefulShutdown=none never-chosen");
 }
 
+static void the_record_of_a_machine_that_has_not_joined_does_not_count(void **)
+{
+	applies(NULL, true);
+	struct sim_node *m3 = &s.nodes[2];
+
+	m3->kubelet_conf = m3->apiserver = m3->etcd = false;
+	sim_file(m3, "ca.crt", "", 0600);
+	sim_file(m3, PLANE_CHOICES_FILE, "{\"serial\": 9, \"gracefulShutdown\": \"none\"}\n", 0600);
+	MEANS(NULL, "gracefulShutdown=1m cluster");
+}
+
+static void a_node_that_missed_a_new_copy_command_gets_it(void **)
+{
+	applies(TUNED, true);
+	sim_file(s.nodes, "/etc/hactl/maintenance.copy", "cp \"$@\" /retired\n", 0600);
+	applies(NULL, true);
+	EACH_NODE
+		assert_string_equal(own_text(n, "/etc/hactl/maintenance.copy"), "cp \"$@\" /secret\n");
+}
+
+static void a_second_attempt_leaves_out_what_no_longer_works(void **)
+{
+	sim_file(s.nodes, "sa.key", s.sa.key_pem, 0600);
+	sim_file(s.nodes, PLANE_CHOICES_FILE, "{\"serial\": 1, \"gracefulShutdown\": \"1m\", \"maintenance.snapshots.copyCommand\": \"0a\"}\n", 0600);
+	s.nodes[1].lacks_curl = true;
+	MEANS(NULL, "gracefulShutdown=none left-out");
+	s.nodes[1].lacks_curl = false;
+	MEANS(NULL, "gracefulShutdown=1m cluster", "copyCommand=none");
+}
+
+static int look_for_upgrade(struct run *r, struct err *err)
+{
+	r->opt.install = true;
+	r->opt.upgrade.version = SIM_RELEASE;
+	return look(r, err);
+}
+
+static void an_upgrade_installs_no_program_for_a_default(void **)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	create_as_earlier(ALL_OFF);
+	s.fields = NULL;
+	s.nodes[1].lacks_curl = true;
+	assert_int_equal(run_recipe_on(&s, look_for_upgrade, &told, &err), 0);
+	assert_non_null(strstr(buf_str(&result), "renewCertificates=false left-out"));
+}
+
+static struct cert signed_kubelet, own_kubelet;
+static int unsigned_node;
+
+static void tell_kubelet(const struct sim_node *n, struct buf *facts)
+{
+	sim_tell_cert("kubelet.crt", n->number == unsigned_node ? &own_kubelet : &signed_kubelet, facts);
+}
+
+/* Signing the others would restart their kubelets. */
+static void signing_is_on_only_if_all_kubelets_are_signed(void **)
+{
+	create_as_earlier(NULL);
+	signed_kubelet = cert_make(&(struct cert_spec){ .cn = "m1", .org = "hactl:kubelets", .by = &s.ca });
+	own_kubelet = cert_make(&(struct cert_spec){ .cn = "m3-ca@1" });
+	s.tells = tell_kubelet;
+	MEANS(NULL, "signKubeletCertificates=true cluster");
+	unsigned_node = 3;
+	MEANS(NULL, "signKubeletCertificates=false never-chosen");
+	EACH_NODE
+		sim_file(n, PLANE_PROTECT_FILE, "protect: true\nsignKubeletCertificates: false\n", 0600);
+	unsigned_node = 0;
+	MEANS(NULL, "signKubeletCertificates=false cluster");
+	cert_release(&signed_kubelet);
+	cert_release(&own_kubelet);
+}
+
 static void a_default_that_cannot_work_is_left_out(void **)
 {
 	auto_err struct err err = ERR_INIT;
@@ -280,6 +355,11 @@ int main(void)
 		TEST(the_record_of_protect_moves),
 		TEST(existing_keys_count_as_a_running_cluster),
 		TEST(a_new_cluster_ignores_the_record_of_an_earlier_one),
+		TEST(the_record_of_a_machine_that_has_not_joined_does_not_count),
+		TEST(a_node_that_missed_a_new_copy_command_gets_it),
+		TEST(a_second_attempt_leaves_out_what_no_longer_works),
+		TEST(an_upgrade_installs_no_program_for_a_default),
+		TEST(signing_is_on_only_if_all_kubelets_are_signed),
 		TEST(a_default_that_cannot_work_is_left_out),
 	};
 
