@@ -232,6 +232,8 @@ static void a_new_cluster_gets_it_and_false_lasts(void **)
 	assert_apply("false", false, "");
 	assert_pending("", false);
 	assert_apply("", false, "");
+	w.has_set = true; /* as after the restore of an earlier snapshot */
+	assert_apply("", false, "");
 }
 
 static void only_flannel_gets_it_unasked(void **)
