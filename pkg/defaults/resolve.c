@@ -86,8 +86,6 @@ static const char *find_kept(struct run *r, const struct field *f, const json_t 
 		recorded = nullptr; /* only its checksum */
 	if (!defaults_has_plane(r))
 		return is_off || !is_ruled_out(r, f) ? recorded : nullptr;
-	if (f->is_addon && is_off) /* a restore may have brought it back */
-		return recorded;
 	if (f->restarts)
 		return f->see(r) ?: is_off ? recorded : nullptr;
 	return recorded ?: f->see(r);
