@@ -48,7 +48,7 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_maintenance = {
 	.name = "maintenance",
 	.summary = "run the nodes' due maintenance tasks now",
-	.description = "With 'maintenance' in hactl.yaml, a timer on each control-plane node "
+	.description = "By default, a timer on each control-plane node "
 		       "renews certificates, "
 		       "looks after etcd and saves snapshots. This command runs the tasks that are "
 		       "due, on one node after the other, "

@@ -30,6 +30,8 @@ void defaults_export(const struct inventory *inv, struct buf *out);
 /* Returns the record that the cluster should have, as one line. The caller frees it. */
 char *defaults_wanted_record(struct run *r);
 bool defaults_is_recorded(struct run *r);
+/* Adds a sentence for each value of a unit that changes. */
+void defaults_list_changes(struct run *r, struct strs *out);
 int defaults_record(struct run *r, struct err *err);
 
 #endif

@@ -18,7 +18,6 @@
 #include "render/render.h"
 
 #define ENCRYPTS "security.encryptSecrets"
-#define COPIES INV_SNAPSHOTS ".copyCommand"
 #define RESERVE "reserve"
 
 static bool always(const struct run *)
@@ -253,7 +252,7 @@ static const char *see_policies(struct run *r)
 static const char *exempt_plugin(const struct run *r)
 {
 	return strcmp(r->inv->plugin.name ?: "", "flannel") != 0 ?
-		       "the network plugin may enforce them itself" :
+		       "only Flannel needs a controller from hactl" :
 		       nullptr;
 }
 

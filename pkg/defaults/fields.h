@@ -4,6 +4,8 @@
 
 #include "defaults/defaults.h"
 
+#define COPIES INV_SNAPSHOTS ".copyCommand"
+
 struct field {
 	const char *name; /* the key table has its safe value */
 	/* Returns what a running cluster shows, or NULL if it is without it. Borrowed. */

@@ -98,7 +98,8 @@ static void enter(struct run *r, const struct field *f, json_t *record)
 	char sum[65];
 
 	if (!*origin || (is_off && !plane_matches(origin, "@(" FROM_FILE "|" FROM_CLUSTER ")"))) {
-		if (!defaults_has_plane(r)) /* an earlier attempt to create it may have had that */
+		/* an earlier attempt to create it may have had that */
+		if (!defaults_has_plane(r) && !inventory_is_secret(f->name))
 			json_object_del(record, f->name);
 		return;
 	}
@@ -146,6 +147,26 @@ bool defaults_is_recorded(struct run *r)
 	return !r->hosted || !strcmp(hosted_text(r->hosted, HOSTED_CHOICES), wanted);
 }
 
+/* The units' files show only that something differs. */
+void defaults_list_changes(struct run *r, struct strs *out)
+{
+	auto_free char *text = defaults_wanted_record(r);
+	auto_json json_t *had = defaults_read_record(r), *wanted = json_loads(text, 0, nullptr);
+
+	for (const struct field *f = defaults_fields; f->name; f++) {
+		const char *old = kube_text(had, f->name), *new = kube_text(wanted, f->name);
+
+		if (!*old || !strcmp(old, new) ||
+		    !plane_matches(f->name, "@(maintenance.*|gracefulShutdown)"))
+			continue;
+		if (inventory_is_secret(f->name))
+			strs_printf(out, "%s %s", f->name,
+				    defaults_is_off(f, new) ? "becomes none" : "changes");
+		else
+			strs_printf(out, "%s: %s becomes %s", f->name, old, new);
+	}
+}
+
 /* ---- writing it ---- */
 
 static int put(struct node *n, const char *record, struct err *err)
@@ -191,5 +212,10 @@ STEP(record, .name = "choices", .doing = "recording the cluster's choices",
 
 int defaults_record(struct run *r, struct err *err)
 {
+	auto_strs struct strs changes = STRS_INIT;
+
+	defaults_list_changes(r, &changes);
+	for (size_t i = 0; i < changes.n; i++)
+		run_note(&r->all, "%s", changes.v[i]);
 	return defaults_is_recorded(r) ? 0 : record(&r->all, err);
 }

@@ -212,6 +212,20 @@ int defaults_leave_out(struct run *r, const char *field, const char *why, struct
 	return 0;
 }
 
+/* Only the nodes had it: they delete it with the snapshots' task, and no backup has it. */
+static void warn_of_lost_copy(const struct run *r)
+{
+	auto_json json_t *record = defaults_read_record(r);
+
+	if (r->inv->maintenance.every_ms &&
+	    !strcmp(defaults_origin(r->inv, COPIES), NEVER_CHOSEN) &&
+	    !plane_matches(kube_text(record, COPIES), "?(none)"))
+		run_warn(&r->all,
+			 "the snapshots no longer have their copyCommand, and stay on the nodes; "
+			 "add it to %s again, or set it to none",
+			 r->inv->path);
+}
+
 int defaults_settle(struct run *r, struct err *err)
 {
 	if (json_object_get(r->inv->origins, SETTLED))
@@ -221,5 +235,6 @@ int defaults_settle(struct run *r, struct err *err)
 	json_object_set_new(r->inv->origins, SETTLED, json_true());
 	tell_left_out(r);
 	tell_spread(r);
+	warn_of_lost_copy(r);
 	return 0;
 }

@@ -426,6 +426,8 @@ const struct inv_key inv_root_keys[] = {
 	  .type = INV_MAP,
 	  .offset = offsetof(struct inventory, maintenance),
 	  .keys = inv_maintenance_keys,
+	  .advice =
+		  "to turn it off, write {renewCertificates: false, etcd: false, snapshots: none}",
 	  .help = "What a timer on each control-plane node does as root, while hactl does not run. "
 		  "'hactl apply' installs and removes it. Not for hosted clusters." },
 	{ .name = "gracefulShutdown",

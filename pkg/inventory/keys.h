@@ -46,7 +46,7 @@ struct inv_key {
 	const struct inv_rule *rule; /* for a string, or each item of a list */
 	const char *const *choices;  /* ends in NULL */
 	const char *former;         /* INV_CHOICE: accepted like the last choice, but not offered */
-	const char *advice;         /* INV_CHOICE: the next step after another value, or NULL */
+	const char *advice;         /* INV_CHOICE, INV_MAP: the next step after another value */
 	long min, max;              /* INV_INT; INV_DURATION in ms */
 	const struct inv_key *keys; /* of a map, or of each node in a list */
 	size_t size;                /* of an item of INV_LIST */

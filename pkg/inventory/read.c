@@ -368,6 +368,8 @@ static int read_fields(struct inv_reader *r, const struct yaml_node *n, const st
 {
 	struct inv_key first = k->keys[0];
 
+	if (k->advice && n->type != YAML_MAP)
+		return yaml_error(r->stream, n, err, "%s must be a map; %s", k->name, k->advice);
 	if (!k->has_short_form || n->type != YAML_SCALAR)
 		return inv_read_map(r, n, k->keys, field, err);
 	first.name = k->name;

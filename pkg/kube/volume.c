@@ -95,7 +95,8 @@ static int pass_if_bound(void *ctx, const json_t *item, struct err *err)
 		.name = kube_text(json_object_get(item, "metadata"), "name"),
 		.claim = claim,
 		.tied = required,
-		.host_path = json_object_get(spec, "hostPath"),
+		.host_path = json_string_value(
+			json_object_get(json_object_get(spec, "hostPath"), "path")),
 		.terms = json_object_get(required, "nodeSelectorTerms"),
 	};
 

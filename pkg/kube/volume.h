@@ -7,8 +7,8 @@
 struct kube_volume {
 	const char *name, *claim; /* "namespace/name" */
 	bool tied;                /* it has a node affinity */
-	bool host_path;
-	const void *terms; /* for kube_volume_fits() */
+	const char *host_path;    /* NULL for another kind of volume */
+	const void *terms;        /* for kube_volume_fits() */
 };
 
 /* Calls found for each bound volume, which is borrowed. Fails if there are more than 5 million. */

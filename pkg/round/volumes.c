@@ -9,6 +9,7 @@ struct search {
 	struct run *run;
 	struct strs *claims; /* that the pods of each target use, by the node's index */
 	struct strs *lines;  /* what would be lost, in the same way */
+	bool asks_nodes;     /* no other thread uses their sessions */
 };
 
 static bool is_target(const struct run *r, const char *name)
@@ -40,13 +41,27 @@ static bool fits(const struct node *n, const struct kube_volume *v)
 	return kube_volume_fits(v, n->name, k ? &k->labels : &labels);
 }
 
-/* Without an affinity, the data of a hostPath is where its pod runs. */
+/* A node that does not answer may have some. */
+static bool has_files(const struct node *n, const char *path)
+{
+	const struct remote_var vars[] = { { "volume", path }, { nullptr, nullptr } };
+	const struct remote_cmd cmd = { .script = "ls -A -- \"$volume\" 2>/dev/null | head -n 1",
+					.vars = vars };
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err unknown = ERR_INIT;
+
+	return n->remote && (remote_check(n->remote, &cmd, &res, &unknown) < 0 || res.out.len);
+}
+
+/* Without an affinity, the data of a hostPath is where its pod runs, or has run. */
 static bool has_data(const struct search *s, size_t i, const struct kube_volume *v)
 {
-	if (!s->run->nodes[i].target)
-		return false;
-	return v->tied ? fits(&s->run->nodes[i], v) :
-			 v->host_path && strs_has(&s->claims[i], v->claim);
+	const struct node *n = &s->run->nodes[i];
+
+	if (!n->target || v->tied)
+		return n->target && fits(n, v);
+	return v->host_path &&
+	       (strs_has(&s->claims[i], v->claim) || (s->asks_nodes && has_files(n, v->host_path)));
 }
 
 /* The data of a dead node, or of one that has left, is out of the cluster's reach already. */
@@ -107,8 +122,8 @@ static void tell(struct node *n, const char *loss, bool warns)
 	if (stops)
 		PROBLEM(n, "volume-only-copy",
 			"%s\n"
-			"copy its data to a claim on another node and delete this claim, or use "
-			"--allow-volume-loss",
+			"stop its pods, copy its data to a claim on another node and delete this "
+			"claim; or use --allow-volume-loss",
 			loss);
 	else if (warns)
 		run_warn(n, "%s; restore its data to a new claim on another node", loss);
@@ -117,7 +132,7 @@ static void tell(struct node *n, const char *loss, bool warns)
 static int find(struct run *r, bool warns, struct err *err)
 {
 	auto_free struct strs *lists = MUST(calloc(2 * r->n, sizeof(*lists)));
-	struct search s = { .run = r, .claims = lists, .lines = lists + r->n };
+	struct search s = { .run = r, .claims = lists, .lines = lists + r->n, .asks_nodes = warns };
 	int rc;
 
 	if (cluster_read_members_patiently(r, err) < 0)

@@ -389,15 +389,22 @@ static int list_secured(struct settings_report *out, struct node *n, struct err 
 	return 0;
 }
 
+static void list_choices(struct settings_report *out, struct run *r)
+{
+	auto_strs struct strs changes = STRS_INIT;
+
+	defaults_list_changes(r, &changes);
+	if (!changes.n && !defaults_is_recorded(r))
+		strs_add(&changes, "the cluster's record of its choices is missing or outdated");
+	for (size_t i = 0; i < changes.n; i++)
+		add(out, plain(PLANE_COMMAND, "choices", strs_copy(changes.v[i]), APPLY), NULL);
+}
+
 static int list_security(struct settings_report *out, struct run *r, struct err *err)
 {
 	const char *secrets = settings_describe_secrets(r->settings);
 
-	if (!defaults_is_recorded(r))
-		add(out,
-		    plain(PLANE_COMMAND, "choices",
-			  strs_copy("the cluster has not recorded its choices"), APPLY),
-		    NULL);
+	list_choices(out, r);
 	if (secrets)
 		add(out,
 		    plain(PLANE_ROLLING, "security.encryptSecrets", strs_copy(secrets),

@@ -79,11 +79,13 @@ static char *name_earlier(const char *path, const char *keys_dir)
 int snapshot_check_wish(const struct snapshot_wish *w, struct err *err)
 {
 	if (w->keep && !is_directory(w->path))
-		return err_set(err, ERR_USAGE, "--keep needs a directory, not '%s'", w->path);
+		return err_set(err, ERR_USAGE,
+			       "--keep needs a directory, not '%s'; create it first", w->path);
 	if (w->keys_dir && w->omits_keys)
 		return err_set(err, ERR_USAGE, "use either --pki-dir or --no-pki");
 	if (w->keys_dir && !is_directory(w->keys_dir))
-		return err_set(err, ERR_USAGE, "--pki-dir needs a directory, not '%s'",
+		return err_set(err, ERR_USAGE,
+			       "--pki-dir needs a directory, not '%s'; create it first",
 			       w->keys_dir);
 	return 0;
 }

@@ -52,8 +52,8 @@ int status_check_policies(struct status_work *w, struct err *err)
 		PROBLEM(&w->st->run->all, "policies-unenforced",
 			"Flannel does not enforce these NetworkPolicies: %s\n"
 			"check that they allow what your pods need, set networkPlugin.policies to "
-			"true, and run "
-			"'hactl apply'; or set it to false to allow all traffic",
+			"true, as in {name: flannel, policies: true}, and run 'hactl apply'; or "
+			"set it to false to allow all traffic",
 			names.data);
 	return names.len && own ? check_nodes(w, own, err) : 0;
 }

@@ -32,6 +32,7 @@ for off in false none; do
 done
 with 'maintenance: {snapshots: {copyCommand: PASSWORD=hidden cp "$@" /a}}' && gets 'copyCommand=***/file'
 with 'maintenance: {snapshots: true}' && refused 'must be none, or a map'
+with 'maintenance: none' && refused 'snapshots: none}'
 with 'gracefulShutdown: true' && refused ', or none'
 with 'maintenance: {snapshots: {keep: none}}' && refused 'keep must be a number'
 

@@ -91,9 +91,9 @@ prints '1 bad-file' reason whole.db
 
 # ---- options
 hactl config init --vip 10.0.0.9 10.0.0.11 >hactl.yaml
-fails 2 "hactl: etcd snapshot: --keep needs a directory, not 'new.db'" \
+fails 2 "hactl: etcd snapshot: --keep needs a directory, not 'new.db'; create it first" \
 	hactl etcd snapshot new.db --keep 2
-fails 2 "hactl: etcd snapshot: --pki-dir needs a directory, not 'none'" hactl etcd snapshot new.db --pki-dir none
+fails 2 "hactl: etcd snapshot: --pki-dir needs a directory, not 'none'; create it first" hactl etcd snapshot new.db --pki-dir none
 fails 2 "hactl: etcd snapshot: use either --pki-dir or --no-pki" hactl etcd snapshot new.db --pki-dir . --no-pki
 fails 2 "hactl: etcd snapshot: use either --with-pki or --no-pki" hactl etcd snapshot new.db --with-pki --no-pki
 fails 2 "hactl: --keep: -1 is less than 0" hactl etcd snapshot . --keep=-1

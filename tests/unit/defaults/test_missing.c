@@ -53,6 +53,11 @@ static int look(struct run *r, struct err *err)
 	return 0;
 }
 
+static int settle(struct run *r, struct err *err)
+{
+	return look(r, err) < 0 ? -1 : defaults_settle(r, err);
+}
+
 static void assert_means(const char *fields, const char *const *expected)
 {
 	auto_err struct err err = ERR_INIT;
@@ -139,6 +144,23 @@ static void an_older_file_turns_nothing_off(void **)
 	applies("maintenance: {snapshots: {copyCommand: none}}\n", true);
 	MEANS(NULL, "copyCommand=none cluster", "keep=30 cluster");
 	assert_false(*own_text(s.nodes, "/etc/hactl/maintenance.copy"));
+}
+
+static void a_change_is_named_with_its_values(void **)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	applies(TUNED, true);
+	s.fields = "maintenance: {snapshots: none}\n";
+	assert_int_equal(apply(&s, &told, &err), 0);
+	assert_string_equal(told.noted, "maintenance.snapshots.every: 1h becomes none");
+	s.fields = "maintenance: {snapshots: {every: 1h}}\n";
+	assert_int_equal(run_recipe_on(&s, settle, &told, &err), 0);
+	assert_non_null(strstr(told.warned, "no longer have their copyCommand"));
+	s.fields = "maintenance: {snapshots: {every: 1h, copyCommand: none}}\n";
+	assert_int_equal(run_recipe_on(&s, settle, &told, &err), 0);
+	assert_string_equal(told.warned, "");
 }
 
 static void an_off_lasts(void **)
@@ -345,6 +367,7 @@ int main(void)
 		TEST(a_new_cluster_gets_all),
 		TEST(an_interrupted_creation_loses_nothing),
 		TEST(an_older_file_turns_nothing_off),
+		TEST(a_change_is_named_with_its_values),
 		TEST(an_off_lasts),
 		TEST(a_node_that_missed_an_off_does_not_undo_it),
 		TEST(a_damaged_record_turns_nothing_off),

@@ -16,7 +16,7 @@
 
 static struct sim s;
 static const char *spec, *phase;
-static bool m3_has_left;
+static bool m3_has_left, has_no_pod;
 
 /* The volume is on the second page, after an empty one. */
 static bool asked(struct sim *sim, const char *request, struct buf *body)
@@ -34,7 +34,7 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 				phase, spec);
 	else if (strstr(request, "/persistentvolumes?"))
 		text = strs_copy("{'metadata':{'continue':'next'},'items':[]}");
-	else if (strstr(request, "spec.nodeName%3Dm3&"))
+	else if (strstr(request, "spec.nodeName%3Dm3&") && !has_no_pod)
 		text = strs_copy("{'items':[{'metadata':{'namespace':'shop'},'status':{'phase':'Succeeded'},'spec':{'volumes':"
 				 "[{'persistentVolumeClaim':{'claimName':'ledger'}}]}}]}");
 	return text && put_json(body, text);
@@ -144,6 +144,23 @@ static void the_only_copy_stops_the_removal_of_a_running_node(void **state)
 	assert_non_null(strstr(later.msg, "--allow-volume-loss"));
 }
 
+/* Users stop the pods before they copy the data. */
+static void a_host_path_counts_while_it_has_files(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	(void)state;
+	phase = "Bound";
+	spec = "'hostPath':{'path':'/srv/a b'}";
+	has_no_pod = true;
+	assert_int_equal(run_recipe_on(&s, check_removal, &told, &err), 0);
+	remote_fake_answer(s.nodes[2].fake, "volume='/srv/a b'", 0, "ledger.db\n", "");
+	assert_int_equal(run_recipe_on(&s, check_removal, &told, &err), -1);
+	assert_heard("volume-only-copy");
+	has_no_pod = false;
+}
+
 static void a_flag_overrides_that_and_a_node_that_has_left_needs_none(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -186,6 +203,7 @@ int main(void)
 		cmocka_unit_test(other_volumes_are_not),
 		cmocka_unit_test(a_volume_of_two_nodes_is_named_if_both_leave),
 		cmocka_unit_test(the_only_copy_stops_the_removal_of_a_running_node),
+		cmocka_unit_test(a_host_path_counts_while_it_has_files),
 		cmocka_unit_test(a_flag_overrides_that_and_a_node_that_has_left_needs_none),
 	};
 

@@ -1036,7 +1036,7 @@ static bool only_reads(const char *script)
 	static const char *const lines[] = { "ip -o addr show to \"$vip\"", "systemctl -q is-active keepalived || echo no", "get_file",
 					     "how='check'\n", "how='list'\n", "'%{time_connect}' \"$url\" || :",
 					     "cat /var/lib/hactl/kubelet-server 2>/dev/null || :", "cat runtime/started",
-					     "ls /var/lib/hactl/installing ", "ss -Hltn sport" };
+					     "ls /var/lib/hactl/installing ", "ss -Hltn sport", "ls -A -- \"$volume\"" };
 
 	for (size_t i = 0; i < sizeof(templates) / sizeof(*templates); i++)
 		if (has_template(script, templates[i]))
