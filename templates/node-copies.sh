@@ -47,6 +47,6 @@ room)
 	mkdir -p $dir/removed && left=$(df -kP $dir/removed | awk 'END { print $4 }') || exit
 	[ "$left" -ge $((size / 512)) ] || fail "it has $((left / 1024)) MB left in $dir, and needs $((size / 524288 + 1)) MB; free some space"
 	;;
-sync) sync -f "$dir/removed/$file" ;;
+flush) sync -f "$dir/removed/$file" ;;
 *) echo "unknown word '$how'" >&2 && exit 2 ;;
 esac

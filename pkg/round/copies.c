@@ -146,7 +146,7 @@ static int move(struct node *n, const struct archive *a, struct err *err)
 	if (run_script(heir, "room", a, NULL, err) < 0 || fetch(n, a, path, &f, sum, err) < 0 ||
 	    node_send(heir, STEP_NAME, &(struct node_source){ a->name, f.fd, a->size, sum }, path,
 		      err) < 0 ||
-	    run_script(heir, "sync", a, NULL, err) < 0)
+	    run_script(heir, "flush", a, NULL, err) < 0)
 		return err_wrap(err, "cannot move %s to %s", path, heir->name);
 	if (run_script(n, "delete", a, NULL, err) < 0)
 		return -1;

@@ -25,7 +25,6 @@ struct run_upgrade {
 	int pause_after; /* stop after so many nodes; 0 means never, -1 now */
 };
 
-
 struct run_options {
 	const char *who;       /* describes this run to others, in one line; NULL to take no lock */
 	bool wait;             /* wait for another run's lock */

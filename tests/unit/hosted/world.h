@@ -385,7 +385,7 @@ static inline void world_script(struct world_host *h, const struct remote_cmd *c
 {
 	const char *script = cmd->script;
 
-	if (strstr(script, "/run/hactl-hosted."))
+	if (has_template(script, "hosted-kubeadm.sh"))
 		world_kubeadm(cmd, out);
 	if (!*world_var(cmd, "space"))
 		return;
