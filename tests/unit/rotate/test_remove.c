@@ -68,7 +68,7 @@ static void an_archive_moves_to_a_node_that_stays(void **state)
 	site.off = "m1";
 	hactl(COMMAND_ANY, "remove w1 --yes"); /* the model cannot drain a node */
 	assert_said(ARCHIVE " on m2");
-	assert_string_equal(buf_str(&w.calls), "w1:pack m2:room m2:send m2:sync w1:delete ");
+	assert_string_equal(buf_str(&w.calls), "w1:pack m2:room m2:send m2:flush w1:delete ");
 }
 
 static void a_damaged_archive_stays_and_so_does_the_node(void **state)
