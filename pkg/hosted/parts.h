@@ -35,7 +35,7 @@ const char *hosted_find_editor(const struct hosted *g, enum hosted_object set);
 
 /* ---- record.c ---- */
 
-/* Sets now->recorded of a guest's run. */
+/* Sets now->recorded of a guest's run, and the pod subnet of its run_plane(). */
 void hosted_share_settings(const struct hosted *g);
 /* Keeps the result of hosted_write_kubeadm_file() in the record, for the hosts' snapshots. */
 int hosted_note_kubeadm_file(struct hosted *g, struct err *err) MUST_CHECK;

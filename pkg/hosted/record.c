@@ -66,8 +66,10 @@ void hosted_share_settings(const struct hosted *g)
 	if (g->run == g->hosts)
 		return;
 	buf_wipe(&g->run->now->recorded);
-	if (*hosted_text(g, "settings"))
-		plane_write_doc(settings, PLANE_CLUSTER, &g->run->now->recorded);
+	if (!*hosted_text(g, "settings"))
+		return;
+	plane_write_doc(settings, PLANE_CLUSTER, &g->run->now->recorded);
+	run_set_pod_subnet(g->run, kube_text(settings, "networking/podSubnet"));
 }
 
 void hosted_write_kubeadm_file(const struct hosted *g, struct buf *out)

@@ -9,6 +9,14 @@ const struct plane *run_plane(const struct run *r)
 	return r->running.runs ? &r->running : &r->want;
 }
 
+void run_set_pod_subnet(struct run *r, const char *subnet)
+{
+	if (!strcmp(r->want.pod_subnet, subnet))
+		return;
+	free(r->want.pod_subnet);
+	r->want.pod_subnet = strs_copy(subnet);
+}
+
 const struct plane *node_plane(const struct node *n)
 {
 	return n->plane.runs ? &n->plane : run_plane(n->run);

@@ -13,6 +13,8 @@ struct run;
 
 /* Returns the cluster's, with the paths that a node gets when it joins. */
 const struct plane *run_plane(const struct run *r);
+/* For a running cluster that has no manifests on its nodes, such as a hosted one. */
+void run_set_pod_subnet(struct run *r, const char *subnet);
 /* Returns what the node's manifests start or, if it has none, the cluster's. Valid until its facts
  * are read again. */
 const struct plane *node_plane(const struct node *n);

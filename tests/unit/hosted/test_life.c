@@ -170,6 +170,22 @@ static void local_dns_survives_a_restore_and_an_upgrade(void **state)
 	assert_true(has_local_dns());
 }
 
+static void a_plugin_gets_the_pod_subnet_of_the_running_cluster(void **)
+{
+	world.host[0].timer = "kubectl=yes\n";
+	world_write("flannel.yaml",
+		    "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {net-conf.json: '{}'}}\n---\n"
+		    "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: flannel}, spec: {template: {spec: {containers: [{name: kube-flannel}]}}}}\n");
+	world_write("hactl.yaml", GUEST_YAML "podSubnet: 10.245.0.0/16\n");
+	hactl(0, "apply");
+	world_write("hactl.yaml", GUEST_YAML "podSubnet: 10.245.0.0/16\nnetworkPlugin: {name: flannel, manifest: flannel.yaml}\n");
+	assert_only_reads(ERR_CHANGE, "apply --dry-run");
+	assert_said("install flannel");
+	world_write("hactl.yaml", GUEST_YAML "networkPlugin: {name: flannel, manifest: flannel.yaml}\n");
+	assert_only_reads(ERR_CHANGE, "apply --dry-run");
+	assert_said("install flannel");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -180,6 +196,7 @@ int main(void)
 		WORLD_TEST(etcd_outlasts_a_longer_shutdown),
 		WORLD_TEST(a_snapshot_brings_back_the_data_and_all_replicas),
 		WORLD_TEST(local_dns_survives_a_restore_and_an_upgrade),
+		WORLD_TEST(a_plugin_gets_the_pod_subnet_of_the_running_cluster),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

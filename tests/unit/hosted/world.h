@@ -30,7 +30,7 @@ struct world_host {
 	bool has_dir, has_data;
 	enum sim_member member;
 	json_t *labels;
-	const char *timer; /* its lines of facts-own.sh; may be NULL */
+	const char *timer; /* its lines of facts-own.sh, or other facts; may be NULL */
 	char facts[512];
 };
 
