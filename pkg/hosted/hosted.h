@@ -80,6 +80,8 @@ const char *hosted_text(const struct hosted *g, const char *key);
 void hosted_read_key(const struct hosted *g, const char *name, struct buf *out);
 /* Returns kubeadm.files as in struct hosted_wish. The caller frees it. */
 json_t *hosted_files(const struct hosted *g);
+/* Returns true if the host has a replica. */
+bool hosted_is_on(const struct hosted *g, const struct node *host);
 /* Opens the guest's API at its endpoint. */
 struct kube *hosted_open_api(const struct hosted *g, struct err *err) MUST_CHECK;
 /* Lists the DaemonSets that were edited by hand. */

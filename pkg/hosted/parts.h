@@ -55,7 +55,6 @@ bool hosted_is_host(const struct node *n);
 bool hosted_is_reached(const struct node *n); /* such a host, with a session */
 /* Returns the address that its pods use. */
 const char *hosted_address(const struct node *host);
-bool hosted_is_on(const struct hosted *g, const struct node *host);
 int hosted_label(struct hosted *g, const struct node *host, bool is_on, struct err *err) MUST_CHECK;
 const struct etcd_member *hosted_member_of(const struct hosted_view *view, const struct node *host);
 /* Opens a member that has a leader, and is not on this host, which may be NULL. */

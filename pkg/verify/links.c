@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "cluster/live.h"
+#include "hosted/hosted.h"
 #include "tmpl/tmpl.h"
 #include "verify/parts.h"
 
@@ -246,20 +247,25 @@ static int read_log(struct kube *k, const struct verify_pod *p, struct err *err)
 
 static void explain_logs(const struct node *server, const struct verify_pod *p, const char *why)
 {
+	const struct run *r = p->node->run;
+	const struct node *where = r->hosted ? &r->all : server;
+	auto_free char *who = r->hosted ? buf_text("the API server on the host %s", server->name) :
+					  strs_copy("its API server");
+
 	if (strstr(why, "orbidden") || strstr(why, "Unauthorized") ||
 	    strstr(why, "provide credentials"))
-		PROBLEM(server, "logs-forbidden",
-			"its API server cannot read logs, because the kubelet on %s forbids it: "
+		PROBLEM(where, "logs-forbidden",
+			"%s cannot read logs, because the kubelet on %s forbids it: "
 			"%.300s\n"
 			"run 'hactl status', which checks the API server's certificate and its "
 			"rights",
-			p->node->name, why);
+			who, p->node->name, why);
 	else
-		PROBLEM(server, "logs-unreachable",
-			"its API server cannot read logs on %s: %.300s\n"
+		PROBLEM(where, "logs-unreachable",
+			"%s cannot read logs on %s: %.300s\n"
 			"check that it reaches port 10250 there, and that the kubelet has a valid "
 			"certificate",
-			p->node->name, why);
+			who, p->node->name, why);
 }
 
 static bool has_logs(const struct verify *v, const struct verify_pod *p)
@@ -268,10 +274,9 @@ static bool has_logs(const struct verify *v, const struct verify_pod *p)
 }
 
 /* A kubelet loads a new certificate only after a while. */
-static void try_logs(struct verify *v, const struct node *server)
+static void try_logs(struct verify *v, const struct node *server, int port)
 {
-	auto_kube struct kube *k = kube_open_at(v->run->now->api, server->address,
-						node_plane(server)->api_port);
+	auto_kube struct kube *k = kube_open_at(v->run->now->api, server->address, port);
 	struct clock_poll poll = clock_poll_start(VERIFY_GLANCE_MS, 1000);
 	auto_err struct err why = ERR_INIT;
 	int left = LOGS_MAX;
@@ -298,12 +303,22 @@ static bool must_serve(const struct node *n)
 	return !n->run->verify->tests || verify_is_tested(n) || live_ask(n, LIVE_API, &ignored) > 0;
 }
 
+/* Workers behind NAT can join a hosted cluster, so only 'hactl verify' asks its replicas. */
+static bool has_replica(const struct run *r, const struct node *host)
+{
+	return !r->verify->tests && host->remote && hosted_is_on(r->hosted, host);
+}
+
 static int look_logs(struct node *all, struct err *err)
 {
+	const struct run *r = all->run, *servers = run_machines(r);
+
 	(void)err;
-	for (const struct node *n = all->run->nodes; n < all->run->nodes + all->run->n; n++)
-		if (must_serve(n))
-			try_logs(all->run->verify, n);
+	for (const struct node *n = servers->nodes; n < servers->nodes + servers->n; n++)
+		if (!r->hosted && must_serve(n))
+			try_logs(r->verify, n, node_plane(n)->api_port);
+		else if (r->hosted && has_replica(r, n))
+			try_logs(r->verify, n, r->hosted->port + HOSTED_PORT_API);
 	return 0;
 }
 

@@ -357,6 +357,10 @@ unasked() {
   echo 'security: {signKubeletCertificates: true, encryptSecrets: true}' >>"$W/b.yaml"
   must "b is made" hactl apply --install --wait "${B[@]}"
   holds "its certificates end with its CA" ends_with_ca b
+  holds "verify passes" hactl verify "${B[@]}"
+  lab ssh w1 iptables -I INPUT -p tcp --dport 10250 -j REJECT
+  refuses 7 "    but not if the host cannot reach the kubelet" 'the API server on the host m1 cannot read logs on w1' -- hactl verify "${B[@]}"
+  lab ssh w1 iptables -D INPUT -p tcp --dport 10250 -j REJECT
   holds "    and so does its kubelet's" lab ssh w1 openssl x509 -noout -checkend $((3600 * 86400)) -in /var/lib/kubelet/pki/kubelet.crt
   must "it takes a Secret" eval 'use_guest b && kubectl create secret generic mine --from-literal a=only-for-a'
   refuses 1 "the kubeconfig of --admin lasts only a year" 'will expire' -- openssl x509 -noout -checkend $((366 * 86400)) -in "$W/client.pem"
