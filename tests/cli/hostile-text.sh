@@ -66,6 +66,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "/v3/cluster/member/list": {"members": [{"ID": "1", "name": text("member"), "peerURLs": ["https://%s:2380" % sys.argv[2]]},
                 {"ID": "2", "peerURLs": [text("peer")]}]},
             "/api/v1/pods": {"items": [{"metadata": {"name": text("pod"), "namespace": text("space"), "uid": "1"}, "status": {"phase": "Running"}}]},
+            "/api/v1/persistentvolumes": {"items": [{"metadata": {"name": text("volume")}, "status": {"phase": "Bound"}, "spec": {"claimRef": {"name": text("claim")},
+                "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["m1"]}]}]}}}}]},
             "/api/v1/namespaces/kube-system/configmaps/kubeadm-config": {"data": {"ClusterConfiguration":
                 "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nkubernetesVersion: v1.34.3 # \u202e\n"}},
             "/v3/maintenance/alarm": {"alarms": [{"memberID": "1", "alarm": text("alarm")}]}}.get(path)
@@ -198,7 +200,7 @@ for command; do
 done
 hostile check said/* || die "a command let it through"
 names='alarm cert cri_others effect endpoint_addresses etcd-version holder hostname keepalived kubeadm kubelet listen locked_by lost member
-	message node outdated peer pki pod reason refusal runtime status_last_words status_server stranger taint taint-value'
+	message node outdated peer pki pod reason refusal runtime status_last_words status_server stranger taint taint-value volume claim'
 [ "${FULL:-}" ] || names='alarm lost member message outdated reason runtime stranger' # those of 'status'
 for name in $names; do
 	grep -qa "@$name@" said/*text || die "no command says the words of '$name': $(grep -a 'in time\|timed out' said/*text)"

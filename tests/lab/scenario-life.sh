@@ -77,6 +77,7 @@ stage_create() {
   must "init creates the control plane" hactl init --install "${C[@]}"
   must "join is killed while control-plane nodes join" killed_while_joining
   must "the same command joins them" hactl join --control-plane --install --wait "${C[@]}"
+  cp "$W/kubeadm.good" "$LAB_RUN/kubeadm.yaml"   # later stages add their own ClusterConfiguration
   [ "$K8S" = 1.20.2 ] ||
     echo 'groups: {workers: {labels: {disk: ssd}, kubelet: {maxPods: 60}, packages: [iputils-arping], sysctls: {net.core.somaxconn: 4321}}}' >>"$W/hactl.yaml"
   must "apply joins the worker" hactl apply --install "${C[@]}"
