@@ -148,10 +148,12 @@ READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations
 	'tests/calls.py $(B)/calls' 'tests/symbols.sh $(B)'
 REPLAYS := $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
 REPLAYED := $(foreach name,$(notdir $(CORPORA)),'$(B)/tests/fuzz/fuzz_$(name) tests/fuzz/corpus/$(name)')
+# These never run hactl, and have no more cases with FULL=1. A sanitizer would only repeat them.
+SCRIPTS_ONLY := $(patsubst %,tests/cli/%.sh,maintenance-certificates maintenance-etcd maintenance-hosted maintenance-snapshots shutdown)
 EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) tests/each
 
 check: $(UNIT_BIN) $(REPLAYS) $(B)/hactl
-	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SIMULATED_DONE),$(MEMOIZED)),$(SLOW) \
+	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SANFLAGS),$(SCRIPTS_ONLY)) $(if $(SIMULATED_DONE),$(MEMOIZED)),$(SLOW) \
 	$(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
 check-source: $(B)/hactl
 	$(Q)$(EACH) "$$(nproc)" $(READING)
