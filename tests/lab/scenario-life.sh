@@ -211,7 +211,7 @@ stage_maintain() {
   holds "only that server shows a new one" one_new
   lab ssh m2 systemctl start hactl-maintenance.timer
   holds "certs check finds none due" hactl certs check "${C[@]}"
-  echo 'maintenance: {snapshots: none}' | cat "$W/hactl.yaml" - >"$W/off.yaml"
+  echo 'maintenance: {snapshots: none}' | sed /^kubernetesVersion:/d "$W/hactl.yaml" - >"$W/off.yaml"
   must "another file turns the snapshots off" hactl apply --config "$W/off.yaml"
   turned_off=yes
   stage_ends
