@@ -395,6 +395,22 @@ int releases_etcd_steps(const char *from, const char *to)
 	return etcd_minor(from) < 0 || etcd_minor(to) < 0 ? -1 : etcd_minor(to) - etcd_minor(from);
 }
 
+/* Returns whether an etcd of 3.minor is older than this patch release. */
+static bool etcd_is_before(const char *etcd, int minor, int patch)
+{
+	const char *rest = strchr(etcd, '.') ? strchr(strchr(etcd, '.') + 1, '.') : NULL;
+	int has = 0;
+
+	return etcd_minor(etcd) == minor && (!rest || !number(rest + 1, &has) || has < patch);
+}
+
+const char *releases_etcd_patch(const char *etcd)
+{
+	return etcd_is_before(etcd, 5, 32) ? "3.5.32-0" :
+	       etcd_is_before(etcd, 6, 11) ? "3.6.11-0" :
+					     NULL;
+}
+
 /* Since 1.36, these are --feature-gates and --watch-progress-notify-interval. */
 bool releases_starts_etcd(const char *version, const char *etcd)
 {

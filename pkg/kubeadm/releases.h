@@ -131,6 +131,9 @@ bool releases_confuses_etcd(const char *version, const char *etcd, enum releases
 /* Returns how many minor releases one etcd ("3.6", "v3.6.5-0") is ahead of another, or -1 if a text
  * is not a version. */
 int releases_etcd_steps(const char *from, const char *to);
+/* Returns the tag of the patch release that etcd's guide asks for before this etcd ("3.5.21",
+ * "v3.6.5-0", "3.6") gets its next minor release. NULL if it needs none. */
+const char *releases_etcd_patch(const char *etcd);
 /* Returns false if this etcd lacks options that the release's kubeadm always writes. */
 bool releases_starts_etcd(const char *version, const char *etcd);
 /* Returns the first release with this minor release of etcd, or NULL if there is none. */
