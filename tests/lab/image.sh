@@ -7,15 +7,23 @@ SUITE=${LAB_SUITE:-bookworm}   # of the nodes
 # Debian's source package builds.
 OLD=1.20.2
 RELABELED=1.20.9          # the same programs under another version, to upgrade to
-given=${LAB_KUBERNETES:+$("$LAB_KUBERNETES/bin/kubeadm" version -o short)} || die "cannot run $LAB_KUBERNETES/bin/kubeadm; name the directory that contains bin"
-given=${given#v}
+given=()                  # the releases of the user's directories, in their order
+declare -A directory_of
+IFS=: read -ra directories <<<"${LAB_KUBERNETES:-}"
+[[ ! ${1:-} =~ ^(op|ssh|status)$ ]] || directories=()   # these commands must be quick, and need no release
+for directory in "${directories[@]}"; do
+  release=$("$directory/bin/kubeadm" version -o short) || die "cannot run $directory/bin/kubeadm; name the directory that contains bin"
+  given+=("${release#v}")
+  directory_of[${release#v}]=$(realpath "$directory")
+done
 choose() {
   K8S=$1
   KUBE=$CACHE/$K8S        # its programs, its images, and containerd's directory with them
-  if [ "$K8S" = "$given" ]; then GIVEN=$LAB_KUBERNETES; else GIVEN=; fi
+  GIVEN=${directory_of[$K8S]:-}
 }
-choose "${LAB_K8S:-${given:-$(command -v micromamba >/dev/null && echo 1.34.3 || echo $OLD)}}"
+choose "${LAB_K8S:-${given[0]:-$(command -v micromamba >/dev/null && echo 1.34.3 || echo $OLD)}}"
 NEXT=${LAB_NEXT:-}        # a release to upgrade to: nodes have its images, too
+RELEASES=$(printf '%s\n' "$K8S" ${NEXT:+"$NEXT"} "${given[@]}" | sort -Vu)   # those that the mirror serves
 
 minor() { cut -d . -f 2 <<<"$K8S"; }
 
@@ -29,8 +37,10 @@ fi
 # shellcheck source-path=SCRIPTDIR source=../debian.sh
 . "$HERE/../debian.sh"
 
-# with_next CMD...: runs CMD for the release to upgrade to.
-with_next() { (choose "$NEXT"; "$@"); }
+# with_release RELEASE CMD...: runs CMD for that release.
+with_release() { (choose "$1"; "${@:2}"); }
+with_next() { with_release "$NEXT" "$@"; }
+with_newest() { with_release "$(tail -n 1 <<<"$RELEASES")" "$@"; }
 
 # made_by PART: its recipe, and those of what it is made from.
 made_by() {
@@ -39,7 +49,9 @@ made_by() {
     kubernetes) recipe build_kubernetes "$(way)"; [ "$(way)" != compile_kubernetes ] || recipe go_build
       [ -z "$GIVEN" ] || find -L "$GIVEN" -type f -printf '%P %s %T@\n' | sort | cksum;;
     images) echo "$(recipe build_images etcd_image image libs reference given_or) $(cat "$HERE/etcd.c" "$HERE/dns.c" | cksum) $(for p in rootfs pause kubernetes; do made_by $p; done)";;
-    disk) echo "$(recipe build_disk) $(made_by images)${NEXT:+ $NEXT $(with_next made_by images)}";;
+    step) [ -z "$(step_tag)" ] || echo " $(recipe build_step) $(step_tag) $(made_by images)";;
+    step_registry) [ -z "$(step_tag)" ] || echo "$(made_by step) $(made_by registry)";;
+    disk) echo "$(recipe build_disk) $(made_by images)$(made_by step)${NEXT:+ $NEXT $(with_next made_by images)$(with_next made_by step)}";;
     rootfs|guest) echo "$(recipe "build_$1" make_system install_parts) $PARTS $(cksum <"$HERE/open.sh")";;
     bare|bare_guest) echo "$(recipe "build_$1" make_bare make_reachable) $(made_by rootfs)";;
     archive) echo "$(recipe build_archive containerd_package deb sign) $(made_by rootfs) $(cksum <"$MIRROR/key.asc")";;
@@ -54,6 +66,7 @@ stamp() {
     guest) echo "$GUEST.done";;
     pause|bare|bare_guest) echo "$CACHE/$1.done";;
     keys|archive) echo "$MIRROR/$1.done";;
+    step) echo "$KUBE/images/$1.done";;   # build_images removes it with the image
     *) echo "$KUBE/$1.done";;
   esac
 }
@@ -238,7 +251,7 @@ relabel_kubernetes() {
 
 way() {
   case $K8S in
-    "$given") echo copy_kubernetes;;
+    "${GIVEN:+$K8S}") echo copy_kubernetes;;
     "$OLD") echo compile_kubernetes;;
     "$RELABELED") echo relabel_kubernetes;;
     *) echo install_kubernetes;;
@@ -289,6 +302,9 @@ reference() { grep "/$1:" "$KUBE/references"; }
 # given_or NAME FILE: the user's program NAME, if there is one.
 given_or() { if [ -n "$GIVEN" ] && [ -e "$GIVEN/bin/$1" ]; then echo "$GIVEN/bin/$1"; else echo "$2"; fi; }
 
+# install_containerd DIR: the user's, if there is one.
+install_containerd() { [ -z "$(given_or containerd '')" ] || install "$GIVEN/bin/"{containerd,containerd-shim-runc-v2,ctr} "$1"; }
+
 # shellcheck disable=SC2046 # libs prints a list of words
 etcd_image() {
   local name program files=()
@@ -323,6 +339,19 @@ build_images() {
     $(libs "${x#"$r"}" /usr/sbin/conntrack "${extensions[@]}")
 }
 
+# The last release with a minor release of etcd has a second image of etcd: the one that hactl installs before it upgrades.
+step_tag() { case $(minor) in 33) echo 3.5.32-0;; 36) echo 3.6.11-0;; esac; }
+
+# Its programs are those of the user's etcd-step, or else the release's. The entry point gives it another ID in both cases.
+build_step() {
+  local d=$KUBE/step
+  rm -rf "$d"; mkdir -p "$d/images" "$d/given"
+  reference etcd | sed "s/:[^:]*$/:$(step_tag)/" >"$d/references"
+  [ -z "$GIVEN" ] || if [ -d "$GIVEN/etcd-step" ]; then ln -s "$GIVEN/etcd-step"/* "$d/given"; else ln -s "$GIVEN/bin" "$d/given"; fi
+  KUBE=$d GIVEN=$d/given ENTRY=/usr/local/bin/etcd etcd_image
+  ln -f "$d/images/etcd.tar" "$KUBE/images/etcd-step.tar"
+}
+
 # containerd's directory with the images loaded. Every node's disk gets hard links to it: containerd only
 # ever adds and removes files in there, except its databases.
 # shellcheck disable=SC2016 # the inner shell expands it
@@ -353,7 +382,7 @@ copy_disk() {
 
 all_built() {
   local p
-  for p in rootfs pause kubernetes images disk; do built "$p" || return; done
+  for p in rootfs pause kubernetes images step disk; do built "$p" || return; done
   [ -z "$WITH_MIRROR" ] || mirror_built
 }
 
@@ -369,8 +398,8 @@ build_parts() {
 }
 
 build() {
-  build_parts rootfs pause kubernetes images
-  [ -z "$NEXT" ] || with_next build_parts kubernetes images
+  build_parts rootfs pause kubernetes images step
+  [ -z "$NEXT" ] || with_next build_parts kubernetes images step
   build_parts disk
   [ -z "$WITH_MIRROR" ] || build_mirror
 }

@@ -230,7 +230,7 @@ give_etcdctl() { local n; for n; do lab ssh "$n" install /dev/stdin /usr/local/b
 # saved_before WORK OPTION...: prints the name of the nodes' newest snapshot from before such work, if they have one.
 saved_before() { hactl etcd snapshots -o json "${@:2}" | jq -r --arg dir "-$1/" '[.snapshots[] | select(.file | contains($dir))][-1].name // empty'; }
 # with_etcd CMD...: the operator has etcd's programs, as 'hactl etcd verify' needs them.
-with_etcd() { mkdir -p "$W/etcd" && ln -sf "$(lab image)"/usr/bin/etcd* "$W/etcd" && PATH=$W/etcd:$PATH "$@"; }
+with_etcd() { mkdir -p "$W/etcd" && ln -sf "$(lab etcd)"/etcd* "$W/etcd" && PATH=$W/etcd:$PATH "$@"; }
 etcdctl() {
   lab ssh "$1" "ETCDCTL_API=3 etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/pki/etcd/ca.crt \
     --cert=/etc/kubernetes/pki/etcd/server.crt --key=/etc/kubernetes/pki/etcd/server.key ${*:2}"

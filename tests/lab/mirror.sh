@@ -152,26 +152,49 @@ build_registry() {
   rm -r "$d"
 }
 
+build_step_registry() { KUBE=$KUBE/step build_registry; }
+
 mirror_built() {
-  local p
-  for p in bare keys archive packages registry; do built $p || return; done
-  [ -z "$NEXT" ] || { with_next built packages && with_next built registry; }
+  local p release
+  for p in bare keys archive; do built $p || return; done
+  for release in $RELEASES; do
+    for p in packages registry step_registry; do with_release "$release" built $p || return; done
+  done
 }
 build_mirror() {
+  local release
   "$HERE/../../.ci/deps" mirror
-  build_parts bare keys archive packages registry
-  [ -z "$NEXT" ] || with_next build_parts packages registry
+  build_parts bare keys archive
+  for release in $RELEASES; do with_release "$release" build_parts kubernetes images step packages registry step_registry; done
 }
 
 # ---- the running mirror
 
-# etcd_release RELEASE: with the paths of etcd's own, for the etcd of this release of Kubernetes.
+# The directory with the release's etcdctl and etcdutl.
+etcd_programs() { dirname "$(given_or etcdutl "$ROOTFS/usr/bin/etcdutl")"; }
+
+# Offers them with the paths of etcd's own releases.
 etcd_release() {
   local version name
-  version=v$(sed -n 's#.*/etcd:\([0-9.]*\).*#\1#p' "$CACHE/$1/references") name=etcd-$version-linux-amd64
+  version=v$(sed -n 's#.*/etcd:\([0-9.]*\).*#\1#p' "$KUBE/references") name=etcd-$version-linux-amd64
   mkdir -p "$RUN/www/etcd/$version" && cd "$_" || return
-  tar -cC "$ROOTFS/usr" --transform "s/^bin/$name/" --ignore-failed-read bin/etcd{ctl,utl} 2>/dev/null | gzip -1n >"$name.tar.gz"
+  tar -chC "$(dirname "$(etcd_programs)")" --transform "s/^bin/$name/" --ignore-failed-read bin/etcd{ctl,utl} 2>/dev/null | gzip -1n >"$name.tar.gz"
   sha256sum "$name.tar.gz" >SHA256SUMS
+}
+
+# Adds the user's containerd to Docker's repository, in a copy of the package that is there.
+offer_containerd() {
+  local top=$RUN/www/linux/debian tree=$RUN/containerd.io version
+  [ -n "$(given_or containerd '')" ] || return 0
+  [ ! -L "$RUN/www/linux" ] || { rm "$RUN/www/linux" && cp -r "$MIRROR/www/linux" "$RUN/www/"; }
+  version=$("$GIVEN/bin/containerd" --version | cut -d ' ' -f 3 | sed 's/^v//; s/[-~+].*//')
+  dpkg-deb -R "$MIRROR"/www/linux/debian/pool/*.deb "$tree"
+  install_containerd "$tree/usr/bin"
+  sed -i "s/^Version: .*/Version: $version-1/" "$tree/DEBIAN/control"
+  dpkg-deb -Zzstd -z1 --root-owner-group --build "$tree" "$top/pool" >/dev/null
+  rm -r "$tree" "$top/dists/$SUITE/InRelease"
+  (cd "$top" && apt-ftparchive packages pool >"dists/$SUITE/stable/binary-amd64/Packages")
+  sign "$top/dists/$SUITE" -o "APT::FTPArchive::Release::Suite=$SUITE" -o APT::FTPArchive::Release::Components=stable
 }
 
 # $RUN/www is what it serves over HTTP. With LAB_LOGINS=DIR, it is behind company.py.
@@ -180,8 +203,11 @@ start_mirror() {
   [ -z "${LAB_LOGINS:-}" ] || address=127.0.0.1
   mkdir -p "$RUN/www/core:/stable:"
   ln -s "$MIRROR"/www/* "$RUN/www/"
-  for release in "$K8S" $NEXT; do cp -asf "$CACHE/$release/packages/." "$RUN/www/core:/stable:/v${release%.*}"; done
-  for release in "$K8S" $NEXT; do (etcd_release "$release"); done
+  for release in $RELEASES; do
+    cp -asf "$CACHE/$release/packages/." "$RUN/www/core:/stable:/v${release%.*}"
+    with_release "$release" etcd_release
+    with_release "$release" offer_containerd
+  done
   [ "${K8S%.*}" != "${NEXT%.*}" ] || (cd "$RUN/www/core:/stable:/v${K8S%.*}/deb" && rm Packages InRelease && publish_flat .)
   cp "$MIRROR/key.asc" "$MIRROR/ca.crt" "$HERE/plugin.yaml" "$RUN/"
   echo 'restrict_oom_score_adj = true' >"$RUN/containerd.toml"
@@ -194,8 +220,9 @@ start_mirror() {
 }
 
 mirror_config() {
-  local release=${NEXT:+kubernetesVersion: v$K8S$'\n'}
+  local release=''
   local packages=${LAB_LOGINS:+, loginFile: $LAB_LOGINS/packages} registry=${LAB_LOGINS:+, loginFile: $LAB_LOGINS/registry}
+  [ "$NEXT$RELEASES" = "$K8S" ] || release="kubernetesVersion: v$K8S"$'\n'
   cat <<C
 ${release}podSubnet: 10.244.0.0/16
 networkPlugin: {manifest: $RUN/plugin.yaml}
