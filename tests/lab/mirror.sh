@@ -154,18 +154,37 @@ build_registry() {
 
 build_step_registry() { KUBE=$KUBE/step build_registry; }
 
+# `hactl download` also fetches the step of the release before. Until that release is built, no node runs this image, so any will do.
+missing_step() {
+  local tag
+  tag=$(K8S=1.$(($(minor) - 1)).0 step_tag)
+  [ -e "$MIRROR/registry/docker/registry/v2/repositories/etcd/_manifests/tags/${tag:-.}" ] || echo "$tag"
+}
+fill_missing_step() {
+  local d
+  [ -n "$(missing_step)" ] || return 0
+  d=$(mktemp -d) && ln -s "$KUBE/images" "$d/"
+  reference etcd | sed "s/:[^:]*$/:$(missing_step)/" >"$d/references"
+  KUBE=$d build_registry
+  rm -r "$d"
+}
+
 mirror_built() {
   local p release
   for p in bare keys archive; do built $p || return; done
   for release in $RELEASES; do
     for p in packages registry step_registry; do with_release "$release" built $p || return; done
+    [ -z "$(with_release "$release" missing_step)" ] || return
   done
 }
 build_mirror() {
   local release
   "$HERE/../../.ci/deps" mirror
   build_parts bare keys archive
-  for release in $RELEASES; do with_release "$release" build_parts kubernetes images step packages registry step_registry; done
+  for release in $RELEASES; do
+    with_release "$release" build_parts kubernetes images step packages registry step_registry
+    with_release "$release" fill_missing_step
+  done
 }
 
 # ---- the running mirror
