@@ -155,8 +155,7 @@ static int join(struct run *r, struct err *err)
 	    (w->opts->control_plane &&
 	     (round_aim_kubelets(r, err) < 0 || hosted_place(r, err) < 0)))
 		return -1;
-	return units_apply(r, err) < 0 || verify_new_nodes(r, err) < 0 ? -1 :
-									 steps_check_absent(r, err);
+	return verify_new_nodes_beside(r, units_apply, err) < 0 ? -1 : steps_check_absent(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)

@@ -20,12 +20,17 @@ int steps_nodes(struct run *r, struct err *err)
 	return run_list(r, r->now->ops->nodes, err);
 }
 
+static int finish_and_test(struct run *r, struct err *err)
+{
+	return verify_new_nodes_beside(r, units_apply, err);
+}
+
 int steps_apply(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { steps_prepare,      steps_endpoint,
-					   steps_nodes,        units_apply,
-					   steps_settings,     verify_new_nodes,
-					   steps_check_absent, NULL };
+	static run_recipe *const all[] = {
+		steps_prepare,   steps_endpoint,     steps_nodes, steps_settings,
+		finish_and_test, steps_check_absent, NULL
+	};
 
 	return run_list(r, all, err);
 }

@@ -129,17 +129,16 @@ static bool was_tested(const struct node *n)
 	return is_untested(n) && (n->run->would_change || !live_is_down(n, LIVE_READY));
 }
 
-static int test(struct run *r, struct err *err)
+static int test(void *ctx, struct err *err)
 {
-	struct verify v = { .run = r,
-			    .patience_ms = r->inv->timeouts.ready_ms,
-			    .tests = is_untested,
-			    .witnesses = WITNESSES };
+	struct verify *v = ctx;
+	struct run *r = v->run;
 
-	if (run_any(r, has_new_plugin) && await_rollout(&r->all, err) < 0)
+	if (run_any(r, has_new_plugin) &&
+	    (TAKE(v->meanwhile)(r, err) < 0 || await_rollout(&r->all, err) < 0))
 		return -1;
 	problem_forget(r);
-	if (verify_test(&v, err) < 0)
+	if (verify_test(v, err) < 0)
 		return -1;
 	auto_free char *again = r->continues_with ? buf_text("'hactl %s'", r->continues_with) :
 						    NULL,
@@ -147,6 +146,19 @@ static int test(struct run *r, struct err *err)
 					again ?: "the same command");
 
 	return verify_judge(r, next, err);
+}
+
+static int test_beside(struct run *r, run_recipe *work, struct err *err)
+{
+	struct verify v = { .run = r,
+			    .patience_ms = r->inv->timeouts.ready_ms,
+			    .tests = is_untested,
+			    .witnesses = WITNESSES,
+			    .meanwhile = work };
+	auto_err struct err later = ERR_INIT; /* the test's failure is the one to report */
+	int rc = run_live_with(r, test, &v, err);
+
+	return v.meanwhile && work(r, rc < 0 ? &later : err) < 0 ? -1 : rc;
 }
 
 static bool has_own_network(const struct node *n)
@@ -170,15 +182,25 @@ static bool is_connected_target(const struct node *n)
 	return n->target && n->remote;
 }
 
-int verify_new_nodes(struct run *r, struct err *err)
+int verify_new_nodes_beside(struct run *r, run_recipe *work, struct err *err)
 {
 	if (run_each(r, is_connected_target, 0, node_facts_again, err) < 0)
 		return -1;
 	if (!r->now->api || !run_any(r, is_untested))
-		return 0;
+		return work(r, err);
 	if (r->opt.skips_verify || lacks_network(r))
-		return run_each(r, is_untested, 0, drop, err);
-	return run_live(r, test, err) < 0 ? -1 : verify_note_passed(r, err);
+		return work(r, err) < 0 ? -1 : run_each(r, is_untested, 0, drop, err);
+	return test_beside(r, work, err) < 0 ? -1 : verify_note_passed(r, err);
+}
+
+static int do_nothing(struct run *, struct err *)
+{
+	return 0;
+}
+
+int verify_new_nodes(struct run *r, struct err *err)
+{
+	return verify_new_nodes_beside(r, do_nothing, err);
 }
 
 int verify_note_passed(struct run *r, struct err *err)

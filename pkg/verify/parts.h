@@ -21,6 +21,7 @@ struct verify {
 	char *policy;      /* that may forbid the links; or NULL */
 	bool has_policies; /* the cluster, in any namespace */
 	const char *policy_advice; /* for one that is not enforced */
+	run_recipe *meanwhile;     /* runs while the pods start; NULL from then on */
 };
 
 #define VERIFY_LABEL KUBE_TEST_LABEL

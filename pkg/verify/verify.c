@@ -169,8 +169,6 @@ static int look_pods(struct node *all, struct err *err)
 	int64_t end_ms = 0;
 	int rc;
 
-	if (verify_delete(v, err) < 0 || verify_create(v, err) < 0)
-		return -1;
 	while ((rc = verify_read_pods(v, err)) == 0 && must_wait(v, &end_ms) &&
 	       run_pause(v->run, &poll))
 		show_wait(v);
@@ -178,7 +176,24 @@ static int look_pods(struct node *all, struct err *err)
 	return rc;
 }
 
-STEP(start_pods, .name = "verify-pods", .doing = "starting a pod on each node", .check = look_pods);
+STEP(await_pods, .name = "verify-pods", .doing = "starting a pod on each node", .check = look_pods);
+
+static int look_create(struct node *all, struct err *err)
+{
+	return verify_delete(all->run->verify, err) < 0 ? -1 : verify_create(all->run->verify, err);
+}
+
+STEP(create_pods, .name = "verify-create", .doing = "creating the test's pods",
+     .check = look_create);
+
+static int start_pods(struct verify *v, struct err *err)
+{
+	if (create_pods(&v->run->all, err) < 0)
+		return -1;
+	if (v->meanwhile && TAKE(v->meanwhile)(v->run, err) < 0)
+		return -1;
+	return await_pods(&v->run->all, err);
+}
 
 static int look_serve(struct node *n, struct err *err)
 {
@@ -314,7 +329,7 @@ static int try_links(struct verify *v, struct err *err)
 		return -1;
 	if (!run_any(r, is_tested))
 		return 0;
-	if (start_pods(&r->all, err) < 0 || run_each(r, has_pod, 0, serve, err) < 0)
+	if (start_pods(v, err) < 0 || run_each(r, has_pod, 0, serve, err) < 0)
 		return -1;
 	verify_each(v, p) {
 		running += p->address != NULL;

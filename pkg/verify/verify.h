@@ -23,6 +23,8 @@ int verify_api(struct run *r, const char *endpoint, int patience_ms, struct err 
 int verify_targets(struct run *r, int patience_ms, struct err *err) MUST_CHECK;
 /* Tests the targets that have the mark BEGUN_UNTESTED, and removes it if they pass. */
 int verify_new_nodes(struct run *r, struct err *err);
+/* The same, and runs work while the pods start. Also runs it if there are none, or they fail. */
+int verify_new_nodes_beside(struct run *r, run_recipe *work, struct err *err) MUST_CHECK;
 /* Removes it after another test that the targets have passed. */
 int verify_note_passed(struct run *r, struct err *err) MUST_CHECK;
 

@@ -10,7 +10,7 @@ start_unit() {
 	(umask 077 && mkdir -p "/var/lib/hactl/$1" && date +%s >"/var/lib/hactl/$1/installed.result") || return
 	rm -f "/run/hactl-$1"/*.pause
 	[ "$1" != maintenance ] || bash /etc/hactl/maintenance remember # the node may be switched off before the timer's first run
-	systemctl daemon-reload && systemctl -q enable --now "$started"
+	systemctl -q enable --no-reload "$started" && systemctl daemon-reload && systemctl start "$started"
 }
 
 remove_unit() {

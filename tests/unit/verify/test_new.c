@@ -174,6 +174,67 @@ static void a_changed_plugin_must_reach_all_nodes_first(void **state)
 	assert_null(m3->facts);
 }
 
+static int works, pods_in_work;
+static bool work_fails;
+
+static int work(struct run *, struct err *err)
+{
+	works++;
+	pods_in_work = (int)json_object_size(pods.all);
+	return work_fails ? err_set(err, ERR_FAILED, "the work") : 0;
+}
+
+static int test_beside_work(struct run *r, struct err *err)
+{
+	r->opt.skips_verify = skips;
+	return steps_prepare(r, err) < 0 ? -1 : verify_new_nodes_beside(r, work, err);
+}
+
+static void assert_works_once(enum err_kind status, bool has_pods)
+{
+	auto_err struct err err = ERR_INIT;
+
+	works = 0;
+	assert_int_equal(run_recipe_on(&sim, test_beside_work, &told, &err), status ? -1 : 0);
+	assert_int_equal(err.kind, status);
+	assert_int_equal(works, 1);
+	assert_int_equal(pods_in_work > 0, has_pods);
+	assert_int_equal(json_object_size(pods.all), 0);
+}
+
+static void other_work_runs_while_the_pods_start(void **state)
+{
+	(void)state;
+	work_fails = true;
+	assert_works_once(ERR_FAILED, true);
+	assert_non_null(m3->facts);
+	work_fails = false;
+	pods.stuck[2] = true;
+	assert_works_once(ERR_UNHEALTHY, true);
+	pods.stuck[2] = false;
+	assert_works_once(ERR_NONE, true);
+	assert_null(m3->facts);
+}
+
+static void other_work_does_not_depend_on_the_test(void **state)
+{
+	bool *const reasons[] = { &skips, &sim.dry_run };
+
+	for (size_t i = 0; i < 2; i++) {
+		*reasons[i] = true;
+		assert_works_once(ERR_NONE, false);
+		begin(state);
+	}
+	remote_fake_answer(m3->fake, "how='image'", 1, "", "broken");
+	assert_works_once(ERR_REMOTE, false);
+	begin(state);
+	m3->facts = "untested=plugin\n";
+	pods.rollout = "\"desiredNumberScheduled\":3,\"updatedNumberScheduled\":1,\"numberUnavailable\":1";
+	assert_works_once(ERR_UNHEALTHY, false);
+	m3->facts = NULL;
+	assert_works_once(ERR_NONE, false);
+}
+
 static int64_t restarted_ms;
 
 static void tell_restart(const struct sim_node *n, struct buf *out)
@@ -295,6 +356,8 @@ int main(void)
 		cmocka_unit_test_setup(a_service_on_the_same_node_counts, begin),
 		cmocka_unit_test_setup(what_is_ruled_out_is_not_checked, begin),
 		cmocka_unit_test_setup(a_changed_plugin_must_reach_all_nodes_first, begin),
+		cmocka_unit_test_setup(other_work_runs_while_the_pods_start, begin),
+		cmocka_unit_test_setup(other_work_does_not_depend_on_the_test, begin),
 		cmocka_unit_test_setup(a_new_node_must_enforce_the_policies_that_exist, begin),
 		cmocka_unit_test_setup(verify_tries_a_policy_where_one_should_work, begin),
 		cmocka_unit_test_setup(kube_proxy_gets_time_after_a_restart_of_an_api_server, begin),
