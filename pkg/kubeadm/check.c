@@ -7,12 +7,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/near.h"
-#include "kubeadm/releases.h"
+#include "kubeadm/releases_rules.h"
 #include "kubeadm/values.h"
 
 #define PATH_FIELDS_MAX 16 /* the deepest path in the tables has six */
-#define NAMES_MAX 160
 #define MERGED_MAX 200
 
 struct checking {
@@ -210,6 +208,18 @@ static int check_number(struct checking *c, const struct kubeadm_field *f,
 	return 0;
 }
 
+static int check_numbers(struct checking *c, const struct yaml_node *n)
+{
+	static const struct kubeadm_field item = { .type = INT };
+
+	if (n->type != YAML_SEQ)
+		return wrong_type(c, n, name_of(n), "a list of integers");
+	for (n = n->child; n; n = n->next)
+		if (!yaml_is_null(n) && check_number(c, &item, n) < 0)
+			return -1;
+	return 0;
+}
+
 static int check_scalar(struct checking *c, const struct kubeadm_field *f,
 			const struct yaml_node *n)
 {
@@ -254,6 +264,7 @@ static int check_value(struct checking *c, const struct kubeadm_field *f, const 
 	case INT:
 	case LONG:
 	case NUMBER: return check_number(c, f, n);
+	case INTS: return check_numbers(c, n);
 	case STRINGS:
 	case STRING_MAP: return check_strings(c, f, n, n);
 	case BOOL_MAP: return check_bools(c, n);
@@ -285,24 +296,6 @@ static enum kubeadm_api other_version(struct checking *c, const struct yaml_node
 		if (same_place(c, v, key))
 			return v;
 	return KUBEADM_NONE;
-}
-
-static char *nearest_field(const struct kubeadm_field *parent, const char *word)
-{
-	char *names[NAMES_MAX + 1] = { NULL };
-	const char *found;
-	char *copy = NULL;
-	size_t n = 0;
-
-	for (const struct kubeadm_field *f = parent->child; f && n < NAMES_MAX; f = f->next)
-		if (!(names[n++] = strndup(f->name, f->len)))
-			abort();
-	found = near_match(word, (const char *const *)names);
-	if (found && !(copy = strdup(found)))
-		abort();
-	for (size_t i = 0; i < n; i++)
-		free(names[i]);
-	return copy;
 }
 
 /* Returns the field below f that has a field of this name, or NULL. */
@@ -362,7 +355,8 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 	const struct kubeadm_field *outer = kubeadm_field(parent, key->value,
 							  strcspn(key->value, "."));
 	const char *kind = find_kind(c, key);
-	auto_free char *near = nearest_field(parent, key->value), *nested = yaml_nest(key->value);
+	auto_free char *near = kubeadm_nearest_field(parent, key->value),
+		       *nested = yaml_nest(key->value);
 
 	if (nested && outer && outer->type == STRUCT)
 		return fault(c, KUBEADM_STRICT, key, YAML_NOT_NESTED, key->value, nested);
@@ -394,7 +388,7 @@ static int unknown_field(struct checking *c, const struct kubeadm_field *parent,
 		return fault(c, KUBEADM_ADVICE, key,
 			     "Kubernetes 1.%d has no field '%.100s' here; remove it, unless your "
 			     "release has it",
-			     KUBEADM_CHECKED_MINOR, key->value);
+			     releases_checked_as(kubeadm_checked_release(c->config)), key->value);
 	return fault(c, KUBEADM_STRICT, key, "unknown field '%.100s' in %s; remove it", key->value,
 		     here);
 }
@@ -433,6 +427,15 @@ static int check_entry(struct checking *c, const struct kubeadm_field *f, const 
 		return unknown_field(c, f, n->key);
 	if (check_override(c, c->map, n) < 0)
 		return -1;
+	int needed = c->doc ? 0 :
+			      releases_lacks_field(kubeadm_checked_release(c->config),
+						   n->key->value);
+
+	if (needed)
+		return fault(c, KUBEADM_ADVICE, n->key,
+			     "Kubernetes before 1.%d has no field '%s'; remove it, unless your "
+			     "release has it",
+			     needed, n->key->value);
 	return check_value(c, field, n);
 }
 
@@ -468,9 +471,8 @@ int kubeadm_check(struct kubeadm_config *config, const struct kubeadm_doc *d, st
 {
 	struct checking c = { .config = config, .doc = d, .at_most = KUBEADM_REFUSED, .err = err };
 
-	/* up to 1.35, `kubeadm config validate` does not read it */
-	if (d->kind == UPGRADE)
-		c.at_most = own_limit(&c);
+	if (d->kind == UPGRADE && own_limit(&c) == KUBEADM_ADVICE)
+		c.at_most = kubeadm_weigh_upgrade(config, d->root);
 	return check_map(&c, kubeadm_schema(config, d->api)->kinds[d->kind], d->root);
 }
 

@@ -1,4 +1,4 @@
-/* The fields of the kubelet and of kube-proxy. Source: the types that kubeadm 1.34 decodes. */
+/* The fields of the kubelet and of kube-proxy. Source: the types that kubeadm 1.37 decodes. */
 #include "kubeadm/table.h"
 
 #define LOGGING \
@@ -27,6 +27,7 @@ static const struct kubeadm_change kubelet[] = {
 	ADD(0, "tlsCertFile", STRING),
 	ADD(0, "tlsPrivateKeyFile", STRING),
 	ADD(0, "tlsCipherSuites", STRINGS),
+	ADD(0, "tlsCurvePreferences", INTS),
 	ADD(0, "tlsMinVersion", STRING),
 	ADD(0, "rotateCertificates", BOOL),
 	ADD(0, "serverTLSBootstrap", BOOL),
@@ -118,6 +119,7 @@ static const struct kubeadm_change kubelet[] = {
 	ADD(0, "kubeReservedCgroup", STRING),
 	ADD(0, "enforceNodeAllocatable", STRINGS),
 	ADD(0, "allowedUnsafeSysctls", STRINGS),
+	ADD(0, "defaultPodSysctls", STRING_MAP),
 	ADD(0, "volumePluginDir", STRING),
 	ADD(0, "providerID", STRING),
 	ADD(0, "kernelMemcgNotification", BOOL),
@@ -135,6 +137,7 @@ static const struct kubeadm_change kubelet[] = {
 	ADD(0, "enableDebugFlagsHandler", BOOL),
 	ADD(0, "seccompDefault", BOOL),
 	ADD(0, "memoryThrottlingFactor", NUMBER),
+	ADD(0, "memoryReservationPolicy", STRING),
 	ADD(0, "registerWithTaints[].key", STRING),
 	ADD(0, "registerWithTaints[].value", STRING),
 	CHECKED(0, "registerWithTaints[].effect", STRING, EFFECT),

@@ -2,6 +2,7 @@
 #ifndef KUBEADM_CONFIG_H
 #define KUBEADM_CONFIG_H
 
+#include "kubeadm/releases_rules.h"
 #include "kubeadm/report.h"
 #include "kubeadm/schema.h"
 #include "yaml/edit.h"
@@ -24,6 +25,7 @@ struct kubeadm_config {
 	struct yaml_stream *stream;
 	struct kubeadm_doc docs[KINDS]; /* in the file's order; each kind at most once */
 	size_t ndocs;
+	const char *version;                                /* see kubeadm_find_version() */
 	struct kubeadm_schema *schemas[KUBEADM_NEWEST + 1]; /* created when needed */
 	struct kubeadm_report *report; /* collects all errors; if NULL, the first one ends reading
 					*/
@@ -84,8 +86,15 @@ bool kubeadm_is_full(const struct kubeadm_report *r, enum kubeadm_weight weight)
 /* Adds a finding, unless the report is full. at may be NULL. */
 void kubeadm_find(const struct kubeadm_config *c, enum kubeadm_weight weight,
 		  const struct yaml_node *at, const char *fmt, ...) PRINTF(4, 5);
+/* Returns the first kubernetesVersion at the top of a document, or NULL. Borrowed. */
+const char *kubeadm_find_version(const struct yaml_stream *s);
 /* Returns the release that the file is checked for, or NULL if none is named. */
 const char *kubeadm_checked_release(const struct kubeadm_config *c);
+/* Returns the weight of breaking a rule that only later releases have. */
+enum kubeadm_weight kubeadm_weigh_rule(const struct kubeadm_config *c, enum releases_rule rule);
+/* Returns the weight of an error in this UpgradeConfiguration. */
+enum kubeadm_weight kubeadm_weigh_upgrade(const struct kubeadm_config *c,
+					  const struct yaml_node *root);
 void kubeadm_check_relations(const struct kubeadm_config *c, const struct kubeadm_doc *d);
 void kubeadm_check_examples(struct kubeadm_config *c);
 /* Also checks the components' documents. */

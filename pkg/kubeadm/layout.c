@@ -1,8 +1,9 @@
-/* Finds documents that kubeadm refuses as a whole: empty ones, foreign ones, and second ones. */
+/* Finds documents that kubeadm refuses as a whole: empty, foreign, outdated and second ones. */
 #define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/config.h"
+#include "kubeadm/releases_rules.h"
 
 static bool is_blank(const char *text)
 {
@@ -82,6 +83,19 @@ static void check_document(struct kubeadm_config *c, const struct yaml_node *roo
 		first[k - kubeadm_components] = root;
 }
 
+static void check_api(const struct kubeadm_config *c, const struct kubeadm_doc *d)
+{
+	const char *version = kubeadm_checked_release(c);
+	int gone = releases_lacks_api(version, d->api);
+
+	if (gone)
+		kubeadm_find(
+			c, releases_is_known(version) ? KUBEADM_REFUSED : KUBEADM_ADVICE,
+			yaml_get(d->root, "apiVersion"),
+			"kubeadm dropped %s in 1.%d; convert the file with 'hactl config migrate'",
+			kubeadm_api_name(d->api), gone);
+}
+
 void kubeadm_check_layout(struct kubeadm_config *c)
 {
 	const struct yaml_node *first[KUBEADM_COMPONENTS] = { NULL };
@@ -91,6 +105,8 @@ void kubeadm_check_layout(struct kubeadm_config *c)
 	c->phase = KUBEADM_LAYOUT;
 	if (!c->report->is_completed)
 		check_parts(c);
+	for (size_t i = 0; i < c->ndocs && !c->report->is_completed; i++) /* or hactl converts it */
+		check_api(c, &c->docs[i]);
 	for (size_t i = 0; i < yaml_count(c->stream); i++) {
 		const struct yaml_node *root = yaml_root(c->stream, i);
 

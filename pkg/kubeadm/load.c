@@ -150,7 +150,7 @@ static int read_document(struct kubeadm_config *c, size_t index, struct err *err
 		return yaml_error(
 			c->stream, version, err,
 			"'%.100s' is not a kubeadm API version; use one such as '" KUBEADM_GROUP
-			"v1beta3'",
+			"v1beta4'",
 			version->value);
 	return 0;
 }
@@ -206,6 +206,17 @@ int kubeadm_explain_empty(const struct kubeadm_config *c, struct err *err)
 						   "the file is empty");
 }
 
+const char *kubeadm_find_version(const struct yaml_stream *s)
+{
+	for (size_t i = 0; i < yaml_count(s); i++) {
+		const struct yaml_node *n = yaml_get(yaml_root(s, i), "kubernetesVersion");
+
+		if (!yaml_is_null(n) && n->type == YAML_SCALAR && n->len)
+			return n->value;
+	}
+	return NULL;
+}
+
 int kubeadm_read_into(struct kubeadm_config *c, const char *name, const char *text, size_t len,
 		      size_t max, struct err *err)
 {
@@ -218,6 +229,7 @@ int kubeadm_read_into(struct kubeadm_config *c, const char *name, const char *te
 	c->stream = yaml_parse(name, text, len, &limits, err);
 	if (!c->stream)
 		return -1;
+	c->version = kubeadm_find_version(c->stream);
 	for (size_t i = 0; i < yaml_count(c->stream); i++) {
 		if (read_document(c, i, err) == 0)
 			continue;

@@ -6,7 +6,7 @@
 #include "base/near.h"
 #include "base/pattern.h"
 #include "kubeadm/args.h"
-#include "kubeadm/releases.h"
+#include "kubeadm/releases_rules.h"
 #include "kubeadm/values.h"
 
 #define NODE_BITS_MAX 16
@@ -85,12 +85,26 @@ static void check_external(const struct kubeadm_config *c, const struct yaml_nod
 	if (has_cert && !has_ca)
 		REFUSE(c, key_of(external), "a client certificate needs etcd's CA; add caFile");
 	if (!url)
-		kubeadm_find(c, KUBEADM_ADVICE, key_of(external),
+		kubeadm_find(c, kubeadm_weigh_rule(c, RELEASES_NEEDS_ENDPOINTS), key_of(external),
 			     "the API servers cannot find this etcd; list its endpoints");
 	for (; url && (has_ca || has_cert || has_key); url = url->next)
 		if (url->value && strncasecmp(url->value, "https:", 6) != 0 &&
 		    isalpha((unsigned char)*url->value) && strchr(url->value, ':'))
 			REFUSE(c, url, "with certificates, the endpoint needs TLS; use https://");
+}
+
+/* The next release's kubeadm also installs this one. */
+static void check_http_endpoints(const struct kubeadm_config *c, const struct yaml_node *n)
+{
+	const char *version = kubeadm_checked_release(c);
+
+	if (n && releases_is_known(version) &&
+	    !releases_has_rule(version, RELEASES_READS_HTTP_ENDPOINTS))
+		kubeadm_find(
+			c, KUBEADM_ADVICE, key_of(n),
+			"kubeadm before 1.%d has no field 'httpEndpoints'; remove it, or use a "
+			"newer kubeadm",
+			releases_first_with_rule(RELEASES_READS_HTTP_ENDPOINTS));
 }
 
 static void check_etcd(const struct kubeadm_config *c, const struct yaml_node *root)
@@ -101,6 +115,7 @@ static void check_etcd(const struct kubeadm_config *c, const struct yaml_node *r
 		REFUSE(c, key_of(external), "etcd is either local or external; remove one of them");
 	if (external)
 		check_external(c, external);
+	check_http_endpoints(c, yaml_get(external, "httpEndpoints"));
 }
 
 /* Of several arguments with a name, kubeadm reads the last. */
@@ -179,7 +194,7 @@ static void check_gate(const struct kubeadm_config *c, const struct kubeadm_doc 
 	bool is_refused = releases_gone(oldest, "kubeadm", key->value, NULL);
 	bool is_open = !version && !c->report->is_completed; /* else see kubeadm_list_removed() */
 
-	if (gone && (gone->gone <= KUBEADM_CHECKED_MINOR || is_newer) && (is_refused || is_open))
+	if (gone && (is_refused || is_open))
 		kubeadm_find(c, is_refused ? KUBEADM_REFUSED : KUBEADM_ADVICE, key,
 			     "kubeadm dropped '%s' in 1.%d; %s", key->value, gone->gone,
 			     gone->instead);
@@ -279,6 +294,21 @@ static void check_discovery(const struct kubeadm_config *c, const struct yaml_no
 		       "create --print-join-command'");
 }
 
+/* ---- UpgradeConfiguration ---- */
+
+static void check_patches(const struct kubeadm_config *c, const struct yaml_node *root,
+			  const char *path)
+{
+	const struct yaml_node *patches = find(root, path, YAML_MAP),
+			       *dir = find(patches, "directory", YAML_SCALAR);
+
+	if (patches && lacks(patches, "directory"))
+		kubeadm_find(c, kubeadm_weigh_upgrade(c, root), key_of(patches),
+			     "the patches have no directory; add one, or remove the field");
+	else if (yaml_is_string(dir))
+		kubeadm_check_value(c, RULE_PATH, dir, "directory", kubeadm_weigh_upgrade(c, root));
+}
+
 void kubeadm_check_relations(const struct kubeadm_config *c, const struct kubeadm_doc *d)
 {
 	if (d->api == KUBEADM_V1)
@@ -291,6 +321,10 @@ void kubeadm_check_relations(const struct kubeadm_config *c, const struct kubead
 		check_arguments(c, d, "nodeRegistration.kubeletExtraArgs");
 	if (d->kind == JOIN && !c->report->is_completed)
 		check_discovery(c, d->root);
+	if (d->kind == UPGRADE) {
+		check_patches(c, d->root, "apply.patches");
+		check_patches(c, d->root, "node.patches");
+	}
 	for (const struct yaml_node *n = d->kind == INIT ? first_item(d->root, "bootstrapTokens") :
 							   NULL;
 	     n; n = n->next)

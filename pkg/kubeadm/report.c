@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "kubeadm/config.h"
-#include "kubeadm/given.h"
-#include "kubeadm/releases.h"
+#include "kubeadm/releases_rules.h"
 
 static void read_place(const struct kubeadm_config *c, struct kubeadm_finding *f)
 {
@@ -111,7 +110,9 @@ void kubeadm_validate(const char *name, const char *text, size_t len, struct kub
 void kubeadm_validate_kubelet(const struct yaml_stream *stream, const struct yaml_node *map,
 			      struct kubeadm_report *out)
 {
-	struct kubeadm_config c = { .stream = (struct yaml_stream *)stream, .report = out };
+	struct kubeadm_config c = { .stream = (struct yaml_stream *)stream,
+				    .version = kubeadm_find_version(stream),
+				    .report = out };
 
 	out->is_completed = true;
 	kubeadm_check_component(&c, kubeadm_components, map);
@@ -130,7 +131,25 @@ const char *kubeadm_checked_release(const struct kubeadm_config *c)
 {
 	const char *callers = c->report ? c->report->version : NULL;
 
-	return releases_without_label(callers ?: kubeadm_read_given(c).version);
+	return releases_without_label(callers ?: c->version);
+}
+
+enum kubeadm_weight kubeadm_weigh_rule(const struct kubeadm_config *c, enum releases_rule rule)
+{
+	return releases_has_rule(kubeadm_checked_release(c), rule) ? KUBEADM_REFUSED :
+								     KUBEADM_ADVICE;
+}
+
+/* An upgrade needs the kubeadm of its target. `kubeadm init` does not read the document. */
+enum kubeadm_weight kubeadm_weigh_upgrade(const struct kubeadm_config *c,
+					  const struct yaml_node *root)
+{
+	const struct yaml_node *to = yaml_find(root, "apply.kubernetesVersion");
+	const char *version = to && releases_is_known(to->value) ? to->value :
+								   kubeadm_checked_release(c);
+
+	return releases_has_rule(version, RELEASES_VALIDATES_UPGRADE) ? KUBEADM_STRICT :
+									KUBEADM_ADVICE;
 }
 
 const char *kubeadm_needs(const struct kubeadm_config *c, enum kubeadm_api *oldest,

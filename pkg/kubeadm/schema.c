@@ -4,6 +4,10 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/near.h"
+
+#define NAMES_MAX 160
+
 static const char *const kind_names[KINDS + 1] = {
 	[INIT] = "InitConfiguration",   [CLUSTER] = "ClusterConfiguration",
 	[STATUS] = "ClusterStatus",     [JOIN] = "JoinConfiguration",
@@ -34,6 +38,24 @@ const struct kubeadm_field *kubeadm_field(const struct kubeadm_field *parent, co
 	return NULL;
 }
 
+char *kubeadm_nearest_field(const struct kubeadm_field *parent, const char *word)
+{
+	char *names[NAMES_MAX + 1] = { NULL };
+	const char *found;
+	char *copy = NULL;
+	size_t n = 0;
+
+	for (const struct kubeadm_field *f = parent->child; f && n < NAMES_MAX; f = f->next)
+		if (!(names[n++] = strndup(f->name, f->len)))
+			abort();
+	found = near_match(word, (const char *const *)names);
+	if (found && !(copy = strdup(found)))
+		abort();
+	for (size_t i = 0; i < n; i++)
+		free(names[i]);
+	return copy;
+}
+
 static struct kubeadm_field *new_field(const char *name, size_t len, enum kubeadm_type type)
 {
 	struct kubeadm_field *f = MUST(calloc(1, sizeof(*f)));
@@ -49,7 +71,7 @@ static const char *step(const char *path, size_t *len, bool *list)
 {
 	*len = strcspn(path, ".[");
 	*list = path[*len] == '[';
-	path += *len + (*list ? 2 : 0);
+	path += strcspn(path, ".");
 	return *path == '.' ? path + 1 : NULL;
 }
 

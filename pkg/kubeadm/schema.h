@@ -25,6 +25,8 @@ void kubeadm_schema_free(struct kubeadm_schema *s);
 
 const struct kubeadm_field *kubeadm_field(const struct kubeadm_field *parent, const char *name,
 					  size_t len);
+/* Returns the name of the field that a word resembles, or NULL. The caller frees it. */
+char *kubeadm_nearest_field(const struct kubeadm_field *parent, const char *word);
 
 /* Returns a name such as "ClusterConfiguration". */
 const char *kubeadm_kind_name(enum kubeadm_kind kind);

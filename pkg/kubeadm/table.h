@@ -19,6 +19,7 @@ enum kubeadm_type {
 	DURATION,
 	TIME,
 	ANY,
+	INTS,       /* list of INT */
 	STRINGS,    /* list of strings */
 	STRING_MAP, /* map of strings */
 	BOOL_MAP,
@@ -117,8 +118,8 @@ struct kubeadm_component {
 };
 #define KUBEADM_COMPONENTS 2
 extern const struct kubeadm_component kubeadm_components[KUBEADM_COMPONENTS + 1];
-/* Their fields and all rules are those of this release. */
-#define KUBEADM_CHECKED_MINOR 34
+/* Their fields and all rules are known up to this release. */
+#define KUBEADM_CHECKED_MINOR 37
 
 /* Returns NULL for a version without a table. */
 const struct kubeadm_table *kubeadm_table(enum kubeadm_api api);

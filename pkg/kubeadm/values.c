@@ -1,4 +1,4 @@
-/* What kubeadm takes as a value. Source: runs of kubeadm 1.34, in tests/validate. */
+/* What kubeadm takes as a value. Source: runs of kubeadm, in tests/validate. */
 #define _GNU_SOURCE
 #include "kubeadm/values.h"
 
@@ -9,6 +9,7 @@
 
 #include "base/mask.h"
 #include "base/pattern.h"
+#include "kubeadm/releases_rules.h"
 
 #define DIGITS "0123456789"
 #define LOWER DIGITS "abcdefghijklmnopqrstuvwxyz"
@@ -168,6 +169,15 @@ static bool is_endpoint(const char *text)
 	return (!port || !*port || is_port(port)) && (bits_of(name) || is_domain(name));
 }
 
+/* Returns the host and port of what follows "://". The caller frees it. */
+static char *copy_host(const char *rest)
+{
+	size_t len = strcspn(rest, "/?#");
+	const char *user_end = memrchr(rest, '@', len), *host = user_end ? user_end + 1 : rest;
+
+	return MUST(strndup(host, len - (size_t)(host - rest)));
+}
+
 static bool is_url(const char *text)
 {
 	size_t scheme = strspn(text, ALNUM "+-.");
@@ -176,11 +186,20 @@ static bool is_url(const char *text)
 		return false;
 	if (strncmp(text + scheme, "://", 3) != 0)
 		return true;
-	auto_free char *all = MUST(strndup(text + scheme + 3, strcspn(text + scheme + 3, "/?#")));
-	const char *host = strrchr(all, '@') ? strrchr(all, '@') + 1 : all,
-		   *port = strrchr(strchr(host, ']') ? strchr(host, ']') : host, ':');
+	auto_free char *host = copy_host(text + scheme + 3);
+	const char *port = strrchr(strchr(host, ']') ? strchr(host, ']') : host, ':');
 
 	return !strpbrk(host, " {}|\\^`") && (!port || consists_of(port + 1, DIGITS));
+}
+
+/* As in two URLs with a comma between, or in an IPv6 address without brackets. */
+static bool has_colon_in_host(const char *text)
+{
+	if (strncasecmp(text, "http://", 7) != 0 && strncasecmp(text, "https://", 8) != 0)
+		return false;
+	auto_free char *host = copy_host(strchr(text, ':') + 3);
+
+	return *host != '[' && strchr(host, ':') != strrchr(host, ':');
 }
 
 static bool is_path(const char *text)
@@ -357,9 +376,17 @@ void kubeadm_check_value(const struct kubeadm_config *c, enum kubeadm_rule rule,
 	const char *text = yaml_is_null(n) ? "" : n->value, *use = rules[rule].use;
 	enum kubeadm_weight weight = rules[rule].weight < at_most ? rules[rule].weight : at_most;
 
-	if (!use || (n->key && !*text) || /* kubeadm then uses its default */
-	    (rules[rule].ok ? rules[rule].ok(text) : is_listed(text, use)))
+	if (!use || (n->key && !*text)) /* kubeadm then uses its default */
 		return;
+	if (rules[rule].ok ? rules[rule].ok(text) : is_listed(text, use)) {
+		if ((rule == RULE_URL || rule == RULE_FILE_OR_HTTPS) && has_colon_in_host(text))
+			kubeadm_find(
+				c, kubeadm_weigh_rule(c, RELEASES_REFUSES_COLONS), n,
+				"since 1.%d, kubeadm refuses a URL with ':' in its host; write one "
+				"URL per value, and put an IPv6 address in brackets",
+				releases_first_with_rule(RELEASES_REFUSES_COLONS));
+		return;
+	}
 	auto_free char *masked = MUST(strndup(text, TEXT_MAX));
 
 	mask_secrets(masked);

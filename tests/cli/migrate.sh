@@ -168,7 +168,8 @@ fails 3 'hactl: standard input: the file is empty; '\''hactl config init'\'' pri
 sed '/^apiVersion/d' old.yaml >nameless.yaml
 hactl config validate nameless.yaml 2>said && die "no apiVersion, but valid"
 grep -q '^hactl: nameless.yaml:1:1: the document has no field .apiVersion.; add it$' said || die "taken for hactl.yaml: $(cat said)"
-hactl config validate old.yaml want.yaml 2>said || die "valid files: $(cat said)"
+sed s/v1.31.0/v1.20.2/ old.yaml >early.yaml
+hactl config validate early.yaml want.yaml 2>said || die "valid files: $(cat said)"
 status=0
 hactl config validate want.yaml broken.yaml 2>said || status=$?
 [ $status = 3 ] && grep -q '^hactl: broken.yaml:1:1: ' said || die "validate: $status, $(cat said)"

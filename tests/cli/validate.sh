@@ -15,28 +15,55 @@ says() { # says STATUS REGEX... -- ARGUMENT...
 }
 
 # ---- the recorded verdicts
-mkdir cases
-for list in "$tests"/validate/*.txt; do
-	group=${list##*/}
-	while IFS= read -r line; do
-		case $line in
-		'=== '*) name=${line#=== } && file=cases/${group%.txt}-${name%:*} && echo "$file ${name#*: }" >>verdicts ;;
-		*) printf '%b\n' "$line" >>"$file" ;;
-		esac
-	done <"$list"
-done
-[ "$(wc -l <verdicts)" -ge 350 ] || die "only $(wc -l <verdicts) documents"
+unpack() { # MINOR: writes the documents for that release to cases/, and their verdicts to 'sorted'
+	rm -rf cases verdicts && mkdir cases
+	for list in "$tests"/validate/*.txt; do
+		group=${list##*/}
+		sed "/^=== /!{s/v1\.35\./v1.$(($1 + 1))./; t
+			s/v1\.33\./v1.$(($1 - 1))./; t
+			s/1\.34/1.$1/g; }" "$list" | while IFS= read -r line; do
+			case $line in
+			'=== '*)
+				name=${line#=== } && file=cases/${group%.txt}-${name%:*} verdict=${name#*: }
+				case $verdict in *since*) [ "$1" -lt "${verdict##*.}" ] || verdict=${verdict#*, } ;; esac
+				echo "$file ${verdict%%[, ]*}" >>verdicts
+				;;
+			*) printf '%b\n' "$line" >>"$file" ;;
+			esac
+		done
+	done
+	[ "$(wc -l <verdicts)" -ge 400 ] || die "only $(wc -l <verdicts) documents"
+	sort verdicts >sorted
+}
 differing() {
 	hactl config validate -o json "$@" cases/* >all.json || :
 	jq -r '.files[] | "\(.file) \(if .valid then "taken" else "refused" end)"' all.json | sort | comm -13 - sorted
 }
-sort verdicts >sorted
-# hactl only warns of these two fields, which a later release may have
-prints 'cases/components-kubelet-unknown refused
-cases/components-proxy-removed refused' differing --kubeadm none
-jq -e '.findings | map(select(.file != "cases/files-only-comment")) | all(.line > 0 and .column > 0 and .fix != "")' all.json >/dev/null || die 'a finding has no place'
-! grep -i -e 0123456789abcdef -e abc.def all.json || die 'a token is shown'
-if [ -n "${KUBEADM:-}" ]; then prints '' differing --kubeadm "$KUBEADM"; fi
+# hactl only warns of what another kubeadm may take: a field of a later release, or a file that names no release.
+only_doubted() { # MINOR
+	{
+		echo components-kubelet-unknown components-proxy-removed
+		[ "$1" -ge 35 ] || echo cluster-etcd-http cluster-etcd-http-alone
+		[ "$1" -ge 36 ] || echo components-kubelet-curves components-kubelet-curves-by-name components-kubelet-curves-no-list \
+			components-kubelet-reservation components-kubelet-reservation-bool
+		[ "$1" -ge 36 ] || echo other-upgrade-before-cluster # these check its fields only beside another document
+		[ "$1" -ge 37 ] || echo components-kubelet-sysctls components-kubelet-sysctls-number
+		[ "$1" -lt 36 ] || echo other-upgrade-typo other-upgrade-relative-patches other-upgrade-odd-policy
+		[ "$1" -lt 37 ] || echo cluster-earlier-api-no-version
+	} | xargs printf 'cases/%s refused\n' | sort
+}
+for minor in 37 36 35 34; do
+	unpack $minor
+	prints "$(only_doubted $minor)" differing --kubeadm none
+	jq -r '.findings[].file' all.json >found
+	! only_doubted $minor | cut -d ' ' -f 1 | grep -vxFf found || die "1.$minor: no warning"
+	jq -e '.findings | map(select(.file != "cases/files-only-comment")) | all(.line > 0 and .column > 0 and .fix != "")' all.json >/dev/null || die 'a finding has no place'
+	! grep -i -e 0123456789abcdef -e abc.def all.json || die 'a token is shown'
+	case $("${KUBEADM:-true}" version -o short) in
+	v1.37.*) [ $minor != 37 ] || prints 'cases/cluster-earlier-api-no-version refused' differing --kubeadm "$KUBEADM" ;; # it is not asked
+	"v1.$minor."*) prints '' differing --kubeadm "$KUBEADM" ;;
+	esac
+done
 
 says 3 "many:4:23: controlPlaneEndpoint 'https://api.example' is not valid; use " "many:5:25: podSubnet '10.244.0.0'" \
 	"many:5:37: .*did you mean 'dnsDomain'" "many:6:18: .*absolute path" -- --kubeadm none cases/cluster-many
