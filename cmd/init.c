@@ -32,7 +32,7 @@ static int create(struct run *r, struct err *err)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
 	return steps_ready(r, err) < 0 || addons_apply_dns(r, err) < 0 || units_apply(r, err) < 0 ||
-			       verify_new_nodes(r, err) < 0 ?
+			       addons_await_dns(r, err) < 0 || verify_new_nodes(r, err) < 0 ?
 		       -1 :
 		       steps_check_absent(r, err);
 }

@@ -15,8 +15,6 @@
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "term/term.h"
-#include "units/units.h"
-#include "verify/verify.h"
 
 /* Leaves time to run the printed command by hand on another machine. */
 #define PRINTED_TTL_S (2 * 3600)
@@ -155,7 +153,7 @@ static int join(struct run *r, struct err *err)
 	    (w->opts->control_plane &&
 	     (round_aim_kubelets(r, err) < 0 || hosted_place(r, err) < 0)))
 		return -1;
-	return verify_new_nodes_beside(r, units_apply, err) < 0 ? -1 : steps_check_absent(r, err);
+	return steps_finish(r, err) < 0 ? -1 : steps_check_absent(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)

@@ -281,7 +281,7 @@ char *addons_name_without_dns(const struct run *r, const struct strs *nodes, con
 static int look_pods(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	struct clock_poll poll = run_poll(r, r->inv->timeouts.ready_ms, 1000);
+	struct clock_poll poll = run_poll(r, r->inv->timeouts.ready_ms, 300);
 	auto_json json_t *down = live_list_down(r, err);
 	auto_free char *names = NULL;
 
@@ -392,6 +392,20 @@ bool addons_misses_cache(struct kube *k)
 	       strcmp(json_find_text(service, "spec.trafficDistribution"), "PreferSameNode") != 0;
 }
 
+/* Addons may need DNS. */
+static bool waits_later(const struct run *r)
+{
+	const struct node *seed = r->now->seed;
+
+	return seed && seed->is_new && seed->inv->control_plane && !r->inv->naddons &&
+	       r->inv->failover.local_dns == INV_ON;
+}
+
+int addons_await_dns(struct run *r, struct err *err)
+{
+	return waits_later(r) && addons_has_dns(r->now->api) ? await_pods(&r->all, err) : 0;
+}
+
 int addons_apply_dns(struct run *r, struct err *err)
 {
 	struct work w = { .wish = r->inv->failover.local_dns };
@@ -404,5 +418,5 @@ int addons_apply_dns(struct run *r, struct err *err)
 		run_warn(&r->all, "failover.localDNS: %s", w.obstacle);
 	else if (w.wish == INV_ON && r->now->api && addons_misses_cache(r->now->api))
 		run_warn(&r->all, "failover.localDNS: " ADDONS_DNS_CACHE "; " ADDONS_DNS_CACHE_FIX);
-	return w.has_changed && w.wish != INV_OFF ? await_pods(&r->all, err) : 0;
+	return w.has_changed && w.wish != INV_OFF && !waits_later(r) ? await_pods(&r->all, err) : 0;
 }

@@ -16,8 +16,10 @@
 
 /* Returns 1 if the cluster has the DaemonSet, 0 if not, and -1 if the API does not tell. */
 int addons_has_dns(struct kube *k);
-/* Follows hactl.yaml, and waits for the pods. */
+/* Follows hactl.yaml, and waits for the pods. In a new cluster without addons, it leaves the wait
+ * to addons_await_dns(). */
 int addons_apply_dns(struct run *r, struct err *err);
+int addons_await_dns(struct run *r, struct err *err) MUST_CHECK;
 /* Repairs it in a cluster that has it, whatever hactl.yaml has. */
 int addons_keep_dns(struct run *r, struct err *err);
 /* The same within another step, after kubeadm has replaced CoreDNS. Only warns of a failure. */

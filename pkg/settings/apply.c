@@ -8,8 +8,6 @@
 #include "settings/parts.h"
 #include "steps/outfit.h"
 #include "steps/steps.h"
-#include "units/units.h"
-#include "verify/verify.h"
 #include "yaml/json.h"
 
 static bool is_member_plane(const struct node *n)
@@ -363,8 +361,7 @@ static int record_choices(struct run *r, struct err *err)
 int settings_apply(struct run *r, struct err *err)
 {
 	static run_recipe *const all[] = {
-		steps_prepare,    reconfigure,        record_choices, units_apply,
-		verify_new_nodes, steps_check_absent, NULL,
+		steps_prepare, reconfigure, record_choices, steps_finish, steps_check_absent, NULL,
 	};
 	int rc;
 

@@ -1,6 +1,7 @@
 /* The whole way from machines to a cluster. */
 #include "steps/steps.h"
 
+#include "addons/dns.h"
 #include "units/units.h"
 #include "verify/verify.h"
 
@@ -20,17 +21,22 @@ int steps_nodes(struct run *r, struct err *err)
 	return run_list(r, r->now->ops->nodes, err);
 }
 
-static int finish_and_test(struct run *r, struct err *err)
+static int finish_nodes(struct run *r, struct err *err)
 {
-	return verify_new_nodes_beside(r, units_apply, err);
+	return units_apply(r, err) < 0 ? -1 : addons_await_dns(r, err);
+}
+
+int steps_finish(struct run *r, struct err *err)
+{
+	return verify_new_nodes_beside(r, finish_nodes, err);
 }
 
 int steps_apply(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = {
-		steps_prepare,   steps_endpoint,     steps_nodes, steps_settings,
-		finish_and_test, steps_check_absent, NULL
-	};
+	static run_recipe *const all[] = { steps_prepare, steps_endpoint,
+					   steps_nodes,   steps_settings,
+					   steps_finish,  steps_check_absent,
+					   NULL };
 
 	return run_list(r, all, err);
 }

@@ -12,6 +12,9 @@ int steps_apply(struct run *r, struct err *err);
 /* Its parts after steps_prepare(): all that the endpoint needs, and then the nodes and addons. */
 int steps_endpoint(struct run *r, struct err *err);
 int steps_nodes(struct run *r, struct err *err);
+/* Its last part: installs hactl's units, waits for a new cluster's DNS, and tests new nodes with
+ * pods. */
+int steps_finish(struct run *r, struct err *err);
 
 /* Connects, locks the cluster, and finds every problem of every node. Before it checks them, it
  * installs missing packages (opt.install), and starts kubelets and etcd members that the cluster

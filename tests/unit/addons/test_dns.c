@@ -246,6 +246,27 @@ static void an_upgrade_keeps_it(void **state)
 	s.snapshot = NULL;
 }
 
+static int apply_dns_as_creator(struct run *r, struct err *err)
+{
+	r->now->seed->is_new = true;
+	if (addons_apply_dns(r, err) < 0)
+		return -1;
+	buf_puts(&heard, told.warned);
+	return steps_finish(r, err);
+}
+
+static void a_new_cluster_waits_for_its_pods_at_the_end(void **state)
+{
+	(void)state;
+	api.pods = POD("m1", "True") "," POD("m2", "True") "," POD("m3", "False");
+	run(apply_dns_as_creator, INV_ON);
+	assert_int_equal(heard.len, 0);
+	assert_non_null(strstr(told.warned, "CoreDNS is not ready on m3"));
+	json_decref(TAKE(api.set));
+	run(addons_apply_dns, INV_ON);
+	assert_non_null(strstr(told.warned, "CoreDNS is not ready on m3"));
+}
+
 static int forget(void **state)
 {
 	(void)state;
@@ -278,6 +299,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(apply_follows_the_field, forget),
+		cmocka_unit_test_teardown(a_new_cluster_waits_for_its_pods_at_the_end, forget),
 		cmocka_unit_test_teardown(the_last_dns_stays, forget),
 		cmocka_unit_test_teardown(a_restore_does_not_undo_an_off, forget),
 		cmocka_unit_test_teardown(obstacles_are_named, forget),
