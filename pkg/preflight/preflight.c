@@ -488,5 +488,9 @@ int preflight_check(struct run *r, bool always, struct err *err)
 	if ((r->documents || r->now->documents) &&
 	    run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)
 		return -1;
-	return run_step(&r->all, &preflight, err);
+	if (run_step(&r->all, &preflight, err) < 0)
+		return -1;
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->is_checked = true;
+	return 0;
 }

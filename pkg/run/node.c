@@ -18,8 +18,10 @@ static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 	auto_free char *sockets = buf_text("%s %s", init ? init : "", join ? join : "");
 	auto_free char *packages = strs_join(&n->inv->packages, " "),
 		       *patches = plane_clean_path(r->kubeadm.patches_dir ?: RUN_PATCHES);
-	/* An unused VIP takes 1 s, so machine_prepare() asks a new node once, at its end. */
-	bool asks_vip = run_has_vip(r) && (!n->machine || n->facts.has_kubelet_conf || r->dry_run);
+	/* An unused VIP takes 1 s, so machine_prepare() asks a new node once, at its end. After the
+	 * preflight checks, only the health check needs the answer. */
+	bool asks_vip = run_has_vip(r) && (health || !n->is_checked) &&
+			(!n->machine || n->facts.has_kubelet_conf || r->dry_run);
 	const struct facts_ask ask = {
 		.sockets = sockets,
 		.packages = packages,

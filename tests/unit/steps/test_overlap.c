@@ -85,6 +85,21 @@ static void a_dry_run_pulls_nothing(void **state)
 	assert_string_equal(buf_str(&of_node[0]), "VDN");
 }
 
+static int prepare_and_read(struct run *r, struct err *err)
+{
+	if (steps_prepare(r, err) < 0 || node_read_facts(r->nodes, false, 0, err) < 0)
+		return -1;
+	return node_read_facts(r->nodes + 1, true, 0, err);
+}
+
+static void after_the_checks_only_the_health_check_asks_for_the_vip(void **state)
+{
+	(void)state;
+	assert_int_equal(run_recipe_on(&s, prepare_and_read, &told, &why), 0);
+	assert_string_equal(buf_str(&of_node[0]), "VDPVN");
+	assert_string_equal(buf_str(&of_node[1]), "VDPVNV");
+}
+
 static bool never_signs(struct sim *sim, const char *request, struct buf *body)
 {
 	(void)sim;
@@ -142,6 +157,7 @@ int main(void)
 		TEST(a_slow_disk_is_refused),
 		TEST(a_vip_in_use_is_refused_once_the_node_has_ping),
 		TEST(a_dry_run_pulls_nothing),
+		TEST(after_the_checks_only_the_health_check_asks_for_the_vip),
 		TEST(joins_do_not_wait_for_a_new_controller_manager),
 	};
 
