@@ -1,6 +1,7 @@
 # Pulls images of a release, so that no client has to wait for the registry later.
 # In: version, repository (may be empty), socket (of the container runtime), names (a regular expression), how (list: only
-# prints what is missing; pull: prints what it leaves to kubeadm; early: pulls what it can, while kubeadm may do so, too).
+# prints what is missing; pull: prints what it leaves to kubeadm; early: pulls what it can, while kubeadm may do so, too),
+# images (if set, these instead of the release's; all are needed).
 case $how in list | pull | early) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 set -eu
 exec 3>&1
@@ -18,11 +19,12 @@ else
 fi >/dev/null
 # Begins at the other end than kubeadm, so that they do not work on the same images.
 in_order() { if [ "$how" = early ]; then tac; else cat; fi; }
-for image in $(kubeadm config images list --kubernetes-version "$version" ${repository:+--image-repository "$repository"} 2>/dev/null | grep -E "/($names):" | in_order); do
+for image in ${images:-$(kubeadm config images list --kubernetes-version "$version" ${repository:+--image-repository "$repository"} 2>/dev/null | grep -E "/($names):" | in_order)}; do
 	has "$image" >/dev/null && continue
 	[ "$how" != early ] || { pull "$image" || :; continue; }
 	# the cluster may use other ones of these, or none
-	case $image in
+	case ${images:+given:}$image in
+	given:*) needed=yes ;;
 	*/etcd:* | */pause:*) needed= ;;
 	*/kube-proxy:*) needed=$(runs kube-proxy) ;;
 	*) needed=yes ;;

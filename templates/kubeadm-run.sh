@@ -3,14 +3,13 @@
 # all), config (path), limit (seconds), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
 # external_ca (the user has provided certificates and kubeconfigs),
-# control_planes (how many nodes have one), stays_ready (the node does so if its kubelet restarts),
 # endpoint (its host).
 case $verb-$part in
 init-all | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
 *) echo "unknown verb and part '$verb $part'" >&2; exit 2 ;;
 esac
 umask 077
-dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun
+dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun plane=/var/lib/hactl/upgrade/plane
 (umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
 
 # Keep old PKI files, to restore them when the node is reset: kubeadm deletes them, and a CA may be the only copy.
@@ -23,7 +22,7 @@ if [ "$verb" = init ] || [ "$external_ca" ]; then
 fi
 # The mark is in the PKI directory, so that every 'kubeadm reset' deletes it, too.
 if [ "$verb" = upgrade ]; then
-	[ ! -e "$dir/upgrading" ] || had=upgrading
+	had=$(cat "$dir/upgrading" 2>/dev/null)
 	echo "$part $version" >"$dir/upgrading" || exit 1
 	sync -d "$dir/upgrading" 2>/dev/null
 elif [ "$part" != etcd ]; then
@@ -86,59 +85,35 @@ join() {
 	return $rc
 }
 
-# When the old pod of a new manifest has ended, a kubelet waits another 7 to 15 s. A restart skips that.
-hurry() {
-	hurried=
-	while sleep 0.5; do
-		name=$(sed -n 's#.*Mov[a-z]* new manifest to "[^"]*/\([a-z-]*\)\.yaml.*#\1#p' "$log" | tail -n 1)
-		[ "$name" != "$hurried" ] && [ -z "$(pod_pids "$name")" ] || continue
-		find_kubelet && [ "$(readlink "/proc/$own_pid/exe")" = "$(readlink -f "$(command -v kubelet)")" ] || return # a newer one was installed: not yet
-		hurried=$name
-		# The only API server hangs without its etcd, and so would its clients.
-		[ "$name-$control_planes" != etcd-1 ] || [ -z "$stays_ready" ] || pod_signal KILL kube-apiserver
-		sleep 0.5 # for the pod's sandbox to end
-		start_etcd_alone || [ -z "$stays_ready" ] || restart_kubelet
+# ---- An upgrade. upgrade-plane.sh has given a control plane its manifests, so kubeadm restarts nothing.
+
+# kubeadm upgrades the addons once all API servers have the same image. It reads that from their mirror pods, which lag.
+await_mirror() {
+	tag=$(sed -n '/^ *image:/{s/@.*//; s/["'\'' ]//g; s/.*:/:/p; q}' /etc/kubernetes/manifests/kube-apiserver.yaml)
+	for _ in $(seq 240); do
+		! as_kubelet "namespaces/kube-system/pods/kube-apiserver-$node" | grep -qF "$tag" || return 0
+		sleep 0.5
+	done
+	echo "error: the API does not list the node's new API server; check 'journalctl -u kubelet'"
+	return 1
+}
+run_upgrade() { with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@" --etcd-upgrade=false; }
+upgrade() {
+	[ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! command -v curl >/dev/null || await_mirror || return
+	run_upgrade "$@" && return
+	rc=$?
+	grep -q 'ERROR CreateJob' "$log" || return $rc # its test pod has 15 s to start
+	run_upgrade "$@"
+}
+# The key goes first, as in settings-change.sh.
+place_later_certificates() {
+	[ ! -d "$plane/later" ] || find "$plane/later" -type f -printf '/%P\n' | sort -r | while IFS= read -r file; do
+		file_replace "$plane/later$file" "$file" || exit
 	done
 }
 
-# kubeadm restarts etcd first. Its API server would stay in the Service kubernetes, where requests hang, and could not leave it
-# later. So it ends before, while the kubelet is paused. The timer limits each pause, also if the job is killed.
-# Fails if kubeadm announces no pod within 2 s.
-end_api_server() (
-	systemd-run -q --collect --unit "hactl-pause-$1" --on-active 7s --timer-property AccuracySec=1s sh -c "kill -s CONT $own_pid || :" || exit 0
-	trap 'kill -s CONT "$own_pid"; systemctl stop "hactl-pause-$1.timer" 2>/dev/null' EXIT
-	kill -s STOP "$own_pid" || exit 0
-	for try in $(seq 20); do ! announced || break; sleep 0.1; done
-	announced || exit
-	sleep 0.05 # for kubeadm to compare the manifests
-	! grep -q 'Preparing for "etcd"' "$log" || grep -qi 'manifests of etcd are equal, skipping' "$log" || pod_end TERM kube-apiserver || :
-)
-announced() { grep -qE 'Preparing for|Mov[a-z]* new manifest' "$log"; }
-# The kubelet must pause before etcd's manifest moves. After its announcement, kubeadm only renews etcd's certificates, which
-# leaves no time with ECDSA keys or an external CA. So the pause begins before it copies etcd's data, and again if that takes long.
-precede_etcd() {
-	[ "$control_planes" != 1 ] && [ -f /etc/kubernetes/manifests/etcd.yaml ] && find_kubelet || return
-	until announced || grep -q Pod-hosted "$log"; do sleep 0.02; done
-	! end_api_server early || return 0
-	until announced; do sleep 0.02; done
-	end_api_server late
-}
-upgrade() {
-	(precede_etcd; hurry; while sleep 5; do :; done) & # keeps its process ID until it is killed
-	with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@"
-	rc=$?
-	# its test pod has 15 s to start, and etcd may rename a file while it is copied
-	if [ $rc != 0 ] && grep -qE 'ERROR CreateJob|failed to back up etcd data' "$log"; then
-		! grep -q 'failed to back up' "$log" || rm -rf "$(ls -dt /etc/kubernetes/tmp/kubeadm-backup-etcd-* | head -n 1)"
-		with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@"
-		rc=$?
-	fi
-	kill $!
-	return $rc
-}
-
 # On the last control-plane node, kubeadm replaces CoreDNS and kube-proxy at once. A kube-proxy that restarts then misses that
-# the pods of CoreDNS end. From 1.32 on, each has a phase. A rollout that takes long does not hold up the upgrade.
+# the pods of CoreDNS end. From 1.32 on, each has a phase. hactl's last checks judge a rollout that takes long.
 in_system() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl -n kube-system "$@" 2>/dev/null; }
 images_of() { in_system get --request-timeout 10s "$1" -o 'jsonpath={..image}'; }
 await_rollout() { [ "$(images_of "$1")" != "$2" ] && in_system rollout status --timeout 90s "$1"; }
@@ -151,7 +126,9 @@ upgrade_node() {
 	dns_image=$(images_of deployment/coredns)
 	upgrade node --skip-phases addon/kube-proxy "$@" || return
 	! await_rollout deployment/coredns "$dns_image" || sleep 2 # for kube-proxy to see the last change
-	in_time kubeadm upgrade node phase addon kube-proxy || return
+	set --
+	[ ! -d "$patches" ] || ! kubeadm upgrade node phase addon kube-proxy --help | grep -qe --patches || set -- --patches="$patches"
+	in_time kubeadm upgrade node phase addon kube-proxy "$@" || return
 	await_rollout daemonset/kube-proxy "$proxy_image" || :
 }
 
@@ -209,10 +186,9 @@ add_bridge "$pki/apiserver.crt"
 # If kubeadm failed in its own checks, it left nothing, so clean up here, too.
 if [ "$verb" = upgrade ]; then
 	if [ $rc = 0 ]; then
-		rm -f "$dir/upgrading"
-		ls -dt /etc/kubernetes/tmp/kubeadm-backup-etcd-* 2>/dev/null | tail -n +2 | xargs -r rm -rf # copies of all its data
-	elif [ -z "$had" ] && ! grep -qE '^\[(upgrade/staticpods|kubelet-start)\]' "$log"; then
-		rm -f "$dir/upgrading"
+		place_later_certificates && rm -rf "$plane" "$dir/upgrading" || rc=1
+	elif ! grep -qE '^\[(upgrade/staticpods|kubelet-start)\]' "$log"; then
+		if [ "$had" ]; then echo "$had" >"$dir/upgrading"; else rm -f "$dir/upgrading"; fi
 	fi
 elif [ $rc = 0 ]; then
 	[ "$part" = prepare ] || rm -rf "$begun" "$dir/conf-before"

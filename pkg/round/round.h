@@ -19,6 +19,7 @@ struct round {
 	run_pick *stops_managers; /* those of them that restart ROUND_MANAGERS; or NULL */
 	/* Each node that has changed must pass the proof, also in the next rounds; or NULL. */
 	const struct proof_change *proves;
+	struct proof *proof;   /* that the work asks, too; NULL: the round has its own */
 	enum steps_pods pods;  /* that do not become ready again */
 	run_work *finished;    /* once the node is back and has passed opt.check; or NULL */
 	bool restarts_nothing; /* so leases and pods stay where they are */

@@ -9,12 +9,13 @@
 #include "run/script.h"
 #include "settings/parts.h"
 #include "steps/outfit.h"
+#include "tmpl/tmpl.h"
 
 #define STAGED "/var/lib/hactl/settings/new/"
 #define BROKEN_MS 20000 /* for a kubelet that did not work before */
 #define PROOF_MS 90000 /* an API server of 1.20 looks for a new certificate once a minute */
 
-/* Exit statuses of templates/settings/settings-change.sh. */
+/* Exit statuses of templates/lib/swap.sh. */
 enum { REFUSED = 2, RESTORED = 3 };
 
 enum plane_part settings_part_of(const char *key)
@@ -205,6 +206,7 @@ static int run_job(struct node *n, const struct settings_work *w, struct remote_
 	settings_of(n)->is_outdated = n->stale = true;
 	if (w && stage(n, w, &function, err) < 0)
 		return -1;
+	buf_puts(&function, tmpl_text("swap.sh"));
 	auto_free char *script = settings_script(n, buf_str(&function), "settings-change.sh"),
 		       *written = name_parts(work->writes, false),
 		       *restarts = name_parts(work->restarts, work->restarts_kubelet),

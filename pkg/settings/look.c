@@ -7,6 +7,7 @@
 #include "plane/edits.h"
 #include "run/script.h"
 #include "settings/parts.h"
+#include "steps/kubeadm.h"
 #include "steps/outfit.h"
 #include "tmpl/tmpl.h"
 
@@ -36,33 +37,14 @@ const char *settings_cert_of(const char *key)
 	return c->name;
 }
 
-static const char *advertised(const struct node *n)
-{
-	const char *option = plane_option(&node_plane(n)->pods[PLANE_API], "advertise-address");
-
-	return option ? option : n->address;
-}
-
 void settings_write_config(const struct node *n, const json_t *settings, bool is_wanted,
 			   struct buf *out)
 {
-	const char *patches = run_patches(n, is_wanted), *socket = n->facts.cri_socket;
-	auto_free char *url = buf_text("unix://%s", socket ? socket : "/run/none.sock");
 	auto_json json_t *cluster = json_deep_copy(settings);
-	auto_json json_t *init = json_pack("{s:s, s:s, s:{s:s, s:i}, s:{s:s, s:s}}", "apiVersion",
-					   kube_text(settings, "apiVersion"), "kind",
-					   "InitConfiguration", "localAPIEndpoint",
-					   "advertiseAddress", advertised(n), "bindPort",
-					   node_plane(n)->api_port, "nodeRegistration", "name",
-					   n->name, "criSocket",
-					   socket && *socket != '/' ? socket : url);
 
-	if (patches)
-		json_object_set_new(init, "patches", json_pack("{s:s}", "directory", patches));
 	json_object_set_new(cluster, "kubernetesVersion", json_string(n->facts.control_plane));
 	json_object_del(cluster, "controlPlaneEndpoint"); /* which would go into the certificate */
-	yaml_from_json(init, out);
-	buf_puts(out, "---\n");
+	steps_render_running(n, kube_text(settings, "apiVersion"), run_patches(n, is_wanted), out);
 	plane_write_doc(cluster, PLANE_CLUSTER, out);
 }
 
@@ -76,7 +58,7 @@ char *settings_script(const struct node *n, const char *functions, const char *n
 			buf_printf(&variables, "%s ", strrchr(key, '/') + 1);
 	buf_puts(&text, "own_variables=");
 	remote_quote(&text, buf_str(&variables));
-	buf_printf(&text, "\n%s%s%s", tmpl_text("settings-render.sh"), functions, tmpl_text(name));
+	buf_printf(&text, "\n%s%s%s%s", tmpl_text("render.sh"), tmpl_text("settings-render.sh"), functions, tmpl_text(name));
 	return node_script(n, buf_str(&text));
 }
 
@@ -109,7 +91,7 @@ static bool is_own_name(const struct node *n, const struct cert *c, const char *
 	const char *subnet = node_plane(n)->service_subnet, *slash = strchr(subnet, '/');
 	auto_free char *network = MUST(strndup(subnet, strcspn(subnet, "/")));
 
-	if (!strcasecmp(name, n->name) || address_same(name, advertised(n)))
+	if (!strcasecmp(name, n->name) || address_same(name, steps_advertised(n)))
 		return true;
 	if (c != certs)
 		return plane_matches(name, "@(localhost|127.0.0.1|::1)");

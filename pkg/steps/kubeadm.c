@@ -128,10 +128,6 @@ static void hear(void *ctx, const char *line)
 		run_warn(l->node, "kubeadm is waiting; likely cause: the node's etcd member has "
 				  "not caught up with the leader; check the node's disk and the "
 				  "network, unless etcd has gigabytes of data");
-	else if (is_error(line) && strstr(line, "recover everything into the earlier state"))
-		run_warn(l->node,
-			 "kubeadm has tried to put the earlier %s back; check 'hactl status'",
-			 strstr(line, "upgrade the etcd") ? "etcd" : "control plane");
 }
 
 /* kubeadm waits for minutes, and does not print for what. */
@@ -182,7 +178,7 @@ void steps_list_ignored(const struct node *n, struct strs *out)
 }
 
 /* Of what the kubeadm file ignores, only the check of the machine is meant for upgrades, too. */
-static char *upgrade_ignores(const struct node *n)
+char *steps_upgrade_ignores(const struct node *n)
 {
 	auto_strs struct strs list = STRS_INIT, all = STRS_INIT;
 
@@ -283,8 +279,7 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 {
 	struct node *n = l->node;
 	const struct run *r = n->run;
-	auto_free char *ignored = upgrade_ignores(n),
-		       *count = buf_text("%zu", r->inv->ncontrol_plane),
+	auto_free char *ignored = steps_upgrade_ignores(n),
 		       *limit = buf_text("%d", steps_kubeadm_ms(r) / 1000 + GRACE_S),
 		       *what = buf_text("kubeadm %s", verb),
 		       *script = node_script(n, tmpl_text("kubeadm-run.sh"));
@@ -297,8 +292,6 @@ static int run_job(struct listener *l, const char *verb, const char *part, const
 		{ "ignored", ignored },
 		{ "patches", steps_patches(n) },
 		{ "external_ca", n->facts.external_ca ? "yes" : "" },
-		{ "control_planes", count },
-		{ "stays_ready", releases_get(n->facts.kubelet)->stays_ready ? "yes" : "" },
 		{ "endpoint", inventory_inside(r->inv).host ? inventory_inside(r->inv).host : "" },
 		{ NULL, NULL },
 	};

@@ -37,10 +37,18 @@ int steps_kubeadm_ms(const struct run *r);
 int steps_silence_ms(const struct run *r);
 /* Lists the kubeadm preflight checks to ignore on a node. */
 void steps_list_ignored(const struct node *n, struct strs *out);
+/* The same for an upgrade, separated by commas. The caller frees it. */
+char *steps_upgrade_ignores(const struct node *n);
 
 /* Renders the configuration with which kubeadm signs certificates. Without one, and without an API,
  * it would use defaults. Fails if the node does not have the CA's key. */
 int steps_render_signer(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
+/* Appends the InitConfiguration that describes a running control-plane node, and the line that ends
+ * that document. patches may be NULL. */
+void steps_render_running(const struct node *n, const char *api_version, const char *patches,
+			  struct buf *out);
+/* Returns the address that its API server advertises. */
+const char *steps_advertised(const struct node *n);
 /* Renders now->documents for the phases of kubeadm init on this node. */
 int steps_render_stored(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
 /* Creates a client certificate on a control-plane node, with kubeadm. 0 minutes are a year. A host

@@ -9,6 +9,7 @@
 #include "steps/kubeadm.h"
 #include "steps/outfit.h"
 #include "tmpl/tmpl.h"
+#include "yaml/json.h"
 
 static int need_ca_key(const struct node *n, struct err *err)
 {
@@ -48,6 +49,29 @@ int steps_render_stored(const struct node *n, struct buf *out, struct err *err)
 {
 	buf_reserve(out, 64 << 10);
 	return render_with(n, n->run->now->documents, out, err);
+}
+
+const char *steps_advertised(const struct node *n)
+{
+	return plane_option(&node_plane(n)->pods[PLANE_API], "advertise-address") ?: n->address;
+}
+
+void steps_render_running(const struct node *n, const char *api_version, const char *patches,
+			  struct buf *out)
+{
+	const char *socket = n->facts.cri_socket;
+	auto_free char *url = buf_text("unix://%s", socket ? socket : "/run/none.sock");
+	auto_json json_t *init = json_pack("{s:s, s:s, s:{s:s, s:i}, s:{s:s, s:s}}", "apiVersion",
+					   api_version, "kind", "InitConfiguration", "localAPIEndpoint",
+					   "advertiseAddress", steps_advertised(n), "bindPort",
+					   node_plane(n)->api_port, "nodeRegistration", "name",
+					   n->name, "criSocket",
+					   socket && *socket != '/' ? socket : url);
+
+	if (patches)
+		json_object_set_new(init, "patches", json_pack("{s:s}", "directory", patches));
+	yaml_from_json(init, out);
+	buf_puts(out, "---\n");
 }
 
 /* Without an API, only the user's file has the certificates' lifetime. It counts if it fits. */

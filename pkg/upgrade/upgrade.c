@@ -18,116 +18,14 @@
 #include "run/connect.h"
 #include "run/lock.h"
 #include "snapshot/snapshot.h"
-#include "steps/kubeadm.h"
 #include "defaults/defaults.h"
 #include "units/units.h"
-#include "steps/repair.h"
 #include "steps/security.h"
 #include "steps/steps.h"
-#include "tmpl/tmpl.h"
+#include "upgrade/plane.h"
 #include "upgrade/upgrade.h"
 
 #define INSTALLS 4 /* nodes at a time */
-
-/* ---- the control plane ---- */
-
-/* Returns 1 if kubeadm upgrade apply has finished on some node: then the cluster has the new
- * settings. */
-static int is_applied(struct node *n, struct err *err)
-{
-	struct run *r = n->run;
-	struct kubeadm_facts f;
-	int rc;
-
-	pthread_mutex_lock(&r->lock);
-	rc = cluster_read_documents(r, err);
-	kubeadm_facts(r->now->documents, &f);
-	rc = rc < 0 ? -1 : upgrade_is_at(f.kubernetes_version, r);
-	pthread_mutex_unlock(&r->lock);
-	return rc;
-}
-
-static int check_control_plane(struct node *n, struct err *err)
-{
-	int applied = node_facts(n, err) < 0 ? -1 : is_applied(n, err);
-
-	if (applied < 0)
-		return -1;
-	return run_done_if(applied && upgrade_has_control_plane(n), "its pods are %s%s",
-			   n->facts.control_plane,
-			   applied ? "" : ", and kubeadm-config has the earlier version");
-}
-
-static int upgrade_control_plane(struct node *n, struct err *err)
-{
-	int applied = is_applied(n, err);
-	bool again = !strncmp(n->facts.upgrading, "apply", 5);
-
-	/* a drain may have ended one since the plan */
-	if (applied < 0 || upgrade_check_webhooks(n->run, err) < 0)
-		return -1;
-	if (steps_run_kubeadm(n, "upgrade", "upgrade", applied && !again ? "node" : "apply", NULL,
-			      err) < 0)
-		return -1;
-	addons_mend_dns(n->run);
-	return 0;
-}
-
-static int do_control_plane(struct node *n, struct err *err)
-{
-	static const struct step step = {
-		.name = "upgrade",
-		.doing = "upgrading the control plane",
-		.action = "upgrade the control plane",
-		.done = "upgraded the control plane",
-		.check = check_control_plane,
-		.apply = upgrade_control_plane,
-	};
-
-	return n->inv->control_plane ? run_step(n, &step, err) : 0;
-}
-
-/* ---- what an interrupted upgrade left ---- */
-
-bool upgrade_was_interrupted(const struct node *n)
-{
-	return n->remote && *n->facts.upgrading;
-}
-
-static int check_manifests(struct node *n, struct err *err)
-{
-	const struct facts *f = &n->facts;
-
-	if (node_facts(n, err) < 0)
-		return -1;
-	return run_done_if(!strstr(f->control_plane, "none") &&
-				   (f->has_etcd_manifest || run_plane(n->run)->external_etcd),
-			   "the node has only these manifests: %s", f->manifests);
-}
-
-/* Between two renames, kubeadm upgrade leaves a pod without its manifest. */
-static int restore_manifests(struct node *n, struct err *err)
-{
-	const struct remote_cmd cmd = { .script = tmpl_text("manifests-restore.sh") };
-
-	return remote_check(n->remote, &cmd, NULL, err);
-}
-
-static int settle(struct node *n, struct err *err)
-{
-	static const struct step manifests = {
-		.name = "manifests",
-		.doing = "restoring manifests",
-		.action = "restore manifests",
-		.done = "restored manifests of an interrupted upgrade",
-		.check = check_manifests,
-		.apply = restore_manifests,
-	};
-
-	if (steps_wait_for_kubeadm(n, err) < 0)
-		return -1;
-	return n->inv->control_plane && *n->facts.upgrading ? run_step(n, &manifests, err) : 0;
-}
 
 static int tell_absent(struct run *r)
 {
@@ -151,7 +49,8 @@ static int open_cluster(struct run *r, struct err *err)
 	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, upgrade_settle_runtime, err) < 0 ||
 	    run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
 	    begun_admit(r, WORK_REPAIR, err) < 0 ||
-	    run_each(r, upgrade_was_interrupted, 0, settle, err) < 0 || cluster_find(r, err) < 0)
+	    run_each(r, upgrade_was_interrupted, 1, upgrade_settle_plane, err) < 0 ||
+	    cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
 }
@@ -167,7 +66,7 @@ static int choose_targets(struct run *r, bool kubelets, struct err *err)
 		struct node *n = &r->nodes[i];
 
 		n->settings_upgraded = false; /* to an earlier release */
-		int todo = run_rehearse(n, do_control_plane, err);
+		int todo = run_rehearse(n, upgrade_plane, err);
 		int more = todo < 0 ? -1 :
 			   kubelets ? run_rehearse(n, upgrade_kubelets.work, err) :
 				      0;
@@ -232,13 +131,6 @@ int upgrade_has_only_nodes(struct run *r, struct err *err)
 /* Returns 1 if it paused. */
 static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 {
-	const struct round control_planes = {
-		.work = do_control_plane,
-		.finished = round_aim_kubelet,
-		.proves = &(struct proof_change){ .take_back = NULL },
-		.next = with_kubelets ? &upgrade_kubelets : NULL,
-		.overlaps = with_kubelets && upgrade_can_overlap(r),
-	};
 	int64_t since_ms = clock_ms();
 	int n = choose_targets(r, with_kubelets, err), paused;
 	int has_plane = n < 0 ? -1 : r->now->ops->is_upgraded(r, err);
@@ -265,7 +157,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (with_kubelets)
 		round_tell_window(r);
-	paused = round_each(r, &control_planes, err);
+	paused = upgrade_planes(r, with_kubelets, err);
 	if (!paused && !r->would_change)
 		tell_end(r, n, clock_ms() - since_ms);
 	return paused;
@@ -336,7 +228,8 @@ static int upgrade(struct run *r, struct err *err)
 	    begun_admit(r, WORK_UPGRADE, err) < 0)
 		return -1;
 	run_phase(r, "upgrade");
-	if (defaults_settle(r, err) < 0 || run_each(r, NULL, 0, upgrade_confirm_runtime, err) < 0 ||
+	if (run_each(r, upgrade_was_interrupted, 1, upgrade_prove_plane, err) < 0 ||
+	    defaults_settle(r, err) < 0 || run_each(r, NULL, 0, upgrade_confirm_runtime, err) < 0 ||
 	    round_resume(r, true, err) < 0 || addons_keep_dns(r, err) < 0 ||
 	    round_aim_kubelets(r, err) < 0)
 		return -1;

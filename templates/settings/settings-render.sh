@@ -1,22 +1,13 @@
 # shellcheck shell=sh disable=SC2154
-# Lets kubeadm write manifests and certificates elsewhere than it usually does.
+# Writes the manifests of other settings. Comes after lib/render.sh.
 # In: own_variables (names that the cluster's ConfigMap sets for the scheduler).
-# shellcheck disable=SC2034 # other files use these variables
-manifests=/etc/kubernetes/manifests state=/var/lib/hactl/settings timers=/etc/systemd/system/kubelet.service.d/20-hactl-timers.conf
-umask 077
-
-# kubeadm_into DIR USUAL ARGUMENT...: only this kubeadm sees DIR in the place of USUAL.
-kubeadm_into() {
-	# shellcheck disable=SC2016
-	said=$(unshare -m sh -c 'mount --bind "$1" "$2" && shift 2 && exec kubeadm init phase "$@"' sh "$@" 2>&1) && return
-	printf 'kubeadm: %s\n' "$(printf '%s\n' "$said" | grep -v '^To see the stack trace' | tail -n 1)" >&2
-	return 1
-}
+# shellcheck disable=SC2034 # other files use this variable
+state=/var/lib/hactl/settings
 
 # kubeadm passes its proxy variables on. Prints those that it gave the present pods, by the one that users edit least.
 proxies() {
 	awk -v own=" $own_variables " '$2 == "name:" && tolower($3) ~ /_proxy$/ && !index(own, " " $3 " ") {
-		name = $3; getline; sub(/^ *value: */, ""); gsub(/^["\047]|["\047]$/, ""); print name "=" $0 }' $manifests/kube-scheduler.yaml
+		name = $3; getline; sub(/^ *value: */, ""); gsub(/^["\047]|["\047]$/, ""); print name "=" $0 }' "$manifests/kube-scheduler.yaml"
 }
 
 # keep_image FILE: a newer kubeadm would choose another etcd.
@@ -32,10 +23,6 @@ render() (
 	while IFS= read -r variable; do [ -z "$variable" ] || export "${variable?}"; done <<END
 $(proxies)
 END
-	mkdir -p "$2" || exit
-	{ [ ! -f $manifests/etcd.yaml ] || kubeadm_into "$2" $manifests etcd local --config "$1"; } &
-	kubeadm_into "$2" $manifests control-plane all --config "$1"
-	status=$?
-	wait $! && [ $status = 0 ] || exit
+	write_manifests "$1" "$2" || exit
 	for file in "$2"/*.yaml; do [ ! -f "$manifests/${file##*/}" ] || keep_image "$file" || exit; done
 )

@@ -25,7 +25,11 @@ kubeadm() { :; }
 with_bridge() { echo renewed | tee "$pki/apiserver.crt" >"$pki/apiserver.key"; }
 END
 run() { # SCRIPT VARIABLE=VALUE...
-	cat "$tests/../templates/lib/files.sh" stand-ins "$tests/../templates/$1.sh" |
+	{
+		cat "$tests/../templates/lib/files.sh" stand-ins
+		[ "$1" != settings/settings-change ] || cat "$tests/../templates/lib/swap.sh"
+		cat "$tests/../templates/$1.sh"
+	} |
 		sed "s#/run/#$top/#; s#/var/lib/hactl/untested#$top/untested#; s#/etc/kubernetes#$top#g; s/^systemd-run/:/" >script
 	shift
 	status=0

@@ -82,10 +82,10 @@ upgrade apply || status=$?
 echo 0 >fails
 upgrade node || die "$(cat out)"
 [ ! -e state/upgrading ] && [ ! -e kubernetes/pki/.hactl-begun ] || die "a mark is left"
-[ "$(cat called)" = "$(printf '%s --ignore-preflight-errors=Swap\n' 'upgrade apply v1.34.3 --yes' 'upgrade node')" ] || die "$(cat called)"
+[ "$(cat called)" = "$(printf '%s --ignore-preflight-errors=Swap --etcd-upgrade=false\n' 'upgrade apply v1.34.3 --yes' 'upgrade node')" ] || die "$(cat called)"
 mkdir patches
 upgrade apply && upgrade node || die "$(cat out)"
-[ "$(grep -c -- " --patches=$work/patches$" called)" = 2 ] || die "$(cat called)"
+[ "$(grep -c -- " --patches=$work/patches " called)" = 2 ] || die "$(cat called)"
 
 # ---- the kubelet can use another API server than the one beside it
 cat >kubernetes/kubelet.conf <<'END'
@@ -100,79 +100,6 @@ uses https://10.0.0.9:6443
 grep -qx '    server: https://10.0.0.9:6443' kubernetes/kubelet.conf || die "$(cat kubernetes/kubelet.conf)"
 uses ''
 cmp before kubernetes/kubelet.conf && [ ! -e state/kubelet-server ] || die "$(cat kubernetes/kubelet.conf)"
-
-# ---- during an upgrade, it starts again for each new manifest, once the old pod has ended
-export stays_ready=yes
-# the kubelet that runs is the installed one: both are readlink
-printf '#!/bin/sh\n[ "$2" = kubelet ] && echo self\n' >bin/pgrep
-chmod +x bin/pgrep
-ln -sf "$(command -v readlink)" bin/kubelet
-printf '#!/bin/sh\necho "$*" >>%s/systemctl\n' "$work" >bin/systemctl
-stand_in kubeadm "echo '[upgrade/staticpods] Moved new manifest to \"/etc/kubernetes/manifests/no-such-pod.yaml\" and backed up old manifest'" \
-	"await 'the restart' grep -q 'restart kubelet' systemctl"
-upgrade node || die "$(cat out)"
-[ "$(grep -c 'restart kubelet' systemctl)" = 1 ] || die "$(cat systemctl)"
-# the only API server ends first if it has lost its etcd
-idle &
-api=$!
-in_pod $api kube-apiserver
-sed -i s/no-such-pod/etcd/ bin/kubeadm
-: >systemctl
-(export control_planes=1 && upgrade node) && ended $api && grep -q 'restart kubelet' systemctl || die "$(cat out systemctl)"
-# one of several ends before its etcd, while the kubelet cannot stop that
-mkdir running && cp /bin/sleep running/kubelet && : >kubernetes/manifests/etcd.yaml
-running/kubelet 1h &
-export kubelet=$!
-servers="$servers $kubelet"
-await 'the kubelet' grep -q '(kubelet) S' /proc/$kubelet/stat
-mkfifo never
-start_api() { # it records the kubelet's state when it ends
-	rm -f kubelet-state serves
-	sh -c 'trap "cut -d \" \" -f 3 /proc/$1/stat >kubelet-state; exit" TERM; : >serves; read -r _ <>never' - $kubelet &
-	export api=$!
-	servers="$servers $api"
-	in_pod $api kube-apiserver
-	await 'the API server' test -e serves
-}
-# The script sleeps 0.2 s between its looks at a process that ends, and 0.05 s once the kubelet is paused and the pod announced.
-ends_in_time='case $1 in 0.05) await "the pause" in_state T $kubelet ;; 0.2) await "the end of the API server" is_gone $api ;; esac'
-kubeadm_time "$ends_in_time"
-start_api
-printf '#!/bin/sh\ncase $* in *MainPID*) echo %s ;; esac\n' $kubelet >bin/systemctl
-printf '#!/bin/sh\necho "$* $(grep State /proc/%s/status)" >%s/timer\n' $kubelet "$work" >bin/systemd-run && chmod +x bin/systemd-run
-replaces_etcd='echo "[upgrade/staticpods] Preparing for \"etcd\" upgrade" && : >announced
-await "the end of the API server" test -s kubelet-state
-await "the end of the pause" in_state S $kubelet'
-stand_in kubeadm "$replaces_etcd"
-(export control_planes=3 && upgrade apply) && [ "$(cat kubelet-state)" = T ] && grep -q "CONT $kubelet" timer || die "$(cat out kubelet-state timer)"
-grep -q sleeping timer || die "a kill before the timer is set would leave the kubelet paused: $(cat timer)"
-grep -q -- '--on-active [1-8]s' timer || die "the pause and a heartbeat can outlast a nodeTimeout of 12 s: $(cat timer)"
-start_api
-: >systemctl && echo "echo \"\$*\" >>$work/systemctl" >>bin/systemctl
-stand_in kubeadm "printf '[upgrade/staticpods] %s\n' 'Preparing for \"etcd\" upgrade' 'Current and new manifests of etcd are equal, skipping upgrade'" \
-	"await 'the end of the pause' grep -q 'stop .*timer' systemctl"
-(export control_planes=3 && upgrade apply) && [ ! -e kubelet-state ] && kill -0 $api || die "the API server ends although etcd stays: $(cat out)"
-# with ECDSA keys, the announcement is too late for the pause; but a long copy of etcd's data does not prolong it
-# copying TENTHS STATE: the copy lasts for so many of the script's sleeps, or until the pause ends. Then the kubelet has that state.
-copying() {
-	rm -f copies copied announced
-	kubeadm_time "$ends_in_time" '[ $1 != 0.1 ] || await "the copy" test -e copies' \
-		"[ \$(grep -cx 0.1 slept) -lt $1 ] || { : >copied && await 'the announcement' test -e announced; }"
-	stand_in kubeadm "echo '[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to version \"v1.34.3\"...'" \
-		'await "the pause" in_state T $kubelet && : >copies' \
-		'await "the end of the copy" eval "[ -e copied ] || in_state S $kubelet"' \
-		"in_state $2 $kubelet && [ ! -e kubelet-state ] || exit" "$replaces_etcd"
-	(export control_planes=3 && upgrade node) && [ "$(cat kubelet-state)" = T ]
-}
-: >systemctl
-copying 70 S || die "the kubelet pauses too late, or for too long: $(cat out)"
-grep -q 'stop hactl-pause-early.timer' systemctl || die "the first timer can end the second pause: $(cat systemctl)"
-start_api
-copying 8 T || die "the pause does not outlast a short copy: $(cat out)"
-kill $kubelet
-kubeadm_time
-rm kubernetes/manifests/etcd.yaml
-program v1.34.3 >bin/kubeadm
 
 # ---- the files in which hactl looks for edits; only a kubeadm of the same minor release can compare all
 program v1.35.0 >bin/kubeadm

@@ -380,13 +380,34 @@ static int sim_upgrade(struct sim_node *n, const char *script)
 	snprintf(s->upgrades + strlen(s->upgrades), sizeof(s->upgrades) - strlen(s->upgrades), "%s%d ", part, n->number);
 	s->applied = *part == 'a' ? release : s->applied;
 	assert_int_equal(s->applied, release);
-	n->upgraded = n->apiserver ? release : 0;
+	assert_int_equal(n->upgraded, n->apiserver ? release : 0);
 	*n->upgrading = '\0';
 	if (!s->breaks_upgrade)
 		return 0;
 	snprintf(n->upgrading, sizeof(n->upgrading), "%s %s", part, s->releases[release]);
 	s->breaks_upgrade = false;
 	return SIM_BREAKS;
+}
+
+/* What templates/upgrade-plane.sh does. */
+static int sim_swap(struct sim_node *n, const char *script)
+{
+	struct sim *s = n->sim;
+	bool undoes = strstr(script, "how='undo'"), fails = s->bad_release == n->number;
+
+	if (strstr(script, "how='resume'"))
+		return 0;
+	snprintf(s->swaps + strlen(s->swaps), sizeof(s->swaps) - strlen(s->swaps), "%s%d ", undoes ? "undo" : strstr(script, "how='etcd'") ? "etcd" : "", n->number);
+	if (undoes) {
+		assert_non_null(strstr(n->upgrading, "plane "));
+		n->upgraded--;
+		*n->upgrading = '\0';
+	} else if (strstr(script, "how='plane'") && !fails) {
+		n->upgraded = sim_release_in(s, script);
+		assert_non_null(strstr(sim_text(n, "/var/lib/hactl/upgrade/plane/new/kubeadm.yaml", &(mode_t){}), s->releases[n->upgraded]));
+		snprintf(n->upgrading, sizeof(n->upgrading), "plane %s", s->releases[n->upgraded]);
+	}
+	return fails ? 3 : 0;
 }
 
 /* The other nodes and the API answer meanwhile. */
@@ -641,6 +662,8 @@ static int sim_effect(struct sim_node *n, const char *script)
 		n->kubeadms++;
 	} else if (strstr(script, "\nheard='"))
 		n->followed++;
+	else if (has_template(script, "upgrade-plane.sh"))
+		status = sim_swap(n, script);
 	else if (strstr(script, "own=/var/lib/hactl/kubelet-server"))
 		assert_true(n->kubelet_conf);
 	else if (strstr(script, "how='install'") || has_template(script, "machine-install.sh"))

@@ -160,6 +160,8 @@ struct sim {
 	bool old_kubelets;      /* only kubeadm is of that release, the kubelets of the first */
 	int applied;            /* index in sim.releases: the cluster's settings */
 	char upgrades[64];      /* "apply2 node3 ", in their order */
+	char swaps[128];        /* "etcd2 2 undo2 ": stops of control planes, for an upgrade */
+	int bad_release;        /* the number of a node on which the new one does not start */
 	bool breaks_upgrade;    /* the next one fails when its work is done */
 	int renewals;           /* of leases by the controller manager and the scheduler */
 	bool managers_wait;     /* until a kubelet restarts */

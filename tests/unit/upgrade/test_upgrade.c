@@ -87,6 +87,7 @@ static void control_planes_come_first_and_the_leader_last(void **state)
 	begin(&s, false);
 	assert_upgrades(&s, true);
 	assert_string_equal(s.upgrades, "apply2 node3 node1 ");
+	assert_string_equal(s.swaps, "2 3 1 ");
 	assert_string_equal(s.restarted, "1 3 2 "); /* with the new kubelets */
 	assert_upgrades(&s, false);
 	sim_stop(&s);
@@ -565,10 +566,75 @@ static void a_failed_proof_stops_this_run_and_the_next(void **state)
 	sim_stop(&s);
 }
 
+static void assert_goes_back(struct sim *s, const char *cause, const char *swaps)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	assert_int_equal(run_recipe_on(s, upgrade, &told, &err), -1);
+	if (err.kind != ERR_UNHEALTHY || !strstr(err.msg, cause) || !strstr(err.msg, "restored the node, so no node has the new release"))
+		fail_msg("%s", err.msg);
+	assert_null(strstr(told.noted, "no way back"));
+	assert_string_equal(s->swaps, swaps);
+	assert_string_equal(s->upgrades, "");
+	assert_false(s->nodes[1].upgraded || *s->nodes[1].upgrading);
+}
+
+static void a_first_node_that_does_not_start_goes_back(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	s.bad_release = 2;
+	assert_goes_back(&s, "m2: ", "2 ");
+	s.bad_release = 0;
+	options.pause_after = 1;
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
+	assert_non_null(strstr(told.noted, "no way back"));
+	sim_stop(&s);
+}
+
+static bool kills; /* hactl, once the new release has started */
+
+static bool start_without_roles(struct sim *s, const char *request, struct buf *body)
+{
+	if (!s->nodes[1].upgraded || !strstr(request, "system:kube-scheduler"))
+		return false;
+	s->killed = kills;
+	buf_puts(body, "{}");
+	return true;
+}
+
+static void a_first_node_that_fails_the_proof_goes_back_also_after_a_kill(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	(void)state;
+	begin(&s, false);
+	s.asked = start_without_roles;
+	assert_goes_back(&s, "the proof 'roles' fails", "2 undo2 ");
+	*s.swaps = '\0';
+	kills = true;
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
+	assert_string_equal(s.swaps, "2 ");
+	s.killed = kills = false;
+	assert_goes_back(&s, "the proof 'roles' fails", "2 undo2 ");
+	s.asked = NULL;
+	assert_upgrades(&s, true);
+	sim_stop(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_failed_proof_stops_this_run_and_the_next),
+		cmocka_unit_test(a_first_node_that_does_not_start_goes_back),
+		cmocka_unit_test(a_first_node_that_fails_the_proof_goes_back_also_after_a_kill),
 		cmocka_unit_test(control_planes_come_first_and_the_leader_last),
 		cmocka_unit_test(the_file_with_the_old_version_is_named),
 		cmocka_unit_test(clocks_must_agree_within_minutes),

@@ -1,0 +1,136 @@
+# shellcheck shell=sh disable=SC2154
+# Gives a control plane another release in one stop. Comes after lib/swap.sh, and has its exit statuses.
+# In: how, version, is_last (no other node has the earlier release), puller (images-pull.sh) and socket. how is one of:
+#   plane: all four pods, by $new/kubeadm.yaml. With is_first, kubeadm first tries its upgrade, with ignored and patches.
+#   etcd: its image gets tag.
+#   resume: awaits or restores what a power cut has left.
+#   undo: the last one.
+# The mark stays until kubeadm has finished the upgrade; that of etcd, until it works.
+# shellcheck disable=SC2317,SC2329 # called by name
+mark=/var/lib/hactl/upgrading stage=$new/stage
+
+image_of() { sed -n '/^ *image:/{s/^ *image: *//; s/["'\'']//g; p; q}' "$1"; }
+
+# ---- before the stop
+
+# kubeadm upgrade renews a component's certificates only if it restarts it.
+renew_copies() {
+	mkdir -p "$stage/etc/kubernetes" "$stage$pki/etcd" &&
+		cp -L /etc/kubernetes/*.conf "$stage/etc/kubernetes" && cp -L "$pki"/*.crt "$pki"/*.key "$stage$pki" || return
+	[ ! -f "$etcd_pki/server.crt" ] || cp -L "$etcd_pki"/*.crt "$etcd_pki"/*.key "$stage$pki/etcd" || return
+	alpha=$(kubeadm certs --help >/dev/null 2>&1 || echo alpha) # until Kubernetes 1.19
+	# shellcheck disable=SC2016,SC2086
+	quietly unshare -m sh -c 'mount --bind "$1/etc/kubernetes" /etc/kubernetes && mount --bind "$1$2" "$2" && shift 2 && exec kubeadm "$@"' \
+		sh "$stage" "$pki" $alpha certs renew all --config "$new/kubeadm.yaml"
+}
+# Its own checks would come after the stop.
+try_kubeadm() {
+	set -- kubeadm upgrade apply "$version" --dry-run --yes --etcd-upgrade=false --certificate-renewal=false --ignore-preflight-errors="$ignored"
+	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
+	mkdir "$new/tried" && quietly env KUBEADM_UPGRADE_DRYRUN_DIR="$new/tried" timeout 120 "$@"
+}
+# kubeadm also has the logins that ctr lacks.
+pull_images() {
+	images=$(for file in "$new"/manifests/*.yaml; do image_of "$file"; done)
+	left=$(how=pull images=$images socket=$socket sh -c "$puller") || return
+	[ -z "$left" ] || [ "$how" = etcd ] || quietly kubeadm config images pull --config "$new/kubeadm.yaml"
+}
+prepare_plane() {
+	renew_copies &
+	renewing=$!
+	{ [ -z "$is_first" ] || try_kubeadm; } &
+	write_manifests "$new/kubeadm.yaml" "$new/manifests" && pull_images
+	status=$?
+	wait $! || status=1
+	wait $renewing && [ $status = 0 ]
+}
+prepare_etcd() {
+	mkdir -p "$new/manifests" && cp -p "$manifests/etcd.yaml" "$new/manifests" || return
+	image=$(image_of "$manifests/etcd.yaml" | sed 's/@.*//; s/:[^:/]*$//')
+	sed -i "0,/^\( *image:\).*/s||\1 $image:$tag|" "$new/manifests/etcd.yaml" && pull_images
+}
+
+# ---- during it
+
+# place_copy COPY FILE: without the CA's key, kubeadm has left the copy as it was.
+place_copy() { cmp -s "$stage$1" "$2" || place "stage$1" 0777 "$2"; }
+subject() { openssl x509 -noout -subject -in "$1" 2>/dev/null; }
+# place_pair COPY FILE, without suffixes. A new kubeadm may move a certificate to a group that only its upgrade binds.
+place_pair() {
+	[ -f "$2.crt" ] && ! cmp -s "$stage$1.crt" "$2.crt" || return 0
+	if [ "$(subject "$2.crt")" = "$(subject "$stage$1.crt" || [ "$1" != "$pki/apiserver-kubelet-client" ] || echo unknown)" ]; then
+		place_copy "$1.key" "$2.key" && place_copy "$1.crt" "$2.crt"
+	else
+		mkdir -p "$state/later${2%/*}" && cp -p "$stage$1.key" "$stage$1.crt" "$state/later${2%/*}"
+	fi
+}
+place_plane() {
+	cmp -s "$stage$pki/apiserver.crt" "$pki/apiserver.crt" || add_bridge "$stage$pki/apiserver.crt" || return
+	for pair in apiserver apiserver-kubelet-client apiserver-etcd-client front-proxy-client; do place_pair "$pki/$pair" "$pki/$pair" || return; done
+	for pair in server peer healthcheck-client; do place_pair "$pki/etcd/$pair" "$etcd_pki/$pair" || return; done
+	for file in /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf; do place_copy $file $file || return; done
+	# shellcheck disable=SC2046 # a list
+	place_manifests $(among etcd kube-apiserver kube-controller-manager kube-scheduler)
+}
+place_etcd() { place_manifests etcd; }
+
+# Users may have installed the next kubelet already. It must not start before all API servers have its release.
+hold_kubelet() {
+	installed=$(readlink -f "$(command -v kubelet)")
+	# shellcheck disable=SC3013 # dash and BusyBox have it
+	find_kubelet && ! [ "/proc/$own_pid/exe" -ef "$installed" ] && is_program "$installed" || return 0
+	rm -f "$state/kubelet" && cp -p "/proc/$own_pid/exe" "$state/kubelet" && mount --bind "$state/kubelet" "$installed" && held=$installed
+}
+is_program() { [ "$(head -c 4 "$1" | tail -c 3)" = ELF ]; }
+
+# ---- going back
+
+minor_of() { image_of "$1" | sed 's/@.*//; s/.*:v\{0,1\}\([0-9]*\.[0-9]*\).*/\1/'; }
+# Once all members have a new minor release, etcd converts its data. The earlier release could only lose the writes since.
+before_undo() {
+	earlier=$kept/before$(readlink -m "$manifests/etcd.yaml")
+	[ "$is_last" ] && [ -f "$earlier" ] && [ "$(minor_of "$earlier")" != "$(minor_of "$manifests/etcd.yaml")" ] || return 0
+	[ "$(pids etcd)" ] && answers etcd || return 0
+	rm "$earlier" && echo "hactl: etcd keeps release $(minor_of "$manifests/etcd.yaml"), because it has converted its data; the earlier API server works with it"
+}
+
+# ---- all of it
+
+begin() {
+	[ -z "$(files_foreign)" ] || files_forget
+	for name in $restarts; do [ ! -f "$manifests/$name.yaml" ] || echo "$name"; done >"$state/restarts" &&
+		: >"$state/trying" && sync -d "$state/restarts" "$state/trying"
+}
+# kubeadm's mark stays in any case.
+end() {
+	[ -z "$held" ] || umount -l "$held"
+	rm -rf "$new" "$state/kubelet"
+	[ ! -e "$state/trying" ] || return
+	case $(cat "$mark" 2>/dev/null) in
+	etcd\ *) rm "$mark" ;;
+	plane\ *) [ "$(files_kept | while IFS= read -r file; do file_is_earlier "$file" || echo "$file"; done)" ] || rm -rf "$state" "$mark" ;;
+	esac
+}
+held=
+trap end EXIT
+case $how in
+resume)
+	[ -e "$state/trying" ] || exit 0
+	hold_kubelet
+	await_restarts && rm "$state/trying" && exit 0
+	give_up
+	;;
+undo)
+	[ "$(files_kept)" ] || { echo "the node has no copies of its earlier files" && exit 2; }
+	hold_kubelet
+	go_back
+	;;
+plane) restarts='etcd kube-apiserver kube-controller-manager kube-scheduler' ;;
+etcd) restarts='etcd kube-apiserver' ;;
+*) echo "unknown word '$how'" && exit 2 ;;
+esac
+if [ ! -e "$mark" ]; then
+	files_forget && rm -rf "$state/later" && echo "$how $version" >"$mark" && sync -d "$mark" || exit 2
+fi
+{ "prepare_$how" && hold_kubelet && begin; } 2>"$state/errors" || { tail -n 1 "$state/errors" && exit 2; }
+swap "place_$how"
