@@ -1,4 +1,5 @@
 #include "cmd.h"
+#include "health.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
 #include "session/session.h"
@@ -40,6 +41,7 @@ static const struct cli_opt opts[] = {
 	SESSION_OPT_WINDOW,
 	SESSION_OPT_SKIP,
 	SESSION_OPT_SKIP_PROOF,
+	SESSION_OPT_SKIP_VERIFY,
 	SESSION_OPT_NEEDLESS_YES,
 	SESSION_OPT_DRY_RUN,
 	OPT_FLAG(struct upgrade_opts, run.dry_run, 0, "plan", "the same as --dry-run"),
@@ -112,9 +114,12 @@ static int upgrade(struct run *r, struct err *err)
 	r->opt.check = o->check;
 	r->opt.upgrade = o->upgrade;
 	r->opt.allows_outage = o->allow_outage;
-	if (o->upgrade.runtime && !*o->operands)
-		return upgrade_cluster(r, err);
-	return upgrade_release(r, err);
+	int rc = o->upgrade.runtime && !*o->operands ? upgrade_cluster(r, err) :
+						       upgrade_release(r, err);
+
+	if (rc < 0)
+		return -1;
+	return r->opt.upgrade.has_paused ? 0 : health_check(r, err);
 }
 
 /* Returns the number of nodes, or -1 if text is not valid. */

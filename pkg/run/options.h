@@ -21,8 +21,9 @@ struct run_upgrade {
 	const char *binaries, *images;   /* local directories to copy to the nodes; or NULL */
 	struct kit *programs, *archives; /* their files, during the upgrade */
 	bool discard_edits;              /* of manifests on the nodes */
-	bool runtime;         /* containerd gets its newest patch release, also if it fits */
-	int pause_after;      /* stop after so many nodes; 0 means never, -1 now */
+	bool runtime;    /* containerd gets its newest patch release, also if it fits */
+	int pause_after; /* stop after so many nodes; 0 means never, -1 now */
+	bool has_paused;
 	struct proof *proof;  /* during the round of the control planes */
 	const char *etcd_tag; /* during a round that changes only that */
 };

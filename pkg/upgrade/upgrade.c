@@ -24,6 +24,7 @@
 #include "steps/steps.h"
 #include "upgrade/plane.h"
 #include "upgrade/upgrade.h"
+#include "verify/verify.h"
 
 #define INSTALLS 4 /* nodes at a time */
 
@@ -210,12 +211,26 @@ static int upgrade_through(struct run *r, const char *given, struct err *err)
 	return rc;
 }
 
-/* Also on the nodes that had nothing to upgrade. */
 static int update_units(struct run *r, struct err *err)
+{
+	return defaults_record(r, err) < 0 ? -1 : units_apply(r, err);
+}
+
+static int mark_untested(struct node *n, struct err *err)
+{
+	return begun_set_untested(n, VERIFY_UPGRADED, err);
+}
+
+/* Also on the nodes that had nothing to upgrade. */
+static int finish(struct run *r, struct err *err)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		n->target = true;
-	return defaults_record(r, err) < 0 ? -1 : units_apply(r, err);
+	if (r->opt.upgrade.has_paused)
+		return update_units(r, err);
+	if (r->changed && run_each(r, NULL, 0, mark_untested, err) < 0)
+		return -1;
+	return verify_new_nodes_beside(r, update_units, err);
 }
 
 static int upgrade(struct run *r, struct err *err)
@@ -235,12 +250,13 @@ static int upgrade(struct run *r, struct err *err)
 		return -1;
 	rc = given ? upgrade_through(r, given, err) : upgrade_only_runtimes(r, err);
 	r->opt.upgrade.version = r->opt.upgrade.last = given;
+	r->opt.upgrade.has_paused = rc > 0;
 	if (rc > 0)
 		run_note(&r->all,
 			 "paused; check 'hactl status', then continue without --pause-after");
 	if (rc < 0 || round_aim_kubelets(r, err) < 0)
 		return -1;
-	return run_each(r, NULL, 0, steps_close_files, err) < 0 ? -1 : update_units(r, err);
+	return run_each(r, NULL, 0, steps_close_files, err) < 0 ? -1 : finish(r, err);
 }
 
 int upgrade_cluster(struct run *r, struct err *err)

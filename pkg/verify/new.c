@@ -9,7 +9,6 @@
 #include "verify/parts.h"
 
 #define WITNESSES 2 /* with two, a fault of one does not look like the new node's */
-#define STALL_MS 20000 /* after which a rollout may be waiting for a node that is down */
 
 static bool is_untested(const struct node *n)
 {
@@ -17,91 +16,15 @@ static bool is_untested(const struct node *n)
 	       *n->facts.untested;
 }
 
-/* ---- a changed plugin ---- */
-
 static bool has_new_plugin(const struct node *n)
 {
 	return is_untested(n) && !strcmp(n->facts.untested, "plugin");
 }
 
-static int number(const json_t *set, const char *path)
+static bool was_upgraded(const struct node *n)
 {
-	return (int)json_integer_value(json_find(set, path));
+	return is_untested(n) && !strcmp(n->facts.untested, VERIFY_UPGRADED);
 }
-
-static int note_fault(void *all, const json_t *pod, struct err *err)
-{
-	struct run *r = ((struct node *)all)->run;
-	const struct node *n = run_node(r, json_find_text(pod, "spec.nodeName"));
-	auto_free char *fault = kube_is_true(pod, "Ready") ? NULL :
-							     kube_pod_fault(r->now->api, pod, 1);
-
-	(void)err;
-	if (fault)
-		run_saw("%s: %s", n ? n->name : "a node", fault);
-	return 0;
-}
-
-static bool waits_for_dead(struct run *r, const json_t *set)
-{
-	auto_err struct err ignored = ERR_INIT;
-	auto_json json_t *down = live_list_down(r, &ignored);
-
-	return json_object_size(down) &&
-	       number(set, "status.numberUnavailable") <= (int)json_object_size(down);
-}
-
-static const json_t *find_rolling(const json_t *sets)
-{
-	const json_t *set;
-
-	JSON_EACH(set, sets)
-		if (kube_is_plugin(set) && !kube_is_rolled_out(set))
-			return set;
-	return NULL;
-}
-
-/* Its controller replaces the next pod once the last is ready. Each gets timeouts.ready. */
-static int look_rollout(struct node *all, struct err *err)
-{
-	struct run *r = all->run;
-	struct clock_poll poll = { 0 };
-	int64_t moved_ms = 0;
-	int updated = -1;
-
-	do {
-		auto_json json_t *sets = kube_list_daemons(r->now->api, err);
-		const json_t *set = find_rolling(sets);
-
-		if (!set)
-			return sets ? 0 : -1;
-		if (number(set, "status.updatedNumberScheduled") != updated) {
-			updated = number(set, "status.updatedNumberScheduled");
-			poll = run_poll(r, r->inv->timeouts.ready_ms, 1000);
-			moved_ms = clock_ms();
-		}
-		run_saw("%d of %d pods are new", updated,
-			number(set, "status.desiredNumberScheduled"));
-		if (clock_ms() < moved_ms + STALL_MS)
-			continue;
-		if (waits_for_dead(r, set)) {
-			if (updated < number(set, "status.desiredNumberScheduled"))
-				run_warn(all, "the network plugin's other pods restart only once "
-					      "all nodes "
-					      "are Ready");
-			return 0;
-		}
-		if (kube_each_pod(r->now->api, set, NULL, note_fault, all, err) < 0)
-			return -1;
-	} while (run_pause(r, &poll));
-	return err_set(
-		err, ERR_UNHEALTHY,
-		"the network plugin's rollout has stopped after %d pods; correct its settings",
-		updated);
-}
-
-STEP(await_rollout, .name = "network-plugin-rollout",
-     .doing = "waiting for the network plugin's new pods", .check = look_rollout);
 
 /* ---- the test ---- */
 
@@ -135,7 +58,9 @@ static int test(void *ctx, struct err *err)
 	struct run *r = v->run;
 
 	if (run_any(r, has_new_plugin) &&
-	    (TAKE(v->meanwhile)(r, err) < 0 || await_rollout(&r->all, err) < 0))
+	    (TAKE(v->meanwhile)(r, err) < 0 || verify_await_plugin(&r->all, err) < 0))
+		return -1;
+	if (run_any(r, was_upgraded) && verify_await_addons(&r->all, err) < 0)
 		return -1;
 	problem_forget(r);
 	if (verify_test(v, err) < 0)

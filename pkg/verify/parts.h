@@ -90,4 +90,8 @@ int verify_dns(struct verify *v, struct err *err) MUST_CHECK;
 int verify_api_link(struct verify *v, struct err *err) MUST_CHECK;
 int verify_logs(struct verify *v, struct err *err) MUST_CHECK;
 
+/* These wait until the pods have been replaced, or only nodes that are down hold that up. */
+int verify_await_plugin(struct node *all, struct err *err) MUST_CHECK;
+int verify_await_addons(struct node *all, struct err *err) MUST_CHECK;
+
 #endif

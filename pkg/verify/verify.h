@@ -21,6 +21,8 @@ int verify_api(struct run *r, const char *endpoint, int patience_ms, struct err 
 
 /* Tests the targets that are up, and adds problems without reporting them. */
 int verify_targets(struct run *r, int patience_ms, struct err *err) MUST_CHECK;
+/* With this word in the mark, the test first waits for the new kube-proxy and CoreDNS. */
+#define VERIFY_UPGRADED "upgrade"
 /* Tests the targets that have the mark BEGUN_UNTESTED, and removes it if they pass. */
 int verify_new_nodes(struct run *r, struct err *err);
 /* The same, and runs work while the pods start. Also runs it if there are none, or they fail. */

@@ -27,7 +27,7 @@ curl() { case $* in */nodes/m1) [ "$api" = serves ] ;; *) echo 200 ;; esac; }
 pod_pids() { cat runs 2>/dev/null || :; }
 pod_end() { [ "$2" != etcd ] || rm -f runs; }
 place_files() { :; }
-sleep() { clock=$((${clock:-0} + 1)) && { [ -z "${verb:-}" ] || command sleep 0.02; }; } # only kubeadm runs beside its script
+sleep() { clock=$((${clock:-0} + 1)); }
 date() { echo $((${clock:-0} / 2)); }
 sync() { :; }
 END
@@ -35,7 +35,11 @@ export PATH="$work/bin:$PATH" pki="$work/pki" state="$work/state" manifests="$wo
 
 # starts SCRIPT VARIABLE=VALUE...: prints the ports of the APIs with which the kubelet has started.
 starts() {
-	{ pods_library && cat stand-ins && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$state#; /a newer one was installed/d" "$tests/../templates/$1.sh"; } >script
+	{
+		pods_library && cat stand-ins
+		[ "$1" != settings/settings-change ] || cat "$tests/../templates/lib/swap.sh"
+		sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$state#" "$tests/../templates/$1.sh"
+	} >script
 	shift
 	: >starts && : >loaded && echo 1 >runs
 	env log=said "$@" sh script 2>&1 >said | cat >errors
@@ -48,10 +52,8 @@ for case in 'hangs:1 6443' serves:6443; do
 	prints "${case#*:}" starts pods-restart names=etcd
 	prints "${case#*:}" starts settings/settings-change how=change restarts=etcd limit=60
 	prints "${case#*:}" starts settings/settings-change how=undo limit=60
-	prints "${case#*:}" starts kubeadm-run verb=upgrade part=node limit=60 control_planes=2 stays_ready=yes
 done
 api=hangs
-prints '1 6443' starts kubeadm-run verb=upgrade part=node limit=60 control_planes=3
 prints 6443 starts pods-restart names=kube-scheduler kubelet=yes
 prints '1 6443 1 6443 6443' starts pods-restart names=etcd kubelet=yes api=broken
 grep -q 'does not run' errors || die "a kubelet that keeps ending is not reported"

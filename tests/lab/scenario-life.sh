@@ -145,7 +145,8 @@ stage_repair() {
 }
 
 with_setting() {   # with_setting API KIND LINE: rolls it out
-  printf -- '---\napiVersion: %s\nkind: %s\n%s\n' "$@" | cat "$W/kubeadm.good" - >"$LAB_RUN/kubeadm.yaml"
+  { sed "/^kind: $2$/a $3" "$W/kubeadm.good"
+    grep -qx "kind: $2" "$W/kubeadm.good" || printf -- '---\napiVersion: %s\nkind: %s\n%s\n' "$@"; } >"$LAB_RUN/kubeadm.yaml"
   hactl apply --reconfigure "${C[@]}"
 }
 stage_bad_setting() {

@@ -30,6 +30,7 @@ struct told {
 	char causes[300];       /* that were named while kubeadm waited */
 	char problem[32];       /* the code of the last one */
 	char warned[300], noted[300]; /* the last time */
+	bool is_final;                /* a note has said that there is no way back */
 };
 
 static inline void hear(void *ctx, const struct run_event *e)
@@ -42,6 +43,7 @@ static inline void hear(void *ctx, const struct run_event *e)
 		strncat(t->causes, e->text, sizeof(t->causes) - strlen(t->causes) - 1);
 	if (e->type == RUN_NOTE)
 		snprintf(t->noted, sizeof(t->noted), "%s", e->text);
+	t->is_final |= e->text && strstr(e->text, "no way back");
 	if (e->type == RUN_PROBLEM)
 		snprintf(t->problem, sizeof(t->problem), "%s", e->code);
 	if (e->type != RUN_STEP || e->state != RUN_FAILED || *t->step)

@@ -574,7 +574,7 @@ static void assert_goes_back(struct sim *s, const char *cause, const char *swaps
 	assert_int_equal(run_recipe_on(s, upgrade, &told, &err), -1);
 	if (err.kind != ERR_UNHEALTHY || !strstr(err.msg, cause) || !strstr(err.msg, "restored the node, so no node has the new release"))
 		fail_msg("%s", err.msg);
-	assert_null(strstr(told.noted, "no way back"));
+	assert_false(told.is_final);
 	assert_string_equal(s->swaps, swaps);
 	assert_string_equal(s->upgrades, "");
 	assert_false(s->nodes[1].upgraded || *s->nodes[1].upgrading);
@@ -593,7 +593,7 @@ static void a_first_node_that_does_not_start_goes_back(void **state)
 	s.bad_release = 0;
 	options.pause_after = 1;
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), 0);
-	assert_non_null(strstr(told.noted, "no way back"));
+	assert_true(told.is_final);
 	sim_stop(&s);
 }
 
