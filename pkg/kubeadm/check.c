@@ -279,7 +279,7 @@ static int check_value(struct checking *c, const struct kubeadm_field *f, const 
 static const struct kubeadm_field *same_place(struct checking *c, enum kubeadm_api api,
 					      const struct yaml_node *key)
 {
-	const struct kubeadm_field *f = kubeadm_schema(c->config, api)->kinds[c->doc->kind];
+	const struct kubeadm_field *f = kubeadm_schema(api)->kinds[c->doc->kind];
 
 	for (size_t i = 1; i < c->depth && f; i++)
 		f = kubeadm_field(f, c->path[i]->name, c->path[i]->len);
@@ -313,8 +313,7 @@ static const struct kubeadm_field *find_parent(const struct kubeadm_field *f,
 static const char *find_kind(struct checking *c, const struct yaml_node *key)
 {
 	for (enum kubeadm_kind k = INIT; c->doc && c->depth == 1 && k <= CLUSTER; k++)
-		if (kubeadm_field(kubeadm_schema(c->config, c->doc->api)->kinds[k], key->value,
-				  key->len))
+		if (kubeadm_field(kubeadm_schema(c->doc->api)->kinds[k], key->value, key->len))
 			return kubeadm_kind_name(k);
 	return NULL;
 }
@@ -473,7 +472,7 @@ int kubeadm_check(struct kubeadm_config *config, const struct kubeadm_doc *d, st
 
 	if (d->kind == UPGRADE && own_limit(&c) == KUBEADM_ADVICE)
 		c.at_most = kubeadm_weigh_upgrade(config, d->root);
-	return check_map(&c, kubeadm_schema(config, d->api)->kinds[d->kind], d->root);
+	return check_map(&c, kubeadm_schema(d->api)->kinds[d->kind], d->root);
 }
 
 /* kubeadm reads it only beside the cluster's documents. */

@@ -25,8 +25,7 @@ struct kubeadm_config {
 	struct yaml_stream *stream;
 	struct kubeadm_doc docs[KINDS]; /* in the file's order; each kind at most once */
 	size_t ndocs;
-	const char *version;                                /* see kubeadm_find_version() */
-	struct kubeadm_schema *schemas[KUBEADM_NEWEST + 1]; /* created when needed */
+	const char *version;           /* see kubeadm_find_version() */
 	struct kubeadm_report *report; /* collects all errors; if NULL, the first one ends reading
 					*/
 	/* of the report */
@@ -55,8 +54,6 @@ const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c);
  * file that this option names. */
 bool kubeadm_lacks_file(const struct kubeadm_config *c, const char *component, const char *option,
 			const char *path);
-
-const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubeadm_api api);
 
 /* Checks a document's fields against the tables. */
 int kubeadm_check(struct kubeadm_config *c, const struct kubeadm_doc *d, struct err *err)

@@ -16,13 +16,6 @@ const struct kubeadm_doc *kubeadm_doc(const struct kubeadm_config *c, enum kubea
 	return NULL;
 }
 
-const struct kubeadm_schema *kubeadm_schema(struct kubeadm_config *c, enum kubeadm_api api)
-{
-	if (!c->schemas[api])
-		c->schemas[api] = kubeadm_schema_new(api);
-	return c->schemas[api];
-}
-
 static int unknown_version(const struct yaml_stream *s, const struct yaml_node *n, struct err *err)
 {
 	const char *name = strchr(n->value, '/') + 1;
@@ -71,10 +64,10 @@ static int kind_of_other_version(struct kubeadm_config *c, const struct yaml_nod
 {
 	enum kubeadm_api other = api + 1;
 
-	while (other <= KUBEADM_NEWEST && !kubeadm_schema(c, other)->kinds[kind])
+	while (other <= KUBEADM_NEWEST && !kubeadm_schema(other)->kinds[kind])
 		other++;
 	if (other > KUBEADM_NEWEST)
-		for (other = api - 1; !kubeadm_schema(c, other)->kinds[kind];)
+		for (other = api - 1; !kubeadm_schema(other)->kinds[kind];)
 			other--;
 	return yaml_error(c->stream, n, err, "%s has no kind '%s', but %s does; use that version",
 			  kubeadm_api_name(api), n->value, kubeadm_api_name(other));
@@ -92,7 +85,7 @@ static int add_document(struct kubeadm_config *c, size_t index, const struct yam
 	d.kind = kubeadm_kind_by_name(kind->value);
 	if (d.kind == KINDS)
 		return unknown_kind(c->stream, kind, d.api, err);
-	if (!kubeadm_schema(c, d.api)->kinds[d.kind])
+	if (!kubeadm_schema(d.api)->kinds[d.kind])
 		return kind_of_other_version(c, kind, d.api, d.kind, err);
 	twice = kubeadm_doc(c, d.kind);
 	if (twice)
@@ -263,8 +256,6 @@ void kubeadm_free(struct kubeadm_config *c)
 {
 	if (!c)
 		return;
-	for (size_t i = 0; i <= KUBEADM_NEWEST; i++)
-		kubeadm_schema_free(c->schemas[i]);
 	yaml_stream_free(c->stream);
 	free(c);
 }

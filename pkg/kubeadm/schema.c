@@ -2,6 +2,7 @@
 #include "kubeadm/schema.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/near.h"
@@ -180,7 +181,7 @@ static void apply(struct kubeadm_schema *s, const struct kubeadm_change *c)
 		drop(*root, c->path);
 }
 
-struct kubeadm_schema *kubeadm_schema_new(enum kubeadm_api api)
+static struct kubeadm_schema *new_schema(enum kubeadm_api api)
 {
 	struct kubeadm_schema *s = MUST(calloc(1, sizeof(*s)));
 
@@ -190,6 +191,19 @@ struct kubeadm_schema *kubeadm_schema_new(enum kubeadm_api api)
 			apply(s, &s->table->changes[i]);
 	}
 	return s;
+}
+
+const struct kubeadm_schema *kubeadm_schema(enum kubeadm_api api)
+{
+	static struct kubeadm_schema *_Atomic schemas[KUBEADM_NEWEST + 1];
+
+	if (!schemas[api]) {
+		struct kubeadm_schema *s = new_schema(api), *none = NULL;
+
+		if (!atomic_compare_exchange_strong(&schemas[api], &none, s))
+			kubeadm_schema_free(s);
+	}
+	return schemas[api];
 }
 
 struct kubeadm_schema *kubeadm_schema_of(const struct kubeadm_component *k)

@@ -18,7 +18,8 @@ struct kubeadm_schema {
 	struct kubeadm_field *kinds[KINDS]; /* STRUCT; NULL if this version lacks the kind */
 };
 
-struct kubeadm_schema *kubeadm_schema_new(enum kubeadm_api api);
+/* Lasts as long as the process. */
+const struct kubeadm_schema *kubeadm_schema(enum kubeadm_api api);
 /* Its only kind is the first. */
 struct kubeadm_schema *kubeadm_schema_of(const struct kubeadm_component *k);
 void kubeadm_schema_free(struct kubeadm_schema *s);

@@ -117,11 +117,12 @@ int pki_base64_decode(const char *text, size_t len, struct buf *out, struct err 
 		values[(int)base64_set[i]] = (signed char)i;
 	buf_reserve(out, out->len + len / 4 * 3 + 3);
 	for (size_t i = 0; i < len; i++) {
-		int value = (int)values[(unsigned char)text[i]];
+		unsigned char c = (unsigned char)text[i];
+		int value = (int)values[c];
 
-		if (text[i] == '\n' || text[i] == '\r')
+		if (c == '\n' || c == '\r')
 			continue;
-		if (text[i] == '=' && digits + pad >= 2 && digits + pad < 4) {
+		if (c == '=' && digits + pad >= 2 && digits + pad < 4) {
 			pad++;
 			continue;
 		}
@@ -146,21 +147,11 @@ int pki_base64_decode(const char *text, size_t len, struct buf *out, struct err 
 
 void pki_base64_encode(const void *data, size_t len, struct buf *out)
 {
-	const unsigned char *p = data;
+	const size_t most = 3 << 20; /* OpenSSL counts in an int */
 
 	buf_reserve(out, out->len + (len + 2) / 3 * 4);
-	for (size_t i = 0; i < len; i += 3) {
-		size_t n = len - i < 3 ? len - i : 3;
-		unsigned bits = (unsigned)p[i] << 16;
-
-		if (n > 1)
-			bits |= (unsigned)p[i + 1] << 8;
-		if (n > 2)
-			bits |= p[i + 2];
-		char quad[4] = { base64_set[bits >> 18], base64_set[bits >> 12 & 63],
-				 n > 1 ? base64_set[bits >> 6 & 63] : '=',
-				 n > 2 ? base64_set[bits & 63] : '=' };
-
-		buf_add(out, quad, 4);
-	}
+	for (size_t i = 0; i < len; i += most)
+		out->len += (size_t)EVP_EncodeBlock((unsigned char *)out->data + out->len,
+						    (const unsigned char *)data + i,
+						    (int)(len - i < most ? len - i : most));
 }

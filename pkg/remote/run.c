@@ -161,10 +161,10 @@ int remote_timed_out(const struct remote_exec *e, struct remote_result *res, con
 
 static size_t quoted_size(const char *s)
 {
-	size_t n = 2;
+	size_t n = strlen(s) + 2;
 
-	for (; *s; s++)
-		n += *s == '\'' ? 4 : 1;
+	for (; (s = strchr(s, '\'')); s++)
+		n += 3;
 	return n;
 }
 

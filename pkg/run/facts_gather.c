@@ -94,9 +94,8 @@ static int explain_late(const struct remote_cmd *cmd, enum remote_late late, str
 /* A power cut can leave them in a file. They would hide all facts that follow. */
 static void replace_nuls(struct buf *text)
 {
-	for (size_t i = 0; i < text->len; i++)
-		if (!text->data[i])
-			text->data[i] = '?';
+	for (char *at = text->data; at && (at = memchr(at, 0, text->len - (at - text->data)));)
+		*at = '?';
 }
 
 int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f, struct err *err)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define BLOCK_LEN (64u << 10)
+#define BLOCK_LEN (8u << 10)
 
 struct arena_block {
 	struct arena_block *next;

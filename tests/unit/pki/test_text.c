@@ -78,6 +78,23 @@ static void base64_round_trips(void **state)
 	}
 }
 
+static void megabytes_of_base64_round_trip(void **state)
+{
+	const size_t len = (6 << 20) + 1;
+	auto_buf struct buf text = BUF_INIT, bytes = BUF_INIT;
+	auto_err struct err err = ERR_INIT;
+	auto_free unsigned char *data = MUST(malloc(len));
+
+	(void)state;
+	for (size_t i = 0; i < len; i++)
+		data[i] = i % 251;
+	pki_base64_encode(data, len, &text);
+	assert_int_equal(strlen(text.data), text.len);
+	assert_int_equal(pki_base64_decode(text.data, text.len, &bytes, &err), 0);
+	assert_int_equal(bytes.len, len);
+	assert_memory_equal(bytes.data, data, len);
+}
+
 static void base64_may_be_broken_into_lines(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -123,6 +140,7 @@ int main(void)
 		cmocka_unit_test(a_token_has_the_form_kubeadm_asks_for),
 		cmocka_unit_test(random_text_uses_every_character),
 		cmocka_unit_test(base64_round_trips),
+		cmocka_unit_test(megabytes_of_base64_round_trip),
 		cmocka_unit_test(base64_may_be_broken_into_lines),
 		cmocka_unit_test(damaged_base64_is_refused),
 		cmocka_unit_test(a_nul_is_not_base64),
