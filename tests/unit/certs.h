@@ -80,6 +80,13 @@ static inline struct cert cert_make(const struct cert_spec *s)
 	return c;
 }
 
+static inline struct cert cert_copy(const struct cert *c)
+{
+	if (!X509_up_ref(c->x509) || !EVP_PKEY_up_ref(c->key))
+		abort();
+	return (struct cert){ c->x509, c->key, strdup(c->cert_pem), strdup(c->key_pem), strdup(c->pub_pem) };
+}
+
 static inline void cert_release(struct cert *c)
 {
 	X509_free(c->x509);

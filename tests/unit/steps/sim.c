@@ -1127,11 +1127,12 @@ static const char *const *sim_releases_from(const char *release)
 	return at;
 }
 
-void sim_start_with(struct sim *s, const char *release)
+#define SIM_CERTS(s) \
+	{ &(s)->ca, &(s)->etcd_ca, &(s)->etcd_server, &(s)->etcd_client, &(s)->front, &(s)->sa, &(s)->api_cert, &(s)->client, \
+	  &(s)->ends_soon, &(s)->ended, &(s)->super_admin }
+
+static void sim_make_certs(struct sim *s)
 {
-	*s = (struct sim){ .releases = sim_releases_from(release), .uses_tls = getenv("HANDSHAKES") };
-	sim_running = s;
-	pthread_mutex_init(&s->lock, NULL);
 	s->ca = cert_make(&(struct cert_spec){ .cn = "kubernetes", .ca = 1, .to_s = 3650 * 86400L });
 	s->etcd_ca = cert_make(&(struct cert_spec){ .cn = "etcd-ca", .ca = 1, .to_s = 3650 * 86400L });
 	s->front = cert_make(&(struct cert_spec){ .cn = "front-proxy-ca", .ca = 1, .to_s = 3650 * 86400L });
@@ -1144,6 +1145,32 @@ void sim_start_with(struct sim *s, const char *release)
 	s->client = cert_make(&(struct cert_spec){ .cn = "kubernetes-admin", .by = &s->ca, .to_s = 365 * 86400,
 						   .org = sim_has_super_admin(s) ? "kubeadm:cluster-admins" : "system:masters" });
 	s->super_admin = cert_make(&(struct cert_spec){ .cn = "kubernetes-super-admin", .org = "system:masters", .by = &s->ca });
+}
+
+/* OpenSSL is slow, so the next cluster gets the same ones. Some last only an hour. */
+static void sim_give_certs(struct sim *s)
+{
+	static struct sim maker;
+	static time_t made;
+	struct cert *const kept[] = SIM_CERTS(&maker), *const own[] = SIM_CERTS(s);
+
+	if (maker.releases != s->releases || time(NULL) - made > 60) {
+		for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
+			cert_release(kept[i]);
+		maker.releases = s->releases;
+		made = time(NULL);
+		sim_make_certs(&maker);
+	}
+	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
+		*own[i] = cert_copy(kept[i]);
+}
+
+void sim_start_with(struct sim *s, const char *release)
+{
+	*s = (struct sim){ .releases = sim_releases_from(release), .uses_tls = getenv("HANDSHAKES") };
+	sim_running = s;
+	pthread_mutex_init(&s->lock, NULL);
+	sim_give_certs(s);
 	test_ca = s->ca; /* whom the server lets in */
 	server_start_at(&s->api, &s->api_cert, "0.0.0.0"); /* each node has an API server */
 	s->api.ctx = s;
@@ -1160,8 +1187,7 @@ void sim_start(struct sim *s)
 
 void sim_stop(struct sim *s)
 {
-	struct cert *const certs[] = { &s->ca, &s->etcd_ca, &s->etcd_server, &s->etcd_client, &s->front, &s->sa, &s->api_cert, &s->client,
-				      &s->ends_soon, &s->ended, &s->super_admin };
+	struct cert *const certs[] = SIM_CERTS(s);
 
 	sim_running = NULL;
 	memo_forget();
