@@ -29,12 +29,14 @@ UNIT_BIN := $(UNIT:%.c=$(B)/%)
 
 WARN := -Wall -Wextra -Wshadow -Wmissing-prototypes \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wundef
-# Optimizing for a sanitizer takes longer than it saves.
+# More than -Og takes longer than it saves. Undefined behavior ends in SIGILL, with a stack trace; UB_TEXT=1 says what it
+# is. These texts, and their relocation, would double the cost of starting hactl.
 ifdef SAN
-SANFLAGS := -fsanitize=address,undefined -fno-sanitize-recover -fno-omit-frame-pointer -g1 -O0
+SANFLAGS := -fsanitize=address,undefined -fno-sanitize-recover $(if $(UB_TEXT),,-fsanitize-trap=undefined) \
+	-fno-pie -no-pie -fno-omit-frame-pointer -g1 -Og
 endif
 ifdef TSAN
-SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -O0
+SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -Og
 endif
 ifndef SANFLAGS # sanitizers replace these checks
 HARDENED := -fPIE -fstack-protector-strong -fstack-clash-protection $(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
@@ -138,7 +140,8 @@ $(B)/tests/templates.c: templates/embed.sh tests/unit/tmpl/odd.cfg
 .PRECIOUS: $(B)/%.o $(B)/tests/unit/%.o
 
 # The tests that take longest start first. Under sanitizers, 12 at once starve each other.
-SLOW := $(filter %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
+SLOW := $(filter %/test_lost %/test_window,$(UNIT_BIN)) \
+	$(filter %/test_round %/test_repair %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
 	tests/cli/maintenance% %/shutdown.sh %/download.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
 # These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
@@ -149,17 +152,26 @@ READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations
 REPLAYS := $(CORPORA:tests/fuzz/corpus/%=$(B)/tests/fuzz/fuzz_%)
 REPLAYED := $(foreach name,$(notdir $(CORPORA)),'$(B)/tests/fuzz/fuzz_$(name) tests/fuzz/corpus/$(name)')
 # These never run hactl, and have no more cases with FULL=1. A sanitizer would only repeat them.
-SCRIPTS_ONLY := $(patsubst %,tests/cli/%.sh,maintenance-certificates maintenance-etcd maintenance-hosted maintenance-snapshots shutdown)
-EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) tests/each
+SCRIPTS_ONLY = $(shell grep -LP '^(?!\s*\x23).*(HACTL\b|(?<![-/.\w])hactl(?![-/.:\w])|FULL|sampled|every_nth)' $(CLI))
+EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) $(if $(TSAN),TSAN_OPTIONS=halt_on_error=1) tests/each
+
+# These use only the virtual clock. SIMULATED_DONE=1 leaves them to check-simulated.
+DONE := $(if $(SIMULATED_DONE),$(MEMOIZED))
+# These use threads: the pool, bootstraps of simulated nodes, and SSH to real servers.
+THREADED := $(addprefix $(B)/tests/unit/,run/test_run run/test_pool run/test_lock remote/test_fake remote/test_log \
+	steps/test_bootstrap steps/test_lost steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch \
+	kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way)
+slow_first = $(filter $(1),$(SLOW)) $(filter-out $(SLOW),$(1))
 
 check: $(UNIT_BIN) $(REPLAYS) $(B)/hactl
-	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SANFLAGS),$(SCRIPTS_ONLY)) $(if $(SIMULATED_DONE),$(MEMOIZED)),$(SLOW) \
-	$(filter-out $(SLOW),$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
+	$(Q)$(EACH) $(if $(SANFLAGS),5,12) $(filter-out $(REPEATED) $(if $(SANFLAGS),$(SCRIPTS_ONLY)) $(DONE), \
+	$(call slow_first,$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
 check-source: $(B)/hactl
 	$(Q)$(EACH) "$$(nproc)" $(READING)
-# These use only the virtual clock. SIMULATED_DONE=1 leaves them out of the above.
-check-simulated: $(MEMOIZED)
-	$(Q)$(EACH) "$$(nproc)" $(filter $^,$(SLOW)) $(filter-out $(SLOW),$^)
+check-simulated: $(filter $(if $(TSAN),$(THREADED),%),$(MEMOIZED))
+	$(Q)$(EACH) "$$(nproc)" $(call slow_first,$^)
+check-threaded: $(filter-out $(DONE),$(THREADED))
+	$(Q)$(EACH) 8 $(call slow_first,$^)
 
 # Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
@@ -182,21 +194,15 @@ check-sweep: $(SWEPT)
 check-san:
 	$(Q)$(MAKE) SAN=1 FULL=1 LIMIT=2400 check
 
-# Compiles the tests of check-san and check-tsan, and runs those of check-san that have no time limits.
-sanitized:
-	$(Q)$(MAKE) SAN=1 build-san/hactl $(UNIT:%.c=build-san/%)
-	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
-	$(Q)$(MAKE) SAN=1 FULL=1 LIMIT=2400 check-simulated
-
-# Runs the tests that use threads with ThreadSanitizer: the pool, bootstraps of simulated nodes, and
-# SSH to real servers.
-THREADED := run/test_run run/test_pool run/test_lock remote/test_fake remote/test_log steps/test_bootstrap steps/test_lost \
-	steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way
 check-tsan:
-	$(Q)$(MAKE) TSAN=1 $(THREADED:%=build-tsan/tests/unit/%)
-	$(Q)FULL=1 LIMIT=2400 TSAN_OPTIONS=halt_on_error=1 tests/each 8 $(THREADED:%=build-tsan/tests/unit/%)
+	$(Q)$(MAKE) TSAN=1 FULL=1 LIMIT=2400 check-threaded
 
-# Runs some of them, and tests that read outside input, under valgrind.
+# Only compiles the programs of these two.
+sanitized:
+	$(Q)$(MAKE) SAN=1 build-san/hactl $(patsubst $(B)/%,build-san/%,$(UNIT_BIN) $(REPLAYS))
+	$(Q)$(MAKE) TSAN=1 $(THREADED:$(B)/%=build-tsan/%)
+
+# Runs some tests with threads, and some that read outside input, under valgrind.
 GRINDED := run/test_run run/test_pool remote/test_run remote/test_files steps/test_bootstrap steps/test_half_joined ssh/test_exec
 check-valgrind: $(GRINDED:%=$(B)/tests/unit/%)
 	$(Q)for t in $^; do timeout 3600 valgrind -q --error-exitcode=9 --leak-check=full --show-leak-kinds=definite,indirect --trace-children=no $$t \
@@ -368,6 +374,6 @@ check-packages:
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
+.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-threaded check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(wildcard $(B)/tests/unit/*.d $(B)/tests/unit/*/*.d)

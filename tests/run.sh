@@ -20,7 +20,8 @@ trap 'exit 143' HUP INT TERM
 case $1 in */cli/*.sh | */package/*.sh) set -- sh "$@" ;; esac
 OPENSSL_CONF=$(realpath "${0%/*}/openssl.cnf")
 SSL_CERT_FILE=/dev/null # no test needs this machine's authorities, which each openssl would load
-export HACTL OPENSSL_CONF SSL_CERT_FILE
+ASAN_OPTIONS=handle_sigill=1:${ASAN_OPTIONS:-} # undefined behavior ends in SIGILL
+export HACTL OPENSSL_CONF SSL_CERT_FILE ASAN_OPTIONS
 begun=$(date +%s)
 if timeout --foreground --verbose -k 10 "${LIMIT:-900}" "$@" >"$log" 2>&1; then
 	echo "$(($(date +%s) - begun)) $name" >>"${TIMES:-/dev/null}"

@@ -17,7 +17,7 @@ sed 's/^static const struct cli_cmd .const commands.*/extern const struct cli_cm
 
 build=$(dirname "$HACTL")
 sanitize=
-! nm "$HACTL" | grep -q __asan_init || sanitize=-fsanitize=address,undefined
+! nm "$HACTL" | grep -q __asan_init || sanitize='-fsanitize=address,undefined -no-pie'
 # shellcheck disable=SC2046,SC2086 # lists of flags
 ${CC:-cc} -std=gnu23 -Wall -Wextra -Werror $sanitize -I"$top/pkg" -I"$top/cmd" -o hactl main.c hello.c \
 	$(cd "$top" && ls cmd/*.c | sed "/main\\.c/d; s|.*|$build/&|; s|c\$|o|") "$build"/*.o "$build/libhactl.a" \

@@ -90,7 +90,8 @@ done
 # ---- the node's own key, or that of any machine, shown by one that cannot sign with it
 # libssh2 1.10 loses some memory of OpenSSL's here, which sanitizers report.
 echo 'leak:libssh2.so' >leaks
-ASAN_OPTIONS=fast_unwind_on_malloc=0 LSAN_OPTIONS=suppressions=$work/leaks:print_suppressions=0
+usual=${ASAN_OPTIONS:-}
+ASAN_OPTIONS=$usual:fast_unwind_on_malloc=0 LSAN_OPTIONS=suppressions=$work/leaks:print_suppressions=0
 export ASAN_OPTIONS LSAN_OPTIONS
 for transport in libssh2 openssh; do
 	play foreign log --shows node.pub
@@ -100,7 +101,7 @@ for transport in libssh2 openssh; do
 	cp known before
 	refused "a wrong signature of a new machine, $transport" --accept-new-host-keys
 done
-unset ASAN_OPTIONS LSAN_OPTIONS
+ASAN_OPTIONS=$usual LSAN_OPTIONS=
 
 # ---- known_hosts as a crash leaves it: the lines behind the hole count
 play foreign log --methods none
