@@ -20,7 +20,7 @@
 struct restore_opts {
 	struct session_opts run;
 	const char *from, *yes_destroy;
-	bool skips_hash, skips_newest, with_hosted;
+	bool skips_hash, skips_newest, skips_release, with_hosted;
 	const char *file; /* the argument */
 };
 
@@ -29,6 +29,9 @@ static const struct cli_opt opts[] = {
 		"use the data of the etcd member on NODE, the last one that is left"),
 	OPT_FLAG(struct restore_opts, skips_newest, 0, "skip-newest-check",
 		 "use that member although another one, which does not answer, may be newer"),
+	OPT_FLAG(struct restore_opts, skips_release, 0, "skip-release-check",
+		 "also accept a snapshot that is more than one minor release older than the "
+		 "cluster"),
 	OPT_FLAG(struct restore_opts, skips_hash, 0, "skip-hash-check",
 		 "also accept a copy of etcd's member/snap/db, which has no checksum"),
 	OPT_STR(struct restore_opts, run.from, 0, "from", "DIR",
@@ -145,7 +148,7 @@ static int restore(struct run *r, struct err *err)
 		return -1;
 	const struct snapshot_source source = { copy.path ?: o->file, o->from,
 						o->file ? o->skips_hash : o->skips_newest,
-						o->with_hosted };
+						o->with_hosted, o->skips_release };
 
 	return snapshot_restore(r, &source, err) < 0 ? -1 : await_service(r, err);
 }

@@ -6,6 +6,7 @@
 # Prints 'flag NAME VALUE' for each option of the kubelet, 'kubelet LINE' and 'etcd LINE' for their files, 'patch NAME' and
 # 'patched LINE' for the patches, 'newer' if only a newer kubeadm can compare the manifests, 'unknown' if none can, 'room NEEDED
 # LEFT DIRECTORY' in MB, 'api RELEASE HOURS NAME' for each API that clients have used within HOURS and that RELEASE removes,
+# 'watched' instead of 'api' if those may all be Kubernetes' own controllers,
 # 'uncounted' if it cannot ask for those, 'moved DIRECTORY' if etcd's data is not there, and 'diff LINE' for kubeadm's diff of the whole manifests.
 
 # kubeadm writes two options itself, and the upgrade removes them from kubeadm-flags.env, but not from other files.
@@ -48,14 +49,38 @@ admin() (
 	field "$1-data" | base64 -d | grep . || cat "$(field "$1")"
 ) 2>/dev/null
 # Pipes keep the key out of arguments and off the disk.
-metrics() {
+get() {
 	admin certificate | {
 		admin key | curl -q -sf --noproxy '*' --max-time 10 --cacert "$pki/ca.crt" --cert /dev/fd/3 --key /dev/stdin \
-			"https://$address:$(option secure-port)/metrics"
+			"https://$address:$(option secure-port)/$1"
 	} 3<&0
 }
-[ -z "$address" ] || { metrics || printf '\nuncounted\n'; } |
-	sed -n '/^uncounted$/p; s/^apiserver_requested_deprecated_apis{group="\([^"]*\)",removed_release="\([0-9.]*\)",resource="\([^"]*\)",.*version="\([^"]*\)"} .*/api \2 '"$hours"' \3.\4.\1/p'
+# The garbage collector, the quotas and the namespace controller list and watch all resources, and the last one deletes
+# collections. Prints 'RELEASE RESOURCE VERSION KIND GROUP', where KIND is 'watched' if there were only such requests.
+list_deprecated() {
+	awk 'function label(name) { return match($0, "[{,]" name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "" }
+	function api() { return label("resource") " " label("version") SUBSEP label("group") }
+	/^uncounted$/
+	/^apiserver_requested_deprecated_apis[{]/ && label("removed_release") != "" { removed[api()] = label("removed_release") }
+	/^apiserver_request_total[{]/ {
+		if (label("verb") ~ /^(LIST|WATCH)$/ || label("verb") ~ /^DELETE/ && label("scope") == "namespace") watched[api()]
+		else used[api()]
+	}
+	END { for (a in removed) { split(a, part, SUBSEP); print removed[a], part[1], (a in watched) && !(a in used) ? "watched" : "api", part[2] } }' | sort
+}
+# is_preferred RESOURCE VERSION GROUP: these controllers take the first version of the group that has the resource.
+is_preferred() {
+	for served in $(get "apis/$3" | grep -o '"version": *"[^"]*"' | cut -d '"' -f 4); do
+		[ "$served" != "$2" ] || return 0
+		! get "apis/$3/$served" | grep -q "\"name\": *\"$1\"" || break
+	done
+	return 1
+}
+[ -z "$address" ] || { get metrics || printf '\nuncounted\n'; } | list_deprecated | while read -r release resource api_version kind group; do
+	[ "$release" != uncounted ] || { echo uncounted && continue; }
+	[ "$kind" = api ] || is_preferred "$resource" "$api_version" "$group" || kind=api
+	echo "$kind $release $hours $resource.$api_version.$group"
+done
 
 [ -n "$version" ] || exit 0
 

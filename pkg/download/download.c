@@ -195,6 +195,7 @@ static void release(struct download *d)
 	kit_free(d->earlier);
 	strs_release(&d->images);
 	strs_release(&d->of_control_plane);
+	free(d->etcd_patch);
 	free(d->top);
 	free(d->work);
 }

@@ -9,6 +9,7 @@
 #include "defaults/defaults.h"
 #include "download/parts.h"
 #include "kit/fetch.h"
+#include "kubeadm/releases.h"
 #include "pki/pki.h"
 #include "render/render.h"
 #include "run/send.h"
@@ -55,6 +56,21 @@ static bool may_get_policies(const struct run *r)
 					    !strcmp(r->inv->plugin.name ?: "", "flannel"));
 }
 
+/* An upgrade to this release may give etcd a patch release of its old minor one first. */
+static void add_etcd_patch(struct download *d, const char *image)
+{
+	const char *at = strstr(image, "/etcd:"),
+		   *tag = at ? releases_etcd_on_the_way(d->order.version, at + 6) : NULL;
+
+	if (!tag || d->run->hosts)
+		return;
+	auto_free char *patch = buf_text("%.*s/etcd:%s", (int)(at - image), image, tag);
+
+	add_image(d, patch);
+	free(d->etcd_patch);
+	d->etcd_patch = kit_image_name(patch);
+}
+
 int download_list_images(struct download *d, struct err *err)
 {
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
@@ -72,8 +88,10 @@ int download_list_images(struct download *d, struct err *err)
 			 vars, &res, err) < 0)
 		return err_wrap(err, "kubeadm cannot list its images");
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
-		if (*line)
+		if (*line) {
 			add_image(d, line);
+			add_etcd_patch(d, line);
+		}
 	if (may_get_policies(d->run))
 		add_image(d, ADDONS_POLICIES_IMAGE);
 	if (d->run->hosts)
@@ -185,12 +203,20 @@ static int keep_image(struct download *d, const char *image, struct err *err)
 /* A mirror may have only the images that a cluster cannot do without. */
 static int do_without(struct download *d, const char *image, struct err *err)
 {
-	if (strcmp(image, ADDONS_POLICIES_IMAGE) != 0 || run_stopped(d->run))
+	bool is_patch = !strcmp(image, d->etcd_patch ?: "");
+
+	if ((!is_patch && strcmp(image, ADDONS_POLICIES_IMAGE) != 0) || run_stopped(d->run))
 		return -1;
 	auto_free char *why = strs_copy(err->msg);
 
 	err_clear(err);
-	return defaults_leave_out(d->run, ADDONS_POLICIES, why, err);
+	if (!is_patch)
+		return defaults_leave_out(d->run, ADDONS_POLICIES, why, err);
+	run_warn(&d->run->all,
+		 "%s; a new cluster does not need it, but an upgrade from the minor release before "
+		 "stops without it",
+		 why);
+	return 0;
 }
 
 int download_images(struct download *d, struct err *err)

@@ -19,6 +19,7 @@ struct download {
 	struct kit *kit, *earlier;  /* NULL if nothing is kept; the latter also without an index */
 	struct strs images;         /* as the cluster names them */
 	struct strs of_control_plane; /* those of them that workers do not need */
+	char *etcd_patch;             /* the one that only an upgrade needs; or NULL */
 	int fetched;                  /* files */
 };
 

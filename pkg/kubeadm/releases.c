@@ -364,23 +364,6 @@ bool releases_allows_runtime(const char *version, const char *runtime)
 	       strverscmp(has, releases_needed_containerd(version)) >= 0;
 }
 
-bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix)
-{
-	static const struct {
-		int minor, patch;
-	} fixed[] = {
-		[RELEASES_ETCD_LEARNERS] = { 5, 24 },
-		[RELEASES_ETCD_REMOVED] = { 5, 26 },
-		[RELEASES_ETCD_3_6] = { 5, 32 },
-		[RELEASES_ETCD_3_7] = { 6, 11 },
-	};
-	int minor, patch, next;
-
-	return sscanf(releases_get(version)->etcd, "3.%d", &next) == 1 &&
-	       sscanf(etcd, "3.%d.%d", &minor, &patch) == 2 && minor < next &&
-	       minor == fixed[fix].minor && patch < fixed[fix].patch;
-}
-
 /* Returns -1 if the text is not a version of etcd 3. */
 static int etcd_minor(const char *text)
 {
@@ -409,6 +392,23 @@ const char *releases_etcd_patch(const char *etcd)
 	return etcd_is_before(etcd, 5, 32) ? "3.5.32-0" :
 	       etcd_is_before(etcd, 6, 11) ? "3.6.11-0" :
 					     NULL;
+}
+
+bool releases_etcd_loses_voters(const char *etcd)
+{
+	return etcd_is_before(etcd, 5, 24);
+}
+
+bool releases_etcd_needs_new_log(const char *etcd)
+{
+	return etcd_is_before(etcd, 7, 4);
+}
+
+const char *releases_etcd_on_the_way(const char *version, const char *etcd)
+{
+	const struct release *to = releases_get(version), *from = to - (to > releases + OLDEST);
+
+	return releases_etcd_steps(from->etcd, etcd) == 1 ? releases_etcd_patch(from->etcd) : NULL;
 }
 
 /* Since 1.36, these are --feature-gates and --watch-progress-notify-interval. */

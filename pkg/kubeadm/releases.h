@@ -114,26 +114,18 @@ const char *releases_needed_containerd(const char *version);
 /* runtime is what a Node reports: "containerd://1.6.20". */
 bool releases_allows_runtime(const char *version, const char *runtime);
 
-/* etcd 3.6 reads its members from another place, where earlier patch releases of 3.5 left voting
- * members as learners (etcd's issue 20793), or members that had been removed (20967). etcd's guides
- * to 3.6 and 3.7 each ask for a patch release of the one before. */
-enum releases_etcd_fix {
-	RELEASES_ETCD_LEARNERS,
-	RELEASES_ETCD_REMOVED,
-	RELEASES_ETCD_3_6,
-	RELEASES_ETCD_3_7
-};
-
-/* Returns whether the present etcd ("3.5.21") lacks the fix, and this release has a later minor
- * release of etcd. */
-bool releases_confuses_etcd(const char *version, const char *etcd, enum releases_etcd_fix fix);
-
 /* Returns how many minor releases one etcd ("3.6", "v3.6.5-0") is ahead of another, or -1 if a text
  * is not a version. */
 int releases_etcd_steps(const char *from, const char *to);
 /* Returns the tag of the patch release that etcd's guide asks for before this etcd ("3.5.21",
  * "v3.6.5-0", "3.6") gets its next minor release. NULL if it needs none. */
 const char *releases_etcd_patch(const char *etcd);
+/* The same for a cluster of the minor release before version, whose upgrade brings this etcd. */
+const char *releases_etcd_on_the_way(const char *version, const char *etcd);
+/* Returns whether etcd 3.6 can take this one's voting members for learners (etcd's issue 20793). */
+bool releases_etcd_loses_voters(const char *etcd);
+/* Returns whether this etcd crashes on log entries of etcd 3.5. "3.7" may be such a one. */
+bool releases_etcd_needs_new_log(const char *etcd);
 /* Returns false if this etcd lacks options that the release's kubeadm always writes. */
 bool releases_starts_etcd(const char *version, const char *etcd);
 /* Returns the first release with this minor release of etcd, or NULL if there is none. */

@@ -21,6 +21,9 @@ struct run_upgrade {
 	const char *binaries, *images;   /* local directories to copy to the nodes; or NULL */
 	struct kit *programs, *archives; /* their files, during the upgrade */
 	bool discard_edits;              /* of manifests on the nodes */
+	bool allows_removed_apis;        /* that clients still use */
+	bool skips_etcd_patch;           /* the release that etcd needs before a minor one */
+	const struct upgrade_etcd *etcd; /* while its members get that */
 	bool runtime;    /* containerd gets its newest patch release, also if it fits */
 	int pause_after; /* stop after so many nodes; 0 means never, -1 now */
 	bool has_paused;

@@ -247,7 +247,24 @@ static void check_joiner(const struct node *n, const char *version)
 			kubeadm, kubelet, version);
 }
 
-void snapshot_warn_of_release(struct run *r, const char *version)
+static void tell_skipped(struct run *r, const char *saved, const char *version)
+{
+	if (r->now->restore->source->skips_release || has_begun(r))
+		run_warn(&r->all,
+			 "the snapshot is of Kubernetes %s, and the control plane stays at %s, "
+			 "which skips a minor release and may not read all objects",
+			 saved, version);
+	else
+		PROBLEM(&r->all, "snapshot-too-old",
+			"the snapshot is of Kubernetes %s, and the control plane stays at %s, "
+			"which skips a minor release and may not read all objects\n"
+			"restore a newer snapshot; or create the cluster on bare machines with the "
+			"snapshot's keys and its release as kubernetesVersion, restore it there, "
+			"and upgrade it; or accept the risk with --skip-release-check",
+			saved, version);
+}
+
+void snapshot_judge_release(struct run *r, const char *version)
 {
 	const char *saved = r->now->restore->content.version;
 
@@ -264,12 +281,7 @@ void snapshot_warn_of_release(struct run *r, const char *version)
 			 "release",
 			 saved);
 	else if (minors_between(saved, version) > 1)
-		run_warn(&r->all,
-			 "the snapshot is of Kubernetes %s, and the control plane stays at %s, "
-			 "which skips a minor release and may not read all objects; "
-			 "to avoid that, create the cluster with 'kubernetesVersion: %s', restore "
-			 "it there, and upgrade it",
-			 saved, version, saved);
+		tell_skipped(r, saved, version);
 	else if (minors_between(saved, version) >= 0 && strcmp(saved, version))
 		run_warn(&r->all,
 			 "the snapshot is of Kubernetes %s, and the control plane stays at %s; "
@@ -282,7 +294,7 @@ static void check_releases(struct run *r)
 	const char *version = r->now->seed->facts.control_plane,
 		   *saved = r->now->restore->content.version;
 
-	snapshot_warn_of_release(r, version);
+	snapshot_judge_release(r, version);
 	if (!is_version(version))
 		return;
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)

@@ -200,7 +200,7 @@ static int check_release(struct run *r, const char *saved, struct err *err)
 
 	if (!saved || releases_same_minor(runs, saved) ||
 	    releases_next(runs, saved, next, &older) <= 0)
-		snapshot_warn_of_release(r, runs);
+		snapshot_judge_release(r, runs);
 	else if (hosted_check_release(r->hosted, saved, &unknown) == 0)
 		return err_set(
 			err, ERR_FAILED,
@@ -212,7 +212,7 @@ static int check_release(struct run *r, const char *saved, struct err *err)
 			 "at %s; unless a tenant has written that, upgrade the hosts and this "
 			 "cluster, and restore it again",
 			 saved, runs);
-	return 0;
+	return problem_count(r) ? problem_stop(r, err) : 0;
 }
 
 static int check(struct run *r, struct err *err)

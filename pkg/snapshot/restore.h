@@ -22,8 +22,9 @@ bool snapshot_has_etcd(const struct node *n);
 /* Finds what would make the restore fail or do harm, while the cluster works as before. */
 int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 
-/* Warns if the snapshot is of an earlier release than the control plane's version, or may be. */
-void snapshot_warn_of_release(struct run *r, const char *version);
+/* Warns if the snapshot is of an earlier release than the control plane's version, or may be. Adds
+ * a problem if a minor release lies between them. */
+void snapshot_judge_release(struct run *r, const char *version);
 
 /* Finds keys of hactl that the snapshot needs and the API servers lack: retired ones, or those in
  * its .pki.tar. The next two functions then count them. */

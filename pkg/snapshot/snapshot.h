@@ -53,6 +53,7 @@ struct snapshot_source {
 	const char *member; /* otherwise, the node that has the data */
 	bool unchecked;     /* the file may lack its checksum; another member may be newer */
 	bool with_hosted;   /* the user accepts what it does to hosted clusters */
+	bool skips_release; /* the file may be several minor releases behind */
 };
 
 /*

@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/etcd.h"
-#include "cluster/live.h"
 #include "kubeadm/releases.h"
 #include "preflight/etcd.h"
 #include "preflight/preflight.h"
@@ -30,12 +28,38 @@ static void tell_unknown(const struct node *n)
 			n->facts.kubeadm_text, n->facts.control_plane);
 }
 
+/* Returns whether the upgrade takes the node's API server to this release, or past it. */
+static bool reaches(const struct node *n, const char *release)
+{
+	auto_err struct err ignored = ERR_INIT;
+	const char *last = n->run->opt.upgrade.last;
+	char next[32];
+
+	return releases_next(release, last, next, &ignored) >= 0 &&
+	       !releases_same_minor(n->facts.control_plane, last);
+}
+
+static void tell_api(const struct node *n, const char *api, const char *release, int hours)
+{
+	if (n->run->opt.upgrade.allows_removed_apis || upgrade_has_begun(n->run))
+		run_warn(n,
+			 "in the last %d h, clients have used the API %s, which Kubernetes %s does "
+			 "not have; the audit log names them",
+			 hours, api, release);
+	else
+		PROBLEM(n, "removed-api-used",
+			"in the last %d h, clients have used the API %s, which Kubernetes %s does "
+			"not have\n"
+			"update these clients, which the audit log names, and then use "
+			"--allow-removed-apis: an API server counts each use until it restarts",
+			hours, api, release);
+}
+
 static void judge(const struct node *n, const char *line)
 {
 	const struct release *to = releases_get(n->run->opt.upgrade.last);
 	const struct releases_option *gone;
-	char name[64], next[32];
-	auto_err struct err ignored = ERR_INIT;
+	char name[64];
 	int needed, left, hours, end = 0;
 
 	if (sscanf(line, "flag %63s %n", name, &end) == 1 && end &&
@@ -52,12 +76,14 @@ static void judge(const struct node *n, const char *line)
 			"free some space; copies of etcd's data are in /etc/kubernetes/tmp, and "
 			"'hactl etcd defrag' shrinks it",
 			name, left, needed);
-	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end &&
-		 releases_next(name, n->run->opt.upgrade.last, next, &ignored) >= 0)
+	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && reaches(n, name))
+		tell_api(n, line + end, name, hours);
+	else if (sscanf(line, "watched %63s %d %n", name, &hours, &end) == 2 && end &&
+		 reaches(n, name))
 		run_warn(n,
-			 "in the last %d h, clients have used the API %s, which Kubernetes %s does "
-			 "not have; the audit log names them",
-			 hours, line + end, name);
+			 "Kubernetes %s does not have the API %s; its requests in the last %d h "
+			 "may all be from Kubernetes' own controllers; the audit log shows that",
+			 name, line + end, hours);
 	else if (!strncmp(line, "moved ", 6))
 		PROBLEM(n, "etcd-data-moved",
 			"kubeadm would start etcd with the data in %s, but its manifest names "
@@ -171,67 +197,6 @@ int upgrade_check_node(struct node *n, struct err *err)
 	};
 
 	return run_step(n, &step, err);
-}
-
-static bool lacks_fix(const struct run *r, const struct cluster_etcd *e, enum releases_etcd_fix fix)
-{
-	struct kubeadm_facts cluster;
-
-	kubeadm_facts(r->now->documents, &cluster);
-	const char *next = cluster.etcd_tag ? cluster.etcd_tag :
-					      releases_get(r->opt.upgrade.version)->etcd;
-
-	for (size_t i = 0; i < e->nanswers; i++)
-		if (releases_confuses_etcd(r->opt.upgrade.version, e->answers[i].version, fix) &&
-		    releases_etcd_steps(e->answers[i].version, next) != 0)
-			return true;
-	return false;
-}
-
-/* Once the upgrade has begun, it is too late for another release. */
-static void check_old_etcd(struct run *r, const struct cluster_etcd *e)
-{
-	if (upgrade_has_begun(r))
-		return;
-	if (e->members.n > 1 && lacks_fix(r, e, RELEASES_ETCD_LEARNERS))
-		PROBLEM(&r->all, "etcd-too-old",
-			"after the upgrade, etcd can take members of etcd 3.5.23 and older for "
-			"learners, and then does not start\n"
-			"run 'hactl upgrade --install 1.33' first, for the newest patch release");
-	else if (lacks_fix(r, e, RELEASES_ETCD_3_7))
-		run_warn(&r->all, "etcd's guide asks for 3.6.11 or newer before an upgrade to 3.7, "
-				  "although kubeadm itself upgrades from 3.6.8; to follow the "
-				  "guide, upgrade etcd first, with etcd.local.imageTag in the "
-				  "ConfigMap kubeadm-config (see 'etcd' in docs/upgrade.md)");
-	else if (lacks_fix(r, e, RELEASES_ETCD_REMOVED))
-		run_warn(&r->all, "with etcd 3.6, members that were removed can return on any "
-				  "cluster that skips etcd 3.5.26, and stop it; "
-				  "upgrade etcd to 3.5.32 or newer first, with etcd.local.imageTag "
-				  "in the ConfigMap kubeadm-config "
-				  "(https://etcd.io/blog/2025/zombie_members_upgrade/)");
-	else if (lacks_fix(r, e, RELEASES_ETCD_3_6))
-		run_warn(&r->all, "etcd's guide asks for 3.5.32 or newer before an upgrade to 3.6, "
-				  "although kubeadm installs an older one; to follow the guide, "
-				  "upgrade etcd first, with etcd.local.imageTag in the ConfigMap "
-				  "kubeadm-config (see 'etcd' in docs/upgrade.md)");
-}
-
-int upgrade_check_learners(struct run *r, struct err *err)
-{
-	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-
-	if (!run_has_stacked_etcd(r))
-		return 0;
-	if (live_etcd(r, &e, err) < 0)
-		return -1;
-	for (size_t i = 0; i < e.members.n; i++)
-		if (e.members.v[i].learner)
-			return err_set(err, ERR_UNHEALTHY,
-				       "the etcd member at %s is still a learner; run 'hactl "
-				       "apply' to complete or remove it",
-				       e.members.v[i].peer_url);
-	check_old_etcd(r, &e);
-	return 0;
 }
 
 static void check_etcd_step(const struct node *n, const char *next)

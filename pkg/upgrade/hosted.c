@@ -1,12 +1,15 @@
 /* Upgrades a control plane that runs as pods of another cluster. */
 #define _GNU_SOURCE
+#include <stdio.h>
 #include <string.h>
 
 #include "addons/dns.h"
 #include "hosted/hosted.h"
+#include "kube/object.h"
 #include "kubeadm/releases.h"
 #include "round/outage.h"
 #include "steps/settings.h"
+#include "upgrade/etcd.h"
 #include "upgrade/upgrade.h"
 
 int upgrade_has_hosted(struct run *r, struct err *err)
@@ -133,11 +136,75 @@ STEP(upgrade_all, .name = "upgrade", .doing = "upgrading the control plane",
      .action = "upgrade the control plane", .done = "upgraded the control plane",
      .check = check_plane, .apply = upgrade_plane);
 
+static struct kube *open_etcd(struct run *r, struct node *host, struct err *err)
+{
+	return hosted_open_etcd(r->hosted, host, err);
+}
+
+static void list_members(const struct hosted *g, const char *dir, const json_t *settings,
+			 struct upgrade_etcd *e)
+{
+	auto_hosted_view struct hosted_view view = {};
+
+	hosted_look_at_etcd(g, &view);
+	for (const struct hosted_replica *r = view.v; r < view.v + view.n; r++) {
+		struct upgrade_member m = {
+			.node = r->host,
+			.dir = dir,
+			.snapshot_count = kube_text(settings,
+						    "etcd/local/extraArgs/snapshot-count"),
+		};
+
+		snprintf(m.version, sizeof(m.version), "%s", r->etcd.version);
+		if (r->host->remote)
+			upgrade_add_member(e, &m);
+	}
+}
+
+/* Only an upgrade changes etcd's image here, so there is no step for its patch release. */
+static int check_patch(struct run *r, const struct upgrade_etcd *e, struct err *err)
+{
+	const char *tag = upgrade_find_etcd_patch(e);
+
+	if (upgrade_breaks_etcd(r, e)) {
+		PROBLEM(&r->all, "hosted-etcd-too-old",
+			"after the upgrade, etcd can take members of etcd 3.5.23 and older for "
+			"learners, and then does not start\n"
+			"set etcd.local.imageTag to 3.5.32-0 in the kubeadm file, and remove it "
+			"again after this upgrade");
+		return problem_stop(r, err);
+	}
+	if (tag)
+		run_warn(&r->all,
+			 "etcd's guide asks for %s before %s; to follow it, set "
+			 "etcd.local.imageTag to that in the kubeadm file for one upgrade",
+			 tag, e->next);
+	return 0;
+}
+
+static int prepare_etcd(struct run *r, struct err *err)
+{
+	AUTO(steps_release_settings) struct steps_settings s = { .has = NULL };
+	auto_upgrade_etcd struct upgrade_etcd e = { .open = open_etcd };
+	auto_json json_t *stored = hosted_settings(r->hosted);
+	auto_free char *dir = buf_text("%s/etcd", r->hosted->dir);
+
+	if (steps_read_settings(r, &s, err) < 0)
+		return -1;
+	const char *pin = kube_text(r->file_ignored ? stored : s.wanted, "etcd/local/imageTag");
+
+	e.next = *pin ? pin : releases_get(r->opt.upgrade.version)->etcd;
+	list_members(r->hosted, dir, stored, &e);
+	if (check_patch(r, &e, err) < 0 || upgrade_check_logs(r, &e, err) < 0)
+		return -1;
+	return upgrade_renew_logs(r, &e, err);
+}
+
 int upgrade_hosted(struct run *r, struct err *err)
 {
 	const char *version = r->opt.upgrade.version;
 
-	if (hosted_import(r->hosted, r->kit, version, err) < 0 ||
+	if (prepare_etcd(r, err) < 0 || hosted_import(r->hosted, r->kit, version, err) < 0 ||
 	    hosted_import(r->hosted, r->opt.upgrade.archives, version, err) < 0)
 		return -1;
 	if (hosted_publish(r, err) < 0) /* the workers' kubeadm reads it */

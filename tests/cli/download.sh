@@ -51,6 +51,14 @@ if sampled 2; then
 	! grep kube-network-policies said || die "false downloads the image"
 fi
 
+# ---- the patch release of etcd that an upgrade to 1.34 needs, which a mirror may lack
+export LACKED_IMAGE=etcd:3.5.32-0
+downloads step
+grep -q 'a new cluster does not need it' said && ! grep etcd:3.5.32 step/index.json || die "$(cat said)"
+unset LACKED_IMAGE
+downloads step
+jq -e '.files[] | select(.name == "registry.k8s.io/etcd:3.5.32-0") | .controlPlane' step/index.json >/dev/null || die "$(cat step/index.json)"
+
 # ---- a server that misbehaves
 printf '%s\n' "libnl_1_$arch.deb 429" "kmod_1_$arch.deb 302" "curl_1_$arch.deb cut" "procps_1_$arch.deb cut" "procps_1_$arch.deb no-ranges" >faults
 downloads kit

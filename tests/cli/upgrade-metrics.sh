@@ -35,3 +35,25 @@ grep -q '^api 1.25 ' out || die "with the key in a file: $(cat out)"
 rm kubernetes/admin.conf
 check
 grep -qx uncounted out || die "a refusal is silent: $(cat out)"
+
+# ---- requests that Kubernetes' own controllers make
+cat >bin/curl <<'END'
+#!/bin/sh
+for url; do :; done
+cat "$(echo "${url#https://*/}" | tr / _)"
+END
+echo '{"versions":[{"groupVersion":"policy/v1","version":"v1"},{"groupVersion":"policy/v1beta1","version":"v1beta1"}]}' >apis_policy
+echo '{"resources":[{"name":"poddisruptionbudgets"}]}' >apis_policy_v1
+requested() {
+	echo "apiserver_request_total{code=\"200\",group=\"policy\",resource=\"podsecuritypolicies\",scope=\"$2\",subresource=\"\",verb=\"$1\",version=\"$3\"} 4" >>metrics
+}
+expect() { check; [ "$(grep policies out | cut -d ' ' -f 1,2,4)" = "$1 1.25 podsecuritypolicies.v1beta1.policy" ] || die "$2: $(cat out)"; }
+requested WATCH cluster v1beta1
+requested DELETE namespace v1beta1
+requested POST resource v1
+expect watched 'the garbage collector'
+echo '{"resources":[{"name": "podsecuritypolicies"}]}' >apis_policy_v1
+expect api 'the garbage collector takes the newer version'
+: >apis_policy_v1
+requested POST resource v1beta1
+expect api 'a write'

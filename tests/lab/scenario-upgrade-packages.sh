@@ -103,6 +103,8 @@ K
 must "apply makes a cluster of $K8S" hactl apply "${C[@]}"
 
 lab ssh m1 kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /apis/admissionregistration.k8s.io/v1beta1/validatingadmissionpolicies &>/dev/null
+refuses 1 "an API that a client has used and that goes stops the upgrade" 'allow-removed-apis' -- hactl upgrade --plan "${U[@]}"
+U+=(--allow-removed-apis)
 refuses 6 "the plan names an API that a client has used and that goes" \
   'clients have used the API validatingadmissionpolicies.v1beta1.*1\.34' "then the same steps for v$LAB_NEXT" -- hactl upgrade --plan "${U[@]}"
 refuses 1 "a patch release that does not exist is refused first" "has no kubeadm v1.34.30; .*v$LAB_NEXT" -- hactl upgrade --install 1.34.30 "${C[@]}"

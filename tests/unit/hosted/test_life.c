@@ -89,6 +89,21 @@ static void it_is_upgraded_as_far_as_the_hosts(void **state)
 	assert_only_reads(ERR_CONFIG, "upgrade v1.99.0 --allow-unknown");
 }
 
+static void an_upgrade_stops_for_an_etcd_that_would_not_start(void **state)
+{
+	(void)state;
+	world_write("hactl.yaml", GUEST_YAML "kubernetesVersion: " SIM_PREVIOUS "\n");
+	hactl(0, "apply");
+	world.sim.etcd = "3.6.8";
+	remote_fake_answer(world.sim.nodes[2].fake, "deleterange", 0, "old\n", "");
+	hactl(ERR_FAILED, "upgrade " SIM_RELEASE);
+	assert_said("etcd's guide asks for 3.6.11-0");
+	assert_said("etcd on m3 has saved no raft snapshot");
+	assert_replicas_have("kube-apiserver:" SIM_RELEASE, false);
+	remote_fake_answer(world.sim.nodes[2].fake, "deleterange", 0, "", "");
+	hactl(0, "upgrade " SIM_RELEASE);
+}
+
 /* The pod of an API server with a delay of 4 s stays until etcd's is deleted. */
 static char *ending;
 static int64_t ending_since_ms;
@@ -193,6 +208,7 @@ int main(void)
 		WORLD_TEST(a_setting_is_rolled_out_or_taken_back),
 		WORLD_TEST(certificates_are_renewed_once),
 		WORLD_TEST(it_is_upgraded_as_far_as_the_hosts),
+		WORLD_TEST(an_upgrade_stops_for_an_etcd_that_would_not_start),
 		WORLD_TEST(etcd_outlasts_a_longer_shutdown),
 		WORLD_TEST(a_snapshot_brings_back_the_data_and_all_replicas),
 		WORLD_TEST(local_dns_survives_a_restore_and_an_upgrade),

@@ -167,8 +167,8 @@ static inline int world_etcd(int host, const struct kube_request *q, struct buf 
 	if (!strcmp(what, "list"))
 		return world_list_members(out);
 	if (!strcmp(what, "status")) {
-		buf_printf(out, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"9\"},\"version\":\"%s.4\",\"raftIndex\":\"8\",\"leader\":\"%d\"}",
-			   100 + host, releases_get(SIM_RELEASE)->etcd, world_has_quorum() ? 100 + world.leader : 0);
+		buf_printf(out, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"9\"},\"version\":\"%s%s\",\"raftIndex\":\"8\",\"leader\":\"%d\"}",
+			   100 + host, world.sim.etcd ?: releases_get(SIM_RELEASE)->etcd, world.sim.etcd ? "" : ".4", world_has_quorum() ? 100 + world.leader : 0);
 		return 200;
 	}
 	if (!strcmp(what, "Snapshot")) {

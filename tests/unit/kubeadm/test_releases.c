@@ -59,19 +59,28 @@ static void kubeadm_upgrades_with_kubelets_of_some_older_releases(void **state)
 	assert_false(releases_allows_kubelet("v1.28.0", "v1.26.0"));
 }
 
-static void an_old_etcd_confuses_only_the_releases_with_etcd_3_6(void **state)
+static void etcd_has_conditions_for_its_next_minor_release(void **state)
 {
 	(void)state;
-	assert_true(releases_confuses_etcd("v1.34.1", "3.5.21", RELEASES_ETCD_LEARNERS));
-	assert_false(releases_confuses_etcd("v1.34.1", "3.5.24", RELEASES_ETCD_LEARNERS));
-	assert_true(releases_confuses_etcd("v1.34.1", "3.5.24", RELEASES_ETCD_REMOVED));
-	assert_false(releases_confuses_etcd("v1.34.1", "3.5.26", RELEASES_ETCD_REMOVED));
-	assert_false(releases_confuses_etcd("v1.34.1", "3.4.23", RELEASES_ETCD_LEARNERS));
-	assert_false(releases_confuses_etcd("v1.34.1", "3.6.4", RELEASES_ETCD_LEARNERS));
-	assert_true(releases_confuses_etcd("v1.37.0", "3.6.8", RELEASES_ETCD_3_7));
-	assert_false(releases_confuses_etcd("v1.37.0", "3.6.11", RELEASES_ETCD_3_7));
-	assert_false(releases_confuses_etcd("v1.36.4", "3.6.8", RELEASES_ETCD_3_7));
-	assert_false(releases_confuses_etcd("v1.33.6", "3.5.21", RELEASES_ETCD_LEARNERS));
+	assert_true(releases_etcd_loses_voters("3.5.23"));
+	assert_false(releases_etcd_loses_voters("3.5.24"));
+	assert_false(releases_etcd_loses_voters("3.4.23"));
+	assert_false(releases_etcd_loses_voters("3.6.4"));
+	assert_string_equal(releases_etcd_patch("3.5.31"), "3.5.32-0");
+	assert_string_equal(releases_etcd_patch("v3.6.8-0"), "3.6.11-0");
+	assert_null(releases_etcd_patch("3.5.32-0"));
+	assert_null(releases_etcd_patch("3.6.11"));
+	assert_null(releases_etcd_patch("3.4.23"));
+	assert_null(releases_etcd_patch("latest"));
+	assert_true(releases_etcd_needs_new_log("3.7"));
+	assert_true(releases_etcd_needs_new_log("3.7.3-0"));
+	assert_false(releases_etcd_needs_new_log("v3.7.4"));
+	assert_false(releases_etcd_needs_new_log("3.6"));
+	assert_string_equal(releases_etcd_on_the_way("v1.34.3", "3.6.5-0"), "3.5.32-0");
+	assert_string_equal(releases_etcd_on_the_way("v1.37.0", "3.7.0-0"), "3.6.11-0");
+	assert_null(releases_etcd_on_the_way("v1.36.4", "3.6.8-0"));
+	assert_null(releases_etcd_on_the_way("v1.37.0", "3.6.8-0")); /* pinned */
+	assert_null(releases_etcd_on_the_way("v1.13.0", "3.2.24"));
 }
 
 static void versions_outside_the_table_count_as_its_ends(void **state)
@@ -243,7 +252,7 @@ int main(void)
 		cmocka_unit_test(a_version_is_what_kubeadm_prints),
 		cmocka_unit_test(each_release_is_as_its_change_log_says),
 		cmocka_unit_test(kubeadm_upgrades_with_kubelets_of_some_older_releases),
-		cmocka_unit_test(an_old_etcd_confuses_only_the_releases_with_etcd_3_6),
+		cmocka_unit_test(etcd_has_conditions_for_its_next_minor_release),
 		cmocka_unit_test(versions_outside_the_table_count_as_its_ends),
 		cmocka_unit_test(a_kubeadm_before_1_13_is_refused),
 		cmocka_unit_test(kubeadm_installs_its_own_release_and_the_one_before),

@@ -248,7 +248,11 @@ static void an_earlier_or_unknown_release_is_named(void **state)
 	assert_warns("other", "cannot read the snapshot's release");
 	assert_null(snapshot_version(path));
 	assert_warns("\nkubernetesVersion: " SIM_EARLIER "\n", SIM_EARLIER ", and the control plane stays");
-	assert_warns("\nkubernetesVersion: v1.17.3\n", "with 'kubernetesVersion: v1.17.3'");
+	make((struct db_change[]){ { .key = MAP, .value = "\nkubernetesVersion: v1.34.3\n" }, { 0 } });
+	assert_refused("found 1 problem");
+	err_clear(&why);
+	source.skips_release = true;
+	assert_warns("\nkubernetesVersion: v1.17.3\n", "skips a minor release");
 	auto_free char *version = snapshot_version(path);
 
 	assert_string_equal(version, "v1.17.3");

@@ -46,7 +46,7 @@ static struct scene {
 	const char *addons_to;       /* checks only the addons, for this release */
 	const char *etcd_image;      /* in the manifest of m1 */
 	const char *plugin;
-	bool no_dns, no_proxy, no_maps, discards;
+	bool no_dns, no_proxy, no_maps, discards, allows_apis;
 } scene;
 
 static json_t *parse(const char *text)
@@ -102,7 +102,8 @@ static int plan(struct run *r, struct err *err)
 {
 	r->opt.upgrade = (struct run_upgrade){ .version = SIM_OLD_NEXT,
 					       .last = scene.last ? scene.last : SIM_OLD_NEXT,
-					       .discard_edits = scene.discards };
+					       .discard_edits = scene.discards,
+					       .allows_removed_apis = scene.allows_apis };
 	heard_begin(r);
 	if (cluster_open(r, err) < 0 || cluster_read_documents(r, err) < 0)
 		return -1;
@@ -240,6 +241,22 @@ static void what_a_node_reports_is_judged(void **state)
 	assert_heard("m1 warning: cannot read the API server's metrics");
 }
 
+static void a_removed_api_stops_only_an_upgrade_that_has_not_begun(void **state)
+{
+	(void)state;
+	remote_fake_answer(s.nodes[0].fake, "version='" SIM_OLD "'", 0,
+			   "api 1.22 5 ingresses.v1beta1.extensions\nwatched 1.21 5 a.v1beta1.b\n", "");
+	EXPECT("removed-api-used: m1: in the last 5 h, clients have used the API ingresses", .last = SIM_OLD_LATER);
+	EXPECT(NULL, .last = SIM_OLD_NEXT);
+	assert_heard("warning: Kubernetes 1.21 does not have the API a.v1beta1.b");
+	EXPECT(NULL, .last = SIM_OLD_LATER, .allows_apis = true);
+	assert_heard("warning: in the last 5 h");
+	strcpy(s.nodes[1].upgrading, "apply " SIM_OLD_NEXT);
+	EXPECT(NULL, .last = SIM_OLD_LATER);
+	assert_heard("warning: in the last 5 h");
+	*s.nodes[1].upgrading = '\0';
+}
+
 static int start(void **state)
 {
 	if (setup(state) < 0)
@@ -284,6 +301,7 @@ int main(void)
 		cmocka_unit_test(etcd_cannot_skip_a_minor_release),
 		cmocka_unit_test(options_that_are_gone_are_named),
 		cmocka_unit_test(what_a_node_reports_is_judged),
+		cmocka_unit_test(a_removed_api_stops_only_an_upgrade_that_has_not_begun),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

@@ -385,47 +385,6 @@ static void edits_are_found_by_meaning_and_not_by_spelling(void **state)
 	sim_stop(&s);
 }
 
-static int look_at_etcd(struct run *r, struct err *err)
-{
-	r->opt.upgrade = options;
-	r->opt.allows_outage = allows_outage;
-	if (cluster_open(r, err) < 0 || upgrade_check_learners(r, err) < 0)
-		return -1;
-	problem_tell(r);
-	return 0;
-}
-
-static void an_etcd_that_may_lose_its_voters_is_a_problem(void **state)
-{
-	auto_err struct err err = ERR_INIT;
-	struct told told;
-	struct sim s;
-
-	(void)state;
-	begin_with(&s, SIM_OLD, false);
-	options.version = "v1.34.2";
-	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
-	assert_string_equal(told.problem, "");
-	s.etcd = "3.5.21";
-	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
-	assert_string_equal(told.problem, "etcd-too-old");
-	s.etcd = "3.5.24";
-	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
-	assert_string_equal(told.problem, "");
-	assert_non_null(strstr(told.warned, "members that were removed can return"));
-	assert_non_null(strstr(told.warned, "on any cluster"));
-	assert_non_null(strstr(told.warned, "3.5.26"));
-	assert_non_null(strstr(told.warned, "upgrade etcd to 3.5.32"));
-	s.etcd = "3.5.31";
-	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
-	assert_string_equal(told.problem, "");
-	assert_non_null(strstr(told.warned, "guide asks for 3.5.32"));
-	s.etcd = "3.5.32";
-	assert_int_equal(run_recipe_on(&s, look_at_etcd, &told, &err), 0);
-	assert_null(strstr(told.warned, "etcd"));
-	sim_stop(&s);
-}
-
 static void the_file_with_the_old_version_is_named(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -649,7 +608,6 @@ int main(void)
 		cmocka_unit_test(before_1_31_a_patch_release_drains_until_containers_have_ended),
 		cmocka_unit_test(edits_are_found_by_meaning_and_not_by_spelling),
 		cmocka_unit_test(cgroup_v1_is_refused_where_the_new_release_needs_v2),
-		cmocka_unit_test(an_etcd_that_may_lose_its_voters_is_a_problem),
 		cmocka_unit_test(what_cannot_work_is_refused_first),
 		cmocka_unit_test(two_control_plane_nodes_cannot_do_without_an_outage),
 		cmocka_unit_test(a_dry_run_changes_nothing),
