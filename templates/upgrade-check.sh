@@ -23,12 +23,10 @@ show kubelet /var/lib/kubelet/config.yaml
 	[ ! -f "$file" ] || { echo "patch ${file##*/}" && show patched "$file"; }
 done
 
-# kubeadm copies etcd's data before it upgrades etcd.
 [ -f /etc/kubernetes/manifests/etcd.yaml ] || etcd=
 [ ! -s /var/lib/hactl/upgrade/imported ] || extra=0 # copied by an earlier run
 room() { echo "room ${extra:-0} $(df -kP "$1" | awk 'END { print int($4 / 1024) }') $1"; }
 [ "$(stat -c %d /etc/kubernetes)" = "$(stat -c %d /var/lib)" ] || { room /var/lib && extra=0; }
-[ ! -d "$etcd" ] || extra=$((extra + $(du -smL "$etcd" | cut -f 1)))
 room /etc/kubernetes
 
 # Guides to a restore by hand let the manifest point at another directory.

@@ -73,8 +73,7 @@ static void judge(const struct node *n, const char *line)
 	else if (sscanf(line, "room %d %d %63s", &needed, &left, name) == 3 && left <= needed)
 		PROBLEM(n, "disk-too-full",
 			"the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
-			"free some space; copies of etcd's data are in /etc/kubernetes/tmp, and "
-			"'hactl etcd defrag' shrinks it",
+			"free some space; earlier upgrades may have left copies of etcd's data in /etc/kubernetes/tmp",
 			name, left, needed);
 	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && reaches(n, name))
 		tell_api(n, line + end, name, hours);
@@ -111,7 +110,7 @@ int upgrade_read_settings(struct run *r, struct buf *out, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
-/* Returns the directory that kubeadm will copy and give to etcd, or "" if it has finished on this
+/* Returns the directory that kubeadm will give to etcd, or "" if it has finished on this
  * node. */
 static const char *find_etcd_dir(const struct node *n)
 {

@@ -22,6 +22,7 @@
 #include "units/units.h"
 #include "steps/security.h"
 #include "steps/steps.h"
+#include "upgrade/etcd.h"
 #include "upgrade/plane.h"
 #include "upgrade/upgrade.h"
 #include "verify/verify.h"
@@ -154,7 +155,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
-	if (run_list(r, r->now->ops->upgrade, err) < 0)
+	if (upgrade_prepare_etcd(r, err) < 0 || run_list(r, r->now->ops->upgrade, err) < 0)
 		return -1;
 	if (with_kubelets)
 		round_tell_window(r);

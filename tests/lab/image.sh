@@ -113,6 +113,8 @@ make_system() {
   chroot "$root" sh -c 'echo root:lab-root | chpasswd; useradd -m -s /bin/bash ops; echo ops:lab-ops | chpasswd; echo "ops ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/ops
     useradd -m -s /bin/bash dev; echo dev:lab-dev | chpasswd; echo "dev ALL=(ALL) ALL" >/etc/sudoers.d/dev'
   printf 'PermitRootLogin yes\nPasswordAuthentication yes\nUseDNS no\n' >"$root/etc/ssh/sshd_config.d/lab.conf"
+  mkdir -p "$root/etc/systemd/system.conf.d"   # All nodes share the processors, so Go trades memory for time; also in image().
+  printf '[Manager]\nDefaultEnvironment=GOGC=400\n' >"$root/etc/systemd/system.conf.d/lab.conf"
   install "$HERE/open.sh" "$root/usr/local/sbin/lab-open"
   cat >"$root/etc/systemd/system/lab-open.service" <<'C'
 [Unit]
@@ -287,7 +289,7 @@ image() {
   echo 'root:x:0:0:root:/:/bin/sh' >"$d/l/etc/passwd"
   for f; do mkdir -p "$d/l$(dirname "${f#*=}")"; cp -L "${f%%=*}" "$d/l${f#*=}"; done
   tar -C "$d/l" --sort=name --owner=0 --group=0 --mtime=@0 -cf "$d/layer.tar" .
-  printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=/usr/local/bin:/usr/sbin:/usr/bin"]%s},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
+  printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=/usr/local/bin:/usr/sbin:/usr/bin","GOGC=400"]%s},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
     "${ENTRY:+,\"Entrypoint\":[\"$ENTRY\"]}" "$(sha256sum <"$d/layer.tar" | cut -d' ' -f1)" >"$d/config.json"
   printf '[{"Config":"config.json","RepoTags":["%s"],"Layers":["layer.tar"]}]' "$ref" >"$d/manifest.json"
   tar -C "$d" -cf "$KUBE/$name" manifest.json config.json layer.tar
