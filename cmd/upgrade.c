@@ -165,10 +165,12 @@ const struct cli_cmd cmd_upgrade = {
 	.name = "upgrade",
 	.summary = "upgrade Kubernetes without an outage",
 	.description =
-		"Saves a snapshot of etcd on this machine. Then upgrades the control-plane nodes "
-		"with kubeadm, the one with the VIP last, and the kubelets. One node at a time: "
-		"before kubeadm starts, the node hands over etcd's leadership and, without "
-		"HAProxy, the VIP. Nodes are drained for a new minor release. Before 1.31, they "
+		"Saves a snapshot of etcd on a node. Then upgrades the control-plane nodes, the "
+		"one with the VIP last, and the kubelets. One node at a time: it hands over etcd's "
+		"leadership and, without HAProxy, the VIP, and gets its new control plane in one "
+		"stop. If that does not start or fails the smoke tests, it gets the earlier one "
+		"again. Otherwise kubeadm finishes the upgrade, and then there is no way back. "
+		"Nodes are drained for a new minor release. Before 1.31, they "
 		"are also drained for a patch release, if another node can run their pods. Without "
 		"VERSION, takes that of --from, or else kubernetesVersion from hactl.yaml.\n\n"
 		"Kubernetes is upgraded through every minor release: from 1.35 to 1.36, then to "
@@ -186,7 +188,8 @@ const struct cli_cmd cmd_upgrade = {
 		"Docker's containerd.io to its next minor release. A containerd that does not come "
 		"back is put back.\n\n"
 		"If it is interrupted, run the same command again to continue. At the end, prints "
-		"for how long the API was unreachable.",
+		"for how long the API was unreachable, tests the nodes with pods, and checks the "
+		"cluster's health as apply does.",
 	.examples = "hactl upgrade --install 1.36\n"
 		    "hactl upgrade --from offline\n"
 		    "hactl upgrade --runtime --max-unavailable 10%\n"

@@ -45,6 +45,11 @@ await_writer() {
 for python3 in python3 /usr/libexec/platform-python ''; do
 	[ -n "$python3" ] && command -v "$python3" >/dev/null 2>&1 && break
 done
+# A kubeadm of an earlier run may be about to start the ports' own programs.
+if [ -e /var/lib/hactl/lock ] && ! flock -n /var/lib/hactl/lock true; then
+	for port in $(echo "$ports" | tr , ' '); do echo "net_listen=$port a job runs"; done
+	ports=
+fi
 set -- "$seconds" "$own" "$interface" "$ports" "$targets" "$peers" "$word"
 if [ -z "$word" ]; then
 	await_writer

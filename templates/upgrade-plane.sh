@@ -27,7 +27,7 @@ renew_copies() {
 try_kubeadm() {
 	set -- kubeadm upgrade apply "$version" --dry-run --yes --etcd-upgrade=false --certificate-renewal=false --ignore-preflight-errors="$ignored"
 	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
-	mkdir "$new/tried" && quietly env KUBEADM_UPGRADE_DRYRUN_DIR="$new/tried" timeout 120 "$@"
+	mkdir -p "$new/tried" && quietly env KUBEADM_UPGRADE_DRYRUN_DIR="$new/tried" timeout 120 "$@"
 }
 # kubeadm also has the logins that ctr lacks.
 pull_images() {

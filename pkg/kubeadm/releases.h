@@ -83,7 +83,7 @@ char *releases_doubt_plugin(const char *kubernetes, const char *name, const char
 const char *releases_ended_on(const char *version, time_t now);
 /* Returns 35 for 1.35, or 0 if all releases of the table have ended. */
 int releases_oldest_maintained(time_t now);
-/* Returns whether its KubeletConfiguration has this field, which hactl's tables lack. */
+/* Returns whether its KubeletConfiguration has this field, which 1.34 lacks. */
 bool releases_has_later_field(const char *version, const char *name);
 /* Returns whether its API server has defaults for the age, number and size of audit logs. */
 bool releases_rotates_audit_logs(const char *version);

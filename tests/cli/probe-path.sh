@@ -13,6 +13,13 @@ filter() {
 prints 'net_forward=-A FORWARD -j REJECT net_input=-A INPUT -j REJECT' filter '-A INPUT -j REJECT' '-A FORWARD -j DOCKER-USER' '-A FORWARD -j REJECT'
 prints '' filter '-P FORWARD DROP' '-A FORWARD -s 10.244.0.0/16 -j ACCEPT' '-A FORWARD -j REJECT'
 
+# The kubelet and the pods of an earlier run's kubeadm need their ports.
+sed "s#/var/lib/hactl#$work#g" "$templates/probe.sh" >probe
+listens() { etcd='' seconds=0 perl='print "net_ports=$ARGV[3]\n"' python='' own='' interface='' ports=1,2 targets='' peers='' word=w "$@" sh probe | grep '^net_[lp]' | xargs; }
+prints net_ports=1,2 listens env
+prints 'net_listen=1 a job runs net_listen=2 a job runs net_ports=' listens flock lock
+prints net_ports=1,2 listens env
+
 needs_root "packets of full size"
 # Two hosts with an MTU of 9000, and a switch between them. All of it ends with the namespaces.
 cat >path <<'S'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Clusters that an upgrade would break: each time it names what is wrong before anything changes, or stops at the
 # first node, and the API stays. The upgrade is also killed after ten of its steps, and its node loses power while
-# kubeadm works there. In the end the same command upgrades the cluster.
+# its control plane changes. In the end the same command upgrades the cluster.
 # LAB_K8S is the release it begins with, LAB_NEXT the one it gets.
 #   scenario-upgrade.sh [STAGE...]
 upgrades=yes
@@ -26,7 +26,7 @@ all_run() {
     [ "$(lab ssh $n "grep -h 'image: .*/kube-.*:v$1$' /etc/kubernetes/manifests/*" | wc -l)" = 3 ] || return
   done
 }
-# begun_on: sets node to the one on which kubeadm works
+# begun_on: sets node to the one whose control plane changes
 begun_on() { for node in m1 m2 m3; do ! lab ssh $node "ls /var/lib/hactl/upgrading" || return 0; done; return 1; }
 # step_done STEPS: the upgrade has finished such a step, and has not been killed after that one before.
 step_done() { grep -oE "[mw][0-9]: step '($1)' changed" "$W/killed.log" | grep -m 1 -vxFf "$W/steps"; }
@@ -201,8 +201,9 @@ stage_rollout() {
   ln -s "$new/images/kube-apiserver.tar" "$W/images/"
   key=/etc/kubernetes/pki/etcd/server.key
   for n in m1 m2 m3; do lab ssh $n "mount --bind -o ro $key $key"; done
-  stops 5 "kubeadm fails and rolls back" "m[123]: kubeadm has tried to put the earlier etcd back" "likely cause: .*read-only" \
-    "the API was always reachable$"
+  U+=(--skip-etcd-patch)
+  stops 7 "a key cannot be replaced, and the node goes back" "m[123]: .*server.key.*busy" "restored the node" "the API was always reachable$"
+  unset 'U[-1]'
   watch   # all files are copied now
   from=$(now)
   for n in m1 m2 m3; do lab ssh $n "umount $key"; done
@@ -212,7 +213,7 @@ stage_rollout() {
   refuses 6 "mixed versions are named" "w1.*: would go from v$K8S to v$NEXT" -- hactl upgrade --plan "${U[@]}"
 
   # interrupted
-  holds "it is killed while kubeadm works" killed_when begun_on upgrade "${U[@]}"
+  holds "it is killed while a control plane changes" killed_when begun_on upgrade "${U[@]}"
   lab kill "$node"
   lab boot "$node"
   within 60 lab ssh "$node" true

@@ -174,6 +174,32 @@ static void a_changed_plugin_must_reach_all_nodes_first(void **state)
 	assert_null(m3->facts);
 }
 
+static bool roll_out_dns(struct sim *s, const char *request, struct buf *body)
+{
+	if (!strstr(request, "/deployments/coredns "))
+		return pods_answer(s, request, body);
+	buf_printf(body, "{\"metadata\":{\"namespace\":\"kube-system\",\"name\":\"coredns\"},\"spec\":{\"replicas\":2},\"status\":{%s}}", pods.rollout);
+	return true;
+}
+
+static void after_an_upgrade_the_new_dns_must_run_first(void **)
+{
+	static const char *const unfinished[] = { "\"updatedReplicas\":1", "\"updatedReplicas\":2,\"unavailableReplicas\":1" };
+
+	m3->facts = "untested=upgrade\n";
+	sim.asked = roll_out_dns;
+	for (size_t i = 0; i < 2; i++) {
+		pods.rollout = unfinished[i];
+		assert_apply(ERR_UNHEALTHY, "");
+		assert_string_equal(told.step, "addons-rollout");
+		assert_int_equal(pods.made[2], 0);
+	}
+	pods.rollout = "\"updatedReplicas\":2";
+	assert_apply(ERR_NONE, "");
+	sim.asked = pods_answer;
+	assert_null(m3->facts);
+}
+
 static int works, pods_in_work;
 static bool work_fails;
 
@@ -356,6 +382,7 @@ int main(void)
 		cmocka_unit_test_setup(a_service_on_the_same_node_counts, begin),
 		cmocka_unit_test_setup(what_is_ruled_out_is_not_checked, begin),
 		cmocka_unit_test_setup(a_changed_plugin_must_reach_all_nodes_first, begin),
+		cmocka_unit_test_setup(after_an_upgrade_the_new_dns_must_run_first, begin),
 		cmocka_unit_test_setup(other_work_runs_while_the_pods_start, begin),
 		cmocka_unit_test_setup(other_work_does_not_depend_on_the_test, begin),
 		cmocka_unit_test_setup(a_new_node_must_enforce_the_policies_that_exist, begin),
