@@ -446,11 +446,13 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 {
 	int64_t since_ms = clock_ms();
 	int rc, never = 0;
-	auto_proof struct proof *proof = round->proves && !round->proof && !r->dry_run ? proof_new(r) : NULL;
+	auto_proof struct proof *proof = round->proves && !round->proof ? proof_new(r) : NULL;
 	struct trip t = { .round = round,
 			  .checking = PTHREAD_MUTEX_INITIALIZER,
 			  .left = r->dry_run ? &never : &r->opt.upgrade.pause_after,
-			  .proof = round->proof ?: proof,
+			  .proof = r->dry_run   ? NULL :
+				   round->proof ?:
+						  proof,
 			  .change = round->proves };
 	struct round_service service = { NULL, NULL };
 	struct probe *p;

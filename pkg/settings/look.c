@@ -58,7 +58,8 @@ char *settings_script(const struct node *n, const char *functions, const char *n
 			buf_printf(&variables, "%s ", strrchr(key, '/') + 1);
 	buf_puts(&text, "own_variables=");
 	remote_quote(&text, buf_str(&variables));
-	buf_printf(&text, "\n%s%s%s%s", tmpl_text("render.sh"), tmpl_text("settings-render.sh"), functions, tmpl_text(name));
+	buf_printf(&text, "\n%s%s%s%s", tmpl_text("render.sh"), tmpl_text("settings-render.sh"),
+		   functions, tmpl_text(name));
 	return node_script(n, buf_str(&text));
 }
 

@@ -62,10 +62,10 @@ void steps_render_running(const struct node *n, const char *api_version, const c
 	const char *socket = n->facts.cri_socket;
 	auto_free char *url = buf_text("unix://%s", socket ? socket : "/run/none.sock");
 	auto_json json_t *init = json_pack("{s:s, s:s, s:{s:s, s:i}, s:{s:s, s:s}}", "apiVersion",
-					   api_version, "kind", "InitConfiguration", "localAPIEndpoint",
-					   "advertiseAddress", steps_advertised(n), "bindPort",
-					   node_plane(n)->api_port, "nodeRegistration", "name",
-					   n->name, "criSocket",
+					   api_version, "kind", "InitConfiguration",
+					   "localAPIEndpoint", "advertiseAddress",
+					   steps_advertised(n), "bindPort", node_plane(n)->api_port,
+					   "nodeRegistration", "name", n->name, "criSocket",
 					   socket && *socket != '/' ? socket : url);
 
 	if (patches)

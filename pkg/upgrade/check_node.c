@@ -73,7 +73,8 @@ static void judge(const struct node *n, const char *line)
 	else if (sscanf(line, "room %d %d %63s", &needed, &left, name) == 3 && left <= needed)
 		PROBLEM(n, "disk-too-full",
 			"the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
-			"free some space; earlier upgrades may have left copies of etcd's data in /etc/kubernetes/tmp",
+			"free some space; earlier upgrades may have left copies of etcd's data in "
+			"/etc/kubernetes/tmp",
 			name, left, needed);
 	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && reaches(n, name))
 		tell_api(n, line + end, name, hours);

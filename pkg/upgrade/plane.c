@@ -237,7 +237,7 @@ int upgrade_plane(struct node *n, struct err *err)
 
 int upgrade_planes(struct run *r, bool with_kubelets, struct err *err)
 {
-	auto_proof struct proof *proof = r->dry_run ? NULL : proof_new(r);
+	auto_proof struct proof *proof = proof_new(r);
 	const struct round round = {
 		.work = upgrade_plane,
 		.finished = round_aim_kubelet,
