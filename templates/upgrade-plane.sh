@@ -129,8 +129,9 @@ plane) restarts='etcd kube-apiserver kube-controller-manager kube-scheduler' ;;
 etcd) restarts='etcd kube-apiserver' ;;
 *) echo "unknown word '$how'" && exit 2 ;;
 esac
+mkdir -p "$new" || exit 2
 if [ ! -e "$mark" ]; then
 	files_forget && rm -rf "$state/later" && echo "$how $version" >"$mark" && sync -d "$mark" || exit 2
 fi
-{ "prepare_$how" && hold_kubelet && begin; } 2>"$state/errors" || { tail -n 1 "$state/errors" && exit 2; }
+{ "prepare_$how" && hold_kubelet && begin; } 2>"$state/errors" || { tail -n 1 "$state/errors"; exit 2; }
 swap "place_$how"

@@ -87,10 +87,8 @@ static int tell_failure(const struct node *n, const char *cause, int status, str
 			       "%s; the node does not work with its earlier files either, so check "
 			       "'hactl status'",
 			       cause);
-	return err_set(err, ERR_UNHEALTHY,
-		       "%s; hactl has restored the node%s; remove the cause, and run the same "
-		       "command again",
-		       cause, count_others(n, true) ? "" : ", so no node has the new release");
+	return err_set(err, ERR_UNHEALTHY, "%s; hactl has restored the node%s", cause,
+		       count_others(n, true) ? "" : ", so no node has the new release");
 }
 
 static int change(struct node *n, const char *how, struct err *err)

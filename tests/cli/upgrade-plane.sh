@@ -59,7 +59,7 @@ files() { (cd "$top" && find manifests pki ./*.conf -type f -printf '%p %m ' -ex
 run() { # STATUS HOW VARIABLE=VALUE...
 	wanted=$1 how=$2 status=0
 	shift 2
-	mkdir -p "$top/state/new" && : >"$top/events"
+	: >"$top/events"
 	{ env how="$how" version=v2 limit=9 is_first=yes puller=: "$@" sh script || status=$?; } >said 2>&1
 	[ $status = "$wanted" ] || die "$how $*: exit $status: $(cat said)"
 }
