@@ -5,6 +5,8 @@
 #include "session/session.h"
 #include "upgrade/upgrade.h"
 
+#define OLDEST_MINOR 19 /* whose 'kubeadm upgrade node' has preflight checks */
+
 struct upgrade_opts {
 	struct session_opts run;
 	struct run_drain drain;
@@ -74,6 +76,10 @@ static int check_version(const struct upgrade_opts *o, const char *version, stru
 		return err_set(err, ERR_USAGE,
 			       "--install needs a version without a suffix; use %.*s",
 			       (int)strspn(version, "v0123456789."), version);
+	if (releases_minor(version) < OLDEST_MINOR)
+		return err_set(err, ERR_USAGE,
+			       "hactl upgrades to 1.%d and newer; use kubeadm itself for %s",
+			       OLDEST_MINOR, version);
 	if (unknown && !o->allow_unknown)
 		return err_set(
 			err, ERR_USAGE,

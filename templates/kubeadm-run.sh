@@ -87,11 +87,14 @@ join() {
 
 # ---- An upgrade. upgrade-plane.sh has given a control plane its manifests, so kubeadm restarts nothing.
 
+in_system() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl -n kube-system "$@" 2>/dev/null; }
+images_of() { in_system get --request-timeout 10s "$1" -o 'jsonpath={..image}'; }
+
 # kubeadm upgrades the addons once all API servers have the same image. It reads that from their mirror pods, which lag.
 await_mirror() {
 	tag=$(sed -n '/^ *image:/{s/@.*//; s/["'\'' ]//g; s/.*:/:/p; q}' /etc/kubernetes/manifests/kube-apiserver.yaml)
-	for _ in $(seq 240); do
-		! as_kubelet "namespaces/kube-system/pods/kube-apiserver-$node" | grep -qF "$tag" || return 0
+	for _ in $(seq 200); do
+		! images_of "pod/kube-apiserver-$node" | grep -qF "$tag" || return 0
 		sleep 0.5
 	done
 	echo "error: the API does not list the node's new API server; check 'journalctl -u kubelet'"
@@ -99,7 +102,7 @@ await_mirror() {
 }
 run_upgrade() { with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@" --etcd-upgrade=false; }
 upgrade() {
-	[ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! command -v curl >/dev/null || await_mirror || return
+	[ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! command -v kubectl >/dev/null || await_mirror || return
 	run_upgrade "$@" && return
 	rc=$?
 	grep -q 'ERROR CreateJob' "$log" || return $rc # its test pod has 15 s to start
@@ -114,8 +117,6 @@ place_later_certificates() {
 
 # On the last control-plane node, kubeadm replaces CoreDNS and kube-proxy at once. A kube-proxy that restarts then misses that
 # the pods of CoreDNS end. From 1.32 on, each has a phase. hactl's last checks judge a rollout that takes long.
-in_system() { kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/hactl-kubectl -n kube-system "$@" 2>/dev/null; }
-images_of() { in_system get --request-timeout 10s "$1" -o 'jsonpath={..image}'; }
 await_rollout() { [ "$(images_of "$1")" != "$2" ] && in_system rollout status --timeout 90s "$1"; }
 upgrade_node() {
 	if [ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! proxy_image=$(images_of daemonset/kube-proxy) ||

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Gives a control plane another release in one stop. Comes after lib/swap.sh, and has its exit statuses.
-# In: how, version, is_last (no other node has the earlier release), puller (images-pull.sh) and socket. how is one of:
+# In: how, version, other_etcds (the other members' images), puller (images-pull.sh) and socket. how is one of:
 #   plane: all four pods, by $new/kubeadm.yaml. With is_first, kubeadm first tries its upgrade, with ignored and patches.
 #   etcd: its image gets tag.
 #   resume: awaits or restores what a power cut has left.
@@ -10,6 +10,9 @@
 mark=/var/lib/hactl/upgrading stage=$new/stage
 
 image_of() { sed -n '/^ *image:/{s/^ *image: *//; s/["'\'']//g; p; q}' "$1"; }
+# These read images.
+releases() { sed -n 's/@.*//; s/.*:v\{0,1\}\([0-9]*\.[0-9]*\.[0-9]*\)[^:/]*$/\1/p'; }
+minors() { releases | cut -d . -f 1,2; }
 
 # ---- before the stop
 
@@ -25,21 +28,37 @@ renew_copies() {
 }
 # Its own checks would come after the stop.
 try_kubeadm() {
-	set -- kubeadm upgrade apply "$version" --dry-run --yes --etcd-upgrade=false --certificate-renewal=false --ignore-preflight-errors="$ignored"
+	set -- kubeadm upgrade apply "$version" --dry-run --yes --etcd-upgrade=false --ignore-preflight-errors="$ignored"
 	[ ! -d "$patches" ] || set -- "$@" --patches="$patches"
 	mkdir -p "$new/tried" && quietly env KUBEADM_UPGRADE_DRYRUN_DIR="$new/tried" timeout 120 "$@"
 }
+# The upgrade of kubeadm fails without one of these.
+demanded_images() {
+	printf ',%s,' "$ignored" | grep -qiE ',(all|ImagePull),' || kubeadm config images list --config "$new/kubeadm.yaml" 2>/dev/null
+}
 # kubeadm also has the logins that ctr lacks.
 pull_images() {
-	images=$(for file in "$new"/manifests/*.yaml; do image_of "$file"; done)
+	images=$(for file in "$new"/manifests/*.yaml; do image_of "$file"; done; [ "$how" = etcd ] || demanded_images)
 	left=$(how=pull images=$images socket=$socket sh -c "$puller") || return
 	[ -z "$left" ] || [ "$how" = etcd ] || quietly kubeadm config images pull --config "$new/kubeadm.yaml"
 }
+# These two repeat what only kubeadm's upgrade does.
+leave_old_registry() {
+	case $version in v1.2[2-5].*) ;; *) return 0 ;; esac
+	! kubeadm config images list --kubernetes-version "$version" 2>/dev/null | grep -q ^registry.k8s.io/ ||
+		sed -i 's/^imageRepository: k8s.gcr.io$/imageRepository: registry.k8s.io/' "$new/kubeadm.yaml"
+}
+keep_newer_etcd() {
+	[ -f "$manifests/etcd.yaml" ] || return 0
+	both=$({ image_of "$manifests/etcd.yaml" && image_of "$new/manifests/etcd.yaml"; } | releases)
+	echo "$both" | sort -CV || cp -p "$manifests/etcd.yaml" "$new/manifests"
+}
 prepare_plane() {
+	leave_old_registry && mkdir -p "${patches:-$new}" || return
 	renew_copies &
 	renewing=$!
 	{ [ -z "$is_first" ] || try_kubeadm; } &
-	write_manifests "$new/kubeadm.yaml" "$new/manifests" && pull_images
+	write_manifests "$new/kubeadm.yaml" "$new/manifests" && keep_newer_etcd && pull_images
 	status=$?
 	wait $! || status=1
 	wait $renewing && [ $status = 0 ]
@@ -61,7 +80,8 @@ place_pair() {
 	if [ "$(subject "$2.crt")" = "$(subject "$stage$1.crt" || [ "$1" != "$pki/apiserver-kubelet-client" ] || echo unknown)" ]; then
 		place_copy "$1.key" "$2.key" && place_copy "$1.crt" "$2.crt"
 	else
-		mkdir -p "$state/later${2%/*}" && cp -p "$stage$1.key" "$stage$1.crt" "$state/later${2%/*}"
+		mkdir -p "$state/later${2%/*}" || return
+		for part in key crt; do cp -p "$2.$part" "$state/later$2.$part" && cat "$stage$1.$part" >"$state/later$2.$part" || return; done
 	fi
 }
 place_plane() {
@@ -85,19 +105,20 @@ is_program() { [ "$(head -c 4 "$1" | tail -c 3)" = ELF ]; }
 
 # ---- going back
 
-minor_of() { image_of "$1" | sed 's/@.*//; s/.*:v\{0,1\}\([0-9]*\.[0-9]*\).*/\1/'; }
 # Once all members have a new minor release, etcd converts its data. The earlier release could only lose the writes since.
 before_undo() {
 	earlier=$kept/before$(readlink -m "$manifests/etcd.yaml")
-	[ "$is_last" ] && [ -f "$earlier" ] && [ "$(minor_of "$earlier")" != "$(minor_of "$manifests/etcd.yaml")" ] || return 0
-	[ "$(pids etcd)" ] && answers etcd || return 0
-	rm "$earlier" && echo "hactl: etcd keeps release $(minor_of "$manifests/etcd.yaml"), because it has converted its data; the earlier API server works with it"
+	[ -f "$earlier" ] && [ -e "$state/answered.etcd" ] || return 0
+	minor=$(image_of "$manifests/etcd.yaml" | minors)
+	[ "$minor" != "$(image_of "$earlier" | minors)" ] && ! echo "$other_etcds" | minors | grep -qvxF "$minor" || return 0
+	rm "$earlier" && echo "hactl: etcd keeps release $minor, because it has converted its data; the earlier API server works with it"
 }
 
 # ---- all of it
 
 begin() {
 	[ -z "$(files_foreign)" ] || files_forget
+	rm -f "$state"/answered.*
 	for name in $restarts; do [ ! -f "$manifests/$name.yaml" ] || echo "$name"; done >"$state/restarts" &&
 		: >"$state/trying" && sync -d "$state/restarts" "$state/trying"
 }
@@ -117,6 +138,7 @@ case $how in
 resume)
 	[ -e "$state/trying" ] || exit 0
 	hold_kubelet
+	[ ! -s "$state/trying" ] || go_back
 	await_restarts && rm "$state/trying" && exit 0
 	give_up
 	;;
@@ -130,7 +152,7 @@ etcd) restarts='etcd kube-apiserver' ;;
 *) echo "unknown word '$how'" && exit 2 ;;
 esac
 mkdir -p "$new" || exit 2
-if [ ! -e "$mark" ]; then
+if [ ! -s "$mark" ]; then
 	files_forget && rm -rf "$state/later" && echo "$how $version" >"$mark" && sync -d "$mark" || exit 2
 fi
 { "prepare_$how" && hold_kubelet && begin; } 2>"$state/errors" || { tail -n 1 "$state/errors"; exit 2; }

@@ -67,6 +67,17 @@ static void read_mount(const struct yaml_node *root, const struct yaml_node *mou
 	strs_add(out, outside);
 }
 
+static const char *endpoint_of(const struct yaml_node *root)
+{
+	const struct yaml_node *all = yaml_find(root, "metadata.annotations"),
+			       *n = all ? yaml_get(all,
+						   "kubeadm.kubernetes.io/"
+						   "kube-apiserver.advertise-address.endpoint") :
+					  NULL;
+
+	return n && n->value ? n->value : "";
+}
+
 bool plane_pod_read(const char *file, const struct buf *text, struct plane_pod *out)
 {
 	const struct yaml_limits limits = { .bytes = 1 << 20, .depth = 64 };
@@ -83,6 +94,7 @@ bool plane_pod_read(const char *file, const struct buf *text, struct plane_pod *
 	out->file = strs_copy(file);
 	out->name = buf_text("%s/%s", *space ? space : "default", text_at(root, "metadata.name"));
 	out->image = strs_copy(text_at(container, "image"));
+	out->endpoint = strs_copy(endpoint_of(root));
 	read_options(first_of(container, "command"), &out->options);
 	read_options(first_of(container, "args"), &out->options);
 	for (const struct yaml_node *m = first_of(container, "volumeMounts"); m; m = m->next)
@@ -98,6 +110,7 @@ void plane_pod_copy(const struct plane_pod *p, struct plane_pod *out)
 	out->file = strs_copy(p->file);
 	out->name = strs_copy(p->name);
 	out->image = strs_copy(p->image);
+	out->endpoint = strs_copy(p->endpoint);
 	strs_add_all(&out->options, &p->options);
 	strs_add_all(&out->mounts, &p->mounts);
 }
@@ -107,6 +120,7 @@ void plane_pod_release(struct plane_pod *p)
 	free(p->file);
 	free(p->name);
 	free(p->image);
+	free(p->endpoint);
 	strs_release(&p->options);
 	strs_release(&p->mounts);
 	*p = (struct plane_pod){ .file = NULL };

@@ -9,6 +9,7 @@ struct plane_pod {
 	char *file;          /* its manifest on the node; NULL if there is no such pod */
 	char *name;          /* "kube-system/etcd" */
 	char *image;         /* may be "" */
+	char *endpoint;      /* of an API server, as kubeadm has noted it; may be "" */
 	struct strs options; /* "name=value", without dashes */
 	struct strs mounts;  /* pairs: a path in the container, and the node's path or "" */
 };

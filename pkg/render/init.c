@@ -190,6 +190,8 @@ int render_version(const struct kubeadm_config *cluster, const char *version, st
 	if (completion_start(&c, cluster, version, err) < 0)
 		return -1;
 	rc = completion_set(&c, CLUSTER, "kubernetesVersion", version);
+	if (rc == 0) /* a conversion moves some fields to an InitConfiguration */
+		rc = completion_keep(&c, 1u << CLUSTER, false);
 	if (rc == 0)
 		rc = completion_finish(&c, out);
 	kubeadm_free(c.config);

@@ -257,6 +257,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 		return rc;
 	if (proof)
 		proof_baseline(proof, n);
+	n->steady_ms = 0;
 	is_broken = round->repairs && n->inv->control_plane && live_is_down(n, LIVE_API);
 	if (!n->run->dry_run && !is_broken && spare_pods(n, round, ready, err) < 0)
 		return -1;

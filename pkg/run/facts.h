@@ -96,10 +96,10 @@ struct facts {
 	bool stale_watches;          /* see pkg/steps/watches.c */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */
-	char *upgrading;     /* what kubeadm upgrade began here and did not finish, or "" */
-	char *rotation;      /* the first line of its record (rotate/parts.h), or "" */
-	char *ring;          /* the state of keys/ring.h: "7 rotate write", or "" */
-	char *installing;    /* "1.34.3 kubeadm" until the package manager has finished, or "" */
+	char *upgrading;  /* its unfinished part and release: etcd, plane, apply or node; or "" */
+	char *rotation;   /* the first line of its record (rotate/parts.h), or "" */
+	char *ring;       /* the state of keys/ring.h: "7 rotate write", or "" */
+	char *installing; /* "1.34.3 kubeadm" until the package manager has finished, or "" */
 	bool tries_settings, upgrades_runtime; /* and has not finished */
 	struct strs trusted, retired; /* PEM: of ca.crt, then sa.pub; and of PLANE_RETIRED_FILE */
 	bool missed_rotation;         /* see run_find_missed() */

@@ -43,12 +43,13 @@ struct node {
 
 	/* What the steps of this run know about the node. */
 	_Atomic bool listed; /* the API lists it */
-	char started[24]; /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
-	bool is_new;      /* this run has made it a node of the cluster */
-	bool is_checked;  /* it has passed the preflight checks */
-	bool spared;      /* it needs no reset, so the user was not asked to allow one */
-	bool left_etcd;   /* checked before a reset: no member of etcd is known to be its own */
-	uint64_t etcd_id; /* of its member, as that last reported it; or 0 */
+	char started[24];  /* when this run started its kubelet, as in kube_node.heartbeat; or "" */
+	int64_t steady_ms; /* since when it and the control plane have answered after that; or 0 */
+	bool is_new;       /* this run has made it a node of the cluster */
+	bool is_checked;   /* it has passed the preflight checks */
+	bool spared;       /* it needs no reset, so the user was not asked to allow one */
+	bool left_etcd;    /* checked before a reset: no member of etcd is known to be its own */
+	uint64_t etcd_id;  /* of its member, as that last reported it; or 0 */
 	bool settings_upgraded;   /* of its kubelet, by this run */
 	const struct kit *images; /* that it imports now */
 	bool images_left;         /* for kubeadm to pull */

@@ -35,6 +35,7 @@ int node_note_start(struct node *n, const char *script, struct err *err)
 	const struct remote_cmd cmd = { .script = script, .name = "start the kubelet" };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
+	n->steady_ms = 0;
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	snprintf(n->started, sizeof(n->started), "%.*s", (int)strcspn(buf_str(&res.out), "\n"),

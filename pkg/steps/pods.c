@@ -61,7 +61,8 @@ static int count_ready(const struct node *n, const struct strs *uids, struct err
 static int look_pods(struct node *n, struct err *err)
 {
 	const struct awaited *a = n->ctx;
-	struct clock_poll report = clock_poll_start(REPORT_MS, 1000), poll;
+	int64_t left_ms = n->steady_ms ? n->steady_ms + REPORT_MS - clock_ms() : REPORT_MS;
+	struct clock_poll report = clock_poll_start(left_ms > 0 ? (int)left_ms : 0, 1000), poll;
 	auto_err struct err why = ERR_INIT;
 
 	if (count_ready(n, a->uids, &why) == 0)

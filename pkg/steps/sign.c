@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/address.h"
 #include "hosted/hosted.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
@@ -59,13 +60,16 @@ const char *steps_advertised(const struct node *n)
 void steps_render_running(const struct node *n, const char *api_version, const char *patches,
 			  struct buf *out)
 {
-	const char *socket = n->facts.cri_socket;
+	const char *socket = n->facts.cri_socket, *noted = node_plane(n)->pods[PLANE_API].endpoint;
+	/* extraArgs can override the option, but etcd keeps this address */
+	auto_free char *address = noted && *noted ? address_of_url(noted) :
+						    strs_copy(steps_advertised(n));
 	auto_free char *url = buf_text("unix://%s", socket ? socket : "/run/none.sock");
 	auto_json json_t *init = json_pack("{s:s, s:s, s:{s:s, s:i}, s:{s:s, s:s}}", "apiVersion",
 					   api_version, "kind", "InitConfiguration",
-					   "localAPIEndpoint", "advertiseAddress",
-					   steps_advertised(n), "bindPort", node_plane(n)->api_port,
-					   "nodeRegistration", "name", n->name, "criSocket",
+					   "localAPIEndpoint", "advertiseAddress", address,
+					   "bindPort", node_plane(n)->api_port, "nodeRegistration",
+					   "name", n->name, "criSocket",
 					   socket && *socket != '/' ? socket : url);
 
 	if (patches)

@@ -30,16 +30,25 @@ static bool can_go_back(const struct node *n)
 	return has_mark(n, "plane ");
 }
 
-/* Counts the other control planes that have the new release, or that lack it. */
-static size_t count_others(const struct node *n, bool upgraded)
+static bool is_first(const struct node *n)
 {
 	const char *version = facts_upgrading_to(&n->facts) ?: n->run->opt.upgrade.version;
-	size_t count = 0;
+
+	for (const struct node *o = n->run->nodes; o < n->run->nodes + n->run->n && version; o++)
+		if (o != n && o->inv->control_plane && !strcmp(o->facts.control_plane, version))
+			return false;
+	return true;
+}
+
+/* The caller frees it. */
+static char *list_other_etcds(const struct node *n)
+{
+	auto_strs struct strs images = STRS_INIT;
 
 	for (const struct node *o = n->run->nodes; o < n->run->nodes + n->run->n; o++)
-		count += o != n && o->inv->control_plane &&
-			 upgraded == (version && !strcmp(o->facts.control_plane, version));
-	return count;
+		if (o != n && o->facts.has_etcd_manifest)
+			strs_add(&images, node_plane(o)->pods[PLANE_ETCD].image ?: "");
+	return strs_join(&images, "\n");
 }
 
 /* ---- the job ---- */
@@ -51,13 +60,13 @@ static int run_job(struct node *n, const char *how, struct remote_result *res, s
 	auto_free char *text = buf_text("%sstate=" STATE "\n%s%s", tmpl_text("render.sh"),
 					tmpl_text("swap.sh"), tmpl_text("upgrade-plane.sh")),
 		       *script = node_script(n, text), *ignored = steps_upgrade_ignores(n),
-		       *limit = buf_text("%d", limit_ms / 1000);
+		       *others = list_other_etcds(n), *limit = buf_text("%d", limit_ms / 1000);
 	const struct remote_var vars[] = {
 		{ "how", how },
 		{ "version", u->version ?: "" },
 		{ "tag", u->etcd_tag ?: "" },
-		{ "is_first", !count_others(n, true) ? "yes" : "" },
-		{ "is_last", !count_others(n, false) ? "yes" : "" },
+		{ "is_first", is_first(n) ? "yes" : "" },
+		{ "other_etcds", others },
 		{ "ignored", ignored },
 		{ "patches", steps_patches(n) },
 		{ "socket", n->facts.cri_socket ?: "" },
@@ -88,7 +97,7 @@ static int tell_failure(const struct node *n, const char *cause, int status, str
 			       "'hactl status'",
 			       cause);
 	return err_set(err, ERR_UNHEALTHY, "%s; hactl has restored the node%s", cause,
-		       count_others(n, true) ? "" : ", so no node has the new release");
+		       is_first(n) ? ", so no node has the new release" : "");
 }
 
 static int change(struct node *n, const char *how, struct err *err)
@@ -98,6 +107,7 @@ static int change(struct node *n, const char *how, struct err *err)
 	if (node_note_start(n, "date -u +%Y-%m-%dT%H:%M:%SZ", err) < 0 ||
 	    run_job(n, how, &res, err) < 0)
 		return -1;
+	n->steady_ms = clock_ms();
 	return res.status ? tell_failure(n, buf_str(&res.out), res.status, err) : 0;
 }
 
@@ -343,8 +353,7 @@ int upgrade_settle_plane(struct node *n, struct err *err)
 		return -1;
 	if (!n->inv->control_plane || !*n->facts.upgrading)
 		return 0;
-	return can_go_back(n) || has_mark(n, "etcd ") ? await_pods(n, err) :
-							complete_manifests(n, err);
+	return complete_manifests(n, err) < 0 ? -1 : await_pods(n, err);
 }
 
 /* No round has checked the quorum. */

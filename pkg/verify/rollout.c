@@ -80,7 +80,7 @@ static int look_rollout(struct node *all, struct err *err)
 	struct clock_poll poll = {};
 	int64_t moved_ms = 0;
 	int updated = -1;
-	char name[64];
+	char name[64] = "";
 
 	do {
 		auto_json json_t *sets = kind->list(r->now->api, err);
@@ -88,6 +88,8 @@ static int look_rollout(struct node *all, struct err *err)
 
 		if (!set)
 			return sets ? 0 : -1;
+		if (!kind->name && strcmp(name, json_find_text(set, "metadata.name")))
+			updated = -1;
 		snprintf(name, sizeof(name), "%s",
 			 kind->name ?: json_find_text(set, "metadata.name"));
 		if (count_new(set) != updated) {

@@ -2,12 +2,11 @@
 # A kubelet asks the API before it starts a static pod. Without a quorum, API servers hang, and it waits minutes for them. It
 # does not wait for an address that refuses connections. Comes after pods.sh.
 
-# as_kubelet PATH: reads from the API as the kubelet does, which needs a quorum.
-as_kubelet() {
-	set -- "$(sed -n 's/^ *server: *//p' /etc/kubernetes/kubelet.conf)" "${kubelet_pki:-/var/lib/kubelet/pki}/kubelet-client-current.pem" "$1"
-	curl -q -gsfk --noproxy '*' --max-time 1.5 --cert "$2" --key "$2" "$1/api/v1/$3" 2>/dev/null
+# Reads the Node as its kubelet does, which needs a quorum.
+api_serves_kubelet() {
+	set -- "$(sed -n 's/^ *server: *//p' /etc/kubernetes/kubelet.conf)" "${kubelet_pki:-/var/lib/kubelet/pki}/kubelet-client-current.pem"
+	curl -q -gsfk --noproxy '*' --max-time 1.5 -o /dev/null --cert "$2" --key "$2" "$1/api/v1/nodes/$node" 2>/dev/null
 }
-api_serves_kubelet() { as_kubelet "nodes/$node" >/dev/null; }
 
 # restart_kubelet_with KUBECONFIG: only for this one start, so that a power cut leaves nothing behind.
 restart_kubelet_with() (

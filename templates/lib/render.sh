@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
 # Lets kubeadm write manifests and certificates elsewhere than it usually does.
 # shellcheck disable=SC2034 # other files use these variables
 manifests=/etc/kubernetes/manifests timers=/etc/systemd/system/kubelet.service.d/20-hactl-timers.conf
@@ -15,9 +15,18 @@ quietly() {
 	return 1
 }
 
-# kubeadm_into DIR USUAL ARGUMENT...: only this kubeadm sees DIR in the place of USUAL.
+# With an external CA, each phase demands a super-admin.conf, which only the first node has.
 # shellcheck disable=SC2016
-kubeadm_into() { quietly unshare -m sh -c 'mount --bind "$1" "$2" && shift 2 && exec kubeadm init phase "$@"' sh "$@"; }
+lend_super_admin='view=/run/hactl-view && mkdir -p $view && mount -t tmpfs none $view && mkdir $view/real $view/lent &&
+	mount --rbind /etc/kubernetes $view/real && ln -s $view/real/* $view/lent && ln -sf admin.conf $view/lent/super-admin.conf &&
+	mount --bind $view/lent /etc/kubernetes'
+
+# kubeadm_into DIR USUAL ARGUMENT...: only this kubeadm sees DIR in the place of USUAL.
+kubeadm_into() {
+	if [ -e "$pki/ca.key" ] || [ -e /etc/kubernetes/super-admin.conf ]; then lend=:; else lend=$lend_super_admin; fi
+	# shellcheck disable=SC2016
+	quietly unshare -m sh -c 'mount --bind "$1" "$2" && '"$lend"' && shift 2 && exec kubeadm init phase "$@"' sh "$@"
+}
 
 # write_manifests CONFIG DIR
 write_manifests() (

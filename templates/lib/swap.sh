@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Swaps files of the control plane in one stop, waits until it works, and otherwise restores the node. Comes after render.sh.
 # In: state (a directory), limit (seconds for each pod), and in $state/restarts: the pods, and 'kubelet'.
-# $state has the earlier files (see files.sh), and $state/trying exists until the node works.
+# $state has the earlier files (see files.sh), and $state/trying exists until the node works. It is empty until the
+# way back begins.
 # Prints the cause last. Exit status: 2 nothing was changed, 3 the node was restored, 4 it does not work even so.
 # shellcheck disable=SC2086,SC2046 # lists and plain words
 new=$state/new kept=$state
@@ -71,7 +72,7 @@ await() {
 	calm=0 ended=0 last='' answer='' since=$(date +%s) woken=
 	while now=$(pids "$1"); [ $(($(date +%s) - since)) -lt "$limit" ]; do
 		if [ "$now" ] && [ "$now" = "$last" ] && answers "$1"; then calm=$((calm + 1)); else calm=0; fi
-		[ $calm -lt "${2:-6}" ] || return 0
+		[ $calm -lt "${2:-6}" ] || { touch "$state/answered.$1"; return 0; }
 		! keeps_ending "$1" || break
 		[ "$now$woken" ] || [ $(($(date +%s) - since)) -lt 8 ] || wake
 		last=$now
@@ -129,7 +130,7 @@ readmit() {
 
 before_undo() { :; } # a later script may define its own
 undo() {
-	touch "$state/trying"
+	echo undo >"$state/trying"
 	before_undo
 	stop_pods
 	lost=$(files_restore)

@@ -4,13 +4,6 @@
 
 mkdir -p bin kubernetes/manifests state
 echo '    image: r.io:5000/kube-apiserver:v1.37.0' >kubernetes/manifests/kube-apiserver.yaml
-echo '    server: https://127.0.0.1:1' >kubernetes/kubelet.conf
-# The mirror pod has the earlier release for the first three looks.
-cat >bin/curl <<END
-#!/bin/sh
-echo >>$work/looks
-if [ "\$(wc -l <$work/looks)" -gt "\${lag:-3}" ]; then echo r.io:5000/kube-apiserver:v1.37.0; else echo r.io:5000/kube-apiserver:v1.36.4; fi
-END
 printf '#!/bin/sh\n' >bin/systemctl
 cat >bin/kubeadm <<END
 #!/bin/sh
@@ -21,8 +14,14 @@ echo "\$3 \$4" >>$work/order
 [ "\$3" != phase ] || echo "\${6:-}" >>$work/order
 [ -z "\$changes" ] || echo new >$work/image
 END
+# The mirror pod has the earlier release for the first three looks.
 cat >bin/kubectl <<END
 #!/bin/sh
+case "\$*" in *pod/kube-apiserver-m1*)
+	echo >>$work/looks
+	[ "\$(wc -l <$work/looks)" -gt "\${lag:-3}" ] || exec echo r.io:5000/kube-apiserver:v1.36.4
+	exec echo r.io:5000/kube-apiserver:v1.37.0
+esac
 case "\$*" in *rollout*) shift \$((\$# - 1)) && echo "\$1" >>$work/order && false ;; *) cat $work/image ;; esac
 END
 chmod +x bin/*

@@ -30,6 +30,7 @@ curl() {
 openssl() { [ -z "${no_openssl:-}" ] && sed 's/ .*//; q' "$5"; }
 add_bridge() { [ -z "${bridge:-}" ] || echo bridge >>"$1"; }
 write_manifests() {
+	[ ! -e "$1" ] || cp "$1" "$top/rendered"
 	mkdir -p "$2" && for file in "$manifests"/*.yaml; do sed "s/:v1/:v2/; s/:3.5.21/:${etcd:-3.6.8}/" "$file" >"$2/${file##*/}"; done
 }
 unshare() {
@@ -50,7 +51,7 @@ fresh() {
 	cp /bin/true "$top/bin/kubelet"
 	cat >"$top/bin/kubeadm" <<'END'
 #!/bin/sh
-case $* in *--dry-run*) [ -z "${refusal:-}" ] || { printf '[upgrade] Checks\nerror: these:\n\t- %s\nPlease fix\n' "$refusal" && exit 1; } ;; esac
+case $* in *'images list'*) echo registry.k8s.io/coredns:v2 ;; *--dry-run*) [ -z "${refusal:-}" ] || { printf '[upgrade] Checks\nerror: these:\n\t- %s\nPlease fix\n' "$refusal" && exit 1; } ;; esac
 END
 	chmod +x "$top/bin/kubeadm"
 	files >before
@@ -60,7 +61,7 @@ run() { # STATUS HOW VARIABLE=VALUE...
 	wanted=$1 how=$2 status=0
 	shift 2
 	: >"$top/events"
-	{ env how="$how" version=v2 limit=9 is_first=yes puller=: "$@" sh script || status=$?; } >said 2>&1
+	{ env how="$how" version=v2 limit=9 is_first=yes other_etcds="$(printf 'r.io/etcd:3.6.8-0\nr.io/etcd:3.5.21-0')" puller=: "$@" sh script || status=$?; } >said 2>&1
 	[ $status = "$wanted" ] || die "$how $*: exit $status: $(cat said)"
 }
 events() { xargs <"$top/events"; }
@@ -82,6 +83,7 @@ run 2 undo
 for reason in moves=yes no_openssl=yes; do
 	fresh && run 0 plane $reason
 	prints './admin.conf pki/apiserver-kubelet-client.crt pki/apiserver-kubelet-client.key' still_old
+	prints 640 stat -c %a "$top/state/later$pki/apiserver-kubelet-client.key"
 	prints new cat "$top/state/later$pki/apiserver-kubelet-client.key"
 done
 fresh && run 0 plane bridge=yes && prints bridge tail -n 1 "$pki/apiserver.crt"
@@ -93,20 +95,34 @@ fresh && run 0 plane refusal=any is_first=
 # shellcheck disable=SC2016 # the script expands it
 fresh && run 2 plane puller='echo no $images >&2; false' && grep -q 'no r.io:5000/etcd:3.6.8 r.io' said && prints '' events && is_as_before
 
+# shellcheck disable=SC2016
+needs_dns='! echo $images | grep coredns >&2'
+fresh && run 2 plane puller="$needs_dns" && run 0 plane puller="$needs_dns" ignored=Swap,ImagePull
+
+# ---- what only kubeadm's upgrade would do
+fresh && run 0 plane etcd=3.5.9 && prints '3.5.21 v2 v2 v2' images
+fresh && run 0 plane patches="$top/missing" && [ -d "$top/missing" ] || die "kubeadm needs the directory"
+for case in v1.25.0:registry.k8s.io v1.26.0:k8s.gcr.io; do
+	fresh && mkdir -p "$top/state/new" && echo 'imageRepository: k8s.gcr.io' >"$top/state/new/kubeadm.yaml"
+	run 0 plane version=${case%:*} && prints "imageRepository: ${case#*:}" cat "$top/rendered"
+done
+
 # ---- a pod that does not start
 for pod in etcd kube-apiserver kube-scheduler; do
 	fresh && run 3 plane broken=$pod && grep -q "^$pod does not come back" said && is_as_before || die "$(cat said)"
 done
 # The last member of etcd cannot go back once it has served with a new minor release.
-fresh && run 3 plane broken=kube-apiserver is_last=yes && prints '3.6.8 v1 v1 v1' images && grep -q '^hactl: etcd keeps release 3.6' said || die "$(cat said)"
-fresh && run 3 plane broken=etcd is_last=yes && is_as_before
-fresh && run 3 plane broken=kube-apiserver is_last=yes etcd=3.5.32 && is_as_before
+fresh && run 3 plane broken=kube-apiserver other_etcds=r.io/etcd:3.6.8-0 && prints '3.6.8 v1 v1 v1' images && grep -q '^hactl: etcd keeps release 3.6' said || die "$(cat said)"
+fresh && run 3 plane broken=etcd other_etcds=r.io/etcd:3.6.8-0 && is_as_before
+fresh && run 3 plane broken=kube-apiserver other_etcds=r.io/etcd:3.6.8-0 etcd=3.5.32 && is_as_before
 
 # ---- a power cut
 fresh && run 137 plane cut=yes && run 0 resume && prints '' events && prints '3.6.8 v2 v2 v2' images && run 0 undo && is_as_before
 fresh && run 137 plane cut=yes && run 3 resume broken=kube-apiserver && is_as_before
 fresh && run 137 plane cut=yes && run 3 plane broken=kube-apiserver && is_as_before
 fresh && echo 'plane v2' >"$top/upgrading" && run 0 resume && is_as_before
+fresh && run 0 plane && run 137 undo cut=yes && sed -i s/v1/v2/ "$top"/manifests/kube-*.yaml && run 0 resume && is_as_before
+fresh && : >"$top/upgrading" && run 0 plane && prints 'plane v2' cat "$top/upgrading"
 # kubeadm's own mark outlasts a failure.
 fresh && echo 'apply v2' >"$top/upgrading" && run 3 plane broken=etcd && prints 'apply v2' cat "$top/upgrading"
 

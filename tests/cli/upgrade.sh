@@ -26,6 +26,7 @@ refused "'new' is not a Kubernetes version" new
 hactl upgrade new 2>out || [ $? = 2 ] || die "a wrong version on the command line: exit $?"
 refused "binaries/kubeadm: No such file" --binaries binaries v1.34.3
 refused "'0' is not valid; use 'first' or a number" --pause-after 0 v1.34.3
+refused 'upgrades to 1.19 and newer; use kubeadm itself for v1.18.3' v1.18.3
 refused 'either --install or --binaries' --install --binaries . v1.34.3
 refused 'without a suffix; use v1.34.3$' --install 1.34.3-1.1
 { cat hactl.yaml && echo 'kubernetesVersion: v1.99'; } >minor.yaml

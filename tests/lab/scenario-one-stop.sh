@@ -1,12 +1,13 @@
 #!/bin/bash
 # The upgrade of control planes. back: two bad API servers are taken back. kills: it is killed at each step, and a node loses
-# power. half_done: it continues that of the last release. single: one node with ECDSA keys, patches and an external CA.
+# power. half_done: it continues that of the last release. single: one node with ECDSA keys and patches.
+# external_ca: one without the CA's key.
 #   scenario-one-stop.sh [STAGE...]
 upgrades=yes
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-choose_stages 'back kills half_done single' "$@"
+choose_stages 'back kills half_done single external_ca' "$@"
 U=("v$LAB_NEXT" --binaries "$cache/$LAB_NEXT/bin")
 
 create() {   # create NODES COMMAND
@@ -95,6 +96,18 @@ stage_single() {
   holds "the API server shows a new certificate" test "$(serial)" != "$before"
   holds "that of the other CA stays" lab ssh m1 sha256sum -c /root/sum
   holds "the patch stays" lab ssh m1 grep patched: /etc/kubernetes/manifests/kube-scheduler.yaml
+  is_upgraded
+}
+
+stage_external_ca() {
+  fresh 1
+  echo 'security: {signKubeletCertificates: false}' >>"$W/hactl.yaml"
+  must "apply makes a cluster with one node" hactl apply "${C[@]}"
+  must "which clients use" admin
+  lab ssh m1 'cd /etc/kubernetes && rm pki/ca.key super-admin.conf && sha256sum pki/apiserver.crt *.conf >/root/sum'
+  must "it is upgraded without ca.key and super-admin.conf" hactl upgrade "${U[@]}" --allow-outage --discard-edits --skip-etcd-patch "${C[@]}"
+  show
+  holds "that CA's certificates stay" lab ssh m1 'cd /etc/kubernetes && sha256sum -c /root/sum && test ! -e super-admin.conf'
   is_upgraded
 }
 
