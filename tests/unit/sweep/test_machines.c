@@ -118,6 +118,7 @@ static void machines_reboot(void)
 static void next_release(void)
 {
 	sim.installed = sim.releases[1];
+	sim.tells = tell_health; /* it ends with the checks of status */
 }
 
 static void etcd_is_full(void)
