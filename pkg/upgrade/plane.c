@@ -286,10 +286,11 @@ STEP(patch_etcd, .name = "upgrade-etcd", .doing = "giving etcd a patch release",
 int upgrade_replace_etcd(struct run *r, run_pick *lags, const char *tag, struct err *err)
 {
 	static const struct round round = { .work = patch_etcd, .proves = &reversible };
-	auto_free bool *targets = MUST(calloc(r->n + 1, sizeof(bool)));
+	size_t count = r->n;
+	auto_free bool *targets = MUST(calloc(count + 1, sizeof(bool)));
 	int pause_after = r->opt.upgrade.pause_after, rc;
 
-	for (size_t i = 0; i < r->n; i++) {
+	for (size_t i = 0; i < count; i++) {
 		targets[i] = r->nodes[i].target;
 		r->nodes[i].target = r->nodes[i].inv->control_plane && lags(&r->nodes[i]);
 		r->nodes[i].shown = NULL;
@@ -299,7 +300,7 @@ int upgrade_replace_etcd(struct run *r, run_pick *lags, const char *tag, struct 
 	rc = round_each(r, &round, err);
 	r->opt.upgrade.etcd_tag = NULL;
 	r->opt.upgrade.pause_after = pause_after;
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < count; i++)
 		r->nodes[i].target = targets[i];
 	return rc;
 }

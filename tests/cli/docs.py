@@ -50,7 +50,11 @@ FIELDS = list(paths(json.loads(run(os.environ["HACTL"], "document", "config-sche
 
 def check_yaml(text):
     if re.search(r"^apiVersion: kube", text, re.M):
-        return complaint("config", "validate", "--kubeadm", "none", "-", text=text)
+        said = complaint("config", "validate", "--kubeadm", "none", "-", text=text)
+        if "convert the file with 'hactl config migrate'" not in said:
+            return said
+        converted = run(os.environ["HACTL"], "config", "migrate", "--old-config", "-", text=text)
+        return complaint("config", "validate", "--kubeadm", "none", "-", text=converted.stdout)
     if re.search(r"^apiVersion: (?!hactl)|\A# (?!hactl)\S+\.yaml", text, re.M):
         return ""
     has = re.findall(r"^(\w+):", text, re.M)

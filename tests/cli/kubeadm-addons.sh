@@ -1,4 +1,4 @@
-# shellcheck shell=sh source-path=SCRIPTDIR
+# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2015 # 'A && B || C' is meant
 # An upgrade replaces kube-proxy only once CoreDNS has rolled out, and waits for neither if it has not changed.
 . "$(dirname "$0")/lib.sh"
 

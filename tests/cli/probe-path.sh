@@ -15,6 +15,7 @@ prints '' filter '-P FORWARD DROP' '-A FORWARD -s 10.244.0.0/16 -j ACCEPT' '-A F
 
 # The kubelet and the pods of an earlier run's kubeadm need their ports.
 sed "s#/var/lib/hactl#$work#g" "$templates/probe.sh" >probe
+# shellcheck disable=SC2016 # Perl's variable
 listens() { etcd='' seconds=0 perl='print "net_ports=$ARGV[3]\n"' python='' own='' interface='' ports=1,2 targets='' peers='' word=w "$@" sh probe | grep '^net_[lp]' | xargs; }
 prints net_ports=1,2 listens env
 prints 'net_listen=1 a job runs net_listen=2 a job runs net_ports=' listens flock lock

@@ -42,11 +42,11 @@ END
 { cat "$tests/../templates/lib/files.sh" "$tests/../templates/lib/render.sh" && echo "manifests=$top/manifests" && cat stand-ins &&
 	cat "$tests/../templates/lib/swap.sh" "$tests/../templates/upgrade-plane.sh"; } | sed "s#/etc/kubernetes#$top#g; s#/var/lib/hactl#$top#" >script
 
-fresh() {
+fresh() { # [CERTIFICATES]
 	rm -rf "$top" && mkdir -p "$top/manifests" "$etcd_pki" "$top/bin" && : >"$kubelet_file"
 	for name in $PODS; do echo "    image: r.io:5000/$name:v1" >"$top/manifests/$name.yaml"; done
 	sed -i s/:v1/:3.5.21/ "$top/manifests/etcd.yaml"
-	for name in $PAIRS; do echo 'masters old' >"$pki/$name.crt" && echo old >"$pki/$name.key" && chmod 640 "$pki/$name.key"; done
+	for name in ${1:-apiserver-kubelet-client}; do echo 'masters old' >"$pki/$name.crt" && echo old >"$pki/$name.key" && chmod 640 "$pki/$name.key"; done
 	for name in admin controller-manager scheduler; do echo old >"$top/$name.conf"; done
 	cp /bin/true "$top/bin/kubelet"
 	cat >"$top/bin/kubeadm" <<'END'
@@ -70,7 +70,7 @@ still_old() { (cd "$top" && grep -rl old pki ./*.conf | sort | xargs); }
 is_as_before() { files | diff before - && [ ! -e "$top/upgrading" ] && [ ! -e "$top/state" ] || die "something is left: $(cat said)"; }
 
 # ---- one stop, in which the API server ends first
-fresh && run 0 plane
+fresh "$PAIRS" && run 0 plane
 prints 'stop kube-apiserver etcd kube-controller-manager kube-scheduler start' events
 prints '3.6.8 v2 v2 v2' images
 prints ./admin.conf still_old
@@ -81,13 +81,13 @@ run 2 undo
 
 # ---- certificates
 for reason in moves=yes no_openssl=yes; do
-	fresh && run 0 plane $reason
+	fresh 'apiserver apiserver-kubelet-client' && run 0 plane $reason
 	prints './admin.conf pki/apiserver-kubelet-client.crt pki/apiserver-kubelet-client.key' still_old
 	prints 640 stat -c %a "$top/state/later$pki/apiserver-kubelet-client.key"
 	prints new cat "$top/state/later$pki/apiserver-kubelet-client.key"
 done
-fresh && run 0 plane bridge=yes && prints bridge tail -n 1 "$pki/apiserver.crt"
-fresh && run 0 plane external_ca=yes bridge=yes && [ "$(files | grep -v ^manifests)" = "$(grep -v ^manifests before)" ] || die "$(files)"
+fresh apiserver && run 0 plane bridge=yes && prints bridge tail -n 1 "$pki/apiserver.crt"
+fresh "$PAIRS" && run 0 plane external_ca=yes bridge=yes && [ "$(files | grep -v ^manifests)" = "$(grep -v ^manifests before)" ] || die "$(files)"
 
 # ---- what is known before the stop prevents it
 fresh && run 2 plane refusal='the skew is too large' && prints 'kubeadm: the skew is too large' cat said && prints '' events && is_as_before

@@ -22,6 +22,7 @@ files() {
   for n in $(masters); do lab ssh "$n" 'cd /etc/kubernetes && find manifests pki *.conf -type f | sort | xargs sha256sum'; done
   kubectl -n kube-system get configmap kubeadm-config -o jsonpath='{.data}'
 }
+has_same_files() { files | diff "$W/before" -; }
 healthy() { hactl status -o json "${C[@]}" | jq -e '({problems, unfinished} | debug | empty), .healthy and .unfinished == []'; }
 all_run() {
   kubectl get nodes -o json | jq -e "all(.items[]; .status.nodeInfo.kubeletVersion == \"v$LAB_NEXT\")" &&
@@ -39,7 +40,7 @@ goes_back() {   # goes_back SENTENCE OPTION VALUE CAUSE: kubeadm gives the new A
   files >"$W/before"
   refuses 7 "$1" "$4" "restored the node, so no node has the new release" -- hactl upgrade "${U[@]}" --discard-edits --skip-etcd-patch "${C[@]}"
   show
-  holds "all manifests, keys and kubeadm-config are as before" eval 'files | diff "$W/before" -'
+  holds "all manifests, keys and kubeadm-config are as before" has_same_files
   kubectl replace -f "$W/cm.yaml" >/dev/null
   holds "status finds no problem and no unfinished work" within 120 healthy
   holds "pods work" hactl verify "${C[@]}"
