@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "steps/security.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cluster/live.h"
@@ -168,12 +167,8 @@ static int check_serving(struct node *n, struct err *err)
 
 static int sign_serving(struct node *n, struct err *err)
 {
-	auto_free char *started = strs_copy(n->started);
-
 	if (keys_sign_kubelet(n, true, err) < 0)
 		return -1;
-	if (!*n->started) /* it has needed no restart */
-		snprintf(n->started, sizeof(n->started), "%s", started);
 	*(int *)n->ctx = 0; /* the new one is not due, however short its life is */
 	return 0;
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Gives the kubelet another serving certificate for the key that it has. Puts the earlier one back if it then does not run.
-# In: cert, restarts (yes, or empty), address (of the node), kubelet_file, pki. Prints the time of the restart, if there is one.
+# In: cert, restarts (yes, or empty), address (of the node), kubelet_file. Prints the time of the restart.
 set -eu
 file=${kubelet_pki:-/var/lib/kubelet/pki}/kubelet.crt
 kept=$(mktemp -d /run/hactl-serving.XXXXXX)
@@ -18,21 +18,13 @@ starts() {
 		sleep 0.3
 	done
 }
-is_trusted() { curl -q -gs --noproxy '*' --max-time 3 --cacert "$pki/ca.crt" -o /dev/null "https://$address:${port:-10250}/healthz" 2>/dev/null; }
-# From 1.32 on, a kubelet loads the file by itself.
-loads() { is_trusted || { sleep 0.2 && is_trusted; } || { sleep 0.3 && is_trusted; }; }
-# A kubelet that has joined before its API server answered can pause for 30 s before it starts pods. A restart skips that.
-is_new_and_busy() { grep -qsx join /var/lib/hactl/untested && pgrep -x kube-proxy >/dev/null; }
 
 port=$(sed -n 's/^port: *\([0-9]*\).*/\1/p' "$kubelet_file")
 case $address in *:*) address="[$address]" ;; esac
 cp -p "$file" "$kept/new"
 printf '%s\n' "$cert" >"$kept/new"
-may_load=
-if [ "$restarts" ] && is_new_and_busy && ! is_trusted; then may_load=yes; fi
 file_swap "$kept/new" "$file"
 [ "$restarts" ] || exit 0
-if [ "$may_load" ] && loads; then exit 0; fi
 date -u +%Y-%m-%dT%H:%M:%SZ
 # A kubelet can panic by chance while cAdvisor starts, so only a second failure speaks against the certificate.
 if starts || starts; then exit 0; fi

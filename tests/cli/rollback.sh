@@ -30,7 +30,7 @@ run() { # SCRIPT VARIABLE=VALUE...
 		[ "$1" != settings/settings-change ] || cat "$tests/../templates/lib/swap.sh"
 		cat "$tests/../templates/$1.sh"
 	} |
-		sed "s#/run/#$top/#; s#/var/lib/hactl/untested#$top/untested#; s#/etc/kubernetes#$top#g; s/^systemd-run/:/" >script
+		sed "s#/run/#$top/#; s#/etc/kubernetes#$top#g; s/^systemd-run/:/" >script
 	shift
 	status=0
 	{ env "$@" sh script || status=$?; } >said 2>&1
@@ -132,21 +132,3 @@ for case in '1:0 good' '2:1 first'; do
 	fresh && run security/kubelet-serving cert=good restarts=yes address=127.0.0.1 crashes="${case%:*}"
 	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:}" ] || die "a certificate, $case: $status, $(cat said)"
 done
-
-# A new kubelet that runs pods needs no restart if it begins to serve a trusted certificate.
-cat >>stand-ins <<'END'
-pgrep() { [ "$has_proxy" = yes ]; }
-curl() { case $* in *--cacert*) grep -qxE "$trusted" "$pki/kubelet.crt" ;; esac; }
-END
-while read -r mark has_proxy trusted restarts; do
-	fresh && echo "$mark" >"$top/untested" && : >"$top/starts"
-	run security/kubelet-serving cert=good restarts=yes address=127.0.0.1 has_proxy="$has_proxy" trusted="$trusted"
-	[ "$status $(cat "$pki/kubelet.crt") $(wc -l <"$top/starts") $(wc -l <said)" = "0 good $restarts $restarts" ] ||
-		die "$mark $has_proxy $trusted: $status, $(wc -l <"$top/starts") restarts, $(cat said)"
-done <<'END'
-join yes good 0
-join yes none 1
-join yes first|good 1
-join no good 1
-plugin yes good 1
-END
