@@ -277,11 +277,12 @@ static bool has_logs(const struct verify *v, const struct verify_pod *p)
 static void try_logs(struct verify *v, const struct node *server, int port)
 {
 	auto_kube struct kube *k = kube_open_at(v->run->now->api, server->address, port);
-	struct clock_poll poll = clock_poll_start(VERIFY_GLANCE_MS, 1000);
 	auto_err struct err why = ERR_INIT;
 	int left = LOGS_MAX;
 
 	verify_each(v, p) {
+		struct clock_poll poll = clock_poll_start(VERIFY_GLANCE_MS, 1000);
+
 		if (!has_logs(v, p) || left-- <= 0)
 			continue;
 		while (read_log(k, p, &why) < 0 && run_pause(v->run, &poll))
