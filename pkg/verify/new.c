@@ -79,6 +79,7 @@ static int test_beside(struct run *r, run_recipe *work, struct err *err)
 			    .patience_ms = r->inv->timeouts.ready_ms,
 			    .tests = is_untested,
 			    .witnesses = WITNESSES,
+			    .spares_servers = run_any(r, was_upgraded),
 			    .meanwhile = work };
 	auto_err struct err later = ERR_INIT; /* the test's failure is the one to report */
 	int rc = run_live_with(r, test, &v, err);

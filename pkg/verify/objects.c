@@ -139,6 +139,18 @@ static json_t *create_pod(const struct verify *v, const struct verify_pod *p, st
 	}
 }
 
+/* Control-plane nodes that are all busy at once can lose the VIP, and their clients' requests. */
+static int await_start(struct verify *v, const struct verify_pod *p, struct err *err)
+{
+	struct clock_poll poll = run_poll(v->run, VERIFY_GLANCE_MS, 300);
+	int rc;
+
+	while ((rc = verify_read_pods(v, err)) == 0 && !p->address && !p->has_ended &&
+	       run_pause(v->run, &poll))
+		continue;
+	return rc;
+}
+
 int verify_create(struct verify *v, struct err *err)
 {
 	verify_each_and_neighbor(v, p)
@@ -150,6 +162,9 @@ int verify_create(struct verify *v, struct err *err)
 			return -1;
 		if (!made)
 			drop_rest(v, p);
+		else if (v->spares_servers && p->node->inv->control_plane &&
+			 await_start(v, p, err) < 0)
+			return -1;
 	}
 	if (create_service(v, false, &v->service, err) < 0)
 		return -1;
@@ -208,7 +223,7 @@ int verify_read_pods(struct verify *v, struct err *err)
 	verify_each_and_neighbor(v, p)
 	{
 		JSON_EACH(pod, json_object_get(list, "items"))
-			if (!p->address &&
+			if (p->name && !p->address &&
 			    !strcmp(kube_text(json_object_get(pod, "metadata"), "name"), p->name))
 				verify_read_pod(p, pod);
 	}

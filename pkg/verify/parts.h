@@ -16,6 +16,7 @@ struct verify {
 	char *service, *local_service; /* addresses; the second leads to the client's node */
 	char *api; /* the endpoint to test; NULL until the Service kubernetes is read */
 	bool only_api;
+	bool spares_servers; /* control-plane nodes start one pod at a time */
 	run_pick *tests;   /* NULL for a test that the user has asked for, which excuses nothing */
 	int witnesses;     /* how many other nodes may get a pod */
 	char *policy;      /* that may forbid the links; or NULL */

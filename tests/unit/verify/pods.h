@@ -22,6 +22,7 @@ static struct {
 	int tested_policies;
 	int lacks_account; /* for so many requests */
 	bool restart_helps;      /* of the plugin's pod on a node that is stuck */
+	int starting, most_starting; /* pods that were created since the last list */
 	const char *rollout;     /* the status of the plugin's DaemonSet; may be NULL */
 	int made[SIM_NODES];     /* pods, so far */
 	int restarted[SIM_NODES]; /* the plugin's */
@@ -66,6 +67,8 @@ static inline void pods_create(const char *text)
 	pods.all = pods.all ?: json_object();
 	json_object_set_new(pods.all, json_find_text(pod, "metadata.name"), pod);
 	pods.made[i]++;
+	if (++pods.starting > pods.most_starting)
+		pods.most_starting = pods.starting;
 }
 
 static inline void pods_list(struct buf *body)
@@ -73,6 +76,7 @@ static inline void pods_list(struct buf *body)
 	const char *name, *comma = "";
 	json_t *pod;
 
+	pods.starting = 0;
 	buf_puts(body, "{\"items\":[");
 	json_object_foreach(pods.all, name, pod) {
 		auto_free char *text = json_dumps(pod, 0);

@@ -198,6 +198,7 @@ static void after_an_upgrade_the_new_dns_must_run_first(void **)
 	assert_apply(ERR_NONE, "");
 	sim.asked = pods_answer;
 	assert_null(m3->facts);
+	assert_int_equal(pods.most_starting, 1); /* these are control-plane nodes with clients */
 }
 
 static int works, pods_in_work;
