@@ -31,7 +31,7 @@ static const struct cli_opt opts[] = {
 		   "run COMMAND on this machine first and after each node, and stop if it fails; "
 		   "can be repeated"),
 	OPT_STR(struct upgrade_opts, pause_after, 0, "pause-after", "first|N",
-		"stop after the first node, or after N nodes; the same command continues"),
+		"stop after the first node, or after N nodes; to continue, omit it"),
 	OPT_FLAG(struct upgrade_opts, upgrade.discard_edits, 0, "discard-edits",
 		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the "
 		 "Deployment coredns"),
