@@ -425,13 +425,9 @@ const struct release *releases_with_etcd(const char *etcd)
 	return NULL;
 }
 
-enum releases_skip releases_skips_addon(const char *version)
+bool releases_disables_addons(const char *version)
 {
-	ptrdiff_t minor = releases_get(version) - releases;
-
-	if (minor >= 32)
-		return RELEASES_IF_DISABLED;
-	return minor >= 19 ? RELEASES_WITHOUT_CONFIG_MAP : RELEASES_NEVER;
+	return releases_get(version) - releases >= 32;
 }
 
 /* The tags are those up to 1.34. In a newer cluster, any later release of CoreDNS counts. */

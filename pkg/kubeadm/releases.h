@@ -131,9 +131,9 @@ bool releases_starts_etcd(const char *version, const char *etcd);
 /* Returns the first release with this minor release of etcd, or NULL if there is none. */
 const struct release *releases_with_etcd(const char *etcd);
 
-/* When kubeadm upgrade skips CoreDNS or kube-proxy. */
-enum releases_skip { RELEASES_NEVER, RELEASES_WITHOUT_CONFIG_MAP, RELEASES_IF_DISABLED };
-enum releases_skip releases_skips_addon(const char *version);
+/* Returns whether kubeadm upgrade skips an addon that is disabled. Earlier releases skip one
+ * without its ConfigMap. */
+bool releases_disables_addons(const char *version);
 /* Returns whether this can be the tag of kubeadm's CoreDNS in a cluster of this version. */
 bool releases_has_dns(const char *version, const char *tag);
 

@@ -19,7 +19,7 @@ static const struct addon proxy = { "kube-proxy", "DaemonSet", "daemonsets", "co
 
 static bool is_disabled(const struct run *r, const struct addon *a)
 {
-	return releases_skips_addon(r->opt.upgrade.version) == RELEASES_IF_DISABLED &&
+	return releases_disables_addons(r->opt.upgrade.version) &&
 	       kubeadm_disables(r->now->documents, a->field);
 }
 
@@ -34,17 +34,11 @@ static void tell_return(struct run *r, const struct addon *a, const char *fix)
 
 static int check_removed(struct run *r, const struct addon *a, struct err *err)
 {
-	enum releases_skip skips = releases_skips_addon(r->opt.upgrade.version);
 	auto_buf struct buf text = BUF_INIT;
 	auto_free char *fix = NULL;
 	int has_map;
 
-	if (skips == RELEASES_NEVER) {
-		run_warn(&r->all, "kubeadm creates the %s %s; delete it after the upgrade", a->kind,
-			 a->name);
-		return 0;
-	}
-	if (skips == RELEASES_IF_DISABLED) {
+	if (releases_disables_addons(r->opt.upgrade.version)) {
 		fix = buf_text("set '%s: {disabled: true}' in the ConfigMap kubeadm-config",
 			       a->field);
 		tell_return(r, a, fix);
