@@ -107,8 +107,10 @@ static void print_json(const struct status *st)
 /* Keeps the reasons why etcd may be unknown, too. */
 static bool is_about_etcd(const struct problem *p)
 {
-	static const char *const others[] = { "unreachable",     "all-unreachable", "no-cluster",
-					      "own-clock-wrong", "one-clock-wrong", NULL };
+	static const char *const others[] = { "unreachable",     "all-unreachable",
+					      "no-cluster",      "own-clock-wrong",
+					      "one-clock-wrong", "slow",
+					      "slow-login",      NULL };
 
 	for (const char *const *code = others; *code; code++)
 		if (!strcmp(p->code, *code))

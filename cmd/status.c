@@ -160,7 +160,7 @@ static int look(struct run *run, struct err *err)
 	bool first = true;
 
 	status_init(&st, run);
-	st.with_guards = !o->watch;
+	st.with_guards = st.with_causes = !o->watch;
 	st.with_workloads = true;
 	do {
 		status_look(&st);

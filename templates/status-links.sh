@@ -3,7 +3,7 @@
 # In: uid (of the node's DNS pod), service and dns (addresses), peers ("ADDRESS/PORT" of DNS pods), question (a format of
 # printf). All but the last may be empty.
 # Prints "from dns|other|host|nowhere", and a line for each failure: "service lost", "dns lost", "dns error NAME",
-# "ADDRESS lost", and "ADDRESS large lost" if only packets of full size are.
+# "ADDRESS lost", "ADDRESS large lost" if only packets of full size are, and "drops RULE" if this node is the cause.
 others() {
 	for logs in /var/log/pods/kube-system_*_????????-????-????-????-*; do printf '%s\n' "${logs##*_}"; done | paste -sd '|'
 }
@@ -32,7 +32,7 @@ read -r mtu 2>/dev/null <"/proc/$pid/root/sys/class/net/eth0/mtu"
 export service dns peers question mtu
 
 # shellcheck disable=SC2016 # the inner shell expands it
-nsenter -t "$pid" -n bash -c '
+said=$(nsenter -t "$pid" -n bash -c '
 # Prints the code of the answer. printf may end a write at each newline, so sed joins the parts to one packet.
 ask() {
 	for _ in 1 2; do
@@ -56,4 +56,8 @@ try_peer() {
 [ -z "$service" ] || timeout 2 bash -c ": <>/dev/tcp/$service/443" || echo service lost &
 [ -z "$dns" ] || resolve &
 for peer in $peers; do try_peer "$peer" & done
-wait' 2>/dev/null || :
+wait' 2>/dev/null) || :
+[ "$said" ] || exit 0
+echo "$said"
+# shellcheck disable=SC2086 # lists
+case $said in *lost*) tell_drops $peers ${dns:+$dns/53} ${service:+$service/443} ;; esac

@@ -7,6 +7,7 @@
 #include "ha/ha.h"
 
 #define ANSWER_MS 3000
+#define SLOW_MS 20000
 #define PATIENCE_MS (4 * 60 * 1000) /* for a control plane that starts on a slow machine */
 
 /* /readyz also checks etcd, and fails as soon as the server shuts down. */
@@ -15,6 +16,14 @@ int cluster_check_api(const struct node *n, struct err *err)
 	auto_kube struct kube *k = cluster_open_server(n);
 
 	return kube_healthy(k, ANSWER_MS, err);
+}
+
+bool cluster_is_only_slow(const struct node *n)
+{
+	auto_kube struct kube *k = cluster_open_server(n);
+	auto_err struct err ignored = ERR_INIT;
+
+	return kube_healthy(k, SLOW_MS, &ignored) == 0;
 }
 
 int cluster_served(struct node *n, int64_t *expires, struct err *err)

@@ -8,6 +8,8 @@
 /* Returns 0 if the node's own API server and its etcd answer. Asks once, so it is for waits: a
  * guard calls live_works(). */
 int cluster_check_api(const struct node *n, struct err *err) MUST_CHECK;
+/* Returns true if they answer at all, however overloaded they are. */
+bool cluster_is_only_slow(const struct node *n);
 /* Sets *expires to the end of the certificate that the node's API server presents. */
 int cluster_served(struct node *n, int64_t *expires, struct err *err) MUST_CHECK;
 

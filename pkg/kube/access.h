@@ -1,4 +1,4 @@
-/* Whether API servers may call kubelets, for logs, exec and port-forward. */
+/* The rights of API servers, which call kubelets for logs and exec, and those of addons. */
 #ifndef KUBE_ACCESS_H
 #define KUBE_ACCESS_H
 
@@ -12,5 +12,12 @@
 int kube_may_call_kubelets(struct kube *k, const char *user, struct err *err) MUST_CHECK;
 /* Creates that binding, as kubeadm does. Succeeds if it exists. */
 int kube_allow_kubelet_client(struct kube *k, struct err *err) MUST_CHECK;
+
+/* Returns 1 if the ServiceAccount may list these objects in all namespaces, or else 0. */
+int kube_account_may_list(struct kube *k, const char *space, const char *account,
+			  const char *resource, struct err *err) MUST_CHECK;
+/* Creates a ServiceAccount of kube-system, and binds it to a ClusterRole. Keeps what exists. */
+int kube_allow_account(struct kube *k, const char *account, const char *binding, const char *role,
+		       struct err *err) MUST_CHECK;
 
 #endif

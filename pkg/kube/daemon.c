@@ -100,3 +100,27 @@ int kube_each_pod(struct kube *k, const json_t *workload, const char *node,
 
 	return kube_each(k, path, visit, ctx, err);
 }
+
+static int append(void *pods, const json_t *pod, struct err *)
+{
+	json_object_del(json_find(pod, "metadata"), "managedFields");
+	return json_array_append(pods, (json_t *)pod);
+}
+
+json_t *kube_list_own_pods(struct kube *k, const json_t *workload, const char *node,
+			   struct err *err)
+{
+	auto_json json_t *pods = MUST(json_array());
+
+	return kube_each_pod(k, workload, node, append, pods, err) < 0 ? nullptr : TAKE(pods);
+}
+
+int kube_delete_own_pod(struct kube *k, const json_t *pod, struct err *err)
+{
+	auto_free char *space = kube_path("/api/v1/namespaces/",
+					  json_find_text(pod, "metadata.namespace")),
+		       *pods = buf_text("%s/pods/", space),
+		       *path = kube_path(pods, json_find_text(pod, "metadata.name"));
+
+	return kube_delete(k, path, err);
+}

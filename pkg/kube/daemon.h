@@ -20,5 +20,9 @@ bool kube_surges(const json_t *set);
 int kube_each_pod(struct kube *k, const json_t *workload, const char *node,
 		  int (*visit)(void *ctx, const json_t *pod, struct err *err), void *ctx,
 		  struct err *err) MUST_CHECK;
+/* Returns them as an array. The caller frees it. */
+json_t *kube_list_own_pods(struct kube *k, const json_t *workload, const char *node,
+			   struct err *err) MUST_CHECK;
+int kube_delete_own_pod(struct kube *k, const json_t *pod, struct err *err) MUST_CHECK;
 
 #endif

@@ -11,6 +11,10 @@
 
 #define MAX_CAUSE 400
 #define MAX_PAGES 10000
+#define BACK_OFF_S 35 /* the kubelet pauses for 40 s only after several ends in a row */
+#define SHORT_S 120
+#define MARGIN_S 10
+#define LOST_STATUS 255 /* of a container whose machine has stopped */
 
 json_t *kube_store(struct kube *k, const char *method, const char *path, const json_t *object,
 		   struct err *err)
@@ -76,12 +80,36 @@ static const char *find_error(char *log)
 	return error ?: logged ?: last;
 }
 
-static char *read_cause(struct kube *k, const json_t *pod, const char *container)
+/* Its last run was short and followed others like it, and this one is not longer yet. */
+static bool flaps(const json_t *c)
 {
-	auto_free char *path =
-		buf_text("/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=400",
-			 json_find_text(pod, "metadata.namespace"),
-			 json_find_text(pod, "metadata.name"), container);
+	const json_t *last = json_find(c, "lastState.terminated");
+	int64_t began = kube_time(json_find_text(c, "state.running.startedAt")),
+		ended = kube_time(kube_text(last, "finishedAt")),
+		ran = ended - kube_time(kube_text(last, "startedAt"));
+
+	return json_integer_value(json_find(last, "exitCode")) % LOST_STATUS &&
+	       json_integer_value(json_find(c, "restartCount")) > 2 &&
+	       began - ended >= BACK_OFF_S && ran <= SHORT_S &&
+	       time(nullptr) - began <= ran + MARGIN_S;
+}
+
+bool kube_pod_flaps(const json_t *pod)
+{
+	const json_t *c;
+
+	JSON_EACH(c, json_find(pod, "status.containerStatuses"))
+		if (flaps(c))
+			return true;
+	return false;
+}
+
+static char *read_cause(struct kube *k, const json_t *pod, const json_t *c)
+{
+	auto_free char *path = buf_text(
+		"/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=400%s",
+		json_find_text(pod, "metadata.namespace"), json_find_text(pod, "metadata.name"),
+		kube_text(c, "name"), flaps(c) ? "&previous=true" : "");
 	const struct kube_request q = { .method = "GET", .path = path };
 	auto_answer struct kube_answer a = { 0 };
 	auto_err struct err ignored = ERR_INIT;
@@ -96,7 +124,7 @@ static char *container_fault(struct kube *k, const json_t *pod, const json_t *c,
 {
 	const char *name = kube_text(c, "name"), *waits = json_find_text(c, "state.waiting.reason");
 	bool has_ended = json_find(c, "state.terminated") || !strcmp(waits, "CrashLoopBackOff") ||
-			 (!restarts && json_find(c, "lastState.terminated"));
+			 (!restarts && json_find(c, "lastState.terminated")) || flaps(c);
 	auto_free char *cause = NULL;
 
 	if (!strcmp(waits, "ImagePullBackOff") || !strcmp(waits, "InvalidImageName")) {
@@ -105,7 +133,7 @@ static char *container_fault(struct kube *k, const json_t *pod, const json_t *c,
 	}
 	if (!has_ended || json_integer_value(json_object_get(c, "restartCount")) < restarts)
 		return NULL;
-	cause = read_cause(k, pod, name);
+	cause = read_cause(k, pod, c);
 	return buf_text("%s does not come back: %s", name, cause);
 }
 
@@ -153,6 +181,17 @@ int64_t kube_time(const char *text)
 	struct tm tm = { .tm_year = 0 };
 
 	return strptime(text, "%Y-%m-%dT%H:%M:%S", &tm) ? timegm(&tm) : 0;
+}
+
+int64_t kube_last_change(const json_t *object)
+{
+	int64_t last = kube_time(json_find_text(object, "metadata.creationTimestamp"));
+	const json_t *entry;
+
+	JSON_EACH(entry, json_find(object, "metadata.managedFields"))
+		if (kube_time(kube_text(entry, "time")) > last)
+			last = kube_time(kube_text(entry, "time"));
+	return last;
 }
 
 const json_t *kube_condition(const json_t *object, const char *type)

@@ -19,6 +19,8 @@ int kube_each(struct kube *k, const char *path,
 /* Succeeds if there is none. */
 int kube_delete(struct kube *k, const char *path, struct err *err) MUST_CHECK;
 
+/* Returns true if a container keeps ending, although it runs at this moment. */
+bool kube_pod_flaps(const json_t *pod);
 /* Returns why a container of the pod has ended more than so many times, or cannot start: "etcd
  * does not come back: ...". NULL if there is none. The caller frees it. */
 char *kube_pod_fault(struct kube *k, const json_t *pod, int restarts);
@@ -29,6 +31,8 @@ json_t *kube_last_event(struct kube *k, const json_t *object, struct err *err) M
 /* Returns an entry of status.conditions, or NULL. Borrowed. */
 const json_t *kube_condition(const json_t *object, const char *type);
 bool kube_is_true(const json_t *object, const char *type); /* that condition */
+/* Returns when the object was last written, as far as it records that. */
+int64_t kube_last_change(const json_t *object);
 int64_t kube_time(const char *text); /* seconds since 1970; 0 if it is no time */
 
 #endif

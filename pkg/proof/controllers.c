@@ -13,6 +13,7 @@
 #define PODS(more) \
 	"{" more "\"selector\": {\"matchLabels\": " LABELS "}, \"template\": {\"metadata\": " \
 	"{\"labels\": " LABELS "}, \"spec\": {\"nodeSelector\": " LABELS ", " CONTAINERS "}}}"
+#define DAEMON_SET 1
 #define OURS "?labelSelector=" NAME
 
 static const struct task {
@@ -21,8 +22,8 @@ static const struct task {
 } tasks[] = {
 	{ "Deployment", APPS "/deployments", PODS("\"replicas\": 0, "), APPS "/replicasets" OURS,
 	  "status.observedGeneration" },
-	{ "DaemonSet", APPS "/daemonsets", PODS(""), APPS "/daemonsets" OURS,
-	  "status.observedGeneration" },
+	[DAEMON_SET] = { "DaemonSet", APPS "/daemonsets", PODS(""), APPS "/daemonsets" OURS,
+			 "status.observedGeneration" },
 	{ "Job", JOBS,
 	  "{\"parallelism\": 0, \"template\": {\"spec\": {\"restartPolicy\": \"Never\", " CONTAINERS
 	  "}}}",
@@ -69,19 +70,32 @@ static int clean_up(struct proof_ask *a, const struct task *t, struct err *err)
 	return kube_delete(a->api, t->results, err);
 }
 
+static int run_task(struct proof_ask *a, const struct task *t, struct err *err)
+{
+	auto_err struct err why = ERR_INIT;
+
+	if (clean_up(a, t, err) < 0) /* after a run that was killed */
+		return -1;
+	int rc = try_task(a, t, err);
+
+	if (clean_up(a, t, &why) < 0)
+		run_warn(a->subject->node, "cannot delete the %s kube-system/" NAME ": %s", t->kind,
+			 why.msg);
+	return rc;
+}
+
 int proof_controllers(struct proof_ask *a, struct err *err)
 {
-	int rc = 0;
-
-	for (const struct task *t = tasks; t->kind && rc == 0; t++) {
-		auto_err struct err why = ERR_INIT;
-
-		if (clean_up(a, t, err) < 0) /* after a run that was killed */
+	for (const struct task *t = tasks; t->kind; t++)
+		if (run_task(a, t, err) < 0)
 			return -1;
-		rc = try_task(a, t, err);
-		if (clean_up(a, t, &why) < 0)
-			run_warn(a->subject->node, "cannot delete the %s kube-system/" NAME ": %s",
-				 t->kind, why.msg);
-	}
-	return rc;
+	return 0;
+}
+
+int proof_daemon_sets(struct run *r, struct err *err)
+{
+	struct proof p = { .run = r, .cluster.node = &r->all };
+	struct proof_ask a = { .proof = &p, .subject = &p.cluster, .api = r->now->api };
+
+	return run_task(&a, &tasks[DAEMON_SET], err);
 }

@@ -38,6 +38,9 @@ int proof_cluster(struct proof *p, struct err *err);
 /* Asks again for an added server, inside the caller's own step. Remembers no failure. */
 int proof_server(struct proof *p, const struct node *host, struct err *err) MUST_CHECK;
 
+/* Fails unless the controller of DaemonSets acts on a new one. Not for a dry run. */
+int proof_daemon_sets(struct run *r, struct err *err) MUST_CHECK;
+
 /* Asks the question again that has stopped an earlier run without a take_back. */
 int proof_recheck(struct run *r, struct err *err);
 

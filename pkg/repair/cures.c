@@ -1,4 +1,6 @@
 /* The list of cures, and what they all start from. */
+#include "cluster/live.h"
+#include "cluster/serve.h"
 #include "kube/kube.h"
 #include "preflight/preflight.h"
 #include "repair/parts.h"
@@ -14,41 +16,19 @@
 #define RECOVERED_MS 60000
 
 const struct cure *const repair_cures[] = {
-	&repair_containerd,
-	&repair_runtime,
-	&repair_balancers,
-	&repair_keepalived,
-	&repair_name,
-	&repair_resolver,
-	&repair_option,
-	&repair_checkpoint,
-	&repair_unit,
-	&repair_kubelet,
-	&repair_leases,
-	&repair_copies,
-	&repair_pods,
-	&repair_node,
-	&repair_files,
-	&repair_kubelet_files,
-	&repair_manifests,
-	&repair_addresses,
-	&repair_proxy,
-	&repair_dns,
-	&repair_peer_url,
-	&repair_learners,
-	&repair_member,
-	&repair_difference,
-	&repair_taint,
-	&repair_swap,
-	&repair_kernel,
-	&repair_kubelet_login,
-	&repair_certificates,
-	&repair_space,
-	&repair_apply,
-	&repair_subnet,
-	&repair_firewall,
-	&repair_daemons,
-	NULL,
+	&repair_containerd,    &repair_runtime,      &repair_balancers,
+	&repair_keepalived,    &repair_name,         &repair_resolver,
+	&repair_option,        &repair_checkpoint,   &repair_unit,
+	&repair_kubelet,       &repair_leases,       &repair_copies,
+	&repair_pods,          &repair_node,         &repair_files,
+	&repair_kubelet_files, &repair_manifests,    &repair_addresses,
+	&repair_proxy,         &repair_dns,          &repair_peer_url,
+	&repair_learners,      &repair_member,       &repair_difference,
+	&repair_taint,         &repair_swap,         &repair_kernel,
+	&repair_kubelet_login, &repair_certificates, &repair_space,
+	&repair_apply,         &repair_subnet,       &repair_firewall,
+	&repair_plugin,        &repair_services,     &repair_controllers,
+	&repair_scheduler,     &repair_rights,       NULL,
 };
 
 int repair_call(struct node *n, struct repair_call call, struct err *err)
@@ -74,10 +54,11 @@ int repair_call(struct node *n, struct repair_call call, struct err *err)
 
 int repair_wake(struct node *n, struct err *err)
 {
+	bool fails = n->status->api.answer == STATUS_BAD && !cluster_is_only_slow(n);
 	auto_buf struct buf pods = BUF_INIT;
 
 	for (enum plane_part part = PLANE_ETCD; part <= PLANE_API; part++)
-		if (n->status->api.answer == STATUS_BAD && status_pod_fails(n->status, part))
+		if (fails && status_pod_fails(n->status, part))
 			buf_printf(&pods, "%s\n", plane_part_name(part));
 	return repair_call(n, (struct repair_call){ .how = "wake", pods.data }, err);
 }
@@ -87,6 +68,17 @@ int repair_check_kubelet(struct node *n, struct err *err)
 	if (preflight_check_restarts(n->run, run_target, false, err) < 0)
 		return -1;
 	return problem_stop(n->run, err);
+}
+
+int repair_spare_kubelet(struct node *n, struct err *err)
+{
+	return n->status->kubelet_active && !n->status->last_words ? repair_check_kubelet(n, err) :
+								     0;
+}
+
+bool repair_may_guess(const struct status *st, const struct status_node *n)
+{
+	return repair_has_api(st, n) && !status_knows_cause(n);
 }
 
 bool repair_has_server(const struct status *st, const struct status_node *n)
@@ -123,9 +115,35 @@ static int open_cluster(const struct status *st, struct err *err)
 	return 0;
 }
 
+static int look_back(struct node *n, struct err *err)
+{
+	const struct status_node *s = n->status;
+	const bool had[] = {
+		[LIVE_READY] = s->listed && !s->not_ready && n->run->now->api,
+		[LIVE_API] = s->api.answer == STATUS_OK,
+		[LIVE_KUBELET] = s->kubelet_active && !s->last_words,
+		[LIVE_KEEPALIVED] = s->keepalived_active,
+	};
+
+	for (enum live what = 0; what < sizeof(had); what++)
+		if (had[what] && live_works(n, what, err) <= 0)
+			return -1;
+	return 0;
+}
+
+STEP(check_back, .name = "still-works", .doing = "checking that its programs work again",
+     .check = look_back, .live = true);
+
 static int run_recipe_of(struct run *r, const struct cure *cure, struct err *err)
 {
-	return cure->all ? cure->all(r, err) : run_each(r, run_target, 1, cure->each, err);
+	if (cure->all)
+		return cure->all(r, err);
+	if (!cure->stops)
+		return run_each(r, run_target, 1, cure->each, err);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->target && (cure->each(n, err) < 0 || check_back(n, err) < 0))
+			return -1;
+	return 0;
 }
 
 static int begin(const struct status *st, struct err *err)
@@ -145,10 +163,13 @@ static void end(struct run *r)
 	r->now->direct = false;
 }
 
-int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err)
+int repair_run_cure(const struct status *st, const struct cure *cure, bool *has_begun,
+		    struct err *err)
 {
 	problem_forget(st->run);
-	int rc = begin(st, err) < 0 ? -1 : run_recipe_of(st->run, cure, err);
+	*has_begun = begin(st, err) == 0 &&
+		     (!cure->guard || run_each(st->run, run_target, 1, cure->guard, err) == 0);
+	int rc = *has_begun ? run_recipe_of(st->run, cure, err) : -1;
 
 	end(st->run);
 	return rc;

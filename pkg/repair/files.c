@@ -156,6 +156,11 @@ STEP(cure_files, .name = "files-replace", .doing = "replacing missing and damage
      .action = "replace missing and damaged files", .done = "replaced missing and damaged files",
      .apply = replace_files);
 
+static int guard_files(struct node *n, struct err *err)
+{
+	return has_stopped(n->status) ? repair_spare_kubelet(n, err) : 0;
+}
+
 static bool can_replace_files(const struct status *st, const struct status_node *n)
 {
 	for (size_t i = 0; i < n->own.lost.n; i++) {
@@ -176,6 +181,7 @@ const struct cure repair_files = {
 	.problems = "file-damaged",
 	.needs = NEEDS_SETTLED,
 	.can = can_replace_files,
+	.guard = guard_files,
 	.each = cure_files,
 };
 
@@ -299,6 +305,9 @@ static bool can_write_manifests(const struct status *st, const struct status_nod
 	if (begun_find(&st->unfinished, BEGUN_UPGRADE) ||
 	    (peer && n->own.has_odd_manifest[PLANE_ETCD] && !can_copy_etcd(peer->node, n->node)))
 		return false;
+	if (n->own.has_odd_manifest[PLANE_ETCD] && status_member_runs(st, n) &&
+	    st->etcd.voting > 2 && status_survives(st) < 1)
+		return false; /* its restart would cost the quorum */
 	if (peer)
 		return !strcmp(peer->node->facts.kubeadm_text, n->node->facts.kubeadm_text);
 	return !n->own.has_odd_manifest[PLANE_ETCD] || n->node->facts.has_etcd_data;
@@ -310,6 +319,7 @@ const struct cure repair_manifests = {
 	.fallback = "manifest-differs",
 	.needs = NEEDS_SETTLED,
 	.can = can_write_manifests,
+	.guard = repair_spare_kubelet,
 	.each = cure_manifests,
 };
 

@@ -1,4 +1,4 @@
-/* Cures for the pod network. The last two are guesses, for symptoms without a known cause. */
+/* Cures for the pod network. The last three are guesses, for symptoms without a known cause. */
 #include "machine/machine.h"
 #include "repair/parts.h"
 #include "steps/network.h"
@@ -11,8 +11,9 @@ const struct cure repair_subnet = {
 	.problems = "pod-subnet-outdated",
 	.needs = NEEDS_SETTLED | NEEDS_API,
 	.can = repair_has_api,
+	.guard = repair_check_plugin,
 	.each = steps_renew_subnet,
-	.is_alone = true,
+	.stops = true,
 };
 
 static bool has_firewall(const struct status *st, const struct status_node *n)
@@ -23,7 +24,7 @@ static bool has_firewall(const struct status *st, const struct status_node *n)
 
 const struct cure repair_firewall = {
 	.text = "restore hactl's rules in its firewall",
-	.problems = "@(" LINKS "|kubelet-unreachable)",
+	.problems = "@(" LINKS "|kubelet-unreachable|forwarding-dropped)",
 	.needs = NEEDS_SETTLED,
 	.can = has_firewall,
 	.each = machine_open_firewall,
@@ -31,24 +32,30 @@ const struct cure repair_firewall = {
 
 static bool has_daemons(const struct status *st, const struct status_node *n)
 {
-	return st->has_daemons && repair_has_api(st, n);
+	return st->has_daemons && repair_may_guess(st, n);
 }
 
-static int restart(struct node *n, struct err *err)
-{
-	return steps_restart_network(n, true, err);
-}
-
-STEP(cure_daemons, .name = "network-restart", .doing = "restarting its network pods",
-     .action = "restart its pods of the network plugin and kube-proxy",
-     .done = "restarted its pods of the network plugin and kube-proxy", .apply = restart);
-
-const struct cure repair_daemons = {
-	.text = "restart its pods of the network plugin and kube-proxy",
-	.problems = "@(plugin-fails|plugin-not-ready|pods-do-not-start|pod-does-not-start)",
-	.fallback = "@(" LINKS ")",
+const struct cure repair_plugin = {
+	.text = "restart its pod of the network plugin",
+	.problems = "@(plugin-fails|plugin-not-ready|cni-config-missing|pods-do-not-start|"
+		    "pod-does-not-start)",
+	.fallback = "@(pod-network-down|pods-unreachable)",
+	.not_for = REPAIR_OF_MACHINE,
 	.needs = NEEDS_API,
 	.can = has_daemons,
-	.each = cure_daemons,
-	.is_alone = true,
+	.guard = repair_check_plugin,
+	.each = repair_restart_plugin,
+	.stops = true,
+};
+
+/* An error is an answer of the DNS, so the way there works. */
+const struct cure repair_services = {
+	.text = "restart its proxy of Services",
+	.fallback = "@(services-down|service-unreachable|dns-fails|dns-silent)",
+	.not_for = "*@(the answer is |CoreDNS does not run|it has no pod)*",
+	.needs = NEEDS_API,
+	.can = has_daemons,
+	.guard = repair_check_proxy,
+	.each = repair_restart_proxy,
+	.stops = true,
 };

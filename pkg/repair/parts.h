@@ -2,12 +2,15 @@
 #ifndef REPAIR_PARTS_H
 #define REPAIR_PARTS_H
 
+#include "kube/daemon.h"
 #include "repair/repair.h"
 #include "status/cures.h"
 
 /* ---- cures.c ---- */
 
-int repair_run_cure(const struct status *st, const struct cure *cure, struct err *err) MUST_CHECK;
+/* Sets *has_begun unless the cure's guard has refused it. */
+int repair_run_cure(const struct status *st, const struct cure *cure, bool *has_begun,
+		    struct err *err) MUST_CHECK;
 /* Tests the targets with pods, and adds the problems that it finds. */
 int repair_try_pods(struct status *st, struct err *err) MUST_CHECK;
 /* For cure.can: the recipe gets an API; a control-plane node serves. */
@@ -26,6 +29,32 @@ int repair_call(struct node *n, struct repair_call call, struct err *err) MUST_C
 int repair_wake(struct node *n, struct err *err) MUST_CHECK;
 /* Fails if the kubelet would not start again. */
 int repair_check_kubelet(struct node *n, struct err *err) MUST_CHECK;
+/* The same, if it works now. */
+run_work repair_spare_kubelet;
+/* For a cure that only guesses: no known cause explains the node's fault. */
+bool repair_may_guess(const struct status *st, const struct status_node *n);
+
+/* For cure.not_for: errors that a restart does not cure. */
+#define REPAIR_OF_MACHINE \
+	"*@(no space left|ead-only file system|input/output error|too many open files|" \
+	"sandbox image|apparmor_parser|x509: |xecutable file not found|exec format error)*"
+
+/* ---- trial.c: none is for a dry run ---- */
+
+/* Fails unless the DaemonSet's controller works, and the node starts a copy of its pod. */
+int repair_try_copy(const struct node *n, const json_t *set, struct err *err) MUST_CHECK;
+run_recipe repair_try_scheduler;
+
+/* ---- daemons.c ---- */
+
+/* Fail unless the node's pod would come back. */
+run_work repair_check_plugin, repair_check_proxy;
+/* Return once it has. */
+run_work repair_restart_plugin, repair_restart_proxy;
+
+/* ---- control.c ---- */
+
+extern const struct cure repair_controllers, repair_scheduler, repair_rights;
 
 /* ---- services.c ---- */
 
@@ -35,7 +64,7 @@ extern const struct cure repair_containerd, repair_runtime, repair_balancers, re
 
 /* ---- network.c ---- */
 
-extern const struct cure repair_subnet, repair_firewall, repair_daemons;
+extern const struct cure repair_subnet, repair_firewall, repair_plugin, repair_services;
 
 /* ---- files.c ---- */
 

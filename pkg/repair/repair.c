@@ -20,7 +20,9 @@ struct repair {
 	struct strs agreed; /* "CODE NODE" */
 	struct strs cured;  /* the same, for those that need only time */
 	struct strs awaited;
-	struct strs unproven; /* what the last test with pods has found, on any node */
+	struct strs stopped;       /* those of them whose cure has stopped something */
+	const struct node *harmed; /* where that has not come back; or NULL */
+	struct strs unproven;      /* what the last test with pods has found, on any node */
 	json_t *seen; /* for each such key: for how long the checks have had it, and the last that
 			 did */
 	int64_t checked_ms; /* when the last check ended */
@@ -35,6 +37,7 @@ static void release_repair(struct repair *w)
 	strs_release(&w->agreed);
 	strs_release(&w->cured);
 	strs_release(&w->awaited);
+	strs_release(&w->stopped);
 	strs_release(&w->unproven);
 	json_decref(w->seen);
 }
@@ -130,11 +133,23 @@ static bool is_wanted(const struct repair *w, const struct problem *p)
 	return w->named.n || is_listed(&w->agreed, p);
 }
 
+/* What has not helped on one node would not on the next, unless that is the link's other end. */
+static bool is_held(const struct repair *w, const struct problem *p)
+{
+	if (w->harmed)
+		return p->node != w->harmed;
+	EACH_PROBLEM(other, w->st.run)
+		if (other->node != p->node && other->row == p->row &&
+		    is_listed(&w->stopped, other) && !(p->row->is & PART_NETWORK))
+			return true;
+	return false;
+}
+
 static const struct cure *cure_of(const struct repair *w, const struct problem *p)
 {
 	const struct cure *cure = status_next_cure(&w->st, p);
 
-	return cure && is_wanted(w, p) ? cure : NULL;
+	return cure && is_wanted(w, p) && !(cure->stops && is_held(w, p)) ? cure : NULL;
 }
 
 static bool must_wait(const struct repair *w, const struct problem *p)
@@ -210,7 +225,7 @@ static int check(struct repair *w, struct err *err)
 
 /* Makes targets of the nodes that share this cure, and lists their problems. */
 static void aim(struct repair *w, const struct problem *first, const struct cure *cure,
-		struct strs *treated)
+		struct strs *treated, struct strs *tried)
 {
 	struct run *r = w->st.run;
 
@@ -218,26 +233,44 @@ static void aim(struct repair *w, const struct problem *first, const struct cure
 		n->target = !first->node->name && n->inv->control_plane && n->remote &&
 			    cluster_member(r, n->name);
 	EACH_PROBLEM(p, r) {
-		if (p != first && (cure->is_alone || p->row != first->row || is_young(w, p) ||
-				   cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
+		if (p != first &&
+		    (cure->is_alone || cure->stops || cure->guard || p->row != first->row ||
+		     is_young(w, p) || cure_of(w, p) != cure || !is_listed(&w->agreed, p)))
 			continue;
 		if (p->node->name)
 			r->nodes[p->node - r->nodes].target = true;
 		add_to(treated, p);
-		status_note_tried(&w->st, p->node, cure);
+		status_note_tried(tried, p->node, cure);
 	}
+}
+
+/* A cure that was refused may be safe after another one. */
+static void note_tried(struct repair *w, const struct strs *tried, bool has_begun)
+{
+	strs_add_all(has_begun ? &w->st.tried : &w->st.refused, tried);
+	if (has_begun)
+		strs_release(&w->st.refused);
 }
 
 /* A cure that fails does not stop the others. */
 static int treat(struct repair *w, const struct problem *first, struct err *err)
 {
 	const struct cure *cure = cure_of(w, first);
-	auto_strs struct strs treated = STRS_INIT;
+	const struct node *node = first->node;
+	auto_strs struct strs treated = STRS_INIT, tried = STRS_INIT;
 	auto_err struct err why = ERR_INIT;
 	struct run *r = w->st.run;
+	bool has_begun;
 
-	aim(w, first, cure, &treated);
-	if (repair_run_cure(&w->st, cure, &why) == 0)
+	aim(w, first, cure, &treated, &tried);
+	int rc = repair_run_cure(&w->st, cure, &has_begun, &why);
+
+	note_tried(w, &tried, has_begun);
+	if (cure->stops && has_begun && rc < 0)
+		w->harmed = node;
+	else if (cure->stops && has_begun && !r->would_change)
+		strs_add_all(&w->stopped, &treated);
+	if (rc == 0)
 		strs_add_all(&w->cured, &treated);
 	else if (why.kind == ERR_INTERRUPTED || why.kind == ERR_LOCKED || r->untrusted)
 		return err_set(err, why.kind, "%s", why.msg);
@@ -386,7 +419,7 @@ static int begin(struct repair *w, struct run *r, struct err *err)
 {
 	status_init(&w->st, r);
 	w->st.nodes_ms = LOOK_MS;
-	w->st.with_guards = w->st.with_workloads = r->reads_certs = true;
+	w->st.with_guards = w->st.with_causes = w->st.with_workloads = r->reads_certs = true;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		if (n->target && w->wish->has_names)
 			strs_add(&w->named, n->name);

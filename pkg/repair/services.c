@@ -3,7 +3,6 @@
 
 #include "base/pattern.h"
 #include "repair/parts.h"
-#include "steps/network.h"
 #include "tmpl/tmpl.h"
 
 static int call(struct node *n, const char *how, const char *with, struct err *err)
@@ -36,7 +35,9 @@ STEP(cure_containerd, .name = "containerd", .doing = "configuring containerd",
 const struct cure repair_containerd = {
 	.text = "correct and restart containerd",
 	.problems = "runtime-config-unfit",
+	.guard = repair_spare_kubelet,
 	.each = cure_containerd,
+	.stops = true,
 };
 
 static int start_runtime(struct node *n, struct err *err)
@@ -111,6 +112,7 @@ const struct cure repair_keepalived = {
 	.problems = "@(keepalived-hangs|vip-incomplete|vip-no-holder)",
 	.can = repair_has_server,
 	.each = cure_keepalived,
+	.stops = true,
 };
 
 /* ---- the kubelet ---- */
@@ -155,6 +157,7 @@ STEP(cure_resolver, .name = "kubelet-resolver", .doing = "setting the kubelet's 
 const struct cure repair_resolver = {
 	.text = "use /etc/resolv.conf",
 	.problems = "resolv-conf-missing",
+	.guard = repair_spare_kubelet,
 	.each = cure_resolver,
 };
 
@@ -284,17 +287,13 @@ const struct cure repair_copies = {
 	.problems = "manifest-copied",
 	.can = knows_originals,
 	.is_alone = true,
+	.guard = repair_spare_kubelet,
 	.each = cure_copies,
 };
 
 STEP(wake, .name = "pods-start", .doing = "restarting the static pods that fail",
      .action = "restart the static pods that fail", .done = "restarted the static pods that failed",
      .apply = repair_wake);
-
-static int cure_pods(struct node *n, struct err *err)
-{
-	return repair_check_kubelet(n, err) < 0 ? -1 : wake(n, err);
-}
 
 /* If its API server works, only hactl's way to etcd is broken. */
 static bool has_failing_pod(const struct status *st, const struct status_node *n)
@@ -311,41 +310,36 @@ const struct cure repair_pods = {
 	.needs = NEEDS_SETTLED,
 	.can = has_failing_pod,
 	.is_alone = true,
-	.each = cure_pods,
+	.guard = repair_check_kubelet,
+	.each = wake,
 };
 
-/* A plugin installs its files only when its pod starts. */
 static int restart_all(struct node *n, struct err *err)
 {
-	if (call(n, "restart_node", NULL, err) < 0)
-		return -1;
-	return *n->facts.cni || !n->run->now->api ? 0 : steps_restart_network(n, false, err);
+	return call(n, "restart_node", NULL, err);
 }
 
 STEP(restart_node, .name = "node-restart", .doing = "restarting the runtime and the kubelet",
      .action = "restart the runtime and the kubelet",
      .done = "restarted the runtime and the kubelet", .apply = restart_all);
 
-static int cure_node(struct node *n, struct err *err)
-{
-	return repair_check_kubelet(n, err) < 0 ? -1 : restart_node(n, err);
-}
-
 /* A restart does not bring a network plugin that no node has. */
 static bool can_restart_node(const struct status *st, const struct status_node *n)
 {
-	(void)n;
 	for (size_t i = 0; i < st->n; i++)
 		if (st->nodes[i].ssh.answer == STATUS_OK && *st->nodes[i].node->facts.cni)
-			return st->endpoint.answer == STATUS_OK;
+			return st->endpoint.answer == STATUS_OK && !status_knows_cause(n);
 	return false;
 }
 
 const struct cure repair_node = {
-	.text = "restart its runtime, kubelet and network plugin",
-	.problems = "@(cni-config-missing|not-ready)",
-	.fallback = "@(pods-do-not-start|pod-does-not-start)",
+	.text = "restart its runtime and kubelet",
+	.problems = "not-ready",
+	.fallback = "@(cni-config-missing|pods-do-not-start|pod-does-not-start)",
+	.not_for = REPAIR_OF_MACHINE,
 	.needs = NEEDS_SETTLED | NEEDS_API,
 	.can = can_restart_node,
-	.each = cure_node,
+	.guard = repair_check_kubelet,
+	.each = restart_node,
+	.stops = true,
 };

@@ -17,6 +17,7 @@
 #define CAUSE_LINES 150
 #define WAITING_MS 12000 /* short, because kubeadm may end meanwhile */
 #define CAUSE_RECENT "900" /* seconds; older messages do not explain a failure now */
+#define CAUSE_PRESENT "45" /* a kubelet that runs repeats its errors within that time */
 
 /* Appends a report as text: makes other bytes visible, and masks secrets. */
 static void add_text(struct buf *out, const char *text, size_t len)
@@ -55,14 +56,24 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 	return 0;
 }
 
-int node_find_cause(struct node *n, int timeout_ms, struct cause *c)
+static int find_cause(struct node *n, const char *recent, int timeout_ms, struct cause *c)
 {
 	auto_err struct err none = ERR_INIT;
 
-	if (diagnose(n, CAUSE_LINES, CAUSE_RECENT, timeout_ms, &none) == 0 &&
+	if (diagnose(n, CAUSE_LINES, recent, timeout_ms, &none) == 0 &&
 	    cause_find(buf_str(&n->report), n->report.len, c))
 		return 0;
 	return -1;
+}
+
+int node_find_cause(struct node *n, int timeout_ms, struct cause *c)
+{
+	return find_cause(n, CAUSE_RECENT, timeout_ms, c);
+}
+
+int node_find_present_cause(struct node *n, int timeout_ms, struct cause *c)
+{
+	return find_cause(n, CAUSE_PRESENT, timeout_ms, c);
 }
 
 int node_find_lasting_cause(struct node *n, struct cause *c)

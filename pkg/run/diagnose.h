@@ -15,6 +15,8 @@ struct run;
  * no known cause matches. */
 #define NODE_CAUSE_MS 45000
 int node_find_cause(struct node *n, int timeout_ms, struct cause *c) MUST_CHECK;
+/* The same for a node whose programs run: only their latest messages count. */
+int node_find_present_cause(struct node *n, int timeout_ms, struct cause *c) MUST_CHECK;
 /* Does the same for a node that has not failed yet, and keeps no report. */
 int node_find_lasting_cause(struct node *n, struct cause *c) MUST_CHECK;
 /* Finds the cause, and appends "; likely cause: ..." and the remedy to err, which must be set.

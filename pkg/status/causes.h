@@ -17,6 +17,8 @@ enum {
 	PART_NETWORK = 1 << 10, /* of pods */
 	PART_SERVICES = 1 << 11,
 	PART_DNS = 1 << 12,
+	PART_MADE = 1 << 13, /* pods that a controller creates, and the scheduler places */
+	PART_LOG = 1 << 14,  /* what the node's logs say about another problem */
 };
 
 struct cause_row {

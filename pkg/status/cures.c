@@ -53,18 +53,20 @@ static char *key_of(const struct node *n, const struct cure *cure)
 			cure->variant ? cure->variant(n->status) : "");
 }
 
-void status_note_tried(struct status *st, const struct node *n, const struct cure *cure)
+void status_note_tried(struct strs *tried, const struct node *n, const struct cure *cure)
 {
 	auto_free char *key = key_of(n, cure);
 
-	strs_add(&st->tried, key);
+	strs_add(tried, key);
 }
 
 static bool is_open(const struct status *st, const struct problem *p, const struct cure *cure)
 {
 	auto_free char *key = cure ? key_of(p->node, cure) : NULL;
 
-	return key && !strs_has(&st->tried, key) && status_can_cure(st, p->node->status, cure);
+	return key && !strs_has(&st->tried, key) && !strs_has(&st->refused, key) &&
+	       !(cure->not_for && pattern_matches(cure->not_for, p->text, 0)) &&
+	       status_can_cure(st, p->node->status, cure);
 }
 
 const struct cure *status_next_cure(const struct status *st, const struct problem *p)

@@ -24,8 +24,14 @@ struct cure {
 	 * node.status. */
 	run_work *each;
 	run_recipe *all;
-	bool is_alone;   /* the cluster must be checked again after each node */
-	bool is_of_boot; /* a node that starts may not need it */
+	/* Fails if the target would lose what works. The recipe then does not begin. May be NULL.
+	 */
+	run_work *guard;
+	/* It stops something that runs, so the next node waits until it has helped on this one. */
+	bool stops;
+	bool is_alone;       /* the cluster must be checked again after each node */
+	bool is_of_boot;     /* a node that starts may not need it */
+	const char *not_for; /* a pattern of the problems' texts that it cannot cure; may be NULL */
 	/* Returns a text that changes if the cure is worth another try. May be NULL. */
 	const char *(*variant)(const struct status_node *n);
 	/* Sets the next step for people, if the cure is impossible or has failed. May be NULL. */
@@ -42,7 +48,7 @@ unsigned status_find_met(const struct status *st, const struct status_node *n); 
 bool status_can_cure(const struct status *st, const struct status_node *n, const struct cure *cure);
 /* Returns the next one that has not been tried, or NULL. */
 const struct cure *status_next_cure(const struct status *st, const struct problem *p);
-void status_note_tried(struct status *st, const struct node *n, const struct cure *cure);
+void status_note_tried(struct strs *tried, const struct node *n, const struct cure *cure);
 bool status_has_ca(const struct status *st); /* its key, on a node that was reached */
 /* Returns true if the node's member votes and has a leader, in the cluster's etcd. */
 bool status_member_runs(const struct status *st, const struct status_node *n);

@@ -55,6 +55,14 @@ static void judge_taints(const struct status_node *n)
 		RISK(n->node, "cordoned", "is cordoned, so it takes no new pods");
 }
 
+static void report_slow(const struct status_node *n)
+{
+	PROBLEM(n->node, "slow",
+		"does not report its state in time; its load is %s\n"
+		"check 'top' on the node",
+		n->load ? n->load : "unknown");
+}
+
 static void judge_etcd(struct status *st, const struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
@@ -76,7 +84,7 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 			"etcd has no leader\n"
 			"start the stopped control-plane nodes, or run 'hactl preflight' to check "
 			"the network between them");
-	else if (f->has_etcd_manifest && n->etcd_reply.answer == STATUS_UNASKED &&
+	else if (f->has_etcd_manifest && n->etcd_reply.answer == STATUS_UNASKED && !n->slow &&
 		 n->api.answer != STATUS_UNASKED)
 		PROBLEM(n->node, "etcd-not-checked", "cannot check etcd: %s", n->etcd_reply.why);
 	else if (n->etcd_reply.answer == STATUS_OK && status_lag(st, n) > LAG)
@@ -88,15 +96,17 @@ static void judge_etcd(struct status *st, const struct status_node *n)
 
 static void judge_control_plane(struct status *st, const struct status_node *n)
 {
+	if (n->slow)
+		report_slow(n);
 	if (n->api.answer == STATUS_BAD)
 		PROBLEM(n->node, "api-server-down",
 			"API server: %s\n"
 			"check its log in /var/log/pods on the node",
 			n->api.why);
-	else if (n->api.answer == STATUS_UNASKED && n->api.why)
+	else if (n->api.answer == STATUS_UNASKED && n->api.why && !n->slow)
 		PROBLEM(n->node, "api-server-not-checked", "cannot check the API server: %s",
 			n->api.why);
-	else if (n->api.answer == STATUS_UNASKED)
+	else if (n->api.answer == STATUS_UNASKED && !n->api.why)
 		PROBLEM(n->node, "admin-conf-missing",
 			"cannot check the API server: /etc/kubernetes/admin.conf is missing\n"
 			"run 'hactl certs push' to copy it");
@@ -145,16 +155,6 @@ static void judge_certs(const struct status *st, const struct status_node *n)
 			names);
 }
 
-/* Logs also tell of outages that have ended. A member that has a leader reaches the others. */
-static bool is_past(const struct status_node *n)
-{
-	if (!strcmp(n->cause.id, "runtime-down"))
-		return status_is_settled(n) && !status_own_find(&n->own, "runtime") &&
-		       n->node->facts.cri_socket && !strstr(n->last_words ?: ".sock", ".sock");
-	return !strcmp(n->cause.id, "peer-unreachable") && n->etcd_reply.answer == STATUS_OK &&
-	       n->etcd.leader;
-}
-
 static void judge_unreached(const struct status *st, const struct status_node *n)
 {
 	const char *why = n->ssh.why ?: "not checked", *end = strrchr(why, ';');
@@ -166,10 +166,7 @@ static void judge_unreached(const struct status *st, const struct status_node *n
 			 n->inv->name, n->inv->name);
 
 	if (n->slow)
-		PROBLEM(n->node, "slow",
-			"does not report its state in time; its load is %s\n"
-			"check 'top' on the node",
-			n->load ? n->load : "unknown");
+		report_slow(n);
 	else if (n->slow_login)
 		PROBLEM(n->node, "slow-login",
 			"may be overloaded: it accepts connections, but the SSH login takes too "
@@ -181,15 +178,6 @@ static void judge_unreached(const struct status *st, const struct status_node *n
 			"%s%s",
 			reason, has_advice ? end + 2 : "start the machine or correct the SSH login",
 			st->listed_known && n->node->contact < REMOTE_ANSWERS ? gone : "");
-}
-
-static void judge_cause(const struct status_node *n)
-{
-	if (!n->cause.text || is_past(n))
-		return;
-	if (!strcmp(n->cause.section ?: "", "disk"))
-		PROBLEM(n->node, "disk-fault", "%s\n%s", n->cause.text, n->cause.remedy);
-	PROBLEM(n->node, "likely-cause", "likely cause: %s\n%s", n->cause.text, n->cause.remedy);
 }
 
 static void judge_node(struct status *st, struct status_node *n)
@@ -217,7 +205,7 @@ static void judge_node(struct status *st, struct status_node *n)
 	preflight_check_restored(n->node);
 	status_judge_own(st, n);
 	judge_taints(n);
-	judge_cause(n);
+	status_judge_cause(n);
 	if (n->last_words)
 		PROBLEM(n->node, "kubelet-crashes",
 			"the kubelet crashes again and again: %s\n"
@@ -390,6 +378,8 @@ static void judge_pods(struct status *st)
 {
 	if (st->api && st->with_workloads)
 		status_judge_work(st);
+	if (st->with_causes)
+		status_find_causes(st);
 	status_judge_blind(st);
 }
 

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "cluster/drops.h"
 #include "kube/policy.h"
 #include "status/causes.h"
 #include "status/work.h"
 #include "tmpl/tmpl.h"
 
 #define KUBELET_MS 2000
-#define PACKETS_MS 2500 /* what the script needs if no packet arrives */
+#define PACKETS_MS 3000 /* what the script needs if no packet arrives */
 #define PEERS 2
 
 struct link {
@@ -27,6 +28,7 @@ struct links {
 	/* for packets from a pod of the DNS, and from another; read once a packet is lost */
 	struct kube_policies policies[2];
 	bool has_policies;
+	bool leads_to_dead; /* that Service, to an API server that does not answer */
 };
 
 static struct link *link_of(const struct node *n)
@@ -275,15 +277,32 @@ static int try_twice(struct links *all, struct err *err)
 
 /* ---- the verdict ---- */
 
+static bool drops_packets(const struct node *n)
+{
+	return problem_find(n, "forwarding-dropped");
+}
+
+/* Its Service leads to such a pod until the node counts as not Ready, or for ever if it is. */
+static bool has_dead_dns(const struct status *st, const struct node *n)
+{
+	for (const struct status_node *o = st->nodes; o < st->nodes + st->n; o++)
+		if (o->node != n && dns_pod_of(o->node) && !st->local_dns.is_on &&
+		    (o->ssh.answer != STATUS_OK || has_fault(o->node)))
+			return true;
+	return false;
+}
+
 /* A node that reaches one peer is not the cause. */
 static void judge_peers(const struct node *n)
 {
 	const struct node *const *peers = link_of(n)->peers;
 	auto_strs struct strs lost = STRS_INIT;
-	size_t count = 0;
+	size_t count = 0, excused = 0;
 
 	for (; count < PEERS && peers[count]; count++)
-		if (has_said(n, address_of(peers[count]), "lost"))
+		if (drops_packets(peers[count]))
+			excused++;
+		else if (has_said(n, address_of(peers[count]), "lost"))
 			strs_add(&lost, peers[count]->name);
 		else if (has_said(n, address_of(peers[count]), "large lost") &&
 			 !problem_find(n, "pod-mtu-too-large"))
@@ -292,7 +311,7 @@ static void judge_peers(const struct node *n)
 				"lower the network plugin's MTU, or correct that of the network",
 				peers[count]->name);
 	auto_free char *names = strs_join(&lost, ", ");
-	bool is_own = lost.n == count;
+	bool is_own = lost.n + excused == count;
 	const struct node *odd = is_own || !lost.n ? n : run_node(n->run, lost.v[0]);
 
 	if (lost.n && !problem_find(odd, "pod-network-down"))
@@ -309,13 +328,14 @@ static void judge_packets(const struct links *all, const struct node *n)
 
 	if (!find_policy(n, true))
 		judge_peers(n);
-	if (has_said(n, "service", "lost") && !find_policy(n, false))
+	if (has_said(n, "service", "lost") && !find_policy(n, false) && !all->leads_to_dead)
 		PROBLEM(n, "services-down",
 			"its pods cannot connect to the Service kubernetes at %s\n"
 			"check 'kubectl -n kube-system logs -l k8s-app=kube-proxy', and the node's "
 			"firewall",
 			all->service);
-	if (error || (has_said(n, "dns", "lost") && !find_policy(n, true)))
+	if (error || (has_said(n, "dns", "lost") && !find_policy(n, true) &&
+		      !has_dead_dns(all->work->st, n)))
 		PROBLEM(n, "dns-fails",
 			"its pods cannot resolve kubernetes.default at %s: %s%.*s\n"
 			"check 'kubectl -n kube-system describe service kube-dns', CoreDNS's log, "
@@ -362,6 +382,38 @@ static int find_service(struct links *all, struct err *err)
 	return service ? 0 : -1;
 }
 
+static bool has_lost_service(const struct node *n)
+{
+	return has_said(n, "service", "lost");
+}
+
+/* The other servers drop its address after about 20 s. */
+static int find_dead_server(struct links *all, struct err *err)
+{
+	const struct status *st = all->work->st;
+	auto_json json_t *list = kube_get(all->work->api,
+					  "/api/v1/namespaces/default/endpoints/kubernetes", err);
+	const json_t *entry;
+
+	JSON_EACH(entry, json_find(json_array_get(json_find(list, "subsets"), 0), "addresses"))
+		for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
+			all->leads_to_dead |= n->api.answer != STATUS_OK && n->node->address &&
+					      address_same(n->node->address,
+							   kube_text(entry, "ip"));
+	return list ? 0 : -1;
+}
+
+/* These clear the nodes at the other end. */
+static int find_causes(struct links *all, struct err *err)
+{
+	struct run *r = all->work->st->run;
+
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (!find_policy(n, true))
+			(void)cluster_report_drops(n, buf_str(&link_of(n)->said));
+	return run_any(r, has_lost_service) ? find_dead_server(all, err) : 0;
+}
+
 int status_check_links(struct status_work *w, struct err *err)
 {
 	struct run *r = w->st->run;
@@ -374,6 +426,7 @@ int status_check_links(struct status_work *w, struct err *err)
 	for (size_t i = 0; i < r->n; i++)
 		v[i].is_due = status_is_up(&w->st->nodes[i]);
 	rc = find_service(&all, err) < 0 ? -1 : try_twice(&all, err);
+	rc = rc < 0 ? -1 : find_causes(&all, err);
 	for (size_t i = 0; i < r->n; i++) {
 		auto_err struct err why = ERR_INIT;
 

@@ -37,6 +37,7 @@ static void forget(struct status *st)
 	strs_release(&st->dns_nodes);
 	json_decref(TAKE(st->dns_pods));
 	strs_release(&st->unchecked);
+	strs_release(&st->forbidden);
 	free(TAKE(st->blindness));
 	st->local_api = (struct proxy_service){ 0 };
 	st->local_dns = (struct addons_dns){ 0 };
@@ -56,6 +57,7 @@ void status_release(struct status *st)
 		st->nodes[i].node->status = NULL;
 	free(st->nodes);
 	strs_release(&st->tried);
+	strs_release(&st->refused);
 	*st = (struct status){ 0 };
 }
 

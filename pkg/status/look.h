@@ -53,6 +53,12 @@ void status_reply_set(struct status_reply *r, enum status_answer answer, int ms,
 void status_wipe_keys(struct status_node *n);
 void status_forget(struct status_node *n); /* frees the results of the last check */
 
+/* Read the logs of a node on which a program fails, and add what they show. */
+void status_ask_cause(struct status_node *n);
+void status_judge_cause(const struct status_node *n);
+/* Does both for the other nodes that have a problem. */
+void status_find_causes(struct status *st);
+
 /* Sets kubelets_refuse of all nodes. k is any API server that answers. */
 void status_ask_access(struct status *st, struct kube *k);
 void status_judge_past(struct status *st);

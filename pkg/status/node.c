@@ -17,7 +17,6 @@
 #define USUAL_CONNECT_MS 10000 /* the default of ssh.connectTimeout */
 #define REQUEST_MS 2000 /* for one answer of an API server or etcd */
 #define ANONYMOUS_MS 1000 /* for an API server if SSH took all the time */
-#define CAUSE_LEAST_MS 1500 /* with less time, do not look for a cause */
 #define FRESH_MS 2000 /* facts of this age need not be read again */
 
 void status_reply_set(struct status_reply *r, enum status_answer answer, int ms, const char *why)
@@ -38,6 +37,20 @@ static void settle(struct status_reply *r, int rc, int64_t since, struct err *er
 	status_reply_set(r, rc == 0 ? STATUS_OK : STATUS_BAD, (int)(clock_ms() - since),
 			 rc == 0 ? NULL : why);
 	err_clear(err);
+}
+
+/* A program that had less than its usual time may be as healthy as any. */
+static void settle_server(struct status_node *n, struct status_reply *r, int rc, int64_t since,
+			  struct err *err)
+{
+	bool is_cut = rc < 0 && clock_ms() >= n->deadline_ms && since + REQUEST_MS > n->deadline_ms;
+
+	if (rc < 0 && remote_interrupted())
+		err->kind = ERR_INTERRUPTED;
+	settle(r, rc, since, err);
+	if (is_cut)
+		status_reply_set(r, STATUS_UNASKED, r->ms, "no answer in time");
+	n->slow |= is_cut;
 }
 
 static bool is_patient(const struct node *n)
@@ -285,8 +298,9 @@ static void ask_api(struct status_node *n, int64_t deadline_ms)
 
 	if (k)
 		kube_connect_to(k, n->node->address, node_plane(n->node)->api_port);
-	settle(&n->api, k ? kube_healthy(k, clock_timeout(deadline_ms, REQUEST_MS), &err) : -1,
-	       since, &err);
+	settle_server(n, &n->api,
+		      k ? kube_healthy(k, clock_timeout(deadline_ms, REQUEST_MS), &err) : -1, since,
+		      &err);
 	n->api_tunnelled = n->api.answer == STATUS_OK && kube_is_tunnelled(k);
 	if (k && n->api.ms < REQUEST_MS) /* do not wait for a slow one again */
 		compare_served(n, k, node_plane(n->node)->api_cert, "kube-apiserver");
@@ -352,7 +366,7 @@ static void ask_etcd(struct status_node *n, int64_t deadline_ms)
 	/* This needs a quorum, so it also tests a member whose API server fails. */
 	if (k && n->etcd.leader && (n->etcd.has_errors || n->api.answer != STATUS_OK))
 		rc = etcd_list_alarms(k, clock_timeout(deadline_ms, REQUEST_MS), &n->alarms, &err);
-	settle(&n->etcd_reply, rc, since, &err);
+	settle_server(n, &n->etcd_reply, rc, since, &err);
 	if (rc == 0 && n->etcd.leader && !n->etcd.learner && n->api.answer == STATUS_OK &&
 	    n->all->with_workloads)
 		status_ask_sync(n, k, n->etcd_reply.ms / 2); /* etcd_ask() has sent two requests */
@@ -408,19 +422,6 @@ static void confirm_check(struct status_node *n)
 	n->keepalived_hangs = n->check_fails && strstr(buf_str(&res.out), "hangs");
 }
 
-/* Looks for the likely cause if a node in the cluster has a problem and there is time left. */
-static void ask_cause(struct status_node *n, int64_t deadline_ms)
-{
-	int left_ms = clock_timeout(deadline_ms, STATUS_NODES_MS);
-
-	if (!n->kubelet_server || left_ms < CAUSE_LEAST_MS ||
-	    (n->kubelet_active && n->api.answer != STATUS_BAD &&
-	     n->etcd_reply.answer != STATUS_BAD))
-		return;
-	(void)!node_find_cause(n->node, left_ms, &n->cause);
-	buf_wipe(&n->node->report);
-}
-
 int status_ask_node(struct node *node, struct err *err)
 {
 	struct status_node *n = node->status;
@@ -431,7 +432,7 @@ int status_ask_node(struct node *node, struct err *err)
 		return 0;
 	}
 	ask_control_plane(n, n->deadline_ms);
-	ask_cause(n, n->deadline_ms);
+	status_ask_cause(n);
 	confirm_check(n);
 	return 0;
 }

@@ -4,6 +4,8 @@
 
 #include "base/address.h"
 #include "base/pattern.h"
+#include "cluster/live.h"
+#include "kube/object.h"
 #include "status/cures.h"
 #include "status/look.h"
 
@@ -60,6 +62,17 @@ static bool hangs(const struct status_node *n, enum plane_part part)
 	return part <= PLANE_API && strstr(reply->why ?: "", "no answer in time");
 }
 
+/* Only the API has the times of its runs. */
+static bool flaps(const struct status_node *n, enum plane_part part)
+{
+	auto_free char *name = buf_text("%s-%s", plane_part_name(part), n->inv->name),
+		       *path = kube_path("/api/v1/namespaces/kube-system/pods/", name);
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *pod = n->all->api ? kube_get(n->all->api, path, &ignored) : nullptr;
+
+	return kube_pod_flaps(pod) && !live_is_starting(n->node);
+}
+
 /* Returns NULL if the pod works, or has not ended lately. An earlier process's end does not explain
  * one that hangs. */
 static const char *last_words(const struct status_node *n, enum plane_part part)
@@ -67,7 +80,7 @@ static const char *last_words(const struct status_node *n, enum plane_part part)
 	const char *words = find_part(n, "down", part);
 
 	words = words || hangs(n, part) ? words : find_part(n, "restarted", part);
-	if (!words || !status_pod_fails(n, part))
+	if (!words || !(status_pod_fails(n, part) || flaps(n, part)))
 		return NULL;
 	return *words && !strstr(words, "\"level\":\"info\"") ? words : "it has logged no error";
 }

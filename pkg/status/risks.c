@@ -143,11 +143,12 @@ static void risk_tools(const struct node *n)
 static void risk_keepalived(struct status *st)
 {
 	const char *last = NULL;
-	int active = 0;
+	int active = 0, unknown = 0;
 
 	for (size_t i = 0; i < st->n; i++) {
 		const struct status_node *n = &st->nodes[i];
 
+		unknown += n->ssh.answer != STATUS_OK && n->inv->control_plane;
 		if (n->ssh.answer != STATUS_OK || !n->inv->control_plane ||
 		    (n->listed && !n->listed->control_plane))
 			continue;
@@ -161,7 +162,7 @@ static void risk_keepalived(struct status *st)
 			     "keepalived does not start at boot\n"
 			     "run 'systemctl enable keepalived' on the node");
 	}
-	if (active == 1 && st->inv->ncontrol_plane > 1)
+	if (active == 1 && !unknown && st->inv->ncontrol_plane > 1)
 		RISK(&st->run->all, "keepalived-only-one",
 		     "VIP: keepalived is running only on %s; no other node can take over", last);
 }
@@ -288,7 +289,7 @@ static void risk_end_of_life(struct status *st)
 	int maintained = releases_oldest_maintained(st->now);
 	auto_free char *upgrade = buf_text("run 'hactl upgrade --install 1.%d'", maintained);
 
-	if (day)
+	if (day && !problem_find(&st->run->all, "upgrade-incomplete"))
 		RISK(&st->run->all, "release-end-of-life",
 		     "Kubernetes 1.%d reached its end of life on %s, and gets no more security "
 		     "fixes\n"

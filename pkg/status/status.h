@@ -76,6 +76,7 @@ struct status_node {
 	struct external_etcd external; /* the endpoints of its API server */
 	struct status_own own;
 	struct cause cause; /* likely cause of its problems; text is NULL if there is none */
+	bool has_read_logs; /* for that, because one of its programs fails */
 	const struct kube_node *listed; /* as the API lists it; NULL if not listed or not asked */
 	const char *not_ready; /* why, if it is listed and not Ready; otherwise NULL. Borrowed. */
 	struct buf admin_conf; /* wiped after each check, as are etcd_keys */
@@ -120,10 +121,13 @@ struct status {
 	const char *leader;    /* name of etcd's leader; NULL if unknown */
 	int64_t now;           /* seconds since 1970 */
 	int took_ms;
-	int reached;         /* number of nodes */
-	int nodes_ms;        /* time limit for the nodes; 0 means STATUS_NODES_MS */
-	bool with_workloads; /* also checks that pods work */
-	struct strs tried;   /* see status_note_tried(); kept between checks */
+	int reached;           /* number of nodes */
+	int nodes_ms;          /* time limit for the nodes; 0 means STATUS_NODES_MS */
+	bool with_workloads;   /* also checks that pods work */
+	bool with_causes;      /* also reads the logs of nodes whose symptoms have no known cause */
+	struct strs forbidden; /* "NAMESPACE/NAME" of addons' ServiceAccounts that lack rights */
+	struct strs tried;     /* see status_note_tried(); kept between checks */
+	struct strs refused; /* the same for cures whose guard has failed, until another has run */
 	bool with_guards;    /* also finds what would stop a restart, a join or an upgrade */
 	struct buf next_release, kubelet_settings; /* for the latter; may be empty */
 	bool without_network; /* nodes without a CNI configuration need not be Ready */
@@ -147,6 +151,8 @@ const struct facts_cert *status_first_of_all(const struct status *st,
 /* The same for a hosted control plane. */
 const struct facts_cert *status_first_hosted(const struct status *st);
 
+/* Returns true if the table of causes explains the node's fault. */
+bool status_knows_cause(const struct status_node *n);
 /* Returns true if neither a node nor the endpoint has answered. */
 bool status_is_silent(const struct status *st);
 /* Returns how many changes the node's etcd member has not received yet. */

@@ -102,7 +102,7 @@ static int check_pod(void *ctx, const json_t *pod, struct err *err)
 		return 0;
 	if (s->is_network && !s->surges)
 		check_end(s, pod);
-	if (!n || kube_is_true(pod, "Ready"))
+	if (!n || (kube_is_true(pod, "Ready") && (live_is_starting(n) || !kube_pod_flaps(pod))))
 		return 0;
 	if (find_fault(s->work, pod, &fault, err) < 0)
 		return -1;
@@ -130,6 +130,18 @@ static void report_refused(const struct search *s, const json_t *workload, const
 	problem_last(s->work->st->run)->risk = s->rank == OTHER;
 }
 
+/* Whatever the DaemonSet's status says. */
+static int check_network(struct search *s, const json_t *set, struct err *err)
+{
+	auto_json json_t *pods = kube_list_own_pods(s->work->api, set, nullptr, err);
+	const json_t *pod;
+
+	JSON_EACH(pod, pods)
+		if (check_pod(s, pod, err) < 0)
+			return -1;
+	return pods ? status_count_pods(s->work, set, pods, err) : -1;
+}
+
 static int check_daemon(struct search *s, const json_t *set, struct err *err)
 {
 	auto_json json_t *event = NULL;
@@ -140,10 +152,17 @@ static int check_daemon(struct search *s, const json_t *set, struct err *err)
 		return -1;
 	if (!strcmp(kube_text(event, "reason"), "FailedCreate"))
 		report_refused(s, set, kube_text(event, "message"));
-	/* in a rollout, a pod that does not end can still count as available */
-	if (!number(set, "status.numberUnavailable") && (!s->is_network || kube_is_rolled_out(set)))
-		return 0;
-	return kube_each_pod(s->work->api, set, NULL, check_pod, s, err);
+	if (s->is_network)
+		return check_network(s, set, err);
+	return number(set, "status.numberUnavailable") ?
+		       kube_each_pod(s->work->api, set, NULL, check_pod, s, err) :
+		       0;
+}
+
+static bool is_dns(const json_t *workload)
+{
+	return !strcmp(json_find_text(workload, "spec.template.metadata.labels.k8s-app"),
+		       "kube-dns");
 }
 
 /* Users put applications into kube-system, too. */
@@ -151,7 +170,7 @@ static enum rank rank_of(const struct status_work *w, const json_t *workload)
 {
 	const json_t *pod = json_find(workload, "spec.template");
 
-	if (!strcmp(json_find_text(pod, "metadata.labels.k8s-app"), "kube-dns"))
+	if (is_dns(workload))
 		return json_object_size(w->st->dns_pods) ? OTHER : VITAL;
 	if (kube_is_plugin(workload))
 		return PLUGIN;
@@ -173,6 +192,8 @@ int status_check_daemons(struct status_work *w, struct err *err)
 				    .surges = kube_surges(set) };
 
 		w->st->has_daemons |= s.is_network;
+		if ((s.is_network || is_dns(set)) && status_check_rights(w, set, err) < 0)
+			return -1;
 		if ((s.is_network ||
 		     !strcmp(json_find_text(set, "metadata.namespace"), "kube-system")) &&
 		    check_daemon(&s, set, err) < 0)
@@ -185,6 +206,9 @@ static int check_deployment(void *w, const json_t *deployment, struct err *err)
 {
 	struct search s = { .work = w, .rank = rank_of(w, deployment) };
 
+	if (is_dns(deployment) && number(deployment, "spec.replicas") &&
+	    status_check_rights(w, deployment, err) < 0)
+		return -1;
 	if (!number(deployment, "status.unavailableReplicas"))
 		return 0;
 	if (kube_is_true(deployment, "ReplicaFailure"))

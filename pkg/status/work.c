@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define LAST_MS 50 /* a request that is cut short can end so much before the deadline */
+
 static const struct {
 	const char *what;
 	status_check *check;
@@ -10,6 +12,8 @@ static const struct {
 	{ "DaemonSets", status_check_daemons },
 	{ "the Deployments of kube-system", status_check_deployments },
 	{ "kube-proxy, CoreDNS and the network plugin", status_check_addons },
+	{ "the scheduler's work", status_check_scheduler },
+	{ "the controllers' work", status_check_controllers },
 	{ "NetworkPolicies", status_check_policies },
 	{ "pods that wait", status_check_waiting },
 	{ "the nodes' pressure", status_check_taints },
@@ -73,23 +77,26 @@ void status_judge_work(struct status *st)
 	for (size_t i = 0; i < sizeof(checks) / sizeof(*checks) && !run_stopped(st->run); i++) {
 		auto_err struct err why = ERR_INIT;
 
-		if (clock_ms() >= st->deadline_ms)
-			status_note_blind(st, checks[i].what, "the time for the check is up");
-		else if (checks[i].check(&w, &why) < 0)
+		if (clock_ms() >= st->deadline_ms || checks[i].check(&w, &why) < 0)
 			status_note_blind(st, checks[i].what, why.msg);
 	}
 	json_decref(w.daemons);
 	strs_release(&w.starting);
+	strs_release(&w.accounts);
 }
 
 /* ---- blind spots ---- */
 
 void status_note_blind(struct status *st, const char *what, const char *why)
 {
+	bool is_late = st->deadline_ms && clock_ms() + LAST_MS >= st->deadline_ms;
+
 	if (!strs_has(&st->unchecked, what))
 		strs_add(&st->unchecked, what);
 	if (!st->blindness)
-		st->blindness = strs_copy(why ?: "no answer");
+		st->blindness = strs_copy(is_late ? "the time for the check is up" :
+					  why     ?:
+						    "no answer");
 }
 
 /* Only the first node of a cluster has super-admin.conf, from Kubernetes 1.29 on. */

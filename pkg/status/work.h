@@ -12,6 +12,8 @@ struct status_work {
 	struct kube *api;
 	json_t *daemons;      /* all DaemonSets; NULL if they are unknown */
 	struct strs starting; /* nodes on which the plugin or kube-proxy has just begun to start */
+	struct strs accounts; /* whose rights were checked */
+	bool has_paused;      /* see status_read_again() */
 };
 
 /* Each adds problems, and fails if it could not check. */
@@ -22,6 +24,20 @@ status_check status_check_webhooks, status_check_apis;                          
 status_check status_check_links;                                                  /* links.c */
 status_check status_check_policies;                                               /* policies.c */
 status_check status_check_proxies;                                                /* proxy.c */
+status_check status_check_scheduler, status_check_controllers;                    /* managers.c */
+
+/* Checks the ServiceAccount of kube-proxy, the DNS or the network plugin. */
+int status_check_rights(struct status_work *w, const json_t *workload, struct err *err) MUST_CHECK;
+/* pods are all that the DaemonSet has. */
+int status_count_pods(struct status_work *w, const json_t *set, const json_t *pods, struct err *err)
+	MUST_CHECK;
+/* Returns the workload once its controller has had time to react. kinds is "daemonsets" or
+ * "deployments". The caller frees it. */
+json_t *status_read_again(struct status_work *w, const char *kinds, const json_t *workload,
+			  struct err *err) MUST_CHECK;
+/* For a workload that its controller has left alone. Adds nothing if the leader is new. */
+int status_report_idle(const struct status_work *w, const char *kind, const json_t *workload,
+		       struct err *err) MUST_CHECK;
 
 /* Returns true if the node is reachable and Ready, and its kubelet runs. */
 bool status_is_up(const struct status_node *n);

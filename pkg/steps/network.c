@@ -13,50 +13,22 @@ bool steps_has_plugin(const struct run *r)
 	return kube_has_daemon(sets, kube_is_plugin);
 }
 
-/* ---- its pods ---- */
-
-struct restart {
-	struct kube *api;
-	bool spares_ready;
-};
-
-static int delete_pod(void *ctx, const json_t *pod, struct err *err)
+static int delete_pod(void *api, const json_t *pod, struct err *err)
 {
-	const struct restart *w = ctx;
-	auto_free char *space = kube_path("/api/v1/namespaces/",
-					  json_find_text(pod, "metadata.namespace")),
-		       *pods = buf_text("%s/pods/", space),
-		       *path = kube_path(pods, json_find_text(pod, "metadata.name"));
-
-	return w->spares_ready && kube_is_true(pod, "Ready") ? 0 : kube_delete(w->api, path, err);
+	return kube_delete_own_pod(api, pod, err);
 }
 
-/* Pods that fail elsewhere may have a new template or ConfigMap, which this one would get, too. */
-static bool is_doubtful(const json_t *set)
-{
-	return json_integer_value(json_find(set, "status.numberUnavailable")) ||
-	       json_integer_value(json_find(set, "status.updatedNumberScheduled")) <
-		       json_integer_value(json_find(set, "status.currentNumberScheduled"));
-}
-
-static int restart(struct node *n, bool with_proxy, bool is_careful, struct err *err)
+static int restart_plugin(struct node *n, struct err *err)
 {
 	struct kube *api = n->run->now->api;
 	auto_json json_t *sets = kube_list_daemons(api, err);
 	const json_t *set;
 
 	JSON_EACH(set, sets)
-		if ((kube_is_plugin(set) || (with_proxy && kube_is_proxy(set))) &&
-		    kube_each_pod(api, set, n->name, delete_pod,
-				  &(struct restart){ api, is_careful && is_doubtful(set) },
-				  err) < 0)
+		if (kube_is_plugin(set) &&
+		    kube_each_pod(api, set, n->name, delete_pod, api, err) < 0)
 			return -1;
 	return sets ? 0 : -1;
-}
-
-int steps_restart_network(struct node *n, bool with_proxy, struct err *err)
-{
-	return restart(n, with_proxy, true, err);
 }
 
 /* ---- its subnet ---- */
@@ -83,8 +55,7 @@ static int check_subnet(struct node *n, struct err *err)
 static int renew_subnet(struct node *n, struct err *err)
 {
 	if (begun_set_untested(n, "join", err) < 0 ||
-	    call(n, "forget_subnet /etc/cni/net.d/*.conf*", err) < 0 ||
-	    restart(n, false, false, err) < 0)
+	    call(n, "forget_subnet /etc/cni/net.d/*.conf*", err) < 0 || restart_plugin(n, err) < 0)
 		return -1;
 	return call(n, "drop_bridge", err);
 }

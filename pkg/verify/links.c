@@ -10,6 +10,7 @@
 
 #define LOGS_MAX 16 /* pods whose logs an API server is asked for */
 #define LOG_MS 10000
+#define SLICES "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices"
 /* A client that has lost its API server several times pauses for up to so long before it lists
  * again: client-go's reflector.go. */
 #define RELIST_MS 60000
@@ -107,6 +108,27 @@ static void explain_service(struct verify *v, const struct verify_pod *p, bool i
 		is_everywhere ? ", and that a controller manager runs" : "");
 }
 
+/* Returns 1 if the controller has given kube-proxy nothing to do. Kubernetes 1.20 lacks this API.
+ */
+static int report_no_endpoints(const struct verify *v, struct err *err)
+{
+	auto_free char *path = buf_text(SLICES
+					"?labelSelector=kubernetes.io/service-name%%3D" VERIFY_LABEL
+					"-%s",
+					v->id);
+	auto_json json_t *list = kube_get(v->run->now->api, path, err);
+	const json_t *slices = json_find(list, "items"), *slice;
+
+	JSON_EACH(slice, slices)
+		if (json_array_size(json_find(slice, "endpoints")))
+			return 0;
+	if (slices)
+		PROBLEM(&v->run->all, "service-without-endpoints",
+			"kube-controller-manager does no work: a new Service gets no endpoints\n"
+			"check 'kubectl -n kube-system logs -l component=kube-controller-manager'");
+	return !list ? -1 : slices != nullptr;
+}
+
 int verify_service(struct verify *v, struct err *err)
 {
 	bool is_everywhere = true;
@@ -115,10 +137,12 @@ int verify_service(struct verify *v, struct err *err)
 		return -1;
 	verify_each(v, p)
 		is_everywhere &= !reaches_service(v, p);
+	int is_explained = is_everywhere ? report_no_endpoints(v, err) : 0;
+
 	verify_each(v, p)
-		if (verify_is_tested(p->node) && !reaches_service(v, p))
+		if (!is_explained && verify_is_tested(p->node) && !reaches_service(v, p))
 			explain_service(v, p, is_everywhere);
-	return 0;
+	return is_explained < 0 ? -1 : 0;
 }
 
 static bool has_neighbor(const struct node *n)

@@ -1,6 +1,7 @@
 /* The link from pod to pod, and the node that breaks it. */
 #include <string.h>
 
+#include "cluster/drops.h"
 #include "verify/parts.h"
 
 #define PEERS_MAX 16 /* that a pod connects to */
@@ -140,6 +141,39 @@ static void report(const struct failures *l, const struct verify_pod *p, bool is
 			others);
 }
 
+static int report_drops(const struct failures *l, const struct verify_pod *p, struct err *err)
+{
+	struct verify_pod asked = { .node = p->node, .uid = p->uid };
+	auto_buf struct buf addresses = BUF_INIT;
+	int rc = 0;
+
+	for (const struct failure *f = l->v; f < l->v + l->n; f++)
+		if (f->from == p)
+			buf_printf(&addresses, "%s ", f->to->address);
+	if (addresses.len)
+		rc = verify_run(&asked, "drops", addresses.data, err) < 0 ?
+			     -1 :
+			     cluster_report_drops(p->node, buf_str(&asked.said));
+	buf_release(&asked.said);
+	return rc;
+}
+
+/* A node that drops its pods' packets clears the nodes at the other end. */
+static int drop_explained(const struct verify *v, struct failures *l, struct err *err)
+{
+	size_t kept = 0;
+
+	verify_each(v, p)
+		if (report_drops(l, p, err) < 0)
+			return -1;
+	for (const struct failure *f = l->v; f < l->v + l->n; f++)
+		if (!problem_find(f->from->node, "forwarding-dropped") &&
+		    !problem_find(f->to->node, "forwarding-dropped"))
+			l->v[kept++] = *f;
+	l->n = kept;
+	return 0;
+}
+
 static bool is_witness(const struct node *n)
 {
 	return verify_pod_of(n)->address && verify_pod_of(n)->is_witness;
@@ -153,11 +187,12 @@ int verify_network(struct verify *v, struct err *err)
 	    run_each(v->run, is_witness, 0, try_peers, err) < 0)
 		return -1;
 	list_failures(v, &l);
+	int rc = drop_explained(v, &l, err);
 	const struct verify_pod *odd = find_odd(&l);
 
 	verify_each(v, p)
 		if (!odd || p == odd)
 			report(&l, p, odd);
 	free(l.v);
-	return 0;
+	return rc;
 }

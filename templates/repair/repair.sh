@@ -23,7 +23,10 @@ allow() {
   systemctl reset-failed "$1" 2>/dev/null || :
 }
 start() { for unit; do allow "$unit" && systemctl -q enable --now "$unit" 9>&- || exit; done; }
-restart_keepalived() { systemctl restart keepalived 9>&-; }
+restart_keepalived() {
+  said=$(keepalived --config-test 2>&1) || fail "keepalived would not start again: $said"
+  systemctl restart keepalived 9>&-
+}
 
 # wake [POD...]: ends these, and lets the kubelet start all static pods at once.
 wake() {
@@ -36,7 +39,7 @@ wake() {
 restart_node() {
   for unit in containerd crio; do
     if ! systemctl -q is-active $unit || systemctl -q is-active docker; then continue; fi
-    [ $unit != containerd ] || containerd config dump >/dev/null
+    if [ $unit = containerd ]; then containerd config dump; else crio config; fi >/dev/null
     systemctl restart $unit 9>&-
   done
   wake

@@ -4,6 +4,7 @@
 #   serve:   answers on the port $port until the pod ends; the first line is its UID. If $addresses is 'lasting', a
 #            shutdown ends it with the pod, and not with the SSH session
 #   connect: prints "ADDRESS ok", or "ADDRESS large" if only large packets are lost, for each of $addresses that answers
+#   drops:   prints "drops RULE" if the node drops the pod's packets to $addresses
 #   api:     prints "ADDRESS ok" if an API server answers at $addresses, which is one HOST:PORT
 #   resolve: prints the pod's name server, and the address that it gives for the Service kubernetes
 #   run:     runs the bash script $program, with the pod's root directory and $arguments
@@ -38,6 +39,8 @@ connect)
 	for address in $addresses; do ask "$address" & done
 	wait
 	;;
+drops) # shellcheck disable=SC2046 # a list
+	tell_drops $(for address in $addresses; do echo "$address/$port"; done) ;;
 api)
 	command -v curl >/dev/null || { echo "curl is not installed" >&2; exit 1; }
 	! nsenter -t "$pid" -n curl -q -gsk --noproxy '*' --max-time 3 -o /dev/null "https://$addresses/livez" || echo "$addresses ok"

@@ -24,3 +24,22 @@ await 'the DNS server' test -s heard
 PATH=$work/bin:$PATH uid=1 service='' dns='' peers=127.0.0.1/$(cat heard) question='ha\0\012k\012\0\1' sh script >said
 wait $!
 prints 6861000a6b0a0001 tail -n 1 heard
+
+# Only a rule whose counter grows with the lost packets is their cause.
+in_bash nsenter 'touch sent'
+in_bash nft 'case $* in "list chains") cat chains ;; *) cat rules ;; esac'
+in_bash iptables-save '[ -e sent ] && cat after || cat before'
+for absent in legacy nft; do in_bash iptables-$absent-save false; done
+drops() {   # drops BEFORE AFTER
+  rm -f sent && printf '%s\n' "$1" >before && printf '%s\n' "$2" >after
+  PATH=$work/bin:$PATH sh -c ". '$tests/../templates/lib/pod-network.sh'; tell_drops 10.244.1.2/53"
+}
+prints 'drops iptables -P FORWARD DROP' drops ':FORWARD DROP [7:420]' ':FORWARD DROP [8:480]'
+prints '' drops ':FORWARD DROP [7:420]' ':FORWARD DROP [7:420]'
+prints '' drops '[1:60] -A FORWARD -j ACCEPT' '[2:120] -A FORWARD -j ACCEPT'
+prints 'drops iptables -A FORWARD -j REJECT --reject-with x' drops '[0:0] -A FORWARD -j REJECT --reject-with x' '[1:60] -A FORWARD -j REJECT --reject-with x'
+printf 'table inet own {\n chain out {\n type filter hook forward priority filter; policy drop;\n }\n}\n' >chains
+echo 'ct state established accept' >rules
+prints "drops nft chain inet own out has 'policy drop'" drops '' ''
+echo 'ip saddr 10.244.0.0/16 accept' >>rules
+prints '' drops '' ''

@@ -45,6 +45,14 @@ row manifest-deleted manifest-damaged repair m3 "rm $M/kube-scheduler.yaml"
 row manifest-backup manifest-copied repair m2 "cp $M/kube-scheduler.yaml $M/kube-scheduler.yaml.bak"
 row kubeconfig-emptied file-damaged repair m3 ": >$K/controller-manager.conf; pkill -KILL -f '^[^ ]*kube-controller-manager'"
 row node-object-deleted not-listed repair - 'kubectl delete node m3'   # OpenShift's RFE-2971
+# The real leader gives up, and waits for an hour. Needs work that it would have done long ago.
+take_lease() {
+  kubectl -n kube-system patch lease "$1" --type merge -p "{\"spec\":{\"holderIdentity\":\"m2_0\",\"leaseDurationSeconds\":3600,
+    \"acquireTime\":\"2020-01-01T00:00:00.000000Z\",\"renewTime\":\"$(date -ud '1 hour' +%FT%T.%6NZ)\"}}" && sleep 15
+}
+row scheduler-idle scheduler-idle repair - 'take_lease kube-scheduler && kubectl run waits --image "$(pause_image)"'
+row controllers-idle controller-manager-idle repair - 'take_lease kube-controller-manager &&
+  kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=w1'
 row keepalived-masked keepalived-stopped repair m2 'systemctl mask --now keepalived'
 
 # ---- a node
@@ -66,6 +74,9 @@ row cri-disabled runtime-config-unfit repair w1 \
 row ip-forward-off ip-forward-off repair w1 'echo 0 >/proc/sys/net/ipv4/ip_forward'   # kubespray#747
 row hostname-changed host-name-changed repair w1 "hostname w1-renamed; $AGAIN"   # kubeadm#144
 row pod-ips-leaked pod-addresses-leaked repair - leak_addresses   # kubernetes#57280
+FREEZE_PROXY='pkill -STOP -x kube-proxy && iptables -t nat -F KUBE-SERVICES'
+row proxy-frozen services-down repair w1 "$FREEZE_PROXY"
+row forward-policy forwarding-dropped advice w1 'iptables -P FORWARD DROP'   # kubernetes#108718
 
 # ---- objects
 
@@ -90,6 +101,7 @@ Y
 }
 row kube-proxy-stale-endpoint kube-proxy-endpoint-dead advice - misdirect_proxy   # kubeadm#905
 row kube-proxy-deleted kube-proxy-missing repair - 'system delete daemonset kube-proxy'
+row kube-proxy-unbound addon-forbidden repair - 'kubectl delete clusterrolebinding kubeadm:node-proxier'
 row coredns-deleted dns-missing repair - 'system delete deployment coredns'
 row coredns-scaled-down dns-scaled-down advice - 'system scale deployment coredns --replicas 0'
 row webhook-without-pods webhook-down advice - add_webhook   # kyverno#16177

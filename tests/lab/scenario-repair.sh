@@ -25,19 +25,42 @@ finds() {
   mapfile -t advice < <(jq -rs "map(select(.code == \"$1\" and .cause == null))[0].command[]?" "$W/findings")
   [ ${#advice[@]} != 0 ]
 }
-follow() { if [ "${advice[0]}" = hactl ]; then "${advice[@]}" "$@" "${C[@]}"; else "${advice[@]}"; fi; }
+follow() { if [ "${advice[0]}" = hactl ]; then hactl "${C[@]}" "${advice[@]:1}" "$@"; else "${advice[@]}"; fi; }
 # After an outage, kube-proxy waits up to a minute before it asks the API again.
 works() { within "$PATIENCE" healthy && within 60 hactl verify "${C[@]}"; }
+
+pause_image() { lab ssh m1 ctr -n k8s.io images ls -q | grep -m 1 /pause:; }
+# working SECONDS: the programs that have run for so long on each node, and the tenants' containers.
+working() {
+  local n
+  for n in $(everyone); do
+    lab ssh "$n" ps -eo etimes=,comm= | awk -v n="$n" -v least="$1" '$1 < least { next }
+      $2 ~ /^(kube|etcd$|containerd$|keepalived|haproxy|coredns|dns$)/ { print n, $2 }'
+  done | sort -u
+  kubectl get pods -l tenant -o 'jsonpath={range .items[*]}tenant {.metadata.uid} {.status.containerStatuses[0].restartCount}{"\n"}{end}' | sort
+}
+note_working() { working 20 >"$W/worked" && grep -q ' kubelet$' "$W/worked"; }
+still_works() { working 0 >"$W/works" && ! grep -vxFf "$W/works" "$W/worked"; }
+add_tenants() {
+  local n
+  for n in $(everyone); do
+    kubectl run "tenant-$n" -l tenant=yes --image "$(pause_image)" --overrides "{\"spec\":{\"nodeName\":\"$n\",\"tolerations\":[{\"operator\":\"Exists\"}]}}" || return
+  done
+  kubectl wait --for condition=Ready pod -l tenant --timeout "${PATIENCE}s"
+}
 
 try_row() {
   holds "$1" cause "$1"
   holds "    status finds ${code[$1]}" within "$PATIENCE" finds "${code[$1]}"
+  holds "    other things work" note_working
   if [ "${who[$1]}" = repair ]; then
     [ "${advice[1]:-}" = repair ] || { fail "    status advises repair"; advice=(hactl repair); }
     holds "    ${advice[*]}" eval 'follow --yes && healthy'
+    holds "    and has broken nothing" still_works
   else
     refuses 7 "    repair prints the step" "${advice[*]:0:3}" -- repair
-    holds "    which works" follow
+    holds "    and has broken nothing" still_works
+    holds "    the step works" follow
   fi
   must "    the cluster works" works
 }
@@ -48,7 +71,21 @@ stage_create() {
   fingerprint >"$W/before"
   holds "repair leaves it alone" eval 'repair && same_as "$W/before" fingerprint'
 }
-stage_rows() { local name; for name in ${ROWS:-${names[*]}}; do try_row "$name"; done; }
+stage_rows() {
+  local name
+  must "each node has a tenant" add_tenants
+  for name in ${ROWS:-${names[*]}}; do try_row "$name"; done
+  must "the tenants leave" kubectl delete pods --all --grace-period 1
+}
+
+stage_spare() {
+  local runc
+  runc=$(lab ssh w1 command -v runc)
+  holds "kube-proxy hangs on w1, where no container can start" eval 'lab ssh w1 "$FREEZE_PROXY && mv $runc $runc.away" && within $PATIENCE finds services-down && note_working'
+  refuses 7 "    repair keeps its pod" 'a copy of it does not start' -- repair
+  holds "    and has broken nothing" still_works
+  must "    with runc, it restarts it" eval 'lab ssh w1 mv "$runc.away" "$runc" && repair && works'
+}
 
 stage_two() {
   holds "two faults at once" eval 'cause kubelet-certificate-lost && cause member-reverted && within $PATIENCE finds etcd-member-damaged'
@@ -92,7 +129,7 @@ spec:
     spec:
       tolerations: [{key: node-role.kubernetes.io/control-plane}]
       affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [w1]}]}}]}}
-      containers: [{name: db, image: "$(lab ssh m1 ctr -n k8s.io images ls -q | grep -m 1 /pause:)"}]
+      containers: [{name: db, image: "$(pause_image)"}]
 Y
 }
 database_is_on() { kubectl get pod db-0 -o 'jsonpath={.spec.nodeName} {.status.phase}' | grep -x "$1 Running"; }
@@ -182,5 +219,5 @@ stage_local() {
   ROWS=$WITH_PROXIES stage_rows
 }
 
-choose_stages 'create rows two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
+choose_stages 'create rows spare two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
 run_stages

@@ -16,7 +16,7 @@
 
 static struct {
 	char done[400]; /* questions and changes, in their order */
-	const char *named;
+	const char *named, *leader;
 	bool declines, cures_fail, snapshot_fails, snapshot_ends_m2;
 	int lags;       /* so many hashes of m2 are from before a compaction */
 	size_t effects; /* of the last run: see sim_count_effects() */
@@ -70,6 +70,8 @@ static bool watch_api(struct sim *s, const char *request, struct buf *body)
 {
 	if (!strncmp(request, "PATCH /api/v1/nodes/m", 21) && strstr(request, KUBE_OUT_OF_SERVICE))
 		record("taint", request[21] - '0');
+	if (strstr(request, "GET /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/") && t.leader)
+		return buf_printf(body, "{\"spec\":{\"holderIdentity\":\"%s_7c\"}}", t.leader), true;
 	return pods_answer(s, request, body);
 }
 
@@ -78,6 +80,12 @@ static bool cure(struct sim_node *n, const char *script)
 {
 	char how[32];
 
+	if (strstr(script, "leader='kube-controller-manager'")) {
+		record("end-leader", n->number);
+		pods.is_idle = t.cures_fail;
+		pods_teach(&sim);
+		return true;
+	}
 	if (!strstr(script, "\nstart_member() {") || sscanf(strstr(script, "how='"), "how='%31[a-z_]", how) != 1)
 		return false;
 	record(how, n->number);
@@ -188,7 +196,75 @@ static void a_ready_plugin_stays_while_its_other_pods_fail(void **state)
 	assert_int_equal(pods.restarted[1], 0);
 }
 
+static void assert_restarted(int on_m1, int on_m2, int on_m3)
+{
+	assert_memory_equal(pods.restarted, ((int[]){ on_m1, on_m2, on_m3 }), sizeof(pods.restarted));
+	assert_int_equal(pods.copies, 0);
+}
+
+static void a_pod_stays_unless_another_would_take_its_place(void **state)
+{
+	bool *const doubts[] = { &pods.is_idle, &pods.copy_fails, &pods.has_new_settings };
+
+	for (size_t i = 0; i < sizeof(doubts) / sizeof(*doubts); i++) {
+		heal(state);
+		pods.cut[1] = *doubts[i] = true;
+		pods_teach(&sim);
+		assert_run(repair, ERR_UNHEALTHY, "ask");
+		assert_restarted(0, 0, 0);
+	}
+}
+
+static void no_other_node_loses_a_pod_after_one_has_not_come_back(void **)
+{
+	pods.cut[0] = pods.cut[1] = pods.has_no_successor = true;
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	assert_restarted(1, 0, 0);
+}
+
+static void the_next_node_gets_a_restart_only_if_it_has_helped(void **state)
+{
+	pods.stuck[1] = pods.stuck[2] = true;
+	assert_run(repair, ERR_UNHEALTHY, "ask restart_node2");
+	assert_restarted(0, 1, 0);
+	heal(state);
+	pods.stuck[1] = pods.stuck[2] = pods.restart_helps = true;
+	assert_run(repair, ERR_NONE, "ask");
+	assert_restarted(0, 1, 1);
+}
+
+static void a_node_that_drops_packets_clears_the_others(void **)
+{
+	pods.cut[1] = pods.drops[1] = true;
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "");
+	assert_string_equal(t.told.problem, "forwarding-dropped");
+	assert_restarted(0, 0, 0);
+}
+
+static void an_idle_leader_is_restarted_in_the_place_of_any_pod(void **)
+{
+	t.leader = "m2";
+	pods.is_idle = t.cures_fail = true;
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "ask end-leader2");
+	assert_string_equal(t.told.problem, "service-without-endpoints");
+	t.cures_fail = false;
+	assert_run(repair, ERR_NONE, "ask end-leader2");
+	assert_restarted(0, 0, 0);
+}
+
 /* ---- the plan ---- */
+
+static void a_kubelet_that_would_not_start_again_keeps_running(void **)
+{
+	m2->facts = "resolv_missing=/run/resolv.conf\n";
+	remote_fake_answer(m2->fake, "has_swap()", 0, "expired\n", "");
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	remote_fake_answer(m2->fake, "has_swap()", 0, "", "");
+	assert_run(repair, ERR_UNHEALTHY, "ask set_flag2");
+}
 
 static void only_named_nodes_are_repaired(void **state)
 {
@@ -412,6 +488,12 @@ int main(void)
 		cmocka_unit_test_setup(a_fault_that_only_a_pod_shows_gets_its_cure, begin),
 		cmocka_unit_test_setup(pods_that_do_not_work_are_a_problem_that_is_left, begin),
 		cmocka_unit_test_setup(a_ready_plugin_stays_while_its_other_pods_fail, begin),
+		cmocka_unit_test_setup(a_pod_stays_unless_another_would_take_its_place, begin),
+		cmocka_unit_test_setup(no_other_node_loses_a_pod_after_one_has_not_come_back, begin),
+		cmocka_unit_test_setup(the_next_node_gets_a_restart_only_if_it_has_helped, begin),
+		cmocka_unit_test_setup(a_node_that_drops_packets_clears_the_others, begin),
+		cmocka_unit_test_setup(an_idle_leader_is_restarted_in_the_place_of_any_pod, begin),
+		cmocka_unit_test_setup(a_kubelet_that_would_not_start_again_keeps_running, begin),
 		cmocka_unit_test_setup(only_named_nodes_are_repaired, begin),
 		cmocka_unit_test_setup(a_cure_that_does_not_help_is_not_tried_again, begin),
 		cmocka_unit_test_setup(a_node_that_is_off_does_not_stop_other_cures, begin),

@@ -39,14 +39,32 @@
 #define POLICY(labels) { "k8s.io/v1/networkpolicies", LIST("{'metadata':{'namespace':'shop','name':'db','labels':{" labels "}}}") }
 #define API_DOWN { "/apiservices?", LIST("{'metadata':{'name':'v1.m'},'spec':{'service':{}},'status':{'conditions':[{'type':'Available','status':'False'}]}}") }
 #define HOOK { "/validatingwebhookconfigurations?", LIST("{'webhooks':[{'rules':[{'apiGroups':[''],'resources':['pods'],'operations':['CREATE']}]}]}") }
+#define LEADS(since) { "/leases/", "{'spec':{'holderIdentity':'m2_7c','acquireTime':'" since "','renewTime':'^'}}" }
+#define UNPLACED(since, spec, status) { "nodeName%3D ", LIST("{'metadata':{'namespace':'shop','name':'cart','creationTimestamp':'" since "'}," \
+					"'spec':{'schedulerName':'default-scheduler'" spec "},'status':{'phase':'Pending'" status "}}") }
+#define SHOP(since, status) "{'metadata':{'namespace':'shop','name':'web','generation':2,'creationTimestamp':'@'," \
+			    "'managedFields':[{'manager':'kubectl','time':'" since "'}]},'status':{'observedGeneration':1" status "}}"
+#define UNSEEN(since, status) { "v1/deployments?", LIST(SHOP(since, status)) }, { "shop/deployments/web ", SHOP(since, status) }
+#define PROXY(counts) "{'metadata':{'namespace':'kube-system','name':'kube-proxy'},'status':{'desiredNumberScheduled':3,'updatedNumberScheduled':3" counts "}," \
+		      "'spec':{'selector':{'matchLabels':{'app':'x'}},'template':{'spec':{'serviceAccountName':'kube-proxy'}}}}"
+#define HAS_PROXY(counts, pods) { "/daemonsets?", LIST(PROXY(counts)) }, { "daemonsets/kube-proxy ", PROXY(counts) }, { "app%3Dx", LIST(pods) }
+#define ALL_THERE ",'currentNumberScheduled':3"
+#define THREE DNS_POD(1) "," DNS_POD(2) "," DNS_POD(3)
+#define ACCOUNT { "/serviceaccounts/", "{'kind':'ServiceAccount'}" }
+#define FLAPS(ended, code) "{'metadata':{'namespace':'kube-system','name':'p'},'spec':{'nodeName':'m2'},'status':{'conditions':[{'type':'Ready','status':'True'}]," \
+			   "'containerStatuses':[{'name':'c','restartCount':5,'state':{'running':{'startedAt':'^'}}," \
+			   "'lastState':{'terminated':{'exitCode':" #code ",'startedAt':'" ended "','finishedAt':'" ended "'}}}]}}"
+#define CUT_OFF(line) { "10.244.2.2 lost\ndns lost\n", "10.244.1.2 lost\n10.244.3.2 lost\n" line, "10.244.2.2 lost\n" }
 
 static const struct row {
 	const char *name;
 	const char *found; /* "NODE CODE" of the one problem, with " risk" if there is none and this is a risk; or "" */
 	const char *words; /* in its line; may be NULL */
-	const char *answers[7][2]; /* to requests with these words */
+	const char *answers[9][2]; /* to requests with these words */
 	const char *packets[SIM_NODES], *facts, *admission, *spec; /* the last three are of m2 */
 	bool is_unready, declines; /* the second: networkPlugin.policies is false */
+	bool is_off, is_late;      /* m2; the second leaves its etcd no time to answer */
+	const char *log;           /* of m2's kubelet */
 } rows[] = {
 	{ .name = "healthy", .found = "", .answers = { WITH_DNS } },
 
@@ -99,6 +117,52 @@ static const struct row {
 	{ "an earlier subnet", "m2 pod-subnet-outdated", "10.244.3.1", .spec = "'podCIDRs':['10.244.1.0/24']",
 	  .facts = "addr=cni0 10.244.3.1/24\ncni=10-flannel.conflist \n", .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
 
+	{ "an idle scheduler", " scheduler-idle", "kube-scheduler on m2", .answers = { LEADS("@"), UNPLACED("@", "", "") } },
+	{ "a new scheduler", "", .answers = { LEADS("^"), UNPLACED("@", "", "") } },
+	{ "a busy scheduler", "", .answers = { LEADS("@"), UNPLACED("@", "", ""), { "reason%3DScheduled", LIST("{'eventTime':'^'}") } } },
+	{ "a new pod", "", .answers = { LEADS("@"), UNPLACED("^", "", "") } },
+	{ "a pod that fits nowhere", "", .answers = { LEADS("@"), UNPLACED("@", "", ",'conditions':[{'type':'PodScheduled','status':'False'}]") } },
+	{ "a pod that waits for its volume", "", .answers = { LEADS("@"), UNPLACED("@", ",'volumes':[{'persistentVolumeClaim':{}}]", "") } },
+	{ "a pod of another scheduler", "", .answers = { LEADS("@"), UNPLACED("@", ",'schedulerName':'own'", "") } },
+	{ "an idle controller manager", " controller-manager-idle", "Deployment shop/web", .answers = { LEADS("@"), UNSEEN("@", "") } },
+	{ "a Deployment that has just changed", "", .answers = { LEADS("@"), UNSEEN("^", "") } },
+	{ "one whose ReplicaSet is refused", "", .answers = { LEADS("@"), UNSEEN("@", ",'conditions':[{'type':'Progressing','reason':'ReplicaSetCreateError'}]") } },
+	{ "all pods of kube-proxy", "", .answers = { LEADS("@"), ACCOUNT, HAS_PROXY(ALL_THERE, THREE) } },
+	{ "pods that only its status has", " controller-manager-idle", "1 of its 3 pods; none is on m2, m3",
+	  .answers = { LEADS("@"), ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1)) } },
+	{ "pods that its status lacks, too", " network-pods-missing", .answers = { LEADS("@"), ACCOUNT, HAS_PROXY(",'currentNumberScheduled':1", DNS_POD(1)) } },
+	{ "none on a node that is not Ready", "m2 not-ready", .is_unready = true, .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1) "," DNS_POD(3)) } },
+	{ "a Ready pod that does not end", "m2 network-pod-stuck",
+	  .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1) "," DNS_POD(3) ",{'metadata':{'deletionTimestamp':'@'},'spec':{'nodeName':'m2'}}") } },
+	{ "kube-proxy between two crashes", "m2 addon-crashes", "no route",
+	  .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1) "," DNS_POD(3) "," FLAPS("@", 1)), { "previous=true", "no route\n" } } },
+	{ "after a power cut", "", .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1) "," DNS_POD(3) "," FLAPS("@", 255)) } },
+	{ "after one crash", "", .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1) "," DNS_POD(3) "," FLAPS("^", 1)) } },
+	{ "a scheduler between two crashes", "m2 manager-crashes", "bad profile", .facts = "status_restarted=kube-system_kube-scheduler-m2 bad profile\n",
+	  .answers = { { "pods/kube-scheduler-m2 ", FLAPS("@", 1) } } },
+	{ "kube-proxy without its binding", " addon-forbidden", "hactl repair",
+	  .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, THREE), { "kube-system:kube-proxy", "{'status':{'allowed':false}}" } } },
+	{ "or its account", " addon-forbidden", "is missing", .answers = { HAS_PROXY(ALL_THERE, THREE) } },
+	{ "a plugin without rights", " plugin-forbidden risk", .answers = { ACCOUNT, { "net:own", "{'status':{'allowed':false}}" },
+	  { "/daemonsets?", LIST(SET("net", "plugin", "'serviceAccountName':'own','hostNetwork':true,'volumes':[{'hostPath':{'path':'/etc/cni'}}]")) } } },
+
+	{ "a cause that only the log has", "m2 not-ready", "cannot resolve api.example", .is_unready = true, .log = "dial tcp: lookup api.example: no such host" },
+	{ "no restart cures it", "m2 pods-do-not-start", "cannot pull its sandbox", .log = "failed to get sandbox image",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(5)) } } },
+	{ "the same words on a healthy node", "", .log = "failed to get sandbox image" },
+
+	{ "no time for etcd", "m2 slow", .is_late = true },
+
+	{ "a policy that drops", "m2 forwarding-dropped", "hactl exec m2 -- iptables -P FORWARD ACCEPT", .answers = { WITH_DNS },
+	  .packets = CUT_OFF("drops iptables -P FORWARD DROP\n") },
+	{ "a rule that rejects", "m2 forwarding-dropped", "m2 -- iptables-legacy -D FORWARD -j REJECT", .answers = { WITH_DNS },
+	  .packets = CUT_OFF("drops iptables-legacy -A FORWARD -j REJECT\n") },
+	{ "a rule that is no command", "m2 forwarding-dropped", "let that chain accept", .answers = { WITH_DNS },
+	  .packets = CUT_OFF("drops iptables -A FORWARD -m comment --comment \"$(id)\" -j DROP\n") },
+	{ "Services still lead to a dead node", "m2 unreachable", .is_off = true, .packets = { "service lost\ndns lost\n" },
+	  .answers = { WITH_DNS, { "endpoints/kubernetes ", "{'subsets':[{'addresses':[{'ip':'127.0.1.12'}]}]}" } } },
+	{ "they no longer do", "m2 unreachablem1 services-down", .is_off = true, .packets = { "service lost\n" }, .answers = { WITH_DNS } },
+
 	{ "a node whose pods reach none", "m2 pod-network-down", .answers = { WITH_DNS },
 	  .packets = { "10.244.2.2 lost\n", "10.244.1.2 lost\n10.244.3.2 lost\nservice lost\n", "10.244.2.2 lost\n" } },
 	{ "large packets", "m2 pod-mtu-too-large", .answers = { WITH_DNS }, .packets = { NULL, "10.244.1.2 large lost\n" } },
@@ -146,7 +210,7 @@ static const struct row {
 };
 
 static const struct row *row;
-static char lines[2000], roots[200];
+static char lines[6000], roots[200];
 static bool has_risk, has_words;
 
 static void expand(const char *text, struct buf *out)
@@ -180,13 +244,22 @@ static bool answer(struct sim *s, const char *request, struct buf *body)
 	return true;
 }
 
+static void tell_late(const struct sim_node *n, struct buf *out)
+{
+	tell_health(n, out);
+	if (n == m2 && row->is_late) {
+		clock_spend(STATUS_NODES_MS);
+		m2->off = true;
+	}
+}
+
 static int look(struct run *r, struct err *err)
 {
 	auto_status struct status st = { 0 };
 
 	(void)err;
 	status_init(&st, r);
-	st.with_workloads = true;
+	st.with_workloads = st.with_causes = true;
 	status_look(&st);
 	*lines = *roots = has_risk = has_words = 0;
 	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems; p++) {
@@ -228,10 +301,13 @@ static void judge_row(void **state)
 	row = *state;
 	heal(state);
 	sim.asked = answer;
+	sim.tells = tell_late;
 	sim.admission = row->admission;
 	sim.fields = row->declines ? "networkPlugin: {policies: false}\n" : NULL;
 	m2->facts = row->facts;
 	m2->unready = row->is_unready;
+	m2->gone = row->is_off;
+	sim.api.off = row->is_off ? "127.0.1.12" : NULL;
 	remote_fake_answer(m2->fake, "dport $port", 0, "timed out\n-A CNI-DN-9f -p tcp --dport 6445 -j DNAT\n", "");
 	for (int i = 0; i < SIM_NODES; i++) {
 		auto_free char *said = buf_text("from dns\n%s", row->packets[i] ?: "");
@@ -239,10 +315,13 @@ static void judge_row(void **state)
 		remote_fake_answer(sim.nodes[i].fake, "echo from nowhere", 0, said, "");
 		remote_fake_answer(sim.nodes[i].fake, "df -Pi", 0, "the file system /var has used 95% of its space\n", "");
 	}
+	auto_free char *report = buf_text("== kubelet\n%s\n", row->log ?: "");
+
+	remote_fake_answer(m2->fake, "section kubelet", 0, report, "");
 	assert_int_equal(run_recipe_on(&sim, look, &told, &err), 0);
 	bool is_right = strstr(row->found, " risk") ? has_risk && !*roots : !strcmp(roots, row->found);
 
-	if (!is_right || (row->words && !has_words))
+	if (!is_right || (row->words && !has_words) || ((row->log || row->is_late) && strstr(lines, "hactl repair")))
 		fail_msg("found:\n%s", lines);
 	assert_int_equal(sim.writes, writes);
 }

@@ -9,7 +9,7 @@
 #define PODS_POLICIES "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"
 #define PODS_PLUGIN \
 	"{\"metadata\":{\"namespace\":\"net\",\"name\":\"plugin\"},\"spec\":{\"selector\":{\"matchLabels\":{\"app\":\"plugin\"}}," \
-	"\"template\":{\"spec\":{\"hostNetwork\":true,\"volumes\":[{\"hostPath\":{\"path\":\"/etc/cni/net.d\"}}]}}},\"status\":{%s}}"
+	"\"template\":{\"spec\":{\"hostNetwork\":true,\"containers\":[{\"name\":\"c\",\"ports\":[]}],\"volumes\":[{\"configMap\":{\"name\":\"conf\"}},{\"hostPath\":{\"path\":\"/etc/cni/net.d\"}}]}}},\"status\":{%s}}"
 
 static struct {
 	bool stuck[SIM_NODES], full[SIM_NODES]; /* pods do not start there */
@@ -22,6 +22,12 @@ static struct {
 	int tested_policies;
 	int lacks_account; /* for so many requests */
 	bool restart_helps;      /* of the plugin's pod on a node that is stuck */
+	bool has_no_successor;   /* that pod */
+	bool copy_fails;         /* that pod's, on any node */
+	bool is_idle;            /* the controller manager */
+	bool has_new_settings;   /* the plugin's ConfigMap */
+	bool drops[SIM_NODES];   /* its pods' packets, by a policy */
+	int copies;              /* that exist */
 	int starting, most_starting; /* pods that were created since the last list */
 	const char *rollout;     /* the status of the plugin's DaemonSet; may be NULL */
 	int made[SIM_NODES];     /* pods, so far */
@@ -38,7 +44,8 @@ static inline void pods_teach(struct sim *s)
 		for (int k = 0; k < SIM_NODES; k++)
 			if (!pods.cut[i] && !pods.cut[k])
 				buf_printf(&heard, "10.244.%d.2 ok\n", k);
-		buf_printf(&heard, "10.96.0.5 ok\n%s", pods.no_local[i] ? "" : "10.96.0.6 ok\n");
+		buf_printf(&heard, "%s%s", pods.is_idle ? "" : "10.96.0.5 ok\n", pods.no_local[i] ? "" : "10.96.0.6 ok\n");
+		remote_fake_answer(s->nodes[i].fake, "how='drops'", 0, pods.drops[i] ? "drops iptables -P FORWARD DROP\n" : "", "");
 		remote_fake_answer(s->nodes[i].fake, "how='image'", 0, "pause:3.10\n", "");
 		remote_fake_answer(s->nodes[i].fake, "how='serve'", 0, "", "");
 		remote_fake_answer(s->nodes[i].fake, "how='connect'", 0, buf_str(&heard), "");
@@ -123,8 +130,23 @@ static inline bool pods_answer(struct sim *s, const char *request, struct buf *b
 	} else if (pods.has_other_policy && strstr(request, "networking.k8s.io/v1/networkpolicies")) {
 		buf_puts(body, "{\"items\":[{\"metadata\":{\"namespace\":\"shop\",\"name\":\"db\"}}]}");
 	} else if (sscanf(request, "GET /api/v1/namespaces/net/pods?limit=100&labelSelector=app%%3Dplugin&fieldSelector=spec.nodeName%%3Dm%d", &node) == 1) {
-		buf_printf(body, "{\"items\":[{\"metadata\":{\"namespace\":\"net\",\"name\":\"m%d\"},"
-				 "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}]}", node);
+		if (!pods.has_no_successor || !pods.restarted[node - 1])
+			buf_printf(body, "{\"items\":[{\"metadata\":{\"namespace\":\"net\",\"name\":\"m%d\",\"uid\":\"%d\"},"
+					 "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}]}", node, pods.restarted[node - 1]);
+	} else if (strstr(request, "POST /api/v1/namespaces/net/pods ")) {
+		assert_true(strstr(request, "\"command\":[\"/hactl-runs-nothing\"]") && !strstr(request, "\"ports\""));
+		pods.copies++;
+	} else if (strstr(request, "GET /api/v1/namespaces/net/pods/hactl-trial ")) {
+		buf_printf(body, "{\"status\":{\"conditions\":[{\"type\":\"PodScheduled\"}],\"containerStatuses\":[{\"state\":{\"terminated\":{\"message\":\"%s\"}}}]}}",
+			   pods.copy_fails ? "no runc" : "stat /hactl-runs-nothing: no such file");
+	} else if (pods.copies && strstr(request, "/net/pods?labelSelector=hactl-trial ")) {
+		buf_puts(body, "{\"items\":[{\"metadata\":{\"name\":\"hactl-trial\"}}]}");
+	} else if (strstr(request, "DELETE /api/v1/namespaces/net/pods/hactl-trial?")) {
+		pods.copies--;
+	} else if (pods.has_new_settings && strstr(request, "/net/configmaps/conf ")) {
+		buf_puts(body, "{\"metadata\":{\"managedFields\":[{\"time\":\"2027-01-01T00:00:00Z\"}]}}");
+	} else if (pods.is_idle && (strstr(request, "/daemonsets?labelSelector=hactl-proof") || strstr(request, "/endpointslices?"))) {
+		buf_puts(body, "{\"items\":[]}");
 	} else if (sscanf(request, "DELETE /api/v1/namespaces/net/pods/m%d", &node) == 1) {
 		pods.restarted[node - 1]++;
 		pods.stuck[node - 1] &= !pods.restart_helps;
