@@ -156,7 +156,8 @@ SCRIPTS_ONLY = $(shell grep -LP '^(?!\s*\x23).*(HACTL\b|(?<![-/.\w])hactl(?![-/.
 EACH := $(if $(SANFLAGS),HACTL=$(B)/hactl) $(if $(TSAN),TSAN_OPTIONS=halt_on_error=1) tests/each
 
 # These use only the virtual clock. SIMULATED_DONE=1 leaves them to check-simulated.
-DONE := $(if $(SIMULATED_DONE),$(MEMOIZED))
+UNTIMED := $(MEMOIZED) $(B)/tests/unit/round/test_window
+DONE := $(if $(SIMULATED_DONE),$(UNTIMED))
 # These use threads: the pool, bootstraps of simulated nodes, and SSH to real servers.
 THREADED := $(addprefix $(B)/tests/unit/,run/test_run run/test_pool run/test_lock remote/test_fake remote/test_log \
 	steps/test_bootstrap steps/test_lost steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch \
@@ -168,7 +169,7 @@ check: $(UNIT_BIN) $(REPLAYS) $(B)/hactl
 	$(call slow_first,$(UNIT_BIN) $(CLI))) $(if $(SANFLAGS),,$(READING)) $(REPLAYED)
 check-source: $(B)/hactl
 	$(Q)$(EACH) "$$(nproc)" $(READING)
-check-simulated: $(filter $(if $(TSAN),$(THREADED),%),$(MEMOIZED))
+check-simulated: $(filter $(if $(TSAN),$(THREADED),%),$(UNTIMED))
 	$(Q)$(EACH) "$$(nproc)" $(call slow_first,$^)
 check-threaded: $(filter-out $(DONE),$(THREADED))
 	$(Q)$(EACH) 8 $(call slow_first,$^)

@@ -1,10 +1,10 @@
 #!/bin/bash
 # One cluster through its life, from bare hosts and the shortest file: init and join, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings and hardening; an upgrade; new certificates; maintenance;
-# a dead node is replaced; snapshot and restore; reset; a cluster of the last release gets new keys; a new cluster with proxies and no VIP.
+# a dead node is replaced; snapshot and restore; reset; a new cluster with proxies and no VIP; a cluster of the last release gets new keys.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over reboot shutdown drill repair bad_setting good_setting upgrade renew maintain replace restore reset earlier proxies'
+ALL='create host fail_over reboot shutdown drill repair bad_setting good_setting upgrade renew maintain replace restore reset proxies earlier'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -284,21 +284,6 @@ stage_reset() {
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
 }
 
-# One node is enough.
-stage_earlier() {
-  local command one=(--config "$W/one.yaml")
-  must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
-  sed -E '/^(workers|groups):|name: (m[2-9]|w1),/d' "$W/hactl.yaml" >"$W/one.yaml"
-  must "the last release makes a cluster" last_release apply --install "${one[@]}"
-  must "and a kubeconfig" last_release kubeconfig --out "$W/old.conf" "${one[@]}"
-  must "this release applies the same file" hactl apply --install "${one[@]}"
-  holds "the node now renews and saves snapshots" lab ssh m1 grep -Fx "\"tasks='certificates snapshots'\"" /etc/hactl/maintenance.conf
-  holds "the kubeconfig works" op kubectl --kubeconfig "$W/old.conf" get nodes
-  must "keys rotate ca" hactl keys rotate ca --allow-outage --yes-destroy lab "${one[@]}"
-  refuses 1 "the kubeconfig no longer does" 'logged in|credentials' -- op kubectl --kubeconfig "$W/old.conf" --insecure-skip-tls-verify get nodes
-  for command in status diff verify; do holds "$command passes" hactl $command "${one[@]}"; done
-}
-
 # The worker stays empty, which saves time.
 stage_proxies() {
   local n
@@ -311,6 +296,20 @@ stage_proxies() {
   lab kill m1
   holds "m1 loses power, and is the only node that becomes NotReady" within $PATIENCE status_is 7 '[.nodes[].ready] == [false, true, true]'
   holds "the Service kubernetes answers 9 of 9 requests" lab ssh m3 'for i in 1 2 3 4 5 6 7 8 9; do curl -fsk -m 20 https://10.96.0.1/version || exit; done'
+}
+
+# One node is enough. It comes last, because tests/suite gives the spare processor other work.
+stage_earlier() {
+  local command
+  fresh --bare 1
+  must "the last release makes a cluster" last_release apply --install "${C[@]}"
+  must "and a kubeconfig" last_release kubeconfig --out "$W/old.conf" "${C[@]}"
+  must "this release applies the same file" hactl apply --install "${C[@]}"
+  holds "the node now renews and saves snapshots" lab ssh m1 grep -Fx "\"tasks='certificates snapshots'\"" /etc/hactl/maintenance.conf
+  holds "the kubeconfig works" op kubectl --kubeconfig "$W/old.conf" get nodes
+  must "keys rotate ca" hactl keys rotate ca --allow-outage --yes-destroy lab "${C[@]}"
+  refuses 1 "the kubeconfig no longer does" 'logged in|credentials' -- op kubectl --kubeconfig "$W/old.conf" --insecure-skip-tls-verify get nodes
+  for command in status diff verify; do holds "$command passes" hactl $command "${C[@]}"; done
 }
 
 choose_stages "$ALL" ${1:+create} "$@"
