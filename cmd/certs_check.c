@@ -146,7 +146,7 @@ static json_t *node(const struct status *st, const char *name, bool is_reached,
 			 "certificates", certs, "outdated", term_json_list(&f->outdated));
 }
 
-static void print_json(const struct status *st)
+static void print_json(const struct status *st, enum err_kind status)
 {
 	json_t *nodes = json_array();
 
@@ -156,7 +156,8 @@ static void print_json(const struct status *st)
 	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
 		json_array_append_new(nodes, node(st, n->inv->name, n->ssh.answer == STATUS_OK,
 						  &n->node->facts));
-	term_print_json(stdout, json_pack("{s:s, s:o}", "cluster", st->inv->name, "nodes", nodes));
+	term_print_json(stdout, json_pack("{s:s, s:o, s:i}", "cluster", st->inv->name, "nodes",
+					  nodes, "exitStatus", (int)status));
 }
 
 /* ---- the command ---- */
@@ -187,11 +188,11 @@ static int check(struct run *run, struct err *err)
 	status_look(&st);
 	if (run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted");
+	err->kind = judge(&st, o->within_ms); /* the output is the message */
 	if (session_is_json(&o->run))
-		print_json(&st);
+		print_json(&st, err->kind);
 	else
 		print_text(&st);
-	err->kind = judge(&st, o->within_ms); /* the output is the message */
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "config_migrate_json.h"
 #include "kubeadm/releases.h"
 #include "kubeadm/report.h"
+#include "kubeadm/retarget.h"
 #include "term/term.h"
 #include "yaml/yaml.h"
 
@@ -29,13 +30,14 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct migrate_opts, to, 0, "to", "VERSION",
 		"API version to write: v1beta2, v1beta3, v1beta4 (default) or v1 (experimental)"),
 	OPT_STR(struct migrate_opts, kubernetes_version, 0, "kubernetes-version", "VERSION",
-		"write the newest API version that kubeadm of this release can read"),
+		"write the newest API version that this release reads, and raise kubernetesVersion "
+		"to it"),
 	OPT_FLAG(struct migrate_opts, in_place, 0, "in-place",
 		 "replace the file; the old one is kept as FILE.bak"),
 	OPT_FLAG(struct migrate_opts, diff, 0, "diff",
 		 "print a unified diff instead of the result, with secrets masked"),
 	OPT_FLAG(struct migrate_opts, check, 0, "check",
-		 "write nothing; exit status 6 if the file needs migrating"),
+		 "write nothing; exit status 6 if the file needs another API version"),
 	OPT_FLAG(struct migrate_opts, allows_experimental, 0, "allow-experimental-api",
 		 "accept this flag of kubeadm; only --to v1 writes an experimental version"),
 	OPT_CHOICE(struct migrate_opts, output, 'o', "output", session_outputs,
@@ -181,10 +183,29 @@ static void note_values(const char *name, const struct buf *text, struct strs *n
 	}
 }
 
+static int convert(const struct migrate_opts *o, const struct buf *text, enum kubeadm_api api,
+		   struct buf *result, struct strs *notices, struct err *err)
+{
+	const char *name = shown_name(o), *version = o->kubernetes_version;
+	auto_kubeadm struct kubeadm_config *config = kubeadm_load(name, buf_str(text), text->len,
+								  err);
+	auto_wipe struct buf own = BUF_INIT;
+
+	if (!config)
+		return -1;
+	/* --check asks whether that release reads the file, which may be for an earlier one */
+	if (version && !(o->check && kubeadm_is_in(config, api)) &&
+	    kubeadm_set_release(&config, version, &own, notices, err) < 0)
+		return -1;
+	if (kubeadm_migrate(config, api, version, result, notices, err) < 0)
+		return -1;
+	note_values(name, own.len ? &own : text, notices);
+	return 0;
+}
+
 static int migrate_text(const struct migrate_opts *o, const struct buf *text, struct err *err)
 {
 	const char *name = shown_name(o);
-	auto_kubeadm struct kubeadm_config *config = NULL;
 	auto_wipe struct buf result = BUF_INIT;
 	auto_buf struct buf diff = BUF_INIT;
 	auto_free char *newer = releases_warning(o->kubernetes_version);
@@ -197,11 +218,8 @@ static int migrate_text(const struct migrate_opts *o, const struct buf *text, st
 		return -1;
 	if (newer)
 		strs_add(&notices, newer);
-	config = kubeadm_load(name, buf_str(text), text->len, err);
-	if (!config || kubeadm_migrate(config, api, o->to ? NULL : o->kubernetes_version, &result,
-				       &notices, err) < 0)
+	if (convert(o, text, api, &result, &notices, err) < 0)
 		return -1;
-	note_values(name, text, &notices);
 	changed = result.len != text->len || memcmp(buf_str(&result), buf_str(text), text->len);
 	if (changed && (o->diff || o->output == SESSION_JSON) &&
 	    diff_of(name, text, &result, o->output == SESSION_JSON ? 0 : 3, &diff, err) < 0)
@@ -209,7 +227,8 @@ static int migrate_text(const struct migrate_opts *o, const struct buf *text, st
 	if (deliver(o, changed, &result, &diff, &shown, err) < 0)
 		return -1;
 	if (o->output == SESSION_JSON)
-		migrate_print_json(name, api, changed, buf_str(&diff), &notices);
+		migrate_print_json(name, api, changed, o->check && changed ? ERR_CHANGE : ERR_NONE,
+				   buf_str(&diff), &notices);
 	else if (!term_print_file(stdout, shown))
 		return err_errno(err, "standard output");
 	for (size_t i = 0; i < notices.n && o->output != SESSION_JSON; i++)

@@ -46,8 +46,8 @@ static void set_message(json_t *o, const char *name, const char *text)
 	json_object_set_new(o, "message", term_json_text(text, strcspn(text, "\n")));
 }
 
-void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, const char *diff,
-			const struct strs *notices)
+void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, enum err_kind status,
+			const char *diff, const struct strs *notices)
 {
 	json_t *list = json_array();
 
@@ -57,10 +57,10 @@ void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, con
 		set_message(notice, name, notices->v[i]);
 		json_array_append_new(list, notice);
 	}
-	term_print_json(stdout,
-			json_pack("{s:b, s:o, s:s, s:b, s:o, s:o}", "ok", true, "file",
-				  term_json_string(name), "to", kubeadm_api_name(to), "changed",
-				  changed, "changes", changes_of(diff), "notices", list));
+	term_print_json(stdout, json_pack("{s:b, s:o, s:s, s:b, s:o, s:o, s:i}", "ok", true, "file",
+					  term_json_string(name), "to", kubeadm_api_name(to),
+					  "changed", changed, "changes", changes_of(diff),
+					  "notices", list, "exitStatus", (int)status));
 }
 
 void migrate_print_error(const char *name, const struct err *err)

@@ -9,8 +9,8 @@
  * changed lines in it becomes a change {line, removed, added}. Notices start with
  * "name:line:column: " or "name: ", and become {line, column, message}, without line and column if
  * they have none. */
-void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, const char *diff,
-			const struct strs *notices);
+void migrate_print_json(const char *name, enum kubeadm_api to, bool changed, enum err_kind status,
+			const char *diff, const struct strs *notices);
 
 /* Prints {ok, file, exitStatus, error}. error has the fields of a notice, and kind. name may be
  * NULL. */

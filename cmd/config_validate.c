@@ -11,7 +11,7 @@
 #include "plane/options.h"
 #include "preflight/preflight.h"
 #include "remote/local.h"
-#include "session/options.h"
+#include "session/identity.h"
 #include "steps/judge.h"
 
 #define MAX_FILE (4 << 20)
@@ -67,7 +67,7 @@ int config_check(const struct inventory *inv, struct err *err)
 struct validation {
 	const struct validate_opts *o;
 	struct findings findings;
-	struct strs named; /* kubeadm files that were checked with their hactl.yaml */
+	struct strs named; /* files that were checked with their hactl.yaml */
 	struct remote *here;
 	char *program, *release; /* of kubeadm; NULL until a file needs it, or if there is none */
 	const char *why_not;
@@ -199,7 +199,8 @@ static int check_inventory(struct validation *v, const char *path, const struct 
 	auto_free char *why_not = NULL;
 	int is_valid = 1;
 
-	if (inventory_parse(path, buf_str(text), text->len, &inv, &why) < 0) {
+	if (inventory_parse(path, buf_str(text), text->len, &inv, &why) < 0 ||
+	    session_take_login(&(struct session_opts){}, &inv, false, &why) < 0) {
 		findings_add(&v->findings, name, why.msg, true);
 		findings_add_file(&v->findings, name, false, NULL, NULL);
 		return 0;
@@ -228,20 +229,39 @@ static bool is_same_file(const char *path, const char *other)
 	       a.st_ino == b.st_ino;
 }
 
+/* Returns the path under which a hactl.yaml names the file, or NULL. */
+static const char *find_named(const struct validation *v, const char *path)
+{
+	for (size_t i = 0; i < v->named.n; i++)
+		if (is_same_file(path, v->named.v[i]))
+			return v->named.v[i];
+	return NULL;
+}
+
+static void note_included(struct validation *v, const char *path)
+{
+	auto_inventory struct inventory inv = { 0 };
+	auto_err struct err reported_later = ERR_INIT;
+	struct stat st;
+
+	if (strcmp(path, "-") && stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	    inventory_load(path, &inv, &reported_later) == 0)
+		strs_add_all(&v->named, &inv.included);
+}
+
 /* A file that a hactl.yaml completes is not judged alone. */
 static int check_alone(struct validation *v, const char *path, const struct buf *text,
 		       struct err *err)
 {
+	const char *named = find_named(v, path);
 	auto_free char *why_not = NULL;
 	int is_valid;
 
-	for (size_t i = 0; i < v->named.n; i++)
-		if (is_same_file(path, v->named.v[i])) {
-			findings_add_file(&v->findings, path,
-					  !findings_has_error(&v->findings, v->named.v[i]), NULL,
-					  NULL);
-			return 0;
-		}
+	if (named) {
+		findings_add_file(&v->findings, path, !findings_has_error(&v->findings, named),
+				  NULL, NULL);
+		return 0;
+	}
 	is_valid = check_kubeadm_file(v, shown_name(path), text, NULL, &why_not, err);
 	if (is_valid > 0)
 		warn_of_etcd(v, shown_name(path), text);
@@ -257,6 +277,8 @@ static int check_all(struct validation *v, const struct strs *paths, struct err 
 	auto_free struct buf *texts = MUST(calloc(paths->n, sizeof(*texts)));
 	int rc = 0;
 
+	for (size_t i = 0; i < paths->n && paths->n > 1; i++)
+		note_included(v, paths->v[i]);
 	for (size_t i = 0; i < paths->n && rc == 0; i++) {
 		auto_err struct err why = ERR_INIT;
 
@@ -265,7 +287,7 @@ static int check_all(struct validation *v, const struct strs *paths, struct err 
 			findings_add(&v->findings, shown_name(paths->v[i]), why.msg, true);
 			findings_add_file(&v->findings, shown_name(paths->v[i]), false, NULL, NULL);
 			buf_wipe(&texts[i]);
-		} else if (is_ours(&texts[i])) {
+		} else if (is_ours(&texts[i]) && !find_named(v, paths->v[i])) {
 			rc = check_inventory(v, paths->v[i], &texts[i], err);
 			buf_wipe(&texts[i]);
 		}
@@ -294,9 +316,7 @@ static int run(const void *data, char **operands, struct err *err)
 		strs_add(&paths, *path);
 	if (o->strict && cli_has_warned())
 		findings_add(&v.findings, paths.v[0],
-			     "the command line has a warning; give each option once, and name "
-			     "several files without -c",
-			     false);
+			     "the command line has a warning; give each option once", false);
 	rc = check_all(&v, &paths, err);
 	if (rc == 0)
 		findings_print(&v.findings, o->output == SESSION_JSON);

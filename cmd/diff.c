@@ -65,7 +65,8 @@ static void print_text(const struct inventory *inv, const struct settings_report
 		puts("no differences");
 }
 
-static void print_json(const struct inventory *inv, const struct settings_report *report)
+static void print_json(const struct inventory *inv, const struct settings_report *report,
+		       enum err_kind status)
 {
 	json_t *list = json_array();
 
@@ -78,10 +79,11 @@ static void print_json(const struct inventory *inv, const struct settings_report
 						      term_json_list(&d->nodes), "text",
 						      term_json_string(d->text), "advice",
 						      term_json_string(d->advice)));
-	term_print_json(stdout, json_pack("{s:o, s:o, s:o, s:o}", "differences", list, "notStored",
-					  term_json_list(&report->unstored), "notCompared",
-					  term_json_list(&report->uncompared), "defaults",
-					  defaults_list(inv)));
+	term_print_json(stdout,
+			json_pack("{s:o, s:o, s:o, s:o, s:i}", "differences", list, "notStored",
+				  term_json_list(&report->unstored), "notCompared",
+				  term_json_list(&report->uncompared), "defaults",
+				  defaults_list(inv), "exitStatus", (int)status));
 }
 
 static int compare(struct run *r, struct err *err)
@@ -93,13 +95,13 @@ static int compare(struct run *r, struct err *err)
 	if (cluster_open(r, err) < 0 || settings_compare(r, &report, err) < 0)
 		return -1;
 	run_flush(r);
-	if (session_is_json(r->data))
-		print_json(r->inv, &report);
-	else
-		print_text(r->inv, &report);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		err->kind = n->remote ? err->kind : ERR_CONNECT;
 	err->kind = report.n ? ERR_CHANGE : err->kind; /* the output is the message */
+	if (session_is_json(r->data))
+		print_json(r->inv, &report, err->kind);
+	else
+		print_text(r->inv, &report);
 	return 0;
 }
 

@@ -160,6 +160,8 @@ static int run(const void *data, char **operands, struct err *err)
 		.command = "etcd restore",
 		.part = session_ask_all,
 		.accept = accept,
+		.destroys = true,
+		.typed_name = o.yes_destroy,
 		.data = &o,
 		.recipe = restore,
 		.changes = true,

@@ -133,6 +133,8 @@ static int run_kind(const void *data, enum rotate_kind kind, struct err *err)
 	struct session s = {
 		.command = rotate_commands[kind],
 		.accept = accept,
+		.destroys = true,
+		.typed_name = o.yes_destroy,
 		.data = &o,
 		.recipe = go_through_stages,
 		.changes = true,

@@ -81,6 +81,8 @@ static int run(const void *data, char **operands, struct err *err)
 	const struct session s = {
 		.command = "reset",
 		.accept = accept,
+		.destroys = true,
+		.typed_name = o->yes_destroy,
 		.data = (void *)data,
 		.recipe = reset,
 		.changes = true,

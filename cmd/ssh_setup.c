@@ -199,6 +199,7 @@ static int record(struct run *run, struct err *err)
 				       buf_str(&r->line));
 		if (known_hosts_append(r->file, buf_str(&r->line), err) < 0)
 			return -1;
+		login_known_count(c->known, r->file, false);
 		run_note(r->bastion ? &run->all : &run->nodes[i], "added host key %s to '%s'", key,
 			 r->file);
 	}

@@ -57,9 +57,33 @@ static char *taints_of(const struct run *run, const char *node)
 	return taints_after(cluster_member(run, node), &none, &none);
 }
 
-static void print_change(const struct taint_request *w, const char *node, const char *before,
+static bool is_reverted(const struct run *run)
+{
+	const struct taint_request *w = run->data;
+
+	return run->inv->schedulable != w->opts->remove;
+}
+
+static void tell_reversal(const struct run *run)
+{
+	const struct taint_request *w = run->data;
+	bool is_schedulable = run->inv->schedulable;
+	auto_free char *text = buf_text("%s has schedulable: %s, so the next 'hactl apply' reverts "
+					"this; to keep it, set schedulable: %s",
+					run->inv->path, is_schedulable ? "true" : "false",
+					is_schedulable ? "false" : "true");
+
+	term_printf(stderr, "hactl: note: %s\n", text);
+	if (session_is_json(&w->opts->run))
+		term_print_event(stdout, "note",
+				 json_pack("{s:o}", "text", term_json_string(text)));
+}
+
+static void print_change(const struct run *run, const char *node, const char *before,
 			 const char *after, bool changed)
 {
+	const struct taint_request *w = run->data;
+
 	if (!session_is_json(&w->opts->run)) {
 		term_printf(stdout, "%s: %s%s%s\n", node, before, changed ? " -> " : " (unchanged)",
 			    changed ? after : "");
@@ -70,7 +94,8 @@ static void print_change(const struct taint_request *w, const char *node, const 
 
 	if (w->opts->run.dry_run)
 		json_object_set_new(o, "wouldChange", json_boolean(changed));
-	term_print_json(stdout, o);
+	json_object_set_new(o, "revertedByApply", json_boolean(is_reverted(run)));
+	term_print_event(stdout, "taint", o);
 }
 
 struct change {
@@ -106,7 +131,8 @@ static int change(struct run *run, const struct taint_request *w, const char *no
 		run_would(&run->all, NULL);
 	if (run_live_with(run, write_taints, &c, err) < 0)
 		return err_wrap(err, "%s", node);
-	print_change(w, node, before, after, c.differs);
+	run->changed |= c.differs && !w->opts->run.dry_run;
+	print_change(run, node, before, after, c.differs);
 	return 0;
 }
 
@@ -135,11 +161,8 @@ static int change_all(struct run *run, struct err *err)
 	for (size_t i = 0; i < names.n; i++)
 		if (change(run, w, names.v[i], err) < 0)
 			return -1;
-	if (run->inv->schedulable != w->opts->remove)
-		fprintf(stderr,
-			"hactl: note: %s has schedulable: %s, so the next 'hactl apply' reverts "
-			"this\n",
-			run->inv->path, run->inv->schedulable ? "true" : "false");
+	if (is_reverted(run))
+		tell_reversal(run);
 	if (w->opts->run.dry_run)
 		fputs("dry run: nothing was changed\n", stderr);
 	return 0;
@@ -157,6 +180,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.data = &wish,
 		.changes = true,
 		.quiet = true,
+		.has_result = true,
 	};
 
 	return session(&o->run, &s, err);
@@ -168,7 +192,9 @@ const struct cli_cmd cmd_taint = {
 	.description = "Changes all control-plane nodes, or those you name, through the API. Sets "
 		       "the same taint as kubeadm of the node's release: "
 		       "node-role.kubernetes.io/control-plane, or node-role.kubernetes.io/master "
-		       "in older ones. --remove removes both.",
+		       "in older ones. --remove removes both.\n\n"
+		       "'hactl apply' sets the taint by schedulable in hactl.yaml, so change that "
+		       "field to keep the result.",
 	.examples = "hactl taint --remove\nhactl taint m2",
 	.operands = "[NODE...]",
 	.max_operands = -1,

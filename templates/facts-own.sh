@@ -19,7 +19,7 @@ done
 [ ! -f "$pki_dir/hactl-protect.yaml" ] || put own "record protect - $(tail -n 1 "$pki_dir/hactl-protect.yaml")"
 for f in /etc/hactl/maintenance.conf /etc/hactl/shutdown.conf; do
 	[ ! -f $f ] || while IFS="'" read -r name line _; do
-		case $name in tasks= | every= | keep= | copy_timeout= | limit= | hosted=) put own "setting ${name%=} $line" ;; esac
+		case $name in tasks= | every= | keep= | copy_timeout= | limit= | hosted= | cluster=) put own "setting ${name%=} $line" ;; esac
 	done <$f
 done
 ! IFS= read -r line 2>/dev/null </etc/hactl/maintenance.copy || put own "setting copy $line"

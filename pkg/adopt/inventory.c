@@ -140,6 +140,8 @@ static void add_vip(const struct adopt *a, const struct target *t, const char *v
 	add_field(out, "  address", vip);
 	if (has_vrrp && t->conf.router_id > 0 && t->conf.router_id < 256)
 		buf_printf(out, "  virtualRouterID: %d\n", t->conf.router_id);
+	else if (!has_vrrp && a->vip)
+		buf_printf(out, "  virtualRouterID: %d\n", inventory_router_id(vip));
 	if (has_own_vip(a, t))
 		add_own_vrrp(t, out);
 }

@@ -54,6 +54,8 @@ static const struct {
 	{ NULL, "overwrite-files" },
 	{ NULL, "rejoin" },
 	{ NULL, "allow-volume-loss" },
+	{ NULL, "ssh-user" },
+	{ NULL, "ssh-key" },
 };
 
 static size_t generation(const struct cli_cmd *cmd, const struct cli_opt *o)

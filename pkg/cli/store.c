@@ -141,6 +141,12 @@ int cli_store(const struct cli_opt *o, const char **last, const char *arg, struc
 			strs_printf(&out->texts, "%s%s%s", *last, o->joins, arg);
 		arg = out->texts.v[out->texts.n - 1];
 	}
+	/* users expect a merge, and the last file alone may be another cluster */
+	if (!strcmp(o->long_name, "config") && *last && strcmp(*last, arg) != 0)
+		return err_set(
+			err, ERR_USAGE,
+			"--config has several values; name one file, and list shared ones in "
+			"its field 'include'");
 	warn(o, *last, arg, &out->warnings);
 	*last = arg;
 	return store(o, out->opts, arg, err);

@@ -224,6 +224,9 @@ int ask_destroy(const char *yes_destroy, const struct inventory *inv, const char
 {
 	auto_buf struct buf question = BUF_INIT;
 
+	/* the nodes show no cluster, and an earlier release would have given it this name */
+	if (yes_destroy && inv->is_unnamed && !strcmp(yes_destroy, INV_USUAL_NAME))
+		return 0;
 	if (yes_destroy && strcmp(yes_destroy, inv->name))
 		return err_set(err, ERR_USAGE, "--yes-destroy: the cluster in %s is '%s', not '%s'",
 			       inv->path, inv->name, yes_destroy);

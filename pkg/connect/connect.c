@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -156,6 +157,29 @@ static int forget_name(const char *name, const char *file, struct err *err)
 	return rc;
 }
 
+/* ssh-keygen leaves a copy beside the file, which may be in a repository. */
+static int forget_in_file(struct connect *c, const char *name, const char *file, struct err *err)
+{
+	auto_free char *copy = buf_text("%s.old", file);
+	bool had_copy = access(copy, F_OK) == 0;
+	struct stat before, after;
+
+	if (stat(file, &before) < 0)
+		return 0;
+	if (forget_name(name, file, err) < 0)
+		return -1;
+	if (!had_copy)
+		unlink(copy);
+	if (stat(file, &after) == 0 && after.st_size != before.st_size)
+		login_known_count(c->known, file, true);
+	return 0;
+}
+
+void connect_list_changes(const struct connect *c, struct strs *out)
+{
+	login_known_list_changes(c->known, out);
+}
+
 int connect_forget_key(struct connect *c, const struct inv_node *n, struct err *err)
 {
 	const char *const usual[] = { c->known_hosts, NULL };
@@ -169,8 +193,8 @@ int connect_forget_key(struct connect *c, const struct inv_node *n, struct err *
 		return -1;
 	rc = login_trust_init(&trust, &way.login, err);
 	file = way.login.known_hosts[0];
-	if (rc == 0 && file && access(file, F_OK) == 0)
-		rc = forget_name(trust.names.exact.v[0], file, err);
+	if (rc == 0 && file)
+		rc = forget_in_file(c, trust.names.exact.v[0], file, err);
 	login_trust_release(&trust);
 	login_known_expire(c->known);
 	return rc < 0 ? err_wrap(err, "%s: cannot forget the old host key", n->name) : 0;

@@ -54,6 +54,9 @@ bool connect_is_proxied(struct connect *c, const struct inv_node *n);
 /* Removes the node's host keys from the user's known_hosts file, and from what c has read. */
 int connect_forget_key(struct connect *c, const struct inv_node *n, struct err *err) MUST_CHECK;
 
+/* Adds a sentence for each known_hosts file that has changed. */
+void connect_list_changes(const struct connect *c, struct strs *out);
+
 /* For run_options.hostname. ctx is a struct connect. Borrowed. */
 const char *connect_hostname(void *ctx, const struct inv_node *n);
 

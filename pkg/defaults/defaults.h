@@ -13,6 +13,8 @@ int defaults_resolve(struct run *r, struct err *err);
 /* The same for the last time, before the run changes the cluster. Names what it leaves out, and
  * what it turns on in a running cluster. */
 int defaults_settle(struct run *r, struct err *err);
+/* The part of defaults_resolve() that gives run.inv a running cluster's name. */
+int defaults_find_name(struct run *r, struct err *err);
 /* For an obstacle that only an attempt shows: leaves the default out with a note, and fails for a
  * value that was chosen. */
 int defaults_leave_out(struct run *r, const char *field, const char *why, struct err *err)

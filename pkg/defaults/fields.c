@@ -40,6 +40,11 @@ static const char *setting(const struct run *r, const char *name, bool of_worker
 	return nullptr;
 }
 
+const char *defaults_find_setting(const struct run *r, const char *name)
+{
+	return setting(r, name, false);
+}
+
 /* Returns the release that a new cluster gets, a label, or NULL. */
 static const char *find_release(const struct run *r)
 {

@@ -40,6 +40,13 @@ bool defaults_is_off(const struct field *f, const char *value);
 /* These return true if a control plane shows its settings. */
 bool defaults_has_server(const struct node *n);
 bool defaults_has_plane(const struct run *r);
+/* Returns true if the run has seen a control plane, or the keys of one. */
+bool defaults_has_cluster(const struct run *r);
+/* Returns a setting of the control-plane nodes' maintenance, or NULL. Borrowed. */
+const char *defaults_find_setting(const struct run *r, const char *name);
+
+void defaults_enter_name(const struct run *r, json_t *record);
+void defaults_tell_name(const struct run *r);
 
 /* Returns the latest record, a map of fields to values. It may be empty. The caller frees it. */
 json_t *defaults_read_record(const struct run *r);

@@ -120,6 +120,7 @@ char *defaults_wanted_record(struct run *r)
 
 	for (const struct field *f = defaults_fields; f->name; f++)
 		enter(r, f, record);
+	defaults_enter_name(r, record);
 	if (!serial_of(had) || !json_equal(had, record))
 		json_object_set_new(record, SERIAL, json_integer(serial_of(had) + 1));
 	return MUST(json_dumps(record, JSON_SORT_KEYS));

@@ -43,10 +43,14 @@ static bool may_hide_cluster(const struct node *n)
 	return n->inv->control_plane && !n->facts.is_complete;
 }
 
+bool defaults_has_cluster(const struct run *r)
+{
+	return defaults_has_plane(r) || run_any(r, has_keys) || brings_keys(r);
+}
+
 static bool is_running(const struct run *r)
 {
-	return defaults_has_plane(r) || run_any(r, has_keys) || brings_keys(r) ||
-	       (run_any(r, was_asked) && run_any(r, may_hide_cluster));
+	return defaults_has_cluster(r) || (run_any(r, was_asked) && run_any(r, may_hide_cluster));
 }
 
 bool defaults_is_off(const struct field *f, const char *value)
@@ -142,7 +146,7 @@ static void resolve(struct run *r, const struct field *f, const json_t *record)
 	}
 }
 
-int defaults_resolve(struct run *r, struct err *)
+int defaults_resolve(struct run *r, struct err *err)
 {
 	if (json_object_get(r->inv->origins, SETTLED))
 		return 0;
@@ -154,7 +158,7 @@ int defaults_resolve(struct run *r, struct err *)
 		else
 			resolve(r, f, record);
 	defaults_conclude(r);
-	return 0;
+	return defaults_find_name(r, err);
 }
 
 static void tell_left_out(const struct run *r)
@@ -233,6 +237,7 @@ int defaults_settle(struct run *r, struct err *err)
 	if (defaults_resolve(r, err) < 0)
 		return -1;
 	json_object_set_new(r->inv->origins, SETTLED, json_true());
+	defaults_tell_name(r);
 	tell_left_out(r);
 	tell_spread(r);
 	warn_of_lost_copy(r);

@@ -18,6 +18,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_DURATION: return "duration";
 	case INV_STRS: return "list of words";
 	case INV_HOPS: return "word or list of words";
+	case INV_FILES: return "path or list of paths";
 	case INV_GROUPS: return "map of maps";
 	case INV_SETTINGS:
 	case INV_LABELS:
@@ -163,6 +164,7 @@ static json_t *schema_value(const struct inv_key *k)
 				 DURATION_PATTERN);
 	case INV_STRS:
 		return json_pack("{s:s, s:o}", "type", "array", "items", schema_string(k->rule));
+	case INV_FILES:
 	case INV_HOPS:
 		return json_pack("{s:[s, s], s:o}", "type", "string", "array", "items",
 				 schema_string(k->rule));
@@ -175,8 +177,9 @@ static json_t *schema_value(const struct inv_key *k)
 				 ":(NoSchedule|PreferNoSchedule|NoExecute)$",
 				 schema_object(k->keys));
 	case INV_NODES:
-		return json_pack("{s:s, s:i, s:o}", "type", "array", "minItems", (int)k->required,
-				 "items", schema_object(k->keys));
+		return json_pack("{s:s, s:i, s:{s:[o, o]}}", "type", "array", "minItems",
+				 (int)k->required, "items", "anyOf", schema_string(NULL),
+				 schema_object(k->keys));
 	case INV_GROUPS:
 		return json_pack("{s:[s, s], s:o}", "type", "object", "null",
 				 "additionalProperties", schema_object(k->keys));

@@ -1,4 +1,6 @@
 /* Warnings for values that are valid, but hardly what was meant. */
+#include <string.h>
+
 #include "base/pattern.h"
 #include "inventory/inventory.h"
 #include "inventory/read.h"
@@ -21,10 +23,15 @@ void inv_warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const st
 		inv_warn(r, n, r->inv, text);
 }
 
+bool inv_is_range(const char *text)
+{
+	return strlen(text) < INV_HOST_MAX &&
+	       pattern_matches("?(*@)+([0-9]).+([0-9]).+([0-9]).+([0-9])-+([0-9.])", text, 0);
+}
+
 void inv_warn_of_range(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k)
 {
-	if (k->rule == &inv_host_rule &&
-	    pattern_matches("+([0-9]).+([0-9]).+([0-9]).+([0-9])-+([0-9.])", n->value, 0))
+	if (k->rule == &inv_host_rule && inv_is_range(n->value))
 		inv_warn(r, n, r->inv,
 			 "this range counts as one DNS name; list each node, as 'hactl config "
 			 "init' does for a range");

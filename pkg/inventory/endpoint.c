@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "inventory/read.h"
+#include "inventory/write.h"
 
 #define DEFAULT_API_PORT 6443
 
@@ -25,6 +26,15 @@ static const char *split_prefix(struct inv_reader *r, const char *text, size_t l
 	*prefix = slash ? atoi(slash + 1) : 0;
 	strs_printf(&r->strings, "%.*s", (int)(slash ? slash - text : (long)len), text);
 	return r->strings.v[r->strings.n - 1];
+}
+
+int inventory_router_id(const char *vip)
+{
+	auto_free char *address = MUST(strndup(vip, strcspn(vip, "/")));
+	unsigned char bytes[16] = {};
+	int last = inv_address(address, bytes) == AF_INET ? 3 : 15;
+
+	return bytes[last] ?: UINT8_MAX;
 }
 
 static int refuse_more_vips(const struct inv_reader *r, const struct yaml_node *root,

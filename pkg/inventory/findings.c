@@ -3,6 +3,7 @@
 
 #include "inventory/inventory.h"
 #include "inventory/read.h"
+#include "yaml/overlay.h"
 
 void inv_keep_error(struct inv_reader *r, struct err *err)
 {
@@ -38,8 +39,7 @@ const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct i
 void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inventory *inv,
 	      const char *message)
 {
-	at = at->key;
-	strs_printf(&inv->warnings, "%s:%d:%d: %s",
-		    !strcmp(r->path, "-") ? "standard input" : r->path, at->line, at->column,
-		    message);
+	at = at->key ?: at;
+	strs_printf(&inv->warnings, "%s:%d:%d: %s", yaml_name(yaml_source(r->stream, at)), at->line,
+		    at->column, message);
 }

@@ -6,6 +6,7 @@
 #include "base/pattern.h"
 #include "inventory/read.h"
 #include "yaml/json.h"
+#include "yaml/overlay.h"
 
 #define GROUPS_MAX 100
 #define GROUPS_OF_NODE 16
@@ -174,10 +175,15 @@ struct pair {
 static int refuse(const struct pair *p, const char *what, const struct yaml_node *a,
 		  const struct yaml_node *b, struct err *err)
 {
-	return yaml_error(p->reader->stream, b, err,
+	const struct yaml_stream *s = p->reader->stream, *first = yaml_source(s, a);
+	auto_free char *places = first == yaml_source(s, b) ?
+					 buf_text("in lines %d and %d", a->line, b->line) :
+					 buf_text("here and in %s:%d", yaml_name(first), a->line);
+
+	return yaml_error(s, b, err,
 			  "%s is in the groups %s and %s, which have different values for %.100s, "
-			  "in lines %d and %d; keep one of them",
-			  p->node->name, p->a->name, p->b->name, what, a->line, b->line);
+			  "%s; keep one of them",
+			  p->node->name, p->a->name, p->b->name, what, places);
 }
 
 static bool has_key(const struct strs *pairs, const char *key, size_t len)

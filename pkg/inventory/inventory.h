@@ -118,11 +118,16 @@ struct inv_endpoint {
 	int port;
 };
 
+#define INV_USUAL_NAME "kubernetes"
 #define INV_LEAST_TIMEOUT_MS 40000 /* the shortest default that Kubernetes has had */
 
 struct inventory {
-	char *path; /* as given, for messages; "-" is standard input */
+	char *path;           /* as given, for messages; "-" is standard input */
+	struct strs included; /* resolved paths */
 	const char *name;
+	const char *offered_name; /* what a new cluster gets if the file has no name; or NULL */
+	bool is_unnamed; /* the file has no name, and pkg/defaults has not found the cluster's yet
+			  */
 	const char *endpoint; /* host:port, for people; see inventory_has_outside() */
 	const char *endpoint_host;
 	int endpoint_port;              /* default: 6443 */
@@ -213,6 +218,8 @@ int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts,
 /* Returns "an Ansible inventory" or the like, or NULL if the text is of no other known tool. */
 const char *inventory_name_other(const char *text, size_t len);
 
+/* Returns a copy that is freed with inv. */
+const char *inventory_keep(struct inventory *inv, const char *text);
 void inventory_release(struct inventory *inv);
 #define auto_inventory AUTO(inventory_release)
 

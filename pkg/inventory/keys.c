@@ -42,7 +42,8 @@ const struct inv_key inv_vip_keys[] = {
 	  .max = 255,
 	  .fallback = "51",
 	  .help = "The VRRP virtual router ID (VRID). It must differ from that of every other "
-		  "cluster or router in the subnet." },
+		  "cluster or router in the subnet. 'hactl config init' writes the VIP's last "
+		  "byte." },
 	{ .name = "unicast",
 	  .type = INV_BOOL,
 	  .offset = offsetof(struct inventory, vip.unicast),
@@ -245,12 +246,22 @@ const struct inv_key inv_root_keys[] = {
 	  .choices = kinds,
 	  .example = "Cluster",
 	  .help = "The type of the file." },
+	{ .name = "include",
+	  .type = INV_FILES,
+	  .example = "../common.yaml",
+	  .otherwise = "none",
+	  .help = "Up to 8 files with settings that clusters share. This file overrides them, and "
+		  "a "
+		  "later one an earlier one: maps merge, lists and single values are replaced, and "
+		  "null removes a field. They cannot have include, or a cluster's name, endpoint, "
+		  "VIP, router ID and nodes." },
 	{ .name = "name",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, name),
 	  .rule = &inv_name_rule,
-	  .fallback = "kubernetes",
-	  .help = "The name of the cluster." },
+	  .fallback = INV_USUAL_NAME,
+	  .help = "The name of the cluster. Without it, a new cluster takes clusterName from its "
+		  "kubeadm file, and a running one keeps its name." },
 	{ .name = "endpoint",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, endpoint),
@@ -262,7 +273,9 @@ const struct inv_key inv_root_keys[] = {
 		  "for either, with a port (default 6443). It goes into certificates and "
 		  "kubeconfigs. 'hactl apply --reconfigure' moves a running cluster to another "
 		  "one. With loadBalancer: local, it is only for clients outside the cluster, and "
-		  "you can leave it out." },
+		  "you can leave it out. Without it, hactl takes controlPlaneEndpoint from the "
+		  "kubeadm "
+		  "file." },
 	{ .name = "formerEndpoint",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inventory, former_endpoint),
@@ -325,7 +338,8 @@ const struct inv_key inv_root_keys[] = {
 	  .keys = inv_node_keys,
 	  .help = "The control-plane nodes, by default with stacked etcd. The cluster starts on "
 		  "the first. Use an odd number for etcd's quorum: 3 nodes survive 1 failure, 5 "
-		  "survive 2." },
+		  "survive 2. Each is a map, or only [USER@]ADDRESS[:PORT]: 192.0.2.11 is named "
+		  "node-192-0-2-11." },
 	{ .name = "hostedBy",
 	  .type = INV_MAP,
 	  .keys = hosted_keys,

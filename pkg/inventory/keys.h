@@ -27,6 +27,7 @@ enum inv_type {
 	INV_TAINTS, /* taints and ntaints of a node */
 	INV_MAP,    /* a nested map: its keys' offsets start at this key's offset */
 	INV_LIST,   /* of maps: a pointer to items of the key's size, followed by their number */
+	INV_FILES,  /* read in include.c */
 	INV_NODES,  /* read in load.c */
 	INV_GROUPS, /* read in groups.c */
 	INV_SETTINGS, /* a map of another program's fields, as a struct yaml_node */

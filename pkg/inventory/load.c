@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "ha/ha.h"
@@ -13,6 +14,10 @@
 #include "yaml/json.h"
 
 enum { BYTES_MAX = 1 << 20, DEPTH_MAX = 8, LABEL_MAX = 63, HOSTED_NAME_MAX = 40 };
+
+const struct yaml_limits inv_limits = { .bytes = BYTES_MAX,
+					.depth = DEPTH_MAX,
+					.plain_only = true };
 
 /* Checks the ssh map inside holder. */
 static int check_password(const struct inv_reader *r, const struct yaml_node *holder,
@@ -29,7 +34,8 @@ static int read_node(struct inv_reader *r, const struct yaml_node *y, const stru
 {
 	node->ssh = *ssh;
 	node->ssh.password_file = node->ssh.password_env = NULL;
-	if (inv_read_map(r, y, inv_node_keys, node, err) < 0 ||
+	if ((y->value && !yaml_is_null(y) ? inv_read_short_node(r, y, node, err) :
+					    inv_read_map(r, y, inv_node_keys, node, err)) < 0 ||
 	    check_password(r, y, &node->ssh, err) < 0)
 		return -1;
 	if (!node->ssh.password_file && !node->ssh.password_env) {
@@ -48,7 +54,10 @@ static int read_node(struct inv_reader *r, const struct yaml_node *y, const stru
 		node->name = node->address;
 	if (strlen(node->name) > LABEL_MAX)
 		return yaml_error(r->stream,
-				  yaml_find(y, yaml_find(y, "name") ? "name" : "address"), err,
+				  yaml_find(y, "name")            ?:
+					  yaml_find(y, "address") ?:
+								    y,
+				  err,
 				  "Kubernetes accepts node names of at most %d characters, not "
 				  "%zu; set a shorter 'name'",
 				  LABEL_MAX, strlen(node->name));
@@ -197,7 +206,8 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 			return yaml_error(r->stream, yaml_find(root, others[i]), err,
 					  "a hosted cluster uses the VIP of its hosts; remove %s",
 					  others[i]);
-	if (yaml_is_null(name) || strlen(inv->name) > HOSTED_NAME_MAX || strchr(inv->name, '.'))
+	if ((inv->is_unnamed && !strcmp(inv->name, INV_USUAL_NAME)) ||
+	    strlen(inv->name) > HOSTED_NAME_MAX || strchr(inv->name, '.'))
 		return yaml_error(r->stream, name ? name : root, err,
 				  "a hosted cluster needs a name of at most %d characters without "
 				  "dots, for example name: team-a",
@@ -211,12 +221,13 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 				  "the hosts maintain a hosted cluster by their own hactl.yaml; "
 				  "remove maintenance here");
 	inv->vip.provider = INV_VIP_NONE;
+	inv->is_unnamed = false; /* its hosts find it by the name */
 	return 0;
 }
 
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
 {
-	const struct yaml_node *root = yaml_count(r->stream) ? yaml_root(r->stream, 0) : NULL;
+	struct yaml_node *root = yaml_root(r->stream, 0);
 	const char *advice;
 
 	if (!root)
@@ -226,9 +237,10 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (yaml_count(r->stream) > 1 && yaml_root(r->stream, 1))
 		return yaml_error(r->stream, yaml_root(r->stream, 1), err,
 				  "more than one document; the file describes one cluster");
-	if (check_type(r, root, err) < 0 || inv_check_one_vip(r, root, err) < 0)
-		return -1;
 	inv_defaults(inv_root_keys, inv);
+	if (check_type(r, root, err) < 0 || inv_include(r, root, err) < 0 ||
+	    inv_take_from_kubeadm(r, root, err) < 0 || inv_check_one_vip(r, root, err) < 0)
+		return -1;
 	if (inv_read_map(r, root, inv_root_keys, inv, err) < 0) {
 		inv_keep_error(r, err);
 		if (root->type == YAML_MAP && !yaml_is_null(yaml_find(root, "controlPlane")) &&
@@ -247,6 +259,7 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	    inv_read_supplies(r, root, inv, err) < 0)
 		return -1;
 	inv_read_retired(r, root, inv);
+	inv->offered_name = inv->is_unnamed ? inv->name : NULL;
 	if (inv->hosted.config && check_hosted(r, root, inv, err) < 0)
 		return -1;
 	if (!inv->hosted.config && (advice = ha_advice((int)inv->ncontrol_plane)))
@@ -268,11 +281,6 @@ static void free_reader(struct inv_reader *r)
 static int parse(const char *path, const char *text, size_t len, struct inventory *inv,
 		 struct err *err)
 {
-	const struct yaml_limits limits = {
-		.bytes = BYTES_MAX,
-		.depth = DEPTH_MAX,
-		.plain_only = true,
-	};
 	const char *name = strcmp(path, "-") ? path : "standard input";
 	struct inv_reader *r = MUST(calloc(1, sizeof(*r)));
 
@@ -281,7 +289,7 @@ static int parse(const char *path, const char *text, size_t len, struct inventor
 				   .owner = r };
 	r->path = inv->path;
 	r->inv = inv;
-	r->stream = yaml_parse(name, text, len, &limits, err);
+	r->stream = yaml_parse(name, text, len, &inv_limits, err);
 	if (r->stream && !read_cluster(r, inv, err))
 		return 0;
 	err_quote_if(err, text, len, "kind");
@@ -330,6 +338,15 @@ int inventory_parse(const char *path, const char *text, size_t len, struct inven
 	return parse(path, buf_str(&clean), clean.len, inv, err);
 }
 
+int inv_read_file(const char *path, size_t max, struct buf *text, struct err *err)
+{
+	struct stat st;
+
+	if (!strcmp(path, "-") || (stat(path, &st) == 0 && !S_ISREG(st.st_mode)))
+		return err_set(err, ERR_CONFIG, "%s: not a regular file", path);
+	return file_read(path, max, text, err);
+}
+
 int inventory_unreadable(const char *path, struct err *err)
 {
 	err->kind = ERR_CONFIG;
@@ -357,6 +374,7 @@ void inventory_release(struct inventory *inv)
 	for (size_t i = 0; i < inv->nnodes; i++)
 		inv_release_node(&inv->nodes[i]);
 	strs_release(&inv->groups);
+	strs_release(&inv->included);
 	free(inv->nodes);
 	free(inv->addons);
 	free(inv->plugin.manifests);

@@ -32,6 +32,23 @@ struct inv_endpoint inv_split_endpoint(struct inv_reader *r, const char *text, i
 				      r->strings.v[r->strings.n - 2], port };
 }
 
+bool inv_is_of_proxies(const struct yaml_node *root, const char *endpoint)
+{
+	const struct yaml_node *balancer = yaml_get(root, "loadBalancer"),
+			       *given = yaml_get(root, "localEndpoint");
+	const char *const all[] = { LOCAL_FOUR, LOCAL_SIX, given ? given->value : NULL };
+	char host[INV_HOST_MAX], own[INV_HOST_MAX];
+	int port;
+
+	if (!balancer || strcmp(balancer->value ?: "", "local") != 0 ||
+	    inv_split_host(endpoint, host, &port) < 0)
+		return false;
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (all[i] && inv_split_host(all[i], own, &port) == 0 && inv_same_host(host, own))
+			return true;
+	return false;
+}
+
 /* Nodes that have names have the family of their first pods. */
 static bool is_six(const struct inventory *inv)
 {

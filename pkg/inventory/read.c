@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "base/file.h"
 #include "inventory/inventory.h"
 
 enum { STRING_MAX = 4096, HOPS_MAX = 8 };
@@ -189,11 +188,7 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	if (k->rule == &inv_place_rule && inventory_is_url(*value))
 		return 0;
 	if (k->type == INV_PATH && (!k->word || strcmp(*value, k->word))) {
-		path = file_resolve(*value, strncmp(r->path, "/dev/", 5) ||
-							    !strncmp(r->path, "/dev/shm/", 9) ?
-						    r->path :
-						    NULL);
-		*value = keep(r, path);
+		*value = inv_resolve(r, n, *value);
 		return inv_check_path(r, n, k, *value, err);
 	}
 	return 0;
@@ -452,6 +447,7 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 			       0 :
 			       yaml_error(r->stream, n, err, "%s must be a map, such as %s",
 					  k->name, k->example);
+	case INV_FILES:
 	case INV_NODES:
 	case INV_GROUPS:
 	case INV_RETIRED: return 0;

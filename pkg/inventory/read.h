@@ -27,6 +27,21 @@ struct inv_reader {
 
 enum { INV_ERRORS_MAX = 20 };
 
+extern const struct yaml_limits inv_limits;
+
+/* Reads a file that hactl.yaml names. Refuses a pipe, because others read it again. */
+int inv_read_file(const char *path, size_t max, struct buf *text, struct err *err) MUST_CHECK;
+/* Resolves a path against the file that has the node. The result belongs to r. */
+const char *inv_resolve(struct inv_reader *r, const struct yaml_node *at, const char *path);
+/* These complete root from other files, before its fields are read. */
+int inv_include(struct inv_reader *r, struct yaml_node *root, struct err *err) MUST_CHECK;
+int inv_take_from_kubeadm(struct inv_reader *r, struct yaml_node *root, struct err *err) MUST_CHECK;
+
+/* Reads [USER@]ADDRESS[:PORT]. */
+int inv_read_short_node(struct inv_reader *r, const struct yaml_node *y, struct inv_node *node,
+			struct err *err) MUST_CHECK;
+bool inv_is_range(const char *text); /* such as 10.0.0.11-13 */
+
 void inv_warn_of_empty(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k);
 void inv_warn_of_range(struct inv_reader *r, const struct yaml_node *n, const struct inv_key *k);
 
@@ -67,6 +82,8 @@ void inv_warn(const struct inv_reader *r, const struct yaml_node *at, struct inv
 
 /* port is the default. The texts belong to r. */
 struct inv_endpoint inv_split_endpoint(struct inv_reader *r, const char *text, int port);
+/* Returns true if the endpoint is that of loadBalancer: local. */
+bool inv_is_of_proxies(const struct yaml_node *root, const char *endpoint);
 /* Completes localEndpoint, and checks the fields that need it. */
 int inv_read_local(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		   struct err *err) MUST_CHECK;

@@ -84,11 +84,26 @@ char *inventory_get(const struct inventory *inv, const char *field)
 	}
 }
 
-bool inventory_set(struct inventory *inv, const char *field, const char *value)
+const char *inventory_keep(struct inventory *inv, const char *text)
 {
 	struct strs *strings = &((struct inv_reader *)inv->owner)->strings;
+
+	strs_add(strings, text);
+	return strings->v[strings->n - 1];
+}
+
+bool inventory_set(struct inventory *inv, const char *field, const char *value)
+{
 	auto p = find(field);
 
-	strs_add(strings, value);
-	return inv_set_text(p.key, (char *)inv + p.offset, strings->v[strings->n - 1]);
+	return inv_set_text(p.key, (char *)inv + p.offset, inventory_keep(inv, value));
+}
+
+bool inventory_keep_name(struct inventory *inv, const char *name)
+{
+	if (!inv_name_rule.ok(name))
+		return false;
+	inv->name = inventory_keep(inv, name);
+	inv->is_unnamed = false;
+	return true;
 }

@@ -21,5 +21,7 @@ bool inventory_is_secret(const char *field);
 char *inventory_get(const struct inventory *inv, const char *field);
 /* Returns false, and changes nothing, if the value is not valid. */
 bool inventory_set(struct inventory *inv, const char *field, const char *value);
+/* The same for the name that a running cluster has. */
+bool inventory_keep_name(struct inventory *inv, const char *name);
 
 #endif

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "base/file.h"
 #include "inventory/read.h"
 
 bool inventory_has_plugin(const struct inventory *inv)
@@ -99,7 +98,7 @@ static int read_addons(struct inv_reader *r, const struct yaml_node *y, struct i
 				return yaml_error(r->stream, y, err, "two addons are named '%s'",
 						  a->name);
 		if (a->chart && !a->repository && !inventory_is_url(a->chart))
-			a->chart = keep(r, file_resolve(a->chart, r->path));
+			a->chart = inv_resolve(r, y, a->chart);
 	}
 	return 0;
 }

@@ -22,6 +22,7 @@ struct draft {
 	struct inventory_host *hosts; /* control plane first */
 	size_t nhosts, ncontrol_plane;
 	char user[USER_MAX]; /* the same for all hosts, or "" */
+	int router_id;       /* 0 for the default */
 	int port;            /* the same for all hosts, or 0 */
 	bool full, local_api, fast_failover, haproxy, schedulable;
 };
@@ -268,7 +269,7 @@ static bool endpoint_is_vip(const struct draft *d)
 }
 
 /* Returns the draft's value for a key outside the node lists, or NULL. */
-static const char *value_of(const struct draft *d, const struct inv_key *k, char port[16])
+static const char *value_of(const struct draft *d, const struct inv_key *k, char digits[16])
 {
 	if ((k->required && k->choices) || takes_example(d, k->name))
 		return k->example;
@@ -300,11 +301,12 @@ static const char *value_of(const struct draft *d, const struct inv_key *k, char
 		return *d->vip && !d->hosted_by && !endpoint_is_vip(d) ? d->vip : NULL;
 	if (!strcmp(k->name, "user") && *d->user)
 		return d->user;
-	if (!strcmp(k->name, "port") && d->port) {
-		snprintf(port, 16, "%d", d->port);
-		return port;
-	}
-	return NULL;
+	int number = !strcmp(k->name, "port")            ? d->port :
+		     !strcmp(k->name, "virtualRouterID") ? d->router_id :
+							   0;
+
+	snprintf(digits, 16, "%d", number);
+	return number ? digits : NULL;
 }
 
 static void add_keys(struct buf *out, const struct draft *d, const struct inv_key *keys, int depth);
@@ -322,8 +324,8 @@ static void add_map(struct buf *out, const struct draft *d, const struct inv_key
 
 static void add_value(struct buf *out, const struct draft *d, const struct inv_key *k, int depth)
 {
-	char port[16];
-	const char *value = value_of(d, k, port);
+	char digits[16];
+	const char *value = value_of(d, k, digits);
 
 	if (!value && !d->full)
 		return;
@@ -449,6 +451,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.subnets = { o->pod_subnet, o->service_subnet },
 		.kubeadm_config = o->kubeadm_config,
 		.first_name = o->first_name,
+		.router_id = o->vip ? inventory_router_id(o->vip) : 0,
 		.haproxy = o->haproxy,
 		.schedulable = o->schedulable || (!o->hosted_by && !(o->workers && *o->workers)),
 		.ncontrol_plane = SIZE_MAX,

@@ -42,6 +42,8 @@ struct inventory_host {
 int inventory_parse_host(const char *text, struct inventory_host *out, struct err *err) MUST_CHECK;
 /* Adds a [USER@]HOST[:PORT] for each address of a range, or else the text itself. */
 int inventory_expand_range(const char *text, struct strs *hosts, struct err *err) MUST_CHECK;
+/* Returns a VRRP router ID for ADDRESS[/PREFIX] that no other host of its /24 gets. */
+int inventory_router_id(const char *vip);
 /* Checks the value of --vip, which may be NULL. */
 int inventory_check_vip(const char *vip, struct err *err) MUST_CHECK;
 

@@ -20,6 +20,7 @@ struct known_file_list {
 struct login_known {
 	pthread_mutex_t lock;
 	struct known_file_list *lists;
+	struct strs added, removed; /* a path for each change */
 };
 
 struct login_known *login_known_new(void)
@@ -46,6 +47,8 @@ void login_known_free(struct login_known *known)
 		known->lists = l->next;
 		list_free(l);
 	}
+	strs_release(&known->added);
+	strs_release(&known->removed);
 	pthread_mutex_destroy(&known->lock);
 	free(known);
 }
@@ -55,6 +58,50 @@ void login_known_expire(struct login_known *known)
 	pthread_mutex_lock(&known->lock);
 	for (struct known_file_list *l = known->lists; l; l = l->next)
 		l->expired = true;
+	pthread_mutex_unlock(&known->lock);
+}
+
+void login_known_count(struct login_known *known, const char *path, bool is_removed)
+{
+	pthread_mutex_lock(&known->lock);
+	if (strcmp(path, "/dev/null") != 0)
+		strs_add(is_removed ? &known->removed : &known->added, path);
+	pthread_mutex_unlock(&known->lock);
+}
+
+static size_t count_of(const struct strs *list, const char *path)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < list->n; i++)
+		n += !strcmp(list->v[i], path);
+	return n;
+}
+
+static void describe_change(const struct login_known *known, const char *path, struct strs *out)
+{
+	size_t added = count_of(&known->added, path);
+	bool has_removed = strs_has(&known->removed, path);
+	auto_free char *adding = buf_text("%sadded %zu host key%s", has_removed ? ", and " : "",
+					  added, added == 1 ? "" : "s");
+
+	strs_printf(out, "changed %s: %s%s%s", path, has_removed ? "removed an old host key" : "",
+		    added ? adding : "",
+		    strstr(path, "/.ssh/") ? "" : "; commit the file if others use it");
+}
+
+void login_known_list_changes(struct login_known *known, struct strs *out)
+{
+	const struct strs *const lists[] = { &known->removed, &known->added };
+	auto_strs struct strs told = STRS_INIT;
+
+	pthread_mutex_lock(&known->lock);
+	for (size_t l = 0; l < 2; l++)
+		for (size_t i = 0; i < lists[l]->n; i++)
+			if (!strs_has(&told, lists[l]->v[i])) {
+				strs_add(&told, lists[l]->v[i]);
+				describe_change(known, lists[l]->v[i], out);
+			}
 	pthread_mutex_unlock(&known->lock);
 }
 
@@ -266,6 +313,8 @@ static int accept(struct login_trust *t, const struct shown_key *shown, struct e
 		rc = refuse_changed(shown, &found, err);
 	}
 	pthread_rwlock_unlock(&t->files->lock);
+	if (!rc && found.verdict == KNOWN_NOT_FOUND)
+		login_known_count(l->known, l->known_hosts[0], false);
 	known_hosts_release(&now);
 	known_result_release(&found);
 	return rc;

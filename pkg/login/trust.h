@@ -11,6 +11,11 @@ void login_known_free(struct login_known *known); /* may be NULL */
 /* Later logins read the files again. Those under way keep what they have. */
 void login_known_expire(struct login_known *known);
 
+/* Counts a key that was added to a file, or a host that was removed from it. */
+void login_known_count(struct login_known *known, const char *path, bool is_removed);
+/* Adds a sentence for each file that has changed. */
+void login_known_list_changes(struct login_known *known, struct strs *out);
+
 /* The keys that are valid for the host of one login. */
 struct login_trust {
 	const struct login *login;

@@ -7,6 +7,11 @@ static const char *const status_outputs[] = { "text", "json", "prometheus", NULL
 	OPT_STR(struct session_opts, config, 'c', "config", "FILE", \
 		"cluster description (default: ./hactl.yaml)"), \
 	OPT_CHOICE(struct session_opts, output, 'o', "output", outputs, "output format"), \
+	OPT_STR(struct session_opts, ssh_user, 0, "ssh-user", "NAME", \
+		"log in to all nodes as NAME (default: $HACTL_SSH_USER, or ssh.user)"), \
+	OPT_STR(struct session_opts, ssh_key, 'i', "ssh-key", "FILE", \
+		"log in with this private key; 'none' uses the agent and ~/.ssh (default: " \
+		"$HACTL_SSH_KEY, or ssh.identityFile)"), \
 	OPT_FLAG(struct session_opts, accept_new_host_keys, 0, "accept-new-host-keys", \
 		 "add unknown host keys to known_hosts; changed keys are always refused"), \
 	OPT_STR(struct session_opts, log_file, 0, "log-file", "FILE", \

@@ -6,7 +6,7 @@
 
 /* The first member of each command's options, because session_common_opts has offsets into it. */
 struct session_opts {
-	const char *config, *log_file, *from;
+	const char *config, *log_file, *from, *ssh_user, *ssh_key;
 	int output; /* enum session_output */
 	bool accept_new_host_keys, force, install, dry_run, wait, verbose, skip_verify;
 	struct cli_optional yes; /* its values count as rejoin */

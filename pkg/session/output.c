@@ -238,6 +238,15 @@ void output_follow(struct output *t, struct run *run, const struct err *no_log)
 
 #define MAX_LOG (64 << 20)
 
+void output_note(const struct output *t, const char *text)
+{
+	log_line(t->log, NULL, "%s", text);
+	if (t->display)
+		term_event(t->display, &(struct term_event){ .kind = "note", .text = text });
+	else
+		term_printf(stderr, "%s\n", text);
+}
+
 void output_save_reports(const struct output *t, struct run *run)
 {
 	auto_free char *path = NULL, *text = NULL;
@@ -256,8 +265,7 @@ void output_save_reports(const struct output *t, struct run *run)
 	file_keep_newest(t->dir, "bundle-[0-9]*.tar", LOG_KEPT);
 	text = buf_text(written ? "saved diagnostics to %s" : "cannot save diagnostics: %s",
 			written ? path : why.msg);
-	log_line(t->log, NULL, "%s", text);
-	term_event(t->display, &(struct term_event){ .kind = "note", .text = text });
+	output_note(t, text);
 }
 
 #define AFTER_APPLY "  hactl kubeconfig    give kubectl access to the cluster\n" \
@@ -344,6 +352,7 @@ void output_end(struct output *t, const struct run *run, int rc, const struct er
 		int64_t since_ms)
 {
 	bool json = session_is_json(t->opts), quiet = t->session->quiet;
+	bool has_result = rc < 0 || !quiet || (json && t->session->has_result);
 
 	if (run->lock_lost)
 		term_event(t->display,
@@ -352,12 +361,12 @@ void output_end(struct output *t, const struct run *run, int rc, const struct er
 				   .node = run->lock_lost,
 				   .text = "lost the lock on this node before the run ended; "
 					   "another run may have changed the cluster" });
-	if (!t->display || (rc < 0 && quiet && json)) {
+	if (!t->display || (has_result && quiet && json)) {
 		term_free(t->display);
 		t->display = open_display(t, run, quiet && !json);
 	}
 	log_result(t->log, rc, err, since_ms);
-	if (rc < 0 || !quiet)
+	if (has_result)
 		show_result(t, run, rc, err, since_ms);
 	term_free(t->display);
 	if (log_path(t->log) && !json &&

@@ -22,6 +22,8 @@ int output_open_log(struct output *t, const struct inventory *inv, struct err *w
 void output_follow(struct output *t, struct run *run, const struct err *no_log);
 /* Saves the diagnostics collected after kubeadm failed, together with the log of this run. */
 void output_save_reports(const struct output *t, struct run *run);
+/* Prints and logs a note after the run, even if there was no display. */
+void output_note(const struct output *t, const char *text);
 /* Prints the result, even if there was no display. Closes it and the log. */
 void output_end(struct output *t, const struct run *run, int rc, const struct err *err,
 		int64_t since_ms);

@@ -17,6 +17,7 @@
 #include "proof/proof.h"
 #include "run/limits.h"
 #include "run/lock.h"
+#include "session/identity.h"
 #include "session/log.h"
 #include "session/output.h"
 #include "session/stop.h"
@@ -229,16 +230,17 @@ static void release_hosts(struct hosts *h)
 	inventory_release(&h->inv);
 }
 
-static int prepare_hosts(struct hosts *h, struct run *guest, const struct session *s,
+static int prepare_hosts(struct hosts *h, struct run *guest, const struct output *out,
 			 struct err *err)
 {
 	struct run_options opt = guest->opt;
 
-	if (s->not_hosted)
+	if (out->session->not_hosted)
 		return inventory_need_machines(guest->inv, err);
 	opt.file_is_optional = true;
 	opt.install = false;
 	if (inventory_load_hosts(guest->inv, &h->inv, err) < 0 ||
+	    session_take_login(out->opts, &h->inv, false, err) < 0 ||
 	    ask_take_environment(&h->inv, err) < 0 ||
 	    run_init(&h->run, &h->inv, &opt, session_ask_control_plane, NULL, err) < 0)
 		return -1;
@@ -251,13 +253,12 @@ static int prepare_hosts(struct hosts *h, struct run *guest, const struct sessio
 	return 0;
 }
 
-static int run_nodes(struct output *out, const struct inventory *inv, struct run *run,
-		     struct err *err)
+static int run_nodes(struct output *out, const struct inventory *inv, struct connect *connect,
+		     struct run *run, struct err *err)
 {
 	const struct session_opts *o = out->opts;
 	const struct session *s = out->session;
 	auto_free char *who = lock_owner(s->command);
-	auto_connect struct connect connect = { 0 };
 	const struct run_options opt = {
 		.replaces_files = o->force,
 		.file_is_optional = !s->needs_kubeadm_file,
@@ -270,7 +271,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 		.reconnects = s->changes,
 		.connect = connect_node,
 		.hostname = connect_hostname,
-		.ctx = &connect,
+		.ctx = connect,
 		.confirm_reset = confirm_reset,
 		.yes_ctx = (void *)o,
 	};
@@ -279,13 +280,15 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	int rc;
 
 	if ((o->from && !kit) || check_options(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
-	    check_yes(o, s, err) < 0 || (s->accept && s->accept(s->data, inv, err) < 0))
+	    check_yes(o, s, err) < 0)
 		return -1;
-	connect_init(&connect, o->accept_new_host_keys, !session_is_json(o));
+	session_find_name(s, inv, &opt);
+	if (s->accept && s->accept(s->data, inv, err) < 0)
+		return -1;
 	rc = prepare(out, inv, &opt, run, err);
 	run->kit = kit;
 	if (rc == 0 && inv->hosted.config)
-		rc = prepare_hosts(&hosts, run, s, err);
+		rc = prepare_hosts(&hosts, run, out, err);
 	if (rc == 0)
 		rc = run_start(run, s->recipe, err);
 	if (rc < 0 && !s->quiet)
@@ -296,6 +299,21 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct run
 	run_unlock(run);
 	run->opt.who = NULL; /* a local variable */
 	run->kit = NULL;
+	return rc;
+}
+
+static int run_connected(struct output *out, const struct inventory *inv, struct run *run,
+			 struct err *err)
+{
+	auto_connect struct connect connect = { 0 };
+	auto_strs struct strs notes = STRS_INIT;
+
+	connect_init(&connect, out->opts->accept_new_host_keys, !session_is_json(out->opts));
+	int rc = run_nodes(out, inv, &connect, run, err);
+
+	connect_list_changes(&connect, &notes);
+	for (size_t i = 0; i < notes.n; i++)
+		output_note(out, notes.v[i]);
 	return rc;
 }
 
@@ -341,10 +359,10 @@ int session(const struct session_opts *o, const struct session *s, struct err *e
 		rc = inventory_load(o->config ? o->config : "hactl.yaml", &inv, err);
 	/* before this, there is nothing to finish */
 	stop_begin(o->timeout_ms ? start + o->timeout_ms : 0, s->hasty);
-	if (rc == 0)
+	if (rc == 0 && (rc = session_take_login(o, &inv, s->inventory, err)) == 0)
 		rc = ask_take_environment(&inv, err);
 	if (rc == 0 && (rc = connect_start(err)) == 0)
-		rc = run_nodes(&out, &inv, &run, err);
+		rc = run_connected(&out, &inv, &run, err);
 	if (rc == 0 && (run.would_change || run.unapplied))
 		err->kind = ERR_CHANGE;
 	output_end(&out, &run, rc, err, start);

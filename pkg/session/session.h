@@ -19,6 +19,8 @@ struct session {
 	enum run_part (*part)(const void *data, const struct inv_node *n);
 	/* Checks the command line against the inventory. May be NULL. */
 	int (*accept)(const void *data, const struct inventory *inv, struct err *err);
+	bool destroys;          /* accept asks for the cluster's name */
+	const char *typed_name; /* of --yes-destroy; may be NULL */
 	run_recipe *recipe;
 	/* Replaces the display of the run. May be NULL. */
 	void (*hear)(void *data, const struct run_event *e);
@@ -28,10 +30,11 @@ struct session {
 	bool needs_kubeadm_file; /* otherwise, one that cannot be read is only a warning */
 	bool completes;          /* the cluster is complete afterwards */
 	bool not_hosted;         /* it makes no sense for a hosted cluster */
-	bool removes; /* nodes leave, so the number of nodes in hactl.yaml says nothing */
-	bool quiet;   /* the recipe prints the result, as text or JSON; no closing line */
-	bool sums_up; /* though quiet, it ends with the first error of a node */
-	bool hasty;   /* the first Ctrl-C interrupts running steps, too */
+	bool removes;    /* nodes leave, so the number of nodes in hactl.yaml says nothing */
+	bool quiet;      /* the recipe prints the result, as text or JSON; no closing line */
+	bool has_result; /* though quiet, its JSON ends with the event result */
+	bool sums_up;    /* though quiet, it ends with the first error of a node */
+	bool hasty;      /* the first Ctrl-C interrupts running steps, too */
 };
 
 /* Runs a whole command: reads hactl.yaml, runs the recipe on its nodes and prints the result. */

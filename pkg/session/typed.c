@@ -50,6 +50,8 @@ char *session_carry_options(const struct session_opts *o, const char *command)
 		add_word(&text, "--install");
 	add_option(&text, "--from", strstr(command, " --from") ? NULL : o->from);
 	add_option(&text, "--config", strstr(command, " --config") ? NULL : o->config);
+	add_option(&text, "--ssh-user", strstr(command, " --ssh-user") ? NULL : o->ssh_user);
+	add_option(&text, "--ssh-key", strstr(command, " --ssh-key") ? NULL : o->ssh_key);
 	if (o->accept_new_host_keys && !strstr(command, " --accept-new"))
 		add_word(&text, "--accept-new-host-keys");
 	if (o->skip_verify && !strstr(command, " --no-verify"))

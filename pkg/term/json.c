@@ -97,6 +97,13 @@ static void set_time(json_t *o)
 	set(o, "time", text);
 }
 
+void term_print_event(FILE *out, const char *event, json_t *o)
+{
+	set(o, "event", event);
+	set_time(o);
+	term_print_json(out, o);
+}
+
 static void json_event(struct term *t, const struct term_event *e)
 {
 	json_t *o = json_object();

@@ -69,6 +69,8 @@ json_t *term_json_list(const struct strs *l);
 
 /* Prints o as one line of ASCII without control characters, and releases it. */
 void term_print_json(FILE *out, json_t *o);
+/* The same with the fields that every event has. */
+void term_print_event(FILE *out, const char *event, json_t *o);
 bool term_has_printed_json(void);
 /* Returns the value of error.kind. */
 const char *term_kind_name(enum err_kind kind);

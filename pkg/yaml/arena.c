@@ -28,6 +28,14 @@ void *arena_alloc(struct arena *a, size_t need)
 	return (char *)b->data + b->used - need;
 }
 
+bool arena_has(const struct arena *a, const void *object)
+{
+	for (const struct arena_block *b = a->blocks; b; b = b->next)
+		if ((uintptr_t)object - (uintptr_t)b->data < b->used)
+			return true;
+	return false;
+}
+
 void arena_release(struct arena *a)
 {
 	struct arena_block *next;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/safe.h"
+#include "yaml/overlay.h"
 
 /* How much is kept of a message that is too long to read, in bytes. */
 #define MESSAGE_HEAD 300
@@ -164,6 +165,7 @@ static struct place node_place(const struct yaml_stream *s, const struct yaml_no
 {
 	if (!n)
 		return text_place(s->name, s->text, s->len, text_bom(s->text, s->len));
+	s = yaml_source(s, n);
 	return (struct place){ s->name, s->text, s->len, n->start, n->line, n->column };
 }
 

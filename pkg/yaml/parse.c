@@ -373,6 +373,7 @@ void yaml_stream_free(struct yaml_stream *s)
 {
 	if (!s)
 		return;
+	yaml_stream_free(s->attached);
 	explicit_bzero(s->text, s->len);
 	arena_release(&s->nodes);
 	arena_release(&s->texts);

@@ -13,6 +13,7 @@ struct arena {
 /* Returns zeroed memory, valid until arena_release, which wipes it. Objects are aligned only if the
  * arena holds nothing but objects of their type. */
 void *arena_alloc(struct arena *a, size_t len);
+bool arena_has(const struct arena *a, const void *object);
 void arena_release(struct arena *a);
 
 struct yaml_doc {
@@ -29,6 +30,7 @@ struct yaml_stream {
 	struct yaml_doc *docs;
 	size_t ndocs;
 	struct arena nodes, texts;
+	struct yaml_stream *attached; /* the first of a list: yaml/overlay.h */
 };
 
 /* Appends the comments of a document that lies between two bytes, each with a line end. Reserves

@@ -13,7 +13,7 @@ is_valid() { hactl config validate --strict >said 2>&1 || die "$(cat said hactl.
 refused() { ! hactl config validate >said 2>&1 && grep -qF "$1" said || die "not '$1': $(cat said)"; }
 
 init
-[ "$(grep -o '^[a-z][A-Za-z]*' hactl.yaml | xargs)" = 'apiVersion kind endpoint podSubnet networkPlugin schedulable controlPlane' ] || die "$(cat hactl.yaml)"
+[ "$(grep -o '^[a-z][A-Za-z]*' hactl.yaml | xargs)" = 'apiVersion kind endpoint podSubnet networkPlugin schedulable controlPlane vip' ] || die "$(cat hactl.yaml)"
 gets renewCertificates=true/default etcd=true/default every=12h/default keep=6/default gracefulShutdown=1m/default reserve=auto/default \
 	localDNS=true/default policies=true/default signKubeletCertificates=true/default encryptSecrets=true/default profile=none/default
 is_valid
@@ -74,6 +74,7 @@ own=setting tasks certificates snapshots
 own=setting every 3600
 own=setting keep 9
 own=setting copy_timeout 60
+own=setting cluster keep=
 own=setting limit 20
 own=setting copy cp  "$@" a\ b
 own=setting reserve -

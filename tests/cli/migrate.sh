@@ -152,6 +152,21 @@ for pair in v1.14:v1beta1 v1.20.2:v1beta2 1.22:v1beta3 v1.30:v1beta3 v1.31.0:v1b
 	grep -q "^apiVersion: kubeadm.k8s.io/${pair#*:}" got || die "$pair: $(cat got)"
 done
 grep -q '^Kubernetes 1.99 is newer than this version of hactl supports; treating it as 1.37$' said || die "1.99: $(cat said)"
+# becomes API HAS ASKED WANTED
+becomes() {
+	printf 'apiVersion: kubeadm.k8s.io/%s\nkind: ClusterConfiguration\nkubernetesVersion: %s # ours\n' "$1" "$2" >release.yaml
+	hactl config migrate release.yaml --kubernetes-version "$3" >got 2>said
+	grep -qxF "kubernetesVersion: $4 # ours" got && ! grep -q 'convert with' said || die "$*: $(cat got said)"
+}
+becomes v1beta1 v1.13.4 1.34 stable-1.34
+grep -qx 'release.yaml:3:20: kubernetesVersion v1.13.4 becomes stable-1.34' said || die "$(cat said)"
+prints 6 sh -c "'$HACTL' config migrate release.yaml --kubernetes-version 1.34 --check -o json | jq .exitStatus"
+becomes v1beta3 stable 1.34.3 v1.34.3
+becomes v1beta2 v1.36.2 v1.22 v1.36.2
+becomes v1beta3 v1.34.1 v1.34 v1.34.1
+becomes v1beta3 '${RELEASE}' v1.34 '${RELEASE}'
+becomes v1beta4 v1.33.1 v1.34.3 v1.34.3
+prints 0 sh -c "'$HACTL' config migrate release.yaml --kubernetes-version 1.34 --check -o json | jq .exitStatus"
 fails 2 'hactl: --kubernetes-version: kubeadm v1.12 is too old; hactl needs v1.13 or newer' \
 	hactl config migrate --old-config old.yaml --kubernetes-version v1.12
 hactl config migrate --old-config old.yaml --to kubeadm.k8s.io/v1 >got 2>said

@@ -75,8 +75,8 @@ says 3 'cannot use ML-DSA keys' config validate --strict
 
 with
 cp hactl.yaml other.yaml
-says 0 '--config has several values' config validate -c other.yaml -c hactl.yaml
-says 3 'command line has a warning' config validate --strict -c other.yaml -c hactl.yaml
+says 2 '--config has several values' config validate -c other.yaml -c hactl.yaml
+says 3 'command line has a warning' config validate --strict --kubeadm other --kubeadm none
 says 2 '3600 means 3600 days' kubeconfig --valid 3600
 says 2 'use --yes-destroy NAME' reset -y
 says 2 '--cluster-label takes no value' status --cluster-label prod

@@ -111,7 +111,9 @@ static void options_may_stand_anywhere(void **state)
 	gives("tool group verb", "config=- force=0 name=- port=22 output=0 labels=[]:");
 	gives("tool group verb a -f b --port=1 c",
 	      "config=- force=1 name=- port=1 output=0 labels=[]: a b c");
-	gives("tool -c x group --config=y verb a", "config=y force=0 name=- port=22 output=0 labels=[]: a");
+	gives("tool -c y group --config=y verb a", "config=y force=0 name=- port=22 output=0 labels=[]: a");
+	gives("tool group --config=y verb a", "config=y force=0 name=- port=22 output=0 labels=[]: a");
+	refused("tool -c x group --config=y verb a", "--config has several values; name one file, and list shared ones in its field 'include'");
 	gives("tool group verb -fojson -p7", "config=- force=1 name=- port=7 output=1 labels=[]:");
 }
 

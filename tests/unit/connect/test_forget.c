@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -35,6 +36,7 @@ static void the_same_run_no_longer_knows_the_key(void **state)
 	const struct inv_node n = { .name = "m2", .address = "127.0.0.2", .ssh.known_hosts_file = file };
 	auto_connect struct connect c = { 0 };
 	auto_err struct err err = ERR_INIT;
+	auto_strs struct strs changes = STRS_INIT;
 	int fd = mkstemp(file);
 
 	(void)state;
@@ -46,7 +48,11 @@ static void the_same_run_no_longer_knows_the_key(void **state)
 	assert_int_equal(known_keys(&c, file, "127.0.0.2"), 0);
 	assert_int_equal(known_keys(&c, file, "127.0.0.1"), 1);
 	snprintf(backup, sizeof(backup), "%s.old", file);
-	unlink(backup);
+	assert_int_equal(access(backup, F_OK), -1);
+	assert_int_equal(connect_forget_key(&c, &n, &err), 0);
+	connect_list_changes(&c, &changes);
+	assert_int_equal(changes.n, 1);
+	assert_non_null(strstr(changes.v[0], ": removed an old host key; commit"));
 	unlink(file);
 }
 

@@ -134,6 +134,44 @@ static void an_interrupted_creation_loses_nothing(void **)
 	assert_units("certificates etcd snapshots", true);
 }
 
+static struct buf found_name;
+
+/* As for a file without a name, whose kubeadm file has one. */
+static int look_unnamed(struct run *r, struct err *err)
+{
+	struct inventory *inv = (struct inventory *)r->inv;
+
+	inv->name = "offered";
+	inv->is_unnamed = true;
+	int rc = look(r, err);
+
+	buf_clear(&found_name);
+	buf_puts(&found_name, inv->name);
+	return rc;
+}
+
+static void assert_named(const char *name)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	assert_int_equal(run_recipe_on(&s, look_unnamed, &told, &err), 0);
+	assert_string_equal(buf_str(&found_name), name);
+	buf_release(&found_name);
+}
+
+static void a_running_cluster_keeps_its_name(void **)
+{
+	assert_named("offered");
+	applies(ALL_OFF, true);
+	assert_named("t");
+	EACH_NODE
+		sim_file(n, PLANE_CHOICES_FILE, "", 0600);
+	assert_named("kubernetes");
+	create_as_earlier(TUNED);
+	assert_named("t");
+}
+
 static void an_older_file_turns_nothing_off(void **)
 {
 	applies(TUNED, true);
@@ -366,6 +404,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_new_cluster_gets_all),
 		TEST(an_interrupted_creation_loses_nothing),
+		TEST(a_running_cluster_keeps_its_name),
 		TEST(an_older_file_turns_nothing_off),
 		TEST(a_change_is_named_with_its_values),
 		TEST(an_off_lasts),

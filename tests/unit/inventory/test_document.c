@@ -39,6 +39,7 @@ static void the_schema_is_json_and_refuses_unknown_keys(void **state)
 				     "properties", "controlPlane", "items", &node, "ssh", "properties", "port",
 				     &port), 0);
 	assert_false(more);
+	node = json_array_get(json_object_get(node, "anyOf"), 1);
 	assert_non_null(json_object_get(json_object_get(node, "properties"), "address"));
 	assert_int_equal(json_unpack(port, "{s:i, s:i}", "minimum", &min, "maximum", &max), 0);
 	assert_int_equal(min, 1);

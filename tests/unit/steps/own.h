@@ -49,7 +49,7 @@ static inline void own_tell(const struct sim_node *n, struct buf *out)
 		pki_sha256(text, strlen(text), sum);
 		buf_printf(out, "own=file %s %s\n", puts->v[i], sum);
 	}
-	for (const char *const *name = (const char *const[]){ "tasks", "every", "keep", "copy_timeout", NULL }; *name; name++)
+	for (const char *const *name = (const char *const[]){ "tasks", "every", "keep", "copy_timeout", "cluster", NULL }; *name; name++)
 		own_tell_setting(maintenance, *name, out);
 	own_tell_setting(shutdown, "limit", out);
 	if (*own_text(n, "/etc/hactl/maintenance.copy"))
