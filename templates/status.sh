@@ -21,6 +21,8 @@ has_vip() {
 if has_vip; then
 	[ ! -e /run/hactl-vip.stays ] || say vip_restless yes # of an earlier hactl
 	say vrrp "$(timeout 3 journalctl -q -u keepalived -o cat -r 2>/dev/null | sed -n '/control_plane) Entering [A-Z]* STATE/{s/.*Entering \([A-Z]*\) STATE.*/\1/p;q;}')"
+elif [ -e /run/hactl-vip.state ] && timeout 3 journalctl -q -u keepalived -o cat -n 8 2>/dev/null | grep -q 'forcing new election'; then
+	say vip_contested yes # another node has taken it without hearing this one
 fi
 # A kubelet that crashes again and again runs for a moment each time.
 gap='

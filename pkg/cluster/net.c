@@ -19,6 +19,7 @@ struct attempt {
 	struct node *node;
 	const char *word; /* marks our packets; "" tests only the disk */
 	int window_ms;
+	bool only_vrrp;
 	bool started;
 	pthread_t thread;
 };
@@ -199,8 +200,10 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	char seconds[16];
 
-	list_own_ports(n, &ports);
-	list_targets(n, &targets);
+	if (!a->only_vrrp) {
+		list_own_ports(n, &ports);
+		list_targets(n, &targets);
+	}
 	list_peers(n, &peers);
 	snprintf(seconds, sizeof(seconds), "%d.%d", a->window_ms / 1000, a->window_ms % 1000 / 100);
 	const struct facts_addr *own = facts_addr(&n->facts, n->address);
@@ -216,7 +219,8 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 		{ "targets", target_list },
 		{ "peers", peer_list },
 		{ "word", a->word },
-		{ "etcd", net_tests_disk(n) && !n->net ? node_plane(n)->etcd_dir : "" },
+		{ "etcd",
+		  !a->only_vrrp && net_tests_disk(n) && !n->net ? node_plane(n)->etcd_dir : "" },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {
@@ -264,15 +268,21 @@ static void start(struct attempt *a)
 		work(a);
 }
 
-static void try_all(struct run *run, const char *word, int window_ms)
+static bool takes_part(const struct attempt *a)
+{
+	if (!node_is_seen(a->node))
+		return false;
+	return a->only_vrrp ? speaks_vrrp(a->node) : *a->word || net_tests_disk(a->node);
+}
+
+static void try_all(struct run *run, struct attempt how)
 {
 	struct attempt *all = MUST(calloc(run->n + 1, sizeof(*all)));
 
 	for (size_t i = 0; i < run->n; i++) {
-		all[i] = (struct attempt){ .node = &run->nodes[i],
-					   .word = word,
-					   .window_ms = window_ms };
-		if (node_is_seen(&run->nodes[i]) && (*word || net_tests_disk(&run->nodes[i])))
+		all[i] = how;
+		all[i].node = &run->nodes[i];
+		if (takes_part(&all[i]))
 			start(&all[i]);
 	}
 	for (size_t i = 0; i < run->n; i++)
@@ -283,7 +293,7 @@ static void try_all(struct run *run, const char *word, int window_ms)
 
 void net_try_disks(struct run *run)
 {
-	try_all(run, "", FIRST_MS);
+	try_all(run, (struct attempt){ .word = "", FIRST_MS });
 	for (struct node *n = run->nodes; n < run->nodes + run->n; n++)
 		if (n->net && !n->net->writes)
 			net_free(TAKE(n->net));
@@ -318,7 +328,16 @@ void net_try(struct run *run)
 
 	if (pki_random_text(word, 16, &err) < 0)
 		return;
-	try_all(run, word, FIRST_MS);
+	try_all(run, (struct attempt){ .word = word, FIRST_MS });
 	if (some_pair_failed(run) && !run_stopped(run))
-		try_all(run, word, SECOND_MS);
+		try_all(run, (struct attempt){ .word = word, SECOND_MS });
+}
+
+void net_try_vrrp(struct run *run, int window_ms)
+{
+	char word[17];
+	auto_err struct err err = ERR_INIT;
+
+	if (pki_random_text(word, 16, &err) == 0)
+		try_all(run, (struct attempt){ .word = word, window_ms, .only_vrrp = true });
 }

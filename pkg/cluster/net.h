@@ -36,6 +36,8 @@ struct net_test {
 void net_try(struct run *run);
 /* Tests only the disks, ahead of work that would slow them down. net_try() keeps the results. */
 void net_try_disks(struct run *run);
+/* Tests only VRRP, once. */
+void net_try_vrrp(struct run *run, int window_ms);
 void net_free(struct net_test *p); /* p may be NULL */
 
 /* Parses the output of the script. */
@@ -51,6 +53,8 @@ int net_lost_size(const struct node *from, const struct node *to);
 
 /* Reports problems and warnings from all results. */
 void net_judge(struct run *run);
+/* The same for net_try_vrrp(). Unless is_split, a node is blamed only if its own packets arrive. */
+void net_judge_vrrp(struct run *run, bool is_split);
 /* Reports only the problems that net_try_disks() has found. */
 void net_judge_disks(struct run *run);
 

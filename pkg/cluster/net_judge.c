@@ -188,13 +188,14 @@ static void judge_forwarding(const struct node *n)
 
 /* ---- VRRP ---- */
 
-static void judge_protocol(struct run *run)
+static void judge_protocol(struct run *run, bool is_certain)
 {
 	for (size_t i = 0; i < run->n; i++) {
 		auto_strs struct strs from = STRS_INIT;
 
 		for (size_t j = 0; j < run->n; j++)
-			if (net_vrrp(&run->nodes[j], &run->nodes[i]) == NET_SILENT)
+			if (net_vrrp(&run->nodes[j], &run->nodes[i]) == NET_SILENT &&
+			    (is_certain || net_vrrp(&run->nodes[i], &run->nodes[j]) == NET_OPEN))
 				strs_add(&from, run->nodes[j].name);
 		auto_free char *list = strs_join(&from, ", ");
 
@@ -271,6 +272,12 @@ static void judge_router_id(struct run *run)
 		}
 }
 
+void net_judge_vrrp(struct run *run, bool is_split)
+{
+	judge_protocol(run, is_split);
+	judge_router_id(run);
+}
+
 /* ---- endpoint and disks ---- */
 
 static void judge_endpoint(struct run *run)
@@ -344,9 +351,7 @@ void net_judge(struct run *run)
 		judge_forwarding(&run->nodes[i]);
 	}
 	judge_ports(run);
-	if (run_has_vip(run)) {
-		judge_protocol(run);
-		judge_router_id(run);
-	}
+	if (run_has_vip(run))
+		net_judge_vrrp(run, true);
 	judge_endpoint(run);
 }

@@ -16,19 +16,16 @@
 #define RECOVERED_MS 60000
 
 const struct cure *const repair_cures[] = {
-	&repair_containerd,    &repair_runtime,      &repair_balancers,
-	&repair_keepalived,    &repair_name,         &repair_resolver,
-	&repair_option,        &repair_checkpoint,   &repair_unit,
-	&repair_kubelet,       &repair_leases,       &repair_copies,
-	&repair_pods,          &repair_node,         &repair_files,
-	&repair_kubelet_files, &repair_manifests,    &repair_addresses,
-	&repair_proxy,         &repair_dns,          &repair_peer_url,
-	&repair_learners,      &repair_member,       &repair_difference,
-	&repair_taint,         &repair_swap,         &repair_kernel,
-	&repair_kubelet_login, &repair_certificates, &repair_space,
-	&repair_apply,         &repair_subnet,       &repair_firewall,
-	&repair_plugin,        &repair_services,     &repair_controllers,
-	&repair_scheduler,     &repair_rights,       NULL,
+	&repair_containerd,   &repair_runtime,   &repair_balancers, &repair_keepalived,
+	&repair_name,         &repair_resolver,  &repair_option,    &repair_checkpoint,
+	&repair_unit,         &repair_kubelet,   &repair_leases,    &repair_copies,
+	&repair_pods,         &repair_node,      &repair_files,     &repair_kubelet_files,
+	&repair_manifests,    &repair_addresses, &repair_proxy,     &repair_dns,
+	&repair_peer_url,     &repair_learners,  &repair_member,    &repair_difference,
+	&repair_taint,        &repair_swap,      &repair_kernel,    &repair_kubelet_login,
+	&repair_certificates, &repair_space,     &repair_apply,     &repair_subnet,
+	&repair_firewall,     &repair_plugin,    &repair_services,  &repair_controllers,
+	&repair_scheduler,    &repair_rights,    &repair_left,      NULL,
 };
 
 int repair_call(struct node *n, struct repair_call call, struct err *err)

@@ -178,7 +178,7 @@ static bool can_replace_files(const struct status *st, const struct status_node 
 
 const struct cure repair_files = {
 	.text = "replace that",
-	.problems = "file-damaged",
+	.problems = "@(file-damaged|certificate-misnamed)",
 	.needs = NEEDS_SETTLED,
 	.can = can_replace_files,
 	.guard = guard_files,

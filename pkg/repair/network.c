@@ -16,6 +16,28 @@ const struct cure repair_subnet = {
 	.stops = true,
 };
 
+static int move_file(struct node *n, struct err *err)
+{
+	return repair_call(n, (struct repair_call){ .how = "discard", n->status->own.left_cni },
+			   err);
+}
+
+STEP(cure_left, .name = "plugin-file", .doing = "moving an earlier plugin's file aside",
+     .action = "move an earlier plugin's file aside",
+     .done = "moved an earlier plugin's file aside", .apply = move_file);
+
+static const char *left_file_of(const struct status_node *n)
+{
+	return n->own.left_cni ?: "";
+}
+
+const struct cure repair_left = {
+	.text = "move that file aside",
+	.problems = "plugin-file-left",
+	.variant = left_file_of,
+	.each = cure_left,
+};
+
 static bool has_firewall(const struct status *st, const struct status_node *n)
 {
 	(void)st;
@@ -24,7 +46,7 @@ static bool has_firewall(const struct status *st, const struct status_node *n)
 
 const struct cure repair_firewall = {
 	.text = "restore hactl's rules in its firewall",
-	.problems = "@(" LINKS "|kubelet-unreachable|forwarding-dropped)",
+	.problems = "@(" LINKS "|kubelet-unreachable|forwarding-dropped|vrrp-blocked)",
 	.needs = NEEDS_SETTLED,
 	.can = has_firewall,
 	.each = machine_open_firewall,

@@ -64,7 +64,8 @@ extern const struct cure repair_containerd, repair_runtime, repair_balancers, re
 
 /* ---- network.c ---- */
 
-extern const struct cure repair_subnet, repair_firewall, repair_plugin, repair_services;
+extern const struct cure repair_subnet, repair_left, repair_firewall, repair_plugin,
+	repair_services;
 
 /* ---- files.c ---- */
 

@@ -46,6 +46,7 @@ static const struct cause_row rows[] = {
 	/* its files and its kubelet */
 	{ "ca-expired", .breaks = KUBELET, .command = "hactl certs renew --ca",
 	  .needs_no_api = true },
+	{ "certificate-misnamed", .breaks = ETCD },
 	{ "file-damaged", .breaks = KUBELET },
 	{ "kubelet-file-damaged", .breaks = KUBELET },
 	{ "kubelet-certificate-missing", .breaks = KUBELET },
@@ -77,6 +78,7 @@ static const struct cause_row rows[] = {
 	{ "etcd-member-not-started", .is = PART_MEMBERS },
 	{ "etcd-two-clusters", .is = PART_MEMBERS },
 	{ "etcd-alarm", .is = PART_MEMBERS },
+	{ "slow", .breaks = API, .may_pass = true },
 	{ "etcd-down", .is = PART_ETCD | PART_CLIENT, .breaks = ETCD, .may_pass = true },
 	{ "etcd-cut-off", .is = PART_ETCD, .breaks = API, .command = "hactl preflight",
 	  .needs_no_api = true, .may_pass = true },
@@ -95,6 +97,8 @@ static const struct cause_row rows[] = {
 	{ .code = "service-without-endpoints" },
 
 	/* the endpoint */
+	{ "vrrp-blocked", .breaks = PART_VIP },
+	{ "router-id-in-use", .breaks = PART_VIP },
 	{ "vip-check-stopped", .is = PART_VIP, .may_pass = true },
 	{ "vip-check-fails", .is = PART_VIP, .may_pass = true },
 	{ "vip-incomplete", .may_pass = true },
@@ -117,6 +121,7 @@ static const struct cause_row rows[] = {
 	  .command = "kubectl -n kube-system scale deployment coredns --replicas=2" },
 	{ "out-of-service", .is = PART_READY, .breaks = PART_READY },
 	{ "plugin-missing", .breaks = PART_READY | PART_START | NETWORK, .command = "hactl apply" },
+	{ "plugin-file-left", .breaks = PART_START | PART_PODS | NETWORK },
 	{ "pod-subnet-outdated", .breaks = PART_START | PART_PODS | NETWORK },
 	{ "node-pressure", .breaks = PART_START | PART_PODS },
 	{ "system-pods-refused", .breaks = PART_MADE, .may_pass = true },
@@ -150,7 +155,6 @@ static const struct cause_row rows[] = {
 	{ "apiservice-down", .may_pass = true },
 	{ "checks-incomplete", .is = PART_API | PART_CLIENT, .may_pass = true },
 	{ "likely-cause", .is = ALL | PART_CLIENT | PART_LOG },
-	{ "slow", .may_pass = true },
 
 	/* decisions for people */
 	{ "cordoned", .command = "kubectl uncordon NODE" },

@@ -128,6 +128,39 @@ static void check_leaf(struct status_node *n, const struct leaf *l)
 		lose_pki(n, l->ca);
 }
 
+/* As after a copy from another node. A program that works may have another way to be reached. */
+static void check_name(struct status_node *n, enum plane_part part, const char *option,
+		       const char *name, struct strs *wrong)
+{
+	const struct facts_cert *c = facts_cert(&n->node->facts, name);
+	const char *value = plane_option(&n->node->plane.pods[part], option) ?: "";
+	auto_free char *path = node_pki_path(n->node, name),
+		       *host = strchr(value, '/') ? address_of_url(value) : strs_copy(value);
+
+	if (c && (n->api.answer == STATUS_BAD || n->etcd_reply.answer == STATUS_BAD) &&
+	    address_same(host, n->node->address) && strs_has(&n->node->plane.certs, path) &&
+	    !pki_is_for(buf_str(&c->pem), c->pem.len, host))
+		strs_add(wrong, name);
+}
+
+static void check_names(struct status_node *n)
+{
+	auto_strs struct strs wrong = STRS_INIT;
+
+	check_name(n, PLANE_ETCD, "initial-advertise-peer-urls", "etcd/peer.crt", &wrong);
+	check_name(n, PLANE_ETCD, "advertise-client-urls", "etcd/server.crt", &wrong);
+	check_name(n, PLANE_API, "advertise-address", "apiserver.crt", &wrong);
+	auto_free char *names = strs_join(&wrong, ", ");
+
+	for (size_t i = 0; i < wrong.n; i++)
+		lose_pki(n, wrong.v[i]);
+	if (wrong.n)
+		PROBLEM(n->node, "certificate-misnamed",
+			"has certificates that are not valid for its address %s: %s\n"
+			"sign new ones for this node where you keep the CA's key",
+			n->node->address, names);
+}
+
 static const char *sum_of(const struct status_node *n, const char *name)
 {
 	const struct facts_file *file = facts_pki(&n->node->facts, name);
@@ -217,4 +250,6 @@ void status_judge_files(const struct status *st, struct status_node *n)
 		     "missing or damaged: %s\n"
 		     "restore that from a backup, and restart the kubelet",
 		     kubelets);
+	if (n->inv->control_plane)
+		check_names(n);
 }

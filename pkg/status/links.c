@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/pattern.h"
 #include "cluster/drops.h"
 #include "kube/policy.h"
 #include "status/causes.h"
@@ -345,18 +346,29 @@ static void judge_packets(const struct links *all, const struct node *n)
 			error ? (int)strcspn(error + 11, "\n") : 0, error ? error + 11 : "");
 }
 
+/* The node is up, and its kubelet reaches the API, so the route works. */
+static void report_kubelet(const struct node *n, const char *why)
+{
+	PROBLEM(n, "kubelet-unreachable",
+		"the API server cannot reach its kubelet, so logs and exec fail: %.400s\n"
+		"check that the control-plane nodes reach its port 10250, and the kubelet's "
+		"certificate",
+		strstr(why, "dial tcp") ?: why);
+	if (pattern_matches("*@(no route to host|i/o timeout|no answer|imed out)*", why, 0) ||
+	    (strstr(why, "connection refused") && facts_listener(&n->facts, PLANE_KUBELET_PORT)))
+		problem_set_fix(problem_last(n->run),
+				buf_text("allow TCP port 10250 from the control-plane nodes in the "
+					 "firewall of %s",
+					 n->name));
+}
+
 static int judge(const struct links *all, const struct node *n, struct err *err)
 {
 	const struct link *l = link_of(n);
 	const char *policy = has_lost(n) && is_excused(n) ? find_policy(n, true) : NULL;
 
 	if (l->kubelet.msg)
-		PROBLEM(n, "kubelet-unreachable",
-			"the API server cannot reach its kubelet, so logs and exec fail: %.400s\n"
-			"check that the control-plane nodes reach its port 10250, and the "
-			"kubelet's "
-			"certificate",
-			l->kubelet.msg);
+		report_kubelet(n, l->kubelet.msg);
 	if (l->ssh.msg)
 		return err_set(err, l->ssh.kind, "%s: %s", n->name, l->ssh.msg);
 	if (policy || has_said(n, "from", "nowhere"))

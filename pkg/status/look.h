@@ -41,6 +41,7 @@ void status_combine_external(struct status *st);
 void status_judge_external(struct status *st);
 void status_judge(struct status *st);
 void status_judge_vip(struct status *st);
+void status_try_vrrp(struct status *st); /* takes over a second, so only if there is a sign */
 void status_judge_risks(struct status *st);
 void status_judge_expiry(struct status *st);
 /* Adds a problem and returns true if a certificate that nothing renews is close to its end. */

@@ -163,6 +163,8 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		n->check_fails = true;
 	else if (!strcmp(key, "vip_rival"))
 		n->vip_rival = true;
+	else if (!strcmp(key, "vip_contested"))
+		n->vip_contested = true;
 	for (int i = 0; i < 4; i++)
 		if (!strcmp(key, hosts[i]))
 			set_text(&n->hosts[i], value);

@@ -28,6 +28,7 @@ void status_own_release(struct status_own *o)
 	strs_release(&o->lines);
 	strs_release(&o->lost);
 	free(o->old_address);
+	free(o->left_cni);
 }
 
 const char *status_own_find(const struct status_own *o, const char *words)

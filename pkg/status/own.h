@@ -14,6 +14,7 @@ struct status_own {
 	struct strs lines;      /* "KEY VALUE" */
 	struct strs lost;       /* paths of files that it needs, and that are missing or damaged */
 	char *old_address;      /* that its files have, and the machine does not; or NULL */
+	char *left_cni;         /* the path of an earlier plugin's configuration; or NULL */
 	char option[80];        /* that its kubelet refuses, without dashes; or "" */
 	const char *checkpoint; /* the name of a file that its kubelet refuses; or NULL */
 	bool is_empty;   /* its etcd has started a new cluster, without Kubernetes' objects */

@@ -60,9 +60,10 @@ struct status_node {
 	bool api_no_delay;        /* its API server shuts down without a delay */
 	bool check_fails;         /* keepalived's check has not found it healthy lately */
 	bool keepalived_hangs;    /* and that is because the check does not start */
-	bool vip_rival;    /* took the VIP from it while it served, because it did not hear VRRP */
-	bool vip_stays;    /* although another node is faster, because the load would follow it */
-	bool vip_unwanted; /* it gives way, but no other node takes the VIP */
+	bool vip_rival;     /* took the VIP from it while it served, because it did not hear VRRP */
+	bool vip_contested; /* the same, by keepalived's own election */
+	bool vip_stays;     /* although another node is faster, because the load would follow it */
+	bool vip_unwanted;  /* it gives way, but no other node takes the VIP */
 	bool check_restarted; /* by systemd, within the last hour */
 	char *check_blind;    /* a word of templates/vip for what the check lacks; may be NULL */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */

@@ -358,31 +358,13 @@ static void check_subnets(const struct status_work *w)
 	}
 }
 
-/* The runtime uses only the first file, by name. */
-static void check_first_file(const struct status_work *w, const struct status_node *n)
-{
-	auto_free char *all = strs_copy(status_is_up(n) ? n->node->facts.cni : "");
-	const char *first = NULL;
-	int count = 0;
-
-	for (char *rest = all, *name; (name = strsep(&rest, " ")) && *name; count++)
-		first = first && strcmp(first, name) < 0 ? first : name;
-	if (count > 1 && pattern_matches(FACTS_RUNTIMES_CNI, first, 0) &&
-	    kube_has_daemon(w->daemons, kube_is_plugin))
-		PROBLEM(n->node, "plugin-hidden",
-			"its new pods get the runtime's own network instead of the plugin's, "
-			"because of /etc/cni/net.d/%.200s\n"
-			"move that file away, and restart the pods that have started since",
-			first);
-}
-
 int status_check_addons(struct status_work *w, struct err *err)
 {
 	const struct status *st = w->st;
 
 	check_subnets(w);
 	for (size_t i = 0; i < st->n; i++)
-		check_first_file(w, &st->nodes[i]);
+		status_check_cni_files(w, &st->nodes[i]);
 	if (w->daemons && (check_proxy(w, err) < 0 || check_plugin(w, err) < 0))
 		return -1;
 	if (json_object_size(st->dns_pods) || kubeadm_disables(st->run->documents, "dns"))

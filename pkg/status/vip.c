@@ -1,7 +1,10 @@
 /* Finds out whether exactly one node holds the VIP. */
 #include <string.h>
 
+#include "cluster/net.h"
 #include "status/look.h"
+
+#define LISTEN_MS 1500
 
 /* Returns the names of the nodes that have the VIP. The caller frees it. */
 static char *holder_names(const struct status *st)
@@ -118,6 +121,31 @@ static void judge_second_vip(struct status *st)
 				"run 'systemctl restart keepalived' on the node",
 				has, lacks);
 	}
+}
+
+static bool doubts_vrrp(const struct status *st)
+{
+	bool is_contested = false, is_wanted = false;
+
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
+		is_contested |= n->vip_rival || n->vip_contested;
+		is_wanted |= n->keepalived_active && n->api.answer == STATUS_OK;
+	}
+	return run_has_vip(st->run) &&
+	       (is_contested || st->holders > 1 || (!st->holders && is_wanted));
+}
+
+/* A node that hears no other takes the VIP, and all looks well until the VIP must move. */
+void status_try_vrrp(struct status *st)
+{
+	struct run *r = st->run;
+
+	if (!doubts_vrrp(st) || clock_ms() + LISTEN_MS > st->deadline_ms)
+		return;
+	net_try_vrrp(r, LISTEN_MS);
+	net_judge_vrrp(r, st->holders > 1);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		net_free(TAKE(n->net));
 }
 
 void status_judge_vip(struct status *st)

@@ -26,6 +26,7 @@ status_check status_check_policies;                                             
 status_check status_check_proxies;                                                /* proxy.c */
 status_check status_check_scheduler, status_check_controllers;                    /* managers.c */
 
+void status_check_cni_files(const struct status_work *w, struct status_node *n);
 /* Checks the ServiceAccount of kube-proxy, the DNS or the network plugin. */
 int status_check_rights(struct status_work *w, const json_t *workload, struct err *err) MUST_CHECK;
 /* pods are all that the DaemonSet has. */

@@ -35,6 +35,8 @@ row member-removed etcd-member-damaged repair - 'etcdctl m1 member remove "$(mem
 row etcd-alarm etcd-full repair - raise_alarm
 row etcd-nospace etcd-full repair m3 "$(add_flag etcd --quota-backend-bytes=1048576)"   # etcd#11309
 row etcd-key-deleted file-damaged repair m2 "rm $K/pki/etcd/peer.key; pkill -KILL -x etcd"
+copy_certificates() { lab ssh m1 "tar -cC $K/pki/etcd peer.crt peer.key server.crt server.key" | lab ssh m3 "tar -xC $K/pki/etcd; pkill -KILL -x 'etcd|kube-apiserver'; $AGAIN"; }
+row etcd-certificates-copied certificate-misnamed repair - copy_certificates   # etcd#15949
 
 # ---- the control plane
 

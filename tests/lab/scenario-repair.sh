@@ -87,6 +87,20 @@ stage_spare() {
   must "    with runc, it restarts it" eval 'lab ssh w1 mv "$runc.away" "$runc" && repair && works'
 }
 
+# blocked NODE RULE WORDS: status and repair name the firewall, and leave it alone.
+blocked() {
+  holds "$1 has the rule $2" lab ssh "$1" "iptables -I INPUT $2 && systemctl restart kubelet"
+  holds "    status finds that" within "$PATIENCE" eval "hactl status \"\${C[@]}\" | tee /dev/stderr | grep '$1: .*$3'; [ \${PIPESTATUS[0]}\${PIPESTATUS[2]} = 70 ]"
+  holds "    other things work" note_working
+  refuses 7 "    repair names it" "$3" 'nothing was changed' -- repair
+  holds "    and has broken nothing" still_works
+  must "    without the rule, the cluster works" eval "lab ssh $1 'iptables -D INPUT $2' && works"
+}
+stage_firewall() {
+  blocked w1 '-p tcp --dport 10250 -j REJECT --reject-with icmp-host-prohibited' 'allow TCP port 10250'   # kubeadm#1520
+  blocked "$([ "$(holder)" = m3 ] && echo m2 || echo m3)" '-p 112 -j DROP' 'allow IP protocol 112'   # keepalived#821
+}
+
 stage_two() {
   holds "two faults at once" eval 'cause kubelet-certificate-lost && cause member-reverted && within $PATIENCE finds etcd-member-damaged'
   fingerprint >"$W/before"
@@ -219,5 +233,5 @@ stage_local() {
   ROWS=$WITH_PROXIES stage_rows
 }
 
-choose_stages 'create rows spare two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
+choose_stages 'create rows spare firewall two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
 run_stages

@@ -250,6 +250,30 @@ static void a_learner_is_not_down(void **state)
 	assert_string_equal(json_find_text(find("m3", "api-server-down"), "cause.code"), "etcd-learner");
 }
 
+static void tell_copied(const struct sim_node *n, struct buf *out)
+{
+	static char options[200];
+	auto_free char *name = buf_text("IP:127.0.1.1%d", n == m3 ? 1 : n->number);
+	struct cert peer = cert_make(&(struct cert_spec){ .cn = "peer", .san = name, .by = &sim.etcd_ca, .to_s = 365 * 86400 });
+
+	tell_health(n, out);
+	snprintf(options, sizeof(options), "%s, --peer-cert-file=%s/etcd/peer.crt", sim.etcd_options, sim_layout.pki);
+	sim.etcd_options = options;
+	sim_tell_cert("etcd/peer.crt", &peer, out);
+	cert_release(&peer);
+}
+
+static void a_certificate_of_another_node_explains_its_member(void **)
+{
+	sim.tells = tell_copied;
+	assert_status(look, ERR_NONE);
+	end_etcd(m3, "");
+	assert_status(look, ERR_UNHEALTHY);
+	sim.tells = tell_health;
+	assert_causes(1);
+	assert_command(find("m3", "certificate-misnamed"), "hactl,repair,m3");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -266,6 +290,7 @@ int main(void)
 		cmocka_unit_test_setup(no_restore_is_advised_while_a_node_can_bring_the_quorum_back, heal),
 		cmocka_unit_test_setup(the_only_member_needs_a_snapshot, heal),
 		cmocka_unit_test_setup(a_learner_is_not_down, heal),
+		cmocka_unit_test_setup(a_certificate_of_another_node_explains_its_member, heal),
 	};
 
 	return cmocka_run_group_tests(tests, start_cluster, stop_cluster);

@@ -54,6 +54,7 @@
 #define FLAPS(ended, code) "{'metadata':{'namespace':'kube-system','name':'p'},'spec':{'nodeName':'m2'},'status':{'conditions':[{'type':'Ready','status':'True'}]," \
 			   "'containerStatuses':[{'name':'c','restartCount':5,'state':{'running':{'startedAt':'^'}}," \
 			   "'lastState':{'terminated':{'exitCode':" #code ",'startedAt':'" ended "','finishedAt':'" ended "'}}}]}}"
+#define HEARS(n) "net_heard=127.0.1.1" #n "\n"
 #define CUT_OFF(line) { "10.244.2.2 lost\ndns lost\n", "10.244.1.2 lost\n10.244.3.2 lost\n" line, "10.244.2.2 lost\n" }
 
 static const struct row {
@@ -64,6 +65,7 @@ static const struct row {
 	const char *packets[SIM_NODES], *facts, *admission, *spec; /* the last three are of m2 */
 	bool is_unready, declines; /* the second: networkPlugin.policies is false */
 	bool is_off, is_late;      /* m2; the second leaves its etcd no time to answer */
+	const char *heard[SIM_NODES]; /* by the test of VRRP */
 	const char *log;           /* of m2's kubelet */
 } rows[] = {
 	{ .name = "healthy", .found = "", .answers = { WITH_DNS } },
@@ -113,6 +115,9 @@ static const struct row {
 	{ "the runtime's CNI file", "m2 plugin-hidden", "10-containerd-net", .facts = "cni=10-flannel.conflist 10-containerd-net.conflist \n",
 	  .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
 	{ "the same behind the plugin's", "", .facts = "cni=87-podman.conflist 10-flannel.conflist \n", .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
+	{ "an earlier plugin's file", "m2 plugin-file-left", "10-calico.conflist, whose", .facts = "cni=10-calico.conflist 10-plug-in.conflist \n",
+	  .answers = { { "/daemonsets?", LIST(PLUGIN) }, { "Pending", WAITS("") }, { "/events?", LIST(SANDBOX(5)) } } },
+	{ "one that does no harm", "m2 plugin-file-left risk", .facts = "cni=00-own.conf 10-plugin.conflist \n", .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
 	{ "pressure", "m2 node-pressure", "/var has used 95%", .spec = "'taints':[{'key':'node.kubernetes.io/disk-pressure'}]" },
 	{ "an earlier subnet", "m2 pod-subnet-outdated", "10.244.3.1", .spec = "'podCIDRs':['10.244.1.0/24']",
 	  .facts = "addr=cni0 10.244.3.1/24\ncni=10-flannel.conflist \n", .answers = { { "/daemonsets?", LIST(PLUGIN) } } },
@@ -181,6 +186,11 @@ static const struct row {
 	{ "a node-critical agent", "m2 system-pod-fails risk",
 	  .answers = { { "/daemonsets?", LIST(SET("kube-system", "x", "'priorityClassName':'system-node-critical'")) }, { "app%3Dx", CRASHES } } },
 	{ "an unfiltered bridge", "m2 bridge-unfiltered", .facts = "status_bridge_off=used\n" },
+	{ "a holder that hears no VRRP", "m1 vrrp-blocked", "from m2, m3", .facts = "status_vip_contested=yes\n", .heard = { "", HEARS(1) HEARS(3), HEARS(1) HEARS(2) } },
+	{ "one that has tested too late", "", .facts = "status_vip_contested=yes\n", .heard = { "", HEARS(3), HEARS(2) } },
+	{ "no test without a sign", "", .heard = { "", HEARS(1) HEARS(3), HEARS(1) HEARS(2) } },
+	{ "a kubelet behind a firewall", "m2 kubelet-unreachable", "allow TCP port 10250",
+	  .answers = { { "/m2/proxy/", "{'code':403,'message':'dial tcp 127.0.1.12:10250: connect: no route to host'}" } } },
 	{ "a kubelet out of reach", "m2 kubelet-unreachable", .answers = { { "/m2/proxy/", SIM_FORBIDDEN } } },
 
 	{ "a policy under Flannel", " policies-unenforced", "shop/db", .answers = { { "/daemonsets?", LIST(FLANNEL) }, POLICY("") } },
@@ -313,6 +323,9 @@ static void judge_row(void **state)
 		auto_free char *said = buf_text("from dns\n%s", row->packets[i] ?: "");
 
 		remote_fake_answer(sim.nodes[i].fake, "echo from nowhere", 0, said, "");
+		auto_free char *heard = buf_text("%snet_end=1\n", row->heard[i] ?: "");
+
+		remote_fake_answer(sim.nodes[i].fake, "echo probe_end=1", 0, heard, "");
 		remote_fake_answer(sim.nodes[i].fake, "df -Pi", 0, "the file system /var has used 95% of its space\n", "");
 	}
 	auto_free char *report = buf_text("== kubelet\n%s\n", row->log ?: "");
