@@ -11,6 +11,7 @@
 #include "cluster/vip.h"
 #include "cmd.h"
 #include "config_addresses.h"
+#include "config_release.h"
 #include "config_supplies.h"
 #include "defaults/defaults.h"
 #include "kubeadm/releases.h"
@@ -166,37 +167,16 @@ static int render_proxy(struct render_request *w, const struct node *n, struct e
 		    err);
 }
 
-/* Returns the release of the nodes' kubeadm, or NULL if it is open. A label such as stable-1.34
- * is enough, because the files differ only between minor releases. Borrowed. */
-static const char *kubeadm_version(const struct render_request *w, const struct run *run)
-{
-	const char *version = w->opts->kubeadm_version ?: run_given_version(run);
-	const char *minor;
-
-	if (!version || (strncmp(version, "stable", 6) && strncmp(version, "latest", 6)))
-		return version;
-	minor = strstr(version, "-1.");
-	return minor ? minor + 1 : NULL;
-}
-
-/* Returns the release that --install prefers. The caller frees it. */
-static char *default_version(const struct inventory *inv)
-{
-	return buf_text("v1.%d.0",
-			releases_newest_for_plugin(inv->plugin.name, inv->plugin.version));
-}
-
 static int render_kubeadm(struct render_request *w, const struct run *run, struct node *n,
 			  struct err *err)
 {
-	auto_free char *usual = default_version(run->inv);
-	const char *version = kubeadm_version(w, run) ?: usual;
+	auto_free char *version = config_choose_version(run, w->opts->kubeadm_version);
 	bool first = n->inv == &run->inv->nodes[0];
 	auto_wipe struct buf text = BUF_INIT;
 
 	if (!(w->parts & KUBEADM))
 		return 0;
-	if (!n->facts.kubeadm_text || w->opts->kubeadm_version) {
+	if (config_lacks_kubeadm(n) || w->opts->kubeadm_version) {
 		if (releases_check(version, err) < 0) {
 			err->kind = w->opts->kubeadm_version ? ERR_USAGE : err->kind;
 			return -1;
@@ -310,20 +290,6 @@ static int render_defaults(struct render_request *w, const struct run *run, stru
 	return emit(w, run->nodes, "defaults.txt", &text, err);
 }
 
-static void note_version(const struct render_request *w, const struct run *run)
-{
-	const char *version = kubeadm_version(w, run);
-	auto_free char *newer = releases_warning(version), *usual = default_version(run->inv);
-
-	if (newer)
-		fprintf(stderr, "hactl: note: %s\n", newer);
-	if (!version)
-		fprintf(stderr,
-			"hactl: note: the files are for kubeadm %s; for another one, use "
-			"--kubeadm-version or --from-nodes\n",
-			usual);
-}
-
 static int render_nodes(struct render_request *w, struct run *run, struct err *err)
 {
 	for (size_t i = 0; i < run->n; i++) {
@@ -359,6 +325,10 @@ static int render(struct run *run, struct err *err)
 	if (w->opts->from_nodes && (node_connect_all(run, err) < 0 || node_facts_all(run, err) < 0))
 		return -1;
 	run_flush(run);
+	if (w->opts->from_nodes && w->parts & KUBEADM && !w->opts->kubeadm_version)
+		config_note_bare_nodes(run, w->node);
+	if (w->opts->from_nodes && w->parts & (KUBEADM | KEEPALIVED))
+		config_note_blind_nodes(run, w->node);
 	if (resolve(w, run, err) < 0)
 		return -1;
 	if (w->parts == DEFAULTS)
@@ -368,7 +338,7 @@ static int render(struct run *run, struct err *err)
 		return -1;
 	config_fill_addresses(run);
 	if (w->parts & KUBEADM && !w->opts->from_nodes)
-		note_version(w, run);
+		config_note_version(run, w->opts->kubeadm_version);
 	if (w->parts & KEEPALIVED && !w->opts->from_nodes && !w->opts->out &&
 	    !run->inv->vip.interface && run_has_vip(run))
 		fprintf(stderr, "hactl: note: " VIP_NO_INTERFACE
