@@ -151,6 +151,19 @@ static void warn_of_etcd(struct validation *v, const char *name, const struct bu
 		findings_add(&v->findings, name, why, false);
 }
 
+/* The same for a setting whose places differ. */
+static void warn_of_places(struct validation *v, const char *name, const struct buf *text)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_kubeadm struct kubeadm_config *c = kubeadm_load(name, buf_str(text), text->len,
+							     &ignored);
+	auto_strs struct strs found = STRS_INIT;
+
+	steps_judge_places(c, &found);
+	for (size_t i = 0; i < found.n; i++)
+		findings_add(&v->findings, name, found.v[i], false);
+}
+
 /* inv is the hactl.yaml that names it, or NULL. Returns 1 if it is valid. */
 static int check_kubeadm_file(struct validation *v, const char *name, const struct buf *text,
 			      const struct inventory *inv, char **why_not, struct err *err)
@@ -263,8 +276,10 @@ static int check_alone(struct validation *v, const char *path, const struct buf 
 		return 0;
 	}
 	is_valid = check_kubeadm_file(v, shown_name(path), text, NULL, &why_not, err);
-	if (is_valid > 0)
+	if (is_valid > 0) {
 		warn_of_etcd(v, shown_name(path), text);
+		warn_of_places(v, shown_name(path), text);
+	}
 	if (is_valid >= 0)
 		findings_add_file(&v->findings, shown_name(path), is_valid,
 				  why_not ? NULL : v->release, why_not);

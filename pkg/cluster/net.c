@@ -53,7 +53,7 @@ size_t net_ports(const struct node *from, const struct node *to, int ports[NET_P
 		ports[n++] = p->peer_port;
 	}
 	if (from->inv->control_plane)
-		ports[n++] = PLANE_KUBELET_PORT;
+		ports[n++] = run_plane(from->run)->kubelet_port;
 	/* the VIP leads to this port on its holder */
 	if (to->inv->control_plane && run_has_haproxy(from->run) &&
 	    from->run->inv->endpoint_port != p->api_port)

@@ -139,7 +139,7 @@ static void judge_ports(struct run *run)
 {
 	const struct plane *plane = run_plane(run);
 	const int ports[NET_PORTS] = { plane->api_port, plane->etcd.port, plane->peer_port,
-				       PLANE_KUBELET_PORT, run->inv->endpoint_port };
+				       plane->kubelet_port, run->inv->endpoint_port };
 	size_t n = NET_PORTS - (run->inv->endpoint_port == run_plane(run)->api_port);
 
 	for (size_t i = 0; i < run->n; i++)

@@ -294,12 +294,25 @@ const struct yaml_node *args_find(const struct yaml_node *args, const char *name
 	return NULL;
 }
 
+const struct yaml_node *args_find_last(const struct yaml_node *args, const char *name)
+{
+	const struct yaml_node *last = NULL;
+
+	if (args && args->type == YAML_MAP)
+		return yaml_get(args, name);
+	for (const struct yaml_node *n = args ? args->child : NULL; n; n = n->next) {
+		const struct yaml_node *is = yaml_get(n, "name");
+
+		if (is && is->value && !strcmp(is->value, name))
+			last = yaml_get(n, "value");
+	}
+	return last;
+}
+
 const char *args_value(const struct yaml_node *args, const char *name)
 {
-	const struct yaml_node *n = args_find(args, name);
+	const struct yaml_node *n = args_find_last(args, name);
 
-	if (n && n->type == YAML_MAP)
-		n = yaml_get(n, "value");
 	return n ? n->value : NULL;
 }
 

@@ -16,7 +16,8 @@ void args_to_list(struct yaml_edit *e, const struct yaml_stream *s, const struct
 /* Finds an argument in a map, or in a list of names and values. Returns the map's value or the
  * list's item, or NULL. */
 const struct yaml_node *args_find(const struct yaml_node *args, const char *name);
-/* Returns its value, or NULL. */
+/* Return its value, or NULL. Of several with a name, the last one counts. */
+const struct yaml_node *args_find_last(const struct yaml_node *args, const char *name);
 const char *args_value(const struct yaml_node *args, const char *name);
 
 /* Returns true if a component reads this value as false. */

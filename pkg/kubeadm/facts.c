@@ -6,7 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/address.h"
+#include "kubeadm/args.h"
 #include "kubeadm/given.h"
+#include "kubeadm/places.h"
 #include "kubeadm/releases.h"
 
 /* Returns a string, or NULL if it is missing or empty. */
@@ -17,11 +20,45 @@ static const char *text(const struct yaml_node *root, const char *path)
 	return yaml_is_null(n) || n->type != YAML_SCALAR || !*n->value ? NULL : n->value;
 }
 
-static bool is_false(const struct yaml_node *root, const char *path)
+static const char *value_of(const struct kubeadm_config *c, enum kubeadm_setting s)
 {
-	const char *value = text(root, path);
+	return kubeadm_in_effect(c, s).text;
+}
 
-	return value && !strcmp(value, "false");
+static bool is_off(const struct kubeadm_config *c, enum kubeadm_setting s)
+{
+	const struct kubeadm_place p = kubeadm_in_effect(c, s);
+	bool is_on = true;
+
+	return p.is_option ? args_is_off(p.text) : p.at && yaml_bool(p.at, &is_on) == 0 && !is_on;
+}
+
+static int port_of(const struct kubeadm_config *c, enum kubeadm_setting s, int usual)
+{
+	const struct kubeadm_place p = kubeadm_in_effect(c, s);
+	long port = p.is_option ? strtol(p.text, NULL, 10) : 0;
+
+	if (!p.is_option && yaml_int(p.at, &port) < 0)
+		return usual;
+	return port > 0 && port <= 65535 ? (int)port : usual;
+}
+
+/* kubeadm lets the controller manager hand out subnets only if the field is set. */
+static const char *find_pod_subnet(const struct kubeadm_config *c)
+{
+	bool is_used = kubeadm_read_field(c, KUBEADM_POD_SUBNET).at ||
+		       (value_of(c, KUBEADM_ALLOCATES) && !is_off(c, KUBEADM_ALLOCATES));
+
+	return is_used ? value_of(c, KUBEADM_POD_SUBNET) : NULL;
+}
+
+/* Returns NULL for a list, and for 0.0.0.0. */
+static const char *find_node_address(const struct kubeadm_config *c)
+{
+	const char *ip = value_of(c, KUBEADM_NODE_ADDRESS) ?: "";
+	bool is_one = address_same(ip, ip) && strcmp(ip, "0.0.0.0") != 0 && !address_same(ip, "::");
+
+	return kubeadm_read_field(c, KUBEADM_API_ADDRESS).text ?: is_one ? ip : NULL;
 }
 
 static const struct yaml_node *root_of(const struct kubeadm_config *c, enum kubeadm_kind kind)
@@ -29,18 +66,6 @@ static const struct yaml_node *root_of(const struct kubeadm_config *c, enum kube
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, kind) : NULL;
 
 	return d ? d->root : NULL;
-}
-
-const struct yaml_node *kubeadm_kubelet_root(const struct kubeadm_config *c)
-{
-	for (size_t i = 0; c && i < yaml_count(c->stream); i++) {
-		const struct yaml_node *root = yaml_root(c->stream, i);
-		const char *kind = text(root, "kind");
-
-		if (kind && !strcmp(kind, "KubeletConfiguration"))
-			return root;
-	}
-	return NULL;
 }
 
 static long long longer(long long most, const char *duration)
@@ -104,19 +129,11 @@ void kubeadm_ignored(const struct kubeadm_config *c, const struct strs *given, s
 
 void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 {
-	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT),
-			       *kubelet = kubeadm_kubelet_root(c);
-	const struct yaml_node *port = init ? yaml_find(init, "localAPIEndpoint.bindPort") : NULL;
-	const char *services = text(cluster, "networking.serviceSubnet"),
-		   *domain = text(cluster, "networking.dnsDomain");
+	const struct yaml_node *cluster = root_of(c, CLUSTER), *init = root_of(c, INIT);
 	const char *patches = text(init, "patches.directory");
-	const char *dir = text(cluster, "certificatesDir"),
-		   *etcd_dir = text(cluster, "etcd.local.dataDir");
+	const char *dir = text(cluster, "certificatesDir");
 	const char *images = text(cluster, "imageRepository");
-	long bind_port = 0;
 
-	if (yaml_int(port, &bind_port) < 0 || bind_port == 0)
-		bind_port = 6443;
 	*out = (struct kubeadm_facts){
 		.certificates_dir = dir ? dir : "/etc/kubernetes/pki",
 		.control_plane_endpoint = text(cluster, "controlPlaneEndpoint"),
@@ -124,28 +141,33 @@ void kubeadm_facts(const struct kubeadm_config *c, struct kubeadm_facts *out)
 		/* the default until 1.24 */
 		.image_repository = images && strcmp(images, "k8s.gcr.io") ? images : "",
 		.key_algorithm = text(cluster, "encryptionAlgorithm"),
-		.etcd_dir = etcd_dir ? etcd_dir : "/var/lib/etcd",
+		.etcd_dir = kubeadm_read_field(c, KUBEADM_ETCD_DIR).text ?: "/var/lib/etcd",
+		.etcd_data = value_of(c, KUBEADM_ETCD_DIR) ?: "/var/lib/etcd",
+		.etcd_clients = value_of(c, KUBEADM_ETCD_CLIENTS),
+		.etcd_gateway = value_of(c, KUBEADM_ETCD_GATEWAY),
+		.etcd_peers = value_of(c, KUBEADM_ETCD_PEERS),
 		.etcd_tag = text(cluster, "etcd.local.imageTag"),
 		.external_etcd = cluster && !yaml_is_null(yaml_find(cluster, "etcd.external")),
-		.pod_subnet = text(cluster, "networking.podSubnet"),
-		.service_subnet = services ? services : "10.96.0.0/12",
-		.dns_domain = domain ? domain : "cluster.local",
-		.bind_port = (int)bind_port,
-		.cri_socket = text(init, "nodeRegistration.criSocket"),
-		.join_socket = text(root_of(c, JOIN), "nodeRegistration.criSocket"),
+		.pod_subnet = find_pod_subnet(c),
+		.service_subnet = value_of(c, KUBEADM_SERVICE_SUBNET) ?: "10.96.0.0/12",
+		.dns_domain = value_of(c, KUBEADM_DNS_DOMAIN) ?: "cluster.local",
+		.bind_port = port_of(c, KUBEADM_API_PORT, 6443),
+		.kubelet_port = port_of(c, KUBEADM_KUBELET_PORT, 10250),
+		.cri_socket = value_of(c, KUBEADM_CRI_SOCKET),
+		.join_socket = value_of(c, KUBEADM_JOIN_SOCKET),
 		.patience_ms = patience_ms(c),
-		.resolv_conf = text(kubelet, "resolvConf"),
+		.resolv_conf = value_of(c, KUBEADM_RESOLV_CONF),
 		.patches_dir = patches ? patches : text(root_of(c, JOIN), "patches.directory"),
-		.cgroup_driver = text(kubelet, "cgroupDriver"),
-		.swap = is_false(kubelet, "failSwapOn"),
-		.cgroup_v1 = is_false(kubelet, "failCgroupV1"),
+		.cgroup_driver = value_of(c, KUBEADM_CGROUP_DRIVER),
+		.swap = is_off(c, KUBEADM_FAILS_WITH_SWAP),
+		.cgroup_v1 = is_off(c, KUBEADM_FAILS_WITH_CGROUP_V1),
 	};
 	if (!out->join_socket)
 		out->join_socket = out->cri_socket;
 	if (out->external_etcd) {
-		out->etcd_ca_file = text(cluster, "etcd.external.caFile");
-		out->etcd_cert_file = text(cluster, "etcd.external.certFile");
-		out->etcd_key_file = text(cluster, "etcd.external.keyFile");
+		out->etcd_ca_file = value_of(c, KUBEADM_ETCD_CA);
+		out->etcd_cert_file = value_of(c, KUBEADM_ETCD_CERT);
+		out->etcd_key_file = value_of(c, KUBEADM_ETCD_KEY);
 	}
 }
 
@@ -159,10 +181,10 @@ struct kubeadm_given kubeadm_read_given(const struct kubeadm_config *c)
 		.cluster_name = text(cluster, "clusterName"),
 		.endpoint = text(cluster, "controlPlaneEndpoint"),
 		.version = text(cluster, "kubernetesVersion"),
-		.pod_subnet = text(cluster, "networking.podSubnet"),
-		.service_subnet = text(cluster, "networking.serviceSubnet"),
-		.node_name = text(init, "nodeRegistration.name"),
-		.node_address = text(init, "localAPIEndpoint.advertiseAddress"),
+		.pod_subnet = kubeadm_read_any(c, KUBEADM_POD_SUBNET).text,
+		.service_subnet = kubeadm_read_any(c, KUBEADM_SERVICE_SUBNET).text,
+		.node_name = value_of(c, KUBEADM_NODE_NAME),
+		.node_address = find_node_address(c),
 		.certificate_period = text(cluster, "certificateValidityPeriod"),
 		.has_no_taints = taints && !taints->value && !taints->child,
 	};
@@ -192,13 +214,10 @@ char *kubeadm_image_settings(const struct kubeadm_config *c)
 
 void kubeadm_list_etcd(const struct kubeadm_config *c, struct strs *urls)
 {
-	const struct yaml_node *cluster = root_of(c, CLUSTER),
-			       *list = cluster ? yaml_find(cluster, "etcd.external.endpoints") :
-						 NULL;
+	const struct kubeadm_place servers = kubeadm_in_effect(c, KUBEADM_ETCD_SERVERS);
 
-	for (const struct yaml_node *url = list ? list->child : NULL; url; url = url->next)
-		if (url->value)
-			strs_add(urls, url->value);
+	if (yaml_find(root_of(c, CLUSTER), "etcd.external"))
+		kubeadm_list_items(&servers, urls);
 }
 
 json_t *kubeadm_read_kubelet(const struct kubeadm_config *c)

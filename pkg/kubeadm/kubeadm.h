@@ -38,7 +38,8 @@ static inline void auto_kubeadm_(struct kubeadm_config **c)
 }
 #define auto_kubeadm AUTO(auto_kubeadm_)
 
-/* Settings that other parts of hactl need. kubeadm's defaults apply where the file has none. */
+/* Settings that other parts of hactl need, as they are in effect: see places.h. kubeadm's
+ * defaults apply where the file has none. */
 struct kubeadm_facts {
 	const char *certificates_dir;       /* "/etc/kubernetes/pki" */
 	const char *control_plane_endpoint; /* NULL if not set */
@@ -46,12 +47,15 @@ struct kubeadm_facts {
 	const char *image_repository;       /* "" for kubeadm's default */
 	const char *key_algorithm;          /* encryptionAlgorithm; NULL if not set */
 	bool external_etcd;
-	const char *etcd_dir; /* "/var/lib/etcd" */
+	const char *etcd_dir;  /* "/var/lib/etcd" */
+	const char *etcd_data; /* in its container: that, or a directory below it */
+	const char *etcd_clients, *etcd_gateway, *etcd_peers; /* URLs; NULL for kubeadm's */
 	const char *etcd_tag; /* of its image; NULL for kubeadm's default */
 	const char *etcd_ca_file, *etcd_cert_file, *etcd_key_file; /* of external etcd, or NULL */
 	const char *pod_subnet, *service_subnet; /* the former is NULL if not set */
 	const char *dns_domain;                  /* "cluster.local" */
 	int bind_port;                           /* default: 6443 */
+	int kubelet_port;                        /* default: 10250 */
 	const char *cri_socket, *join_socket;    /* of the first node and the others, or NULL */
 	int patience_ms;           /* kubeadm's control-plane timeout; default: 4 min */
 	const char *resolv_conf;   /* of the kubelets, or NULL */

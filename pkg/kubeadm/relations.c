@@ -118,28 +118,14 @@ static void check_etcd(const struct kubeadm_config *c, const struct yaml_node *r
 	check_http_endpoints(c, yaml_get(external, "httpEndpoints"));
 }
 
-/* Of several arguments with a name, kubeadm reads the last. */
-static const char *last_value(const struct yaml_node *args, const char *name)
-{
-	const char *value = args_value(args, name);
-
-	for (const struct yaml_node *n = args ? args->child : NULL; n; n = n->next) {
-		const struct yaml_node *is = find(n, "name", YAML_SCALAR),
-				       *has = find(n, "value", YAML_SCALAR);
-
-		value = is && has && !strcmp(is->value, name) ? has->value : value;
-	}
-	return value;
-}
-
 /* The controller manager gives each node a part of the subnet. */
 static void check_node_mask(const struct kubeadm_config *c, const struct yaml_node *root,
 			    const struct yaml_node *at, const struct kubeadm_subnet *s)
 {
 	const struct yaml_node *args = yaml_find(root, "controllerManager.extraArgs");
 	const char *name = s->bits == 32 ? "node-cidr-mask-size-ipv4" : "node-cidr-mask-size-ipv6",
-		   *allocates = last_value(args, "allocate-node-cidrs"),
-		   *given = last_value(args, name);
+		   *allocates = args_value(args, "allocate-node-cidrs"),
+		   *given = args_value(args, name);
 	char *end = NULL;
 	long mask = given && *given ? strtol(given, &end, 10) : s->bits == 32 ? 24 : 64;
 

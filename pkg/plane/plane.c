@@ -40,8 +40,8 @@ void plane_from_kubeadm(const struct kubeadm_facts *k, struct plane *out)
 		.external_etcd = k->external_etcd,
 		.api_port = k->bind_port,
 		.peer_port = 2380,
+		.kubelet_port = k->kubelet_port,
 		.etcd = { strs_copy("127.0.0.1"), 2379 },
-		.etcd_gateway = { strs_copy("127.0.0.1"), 2379 },
 		.pki_dir = plane_clean_path(k->certificates_dir),
 		.etcd_dir = plane_clean_path(k->etcd_dir),
 		.encryption_config = strs_copy(""),
@@ -50,6 +50,7 @@ void plane_from_kubeadm(const struct kubeadm_facts *k, struct plane *out)
 		.service_subnet = strs_copy(k->service_subnet),
 		.pod_subnet = strs_copy(k->pod_subnet ? k->pod_subnet : ""),
 	};
+	plane_set_etcd_ports(out, k->etcd_clients, k->etcd_gateway, k->etcd_peers);
 	out->etcd_pki_dir = buf_text("%s/etcd", out->pki_dir);
 	plane_list_shared(out,
 			  (const char *[]){ k->etcd_ca_file, k->etcd_cert_file, k->etcd_key_file });

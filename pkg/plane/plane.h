@@ -8,7 +8,6 @@
 #include "kubeadm/kubeadm.h"
 #include "plane/pod.h"
 
-#define PLANE_KUBELET_PORT 10250
 /* hactl's files for the API server are in the PKI directory, which that mounts read-only. */
 #define PLANE_SECRETS_FILE "hactl-secrets.yaml"
 #define PLANE_AUDIT_FILE "hactl-audit.yaml"
@@ -33,6 +32,7 @@ struct plane {
 	bool runs; /* it is from manifests */
 	bool external_etcd;
 	int api_port, peer_port;
+	int kubelet_port;                     /* always from the kubeadm file */
 	struct plane_port etcd, etcd_gateway; /* gRPC, and the same calls as JSON */
 	char *pki_dir, *etcd_pki_dir;
 	char *etcd_dir;             /* "" if etcd's data is not in a directory of the node */

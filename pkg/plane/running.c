@@ -127,6 +127,17 @@ static struct plane_port choose_port(const char *urls, const struct plane_port *
 	return best;
 }
 
+void plane_set_etcd_ports(struct plane *p, const char *clients, const char *gateway,
+			  const char *peers)
+{
+	const struct plane_port usual = p->etcd;
+
+	p->peer_port = peers ? port_of(peers, p->peer_port) : p->peer_port;
+	p->etcd = choose_port(clients, &usual);
+	p->etcd_gateway = choose_port(gateway, &p->etcd);
+	free(usual.host);
+}
+
 /* Without etcd's manifest, an API server that is set up as kubeadm does it for its own etcd has
  * only lost that manifest, unless something else says that etcd is external. */
 static bool uses_external_etcd(const struct plane_pod *api)
@@ -171,6 +182,7 @@ static void derive(struct plane *p, const struct plane *base)
 	find_pki(p, base);
 	find_etcd(p, base);
 	p->api_port = number_or(plane_option(api, "secure-port"), base->api_port);
+	p->kubelet_port = base->kubelet_port;
 	p->encryption_config = copy_or(keys, "");
 	p->api_cert = name_of(p, PLANE_API, "tls-cert-file", base->api_cert);
 	p->etcd_cert = name_of(p, PLANE_ETCD, "cert-file", base->etcd_cert);

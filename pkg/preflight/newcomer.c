@@ -28,8 +28,9 @@ bool preflight_ignores(const struct run *run, const char *check)
 static void check_ports(struct node *n)
 {
 	const struct plane *p = run_plane(n->run);
-	const int ports[] = { PLANE_KUBELET_PORT, p->api_port, 10257, 10259,
-			      p->etcd.port,       p->peer_port };
+	const int ports[] = {
+		p->kubelet_port, p->api_port, 10257, 10259, p->etcd.port, p->peer_port
+	};
 	size_t count = n->inv->control_plane ? 6 : 1;
 	char name[32];
 

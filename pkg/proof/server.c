@@ -142,7 +142,8 @@ static bool is_running(const struct proof_ask *a, const struct kube_node *k)
 {
 	if (a->subject->node->run != a->proof->run)
 		return inventory_node(a->proof->run->inv, k->name);
-	return cluster_reaches(a->subject->node, k->internal_ip, PLANE_KUBELET_PORT);
+	return cluster_reaches(a->subject->node, k->internal_ip,
+			       run_plane(a->proof->run)->kubelet_port);
 }
 
 /* A node that was deleted or turned off meanwhile, as by an autoscaler, has not failed by the

@@ -290,7 +290,9 @@ static int extend_option(struct completion *c, const struct completion_node *n, 
 			 const char *first, const char *more)
 {
 	static const char args[] = "nodeRegistration.kubeletExtraArgs";
-	const char *has = args_value(given(c->config, n->kind, args), name), *start = has ?: first;
+	const struct yaml_node *arg = args_find(given(c->config, n->kind, args), name),
+			       *value = arg && !arg->key ? yaml_get(arg, "value") : arg;
+	const char *has = value ? value->value : NULL, *start = has ?: first;
 	auto_free char *all = buf_text("%s%s%s", start, *start ? "," : "", more ?: "");
 
 	if (!more || !*more)

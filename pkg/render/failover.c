@@ -18,34 +18,22 @@ int render_lease_s(int node_timeout_s)
 	return MIN(node_timeout_s * 3 / 4, USUAL_LEASE_S);
 }
 
-static const struct yaml_node *find_kubelet(const struct kubeadm_config *c)
-{
-	for (size_t i = 0; c && i < yaml_count(c->stream); i++) {
-		const struct yaml_node *root = yaml_root(c->stream, i),
-				       *kind = yaml_find(root, "kind");
-
-		if (kind && kind->value && !strcmp(kind->value, "KubeletConfiguration"))
-			return root;
-	}
-	return NULL;
-}
-
 bool render_has_kubelet(const struct kubeadm_config *c)
 {
-	return find_kubelet(c);
+	return kubeadm_kubelet_root(c);
 }
 
 /* Returns 0 if the file has none, which is also how the kubelet reads a 0. */
 static long own_lease_s(const struct kubeadm_config *c)
 {
-	const struct yaml_node *n = yaml_find(find_kubelet(c), LEASE);
+	const struct yaml_node *n = yaml_find(kubeadm_kubelet_root(c), LEASE);
 
 	return n && n->value ? strtol(n->value, NULL, 10) : 0;
 }
 
 static int set_lease(struct completion *c, int seconds)
 {
-	const struct yaml_node *root = find_kubelet(c->config);
+	const struct yaml_node *root = kubeadm_kubelet_root(c->config);
 	auto_free char *value = buf_text("%d", seconds),
 		       *document = buf_text("apiVersion: kubelet.config.k8s.io/v1beta1\n"
 					    "kind: KubeletConfiguration\n" LEASE ": %d\n",
@@ -94,11 +82,8 @@ int completion_fail_over(struct completion *c, const struct render_failover *f)
 static const char *own_option(const struct kubeadm_config *c, const char *list, const char *name)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : NULL;
-	const struct yaml_node *n = d ? args_find(yaml_find(d->root, list), name) : NULL;
 
-	if (n && !n->key)
-		n = yaml_get(n, "value");
-	return n ? n->value : NULL;
+	return d ? args_value(yaml_find(d->root, list), name) : NULL;
 }
 
 double render_own_grace_s(const struct kubeadm_config *c)

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "kubeadm/places.h"
 #include "render/completion.h"
 #include "yaml/json.h"
 
@@ -107,10 +108,15 @@ static int expand_aliases(struct completion *c)
 static int complete(struct completion *c, const struct render_init *in,
 		    const struct completion_node *n)
 {
+	/* kubeadm derives the API's certificate and the address of DNS from the field alone */
+	auto_free char *option = strs_copy(
+		kubeadm_in_effect(c->config, KUBEADM_SERVICE_SUBNET).text ?: "");
+	const char *services = in->service_subnet ?: *option ? option : NULL;
+
 	if (expand_aliases(c) < 0 || completion_node(c, n) < 0 ||
 	    completion_default(c, CLUSTER, "clusterName", in->cluster_name) < 0 ||
 	    completion_default(c, CLUSTER, "networking.podSubnet", in->pod_subnet) < 0 ||
-	    completion_default(c, CLUSTER, "networking.serviceSubnet", in->service_subnet) < 0 ||
+	    completion_default(c, CLUSTER, "networking.serviceSubnet", services) < 0 ||
 	    (in->is_imagined ?
 		     completion_set(c, CLUSTER, "kubernetesVersion", in->kubernetes_version) :
 		     set_version(c, in->kubernetes_version)) < 0 ||

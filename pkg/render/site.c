@@ -10,8 +10,9 @@
 #include "base/address.h"
 #include "base/strs.h"
 #include "kubeadm/args.h"
-#include "kubeadm/config.h"
+#include "kubeadm/places.h"
 #include "plane/options.h"
+#include "render/agree.h"
 #include "render/completion.h"
 #include "render/subnets.h"
 
@@ -207,7 +208,6 @@ static int check_component(const struct look *l, const char *component, const ch
 			   const struct yaml_node *value)
 {
 	bool server = !strcmp(component, "apiServer");
-	struct kubeadm_facts f;
 
 	if (check_fitness(l, component, name, value) < 0)
 		return -1;
@@ -220,12 +220,21 @@ static int check_component(const struct look *l, const char *component, const ch
 			l->config->stream, value, l->err,
 			"with this 'bind-address', no API server answers on the VIP %s; remove it",
 			l->site->vips[0]);
-	kubeadm_facts(l->config, &f);
-	if (server && !strcmp(name, "secure-port") && atoi(value->value) != f.bind_port)
-		return yaml_error(l->config->stream, value, l->err,
-				  "kubeadm does not see this port; set localAPIEndpoint.bindPort "
-				  "in an InitConfiguration instead");
 	return 0;
+}
+
+static int check_port(const struct look *l)
+{
+	const struct kubeadm_place port = kubeadm_in_effect(l->config, KUBEADM_API_PORT);
+	long known = 0;
+
+	if (yaml_int(kubeadm_read_field(l->config, KUBEADM_API_PORT).at, &known) < 0 || !known)
+		known = 6443;
+	if (!port.is_option || strtol(port.text, NULL, 10) == known)
+		return 0;
+	return yaml_error(l->config->stream, port.at, l->err,
+			  "kubeadm does not see this port; set localAPIEndpoint.bindPort in an "
+			  "InitConfiguration instead");
 }
 
 /* Returns true if a label's domain is this one, or below it. */
@@ -376,12 +385,6 @@ static void check_first(const struct look *l)
 		.address = l->site->n && address_same(m->address, m->address) ? m->address : NULL,
 	};
 
-	keep_error(l,
-		   completion_check(l->config, CLUSTER, "networking.podSubnet", l->site->pod_subnet,
-				    "podSubnet in hactl.yaml", same_name, l->err));
-	keep_error(l, completion_check(l->config, CLUSTER, "networking.serviceSubnet",
-				       l->site->service_subnet, "serviceSubnet in hactl.yaml",
-				       same_name, l->err));
 	keep_error(l, completion_check_endpoint(l->config, CLUSTER, "controlPlaneEndpoint",
 						l->site->endpoint, l->site->outside, l->err));
 	if (!l->site->ncontrol_plane)
@@ -439,12 +442,14 @@ void site_list_unfit(const struct kubeadm_config *c, const struct site *site, st
 	if (!d || !d->root)
 		return;
 	check_components(&l, d->root);
+	keep_error(&l, check_port(&l));
 	keep_error(&l, check_etcd(&l, d->root));
 }
 
 static void check_new_cluster(const struct look *l)
 {
 	keep_error(l, check_addresses(l));
+	agree_check(l->config, l->site, l->errors);
 	check_first(l);
 	site_list_unfit(l->config, l->site, l->errors);
 	keep_error(l, subnets_check(l->config, l->site, l->err));
@@ -465,5 +470,5 @@ int site_check(const struct kubeadm_config *c, const struct site *site, struct e
 		return 0;
 	all = strs_join(&errors, "\n");
 	return err_set(err, ERR_CONFIG, "%s%s", all,
-		       errors.n == ERRORS_MAX ? "\ntoo many errors; there may be more" : "");
+		       errors.n >= ERRORS_MAX ? "\ntoo many errors; there may be more" : "");
 }

@@ -16,6 +16,7 @@ struct site {
 	const char *endpoint;                    /* host:port */
 	const char *outside;                     /* as in struct render_init */
 	const char *pod_subnet, *service_subnet; /* of hactl.yaml; may be NULL */
+	const char *plugin; /* its name, if it needs a subnet for each node; or NULL */
 };
 /* Refuses settings that cannot work on these machines: arguments that fit only one node, an API
  * server that does not listen on the VIP, subnets of pods or services that contain a machine,

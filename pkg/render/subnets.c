@@ -1,20 +1,17 @@
-/* Finds subnets that cannot work on these machines, and copies of another cluster's DNS
- * settings. */
+/* Finds subnets that cannot work on these machines. */
 #define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/address.h"
 #include "kubeadm/args.h"
-#include "kubeadm/given.h"
+#include "kubeadm/places.h"
 #include "kubeadm/values.h"
 #include "render/subnets.h"
 
 #define SUBNETS_MAX 8
-#define DEFAULT_DNS "10.96.0.10" /* in kubeadm's default serviceSubnet */
 
 struct look {
 	const struct kubeadm_config *config; /* or NULL */
@@ -25,19 +22,15 @@ struct look {
 struct subnet {
 	char *address;
 	int prefix;
-	const char *field;
+	const char *field;          /* as it is spelled where it stands */
 	const struct yaml_node *at; /* NULL if it is not in the kubeadm file */
+	bool is_for_pods;
 };
-
-static bool is_for_pods(const struct subnet *s)
-{
-	return !strcmp(s->field, "podSubnet");
-}
 
 static const char *whose(const struct look *l, const struct subnet *s)
 {
 	return s->at                                     ? "this" :
-	       is_for_pods(s) || l->site->service_subnet ? "the" :
+	       s->is_for_pods || l->site->service_subnet ? "the" :
 							   "kubeadm's default";
 }
 
@@ -87,23 +80,23 @@ static int check_subnet(const struct look *l, const struct subnet *s, const stru
 			return refuse_subnet(l, s, "the VIP %s is in %s %s %s/%d", site->vips[i],
 					     whose(l, s), s->field, s->address, s->prefix);
 	for (size_t i = 0; i < n; i++)
-		if (strcmp(others[i].field, s->field) && overlap(&others[i], s))
+		if (others[i].is_for_pods != s->is_for_pods && overlap(&others[i], s))
 			return refuse_subnet(l, s, "%s and %s overlap", others[i].field, s->field);
 	return 0;
 }
 
 /* Adds one subnet, or one of each IP family, separated by a comma. */
-static size_t add_subnets(const char *list, const char *field, const struct yaml_node *at,
-			  struct subnet *out, size_t n)
+static size_t add_subnets(const struct kubeadm_place *p, bool is_for_pods, struct subnet *out,
+			  size_t n)
 {
-	for (const char *one = list; one && *one && n < SUBNETS_MAX;
+	for (const char *one = p->text; one && *one && n < SUBNETS_MAX;
 	     one += strcspn(one, ","), one += *one == ',') {
 		size_t len = strcspn(one, ",/");
 		bool ends = one[len] == '/' && one[len + 1] &&
 			    strspn(one + len + 1, "0123456789") == strcspn(one + len + 1, ",");
 
-		out[n] = (struct subnet){ strndup(one, len), ends ? atoi(one + len + 1) : -1, field,
-					  at };
+		out[n] = (struct subnet){ strndup(one, len), ends ? atoi(one + len + 1) : -1,
+					  p->field, p->at, is_for_pods };
 		if (!out[n++].address)
 			abort();
 	}
@@ -119,156 +112,144 @@ static int check_family(const struct look *l, const struct subnet *services)
 	if (!address_same(own, own) || !strchr(own, ':') == !strchr(services->address, ':'))
 		return 0;
 	return refuse_subnet(l, services,
-			     "%s has the address %s, but the first subnet of %s serviceSubnet is "
+			     "%s has the address %s, but the first subnet of %s %s is "
 			     "%s/%d, and the API server needs the same IP family for both",
-			     l->site->nodes[0].name, own, whose(l, services), services->address,
-			     services->prefix);
+			     l->site->nodes[0].name, own, whose(l, services), services->field,
+			     services->address, services->prefix);
 }
 
-/* Returns the value of an argument of the controller manager, or NULL. */
-static const char *manager_argument(const struct yaml_node *root, const char *name)
+static bool allocates(const struct look *l)
 {
-	const struct yaml_node *n = root ? args_find(yaml_find(root, "controllerManager.extraArgs"),
-						     name) :
-					   NULL;
+	return !args_is_off(kubeadm_in_effect(l->config, KUBEADM_ALLOCATES).text ?: "");
+}
 
-	if (n && !n->key)
-		n = yaml_get(n, "value");
-	return n ? n->value : NULL;
+/* The controller manager does not start with an option for other IP families. */
+static int check_masks(const struct look *l, const char *pods)
+{
+	const struct kubeadm_place any = kubeadm_in_effect(l->config, KUBEADM_MASK),
+				   four = kubeadm_in_effect(l->config, KUBEADM_MASK_4),
+				   six = kubeadm_in_effect(l->config, KUBEADM_MASK_6);
+	bool is_dual = strchr(pods, ',');
+	const struct kubeadm_place *odd = is_dual ? &any : strchr(pods, ':') ? &four : &six;
+
+	if (odd->at)
+		return yaml_error(l->config->stream, odd->at, l->err,
+				  "the controller manager does not start with '%s' for the pods' "
+				  "subnet %.200s; use %s",
+				  odd->name, pods,
+				  is_dual ? "node-cidr-mask-size-ipv4 and -ipv6" :
+					    "node-cidr-mask-size");
+	if (any.at && (four.at || six.at))
+		return yaml_error(l->config->stream, any.at, l->err,
+				  "the controller manager does not start with both '%s' and '%s'; "
+				  "remove one",
+				  any.name, four.name ?: six.name);
+	return 0;
 }
 
 /* The controller manager gives each node a part of the pods' subnet. */
-static int check_room(const struct look *l, const struct yaml_node *root, const struct subnet *pods,
-		      bool dual)
+static int check_room(const struct look *l, const struct subnet *pods, bool dual)
 {
 	bool ipv6 = strchr(pods->address, ':');
-	const char *name = !dual ? "node-cidr-mask-size" :
-			   ipv6  ? "node-cidr-mask-size-ipv6" :
-				   "node-cidr-mask-size-ipv4";
-	const char *given = manager_argument(root, name),
-		   *allocates = manager_argument(root, "allocate-node-cidrs");
-	int prefix = given ? atoi(given) : ipv6 ? 64 : 24, bits = prefix - pods->prefix;
+	struct kubeadm_place mask = kubeadm_in_effect(l->config,
+						      ipv6 ? KUBEADM_MASK_6 : KUBEADM_MASK_4);
+
+	mask = mask.at || dual ? mask : kubeadm_in_effect(l->config, KUBEADM_MASK);
+	const char *name = mask.name     ?:
+				   !dual ? "node-cidr-mask-size" :
+			   ipv6          ? "node-cidr-mask-size-ipv6" :
+					   "node-cidr-mask-size-ipv4";
+	int prefix = mask.at ? atoi(mask.text) : ipv6 ? 64 : 24, bits = prefix - pods->prefix;
 	size_t room = bits < 0 ? 0 : bits > 16 ? SIZE_MAX : (size_t)1 << bits;
 	auto_free char *text = NULL;
 
-	if (room >= l->site->n || (allocates && args_is_off(allocates)))
+	if (room >= l->site->n)
 		return 0;
 	text = buf_text(
 		"each node gets a /%d of %s/%d, which is enough for %zu node%s, not for %zu; use a "
-		"larger podSubnet, or set %s in controllerManager.extraArgs, or "
+		"larger %s, or set %s in controllerManager.extraArgs, or "
 		"'allocate-node-cidrs: \"false\"' if your network add-on has its own ranges",
-		prefix, pods->address, pods->prefix, room, room == 1 ? "" : "s", l->site->n, name);
+		prefix, pods->address, pods->prefix, room, room == 1 ? "" : "s", l->site->n,
+		pods->field, name);
 	return l->config && pods->at ? yaml_error(l->config->stream, pods->at, l->err, "%s", text) :
 				       err_set(l->err, ERR_CONFIG, "%s", text);
 }
 
-/* kubeadm_validate() checks the same in a kubeadm file. */
+/* kubeadm_validate() checks the same in kubeadm's field. */
 static int check_size(const struct look *l, const struct subnet *services)
 {
 	int bits = strchr(services->address, ':') ? 128 : 32;
 	int least = bits - KUBEADM_SERVICE_BITS_MAX, most = bits - KUBEADM_HOST_BITS_MIN;
 
-	if (services->at || (services->prefix >= least && services->prefix <= most))
+	if (kubeadm_read_field(l->config, KUBEADM_SERVICE_SUBNET).at ||
+	    (services->prefix >= least && services->prefix <= most))
 		return 0;
+	if (services->at)
+		return yaml_error(l->config->stream, services->at, l->err,
+				  "kubeadm refuses a /%d for Services; use a /%d to /%d",
+				  services->prefix, least, most);
 	return err_set(l->err, ERR_CONFIG,
 		       "kubeadm refuses a /%d for Services; set serviceSubnet in hactl.yaml to a "
 		       "/%d to /%d",
 		       services->prefix, least, most);
 }
 
-static void read_facts(const struct look *l, struct kubeadm_facts *f)
+/* A copy counts only if neither file has another value. */
+static struct kubeadm_place find(const struct look *l, enum kubeadm_setting s, const char *field,
+				 const char *ours)
 {
-	kubeadm_facts(l->config, f);
-	if (l->site->service_subnet && !kubeadm_read_given(l->config).service_subnet)
-		f->service_subnet = l->site->service_subnet;
+	const struct kubeadm_place p = kubeadm_read_any(l->config, s);
+
+	if (p.at && !(p.is_copy && ours))
+		return p;
+	return (struct kubeadm_place){ .text = ours, .field = field };
 }
 
-static int check_subnets(const struct look *l)
+/* Without kubeadm's field, nodes get subnets only on request. */
+static bool gives_subnets(const struct look *l)
 {
-	const struct kubeadm_doc *d = l->config ? kubeadm_doc(l->config, CLUSTER) : NULL;
-	const struct yaml_node *root = d ? d->root : NULL;
-	const struct yaml_node *pods = root ? yaml_find(root, "networking.podSubnet") : NULL;
-	const struct yaml_node *services = root ? yaml_find(root, "networking.serviceSubnet") :
-						  NULL;
-	struct subnet subnets[SUBNETS_MAX];
-	struct kubeadm_facts f;
-	size_t n;
-	int rc = 0;
-
-	read_facts(l, &f);
-	if (!f.pod_subnet) {
-		f.pod_subnet = l->site->pod_subnet;
-		pods = NULL;
-	}
-	n = add_subnets(f.service_subnet, "serviceSubnet",
-			yaml_is_null(services) || !*services->value ? NULL : services, subnets, 0);
-	n = add_subnets(f.pod_subnet, "podSubnet", pods, subnets, n);
-	for (size_t i = 0; i < n && rc == 0; i++)
-		rc = check_subnet(l, &subnets[i], subnets, i);
-	for (size_t i = 0; i < n && rc == 0; i++)
-		if (is_for_pods(&subnets[i]))
-			rc = check_room(l, root, &subnets[i], strchr(f.pod_subnet, ','));
-		else
-			rc = check_size(l, &subnets[i]);
-	if (rc == 0 && n && l->site->n)
-		rc = check_family(l, &subnets[0]);
-	while (n)
-		free(subnets[--n].address);
-	return rc;
-}
-
-/* Returns true if one of these subnets has the address. */
-static bool has_address(const char *subnets, const char *address)
-{
-	struct subnet list[SUBNETS_MAX];
-	size_t n = add_subnets(subnets, "", NULL, list, 0);
-	bool found = false;
-
-	for (size_t i = 0; i < n; i++) {
-		found |= address_same_subnet(list[i].address, address, list[i].prefix);
-		free(list[i].address);
-	}
-	return found;
-}
-
-/* kubeadm fills these fields from the ClusterConfiguration. Copies from another cluster leave pods
- * without DNS. */
-static int check_dns(const struct look *l, const struct yaml_node *root)
-{
-	const struct yaml_node *kind = root ? yaml_get(root, "kind") : NULL, *domain, *servers;
 	struct kubeadm_facts f;
 
-	if (!kind || !kind->value || strcmp(kind->value, "KubeletConfiguration"))
+	kubeadm_facts(l->config, &f);
+	return (f.pod_subnet || l->site->pod_subnet) && allocates(l);
+}
+
+static int check_plugin(const struct look *l)
+{
+	if (!l->site->plugin || allocates(l))
 		return 0;
-	read_facts(l, &f);
-	domain = yaml_get(root, "clusterDomain");
-	servers = yaml_get(root, "clusterDNS");
-	if (!yaml_is_null(domain) && domain->value && *domain->value) {
-		size_t len = strlen(domain->value);
-
-		len -= domain->value[len - 1] == '.';
-		if (strlen(f.dns_domain) != len || strncasecmp(domain->value, f.dns_domain, len))
-			return yaml_error(l->config->stream, domain, l->err,
-					  "pods would look for services in '%.100s', but "
-					  "networking.dnsDomain is '%.100s'; remove clusterDomain",
-					  domain->value, f.dns_domain);
-	}
-	for (const struct yaml_node *n = servers ? servers->child : NULL; n; n = n->next)
-		if (n->value && !strcmp(n->value, DEFAULT_DNS) &&
-		    !has_address(f.service_subnet, DEFAULT_DNS))
-			return yaml_error(l->config->stream, n, l->err,
-					  "no DNS server gets the address %s, because "
-					  "serviceSubnet is %.100s; remove clusterDNS",
-					  n->value, f.service_subnet);
-	return 0;
+	return yaml_error(l->config->stream, kubeadm_in_effect(l->config, KUBEADM_ALLOCATES).at,
+			  l->err, "%s needs a subnet for each node; remove 'allocate-node-cidrs'",
+			  l->site->plugin);
 }
 
 int subnets_check(const struct kubeadm_config *c, const struct site *site, struct err *err)
 {
-	const struct look l = { c, site, err };
+	const struct look look = { c, site, err }, *l = &look;
+	struct kubeadm_facts f;
 
-	for (size_t i = 0; c && i < yaml_count(c->stream); i++)
-		if (check_dns(&l, yaml_root(c->stream, i)) < 0)
-			return -1;
-	return check_subnets(&l);
+	kubeadm_facts(c, &f);
+	const struct kubeadm_place pods = find(l, KUBEADM_POD_SUBNET, "podSubnet",
+					       site->pod_subnet),
+				   services = find(l, KUBEADM_SERVICE_SUBNET, "serviceSubnet",
+						   site->service_subnet ?: f.service_subnet);
+	struct subnet subnets[SUBNETS_MAX];
+	size_t n = add_subnets(&pods, true, subnets, add_subnets(&services, false, subnets, 0));
+	bool is_split = gives_subnets(l);
+	int rc = 0;
+
+	for (size_t i = 0; i < n && rc == 0; i++)
+		rc = check_subnet(l, &subnets[i], subnets, i);
+	for (size_t i = 0; i < n && rc == 0; i++)
+		if (!subnets[i].is_for_pods)
+			rc = check_size(l, &subnets[i]);
+		else if (is_split)
+			rc = check_room(l, &subnets[i], strchr(pods.text, ','));
+	if (rc == 0 && n && site->n)
+		rc = check_family(l, &subnets[0]);
+	if (rc == 0)
+		rc = is_split ? check_masks(l, pods.text) : check_plugin(l);
+	while (n)
+		free(subnets[--n].address);
+	return rc;
 }

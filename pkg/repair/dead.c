@@ -27,7 +27,8 @@ static int look_ssh(struct node *n, struct err *err)
 static int look_from(const struct node *witness, const struct node *n, const char *address,
 		     struct err *err)
 {
-	auto_free char *ports = buf_text("%d %d", n->inv->ssh.port ?: 22, PLANE_KUBELET_PORT);
+	auto_free char *ports = buf_text("%d %d", n->inv->ssh.port ?: 22,
+					 run_plane(n->run)->kubelet_port);
 	const struct remote_var vars[] = { { "address", address },
 					   { "ports", ports },
 					   { NULL, NULL } };

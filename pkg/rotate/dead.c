@@ -87,7 +87,7 @@ static int try_doors(struct node *n, struct err *err)
 {
 	const struct plane *p = node_plane(n);
 	const struct door doors[] = {
-		{ "the kubelet", n->address, PLANE_KUBELET_PORT, ROTATE_CLUSTER },
+		{ "the kubelet", n->address, p->kubelet_port, ROTATE_CLUSTER },
 		{ "the API server", n->address, p->api_port, ROTATE_CLUSTER },
 		{ "etcd", p->etcd_gateway.port == p->etcd.port ? n->address : p->etcd_gateway.host,
 		  p->etcd_gateway.port, ROTATE_ETCD },

@@ -195,7 +195,7 @@ static bool has_kubelet(struct node *n)
 	pthread_mutex_lock(&n->run->lock);
 	k = cluster_member(n->run, n->name);
 	found = k && *k->internal_ip &&
-		cluster_reaches(n->run->now->seed, k->internal_ip, PLANE_KUBELET_PORT);
+		cluster_reaches(n->run->now->seed, k->internal_ip, run_plane(n->run)->kubelet_port);
 	pthread_mutex_unlock(&n->run->lock);
 	return found;
 }

@@ -155,6 +155,7 @@ static struct site describe_site(const struct run *r, bool has_cluster, struct s
 		.outside = inv->endpoint,
 		.pod_subnet = inv->pod_subnet,
 		.service_subnet = inv->service_subnet,
+		.plugin = strcmp(inv->plugin.name ?: "", "flannel") ? NULL : inv->plugin.name,
 	};
 
 	for (size_t i = 0; i < inv->nnodes; i++)

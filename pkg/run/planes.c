@@ -91,6 +91,10 @@ void run_list_contradictions(const struct run *r, struct strs *out)
 
 	if (!r->running.runs)
 		return;
+	auto_free char *data = plane_clean_path(r->kubeadm.etcd_data ?: r->want.etcd_dir);
+
+	if (!r->kubeadm.patches_dir) /* which can mount it elsewhere */
+		of_file.etcd_dir = data;
 	if (services && strcmp(services, r->running.service_subnet) != 0) {
 		strs_printf(out, "%s: serviceSubnet is %s, but the cluster uses %s", r->inv->path,
 			    services, r->running.service_subnet);

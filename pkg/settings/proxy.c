@@ -72,7 +72,8 @@ static bool is_silent(void *ctx)
 	const struct kubelet *k = ctx;
 	auto_err struct err ignored = ERR_INIT;
 
-	return cluster_knock(k->from, k->address, PLANE_KUBELET_PORT, &ignored) == 0;
+	return cluster_knock(k->from, k->address, run_plane(k->from->run)->kubelet_port,
+			     &ignored) == 0;
 }
 
 /* The API lists a node as Ready for a while after it has failed. */

@@ -14,7 +14,7 @@
 #include "kubeadm/report.h"
 #include "machine/judge.h"
 #include "plane/options.h"
-#include "render/site.h"
+#include "render/agree.h"
 #include "run/start.h"
 #include "steps/files.h"
 #include "steps/outfit.h"
@@ -369,6 +369,11 @@ void steps_judge_alone(const struct inventory *inv, struct verdict *v)
 		judge_all(&run, v);
 	cluster_free(&run);
 	run_release(&run);
+}
+
+void steps_judge_places(const struct kubeadm_config *c, struct strs *found)
+{
+	agree_check(c, NULL, found);
 }
 
 static int refuse(const struct verdict *v, struct err *err)

@@ -10,5 +10,7 @@ void steps_judge_alone(const struct inventory *inv, struct verdict *v);
 int steps_judge_early(const struct run *r, struct err *err) MUST_CHECK;
 /* Refuses the rest, and prints the warnings. Needs cluster_find(). */
 int steps_judge(struct run *r, struct err *err) MUST_CHECK;
+/* Lists the contradictions within a kubeadm file that has no hactl.yaml. c may be NULL. */
+void steps_judge_places(const struct kubeadm_config *c, struct strs *found);
 
 #endif

@@ -6,7 +6,8 @@
 
 #include <cmocka.h>
 
-#include "kubeadm/kubeadm.h"
+#include "kubeadm/given.h"
+#include "plane/plane.h"
 
 static void without_documents_the_facts_are_kubeadms_defaults(void **state)
 {
@@ -52,6 +53,31 @@ static void what_the_documents_say_is_told(void **state)
 	assert_int_equal(f.bind_port, 7443);
 	assert_string_equal(f.cri_socket, "/s");
 	assert_true(f.swap);
+}
+
+static void an_option_overrides_its_field(void **)
+{
+	static const char text[] =
+		"apiVersion: kubeadm.k8s.io/v1beta3\nkind: ClusterConfiguration\nnetworking: {podSubnet: 10.1.0.0/16}\n"
+		"controllerManager: {extraArgs: {cluster-cidr: 10.2.0.0/16}}\napiServer: {extraArgs: {service-cluster-ip-range: 10.3.0.0/16}}\n"
+		"etcd: {local: {dataDir: /e, extraArgs: {data-dir: /e/data, listen-client-urls: 'https://0.0.0.0:12379', listen-peer-urls: 'https://0.0.0.0:12380'}}}\n"
+		"---\napiVersion: kubeadm.k8s.io/v1beta3\nkind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {fail-swap-on: 'false', "
+		"fail-cgroupv1: 'true', cgroup-driver: cgroupfs, resolv-conf: /r, container-runtime-endpoint: /s, hostname-override: a, node-ip: 10.0.0.1}}\n"
+		"---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailCgroupV1: false\ncgroupDriver: systemd\nport: 11250\n";
+	auto_err struct err err = ERR_INIT;
+	auto_kubeadm struct kubeadm_config *c = kubeadm_load("f", text, strlen(text), &err);
+	const struct kubeadm_given given = kubeadm_read_given(c);
+	auto_plane struct plane p = {};
+	struct kubeadm_facts f;
+
+	kubeadm_facts(c, &f);
+	plane_from_kubeadm(&f, &p);
+	auto_free char *all = buf_text("%s %s %s %s %d %d %d %d %s %s %s %s %s", p.pod_subnet, p.service_subnet, p.etcd_dir, f.etcd_data, p.etcd.port,
+				       p.etcd_gateway.port, p.peer_port, p.kubelet_port, f.cgroup_driver, f.resolv_conf, f.join_socket, given.node_name,
+				       given.node_address);
+
+	assert_string_equal(all, "10.2.0.0/16 10.3.0.0/16 /e /e/data 12379 12379 12380 11250 cgroupfs /r /s a 10.0.0.1");
+	assert_true(f.swap && !f.cgroup_v1);
 }
 
 static void patches_are_those_of_the_first_node(void **state)
@@ -105,6 +131,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(without_documents_the_facts_are_kubeadms_defaults),
 		cmocka_unit_test(what_the_documents_say_is_told),
+		cmocka_unit_test(an_option_overrides_its_field),
 		cmocka_unit_test(patches_are_those_of_the_first_node),
 		cmocka_unit_test(kubeadms_own_patience_is_the_longest_of_its_documents),
 		cmocka_unit_test(local_etcd_and_empty_values_count_as_defaults),

@@ -14,9 +14,11 @@ static const struct site_machine nodes[] = {
 	{ "m1", "10.0.0.11", false }, { "m2", "10.0.0.12", true }, { "m3", "10.0.0.1", true }, { "w1", "10.7.0.20", true }, { "w2", "fd00::2", true },
 };
 
+static const char *pods, *services; /* of hactl.yaml */
+
 static void assert_judged(const char *yaml, const char *vip, const char *said)
 {
-	const struct site site = { nodes, 5, 3, { vip, "fd07::9" }, false, "k.example.com:6443", NULL, NULL, NULL };
+	const struct site site = { nodes, 5, 3, { vip, "fd07::9" }, false, "k.example.com:6443", NULL, pods, services, pods ? "flannel" : NULL };
 	auto_free char *text = NULL;
 	auto_err struct err err = ERR_INIT;
 
@@ -24,7 +26,8 @@ static void assert_judged(const char *yaml, const char *vip, const char *said)
 	auto_kubeadm struct kubeadm_config *c = kubeadm_load("k.yaml", text, strlen(text), &err);
 
 	assert_non_null(c);
-	assert_int_equal(site_check(c, &site, &err), said ? -1 : 0);
+	if (site_check(c, &site, &err) != (said ? -1 : 0))
+		fail_msg("%s\ngives: %s", yaml, err.msg ?: "no error");
 	if (said && !strstr(err.msg, said))
 		fail_msg("'%s' does not say '%s'", err.msg, said);
 }
@@ -174,6 +177,78 @@ static void pods_find_services(void **state)
 	assert_judged("networking: {serviceSubnet: 172.20.0.0/16}" KUBELET "clusterDNS: [169.254.20.10, 172.20.0.10]", NULL, NULL);
 }
 
+#define MANAGER(options) "controllerManager: {extraArgs: {" options "}}\n"
+#define API(options) "apiServer: {extraArgs: {" options "}}\n"
+#define ETCD(options) "etcd: {local: {extraArgs: {" options "}}}\n"
+#define PROXY "\n---\napiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"
+#define JOIN "\n---\napiVersion: kubeadm.k8s.io/v1beta3\nkind: JoinConfiguration\n"
+#define OPTIONS(options) "nodeRegistration: {kubeletExtraArgs: {" options "}}"
+#define PODS "networking: {podSubnet: 10.244.0.0/16}\n"
+
+static void a_setting_is_checked_wherever_it_stands(void **)
+{
+	static const char *const cases[][2] = {
+		{ MANAGER("cluster-cidr: 10.0.0.0/24"), "k.yaml:3:47: the address of m1, 10.0.0.11, is in this cluster-cidr" },
+		{ MANAGER("cluster-cidr: 10.100.0.0/16"), "serviceSubnet and cluster-cidr overlap" },
+		{ MANAGER("cluster-cidr: 10.244.0.0/23, allocate-node-cidrs: 'true'"), "enough for 2 nodes, not for 5; use a larger cluster-cidr" },
+		{ MANAGER("cluster-cidr: 10.244.0.0/23"), NULL }, /* no node gets a part */
+		{ PODS MANAGER("cluster-cidr: 10.245.0.0/16"), "'cluster-cidr' is '10.245.0.0/16' here, but networking.podSubnet is '10.244.0.0/16'" },
+		{ PODS MANAGER("cluster-cidr: 10.244.0.0/16"), NULL },
+		{ "controllerManager: {extraArgs: [{name: cluster-cidr, value: 10.244.0.0/16}, {name: cluster-cidr, value: 10.0.0.0/16}]}", "is in this cluster-cidr" },
+		{ PROXY "clusterCIDR: 10.7.0.0/16", "the address of w1, 10.7.0.20, is in this clusterCIDR" },
+		{ PODS PROXY "clusterCIDR: 192.168.0.0/16", "'clusterCIDR' is '192.168.0.0/16' here" },
+		{ PODS PROXY "clusterCIDR: 10.244.0.0/17", "'clusterCIDR' is '10.244.0.0/17' here" },
+		{ PODS PROXY "clusterCIDR: 10.240.0.0/12", NULL },
+		{ PODS PROXY "clusterCIDR: ''", NULL },
+
+		{ API("service-cluster-ip-range: 10.0.0.0/16"), "is in this service-cluster-ip-range" },
+		{ API("service-cluster-ip-range: 172.16.0.0/11"), "kubeadm refuses a /11 for Services" },
+		{ API("service-cluster-ip-range: 172.20.0.0/16"), NULL },
+		{ "networking: {serviceSubnet: 10.96.0.0/12}\n" API("service-cluster-ip-range: 172.20.0.0/16"), "but networking.serviceSubnet is '10.96.0.0/12'" },
+		{ MANAGER("service-cluster-ip-range: 172.20.0.0/16"), "but kubeadm's default serviceSubnet is '10.96.0.0/12'" },
+
+		{ PODS MANAGER("node-cidr-mask-size-ipv4: '17'"), "each node gets a /17" },
+		{ PODS MANAGER("node-cidr-mask-size-ipv6: '64'"), "does not start with 'node-cidr-mask-size-ipv6'" },
+		{ PODS MANAGER("node-cidr-mask-size: '24', node-cidr-mask-size-ipv4: '24'"), "does not start with both" },
+		{ "networking: {podSubnet: '10.244.0.0/16,fd01::/48'}\n" MANAGER("node-cidr-mask-size: '24'"), "use node-cidr-mask-size-ipv4 and -ipv6" },
+
+		{ INIT OPTIONS("cluster-domain: other.local"), "pods would look for services in 'other.local'" },
+		{ JOIN OPTIONS("cluster-domain: other.local"), "remove cluster-domain" },
+		{ API("service-cluster-ip-range: 172.20.0.0/16") JOIN OPTIONS("cluster-dns: '169.254.20.10,10.96.0.10'"), "remove cluster-dns" },
+
+		{ INIT OPTIONS("node-ip: '192.168.1.5,fd09::1'"), "'node-ip' is '192.168.1.5,fd09::1' here, but the address of m1 is '10.0.0.11'" },
+		{ INIT OPTIONS("node-ip: 'fd09::1,10.0.0.11'"), NULL },
+		{ INIT OPTIONS("node-ip: 0.0.0.0"), NULL },
+		{ JOIN OPTIONS("node-ip: 192.168.1.5"), "but the address of m2 is" },
+		{ INIT OPTIONS("hostname-override: master"), "but the name of m1 is 'm1'" },
+		{ API("advertise-address: 192.168.1.5"), "'advertise-address' is '192.168.1.5' here" },
+		{ JOIN "controlPlane: {localAPIEndpoint: {bindPort: 7443}}", "the VIP needs the same one on all nodes" },
+		{ JOIN "controlPlane: {localAPIEndpoint: {bindPort: 6443}}", NULL },
+		{ INIT "nodeRegistration: {criSocket: /run/a.sock, kubeletExtraArgs: {container-runtime-endpoint: 'unix:///run/b.sock'}}", "but nodeRegistration.criSocket is" },
+		{ INIT "nodeRegistration: {criSocket: /run/a.sock, kubeletExtraArgs: {container-runtime-endpoint: 'unix:///var/run/a.sock'}}", NULL },
+		{ JOIN OPTIONS("cgroup-driver: cgroupfs") KUBELET "cgroupDriver: systemd", "the first node's cgroup driver is 'systemd'" },
+
+		{ API("etcd-servers: 'https://10.0.0.11:2379,https://192.168.1.5:2379'"), "an etcd that is not on the control-plane nodes" },
+		{ API("etcd-servers: 'https://10.0.0.11:2379,https://10.0.0.12:2379'"), NULL },
+		{ ETCD("listen-client-urls: 'https://0.0.0.0:12379'"), "lacks port 2379, at which the API servers call etcd" },
+		{ ETCD("listen-client-urls: 'https://0.0.0.0:12379'") API("etcd-servers: 'https://127.0.0.1:12379'"), NULL },
+		{ ETCD("listen-peer-urls: 'https://0.0.0.0:12380'"), "lacks port 2380" },
+		{ ETCD("data-dir: /data"), "etcd keeps its data inside its container" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_judged(cases[i][0], "10.0.0.9", cases[i][1]);
+	assert_judged(API("advertise-address: 192.168.1.5"), NULL, NULL); /* may be the load balancer */
+	pods = "10.244.0.0/16";
+	services = "172.20.0.0/16";
+	assert_judged(MANAGER("cluster-cidr: 10.245.0.0/16"), NULL, "but podSubnet in hactl.yaml is '10.244.0.0/16'");
+	assert_judged(PROXY "clusterCIDR: 10.245.0.0/16", NULL, "but podSubnet in hactl.yaml is");
+	assert_judged(MANAGER("service-cluster-ip-range: 10.96.0.0/12"), NULL, "but serviceSubnet in hactl.yaml is");
+	assert_judged(MANAGER("service-cluster-ip-range: 172.20.0.0/16") PROXY "clusterCIDR: 10.0.0.0/8", NULL, NULL);
+	assert_judged(MANAGER("allocate-node-cidrs: 'false'"), NULL, "flannel needs a subnet for each node");
+	pods = services = NULL;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -187,6 +262,7 @@ int main(void)
 		cmocka_unit_test(files_that_the_api_server_cannot_see_are_refused),
 		cmocka_unit_test(values_of_another_cluster_are_refused),
 		cmocka_unit_test(pods_find_services),
+		cmocka_unit_test(a_setting_is_checked_wherever_it_stands),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
