@@ -31,7 +31,7 @@ static const struct cli_opt opts[] = {
 
 /* What both outputs tell of a certificate. */
 struct line {
-	char expires[CLOCK_TEXT], issuer[64];
+	char begins[CLOCK_TEXT], expires[CLOCK_TEXT], issuer[64];
 	long long days;
 	struct strs missing; /* names of the endpoint that the API server's certificate lacks */
 };
@@ -59,6 +59,7 @@ static struct line describe(const struct status *st, const struct facts_cert *c)
 {
 	struct line l = { .days = (c->expires - st->now) / DAY, .missing = STRS_INIT };
 
+	clock_date((time_t)c->begins, l.begins);
 	clock_date((time_t)c->expires, l.expires);
 	pki_issuer(buf_str(&c->pem), c->pem.len, l.issuer);
 	if (!strcmp(c->name, "apiserver.crt"))
@@ -68,17 +69,21 @@ static struct line describe(const struct status *st, const struct facts_cert *c)
 
 /* ---- text ---- */
 
-static void print_cert(const struct status *st, const char *node, int width,
+static void print_cert(const struct status *st, const struct node *n, int width,
 		       const struct facts_cert *c)
 {
 	AUTO(release_line) struct line l = describe(st, c);
 	auto_free char *missing = strs_join(&l.missing, ", ");
 	char left[32] = "expired";
+	bool is_early = certs_is_early(n, c);
 
-	if (c->expires > st->now)
+	if (is_early)
+		snprintf(left, sizeof(left), "not yet");
+	else if (c->expires > st->now)
 		snprintf(left, sizeof(left), "%lld day%s", l.days, l.days == 1 ? "" : "s");
-	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s%s\n", width, node, c->name, l.expires,
-		    left, l.issuer, *missing ? "; not valid for " : "", missing,
+	term_printf(stdout, "%-*s  %-28s  %.10s  %-9s  %s%s%s%s%s%s\n", width, n->name ?: HOSTED,
+		    c->name, l.expires, left, l.issuer, is_early ? "; not valid until " : "",
+		    is_early ? l.begins : "", *missing ? "; not valid for " : "", missing,
 		    certs_is_harmless(c) ? "; the cluster does not check it" : "");
 }
 
@@ -113,12 +118,12 @@ static void print_text(const struct status *st)
 		printf("%-*s  %-28s  %-10s  %-9s  SIGNED BY\n", width, "NODE", "CERTIFICATE",
 		       "EXPIRES", "LEFT");
 	for (size_t c = 0; hosted && c < hosted->ncerts; c++)
-		print_cert(st, HOSTED, width, &hosted->certs[c]);
+		print_cert(st, &st->run->all, width, &hosted->certs[c]);
 	for (size_t i = 0; i < st->n; i++) {
 		const struct facts *f = &st->nodes[i].node->facts;
 
 		for (size_t c = 0; c < f->ncerts; c++)
-			print_cert(st, st->nodes[i].inv->name, width, &f->certs[c]);
+			print_cert(st, st->nodes[i].node, width, &f->certs[c]);
 	}
 	for (size_t i = 0; i < st->n; i++)
 		print_node(&st->nodes[i]);
@@ -130,9 +135,10 @@ static json_t *cert(const struct status *st, const struct facts_cert *c)
 {
 	AUTO(release_line) struct line l = describe(st, c);
 
-	return json_pack("{s:o, s:s, s:I, s:o, s:o}", "name", term_json_string(c->name), "expires",
-			 l.expires, "days", (json_int_t)l.days, "signedBy",
-			 term_json_string(l.issuer), "notValidFor", term_json_list(&l.missing));
+	return json_pack("{s:o, s:s, s:s, s:I, s:o, s:o}", "name", term_json_string(c->name),
+			 "begins", l.begins, "expires", l.expires, "days", (json_int_t)l.days,
+			 "signedBy", term_json_string(l.issuer), "notValidFor",
+			 term_json_list(&l.missing));
 }
 
 static json_t *node(const struct status *st, const char *name, bool is_reached,
@@ -173,7 +179,10 @@ static enum err_kind judge(const struct status *st, int64_t within_ms)
 		first = hosted;
 	for (size_t i = 0; i < st->n; i++)
 		outdated += st->nodes[i].node->facts.outdated.n +
-			    certs_lacks_kubelet(st->nodes[i].node);
+			    certs_lacks_kubelet(st->nodes[i].node) +
+			    certs_has_early(st->nodes[i].node);
+	for (size_t i = 0; hosted && i < st->run->hosted->certs.ncerts; i++)
+		outdated += certs_is_early(&st->run->all, &st->run->hosted->certs.certs[i]);
 	if (outdated || (first && first->expires <= st->now + within_ms / DURATION_SECOND))
 		return ERR_UNHEALTHY;
 	return st->reached < (int)st->n || (st->run->hosts && !hosted) ? ERR_CONNECT : ERR_NONE;
@@ -218,7 +227,8 @@ const struct cli_cmd certs_check = {
 		"kubeconfig contains, and "
 		"the names of the endpoint that the API server's certificate lacks. Also names "
 		"processes that still use an earlier certificate than the one on the disk.\n\n"
-		"Exit status: 7 if there is such a process, or if a certificate expires within the "
+		"Exit status: 7 if there is such a process, or if a certificate is not valid yet "
+		"or expires within the "
 		"time; 4 if a node could not be checked. kubelet.crt does not count if the kubelet "
 		"has signed it itself, because the cluster does not check it.",
 	.examples = "hactl certs check\nhactl certs check --within 90d || hactl certs renew",

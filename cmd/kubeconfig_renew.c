@@ -1,6 +1,7 @@
 /* Keeps the certificates in the user's kubeconfig valid. */
 #include <time.h>
 
+#include "cluster/certs.h"
 #include "cluster/cluster.h"
 #include "kubeconfig.h"
 #include "pki/sign.h"
@@ -35,7 +36,7 @@ static bool is_due(const struct renewal *x, const struct buf *cert)
 	if (x->cas)
 		return !pki_signed_by(cert, &signer);
 	pki_describe(cert, &has, 1);
-	return x->run->opt.renew_all ||
+	return x->run->opt.renew_all || has.begins > time(NULL) + CERTS_EARLY_S ||
 	       has.expires <= time(NULL) + x->run->opt.renew_days * 86400LL;
 }
 
@@ -68,7 +69,8 @@ static void renew_cas(const struct renewal *x, const struct yaml_node *clusters)
 		const struct yaml_node *ca =
 			kubeconfig_read_field(n, "cluster.certificate-authority-data", &pem);
 
-		if (ca && pki_signed_by(&pem, x->cas))
+		if (ca && (x->cas || pki_beginning(&pem) > time(NULL) + CERTS_EARLY_S) &&
+		    pki_signed_by(&pem, x->cas ?: kube_ca(x->run->now->api)))
 			replace(x, ca, kube_ca(x->run->now->api));
 	}
 }
@@ -116,8 +118,7 @@ static int renew_file(struct run *run, const char *path, const struct buf *cas, 
 		    0)
 			return -1;
 	}
-	if (cas)
-		renew_cas(&x, yaml_find(root, "clusters"));
+	renew_cas(&x, yaml_find(root, "clusters"));
 	if (!old || !edit.n)
 		return old ? 0 : -1;
 	yaml_edit_apply(old, &edit, &result);

@@ -124,6 +124,10 @@ static bool try_rule(const struct cause_rule *r, const char *report, size_t len,
 	regmatch_t groups[GROUPS];
 	bool found = false, external_ca = memmem(report, len, "\nexternal CA\n", 13);
 	regex_t re;
+
+	if (!strcmp(r->id, "clock") &&
+	    !memmem(report, len, CAUSE_CLOCK_IS_SLOW, strlen(CAUSE_CLOCK_IS_SLOW)))
+		return false;
 	int rc = regcomp(&re, r->pattern, REG_EXTENDED);
 
 	assert(rc == 0);

@@ -20,6 +20,10 @@ struct cause {
 #define CAUSE_INIT { NULL, NULL, NULL, NULL, NULL }
 #define auto_cause AUTO(cause_release)
 
+/* hactl appends this to the report of a node whose clock is behind its own. Without it, no rule
+ * blames the clock. */
+#define CAUSE_CLOCK_IS_SLOW "\n== clock\nbehind the operator's\n"
+
 /* Returns false if no rule matches. */
 bool cause_find(const char *report, size_t len, struct cause *c);
 /* Does the same without the rules that a healthy node may match while it starts. */

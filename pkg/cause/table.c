@@ -68,6 +68,15 @@ const struct cause_rule cause_rules[] = {
 	{ "clock", "certificates", "^early ([^ ,]+), by",
 	  "the node's clock is slow, so {1} is not valid yet",
 	  "set the clock ('timedatectl set-ntp true'), then run hactl again" },
+	{ "certificate-not-valid-yet", "certificates", "^early ([^ ,]+), by",
+	  "the certificate {1} is not valid yet",
+	  "on a new cluster, replace it or wait until it begins; on an existing one, run 'hactl "
+	  "repair'" },
+	{ "certificate-not-valid-yet", NULL,
+	  "x509: certificate has expired or is not yet valid: current time [^ ]+ is before "
+	  "([0-9TZ:+-]+)",
+	  "a certificate is not valid until {1}",
+	  "find it with 'hactl certs check', and run 'hactl repair'" },
 	{ "ca-expired", "certificates", "^expired ([^ ]*ca\\.crt)",
 	  "the CA certificate {1} has expired",
 	  "on a new cluster, create a new CA with 'kubeadm init phase certs'; on an existing one, "

@@ -20,9 +20,25 @@ bool certs_is_harmless(const struct facts_cert *c)
 	return strstr(issuer, "-ca@");
 }
 
+bool certs_is_early(const struct node *n, const struct facts_cert *c)
+{
+	int64_t ahead_s = n->facts.clock_late_ms > 0 ? n->facts.clock_late_ms / 1000 : 0;
+
+	return c && c->begins > time(NULL) + ahead_s + CERTS_EARLY_S;
+}
+
+bool certs_has_early(const struct node *n)
+{
+	for (const struct facts_cert *c = n->facts.certs; c < n->facts.certs + n->facts.ncerts; c++)
+		if (certs_is_early(n, c) && !certs_is_harmless(c))
+			return true;
+	return false;
+}
+
 bool certs_ends_within(const struct node *n, const struct facts_cert *c, int days)
 {
-	return c && c->expires <= time(NULL) + n->facts.clock_early_ms / 1000 + days * 86400LL;
+	return certs_is_early(n, c) ||
+	       (c && c->expires <= time(NULL) + n->facts.clock_early_ms / 1000 + days * 86400LL);
 }
 
 bool certs_needs_binding(const struct node *n, struct pki_client *who)

@@ -110,6 +110,8 @@ int hosted_publish(struct run *r, struct err *err);
 /* ---- period.c ---- */
 
 bool hosted_ends_before_ca(const struct hosted *g, const struct facts_cert *c);
+/* Returns true if a renewal would replace one that is not valid yet. */
+bool hosted_has_early(const struct hosted *g);
 /* Returns the first certificate that a renewal would extend to the end of the CA, or NULL. */
 const struct facts_cert *hosted_find_short_lived(const struct hosted *g);
 
@@ -240,8 +242,9 @@ int hosted_find_port(struct run *hosts, struct err *err) MUST_CHECK;
 
 /* For all guests: objects with name, endpoint, version, replicas and ready. The caller frees it. */
 json_t *hosted_summarize(struct kube *api, struct err *err) MUST_CHECK;
-/* Returns when a guest's first certificate expires, in seconds since 1970; 0 if it is unknown. */
-int64_t hosted_first_expiry(struct kube *api, const char *name);
+/* Returns when a guest's first certificate expires, in seconds since 1970; 0 if it is unknown.
+ * Raises *begins to the start of its last one. */
+int64_t hosted_first_expiry(struct kube *api, const char *name, int64_t *begins);
 
 /* ---- logs.c ---- */
 

@@ -232,6 +232,8 @@ int hosted_make_keys(struct hosted *g, const struct hosted_wish *wish, struct er
 	drop_outdated(g, keys, settings, wish->renews);
 	if (had && json_object_size(keys) == had)
 		return 0;
+	if (wish->renews && hosted_sign_early_cas(g, keys, err) < 0)
+		return -1;
 	/* kubeadm calls the API on its own host. A certificate that lacks a host stays, because a
 	 * new one restarts the API servers. */
 	if (!json_object_get(keys, DIR "pki/apiserver.crt"))

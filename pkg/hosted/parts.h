@@ -108,6 +108,8 @@ json_t *hosted_make_pods(struct hosted *g, const struct hosted_wish *wish, struc
 bool hosted_has_own_period(const struct hosted *g);
 /* Lets new certificates end with the CA, unless the operator has chosen a period. */
 void hosted_set_period(const struct hosted *g, json_t *settings);
+/* Replaces the CAs in keys that are not valid yet. They keep their keys and their end. */
+int hosted_sign_early_cas(const struct hosted *g, json_t *keys, struct err *err) MUST_CHECK;
 
 /* ---- pods.c ---- */
 

@@ -7,7 +7,7 @@
 #include "cluster/certs.h"
 #include "hosted/parts.h"
 #include "kubeadm/given.h"
-#include "pki/pki.h"
+#include "pki/sign.h"
 
 #define PKI "/etc/kubernetes/pki/"
 #define MARGIN_S 60  /* so that the CA is the first to end */
@@ -73,6 +73,48 @@ static bool can_extend(const struct hosted *g, const struct facts_cert *c)
 					c->name);
 
 	return json_object_get(keys, PKI "ca.key") && !json_object_get(files, path);
+}
+
+static bool is_early(const struct hosted *g, const struct facts_cert *c)
+{
+	return certs_is_early(&g->run->all, c) && can_extend(g, c);
+}
+
+bool hosted_has_early(const struct hosted *g)
+{
+	for (const struct facts_cert *c = g->certs.certs; c < g->certs.certs + g->certs.ncerts; c++)
+		if (is_early(g, c))
+			return true;
+	return false;
+}
+
+static int sign_ca(const struct hosted *g, const struct facts_cert *c, json_t *keys,
+		   struct err *err)
+{
+	auto_free char *path = buf_text(PKI "%s", c->name),
+		       *key = buf_text("pki/%.*skey", (int)strlen(c->name) - 3, c->name);
+	const struct pki_order order = { .earlier = &c->pem,
+					 .keeps_key = true,
+					 .begins = time(nullptr) - SLACK_S,
+					 .expires = c->expires };
+	auto_pair struct pki_pair ca = {}, made = {};
+	auto_buf struct buf coded = BUF_INIT;
+
+	buf_puts(&ca.pub, buf_str(&c->pem));
+	hosted_read_key(g, key, &ca.key);
+	if (pki_reissue(&ca, &order, &made, err) < 0)
+		return err_wrap(err, "%s", c->name);
+	pki_base64_encode(made.pub.data, made.pub.len, &coded);
+	return json_object_set_new(keys, path, json_string(coded.data));
+}
+
+int hosted_sign_early_cas(const struct hosted *g, json_t *keys, struct err *err)
+{
+	for (const struct facts_cert *c = g->certs.certs; c < g->certs.certs + g->certs.ncerts; c++)
+		if (certs_is_ca(c) && is_early(g, c) && pki_signed_by(&c->pem, &c->pem) &&
+		    sign_ca(g, c, keys, err) < 0)
+			return -1;
+	return 0;
 }
 
 const struct facts_cert *hosted_find_short_lived(const struct hosted *g)

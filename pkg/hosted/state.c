@@ -137,7 +137,7 @@ void hosted_read_key(const struct hosted *g, const char *name, struct buf *out)
 static void add_cert(struct facts *f, const char *name, const struct buf *pem)
 {
 	auto_err struct err ignored = ERR_INIT;
-	struct facts_cert c = { .pem = BUF_INIT };
+	struct facts_cert c = { .begins = pki_beginning(pem) };
 
 	if (pki_expiry(name, buf_str(pem), pem->len, &c.expires, &ignored) < 0)
 		return;
@@ -199,7 +199,7 @@ int hosted_read(struct hosted *g, struct err *err)
 	return 0;
 }
 
-int64_t hosted_first_expiry(struct kube *api, const char *name)
+int64_t hosted_first_expiry(struct kube *api, const char *name, int64_t *begins)
 {
 	struct hosted *g = hosted_new(NULL, NULL, name);
 	auto_free char *path = path_of(g, HOSTED_KEYS, true);
@@ -208,9 +208,12 @@ int64_t hosted_first_expiry(struct kube *api, const char *name)
 
 	g->objects[HOSTED_KEYS] = kube_get(api, path, &ignored);
 	read_certs(g);
-	for (size_t i = 0; i < g->certs.ncerts; i++)
+	for (size_t i = 0; i < g->certs.ncerts; i++) {
 		if (!first || g->certs.certs[i].expires < first)
 			first = g->certs.certs[i].expires;
+		if (g->certs.certs[i].begins > *begins)
+			*begins = g->certs.certs[i].begins;
+	}
 	hosted_free(g);
 	return first;
 }

@@ -212,7 +212,7 @@ const char *keys_why_unsigned(const struct node *n, int days)
 	for (size_t i = 0; i < hosts.n; i++)
 		if (!pki_is_for(buf_str(&c->pem), c->pem.len, hosts.v[i]))
 			return "the kubelet's serving certificate lacks an address of the node";
-	if (certs_ends_within(n, c, days) && c->expires < next_expiry(n))
+	if (certs_is_early(n, c) || (certs_ends_within(n, c, days) && c->expires < next_expiry(n)))
 		return "the kubelet's serving certificate is due for renewal";
 	return NULL;
 }

@@ -8,6 +8,7 @@
 #include "keys/keys.h"
 #include "proxy/proxy.h"
 #include "repair/repair.h"
+#include "rotate/rotate.h"
 #include "round/round.h"
 #include "settings/parts.h"
 #include "snapshot/restore.h"
@@ -42,6 +43,7 @@ const struct cluster_ops kinds_machines = {
 	.change_settings = LIST(settings_change_nodes),
 	.undo_settings = LIST(settings_undo_nodes),
 
+	.renew = LIST(rotate_catch_up),
 	.reopen = LIST(round_use_new_admin_conf),
 	.sign_client = steps_sign_on_node,
 
@@ -80,7 +82,7 @@ const struct cluster_ops kinds_hosted = {
 	.change_settings = LIST(settings_change_hosted, settings_change_nodes),
 	.undo_settings = LIST(settings_undo_hosted, settings_undo_nodes),
 
-	.renew = LIST(round_renew_hosted),
+	.renew = LIST(round_renew_hosted, rotate_catch_up),
 	.sign_client = steps_sign_on_host,
 
 	.keys = &keys_in_record,

@@ -149,7 +149,7 @@ static int not_trusted(CURL *c, const struct transfer *t, const struct transfer_
 	case V_NOT_YET_VALID:
 		return err_set(err, ERR_CONNECT,
 			       "%s: the server's certificate is not valid yet; compare the clocks "
-			       "of both machines",
+			       "and certificates with 'hactl status'",
 			       w->where);
 	case V_HAS_EXPIRED:
 		return err_set(err, ERR_CONNECT,

@@ -38,6 +38,9 @@ int pki_check_set(const struct pki_file *files, size_t n, struct err *err) MUST_
 int pki_expiry(const char *name, const char *cert_pem, size_t len, int64_t *when, struct err *err)
 	MUST_CHECK;
 
+/* Returns its start (notBefore), or 0 if the text has no certificate. */
+int64_t pki_beginning(const struct buf *pem);
+
 /* Returns true if one of the CA certificates has signed the certificate. */
 bool pki_signed_by(const struct buf *cert, const struct buf *cas);
 /* Writes the common name of the first certificate's issuer. Empty if it has none. */

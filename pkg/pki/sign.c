@@ -247,6 +247,14 @@ size_t pki_describe(const struct buf *pem, struct pki_block *out, size_t max)
 	return n;
 }
 
+int64_t pki_beginning(const struct buf *pem)
+{
+	auto_x509 X509 *cert = first_cert(pem);
+
+	ERR_clear_error();
+	return cert ? seconds_of(X509_get0_notBefore(cert)) : 0;
+}
+
 int pki_random_key(char text[45], struct err *err)
 {
 	unsigned char bytes[32];

@@ -1,6 +1,7 @@
 /* Cures whose recipes are parts of other commands. */
 #include "machine/machine.h"
 #include "repair/parts.h"
+#include "rotate/rotate.h"
 #include "round/round.h"
 #include "steps/steps.h"
 
@@ -40,6 +41,28 @@ const struct cure repair_certificates = {
 	.problems = "certificate-expired",
 	.can = can_renew,
 	.all = renew_expired,
+};
+
+/* A CA is on all nodes. */
+static int sign_early(struct run *r, struct err *err)
+{
+	static const struct rotate_wish extension = { .kind = ROTATE_EXTEND };
+	bool has_early_ca = rotate_find_early_ca(r);
+
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->target |= has_early_ca && n->remote;
+	if (!has_early_ca || r->hosts)
+		return renew_expired(r, err);
+	kube_close(TAKE(r->now->api));
+	return rotate_keys(r, &extension, err);
+}
+
+const struct cure repair_early = {
+	.text = "sign the certificates again",
+	.problems = "certificate-not-valid-yet",
+	.needs = NEEDS_CA,
+	.can = status_can_sign_early,
+	.all = sign_early,
 };
 
 /* A full etcd accepts no writes, so a pause of its members costs nothing more. */

@@ -1,5 +1,6 @@
 /* Restarts a node's pod of the network plugin or of kube-proxy, if another would take its place. */
 #include <string.h>
+#include <time.h>
 
 #include "repair/parts.h"
 
@@ -57,7 +58,9 @@ static int find_change(struct kube *k, const json_t *set, int64_t *changed, stru
 
 		if (!map)
 			return -1;
-		*changed = kube_last_change(map) > *changed ? kube_last_change(map) : *changed;
+		if (kube_last_change(map) > *changed &&
+		    kube_last_change(map) < time(nullptr) + 3600) /* or the clock was set back */
+			*changed = kube_last_change(map);
 	}
 	return 0;
 }

@@ -91,6 +91,6 @@ extern const struct cure repair_taint;
 /* ---- borrowed.c ---- */
 
 extern const struct cure repair_swap, repair_kernel, repair_kubelet_login, repair_certificates,
-	repair_space, repair_apply;
+	repair_early, repair_space, repair_apply;
 
 #endif

@@ -140,13 +140,13 @@ static int replace_ca(const struct run *r, const struct pki_pair *old, struct pk
 static int extend_ca(const struct run *r, const struct pki_pair *old, struct pki_pair *new,
 		     struct err *err)
 {
-	int64_t end = rotate_now(r) + CA_YEARS * ROTATE_YEAR;
+	int64_t start = rotate_now(r) - ROTATE_EARLY, end = rotate_now(r) + CA_YEARS * ROTATE_YEAR;
 	struct pki_block had;
 
 	pki_describe(&old->pub, &had, 1);
 	const struct pki_order order = { .earlier = &old->pub,
 					 .keeps_key = true,
-					 .begins = had.begins,
+					 .begins = had.begins > rotate_now(r) ? start : had.begins,
 					 .expires = end > had.expires ? end : had.expires };
 
 	buf_puts(&new->key, old->key.data);
@@ -168,6 +168,14 @@ static int make_pair(struct run *r, enum rotate_pair p, struct err *err)
 		return -1;
 	if (p == ROTATE_ACCOUNTS)
 		return pki_new_pair(&x->old.pairs[p].key, &x->new.pairs[p], err);
+	if (x->is_catching_up) {
+		const struct facts_cert *present = rotate_find_ca(r, p);
+
+		buf_puts(&x->new.pairs[p].pub,
+			 buf_str(present ? &present->pem : &x->old.pairs[p].pub));
+		buf_puts(&x->new.pairs[p].key, x->old.pairs[p].key.data);
+		return 0;
+	}
 	if (x->kind == ROTATE_EXTEND)
 		return extend_ca(r, &x->old.pairs[p], &x->new.pairs[p], err);
 	return replace_ca(r, &x->old.pairs[p], &x->new.pairs[p], err);
@@ -187,7 +195,7 @@ int rotate_make_keys(struct run *r, struct err *err)
 	for (int p = 0; p < ROTATE_PAIRS; p++)
 		if (make_pair(r, p, err) < 0)
 			return -1;
-	return run_each(r, rotate_takes_part, 0, check_node, err);
+	return x->is_catching_up ? 0 : run_each(r, rotate_takes_part, 0, check_node, err);
 }
 
 /* Its first day also shows since when new pods get the new CA. After an undo, it must let no login

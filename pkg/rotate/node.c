@@ -111,7 +111,8 @@ static int retired(struct plan *p, const struct file *f, const struct buf *has, 
 	(void)err;
 	if (p->x->stage != ROTATE_DROP)
 		return 0;
-	pki_add_blocks(&text, &p->other->pairs[ROTATE_CLUSTER].pub, 1);
+	if (!p->x->is_catching_up)
+		pki_add_blocks(&text, &p->other->pairs[ROTATE_CLUSTER].pub, 1);
 	pki_add_blocks(&text, &p->other->pairs[ROTATE_ACCOUNTS].pub, MAX_RETIRED);
 	pki_add_blocks(&text, &p->x->retired, MAX_RETIRED);
 	return want(p, f->name, has, &text);
@@ -165,7 +166,7 @@ static bool is_due(const struct plan *p, const struct file *f, const struct buf 
 
 	if (!is_ours(p, f->pair, cert))
 		return false;
-	if (p->is_pending || !pki_signed_by(cert, ca))
+	if (p->is_pending || !pki_signed_by(cert, ca) || rotate_is_early(p->node, cert))
 		return true;
 	if (p->x->kind == ROTATE_EXTEND && ends_with_ca(p, f))
 		return expiry(cert) < expiry(ca);

@@ -57,6 +57,7 @@ struct rotation {
 	enum rotate_kind kind;
 	enum rotate_stage stage; /* all nodes have reached the one before it */
 	bool undoes;
+	bool is_catching_up; /* an extension to the CAs that the control plane has; no record */
 	struct rotate_side old, new;
 	struct buf retired;     /* PLANE_RETIRED_FILE, from before the rotation */
 	struct buf secrets_key; /* the name of the one to replace; may be empty */
@@ -105,6 +106,12 @@ int rotate_make_bridge(struct run *r, struct err *err);
 /* Also turns the rotation back, if that is the wish. */
 int rotate_recover(struct run *r, struct err *err);
 int rotate_renew_expired(struct run *r, struct err *err);
+
+/* ---- early.c ---- */
+
+bool rotate_is_early(const struct node *n, const struct buf *cert); /* not valid yet */
+/* Returns the control plane's copy of a CA that begins first, or NULL. */
+const struct facts_cert *rotate_find_ca(const struct run *r, enum rotate_pair pair);
 
 /* ---- node.c ---- */
 

@@ -1,4 +1,5 @@
 /* What comes before a rotation can use the API: after an interruption, or with expired CAs. */
+#include "cluster/certs.h"
 #include "cluster/serve.h"
 #include "rotate/parts.h"
 #include "round/round.h"
@@ -73,6 +74,18 @@ int rotate_recover(struct run *r, struct err *err)
 	return !has_api(r) && r->opt.allows_outage ? change_at_once(r, err) : 0;
 }
 
+/* With the front proxy's CA alone, the API works. */
+static bool has_early_ca(const struct run *r)
+{
+	const struct pki_pair *old = r->now->rotation->old.pairs;
+
+	for (int p = 0; p < ROTATE_ACCOUNTS; p++)
+		if (p != ROTATE_PROXY && (certs_is_early(r->nodes, rotate_find_ca(r, p)) ||
+					  rotate_is_early(r->nodes, &old[p].pub)))
+			return true;
+	return false;
+}
+
 static bool has_expired_ca(const struct run *r)
 {
 	for (int p = 0; p < ROTATE_ACCOUNTS; p++) {
@@ -86,19 +99,21 @@ static bool has_expired_ca(const struct run *r)
 	return false;
 }
 
-/* The extension needs an API, unless a CA has expired. */
+/* The extension needs an API, unless a CA has expired or is not valid yet. */
 int rotate_renew_expired(struct run *r, struct err *err)
 {
 	struct rotation *x = r->now->rotation;
 
 	if (x->wish->kind != ROTATE_EXTEND)
 		return 0;
-	if (has_expired_ca(r)) {
+	if (has_expired_ca(r) || has_early_ca(r)) {
 		if (!x->stage && rotate_make_keys(r, err) < 0)
 			return -1;
 		x->stage = ROTATE_DROP;
 		if (change_at_once(r, err) < 0)
 			return -1;
 	}
+	if (!x->stage && rotate_find_early_ca(r))
+		return 0;
 	return round_has_expired(r) ? run_list(r, LIST(round_renew_due, node_facts_all), err) : 0;
 }

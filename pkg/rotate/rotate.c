@@ -148,7 +148,7 @@ static int follow(struct run *r, struct err *err)
 		return -1;
 	pki_add_blocks(&cas, &x->old.pairs[ROTATE_CLUSTER].pub, 1);
 	pki_add_blocks(&cas, &x->new.pairs[ROTATE_CLUSTER].pub, 1);
-	if (x->wish->follow(r, &cas, &why) < 0)
+	if (x->wish->follow && x->wish->follow(r, &cas, &why) < 0)
 		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
 	return 0;
 }
@@ -283,7 +283,13 @@ static int finish(struct run *r, struct err *err)
 		return -1;
 	if (rotate_name_copies(r, err) < 0)
 		return -1;
-	if (x->kind == ROTATE_EXTEND)
+	if (rotate_is_early(r->nodes, &x->old.pairs[ROTATE_CLUSTER].pub))
+		run_note(&r->all,
+			 "older pods and kubeconfigs have a ca.crt that is not valid yet; run "
+			 "'hactl "
+			 "kubeconfig', and restart pods that call the API, as with 'kubectl "
+			 "-n kube-system rollout restart daemonset,deployment'");
+	else if (x->kind == ROTATE_EXTEND)
 		run_note(&r->all, "running pods and other kubeconfigs still have the earlier "
 				  "ca.crt; restart and replace them before it expires");
 	else if (!x->undoes)

@@ -12,7 +12,7 @@
 #include "cluster/live.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
-#include "pki/pki.h"
+#include "pki/sign.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/job.h"
@@ -198,16 +198,16 @@ static int renew_node(struct node *n, struct err *err)
 	return 0;
 }
 
-/* Expired certificates would make it worse. */
+/* Certificates that are not valid now would make it worse. */
 static bool can_restore(const struct node *n)
 {
 	for (size_t i = 0; i < n->replaced.n; i++) {
-		auto_err struct err ignored = ERR_INIT;
-		int64_t end;
+		const struct buf pem = { .data = n->replaced.v[i],
+					 .len = strlen(n->replaced.v[i]) };
+		struct pki_block b;
 
-		if (pki_expiry("", n->replaced.v[i], strlen(n->replaced.v[i]), &end, &ignored) ==
-			    0 &&
-		    end < time(NULL))
+		if (pki_describe(&pem, &b, 1) &&
+		    (b.expires < time(NULL) || b.begins > time(NULL) + CERTS_EARLY_S))
 			return false;
 	}
 	return n->replaced.n;
@@ -292,7 +292,9 @@ int round_read_certs(struct run *r, struct err *err)
 					   cluster_check_signing_clocks, NULL };
 
 	r->reads_certs = true;
-	return run_list(r, all, err);
+	if (run_list(r, all, err) < 0)
+		return -1;
+	return run_any(r, certs_has_early) ? cluster_need_same_clocks(r, err) : 0;
 }
 
 /* With expired ones, no other work could finish. */
@@ -357,9 +359,14 @@ static void check_left(const struct node *n, const struct facts_cert *c, const s
 	if (!certs_ends_within(n, c, days) || (is_renewable(n, c) && !strs_has(left, c->name)))
 		return;
 	clock_date((time_t)c->expires, date);
-	if (certs_is_ca(c) && n->run->hosted)
+	if (certs_is_early(n, c))
+		PROBLEM(n, "certificate-begins-later",
+			"certificate %s is not valid until %s, and hactl cannot sign it\n"
+			"wait until then, or get a new one from where it came",
+			c->name, clock_date(c->begins, date));
+	else if (certs_is_ca(c) && n->run->hosted)
 		return;
-	if (certs_is_ca(c))
+	else if (certs_is_ca(c))
 		PROBLEM(n, "ca-not-renewed",
 			"the CA %s expires on %.10s\n"
 			"run 'hactl certs renew --ca' or, without its key, get a new one from "

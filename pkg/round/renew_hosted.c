@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "cluster/certs.h"
+#include "cluster/clock.h"
 #include "hosted/hosted.h"
 #include "round/round.h"
 
@@ -19,7 +20,8 @@ static bool is_due(const struct run *r)
 	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++)
 		if (hosted_ends_before_ca(r->hosted, c) && ends_soon(r, c))
 			return true;
-	return r->opt.renew_all || hosted_find_short_lived(r->hosted);
+	return r->opt.renew_all || hosted_has_early(r->hosted) ||
+	       hosted_find_short_lived(r->hosted);
 }
 
 void round_check_hosted_cas(struct run *r)
@@ -83,5 +85,7 @@ int round_renew_hosted(struct run *r, struct err *err)
 		return -1;
 	if (!hosted_exists(r->hosted))
 		return 0;
+	if (hosted_has_early(r->hosted) && cluster_need_same_clocks(r, err) < 0)
+		return -1;
 	return is_due(r) ? renew_all(&r->all, err) : finish_all(&r->all, err);
 }

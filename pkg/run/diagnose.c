@@ -15,6 +15,7 @@
 #define MAX_LOG (16 << 20)
 #define BUNDLE_LINES 400 /* of each log */
 #define CAUSE_LINES 150
+#define SLOW_CLOCK_MS 150000
 #define WAITING_MS 12000 /* short, because kubeadm may end meanwhile */
 #define CAUSE_RECENT "900" /* seconds; older messages do not explain a failure now */
 #define CAUSE_PRESENT "45" /* a kubelet that runs repeats its errors within that time */
@@ -53,6 +54,8 @@ static int diagnose(struct node *n, int lines, const char *recent, int timeout_m
 		return -1;
 	buf_wipe(&n->report);
 	add_text(&n->report, buf_str(&res.out), res.out.len);
+	if (n->facts.clock_late_ms < -SLOW_CLOCK_MS)
+		buf_puts(&n->report, CAUSE_CLOCK_IS_SLOW);
 	return 0;
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "kubeadm/releases.h"
-#include "pki/pki.h"
+#include "pki/sign.h"
 
 #define MAX_ENTRIES 1024 /* addresses or files per node */
 
@@ -73,7 +73,7 @@ static int parse_cert(struct facts *f, const char *value, struct err *err)
 	const char *text = strchr(value, ' ');
 	auto_buf struct buf pem = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
-	int64_t expires;
+	struct pki_block b;
 
 	(void)err;
 	if (!text++ || f->ncerts >= MAX_ENTRIES)
@@ -81,15 +81,13 @@ static int parse_cert(struct facts *f, const char *value, struct err *err)
 	for (const char *p = text; *text == '-' && *p; p++)
 		buf_add(&pem, *p == '|' ? "\n" : p, 1);
 	if ((!pem.len && pki_base64_decode(text, strlen(text), &pem, &ignored) < 0) ||
-	    pki_expiry("certificate", buf_str(&pem), pem.len, &expires, &ignored) < 0)
+	    !pki_describe(&pem, &b, 1) || !b.expires)
 		return 0;
 	f->certs = grow(f->certs, f->ncerts, sizeof(*f->certs));
-	struct facts_cert *c = &f->certs[f->ncerts++];
-
-	*c = (struct facts_cert){ strndup(value, (size_t)(text - 1 - value)), expires, pem };
+	f->certs[f->ncerts++] = (struct facts_cert){
+		MUST(strndup(value, (size_t)(text - 1 - value))), b.expires, pem, b.begins
+	};
 	pem = (struct buf)BUF_INIT;
-	if (!c->name)
-		abort();
 	return 0;
 }
 

@@ -26,6 +26,7 @@ struct facts_cert {
 	char *name;      /* "etcd/server.crt", "admin.conf" */
 	int64_t expires; /* seconds since 1970 */
 	struct buf pem;
+	int64_t begins;
 };
 
 /* The proxy of loadBalancer: local. */

@@ -26,8 +26,8 @@ void facts_list_unusual_certs(const struct plane *p, struct strs *out)
 	}
 }
 
-/* ca_ends: when ca.crt does, or 0. */
-static bool is_used(const struct facts_cert *c, const struct plane *p, int64_t ca_ends)
+/* ca has the times of ca.crt. */
+static bool is_used(const struct facts_cert *c, const struct plane *p, const struct facts_cert *ca)
 {
 	static const char of_kubeadm[] =
 		"@(ca|front-proxy-@(ca|client)|apiserver?(-etcd-client|"
@@ -36,7 +36,7 @@ static bool is_used(const struct facts_cert *c, const struct plane *p, int64_t c
 	auto_free char *path = plane_pki_path(p, c->name);
 
 	if (strstr(c->name, ":ca.crt")) /* within a kubeconfig */
-		return c->expires < ca_ends;
+		return c->expires < ca->expires || c->begins > ca->begins;
 	return !p->runs || fnmatch("[!/]*.crt", c->name, 0) != 0 ||
 	       pattern_matches(of_kubeadm, c->name, 0) || strs_has(&p->certs, path);
 }
@@ -44,11 +44,11 @@ static bool is_used(const struct facts_cert *c, const struct plane *p, int64_t c
 void facts_drop_unused_certs(struct facts *f, const struct plane *p)
 {
 	const struct facts_cert *ca = facts_cert(f, "ca.crt");
-	int64_t ca_ends = ca ? ca->expires : 0;
+	const struct facts_cert times = ca ? *ca : (struct facts_cert){ .begins = INT64_MAX };
 	size_t kept = 0;
 
 	for (struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++) {
-		if (is_used(c, p, ca_ends)) {
+		if (is_used(c, p, &times)) {
 			f->certs[kept++] = *c;
 			continue;
 		}

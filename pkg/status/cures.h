@@ -53,6 +53,11 @@ bool status_has_ca(const struct status *st); /* its key, on a node that was reac
 /* Returns true if the node's member votes and has a leader, in the cluster's etcd. */
 bool status_member_runs(const struct status *st, const struct status_node *n);
 
+/* ---- expiry.c ---- */
+
+/* Returns true if the clocks agree, and hactl can sign a certificate that is not valid yet. */
+bool status_can_sign_early(const struct status *st, const struct status_node *n);
+
 /* ---- differs.c ---- */
 
 /* In etcd's last error. status-own.sh appends the URLs of these peers. */

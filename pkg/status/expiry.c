@@ -1,8 +1,10 @@
-/* Finds the certificates that end soon, and that nothing will renew. */
+/* Finds the certificates that are not valid yet, or that end soon and nothing will renew. */
 #include <string.h>
 
 #include "base/pattern.h"
+#include "cluster/clock.h"
 #include "pki/sign.h"
+#include "status/cures.h"
 #include "status/look.h"
 #include "units/maintenance.h"
 
@@ -194,4 +196,65 @@ void status_judge_expiry(struct status *st)
 	}
 	if (ca.cert)
 		report(st, ca.node, ca.cert);
+}
+
+/* ---- those that are not valid yet ---- */
+
+struct early {
+	const struct facts_cert *named; /* a CA if there is one; NULL if all are valid */
+	int64_t begins;                 /* the last one */
+	int others;
+	bool can_sign;
+};
+
+static struct early find_early(const struct status *st, const struct node *n)
+{
+	const struct facts *f = n->name ? &n->facts : &st->run->hosted->certs;
+	struct early e = { .others = -1 };
+
+	for (const struct facts_cert *c = f->certs; c < f->certs + f->ncerts; c++) {
+		if (c->begins <= st->now + n->facts.clock_late_ms / 1000 + CERTS_EARLY_S ||
+		    certs_is_harmless(c))
+			continue;
+		if (!e.named || (certs_is_ca(c) && !certs_is_ca(e.named)))
+			e.named = c;
+		e.begins = c->begins > e.begins ? c->begins : e.begins;
+		e.others++;
+		e.can_sign |= certs_is_ca(c) ? has_signer(st, c) : !!find_command(st, c);
+	}
+	return e;
+}
+
+bool status_can_sign_early(const struct status *st, const struct status_node *n)
+{
+	auto_free char *clocks = cluster_find_other_clock(st->run);
+
+	return !clocks && find_early(st, n ? n->node : &st->run->all).can_sign;
+}
+
+/* The caller frees it. */
+static char *advise_early(const struct status *st, const struct early *e)
+{
+	auto_free char *clocks = cluster_find_other_clock(st->run);
+
+	if (clocks)
+		return buf_text("first synchronize %s", clocks);
+	if (!e->can_sign)
+		return strs_copy("wait until then, or " ELSEWHERE);
+	return buf_text("run '%s'", find_command(st, e->named) ?: RENEW);
+}
+
+void status_judge_early(const struct status *st, const struct node *n)
+{
+	const struct early e = find_early(st, n);
+	char date[CLOCK_TEXT];
+
+	if (!e.named || (n->name && !cluster_check_lag(n, e.named->name)))
+		return;
+	auto_free char *advice = advise_early(st, &e),
+		       *what = e.others ? buf_text("%s and %d more are", e.named->name, e.others) :
+					  buf_text("%s is", e.named->name);
+
+	PROBLEM(n, "certificate-not-valid-yet", "certificate %s not valid until %s\n%s", what,
+		clock_date(e.begins, date), advice);
 }

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "cluster/certs.h"
 #include "kube/client.h"
 #include "run/connect.h"
 #include "status/jobs.h"
@@ -96,6 +97,7 @@ void status_judge_hosted(struct status *st)
 			"run 'hactl apply' to create it");
 	if (st->endpoint.answer == STATUS_UNASKED)
 		return;
+	status_judge_early(st, all);
 	for (size_t i = 0; i < st->replicas.n; i++)
 		judge_replica(st, &st->replicas.v[i]);
 	if (st->etcd.voting != (int)st->replicas.n && st->etcd.members.n)
@@ -172,9 +174,12 @@ json_t *status_replicas(const struct status *st)
 
 static void add_expiry(json_t *guest, struct kube *k)
 {
-	json_int_t expires = hosted_first_expiry(k, kube_text(guest, "name"));
+	int64_t begins = 0;
+	json_int_t expires = hosted_first_expiry(k, kube_text(guest, "name"), &begins);
 	char date[CLOCK_TEXT];
 
+	if (begins > time(NULL) + CERTS_EARLY_S)
+		json_object_set_new(guest, "notValidUntil", json_string(clock_date(begins, date)));
 	if (expires)
 		json_object_update_new(guest, json_pack("{s:s, s:I}", "expires",
 							clock_date((time_t)expires, date),
@@ -208,6 +213,11 @@ static void judge_expiry(struct status *st, const json_t *guest)
 	auto_free char *what = buf_text("a certificate of the hosted cluster %s",
 					kube_text(guest, "name"));
 
+	if (*kube_text(guest, "notValidUntil"))
+		RISK(&st->run->all, "guest-certificate-not-valid-yet",
+		     "%s is not valid until %s\n"
+		     "run 'hactl repair' with its hactl.yaml",
+		     what, kube_text(guest, "notValidUntil"));
 	if (!expires || status_report_ending(st, &st->run->all, what, expires, RENEW_GUEST))
 		return;
 	if (expires < st->now + (int64_t)SOON_DAYS * DAY)

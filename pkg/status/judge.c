@@ -225,6 +225,7 @@ static void judge_node(struct status *st, struct status_node *n)
 	if (n->inv->control_plane)
 		judge_control_plane(st, n);
 	judge_certs(st, n);
+	status_judge_early(st, n->node);
 }
 
 /* One of each is active, and renews its lease every few seconds. */

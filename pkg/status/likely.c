@@ -9,6 +9,8 @@
 /* Logs also tell of outages that have ended. A member that has a leader reaches the others. */
 static bool is_past(const struct status_node *n)
 {
+	if (!strcmp(n->cause.id, "clock") || !strcmp(n->cause.id, "certificate-not-valid-yet"))
+		return true; /* status_judge_early() has the present */
 	if (!strcmp(n->cause.id, "runtime-down"))
 		return status_is_settled(n) && !status_own_find(&n->own, "runtime") &&
 		       n->node->facts.cri_socket && !strstr(n->last_words ?: ".sock", ".sock");

@@ -355,7 +355,8 @@ static void report_kubelet(const struct node *n, const char *why)
 		"certificate",
 		strstr(why, "dial tcp") ?: why);
 	if (pattern_matches("*@(no route to host|i/o timeout|no answer|imed out)*", why, 0) ||
-	    (strstr(why, "connection refused") && facts_listener(&n->facts, PLANE_KUBELET_PORT)))
+	    (strstr(why, "connection refused") &&
+	     facts_listener(&n->facts, run_plane(n->run)->kubelet_port)))
 		problem_set_fix(problem_last(n->run),
 				buf_text("allow TCP port 10250 from the control-plane nodes in the "
 					 "firewall of %s",

@@ -44,6 +44,8 @@ void status_judge_vip(struct status *st);
 void status_try_vrrp(struct status *st); /* takes over a second, so only if there is a sign */
 void status_judge_risks(struct status *st);
 void status_judge_expiry(struct status *st);
+void status_judge_early(const struct status *st, const struct node *n); /* or &run->all, if hosted
+									 */
 /* Adds a problem and returns true if a certificate that nothing renews is close to its end. */
 bool status_report_ending(const struct status *st, const struct node *n, const char *what,
 			  int64_t expires, const char *advice);

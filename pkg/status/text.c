@@ -116,6 +116,8 @@ static struct cell cert_cell(const struct status *st, const struct status_node *
 
 	if (n->ssh.answer == STATUS_OK && certs_lacks_kubelet(n->node))
 		return cell(BAD, "missing");
+	if (n->ssh.answer == STATUS_OK && certs_has_early(n->node))
+		return cell(BAD, "not yet");
 	if (!c)
 		return n->ssh.answer == STATUS_OK ? none : unknown;
 	return c->expires <= st->now ? cell(BAD, "expired") :

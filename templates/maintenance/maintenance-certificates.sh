@@ -18,6 +18,13 @@ is_valid() {
 	((begins < 300)) || return
 	((left > 0))
 }
+# check_begun FILE: only a person can tell whether the clock or the certificate is wrong.
+check_begun() {
+	inspect < <(cert_of "$1") || return 0
+	((begins < 300)) ||
+		fail "$1 is not valid until $(date -ud "@$((now + begins))" +%FT%TZ);" \
+			"run 'hactl repair'"
+}
 # is_usable FILE: inspects it. A kill between the renames of a key and its certificate leaves a pair
 # that does not match.
 is_usable() {
@@ -113,6 +120,7 @@ make_stage() {
 check_ca() {
 	[[ -s $ca.key ]] ||
 		fail "cannot renew $1 without $ca.key; sign it where you keep that key" || return
+	check_begun "$ca.crt" || return
 	is_valid <"$ca.crt" ||
 		fail "$ca.crt is not valid now; check the clock, or run 'hactl certs renew --ca'"
 }
@@ -194,6 +202,7 @@ renew_control_plane() {
 	local name file ca copy is_due='' soon=()
 	for name in $(list_certificates); do
 		locate "$name"
+		check_begun "$file" || continue
 		is_usable "$file" || left=0
 		((left >= period / 3)) || is_due=yes
 		((left >= period / 2)) || soon+=("$name")
@@ -209,7 +218,7 @@ renew_control_plane() {
 is_kubelet_due() {
 	local current=$kubelet_pki/kubelet-client-current.pem
 	grep -qF "$current" /etc/kubernetes/kubelet.conf || return
-	is_usable "$current" || return 0
+	is_usable "$current" || { ! inspect <"$current" || ((begins < 300)); return; }
 	((left <= (left - begins) / 50))
 }
 renew_kubelet() {

@@ -26,7 +26,8 @@ does 'did: renewed apiserver;did: renewed admin.conf;did: renewed controller-man
 ALL='end kube-controller-manager;end kube-scheduler;restart kubelet;'
 due -1 && does 'did: renewed apiserver;' "$ALL"
 unpause && does '' ''
-due && sign $pki/ca 80 $pki/apiserver.crt 300 && does 'did: renewed apiserver;' "$ALL"
+due && sign $pki/ca 80 $pki/apiserver.crt 300 && cp $pki/apiserver.* before/kubernetes/pki && refuses '*apiserver.crt is not valid until*hactl repair*'
+due && sign $pki/ca 80 $pki/apiserver.crt 299 && does '' ''
 due 80 && echo other >$pki/apiserver.key && does 'did: renewed apiserver;' "$ALL"
 due 100 && does 'did: renewed etcd-server;did: renewed apiserver;did: renewed admin.conf;' '' PERIOD=
 
@@ -61,7 +62,7 @@ due && rm $pki/ca.key before/kubernetes/pki/ca.key && refuses 'cannot renew apis
 for life in -1 '3650 300'; do
 	# shellcheck disable=SC2086 # two words
 	set -- $life && due && sign $pki/ca "$1" $pki/ca.crt "${2:--999999}" && cp $pki/ca.* before/kubernetes/pki
-	refuses '*ca.crt is not valid now*'
+	refuses "*ca.crt is not valid $([ $# = 1 ] && echo now || echo until)*"
 done
 due && sign $pki/etcd/ca 1 $pki/apiserver.crt && cp $pki/apiserver.* before/kubernetes/pki && refuses '*apiserver.crt is damaged, or not from*'
 due && echo text | tee before/kubernetes/pki/apiserver.crt >$pki/apiserver.crt && refuses '*apiserver.crt is damaged*'
@@ -102,6 +103,7 @@ keeps() {
 	output=$1 && shift && does "failed: certificates: $output" "$@"
 	cmp old $kubelet || die "the kubelet's certificate has changed: $(cat said)"
 }
+lapsed && give_kubelet 80 300 && cp $kubelet old && does '' '' && cmp old $kubelet || die "a certificate that is not valid yet was replaced"
 lapsed && rm $pki/ca.key && keeps '*without *ca.key*' ''
 lapsed && give_kubelet 1 -$((99 * 86400)) && cp $kubelet old && echo damaged >$pki/ca.crt && keeps '*ca.crt is not valid*' ''
 lapsed && keeps '*clock differs*' '' SKEW_a1=999 SKEW_a3=999

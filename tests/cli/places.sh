@@ -1,4 +1,5 @@
 # A setting in an option of the kubeadm file counts like its field. Nodes without kubeadm get files, too.
+# shellcheck disable=SC2015 # die follows any failure
 . "$(dirname "$0")/lib.sh"
 
 options() {

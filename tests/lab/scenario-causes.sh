@@ -16,7 +16,7 @@ port-api|blank|init|1|m1|-|port 6443 is in use by 'socat'|stop that program
 port-etcd|blank|init|5|m1|port-in-use|port 2379 is in use|ss -ltnp
 port-kubelet|blank|init|5|m1|port-in-use|port 10250 is in use|ss -ltnp
 ca-expired|blank|init|5|m1|ca-expired|CA certificate /etc/kubernetes/pki/ca.crt has expired|new CA
-ca-early|blank|init|5|m1|clock|not valid yet|set the clock
+ca-early|blank|init|5|m1|certificate-not-valid-yet|not valid yet|replace it or wait
 cert-san|blank|init|5|m1|wrong-san|not valid for|certSANs
 cert-stranger|blank|init|5|m1|wrong-ca|signed by another CA|kubeadm reset
 vip-taken|blank|init|1|m1|-|VIP 10.230.255.168 is already in use|choose an unused address

@@ -82,6 +82,32 @@ static void their_last_days_are_a_problem_that_a_renewal_ends(void **)
 	hactl(0, "status");
 }
 
+static void a_ca_that_is_not_valid_yet_is_signed_again(void **)
+{
+	auto_pair struct pki_pair ca = {}, early = {};
+	auto_err struct err err = ERR_INIT;
+	auto_buf struct buf coded = BUF_INIT;
+	const char *key;
+
+	hactl(0, "apply");
+	buf_puts(&ca.pub, world.ca.cert_pem);
+	buf_puts(&ca.key, world.ca.key_pem);
+	const struct pki_order order = { .earlier = &ca.pub, .keeps_key = true, .begins = time(nullptr) + DAY, .expires = time(nullptr) + 3650 * DAY };
+	json_t *keys = json_object_get(json_object_get(world.hosts, SPACE "/secrets/keys"), "data");
+
+	assert_int_equal(pki_reissue(&ca, &order, &early, &err), 0);
+	pki_base64_encode(early.pub.data, early.pub.len, &coded);
+	PLANE_EACH(key, keys)
+		if (strstr(key, "ca.crt"))
+			json_string_set(json_object_get(keys, key), coded.data);
+	hactl(ERR_UNHEALTHY, "status");
+	assert_said("ca.crt and 2 more are not valid until");
+	hactl(ERR_UNHEALTHY, "certs check");
+	hactl(ERR_CHANGE, "certs renew --dry-run");
+	hactl(0, "certs renew");
+	hactl(0, "status");
+}
+
 static void the_operators_period_holds(void **)
 {
 	world_write("kubeadm.yaml", KUBEADM_YAML "certificateValidityPeriod: 8760h\n");
@@ -173,6 +199,7 @@ int main(void)
 		WORLD_TEST(new_certificates_last_as_long_as_the_ca),
 		WORLD_TEST(they_end_with_a_ca_of_the_operator),
 		WORLD_TEST(earlier_ones_are_named_and_extended),
+		WORLD_TEST(a_ca_that_is_not_valid_yet_is_signed_again),
 		WORLD_TEST(their_last_days_are_a_problem_that_a_renewal_ends),
 		WORLD_TEST(the_operators_period_holds),
 		WORLD_TEST(a_copy_of_admin_conf_lasts_a_year),

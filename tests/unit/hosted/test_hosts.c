@@ -72,8 +72,11 @@ static void the_first_expiry_is_found(void **state)
 	kubeconfig_for(&conf, url, &world.ca, &world.ca, "");
 	auto_kube struct kube *api = kube_open("hosts", conf.data, conf.len, &(struct kube_dial){ 0 }, &err);
 
-	assert_in_range(hosted_first_expiry(api, "a") - time(NULL), 8 * 86400, 9 * 86400);
-	assert_int_equal(hosted_first_expiry(api, "b"), 0);
+	int64_t begins = 0;
+
+	assert_int_equal(hosted_first_expiry(api, "b", &begins) + begins, 0);
+	assert_in_range(hosted_first_expiry(api, "a", &begins) - time(NULL), 8 * 86400, 9 * 86400);
+	assert_in_range(begins, 1, time(NULL));
 }
 
 static int with_services(int host, const struct kube_request *q, struct buf *out)

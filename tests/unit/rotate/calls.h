@@ -27,6 +27,7 @@ static struct site {
 	const char *saved;     /* the objects in the last snapshot */
 	const struct files *stubborn; /* a process that also accepts the first keys, or NULL */
 	int stale_requests;
+	int clock_s[NODES]; /* ahead of the operator's */
 	bool has_kube_proxy;
 	int probes; /* each node has a pod that is not ready for so many requests after its kubelet starts */
 	int unready[NODES], most_unready; /* requests that are left; nodes at a time */
@@ -136,7 +137,7 @@ static inline char *describe_file(const struct files *f, const char *path)
 /* What facts.sh, certs.sh and status.sh print. */
 static inline void print_facts(const struct machine *n, struct buf *out)
 {
-	double clock = (double)clock_wall_ms() / 1000;
+	double clock = (double)clock_wall_ms() / 1000 + site.clock_s[INDEX(n)];
 
 	buf_printf(out, "clock_begin=%.3f\nhostname=%s\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\naddr=lo0 127.0.1.1%d/24\n"
 		   "swap=0\ncni=10-net.conflist\ncri_socket=/run/containerd/containerd.sock\ncurl=yes\nnft=yes\narping=yes\nkeepalived=2.2.7\n"

@@ -260,6 +260,8 @@ static inline char *find_fault(void)
 
 #define auto_cert AUTO(cert_release)
 
+static long model_ahead_s; /* the clock that signs */
+
 static inline void set_pair(struct files *f, const char *path, const struct cert *c)
 {
 	auto_free char *key = buf_text("%.*s.key", (int)strlen(path) - 4, path);
@@ -285,7 +287,7 @@ static inline struct cert issue(const struct files *f, const char *ca_path, cons
 {
 	const struct cert ca = { .x509 = cert_of(file(f, ca_path)), .key = key_of(key_in(f, ca_path)) };
 
-	return cert_make(&(struct cert_spec){ .cn = name, .org = group, .by = &ca, .from_s = -DAY, .to_s = 300 * DAY,
+	return cert_make(&(struct cert_spec){ .cn = name, .org = group, .by = &ca, .from_s = model_ahead_s - DAY, .to_s = 300 * DAY,
 					      .san = strcmp(name, "apiserver.crt") ? NULL : "IP:" VIP });
 }
 
@@ -311,7 +313,7 @@ static inline void make_control_plane(struct files *f, long ca_days)
 	static const char *const roots[] = { PKI "ca.crt", PKI "front-proxy-ca.crt", PKI "etcd/ca.crt", PKI "sa.pub" };
 
 	for (int i = 0; i < 4; i++) {
-		auto_cert struct cert c = cert_make(&(struct cert_spec){ .cn = roots[i] + strlen(PKI), .ca = 1, .from_s = -9 * DAY, .to_s = ca_days * DAY });
+		auto_cert struct cert c = cert_make(&(struct cert_spec){ .cn = roots[i] + strlen(PKI), .ca = 1, .from_s = model_ahead_s - 9 * DAY, .to_s = ca_days * DAY });
 
 		set_pair(f, roots[i], &c);
 	}

@@ -565,6 +565,52 @@ static void expired_cas_can_be_extended(void **state)
 	extend_with_kills();
 }
 
+static void assert_valid_again(const char *line)
+{
+	hactl(0, line);
+	assert_settled();
+	assert_kept("*@(ca.key|/sa.*)");
+	EACH_LINK(l)
+		assert_null(find_broken(l));
+	assert_true(accepts(file(&now.nodes->disk, PKI "ca.crt"), field(now.kubeconfig, "client-certificate-data"), CLIENT));
+}
+
+static void certificates_that_are_not_valid_yet_are_signed_again(void **)
+{
+	static struct state halfway;
+
+	model_ahead_s = 10 * DAY;
+	make_cluster(1000);
+	model_ahead_s = 0;
+	site.tolerated = "";
+	assert_no_effect(ERR_UNHEALTHY, "certs check", "not yet    ca.crt; not valid until 20");
+	assert_no_effect(ERR_UNHEALTHY, "status", "w1: certificate ca.crt and 2 more are not valid until 20");
+	assert_said("run 'hactl repair' to sign the certificates again");
+	assert_no_effect(ERR_CHANGE, "repair --dry-run", "would change ca.crt");
+	assert_no_effect(ERR_UNHEALTHY, "certs renew", "run 'hactl certs renew --ca'");
+	site.clock_s[2] = 600;
+	assert_no_effect(ERR_FAILED, EXTEND, "the nodes would refuse each other's");
+	site.clock_s[0] = site.clock_s[1] = 600;
+	assert_no_effect(ERR_FAILED, EXTEND, "first synchronize the clocks of m1 and this machine, which differ by 10 min");
+	assert_no_effect(ERR_UNHEALTHY, "repair --yes", "first synchronize the clocks of m1 and this machine");
+	memset(site.clock_s, 0, sizeof(site.clock_s));
+	assert_valid_again(EXTEND);
+	halfway = history.v[history.n / 2];
+	now = halfway;
+	assert_valid_again(EXTEND);
+
+	/* two nodes were off meanwhile, and only they restart */
+	now.nodes[0] = first.nodes[0];
+	now.nodes[SERVERS] = first.nodes[SERVERS];
+	now.holder = 1;
+	hactl(0, "certs renew");
+	EACH_LINK(l)
+		assert_null(find_broken(l));
+	assert_string_equal(file(&now.nodes[0].disk, PKI "ca.crt"), file(&now.nodes[1].disk, PKI "ca.crt"));
+	assert_int_equal(site.restarts[API], 1);
+	assert_int_equal(site.restarts[KUBELET], 2);
+}
+
 static void assert_kubelets_last(const char *line)
 {
 	hactl(0, line);
@@ -848,6 +894,7 @@ int main(void)
 		SITE_TEST(now_does_not_wait),
 		SITE_TEST(an_extension_revokes_nothing),
 		SITE_TEST(expired_cas_can_be_extended),
+		SITE_TEST(certificates_that_are_not_valid_yet_are_signed_again),
 		SITE_TEST(with_maintenance_a_kubelets_certificate_lasts_as_long_as_the_ca),
 		SITE_TEST(dry_runs_have_no_effect),
 		SITE_TEST(bad_input_changes_nothing),

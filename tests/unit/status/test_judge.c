@@ -12,6 +12,7 @@
 #include "../fake.h"
 #include "../certs.h"
 #include "kinds/kinds.h"
+#include "status/cures.h"
 #include "status/look.h"
 #include "status/status.h"
 #include "units/maintenance.h"
@@ -58,8 +59,8 @@ static void make_node(struct fixture *c, size_t i, size_t n)
 	s->kubelet_server = strdup("https://10.0.0.9:6443");
 	s->listed = &c->listed[i];
 	c->steps[i].facts.certs = calloc(2, sizeof(struct facts_cert));
-	c->steps[i].facts.certs[0] = (struct facts_cert){ strdup("apiserver.crt"), NOW + YEAR, BUF_INIT };
-	c->steps[i].facts.certs[1] = (struct facts_cert){ strdup("etcd/ca.crt"), NOW + YEAR, BUF_INIT };
+	c->steps[i].facts.certs[0] = (struct facts_cert){ strdup("apiserver.crt"), NOW + YEAR, BUF_INIT, 0 };
+	c->steps[i].facts.certs[1] = (struct facts_cert){ strdup("etcd/ca.crt"), NOW + YEAR, BUF_INIT, 0 };
 	c->steps[i].facts.ncerts = 2;
 	strs_add(&c->steps[i].facts.own, "file /etc/hactl/kubelet.d/50-hactl.conf 0");
 	if (!master)
@@ -692,7 +693,7 @@ static void assert_ending(const char *name, const char *timer, const char *runs,
 	for (int i = 0; i < 3 && !has_keys; i++)
 		c->steps[i].facts.npki = 0;
 	free((void *)m2->certs[0].name);
-	m2->certs[0] = (struct facts_cert){ strdup(name), NOW + 13 * 86400, BUF_INIT };
+	m2->certs[0] = (struct facts_cert){ strdup(name), NOW + 13 * 86400, BUF_INIT, 0 };
 	strs_add(&m2->own, timer);
 	strs_add(&m2->own, runs);
 	strs_add(&m2->own, result);
@@ -729,6 +730,36 @@ static void a_certificate_that_nothing_renews_is_a_problem_14_days_ahead(void **
 	assert_ending("ca.crt", TIMER, RUNS, works, false, elsewhere);
 }
 
+/* w1 has a certificate that begins at this time. Its clock and those of the others are so far ahead. */
+static void assert_early(size_t servers, int begins_s, int own_s, int others_s, bool has_keys, const char *problem)
+{
+	struct fixture *c = healthy(servers);
+	struct remote session = { .name = NULL };
+
+	for (size_t i = 0; i <= servers; i++) {
+		c->steps[i].remote = &session;
+		c->steps[i].facts.npki *= has_keys;
+		c->steps[i].facts.clock_early_ms = c->steps[i].facts.clock_late_ms = 1000LL * (i < servers ? others_s : own_s);
+	}
+	c->steps[servers].facts.certs->begins = NOW + begins_s;
+	status_judge_early(&c->st, &c->steps[servers]);
+	assert_said(c, false, problem, NULL);
+	if (problem)
+		assert_int_equal(status_can_sign_early(&c->st, &c->st.nodes[servers]), !!strstr(problem, "certs renew"));
+	end(c);
+}
+
+static void a_clock_is_blamed_only_if_it_differs_from_the_others(void **)
+{
+	assert_early(3, 30, 0, 0, true, NULL);
+	assert_early(3, 86400, 0, 0, true, "w1: certificate apiserver.crt is not valid until 2025-10-10T08:53:20Z; run 'hactl certs renew'");
+	assert_early(3, 86400, 0, 0, false, "wait until then, or get a new one from where it came");
+	assert_early(3, 0, -7200, 0, true, "w1: the clock is 2 h behind that of m1, so certificate apiserver.crt is not valid yet");
+	assert_early(1, 0, -7200, 0, true, "w1: the clock is 2 h behind that of m1");
+	assert_early(1, 86400, 0, 86400, true, "first synchronize the clocks of m1 and this machine, which differ by 24 h");
+	assert_early(3, 0, -600, -600, true, "first synchronize the clocks of m1 and this machine, which differ by 10 min");
+}
+
 static void a_kubelet_renews_its_own_until_the_last_part_of_its_life(void **state)
 {
 	struct fixture *c = healthy(3);
@@ -737,7 +768,7 @@ static void a_kubelet_renews_its_own_until_the_last_part_of_its_life(void **stat
 
 	(void)state;
 	free((void *)own->name);
-	*own = (struct facts_cert){ strdup(CERTS_KUBELET), NOW + 86400, BUF_INIT };
+	*own = (struct facts_cert){ strdup(CERTS_KUBELET), NOW + 86400, BUF_INIT, 0 };
 	buf_puts(&own->pem, made.cert_pem);
 	status_judge_expiry(&c->st);
 	assert_said(c, false, NULL);
@@ -1004,6 +1035,7 @@ int main(void)
 		cmocka_unit_test(certificates_that_expired_are_problems_and_those_that_will_are_risks),
 		cmocka_unit_test(a_lock_excuses_maintenance_for_an_hour),
 		cmocka_unit_test(a_certificate_that_nothing_renews_is_a_problem_14_days_ahead),
+		cmocka_unit_test(a_clock_is_blamed_only_if_it_differs_from_the_others),
 		cmocka_unit_test(a_kubelet_renews_its_own_until_the_last_part_of_its_life),
 		cmocka_unit_test(the_hosts_report_the_certificates_and_snapshots_of_their_guests),
 		cmocka_unit_test(copies_of_super_admin_conf_are_a_risk),
