@@ -171,7 +171,8 @@ static bool is_own_host(const struct look *l, const char *url)
 		if (address_same(host, l->site->nodes[i].address) ||
 		    !address_same(l->site->nodes[i].address, l->site->nodes[i].address))
 			return true;
-	return address_is_localhost(url) || !address_same(host, host) || !strcmp(host, "0.0.0.0");
+	return address_same(host, l->site->vips[0] ?: "") || address_is_localhost(url) ||
+	       !address_same(host, host) || !strcmp(host, "0.0.0.0");
 }
 
 /* hactl would guard and save an etcd that has none of the cluster's data. */
@@ -312,6 +313,8 @@ void agree_check(const struct kubeadm_config *c, const struct site *site, struct
 {
 	struct look l = { .config = c, .site = site, .errors = errors };
 
+	if (!site && !(c && kubeadm_doc(c, CLUSTER))) /* the other values are in another file */
+		return;
 	kubeadm_facts(c, &l.facts);
 	check_subnets(&l);
 	check_domain(&l);

@@ -19,6 +19,9 @@ grep -q 'podSubnet: .\?10.50.0.0/16' out && grep -q 'serviceSubnet: .\?10.60.0.0
 echo 'networking: {podSubnet: 10.244.0.0/16}' >>kubeadm.yaml
 hactl config validate --kubeadm none kubeadm.yaml >said 2>&1 || die "kubeadm accepts that file: $(cat said)"
 grep -q "'cluster-cidr' is '10.50.0.0/16' here, but networking.podSubnet" said || die "$(cat said)"
+printf 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nclusterDomain: own.local\n' >kubelet.yaml
+hactl config validate --kubeadm none kubelet.yaml >said 2>&1 || :
+! grep dnsDomain said || die "that field is in another file"
 
 three_nodes
 if ! command -v kubeadm >/dev/null; then

@@ -230,6 +230,7 @@ static void a_setting_is_checked_wherever_it_stands(void **)
 
 		{ API("etcd-servers: 'https://10.0.0.11:2379,https://192.168.1.5:2379'"), "an etcd that is not on the control-plane nodes" },
 		{ API("etcd-servers: 'https://10.0.0.11:2379,https://10.0.0.12:2379'"), NULL },
+		{ API("etcd-servers: 'https://10.0.0.9:2379'"), NULL },
 		{ ETCD("listen-client-urls: 'https://0.0.0.0:12379'"), "lacks port 2379, at which the API servers call etcd" },
 		{ ETCD("listen-client-urls: 'https://0.0.0.0:12379'") API("etcd-servers: 'https://127.0.0.1:12379'"), NULL },
 		{ ETCD("listen-peer-urls: 'https://0.0.0.0:12380'"), "lacks port 2380" },
