@@ -1,4 +1,5 @@
-/* Installs the network plugin and the user's manifests and charts, with kubectl on a node. */
+/* Installs the network plugin and the addons: manifests with kubectl on a node, and charts with
+ * helm on this machine. */
 #ifndef ADDONS_ADDONS_H
 #define ADDONS_ADDONS_H
 
@@ -19,6 +20,14 @@ int addons_lacks_plugin(struct kube *k, struct err *err) MUST_CHECK;
 void addons_free(struct run *r);
 /* Appends their sources, and the values that hactl sets. Needs no cluster and no network. */
 int addons_describe(const struct run *r, struct buf *out, struct err *err) MUST_CHECK;
+
+struct addons_lags {
+	struct strs *fields, *texts; /* of each chart whose release differs from the files */
+	struct strs *uncompared;
+};
+/* Downloads nothing, and runs no helm. Needs the API. */
+int addons_compare_charts(struct run *r, const struct addons_lags *lags, struct err *err)
+	MUST_CHECK;
 
 /* What the addons need from outside. */
 struct addons_needs {

@@ -1,312 +1,88 @@
-/* The step that applies an addon, and notes in the cluster that it has. */
+/* The step that installs an addon. */
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "addons/parts.h"
+#include "addons/chart.h"
 #include "cluster/begun.h"
-#include "remote/files.h"
-#include "tmpl/tmpl.h"
 
-#define RECORD_PATH "/api/v1/namespaces/kube-system/configmaps/" ADDON_RECORD "?fieldManager=hactl-"
-#define PLUGIN_KEY "network.plugin" /* no addon has a dot in its name */
-#define STAGE "/run/hactl-addon."
-#define APPLY_MS (10 * 60 * 1000)
-#define TRIES_MS 60000 /* for the API to answer, or a webhook of an earlier addon to start */
-
-struct node *addon_find_node(const struct run *r)
+/* Returns the objects that kubectl applies: all but those of a release. */
+static json_t *list_own(const struct addons *all)
 {
-	r = run_machines(r);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n->remote && n->inv->control_plane && n->facts.kubectl && !n->leaving &&
-		    (cluster_has(n) || n == r->now->seed))
-			return n;
-	return NULL;
-}
-
-static const char *key_of(const struct addon *a)
-{
-	return a->is_plugin ? PLUGIN_KEY : a->inv->name;
-}
-
-/* ---- kubectl ---- */
-
-static bool comes_first(const json_t *object)
-{
-	return addon_is(object, "Namespace") || addon_is(object, "CustomResourceDefinition");
-}
-
-static json_t *first_only(json_t *object)
-{
-	return comes_first(object) ? json_incref(object) : NULL;
-}
-
-static json_t *rest_only(json_t *object)
-{
-	return comes_first(object) ? NULL : json_incref(object);
-}
-
-static json_t *name_only(json_t *object)
-{
-	return json_pack("{s:O, s:O, s:{s:O, s:O*}}", "apiVersion", json_find(object, "apiVersion"),
-			 "kind", json_find(object, "kind"), "metadata", "name",
-			 json_find(object, "metadata.name"), "namespace",
-			 json_find(object, "metadata.namespace"));
-}
-
-/* Appends what pick makes of each object, one on each line. */
-static void write_objects(const json_t *objects, json_t *(*pick)(json_t *object), struct buf *out)
-{
-	json_t *object;
-
-	JSON_EACH(object, objects) {
-		auto_json json_t *picked = pick(object);
-		auto_free char *text = picked ? MUST(json_dumps(picked, JSON_COMPACT)) : NULL;
-
-		if (text)
-			buf_printf(out, "%s\n", text);
-	}
-}
-
-static int run_kubectl(struct node *n, const char *how, const char *names,
-		       struct remote_result *res, struct err *err)
-{
-	const struct run *r = run_owner(n->run);
-	const struct addon *a = r->addons->current;
-	/* with one manager for all, an addon would remove another one's labels from a namespace */
-	auto_free char *manager = buf_text(ADDON_MANAGER "%s", key_of(a));
-	const struct remote_var vars[] = { { "how", how },
-					   { "manager", manager },
-					   { "names", names },
-					   { "first", STAGE "first" },
-					   { "rest", STAGE "rest" },
-					   { "kubeconfig",
-					     r->hosts ? buf_str(&r->now->admin_conf) : "" },
-					   { NULL, NULL } };
-	const struct remote_cmd cmd = {
-		.script = tmpl_text("addon-apply.sh"),
-		.vars = vars,
-		.timeout_ms = APPLY_MS,
-		.name = "addon-apply.sh",
-		.private = true, /* an error may quote a Secret */
-	};
-
-	return remote_run(n->remote, &cmd, res, err) < 0 ? err_wrap(err, "%s", n->name) : 0;
-}
-
-/* Returns whether kubectl has printed the object, as "deployment.apps/coredns". */
-static bool is_named(const struct buf *out, const json_t *object)
-{
-	const char *version = json_find_text(object, "apiVersion"), *slash = strchr(version, '/');
-	auto_free char *all = buf_text("\n%s", buf_str(out)),
-		       *line = buf_text("\n%s%s%.*s/%s\n", json_find_text(object, "kind"),
-					slash ? "." : "", slash ? (int)(slash - version) : 0,
-					version, json_find_text(object, "metadata.name"));
-
-	return strcasestr(all, line);
-}
-
-/* Returns those objects that kubectl has not printed. */
-static json_t *unnamed(const json_t *objects, const struct buf *out)
-{
-	json_t *left = MUST(json_array()), *object;
-
-	JSON_EACH(object, objects)
-		if (!is_named(out, object))
-			json_array_append(left, object);
-	return left;
-}
-
-static void list_names(const json_t *objects, struct strs *names)
-{
-	json_t *object;
-
-	JSON_EACH(object, objects)
-		strs_printf(names, "%s %s", json_find_text(object, "kind"),
-			    json_find_text(object, "metadata.name"));
-}
-
-/* A Job may delete itself when it is done. */
-static json_t *find_missing(struct run *r, const struct addon *a, struct err *err)
-{
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	auto_json json_t *lasting = MUST(json_array());
-	auto_buf struct buf names = BUF_INIT;
-	json_t *object;
+	const struct addon *a = all->current;
+	json_t *own = MUST(json_array()), *object;
 
 	JSON_EACH(object, a->objects)
-		if (!addon_is(object, "Job"))
-			json_array_append(lasting, object);
-	write_objects(lasting, name_only, &names);
-	if (names.len && run_kubectl(addon_find_node(r), "check", names.data, &res, err) < 0)
-		return NULL;
-	if (res.status <= 0)
-		return unnamed(lasting, &res.out);
-	err_set(err, ERR_REMOTE, "cannot read the objects of %s: %.*s", a->name,
-		(int)strcspn(buf_str(&res.err), "\n"), buf_str(&res.err));
-	return NULL;
+		if (all->precedes_helm || object_at < a->chart.start || object_at >= a->chart.end)
+			json_array_append(own, object);
+	return own;
 }
 
-/* ---- the step ---- */
-
-int addon_read_record(const struct run *r, const struct addon *a, struct buf *digest,
-		      struct err *err)
+static bool is_for_plugin(const struct addons *all)
 {
-	return r->now->api ? kube_config_map(r->now->api, ADDON_RECORD, key_of(a), digest, err) : 0;
+	return all->current == &all->policies || all->current < all->v + addons_count_early(all);
 }
 
-/* Of an addon that has not changed, only what is missing is applied. That keeps the user's edits,
- * and the passwords that a chart has generated. */
-static int check_addon(struct node *all, struct err *err)
+/* A hook's pod may need the network that its own chart brings. So kubectl creates the objects
+ * first, and Helm takes them over, with the hooks, once the nodes are Ready. */
+static void choose_order(struct addons *all)
 {
-	struct run *r = all->run;
-	const struct addon *a = r->addons->current;
-	auto_strs struct strs missing = STRS_INIT;
+	struct addon *a = all->current;
+
+	all->precedes_helm = a->chart.path && all->release.work == RELEASE_INSTALL &&
+			     is_for_plugin(all) && !all->has_ready_nodes && chart_needs_network(a);
+	a->chart.is_put_off |= all->precedes_helm;
+}
+
+/* Returns 1 if none of the objects is missing. */
+static int find_missing(struct run *r, const json_t *objects, json_t **missing, struct err *err)
+{
+	json_t *object;
+
+	if (!(*missing = addon_find_missing(r, objects, err)))
+		return -1;
+	JSON_EACH(object, *missing)
+		run_todo(&r->all, "would create " ADDON_OBJECT " again", ADDON_OBJECT_OF(object));
+	return !json_array_size(*missing);
+}
+
+static int check_release(struct run *r, struct err *err)
+{
+	struct addons *all = r->addons;
+
+	if (!all->current->chart.path || all->precedes_helm)
+		return 1;
+	if (all->release.work != RELEASE_NOTHING)
+		return release_preview(r, err);
+	auto_json json_t *objects = release_list_objects(r, err);
+
+	return objects ? find_missing(r, objects, &all->lost, err) : -1;
+}
+
+/* Of an addon that has not changed, only what is missing is applied. That keeps the user's edits.
+ */
+static int check_addon(struct node *n, struct err *err)
+{
+	struct run *r = n->run;
+	struct addons *all = r->addons;
+	const struct addon *a = all->current;
 	auto_buf struct buf digest = BUF_INIT;
+	int own_rc = 0, release_rc;
 
-	json_decref(TAKE(r->addons->due));
-	if (addon_read_record(r, a, &digest, err) < 0)
+	json_decref(TAKE(all->due));
+	json_decref(TAKE(all->lost));
+	if (addon_read_record(r, a, &digest, err) < 0 ||
+	    (a->chart.path && release_read(r, a, &all->release, err) < 0))
 		return -1;
-	if (strcmp(buf_str(&digest), a->digest)) {
-		r->addons->due = json_incref(a->objects);
-		run_todo(all, "would apply %zu objects", json_array_size(a->objects));
-		return 0;
-	}
-	if (!(r->addons->due = find_missing(r, a, err)))
+	choose_order(all);
+	auto_json json_t *own = list_own(all);
+
+	if (!strcmp(buf_str(&digest), all->precedes_helm ? RELEASE_BEGUN : a->digest))
+		own_rc = find_missing(r, own, &all->due, err);
+	else if (json_array_size(all->due = TAKE(own)) && (!a->chart.path || all->precedes_helm))
+		run_todo(n, "would apply %zu objects", json_array_size(all->due));
+	if (own_rc < 0 || (release_rc = check_release(r, err)) < 0)
 		return -1;
-	list_names(r->addons->due, &missing);
-	for (size_t i = 0; i < missing.n; i++)
-		run_todo(all, "would create %s again", missing.v[i]);
-	return !missing.n;
-}
-
-static char *path_of(const json_t *workload)
-{
-	auto_free char *space = kube_path("/apis/apps/v1/namespaces/",
-					  json_find_text(workload, "metadata.namespace")),
-		       *list = buf_text("%s/%s/", space,
-					addon_is(workload, "DaemonSet") ? "daemonsets" :
-									  "deployments");
-
-	return kube_path(list, json_find_text(workload, "metadata.name"));
-}
-
-char *addon_workload(const struct addon *a)
-{
-	json_t *object, *found = NULL;
-
-	JSON_EACH(object, a->objects)
-		if ((addon_is(object, "DaemonSet") && !addon_is(found, "DaemonSet")) ||
-		    (addon_is(object, "Deployment") && !found))
-			found = object;
-	return found ? path_of(found) : strs_copy("");
-}
-
-bool addon_has_workload(const struct addon *a, const char *path)
-{
-	json_t *object;
-
-	JSON_EACH(object, a->objects) {
-		auto_free char *own = path_of(object);
-
-		if ((addon_is(object, "DaemonSet") || addon_is(object, "Deployment")) &&
-		    !strcmp(own, path))
-			return true;
-	}
-	return false;
-}
-
-int addon_write_record(const struct run *r, const struct addon *a, const char *digest,
-		       struct err *err)
-{
-	struct kube *k = r->now->api;
-	auto_free char *path = buf_text(RECORD_PATH "%s&force=true", key_of(a)),
-		       *workload = addon_workload(a);
-	auto_json json_t *map = json_pack("{s:s, s:s, s:{s:s}, s:{s:s*, s:s*}}", "apiVersion", "v1",
-					  "kind", "ConfigMap", "metadata", "name", ADDON_RECORD,
-					  "data", key_of(a), digest, ADDON_WORKLOAD,
-					  a->is_plugin ? workload : NULL);
-	auto_free char *body = MUST(json_dumps(map, JSON_COMPACT));
-	const struct kube_request q = { .method = "PATCH",
-					.path = path,
-					.type = "application/apply-patch+yaml",
-					.body = body,
-					.len = strlen(body) };
-	auto_answer struct kube_answer answer = { 0 };
-	int tries;
-
-	if (kube_send_patiently(k, &q, &answer, &tries, err) < 0)
-		return -1;
-	return answer.status / 100 == 2 ? 0 : kube_refused(k, &q, &answer, err);
-}
-
-/* kubectl lists the reasons on lines of their own if there are several. The caller frees it. */
-static char *first_error(const struct buf *said)
-{
-	const char *line = buf_str(said), *end;
-	char *text;
-
-	while (!strncmp(line, "Warning: ", 9) && strchr(line, '\n'))
-		line = strchr(line, '\n') + 1;
-	end = line + strcspn(line, "\n");
-	if (!strncmp(end, "\n* ", 3))
-		text = buf_text("%.*s%.*s", (int)(end - line), line, (int)strcspn(end + 3, "\n"),
-				end + 3);
-	else
-		text = buf_text("%.*s", (int)(end - line), line);
-	return text;
-}
-
-static bool lacks_definition(const struct remote_result *res)
-{
-	return strstr(buf_str(&res->err), "no matches for kind") ||
-	       strstr(buf_str(&res->err), "could not find the requested resource");
-}
-
-static int explain(const struct addons *all, const struct remote_result *res, struct err *err)
-{
-	auto_json json_t *refused = unnamed(all->due, &res->out);
-	auto_strs struct strs left = STRS_INIT;
-	size_t count = json_array_size(all->current->objects);
-
-	list_names(refused, &left);
-	auto_free char *why = first_error(&res->err), *names = strs_join(&left, ", ");
-
-	return err_set(
-		err, ERR_REMOTE,
-		"cannot install %s: %.500s; applied %zu of its %zu objects, but not: %.300s%s%s",
-		all->current->name, why, count - left.n, count, names,
-		strlen(names) > 300 ? "..." : "",
-		lacks_definition(res) ? "; check the order of the files, and the operator's pod "
-					"with 'kubectl get pods -A'" :
-					"");
-}
-
-static bool may_pass(const struct remote_result *res)
-{
-	static const char *const passing[] = { "failed calling webhook", "etcdserver:",
-					       "connection re",          "nable to connect",
-					       "unexpected EOF",         "was refused" };
-
-	for (size_t i = 0; i < sizeof(passing) / sizeof(*passing); i++)
-		if (strstr(buf_str(&res->err), passing[i]))
-			return true;
-	return false;
-}
-
-static int send_objects(struct node *n, const json_t *objects, struct remote_result *res,
-			struct err *err)
-{
-	auto_wipe struct buf first = BUF_INIT, rest = BUF_INIT;
-
-	write_objects(objects, first_only, &first);
-	write_objects(objects, rest_only, &rest);
-	const struct remote_file files[] = { { STAGE "first", buf_str(&first), first.len, 0600 },
-					     { STAGE "rest", buf_str(&rest), rest.len, 0600 } };
-
-	remote_result_release(res);
-	if (remote_put(n->remote, files, 2, NULL, err) < 0)
-		return -1;
-	return run_kubectl(n, "apply", "", res, err);
+	return own_rc && release_rc;
 }
 
 /* Returns whether a Deployment comes before this place in the current addon, or in an earlier one.
@@ -322,29 +98,6 @@ static bool follows_operator(const struct addons *all, size_t end)
 	return false;
 }
 
-static int apply_objects(struct run *r, const json_t *objects, bool awaits_operator,
-			 struct err *err)
-{
-	struct clock_poll api = run_poll(r, TRIES_MS, 3000),
-			  start = run_poll(r, r->inv->timeouts.ready_ms, 3000);
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
-	int waits = 0;
-
-	while (send_objects(addon_find_node(r), objects, &res, err) == 0) {
-		bool is_early = awaits_operator && lacks_definition(&res);
-
-		if (!res.status)
-			return 0;
-		if (is_early && !waits++)
-			run_note(&r->all,
-				 "waiting for an operator to define the custom resources of %s",
-				 r->addons->current->name);
-		if (!(is_early || may_pass(&res)) || !run_pause(r, waits ? &start : &api))
-			return explain(r->addons, &res, err);
-	}
-	return -1;
-}
-
 static int mark_nodes(struct run *r, struct err *err)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
@@ -355,48 +108,71 @@ static int mark_nodes(struct run *r, struct err *err)
 	return 0;
 }
 
-/* Applies what is due of the objects from start to before end, and takes it off that list. */
-static int apply_file(struct run *r, size_t start, size_t end, struct err *err)
+static bool awaits_operator(const struct addons *all, const json_t *objects, size_t end)
+{
+	return is_for_plugin(all) && addon_has_custom(objects) && follows_operator(all, end);
+}
+
+/* Applies what is due of the objects before end, and takes it off that list. */
+static int apply_file(struct run *r, size_t end, struct err *err)
 {
 	struct addons *all = r->addons;
 	auto_json json_t *now = MUST(json_array()), *later = MUST(json_array());
-	bool is_for_plugin = all->current == &all->policies ||
-			     all->current < all->v + addons_count_early(all);
 	size_t n = 0;
+	json_t *object;
 
-	for (size_t i = start; i < json_array_size(all->current->objects); i++)
-		if (json_array_get(all->current->objects, i) == json_array_get(all->due, n))
-			json_array_append(i < end ? now : later, json_array_get(all->due, n++));
+	JSON_EACH(object, all->current->objects)
+		if (object == json_array_get(all->due, n))
+			json_array_append(object_at < end ? now : later,
+					  json_array_get(all->due, n++));
 	if (!json_array_size(now))
 		return 0;
-	if (is_for_plugin && mark_nodes(r, err) < 0)
-		return -1;
-	if (apply_objects(r, now,
-			  is_for_plugin && addon_has_custom(now) && follows_operator(all, end),
-			  err) < 0)
+	if ((is_for_plugin(all) && mark_nodes(r, err) < 0) ||
+	    addon_apply_objects(r, now, all->due, awaits_operator(all, now, end), err) < 0)
 		return -1;
 	json_decref(all->due);
 	all->due = TAKE(later);
 	return 0;
 }
 
-static int apply_addon(struct node *all, struct err *err)
+static int apply_release(struct run *r, struct err *err)
 {
-	struct run *r = all->run;
-	const struct addon *a = r->addons->current;
-	size_t start = 0;
+	struct addons *all = r->addons;
+	const struct addon *a = all->current;
+	struct addon_tries tries = { .awaits_operator = awaits_operator(all, a->objects, 0) };
+	bool restarts = json_array_size(all->lost) || release_changes_objects(a, &all->release);
 
-	for (size_t i = 0; i < a->inv->nmanifests; i++) {
-		if (apply_file(r, start, a->starts[i], err) < 0)
-			return -1;
-		start = a->starts[i];
-	}
-	if (apply_file(r, start, json_array_size(a->objects), err) < 0)
+	if (apply_file(r, a->chart.start, err) < 0 ||
+	    (restarts && is_for_plugin(all) && mark_nodes(r, err) < 0))
 		return -1;
-	return addon_write_record(r, a, a->digest, err);
+	if (json_array_size(all->lost))
+		return addon_apply_objects(r, all->lost, all->lost, false, err);
+	while (release_apply(r, err) < 0) {
+		if (!addon_may_retry(r, &tries, err->msg))
+			return -1;
+		err_clear(err);
+	}
+	return 0;
 }
 
-int addon_install(struct run *r, const struct addon *a, struct err *err)
+static int apply_addon(struct node *n, struct err *err)
+{
+	struct run *r = n->run;
+	const struct addons *all = r->addons;
+	const struct addon *a = all->current;
+
+	if (a->chart.path && !all->precedes_helm && apply_release(r, err) < 0)
+		return -1;
+	for (size_t i = 0; i < a->inv->nmanifests; i++)
+		if (apply_file(r, a->starts[i], err) < 0)
+			return -1;
+	if (apply_file(r, json_array_size(a->objects), err) < 0)
+		return -1;
+	return addon_write_record(r, a, all->precedes_helm ? RELEASE_BEGUN : a->digest,
+				  a->chart.path ? all->release.last : -1, err);
+}
+
+int addon_install(struct run *r, struct addon *a, struct err *err)
 {
 	auto_free char *doing = buf_text("installing %s", a->name),
 		       *action = buf_text("install %s", a->name),
@@ -453,5 +229,10 @@ int addons_install_others(struct run *r, struct err *err)
 {
 	if (!r->addons)
 		return 0;
+	r->addons->has_ready_nodes = true;
+	for (size_t i = 0; i < r->addons->n; i++)
+		if (r->addons->v[i].chart.is_put_off &&
+		    install_range(r, "network-plugin", i, i + 1, err) < 0)
+			return -1;
 	return install_range(r, "addons", addons_count_early(r->addons), r->addons->n, err);
 }

@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "addons/parts.h"
+#include "addons/chart.h"
 #include "addons/policies.h"
 #include "kit/kit.h"
 #include "kubeadm/releases.h"
@@ -18,17 +18,6 @@ static int exists(struct kube *k, const char *path, struct err *err)
 	auto_json json_t *found = get_workload(k, path, err);
 
 	return found ? json_object_size(found) > 0 : -1;
-}
-
-static bool is_from_hactl(const json_t *workload)
-{
-	json_t *fields;
-
-	JSON_EACH(fields, json_find(workload, "metadata.managedFields"))
-		if (!strncmp(json_find_text(fields, "manager"), ADDON_MANAGER,
-			     strlen(ADDON_MANAGER)))
-			return true;
-	return false;
 }
 
 int addons_lacks_plugin(struct kube *k, struct err *err)
@@ -79,7 +68,7 @@ static int check_only_plugin(struct run *r, const struct addon *plugin, struct e
 
 	if (!workload || addon_read_record(r, plugin, &digest, err) < 0)
 		return -1;
-	if (runs && !digest.len && !is_from_hactl(workload))
+	if (runs && !digest.len && !addon_is_from_hactl(workload))
 		PROBLEM(&r->all, "foreign-plugin",
 			"the cluster has a %s that hactl has not installed, and its settings may "
 			"differ\n"
@@ -92,12 +81,25 @@ static int check_only_plugin(struct run *r, const struct addon *plugin, struct e
 	return runs < 0 ? -1 : problem_count(r) ? problem_stop(r, err) : 0;
 }
 
-static int check_images(const struct kit *k, const struct addon *a, struct err *err)
+static bool is_unchanged(const struct run *r, const struct addon *a)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_buf struct buf digest = BUF_INIT;
+
+	return addon_read_record(r, a, &digest, &ignored) > 0 &&
+	       !strcmp(buf_str(&digest), a->digest);
+}
+
+/* The directory of an earlier hactl lacks the images of hooks, which run only for a change. */
+static int check_images(const struct run *r, const struct addon *a, struct err *err)
 {
 	auto_strs struct strs images = STRS_INIT;
+	const struct kit *k = r->kit;
 
 	strs_add_all(&images, &a->inv->images);
 	addon_list_images(a->objects, &images);
+	if (json_array_size(a->chart.hooks) && !is_unchanged(r, a))
+		addon_list_images(a->chart.hooks, &images);
 	for (size_t i = 0; i < images.n; i++) {
 		auto_free char *name = kit_image_name(images.v[i]),
 			       *what = buf_text("the image %s", images.v[i]);
@@ -111,13 +113,11 @@ static int check_images(const struct kit *k, const struct addon *a, struct err *
 /* A repository that is down must not keep hactl from repairing the cluster. */
 static int load(struct run *r, struct addon *a, const char *version, struct err *err)
 {
-	auto_err struct err ignored = ERR_INIT;
-	auto_buf struct buf digest = BUF_INIT;
-
-	if (addon_load(r, a, version, err) == 0)
-		return r->kit ? check_images(r->kit, a, err) : 0;
-	if (a->objects || addon_read_record(r, a, &digest, &ignored) <= 0 ||
-	    strcmp(buf_str(&digest), a->digest))
+	if (addon_load(r, a, version, err) == 0 && (!a->chart.path || helm_check(r, err) == 0))
+		return r->kit ? check_images(r, a, err) : 0;
+	if (a->chart.path)
+		addon_release(a);
+	if (a->objects || !is_unchanged(r, a))
 		return err_wrap(err, a->is_plugin ? "networkPlugin%.0s" : "addon %s", a->name);
 	run_warn(&r->all, "%s has not changed, and is left alone: %s", a->name, err->msg);
 	err_clear(err);
@@ -207,9 +207,44 @@ int addons_list_needs(struct run *r, const char *version, struct addons_needs *n
 	for (struct addon *a = r->addons->v; !rc && a < r->addons->v + r->addons->n; a++) {
 		rc = load(r, a, minor, err);
 		addon_list_images(a->objects, &needs->images);
+		addon_list_images(a->chart.hooks, &needs->images);
 	}
 	if (rc == 0)
 		add_plugin_images(r, &needs->images);
+	addons_free(r);
+	return rc;
+}
+
+static int compare_chart(struct run *r, struct addon *a, const struct addons_lags *lags,
+			 struct err *err)
+{
+	auto_free char *field = a->is_plugin ? strs_copy("networkPlugin") :
+					       buf_text("addons.%s", a->name);
+	auto_err struct err why = ERR_INIT;
+	struct chart_release release;
+
+	if (addon_load(r, a, "", &why) < 0) {
+		strs_printf(lags->uncompared, "%s: %s", field, why.msg);
+		return 0;
+	}
+	if (release_read(r, a, &release, err) < 0)
+		return -1;
+	if (release.work != RELEASE_NOTHING) {
+		strs_add(lags->fields, field);
+		strs_add(lags->texts, release_describe(a, &release));
+	}
+	return 0;
+}
+
+int addons_compare_charts(struct run *r, const struct addons_lags *lags, struct err *err)
+{
+	int rc = 0;
+
+	list_addons(r);
+	r->addons->needs_only_digests = true;
+	for (struct addon *a = r->addons->v; !rc && a < r->addons->v + r->addons->n; a++)
+		if (a->inv->chart || (a->is_plugin && addons_is_chart(a->inv)))
+			rc = compare_chart(r, a, lags, err);
 	addons_free(r);
 	return rc;
 }
@@ -235,10 +270,12 @@ int addons_check_kubectl(struct run *r, struct err *err)
 void addons_free(struct run *r)
 {
 	for (size_t i = 0; r->addons && i < r->addons->n; i++)
-		json_decref(r->addons->v[i].objects);
+		addon_release(&r->addons->v[i]);
 	if (r->addons) {
 		json_decref(r->addons->policies.objects);
 		json_decref(r->addons->due);
+		json_decref(r->addons->lost);
+		helm_clean_up(r->addons);
 		free(r->addons->v);
 	}
 	free(TAKE(r->addons));

@@ -6,17 +6,9 @@
 #include "base/address.h"
 #include "base/number.h"
 
-/* Returns "" for the core group. The caller frees it. */
-static char *group_of(const json_t *object)
-{
-	const char *version = json_find_text(object, "apiVersion"), *slash = strchr(version, '/');
-
-	return buf_text("%.*s", slash ? (int)(slash - version) : 0, version);
-}
-
 static bool is_custom(const json_t *object)
 {
-	auto_free char *group = group_of(object);
+	auto_free char *group = addon_group(object);
 
 	return strchr(group, '.') && !strstr(group, ".k8s.io");
 }
@@ -56,7 +48,7 @@ json_t *addon_find_installation(const json_t *objects)
 
 static bool defines(const json_t *objects, const json_t *resource)
 {
-	auto_free char *group = group_of(resource);
+	auto_free char *group = addon_group(resource);
 	json_t *object;
 
 	JSON_EACH(object, objects)

@@ -5,13 +5,37 @@
 #include "addons/addons.h"
 #include "kube/client.h"
 
+/* An addon's chart. path is NULL if it has none, or if it could not be read. */
+struct chart {
+	char *path;        /* on this machine */
+	char *defaults;    /* hactl's values */
+	json_t *hooks;     /* as rendered without the cluster */
+	size_t start, end; /* of the release's objects, in those of the addon */
+	bool is_put_off;   /* until the nodes are Ready */
+};
+
+/* A chart's release, as the cluster has it. */
+struct chart_release {
+	enum release_work {
+		RELEASE_NOTHING,
+		RELEASE_TAKE_OVER,
+		RELEASE_INSTALL,
+		RELEASE_UPGRADE
+	} work;
+	int last, good; /* revisions; 0 if there is none */
+	int noted;      /* the revision that hactl has left; -1 if it has never run Helm */
+	bool is_pending;
+	char digest[65]; /* from the record */
+};
+
 struct addon {
 	const struct inv_addon *inv;
 	bool is_plugin;
 	const char *name; /* for messages */
-	json_t *objects;  /* as they are applied */
+	json_t *objects;  /* as they are applied; a chart's as rendered without the cluster */
 	char digest[65];  /* changes with what the user asks for; a chart may render random keys */
 	size_t starts[INV_MANIFESTS_MAX]; /* in objects: of each of inv->manifests */
+	struct chart chart;
 };
 
 struct addons {
@@ -20,11 +44,47 @@ struct addons {
 	struct addon policies;      /* has objects if it is to be installed */
 	bool lacks_image;           /* of that addon */
 	struct addons_needs *needs; /* during addons_list_needs(); otherwise NULL */
-	const struct addon *current;
-	json_t *due; /* the objects of current that are to be applied */
+	bool needs_only_digests;    /* so nothing is downloaded or rendered */
+	bool has_ready_nodes;
+	char *work; /* a temporary directory for charts, or NULL */
+	int helm;   /* its major version; 0 until it is known */
+
+	struct addon *current;
+	json_t *due;  /* the objects of current that kubectl is to apply */
+	json_t *lost; /* and those that its release has, but not the cluster */
+	struct chart_release release;
+	bool precedes_helm; /* kubectl creates the release's objects */
 };
 
 /* ---- apply.c ---- */
+
+int addon_install(struct run *r, struct addon *a, struct err *err) MUST_CHECK;
+
+/* ---- kubectl.c: for the current addon ---- */
+
+/* Returns a control-plane node with kubectl, or NULL. */
+struct node *addon_find_node(const struct run *r);
+/* Returns those of the objects that exist, as the API has them. The caller frees the list. */
+json_t *addon_read_objects(struct run *r, const json_t *objects, struct err *err) MUST_CHECK;
+/* Returns those that do not, apart from Jobs. The caller frees the list. */
+json_t *addon_find_missing(struct run *r, const json_t *objects, struct err *err) MUST_CHECK;
+/* how is "keep" or "delete"; see addon-apply.sh. */
+int addon_kubectl(struct run *r, const char *how, const json_t *objects, struct err *err)
+	MUST_CHECK;
+/* An error names what is left of due, which includes the objects. */
+int addon_apply_objects(struct run *r, const json_t *objects, const json_t *due,
+			bool awaits_operator, struct err *err) MUST_CHECK;
+
+struct addon_tries {
+	bool awaits_operator;
+	int failures, waits;
+	struct clock_poll api, start;
+};
+/* Waits and returns true if what kubectl or helm has printed may pass by itself. */
+bool addon_may_retry(struct run *r, struct addon_tries *tries, const char *said);
+bool addon_lacks_definition(const char *said);
+
+/* ---- record.c ---- */
 
 #define ADDON_RECORD "hactl-addons" /* a ConfigMap in kube-system with the digest of each */
 #define ADDON_WORKLOAD "network.workload" /* its key for the plugin's addon_workload() */
@@ -35,12 +95,13 @@ struct addons {
 /* Appends the digest with which it was last applied. Returns 0 if it never was. */
 int addon_read_record(const struct run *r, const struct addon *a, struct buf *digest,
 		      struct err *err) MUST_CHECK;
-/* NULL removes the digest. */
-int addon_write_record(const struct run *r, const struct addon *a, const char *digest,
+/* Sets it to -1 if the record has none. */
+int addon_read_revision(const struct run *r, const struct addon *a, int *revision, struct err *err)
+	MUST_CHECK;
+/* NULL removes the digest, and -1 the revision of its release. */
+int addon_write_record(const struct run *r, const struct addon *a, const char *digest, int revision,
 		       struct err *err) MUST_CHECK;
-int addon_install(struct run *r, const struct addon *a, struct err *err) MUST_CHECK;
-/* Returns a control-plane node with kubectl, or NULL. */
-struct node *addon_find_node(const struct run *r);
+const char *addon_key(const struct addon *a);
 /* Returns the path in the API of its first DaemonSet or else Deployment, or "". The caller frees
  * it. */
 char *addon_workload(const struct addon *a);
@@ -69,6 +130,20 @@ int addon_parse(const char *name, const struct buf *text, json_t *objects, struc
 /* Adds the images of all containers in these objects, however deep they are. */
 void addon_list_images(const json_t *objects, struct strs *images);
 bool addon_is(const json_t *object, const char *kind);
+/* The same for what helm prints, which may be empty, and may have a generateName. */
+int addon_parse_rendered(const char *text, json_t *objects, struct err *err) MUST_CHECK;
+/* kubectl ignores the namespace of objects that cannot have one. */
+void addon_fill_namespaces(json_t *objects, const char *space);
+/* Returns the same object in a list, or NULL. space is for those without a namespace. Borrowed. */
+json_t *addon_find(const json_t *objects, const json_t *object, const char *space);
+/* Returns true if kubectl has applied some of this object of the API for hactl. */
+bool addon_is_from_hactl(const json_t *object);
+/* Returns "" for the core group. The caller frees it. */
+char *addon_group(const json_t *object);
+const char *addon_annotation(const json_t *object, const char *key);
+
+#define ADDON_OBJECT "%s %s"
+#define ADDON_OBJECT_OF(object) json_find_text(object, "kind"), json_find_text(object, "metadata.name")
 
 /* ---- load.c ---- */
 
@@ -77,6 +152,7 @@ bool addon_is(const json_t *object, const char *kind);
 int addon_load(const struct run *r, struct addon *a, const char *version, struct err *err)
 	MUST_CHECK;
 
+void addon_release(struct addon *a);
 void addon_set_digest(struct addon *a); /* from its objects */
 
 /* ---- policies.c ---- */
@@ -105,6 +181,7 @@ bool addon_needs_nat(const char *subnet);
 
 /* ---- plugins.c ---- */
 
+bool addons_is_chart(const struct inv_addon *plugin); /* as its project publishes it */
 /* Completes a copy of the plugin's fields with the file that its project publishes. The caller
  * frees *url. */
 int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err) MUST_CHECK;

@@ -240,6 +240,11 @@ static const struct plugin *known(const char *name)
 	return NULL;
 }
 
+bool addons_is_chart(const struct inv_addon *plugin)
+{
+	return known(plugin->name) && !known(plugin->name)->adapt;
+}
+
 int addons_find_plugin(struct inv_addon *plugin, char **url, struct err *err)
 {
 	const struct plugin *p = known(plugin->name);

@@ -253,7 +253,7 @@ static int remove_objects(struct node *all, struct err *err)
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
 		if (kube_delete(all->run->now->api, paths[i], err) < 0)
 			return -1;
-	return addon_write_record(all->run, &(struct addon){ .inv = &addon_policies }, nullptr,
+	return addon_write_record(all->run, &(struct addon){ .inv = &addon_policies }, nullptr, -1,
 				  err);
 }
 
@@ -264,7 +264,7 @@ STEP(remove_controller, .name = "network-policies", .doing = "checking NetworkPo
 
 static int note_missing_image(struct run *r, struct err *err)
 {
-	return addon_write_record(r, &r->addons->policies, ADDON_NO_IMAGE, err);
+	return addon_write_record(r, &r->addons->policies, ADDON_NO_IMAGE, -1, err);
 }
 
 int addon_apply_policies(struct run *r, struct err *err)

@@ -249,18 +249,34 @@ static bool is_running(void *stop, int64_t done)
 	return !stop || !__atomic_load_n((const int *)stop, __ATOMIC_RELAXED);
 }
 
-char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
-		       struct err *err)
+static char *name_cached(const char *sha256)
 {
-	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop, login };
 	const char *home = getenv("XDG_CACHE_HOME");
-	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL),
-		       *path = buf_text("%s/hactl/%s", base, sha256);
+	auto_free char *base = file_resolve(home && *home == '/' ? home : "~/.cache", NULL);
+
+	return buf_text("%s/hactl/%s", base, sha256);
+}
+
+char *kit_find_cached(const char *sha256)
+{
+	auto_free char *path = name_cached(sha256);
 	auto_err struct err ignored = ERR_INIT;
 	auto_buf struct buf data = BUF_INIT;
 
 	if (file_read(path, KIT_FILE_MAX, &data, &ignored) == 0 &&
 	    kit_check_sum(path, &data, sha256, &ignored) == 0)
 		return TAKE(path);
+	return NULL;
+}
+
+char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
+		       struct err *err)
+{
+	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop, login };
+	auto_free char *path = kit_find_cached(sha256);
+
+	if (path)
+		return TAKE(path);
+	path = name_cached(sha256);
 	return file_make_room(path, err) < 0 || kit_fetch(&f, path, err) < 0 ? NULL : TAKE(path);
 }

@@ -31,6 +31,8 @@ int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err) MUST
  * missing or damaged. stop may be NULL. The caller frees the path. */
 char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
 		       struct err *err) MUST_CHECK;
+/* The same without a download: NULL if it is missing or damaged. */
+char *kit_find_cached(const char *sha256);
 
 /* Adds advice that names the field, if err quotes a program that a server has refused. Returns -1.
  */

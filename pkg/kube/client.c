@@ -41,6 +41,13 @@ static const char *stand_in(const struct kube *k)
 	return k->behind.n && !k->to_host ? k->behind.v[k->turn % k->behind.n] : NULL;
 }
 
+char *kube_name_server(const struct kube *k)
+{
+	return stand_in(k) ? strs_copy(stand_in(k)) :
+			     buf_text(strchr(target_host(k), ':') ? "[%s]:%d" : "%s:%d",
+				      target_host(k), target_port(k));
+}
+
 static void name_target(struct kube *k)
 {
 	struct buf b = BUF_INIT;
@@ -260,12 +267,12 @@ static struct curl_slist *set_request(CURL *c, const struct kube_request *q)
 {
 	struct curl_slist *list;
 	auto_free char *type = buf_text("Content-Type: %s", q->type ? q->type : "application/json");
+	auto_free char *metadata =
+		buf_text("Accept: application/json;as=PartialObjectMetadata%s;g=meta.k8s.io;v=v1",
+			 q->lists ? "List" : "");
 
-	list = curl_slist_append(
-		NULL,
-		q->metadata_only ?
-			"Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1" :
-			"Accept: application/json, */*");
+	list = curl_slist_append(NULL,
+				 q->metadata_only ? metadata : "Accept: application/json, */*");
 	if (!list || !curl_slist_append(list, "Expect:"))
 		abort();
 	if (q->type && !strcmp(q->type, KUBE_GRPC)) {
@@ -379,6 +386,15 @@ static int dial_target(struct kube *k, struct err *err)
 			return 0;
 	}
 	return -1;
+}
+
+int kube_dial_server(struct kube *k, struct err *err)
+{
+	pthread_mutex_lock(&k->lock);
+	int fd = dial_target(k, err) < 0 ? -1 : k->dialled;
+
+	pthread_mutex_unlock(&k->lock);
+	return fd;
 }
 
 static int dial_and_send(struct kube *k, const struct kube_request *q, int timeout_ms,

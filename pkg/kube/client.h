@@ -23,6 +23,7 @@ struct kube_request {
 	const char *body;          /* NULL if there is none */
 	size_t len;
 	bool metadata_only; /* leaves out the object's content: for secrets */
+	bool lists;         /* with metadata_only: the answer is a list */
 	bool upgrades;      /* asks for another protocol, which no server has */
 	int timeout_ms;     /* 0 means 15 s */
 	/* Receives the body of an answer with status 200 as it arrives, whatever its size. Returns

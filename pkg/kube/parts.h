@@ -1,4 +1,4 @@
-/* Private to client.c and answer.c. */
+/* Private to pkg/kube. */
 #ifndef KUBE_PARTS_H
 #define KUBE_PARTS_H
 
@@ -32,5 +32,10 @@ struct kube {
 
 /* Shortens a time limit to the deadline. */
 int kube_limit(const struct kube *k, int ms);
+
+/* Returns HOST:PORT of the next direct connection. The caller frees it. */
+char *kube_name_server(const struct kube *k);
+/* Returns a socket that leads to the server through the tunnel, or -1. */
+int kube_dial_server(struct kube *k, struct err *err);
 
 #endif

@@ -285,7 +285,8 @@ int settings_undo_nodes(struct run *r, struct err *err);
 /* Adds a difference in a boolean field that 'hactl apply' corrects. */
 void settings_list_switch(struct settings_report *out, const char *field, const char *lag, bool has,
 			  bool wants);
-int settings_list_addons(struct settings_report *out, const struct run *r, struct err *err)
-	MUST_CHECK;
+/* The same for a field of another type. */
+void settings_list_lag(struct settings_report *out, const char *field, const char *lag);
+int settings_list_addons(struct settings_report *out, struct run *r, struct err *err) MUST_CHECK;
 
 #endif

@@ -428,6 +428,11 @@ void settings_list_switch(struct settings_report *out, const char *field, const 
 	add(out, d, NULL);
 }
 
+void settings_list_lag(struct settings_report *out, const char *field, const char *lag)
+{
+	add(out, plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), APPLY), NULL);
+}
+
 static void list_proxy(struct settings_report *out, const struct node *n,
 		       const struct proxy_servers *s)
 {

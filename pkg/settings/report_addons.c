@@ -1,9 +1,22 @@
-/* Lists the differences in the DaemonSets that hactl adds by itself. */
+/* Lists the differences in charts, and in the DaemonSets that hactl adds by itself. */
+#include "addons/addons.h"
 #include "addons/dns.h"
 #include "addons/policies.h"
 #include "settings/parts.h"
 
-int settings_list_addons(struct settings_report *out, const struct run *r, struct err *err)
+static int list_charts(struct settings_report *out, struct run *r, struct err *err)
+{
+	auto_strs struct strs fields = STRS_INIT, texts = STRS_INIT;
+
+	if (addons_compare_charts(r, &(struct addons_lags){ &fields, &texts, &out->uncompared },
+				  err) < 0)
+		return -1;
+	for (size_t i = 0; i < fields.n; i++)
+		settings_list_lag(out, fields.v[i], texts.v[i]);
+	return 0;
+}
+
+int settings_list_addons(struct settings_report *out, struct run *r, struct err *err)
 {
 	struct addons_dns dns;
 	const char *lag;
@@ -19,5 +32,5 @@ int settings_list_addons(struct settings_report *out, const struct run *r, struc
 	if (lag)
 		settings_list_switch(out, ADDONS_POLICIES, lag, r->inv->plugin.policies == INV_OFF,
 				     r->inv->plugin.policies != INV_OFF);
-	return 0;
+	return list_charts(out, r, err);
 }

@@ -1,10 +1,10 @@
-# Renders a chart on the operator's machine. Hooks are left out: they would also run those that uninstall it.
-# In: name, space, kubernetes (its version), defaults (hactl's values), values (a file, or empty), and those of helm-lib.sh.
-# From 4.2.1 on, 'helm template' prints what it pulls among the objects.
-if [ "$repository" ] || [ "${chart#oci://}" != "$chart" ]; then
-	pull "$tmp" || exit
-	chart=$(printf %s "$tmp"/*.tgz)
-fi
-set -- --namespace="$space" --kube-version="$kubernetes" --include-crds --no-hooks --values=-
-[ -z "$values" ] || set -- "$@" --values=/dev/fd/3
-printf '%s\n' "$defaults" | helm template "$@" -- "$name" "$chart" 3<"${values:-/dev/null}"
+# Renders a chart without a cluster. Exits with 10 if a template that reads the cluster fails.
+# In: name, chart (a path), space, kubernetes (its version).
+show() { if [ -d "$chart" ]; then cat -- "$chart/${1#*/}"; else tar -xzO -- "$1" <"$chart"; fi; }
+
+with_values template --namespace="$space" --kube-version="$kubernetes" --include-crds --skip-tests -- "$name" "$chart" \
+	2>"$tmp/said" && exit
+cat "$tmp/said" >&2
+grep -oE '[^ ("]+/templates/[^ :"]+' "$tmp/said" | while read -r file; do show "$file"; done 2>/dev/null |
+	grep -qE 'lookup +["$.]|Capabilities\.APIVersions' && exit 10
+exit 1

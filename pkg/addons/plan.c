@@ -1,0 +1,179 @@
+/* Works out the next revision of a release, from what its chart renders in the cluster. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "addons/chart.h"
+
+void plan_release(struct plan *p)
+{
+	json_decref(p->objects);
+	json_decref(p->hooks);
+	json_decref(p->old);
+	json_decref(p->live);
+	strs_release(&p->kept.values);
+	strs_release(&p->kept.whole);
+}
+
+json_t *plan_read_manifest(const struct run *r, struct err *err)
+{
+	auto_json json_t *objects = MUST(json_array());
+	auto_wipe struct buf text = BUF_INIT;
+	const struct helm_order order = { "manifest", r->addons->release.good, .out = &text };
+
+	if (order.revision && helm_run(r, &order, err) < 0) {
+		(void)err_wrap(err, "cannot read the release of %s", r->addons->current->name);
+		return nullptr;
+	}
+	return addon_parse_rendered(buf_str(&text), objects, err) < 0 ? nullptr : TAKE(objects);
+}
+
+/* Sets the objects and hooks. */
+static int render(const struct run *r, struct plan *p, struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT;
+	const struct helm_order order = { p->how, .option = "--dry-run=server", .out = &text };
+	json_t *hook;
+
+	if (helm_run(r, &order, err) < 0)
+		return err_wrap(err, "cannot %s %s", p->how, r->addons->current->name);
+	auto_json json_t *release = json_loads(buf_str(&text),
+					       JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, nullptr);
+
+	if (!json_is_object(release))
+		return err_set(err, ERR_REMOTE, "cannot %s %s: helm has printed no JSON", p->how,
+			       r->addons->current->name);
+	p->objects = MUST(json_array());
+	p->hooks = MUST(json_array());
+	JSON_EACH(hook, json_find(release, "hooks"))
+		if (addon_parse_rendered(kube_text(hook, "manifest"), p->hooks, err) < 0)
+			return -1;
+	return addon_parse_rendered(kube_text(release, "manifest"), p->objects, err);
+}
+
+/* Returns the objects, and the hooks that will run. The caller frees the list. */
+static json_t *list_due(const struct plan *p)
+{
+	json_t *all = MUST(json_copy(p->objects)), *hook;
+
+	JSON_EACH(hook, p->hooks)
+		if (chart_is_hook(hook, p->how))
+			json_array_append(all, hook);
+	return all;
+}
+
+static int look(struct run *r, struct plan *p, struct err *err)
+{
+	const char *space = r->addons->current->inv->space;
+	json_t *object;
+
+	if (!(p->old = plan_read_manifest(r, err)) || render(r, p, err) < 0)
+		return -1;
+	auto_json json_t *all = list_due(p);
+
+	JSON_EACH(object, p->old)
+		if (!addon_find(all, object, space))
+			json_array_append(all, object);
+	return (p->live = addon_read_objects(r, all, err)) ? 0 : -1;
+}
+
+static bool is_foreign(const struct addon *a, const json_t *live)
+{
+	const char *release = addon_annotation(live, "meta.helm.sh/release-name");
+
+	if (addon_is(live, "Namespace"))
+		return false;
+	if (!*release)
+		return !addon_is_from_hactl(live);
+	return strcmp(release, helm_release_name(a)) != 0 ||
+	       strcmp(addon_annotation(live, "meta.helm.sh/release-namespace"), a->inv->space) != 0;
+}
+
+/* Takes the place of Helm's own check, which would also refuse what hactl has applied. */
+static int check_owners(const struct addon *a, const struct plan *p, struct err *err)
+{
+	json_t *object;
+
+	JSON_EACH(object, p->objects) {
+		const json_t *live = addon_find(p->live, object, a->inv->space);
+
+		if (live && !addon_find(p->old, object, a->inv->space) && is_foreign(a, live))
+			return err_set(err, ERR_REMOTE,
+				       "cannot %s %s: " ADDON_OBJECT " exists, and is not part of "
+				       "its release; delete it, or give it the annotations "
+				       "meta.helm.sh/release-name=%s and "
+				       "meta.helm.sh/release-namespace=%s",
+				       p->how, a->name, ADDON_OBJECT_OF(object),
+				       helm_release_name(a), a->inv->space);
+	}
+	return 0;
+}
+
+/* Helm 3 does not let hactl edit hooks. An install that is repeated has no other way to end. */
+static int check_hooks(const struct addons *all, const struct plan *p, const json_t *before,
+		       struct err *err)
+{
+	json_t *hook;
+
+	JSON_EACH(hook, p->hooks)
+		if (all->helm == 3 && all->release.good &&
+		    !json_equal(hook, json_array_get(before, hook_at)))
+			return err_set(err, ERR_REMOTE,
+				       "cannot upgrade %s: with Helm 3, its hook " ADDON_OBJECT
+				       " would get a new generated value; install Helm 4, or set "
+				       "that value in the chart's values",
+				       all->current->name, ADDON_OBJECT_OF(hook));
+	return 0;
+}
+
+/* The last revision has the values of an object that was deleted. */
+static int keep_generated(struct run *r, struct plan *p, struct err *err)
+{
+	auto_json json_t *known = MUST(json_copy(p->live)), *hooks = json_deep_copy(p->hooks);
+	auto_plan struct plan second = { .how = p->how };
+
+	json_array_extend(known, p->old);
+	if (!json_array_size(known))
+		return 0;
+	if (render(r, &second, err) < 0)
+		return -1;
+	auto_json json_t *now = list_due(p), *again = list_due(&second);
+
+	chart_keep_generated(now, again, known, r->addons->current->inv->space, &p->kept);
+	p->is_edited = p->kept.values.n;
+	return check_hooks(r->addons, p, hooks, err);
+}
+
+int plan_change(struct run *r, struct plan *p, struct err *err)
+{
+	p->how = r->addons->release.good ? "upgrade" : "install";
+	if (look(r, p, err) < 0 || check_owners(r->addons->current, p, err) < 0)
+		return -1;
+	return keep_generated(r, p, err);
+}
+
+/* What is missing is created, as for any unchanged addon. Otherwise an upgrade follows. */
+int plan_takeover(struct run *r, struct plan *p, struct err *err)
+{
+	const struct addon *a = r->addons->current;
+	bool has_changed = release_changes_objects(a, &r->addons->release), has_any = false;
+	auto_json json_t *first = MUST(json_array());
+	json_t *object;
+
+	p->how = "install";
+	if (look(r, p, err) < 0 || (!has_changed && keep_generated(r, p, err) < 0))
+		return -1;
+	JSON_EACH(object, p->objects) {
+		const json_t *live = addon_find(p->live, object, a->inv->space);
+
+		has_any |= live && !addon_is(live, "Namespace");
+		if (live)
+			json_array_append_new(first, chart_describe_live(live, object));
+		else if (!has_changed && !addon_is(object, "Job") &&
+			 *json_find_text(object, "metadata.name"))
+			json_array_append(first, object);
+	}
+	json_decref(p->objects);
+	p->objects = TAKE(first);
+	p->is_edited = true;
+	return has_any;
+}
