@@ -133,6 +133,8 @@ $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
 $(B)/tests/unit/round/test_window: WRAP += -Wl,--wrap=kube_request
 $(B)/tests/unit/keys/test_secrets: WRAP += -Wl,--wrap=snapshot_read
+$(B)/tests/unit/addons/test_charts: WRAP += $(patsubst %,-Xlinker --wrap=%,helm_check helm_template helm_run \
+	addon_read_objects addon_find_missing addon_kubectl addon_apply_objects)
 $(B)/tests/unit/keys/test_kubelet: WRAP := -Wl,--wrap=remote_check
 $(B)/tests/unit/tmpl/test_tmpl: $(B)/tests/templates.o
 $(B)/tests/templates.c: templates/embed.sh tests/unit/tmpl/odd.cfg

@@ -263,17 +263,27 @@ static void keep_secret(struct keeping *k, const char *field, const json_t *agai
 	}
 }
 
-/* Returns the same item of another list, or NULL. */
-static json_t *find_item(const json_t *list, const json_t *item, size_t place)
+static bool has_same_name(const json_t *a, const json_t *b)
 {
-	const json_t *name = json_object_get(item, "name");
+	return !strcmp(kube_text(a, "name"), kube_text(b, "name"));
+}
+
+/* Returns the counterpart of an item in another list, or NULL. Several can have one name. */
+static json_t *find_item(const json_t *own, size_t place, const json_t *list)
+{
+	const json_t *item = json_array_get(own, place);
+	size_t before = 0;
 	json_t *other;
 
 	JSON_EACH(other, list)
-		if (name ? json_equal(name, json_object_get(other, "name")) :
-			   json_equal(item, other))
+		if (json_equal(item, other))
 			return other;
-	return name ? nullptr : json_array_get(list, place);
+	for (size_t i = 0; i < place; i++)
+		before += has_same_name(item, json_array_get(own, i));
+	JSON_EACH(other, list)
+		if (has_same_name(item, other) && !before--)
+			return other;
+	return nullptr;
 }
 
 /* A pod's annotations and labels are random or a checksum in order to restart it. */
@@ -294,7 +304,7 @@ static void walk(struct keeping *k, const char *key, json_t *now, const json_t *
 		note(k, key, false);
 	}
 	JSON_EACH(item, now)
-		walk(k, key, item, find_item(again, item, item_at), find_item(live, item, item_at));
+		walk(k, key, item, find_item(now, item_at, again), find_item(now, item_at, live));
 	for (void *at = json_object_iter(now); at; at = json_object_iter_next(now, at)) {
 		const char *name = json_object_iter_key(at);
 

@@ -292,16 +292,28 @@ static int keep_new_data(struct run *r, const struct plan *p, struct err *err)
 	return live ? addon_kubectl(r, "keep", live, err) : -1;
 }
 
+/* Before Helm 4.2, the first try fails at an object that the last revision has dropped. */
+static int run_rollback(const struct run *r, int revision, struct err *err)
+{
+	const struct helm_order order = { .how = "rollback", .revision = revision };
+
+	if (helm_run(r, &order, err) == 0)
+		return 0;
+	if (!strstr(err->msg, "with the name"))
+		return -1;
+	err_clear(err);
+	return helm_run(r, &order, err);
+}
+
 static int roll_back(struct run *r, const struct plan *p, const struct chart_release *before,
 		     struct err *err)
 {
 	struct addons *all = r->addons;
-	const struct helm_order order = { .how = "rollback", .revision = before->good };
 
 	if (release_read(r, all->current, &all->release, err) < 0)
 		return -1;
 	if (all->release.last != before->last &&
-	    (keep_new_data(r, p, err) < 0 || helm_run(r, &order, err) < 0))
+	    (keep_new_data(r, p, err) < 0 || run_rollback(r, before->good, err) < 0))
 		return -1;
 	return note_revision(r, before->noted == before->good ? before->digest : "", err);
 }

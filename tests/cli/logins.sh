@@ -74,14 +74,13 @@ case $* in *oci://*) echo "Pulled: a" && cat "$HELM_REGISTRY_CONFIG" >given ;; e
 case $1 in
 repo) cp "$HELM_REPOSITORY_CONFIG" given && install -D given "$HELM_REPOSITORY_CACHE/hactl-index.yaml" ;;
 pull) echo "kind: A" >"${2#*=}/a.tgz" ;;
-template) for last; do :; done; cat "$last" ;;
 esac'
 mkdir tmp
-renders() { # CHART REPOSITORY LOGIN_AS_GIVEN
-	cat "$templates/addons/helm-lib.sh" "$templates/addons/helm-template.sh" >script
-	[ "$(TMPDIR=$work/tmp chart=$1 repository=$2 login=me:$password sh script 2>said)" = 'kind: A' ] && grep -qF "$3" given ||
+pulls() { # CHART REPOSITORY LOGIN_AS_GIVEN
+	cat "$templates/addons/helm-lib.sh" "$templates/addons/helm-pull.sh" >script
+	[ "$(cat "$(XDG_RUNTIME_DIR=$work/tmp work=$work chart=$1 repository=$2 login=me:$password sh script 2>said)")" = 'kind: A' ] && grep -qF "$3" given ||
 		die "$1: $(cat said given)"
 }
-renders oci://m:5000/a '' "\"m:5000\": {\"auth\": \"$auth\"}"
-renders a https://m "password: 'a\"''\\n&\$(id):@'"
+pulls oci://m:5000/a '' "\"m:5000\": {\"auth\": \"$auth\"}"
+pulls a https://m "password: 'a\"''\\n&\$(id):@'"
 ! grep -F '(id)' arguments && rmdir tmp || die "helm's login is in an argument, or is left in a file"

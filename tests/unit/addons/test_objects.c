@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "addons/parts.h"
+#include "addons/chart.h"
 
 static struct err err;
 
@@ -181,7 +181,7 @@ static void cilium_gets_values_that_restart_it_but_keeps_its_digest(void **state
 	assert_string_equal(a.digest, "b2efb175f85702c266f1c9c19471a9772d3e1e004962d8e9ce1493eee3c33ba7");
 	assert_has(a.objects, "\"rollOutCiliumPods\":true");
 	assert_has(a.objects, "\"maxUnavailable\":1");
-	json_decref(a.objects);
+	addon_release(&a);
 	assert_int_equal(unlink(helm) | rmdir(dir), 0);
 }
 

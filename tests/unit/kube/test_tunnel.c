@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../slow.h"
+#include "kube/loan.h"
 #include "server.h"
 
 struct tunnel {
@@ -54,6 +55,35 @@ static void a_tunnel_is_used_when_the_direct_way_fails_and_kept_to(void **state)
 	assert_int_equal(t.calls, 2);
 	assert_string_equal(s.client[0], "kubernetes-admin");
 	kube_close(k);
+	server_stop(&s);
+}
+
+static void another_program_can_borrow_the_route(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	auto_close int fd = -1;
+	struct server s;
+	struct tunnel t = { .s = &s };
+	const struct kube_dial d = { dial, &t, NULL, NULL };
+	const int closed = closed_port(&fd);
+
+	(void)state;
+	server_start(&s);
+	for (size_t i = 0; i < 4; i++)
+		s.answers[i] = ANSWER_OK;
+	for (int is_direct = 0; is_direct < 2; is_direct++) {
+		auto_kube struct kube *k = open_at("127.0.0.1", is_direct ? s.port : closed, &test_ca, &d, "");
+		AUTO(kube_end_loan) struct kube_loan loan = { 0 };
+
+		assert_healthy(k);
+		assert_int_equal(kube_lend(k, &loan, &err), 0);
+		auto_kube struct kube *program = kube_open("loan", loan.kubeconfig.data, loan.kubeconfig.len, NULL, &err);
+
+		assert_healthy(program);
+		kube_end_loan(&loan); /* while the program is still connected */
+		assert_int_equal(t.calls, 2);
+	}
+	assert_string_equal(s.client[1], "kubernetes-admin");
 	server_stop(&s);
 }
 
@@ -141,6 +171,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_tunnel_is_used_when_the_direct_way_fails_and_kept_to),
+		cmocka_unit_test(another_program_can_borrow_the_route),
 		cmocka_unit_test(the_tunnel_is_closed_after_each_request),
 		cmocka_unit_test(a_name_unknown_here_is_the_tunnels_to_resolve),
 		cmocka_unit_test(when_the_tunnel_fails_too_both_ways_are_told),

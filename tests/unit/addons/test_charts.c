@@ -1,0 +1,372 @@
+/* The life of a release, on simulated nodes. The linker replaces helm and kubectl's calls. */
+#define _GNU_SOURCE
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "../steps/apply.h"
+#include "addons/chart.h"
+#include "base/file.h"
+
+#define OBJECT(kind, name, more) "---\n{apiVersion: v1, kind: " kind ", metadata: {name: " name "}" more "}\n"
+#define HOOK(kind, event, more) \
+	"---\n{apiVersion: v1, kind: " kind ", metadata: {name: hook, annotations: {helm.sh/hook: '" event \
+	"', helm.sh/hook-delete-policy: hook-succeeded}}" more "}\n"
+
+static struct sim sim;
+static char chart[64], values[64];
+static struct world {
+	json_t *record, *revisions, *live;
+	struct buf calls, manifests[16];
+	const char *hook;  /* a '?' in it is generated */
+	const char *fails; /* the next helm, with this status of its revision */
+	int helm, renderings;
+	bool is_plugin, drops_extra, only_compares;
+	struct told told;
+	struct err err;
+} w;
+
+static void add_revision(const char *status, const char *manifest)
+{
+	size_t n = json_array_size(w.revisions) + 1;
+
+	json_array_append_new(w.revisions, json_pack("{s:{s:{s:s, s:o}}}", "metadata", "labels", "status", status, "version",
+						     json_sprintf("%zu", n)));
+	buf_clear(&w.manifests[n]);
+	buf_puts(&w.manifests[n], manifest);
+}
+
+static void store(const json_t *objects, const char *manager)
+{
+	json_t *object;
+
+	JSON_EACH(object, objects) {
+		auto_json json_t *copy = json_deep_copy(object),
+				 *owner = json_pack("{s:{s:[{s:s}]}}", "metadata", "managedFields", "manager", manager);
+		json_t *old = addon_find(w.live, object, "default");
+
+		json_object_update_recursive(copy, owner);
+		if (old)
+			json_object_update_recursive(old, copy);
+		else
+			json_array_append(w.live, copy);
+	}
+}
+
+static void store_text(const char *text, const char *manager)
+{
+	auto_json json_t *objects = json_array();
+
+	assert_int_equal(addon_parse_rendered(text, objects, &w.err), 0);
+	store(objects, manager);
+}
+
+static void note_call(const char *what, const json_t *objects)
+{
+	json_t *object;
+
+	JSON_EACH(object, objects)
+		buf_printf(&w.calls, "%s:%s ", what, json_find_text(object, "metadata.name"));
+}
+
+static char *render(void)
+{
+	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d}") "%s", ++w.renderings,
+			w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""));
+}
+
+// NOLINTBEGIN(bugprone-reserved-identifier)
+typeof(helm_check) __wrap_helm_check;
+typeof(helm_template) __wrap_helm_template;
+typeof(helm_run) __wrap_helm_run;
+typeof(addon_read_objects) __wrap_addon_read_objects, __wrap_addon_find_missing;
+typeof(addon_kubectl) __wrap_addon_kubectl;
+typeof(addon_apply_objects) __wrap_addon_apply_objects;
+
+int __wrap_helm_check(const struct run *r, struct err *)
+{
+	r->addons->helm = w.helm;
+	return 0;
+}
+
+int __wrap_helm_template(const struct addon *, const char *, struct buf *out, struct err *)
+{
+	auto_free char *objects = render();
+
+	buf_printf(out, "# Source: db/templates/all.yaml\n%s%s", objects, w.hook);
+	return 0;
+}
+
+int __wrap_helm_run(const struct run *, const struct helm_order *o, struct err *err)
+{
+	auto_free char *fresh = render(), *hook = strs_copy(w.hook);
+	const char *manifest = o->revision ? buf_str(&w.manifests[o->revision]) : o->prepared ?: fresh, *fails = w.fails;
+
+	if (strchr(hook, '?'))
+		*strchr(hook, '?') = (char)('a' + w.renderings % 26);
+	if (o->out) {
+		auto_json json_t *release = json_pack("{s:s, s:[{s:s}]}", "manifest", manifest, "hooks", "manifest", hook);
+		auto_free char *text = json_dumps(release, 0);
+
+		buf_puts(o->out, o->revision ? manifest : text);
+		return 0;
+	}
+	buf_printf(&w.calls, "%s%s ", o->how, o->option ?: "");
+	w.fails = nullptr;
+	add_revision(fails ?: "deployed", manifest);
+	store_text(manifest, "hactl-helm");
+	if (!fails)
+		return 0;
+	return err_set(err, strcmp(fails, "failed") ? ERR_INTERRUPTED : ERR_REMOTE, "the hook has failed");
+}
+
+json_t *__wrap_addon_read_objects(struct run *, const json_t *objects, struct err *)
+{
+	json_t *found = json_array(), *object;
+
+	JSON_EACH(object, objects)
+		json_array_append_new(found, json_deep_copy(addon_find(w.live, object, "default")));
+	return found;
+}
+
+json_t *__wrap_addon_find_missing(struct run *, const json_t *objects, struct err *)
+{
+	json_t *missing = json_array(), *object;
+
+	JSON_EACH(object, objects)
+		if (!addon_find(w.live, object, "default"))
+			json_array_append(missing, object);
+	return missing;
+}
+
+int __wrap_addon_kubectl(struct run *, const char *how, const json_t *objects, struct err *)
+{
+	note_call(how, objects);
+	return 0;
+}
+
+int __wrap_addon_apply_objects(struct run *, const json_t *objects, const json_t *, bool, struct err *)
+{
+	note_call("kubectl", objects);
+	store(objects, "hactl-db");
+	return 0;
+}
+// NOLINTEND(bugprone-reserved-identifier)
+
+static bool answer(struct sim *, const char *request, struct buf *body)
+{
+	bool is_record = strstr(request, "/configmaps/hactl-addons");
+
+	if (!is_record && !strstr(request, "owner%3Dhelm") && !strstr(request, "sh.helm.release"))
+		return false;
+	if (!strncmp(request, "PATCH", 5)) {
+		json_decref(w.record);
+		w.record = json_loads(strchr(request, '{'), 0, nullptr);
+	} else if (!strncmp(request, "DELETE", 6)) {
+		buf_puts(&w.calls, "drop ");
+		json_array_remove(w.revisions, json_array_size(w.revisions) - 1);
+	}
+	auto_json json_t *list = json_pack("{s:O}", "items", w.revisions);
+	auto_free char *text = json_dumps(is_record ? w.record : list, 0);
+
+	buf_puts(body, text);
+	return true;
+}
+
+static int compare(struct run *r, struct err *err)
+{
+	auto_strs struct strs all = STRS_INIT;
+
+	if (cluster_open(r, err) < 0 || addons_compare_charts(r, &(struct addons_lags){ &all, &all, &all }, err) < 0)
+		return -1;
+	for (size_t i = 0; i < all.n; i++)
+		buf_printf(&w.calls, "%s ", all.v[i]);
+	return 0;
+}
+
+static int apply_chart(struct run *r, struct err *err)
+{
+	struct inventory *inv = (struct inventory *)r->inv, plain = *inv;
+	struct inv_addon addon = { .name = w.is_plugin ? nullptr : "db", .chart = chart, .values = values, .space = "default" };
+
+	if (w.is_plugin)
+		inv->plugin = addon;
+	inv->addons = &addon;
+	inv->naddons = !w.is_plugin;
+	r->installs_addons = true;
+	int rc = w.only_compares ? compare(r, err) : steps_apply(r, err);
+
+	addons_free(r);
+	*inv = plain;
+	return rc;
+}
+
+/* error is a part of the message, or NULL for a success. */
+static void assert_run(const char *calls, const char *error)
+{
+	buf_clear(&w.calls);
+	(void)run_recipe_on(&sim, apply_chart, &w.told, &w.err);
+	if (error ? !strstr(w.err.msg ?: "", error) : w.err.msg != nullptr)
+		fail_msg("%s", w.err.msg ?: "no error");
+	err_clear(&w.err);
+	assert_string_equal(buf_str(&w.calls), calls);
+}
+
+static void assert_diff(const char *text)
+{
+	w.only_compares = true;
+	assert_run(text, nullptr);
+	w.only_compares = false;
+}
+
+static void set_values(const char *text)
+{
+	assert_int_equal(file_write(values, text, strlen(text), 0600, &w.err), 0);
+}
+
+static char *password(void)
+{
+	json_t *object;
+
+	JSON_EACH(object, w.live)
+		if (!strcmp(json_find_text(object, "metadata.name"), "db"))
+			return strs_copy(json_find_text(object, "stringData.password"));
+	return strs_copy("");
+}
+
+static void assert_password(const char *wanted)
+{
+	auto_free char *has = password();
+
+	assert_true(*has);
+	assert_string_equal(has, wanted);
+}
+
+static int begin(void **)
+{
+	w = (struct world){ .record = json_object(), .revisions = json_array(), .live = json_array(), .helm = 4, .hook = "" };
+	(void)snprintf(chart, sizeof(chart), "%s/db.tgz", dir);
+	(void)snprintf(values, sizeof(values), "%s/values.yaml", dir);
+	assert_int_equal(file_write(chart, "\x1f\x8b", 2, 0600, &w.err), 0);
+	set_values("a: 1");
+	sim_start(&sim);
+	sim.asked = answer;
+	for (int i = 0; i < SIM_NODES; i++)
+		sim.nodes[i].facts = "kubectl=yes\ncni=\n";
+	return 0;
+}
+
+static int end(void **)
+{
+	unlink(chart);
+	unlink(values);
+	json_decref(json_pack("[ooo]", w.record, w.revisions, w.live));
+	buf_release(&w.calls);
+	for (size_t i = 0; i < sizeof(w.manifests) / sizeof(*w.manifests); i++)
+		buf_release(&w.manifests[i]);
+	sim_stop(&sim);
+	return 0;
+}
+
+static void a_change_keeps_the_password_and_dropped_objects(void **)
+{
+	assert_run("install ", nullptr);
+	auto_free char *first = password();
+
+	assert_run("", nullptr);
+	assert_diff("");
+	set_values("a: 2");
+	w.drops_extra = sim.dry_run = true;
+	assert_run("", nullptr);
+	assert_true(w.told.would_change);
+	sim.dry_run = false;
+	assert_diff("addons.db its chart or its values have changed ");
+	assert_run("keep:extra upgrade ", nullptr);
+	assert_password(first);
+	json_array_clear(w.live);
+	assert_run("kubectl:db ", nullptr);
+	assert_password(first);
+	add_revision("deployed", buf_str(&w.manifests[2]));
+	assert_diff("addons.db its release was changed with helm ");
+	add_revision("pending-upgrade", "");
+	assert_run("", "another helm has not finished revision 4");
+}
+
+static void a_failure_is_rolled_back_and_a_kill_continued(void **)
+{
+	w.hook = HOOK("Job", "pre-install,pre-upgrade", "");
+	w.helm = 3;
+	w.fails = "failed";
+	assert_run("install ", "cannot install db: the hook has failed");
+	auto_free char *first = password();
+
+	store_text(w.hook, "helm");
+	assert_run("delete:hook install ", nullptr);
+	w.hook = "";
+	set_values("a: 2");
+	w.fails = "failed";
+	assert_run("upgrade rollback ", "rolled back to revision 2");
+	set_values("a: 1");
+	assert_diff("");
+	set_values("a: 2");
+	w.fails = "pending-upgrade";
+	assert_run("upgrade ", "interrupted");
+	assert_run("drop upgrade ", nullptr);
+	assert_password(first);
+}
+
+static void an_earlier_addon_is_taken_over_without_hooks(void **)
+{
+	assert_run("install ", nullptr);
+	auto_free char *first = password();
+
+	for (int is_changed = 0; is_changed < 2; is_changed++) {
+		json_array_clear(w.revisions);
+		json_object_del(json_find(w.record, "data"), "db.revision");
+		assert_diff("addons.db it is not a Helm release yet ");
+		set_values(is_changed ? "a: 2" : "a: 1");
+		assert_run(is_changed ? "install--no-hooks upgrade " : "install--no-hooks ", nullptr);
+		assert_password(first);
+	}
+}
+
+static void a_foreign_object_and_a_new_password_in_a_hook_are_refused(void **)
+{
+	store_text(OBJECT("ConfigMap", "extra", ""), "kubectl");
+	assert_run("", "ConfigMap extra exists, and is not part of its release");
+	w.drops_extra = true;
+	assert_run("install ", nullptr);
+	w.hook = HOOK("Secret", "pre-upgrade", ", stringData: {key: 'k?'}");
+	store_text(w.hook, "helm");
+	set_values("a: 2");
+	w.helm = 3;
+	assert_run("", "with Helm 3, its hook Secret hook would get a new generated value");
+	w.helm = 4;
+	assert_run("delete:hook upgrade ", nullptr);
+	assert_non_null(strstr(buf_str(&w.manifests[2]), "k?"));
+}
+
+static void a_plugins_hook_waits_for_the_network(void **)
+{
+	w.is_plugin = true;
+	w.hook = HOOK("Pod", "pre-install", ", spec: {}");
+	assert_run("kubectl:db kubectl:extra install ", nullptr);
+	assert_password("p1");
+	assert_run("", nullptr);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_change_keeps_the_password_and_dropped_objects, begin, end),
+		cmocka_unit_test_setup_teardown(a_failure_is_rolled_back_and_a_kill_continued, begin, end),
+		cmocka_unit_test_setup_teardown(an_earlier_addon_is_taken_over_without_hooks, begin, end),
+		cmocka_unit_test_setup_teardown(a_foreign_object_and_a_new_password_in_a_hook_are_refused, begin, end),
+		cmocka_unit_test_setup_teardown(a_plugins_hook_waits_for_the_network, begin, end),
+	};
+
+	return cmocka_run_group_tests(tests, setup, cleanup);
+}
