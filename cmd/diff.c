@@ -126,8 +126,8 @@ const struct cli_cmd cmd_diff = {
 	.description =
 		"Compares hactl.yaml and the kubeadm file with what runs: the settings of kubeadm, "
 		"the kubelets and kube-proxy, kubeadm.files, the names in certificates, the "
-		"endpoint, the VIP, failover, nodes, labels and taints. It changes nothing, masks "
-		"secrets, "
+		"endpoint, the VIP, failover, nodes, labels, taints and the releases of charts. It "
+		"changes nothing, masks secrets, "
 		"and lists what it has not compared, and what each missing line means for this "
 		"cluster.\n\n"
 		"Each difference has a kind. rolling: 'hactl apply --reconfigure' rolls it out. "

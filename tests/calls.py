@@ -23,7 +23,7 @@ DIRECTORIES = "lab", "bench", "scale", "package"
 # PATH does not count: the result must be the same on every machine.
 PROGRAMS = set("""
 apt-ftparchive apt-get autopkgtest awk base64 basename bash cat cc chmod chown chroot cksum cmp comm cp createrepo_c curl cut
-date dd debootstrap diff dirname dpkg dpkg-deb dpkg-scanpackages env find findmnt flock gcc git gpg gpgconf grep gzip head id
+date dd debootstrap diff dirname dpkg dpkg-deb dpkg-scanpackages env find findmnt flock gcc git gpg gpgconf grep gzip head helm id
 install ip jq kubeadm kubectl lintian ln ls make md5sum mkdir mktemp modprobe mount mountpoint mv nproc nsenter openssl
 parallel-scp parallel-ssh paste pdcp pdsh pgrep pkg-config pkill python3 readelf realpath rm rmdir rpmbuild rpmlint rpmsign runc
 scp sed seq setpriv setsid sh sha256sum skopeo sleep sort ssh ssh-keygen ssh-keyscan stat sync sysctl systemctl

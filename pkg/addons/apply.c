@@ -76,7 +76,7 @@ static int check_addon(struct node *n, struct err *err)
 	choose_order(all);
 	auto_json json_t *own = list_own(all);
 
-	if (!strcmp(buf_str(&digest), all->precedes_helm ? RELEASE_BEGUN : a->digest))
+	if (all->precedes_helm ? digest.len > 0 : !strcmp(buf_str(&digest), a->digest))
 		own_rc = find_missing(r, own, &all->due, err);
 	else if (json_array_size(all->due = TAKE(own)) && (!a->chart.path || all->precedes_helm))
 		run_todo(n, "would apply %zu objects", json_array_size(all->due));

@@ -15,7 +15,7 @@
 constexpr int HELM_MS = 5 * 60 * 1000; /* also its own limit for a hook */
 constexpr int HOOKS_MAX = 12;          /* that all take so long */
 constexpr int NEEDS_CLUSTER = 10;      /* an exit status of helm-template.sh */
-constexpr int OLDEST_MINOR = 17;       /* of Helm 3: it has --take-ownership */
+constexpr int OLDEST_OF_3 = 17;        /* it has --take-ownership */
 constexpr size_t REASON_MAX = 700;
 constexpr size_t QUOTE_MAX = 80;
 constexpr size_t VALUE_MIN = 4; /* that is masked */
@@ -155,12 +155,12 @@ int helm_check(const struct run *r, struct err *err)
 	if (run_here(&c, err) != 0)
 		return -1;
 	const char *version = buf_str(&out) + strspn(buf_str(&out), "v");
-	int major = number_at(version), minor = number_at((strchr(version, '.') ?: ".") + 1);
+	int major = number_at(version), second = number_at((strchr(version, '.') ?: ".") + 1);
 
-	if (major < 3 || (major == 3 && minor < OLDEST_MINOR))
+	if (major < 3 || (major == 3 && second < OLDEST_OF_3))
 		return err_set(err, ERR_CONFIG,
 			       "this machine has Helm %d.%d; install Helm 4, or 3.%d or newer",
-			       major, minor, OLDEST_MINOR);
+			       major, second, OLDEST_OF_3);
 	r->addons->helm = major;
 	return 0;
 }
@@ -218,8 +218,9 @@ const char *helm_release_name(const struct addon *a)
 }
 
 #define CHART_VARS(a) \
-	{ "name", helm_release_name(a) }, { "space", (a)->inv->space }, { "chart", (a)->chart.path }, \
-	{ "defaults", (a)->chart.defaults }, { "values", (a)->inv->values ?: "" }
+	{ "name", helm_release_name(a) }, { "space", (a)->inv->space }, \
+	{ "chart", (a)->chart.path }, { "defaults", (a)->chart.defaults }, \
+	{ "values", (a)->inv->values ?: "" }
 
 int helm_template(const struct addon *a, const char *kubernetes, struct buf *out, struct err *err)
 {

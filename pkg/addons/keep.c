@@ -314,7 +314,7 @@ static void walk(struct keeping *k, const char *key, json_t *now, const json_t *
 	}
 }
 
-/* A hook that is no store of values begins anew each time. */
+/* A hook that stores no values, such as a Job, keeps nothing from its last run. */
 static void keep_object(struct keeping *k, json_t *object, const json_t *again, const json_t *live)
 {
 	k->object = object;

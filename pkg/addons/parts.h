@@ -143,7 +143,7 @@ char *addon_group(const json_t *object);
 const char *addon_annotation(const json_t *object, const char *key);
 
 #define ADDON_OBJECT "%s %s"
-#define ADDON_OBJECT_OF(object) json_find_text(object, "kind"), json_find_text(object, "metadata.name")
+#define ADDON_OBJECT_OF(o) json_find_text(o, "kind"), json_find_text(o, "metadata.name")
 
 /* ---- load.c ---- */
 

@@ -108,20 +108,19 @@ static int check_owners(const struct addon *a, const struct plan *p, struct err 
 	return 0;
 }
 
-/* Helm 3 does not let hactl edit hooks. An install that is repeated has no other way to end. */
+/* Helm 3 does not let hactl edit hooks. */
 static int check_hooks(const struct addons *all, const struct plan *p, const json_t *before,
 		       struct err *err)
 {
 	json_t *hook;
 
 	JSON_EACH(hook, p->hooks)
-		if (all->helm == 3 && all->release.good &&
-		    !json_equal(hook, json_array_get(before, hook_at)))
+		if (all->helm == 3 && !json_equal(hook, json_array_get(before, hook_at)))
 			return err_set(err, ERR_REMOTE,
-				       "cannot upgrade %s: with Helm 3, its hook " ADDON_OBJECT
+				       "cannot %s %s: with Helm 3, its hook " ADDON_OBJECT
 				       " would get a new generated value; install Helm 4, or set "
 				       "that value in the chart's values",
-				       all->current->name, ADDON_OBJECT_OF(hook));
+				       p->how, all->current->name, ADDON_OBJECT_OF(hook));
 	return 0;
 }
 

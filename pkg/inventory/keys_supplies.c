@@ -186,8 +186,7 @@ const struct inv_key inv_addon_keys[] = {
 	  .offset = offsetof(struct inv_addon, chart),
 	  .rule = &inv_place_rule,
 	  .help = "A Helm chart instead: a path, a URL, an oci:// reference, or a name in "
-		  "repository. hactl renders it with 'helm template' on this machine, without "
-		  "hooks." },
+		  "repository. Helm on this machine installs it as a release." },
 	{ .name = "repository",
 	  .type = INV_STR,
 	  .offset = offsetof(struct inv_addon, repository),

@@ -121,12 +121,12 @@ void kube_end_loan(struct kube_loan *loan)
 {
 	if (!loan->client)
 		return;
-	auto_close int listener = loan->listener, ended = loan->ended;
-
 	if (loan->nrelays)
-		eventfd_write(ended, 1);
+		eventfd_write(loan->ended, 1);
 	for (int i = 0; i < loan->nrelays; i++)
 		pthread_join(loan->relays[i], nullptr);
+	auto_close_(&loan->listener);
+	auto_close_(&loan->ended);
 	buf_wipe(&loan->kubeconfig);
 	free(loan->host);
 	*loan = (struct kube_loan){};

@@ -78,7 +78,7 @@ esac'
 mkdir tmp
 pulls() { # CHART REPOSITORY LOGIN_AS_GIVEN
 	cat "$templates/addons/helm-lib.sh" "$templates/addons/helm-pull.sh" >script
-	[ "$(cat "$(XDG_RUNTIME_DIR=$work/tmp work=$work chart=$1 repository=$2 login=me:$password sh script 2>said)")" = 'kind: A' ] && grep -qF "$3" given ||
+	[ "$(cat "$(XDG_RUNTIME_DIR=$PWD/tmp work=$PWD chart=$1 repository=$2 login=me:$password sh script 2>said)")" = 'kind: A' ] && grep -qF "$3" given ||
 		die "$1: $(cat said given)"
 }
 pulls oci://m:5000/a '' "\"m:5000\": {\"auth\": \"$auth\"}"

@@ -4,7 +4,7 @@
 # It needs helm in PATH.
 #   scenario-charts.sh [takeover|change|failure|kill|afar...]     only these stages
 # shellcheck source-path=SCRIPTDIR source=lib.sh
-# shellcheck disable=SC2016 # another shell expands it
+# shellcheck disable=SC2016,SC2119,SC2120 # eval and holds expand it, and pass arguments
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 choose_stages 'takeover change failure kill afar' "$@"
 must "helm is installed" helm version
