@@ -78,12 +78,12 @@ void plan_release(struct plan *p);
 int plan_change(struct run *r, struct plan *p, struct err *err) MUST_CHECK;
 /* Returns 0 if there is nothing to take over. */
 int plan_takeover(struct run *r, struct plan *p, struct err *err) MUST_CHECK;
-/* Returns the objects of the last good revision. The caller frees the list. */
-json_t *plan_read_manifest(const struct run *r, struct err *err) MUST_CHECK;
+/* Returns the objects of a revision; none for 0. The caller frees the list. */
+json_t *plan_read_manifest(const struct run *r, int revision, struct err *err) MUST_CHECK;
 
 /* ---- release.c ---- */
 
-#define RELEASE_BEGUN "begun" /* in the place of a digest, while hactl's helm works */
+#define RELEASE_BEGUN "begun" /* begins the record's digest while hactl's helm works */
 
 int release_read(const struct run *r, const struct addon *a, struct chart_release *out,
 		 struct err *err) MUST_CHECK;

@@ -14,13 +14,13 @@ void plan_release(struct plan *p)
 	strs_release(&p->kept.whole);
 }
 
-json_t *plan_read_manifest(const struct run *r, struct err *err)
+json_t *plan_read_manifest(const struct run *r, int revision, struct err *err)
 {
 	auto_json json_t *objects = MUST(json_array());
 	auto_wipe struct buf text = BUF_INIT;
-	const struct helm_order order = { "manifest", r->addons->release.good, .out = &text };
+	const struct helm_order order = { "manifest", revision, .out = &text };
 
-	if (order.revision && helm_run(r, &order, err) < 0) {
+	if (revision && helm_run(r, &order, err) < 0) {
 		(void)err_wrap(err, "cannot read the release of %s", r->addons->current->name);
 		return nullptr;
 	}
@@ -66,7 +66,8 @@ static int look(struct run *r, struct plan *p, struct err *err)
 	const char *space = r->addons->current->inv->space;
 	json_t *object;
 
-	if (!(p->old = plan_read_manifest(r, err)) || render(r, p, err) < 0)
+	if (!(p->old = plan_read_manifest(r, r->addons->release.good, err)) ||
+	    render(r, p, err) < 0)
 		return -1;
 	auto_json json_t *all = list_due(p);
 

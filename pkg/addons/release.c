@@ -80,9 +80,19 @@ int release_read(const struct run *r, const struct addon *a, struct chart_releas
 	return 0;
 }
 
+static bool is_begun(const struct chart_release *release)
+{
+	return !strncmp(release->digest, RELEASE_BEGUN, strlen(RELEASE_BEGUN));
+}
+
+static char *name_begun(const struct addon *a)
+{
+	return buf_text(RELEASE_BEGUN " %.32s", a->digest);
+}
+
 const char *release_describe(const struct addon *a, const struct chart_release *release)
 {
-	if (!strcmp(release->digest, RELEASE_BEGUN))
+	if (is_begun(release))
 		return "its installation has not finished";
 	if (release->work == RELEASE_INSTALL)
 		return "it is not installed";
@@ -105,7 +115,7 @@ json_t *release_list_objects(const struct run *r, struct err *err)
 					    "app.kubernetes.io/managed-by", "Helm", "annotations",
 					    "meta.helm.sh/release-name", helm_release_name(a),
 					    "meta.helm.sh/release-namespace", a->inv->space);
-	json_t *objects = plan_read_manifest(r, err), *object;
+	json_t *objects = plan_read_manifest(r, r->addons->release.good, err), *object;
 
 	JSON_EACH(object, objects)
 		json_object_update_recursive(object, owner);
@@ -119,8 +129,7 @@ static int check_pending(const struct addons *all, struct err *err)
 	const struct chart_release *release = &all->release;
 	const char *name = helm_release_name(all->current);
 
-	if (!release->is_pending || release->work == RELEASE_TAKE_OVER ||
-	    !strcmp(release->digest, RELEASE_BEGUN))
+	if (!release->is_pending || release->work == RELEASE_TAKE_OVER || is_begun(release))
 		return 0;
 	return err_set(
 		err, ERR_REMOTE,
@@ -167,12 +176,26 @@ static void show_plan(const struct run *r, const struct plan *p)
 	warn_of_whole(r, p);
 }
 
-/* Helm cannot render what needs a definition, a lookup or the end of a pending revision first. */
+/* Sets the error in n->ctx, unless an earlier change or a definition of the chart may cure it. */
+static void show_change(struct node *n)
+{
+	struct run *r = n->run;
+	struct err *err = n->ctx;
+	auto_plan struct plan p = {};
+
+	if (plan_change(r, &p, err) == 0) {
+		show_plan(r, &p);
+	} else if (r->would_change ||
+		   (r->addons->current->chart.start && addon_lacks_definition(err->msg))) {
+		run_todo(n, "before the changes above, helm reports: %s", err->msg);
+		err_clear(err);
+	}
+}
+
 int release_preview(struct run *r, struct err *err)
 {
 	const struct addons *all = r->addons;
 	const struct chart_release *release = &all->release;
-	auto_plan struct plan p = {};
 
 	if (check_pending(all, err) < 0)
 		return -1;
@@ -181,16 +204,12 @@ int release_preview(struct run *r, struct err *err)
 	if (release_changes_objects(all->current, release))
 		run_todo(&r->all, "would run helm, because %s",
 			 release_describe(all->current, release));
-	if (!r->dry_run || !r->now->api || !addon_find_node(r) || release->is_pending ||
+	if (!r->now->api || !addon_find_node(r) || release->is_pending ||
 	    release->work == RELEASE_TAKE_OVER)
 		return 0;
-	if (plan_change(r, &p, err) == 0) {
-		show_plan(r, &p);
-	} else if (r->would_change ||
-		   (all->current->chart.start && addon_lacks_definition(err->msg))) {
-		run_todo(&r->all, "before the changes above, helm reports: %s", err->msg);
-		err_clear(err);
-	}
+	r->all.ctx = err;
+	run_show(&r->all, show_change);
+	r->all.ctx = nullptr;
 	return err->msg ? -1 : 0;
 }
 
@@ -342,10 +361,11 @@ static int recover(struct run *r, const struct plan *p, const struct chart_relea
 static int change(struct run *r, struct err *err)
 {
 	const struct chart_release before = r->addons->release;
+	auto_free char *begun = name_begun(r->addons->current);
 	auto_plan struct plan p = {};
 
 	if (plan_change(r, &p, err) < 0 || clear_the_way(r, &p, err) < 0 ||
-	    addon_write_record(r, r->addons->current, RELEASE_BEGUN, before.last, err) < 0)
+	    addon_write_record(r, r->addons->current, begun, before.last, err) < 0)
 		return -1;
 	warn_of_whole(r, &p);
 	if (run_helm(r, &p, nullptr, err) < 0)
@@ -358,12 +378,33 @@ static int change(struct run *r, struct err *err)
 	return release_read(r, r->addons->current, &r->addons->release, err);
 }
 
+/* An upgrade begins at the last good revision, so it would leave what other files have added. */
+static int undo_abandoned(struct run *r, struct err *err)
+{
+	struct chart_release before = r->addons->release;
+	auto_free char *begun = name_begun(r->addons->current);
+	auto_err struct err why = ERR_INIT;
+	auto_plan struct plan p = {};
+
+	if (!before.good || before.last == before.good || !is_begun(&before) ||
+	    !strcmp(before.digest, begun))
+		return 0;
+	p.old = plan_read_manifest(r, before.good, err);
+	if (!p.old || !(p.objects = plan_read_manifest(r, before.last, err)))
+		return -1;
+	before.last = before.noted = before.good;
+	if (roll_back(r, &p, &before, &why) < 0)
+		run_warn(&r->all, "cannot roll back the unfinished upgrade of %s: %s",
+			 r->addons->current->name, why.msg);
+	return release_read(r, r->addons->current, &r->addons->release, err);
+}
+
 int release_apply(struct run *r, struct err *err)
 {
 	struct addons *all = r->addons;
 
 	if (release_read(r, all->current, &all->release, err) < 0 || check_pending(all, err) < 0 ||
-	    drop_pending(r, err) < 0 ||
+	    undo_abandoned(r, err) < 0 || drop_pending(r, err) < 0 ||
 	    (all->release.work == RELEASE_TAKE_OVER && take_over(r, err) < 0))
 		return -1;
 	return all->release.work == RELEASE_NOTHING ? 0 : change(r, err);

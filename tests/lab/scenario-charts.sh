@@ -91,9 +91,11 @@ stage_kill() {
   values 'color: black' 'hook: sleep 8'
   must "hactl is killed during a hook" killed_when 'k get job shop-pre-upgrade' apply "${C[@]}"
   holds "    helm ends, and leaves no file" within 10 eval 'finds_nothing pgrep -f "^helm .*$W" && finds_nothing compgen -G "/tmp/hactl-helm.*"'
-  k label secret "$(k get secret -l owner=helm --sort-by .metadata.creationTimestamp -o name | sed '$!d; s#.*/##')" --overwrite \
-    status=pending-upgrade >/dev/null   # as after a power cut
   holds "the same command continues" eval 'apply --wait && is_deployed shop && has_setting black'
+  values 'color: white' 'hook: sleep 8'
+  must "hactl is killed again" killed_when 'k get job shop-pre-upgrade' apply "${C[@]}"
+  values 'color: gray'
+  holds "    and continues with other values" eval 'apply --wait && has_setting gray && releases history shop | tail -n 2 | grep Rollback'
   keeps_password
 }
 

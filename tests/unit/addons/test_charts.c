@@ -315,6 +315,11 @@ static void a_failure_is_rolled_back_and_a_kill_continued(void **)
 	w.fails = "pending-upgrade";
 	assert_run("upgrade ", "interrupted");
 	assert_run("drop upgrade ", nullptr);
+	set_values("a: 3");
+	w.fails = "pending-upgrade";
+	assert_run("upgrade ", "interrupted");
+	set_values("a: 2");
+	assert_run("rollback upgrade ", nullptr);
 	assert_password(first);
 }
 
