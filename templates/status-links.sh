@@ -59,5 +59,9 @@ for peer in $peers; do try_peer "$peer" & done
 wait' 2>/dev/null) || :
 [ "$said" ] || exit 0
 echo "$said"
-# shellcheck disable=SC2086 # lists
-case $said in *lost*) tell_drops $peers ${dns:+$dns/53} ${service:+$service/443} ;; esac
+# A rule of this node would drop the packets to all peers. Those of the node itself are not forwarded.
+[ "$pid" != $$ ] || exit 0
+for peer in $peers; do echo "$said" | grep -qxF "${peer%/*} lost" || exit 0; done
+[ "$peers" ] || { echo "$said" | grep -qx 'dns lost' && peers=$dns/53; } || exit 0
+# shellcheck disable=SC2086 # a list
+tell_drops $peers

@@ -44,15 +44,15 @@ int kube_may_call_kubelets(struct kube *k, const char *user, struct err *err)
 			     err);
 }
 
-int kube_account_may_list(struct kube *k, const char *space, const char *account,
-			  const char *resource, struct err *err)
+int kube_account_may(struct kube *k, const char *space, const char *account, const char *verb,
+		     const char *resource, struct err *err)
 {
 	return review_access(k,
 			     json_pack("{s:s+++, s:[s, s, s+], s:{s:s, s:s}}", "user",
 				       "system:serviceaccount:", space, ":", account, "groups",
 				       "system:authenticated", "system:serviceaccounts",
 				       "system:serviceaccounts:", space, "resourceAttributes",
-				       "verb", "list", "resource", resource),
+				       "verb", verb, "resource", resource),
 			     err);
 }
 

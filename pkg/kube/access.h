@@ -13,9 +13,9 @@ int kube_may_call_kubelets(struct kube *k, const char *user, struct err *err) MU
 /* Creates that binding, as kubeadm does. Succeeds if it exists. */
 int kube_allow_kubelet_client(struct kube *k, struct err *err) MUST_CHECK;
 
-/* Returns 1 if the ServiceAccount may list these objects in all namespaces, or else 0. */
-int kube_account_may_list(struct kube *k, const char *space, const char *account,
-			  const char *resource, struct err *err) MUST_CHECK;
+/* Returns 1 if the ServiceAccount may do that with these objects in all namespaces, or else 0. */
+int kube_account_may(struct kube *k, const char *space, const char *account, const char *verb,
+		     const char *resource, struct err *err) MUST_CHECK;
 /* Creates a ServiceAccount of kube-system, and binds it to a ClusterRole. Keeps what exists. */
 int kube_allow_account(struct kube *k, const char *account, const char *binding, const char *role,
 		       struct err *err) MUST_CHECK;

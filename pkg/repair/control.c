@@ -11,11 +11,22 @@ struct manager {
 	run_work *works;
 };
 
+static int check_node(struct node *n, struct err *err)
+{
+	const struct status_node *s = n->status;
+
+	if (status_find_peer(s->all, s) ||
+	    (s->kubelet_active && !s->last_words && !status_own_find(&s->own, "runtime")))
+		return 0;
+	return err_set(err, ERR_UNHEALTHY,
+		       "%s would not start it again, and no other node can take over", n->name);
+}
+
 static int end_leader(struct node *all, struct err *err)
 {
 	const struct manager *m = all->ctx;
 
-	if (round_end_leader(all->run, m->name, err) < 0)
+	if (round_end_leader(all->run, m->name, check_node, err) < 0)
 		return -1;
 	return run_retry(all, m->works, LEAD_MS, err);
 }

@@ -1,4 +1,6 @@
 /* The list of cures, and what they all start from. */
+#include <string.h>
+
 #include "cluster/live.h"
 #include "cluster/serve.h"
 #include "kube/kube.h"
@@ -102,6 +104,21 @@ int repair_spare_kubelet(struct node *n, struct err *err)
 {
 	return n->status->kubelet_active && !n->status->last_words ? repair_check_kubelet(n, err) :
 								     0;
+}
+
+static bool is_of_swap(const struct problem *p)
+{
+	return !strcmp(p->code, "swap-stops-kubelet");
+}
+
+int repair_check_swap(struct node *n, struct err *err)
+{
+	if (!n->status->kubelet_active || n->status->last_words)
+		return 0;
+	if (preflight_check_restarts(n->run, run_target, false, err) < 0)
+		return -1;
+	problem_filter(n->run, is_of_swap);
+	return problem_stop(n->run, err);
 }
 
 bool repair_may_guess(const struct status *st, const struct status_node *n)

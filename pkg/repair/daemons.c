@@ -5,30 +5,67 @@
 #include "repair/parts.h"
 
 #define RETURN_MS 120000
+/* Without a probe, a pod is ready until it gives up on the API, which takes a plugin 30 s. */
+#define PLUGIN_STAYS_MS 35000
+#define PROXY_STAYS_MS 5000
 
 typedef bool chooser(const json_t *set);
 /* pod is the DaemonSet's on the node. */
 typedef int pod_work(struct node *n, const json_t *set, const json_t *pod, struct err *err);
 
-static int each_pod(struct node *n, pod_work *work, struct err *err)
+/* Returns an empty object if it has none. DaemonSets may share a selector. The caller frees it. */
+static json_t *find_pod(const struct node *n, const json_t *set, struct err *err)
 {
-	chooser *chooses = *(chooser **)n->ctx;
-	auto_json json_t *sets = kube_list_daemons(n->run->now->api, err);
-	const json_t *set;
+	auto_json json_t *pods = kube_list_own_pods(n->run->now->api, set, n->name, err);
+	json_t *pod;
+
+	JSON_EACH(pod, pods)
+		if (!strcmp(kube_text(json_array_get(json_find(pod, "metadata.ownerReferences"), 0),
+				      "uid"),
+			    json_find_text(set, "metadata.uid")) &&
+		    !json_find(pod, "metadata.deletionTimestamp"))
+			return json_incref(pod);
+	return pods ? json_object() : nullptr;
+}
+
+static bool works(const json_t *pod)
+{
+	return kube_is_true(pod, "Ready") && !kube_pod_flaps(pod);
+}
+
+/* Returns [DaemonSet, pod] for each. Of several plugins, those that fail clear the others. */
+static json_t *choose_pods(const struct node *n, chooser *chooses, struct err *err)
+{
+	auto_json json_t *sets = kube_list_daemons(n->run->now->api, err), *all = json_array(),
+			 *failing = json_array();
+	json_t *set;
 
 	if (!kube_has_daemon(sets, chooses))
 		chooses = kube_is_plugin; /* which can replace kube-proxy */
 	JSON_EACH(set, sets) {
-		if (!chooses(set))
-			continue;
-		auto_json json_t *pods = kube_list_own_pods(n->run->now->api, set, n->name, err);
+		auto_json json_t *pod = chooses(set) ? find_pod(n, set, err) : json_object();
 
-		if (!pods ||
-		    (json_array_size(pods) && work(n, set, json_array_get(pods, 0), err) < 0))
-			return err_wrap(err, "cannot restart its pod of %.253s",
-					json_find_text(set, "metadata.name"));
+		if (!pod)
+			return nullptr;
+		if (json_object_size(pod))
+			json_array_append_new(works(pod) ? all : failing,
+					      json_pack("[OO]", set, pod));
 	}
-	return sets ? 0 : -1;
+	return !sets ? nullptr : json_array_size(failing) ? TAKE(failing) : TAKE(all);
+}
+
+static int each_pod(struct node *n, pod_work *work, struct err *err)
+{
+	auto_json json_t *chosen = choose_pods(n, *(chooser **)n->ctx, err);
+	const json_t *pair;
+
+	JSON_EACH(pair, chosen)
+		if (work(n, json_array_get(pair, 0), json_array_get(pair, 1), err) < 0)
+			return err_wrap(err, "cannot restart its pod of %.253s",
+					json_find_text(json_array_get(pair, 0), "metadata.name"));
+	if (chosen && !json_array_size(chosen))
+		return err_set(err, ERR_UNHEALTHY, "has no network pod to restart");
+	return chosen ? 0 : -1;
 }
 
 /* ---- before ---- */
@@ -38,9 +75,7 @@ static int64_t ready_since(const json_t *pod)
 {
 	const json_t *first = json_array_get(json_find(pod, "status.containerStatuses"), 0);
 
-	return kube_is_true(pod, "Ready") && !kube_pod_flaps(pod) ?
-		       kube_time(json_find_text(first, "state.running.startedAt")) :
-		       0;
+	return works(pod) ? kube_time(json_find_text(first, "state.running.startedAt")) : 0;
 }
 
 /* Sets *changed to the last change of a ConfigMap that its pods mount. */
@@ -90,20 +125,33 @@ static json_int_t number(const json_t *set, const char *path)
 	return json_integer_value(json_find(set, path));
 }
 
-/* The program of the copy does not run, so only the other pods show whether it would work. */
-static int check_successor(const struct node *n, const json_t *set, struct err *err)
+static bool needs_service(const json_t *set)
 {
+	auto_free char *text = json_dumps(json_find(set, "spec.template"), JSON_COMPACT);
+
+	return kube_is_plugin(set) && !strstr(text ?: "", "\"KUBERNETES_SERVICE_HOST\"");
+}
+
+/* The copy runs no program, so it does not show whether that would work. */
+static int check_successor(const struct node *n, const json_t *set, const json_t *pod,
+			   struct err *err)
+{
+	const json_t *first = json_array_get(json_find(pod, "status.containerStatuses"), 0);
 	auto_free char *account = buf_text("%s/%s", json_find_text(set, "metadata.namespace"),
 					   json_find_text(set,
 							  "spec.template.spec.serviceAccountName"));
 
 	if (strs_has(&n->status->all->forbidden, account))
 		return err_set(err, ERR_UNHEALTHY, "its ServiceAccount has no rights");
-	if (number(set, "status.numberUnavailable") ||
-	    number(set, "status.updatedNumberScheduled") <
-		    number(set, "status.currentNumberScheduled"))
+	if (n->status->lacks_services && needs_service(set))
+		return err_set(err, ERR_UNHEALTHY, "a new one would need the Service kubernetes");
+	if (works(pod) && (number(set, "status.numberUnavailable") ||
+			   number(set, "status.updatedNumberScheduled") <
+				   number(set, "status.currentNumberScheduled")))
 		return err_set(err, ERR_UNHEALTHY,
 			       "it is ready, and others fail or have another template");
+	if (!works(pod) && (!json_find(first, "state.running") || kube_pod_flaps(pod)))
+		return 0;
 	return check_settings(n->run->now->api, set, err);
 }
 
@@ -116,7 +164,7 @@ static int try_copy(void *ctx, struct err *err)
 
 static int check_pod(struct node *n, const json_t *set, const json_t *pod, struct err *err)
 {
-	if (kube_is_true(pod, "Ready") && !kube_pod_flaps(pod) && check_successor(n, set, err) < 0)
+	if (check_successor(n, set, pod, err) < 0)
 		return -1;
 	return run_live_with(n->run, try_copy, (const void *[]){ n, set }, err);
 }
@@ -147,27 +195,48 @@ int repair_check_proxy(struct node *n, struct err *err)
 
 /* ---- the restart ---- */
 
+/* old may be NULL. */
 static int await_successor(struct node *n, const json_t *set, const json_t *old, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, RETURN_MS, 1000);
+	int stays_ms = kube_is_plugin(set) ? PLUGIN_STAYS_MS : PROXY_STAYS_MS;
 	auto_free char *fault = nullptr;
+	int64_t ready_ms = 0;
 
 	do {
-		auto_json json_t *pods = kube_list_own_pods(n->run->now->api, set, n->name, err);
-		const json_t *pod;
+		auto_json json_t *pod = find_pod(n, set, err);
 
-		JSON_EACH(pod, pods) {
-			if (json_equal(json_find(pod, "metadata.uid"),
-				       json_find(old, "metadata.uid")))
-				continue;
-			if (kube_is_true(pod, "Ready"))
-				return 0;
-			fault = fault ?: kube_pod_fault(n->run->now->api, pod, 2);
-		}
-		if (!pods)
+		if (!pod)
 			return -1;
+		if (json_equal(json_find(pod, "metadata.uid"), json_find(old, "metadata.uid")))
+			continue;
+		ready_ms = !kube_is_true(pod, "Ready") ? 0 : ready_ms ?: clock_ms();
+		fault = kube_pod_fault(n->run->now->api, pod, 0);
+		if (ready_ms && !fault && clock_ms() >= ready_ms + stays_ms)
+			return 0;
 	} while (!fault && run_pause(n->run, &poll));
 	return err_set(err, ERR_UNHEALTHY, "%s", fault ?: "no new one has become ready");
+}
+
+static int look_plugin(struct node *n, struct err *err)
+{
+	auto_json json_t *sets = kube_list_daemons(n->run->now->api, err);
+	const json_t *set;
+
+	JSON_EACH(set, sets)
+		if (kube_is_plugin(set) && number(set, "status.desiredNumberScheduled"))
+			return await_successor(n, set, nullptr, err);
+	return sets ? 0 : -1;
+}
+
+int repair_await_plugin(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "network-ready",
+					  .doing = "waiting for its network plugin",
+					  .check = look_plugin,
+					  .live = true };
+
+	return run_step(n, &step, err);
 }
 
 static int replace_pod(struct node *n, const json_t *set, const json_t *pod, struct err *err)

@@ -242,7 +242,9 @@ const struct cure repair_kubelet_files = {
 	.problems = "kubelet-file-damaged",
 	.needs = NEEDS_SETTLED,
 	.can = can_write_kubelet,
+	.guard = repair_check_swap,
 	.each = cure_kubelet_files,
+	.stops = true,
 };
 
 /* ---- manifests ---- */

@@ -6,13 +6,18 @@
 #define LINKS \
 	"pod-network-down|pods-unreachable|services-down|service-unreachable|dns-fails|dns-silent"
 
+static int cure_subnet(struct node *n, struct err *err)
+{
+	return steps_renew_subnet(n, err) < 0 ? -1 : repair_await_plugin(n, err);
+}
+
 const struct cure repair_subnet = {
 	.text = "restart its pods in that subnet",
 	.problems = "pod-subnet-outdated",
 	.needs = NEEDS_SETTLED | NEEDS_API,
 	.can = repair_has_api,
 	.guard = repair_check_plugin,
-	.each = steps_renew_subnet,
+	.each = cure_subnet,
 	.stops = true,
 };
 
@@ -31,11 +36,21 @@ static const char *left_file_of(const struct status_node *n)
 	return n->own.left_cni ?: "";
 }
 
+/* Otherwise the file works, and may be all that does. */
+static bool is_in_the_way(const struct status *, const struct status_node *n)
+{
+	return (problem_find(n->node, "pods-do-not-start") ||
+		problem_find(n->node, "pod-does-not-start")) &&
+	       !problem_find(n->node, "plugin-fails");
+}
+
 const struct cure repair_left = {
 	.text = "move that file aside",
 	.problems = "plugin-file-left",
+	.can = is_in_the_way,
 	.variant = left_file_of,
 	.each = cure_left,
+	.is_alone = true,
 };
 
 static bool has_firewall(const struct status *st, const struct status_node *n)

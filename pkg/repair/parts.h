@@ -31,6 +31,8 @@ int repair_wake(struct node *n, struct err *err) MUST_CHECK;
 int repair_check_kubelet(struct node *n, struct err *err) MUST_CHECK;
 /* The same, if it works now. */
 run_work repair_spare_kubelet;
+/* The same for a cure of the kubelet's own name or files. */
+run_work repair_check_swap;
 /* For a cure that only guesses: no known cause explains the node's fault. */
 bool repair_may_guess(const struct status *st, const struct status_node *n);
 
@@ -50,7 +52,7 @@ run_recipe repair_try_scheduler;
 /* Fail unless the node's pod would come back. */
 run_work repair_check_plugin, repair_check_proxy;
 /* Return once it has. */
-run_work repair_restart_plugin, repair_restart_proxy;
+run_work repair_restart_plugin, repair_restart_proxy, repair_await_plugin;
 
 /* ---- control.c ---- */
 

@@ -136,13 +136,14 @@ static bool is_wanted(const struct repair *w, const struct problem *p)
 /* What has not helped on one node would not on the next, unless that is the link's other end. */
 static bool is_held(const struct repair *w, const struct problem *p)
 {
+	int failures = 0;
+
 	if (w->harmed)
 		return p->node != w->harmed;
 	EACH_PROBLEM(other, w->st.run)
-		if (other->node != p->node && other->row == p->row &&
-		    is_listed(&w->stopped, other) && !(p->row->is & PART_NETWORK))
-			return true;
-	return false;
+		failures += other->node != p->node && other->row == p->row &&
+			    is_listed(&w->stopped, other);
+	return failures > !!(p->row->is & PART_NETWORK);
 }
 
 static const struct cure *cure_of(const struct repair *w, const struct problem *p)
@@ -406,6 +407,10 @@ static int conclude(struct repair *w, struct err *err)
 			problem_tell_one(told = root);
 		if (p != root)
 			problem_tell_one(p);
+		else if (status_next_cure(&w->st, p) && !cure_of(w, p) && is_held(w, p))
+			run_note(
+				p->node,
+				"not tried here, because a restart has not helped on another node");
 	}
 	if (!left)
 		return 0;

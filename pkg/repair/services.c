@@ -107,10 +107,23 @@ static int restart_keepalived(struct node *n, struct err *err)
 STEP(cure_keepalived, .name = "keepalived-restart", .doing = "restarting keepalived",
      .action = "restart keepalived", .done = "restarted keepalived", .apply = restart_keepalived);
 
+static int look_keepalived(struct node *n, struct err *err)
+{
+	const struct remote_cmd cmd = { .script = "keepalived --config-test >&2" };
+
+	return remote_check(n->remote, &cmd, nullptr, err) < 0 ?
+		       err_wrap(err, "keepalived would not start again") :
+		       0;
+}
+
+STEP(check_keepalived, .name = "keepalived-check", .doing = "checking keepalived's configuration",
+     .check = look_keepalived);
+
 const struct cure repair_keepalived = {
 	.text = "restart keepalived",
 	.problems = "@(keepalived-hangs|vip-incomplete|vip-no-holder)",
 	.can = repair_has_server,
+	.guard = check_keepalived,
 	.each = cure_keepalived,
 	.stops = true,
 };
@@ -140,7 +153,9 @@ const struct cure repair_name = {
 	.problems = "host-name-changed",
 	.needs = NEEDS_API,
 	.can = is_listed,
+	.guard = repair_check_swap,
 	.each = cure_name,
+	.stops = true,
 };
 
 static int set_resolver(struct node *n, struct err *err)

@@ -97,21 +97,30 @@ static int give_up(struct node *n, const char *name, bool waits, struct err *err
 	return 1;
 }
 
-int round_end_leader(struct run *r, const char *name, struct err *err)
+static struct node *find_holder(const struct run *r, const char *holder)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (n->remote && n->facts.has_apiserver_manifest &&
+		    (is_on(n, holder) || r->inv->ncontrol_plane == 1))
+			return n;
+	return nullptr;
+}
+
+int round_end_leader(struct run *r, const char *name, run_work *check, struct err *err)
 {
 	auto_json json_t *lease = get_lease(r, name, err);
+	struct node *n = find_holder(r, holder_of(lease));
 
-	for (struct node *n = r->nodes; lease && n < r->nodes + r->n; n++)
-		if (n->remote && n->facts.has_apiserver_manifest &&
-		    (is_on(n, holder_of(lease)) || r->inv->ncontrol_plane == 1))
-			return end_process(n, name, err) < 0 ? -1 :
-			       *holder_of(lease) ? release(r, name, holder_of(lease), err) :
-						   0;
-	return !lease ? -1 :
-			err_set(err, ERR_UNHEALTHY,
-				"the lease of %s is held by '%.300s', which is no reachable "
-				"control-plane node; stop that program",
-				name, holder_of(lease));
+	if (!lease)
+		return -1;
+	if (!n)
+		return err_set(err, ERR_UNHEALTHY,
+			       "the lease of %s is held by '%.300s', which is no reachable "
+			       "control-plane node; stop that program",
+			       name, holder_of(lease));
+	if (check(n, err) < 0 || end_process(n, name, err) < 0)
+		return -1;
+	return *holder_of(lease) ? release(r, name, holder_of(lease), err) : 0;
 }
 
 /* After a failure, the lease only expires by itself. */

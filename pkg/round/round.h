@@ -101,8 +101,9 @@ int round_check_reboot(const struct run *r, struct err *err);
  * gone. */
 int round_wait_managers(struct run *r, struct err *err);
 
-/* Ends the process that holds the lease of this program, and frees the lease. */
-int round_end_leader(struct run *r, const char *name, struct err *err) MUST_CHECK;
+/* Ends the process that holds the lease of this program, and frees the lease. check can refuse
+ * its node. */
+int round_end_leader(struct run *r, const char *name, run_work *check, struct err *err) MUST_CHECK;
 
 /* Returns the one of them that does not keep renewing its lease, or NULL. */
 const char *round_find_idle_manager(struct run *r);

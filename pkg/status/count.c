@@ -74,7 +74,8 @@ int status_count_pods(struct status_work *w, const json_t *set, const json_t *po
 	AUTO(release_count) struct count first = {}, c = {};
 
 	count_pods(w, set, pods, &first);
-	if (!lacks_pods(&first))
+	if (!lacks_pods(&first) || !json_find(set, "spec.selector.matchLabels") ||
+	    json_find(set, "metadata.deletionTimestamp"))
 		return 0;
 	auto_json json_t *now = status_read_again(w, "daemonsets", set, err),
 			 *again = now ? kube_list_own_pods(w->api, now, nullptr, err) : nullptr;

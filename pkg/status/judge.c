@@ -429,7 +429,7 @@ void status_judge(struct status *st)
 	status_judge_past(st);
 	status_judge_guests(st);
 	status_judge_risks(st);
-	judge_pods(st);
 	if (st->with_causes)
 		status_try_vrrp(st);
+	judge_pods(st);
 }

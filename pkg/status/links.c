@@ -368,6 +368,7 @@ static int judge(const struct links *all, const struct node *n, struct err *err)
 	const struct link *l = link_of(n);
 	const char *policy = has_lost(n) && is_excused(n) ? find_policy(n, true) : NULL;
 
+	n->status->lacks_services = has_said(n, "service", "lost");
 	if (l->kubelet.msg)
 		report_kubelet(n, l->kubelet.msg);
 	if (l->ssh.msg)

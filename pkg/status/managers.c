@@ -102,10 +102,13 @@ int status_report_idle(const struct status_work *w, const char *kind, const json
 {
 	const struct node *all = &w->st->run->all;
 	auto_free char *where = nullptr;
+	auto_json json_t *event = kube_last_event(w->api, workload, err);
 
-	if (find_leader(w, "kube-controller-manager", &where, err) < 0)
+	if (!event || find_leader(w, "kube-controller-manager", &where, err) < 0)
 		return -1;
-	if (where && !problem_find(all, "controller-manager-idle"))
+	/* older controllers write no status while the API refuses their pods */
+	if (where && strcmp(kube_text(event, "reason"), "FailedCreate") != 0 &&
+	    !problem_find(all, "controller-manager-idle"))
 		PROBLEM(all, "controller-manager-idle",
 			"kube-controller-manager%s does no work, so nothing replaces failed pods: "
 			"it has not acted on the %s %.63s/%.253s\n"
@@ -130,10 +133,12 @@ json_t *status_read_again(struct status_work *w, const char *kinds, const json_t
 	return kube_get(w->api, path, err);
 }
 
-/* The controller gives up on a Deployment whose ReplicaSet the API refuses. */
+/* The controller gives up on a Deployment whose ReplicaSet the API refuses, and leaves a DaemonSet
+ * alone that is being deleted. */
 static bool is_unseen(const json_t *workload)
 {
-	return json_integer_value(json_find(workload, "status.observedGeneration")) <
+	return !json_find(workload, "metadata.deletionTimestamp") &&
+	       json_integer_value(json_find(workload, "status.observedGeneration")) <
 		       json_integer_value(json_find(workload, "metadata.generation")) &&
 	       strcmp(kube_text(kube_condition(workload, "Progressing"), "reason"),
 		      "ReplicaSetCreateError") != 0;

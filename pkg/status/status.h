@@ -56,6 +56,7 @@ struct status_node {
 	char *hosts[4];           /* IDs of the underlying machine; may be NULL or "" */
 	bool is_backup, is_fault; /* keepalived's own state; only set if the node has the VIP */
 	bool api_tunnelled;       /* its API server answers only through SSH */
+	bool lacks_services;      /* its pods do not reach the Service kubernetes */
 	bool kubelets_refuse;     /* calls of its API server */
 	bool api_no_delay;        /* its API server shuts down without a delay */
 	bool check_fails;         /* keepalived's check has not found it healthy lately */

@@ -192,8 +192,8 @@ int status_check_daemons(struct status_work *w, struct err *err)
 				    .surges = kube_surges(set) };
 
 		w->st->has_daemons |= s.is_network;
-		if ((s.is_network || is_dns(set)) && status_check_rights(w, set, err) < 0)
-			return -1;
+		if (s.is_network || is_dns(set))
+			json_array_append(w->readers, (json_t *)set);
 		if ((s.is_network ||
 		     !strcmp(json_find_text(set, "metadata.namespace"), "kube-system")) &&
 		    check_daemon(&s, set, err) < 0)
@@ -206,9 +206,8 @@ static int check_deployment(void *w, const json_t *deployment, struct err *err)
 {
 	struct search s = { .work = w, .rank = rank_of(w, deployment) };
 
-	if (is_dns(deployment) && number(deployment, "spec.replicas") &&
-	    status_check_rights(w, deployment, err) < 0)
-		return -1;
+	if (is_dns(deployment) && number(deployment, "spec.replicas"))
+		json_array_append(s.work->readers, (json_t *)deployment);
 	if (!number(deployment, "status.unavailableReplicas"))
 		return 0;
 	if (kube_is_true(deployment, "ReplicaFailure"))

@@ -140,8 +140,11 @@ void status_try_vrrp(struct status *st)
 {
 	struct run *r = st->run;
 
-	if (!doubts_vrrp(st) || clock_ms() + LISTEN_MS > st->deadline_ms)
+	if (!doubts_vrrp(st))
 		return;
+	st->deadline_ms += LISTEN_MS;
+	if (st->api)
+		kube_set_deadline(st->api, st->deadline_ms);
 	net_try_vrrp(r, LISTEN_MS);
 	net_judge_vrrp(r, st->holders > 1);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)

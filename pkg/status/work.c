@@ -20,6 +20,7 @@ static const struct {
 	{ "aggregated APIs", status_check_apis },
 	/* a fault lets these wait for timeouts */
 	{ "webhooks", status_check_webhooks },
+	{ "the addons' rights", status_check_rights },
 	{ "the pod network", status_check_links },
 	{ "the nodes' proxies", status_check_proxies },
 };
@@ -72,7 +73,7 @@ bool status_needs_pods(const struct status_work *w)
 
 void status_judge_work(struct status *st)
 {
-	struct status_work w = { .st = st, .api = st->api };
+	struct status_work w = { .st = st, .api = st->api, .readers = json_array() };
 
 	for (size_t i = 0; i < sizeof(checks) / sizeof(*checks) && !run_stopped(st->run); i++) {
 		auto_err struct err why = ERR_INIT;
@@ -82,7 +83,7 @@ void status_judge_work(struct status *st)
 	}
 	json_decref(w.daemons);
 	strs_release(&w.starting);
-	strs_release(&w.accounts);
+	json_decref(w.readers);
 }
 
 /* ---- blind spots ---- */

@@ -12,7 +12,7 @@ struct status_work {
 	struct kube *api;
 	json_t *daemons;      /* all DaemonSets; NULL if they are unknown */
 	struct strs starting; /* nodes on which the plugin or kube-proxy has just begun to start */
-	struct strs accounts; /* whose rights were checked */
+	json_t *readers;      /* the workloads of kube-proxy, the DNS and the network plugin */
 	bool has_paused;      /* see status_read_again() */
 };
 
@@ -22,13 +22,12 @@ status_check status_check_daemons, status_check_deployments, status_check_addons
 status_check status_check_waiting, status_check_taints;                           /* waiting.c */
 status_check status_check_webhooks, status_check_apis;                            /* apis.c */
 status_check status_check_links;                                                  /* links.c */
+status_check status_check_rights;                                                 /* rights.c */
 status_check status_check_policies;                                               /* policies.c */
 status_check status_check_proxies;                                                /* proxy.c */
 status_check status_check_scheduler, status_check_controllers;                    /* managers.c */
 
 void status_check_cni_files(const struct status_work *w, struct status_node *n);
-/* Checks the ServiceAccount of kube-proxy, the DNS or the network plugin. */
-int status_check_rights(struct status_work *w, const json_t *workload, struct err *err) MUST_CHECK;
 /* pods are all that the DaemonSet has. */
 int status_count_pods(struct status_work *w, const json_t *set, const json_t *pods, struct err *err)
 	MUST_CHECK;

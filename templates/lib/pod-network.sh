@@ -16,6 +16,7 @@ enter_pod() {
 # Prints "COUNTERS TOOL RULE" for the policies and rules of the chains FORWARD that drop packets.
 count_drops() {
 	for tool in "$1" "$1-legacy" "$1-nft"; do
+		[ "$tool" = "$1" ] || [ ! "$(command -v "$tool")" -ef "$(command -v "$1")" ] || continue
 		"$tool-save" -c | sed -En "s/^:FORWARD DROP (.*)/\1 $tool -P FORWARD DROP/p; s/^(\[[0-9:]+]) (-A FORWARD .*-j (DROP|REJECT).*)/\1 $tool \2/p"
 	done
 }

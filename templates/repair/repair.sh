@@ -23,10 +23,7 @@ allow() {
   systemctl reset-failed "$1" 2>/dev/null || :
 }
 start() { for unit; do allow "$unit" && systemctl -q enable --now "$unit" 9>&- || exit; done; }
-restart_keepalived() {
-  said=$(keepalived --config-test 2>&1) || fail "keepalived would not start again: $said"
-  systemctl restart keepalived 9>&-
-}
+restart_keepalived() { systemctl restart keepalived 9>&-; }
 
 # wake [POD...]: ends these, and lets the kubelet start all static pods at once.
 wake() {

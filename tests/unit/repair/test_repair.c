@@ -223,6 +223,14 @@ static void no_other_node_loses_a_pod_after_one_has_not_come_back(void **)
 	assert_restarted(1, 0, 0);
 }
 
+static void a_broken_link_has_only_two_ends(void **)
+{
+	pods.cut[0] = pods.cut[1] = true;
+	pods_teach(&sim);
+	assert_run(repair, ERR_UNHEALTHY, "ask");
+	assert_restarted(1, 1, 0);
+}
+
 static void the_next_node_gets_a_restart_only_if_it_has_helped(void **state)
 {
 	pods.stuck[1] = pods.stuck[2] = true;
@@ -490,6 +498,7 @@ int main(void)
 		cmocka_unit_test_setup(a_ready_plugin_stays_while_its_other_pods_fail, begin),
 		cmocka_unit_test_setup(a_pod_stays_unless_another_would_take_its_place, begin),
 		cmocka_unit_test_setup(no_other_node_loses_a_pod_after_one_has_not_come_back, begin),
+		cmocka_unit_test_setup(a_broken_link_has_only_two_ends, begin),
 		cmocka_unit_test_setup(the_next_node_gets_a_restart_only_if_it_has_helped, begin),
 		cmocka_unit_test_setup(a_node_that_drops_packets_clears_the_others, begin),
 		cmocka_unit_test_setup(an_idle_leader_is_restarted_in_the_place_of_any_pod, begin),

@@ -132,6 +132,8 @@ static const struct row {
 	{ "an idle controller manager", " controller-manager-idle", "Deployment shop/web", .answers = { LEADS("@"), UNSEEN("@", "") } },
 	{ "a Deployment that has just changed", "", .answers = { LEADS("@"), UNSEEN("^", "") } },
 	{ "one whose ReplicaSet is refused", "", .answers = { LEADS("@"), UNSEEN("@", ",'conditions':[{'type':'Progressing','reason':'ReplicaSetCreateError'}]") } },
+	{ "one that is being deleted", "", .answers = { LEADS("@"), UNSEEN("@'}],'deletionTimestamp':'@','x':[{'y':'", "") } },
+	{ "one whose pods are refused", "", .answers = { LEADS("@"), UNSEEN("@", ""), { "/events?", LIST(EVENT("Warning", "FailedCreate", "quota", 3)) } } },
 	{ "all pods of kube-proxy", "", .answers = { LEADS("@"), ACCOUNT, HAS_PROXY(ALL_THERE, THREE) } },
 	{ "pods that only its status has", " controller-manager-idle", "1 of its 3 pods; none is on m2, m3",
 	  .answers = { LEADS("@"), ACCOUNT, HAS_PROXY(ALL_THERE, DNS_POD(1)) } },
@@ -148,6 +150,7 @@ static const struct row {
 	{ "kube-proxy without its binding", " addon-forbidden", "hactl repair",
 	  .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, THREE), { "kube-system:kube-proxy", "{'status':{'allowed':false}}" } } },
 	{ "or its account", " addon-forbidden", "is missing", .answers = { HAS_PROXY(ALL_THERE, THREE) } },
+	{ "a webhook that refuses the question", "", .answers = { ACCOUNT, HAS_PROXY(ALL_THERE, THREE), { "kube-system:kube-proxy", "{'code':403,'message':'failed calling webhook'}" } } },
 	{ "a plugin without rights", " plugin-forbidden risk", .answers = { ACCOUNT, { "net:own", "{'status':{'allowed':false}}" },
 	  { "/daemonsets?", LIST(SET("net", "plugin", "'serviceAccountName':'own','hostNetwork':true,'volumes':[{'hostPath':{'path':'/etc/cni'}}]")) } } },
 
