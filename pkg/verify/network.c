@@ -76,6 +76,12 @@ struct failures {
 	size_t n;
 };
 
+/* That clears the node at the other end. */
+static bool drops(const struct verify_pod *p)
+{
+	return problem_find(p->node, "forwarding-dropped");
+}
+
 static void list_failures(const struct verify *v, struct failures *out)
 {
 	const struct verify_pod *peer;
@@ -83,7 +89,7 @@ static void list_failures(const struct verify *v, struct failures *out)
 	out->v = MUST(calloc(v->run->n * PEERS_MAX, sizeof(*out->v)));
 	verify_each(v, p)
 		for (size_t i = 0; p->address && (peer = peer_of(v, p, i)); i++)
-			if (is_broken(v, p, peer))
+			if (is_broken(v, p, peer) && !drops(p) && !drops(peer))
 				out->v[out->n++] = (struct failure){ p, peer };
 }
 
@@ -141,37 +147,23 @@ static void report(const struct failures *l, const struct verify_pod *p, bool is
 			others);
 }
 
-static int report_drops(const struct failures *l, const struct verify_pod *p, struct err *err)
+/* A rule of its own node would drop the pod's packets to all peers. */
+static int report_drops(const struct verify *v, const struct verify_pod *p, struct err *err)
 {
 	struct verify_pod asked = { .node = p->node, .uid = p->uid };
 	auto_buf struct buf addresses = BUF_INIT;
-	int rc = 0;
+	const struct verify_pod *peer;
 
-	for (const struct failure *f = l->v; f < l->v + l->n; f++)
-		if (f->from == p)
-			buf_printf(&addresses, "%s ", f->to->address);
-	if (addresses.len)
-		rc = verify_run(&asked, "drops", addresses.data, err) < 0 ?
-			     -1 :
-			     cluster_report_drops(p->node, buf_str(&asked.said));
+	for (size_t i = 0; p->address && (peer = peer_of(v, p, i)); i++) {
+		if (reaches(p, peer) || verify_has_heard(p, peer->address, "large"))
+			return 0;
+		buf_printf(&addresses, "%s ", peer->address);
+	}
+	int rc = addresses.len ? verify_run(&asked, "drops", addresses.data, err) : 0;
+
+	(void)cluster_report_drops(p->node, buf_str(&asked.said));
 	buf_release(&asked.said);
 	return rc;
-}
-
-/* A node that drops its pods' packets clears the nodes at the other end. */
-static int drop_explained(const struct verify *v, struct failures *l, struct err *err)
-{
-	size_t kept = 0;
-
-	verify_each(v, p)
-		if (report_drops(l, p, err) < 0)
-			return -1;
-	for (const struct failure *f = l->v; f < l->v + l->n; f++)
-		if (!problem_find(f->from->node, "forwarding-dropped") &&
-		    !problem_find(f->to->node, "forwarding-dropped"))
-			l->v[kept++] = *f;
-	l->n = kept;
-	return 0;
 }
 
 static bool is_witness(const struct node *n)
@@ -186,13 +178,15 @@ int verify_network(struct verify *v, struct err *err)
 	if (run_each(v->run, verify_is_tested, 0, try_peers, err) < 0 ||
 	    run_each(v->run, is_witness, 0, try_peers, err) < 0)
 		return -1;
+	verify_each(v, p)
+		if (report_drops(v, p, err) < 0)
+			return -1;
 	list_failures(v, &l);
-	int rc = drop_explained(v, &l, err);
 	const struct verify_pod *odd = find_odd(&l);
 
 	verify_each(v, p)
 		if (!odd || p == odd)
 			report(&l, p, odd);
 	free(l.v);
-	return rc;
+	return 0;
 }

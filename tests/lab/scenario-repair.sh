@@ -81,7 +81,8 @@ stage_rows() {
 stage_spare() {
   local runc
   runc=$(lab ssh w1 command -v runc)
-  holds "kube-proxy hangs on w1, where no container can start" eval 'lab ssh w1 "$FREEZE_PROXY && mv $runc $runc.away" && within $PATIENCE finds services-down && note_working'
+  holds "kube-proxy hangs on w1, where no container can start" lab ssh w1 "$FREEZE_PROXY && mv $runc $runc.away"
+  holds "    status finds that" eval 'within $PATIENCE finds services-down && note_working'
   refuses 7 "    repair keeps its pod" 'a copy of it does not start' -- repair
   holds "    and has broken nothing" still_works
   must "    with runc, it restarts it" eval 'lab ssh w1 mv "$runc.away" "$runc" && repair && works'
