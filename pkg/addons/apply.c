@@ -31,6 +31,8 @@ static void choose_order(struct addons *all)
 	all->precedes_helm = a->chart.path && all->release.work == RELEASE_INSTALL &&
 			     is_for_plugin(all) && !all->has_ready_nodes && chart_needs_network(a);
 	a->chart.is_put_off |= all->precedes_helm;
+	for (size_t i = a->chart.start; all->precedes_helm && i < a->chart.end; i++)
+		release_claim(a, json_array_get(a->objects, i));
 }
 
 /* Returns 1 if none of the objects is missing. */

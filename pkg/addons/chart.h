@@ -90,6 +90,8 @@ int release_read(const struct run *r, const struct addon *a, struct chart_releas
 /* Returns why it has work. */
 const char *release_describe(const struct addon *a, const struct chart_release *release);
 bool release_changes_objects(const struct addon *a, const struct chart_release *release);
+/* Adds the label and the annotations by which Helm knows an object of the release. */
+void release_claim(const struct addon *a, json_t *object);
 
 /* These are for the current addon. */
 /* Returns its objects as Helm has applied them. The caller frees the list. */

@@ -83,8 +83,9 @@ static bool is_foreign(const struct addon *a, const json_t *live)
 
 	if (addon_is(live, "Namespace"))
 		return false;
-	if (!*release)
-		return !addon_is_from_hactl(live);
+	if (!*release) /* an object that has only a name has no manager */
+		return json_array_size(json_find(live, "metadata.managedFields")) &&
+		       !addon_is_from_hactl(live);
 	return strcmp(release, helm_release_name(a)) != 0 ||
 	       strcmp(addon_annotation(live, "meta.helm.sh/release-namespace"), a->inv->space) != 0;
 }

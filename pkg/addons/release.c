@@ -108,17 +108,23 @@ bool release_changes_objects(const struct addon *a, const struct chart_release *
 	       (release->work != RELEASE_TAKE_OVER || strcmp(release->digest, a->digest) != 0);
 }
 
-json_t *release_list_objects(const struct run *r, struct err *err)
+void release_claim(const struct addon *a, json_t *object)
 {
-	const struct addon *a = r->addons->current;
 	auto_json json_t *owner = json_pack("{s:{s:{s:s}, s:{s:s, s:s}}}", "metadata", "labels",
 					    "app.kubernetes.io/managed-by", "Helm", "annotations",
 					    "meta.helm.sh/release-name", helm_release_name(a),
 					    "meta.helm.sh/release-namespace", a->inv->space);
+
+	json_object_update_recursive(object, owner);
+}
+
+json_t *release_list_objects(const struct run *r, struct err *err)
+{
+	const struct addon *a = r->addons->current;
 	json_t *objects = plan_read_manifest(r, r->addons->release.good, err), *object;
 
 	JSON_EACH(object, objects)
-		json_object_update_recursive(object, owner);
+		release_claim(a, object);
 	addon_fill_namespaces(objects, a->inv->space);
 	return objects;
 }
@@ -261,6 +267,26 @@ static int note_revision(const struct run *r, const char *digest, struct err *er
 	return release_read(r, all->current, &all->release, err);
 }
 
+/* An earlier hactl has left them out, and no upgrade makes up for that. */
+static void warn_of_hooks(const struct run *r, const struct plan *p)
+{
+	const struct addon *a = r->addons->current;
+	auto_strs struct strs hooks = STRS_INIT;
+	json_t *hook;
+
+	JSON_EACH(hook, p->hooks)
+		if (chart_is_hook(hook, "install") && !chart_is_hook(hook, "upgrade") &&
+		    !addon_find(p->live, hook, a->inv->space))
+			strs_printf(&hooks, ADDON_OBJECT, ADDON_OBJECT_OF(hook));
+	auto_free char *names = strs_join(&hooks, ", ");
+
+	if (hooks.n)
+		run_warn(&r->all,
+			 "%s: these install hooks have never run: %s; if it needs them, apply them "
+			 "from 'helm get hooks -n %s %s'",
+			 a->name, names, a->inv->space, helm_release_name(a));
+}
+
 static int take_over(struct run *r, struct err *err)
 {
 	const struct addons *all = r->addons;
@@ -271,6 +297,8 @@ static int take_over(struct run *r, struct err *err)
 		return -1;
 	if (rc > 0 && run_helm(r, &p, "--no-hooks", err) < 0)
 		return err_wrap(err, "cannot make %s a Helm release", all->current->name);
+	if (rc > 0)
+		warn_of_hooks(r, &p);
 	return note_revision(r, all->release.digest, err);
 }
 

@@ -24,7 +24,7 @@ static struct world {
 	const char *hook;  /* a '?' in it is generated */
 	const char *fails; /* the next helm, with this status of its revision */
 	int helm, renderings;
-	bool is_plugin, drops_extra, only_compares;
+	bool is_plugin, drops_extra, only_compares, only_addons;
 	struct told told;
 	struct err err;
 } w;
@@ -151,7 +151,7 @@ int __wrap_addon_kubectl(struct run *, const char *how, const json_t *objects, s
 int __wrap_addon_apply_objects(struct run *, const json_t *objects, const json_t *, bool, struct err *)
 {
 	note_call("kubectl", objects);
-	store(objects, "hactl-db");
+	store(objects, "another"); /* the API notes none for an object that has only a name */
 	return 0;
 }
 // NOLINTEND(bugprone-reserved-identifier)
@@ -197,7 +197,8 @@ static int apply_chart(struct run *r, struct err *err)
 	inv->addons = &addon;
 	inv->naddons = !w.is_plugin;
 	r->installs_addons = true;
-	int rc = w.only_compares ? compare(r, err) : steps_apply(r, err);
+	run_recipe *const addons[] = { cluster_open, addons_load, addons_install_others, nullptr };
+	int rc = w.only_compares ? compare(r, err) : w.only_addons ? run_list(r, addons, err) : steps_apply(r, err);
 
 	addons_free(r);
 	*inv = plain;
@@ -325,15 +326,19 @@ static void a_failure_is_rolled_back_and_a_kill_continued(void **)
 
 static void an_earlier_addon_is_taken_over_without_hooks(void **)
 {
+	w.hook = HOOK("Job", "post-install", "");
+	w.helm = 3;
 	assert_run("install ", nullptr);
 	auto_free char *first = password();
 
+	w.only_addons = true;
 	for (int is_changed = 0; is_changed < 2; is_changed++) {
 		json_array_clear(w.revisions);
 		json_object_del(json_find(w.record, "data"), "db.revision");
 		assert_diff("addons.db it is not a Helm release yet ");
 		set_values(is_changed ? "a: 2" : "a: 1");
 		assert_run(is_changed ? "install--no-hooks upgrade " : "install--no-hooks ", nullptr);
+		assert_non_null(strstr(w.told.warned, "these install hooks have never run: Job hook"));
 		assert_password(first);
 	}
 }
