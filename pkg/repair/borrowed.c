@@ -27,6 +27,7 @@ const struct cure repair_kubelet_login = {
 static int renew_expired(struct run *r, struct err *err)
 {
 	kube_close(TAKE(r->now->api));
+	r->now->direct = false;
 	return round_renew_certs(r, err);
 }
 
