@@ -30,14 +30,15 @@ follow() { if [ "${advice[0]}" = hactl ]; then hactl "${C[@]}" "${advice[@]:1}" 
 works() { within "$PATIENCE" healthy && within 60 hactl verify "${C[@]}"; }
 
 pause_image() { lab ssh m1 ctr -n k8s.io images ls -q | grep -m 1 /pause:; }
-# working SECONDS: the programs that have run for so long on each node, and the tenants' containers.
+# working SECONDS: the programs that have run for so long on each node, and the processes of its tenant.
 working() {
-  local n
+  local n uid
   for n in $(everyone); do
-    lab ssh "$n" ps -eo etimes=,comm= | awk -v n="$n" -v least="$1" '$1 < least { next }
-      $2 ~ /^(kube|etcd$|containerd$|keepalived|haproxy|coredns|dns$)/ { print n, $2 }'
-  done | sort -u
-  kubectl get pods -l tenant -o 'jsonpath={range .items[*]}tenant {.metadata.uid} {.status.containerStatuses[0].restartCount}{"\n"}{end}' | sort
+    uid=$(kubectl get pod "tenant-$n" --ignore-not-found -o 'jsonpath={.metadata.uid}') || return
+    lab ssh "$n" ps -eo etimes=,comm=,pid=,cgroup:2000= | awk -v n="$n" -v least="$1" -v uid="pod${uid//-/.}." '$1 < least { next }
+      $2 ~ /^(kube|etcd$|containerd$|keepalived|haproxy|coredns|dns$)/ { print n, $2 }
+      $2 == "pause" && uid != "pod." && $4 ~ uid { print n, "tenant", $3 }' | sort -u
+  done
 }
 note_working() { working 20 >"$W/worked" && grep -q ' kubelet$' "$W/worked"; }
 still_works() { working 0 >"$W/works" && ! grep -vxFf "$W/works" "$W/worked"; }
