@@ -6,7 +6,8 @@
 #include "addons/chart.h"
 #include "pki/pki.h"
 
-constexpr size_t UNIQUE_MIN = 8; /* a shorter random text may also occur by chance */
+constexpr size_t UNIQUE_MIN = 8;  /* a shorter random text may also occur by chance */
+constexpr size_t SETTING_MIN = 5; /* characters in a row that two random texts do not share */
 
 struct keeping {
 	json_t *olds;      /* the live text for each generated one */
@@ -44,6 +45,31 @@ static void measure_frame(const struct versions *v, size_t *head, size_t *tail)
 		--*tail;
 }
 
+/* Returns true if the live text lacks a setting that stands between two generated parts. */
+static bool has_new_setting(const struct versions *v)
+{
+	size_t head = 0, tail = 0;
+
+	measure_frame(v, &head, &tail);
+	size_t end = strnlen(v->again, strlen(v->now) - tail);
+
+	for (size_t at = head, next = head; at < end; at = ++next) {
+		while (next < end && v->now[next] == v->again[next])
+			next++;
+		size_t stop = next;
+
+		while (at < stop && is_in_word(v->now[at]))
+			at++;
+		while (at < stop && is_in_word(v->now[stop - 1]))
+			stop--;
+		auto_free char *same = MUST(strndup(v->now + at, stop - at));
+
+		if (stop - at >= SETTING_MIN && strpbrk(same, " ,;:&@") && !strstr(v->live, same))
+			return true;
+	}
+	return false;
+}
+
 static void learn(struct keeping *k, const char *generated, size_t len, const char *old)
 {
 	auto_free char *text = MUST(strndup(generated, len));
@@ -67,7 +93,7 @@ static bool merge_line(struct keeping *k, const struct versions *v, struct buf *
 	       old = len;
 	const char *end = v->now + head + len;
 
-	if (strncmp(v->live, v->now, head) != 0)
+	if (strncmp(v->live, v->now, head) != 0 || has_new_setting(v))
 		return false;
 	if (live >= head + tail && !strcmp(v->live + live - tail, end))
 		old = live - head - tail;
@@ -180,7 +206,7 @@ static char *choose(struct keeping *k, const struct versions *v, bool *is_whole)
 	if (!is_pem && !strcmp(now, again))
 		return TAKE(now);
 	measure_frame(v, &head, &tail);
-	*is_whole = !is_pem && head + tail >= UNIQUE_MIN;
+	*is_whole = !is_pem && (head + tail >= UNIQUE_MIN || has_new_setting(v));
 	if (!*is_whole) {
 		learn(k, v->now, strlen(v->now), v->live);
 		learn(k, v->again, strlen(v->again), v->live);
@@ -263,15 +289,42 @@ static void keep_secret(struct keeping *k, const char *field, const json_t *agai
 	}
 }
 
-static bool has_same_name(const json_t *a, const json_t *b)
+/* Returns "--key=" for "--key=value", "--key" for itself, or NULL. The caller frees it. */
+static char *name_option(const json_t *item)
 {
-	return !strcmp(kube_text(a, "name"), kube_text(b, "name"));
+	const char *text = json_string_value(item) ?: "";
+	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-._");
+
+	if (*text != '-' || (text[len] && text[len] != '='))
+		return nullptr;
+	return MUST(strndup(text, len + (text[len] == '=')));
+}
+
+/* A program's argument has the name of its option, because a new one shifts the others. */
+static char *name_item(const json_t *list, size_t place)
+{
+	const json_t *item = json_array_get(list, place);
+	auto_free char *own = name_option(item),
+		       *before = place ? name_option(json_array_get(list, place - 1)) : nullptr;
+
+	if (own)
+		return TAKE(own);
+	return before && !strchr(before, '=') ? buf_text("%s ", before) :
+						strs_copy(kube_text(item, "name"));
+}
+
+static bool has_name(const json_t *list, size_t place, const char *name)
+{
+	auto_free char *own = name_item(list, place);
+
+	return !strcmp(own, name);
 }
 
 /* Returns the counterpart of an item in another list, or NULL. Several can have one name. */
 static json_t *find_item(const json_t *own, size_t place, const json_t *list)
 {
 	const json_t *item = json_array_get(own, place);
+	auto_free char *name = name_item(own, place);
 	size_t before = 0;
 	json_t *other;
 
@@ -279,9 +332,9 @@ static json_t *find_item(const json_t *own, size_t place, const json_t *list)
 		if (json_equal(item, other))
 			return other;
 	for (size_t i = 0; i < place; i++)
-		before += has_same_name(item, json_array_get(own, i));
+		before += has_name(own, i, name);
 	JSON_EACH(other, list)
-		if (has_same_name(item, other) && !before--)
+		if (has_name(list, other_at, name) && !before--)
 			return other;
 	return nullptr;
 }

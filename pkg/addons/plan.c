@@ -161,7 +161,8 @@ int plan_takeover(struct run *r, struct plan *p, struct err *err)
 	json_t *object;
 
 	p->how = "install";
-	if (look(r, p, err) < 0 || (!has_changed && keep_generated(r, p, err) < 0))
+	if (look(r, p, err) < 0 ||
+	    (has_changed ? check_owners(a, p, err) : keep_generated(r, p, err)) < 0)
 		return -1;
 	JSON_EACH(object, p->objects) {
 		const json_t *live = addon_find(p->live, object, a->inv->space);

@@ -8,6 +8,7 @@
 #include "kube/object.h"
 
 #define SECRETS "/api/v1/namespaces/%s/secrets"
+#define NOT_OURS "unknown" /* the digest of a revision that another helm has made */
 
 /* ---- what the cluster has ---- */
 
@@ -324,14 +325,16 @@ static int clear_the_way(struct run *r, const struct plan *p, struct err *err)
 							 addon_kubectl(r, "delete", stale, err);
 }
 
-/* The failed revision may have written data with a new password, so both stay. */
+/* The failed revision may have written data with a new password, so both stay, and so does their
+ * namespace. */
 static int keep_new_data(struct run *r, const struct plan *p, struct err *err)
 {
 	auto_json json_t *stores = MUST(json_array());
 	json_t *object;
 
 	JSON_EACH(object, p->objects)
-		if ((addon_is(object, "Secret") || addon_is(object, "PersistentVolumeClaim")) &&
+		if ((addon_is(object, "Secret") || addon_is(object, "PersistentVolumeClaim") ||
+		     addon_is(object, "Namespace")) &&
 		    !addon_find(p->old, object, r->addons->current->inv->space))
 			json_array_append(stores, object);
 	auto_json json_t *live = addon_read_objects(r, stores, err);
@@ -362,7 +365,7 @@ static int roll_back(struct run *r, const struct plan *p, const struct chart_rel
 	if (all->release.last != before->last &&
 	    (keep_new_data(r, p, err) < 0 || run_rollback(r, before->good, err) < 0))
 		return -1;
-	return note_revision(r, before->noted == before->good ? before->digest : "", err);
+	return note_revision(r, before->noted == before->good ? before->digest : NOT_OURS, err);
 }
 
 static int recover(struct run *r, const struct plan *p, const struct chart_release *before,

@@ -21,6 +21,7 @@ static char chart[64], values[64];
 static struct world {
 	json_t *record, *revisions, *live;
 	struct buf calls, manifests[16];
+	const char *more;  /* objects, or NULL */
 	const char *hook;  /* a '?' in it is generated */
 	const char *fails; /* the next helm, with this status of its revision */
 	int helm, renderings;
@@ -74,8 +75,8 @@ static void note_call(const char *what, const json_t *objects)
 
 static char *render(void)
 {
-	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d}") "%s", ++w.renderings,
-			w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""));
+	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d}") "%s%s", ++w.renderings,
+			w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""), w.more ?: "");
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier)
@@ -359,6 +360,31 @@ static void a_foreign_object_and_a_new_password_in_a_hook_are_refused(void **)
 	assert_non_null(strstr(buf_str(&w.manifests[2]), "k?"));
 }
 
+static void a_rollback_leaves_new_data_and_the_record(void **)
+{
+	assert_run("install ", nullptr);
+	add_revision("deployed", buf_str(&w.manifests[1]));
+	w.only_addons = true;
+	w.more = OBJECT("Namespace", "store", "") OBJECT("PersistentVolumeClaim", "disk, namespace: store", "");
+	w.fails = "failed";
+	assert_run("upgrade keep:store keep:disk rollback ", "rolled back to revision 2");
+	/* without a digest, a plugin counts as one that hactl has not installed */
+	assert_string_not_equal(json_find_text(w.record, "data.db"), "");
+	assert_run("keep:store keep:disk upgrade ", nullptr);
+}
+
+static void a_takeover_adopts_no_foreign_object_for_a_change(void **)
+{
+	assert_run("install ", nullptr);
+	json_array_clear(w.revisions);
+	json_object_del(json_find(w.record, "data"), "db.revision");
+	w.only_addons = true;
+	w.more = OBJECT("Secret", "login", "");
+	store_text(w.more, "kubectl");
+	set_values("a: 2");
+	assert_run("", "Secret login exists, and is not part of its release");
+}
+
 static void a_plugins_hook_waits_for_the_network(void **)
 {
 	w.is_plugin = true;
@@ -375,6 +401,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_failure_is_rolled_back_and_a_kill_continued, begin, end),
 		cmocka_unit_test_setup_teardown(an_earlier_addon_is_taken_over_without_hooks, begin, end),
 		cmocka_unit_test_setup_teardown(a_foreign_object_and_a_new_password_in_a_hook_are_refused, begin, end),
+		cmocka_unit_test_setup_teardown(a_rollback_leaves_new_data_and_the_record, begin, end),
+		cmocka_unit_test_setup_teardown(a_takeover_adopts_no_foreign_object_for_a_change, begin, end),
 		cmocka_unit_test_setup_teardown(a_plugins_hook_waits_for_the_network, begin, end),
 	};
 

@@ -87,12 +87,13 @@ static void only_a_template_that_reads_the_cluster_can_fail_without_it(void **)
 static void definitions_objects_and_hooks_are_told_apart(void **)
 {
 	assert_int_equal(load("object() { echo \"---\n# Source: shop/$1/a\n{apiVersion: v1, kind: $2, metadata: {${3:-name: shop}}}\"; }\n"
-			      "object crds CustomResourceDefinition; object templates Namespace; object templates Secret\n"
+			      "crds() { object templates CustomResourceDefinition; }; [ $1 != show ] || { crds; exit; }\n"
+			      "object crds CustomResourceDefinition; crds; object templates Namespace; object templates Secret\n"
 			      "for on in post-install pre-delete; do object templates Job \"generateName: a, annotations: {helm.sh/hook: $on}\"; done"),
 			 0);
 	assert_true(addon_is(json_array_get(w.addon.objects, 0), "Namespace"));
-	assert_int_equal(w.addon.chart.start, 2);
-	assert_int_equal(w.addon.chart.end, 4);
+	assert_int_equal(w.addon.chart.start, 3);
+	assert_int_equal(w.addon.chart.end, 5);
 	assert_int_equal(json_array_size(w.addon.chart.hooks), 1);
 }
 

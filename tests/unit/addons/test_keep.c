@@ -70,6 +70,8 @@ static void a_text_keeps_only_its_generated_part(void **)
 		{ "port: 2\nkey: AA\nkey: CC\n", "port: 2\nkey: BB\nkey: DD\n", "key: LL\nkey: MM\n", "port: 2\nkey: LL\nkey: MM\n", 0 },
 		{ "port: 2\nkey: AA\nkey: CC\n", "port: 2\nkey: BB\nkey: DD\n", "key: LL\n", "key: LL\n", 1 },
 		{ "db://new:AAAA@h", "db://new:BBBB@h", "db://old:LLLL@h", "db://old:LLLL@h", 1 },
+		{ "a:AAAA, port:2, b:CCCC", "a:BBBB, port:2, b:DDDD", "a:LLLL, port:2, b:MMMM", "a:LLLL, port:2, b:MMMM", 0 },
+		{ "a:AAAA, port:2, b:CCCC", "a:BBBB, port:2, b:DDDD", "a:LLLL, port:1, b:MMMM", "a:LLLL, port:1, b:MMMM", 1 },
 		{ PEM("AA"), PEM("BB"), PEM("L\nL="), PEM("L\nL="), 0 },
 		{ "me:$2a$10$AAAA", "me:$2a$10$BBBB", "me:$2a$10$LLLL", "me:$2a$10$AAAA", 0 },
 	};
@@ -95,6 +97,23 @@ static void other_places_get_the_same_value_and_pods_their_checksum(void **)
 			 1);
 }
 
+#define BOTH(port, a, b) SECRET "stringData: {a: " a ", b: " b ", both: '{\"a\":\"" a "\",\"port\":" port ",\"b\":\"" b "\"}'}}"
+
+static void a_setting_between_two_passwords_changes(void **)
+{
+	assert_int_equal(assert_kept(parse(BOTH("2", "AAAAAAAA", "CCCCCCCC")), parse(BOTH("2", "BBBBBBBB", "DDDDDDDD")),
+				     parse(BOTH("1", "LLLLLLLL", "MMMMMMMM")), parse(BOTH("2", "LLLLLLLL", "MMMMMMMM"))),
+			 0);
+}
+
+#define ARGS(start, a, b, c) APP "args: [" start "--key=" a ", --word, " b ", --port=1, " c "]}"
+
+static void a_new_option_shifts_no_generated_one(void **)
+{
+	assert_kept(parse(ARGS("--new, --log=2, ", "AA", "CC", "EE")), parse(ARGS("--new, --log=2, ", "BB", "DD", "FF")),
+		    parse(ARGS("", "LL", "MM", "NN")), parse(ARGS("--new, --log=2, ", "LL", "MM", "NN")));
+}
+
 static void a_takeover_describes_what_runs(void **)
 {
 	auto_json json_t *all = parse(
@@ -117,6 +136,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_text_keeps_only_its_generated_part),
 		cmocka_unit_test(other_places_get_the_same_value_and_pods_their_checksum),
+		cmocka_unit_test(a_setting_between_two_passwords_changes),
+		cmocka_unit_test(a_new_option_shifts_no_generated_one),
 		cmocka_unit_test(a_takeover_describes_what_runs),
 	};
 
