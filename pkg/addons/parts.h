@@ -23,6 +23,7 @@ struct chart_release {
 		RELEASE_UPGRADE
 	} work;
 	int last, good; /* revisions; 0 if there is none */
+	int undone;     /* the one that good has rolled back; or 0 */
 	int noted;      /* the revision that hactl has left; -1 if it has never run Helm */
 	bool is_pending;
 	char digest[65]; /* from the record */

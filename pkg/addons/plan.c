@@ -126,16 +126,50 @@ static int check_hooks(const struct addons *all, const struct plan *p, const jso
 	return 0;
 }
 
+static void add_missing_keys(json_t *known, const json_t *secret, const char *field)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(json_find(secret, field), key, value)
+	{
+		auto_wipe struct buf text = BUF_INIT;
+		auto_json json_t *entry = json_pack("{s:{s:O}}", field, key, value);
+
+		if (!chart_read_secret(known, key, &text))
+			json_object_update_recursive(known, entry);
+	}
+}
+
+/* A revision that was rolled back may have written data with a password that only it has. */
+static int add_undone(const struct run *r, json_t *known, struct err *err)
+{
+	auto_json json_t *undone = plan_read_manifest(r, r->addons->release.undone, err);
+	json_t *object;
+
+	JSON_EACH(object, undone) {
+		json_t *own = addon_find(known, object, r->addons->current->inv->space);
+
+		if (!own)
+			json_array_append(known, object);
+		else if (addon_is(object, "Secret")) {
+			add_missing_keys(own, object, "data");
+			add_missing_keys(own, object, "stringData");
+		}
+	}
+	return undone ? 0 : -1;
+}
+
 /* The last revision has the values of an object that was deleted. */
 static int keep_generated(struct run *r, struct plan *p, struct err *err)
 {
-	auto_json json_t *known = MUST(json_copy(p->live)), *hooks = json_deep_copy(p->hooks);
+	auto_json json_t *known = MUST(json_deep_copy(p->live)), *hooks = json_deep_copy(p->hooks);
 	auto_plan struct plan second = { .how = p->how };
 
 	json_array_extend(known, p->old);
 	if (!json_array_size(known))
 		return 0;
-	if (render(r, &second, err) < 0)
+	if (add_undone(r, known, err) < 0 || render(r, &second, err) < 0)
 		return -1;
 	auto_json json_t *now = list_due(p), *again = list_due(&second);
 

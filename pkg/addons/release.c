@@ -14,7 +14,7 @@
 
 static void read_revisions(const json_t *secrets, struct chart_release *out)
 {
-	int deployed = 0, superseded = 0, uninstalled = 0;
+	int deployed = 0, superseded = 0, uninstalled = 0, failed = 0;
 	json_t *secret;
 
 	JSON_EACH(secret, secrets) {
@@ -29,8 +29,11 @@ static void read_revisions(const json_t *secrets, struct chart_release *out)
 		deployed = MAX(deployed, strcmp(status, "deployed") ? 0 : revision);
 		superseded = MAX(superseded, strcmp(status, "superseded") ? 0 : revision);
 		uninstalled = MAX(uninstalled, strcmp(status, "uninstalled") ? 0 : revision);
+		failed = MAX(failed,
+			     strcmp(status, "failed") && !strstr(status, "pending") ? 0 : revision);
 	}
 	out->good = uninstalled == out->last ? 0 : deployed ?: superseded;
+	out->undone = failed == out->good - 1 ? failed : 0;
 }
 
 /* Helm has a Secret for each revision. */

@@ -25,7 +25,7 @@ static struct world {
 	const char *hook;  /* a '?' in it is generated */
 	const char *fails; /* the next helm, with this status of its revision */
 	int helm, renderings;
-	bool is_plugin, drops_extra, only_compares, only_addons;
+	bool is_plugin, drops_extra, has_second, only_compares, only_addons;
 	struct told told;
 	struct err err;
 } w;
@@ -75,7 +75,9 @@ static void note_call(const char *what, const json_t *objects)
 
 static char *render(void)
 {
-	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d}") "%s%s", ++w.renderings,
+	auto_free char *second = buf_text(w.has_second ? ", second: s%d" : "", ++w.renderings);
+
+	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d%s}") "%s%s", w.renderings, second,
 			w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""), w.more ?: "");
 }
 
@@ -373,6 +375,21 @@ static void a_rollback_leaves_new_data_and_the_record(void **)
 	assert_run("keep:store keep:disk upgrade ", nullptr);
 }
 
+static void a_password_that_a_rollback_has_removed_comes_back(void **)
+{
+	assert_run("install ", nullptr);
+	set_values("a: 2");
+	w.only_addons = w.has_second = true;
+	w.fails = "failed";
+	assert_run("upgrade rollback ", "rolled back to revision 1");
+	json_t *keys = json_find(json_array_get(w.live, 0), "stringData");
+	auto_free char *first = strs_copy(json_find_text(keys, "second"));
+
+	assert_int_equal(json_object_del(keys, "second"), 0); /* as Helm does */
+	assert_run("upgrade ", nullptr);
+	assert_string_equal(json_find_text(keys, "second"), first);
+}
+
 static void a_takeover_adopts_no_foreign_object_for_a_change(void **)
 {
 	assert_run("install ", nullptr);
@@ -401,6 +418,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_failure_is_rolled_back_and_a_kill_continued, begin, end),
 		cmocka_unit_test_setup_teardown(an_earlier_addon_is_taken_over_without_hooks, begin, end),
 		cmocka_unit_test_setup_teardown(a_foreign_object_and_a_new_password_in_a_hook_are_refused, begin, end),
+		cmocka_unit_test_setup_teardown(a_password_that_a_rollback_has_removed_comes_back, begin, end),
 		cmocka_unit_test_setup_teardown(a_rollback_leaves_new_data_and_the_record, begin, end),
 		cmocka_unit_test_setup_teardown(a_takeover_adopts_no_foreign_object_for_a_change, begin, end),
 		cmocka_unit_test_setup_teardown(a_plugins_hook_waits_for_the_network, begin, end),
