@@ -69,7 +69,7 @@ explains '^controllers do nothing +none +13 to 24 s '
 
 # ---- a proxy on every node
 init
-sed -i '/^endpoint:/d' hactl.yaml
+sed -i '/^endpoint:/d; /^vip:/d; /^ *virtualRouterID:/d' hactl.yaml
 echo 'loadBalancer: local' >>hactl.yaml
 says 3 "has no VIP: each node reaches the API through its own proxy; run 'hactl config explain failover'" hactl config explain vip
 for scenario in stop vrrp; do
