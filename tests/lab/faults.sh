@@ -104,6 +104,6 @@ Y
 row kube-proxy-stale-endpoint kube-proxy-endpoint-dead advice - misdirect_proxy   # kubeadm#905
 row kube-proxy-deleted kube-proxy-missing repair - 'system delete daemonset kube-proxy'
 row kube-proxy-unbound addon-forbidden repair - 'kubectl delete clusterrolebinding kubeadm:node-proxier'
-row coredns-deleted dns-missing repair - 'system delete deployment coredns'
-row coredns-scaled-down dns-scaled-down advice - 'system scale deployment coredns --replicas 0'
+row coredns-scaled-down dns-scaled-down advice - 'system delete daemonset hactl-coredns && system scale deployment coredns --replicas 0'
+row coredns-deleted dns-missing repair - 'system delete --ignore-not-found deployment/coredns daemonset/hactl-coredns'
 row webhook-without-pods webhook-down advice - add_webhook   # kyverno#16177
