@@ -99,6 +99,14 @@ stage_kill() {
   keeps_password
 }
 
+# afar CMD...: only the bastion leads to m1 meanwhile. The checks need the direct way.
+afar() {
+  local status=0
+  op ip route add prohibit "$VIP" && op ip route add prohibit "$(address m1)" || return
+  "$@" || status=$?
+  op ip route del prohibit "$VIP" && op ip route del prohibit "$(address m1)" && return $status
+}
+
 stage_afar() {
   local transport
   fresh --bare 1 1
@@ -110,8 +118,7 @@ stage_afar() {
   must "download saves the chart" hactl download "$W/kit" "${C[@]}"
   lab cut mirror && rm -r "$W/repository"
   sed -i "/^ssh:/s/}/, bastion: root@$(address w1), transport: auto}/" "$W/hactl.yaml"
-  op ip route add prohibit "$VIP" && op ip route add prohibit "$(address m1)"
-  must "apply --from makes the cluster through a bastion" apply --from "$W/kit"
+  must "apply --from makes the cluster through a bastion" afar apply --from "$W/kit"
   holds "    both install hooks have run" eval 'k wait --for condition=complete job/shop-post-install &&
     k -n kube-system wait --for condition=complete job/network-plugin-post-install'
   secret password >"$W/password"
@@ -119,7 +126,7 @@ stage_afar() {
   for transport in libssh2 openssh; do
     sed -i "/^ssh:/s/transport: [a-z0-9]*/transport: $transport/" "$W/hactl.yaml"
     values "color: $transport"
-    holds "a value changes with $transport" eval 'apply --from "$W/kit" && has_setting $transport'
+    holds "a value changes with $transport" eval 'afar apply --from "$W/kit" && has_setting $transport'
   done
 }
 
