@@ -99,7 +99,7 @@ const char *release_describe(const struct addon *a, const struct chart_release *
 	if (is_begun(release))
 		return "its installation has not finished";
 	if (release->work == RELEASE_INSTALL)
-		return "it is not installed";
+		return "it has no release yet";
 	if (strcmp(release->digest, a->digest) != 0)
 		return "its chart or its values have changed";
 	return release->work == RELEASE_TAKE_OVER ? "it is not a Helm release yet" :

@@ -128,7 +128,7 @@ int run_check_port(const struct run *r, struct err *err)
 			strs_copy("use the same port, or loadBalancer: haproxy");
 
 	return err_set(err, ERR_CONFIG,
-		       "the endpoint '%s' in %s has port %d, but the API servers use port %d "
-		       "(localAPIEndpoint.bindPort in %s); %s",
-		       r->inv->endpoint, r->inv->path, r->inv->endpoint_port, port, whose, fix);
+		       "the endpoint '%s' has port %d, but the API servers use port %d "
+		       "(localAPIEndpoint.bindPort or the flag secure-port in %s); %s",
+		       r->inv->endpoint, r->inv->endpoint_port, port, whose, fix);
 }
