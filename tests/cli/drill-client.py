@@ -68,8 +68,10 @@ def listen(answer):
 dns = socket.socket(type=socket.SOCK_DGRAM)
 dns.bind(("127.0.0.1", 0))
 print(f"DNS_PORT={dns.getsockname()[1]} API_PORT={listen(api)} SERVICE_PORT={listen(service)}", flush=True)
+late = []  # a client that has asked just before the end of the silence waits without a limit
 while True:
     query, peer = dns.recvfrom(512)
     known = query[12:] == b"\12kubernetes\7default\3svc\3our\4test\0\0\1\0\1" and not is_now("refusing")
-    if not is_now("silent"):
-        dns.sendto(query[:2] + (b"\x85\x80" if known else b"\x85\x82") + query[4:], peer)
+    late.append((query[:2] + (b"\x85\x80" if known else b"\x85\x82") + query[4:], peer))
+    while late and not is_now("silent"):
+        dns.sendto(*late.pop())
