@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced after lib.sh: certificates that ended yesterday.
+# Sourced after lib.sh: certificates that ended yesterday, or begin tomorrow.
 
 kubelet_cert=/var/lib/kubelet/pki/kubelet-client-current.pem
 
@@ -47,6 +47,18 @@ expire_all() {
   for n in $(masters); do expire_control_plane "$n"; done
   for n in $(lab status | cut -d' ' -f1); do lab kill "$n"; done
   for n in $(lab status | cut -d' ' -f1); do lab boot "$n"; done
+}
+
+# The CAs begin tomorrow, too. The pods keep running.
+postdate_all() {
+  local n
+  for n in $(everyone); do
+    mkdir -p "$W/dated/$n" && lab ssh "$n" 'cd / && find etc/kubernetes/pki etc/kubernetes/*.conf var/lib/kubelet/pki -type f | tar -cT-' | tar -xC "$W/dated/$n" || return
+  done
+  /usr/bin/python3 "$TOP/tests/lab/postdate.py" "$W/dated" || return
+  for n in $(everyone); do
+    (cd "$W/dated/$n" && find . -type f | tar -cT-) | lab ssh "$n" "tar -xC / && { pkill -KILL -x 'etcd|kube-apiserver'; systemctl restart kubelet; }" || return
+  done
 }
 
 # ---- after a renewal

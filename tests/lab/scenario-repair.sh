@@ -9,7 +9,7 @@ export LAB_SSH_TIMEOUT=20
 . "$TOP/tests/lab/local.sh"
 # shellcheck source-path=SCRIPTDIR source=expire.sh
 . "$TOP/tests/lab/expire.sh"
-declare -A code who where how
+declare -A code who where how tenants
 names=()
 row() { names+=("$1") code[$1]=$2 who[$1]=$3 where[$1]=$4 how[$1]=$5; }
 # shellcheck source-path=SCRIPTDIR source=faults.sh
@@ -34,7 +34,7 @@ pause_image() { lab ssh m1 ctr -n k8s.io images ls -q | grep -m 1 /pause:; }
 working() {
   local n uid
   for n in $(everyone); do
-    uid=$(kubectl get pod "tenant-$n" --ignore-not-found -o 'jsonpath={.metadata.uid}') || return
+    uid=${tenants[$n]:-}
     lab ssh "$n" ps -eo etimes=,comm=,pid=,cgroup:2000= | awk -v n="$n" -v least="$1" -v uid="pod${uid//-/.}." '$1 < least { next }
       $2 ~ /^(kube|etcd$|containerd$|keepalived|haproxy|coredns|dns$)/ { print n, $2 }
       $2 == "pause" && uid != "pod." && $4 ~ uid { print n, "tenant", $3 }' | sort -u
@@ -48,6 +48,12 @@ add_tenants() {
     kubectl run "tenant-$n" -l tenant=yes --image "$(pause_image)" --overrides "{\"spec\":{\"nodeName\":\"$n\",\"tolerations\":[{\"operator\":\"Exists\"}]}}" || return
   done
   kubectl wait --for condition=Ready pod -l tenant --timeout "${PATIENCE}s"
+}
+# It keeps their UIDs, because a fault may stop the API.
+has_tenants() {
+  local n
+  must "each node has a tenant" add_tenants
+  for n in $(everyone); do tenants[$n]=$(kubectl get pod "tenant-$n" -o 'jsonpath={.metadata.uid}'); done
 }
 
 try_row() {
@@ -74,7 +80,7 @@ stage_create() {
 }
 stage_rows() {
   local name
-  must "each node has a tenant" add_tenants
+  has_tenants
   for name in ${ROWS:-${names[*]}}; do try_row "$name"; done
   must "the tenants leave" kubectl delete pods --all --grace-period 1
 }
@@ -187,6 +193,16 @@ stage_expired() {
   must "    the first advice cures that" eval 'follow --yes && works'
 }
 
+stage_early() {
+  has_tenants
+  holds "all certificates begin tomorrow, as if the clocks had been set back" postdate_all
+  holds "    status finds that" within "$PATIENCE" finds certificate-not-valid-yet
+  holds "    the tenants work" eval 'within 60 eval "note_working && grep -q tenant $W/worked"'
+  must "    repair cures it" eval 'repair && works'
+  holds "    and has broken nothing" still_works
+  must "the tenants leave" kubectl delete pods --all --grace-period 1
+}
+
 # move NODE: it boots with an address that is higher by 10. 'lab ssh' no longer reaches it.
 move() {
   local n old new
@@ -235,5 +251,5 @@ stage_local() {
   ROWS=$WITH_PROXIES stage_rows
 }
 
-choose_stages 'create rows spare firewall two kill dead drain shutdown expired majority address addresses single local' ${1:+create} "$@"
+choose_stages 'create rows spare firewall two kill dead drain shutdown expired early majority address addresses single local' ${1:+create} "$@"
 run_stages
