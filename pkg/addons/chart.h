@@ -69,6 +69,7 @@ struct plan {
 	json_t *old;             /* of the last good one */
 	json_t *live;            /* those of all three that exist */
 	bool is_edited;          /* it is not what the chart renders */
+	bool needs_upgrade;      /* after this takeover */
 	struct chart_kept kept;
 };
 void plan_release(struct plan *p);
@@ -78,6 +79,9 @@ void plan_release(struct plan *p);
 int plan_change(struct run *r, struct plan *p, struct err *err) MUST_CHECK;
 /* Returns 0 if there is nothing to take over. */
 int plan_takeover(struct run *r, struct plan *p, struct err *err) MUST_CHECK;
+/* Works out what the release will be after the takeover first, and takes its lists. */
+int plan_after_takeover(struct run *r, struct plan *first, struct plan *p, struct err *err)
+	MUST_CHECK;
 /* Returns the objects of a revision; none for 0. The caller frees the list. */
 json_t *plan_read_manifest(const struct run *r, int revision, struct err *err) MUST_CHECK;
 

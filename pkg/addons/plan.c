@@ -27,27 +27,48 @@ json_t *plan_read_manifest(const struct run *r, int revision, struct err *err)
 	return addon_parse_rendered(buf_str(&text), objects, err) < 0 ? nullptr : TAKE(objects);
 }
 
-/* Sets the objects and hooks. */
-static int render(const struct run *r, struct plan *p, struct err *err)
+static int read_template(const char *text, struct plan *p, struct err *err)
 {
-	auto_wipe struct buf text = BUF_INIT;
-	const struct helm_order order = { p->how, .option = "--dry-run=server", .out = &text };
-	json_t *hook;
+	auto_json json_t *all = MUST(json_array());
+	json_t *object;
 
-	if (helm_run(r, &order, err) < 0)
-		return err_wrap(err, "cannot %s %s", p->how, r->addons->current->name);
-	auto_json json_t *release = json_loads(buf_str(&text),
-					       JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, nullptr);
+	if (addon_parse_rendered(text, all, err) < 0)
+		return -1;
+	JSON_EACH(object, all)
+		json_array_append(*addon_annotation(object, "helm.sh/hook") ? p->hooks : p->objects,
+				  object);
+	return 0;
+}
+
+static int read_release(const struct run *r, const char *text, struct plan *p, struct err *err)
+{
+	auto_json json_t *release = json_loads(text, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL,
+					       nullptr);
+	json_t *hook;
 
 	if (!json_is_object(release))
 		return err_set(err, ERR_REMOTE, "cannot %s %s: helm has printed no JSON", p->how,
 			       r->addons->current->name);
-	p->objects = MUST(json_array());
-	p->hooks = MUST(json_array());
 	JSON_EACH(hook, json_find(release, "hooks"))
 		if (addon_parse_rendered(kube_text(hook, "manifest"), p->hooks, err) < 0)
 			return -1;
 	return addon_parse_rendered(kube_text(release, "manifest"), p->objects, err);
+}
+
+/* Sets the objects and hooks. In a dry run, an upgrade may have no release yet. */
+static int render(const struct run *r, struct plan *p, struct err *err)
+{
+	bool is_early = !strcmp(p->how, "upgrade") && !r->addons->release.good;
+	auto_wipe struct buf text = BUF_INIT;
+	const struct helm_order order = { is_early ? "template" : p->how,
+					  .option = "--dry-run=server", .out = &text };
+
+	if (helm_run(r, &order, err) < 0)
+		return err_wrap(err, "cannot %s %s", p->how, r->addons->current->name);
+	p->objects = MUST(json_array());
+	p->hooks = MUST(json_array());
+	return is_early ? read_template(buf_str(&text), p, err) :
+			  read_release(r, buf_str(&text), p, err);
 }
 
 /* Returns the objects, and the hooks that will run. The caller frees the list. */
@@ -66,8 +87,8 @@ static int look(struct run *r, struct plan *p, struct err *err)
 	const char *space = r->addons->current->inv->space;
 	json_t *object;
 
-	if (!(p->old = plan_read_manifest(r, r->addons->release.good, err)) ||
-	    render(r, p, err) < 0)
+	p->old = p->old ?: plan_read_manifest(r, r->addons->release.good, err);
+	if (!p->old || render(r, p, err) < 0)
 		return -1;
 	auto_json json_t *all = list_due(p);
 
@@ -180,7 +201,7 @@ static int keep_generated(struct run *r, struct plan *p, struct err *err)
 
 int plan_change(struct run *r, struct plan *p, struct err *err)
 {
-	p->how = r->addons->release.good ? "upgrade" : "install";
+	p->how = r->addons->release.good || p->old ? "upgrade" : "install";
 	if (look(r, p, err) < 0 || check_owners(r->addons->current, p, err) < 0)
 		return -1;
 	return keep_generated(r, p, err);
@@ -211,5 +232,16 @@ int plan_takeover(struct run *r, struct plan *p, struct err *err)
 	json_decref(p->objects);
 	p->objects = TAKE(first);
 	p->is_edited = true;
+	p->needs_upgrade = has_changed;
 	return has_any;
+}
+
+int plan_after_takeover(struct run *r, struct plan *first, struct plan *p, struct err *err)
+{
+	p->old = TAKE(first->objects);
+	if (first->needs_upgrade)
+		return plan_change(r, p, err);
+	p->objects = json_incref(p->old);
+	p->live = TAKE(first->live);
+	return 0;
 }

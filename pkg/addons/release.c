@@ -159,6 +159,26 @@ static void warn_of_whole(const struct run *r, const struct plan *p)
 			 r->addons->current->name, p->kept.whole.v[i]);
 }
 
+/* An earlier hactl has left them out, and no upgrade makes up for that. */
+static void warn_of_hooks(const struct run *r, const struct plan *p)
+{
+	const struct addon *a = r->addons->current;
+	auto_strs struct strs hooks = STRS_INIT;
+	json_t *hook;
+
+	JSON_EACH(hook, p->hooks)
+		if (chart_is_hook(hook, "install") && !chart_is_hook(hook, "upgrade") &&
+		    !addon_find(p->live, hook, a->inv->space))
+			strs_printf(&hooks, ADDON_OBJECT, ADDON_OBJECT_OF(hook));
+	auto_free char *names = strs_join(&hooks, ", ");
+
+	if (hooks.n)
+		run_warn(&r->all,
+			 "%s: these install hooks have never run: %s; if it needs them, apply them "
+			 "from 'helm get hooks -n %s %s'",
+			 a->name, names, a->inv->space, helm_release_name(a));
+}
+
 static void show_plan(const struct run *r, const struct plan *p)
 {
 	const char *space = r->addons->current->inv->space;
@@ -186,6 +206,18 @@ static void show_plan(const struct run *r, const struct plan *p)
 	warn_of_whole(r, p);
 }
 
+static int plan_all(struct run *r, struct plan *p, struct err *err)
+{
+	const struct chart_release *release = &r->addons->release;
+	auto_plan struct plan first = {};
+	int rc = release->work == RELEASE_TAKE_OVER ? plan_takeover(r, &first, err) : 0;
+
+	if (rc <= 0)
+		return rc < 0 ? -1 : plan_change(r, p, err);
+	warn_of_hooks(r, &first);
+	return plan_after_takeover(r, &first, p, err);
+}
+
 /* Sets the error in n->ctx, unless an earlier change or a definition of the chart may cure it. */
 static void show_change(struct node *n)
 {
@@ -193,7 +225,7 @@ static void show_change(struct node *n)
 	struct err *err = n->ctx;
 	auto_plan struct plan p = {};
 
-	if (plan_change(r, &p, err) == 0) {
+	if (plan_all(r, &p, err) == 0) {
 		show_plan(r, &p);
 	} else if (r->would_change ||
 		   (r->addons->current->chart.start && addon_lacks_definition(err->msg))) {
@@ -215,7 +247,7 @@ int release_preview(struct run *r, struct err *err)
 		run_todo(&r->all, "would run helm, because %s",
 			 release_describe(all->current, release));
 	if (!r->now->api || !addon_find_node(r) || release->is_pending ||
-	    release->work == RELEASE_TAKE_OVER)
+	    (release->work == RELEASE_TAKE_OVER && release->good))
 		return 0;
 	r->all.ctx = err;
 	run_show(&r->all, show_change);
@@ -269,26 +301,6 @@ static int note_revision(const struct run *r, const char *digest, struct err *er
 	    addon_write_record(r, all->current, copy, all->release.last, err) < 0)
 		return -1;
 	return release_read(r, all->current, &all->release, err);
-}
-
-/* An earlier hactl has left them out, and no upgrade makes up for that. */
-static void warn_of_hooks(const struct run *r, const struct plan *p)
-{
-	const struct addon *a = r->addons->current;
-	auto_strs struct strs hooks = STRS_INIT;
-	json_t *hook;
-
-	JSON_EACH(hook, p->hooks)
-		if (chart_is_hook(hook, "install") && !chart_is_hook(hook, "upgrade") &&
-		    !addon_find(p->live, hook, a->inv->space))
-			strs_printf(&hooks, ADDON_OBJECT, ADDON_OBJECT_OF(hook));
-	auto_free char *names = strs_join(&hooks, ", ");
-
-	if (hooks.n)
-		run_warn(&r->all,
-			 "%s: these install hooks have never run: %s; if it needs them, apply them "
-			 "from 'helm get hooks -n %s %s'",
-			 a->name, names, a->inv->space, helm_release_name(a));
 }
 
 static int take_over(struct run *r, struct err *err)

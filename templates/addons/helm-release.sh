@@ -2,6 +2,7 @@
 # In: name, space, major (helm's), seconds (for each hook), kubeconfig (its text), host (in it), server_name, and how:
 #   manifest, rollback: revision
 #   install, upgrade: chart (a path), option (one more, or empty), and prepared (replaces what the chart renders, or empty)
+#   template: chart and option; prints an upgrade as YAML, and needs no release
 unset HELM_KUBEAPISERVER HELM_KUBEASGROUPS HELM_KUBEASUSER HELM_KUBECAFILE HELM_KUBECONTEXT HELM_KUBETOKEN \
 	HELM_KUBEINSECURE_SKIP_TLS_VERIFY HELM_DRIVER DISABLE_HTTP2 # a tunnel may take only one connection
 export KUBECONFIG="$tmp/kubeconfig" KUBECACHEDIR="$tmp/cache" HELM_NAMESPACE="$space" HELM_KUBETLS_SERVER_NAME="$server_name"
@@ -16,6 +17,12 @@ manifest) helm get manifest --revision="$revision" -- "$name"; exit ;;
 rollback) helm rollback "$@" -- "$name" "$revision" & wait $!; exit ;;
 install) set -- "$@" --replace ;;
 upgrade) set -- "$@" --reset-values ;;
+template)
+	set -- "$@" --is-upgrade
+	[ "$major" != 3 ] || set -- "$@" --validate # without it, Helm 3 invents the cluster's version and APIs
+	with_values template "$@" ${option:+"$option"} --take-ownership -- "$name" "$chart"
+	exit
+	;;
 esac
 
 if [ "$prepared" ]; then

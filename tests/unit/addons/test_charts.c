@@ -20,7 +20,7 @@ static struct sim sim;
 static char chart[64], values[64];
 static struct world {
 	json_t *record, *revisions, *live;
-	struct buf calls, manifests[16];
+	struct buf calls, notes, manifests[16];
 	const char *more;  /* objects, or NULL */
 	const char *hook;  /* a '?' in it is generated */
 	const char *fails; /* the next helm, with this status of its revision */
@@ -110,6 +110,11 @@ int __wrap_helm_run(const struct run *, const struct helm_order *o, struct err *
 
 	if (strchr(hook, '?'))
 		*strchr(hook, '?') = (char)('a' + w.renderings % 26);
+	assert_true(json_array_size(w.revisions) || strcmp(o->how, "upgrade"));
+	if (!strcmp(o->how, "template")) {
+		buf_printf(o->out, "%s%s", fresh, hook);
+		return 0;
+	}
 	if (o->out) {
 		auto_json json_t *release = json_pack("{s:s, s:[{s:s}]}", "manifest", manifest, "hooks", "manifest", hook);
 		auto_free char *text = json_dumps(release, 0);
@@ -190,6 +195,13 @@ static int compare(struct run *r, struct err *err)
 	return 0;
 }
 
+static void hear_notes(void *ctx, const struct run_event *e)
+{
+	hear(ctx, e);
+	if (e->type == RUN_NOTE || e->type == RUN_WARNING)
+		buf_printf(&w.notes, "%s\n", e->text);
+}
+
 static int apply_chart(struct run *r, struct err *err)
 {
 	struct inventory *inv = (struct inventory *)r->inv, plain = *inv;
@@ -200,6 +212,7 @@ static int apply_chart(struct run *r, struct err *err)
 	inv->addons = &addon;
 	inv->naddons = !w.is_plugin;
 	r->installs_addons = true;
+	r->observer.event = hear_notes;
 	run_recipe *const addons[] = { cluster_open, addons_load, addons_install_others, nullptr };
 	int rc = w.only_compares ? compare(r, err) : w.only_addons ? run_list(r, addons, err) : steps_apply(r, err);
 
@@ -212,11 +225,33 @@ static int apply_chart(struct run *r, struct err *err)
 static void assert_run(const char *calls, const char *error)
 {
 	buf_clear(&w.calls);
+	buf_clear(&w.notes);
 	(void)run_recipe_on(&sim, apply_chart, &w.told, &w.err);
 	if (error ? !strstr(w.err.msg ?: "", error) : w.err.msg != nullptr)
 		fail_msg("%s", w.err.msg ?: "no error");
 	err_clear(&w.err);
 	assert_string_equal(buf_str(&w.calls), calls);
+}
+
+static void assert_noted(const char *part)
+{
+	if (!strstr(buf_str(&w.notes), part))
+		fail_msg("no '%s' in: %s", part, buf_str(&w.notes));
+}
+
+static void assert_dry_run(const char *part)
+{
+	sim.dry_run = true;
+	assert_run("", nullptr);
+	sim.dry_run = false;
+	assert_noted(part);
+}
+
+/* Leaves the objects as an earlier hactl has applied them. */
+static void forget_release(void)
+{
+	json_array_clear(w.revisions);
+	json_object_del(json_find(w.record, "data"), "db.revision");
 }
 
 static void assert_diff(const char *text)
@@ -269,6 +304,7 @@ static int end(void **)
 	unlink(values);
 	json_decref(json_pack("[ooo]", w.record, w.revisions, w.live));
 	buf_release(&w.calls);
+	buf_release(&w.notes);
 	for (size_t i = 0; i < sizeof(w.manifests) / sizeof(*w.manifests); i++)
 		buf_release(&w.manifests[i]);
 	sim_stop(&sim);
@@ -336,14 +372,32 @@ static void an_earlier_addon_is_taken_over_without_hooks(void **)
 
 	w.only_addons = true;
 	for (int is_changed = 0; is_changed < 2; is_changed++) {
-		json_array_clear(w.revisions);
-		json_object_del(json_find(w.record, "data"), "db.revision");
+		forget_release();
 		assert_diff("addons.db it is not a Helm release yet ");
 		set_values(is_changed ? "a: 2" : "a: 1");
 		assert_run(is_changed ? "install--no-hooks upgrade " : "install--no-hooks ", nullptr);
 		assert_non_null(strstr(w.told.warned, "these install hooks have never run: Job hook"));
 		assert_password(first);
 	}
+}
+
+static void a_dry_run_of_a_takeover_lists_the_changes(void **)
+{
+	w.more = OBJECT("ConfigMap", "color", ", data: {a: red}");
+	w.hook = HOOK("Job", "pre-upgrade", "");
+	assert_run("install ", nullptr);
+	forget_release();
+	w.only_addons = true;
+	json_array_remove(w.live, 1);
+	assert_dry_run("would create ConfigMap extra");
+	assert_string_equal(w.notes.data, "would make it a Helm release, without a restart or a hook\nwould create ConfigMap extra\n");
+	set_values("a: 2");
+	w.more = OBJECT("ConfigMap", "color", ", data: {a: blue}");
+	assert_dry_run("have changed\nwould create ConfigMap extra\nwould change ConfigMap color\nwould run the hook Job hook\n"
+		       "would keep the generated value of Secret db (password)\n");
+	json_array_clear(w.live);
+	w.hook = HOOK("Job", "post-install", "");
+	assert_dry_run("would create ConfigMap color\nwould run the hook Job hook\n");
 }
 
 static void a_foreign_object_and_a_new_password_in_a_hook_are_refused(void **)
@@ -393,12 +447,13 @@ static void a_password_that_a_rollback_has_removed_comes_back(void **)
 static void a_takeover_adopts_no_foreign_object_for_a_change(void **)
 {
 	assert_run("install ", nullptr);
-	json_array_clear(w.revisions);
-	json_object_del(json_find(w.record, "data"), "db.revision");
+	forget_release();
 	w.only_addons = true;
 	w.more = OBJECT("Secret", "login", "");
 	store_text(w.more, "kubectl");
 	set_values("a: 2");
+	assert_run("", "Secret login exists, and is not part of its release");
+	sim.dry_run = true;
 	assert_run("", "Secret login exists, and is not part of its release");
 }
 
@@ -417,6 +472,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_change_keeps_the_password_and_dropped_objects, begin, end),
 		cmocka_unit_test_setup_teardown(a_failure_is_rolled_back_and_a_kill_continued, begin, end),
 		cmocka_unit_test_setup_teardown(an_earlier_addon_is_taken_over_without_hooks, begin, end),
+		cmocka_unit_test_setup_teardown(a_dry_run_of_a_takeover_lists_the_changes, begin, end),
 		cmocka_unit_test_setup_teardown(a_foreign_object_and_a_new_password_in_a_hook_are_refused, begin, end),
 		cmocka_unit_test_setup_teardown(a_password_that_a_rollback_has_removed_comes_back, begin, end),
 		cmocka_unit_test_setup_teardown(a_rollback_leaves_new_data_and_the_record, begin, end),

@@ -119,6 +119,8 @@ static void helm_gets_secrets_only_in_files(void **)
 		assert_part(out.data, "https://api.test:6443");
 		assert_part(out.data, "hunter22}\ngenerated");
 		assert_part(out.data, w.all.helm == 3 ? "--post-renderer=cat" : "--server-side=false --reset-values --post-renderer=hactl");
+		assert_int_equal(helm_run(&w.run, &(struct helm_order){ "template", .out = &out }, &w.err), 0);
+		assert_part(out.data, w.all.helm == 3 ? "--is-upgrade --validate --take-ownership --" : "false --is-upgrade --take-ownership --");
 	}
 }
 
