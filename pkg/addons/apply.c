@@ -56,8 +56,10 @@ static int check_release(struct run *r, struct err *err)
 	if (all->release.work != RELEASE_NOTHING)
 		return release_preview(r, err);
 	auto_json json_t *objects = release_list_objects(r, err);
+	int is_whole = objects ? find_missing(r, objects, &all->lost, err) : -1,
+	    is_valid = is_whole < 0 ? -1 : release_check_certificates(r, objects, err);
 
-	return objects ? find_missing(r, objects, &all->lost, err) : -1;
+	return is_valid < 0 ? -1 : is_whole && is_valid;
 }
 
 /* Of an addon that has not changed, only what is missing is applied. That keeps the user's edits.
@@ -72,6 +74,7 @@ static int check_addon(struct node *n, struct err *err)
 
 	json_decref(TAKE(all->due));
 	json_decref(TAKE(all->lost));
+	all->renews = false;
 	if (addon_read_record(r, a, &digest, err) < 0 ||
 	    (a->chart.path && release_read(r, a, &all->release, err) < 0))
 		return -1;
@@ -100,8 +103,10 @@ static bool follows_operator(const struct addons *all, size_t end)
 	return false;
 }
 
-static int mark_nodes(struct run *r, struct err *err)
+int addon_mark_nodes(struct run *r, struct err *err)
 {
+	if (!is_for_plugin(r->addons))
+		return 0;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (n->target && n->remote && !n->failed && cluster_has(n) &&
 		    strcmp(n->facts.untested ?: "", "plugin") != 0 &&
@@ -129,7 +134,7 @@ static int apply_file(struct run *r, size_t end, struct err *err)
 					  json_array_get(all->due, n++));
 	if (!json_array_size(now))
 		return 0;
-	if ((is_for_plugin(all) && mark_nodes(r, err) < 0) ||
+	if (addon_mark_nodes(r, err) < 0 ||
 	    addon_apply_objects(r, now, all->due, awaits_operator(all, now, end), err) < 0)
 		return -1;
 	json_decref(all->due);
@@ -144,11 +149,11 @@ static int apply_release(struct run *r, struct err *err)
 	struct addon_tries tries = { .awaits_operator = awaits_operator(all, a->objects, 0) };
 	bool restarts = json_array_size(all->lost) || release_changes_objects(a, &all->release);
 
-	if (apply_file(r, a->chart.start, err) < 0 ||
-	    (restarts && is_for_plugin(all) && mark_nodes(r, err) < 0))
+	if (apply_file(r, a->chart.start, err) < 0 || (restarts && addon_mark_nodes(r, err) < 0))
 		return -1;
-	if (json_array_size(all->lost))
-		return addon_apply_objects(r, all->lost, all->lost, false, err);
+	if (json_array_size(all->lost) &&
+	    addon_apply_objects(r, all->lost, all->lost, false, err) < 0)
+		return -1;
 	while (release_apply(r, err) < 0) {
 		if (!addon_may_retry(r, &tries, err->msg))
 			return -1;

@@ -41,12 +41,37 @@ bool chart_is_hook(const json_t *object, const char *event);
 /* Returns true if an install hook has a pod that cannot run on a node without a network. */
 bool chart_needs_network(const struct addon *a);
 
+/* ---- certs.c ---- */
+
+/* The certificates and keys that a chart generates, as PEM. The lists have the same order. */
+struct certs {
+	struct strs rendered, again, kept, places;
+};
+void certs_release(struct certs *c);
+/* Adds those of one value, as it is in two renderings and as it would be kept. */
+void certs_add(struct certs *c, const char *place, const char *now, const char *again,
+	       const char *kept);
+/* Returns why they cannot be kept, or NULL. The caller frees it. */
+char *certs_judge(const struct certs *c, bool *is_due);
+/* Returns the text with the certificates and their keys of now. The caller frees it. */
+char *certs_renew(const struct certs *c, const char *text, const char *now);
+/* Lists all certificates in an object, which may be NULL. */
+void certs_list(const json_t *object, struct strs *out);
+/* Returns true if it has less than a third of its life left. */
+bool certs_is_due(const char *certificate);
+
 /* ---- keep.c ---- */
 
 struct chart_kept {
 	struct strs values; /* "Secret db (password)" */
 	struct strs whole;  /* those of them that may hold back a wanted change */
+	char *renewal;      /* why the certificates need to be replaced, or NULL */
+	bool is_due;        /* that reason is their age */
+	/* With one of these, which the caller sets, they stay all the same. */
+	char *obstacle;
+	bool is_takeover;
 };
+bool chart_renews(const struct chart_kept *kept);
 /* Finds what a chart generates, which differs in a second rendering, and gives it the value that
  * it has in live. space is for objects without a namespace. */
 void chart_keep_generated(json_t *objects, const json_t *again, const json_t *live,
@@ -70,6 +95,7 @@ struct plan {
 	json_t *live;            /* those of all three that exist */
 	bool is_edited;          /* it is not what the chart renders */
 	bool needs_upgrade;      /* after this takeover */
+	struct strs restarted;   /* workloads, for their new certificates */
 	struct chart_kept kept;
 };
 void plan_release(struct plan *p);
@@ -84,6 +110,27 @@ int plan_after_takeover(struct run *r, struct plan *first, struct plan *p, struc
 	MUST_CHECK;
 /* Returns the objects of a revision; none for 0. The caller frees the list. */
 json_t *plan_read_manifest(const struct run *r, int revision, struct err *err) MUST_CHECK;
+
+/* ---- plan_show.c ---- */
+
+void plan_show(const struct run *r, const struct plan *p); /* for a dry run */
+void plan_note_generated(const struct run *r, const struct plan *p);
+void plan_warn_of_obstacle(const struct run *r, const struct plan *p);
+void plan_warn_of_kept(const struct run *r, const struct plan *p); /* also of an obstacle */
+void plan_warn_of_hooks(const struct run *r, const struct plan *p);
+
+/* ---- renewal.c ---- */
+
+/* Returns 1 if one of the objects or the chart's hooks has an old certificate in the cluster. It
+ * may not be a generated one. */
+int renewal_may_be_due(struct run *r, const json_t *objects, struct err *err) MUST_CHECK;
+/* Returns why a hook cannot get new certificates, and the next step; or NULL. The caller frees it.
+ */
+char *renewal_find_obstacle(const struct addons *all, const json_t *hooks, const json_t *again,
+			    const char *event);
+/* Edits the workloads that use a new certificate. now and again are the renderings. */
+void renewal_restart_pods(struct plan *p, const json_t *now, const json_t *again,
+			  const char *space);
 
 /* ---- release.c ---- */
 
@@ -102,6 +149,9 @@ void release_claim(const struct addon *a, json_t *object);
 json_t *release_list_objects(const struct run *r, struct err *err) MUST_CHECK;
 /* Lists the work for a dry run. Returns 0, or -1 if the real run would refuse it. */
 int release_preview(struct run *r, struct err *err) MUST_CHECK;
+/* For a release without other work: returns 0 if its certificates are to be renewed, otherwise 1.
+ */
+int release_check_certificates(struct run *r, const json_t *objects, struct err *err) MUST_CHECK;
 /* Does that work. The caller then notes the digest and the last revision. */
 int release_apply(struct run *r, struct err *err) MUST_CHECK;
 

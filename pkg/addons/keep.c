@@ -13,7 +13,9 @@ struct keeping {
 	json_t *olds;      /* the live text for each generated one */
 	bool only_learns;  /* these, in a first pass */
 	bool has_password; /* the chart generates one */
+	bool surveys;      /* the certificates */
 	const json_t *object;
+	struct certs certs;
 	struct chart_kept *kept;
 };
 
@@ -214,9 +216,14 @@ static char *choose(struct keeping *k, const struct versions *v, bool *is_whole)
 	return strs_copy(v->live);
 }
 
+static char *name_value(const struct keeping *k, const char *key)
+{
+	return buf_text(ADDON_OBJECT " (%s)", ADDON_OBJECT_OF(k->object), key);
+}
+
 static void note(const struct keeping *k, const char *key, bool is_whole)
 {
-	auto_free char *name = buf_text(ADDON_OBJECT " (%s)", ADDON_OBJECT_OF(k->object), key);
+	auto_free char *name = name_value(k, key);
 
 	if (!strs_has(&k->kept->values, name))
 		strs_add(&k->kept->values, name);
@@ -224,13 +231,29 @@ static void note(const struct keeping *k, const char *key, bool is_whole)
 		strs_add(&k->kept->whole, name);
 }
 
-/* Returns NULL if the value stays as it is rendered. The caller frees it. */
-static char *keep_text(struct keeping *k, const char *key, const struct versions *v)
+bool chart_renews(const struct chart_kept *kept)
 {
-	bool is_whole = false;
-	auto_free char *text = !v->again || is_generated(v) ? choose(k, v, &is_whole) : nullptr;
+	return kept->renewal && !kept->obstacle && !kept->is_takeover;
+}
 
-	if (!text || k->only_learns || !strcmp(text, v->now))
+/* Returns NULL if the value stays as it is rendered. The caller frees it. In a renewal, all
+ * versions get the new certificates, so only what stands beside them counts as generated. */
+static char *keep_text(struct keeping *k, const char *key, const struct versions *given)
+{
+	bool is_whole = false, renews = given->again && chart_renews(k->kept);
+	auto_free char *again = renews ? certs_renew(&k->certs, given->again, given->now) : nullptr;
+	auto_free char *live = renews && given->live ?
+				       certs_renew(&k->certs, given->live, given->now) :
+				       nullptr;
+	const struct versions v = { given->now, again ?: given->again, live ?: given->live };
+	auto_free char *text = !v.again || is_generated(&v) ? choose(k, &v, &is_whole) : nullptr;
+
+	if (text && v.again && k->surveys) {
+		auto_free char *name = name_value(k, key);
+
+		certs_add(&k->certs, name, v.now, v.again, text);
+	}
+	if (!text || k->only_learns || !strcmp(text, v.now))
 		return nullptr;
 	note(k, key, is_whole);
 	return TAKE(text);
@@ -383,17 +406,32 @@ static void keep_object(struct keeping *k, json_t *object, const json_t *again, 
 	}
 }
 
+static void keep_all(struct keeping *k, json_t *objects, const json_t *again, const json_t *live,
+		     const char *space)
+{
+	json_t *object;
+
+	JSON_EACH(object, objects)
+		keep_object(k, object, addon_find(again, object, space),
+			    addon_find(live, object, space));
+}
+
 void chart_keep_generated(json_t *objects, const json_t *again, const json_t *live,
 			  const char *space, struct chart_kept *kept)
 {
 	auto_json json_t *olds = MUST(json_object());
-	struct keeping k = { .olds = olds, .kept = kept };
-	json_t *object;
+	struct keeping k = { .olds = olds, .only_learns = true, .kept = kept };
 
-	for (int pass = 0; pass < 2; pass++) {
-		k.only_learns = pass == 0;
-		JSON_EACH(object, objects)
-			keep_object(&k, object, addon_find(again, object, space),
-				    addon_find(live, object, space));
+	keep_all(&k, objects, again, live, space);
+	k.surveys = true;
+	keep_all(&k, objects, again, live, space);
+	k.surveys = false;
+	kept->renewal = certs_judge(&k.certs, &kept->is_due);
+	if (chart_renews(kept)) {
+		json_object_clear(olds);
+		keep_all(&k, objects, again, live, space);
 	}
+	k.only_learns = false;
+	keep_all(&k, objects, again, live, space);
+	certs_release(&k.certs);
 }

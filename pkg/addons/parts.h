@@ -55,11 +55,14 @@ struct addons {
 	json_t *lost; /* and those that its release has, but not the cluster */
 	struct chart_release release;
 	bool precedes_helm; /* kubectl creates the release's objects */
+	bool renews;        /* the certificates of a release that has not changed */
 };
 
 /* ---- apply.c ---- */
 
 int addon_install(struct run *r, struct addon *a, struct err *err) MUST_CHECK;
+/* If the current addon is part of the plugin, notes that all nodes need a test. */
+int addon_mark_nodes(struct run *r, struct err *err) MUST_CHECK;
 
 /* ---- kubectl.c: for the current addon ---- */
 

@@ -12,6 +12,9 @@ void plan_release(struct plan *p)
 	json_decref(p->live);
 	strs_release(&p->kept.values);
 	strs_release(&p->kept.whole);
+	strs_release(&p->restarted);
+	free(p->kept.renewal);
+	free(p->kept.obstacle);
 }
 
 json_t *plan_read_manifest(const struct run *r, int revision, struct err *err)
@@ -186,6 +189,7 @@ static int keep_generated(struct run *r, struct plan *p, struct err *err)
 {
 	auto_json json_t *known = MUST(json_deep_copy(p->live)), *hooks = json_deep_copy(p->hooks);
 	auto_plan struct plan second = { .how = p->how };
+	const char *space = r->addons->current->inv->space;
 
 	json_array_extend(known, p->old);
 	if (!json_array_size(known))
@@ -194,8 +198,12 @@ static int keep_generated(struct run *r, struct plan *p, struct err *err)
 		return -1;
 	auto_json json_t *now = list_due(p), *again = list_due(&second);
 
-	chart_keep_generated(now, again, known, r->addons->current->inv->space, &p->kept);
+	p->kept.obstacle = renewal_find_obstacle(r->addons, p->hooks, second.hooks,
+						 p->kept.is_takeover ? "upgrade" : p->how);
+	chart_keep_generated(now, again, known, space, &p->kept);
 	p->is_edited = p->kept.values.n;
+	if (!p->kept.is_takeover)
+		renewal_restart_pods(p, now, again, space);
 	return check_hooks(r->addons, p, hooks, err);
 }
 
@@ -216,23 +224,24 @@ int plan_takeover(struct run *r, struct plan *p, struct err *err)
 	json_t *object;
 
 	p->how = "install";
+	p->kept.is_takeover = true;
 	if (look(r, p, err) < 0 ||
 	    (has_changed ? check_owners(a, p, err) : keep_generated(r, p, err)) < 0)
 		return -1;
+	p->needs_upgrade = has_changed || (p->kept.renewal && !p->kept.obstacle);
 	JSON_EACH(object, p->objects) {
 		const json_t *live = addon_find(p->live, object, a->inv->space);
 
 		has_any |= live && !addon_is(live, "Namespace");
 		if (live)
 			json_array_append_new(first, chart_describe_live(live, object));
-		else if (!has_changed && !addon_is(object, "Job") &&
+		else if (!p->needs_upgrade && !addon_is(object, "Job") &&
 			 *json_find_text(object, "metadata.name"))
 			json_array_append(first, object);
 	}
 	json_decref(p->objects);
 	p->objects = TAKE(first);
 	p->is_edited = true;
-	p->needs_upgrade = has_changed;
 	return has_any;
 }
 

@@ -150,62 +150,6 @@ static int check_pending(const struct addons *all, struct err *err)
 
 /* ---- a dry run ---- */
 
-static void warn_of_whole(const struct run *r, const struct plan *p)
-{
-	for (size_t i = 0; i < p->kept.whole.n; i++)
-		run_warn(&r->all,
-			 "%s: %s stays as it is, because it has a generated part; to change the "
-			 "rest, set that part in the chart's values",
-			 r->addons->current->name, p->kept.whole.v[i]);
-}
-
-/* An earlier hactl has left them out, and no upgrade makes up for that. */
-static void warn_of_hooks(const struct run *r, const struct plan *p)
-{
-	const struct addon *a = r->addons->current;
-	auto_strs struct strs hooks = STRS_INIT;
-	json_t *hook;
-
-	JSON_EACH(hook, p->hooks)
-		if (chart_is_hook(hook, "install") && !chart_is_hook(hook, "upgrade") &&
-		    !addon_find(p->live, hook, a->inv->space))
-			strs_printf(&hooks, ADDON_OBJECT, ADDON_OBJECT_OF(hook));
-	auto_free char *names = strs_join(&hooks, ", ");
-
-	if (hooks.n)
-		run_warn(&r->all,
-			 "%s: these install hooks have never run: %s; if it needs them, apply them "
-			 "from 'helm get hooks -n %s %s'",
-			 a->name, names, a->inv->space, helm_release_name(a));
-}
-
-static void show_plan(const struct run *r, const struct plan *p)
-{
-	const char *space = r->addons->current->inv->space;
-	json_t *object;
-
-	JSON_EACH(object, p->objects) {
-		bool exists = addon_find(p->live, object, space);
-
-		if (!exists || !json_equal(object, addon_find(p->old, object, space)))
-			run_todo(&r->all, "would %s " ADDON_OBJECT, exists ? "change" : "create",
-				 ADDON_OBJECT_OF(object));
-	}
-	JSON_EACH(object, p->old)
-		if (!addon_find(p->objects, object, space) && addon_find(p->live, object, space))
-			run_todo(&r->all,
-				 "would leave " ADDON_OBJECT ", which the chart no longer has",
-				 ADDON_OBJECT_OF(object));
-	JSON_EACH(object, p->hooks)
-		if (chart_is_hook(object, p->how))
-			run_todo(&r->all, "would run the hook " ADDON_OBJECT "%s",
-				 ADDON_OBJECT_OF(object),
-				 json_find_text(object, "metadata.generateName"));
-	for (size_t i = 0; i < p->kept.values.n; i++)
-		run_todo(&r->all, "would keep the generated value of %s", p->kept.values.v[i]);
-	warn_of_whole(r, p);
-}
-
 static int plan_all(struct run *r, struct plan *p, struct err *err)
 {
 	const struct chart_release *release = &r->addons->release;
@@ -214,7 +158,7 @@ static int plan_all(struct run *r, struct plan *p, struct err *err)
 
 	if (rc <= 0)
 		return rc < 0 ? -1 : plan_change(r, p, err);
-	warn_of_hooks(r, &first);
+	plan_warn_of_hooks(r, &first);
 	return plan_after_takeover(r, &first, p, err);
 }
 
@@ -226,7 +170,7 @@ static void show_change(struct node *n)
 	auto_plan struct plan p = {};
 
 	if (plan_all(r, &p, err) == 0) {
-		show_plan(r, &p);
+		plan_show(r, &p);
 	} else if (r->would_change ||
 		   (r->addons->current->chart.start && addon_lacks_definition(err->msg))) {
 		run_todo(n, "before the changes above, helm reports: %s", err->msg);
@@ -253,6 +197,31 @@ int release_preview(struct run *r, struct err *err)
 	run_show(&r->all, show_change);
 	r->all.ctx = nullptr;
 	return err->msg ? -1 : 0;
+}
+
+/* A chart that no longer renders must not stop a run that does not change it. */
+int release_check_certificates(struct run *r, const json_t *objects, struct err *err)
+{
+	int rc = renewal_may_be_due(r, objects, err);
+	auto_plan struct plan p = {};
+
+	if (rc <= 0)
+		return rc < 0 ? -1 : 1;
+	if (plan_change(r, &p, err) < 0) {
+		if (err->kind == ERR_INTERRUPTED)
+			return -1;
+		run_warn(&r->all, "%s: cannot renew a certificate that is due: %s",
+			 r->addons->current->name, err->msg);
+		err_clear(err);
+		return 1;
+	}
+	r->addons->renews = p.kept.is_due && chart_renews(&p.kept);
+	if (!r->addons->renews) {
+		plan_warn_of_obstacle(r, &p);
+		return 1;
+	}
+	run_saw("%s", p.kept.renewal);
+	return release_preview(r, err);
 }
 
 /* ---- changes ---- */
@@ -314,8 +283,9 @@ static int take_over(struct run *r, struct err *err)
 	if (rc > 0 && run_helm(r, &p, "--no-hooks", err) < 0)
 		return err_wrap(err, "cannot make %s a Helm release", all->current->name);
 	if (rc > 0)
-		warn_of_hooks(r, &p);
-	return note_revision(r, all->release.digest, err);
+		plan_warn_of_hooks(r, &p);
+	return note_revision(r, p.needs_upgrade && p.kept.renewal ? NOT_OURS : all->release.digest,
+			     err);
 }
 
 /* Helm deletes an object that the next revision lacks, or the last one in a rollback. It cannot
@@ -410,17 +380,14 @@ static int change(struct run *r, struct err *err)
 	auto_free char *begun = name_begun(r->addons->current);
 	auto_plan struct plan p = {};
 
-	if (plan_change(r, &p, err) < 0 || clear_the_way(r, &p, err) < 0 ||
+	if (plan_change(r, &p, err) < 0 || (p.restarted.n && addon_mark_nodes(r, err) < 0) ||
+	    clear_the_way(r, &p, err) < 0 ||
 	    addon_write_record(r, r->addons->current, begun, before.last, err) < 0)
 		return -1;
-	warn_of_whole(r, &p);
+	plan_warn_of_kept(r, &p);
 	if (run_helm(r, &p, nullptr, err) < 0)
 		return recover(r, &p, &before, err);
-	auto_free char *kept = strs_join(&p.kept.values, ", ");
-
-	if (*kept)
-		run_note(&r->all, "%s: kept the generated values of %s", r->addons->current->name,
-			 kept);
+	plan_note_generated(r, &p);
 	return release_read(r, r->addons->current, &r->addons->release, err);
 }
 
@@ -453,5 +420,5 @@ int release_apply(struct run *r, struct err *err)
 	    undo_abandoned(r, err) < 0 || drop_pending(r, err) < 0 ||
 	    (all->release.work == RELEASE_TAKE_OVER && take_over(r, err) < 0))
 		return -1;
-	return all->release.work == RELEASE_NOTHING ? 0 : change(r, err);
+	return all->release.work == RELEASE_NOTHING && !all->renews ? 0 : change(r, err);
 }

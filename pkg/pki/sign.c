@@ -195,6 +195,16 @@ void pki_wipe_pair(struct pki_pair *pair)
 	buf_wipe(&pair->key);
 }
 
+bool pki_is_key_of(const struct buf *key, const struct buf *cert)
+{
+	auto_x509 X509 *first = first_cert(cert);
+	auto_pkey EVP_PKEY *secret = read_key(key);
+	bool fits = first && secret && X509_check_private_key(first, secret) == 1;
+
+	ERR_clear_error();
+	return fits;
+}
+
 bool pki_can_sign_ca(const struct buf *ca)
 {
 	auto_x509 X509 *cert = first_cert(ca);

@@ -25,6 +25,8 @@ int pki_reissue(const struct pki_pair *ca, const struct pki_order *order, struct
 		struct err *err) MUST_CHECK;
 /* Appends a public and a private key of the same kind as this private one. */
 int pki_new_pair(const struct buf *like, struct pki_pair *out, struct err *err) MUST_CHECK;
+/* Returns true if it is the private key of the first certificate, whatever its kind. */
+bool pki_is_key_of(const struct buf *key, const struct buf *cert);
 /* Returns true if the first certificate's path length lets it sign another CA. */
 bool pki_can_sign_ca(const struct buf *ca);
 

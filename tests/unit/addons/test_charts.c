@@ -24,7 +24,9 @@ static struct world {
 	const char *more;  /* objects, or NULL */
 	const char *hook;  /* a '?' in it is generated */
 	const char *fails; /* the next helm, with this status of its revision */
-	int helm, renderings;
+	const char *names; /* of a generated certificate, or NULL */
+	const char *event; /* makes its Secret a hook; or NULL */
+	int helm, renderings, age_days;
 	bool is_plugin, drops_extra, has_second, only_compares, only_addons;
 	struct told told;
 	struct err err;
@@ -65,6 +67,22 @@ static void store_text(const char *text, const char *manager)
 	store(objects, manager);
 }
 
+/* Leaves out the hooks of other events. The caller frees it. */
+static char *filter_hooks(const char *text, const char *event)
+{
+	auto_json json_t *all = json_array();
+	struct buf due = BUF_INIT;
+	json_t *object;
+
+	assert_int_equal(addon_parse_rendered(text, all, &w.err), 0);
+	JSON_EACH(object, all)
+		if (!chart_is_hook(object, "-") || chart_is_hook(object, event)) {
+			buf_puts(&due, "---\n");
+			yaml_from_json(object, &due);
+		}
+	return buf_detach(&due);
+}
+
 static void note_call(const char *what, const json_t *objects)
 {
 	json_t *object;
@@ -73,12 +91,44 @@ static void note_call(const char *what, const json_t *objects)
 		buf_printf(&w.calls, "%s:%s ", what, json_find_text(object, "metadata.name"));
 }
 
-static char *render(void)
+static void add_certificate(struct buf *out, const struct cert *c, const char *kind, const char *name, const char *event)
 {
+	auto_json json_t *object = json_pack("{s:s, s:s, s:{s:s, s:{s:s*}}, s:{s:s, s:s}}", "apiVersion", "v1", "kind", kind, "metadata", "name", name,
+					     "annotations", "helm.sh/hook", event, "stringData", "crt", c->cert_pem, "key", c->key_pem);
+
+	buf_puts(out, "---\n");
+	yaml_from_json(object, out);
+}
+
+/* The certificates last 90 days. */
+static void add_webhook(struct buf *objects, struct buf *hooks)
+{
+	struct cert_spec spec = { "ca", .ca = 1, .from_s = -w.age_days * 86400L, .to_s = (90 - w.age_days) * 86400L };
+	struct cert ca = cert_make(&spec);
+
+	spec = (struct cert_spec){ "web", .san = w.names, .by = &ca, .from_s = spec.from_s, .to_s = spec.to_s };
+	struct cert web = cert_make(&spec);
+
+	add_certificate(w.event ? hooks : objects, &web, "Secret", "tls", w.event);
+	add_certificate(objects, &ca, "Webhook", "trust", nullptr);
+	buf_puts(objects, OBJECT("Deployment", "web", ", spec: {template: {spec: {volumes: [{secret: {secretName: tls}}]}}}")
+				  OBJECT("Deployment", "other", ", spec: {template: {spec: {}}}"));
+	cert_release(&ca);
+	cert_release(&web);
+}
+
+/* Appends the hooks to that buffer. The caller frees the objects. */
+static char *render(struct buf *hooks)
+{
+	struct buf objects = BUF_INIT;
 	auto_free char *second = buf_text(w.has_second ? ", second: s%d" : "", ++w.renderings);
 
-	return buf_text(OBJECT("Secret", "db", ", stringData: {password: p%d%s}") "%s%s", w.renderings, second,
-			w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""), w.more ?: "");
+	buf_printf(&objects, OBJECT("Secret", "db", ", stringData: {password: p%d%s}") "%s%s", w.renderings, second,
+		   w.drops_extra ? "" : OBJECT("ConfigMap", "extra", ""), w.more ?: "");
+	buf_puts(hooks, w.hook);
+	if (w.names)
+		add_webhook(&objects, hooks);
+	return buf_detach(&objects);
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier)
@@ -97,15 +147,17 @@ int __wrap_helm_check(const struct run *r, struct err *)
 
 int __wrap_helm_template(const struct addon *, const char *, struct buf *out, struct err *)
 {
-	auto_free char *objects = render();
+	auto_buf struct buf hooks = BUF_INIT;
+	auto_free char *objects = render(&hooks);
 
-	buf_printf(out, "# Source: db/templates/all.yaml\n%s%s", objects, w.hook);
+	buf_printf(out, "# Source: db/templates/all.yaml\n%s%s", objects, buf_str(&hooks));
 	return 0;
 }
 
 int __wrap_helm_run(const struct run *, const struct helm_order *o, struct err *err)
 {
-	auto_free char *fresh = render(), *hook = strs_copy(w.hook);
+	auto_buf struct buf hooks = BUF_INIT;
+	auto_free char *fresh = render(&hooks), *hook = strs_copy(buf_str(&hooks));
 	const char *manifest = o->revision ? buf_str(&w.manifests[o->revision]) : o->prepared ?: fresh, *fails = w.fails;
 
 	if (strchr(hook, '?'))
@@ -117,15 +169,17 @@ int __wrap_helm_run(const struct run *, const struct helm_order *o, struct err *
 	}
 	if (o->out) {
 		auto_json json_t *release = json_pack("{s:s, s:[{s:s}]}", "manifest", manifest, "hooks", "manifest", hook);
-		auto_free char *text = json_dumps(release, 0);
+		auto_free char *text = json_dumps(release, 0), *objects = filter_hooks(manifest, "none");
 
-		buf_puts(o->out, o->revision ? manifest : text);
+		buf_puts(o->out, o->revision ? objects : text);
 		return 0;
 	}
 	buf_printf(&w.calls, "%s%s ", o->how, o->option ?: "");
 	w.fails = nullptr;
 	add_revision(fails ?: "deployed", manifest);
-	store_text(manifest, "hactl-helm");
+	auto_free char *all = buf_text("%s%s", manifest, w.event && (!o->prepared || w.helm == 3) ? hook : ""), *due = filter_hooks(all, o->how);
+
+	store_text(due, "hactl-helm");
 	if (!fails)
 		return 0;
 	return err_set(err, strcmp(fails, "failed") ? ERR_INTERRUPTED : ERR_REMOTE, "the hook has failed");
@@ -457,6 +511,116 @@ static void a_takeover_adopts_no_foreign_object_for_a_change(void **)
 	assert_run("", "Secret login exists, and is not part of its release");
 }
 
+static char *read_live(const char *name, const char *path)
+{
+	json_t *object;
+
+	JSON_EACH(object, w.live)
+		if (!strcmp(json_find_text(object, "metadata.name"), name))
+			return json_dumps(json_find(object, path), JSON_ENCODE_ANY);
+	return nullptr;
+}
+
+/* Also checks that only the pods that use them restart, and that the password stays. */
+static void assert_certificates(const char *calls, bool are_new)
+{
+	static const char *const places[][2] = { { "tls", "stringData.crt" }, { "tls", "stringData.key" }, { "trust", "stringData.crt" },
+						 { "web", "spec" }, { "other", "spec" }, { "db", "stringData" } };
+	char *before[6];
+
+	for (int i = 0; i < 6; i++)
+		before[i] = read_live(places[i][0], places[i][1]);
+	assert_run(calls, nullptr);
+	for (int i = 0; i < 6; i++) {
+		auto_free char *old = before[i], *now = read_live(places[i][0], places[i][1]);
+
+		if ((strcmp(old, now) != 0) != (are_new && i < 4))
+			fail_msg("%s of %s: %s", places[i][1], places[i][0], now);
+	}
+}
+
+static void install_webhook(int age_days)
+{
+	w.names = "DNS:web";
+	w.age_days = age_days;
+	assert_run("install ", nullptr);
+	w.age_days = 0;
+	w.only_addons = true;
+}
+
+static void certificates_stay_until_they_lack_a_name(void **)
+{
+	install_webhook(59);
+	assert_certificates("", false);
+	set_values("a: 2");
+	assert_certificates("upgrade ", false);
+	set_values("a: 3");
+	w.names = "DNS:web,DNS:shop";
+	assert_dry_run("would replace the generated certificates, because the one in Secret tls (crt) lacks the name shop\n"
+		       "would restart Deployment web\n");
+	assert_certificates("upgrade ", true);
+	assert_noted("restarted Deployment web\n");
+	set_values("a: 4");
+	assert_certificates("upgrade ", false);
+	assert_non_null(strstr(buf_str(&w.manifests[4]), "hactl/certificates"));
+}
+
+static void an_unchanged_chart_gets_due_certificates_renewed(void **)
+{
+	install_webhook(61);
+	assert_dry_run("because the one in Secret tls (crt) expires at 2");
+	assert_true(w.told.would_change);
+	json_array_remove(w.live, 1);
+	assert_certificates("kubectl:extra upgrade ", true);
+	assert_certificates("", false);
+}
+
+static void a_takeover_renews_expired_certificates(void **)
+{
+	install_webhook(91);
+	forget_release();
+	assert_dry_run("because the one in Secret tls (crt) has expired");
+	assert_certificates("install--no-hooks upgrade ", true);
+}
+
+static void a_hook_that_does_not_run_holds_all_certificates_back(void **)
+{
+	w.event = "pre-install";
+	install_webhook(61);
+	assert_certificates("", false);
+	assert_noted("the hook Secret tls");
+	set_values("a: 2");
+	assert_certificates("upgrade ", false);
+	assert_noted("the hook Secret tls");
+	w.event = "pre-install,pre-upgrade";
+	w.helm = 3;
+	assert_certificates("", false);
+	assert_noted("install Helm 4");
+	w.helm = 4;
+	assert_certificates("upgrade ", true);
+}
+
+static void a_due_certificate_from_the_values_is_no_work(void **)
+{
+	struct cert own = cert_make(&(struct cert_spec){ "own", .from_s = -86400 });
+	auto_buf struct buf secret = BUF_INIT;
+
+	add_certificate(&secret, &own, "Secret", "own", nullptr);
+	cert_release(&own);
+	w.more = secret.data;
+	install_webhook(0);
+	assert_certificates("", false);
+}
+
+static void pods_restart_after_a_killed_renewal(void **)
+{
+	install_webhook(61);
+	w.fails = "pending-upgrade";
+	assert_run("upgrade ", "interrupted");
+	assert_run("drop upgrade ", nullptr);
+	assert_noted("restarted Deployment web\n");
+}
+
 static void a_plugins_hook_waits_for_the_network(void **)
 {
 	w.is_plugin = true;
@@ -477,6 +641,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_password_that_a_rollback_has_removed_comes_back, begin, end),
 		cmocka_unit_test_setup_teardown(a_rollback_leaves_new_data_and_the_record, begin, end),
 		cmocka_unit_test_setup_teardown(a_takeover_adopts_no_foreign_object_for_a_change, begin, end),
+		cmocka_unit_test_setup_teardown(certificates_stay_until_they_lack_a_name, begin, end),
+		cmocka_unit_test_setup_teardown(an_unchanged_chart_gets_due_certificates_renewed, begin, end),
+		cmocka_unit_test_setup_teardown(a_takeover_renews_expired_certificates, begin, end),
+		cmocka_unit_test_setup_teardown(a_hook_that_does_not_run_holds_all_certificates_back, begin, end),
+		cmocka_unit_test_setup_teardown(a_due_certificate_from_the_values_is_no_work, begin, end),
+		cmocka_unit_test_setup_teardown(pods_restart_after_a_killed_renewal, begin, end),
 		cmocka_unit_test_setup_teardown(a_plugins_hook_waits_for_the_network, begin, end),
 	};
 

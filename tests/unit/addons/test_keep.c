@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../certs.h"
 #include "addons/chart.h"
 #include "pki/pki.h"
 
@@ -114,6 +115,91 @@ static void a_new_option_shifts_no_generated_one(void **)
 		    parse(ARGS("", "LL", "MM", "NN")), parse(ARGS("--new, --log=2, ", "LL", "MM", "NN")));
 }
 
+/* A rendering has a CA, a server's pair, a key for tokens and a password, each in several forms. */
+struct rendering {
+	struct cert ca, web, tokens;
+	const char *password;
+};
+
+static void release_rendering(struct rendering *r)
+{
+	cert_release(&r->ca);
+	cert_release(&r->web);
+	cert_release(&r->tokens);
+}
+#define auto_rendering AUTO(release_rendering)
+
+static void generate(struct rendering *r, const char *password, const char *name, long age_s)
+{
+	r->ca = cert_make(&(struct cert_spec){ "ca", .ca = 1, .from_s = -age_s });
+	r->web = cert_make(&(struct cert_spec){ name, .by = &r->ca });
+	r->tokens = cert_make(&(struct cert_spec){ .cn = "unused" });
+	r->password = password;
+}
+
+static json_t *encode(const char *text)
+{
+	auto_buf struct buf coded = BUF_INIT;
+
+	pki_base64_encode(text, strlen(text), &coded);
+	return json_string(coded.data);
+}
+
+static json_t *write_out(const struct rendering *r)
+{
+	auto_json json_t *bundle = encode(r->ca.cert_pem), *quoted = json_string(r->web.key_pem);
+	auto_free char *key = json_dumps(quoted, JSON_ENCODE_ANY), *both = buf_text("%s%s", r->web.cert_pem, r->tokens.key_pem),
+		       *file = buf_text("ca: %s\nword: %s\nkey: %s\n", json_string_value(bundle), r->password, key);
+
+	return json_pack("[{s:s, s:{s:s}, s:{s:o, s:o, s:o, s:o, s:o}}, {s:s, s:{s:s}, s:O}]", "kind", "Secret", "metadata", "name", "tls", "data", "key",
+			 encode(r->web.key_pem), "crt", encode(r->web.cert_pem), "tokens", encode(r->tokens.key_pem), "both", encode(both), "file", encode(file),
+			 "kind", "Webhook", "metadata", "name", "trust", "caBundle", bundle);
+}
+
+/* reason is NULL if the certificates are to stay. */
+static void assert_renewal(const struct rendering *old, json_t *live, const char *name, const char *other_name, const char *reason)
+{
+	auto_rendering struct rendering now, again;
+	auto_plan struct plan p = { .live = live };
+
+	generate(&now, "AAAAAAAA", name, 0);
+	generate(&again, "BBBBBBBB", other_name, 0);
+	const struct rendering mixed = { now.ca, now.web, old->tokens, old->password };
+	auto_json json_t *objects = write_out(&now), *second = write_out(&again), *wanted = write_out(reason ? &mixed : old);
+
+	chart_keep_generated(objects, second, live, "shop", &p.kept);
+	assert_same(objects, wanted);
+	assert_string_equal(p.kept.renewal ?: "", reason ?: "");
+}
+
+static void certificates_and_their_keys_change_together(void **)
+{
+	auto_rendering struct rendering old, other;
+
+	generate(&old, "LLLLLLLL", "web", 0);
+	generate(&other, "MMMMMMMM", "web", 0);
+	assert_renewal(&old, write_out(&old), "web", "web", nullptr);
+	assert_renewal(&old, write_out(&old), "random1", "random2", nullptr);
+	assert_renewal(&old, write_out(&old), "shop", "shop", "the one in Secret tls (crt) lacks the name shop");
+
+	json_t *live = write_out(&old);
+
+	json_object_set_new(json_array_get(live, 1), "caBundle", encode(other.ca.cert_pem));
+	assert_renewal(&old, live, "web", "web", "the one in Secret tls (crt) does not fit the one in Webhook trust (caBundle)");
+
+	live = write_out(&old);
+	json_array_remove(live, 1);
+	assert_renewal(&old, live, "web", "web", nullptr);
+
+	live = write_out(&old);
+	json_object_del(json_find(json_array_get(live, 0), "data"), "crt");
+	assert_renewal(&old, live, "web", "web", "the one in Secret tls (crt) is new");
+
+	live = write_out(&old);
+	json_object_del(json_find(json_array_get(live, 0), "data"), "key");
+	assert_renewal(&old, live, "web", "web", "the key in Secret tls (key) is new");
+}
+
 static void a_takeover_describes_what_runs(void **)
 {
 	auto_json json_t *all = parse(
@@ -138,6 +224,7 @@ int main(void)
 		cmocka_unit_test(other_places_get_the_same_value_and_pods_their_checksum),
 		cmocka_unit_test(a_setting_between_two_passwords_changes),
 		cmocka_unit_test(a_new_option_shifts_no_generated_one),
+		cmocka_unit_test(certificates_and_their_keys_change_together),
 		cmocka_unit_test(a_takeover_describes_what_runs),
 	};
 
