@@ -140,7 +140,7 @@ static int run_here(const struct call *c, struct err *err)
 		return -1;
 	if (res.status)
 		(void)explain(buf_str(&res.err), c->values, err);
-	else if (c->out)
+	if (c->out && (!res.status || res.status == NEEDS_CLUSTER))
 		buf_add(c->out, buf_str(&res.out), res.out.len);
 	return res.status;
 }

@@ -84,6 +84,17 @@ static void only_a_template_that_reads_the_cluster_can_fail_without_it(void **)
 	assert_int_equal(load("echo 'Error: template: shop/templates/shop.yaml:3: nil pointer' >&2; exit 1"), 0);
 }
 
+static void such_a_chart_still_has_its_definitions(void **)
+{
+	assert_int_equal(load("for chart; do :; done\n"
+			      "case $1 in package) tar -czf \"${2#*=}/shop.tgz\" -C \"$chart/..\" chart; exit ;; show) exit ;; esac\n"
+			      "[ ! -e \"$chart/templates\" ] || { echo 'Error: template: shop/templates/shop.yaml:3: nil pointer' >&2; exit 1; }\n"
+			      "echo '# Source: shop/crds/things.yaml'; cat \"$chart/crds/things.yaml\""),
+			 0);
+	assert_true(addon_is(json_array_get(w.addon.objects, 1), "CustomResourceDefinition"));
+	assert_int_equal(w.addon.chart.start, 2);
+}
+
 static void definitions_objects_and_hooks_are_told_apart(void **)
 {
 	assert_int_equal(load("object() { echo \"---\n# Source: shop/$1/a\n{apiVersion: v1, kind: $2, metadata: {${3:-name: shop}}}\"; }\n"
@@ -129,6 +140,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_error_quotes_no_value),
 		cmocka_unit_test(only_a_template_that_reads_the_cluster_can_fail_without_it),
+		cmocka_unit_test(such_a_chart_still_has_its_definitions),
 		cmocka_unit_test(definitions_objects_and_hooks_are_told_apart),
 		cmocka_unit_test(an_old_helm_is_refused),
 		cmocka_unit_test(helm_gets_secrets_only_in_files),
