@@ -179,11 +179,30 @@ static int apply_addon(struct node *n, struct err *err)
 				  a->chart.path ? all->release.last : -1, err);
 }
 
+struct verb {
+	const char *doing, *action, *done;
+};
+
+/* The step reports it if the release cannot be read. */
+static struct verb choose_verb(const struct run *r, const struct addon *a)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct chart_release release;
+
+	if (!a->chart.path || release_read(r, a, &release, &ignored) < 0 ||
+	    release.work == RELEASE_INSTALL)
+		return (struct verb){ "installing", "install", "installed" };
+	if (release_changes_objects(a, &release))
+		return (struct verb){ "upgrading", "upgrade", "upgraded" };
+	return (struct verb){ "updating", "update", "updated" };
+}
+
 int addon_install(struct run *r, struct addon *a, struct err *err)
 {
-	auto_free char *doing = buf_text("installing %s", a->name),
-		       *action = buf_text("install %s", a->name),
-		       *done = buf_text("installed %s", a->name);
+	const struct verb verb = choose_verb(r, a);
+	auto_free char *doing = buf_text("%s %s", verb.doing, a->name),
+		       *action = buf_text("%s %s", verb.action, a->name),
+		       *done = buf_text("%s %s", verb.done, a->name);
 	const struct step step = { .name = a->is_plugin ? "network-plugin" : "addon",
 				   .doing = doing,
 				   .action = action,

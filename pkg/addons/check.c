@@ -110,10 +110,32 @@ static int check_images(const struct run *r, const struct addon *a, struct err *
 	return 0;
 }
 
+static bool is_chart(const struct addon *a)
+{
+	return a->inv->chart || (a->is_plugin && addons_is_chart(a->inv));
+}
+
+/* hactl cannot choose another name, because a chart names its objects after the release. */
+static int check_release_name(const struct addons *all, const struct addon *a, struct err *err)
+{
+	const struct addon *plugin = all->v;
+
+	if (all->needs || a == plugin || !plugin->is_plugin || !is_chart(plugin) ||
+	    strcmp(helm_release_name(a), helm_release_name(plugin)) != 0 ||
+	    strcmp(a->inv->space, plugin->inv->space) != 0)
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "the network plugin's Helm release has that name in %s; give the addon "
+		       "another name or namespace",
+		       a->inv->space);
+}
+
 /* A repository that is down must not keep hactl from repairing the cluster. */
 static int load(struct run *r, struct addon *a, const char *version, struct err *err)
 {
-	if (addon_load(r, a, version, err) == 0 && (!a->chart.path || helm_check(r, err) == 0))
+	if (addon_load(r, a, version, err) == 0 &&
+	    (!a->chart.path ||
+	     (check_release_name(r->addons, a, err) == 0 && helm_check(r, err) == 0)))
 		return r->kit ? check_images(r, a, err) : 0;
 	if (a->chart.path)
 		addon_release(a);
@@ -223,7 +245,7 @@ static int compare_chart(struct run *r, struct addon *a, const struct addons_lag
 	auto_err struct err why = ERR_INIT;
 	struct chart_release release;
 
-	if (addon_load(r, a, "", &why) < 0) {
+	if (addon_load(r, a, "", &why) < 0 || check_release_name(r->addons, a, &why) < 0) {
 		strs_printf(lags->uncompared, "%s: %s", field, why.msg);
 		return 0;
 	}
@@ -243,7 +265,7 @@ int addons_compare_charts(struct run *r, const struct addons_lags *lags, struct 
 	list_addons(r);
 	r->addons->needs_only_digests = true;
 	for (struct addon *a = r->addons->v; !rc && a < r->addons->v + r->addons->n; a++)
-		if (a->inv->chart || (a->is_plugin && addons_is_chart(a->inv)))
+		if (is_chart(a))
 			rc = compare_chart(r, a, lags, err);
 	addons_free(r);
 	return rc;

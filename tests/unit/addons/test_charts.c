@@ -26,6 +26,7 @@ static struct world {
 	const char *fails; /* the next helm, with this status of its revision */
 	const char *names; /* of a generated certificate, or NULL */
 	const char *event; /* makes its Secret a hook; or NULL */
+	const char *twin;  /* the namespace of a plugin whose release has the addon's name; or NULL */
 	int helm, renderings, age_days;
 	bool is_plugin, drops_extra, has_second, only_compares, only_addons;
 	struct told told;
@@ -254,6 +255,8 @@ static void hear_notes(void *ctx, const struct run_event *e)
 	hear(ctx, e);
 	if (e->type == RUN_NOTE || e->type == RUN_WARNING)
 		buf_printf(&w.notes, "%s\n", e->text);
+	if (e->type == RUN_STEP && e->state == RUN_CHANGED && !strcmp(e->step, "addon"))
+		buf_printf(&w.notes, "%s\n", e->title);
 }
 
 static int apply_chart(struct run *r, struct err *err)
@@ -263,6 +266,10 @@ static int apply_chart(struct run *r, struct err *err)
 
 	if (w.is_plugin)
 		inv->plugin = addon;
+	if (w.twin) {
+		inv->plugin = (struct inv_addon){ .chart = chart, .space = w.twin };
+		addon.name = "network-plugin";
+	}
 	inv->addons = &addon;
 	inv->naddons = !w.is_plugin;
 	r->installs_addons = true;
@@ -368,6 +375,7 @@ static int end(void **)
 static void a_change_keeps_the_password_and_dropped_objects(void **)
 {
 	assert_run("install ", nullptr);
+	assert_noted("installed db\n");
 	auto_free char *first = password();
 
 	assert_run("", nullptr);
@@ -379,9 +387,11 @@ static void a_change_keeps_the_password_and_dropped_objects(void **)
 	sim.dry_run = false;
 	assert_diff("addons.db its chart or its values have changed ");
 	assert_run("keep:extra upgrade ", nullptr);
+	assert_noted("upgraded db\n");
 	assert_password(first);
 	json_array_clear(w.live);
 	assert_run("kubectl:db ", nullptr);
+	assert_noted("updated db\n");
 	assert_password(first);
 	add_revision("deployed", buf_str(&w.manifests[2]));
 	assert_diff("addons.db its release was changed with helm ");
@@ -630,6 +640,25 @@ static void a_plugins_hook_waits_for_the_network(void **)
 	assert_run("", nullptr);
 }
 
+static void an_addon_cannot_have_the_plugins_release(void **)
+{
+	assert_run("install ", nullptr);
+	json_t *record = json_find(w.record, "data");
+
+	json_object_set(record, "network-plugin", json_object_get(record, "db"));
+	forget_release();
+	w.only_addons = true;
+	w.twin = "default";
+	assert_run("", nullptr);
+	assert_noted("network-plugin has not changed, and is left alone: the network plugin's Helm release has that name");
+	assert_diff("networkPlugin it has no release yet addons.network-plugin: the network plugin's Helm release has that name in default; "
+		    "give the addon another name or namespace ");
+	set_values("a: 2");
+	assert_run("", "give the addon another name or namespace");
+	w.twin = "kube-system";
+	assert_dry_run("would make it a Helm release");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -648,6 +677,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_due_certificate_from_the_values_is_no_work, begin, end),
 		cmocka_unit_test_setup_teardown(pods_restart_after_a_killed_renewal, begin, end),
 		cmocka_unit_test_setup_teardown(a_plugins_hook_waits_for_the_network, begin, end),
+		cmocka_unit_test_setup_teardown(an_addon_cannot_have_the_plugins_release, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, setup, cleanup);
