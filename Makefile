@@ -14,7 +14,8 @@ TEST_LIBS = $(shell pkg-config --libs cmocka)
 endif
 
 B := build$(if $(SAN),-san)$(if $(TSAN),-tsan)
-SRC := $(wildcard pkg/*/*.c)
+LAYERS := basics model transport engine parts recipes operations front
+SRC := $(wildcard $(LAYERS:%=pkg/%/*/*.c))
 CMD := $(wildcard cmd/*.c)
 TMPL := $(filter-out templates/embed.sh,$(wildcard templates/*.* templates/*/*.*))
 UNIT := $(wildcard tests/unit/*/test_*.c)
@@ -46,8 +47,11 @@ endif
 override LDFLAGS += -Wl,-z,stack-size=1048576
 STD := -std=gnu23
 override CFLAGS += $(STD) $(WARN) $(HARDENED) $(SANFLAGS) $(if $(WERROR),-Werror) $(PKG_CFLAGS)
-override CPPFLAGS += -Ipkg -Icmd -MMD -MP -DHACTL_VERSION='"$(VERSION)"'
-SETTINGS = $(CC) $(CFLAGS) $(CPPFLAGS) $(SRC) $(CMD) $(TMPL)
+override CPPFLAGS += $(INCLUDES) -MMD -MP -DHACTL_VERSION='"$(VERSION)"'
+SETTINGS := $(CC) $(CFLAGS) $(CPPFLAGS) $(SRC) $(CMD) $(TMPL)
+# A layer gets only its own headers, and those of the layers before it.
+$(foreach layer,$(LAYERS),$(eval BELOW += -Ipkg/$(layer))$(eval $(B)/pkg/$(layer)/%.o: private INCLUDES := $(BELOW)))
+INCLUDES := $(BELOW) -Icmd
 Q := $(if $(V),,@)
 say = $(if $(V),,@echo '  $(1)' $(2);)
 
@@ -146,7 +150,7 @@ SLOW := $(filter %/test_lost %/test_window,$(UNIT_BIN)) \
 	$(filter %/test_round %/test_repair %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
 	tests/cli/maintenance% %/shutdown.sh %/download.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
-# These run the cases of pkg/ssh against pkg/openssh. A sample has only those of host keys.
+# These run the cases of pkg/transport/ssh against pkg/transport/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))
 # These read the source, and the last ones the inputs that fuzzing has found.
 READING := $(addprefix tests/,layers.sh sizes.sh words.sh libraries.sh negations.sh checks.py ssh/check) \
@@ -176,7 +180,7 @@ check-simulated: $(filter $(if $(TSAN),$(THREADED),%),$(UNTIMED))
 check-threaded: $(filter-out $(DONE),$(THREADED))
 	$(Q)$(EACH) 8 $(call slow_first,$^)
 
-# Runs the tests of pkg/ssh with Debian 13's libssh2, and downloads it the first time.
+# Runs the tests of pkg/transport/ssh with Debian 13's libssh2, and downloads it the first time.
 check-libssh2-1.11: $(filter $(B)/tests/unit/ssh/%,$(UNIT_BIN))
 	$(Q)HACTL_TEST_LIBSSH2=1.11 tests/ssh/libssh2-1.11 $^
 
@@ -276,7 +280,7 @@ bench-limits:
 	$(Q)HACTL=$(B)/hactl tests/bench/limits
 
 CLANG_FORMAT ?= clang-format-22
-FORMATTED = $(wildcard cmd/*.[ch] pkg/*/*.[ch])
+FORMATTED = $(wildcard cmd/*.[ch] pkg/*/*/*.[ch])
 format:
 	$(Q)$(CLANG_FORMAT) -i $(FORMATTED)
 
@@ -284,21 +288,21 @@ check-format:
 	$(Q)$(CLANG_FORMAT) --dry-run -Werror $(FORMATTED)
 
 lint: check-format
-	$(Q)tests/lint $(STD) -Itests/include -Ipkg -Icmd -DHACTL_VERSION='""' $(PKG_CFLAGS)
+	$(Q)tests/lint $(STD) -Itests/include $(INCLUDES) -DHACTL_VERSION='""' $(PKG_CFLAGS)
 
 # Needs cppcheck. memleak: cppcheck does not know the cleanup attribute. The other suppressed warnings are wrong.
 lint-all: export LINT_NODES := 225000
 lint-all: lint
-	$(Q)cppcheck -q --enable=warning,performance,portability --error-exitcode=1 -Ipkg -Icmd \
+	$(Q)cppcheck -q --enable=warning,performance,portability --error-exitcode=1 $(INCLUDES) \
 	-DHACTL_VERSION='""' --suppress=memleak --suppress=ctuuninitvar \
-	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/ssh/login.c \
-	--suppress=returnDanglingLifetime:pkg/drill/watch.c cmd pkg
+	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/transport/ssh/login.c \
+	--suppress=returnDanglingLifetime:pkg/operations/drill/watch.c cmd pkg
 	$(Q)printf '%s\n' $(SRC) $(CMD) | xargs -P 2 -n 8 sh -c 'clang-tidy-22 --quiet "$$@" -- $(STD) \
-	-Ipkg -Icmd -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
+	$(INCLUDES) -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
 
 fuzz: $(FUZZ:tests/fuzz/%.c=build-fuzz/%)
 build-fuzz/%: tests/fuzz/%.c $(SRC) $(B)/templates.c
-	$(call say,FUZZ,$@)mkdir -p $(@D) && clang-22 $(STD) -g -O1 --embed-dir=. -Ipkg -DHACTL_VERSION='"$(VERSION)"' -fsanitize=fuzzer,address,undefined \
+	$(call say,FUZZ,$@)mkdir -p $(@D) && clang-22 $(STD) -g -O1 --embed-dir=. $(INCLUDES) -DHACTL_VERSION='"$(VERSION)"' -fsanitize=fuzzer,address,undefined \
 	$(PKG_CFLAGS) -o $@ $^ $(PKG_LIBS)
 
 ZSH_FUNCTIONS = $(PREFIX)/share/zsh/site-functions

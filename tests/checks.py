@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Fails if the check of a step that changes something cannot record what it saw (pkg/run/seen.h)."""
+"""Fails if the check of a step that changes something cannot record what it saw (pkg/engine/run/seen.h)."""
 import pathlib
 import re
 import sys
 
 top = pathlib.Path(__file__).parent.parent
-sources = {path: path.read_text() for path in [*top.glob("cmd/*.c"), *top.glob("pkg/*/*.c")]}
+sources = {path: path.read_text() for path in [*top.glob("cmd/*.c"), *top.glob("pkg/*/*/*.c")]}
 FUNCTION = re.compile(r"^[a-z][^\n;{}(]*\b(\w+)\([^;{]*\)\n\{(.*?)^\}", re.S | re.M)
 functions = {path: dict(FUNCTION.findall(text)) for path, text in sources.items()}
 

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.." || exit 1
 status=0
 for library in templates/lib/*.sh; do
 	functions=$(sed -n 's/^\([a-z]*_[a-z_]*\)() .*/\1/p' "$library" | paste -sd '|')
-	[ "$functions" ] && ! grep -qF "\"${library##*/}\"" pkg/run/script.c || continue # that file adds the usual ones
+	[ "$functions" ] && ! grep -qF "\"${library##*/}\"" pkg/engine/run/script.c || continue # that file adds the usual ones
 	while read -r template; do
 		! grep -qE "^($functions)\(\)|^#?\{\{" "$template" || continue
 		while read -r caller; do

@@ -4,7 +4,7 @@
 # the module.
 build=$1
 # shellcheck disable=SC2046 # paths without spaces
-set -- "$build"/*.o $(ls cmd/*.c pkg/*/*.c | sed "s|.*|$build/&|; s|c\$|o|")
+set -- "$build"/*.o $(ls cmd/*.c pkg/*/*/*.c | sed "s|.*|$build/&|; s|c\$|o|")
 nm -A "$@" | awk '
 	{ split($1, at, ":"); file = at[1]; type = $(NF - 1); symbol = $NF }
 	type ~ /^[TDBRC]$/ && file ~ /\/pkg\// { home[symbol] = file }

@@ -1,4 +1,4 @@
-# Comes before each script of pkg/machine.
+# Comes before each script of pkg/parts/machine.
 # In: how (check or apply, for scripts that have both), proxy and no_proxy (may be empty). On the operator's machine,
 # imagined has what /etc/os-release would say, and manager and arch are set.
 # shellcheck disable=SC2015 # 'A && B || C' is meant

@@ -1,7 +1,7 @@
 /*
  * fanout put|bare DIR PORT DEST HOST...: the PKI below DIR/pki to DEST of all hosts at once, as root with the
  * key DIR/id and the host keys of DIR/known_hosts.
- *   put   what hactl does: pkg/run's steps, pkg/ssh's connections, pkg/remote's put
+ *   put   what hactl does: pkg/engine/run's steps, pkg/transport/ssh's connections, pkg/transport/remote's put
  *   bare  as little as libssh2 can: TCP, key exchange, login, the end; a thread for each host
  */
 #define _GNU_SOURCE

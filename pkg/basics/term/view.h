@@ -1,4 +1,4 @@
-/* Displays of a run. Only for pkg/term. */
+/* Displays of a run. Only for pkg/basics/term. */
 #ifndef TERM_VIEW_H
 #define TERM_VIEW_H
 

@@ -19,7 +19,7 @@ enum work {
 	WORK_SETTINGS,
 	WORK_CERTS,
 	WORK_SECRETS, /* a new key for them */
-	WORK_KEYS,    /* pkg/rotate */
+	WORK_KEYS,    /* pkg/operations/rotate */
 };
 
 /* In the order in which they must end. */

@@ -52,7 +52,7 @@ struct cluster {
 	char token[24];                  /* this run's bootstrap token; empty if there is none */
 	bool token_used;                 /* a running kubeadm still needs it */
 	struct snapshot_work *restore;   /* while etcd is being restored; otherwise NULL */
-	struct rotation *rotation;       /* while pkg/rotate works; otherwise NULL */
+	struct rotation *rotation;       /* while pkg/operations/rotate works; otherwise NULL */
 	bool managers_work; /* the controller manager and the scheduler, when last checked */
 	struct problem *problems;
 	size_t nproblems;
@@ -85,7 +85,7 @@ bool cluster_check_member(const struct node *n, const struct kube_node *k,
  * must not cost that cluster a node. */
 int cluster_check_same(const struct run *r, struct err *err);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int cluster_find_on_nodes(struct run *r, struct err *err);
 int cluster_check_found(struct run *r, struct err *err);
 const char *cluster_seed_version(const struct run *r);

@@ -1,4 +1,5 @@
-/* What depends on where a control plane runs. pkg/kinds has a table for each kind of cluster. */
+/* What depends on where a control plane runs. pkg/front/kinds has a table for each kind of cluster.
+ */
 #ifndef CLUSTER_OPS_H
 #define CLUSTER_OPS_H
 

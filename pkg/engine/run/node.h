@@ -38,7 +38,7 @@ struct node {
 	bool lock_broken, again, lost, rehearsing; /* private to run/, as is todo */
 	int todo;
 	struct net_test *net;       /* results of the network test (cluster/net.h), or NULL */
-	struct machine *machine;    /* while --install works (pkg/machine), or NULL */
+	struct machine *machine;    /* while --install works (pkg/parts/machine), or NULL */
 	struct status_node *status; /* results of the health check (status/status.h), or NULL */
 
 	/* What the steps of this run know about the node. */

@@ -39,7 +39,7 @@ struct run_options {
 	bool loses_volumes;    /* a running node can leave with the only copy of a volume */
 	bool strands;          /* a server can leave although a proxy lists no other */
 	bool ignores_policies; /* that a change of the Service kubernetes may break */
-	bool reconfigures;     /* the cluster may differ from the files: pkg/settings */
+	bool reconfigures;     /* the cluster may differ from the files: pkg/operations/settings */
 	bool orders_timers;    /* it changes heartbeats and the grace period one after the other */
 	bool discards_edits;   /* that were made by hand, when it reconfigures */
 	bool file_is_optional; /* no node joins, so the cluster's settings are enough */

@@ -51,7 +51,7 @@ struct run {
 	struct addons *addons;       /* see addons/addons.h; NULL if there are none */
 	struct run *hosts, *guest;   /* see hosted/hosted.h; each is NULL in any other run */
 	struct hosted *hosted;       /* of a guest's run; otherwise NULL */
-	struct settings *settings;   /* while pkg/settings works; otherwise NULL */
+	struct settings *settings;   /* while pkg/operations/settings works; otherwise NULL */
 	struct verify *verify;       /* while verify_cluster() works; otherwise NULL */
 	struct run_lock *held;       /* see run/lock.h; NULL if there is none */
 	const char *lock_lost;       /* a node that lost its lock; read it after run_unlock() */

@@ -1,4 +1,4 @@
-/* The kinds of cluster. pkg/session chooses one for run.now->ops. */
+/* The kinds of cluster. pkg/front/session chooses one for run.now->ops. */
 #ifndef KINDS_KINDS_H
 #define KINDS_KINDS_H
 

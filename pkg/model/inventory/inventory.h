@@ -97,7 +97,7 @@ enum inv_switch { INV_KEEP, INV_OFF, INV_ON }; /* the first if hactl cannot tell
 struct inv_security {
 	bool signs_kubelets, encrypts_secrets;
 	enum inv_profile profile;
-	/* From pkg/defaults: */
+	/* From pkg/parts/defaults: */
 	bool verifies_kubelets;  /* API servers demand certificates from the cluster's CA */
 	bool refuses_encryption; /* it was turned off, so a restore does not turn it on */
 };
@@ -126,7 +126,8 @@ struct inventory {
 	struct strs included; /* resolved paths */
 	const char *name;
 	const char *offered_name; /* what a new cluster gets if the file has no name; or NULL */
-	bool is_unnamed; /* the file has no name, and pkg/defaults has not found the cluster's yet
+	bool is_unnamed; /* the file has no name, and pkg/parts/defaults has not found the cluster's
+			  * yet
 			  */
 	const char *endpoint; /* host:port, for people; see inventory_has_outside() */
 	const char *endpoint_host;
@@ -201,7 +202,7 @@ struct inventory {
 		int kubeadm_ms, silence_ms, install_ms, ready_ms, drain_ms;
 	} timeouts;
 	struct strs warnings;   /* "file:line:column: ...", for example about quorum */
-	struct json_t *origins; /* of the fields that protect; private to pkg/defaults */
+	struct json_t *origins; /* of the fields that protect; private to pkg/parts/defaults */
 	void *owner;            /* holds the strings */
 };
 

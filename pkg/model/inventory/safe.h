@@ -1,7 +1,7 @@
 /*
  * The fields of hactl.yaml that protect a cluster: those with 'safe' in the key table. A file that
- * was just read has the safe value for each missing line. pkg/defaults then gives a running cluster
- * its own, and is the only user of these functions.
+ * was just read has the safe value for each missing line. pkg/parts/defaults then gives a running
+ * cluster its own, and is the only user of these functions.
  *
  * A field is a path such as "maintenance.etcd", and a value is its text as in the file.
  */

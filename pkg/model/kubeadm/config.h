@@ -1,4 +1,4 @@
-/* The documents of a file; only for this module and pkg/render. */
+/* The documents of a file; only for this module and pkg/model/render. */
 #ifndef KUBEADM_CONFIG_H
 #define KUBEADM_CONFIG_H
 

@@ -1,4 +1,4 @@
-/* Conversion between API versions; only for this module and pkg/render. */
+/* Conversion between API versions; only for this module and pkg/model/render. */
 #ifndef KUBEADM_MIGRATE_H
 #define KUBEADM_MIGRATE_H
 

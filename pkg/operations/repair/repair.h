@@ -1,4 +1,4 @@
-/* Cures what pkg/status finds. */
+/* Cures what pkg/operations/status finds. */
 #ifndef REPAIR_REPAIR_H
 #define REPAIR_REPAIR_H
 

@@ -1,6 +1,6 @@
 /*
- * For this module and pkg/kinds. A setting exists in three places: the files, the ConfigMaps, and
- * each node. A node that has the ConfigMap's value instead of the wanted one lags. One that has
+ * For this module and pkg/front/kinds. A setting exists in three places: the files, the ConfigMaps,
+ * and each node. A node that has the ConfigMap's value instead of the wanted one lags. One that has
  * neither was edited by hand.
  */
 #ifndef SETTINGS_PARTS_H
@@ -274,7 +274,7 @@ void settings_refuse_order(const struct node *n, const char *key);
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
 	MUST_CHECK;
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int settings_move_seed(struct run *r, struct err *err);
 int settings_add_names(struct run *r, struct err *err);
 int settings_change_nodes(struct run *r, struct err *err);

@@ -61,7 +61,7 @@ static void add_own_options(const struct run *r, struct settings *s)
 		if (plane_is_added(s->read.wanted, key) && !plane_value(s->target, key) &&
 		    !plane_matches(key, "etcd/*"))
 			plane_copy(s->target, s->read.wanted, key);
-	if (run_has_stacked_etcd(r)) /* see pkg/steps/keep.c */
+	if (run_has_stacked_etcd(r)) /* see pkg/recipes/steps/keep.c */
 		json_object_set_new(s->target, "etcd/local/extraArgs/initial-cluster-state",
 				    json_string("existing"));
 }

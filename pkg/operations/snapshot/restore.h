@@ -44,7 +44,7 @@ int snapshot_restart_workers(struct run *r, struct err *err);
 /* The whole restore of a hosted cluster, once its nodes' facts are read. */
 int snapshot_restore_hosted(struct run *r, struct err *err);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int snapshot_restore_nodes(struct run *r, struct err *err);
 
 #endif

@@ -63,7 +63,7 @@ struct snapshot_source {
  */
 int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 struct node *snapshot_choose_host(struct run *r, struct err *err);
 struct kube *snapshot_open_node(struct node *n, struct etcd_state *state, struct err *err);
 int snapshot_pack_node(struct node *n, struct buf *tar, struct buf *sums, struct err *err);

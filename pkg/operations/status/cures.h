@@ -1,4 +1,4 @@
-/* What cures a problem. pkg/repair has the cures, and cluster_ops.cures lists them. */
+/* What cures a problem. pkg/operations/repair has the cures, and cluster_ops.cures lists them. */
 #ifndef STATUS_CURES_H
 #define STATUS_CURES_H
 

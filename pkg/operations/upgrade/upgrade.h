@@ -116,7 +116,7 @@ int upgrade_confirm_runtime(struct node *n, struct err *err);
 /* A whole round. Returns 1 if it paused. */
 int upgrade_only_runtimes(struct run *r, struct err *err) MUST_CHECK;
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int upgrade_has_only_nodes(struct run *r, struct err *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* Charts and their releases. Private to pkg/addons. */
+/* Charts and their releases. Private to pkg/parts/addons. */
 #ifndef ADDONS_CHART_H
 #define ADDONS_CHART_H
 

@@ -1,4 +1,4 @@
-/* The parts of pkg/addons. Private to this module. */
+/* The parts of pkg/parts/addons. Private to this module. */
 #ifndef ADDONS_PARTS_H
 #define ADDONS_PARTS_H
 

@@ -1,4 +1,4 @@
-/* Private to pkg/audit. */
+/* Private to pkg/parts/audit. */
 #ifndef AUDIT_PARTS_H
 #define AUDIT_PARTS_H
 

@@ -251,7 +251,7 @@ int64_t hosted_first_expiry(struct kube *api, const char *name, int64_t *begins)
 /* Puts the logs of a guest's replicas into the reports of the hosts. Needs no API. */
 void hosted_collect_logs(const struct hosted *g);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int hosted_find(struct run *r, struct err *err);
 const char *hosted_version(const struct run *r);
 

@@ -1,4 +1,4 @@
-/* What a machine needs to be a node: checks it. pkg/machine provides it. */
+/* What a machine needs to be a node: checks it. pkg/parts/machine provides it. */
 #ifndef PREFLIGHT_PREFLIGHT_H
 #define PREFLIGHT_PREFLIGHT_H
 

@@ -1,4 +1,4 @@
-/* The parts of pkg/proof. Private to this module. */
+/* The parts of pkg/parts/proof. Private to this module. */
 #ifndef PROOF_PARTS_H
 #define PROOF_PARTS_H
 

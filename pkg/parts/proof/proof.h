@@ -49,7 +49,7 @@ json_t *proof_save(const struct proof *p);
 /* Demands these, too: a run that continues an interrupted one finds some nodes changed. */
 void proof_resume(struct proof *p, const json_t *saved);
 
-#define PROOF_OLD_KEYS "old-keys" /* a question that pkg/rotate asks */
+#define PROOF_OLD_KEYS "old-keys" /* a question that pkg/operations/rotate asks */
 void proof_list_names(struct strs *names);
 /* Refuses a name that no question has. */
 int proof_check_names(const struct strs *names, struct err *err) MUST_CHECK;

@@ -1,4 +1,4 @@
-/* The parts of pkg/verify. Private to this module. */
+/* The parts of pkg/parts/verify. Private to this module. */
 #ifndef VERIFY_PARTS_H
 #define VERIFY_PARTS_H
 

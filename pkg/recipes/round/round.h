@@ -152,7 +152,7 @@ int round_defragment(struct run *r, bool disarm, struct err *err);
 /* The same for a full etcd, without the guards of a round: the API may pause. */
 int round_make_space(struct run *r, struct err *err);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int round_scrub(struct run *r, struct err *err);
 int round_use_new_admin_conf(struct run *r, struct err *err);
 

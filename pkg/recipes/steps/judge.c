@@ -309,7 +309,7 @@ static void judge_release(const struct run *r, struct verdict *v)
 		verdict_add(v, false, "%s", removed.v[i]);
 }
 
-/* kubeadm 1.38 can create such keys, but pkg/pki reads only RSA and ECDSA. */
+/* kubeadm 1.38 can create such keys, but pkg/basics/pki reads only RSA and ECDSA. */
 static void judge_keys(const struct run *r, struct verdict *v)
 {
 	if (!strncmp(r->kubeadm.key_algorithm ?: "", "ML-DSA", strlen("ML-DSA")))

@@ -61,7 +61,7 @@ int steps_sign_client(const struct node *signer, const struct pki_client *who, i
 int steps_join_command(struct run *r, bool control_plane, int ttl_s, struct strs *ignored,
 		       struct buf *out, struct err *err) MUST_CHECK;
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int steps_sign_on_node(const struct node *signer, const struct pki_client *who, int minutes,
 		       struct kube_config *out, struct err *err);
 int steps_sign_on_host(const struct node *signer, const struct pki_client *who, int minutes,

@@ -11,7 +11,7 @@ int steps_delete_secrets(struct node *n, struct err *err);
 /* Resets all nodes, workers first. Refuses if they are in different clusters. */
 int steps_reset_all(struct run *r, struct err *err);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int steps_reset_workers(struct run *r, struct err *err);
 int steps_reset_control_plane(struct run *r, struct err *err);
 

@@ -89,7 +89,7 @@ int steps_set_taints(struct run *r, const char *node, bool present, bool *change
 void steps_plan_taints(struct run *r, const char *node, bool present, struct strs *set,
 		       struct strs *removed);
 
-/* For pkg/kinds. */
+/* For pkg/front/kinds. */
 int steps_need_seed(struct run *r, struct err *err);
 int steps_read_seeds_pki(struct run *r, struct err *err);
 int steps_read_api_ca(struct run *r, struct err *err);

@@ -14,7 +14,8 @@
 struct render_failover steps_failover(const struct inventory *inv);
 /* Returns the text of STEPS_TIMERS; "" without nodeTimeout. The caller frees it. */
 char *steps_render_timers(const struct inventory *inv);
-/* Gives it to the nodes that are about to join. pkg/settings changes it on the others. */
+/* Gives it to the nodes that are about to join. pkg/operations/settings changes it on the others.
+ */
 int steps_timers(struct run *r, struct err *err);
 /* If the user's file has no KubeletConfiguration, reduces the wanted one to the lease. The cluster
  * then keeps its other settings. */

@@ -1,4 +1,4 @@
-/* Private to pkg/kube. */
+/* Private to pkg/transport/kube. */
 #ifndef KUBE_PARTS_H
 #define KUBE_PARTS_H
 

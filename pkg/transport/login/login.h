@@ -1,6 +1,7 @@
 /*
- * An SSH login, by libssh2 (pkg/ssh) or OpenSSH's ssh (pkg/openssh). This module contains what both
- * need: host keys (trust.h), the user's keys (key.h) and passwords (secrets.h).
+ * An SSH login, by libssh2 (pkg/transport/ssh) or OpenSSH's ssh (pkg/transport/openssh). This
+ * module contains what both need: host keys (trust.h), the user's keys (key.h) and passwords
+ * (secrets.h).
  */
 #ifndef LOGIN_LOGIN_H
 #define LOGIN_LOGIN_H

@@ -1,4 +1,4 @@
-/* Internal to pkg/openssh: one ssh that keeps a connection. */
+/* Internal to pkg/transport/openssh: one ssh that keeps a connection. */
 #ifndef OPENSSH_WAY_H
 #define OPENSSH_WAY_H
 

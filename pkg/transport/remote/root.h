@@ -1,4 +1,4 @@
-/* Internal to pkg/remote. Starts a root shell, in the way that works on the machine. */
+/* Internal to pkg/transport/remote. Starts a root shell, in the way that works on the machine. */
 #ifndef REMOTE_ROOT_H
 #define REMOTE_ROOT_H
 

@@ -1,4 +1,4 @@
-/* Internal to pkg/ssh: one connection. */
+/* Internal to pkg/transport/ssh: one connection. */
 #ifndef SSH_SESSION_H
 #define SSH_SESSION_H
 

@@ -1,8 +1,8 @@
 /*
- * Internal to pkg/ssh: waits for the peer. libssh2 runs in non-blocking mode. SSH_RETRY repeats
- * each call until it has a result, the deadline has passed, the peer has been silent for too long,
- * or hactl is interrupted. libssh2's blocking mode is not usable, because any signal ends its
- * waits.
+ * Internal to pkg/transport/ssh: waits for the peer. libssh2 runs in non-blocking mode. SSH_RETRY
+ * repeats each call until it has a result, the deadline has passed, the peer has been silent for
+ * too long, or hactl is interrupted. libssh2's blocking mode is not usable, because any signal ends
+ * its waits.
  */
 #ifndef SSH_WAIT_H
 #define SSH_WAIT_H

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "../../../pkg/drill/html.c"
+#include "../../../pkg/operations/drill/html.c"
 #include "drill/state.h"
 
 static const struct inventory with_vip;

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "../slow.h"
-#include "../../../pkg/drill/scenario.c" // NOLINT(bugprone-suspicious-include): tests its static functions
+#include "../../../pkg/operations/drill/scenario.c" // NOLINT(bugprone-suspicious-include): tests its static functions
 #include "../kube/server.h"
 #include "base/file.h"
 #include "drill/report.h"

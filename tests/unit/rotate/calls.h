@@ -34,7 +34,7 @@ static struct site {
 	/* Acts on a script before the model does. true: done. May be NULL. */
 	bool (*ran)(struct machine *n, const struct remote_cmd *cmd, struct buf *out);
 	const char *stranger;  /* a worker w2 joins once the record has this text; or NULL */
-	bool logs;             /* calls go through pkg/remote, which is slower */
+	bool logs;             /* calls go through pkg/transport/remote, which is slower */
 	const char *tolerated; /* faults with this text, or NULL */
 	/* of the last command */
 	struct buf said;

@@ -15,8 +15,8 @@ static int64_t drill_ms;
 #define drill_client_open(...) (abort(), drill_client_open(__VA_ARGS__))
 #define drill_workloads_open(...) (abort(), drill_workloads_open(__VA_ARGS__))
 #pragma GCC diagnostic ignored "-Wshadow" /* the model has a global named now */
-#include "../../../pkg/drill/drill.c" // NOLINT(bugprone-suspicious-include): with the macros above
-#include "../../../pkg/drill/scenario.c" // NOLINT(bugprone-suspicious-include): the same
+#include "../../../pkg/operations/drill/drill.c" // NOLINT(bugprone-suspicious-include): with the macros above
+#include "../../../pkg/operations/drill/scenario.c" // NOLINT(bugprone-suspicious-include): the same
 
 #define TAINT "node-role.kubernetes.io/control-plane:NoSchedule"
 

@@ -1,4 +1,4 @@
-/* Pods on the simulated cluster: what pkg/verify creates in the API, and what verify-pod.sh prints in them. */
+/* Pods on the simulated cluster: what pkg/parts/verify creates in the API, and what verify-pod.sh prints in them. */
 #ifndef TESTS_VERIFY_PODS_H
 #define TESTS_VERIFY_PODS_H
 
