@@ -3,6 +3,7 @@
 #include "addons/addons.h"
 #include "cmd.h"
 #include "health.h"
+#include "apply/apply.h"
 #include "proof/proof.h"
 #include "session/session.h"
 #include "settings/settings.h"
@@ -41,7 +42,7 @@ static int apply(struct run *r, struct err *err)
 	r->opt.allows_outage = o->allow_outage;
 	r->opt.ignores_policies = o->ignore_policies;
 	r->continues_with = o->reconfigure ? session_typed() : NULL;
-	rc = o->reconfigure ? settings_apply(r, err) : steps_apply(r, err);
+	rc = o->reconfigure ? settings_apply(r, err) : apply_cluster(r, err);
 	addons_free(r);
 	return rc < 0 ? -1 : health_check(r, err);
 }

@@ -3,10 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/begun.h"
 #include "base/duration.h"
+#include "cluster/begun.h"
 #include "cmd.h"
 #include "kubeconfig.h"
+#include "renew/renew.h"
 #include "rotate/rotate.h"
 #include "round/round.h"
 #include "session/session.h"
@@ -123,13 +124,13 @@ static int renew(struct run *r, struct err *err)
 	r->opt.allows_outage = o->allow_outage;
 	r->continues_with = o->ca ? rotate_commands[ROTATE_EXTEND] : NULL;
 	r->opt.renew_days = (int)((o->within_ms + DURATION_DAY - 1) / DURATION_DAY);
-	if ((o->ca ? rotate_keys(r, &extension, err) : round_renew_certs(r, err)) < 0)
+	if ((o->ca ? rotate_keys(r, &extension, err) : renew_cluster(r, err)) < 0)
 		return -1;
 	bool is_unchanged = !r->changed && !r->would_change;
 
 	if (run_live(r, kubeconfig_renew, &why) < 0)
 		run_warn(&r->all, "%s; run 'hactl kubeconfig'", why.msg);
-	if (!(o->ca && r->would_change) && round_check_renewed(r, err) < 0)
+	if (!(o->ca && r->would_change) && renew_check_done(r, err) < 0)
 		return -1;
 	if (is_unchanged)
 		run_note(

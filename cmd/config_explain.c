@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "cmd.h"
 #include "config_defaults.h"
 #include "config_failover.h"

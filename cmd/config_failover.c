@@ -9,7 +9,7 @@
 #include "kubeadm/releases.h"
 #include "plane/settings.h"
 #include "proxy/proxy.h"
-#include "steps/judge.h"
+#include "apply/judge.h"
 #include "steps/timers.h"
 #include "term/term.h"
 
@@ -101,7 +101,7 @@ static bool has_local_dns(const struct inventory *inv)
 {
 	auto_verdict struct verdict v = { 0 };
 
-	steps_judge_alone(inv, &v);
+	apply_judge_alone(inv, &v);
 	if (inv->failover.local_dns != INV_ON)
 		return false;
 	if (v.dns_doubt)

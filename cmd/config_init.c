@@ -13,7 +13,7 @@
 #include "kubeadm/addons.h"
 #include "kubeadm/releases.h"
 #include "session/session.h"
-#include "steps/judge.h"
+#include "apply/judge.h"
 #include "term/term.h"
 
 struct init_opts {
@@ -70,7 +70,7 @@ static int check_result(const struct buf *text, struct strs *warnings, struct er
 
 	if (inventory_parse("hactl.yaml", buf_str(text), text->len, &inv, err) < 0)
 		return -1;
-	steps_judge_alone(&inv, &verdict);
+	apply_judge_alone(&inv, &verdict);
 	auto_free char *errors = strs_join(&verdict.errors, "\n");
 
 	if (verdict.errors.n)

@@ -8,19 +8,20 @@
 #include "base/mask.h"
 #include "base/near.h"
 #include "cluster/cluster.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "cmd.h"
 #include "config_addresses.h"
 #include "config_release.h"
 #include "config_supplies.h"
+#include "apply/apply.h"
 #include "defaults/defaults.h"
+#include "groups/groups.h"
+#include "kit/tree.h"
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "run/start.h"
 #include "session/session.h"
-#include "steps/files.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "term/term.h"
 #include "tmpl/tmpl.h"
@@ -185,7 +186,7 @@ static int render_kubeadm(struct render_request *w, const struct run *run, struc
 		n->facts.kubeadm_text = strdup(version);
 	}
 	if ((first ? steps_render_init(run, n, NULL, &text, err) :
-		     steps_render_join(n, NULL, &text, err)) < 0)
+		     apply_render_join(n, NULL, &text, err)) < 0)
 		return -1;
 	return emit(w, n, first ? "kubeadm-init.yaml" : "kubeadm-join.yaml", &text, err);
 }
@@ -218,14 +219,14 @@ static int render_policy(struct render_request *w, const struct node *n, struct 
 
 static int render_files(struct render_request *w, const struct node *n, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	const char *dir = n->run->inv->kubeadm.files;
 
 	if (!n->inv->control_plane || !(w->parts & FILES))
 		return 0;
 	if (n->run->inv->security.profile && render_policy(w, n, err) < 0)
 		return -1;
-	if (dir && steps_read_tree(dir, &t, err) < 0)
+	if (dir && tree_read(dir, &t, err) < 0)
 		return -1;
 	w->has_file |= t.paths.n > 0;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
@@ -255,14 +256,14 @@ static int render_marks(struct render_request *w, const struct node *n, struct e
 
 static int render_groups(struct render_request *w, const struct node *n, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 
 	if (!(w->parts & GROUPS))
 		return 0;
-	if (render_marks(w, n, err) < 0 || steps_read_outfit(n->inv, &t, err) < 0)
+	if (render_marks(w, n, err) < 0 || groups_read_files(n->inv, &t, err) < 0)
 		return -1;
-	steps_add_kubelet_files(n, &t);
-	steps_add_patches(n, &t);
+	groups_add_kubelet_files(n, &t);
+	groups_add_patches(n, &t);
 	w->has_file |= t.paths.n > 0;
 	for (size_t i = 0; i < t.paths.n && !w->rehearsal; i++)
 		if (t.tops[i] && !w->opts->out)

@@ -3,7 +3,7 @@
 
 #include "base/pattern.h"
 #include "kube/object.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "term/term.h"
 
 static int read_size(const char *option, const char *text, int64_t *mib, struct err *err)
@@ -19,7 +19,7 @@ static int read_size(const char *option, const char *text, int64_t *mib, struct 
 		       0;
 }
 
-static void print_json(const struct facts_size *size, const struct steps_reserve *s)
+static void print_json(const struct facts_size *size, const struct groups_reserve *s)
 {
 	term_print_json(
 		stdout,
@@ -37,7 +37,7 @@ static void print_row(const char *what, int value, const char *unit, const char 
 	printf("  %-20s %6d%-3s %s\n", what, value, unit, why);
 }
 
-static void print_text(const struct facts_size *size, const struct steps_reserve *s)
+static void print_text(const struct facts_size *size, const struct groups_reserve *s)
 {
 	int64_t left = size->memory_mib - s->memory_mib - s->evict_mib;
 
@@ -77,7 +77,7 @@ int config_explain_reserve(const struct config_size *given, bool is_json, struct
 	if (read_size("memory", given->memory ?: "8Gi", &size.memory_mib, err) < 0 ||
 	    read_size("disk", given->disk ?: "100Gi", &size.disk_mib, err) < 0)
 		return -1;
-	const struct steps_reserve s = steps_size_reserve(&size);
+	const struct groups_reserve s = groups_size_reserve(&size);
 
 	(is_json ? print_json : print_text)(&size, &s);
 	return 0;

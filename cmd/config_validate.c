@@ -12,7 +12,7 @@
 #include "preflight/preflight.h"
 #include "remote/local.h"
 #include "session/identity.h"
-#include "steps/judge.h"
+#include "apply/judge.h"
 
 #define MAX_FILE (4 << 20)
 
@@ -60,7 +60,7 @@ int config_check(const struct inventory *inv, struct err *err)
 {
 	auto_verdict struct verdict verdict = { 0 };
 
-	steps_judge_alone(inv, &verdict);
+	apply_judge_alone(inv, &verdict);
 	return verdict.errors.n ? err_set(err, ERR_CONFIG, "%s", verdict.errors.v[0]) : 0;
 }
 
@@ -159,7 +159,7 @@ static void warn_of_places(struct validation *v, const char *name, const struct 
 							     &ignored);
 	auto_strs struct strs found = STRS_INIT;
 
-	steps_judge_places(c, &found);
+	apply_judge_places(c, &found);
 	for (size_t i = 0; i < found.n; i++)
 		findings_add(&v->findings, name, found.v[i], false);
 }
@@ -194,7 +194,7 @@ static bool fits_together(struct validation *v, const char *name, const struct i
 {
 	auto_verdict struct verdict verdict = { 0 };
 
-	steps_judge_alone(inv, &verdict);
+	apply_judge_alone(inv, &verdict);
 	for (size_t i = 0; i < verdict.errors.n; i++)
 		findings_add(&v->findings, name, verdict.errors.v[i], true);
 	for (size_t i = 0; i < verdict.warnings.n; i++)

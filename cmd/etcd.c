@@ -4,6 +4,7 @@
 
 #include "cluster/etcd.h"
 #include "cmd.h"
+#include "defrag/defrag.h"
 #include "round/round.h"
 #include "run/stamp.h"
 #include "session/session.h"
@@ -271,7 +272,7 @@ static int defragment(struct run *run, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "hactl does not defragment an external etcd; run 'etcdctl defrag' "
 			       "for one member at a time");
-	return round_defragment(run, o->disarm, err);
+	return defrag_members(run, o->disarm, err);
 }
 
 static int run_defrag(const void *data, char **operands, struct err *err)

@@ -1,13 +1,15 @@
 #include "addons/addons.h"
 #include "addons/dns.h"
 #include "cmd.h"
+#include "apply/apply.h"
+#include "groups/groups.h"
 #include "proxy/proxy.h"
 #include "session/session.h"
-#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "units/units.h"
 #include "verify/verify.h"
+#include "vip/vip.h"
 
 static const struct cli_opt opts[] = {
 	SESSION_OPTS_CHANGE,
@@ -23,18 +25,19 @@ static void narrow_targets(struct run *r)
 
 static int create(struct run *r, struct err *err)
 {
-	if (steps_prepare(r, err) < 0)
+	if (apply_prepare(r, err) < 0)
 		return -1;
 	narrow_targets(r);
 	if (proxy_apply(r, err) < 0 || steps_settle(r, err) < 0 || steps_timers(r, err) < 0 ||
-	    steps_outfit(r, err) < 0 || steps_haproxy(r, err) < 0 || steps_vip(r, err) < 0 ||
-	    steps_files(r, err) < 0 || steps_init(r, err) < 0 || addons_install_plugin(r, err) < 0)
+	    groups_apply(r, err) < 0 || vip_apply_haproxy(r, err) < 0 ||
+	    vip_apply_keepalived(r, err) < 0 || steps_files(r, err) < 0 || apply_seed(r, err) < 0 ||
+	    addons_install_plugin(r, err) < 0)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
 	return steps_ready(r, err) < 0 || addons_apply_dns(r, err) < 0 || units_apply(r, err) < 0 ||
 			       addons_await_dns(r, err) < 0 || verify_new_nodes(r, err) < 0 ?
 		       -1 :
-		       steps_check_absent(r, err);
+		       apply_check_absent(r, err);
 }
 
 static int init(struct run *r, struct err *err)

@@ -6,15 +6,17 @@
 #include "cluster/begun.h"
 #include "cluster/etcd.h"
 #include "cmd.h"
+#include "apply/apply.h"
+#include "groups/groups.h"
 #include "hosted/hosted.h"
 #include "proxy/proxy.h"
 #include "round/round.h"
 #include "session/session.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "term/term.h"
+#include "vip/vip.h"
 
 /* Leaves time to run the printed command by hand on another machine. */
 #define PRINTED_TTL_S (2 * 3600)
@@ -123,7 +125,7 @@ static int print_command(struct run *r, struct err *err)
 	auto_strs struct strs ignored = STRS_INIT;
 
 	if (begun_open(r, WORK_JOIN, err) < 0 || steps_read_pki(r, err) < 0 ||
-	    steps_join_command(r, o->control_plane, PRINTED_TTL_S, &ignored, &command, err) < 0)
+	    apply_join_command(r, o->control_plane, PRINTED_TTL_S, &ignored, &command, err) < 0)
 		return -1;
 	run_flush(r);
 	if (session_is_json(&o->run)) {
@@ -143,17 +145,18 @@ static int join(struct run *r, struct err *err)
 {
 	const struct join_request *w = r->data;
 
-	if (steps_prepare(r, err) < 0 || cluster_need(r, err) < 0 || proxy_apply(r, err) < 0 ||
-	    steps_settle(r, err) < 0 || steps_timers(r, err) < 0 || steps_outfit(r, err) < 0)
+	if (apply_prepare(r, err) < 0 || cluster_need(r, err) < 0 || proxy_apply(r, err) < 0 ||
+	    steps_settle(r, err) < 0 || steps_timers(r, err) < 0 || groups_apply(r, err) < 0)
 		return -1;
-	if (w->opts->control_plane && (steps_make_room(r, err) < 0 || steps_haproxy(r, err) < 0 ||
-				       steps_vip(r, err) < 0 || steps_files(r, err) < 0))
+	if (w->opts->control_plane &&
+	    (apply_make_room(r, err) < 0 || vip_apply_haproxy(r, err) < 0 ||
+	     vip_apply_keepalived(r, err) < 0 || steps_files(r, err) < 0))
 		return -1;
-	if (steps_join(r, err) < 0 || steps_ready(r, err) < 0 ||
+	if (apply_join(r, err) < 0 || steps_ready(r, err) < 0 ||
 	    (w->opts->control_plane &&
 	     (round_aim_kubelets(r, err) < 0 || hosted_place(r, err) < 0)))
 		return -1;
-	return steps_finish(r, err) < 0 ? -1 : steps_check_absent(r, err);
+	return apply_finish(r, err) < 0 ? -1 : apply_check_absent(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)

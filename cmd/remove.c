@@ -5,7 +5,8 @@
 #include "cmd.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
-#include "round/copies.h"
+#include "remove/copies.h"
+#include "remove/remove.h"
 #include "round/round.h"
 #include "session/session.h"
 #include "units/maintenance.h"
@@ -62,7 +63,7 @@ static int confirm(struct run *r, struct err *err)
 		return err_set(err, ERR_QUORUM,
 			       "no control-plane node would be left; use 'hactl reset' to delete "
 			       "the cluster");
-	const char *fate = round_keeps_a_snapshot(r) ?
+	const char *fate = remove_keeps_a_snapshot(r) ?
 				   "the reset deletes the scheduled ones" :
 				   "they move to a node that stays, if that has none";
 
@@ -102,8 +103,8 @@ static int remove_nodes(struct run *r, struct err *err)
 	const struct remove_opts *o = r->data;
 
 	take_options(r, o);
-	if (cluster_open(r, err) < 0 || round_check_removal(r, err) < 0 || confirm(r, err) < 0 ||
-	    round_remove(r, err) < 0)
+	if (cluster_open(r, err) < 0 || remove_check(r, err) < 0 || confirm(r, err) < 0 ||
+	    remove_targets(r, err) < 0)
 		return -1;
 	tell_left(r);
 	return 0;
@@ -201,16 +202,16 @@ static int forget_host_key(struct run *r, struct err *err)
 static int replace(struct run *r, struct err *err)
 {
 	const struct remove_opts *o = r->data;
-	struct round_exchange x = { .confirm = confirm,
-				    .forget_key = forget_host_key,
-				    .apply = o->apply };
+	struct replace_pair x = { .confirm = confirm,
+				  .forget_key = forget_host_key,
+				  .apply = o->apply };
 
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		x.old = strcmp(n->name, *o->names) ? x.old : n;
 		x.new = strcmp(n->name, o->successor) ? x.new : n;
 	}
 	take_options(r, o);
-	if (round_replace(&x, err) < 0)
+	if (replace_node(&x, err) < 0)
 		return -1;
 	tell_left(r);
 	return 0;

@@ -1,5 +1,6 @@
 #include "cmd.h"
-#include "round/record.h"
+#include "restart/record.h"
+#include "restart/restart.h"
 #include "round/round.h"
 #include "session/session.h"
 
@@ -50,29 +51,30 @@ static int restart(struct run *r, struct err *err)
 {
 	const struct restart_opts *o = r->data;
 	const struct round round = {
-		.work = o->reboot ? round_reboot : round_restart,
+		.work = o->reboot ? restart_machine : restart_programs,
 		.drains = o->reboot ? run_target : NULL,
-		.finished = round_record_node,
+		.finished = restart_record_node,
 	};
 
 	r->opt.drain = o->drain;
 	r->opt.check = o->check;
 	r->opt.exec = o->exec;
 	r->opt.allows_outage = o->allow_outage;
-	if ((o->reboot && round_await_reboots(r, o->command, err) < 0) || cluster_open(r, err) < 0)
+	if ((o->reboot && restart_await_reboots(r, o->command, err) < 0) ||
+	    cluster_open(r, err) < 0)
 		return -1;
-	bool continues = round_skip_recorded(r, o->command);
+	bool continues = restart_skip_recorded(r, o->command);
 
 	if (round_check_restart(r, o->reboot, err) < 0)
 		return -1;
-	if (o->reboot && (round_check_reboot(r, err) < 0 || round_resume(r, false, err) < 0 ||
+	if (o->reboot && (restart_check_reboot(r, err) < 0 || round_resume(r, false, err) < 0 ||
 			  round_check_drain(r, run_target, err) < 0))
 		return -1;
 	round_tell_window(r);
-	if (!continues && round_begin_record(r, o->command, err) < 0)
+	if (!continues && restart_begin_record(r, o->command, err) < 0)
 		return -1;
 	if (round_each(r, &round, err) == 0)
-		return round_end_record(r, err);
+		return restart_end_record(r, err);
 	tell_left(r);
 	return -1;
 }

@@ -11,7 +11,6 @@
 #include "cluster/etcd.h"
 #include "cluster/live.h"
 #include "cluster/net.h"
-#include "cluster/vip.h"
 #include "run/connect.h"
 #include "run/lock.h"
 
@@ -214,6 +213,15 @@ int cluster_check_found(struct run *r, struct err *err)
 	return run_check_site(r, r->now->api, err);
 }
 
+void cluster_find_strangers(struct run *run, const struct kube_nodes *members)
+{
+	strs_release(&run->now->strangers);
+	run->now->strangers = (struct strs)STRS_INIT;
+	for (size_t i = 0; i < members->n; i++)
+		if (members->v[i].control_plane && !inventory_node(run->inv, members->v[i].name))
+			strs_add(&run->now->strangers, members->v[i].internal_ip);
+}
+
 int cluster_find_on_nodes(struct run *run, struct err *err)
 {
 	run->now->seed = find_seed(run);
@@ -237,7 +245,7 @@ int cluster_find_on_nodes(struct run *run, struct err *err)
 	if (cluster_check_endpoint(run, err) < 0 || wait_for_api(run, err) < 0)
 		return -1;
 	run->now->certain = true;
-	vip_find_strangers(run, &run->now->members);
+	cluster_find_strangers(run, &run->now->members);
 	warn_of_strangers(run);
 	return cluster_check_found(run, err);
 }

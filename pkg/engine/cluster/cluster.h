@@ -85,6 +85,9 @@ bool cluster_check_member(const struct node *n, const struct kube_node *k,
  * must not cost that cluster a node. */
 int cluster_check_same(const struct run *r, struct err *err);
 
+/* Fills now->strangers. These nodes can hold the VIP, too, until they have left the cluster. */
+void cluster_find_strangers(struct run *r, const struct kube_nodes *members);
+
 /* For pkg/front/kinds. */
 int cluster_find_on_nodes(struct run *r, struct err *err);
 int cluster_check_found(struct run *r, struct err *err);

@@ -94,7 +94,7 @@ struct facts {
 	char *untested;
 	bool has_selinux, selinux_permissive;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */
-	bool stale_watches;          /* see pkg/recipes/steps/watches.c */
+	bool stale_watches;          /* see pkg/operations/apply/watches.c */
 	char *control_plane; /* "v1.34.3", of its pods; several if an upgrade was interrupted, with
 			      * "none" for a missing manifest */
 	char *upgrading;  /* its unfinished part and release: etcd, plane, apply or node; or "" */

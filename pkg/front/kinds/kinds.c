@@ -3,21 +3,25 @@
 
 #include "addons/addons.h"
 #include "addons/dns.h"
+#include "apply/apply.h"
 #include "defaults/defaults.h"
+#include "defrag/defrag.h"
+#include "groups/groups.h"
 #include "hosted/hosted.h"
 #include "keys/keys.h"
 #include "proxy/proxy.h"
+#include "renew/renew.h"
 #include "repair/repair.h"
 #include "rotate/rotate.h"
 #include "round/round.h"
 #include "settings/parts.h"
 #include "snapshot/restore.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
 #include "upgrade/upgrade.h"
+#include "vip/vip.h"
 
 #define LIST(...) ((run_recipe *const[]){ __VA_ARGS__, NULL })
 
@@ -26,12 +30,12 @@ const struct cluster_ops kinds_machines = {
 	.resolve = defaults_resolve,
 	.version = cluster_seed_version,
 	.is_created = cluster_has_finished_init,
-	.owns = steps_has_seeds_ca,
+	.owns = apply_has_seeds_ca,
 	.cures = repair_cures,
 
-	.endpoint = LIST(steps_need_seed, proxy_apply, steps_settle, steps_timers, steps_outfit,
-			 steps_make_room, steps_haproxy, steps_vip),
-	.nodes = LIST(steps_files, steps_init, addons_install_plugin, steps_join,
+	.endpoint = LIST(apply_need_seed, proxy_apply, steps_settle, steps_timers, groups_apply,
+			 apply_make_room, vip_apply_haproxy, vip_apply_keepalived),
+	.nodes = LIST(steps_files, apply_seed, addons_install_plugin, apply_join,
 		      addons_start_plugin, steps_ready, round_aim_kubelets, hosted_place,
 		      addons_apply_dns, addons_install_others),
 	.read_pki = LIST(steps_read_seeds_pki),
@@ -44,11 +48,11 @@ const struct cluster_ops kinds_machines = {
 	.undo_settings = LIST(settings_undo_nodes),
 
 	.renew = LIST(rotate_catch_up),
-	.reopen = LIST(round_use_new_admin_conf),
+	.reopen = LIST(renew_use_admin_conf),
 	.sign_client = steps_sign_on_node,
 
 	.keys = &keys_on_nodes,
-	.scrub = LIST(round_scrub),
+	.scrub = LIST(defrag_scrub),
 
 	.is_upgraded = upgrade_has_only_nodes,
 	.upgrade = LIST(upgrade_try_options),
@@ -66,23 +70,23 @@ const struct cluster_ops kinds_hosted = {
 	.resolve = defaults_resolve,
 	.version = hosted_version,
 	.is_created = cluster_has_api,
-	.owns = steps_has_endpoint,
-	.read_begun = steps_read_hosted_marks,
+	.owns = apply_has_endpoint,
+	.read_begun = apply_read_hosted_marks,
 	.cures = repair_cures,
 
-	.look_new = LIST(steps_look_at_hosts),
-	.check_new = LIST(steps_check_hosts),
-	.endpoint = LIST(steps_host, steps_settle, steps_outfit),
-	.nodes = LIST(addons_install_plugin, steps_join, addons_start_plugin, steps_ready,
+	.look_new = LIST(apply_look_at_hosts),
+	.check_new = LIST(apply_check_hosts),
+	.endpoint = LIST(apply_host, steps_settle, groups_apply),
+	.nodes = LIST(addons_install_plugin, apply_join, addons_start_plugin, steps_ready,
 		      addons_apply_dns, addons_install_others),
 	.read_pki = LIST(steps_read_api_ca),
 
-	.revive = LIST(steps_revive_hosted),
+	.revive = LIST(apply_revive_hosted),
 	.check_settings = LIST(settings_check_hosted),
 	.change_settings = LIST(settings_change_hosted, settings_change_nodes),
 	.undo_settings = LIST(settings_undo_hosted, settings_undo_nodes),
 
-	.renew = LIST(round_renew_hosted, rotate_catch_up),
+	.renew = LIST(renew_hosted, rotate_catch_up),
 	.sign_client = steps_sign_on_host,
 
 	.keys = &keys_in_record,

@@ -22,7 +22,7 @@ void adopt_release(struct adopt *a)
 	buf_release(&a->inventory);
 	buf_release(&a->failover);
 	buf_wipe(&a->kubeadm);
-	steps_release_tree(&a->files);
+	tree_release(&a->files);
 	strs_release(&a->differently);
 	strs_release(&a->edits);
 	strs_release(&a->unmanaged);
@@ -132,14 +132,14 @@ static bool is_kubeadms(const struct run *r, const char *path)
 static void copy_file(const struct run *r, const char *path)
 {
 	struct adopt *a = r->data;
-	struct steps_tree *t = &a->files;
+	struct tree *t = &a->files;
 	auto_free char *clean = plane_clean_path(path);
 	auto_wipe struct buf text = BUF_INIT;
 
 	if (is_kubeadms(r, clean) || strs_has(&t->paths, clean) ||
 	    plane_matches(clean, "*/@(" PLANE_SECRETS_FILE "|" PLANE_AUDIT_FILE ")"))
 		return;
-	if (t->paths.n == STEPS_USERS_FILES || !plane_matches(clean, "/[!.]*/*") ||
+	if (t->paths.n == TREE_USERS_FILES || !plane_matches(clean, "/[!.]*/*") ||
 	    strstr(clean, "/../") || !get(r->now->seed, clean, &text) ||
 	    !is_same_everywhere(r, clean, &text)) {
 		strs_printf(&a->differently,

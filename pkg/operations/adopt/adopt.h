@@ -9,7 +9,7 @@
 
 #include "cluster/cluster.h"
 #include "inventory/write.h"
-#include "steps/files.h"
+#include "kit/tree.h"
 
 #define ADOPT_INVENTORY "hactl.yaml"
 #define ADOPT_KUBEADM "kubeadm.yaml"
@@ -38,7 +38,7 @@ struct adopt {
 	char *carried_by; /* in words */
 	struct buf inventory, kubeadm;
 	struct buf failover; /* the lines below that field */
-	struct steps_tree files;
+	struct tree files;
 	struct strs differently; /* what hactl would do */
 	struct strs unmanaged;   /* what another installer has set up, and hactl does not change */
 	struct strs edits;       /* that a kubeadm file cannot express */

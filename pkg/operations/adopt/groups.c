@@ -4,7 +4,7 @@
 
 #include "adopt/parts.h"
 #include "plane/settings.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "yaml/edit.h"
 
 static void drop_reserve(const struct node *n, json_t *own)
@@ -12,7 +12,7 @@ static void drop_reserve(const struct node *n, json_t *own)
 	auto_json json_t *reserve = json_object(), *flat = json_object();
 	const char *key;
 
-	steps_add_reserve(n, reserve);
+	groups_add_reserve(n, reserve);
 	plane_flatten(flat, "kubelet/", reserve);
 	PLANE_EACH(key, flat)
 		if (json_equal(json_object_get(own, key), json_object_get(flat, key)))

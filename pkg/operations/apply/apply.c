@@ -2,21 +2,22 @@
 #include "steps/steps.h"
 
 #include "addons/dns.h"
+#include "apply/apply.h"
 #include "units/units.h"
 #include "verify/verify.h"
 
 /* Without the node that would create it, the cluster must exist. */
-int steps_need_seed(struct run *r, struct err *err)
+int apply_need_seed(struct run *r, struct err *err)
 {
 	return r->now->seed->target && r->now->certain ? 0 : cluster_need(r, err);
 }
 
-int steps_endpoint(struct run *r, struct err *err)
+int apply_endpoint(struct run *r, struct err *err)
 {
 	return run_list(r, r->now->ops->endpoint, err);
 }
 
-int steps_nodes(struct run *r, struct err *err)
+int apply_nodes(struct run *r, struct err *err)
 {
 	return run_list(r, r->now->ops->nodes, err);
 }
@@ -26,16 +27,16 @@ static int finish_nodes(struct run *r, struct err *err)
 	return units_apply(r, err) < 0 ? -1 : addons_await_dns(r, err);
 }
 
-int steps_finish(struct run *r, struct err *err)
+int apply_finish(struct run *r, struct err *err)
 {
 	return verify_new_nodes_beside(r, finish_nodes, err);
 }
 
-int steps_apply(struct run *r, struct err *err)
+int apply_cluster(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { steps_prepare, steps_endpoint,
-					   steps_nodes,   steps_settings,
-					   steps_finish,  steps_check_absent,
+	static run_recipe *const all[] = { apply_prepare, apply_endpoint,
+					   apply_nodes,   steps_settings,
+					   apply_finish,  apply_check_absent,
 					   NULL };
 
 	return run_list(r, all, err);

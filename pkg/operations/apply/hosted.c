@@ -1,29 +1,17 @@
 /* Creates a control plane as pods of another cluster, in the place of kubeadm init. */
 #define _GNU_SOURCE
 
+#include "apply/apply.h"
 #include "cluster/begun.h"
 #include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "kit/kit.h"
+#include "kit/tree.h"
 #include "kubeadm/releases.h"
 #include "pki/pki.h"
-#include "steps/files.h"
 #include "steps/kubeadm.h"
 #include "steps/security.h"
 #include "steps/steps.h"
-
-json_t *steps_encode_tree(const struct steps_tree *t)
-{
-	json_t *files = json_object();
-
-	for (size_t i = 0; i < t->paths.n; i++) {
-		auto_wipe struct buf text = BUF_INIT;
-
-		pki_base64_encode(buf_str(&t->data[i]), t->data[i].len, &text);
-		json_object_set_new_nocheck(files, t->paths.v[i], json_string(buf_str(&text)));
-	}
-	return files;
-}
 
 /* Without a version in the files, it gets that of the kit, or of the management cluster. */
 static const char *version_of(const struct run *r)
@@ -47,7 +35,7 @@ static void warn_of_other_minor(struct run *r, const char *version)
 }
 
 /* A repair keeps the encryption as it is. */
-static int add_ring(struct run *r, json_t *settings, struct steps_tree *tree, struct err *err)
+static int add_ring(struct run *r, json_t *settings, struct tree *tree, struct err *err)
 {
 	auto_ring struct keys_ring ring = { 0 };
 	auto_wipe struct buf text = BUF_INIT;
@@ -60,7 +48,7 @@ static int add_ring(struct run *r, json_t *settings, struct steps_tree *tree, st
 	if (steps_first_ring(r, &ring, err) < 0)
 		return -1;
 	keys_write(&ring, &text);
-	steps_add_file(tree, path, buf_str(&text));
+	tree_add_file(tree, path, buf_str(&text));
 	return 0;
 }
 
@@ -68,7 +56,7 @@ static int with_wish(struct run *r,
 		     int (*work)(struct run *, const struct hosted_wish *, struct err *),
 		     struct err *err)
 {
-	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	auto_tree struct tree tree = { .paths = STRS_INIT };
 	auto_wipe struct buf text = BUF_INIT;
 	auto_json json_t *settings = json_object(), *files = NULL;
 	auto_free char *version = releases_text(version_of(r), err);
@@ -77,7 +65,7 @@ static int with_wish(struct run *r,
 		warn_of_other_minor(r, version);
 	if (!version || hosted_check_release(r->hosted, version, err) < 0 ||
 	    steps_render_init(r, r->now->seed, version, &text, err) < 0 ||
-	    (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &tree, err) < 0))
+	    (r->inv->kubeadm.files && tree_read(r->inv->kubeadm.files, &tree, err) < 0))
 		return -1;
 	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
 		if (plane_read_doc(settings, doc, "kubeadm's configuration", &text, err) < 0)
@@ -86,7 +74,7 @@ static int with_wish(struct run *r,
 	snprintf(r->now->version, sizeof(r->now->version), "%s", version);
 	if (add_ring(r, settings, &tree, err) < 0)
 		return -1;
-	files = steps_encode_tree(&tree);
+	files = tree_encode(&tree);
 	auto_free char *choices = defaults_wanted_record(r);
 
 	return work(r,
@@ -95,7 +83,7 @@ static int with_wish(struct run *r,
 		    err);
 }
 
-int steps_revive_hosted(struct run *r, struct err *err)
+int apply_revive_hosted(struct run *r, struct err *err)
 {
 	if (hosted_open(r, err) < 0)
 		return -1;
@@ -104,17 +92,17 @@ int steps_revive_hosted(struct run *r, struct err *err)
 		       0;
 }
 
-int steps_look_at_hosts(struct run *r, struct err *err)
+int apply_look_at_hosts(struct run *r, struct err *err)
 {
 	return r->now->api ? 0 : with_wish(r, hosted_find_problems, err);
 }
 
-int steps_check_hosts(struct run *r, struct err *err)
+int apply_check_hosts(struct run *r, struct err *err)
 {
 	return r->now->api ? 0 : with_wish(r, hosted_check, err);
 }
 
-int steps_host(struct run *r, struct err *err)
+int apply_host(struct run *r, struct err *err)
 {
 	run_phase(r, "hosted");
 	if (r->kit && with_wish(r, hosted_supply, err) < 0)
@@ -126,7 +114,7 @@ int steps_host(struct run *r, struct err *err)
 	return hosted_publish(r, err);
 }
 
-void steps_read_hosted_marks(const struct run *r, struct begun_list *out)
+void apply_read_hosted_marks(const struct run *r, struct begun_list *out)
 {
 	const struct hosted *g = r->hosted;
 	auto_ring struct keys_ring ring = { 0 };

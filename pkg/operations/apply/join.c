@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apply/apply.h"
 #include "cluster/certs.h"
 #include "cluster/etcd.h"
+#include "groups/groups.h"
 #include "kube/client.h"
 #include "kubeadm/releases.h"
 #include "pki/jws.h"
@@ -12,7 +14,6 @@
 #include "proxy/proxy.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
 #include "steps/steps.h"
 
 #define TOKEN_TTL_S (15 * 60)
@@ -141,7 +142,7 @@ static const char *own_resolv_conf(const struct node *n)
 	return strcmp(clusters, facts_resolv_conf(&n->facts)) ? facts_resolv_conf(&n->facts) : NULL;
 }
 
-int steps_render_join(const struct node *n, const char *token, struct buf *out, struct err *err)
+int apply_render_join(const struct node *n, const char *token, struct buf *out, struct err *err)
 {
 	const struct run *run = n->run;
 	auto_strs struct strs ignored = STRS_INIT;
@@ -149,10 +150,10 @@ int steps_render_join(const struct node *n, const char *token, struct buf *out, 
 
 	auto_buf struct buf labels = BUF_INIT, taints = BUF_INIT;
 
-	steps_list_first_marks(n->inv, &labels, &taints);
+	groups_list_first_labels(n->inv, &labels, &taints);
 	steps_list_ignored(n, &ignored);
 	const struct render_join in = {
-		.own = { labels.data, taints.data, steps_find_patches(n, true) },
+		.own = { labels.data, taints.data, groups_find_patches(n, true) },
 		.kubeadm = n->facts.kubeadm_text,
 		.endpoint = inventory_inside(run->inv).text,
 		.outside = run->inv->endpoint,
@@ -208,7 +209,7 @@ static int show_join(struct node *n, struct err *err)
 	auto_wipe struct buf config = BUF_INIT;
 	const struct buf nothing = BUF_INIT;
 
-	if (steps_render_join(n, NULL, &config, err) < 0)
+	if (apply_render_join(n, NULL, &config, err) < 0)
 		return -1;
 	run_todo_file(n, STEPS_JOIN_CONFIG, &nothing, &config);
 	return 0;
@@ -253,7 +254,7 @@ static int run_join(struct node *n, const char *step, const char *part, struct e
 
 	buf_reserve(&config, 64 << 10);
 	if (forget_predecessor(n, err) < 0 ||
-	    steps_render_join(n, n->run->now->token, &config, err) < 0)
+	    apply_render_join(n, n->run->now->token, &config, err) < 0)
 		return -1;
 	if (steps_run_kubeadm(n, step, "join", part, &config, err) < 0)
 		return -1;
@@ -335,7 +336,7 @@ static void add_option(struct buf *out, const char *option, const char *value)
 	remote_quote(out, value);
 }
 
-int steps_join_command(struct run *run, bool control_plane, int ttl_s, struct strs *ignored,
+int apply_join_command(struct run *run, bool control_plane, int ttl_s, struct strs *ignored,
 		       struct buf *out, struct err *err)
 {
 	auto_free char *checks = NULL;
@@ -439,7 +440,7 @@ static int prepare_cluster(struct run *r, struct err *err)
 }
 
 /* Nodes that fail do not keep the others from joining etcd. */
-int steps_join(struct run *r, struct err *err)
+int apply_join(struct run *r, struct err *err)
 {
 	static const struct step token = {
 		.name = "token",
@@ -460,15 +461,15 @@ int steps_join(struct run *r, struct err *err)
 	if (prepare_cluster(r, err) < 0)
 		return -1;
 	if (!any_is_missing(r))
-		return steps_renew_watches(r, false, err);
+		return apply_renew_watches(r, false, err);
 	adds_second = adds_second_member(r);
 	if (run_live(r, copy_pki, err) < 0)
 		return -1;
 	run_phase(r, "join");
-	if ((adds_second && steps_doubt_watches(r, err) < 0) || run_step(&r->all, &token, err) < 0)
+	if ((adds_second && apply_doubt_watches(r, err) < 0) || run_step(&r->all, &token, err) < 0)
 		return -1;
 	rc = run_each(r, is_missing, 0, join, err);
 	rc |= run_each(r, joins_etcd, 1, join_etcd, err);
 	rc |= run_step(&r->all, &end, err);
-	return steps_renew_watches(r, adds_second, err) < 0 ? -1 : rc;
+	return apply_renew_watches(r, adds_second, err) < 0 ? -1 : rc;
 }

@@ -1,6 +1,6 @@
 #include "base/pattern.h"
 #include "proxy/proxy.h"
-#include "steps/judge.h"
+#include "apply/judge.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -16,8 +16,8 @@
 #include "plane/options.h"
 #include "render/agree.h"
 #include "run/start.h"
-#include "steps/files.h"
-#include "steps/outfit.h"
+#include "kit/tree.h"
+#include "groups/groups.h"
 #include "steps/timers.h"
 
 #define FAST "remove it, and use the fields that 'hactl config init --fast-failover' writes"
@@ -93,7 +93,7 @@ static void warn_as_if_new(const struct run *r, struct verdict *v)
 }
 
 /* No kubeadm has rendered etcd's manifest yet, so this goes by the words in its patches. */
-static void judge_etcd_patches(const struct run *r, const struct steps_tree *t, struct verdict *v)
+static void judge_etcd_patches(const struct run *r, const struct tree *t, struct verdict *v)
 {
 	auto_free char *dir = plane_clean_path(r->kubeadm.patches_dir),
 		       *why = site_judge_etcd(r->documents, false);
@@ -123,11 +123,11 @@ static void judge_kubeadm(const struct run *r, struct verdict *v)
 {
 	const char *files = r->inv->kubeadm.files, *log = kubeadm_lost_audit_log(r->documents);
 	bool needs_stand_in = v->creates ? v->is_bare && !v->is_imagined : r->opt.reconfigures;
-	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
+	auto_tree struct tree tree = { .paths = STRS_INIT };
 	auto_err struct err why = ERR_INIT;
 
 	if ((v->creates && run_check_site(r, false, &why) < 0) ||
-	    (files && steps_read_tree(files, &tree, &why) < 0))
+	    (files && tree_read(files, &tree, &why) < 0))
 		verdict_take(v, v->creates, &why);
 	if (r->kubeadm.patches_dir)
 		judge_etcd_patches(r, &tree, v);
@@ -333,7 +333,7 @@ static void judge_all(const struct run *r, struct verdict *v)
 	judge_kubeadm(r, v);
 	judge_keys(r, v);
 	judge_failover(r, v);
-	steps_judge_outfits(r, v);
+	groups_judge(r, v);
 	judge_copy(r, v);
 	if (r->inv->hosted.config && v->creates)
 		judge_hosts(r, v);
@@ -353,7 +353,7 @@ static enum run_part no_node(const void *ctx, const struct inv_node *n)
 	return RUN_ABSENT;
 }
 
-void steps_judge_alone(const struct inventory *inv, struct verdict *v)
+void apply_judge_alone(const struct inventory *inv, struct verdict *v)
 {
 	const struct run_options opt = { .install = true };
 	auto_err struct err why = ERR_INIT;
@@ -371,7 +371,7 @@ void steps_judge_alone(const struct inventory *inv, struct verdict *v)
 	run_release(&run);
 }
 
-void steps_judge_places(const struct kubeadm_config *c, struct strs *found)
+void apply_judge_places(const struct kubeadm_config *c, struct strs *found)
 {
 	agree_check(c, NULL, found);
 }
@@ -383,7 +383,7 @@ static int refuse(const struct verdict *v, struct err *err)
 	return v->errors.n ? err_set(err, ERR_CONFIG, "%s", all) : 0;
 }
 
-int steps_judge_early(const struct run *r, struct err *err)
+int apply_judge_early(const struct run *r, struct err *err)
 {
 	auto_verdict struct verdict v = { .creates = false };
 
@@ -399,7 +399,7 @@ static bool has_bare_target(const struct run *r)
 	return false;
 }
 
-int steps_judge(struct run *r, struct err *err)
+int apply_judge(struct run *r, struct err *err)
 {
 	auto_verdict struct verdict v = {
 		.creates = !r->now->api && r->now->certain,

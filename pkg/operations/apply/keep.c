@@ -7,6 +7,7 @@
  * to the configuration that kubeadm keeps in the cluster.
  */
 #define _GNU_SOURCE
+#include "apply/apply.h"
 #include "render/render.h"
 #include "steps/steps.h"
 
@@ -45,7 +46,7 @@ static int apply_keep(struct node *n, struct err *err)
 	return kube_replace_config_map(run->now->api, MAP, KEY, &has, &wanted, err);
 }
 
-int steps_keep_etcd(struct run *r, struct err *err)
+int apply_keep_etcd(struct run *r, struct err *err)
 {
 	static const struct step step = {
 		.name = "etcd-data",

@@ -1,6 +1,8 @@
 /* The beginning of apply, init and join, and of the half of replace that joins a node. */
 #include "addons/addons.h"
 #include "addons/policies.h"
+#include "apply/apply.h"
+#include "apply/judge.h"
 #include "cluster/begun.h"
 #include "defaults/defaults.h"
 #include "hosted/hosted.h"
@@ -9,7 +11,6 @@
 #include "proxy/proxy.h"
 #include "run/connect.h"
 #include "run/lock.h"
-#include "steps/judge.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
 
@@ -39,7 +40,7 @@ static int despite_workers(struct run *r, run_recipe *part, struct err *err)
 
 static int start_kubelets(struct run *r, struct err *err)
 {
-	return despite_workers(r, steps_start_kubelets, err);
+	return despite_workers(r, apply_start_kubelets, err);
 }
 
 static bool joins(const struct node *n)
@@ -67,11 +68,11 @@ static int prepare_policies(struct run *r, struct err *err)
 static int look(struct run *r, struct err *err)
 {
 	static run_recipe *const starting[] = { start_kubelets, steps_revive_etcd, NULL };
-	static run_recipe *const reviving[] = { steps_stop_removed, proxy_revive, steps_register,
+	static run_recipe *const reviving[] = { steps_stop_removed, proxy_revive, apply_register,
 						NULL };
 	/* admit() asks again, because nodes that were left behind must now join */
 	static run_recipe *const preparing[] = { admit,           hosted_keep_addresses,
-						 check_new,       steps_judge,
+						 check_new,       apply_judge,
 						 addons_load,     machine_prepare,
 						 defaults_settle, NULL };
 	int rc = despite_workers(r, node_facts_all, err);
@@ -93,19 +94,19 @@ static int look(struct run *r, struct err *err)
 	return rc < 0 || addons_check_kubectl(r, err) < 0 ? -1 : prepare_policies(r, err);
 }
 
-int steps_check_absent(struct run *r, struct err *err)
+int apply_check_absent(struct run *r, struct err *err)
 {
 	auto_free char *failed = run_name_failed(r);
 
 	return failed ? err_set(err, ERR_CONNECT, "cannot connect to %s", failed) : 0;
 }
 
-int steps_prepare(struct run *r, struct err *err)
+int apply_prepare(struct run *r, struct err *err)
 {
 	auto_err struct err absent = ERR_INIT;
 
 	r->reads_certs = true;
-	if (steps_judge_early(r, err) < 0)
+	if (apply_judge_early(r, err) < 0)
 		return -1;
 	if (node_connect_all(r, &absent) == 0)
 		return run_lock(r, err) < 0 ? -1 : look(r, err);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apply/apply.h"
 #include "cluster/etcd.h"
 #include "cluster/live.h"
 #include "cluster/serve.h"
@@ -122,7 +123,7 @@ static int apply_stale(struct node *all, struct err *err)
 	return 0;
 }
 
-int steps_make_room(struct run *r, struct err *err)
+int apply_make_room(struct run *r, struct err *err)
 {
 	static const struct step step = {
 		.name = "stale-members",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apply/apply.h"
 #include "cluster/live.h"
 #include "run/script.h"
 #include "steps/repair.h"
@@ -41,7 +42,7 @@ static int restart_kubelet(struct node *n, struct err *err)
 STEP(start, .name = "kubelet", .doing = "starting the kubelet", .action = "start the kubelet",
      .done = "started the kubelet", .check = check_kubelet, .apply = restart_kubelet);
 
-int steps_start_kubelets(struct run *r, struct err *err)
+int apply_start_kubelets(struct run *r, struct err *err)
 {
 	run_phase(r, "kubelet");
 	return run_each(r, is_in_a_cluster, 0, start, err);
@@ -49,7 +50,7 @@ int steps_start_kubelets(struct run *r, struct err *err)
 
 /* ---- Node objects that were deleted: the kubelet registers its node only when it starts ---- */
 
-bool steps_has_seeds_ca(const struct node *n)
+bool apply_has_seeds_ca(const struct node *n)
 {
 	const struct node *seed = n->run->now->seed;
 	const struct facts_file *ca = facts_pki(&n->facts, "ca.crt"),
@@ -58,7 +59,7 @@ bool steps_has_seeds_ca(const struct node *n)
 	return ca && ours && !strcmp(ca->sha256, ours->sha256);
 }
 
-bool steps_has_endpoint(const struct node *n)
+bool apply_has_endpoint(const struct node *n)
 {
 	return address_same_server(n->facts.kubelet_server, inventory_inside(n->run->inv).text);
 }
@@ -83,7 +84,7 @@ STEP(register_again, .name = "register", .doing = "registering the node",
      .action = "register the node again", .done = "registered the node again",
      .check = check_registered, .apply = restart_kubelet);
 
-int steps_register(struct run *r, struct err *err)
+int apply_register(struct run *r, struct err *err)
 {
 	run_phase(r, "register");
 	return r->now->api ? run_each(r, is_forgotten, 0, register_again, err) : 0;

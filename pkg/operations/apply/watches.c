@@ -5,6 +5,7 @@
  * that restart due across an interruption; a reboot removes both the mark and the watches.
  */
 #define _GNU_SOURCE
+#include "apply/apply.h"
 #include "cluster/serve.h"
 #include "run/script.h"
 #include "steps/steps.h"
@@ -23,7 +24,7 @@ static int put_mark(struct node *n, struct err *err)
 STEP(mark_watches, .name = "mark-watches", .doing = "preparing for a second etcd member",
      .check = put_mark, .live = true);
 
-int steps_doubt_watches(struct run *r, struct err *err)
+int apply_doubt_watches(struct run *r, struct err *err)
 {
 	return mark_watches(r->now->seed, err);
 }
@@ -88,7 +89,7 @@ static struct node *find_second(const struct node *first)
 	return second;
 }
 
-int steps_renew_watches(struct run *r, bool is_doubted, struct err *err)
+int apply_renew_watches(struct run *r, bool is_doubted, struct err *err)
 {
 	struct node *first = is_doubted ? r->now->seed : find_marked(r);
 	struct node *second = first ? find_second(first) : nullptr;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster/etcd.h"
+#include "defrag/defrag.h"
 #include "round/round.h"
 
 #define ASK_MS 5000
@@ -90,7 +91,7 @@ static int defragment_member(struct node *n, struct err *err)
 	return n->inv->control_plane ? work(n, err) : 0;
 }
 
-int round_scrub(struct run *r, struct err *err)
+int defrag_scrub(struct run *r, struct err *err)
 {
 	if (run_plane(r)->external_etcd) {
 		run_warn(&r->all,
@@ -108,7 +109,7 @@ STEP(clear_alarm, .name = "disarm", .doing = "clearing the NOSPACE alarm",
      .action = "clear the NOSPACE alarm", .done = "cleared the NOSPACE alarm",
      .check = check_disarmed, .apply = apply_disarm);
 
-int round_defragment(struct run *r, bool disarm, struct err *err)
+int defrag_members(struct run *r, bool disarm, struct err *err)
 {
 	const struct round round = { .work = work, .restarts_nothing = true };
 	int space = check_disarmed(&r->all, err);
@@ -123,7 +124,7 @@ int round_defragment(struct run *r, bool disarm, struct err *err)
 	return disarm ? clear_alarm(&r->all, err) : 0;
 }
 
-int round_make_space(struct run *r, struct err *err)
+int defrag_make_space(struct run *r, struct err *err)
 {
 	if (drop_history(&r->all, err) < 0 || run_each(r, run_target, 1, work, err) < 0)
 		return -1;

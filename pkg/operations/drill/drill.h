@@ -9,7 +9,7 @@
 #ifndef DRILL_DRILL_H
 #define DRILL_DRILL_H
 
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "probe/probe.h"
 #include "run/lock.h"
 #include "run/node.h"

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "round/copies.h"
+#include "remove/copies.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -37,7 +37,7 @@ static bool keeps(const struct run *r, const char *cluster)
 	return false;
 }
 
-bool round_keeps_a_snapshot(const struct run *r)
+bool remove_keeps_a_snapshot(const struct run *r)
 {
 	auto_strs struct strs clusters = STRS_INIT;
 
@@ -70,7 +70,7 @@ static int run_script(const struct node *n, const char *how, const struct archiv
 	const struct remote_var vars[] = {
 		{ "how", how },
 		{ "node", n->name },
-		{ "snapshots", round_keeps_a_snapshot(n->run) ? "" : "yes" },
+		{ "snapshots", remove_keeps_a_snapshot(n->run) ? "" : "yes" },
 		{ "file", a ? a->name : "" },
 		{ "size", size },
 		{ NULL, NULL },
@@ -167,7 +167,7 @@ static int move_all(struct node *n, struct err *err)
 	return 0;
 }
 
-int round_move_copies(struct node *n, struct err *err)
+int remove_move_copies(struct node *n, struct err *err)
 {
 	static const struct step step = {
 		.name = STEP_NAME,

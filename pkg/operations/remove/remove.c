@@ -11,12 +11,14 @@
 #include "hosted/hosted.h"
 #include "kube/client.h"
 #include "proxy/proxy.h"
-#include "round/copies.h"
+#include "remove/copies.h"
+#include "remove/remove.h"
+#include "remove/volumes.h"
 #include "round/drain.h"
-#include "round/volumes.h"
 #include "run/script.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
+#include "vip/vip.h"
 
 #define LEASE_MS 12000   /* kubelets renew their leases every 10 s */
 /* Before 1.26, the API detaches volumes of a silent kubelet after 6 min. */
@@ -242,7 +244,7 @@ static int look_dead(struct node *n, struct err *err)
 	return run_stopped(n->run) ? err_set(err, ERR_INTERRUPTED, "interrupted") : 0;
 }
 
-int round_check_off(struct node *n, struct err *err)
+int remove_check_off(struct node *n, struct err *err)
 {
 	static const struct step step = {
 		.name = "dead",
@@ -290,7 +292,7 @@ static int move_pods(struct node *n, struct err *err)
 	return rc < 0 ? -1 : 0;
 }
 
-int round_free_pods(struct node *n, struct err *err)
+int remove_free_pods(struct node *n, struct err *err)
 {
 	static const struct step step = {
 		.name = "out-of-service",
@@ -311,7 +313,7 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 	auto_err struct err why = ERR_INIT, later = ERR_INIT;
 	bool serves = n->facts.has_apiserver_manifest;
 
-	if (round_drain(n, err) == 0 && round_check_volumes_again(n->run, err) == 0 &&
+	if (round_drain(n, err) == 0 && remove_check_volumes_again(n->run, err) == 0 &&
 	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
 	    round_yield_leases(n, err) == 0) {
 		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
@@ -330,7 +332,7 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 /* The reset sets aside the data of an earlier member. */
 static int move_new_copies(void *node, struct err *err)
 {
-	return round_move_copies(node, err);
+	return remove_move_copies(node, err);
 }
 
 /* A StatefulSet starts a pod again once the API has lost the old one, so that must have ended. */
@@ -340,7 +342,7 @@ static int leave_running(struct node *n, struct err *err)
 
 	if (make_way(n, &ends_pods, err) < 0 || steps_reset(n, err) < 0)
 		return -1;
-	if (!ends_pods && (drain_end_containers(n, err) < 0 || round_free_pods(n, err) < 0))
+	if (!ends_pods && (drain_end_containers(n, err) < 0 || remove_free_pods(n, err) < 0))
 		return -1;
 	return run_live_with(n->run, move_new_copies, n, err);
 }
@@ -348,14 +350,14 @@ static int leave_running(struct node *n, struct err *err)
 /* Its pods and its etcd member go before the Node. */
 static int leave_dead(struct node *n, struct err *err)
 {
-	return round_free_pods(n, err) < 0 ? -1 : leave_etcd(n, err);
+	return remove_free_pods(n, err) < 0 ? -1 : leave_etcd(n, err);
 }
 
 static int leave(struct node *n, struct err *err)
 {
 	n->leaving = true;
-	if ((n->dead && round_check_off(n, err) < 0) || cluster_can_lose(n, err) < 0 ||
-	    (!n->dead && round_move_copies(n, err) < 0) || hosted_leave(n, err) < 0)
+	if ((n->dead && remove_check_off(n, err) < 0) || cluster_can_lose(n, err) < 0 ||
+	    (!n->dead && remove_move_copies(n, err) < 0) || hosted_leave(n, err) < 0)
 		return -1;
 	if ((n->dead ? leave_dead(n, err) : leave_running(n, err)) < 0)
 		return -1;
@@ -368,7 +370,7 @@ static bool is_drained(const struct node *n)
 	return n->target && !n->dead;
 }
 
-int round_check_removal(struct run *r, struct err *err)
+int remove_check(struct run *r, struct err *err)
 {
 	size_t before = problem_count(r);
 
@@ -379,16 +381,16 @@ int round_check_removal(struct run *r, struct err *err)
 				       "%s: its address is the cluster's endpoint; first set a VIP "
 				       "as the endpoint, and run 'hactl apply --reconfigure'",
 				       n->name);
-	if (proxy_check_removal(r, err) < 0 || round_find_volumes(r, err) < 0 ||
+	if (proxy_check_removal(r, err) < 0 || remove_find_volumes(r, err) < 0 ||
 	    drain_check_before_reset(r, is_drained, err) < 0)
 		return -1;
 	return problem_count(r) > before ? problem_stop(r, err) : 0;
 }
 
-int round_remove(struct run *r, struct err *err)
+int remove_targets(struct run *r, struct err *err)
 {
-	static run_recipe *const forgetting[] = { steps_haproxy, steps_vip, proxy_update,
-						  round_aim_kubelets, NULL };
+	static run_recipe *const forgetting[] = { vip_apply_haproxy, vip_apply_keepalived,
+						  proxy_update, round_aim_kubelets, NULL };
 	bool peers = false;
 
 	if (cluster_check_same(r, err) < 0 || proxy_update(r, err) < 0 ||

@@ -1,5 +1,7 @@
 /* Puts one machine in the place of another, under one lock. */
+#include "apply/apply.h"
 #include "cluster/begun.h"
+#include "remove/remove.h"
 #include "round/round.h"
 #include "steps/steps.h"
 
@@ -9,19 +11,19 @@ static int join(struct node *old, struct node *new, struct err *err)
 
 	old->target = false;
 	new->target = true;
-	rc = steps_apply(new->run, err);
+	rc = apply_cluster(new->run, err);
 	new->would_join = new->run->would_change && !cluster_has(new);
 	return rc;
 }
 
-static int leave(const struct round_exchange *x, struct err *err)
+static int leave(const struct replace_pair *x, struct err *err)
 {
 	x->new->target = false;
 	x->old->target = true;
-	return round_remove(x->old->run, err);
+	return remove_targets(x->old->run, err);
 }
 
-static int prepare(const struct round_exchange *x, struct err *err)
+static int prepare(const struct replace_pair *x, struct err *err)
 {
 	struct run *r = x->old->run;
 
@@ -30,7 +32,7 @@ static int prepare(const struct round_exchange *x, struct err *err)
 		return -1;
 	x->new->target = false;
 	x->old->target = true;
-	if (round_check_removal(r, err) < 0)
+	if (remove_check(r, err) < 0)
 		return -1;
 	return x->confirm(r, err);
 }
@@ -44,11 +46,11 @@ static int come_back(struct run *r, struct err *err)
 		n++;
 	n->dead = n->leaving = n->would_leave = false;
 	n->etcd_id = 0;
-	return steps_apply(r, err);
+	return apply_cluster(r, err);
 }
 
 /* A running node leaves last, so that the cluster survives a failure throughout. */
-int round_replace(const struct round_exchange *x, struct err *err)
+int replace_node(const struct replace_pair *x, struct err *err)
 {
 	struct run *r = x->old->run;
 

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "round/volumes.h"
+#include "remove/volumes.h"
 #include "cluster/cluster.h"
 #include "cluster/problem.h"
 #include "kube/volume.h"
@@ -149,12 +149,12 @@ static int find(struct run *r, bool warns, struct err *err)
 	return rc < 0 ? err_wrap(err, "cannot check for local volumes") : 0;
 }
 
-int round_find_volumes(struct run *r, struct err *err)
+int remove_find_volumes(struct run *r, struct err *err)
 {
 	return find(r, true, err);
 }
 
-int round_check_volumes_again(struct run *r, struct err *err)
+int remove_check_volumes_again(struct run *r, struct err *err)
 {
 	size_t before = problem_count(r);
 

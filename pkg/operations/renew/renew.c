@@ -13,6 +13,7 @@
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
 #include "pki/sign.h"
+#include "renew/renew.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "run/job.h"
@@ -238,7 +239,7 @@ static int renew_expired(struct node *n, struct err *err)
 	return round_renew_kubelet(n, err) < 0 ? -1 : do_certs(n, err);
 }
 
-bool round_has_expired(const struct run *r)
+bool renew_has_expired(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (is_expired(&r->nodes[i]))
@@ -250,7 +251,7 @@ bool round_has_expired(const struct run *r)
  * they may need each other to start. */
 static int open_cluster(struct run *r, struct err *err)
 {
-	if (round_has_expired(r) && !r->opt.patience_ms)
+	if (renew_has_expired(r) && !r->opt.patience_ms)
 		r->opt.patience_ms = START_MS;
 	if (run_each(r, is_expired, 0, renew_expired, err) < 0 || cluster_find(r, err) < 0 ||
 	    cluster_need(r, err) < 0)
@@ -263,7 +264,7 @@ static int reopen(struct run *r, struct err *err)
 	return run_list(r, r->now->ops->reopen, err);
 }
 
-int round_use_new_admin_conf(struct run *r, struct err *err)
+int renew_use_admin_conf(struct run *r, struct err *err)
 {
 	cluster_end_direct(r);
 	kube_close(TAKE(r->now->api));
@@ -286,7 +287,7 @@ static bool has_login(const struct node *n)
 	return n->target && !is_locked_out(n);
 }
 
-int round_read_certs(struct run *r, struct err *err)
+int renew_read_certs(struct run *r, struct err *err)
 {
 	static run_recipe *const all[] = { node_connect_all, run_lock, node_facts_all,
 					   cluster_check_signing_clocks, NULL };
@@ -298,16 +299,16 @@ int round_read_certs(struct run *r, struct err *err)
 }
 
 /* With expired ones, no other work could finish. */
-int round_renew_certs(struct run *r, struct err *err)
+int renew_cluster(struct run *r, struct err *err)
 {
-	if (round_read_certs(r, err) < 0)
+	if (renew_read_certs(r, err) < 0)
 		return -1;
-	if (!round_has_expired(r) && begun_admit(r, WORK_CERTS, err) < 0)
+	if (!renew_has_expired(r) && begun_admit(r, WORK_CERTS, err) < 0)
 		return -1;
-	return round_renew_due(r, err);
+	return renew_due(r, err);
 }
 
-int round_renew_due(struct run *r, struct err *err)
+int renew_due(struct run *r, struct err *err)
 {
 	const struct round round = { .work = renew_node,
 				     .serves = run_target,
@@ -320,7 +321,7 @@ int round_renew_due(struct run *r, struct err *err)
 
 	if (run_list(r, r->now->ops->renew, err) < 0)
 		return -1;
-	expired = round_has_expired(r);
+	expired = renew_has_expired(r);
 	if (run_live(r, open_cluster, err) < 0 || round_each(r, &round, err) < 0 ||
 	    run_each(r, is_locked_out, 0, round_renew_kubelet, err) < 0 ||
 	    round_kubelets(r, has_login, round_renew_kubelet, STEPS_PODS_WARN, err) < 0 ||
@@ -379,7 +380,7 @@ static void check_left(const struct node *n, const struct facts_cert *c, const s
 			c->name, date);
 }
 
-int round_check_renewed(struct run *r, struct err *err)
+int renew_check_done(struct run *r, struct err *err)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		auto_strs struct strs left = STRS_INIT;
@@ -393,7 +394,7 @@ int round_check_renewed(struct run *r, struct err *err)
 			check_left(n, &n->facts.certs[i], &left);
 	}
 	if (r->hosted)
-		round_check_hosted_cas(r);
+		renew_check_hosted_cas(r);
 	problem_tell(r);
 	if (!problem_count(r))
 		return 0;

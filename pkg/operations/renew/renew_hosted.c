@@ -4,6 +4,7 @@
 #include "cluster/certs.h"
 #include "cluster/clock.h"
 #include "hosted/hosted.h"
+#include "renew/renew.h"
 #include "round/round.h"
 
 #define DAY 86400
@@ -24,7 +25,7 @@ static bool is_due(const struct run *r)
 	       hosted_find_short_lived(r->hosted);
 }
 
-void round_check_hosted_cas(struct run *r)
+void renew_check_hosted_cas(struct run *r)
 {
 	const struct facts *f = &r->hosted->certs;
 	char date[CLOCK_TEXT];
@@ -79,7 +80,7 @@ STEP(finish_all, .name = "hosted-roll", .doing = "restarting the control plane",
      .action = "restart the control plane", .done = "restarted the control plane",
      .check = check_pods, .apply = finish);
 
-int round_renew_hosted(struct run *r, struct err *err)
+int renew_hosted(struct run *r, struct err *err)
 {
 	if (hosted_open(r, err) < 0)
 		return -1;

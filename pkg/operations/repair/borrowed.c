@@ -1,5 +1,8 @@
 /* Cures whose recipes are parts of other commands. */
+#include "apply/apply.h"
+#include "defrag/defrag.h"
 #include "machine/machine.h"
+#include "renew/renew.h"
 #include "repair/parts.h"
 #include "rotate/rotate.h"
 #include "round/round.h"
@@ -28,7 +31,7 @@ static int renew_expired(struct run *r, struct err *err)
 {
 	kube_close(TAKE(r->now->api));
 	r->now->direct = false;
-	return round_renew_certs(r, err);
+	return renew_cluster(r, err);
 }
 
 static bool can_renew(const struct status *st, const struct status_node *n)
@@ -76,7 +79,7 @@ static int make_space(struct run *r, struct err *err)
 		is_whole &= !n->inv->control_plane ||
 			    (n->target && n->status->api.answer == STATUS_OK);
 	}
-	return is_whole ? round_defragment(r, true, err) : round_make_space(r, err);
+	return is_whole ? defrag_members(r, true, err) : defrag_make_space(r, err);
 }
 
 static void advise_quota(const struct status *st, struct problem *p)
@@ -101,7 +104,7 @@ static int apply(struct run *r, struct err *err)
 
 	kube_close(TAKE(r->now->api));
 	r->now->direct = r->opt.file_is_optional = false;
-	rc = steps_apply(r, err);
+	rc = apply_cluster(r, err);
 	r->opt.file_is_optional = true;
 	if (rc < 0 && err->kind != ERR_INTERRUPTED)
 		run_note(&r->all,

@@ -3,6 +3,7 @@
 
 #include "base/address.h"
 #include "kube/pod.h"
+#include "remove/remove.h"
 #include "repair/parts.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -71,12 +72,12 @@ STEP(check_silent, .name = "silent", .doing = "checking that the machine does no
 
 static int check_off(struct node *n, struct err *err)
 {
-	return check_silent(n, err) < 0 ? -1 : round_check_off(n, err);
+	return check_silent(n, err) < 0 ? -1 : remove_check_off(n, err);
 }
 
 static int free_pods(struct node *n, struct err *err)
 {
-	if (round_free_pods(n, err) < 0)
+	if (remove_free_pods(n, err) < 0)
 		return -1;
 	if (n->changed)
 		run_note(n,

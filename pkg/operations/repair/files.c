@@ -13,6 +13,7 @@
 #include "steps/kubeadm.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
+#include "vip/vip.h"
 
 #define MAX_FILE (1 << 20)
 
@@ -394,7 +395,8 @@ static bool is_moving_server(const struct node *n)
 
 static int cure_addresses(struct run *r, struct err *err)
 {
-	static run_recipe *const lists[] = { proxy_update, steps_haproxy, steps_vip, NULL };
+	static run_recipe *const lists[] = { proxy_update, vip_apply_haproxy, vip_apply_keepalived,
+					     NULL };
 
 	if (run_each(r, run_target, 1, move, err) < 0)
 		return -1;

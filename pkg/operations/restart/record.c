@@ -1,4 +1,4 @@
-#include "round/record.h"
+#include "restart/record.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 #define RETURN_MS (5 * 60 * 1000)
 #define REFUSALS 4 /* of a login; a machine that boots admits only root at first */
 
-bool round_skip_recorded(struct run *r, const char *command)
+bool restart_skip_recorded(struct run *r, const char *command)
 {
 	auto_err struct err why = ERR_INIT;
 	auto_json json_t *record = kube_get(r->now->api, PATH, &why);
@@ -101,7 +101,7 @@ static int await_reboots(struct run *r, const char *command, struct err *err)
 	return 0;
 }
 
-int round_await_reboots(struct run *r, const char *command, struct err *err)
+int restart_await_reboots(struct run *r, const char *command, struct err *err)
 {
 	int rc;
 
@@ -154,21 +154,21 @@ static int add_node(struct node *n, struct err *err)
 
 #define RECORDING .name = "record", .doing = "recording the progress", .live = true
 
-int round_begin_record(struct run *r, const char *command, struct err *err)
+int restart_begin_record(struct run *r, const char *command, struct err *err)
 {
 	static const struct step step = { RECORDING, .check = create_record };
 
 	return run_step_with(&r->all, &step, (void *)command, err);
 }
 
-int round_record_node(struct node *n, struct err *err)
+int restart_record_node(struct node *n, struct err *err)
 {
 	static const struct step step = { RECORDING, .check = add_node, .cleanup = true };
 
 	return run_step(n, &step, err);
 }
 
-int round_end_record(struct run *r, struct err *err)
+int restart_end_record(struct run *r, struct err *err)
 {
 	static const struct step step = { RECORDING, .check = remove_record, .cleanup = true };
 

@@ -1,6 +1,7 @@
 /* What comes before a rotation can use the API: after an interruption, or with expired CAs. */
 #include "cluster/certs.h"
 #include "cluster/serve.h"
+#include "renew/renew.h"
 #include "rotate/parts.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -115,5 +116,5 @@ int rotate_renew_expired(struct run *r, struct err *err)
 	}
 	if (!x->stage && rotate_find_early_ca(r))
 		return 0;
-	return round_has_expired(r) ? run_list(r, LIST(round_renew_due, node_facts_all), err) : 0;
+	return renew_has_expired(r) ? run_list(r, LIST(renew_due, node_facts_all), err) : 0;
 }

@@ -1,6 +1,7 @@
 /* The recipes of a rotation. */
 #include "cluster/begun.h"
 #include "cluster/serve.h"
+#include "renew/renew.h"
 #include "rotate/parts.h"
 #include "round/round.h"
 #include "run/connect.h"
@@ -144,7 +145,7 @@ static int follow(struct run *r, struct err *err)
 
 	if (!rotate_changes(x, ROTATE_CLUSTER))
 		return 0;
-	if (round_use_new_admin_conf(r, err) < 0 || keys_publish(r, err) < 0)
+	if (renew_use_admin_conf(r, err) < 0 || keys_publish(r, err) < 0)
 		return -1;
 	pki_add_blocks(&cas, &x->old.pairs[ROTATE_CLUSTER].pub, 1);
 	pki_add_blocks(&cas, &x->new.pairs[ROTATE_CLUSTER].pub, 1);
@@ -316,7 +317,7 @@ static int rotate(struct run *r, struct err *err)
 	int paused, patience_ms = r->opt.patience_ms;
 
 	if (run_list(r,
-		     LIST(round_read_certs, keys_store(r)->open, rotate_read, check_wish,
+		     LIST(renew_read_certs, keys_store(r)->open, rotate_read, check_wish,
 			  rotate_recover, rotate_renew_expired),
 		     err) < 0)
 		return -1;
@@ -336,8 +337,7 @@ static int rotate(struct run *r, struct err *err)
 		return paused;
 	if (run_live(r, finish, err) < 0 || rotate_end(r, err) < 0)
 		return -1;
-	return x->kind == ROTATE_EXTEND ? run_list(r, LIST(node_facts_all, round_renew_due), err) :
-					  0;
+	return x->kind == ROTATE_EXTEND ? run_list(r, LIST(node_facts_all, renew_due), err) : 0;
 }
 
 int rotate_keys(struct run *r, const struct rotate_wish *wish, struct err *err)

@@ -1,12 +1,13 @@
 /* hactl apply --reconfigure: the order of its parts. */
 #define _GNU_SOURCE
+#include "apply/apply.h"
 #include "cluster/live.h"
 #include "defaults/defaults.h"
+#include "groups/groups.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "round/round.h"
 #include "settings/parts.h"
-#include "steps/outfit.h"
 #include "steps/steps.h"
 #include "yaml/json.h"
 
@@ -311,8 +312,8 @@ static int end_trial(struct run *r, struct err *err)
 
 /* Settings come first, because they may be what the rest needs. */
 static run_recipe *const in_place[] = {
-	excuse_broken, steps_endpoint, resume,      roll_out,
-	roll_out_held, warn_of_rest,   steps_nodes, settings_finish_stages,
+	excuse_broken, apply_endpoint, resume,      roll_out,
+	roll_out_held, warn_of_rest,   apply_nodes, settings_finish_stages,
 	proxy_remove,  steps_settings, NULL,
 };
 /* Nodes join before any API server restarts: one control-plane node cannot be spared, but three
@@ -320,10 +321,10 @@ static run_recipe *const in_place[] = {
 static run_recipe *const growing[] = {
 	excuse_broken,
 	add_names,
-	steps_endpoint,
+	apply_endpoint,
 	resume,
 	move_endpoint,
-	steps_nodes,
+	apply_nodes,
 	plan_again,
 	roll_out,
 	roll_out_held,
@@ -333,9 +334,9 @@ static run_recipe *const growing[] = {
 	steps_settings,
 	NULL,
 };
-static run_recipe *const some_workers[] = { steps_outfit, steps_mark_groups, roll_out,
+static run_recipe *const some_workers[] = { groups_apply, steps_mark_groups, roll_out,
 					    warn_of_rest, end_trial,         NULL };
-static run_recipe *const creating[] = { steps_endpoint, steps_nodes, steps_settings, NULL };
+static run_recipe *const creating[] = { apply_endpoint, apply_nodes, steps_settings, NULL };
 
 static int reconfigure(struct run *r, struct err *err)
 {
@@ -361,7 +362,7 @@ static int record_choices(struct run *r, struct err *err)
 int settings_apply(struct run *r, struct err *err)
 {
 	static run_recipe *const all[] = {
-		steps_prepare, reconfigure, record_choices, steps_finish, steps_check_absent, NULL,
+		apply_prepare, reconfigure, record_choices, apply_finish, apply_check_absent, NULL,
 	};
 	int rc;
 

@@ -8,7 +8,7 @@
 #include "run/job.h"
 #include "run/script.h"
 #include "settings/parts.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "tmpl/tmpl.h"
 
 #define STAGED "/var/lib/hactl/settings/new/"
@@ -120,7 +120,7 @@ static void write_configs(const struct node *n, const struct settings_work *w, s
 
 /* Adds the node's own files to the tree if they change. Lists the paths to place or, if the tree
  * lacks them, to delete. */
-static void list_files(const struct node *n, const struct settings_work *w, struct steps_tree *t,
+static void list_files(const struct node *n, const struct settings_work *w, struct tree *t,
 		       struct strs *paths)
 {
 	settings_read_tree(n, t);
@@ -129,21 +129,21 @@ static void list_files(const struct node *n, const struct settings_work *w, stru
 			strs_add(paths, w->keys.v[i] + strlen(SETTINGS_FILE));
 	if (!w->writes_own)
 		return;
-	steps_add_kubelet_files(n, t);
-	strs_add(paths, STEPS_KUBELET_FILE);
-	strs_add(paths, STEPS_KUBELET_UNIT);
+	groups_add_kubelet_files(n, t);
+	strs_add(paths, GROUPS_KUBELET_FILE);
+	strs_add(paths, GROUPS_KUBELET_UNIT);
 }
 
 /* Copies the new files to the node. Appends the function place_files. */
 static int stage(struct node *n, const struct settings_work *w, struct buf *function,
 		 struct err *err)
 {
-	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
-	const struct steps_tree *t = &tree;
+	auto_tree struct tree tree = { .paths = STRS_INIT };
+	const struct tree *t = &tree;
 	auto_wipe struct buf kubeadm = BUF_INIT, kubelet = BUF_INIT;
 	auto_strs struct strs paths = STRS_INIT, changed = STRS_INIT;
 	const char *timers = kube_text(settings_of(n)->new, SETTINGS_TIMERS);
-	struct remote_file files[STEPS_FILES_MAX + 3];
+	struct remote_file files[TREE_FILES + 3];
 	size_t count = 0;
 
 	write_configs(n, w, &kubeadm, &kubelet);

@@ -14,6 +14,7 @@
 #include "settings/parts.h"
 #include "steps/pods.h"
 #include "steps/steps.h"
+#include "vip/vip.h"
 
 #define CLUSTER_INFO "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 #define ANSWER_MS 2000
@@ -269,7 +270,7 @@ static int finish(struct run *r, struct err *err)
 		run_note(&r->all,
 			 "the cluster's endpoint is %s now; run 'hactl kubeconfig' to use it",
 			 inventory_has_outside(r->inv) ? r->inv->endpoint : "each API server");
-	return steps_vip(r, err);
+	return vip_apply_keepalived(r, err);
 }
 
 int settings_move_endpoint(struct run *r, struct err *err)

@@ -48,7 +48,7 @@ static void check_edits(const struct node *n, const struct settings_work *w)
 	}
 }
 
-static bool is_provided(const struct steps_tree *t, const char *path)
+static bool is_provided(const struct tree *t, const char *path)
 {
 	auto_free char *clean = plane_clean_path(path);
 	size_t len = strlen(clean);

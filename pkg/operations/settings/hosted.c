@@ -8,8 +8,7 @@
 int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *edits,
 			 struct err *err)
 {
-	auto_json json_t *has = hosted_files(r->hosted),
-			 *wanted = steps_encode_tree(&r->settings->files);
+	auto_json json_t *has = hosted_files(r->hosted), *wanted = tree_encode(&r->settings->files);
 	int is_outdated = hosted_is_outdated(r->hosted, err);
 	const char *path;
 
@@ -27,7 +26,7 @@ int settings_list_hosted(const struct run *r, struct strs *lags, struct strs *ed
 
 int settings_check_hosted(struct run *r, struct err *err)
 {
-	auto_json json_t *files = steps_encode_tree(&r->settings->files);
+	auto_json json_t *files = tree_encode(&r->settings->files);
 	const struct hosted_wish wish = { .settings = r->settings->target, .files = files };
 	const char *unordered = hosted_find_unordered(r->hosted, &wish);
 
@@ -76,7 +75,7 @@ static int check_plane(struct node *all, struct err *err)
 static int change_plane(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
-	auto_json json_t *files = steps_encode_tree(&r->settings->files);
+	auto_json json_t *files = tree_encode(&r->settings->files);
 	struct hosted_wish wish = { .settings = r->settings->target, .files = files };
 	auto_strs struct strs edits = STRS_INIT;
 	bool is_broken = false;

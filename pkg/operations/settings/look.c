@@ -8,7 +8,7 @@
 #include "run/script.h"
 #include "settings/parts.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "tmpl/tmpl.h"
 
 #define LOOK_MS (12 * 60 * 1000) /* it may wait for the change of an earlier run */
@@ -311,7 +311,7 @@ static char *why_unrendered(const struct node *n)
 /* Returns their paths as lines. The caller frees them. */
 static char *expect_files(const struct node *n)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	auto_strs struct strs paths = STRS_INIT;
 
 	settings_read_tree(n, &t);
@@ -323,7 +323,7 @@ static char *expect_files(const struct node *n)
 		json_object_set_new_nocheck(settings_of(n)->new, key, json_string(sum));
 	}
 	strs_add_all(&paths, &t.paths);
-	steps_list_patches(n, &paths);
+	groups_list_patches(n, &paths);
 	return strs_join(&paths, "\n");
 }
 

@@ -23,7 +23,7 @@ static bool may_change_signers(const struct node *n)
 int settings_check_order(struct node *n, const char **key, const char **order, struct err *err)
 {
 	const struct settings_node *own = settings_of(n);
-	auto_json json_t *files = steps_encode_tree(&n->run->settings->files);
+	auto_json json_t *files = tree_encode(&n->run->settings->files);
 	const struct order_side old = { own->runs, NULL, n->remote };
 	const struct order_side new = { own->new, files, n->remote };
 	int is_safe = 1;

@@ -6,7 +6,7 @@
 #include "cluster/problem.h"
 #include "kube/object.h"
 #include "settings/parts.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 
 #define UNIT SETTINGS_OWN "--config-dir"
 #define MIB (1024.0 * 1024)
@@ -31,7 +31,7 @@ int settings_take_own(json_t *settings, const struct buf *text, struct err *err)
 {
 	auto_json json_t *flat = json_object();
 
-	if (plane_read_doc(flat, PLANE_KUBELET, STEPS_KUBELET_FILE, text, err) < 0)
+	if (plane_read_doc(flat, PLANE_KUBELET, GROUPS_KUBELET_FILE, text, err) < 0)
 		return -1;
 	add_own(settings, flat);
 	return 0;
@@ -39,14 +39,14 @@ int settings_take_own(json_t *settings, const struct buf *text, struct err *err)
 
 int settings_expect_own(const struct node *n, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	struct settings_node *own = settings_of(n);
 
 	/* a unit that lacks kubeadm's variable ignores the drop-in */
-	if (facts_own(&n->facts, "file", STEPS_KUBELET_UNIT) &&
+	if (facts_own(&n->facts, "file", GROUPS_KUBELET_UNIT) &&
 	    plane_matches(n->facts.kubelet_options ?: "", "?(?(* )config-dir *)"))
 		json_object_set_new(own->runs, UNIT, json_pack("[b]", true));
-	steps_add_kubelet_files(n, &t);
+	groups_add_kubelet_files(n, &t);
 	if (!t.paths.n)
 		return 0;
 	json_object_set_new(own->new, UNIT, json_pack("[b]", true));
@@ -89,7 +89,7 @@ char *settings_describe_own(const struct node *n, const char *key)
 		       *wants = settings_show_own(own->new, key);
 
 	if (!strcmp(key, UNIT))
-		return buf_text("the kubelet %s " STEPS_KUBELET_FILE,
+		return buf_text("the kubelet %s " GROUPS_KUBELET_FILE,
 				wants ? "does not read" : "still reads");
 	if (has && wants)
 		return buf_text("%s is '%s', not '%s'", name, has, wants);
@@ -146,7 +146,7 @@ static double find_offered(const struct node *n, const json_t *settings, int res
 
 static double find_request(const struct node *n, const json_t *pod, int resource)
 {
-	const struct steps_reserve s = steps_size_reserve(&n->facts.size);
+	const struct groups_reserve s = groups_size_reserve(&n->facts.size);
 	const char *part = json_find_text(pod, "metadata.labels.component");
 	double sum = 0, least = 0;
 	const json_t *c;
@@ -238,9 +238,9 @@ int settings_check_own(const struct node *n, const struct settings_work *w, stru
 
 /* ---- files ---- */
 
-void settings_read_tree(const struct node *n, struct steps_tree *t)
+void settings_read_tree(const struct node *n, struct tree *t)
 {
-	const struct steps_tree *all = &n->run->settings->files;
+	const struct tree *all = &n->run->settings->files;
 
 	for (size_t i = 0; i < all->paths.n && n->inv->control_plane; i++) {
 		strs_add(&t->paths, all->paths.v[i]);
@@ -248,5 +248,5 @@ void settings_read_tree(const struct node *n, struct steps_tree *t)
 		t->modes[i] = all->modes[i];
 		t->masks[i] = all->masks[i];
 	}
-	steps_add_patches(n, t);
+	groups_add_patches(n, t);
 }

@@ -10,14 +10,14 @@
 #include "plane/options.h"
 #include "proof/proof.h"
 #include "settings/settings.h"
-#include "steps/files.h"
+#include "kit/tree.h"
 #include "steps/security.h"
 #include "steps/settings.h"
 
 /* Keys that only nodes have. A path or the name of a kubeconfig follows. */
 #define SETTINGS_FILE "kubeadm.files:"
 #define SETTINGS_SERVER "endpoint:"
-#define SETTINGS_OWN "groups.kubelet:" /* in STEPS_KUBELET_FILE; the rest is as after "kubelet/" */
+#define SETTINGS_OWN "groups.kubelet:" /* in GROUPS_KUBELET_FILE; the rest is as after "kubelet/" */
 #define SETTINGS_TIMERS "failover.nodeTimeout" /* the text of STEPS_TIMERS */
 
 /* On kubeadm-config: the keys that a run has begun to change. The ConfigMap changes after the
@@ -53,7 +53,7 @@ struct settings {
 	json_t *target;   /* the ConfigMaps, with the wanted values that can be rolled out */
 	json_t *stored;   /* the ConfigMaps, with the changes of this run */
 	struct strs pending, begun; /* keys in SETTINGS_PENDING, and with those of this run */
-	struct steps_tree files;
+	struct tree files;
 	struct settings_node *nodes; /* as in the run */
 	json_t *cluster_info;        /* that ConfigMap */
 	struct strs servers;         /* pairs: a ConfigMap, and another endpoint that it has */
@@ -148,7 +148,7 @@ int settings_undo(struct node *n, struct err *err);
 
 /* ---- own.c ---- */
 
-/* Adds the keys of a STEPS_KUBELET_FILE. */
+/* Adds the keys of a GROUPS_KUBELET_FILE. */
 int settings_take_own(json_t *settings, const struct buf *text, struct err *err) MUST_CHECK;
 /* Adds those that the node should have. */
 int settings_expect_own(const struct node *n, struct err *err) MUST_CHECK;
@@ -164,7 +164,7 @@ void settings_expect_in_proof(const struct node *n, const struct strs *keys, jso
 int settings_check_own(const struct node *n, const struct settings_work *w, struct err *err)
 	MUST_CHECK;
 /* Reads the files that the node's control plane should have. */
-void settings_read_tree(const struct node *n, struct steps_tree *t);
+void settings_read_tree(const struct node *n, struct tree *t);
 
 /* ---- show.c ---- */
 

@@ -37,7 +37,7 @@ void settings_free(struct run *r)
 		settings_forget(n);
 	free(s->nodes);
 	steps_release_settings(&s->read);
-	steps_release_tree(&s->files);
+	tree_release(&s->files);
 	strs_release(&s->keys);
 	strs_release(&s->pending);
 	strs_release(&s->begun);
@@ -61,7 +61,7 @@ static void add_own_options(const struct run *r, struct settings *s)
 		if (plane_is_added(s->read.wanted, key) && !plane_value(s->target, key) &&
 		    !plane_matches(key, "etcd/*"))
 			plane_copy(s->target, s->read.wanted, key);
-	if (run_has_stacked_etcd(r)) /* see pkg/recipes/steps/keep.c */
+	if (run_has_stacked_etcd(r)) /* see pkg/operations/apply/keep.c */
 		json_object_set_new(s->target, "etcd/local/extraArgs/initial-cluster-state",
 				    json_string("existing"));
 }
@@ -142,10 +142,10 @@ int settings_begin(struct run *r, struct err *err)
 	s->nodes = MUST(calloc(r->n + 1, sizeof(*s->nodes)));
 	s->pass = SETTINGS_REST;
 	s->proof = proof_new(r);
-	if (r->inv->kubeadm.files && steps_read_tree(r->inv->kubeadm.files, &s->files, err) < 0)
+	if (r->inv->kubeadm.files && tree_read(r->inv->kubeadm.files, &s->files, err) < 0)
 		return -1;
 	if (r->inv->security.profile)
-		steps_add_file(&s->files, policy, tmpl_text("audit-policy.yaml"));
+		tree_add_file(&s->files, policy, tmpl_text("audit-policy.yaml"));
 	return 0;
 }
 

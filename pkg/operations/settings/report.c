@@ -2,12 +2,12 @@
 #define _GNU_SOURCE
 #include <string.h>
 
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "hosted/hosted.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "settings/parts.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "defaults/defaults.h"
 #include "steps/steps.h"
 #include "units/units.h"
@@ -203,7 +203,7 @@ static void add_vip(struct settings_report *out, const struct node *n, const cha
 static int list_vip(struct settings_report *out, const struct node *n, struct err *err)
 {
 	auto_buf struct buf haproxy = BUF_INIT;
-	int has = run_has_vip(n->run) ? steps_has_keepalived(n, err) : 1;
+	int has = run_has_vip(n->run) ? vip_has_keepalived(n, err) : 1;
 
 	if (has < 0 || (run_has_haproxy(n->run) && vip_render_haproxy(n, &haproxy, err) < 0))
 		return -1;
@@ -278,9 +278,9 @@ static int list_outfit(struct settings_report *out, const struct node *n, struct
 {
 	auto_strs struct strs lags = STRS_INIT, marks = STRS_INIT;
 
-	if (steps_list_outfit(n, &lags, err) < 0)
+	if (groups_list_differences(n, &lags, err) < 0)
 		return -1;
-	steps_list_stale_marks(n, &marks);
+	groups_list_stale_labels(n, &marks);
 	for (size_t i = 0; i < marks.n; i++)
 		add(out,
 		    plain(PLANE_COMMAND, *marks.v[i] == 't' ? "taints" : "labels",

@@ -29,11 +29,11 @@ static void add_ring(const struct run *r, struct settings *s)
 	if (s->only_ring) {
 		json_decref(s->read.wanted);
 		s->read.wanted = json_deep_copy(s->read.has);
-		steps_release_tree(&s->files);
+		tree_release(&s->files);
 	}
 	keys_set_use(r, s->read.wanted, s->ring.active);
 	keys_write(&s->ring, &text);
-	steps_add_file(&s->files, path, buf_str(&text));
+	tree_add_file(&s->files, path, buf_str(&text));
 }
 
 static bool begins_to_verify(const struct run *r)

@@ -31,7 +31,7 @@ int settings_compare(struct run *r, struct settings_report *out, struct err *err
  */
 json_t *settings_export(struct run *r, json_t *own, struct strs *left, struct err *err) MUST_CHECK;
 
-/* Does all that steps_apply() does, and rolls out changed settings. Connects to the nodes. */
+/* Does all that apply_cluster() does, and rolls out changed settings. Connects to the nodes. */
 int settings_apply(struct run *r, struct err *err);
 
 /* Replaces the key that encrypts the Secrets, or continues that. Needs cluster_open(). */

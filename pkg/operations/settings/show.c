@@ -48,8 +48,8 @@ static void show_users_file(struct node *n, const char *path, const struct buf *
 
 void settings_show(struct node *n)
 {
-	auto_tree struct steps_tree tree = { .paths = STRS_INIT };
-	const struct steps_tree *t = &tree;
+	auto_tree struct tree tree = { .paths = STRS_INIT };
+	const struct tree *t = &tree;
 	const struct settings_node *own = settings_of(n);
 	auto_json json_t *goal = json_deep_copy(own->runs);
 	auto_settings_work struct settings_work w;

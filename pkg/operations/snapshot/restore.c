@@ -27,7 +27,7 @@
 #include "run/script.h"
 #include "run/send.h"
 #include "snapshot/restore.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "steps/repair.h"
 #include "steps/steps.h"
 

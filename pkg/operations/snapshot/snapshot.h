@@ -58,7 +58,7 @@ struct snapshot_source {
 
 /*
  * Connects, and restores a cluster whose etcd has lost its quorum or its data. One control-plane
- * node is left, and the next steps_apply() joins the others again. Old data is kept on the nodes.
+ * node is left, and the next apply_cluster() joins the others again. Old data is kept on the nodes.
  * Can be repeated after an interruption.
  */
 int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err);

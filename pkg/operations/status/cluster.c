@@ -257,7 +257,7 @@ static enum status_conf compare_conf(const struct status *st, const struct statu
 
 void status_combine(struct status *st)
 {
-	vip_find_strangers(st->run, &st->run->now->members);
+	cluster_find_strangers(st->run, &st->run->now->members);
 	find_holders(st);
 	status_combine_external(st);
 	count_members(st);

@@ -8,6 +8,7 @@
 #include "preflight/preflight.h"
 #include "status/look.h"
 #include "status/status.h"
+#include "vip/vip.h"
 
 /* etcd keeps that many changes for slow members (3.4: DefaultSnapshotCatchUpEntries). */
 #define LAG 5000
@@ -117,7 +118,7 @@ static void judge_control_plane(struct status *st, const struct status_node *n)
 		PROBLEM(n->node, "keepalived-stopped",
 			"keepalived is not running\n"
 			"run 'systemctl start keepalived' on the node, or 'hactl apply'");
-	preflight_check_stale_keepalived(n->node);
+	vip_check_stale(n->node);
 	if (run_has_haproxy(st->run) && !n->haproxy_active)
 		PROBLEM(n->node, "haproxy-stopped",
 			"HAProxy is not running\n"

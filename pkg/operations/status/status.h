@@ -11,7 +11,7 @@
 #include "cluster/begun.h"
 #include "cluster/certs.h"
 #include "cluster/external.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "hosted/hosted.h"
 #include "proxy/service.h"
 #include "run/node.h"

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "steps/outfit.h"
+#include "groups/groups.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -10,7 +10,6 @@
 #include "kubeadm/releases.h"
 #include "kubeadm/report.h"
 #include "pki/pki.h"
-#include "steps/settings.h"
 #include "tmpl/tmpl.h"
 
 #define MODULES "/etc/modules-load.d/hactl-groups.conf"
@@ -28,7 +27,7 @@
 
 /* ---- what it should have ---- */
 
-static int merge_file(struct steps_tree *to, struct steps_tree *from, size_t i, const char *dir,
+static int merge_file(struct tree *to, struct tree *from, size_t i, const char *dir,
 		      struct err *err)
 {
 	const char *path = from->paths.v[i];
@@ -55,10 +54,10 @@ static int merge_file(struct steps_tree *to, struct steps_tree *from, size_t i, 
 			       to->tops[at], path, dir, path);
 	if (at < to->paths.n)
 		return 0;
-	if (at == STEPS_USERS_FILES)
+	if (at == TREE_USERS_FILES)
 		return err_set(err, ERR_CONFIG,
 			       "files: with '%s', a node would get more than %d files", dir,
-			       STEPS_USERS_FILES);
+			       TREE_USERS_FILES);
 	strs_add(&to->paths, path);
 	buf_add(&to->data[at], buf_str(&from->data[i]), from->data[i].len);
 	to->modes[at] = from->masks[i] & (from->modes[i] & S_IXUSR ? 0755 : 0644);
@@ -67,20 +66,20 @@ static int merge_file(struct steps_tree *to, struct steps_tree *from, size_t i, 
 	return 0;
 }
 
-static void add_lines(struct steps_tree *t, const char *path, const struct strs *lines)
+static void add_lines(struct tree *t, const char *path, const struct strs *lines)
 {
 	auto_free char *all = strs_join(lines, "\n"),
 		       *text = buf_text("# Written by hactl, from groups in hactl.yaml.\n%s\n",
 					all);
 
 	if (lines->n)
-		steps_add_file(t, path, text);
+		tree_add_file(t, path, text);
 }
 
-int steps_read_outfit(const struct inv_node *n, struct steps_tree *t, struct err *err)
+int groups_read_files(const struct inv_node *n, struct tree *t, struct err *err)
 {
 	for (size_t d = 0; d < n->files.n; d++) {
-		auto_tree struct steps_tree one = { .field = "files" };
+		auto_tree struct tree one = { .field = "files" };
 		struct stat st;
 
 		if (stat(n->files.v[d], &st) < 0 || !S_ISDIR(st.st_mode))
@@ -88,7 +87,7 @@ int steps_read_outfit(const struct inv_node *n, struct steps_tree *t, struct err
 				       "files: '%s', in a group of %s, is not a directory; name "
 				       "one that stands for /",
 				       n->files.v[d], n->name);
-		if (steps_read_tree(n->files.v[d], &one, err) < 0)
+		if (tree_read(n->files.v[d], &one, err) < 0)
 			return -1;
 		for (size_t i = 0; i < one.paths.n; i++)
 			if (!pattern_matches(LEFTOVERS, one.paths.v[i], 0) &&
@@ -111,10 +110,10 @@ static void judge_kubelet(void *ctx, const struct yaml_stream *stream, const str
 
 static void judge_node(const struct run *r, const struct inv_node *n, struct verdict *v)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT }, planes = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT }, planes = { .paths = STRS_INIT };
 	auto_err struct err why = ERR_INIT;
 
-	if (steps_read_outfit(n, &t, &why) < 0)
+	if (groups_read_files(n, &t, &why) < 0)
 		verdict_take(v, true, &why);
 	else if (n->control_plane && run_has_haproxy(r) &&
 		 strs_has(&t.paths, "/etc/haproxy/haproxy.cfg"))
@@ -123,7 +122,7 @@ static void judge_node(const struct run *r, const struct inv_node *n, struct ver
 			    "that node's groups",
 			    n->name);
 	else if (n->control_plane && r->inv->kubeadm.files &&
-		 steps_read_tree(r->inv->kubeadm.files, &planes, &why) == 0)
+		 tree_read(r->inv->kubeadm.files, &planes, &why) == 0)
 		for (size_t i = 0; i < t.paths.n; i++)
 			if (strs_has(&planes.paths, t.paths.v[i]))
 				verdict_add(
@@ -163,11 +162,11 @@ static void judge_kernel(const struct inv_node *n, const json_t *file, struct ve
 
 static void judge_patches(const struct run *r, struct verdict *v)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	auto_err struct err reported = ERR_INIT;
 
 	if (!r->inv->reserves || !r->kubeadm.patches_dir || !r->inv->kubeadm.files ||
-	    steps_read_tree(r->inv->kubeadm.files, &t, &reported) < 0)
+	    tree_read(r->inv->kubeadm.files, &t, &reported) < 0)
 		return;
 	for (size_t i = 0; i < t.paths.n; i++) {
 		const char *path = t.paths.v[i], *text = buf_str(&t.data[i]);
@@ -188,7 +187,7 @@ static void judge_patches(const struct run *r, struct verdict *v)
 	}
 }
 
-void steps_judge_outfits(const struct run *r, struct verdict *v)
+void groups_judge(const struct run *r, struct verdict *v)
 {
 	auto_json json_t *file = kubeadm_read_kubelet(r->documents);
 	bool needs_dir = r->inv->reserves, ends_pods = kubeadm_has_graceful_shutdown(file);
@@ -218,7 +217,7 @@ void steps_judge_outfits(const struct run *r, struct verdict *v)
 
 /* ---- what it has ---- */
 
-static bool has_file(const struct node *n, const struct steps_tree *t, size_t i)
+static bool has_file(const struct node *n, const struct tree *t, size_t i)
 {
 	char sum[65];
 
@@ -257,7 +256,7 @@ static void list_lines(const struct node *n, const char *kind, const struct strs
 			add_pair(out, field, has.v[i], "has left hactl.yaml");
 }
 
-static void list_files(const struct node *n, const struct steps_tree *t, struct strs *out)
+static void list_files(const struct node *n, const struct tree *t, struct strs *out)
 {
 	auto_strs struct strs written = STRS_INIT;
 
@@ -274,11 +273,11 @@ static void list_files(const struct node *n, const struct steps_tree *t, struct 
 			add_pair(out, field_of(written.v[i]), written.v[i], "has left hactl.yaml");
 }
 
-int steps_list_outfit(const struct node *n, struct strs *out, struct err *err)
+int groups_list_differences(const struct node *n, struct strs *out, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 
-	if (steps_read_outfit(n->inv, &t, err) < 0)
+	if (groups_read_files(n->inv, &t, err) < 0)
 		return -1;
 	for (size_t i = 0; i < n->inv->packages.n; i++)
 		if (!facts_own(&n->facts, "package", n->inv->packages.v[i]))
@@ -308,9 +307,9 @@ static void add_call(struct buf *out, const char *function, const char *path, mo
 	buf_printf(out, " %#o\n", (unsigned)mask);
 }
 
-static int put_tree(struct node *n, const struct steps_tree *t, struct err *err)
+static int put_tree(struct node *n, const struct tree *t, struct err *err)
 {
-	struct remote_file files[STEPS_FILES_MAX];
+	struct remote_file files[TREE_FILES];
 	size_t count = 0;
 
 	for (size_t i = 0; i < t->paths.n; i++)
@@ -325,7 +324,7 @@ static int check_outfit(struct node *n, struct err *err)
 	auto_strs struct strs lags = STRS_INIT;
 	int is_done = 1;
 
-	if (node_facts(n, err) < 0 || steps_list_outfit(n, &lags, err) < 0)
+	if (node_facts(n, err) < 0 || groups_list_differences(n, &lags, err) < 0)
 		return -1;
 	for (size_t i = 0; i < lags.n; i += 2)
 		if (strcmp(lags.v[i], "groups.packages") != 0) {
@@ -337,11 +336,11 @@ static int check_outfit(struct node *n, struct err *err)
 
 static int apply_outfit(struct node *n, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	auto_buf struct buf first = BUF_INIT, then = BUF_INIT;
 	auto_strs struct strs written = STRS_INIT;
 
-	if (steps_read_outfit(n->inv, &t, err) < 0)
+	if (groups_read_files(n->inv, &t, err) < 0)
 		return -1;
 	facts_list_own(&n->facts, "wrote", &written);
 	for (size_t i = 0; i < written.n; i++)
@@ -365,16 +364,16 @@ STEP(outfit, .name = "node-files",
 
 /* Sets what the node should have, and appends a call for each file that it should lose. Returns
  * true if it agrees. */
-static bool compare_start(const struct node *n, struct steps_tree *t, struct buf *calls)
+static bool compare_start(const struct node *n, struct tree *t, struct buf *calls)
 {
 	auto_strs struct strs paths = STRS_INIT;
 	bool is_same = true;
 
-	steps_add_kubelet_files(n, t);
-	steps_add_patches(n, t);
-	strs_add(&paths, STEPS_KUBELET_UNIT);
-	strs_add(&paths, STEPS_KUBELET_FILE);
-	steps_list_patches(n, &paths);
+	groups_add_kubelet_files(n, t);
+	groups_add_patches(n, t);
+	strs_add(&paths, GROUPS_KUBELET_UNIT);
+	strs_add(&paths, GROUPS_KUBELET_FILE);
+	groups_list_patches(n, &paths);
 	for (size_t i = 0; i < paths.n; i++)
 		if (!strs_has(&t->paths, paths.v[i]) && facts_own(&n->facts, "file", paths.v[i]))
 			add_call(calls, "drop", paths.v[i], 0);
@@ -385,7 +384,7 @@ static bool compare_start(const struct node *n, struct steps_tree *t, struct buf
 
 static bool has_start(const struct node *n)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	auto_buf struct buf calls = BUF_INIT;
 
 	return compare_start(n, &t, &calls);
@@ -395,13 +394,13 @@ static int check_start(struct node *n, struct err *err)
 {
 	return node_facts(n, err) < 0 ?
 		       -1 :
-		       run_done_if(has_start(n), STEPS_KUBELET_FILE " or the patches differ");
+		       run_done_if(has_start(n), GROUPS_KUBELET_FILE " or the patches differ");
 }
 
 /* kubeadm reloads systemd. */
 static int apply_start(struct node *n, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 	auto_buf struct buf calls = BUF_INIT;
 
 	compare_start(n, &t, &calls);
@@ -438,14 +437,14 @@ static int outfit_node(struct node *n, struct err *err)
 	return joins(n) && !has_start(n) ? prepare_start(n, err) : 0;
 }
 
-int steps_outfit(struct run *r, struct err *err)
+int groups_apply(struct run *r, struct err *err)
 {
 	if (run_each(r, is_present, 0, outfit_node, err) < 0)
 		return -1;
 	for (const struct node *n = r->nodes; n < r->nodes + r->n && !r->opt.reconfigures; n++)
 		if (is_present(n) && !joins(n) && !has_start(n)) {
 			run_warn(n, "not applied: the reserve, or the kubelet's settings of its "
-				    "groups; " STEPS_RECONFIGURE);
+				    "groups; run 'hactl apply --reconfigure'");
 			r->unapplied++;
 		}
 	return 0;

@@ -4,14 +4,14 @@
 
 #include "base/pattern.h"
 #include "kube/object.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 
 #define RECORD "/etc/hactl/marks"
 /* A kubelet may not set these itself. */
 #define RESTRICTED "?(*.)@(kubernetes|k8s).io/*"
 #define ALLOWED "@(?(*.)@(kubelet|node).kubernetes.io/*|topology.kubernetes.io/@(region|zone)=*)"
 
-void steps_list_first_marks(const struct inv_node *n, struct buf *labels, struct buf *taints)
+void groups_list_first_labels(const struct inv_node *n, struct buf *labels, struct buf *taints)
 {
 	for (size_t i = 0; i < n->labels.n && n->managed.n; i++)
 		if (!pattern_matches(RESTRICTED, n->labels.v[i], 0) ||
@@ -36,7 +36,7 @@ static bool is_wanted(const struct inv_node *n, const char *mark)
 	return effect && inventory_find_taint(n, &(struct inv_taint){ key, "", effect });
 }
 
-void steps_list_stale_marks(const struct node *n, struct strs *out)
+void groups_list_stale_labels(const struct node *n, struct strs *out)
 {
 	auto_strs struct strs recorded = STRS_INIT;
 
@@ -54,7 +54,7 @@ static int check_record(struct node *n, struct err *err)
 	if (node_facts(n, err) < 0)
 		return -1;
 	facts_list_own(&n->facts, "mark", &recorded);
-	steps_list_stale_marks(n, &stale);
+	groups_list_stale_labels(n, &stale);
 	for (size_t i = 0; i < stale.n; i++)
 		run_todo(n, "would remove the %s", stale.v[i]);
 	auto_free char *has = strs_join(&recorded, "\n"),
@@ -89,7 +89,7 @@ static int apply_record(struct node *n, struct err *err)
 	};
 	auto_strs struct strs stale = STRS_INIT;
 
-	steps_list_stale_marks(n, &stale);
+	groups_list_stale_labels(n, &stale);
 	for (size_t i = 0; i < stale.n; i++)
 		if (remove_mark(n, stale.v[i], err) < 0)
 			return -1;
@@ -97,7 +97,7 @@ static int apply_record(struct node *n, struct err *err)
 	return remote_check(n->remote, &cmd, NULL, err);
 }
 
-int steps_settle_marks(struct node *n, struct err *err)
+int groups_settle_labels(struct node *n, struct err *err)
 {
 	static const struct step step = {
 		.name = "labels-taints-record",

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "kubeadm/given.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 
 #define GIB 1024
 
@@ -19,11 +19,11 @@ static int round_memory(int64_t mib)
 	return (int)((mib + mib / 32 + step / 2) / step * step);
 }
 
-struct steps_reserve steps_size_reserve(const struct facts_size *size)
+struct groups_reserve groups_size_reserve(const struct facts_size *size)
 {
 	int mib = round_memory(size->memory_mib), cpus = size->cpus;
 
-	return (struct steps_reserve){
+	return (struct groups_reserve){
 		.cpu_m = within(100, 80 + 10L * cpus, 1000),
 		.memory_mib = within(256,
 				     within(0, mib, 4 * GIB) / 5 +
@@ -64,9 +64,9 @@ static void set_default(json_t *own, const json_t *file, const char *map, const 
 }
 
 /* One threshold of evictionHard turns the defaults of the others off, so all are here. */
-void steps_add_reserve(const struct node *n, json_t *own)
+void groups_add_reserve(const struct node *n, json_t *own)
 {
-	const struct steps_reserve s = steps_size_reserve(&n->facts.size);
+	const struct groups_reserve s = groups_size_reserve(&n->facts.size);
 	auto_json json_t *file = kubeadm_read_kubelet(n->run->documents);
 
 	if (!is_given(own, file, NULL, "reservedSystemCPUs"))
@@ -91,11 +91,11 @@ static json_t *own_kubelet(const struct node *n)
 	auto_json json_t *own = json_deep_copy(n->inv->kubelet) ?: json_object();
 
 	if (n->run->inv->reserves && n->facts.size.cpus)
-		steps_add_reserve(n, own);
+		groups_add_reserve(n, own);
 	return json_object_size(own) ? TAKE(own) : NULL;
 }
 
-void steps_add_kubelet_files(const struct node *n, struct steps_tree *t)
+void groups_add_kubelet_files(const struct node *n, struct tree *t)
 {
 	auto_json json_t *own = own_kubelet(n);
 	auto_free char *sorted = own ? MUST(json_dumps(own, JSON_SORT_KEYS)) : NULL;
@@ -107,11 +107,11 @@ void steps_add_kubelet_files(const struct node *n, struct steps_tree *t)
 	buf_puts(&text, "# Written by hactl, from groups and reserve in hactl.yaml.\n"
 			"apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n");
 	yaml_from_json(fields, &text);
-	steps_add_file(t, STEPS_KUBELET_FILE, buf_str(&text));
-	steps_add_file(t, STEPS_KUBELET_UNIT,
-		       "# Written by hactl. It extends a variable of kubeadm's unit.\n[Service]\n"
-		       "Environment=\"KUBELET_CONFIG_ARGS=--config=" FACTS_KUBELET_FILE
-		       " --config-dir=/etc/hactl/kubelet.d\"\n");
+	tree_add_file(t, GROUPS_KUBELET_FILE, buf_str(&text));
+	tree_add_file(t, GROUPS_KUBELET_UNIT,
+		      "# Written by hactl. It extends a variable of kubeadm's unit.\n[Service]\n"
+		      "Environment=\"KUBELET_CONFIG_ARGS=--config=" FACTS_KUBELET_FILE
+		      " --config-dir=/etc/hactl/kubelet.d\"\n");
 }
 
 /* ---- the control plane ---- */
@@ -119,7 +119,7 @@ void steps_add_kubelet_files(const struct node *n, struct steps_tree *t)
 static const char *const patched[] = { "etcd", "kube-apiserver" };
 
 /* kubeadm applies patches in the order of their names, so the user's follow these. */
-void steps_list_patches(const struct node *n, struct strs *paths)
+void groups_list_patches(const struct node *n, struct strs *paths)
 {
 	auto_free char *dir = plane_clean_path(n->run->kubeadm.patches_dir ?: RUN_PATCHES);
 
@@ -127,11 +127,11 @@ void steps_list_patches(const struct node *n, struct strs *paths)
 		strs_printf(paths, "%s/%s#hactl.yaml", dir, patched[i]);
 }
 
-const char *steps_find_patches(const struct node *n, bool is_wanted)
+const char *groups_find_patches(const struct node *n, bool is_wanted)
 {
 	auto_strs struct strs paths = STRS_INIT;
 
-	steps_list_patches(n, &paths);
+	groups_list_patches(n, &paths);
 	if (!paths.n)
 		return NULL;
 	bool has_them = facts_own(&n->facts, "file", paths.v[1]);
@@ -139,12 +139,12 @@ const char *steps_find_patches(const struct node *n, bool is_wanted)
 	return (is_wanted ? n->run->inv->reserves : has_them) ? run_patches(n, is_wanted) : NULL;
 }
 
-void steps_add_patches(const struct node *n, struct steps_tree *t)
+void groups_add_patches(const struct node *n, struct tree *t)
 {
-	const struct steps_reserve s = steps_size_reserve(&n->facts.size);
+	const struct groups_reserve s = groups_size_reserve(&n->facts.size);
 	auto_strs struct strs paths = STRS_INIT;
 
-	steps_list_patches(n, &paths);
+	groups_list_patches(n, &paths);
 	for (size_t i = run_has_stacked_etcd(n->run) ? 0 : 1;
 	     i < 2 && paths.n && n->run->inv->reserves && n->facts.size.cpus; i++) {
 		auto_free char *text = buf_text(
@@ -153,6 +153,6 @@ void steps_add_patches(const struct node *n, struct steps_tree *t)
 			"        cpu: %dm\n        memory: %dMi\n",
 			patched[i], i ? s.api_cpu_m : s.etcd_cpu_m, i ? s.api_mib : s.etcd_mib);
 
-		steps_add_file(t, paths.v[i], text);
+		tree_add_file(t, paths.v[i], text);
 	}
 }

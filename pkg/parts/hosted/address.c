@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster/live.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "ha/found.h"
 #include "ha/ha.h"
 #include "hosted/parts.h"

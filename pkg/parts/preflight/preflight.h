@@ -30,8 +30,6 @@ int preflight_refuse_clones(struct run *r, struct err *err);
 void preflight_check_network(struct node *n);
 void preflight_report_address(const struct node *n, const char *old);
 void preflight_report_swap(const struct node *n);
-/* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
-void preflight_check_stale_keepalived(const struct node *n);
 
 /* Add a risk if two manifests have the same pod, and if the host name is no longer the node's. */
 void preflight_check_copies(const struct node *n);

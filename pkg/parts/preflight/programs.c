@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/pattern.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "kubeadm/releases.h"
 #include "preflight/newcomer.h"
 #include "preflight/preflight.h"

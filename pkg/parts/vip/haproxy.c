@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "cluster/live.h"
-#include "cluster/vip.h"
 #include "ha/ha.h"
-#include "steps/steps.h"
 #include "tmpl/tmpl.h"
+#include "vip/vip.h"
 
 #define CFG "/etc/haproxy/haproxy.cfg"
 #define STAGED "/etc/haproxy/.haproxy.cfg.hactl"
@@ -78,10 +77,10 @@ static int apply_haproxy(struct node *n, struct err *err)
 STEP(haproxy, .name = "haproxy", .doing = "configuring HAProxy", .action = "configure HAProxy",
      .done = "configured HAProxy", .check = check_haproxy, .apply = apply_haproxy);
 
-int steps_haproxy(struct run *r, struct err *err)
+int vip_apply_haproxy(struct run *r, struct err *err)
 {
 	run_phase(r, "haproxy");
-	return run_each(r, runs_haproxy, 0, haproxy, err) < 0 ? -1 : steps_balance(r, err);
+	return run_each(r, runs_haproxy, 0, haproxy, err) < 0 ? -1 : vip_balance(r, err);
 }
 
 /* ---- planned work ---- */
@@ -149,7 +148,7 @@ STEP(balance, .name = "balance", .doing = "setting the state of HAProxy's server
      .action = "set the state of HAProxy's servers", .check = check_balance, .apply = set_balance,
      .cleanup = true);
 
-int steps_balance(struct run *r, struct err *err)
+int vip_balance(struct run *r, struct err *err)
 {
 	return run_each(r, runs_haproxy, 0, balance, err);
 }

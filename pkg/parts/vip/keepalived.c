@@ -14,12 +14,11 @@
 #include <string.h>
 
 #include "cluster/live.h"
-#include "cluster/vip.h"
 #include "ha/found.h"
 #include "ha/ha.h"
 #include "run/connect.h"
-#include "steps/steps.h"
 #include "tmpl/tmpl.h"
+#include "vip/vip.h"
 
 #define DIR "/etc/keepalived"
 #define CONF DIR "/keepalived.conf" /* unless the facts have another path */
@@ -78,7 +77,7 @@ static bool is_left_alone(struct node *n)
 	return true;
 }
 
-int steps_has_keepalived(const struct node *n, struct err *err)
+int vip_has_keepalived(const struct node *n, struct err *err)
 {
 	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
 	const struct facts *f = &n->facts;
@@ -94,7 +93,7 @@ int steps_has_keepalived(const struct node *n, struct err *err)
 static int check_keepalived(struct node *n, struct err *err)
 {
 	auto_buf struct buf conf = BUF_INIT, script = BUF_INIT;
-	int rc = n->vip_staged ? 1 : node_facts(n, err) < 0 ? -1 : steps_has_keepalived(n, err);
+	int rc = n->vip_staged ? 1 : node_facts(n, err) < 0 ? -1 : vip_has_keepalived(n, err);
 
 	if (rc || is_left_alone(n))
 		return rc < 0 ? -1 : 1;
@@ -376,7 +375,7 @@ static int switch_all(struct run *r, struct err *err)
 	return switch_in_turn(r, true, err) < 0 ? -1 : switch_in_turn(r, false, err);
 }
 
-int steps_vip(struct run *r, struct err *err)
+int vip_apply_keepalived(struct run *r, struct err *err)
 {
 	static const struct step wait = {
 		.name = "vip",

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster/live.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 
 bool vip_is_on(const struct node *n)
 {
@@ -49,15 +49,6 @@ const struct facts_addr *vip_second_neighbour(const struct node *n, const char *
 			return a;
 	}
 	return NULL;
-}
-
-void vip_find_strangers(struct run *run, const struct kube_nodes *members)
-{
-	strs_release(&run->now->strangers);
-	run->now->strangers = (struct strs)STRS_INIT;
-	for (size_t i = 0; i < members->n; i++)
-		if (members->v[i].control_plane && !inventory_node(run->inv, members->v[i].name))
-			strs_add(&run->now->strangers, members->v[i].internal_ip);
 }
 
 struct ha_timing vip_timing(const struct inventory *inv)

@@ -1,6 +1,6 @@
 /* The virtual IP: what keepalived and HAProxy need on each node, and what is there. */
-#ifndef CLUSTER_VIP_H
-#define CLUSTER_VIP_H
+#ifndef VIP_VIP_H
+#define VIP_VIP_H
 
 #include "cluster/cluster.h"
 #include "ha/ha.h"
@@ -21,9 +21,6 @@ int vip_render_keepalived(const struct run *r, const struct node *n, struct buf 
 			  struct buf *check, struct err *err) MUST_CHECK;
 int vip_render_haproxy(const struct node *n, struct buf *out, struct err *err) MUST_CHECK;
 
-/* Fills now->strangers. These nodes can hold the VIP, too, until they have left the cluster. */
-void vip_find_strangers(struct run *r, const struct kube_nodes *members);
-
 /* Returns the node's address on the VIP's interface, or NULL if there is none. */
 const struct facts_addr *vip_neighbour(const struct node *n);
 /* Returns the address in the subnet of the second VIP, or NULL. There must be a second VIP. */
@@ -43,5 +40,32 @@ bool vip_is_stale(const struct node *n);
  * "". The caller frees it. */
 char *vip_foreign_files(const struct node *n);
 bool vip_foreign_haproxy(const struct node *n);
+
+/* ---- check.c: these add problems ---- */
+
+/* For a control-plane node of a cluster with a VIP. */
+void vip_check_node(struct node *n);
+void vip_check_balancer(struct node *n);
+/* Adds a problem if keepalived still runs as hactl configured it, although vip.provider is none. */
+void vip_check_stale(const struct node *n);
+/* What depends on several nodes. */
+void vip_check_all(struct run *r);
+
+/* ---- haproxy.c and keepalived.c ---- */
+
+int vip_apply_haproxy(struct run *r, struct err *err);
+/* Tells every HAProxy which nodes rest. Does nothing without HAProxy. */
+int vip_balance(struct run *r, struct err *err);
+/* Configures keepalived on all control-plane nodes at the same time, and waits until one holds the
+ * VIP. */
+int vip_apply_keepalived(struct run *r, struct err *err);
+/* Returns 1 if the node's keepalived has the files that hactl.yaml asks for, and runs. */
+int vip_has_keepalived(const struct node *n, struct err *err) MUST_CHECK;
+
+/* ---- move.c ---- */
+
+/* Stops keepalived if the node holds the VIP. is_repeat: a dry run has already shown that. */
+int vip_yield(struct node *n, bool is_repeat, struct err *err) MUST_CHECK;
+int vip_claim(struct node *n, struct err *err) MUST_CHECK;
 
 #endif

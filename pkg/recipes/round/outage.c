@@ -1,6 +1,6 @@
 #include "round/outage.h"
 
-#include "cluster/vip.h"
+#include "vip/vip.h"
 
 #define OBJECT "/api/v1/namespaces/default/services/kubernetes" /* /livez fails if etcd is slow */
 #define EVERY_MS 200

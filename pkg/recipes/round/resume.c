@@ -1,6 +1,7 @@
 /* Ends what an interrupted round has left on its nodes. */
 #include "round/round.h"
 #include "steps/steps.h"
+#include "vip/vip.h"
 
 static bool is_member(const struct node *n)
 {
@@ -15,7 +16,7 @@ static bool is_server(const struct node *n)
 int round_resume(struct run *r, bool proves, struct err *err)
 {
 	if (run_any(r, is_server) &&
-	    (run_each(r, is_server, 0, round_claim, err) < 0 || steps_balance(r, err) < 0))
+	    (run_each(r, is_server, 0, round_claim, err) < 0 || vip_balance(r, err) < 0))
 		return -1;
 	if (run_each(r, is_member, 0, round_uncordon, err) < 0)
 		return -1;

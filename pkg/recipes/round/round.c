@@ -7,7 +7,7 @@
 #include "cluster/etcd.h"
 #include "cluster/live.h"
 #include "cluster/serve.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "hosted/hosted.h"
 #include "round/dns.h"
 #include "round/outage.h"
@@ -155,7 +155,7 @@ static int prepare(struct node *n, const struct round *round, bool drains, struc
 	if (!n->inv->control_plane || !has_stand_in(n))
 		return 0;
 	n->rests = true;
-	if (steps_balance(n->run, err) < 0 || round_yield(n, err) < 0)
+	if (vip_balance(n->run, err) < 0 || round_yield(n, err) < 0)
 		return -1;
 	return round->restarts_nothing ? 0 : round_yield_leases(n, err);
 }
@@ -210,7 +210,7 @@ static int give_back(struct node *n, bool drained, struct err *err)
 	int rc = round_claim(n, err);
 
 	n->rests = false;
-	if (n->inv->control_plane && steps_balance(n->run, err) < 0)
+	if (n->inv->control_plane && vip_balance(n->run, err) < 0)
 		rc = -1;
 	return (drained && round_uncordon(n, err) < 0) || rc < 0 ? -1 : 0;
 }

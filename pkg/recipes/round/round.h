@@ -79,8 +79,6 @@ int round_check_drain(struct run *r, run_pick *drains, struct err *err);
 int round_drain(struct node *n, struct err *err);
 int round_uncordon(struct node *n, struct err *err);
 
-/* Restarts the control plane's pods, or the kubelet of a worker. */
-int round_restart(struct node *n, struct err *err);
 /* The API server goes first: etcd waits up to 7 s for its clients when it stops. */
 #define ROUND_MANAGERS "kube-controller-manager kube-scheduler"
 #define ROUND_ALL_PODS "kube-apiserver etcd " ROUND_MANAGERS
@@ -91,11 +89,6 @@ int round_restart_pods(struct node *n, const char *names, bool kubelet, struct e
 int round_check_restart(struct run *r, bool reboots, struct err *err) MUST_CHECK;
 /* Fails if the kubelet would start under another name. */
 int round_keeps_name(const struct node *n, struct err *err) MUST_CHECK;
-/* Reboots the machine and waits until it is back. */
-int round_reboot(struct node *n, struct err *err);
-/* Fails if hactl runs on one of the targets: it could not finish. Call it before a round of
- * reboots. */
-int round_check_reboot(const struct run *r, struct err *err);
 
 /* Waits until the controller manager and the scheduler do their work again after the API was
  * gone. */
@@ -108,52 +101,9 @@ int round_end_leader(struct run *r, const char *name, run_work *check, struct er
 /* Returns the one of them that does not keep renewing its lease, or NULL. */
 const char *round_find_idle_manager(struct run *r);
 
-/* ---- whole rounds ---- */
-
-/* Takes the targets out of the cluster, one after the other, and resets their machines unless these
- * are dead. The others forget them as peers. */
-int round_remove(struct run *r, struct err *err);
-/* Before that: names what blocks their drains, and what they leave behind. */
-int round_check_removal(struct run *r, struct err *err) MUST_CHECK;
-/* Fails if the node's kubelet still listens or renews its lease. */
-int round_check_off(struct node *n, struct err *err) MUST_CHECK;
-/* Sets KUBE_OUT_OF_SERVICE, deletes the pods and waits for the volumes. No container may run. */
-int round_free_pods(struct node *n, struct err *err) MUST_CHECK;
-
-struct round_exchange {
-	struct node *old, *new; /* the same if the new machine has the old one's address */
-	run_recipe *confirm;    /* asks the user before anything changes */
-	run_recipe *forget_key; /* of the old machine, once it is certain that this is off */
-	const char *apply;      /* that command with the user's options; must outlive the run */
-};
-/* Connects, joins the new node and removes the old one; a dead one first. */
-int round_replace(const struct round_exchange *x, struct err *err) MUST_CHECK;
-
-/* Connects, and renews the certificates that end within opt.renew_days, on one node after the
- * other. If they have expired, on all nodes at once: then there is no API to wait for. */
-int round_renew_certs(struct run *r, struct err *err);
-/* The two halves of that. */
-int round_read_certs(struct run *r, struct err *err);
-int round_renew_due(struct run *r, struct err *err);
-bool round_has_expired(const struct run *r); /* a certificate of a control-plane node */
-/* Afterwards: names certificates that are still due, because hactl cannot renew them, and fails. */
-int round_check_renewed(struct run *r, struct err *err) MUST_CHECK;
-/* The part for a hosted control plane, which needs no API of that cluster. */
-int round_renew_hosted(struct run *r, struct err *err);
-/* Adds a problem for each CA of a hosted cluster that ends within opt.renew_days. */
-void round_check_hosted_cas(struct run *r);
-/* The parts for a kubelet: its client certificate, and the one that it has signed itself. */
+/* Renewals for a kubelet: its client certificate, and the one that it has signed itself. */
 bool round_kubelet_is_due(const struct node *n, int days);
 int round_renew_kubelet(struct node *n, struct err *err);
 int round_renew_serving(struct node *n, struct err *err);
-/* Returns unused space of the database to the file systems, one member at a time. With disarm, also
- * makes a member writable that had reached its quota. */
-int round_defragment(struct run *r, bool disarm, struct err *err);
-/* The same for a full etcd, without the guards of a round: the API may pause. */
-int round_make_space(struct run *r, struct err *err);
-
-/* For pkg/front/kinds. */
-int round_scrub(struct run *r, struct err *err);
-int round_use_new_admin_conf(struct run *r, struct err *err);
 
 #endif

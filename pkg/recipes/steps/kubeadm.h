@@ -14,9 +14,6 @@
  * kubeadm, in this order. */
 int steps_render_init(const struct run *r, const struct node *n, const char *version,
 		      struct buf *out, struct err *err) MUST_CHECK;
-/* If token is NULL, the output has a placeholder instead, and can be shown. */
-int steps_render_join(const struct node *n, const char *token, struct buf *out, struct err *err)
-	MUST_CHECK;
 
 /* Runs kubeadm with a configuration file. Its output goes to the node's log, its phases are
  * reported as progress. part is "all" or, for a join, "prepare" or "etcd". An upgrade has no file
@@ -55,11 +52,6 @@ int steps_render_stored(const struct node *n, struct buf *out, struct err *err) 
  * signs for the guest of its run. */
 int steps_sign_client(const struct node *signer, const struct pki_client *who, int minutes,
 		      struct kube_config *out, struct err *err) MUST_CHECK;
-
-/* Appends a kubeadm join command with a new token, which expires after ttl_s seconds.
- * Adds the preflight checks that it ignores. */
-int steps_join_command(struct run *r, bool control_plane, int ttl_s, struct strs *ignored,
-		       struct buf *out, struct err *err) MUST_CHECK;
 
 /* For pkg/front/kinds. */
 int steps_sign_on_node(const struct node *signer, const struct pki_client *who, int minutes,

@@ -7,7 +7,7 @@
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "steps/network.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "defaults/defaults.h"
 #include "steps/security.h"
 #include "steps/steps.h"
@@ -327,7 +327,7 @@ static int mark(struct node *n, struct err *err)
 		.apply = apply_marks,
 	};
 
-	return run_step(n, &marks, err) < 0 ? -1 : steps_settle_marks(n, err);
+	return run_step(n, &marks, err) < 0 ? -1 : groups_settle_labels(n, err);
 }
 
 static bool has_group_marks(const struct node *n)

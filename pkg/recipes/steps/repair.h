@@ -1,4 +1,4 @@
-/* Brings back what an interrupted run or an accident has left behind. steps_prepare() and
+/* Brings back what an interrupted run or an accident has left behind. apply_prepare() and
  * steps_settle() do all of it. */
 #ifndef STEPS_REPAIR_H
 #define STEPS_REPAIR_H
@@ -9,10 +9,6 @@ int steps_wait_for_kubeadm(struct node *n, struct err *err);
 /* Removes the etcd members of nodes that steps_settle will reset. */
 int steps_leave_etcd(struct run *r, struct err *err);
 bool steps_would_reset(const struct node *n);
-
-int steps_start_kubelets(struct run *r, struct err *err);
-/* Brings back nodes whose Node object was deleted. */
-int steps_register(struct run *r, struct err *err);
 
 /* Returns true if 'hactl etcd restore' was interrupted on the node. */
 bool steps_is_restoring(const struct node *n);

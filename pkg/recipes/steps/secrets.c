@@ -3,18 +3,18 @@
 #include <string.h>
 
 #include "pki/pki.h"
-#include "steps/files.h"
+#include "kit/tree.h"
 #include "steps/reset.h"
 #include "tmpl/tmpl.h"
 
 /* Appends a line with the checksum and the path of each. */
 static int list_files(const struct node *n, struct buf *out, struct err *err)
 {
-	auto_tree struct steps_tree t = { .paths = STRS_INIT };
+	auto_tree struct tree t = { .paths = STRS_INIT };
 
 	if (!n->inv->control_plane || !n->run->inv->kubeadm.files)
 		return 0;
-	if (steps_read_tree(n->run->inv->kubeadm.files, &t, err) < 0)
+	if (tree_read(n->run->inv->kubeadm.files, &t, err) < 0)
 		return -1;
 	for (size_t i = 0; i < t.paths.n; i++) {
 		auto_free char *source = buf_text("%s%s", n->run->inv->kubeadm.files, t.paths.v[i]),

@@ -105,7 +105,7 @@ static int look_ring(struct node *all, struct err *err)
 static bool will_encrypt(const struct run *r)
 {
 	auto_json json_t *settings = json_object();
-	auto_err struct err later = ERR_INIT; /* steps_init() reports it */
+	auto_err struct err later = ERR_INIT; /* apply_seed() reports it */
 	auto_wipe struct buf text = BUF_INIT;
 
 	return steps_render_init(r, r->now->seed, NULL, &text, &later) == 0 &&

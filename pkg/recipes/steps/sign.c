@@ -8,7 +8,7 @@
 #include "hosted/hosted.h"
 #include "render/render.h"
 #include "steps/kubeadm.h"
-#include "steps/outfit.h"
+#include "groups/groups.h"
 #include "tmpl/tmpl.h"
 #include "yaml/json.h"
 
@@ -34,7 +34,7 @@ static int render_with(const struct node *n, const struct kubeadm_config *docume
 		.advertise_address = n->address,
 		.cri_socket = n->facts.cri_socket,
 		.certificates_dir = node_plane(n)->pki_dir,
-		.own.patches = steps_find_patches(n, false),
+		.own.patches = groups_find_patches(n, false),
 	};
 	struct kubeadm_facts f;
 

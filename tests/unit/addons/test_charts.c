@@ -10,6 +10,7 @@
 #include "../steps/apply.h"
 #include "addons/chart.h"
 #include "base/file.h"
+#include "apply/apply.h"
 
 #define OBJECT(kind, name, more) "---\n{apiVersion: v1, kind: " kind ", metadata: {name: " name "}" more "}\n"
 #define HOOK(kind, event, more) \
@@ -275,7 +276,7 @@ static int apply_chart(struct run *r, struct err *err)
 	r->installs_addons = true;
 	r->observer.event = hear_notes;
 	run_recipe *const addons[] = { cluster_open, addons_load, addons_install_others, nullptr };
-	int rc = w.only_compares ? compare(r, err) : w.only_addons ? run_list(r, addons, err) : steps_apply(r, err);
+	int rc = w.only_compares ? compare(r, err) : w.only_addons ? run_list(r, addons, err) : apply_cluster(r, err);
 
 	addons_free(r);
 	*inv = plain;

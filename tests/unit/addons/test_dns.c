@@ -8,6 +8,7 @@
 #include "settings/settings.h"
 #include "status/look.h"
 #include "upgrade/upgrade.h"
+#include "apply/apply.h"
 
 #define POD(node, ready) "{'spec':{'nodeName':'" node "'},'status':{'conditions':[{'type':'Ready','status':'" ready "'}]}}"
 
@@ -72,7 +73,7 @@ static bool answer(struct sim *sim, const char *request, struct buf *body)
 static int with_wish(struct run *r, struct err *err)
 {
 	r->opt.upgrade.version = recipe == upgrade_cluster ? SIM_RELEASE : NULL;
-	if (recipe != steps_apply && recipe != upgrade_cluster && cluster_open(r, err) < 0)
+	if (recipe != apply_cluster && recipe != upgrade_cluster && cluster_open(r, err) < 0)
 		return -1;
 	buf_clear(&heard);
 	return heard_end(r, recipe(r, err));
@@ -116,7 +117,7 @@ static void apply_follows_the_field(void **state)
 	run(addons_apply_dns, INV_ON);
 	assert_true(told.would_change);
 	s.dry_run = false;
-	run(steps_apply, INV_ON);
+	run(apply_cluster, INV_ON);
 	assert_on("coredns:1");
 	assert_string_equal(json_find_text(api.set, "spec.template.metadata.labels.k8s-app"), "kube-dns");
 	assert_null(json_find(api.set, "spec.selector.matchLabels.k8s-app"));
@@ -184,7 +185,7 @@ static void an_earlier_snapshot_gets_it(void **state)
 static void a_restore_does_not_undo_an_off(void **state)
 {
 	(void)state;
-	run(steps_apply, INV_OFF);
+	run(apply_cluster, INV_OFF);
 	run(addons_apply_dns, INV_ON); /* as the snapshot has it */
 	run(addons_restore_dns, INV_KEEP);
 	assert_false(api.set || api.prefers);
@@ -252,7 +253,7 @@ static int apply_dns_as_creator(struct run *r, struct err *err)
 	if (addons_apply_dns(r, err) < 0)
 		return -1;
 	buf_puts(&heard, told.warned);
-	return steps_finish(r, err);
+	return apply_finish(r, err);
 }
 
 static void a_new_cluster_waits_for_its_pods_at_the_end(void **state)

@@ -10,6 +10,7 @@
 #include "../steps/apply.h"
 #include "addons/addons.h"
 #include "kit/kit.h"
+#include "apply/apply.h"
 
 #define APPLY "how='apply'\nmanager="
 #define NAMES "deployment.apps/operator\ninstallation.operator.tigera.io/default\n"
@@ -74,7 +75,7 @@ static int apply_plugin(struct run *r, struct err *err)
 	inv->naddons = w.addon.name != NULL;
 	inv->timeouts.ready_ms = 1000;
 	r->installs_addons = true;
-	rc = steps_apply(r, err);
+	rc = apply_cluster(r, err);
 	addons_free(r);
 	*inv = plain;
 	return rc;

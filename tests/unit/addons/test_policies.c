@@ -11,6 +11,7 @@
 #include "addons/addons.h"
 #include "addons/policies.h"
 #include "kit/kit.h"
+#include "apply/apply.h"
 
 #define APPLY "how='apply'\nmanager="
 #define PULL "images='" ADDONS_POLICIES_IMAGE "'"
@@ -98,7 +99,7 @@ static int apply_all(struct run *r, struct err *err)
 	r->observer.event = hear_all;
 	r->installs_addons = r->opt.skips_verify = true;
 	r->kit = w.kit;
-	rc = steps_apply(r, err);
+	rc = apply_cluster(r, err);
 	r->kit = nullptr;
 	addons_free(r);
 	return rc;

@@ -10,7 +10,7 @@
 
 #include "../slow.h"
 #include "../fake.h"
-#include "cluster/vip.h"
+#include "vip/vip.h"
 #include "kinds/kinds.h"
 #include "run/connect.h"
 #include "run/node.h"

@@ -5,6 +5,7 @@
 #include "../steps/apply.h"
 #include "round/round.h"
 #include "yaml/json.h"
+#include "remove/remove.h"
 
 #define DEAD_HOOK "Internal error occurred: failed calling webhook \"policy\": no endpoints available"
 #define SILENT "'status':'Unknown','reason':'NodeStatusUnknown'"
@@ -133,11 +134,11 @@ static int work(struct run *r, struct err *err)
 	clock_spend(5000); /* the facts are no longer fresh */
 	if (scene.restarts && !scene.late)
 		see_restart(r, err);
-	if ((scene.removes ? round_check_removal(r, err) : round_check_drain(r, run_target, err)) < 0)
+	if ((scene.removes ? remove_check(r, err) : round_check_drain(r, run_target, err)) < 0)
 		return -1;
 	if (scene.restarts && scene.late)
 		see_restart(r, err);
-	return scene.removes ? round_remove(r, err) : round_drain(&r->nodes[2], err);
+	return scene.removes ? remove_targets(r, err) : round_drain(&r->nodes[2], err);
 }
 
 static int recipe(struct run *r, struct err *err)

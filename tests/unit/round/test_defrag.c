@@ -10,10 +10,11 @@
 
 #include "../steps/apply.h"
 #include "round/round.h"
+#include "defrag/defrag.h"
 
 static int defragment(struct run *r, struct err *err)
 {
-	return cluster_open(r, err) < 0 ? -1 : round_defragment(r, false, err);
+	return cluster_open(r, err) < 0 ? -1 : defrag_members(r, false, err);
 }
 
 static void members_are_defragmented_one_by_one_and_the_leader_last(void **state)
@@ -36,7 +37,7 @@ static void members_are_defragmented_one_by_one_and_the_leader_last(void **state
 
 static int disarm(struct run *r, struct err *err)
 {
-	return cluster_open(r, err) < 0 ? -1 : round_defragment(r, true, err);
+	return cluster_open(r, err) < 0 ? -1 : defrag_members(r, true, err);
 }
 
 static void a_full_database_loses_its_history_and_its_alarm_when_asked(void **state)

@@ -4,6 +4,8 @@
 
 #include "../steps/apply.h"
 #include "round/round.h"
+#include "remove/remove.h"
+#include "restart/restart.h"
 
 static struct sim s;
 static struct scene {
@@ -103,14 +105,14 @@ static int restart_m3(struct run *r, struct err *err)
 {
 	heard_begin(r);
 	r->nodes[0].target = r->nodes[1].target = false;
-	return heard_end(r, cluster_open(r, err) < 0 ? -1 : round_each(r, &(struct round){ .work = round_restart, .restarts_nothing = w.restarts_nothing }, err));
+	return heard_end(r, cluster_open(r, err) < 0 ? -1 : round_each(r, &(struct round){ .work = restart_programs, .restarts_nothing = w.restarts_nothing }, err));
 }
 
 static int remove_m3(struct run *r, struct err *err)
 {
 	heard_begin(r);
 	r->nodes[0].target = r->nodes[1].target = false;
-	return heard_end(r, cluster_open(r, err) < 0 ? -1 : round_remove(r, err));
+	return heard_end(r, cluster_open(r, err) < 0 ? -1 : remove_targets(r, err));
 }
 
 static void play(run_recipe *recipe, struct scene scene)

@@ -12,6 +12,7 @@
 
 #include "../steps/apply.h"
 #include "round/round.h"
+#include "renew/renew.h"
 
 enum change { NOTHING, SOMETHING, ANYTHING };
 
@@ -22,7 +23,7 @@ static int renew(struct run *r, struct err *err)
 {
 	r->opt.renew_days = days;
 	r->opt.renew_all = all;
-	return round_renew_certs(r, err);
+	return renew_cluster(r, err);
 }
 
 static void begin(struct sim *s, enum sim_certs certs)

@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "../hosted/world.h"
 
-#include "round/record.h"
+#include "restart/record.h"
 
 #define ALL "restart --all -c hosts.yaml"
 #define RECORD "/api/v1/namespaces/kube-system/configmaps/hactl-restart"

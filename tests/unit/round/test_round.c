@@ -18,6 +18,8 @@
 #include "run/connect.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
+#include "remove/remove.h"
+#include "restart/restart.h"
 
 static void start_with_two_members(struct sim *s)
 {
@@ -32,7 +34,7 @@ static void start_with_two_members(struct sim *s)
 
 static int restart_all(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_restart };
+	const struct round round = { .work = restart_programs };
 
 	return cluster_open(r, err) < 0 ? -1 : round_each(r, &round, err);
 }
@@ -266,7 +268,7 @@ static int remove_m3(struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		r->nodes[i].target = is_m3(&r->nodes[i]);
-	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+	return cluster_open(r, err) < 0 ? -1 : remove_targets(r, err);
 }
 
 static void a_cluster_is_created_restarted_and_left_through_tls_and_beside_the_probe(void **state)
@@ -429,7 +431,7 @@ static int remove_m2(struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		r->nodes[i].target = i == 1;
-	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+	return cluster_open(r, err) < 0 ? -1 : remove_targets(r, err);
 }
 
 static void the_endpoints_node_does_not_leave(void **state)
@@ -439,7 +441,7 @@ static void the_endpoints_node_does_not_leave(void **state)
 	auto_err struct err err = ERR_INIT;
 
 	(void)state;
-	assert_int_equal(round_check_removal(&(struct run){ .inv = &inv, .nodes = &n, .n = 1 }, &err), -1);
+	assert_int_equal(remove_check(&(struct run){ .inv = &inv, .nodes = &n, .n = 1 }, &err), -1);
 	assert_non_null(strstr(err.msg, "m1: its address is the cluster's endpoint"));
 }
 
@@ -644,7 +646,7 @@ static void wherever_a_removal_ends_the_same_command_completes_it(void **state)
 
 static int reboot_m3(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_reboot, .drains = run_target };
+	const struct round round = { .work = restart_machine, .drains = run_target };
 
 	for (size_t i = 0; i < r->n; i++)
 		r->nodes[i].target = is_m3(&r->nodes[i]);
@@ -668,7 +670,7 @@ static void a_machine_that_does_not_come_back_is_an_error(void **state)
 
 static int reboot_two_workers(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_reboot, .drains = run_target };
+	const struct round round = { .work = restart_machine, .drains = run_target };
 	struct inventory *inv = (struct inventory *)r->inv;
 
 	inv->timeouts.ready_ms = 1;
@@ -725,7 +727,7 @@ static int reboot_from_m1(struct run *r, struct err *err)
 		return -1;
 	own = r->nodes[0].remote;
 	r->nodes[0].remote = remote_local();
-	rc = round_check_reboot(r, err);
+	rc = restart_check_reboot(r, err);
 	remote_close(r->nodes[0].remote);
 	r->nodes[0].remote = own;
 	return rc;

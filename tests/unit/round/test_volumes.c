@@ -4,7 +4,8 @@
 
 #include "../steps/apply.h"
 #include "round/round.h"
-#include "round/volumes.h"
+#include "remove/volumes.h"
+#include "remove/remove.h"
 
 #define NODE(name, labels) \
 	"{'metadata':{'name':'" name "','labels':{'kubernetes.io/hostname':'" name "'" labels "}}}"
@@ -50,7 +51,7 @@ static int check(struct run *r, struct err *err)
 	r->nodes[1].target = with_m2;
 	r->nodes[2].dead = true;
 	heard_begin(r);
-	return heard_end(r, round_find_volumes(r, err));
+	return heard_end(r, remove_find_volumes(r, err));
 }
 
 static bool is_named(const char *its_phase, const char *its_spec)
@@ -118,7 +119,7 @@ static int check_removal(struct run *r, struct err *err)
 	r->nodes[0].target = r->nodes[1].target = false;
 	r->opt.loses_volumes = allows_loss;
 	heard_begin(r);
-	return heard_end(r, round_check_removal(r, err));
+	return heard_end(r, remove_check(r, err));
 }
 
 static int bind_meanwhile(struct run *r, struct err *err)
@@ -126,7 +127,7 @@ static int bind_meanwhile(struct run *r, struct err *err)
 	phase = "Available";
 	assert_int_equal(check_removal(r, err), 0);
 	phase = "Bound";
-	return round_remove(r, err);
+	return remove_targets(r, err);
 }
 
 static void the_only_copy_stops_the_removal_of_a_running_node(void **state)

@@ -17,6 +17,7 @@
 #include "settings/settings.h"
 
 #include "yaml/json.h"
+#include "apply/apply.h"
 
 #define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
 #define KUBELET "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
@@ -322,7 +323,7 @@ static void a_dry_run_and_plain_apply_change_nothing(void **state)
 	assert_runs(settings_apply, &told);
 	w.sim.dry_run = false;
 	assert_true(told.would_change);
-	assert_runs(steps_apply, &told);
+	assert_runs(apply_cluster, &told);
 	assert_int_equal(told.unapplied, 2);
 	assert_non_null(strstr(told.warned, "run 'hactl apply --reconfigure'"));
 	assert_everywhere((struct values){ 1, 100 });
@@ -632,7 +633,7 @@ static void make_m3_a_worker(void)
 	w.sim.m3_is_worker = true;
 	n->apiserver = n->etcd = n->keepalived = false;
 	n->member = SIM_NONE;
-	assert_runs(steps_apply, &told);
+	assert_runs(apply_cluster, &told);
 }
 
 static void a_broken_worker_is_skipped_and_lags(void **state)
@@ -713,7 +714,7 @@ static void the_same_command_finishes_after_a_kill(void **state)
 		(void)run(settings_apply, &told, &err);
 		w.sim.fail_at = 0;
 		w.sim.killed = false;
-		assert_runs(steps_apply, &told);
+		assert_runs(apply_cluster, &told);
 		for (int i = 0; i < SIM_NODES; i++)
 			assert_true(told.unapplied || w.runs[i].v == w.wanted.v);
 		assert_runs(settings_apply, &told);
@@ -734,7 +735,7 @@ static void a_new_file_without_a_volume_restarts_nothing(void **state)
 	assert_int_equal(err.kind, ERR_CONFIG);
 	assert_non_null(strstr(err.msg, "apiServer.extraVolumes"));
 	assert_string_equal(w.events, "");
-	assert_runs(steps_apply, &told);
+	assert_runs(apply_cluster, &told);
 }
 
 static void a_fault_that_the_cluster_has_stops_no_other_change(void **state)

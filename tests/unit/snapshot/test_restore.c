@@ -17,6 +17,7 @@
 #include "run/send.h"
 #include "snapshot/snapshot.h"
 #include "steps/steps.h"
+#include "apply/apply.h"
 
 static char *snapshot;
 
@@ -160,7 +161,7 @@ static void no_member_gives_up_its_data_before_the_chosen_one_has_started(void *
 static int apply_m2(struct run *r, struct err *err)
 {
 	r->nodes[1].target = true;
-	return steps_apply(r, err);
+	return apply_cluster(r, err);
 }
 
 /* The only node with the cluster is off. */

@@ -10,6 +10,8 @@
 #include "../steps/apply.h"
 #include "round/round.h"
 #include "status/look.h"
+#include "apply/apply.h"
+#include "remove/remove.h"
 
 static struct sim s;
 static struct told told;
@@ -48,7 +50,7 @@ static int run(run_recipe *recipe)
 static int remove_m3(struct run *r, struct err *err)
 {
 	r->nodes[0].target = r->nodes[1].target = false;
-	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+	return cluster_open(r, err) < 0 ? -1 : remove_targets(r, err);
 }
 
 static int warnings;
@@ -62,7 +64,7 @@ static void count_warning(void *ctx, const struct run_event *e)
 static int prepare(struct run *r, struct err *err)
 {
 	r->observer.event = count_warning;
-	return steps_prepare(r, err);
+	return apply_prepare(r, err);
 }
 
 static int look(struct run *r, struct err *err)
@@ -133,7 +135,7 @@ static void a_join_checks_what_kubeadm_will_read(void **state)
 	assert_int_equal(run(remove_m3), 0);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		maps = rows[i].maps;
-		assert_int_equal(run(steps_prepare), *rows[i].problem ? -1 : 0);
+		assert_int_equal(run(apply_prepare), *rows[i].problem ? -1 : 0);
 		assert_string_equal(told.problem, rows[i].problem);
 		assert_int_equal(run(look), 0);
 		assert_risk(rows[i].risk);

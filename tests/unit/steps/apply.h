@@ -11,6 +11,7 @@
 #include "run/start.h"
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
+#include "apply/apply.h"
 
 static char dir[] = "/tmp/bootstrap-XXXXXX";
 
@@ -141,7 +142,7 @@ static inline int run_recipe_on(struct sim *s, run_recipe *recipe, struct told *
 /* hactl apply. */
 static inline int apply(struct sim *s, struct told *told, struct err *err)
 {
-	return run_recipe_on(s, steps_apply, told, err);
+	return run_recipe_on(s, apply_cluster, told, err);
 }
 
 static inline void assert_cluster(struct sim *s)

@@ -19,6 +19,11 @@
 #include "steps/kubeadm.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
+#include "apply/apply.h"
+#include "remove/remove.h"
+#include "renew/renew.h"
+#include "restart/restart.h"
+#include "defrag/defrag.h"
 
 static size_t count_scripts(const struct sim *s)
 {
@@ -44,14 +49,14 @@ static void assert_harmless(struct sim *s, run_recipe *recipe, bool changes)
 
 static int restart_all(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_restart };
+	const struct round round = { .work = restart_programs };
 
 	return cluster_open(r, err) < 0 ? -1 : round_each(r, &round, err);
 }
 
 static int reboot_all(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_reboot, .drains = run_target };
+	const struct round round = { .work = restart_machine, .drains = run_target };
 
 	if (cluster_open(r, err) < 0 || round_check_drain(r, run_target, err) < 0)
 		return -1;
@@ -62,7 +67,7 @@ static int remove_last(struct run *r, struct err *err)
 {
 	for (size_t i = 0; i < r->n; i++)
 		r->nodes[i].target = i == r->n - 1;
-	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+	return cluster_open(r, err) < 0 ? -1 : remove_targets(r, err);
 }
 
 static int remove_last_as_dead(struct run *r, struct err *err)
@@ -74,7 +79,7 @@ static int remove_last_as_dead(struct run *r, struct err *err)
 static int renew_all(struct run *r, struct err *err)
 {
 	r->opt.renew_all = true;
-	return round_renew_certs(r, err);
+	return renew_cluster(r, err);
 }
 
 static int push_certs(struct run *r, struct err *err)
@@ -84,7 +89,7 @@ static int push_certs(struct run *r, struct err *err)
 
 static int disarm(struct run *r, struct err *err)
 {
-	return cluster_open(r, err) < 0 ? -1 : round_defragment(r, true, err);
+	return cluster_open(r, err) < 0 ? -1 : defrag_members(r, true, err);
 }
 
 static int restore_from_m1(struct run *r, struct err *err)
@@ -104,9 +109,9 @@ static void a_dry_run_on_bare_machines_changes_nothing(void **state)
 	(void)state;
 	sim_start(&s);
 	s.bare = true;
-	assert_harmless(&s, steps_apply, true);
+	assert_harmless(&s, apply_cluster, true);
 	s.bare = false;
-	assert_harmless(&s, steps_apply, true);
+	assert_harmless(&s, apply_cluster, true);
 	assert_true(count_scripts(&s) > 0);
 	assert_applies(&s, true);
 	sim_stop(&s);
@@ -119,7 +124,7 @@ static void a_dry_run_on_a_cluster_changes_nothing(void **state)
 	(void)state;
 	sim_start(&s);
 	assert_applies(&s, true);
-	assert_harmless(&s, steps_apply, false);
+	assert_harmless(&s, apply_cluster, false);
 	assert_harmless(&s, restart_all, true);
 	s.pods = "{\"metadata\":{\"namespace\":\"default\",\"name\":\"web\",\"uid\":\"u\",\"ownerReferences\":"
 		 "[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}";
@@ -130,7 +135,7 @@ static void a_dry_run_on_a_cluster_changes_nothing(void **state)
 	s.nodes[2].gone = false;
 	s.nodes[1].kubelet_stopped = true;
 	s.nodes[2].keepalived = false;
-	assert_harmless(&s, steps_apply, true);
+	assert_harmless(&s, apply_cluster, true);
 	assert_true(s.nodes[1].kubelet_stopped);
 	sim_stop(&s);
 }
@@ -149,7 +154,7 @@ static void a_dry_run_of_a_repair_changes_nothing(void **state)
 	sim_file(&s.nodes[1], "sa.pub", s.sa.pub_pem, 0666);
 	assert_harmless(&s, push_certs, true);
 	strcpy(s.nodes[2].interrupted, "reset");
-	assert_harmless(&s, steps_apply, true);
+	assert_harmless(&s, apply_cluster, true);
 	s.nodes[1].off = s.nodes[2].off = true;
 	assert_harmless(&s, restore_from_m1, true);
 	sim_stop(&s);

@@ -13,6 +13,7 @@
 #include "cluster/etcd.h"
 #include "run/connect.h"
 #include "steps/repair.h"
+#include "apply/apply.h"
 
 /* A cluster of three whose third node has what a join left that was cut off. */
 static void start_half_joined(struct sim *s, enum sim_member member, const char *begun)
@@ -160,7 +161,7 @@ static void that_restart_is_for_the_marked_node_beside_any_server_that_answers(v
 
 static int join_alone(struct run *r, struct err *err)
 {
-	return steps_prepare(r, err) < 0 ? -1 : steps_join(r, err);
+	return apply_prepare(r, err) < 0 ? -1 : apply_join(r, err);
 }
 
 static void a_dry_run_names_that_restart(void **state)
@@ -189,7 +190,7 @@ static void a_dry_run_names_that_restart(void **state)
 static int stop_after_the_removal(struct run *r, struct err *err)
 {
 	r->stop = &((struct sim *)r->opt.ctx)->taken_out;
-	return steps_apply(r, err);
+	return apply_cluster(r, err);
 }
 
 static void removing_its_member_counts_as_a_change(void **state)

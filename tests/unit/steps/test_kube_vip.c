@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "apply.h"
+#include "apply/apply.h"
 
 /* Sets what the file's vip.provider: kube-vip would. */
 static int apply_with_kube_vip(struct run *r, struct err *err)
@@ -18,7 +19,7 @@ static int apply_with_kube_vip(struct run *r, struct err *err)
 
 	inv->vip.provider = INV_VIP_NONE;
 	inv->vip.kube_vip = true;
-	return steps_apply(r, err);
+	return apply_cluster(r, err);
 }
 
 static void a_new_cluster_with_kube_vip_is_refused(void **state)

@@ -9,6 +9,7 @@
 
 #include "apply.h"
 #include "pki/jws.h"
+#include "apply/apply.h"
 
 static struct sim s;
 static struct told told;
@@ -87,7 +88,7 @@ static void a_dry_run_pulls_nothing(void **state)
 
 static int prepare_and_read(struct run *r, struct err *err)
 {
-	if (steps_prepare(r, err) < 0 || node_read_facts(r->nodes, false, 0, err) < 0)
+	if (apply_prepare(r, err) < 0 || node_read_facts(r->nodes, false, 0, err) < 0)
 		return -1;
 	return node_read_facts(r->nodes + 1, true, 0, err);
 }

@@ -9,6 +9,10 @@
 
 #include "apply.h"
 #include "round/round.h"
+#include "apply/apply.h"
+#include "remove/remove.h"
+#include "renew/renew.h"
+#include "restart/restart.h"
 
 #define CLUSTER "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
 #define SETTINGS "apiVersion: kubeadm.k8s.io/v1beta4\\nkind: ClusterConfiguration\\nkubernetesVersion: "
@@ -37,7 +41,7 @@ static void only(struct run *r, const char *name)
 
 static int restart_all(struct run *r, struct err *err)
 {
-	const struct round round = { .work = round_restart };
+	const struct round round = { .work = restart_programs };
 
 	if (cluster_open(r, err) < 0 || round_check_restart(r, false, err) < 0)
 		return -1;
@@ -47,7 +51,7 @@ static int restart_all(struct run *r, struct err *err)
 static int remove_m3(struct run *r, struct err *err)
 {
 	only(r, "m3");
-	return cluster_open(r, err) < 0 ? -1 : round_remove(r, err);
+	return cluster_open(r, err) < 0 ? -1 : remove_targets(r, err);
 }
 
 static int agree(struct run *r, struct err *err)
@@ -59,13 +63,13 @@ static int agree(struct run *r, struct err *err)
 static int replace_m2_by_m3(struct run *r, struct err *err)
 {
 	only(r, "m2");
-	return round_replace(&(struct round_exchange){ &r->nodes[1], &r->nodes[2], agree, agree, "apply" }, err);
+	return replace_node(&(struct replace_pair){ &r->nodes[1], &r->nodes[2], agree, agree, "apply" }, err);
 }
 
 static int renew_all(struct run *r, struct err *err)
 {
 	r->opt.renew_all = true;
-	return round_renew_certs(r, err);
+	return renew_cluster(r, err);
 }
 
 static size_t count_scripts_with(const char *text)
@@ -171,12 +175,12 @@ static void a_join_names_the_edits_that_it_would_lack(void **state)
 	assert_runs(remove_m3);
 	s.settings = SETTINGS SIM_RELEASE "\\n";
 	s.encrypts = s.kept = true;
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_string_equal(told.problem, "join-lacks-edits");
 	assert_false(s.nodes[2].kubelet_conf);
 	s.settings = SETTINGS SIM_RELEASE "\\napiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]}\\n";
 	s.lacks_binding = true;
-	assert_runs(steps_apply);
+	assert_runs(apply_cluster);
 	assert_cluster(&s);
 	assert_false(s.lacks_binding);
 }
@@ -187,7 +191,7 @@ static void so_does_the_join_after_a_restore(void **state)
 	s.settings = SETTINGS SIM_RELEASE "\\n";
 	s.encrypts = s.kept = true;
 	s.nodes[2].facts = "begun=join after restore\n";
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_string_equal(told.problem, "join-lacks-edits");
 	assert_true(s.nodes[2].kubelet_conf);
 }
@@ -207,7 +211,7 @@ static void a_node_joins_at_the_release_that_runs(void **state)
 	s.settings = SETTINGS "v" SIM_MINOR ".0" "\\n";
 	s.kept = true;
 	s.asked = take_version;
-	assert_runs(steps_apply);
+	assert_runs(apply_cluster);
 	assert_string_equal(s.settings, SETTINGS SIM_RELEASE "\\n");
 }
 
@@ -247,7 +251,7 @@ static void the_learner_of_a_failed_join_is_removed_at_once(void **state)
 	(void)state;
 	s.ran = fail_as_learner;
 	remote_fake_answer(s.nodes[1].fake, "verb='join'", 1, "", "");
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_int_equal(s.nodes[1].member, SIM_NONE);
 	assert_int_equal(s.taken_out, 1);
 }
@@ -259,7 +263,7 @@ static void a_learner_that_refuses_kubeadm_gets_its_vote(void **state)
 	(void)state;
 	s.m2_waits_as_learner = s.m3_is_worker = true;
 	remote_fake_answer(s.nodes[1].fake, "verb='join'", 1, REFUSED REFUSED REFUSED REFUSED REFUSED REFUSED, "");
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_int_equal(s.nodes[1].member, SIM_STARTED);
 	assert_int_equal(s.taken_out, 0);
 }
@@ -269,7 +273,7 @@ static void a_worker_that_does_not_register_is_named(void **state)
 	(void)state;
 	s.m3_is_worker = true;
 	s.late_m3 = 1000;
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_non_null(strstr(why.msg, "m3: the kubelet has not registered the node within 180 s (timeouts.ready)"));
 }
 
@@ -279,7 +283,7 @@ static void assert_ca_refused(const struct cert *first, const struct cert *secon
 
 	sim_file(&s.nodes[0], "ca.crt", chain, 0644);
 	sim_file(&s.nodes[0], "ca.key", s.ca.key_pem, 0600);
-	assert_int_equal(run(steps_apply), -1);
+	assert_int_equal(run(apply_cluster), -1);
 	assert_string_equal(told.problem, code);
 	assert_int_equal(s.nodes[0].kubeadms, 0);
 }

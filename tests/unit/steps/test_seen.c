@@ -12,6 +12,7 @@
 #include "cluster/crash.h"
 #include "heard.h"
 #include "round/round.h"
+#include "remove/remove.h"
 
 static struct sim sim;
 
@@ -152,7 +153,7 @@ static int remove_m3(struct run *r, struct err *err)
 	r->nodes[0].target = r->nodes[1].target = false;
 	if (cluster_open(r, err) < 0)
 		return -1;
-	return round_remove(r, err);
+	return remove_targets(r, err);
 }
 
 static void a_finalizer_is_named(void **state)

@@ -10,6 +10,7 @@
 #include "../steps/apply.h"
 #include "pods.h"
 #include "verify/verify.h"
+#include "apply/apply.h"
 
 #define UNTESTED "untested=join\n"
 
@@ -40,7 +41,7 @@ static bool run_script(struct sim_node *n, const char *script)
 static int apply_all(struct run *r, struct err *err)
 {
 	r->opt.skips_verify = skips;
-	int rc = steps_apply(r, err);
+	int rc = apply_cluster(r, err);
 
 	*found = '\0';
 	for (const struct problem *p = r->now->problems; p < r->now->problems + r->now->nproblems; p++)
@@ -214,7 +215,7 @@ static int work(struct run *, struct err *err)
 static int test_beside_work(struct run *r, struct err *err)
 {
 	r->opt.skips_verify = skips;
-	return steps_prepare(r, err) < 0 ? -1 : verify_new_nodes_beside(r, work, err);
+	return apply_prepare(r, err) < 0 ? -1 : verify_new_nodes_beside(r, work, err);
 }
 
 static void assert_works_once(enum err_kind status, bool has_pods)
