@@ -40,12 +40,13 @@ ifdef TSAN
 SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer -g1 -Og
 endif
 ifndef SANFLAGS # sanitizers replace these checks
-HARDENED := -fPIE -fstack-protector-strong -fstack-clash-protection $(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
+HARDENED := -fPIE -fstack-protector-strong -fstack-clash-protection -ftrivial-auto-var-init=zero \
+	$(if $(filter-out -O0,$(filter -O%,$(CFLAGS))),-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 override LDFLAGS += -pie -Wl,-z,relro,-z,now
 endif
 # musl gives a thread only 128 kB otherwise.
 override LDFLAGS += -Wl,-z,stack-size=1048576
-STD := -std=gnu23
+STD := -std=gnu23 -D_GNU_SOURCE
 override CFLAGS += $(STD) $(WARN) $(HARDENED) $(SANFLAGS) $(if $(WERROR),-Werror) $(PKG_CFLAGS)
 override CPPFLAGS += $(INCLUDES) -MMD -MP -DHACTL_VERSION='"$(VERSION)"'
 SETTINGS := $(CC) $(CFLAGS) $(CPPFLAGS) $(SRC) $(CMD) $(TMPL)
@@ -298,7 +299,7 @@ lint-all: lint
 	--suppress=comparePointers:cmd/document.c --suppress=unknownMacro --suppress=missingIncludeSystem --suppress=autoVariables:pkg/transport/ssh/login.c \
 	--suppress=returnDanglingLifetime:pkg/operations/drill/watch.c cmd pkg
 	$(Q)printf '%s\n' $(SRC) $(CMD) | xargs -P 2 -n 8 sh -c 'clang-tidy-22 --quiet "$$@" -- $(STD) \
-	$(INCLUDES) -D_GNU_SOURCE -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
+	$(INCLUDES) -DHACTL_VERSION="\"\"" $(PKG_CFLAGS)' lint
 
 fuzz: $(FUZZ:tests/fuzz/%.c=build-fuzz/%)
 build-fuzz/%: tests/fuzz/%.c $(SRC) $(B)/templates.c

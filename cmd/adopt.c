@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "adopt/adopt.h"
 
 #include <sys/param.h>
@@ -42,9 +41,12 @@ static void print_text(const struct adopt *a, const struct strs *paths)
 
 static void print_json(const struct adopt *a, const struct strs *paths)
 {
-	static const char *const carriers[] = { "nothing",  "hactl", "keepalived",
-						"kube-vip", "other", "load-balancer",
-						"local" };
+	static const char *const carriers[] = {
+		[ADOPT_NOTHING] = "nothing",       [ADOPT_HACTL] = "hactl",
+		[ADOPT_KEEPALIVED] = "keepalived", [ADOPT_KUBE_VIP] = "kube-vip",
+		[ADOPT_PROGRAM] = "other",         [ADOPT_BALANCER] = "load-balancer",
+		[ADOPT_PROXIES] = "local",
+	};
 
 	term_print_json(stdout, json_pack("{s:o, s:s, s:o, s:o, s:o, s:o}", "endpoint",
 					  term_json_string(a->endpoint), "carrier",

@@ -44,7 +44,7 @@ static int save(struct run *run, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	struct bundle_opts o = *(const struct bundle_opts *)data;
 	const struct session s = { .command = "bundle",
@@ -53,7 +53,6 @@ static int run(const void *data, char **operands, struct err *err)
 				   .data = &o,
 				   .quiet = true };
 
-	(void)operands;
 	return session(&o.run, &s, err);
 }
 

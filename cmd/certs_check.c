@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <string.h>
 #include <time.h>
 
@@ -49,7 +48,7 @@ static void list_missing(const struct inventory *inv, const struct buf *pem, str
 					      NULL,
 				      inv->vip.address, inv->vip.second };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (names[i] && !strs_has(out, names[i]) &&
 		    !pki_is_for(buf_str(pem), pem->len, names[i]))
 			strs_add(out, names[i]);

@@ -62,13 +62,11 @@ static int offer_tests(const char *begun)
 	return 0;
 }
 
-static int run(const void *opts, char **operands, struct err *err)
+static int run(const void *, char **operands, struct err *)
 {
 	const char *kind = cli_complete(&cmd_hactl, operands, stdout);
 	char **last = operands;
 
-	(void)opts;
-	(void)err;
 	while (last[1])
 		last++;
 	const char *begun = strchr(*last, '=') ? strchr(*last, '=') + 1 : *last;

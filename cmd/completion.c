@@ -3,12 +3,11 @@
 #include "cmd.h"
 #include "tmpl/tmpl.h"
 
-static int run(const void *opts, char **operands, struct err *err)
+static int run(const void *, char **operands, struct err *err)
 {
 	const char *shell = operands[0];
 	auto_free char *script = buf_text("completion.%s", shell);
 
-	(void)opts;
 	if (strcmp(shell, "bash") && strcmp(shell, "zsh") && strcmp(shell, "fish"))
 		return err_set(err, ERR_USAGE,
 			       "completion: unknown shell '%s'; use bash, zsh or fish", shell);

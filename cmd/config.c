@@ -4,11 +4,8 @@
 extern const struct cli_cmd config_explain, config_init, config_migrate, config_render,
 	config_validate;
 
-static int print_schema(const void *opts, char **operands, struct err *err)
+static int print_schema(const void *, char **, struct err *)
 {
-	(void)opts;
-	(void)operands;
-	(void)err;
 	inventory_schema(stdout);
 	return 0;
 }

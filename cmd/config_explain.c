@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +14,7 @@
 
 struct explain_opts {
 	const char *config;
-	int output; /* enum session_output */
+	enum session_output output;
 	bool all;
 	struct config_size size;
 };

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "config_findings.h"
 
 #include <stdio.h>

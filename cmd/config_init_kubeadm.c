@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "config_init_kubeadm.h"
 
 #include <stdio.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "config_migrate_json.h"
 #include "term/term.h"
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "config_render.h"
 
 #include <string.h>
@@ -364,10 +363,8 @@ static int render(struct run *run, struct err *err)
 	return render_nodes(w, run, err);
 }
 
-static enum run_part every_node(const void *ctx, const struct inv_node *n)
+static enum run_part every_node(const void *, const struct inv_node *)
 {
-	(void)ctx;
-	(void)n;
 	return RUN_TARGET;
 }
 

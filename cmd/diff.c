@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cmd.h"
@@ -105,7 +104,7 @@ static int compare(struct run *r, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "diff",
@@ -116,7 +115,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.quiet = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/stat.h>
 
@@ -159,9 +158,8 @@ static int accept_wish(const void *ctx, const struct inventory *inv, struct err 
 		       ask_need_terminal("drill interrupts the API;", err);
 }
 
-static void say(void *ctx, const char *scenario, const char *node, const char *text)
+static void say(void *, const char *scenario, const char *node, const char *text)
 {
-	(void)ctx;
 	fprintf(stderr, "%s: %s%s%s\n", scenario, node ? node : "", node ? ": " : "", text);
 }
 
@@ -330,7 +328,7 @@ static int check_report(const char *path, struct err *err)
 	return file_begin(&trial, path, err) < 0 ? err_wrap(err, "--report") : 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct drill_opts *o = data;
 	struct drill_request wish = { .opts = o };
@@ -345,7 +343,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.quiet = !session_is_json(&o->run) && !o->run.dry_run,
 	};
 
-	(void)operands;
 	if (o->repeat < 1 || o->repeat > 1000)
 		return err_set(err, ERR_USAGE, "--repeat: %d is not a number from 1 to 1000",
 			       o->repeat);

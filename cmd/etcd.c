@@ -1,5 +1,4 @@
 /* hactl etcd: copies of etcd's data, and its size. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/etcd.h"
@@ -275,7 +274,7 @@ static int defragment(struct run *run, struct err *err)
 	return defrag_members(run, o->disarm, err);
 }
 
-static int run_defrag(const void *data, char **operands, struct err *err)
+static int run_defrag(const void *data, char **, struct err *err)
 {
 	char members[] = "control-plane", *names[] = { members, NULL };
 	const struct defrag_opts *o = data;
@@ -288,7 +287,6 @@ static int run_defrag(const void *data, char **operands, struct err *err)
 		.changes = true,
 	};
 
-	(void)operands;
 	return session(&o->run, &s, err);
 }
 

@@ -1,5 +1,4 @@
 /* hactl etcd restore: a cluster whose etcd is lost. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -67,7 +67,7 @@ static int list(struct run *own, struct err *err)
 	return rc;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "etcd snapshots",
@@ -77,7 +77,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.quiet = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

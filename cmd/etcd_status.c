@@ -1,5 +1,4 @@
 /* hactl etcd status: every member as it sees itself. */
-#define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
 
@@ -140,7 +139,7 @@ static int look(struct run *run, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "etcd status",
@@ -150,7 +149,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.quiet = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <limits.h>
 #include <stdio.h>
 #include <limits.h>
@@ -37,8 +36,8 @@ static const struct cli_opt opts[] = {
 
 /* One node's part. Its own thread writes it; others read it after the run. */
 struct job {
-	enum { WAITING, CONNECTING, SETTLED } state; /* atomic */
-	bool reached;                                /* logged in, and not refused by sudo */
+	_Atomic enum { WAITING, CONNECTING, SETTLED } state;
+	bool reached;         /* logged in, and not refused by sudo */
 	bool held_back;       /* because another node's host key was refused */
 	enum err_kind failed; /* ERR_NONE if the command finished */
 	int status;
@@ -47,9 +46,9 @@ struct job {
 struct exec {
 	const struct exec_opts *opts;
 	const char *script;
-	struct job *jobs;   /* parallel to run.nodes */
-	int64_t settled_ms; /* when a node last connected or failed; atomic */
-	bool safe[3];       /* stdout and stderr are terminals, which get no control characters */
+	struct job *jobs;           /* parallel to run.nodes */
+	_Atomic int64_t settled_ms; /* when a node last connected or failed */
+	bool safe[3]; /* stdout and stderr are terminals, which get no control characters */
 };
 
 static struct job *job_of(const struct node *n)
@@ -149,10 +148,10 @@ static int connect_one(struct node *n, struct err *err)
 	struct job *j = job_of(n);
 	int rc;
 
-	__atomic_store_n(&j->state, CONNECTING, __ATOMIC_RELAXED);
+	j->state = CONNECTING;
 	rc = session_connect_ssh_only(n, err);
-	__atomic_store_n(&x->settled_ms, clock_ms(), __ATOMIC_RELAXED);
-	__atomic_store_n(&j->state, SETTLED, __ATOMIC_RELEASE);
+	x->settled_ms = clock_ms();
+	j->state = SETTLED;
 	return rc;
 }
 
@@ -163,11 +162,9 @@ static int patience(const struct run *r)
 	int ms = 0;
 
 	for (size_t i = 0; i < r->n && ms < KEY_PATIENCE_MS; i++)
-		if (__atomic_load_n(&x->jobs[i].state, __ATOMIC_ACQUIRE) == CONNECTING)
-			ms = __atomic_load_n(&r->nodes[i].contact, __ATOMIC_RELAXED) ==
-					     REMOTE_SILENT ?
-				     ANSWER_PATIENCE_MS :
-				     KEY_PATIENCE_MS;
+		if (x->jobs[i].state == CONNECTING)
+			ms = r->nodes[i].contact == REMOTE_SILENT ? ANSWER_PATIENCE_MS :
+								    KEY_PATIENCE_MS;
 	return ms;
 }
 
@@ -178,12 +175,11 @@ static bool all_are_trusted(struct run *r)
 	struct clock_poll poll = clock_poll_start(INT_MAX, 50);
 	const struct exec *x = r->data;
 
-	for (int ms; (ms = patience(r)) && !__atomic_load_n(&r->untrusted, __ATOMIC_RELAXED) &&
-		     !remote_interrupted();
+	for (int ms; (ms = patience(r)) && !r->untrusted && !remote_interrupted();
 	     clock_poll_pause(&poll))
-		if (clock_ms() >= __atomic_load_n(&x->settled_ms, __ATOMIC_RELAXED) + ms)
+		if (clock_ms() >= x->settled_ms + ms)
 			break;
-	return !__atomic_load_n(&r->untrusted, __ATOMIC_RELAXED);
+	return !r->untrusted;
 }
 
 static int run_command(struct node *n, struct err *err)

@@ -50,7 +50,7 @@ static int init(struct run *r, struct err *err)
 	return rc;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "init",
@@ -60,7 +60,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.needs_kubeadm_file = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

@@ -38,11 +38,8 @@ static void print_state(void)
 	     "  hactl help      list all commands");
 }
 
-int cmd_introduce(const void *opts, char **operands, struct err *err)
+int cmd_introduce(const void *, char **, struct err *)
 {
-	(void)opts;
-	(void)operands;
-	(void)err;
 	if (access("hactl.yaml", F_OK) == 0)
 		print_state();
 	else

@@ -27,9 +27,8 @@ static const struct cli_opt rotate_options[] = {
 	OPT_END,
 };
 
-static enum run_part part(const void *ctx, const struct inv_node *n)
+static enum run_part part(const void *, const struct inv_node *n)
 {
-	(void)ctx;
 	return n->control_plane ? RUN_TARGET : RUN_ABSENT;
 }
 
@@ -43,7 +42,7 @@ static int rotate(struct run *r, struct err *err)
 	return settings_rotate_secrets(r, err);
 }
 
-static int run_secrets(const void *data, char **operands, struct err *err)
+static int run_secrets(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "keys rotate secrets",
@@ -53,7 +52,6 @@ static int run_secrets(const void *data, char **operands, struct err *err)
 		.changes = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 
@@ -96,8 +94,11 @@ static const struct cli_opt stage_options[] = {
 
 static int accept(const void *data, const struct inventory *inv, struct err *err)
 {
-	static const char *const logins[] = { "client certificates", "tokens of service accounts",
-					      "client certificates and tokens" };
+	static const char *const logins[] = {
+		[ROTATE_CA] = "client certificates",
+		[ROTATE_TOKENS] = "tokens of service accounts",
+		[ROTATE_ALL] = "client certificates and tokens",
+	};
 	const struct rotate_opts *o = data;
 	auto_free char *what =
 		buf_text("This ends all %s of cluster '%s', also those in kubeconfigs.",
@@ -161,21 +162,18 @@ static int run_kind(const void *data, enum rotate_kind kind, struct err *err)
 	return session(&o.run, &s, err);
 }
 
-static int run_ca(const void *data, char **operands, struct err *err)
+static int run_ca(const void *data, char **, struct err *err)
 {
-	(void)operands;
 	return run_kind(data, ROTATE_CA, err);
 }
 
-static int run_tokens(const void *data, char **operands, struct err *err)
+static int run_tokens(const void *data, char **, struct err *err)
 {
-	(void)operands;
 	return run_kind(data, ROTATE_TOKENS, err);
 }
 
-static int run_all(const void *data, char **operands, struct err *err)
+static int run_all(const void *data, char **, struct err *err)
 {
-	(void)operands;
 	return run_kind(data, ROTATE_ALL, err);
 }
 

@@ -72,7 +72,7 @@ static int list(struct run *r, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "keys status",
@@ -82,7 +82,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.quiet = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -381,7 +380,7 @@ static int write_config(struct run *run, struct err *err)
 	return o->out ? write_out(run, &a, err) : write_usual(run, &a, o->context, err);
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct kubeconfig_opts *o = data;
 	const struct session s = {
@@ -393,7 +392,6 @@ static int run(const void *data, char **operands, struct err *err)
 	};
 	bool has_valid = o->valid_ms >= 0;
 
-	(void)operands;
 	if (o->admin && (o->user || o->group || has_valid))
 		return err_set(err, ERR_USAGE,
 			       "--admin uses the certificate that admin.conf has; leave out "

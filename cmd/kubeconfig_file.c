@@ -1,5 +1,4 @@
 /* Reads and writes the user's kubeconfig, and finds out which cluster its entries belong to. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -31,7 +31,7 @@ static int maintain(struct run *r, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session s = {
 		.command = "maintenance",
@@ -41,7 +41,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.not_hosted = true,
 	};
 
-	(void)operands;
 	return session(data, &s, err);
 }
 

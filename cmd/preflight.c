@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <string.h>
 
 #include <jansson.h>
@@ -290,7 +289,7 @@ static int check(struct run *run, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct session_opts *o = data;
 	struct warnings w = { .opts = o };
@@ -305,7 +304,6 @@ static int run(const void *data, char **operands, struct err *err)
 	};
 	int rc = session(o, &s, err);
 
-	(void)operands;
 	strs_release(&w.nodes);
 	strs_release(&w.texts);
 	return rc;

@@ -13,7 +13,7 @@
 
 struct quorum_opts {
 	const char *config;
-	int output; /* enum session_output */
+	enum session_output output;
 };
 
 static const struct cli_opt opts[] = {

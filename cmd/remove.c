@@ -187,12 +187,11 @@ static int accept_exchange(const void *data, const struct inventory *inv, struct
 }
 
 /* A second run keeps the key that the user has added. */
-static int forget_host_key(struct run *r, struct err *err)
+static int forget_host_key(struct run *r, struct err *)
 {
 	const struct remove_opts *o = r->data;
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	if (r->changed &&
 	    connect_forget_key(r->opt.ctx, inventory_node(r->inv, o->successor), &why) < 0)
 		run_warn(&r->all, "%s", why.msg);

@@ -1,5 +1,4 @@
 /* hactl ssh setup: installs the operator's SSH key on nodes that only accept a password. */
-#define _GNU_SOURCE
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
@@ -78,7 +77,7 @@ static int try_keys(struct node *n, enum who login, struct login_refusal *refusa
 		.refusal = refusal,
 	};
 	struct logins *node = node_of(n);
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 	struct remote *r = connect_node_as(connect_of(n->run), n->inv, address_of(n), &how,
 					   &contact, err);
 
@@ -143,11 +142,10 @@ static size_t list_unknown(const struct run *run, struct buf *list)
 	return n;
 }
 
-static int check_host_keys(struct node *n, struct err *err)
+static int check_host_keys(struct node *n, struct err *)
 {
 	auto_buf struct buf list = BUF_INIT;
 
-	(void)err;
 	return run_done_if(!list_unknown(n->run, &list), "some host keys are not known");
 }
 
@@ -405,9 +403,8 @@ static int set_up(struct run *r, struct err *err)
 	return run_each(r, NULL, (int)r->n, install_key, err);
 }
 
-static int begin(const void *ctx, const struct inventory *inv, struct err *err)
+static int begin(const void *ctx, const struct inventory *inv, struct err *)
 {
-	(void)err;
 	setup = (struct setup){ .o = ctx,
 				.inv = inv,
 				.n = inv->nnodes,

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
@@ -178,7 +177,7 @@ static int look(struct run *run, struct err *err)
 	return 0;
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct status_opts *o = data;
 	const struct session s = {
@@ -187,7 +186,6 @@ static int run(const void *data, char **operands, struct err *err)
 
 	if (o->cluster_label && o->run.output != SESSION_PROMETHEUS)
 		return err_set(err, ERR_USAGE, "--cluster-label is for metrics; add -o prometheus");
-	(void)operands;
 	if (o->interval_ms < 1000)
 		return err_set(err, ERR_USAGE, "--interval: use at least 1s");
 	return session(&o->run, &s, err);

@@ -42,7 +42,7 @@ static int audit(struct run *r, struct err *err)
 	return audit_cluster(r, session_is_json(r->data), err);
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *err)
 {
 	const struct verify_opts *o = data;
 	const struct session security = {
@@ -60,7 +60,6 @@ static int run(const void *data, char **operands, struct err *err)
 		.summary = "the cluster works",
 	};
 
-	(void)operands;
 	return session(&o->run, o->security ? &security : &s, err);
 }
 

@@ -34,13 +34,11 @@ static void print_json(json_t *libraries)
 	putchar('\n');
 }
 
-static int run(const void *data, char **operands, struct err *err)
+static int run(const void *data, char **, struct err *)
 {
 	const struct version_opts *o = data;
 	auto_json json_t *libraries = libraries_versions();
 
-	(void)operands;
-	(void)err;
 	if (o->output == SESSION_JSON)
 		print_json(libraries);
 	else

@@ -4,12 +4,10 @@
  * is as late as it would be: the server sees a connection 3 * MS after the client, and the bytes that
  * the client sent on the second of them.  Says "ready" when it listens.
  */
-#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

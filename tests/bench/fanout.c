@@ -4,7 +4,6 @@
  *   put   what hactl does: pkg/engine/run's steps, pkg/transport/ssh's connections, pkg/transport/remote's put
  *   bare  as little as libssh2 can: TCP, key exchange, login, the end; a thread for each host
  */
-#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <libssh2.h>
 #include <netinet/tcp.h>

@@ -4,7 +4,6 @@
  * all its processes: "MS MIB CPU".  What runs them is small, because a process's peak begins with that of
  * its parent.
  */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

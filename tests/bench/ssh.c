@@ -1,5 +1,4 @@
 /* How long hactl takes to notice a stopped sshd, and to get eight logins past MaxStartups. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

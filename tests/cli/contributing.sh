@@ -19,7 +19,7 @@ build=$(dirname "$HACTL")
 sanitize=
 ! nm "$HACTL" | grep -q __asan_init || sanitize='-fsanitize=address,undefined -no-pie'
 # shellcheck disable=SC2046,SC2086 # lists of flags
-${CC:-cc} -std=gnu23 -Wall -Wextra -Werror $sanitize $(printf -- '-I%s ' "$top"/pkg/*/) -I"$top/cmd" -o hactl main.c hello.c \
+${CC:-cc} -std=gnu23 -D_GNU_SOURCE -Wall -Wextra -Werror $sanitize $(printf -- '-I%s ' "$top"/pkg/*/) -I"$top/cmd" -o hactl main.c hello.c \
 	$(cd "$top" && ls cmd/*.c | sed "/main\\.c/d; s|.*|$build/&|; s|c\$|o|") "$build"/*.o "$build/libhactl.a" \
 	$(pkg-config --cflags --libs yaml-0.1 libssh2 openssl libcurl jansson) -pthread || die "the example does not compile"
 mkdir tests

@@ -1,6 +1,5 @@
 /* Loads any bytes as hactl.yaml. Accepted values must be within the limits that scripts and files
  * rely on. */
-#define _GNU_SOURCE
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 /* Passes any bytes to the parsers of 'hactl config validate'. They must accept them or return a
  * message that is safe to print. */
-#define _GNU_SOURCE
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>

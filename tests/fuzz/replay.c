@@ -1,6 +1,5 @@
 /* Runs a fuzz target on files and directories, to test inputs that fuzzing has found. */
 #include <dirent.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

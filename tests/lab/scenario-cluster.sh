@@ -63,7 +63,7 @@ has_no_cause() { tar xOf "$W/b.tar" "$1/report.txt" >"$W/report" && "$W/cause" "
 stage_logs() {
   local n
   # shellcheck disable=SC2046 # a list of options
-  "${CC:-cc}" -std=gnu23 $(printf -- '-I%s ' "$TOP"/pkg/*/) -o "$W/cause" "$TOP/tests/lab/cause.c" "${HACTL%/*}/libhactl.a" -lcrypto
+  "${CC:-cc}" -std=gnu23 -D_GNU_SOURCE $(printf -- '-I%s ' "$TOP"/pkg/*/) -o "$W/cause" "$TOP/tests/lab/cause.c" "${HACTL%/*}/libhactl.a" -lcrypto
   holds "no run has named a cause" finds_nothing grep -r "likely cause" "$W/home/.local/state/hactl"
   must "bundle has the reports of the nodes" hactl bundle --out "$W/b.tar" "${C[@]}"
   for n in $(everyone); do holds "no rule matches on $n" has_no_cause "$n"; done

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "fake.h"
 
 #include <assert.h>

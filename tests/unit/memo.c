@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "memo.h"
 
 #include <jansson.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "trouble.h"
 
 struct trouble trouble;

@@ -2,8 +2,6 @@
 #ifndef BASE_ADDRESS_H
 #define BASE_ADDRESS_H
 
-#include <stdbool.h>
-
 bool address_same(const char *a, const char *b);
 /* Returns true if the first prefix bits are equal. */
 bool address_same_subnet(const char *a, const char *b, int prefix);

@@ -1,7 +1,5 @@
-#define _GNU_SOURCE
 #include "base/mask.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/mask_fields.h"

@@ -2,8 +2,6 @@
 #ifndef BASE_MASK_H
 #define BASE_MASK_H
 
-#include <stdbool.h>
-
 /* Masks secrets in text, character by character: bootstrap tokens, certificate keys, JSON web
  * tokens, private keys (PEM or base64, complete or not), passwords in URLs, and the values of
  * fields, options and variables such as auth_pass, --token and DB_PASSWORD. Keeps line endings.

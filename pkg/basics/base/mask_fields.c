@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/mask_fields.h"
 
 #include <ctype.h>

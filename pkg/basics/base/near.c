@@ -1,7 +1,6 @@
 #include "base/near.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 /* The portable matcher keeps the set of positions in the text that the pattern can have reached, as
  * one bool per position. Its stack therefore does not grow with the text. */
-#define _GNU_SOURCE
 #include "base/pattern.h"
 
 #include <string.h>

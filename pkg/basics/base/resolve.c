@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/resolve.h"
 
 #include <pthread.h>

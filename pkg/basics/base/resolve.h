@@ -4,7 +4,6 @@
 #define BASE_RESOLVE_H
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/auto.h"

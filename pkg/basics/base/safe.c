@@ -35,7 +35,7 @@ static bool is_harmful(uint32_t c, const char *keep)
 {
 	if (c < 0x20 || c == 0x7f)
 		return !is_any_of((char)c, keep);
-	for (size_t i = 0; i < sizeof(ranges) / sizeof(*ranges); i++)
+	for (size_t i = 0; i < countof(ranges); i++)
 		if (c >= ranges[i][0] && c <= ranges[i][1])
 			return true;
 	return false;

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/strs.h"
 
 #include <stdarg.h>

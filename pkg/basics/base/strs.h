@@ -2,8 +2,6 @@
 #ifndef BASE_STRS_H
 #define BASE_STRS_H
 
-#include <stdbool.h>
-
 #include "base/auto.h"
 
 struct strs {

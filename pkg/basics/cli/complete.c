@@ -67,7 +67,7 @@ static const char *offer_values(const char *kind, bool is_first, const char *beg
 
 	if (is_first)
 		offer_choices(kind, begun, out);
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		if (strstr(kind, others[i]))
 			return others[i];
 	return strstr(kind, "OLD") ? "NODE" : NULL;

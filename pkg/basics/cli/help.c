@@ -1,5 +1,4 @@
 /* Prints --help, 80 columns wide. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cli/doc.h"

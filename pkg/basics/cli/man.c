@@ -1,5 +1,4 @@
 /* Writes the manual page's section about commands, in roff. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cli/doc.h"

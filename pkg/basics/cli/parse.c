@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cli/parse.h"
 
 #include <ctype.h>
@@ -60,7 +59,7 @@ static const struct {
 
 static size_t generation(const struct cli_cmd *cmd, const struct cli_opt *o)
 {
-	for (size_t i = 0; i < sizeof(later) / sizeof(*later); i++)
+	for (size_t i = 0; i < countof(later); i++)
 		if (!strcmp(later[i].command ?: cmd->name, cmd->name) &&
 		    !strcmp(later[i].option, o->long_name))
 			return i + 1;

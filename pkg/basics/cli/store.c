@@ -1,5 +1,4 @@
 /* Turns the word of an option into its value. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <limits.h>
 #include <string.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "pki/pki.h"
 
 #include <arpa/inet.h>
@@ -14,9 +13,8 @@
 #define PEM_MAX (1024 * 1024)
 
 /* Without this callback, OpenSSL asks for the passphrase of an encrypted key on the terminal. */
-static int no_passphrase(char *out, int size, int writing, void *asked)
+static int no_passphrase(char *, int, int, void *asked)
 {
-	(void)out, (void)size, (void)writing;
 	*(int *)asked = 1;
 	return -1;
 }

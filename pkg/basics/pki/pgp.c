@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "pki/pgp.h"
 
 #include <stdint.h>

@@ -2,7 +2,6 @@
 #ifndef PKI_PKI_H
 #define PKI_PKI_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -1,7 +1,5 @@
-#define _GNU_SOURCE
 #include "pki/pki.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Returns the length of name without this ending, or 0 if it ends differently. */

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "pki/sign.h"
 
 #include <string.h>

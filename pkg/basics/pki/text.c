@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "pki/pki.h"
 
 #include <errno.h>

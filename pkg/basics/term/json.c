@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/mask.h"
 #include "term/view.h"
 
@@ -56,11 +55,11 @@ static void set(json_t *o, const char *key, const char *value)
 		abort();
 }
 
-static bool has_printed;
+static _Atomic bool has_printed;
 
 bool term_has_printed_json(void)
 {
-	return __atomic_load_n(&has_printed, __ATOMIC_RELAXED);
+	return has_printed;
 }
 
 void term_print_json(FILE *out, json_t *o)
@@ -70,7 +69,7 @@ void term_print_json(FILE *out, json_t *o)
 
 	if (!line)
 		abort();
-	__atomic_store_n(&has_printed, true, __ATOMIC_RELAXED);
+	has_printed = true;
 	flockfile(out); /* keeps the line whole if other threads print, too */
 	for (const char *p = line; *p; p++)
 		if (*p == 0x7F) /* the only control character that JSON does not escape */
@@ -104,11 +103,10 @@ void term_print_event(FILE *out, const char *event, json_t *o)
 	term_print_json(out, o);
 }
 
-static void json_event(struct term *t, const struct term_event *e)
+static void json_event(struct term *, const struct term_event *e)
 {
 	json_t *o = json_object();
 
-	(void)t;
 	set(o, "event", e->kind);
 	set_time(o);
 	set(o, "phase", e->phase);
@@ -168,9 +166,8 @@ static void json_result(struct term *t, const struct term_result *r)
 	term_print_json(stdout, o);
 }
 
-static void nothing(struct term *t)
+static void nothing(struct term *)
 {
-	(void)t;
 }
 
 const struct term_view term_json = { json_event, nothing, json_result, nothing };

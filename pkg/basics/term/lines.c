@@ -1,5 +1,4 @@
 /* Prints plain lines, with or without a table below them. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 
 #include "term/view.h"
@@ -137,9 +136,9 @@ void term_lines_event(struct term *t, const struct term_event *e)
 	struct term_line *l;
 	char *text;
 
-	while (k < sizeof(labels) / sizeof(*labels) && strcmp(labels[k].kind, e->kind))
+	while (k < countof(labels) && strcmp(labels[k].kind, e->kind))
 		k++;
-	if (k == sizeof(labels) / sizeof(*labels) || !(text = text_of(t, e)))
+	if (k == countof(labels) || !(text = text_of(t, e)))
 		return;
 	l = line_of(t, labels[k].label, text, e);
 	l->color = labels[k].color;

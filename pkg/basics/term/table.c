@@ -1,5 +1,4 @@
 /* Shows what runs now: one row per node, redrawn in place below the plain lines. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <sys/ioctl.h>
 

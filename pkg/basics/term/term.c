@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "term/term.h"
 
 #include <stdarg.h>

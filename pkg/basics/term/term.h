@@ -5,7 +5,6 @@
 #ifndef TERM_TERM_H
 #define TERM_TERM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,5 +1,4 @@
 /* Allocates many small objects that are freed together. */
-#define _GNU_SOURCE
 #include "yaml/stream.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Appends, removes and separates whole documents. */
-#define _GNU_SOURCE
 #include "yaml/edit.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Error messages that show the line they refer to. */
-#define _GNU_SOURCE
 #include "yaml/stream.h"
 
 #include <stdio.h>

@@ -1,5 +1,4 @@
 /* Sets values that may be missing, in the file's style and indentation. */
-#define _GNU_SOURCE
 #include "yaml/edit.h"
 
 #include <string.h>
@@ -78,7 +77,7 @@ static const char *escape_of(const char *p)
 		{ "\xef\xbb\xbf", "\\ufeff" },
 	};
 
-	for (size_t i = 0; i < sizeof(odd) / sizeof(*odd); i++)
+	for (size_t i = 0; i < countof(odd); i++)
 		if (!strncmp(p, odd[i][0], strlen(odd[i][0])))
 			return odd[i][1];
 	return NULL;

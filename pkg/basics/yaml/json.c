@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "yaml/json.h"
 
 #include <math.h>

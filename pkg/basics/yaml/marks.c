@@ -2,7 +2,6 @@
  * Where nodes stand in the text. libyaml counts characters, not bytes, and some of its marks are
  * behind the value: those of block scalars and of missing values.
  */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

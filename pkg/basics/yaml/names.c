@@ -1,5 +1,4 @@
 /* Finds anchors by name, and duplicate keys of a map. */
-#define _GNU_SOURCE
 #include "yaml/parse.h"
 
 #include <string.h>
@@ -103,7 +102,7 @@ int yaml_check_duplicate(struct parse *p, const struct yaml_node *map)
 
 	for (const struct yaml_node *c = map->child; c; c = c->next)
 		n++;
-	if (n > sizeof(few) / sizeof(*few))
+	if (n > countof(few))
 		entries = MUST(calloc(n, sizeof(*entries)));
 	n = 0;
 	for (const struct yaml_node *c = map->child; c; c = c->next)

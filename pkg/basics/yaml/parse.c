@@ -3,7 +3,6 @@
  * quadratic in anchors, nor its emitter, which loses comments. The loop is iterative, so nesting
  * needs no stack. Depth is limited, because libyaml's cost is quadratic in the depth of flow style.
  */
-#define _GNU_SOURCE
 #include "yaml/stream.h"
 
 #include <stdio.h>
@@ -129,7 +128,7 @@ static int take_tag(struct parse *p, struct yaml_node *n, const unsigned char *t
 		n->plain = false;
 		return 0;
 	}
-	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
+	for (size_t i = 0; i < countof(known); i++)
 		if (!strncmp(name, core, sizeof(core) - 1) &&
 		    !strcmp(name + sizeof(core) - 1, known[i])) {
 			n->plain = n->type == YAML_SCALAR && i != 0;

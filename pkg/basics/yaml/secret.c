@@ -25,7 +25,7 @@ static bool is_secret(const char *key, size_t len)
 		"pass",           "passwd",
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (strlen(names[i]) == len && !strncasecmp(key, names[i], len))
 			return true;
 	return false;

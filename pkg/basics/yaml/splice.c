@@ -1,5 +1,4 @@
 /* Replaces parts of a text: collects the splices, then applies them in one pass. */
-#define _GNU_SOURCE
 #include "yaml/edit.h"
 
 #include <assert.h>

@@ -8,7 +8,6 @@
 #ifndef YAML_YAML_H
 #define YAML_YAML_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -1,5 +1,4 @@
 /* Finds the marks of unfinished work, and the command that ends each. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Finds out whether there is a cluster, and which nodes are in it. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

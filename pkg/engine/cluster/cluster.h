@@ -50,7 +50,7 @@ struct cluster {
 		struct buf bridge;       /* PLANE_BRIDGE_FILE */
 	} signer;                        /* see keys_read_signer() */
 	char token[24];                  /* this run's bootstrap token; empty if there is none */
-	bool token_used;                 /* a running kubeadm still needs it */
+	_Atomic bool token_used;         /* a running kubeadm still needs it */
 	struct snapshot_work *restore;   /* while etcd is being restored; otherwise NULL */
 	struct rotation *rotation;       /* while pkg/operations/rotate works; otherwise NULL */
 	bool managers_work; /* the controller manager and the scheduler, when last checked */

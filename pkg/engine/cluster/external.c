@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cluster/external.h"
 
 #include <string.h>

@@ -26,8 +26,16 @@ struct live_memory {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for each memory and its spells */
 /* The wait that this thread asks for. A list of Nodes continues its spells, however slow it is. */
 static thread_local const struct live_wait *asking;
-static const char *const names[] = { "ready",   "api",        "member",  "kubelet",
-				     "started", "keepalived", "haproxy", "proxy" };
+static const char *const names[] = {
+	[LIVE_READY] = "ready",
+	[LIVE_API] = "api",
+	[LIVE_MEMBER] = "member",
+	[LIVE_KUBELET] = "kubelet",
+	[LIVE_KUBELET_STARTED] = "started",
+	[LIVE_KEEPALIVED] = "keepalived",
+	[LIVE_HAPROXY] = "haproxy",
+	[LIVE_PROXY] = "proxy",
+};
 
 /* ---- spells ---- */
 

@@ -1,5 +1,4 @@
 /* Tests the network and disks of all nodes at the same time. */
-#define _GNU_SOURCE
 #include "cluster/net.h"
 
 #include <stdio.h>

@@ -1,5 +1,4 @@
 /* Turns the results of the network and disk tests into problems and warnings. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cluster/order.h"
 
 #include <string.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kit/fetch.h"
 
 #include <errno.h>
@@ -53,10 +52,8 @@ static bool continues(const struct download *d)
 	return d->f->on_progress(d->f->ctx, d->size);
 }
 
-static int is_stopped(void *arg, curl_off_t total, curl_off_t got, curl_off_t to_send,
-		      curl_off_t sent)
+static int is_stopped(void *arg, curl_off_t, curl_off_t, curl_off_t, curl_off_t)
 {
-	(void)total, (void)got, (void)to_send, (void)sent;
 	return !continues(arg);
 }
 
@@ -243,10 +240,9 @@ int kit_check_sum(const char *name, const struct buf *data, const char *sha256, 
 	return strcmp(has, sha256) ? wrong_sum(name, has, sha256, err) : 0;
 }
 
-static bool is_running(void *stop, int64_t done)
+static bool is_running(void *stop, int64_t)
 {
-	(void)done;
-	return !stop || !__atomic_load_n((const int *)stop, __ATOMIC_RELAXED);
+	return !stop || !*(const _Atomic int *)stop;
 }
 
 static char *name_cached(const char *sha256)
@@ -269,8 +265,8 @@ char *kit_find_cached(const char *sha256)
 	return NULL;
 }
 
-char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
-		       struct err *err)
+char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login,
+		       const _Atomic int *stop, struct err *err)
 {
 	const struct kit_fetch f = { url, sha256, KIT_FILE_MAX, is_running, (void *)stop, login };
 	auto_free char *path = kit_find_cached(sha256);

@@ -29,8 +29,8 @@ int kit_fetch(const struct kit_fetch *f, const char *path, struct err *err) MUST
 
 /* Returns the path of a file with this checksum in ~/.cache/hactl, and downloads it first if it is
  * missing or damaged. stop may be NULL. The caller frees the path. */
-char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login, const int *stop,
-		       struct err *err) MUST_CHECK;
+char *kit_fetch_cached(const char *url, const char *sha256, struct kit_login login,
+		       const _Atomic int *stop, struct err *err) MUST_CHECK;
 /* The same without a download: NULL if it is missing or damaged. */
 char *kit_find_cached(const char *sha256);
 

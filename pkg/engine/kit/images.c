@@ -1,5 +1,4 @@
 /* The step that imports a kit's images into a node's runtime. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 
@@ -38,7 +37,7 @@ bool kit_is_of_control_plane(const struct inventory *inv, const char *name)
 	auto_free char *balancer = inv->hosted.config ? kit_image_name(inv->hosted.balancer_image) :
 							NULL;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (strstr(name, names[i]))
 			return true;
 	return balancer && !strcmp(name, balancer);
@@ -120,9 +119,8 @@ int kit_has_images(struct node *n, const struct kit *k, struct err *err)
 	return count < 0 ? -1 : !count;
 }
 
-static int tell(struct node *n, const struct kit *k, struct kit_file *f, struct err *err)
+static int tell(struct node *n, const struct kit *, struct kit_file *f, struct err *)
 {
-	(void)k, (void)err;
 	run_todo(n, "would import %s", f->name);
 	return 0;
 }

@@ -1,5 +1,4 @@
 /* Reads and writes a kit's index.json. */
-#define _GNU_SOURCE
 #include <jansson.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,7 +11,11 @@
 #define INDEX_MAX (4 << 20)
 #define NAMED_MAX 5 /* files in a message */
 
-static const char *const kinds[] = { "package", "package-list", "image", "addon", "etcd" };
+static const char *const kinds[] = {
+	[KIT_PACKAGE] = "package", [KIT_PACKAGE_LIST] = "package-list",
+	[KIT_IMAGE] = "image",     [KIT_ADDON] = "addon",
+	[KIT_ETCD] = "etcd",
+};
 
 static bool is_word(const char *text)
 {

@@ -1,5 +1,4 @@
 /* The files of a kit. */
-#define _GNU_SOURCE
 #include "kit/kit.h"
 
 #include <fcntl.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kit/tree.h"
 
 #include <dirent.h>

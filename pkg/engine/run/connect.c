@@ -1,8 +1,8 @@
-#define _GNU_SOURCE
 #include "run/connect.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/resolve.h"
@@ -74,7 +74,7 @@ static int leave_out(struct node *n, struct err *err)
 	return 0;
 }
 
-static struct remote *open_session(const struct node *n, enum remote_contact *contact,
+static struct remote *open_session(const struct node *n, _Atomic enum remote_contact *contact,
 				   struct err *err)
 {
 	const struct run_options *opt = &n->run->opt;
@@ -91,7 +91,7 @@ static int look_session(struct node *n, struct err *err)
 		return leave_out(n, err);
 	n->remote = open_session(n, &n->contact, err);
 	if (n->contact == REMOTE_UNTRUSTED || (n->contact == REMOTE_STRANGER && !n->bystander))
-		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
+		n->run->untrusted = true;
 	if (!n->remote && n->may_be_away && n->contact < REMOTE_ANSWERS) {
 		err_clear(err);
 		return 0;
@@ -104,7 +104,7 @@ static void warn_of_release(struct node *n)
 {
 	auto_free char *text = releases_warning(n->facts.kubeadm_text);
 
-	if (text && !__atomic_exchange_n(&n->run->engine.release_warned, true, __ATOMIC_RELAXED))
+	if (text && !atomic_exchange(&n->run->engine.release_warned, true))
 		run_warn(&n->run->all, "%s", text);
 }
 
@@ -210,7 +210,8 @@ static void replace(struct node *n, struct remote *fresh)
 	pthread_mutex_unlock(&n->run->lock);
 }
 
-static struct remote *try_for_a_while(struct node *n, enum remote_contact *contact, struct err *why)
+static struct remote *try_for_a_while(struct node *n, _Atomic enum remote_contact *contact,
+				      struct err *why)
 {
 	const struct run_options *opt = &n->run->opt;
 	struct clock_poll poll = run_poll(n->run, RECONNECT_MS, MAX_PAUSE_MS);
@@ -232,7 +233,7 @@ static int give_up(struct node *n, bool untrusted, struct err *why, struct err *
 
 	n->lost = true;
 	if (untrusted)
-		__atomic_store_n(&n->run->untrusted, true, __ATOMIC_RELAXED);
+		n->run->untrusted = true;
 	if (stopped) {
 		err->kind = ERR_INTERRUPTED;
 	} else if (untrusted || why->kind == ERR_LOCKED) {
@@ -253,7 +254,7 @@ static int give_up(struct node *n, bool untrusted, struct err *why, struct err *
 static int connect_again(struct node *n, struct err *err)
 {
 	struct err why = ERR_INIT;
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 	struct remote *fresh;
 
 	run_lock_forget(n);
@@ -277,7 +278,7 @@ int node_connect_again(struct node *n, const char *detail, struct err *err)
 
 int node_renew(struct node *n, struct err *err)
 {
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 	struct remote *fresh = open_session(n, &contact, err);
 
 	if (!n->remote)

@@ -1,5 +1,4 @@
 /* Collects diagnostics after a failure, finds the likely cause, and writes it all as one tar. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

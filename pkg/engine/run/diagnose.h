@@ -2,8 +2,6 @@
 #ifndef RUN_DIAGNOSE_H
 #define RUN_DIAGNOSE_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 struct cause;

@@ -11,10 +11,10 @@ struct run_engine {
 	const char *phase;
 	struct run_queue *queue;
 	int64_t start_ms;
-	struct buf direct;        /* see run/direct.h */
-	bool release_warned;      /* that a node's kubeadm is newer than hactl supports */
-	pthread_mutex_t counting; /* for the results and the places */
-	struct run_place {        /* of a step that limits how many nodes apply it at a time */
+	struct buf direct;           /* see run/direct.h */
+	_Atomic bool release_warned; /* that a node's kubeadm is newer than hactl supports */
+	pthread_mutex_t counting;    /* for the results and the places */
+	struct run_place {           /* of a step that limits how many nodes apply it at a time */
 		const struct step *step;
 		int taken;
 	} places[4];

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "run/facts.h"
 
 #include <ctype.h>
@@ -28,14 +27,13 @@ static void *grow(void *list, size_t n, size_t size)
 	return p;
 }
 
-static int parse_addr(struct facts *f, const char *value, struct err *err)
+static int parse_addr(struct facts *f, const char *value, struct err *)
 {
 	const char *space = strchr(value, ' '), *slash = space ? strrchr(space, '/') : NULL;
 	struct facts_addr *a;
 
 	if (!space || f->naddrs >= MAX_ENTRIES)
 		return 0;
-	(void)err;
 	f->addrs = grow(f->addrs, f->naddrs, sizeof(*f->addrs));
 	a = &f->addrs[f->naddrs++];
 	a->interface = strndup(value, (size_t)(space - value));
@@ -68,14 +66,13 @@ static int parse_pki(struct facts *f, const char *value, struct err *err)
 
 /* The text is PEM with | for line ends, or base64 of PEM. Other checks report what is not a
  * certificate. */
-static int parse_cert(struct facts *f, const char *value, struct err *err)
+static int parse_cert(struct facts *f, const char *value, struct err *)
 {
 	const char *text = strchr(value, ' ');
 	auto_buf struct buf pem = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
 	struct pki_block b;
 
-	(void)err;
 	if (!text++ || f->ncerts >= MAX_ENTRIES)
 		return 0;
 	for (const char *p = text; *text == '-' && *p; p++)
@@ -100,16 +97,14 @@ static void add_block(struct strs *l, const char *value)
 		*at = '\n';
 }
 
-static int parse_trusted(struct facts *f, const char *value, struct err *err)
+static int parse_trusted(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	add_block(&f->trusted, value);
 	return 0;
 }
 
-static int parse_retired(struct facts *f, const char *value, struct err *err)
+static int parse_retired(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	add_block(&f->retired, value);
 	return 0;
 }
@@ -131,16 +126,14 @@ static int64_t time_ago(const char *seconds)
 	return isdigit((unsigned char)*seconds) && n < 86400 ? clock_ms() - 1000 * n : 0;
 }
 
-static int parse_booted(struct facts *f, const char *value, struct err *err)
+static int parse_booted(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	f->booted_ms = time_ago(value);
 	return 0;
 }
 
-static int parse_api_start(struct facts *f, const char *value, struct err *err)
+static int parse_api_start(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	f->api_started_ms = time_ago(value);
 	return 0;
 }
@@ -161,9 +154,8 @@ static int parse_clock(struct facts *f, const char *value, struct err *err)
 	return parse_time(value, &f->clock_early_ms, err);
 }
 
-static int parse_has(struct facts *f, const char *value, struct err *err)
+static int parse_has(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	f->has_admin_conf |= !strcmp(value, "admin.conf");
 	f->has_kubelet_conf |= !strcmp(value, "kubelet.conf");
 	f->has_apiserver_manifest |= !strcmp(value, "manifests/kube-apiserver.yaml");
@@ -171,9 +163,8 @@ static int parse_has(struct facts *f, const char *value, struct err *err)
 	return 0;
 }
 
-static int parse_listen(struct facts *f, const char *value, struct err *err)
+static int parse_listen(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	if (f->listening.n < MAX_ENTRIES)
 		strs_add(&f->listening, value);
 	return 0;
@@ -212,13 +203,12 @@ static int parse_proxy_unit(struct facts *f, const char *value, struct err *err)
 }
 
 /* The path, a tab, and the text with \001 for line ends. */
-static int parse_manifest(struct facts *f, const char *value, struct err *err)
+static int parse_manifest(struct facts *f, const char *value, struct err *)
 {
 	const char *tab = strchrnul(value, '\t');
 	auto_free char *file = MUST(strndup(value, (size_t)(tab - value)));
 	auto_wipe struct buf text = BUF_INIT;
 
-	(void)err;
 	buf_puts(&text, tab + (*tab != '\0'));
 	for (char *end = text.data; end && (end = strchr(end, '\001'));)
 		*end = '\n';
@@ -227,9 +217,8 @@ static int parse_manifest(struct facts *f, const char *value, struct err *err)
 	return 0;
 }
 
-static int parse_cri(struct facts *f, const char *value, struct err *err)
+static int parse_cri(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	set_text(&f->cri_socket, value);
 	return 0;
 }
@@ -240,11 +229,10 @@ static int parse_kubeadm(struct facts *f, const char *value, struct err *err)
 	return *value ? releases_check(value, err) : 0;
 }
 
-static int parse_size(struct facts *f, const char *value, struct err *err)
+static int parse_size(struct facts *f, const char *value, struct err *)
 {
 	char *rest;
 
-	(void)err;
 	f->size.cpus = (int)(strtoul(value, &rest, 10) & 0xffff);
 	f->size.memory_mib = (int64_t)(strtoull(rest, &rest, 10) & 0x3ffffff);
 	f->size.disk_mib = (int64_t)(strtoull(rest, &rest, 10) & 0xffffffffff);
@@ -252,9 +240,8 @@ static int parse_size(struct facts *f, const char *value, struct err *err)
 }
 
 /* A power cut can damage the mark. The node then starts over. */
-static int parse_begun(struct facts *f, const char *value, struct err *err)
+static int parse_begun(struct facts *f, const char *value, struct err *)
 {
-	(void)err;
 	f->interrupted = !strcmp(value, "restore")            ? FACTS_RESTORE :
 			 !strcmp(value, "join after restore") ? FACTS_REJOIN :
 			 !strncmp(value, "join", 4)           ? FACTS_JOIN :
@@ -396,7 +383,7 @@ static void keep_unit(struct facts *f, const char *key, const char *value)
 static int parse_key(struct facts *f, const char *name, size_t len, const char *value,
 		     struct err *err)
 {
-	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++) {
+	for (const struct key *k = keys; k < keys + countof(keys); k++) {
 		void *field = (char *)f + k->offset;
 
 		if (strncmp(k->name, name, len) || k->name[len])
@@ -417,7 +404,7 @@ static int parse_key(struct facts *f, const char *name, size_t len, const char *
 /* Sets missing texts to "", so that callers need not check for NULL. */
 static void fill_texts(struct facts *f)
 {
-	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++) {
+	for (const struct key *k = keys; k < keys + countof(keys); k++) {
 		char **field = (char **)(void *)((char *)f + k->offset);
 
 		if (k->type == TEXT && field != &f->endpoint_addresses && !*field)
@@ -454,7 +441,7 @@ int facts_parse(const char *text, struct facts *f, struct err *err)
 
 void facts_release(struct facts *f)
 {
-	for (const struct key *k = keys; k < keys + sizeof(keys) / sizeof(*keys); k++)
+	for (const struct key *k = keys; k < keys + countof(keys); k++)
 		if (k->type == TEXT)
 			free(*(char **)(void *)((char *)f + k->offset));
 	for (size_t i = 0; i < f->naddrs; i++) {

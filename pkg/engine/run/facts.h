@@ -2,7 +2,6 @@
 #ifndef RUN_FACTS_H
 #define RUN_FACTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/address.h"

@@ -1,5 +1,4 @@
 /* Runs the script that gathers a node's facts. */
-#define _GNU_SOURCE
 #include <fnmatch.h>
 #include <string.h>
 

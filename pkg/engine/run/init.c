@@ -1,5 +1,4 @@
 /* Prepares a run: which nodes take part, and what kubeadm's documents say. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>

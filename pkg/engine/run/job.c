@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "run/job.h"
 
 #include <limits.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "run/limits.h"
 
 #include <sys/resource.h>

@@ -6,7 +6,6 @@
  * holder ends. Nodes are locked in the order of hactl.yaml: if two runs start together, one of them
  * gets the first node, and then all.
  */
-#define _GNU_SOURCE
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>

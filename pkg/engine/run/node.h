@@ -13,16 +13,16 @@ struct node {
 	const char *name; /* NULL: it stands for the whole cluster, and has only run (run.all) */
 	const struct inv_node *inv;
 	struct run *run;
-	pthread_rwlock_t tunnels;    /* keeps the session while the shared API client uses it */
-	struct remote *remote;       /* its session, or NULL */
-	char *address;               /* numeric */
-	enum remote_contact contact; /* how far node_connect() has come */
-	struct facts facts;          /* see node_facts() */
-	struct plane plane;          /* see node_plane() */
-	char *asked_paths;           /* node_paths() when the facts were read */
-	bool stale;                  /* a step has changed the node since then */
-	bool target;                 /* this run is about the node; others only help */
-	bool bystander;              /* see enum run_part */
+	pthread_rwlock_t tunnels; /* keeps the session while the shared API client uses it */
+	struct remote *remote;    /* its session, or NULL */
+	char *address;            /* numeric */
+	_Atomic enum remote_contact contact; /* how far node_connect() has come */
+	struct facts facts;                  /* see node_facts() */
+	struct plane plane;                  /* see node_plane() */
+	char *asked_paths;                   /* node_paths() when the facts were read */
+	bool stale;                          /* a step has changed the node since then */
+	bool target;                         /* this run is about the node; others only help */
+	bool bystander;                      /* see enum run_part */
 	bool may_be_away; /* node_connect() succeeds without a session if it does not answer */
 	bool failed;      /* run_each() skips it from now on */
 	bool dead;        /* the machine is gone for good, and is not contacted */

@@ -2,8 +2,6 @@
 #ifndef RUN_OPTIONS_H
 #define RUN_OPTIONS_H
 
-#include <stdbool.h>
-
 #include "inventory/inventory.h"
 #include "remote/remote.h"
 
@@ -64,7 +62,7 @@ struct run_options {
 	/* Connects to a node at its numeric address. The run owns the session. Writes
 	 * *contact meanwhile, which other threads may read. */
 	struct remote *(*connect)(void *ctx, const struct inv_node *node, const char *address,
-				  enum remote_contact *contact, struct err *err);
+				  _Atomic enum remote_contact *contact, struct err *err);
 	/* Returns the node's host name from ssh_config, borrowed. The callback may be NULL. */
 	const char *(*hostname)(void *ctx, const struct inv_node *node);
 	void *ctx;

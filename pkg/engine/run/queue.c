@@ -1,5 +1,4 @@
 /* Passes events from the threads of a run to the thread that called run_start(). */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <pthread.h>
 #include <string.h>

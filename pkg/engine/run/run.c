@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "run/run.h"
 
 #include <assert.h>
@@ -84,7 +83,7 @@ static struct run_place *place_of(struct run *r, const struct step *s)
 
 	while (p->step && p->step != s)
 		p++;
-	assert(p < r->engine.places + sizeof(r->engine.places) / sizeof(*r->engine.places));
+	assert(p < r->engine.places + countof(r->engine.places));
 	p->step = s;
 	return p;
 }
@@ -129,7 +128,7 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 	if (run_stopped(n->run) && !s->cleanup) {
 		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
 	} else {
-		__atomic_store_n(&run_owner(n->run)->attempted, true, __ATOMIC_RELAXED);
+		run_owner(n->run)->attempted = true;
 		rc = s->apply(n, err);
 	}
 	n->stale = true;

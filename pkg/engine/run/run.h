@@ -25,12 +25,12 @@ struct run {
 	struct node all;
 	int parallel; /* nodes at a time; 0 means run_parallel() */
 	bool dry_run;
-	bool reads_certs;     /* node_facts() also reads certificates */
-	bool reads_sshd;      /* and the address of sshd, as on nodes that have not joined */
-	bool reads_health;    /* the first node_facts() also reads what status_look() needs */
-	bool installs_addons; /* and the network plugin */
-	const int *stop;      /* set by a signal handler to start no more steps; may be NULL */
-	pthread_mutex_t lock; /* for *now and the seed's session, while nodes run in parallel */
+	bool reads_certs;        /* node_facts() also reads certificates */
+	bool reads_sshd;         /* and the address of sshd, as on nodes that have not joined */
+	bool reads_health;       /* the first node_facts() also reads what status_look() needs */
+	bool installs_addons;    /* and the network plugin */
+	const _Atomic int *stop; /* set by a signal handler to start no more steps; may be NULL */
+	pthread_mutex_t lock;    /* for *now and the seed's session, while nodes run in parallel */
 
 	struct kubeadm_config *documents; /* kubeadm.config, or NULL */
 	struct kubeadm_facts kubeadm;     /* what they set for new nodes */
@@ -38,14 +38,14 @@ struct run {
 	char *file_ignored;               /* why kubeadm.config was not read; or NULL */
 
 	_Atomic bool changed, would_change; /* results; the latter only in a dry run */
-	bool attempted;                     /* a change, even if it failed halfway */
+	_Atomic bool attempted;             /* a change, even if it failed halfway */
 	const char *continues_with; /* the command after a failure, if not the same; or NULL */
 	int api_gone_ms;            /* during planned work; -1 if it was not measured */
 	int api_slow_ms;            /* outside of that time */
 	bool told_outage;
 	int unapplied;               /* settings that the cluster did not get */
 	_Atomic int without_network; /* nodes that are not Ready for lack of a plugin */
-	bool untrusted;              /* a host key was refused: do nothing on any node */
+	_Atomic bool untrusted;      /* a host key was refused: do nothing on any node */
 	size_t nfailed;              /* nodes; steps of the whole cluster count as one each */
 	struct kit *kit;             /* of --from, see kit/kit.h; or NULL */
 	struct addons *addons;       /* see addons/addons.h; NULL if there are none */

@@ -19,7 +19,7 @@ char *node_script(const struct node *n, const char *script)
 	};
 	struct buf text = BUF_INIT;
 
-	for (size_t i = 0; i < sizeof(vars) / sizeof(*vars); i++) {
+	for (size_t i = 0; i < countof(vars); i++) {
 		buf_printf(&text, "%s=", vars[i].name);
 		remote_quote(&text, vars[i].value);
 		buf_puts(&text, "\n");

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "run/send.h"
 
 #include <inttypes.h>

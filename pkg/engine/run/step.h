@@ -5,8 +5,6 @@
 #ifndef RUN_STEP_H
 #define RUN_STEP_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 struct node;

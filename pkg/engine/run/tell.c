@@ -1,5 +1,4 @@
 /* What steps say while they run. */
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 bool run_stopped(const struct run *r)
 {
-	return r->stop && __atomic_load_n(r->stop, __ATOMIC_RELAXED);
+	return r->stop && *r->stop;
 }
 
 struct clock_poll run_poll(const struct run *r, int usual_ms, int max_ms)

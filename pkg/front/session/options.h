@@ -4,10 +4,12 @@
 
 #include "cli/cli.h"
 
+enum session_output : int { SESSION_TEXT, SESSION_JSON, SESSION_PROMETHEUS };
+
 /* The first member of each command's options, because session_common_opts has offsets into it. */
 struct session_opts {
 	const char *config, *log_file, *from, *ssh_user, *ssh_key;
-	int output; /* enum session_output */
+	enum session_output output;
 	bool accept_new_host_keys, force, install, dry_run, wait, verbose, skip_verify;
 	struct cli_optional yes; /* its values count as rejoin */
 	struct strs rejoin; /* nodes that may be reset; an entry can be a comma-separated list */
@@ -18,7 +20,6 @@ struct session_opts {
 	int64_t timeout_ms; /* for the whole run; 0 for no limit */
 };
 
-enum session_output { SESSION_TEXT, SESSION_JSON, SESSION_PROMETHEUS };
 extern const char *const session_outputs[];
 
 extern const struct cli_opt session_common_opts[];

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "session/output.h"
 
 #include <string.h>
@@ -18,8 +17,11 @@
 
 static const char *kind_of(enum run_event_type type)
 {
-	static const char *const names[] = { "phase",   "step", "progress", "problem",
-					     "warning", "note", "diff" };
+	static const char *const names[] = {
+		[RUN_PHASE] = "phase",     [RUN_STEP] = "step",       [RUN_PROGRESS] = "progress",
+		[RUN_PROBLEM] = "problem", [RUN_WARNING] = "warning", [RUN_NOTE] = "note",
+		[RUN_DIFF] = "diff",
+	};
 
 	return names[type];
 }

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "session/session.h"
 
 #include <pwd.h>
@@ -373,15 +372,12 @@ int session(const struct session_opts *o, const struct session *s, struct err *e
 	return rc;
 }
 
-enum run_part session_ask_control_plane(const void *data, const struct inv_node *n)
+enum run_part session_ask_control_plane(const void *, const struct inv_node *n)
 {
-	(void)data;
 	return n->control_plane ? RUN_HELPER : RUN_ABSENT;
 }
 
-enum run_part session_ask_all(const void *data, const struct inv_node *n)
+enum run_part session_ask_all(const void *, const struct inv_node *)
 {
-	(void)data;
-	(void)n;
 	return RUN_HELPER;
 }

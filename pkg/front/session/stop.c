@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "session/stop.h"
 
 #include <signal.h>
@@ -10,7 +9,7 @@
 
 #define HARD_END_MS 10000 /* after asking the run to stop between steps */
 
-int stop_asked;
+_Atomic int stop_asked;
 volatile int stop_signal;
 static bool hasty, out_of_time;
 static int64_t deadline_ms;
@@ -19,7 +18,7 @@ static void on_signal(int number)
 {
 	if (!stop_signal)
 		stop_signal = number;
-	switch (__atomic_add_fetch(&stop_asked, 1, __ATOMIC_RELAXED)) {
+	switch (++stop_asked) {
 	case 1:
 		if (hasty)
 			remote_interrupt(true);
@@ -42,7 +41,7 @@ void stop_begin(int64_t until_ms, bool at_once)
 	deadline_ms = until_ms;
 	hasty = at_once;
 	/* Signals that were ignored from the start (nohup) stay ignored. */
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+	for (size_t i = 0; i < countof(numbers); i++)
 		if (sigaction(numbers[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
 			sigaction(numbers[i], &sa, NULL);
 	signal(SIGPIPE, SIG_IGN);
@@ -54,8 +53,8 @@ void stop_check_time(void)
 
 	if (!deadline_ms || now < deadline_ms)
 		return;
-	if (!out_of_time && !__atomic_load_n(&stop_asked, __ATOMIC_RELAXED))
-		__atomic_store_n(&stop_asked, 1, __ATOMIC_RELAXED);
+	if (!out_of_time && !stop_asked)
+		stop_asked = 1;
 	out_of_time = true;
 	if (now >= deadline_ms + HARD_END_MS)
 		remote_interrupt(true);

@@ -5,11 +5,10 @@
 #ifndef SESSION_STOP_H
 #define SESSION_STOP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Set once the run must end; for run.stop. */
-extern int stop_asked;
+extern _Atomic int stop_asked;
 /* The first signal, or 0. */
 extern volatile int stop_signal;
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cause/cause.h"
 
 #include <assert.h>

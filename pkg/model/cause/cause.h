@@ -5,8 +5,6 @@
 #ifndef CAUSE_CAUSE_H
 #define CAUSE_CAUSE_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 
 /* A report has sections, each of which starts with a line "== NAME". */

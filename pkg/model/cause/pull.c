@@ -1,5 +1,4 @@
 /* Why an image cannot be pulled, in the words of containerd, CRI-O and the registries. */
-#define _GNU_SOURCE
 #include <regex.h>
 #include <string.h>
 
@@ -68,7 +67,7 @@ static bool matches(const char *pattern, const char *text)
 
 const struct cause_pull *cause_of_pull(const char *error)
 {
-	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
+	for (size_t i = 0; i < countof(rules); i++)
 		if (matches(rules[i].pattern, error))
 			return &rules[i].cause;
 	return NULL;

@@ -298,7 +298,7 @@ const struct cause_rule cause_rules[] = {
 	  "install one, usually with 'kubectl apply -f MANIFEST'; the nodes then become Ready" },
 };
 
-const size_t cause_nrules = sizeof(cause_rules) / sizeof(*cause_rules);
+const size_t cause_nrules = countof(cause_rules);
 
 const char *const cause_passing[] = {
 	"peer-unreachable",

@@ -2,8 +2,6 @@
 #ifndef HA_CHECK_H
 #define HA_CHECK_H
 
-#include <stdbool.h>
-
 /* Returns true if s has only characters of node names, DNS names and addresses, and does not start
  * with '-'. */
 bool ha_is_host(const char *s);

@@ -7,8 +7,6 @@
 #ifndef HA_HA_H
 #define HA_HA_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 #include "base/strs.h"
 

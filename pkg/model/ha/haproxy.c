@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "ha/ha.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Writes the reference of hactl.yaml from its key table. */
-#define _GNU_SOURCE
 #include <jansson.h>
 
 #include "base/duration.h"

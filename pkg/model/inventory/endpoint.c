@@ -1,5 +1,4 @@
 /* The endpoint and its VIPs: their parts, and what cannot work with the nodes' addresses. */
-#define _GNU_SOURCE
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -58,7 +57,7 @@ int inv_check_one_vip(const struct inv_reader *r, const struct yaml_node *root, 
 	const struct yaml_node *const single[] = { yaml_find(root, "vip"),
 						   yaml_find(root, "vip.interface") };
 
-	for (size_t i = 0; i < sizeof(single) / sizeof(*single); i++)
+	for (size_t i = 0; i < countof(single); i++)
 		if (single[i] && single[i]->type == YAML_SEQ && single[i]->child &&
 		    single[i]->child->next)
 			return refuse_more_vips(r, root, single[i], err);

@@ -1,5 +1,4 @@
 /* Reads the groups, and gives each node their values as its own. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/near.h"
@@ -96,7 +95,7 @@ static const struct limit {
 
 bool inventory_fits_group(const char *field)
 {
-	for (const struct limit *l = limits; l < limits + sizeof(limits) / sizeof(*limits); l++)
+	for (const struct limit *l = limits; l < limits + countof(limits); l++)
 		if (l->weight != WARNED && !strcmp(l->field, "kubelet") &&
 		    !strchr("*!", *l->keys) && pattern_matches(l->keys, field, 0))
 			return false;
@@ -158,7 +157,7 @@ static int read_group(struct inv_reader *r, struct inv_group *g, struct inventor
 		return 0;
 	if (inv_read_map(r, g->at, inv_group_keys, g, err) < 0)
 		return -1;
-	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++)
+	for (size_t i = 0; i < countof(limits); i++)
 		if (check_limit(r, g, &limits[i], inv, err) < 0)
 			return -1;
 	return 0;
@@ -244,7 +243,7 @@ static int compare(const struct pair *p, struct err *err)
 	static const char *const maps[] = { "labels", "sysctls", "kubelet" };
 	const struct strs own = p->node->labels;
 
-	for (size_t i = 0; i < sizeof(maps) / sizeof(*maps); i++)
+	for (size_t i = 0; i < countof(maps); i++)
 		if (compare_maps(p, yaml_get(p->a->at, maps[i]), yaml_get(p->b->at, maps[i]),
 				 i ? NULL : &own, err) < 0)
 			return -1;

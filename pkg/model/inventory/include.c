@@ -48,7 +48,7 @@ static int check_shared(const struct inv_reader *r, const struct yaml_node *root
 		return yaml_error(r->stream, n->key, err,
 				  "an included file cannot include others; list them all in the "
 				  "cluster's own file");
-	for (size_t i = 0; i < sizeof(own) / sizeof(*own); i++)
+	for (size_t i = 0; i < countof(own); i++)
 		if ((n = yaml_find(root, own[i])))
 			return yaml_error(r->stream, n->key, err,
 					  "clusters cannot share %s; move it to the cluster's own "

@@ -8,7 +8,6 @@
 #ifndef INVENTORY_INVENTORY_H
 #define INVENTORY_INVENTORY_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/buf.h"
@@ -59,6 +58,9 @@ struct inv_node {
 
 #define INV_MANIFESTS_MAX 16
 
+/* The first if hactl cannot tell what is wanted. */
+enum inv_switch : int { INV_KEEP, INV_OFF, INV_ON };
+
 /* Documents for the cluster: a manifest, or a Helm chart. */
 struct inv_addon {
 	const char *name;             /* of the network plugin: NULL for the user's own */
@@ -71,8 +73,8 @@ struct inv_addon {
 	struct inv_addon *manifests; /* of the plugin, in order: in place of manifest, or after
 					chart */
 	size_t nmanifests;
-	struct strs images; /* that the plugin's operator starts */
-	int policies;       /* of the plugin: an enum inv_switch */
+	struct strs images;       /* that the plugin's operator starts */
+	enum inv_switch policies; /* of the plugin */
 };
 
 struct inv_mirror {
@@ -91,8 +93,6 @@ struct inv_registry {
 enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
 enum inv_load_balancer { INV_LB_NONE, INV_LB_HAPROXY, INV_LB_LOCAL };
 enum inv_profile { INV_PROFILE_NONE, INV_PROFILE_CIS };
-
-enum inv_switch { INV_KEEP, INV_OFF, INV_ON }; /* the first if hactl cannot tell what is wanted */
 
 struct inv_security {
 	bool signs_kubelets, encrypts_secrets;

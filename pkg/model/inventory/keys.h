@@ -2,7 +2,6 @@
 #ifndef INVENTORY_KEYS_H
 #define INVENTORY_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Which strings are valid. */

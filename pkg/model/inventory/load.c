@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "inventory/inventory.h"
 
 #include <stdio.h>
@@ -201,7 +200,7 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 	static const char *const others[] = { "vip", "loadBalancer", "formerEndpoint" };
 	const struct yaml_node *name = yaml_find(root, "name");
 
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		if (yaml_find(root, others[i]))
 			return yaml_error(r->stream, yaml_find(root, others[i]), err,
 					  "a hosted cluster uses the VIP of its hosts; remove %s",

@@ -43,7 +43,7 @@ bool inv_is_of_proxies(const struct yaml_node *root, const char *endpoint)
 	if (!balancer || strcmp(balancer->value ?: "", "local") != 0 ||
 	    inv_split_host(endpoint, host, &port) < 0)
 		return false;
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+	for (size_t i = 0; i < countof(all); i++)
 		if (all[i] && inv_split_host(all[i], own, &port) == 0 && inv_same_host(host, own))
 			return true;
 	return false;
@@ -69,7 +69,7 @@ static bool is_special(const char *host)
 		       { "224.0.0.0", 3 }, { "::", 8 },        { "fe80::", 10 },
 		       { "ff00::", 8 } };
 
-	for (size_t i = 0; i < sizeof(ranges) / sizeof(*ranges); i++)
+	for (size_t i = 0; i < countof(ranges); i++)
 		if (address_same_subnet(host, ranges[i].address, ranges[i].prefix))
 			return true;
 	return !address_same(host, host);

@@ -1,5 +1,4 @@
 /* Reads the files that the fields loginFile name, and finds logins in other places. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <unistd.h>
 

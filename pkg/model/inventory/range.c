@@ -1,5 +1,4 @@
 /* Ranges of addresses on the command line: root@10.0.0.11-13:22. */
-#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <string.h>
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "inventory/read.h"
 
 #include <assert.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/duration.h"
 #include "inventory/inventory.h"
 #include "inventory/keys.h"
@@ -250,7 +249,7 @@ static bool is_host_key(const char *s)
 	pad = strspn(text + digits, "=");
 	if ((digits + pad) % 4 || pad > 2 || (text[digits + pad] && text[digits + pad] != ' '))
 		return false;
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+	for (size_t i = 0; i < countof(types); i++)
 		if (strlen(types[i]) == len && !memcmp(s, types[i], len))
 			return decode(text, head, 4 + len) && head[3] == len &&
 			       !memcmp(head + 4, s, len);

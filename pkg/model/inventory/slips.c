@@ -1,5 +1,4 @@
 /* Files as people bring them: copied from a page or a chat, or written for another installer. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/near.h"
@@ -70,7 +69,7 @@ const char *inv_meant_field(const char *field, const struct strs *names)
 		{ "clusterName", "name" },
 	};
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+	for (size_t i = 0; i < countof(words); i++)
 		if (!strcasecmp(field, words[i].theirs) && strs_has(names, words[i].ours))
 			return words[i].ours;
 	return near_match(field, (const char *const *)names->v);
@@ -114,7 +113,7 @@ const char *inventory_name_other(const char *text, size_t len)
 
 	if (has(text, len, "hactl/v"))
 		return NULL;
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		if (has(text, len, others[i].words[0]) && has(text, len, others[i].words[1]))
 			return others[i].name;
 	return has_group && !has(text, len, ": ") && !has(text, len, " = ") ?

@@ -1,5 +1,4 @@
 /* The rules between the fields of keys_supplies.c. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "inventory/read.h"
@@ -160,7 +159,7 @@ static int check_logins(const struct inv_reader *r, const struct yaml_node *root
 		  inv->download.etcd },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+	for (size_t i = 0; i < countof(all); i++)
 		if (all[i].file && !all[i].url)
 			return yaml_error(r->stream, yaml_find(root, all[i].field) ?: root, err,
 					  "%s is for a mirror; set %s beside it", all[i].field,

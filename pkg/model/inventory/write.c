@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "inventory/write.h"
 
 #include <ctype.h>
@@ -169,7 +168,7 @@ static void add_scalar(struct buf *out, const char *s)
 	quote |= !*end;
 	for (const char *c = s; *c; c++)
 		quote |= !isalnum((unsigned char)*c) && !strchr("._/-:", *c);
-	for (size_t i = 0; i < sizeof(other) / sizeof(*other); i++)
+	for (size_t i = 0; i < countof(other); i++)
 		quote |= !strcasecmp(s, other[i]);
 	if (quote)
 		yaml_quote(out, s, true);

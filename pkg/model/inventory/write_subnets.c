@@ -1,5 +1,4 @@
 /* Chooses the subnets of a new hactl.yaml. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/address.h"

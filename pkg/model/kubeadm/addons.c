@@ -53,7 +53,7 @@ static const char *tag_in(const char *repository, const char *image)
 
 	if (strncmp(image, repository, len) != 0)
 		return NULL;
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (!strncmp(image + len, names[i], strlen(names[i])))
 			return image + len + strlen(names[i]);
 	return NULL;
@@ -66,7 +66,7 @@ bool kubeadm_writes_dns_image(const struct kubeadm_config *c, const char *versio
 					     text_at(c, "imageRepository"),
 					     text_at(c, "dns.imageRepository") };
 
-	for (size_t i = 0; i < sizeof(repositories) / sizeof(*repositories); i++) {
+	for (size_t i = 0; i < countof(repositories); i++) {
 		const char *tag = tag_in(repositories[i], image);
 
 		if (tag &&

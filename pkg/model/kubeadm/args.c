@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kubeadm/args.h"
 
 #include <string.h>

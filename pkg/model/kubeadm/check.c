@@ -1,5 +1,4 @@
 /* Strict reading: every field must be known, and every value must have the right type. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <ctype.h>
 #include <limits.h>

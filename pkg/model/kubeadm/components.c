@@ -209,8 +209,6 @@ static const struct kubeadm_change proxy[] = {
 };
 
 const struct kubeadm_component kubeadm_components[KUBEADM_COMPONENTS + 1] = {
-	{ "KubeletConfiguration", "kubelet.config.k8s.io/v1beta1", kubelet,
-	  sizeof(kubelet) / sizeof(*kubelet) },
-	{ "KubeProxyConfiguration", "kubeproxy.config.k8s.io/v1alpha1", proxy,
-	  sizeof(proxy) / sizeof(*proxy) },
+	{ "KubeletConfiguration", "kubelet.config.k8s.io/v1beta1", kubelet, countof(kubelet) },
+	{ "KubeProxyConfiguration", "kubeproxy.config.k8s.io/v1alpha1", proxy, countof(proxy) },
 };

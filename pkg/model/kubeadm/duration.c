@@ -12,7 +12,7 @@ static double unit(const char **s)
 	} units[] = { { "ns", 1 },   { "us", 1e3 }, { "\xc2\xb5s", 1e3 }, { "\xce\xbcs", 1e3 },
 		      { "ms", 1e6 }, { "s", 1e9 },  { "m", 60e9 },        { "h", 3600e9 } };
 
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+	for (size_t i = 0; i < countof(units); i++) {
 		size_t len = strlen(units[i].name);
 
 		if (!strncmp(*s, units[i].name, len)) {

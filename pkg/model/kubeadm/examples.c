@@ -11,7 +11,7 @@ bool kubeadm_is_public_token(const struct yaml_node *n)
 		"783bde.3f89s0fje9f38fhf", "07401b.f395accd246ae52d",
 	};
 
-	for (size_t i = 0; n && n->value && i < sizeof(tokens) / sizeof(*tokens); i++)
+	for (size_t i = 0; n && n->value && i < countof(tokens); i++)
 		if (!strcmp(n->value, tokens[i]))
 			return true;
 	return false;

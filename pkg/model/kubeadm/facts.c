@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/pattern.h"
 #include "kubeadm/config.h"
 
@@ -83,7 +82,7 @@ static int patience_ms(const struct kubeadm_config *c)
 	long long most = longer(240 * 1000000000ll,
 				text(root_of(c, CLUSTER), "apiServer.timeoutForControlPlane"));
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+	for (size_t i = 0; i < countof(kinds); i++) {
 		const struct yaml_node *root = root_of(c, kinds[i]),
 				       *timeouts = root ? yaml_get(root, "timeouts") : NULL;
 
@@ -115,7 +114,7 @@ void kubeadm_ignored(const struct kubeadm_config *c, const struct strs *given, s
 		strs_add(out, given->v[i]);
 	if (strs_has(out, "all"))
 		return; /* kubeadm refuses others beside it */
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+	for (size_t i = 0; i < countof(kinds); i++) {
 		const struct yaml_node
 			*root = root_of(c, kinds[i]),
 			*list = root ? yaml_find(root, "nodeRegistration.ignorePreflightErrors") :
@@ -204,7 +203,7 @@ char *kubeadm_image_settings(const struct kubeadm_config *c)
 	const struct yaml_node *cluster = root_of(c, CLUSTER);
 	auto_strs struct strs all = STRS_INIT;
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		if (text(cluster, paths[i]))
 			strs_printf(&all, "%s: %s", paths[i], text(cluster, paths[i]));
 	if (cluster && yaml_find(cluster, "etcd.external"))

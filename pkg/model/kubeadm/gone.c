@@ -114,7 +114,7 @@ static bool is_named(const struct releases_option *o, const char *name)
 const struct releases_option *releases_gone(const struct release *r, const char *component,
 					    const char *name, const char *value)
 {
-	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++) {
+	for (size_t i = 0; i < countof(options); i++) {
 		const struct releases_option *o = &options[i];
 		bool its = o->component ? !strcmp(o->component, component) :
 					  strcmp(component, "etcd");

@@ -7,8 +7,6 @@
 #ifndef KUBEADM_KUBEADM_H
 #define KUBEADM_KUBEADM_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 #include "base/strs.h"
 

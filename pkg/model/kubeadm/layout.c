@@ -1,5 +1,4 @@
 /* Finds documents that kubeadm refuses as a whole: empty, foreign, outdated and second ones. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/config.h"

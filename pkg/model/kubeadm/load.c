@@ -1,5 +1,4 @@
 /* Finds the kubeadm documents in a file, with their API versions and kinds. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <strings.h>
 
@@ -23,7 +22,7 @@ static int unknown_version(const struct yaml_stream *s, const struct yaml_node *
 		const char *api, *kubeadm;
 	} old[] = { { "v1alpha1", "1.11" }, { "v1alpha2", "1.12" }, { "v1alpha3", "1.14" } };
 
-	for (size_t i = 0; i < sizeof(old) / sizeof(*old); i++)
+	for (size_t i = 0; i < countof(old); i++)
 		if (!strcmp(name, old[i].api))
 			return yaml_error(s, n, err,
 					  "'%s' is too old for hactl; convert it first with "
@@ -153,8 +152,7 @@ static bool has_component(const struct kubeadm_config *c)
 	for (size_t i = 0; i < yaml_count(c->stream); i++) {
 		const struct yaml_node *version = yaml_get(yaml_root(c->stream, i), "apiVersion");
 
-		for (size_t k = 0;
-		     yaml_is_string(version) && k < sizeof(components) / sizeof(*components); k++)
+		for (size_t k = 0; yaml_is_string(version) && k < countof(components); k++)
 			if (!strncmp(version->value, components[k], strlen(components[k])))
 				return true;
 	}

@@ -2,7 +2,6 @@
  * Converts documents to the next API version, step by step, by editing the text. Versions that
  * change nothing in the file cost nothing. Each result is read strictly before it is used.
  */
-#define _GNU_SOURCE
 #include "kubeadm/migrate.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Finds what a conversion refuses or reports, in the file as the user wrote it. */
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -117,7 +117,7 @@ struct kubeadm_places kubeadm_list_places(const struct kubeadm_config *c, enum k
 {
 	struct kubeadm_places all = {};
 
-	for (const struct row *r = rows; r < rows + sizeof(rows) / sizeof(*rows); r++)
+	for (const struct row *r = rows; r < rows + countof(rows); r++)
 		if (r->setting == s && all.n < KUBEADM_PLACES_MAX) {
 			all.v[all.n] = read_row(c, r);
 			all.n += all.v[all.n].at != nullptr;

@@ -1,5 +1,4 @@
 /* kubeadm's rules between fields. Any value can still have a wrong type. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 
@@ -215,7 +214,7 @@ static void check_cluster(const struct kubeadm_config *c, const struct kubeadm_d
 	const char *version = n && releases_is_exact(n->value) ? n->value : NULL;
 	auto_err struct err old = ERR_INIT;
 
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+	for (size_t i = 0; i < countof(lists); i++)
 		check_arguments(c, d, lists[i]);
 	check_etcd(c, d->root);
 	if (version && releases_check_api(d->api, version, &old) < 0)

@@ -1,5 +1,4 @@
 /* Sources: the change logs and cmd/kubeadm of kubernetes/kubernetes. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -37,7 +36,7 @@ static const struct release releases[] = {
 	[36] = { KUBEADM_V1BETA4, "3.6", "kubelet-config", 0, 1, 1, 1, 1, 1, 1, 1, 1, 3 },
 	[37] = { KUBEADM_V1BETA4, "3.7", "kubelet-config", 0, 1, 1, 1, 1, 1, 1, 1, 1, 3 },
 };
-#define NEWEST ((int)(sizeof(releases) / sizeof(*releases)) - 1)
+#define NEWEST ((int)(countof(releases)) - 1)
 
 struct version {
 	int minor, patch;
@@ -233,7 +232,7 @@ static const struct plugin_range {
 
 static const struct plugin_range *find_range(const char *name, const char *version)
 {
-	for (size_t i = 0; name && i < sizeof(plugin_ranges) / sizeof(*plugin_ranges); i++) {
+	for (size_t i = 0; name && i < countof(plugin_ranges); i++) {
 		const struct plugin_range *p = &plugin_ranges[i];
 
 		if (!strcmp(name, p->name) &&
@@ -277,7 +276,7 @@ static const char *const last_days[] = {
 	[33] = "2026-06-28", [34] = "2026-10-27", [35] = "2027-02-28", [36] = "2027-06-28",
 	[37] = "2027-10-28",
 };
-_Static_assert(sizeof(last_days) / sizeof(*last_days) == NEWEST + 1, "add the new release");
+_Static_assert(countof(last_days) == NEWEST + 1, "add the new release");
 
 static bool has_ended(int minor, time_t now)
 {
@@ -342,7 +341,7 @@ const char *releases_containerd(const char *version)
 		[36] = "2.2.0",
 		[37] = "2.3.0",
 	};
-	_Static_assert(sizeof(oldest) / sizeof(*oldest) == NEWEST + 1, "add the new release");
+	_Static_assert(countof(oldest) == NEWEST + 1, "add the new release");
 
 	return oldest[MAX(29, MIN(releases_minor(version), NEWEST))];
 }
@@ -438,7 +437,7 @@ bool releases_has_dns(const char *version, const char *tag)
 					    "v1.10.1", "v1.11.1", "v1.11.3", "v1.12.0", "v1.12.1" };
 	struct version dns;
 
-	for (size_t i = 0; i < sizeof(tags) / sizeof(*tags); i++)
+	for (size_t i = 0; i < countof(tags); i++)
 		if (!strcmp(tag, tags[i]))
 			return true;
 	return releases_get(version) - releases > 34 && !tag[strspn(tag, "v.0123456789")] &&

@@ -66,7 +66,7 @@ static const struct release *release_of(const char *component, const struct yaml
 void kubeadm_notice_removed(const struct kubeadm_config *c, const struct yaml_node *root,
 			    const struct release *to, struct strs *notices)
 {
-	for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
+	for (size_t i = 0; i < countof(places); i++) {
 		const struct removed r = { c, release_of(places[i].component, root, to),
 					   places[i].component, notices };
 

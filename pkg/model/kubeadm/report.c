@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kubeadm/report.h"
 
 #include <stdarg.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kubeadm/schema.h"
 
 #include <assert.h>

@@ -16,6 +16,6 @@ const struct kubeadm_table kubeadm_v1 = {
 	.api = KUBEADM_V1,
 	.name = "v1",
 	.changes = changes,
-	.nchanges = sizeof(changes) / sizeof(*changes),
+	.nchanges = countof(changes),
 	.notice = "v1 is experimental; no kubeadm writes it yet, and it may change",
 };

@@ -77,5 +77,5 @@ const struct kubeadm_table kubeadm_v1beta1 = {
 	.api = KUBEADM_V1BETA1,
 	.name = "v1beta1",
 	.changes = changes,
-	.nchanges = sizeof(changes) / sizeof(*changes),
+	.nchanges = countof(changes),
 };

@@ -13,5 +13,5 @@ const struct kubeadm_table kubeadm_v1beta2 = {
 	.api = KUBEADM_V1BETA2,
 	.name = "v1beta2",
 	.changes = changes,
-	.nchanges = sizeof(changes) / sizeof(*changes),
+	.nchanges = countof(changes),
 };

@@ -19,5 +19,5 @@ const struct kubeadm_table kubeadm_v1beta3 = {
 	.api = KUBEADM_V1BETA3,
 	.name = "v1beta3",
 	.changes = changes,
-	.nchanges = sizeof(changes) / sizeof(*changes),
+	.nchanges = countof(changes),
 };

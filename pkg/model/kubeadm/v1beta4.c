@@ -96,5 +96,5 @@ const struct kubeadm_table kubeadm_v1beta4 = {
 	.api = KUBEADM_V1BETA4,
 	.name = "v1beta4",
 	.changes = changes,
-	.nchanges = sizeof(changes) / sizeof(*changes),
+	.nchanges = countof(changes),
 };

@@ -1,5 +1,4 @@
 /* What kubeadm takes as a value. Source: runs of kubeadm, in tests/validate. */
-#define _GNU_SOURCE
 #include "kubeadm/values.h"
 
 #include <arpa/inet.h>

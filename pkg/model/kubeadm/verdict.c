@@ -1,5 +1,4 @@
 /* Places the messages of `kubeadm config validate`, which name fields or values but no lines. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
@@ -125,7 +124,7 @@ static void add(struct kubeadm_report *r, const char *release, char *message,
 					      "strict decoding error: *", "json: *" };
 	const struct yaml_node *at = NULL;
 
-	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++)
+	for (size_t i = 0; i < countof(starts); i++)
 		if (!fnmatch(starts[i], message, 0))
 			message = strstr(message, ": ") + 2;
 	if (!pattern_matches("*@(GroupVersionKind|specified twice|already set)*", message, 0) ||

@@ -7,7 +7,7 @@ static const struct kubeadm_table *const tables[] = {
 	&kubeadm_v1beta1, &kubeadm_v1beta2, &kubeadm_v1beta3, &kubeadm_v1beta4, &kubeadm_v1,
 };
 
-#define NTABLES (sizeof(tables) / sizeof(*tables))
+#define NTABLES countof(tables)
 
 const struct kubeadm_table *kubeadm_table(enum kubeadm_api api)
 {

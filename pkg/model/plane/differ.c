@@ -1,5 +1,4 @@
 /* Compares settings, and judges and describes their differences. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>

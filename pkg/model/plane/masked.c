@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "plane/masked.h"
 
 #include <fnmatch.h>

@@ -75,7 +75,7 @@ static const struct row *row_of(const char *key)
 		.fixed = "kubeadm uses it only when it creates or upgrades a cluster",
 	};
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		if (plane_matches(key, rows[i].keys))
 			return &rows[i];
 	return &other;

@@ -1,5 +1,4 @@
 /* The wanted plane, and what both kinds have in common. */
-#define _GNU_SOURCE
 #include "plane/plane.h"
 
 #include <string.h>
@@ -8,9 +7,12 @@
 
 const char *plane_part_name(enum plane_part part)
 {
-	static const char *const names[PLANE_PARTS] = { "etcd", "kube-apiserver",
-							"kube-controller-manager",
-							"kube-scheduler" };
+	static const char *const names[PLANE_PARTS] = {
+		[PLANE_ETCD] = "etcd",
+		[PLANE_API] = "kube-apiserver",
+		[PLANE_MANAGER] = "kube-controller-manager",
+		[PLANE_SCHEDULER] = "kube-scheduler",
+	};
 
 	return names[part];
 }
@@ -24,7 +26,7 @@ void plane_list_shared(struct plane *p, const char *const external[3])
 	static const char *const stacked[3] = { "etcd/ca.crt", "etcd/ca.key" };
 	const char *const *etcd = p->external_etcd ? external : stacked;
 
-	for (size_t i = 0; i < sizeof(always) / sizeof(*always); i++)
+	for (size_t i = 0; i < countof(always); i++)
 		strs_add(&p->shared, always[i]);
 	for (size_t i = 0; i < 3; i++)
 		if (etcd[i])
@@ -63,7 +65,7 @@ void plane_release(struct plane *p)
 				p->encryption_config, p->etcd_cert,         p->service_subnet,
 				p->pod_subnet };
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+	for (size_t i = 0; i < countof(texts); i++)
 		free(texts[i]);
 	for (int i = 0; i < PLANE_PARTS; i++)
 		plane_pod_release(&p->pods[i]);

@@ -1,5 +1,4 @@
 /* Reads a plane from the options and volumes of its pods. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/address.h"
@@ -41,7 +40,7 @@ static void find_pki(struct plane *p, const struct plane *base)
 		{ "tls-cert-file", "apiserver.crt" },
 	};
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files) && !p->pki_dir; i++)
+	for (size_t i = 0; i < countof(files) && !p->pki_dir; i++)
 		p->pki_dir = dir_of(&p->pods[PLANE_API], files[i][0], files[i][1]);
 	if (!p->pki_dir)
 		p->pki_dir = strs_copy(base->pki_dir);
@@ -66,7 +65,7 @@ static bool names_cert(const char *option)
 					    "cert-key=", "kubeconfig=" };
 	size_t len = strcspn(option, "=") + 1;
 
-	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++)
+	for (size_t i = 0; i < countof(ends); i++)
 		if (len >= strlen(ends[i]) &&
 		    !strncmp(option + len - strlen(ends[i]), ends[i], strlen(ends[i])))
 			return true;

@@ -1,5 +1,4 @@
 /* Turns documents and manifests into settings, and settings into documents. */
-#define _GNU_SOURCE
 #include "plane/settings.h"
 
 #include <arpa/inet.h>
@@ -42,8 +41,12 @@ bool plane_has_doc(const json_t *settings, enum plane_doc doc)
 
 const char *plane_prefix(enum plane_part part)
 {
-	static const char *const prefixes[PLANE_PARTS] = { "etcd/local/", "apiServer/",
-							   "controllerManager/", "scheduler/" };
+	static const char *const prefixes[PLANE_PARTS] = {
+		[PLANE_ETCD] = "etcd/local/",
+		[PLANE_API] = "apiServer/",
+		[PLANE_MANAGER] = "controllerManager/",
+		[PLANE_SCHEDULER] = "scheduler/",
+	};
 
 	return prefixes[part];
 }

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "render/agree.h"
 
 #include <stdarg.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "render/completion.h"
 
 #include <stdio.h>

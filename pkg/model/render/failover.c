@@ -69,7 +69,7 @@ int completion_fail_over(struct completion *c, const struct render_failover *f)
 		{ f->node_timeout_s, MANAGER, "node-monitor-period", "1s" },
 	};
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		if (rows[i].is_wanted &&
 		    completion_argument(c, CLUSTER, rows[i].list, rows[i].name, rows[i].value) < 0)
 			return -1;

@@ -1,5 +1,4 @@
 /* Writes the file for `kubeadm init`. */
-#define _GNU_SOURCE
 #include "render/render.h"
 
 #include <string.h>

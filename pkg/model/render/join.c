@@ -1,5 +1,4 @@
 /* Writes the file for `kubeadm join`. It has a token, so every buffer that held it is wiped. */
-#define _GNU_SOURCE
 #include "render/render.h"
 
 #include <stdio.h>
@@ -33,7 +32,7 @@ static int remove_credentials(struct completion *c, bool control_plane)
 		"discovery.tlsBootstrapToken",
 	};
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		if (completion_unset(c, JOIN, paths[i]) < 0)
 			return -1;
 	return completion_unset(c, JOIN,

@@ -2,8 +2,6 @@
 #ifndef RENDER_RENDER_H
 #define RENDER_RENDER_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 
 struct kubeadm_config;

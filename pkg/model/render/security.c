@@ -75,7 +75,7 @@ static int add_row(struct completion *c, const struct row *row, const char *pki_
 
 bool render_secures(unsigned parts, const char *option)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		if ((rows[i].part & parts) && !strcmp(rows[i].name, option))
 			return true;
 	return false;
@@ -90,7 +90,7 @@ static enum plane_part pod_of(const struct row *row)
 
 bool render_is_secured(unsigned parts, const struct plane *p)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		if ((rows[i].part & parts) &&
 		    !plane_option(&p->pods[pod_of(&rows[i])], rows[i].name))
 			return false;
@@ -99,7 +99,7 @@ bool render_is_secured(unsigned parts, const struct plane *p)
 
 int completion_secure(struct completion *c, unsigned parts, const char *pki_dir)
 {
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		if ((rows[i].part & parts) && add_row(c, &rows[i], pki_dir) < 0)
 			return -1;
 	return 0;

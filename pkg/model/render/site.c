@@ -1,5 +1,4 @@
 /* Finds settings that cannot work on these machines. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,10 +53,10 @@ static bool is_own(const char *name)
 	static const char *const names[] = { "address", "name", "node-ip", "provider-id",
 					     "providerID" };
 
-	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
+	for (size_t i = 0; i < countof(parts); i++)
 		if (strcasestr(name, parts[i]))
 			return true;
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (!strcmp(name, names[i]))
 			return true;
 	return false;
@@ -182,7 +181,7 @@ static const struct {
 static int check_fitness(const struct look *l, const char *component, const char *name,
 			 const struct yaml_node *value)
 {
-	for (size_t i = 0; args_is_off(value->value) && i < sizeof(unfit) / sizeof(*unfit); i++)
+	for (size_t i = 0; args_is_off(value->value) && i < countof(unfit); i++)
 		if (!strcmp(component, unfit[i].component) && !strcmp(name, unfit[i].name) &&
 		    l->site->ncontrol_plane >= unfit[i].ncontrol_plane)
 			return yaml_error(l->config->stream, value, l->err,
@@ -263,7 +262,7 @@ static bool is_free_label(const char *label)
 		"beta.kubernetes.io/arch",
 	};
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
+	for (size_t i = 0; i < countof(known); i++)
 		if (!strcmp(label, known[i]))
 			return true;
 	return is_below(label, "kubelet.kubernetes.io") || is_below(label, "node.kubernetes.io") ||
@@ -296,7 +295,7 @@ static int check_kubelet(const struct look *l, const char *kind, const char *nam
 
 	if (!strcmp(name, "node-labels"))
 		return check_labels(l, value);
-	for (size_t i = 0; who == EVERY && i < sizeof(unlike) / sizeof(*unlike); i++)
+	for (size_t i = 0; who == EVERY && i < countof(unlike); i++)
 		if (!strcmp(name, unlike[i]))
 			who = FIRST;
 	return is_own(name) ? check_own(l, who, name, value) : 0;
@@ -323,7 +322,7 @@ static void check_components(const struct look *l, const struct yaml_node *root)
 	static const char *const components[] = { "apiServer", "controllerManager", "scheduler",
 						  "etcd.local" };
 
-	for (size_t i = 0; i < sizeof(components) / sizeof(*components); i++) {
+	for (size_t i = 0; i < countof(components); i++) {
 		const struct yaml_node *component = yaml_find(root, components[i]);
 
 		if (component)
@@ -357,7 +356,7 @@ static void check_document(const struct look *l, const struct yaml_node *root)
 
 	if (!kind || !kind->value)
 		return;
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+	for (size_t i = 0; i < countof(fields); i++) {
 		const struct yaml_node *value = strcmp(kind->value, fields[i].kind) ?
 							NULL :
 							yaml_find(root, fields[i].path);

@@ -1,5 +1,4 @@
 /* Finds subnets that cannot work on these machines. */
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* Turns the settings that a cluster runs into a kubeadm file, and saves all files. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -227,7 +226,7 @@ int adopt_check_room(struct err *err)
 	static const char *const names[] = { ADOPT_INVENTORY, ADOPT_KUBEADM, ADOPT_FILES };
 	struct stat st;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		if (lstat(names[i], &st) == 0)
 			return err_set(err, ERR_FAILED,
 				       "'%s' exists; run 'hactl adopt' in an empty directory",

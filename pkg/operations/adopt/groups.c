@@ -1,5 +1,4 @@
 /* Writes a group for the nodes whose kubelets differ in the same way. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "adopt/parts.h"

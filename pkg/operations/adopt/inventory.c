@@ -1,5 +1,4 @@
 /* Finds who carries a cluster's endpoint, and writes the cluster's hactl.yaml. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "adopt/parts.h"

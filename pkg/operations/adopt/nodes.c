@@ -1,5 +1,4 @@
 /* Finds out whether kubeadm has made the cluster of one host, and which nodes it has. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "adopt/parts.h"

@@ -1,5 +1,4 @@
 /* Finds what installers such as Kubespray, KubeKey and Cluster API have set up around kubeadm. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "adopt/parts.h"

@@ -1,6 +1,4 @@
 /* Creates a control plane as pods of another cluster, in the place of kubeadm init. */
-#define _GNU_SOURCE
-
 #include "apply/apply.h"
 #include "cluster/begun.h"
 #include "defaults/defaults.h"

@@ -1,6 +1,4 @@
 /* Creates the first control-plane node with kubeadm init. */
-#define _GNU_SOURCE
-
 #include "apply/apply.h"
 #include "defaults/defaults.h"
 #include "machine/pull.h"

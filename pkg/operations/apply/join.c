@@ -1,5 +1,4 @@
 /* Joins the other nodes: creates a bootstrap token, runs kubeadm join, and deletes the token. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -100,16 +99,15 @@ static int look_token(struct node *all, struct err *err)
 	return 0;
 }
 
-static int end_token(struct node *all, struct err *err)
+static int end_token(struct node *all, struct err *)
 {
 	struct cluster *c = all->run->now;
 	auto_err struct err why = ERR_INIT;
 	char id[7];
 
-	(void)err;
 	remote_interrupt(false);
 	snprintf(id, sizeof(id), "%.6s", c->token);
-	if (__atomic_load_n(&c->token_used, __ATOMIC_RELAXED))
+	if (c->token_used)
 		run_note(all,
 			 "kept bootstrap token '%s', which kubeadm on a node still needs; it "
 			 "expires in 15 minutes",
@@ -267,8 +265,7 @@ static int apply_control_plane(struct node *n, struct err *err)
 {
 	if (run_join(n, "join-control-plane", in_two_parts(n) ? "prepare" : "all", err) == 0)
 		return 0;
-	if (err->kind == ERR_REMOTE &&
-	    !__atomic_load_n(&n->run->now->token_used, __ATOMIC_RELAXED) &&
+	if (err->kind == ERR_REMOTE && !n->run->now->token_used &&
 	    !run_plane(n->run)->external_etcd && cluster_remove_learner(n))
 		run_note(n, "removed its etcd member, which was still a learner");
 	return -1;

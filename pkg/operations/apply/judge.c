@@ -346,10 +346,8 @@ static void judge_all(const struct run *r, struct verdict *v)
 
 /* ---- its callers ---- */
 
-static enum run_part no_node(const void *ctx, const struct inv_node *n)
+static enum run_part no_node(const void *, const struct inv_node *)
 {
-	(void)ctx;
-	(void)n;
 	return RUN_ABSENT;
 }
 

@@ -6,7 +6,6 @@
  * created and, after an upgrade, every control-plane node. So this step adds the missing argument
  * to the configuration that kubeadm keeps in the cluster.
  */
-#define _GNU_SOURCE
 #include "apply/apply.h"
 #include "render/render.h"
 #include "steps/steps.h"
@@ -25,12 +24,11 @@ static int read_config(struct run *run, struct buf *has, struct buf *wanted, str
 }
 
 /* An unreadable ConfigMap does not stop a run: settings.c reports it. */
-static int check_keep(struct node *n, struct err *err)
+static int check_keep(struct node *n, struct err *)
 {
 	auto_buf struct buf has = BUF_INIT, wanted = BUF_INIT;
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	return run_done_if(read_config(n->run, &has, &wanted, &why) <= 0,
 			   "kubeadm-config lacks etcd's initial-cluster-state");
 }

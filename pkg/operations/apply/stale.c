@@ -3,7 +3,6 @@
  * learners that were never promoted, and members of nodes that have lost all their data. kubeadm
  * cannot join these nodes again until their old members are removed.
  */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -55,13 +54,12 @@ static const char *state_of(const struct etcd_member *m)
 }
 
 /* If etcd cannot be asked, the joins report it later. */
-static int check_stale(struct node *all, struct err *err)
+static int check_stale(struct node *all, struct err *)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	struct run *run = all->run;
 	auto_err struct err ignored = ERR_INIT;
 
-	(void)err;
 	if (live_etcd(run, &e, &ignored) < 0 || !find_stale(run, &e))
 		return 1;
 	for (size_t i = 0; i < run->n; i++)

@@ -1,5 +1,4 @@
 /* Starts the kubelet where that is all a node needs to be in the cluster again. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

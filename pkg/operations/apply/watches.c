@@ -4,7 +4,6 @@
  * (kubernetes/kubernetes#97294, seen with 1.20). Its restart ends them. A mark on the node keeps
  * that restart due across an interruption; a reboot removes both the mark and the watches.
  */
-#define _GNU_SOURCE
 #include "apply/apply.h"
 #include "cluster/serve.h"
 #include "run/script.h"

@@ -1,5 +1,4 @@
 /* The order of a download. The kit's earlier index stays valid until the new one is complete. */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Puts single files into the kit. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>

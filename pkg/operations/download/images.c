@@ -1,5 +1,4 @@
 /* Container images, and the release of etcd that belongs to its image. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

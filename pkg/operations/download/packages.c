@@ -1,5 +1,4 @@
 /* The packages of Kubernetes, the runtime and the distribution, with all that they depend on. */
-#define _GNU_SOURCE
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -53,7 +52,7 @@ static struct kit_login login_for(const struct inventory *inv, const char *url)
 	struct kit_login login = { "its mirror's loginFile", NULL };
 	size_t longest = 0;
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+	for (size_t i = 0; i < countof(fields); i++) {
 		auto_free char *top = buf_text("%s%s", mirrors[i]->url ?: "", paths[i]);
 
 		if (strlen(top) > longest && !strncmp(url, top, strlen(top))) {

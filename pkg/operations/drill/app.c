@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/app.h"
 
 #include <string.h>

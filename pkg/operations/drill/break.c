@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/break.h"
 
 #include <arpa/inet.h>

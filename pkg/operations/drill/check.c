@@ -1,5 +1,4 @@
 /* Checks whether a scenario is safe now. */
-#define _GNU_SOURCE
 #include "drill/state.h"
 
 #include <string.h>

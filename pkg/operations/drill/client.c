@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/client.h"
 
 #include <pthread.h>
@@ -24,7 +23,7 @@ struct drill_client {
 	struct times written, seen;
 	pthread_t threads[2];
 	size_t nthreads;
-	int stop;
+	_Atomic int stop;
 };
 
 static void note(void *ctx)
@@ -60,7 +59,7 @@ static int64_t longest_gap(struct times *t, int64_t from_ms, int64_t to_ms)
 
 static bool stopped(const struct drill_client *c)
 {
-	return __atomic_load_n(&c->stop, __ATOMIC_RELAXED);
+	return c->stop;
 }
 
 static void *write_all(void *arg)
@@ -99,8 +98,8 @@ const char *drill_endpoint_host(const struct run *run)
 	return run_has_vip(run) ? run->inv->vip.address : run->inv->endpoint_host;
 }
 
-struct kube *drill_client_api(const struct run *run, const struct node *server, const int *stop,
-			      struct err *err)
+struct kube *drill_client_api(const struct run *run, const struct node *server,
+			      const _Atomic int *stop, struct err *err)
 {
 	auto_wipe struct buf config = BUF_INIT;
 	struct kube *k;
@@ -141,7 +140,7 @@ void drill_client_close(struct drill_client *c)
 
 	if (!c)
 		return;
-	__atomic_store_n(&c->stop, 1, __ATOMIC_RELAXED);
+	c->stop = 1;
 	while (c->nthreads)
 		pthread_join(c->threads[--c->nthreads], NULL);
 	if (c->written.n && kube_delete_lease(c->run->now->api, SPACE, DRILL_LEASE, &err) < 0)

@@ -13,8 +13,8 @@ const char *drill_endpoint_host(const struct run *run);
 
 /* Both use the API server on the node server. If that is NULL, they use the endpoint, which the
  * run's own connection may bypass. */
-struct kube *drill_client_api(const struct run *run, const struct node *server, const int *stop,
-			      struct err *err) MUST_CHECK;
+struct kube *drill_client_api(const struct run *run, const struct node *server,
+			      const _Atomic int *stop, struct err *err) MUST_CHECK;
 struct drill_client *drill_client_open(struct run *run, const struct node *server, struct err *err)
 	MUST_CHECK;
 /* Takes up to a second, or longer if the API does not answer. c may be NULL. */

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/drill.h"
 
 #include "drill/client.h"

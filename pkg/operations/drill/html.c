@@ -1,6 +1,5 @@
 /* The HTML report of `hactl drill`, with a timeline of each scenario. The colors come from the
  * page. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/report.h"
 #include "drill/effect.h"
 #include "term/term.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cluster/etcd.h"
 #include "cluster/live.h"
 #include "cluster/serve.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/watch.h"
 
 #include <pthread.h>
@@ -26,7 +25,7 @@ struct drill_watch {
 	struct run *run;
 	struct watcher *watchers;
 	size_t n;
-	bool stop;
+	_Atomic bool stop;
 	pthread_mutex_t lock; /* protects log */
 	struct drill_holdings log;
 };
@@ -54,7 +53,7 @@ static void on_line(void *ctx, int fd, const char *line, size_t len)
 
 static bool stopped(const struct drill_watch *w)
 {
-	return __atomic_load_n(&w->stop, __ATOMIC_RELAXED) || remote_interrupted();
+	return w->stop || remote_interrupted();
 }
 
 static struct remote *connect_again(struct watcher *w)
@@ -62,7 +61,7 @@ static struct remote *connect_again(struct watcher *w)
 	struct run *run = w->watch->run;
 	struct inv_node inv = *w->node->inv;
 	auto_err struct err err = ERR_INIT;
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 
 	if (inv.ssh.connect_timeout_ms > CONNECT_MS)
 		inv.ssh.connect_timeout_ms = CONNECT_MS;
@@ -136,7 +135,7 @@ void drill_watch_close(struct drill_watch *w)
 {
 	if (!w)
 		return;
-	__atomic_store_n(&w->stop, true, __ATOMIC_RELAXED);
+	w->stop = true;
 	for (size_t i = 0; i < w->n; i++)
 		if (w->watchers[i].started)
 			pthread_join(w->watchers[i].thread, NULL);

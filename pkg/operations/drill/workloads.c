@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "drill/workloads.h"
 
 #include <string.h>
@@ -25,7 +24,7 @@ struct drill_workloads {
 	struct kube *api;
 	pthread_t client, watcher;
 	bool has_client, has_watcher;
-	int stop;
+	_Atomic int stop;
 	_Atomic long pid;   /* of the client; 0 until it runs */
 	_Atomic bool ended; /* the client, and why is set */
 	struct err why;
@@ -98,7 +97,7 @@ static void *watch_cluster(void *arg)
 	struct drill_workloads *w = arg;
 	int64_t last = 0, worked_ms = clock_ms();
 
-	for (int turn = 0; !__atomic_load_n(&w->stop, __ATOMIC_RELAXED); turn++) {
+	for (int turn = 0; !w->stop; turn++) {
 		int64_t generation = drill_app_touch(&w->app, w->api);
 		int ready;
 
@@ -182,7 +181,7 @@ static struct node *find_survivor(const struct node *victim, struct err *err)
 static int start(struct drill_workloads *w, const struct node *server, struct err *err)
 {
 	struct run *r = w->app.run;
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 
 	w->remote = r->opt.connect(r->opt.ctx, w->survivor->inv, w->survivor->address, &contact,
 				   err);
@@ -228,7 +227,7 @@ void drill_workloads_close(struct drill_workloads *w)
 {
 	if (!w)
 		return;
-	__atomic_store_n(&w->stop, 1, __ATOMIC_RELAXED);
+	w->stop = 1;
 	if (w->has_client)
 		stop_client(w);
 	if (w->has_watcher)

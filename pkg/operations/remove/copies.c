@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remove/copies.h"
 
 #include <inttypes.h>

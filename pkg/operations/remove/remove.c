@@ -1,6 +1,5 @@
 /* Takes a node out of etcd and out of the API. */
 #define FINALIZER_MS 20000
-#define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
 

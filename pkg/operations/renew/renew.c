@@ -3,7 +3,6 @@
  * them. API servers and etcd load new certificates by themselves. Only the controller manager and
  * the scheduler must start again.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/begun.h"
@@ -44,7 +43,7 @@ static const char *const names[] = {
 	"scheduler.conf",
 };
 #define VITAL 4
-#define ALL (sizeof(names) / sizeof(*names))
+#define ALL countof(names)
 
 /* Lists those of the first names that expire within this time. */
 static void list_due(const struct node *n, size_t first, int days, struct strs *out)

@@ -34,9 +34,8 @@ static int renew_expired(struct run *r, struct err *err)
 	return renew_cluster(r, err);
 }
 
-static bool can_renew(const struct status *st, const struct status_node *n)
+static bool can_renew(const struct status *st, const struct status_node *)
 {
-	(void)n;
 	return status_has_ca(st);
 }
 

@@ -126,9 +126,8 @@ bool repair_may_guess(const struct status *st, const struct status_node *n)
 	return repair_has_api(st, n) && !status_knows_cause(n);
 }
 
-bool repair_has_server(const struct status *st, const struct status_node *n)
+bool repair_has_server(const struct status *st, const struct status_node *)
 {
-	(void)n;
 	return status_find_peer(st, NULL);
 }
 

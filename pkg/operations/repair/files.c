@@ -372,7 +372,7 @@ static int move_node(struct node *n, struct err *err)
 
 	if (sign_servers(n, err) < 0)
 		return -1;
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+	for (size_t i = 0; i < countof(files); i++)
 		if (move_file(n, files[i], err) < 0)
 			return -1;
 	run_note(n, "after the repair, run 'hactl apply' and reboot the node, so that its pods get "

@@ -175,10 +175,9 @@ STEP(snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",
 /* ---- the exchange ---- */
 
 /* A member that has never started is as good as a new one. */
-static int try_removal(struct node *n, const struct view *v, const struct etcd_member *m,
+static int try_removal(struct node *, const struct view *v, const struct etcd_member *m,
 		       struct err *err)
 {
-	(void)n;
 	if (m && *m->name && etcd_remove_member(v->client, ORDER_MS, m->id, err) < 0)
 		return -1;
 	return 0;
@@ -219,10 +218,9 @@ STEP(start, .name = "etcd-start", .doing = "starting a new etcd member",
      .action = "move etcd's data to /var/lib/hactl, and start a new member",
      .done = "moved etcd's data to /var/lib/hactl, and started a new member", .apply = start_new);
 
-static int try_promotion(struct node *n, const struct view *v, const struct etcd_member *m,
+static int try_promotion(struct node *, const struct view *v, const struct etcd_member *m,
 			 struct err *err)
 {
-	(void)n;
 	if (!m || !*m->name)
 		return err_set(err, ERR_UNHEALTHY, "the new etcd member has not started");
 	return m->learner ? etcd_promote(v->client, ORDER_MS, m->id, err) : 0;
@@ -251,7 +249,7 @@ static int cure_member(struct node *n, struct err *err)
 					   promote };
 
 	n->etcd_id = 0;
-	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++)
+	for (size_t i = 0; i < countof(steps); i++)
 		if (steps[i](n, err) < 0)
 			return -1;
 	return 0;
@@ -373,10 +371,9 @@ const struct cure repair_difference = {
 
 /* ---- what an interruption or a move leaves ---- */
 
-static int try_learners(struct node *all, const struct view *v, const struct etcd_member *m,
+static int try_learners(struct node *, const struct view *v, const struct etcd_member *m,
 			struct err *err)
 {
-	(void)all;
 	for (m = v->etcd.members.v; m < v->etcd.members.v + v->etcd.members.n; m++) {
 		if (!*m->name && etcd_remove_member(v->client, ORDER_MS, m->id, err) < 0)
 			return -1;

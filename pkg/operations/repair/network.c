@@ -53,9 +53,8 @@ const struct cure repair_left = {
 	.is_alone = true,
 };
 
-static bool has_firewall(const struct status *st, const struct status_node *n)
+static bool has_firewall(const struct status *, const struct status_node *n)
 {
-	(void)st;
 	return status_own_find(&n->own, "firewall");
 }
 

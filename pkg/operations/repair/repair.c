@@ -346,9 +346,8 @@ static bool is_left(const struct repair *w, const struct problem *p)
 	       (!p->risk && is_meant(w, p->node));
 }
 
-static bool keep_all(const struct problem *p)
+static bool keep_all(const struct problem *)
 {
-	(void)p;
 	return true;
 }
 

@@ -142,9 +142,8 @@ STEP(cure_name, .name = "kubelet-name", .doing = "setting the kubelet's --hostna
      .done = "set the kubelet's --hostname-override", .apply = set_name);
 
 /* Otherwise, the name in hactl.yaml may be the wrong one. */
-static bool is_listed(const struct status *st, const struct status_node *n)
+static bool is_listed(const struct status *, const struct status_node *n)
 {
-	(void)st;
 	return n->listed;
 }
 
@@ -283,11 +282,10 @@ STEP(cure_copies, .name = "manifest-copies", .doing = "moving copies of manifest
      .apply = move_copies);
 
 /* Only kubeadm's names show which of two files is the copy. */
-static bool knows_originals(const struct status *st, const struct status_node *n)
+static bool knows_originals(const struct status *, const struct status_node *n)
 {
 	const struct strs *pairs = &n->node->facts.static_pods.copies;
 
-	(void)st;
 	for (size_t i = 1; i < pairs->n; i += 2)
 		if (!pattern_matches(
 			    "?(*/"
@@ -311,9 +309,8 @@ STEP(wake, .name = "pods-start", .doing = "restarting the static pods that fail"
      .apply = repair_wake);
 
 /* If its API server works, only hactl's way to etcd is broken. */
-static bool has_failing_pod(const struct status *st, const struct status_node *n)
+static bool has_failing_pod(const struct status *, const struct status_node *n)
 {
-	(void)st;
 	return n->api.answer != STATUS_OK || status_pod_is_down(n, PLANE_MANAGER) ||
 	       status_pod_is_down(n, PLANE_SCHEDULER);
 }

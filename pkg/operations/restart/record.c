@@ -60,13 +60,12 @@ static bool was_interrupted(const struct run *r, const char *command)
 	return !strcmp(begun_restart_command(record), command);
 }
 
-static int look_return(struct node *n, struct err *err)
+static int look_return(struct node *n, struct err *)
 {
 	struct clock_poll poll = run_poll(n->run, RETURN_MS, 5000);
 	auto_err struct err ignored = ERR_INIT;
 	int refusals = 0;
 
-	(void)err;
 	run_note(n, "may still be rebooting; waiting for up to %d minutes", RETURN_MS / 60000);
 	while (refusals < REFUSALS && run_pause(n->run, &poll) && node_renew(n, &ignored) < 0) {
 		refusals += n->contact >= REMOTE_ANSWERS;
@@ -115,11 +114,10 @@ int restart_await_reboots(struct run *r, const char *command, struct err *err)
 
 /* ---- writing it ---- */
 
-static int remove_record(struct node *all, struct err *err)
+static int remove_record(struct node *all, struct err *)
 {
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	if (kube_delete(all->run->now->api, PATH, &why) < 0)
 		run_warn(all, "cannot delete the ConfigMap " NAME ": %s", why.msg);
 	return 0;
@@ -140,13 +138,12 @@ static int create_record(struct node *all, struct err *err)
 	return 0;
 }
 
-static int add_node(struct node *n, struct err *err)
+static int add_node(struct node *n, struct err *)
 {
 	auto_free char *now = buf_text("%lld", (long long)clock_wall_ms() / 1000);
 	json_t *patch = json_pack("{s:{s:s, s:s}}", "data", n->name, "done", TIME, now);
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	if (kube_patch(n->run->now->api, PATH, patch, &why) < 0)
 		run_warn(n, "cannot record its restart: %s", why.msg);
 	return 0;

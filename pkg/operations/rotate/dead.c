@@ -140,12 +140,11 @@ int rotate_prove_dead(struct run *r, struct err *err)
 
 /* ---- other ways in ---- */
 
-static int name_binding(void *run, const json_t *binding, struct err *err)
+static int name_binding(void *run, const json_t *binding, struct err *)
 {
 	const struct run *r = run;
 	const json_t *who;
 
-	(void)err;
 	if (strcmp(json_find_text(binding, "roleRef.name"), "cluster-admin") != 0)
 		return 0;
 	JSON_EACH(who, json_object_get(binding, "subjects"))

@@ -19,13 +19,12 @@ static bool has_ca(const json_t *pod)
 	return false;
 }
 
-static int add_if_early(void *ctx, const json_t *pod, struct err *err)
+static int add_if_early(void *ctx, const json_t *pod, struct err *)
 {
 	const struct early *e = ctx;
 	const json_t *container;
 	bool is_early = false;
 
-	(void)err;
 	JSON_EACH(container, json_find(pod, "status.containerStatuses")) {
 		const char *started = json_find_text(container, "state.running.startedAt");
 
@@ -58,7 +57,12 @@ static json_t *list_early_pods(struct run *r, const struct buf *bridge)
 
 static json_t *describe_stage(const struct rotation *x)
 {
-	static const char *const changes[] = { "ca", "tokens", "all", "extend" };
+	static const char *const changes[] = {
+		[ROTATE_CA] = "ca",
+		[ROTATE_TOKENS] = "tokens",
+		[ROTATE_ALL] = "all",
+		[ROTATE_EXTEND] = "extend",
+	};
 	auto_free char *command = rotate_command(x);
 
 	return json_pack("{s:s, s:s, s:i, s:o, s:o, s:b}", "change", changes[x->kind], "stage",

@@ -1,5 +1,4 @@
 /* Which files a node has at each stage. */
-#define _GNU_SOURCE
 #include "base/path.h"
 #include "cluster/certs.h"
 #include "kubeadm/releases.h"
@@ -92,23 +91,20 @@ static int trusted(struct plan *p, const struct file *f, const struct buf *has, 
 	return want(p, f->name, has, &text);
 }
 
-static int key(struct plan *p, const struct file *f, const struct buf *has, struct err *err)
+static int key(struct plan *p, const struct file *f, const struct buf *has, struct err *)
 {
-	(void)err;
 	return want(p, f->name, has, &p->signer->pairs[f->pair].key);
 }
 
-static int bridge(struct plan *p, const struct file *f, const struct buf *has, struct err *err)
+static int bridge(struct plan *p, const struct file *f, const struct buf *has, struct err *)
 {
-	(void)err;
 	return want(p, f->name, has, &p->signer->bridge);
 }
 
-static int retired(struct plan *p, const struct file *f, const struct buf *has, struct err *err)
+static int retired(struct plan *p, const struct file *f, const struct buf *has, struct err *)
 {
 	auto_buf struct buf text = BUF_INIT;
 
-	(void)err;
 	if (p->x->stage != ROTATE_DROP)
 		return 0;
 	if (!p->x->is_catching_up)
@@ -119,11 +115,10 @@ static int retired(struct plan *p, const struct file *f, const struct buf *has, 
 }
 
 /* The controller manager does not start if the file that it signs with has two CAs. */
-static int signer(struct plan *p, const struct file *f, const struct buf *has, struct err *err)
+static int signer(struct plan *p, const struct file *f, const struct buf *has, struct err *)
 {
 	const struct buf nothing = BUF_INIT;
 
-	(void)err;
 	return want(p, f->name, has, trusts_both(p) ? &p->signer->pairs[f->pair].pub : &nothing);
 }
 
@@ -256,9 +251,8 @@ static int kubeconfig(struct plan *p, const struct file *f, const struct buf *ha
 
 /* ---- all files ---- */
 
-static int pending(struct plan *p, const struct file *f, const struct buf *has, struct err *err)
+static int pending(struct plan *p, const struct file *, const struct buf *has, struct err *)
 {
-	(void)f, (void)err;
 	p->is_pending = has->len;
 	return 0;
 }
@@ -297,7 +291,7 @@ static const struct file files[] = {
 	{ "sa.pub", ROTATE_ACCOUNTS, trusted, 0 },
 	{ "sa.key", ROTATE_ACCOUNTS, key, 0 },
 };
-#define FILES (sizeof(files) / sizeof(*files))
+#define FILES countof(files)
 
 static bool concerns(const struct node *n, const struct file *f)
 {

@@ -89,14 +89,13 @@ static bool add_volumes(const json_t *pod, struct strs *secrets)
 	return has_token;
 }
 
-static int add_pod(void *ctx, const json_t *pod, struct err *err)
+static int add_pod(void *ctx, const json_t *pod, struct err *)
 {
 	const struct survey *s = ctx;
 	const struct node *n = run_node(s->run, json_find_text(pod, "spec.nodeName"));
 	auto_free char *name = buf_text("%s/%s", json_find_text(pod, "metadata.namespace"),
 					json_find_text(pod, "metadata.name"));
 
-	(void)err;
 	if (!n || json_find(pod, "metadata.deletionTimestamp"))
 		return 0;
 	if (add_volumes(pod, &s->out->secrets))

@@ -1,5 +1,4 @@
 /* The record of a rotation, on the nodes. After its first line come the texts, in base64. */
-#define _GNU_SOURCE
 #include <stdio.h>
 
 #include "rotate/parts.h"

@@ -1,5 +1,4 @@
 /* What still uses the old keys: tokens of pods, and copies of the CAs. */
-#define _GNU_SOURCE
 #include "pki/jws.h"
 #include "rotate/parts.h"
 #include "round/round.h"
@@ -259,14 +258,13 @@ static bool has_copy(const struct search *s, const char *text, int codings)
 }
 
 /* Skips the copies that the controller manager or hactl updates. */
-static int search_object(void *ctx, const json_t *object, struct err *err)
+static int search_object(void *ctx, const json_t *object, struct err *)
 {
 	const struct search *s = ctx;
 	const char *space = json_find_text(object, "metadata.namespace"),
 		   *name = json_find_text(object, "metadata.name");
 	auto_free char *text = MUST(json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY));
 
-	(void)err;
 	if (!plane_matches(name, "@(kube-root-ca.crt|cluster-info|extension-apiserver-auth*)") &&
 	    !strstr(kube_text(object, "type"), "service-account-token") &&
 	    has_copy(s, text, MAX_CODINGS))
@@ -289,7 +287,7 @@ static void search_node(const struct search *s, const struct node *n)
 				 strsep(&line, ":"));
 }
 
-static int look_copies(struct node *all, struct err *err)
+static int look_copies(struct node *all, struct err *)
 {
 	static const char *const lists[][2] = {
 		{ "ConfigMap", "/api/v1/configmaps" },
@@ -304,10 +302,9 @@ static int look_copies(struct node *all, struct err *err)
 	const struct run *r = all->run;
 	struct search s = { .all = all };
 
-	(void)err;
 	for (int p = 0; p < ROTATE_ACCOUNTS; p++)
 		add_mark(&r->now->rotation->old.pairs[p].pub, &s.marks);
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+	for (size_t i = 0; i < countof(lists); i++) {
 		auto_free char *path = buf_text("%s?limit=20", lists[i][1]); /* each up to 1.5 MB */
 		auto_err struct err why = ERR_INIT;
 

@@ -1,5 +1,4 @@
 /* hactl apply --reconfigure: the order of its parts. */
-#define _GNU_SOURCE
 #include "apply/apply.h"
 #include "cluster/live.h"
 #include "defaults/defaults.h"
@@ -224,9 +223,8 @@ int settings_roll_stage(struct run *r, const struct keys_ring *ring, struct err 
 	return roll_out(r, err);
 }
 
-static int warn_of_rest(struct run *r, struct err *err)
+static int warn_of_rest(struct run *r, struct err *)
 {
-	(void)err;
 	for (size_t i = 0; i < r->n; i++)
 		r->unapplied += r->nodes[i].skipped;
 	for (size_t i = 0; i < r->settings->plugins.n; i++)
@@ -300,9 +298,8 @@ static int roll_out_held(struct run *r, struct err *err)
 	return run_live(r, roll_out_again, err);
 }
 
-static int end_trial(struct run *r, struct err *err)
+static int end_trial(struct run *r, struct err *)
 {
-	(void)err;
 	if (r->changed)
 		run_note(&r->all,
 			 "the other nodes and the ConfigMaps have not changed; " STEPS_RECONFIGURE

@@ -1,5 +1,4 @@
 /* Changes the settings of one node, and restores it if it does not come back. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/live.h"
@@ -406,9 +405,8 @@ int settings_change(struct node *n, struct err *err)
 	return proof_node(s->proof, n, &(struct proof_change){ kubelet, take_back }, err);
 }
 
-static int check_undo(struct node *n, struct err *err)
+static int check_undo(struct node *n, struct err *)
 {
-	(void)err;
 	return run_done_if(!settings_of(n)->was_changed, "the node has the new settings");
 }
 

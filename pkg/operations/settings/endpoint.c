@@ -3,7 +3,6 @@
  * both addresses answer. The seed's admin.conf goes last: it shows the next run where the cluster
  * comes from.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/endpoint.h"
@@ -202,11 +201,10 @@ static int move_kubeconfig(struct run *r, const char *path, const json_t *map, c
 	return kube_patch(r->now->api, path, json_pack("{s:{s:s}}", "data", key, text), err);
 }
 
-static int check_maps(struct node *all, struct err *err)
+static int check_maps(struct node *all, struct err *)
 {
 	const struct strs *l = &all->run->settings->servers;
 
-	(void)err;
 	for (size_t i = 0; i < l->n; i += 2)
 		run_todo(all, "the ConfigMap %s has %s", l->v[i], l->v[i + 1]);
 	return !l->n;
@@ -239,11 +237,10 @@ STEP(change_maps, .name = "maps-endpoint", .doing = "moving the ConfigMaps to th
      .action = "move the ConfigMaps to the endpoint",
      .done = "moved the ConfigMaps to the endpoint", .check = check_maps, .apply = move_maps);
 
-static int check_proxy(struct node *all, struct err *err)
+static int check_proxy(struct node *all, struct err *)
 {
 	const struct settings *s = all->run->settings;
 
-	(void)err;
 	return run_done_if(!strs_has(&s->begun, SETTINGS_PROXY_SERVER),
 			   "kube-proxy uses the earlier endpoint");
 }

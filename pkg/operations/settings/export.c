@@ -1,5 +1,4 @@
 /* Turns what a cluster runs into settings that a kubeadm file can have. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/releases.h"

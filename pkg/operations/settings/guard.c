@@ -1,5 +1,4 @@
 /* Finds all that stands in the way of a change, before the first node gets it. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kube/client.h"

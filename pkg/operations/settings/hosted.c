@@ -1,5 +1,4 @@
 /* The settings of a control plane that runs as pods of another cluster. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/hosted.h"

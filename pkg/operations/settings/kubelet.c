@@ -1,5 +1,4 @@
 /* Kubelets that do not take all their settings from kubeadm's file. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 
@@ -50,7 +49,7 @@ static bool overrides(const char *option, const char *field)
 		{ "v", "logging/verbosity" },
 	};
 
-	for (size_t i = 0; i < sizeof(renamed) / sizeof(*renamed); i++)
+	for (size_t i = 0; i < countof(renamed); i++)
 		if (!strcmp(option, renamed[i][0]))
 			return !strcmp(field, renamed[i][1]);
 	/* the kubelet merges the gates of both */

@@ -1,5 +1,4 @@
 /* Reads what a node runs, and what kubeadm would give it. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/releases.h"

@@ -1,5 +1,4 @@
 /* Writes the ConfigMaps from which kubeadm configures nodes that join or are upgraded. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "settings/parts.h"
@@ -111,12 +110,11 @@ static void list_left(const struct run *r, struct strs *out)
 	}
 }
 
-static int check_unmark(struct node *all, struct err *err)
+static int check_unmark(struct node *all, struct err *)
 {
 	const struct settings *s = all->run->settings;
 	auto_strs struct strs left = STRS_INIT;
 
-	(void)err;
 	list_left(all->run, &left);
 	return run_done_if(!s->is_marked && !s->before && s->pending.n <= left.n,
 			   "kubeadm-config has the annotation " SETTINGS_PENDING);
@@ -212,12 +210,11 @@ static json_t *goal_of(const struct run *r)
 	return goal;
 }
 
-static int check_store(struct node *n, struct err *err)
+static int check_store(struct node *n, struct err *)
 {
 	const json_t *stored = n->run->settings->stored;
 	auto_json json_t *goal = goal_of(n->run);
 
-	(void)err;
 	return run_done_if(settings_docs_agree(stored, goal, PLANE_CLUSTER) &&
 				   settings_docs_agree(stored, goal, PLANE_KUBELET),
 			   "kubeadm's ConfigMaps have other settings");
@@ -248,11 +245,10 @@ int settings_store(struct node *n, struct err *err)
 	return run_step(n, &step, err);
 }
 
-static int check_restore(struct node *all, struct err *err)
+static int check_restore(struct node *all, struct err *)
 {
 	const struct settings *s = all->run->settings;
 
-	(void)err;
 	for (enum plane_doc doc = 0; doc < PLANE_DOCS; doc++)
 		if (!settings_docs_agree(s->stored, s->read.has, doc))
 			return run_done_if(false, "kubeadm's ConfigMaps have the new settings");

@@ -1,6 +1,5 @@
 /* The settings that only some nodes have: those of their kubelets, and the requests of a reserve.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/problem.h"
@@ -163,12 +162,11 @@ static double find_request(const struct node *n, const json_t *pod, int resource
 }
 
 /* Keeps them in the order in which they get room: critical ones, and then the oldest. */
-static int keep_pod(void *pods, const json_t *pod, struct err *err)
+static int keep_pod(void *pods, const json_t *pod, struct err *)
 {
 	bool is_critical = json_integer_value(json_find(pod, "spec.priority")) >= 2000000000;
 	size_t at = 0;
 
-	(void)err;
 	for (const json_t *other; !is_critical && (other = json_array_get(pods, at)); at++)
 		if (json_integer_value(json_find(other, "spec.priority")) < 2000000000 &&
 		    strcmp(json_find_text(other, "metadata.creationTimestamp"),

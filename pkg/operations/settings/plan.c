@@ -1,5 +1,4 @@
 /* Finds what the ConfigMaps and each node must get. */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Gives kube-proxy its settings. A node's rules stay in the kernel while its pod is replaced. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/live.h"
@@ -123,11 +122,10 @@ static void show_proxy(struct node *all)
 	settings_show_doc(all, "ConfigMap kube-proxy", PLANE_PROXY, s->stored, s->target);
 }
 
-static int check_proxy(struct node *all, struct err *err)
+static int check_proxy(struct node *all, struct err *)
 {
 	const struct settings *s = all->run->settings;
 
-	(void)err;
 	for (size_t i = 0; i < s->keys.n; i++) {
 		auto_free char *text = plane_describe(s->stored, s->target, s->keys.v[i]);
 

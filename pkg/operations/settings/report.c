@@ -1,5 +1,4 @@
 /* Lists each difference between the files and what runs, for hactl diff and adopt. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "vip/vip.h"

@@ -184,9 +184,8 @@ static int look_plan(struct node *all, struct err *err)
 STEP(plan, .name = "settings-offline", .doing = "comparing the control plane with the files",
      .check = look_plan);
 
-static int tell_lags(struct run *r, struct err *err)
+static int tell_lags(struct run *r, struct err *)
 {
-	(void)err;
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		for (size_t i = 0; i < settings_of(n)->lags.n; i++) {
 			auto_free char *text = settings_describe(n, settings_of(n)->lags.v[i]);

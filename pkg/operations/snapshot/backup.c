@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "snapshot/backup.h"
 
 #include <dirent.h>

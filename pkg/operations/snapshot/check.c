@@ -1,5 +1,4 @@
 /* What would make a restore fail or do harm, found before anything stops. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <time.h>
 
@@ -174,7 +173,7 @@ static const char *find_expired(const struct node *n)
 				       "etcd/healthcheck-client.crt", "apiserver-etcd-client.crt",
 				       "admin.conf" };
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++) {
+	for (size_t i = 0; i < countof(needed); i++) {
 		const struct facts_cert *c = facts_cert(&n->facts, needed[i]);
 
 		if (c && c->expires <= time(NULL))

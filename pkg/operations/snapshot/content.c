@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "snapshot/content.h"
 
 #include <stdlib.h>

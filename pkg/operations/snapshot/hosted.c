@@ -2,7 +2,6 @@
  * Gives the etcd of a hosted cluster the data of a snapshot. One host starts with it as the only
  * member, and the others join again. Each keeps its earlier data beside the new.
  */
-#define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
  * own data only once it has started. They keep a mark, which makes the next 'hactl apply' reset
  * them and join them again.
  */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -108,11 +107,10 @@ static bool is_worker(const struct node *n)
 }
 
 /* A worker must not keep the control plane down. */
-static int try_restart(struct node *n, struct err *err)
+static int try_restart(struct node *n, struct err *)
 {
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	if (round_keeps_name(n, &why) < 0 || node_restart_kubelet(n, &why) < 0)
 		run_warn(n, "keeps its cached objects until its kubelet restarts: %s", why.msg);
 	else

@@ -1,5 +1,4 @@
 /* Copies etcd's data to this machine, and checks such copies. */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -256,7 +255,7 @@ static const char *find_compressor(int fd)
 
 	if (pread(fd, head, sizeof(head), 0) != sizeof(head))
 		return NULL;
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++)
+	for (size_t i = 0; i < countof(formats); i++)
 		if (!memcmp(head, formats[i].magic, strlen(formats[i].magic)))
 			return formats[i].program;
 	return NULL;

@@ -143,9 +143,8 @@ int status_check_webhooks(struct status_work *w, struct err *err)
 
 /* ---- aggregated APIs ---- */
 
-static int keep_stuck(void *name, const json_t *space, struct err *err)
+static int keep_stuck(void *name, const json_t *space, struct err *)
 {
-	(void)err;
 	if (!*(char **)name && kube_is_true(space, "NamespaceDeletionDiscoveryFailure"))
 		*(char **)name = strs_copy(json_find_text(space, "metadata.name"));
 	return 0;

@@ -1,5 +1,4 @@
 /* Combines the answers of several nodes: the endpoint, the VIP's holders, and etcd's members. */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <string.h>
 

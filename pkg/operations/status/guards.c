@@ -75,16 +75,14 @@ static bool has_time(const struct node *n)
 	return is_member(n) && clock_ms() + SCRIPT_MS < n->status->deadline_ms;
 }
 
-static int foresee_restart(struct node *n, struct err *err)
+static int foresee_restart(struct node *n, struct err *)
 {
-	(void)err;
 	preflight_foresee_restart(n, SCRIPT_MS);
 	return 0;
 }
 
-static int foresee_upgrade(struct node *n, struct err *err)
+static int foresee_upgrade(struct node *n, struct err *)
 {
-	(void)err;
 	upgrade_foresee_node(n, n->status->kubelet_settings, SCRIPT_MS);
 	return 0;
 }

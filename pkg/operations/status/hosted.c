@@ -1,5 +1,4 @@
 /* The control plane of a hosted cluster, and the guests of a management cluster. */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Lists why the cluster is unhealthy: each cause once, with the node's name in front. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/clock.h"

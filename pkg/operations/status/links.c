@@ -1,5 +1,4 @@
 /* Sends a few packets from each node, and asks its kubelet through an API server. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/address.h"
@@ -233,13 +232,12 @@ static int read_policies(struct links *all, struct err *err)
 
 /* ---- all nodes ---- */
 
-static int try_node(struct node *n, struct err *err)
+static int try_node(struct node *n, struct err *)
 {
 	const struct links *all = n->run->all.ctx;
 	struct link *l = link_of(n);
 	bool has_goal = all->service || json_object_size(n->status->all->dns_pods);
 
-	(void)err;
 	if (!l->settings && can_ask_kubelet(n))
 		ask_kubelet(all->work, n);
 	if (has_goal && is_settled(all->work, n) && (!l->said.len || has_lost(n)))

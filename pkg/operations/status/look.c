@@ -1,5 +1,4 @@
 /* Checks the whole cluster: asks each node in its own thread, then combines the answers. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <time.h>
 

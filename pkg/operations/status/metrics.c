@@ -1,5 +1,4 @@
 /* The status in Prometheus's text format. */
-#define _GNU_SOURCE
 #include "status/metrics.h"
 
 #include <inttypes.h>

@@ -1,5 +1,4 @@
 /* Asks one node over its session: facts, its API server, and its etcd member. */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -125,7 +124,7 @@ static void add_key_line(struct status_node *n, const char *name, const char *li
 	struct buf *const files[] = { &n->admin_conf, &n->etcd_keys.ca, &n->etcd_keys.cert,
 				      &n->etcd_keys.key };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < countof(names); i++) {
 		if (strcmp(name, names[i]))
 			continue;
 		buf_reserve(files[i], n->node->facts.health.len);
@@ -177,7 +176,7 @@ static void take_unit(struct status_node *n, const char *line)
 	bool *const states[] = { &n->kubelet_active, &n->keepalived_active, &n->haproxy_active,
 				 &n->proxy_active };
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+	for (size_t i = 0; i < countof(keys); i++)
 		if (!strncmp(line, keys[i], strlen(keys[i])))
 			*states[i] = !strcmp(line + strlen(keys[i]), "active");
 }
@@ -424,11 +423,10 @@ static void confirm_check(struct status_node *n)
 	n->keepalived_hangs = n->check_fails && strstr(buf_str(&res.out), "hangs");
 }
 
-int status_ask_node(struct node *node, struct err *err)
+int status_ask_node(struct node *node, struct err *)
 {
 	struct status_node *n = node->status;
 
-	(void)err;
 	if (n->ssh.answer == STATUS_BAD || reach(n, n->deadline_ms) < 0) {
 		ask_anonymously(n);
 		return 0;

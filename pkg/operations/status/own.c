@@ -184,7 +184,7 @@ static const char *find_checkpoint(const char *words)
 	static const char *const files[] = { "cpu_manager_state", "memory_manager_state",
 					     "allocated_pods_state", "actuated_pods_state" };
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+	for (size_t i = 0; i < countof(files); i++)
 		if (strstr(words, "could not restore state from checkpoint") &&
 		    strstr(words, files[i]))
 			return files[i];

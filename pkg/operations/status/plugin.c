@@ -1,5 +1,4 @@
 /* Finds files in /etc/cni/net.d that hide the network plugin's: the runtime uses only the first. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 

@@ -43,11 +43,10 @@ static bool is_cut_off(const struct node *n)
 	       n->status->proxy_active && *n->facts.proxy.endpoint;
 }
 
-static int ask(struct node *n, struct err *err)
+static int ask(struct node *n, struct err *)
 {
 	struct err *why = (struct err *)n->run->all.ctx + (n - n->run->nodes);
 
-	(void)err;
 	if (proxy_ask(n, n->status->all->deadline_ms, why) != 0)
 		err_clear(why); /* it is not Ready, and that is reported */
 	return 0;

@@ -1,5 +1,4 @@
 /* Finds risks: what works now, but can or will take the cluster down. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

@@ -283,13 +283,12 @@ static int check_proxy(const struct status_work *w, struct err *err)
 }
 
 /* No node has a pod that could tell why. */
-static int check_unplaced(void *ctx, const json_t *pod, struct err *err)
+static int check_unplaced(void *ctx, const json_t *pod, struct err *)
 {
 	const struct status_work *w = ctx;
 	const json_t *placed = kube_condition(pod, "PodScheduled");
 	const struct node *all = &w->st->run->all;
 
-	(void)err;
 	if (!strcmp(kube_text(placed, "status"), "False") && !problem_find(all, "dns-unplaced") &&
 	    status_age(w, pod, "PodScheduled") >= START_S && status_needs_pods(w) && !w->starting.n)
 		PROBLEM(all, "dns-unplaced",

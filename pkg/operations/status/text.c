@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <string.h>
 #include <time.h>
@@ -18,8 +17,11 @@ struct cell {
 
 enum { NODE, ROLE, READY, KUBELET, API, ETCD, VIP, KEEPALIVED, CERTS, COLUMNS };
 
-static const char *const heads[COLUMNS] = { "NODE", "ROLE", "READY",      "KUBELET", "API",
-					    "ETCD", "VIP",  "KEEPALIVED", "CERTS" };
+static const char *const heads[COLUMNS] = {
+	[NODE] = "NODE",   [ROLE] = "ROLE", [READY] = "READY", [KUBELET] = "KUBELET",
+	[API] = "API",     [ETCD] = "ETCD", [VIP] = "VIP",     [KEEPALIVED] = "KEEPALIVED",
+	[CERTS] = "CERTS",
+};
 
 static struct cell cell(enum tone tone, const char *fmt, ...) PRINTF(2, 3);
 static struct cell cell(enum tone tone, const char *fmt, ...)
@@ -141,7 +143,10 @@ static void fill_row(const struct status *st, const struct status_node *n, struc
 
 static void print_toned(const char *text, int width, enum tone tone, bool color, FILE *out)
 {
-	static const char *const codes[] = { "", "\033[32m", "\033[33m", "\033[31m", "\033[2m" };
+	static const char *const codes[] = {
+		[PLAIN] = "",       [GOOD] = "\033[32m", [POOR] = "\033[33m",
+		[BAD] = "\033[31m", [FAINT] = "\033[2m",
+	};
 	int len = (int)strlen(text);
 
 	fputs(color ? codes[tone] : "", out);

@@ -1,5 +1,4 @@
 /* Finds what would take a cluster down that is left alone. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,5 +1,4 @@
 /* Finds nodes that do not start their pods, or do not keep them. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/pattern.h"
@@ -212,9 +211,8 @@ static void judge_taint(const struct status_work *w, const struct status_node *n
 		report_waiting(w, n, key);
 }
 
-int status_check_taints(struct status_work *w, struct err *err)
+int status_check_taints(struct status_work *w, struct err *)
 {
-	(void)err;
 	for (const struct status_node *n = w->st->nodes; n < w->st->nodes + w->st->n; n++)
 		for (size_t i = 0; n->listed && i < n->listed->ntaints; i++)
 			judge_taint(w, n, n->listed->taints[i].key);

@@ -75,7 +75,7 @@ void status_judge_work(struct status *st)
 {
 	struct status_work w = { .st = st, .api = st->api, .readers = json_array() };
 
-	for (size_t i = 0; i < sizeof(checks) / sizeof(*checks) && !run_stopped(st->run); i++) {
+	for (size_t i = 0; i < countof(checks) && !run_stopped(st->run); i++) {
 		auto_err struct err why = ERR_INIT;
 
 		if (clock_ms() >= st->deadline_ms || checks[i].check(&w, &why) < 0)

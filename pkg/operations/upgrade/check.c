@@ -1,5 +1,4 @@
 /* What would make an upgrade fail, found before anything changes. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

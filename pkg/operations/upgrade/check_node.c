@@ -1,5 +1,4 @@
 /* What kubeadm would do to a node's control plane that its users would not want. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* The patch release that etcd gets before its next minor release. */
-#define _GNU_SOURCE
 #include "upgrade/etcd.h"
 
 #include <stdio.h>

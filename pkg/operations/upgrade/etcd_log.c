@@ -1,5 +1,4 @@
 /* Brings about raft snapshots after the last log entry of etcd 3.5; see templates/etcd-log.sh. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/releases.h"

@@ -1,5 +1,4 @@
 /* Upgrades a control plane that runs as pods of another cluster. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -178,7 +178,7 @@ static int drop_flags(struct node *n, struct err *err)
 	static const char *const written[] = { "container-runtime", "pod-infra-container-image" };
 	auto_buf struct buf orders = BUF_INIT;
 
-	for (size_t i = 0; i < sizeof(written) / sizeof(*written); i++)
+	for (size_t i = 0; i < countof(written); i++)
 		if (releases_gone(releases_get(n->run->opt.upgrade.version), "kubelet", written[i],
 				  ""))
 			buf_printf(&orders, "s/--%s=[^ \"]* *//;", written[i]);

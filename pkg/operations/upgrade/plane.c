@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "upgrade/plane.h"
 
 #include <string.h>

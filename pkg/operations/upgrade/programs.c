@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "upgrade/upgrade.h"
 
 #include <glob.h>
@@ -15,7 +14,7 @@
 
 /* What --binaries has. */
 static const char *const programs[] = { "kubeadm", "kubelet", "kubectl" };
-enum { PROGRAMS = sizeof(programs) / sizeof(*programs) };
+enum { PROGRAMS = countof(programs) };
 
 /* ---- programs ---- */
 

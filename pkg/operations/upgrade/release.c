@@ -1,5 +1,4 @@
 /* Which release comes next on the way to the one that the user wants. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

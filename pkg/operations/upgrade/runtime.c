@@ -148,9 +148,8 @@ static int confirm(struct node *n, struct err *err)
 		buf_str(&version), n->run->inv->timeouts.ready_ms / 1000, why.msg);
 }
 
-static int check_runtime(struct node *n, struct err *err)
+static int check_runtime(struct node *n, struct err *)
 {
-	(void)err;
 	if (!machine_containerd_plan(n))
 		return 1;
 	run_todo(n, "would go from %s", machine_containerd_plan(n));

@@ -4,7 +4,6 @@
  * Each step finds out from the node and the
  * API whether it is done, so the same command continues an interrupted upgrade.
  */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -124,9 +123,8 @@ static void tell_end(struct run *r, int nodes, int64_t ms)
 		 r->opt.upgrade.version, (int)(ms / 1000));
 }
 
-int upgrade_has_only_nodes(struct run *r, struct err *err)
+int upgrade_has_only_nodes(struct run *, struct err *)
 {
-	(void)r, (void)err;
 	return 1;
 }
 

@@ -1,5 +1,4 @@
 /* The step that installs an addon. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"

@@ -1,5 +1,4 @@
 /* What a chart renders without the cluster: enough to check it, and to list its images. */
-#define _GNU_SOURCE
 #include "addons/chart.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Reads the addons of a run, and checks them before anything changes. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"

@@ -11,7 +11,7 @@ static void describe(const char *field, const struct inv_addon *a, struct buf *o
 
 	if (a->manifest || a->chart) {
 		buf_printf(out, "%s: %s\n", field, a->manifest ?: a->chart);
-		for (size_t i = 0; i < sizeof(details) / sizeof(*details); i++)
+		for (size_t i = 0; i < countof(details); i++)
 			if (details[i][1])
 				buf_printf(out, "  %s: %s\n", details[i][0], details[i][1]);
 	}

@@ -212,9 +212,8 @@ void addons_mend_dns(const struct run *r)
 	try_to_converge(r, INV_KEEP);
 }
 
-int addons_restore_dns(struct run *r, struct err *err)
+int addons_restore_dns(struct run *r, struct err *)
 {
-	(void)err;
 	try_to_converge(r, r->inv->failover.local_dns);
 	return 0;
 }
@@ -231,9 +230,8 @@ static int port_of(const json_t *pod)
 	return 53;
 }
 
-static int note_pod(void *pods, const json_t *pod, struct err *err)
+static int note_pod(void *pods, const json_t *pod, struct err *)
 {
-	(void)err;
 	if (kube_is_true(pod, "Ready") && !json_find(pod, "metadata.deletionTimestamp"))
 		json_object_set_new(pods, json_find_text(pod, "spec.nodeName"),
 				    json_pack("{s:s, s:s, s:i}", "uid",

@@ -1,5 +1,4 @@
 /* Holds the plugin's settings against the cluster: its endpoint, its subnets and kube-proxy. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <strings.h>
 
@@ -220,14 +219,14 @@ static const struct {
 
 static void check_setting(struct fit *f, const char *parent, const char *key, const char *value)
 {
-	for (size_t i = 0; i < sizeof(checks) / sizeof(*checks); i++)
+	for (size_t i = 0; i < countof(checks); i++)
 		if (!strcmp(key, checks[i].key) &&
 		    (!checks[i].parent || !strcmp(parent, checks[i].parent)))
 			checks[i].check(f, key, value);
-	for (size_t i = 0; i < sizeof(replacements) / sizeof(*replacements); i++)
+	for (size_t i = 0; i < countof(replacements); i++)
 		f->replaces_proxy |= !strcmp(key, replacements[i].key) &&
 				     !strcasecmp(value, replacements[i].value);
-	for (size_t i = 0; !f->plugin && i < sizeof(agents) / sizeof(*agents); i++)
+	for (size_t i = 0; !f->plugin && i < countof(agents); i++)
 		if (!strcmp(parent, "containers") && !strcmp(value, agents[i].container))
 			f->plugin = agents[i].plugin;
 	if (!strcmp(key, "serviceTopology") || !strcmp(key, "enable-service-topology"))

@@ -1,5 +1,4 @@
 /* Runs helm on this machine. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/param.h>
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "addons/judge.h"
 
 #include <string.h>

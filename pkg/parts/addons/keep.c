@@ -1,5 +1,4 @@
 /* Keeps the passwords, keys and certificates that a chart generates at each rendering. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Reads and applies the objects of the current addon, with kubectl on a node. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/param.h>
 
@@ -222,7 +221,7 @@ static bool may_pass(const char *said)
 		"unexpected EOF",         "was refused", "cluster unreachable", "connection lost"
 	};
 
-	for (size_t i = 0; i < sizeof(passing) / sizeof(*passing); i++)
+	for (size_t i = 0; i < countof(passing); i++)
 		if (strstr(said, passing[i]))
 			return true;
 	return false;

@@ -1,5 +1,4 @@
 /* Reads an addon on this machine: from a file, a URL or Helm. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/stat.h>
 

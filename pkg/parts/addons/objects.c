@@ -1,5 +1,4 @@
 /* Turns manifests into JSON, with the types that kubectl would read. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/parts.h"
@@ -32,7 +31,7 @@ static int add_object(const struct yaml_stream *s, const struct yaml_node *n, js
 	}
 	bool gets_name = is_rendered && yaml_find(n, "metadata.generateName");
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed) - gets_name; i++) {
+	for (size_t i = 0; i < countof(needed) - gets_name; i++) {
 		const struct yaml_node *value = yaml_find(n, needed[i]);
 
 		if (!value || !yaml_is_string(value) || !value->len)

@@ -1,5 +1,4 @@
 /* Network plugins whose pods an operator starts, once it gets a custom resource. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/parts.h"

@@ -1,5 +1,4 @@
 /* Works out the next revision of a release, from what its chart renders in the cluster. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"

@@ -1,5 +1,4 @@
 /* The network plugins that hactl knows: where their files are, and what it changes in them. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/parts.h"
@@ -234,7 +233,7 @@ static const struct plugin {
 
 static const struct plugin *known(const char *name)
 {
-	for (size_t i = 0; name && i < sizeof(plugins) / sizeof(*plugins); i++)
+	for (size_t i = 0; name && i < countof(plugins); i++)
 		if (!strcmp(plugins[i].name, name))
 			return &plugins[i];
 	return NULL;

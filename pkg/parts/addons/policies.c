@@ -250,7 +250,7 @@ static int remove_objects(struct node *all, struct err *err)
 		"/api/v1/namespaces/kube-system/serviceaccounts/" KUBE_CONTROLLER,
 	};
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		if (kube_delete(all->run->now->api, paths[i], err) < 0)
 			return -1;
 	return addon_write_record(all->run, &(struct addon){ .inv = &addon_policies }, nullptr, -1,

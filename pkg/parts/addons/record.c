@@ -1,5 +1,4 @@
 /* The ConfigMap in which hactl notes what it has installed. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/parts.h"

@@ -1,5 +1,4 @@
 /* Installs, takes over and upgrades a chart's release. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/param.h>
 

@@ -1,5 +1,4 @@
 /* Describes an object that kubectl has applied, as the first revision of its release. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"

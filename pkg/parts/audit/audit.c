@@ -2,8 +2,18 @@
 #include "audit/parts.h"
 #include "term/term.h"
 
-static const char *const keys[AUDIT_RESULTS] = { "leftOut", "passed", "notChecked", "failed" };
-static const char *const words[AUDIT_RESULTS] = { "left out", "passed", "NOT CHECKED", "FAILED" };
+static const char *const keys[AUDIT_RESULTS] = {
+	[AUDIT_LEFT_OUT] = "leftOut",
+	[AUDIT_PASSED] = "passed",
+	[AUDIT_UNKNOWN] = "notChecked",
+	[AUDIT_FAILED] = "failed",
+};
+static const char *const words[AUDIT_RESULTS] = {
+	[AUDIT_LEFT_OUT] = "left out",
+	[AUDIT_PASSED] = "passed",
+	[AUDIT_UNKNOWN] = "NOT CHECKED",
+	[AUDIT_FAILED] = "FAILED",
+};
 
 /* Nodes with the same finding share an entry. */
 static void add_finding(json_t *findings, const char *node, const struct strs *seen,

@@ -1,5 +1,4 @@
 /* Runs templates/audit.sh on the nodes, and sorts its output. */
-#define _GNU_SOURCE
 #include "audit/parts.h"
 #include "run/connect.h"
 #include "run/script.h"

@@ -1,5 +1,4 @@
 /* Judges one check on one node. */
-#define _GNU_SOURCE
 #include "audit/parts.h"
 
 #define RECONFIGURE "run 'hactl apply --reconfigure'"

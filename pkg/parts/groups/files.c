@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "groups/groups.h"
 
 #include <string.h>

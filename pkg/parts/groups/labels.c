@@ -1,5 +1,4 @@
 /* Labels and taints that hactl takes back when they leave hactl.yaml. The node has their list. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/pattern.h"

@@ -1,5 +1,4 @@
 /* A guest's endpoint cannot change, so the hosts must keep its address. */
-#define _GNU_SOURCE
 #include <netdb.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* The one way to other pods of a guest: guards, record, round, proof, and the way back. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/order.h"

@@ -1,5 +1,4 @@
 /* Refuses a guest that cannot work, before anything changes. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cause/cause.h"
@@ -90,7 +89,7 @@ static char *who_will_have_port(const struct inventory *hosts, int first)
 			      inventory_inside(hosts).port,
 			      hosts->load_balancer == INV_LB_HAPROXY ? 6443 : 0 };
 
-	for (size_t i = 0; i < sizeof(taken) / sizeof(*taken); i++)
+	for (size_t i = 0; i < countof(taken); i++)
 		if (taken[i] >= first && taken[i] < first + HOSTED_PORTS)
 			return buf_text("the management cluster, at port %d", taken[i]);
 	return hosted_who_reserves_port(first);
@@ -121,7 +120,7 @@ static void check_settings(const struct hosted *g, const json_t *settings)
 					      "etcd/local/dataDir" };
 	const struct inventory *own = g->run->inv, *hosts = g->hosts->inv;
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+	for (size_t i = 0; i < countof(fields); i++) {
 		auto_free char *path = plane_show_key(fields[i]);
 
 		if (!plane_is_default(settings, fields[i]))

@@ -1,5 +1,4 @@
 /* What a management cluster owes its guests while its hosts restart, come and go. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "ha/ha.h"

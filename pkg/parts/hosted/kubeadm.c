@@ -1,5 +1,4 @@
 /* Lets the kubeadm of a host make a guest's keys, pods and first objects. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"

@@ -1,5 +1,4 @@
 /* Creates a guest's control plane, starts it with other data, and removes it. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"
@@ -90,9 +89,8 @@ static int start(struct hosted *g, struct err *err)
 	return hosted_note(g, json_pack("{s:s}", "ETCD_INITIAL_CLUSTER_STATE", "existing"), err);
 }
 
-static int check_create(struct node *all, struct err *err)
+static int check_create(struct node *all, struct err *)
 {
-	(void)err;
 	return run_done_if(hosted_exists(all->run->hosted),
 			   "the management cluster has no record of it");
 }

@@ -1,5 +1,4 @@
 /* A guest's replicas: where they are, whether they serve, and whether one can be spared. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/live.h"

@@ -1,5 +1,4 @@
 /* Keeps one replica of a guest on each host, while hosts come and go. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"
@@ -240,9 +239,8 @@ static int place_one(struct hosted *g, struct err *err)
 
 /* ---- the step ---- */
 
-static int check_one(struct hosted *g, struct node *all, struct err *err)
+static int check_one(struct hosted *g, struct node *, struct err *err)
 {
-	(void)all;
 	if (*hosted_text(g, "restoring")) /* which places it */
 		return 1;
 	if (cluster_read_members_again(g->hosts, err) < 0)
@@ -251,9 +249,8 @@ static int check_one(struct hosted *g, struct node *all, struct err *err)
 	return is_placed(g) ? hosted_has_open_ports(g, err) : 0;
 }
 
-static int apply_one(struct hosted *g, struct node *all, struct err *err)
+static int apply_one(struct hosted *g, struct node *, struct err *err)
 {
-	(void)all;
 	return !*hosted_text(g, "restoring") && place_one(g, err) < 0 ?
 		       err_wrap(err, "the hosted cluster %s", g->name) :
 		       1;

@@ -1,5 +1,4 @@
 /* Turns kubeadm's static pods into DaemonSets: other ports, files from Secrets, fewer rights. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"

@@ -1,5 +1,4 @@
 /* The settings and files in a guest's record, and the copy that its tenant sees. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"
@@ -32,7 +31,7 @@ json_t *hosted_complete(const json_t *settings)
 	PLANE_EACH(key, settings)
 		if (plane_doc_of(key) == PLANE_CLUSTER)
 			plane_copy(all, settings, key);
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++)
+	for (size_t i = 0; i < countof(defaults); i++)
 		if (!plane_value(all, defaults[i][0]))
 			json_object_set_new(all, defaults[i][0], json_string(defaults[i][1]));
 	return all;

@@ -1,5 +1,4 @@
 /* Gives a guest's pods other settings, keys or images, one host at a time. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"

@@ -1,5 +1,4 @@
 /* A guest's objects in the management cluster. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/parts.h"

@@ -1,5 +1,4 @@
 /* The keys of a hosted cluster. Its record has them. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "hosted/hosted.h"
@@ -25,15 +24,13 @@ static char *option(const struct run *r, const char *key)
 	return strs_copy(kube_text(settings, key));
 }
 
-static int read_file(struct run *r, const char *name, struct buf *out, int64_t *made,
-		     struct err *err)
+static int read_file(struct run *r, const char *name, struct buf *out, int64_t *made, struct err *)
 {
 	const char *date = json_find_text(r->hosted->objects[HOSTED_KEYS],
 					  "metadata.creationTimestamp");
 	auto_free char *path = buf_text("pki/%s", name);
 	struct tm tm = { 0 };
 
-	(void)err;
 	hosted_read_key(r->hosted, path, out);
 	if (made && strptime(date, "%Y-%m-%dT%TZ", &tm))
 		*made = timegm(&tm);

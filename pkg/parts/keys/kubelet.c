@@ -2,7 +2,6 @@
  * Signs a kubelet's serving certificate. The one that it has signed itself stands for a request,
  * so its key stays on the node. With a name of the API, a node could pose as the API server.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/certs.h"

@@ -67,7 +67,11 @@ json_t *keys_list(struct run *r, struct err *err)
 						{ "ca", "front-proxy-ca.crt" },
 						{ "ca", "etcd/ca.crt" },
 						{ "tokens", "sa.pub" } };
-	static const char *const owners[] = { "none", "hactl", "user" };
+	static const char *const owners[] = {
+		[KEYS_UNUSED] = "none",
+		[KEYS_OURS] = "hactl",
+		[KEYS_USERS] = "user",
+	};
 	auto_free char *path = keys_store(r)->option(r, PLANE_ENCRYPTION);
 	auto_ring struct keys_ring ring = { 0 };
 	auto_json json_t *list = json_array();
@@ -76,7 +80,7 @@ json_t *keys_list(struct run *r, struct err *err)
 
 	if (lags < 0)
 		return NULL;
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+	for (size_t i = 0; i < countof(files); i++)
 		if (add_file(r, list, files[i][0], files[i][1], err) < 0)
 			return NULL;
 	add_ring(list, &ring, use == KEYS_OURS);

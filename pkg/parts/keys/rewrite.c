@@ -1,5 +1,4 @@
 /* Finds Secrets in etcd that have another key, and lets an API server store them again. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "keys/keys.h"
@@ -178,9 +177,8 @@ static int rewrite_all(struct node *all, struct err *err)
 	return rc;
 }
 
-static int find_other(void *ctx, const char *key, const char *start, struct err *err)
+static int find_other(void *ctx, const char *key, const char *start, struct err *)
 {
-	(void)err;
 	return !run_done_if(is_current(ctx, start),
 			    "etcd has the Secret %.320s in its earlier form; change it with "
 			    "'kubectl annotate', or delete it",

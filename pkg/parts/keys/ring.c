@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "keys/ring.h"
 
 #include <stdio.h>

@@ -1,5 +1,4 @@
 /* Plans the packages for a bare node that does not exist. Its scripts run on this machine. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/utsname.h>
 
@@ -28,7 +27,7 @@ static const struct system {
 	{ "ol-9", NULL },
 	{ "ol-10", NULL },
 };
-enum { SYSTEMS = sizeof(systems) / sizeof(*systems) };
+enum { SYSTEMS = countof(systems) };
 
 const char *machine_arch(const char *uname)
 {

@@ -1,5 +1,4 @@
 /* Packages from a kit, for nodes without a source. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/file.h"

@@ -1,5 +1,4 @@
 /* Decides which packages a node gets. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/number.h"
@@ -181,7 +180,7 @@ static void plan_system(struct machine *m)
 	bool is_apt = !strcmp(machine_fact(m, "manager"), "apt"),
 	     is_own = !machine_is(m, "container");
 
-	for (size_t i = 0; i < sizeof(tools) / sizeof(*tools); i++)
+	for (size_t i = 0; i < countof(tools); i++)
 		add(&m->extras, !machine_has_program(m, tools[i].program),
 		    is_apt ? tools[i].apt : tools[i].dnf);
 	add(&m->extras, !machine_is(m, "has_cas"), "ca-certificates");

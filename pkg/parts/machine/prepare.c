@@ -1,5 +1,4 @@
 /* The recipe of --install: surveys all nodes, checks their sources, and only then changes them. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kit/kit.h"

@@ -12,9 +12,8 @@ static bool pulls(const struct node *n)
 	       n->remote;
 }
 
-static int look_disks(struct node *all, struct err *err)
+static int look_disks(struct node *all, struct err *)
 {
-	(void)err;
 	net_try_disks(all->run);
 	return 0;
 }

@@ -1,5 +1,4 @@
 /* The steps of --install for the container runtime: its settings, its mirrors and its proxy. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/file.h"

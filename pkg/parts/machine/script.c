@@ -1,5 +1,4 @@
 /* Runs the scripts of templates/machine. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "inventory/proxy.h"
@@ -47,7 +46,7 @@ static int compose(const struct node *n, const struct machine_script *s, struct 
 	if (proxy.len)
 		add_variable(script, "no_proxy", direct);
 	buf_puts(script, tmpl_text("machine-lib.sh"));
-	for (size_t i = 0; s->with_manager && i < sizeof(managers) / sizeof(*managers); i++)
+	for (size_t i = 0; s->with_manager && i < countof(managers); i++)
 		buf_puts(script, tmpl_text(managers[i]));
 	if (is_for_containerd(s))
 		buf_printf(script, "%s%s", tmpl_text("containerd-lib.sh"),
@@ -109,7 +108,7 @@ static void tell_lock(void *ctx, const char *line)
 	const char *holder = strstr(line, "held by process");
 	struct lock_wait *w = ctx;
 
-	for (size_t i = 0; !w->is_told && i < sizeof(signs) / sizeof(*signs); i++) {
+	for (size_t i = 0; !w->is_told && i < countof(signs); i++) {
 		w->is_told = strstr(line, signs[i]);
 		if (w->is_told && holder)
 			run_note(w->node, "waiting for the package manager's lock, %.*s",

@@ -1,5 +1,4 @@
 /* The steps of --install that change a node's settings: kernel, swap, clock and firewall. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "machine/machine.h"

@@ -1,5 +1,4 @@
 /* The sources of packages that hactl adds: their addresses, their keys, and what they have. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -291,14 +290,13 @@ static bool has_expired_key(const struct machine *m, struct pgp_key *key)
 	       pgp_read(&data, key, &armored) == 0 && has_expired(key);
 }
 
-static int check_node_key(struct node *n, struct err *err)
+static int check_node_key(struct node *n, struct err *)
 {
 	struct machine *m = n->machine;
 	char **url = &m->sources[MACHINE_KUBERNETES].url;
 	auto_err struct err why = ERR_INIT;
 	struct pgp_key key;
 
-	(void)err;
 	if (!has_expired_key(m, &key))
 		return 1;
 	if (!*url)

@@ -1,5 +1,4 @@
 /* What the installer knows about a node, beyond its facts. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/number.h"

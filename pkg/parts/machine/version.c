@@ -1,5 +1,4 @@
 /* Finds the version of Kubernetes that a node's sources can give it. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kubeadm/releases.h"

@@ -229,7 +229,7 @@ static void check_bindings(struct discovery *d)
 		RBAC "clusterrolebindings/kubeadm:node-autoapprove-bootstrap",
 	};
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		if (lacks(d, paths[i]))
 			RISK(&d->run->all, "join-binding-missing",
 			     "new nodes need the rights of the role binding %s, which is missing\n"

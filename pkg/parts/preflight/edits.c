@@ -1,5 +1,4 @@
 /* What the control planes of a cluster have, and kubeadm would not give to a node that joins. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "plane/edits.h"

@@ -1,5 +1,4 @@
 /* Asks a kubeadm whether it takes the user's file. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/file.h"

@@ -1,6 +1,5 @@
 /* Tries the kubeadm file on a node before the node changes: its options, and the files that it
  * names. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <unistd.h>
 

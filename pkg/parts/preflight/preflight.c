@@ -1,5 +1,4 @@
 /* Finds every problem of every node before anything is changed. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

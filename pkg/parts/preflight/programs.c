@@ -1,5 +1,4 @@
 /* The programs that a node needs, and how to get them by hand. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/pattern.h"
@@ -133,7 +132,7 @@ void preflight_check_programs(struct node *n)
 		{ "openssl", "", maintains && f->lacks_openssl },
 	};
 
-	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++)
+	for (size_t i = 0; i < countof(programs); i++)
 		if (!*programs[i].version && programs[i].needed)
 			report_missing(n, programs[i].name, programs[i].name);
 	check_tools(n);

@@ -1,5 +1,4 @@
 /* What works now, but fails when a kubelet or a machine starts again. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <strings.h>
 #include <time.h>

@@ -193,7 +193,7 @@ int proof_room(struct proof_ask *a, struct err *err)
 
 	if (!node || read_pods(a, err) < 0)
 		return -1;
-	for (size_t i = 0; i < sizeof(resources) / sizeof(*resources); i++) {
+	for (size_t i = 0; i < countof(resources); i++) {
 		const char *has = kube_text(json_find(node, "status.allocatable"), resources[i]);
 		double needs = sum_requests(a, resources[i]);
 

@@ -1,5 +1,4 @@
 /* Whom an API server lets in. */
-#define _GNU_SOURCE
 #include "pki/jws.h"
 #include "proof/parts.h"
 #include "run/script.h"

@@ -1,5 +1,4 @@
 /* What keeps a node from getting a proxy, and what is wrong with the one that it has. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/address.h"

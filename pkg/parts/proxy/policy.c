@@ -86,7 +86,7 @@ static bool may_concern_api(const json_t *policy)
 	return text && (strstr(text, "\"egress") || strstr(text, "kube-apiserver"));
 }
 
-static int visit(void *ctx, const char *kind, const json_t *policy, struct err *err)
+static int visit(void *ctx, const char *kind, const json_t *policy, struct err *)
 {
 	const struct search *s = ctx;
 	bool may_break = strcmp(kind, KUBE_POLICY) ?
@@ -95,7 +95,6 @@ static int visit(void *ctx, const char *kind, const json_t *policy, struct err *
 					 count_allowed(policy, s->after) < s->after->hosts.n;
 	auto_free char *name = kube_name_policy(kind, policy);
 
-	(void)err;
 	if (may_break && s->found->n < MAX_NAMES)
 		strs_add(s->found, name);
 	return 0;

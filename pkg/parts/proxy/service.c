@@ -257,12 +257,11 @@ int proxy_apply_service(struct run *r, struct err *err)
 	return find_endpoint(r) ? run_step_with(&r->all, &step, &(struct plan){ 0 }, err) : 0;
 }
 
-int proxy_restore_service(struct run *r, struct err *err)
+int proxy_restore_service(struct run *r, struct err *)
 {
 	auto_err struct err why = ERR_INIT;
 	struct plan p = { 0 };
 
-	(void)err;
 	if (read_plan(r, r->now->api, &p, &why) < 0 || (p.state.lag && write_plan(r, &p, &why) < 0))
 		run_warn(
 			&r->all,

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "units/maintenance.h"
 
 #include <inttypes.h>
@@ -20,12 +19,23 @@
 #define SLACK_S 900   /* for a slow task before it */
 #define EXCUSE_S 3600 /* for a run of hactl, or for whatever else it waits for */
 
-static const char *const names[MAINTENANCE_TASKS] = { "certificates", "etcd", "snapshots", "copy" };
+static const char *const names[] = {
+	[MAINTENANCE_CERTIFICATES] = "certificates",
+	[MAINTENANCE_ETCD] = "etcd",
+	[MAINTENANCE_SAVE] = "snapshots",
+	[MAINTENANCE_COPY] = "copy",
+};
+static_assert(countof(names) == MAINTENANCE_TASKS);
 
 static bool has_task(const struct node *n, enum maintenance_task task)
 {
 	const struct inv_maintenance *m = &n->run->inv->maintenance;
-	const bool wanted[] = { m->renews, m->etcd, m->every_ms, m->every_ms && m->copy_command };
+	const bool wanted[] = {
+		[MAINTENANCE_CERTIFICATES] = m->renews,
+		[MAINTENANCE_ETCD] = m->etcd,
+		[MAINTENANCE_SAVE] = m->every_ms,
+		[MAINTENANCE_COPY] = m->every_ms && m->copy_command,
+	};
 
 	return n->inv->control_plane && wanted[task] &&
 	       (task == MAINTENANCE_CERTIFICATES || !run_plane(n->run)->external_etcd);
@@ -363,7 +373,7 @@ static int run_due(struct node *n, struct err *err)
 	struct hearing h = { .node = n };
 	int rc = 0;
 
-	for (size_t i = 0; rc >= 0 && i < sizeof(steps) / sizeof(*steps); i++)
+	for (size_t i = 0; rc >= 0 && i < countof(steps); i++)
 		rc = run_step_with(n, &steps[i], &h, err);
 	strs_release(&h.failures);
 	return rc < 0 ? -1 : 0;

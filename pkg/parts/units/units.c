@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "units/units.h"
 
 #include <assert.h>

@@ -1,5 +1,4 @@
 /* The links that need running pods: to a Service, to DNS, and to their logs. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <sys/param.h>
 
@@ -219,11 +218,10 @@ int verify_api_link(struct verify *v, struct err *err)
 /* ---- DNS ---- */
 
 /* The first line is the name server. */
-static bool has_resolved(const struct verify *v, const struct verify_pod *p)
+static bool has_resolved(const struct verify *, const struct verify_pod *p)
 {
 	const char *second = strchr(buf_str(&p->said) + 1, '\n');
 
-	(void)v;
 	return second && second[1];
 }
 
@@ -334,11 +332,10 @@ static bool has_replica(const struct run *r, const struct node *host)
 	return !r->verify->tests && host->remote && hosted_is_on(r->hosted, host);
 }
 
-static int look_logs(struct node *all, struct err *err)
+static int look_logs(struct node *all, struct err *)
 {
 	const struct run *r = all->run, *servers = run_machines(r);
 
-	(void)err;
 	for (const struct node *n = servers->nodes; n < servers->nodes + servers->n; n++)
 		if (!r->hosted && must_serve(n))
 			try_logs(r->verify, n, node_plane(n)->api_port);

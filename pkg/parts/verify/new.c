@@ -28,9 +28,8 @@ static bool was_upgraded(const struct node *n)
 
 /* ---- the test ---- */
 
-static int check_mark(struct node *n, struct err *err)
+static int check_mark(struct node *n, struct err *)
 {
-	(void)err;
 	return run_done_if(!*n->facts.untested, "the node has not passed the test with pods");
 }
 

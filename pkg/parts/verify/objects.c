@@ -1,5 +1,4 @@
 /* The pods, Services and NetworkPolicy of a test, in the API. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "base/pattern.h"

@@ -21,14 +21,13 @@ static int number(const json_t *set, const char *path)
 	return (int)json_integer_value(json_find(set, path));
 }
 
-static int note_fault(void *all, const json_t *pod, struct err *err)
+static int note_fault(void *all, const json_t *pod, struct err *)
 {
 	struct run *r = ((struct node *)all)->run;
 	const struct node *n = run_node(r, json_find_text(pod, "spec.nodeName"));
 	auto_free char *fault = kube_is_true(pod, "Ready") ? NULL :
 							     kube_pod_fault(r->now->api, pod, 1);
 
-	(void)err;
 	if (fault)
 		run_saw("%s: %s", n ? n->name : "a node", fault);
 	return 0;

@@ -1,5 +1,4 @@
 /* The order of the tests: a link is tested only if those that it needs work. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Finds what would keep the VIP from working, before anything is changed. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* HAProxy on every control-plane node, in front of all API servers. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/live.h"

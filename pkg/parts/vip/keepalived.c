@@ -8,7 +8,6 @@
  * VIP does not move. If the addresses change, or the files are not hactl's, only the holder's
  * keepalived runs meanwhile.
  */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -134,9 +133,8 @@ static bool is_staged(const struct node *n)
 	return n->vip_staged;
 }
 
-static int check_switched(struct node *n, struct err *err)
+static int check_switched(struct node *n, struct err *)
 {
-	(void)err;
 	return run_done_if(!n->vip_staged, "keepalived runs with its earlier files");
 }
 

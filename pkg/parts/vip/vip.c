@@ -1,5 +1,4 @@
 /* Describes the VIP of a run, and renders the files of keepalived and HAProxy from that. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/live.h"

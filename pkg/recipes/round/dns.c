@@ -71,13 +71,12 @@ int round_evict_dns(const struct node *n, const struct kube_pod *p, struct buf *
 }
 
 /* It only makes an outage less likely, so it never fails. */
-static int spread(struct node *n, struct err *err)
+static int spread(struct node *n, struct err *)
 {
 	struct clock_poll poll = run_poll(n->run, SPREAD_MS, 1000);
 	auto_err struct err ignored = ERR_INIT;
 	struct others o;
 
-	(void)err;
 	if (n->name && (count_others(n->run, n->name, NULL, &o, &ignored) < 0 || o.here < 2))
 		return 0;
 	if (!steps_spread_dns(n->run))

@@ -1,6 +1,5 @@
 /* Drains a node as `kubectl drain` does: through the eviction API, so that budgets are
  * respected. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -12,7 +12,7 @@
 #define TRIES 3          /* the kubelet starts the process again, which may win the lease back */
 
 static const char *const managers[] = { "kube-controller-manager", "kube-scheduler" };
-#define MANAGERS (sizeof(managers) / sizeof(*managers))
+#define MANAGERS countof(managers)
 
 /* The caller frees it. */
 static json_t *get_lease(const struct run *r, const char *name, struct err *err)
@@ -124,11 +124,10 @@ int round_end_leader(struct run *r, const char *name, run_work *check, struct er
 }
 
 /* After a failure, the lease only expires by itself. */
-static int hand_over(struct node *n, struct err *err)
+static int hand_over(struct node *n, struct err *)
 {
 	int had[MANAGERS] = { 0 };
 
-	(void)err;
 	for (int try = 0; try < TRIES; try++)
 		for (size_t i = 0; i < MANAGERS; i++) {
 			auto_err struct err why = ERR_INIT;

@@ -1,5 +1,4 @@
 /* Waits until the controller manager and the scheduler do their work again. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "round/round.h"

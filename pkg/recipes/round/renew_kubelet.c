@@ -1,5 +1,4 @@
 /* Renews the certificates of a kubelet. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

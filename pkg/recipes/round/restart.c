@@ -1,6 +1,4 @@
 /* Restarts what runs on a node. */
-#define _GNU_SOURCE
-
 #include "preflight/etcd.h"
 #include "preflight/preflight.h"
 #include "round/round.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "round/round.h"
 
 #include <stdlib.h>
@@ -374,9 +373,8 @@ static int go_round(struct run *r, struct trip *t, struct err *err)
 	return rc ? rc : visit_workers(r, nodes + servers, n - servers, t, err);
 }
 
-static bool always(const struct node *n)
+static bool always(const struct node *)
 {
-	(void)n;
 	return true;
 }
 

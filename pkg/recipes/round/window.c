@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "cluster/live.h"
 #include "round/window.h"
 #include "yaml/json.h"
@@ -313,12 +312,11 @@ static void show_progress(const struct window *w)
 }
 
 /* The workers' own steps have reported their failures. */
-static int look_workers(struct node *all, struct err *err)
+static int look_workers(struct node *all, struct err *)
 {
 	struct window *w = all->ctx;
 	size_t shown = 0;
 
-	(void)err;
 	pthread_mutex_lock(&w->lock);
 	while (w->under_way || has_next(w)) {
 		if (can_begin(w))

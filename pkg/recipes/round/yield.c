@@ -2,7 +2,6 @@
  * Takes the virtual IP and etcd's leadership away from a node before planned work on it, so that
  * clients do not notice. Its kubelet uses other API servers meanwhile.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/etcd.h"
@@ -29,11 +28,10 @@ static const struct etcd_member *find_successor(struct node *n, struct cluster_e
 	return NULL;
 }
 
-static int check_leader(struct node *n, struct err *err)
+static int check_leader(struct node *n, struct err *)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 
-	(void)err;
 	return run_done_if(!find_successor(n, &e), "its etcd member is the leader");
 }
 

@@ -1,5 +1,4 @@
 /* Completes what an interrupted run began on a node, or resets the node. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Copies the operator's own files, such as an audit policy, to the control-plane nodes. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kit/tree.h"

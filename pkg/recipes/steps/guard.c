@@ -4,7 +4,6 @@
  * kubeadm reset does that, too. But if etcd has no leader at that moment, it continues and deletes
  * the data of a member that still counts. With two members, that costs the quorum.
  */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/etcd.h"

@@ -1,5 +1,4 @@
 /* Runs kubeadm on a node: writes its output to a log, and reports its phases and errors. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -245,7 +244,7 @@ static int tell_end(struct node *n, const char *verb, int rc, const struct remot
 		    (err->kind == ERR_INTERRUPTED || err->kind == ERR_CONNECT);
 
 	if (left || (rc < 0 && res->late))
-		__atomic_store_n(&n->run->now->token_used, true, __ATOMIC_RELAXED);
+		n->run->now->token_used = true;
 	if (left)
 		return err_wrap(
 			err, "kubeadm %s keeps running on the node, and the next run waits for it",

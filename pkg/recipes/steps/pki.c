@@ -1,5 +1,4 @@
 /* Copies the shared PKI from the seed to the other control-plane nodes, after checking it. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

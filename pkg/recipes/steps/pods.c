@@ -106,11 +106,10 @@ struct kept {
 	struct strs *ready;
 };
 
-static int list_kept(void *ctx, struct err *err)
+static int list_kept(void *ctx, struct err *)
 {
 	const struct kept *k = ctx;
 
-	(void)err;
 	steps_list_ready_pods(k->node, k->ready);
 	return 0;
 }

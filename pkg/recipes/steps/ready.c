@@ -1,5 +1,4 @@
 /* Waits until the nodes are Ready through the VIP, and sets labels and taints from hactl.yaml. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "cluster/crash.h"
@@ -360,9 +359,8 @@ bool steps_spread_dns(struct run *r)
 }
 
 /* Its pods start when the first node is Ready, and would all fail with that node. */
-static int look_dns(struct node *all, struct err *err)
+static int look_dns(struct node *all, struct err *)
 {
-	(void)err;
 	steps_spread_dns(all->run);
 	return 0;
 }

@@ -1,5 +1,4 @@
 /* What 'hactl etcd restore' leaves on the nodes, and what later runs do about it. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

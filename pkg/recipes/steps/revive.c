@@ -6,7 +6,6 @@
  * data: it starts empty, as after kubeadm join, and copies everything from the others. Then the
  * join can be cleaned up and repeated.
  */
-#define _GNU_SOURCE
 #include <inttypes.h>
 #include <string.h>
 
@@ -70,13 +69,12 @@ static bool join_was_interrupted(const struct run *run)
 }
 
 /* Returns 0 if starting one member is enough to restore the quorum. */
-static int check_quorum(struct node *all, struct err *err)
+static int check_quorum(struct node *all, struct err *)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	struct run *run = all->run;
 	auto_err struct err ignored = ERR_INIT;
 
-	(void)err;
 	return run_done_if(live_etcd(run, &e, &ignored) < 0 || e.running ||
 				   ha_survives_now(e.voting, e.answering) >= 0 ||
 				   ha_survives_now(e.voting, e.answering + 1) < 0 ||

@@ -1,5 +1,4 @@
 /* Deletes the secrets that a reset leaves on a machine. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "pki/pki.h"

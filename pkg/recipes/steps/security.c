@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "steps/security.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* Reads the settings of the files and of the ConfigMaps, and reports where they differ. */
-#define _GNU_SOURCE
 #include "steps/settings.h"
 
 #include <string.h>
@@ -16,8 +15,11 @@
 
 const char *steps_settings_key(enum plane_doc doc)
 {
-	static const char *const keys[PLANE_DOCS] = { "ClusterConfiguration", "kubelet",
-						      "config.conf" };
+	static const char *const keys[PLANE_DOCS] = {
+		[PLANE_CLUSTER] = "ClusterConfiguration",
+		[PLANE_KUBELET] = "kubelet",
+		[PLANE_PROXY] = "config.conf",
+	};
 
 	return keys[doc];
 }
@@ -188,11 +190,10 @@ static void warn_of_unfinished(struct run *r)
 	}
 }
 
-static int check_settings(struct node *all, struct err *err)
+static int check_settings(struct node *all, struct err *)
 {
 	auto_err struct err why = ERR_INIT;
 
-	(void)err;
 	if (!all->run->opt.reconfigures)
 		warn_of_unfinished(all->run);
 	if (compare_all(all->run, &why) < 0)

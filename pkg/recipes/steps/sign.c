@@ -1,5 +1,4 @@
 /* Signs certificates with kubeadm and the cluster's CA. */
-#define _GNU_SOURCE
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "connect/ask.h"
 
 #include <errno.h>
@@ -19,7 +18,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct term *shown;
-static const int *stop_asked;
+static const _Atomic int *stop_asked;
 static bool is_forbidden;
 
 void ask_forbid(bool forbids)
@@ -32,7 +31,7 @@ bool ask_is_possible(void)
 	return !is_forbidden && isatty(0) && isatty(2);
 }
 
-void ask_configure(struct term *display, const int *stop)
+void ask_configure(struct term *display, const _Atomic int *stop)
 {
 	shown = display;
 	stop_asked = stop;
@@ -53,7 +52,7 @@ void ask_unlock(void)
 static struct termios before;
 static volatile sig_atomic_t changed_fd = -1, caught;
 static const int deadly[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT };
-#define NDEADLY (sizeof(deadly) / sizeof(*deadly))
+#define NDEADLY countof(deadly)
 
 static void note(int number)
 {
@@ -129,8 +128,7 @@ static int wait_for_line(int fd, const char *prompt, bool echo, struct err *err)
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 
 	while (poll(&p, 1, SLICE_MS) <= 0) {
-		if (caught || remote_interrupted() ||
-		    (stop_asked && __atomic_load_n(stop_asked, __ATOMIC_RELAXED)))
+		if (caught || remote_interrupted() || (stop_asked && *stop_asked))
 			return err_set(err, ERR_INTERRUPTED, "interrupted");
 		if (!echo && typing_is_shown(fd)) {
 			hide_typing(fd);
@@ -162,13 +160,12 @@ static int read_line(int fd, const char *prompt, bool echo, struct buf *answer, 
 	return rc;
 }
 
-static int ask(void *ctx, const char *prompt, bool echo, struct buf *answer, struct err *err)
+static int ask(void *, const char *prompt, bool echo, struct buf *answer, struct err *err)
 {
 	auto_close int fd = open(TERMINAL, O_RDWR | O_NOCTTY | O_CLOEXEC);
 	struct sigaction old[NDEADLY];
 	int rc;
 
-	(void)ctx;
 	if (fd < 0)
 		return err_errno(err, "%s", TERMINAL);
 	ask_lock();

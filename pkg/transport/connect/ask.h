@@ -2,8 +2,6 @@
 #ifndef CONNECT_ASK_H
 #define CONNECT_ASK_H
 
-#include <stdbool.h>
-
 #include "inventory/inventory.h"
 #include "login/secrets.h"
 
@@ -12,7 +10,7 @@ struct term;
 /* Returns the secrets shared by one run. They ask on /dev/tty, if there is one. During a question,
  * display is hidden. *stop ends the question when it is not 0. Both may be NULL. */
 struct login_secrets *ask_secrets_new(void);
-void ask_configure(struct term *display, const int *stop);
+void ask_configure(struct term *display, const _Atomic int *stop);
 
 /* For JSON output, whose reader is a program: confirmations then fail as without a terminal. */
 void ask_forbid(bool forbids);

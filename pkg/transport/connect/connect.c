@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "connect/connect.h"
 
 #include <arpa/inet.h>
@@ -82,7 +81,7 @@ static bool is_direct(const struct connect *c, const struct inv_node *n, const s
 }
 
 struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address,
-			    enum remote_contact *contact, struct err *err)
+			    _Atomic enum remote_contact *contact, struct err *err)
 {
 	return connect_node_as(ctx, n, address, &(struct connect_how){ 0 }, contact, err);
 }
@@ -104,7 +103,7 @@ bool connect_is_proxied(struct connect *c, const struct inv_node *n)
 }
 
 struct remote *connect_node_as(struct connect *c, const struct inv_node *n, const char *address,
-			       const struct connect_how *how, enum remote_contact *contact,
+			       const struct connect_how *how, _Atomic enum remote_contact *contact,
 			       struct err *err)
 {
 	const char *const usual[] = { c->known_hosts, "/etc/ssh/ssh_known_hosts", NULL };

@@ -40,12 +40,12 @@ struct connect_how {
 };
 
 struct remote *connect_node_as(struct connect *c, const struct inv_node *n, const char *address,
-			       const struct connect_how *how, enum remote_contact *contact,
+			       const struct connect_how *how, _Atomic enum remote_contact *contact,
 			       struct err *err);
 
 /* For run_options.connect. ctx is a struct connect; address is numeric. */
 struct remote *connect_node(void *ctx, const struct inv_node *n, const char *address,
-			    enum remote_contact *contact, struct err *err);
+			    _Atomic enum remote_contact *contact, struct err *err);
 
 /* Returns true if a bastion or a ProxyCommand leads to the node, so that this machine need not
  * resolve its name. */

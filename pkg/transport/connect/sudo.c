@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "connect/sudo.h"
 
 #include <pthread.h>

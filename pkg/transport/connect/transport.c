@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "connect/transport.h"
 
 #include "openssh/openssh.h"

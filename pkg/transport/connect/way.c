@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "connect/way.h"
 
 #include <arpa/inet.h>
@@ -229,7 +228,7 @@ void way_release(struct way *w)
 	if (w->via)
 		way_release(w->via);
 	free(w->via);
-	for (size_t i = 0; i < sizeof(w->lists) / sizeof(*w->lists); i++)
+	for (size_t i = 0; i < countof(w->lists); i++)
 		free(w->lists[i]);
 	strs_release(&w->names);
 	*w = (struct way){ 0 };

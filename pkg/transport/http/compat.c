@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "http/compat.h"
 
 #include <stdio.h>

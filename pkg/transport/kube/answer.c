@@ -1,5 +1,4 @@
 /* Turns an answer into JSON, or into an error. */
-#define _GNU_SOURCE
 #include <string.h>
 #include <time.h>
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/address.h"
 #include "base/clock.h"
 #include "http/compat.h"
@@ -190,21 +189,19 @@ void kube_tunnel_only(struct kube *k)
  * a datagram socket, on which connecting does nothing, and the dialled socket replaces it before
  * the TLS handshake.
  */
-static curl_socket_t open_placeholder(void *arg, curlsocktype purpose, struct curl_sockaddr *a)
+static curl_socket_t open_placeholder(void *arg, curlsocktype, struct curl_sockaddr *)
 {
 	struct kube *k = arg;
 
-	(void)purpose, (void)a;
 	k->placeholder = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	return k->placeholder;
 }
 
-static CURLcode enter_tunnel(CURL *c, void *ssl_ctx, void *arg)
+static CURLcode enter_tunnel(CURL *, void *, void *arg)
 {
 	struct kube *k = arg;
 	int flags = fcntl(k->dialled, F_GETFL);
 
-	(void)c, (void)ssl_ctx;
 	if (flags < 0 || fcntl(k->dialled, F_SETFL, flags | O_NONBLOCK) < 0 ||
 	    dup3(k->dialled, k->placeholder, O_CLOEXEC) < 0)
 		return CURLE_COULDNT_CONNECT;

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kube/config.h"
 
 #include <stdio.h>

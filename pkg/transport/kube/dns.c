@@ -101,7 +101,7 @@ static void find_missing(const json_t *pod, const json_t *container, struct strs
 {
 	static const char *const fields[] = { "livenessProbe", "securityContext" };
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
+	for (size_t i = 0; i < countof(fields); i++)
 		if (!json_object_size(json_object_get(container, fields[i])))
 			strs_printf(out, "no %s", fields[i]);
 	if (json_array_size(json_object_get(pod, "tolerations")) < 2)
@@ -121,7 +121,7 @@ static void compare_resources(const json_t *container, struct strs *out)
 		{ "requests", "memory", "70Mi" },
 	};
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++) {
+	for (size_t i = 0; i < countof(known); i++) {
 		const char *value = kube_text(
 			json_object_get(json_object_get(container, "resources"), known[i][0]),
 			known[i][1]);

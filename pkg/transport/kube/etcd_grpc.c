@@ -1,5 +1,4 @@
 /* Calls over gRPC. For a snapshot, the gateway takes three times as long and four times the CPU. */
-#define _GNU_SOURCE
 #include <endian.h>
 #include <string.h>
 

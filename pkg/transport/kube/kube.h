@@ -7,7 +7,6 @@
 #define KUBE_KUBE_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -73,7 +72,7 @@ bool kube_is_tunnelled(const struct kube *k);
 /* Sets how long changes are retried if the server has answered before: the VIP may be moving, etcd
  * may be electing a leader, or the API server may be restarting. patience_ms 0 means 30 s. Retries
  * stop early if *stop is set. */
-void kube_set_patience(struct kube *k, int patience_ms, const int *stop);
+void kube_set_patience(struct kube *k, int patience_ms, const _Atomic int *stop);
 /* Ends all requests and retries at this time of clock_ms(). 0 means never. */
 void kube_set_deadline(struct kube *k, int64_t deadline_ms);
 

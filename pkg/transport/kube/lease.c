@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kube/client.h"
@@ -67,11 +66,10 @@ struct watch {
 };
 
 /* Each event is a line. The first one has the state before the watch, maybe from a cache. */
-static int take(void *ctx, const char *data, size_t len, struct err *err)
+static int take(void *ctx, const char *data, size_t len, struct err *)
 {
 	struct watch *w = ctx;
 
-	(void)err;
 	if (!memchr(data, '\n', len))
 		return 0;
 	if (w->begun)

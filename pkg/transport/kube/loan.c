@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kube/loan.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -69,7 +68,7 @@ static void read_plugin_addresses(const json_t *annotations, struct kube_node *o
 					    "projectcalico.org/IPv4Address",
 					    "projectcalico.org/IPv6Address" };
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+	for (size_t i = 0; i < countof(keys); i++) {
 		const char *value = kube_text(annotations, keys[i]);
 
 		if (*value)

@@ -3,7 +3,6 @@
 #define KUBE_NODE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"

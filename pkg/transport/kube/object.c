@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kube/object.h"
 
 #include <ctype.h>
@@ -210,12 +209,11 @@ bool kube_is_true(const json_t *object, const char *type)
 }
 
 /* Of one second's events, the list has the latest last. */
-static int keep_later(void *seen, const json_t *event, struct err *err)
+static int keep_later(void *seen, const json_t *event, struct err *)
 {
 	const char *reason = kube_text(event, "reason");
 	json_t *totals = json_object_get(seen, "totals");
 
-	(void)err;
 	if (pattern_matches("@(Scheduled|SandboxChanged|DNSConfigForming|TaintManagerEviction)",
 			    reason, 0))
 		return 0;
@@ -234,7 +232,7 @@ static char *shorten(const char *message)
 	static const char *const leads[] = { "(combined from similar events): ", " desc = " };
 	const char *cause;
 
-	for (size_t i = 0; i < sizeof(leads) / sizeof(*leads); i++)
+	for (size_t i = 0; i < countof(leads); i++)
 		if ((cause = strstr(message, leads[i])))
 			message = cause + strlen(leads[i]);
 	if (pattern_matches("failed to setup network for sandbox \"*\": *", message, 0))

@@ -18,7 +18,7 @@ struct kube {
 	bool answered;            /* to some request, so this is the right server */
 	bool peeks;               /* at the server's certificate, and nothing else */
 	struct buf served;        /* that certificate, from the last handshake */
-	const int *stop;          /* from kube_set_patience, or NULL */
+	const _Atomic int *stop;  /* from kube_set_patience, or NULL */
 	int patience_ms;          /* 0 means RETRY_MS */
 	int64_t deadline_ms;      /* from kube_set_deadline, or 0 */
 	char *to_host;            /* from kube_connect_to, or NULL */

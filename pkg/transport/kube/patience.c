@@ -1,5 +1,4 @@
 /* Requests that are repeated while the API is busy, starting or moving to another node. */
-#define _GNU_SOURCE
 #include <curl/curl.h>
 #include <string.h>
 #include <sys/param.h>
@@ -8,7 +7,7 @@
 
 #define RETRY_MS 30000 /* time for an API server to start, or the VIP to move */
 
-void kube_set_patience(struct kube *k, int patience_ms, const int *stop)
+void kube_set_patience(struct kube *k, int patience_ms, const _Atomic int *stop)
 {
 	k->stop = stop;
 	k->patience_ms = patience_ms;
@@ -31,7 +30,7 @@ struct clock_poll kube_patience(const struct kube *k)
 
 bool kube_pause(const struct kube *k, struct clock_poll *poll)
 {
-	return !(k->stop && __atomic_load_n(k->stop, __ATOMIC_RELAXED)) && clock_poll_pause(poll);
+	return !(k->stop && *k->stop) && clock_poll_pause(poll);
 }
 
 bool kube_passing(int status)

@@ -1,5 +1,4 @@
 /* Pods of a node: what would block draining it, and evictions. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

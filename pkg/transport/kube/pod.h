@@ -2,7 +2,6 @@
 #ifndef KUBE_POD_H
 #define KUBE_POD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/buf.h"

@@ -50,8 +50,7 @@ static int is_stored(struct kube *k, const struct kind *kind, struct err *err)
 int kube_each_policy(struct kube *k, const char *space, kube_policy_visit *visit, void *ctx,
 		     struct err *err)
 {
-	for (struct walk w = { kinds, visit, ctx }; w.kind < kinds + sizeof(kinds) / sizeof(*kinds);
-	     w.kind++) {
+	for (struct walk w = { kinds, visit, ctx }; w.kind < kinds + countof(kinds); w.kind++) {
 		bool is_narrow = space && w.kind->has_namespace;
 		auto_free char *path = buf_text("/apis/%s%s%s/%s?limit=200", w.kind->api,
 						is_narrow ? "/namespaces/" : "",
@@ -94,12 +93,11 @@ static bool limits_egress(const char *kind, const json_t *policy)
 	       strcmp(json_string_value(json_array_get(types, 0)) ?: "", "Ingress") != 0;
 }
 
-static int keep_first(void *ctx, const char *kind, const json_t *policy, struct err *err)
+static int keep_first(void *ctx, const char *kind, const json_t *policy, struct err *)
 {
 	const struct search *s = ctx;
 	struct kube_policies *p = s->found;
 
-	(void)err;
 	if (!may_select(policy, s->key))
 		return 0;
 	p->any = p->any ?: kube_name_policy(kind, policy);

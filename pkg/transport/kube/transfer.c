@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "kube/transfer.h"
 
 #include <jansson.h>
@@ -52,21 +51,19 @@ void transfer_setup(CURL *c, struct transfer *t, const char *url)
 	t->curl = c;
 }
 
-static int on_progress(void *arg, curl_off_t total, curl_off_t got, curl_off_t to_send,
-		       curl_off_t sent)
+static int on_progress(void *arg, curl_off_t, curl_off_t got, curl_off_t, curl_off_t)
 {
 	struct transfer *t = arg;
 
-	(void)total, (void)to_send, (void)sent;
 	if (got != t->got)
 		t->got_ms = clock_ms();
 	t->got = got;
 	t->silent = clock_ms() - t->got_ms > t->silence_ms;
-	return t->silent || (t->stop && __atomic_load_n(t->stop, __ATOMIC_RELAXED));
+	return t->silent || (t->stop && *t->stop);
 }
 
 /* CURLOPT_LOW_SPEED_TIME would need 5 s to notice. */
-void transfer_watch(struct transfer *t, int silence_ms, const int *stop)
+void transfer_watch(struct transfer *t, int silence_ms, const _Atomic int *stop)
 {
 	t->silence_ms = silence_ms;
 	t->stop = stop;

@@ -2,8 +2,6 @@
 #ifndef KUBE_TRANSFER_H
 #define KUBE_TRANSFER_H
 
-#include <stdbool.h>
-
 #include <curl/curl.h>
 
 #include "base/buf.h"
@@ -17,8 +15,8 @@ struct transfer {
 	void *ctx;
 	struct err why; /* from take */
 	CURL *curl;
-	struct buf headers; /* and trailers */
-	const int *stop;    /* these five: see transfer_watch */
+	struct buf headers;      /* and trailers */
+	const _Atomic int *stop; /* these five: see transfer_watch */
 	int silence_ms;
 	curl_off_t got; /* bytes so far, */
 	int64_t got_ms; /* and when the last of them came */
@@ -35,7 +33,7 @@ void transfer_headers(struct transfer *t, struct strs *lines);
 const char *transfer_header(const struct strs *lines, const char *name);
 /* Ends the transfer when nothing has come for silence_ms, which sets t->silent, or once *stop is
  * set. stop may be NULL. */
-void transfer_watch(struct transfer *t, int silence_ms, const int *stop);
+void transfer_watch(struct transfer *t, int silence_ms, const _Atomic int *stop);
 void transfer_release(struct transfer *t); /* wipes */
 #define auto_transfer AUTO(transfer_release)
 

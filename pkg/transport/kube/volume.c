@@ -83,7 +83,7 @@ bool kube_volume_fits(const struct kube_volume *v, const char *node, const struc
 	return !v->tied;
 }
 
-static int pass_if_bound(void *ctx, const json_t *item, struct err *err)
+static int pass_if_bound(void *ctx, const json_t *item, struct err *)
 {
 	const struct visitor *to = ctx;
 	const json_t *spec = json_object_get(item, "spec");
@@ -100,7 +100,6 @@ static int pass_if_bound(void *ctx, const json_t *item, struct err *err)
 		.terms = json_object_get(required, "nodeSelectorTerms"),
 	};
 
-	(void)err;
 	if (!strcmp(kube_text(json_object_get(item, "status"), "phase"), "Bound"))
 		to->found(to->ctx, &v);
 	return 0;

@@ -1,5 +1,4 @@
 /* Admission webhooks that the API depends on, and the nodes that their pods run on. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "kube/client.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/agent.h"
 
 #include <errno.h>

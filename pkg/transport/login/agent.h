@@ -3,7 +3,6 @@
 #ifndef LOGIN_AGENT_H
 #define LOGIN_AGENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

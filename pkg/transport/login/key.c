@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/key.h"
 
 #include <stdio.h>
@@ -25,7 +24,7 @@ const char *login_key_type(const struct buf *blob)
 					     "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521",
 					     "ssh-rsa" };
 
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+	for (size_t i = 0; i < countof(types); i++)
 		if (wire_is(type_of(blob), types[i]))
 			return types[i];
 	return NULL;

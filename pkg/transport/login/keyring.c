@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/keyring.h"
 
 #include <pthread.h>

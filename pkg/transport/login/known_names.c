@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/known_hosts.h"
 
 #include <arpa/inet.h>

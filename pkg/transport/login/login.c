@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/login.h"
 
 #include <string.h>
@@ -41,7 +40,7 @@ void login_advise(const struct login *l, struct buf *out)
 void login_set_contact(const struct login *l, enum remote_contact contact)
 {
 	if (l->contact)
-		__atomic_store_n(l->contact, contact, __ATOMIC_RELAXED);
+		*l->contact = contact;
 }
 
 const char *login_setting(const struct login *l, const char *keyword)

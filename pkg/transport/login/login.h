@@ -6,8 +6,6 @@
 #ifndef LOGIN_LOGIN_H
 #define LOGIN_LOGIN_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 #include "remote/remote.h"
 
@@ -44,7 +42,7 @@ struct login {
 	const char *host_key_alias; /* name in known_hosts, instead of host and port */
 	const char *host_key;       /* "TYPE BASE64": the only valid key; the files only revoke */
 	bool accept_new_host_key;
-	enum remote_contact *contact; /* written during the login; may be NULL */
+	_Atomic enum remote_contact *contact; /* written during the login; may be NULL */
 	struct login_refusal *refusal;
 
 	int connect_timeout_ms; /* 0: 10 s */

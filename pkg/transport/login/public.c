@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/public.h"
 
 #include <stdio.h>

@@ -6,8 +6,6 @@
 #ifndef LOGIN_SECRETS_H
 #define LOGIN_SECRETS_H
 
-#include <stdbool.h>
-
 #include "base/buf.h"
 
 struct login_secrets;

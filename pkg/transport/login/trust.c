@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/trust.h"
 
 #include <openssl/evp.h>

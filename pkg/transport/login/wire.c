@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "login/wire.h"
 
 #include <string.h>

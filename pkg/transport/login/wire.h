@@ -2,7 +2,6 @@
 #ifndef LOGIN_WIRE_H
 #define LOGIN_WIRE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <pthread.h>
 #include <string.h>
 
@@ -19,7 +18,7 @@ struct bastion {
 	int64_t checked_ms;
 	struct err why; /* of the last failure */
 	struct login_refusal refusal;
-	enum remote_contact contact;
+	_Atomic enum remote_contact contact;
 };
 
 struct openssh_bastions {

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "openssh/conf.h"
 
 #include <fcntl.h>
@@ -124,10 +123,10 @@ static void take_line(struct openssh_conf *c, char *line)
 	if (!value)
 		return;
 	*value++ = '\0';
-	for (size_t i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
+	for (size_t i = 0; i < countof(keywords); i++)
 		if (!strcmp(line, keywords[i].name))
 			keywords[i].set((char *)c + keywords[i].field, value);
-	for (size_t i = 0; i < sizeof(passed_on) / sizeof(*passed_on); i++)
+	for (size_t i = 0; i < countof(passed_on); i++)
 		if (!strcmp(line, passed_on[i]))
 			strs_printf(&c->lines, "%s %s", line, value);
 }
@@ -156,9 +155,9 @@ static void conf_release(struct openssh_conf *c)
 	struct strs *lists[] = { &c->identity_files, &c->certificate_files, &c->known_hosts,
 				 &c->lines };
 
-	for (size_t i = 0; i < sizeof(strings) / sizeof(*strings); i++)
+	for (size_t i = 0; i < countof(strings); i++)
 		free(TAKE(*strings[i]));
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+	for (size_t i = 0; i < countof(lists); i++)
 		strs_release(lists[i]);
 }
 

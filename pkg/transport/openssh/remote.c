@@ -1,5 +1,4 @@
 /* Runs commands over an open connection. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 

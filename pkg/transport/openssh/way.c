@@ -1,5 +1,4 @@
 /* One ssh that keeps a connection: its configuration, its login and its host key. */
-#define _GNU_SOURCE
 #include "openssh/way.h"
 
 #include <pthread.h>
@@ -61,7 +60,7 @@ static void remove_files(const struct way *w)
 {
 	static const char *const names[] = { "conf", "known", "mux", "log" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+	for (size_t i = 0; i < countof(names); i++) {
 		auto_free char *path = buf_text("%s/%s", w->dir, names[i]);
 
 		unlink(path);

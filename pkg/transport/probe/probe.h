@@ -6,7 +6,6 @@
 #ifndef PROBE_PROBE_H
 #define PROBE_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

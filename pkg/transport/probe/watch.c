@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "probe/probe.h"
 
 #include <fcntl.h>
@@ -51,25 +50,22 @@ struct probe {
 	int limit_ms;
 	bool is_gentle;
 	pthread_t thread;
-	bool stop;
+	_Atomic bool stop;
 	pthread_mutex_t lock; /* protects the log */
 	struct probe_log log;
 };
 
-static size_t swallow(char *data, size_t size, size_t n, void *arg)
+static size_t swallow(char *, size_t size, size_t n, void *arg)
 {
 	struct request *r = arg;
 
-	(void)data;
 	r->received += size * n;
 	return r->received > ANSWER_MAX ? 0 : size * n;
 }
 
 /* Keeps power commands from inheriting connections, which libcurl 7.88 does not do. */
-static int keep_private(void *arg, curl_socket_t fd, curlsocktype purpose)
+static int keep_private(void *, curl_socket_t fd, curlsocktype)
 {
-	(void)arg;
-	(void)purpose;
 	return fcntl(fd, F_SETFD, FD_CLOEXEC) < 0 ? CURL_SOCKOPT_ERROR : CURL_SOCKOPT_OK;
 }
 
@@ -208,7 +204,7 @@ static void *watch(void *arg)
 {
 	struct probe *p = arg;
 
-	while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
+	while (!p->stop) {
 		int running, left;
 		int64_t wait_ms;
 		CURLMsg *m;
@@ -303,7 +299,7 @@ void probe_close(struct probe *p)
 {
 	if (!p)
 		return;
-	__atomic_store_n(&p->stop, true, __ATOMIC_RELAXED);
+	p->stop = true;
 	pthread_join(p->thread, NULL);
 	release(p);
 }

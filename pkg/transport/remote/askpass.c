@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/askpass.h"
 
 #include <poll.h>

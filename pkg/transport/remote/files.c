@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/files.h"
 
 #include <stdint.h>

@@ -2,7 +2,6 @@
 #ifndef REMOTE_FILES_H
 #define REMOTE_FILES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/buf.h"

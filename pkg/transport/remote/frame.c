@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/frame.h"
 
 #include <ctype.h>
@@ -84,7 +83,7 @@ static const struct refusal {
 
 bool frame_has_wrong_password(const struct remote_result *res)
 {
-	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
+	for (size_t i = 0; i < countof(refusals); i++)
 		if (!strcmp(refusals[i].means, SUDO_WRONG) &&
 		    strstr(buf_str(&res->err), refusals[i].said))
 			return true;
@@ -96,7 +95,7 @@ static int explain_no_start(const struct remote_result *res, struct err *err)
 	auto_buf struct buf said = BUF_INIT;
 
 	frame_last_lines(res->err.len ? &res->err : &res->out, &said);
-	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
+	for (size_t i = 0; i < countof(refusals); i++)
 		if (strstr(buf_str(&said), refusals[i].said))
 			return err_set(err, ERR_CONNECT, "%s (node: '%s')", refusals[i].means,
 				       buf_str(&said));

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/local.h"
 
 #include <errno.h>
@@ -263,12 +262,11 @@ static int run(struct child *c, const struct remote_exec *e, struct remote_resul
 	return rc;
 }
 
-static int local_exec(struct remote *r, const struct remote_exec *e, struct remote_result *res,
+static int local_exec(struct remote *, const struct remote_exec *e, struct remote_result *res,
 		      struct err *err)
 {
 	struct child c;
 
-	(void)r;
 	return run(&c, e, res, err);
 }
 

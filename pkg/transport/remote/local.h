@@ -2,7 +2,6 @@
 #ifndef REMOTE_LOCAL_H
 #define REMOTE_LOCAL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/err.h"

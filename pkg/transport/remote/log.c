@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "base/safe.h"
 #include "remote/log.h"
 

@@ -7,7 +7,6 @@
 #ifndef REMOTE_REMOTE_H
 #define REMOTE_REMOTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

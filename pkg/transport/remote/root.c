@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/root.h"
 
 #include <string.h>
@@ -54,7 +53,12 @@ static void compose_search(const struct remote *r, const struct frame *f,
 			   const struct buf *password, size_t script_len, struct buf *command,
 			   struct buf *input)
 {
-	static const char *const hows[] = { "none", "auto", "sudo", "doas" };
+	static const char *const hows[] = {
+		[REMOTE_ROOT_NONE] = "none",
+		[REMOTE_ROOT_AUTO] = "auto",
+		[REMOTE_ROOT_SUDO] = "sudo",
+		[REMOTE_ROOT_DOAS] = "doas",
+	};
 	auto_buf struct buf search = BUF_INIT;
 
 	buf_printf(&search, "hactl_nonce=%s hactl_how=%s hactl_password=%zu hactl_script=%zu\n%s",

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "remote/remote.h"
 
 #include <ctype.h>
@@ -18,16 +17,16 @@
 /* hactl's own timeout must come first, because its error explains what happened. */
 #define LIMIT_MARGIN_S 15
 
-static bool interrupted;
+static _Atomic bool interrupted;
 
 void remote_interrupt(bool on)
 {
-	__atomic_store_n(&interrupted, on, __ATOMIC_RELAXED);
+	interrupted = on;
 }
 
 bool remote_interrupted(void)
 {
-	return __atomic_load_n(&interrupted, __ATOMIC_RELAXED);
+	return interrupted;
 }
 
 void remote_quote(struct buf *b, const char *s)

@@ -1,8 +1,6 @@
-#define _GNU_SOURCE
 #include "remote/tar.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>

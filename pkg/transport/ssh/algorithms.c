@@ -1,6 +1,5 @@
 /* Chooses the algorithms to offer. SHA-1 is not in the lists. Servers that support nothing else are
  * left to OpenSSH, which uses it if ssh_config allows it. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "ssh/session.h"
@@ -77,7 +76,7 @@ static int prefer(struct ssh_session *s, int method, const char *names, const ch
 int ssh_prefer(struct ssh_session *s, const struct login *l, const struct login_trust *t,
 	       struct err *err)
 {
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+	for (size_t i = 0; i < countof(lists); i++) {
 		const struct list *list = &lists[i];
 		const struct login_trust *keys = list->methods[0] == LIBSSH2_METHOD_HOSTKEY ? t :
 											      NULL;

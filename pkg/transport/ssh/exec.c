@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -167,7 +166,7 @@ static int signal_number(const char *name)
 		{ "PIPE", 13 }, { "ALRM", 14 }, { "TERM", 15 },
 	};
 
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+	for (size_t i = 0; i < countof(signals); i++)
 		if (!strcmp(name, signals[i].name))
 			return signals[i].number;
 	return 0;

@@ -1,5 +1,4 @@
 /* Logs in with keys. */
-#define _GNU_SOURCE
 #include <stdio.h>
 #include <string.h>
 
@@ -92,8 +91,8 @@ struct signer {
 };
 
 /* Called after sshd has accepted the key. Only then is the user asked for its passphrase. */
-static int sign(LIBSSH2_SESSION *lib, unsigned char **sig, size_t *sig_len,
-		const unsigned char *data, size_t len, void **abstract)
+static int sign(LIBSSH2_SESSION *, unsigned char **sig, size_t *sig_len, const unsigned char *data,
+		size_t len, void **abstract)
 {
 	struct signer *g = *abstract;
 	struct attempt *a = g->attempt;
@@ -102,7 +101,6 @@ static int sign(LIBSSH2_SESSION *lib, unsigned char **sig, size_t *sig_len,
 	struct buf out = BUF_INIT;
 	int rc = g->key->held ? 0 : unlock(a, g->key, &path, &a->why);
 
-	(void)lib;
 	if (!rc && path)
 		rc = login_agent_open(agent, path, a->s->deadline_ms, &a->why);
 	if (!rc)

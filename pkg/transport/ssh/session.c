@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "ssh/wait.h"
 
 #define LOGIN_TIMEOUTS 3 /* a login waits so many times as long as connecting: PAM may need 25 s */

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -164,7 +163,7 @@ static void set_options(int fd, int silence_ms)
 		{ IPPROTO_TCP, TCP_KEEPCNT, 2 },     { IPPROTO_TCP, TCP_USER_TIMEOUT, silence_ms },
 	};
 
-	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
+	for (size_t i = 0; i < countof(options); i++)
 		setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 

@@ -1,5 +1,4 @@
 /* Forwards a stream through the session, on a separate thread. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

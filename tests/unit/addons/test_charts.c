@@ -1,5 +1,4 @@
 /* The life of a release, on simulated nodes. The linker replaces helm and kubectl's calls. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

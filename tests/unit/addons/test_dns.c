@@ -1,5 +1,4 @@
 /* failover.localDNS in apply, upgrade, restore, diff and status. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../snapshot/stream.h"

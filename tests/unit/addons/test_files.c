@@ -1,5 +1,4 @@
 /* A network plugin of several files, on simulated nodes. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

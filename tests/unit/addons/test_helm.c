@@ -1,5 +1,4 @@
 /* The scripts for helm, with a stand-in for it, and the lab's chart. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

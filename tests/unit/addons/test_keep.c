@@ -1,5 +1,4 @@
 /* What a release keeps of the cluster's objects: generated values, and all that it takes over. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

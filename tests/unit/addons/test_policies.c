@@ -1,5 +1,4 @@
 /* networkPlugin.policies, on simulated nodes. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

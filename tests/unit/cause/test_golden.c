@@ -1,5 +1,4 @@
 /* Every folder of tests/golden/cause: the likely cause for the report in the file in. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Each way in which a pull fails has its own cure. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* When something counts as down, and what asking costs. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +15,7 @@
 static struct sim s;
 static struct sim_node *const m2 = &s.nodes[1], *const m3 = &s.nodes[2];
 static void (*body)(struct run *r);
-static int stop;
+static _Atomic int stop;
 
 static int recipe(struct run *r, struct err *err)
 {

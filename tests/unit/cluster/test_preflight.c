@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +40,7 @@ static const char yaml[] =
 static struct remote *fakes[3];
 static int stranger; /* the number of the node whose host key is refused; 0: none */
 
-static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact,
+static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact,
 				   struct err *err)
 {
 	(void)ctx;

@@ -1,5 +1,4 @@
 /* The files that keepalived and HAProxy get, from hactl.yaml and what the nodes report. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +21,7 @@
 	"  - {name: m3, address: 10.0.0.13}\n" vip
 
 /* m3 cannot be reached. */
-static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact,
+static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact,
 				   struct err *err)
 {
 	auto_buf struct buf facts = BUF_INIT;

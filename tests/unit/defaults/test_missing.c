@@ -1,5 +1,4 @@
 /* What a missing line means, for new clusters, running ones, and those of earlier releases. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

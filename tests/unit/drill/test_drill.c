@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -159,7 +158,7 @@ static void what_a_node_notes_is_harmless(void **state)
 
 static bool is_dead; /* who connects waits for longer than the lock's keeper does between two beats */
 
-static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact,
+static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact,
 				   struct err *err)
 {
 	struct remote *r = NULL;

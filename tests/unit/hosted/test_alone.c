@@ -1,5 +1,4 @@
 /* A hosted cluster that is left alone: the life of its certificates, and what its hosts save. */
-#define _GNU_SOURCE
 #include "base/file.h"
 #include "pki/sign.h"
 #include "world.h"

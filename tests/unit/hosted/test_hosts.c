@@ -1,5 +1,4 @@
 /* What the hosts owe a guest, and what the operator sees of it. */
-#define _GNU_SOURCE
 #include "world.h"
 
 #include "tmpl/tmpl.h"

@@ -1,5 +1,4 @@
 /* A hosted cluster through its commands. */
-#define _GNU_SOURCE
 #include "world.h"
 
 static void assert_replicas_have(const char *text, bool has)

@@ -1,5 +1,4 @@
 /* kubeadm's static pods as DaemonSets: which keys a container gets, and what restarts it. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* The record is a guest's only truth, and loses no key. */
-#define _GNU_SOURCE
 #include "world.h"
 
 #define KEYS "files" ETC "keys.yaml"

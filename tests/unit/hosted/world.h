@@ -434,7 +434,7 @@ int __wrap_remote_check(struct remote *r, const struct remote_cmd *cmd, struct r
 	return world_exec(__real_remote_check, r, cmd, res, err);
 }
 
-struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *err)
 {
 	(void)ctx;
 	return sim_connect(&world.sim, n, address, contact, err);

@@ -1,5 +1,4 @@
 /* Every folder of tests/golden/inventory: what inventory_load makes of the file in. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* Hostile values in every key that the schema has, hence in every key there is: refused, or no danger
  * where the key leads. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

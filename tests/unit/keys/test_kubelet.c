@@ -1,5 +1,4 @@
 /* What hactl signs for a kubelet, whatever that claims to be. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Whole commands on a guest whose API servers read their keys when they start. At every moment, each must be able to read all Secrets. */
-#define _GNU_SOURCE
 #include "../hosted/world.h"
 
 #include <sys/stat.h>

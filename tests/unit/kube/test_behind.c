@@ -1,5 +1,4 @@
 /* A client whose endpoint exists only on the nodes uses the servers behind it. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +26,7 @@ static int start(void **state)
 	return kube ? 0 : -1;
 }
 
-static int stop(void **state)
+static _Atomic int stop(void **state)
 {
 	(void)state;
 	kube_close(kube);
@@ -326,7 +325,7 @@ static void a_run_that_ends_does_not_wait_for_the_server(void **state)
 {
 	auto_err struct err err = ERR_INIT;
 	bool changed;
-	int stop = 1;
+	_Atomic int stop = 1;
 
 	(void)state;
 	server.answers[0] = server_json("200 OK", tainted);

@@ -2,7 +2,6 @@
  * Every folder of tests/golden/kubeadm: what becomes of the file in.  The file args has
  * "migrate API".
  */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

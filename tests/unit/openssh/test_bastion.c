@@ -1,5 +1,4 @@
 /* Nodes behind bastions: each is a real sshd of its own on the loopback. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -245,7 +244,7 @@ static void a_bastion_that_forbids_forwarding_says_so(void **state)
 static void the_host_key_of_every_hop_is_checked(void **state)
 {
 	auto_way struct way w;
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 
 	(void)state;
 	way_init(&w);
@@ -260,7 +259,7 @@ static void the_host_key_of_every_hop_is_checked(void **state)
 static void the_nodes_own_host_key_is_checked_behind_a_bastion(void **state)
 {
 	auto_way struct way w;
-	enum remote_contact contact = REMOTE_SILENT;
+	_Atomic enum remote_contact contact = REMOTE_SILENT;
 
 	(void)state;
 	way_init(&w);

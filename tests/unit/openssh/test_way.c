@@ -1,5 +1,4 @@
 /* What an ssh that keeps a connection leaves behind, whatever ends it, and where its commands can go. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

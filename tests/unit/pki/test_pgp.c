@@ -1,5 +1,4 @@
 /* gpg makes the keys, and judges what hactl makes of them. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

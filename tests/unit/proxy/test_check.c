@@ -1,5 +1,4 @@
 /* What is checked before a node gets a proxy, while it has one, and before a server leaves. */
-#define _GNU_SOURCE
 #include "../slow.h"
 #include "proxied.h"
 

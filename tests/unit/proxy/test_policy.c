@@ -1,5 +1,4 @@
 /* Which network policies may break when the Service kubernetes gets other endpoints. */
-#define _GNU_SOURCE
 #include "../slow.h"
 #include "proxied.h"
 

@@ -1,5 +1,4 @@
 /* The objects of failover.localAPI. */
-#define _GNU_SOURCE
 #include "../slow.h"
 #include "proxied.h"
 

@@ -1,5 +1,4 @@
 /* Whatever a value is, a node's shell takes it literally: as a variable, as a word, as a path. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -3,7 +3,6 @@
  * "init VERSION", "join VERSION" or "join-control-plane VERSION" of kubeadm.
  * Without a file in there are no documents of the user's.
  */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* The causes that status finds, and the commands that it advises. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

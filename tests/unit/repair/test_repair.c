@@ -1,5 +1,4 @@
 /* hactl repair on the simulated cluster. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

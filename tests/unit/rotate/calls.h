@@ -7,7 +7,6 @@
 #ifndef TESTS_ROTATE_CALLS_H
 #define TESTS_ROTATE_CALLS_H
 
-#define _GNU_SOURCE
 #include "../command.h"
 #include "../fake.h"
 #include "../snapshot/stream.h"
@@ -310,7 +309,7 @@ int __wrap_remote_put(struct remote *r, const struct remote_file *files, size_t 
 	return site.logs ? __real_remote_put(r, files, n, changed, err) : 0;
 }
 
-struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *err)
 {
 	struct remote *r;
 

@@ -5,7 +5,6 @@
 #ifndef TESTS_ROTATE_MODEL_H
 #define TESTS_ROTATE_MODEL_H
 
-#define _GNU_SOURCE
 #include "../hosted/store.h"
 #include "trust.h"
 

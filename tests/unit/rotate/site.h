@@ -2,7 +2,6 @@
 #ifndef TESTS_ROTATE_SITE_H
 #define TESTS_ROTATE_SITE_H
 
-#define _GNU_SOURCE
 #include "calls.h"
 
 #define SERVERS_YAML "apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: " VIP ":6443\ncontrolPlane:\n" \

@@ -1,5 +1,4 @@
 /* Each mark of unfinished work against each command, and the way out of each mark and pair. All are whole commands. */
-#define _GNU_SOURCE
 #include "site.h"
 
 #include "cluster/begun.h"

@@ -1,5 +1,4 @@
 /* What --dry-run, --yes and --rejoin do to a cluster. All are whole commands. */
-#define _GNU_SOURCE
 #include "site.h"
 
 #include "drill/client.h"

@@ -1,5 +1,4 @@
 /* What a node that leaves may have the only copy of is on another one before it is deleted. */
-#define _GNU_SOURCE
 #include "site.h"
 
 /* The archive has the text "data". */

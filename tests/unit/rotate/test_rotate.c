@@ -1,5 +1,4 @@
 /* Rotations as whole commands. Each hactl() also asserts that no client was locked out at any moment. */
-#define _GNU_SOURCE
 #include "site.h"
 
 #include <glob.h>

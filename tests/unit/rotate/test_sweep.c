@@ -1,5 +1,4 @@
 /* Rotations, each with one short fault at every moment. No client may be locked out either. */
-#define _GNU_SOURCE
 #include "site.h"
 
 #include "../sweep.h"

@@ -2,7 +2,6 @@
 #ifndef TESTS_ROTATE_TRUST_H
 #define TESTS_ROTATE_TRUST_H
 
-#define _GNU_SOURCE
 #include <openssl/err.h>
 #include <pthread.h>
 

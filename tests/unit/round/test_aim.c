@@ -1,5 +1,4 @@
 /* Which API server a control-plane kubelet gets in a cluster with proxies. */
-#define _GNU_SOURCE
 #include "../slow.h"
 #include "../proxy/proxied.h"
 

@@ -1,5 +1,4 @@
 /* A drain evicts only what can come back, and does not wait for a dead kubelet. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"

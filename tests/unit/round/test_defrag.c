@@ -1,5 +1,4 @@
 /* Defragmentation of etcd. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* A drain succeeds wherever that of kubectl does. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"

@@ -1,5 +1,4 @@
 /* What planned work does for pods: it keeps DNS, and hands over the leases. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"

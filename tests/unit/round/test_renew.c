@@ -1,5 +1,4 @@
 /* Certificates: renewed while the cluster works, and after it has stopped for lack of them. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* hactl restart continues an interrupted run, and skips no node otherwise. */
-#define _GNU_SOURCE
 #include "../hosted/world.h"
 
 #include "restart/record.h"

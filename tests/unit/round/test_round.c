@@ -1,5 +1,4 @@
 /* Planned work on a running cluster: restarts, and nodes that leave. */
-#define _GNU_SOURCE
 #include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,4 @@
 /* Volumes that leave the cluster together with their nodes. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"

@@ -2,7 +2,6 @@
  * Rounds of many workers, with an API in memory that schedules pods and keeps their budgets.
  * With UNIT_MS=N, workers take 1 to 5 times N ms, and the first test prints its time against the ideal.
  */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* The lock on nodes whose sessions come and go within a run. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -2,7 +2,6 @@
  * The pool with 64 nodes, each a recording remote: every node gets its own calls in their order, whatever
  * the others do, and the observer is told of each step once.  Built with TSAN=1 it shows data races.
  */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

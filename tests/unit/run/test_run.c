@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +21,7 @@ struct thing {
 	bool lazy, broken;
 	int lost; /* checks that find no connection */
 	bool lost_after; /* apply does its work, and loses the connection */
-	int *stop; /* set while it is worked on, as a signal would */
+	_Atomic int *stop; /* set while it is worked on, as a signal would */
 };
 
 static struct thing things[MOST];
@@ -91,7 +90,7 @@ static void record(void *ctx, const struct run_event *e)
 }
 
 /* The first node can be connected again. */
-static struct remote *connect_again(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *why)
+static struct remote *connect_again(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *why)
 {
 	(void)ctx, (void)address, (void)contact;
 	__atomic_add_fetch(&connected, 1, __ATOMIC_SEQ_CST);
@@ -408,7 +407,7 @@ static void a_narrow_step_lets_only_so_many_nodes_in(void **state)
 
 static void a_stop_ends_the_run_before_the_next_step_but_not_the_cleanup(void **state)
 {
-	const int stop = 1;
+	const _Atomic int stop = 1;
 
 	(void)state;
 	begin(1);
@@ -421,7 +420,7 @@ static void a_stop_ends_the_run_before_the_next_step_but_not_the_cleanup(void **
 
 static void a_run_that_was_stopped_after_a_change_can_continue(void **state)
 {
-	int stop = 0;
+	_Atomic int stop = 0;
 
 	(void)state;
 	begin(2);
@@ -435,7 +434,7 @@ static void a_run_that_was_stopped_after_a_change_can_continue(void **state)
 
 static void a_run_stopped_before_it_changed_anything_says_that(void **state)
 {
-	const int stop = 1;
+	const _Atomic int stop = 1;
 
 	(void)state;
 	begin(1);
@@ -467,14 +466,14 @@ static void a_step_that_broke_off_may_have_changed_something(void **state)
 	assert_string_equal(err.msg, "m1: interrupted; run the same command again to continue");
 }
 
-static int ctrl_c;
+static _Atomic int ctrl_c;
 static bool waits;
 
 static int fail_after_ctrl_c(struct node *n, struct err *why)
 {
 	struct clock_poll poll = run_poll(n->run, 60000, 100);
 
-	__atomic_store_n(&ctrl_c, 1, __ATOMIC_RELAXED);
+	ctrl_c = 1;
 	while (waits && run_pause(n->run, &poll))
 		;
 	return err_set(why, ERR_UNHEALTHY, "no answer; check the server");

@@ -1,5 +1,4 @@
 /* hactl apply --reconfigure and diff, with simulated nodes that have one option and one setting of the kubelet. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

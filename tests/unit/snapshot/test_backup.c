@@ -1,5 +1,4 @@
 /* Where snapshots and their keys go, and what stays of earlier ones. */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <glob.h>
 #include <setjmp.h>

@@ -1,5 +1,4 @@
 /* What a restore learns from a snapshot, before and after it replaces the data. */
-#define _GNU_SOURCE
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,4 @@
 /* etcd's data from its last member, or from a snapshot. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Snapshots of etcd. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Peers that stop answering while a command runs: sshd stopped, cable pulled, bastion stopped. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

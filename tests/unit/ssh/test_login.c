@@ -1,5 +1,4 @@
 /* Logging in with keys, from files and agents; also over OpenSSH. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

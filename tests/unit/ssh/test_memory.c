@@ -1,5 +1,4 @@
 /* What a login leaves in this program's memory. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* The traps of SSH and libssh2, in order; tests/ssh/README.md has the table. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

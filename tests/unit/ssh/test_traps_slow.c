@@ -1,5 +1,4 @@
 /* The traps in which seconds pass. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* An external etcd of three members, as two control-plane nodes reach it. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -85,7 +84,7 @@ static int tunnel(struct remote *r, const char *host, int port, int *fd, struct 
 
 static struct remote_ops ops;
 
-static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *err)
 {
 	struct remote *r = remote_fake();
 	auto_free char *facts = buf_text(

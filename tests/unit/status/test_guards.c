@@ -1,5 +1,4 @@
 /* What would stop a join, a restart or an upgrade: before the work, and as a risk in status. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -47,7 +46,7 @@ static void teach(struct remote *r, int i)
 	remote_fake_answer(r, "section kubelet", 0, "== disk\nfull /var/lib/kubelet (/, 0 KiB free)\n== end\n", NULL);
 }
 
-static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+static struct remote *connect_fake(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *err)
 {
 	int i = n->name[1] - '1';
 	struct remote *r;
@@ -265,7 +264,7 @@ static void with_one_node_either_clock_may_be_wrong(void **state)
 static void a_run_that_is_to_end_ends_the_look(void **state)
 {
 	struct fixture f = { .st = { 0 } };
-	const int stop = 1;
+	const _Atomic int stop = 1;
 
 	(void)state;
 	begin(&f);

@@ -1,5 +1,4 @@
 /* status judges by what works for pods, and an application's own fault changes nothing. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -4,7 +4,6 @@
  *
  * The linker sends the program's calls here: see SIMULATED in the Makefile.
  */
-#define _GNU_SOURCE
 #include "kube/etcd.h"
 #include "kube/parts.h"
 #include "probe/probe.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "sim.h"
 #include "own.h"
 
@@ -88,7 +87,7 @@ void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
 		s->nodes[atoi(id + 7) - 100].member = SIM_NONE;
-		__atomic_add_fetch(&s->taken_out, 1, __ATOMIC_RELAXED);
+		s->taken_out++;
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/member/promote ") && id && sim_has_quorum(s)) {
 		s->nodes[atoi(id + 7) - 100].member = SIM_STARTED;
@@ -1022,7 +1021,7 @@ static void sim_close(struct remote *remote)
 	free(remote);
 }
 
-struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *address, enum remote_contact *contact,
+struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *address, _Atomic enum remote_contact *contact,
 					 struct err *err)
 {
 	static const struct remote_ops ops = { .exec = sim_exec, .hold = sim_hold, .beat = sim_beat, .tunnel = sim_tunnel,

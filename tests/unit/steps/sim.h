@@ -115,7 +115,7 @@ struct sim {
 	int patience_ms; /* for all waits; 0: their real limits */
 	bool uses_tls, has_probe; /* see shortcut.c */
 	int probes;      /* whose first request was served */
-	int taken_out;  /* members of etcd, by hactl itself */
+	_Atomic int taken_out; /* members of etcd, by hactl itself */
 	bool keeps_members;    /* etcd refuses to take one out */
 	bool breaks_etcd_join; /* the next one adds a member or learner, and starts none */
 	int etcd_joins;
@@ -212,7 +212,7 @@ void sim_tell_cert(const char *name, const struct cert *c, struct buf *out);
 bool sim_etcd_listens(const struct sim_remote *r);
 
 /* For run_options: connecting counts as a call. */
-struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *address, enum remote_contact *contact,
+struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *address, _Atomic enum remote_contact *contact,
 			   struct err *err);
 
 /* Counts the scripts that may have changed a node, the files put there, and the writes to the API

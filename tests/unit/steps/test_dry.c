@@ -1,5 +1,4 @@
 /* Dry runs are the same code as real ones, so this checks that nothing in a check has an effect. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Connections that are lost in the middle of a bootstrap, at each of its calls. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* In which order apply tests, pulls and joins, and what it does not wait for. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

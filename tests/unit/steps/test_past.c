@@ -1,5 +1,4 @@
 /* Clusters that differ from their kubeadm file, or from kubeadm's defaults. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

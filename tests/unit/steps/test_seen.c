@@ -1,5 +1,4 @@
 /* A failure names what was seen, on simulated nodes. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* The names of the control-plane taint that a node gets and loses. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

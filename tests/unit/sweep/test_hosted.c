@@ -1,5 +1,4 @@
 /* Whole commands on a hosted cluster and on its hosts, each with one short fault at every moment. */
-#define _GNU_SOURCE
 #include "../hosted/world.h"
 
 #include "../sweep.h"

@@ -1,5 +1,4 @@
 /* Whole commands on machines, each with one short fault at every moment. */
-#define _GNU_SOURCE
 #include "../command.h"
 
 #include "../repair/faults.h"
@@ -24,7 +23,7 @@ static const struct row {
 
 typeof(connect_node) __wrap_connect_node;
 
-struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, enum remote_contact *contact, struct err *err)
+struct remote *__wrap_connect_node(void *ctx, const struct inv_node *n, const char *address, _Atomic enum remote_contact *contact, struct err *err)
 {
 	(void)ctx;
 	return sim_connect(&sim, n, address, contact, err);

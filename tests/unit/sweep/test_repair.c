@@ -1,5 +1,4 @@
 /* hactl repair cures only what lasts. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* What a run prints without a terminal. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

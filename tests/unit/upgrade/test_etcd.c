@@ -1,5 +1,4 @@
 /* What etcd gets before its next minor release. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

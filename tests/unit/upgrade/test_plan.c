@@ -1,5 +1,4 @@
 /* What an upgrade would do to CoreDNS, kube-proxy and etcd. */
-#define _GNU_SOURCE
 #include "../steps/heard.h"
 
 #include "../steps/apply.h"

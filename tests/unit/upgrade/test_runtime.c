@@ -1,5 +1,4 @@
 /* Which containerd a node gets, and when. tests/cli/containerd-upgrade.sh has what happens on the node. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Upgrades of a running cluster to another release. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

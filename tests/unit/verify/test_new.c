@@ -1,5 +1,4 @@
 /* apply tests the nodes that it adds with pods, until that has passed. */
-#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
