@@ -31,6 +31,13 @@ size_t safe_decode(const char *text, size_t len, uint32_t *c)
 	return *c >= least[n] ? n : 0;
 }
 
+size_t safe_bom(const char *text, size_t len)
+{
+	return len >= strlen(SAFE_BOM) && !memcmp(text, SAFE_BOM, strlen(SAFE_BOM)) ?
+		       strlen(SAFE_BOM) :
+		       0;
+}
+
 static bool is_harmful(uint32_t c, const char *keep)
 {
 	if (c < 0x20 || c == 0x7f)

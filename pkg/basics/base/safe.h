@@ -19,4 +19,8 @@ size_t safe_character(const char *text, size_t len, const char *keep, bool *harm
  * bytes, or 0 if it is not valid. */
 size_t safe_decode(const char *text, size_t len, uint32_t *c);
 
+#define SAFE_BOM "\xef\xbb\xbf"
+/* Returns the length of the byte order mark with which the text begins, or 0. */
+size_t safe_bom(const char *text, size_t len);
+
 #endif

@@ -1,6 +1,7 @@
 #include "base/secret_file.h"
 
 #include "base/file.h"
+#include "base/safe.h"
 
 void secret_file_release(struct secret_file *f)
 {
@@ -20,8 +21,8 @@ static void take_line(const struct buf *raw, struct secret_file *f)
 {
 	const char *at = buf_str(raw), *end = at + raw->len;
 
-	f->has_bom = !strncmp(at, SECRET_FILE_BOM, strlen(SECRET_FILE_BOM));
-	at += f->has_bom ? strlen(SECRET_FILE_BOM) : 0;
+	at += safe_bom(at, raw->len);
+	f->has_bom = at != buf_str(raw);
 	at += strspn(at, "\r\n");
 	buf_add(&f->line, at, strcspn(at, "\r\n"));
 	at += f->line.len;

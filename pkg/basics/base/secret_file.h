@@ -5,7 +5,6 @@
 #include "base/buf.h"
 
 #define SECRET_FILE_MAX 8192 /* the tokens of some registries have several thousand characters */
-#define SECRET_FILE_BOM "\xef\xbb\xbf"
 
 struct secret_file {
 	struct buf line; /* the first that is not empty, with its spaces */

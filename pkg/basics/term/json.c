@@ -5,18 +5,7 @@
 #include <time.h>
 
 #include "base/buf.h"
-
-/* Returns the length of the UTF-8 character at the start of s, or 0 if it is not valid. */
-static size_t character(const char *s, size_t left)
-{
-	json_t *one = NULL;
-	size_t len = 0;
-
-	while (!one && len < 4 && len < left)
-		one = json_stringn(s, ++len);
-	json_decref(one);
-	return one ? len : 0;
-}
+#include "base/safe.h"
 
 json_t *term_json_text(const char *s, size_t len)
 {
@@ -24,7 +13,11 @@ json_t *term_json_text(const char *s, size_t len)
 	json_t *j = json_stringn(s, len);
 
 	for (size_t at = 0, n; !j && at < len; at += n ? n : 1) {
-		n = character(s + at, len - at);
+		uint32_t c;
+
+		n = safe_decode(s + at, len - at, &c);
+		if (n && (c > 0x10ffff || (c >= 0xd800 && c <= 0xdfff)))
+			n = 0;
 		buf_add(&b, n ? s + at : "\xef\xbf\xbd", n ? n : 3);
 	}
 	return j ? j : json_stringn(buf_str(&b), b.len);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/safe.h"
 #include "yaml/stream.h"
 
 #define MARK_LEN 3 /* of "---" */
@@ -11,7 +12,7 @@ void yaml_edit_append_document(struct yaml_edit *e, const struct yaml_stream *s,
 {
 	const char *line_end = yaml_line_end(s);
 	auto_wipe struct buf out = BUF_INIT;
-	bool open_line = s->len > text_bom(s->text, s->len) && s->text[s->len - 1] != '\n';
+	bool open_line = s->len > safe_bom(s->text, s->len) && s->text[s->len - 1] != '\n';
 
 	buf_reserve(&out, 2 * strlen(text) + 16);
 	buf_puts(&out, open_line ? line_end : "");
@@ -55,7 +56,7 @@ void yaml_edit_remove_document(struct yaml_edit *e, const struct yaml_stream *s,
 			       bool keep_comments)
 {
 	const struct yaml_doc *d = &s->docs[doc];
-	size_t start = doc || d->explicit_start ? document_start(d) : text_bom(s->text, s->len);
+	size_t start = doc || d->explicit_start ? document_start(d) : safe_bom(s->text, s->len);
 	size_t end = doc + 1 < s->ndocs ? document_start(d + 1) : s->len;
 	auto_wipe struct buf kept = BUF_INIT;
 

@@ -96,7 +96,7 @@ static bool is_document(const struct place *at)
 static void show_line(const struct place *at, struct buf *out)
 {
 	size_t start = at->byte, end = at->byte, caret = 0;
-	size_t bom = text_bom(at->text, at->len);
+	size_t bom = safe_bom(at->text, at->len);
 	auto_buf struct buf line = BUF_INIT;
 
 	if (!at->len || !is_document(at))
@@ -163,7 +163,7 @@ int yaml_place_error(const struct place *at, struct err *err, const char *fmt, .
 static struct place node_place(const struct yaml_stream *s, const struct yaml_node *n)
 {
 	if (!n)
-		return text_place(s->name, s->text, s->len, text_bom(s->text, s->len));
+		return text_place(s->name, s->text, s->len, safe_bom(s->text, s->len));
 	s = yaml_source(s, n);
 	return (struct place){ s->name, s->text, s->len, n->start, n->line, n->column };
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "base/safe.h"
 #include "yaml/parse.h"
 
 static char *keep(struct parse *p, const unsigned char *value, size_t len)
@@ -325,7 +326,7 @@ static int parse(struct yaml_stream *s, const struct yaml_limits *limits, struct
 	struct parse p = { .s = s, .limits = limits, .err = err };
 	int rc;
 
-	p.at_byte = text_bom(s->text, s->len);
+	p.at_byte = safe_bom(s->text, s->len);
 	for (size_t i = p.at_byte; i < s->len; i++)
 		p.characters += ((unsigned char)s->text[i] & 0xC0) != 0x80;
 	if (!yaml_parser_initialize(&p.lib))

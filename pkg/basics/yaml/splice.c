@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/safe.h"
 #include "yaml/stream.h"
 
 void yaml_edit_release(struct yaml_edit *e)
@@ -153,7 +154,7 @@ size_t yaml_content_start(const struct yaml_stream *s, const struct yaml_node *n
 
 size_t yaml_line_start(const struct yaml_stream *s, size_t at)
 {
-	while (at > text_bom(s->text, s->len) && s->text[at - 1] != '\n')
+	while (at > safe_bom(s->text, s->len) && s->text[at - 1] != '\n')
 		at--;
 	return at;
 }

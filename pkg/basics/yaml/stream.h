@@ -53,10 +53,6 @@ struct place {
 #define YAML_TEXT_MAX (64u << 20) /* keeps offsets and columns far below the limits of int */
 #define YAML_NODES_MAX 500000u
 #define YAML_DOCUMENTS_MAX 10000
-#define YAML_BOM_LEN 3
-
-/* Returns 3 if the text starts with a UTF-8 byte order mark, else 0. */
-size_t text_bom(const char *text, size_t len);
 
 /* Returns the line and column of a byte. Scans the text from its start. */
 struct place text_place(const char *name, const char *text, size_t len, size_t byte);

@@ -7,18 +7,11 @@
 
 #define DIRECTIVES_MAX 64
 
-size_t text_bom(const char *text, size_t len)
-{
-	if (len >= YAML_BOM_LEN && !memcmp(text, "\xef\xbb\xbf", YAML_BOM_LEN))
-		return YAML_BOM_LEN;
-	return 0;
-}
-
 struct place text_place(const char *name, const char *text, size_t len, size_t byte)
 {
 	struct place at = { name, text, len, byte, 1, 1 };
 
-	for (size_t i = text_bom(text, len); i < byte; i++) {
+	for (size_t i = safe_bom(text, len); i < byte; i++) {
 		if (text[i] == '\n') {
 			at.line++;
 			at.column = 1;
@@ -93,7 +86,7 @@ int text_check(const char *name, const char *text, size_t len, struct err *err)
 
 	if (check_encoding(name, text, len, err) < 0)
 		return -1;
-	for (size_t i = text_bom(text, len); i < len; i += width) {
+	for (size_t i = safe_bom(text, len); i < len; i += width) {
 		width = 1;
 		if (text[i] >= 0x20 && text[i] < 0x7F && text[i] != '%')
 			continue;

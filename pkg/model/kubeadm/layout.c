@@ -2,11 +2,12 @@
 #include <string.h>
 
 #include "kubeadm/config.h"
+#include "base/safe.h"
 #include "kubeadm/releases_rules.h"
 
 static bool is_blank(const char *text)
 {
-	text += strncmp(text, "\xef\xbb\xbf", 3) ? 0 : 3;
+	text += safe_bom(text, strnlen(text, strlen(SAFE_BOM)));
 	return strchr("#\r\n", text[strspn(text, " \t")]);
 }
 

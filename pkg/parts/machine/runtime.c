@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/safe.h"
 #include "machine/parts.h"
 #include "pki/pki.h"
 #include "preflight/preflight.h"
@@ -20,7 +21,7 @@ int machine_read_text(const char *field, const char *path, struct buf *out, stru
 	if (strlen(buf_str(&raw)) != raw.len)
 		return err_set(err, ERR_CONFIG, "%s: '%s' is not text in UTF-8", field, path);
 	buf_reserve(out, raw.len + 1);
-	for (size_t i = strncmp(buf_str(&raw), "\xef\xbb\xbf", 3) ? 0 : 3; i < raw.len; i++)
+	for (size_t i = safe_bom(raw.data, raw.len); i < raw.len; i++)
 		buf_add(out, raw.data + i, raw.data[i] != '\r');
 	return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "base/secret_file.h"
 #include "base/strs.h"
+#include "base/safe.h"
 #include "remote/remote.h"
 #include "login/keyring.h"
 
@@ -294,7 +295,7 @@ static int password_of_file(struct login_secrets *s, const struct login_password
 		return err_set(err, ERR_CONNECT, "%s", e->none.msg);
 	/* A password that a script has set from the same file includes the byte order mark. */
 	if (p->tries == 1 && e->file.has_bom)
-		buf_puts(out, SECRET_FILE_BOM);
+		buf_puts(out, SAFE_BOM);
 	else if (p->tries)
 		return refuse_file(p->file, &e->file.line, err);
 	buf_add(out, e->file.line.data, e->file.line.len);
