@@ -17,7 +17,7 @@ B := build$(if $(SAN),-san)$(if $(TSAN),-tsan)
 LAYERS := basics model transport engine parts recipes operations front
 SRC := $(wildcard $(LAYERS:%=pkg/%/*/*.c))
 CMD := $(wildcard cmd/*.c)
-TMPL := $(filter-out templates/embed.sh,$(wildcard templates/*.* templates/*/*.*))
+TMPL := $(filter-out templates/tmpl/embed.sh,$(wildcard templates/*/*.*))
 UNIT := $(wildcard tests/unit/*/test_*.c)
 CLI := $(filter-out %/lib.sh,$(wildcard tests/cli/*.sh))
 FUZZ := $(wildcard tests/fuzz/fuzz_*.c)
@@ -71,8 +71,8 @@ $(B)/%.o: %.c | $(B)/flags
 $(B)/templates.o $(B)/commit.o $(B)/tests/templates.o: %.o: %.c
 	$(call say,CC,$@)$(CC) $(CPPFLAGS) --embed-dir=. $(CFLAGS) -c -o $@ $<
 
-$(B)/templates.c: templates/embed.sh $(TMPL) $(B)/flags
-	$(call say,EMBED,$@)mkdir -p $(@D) && templates/embed.sh $(TMPL) >$@.tmp && mv $@.tmp $@
+$(B)/templates.c: templates/tmpl/embed.sh $(TMPL) $(B)/flags
+	$(call say,EMBED,$@)mkdir -p $(@D) && templates/tmpl/embed.sh $(TMPL) >$@.tmp && mv $@.tmp $@
 
 # A new commit compiles only this file.
 $(B)/commit.c: FORCE
@@ -112,7 +112,7 @@ $(B)/tests/unit/%.o: tests/unit/%.c | $(B)/flags
 QUICK_LD := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/tests/unit/fake.o $(LIB)
 	$(call say,LINK,$@)$(CC) $(CFLAGS) $(LDFLAGS) $(QUICK_LD) -o $@ $(filter %.o,$^) $(LIB) $(WRAP) $(TEST_LIBS) $(PKG_LIBS)
-SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -l 'apply\.h"' $(UNIT) /dev/null))
+SIMULATED := $(patsubst %.c,$(B)/%,$(shell grep -lE '"(\.\./steps/)?apply\.h"' $(UNIT) /dev/null))
 $(SIMULATED): WRAP := -Wl,--wrap=etcd_open,--wrap=kube_request,--wrap=kube_served,--wrap=probe_open,--wrap=curl_easy_setopt
 $(SIMULATED): $(B)/tests/unit/steps/shortcut.o
 HOSTED := $(patsubst %.c,$(B)/%,$(shell grep -l 'world\.h"' $(UNIT) /dev/null))
@@ -132,8 +132,8 @@ $(CLOCKED): $(B)/tests/unit/clock.o
 $(CLOCKED): WRAP += -Wl,--wrap=clock_gettime,--wrap=nanosleep
 SWEPT := $(patsubst %.c,$(B)/%,$(shell grep -l 'sweep\.h"' $(UNIT) /dev/null))
 $(SWEPT): WRAP += -Wl,--wrap=run_tell
-$(B)/tests/unit/sweep/test_machines: $(CMD_OBJ)
-$(B)/tests/unit/sweep/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
+$(B)/tests/unit/cmd/test_machines: $(CMD_OBJ)
+$(B)/tests/unit/cmd/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
 $(B)/tests/unit/round/test_window: WRAP += -Wl,--wrap=kube_request
@@ -142,7 +142,7 @@ $(B)/tests/unit/addons/test_charts: WRAP += $(patsubst %,-Xlinker --wrap=%,helm_
 	addon_read_objects addon_find_missing addon_kubectl addon_apply_objects)
 $(B)/tests/unit/keys/test_kubelet: WRAP := -Wl,--wrap=remote_check
 $(B)/tests/unit/tmpl/test_tmpl: $(B)/tests/templates.o
-$(B)/tests/templates.c: templates/embed.sh tests/unit/tmpl/odd.cfg
+$(B)/tests/templates.c: templates/tmpl/embed.sh tests/unit/tmpl/odd.cfg
 	$(call say,EMBED,$@)mkdir -p $(@D) && $^ >$@
 .PRECIOUS: $(B)/%.o $(B)/tests/unit/%.o
 
@@ -167,7 +167,7 @@ UNTIMED := $(MEMOIZED) $(B)/tests/unit/round/test_window
 DONE := $(if $(SIMULATED_DONE),$(UNTIMED))
 # These use threads: the pool, bootstraps of simulated nodes, and SSH to real servers.
 THREADED := $(addprefix $(B)/tests/unit/,run/test_run run/test_pool run/test_lock remote/test_fake remote/test_log \
-	steps/test_bootstrap steps/test_lost steps/test_half_joined steps/test_past round/test_round round/test_window probe/test_watch \
+	apply/test_bootstrap apply/test_lost apply/test_half_joined apply/test_past round/test_round round/test_window probe/test_watch \
 	kube/test_tunnel ssh/test_connect ssh/test_exec ssh/test_login ssh/test_tunnel openssh/test_bastion openssh/test_way)
 slow_first = $(filter $(1),$(SLOW)) $(filter-out $(SLOW),$(1))
 
@@ -211,7 +211,7 @@ sanitized:
 	$(Q)$(MAKE) TSAN=1 $(THREADED:$(B)/%=build-tsan/%)
 
 # Runs some tests with threads, and some that read outside input, under valgrind.
-GRINDED := run/test_run run/test_pool remote/test_run remote/test_files steps/test_bootstrap steps/test_half_joined ssh/test_exec
+GRINDED := run/test_run run/test_pool remote/test_run remote/test_files apply/test_bootstrap apply/test_half_joined ssh/test_exec
 check-valgrind: $(GRINDED:%=$(B)/tests/unit/%)
 	$(Q)for t in $^; do timeout 3600 valgrind -q --error-exitcode=9 --leak-check=full --show-leak-kinds=definite,indirect --trace-children=no $$t \
 	>$$t.log 2>&1 || { cat $$t.log; exit 1; }; echo "  ok $$t"; done
@@ -310,9 +310,9 @@ ZSH_FUNCTIONS = $(PREFIX)/share/zsh/site-functions
 # Each word is SOURCE:DESTINATION.
 DATA = $(foreach page,$(PAGES),$(page):$(PREFIX)/share/man/man$(subst .,,$(suffix $(page)))/$(notdir $(page))) \
 	$(B)/hactl.schema.json:$(PREFIX)/share/hactl/hactl.schema.json \
-	templates/completion.bash:$(PREFIX)/share/bash-completion/completions/hactl \
-	templates/completion.zsh:$(ZSH_FUNCTIONS)/_hactl \
-	templates/completion.fish:$(PREFIX)/share/fish/vendor_completions.d/hactl.fish
+	templates/cli/completion.bash:$(PREFIX)/share/bash-completion/completions/hactl \
+	templates/cli/completion.zsh:$(ZSH_FUNCTIONS)/_hactl \
+	templates/cli/completion.fish:$(PREFIX)/share/fish/vendor_completions.d/hactl.fish
 source = $(firstword $(subst :, ,$(1)))
 destination = $(DESTDIR)$(patsubst $(call source,$(1)):%,%,$(1))
 no_spaces = $(if $(word 2,x$(DESTDIR)$(PREFIX)$(ZSH_FUNCTIONS)x),$(error use a DESTDIR and PREFIX without spaces))

@@ -2,7 +2,7 @@
 # Fails on words that make hactl hard to read, in its texts, comments and documents. CONTRIBUTING.md lists what to
 # write instead.
 cd "$(dirname "$0")/.." || exit 1
-files=$(ls README.md SECURITY.md CONTRIBUTING.md docs/*.md man/* cmd/*.[ch] pkg/*/*/*.[ch] pkg/LAYERS templates/*.* templates/*/* Makefile)
+files=$(ls README.md SECURITY.md CONTRIBUTING.md docs/*.md man/* cmd/*.[ch] pkg/*/*/*.[ch] pkg/LAYERS templates/*/* Makefile)
 bad() { # shellcheck disable=SC2086 # a list of files
 	grep -nE "$@" $files /dev/null
 	[ $? = 1 ]

@@ -65,7 +65,7 @@ printf '%s\n' 'cp  "$@" a\ b' >node/maintenance.copy
 printf '%s\n' 'ephemeral-storage: 1Mi' 'pid.available: 5%' 'imagefs.inodesFree: 5%' >node/kubelet.d/50-hactl.conf
 printf '%s\n' 'protect: true' 'signKubeletCertificates: false' >pki/hactl-protect.yaml
 echo '{"serial": 1}' >pki/hactl-choices.yaml
-{ grep -E '^(put|have|first_line)\(\)' "$tests/../templates/facts.sh" && sed "s#/etc/hactl#$work/node#g" "$tests/../templates/facts-own.sh"; } >own.sh
+{ grep -E '^(put|have|first_line)\(\)' "$tests/../templates/run/facts.sh" && sed "s#/etc/hactl#$work/node#g" "$tests/../templates/run/facts-own.sh"; } >own.sh
 pki_dir=$work/pki etcd_dir=$work sh own.sh | grep -E '^own=(setting|record)' >told
 diff - told <<'END' || die "the node reports other settings"
 own=record choices {"serial": 1}

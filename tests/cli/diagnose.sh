@@ -17,7 +17,7 @@ export WORK="$work"
 mkdir state
 echo 5000.00 0 >uptime
 sed "s#/var/lib/hactl#$work/state#g; s#/var/lib/kubelet#$work/kubelet#g; s#/var/log/pods#$work/pods#g; s#/run/hactl-vip#$work/vip#g
-	s#/etc/kubernetes/manifests#$work/manifests#g; s#/proc/uptime#$work/uptime#" "$top/templates/diagnose.sh" >script
+	s#/etc/kubernetes/manifests#$work/manifests#g; s#/proc/uptime#$work/uptime#" "$top/templates/run/diagnose.sh" >script
 # report ENDPOINT: what a node with that endpoint says
 report() {
 	PATH=$work/bin:$PATH vip='' endpoint=$1 pki_dir=$work/pki lines=20 recent_s=900 sh script >report 2>errors ||

@@ -16,7 +16,7 @@ printf 'search kube-system.svc.our.test svc.our.test our.test\nnameserver 127.0.
 /usr/bin/python3 "$tests/cli/drill-client.py" >mock 2>mock.errors &
 servers=$!
 await 'the servers' test -s mock
-sed "s/^DNS_PORT=.*/$(cat mock)/; s/^IDLE=.*/IDLE=1 PING=1/; s/^WATCHES=.*/WATCHES=1/" "$tests/../templates/drill-client.sh" >client
+sed "s/^DNS_PORT=.*/$(cat mock)/; s/^IDLE=.*/IDLE=1 PING=1/; s/^WATCHES=.*/WATCHES=1/" "$tests/../templates/drill/drill-client.sh" >client
 # A request has all the time that it needs, unless the servers are silent.
 # shellcheck disable=SC2016 # the stand-in expands it
 stand_in timeout shift '[ ! -e recovered ] || exec "$@"' 'exec 3<&0' '"$@" <&3 &' \

@@ -3,9 +3,9 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 here() { sed "s#/run/hactl-drill#$work/run#g;s#/etc/kubernetes/manifests#$work/manifests#g;s#/etc/systemd/system#$work/units#g" "$1"; }
-here "$templates/drill-restore.sh" >mend
-here "$templates/drill-undo.sh" >undo-text
-here "$templates/drill-break.sh" >break-text
+here "$templates/drill/drill-restore.sh" >mend
+here "$templates/drill/drill-undo.sh" >undo-text
+here "$templates/drill/drill-break.sh" >break-text
 
 mkdir -p bin units/multi-user.target.wants
 # Each tool tells that it was called; the one named in $work/slow is overtaken by the restoring.

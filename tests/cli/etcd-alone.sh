@@ -37,8 +37,8 @@ export PATH="$work/bin:$PATH" pki="$work/pki" state="$work/state" manifests="$wo
 starts() {
 	{
 		pods_library && cat stand-ins
-		[ "$1" != settings/settings-change ] || cat "$tests/../templates/lib/swap.sh"
-		sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$state#" "$tests/../templates/$1.sh"
+		[ "$1" != settings-change ] || cat "$tests/../templates/lib/swap.sh"
+		sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$state#" "$tests/../templates"/*/"$1.sh"
 	} >script
 	shift
 	: >starts && : >loaded && echo 1 >runs
@@ -50,8 +50,8 @@ for case in 'hangs:1 6443' serves:6443; do
 	export api="${case%:*}"
 	prints "${case#*:}" starts pods-restart names=etcd kubelet=yes
 	prints "${case#*:}" starts pods-restart names=etcd
-	prints "${case#*:}" starts settings/settings-change how=change restarts=etcd limit=60
-	prints "${case#*:}" starts settings/settings-change how=undo limit=60
+	prints "${case#*:}" starts settings-change how=change restarts=etcd limit=60
+	prints "${case#*:}" starts settings-change how=undo limit=60
 done
 api=hangs
 prints 6443 starts pods-restart names=kube-scheduler kubelet=yes

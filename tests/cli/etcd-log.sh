@@ -4,7 +4,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p data/member/snap data/member/wal bin
-look() { how=check dir=$PWD/data sh "$templates/etcd-log.sh"; }
+look() { how=check dir=$PWD/data sh "$templates/upgrade/etcd-log.sh"; }
 expect() { said=$(look) && [ "$said" = "$1" ] || die "$2: '$said'"; }
 snapshot() { printf '\377\0{"Path":"/0/members","Value":""},{"Path":"%s","ExpireTime":"0001-01-01T00:00:00Z","Value":"%s"}\0' "$2" "$3" >"data/member/snap/$1.snap"; }
 
@@ -27,7 +27,7 @@ echo "$*" >>called
 [ "$(cat /dev/fd/3 -)" = CERTKEY ] && [ ! -e refuses ]
 END
 chmod +x bin/curl
-write() { PATH=$PWD/bin:$PATH how=write url=https://127.0.0.1:2379 ca=CA cert=CERT key=KEY entries=2000 sh "$templates/etcd-log.sh"; }
+write() { PATH=$PWD/bin:$PATH how=write url=https://127.0.0.1:2379 ca=CA cert=CERT key=KEY entries=2000 sh "$templates/upgrade/etcd-log.sh"; }
 write || die "the writes fail"
 [ "$(grep -c 'deleterange?\[1-100\]$' called)" = 20 ] && ! grep KEY called || die "$(cat called)"
 touch refuses

@@ -1,4 +1,4 @@
-# hactl etcd restore: its command line, and what it does on a node: templates/etcd-restore.sh, killed at each step
+# hactl etcd restore: its command line, and what it does on a node: templates/steps/etcd-restore.sh, killed at each step
 # and run again, keeps the old data and the manifests.
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
@@ -16,7 +16,7 @@ fails 1 "hactl: a.db: not a complete snapshot of etcd" hactl etcd restore a.db
 
 # ---- on a node
 for t in etcd-restore facts; do
-	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/proc/#$work/proc/#g" "$templates/$t.sh" >$t
+	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/proc/#$work/proc/#g" "$templates"/*/"$t.sh" >$t
 done
 { pods_library && cat "$templates/lib/earlier-member.sh" etcd-restore; } >with-library && mv with-library etcd-restore
 mkdir bin quiet

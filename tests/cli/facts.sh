@@ -1,4 +1,4 @@
-# templates/facts.sh on a node whose programs are fakes.
+# templates/run/facts.sh on a node whose programs are fakes.
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
@@ -15,7 +15,7 @@ esac
 END
 printf '#!/bin/sh\nexit 1\n' >bin/ping
 chmod +x bin/*
-cat "$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
+cat "$templates/lib/processes.sh" "$templates/run/facts.sh" >facts.sh
 facts() { PATH=$work/bin:$PATH vip=10.0.0.9 second_vip=10.0.0.8 sh facts.sh >facts 2>errors || die "$(cat errors)"; }
 
 echo 02:00:00:00:00:01 >owner
@@ -27,7 +27,7 @@ grep -qx vip_answers=yes facts && grep -qx second_vip_answers=yes facts && grep 
 
 # ---- a large program is asked for its version once, until its file changes
 sed -i "s#/run/hactl-version#$work/version#g" facts.sh
-sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/lib/pods.sh" "$templates/certs.sh" "$templates/status.sh" >health.sh
+sed "s#/etc/kubernetes#$work/kubernetes#g" "$templates/lib/pods.sh" "$templates/run/certs.sh" "$templates/status/status.sh" >health.sh
 kubeadm() { printf '#!/bin/sh\necho %s | tee -a asked; exit\n' "$1" >bin/kubeadm && truncate -s "$2" bin/kubeadm && chmod +x bin/kubeadm; }
 for program in 'v1.34.1 2M' 'v1.34.2 2M' 'v1.34.3 1K'; do
 	kubeadm $program
@@ -203,7 +203,7 @@ chmod +x bin/systemctl
 grep -qx kubelet_active=active facts || die "$(cat facts)"
 
 # ---- a scheduler that starts in the second in which its kubeconfig changes is not outdated
-{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$templates/certs.sh"; } >certs.sh
+{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#g; s#/proc/#$work/proc/#g" "$templates/run/certs.sh"; } >certs.sh
 in_pod 7 kube-scheduler
 touch -d @1100.1 kubernetes/controller-manager.conf kubernetes/scheduler.conf
 echo 'btime 1000' >proc/stat # 1000.9, rounded down

@@ -17,7 +17,7 @@ mkfifo pace
 			done <pace
 		}
 	END
-	sed "s#/var/lib/hactl#$work/state#g" "$tests/../templates/job.sh"
+	sed "s#/var/lib/hactl#$work/state#g" "$tests/../templates/run/job.sh"
 } >job
 export job_files="$work/state/test" job_appends='' PATH="$work/bin:$PATH"
 

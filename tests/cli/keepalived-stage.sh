@@ -55,7 +55,7 @@ stage() {
 	END
 	printf '#!/bin/sh\n%s\n' "${notify:-}" >"$dir/.check_apiserver.sh.hactl"
 	chmod 755 "$dir/.check_apiserver.sh.hactl"
-	dir=$dir conf=$1 sh "$templates/keepalived-stage.sh" >said 2>&1
+	dir=$dir conf=$1 sh "$templates/vip/keepalived-stage.sh" >said 2>&1
 }
 
 user check_apiserver

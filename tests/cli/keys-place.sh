@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The scripts of a rotation: templates/security/keys-place.sh and templates/lib/bridge.sh.
+# The scripts of a rotation: templates/rotate/keys-place.sh and templates/lib/bridge.sh.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -12,7 +12,7 @@ systemctl() { echo "$1 with $(cat "$pki/ca.crt")" >>calls; }
 restart() { [ -s "$pki/hactl-restart" ] && [ ! -e broken ] && systemctl restart; }
 sync() { [ "${2##*/}" != "${unwritable:-}" ]; }
 EOF
-	cat "$tests/../templates/lib/files.sh" "$tests/../templates/security/keys-place.sh"
+	cat "$tests/../templates/lib/files.sh" "$tests/../templates/rotate/keys-place.sh"
 } >script
 
 # place [NAME TEXT]...

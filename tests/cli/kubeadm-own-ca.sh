@@ -14,7 +14,7 @@ K
 for tool in systemctl remove_unit remove_outfit clean_network; do printf '#!/bin/sh\n' >bin/$tool; done
 chmod +x bin/*
 for t in kubeadm-clean node-reset; do
-	sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g;s#$work/etc/kubernetes#$work/kubernetes#g" "$templates/$t.sh" >$t
+	sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g;s#$work/etc/kubernetes#$work/kubernetes#g" "$templates"/*/"$t.sh" >$t
 done
 kubeadm_script >kubeadm-run
 kubeadm_time

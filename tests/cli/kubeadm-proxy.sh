@@ -6,7 +6,7 @@ mkdir -p bin kubernetes state
 printf '#!/bin/sh\n' >bin/systemctl
 printf '#!/bin/sh\necho "$no_proxy $NO_PROXY"\n' >bin/kubeadm
 chmod +x bin/*
-kubeadm_script | cat "$templates/no-proxy.sh" - >run
+kubeadm_script | cat "$templates/remote/no-proxy.sh" - >run
 kubeadm_time
 unset http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY
 

@@ -19,7 +19,7 @@ K
 printf '#!/bin/sh\n' >bin/clean_network # reset-cni.sh has the real one
 chmod +x bin/*
 for t in kubeadm-clean facts; do
-	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates/$t.sh" >$t
+	sed "s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g" "$templates"/*/"$t.sh" >$t
 done
 facts() {
 	PATH=$work/bin:$PATH vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
@@ -53,7 +53,7 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 
 # A node that leaves keeps the data that a restore of etcd has moved aside. A cluster that is deleted does not.
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
-	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/node-reset.sh" >node-reset
+	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
 for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool
@@ -92,7 +92,7 @@ mkdir -p etcd/member kubernetes/pki
 rm etc/kubernetes/manifests/etcd.yaml reset
 echo x >kubernetes/kubelet.conf
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
-	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/node-reset.sh" >leave
+	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >leave
 { echo before && echo '(' && cat kubeadm-clean && echo ') && after'; } >>leave
 PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout "$PATIENCE" sh leave </dev/null || die "the node cannot leave"
 grep -q -- '--skip-phases remove-etcd-member' reset && [ -d etcd/member ] || die "the data of an external etcd is lost: $(cat reset)"

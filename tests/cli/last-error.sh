@@ -1,7 +1,7 @@
-# last_error in templates/status-own.sh finds the line of a log that says why a program has ended.
+# last_error in templates/status/status-own.sh finds the line of a log that says why a program has ended.
 . "$(dirname "$0")/lib.sh"
 
-eval "$(sed -n '/^last_error() {/,/^}/p' "$tests/../templates/status-own.sh")"
+eval "$(sed -n '/^last_error() {/,/^}/p' "$tests/../templates/status/status-own.sh")"
 journal() { printf '%s\n' "$@" | last_error; }
 pod() { printf '2026-01-02T03:04:05.6Z stderr F %s\n' "$@" | last_error; }
 

@@ -9,7 +9,7 @@ program containerd 'echo "containerd containerd.io 1.7.28 abc"'
 program systemctl 'echo "$*" >>units && touch run/containerd/containerd.sock'
 program kubeadm :
 here() { cat "$@" | sed "s#/etc/\|/run/\|/var/lib/#$work&#g"; }
-node() { here "$templates/machine/machine-lib.sh" "$templates/machine/machine-$2.sh" | how=$1 sh; } # HOW SCRIPT
+node() { here "$templates/machine/machine-lib.sh" "$templates"/*/"machine-$2.sh" | how=$1 sh; } # HOW SCRIPT
 put() { mkdir -p "${1%/*}" && (umask 077 && printf '%s\n' "$2" >"$1"); }
 ours() { put "$1" "# Written by hactl.
 $2"; }
@@ -63,7 +63,7 @@ proxy=http://proxy node apply runtime && node apply leave && [ -e etc/systemd/sy
 
 # ---- what may be the only copy
 state=var/lib/hactl snapshots=''
-copies() { here "$templates/lib/state.sh" "$templates/node-copies.sh" | how=$1 node=m2 snapshots=$snapshots file=${2:-} size=${3:-0} sh; }
+copies() { here "$templates/lib/state.sh" "$templates/remove/node-copies.sh" | how=$1 node=m2 snapshots=$snapshots file=${2:-} size=${3:-0} sh; }
 prints '' copies check
 moved='etcd-20270101T000000Z/member/db hosted/a/etcd-20270101T000000Z/db repaired/20270101T000000Z/etc/a.key snapshots/20270101T000000Z-upgrade/a.db snapshots/hosted/a/20270101T000000Z-upgrade/a.db'
 for name in $moved snapshots/00000001/a.db snapshots/hosted/a/00000001/a.db etcd-backup/a.db hosted/a/etcd/db; do put "$state/$name" "$name"; done
@@ -78,7 +78,7 @@ case $name in m2-*Z-"$(sha256sum <"$state/removed/$name" | cut -c -16)".tar.gz) 
 [ "$(stat -c %a "$state/removed/$name")" = 600 ] || die "others can read it"
 copies delete "$name" && prints 'etcd-backup/a.db hosted/a/etcd/db snapshots/00000001/a.db snapshots/hosted/a/00000001/a.db' sh -c "cd $state && find * -type f | sort | xargs"
 snapshots=yes
-scheduled() { { grep -E '^(put|have|first_line)\(\)' "$templates/facts.sh" && here "$templates/facts-own.sh"; } | etcd_dir=$work sh | sed -n 's/^own=scheduled //p' | xargs; }
+scheduled() { { grep -E '^(put|have|first_line)\(\)' "$templates/run/facts.sh" && here "$templates/run/facts-own.sh"; } | etcd_dir=$work sh | sed -n 's/^own=scheduled //p' | xargs; }
 mkdir -p $state/snapshots/2027 $state/snapshots/hosted/b/20270101T000000Z-upgrade
 prints '. a' scheduled
 copies pack >said && read -r _ size name <said && prints "$(printf 'snapshots/%s00000001/a.db\n' '' hosted/a/)" tar -xzOf "$state/removed/$name" || die "$(cat said)"

@@ -2,7 +2,7 @@
 templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
-sed "s#/run/hactl#$work/hactl#g" "$templates/lock.sh" >lock
+sed "s#/run/hactl#$work/hactl#g" "$templates/run/lock.sh" >lock
 hactl_nonce=n0
 export hactl_nonce
 no_limits

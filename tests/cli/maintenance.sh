@@ -88,7 +88,7 @@ kill $pids && ended $job
 does '' '' && waiting
 
 # A run waits for it.
-{ echo 'hactl_nonce=x who=me' && sed "s#/run/#$work/node/run/#g; s/flock -w 3/flock -w 0/" "$templates/lock.sh"; } >lock
+{ echo 'hactl_nonce=x who=me' && sed "s#/run/#$work/node/run/#g; s/flock -w 3/flock -w 0/" "$templates/run/lock.sh"; } >lock
 [ "$(flock node/run/hactl-maintenance.lock sh lock </dev/null | xargs)" = 'x busy maintenance' ] || die "a run takes the lock meanwhile"
 
 # ---- kills

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What templates/facts.sh finds of unfinished work and of the kubelet's directories, and the scripts that use the latter.
+# What templates/run/facts.sh finds of unfinished work and of the kubelet's directories, and the scripts that use the latter.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 templates=$tests/../templates
@@ -10,7 +10,7 @@ printf '#!/bin/sh\necho 7\n' >bin/systemctl
 echo kubelet >proc/7/comm
 echo any >kubernetes/kubelet.conf
 sed "s#/etc/kubernetes#$work/kubernetes#g; s#/var/lib/hactl#$work/state#g; s#\"/proc/\\\$#\"$work/proc/\$#" \
-	"$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
+	"$templates/lib/processes.sh" "$templates/run/facts.sh" >facts.sh
 facts() { PATH=$work/bin:$PATH pki_dir=$work/pki sh facts.sh >all 2>errors && grep -E "^($1)=" all; }
 
 for options in '--root-dir=/data/k --cert-dir=/data/pki' '--root-dir /other --v 2 --root_dir data/k/ --cert-dir /data/pki/'; do
@@ -37,7 +37,7 @@ volume='the disk/pods/1/volumes/kubernetes.io~projected/kube-api-access-a'
 mkdir -p "$volume"
 printf eyJa.eyJb.signature >"$volume/token"
 prints eyJa.eyJb.signature env kubelet_root='the disk' sh "$templates/proof/proof-token.sh"
-sed "s#/etc/cni#$work/cni#g; s# /root/\| /home/# $work/none/#g" "$templates/security/keys-users.sh" >users.sh
+sed "s#/etc/cni#$work/cni#g; s# /root/\| /home/# $work/none/#g" "$templates/rotate/keys-users.sh" >users.sh
 prints "$volume/token:eyJa.eyJb" env kubelet_root='the disk' sh users.sh
 
 # ---- only the containers of the named static pod end
@@ -54,6 +54,6 @@ in_pod $mounter vip vip "$named"
 in_pod $other vip
 await 'the pod' test -e started
 virtual_time "await 'the end of the pod' is_gone $mounter"
-sed "s#/proc/#$work/proc/#" "$templates/security/keys-mounters.sh" | PATH=$work/bin:$PATH mounters=" $named" sh -eu
+sed "s#/proc/#$work/proc/#" "$templates/rotate/keys-mounters.sh" | PATH=$work/bin:$PATH mounters=" $named" sh -eu
 wait $mounter || die "the pod got no SIGTERM"
 kill $sandbox $other

@@ -31,10 +31,10 @@ process() {
 	shift 2
 	printf '%s\0' "$@" >"$dir/cmdline"
 }
-fact() { run facts.sh | sed -n "s/^$1=//p"; }
-ended_parts() { run facts.sh status.sh status-own.sh | sed -n 's/^status_\(runtime\|down\)=\([^ ]*\).*/\2/p' | xargs; }
-flags() { run upgrade-check.sh | grep ^flag; }
-obstacles() { run restart-check.sh | grep -e ^missing -e ^containerd | xargs; }
+fact() { run run/facts.sh | sed -n "s/^$1=//p"; }
+ended_parts() { run run/facts.sh status/status.sh status/status-own.sh | sed -n 's/^status_\(runtime\|down\)=\([^ ]*\).*/\2/p' | xargs; }
+flags() { run upgrade/upgrade-check.sh | grep ^flag; }
+obstacles() { run preflight/restart-check.sh | grep -e ^missing -e ^containerd | xargs; }
 
 uid=0a1b2c3d-0000-4000-8000-00000000cafe static=$(printf %032d 1)
 systemd=/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod$(echo $uid | tr - _).slice/cri-containerd-7.scope
@@ -94,4 +94,4 @@ prints 'flag own ' flags
 # ---- kube-proxy runs in a pod, but not in a pod within a pod
 process 8 "$pod/kubepods/pod$uid/7" kube-proxy --inner
 process 9 "$pod" kube-proxy --own
-[ "$(run audit.sh | grep ' arg --\(own\|inner\)' | xargs)" = 'kubelet arg --own kube-proxy arg --own' ] || die "$(run audit.sh)"
+[ "$(run audit/audit.sh | grep ' arg --\(own\|inner\)' | xargs)" = 'kubelet arg --own kube-proxy arg --own' ] || die "$(run audit/audit.sh)"

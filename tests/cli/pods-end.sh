@@ -1,7 +1,7 @@
-# templates/pods-end.sh ends only the processes of the given pods, and fails while one is left.
+# templates/round/pods-end.sh ends only the processes of the given pods, and fails while one is left.
 . "$(dirname "$0")/lib.sh"
 
-sed "s#/proc/#$work/proc/#" "$tests/../templates/pods-end.sh" >end.sh
+sed "s#/proc/#$work/proc/#" "$tests/../templates/round/pods-end.sh" >end.sh
 # Process 1 ends at SIGTERM, 2 at SIGKILL, and 3 never.
 cat >fakes.sh <<'END'
 sleep() { :; }

@@ -1,4 +1,4 @@
-# templates/pods-restart.sh ends the node's own static pods, and no other process of the same name.
+# templates/round/pods-restart.sh ends the node's own static pods, and no other process of the same name.
 # shellcheck shell=sh source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
 
@@ -24,7 +24,7 @@ rm -r logs/*"0$pid"
 start etcd "kube-system_etcd-$(tr '[:upper:]' '[:lower:]' </proc/sys/kernel/hostname)" && renamed=$pid
 mkdir -p proc/sys/kernel && cp /proc/sys/kernel/hostname proc/sys/kernel
 
-{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#" "$tests/../templates/pods-restart.sh"; } >restart
+{ pods_library && sed "s#/etc/kubernetes#$work/kubernetes#" "$tests/../templates/round/pods-restart.sh"; } >restart
 names='kube-apiserver etcd kube-controller-manager kube-scheduler' sh restart || die "exit status $?"
 for pid in "$own" "$cgroupfs" "$without_logs" "$renamed"; do ended "$pid" || die "$(cat "proc/$pid/comm") still runs"; done
 for pid in "$application" "$namesake" "$static" "$hosted" "$service" "$nested"; do kill -0 "$pid" || die "it has ended $(ls -d logs/*"$pid")"; done

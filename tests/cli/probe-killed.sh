@@ -6,7 +6,7 @@ mkdir lib tmp
 touch lib/.hactl-disk-before
 
 TMPDIR=$work/tmp etcd=$work/lib/etcd seconds=$PATIENCE perl="sleep $PATIENCE;" python='' own='' interface='' ports='' targets='' peers='' word=w \
-	setsid sh "$templates/probe.sh" >told 2>&1 &
+	setsid sh "$templates/cluster/probe.sh" >told 2>&1 &
 probe=$!
 await 'a write' grep -rqs copied tmp
 kill -KILL -"$probe"

@@ -8,13 +8,13 @@ printf '#!/bin/sh\ncat rules\n' >bin/iptables
 chmod +x bin/iptables
 filter() {
 	printf '%s\n' "$@" >rules
-	PATH=$work/bin:$PATH etcd='' seconds=0 perl='' python='' own='' interface='' ports='' targets='' peers='' word=w sh "$templates/probe.sh" | grep ^net_ | xargs
+	PATH=$work/bin:$PATH etcd='' seconds=0 perl='' python='' own='' interface='' ports='' targets='' peers='' word=w sh "$templates/cluster/probe.sh" | grep ^net_ | xargs
 }
 prints 'net_forward=-A FORWARD -j REJECT net_input=-A INPUT -j REJECT' filter '-A INPUT -j REJECT' '-A FORWARD -j DOCKER-USER' '-A FORWARD -j REJECT'
 prints '' filter '-P FORWARD DROP' '-A FORWARD -s 10.244.0.0/16 -j ACCEPT' '-A FORWARD -j REJECT'
 
 # The kubelet and the pods of an earlier run's kubeadm need their ports.
-sed "s#/var/lib/hactl#$work#g" "$templates/probe.sh" >probe
+sed "s#/var/lib/hactl#$work#g" "$templates/cluster/probe.sh" >probe
 # shellcheck disable=SC2016 # Perl's variable
 listens() { etcd='' seconds=0 perl='print "net_ports=$ARGV[3]\n"' python='' own='' interface='' ports=1,2 targets='' peers='' word=w "$@" sh probe | grep '^net_[lp]' | xargs; }
 prints net_ports=1,2 listens env
@@ -41,8 +41,8 @@ S
 # probe SECONDS: a verdict needs both hosts to meet, and 1.5 s after that.
 probe() {
 	for mtu in 1500 9000; do
-		unshare -nm sh path $mtu perl "$templates/netprobe.pl" "$1" >perl.$mtu &
-		unshare -nm sh path $mtu /usr/bin/python3 "$templates/netprobe.py" "$1" >python.$mtu &
+		unshare -nm sh path $mtu perl "$templates/cluster/netprobe.pl" "$1" >perl.$mtu &
+		unshare -nm sh path $mtu /usr/bin/python3 "$templates/cluster/netprobe.py" "$1" >python.$mtu &
 	done
 	wait
 	grep -q net_large perl.1500 && grep -q net_large python.1500 && grep -q ' ok$' perl.9000 && grep -q ' ok$' python.9000

@@ -9,7 +9,7 @@ sed -n 's/^\.B //p' page | sort >codes
 calls=$(cat "$top"/cmd/*.c "$top"/pkg/*/*/*.c | grep -cE '\b(PROBLEM|RISK)\(')
 [ "$(wc -l <codes)" = "$calls" ] || die "the sources have $calls problems, the page has $(wc -l <codes)"
 
-cut -d ' ' -f 1 "$top/templates/problems.txt" | grep -v '^#' | sort | diff codes - || die "templates/problems.txt needs one line for each code"
+cut -d ' ' -f 1 "$top/templates/status/problems.txt" | grep -v '^#' | sort | diff codes - || die "templates/status/problems.txt needs one line for each code"
 ! grep -vE '^(\.|(Fix: )?[A-Za-z/].*[^.]\.$)' page || die "that is not a sentence"
 ! grep -E '%[a-z.]| \.\.\.' page || die "that is a format"
 grep -A 3 '^.B swap-on$' page | grep -q '^Fix: run .*swapoff' || die "the fix is missing"

@@ -26,7 +26,7 @@ sed -i 's/^loadBalancer: .*/loadBalancer: haproxy\nendpoint: 192.0.2.9:6445/; s/
 hactl config render haproxy m1 | sed 's/timeout connect 500ms/timeout connect 1s/; s/fall 2/fall 6/' >vip.conf
 
 # What hactl reads back from the file.
-reader=$(sed -n '/awk.*proxy_endpoint=/,/hactl-proxy.conf/{s#/etc/haproxy/hactl-proxy#worker#;p}' "$tests/../templates/facts.sh")
+reader=$(sed -n '/awk.*proxy_endpoint=/,/hactl-proxy.conf/{s#/etc/haproxy/hactl-proxy#worker#;p}' "$tests/../templates/run/facts.sh")
 prints "proxy_endpoint=198.18.0.1:6445
 proxy_servers= 192.0.2.1 192.0.2.2 192.0.2.3 " sh -c "$reader | tail -n 2"
 

@@ -4,7 +4,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 
 mkdir -p bin lib
 mkfifo reached
-for script in images-early probe; do sed "s#/run/hactl-pull#$work/lock#g" "$templates/$script.sh" >$script; done
+for script in images-early probe; do sed "s#/run/hactl-pull#$work/lock#g" "$templates"/*/"$script.sh" >$script; done
 cat >bin/kubeadm <<'END'
 #!/bin/sh
 printf 'r.io/%s:1\n' kube-apiserver kube-proxy coredns etcd
@@ -24,7 +24,7 @@ END
 chmod +x bin/*
 no_limits
 PATH=$work/bin:$PATH
-begin() { puller=$(cat "$templates/images-pull.sh") version=$1 repository='' socket='' names='kube-.*|coredns' sh images-early; }
+begin() { puller=$(cat "$templates/machine/images-pull.sh") version=$1 repository='' socket='' names='kube-.*|coredns' sh images-early; }
 
 said=$(begin 1 2>&1) || die "$said"
 timeout "$PATIENCE" cat reached >/dev/null || die "a pull that fails ends the others"

@@ -8,8 +8,8 @@ printf '#!/bin/sh\nrm -rf etc/kubernetes kubelet\n' >bin/kubeadm
 for tool in systemctl ip tc nft ipset iptables-save ip6tables-save iptables-legacy-save ip6tables-legacy-save iptables-nft-save ip6tables-nft-save; do printf '#!/bin/sh\n' >bin/$tool; done
 chmod +x bin/*
 here() { sed "s#/sys/#$work/sys/#g;s#/var/lib/#$work/#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$@"; }
-here "$templates/lib/network-clean.sh" "$templates/kubeadm-clean.sh" >clean
-{ here "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/node-reset.sh" && echo 'before && (' && cat clean && echo ') && after'; } >leave
+here "$templates/lib/network-clean.sh" "$templates/steps/kubeadm-clean.sh" >clean
+{ here "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" && echo 'before && (' && cat clean && echo ') && after'; } >leave
 
 run() { PATH=$work/bin:$PATH wait=0 member=gone how=reset timeout "$PATIENCE" sh "$1" </dev/null >told 2>&1 || die "$1: $(cat told)"; }
 ago() { hours=$1 && shift && touch -d "$hours hours ago" "$@"; }

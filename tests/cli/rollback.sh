@@ -27,15 +27,15 @@ END
 run() { # SCRIPT VARIABLE=VALUE...
 	{
 		cat "$tests/../templates/lib/files.sh" stand-ins
-		[ "$1" != settings/settings-change ] || cat "$tests/../templates/lib/swap.sh"
-		cat "$tests/../templates/$1.sh"
+		[ "$1" != settings-change ] || cat "$tests/../templates/lib/swap.sh"
+		cat "$tests/../templates"/*/"$1.sh"
 	} |
 		sed "s#/run/#$top/#; s#/etc/kubernetes#$top#g; s/^systemd-run/:/" >script
 	shift
 	status=0
 	{ env "$@" sh script || status=$?; } >said 2>&1
 }
-change() { mkdir -p "$state/new" && run settings/settings-change how=change limit=9 written=kube-apiserver restarts=kube-apiserver "$@"; }
+change() { mkdir -p "$state/new" && run settings-change how=change limit=9 written=kube-apiserver restarts=kube-apiserver "$@"; }
 has() { [ "$status $(cat "$api")" = "$1 image: $2 option: $3" ] || die "${event:-}: not $*: $status, $(cat "$api" said)"; }
 fresh() {
 	rm -rf "$top" && mkdir -p "$manifests" "$pki" "$top/bin"
@@ -108,15 +108,15 @@ fi
 pair() { echo "$status $(cat "$pki/apiserver.crt") $(cat "$pki/apiserver.key") $(stat -Lc %a "$pki/apiserver.key")"; }
 fresh
 mv "$pki/apiserver.key" "$top/key" && chmod 640 "$top/key" && ln -s ../key "$pki/apiserver.key"
-run proof/certs-restore && prints '1 first first 640' pair
+run certs-restore && prints '1 first first 640' pair
 run certs-renew config= && prints '0 renewed renewed 640' pair
-run proof/certs-restore && prints '0 first first 640' pair
+run certs-restore && prints '0 first first 640' pair
 [ -L "$pki/apiserver.key" ] || die "the link is gone"
 run certs-renew config= && echo rotated >"$pki/apiserver.crt"
-run proof/certs-restore && prints '1 rotated renewed 640' pair
+run certs-restore && prints '1 rotated renewed 640' pair
 
 for case in good:0 bad:1; do
-	run security/kubelet-serving cert=${case%:*} restarts=yes address=127.0.0.1
+	run kubelet-serving cert=${case%:*} restarts=yes address=127.0.0.1
 	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:} good" ] || die "$case: $status, $(cat said)"
 	prints '' find "$top" -name 'hactl-serving*' -o -name '*.hactl'
 done
@@ -129,6 +129,6 @@ for case in 1:0 2:3; do
 done
 for case in '1:0 good' '2:1 first'; do
 	sampled 2 || continue
-	fresh && run security/kubelet-serving cert=good restarts=yes address=127.0.0.1 crashes="${case%:*}"
+	fresh && run kubelet-serving cert=good restarts=yes address=127.0.0.1 crashes="${case%:*}"
 	[ "$status $(cat "$pki/kubelet.crt")" = "${case#*:}" ] || die "a certificate, $case: $status, $(cat said)"
 done

@@ -11,7 +11,7 @@ mkfifo connection
 exec 4<>connection
 {
 	echo "hactl_nonce=end hactl_limit=1 hactl_script='echo \$\$ >started; /bin/sleep $PATIENCE'"
-	sed "s#^PATH=#&$work/bin:#" "$tests/../templates/remote-run.sh"
+	sed "s#^PATH=#&$work/bin:#" "$tests/../templates/remote/remote-run.sh"
 } >&4
 setsid -w sh -s <connection >out 2>errors 4>&-
 grep -qx 'end 143' out || die "$(cat out errors)"

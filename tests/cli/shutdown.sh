@@ -3,7 +3,7 @@
 . "$(dirname "$0")/lib.sh"
 
 export WORK="$work"
-sed -E "s%([ =\"^-])/(etc|var|proc)/%\1$work/node/\2/%g; s/[$]?\bSECONDS\b/\$(now)/g" "$tests/../templates/shutdown.sh" >script
+sed -E "s%([ =\"^-])/(etc|var|proc)/%\1$work/node/\2/%g; s/[$]?\bSECONDS\b/\$(now)/g" "$tests/../templates/units/shutdown.sh" >script
 
 etc=node/etc/kubernetes
 mkdir -p $etc/manifests node/etc/hactl node/proc node/pods
@@ -175,6 +175,6 @@ shut_down "$ALL" KEEPALIVED=yes && in_order 'end kube-apiserver' 'end etcd'
 
 # ---- the unit: no other one waits for it at boot, so it can close no cycle
 
-unit=$tests/../templates/shutdown.service
+unit=$tests/../templates/units/shutdown.service
 grep -qx DefaultDependencies=no "$unit" && [ "$(grep ^Before= "$unit")" = Before=shutdown.target ] && grep -qx Conflicts=shutdown.target "$unit" ||
 	die "the unit changes the order at boot, or does not stop at a shutdown"

@@ -1,10 +1,10 @@
 # shellcheck shell=sh
-# templates/snapshot-store.sh: the snapshots that a node keeps from before upgrades, repairs and rotations.
+# templates/snapshot/snapshot-store.sh: the snapshots that a node keeps from before upgrades, repairs and rotations.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
 templates=$tests/../templates DAY=86400
-sed "s#/etc/hactl#$work/etc#" "$templates/lib/eviction.sh" "$templates/lib/state.sh" "$templates/snapshot-store.sh" >script
+sed "s#/etc/hactl#$work/etc#" "$templates/lib/eviction.sh" "$templates/lib/state.sh" "$templates/snapshot/snapshot-store.sh" >script
 stand_in stat 'echo 1000 200 1000' # 20 % of 1 MB are unused
 
 # call HOW DAY [SIZE]

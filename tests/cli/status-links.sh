@@ -20,7 +20,7 @@ with socket.socket(type=socket.SOCK_DGRAM) as s:
     s.sendto(b"ha\x85\x80", sender)' "$PATIENCE" >heard &
 await 'the DNS server' test -s heard
 
-{ echo 'enter_pod() { pid=$$; }' && cat "$tests/../templates/status-links.sh"; } >script
+{ echo 'enter_pod() { pid=$$; }' && cat "$tests/../templates/status/status-links.sh"; } >script
 PATH=$work/bin:$PATH uid=1 service='' dns='' peers=127.0.0.1/$(cat heard) question='ha\0\012k\012\0\1' sh script >said
 wait $!
 prints 6861000a6b0a0001 tail -n 1 heard

@@ -1,4 +1,4 @@
-# The states of units, as templates/unit-state.sh and facts.sh print them.
+# The states of units, as templates/cluster/unit-state.sh and facts.sh print them.
 . "$(dirname "$0")/lib.sh"
 
 templates=$tests/../templates
@@ -7,8 +7,8 @@ printf '#!/bin/sh\ncase $* in *ActiveState*) cat shown ;; esac\n' >bin/systemctl
 chmod +x bin/systemctl
 read -r up _ </proc/uptime
 echo "$up 0" >uptime # this clock stands still
-sed 's#/proc/uptime#uptime#' "$templates/lib/processes.sh" "$templates/facts.sh" >facts.sh
-sed 's#/proc/uptime#uptime#' "$templates/unit-state.sh" >unit-state.sh
+sed 's#/proc/uptime#uptime#' "$templates/lib/processes.sh" "$templates/run/facts.sh" >facts.sh
+sed 's#/proc/uptime#uptime#' "$templates/cluster/unit-state.sh" >unit-state.sh
 
 # shows STATE JOB RESTARTS SECONDS: since the kubelet became active.
 shows() {

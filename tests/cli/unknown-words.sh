@@ -3,5 +3,5 @@
 
 for script in programs images-pull etcd-restore kubeadm-clean drill-break; do
 	# Without a PATH, it could not do much otherwise.
-	fails 2 "unknown word 'true'" env PATH=/nonexistent how=true what=true /bin/sh "$tests/../templates/$script.sh"
+	fails 2 "unknown word 'true'" env PATH=/nonexistent how=true what=true /bin/sh "$tests/../templates"/*/"$script.sh"
 done

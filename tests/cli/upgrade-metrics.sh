@@ -3,7 +3,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 . "$(dirname "$0")/lib.sh"
 
 mkdir -p kubernetes/manifests pki bin
-{ pods_library && sed "s#/etc/kubernetes#$PWD/kubernetes#g" "$templates/upgrade-check.sh"; } >upgrade-check
+{ pods_library && sed "s#/etc/kubernetes#$PWD/kubernetes#g" "$templates/upgrade/upgrade-check.sh"; } >upgrade-check
 certificate() {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=${1#*/}" \
 		-addext subjectAltName=IP:127.0.0.1 -keyout "$1.key" -out "$1.crt" 2>errors || die "$(cat errors)"

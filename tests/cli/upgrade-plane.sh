@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2015 # 'A && B || C' is meant
-# A control plane gets its release in one stop, or goes back: templates/upgrade-plane.sh, on plain files.
+# A control plane gets its release in one stop, or goes back: templates/upgrade/upgrade-plane.sh, on plain files.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -40,7 +40,7 @@ unshare() {
 }
 END
 { cat "$tests/../templates/lib/files.sh" "$tests/../templates/lib/render.sh" && echo "manifests=$top/manifests" && cat stand-ins &&
-	cat "$tests/../templates/lib/swap.sh" "$tests/../templates/upgrade-plane.sh"; } | sed "s#/etc/kubernetes#$top#g; s#/var/lib/hactl#$top#" >script
+	cat "$tests/../templates/lib/swap.sh" "$tests/../templates/upgrade/upgrade-plane.sh"; } | sed "s#/etc/kubernetes#$top#g; s#/var/lib/hactl#$top#" >script
 
 fresh() { # [CERTIFICATES]
 	rm -rf "$top" && mkdir -p "$top/manifests" "$etcd_pki" "$top/bin" && : >"$kubelet_file"

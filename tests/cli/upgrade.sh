@@ -40,7 +40,7 @@ refused 'has no \*.tar files' --images . v1.34.3
 mkdir -p bin kubernetes/manifests state sources
 for script in programs manifests-restore upgrade-check images-pull kubelet-server; do
 	sed "s#/usr/bin#$work/bin#g;s#/var/lib/hactl#$work/state#g;s#/etc/kubernetes#$work/kubernetes#g;s#/var/lib/kubelet#$work#g;s#/etc/apt/sources.list.d#$work/sources#g" \
-		"$templates/$script.sh" >$script
+		"$templates"/*/"$script.sh" >$script
 done
 { pods_library && cat upgrade-check; } >whole && mv whole upgrade-check
 kubeadm_script >kubeadm-run

@@ -8,7 +8,7 @@ VIP6=fd00:10:230:255::168
 not() { ! "$@"; }
 fresh 2
 quoted() { sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/" "$1"; }
-with_pods() { echo node=m1 && cat "$TOP/templates/lib/pods.sh" "$TOP/templates/$1"; }
+with_pods() { echo node=m1 && cat "$TOP/templates/lib/pods.sh" "$TOP/templates/drill/$1"; }
 script() { lab ssh "$1" 'sh -s'; }
 
 # broken NODE WHAT SECONDS: as hactl sends it.
@@ -24,7 +24,7 @@ broken() {
     with_pods drill-break.sh
   } | script "$1"
 }
-restored() { script "$1" <"$TOP/templates/drill-restore.sh"; }
+restored() { script "$1" <"$TOP/templates/drill/drill-restore.sh"; }
 
 lab ssh m1 "mkdir -p /etc/kubernetes/manifests
   echo 'kind: Pod' >/etc/kubernetes/manifests/kube-apiserver.yaml

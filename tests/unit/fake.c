@@ -189,7 +189,7 @@ static int answer_put(struct fake *f, const char *files, const char *tar, size_t
 	return 0;
 }
 
-/* What templates/remote-send.sh does. */
+/* What templates/remote/remote-send.sh does. */
 static int answer_send(struct fake *f, const struct remote_exec *e)
 {
 	const char *at = strstr(e->input, "hactl_path=") + strlen("hactl_path="), *data;
@@ -207,7 +207,7 @@ static int answer_send(struct fake *f, const struct remote_exec *e)
 	return 0;
 }
 
-/* The frame as templates/remote-run.sh and remote-put.sh write it. */
+/* The frame as templates/remote/remote-run.sh and remote-put.sh write it. */
 static int add_framed(const struct remote_exec *e, const char *nonce, int status, int fd,
 		      const struct buf *body, struct remote_result *res, struct err *err)
 {

@@ -8,7 +8,7 @@ struct cause;
 struct node;
 struct run;
 
-/* Collects diagnostics (templates/diagnose.sh) into the node's report, and finds the likely cause
+/* Collects diagnostics (templates/run/diagnose.sh) into the node's report, and finds the likely cause
  * of its failure. Takes some seconds, at most timeout_ms. Returns -1 if the node does not answer or
  * no known cause matches. */
 #define NODE_CAUSE_MS 45000

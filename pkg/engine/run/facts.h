@@ -1,4 +1,4 @@
-/* Facts about a node. One script, templates/facts.sh, gathers them; they are parsed here. */
+/* Facts about a node. One script, templates/run/facts.sh, gathers them; they are parsed here. */
 #ifndef RUN_FACTS_H
 #define RUN_FACTS_H
 
@@ -114,7 +114,7 @@ struct facts {
 	bool has_haproxy_cfg, curl, arping, nft, kubectl, lacks_tar, lacks_openssl;
 	unsigned haproxy_cfg_mode;
 	struct facts_proxy proxy;
-	struct strs own; /* lines of templates/facts-own.sh; read them with facts_own() */
+	struct strs own; /* lines of templates/run/facts-own.sh; read them with facts_own() */
 	struct facts_size size;
 	bool has_timers; /* its kubelet, from failover.nodeTimeout */
 	struct facts_file *pki;

@@ -11,7 +11,7 @@
 #define GATHER_TIMEOUT_MS 120000
 #define GATHER_SILENCE_MS 30000
 
-/* templates/certs.sh looks for the others by itself. */
+/* templates/run/certs.sh looks for the others by itself. */
 void facts_list_unusual_certs(const struct plane *p, struct strs *out)
 {
 	static const char usual[] =

@@ -11,12 +11,12 @@
 #include "run/connect.h"
 #include "tmpl/tmpl.h"
 
-#define QUIET_MS 15000 /* as in templates/job.sh */
+#define QUIET_MS 15000 /* as in templates/run/job.sh */
 #define MAX_LOST 5 /* connections during one job */
 #define MAX_OUTPUT (8 << 20)
 #define TAIL 1024 /* bytes of output that are kept at least */
 
-/* Exit statuses of templates/job.sh, beside NODE_LOCKED. */
+/* Exit statuses of templates/run/job.sh, beside NODE_LOCKED. */
 enum { NEVER_BEGAN = 74, CUT_SHORT = 76, QUIET = 77 };
 
 /* One execution of a job. */

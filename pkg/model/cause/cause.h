@@ -1,5 +1,5 @@
 /*
- * Finds out why a node failed: reads the output of templates/diagnose.sh, and returns one likely
+ * Finds out why a node failed: reads the output of templates/run/diagnose.sh, and returns one likely
  * cause and its fix. That is the first rule in table.h that matches a line. Contacts no node.
  */
 #ifndef CAUSE_CAUSE_H

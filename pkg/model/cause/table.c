@@ -2,6 +2,8 @@
  * The patterns match messages of kubeadm, kubelet, etcd and containerd. Root causes, such as a full
  * disk or a wrong clock, come first. What is often only a consequence comes last.
  */
+#include <stdcountof.h>
+
 #include "cause/table.h"
 
 const struct cause_rule cause_rules[] = {

@@ -10,7 +10,7 @@
 #include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
-#define MARK "/run/hactl-watches" /* templates/facts.sh reads it */
+#define MARK "/run/hactl-watches" /* templates/run/facts.sh reads it */
 
 static int put_mark(struct node *n, struct err *err)
 {

@@ -9,7 +9,7 @@
 struct status;
 struct status_node;
 
-/* From templates/status-own.sh, and what follows from it. */
+/* From templates/status/status-own.sh, and what follows from it. */
 struct status_own {
 	struct strs lines;      /* "KEY VALUE" */
 	struct strs lost;       /* paths of files that it needs, and that are missing or damaged */

@@ -4,7 +4,7 @@
 
 #include "cluster/cluster.h"
 
-/* What templates/upgrade-check.sh has printed. */
+/* What templates/upgrade/upgrade-check.sh has printed. */
 struct upgrade_files {
 	struct buf kubelet, patch_names, patches;
 	struct buf runs[PLANE_PARTS], expected[PLANE_PARTS]; /* manifests */

@@ -1,4 +1,4 @@
-/* Runs templates/audit.sh on the nodes, and sorts its output. */
+/* Runs templates/audit/audit.sh on the nodes, and sorts its output. */
 #include "audit/parts.h"
 #include "run/connect.h"
 #include "run/script.h"

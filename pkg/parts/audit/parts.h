@@ -9,7 +9,7 @@ enum audit_place { ON_ALL, ON_CONTROL_PLANE, ON_ETCD, WHERE_IT_RUNS };
 
 /* A program, or a group of files. */
 struct audit_subject {
-	const char *name; /* in the output of templates/audit.sh */
+	const char *name; /* in the output of templates/audit/audit.sh */
 	const char *title;
 	enum audit_place place;
 	const char *section; /* of the kubeadm file, with a program's settings; NULL for files */
@@ -37,7 +37,7 @@ extern const struct audit_check audit_checks[]; /* ends in a NULL id */
 enum audit_result { AUDIT_LEFT_OUT, AUDIT_PASSED, AUDIT_UNKNOWN, AUDIT_FAILED, AUDIT_RESULTS };
 
 /* Reads the nodes that can be reached. Sets nodes[NODE][SUBJECT][KIND] to the lines of
- * templates/audit.sh, and [SUBJECT]["documents"] to the configuration files. nodes[NODE]["version"]
+ * templates/audit/audit.sh, and [SUBJECT]["documents"] to the configuration files. nodes[NODE]["version"]
  * is that of its control plane. */
 int audit_gather(struct run *r, json_t *nodes, struct err *err) MUST_CHECK;
 

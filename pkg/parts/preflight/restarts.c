@@ -49,7 +49,7 @@ void preflight_check_restored(const struct node *n)
 			"run 'hactl etcd restore' again, unless it is still running");
 }
 
-/* line is from templates/restart-check.sh. */
+/* line is from templates/preflight/restart-check.sh. */
 static void judge(const struct node *n, const char *line)
 {
 	if (!strcmp(line, "swap"))

@@ -1,4 +1,4 @@
-/* The timer that renews certificates, looks after etcd and saves snapshots: templates/maintenance.
+/* The timer that renews certificates, looks after etcd and saves snapshots: templates/units.
  */
 #ifndef UNITS_MAINTENANCE_H
 #define UNITS_MAINTENANCE_H

@@ -1,4 +1,4 @@
-/* The unit of gracefulShutdown: templates/shutdown.sh. */
+/* The unit of gracefulShutdown: templates/units/shutdown.sh. */
 #include "tmpl/tmpl.h"
 #include "units/units.h"
 

@@ -18,7 +18,7 @@
 enum remedy { WAIT, RESET, FINISH_INIT, FINISHED };
 
 static const struct {
-	const char *how;  /* for templates/kubeadm-clean.sh */
+	const char *how;  /* for templates/steps/kubeadm-clean.sh */
 	const char *note; /* follows "an earlier kubeadm join" */
 } remedies[] = {
 	[WAIT] = { "wait", NULL },

@@ -14,7 +14,7 @@ bool steps_would_reset(const struct node *n);
 bool steps_is_restoring(const struct node *n);
 /* Checks that the node has room for a copy of etcd's data, and another size bytes. */
 int steps_check_room(struct node *n, int64_t size, struct err *err) MUST_CHECK;
-/* Runs a part of templates/etcd-restore.sh. with is its argument; may be NULL. */
+/* Runs a part of templates/steps/etcd-restore.sh. with is its argument; may be NULL. */
 int steps_restore_part(struct node *n, const char *how, const char *with, struct err *err)
 	MUST_CHECK;
 /* Stops the control plane for good and moves etcd's data aside. steps_settle() then resets the

@@ -8,7 +8,7 @@
 #define READ_AHEAD 8192
 
 static const struct {
-	const char *word;   /* printed by templates/remote-root.sh */
+	const char *word;   /* printed by templates/remote/remote-root.sh */
 	const char *prefix; /* goes before the shell that must be root */
 } ways[] = {
 	[REMOTE_PLAIN] = { "root", "" },

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "remote/log.h"
 #include "steps/kubeadm.h"
 

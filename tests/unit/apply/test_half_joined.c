@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "cluster/etcd.h"
 #include "run/connect.h"
 #include "steps/repair.h"

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "base/file.h"
 #include "machine/parts.h"
 #include "pki/pki.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "apply/apply.h"
 
 /* Sets what the file's vip.provider: kube-vip would. */

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 
 static const char *release;
 static bool has_learners; /* without them, a node joins in two parts */

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "pki/jws.h"
 #include "apply/apply.h"
 

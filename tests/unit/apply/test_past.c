@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "apply.h"
+#include "../steps/apply.h"
 #include "round/round.h"
 #include "apply/apply.h"
 #include "remove/remove.h"

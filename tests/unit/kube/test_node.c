@@ -26,7 +26,7 @@ static int start(void **state)
 	return kube ? 0 : -1;
 }
 
-static _Atomic int stop(void **state)
+static int stop(void **state)
 {
 	(void)state;
 	kube_close(kube);

@@ -31,7 +31,7 @@ static inline void own_tell_setting(const char *conf, const char *name, struct b
 		buf_printf(out, "own=setting %s %.*s\n", name, (int)strcspn(at + strlen(start), "'"), at + strlen(start));
 }
 
-/* What templates/facts-own.sh would print. */
+/* What templates/run/facts-own.sh would print. */
 static inline void own_tell(const struct sim_node *n, struct buf *out)
 {
 	const char *maintenance = own_text(n, "/etc/hactl/maintenance.conf"), *shutdown = own_text(n, "/etc/hactl/shutdown.conf"),

@@ -388,7 +388,7 @@ static int sim_upgrade(struct sim_node *n, const char *script)
 	return SIM_BREAKS;
 }
 
-/* What templates/upgrade-plane.sh does. */
+/* What templates/upgrade/upgrade-plane.sh does. */
 static int sim_swap(struct sim_node *n, const char *script)
 {
 	struct sim *s = n->sim;
@@ -465,7 +465,7 @@ static void sim_read_config(struct sim_node *n, const char *path)
 	n->tainted = !strstr(config, "taints:");
 }
 
-/* What templates/kubeadm-run.sh does; the words are its variables. */
+/* What templates/steps/kubeadm-run.sh does; the words are its variables. */
 static int sim_kubeadm(struct sim_node *n, const char *script)
 {
 	if (strstr(script, "verb='upgrade'"))
@@ -489,7 +489,7 @@ static int sim_kubeadm(struct sim_node *n, const char *script)
 	return strstr(script, "part='prepare'") ? 0 : sim_join_etcd(n);
 }
 
-/* What templates/kubeadm-clean.sh does. */
+/* What templates/steps/kubeadm-clean.sh does. */
 static void sim_clean(struct sim_node *n, const char *script)
 {
 	if (strstr(script, "how='reset'")) {
@@ -524,7 +524,7 @@ static void sim_initial_cluster(const struct sim_node *n, struct buf *out)
 	buf_puts(out, "\n");
 }
 
-/* What templates/etcd-start.sh does. */
+/* What templates/steps/etcd-start.sh does. */
 static void sim_revive(struct sim_node *n, const char *script)
 {
 	char name[32], url[64];
@@ -553,7 +553,7 @@ void sim_take_id(struct sim_node *n, const char *script, size_t len)
 	snprintf(n->id, sizeof(n->id), "%.*s", (int)strcspn(at, "\\'"), at);
 }
 
-/* What templates/job.sh says: how a job that ran ended, or that it did not begin. */
+/* What templates/run/job.sh says: how a job that ran ended, or that it did not begin. */
 static void sim_follow(struct sim_node *n, const struct remote_exec *e)
 {
 	char last[sizeof(n->id)];
@@ -587,7 +587,7 @@ static void sim_add_number(char list[64], const struct sim_node *n)
 	snprintf(list + strlen(list), 3, "%d ", n->number);
 }
 
-/* What templates/certs-renew.sh does, and pods-restart.sh if that follows. */
+/* What templates/renew/certs-renew.sh does, and pods-restart.sh if that follows. */
 static void sim_renew(struct sim_node *n, const char *script)
 {
 	struct sim *s = n->sim;
@@ -601,7 +601,7 @@ static void sim_renew(struct sim_node *n, const char *script)
 		sim_add_number(s->restarted, n);
 }
 
-/* What templates/etcd-restore.sh does. */
+/* What templates/steps/etcd-restore.sh does. */
 static void sim_restore(struct sim_node *n, const char *script)
 {
 	struct sim *s = n->sim;
@@ -639,7 +639,7 @@ static void sim_reboot(struct sim_node *n)
 	remote_fake_answer(n->fake, "kernel/random/boot_id", 0, "another\n", "");
 }
 
-/* What templates/programs.sh and machine-install.sh install. */
+/* What templates/upgrade/programs.sh and machine-install.sh install. */
 static void sim_install(struct sim_node *n, const char *script)
 {
 	*(strstr(script, "names='kubeadm'") ? &n->new_kubeadm : &n->new_kubelet) = sim_release_in(n->sim, script);
@@ -786,7 +786,7 @@ void sim_tell_cert(const char *name, const struct cert *c, struct buf *out)
 	buf_puts(out, "\n");
 }
 
-/* What templates/certs.sh would print. */
+/* What templates/run/certs.sh would print. */
 static void sim_tell_certs(const struct sim_node *n, struct buf *out)
 {
 	const struct sim *s = n->sim;
@@ -818,7 +818,7 @@ static void sim_tell_units(const struct sim_node *n, struct buf *out)
 		   n->kubelet_stopped || !n->kubelet_conf ? "inactive" : trouble_kubelet(n->number - 1), n->keepalived ? "" : "in");
 }
 
-/* What templates/unit-state.sh would print. Of two lines for a unit, the first one counts. */
+/* What templates/cluster/unit-state.sh would print. Of two lines for a unit, the first one counts. */
 static void sim_answer_units(const struct sim_node *n)
 {
 	auto_buf struct buf out = BUF_INIT;
@@ -828,7 +828,7 @@ static void sim_answer_units(const struct sim_node *n)
 	remote_fake_answer(n->fake, SIM_UNIT, 0, out.data, "");
 }
 
-/* What templates/facts.sh would print now. */
+/* What templates/run/facts.sh would print now. */
 static void sim_facts(const struct sim_node *n, struct buf *out)
 {
 	long long now = clock_wall_ms() + n->ahead_ms;
