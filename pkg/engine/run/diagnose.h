@@ -8,9 +8,9 @@ struct cause;
 struct node;
 struct run;
 
-/* Collects diagnostics (templates/run/diagnose.sh) into the node's report, and finds the likely cause
- * of its failure. Takes some seconds, at most timeout_ms. Returns -1 if the node does not answer or
- * no known cause matches. */
+/* Collects diagnostics (templates/run/diagnose.sh) into the node's report, and finds the likely
+ * cause of its failure. Takes some seconds, at most timeout_ms. Returns -1 if the node does not
+ * answer or no known cause matches. */
 #define NODE_CAUSE_MS 45000
 int node_find_cause(struct node *n, int timeout_ms, struct cause *c) MUST_CHECK;
 /* The same for a node whose programs run: only their latest messages count. */

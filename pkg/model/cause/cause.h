@@ -1,6 +1,7 @@
 /*
- * Finds out why a node failed: reads the output of templates/run/diagnose.sh, and returns one likely
- * cause and its fix. That is the first rule in table.h that matches a line. Contacts no node.
+ * Finds out why a node failed: reads the output of templates/run/diagnose.sh, and returns one
+ * likely cause and its fix. That is the first rule in table.h that matches a line. Contacts no
+ * node.
  */
 #ifndef CAUSE_CAUSE_H
 #define CAUSE_CAUSE_H

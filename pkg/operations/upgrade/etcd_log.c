@@ -1,4 +1,5 @@
-/* Brings about raft snapshots after the last log entry of etcd 3.5; see templates/upgrade/etcd-log.sh. */
+/* Brings about raft snapshots after the last log entry of etcd 3.5; see
+ * templates/upgrade/etcd-log.sh. */
 #include <string.h>
 
 #include "kubeadm/releases.h"

@@ -37,8 +37,8 @@ extern const struct audit_check audit_checks[]; /* ends in a NULL id */
 enum audit_result { AUDIT_LEFT_OUT, AUDIT_PASSED, AUDIT_UNKNOWN, AUDIT_FAILED, AUDIT_RESULTS };
 
 /* Reads the nodes that can be reached. Sets nodes[NODE][SUBJECT][KIND] to the lines of
- * templates/audit/audit.sh, and [SUBJECT]["documents"] to the configuration files. nodes[NODE]["version"]
- * is that of its control plane. */
+ * templates/audit/audit.sh, and [SUBJECT]["documents"] to the configuration files.
+ * nodes[NODE]["version"] is that of its control plane. */
 int audit_gather(struct run *r, json_t *nodes, struct err *err) MUST_CHECK;
 
 /* Judges one of those nodes, or NULL. Unless it passes, adds what was seen and the fix. */

@@ -45,7 +45,8 @@ void frame_last_lines(const struct buf *text, struct buf *out)
 	"doas can ask for a password only on a terminal; allow the user 'nopass' in doas.conf, " \
 	"or log in as root"
 
-/* Messages of sudo, doas, templates/remote/remote-root.sh and login shells. The first match counts. */
+/* Messages of sudo, doas, templates/remote/remote-root.sh and login shells. The first match counts.
+ */
 static const struct refusal {
 	const char *said, *means;
 } refusals[] = {
