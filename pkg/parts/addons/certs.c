@@ -1,5 +1,4 @@
 /* Finds the certificates and keys that a chart generates, and judges those that it would keep. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"

@@ -1,5 +1,4 @@
 /* When a release can get new certificates, and which of its pods then restart. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "addons/chart.h"
