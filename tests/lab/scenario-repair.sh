@@ -238,6 +238,16 @@ stage_single() {
   try_move m1 --allow-outage
 }
 
+# The snapshot has the pod subnet of the earlier machine.
+stage_subnet() {
+  fresh --bare 1 1
+  must "a cluster has a snapshot" eval 'hactl apply --install "${C[@]}" && hactl etcd snapshot "$W/subnet.db" "${C[@]}"'
+  must "    and then another w1" eval 'lab kill w1 && lab replace w1 && hactl replace w1 --install --accept-new-host-keys --yes "${C[@]}"'
+  must "    a restore" hactl etcd restore --yes-destroy lab "$W/subnet.db" "${C[@]}"
+  holds "    leaves nothing to repair" hactl status "${C[@]}"
+  holds "    and pods work" hactl verify "${C[@]}"
+}
+
 row proxy-masked proxy-stopped repair w1 'systemctl disable --now hactl-proxy'
 row proxy-config-deleted proxy-stopped repair m2 'rm /etc/haproxy/hactl-proxy.conf; systemctl stop hactl-proxy'
 row service-emptied local-api-broken repair - 'kubectl delete endpoints/kubernetes endpointslice/kubernetes'
@@ -251,5 +261,5 @@ stage_local() {
   ROWS=$WITH_PROXIES stage_rows
 }
 
-choose_stages 'create rows spare firewall two kill dead drain shutdown expired early majority address addresses single local' ${1:+create} "$@"
+choose_stages 'create rows spare firewall two kill dead drain shutdown expired early majority address addresses single subnet local' ${1:+create} "$@"
 run_stages
