@@ -115,8 +115,7 @@ static int look_service(struct node *all, struct err *)
 
 	status_init(&st, r);
 	st.without_network = st.with_workloads = true;
-	while (misses_service(&st) && run_pause(r, &poll))
-		;
+	RUN_AWAIT(r, &poll, !misses_service(&st));
 	for (size_t i = 0; i < r->now->nproblems; i++)
 		run_warn(r->now->problems[i].node, "%s; %s", r->now->problems[i].text,
 			 r->now->problems[i].fix);

@@ -174,19 +174,21 @@ int cluster_read_members(struct run *run, struct err *err)
 	return 0;
 }
 
-static int read_members(struct node *all, struct err *err)
+static int read_members(struct run *run, struct err *err)
 {
 	int rc;
 
-	pthread_mutex_lock(&all->run->lock);
-	rc = cluster_read_members(all->run, err);
-	pthread_mutex_unlock(&all->run->lock);
+	pthread_mutex_lock(&run->lock);
+	rc = cluster_read_members(run, err);
+	pthread_mutex_unlock(&run->lock);
 	return rc;
 }
 
 int cluster_read_members_patiently(struct run *run, struct err *err)
 {
-	return run_retry(&run->all, read_members, ELECTION_MS, err);
+	struct clock_poll poll = run_poll(run, ELECTION_MS, 500);
+
+	return RUN_RETRY(run, &poll, read_members(run, err), err);
 }
 
 int cluster_read_member(const struct node *n, struct err *err)

@@ -439,19 +439,21 @@ static int look_for_room(struct run *run, struct err *err)
 		       "other can join until it does; start its node, then run hactl again");
 }
 
-static int find_room(struct node *all, struct err *err)
+static int find_room(struct run *run, struct err *err)
 {
 	int rc;
 
-	pthread_mutex_lock(&all->run->lock);
-	rc = look_for_room(all->run, err);
-	pthread_mutex_unlock(&all->run->lock);
+	pthread_mutex_lock(&run->lock);
+	rc = look_for_room(run, err);
+	pthread_mutex_unlock(&run->lock);
 	return rc;
 }
 
 int cluster_need_leader(struct run *run, struct err *err)
 {
-	return run_retry(&run->all, find_room, LIVE_LAST_MS, err);
+	struct clock_poll poll = run_poll(run, LIVE_LAST_MS, 500);
+
+	return RUN_RETRY(run, &poll, find_room(run, err), err);
 }
 
 /* ---- the member to ask for more ---- */

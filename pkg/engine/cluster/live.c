@@ -300,8 +300,7 @@ void live_settle_servers(const struct run *r)
 {
 	struct live_wait w = live_begin(r);
 
-	while (!do_servers_last(&w) && run_pause(r, &w.poll))
-		continue;
+	RUN_AWAIT(r, &w.poll, do_servers_last(&w));
 }
 
 /* Time would give a vote neither to a learner nor to a member that was removed. */

@@ -99,17 +99,15 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 			       "%s is unreachable; start it first or, if it is gone for good, run "
 			       "'hactl remove --dead %s'",
 			       off->name, off->name);
-	while (!live_lasts(r, none_serves, &all) && sick.n)
-		if (!run_pause(r, &poll)) {
-			auto_free char *list = strs_join(&sick, "; ");
+	if (RUN_AWAIT(r, &poll, live_lasts(r, none_serves, &all) || !sick.n))
+		return 0;
+	if (run_stopped(r))
+		return err_set(err, ERR_INTERRUPTED,
+			       "interrupted while waiting for the other nodes");
+	auto_free char *list = strs_join(&sick, "; ");
 
-			if (run_stopped(r))
-				return err_set(err, ERR_INTERRUPTED,
-					       "interrupted while waiting for the other nodes");
-			return err_set(err, ERR_UNHEALTHY,
-				       "not all other control-plane nodes are healthy: %s", list);
-		}
-	return 0;
+	return err_set(err, ERR_UNHEALTHY, "not all other control-plane nodes are healthy: %s",
+		       list);
 }
 
 /* Counts the members as they would be if a dry run had made its changes. */
@@ -191,15 +189,12 @@ static int check_others(const struct node *n, struct err *err)
 	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 1000);
 	auto_strs struct strs sick = STRS_INIT;
 
-	while (!cluster_count_serving(n->run, n, &sick))
-		if (!run_pause(n->run, &poll)) {
-			auto_free char *list = strs_join(&sick, "; ");
+	if (RUN_AWAIT(n->run, &poll, cluster_count_serving(n->run, n, &sick)))
+		return 0;
+	auto_free char *list = strs_join(&sick, "; ");
 
-			return err_set(err, ERR_UNHEALTHY,
-				       "without %s, no API server would be left: %s", n->name,
-				       list);
-		}
-	return 0;
+	return err_set(err, ERR_UNHEALTHY, "without %s, no API server would be left: %s", n->name,
+		       list);
 }
 
 int cluster_can_lose(const struct node *n, struct err *err)

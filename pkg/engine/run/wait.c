@@ -22,15 +22,13 @@ struct clock_poll run_guard_poll(const struct run *r, int usual_ms, int dry_ms, 
 	return run_poll(r, r->dry_run ? dry_ms : usual_ms, max_ms);
 }
 
-int run_retry(struct node *n, run_work *work, int usual_ms, struct err *err)
+bool run_pause_after(const struct run *r, struct clock_poll *poll, struct err *err)
 {
-	struct clock_poll poll = run_poll(n->run, usual_ms, 500);
+	run_saw("%s", err->msg);
+	bool has_time = run_pause(r, poll);
 
-	while (work(n, err) < 0) {
-		run_saw("%s", err->msg);
-		if (!run_pause(n->run, &poll))
-			return -1;
+	run_saw("%s", ""); /* or the error of a later wait would quote it */
+	if (has_time)
 		err_clear(err);
-	}
-	return 0;
+	return has_time;
 }

@@ -71,6 +71,16 @@ static bool sign_cluster_info(struct run *r, const char *key, const json_t *data
 	return kube_patch(r->now->api, CLUSTER_INFO, patch, &ignored) == 0;
 }
 
+static bool is_signed(struct run *r, const char *key)
+{
+	auto_err struct err ignored = ERR_INIT;
+	auto_json json_t *info = kube_get(r->now->api, CLUSTER_INFO, &ignored);
+	const json_t *data = json_object_get(info, "data");
+
+	return !data || json_object_get(data, key) ||
+	       (r->now->seed->changed && sign_cluster_info(r, key, data));
+}
+
 /* A kubeadm that finds no signature for its token waits 5 s. The controller manager of a node that
  * this run has set up needs about as long to start. */
 static void await_signature(struct run *r)
@@ -78,16 +88,7 @@ static void await_signature(struct run *r)
 	auto_free char *key = buf_text("jws-kubeconfig-%.6s", r->now->token);
 	struct clock_poll poll = run_poll(r, SIGNATURE_MS, 200);
 
-	do {
-		auto_err struct err ignored = ERR_INIT;
-		auto_json json_t *info = kube_get(r->now->api, CLUSTER_INFO, &ignored);
-		const json_t *data = json_object_get(info, "data");
-
-		if (!data || json_object_get(data, key))
-			return;
-		if (r->now->seed->changed && sign_cluster_info(r, key, data))
-			return;
-	} while (run_pause(r, &poll));
+	RUN_AWAIT(r, &poll, is_signed(r, key));
 }
 
 static int look_token(struct node *all, struct err *err)
@@ -279,12 +280,11 @@ static int apply_worker(struct node *n, struct err *err)
 	if (run_join(n, "join-worker", "all", err) < 0)
 		return -1;
 	poll = run_poll(n->run, n->run->inv->timeouts.ready_ms, 300);
-	do {
-		if (cluster_read_members_again(n->run, err) < 0)
-			return -1;
-	} while (!cluster_lists(n) && run_pause(n->run, &poll));
-	if (cluster_lists(n))
-		return 0;
+	int rc = RUN_AWAIT(n->run, &poll,
+			   cluster_read_members_again(n->run, err) < 0 ? -1 : cluster_lists(n));
+
+	if (rc)
+		return rc < 0 ? -1 : 0;
 	err_set(err, ERR_FAILED,
 		"the kubelet has not registered the node within %d s (timeouts.ready); check "
 		"'journalctl -u kubelet' on the node",

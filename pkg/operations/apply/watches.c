@@ -32,12 +32,9 @@ static int look_server(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, n->run->inv->timeouts.ready_ms, 500);
 
-	do {
-		err_clear(err);
-		if (cluster_check_api(n, err) == 0)
-			return 0;
-	} while (run_pause(n->run, &poll));
-	return node_explain(n, err);
+	if (RUN_RETRY(n->run, &poll, cluster_check_api(n, err), err) < 0)
+		return node_explain(n, err);
+	return 0;
 }
 
 STEP(await_server, .name = "api-server", .doing = "waiting for the API server",

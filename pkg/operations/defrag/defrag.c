@@ -63,22 +63,23 @@ static int disarm_all(struct node *all, struct err *err)
 /* etcd 3.4 fails its liveness probe while it has an alarm, so kubelets restart its members. */
 static int apply_compact(struct node *all, struct err *err)
 {
-	return run_retry(all, compact, RESTART_MS, err);
+	struct clock_poll poll = run_poll(all->run, RESTART_MS, 500);
+
+	return RUN_RETRY(all->run, &poll, compact(all, err), err);
 }
 
 static int check_disarmed(struct node *all, struct err *err)
 {
 	struct clock_poll poll = run_poll(all->run, RESTART_MS, 1000);
-	int rc;
 
-	while ((rc = check_alarm(all, err)) < 0 && run_pause(all->run, &poll))
-		err_clear(err);
-	return rc;
+	return RUN_RETRY(all->run, &poll, check_alarm(all, err), err);
 }
 
 static int apply_disarm(struct node *all, struct err *err)
 {
-	return run_retry(all, disarm_all, RESTART_MS, err);
+	struct clock_poll poll = run_poll(all->run, RESTART_MS, 500);
+
+	return RUN_RETRY(all->run, &poll, disarm_all(all, err), err);
 }
 
 /* API servers do this every 5 minutes, but not while etcd refuses writes. */

@@ -66,11 +66,10 @@ static int wait_for_calm(struct drill *d, const struct drill_result *r, struct e
 {
 	struct clock_poll poll = clock_poll_start(WHOLE_MS / 8, 100);
 
-	do {
-		if (clock_ms() - d->open_ms > STEADY_MS &&
-		    all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY))
-			return 0;
-	} while (run_pause(d->run, &poll));
+	if (RUN_AWAIT(d->run, &poll,
+		      clock_ms() - d->open_ms > STEADY_MS &&
+			      all_steady(d, clock_ms() - STEADY_MS, DRILL_NOBODY)))
+		return 0;
 	if (run_stopped(d->run))
 		return interrupted(r, err);
 	return err_set(err, ERR_UNHEALTHY,
@@ -98,17 +97,15 @@ static int wait_for_strike(struct drill *d, struct drill_result *r, struct err *
 	int limit_ms = STRIKE_MS + (r->kind == DRILL_REBOOT ? d->run->inv->shutdown_ms : 0);
 	struct clock_poll poll = clock_poll_start(limit_ms, 50);
 
-	while (!has_struck(d, r)) {
-		if (run_pause(d->run, &poll))
-			continue;
-		if (run_stopped(d->run))
-			return interrupted(r, err);
-		return err_set(err, ERR_FAILED, "%s%s still works %d s after it was stopped",
-			       drill_worker(d) ? "" : "the API server on ", d->nodes[r->node]->name,
-			       limit_ms / 1000);
+	if (RUN_AWAIT(d->run, &poll, has_struck(d, r))) {
+		r->struck_ms = clock_ms();
+		return 0;
 	}
-	r->struck_ms = clock_ms();
-	return 0;
+	if (run_stopped(d->run))
+		return interrupted(r, err);
+	return err_set(err, ERR_FAILED, "%s%s still works %d s after it was stopped",
+		       drill_worker(d) ? "" : "the API server on ", d->nodes[r->node]->name,
+		       limit_ms / 1000);
 }
 
 /* Its earlier system may accept logins for a while. */
@@ -129,23 +126,25 @@ static int await_boot(struct drill *d, struct drill_result *r, struct err *err)
 	return 0;
 }
 
+static bool has_recovered(struct drill *d, struct drill_result *r)
+{
+	int64_t now = clock_ms();
+
+	return now - r->struck_ms >= BROKEN_AT_LEAST_MS && is_steady(d, 0, now - STEADY_MS) &&
+	       (!d->workloads || drill_workloads_done(d->workloads, r));
+}
+
 /* Waits until the endpoint and the workloads have recovered, or hold_ms have passed. */
 static int watch_broken(struct drill *d, struct drill_result *r, struct err *err)
 {
 	struct clock_poll poll;
-	int64_t now;
 
 	if (wait_for_strike(d, r, err) < 0)
 		return -1;
 	if (r->kind == DRILL_REBOOT)
 		return await_boot(d, r, err);
 	poll = clock_poll_start(d->opt.hold_ms, d->workloads ? 500 : 100);
-	do {
-		now = clock_ms();
-		if (now - r->struck_ms >= BROKEN_AT_LEAST_MS && is_steady(d, 0, now - STEADY_MS) &&
-		    (!d->workloads || drill_workloads_done(d->workloads, r)))
-			break;
-	} while (run_pause(d->run, &poll));
+	RUN_AWAIT(d->run, &poll, has_recovered(d, r));
 	return run_stopped(d->run) ? interrupted(r, err) : 0;
 }
 
@@ -177,8 +176,7 @@ static int watch_restored(struct drill *d, struct drill_result *r, struct err *e
 	bool whole;
 
 	d->booted = false;
-	while (!(whole = is_whole(d, r)) && run_pause(d->run, &poll))
-		;
+	whole = RUN_AWAIT(d->run, &poll, is_whole(d, r));
 	if (!whole && !run_stopped(d->run))
 		return err_set(
 			err, ERR_UNHEALTHY,
@@ -188,10 +186,9 @@ static int watch_restored(struct drill *d, struct drill_result *r, struct err *e
 	if (whole) {
 		r->whole_ms = clock_ms();
 		run_lock_again(d->nodes[r->node]);
+		poll = clock_poll_start(d->opt.settle_ms + d->opt.hold_ms, 200);
+		RUN_AWAIT(d->run, &poll, has_settled(d, r));
 	}
-	poll = clock_poll_start(d->opt.settle_ms + d->opt.hold_ms, 200);
-	while (whole && !has_settled(d, r) && run_pause(d->run, &poll))
-		;
 	return run_stopped(d->run) ? interrupted(r, err) : 0;
 }
 

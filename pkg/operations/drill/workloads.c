@@ -145,13 +145,12 @@ static int wait_for_calm(struct drill_workloads *w, struct err *err)
 	struct clock_poll poll = clock_poll_start(START_MS, 300);
 	int row;
 
-	while ((row = find_unsteady(w)) >= 0 && !w->ended)
-		if (!run_pause(w->app.run, &poll))
-			return err_set(err, ERR_UNHEALTHY,
-				       "%s: the test '%s' never passed for %d s in a row, so this "
-				       "scenario has not begun; run 'hactl verify'",
-				       w->survivor->name, drill_rows[row].lane, CALM_MS / 1000);
-	return check_client(w, err);
+	if (RUN_AWAIT(w->app.run, &poll, (row = find_unsteady(w)) < 0 || w->ended))
+		return check_client(w, err);
+	return err_set(err, ERR_UNHEALTHY,
+		       "%s: the test '%s' never passed for %d s in a row, so this "
+		       "scenario has not begun; run 'hactl verify'",
+		       w->survivor->name, drill_rows[row].lane, CALM_MS / 1000);
 }
 
 /* Prefers a worker, because applications run there. */

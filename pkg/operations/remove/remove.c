@@ -116,8 +116,8 @@ static int check_node(struct node *n, struct err *err)
 			   "the API lists the node, so its kubelet may have registered it again");
 }
 
-/* Sets names to the finalizers that keep the Node. */
-static int read_finalizers(const struct node *n, struct buf *names, struct err *err)
+/* Returns 1 if no finalizer keeps the Node. Otherwise names has them. */
+static int check_finalizers(const struct node *n, struct buf *names, struct err *err)
 {
 	auto_free char *path = kube_path("/api/v1/nodes/", n->name);
 	auto_json json_t *node = NULL;
@@ -129,7 +129,9 @@ static int read_finalizers(const struct node *n, struct buf *names, struct err *
 		if (json_is_string(name))
 			buf_printf(names, "%s%.200s", names->len ? ", " : "",
 				   json_string_value(name));
-	return node ? 0 : -1;
+	if (!node)
+		return -1;
+	return run_done_if(!names->len, "the finalizer %s keeps the Node", buf_str(names));
 }
 
 /* A controller that runs removes its finalizer. */
@@ -137,14 +139,10 @@ static int await_finalizers(const struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, FINALIZER_MS, 1000);
 	auto_buf struct buf names = BUF_INIT;
+	int rc = RUN_AWAIT(n->run, &poll, check_finalizers(n, &names, err));
 
-	do {
-		if (read_finalizers(n, &names, err) < 0)
-			return -1;
-		if (!names.len)
-			return 0;
-		run_saw("the finalizer %s keeps the Node", names.data);
-	} while (run_pause(n->run, &poll));
+	if (rc)
+		return rc < 0 ? -1 : 0;
 	return err_set(
 		err, ERR_FAILED,
 		"the finalizer %s keeps the Node; check its controller or, if that is gone, run: "
@@ -286,9 +284,7 @@ static int move_pods(struct node *n, struct err *err)
 				  "NoExecute", true, &changed, err);
 	if (rc < 0 || delete_pods(n, false, err) < 0)
 		return -1;
-	while ((rc = check_pods(n, err)) == 0 && run_pause(n->run, &poll))
-		;
-	return rc < 0 ? -1 : 0;
+	return RUN_AWAIT(n->run, &poll, check_pods(n, err)) < 0 ? -1 : 0;
 }
 
 int remove_free_pods(struct node *n, struct err *err)

@@ -194,8 +194,7 @@ static int compare(struct node *n, struct err *err)
 
 	if (remaining < 2)
 		return 0;
-	while (!(are_comparable = ask_hashes(&all)) && run_pause(n->run, &poll))
-		;
+	are_comparable = RUN_AWAIT(n->run, &poll, ask_hashes(&all));
 	if (are_comparable && count_same(&all, all.v) == remaining)
 		return 0;
 	tell_hashes(&all);

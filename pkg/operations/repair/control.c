@@ -28,7 +28,9 @@ static int end_leader(struct node *all, struct err *err)
 
 	if (round_end_leader(all->run, m->name, check_node, err) < 0)
 		return -1;
-	return run_retry(all, m->works, LEAD_MS, err);
+	struct clock_poll poll = run_poll(all->run, LEAD_MS, 500);
+
+	return RUN_RETRY(all->run, &poll, m->works(all, err), err);
 }
 
 static bool has_own_managers(const struct status *st, const struct status_node *n)

@@ -147,11 +147,9 @@ static int check_gone(struct node *n, struct err *err)
 
 	if (!n->run->now->api)
 		return err_set(err, ERR_UNHEALTHY, "no API server is healthy");
-	while ((old = count_old(n, err)) > 0)
-		if (!run_pause(n->run, &poll))
-			return err_set(err, ERR_UNHEALTHY, "still runs %d of its earlier pods",
-				       old);
-	return old;
+	if (RUN_AWAIT(n->run, &poll, (old = count_old(n, err)) <= 0))
+		return old;
+	return err_set(err, ERR_UNHEALTHY, "still runs %d of its earlier pods", old);
 }
 
 static int lift(struct node *n, struct err *err)

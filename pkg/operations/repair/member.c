@@ -73,8 +73,7 @@ static int read_view(const struct node *target, struct view *v, struct err *err)
 {
 	struct live_wait w = live_begin(target->run);
 
-	while (!ask_members(target, v, &w) && run_pause(target->run, &w.poll))
-		continue;
+	RUN_AWAIT(target->run, &w.poll, ask_members(target, v, &w));
 	if (v->client && !v->etcd.split && ha_survives_now(v->etcd.voting, v->etcd.running) >= 0)
 		return 0;
 	return err_set(err, ERR_QUORUM,
@@ -85,21 +84,21 @@ static int read_view(const struct node *target, struct view *v, struct err *err)
 typedef int change(struct node *n, const struct view *v, const struct etcd_member *m,
 		   struct err *err);
 
+static int attempt(change *try, struct node *n, struct err *err)
+{
+	auto_view struct view v = { 0 };
+
+	if (read_view(n, &v, err) < 0)
+		return -1;
+	return try(n, &v, n->name ? cluster_etcd_member(&v.etcd, n) : NULL, err);
+}
+
 /* Each attempt checks the quorum again. */
 static int patiently(change *try, int limit_ms, struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, limit_ms, 1000);
 
-	do {
-		auto_view struct view v = { 0 };
-
-		err_clear(err);
-		if (read_view(n, &v, err) == 0 &&
-		    try(n, &v, n->name ? cluster_etcd_member(&v.etcd, n) : NULL, err) == 0)
-			return 0;
-		run_saw("%s", err->msg);
-	} while (run_pause(n->run, &poll));
-	return -1;
+	return RUN_RETRY(n->run, &poll, attempt(try, n, err), err);
 }
 
 static const char *peer_url(const struct node *n)

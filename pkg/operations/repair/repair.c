@@ -309,8 +309,7 @@ static void pause_for(struct repair *w, const struct problem *p)
 		run_note(&r->all, "waiting for this to pass: %.200s", line);
 	}
 	run_progress(&r->all, "health", line);
-	while (run_pause(r, &poll))
-		;
+	RUN_AWAIT(r, &poll, false);
 }
 
 /* Returns 1 if the cluster must be checked again, as after a question that took a while. */

@@ -86,27 +86,22 @@ static int reboot(struct node *n, struct err *err)
 	const struct remote_cmd cmd = { .script = script, .name = "reboot" };
 	struct clock_poll poll = run_poll(n->run, BOOT_MS, 1000);
 	auto_buf struct buf before = BUF_INIT;
-	struct err why = ERR_INIT;
 
 	if (read_boot(n, &before, err) < 0)
 		return -1;
 	run_lock_leave(n);
 	if (remote_check(n->remote, &cmd, NULL, err) < 0)
 		return -1;
-	while (!is_back(n, &before, &why))
-		if (!run_pause(n->run, &poll)) {
-			if (run_stopped(n->run)) {
-				err_clear(&why);
-				return err_set(err, ERR_INTERRUPTED,
-					       "interrupted while the machine was rebooting");
-			}
-			*err = why;
-			if (err->msg)
-				return err_wrap(err,
-						"the machine did not come back after its reboot");
-			return err_set(err, ERR_CONNECT, "the machine did not reboot");
+	if (!RUN_AWAIT(n->run, &poll, is_back(n, &before, err))) {
+		if (run_stopped(n->run)) {
+			err_clear(err);
+			return err_set(err, ERR_INTERRUPTED,
+				       "interrupted while the machine was rebooting");
 		}
-	err_clear(&why);
+		if (err->msg)
+			return err_wrap(err, "the machine did not come back after its reboot");
+		return err_set(err, ERR_CONNECT, "the machine did not reboot");
+	}
 	run_lock_again(n);
 	if (start_etcd(n, err) < 0)
 		return -1;

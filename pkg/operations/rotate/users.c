@@ -161,8 +161,8 @@ static int look_unused(struct node *all, struct err *err)
 
 	if (rotate_list_tokens(r, old_keys(r), &users, err) < 0)
 		return -1;
-	while (!is_urgent && !users.n && run_pause(r, &poll))
-		continue;
+	if (!is_urgent && !users.n)
+		RUN_AWAIT(r, &poll, false);
 	if (!r->now->rotation->undoes) /* their tokens are valid again */
 		list_stale(r, &users);
 	for (size_t i = 0; i < users.n; i++)

@@ -174,13 +174,9 @@ static int look_endpoint(struct node *all, struct err *err)
 
 	if (!api)
 		return -1;
-	while (kube_healthy(api, ANSWER_MS, err) < 0) {
-		if (!run_pause(r, &poll))
-			return err_wrap(err,
-					"the API does not answer on %s, so no client was moved",
-					inventory_inside(r->inv).text);
-		err_clear(err);
-	}
+	if (RUN_RETRY(r, &poll, kube_healthy(api, ANSWER_MS, err), err) < 0)
+		return err_wrap(err, "the API does not answer on %s, so no client was moved",
+				inventory_inside(r->inv).text);
 	kube_close(r->now->api);
 	r->now->api = TAKE(api);
 	r->now->direct = false;

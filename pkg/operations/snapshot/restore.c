@@ -181,33 +181,24 @@ static int wait_until_ready(struct node *n, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, START_MS, 500);
 
-	while (cluster_check_api(n, err) < 0) {
-		if (!run_pause(n->run, &poll)) {
-			err->kind = ERR_UNHEALTHY;
-			err_wrap(err,
-				 "etcd has the restored data, but the API server is not ready");
-			return node_explain(n, err);
-		}
-		err_clear(err);
-	}
-	return 0;
+	if (RUN_RETRY(n->run, &poll, cluster_check_api(n, err), err) == 0)
+		return 0;
+	err->kind = ERR_UNHEALTHY;
+	err_wrap(err, "etcd has the restored data, but the API server is not ready");
+	return node_explain(n, err);
 }
 
 /* Waits until clients reach the API again. If that takes too long, cluster_find() looks for it. */
 static int finish(struct node *n, struct err *err)
 {
 	struct clock_poll poll;
-	bool healthy;
+	auto_err struct err ignored = ERR_INIT;
 
 	if (steps_restore_part(n, "finish", NULL, err) < 0 || cluster_open_api(n->run, err) < 0 ||
 	    wait_until_ready(n, err) < 0)
 		return -1;
 	poll = run_poll(n->run, ENDPOINT_MS, 500);
-	do {
-		auto_err struct err ignored = ERR_INIT;
-
-		healthy = kube_healthy(n->run->now->api, 1000, &ignored) == 0;
-	} while (!healthy && run_pause(n->run, &poll));
+	RUN_RETRY(n->run, &poll, kube_healthy(n->run->now->api, 1000, &ignored), &ignored);
 	return 0;
 }
 

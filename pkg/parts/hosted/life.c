@@ -13,13 +13,11 @@ static int wait_for_endpoint(struct hosted *g, struct err *err)
 	struct clock_poll poll = run_poll(g->run, HOSTED_START_MS, 250);
 	auto_kube struct kube *api = hosted_open_api(g, err);
 
-	while (api && kube_healthy(api, 2000, err) < 0) {
-		if (!run_pause(g->run, &poll))
-			return err_wrap(err,
-					"the API servers run, but the endpoint does not answer");
-		err_clear(err);
-	}
-	return api ? 0 : -1;
+	if (!api)
+		return -1;
+	if (RUN_RETRY(g->run, &poll, kube_healthy(api, 2000, err), err) < 0)
+		return err_wrap(err, "the API servers run, but the endpoint does not answer");
+	return 0;
 }
 
 static int await_all(struct hosted *g, enum hosted_object set, struct err *err)

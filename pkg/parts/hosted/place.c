@@ -80,12 +80,7 @@ int hosted_remove_member(const struct hosted *g, const struct hosted_view *view,
 	struct clock_poll poll = run_poll(g->run, GONE_MS, 1000);
 	auto_kube struct kube *k = hosted_open_voter(g, view, host, err);
 
-	while (k && etcd_remove_member(k, ORDER_MS, m->id, err) < 0) {
-		if (!run_pause(g->run, &poll))
-			return -1;
-		err_clear(err);
-	}
-	return k ? 0 : -1;
+	return k ? RUN_RETRY(g->run, &poll, etcd_remove_member(k, ORDER_MS, m->id, err), err) : -1;
 }
 
 /* etcd refuses for some seconds after its last change. */
@@ -98,12 +93,7 @@ static int add_learner(struct hosted *g, const struct hosted_view *view, struct 
 
 	if (!k || hosted_clear(g, host, err) < 0 || hosted_set_data_aside(g, host, err) < 0)
 		return -1;
-	while (etcd_add_learner(k, ORDER_MS, url, err) < 0) {
-		if (!run_pause(g->run, &poll))
-			return -1;
-		err_clear(err);
-	}
-	return 0;
+	return RUN_RETRY(g->run, &poll, etcd_add_learner(k, ORDER_MS, url, err), err);
 }
 
 /* etcd only reports that a member lags, also one whose pod cannot start. */

@@ -112,19 +112,18 @@ static int delete_pod(const struct hosted *g, const json_t *pod, struct err *err
 	return pod ? kube_delete(g->hosts->now->api, path, err) : 0;
 }
 
+static int is_gone(const struct hosted *g, const json_t *pod, struct err *err)
+{
+	auto_free char *path = path_of(g, pod);
+	auto_json json_t *now = kube_get(g->hosts->now->api, path, err);
+
+	return now ? !json_object_size(now) : -1;
+}
+
 /* Returns 1 if the pod goes in that time. */
 static int goes(const struct hosted *g, const json_t *pod, struct clock_poll poll, struct err *err)
 {
-	auto_free char *path = path_of(g, pod);
-
-	do {
-		auto_json json_t *now = pod ? kube_get(g->hosts->now->api, path, err) :
-					      json_object();
-
-		if (!json_object_size(now))
-			return now ? 1 : -1;
-	} while (run_pause(g->run, &poll));
-	return 0;
+	return pod ? RUN_AWAIT(g->run, &poll, is_gone(g, pod, err)) : 1;
 }
 
 static int await_end(const struct hosted *g, enum hosted_object set, const struct node *host,
@@ -217,8 +216,7 @@ static int roll_host(struct hosted *g, struct node *host, struct hosted_round *r
 		return -1;
 	}
 	checks.deadline_ms = ends_plane ? clock_ms() + CHECKS_MS : 0;
-	while (run_pause(g->run, &checks))
-		;
+	RUN_AWAIT(g->run, &checks, false);
 	if (ends_plane)
 		run_note(&g->run->all, "replaced the replica on %s", host->name);
 	return 0;

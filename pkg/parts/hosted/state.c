@@ -329,13 +329,9 @@ int hosted_connect(struct run *r, struct err *err)
 	kube_write_config(r->now->api, NULL, &r->now->admin_conf);
 	kube_set_patience(r->now->api, r->opt.patience_ms, r->stop);
 	snprintf(r->now->version, sizeof(r->now->version), "%s", hosted_text(r->hosted, "version"));
-	while (cluster_read_members(r, err) < 0) {
-		if (!run_pause(r, &poll))
-			return err_wrap(err,
-					"the hosted API does not answer; check 'hactl status', and "
-					"after a bad setting run 'hactl apply --reconfigure'");
-		err_clear(err);
-	}
+	if (RUN_RETRY(r, &poll, cluster_read_members(r, err), err) < 0)
+		return err_wrap(err, "the hosted API does not answer; check 'hactl status', and "
+				     "after a bad setting run 'hactl apply --reconfigure'");
 	return 0;
 }
 

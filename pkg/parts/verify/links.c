@@ -307,9 +307,7 @@ static void try_logs(struct verify *v, const struct node *server, int port)
 
 		if (!has_logs(v, p) || left-- <= 0)
 			continue;
-		while (read_log(k, p, &why) < 0 && run_pause(v->run, &poll))
-			err_clear(&why);
-		if (why.msg) {
+		if (RUN_RETRY(v->run, &poll, read_log(k, p, &why), &why) < 0) {
 			explain_logs(server, p, why.msg);
 			break;
 		}

@@ -144,9 +144,7 @@ static int await_start(struct verify *v, const struct verify_pod *p, struct err 
 	struct clock_poll poll = run_poll(v->run, VERIFY_GLANCE_MS, 300);
 	int rc;
 
-	while ((rc = verify_read_pods(v, err)) == 0 && !p->address && !p->has_ended &&
-	       run_pause(v->run, &poll))
-		continue;
+	RUN_AWAIT(v->run, &poll, (rc = verify_read_pods(v, err)) < 0 || p->address || p->has_ended);
 	return rc;
 }
 

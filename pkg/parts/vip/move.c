@@ -35,12 +35,11 @@ static int await_clients(struct node *n, struct err *err)
 
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
-	if (res.out.len)
-		run_note(n,
-			 "has not reset its connections to the VIP; giving clients %d s to notice",
-			 PING_MS / 1000);
-	while (res.out.len && run_pause(n->run, &poll))
-		continue;
+	if (!res.out.len)
+		return 0;
+	run_note(n, "has not reset its connections to the VIP; giving clients %d s to notice",
+		 PING_MS / 1000);
+	RUN_AWAIT(n->run, &poll, false);
 	return 0;
 }
 
@@ -66,17 +65,13 @@ static int move_vip(struct node *n, struct err *err)
 				     "systemctl stop keepalived\n";
 	struct clock_poll poll = run_poll(n->run, MOVE_MS, 100);
 	const struct remote_cmd cmd = { .script = script };
-	struct err why = ERR_INIT;
 
 	if (remote_check(n->remote, &cmd, NULL, err) < 0)
 		return -1;
-	do {
-		err_clear(&why);
-		if (ask_vip(n->run, &why) == 0)
-			return run_has_proxies(n->run) ? 0 : await_clients(n, err);
-	} while (run_pause(n->run, &poll));
-	*err = why;
-	return err_wrap(err, "no other node has taken the VIP %s", n->run->inv->vip.address);
+	if (RUN_RETRY(n->run, &poll, ask_vip(n->run, err), err) < 0)
+		return err_wrap(err, "no other node has taken the VIP %s",
+				n->run->inv->vip.address);
+	return run_has_proxies(n->run) ? 0 : await_clients(n, err);
 }
 
 static int check_keepalived(struct node *n, struct err *err)

@@ -81,9 +81,9 @@ static int spread(struct node *n, struct err *)
 		return 0;
 	if (!steps_spread_dns(n->run))
 		return 0;
-	while (count_others(n->run, "", NULL, &o, &ignored) == 0 && !o.unschedulable &&
-	       (o.elsewhere < 2 || o.starting) && run_pause(n->run, &poll))
-		continue;
+	RUN_AWAIT(n->run, &poll,
+		  count_others(n->run, "", NULL, &o, &ignored) < 0 || o.unschedulable ||
+			  (o.elsewhere >= 2 && !o.starting));
 	return 0;
 }
 

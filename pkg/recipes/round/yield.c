@@ -45,7 +45,9 @@ static int try_move(struct node *n, struct err *err)
 
 static int move_leader(struct node *n, struct err *err)
 {
-	return run_retry(n, try_move, LIVE_LAST_MS, err);
+	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 500);
+
+	return RUN_RETRY(n->run, &poll, try_move(n, err), err);
 }
 
 /* ---- the kubelet ---- */

@@ -67,16 +67,12 @@ static int look_pods(struct node *n, struct err *err)
 
 	if (count_ready(n, a->uids, &why) == 0)
 		return 0;
-	while (run_pause(n->run, &report))
-		continue;
+	RUN_AWAIT(n->run, &report, false);
 	poll = run_poll(n->run,
 			a->how == STEPS_PODS_HURRY ? HURRY_MS : n->run->inv->timeouts.ready_ms,
 			1000);
-	do {
-		if (count_ready(n, a->uids, &why) >= 0)
-			return 0;
-		run_saw("%s", why.msg);
-	} while (run_pause(n->run, &poll));
+	if (RUN_RETRY(n->run, &poll, count_ready(n, a->uids, &why), &why) >= 0)
+		return 0;
 	if (a->how == STEPS_PODS_STOP)
 		return err_set(err, ERR_UNHEALTHY,
 			       "%s (timeouts.ready); check it with 'kubectl describe pod'",

@@ -170,18 +170,21 @@ static int start_member(struct node *n, const struct buf *manifest, struct err *
 	return node_facts(n, err);
 }
 
+static bool has_quorum(struct run *run)
+{
+	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
+	auto_err struct err ignored = ERR_INIT;
+
+	return cluster_ask_etcd(run, &e, &ignored) == 0 &&
+	       ha_survives_now(e.voting, e.running) >= 0;
+}
+
 static int wait_for_leader(struct run *run, struct err *err)
 {
 	struct clock_poll poll = clock_poll_start(PATIENCE_MS, 1000);
 
-	do {
-		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-		auto_err struct err ignored = ERR_INIT;
-
-		if (cluster_ask_etcd(run, &e, &ignored) == 0 &&
-		    ha_survives_now(e.voting, e.running) >= 0)
-			return 0;
-	} while (run_pause(run, &poll));
+	if (RUN_AWAIT(run, &poll, has_quorum(run)))
+		return 0;
 	if (run_stopped(run))
 		return err_set(err, ERR_INTERRUPTED, "interrupted while waiting for etcd");
 	return cluster_need_quorum(run, err);
