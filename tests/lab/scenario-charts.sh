@@ -2,11 +2,11 @@
 # Charts become Helm releases: those of the last release are taken over, and changed, failed and killed upgrades keep the
 # generated password. A second cluster gets its plugin and an addon as charts, from a directory and through a bastion.
 # It needs helm in PATH.
-#   scenario-charts.sh [takeover|change|certificates|failure|kill|afar...]     only these stages
+#   scenario-charts.sh [takeover|change|failure|kill|certificates|afar...]     only these stages
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 # shellcheck disable=SC2016,SC2119,SC2120 # eval and holds expand it, and pass arguments
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-choose_stages 'takeover change certificates failure kill afar' "$@"
+choose_stages 'takeover change failure kill certificates afar' "$@"
 must "helm is installed" helm version
 cp -r "$TOP/tests/lab/chart" "$W/shop"
 
@@ -74,32 +74,6 @@ stage_change() {
   keeps_password
 }
 
-webhook() { k get secret webhook-tls -o "jsonpath={.data.$1\\.key}"; }
-# serves NAME: the certificate that the pod has loaded is valid for it, by the webhook's CA.
-serves() {
-  k get validatingwebhookconfiguration webhook -o 'jsonpath={.webhooks[0].clientConfig.caBundle}' | base64 -d >"$W/ca.crt" &&
-    k logs deployment/webhook | openssl verify -CAfile "$W/ca.crt" -verify_hostname "$1"
-}
-
-stage_certificates() {
-  k create configmap expire >/dev/null
-  values 'names: [a.shop]'
-  must "the chart gets a certificate that has expired" apply
-  webhook tokens >"$W/tokens"
-  k delete configmap expire >/dev/null
-  refuses 6 "a dry run shows its renewal" 'would replace the generated certificates.*has expired' 'would restart Deployment webhook' -- apply --dry-run
-  holds "apply renews it, and restarts its pod" eval 'apply && within 40 serves a.shop'
-  changes_nothing
-  webhook tls >"$W/key"
-  values 'names: [a.shop]' 'color: pink'
-  holds "another change keeps it" eval 'apply && same_as "$W/key" webhook tls'
-  holds "    and its pod" eval '[ "$(k get deployment webhook -o "jsonpath={.metadata.generation}")" = 2 ]'
-  values 'names: [a.shop, b.shop]'
-  holds "a new name replaces it" eval 'apply && within 40 serves b.shop'
-  holds "    the key for tokens stays" same_as "$W/tokens" webhook tokens
-  keeps_password
-}
-
 stage_failure() {
   local before
   apply >/dev/null 2>&1
@@ -127,6 +101,32 @@ stage_kill() {
   must "hactl is killed again" killed_when 'k get job shop-pre-upgrade' apply "${C[@]}"
   values 'color: gray'
   holds "    and continues with other values" eval 'apply --wait && has_setting gray && releases history shop | tail -n 2 | grep Rollback'
+  keeps_password
+}
+
+webhook() { k get secret webhook-tls -o "jsonpath={.data.$1\\.key}"; }
+# serves NAME: the certificate that the pod has loaded is valid for it, by the webhook's CA.
+serves() {
+  k get validatingwebhookconfiguration webhook -o 'jsonpath={.webhooks[0].clientConfig.caBundle}' | base64 -d >"$W/ca.crt" &&
+    k logs deployment/webhook | openssl verify -CAfile "$W/ca.crt" -verify_hostname "$1"
+}
+
+stage_certificates() {
+  k create configmap expire >/dev/null
+  values 'names: [a.shop]'
+  must "the chart gets a certificate that has expired" apply
+  webhook tokens >"$W/tokens"
+  k delete configmap expire >/dev/null
+  refuses 6 "a dry run shows its renewal" 'would replace the generated certificates.*has expired' 'would restart Deployment webhook' -- apply --dry-run
+  holds "apply renews it, and restarts its pod" eval 'apply && within 40 serves a.shop'
+  changes_nothing
+  webhook tls >"$W/key"
+  values 'names: [a.shop]' 'color: pink'
+  holds "another change keeps it" eval 'apply && same_as "$W/key" webhook tls'
+  holds "    and its pod" eval '[ "$(k get deployment webhook -o "jsonpath={.metadata.generation}")" = 2 ]'
+  values 'names: [a.shop, b.shop]'
+  holds "a new name replaces it" eval 'apply && within 40 serves b.shop'
+  holds "    the key for tokens stays" same_as "$W/tokens" webhook tokens
   keeps_password
 }
 
