@@ -30,6 +30,6 @@ spec:
       containers:
         - name: webhook
           image: images.lab/plugin:1
-          command: [bash, -c, 'cat /tls/tls.crt; exec sleep infinity']
+          command: [bash, -c, 'echo "$(</tls/tls.crt)"; exec sleep infinity']
           volumeMounts: [{name: tls, mountPath: /tls}]
 {{- end }}
