@@ -80,7 +80,7 @@ $(B)/commit.c: FORCE
 	echo "$$line" | cmp -s - $@ || echo "$$line" >$@
 
 $(B)/hactl.schema.json: $(B)/hactl
-	$(call say,SCHEMA,$@)$< document config-schema >$@
+	$(call say,SCHEMA,$@)$< config schema >$@
 
 $(B)/hactl.1: TABLE := man
 $(B)/hactl-causes.7: TABLE := causes-man

@@ -190,11 +190,11 @@ static json_t *json_settings(const struct proof *p)
 
 	if (p->inv->vip.second)
 		json_array_append_new(addresses, json_string(p->inv->vip.second));
-	return json_pack("{s:o, s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:b, s:b}", "addresses",
-			 addresses, "checked", has_haproxy(p) ? "haproxy" : "apiServer",
-			 "vrrpVersion", 3, "virtualRouterID", p->inv->vip.virtual_router_id,
-			 "advertIntervalMs", t->advert_ms, "checkIntervalMs", HA_LOOK_MS, "fall", 1,
-			 "rise", 1, "preempt", t->preempt, "unicast", p->inv->vip.unicast);
+	return json_pack("{s:o, s:s, s:i, s:i, s:i, s:i, s:b, s:b}", "addresses", addresses,
+			 "checked", has_haproxy(p) ? "haproxy" : "apiServer", "vrrpVersion", 3,
+			 "virtualRouterID", p->inv->vip.virtual_router_id, "advertIntervalMs",
+			 t->advert_ms, "checkIntervalMs", HA_LOOK_MS, "preempt", t->preempt,
+			 "unicast", p->inv->vip.unicast);
 }
 
 static json_t *json_holder(const struct proof *p, int node)
@@ -405,10 +405,6 @@ static int run(const void *data, char **operands, struct err *err)
 			       "load balancer fails over",
 			       inv.path);
 	print_warnings(&inv);
-	if (o->all)
-		fputs("hactl: note: --all adds the combinations to the text; -o json always has "
-		      "them\n",
-		      stderr);
 	p.n = inv.ncontrol_plane;
 	p.t = vip_timing(&inv);
 	if (o->output == SESSION_JSON) {

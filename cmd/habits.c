@@ -59,8 +59,10 @@ static bool may_name_node(const struct cli_survey *s, const char *word)
 static void add_hint(const struct cli_survey *s, const char *words, const struct habit *h,
 		     struct strs *hints)
 {
-	strs_printf(hints, "%s%s'%s' is kubeadm's %s; %s", buf_str(&s->path),
-		    s->path.len ? ": " : "", words, *words == '-' ? "flag" : "syntax", h->advice);
+	const char *kind = *words == '-' ? "kubeadm's flag" : "kubeadm's syntax";
+
+	strs_printf(hints, "%s%s'%s' is %s; %s", buf_str(&s->path), s->path.len ? ": " : "", words,
+		    h->is_former ? "no longer valid in this form" : kind, h->advice);
 }
 
 static void hint_at_command(const struct habit *h, const struct cli_survey *s, struct strs *hints)
@@ -142,6 +144,8 @@ void habits_markdown(FILE *out)
 		auto_free char *flags = as_code("", h->words);
 		auto_free char *commands = as_code("", h->commands);
 
-		CLI_MARKDOWN_ROW(out, flags, h->commands ? commands : "any command", h->advice);
+		if (!h->is_former)
+			CLI_MARKDOWN_ROW(out, flags, h->commands ? commands : "any command",
+					 h->advice);
 	}
 }

@@ -12,6 +12,7 @@ struct habit {
 	const char *words;    /* what follows: flags, or the rest of kubeadm's command */
 	const char *advice;
 	bool is_shared; /* hactl has the same words, so only the page lists them */
+	bool is_former; /* the words of an earlier hactl, which the page does not list */
 };
 
 /* Stands for any word with a colon, which no node's name has. */

@@ -2,8 +2,9 @@
  * something says what hactl's command removes, and never includes the consent. */
 #include "habits.h"
 
-#define HINT(commands, words, advice) { commands, words, advice, false }
-#define SHARED(commands, words, advice) { commands, words, advice, true }
+#define HINT(commands, words, advice) { commands, words, advice, false, false }
+#define SHARED(commands, words, advice) { commands, words, advice, true, false }
+#define FORMER(commands, words, advice) { commands, words, advice, false, true }
 
 #define IN_FILE(kind) " in the " kind "Configuration of the file in 'kubeadm.config'"
 #define ONE_NODE \
@@ -130,9 +131,9 @@ const struct habit habit_flags[] = {
 	     "-f|--force|--cert-dir|--cleanup-tmp-dir|--cri-socket|--ignore-preflight-errors|"
 	     "--skip-phases",
 	     ONE_NODE),
-	SHARED("upgrade", "--force",
-	       "omit it, because 'hactl upgrade --force' evicts pods that nothing will create "
-	       "again"),
+	HINT("upgrade", "--force",
+	     "omit it, or use 'hactl upgrade --allow-pod-loss' to evict pods that nothing will "
+	     "create again"),
 	HINT("upgrade", "-f", "omit it, because 'hactl upgrade' asks for no confirmation"),
 	HINT("upgrade", "--allow-experimental-upgrades|--allow-release-candidate-upgrades",
 	     "omit it, and use 'hactl upgrade --allow-unknown' for a release that is newer than "
@@ -159,5 +160,8 @@ const struct habit habit_flags[] = {
 	HINT("init|join|apply|upgrade|reset", "-v|--v|--vmodule",
 	     "print the log as in 'hactl init --log-file -'"),
 	HINT(NULL, "--rootfs", "omit it, because hactl runs kubeadm on the nodes over SSH"),
+	FORMER("apply|init|join", "--force", "use --overwrite-files"),
+	FORMER("remove|replace|restart", "--force", "use --allow-pod-loss"),
+	FORMER("apply|init|join", "--yes", "use --rejoin NODE to allow a reset of that node"),
 	{ 0 },
 };

@@ -9,7 +9,7 @@ bad() { # shellcheck disable=SC2086 # a list of files
 }
 status=0
 bad -i '\b(somebody|nobody|whoever|anybody|living|anew|heeded?|shall|besides)\b|\b(at work|be had|go(es|ing)? on)\b' || status=1
-bad -i '\bbr(oke|oken|eaks?)[ -]off\b|\btak(e|es|en|ing) (it |them )?(apart|away)\b|\bmend(s|ing)?\b|\bmended\b($|[^"])' || status=1 # but a JSON key
+bad -i '\bbr(oke|oken|eaks?)[ -]off\b|\btak(e|es|en|ing) (it |them )?(apart|away)\b|\bmend(s|ed|ing)?\b' || status=1
 bad '\b(is|are) no (node|list|host|file|port|user|version|address|document)\b|: (is|are|does|do|has) (it|the|they) .*\?' || status=1
 bad -i '"[^"]*\b(of (its|their) own|(is|are) not there|sorry|simply|easily|successfully|oops|time-outs?|folders?)\b|olour' || status=1
 bad '"[^"]*(\b(knows|does not know|telling|just)\b|\btells? (HAProxy|clients|the|it|you)\b)[^"]*"' || status=1

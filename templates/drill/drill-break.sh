@@ -254,8 +254,6 @@ stop_keepalived() {
 	systemctl stop keepalived
 }
 
-rm -f /run/hactl-vip.moves # the check of an earlier hactl would be slower after other drills
-
 # From here on, restoring waits for this script. If the timer was faster, break nothing.
 late="this took so long that it was undone before"
 [ -d "$dir" ] || { echo "$late" >&2; exit 1; }

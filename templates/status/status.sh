@@ -4,7 +4,7 @@ say() { printf 'status_%s=%s\n' "$1" "$2"; }
 # Whether keepalived's check has found this node healthy in the last seconds, if it can write files at all.
 read -r now _ </proc/uptime
 read -r served 2>/dev/null </run/hactl-vip.served || served=0
-{ [ ! -e /run/hactl-vip.run ] && [ ! -e /run/hactl-vip.state ]; } || [ $((${now%.*} - served)) -le 5 ] || say check_fails yes
+[ ! -e /run/hactl-vip.state ] || [ $((${now%.*} - served)) -le 5 ] || say check_fails yes
 if read -r _ _ note blind 2>/dev/null </run/hactl-vip.state; then
 	[ "$note" = - ] || say "vip_$note" yes
 	[ "$blind" = - ] || say check_blind "$blind"
@@ -19,7 +19,6 @@ has_vip() {
 	esac
 }
 if has_vip; then
-	[ ! -e /run/hactl-vip.stays ] || say vip_restless yes # of an earlier hactl
 	say vrrp "$(timeout 3 journalctl -q -u keepalived -o cat -r 2>/dev/null | sed -n '/control_plane) Entering [A-Z]* STATE/{s/.*Entering \([A-Z]*\) STATE.*/\1/p;q;}')"
 elif [ -e /run/hactl-vip.state ] && timeout 3 journalctl -q -u keepalived -o cat -n 8 2>/dev/null | grep -q 'forcing new election'; then
 	say vip_contested yes # another node has taken it without hearing this one

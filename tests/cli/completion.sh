@@ -1,7 +1,7 @@
 # Completion, as the shells themselves offer it. zsh and fish need not be there.
 . "$(dirname "$0")/lib.sh"
 
-hactl document bash >hactl.bash
+hactl completion bash >hactl.bash
 cat >hactl.yaml <<'EOF'
 apiVersion: hactl/v1
 kind: Cluster
@@ -32,8 +32,8 @@ offers() {
 
 offers 'document' hactl docu
 offers 'document' hactl help docu
-offers 'bash' hactl document ba
-offers 'config-man config-schema' hactl document config-
+offers 'bash' hactl completion ba
+offers 'config-man' hactl document config-
 offers '--config=' hactl join --conf
 offers 'man' hactl document ma
 offers 'files' hactl join --config hactl
@@ -74,7 +74,7 @@ has_shell() {
 
 # ---- fish
 if has_shell fish; then
-	hactl document fish >hactl.fish
+	hactl completion fish >hactl.fish
 	fish_offers() { prints "$1" env PATH="$PWD/bin:$PATH" fish --no-config -c "source hactl.fish; complete -C '$2' | cut -f 1 | paste -s -d ' '"; }
 	fish_offers 'alpha' 'hactl join al'
 	fish_offers 'alpha' '~/bin/hactl join al'
@@ -85,7 +85,7 @@ fi
 
 # ---- zsh, on a terminal: what a tab makes of the line
 if has_shell zsh; then
-	hactl document zsh >hactl.zsh
+	hactl completion zsh >hactl.zsh
 	cat >type.zsh <<'EOF'
 zmodload zsh/zpty
 zpty shell zsh -f -i

@@ -45,7 +45,7 @@ def paths(schema, at=""):
         yield from paths(schema["items"], at + "[]")
 
 
-FIELDS = list(paths(json.loads(run(os.environ["HACTL"], "document", "config-schema").stdout)))
+FIELDS = list(paths(json.loads(run(os.environ["HACTL"], "config", "schema").stdout)))
 
 
 def check_yaml(text):

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Fields, options and variables of earlier builds are accepted, each with one line on what applies now.
+# Fields of earlier releases are accepted, and their options refused, each with one line on what applies now.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -35,28 +35,31 @@ for field in 'checkInterval: 1s' 'fall: 3' 'rise: 5' 'password: s3cret' 'image: 
 	notes "$line" hactl config explain vip
 	notes "$line" hactl config render keepalived
 	cmp out plain || die "$field changes keepalived.conf"
-	hactl document config-schema | jq -e ".properties.vip.properties.${field%%:*}.deprecated" >out || die "schema: $field"
 	hactl config init --full >full
 	! grep -q "# ${field%%:*}:" full || die "new files offer $field"
 done
+echo 'vip: {fall: 3}' >shared.yaml
+with_vip '' && echo 'include: shared.yaml' >>hactl.yaml
+notes 'shared.yaml:1:7: vip.fall has no effect' hactl config validate
+with_vip '' && echo 'ssh: {fall: 3}' >>hactl.yaml
+! hactl config validate 2>errors || die "a retired field is accepted in another map"
 with_vip 'fal: 3'
 ! hactl config validate 2>errors || die "a typo is accepted"
 ! grep -q fall errors || die "a field without effect is suggested: $(cat errors)"
 
 with_vip 'provider: kube-vip'
 notes 'hactl.yaml:4:7: hactl does not manage kube-vip' hactl config validate
-hactl document config-schema | jq -e '.properties.vip.properties.provider.enum | index("kube-vip")' >out || die "schema: kube-vip"
+hactl config schema | jq -e '.properties.vip.properties.provider.enum | index("kube-vip")' >out || die "schema: kube-vip"
 ! hactl config explain vip 2>errors || die "kube-vip's failover is predicted"
 grep -q '^hactl: hactl.yaml has vip.provider: kube-vip; ' errors || die "explain: $(cat errors)"
 
 # ---- options and topics
 with_vip ''
-notes '^hactl: note: --all ' hactl config explain vip --all
+hactl config explain vip --all >out
 grep -Eq '^api of m1, node of m2 +m3 +m3 +m3 *$' out || die "--all: $(cat out)"
 [ "$(grep -Ec '^(etcd|api|node) of ' out)" = 36 ] || die "--all: not all combinations"
-notes '^hactl: note: --all ' hactl config explain vip --all -o json
-jq -e '.settings.fall == 1 and .settings.rise == 1 and
-	all(.nodes[]; .holding == 254 and .failed == 1 and .failedAndHolding == 2)' out >/dev/null || die "JSON: $(cat out)"
+hactl config explain vip --all -o json >out
+jq -e 'all(.nodes[]; .holding == 254 and .failed == 1 and .failedAndHolding == 2)' out >/dev/null || die "JSON: $(cat out)"
 
 notes '^hactl: note: .*man hactl.yaml' hactl document config-markdown
 grep -q '^| .controlPlane\[\]\.address. | string | .* Required\. |$' out || die "config-markdown: $(cat out)"
@@ -64,20 +67,35 @@ notes '^hactl: note: .*man hactl-causes' hactl document causes
 grep -q '^| name-unknown | ' out || die "causes: $(cat out)"
 cp hactl.yaml prod.yaml
 prints "$(printf 'm1\nm2\nm3')" hactl document nodes -c prod.yaml
+hactl document --help >out
+! grep -E 'bash|schema|nodes|--config' out || die "document lists a duplicate"
+
+# former WORDS NEW: the hint names NEW, and the command takes it.
+former() {
+	status=0
+	# shellcheck disable=SC2086 # words
+	hactl $1 2>errors || status=$?
+	[ "$status" = 2 ] || die "$1: exit $status"
+	grep -q -e "use .*$2" errors || die "$1: $(cat errors)"
+	# shellcheck disable=SC2086
+	hactl ${1% *} $2 --help >out || die "$1: the hint is wrong"
+}
+for command in apply init join; do
+	former "$command --force" --overwrite-files
+	former "$command --yes=m1" '--rejoin NODE'
+done
+for command in remove replace restart upgrade; do former "$command --force" --allow-pod-loss; done
 
 # ---- variables
 three_nodes
 run() { env "$1" "$HACTL" exec --no-sudo m1 -- echo in; }
-notes '^hactl: note: HACTL_RELEASE_URL has no effect; ' run HACTL_RELEASE_URL=file:///releases
-notes '^hactl: note: HACTL_TRACE .*--log-file' run HACTL_TRACE=1
+run HACTL_TRACE=1 >out 2>errors
 grep -q 'Z m1: exec: status 0' errors || die "no trace: $(cat errors)"
 notes 'Z m1: exec: status 0' env HACTL_TRACE=1 "$HACTL" exec --no-sudo --log-file - m1 -- true
-notes '^hactl: note: HACTL_TRACE ' run "HACTL_TRACE=$work/trace"
+run "HACTL_TRACE=$work/trace" >out
 grep -q 'Z m1: exec: status 0' trace || die "no trace in the file"
-[ "$(grep -l 'm1: exec: status 0' "$XDG_STATE_HOME"/hactl/*/log/* | wc -l)" = 3 ] || die "the trace replaces the log"
+[ "$(grep -l 'm1: exec: status 0' "$XDG_STATE_HOME"/hactl/*/log/* | wc -l)" = 2 ] || die "the trace replaces the log"
 notes "HACTL_TRACE is 'yes'; use 1 .* or an absolute path" run HACTL_TRACE=yes
 notes "HACTL_TRACE: $work/no/trace: No such file" run "HACTL_TRACE=$work/no/trace"
 prints 'm1: in' run HACTL_TRACE=0 2>errors
 [ ! -s errors ] || die "HACTL_TRACE=0: $(cat errors)"
-HACTL_RELEASE_URL=x "$HACTL" complete -- sta >out 2>errors
-[ ! -s errors ] || die "completion prints: $(cat errors)"

@@ -1,6 +1,8 @@
 # shellcheck shell=sh
-# Every command, option, field of hactl.yaml and JSON key in interface.txt still exists. Lines are only ever added there.
+# interface.txt has the commands, options, fields of hactl.yaml and JSON keys of this release. Each still exists, or a later
+# release names it in CHANGELOG.md, under "Removed".
 # With LIST=FILE, this writes what $HACTL has to that file, in the same form.
+release=0.4.0
 list=$(cd "$(dirname "$0")" && pwd)/interface.txt
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -27,7 +29,7 @@ commands() {
 }
 
 fields() {
-	hactl document config-schema | jq -r '
+	hactl config schema | jq -r '
 		def below(at): ((.properties // {} | to_entries[] | (at + "." + .key) as $p | $p, (.value | below($p))),
 			(.enum[]? | "\(at)=\(.)"), ((.items // empty, .anyOf[]?) | below(at)));
 		below("") | "field " + .[1:]'
@@ -62,11 +64,35 @@ strings_for_keys() {
 	done
 }
 
+# unannounced FILE: its lines that no entry names. The entry for an option must name the command, too.
+unannounced() {
+	sed "/^## $release\$/q" "$tests/../CHANGELOG.md" | awk '
+		function names(entry, word) { return index(entry, "`" word "`") }
+		FILENAME == "-" {
+			if (/^#/) removed = $0 == "### Removed"
+			else if (removed) { n += /^- /; entries[n] = entries[n] $0 }
+			next
+		}
+		{
+			name = $NF
+			sub(/=$/, "", name)
+			command = ""
+			for (i = 3; i <= NF && $i !~ /^-/; i++) command = command (i > 3 ? " " : "") $i
+			for (i in entries)
+				if (names(entries[i], $1 == "command" ? command : name) && ($1 != "option" || names(entries[i], command))) next
+			print
+		}' - "$1"
+}
+
 commands >found
 { fields && documents && strings_for_keys; } >>found
 [ -z "${LIST:-}" ] || LC_ALL=C sort -u found >"$LIST"
 for kind in command option field json key; do
 	grep -q "^$kind " "$list" || die "interface.txt has no $kind"
 done
-! grep -vxFf found "$list" >gone || die "these have disappeared:
+grep -vxFf found "$list" >missing || :
+unannounced missing >gone
+[ ! -s gone ] || die "these have disappeared, and CHANGELOG.md does not name them under 'Removed':
 $(cat gone)"
+echo 'option hactl status --force' >missing
+prints 'option hactl status --force' unannounced missing

@@ -45,7 +45,7 @@ check_command() {
 		check_times "$@"
 		check_repeats "$@"
 	fi
-	! has '^--force ' || needs '^--force the same as --'
+	! has '^--force ' || die "$name: name what --force allows"
 	[ "$kind" != files ] || return 0
 	needs '^--timeout=TIME ' '^-o, --output=text.json'
 	[ "$kind" != contacts ] || return 0
@@ -67,17 +67,13 @@ walk() {
 walk
 grep -qx 'keys rotate secrets' changing || die "the walk misses commands"
 
-# ---- earlier spellings
-parses apply --i --r --re --o json --fo --force --y m1 --timeout 600 --timeout +5
-parses remove --a --al --allow- --f
-parses restart --all --allo --allow-
-parses certs renew --c file --al --within 30
+# ---- abbreviations
+parses apply --rec --y --timeout 600 --timeout +5
 parses reset --yes prod
-parses status --c file --interval 5
-parses config init --f --kube 1.36
-parses drill --w
-fails 2 "hactl: --reconfigure takes no value" hactl apply --re=m1
-fails 2 "hactl: apply: '--f' matches several options; write it out" hactl apply --f
+parses certs renew --within 30
+parses status --interval 5
+fails 2 "hactl: --reconfigure takes no value" hactl apply --rec=m1
+fails 2 "hactl: apply: '--re' matches several options; write it out" hactl apply --re
 
 # ---- bad values
 fails 2 "hactl: --timeout: '1,5h' is not a time; use a number with a unit, such as 1500ms, 90s or 5m" hactl diff --timeout 1,5h

@@ -90,8 +90,6 @@ hactl --help | awk '/:$/ { n = 0 } /^  [a-z]/ && ++n > 10 { exit 1 }' || die "a 
 
 typed() { TERM=dumb "$tests/lab/typist.py" "$@" >said 2>&1; }
 with 'ssh: {port: 1}' 'workers: [{name: w1, address: 127.0.0.1}]' && sed -i 's/10\.0\.0\./127.0.1./g' hactl.yaml
-! typed -a 'y/N' n -- "$HACTL" apply -y w1 && grep -q "nothing was changed.*'hactl apply w1 --yes'" said || die "apply -y w1: $(cat said)"
-says 4 'selects no node' apply -y w1 </dev/null
 typed -- "$HACTL" config render && [ "$(grep -c 'config render check m' said)" = 3 ] && [ "$(wc -l <said)" -lt 300 ] || die "render: $(head said)"
 hactl config render >said 2>&1
 prints 3 grep -c '^write_claim()' said

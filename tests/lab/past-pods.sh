@@ -141,12 +141,12 @@ edited_addons() {
   refuses 6 "kubeadm's own addons do not stop an upgrade" -- plan_upgrade
   must "CoreDNS gets another image, a volume and a nodeSelector" edit_dns
   must "the DaemonSet kube-proxy is deleted" remove_proxy
-  # --force: the pods of kube-proxy have no owner now
+  # --allow-pod-loss: the pods of kube-proxy have no owner now
   refuses 1 "upgrade names all of that" "was edited: image: registry.example.com/coredns-with-plugins" "was edited: .*nodeSelector" \
-    "was edited: .*volumes" "no DaemonSet kube-proxy" "proxy: \{disabled: true\}" -- plan_upgrade --force
-  refuses 1 "--discard-edits does not bring kube-proxy back" "no DaemonSet kube-proxy" -- plan_upgrade --force --discard-edits
+    "was edited: .*volumes" "no DaemonSet kube-proxy" "proxy: \{disabled: true\}" -- plan_upgrade --allow-pod-loss
+  refuses 1 "--discard-edits does not bring kube-proxy back" "no DaemonSet kube-proxy" -- plan_upgrade --allow-pod-loss --discard-edits
   holds "kube-proxy is disabled, as the message advises" set_proxy_field '{disabled: true}'
-  refuses 6 "then the upgrade can begin, and names what CoreDNS loses" "coredns loses image: " -- plan_upgrade --force --discard-edits
+  refuses 6 "then the upgrade can begin, and names what CoreDNS loses" "coredns loses image: " -- plan_upgrade --allow-pod-loss --discard-edits
   must "the configuration is restored" set_proxy_field '{}'
   must "kube-proxy is restored" restore_proxy
   must "CoreDNS is restored" restore_dns

@@ -28,7 +28,7 @@ dry() { hactl apply --dry-run --config "$W/hactl.yaml"; }
 replaced() {
   lab ssh m2 'cd /etc/kubernetes && echo old | tee public secret && chown ops public secret && chmod 644 public secret' &&
     (cd "$W/files/etc/kubernetes" && echo new | tee public secret && chmod 644 public && chmod 600 secret) &&
-    hactl apply --force --config "$W/hactl.yaml" &&
+    hactl apply --overwrite-files --config "$W/hactl.yaml" &&
     lab ssh m2 'cd /etc/kubernetes && cat public secret && stat -c "%U %a" public secret' | xargs | grep -x 'new new ops 644 ops 600'
 }
 stage_script() {

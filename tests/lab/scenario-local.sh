@@ -80,7 +80,7 @@ stage_lose() {
   refuses 7 "its last servers cannot leave" 'w2 cannot be reached' -- hactl remove m2 m3 --yes --dry-run "${C[@]}"
   lab boot w2
   holds "apply gives it the new list" eval 'hactl apply "${C[@]}" && lab ssh w2 grep "server.m4" /etc/haproxy/hactl-proxy.conf'
-  must "w2 leaves" hactl remove w2 --yes --force "${C[@]}"
+  must "w2 leaves" hactl remove w2 --yes --allow-pod-loss "${C[@]}"
   holds "without its proxy" lacks 'hactl|198\.18' lab ssh w2 'ls /etc/haproxy /etc/systemd/system/{,*.d}; ip -o addr'
   lab kill w2
   sed -i '/name: w2,/d' "$W/hactl.yaml"

@@ -33,8 +33,7 @@ static void offer_options(const struct cli_cmd *c, const char *begun, FILE *out)
 			char word[64];
 
 			snprintf(word, sizeof(word), "--%s", o->long_name);
-			offer(begun, word, o->arg && o->type != CLI_OPTIONAL ? "=" : "", o->help,
-			      out);
+			offer(begun, word, o->arg ? "=" : "", o->help, out);
 		}
 	offer(begun, "--help", "", "show help", out);
 }
@@ -73,11 +72,6 @@ static const char *offer_values(const char *kind, bool is_first, const char *beg
 	return strstr(kind, "OLD") ? "NODE" : NULL;
 }
 
-static bool is_value(const struct cli_opt *o, const char *word)
-{
-	return o->arg && (o->type != CLI_OPTIONAL || *word != '-');
-}
-
 const char *cli_complete(const struct cli_cmd *root, char **words, FILE *out)
 {
 	const struct cli_opt *option = NULL; /* its value comes next */
@@ -99,7 +93,7 @@ const char *cli_complete(const struct cli_cmd *root, char **words, FILE *out)
 			has_operand = true;
 		else if (strcmp(word, "help") && !(c = cli_find_sub(c, word)))
 			return NULL;
-		option = option && is_value(option, words[1]) ? option : NULL;
+		option = option && option->arg ? option : NULL;
 	}
 	now = *words ? *words : "";
 	if (!option && *now == '-' && strchr(now, '=')) {

@@ -9,112 +9,49 @@
 
 enum { LONG = 256 }; /* getopt's value for the first long option */
 
-static size_t count(const struct cli_opt *o)
-{
-	size_t n = 0;
-
-	while (o && o[n].type)
-		n++;
-	return n;
-}
-
 static const struct cli_opt *nth(const struct cli_cmd *cmd, size_t i)
 {
-	size_t own = count(cmd->opts);
+	const struct cli_opt *const lists[] = { cmd->opts, cmd->common, cmd->unlisted };
 
-	return i < own                      ? &cmd->opts[i] :
-	       i < own + count(cmd->common) ? &cmd->common[i - own] :
-					      NULL;
+	for (size_t list = 0; list < countof(lists); list++)
+		for (const struct cli_opt *o = lists[list]; o && o->type; o++)
+			if (!i--)
+				return o;
+	return NULL;
+}
+
+/* For NULL, returns the number of options. */
+static size_t index_of(const struct cli_cmd *cmd, const struct cli_opt *o)
+{
+	size_t i = 0;
+
+	while (nth(cmd, i) != o)
+		i++;
+	return i;
 }
 
 /* Tables for getopt_long. The mode character, '-' or '+', overrides POSIXLY_CORRECT. */
 struct tables {
 	struct option *longs;
 	struct buf shorts;
-	struct strs abbreviations;
-	size_t n;
 };
-
-/* Options that begin like an earlier one of their command, oldest first. An abbreviation stays with
- * the earlier option, because scripts may use it. */
-static const struct {
-	const char *command; /* NULL for all */
-	const char *option;
-} later[] = {
-	{ "certs renew", "ca" },
-	{ "certs renew", "allow-outage" },
-	{ "apply", "ignore-network-policies" },
-	{ NULL, "allow-stale-proxies" },
-	{ "config init", "fast-failover" },
-	{ "config init", "kubeadm-config" },
-	{ "drill", "wait" },
-	{ "status", "cluster-label" },
-	{ NULL, "allow-pod-loss" },
-	{ NULL, "overwrite-files" },
-	{ NULL, "rejoin" },
-	{ NULL, "allow-volume-loss" },
-	{ NULL, "ssh-user" },
-	{ NULL, "ssh-key" },
-};
-
-static size_t generation(const struct cli_cmd *cmd, const struct cli_opt *o)
-{
-	for (size_t i = 0; i < countof(later); i++)
-		if (!strcmp(later[i].command ?: cmd->name, cmd->name) &&
-		    !strcmp(later[i].option, o->long_name))
-			return i + 1;
-	return 0;
-}
-
-static bool keeps_abbreviation(const struct cli_cmd *cmd, const struct cli_opt *o, size_t len)
-{
-	const struct cli_opt *other;
-	bool is_shared = false;
-
-	for (size_t i = 0; (other = nth(cmd, i)); i++) {
-		if (other == o || strncmp(other->long_name, o->long_name, len))
-			continue;
-		if (!other->long_name[len] || generation(cmd, other) <= generation(cmd, o))
-			return false;
-		is_shared = true;
-	}
-	return is_shared;
-}
-
-static void add_long(struct tables *t, const char *name, int has_arg, int value)
-{
-	t->longs = MUST(realloc(t->longs, (t->n + 2) * sizeof(*t->longs)));
-	t->longs[t->n++] = (struct option){ name, has_arg, NULL, value };
-	t->longs[t->n] = (struct option){ 0 };
-}
-
-static void add_option(struct tables *t, const struct cli_cmd *cmd, const struct cli_opt *o,
-		       int value)
-{
-	int has_arg = o->type == CLI_OPTIONAL ? optional_argument :
-		      o->arg                  ? required_argument :
-						no_argument;
-
-	add_long(t, o->long_name, has_arg, value);
-	for (size_t len = 1; o->long_name[len]; len++) {
-		if (!keeps_abbreviation(cmd, o, len))
-			continue;
-		strs_printf(&t->abbreviations, "%.*s", (int)len, o->long_name);
-		add_long(t, t->abbreviations.v[t->abbreviations.n - 1], has_arg, value);
-	}
-	if (o->short_name)
-		buf_printf(&t->shorts, "%c%.*s", o->short_name, has_arg, "::");
-}
 
 static void make_tables(const struct cli_cmd *cmd, const char *mode, struct tables *t)
 {
-	const struct cli_opt *o;
+	size_t n = index_of(cmd, NULL);
 
-	*t = (struct tables){ .n = 0 };
+	*t = (struct tables){ .longs = MUST(calloc(n + 2, sizeof(*t->longs))) };
 	buf_printf(&t->shorts, "%s:h", mode);
-	for (size_t i = 0; (o = nth(cmd, i)); i++)
-		add_option(t, cmd, o, LONG + (int)i);
-	add_long(t, "help", no_argument, 'h');
+	for (size_t i = 0; i < n; i++) {
+		const struct cli_opt *o = nth(cmd, i);
+
+		t->longs[i] = (struct option){ o->long_name,
+					       o->arg ? required_argument : no_argument, NULL,
+					       LONG + (int)i };
+		if (o->short_name)
+			buf_printf(&t->shorts, "%c%s", o->short_name, o->arg ? ":" : "");
+	}
+	t->longs[n] = (struct option){ "help", no_argument, NULL, 'h' };
 	optind = 0; /* glibc: start over */
 	opterr = 0;
 }
@@ -123,7 +60,6 @@ static void free_tables(struct tables *t)
 {
 	free(t->longs);
 	buf_release(&t->shorts);
-	strs_release(&t->abbreviations);
 }
 
 static const struct cli_opt *find(const struct cli_cmd *cmd, int value)
@@ -230,23 +166,6 @@ static int next_word(int argc, char **argv, const struct tables *t)
 	return 1;
 }
 
-/* getopt finds an optional value only in the option's own word. */
-static const char *take_value(const struct cli_opt *o, char **argv)
-{
-	if (o->type == CLI_OPTIONAL && !optarg && argv[optind] && *argv[optind] != '-')
-		return argv[optind++];
-	return optarg;
-}
-
-static size_t index_of(const struct cli_cmd *cmd, const struct cli_opt *o)
-{
-	size_t i = 0;
-
-	while (nth(cmd, i) != o)
-		i++;
-	return i;
-}
-
 /* Nodes can have commas between them, as they can in options. */
 static void add_operand(const struct cli_cmd *cmd, char *word, struct cli_parsed *out)
 {
@@ -264,8 +183,7 @@ static void add_operand(const struct cli_cmd *cmd, char *word, struct cli_parsed
 static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct cli_parsed *out,
 		       struct err *err)
 {
-	auto_free const char **last = MUST(
-		calloc(count(cmd->opts) + count(cmd->common) + 1, sizeof(*last)));
+	auto_free const char **last = MUST(calloc(index_of(cmd, NULL) + 1, sizeof(*last)));
 	const struct cli_opt *list = NULL, *flag = NULL;
 	struct tables t;
 	int c, rc = 0;
@@ -286,7 +204,7 @@ static int parse_words(const struct cli_cmd *cmd, int argc, char **argv, struct 
 		else if (has_swallowed_option(o, argv))
 			rc = refuse_swallowed(o, err);
 		else
-			rc = cli_store(o, &last[index_of(cmd, o)], take_value(o, argv), out, err);
+			rc = cli_store(o, &last[index_of(cmd, o)], optarg, out, err);
 		flag = o && !o->arg ? o : NULL;
 	}
 	free_tables(&t);
@@ -322,7 +240,7 @@ void cli_parsed_release(const struct cli_cmd *cmd, struct cli_parsed *p)
 	const struct cli_opt *o;
 
 	for (size_t i = 0; (o = nth(cmd, i)); i++)
-		if (o->type == CLI_STRS || o->type == CLI_OPTIONAL) /* which begins with its list */
+		if (o->type == CLI_STRS)
 			strs_release((struct strs *)((char *)p->opts + o->offset));
 	strs_release(&p->warnings);
 	strs_release(&p->texts);

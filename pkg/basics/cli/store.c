@@ -60,14 +60,6 @@ static int store_time(const struct cli_opt *o, int64_t *ms, const char *arg, str
 	return 0;
 }
 
-static void store_optional(struct cli_optional *field, const char *arg)
-{
-	if (arg)
-		strs_add(&field->values, arg);
-	else
-		field->is_plain = true;
-}
-
 static int store_choice(const struct cli_opt *o, int *field, const char *arg, struct err *err)
 {
 	auto_strs struct strs all = STRS_INIT;
@@ -107,7 +99,6 @@ static int store(const struct cli_opt *o, void *opts, const char *arg, struct er
 	case CLI_INT: return store_int(o, field, arg, err);
 	case CLI_STRS: store_list(o, field, arg); return 0;
 	case CLI_CHOICE: return store_choice(o, field, arg, err);
-	case CLI_OPTIONAL: store_optional(field, arg); return 0;
 	case CLI_TIME:
 	case CLI_SECONDS:
 	case CLI_DAYS: return store_time(o, field, arg, err);
@@ -118,7 +109,7 @@ static int store(const struct cli_opt *o, void *opts, const char *arg, struct er
 
 static void warn(const struct cli_opt *o, const char *earlier, const char *arg, struct strs *out)
 {
-	bool keeps_one = arg && !o->joins && o->type != CLI_STRS && o->type != CLI_OPTIONAL;
+	bool keeps_one = arg && !o->joins && o->type != CLI_STRS;
 
 	if (keeps_one && earlier && strcmp(earlier, arg) != 0)
 		strs_printf(

@@ -171,21 +171,15 @@ static int open_log(struct log *l, const struct log_options *o, struct err *err)
 	return l->file.fd;
 }
 
-const char *log_trace_target(void)
-{
-	const char *to = getenv("HACTL_TRACE");
-
-	return to && *to && strcmp(to, "0") && strcmp(to, "false") ? to : NULL;
-}
-
-/* Only warns of an error, so that the run keeps its ordinary log. */
+/* HACTL_TRACE names a second place for the log, which gets more of the nodes' output. An error is
+ * only a warning, so that the run keeps its ordinary log. */
 static int open_trace(void)
 {
 	auto_err struct err why = ERR_INIT;
-	const char *to = log_trace_target();
+	const char *to = getenv("HACTL_TRACE");
 	int fd = -1;
 
-	if (!to)
+	if (!to || !*to || !strcmp(to, "0") || !strcmp(to, "false"))
 		return -1;
 	if (!strcmp(to, "1") || !strcmp(to, "2") || !strcmp(to, "true"))
 		return 2;

@@ -26,10 +26,6 @@ struct log_options {
 struct log *log_open(const struct log_options *o, struct err *err);
 void log_close(struct log *l);
 
-/* Returns the value of HACTL_TRACE, or NULL if it is off. It names a second place for the log,
- * which gets more of the nodes' output: 1 for stderr, or an absolute path. */
-const char *log_trace_target(void);
-
 /* Returns the log for remotes. Close them before the log. */
 const struct remote_log *log_hook(const struct log *l);
 

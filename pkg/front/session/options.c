@@ -34,5 +34,5 @@ bool session_is_json(const struct session_opts *o)
 
 bool session_is_confirmed(const struct session_opts *o)
 {
-	return o->yes.is_plain || o->dry_run;
+	return o->yes || o->dry_run;
 }

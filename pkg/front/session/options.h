@@ -10,8 +10,7 @@ enum session_output : int { SESSION_TEXT, SESSION_JSON, SESSION_PROMETHEUS };
 struct session_opts {
 	const char *config, *log_file, *from, *ssh_user, *ssh_key;
 	enum session_output output;
-	bool accept_new_host_keys, force, install, dry_run, wait, verbose, skip_verify;
-	struct cli_optional yes; /* its values count as rejoin */
+	bool accept_new_host_keys, force, install, dry_run, wait, verbose, skip_verify, yes;
 	struct strs rejoin; /* nodes that may be reset; an entry can be a comma-separated list */
 	struct strs skip_proof;
 	struct strs skip; /* workers that take no part, as in rejoin */
@@ -32,10 +31,9 @@ extern const struct cli_opt session_timeout_opts[]; /* for a command without oth
 		"would"), \
 	OPT_FLAG(struct session_opts, force, 0, "overwrite-files", \
 		"replace configuration files that hactl did not write, keeping a copy"), \
-	OPT_FLAG(struct session_opts, force, 0, "force", "the same as --overwrite-files"), \
 	SESSION_OPT_REJOIN, \
-	OPT_OPTIONAL(struct session_opts, yes, 'y', "yes", "NODE", \
-		"with NODE, the same as --rejoin NODE; alone, it consents to nothing"), \
+	OPT_FLAG(struct session_opts, yes, 'y', "yes", \
+		"do not ask for confirmation; a reset then needs --rejoin"), \
 	OPT_FLAG(struct session_opts, install, 0, "install", \
 		"install and set up what the nodes lack: containerd, Kubernetes' packages," \
 		" keepalived, kernel settings and firewall rules"), \
@@ -67,17 +65,16 @@ extern const struct cli_opt session_timeout_opts[]; /* for a command without oth
 	OPT_FLAG(struct session_opts, dry_run, 'n', "dry-run", \
 		"show what would change; exit status 6 if anything would")
 #define SESSION_OPT_YES \
-	OPT_FLAG(struct session_opts, yes.is_plain, 'y', "yes", \
+	OPT_FLAG(struct session_opts, yes, 'y', "yes", \
 		"do not ask for confirmation; required without a terminal")
 /* For commands that need no confirmation, so that a script can pass it to all. */
 #define SESSION_OPT_NEEDLESS_YES \
-	OPT_FLAG(struct session_opts, yes.is_plain, 'y', "yes", \
+	OPT_FLAG(struct session_opts, yes, 'y', "yes", \
 		"do not ask for confirmation; never required for this command")
 /* s has a struct run_drain named drain. */
 #define SESSION_OPTS_DRAIN(s) \
 	OPT_FLAG(s, drain.force, 0, "allow-pod-loss", \
 		"also evict pods that nothing will create again"), \
-	OPT_FLAG(s, drain.force, 0, "force", "the same as --allow-pod-loss"), \
 	OPT_FLAG(s, drain.delete_local_data, 0, "delete-emptydir-data", \
 		"also evict pods with local data"), \
 	OPT_FLAG(s, drain.wait_for_budgets, 0, "wait-for-budgets", \

@@ -194,16 +194,6 @@ static void warn_of_log(struct term *t, const struct err *why)
 	term_event(t, &(struct term_event){ .kind = "warning", .text = text });
 }
 
-static void explain_yes(struct term *t, const struct strs *nodes)
-{
-	auto_free char *list = strs_join(nodes, ",");
-	auto_free char *text = buf_text("--yes %s selects no node, but allows a reset after an "
-					"interrupted run; use the clearer --rejoin %s",
-					list, list);
-
-	term_event(t, &(struct term_event){ .kind = "note", .text = text });
-}
-
 static void warn_of_leftovers(const struct output *t)
 {
 	auto_free char *state = file_dir(t->dir);
@@ -231,8 +221,6 @@ void output_follow(struct output *t, struct run *run, const struct err *no_log)
 		warn_of_log(t->display, no_log);
 	if (t->session->changes && !t->session->quiet && !t->session->hear)
 		warn_of_leftovers(t);
-	if (t->opts->yes.values.n)
-		explain_yes(t->display, &t->opts->yes.values);
 	run->observer = (struct run_observer){ show, tick, t };
 }
 

@@ -66,19 +66,14 @@ static bool confirm_reset(void *ctx, const char *node, const char *why)
 	const struct session_opts *o = ctx;
 	auto_free char *question = NULL;
 
-	if (is_named(&o->rejoin, node) || is_named(&o->yes.values, node))
+	if (is_named(&o->rejoin, node))
 		return true;
-	if (o->yes.is_plain) /* a reset needs the name of its node */
+	if (o->yes) /* a reset needs the name of its node */
 		return false;
 	question = buf_text("An earlier run on %s was interrupted, but %s.\n"
 			    "Reset it and join it again? [y/N] ",
 			    node, why);
 	return ask_yes(question);
-}
-
-static bool is_declined(const char *question)
-{
-	return ask_is_possible() && !ask_yes(question);
 }
 
 /* Rejects names that are not nodes, because they are probably typos. */
@@ -100,8 +95,7 @@ static int check_list(const char *option, const struct strs *names, const struct
 
 static int check_options(const struct session_opts *o, const struct inventory *inv, struct err *err)
 {
-	if (check_list("--yes", &o->yes.values, inv, err) < 0 ||
-	    check_list("--rejoin", &o->rejoin, inv, err) < 0 ||
+	if (check_list("--rejoin", &o->rejoin, inv, err) < 0 ||
 	    check_list("--skip", &o->skip, inv, err) < 0)
 		return -1;
 	for (size_t i = 0; i < inv->ncontrol_plane; i++)
@@ -113,21 +107,6 @@ static int check_options(const struct session_opts *o, const struct inventory *i
 		return err_set(err, ERR_USAGE, "--max-unavailable: '%s' is not valid; use %s",
 			       o->max_unavailable, INVENTORY_COUNT);
 	return proof_check_names(&o->skip_proof, err);
-}
-
-/* 'apply -y w1' reads like 'apply w1 -y'. Scripts use that form, so only a person is asked. */
-static int check_yes(const struct session_opts *o, const struct session *s, struct err *err)
-{
-	auto_free char *list = strs_join(&o->yes.values, " "),
-		       *question = buf_text("'--yes %s' does not select that node: hactl works on "
-					    "all nodes, and may reset it. Continue? [y/N] ",
-					    list);
-
-	if (!o->yes.values.n || o->dry_run || (s->names && *s->names) || !is_declined(question))
-		return 0;
-	return err_set(err, ERR_USAGE,
-		       "nothing was changed; to select nodes, run 'hactl %s %s --yes'", s->command,
-		       list);
 }
 
 /* One word must not destroy many nodes. */
@@ -278,8 +257,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;
 	int rc;
 
-	if ((o->from && !kit) || check_options(o, inv, err) < 0 || check_names(s, inv, err) < 0 ||
-	    check_yes(o, s, err) < 0)
+	if ((o->from && !kit) || check_options(o, inv, err) < 0 || check_names(s, inv, err) < 0)
 		return -1;
 	session_find_name(s, inv, &opt);
 	if (s->accept && s->accept(s->data, inv, err) < 0)

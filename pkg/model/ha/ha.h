@@ -65,8 +65,6 @@ int ha_check_script(const struct ha_vip *v, size_t self, struct buf *out, struct
 #define HA_CHECK_SCRIPT "/etc/keepalived/check_apiserver.sh"
 /* When it last found its node healthy, in seconds since boot. */
 #define HA_CHECK_SERVED "/run/hactl-vip.served"
-/* Changes with each run of an earlier hactl's check, which keepalived starts every second. */
-#define HA_CHECK_RUN "/run/hactl-vip.run"
 /* What lets a confined curl work for the check. */
 #define HA_APPARMOR_CURL \
 	"add '/run/hactl-* rw, /{etc/kubernetes,var/lib/kubelet}/pki/** r,' to " \

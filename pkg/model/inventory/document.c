@@ -25,7 +25,6 @@ static const char *type_of(const struct inv_key *k)
 	case INV_LIST: return k->has_short_form ? "list of files" : "list of maps";
 	case INV_TAINTS: return "list";
 	case INV_NODES: return "list of nodes";
-	case INV_RETIRED: return "no effect";
 	case INV_END: break;
 	}
 	abort();
@@ -60,17 +59,12 @@ static void add_default(const struct inv_key *k, struct buf *out)
 		buf_printf(out, " Default: %s.", value);
 }
 
-static void add_help(const struct inv_key *k, struct buf *out)
-{
-	buf_printf(out, k->type == INV_RETIRED ? "Accepted for earlier files: %s." : "%s", k->help);
-}
-
 static void describe(const struct inv_key *keys, FILE *out)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
 		auto_buf struct buf text = BUF_INIT;
 
-		add_help(k, &text);
+		buf_puts(&text, k->help);
 		add_allowed(k, &text);
 		add_default(k, &text);
 		fprintf(out, ".TP\n\\fB%s\\fP (%s)\n", k->name, type_of(k));
@@ -100,7 +94,7 @@ static void print_rows(const struct inv_key *keys, const char *path, FILE *out)
 									 "[]");
 		auto_buf struct buf text = BUF_INIT;
 
-		add_help(k, &text);
+		buf_puts(&text, k->help);
 		add_allowed(k, &text);
 		add_default(k, &text);
 		fprintf(out, "| `%s%s` | %s | ", path, k->name, type_of(k));
@@ -139,8 +133,6 @@ static json_t *schema_choices(const struct inv_key *k)
 
 	for (const char *const *choice = k->choices; *choice; choice++)
 		json_array_append_new(list, json_string(*choice));
-	if (k->former)
-		json_array_append_new(list, json_string(k->former));
 	return json_pack("{s:o}", "enum", list);
 }
 
@@ -185,7 +177,6 @@ static json_t *schema_value(const struct inv_key *k)
 	case INV_SETTINGS: return json_pack("{s:s}", "type", "object");
 	case INV_MAP: return schema_map(k);
 	case INV_LIST: return json_pack("{s:s, s:o}", "type", "array", "items", schema_map(k));
-	case INV_RETIRED: return json_pack("{s:b}", "deprecated", true);
 	default: return k->choices ? schema_choices(k) : schema_string(k->rule);
 	}
 }
@@ -205,10 +196,8 @@ static json_t *schema_object(const struct inv_key *keys)
 		bool bare = k->type == INV_INT || k->type == INV_BOOL; /* written without quotes */
 		const char *usual = k->safe ?: k->fallback;
 		json_t *field = schema_field(k);
-		auto_buf struct buf help = BUF_INIT;
 
-		add_help(k, &help);
-		json_object_set_new(field, "description", json_string(buf_str(&help)));
+		json_object_set_new(field, "description", json_string(k->help));
 		if (usual)
 			json_object_set_new(field, "default",
 					    bare ? json_loads(usual, JSON_DECODE_ANY, NULL) :

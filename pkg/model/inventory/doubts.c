@@ -10,7 +10,7 @@ static bool may_be_empty(const struct inv_key *k)
 {
 	if (k->type == INV_MAP)
 		return !k->has_short_form;
-	return k->type == INV_NODES || k->type == INV_LIST || k->type == INV_RETIRED;
+	return k->type == INV_NODES || k->type == INV_LIST;
 }
 
 /* A template whose variable is not set leaves an empty value, while null is written on purpose. */

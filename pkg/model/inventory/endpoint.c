@@ -294,3 +294,13 @@ int inv_read_endpoint(struct inv_reader *r, const struct yaml_node *root, struct
 				 "address, or vip.provider: keepalived");
 	return 0;
 }
+
+int inventory_check_new_cluster(const struct inventory *inv, struct err *err)
+{
+	if (!inv->vip.kube_vip)
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "cannot create a cluster with vip.provider: kube-vip in %s: hactl does not "
+		       "install kube-vip; use keepalived, or none with an external load balancer",
+		       inv->path);
+}

@@ -90,7 +90,8 @@ struct inv_registry {
 	const char *login_file; /* resolved path, or NULL */
 };
 
-enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE };
+/* In a loaded file, INV_VIP_KUBE_VIP has become INV_VIP_NONE and vip.kube_vip. */
+enum inv_vip_provider { INV_VIP_KEEPALIVED, INV_VIP_NONE, INV_VIP_KUBE_VIP };
 enum inv_load_balancer { INV_LB_NONE, INV_LB_HAPROXY, INV_LB_LOCAL };
 enum inv_profile { INV_PROFILE_NONE, INV_PROFILE_CIS };
 

@@ -5,20 +5,21 @@
 
 static const char *const api_versions[] = { "hactl/v1", NULL };
 static const char *const kinds[] = { "Cluster", NULL };
-static const char *const providers[] = { "keepalived", "none", NULL }; /* enum inv_vip_provider */
+/* enum inv_vip_provider */
+static const char *const providers[] = { "keepalived", "none", "kube-vip", NULL };
 /* enum inv_load_balancer */
 static const char *const balancers[] = { "none", "haproxy", "local", NULL };
 
 /* All offsets are in struct inventory. */
-const struct inv_key inv_vip_keys[] = {
+static const struct inv_key vip_keys[] = {
 	{ .name = "provider",
 	  .type = INV_CHOICE,
 	  .offset = offsetof(struct inventory, vip.provider),
 	  .choices = providers,
-	  .former = "kube-vip",
 	  .fallback = "keepalived",
 	  .help = "The program that fails the VIP over to a node with a healthy API server. Use "
-		  "none if the endpoint is an external load balancer." },
+		  "none if the endpoint is an external load balancer, and kube-vip for an adopted "
+		  "cluster that has it; hactl does not manage kube-vip." },
 	{ .name = "address",
 	  .type = INV_HOPS,
 	  .offset = offsetof(struct inventory, vip.address),
@@ -75,22 +76,6 @@ const struct inv_key inv_vip_keys[] = {
 		  "becomes MASTER, BACKUP or FAULT, with the new state as third argument. Use it "
 		  "for addresses that a provider routes, or for NAT that follows the VIP. Only one "
 		  "call runs at a time, for at most 60 s, and the last one has the newest state." },
-	{ .name = "checkInterval",
-	  .type = INV_RETIRED,
-	  .help = "the holder checks its API server every 400 ms" },
-	{ .name = "fall",
-	  .type = INV_RETIRED,
-	  .help = "the VIP moves when its node's API server fails or is slow, and another one is "
-		  "healthy" },
-	{ .name = "rise",
-	  .type = INV_RETIRED,
-	  .help = "a node can take the VIP after one good check" },
-	{ .name = "password",
-	  .type = INV_RETIRED,
-	  .help = "hactl uses VRRP 3, which has no passwords" },
-	{ .name = "image",
-	  .type = INV_RETIRED,
-	  .help = "hactl does not install or update kube-vip" },
 	{ .type = INV_END },
 };
 
@@ -194,9 +179,6 @@ static const struct inv_key security_keys[] = {
 	  .help = "Settings from the CIS Kubernetes Benchmark of that edition, except those that "
 		  "break workloads. Values in your kubeadm file take precedence. Not for hosted "
 		  "clusters." },
-	{ .name = "protect",
-	  .type = INV_RETIRED,
-	  .help = "a missing line never turns a setting off" },
 	{ .type = INV_END },
 };
 
@@ -393,7 +375,7 @@ const struct inv_key inv_root_keys[] = {
 	{ .name = "vip",
 	  .type = INV_MAP,
 	  .offset = 0,
-	  .keys = inv_vip_keys,
+	  .keys = vip_keys,
 	  .help = "How clients reach the API when a control-plane node fails." },
 	{ .name = "kubeadm",
 	  .type = INV_MAP,

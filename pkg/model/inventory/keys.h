@@ -30,7 +30,6 @@ enum inv_type {
 	INV_NODES,  /* read in load.c */
 	INV_GROUPS, /* read in groups.c */
 	INV_SETTINGS, /* a map of another program's fields, as a struct yaml_node */
-	INV_RETIRED,  /* any value, without effect; help is what applies instead, as in a message */
 };
 
 struct inv_key {
@@ -45,23 +44,22 @@ struct inv_key {
 	const char *word; /* special value: not a path (INV_PATH), no hops (INV_HOPS), or off */
 	const struct inv_rule *rule; /* for a string, or each item of a list */
 	const char *const *choices;  /* ends in NULL */
-	const char *former;         /* INV_CHOICE: accepted like the last choice, but not offered */
-	const char *advice;         /* INV_CHOICE, INV_MAP: the next step after another value */
-	long min, max;              /* INV_INT; INV_DURATION in ms */
-	const struct inv_key *keys; /* of a map, or of each node in a list */
-	size_t size;                /* of an item of INV_LIST */
-	bool is_switch;             /* INV_BOOL: stored as enum inv_switch */
-	bool has_short_form;        /* a single value stands for the first key of a map */
-	const char *like;           /* the key that documents the same keys, or NULL */
-	const char *example;        /* a value as written in the file */
-	const char *help;           /* full sentences */
+	const char *advice;          /* INV_CHOICE, INV_MAP: the next step after another value */
+	long min, max;               /* INV_INT; INV_DURATION in ms */
+	const struct inv_key *keys;  /* of a map, or of each node in a list */
+	size_t size;                 /* of an item of INV_LIST */
+	bool is_switch;              /* INV_BOOL: stored as enum inv_switch */
+	bool has_short_form;         /* a single value stands for the first key of a map */
+	const char *like;            /* the key that documents the same keys, or NULL */
+	const char *example;         /* a value as written in the file */
+	const char *help;            /* full sentences */
 };
 
 #define INV_NOWHERE ((size_t)-1)
 
 extern const struct inv_key inv_root_keys[];
 extern const struct inv_key inv_node_keys[], inv_ssh_keys[], inv_group_keys[];
-extern const struct inv_key inv_vip_keys[], inv_maintenance_keys[], inv_timeout_keys[];
+extern const struct inv_key inv_maintenance_keys[], inv_timeout_keys[];
 extern const struct inv_key inv_taint_keys[];
 extern const struct inv_key inv_plugin_keys[], inv_addon_keys[], inv_mirror_keys[],
 	inv_proxy_keys[], inv_containerd_keys[], inv_download_keys[];

@@ -224,6 +224,18 @@ static int check_hosted(const struct inv_reader *r, const struct yaml_node *root
 	return 0;
 }
 
+static void read_kube_vip(const struct inv_reader *r, const struct yaml_node *root,
+			  struct inventory *inv)
+{
+	if (inv->vip.provider != INV_VIP_KUBE_VIP)
+		return;
+	inv->vip.kube_vip = true;
+	inv->vip.provider = INV_VIP_NONE;
+	inv_warn(r, yaml_find(root, "vip.provider"), inv,
+		 "hactl does not manage kube-vip, and treats its VIP as an external load balancer; "
+		 "copy its manifest to new control-plane nodes yourself");
+}
+
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
 {
 	struct yaml_node *root = yaml_root(r->stream, 0);
@@ -257,7 +269,8 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	if (check_unique(r, root, inv, err) < 0 || inv_read_groups(r, root, inv, err) < 0 ||
 	    inv_read_supplies(r, root, inv, err) < 0)
 		return -1;
-	inv_read_retired(r, root, inv);
+	read_kube_vip(r, root, inv);
+	inv_warn_of_retired(r, root);
 	inv->offered_name = inv->is_unnamed ? inv->name : NULL;
 	if (inv->hosted.config && check_hosted(r, root, inv, err) < 0)
 		return -1;

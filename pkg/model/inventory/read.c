@@ -20,8 +20,7 @@ const struct inv_key *inv_find_key(const struct inv_key *keys, const char *name)
 static void list_names(const struct inv_key *keys, struct strs *names)
 {
 	for (; keys->type; keys++)
-		if (keys->type != INV_RETIRED)
-			strs_add(names, keys->name);
+		strs_add(names, keys->name);
 }
 
 static int unknown_key(const struct inv_reader *r, const struct yaml_node *key,
@@ -59,7 +58,7 @@ static void check_map(struct inv_reader *r, const struct yaml_node *map, const s
 	auto_err struct err err = ERR_INIT;
 
 	for (const struct yaml_node *n = map->child; n && r->errors.n < INV_ERRORS_MAX; n = n->next)
-		if (!is_known(n->key, keys) &&
+		if (!is_known(n->key, keys) && !inv_is_retired(r, n) &&
 		    (n->key->value ? unknown_key(r, n->key, keys, &err) :
 				     yaml_error(r->stream, n->key, &err,
 						"a field name must be a word")) < 0)
@@ -145,10 +144,6 @@ static int read_choice(const struct inv_reader *r, const struct yaml_node *n,
 		return 0;
 	for (int i = 0; k->choices[i]; i++)
 		strs_add(&all, k->choices[i]);
-	if (k->former && n->type == YAML_SCALAR && !strcmp(n->value, k->former)) {
-		*index = (int)all.n - 1;
-		return 0;
-	}
 	for (size_t i = 0; i < all.n && n->type == YAML_SCALAR; i++)
 		if (!strcasecmp(all.v[i], n->value))
 			return yaml_error(r->stream, n, err, "%s '%s' is not valid; write '%s'",
@@ -448,8 +443,7 @@ static int read_value(struct inv_reader *r, const struct yaml_node *n, const str
 					  k->name, k->example);
 	case INV_FILES:
 	case INV_NODES:
-	case INV_GROUPS:
-	case INV_RETIRED: return 0;
+	case INV_GROUPS: return 0;
 	case INV_END: break;
 	}
 	abort();

@@ -109,9 +109,9 @@ void inv_release_node(struct inv_node *n);
 int inv_read_supplies(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err) MUST_CHECK;
 
-/* Notes the fields and values of earlier builds, with a warning for each. */
-void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
-		      struct inventory *inv);
+/* Fields of earlier releases take any value, and only cause a warning. */
+bool inv_is_retired(const struct inv_reader *r, const struct yaml_node *value);
+void inv_warn_of_retired(const struct inv_reader *r, const struct yaml_node *root);
 
 /* Copies a text without what web pages, chats and old editors add. Lines keep their numbers.
  * Returns false if nothing has changed. */

@@ -1,41 +1,40 @@
-/* Fields and values of earlier builds, which hactl still accepts. */
-#include <string.h>
-
+/* Fields of earlier releases, which have no effect. */
 #include "inventory/read.h"
 
-void inv_read_retired(const struct inv_reader *r, const struct yaml_node *root,
-		      struct inventory *inv)
+static const struct {
+	const char *path, *instead;
+	bool is_still_true; /* only false causes a warning */
+} fields[] = {
+	{ "security.protect", "to turn a setting off, set it to false", true },
+	{ "vip.checkInterval", "the holder checks its API server every 400 ms", false },
+	{ "vip.fall",
+	  "the VIP moves when its node's API server fails or is slow, and another one is healthy",
+	  false },
+	{ "vip.rise", "a node can take the VIP after one good check", false },
+	{ "vip.password", "hactl uses VRRP 3, which has no passwords", false },
+	{ "vip.image", "hactl does not install or update kube-vip", false },
+};
+
+bool inv_is_retired(const struct inv_reader *r, const struct yaml_node *value)
 {
-	const struct yaml_node *provider = yaml_find(root, "vip.provider"),
-			       *protect = yaml_find(root, "security.protect");
-	bool protects;
-
-	inv->vip.kube_vip = !yaml_is_null(provider) && !strcmp(provider->value, "kube-vip");
-	if (inv->vip.kube_vip)
-		inv_warn(r, provider, inv,
-			 "hactl does not manage kube-vip, and treats its VIP as an external load "
-			 "balancer; copy its manifest to new control-plane nodes yourself");
-	if (!yaml_is_null(protect) && yaml_bool(protect, &protects) == 0 && !protects)
-		inv_warn(r, protect, inv,
-			 "security.protect has no effect; to turn a setting off, set it to false");
-	for (const struct inv_key *k = inv_vip_keys; k->type; k++) {
-		auto_free char *path = buf_text("vip.%s", k->name);
-		const struct yaml_node *at = yaml_find(root, path);
-
-		if (k->type == INV_RETIRED && !yaml_is_null(at)) {
-			auto_free char *text = buf_text("%s has no effect; %s", path, k->help);
-
-			inv_warn(r, at, inv, text);
-		}
-	}
+	for (size_t i = 0; i < countof(fields); i++)
+		if (yaml_find(yaml_root(r->stream, 0), fields[i].path) == value)
+			return true;
+	return false;
 }
 
-int inventory_check_new_cluster(const struct inventory *inv, struct err *err)
+void inv_warn_of_retired(const struct inv_reader *r, const struct yaml_node *root)
 {
-	if (!inv->vip.kube_vip)
-		return 0;
-	return err_set(err, ERR_CONFIG,
-		       "cannot create a cluster with vip.provider: kube-vip in %s: hactl does not "
-		       "install kube-vip; use keepalived, or none with an external load balancer",
-		       inv->path);
+	for (size_t i = 0; i < countof(fields); i++) {
+		const struct yaml_node *at = yaml_find(root, fields[i].path);
+		bool is_on;
+
+		if (yaml_is_null(at) ||
+		    (fields[i].is_still_true && (yaml_bool(at, &is_on) < 0 || is_on)))
+			continue;
+		auto_free char *text = buf_text("%s has no effect; %s", fields[i].path,
+						fields[i].instead);
+
+		inv_warn(r, at, r->inv, text);
+	}
 }

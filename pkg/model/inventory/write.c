@@ -235,8 +235,7 @@ static void add_fields(struct buf *out, int depth, const char *title, const stru
 	for (const struct inv_key *k = keys; k->type; k++) {
 		auto_free char *text = buf_text("%s: %s", k->name, k->help);
 
-		if (k->type != INV_RETIRED)
-			add_comment(out, depth, text);
+		add_comment(out, depth, text);
 	}
 }
 
@@ -344,8 +343,6 @@ static void add_value(struct buf *out, const struct draft *d, const struct inv_k
 static void add_keys(struct buf *out, const struct draft *d, const struct inv_key *keys, int depth)
 {
 	for (const struct inv_key *k = keys; k->type; k++) {
-		if (k->type == INV_RETIRED)
-			continue;
 		if (!depth && d->full)
 			buf_puts(out, "\n");
 		if (d->full)

@@ -250,12 +250,8 @@ void drill_report_json(const struct drill_report *r, const struct drill_result *
 			      (json_int_t)(one->struck_ms ? one->struck_ms - one->break_ms : -1),
 			      "restoreMs", (json_int_t)(one->restore_ms - one->break_ms), "wholeMs",
 			      (json_int_t)(one->whole_ms ? one->whole_ms - one->break_ms : -1));
-	json_t *times = json_object_get(o, "times");
 
 	clear_unmeasured(r, o);
-	/* the names in earlier builds */
-	json_object_set(o, "mended", json_object_get(o, "restored"));
-	json_object_set(times, "mendMs", json_object_get(times, "restoreMs"));
 	if (one->seen_from)
 		json_object_set_new(o, "workloads", workloads_json(one));
 	term_print_json(out, o);

@@ -121,7 +121,7 @@ STEP(check_keepalived, .name = "keepalived-check", .doing = "checking keepalived
 
 const struct cure repair_keepalived = {
 	.text = "restart keepalived",
-	.problems = "@(keepalived-hangs|vip-incomplete|vip-no-holder)",
+	.problems = "@(vip-incomplete|vip-no-holder)",
 	.can = repair_has_server,
 	.guard = check_keepalived,
 	.each = cure_keepalived,

@@ -40,7 +40,6 @@ static const struct cause_row rows[] = {
 	{ "proxy-does-not-answer", .breaks = PART_READY, .may_pass = true },
 	{ "haproxy-stopped", .breaks = PART_VIP },
 	{ "keepalived-stopped", .breaks = PART_VIP },
-	{ "keepalived-hangs", .breaks = PART_VIP },
 	{ .code = "keepalived-disabled" },
 	{ .code = "haproxy-disabled" },
 

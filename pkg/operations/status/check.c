@@ -20,10 +20,6 @@ void status_judge_check(const struct status_node *n)
 		PROBLEM(n->node, "vip-check-stopped",
 			"the VIP's check is not running, or hangs\n"
 			"systemd starts it again within 20 s; if not, run 'hactl apply'");
-	else if (n->keepalived_hangs)
-		PROBLEM(n->node, "keepalived-hangs",
-			"keepalived hangs: it no longer runs its check\n"
-			"run 'systemctl restart keepalived' on the node");
 	else if (is_blind(n, "curl-denied"))
 		PROBLEM(n->node, "vip-check-confined",
 			"the VIP's check is blind: AppArmor or SELinux confines curl\n%s",

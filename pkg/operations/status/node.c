@@ -402,13 +402,11 @@ static void confirm_check(struct status_node *n)
 {
 	const struct facts *f = &n->node->facts;
 	const struct remote_cmd cmd = {
-		.script =
-			"served() { cat " HA_CHECK_SERVED " 2>/dev/null; }\n"
-			"began() { cat " HA_CHECK_RUN " 2>/dev/null; }\n"
-			"before=$(served) last=$(began)\n"
-			"for _ in $(seq 15); do sleep 0.2; [ \"$(served)\" = \"$before\" ] || "
-			"exit 0; done\n"
-			"[ \"$last\" ] && [ \"$(began)\" = \"$last\" ] && echo hangs || echo fails",
+		.script = "served() { cat " HA_CHECK_SERVED " 2>/dev/null; }\n"
+			  "before=$(served)\n"
+			  "for _ in $(seq 15); do sleep 0.2; [ \"$(served)\" = \"$before\" ] || "
+			  "exit 0; done\n"
+			  "echo fails",
 	};
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_err struct err ignored = ERR_INIT;
@@ -420,7 +418,6 @@ static void confirm_check(struct status_node *n)
 	if (n->check_fails)
 		n->check_fails = remote_check(n->node->remote, &cmd, &res, &ignored) == 0 &&
 				 res.out.len;
-	n->keepalived_hangs = n->check_fails && strstr(buf_str(&res.out), "hangs");
 }
 
 int status_ask_node(struct node *node, struct err *)

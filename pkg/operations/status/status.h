@@ -60,7 +60,6 @@ struct status_node {
 	bool kubelets_refuse;     /* calls of its API server */
 	bool api_no_delay;        /* its API server shuts down without a delay */
 	bool check_fails;         /* keepalived's check has not found it healthy lately */
-	bool keepalived_hangs;    /* and that is because the check does not start */
 	bool vip_rival;     /* took the VIP from it while it served, because it did not hear VRRP */
 	bool vip_contested; /* the same, by keepalived's own election */
 	bool vip_stays;     /* although another node is faster, because the load would follow it */

@@ -45,8 +45,7 @@ static void json_has_the_earlier_names_beside_the_new_ones(void **state)
 	drill_report_json(&(struct drill_report){ .inv = &with_vip, .drill = &drill, .v = &one, .n = 1 }, &one, out);
 	fclose(out);
 	assert_non_null(strstr(text, "\"restored\":{\"longestMs\":0,\"sumMs\":70,"));
-	assert_non_null(strstr(text, "\"mended\":{\"longestMs\":0,\"sumMs\":70,"));
-	assert_non_null(strstr(text, "\"restoreMs\":5000,\"wholeMs\":-1,\"mendMs\":5000}"));
+	assert_non_null(strstr(text, "\"restoreMs\":5000,\"wholeMs\":-1}"));
 }
 
 int main(void)

@@ -78,12 +78,10 @@ static void only_its_name_allows_the_reset_of_a_node(void **state)
 	(void)state;
 	set_file(&machine("m3")->disk, BEGUN, "reset");
 	assert_harmless(1, "apply --yes", "use --rejoin m3");
+	assert_harmless(1, "apply -y m3", "use --rejoin m3");
 	assert_harmless(1, "apply --rejoin m2", "use --rejoin m3");
 	hactl(COMMAND_ANY, "apply --rejoin m3");
 	assert_int_equal(resets, 1);
-	hactl(COMMAND_ANY, "apply -y m3");
-	assert_said("use the clearer --rejoin m3");
-	assert_int_equal(resets, 2);
 }
 
 static _Atomic int losses;
