@@ -7,7 +7,7 @@
 #include "session/session.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
-#include "units/units.h"
+#include "steps/units.h"
 #include "verify/verify.h"
 #include "vip/vip.h"
 

@@ -27,8 +27,6 @@ give_back() {
 	case $1 in */systemd/*) systemctl daemon-reload ;; esac
 }
 
-drop() { rm -f "$1"; }
-
 activate() {
 	! grep -qs /systemd/ $outfit/files || systemctl daemon-reload
 	grep -hs '^[^#]' /etc/modules-load.d/hactl-groups.conf | while read -r name; do
@@ -47,10 +45,9 @@ activate() {
 	done
 }
 
-# For a node that leaves its cluster.
+# remove_outfit PATH...: for a node that leaves its cluster.
 remove_outfit() {
 	while IFS= read -r taken 2>/dev/null <$outfit/files; do give_back "$taken" || return; done 2>/dev/null
-	rm -f /etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf
-	rm -rf $outfit/files $outfit/sysctls $outfit/marks $outfit/before $outfit/kubelet.d $outfit/patches
+	rm -rf "$@"
 	rmdir $outfit 2>/dev/null || :
 }

@@ -1,14 +1,12 @@
 # shellcheck shell=sh disable=SC2154,SC2015
 # Prints what hactl has put on a node, as lines of 'own=KIND NAME [VALUE]'. Runs after facts.sh. Changes nothing.
-# In: packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir, pki_dir.
+# In: own_files (patterns), packages (that the node should have), patches (kubeadm's directory), kubelet_root, etcd_dir, pki_dir.
 set --
 [ ! -f /etc/hactl/files ] || while IFS= read -r f; do
 	put own "wrote $f "
 	[ ! -f "$f" ] || set -- "$@" "$f"
 done </etc/hactl/files
-for f in /etc/hactl/maintenance* /etc/hactl/shutdown* /etc/hactl/kubelet.d/50-hactl.conf "$patches"/*'#hactl.yaml' \
-	/etc/systemd/system/hactl-maintenance.* /etc/systemd/system/hactl-shutdown.* /etc/systemd/system/*.d/hactl-shutdown.conf \
-	/etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf; do
+for f in $own_files "$patches"/*'#hactl.yaml'; do
 	[ ! -f "$f" ] || set -- "$@" "$f"
 done
 [ $# = 0 ] || sha256sum "$@" | while IFS= read -r line; do put own "file ${line#*  } ${line%% *}"; done

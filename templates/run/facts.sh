@@ -150,7 +150,10 @@ put_line machine_id /etc/machine-id
 # for a unit that does not run. status.sh expects the kubelet last.
 [ -d /run/systemd/resolve ] && resolved=systemd-resolved || resolved=
 [ -f /etc/haproxy/hactl-proxy.conf ] && has_proxy=hactl-proxy || has_proxy=
-names /etc/systemd/system/hactl-maintenance.timer /etc/systemd/system/hactl-shutdown.service && own_units=$found || own_units=
+own_units=
+for f in $own_files; do
+	case $f in /etc/systemd/system/hactl-*.timer | /etc/systemd/system/hactl-*.service) [ ! -e "$f" ] || own_units="$own_units ${f##*/}" ;; esac
+done
 units=$(exec systemctl show -p Id,ActiveState,UnitFileState,NRestarts,Job,MainPID keepalived $haproxy $has_proxy $own_units $resolved kubelet 2>/dev/null)
 printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 	case $key in
@@ -161,7 +164,7 @@ printf '%s\n\n' "$units" | while IFS='=' read -r key value; do
 	Job) job=$value ;;
 	'')
 		case $active,$job in inactive,[1-9]* | failed,[1-9]*) active=activating ;; esac # it waits for its turn, as at boot
-		case $id in hactl-maintenance.timer | hactl-shutdown.service) put own "unit $id $active $enabled" ;; esac
+		case "$own_units " in *" $id "*) put own "unit $id $active $enabled" ;; esac
 		put "${unit}_active" "$active" && put "${unit}_enabled" "$enabled"
 		[ "${restarts:-0}" = 0 ] || put "${unit}_restarted" yes
 		job= restarts=

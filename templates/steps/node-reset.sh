@@ -1,7 +1,7 @@
 # Functions that run before and after kubeadm resets a node that leaves its cluster.
 # In: keep (yes: the cluster still exists, so keep what a restore or a repair has moved aside), keepalived_conf
 # (hactl's file), etcd_dir.
-# Runs after lib/state.sh. node-copies.sh moves such copies to another node.
+# Runs after lib/state.sh, and the functions remove_first and remove_last from the table of units. node-copies.sh moves such copies to another node.
 dir=/var/lib/hactl
 
 stop() {
@@ -13,7 +13,13 @@ stop() {
 remove_ours() {
 	for f; do
 		if head -n 3 "$f" 2>/dev/null | grep -q 'by hactl'; then rm -f "$f"; fi
+		case $f in /etc/systemd/system/*.d/*) rmdir "${f%/*}" 2>/dev/null || : ;; esac
 	done
+}
+
+remove_haproxy() {
+	if head -n 3 "$1" 2>/dev/null | grep -q 'by hactl'; then stop haproxy; fi
+	remove_ours "$1"
 }
 
 # Without an API server, the node must not take the VIP. Other VRRP instances of the user's own keepalived.conf stay.
@@ -29,19 +35,18 @@ leave_vip() {
 	esac
 }
 
-# Removes the node's proxy and its address. The configuration goes last, because it shows that the node has a proxy.
+# remove_proxy CONFIGURATION UNIT: and its address. The configuration goes last, because it shows that the node has a proxy.
 remove_proxy() {
-	[ -e /etc/haproxy/hactl-proxy.conf ] || return 0
-	[ ! -e /etc/systemd/system/hactl-proxy.service ] || systemctl -q disable --now hactl-proxy || return
-	ip address flush dev lo to "$(sed -n 's/^\tbind \[*\([^]]*\)]*:[0-9]*$/\1/p' /etc/haproxy/hactl-proxy.conf)" || :
-	rm -f /etc/systemd/system/hactl-proxy.service /run/hactl-haproxy-local.sock && systemctl daemon-reload &&
-		rm /etc/haproxy/hactl-proxy.conf
+	[ -e "$1" ] || return 0
+	[ ! -e "$2" ] || systemctl -q disable --now hactl-proxy || return
+	ip address flush dev lo to "$(sed -n 's/^\tbind \[*\([^]]*\)]*:[0-9]*$/\1/p' "$1")" || :
+	rm -f "$2" /run/hactl-haproxy-local.sock && systemctl daemon-reload && rm "$1"
 }
 
 before() {
 	umask 077
 	mkdir -p "$dir" || return
-	remove_unit maintenance && remove_unit shutdown && remove_outfit || return
+	remove_first || return
 	leave_vip
 	systemctl -q disable kubelet || : # if it started again, it would register the node
 	[ "$keep" != yes ] || rm -rf "$dir/pki-before" "$dir/conf-before" # the CA of a cluster that still exists
@@ -70,15 +75,7 @@ delete_state() {
 
 after() {
 	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || : # from kubeadm-clean.sh
-	if head -n 3 /etc/haproxy/haproxy.cfg 2>/dev/null | grep -q 'by hactl'; then stop haproxy; fi
-	remove_ours /etc/haproxy/haproxy.cfg /etc/keepalived/* /etc/systemd/system/hactl-vip.service
-	for unit in keepalived.service cri-containerd-.scope crio-.scope; do
-		remove_ours /etc/systemd/system/$unit.d/hactl.conf
-		rmdir /etc/systemd/system/$unit.d 2>/dev/null || :
-	done
-	remove_ours /etc/systemd/system/*.service.d/*hactl-no-proxy.*
-	rm -f /etc/systemd/system/kubelet.service.d/20-hactl-timers.conf
-	remove_proxy || return
+	remove_last || return
 	systemctl daemon-reload
 	rm -rf /run/hactl-jobs /run/hactl-watches
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there

@@ -111,26 +111,24 @@ find_lock() {
 		describe_job
 	fi
 }
-# find_mark FILE...: sets reason to the first mark of unfinished work that exists.
+# find_mark TASKS keys|other FILE...: sets reason if a mark of unfinished work holds this task up.
 find_mark() {
 	local mark
-	for mark; do
+	[[ $1 = *"$task"* ]] || return
+	[[ $work != keys ]] || return
+	for mark in "${@:3}"; do
 		[[ -e $mark ]] || continue
 		reason="unfinished work ($mark); run the command that 'hactl status' names for it"
-		return 0
+		work=$2
+		return
 	done
-	return 1
 }
 # must_wait TASK: sets reason.
 must_wait() {
-	local own=/var/lib/hactl
-	# These replace the node's keys.
-	! find_mark "$own"/{restore/manifests,resetting} || return 0
-	! find_mark /etc/kubernetes/pki/.hactl-begun || return 0
-	[[ $1 != certificates ]] || ! find_mark "$pki/hactl-rotation" || return 0
+	local task=$1 work=''
 	reason=$lock
-	find_mark "$own"/{settings/trying,runtime} /run/hactl-drill/undo
-	[[ $1 = snapshots ]] || find_mark "$own"/{upgrading,installing}
+	#{{marks}}
+	[[ $work != keys ]] || return 0
 	[[ $reason ]] || return
 	[[ $1 != certificates ]] || ! is_expiring
 }

@@ -98,6 +98,6 @@ on_node() { file="$work/it's \$(a) file" sh -ec ". ./outfit; sync() { :; }; $1";
 	on_node 'echo theirs >"$file"; chmod 664 "$file"'
 	on_node 'take_over "$file"; echo ours >"$file"; take_over "$file"; chmod 600 "$file"; keep_access "$file" 0770; take_over "$file.new"; : >"$file.new"'
 	prints 660 on_node 'stat -c %a "$file"'
-	prints theirs on_node 'remove_outfit; cat "$file"; [ ! -e "$file.new" ]'
+	prints theirs on_node 'remove_outfit $outfit/files $outfit/before; cat "$file"; [ ! -e "$file.new" ]'
 }
 [ ! -e hactl ] || die "left: $(find hactl)"

@@ -11,7 +11,7 @@ init) mkdir -p kubernetes/manifests && touch kubernetes/kubelet.conf kubernetes/
 reset) rm -rf kubernetes/kubelet.conf kubernetes/manifests/* kubernetes/pki ;;
 esac
 K
-for tool in systemctl remove_unit remove_outfit clean_network; do printf '#!/bin/sh\n' >bin/$tool; done
+for tool in systemctl remove_first clean_network; do printf '#!/bin/sh\n' >bin/$tool; done
 chmod +x bin/*
 for t in kubeadm-clean node-reset; do
 	sed "s#/var/lib/hactl#$work/state#g;s#/etc/#$work/etc/#g;s#$work/etc/kubernetes#$work/kubernetes#g" "$templates"/*/"$t.sh" >$t

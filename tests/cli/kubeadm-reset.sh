@@ -53,7 +53,7 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 
 # A node that leaves keeps the data that a restore of etcd has moved aside. A cluster that is deleted does not.
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
-	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >node-reset
+	"$templates/lib/earlier-member.sh" "$tests/golden/units/removal/out" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
 for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool
@@ -92,7 +92,7 @@ mkdir -p etcd/member kubernetes/pki
 rm etc/kubernetes/manifests/etcd.yaml reset
 echo x >kubernetes/kubelet.conf
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
-	"$templates/lib/earlier-member.sh" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >leave
+	"$templates/lib/earlier-member.sh" "$tests/golden/units/removal/out" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >leave
 { echo before && echo '(' && cat kubeadm-clean && echo ') && after'; } >>leave
 PATH=$work/bin:$PATH how=reset wait=0 member=gone keep=yes etcd_dir=$work/etcd join_etcd_dir=$work/etcd timeout "$PATIENCE" sh leave </dev/null || die "the node cannot leave"
 grep -q -- '--skip-phases remove-etcd-member' reset && [ -d etcd/member ] || die "the data of an external etcd is lost: $(cat reset)"

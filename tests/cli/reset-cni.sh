@@ -9,7 +9,7 @@ for tool in systemctl ip tc nft ipset iptables-save ip6tables-save iptables-lega
 chmod +x bin/*
 here() { sed "s#/sys/#$work/sys/#g;s#/var/lib/#$work/#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$@"; }
 here "$templates/lib/network-clean.sh" "$templates/steps/kubeadm-clean.sh" >clean
-{ here "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" && echo 'before && (' && cat clean && echo ') && after'; } >leave
+{ here "$tests/golden/units/removal/out" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" && echo 'before && (' && cat clean && echo ') && after'; } >leave
 
 run() { PATH=$work/bin:$PATH wait=0 member=gone how=reset timeout "$PATIENCE" sh "$1" </dev/null >told 2>&1 || die "$1: $(cat told)"; }
 ago() { hours=$1 && shift && touch -d "$hours hours ago" "$@"; }

@@ -8,7 +8,7 @@ printf '#!/bin/sh\n' >bin/systemctl
 # shellcheck disable=SC2016
 printf '#!/bin/sh\n[ -e "$2/.mounted" ]\n' >bin/mountpoint
 chmod +x bin/*
-(cd "$templates" && cat lib/units.sh lib/outfit.sh lib/state.sh steps/node-reset.sh && echo 'before && after') |
+(cd "$templates" && cat "$tests/golden/units/removal/out" lib/units.sh lib/outfit.sh lib/state.sh steps/node-reset.sh && echo 'before && after') |
 	sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" >leave
 
 make_files() { for file; do mkdir -p "$(dirname "state/$file")" && touch "state/$file"; done; }

@@ -11,7 +11,7 @@ cp "$tests/unattended/sign" .
 
 parts=$templates/units/maintenance
 sed -e "/^#{{certificates}}/r $parts-certificates.sh" -e "/^#{{etcd}}/r $parts-etcd.sh" -e "/^#{{snapshots}}/r $parts-snapshots.sh" \
-	-e "/^#{{hosted}}/r $parts-hosted.sh" -e "/^#{{eviction}}/r $templates/lib/eviction.sh" "$parts.sh" | sed -E "s#([ =(\"{])/(etc|var|run)/#\1$work/node/\2/#g; s/printf -v now .* -1/now=\$NOW/
+	-e "/#{{marks}}/r $tests/golden/units/marks/out" -e "/^#{{hosted}}/r $parts-hosted.sh" -e "/^#{{eviction}}/r $templates/lib/eviction.sh" "$parts.sh" | sed -E "s#([ =(\"{])/(etc|var|run)/#\1$work/node/\2/#g; s/printf -v now .* -1/now=\$NOW/
 	s/timeout 5 openssl s_client -connect/served_by/; s#run/stage/etc#run/stage$work/node/etc#" >script
 
 # give_kubelet DAYS [BEGINS]

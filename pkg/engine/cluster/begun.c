@@ -8,6 +8,8 @@
 
 #define BIT(work) (1U << (work))
 #define ANY (~0U)
+#define OWN "/var/lib/hactl/"
+#define ALL_TASKS "certificates etcd snapshots"
 /* These replace the files or the release that a rollback would need. */
 #define LASTING (BIT(WORK_RELEASE) | BIT(WORK_KEYS))
 
@@ -17,41 +19,54 @@ static const struct row {
 	unsigned allows;
 	enum err_kind refusal;
 	const char *problem; /* that reports the same, or NULL */
+	bool is_busy;        /* the node's files are between two states */
+	/* The tasks of maintenance that wait while one of the files exists. Certificates that
+	 * are about to expire wait only for work that replaces keys. */
+	const char *tasks, *files;
+	bool replaces_keys;
 } rows[BEGUN_MARKS] = {
 	[BEGUN_RESTORE] = { "restore", "'hactl etcd restore' was interrupted", WORK_OTHER, 0,
-			    ERR_FAILED, "restore-unfinished" },
+			    ERR_FAILED, "restore-unfinished", .is_busy = true, .tasks = ALL_TASKS,
+			    .files = OWN "restore/manifests", .replaces_keys = true },
 	/* kubeadm would make files that know only one of the two CAs */
 	[BEGUN_ROTATION] = { "rotation", "a change of the cluster's keys is under way", WORK_KEYS,
-			     BIT(WORK_REPAIR), ERR_FAILED },
+			     BIT(WORK_REPAIR), ERR_FAILED, .tasks = "certificates",
+			     .files = "\"$pki/hactl-rotation\"", .replaces_keys = true },
 	[BEGUN_MISSED_ROTATION] = { "missed-rotation",
 				    "has missed a rotation of the keys, and must join again",
-				    WORK_JOIN, ~BIT(WORK_KEYS), ERR_UNHEALTHY },
+				    WORK_JOIN, ~BIT(WORK_KEYS), ERR_UNHEALTHY, .is_busy = true },
 	[BEGUN_JOIN] = { "join", "its join or reset has not finished", WORK_JOIN, ~BIT(WORK_KEYS),
-			 ERR_UNHEALTHY, "left-behind" },
+			 ERR_UNHEALTHY, "left-behind", .is_busy = true, .tasks = ALL_TASKS,
+			 .files = OWN "resetting /etc/kubernetes/pki/.hactl-begun",
+			 .replaces_keys = true },
 	/* a setting may be what stops it */
 	[BEGUN_UPGRADE] = { "upgrade", "an upgrade was interrupted", WORK_UPGRADE, ~BIT(WORK_KEYS),
-			    ERR_UNHEALTHY, "upgrade-incomplete" },
+			    ERR_UNHEALTHY, "upgrade-incomplete", .is_busy = true,
+			    .tasks = "certificates etcd", .files = OWN "upgrading" },
 	[BEGUN_SECRETS_KEY] = { "secrets-key", "a rotation of the key for Secrets is under way",
 				WORK_SECRETS, ~LASTING, ERR_FAILED },
 	[BEGUN_ENCRYPTION] = { "encryption", "a change of the Secrets' encryption is under way",
 			       WORK_SETTINGS, ~(LASTING | BIT(WORK_SECRETS)), ERR_FAILED },
 	/* a new key for Secrets leaves this mark, too, and ends it */
 	[BEGUN_NODE_SETTINGS] = { "node-settings", "a change of its settings was interrupted",
-				  WORK_SETTINGS, ~LASTING, ERR_UNHEALTHY },
+				  WORK_SETTINGS, ~LASTING, ERR_UNHEALTHY, .is_busy = true,
+				  .tasks = ALL_TASKS, .files = OWN "settings/trying" },
 	/* it also stays for a worker that is off, and after a trial on some workers */
 	[BEGUN_SETTINGS] = { "settings", "a change of settings has not reached all nodes",
 			     WORK_SETTINGS, ANY },
 	[BEGUN_RESTORED_KEYS] = { "restored-keys", "restored Secrets may lack the present key",
 				  WORK_SETTINGS, ANY },
 	[BEGUN_PACKAGES] = { "packages", "an installation of packages was interrupted",
-			     WORK_UPGRADE, ANY },
+			     WORK_UPGRADE, ANY, .is_busy = true, .tasks = "certificates etcd",
+			     .files = OWN "installing" },
 	[BEGUN_RUNTIME] = { "runtime", "an upgrade of containerd was interrupted", WORK_UPGRADE,
-			    ANY },
+			    ANY, .is_busy = true, .tasks = ALL_TASKS, .files = OWN "runtime" },
 	[BEGUN_PROOF] = { "smoke-test", "a change has stopped at a failed smoke test", WORK_UPGRADE,
 			  ANY },
 	[BEGUN_RESTART] = { "restart", "a restart has not reached all of its nodes", WORK_OTHER,
 			    ANY },
-	[BEGUN_DRILL] = { "drill", "a drill has not restored the node yet", WORK_OTHER, ANY },
+	[BEGUN_DRILL] = { "drill", "a drill has not restored the node yet", WORK_OTHER, ANY,
+			  .is_busy = true, .tasks = ALL_TASKS, .files = "/run/hactl-drill/undo" },
 	[BEGUN_UNTESTED] = { "untested", "has not passed the test with pods yet", WORK_OTHER, ANY },
 };
 
@@ -66,6 +81,28 @@ const struct begun *begun_find(const struct begun_list *l, enum begun_mark mark)
 		if (l->v[i].mark == mark)
 			return &l->v[i];
 	return NULL;
+}
+
+bool begun_is_busy(const struct node *n, enum begun_mark except)
+{
+	auto_begun struct begun_list l = {};
+
+	begun_read_node(n, &l);
+	for (size_t i = 0; i < l.n; i++)
+		if (rows[l.v[i].mark].is_busy && l.v[i].mark != except)
+			return true;
+	return false;
+}
+
+char *begun_render_marks(void)
+{
+	struct buf lines = BUF_INIT;
+
+	for (const struct row *row = rows; row < rows + BEGUN_MARKS; row++)
+		if (row->files)
+			buf_printf(&lines, "\n\tfind_mark '%s' %s %s", row->tasks,
+				   row->replaces_keys ? "keys" : "other", row->files);
+	return buf_detach(&lines);
 }
 
 /* The caller frees it. */

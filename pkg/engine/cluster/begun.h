@@ -67,6 +67,8 @@ void begun_release(struct begun_list *l);
 /* Lists the marks in the facts and a hosted cluster's record, and those in api unless it is NULL.
  * Not while nodes run in parallel. */
 void begun_read(const struct run *r, struct kube *api, struct begun_list *out);
+/* Adds those in a node's facts, whether it is a member or not. */
+void begun_read_node(const struct node *n, struct begun_list *l);
 /* Adds those in the API, and fails if it cannot read them. */
 int begun_read_api(const struct run *r, struct kube *api, struct begun_list *l, struct err *err)
 	MUST_CHECK;
@@ -84,6 +86,10 @@ const char *begun_restart_command(const json_t *record);
 const char *begun_name(enum begun_mark mark); /* "node-settings", stable for scripts */
 /* Returns the first one, or NULL. */
 const struct begun *begun_find(const struct begun_list *l, enum begun_mark mark);
+/* Returns true if work has left the node's files between two states. except can be BEGUN_MARKS. */
+bool begun_is_busy(const struct node *n, enum begun_mark except);
+/* Returns the calls of find_mark for maintenance.sh. The caller frees them. */
+char *begun_render_marks(void);
 /* Refuses work that a mark does not allow, and names the command to run first. Needs no API. */
 int begun_admit(const struct run *r, enum work wanted, struct err *err) MUST_CHECK;
 /* Like cluster_open(), for work that must be admitted. */

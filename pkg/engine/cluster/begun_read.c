@@ -101,7 +101,7 @@ static void read_member(const struct node *n, struct begun_list *l)
 		begun_add(l, BEGUN_DRILL, n, "exec %s -- sh /run/hactl-drill/undo", n->name);
 }
 
-static void read_node(const struct node *n, struct begun_list *l)
+static void read_node(const struct node *n, bool as_member, struct begun_list *l)
 {
 	const struct facts *f = &n->facts;
 
@@ -113,10 +113,15 @@ static void read_node(const struct node *n, struct begun_list *l)
 		begun_add(l, BEGUN_MISSED_ROTATION, n, "remove %s", n->name);
 	else if (f->missed_rotation)
 		begun_add(l, BEGUN_MISSED_ROTATION, n, "apply");
-	if (is_member(n))
+	if (as_member)
 		read_member(n, l);
 	else if (*f->installing && !f->has_kubelet_conf)
 		begun_add(l, BEGUN_PACKAGES, n, "apply --install");
+}
+
+void begun_read_node(const struct node *n, struct begun_list *l)
+{
+	read_node(n, true, l);
 }
 
 /* An undo may have reached the record of only one node. */
@@ -207,7 +212,7 @@ void begun_read(const struct run *r, struct kube *api, struct begun_list *out)
 	begun_release(out);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (has_facts(n))
-			read_node(n, out);
+			read_node(n, is_member(n), out);
 	read_rotation(r, out);
 	read_ring(r, out);
 	if (r->now->ops && r->now->ops->read_begun)

@@ -1,31 +1,12 @@
-#include "units/units.h"
+#include "cluster/unit.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "base/pattern.h"
 #include "pki/pki.h"
 #include "tmpl/tmpl.h"
-#include "units/maintenance.h"
 
-const struct unit *const units_all[] = { &units_maintenance, &units_shutdown, NULL };
-
-/* ---- files ---- */
-
-struct buf *units_add_file(struct units_files *f, const char *path)
-{
-	assert(f->n < UNITS_FILES);
-	f->paths[f->n] = path;
-	return &f->texts[f->n++];
-}
-
-static void release_files(struct units_files *f)
-{
-	while (f->n)
-		buf_wipe(&f->texts[--f->n]);
-}
-
-void units_put(struct buf *out, const char *name, const char *value)
+void unit_put(struct buf *out, const char *name, const char *value)
 {
 	buf_printf(out, "%s=", name);
 	remote_quote(out, value);
@@ -34,120 +15,155 @@ void units_put(struct buf *out, const char *name, const char *value)
 
 /* ---- what a node has ---- */
 
-static size_t count_files(const struct node *n, const struct unit *u)
+/* Lists the unit's files on the node, except those in t. */
+static void list_others(const struct node *n, const struct unit *u, const struct tree *t,
+			struct strs *out)
 {
-	auto_free char *pattern =
-		buf_text("file /etc/@(hactl/|systemd/system/?(*.scope.d/)hactl-)%s*", u->name);
-	size_t count = 0;
+	auto_free char *any = buf_text("@(%s|%s)", u->paths, u->elsewhere ?: "");
+	auto_strs struct strs all = STRS_INIT;
 
-	for (size_t i = 0; i < n->facts.own.n; i++)
-		count += pattern_matches(pattern, n->facts.own.v[i], 0);
-	return count;
+	for (char *space = any; (space = strchr(space, ' '));)
+		*space = '|';
+	facts_list_own(&n->facts, "file", &all);
+	for (size_t i = 0; i < all.n; i++)
+		if (pattern_matches(any, all.v[i], 0) && !(t && strs_has(&t->paths, all.v[i])))
+			strs_add(out, all.v[i]);
 }
 
-bool units_has(const struct node *n, const struct unit *u)
+static bool has_others(const struct node *n, const struct unit *u, const struct tree *t)
 {
-	return count_files(n, u);
+	auto_strs struct strs others = STRS_INIT;
+
+	list_others(n, u, t, &others);
+	return others.n;
 }
 
-static bool has_files(const struct node *n, const struct unit *u)
+bool unit_is_on(const struct node *n, const struct unit *u)
 {
-	AUTO(release_files) struct units_files f = { .n = 0 };
-	auto_err struct err ignored = ERR_INIT;
+	return has_others(n, u, nullptr);
+}
+
+bool unit_has_file(const struct node *n, const struct tree *t, size_t i)
+{
 	char sum[65];
 
-	if (u->render(n, &f, &ignored) < 0)
-		return false;
-	for (size_t i = 0; i < f.n; i++) {
-		pki_sha256(buf_str(&f.texts[i]), f.texts[i].len, sum);
-		if (strcmp(facts_own(&n->facts, "file", f.paths[i]) ?: "", sum) != 0)
-			return false;
-	}
-	return f.n == count_files(n, u);
+	pki_sha256(buf_str(&t->data[i]), t->data[i].len, sum);
+	return !strcmp(facts_own(&n->facts, "file", t->paths.v[i]) ?: "", sum);
 }
 
-const char *units_describe_lag(const struct node *n, const struct unit *u)
+bool unit_has_only(const struct node *n, const struct unit *u, const struct tree *t)
 {
+	for (size_t i = 0; i < t->paths.n; i++)
+		if (!unit_has_file(n, t, i))
+			return false;
+	return !has_others(n, u, t);
+}
+
+static const char *find_lag(const struct node *n, const struct unit *u)
+{
+	auto_tree struct tree t = {};
+	auto_err struct err ignored = ERR_INIT;
+
 	if (!u->is_wanted(n))
-		return units_has(n, u) ? "is installed, but is turned off" : NULL;
-	if (!units_has(n, u))
+		return unit_is_on(n, u) ? "is installed, but is turned off" : nullptr;
+	if (!unit_is_on(n, u))
 		return "is not installed";
-	if (strcmp(facts_own(&n->facts, "unit", u->started) ?: "", "active enabled") != 0)
+	if (u->started &&
+	    strcmp(facts_own(&n->facts, "unit", u->started) ?: "", "active enabled") != 0)
 		return "is stopped, or does not start at boot";
-	return has_files(n, u) ? NULL : "has other settings, or is from another release of hactl";
+	if (u->render(n, &t, &ignored) < 0 || !unit_has_only(n, u, &t))
+		return "has other settings, or is from another release of hactl";
+	return nullptr;
+}
+
+char *unit_describe_lag(const struct node *n, const struct unit *u)
+{
+	const char *lag = find_lag(n, u);
+
+	return lag ? buf_text("%s %s", u->started ?: u->paths, lag) : nullptr;
 }
 
 /* ---- changing that ---- */
 
-static int check(struct node *n, struct err *err)
+static int call(struct node *n, const struct unit *u, struct buf *lines, struct err *err)
 {
-	const struct unit *u = n->ctx;
-
-	if (node_facts(n, err) < 0)
-		return -1;
-	const char *lag = units_describe_lag(n, u);
-
-	return run_done_if(!lag, "%s %s", u->started, lag ?: "");
-}
-
-static int call(struct node *n, const char *how, const char *files, struct err *err)
-{
-	const struct unit *u = n->ctx;
-	auto_free char *script = buf_text("%s%s \"$name\"\n", tmpl_text("units.sh"), how);
-	const struct remote_var vars[] = {
-		{ "name", u->name }, { "started", u->started }, { "files", files }, { NULL, NULL }
-	};
-	const struct remote_cmd cmd = { .script = script, .name = "units.sh", .vars = vars };
+	if (u->field && !u->started && strstr(u->paths, "/systemd/"))
+		buf_puts(lines, "systemctl daemon-reload\n");
+	auto_free char *script = buf_text("%s%s%s", tmpl_text("units.sh"),
+					  u->removal ? tmpl_text("node-reset.sh") : "",
+					  buf_str(lines));
+	const struct remote_cmd cmd = { .script = script,
+					.name = "units.sh",
+					.survives = u->removal };
 
 	n->stale = true;
-	return remote_check(n->remote, &cmd, NULL, err);
+	return lines->len ? remote_check(n->remote, &cmd, nullptr, err) : 0;
 }
 
-static int install(struct node *n, struct err *err)
+int unit_write(struct node *n, const struct unit *u, const struct tree *t, struct err *err)
 {
-	AUTO(release_files) struct units_files f = { .n = 0 };
-	struct remote_file files[UNITS_FILES];
-	auto_buf struct buf paths = BUF_INIT;
+	auto_strs struct strs others = STRS_INIT;
+	auto_buf struct buf lines = BUF_INIT;
+	struct remote_file files[TREE_FILES];
+
+	for (size_t i = 0; i < t->paths.n; i++)
+		files[i] = (struct remote_file){ t->paths.v[i], buf_str(&t->data[i]),
+						 t->data[i].len, t->modes[i] };
+	list_others(n, u, t, &others);
+	for (size_t i = 0; i < others.n; i++) {
+		buf_puts(&lines, "rm -f ");
+		remote_quote(&lines, others.v[i]);
+		buf_puts(&lines, " || exit\n");
+	}
+	if (u->started)
+		buf_printf(&lines, "start_unit %s %s\n", u->name, u->started);
+	if (t->paths.n && remote_put(n->remote, files, t->paths.n, nullptr, err) < 0)
+		return -1;
+	return call(n, u, &lines, err);
+}
+
+void unit_add_removal(const struct unit *u, struct buf *out)
+{
+	if (u->started)
+		buf_printf(out, "remove_unit %s %s", u->name, u->paths);
+	else
+		buf_printf(out, "%s %s", u->removal ?: "rm -f", u->paths);
+}
+
+int unit_remove(struct node *n, const struct unit *u, struct err *err)
+{
+	auto_buf struct buf lines = BUF_INIT;
+
+	unit_add_removal(u, &lines);
+	buf_puts(&lines, " || exit\n");
+	return call(n, u, &lines, err);
+}
+
+static int check(struct node *n, struct err *err)
+{
+	if (node_facts(n, err) < 0)
+		return -1;
+	auto_free char *lag = unit_describe_lag(n, n->ctx);
+
+	return run_done_if(!lag, "%s", lag ?: "");
+}
+
+static int apply(struct node *n, struct err *err)
+{
 	const struct unit *u = n->ctx;
+	auto_tree struct tree t = {};
 
-	if (u->render(n, &f, err) < 0)
-		return -1;
-	for (size_t i = 0; i < f.n; i++) {
-		files[i] = (struct remote_file){ f.paths[i], buf_str(&f.texts[i]), f.texts[i].len,
-						 strstr(f.paths[i], "/systemd/") ? 0644 : 0600 };
-		buf_printf(&paths, " %s ", f.paths[i]);
-	}
-	if (remote_put(n->remote, files, f.n, NULL, err) < 0)
-		return -1;
-	return call(n, "start_unit", buf_str(&paths), err);
+	if (!u->is_wanted(n))
+		return unit_remove(n, u, err);
+	return u->render(n, &t, err) < 0 ? -1 : unit_write(n, u, &t, err);
 }
 
-static int remove_unit(struct node *n, struct err *err)
+int unit_apply(struct node *n, const struct unit *u, struct err *err)
 {
-	return call(n, "remove_unit", "", err);
-}
+	bool is_wanted = u->is_wanted(n);
+	struct step step = is_wanted ? u->install : u->remove;
 
-static int apply_all(struct node *n, struct err *err)
-{
-	for (const struct unit *const *u = units_all; *u; u++) {
-		bool is_wanted = (*u)->is_wanted(n);
-		struct step step = is_wanted ? (*u)->install : (*u)->remove;
-
-		step.check = check;
-		step.apply = is_wanted ? install : remove_unit;
-		if ((is_wanted || units_has(n, *u)) && run_step_with(n, &step, (void *)*u, err) < 0)
-			return -1;
-	}
-	return 0;
-}
-
-static bool is_member(const struct node *n)
-{
-	return n->target && n->remote && !n->skipped &&
-	       (n->would_join || n->is_new || n->facts.has_kubelet_conf);
-}
-
-int units_apply(struct run *r, struct err *err)
-{
-	return run_each(r, is_member, 0, apply_all, err) < 0 ? -1 : maintenance_finish(r, err);
+	step.check = check;
+	step.apply = apply;
+	return is_wanted || unit_is_on(n, u) ? run_step_with(n, &step, (void *)u, err) : 0;
 }

@@ -1,5 +1,6 @@
 #include "kit/tree.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -119,15 +120,20 @@ int tree_read(const char *path, struct tree *t, struct err *err)
 	return add_entry(t, &top, err);
 }
 
-void tree_add_file(struct tree *t, const char *path, const char *text)
+struct buf *tree_add(struct tree *t, const char *path, mode_t mode)
 {
 	size_t n = t->paths.n;
 
-	if (strs_has(&t->paths, path))
-		return;
+	assert(n < TREE_FILES);
 	strs_add(&t->paths, path);
-	buf_puts(&t->data[n], text);
-	t->modes[n] = t->masks[n] = 0600;
+	t->modes[n] = t->masks[n] = mode;
+	return &t->data[n];
+}
+
+void tree_add_file(struct tree *t, const char *path, const char *text)
+{
+	if (!strs_has(&t->paths, path))
+		buf_puts(tree_add(t, path, 0600), text);
 }
 
 json_t *tree_encode(const struct tree *t)

@@ -1,4 +1,4 @@
-/* The files below kubeadm.files, which stands for the nodes' root directory. */
+/* Files for a node: hactl's own, or those below a directory that stands for its root. */
 #ifndef KIT_TREE_H
 #define KIT_TREE_H
 
@@ -25,6 +25,8 @@ struct tree {
 };
 #define auto_tree AUTO(tree_release)
 int tree_read(const char *dir, struct tree *t, struct err *err) MUST_CHECK;
+/* Returns the text of one more file, to be filled. */
+struct buf *tree_add(struct tree *t, const char *path, mode_t mode);
 /* Adds one of hactl's own, unless the user has one at that path. */
 void tree_add_file(struct tree *t, const char *path, const char *text);
 void tree_release(struct tree *t);

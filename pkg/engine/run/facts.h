@@ -136,14 +136,14 @@ struct facts_ask {
 	const char *vip, *second_vip; /* may be NULL */
 	const char *sockets;          /* of container runtimes, between spaces; may be NULL */
 	const char *endpoint_host, *node;
-	const char *proxy;              /* the address that it should have; may be NULL */
-	const char *packages, *patches; /* see facts-own.sh; may be NULL */
-	const struct plane *plane;      /* for its paths */
-	bool certs;                     /* read all certificates, too */
-	bool sshd;                      /* also if the node has joined */
-	bool health;                    /* the same, and run status.sh */
-	bool haproxy;                   /* otherwise, all facts about it are empty */
-	int timeout_ms;                 /* 0 means 2 min */
+	const char *proxy; /* the address that it should have; may be NULL */
+	const char *packages, *patches, *own_files; /* see facts-own.sh; may be NULL */
+	const struct plane *plane;                  /* for its paths */
+	bool certs;                                 /* read all certificates, too */
+	bool sshd;                                  /* also if the node has joined */
+	bool health;                                /* the same, and run status.sh */
+	bool haproxy;                               /* otherwise, all facts about it are empty */
+	int timeout_ms;                             /* 0 means 2 min */
 };
 
 /* Replaces the contents of f. Takes one round trip. */
@@ -175,7 +175,7 @@ bool facts_share_rotation(const struct facts *a, const struct facts *b);
 /* Returns the value of a line of facts.own, or NULL if there is none. name may be NULL for any.
  * Borrowed. */
 const char *facts_own(const struct facts *f, const char *kind, const char *name);
-/* Lists the names of a kind that has no values. */
+/* Lists the names of a kind whose values have no spaces. */
 void facts_list_own(const struct facts *f, const char *kind, struct strs *out);
 /* Adds the hosted clusters of which the node has snapshots. */
 void facts_list_saved_guests(const struct facts *f, struct strs *out);

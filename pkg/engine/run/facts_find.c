@@ -106,6 +106,7 @@ void facts_list_own(const struct facts *f, const char *kind, struct strs *out)
 	for (size_t i = 0; i < f->own.n; i++)
 		if (!strncmp(f->own.v[i], kind, len) && f->own.v[i][len] == ' ' &&
 		    f->own.v[i][len + 1])
-			strs_printf(out, "%.*s", (int)(strlen(f->own.v[i]) - len - 2),
+			strs_printf(out, "%.*s",
+				    (int)(strrchr(f->own.v[i], ' ') - f->own.v[i] - len - 1),
 				    f->own.v[i] + len + 1);
 }

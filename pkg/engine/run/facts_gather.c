@@ -118,6 +118,7 @@ int facts_gather(struct remote *r, const struct facts_ask *ask, struct facts *f,
 		{ "hurry", ask->health ? "yes" : "" },
 		{ "packages", ask->packages ?: "" },
 		{ "patches", ask->patches ?: "/nonexistent" },
+		{ "own_files", ask->own_files ?: "" },
 		{ "keepalived_dir", "/etc/keepalived" },
 		{ NULL, NULL },
 	};

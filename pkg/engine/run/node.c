@@ -26,6 +26,7 @@ static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 		.sockets = sockets,
 		.packages = packages,
 		.patches = patches,
+		.own_files = r->opt.own_files,
 		.endpoint_host = r->inv->endpoint_host,
 		.vip = asks_vip ? r->inv->vip.address : NULL,
 		.second_vip = asks_vip ? r->inv->vip.second : NULL,

@@ -48,13 +48,14 @@ struct run_options {
 	const char *max_unavailable; /* workers of a round: "3" or "10%"; NULL: as in hactl.yaml */
 	struct run_drain drain;
 	struct run_upgrade upgrade;
-	int renew_days;      /* renew certificates that expire within this time */
-	bool renew_all;      /* renew all of the control plane */
-	const char *exec;    /* runs on each node before its reboot; or NULL */
-	const char *check;   /* runs on this machine after each node of a round, which stops if it
-				fails; or NULL */
-	int patience_ms;     /* for an API that does not answer; 0 means 30 s */
-	const char *log_dir; /* kubeadm's output goes to DIR/NODE.log */
+	int renew_days;        /* renew certificates that expire within this time */
+	bool renew_all;        /* renew all of the control plane */
+	const char *exec;      /* runs on each node before its reboot; or NULL */
+	const char *check;     /* runs on this machine after each node of a round, which stops if it
+				  fails; or NULL */
+	int patience_ms;       /* for an API that does not answer; 0 means 30 s */
+	const char *own_files; /* patterns of the shell; the facts have these files' checksums */
+	const char *log_dir;   /* kubeadm's output goes to DIR/NODE.log */
 	/* Asks whether to reset a node that is already in the cluster. Called on any thread. NULL
 	 * means no. */
 	bool (*confirm_reset)(void *yes_ctx, const char *node, const char *why);

@@ -20,6 +20,7 @@
 #include "session/log.h"
 #include "session/output.h"
 #include "session/stop.h"
+#include "steps/units.h"
 
 const char *session_user(void)
 {
@@ -236,13 +237,14 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 {
 	const struct session_opts *o = out->opts;
 	const struct session *s = out->session;
-	auto_free char *who = lock_owner(s->command);
+	auto_free char *who = lock_owner(s->command), *own_files = units_list_paths();
 	const struct run_options opt = {
 		.replaces_files = o->force,
 		.file_is_optional = !s->needs_kubeadm_file,
 		.install = o->install || o->from,
 		.who = s->changes ? who : NULL,
 		.wait = o->wait,
+		.own_files = own_files,
 		.skips_verify = o->skip_verify,
 		.max_unavailable = o->max_unavailable,
 		.skipped_proofs = &o->skip_proof,

@@ -3,7 +3,7 @@
 
 #include "addons/dns.h"
 #include "apply/apply.h"
-#include "units/units.h"
+#include "steps/units.h"
 #include "verify/verify.h"
 
 /* Without the node that would create it, the cluster must exist. */

@@ -9,7 +9,7 @@
 #include "groups/groups.h"
 #include "defaults/defaults.h"
 #include "steps/steps.h"
-#include "units/units.h"
+#include "steps/units.h"
 
 #define APPLY "run 'hactl apply'"
 #define DISCARD "add that to the kubeadm file, or run 'hactl apply --reconfigure --discard-edits'"
@@ -260,17 +260,23 @@ static void list_marks(struct settings_report *out, const struct node *n)
 		list_unreached(out, n);
 }
 
+/* lags has pairs: a field, and how the node differs. */
+static void add_lags(struct settings_report *out, const struct node *n, const struct strs *lags)
+{
+	for (size_t i = 0; i < lags->n; i += 2)
+		add(out,
+		    plain(PLANE_COMMAND, lags->v[i], buf_text("%s: %s", lags->v[i], lags->v[i + 1]),
+			  strstr(lags->v[i], "packages") ? "run 'hactl apply --install'" : APPLY),
+		    n->name);
+}
+
 static void list_units(struct settings_report *out, const struct node *n)
 {
-	for (const struct unit *const *u = units_all; *u && settings_is_known(n); u++) {
-		const char *lag = units_describe_lag(n, *u);
+	auto_strs struct strs lags = STRS_INIT;
 
-		if (lag)
-			add(out,
-			    plain(PLANE_COMMAND, (*u)->field,
-				  buf_text("%s: %s %s", (*u)->field, (*u)->started, lag), APPLY),
-			    n->name);
-	}
+	if (settings_is_known(n))
+		units_list_lags(n, false, &lags);
+	add_lags(out, n, &lags);
 }
 
 static int list_outfit(struct settings_report *out, const struct node *n, struct err *err)
@@ -285,11 +291,7 @@ static int list_outfit(struct settings_report *out, const struct node *n, struct
 		    plain(PLANE_COMMAND, *marks.v[i] == 't' ? "taints" : "labels",
 			  buf_text("the %s has left hactl.yaml", marks.v[i]), APPLY),
 		    n->name);
-	for (size_t i = 0; i < lags.n; i += 2)
-		add(out,
-		    plain(PLANE_COMMAND, lags.v[i], buf_text("%s: %s", lags.v[i], lags.v[i + 1]),
-			  strstr(lags.v[i], "packages") ? "run 'hactl apply --install'" : APPLY),
-		    n->name);
+	add_lags(out, n, &lags);
 	return 0;
 }
 

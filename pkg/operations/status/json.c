@@ -154,7 +154,7 @@ static void set_seen(json_t *o, const struct status *st, const struct status_nod
 			    json_pack("{s:b, s:o, s:o}", "active", n->kubelet_active, "version",
 				      text(f->kubelet), "server", text(n->kubelet_server)));
 	json_object_set_new(o, "certificates", certs_of(n));
-	if (units_has(n->node, &units_maintenance))
+	if (unit_is_on(n->node, &maintenance_unit))
 		json_object_set_new(o, "maintenance", maintenance_of(n->node));
 	if (n->inv->control_plane && run_has_vip(st->run))
 		json_object_set_new(o, "holdsVip", json_boolean(n->holds_vip));

@@ -43,12 +43,9 @@ const char *status_own_find(const struct status_own *o, const char *words)
 
 bool status_is_settled(const struct status_node *n)
 {
-	const struct facts *f = &n->node->facts;
-
 	return n->ssh.answer == STATUS_OK && status_own_find(&n->own, "joined") &&
-	       !f->external_ca && !f->interrupted && !f->missed_rotation &&
-	       (!*f->upgrading || n->all->with_workloads) && !f->tries_settings && !f->drilled &&
-	       !f->upgrades_runtime && !*f->installing;
+	       !n->node->facts.external_ca &&
+	       !begun_is_busy(n->node, n->all->with_workloads ? BEGUN_UPGRADE : BEGUN_MARKS);
 }
 
 static bool has_other_ca(const struct node *n, const struct node *peer)

@@ -9,6 +9,7 @@
 #include "kubeadm/releases.h"
 #include "pki/sign.h"
 #include "status/look.h"
+#include "steps/units.h"
 #include "units/maintenance.h"
 
 #define DAY 86400LL
@@ -49,13 +50,11 @@ static void judge_task(const struct node *n, enum maintenance_task task)
 
 static void judge_node(const struct node *n)
 {
-	for (const struct unit *const *u = units_all; *u; u++) {
-		const char *lag = (*u)->is_wanted(n) ? units_describe_lag(n, *u) : NULL;
+	auto_strs struct strs lags = STRS_INIT;
 
-		if (lag)
-			RISK(n, "unit-differs", "%s: %s %s\nrun 'hactl apply'", (*u)->field,
-			     (*u)->started, lag);
-	}
+	units_list_lags(n, true, &lags);
+	for (size_t i = 0; i < lags.n; i += 2)
+		RISK(n, "unit-differs", "%s: %s\nrun 'hactl apply'", lags.v[i], lags.v[i + 1]);
 	if (keys_ends_early(n))
 		RISK(n, "kubelet-certificate-not-renewed",
 		     "maintenance cannot renew its kubelet's serving certificate\n"

@@ -18,7 +18,7 @@
 #include "run/lock.h"
 #include "snapshot/snapshot.h"
 #include "defaults/defaults.h"
-#include "units/units.h"
+#include "steps/units.h"
 #include "steps/security.h"
 #include "steps/steps.h"
 #include "upgrade/etcd.h"

@@ -8,7 +8,6 @@
 #include "kubeadm/given.h"
 #include "kubeadm/releases.h"
 #include "kubeadm/report.h"
-#include "pki/pki.h"
 #include "tmpl/tmpl.h"
 
 #define MODULES "/etc/modules-load.d/hactl-groups.conf"
@@ -23,6 +22,13 @@
 	"/etc/containerd/config.toml|*/kubelet.service.d/10-kubeadm.conf|" \
 	"/etc/keepalived/@(keepalived.conf|check_apiserver.sh)|" \
 	"/etc/@(systemd/system|haproxy|sysctl.d|modules-load.d)/*hactl*)"
+
+/* The node has the list of the user's files, and those that they have replaced. */
+const struct unit groups_unit = {
+	.paths = "/etc/hactl/files /etc/hactl/sysctls /etc/hactl/marks /etc/hactl/before "
+		 "/etc/hactl/kubelet.d " RUN_PATCHES,
+	.removal = "remove_outfit",
+};
 
 /* ---- what it should have ---- */
 
@@ -216,14 +222,6 @@ void groups_judge(const struct run *r, struct verdict *v)
 
 /* ---- what it has ---- */
 
-static bool has_file(const struct node *n, const struct tree *t, size_t i)
-{
-	char sum[65];
-
-	pki_sha256(buf_str(&t->data[i]), t->data[i].len, sum);
-	return !strcmp(facts_own(&n->facts, "file", t->paths.v[i]) ?: "", sum);
-}
-
 static const char *field_of(const char *path)
 {
 	return !strcmp(path, MODULES) ? "groups.modules" :
@@ -261,7 +259,7 @@ static void list_files(const struct node *n, const struct tree *t, struct strs *
 
 	facts_list_own(&n->facts, "wrote", &written);
 	for (size_t i = 0; i < t->paths.n; i++)
-		if ((!has_file(n, t, i) || !strs_has(&written, t->paths.v[i])) &&
+		if ((!unit_has_file(n, t, i) || !strs_has(&written, t->paths.v[i])) &&
 		    (t->tops[i] || !strs_has(out, field_of(t->paths.v[i]))))
 			add_pair(out, field_of(t->paths.v[i]), t->paths.v[i],
 				 "is missing, or has another content");
@@ -312,7 +310,7 @@ static int put_tree(struct node *n, const struct tree *t, struct err *err)
 	size_t count = 0;
 
 	for (size_t i = 0; i < t->paths.n; i++)
-		if (!has_file(n, t, i))
+		if (!unit_has_file(n, t, i))
 			files[count++] = (struct remote_file){ t->paths.v[i], buf_str(&t->data[i]),
 							       t->data[i].len, t->modes[i] };
 	return count ? remote_put(n->remote, files, count, NULL, err) : 0;
@@ -361,32 +359,18 @@ STEP(outfit, .name = "node-files",
 
 /* ---- what only a restart changes later ---- */
 
-/* Sets what the node should have, and appends a call for each file that it should lose. Returns
- * true if it agrees. */
-static bool compare_start(const struct node *n, struct tree *t, struct buf *calls)
-{
-	auto_strs struct strs paths = STRS_INIT;
-	bool is_same = true;
-
-	groups_add_kubelet_files(n, t);
-	groups_add_patches(n, t);
-	strs_add(&paths, GROUPS_KUBELET_UNIT);
-	strs_add(&paths, GROUPS_KUBELET_FILE);
-	groups_list_patches(n, &paths);
-	for (size_t i = 0; i < paths.n; i++)
-		if (!strs_has(&t->paths, paths.v[i]) && facts_own(&n->facts, "file", paths.v[i]))
-			add_call(calls, "drop", paths.v[i], 0);
-	for (size_t i = 0; i < t->paths.n; i++)
-		is_same &= has_file(n, t, i);
-	return is_same && !calls->len;
-}
+const struct unit groups_kubelet_unit = {
+	.paths = GROUPS_KUBELET_UNIT " " GROUPS_KUBELET_FILE,
+	.elsewhere = "*#hactl.yaml",
+};
 
 static bool has_start(const struct node *n)
 {
-	auto_tree struct tree t = { .paths = STRS_INIT };
-	auto_buf struct buf calls = BUF_INIT;
+	auto_tree struct tree t = {};
 
-	return compare_start(n, &t, &calls);
+	groups_add_kubelet_files(n, &t);
+	groups_add_patches(n, &t);
+	return unit_has_only(n, &groups_kubelet_unit, &t);
 }
 
 static int check_start(struct node *n, struct err *err)
@@ -400,13 +384,10 @@ static int check_start(struct node *n, struct err *err)
 static int apply_start(struct node *n, struct err *err)
 {
 	auto_tree struct tree t = { .paths = STRS_INIT };
-	auto_buf struct buf calls = BUF_INIT;
 
-	compare_start(n, &t, &calls);
-	if (put_tree(n, &t, err) < 0)
-		return -1;
-	n->stale = true;
-	return calls.len ? call(n, &calls, err) : 0;
+	groups_add_kubelet_files(n, &t);
+	groups_add_patches(n, &t);
+	return unit_write(n, &groups_kubelet_unit, &t, err);
 }
 
 STEP(prepare_start, .name = "kubelet-settings", .doing = "writing the kubelet's own settings",

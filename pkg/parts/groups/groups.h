@@ -3,14 +3,15 @@
 #ifndef GROUPS_GROUPS_H
 #define GROUPS_GROUPS_H
 
-#include "cluster/cluster.h"
-#include "kit/tree.h"
+#include "cluster/unit.h"
 #include "run/verdict.h"
 
 #define GROUPS_KUBELET_FILE "/etc/hactl/kubelet.d/50-hactl.conf"
 #define GROUPS_KUBELET_UNIT "/etc/systemd/system/kubelet.service.d/20-hactl-config-dir.conf"
 
 /* ---- files.c ---- */
+
+extern const struct unit groups_unit, groups_kubelet_unit;
 
 /* Gives the targets all of it. Nodes that have joined get only what restarts nothing. */
 int groups_apply(struct run *r, struct err *err);

@@ -162,13 +162,6 @@ static int render_conf(const struct node *n, const struct proxy_servers *s, cons
 	return tmpl_render("proxy.conf", vars, out, err);
 }
 
-static void add_variable(struct buf *script, const char *name, const char *value)
-{
-	buf_printf(script, "%s=", name);
-	remote_quote(script, value);
-	buf_puts(script, "\n");
-}
-
 int proxy_render(const struct node *n, const struct proxy_servers *s, struct proxy_files *out,
 		 struct err *err)
 {
@@ -182,9 +175,9 @@ int proxy_render(const struct node *n, const struct proxy_servers *s, struct pro
 	if (render_conf(n, s, endpoint, &out->conf, err) < 0 ||
 	    tmpl_render("proxy.service", vars, &out->unit, err) < 0)
 		return -1;
-	add_variable(&out->script, "host", host);
-	add_variable(&out->script, "conf", buf_str(&out->conf));
-	add_variable(&out->script, "unit", buf_str(&out->unit));
+	unit_put(&out->script, "host", host);
+	unit_put(&out->script, "conf", buf_str(&out->conf));
+	unit_put(&out->script, "unit", buf_str(&out->unit));
 	buf_puts(&out->script, tmpl_text("proxy-apply.sh"));
 	return 0;
 }

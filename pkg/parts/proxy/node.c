@@ -8,7 +8,12 @@
 #include "kube/client.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
-#include "tmpl/tmpl.h"
+
+const struct unit proxy_unit = {
+	.paths = PROXY_CONF " " PROXY_UNIT,
+	.removal = "remove_proxy",
+	.goes_last = true,
+};
 
 bool proxy_is_on(const struct node *n)
 {
@@ -223,13 +228,7 @@ static int check_removed(struct node *n, struct err *err)
 
 static int apply_removal(struct node *n, struct err *err)
 {
-	auto_free char *script = buf_text("%sremove_proxy", tmpl_text("node-reset.sh"));
-	const struct remote_cmd cmd = { .script = script,
-					.name = "remove_proxy",
-					.survives = true };
-
-	n->stale = true;
-	return remote_check(n->remote, &cmd, NULL, err);
+	return unit_remove(n, &proxy_unit, err);
 }
 
 STEP(remove_one, .name = "local-proxy-remove", .doing = "removing the node's proxy",

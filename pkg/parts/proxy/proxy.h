@@ -5,10 +5,11 @@
 #ifndef PROXY_PROXY_H
 #define PROXY_PROXY_H
 
-#include "run/run.h"
+#include "cluster/unit.h"
 
 #define PROXY_CONF "/etc/haproxy/hactl-proxy.conf"
 #define PROXY_UNIT "/etc/systemd/system/hactl-proxy.service"
+extern const struct unit proxy_unit;
 
 /* ---- files.c ---- */
 

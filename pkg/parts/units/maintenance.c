@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "cluster/begun.h"
 #include "cluster/etcd.h"
 #include "keys/keys.h"
 #include "kubeadm/releases.h"
@@ -54,7 +55,7 @@ static void put_server(struct buf *out, const char *name, const char *host, int 
 	auto_free char *text = buf_text(strchr(host ?: "", ':') ? "[%s]:%d" : "%s:%d", host ?: "",
 					port);
 
-	units_put(out, name, host && port ? text : "");
+	unit_put(out, name, host && port ? text : "");
 }
 
 static void put_number(struct buf *out, const char *name, int64_t value)
@@ -66,7 +67,7 @@ static void put_pki_file(struct buf *out, const char *name, const struct plane *
 {
 	auto_free char *path = plane_pki_path(p, file);
 
-	units_put(out, name, path);
+	unit_put(out, name, path);
 }
 
 static void put_keys(const struct plane *p, struct buf *out)
@@ -95,11 +96,11 @@ static void put_plane(const struct node *n, struct buf *out)
 {
 	const struct plane *p = node_plane(n);
 
-	units_put(out, "pki", p->pki_dir);
-	units_put(out, "etcd_pki", p->etcd_pki_dir);
-	units_put(out, "etcd_dir", *p->etcd_dir ? p->etcd_dir : "/var/lib");
-	units_put(out, "etcd_prefix",
-		  plane_option(&p->pods[PLANE_API], "etcd-prefix") ?: "/registry");
+	unit_put(out, "pki", p->pki_dir);
+	unit_put(out, "etcd_pki", p->etcd_pki_dir);
+	unit_put(out, "etcd_dir", *p->etcd_dir ? p->etcd_dir : "/var/lib");
+	unit_put(out, "etcd_prefix",
+		 plane_option(&p->pods[PLANE_API], "etcd-prefix") ?: "/registry");
 	put_number(out, "quota", cluster_etcd_quota(n));
 	put_server(out, "api", n->address, p->api_port);
 	put_server(out, "etcd", p->external_etcd ? NULL : p->etcd.host, p->etcd.port);
@@ -121,24 +122,26 @@ static void write_conf(const struct node *n, struct buf *out)
 			buf_printf(&tasks, "%s%s", tasks.len ? " " : "", names[t]);
 	buf_puts(out, "# Written by hactl, from hactl.yaml and the node's manifests. Times are in "
 		      "seconds.\n");
-	units_put(out, "tasks", buf_str(&tasks));
+	unit_put(out, "tasks", buf_str(&tasks));
 	put_number(out, "every", inv->maintenance.every_ms / 1000);
 	put_number(out, "keep", inv->maintenance.keep);
 	put_number(out, "copy_timeout", inv->maintenance.copy_timeout_ms / 1000);
-	units_put(out, "hosted", "/var/lib/hactl/hosted");
-	units_put(out, "cluster", inv->name);
-	units_put(out, "node", n->name);
-	units_put(out, "vip", vip ?: "");
+	unit_put(out, "hosted", "/var/lib/hactl/hosted");
+	unit_put(out, "cluster", inv->name);
+	unit_put(out, "node", n->name);
+	unit_put(out, "vip", vip ?: "");
 	put_server(out, "entry", vip, inv->endpoint_port);
-	units_put(out, "kubelet_file", facts_kubelet_file(&n->facts));
-	units_put(out, "kubelet_root", facts_kubelet_root(&n->facts));
-	units_put(out, "kubelet_pki", facts_kubelet_pki(&n->facts));
+	unit_put(out, "kubelet_file", facts_kubelet_file(&n->facts));
+	unit_put(out, "kubelet_root", facts_kubelet_root(&n->facts));
+	unit_put(out, "kubelet_pki", facts_kubelet_pki(&n->facts));
 	put_plane(n, out);
 }
 
-static int render(const struct node *n, struct units_files *f, struct err *err)
+static int render(const struct node *n, struct tree *f, struct err *err)
 {
+	auto_free char *marks = begun_render_marks();
 	const struct tmpl_var parts[] = {
+		{ "marks", marks },
 		{ "certificates", tmpl_text("maintenance-certificates.sh") },
 		{ "etcd", tmpl_text("maintenance-etcd.sh") },
 		{ "snapshots", tmpl_text("maintenance-snapshots.sh") },
@@ -148,17 +151,18 @@ static int render(const struct node *n, struct units_files *f, struct err *err)
 		{ NULL, NULL },
 	};
 
-	write_conf(n, units_add_file(f, CONF));
+	write_conf(n, tree_add(f, CONF, 0600));
 	if (has_task(n, MAINTENANCE_COPY))
-		buf_printf(units_add_file(f, COPY), "%s\n", n->run->inv->maintenance.copy_command);
-	buf_puts(units_add_file(f, "/etc/systemd/system/hactl-maintenance.service"),
+		buf_printf(tree_add(f, COPY, 0600), "%s\n", n->run->inv->maintenance.copy_command);
+	buf_puts(tree_add(f, "/etc/systemd/system/hactl-maintenance.service", 0644),
 		 tmpl_text("maintenance.service"));
-	buf_puts(units_add_file(f, "/etc/systemd/system/hactl-maintenance.timer"),
+	buf_puts(tree_add(f, "/etc/systemd/system/hactl-maintenance.timer", 0644),
 		 tmpl_text("maintenance.timer"));
-	return tmpl_render("maintenance.sh", parts, units_add_file(f, SCRIPT), err);
+	return tmpl_render("maintenance.sh", parts, tree_add(f, SCRIPT, 0600), err);
 }
 
-const struct unit units_maintenance = {
+const struct unit maintenance_unit = {
+	.paths = SCRIPT "* /etc/systemd/system/hactl-maintenance.*",
 	.name = "maintenance",
 	.field = "maintenance",
 	.started = "hactl-maintenance.timer",
@@ -197,7 +201,7 @@ bool maintenance_read_result(const struct node *n, enum maintenance_task task,
 			     struct maintenance_result *out)
 {
 	read_result(n, task, names[task], out);
-	return has_task(n, task) && units_has(n, &units_maintenance);
+	return has_task(n, task) && unit_is_on(n, &maintenance_unit);
 }
 
 static int64_t read_number(const struct node *n, const char *kind, const char *name)
@@ -232,7 +236,7 @@ bool maintenance_is_overdue(const struct node *n, enum maintenance_task task)
 /* By the node's own settings, whatever hactl.yaml asks for. */
 static bool runs_task(const struct node *n, enum maintenance_task task)
 {
-	const char *state = facts_own(&n->facts, "unit", units_maintenance.started) ?: "";
+	const char *state = facts_own(&n->facts, "unit", maintenance_unit.started) ?: "";
 
 	return !strcmp(state, "active enabled") &&
 	       strstr(facts_own(&n->facts, "setting", "tasks") ?: "", names[task]);
@@ -381,7 +385,7 @@ static int run_due(struct node *n, struct err *err)
 
 int maintenance_run(struct node *n, struct err *err)
 {
-	if (!units_has(n, &units_maintenance))
+	if (!unit_is_on(n, &maintenance_unit))
 		return err_set(
 			err, ERR_CONFIG,
 			"%s: maintenance is not installed; run 'hactl apply', which installs "

@@ -1,12 +1,13 @@
-/* The timer that renews certificates, looks after etcd and saves snapshots: templates/units.
- */
+/* The timer that renews certificates, looks after etcd and saves snapshots. */
 #ifndef UNITS_MAINTENANCE_H
 #define UNITS_MAINTENANCE_H
 
-#include "units/units.h"
+#include "cluster/unit.h"
 
 #define MAINTENANCE_SNAPSHOTS "/var/lib/hactl/snapshots"
 #define MAINTENANCE_HOSTED MAINTENANCE_SNAPSHOTS "/hosted/" /* and a hosted cluster's name */
+
+extern const struct unit maintenance_unit;
 
 enum maintenance_task {
 	MAINTENANCE_CERTIFICATES,

@@ -10,6 +10,10 @@
 #define STAGED "/etc/haproxy/.haproxy.cfg.hactl"
 #define CFG_MODE 0644
 
+const struct unit vip_haproxy_unit = { .paths = CFG,
+				       .removal = "remove_haproxy",
+				       .goes_last = true };
+
 static bool runs_haproxy(const struct node *n)
 {
 	return n->inv->control_plane && n->remote && !n->leaving && run_has_haproxy(n->run);

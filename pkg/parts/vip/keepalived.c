@@ -30,6 +30,15 @@
 #define VIP_ANSWER_MS 2000
 #define SLOW_MS 500 /* how much longer an election takes on a slow machine */
 
+const struct unit vip_keepalived_unit = {
+	.paths = "/etc/keepalived/* /etc/systemd/system/hactl-vip.service "
+		 "/etc/systemd/system/keepalived.service.d/hactl.conf "
+		 "/etc/systemd/system/cri-containerd-.scope.d/hactl.conf "
+		 "/etc/systemd/system/crio-.scope.d/hactl.conf",
+	.removal = "remove_ours",
+	.goes_last = true,
+};
+
 static bool runs_keepalived(const struct node *n)
 {
 	return n->inv->control_plane && n->remote && !n->leaving && run_has_vip(n->run);

@@ -2,7 +2,7 @@
 #ifndef VIP_VIP_H
 #define VIP_VIP_H
 
-#include "cluster/cluster.h"
+#include "cluster/unit.h"
 #include "ha/ha.h"
 
 #define VIP_NO_INTERFACE "FOUND-ON-NODE" /* if it is known only on the node */
@@ -52,6 +52,8 @@ void vip_check_stale(const struct node *n);
 void vip_check_all(struct run *r);
 
 /* ---- haproxy.c and keepalived.c ---- */
+
+extern const struct unit vip_haproxy_unit, vip_keepalived_unit;
 
 int vip_apply_haproxy(struct run *r, struct err *err);
 /* Tells every HAProxy which nodes rest. Does nothing without HAProxy. */

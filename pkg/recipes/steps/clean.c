@@ -10,6 +10,7 @@
 #include "steps/repair.h"
 #include "steps/reset.h"
 #include "steps/steps.h"
+#include "steps/units.h"
 #include "tmpl/tmpl.h"
 
 #define API_PATIENCE_MS 90000 /* after etcd had lost its quorum, the API has hung for over 30 s */
@@ -126,13 +127,15 @@ static int check_clean(struct node *n, struct err *err)
 static void add_script(const struct node *n, struct buf *out)
 {
 	buf_puts(out, tmpl_text("network-clean.sh"));
-	if (n->leaving)
-		buf_printf(out, "%s%s%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
-			   tmpl_text("outfit.sh"), tmpl_text("units.sh"), tmpl_text("state.sh"),
-			   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
-			   tmpl_text("kubeadm-clean.sh"));
-	else
+	if (!n->leaving) {
 		buf_puts(out, tmpl_text("kubeadm-clean.sh"));
+		return;
+	}
+	units_add_removals(out);
+	buf_printf(out, "%s%s%s%s%s\nbefore || exit\n(\n%s\n) || exit\nafter\n",
+		   tmpl_text("outfit.sh"), tmpl_text("units.sh"), tmpl_text("state.sh"),
+		   tmpl_text("earlier-member.sh"), tmpl_text("node-reset.sh"),
+		   tmpl_text("kubeadm-clean.sh"));
 }
 
 static int run_clean(struct node *n, enum remedy remedy, struct err *err)

@@ -1,8 +1,6 @@
 #include "steps/timers.h"
 
-#include <string.h>
-
-#include "remote/files.h"
+const struct unit steps_timers_unit = { .paths = STEPS_TIMERS, .goes_last = true };
 
 struct render_failover steps_failover(const struct inventory *inv)
 {
@@ -35,11 +33,10 @@ static int check_timers(struct node *n, struct err *err)
 static int write_timers(struct node *n, struct err *err)
 {
 	auto_free char *text = steps_render_timers(n->run->inv);
+	auto_tree struct tree t = {};
 
-	n->stale = true;
-	return remote_put(n->remote,
-			  &(struct remote_file){ STEPS_TIMERS, text, strlen(text), 0600 }, 1, NULL,
-			  err);
+	tree_add_file(&t, STEPS_TIMERS, text);
+	return unit_write(n, &steps_timers_unit, &t, err);
 }
 
 STEP(set_timers, .name = "kubelet-timers", .doing = "setting the kubelet's timers",

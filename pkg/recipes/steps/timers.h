@@ -2,14 +2,15 @@
 #ifndef STEPS_TIMERS_H
 #define STEPS_TIMERS_H
 
+#include "cluster/unit.h"
 #include "render/render.h"
-#include "run/run.h"
 #include "yaml/json.h"
 
 #define STEPS_LEASE "kubelet/nodeLeaseDurationSeconds"
 /* Has the timers of the kubelet's HTTP/2 client. Unless it is empty, it also shows that the lease's
  * duration is from hactl. */
 #define STEPS_TIMERS "/etc/systemd/system/kubelet.service.d/20-hactl-timers.conf"
+extern const struct unit steps_timers_unit;
 
 struct render_failover steps_failover(const struct inventory *inv);
 /* Returns the text of STEPS_TIMERS; "" without nodeTimeout. The caller frees it. */

@@ -65,13 +65,11 @@ static inline void own_tell(const struct sim_node *n, struct buf *out)
 /* What scripts delete of them. */
 static inline void own_follow(struct sim_node *n, const char *script)
 {
-	bool resets = strstr(script, "how='reset'"), removes = strstr(script, "\nremove_unit \"$name\"");
-
-	if (resets || (removes && strstr(script, "name='maintenance'")))
+	if (strstr(script, "remove_unit maintenance "))
 		own_delete(n, "/etc/*[/-]maintenance*");
-	if (resets || (removes && strstr(script, "name='shutdown'")))
+	if (strstr(script, "remove_unit shutdown "))
 		own_delete(n, "/etc/*[/-]shutdown*");
-	if (strstr(script, "\nstart_unit \"$name\"") && strstr(script, "name='maintenance'") && !strstr(script, " /etc/hactl/maintenance.copy "))
+	if (strstr(script, "\nrm -f '/etc/hactl/maintenance.copy'"))
 		own_delete(n, "*/maintenance.copy");
 	if (strstr(script, PLANE_PROTECT_FILE "'") && strstr(script, "rm -f \"$path\""))
 		sim_file(n, PLANE_PROTECT_FILE, "", 0600);
