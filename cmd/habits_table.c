@@ -55,7 +55,7 @@ const struct habit habit_commands[] = {
 	HINT("certs", "certificate-key", "skip this step, because " COPIES_PKI),
 	HINT("certs", "generate-csr", "run 'hactl exec NODE -- kubeadm certs generate-csr'"),
 	HINT("", "alpha certs", "run 'hactl certs check' or 'hactl certs renew'"),
-	HINT("kubeconfig", "user", "run 'hactl kubeconfig --user NAME --group GROUP --out FILE'"),
+	HINT("kubeconfig", "user", "run 'hactl kubeconfig --user NAME --out FILE'"),
 	SHARED("config migrate", "",
 	       "run 'hactl config migrate', which takes the same flags and keeps comments"),
 	SHARED("config validate", "", "run 'hactl config validate FILE'"),

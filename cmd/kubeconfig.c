@@ -8,6 +8,7 @@
 
 #include "base/duration.h"
 #include "base/file.h"
+#include "base/pattern.h"
 #include "cmd.h"
 #include "hosted/hosted.h"
 #include "kubeconfig.h"
@@ -33,9 +34,9 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct kubeconfig_opts, context, 0, "context", "NAME",
 		"context name (default: the name of the cluster)"),
 	OPT_STR(struct kubeconfig_opts, user, 0, "user", "NAME",
-		"for this user instead of you; needs --group and --out"),
+		"for this user instead of you; needs --out"),
 	OPT_JOINED(struct kubeconfig_opts, group, "group", "GROUP,...", ",",
-		   "the user's groups (default: those of admin.conf, with all rights)"),
+		   "the user's groups (default: none with --user, and otherwise those of admin.conf, with all rights)"),
 	OPT_TIME(struct kubeconfig_opts, valid_ms, CLI_DAYS, "valid",
 		 "let the certificate expire after this long, such as 8h or 30d; a bare number "
 		 "counts days; needs --out "
@@ -68,8 +69,8 @@ static int choose_client(const struct kubeconfig_opts *o, const struct kube_conf
 		return -1;
 	if (!o->admin)
 		snprintf(who->user, sizeof(who->user), "%s", o->user ? o->user : session_user());
-	if (o->group)
-		snprintf(who->groups, sizeof(who->groups), "%s", o->group);
+	if (o->user || o->group)
+		snprintf(who->groups, sizeof(who->groups), "%s", o->group ?: "");
 	return 0;
 }
 
@@ -121,6 +122,10 @@ static int make_config(struct run *run, struct kube_config *out, struct err *err
 			       run->now->seed->name);
 	if (choose_client(o, &admin, &who, err) < 0 || cluster_read_documents(run, err) < 0)
 		return -1;
+	if (o->group && pattern_matches("?(*,)system:masters?(,*)", o->group, 0))
+		run_warn(&run->all,
+			 "RBAC cannot limit or end the rights of system:masters, and only a new CA "
+			 "can; leave that group out, and bind the role cluster-admin to the user");
 	return kubeconfig_sign(run, &who, minutes, out, err);
 }
 
@@ -401,11 +406,10 @@ static int run(const void *data, char **, struct err *err)
 			       "%s needs --out FILE; your own kubeconfig is for you, and 'hactl "
 			       "certs renew' renews it for a year",
 			       o->user ? "--user" : "--valid");
+	if (o->user && !*o->user)
+		return err_set(err, ERR_USAGE, "--user: give a name");
 	if (o->context && (!*o->context || strchr(o->context, '/')))
 		return err_set(err, ERR_USAGE, "--context: '%s' is not a name", o->context);
-	if (o->user && !o->group)
-		return err_set(err, ERR_USAGE,
-			       "--user needs --group; the default group has all rights");
 	if (o->group && strlen(o->group) >= sizeof(((struct pki_client *)0)->groups))
 		return err_set(err, ERR_USAGE, "--group: too long");
 	if (o->out && !strcmp(o->out, "-"))
@@ -422,9 +426,8 @@ const struct cli_cmd cmd_kubeconfig = {
 	.summary = "create a kubeconfig and merge it into ~/.kube/config",
 	.description =
 		"A control-plane node signs a certificate with your name, which the API "
-		"server's audit log shows. admin.conf stays on the nodes. With --user and "
-		"--group, others get access; grant rights to the user or to a group with "
-		"RBAC. Only 'hactl keys rotate' ends a certificate, so give it a short life.\n\n"
+		"server's audit log shows. admin.conf stays on the nodes. With --user, "
+		"others get access; grant rights to the user with RBAC, and you can take them back. Only 'hactl keys rotate' ends a certificate, so give it a short life.\n\n"
 		"The file gets mode 0600 and is never printed. kubectl merges it: all other "
 		"clusters, users and contexts stay, but comments do not. The new context "
 		"becomes the current one. If another cluster already has its name, the new "
@@ -434,7 +437,7 @@ const struct cli_cmd cmd_kubeconfig = {
 		"healthy one becomes the current one. Run the command again after control-plane "
 		"nodes have joined or left.",
 	.examples = "hactl kubeconfig\n"
-		    "hactl kubeconfig --user jane --group developers --valid 8h --out jane.conf",
+		    "hactl kubeconfig --user jane --valid 8h --out jane.conf",
 	.opts = opts,
 	.common = session_common_opts,
 	.opts_size = sizeof(struct kubeconfig_opts),

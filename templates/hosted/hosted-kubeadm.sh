@@ -43,7 +43,7 @@ fill)
 	[ -z "$proxy" ] || phase addon kube-proxy
 	;;
 user)
-	inside kubeconfig user --org "$groups" --client-name "$user" ${period:+--validity-period "$period"} >"$work/said"
+	inside kubeconfig user ${groups:+--org "$groups"} --client-name "$user" ${period:+--validity-period "$period"} >"$work/said"
 	sed '/^\[/d' "$work/said" >"$work/user.conf" # warnings
 	show user.conf
 	;;

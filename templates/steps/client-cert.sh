@@ -1,7 +1,7 @@
-# Prints a kubeconfig with a new client certificate. In: config, user, groups, period (may be empty).
+# Prints a kubeconfig with a new client certificate. In: config, user, groups and period (both may be empty).
 set -eu
 alpha=$(kubeadm kubeconfig --help >/dev/null 2>&1 || echo alpha) # until Kubernetes 1.20
-set -- --org "$groups" --client-name "$user"
+set -- ${groups:+--org "$groups"} --client-name "$user"
 if [ "$period" ]; then
 	kubeadm $alpha kubeconfig user --help | grep -q validity-period || { echo "this release of kubeadm signs for a year only" >&2; exit 1; }
 	set -- "$@" --validity-period "$period"

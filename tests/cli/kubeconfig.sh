@@ -172,7 +172,9 @@ gets 0 "expires on $(certificate_in jane.conf | openssl x509 -noout -enddate -da
 	hactl kubeconfig --user joe --group devs --group ops --valid 3d --out joe.conf
 prints 'subject=O = devs, O = ops, CN = joe' subject joe.conf
 gets 2 '--user needs --out FILE' hactl kubeconfig --user jane
-gets 2 '--user needs --group' hactl kubeconfig --user jane --out jane.conf
+gets 0 'jane.conf written' hactl kubeconfig --user jane --out jane.conf
+prints 'subject=CN = jane' subject jane.conf
+gets 0 'RBAC cannot limit or end the rights of system:masters' hactl kubeconfig --user joe --group devs,system:masters --out joe.conf
 for valid in 8h=480m 2=2880m; do
 	sampled 2 || continue
 	gets 0 'short.conf written' hactl kubeconfig --valid "${valid%=*}" --out short.conf

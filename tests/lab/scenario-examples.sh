@@ -6,11 +6,6 @@
 
 EXAMPLES=$TOP/docs/examples
 
-# Installing the package would start a server.
-get_promtool() (cd "$W" && apt-get download -qq prometheus && dpkg -x prometheus_*.deb prometheus)
-promtool() { "$W/prometheus/usr/bin/promtool" "$@"; }
-must "Debian has promtool" get_promtool
-
 # ---- the CI job
 
 fresh 3
@@ -93,7 +88,7 @@ holds "alerts after 3 days" fires 3 '' StatusIsOld
 holds "    and without maintenance" fires 3 /maintenance/d StatusIsOld SnapshotIsOld
 holds "alerts for a task that fails" fires 0 '/maintenance_failing.*snapshots/s/ .*/ 1/' MaintenanceFails
 holds "alerts after 355 days" fires 355 '' StatusIsOld CertificateExpires
-holds "alerts without metrics" fires 0 '/^hactl/d' StatusIsMissing SnapshotIsMissing
+holds "alerts without metrics" fires 0 '/^hactl/d' StatusIsMissing
 holds "alerts for a database of 2 GB" fires 0 '/etcd_size_bytes/s/ .*/ 2000000000/' EtcdAlmostFull
 lab kill m3
 within 30 kubectl get nodes

@@ -169,6 +169,17 @@ static void judge_sharing(const struct status *st)
 		     second);
 }
 
+static void judge_copies(const struct status *st)
+{
+	const struct inv_maintenance *m = &st->inv->maintenance;
+
+	if (m->every_ms && !m->copy_command && st->inv->ncontrol_plane && run_has_stacked_etcd(st->run))
+		RISK(&st->run->all, "snapshots-not-copied",
+		     "the snapshots never leave the nodes, and would be lost with them\n"
+		     "set maintenance.snapshots.copyCommand in %s, and run 'hactl apply'",
+		     st->inv->path);
+}
+
 void status_judge_unattended(struct status *st)
 {
 	const struct node *witness = NULL;
@@ -186,6 +197,7 @@ void status_judge_unattended(struct status *st)
 	}
 	judge_sharing(st);
 	if (witness) {
+		judge_copies(st);
 		judge_cas(st, witness);
 		judge_kubeconfig(st, witness);
 	}
