@@ -264,3 +264,29 @@ char *certs_renew(const struct certs *c, const char *text, const char *now)
 	buf_puts(&out, text);
 	return buf_detach(&out);
 }
+
+static bool has_certificate(const struct certs *c, const char *key)
+{
+	for (size_t i = 0; i < c->kept.n; i++)
+		if (belongs_to(key, c->kept.v[i]))
+			return true;
+	return false;
+}
+
+bool certs_is_renewal(const struct certs *c, const char *live, const char *text)
+{
+	auto_strs struct strs old = STRS_INIT, new = STRS_INIT;
+
+	list_blocks(live, &old);
+	list_blocks(text, &new);
+	for (size_t i = 0; i < old.n; i++) {
+		const char *block = old.v[i];
+		bool stays = strs_has(&new, block), is_key = !is_certificate(block);
+
+		if (!is_key && stays && strs_has(&c->kept, block) && !strs_has(&c->rendered, block))
+			return false;
+		if (is_key && !stays && old.n > 1 && !has_certificate(c, block))
+			return false;
+	}
+	return true;
+}

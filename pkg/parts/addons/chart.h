@@ -55,6 +55,8 @@ void certs_add(struct certs *c, const char *place, const char *now, const char *
 char *certs_judge(const struct certs *c, bool *is_due);
 /* Returns the text with the certificates and their keys of now. The caller frees it. */
 char *certs_renew(const struct certs *c, const char *text, const char *now);
+/* Returns false if text keeps an old certificate, or has lost a key that belongs to none. */
+bool certs_is_renewal(const struct certs *c, const char *live, const char *text);
 /* Lists all certificates in an object, which may be NULL. */
 void certs_list(const json_t *object, struct strs *out);
 /* Returns true if it has less than a third of its life left. */

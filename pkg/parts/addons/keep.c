@@ -247,6 +247,13 @@ static char *keep_text(struct keeping *k, const char *key, const struct versions
 	const struct versions v = { given->now, again ?: given->again, live ?: given->live };
 	auto_free char *text = !v.again || is_generated(&v) ? choose(k, &v, &is_whole) : nullptr;
 
+	if (renews && given->live && !certs_is_renewal(&k->certs, given->live, text ?: v.now)) {
+		auto_free char *name = name_value(k, key);
+
+		k->kept->obstacle = buf_text(
+			"%s has them among other generated parts; set it in the chart's values",
+			name);
+	}
 	if (text && v.again && k->surveys) {
 		auto_free char *name = name_value(k, key);
 
@@ -426,7 +433,8 @@ void chart_keep_generated(json_t *objects, const json_t *again, const json_t *li
 	keep_all(&k, objects, again, live, space);
 	k.surveys = false;
 	kept->renewal = certs_judge(&k.certs, &kept->is_due);
-	if (chart_renews(kept)) {
+	/* the first pass can find an obstacle, which the second knows from its start */
+	for (int pass = chart_renews(kept) ? 2 : 0; pass; pass--) {
 		json_object_clear(olds);
 		keep_all(&k, objects, again, live, space);
 	}

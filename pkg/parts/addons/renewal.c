@@ -54,7 +54,7 @@ char *renewal_find_obstacle(const struct addons *all, const json_t *hooks, const
 			return buf_text("Helm 3 would give the hook " ADDON_OBJECT
 					" other ones; install Helm 4",
 					ADDON_OBJECT_OF(hook));
-		if (!runs && addon_is(hook, "Secret"))
+		if (!runs && !addon_is(hook, "Job") && !addon_is(hook, "Pod"))
 			return buf_text("the hook " ADDON_OBJECT
 					" has one, and does not run in an %s; set your own in the "
 					"chart's values",

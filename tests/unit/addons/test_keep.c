@@ -199,6 +199,23 @@ static void certificates_and_their_keys_change_together(void **)
 	assert_renewal(&old, live, "web", "web", "the key in Secret tls (key) is new");
 }
 
+static void a_renewal_never_costs_a_key_without_a_certificate(void **)
+{
+	auto_rendering struct rendering old, now, again;
+
+	generate(&old, "LLLLLLLL", "web", 0);
+	generate(&now, "AAAAAAAA", "shop", 0);
+	generate(&again, "BBBBBBBB", "shop", 0);
+	auto_plan struct plan p = { .live = write_out(&old) };
+	auto_json json_t *objects = write_out(&now), *second = write_out(&again);
+	auto_free char *swapped = buf_text("%s%s", old.tokens.key_pem, old.web.cert_pem);
+
+	json_object_set_new(json_find(json_array_get(p.live, 0), "data"), "both", encode(swapped));
+	chart_keep_generated(objects, second, p.live, "shop", &p.kept);
+	assert_same(objects, p.live);
+	assert_non_null(strstr(p.kept.obstacle ?: "", "Secret tls (both)"));
+}
+
 static void a_takeover_describes_what_runs(void **)
 {
 	auto_json json_t *all = parse(
@@ -224,6 +241,7 @@ int main(void)
 		cmocka_unit_test(a_setting_between_two_passwords_changes),
 		cmocka_unit_test(a_new_option_shifts_no_generated_one),
 		cmocka_unit_test(certificates_and_their_keys_change_together),
+		cmocka_unit_test(a_renewal_never_costs_a_key_without_a_certificate),
 		cmocka_unit_test(a_takeover_describes_what_runs),
 	};
 
