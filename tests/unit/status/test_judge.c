@@ -729,6 +729,21 @@ static void a_certificate_that_nothing_renews_is_a_problem_14_days_ahead(void **
 	assert_ending("ca.crt", TIMER, RUNS, works, false, elsewhere);
 }
 
+static void snapshots_that_stay_on_the_nodes_are_a_risk(void **)
+{
+	for (int is_copied = 0; is_copied < 2; is_copied++) {
+		struct fixture *c = healthy(3);
+
+		c->inv.maintenance = (struct inv_maintenance){ .every_ms = 1000, .copy_command = is_copied ? "cp" : nullptr };
+		c->steps[3].facts.installing = (char *)"";
+		c->st.nodes[3].all = &c->st;
+		strs_add(&c->st.nodes[3].own.lines, "joined ");
+		status_judge_unattended(&c->st);
+		assert_said(c, true, is_copied ? NULL : "never leave the nodes", NULL);
+		end(c);
+	}
+}
+
 /* w1 has a certificate that begins at this time. Its clock and those of the others are so far ahead. */
 static void assert_early(size_t servers, int begins_s, int own_s, int others_s, bool has_keys, const char *problem)
 {
@@ -1033,6 +1048,7 @@ int main(void)
 		cmocka_unit_test(a_keepalived_that_still_runs_behind_a_load_balancer_is_a_problem),
 		cmocka_unit_test(certificates_that_expired_are_problems_and_those_that_will_are_risks),
 		cmocka_unit_test(a_lock_excuses_maintenance_for_an_hour),
+		cmocka_unit_test(snapshots_that_stay_on_the_nodes_are_a_risk),
 		cmocka_unit_test(a_certificate_that_nothing_renews_is_a_problem_14_days_ahead),
 		cmocka_unit_test(a_clock_is_blamed_only_if_it_differs_from_the_others),
 		cmocka_unit_test(a_kubelet_renews_its_own_until_the_last_part_of_its_life),
