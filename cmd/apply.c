@@ -7,7 +7,6 @@
 #include "proof/proof.h"
 #include "session/session.h"
 #include "settings/settings.h"
-#include "steps/steps.h"
 
 struct apply_opts {
 	struct session_opts run;

@@ -8,7 +8,6 @@
 #include "preflight/preflight.h"
 #include "session/session.h"
 #include "status/view.h"
-#include "steps/steps.h"
 #include "term/term.h"
 
 struct warnings {

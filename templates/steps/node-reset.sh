@@ -76,6 +76,7 @@ delete_state() {
 after() {
 	while read -r f; do rm -f "$f"; done 2>/dev/null <"$dir/cni-files" || : # from kubeadm-clean.sh
 	remove_last || return
+	rmdir /etc/hactl 2>/dev/null
 	systemctl daemon-reload
 	rm -rf /run/hactl-jobs /run/hactl-watches
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there

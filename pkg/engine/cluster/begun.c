@@ -85,11 +85,8 @@ const struct begun *begun_find(const struct begun_list *l, enum begun_mark mark)
 
 bool begun_is_busy(const struct node *n, enum begun_mark except)
 {
-	auto_begun struct begun_list l = {};
-
-	begun_read_node(n, &l);
-	for (size_t i = 0; i < l.n; i++)
-		if (rows[l.v[i].mark].is_busy && l.v[i].mark != except)
+	for (enum begun_mark mark = 0; mark < BEGUN_MARKS; mark++)
+		if (rows[mark].is_busy && mark != except && begun_is_in(&n->facts, mark))
 			return true;
 	return false;
 }

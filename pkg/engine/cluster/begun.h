@@ -43,7 +43,7 @@ enum begun_mark {
 	BEGUN_MARKS,
 };
 
-/* Marks in the API: two annotations of kubeadm-config, and the ConfigMap of round/record.h. */
+/* Marks in the API: two annotations of kubeadm-config, and the ConfigMap of restart/record.h. */
 #define BEGUN_PENDING "hactl-pending"
 #define BEGUN_UNPROVEN "hactl-unproven"
 #define BEGUN_RESTART_MAP "hactl-restart"
@@ -67,8 +67,8 @@ void begun_release(struct begun_list *l);
 /* Lists the marks in the facts and a hosted cluster's record, and those in api unless it is NULL.
  * Not while nodes run in parallel. */
 void begun_read(const struct run *r, struct kube *api, struct begun_list *out);
-/* Adds those in a node's facts, whether it is a member or not. */
-void begun_read_node(const struct node *n, struct begun_list *l);
+/* Returns true if these facts have the mark. Only for those whose row has is_busy. */
+bool begun_is_in(const struct facts *f, enum begun_mark mark);
 /* Adds those in the API, and fails if it cannot read them. */
 int begun_read_api(const struct run *r, struct kube *api, struct begun_list *l, struct err *err)
 	MUST_CHECK;

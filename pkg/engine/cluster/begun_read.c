@@ -83,45 +83,56 @@ static void add_upgrade(struct begun_list *l, enum begun_mark mark, const struct
 	begun_add(l, mark, n, "upgrade %.*s%s", (int)strcspn(version, " "), version, option);
 }
 
+bool begun_is_in(const struct facts *f, enum begun_mark mark)
+{
+	const bool has[BEGUN_MARKS] = {
+		[BEGUN_RESTORE] = f->interrupted == FACTS_RESTORE,
+		[BEGUN_MISSED_ROTATION] = f->missed_rotation,
+		[BEGUN_JOIN] = f->interrupted && f->interrupted != FACTS_RESTORE,
+		[BEGUN_UPGRADE] = *f->upgrading,
+		[BEGUN_NODE_SETTINGS] = f->tries_settings,
+		[BEGUN_PACKAGES] = *f->installing,
+		[BEGUN_RUNTIME] = f->upgrades_runtime,
+		[BEGUN_DRILL] = f->drilled,
+	};
+
+	return has[mark];
+}
+
 static void read_member(const struct node *n, struct begun_list *l)
 {
 	const struct facts *f = &n->facts;
 
-	if (*f->upgrading)
+	if (begun_is_in(f, BEGUN_UPGRADE))
 		add_upgrade(l, BEGUN_UPGRADE, n, facts_upgrading_to(f) ?: "", "");
-	if (f->tries_settings)
+	if (begun_is_in(f, BEGUN_NODE_SETTINGS))
 		begun_add(l, BEGUN_NODE_SETTINGS, n, "apply --reconfigure");
-	if (*f->installing)
+	if (begun_is_in(f, BEGUN_PACKAGES))
 		add_upgrade(l, BEGUN_PACKAGES, n, f->installing, " --install");
-	if (f->upgrades_runtime)
+	if (begun_is_in(f, BEGUN_RUNTIME))
 		begun_add(l, BEGUN_RUNTIME, n, "upgrade --runtime");
 	if (*f->untested)
 		begun_add(l, BEGUN_UNTESTED, n, "apply");
-	if (f->drilled)
+	if (begun_is_in(f, BEGUN_DRILL))
 		begun_add(l, BEGUN_DRILL, n, "exec %s -- sh /run/hactl-drill/undo", n->name);
 }
 
-static void read_node(const struct node *n, bool as_member, struct begun_list *l)
+static void read_node(const struct node *n, struct begun_list *l)
 {
 	const struct facts *f = &n->facts;
 
-	if (f->interrupted == FACTS_RESTORE)
+	if (begun_is_in(f, BEGUN_RESTORE))
 		begun_add(l, BEGUN_RESTORE, n, "etcd restore");
-	else if (f->interrupted)
+	else if (begun_is_in(f, BEGUN_JOIN))
 		begun_add(l, BEGUN_JOIN, n, "apply");
 	else if (f->missed_rotation && cluster_member(n->run, n->name))
 		begun_add(l, BEGUN_MISSED_ROTATION, n, "remove %s", n->name);
 	else if (f->missed_rotation)
 		begun_add(l, BEGUN_MISSED_ROTATION, n, "apply");
-	if (as_member)
+	if (is_member(n))
 		read_member(n, l);
 	else if (*f->installing && !f->has_kubelet_conf)
 		begun_add(l, BEGUN_PACKAGES, n, "apply --install");
-}
-
-void begun_read_node(const struct node *n, struct begun_list *l)
-{
-	read_node(n, true, l);
 }
 
 /* An undo may have reached the record of only one node. */
@@ -212,7 +223,7 @@ void begun_read(const struct run *r, struct kube *api, struct begun_list *out)
 	begun_release(out);
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (has_facts(n))
-			read_node(n, is_member(n), out);
+			read_node(n, out);
 	read_rotation(r, out);
 	read_ring(r, out);
 	if (r->now->ops && r->now->ops->read_begun)

@@ -8,9 +8,10 @@
 struct unit {
 	const char *paths;     /* patterns of the shell for all its files, separated by spaces */
 	const char *elsewhere; /* one for files in a directory that the user chooses; or NULL */
-	const char *removal;   /* a function of node-reset.sh that takes the paths, if their module
-				  has   its own way to compare and remove them; or NULL */
-	bool goes_last;        /* a reset removes it after kubeadm's part */
+	/* If their module compares and removes them in its own way, the function of node-reset.sh
+	 * that takes the paths. */
+	const char *removal;
+	bool goes_last; /* a reset removes it after kubeadm's part */
 
 	/* With these, apply keeps it as hactl.yaml asks, and diff and status compare it. Installing
 	 * or removing it must restart nothing. */

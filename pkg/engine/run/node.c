@@ -25,7 +25,7 @@ static int gather(struct node *n, bool health, int timeout_ms, struct err *err)
 	const struct facts_ask ask = {
 		.sockets = sockets,
 		.packages = packages,
-		.patches = patches,
+		.patches = n->inv->control_plane ? patches : nullptr,
 		.own_files = r->opt.own_files,
 		.endpoint_host = r->inv->endpoint_host,
 		.vip = asks_vip ? r->inv->vip.address : NULL,

@@ -1,4 +1,4 @@
-/* What is wrong with the files of a run. Each module judges its own, for steps/judge.h. */
+/* What is wrong with the files of a run. Each module judges its own, for apply/judge.h. */
 #ifndef RUN_VERDICT_H
 #define RUN_VERDICT_H
 

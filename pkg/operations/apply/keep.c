@@ -8,7 +8,6 @@
  */
 #include "apply/apply.h"
 #include "render/render.h"
-#include "steps/steps.h"
 
 #define MAP "kubeadm-config"
 #define KEY "ClusterConfiguration"

@@ -11,7 +11,6 @@
 #include "cluster/live.h"
 #include "cluster/serve.h"
 #include "ha/ha.h"
-#include "steps/steps.h"
 
 /* Returns true if the node will join in this run and has nothing to start an etcd member from. */
 static bool is_bare(const struct node *n)

@@ -5,8 +5,6 @@
 #include "apply/apply.h"
 #include "cluster/live.h"
 #include "run/script.h"
-#include "steps/repair.h"
-#include "steps/steps.h"
 
 #define REGISTER_MS 60000 /* for the kubelet to start and to register its node */
 

@@ -7,7 +7,6 @@
 #include "apply/apply.h"
 #include "cluster/serve.h"
 #include "run/script.h"
-#include "steps/steps.h"
 #include "tmpl/tmpl.h"
 
 #define MARK "/run/hactl-watches" /* templates/run/facts.sh reads it */

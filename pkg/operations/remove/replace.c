@@ -3,7 +3,6 @@
 #include "cluster/begun.h"
 #include "remove/remove.h"
 #include "round/round.h"
-#include "steps/steps.h"
 
 static int join(struct node *old, struct node *new, struct err *err)
 {

@@ -26,7 +26,6 @@
 #include "run/script.h"
 #include "run/send.h"
 #include "snapshot/restore.h"
-#include "groups/groups.h"
 #include "steps/network.h"
 #include "steps/repair.h"
 #include "steps/steps.h"

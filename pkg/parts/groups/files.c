@@ -361,7 +361,7 @@ STEP(outfit, .name = "node-files",
 
 const struct unit groups_kubelet_unit = {
 	.paths = GROUPS_KUBELET_UNIT " " GROUPS_KUBELET_FILE,
-	.elsewhere = "*#hactl.yaml",
+	.elsewhere = "*/@(etcd|kube-apiserver)#hactl.yaml",
 };
 
 static bool has_start(const struct node *n)

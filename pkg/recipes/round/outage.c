@@ -1,7 +1,5 @@
 #include "round/outage.h"
 
-#include "vip/vip.h"
-
 #define OBJECT "/api/v1/namespaces/default/services/kubernetes" /* /livez fails if etcd is slow */
 #define EVERY_MS 200
 #define SLOW_MS 1000

@@ -1,6 +1,5 @@
 /* Ends what an interrupted round has left on its nodes. */
 #include "round/round.h"
-#include "steps/steps.h"
 #include "vip/vip.h"
 
 static bool is_member(const struct node *n)
