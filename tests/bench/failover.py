@@ -6,7 +6,7 @@ import statistics
 import sys
 
 COLUMNS = [("manual", "keepalived set up by hand"), ("template", "kubeadm's keepalived template"),
-           ("earlier", "an earlier hactl"), ("hactls", "hactl")]
+           ("hactls", "hactl")]
 ROWS = [  # scenario, which part, whether the holder led etcd, words, goal of hactl in ms
     ("api", "broken", False, "API server shuts down", 1500),
     ("api-crash", "broken", False, "API server crashes and stays down", 1500),

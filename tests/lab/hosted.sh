@@ -94,3 +94,22 @@ replica_mib() {
   management -n "hosted-$2" get pods --field-selector "spec.nodeName=$1" -o json | jq -r '.items[].metadata.uid | ., gsub("-"; "_")' |
     lab ssh "$1" 'grep -lFf - /proc/[0-9]*/cgroup | sed s/cgroup/smaps_rollup/ | xargs cat' | awk '$1 == "Pss:" { kib += $2 } END { if (kib) print int(kib / 1024) }'
 }
+
+KEYS=/etc/kubernetes/keys/encryption.yaml
+# options [NAME=VALUE...]: writes the guest's kubeadm file, with encryption and these options of the API server.
+options() {
+  local option list=''
+  for option; do list+=", {name: ${option%%=*}, value: '${option#*=}'}"; done
+  guest_file a "apiServer:
+  extraArgs: [{name: encryption-provider-config, value: $KEYS}$list]
+  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: ${KEYS%/*}, readOnly: true}]"
+}
+# new_key: for encryption, in kubeadm.files.
+new_key() {
+  mkdir -p "$W/files${KEYS%/*}" && echo 'kubeadm.files needs a file' >"$W/files/etc/kubernetes/notes"
+  cat >"$W/files$KEYS" <<K
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: '$(openssl rand -base64 32)'}]}}, {identity: {}}]}]
+K
+}

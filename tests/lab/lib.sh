@@ -192,18 +192,15 @@ install_on() { lab ssh "$1" "apt-get update -qq && DEBIAN_FRONTEND=noninteractiv
 with_firewalld() { install_on "$1" firewalld iptables procps && within 30 lab ssh "$1" 'systemctl start firewalld && firewall-cmd --state'; }
 with_ufw() { install_on "$1" ufw && lab ssh "$1" 'sed -i s/^IPV6=yes/IPV6=no/ /etc/default/ufw; ufw logging off; ufw allow 22/tcp && ufw --force enable'; }
 
-EARLIER=a9894d8d   # the first commit whose clusters and snapshots must keep working
-RELEASED=51592e53   # 0.1.0
-THIRD=753534c4   # 0.3.0
-LAST=e5e27d97   # 0.4.0
+# The commits whose clusters and snapshots must keep working. scenario-released.sh has a stage for each.
+declare -A RELEASES=([first]=a9894d8d [0.1.0]=51592e53 [0.2.0]=79505d09 [0.3.0]=753534c4 [0.4.0]=e5e27d97)
+EARLIER=${RELEASES[first]} LAST=${RELEASES[0.4.0]}
 build_earlier() {
   local dir=$cache/hactl-$EARLIER
   [ ! -x "$dir/build/hactl" ] || return 0
-  mkdir -p "$dir" && git -C "$TOP" archive $EARLIER | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" CFLAGS=-O0 build/hactl
+  mkdir -p "$dir" && git -C "$TOP" archive "$EARLIER" | tar -xC "$dir" && make -sC "$dir" -j"$(nproc)" CFLAGS=-O0 build/hactl
 }
 earlier() { HACTL=$cache/hactl-$EARLIER/build/hactl hactl "$@"; }
-build_released() { EARLIER=$RELEASED build_earlier; }
-released() { EARLIER=$RELEASED earlier "$@"; }
 build_last() { EARLIER=$LAST build_earlier; }
 last_release() { build_last && EARLIER=$LAST earlier "$@"; }
 

@@ -1,6 +1,5 @@
 #!/bin/bash
 # The VIP moves only if that gains something: not on an overbooked host, and not if its check dies.
-# The cluster is made by an earlier hactl, and gets the present files without an outage.
 #   scenario-calm.sh [cost|overbooked|starved|watcher|unwanted|restart...]     only these parts
 # PERCENT (25) is an overbooked node's share of a CPU. A slow machine needs more: a holder must still answer now and then.
 # shellcheck disable=SC2016 # another shell or awk expands it
@@ -104,19 +103,11 @@ restart() {
   no_request_failed "$from"
 }
 
-must "the earlier hactl is built" build_earlier
 fresh 3
-must "it makes a cluster" earlier apply "${C[@]}"
+must "apply makes a cluster" hactl apply "${C[@]}"
 must "which clients use" admin
-lab ssh m1 'systemctl stop keepalived; sleep 1; systemctl start keepalived; sleep 2'   # the holder has a low priority
 watch
 watch_holders
-from=$(now)
-must "apply gives it the present files" hactl apply "${C[@]}"
-sleep 3
-holds "    and status has no complaint about the VIP" lacks 'VIP.s check|keepalived is not' hactl status "${C[@]}"
-stayed "$from"
-no_request_failed "$from"
 # shellcheck disable=SC2048 # words
 for part in ${*:-cost overbooked starved watcher unwanted restart}; do
   holds "all is well before" within 120 well && "$part"

@@ -33,17 +33,17 @@ made_by() {
 }
 
 USUAL='renewCertificates=true every=12h keep=6 copyTimeout=30m'
-stage_last() { made_by $LAST && takes_apply "$USUAL"; }
-stage_third() { made_by $THIRD && takes_apply "$USUAL"; }
+stage_last() { made_by "$LAST" && takes_apply "$USUAL"; }
+stage_third() { made_by "${RELEASES[0.3.0]}" && takes_apply "$USUAL"; }
 stage_last_fields() {
   # shellcheck disable=SC2016 # the node expands it
-  made_by $LAST 'security: {profile: cis-1.12, protect: true}' 'failover: {localDNS: true}' 'gracefulShutdown: 20s' 'reserve: auto' \
+  made_by "$LAST" 'security: {profile: cis-1.12, protect: true}' 'failover: {localDNS: true}' 'gracefulShutdown: 20s' 'reserve: auto' \
     "maintenance: {etcd: true, snapshots: {every: 1h, keep: 9, copyCommand: 'cp \"\$@\" /root'}}"
   takes_apply 'renewCertificates=true etcd=true every=1h keep=9 copyCommand=*** copyTimeout=30m gracefulShutdown=20s reserve=auto localDNS=true profile=cis-1.12 signKubeletCertificates=true encryptSecrets=true'
   holds "    and copies it" within 60 lab ssh m1 'ls /root/*.db.pki.tar'
 }
 stage_third_fields() {
-  made_by $THIRD 'security: {encryptSecrets: true, signKubeletCertificates: true, protect: true}' 'failover: {localDNS: true}'
+  made_by "${RELEASES[0.3.0]}" 'security: {encryptSecrets: true, signKubeletCertificates: true, protect: true}' 'failover: {localDNS: true}'
   takes_apply "$USUAL localDNS=true signKubeletCertificates=true encryptSecrets=true"
   holds "    the record of security.protect is gone" lab ssh m1 test ! -e /etc/kubernetes/pki/hactl-protect.yaml
 }

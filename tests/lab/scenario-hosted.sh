@@ -12,24 +12,6 @@ export LAB_SSH_TIMEOUT=20
 
 but() { sed "$1" "$W/a.yaml" >"$W/bad.yaml" && hactl apply --install --config "$W/bad.yaml"; }
 
-KEYS=/etc/kubernetes/keys/encryption.yaml
-# options [NAME=VALUE...]: writes the guest's kubeadm file, with encryption and these options of the API server.
-options() {
-  local option list=''
-  for option; do list+=", {name: ${option%%=*}, value: '${option#*=}'}"; done
-  guest_file a "apiServer:
-  extraArgs: [{name: encryption-provider-config, value: $KEYS}$list]
-  extraVolumes: [{name: keys, hostPath: ${KEYS%/*}, mountPath: ${KEYS%/*}, readOnly: true}]"
-}
-# new_key: for encryption, in kubeadm.files.
-new_key() {
-  mkdir -p "$W/files${KEYS%/*}" && echo 'kubeadm.files needs a file' >"$W/files/etc/kubernetes/notes"
-  cat >"$W/files$KEYS" <<K
-apiVersion: apiserver.config.k8s.io/v1
-kind: EncryptionConfiguration
-resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: '$(openssl rand -base64 32)'}]}}, {identity: {}}]}]
-K
-}
 has_secret() { [ "$(kubectl get secret mine -o 'jsonpath={.data.a}' | base64 -d)" = only-for-a ]; }
 
 # edit_all_fields: as the tenant, in kubeadm-config.
@@ -75,7 +57,6 @@ changes_nothing() {
   hactl apply "$@" "${A[@]}" 2>&1 | tee /dev/stderr | grep 'nothing to change' && { fingerprint; pods -n hosted-a; } | diff "$W/before" -
 }
 create() {
-  must "the last release is built" build_released
   fresh --bare 3 1
   must "the management cluster is made" make_management
   guest
@@ -90,7 +71,7 @@ guest() {
   refuses 1 "and an image that they cannot get" 'cannot get the image images.lab/none' -- but 's#images.lab/haproxy#images.lab/none#'
   refuses 3 "and a node of both clusters" 'is also the node m2' -- but "s/$(address w1)/$(address m2)/"
   holds "    none of them has left a namespace" lacks '/hosted-a$' management get namespaces -o name
-  must "the last release makes a hosted cluster with encryption" released apply --install --wait "${A[@]}"
+  must "apply makes a hosted cluster with encryption" hactl apply --install --wait "${A[@]}"
   must "kubeconfig gives access" use_guest a
   must "it is healthy" within $PATIENCE healthy
   must "it takes a Secret" kubectl create secret generic mine --from-literal a=only-for-a

@@ -1,6 +1,6 @@
 #!/bin/bash
 # shellcheck disable=SC2016 # eval and the nodes expand these
-# A cluster of hactl 0.2.0 with a VIP gets proxies and fast failover under a client inside, and goes back.
+# A cluster with a VIP gets proxies and fast failover under a client inside, and goes back.
 #   scenario-local-move.sh [STAGE...]
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -9,7 +9,6 @@ export LAB_SSH_TIMEOUT=20
 . "$TOP/tests/lab/local.sh"
 # shellcheck source-path=SCRIPTDIR source=unnoticed.sh
 . "$TOP/tests/lab/unnoticed.sh"
-EARLIER=79505d09
 
 describe() { printf '%s\n' "$@" | cat "$W/plain.yaml" - >"$W/hactl.yaml"; }
 has_everything() {
@@ -19,10 +18,10 @@ has_everything() {
 }
 
 stage_create() {
-  must "hactl 0.2.0 is built" build_earlier
   fresh 3 1
   cp "$W/hactl.yaml" "$W/plain.yaml"
-  must "it makes a cluster" earlier apply "${C[@]}"
+  describe 'failover: {localDNS: false}'
+  must "apply makes a cluster" hactl apply "${C[@]}"
   must "with DNS" eval 'admin && kubectl -n kube-system rollout status deployment coredns'
 }
 

@@ -42,12 +42,11 @@ harm() {
 }
 
 repair() {
-  must "the last release is built" build_released
-  file apiServer authorization-mode RBAC
-  released apply --reconfigure --allow-outage "${C[@]}" >/dev/null 2>&1
-  must "it rolls out a setting that leaves no node Ready" within 120 nodes_ready 0
+  local n
+  for n in $(masters); do lab ssh "$n" "sed -i 's/=Node,RBAC/=RBAC/' /etc/kubernetes/manifests/kube-apiserver.yaml"; done
+  must "a setting leaves no node Ready" within 180 nodes_ready 0
   file
-  holds "the corrected file repairs the cluster" reconfigure
+  holds "the file repairs the cluster" reconfigure --discard-edits
   cat "$W/said"
   holds "diff is empty, and verify passes" is_as_before
 }
