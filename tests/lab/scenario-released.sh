@@ -17,7 +17,7 @@ if [ "$MASTERS" = 1 ]; then LATE=w1 CLIENT=m1 OUTAGE=(--allow-outage); else LATE
 
 add() { printf '%s\n' "$@" >>"$W/hactl.yaml"; }
 # Clients notice when the only API server restarts.
-reconfigure() { MAY_FAIL=${OUTAGE[*]} unnoticed apply --reconfigure "${OUTAGE[@]}" "$@"; }
+reconfigure() { MAY_FAIL=${OUTAGE[*]} beside_client hactl apply --reconfigure "${OUTAGE[@]}" "$@" "${C[@]}"; }
 # choose RELEASE: makes it the program that 'earlier' runs.
 choose() { EARLIER=${RELEASES[$1]} && must "it is built" build_earlier; }
 
