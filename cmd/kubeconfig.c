@@ -36,7 +36,8 @@ static const struct cli_opt opts[] = {
 	OPT_STR(struct kubeconfig_opts, user, 0, "user", "NAME",
 		"for this user instead of you; needs --out"),
 	OPT_JOINED(struct kubeconfig_opts, group, "group", "GROUP,...", ",",
-		   "the user's groups (default: none with --user, and otherwise those of admin.conf, with all rights)"),
+		   "the user's groups (default: none with --user, and otherwise those of "
+		   "admin.conf, with all rights)"),
 	OPT_TIME(struct kubeconfig_opts, valid_ms, CLI_DAYS, "valid",
 		 "let the certificate expire after this long, such as 8h or 30d; a bare number "
 		 "counts days; needs --out "
@@ -427,7 +428,8 @@ const struct cli_cmd cmd_kubeconfig = {
 	.description =
 		"A control-plane node signs a certificate with your name, which the API "
 		"server's audit log shows. admin.conf stays on the nodes. With --user, "
-		"others get access; grant rights to the user with RBAC, and you can take them back. Only 'hactl keys rotate' ends a certificate, so give it a short life.\n\n"
+		"others get access; grant rights to the user with RBAC, and you can take them "
+		"back. Only 'hactl keys rotate' ends a certificate, so give it a short life.\n\n"
 		"The file gets mode 0600 and is never printed. kubectl merges it: all other "
 		"clusters, users and contexts stay, but comments do not. The new context "
 		"becomes the current one. If another cluster already has its name, the new "

@@ -25,7 +25,7 @@ PROGRAMS = set("""
 apt-ftparchive apt-get autopkgtest awk base64 basename bash cat cc chmod chown chroot cksum cmp comm cp createrepo_c curl cut
 date dd debootstrap diff dirname dpkg dpkg-deb dpkg-scanpackages env find findmnt flock gcc git gpg gpgconf grep gzip head helm id
 install ip jq kubeadm kubectl lintian ln ls make md5sum mkdir mktemp modprobe mount mountpoint mv nproc nsenter openssl
-parallel-scp parallel-ssh paste pdcp pdsh pgrep pkg-config pkill python3 readelf realpath rm rmdir rpmbuild rpmlint rpmsign runc
+parallel-scp parallel-ssh paste pdcp pdsh pgrep pkg-config pkill promtool python3 readelf realpath rm rmdir rpmbuild rpmlint rpmsign runc
 scp sed seq setpriv setsid sh sha256sum skopeo sleep sort ssh ssh-keygen ssh-keyscan stat sync sysctl systemctl
 systemd-detect-virt tail tar taskset tee timeout touch tr truncate umount uname uniq unshare wc xargs
 """.split())
