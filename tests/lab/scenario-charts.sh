@@ -47,7 +47,7 @@ stage_takeover() {
   values 'color: blue'
   refuses 6 "    with what changed values would do" 'would change Deployment shop' 'would change Secret shop' \
     'would run the hook Job shop-pre-upgrade' 'would keep the generated value of Secret shop' -- apply --dry-run
-  holds "    and no more" lacks 'Service shop\|Thing shop\|would run the hook Job shop-post' eval 'apply --dry-run 2>&1 || :'
+  holds "    and no more" test "$(sed -En 's/^would (change|create|run the hook) ([A-Za-z]+) .*/\2/p' "$W/said" | xargs)" = 'Secret Deployment Thing Job'
   values 'color: red'
   must "apply takes them over" apply
   holds "    helm lists both" eval 'is_deployed shop && is_deployed network-plugin -n kube-system'

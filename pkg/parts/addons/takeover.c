@@ -60,6 +60,7 @@ static json_t *pick_items(const json_t *live, json_t *fields, const json_t *rend
 			continue;
 		json_t *part = pick(item, own, same);
 
+		json_object_del(ids, "protocol"); /* a default, unless own has it */
 		json_object_update_missing(part, ids);
 		json_array_append_new(picked, part);
 	}

@@ -221,12 +221,12 @@ static void a_takeover_describes_what_runs(void **)
 	auto_json json_t *all = parse(
 		"{apiVersion: v1, kind: Secret, metadata: {name: db, uid: u, labels: {dropped: a, foreign: b}, managedFields: ["
 		" {manager: hactl-db, fieldsV1: {'f:metadata': {'f:labels': {'f:dropped': {}}}, 'f:stringData': {'f:a': {}}, 'f:empty': {},"
-		"  'f:env': {'k:{\"name\":\"A\"}': {'f:value': {}}}}},"
+		"  'f:ports': {'k:{\"port\":80,\"protocol\":\"TCP\"}': {'f:port': {}}}, 'f:env': {'k:{\"name\":\"A\"}': {'f:value': {}}}}},"
 		" {manager: kubectl, fieldsV1: {'f:metadata': {'f:labels': {'f:foreign': {}}}}}]},"
-		" data: {a: b2xk, b: b2xk}, empty: {foreign: 1}, args: [edited], default: 1, status: {},"
+		" data: {a: b2xk, b: b2xk}, empty: {foreign: 1}, args: [edited], default: 1, status: {}, ports: [{port: 80, protocol: TCP}],"
 		" env: [{name: A, value: a, default: 1}, {name: B, value: edited}, {name: FOREIGN, value: c}]}\n---\n" SECRET
 		"stringData: {a: new, c: new}, args: [new], more: 1, env: [{name: B, value: new}, {name: C, value: new}]}\n---\n"
-		"{apiVersion: v1, kind: Secret, metadata: {name: db, labels: {dropped: a}}, stringData: {a: old}, args: [edited],"
+		"{apiVersion: v1, kind: Secret, metadata: {name: db, labels: {dropped: a}}, stringData: {a: old}, args: [edited], ports: [{port: 80}],"
 		" env: [{name: A, value: a}, {name: B, value: edited}]}");
 	auto_json json_t *first = chart_describe_live(json_array_get(all, 0), json_array_get(all, 1));
 
