@@ -321,7 +321,7 @@ static int find_restored(struct run *r, struct err *err)
 	    proxy_update(r, err) < 0 || proxy_restore_service(r, err) < 0 ||
 	    keys_keep_retired(r, err) < 0 || steps_allow_kubelet_calls(r, err) < 0 ||
 	    round_aim_kubelets(r, err) < 0 || round_wait_managers(r, err) < 0 ||
-	    steps_mark_groups(r, err) < 0 || steps_renew_subnets(r, err) < 0)
+	    steps_mark_groups(r, err) < 0 || steps_renew_subnets(r, node_is_seen, err) < 0)
 		return -1;
 
 	if (r->now->restore->source->file)

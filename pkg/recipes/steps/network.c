@@ -74,16 +74,12 @@ int steps_renew_subnet(struct node *n, struct err *err)
 	return run_step(n, &step, err);
 }
 
-static bool has_old_subnet(const struct node *n)
-{
-	return n->target && cluster_old_bridge(n);
-}
-
 /* One at a time, because the check reads the facts of the others. */
-int steps_renew_subnets(struct run *r, struct err *err)
+int steps_renew_subnets(struct run *r, run_pick *pick, struct err *err)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (has_old_subnet(n) && steps_has_plugin(r) && steps_renew_subnet(n, err) < 0)
+		if (pick(n) && cluster_old_bridge(n) && steps_has_plugin(r) &&
+		    steps_renew_subnet(n, err) < 0)
 			return -1;
 	return 0;
 }

@@ -8,6 +8,6 @@
 bool steps_has_plugin(const struct run *r);
 /* A step for a node whose bridge has an earlier pod subnet. Its pods restart. */
 int steps_renew_subnet(struct node *n, struct err *err);
-int steps_renew_subnets(struct run *r, struct err *err); /* of the targets that need it */
+int steps_renew_subnets(struct run *r, run_pick *pick, struct err *err); /* where needed */
 
 #endif

@@ -373,7 +373,7 @@ int steps_ready(struct run *r, struct err *err)
 	run_phase(r, "ready");
 	if (defaults_record(r, err) < 0 || steps_sign_kubelets(r, err) < 0 ||
 	    proxy_record(r, err) < 0 || run_each(r, is_member_target, 0, finish, err) < 0 ||
-	    steps_renew_subnets(r, err) < 0)
+	    steps_renew_subnets(r, run_target, err) < 0)
 		return -1;
 	return r->changed && inventory_has_plugin(r->inv) ? spread_dns(&r->all, err) : 0;
 }
