@@ -42,7 +42,7 @@ struct inv_key {
 	const char *otherwise; /* the default in words, if it is not a fixed value */
 	const char *safe;      /* what a new cluster gets without the line: inventory/safe.h */
 	const char *word; /* special value: not a path (INV_PATH), no hops (INV_HOPS), or off */
-	const struct inv_rule *rule; /* for a string, or each item of a list */
+	const struct inv_rule *rule; /* for a string, or each item of a list; NULL: any one line */
 	const char *const *choices;  /* ends in NULL */
 	const char *advice;          /* INV_CHOICE, INV_MAP: the next step after another value */
 	long min, max;               /* INV_INT; INV_DURATION in ms */

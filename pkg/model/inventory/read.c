@@ -168,7 +168,7 @@ static int read_string(struct inv_reader *r, const struct yaml_node *n, const st
 	if (n->type == YAML_SEQ && k == inv_find_key(inv_plugin_keys, "manifest"))
 		return yaml_error(r->stream, n, err,
 				  "manifest is one file; use manifests for several");
-	if (read_text(r, n, k->name, k->rule, k->secret, value, err) < 0)
+	if (read_text(r, n, k->name, k->rule ?: &inv_line_rule, k->secret, value, err) < 0)
 		return -1;
 	if (k->rule == &inv_subnets_rule && strchr(*value, ',')) {
 		const char *second = strchr(*value, ',') + 1;
@@ -243,7 +243,7 @@ static int read_strs(struct inv_reader *r, const struct yaml_node *n, const stru
 	if (inv_count(r, n, k->name, "words", &count, err) < 0)
 		return -1;
 	for (const struct yaml_node *i = n->child; i; i = i->next) {
-		if (read_text(r, i, k->name, k->rule, false, &value, err) < 0)
+		if (read_text(r, i, k->name, k->rule ?: &inv_line_rule, false, &value, err) < 0)
 			return -1;
 		strs_add(list, value);
 	}
@@ -263,7 +263,8 @@ static int read_hops(struct inv_reader *r, const struct yaml_node *n, const stru
 		bool none = i == n && i->type == YAML_SCALAR && k->word &&
 			    !strcmp(i->value, k->word);
 
-		if (!none && read_text(r, i, k->name, k->rule, false, &value, err) < 0)
+		if (!none &&
+		    read_text(r, i, k->name, k->rule ?: &inv_line_rule, false, &value, err) < 0)
 			return -1;
 		if (++count > HOPS_MAX)
 			return yaml_error(r->stream, i, err, "%s has more than %d items", k->name,
