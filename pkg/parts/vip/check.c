@@ -195,7 +195,8 @@ static void check_keepalived(struct run *run)
 		struct node *n = &run->nodes[i];
 		const char *version = n->facts.keepalived;
 
-		if (node_is_seen(n) && n->inv->control_plane && *version && atoi(version) < 2)
+		if (node_is_seen(n) && n->inv->control_plane && *version &&
+		    strtol(version, nullptr, 10) < 2)
 			PROBLEM(n, "keepalived-old",
 				"keepalived %s is too old\n"
 				"install keepalived 2.0 or newer, or use a load balancer as "
