@@ -1,5 +1,6 @@
 /* hactl etcd: copies of etcd's data, and its size. */
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/etcd.h"
 #include "cmd.h"
@@ -8,6 +9,7 @@
 #include "run/stamp.h"
 #include "session/session.h"
 #include "snapshot/backup.h"
+#include "snapshot/sandbox.h"
 #include "snapshot/stored.h"
 #include "term/term.h"
 
@@ -159,6 +161,46 @@ static void print_failure(const char *reason, const struct err *err)
 	term_free(t);
 }
 
+struct trial {
+	const char *name;
+	struct buf *counts;
+};
+
+static int count_there(struct run *r, struct err *err)
+{
+	const struct trial *t = r->data;
+
+	return sandbox_count(r, t->name, t->counts, err);
+}
+
+/* If this machine lacks etcd. That stays the reason, unless a node refuses the snapshot. */
+static int count_on_node(const struct verify_opts *o, struct buf *counts, const char **reason,
+			 struct err *err)
+{
+	const struct session s = { .command = "etcd verify",
+				   .part = session_ask_control_plane,
+				   .recipe = count_there,
+				   .data = &(struct trial){ o->name, counts },
+				   .quiet = true,
+				   .hasty = true,
+				   .is_part = true };
+
+	if (strcmp(*reason, "etcd-missing") != 0 ||
+	    (!o->run.config && access("hactl.yaml", F_OK) < 0))
+		return -1;
+	err_clear(err);
+	if (session(&o->run, &s, err) == 0)
+		return 0;
+	if (strstr(err->msg, "cannot restore the snapshot"))
+		*reason = "restore-failed";
+	if (err->kind != ERR_INTERRUPTED)
+		err->kind = ERR_FAILED;
+	return err_wrap(err,
+			"%s: its checksum is right, but this machine has no etcd, and the "
+			"trial on a node fails",
+			o->name);
+}
+
 static int verify_file(const struct verify_opts *o, const char *path, struct err *err)
 {
 	auto_buf struct buf counts = BUF_INIT;
@@ -169,7 +211,8 @@ static int verify_file(const struct verify_opts *o, const char *path, struct err
 		fprintf(stderr,
 			"hactl: note: to restore it on new machines, set 'kubernetesVersion: %s'\n",
 			version);
-	if (snapshot_verify(path, &counts, &reason, err) < 0) {
+	if (snapshot_verify(path, &counts, &reason, err) < 0 &&
+	    count_on_node(o, &counts, &reason, err) < 0) {
 		if (session_is_json(&o->run))
 			print_failure(reason, err);
 		return -1;
@@ -224,14 +267,15 @@ static const struct cli_cmd etcd_verify_cmd = {
 	.description =
 		"Checks the SHA-256, then restores the file on this machine into an etcd "
 		"that no other program can reach, and prints how many objects of each kind "
-		"it has. Also checks FILE.pki.tar, if it exists. Contacts no node, unless FILE is "
-		"a name from 'hactl etcd snapshots'.\n\n"
+		"it has. Also checks FILE.pki.tar, if it exists. FILE can be a name from "
+		"'hactl etcd snapshots'.\n\n"
 		"Needs etcd and etcdctl of the cluster's minor release, etcdutl for etcd "
-		"3.6 and newer, and twice the size of the file in $TMPDIR (default: /tmp).\n\n"
+		"3.6 and newer, and twice the size of the file in $TMPDIR (default: /tmp). Without "
+		"etcd, a control-plane node of hactl.yaml restores it, as for "
+		"'hactl etcd export'.\n\n"
 		"Every failure of the file has exit status 1. With -o json, error.reason is "
-		"bad-file, "
-		"restore-failed, or etcd-missing if the checksum is right but these programs are "
-		"not installed.",
+		"bad-file, restore-failed, or etcd-missing if the checksum is right but neither "
+		"this machine nor a node can try it.",
 	.examples = "hactl etcd verify prod.db",
 	.operands = "FILE",
 	.min_operands = 1,
@@ -307,13 +351,10 @@ static const struct cli_cmd etcd_defrag_cmd = {
 	.run = run_defrag,
 };
 
-static const struct cli_cmd *const subs[] = { &cmd_etcd_status,
-					      &etcd_snapshot_cmd,
-					      &cmd_etcd_snapshots,
-					      &etcd_verify_cmd,
-					      &cmd_etcd_restore,
-					      &etcd_defrag_cmd,
-					      NULL };
+static const struct cli_cmd *const subs[] = { &cmd_etcd_status,    &etcd_snapshot_cmd,
+					      &cmd_etcd_snapshots, &etcd_verify_cmd,
+					      &cmd_etcd_export,    &cmd_etcd_restore,
+					      &etcd_defrag_cmd,    NULL };
 
 const struct cli_cmd cmd_etcd = {
 	.name = "etcd",

@@ -86,8 +86,8 @@ const struct cli_cmd cmd_etcd_snapshots = {
 	.description = "Lists what maintenance.snapshots, upgrades, repairs and rotations have "
 		       "saved on the control-plane nodes that hactl reaches, "
 		       "the oldest first; for a hosted cluster, what its hosts have saved of it. "
-		       "Needs no API. 'hactl etcd verify' and 'hactl etcd "
-		       "restore' take a name from the first column. "
+		       "Needs no API. 'hactl etcd verify', 'export' and "
+		       "'restore' take a name from the first column. "
 		       "Choose by the time: the newest snapshot may be from after the accident.",
 	.examples = "hactl etcd snapshots\nhactl etcd restore m2:20270104T120031Z",
 	.opts = session_timeout_opts,

@@ -1,12 +1,7 @@
 # Restores the snapshot $file into an etcd that listens only on Unix sockets in a private directory,
-# and counts its objects. Before, it checks $file.pki.tar, if that exists.
+# and lists its keys for etcd-count.sh. Before, it checks $file.pki.tar, if that exists.
 # Exits with EX_UNAVAILABLE without etcd, and with EX_DATAERR if that archive is damaged.
 umask 077
-if ! command -v etcd >/dev/null || ! command -v etcdctl >/dev/null; then
-	echo "its checksum is right, but the trial restore needs etcd and etcdctl; install them (on Debian: etcd-server, etcd-client)" >&2
-	exit 69
-fi
-restore=$(command -v etcdutl || command -v etcdctl) # etcd 3.6 has it only in etcdutl
 # shellcheck disable=SC2046 # a list of names
 unset $(env | sed -n 's/^\(ETCD[A-Z_]*\)=.*/\1/p')
 peer=unix://peer:1 client=unix://client:1
@@ -31,6 +26,11 @@ if [ -e "$file.pki.tar" ] && ! (check_pki) >log 2>&1; then
 	exit 65
 fi
 
+if ! command -v etcd >/dev/null || ! command -v etcdctl >/dev/null; then
+	echo "its checksum is right, but the trial restore needs etcd and etcdctl; install them (on Debian: etcd-server, etcd-client)" >&2
+	exit 69
+fi
+restore=$(command -v etcdutl || command -v etcdctl) # etcd 3.6 has it only in etcdutl
 "$restore" snapshot restore "$file" --data-dir data --name verify --initial-cluster verify=$peer \
 	--initial-advertise-peer-urls $peer >log 2>&1 || fail
 etcd --data-dir data --name verify --listen-peer-urls $peer --listen-client-urls $client \
@@ -42,12 +42,3 @@ until etcdctl get leader >/dev/null 2>&1; do
 	sleep 0.2
 done
 etcdctl --command-timeout 10m get /registry/ --prefix --keys-only >keys || exit
-# /registry/pods/NAMESPACE/NAME, /registry/services/specs/NAMESPACE/NAME,
-# /registry/GROUP/RESOURCE/NAMESPACE/NAME
-awk -F/ '
-	NF > 3 {
-		kind = $3 == "minions" ? "nodes" : $3
-		n[$3 ~ /\./ || $3 == "services" ? $3 "/" $4 : kind]++
-	}
-	END { for (kind in n) print kind, n[kind] }
-' keys | sort

@@ -62,7 +62,7 @@ delete_state() {
 	delete_snapshots "$dir/snapshots" || return
 	for guest in "$dir"/hosted/*; do [ ! -d "$guest/etcd" ] && [ ! -d "$guest/root" ] || delete_guest "$guest" || return; done
 	for job in "$dir"/*.job; do delete_own "${job%job}log" "$job" || return; done
-	for name in begun cni-before cni-files conf-before ended hosted images installing kubeadm.log kubeadm-init.yaml kubeadm-join.yaml \
+	for name in begun cni-before cni-files conf-before ended export hosted images installing kubeadm.log kubeadm-init.yaml kubeadm-join.yaml \
 		kubeadm-reset.log kubelet-server lock maintenance member packages pki-before preparing resetting restore run runtime \
 		runtime.tmp runtime-replaced settings shutdown started untested upgrade upgrading; do
 		delete_own "$dir/$name" || return

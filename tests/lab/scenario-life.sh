@@ -238,6 +238,8 @@ stage_replace() {
 stage_restore() {
   must "etcd snapshot saves the data and the keys" hactl etcd snapshot "$W/life.db" "${C[@]}"
   holds "the data has the Secret only encrypted" test "$(grep -c in-plain-words "$W/life.db")" = 0
+  holds "etcd export decrypts it" hactl etcd export "$W/life.db" --namespace default --kind secret --name life --out "$W/life.yaml" "${C[@]}"
+  holds "and kubectl finds no difference" kubectl diff -f "$W/life.yaml"
   must "one more object is written" within $PATIENCE write life-3
   must "and one is deleted" kubectl delete configmap life-1
   must "etcd restore" hactl etcd restore --yes-destroy lab "$W/life.db" "${C[@]}"

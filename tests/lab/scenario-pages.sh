@@ -120,13 +120,13 @@ stage_quorum() {
   holds "    it has the object" kubectl get configmap last
 }
 
-# The commands of "No member is left" are the last two of these.
+# The commands of "The data is wrong" are the last two of these.
 stage_lost() {
   must "an object is written" kubectl create configmap saved
-  follow lost-quorum.md "Save snapshots"
+  follow backup.md "Save one"
   for n in m1 m2 m3 w1; do lab kill $n; done
   new_machines m1 m2 m3 w1
-  follow lost-quorum.md "All machines are lost"
+  follow backup.md "All machines are lost"
   holds "    the old kubeconfig reads the object" kubectl get configmap saved
   page_done
 }

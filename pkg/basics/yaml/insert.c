@@ -66,15 +66,14 @@ static bool looks_plain(const char *s)
 	return n.len && s[strspn(s, safe)] == '\0' && !is_any_of(s[0], "-+@") && yaml_is_string(&n);
 }
 
-/* Returns the escape for a byte order mark, or for a character that only YAML takes for a line
- * break and would fold. NULL for other characters. */
+/* Returns the escape for a byte order mark, or for a character that YAML refuses or takes for a
+ * line break. NULL for other characters. */
 static const char *escape_of(const char *p)
 {
 	static const char *const odd[][2] = {
-		{ "\xc2\x85", "\\u0085" },
-		{ "\xe2\x80\xa8", "\\u2028" },
-		{ "\xe2\x80\xa9", "\\u2029" },
-		{ "\xef\xbb\xbf", "\\ufeff" },
+		{ "\xe2\x80\xa8", "\\u2028" }, { "\xe2\x80\xa9", "\\u2029" },
+		{ "\xef\xbb\xbf", "\\ufeff" }, { "\xef\xbf\xbe", "\\ufffe" },
+		{ "\xef\xbf\xbf", "\\uffff" },
 	};
 
 	for (size_t i = 0; i < countof(odd); i++)
@@ -95,8 +94,10 @@ void yaml_quote(struct buf *out, const char *string, bool json)
 
 		if (escape) {
 			buf_puts(out, escape);
-			p += *p == '\xc2' ? 1 : 2;
-		} else if (*p == '"' || *p == '\\')
+			p += 2;
+		} else if (*p == '\xc2' && (p[1] & 0xe0) == 0x80)
+			buf_printf(out, "\\u%04x", (unsigned char)*++p);
+		else if (*p == '"' || *p == '\\')
 			buf_printf(out, "\\%c", *p);
 		else if ((unsigned char)*p < 0x20 || *p == 0x7F)
 			buf_printf(out, "\\u%04x", *p);

@@ -75,12 +75,25 @@ static bool is_block(const json_t *value)
 	return json_object_size(value) || json_array_size(value);
 }
 
+/* It can contain NUL. kubectl also takes a number that only fits without a sign. */
+static void write_string(const char *text, size_t len, struct buf *out)
+{
+	yaml_quote(out, text, strlen(text) < len || (*text == '0' && strspn(text + 1, "xXoObB")));
+	for (const char *at = text + strlen(text); at++ < text + len; at += strlen(at)) {
+		auto_buf struct buf more = BUF_INIT;
+
+		yaml_quote(&more, at, true);
+		out->len--; /* the closing quote */
+		buf_printf(out, "\\0%s", more.data + 1);
+	}
+}
+
 static void write_line(const json_t *value, struct buf *out)
 {
 	auto_free char *text = MUST(json_dumps(value, JSON_ENCODE_ANY));
 
 	if (json_is_string(value))
-		yaml_quote(out, json_string_value(value), false);
+		write_string(json_string_value(value), json_string_length(value), out);
 	else
 		buf_puts(out, text);
 	buf_puts(out, "\n");

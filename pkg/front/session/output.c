@@ -342,7 +342,8 @@ void output_end(struct output *t, const struct run *run, int rc, const struct er
 		int64_t since_ms)
 {
 	bool json = session_is_json(t->opts), quiet = t->session->quiet;
-	bool has_result = rc < 0 || !quiet || (json && t->session->has_result);
+	bool has_result = (rc < 0 && !t->session->is_part) || !quiet ||
+			  (json && t->session->has_result);
 
 	if (run->lock_lost)
 		term_event(t->display,

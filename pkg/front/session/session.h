@@ -34,6 +34,7 @@ struct session {
 	bool quiet;      /* the recipe prints the result, as text or JSON; no closing line */
 	bool has_result; /* though quiet, its JSON ends with the event result */
 	bool sums_up;    /* though quiet, it ends with the first error of a node */
+	bool is_part;    /* of a quiet command, which prints a failure itself */
 	bool hasty;      /* the first Ctrl-C interrupts running steps, too */
 };
 

@@ -223,8 +223,11 @@ static int restore(const char *path, struct remote_result *res, struct err *err)
 	const struct remote_var vars[] = { { "file", path },
 					   { "PATH", programs ? programs : "/usr/bin:/bin" },
 					   { NULL, NULL } };
+	auto_free char *script = buf_text("%s%s", tmpl_text("etcd-verify.sh"),
+					  tmpl_text("etcd-count.sh"));
 	const struct remote_cmd cmd = {
-		.script = tmpl_text("etcd-verify.sh"),
+		.script = script,
+		.name = "etcd-verify.sh",
 		.vars = vars,
 		.timeout_ms = VERIFY_MS,
 	};

@@ -130,18 +130,46 @@ static int fetch(const struct snapshot_stored *s, struct snapshot_copy *c, struc
 	return fd < 0 ? -1 : 0;
 }
 
-static int look_fetch(struct node *n, struct err *err)
+int snapshot_find_stored(const struct node *n, const char *name, struct snapshot_stored *out,
+			 struct err *err)
 {
-	const struct request *q = n->ctx;
 	struct snapshot_store all = { 0 };
 	int rc = snapshot_list_stored(n, &all, err);
 	auto_free struct snapshot_stored *v = all.v;
 
 	for (size_t i = 0; i < all.n; i++)
-		if (!strcmp(v[i].stamp, strchr(q->name, ':') + 1))
-			return fetch(&v[i], q->copy, err);
+		if (!strcmp(v[i].stamp, strchr(name, ':') + 1)) {
+			*out = v[i];
+			return 0;
+		}
 	return rc < 0 ? -1 :
-			err_set(err, ERR_FAILED, "'%s' is not among its snapshots; " LIST, q->name);
+			err_set(err, ERR_FAILED, "'%s' is not among its snapshots; " LIST, name);
+}
+
+static int look_fetch(struct node *n, struct err *err)
+{
+	const struct request *q = n->ctx;
+	struct snapshot_stored s;
+
+	return snapshot_find_stored(n, q->name, &s, err) < 0 ? -1 : fetch(&s, q->copy, err);
+}
+
+struct node *snapshot_reach_holder(struct run *r, const char *name, struct err *err)
+{
+	auto_free char *node = MUST(strndup(name, strcspn(name, ":")));
+	struct node *n = (struct node *)run_node(run_machines(r), node);
+
+	if (!n || !n->inv->control_plane)
+		err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s; " LIST, node,
+			run_machines(r)->inv->path);
+	else if (node_connect_all(r, err) < 0)
+		return NULL;
+	else if (!n->remote)
+		err_set(err, ERR_CONNECT, "cannot reach %s; choose a snapshot of another node",
+			node);
+	else
+		return n;
+	return NULL;
 }
 
 int snapshot_fetch(struct run *r, const char *name, struct snapshot_copy *out, struct err *err)
@@ -149,18 +177,9 @@ int snapshot_fetch(struct run *r, const char *name, struct snapshot_copy *out, s
 	static const struct step step = { .name = "fetch-snapshot",
 					  .doing = "fetching the snapshot",
 					  .check = look_fetch };
-	auto_free char *node = MUST(strndup(name, strcspn(name, ":")));
-	struct node *n = (struct node *)run_node(run_machines(r), node);
+	struct node *n = snapshot_reach_holder(r, name, err);
 
-	if (!n || !n->inv->control_plane)
-		return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s; " LIST,
-			       node, run_machines(r)->inv->path);
-	if (node_connect_all(r, err) < 0)
-		return -1;
-	if (!n->remote)
-		return err_set(err, ERR_CONNECT,
-			       "cannot reach %s; choose a snapshot of another node", node);
-	return run_step_with(n, &step, &(struct request){ name, out }, err);
+	return n ? run_step_with(n, &step, &(struct request){ name, out }, err) : -1;
 }
 
 void snapshot_delete_copy(struct snapshot_copy *c)

@@ -22,6 +22,10 @@ int snapshot_list_stored(const struct node *n, struct snapshot_store *out, struc
 
 /* Returns true for NODE:TIME, unless a file has this name. */
 bool snapshot_is_stored(const char *name);
+/* Connects to the nodes, and returns the NODE of such a name. */
+struct node *snapshot_reach_holder(struct run *r, const char *name, struct err *err) MUST_CHECK;
+int snapshot_find_stored(const struct node *n, const char *name, struct snapshot_stored *out,
+			 struct err *err) MUST_CHECK;
 
 /* A copy on this machine, with its keys beside it, in a private directory. */
 struct snapshot_copy {
