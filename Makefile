@@ -134,6 +134,8 @@ SWEPT := $(patsubst %.c,$(B)/%,$(shell grep -l 'sweep\.h"' $(UNIT) /dev/null))
 $(SWEPT): WRAP += -Wl,--wrap=run_tell
 $(B)/tests/unit/cmd/test_machines: $(CMD_OBJ)
 $(B)/tests/unit/cmd/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
+$(B)/tests/unit/history/test_history: $(CMD_OBJ)
+$(B)/tests/unit/history/test_history: WRAP += -Wl,--wrap=main
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets
 $(B)/tests/unit/repair/test_repair: WRAP += -Wl,--wrap=snapshot_save
 $(B)/tests/unit/round/test_window: WRAP += -Wl,--wrap=kube_request

@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "cmd.h"
+#include "history/history.h"
 #include "hosted/hosted.h"
 #include "session/session.h"
 #include "session/ssh_only.h"
@@ -24,6 +25,8 @@ static int save(struct run *run, struct err *err)
 	auto_free char *path = o->out ? MUST(strdup(o->out)) :
 					buf_text("hactl-bundle-%s.tar",
 						 clock_stamp(time(NULL), stamp));
+	auto_history struct history h = {};
+	auto_buf struct buf story = BUF_INIT;
 	bool written;
 
 	run_phase(run, "connect");
@@ -33,7 +36,11 @@ static int save(struct run *run, struct err *err)
 	if (run->hosted)
 		hosted_collect_logs(run->hosted);
 	run_flush(run);
-	if (node_write_bundle(run, path, NULL, &written, err) < 0)
+	history_read(run, HISTORY_USUAL_MS, &h);
+	history_describe(&h, &story, &story);
+	const struct node_bundle_file more[] = { { "history.txt", buf_str(&story) }, {} };
+
+	if (node_write_bundle(run, path, more, &written, err) < 0)
 		return -1;
 	if (!written)
 		return err_set(err, ERR_CONNECT, "cannot reach any node");
@@ -61,8 +68,8 @@ const struct cli_cmd cmd_bundle = {
 	.summary = "collect logs and diagnostics from all nodes in one tar file",
 	.description = "Includes the logs of the kubelet, keepalived, the container runtime and "
 		       "the control plane's containers, static pods, ports, routes, disks, memory, "
-		       "expired certificates, and kubeadm's output. Keys, tokens and passwords are "
-		       "masked; "
+		       "expired certificates, kubeadm's output, and a week of 'hactl history'. "
+		       "Keys, tokens and passwords are masked; "
 		       "addresses and host names are not. Prints the name of the file.\n\n"
 		       "hactl also writes a bundle when kubeadm fails.",
 	.examples = "hactl bundle\nhactl bundle --out /tmp/problem.tar",

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/pattern.h"
 #include "cmd.h"
+#include "history/record.h"
 #include "hosted/hosted.h"
 #include "kubeconfig.h"
 #include "pki/sign.h"
@@ -85,6 +86,7 @@ int kubeconfig_sign(const struct run *run, const struct pki_client *who, int min
 	kube_server(run->now->api, &host, &port);
 	if (steps_sign_client(run->now->seed, who, minutes, &new, err) < 0)
 		return -1;
+	record_kubeconfig(run->now->seed->run, who, &new.cert);
 	return kube_config_make(new.name, host, port, kube_ca(run->now->api), &new.cert, &new.key,
 				out, err);
 }

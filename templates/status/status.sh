@@ -11,6 +11,8 @@ if read -r _ _ note blind 2>/dev/null </run/hactl-vip.state; then
 fi
 ! read -r at 2>/dev/null </run/hactl-vip.restarted || [ $((${now%.*} - at)) -ge 3600 ] || say check_restarted yes
 [ ! -e /run/hactl-vip.rival ] || say vip_rival yes
+# A container has the uptime of its host, so this counts from the start of init.
+! read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ ticks _ 2>/dev/null </proc/1/stat || say up_s $((${now%.*} - ticks / 100))
 # The state of hactl's VRRP instance, if this node has the virtual IP.
 has_vip() {
 	case $vip in
@@ -19,7 +21,9 @@ has_vip() {
 	esac
 }
 if has_vip; then
-	say vrrp "$(timeout 3 journalctl -q -u keepalived -o cat -r 2>/dev/null | sed -n '/control_plane) Entering [A-Z]* STATE/{s/.*Entering \([A-Z]*\) STATE.*/\1/p;q;}')"
+	entered=$(timeout 3 journalctl -q -u keepalived -o short-unix -r 2>/dev/null | sed -n '/control_plane) Entering [A-Z]* STATE/{s/^\([0-9]*\).*Entering \([A-Z]*\) STATE.*/\2 \1/p;q;}')
+	say vrrp "${entered% *}"
+	[ "${entered% *}" != MASTER ] || say vip_since "${entered#* }"
 elif [ -e /run/hactl-vip.state ] && timeout 3 journalctl -q -u keepalived -o cat -n 8 2>/dev/null | grep -q 'forcing new election'; then
 	say vip_contested yes # another node has taken it without hearing this one
 fi

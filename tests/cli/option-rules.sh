@@ -6,7 +6,7 @@
 kind_of() {
 	case $1 in
 	'config '* | completion | document | quorum | version | 'etcd verify') echo files ;;
-	*status | adopt | bundle | 'certs check' | diff | download | 'etcd export' | 'etcd snapshot'* | kubeconfig | preflight) echo contacts ;;
+	*status | adopt | bundle | 'certs check' | diff | download | 'etcd export' | 'etcd snapshot'* | history | kubeconfig | preflight) echo contacts ;;
 	exec | 'ssh setup') echo contacts ;; # the user's own command, and the user's own key
 	lock | verify) echo locks ;;
 	*) echo changes ;;

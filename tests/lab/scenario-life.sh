@@ -94,6 +94,10 @@ stage_create() {
   must "an object is written" within $PATIENCE write life-1
 }
 
+recalls() {   # recalls NODE: its power cut
+  hactl history -o json "${C[@]}" | jq -e --arg dead "$1" '.events | map(.kind + " " + (.node // .command) | debug) |
+    any(startswith("run init")) and (.[index("power-cut " + $dead):] | .[0] == "power-cut " + $dead and any(startswith("vip") and . != "vip " + $dead))'
+}
 stage_fail_over() {
   local dead
   dead=$(holder)
@@ -104,6 +108,7 @@ stage_fail_over() {
     status_is 7 ".etcd.answering == 2 and .etcd.survives == 0 and (.vip.holders | length == 1 and . != [\"$dead\"])"
   lab boot "$dead"
   is_fit
+  holds "history has the runs, the power cut and the move of the VIP" recalls "$dead"
 }
 
 stage_reboot() {

@@ -26,6 +26,24 @@ static bool accepts(const struct cli_cmd *cmd, int n, char **words, bool *help)
 	return rc == 0;
 }
 
+/* Returns the name of the accepted option if its value is a command, or else NULL. */
+static const char *find_command(const struct cli_cmd *cmd, int n, char **words)
+{
+	auto_err struct err err = ERR_INIT;
+	const char *name = NULL;
+	struct cli_parsed p;
+
+	if (cmd->subs)
+		return NULL;
+	if (cli_parse(cmd, n, words, &p, &err) == 0)
+		for (const struct cli_opt *o = cmd->opts; o && o->type; o++)
+			if (o->type == CLI_STR && !strcmp(o->arg, "COMMAND") &&
+			    *(const char **)((char *)p.opts + o->offset))
+				name = o->long_name;
+	cli_parsed_release(cmd, &p);
+	return name;
+}
+
 /* Returns how many words the option has. */
 static int add_option(const struct cli_cmd *root, char **words, struct cli_survey *s, bool *help)
 {
@@ -36,8 +54,14 @@ static int add_option(const struct cli_cmd *root, char **words, struct cli_surve
 	for (int n = 1; n <= 2 && words[n - 1]; n++) {
 		if (!accepts(&cmd, n, words, help))
 			continue;
+		const char *command = find_command(&cmd, n, words);
+
 		for (int i = 0; i < n; i++)
 			strs_add(&s->accepted, words[i]);
+		for (int i = 0; i < n && !command; i++)
+			strs_add(&s->harmless, words[i]);
+		if (command)
+			strs_printf(&s->harmless, "--%s COMMAND", command);
 		return n;
 	}
 	strs_printf(&s->refused, "%.*s", (int)strcspn(*words, "="), *words);
@@ -74,6 +98,7 @@ void cli_survey_release(struct cli_survey *s)
 {
 	buf_release(&s->path);
 	strs_release(&s->accepted);
+	strs_release(&s->harmless);
 	strs_release(&s->refused);
 	strs_release(&s->operands);
 }

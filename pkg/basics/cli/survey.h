@@ -9,6 +9,7 @@ struct cli_survey {
 	const struct cli_cmd *cmd; /* the last command or group that the words name */
 	struct buf path;           /* "certs renew"; empty for the root */
 	struct strs accepted;      /* options and their values */
+	struct strs harmless;      /* the same, with the word COMMAND for each command of a shell */
 	struct strs refused;       /* options, without their values */
 	struct strs operands;      /* may include the values of refused options */
 };

@@ -5,6 +5,8 @@
 #include "inventory/inventory.h"
 #include "remote/remote.h"
 
+struct node;
+
 /* How to drain a node; the names are kubectl's. */
 struct run_drain {
 	bool force;             /* also evict pods that nothing will create again */
@@ -60,6 +62,9 @@ struct run_options {
 	 * means no. */
 	bool (*confirm_reset)(void *yes_ctx, const char *node, const char *why);
 	void *yes_ctx;
+	/* Called on a step's thread before it changes n, or run.all. May be NULL. */
+	void (*before_change)(void *record, struct node *n);
+	void *record;
 	/* Connects to a node at its numeric address. The run owns the session. Writes
 	 * *contact meanwhile, which other threads may read. */
 	struct remote *(*connect)(void *ctx, const struct inv_node *node, const char *address,

@@ -117,6 +117,12 @@ const struct run *run_machines(const struct run *r)
 	return r->hosts ? r->hosts : r;
 }
 
+static void run_before_change(struct node *n)
+{
+	if (n->run->opt.before_change)
+		n->run->opt.before_change(n->run->opt.record, n);
+}
+
 static int apply(struct node *n, const struct step *s, struct err *err)
 {
 	int rc;
@@ -129,6 +135,7 @@ static int apply(struct node *n, const struct step *s, struct err *err)
 		rc = err_set(err, ERR_INTERRUPTED, "interrupted before %s", s->doing);
 	} else {
 		run_owner(n->run)->attempted = true;
+		run_before_change(n);
 		rc = s->apply(n, err);
 	}
 	n->stale = true;

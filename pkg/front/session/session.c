@@ -10,6 +10,7 @@
 #include "cluster/cluster.h"
 #include "connect/ask.h"
 #include "connect/connect.h"
+#include "history/record.h"
 #include "hosted/hosted.h"
 #include "kinds/kinds.h"
 #include "kit/kit.h"
@@ -238,6 +239,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 	const struct session_opts *o = out->opts;
 	const struct session *s = out->session;
 	auto_free char *who = lock_owner(s->command), *own_files = units_list_paths();
+	struct record record = {};
 	const struct run_options opt = {
 		.replaces_files = o->force,
 		.file_is_optional = !s->needs_kubeadm_file,
@@ -254,6 +256,8 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 		.ctx = connect,
 		.confirm_reset = confirm_reset,
 		.yes_ctx = (void *)o,
+		.before_change = s->changes && !o->dry_run ? record_change : NULL,
+		.record = &record,
 	};
 	AUTO(release_hosts) struct hosts hosts = { .inv.path = NULL };
 	auto_kit struct kit *kit = o->from ? kit_open(o->from, err) : NULL;
@@ -276,7 +280,9 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 	if (rc < 0 && err->kind == ERR_INTERRUPTED && stop_out_of_time())
 		err_wrap(err, "stopped after %.10g s (--timeout)", (double)o->timeout_ms / 1000);
 	run_unlock(run);
-	run->opt.who = NULL; /* a local variable */
+	if (!record_end(&record, run, rc, err))
+		output_note(out, RECORD_FAILED);
+	run->opt.who = run->opt.record = NULL; /* local variables */
 	run->kit = NULL;
 	return rc;
 }

@@ -124,6 +124,7 @@ struct inv_endpoint {
 
 struct inventory {
 	char *path;           /* as given, for messages; "-" is standard input */
+	const char *text;     /* of that file */
 	struct strs included; /* resolved paths */
 	const char *name;
 	const char *offered_name; /* what a new cluster gets if the file has no name; or NULL */

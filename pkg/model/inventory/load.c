@@ -302,6 +302,9 @@ static int parse(const char *path, const char *text, size_t len, struct inventor
 	r->path = inv->path;
 	r->inv = inv;
 	r->stream = yaml_parse(name, text, len, &inv_limits, err);
+	auto_free char *copy = MUST(strndup(text ?: "", r->stream ? len : 0));
+
+	inv->text = inventory_keep(inv, copy);
 	if (r->stream && !read_cluster(r, inv, err))
 		return 0;
 	err_quote_if(err, text, len, "kind");

@@ -189,6 +189,8 @@ static json_t *node(const struct status *st, const struct status_node *n)
 		json_object_set_new(o, "apiServer", reply(&n->api));
 		json_object_set_new(o, "etcd", status_etcd_of(st, n));
 	}
+	json_object_set_new(o, "booted", n->booted > 0 ? date(n->booted) : json_null());
+	json_object_set_new(o, "tookVip", n->vip_since > 0 ? date(n->vip_since) : json_null());
 	if (n->ssh.answer == STATUS_OK)
 		set_seen(o, st, n);
 	return o;

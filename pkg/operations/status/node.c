@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/mask.h"
+#include "base/number.h"
 #include "ha/ha.h"
 #include "run/connect.h"
 #include "cluster/endpoint.h"
@@ -148,6 +149,10 @@ static void parse_line(struct status_node *n, const char *key, const char *value
 		set_text(&n->last_words, value);
 	else if (!strcmp(key, "vrrp"))
 		set_vrrp_state(n, value);
+	else if (!strcmp(key, "vip_since"))
+		n->vip_since = strtoll(value, nullptr, 10);
+	else if (!strcmp(key, "up_s"))
+		n->booted = time(nullptr) + n->node->facts.clock_early_ms / 1000 - number_at(value);
 	else if (!strcmp(key, "vip_restless"))
 		n->vip_stays = true;
 	else if (!strcmp(key, "vip_unwanted"))

@@ -67,6 +67,7 @@ struct status_node {
 	bool check_restarted; /* by systemd, within the last hour */
 	char *check_blind;    /* a word of templates/vip for what the check lacks; may be NULL */
 	bool holds_vip, holds_second; /* the VIP, and that of the other address family */
+	int64_t booted, vip_since;    /* seconds since 1970; 0 if unknown */
 	enum status_conf keepalived_conf;
 	struct status_reply api; /* its own API server; without SSH, only an answer counts */
 	struct status_reply etcd_reply;

@@ -282,6 +282,32 @@ static void print_maintenance(const struct status *st, FILE *out)
 	status_print_last_snapshot(st, out);
 }
 
+/* Names the latest boot, and counts the others. */
+static void print_last_day(const struct status *st, FILE *out)
+{
+	const struct status_node *last = nullptr;
+	auto_buf struct buf line = BUF_INIT;
+	int64_t from = st->now - 86400;
+	char date[CLOCK_TEXT];
+	int boots = 0;
+
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++) {
+		if (n->vip_since > from)
+			buf_printf(&line, "%s took the VIP at %s; ", n->inv->name,
+				   clock_date((time_t)n->vip_since, date));
+		if (n->booted > from && (!boots++ || n->booted > last->booted))
+			last = n;
+	}
+	if (boots > 1)
+		buf_printf(&line, "%d nodes booted, last %s", boots, last->inv->name);
+	else if (last)
+		buf_printf(&line, "%s booted", last->inv->name);
+	if (last)
+		buf_printf(&line, " at %s; ", clock_date((time_t)last->booted, date));
+	if (line.len)
+		fprintf(out, "last day      %ssee 'hactl history'\n", line.data);
+}
+
 /* Prints the problems, or else the risks. */
 static void print_findings(const struct cluster *c, bool risks, bool color, FILE *out)
 {
@@ -353,6 +379,7 @@ void status_print_text(const struct status *st, bool color, FILE *out)
 	status_print_etcd(st, out);
 	print_certs(st, out);
 	print_maintenance(st, out);
+	print_last_day(st, out);
 	status_print_guests(st, out);
 	status_print_problems(st->run, color, out);
 }

@@ -14,6 +14,7 @@
 #include "status/cures.h"
 #include "status/look.h"
 #include "status/status.h"
+#include "status/view.h"
 #include "units/maintenance.h"
 
 #define NOW 1760000000 /* in October 2025 */
@@ -148,6 +149,28 @@ static void a_healthy_cluster_of_three_has_neither_problems_nor_risks(void **sta
 	assert_said(c, false, NULL);
 	assert_said(c, true, NULL);
 	assert_int_equal(status_survives(&c->st), 1);
+	end(c);
+}
+
+static void boots_and_failovers_are_mentioned_for_a_day(void **)
+{
+	struct fixture *c = healthy(3);
+	auto_free char *text = NULL;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	c->st.nodes[0].booted = c->st.nodes[1].vip_since = NOW - 86400;
+	status_print_text(&c->st, false, out);
+	fflush(out);
+	assert_null(strstr(text, "last day"));
+	c->st.nodes[0].booted = NOW - 60;
+	c->st.nodes[1].vip_since = c->st.nodes[2].booted = NOW - 120;
+	status_judge(&c->st);
+	status_print_text(&c->st, false, out);
+	fclose(out);
+	assert_non_null(strstr(text, "m2 took the VIP at 2025-10-09T08:51:20Z; 2 nodes booted, last m1 at 2025-10-09T08:52:20Z;"));
+	assert_said(c, false, NULL);
+	assert_said(c, true, NULL);
 	end(c);
 }
 
@@ -1013,6 +1036,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_release_past_its_end_of_life_is_a_risk),
 		cmocka_unit_test(a_healthy_cluster_of_three_has_neither_problems_nor_risks),
+		cmocka_unit_test(boots_and_failovers_are_mentioned_for_a_day),
 		cmocka_unit_test(who_answers_for_the_vip_is_asked_on_the_network),
 		cmocka_unit_test(what_a_restore_has_left_is_named_with_its_command),
 		cmocka_unit_test(a_scheduler_and_a_controller_manager_must_work_somewhere),
