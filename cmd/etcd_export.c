@@ -114,6 +114,10 @@ static int export(struct run *r, struct err *err)
 			       "has it beside the snapshot");
 	if (o->objects || o->secrets)
 		return 0;
+	if (json_object_size(o->wish.skipped))
+		return err_set(err, ERR_FAILED,
+			       "all that matches was skipped; use both --kind and --name to get "
+			       "such an object");
 	return err_set(err, ERR_FAILED,
 		       "%s has no such objects; check the names, or use an earlier snapshot",
 		       o->wish.snapshot);

@@ -60,11 +60,14 @@ kinds='map({name: (ascii_downcase + "s"), kind: ., namespaced: (. != "Namespace"
 answer v1 "[\"Pod\", \"ConfigMap\", \"Namespace\", \"Secret\", \"Service\"] | $kinds"
 answer v2 "[\"Job\"] | $kinds"
 answer namespaces '{items: [{metadata: {name: "shop", uid: "1"}, status: {}}]}'
-answer pods '{items: [{metadata: {name: "own"}, spec: {nodeName: "m1", a: 1}}, {metadata: {name: "made", ownerReferences: [{controller: true}]}}]}'
+chosen='def chosen(f): {metadata: {managedFields: [{fieldsV1: {"f:spec": {("f:" + f): {}}}}]}};'
+answer pods "$chosen"'{items: [{metadata: {name: "own"}, spec: {nodeName: "m1", a: 1234567.5}}, chosen("nodeName") + {spec: {nodeName: "m2"}},
+	{metadata: {name: "made", ownerReferences: [{controller: true}]}}]}'
 answer configmaps '{metadata: {continue: "more"}, items: [{metadata: {name: "ca", managedFields: [{manager: "kube-controller-manager"}]}}]}'
-answer more '{items: [{metadata: {name: "odd", managedFields: [{manager: "kubectl"}]}, data: {a: "0xFFFFFFFFFFFFFFFF", b: "\u0000\u0080\u0000c"}}]}'
+answer more '{items: [{metadata: {name: "odd", managedFields: [{manager: "kubectl"}]}, data: {a: "0xFFFFFFFFFFFFFFFF", "0xFFFFFFFFFFFFFFFF": "0box", b: "\u0000\u0080\u0000c"}}]}'
 answer secrets '{items: [{metadata: {name: "pin", namespace: "shop"}, data: {a: "c2VjcmV0"}}]}'
-answer services '{items: [{spec: {clusterIP: "None"}}, {spec: {clusterIP: "10.96.0.7", clusterIPs: []}}]}'
+answer services "$chosen"'{items: [{spec: {clusterIP: "None"}}, {spec: {clusterIP: "10.96.0.7", clusterIPs: []}},
+	chosen("clusterIP") + {spec: {clusterIP: "10.96.0.10"}}]}'
 answer jobs '{items: [{status: {conditions: [{type: "Complete", status: "True"}]}}, {spec: {selector: {}}}]}'
 
 trap 'end_servers; rm -rf "$work" "$etc" "$tools" "$run"[.-]*' EXIT
@@ -72,17 +75,19 @@ is_clean() { await "the end of the service" test ! -e main -a ! -e "$run.lib/exp
 hactl etcd export a.db --namespace shop >out 2>errors || die "$(cat errors)"
 cat >want <<'END'
 --- apiVersion: v1 kind: Namespace metadata: name: shop
---- apiVersion: v1 kind: ConfigMap metadata: name: odd data: a: "0xFFFFFFFFFFFFFFFF" b: "\0\u0080\0c"
+--- apiVersion: v1 kind: ConfigMap metadata: name: odd data: a: "0xFFFFFFFFFFFFFFFF" "0xFFFFFFFFFFFFFFFF": 0box b: "\0\u0080\0c"
 --- apiVersion: v1 kind: Service spec: clusterIP: None
 --- apiVersion: v1 kind: Service spec: {}
+--- apiVersion: v1 kind: Service metadata: {} spec: clusterIP: 10.96.0.10
 --- apiVersion: batch/v2 kind: Job spec: {}
---- apiVersion: v1 kind: Pod metadata: name: own spec: a: 1
+--- apiVersion: v1 kind: Pod metadata: name: own spec: a: 1234567.5
+--- apiVersion: v1 kind: Pod metadata: {} spec: nodeName: m2
 END
 tr -s '\n ' ' ' <out | sed 's/ ---/\n---/g; s/ $/\n/' | diff want - || die "the objects are wrong"
 diff - errors <<'END' || die "the report is wrong"
 Secret shop/pin: not printed; use --out FILE to get it
 skipped what is finished or will be made again: 1 ConfigMap, 1 Job, 1 Pod
-exported 6 objects
+exported 8 objects
 END
 prints 'present retired own' jq -r '[.resources[0].providers[][] | .name // .keys[]?.name] | join(" ")' keys.json
 grep -qx '/api/v1/namespaces/shop/configmaps?&limit=4' asked || die "a page that is too large does not shrink: $(cat asked)"
@@ -93,6 +98,15 @@ hactl etcd export a.db --kind secret --name pin --out pin.yaml -o json >out
 prints '["export",1]' jq -cs '.[0] | [.event, .objects]' out
 grep -q c2VjcmV0 pin.yaml && [ "$(stat -c %a pin.yaml)" = 600 ] || die "the Secret is missing, or others can read it"
 ! grep -rq c2VjcmV0 out .state || die "the Secret is in the output or in a log"
+is_clean
+
+hactl etcd export a.db --kind pods -o json >out
+prints 1234567.5 jq '.object.spec.a // empty' out
+is_clean
+
+answer jobs '{items: [{status: {conditions: [{type: "Failed", status: "True"}]}}]}'
+fails 1 'skipped what is finished or will be made again: 1 Job
+hactl: all that matches was skipped; use both --kind and --name to get such an object' hactl etcd export a.db --kind jobs
 is_clean
 
 rm answers/secrets

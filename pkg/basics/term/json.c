@@ -57,8 +57,9 @@ bool term_has_printed_json(void)
 
 void term_print_json(FILE *out, json_t *o)
 {
+	int digits = json_object_get(o, "object") ? 17 : 6; /* an object of the API stays exact */
 	char *line = json_dumps(o, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_ENSURE_ASCII |
-					   JSON_REAL_PRECISION(6));
+					   JSON_REAL_PRECISION(digits));
 
 	if (!line)
 		abort();

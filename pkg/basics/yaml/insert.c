@@ -57,13 +57,24 @@ static struct style style_of(const struct yaml_stream *s, const struct yaml_node
 	return style;
 }
 
+/* kubectl also takes those that only fit without a sign, and 0b-1. */
+static bool is_prefixed_number(const char *s)
+{
+	const char *mark = s + strspn(s, "0_");
+	const char *digits = is_any_of(*mark, "xX") ? "0123456789abcdefABCDEF_" : "01234567_+-";
+
+	return *s == '0' && *mark && is_any_of(*mark, "xXoObB") && mark[1] &&
+	       !mark[1 + strspn(mark + 1, digits)];
+}
+
 static bool looks_plain(const char *s)
 {
 	struct yaml_node n = { .type = YAML_SCALAR, .plain = true, .value = s, .len = strlen(s) };
 	static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 				   "/._-+@";
 
-	return n.len && s[strspn(s, safe)] == '\0' && !is_any_of(s[0], "-+@") && yaml_is_string(&n);
+	return n.len && s[strspn(s, safe)] == '\0' && !is_any_of(s[0], "-+@") &&
+	       yaml_is_string(&n) && !is_prefixed_number(s);
 }
 
 /* Returns the escape for a byte order mark, or for a character that YAML refuses or takes for a

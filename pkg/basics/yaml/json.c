@@ -75,10 +75,10 @@ static bool is_block(const json_t *value)
 	return json_object_size(value) || json_array_size(value);
 }
 
-/* It can contain NUL. kubectl also takes a number that only fits without a sign. */
+/* It can contain NUL. */
 static void write_string(const char *text, size_t len, struct buf *out)
 {
-	yaml_quote(out, text, strlen(text) < len || (*text == '0' && strspn(text + 1, "xXoObB")));
+	yaml_quote(out, text, strlen(text) < len);
 	for (const char *at = text + strlen(text); at++ < text + len; at += strlen(at)) {
 		auto_buf struct buf more = BUF_INIT;
 

@@ -62,8 +62,7 @@ static const struct {
 	  "@(kubectl.kubernetes.io/last-applied-configuration|deployment.kubernetes.io/revision|"
 	  "pv.kubernetes.io/b@(ind-completed|ound-by-controller)|"
 	  "volume.kubernetes.io/selected-node|kubernetes.io/service-account.uid)" },
-	{ "Service", "spec.clusterIP", "!(None)", "spec", "clusterIP?(s)" },
-	{ "Pod", NULL, NULL, "spec", "@(nodeName|ephemeralContainers)" },
+	{ "Pod", NULL, NULL, "spec", "ephemeralContainers" },
 	{ "Job", NULL, NULL, "metadata.labels", JOB_LABELS },
 	{ "PersistentVolume", NULL, NULL, "spec.claimRef", "@(uid|resourceVersion)" },
 	{ "Secret", "type", TOKEN, NULL, "data" },
@@ -79,8 +78,24 @@ static void delete_keys(json_t *map, const char *pattern)
 		json_object_del(map, key);
 }
 
+/* What the cluster assigns, such as an address, has no manager. */
+static bool is_chosen(const json_t *o, const char *field)
+{
+	const json_t *writer;
+
+	JSON_EACH(writer, json_find(o, "metadata.managedFields"))
+		if (json_object_get(json_find(writer, "fieldsV1.f:spec"), field))
+			return true;
+	return false;
+}
+
 void export_tidy(json_t *o)
 {
+	if (is(o, "Service") && !has(o, "spec.clusterIP", "None") && !is_chosen(o, "f:clusterIP") &&
+	    !is_chosen(o, "f:clusterIPs"))
+		delete_keys(json_find(o, "spec"), "clusterIP?(s)");
+	if (is(o, "Pod") && !is_chosen(o, "f:nodeName"))
+		delete_keys(json_find(o, "spec"), "nodeName");
 	for (auto d = deletions; d < deletions + countof(deletions); d++)
 		if ((*d->kinds == '*' || is(o, d->kinds)) &&
 		    (!d->if_field || has(o, d->if_field, d->matches)))
