@@ -5,6 +5,7 @@
 #include "cluster/begun.h"
 #include "cluster/etcd.h"
 #include "cmd.h"
+#include "history/record.h"
 #include "apply/apply.h"
 #include "groups/groups.h"
 #include "hosted/hosted.h"
@@ -126,6 +127,8 @@ static int print_command(struct run *r, struct err *err)
 	if (begun_open(r, WORK_JOIN, err) < 0 || steps_read_pki(r, err) < 0 ||
 	    apply_join_command(r, o->control_plane, PRINTED_TTL_S, &ignored, &command, err) < 0)
 		return -1;
+	if (!record_end(&(struct record){ .began_ms = clock_ms() }, r, 0, err))
+		run_note(&r->all, RECORD_FAILED);
 	run_flush(r);
 	if (session_is_json(&o->run)) {
 		print_json(r, o, buf_str(&command), &ignored);

@@ -20,5 +20,6 @@ END
 hactl join --print >out 2>errors || die "$(cat errors)"
 grep -qE "^kubeadm join 127.0.0.1:$api --token [a-z0-9.]{23} --discovery-token-ca-cert-hash sha256:[0-9a-f]{64} --ignore-preflight-errors 'Swap,NumCPU'\$" out || die "$(cat out)"
 grep -q -- --node-name errors || die "no word of the name: $(cat errors)"
+grep -q '"command":"join --print".*"succeeded"' journal.hactl || die "the token is not recorded"
 hactl join --print -o json >out 2>errors || die "$(cat errors)"
 grep -q '"ignorePreflightErrors": *\["Swap", *"NumCPU"\]' out || die "$(cat out)"

@@ -50,6 +50,9 @@ holds "only root's lines are records" lacks nobody@ colleague history
 lab ssh m2 'echo Storage=volatile >>/etc/systemd/journald.conf && systemctl restart systemd-journald'
 refuses 0 "a volatile journal is named" 'm2: its journal is volatile' -- colleague history
 holds "and a restart of journald is no boot" test "$(colleague history | grep -c 'm2: booted')" = 1
+holds "a drill runs" hactl drill --scenario stop --yes --settle 1s --budget 3600s "${C[@]}"
+holds "a restart is killed" killed_when "records m3 | grep 'restart m3'" restart m3 "${C[@]}"
+holds "history has both" tells 'hactl drill .*succeeded' 'took the VIP' 'hactl restart m3 .*or killed'
 lab kill m2
 lab kill m3
 holds "the new m1 tells the story alone" tells "${story[@]}"

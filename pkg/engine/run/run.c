@@ -117,7 +117,7 @@ const struct run *run_machines(const struct run *r)
 	return r->hosts ? r->hosts : r;
 }
 
-static void run_before_change(struct node *n)
+void run_before_change(struct node *n)
 {
 	if (n->run->opt.before_change)
 		n->run->opt.before_change(n->run->opt.record, n);

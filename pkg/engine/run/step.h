@@ -52,6 +52,9 @@ int run_live_with(const struct run *r, int (*part)(void *ctx, struct err *err), 
 /* Lets a dry run report a change that such a part makes. action may be NULL. */
 void run_would(const struct node *n, const char *action);
 
+/* For the history. Each step calls it, so only other changes need to. */
+void run_before_change(struct node *n);
+
 typedef bool run_pick(const struct node *n); /* NULL means every node */
 bool run_target(const struct node *n);       /* a run_pick: the nodes that the run is about */
 typedef int run_work(struct node *n, struct err *err);

@@ -245,6 +245,7 @@ static int break_and_restore(struct drill *d, struct drill_result *r, struct err
 	int rc;
 
 	say(d, r, dm.node->name, t->doing);
+	run_before_change(dm.node);
 	r->break_ms = clock_ms();
 	rc = drill_break(&dm, err);
 	if (*dm.note)
