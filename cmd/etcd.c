@@ -1,14 +1,17 @@
 /* hactl etcd: copies of etcd's data, and its size. */
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cluster/etcd.h"
 #include "cmd.h"
 #include "defrag/defrag.h"
+#include "kube/client.h"
 #include "round/round.h"
 #include "run/stamp.h"
 #include "session/session.h"
 #include "snapshot/backup.h"
+#include "snapshot/content.h"
 #include "snapshot/sandbox.h"
 #include "snapshot/stored.h"
 #include "term/term.h"
@@ -164,12 +167,41 @@ static void print_failure(const char *reason, const struct err *err)
 struct trial {
 	const char *name;
 	struct buf *counts;
+	bool is_named; /* the cluster, with --config */
 };
+
+/* The hactl.yaml in this directory may be for nodes that must not get these Secrets. */
+static int check_cluster(struct run *r, const char *name, struct err *err)
+{
+	AUTO(snapshot_content_release) struct snapshot_content content = {};
+	auto_close int fd = open(name, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0 || !snapshot_read(fd, &content) || !content.id)
+		return 0;
+	auto_json json_t *space = cluster_open(r, err) < 0 ?
+					  nullptr :
+					  kube_get(r->now->api, "/api/v1/namespaces/kube-system",
+						   err);
+
+	if (!space)
+		return err_wrap(err,
+				"cannot tell whether it is of this cluster; to try it there "
+				"anyway, add -c %s",
+				r->inv->path);
+	if (strtoul(json_find_text(space, "metadata.uid"), nullptr, 16) != content.id)
+		return err_set(
+			err, ERR_FAILED,
+			"it is of another cluster; to try it on this one's node anyway, add -c %s",
+			r->inv->path);
+	return 0;
+}
 
 static int count_there(struct run *r, struct err *err)
 {
 	const struct trial *t = r->data;
 
+	if (!t->is_named && check_cluster(r, t->name, err) < 0)
+		return -1;
 	return sandbox_count(r, t->name, t->counts, err);
 }
 
@@ -180,7 +212,7 @@ static int count_on_node(const struct verify_opts *o, struct buf *counts, const 
 	const struct session s = { .command = "etcd verify",
 				   .part = session_ask_control_plane,
 				   .recipe = count_there,
-				   .data = &(struct trial){ o->name, counts },
+				   .data = &(struct trial){ o->name, counts, o->run.config },
 				   .quiet = true,
 				   .hasty = true,
 				   .is_part = true };
@@ -272,7 +304,7 @@ static const struct cli_cmd etcd_verify_cmd = {
 		"Needs etcd and etcdctl of the cluster's minor release, etcdutl for etcd "
 		"3.6 and newer, and twice the size of the file in $TMPDIR (default: /tmp). Without "
 		"etcd, a control-plane node of hactl.yaml restores it, as for "
-		"'hactl etcd export'.\n\n"
+		"'hactl etcd export'; a snapshot of another cluster then needs --config.\n\n"
 		"Every failure of the file has exit status 1. With -o json, error.reason is "
 		"bad-file, restore-failed, or etcd-missing if the checksum is right but neither "
 		"this machine nor a node can try it.",

@@ -50,12 +50,21 @@ static void warn(void *ctx, const json_t *claim, const char *state, const char *
 	tell(ctx, "volume", claim, state, text);
 }
 
+/* Helm can store a release, with its Secrets, in a ConfigMap. */
+static bool is_secret(const json_t *object)
+{
+	const char *kind = json_find_text(object, "kind"),
+		   *owner = json_find_text(object, "metadata.labels.owner");
+
+	return !strcmp(kind, "Secret") || (!strcmp(kind, "ConfigMap") && !strcmp(owner, "helm"));
+}
+
 static int take(void *ctx, json_t *object, struct err *err)
 {
 	struct export_opts *o = ctx;
 	auto_wipe struct buf text = BUF_INIT;
 
-	if (!o->out && !strcmp(json_find_text(object, "kind"), "Secret")) {
+	if (!o->out && is_secret(object)) {
 		o->secrets++;
 		tell(o, "secret", object, NULL, "not printed; use --out FILE to get it");
 		return 0;

@@ -64,7 +64,7 @@ chosen='def chosen(f): {metadata: {managedFields: [{fieldsV1: {"f:spec": {("f:" 
 answer pods "$chosen"'{items: [{metadata: {name: "own"}, spec: {nodeName: "m1", a: 1234567.5}}, chosen("nodeName") + {spec: {nodeName: "m2"}},
 	{metadata: {name: "made", ownerReferences: [{controller: true}]}}]}'
 answer configmaps '{metadata: {continue: "more"}, items: [{metadata: {name: "ca", managedFields: [{manager: "kube-controller-manager"}]}}]}'
-answer more '{items: [{metadata: {name: "odd", managedFields: [{manager: "kubectl"}]}, data: {a: "0xFFFFFFFFFFFFFFFF", "0xFFFFFFFFFFFFFFFF": "0box", b: "\u0000\u0080\u0000c"}}]}'
+answer more '{items: [{metadata: {name: "release", namespace: "shop", labels: {owner: "helm"}}}, {metadata: {name: "odd", managedFields: [{manager: "kubectl"}]}, data: {a: "0xFFFFFFFFFFFFFFFF", "0xFFFFFFFFFFFFFFFF": "0box", b: "\u0000\u0080\u0000c"}}]}'
 answer secrets '{items: [{metadata: {name: "pin", namespace: "shop"}, data: {a: "c2VjcmV0"}}]}'
 answer services "$chosen"'{items: [{spec: {clusterIP: "None"}}, {spec: {clusterIP: "10.96.0.7", clusterIPs: []}},
 	chosen("clusterIP") + {spec: {clusterIP: "10.96.0.10"}}]}'
@@ -85,6 +85,7 @@ cat >want <<'END'
 END
 tr -s '\n ' ' ' <out | sed 's/ ---/\n---/g; s/ $/\n/' | diff want - || die "the objects are wrong"
 diff - errors <<'END' || die "the report is wrong"
+ConfigMap shop/release: not printed; use --out FILE to get it
 Secret shop/pin: not printed; use --out FILE to get it
 skipped what is finished or will be made again: 1 ConfigMap, 1 Job, 1 Pod
 exported 8 objects

@@ -99,6 +99,15 @@ stage_keys() {
   holds "the key in the .pki.tar is enough" has_pin "$W/shop.db"
 }
 
+make_foreign() {
+  python3 - "$W/shop.db" "$W/foreign.db" "$(kubectl get namespace kube-system -o 'jsonpath={.metadata.uid}')" <<'P'
+import hashlib, sys
+
+data = open(sys.argv[1], "rb").read()[:-32].replace(sys.argv[3].encode(), b"12345678" + sys.argv[3][8:].encode())
+open(sys.argv[2], "wb").write(data + hashlib.sha256(data).digest())
+P
+}
+in_directory() { (cd "$W" && hactl "$@"); }
 stage_bad() {
   head -c 4096 /dev/urandom >"$W/noise" && { cat "$W/noise" && openssl dgst -sha256 -binary "$W/noise"; } >"$W/noise.db"
   refuses 1 "a file that is no database" 'cannot restore the snapshot' -- exports "$W/noise.db" --namespace shop
@@ -109,7 +118,11 @@ stage_bad() {
   refuses 0 "etcd verify uses the node" ' 1  example.com/tills' 'can be restored' -- hactl etcd verify "$W/shop.db" "${C[@]}"
   with_etcd hactl etcd verify "$saved" "${C[@]}" >"$W/counts" 2>/dev/null
   holds "and counts as this machine does" same_as "$W/counts" hactl etcd verify "$saved" "${C[@]}"
-  refuses 1 "or finds that it cannot be restored" '"reason":"restore-failed"' -- hactl etcd verify "$W/noise.db" -o json "${C[@]}"
+  refuses 0 "also that of the directory's hactl.yaml" 'can be restored' -- in_directory etcd verify shop.db
+  holds "a snapshot gets another cluster's ID" make_foreign
+  refuses 1 "that node does not get it" 'of another cluster; .* add -c hactl.yaml' -- in_directory etcd verify foreign.db
+  refuses 0 "unless it is named" 'can be restored' -- in_directory etcd verify foreign.db -c hactl.yaml
+  refuses 1 "a node finds what cannot be restored" '"reason":"restore-failed"' -- hactl etcd verify "$W/noise.db" -o json "${C[@]}"
   holds "nothing is left on the node" is_clean
 }
 

@@ -42,7 +42,7 @@ bool export_is_needless(const json_t *o)
 		return true;
 	JSON_EACH(item, json_find(o, "metadata.ownerReferences"))
 		if (json_is_true(json_find(item, "controller")))
-			return true;
+			return !is(o, "Secret"); /* a new password would not fit the old volume */
 	JSON_EACH(item, writers)
 		if (!has(item, "manager", SYSTEM))
 			return false;

@@ -37,12 +37,14 @@ static void a_claim_keeps_its_volume_while_that_may_have_its_data(void **)
 	assert_claim("Retain", volume("Retain", "other", "Bound"), "taken", "");
 }
 
-static void a_claim_of_a_controller_is_exported(void **)
+static void a_claim_or_secret_of_a_controller_is_exported(void **)
 {
 	auto_json json_t *claim = json_pack("{s:s, s:s, s:{s:[{s:b}]}}", "apiVersion", "v1", "kind",
 					    "PersistentVolumeClaim", "metadata", "ownerReferences",
 					    "controller", true);
 
+	assert_false(export_is_needless(claim));
+	json_object_set_new(claim, "kind", json_string("Secret"));
 	assert_false(export_is_needless(claim));
 	json_object_set_new(claim, "kind", json_string("Pod"));
 	assert_true(export_is_needless(claim));
@@ -52,7 +54,7 @@ int main()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_claim_keeps_its_volume_while_that_may_have_its_data),
-		cmocka_unit_test(a_claim_of_a_controller_is_exported),
+		cmocka_unit_test(a_claim_or_secret_of_a_controller_is_exported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
