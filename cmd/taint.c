@@ -130,7 +130,8 @@ static int change(struct run *run, const struct taint_request *w, const char *no
 		run_would(&run->all, NULL);
 	if (run_live_with(run, write_taints, &c, err) < 0)
 		return err_wrap(err, "%s", node);
-	run->changed |= c.differs && !w->opts->run.dry_run;
+	if (c.differs && !w->opts->run.dry_run)
+		run->changed = true;
 	print_change(run, node, before, after, c.differs);
 	return 0;
 }

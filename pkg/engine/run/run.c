@@ -215,7 +215,8 @@ static void note_result(struct node *n, enum run_state state)
 	struct run *r = n->run;
 
 	pthread_mutex_lock(&r->engine.counting);
-	run_owner(n->run)->changed |= state == RUN_CHANGED;
+	if (state == RUN_CHANGED)
+		run_owner(n->run)->changed = true;
 	run_owner(n->run)->would_change |= state == RUN_WOULD_CHANGE;
 	n->changed |= state == RUN_CHANGED;
 	if (state == RUN_FAILED) {
