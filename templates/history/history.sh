@@ -46,12 +46,12 @@ boots() {
 copies() { journal --since "@$2" -a -o cat "SYSLOG_IDENTIFIER=$1" _UID=0 | sed -n 's/^{/copy {/p' | newest 2000; }
 
 services() {
-	recent _SYSTEMD_UNIT=keepalived.service _SYSTEMD_UNIT=hactl-vip.service _SYSTEMD_UNIT=hactl-maintenance.service | awk '
+	recent _SYSTEMD_UNIT=keepalived.service _SYSTEMD_UNIT=hactl-vip.service _SYSTEMD_UNIT=hactl-maintenance.service _SYSTEMD_UNIT=hactl-copy.service | awk '
 		!/^[0-9]/ { next }
 		{ at = $1; source = $3; sub(/^[^ ]* [^ ]* [^ ]* /, "") }
 		/^(VRRP_Instance)?\(control_plane\) Entering MASTER STATE/ { print "event", at, "vip took the VIP" }
 		source ~ /^hactl-vip/ && /^(giving the VIP up|keepalived hangs)/ { print "event", at, "vip", $0 }
-		source ~ /^hactl-maintenance/ && (sub(/^did: /, "") || /^failed: /) { print "event", at, "maintenance", $0 }' | newest 2000
+		/^failed: copy: / || source ~ /^hactl-maintenance/ && (sub(/^did: /, "") || /^failed: /) { print "event", at, "maintenance", $0 }' | newest 2000
 }
 
 # Other pods have containers of the same names. containerd names a pod only when it makes its sandbox.
@@ -93,6 +93,8 @@ for file in /run/log/journal/*/system.journal; do [ ! "$begins" ] || [ ! -e "$fi
 echo "begins $begins"
 boots
 [ "$all_copies" ] && from=1 || from=$since
+left=$(journal -n 1 SYSLOG_IDENTIFIER=hactl-left _UID=0 | sed 's/[. ].*//; q') # earlier ones are another cluster's
+[ "${left:-0}" -le "$from" ] || from=$left
 copies hactl "$from"
 [ "$plane" ] || exit 0
 copies hactl-seen "$from"

@@ -78,6 +78,7 @@ after() {
 	remove_last || return
 	rmdir /etc/hactl 2>/dev/null
 	systemctl daemon-reload
+	echo 'the node has left its cluster' | timeout 3 systemd-cat -t hactl-left 2>/dev/null || : # for history.sh
 	rm -rf /run/hactl-jobs /run/hactl-watches
 	rm -rf /etc/kubernetes/tmp/kubeadm-* # an upgrade leaves a copy of etcd's data there
 	delete_state

@@ -5,13 +5,16 @@
 
 cluster_of_one
 can_sign
+left=$(date +%s)
 cat >"$tools/journalctl" <<END
 #!/bin/sh
 cd $work
 case "\$*" in
+*=hactl-left\ _UID=0) cat left ;;
+*@$left\ *=hactl\ _UID=0) ;;
 *SYSLOG_IDENTIFIER=hactl\ _UID=0) cat journal.hactl ;;
 *SYSLOG_IDENTIFIER=hactl-seen\ _UID=0) cat journal.hactl-seen ;;
-*keepalived.service*) cat services ;;
+*keepalived.service*hactl-copy.service*) cat services ;;
 *containerd.service*) cat runtime ;;
 *_BOOT_ID=b1*) cat ending ;;
 *_BOOT_ID=b2 | *--cursor\ c) cat edge ;;
@@ -31,6 +34,7 @@ cat >services <<END
 $((at + 50)).0 m1 Keepalived_vrrp[5]: (control_plane) Entering MASTER STATE
 $((at + 51)).0 m1 Keepalived_vrrp[5]: (database) Entering MASTER STATE
 $((at + 60)).0 m1 hactl-maintenance[6]: did: saved the snapshot \$(false) $(printf '\033')[2J
+$((at + 61)).0 m1 bash[7]: failed: copy: exit status 1
 $((at + 7000)).0 m1 hactl-maintenance[6]: failed: snapshots: https://me:s3cret@store/ refuses
 END
 sandbox() { printf '%s.0 m1 containerd[3]: msg="RunPodSandbox for name:\\"%s\\" namespace:\\"%s\\" returns sandbox id \\"%s\\""\n' $((at + 20)) "$@"; }
@@ -50,6 +54,7 @@ start m1: started kube-scheduler
 election m1: became the leader of etcd (term 7)
 vip m1: took the VIP
 maintenance m1: saved the snapshot \$(false) ?[2J
+maintenance m1: failed: copy: exit status 1
 maintenance m1: failed: snapshots: https://me:******@store/ refuses" story
 grep -q '^m1: its journal begins at ' gaps || die "$(cat gaps)"
 echo MESSAGE_ID=d93fb3c9c24d451a97cea615ce59c00b >ending
@@ -63,6 +68,9 @@ fails 2 'hactl: --since: use at least 1s' hactl history --since 0s
 : >journal.hactl
 hactl kubeconfig --user jane --group developers --out jane.conf 2>said || die "$(cat said)"
 story | grep -q "^kubeconfig .*@.*: signed for 'jane' (groups: developers), valid until 2" || die "$(story)"
+echo "$left.5 m1 hactl-left[8]: the node has left its cluster" >left
+story >told && ! grep jane told || die "it shows the records of the node's earlier cluster"
+rm left
 
 echo 'maintenance: {renewCertificates: true}' >>hactl.yaml
 cp "$etc/admin.conf" "$etc/kubelet.conf"

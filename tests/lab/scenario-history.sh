@@ -1,5 +1,6 @@
 #!/bin/bash
 # 'hactl history' after a power cut, a restart and a replace of the first node, and with a node that is off or has a volatile journal.
+# shellcheck disable=SC2016 # eval expands these
 export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -56,3 +57,8 @@ holds "history has both" tells 'hactl drill .*succeeded' 'took the VIP' 'hactl r
 lab kill m2
 lab kill m3
 holds "the new m1 tells the story alone" tells "${story[@]}"
+
+fresh --bare 1 0
+must "a cluster signs for jane" eval 'hactl apply --install "${C[@]}" && hactl kubeconfig --user jane --out "$W/other.conf" "${C[@]}" && tells "signed for .jane"'
+must "its machine makes another one" eval 'hactl reset --yes-destroy lab "${C[@]}" && hactl apply "${C[@]}" && tells "hactl apply --config .*succeeded"'
+holds "whose history lacks that" lacks jane colleague history

@@ -274,7 +274,7 @@ bool history_spread(struct run *r, json_t *event, bool copies)
 
 	json_array_append(known, event);
 	for (struct visit *v = all.v; v < all.v + all.n; v++)
-		v->all = strcmp(v->state, "unreadable") != 0 ? known : one;
+		v->all = v->node->leaving || !strcmp(v->state, "unreadable") ? one : known;
 	visit_all(&all, write_node);
 	for (const struct visit *v = all.v; v < all.v + all.n; v++)
 		is_taken |= v->has_written;

@@ -66,6 +66,15 @@ static void test_an_unreadable_journal_gets_only_the_new_record(void **)
 	assert_false(has_got(1, RUN(1000, "")));
 }
 
+static void test_a_node_that_leaves_gets_no_copies(void **)
+{
+	remote_fake_answer(nodes[0].remote, READS, 0, "copy " RUN(1000, "") "\n", "");
+	nodes[1].leaving = true;
+	assert_true(spread());
+	assert_false(has_got(1, RUN(1000, "")));
+	assert_true(has_got(2, RUN(1000, "")));
+}
+
 static void test_journals_are_merged_by_time(void **)
 {
 	auto_buf struct buf events = BUF_INIT, gaps = BUF_INIT;
@@ -102,6 +111,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_each_node_gets_what_it_lacks, start, stop),
 		cmocka_unit_test_setup_teardown(test_an_unreadable_journal_gets_only_the_new_record, start, stop),
+		cmocka_unit_test_setup_teardown(test_a_node_that_leaves_gets_no_copies, start, stop),
 		cmocka_unit_test_setup_teardown(test_journals_are_merged_by_time, start, stop),
 		cmocka_unit_test(test_no_spelling_shows_a_command),
 	};
