@@ -217,7 +217,8 @@ static void note_result(struct node *n, enum run_state state)
 	pthread_mutex_lock(&r->engine.counting);
 	if (state == RUN_CHANGED)
 		run_owner(n->run)->changed = true;
-	run_owner(n->run)->would_change |= state == RUN_WOULD_CHANGE;
+	if (state == RUN_WOULD_CHANGE)
+		run_owner(n->run)->would_change = true;
 	n->changed |= state == RUN_CHANGED;
 	if (state == RUN_FAILED) {
 		r->nfailed += !n->name || !n->failed;

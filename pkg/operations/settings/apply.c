@@ -185,7 +185,8 @@ static int prove_cluster(struct run *r, struct err *err)
 		return -1;
 	if (proof_cluster(r->settings->proof, err) == 0)
 		return 0;
-	r->settings->has_broken |= err->kind == ERR_UNHEALTHY;
+	if (err->kind == ERR_UNHEALTHY)
+		r->settings->has_broken = true;
 	return -1;
 }
 

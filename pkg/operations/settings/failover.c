@@ -117,7 +117,8 @@ static int end_service(struct run *r, struct err *err)
 		return -1;
 	if (verify_api(r, NULL, PODS_MS, err) == 0)
 		return 0;
-	r->settings->has_broken |= err->kind == ERR_UNHEALTHY;
+	if (err->kind == ERR_UNHEALTHY)
+		r->settings->has_broken = true;
 	return -1;
 }
 

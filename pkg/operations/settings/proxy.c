@@ -40,9 +40,10 @@ static int await(struct run *r, const json_t *old, int calm_ms, struct err *err)
 
 		if (!pods)
 			return -1;
-		r->settings->has_broken |= !!fault;
-		if (fault)
+		if (fault) {
+			r->settings->has_broken = true;
 			return err_set(err, ERR_UNHEALTHY, "%s", fault);
+		}
 		run_saw("the new pod is %s", pod ? json_find_text(pod, "status.phase") : "missing");
 		since_ms = !json_is_true(json_find(status, "ready")) ? 0 :
 			   since_ms                                  ? since_ms :
