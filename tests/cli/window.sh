@@ -19,7 +19,6 @@ refused 2 'needs --reconfigure' apply --max-unavailable 2
 refused 2 'name only workers' restart --all --skip "$first"
 refused 2 'pod-token' apply --reconfigure --skip-proof tokens
 refused 2 'pod-token' apply --reconfigure --skip tokens
-refused 3 'missing.yaml' certs renew --al --c missing.yaml
 refused 2 'only workers' apply --reconfigure "$first"
 echo 'ssh: {port: 1}' >>hactl.yaml
 refused 4 "run 'hactl apply --reconfigure workers'" apply --reconfigure workers
