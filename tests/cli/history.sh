@@ -69,7 +69,9 @@ fails 2 'hactl: --since: use at least 1s' hactl history --since 0s
 hactl kubeconfig --user jane --group developers --out jane.conf 2>said || die "$(cat said)"
 story | grep -q "^kubeconfig .*@.*: signed for 'jane' (groups: developers), valid until 2" || die "$(story)"
 echo "$left.5 m1 hactl-left[8]: the node has left its cluster" >left
-story >told && ! grep jane told || die "it shows the records of the node's earlier cluster"
+story >told
+grep -q 'took the VIP' told || die "$(cat told gaps)"
+! grep jane told || die "it shows the records of the node's earlier cluster"
 rm left
 
 echo 'maintenance: {renewCertificates: true}' >>hactl.yaml
