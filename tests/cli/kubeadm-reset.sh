@@ -55,7 +55,7 @@ touch kubernetes/pki/ca.crt kubernetes/kubelet.conf
 sed "s#/var/lib/hactl#$work/state#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" \
 	"$templates/lib/earlier-member.sh" "$tests/golden/units/removal/out" "$templates/lib/units.sh" "$templates/lib/outfit.sh" "$templates/lib/state.sh" "$templates/steps/node-reset.sh" >node-reset
 (echo before && echo after) >>node-reset
-for tool in systemctl ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
+for tool in systemctl systemd-cat ip iptables-save iptables-restore ip6tables-save ip6tables-restore; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >bin/$tool
 	chmod +x bin/$tool
 done

@@ -5,7 +5,7 @@ templates=$(cd "$(dirname "$0")/../../templates" && pwd)
 
 mkdir -p bin etc/cni/net.d
 printf '#!/bin/sh\nrm -rf etc/kubernetes kubelet\n' >bin/kubeadm
-for tool in systemctl ip tc nft ipset iptables-save ip6tables-save iptables-legacy-save ip6tables-legacy-save iptables-nft-save ip6tables-nft-save; do printf '#!/bin/sh\n' >bin/$tool; done
+for tool in systemctl systemd-cat ip tc nft ipset iptables-save ip6tables-save iptables-legacy-save ip6tables-legacy-save iptables-nft-save ip6tables-nft-save; do printf '#!/bin/sh\n' >bin/$tool; done
 chmod +x bin/*
 here() { sed "s#/sys/#$work/sys/#g;s#/var/lib/#$work/#g;s#/run/#$work/run/#g;s#/etc/#$work/etc/#g" "$@"; }
 here "$templates/lib/network-clean.sh" "$templates/steps/kubeadm-clean.sh" >clean

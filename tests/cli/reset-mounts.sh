@@ -3,7 +3,7 @@
 templates=$tests/../templates
 
 mkdir bin
-printf '#!/bin/sh\n' >bin/systemctl
+printf '#!/bin/sh\n' | tee bin/systemd-cat >bin/systemctl
 # A directory with the file .mounted stands for a mount point.
 # shellcheck disable=SC2016
 printf '#!/bin/sh\n[ -e "$2/.mounted" ]\n' >bin/mountpoint
