@@ -240,9 +240,7 @@ static int verify_file(const struct verify_opts *o, const char *path, struct err
 	const char *reason;
 
 	if (version && !session_is_json(&o->run))
-		fprintf(stderr,
-			"hactl: note: to restore it on new machines, set 'kubernetesVersion: %s'\n",
-			version);
+		fprintf(stderr, "hactl: note: the snapshot is of Kubernetes %s\n", version);
 	if (snapshot_verify(path, &counts, &reason, err) < 0 &&
 	    count_on_node(o, &counts, &reason, err) < 0) {
 		if (session_is_json(&o->run))

@@ -1,20 +1,17 @@
 /* hactl etcd restore: a cluster whose etcd is lost. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
+#include <sys/param.h>
 
 #include "cmd.h"
 #include "connect/ask.h"
-#include "run/lock.h"
+#include "kube/client.h"
 #include "session/session.h"
 #include "snapshot/snapshot.h"
 #include "snapshot/stored.h"
-#include "status/status.h"
+#include "term/term.h"
 
-#define SERVICE_MS 90000 /* kube-proxy waits up to 60 s before it connects again */
-#define PAUSE_MS 3000
+#define MAX_ROWS 20
 
 struct restore_opts {
 	struct session_opts run;
@@ -33,32 +30,150 @@ static const struct cli_opt opts[] = {
 		 "cluster"),
 	OPT_FLAG(struct restore_opts, skips_hash, 0, "skip-hash-check",
 		 "also accept a copy of etcd's member/snap/db, which has no checksum"),
-	OPT_STR(struct restore_opts, run.from, 0, "from", "DIR",
-		"take etcdutl from the directory of 'hactl download'"),
+	OPT_FLAG(struct restore_opts, run.install, 0, "install",
+		 "install what the nodes lack; new machines get the snapshot's release"),
+	SESSION_OPT_FROM,
 	OPT_STR(struct restore_opts, yes_destroy, 0, "yes-destroy", "NAME",
 		"the cluster's name, as confirmation"),
 	OPT_FLAG(struct restore_opts, with_hosted, 0, "with-hosted",
 		 "also restore a cluster that hosts others, whose control planes stop meanwhile"),
+	SESSION_OPT_REJOIN,
 	SESSION_OPT_SKIP_PROOF,
+	SESSION_OPT_SKIP_VERIFY,
 	SESSION_OPT_DRY_RUN,
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };
 
-/* Describes what the data comes from. The caller frees it. */
-static char *source_of(const struct restore_opts *o)
-{
-	char saved[64] = "?";
-	struct stat st;
-	struct tm tm;
+/* ---- the cost ---- */
 
-	if (o->file && stat(o->file, &st) == 0)
-		strftime(saved, sizeof(saved), "%Y-%m-%d %H:%M", localtime_r(&st.st_mtime, &tm));
-	if (o->from)
-		return MUST(strdup(o->from));
-	if (snapshot_is_stored(o->file))
-		return buf_text("%s. Later changes are lost", o->file);
-	return buf_text("%s, saved on %s. Later changes are lost", o->file, saved);
+struct row {
+	const char *name;
+	long long vanish, returns, change;
+};
+
+/* The largest loss comes first. */
+static int by_weight(const void *a, const void *b)
+{
+	const struct row *x = a, *y = b;
+	long long first = x->vanish + x->returns + x->change,
+		  second = y->vanish + y->returns + y->change;
+
+	if (x->vanish != y->vanish)
+		return x->vanish < y->vanish ? 1 : -1;
+	return (first < second) - (first > second) ?: strcmp(x->name, y->name);
+}
+
+static void add_row(struct buf *out, int width, const struct row *r)
+{
+	buf_printf(out, "\n    %-*s %7lld %7lld %7lld", width, r->name, r->vanish, r->returns,
+		   r->change);
+}
+
+static void add_to(struct row *sum, const struct row *r)
+{
+	sum->vanish += r->vanish;
+	sum->returns += r->returns;
+	sum->change += r->change;
+}
+
+/* Returns the sum of all rows. */
+static struct row add_table(json_t *spaces, struct buf *out)
+{
+	auto_free struct row *rows = MUST(calloc(json_object_size(spaces) + 1, sizeof(*rows)));
+	struct row all = { .name = "(all)" }, rest = { .name = "(others)" };
+	int width = strlen("NAMESPACE");
+	const char *name;
+	json_t *counts;
+	size_t n = 0;
+
+	json_object_foreach(spaces, name, counts)
+	{
+		struct row *r = &rows[n++];
+
+		r->name = *name ? name : "(none)";
+		json_unpack(counts, "{s:I, s:I, s:I}", "vanish", &r->vanish, "return", &r->returns,
+			    "change", &r->change);
+		add_to(&all, r);
+	}
+	qsort(rows, n, sizeof(*rows), by_weight);
+	for (size_t i = 0; i < n && i < MAX_ROWS; i++)
+		width = MAX(width, (int)strnlen(rows[i].name, 63));
+	buf_printf(out, "\n    %-*s %7s %7s %7s", width, "NAMESPACE", "VANISH", "RETURN", "CHANGE");
+	for (size_t i = 0; i < n; i++)
+		if (i < MAX_ROWS)
+			add_row(out, width, &rows[i]);
+		else
+			add_to(&rest, &rows[i]);
+	if (n > MAX_ROWS)
+		add_row(out, width, &rest);
+	if (n != 1)
+		add_row(out, width, &all);
+	return all;
+}
+
+/* The caller frees it. */
+static char *describe_age(const json_t *cost)
+{
+	long long minutes = MAX(json_integer_value(json_object_get(cost, "ageSeconds")), 0) / 60;
+
+	if (minutes >= 48 * 60L)
+		return buf_text("%lld days", minutes / 60 / 24);
+	if (minutes >= 60)
+		return buf_text("%lld h %lld min", minutes / 60, minutes % 60);
+	return minutes ? buf_text("%lld min", minutes) : strs_copy("less than 1 min");
+}
+
+/* Returns its summary for the question. The caller frees it. */
+static char *tell_cost(struct run *r, const json_t *cost)
+{
+	const struct restore_opts *o = r->data;
+	json_t *spaces = json_object_get(cost, "namespaces");
+	auto_free char *age = describe_age(cost);
+	auto_buf struct buf text = BUF_INIT;
+
+	buf_printf(&text, "the snapshot%s is %s old (%s)",
+		   json_is_true(json_object_get(cost, "isFileTime")) ? "'s file" : "", age,
+		   kube_text(cost, "savedAt"));
+	if (json_is_null(spaces)) {
+		run_note(&r->all, "%s; no etcd member answers, so hactl cannot count what is lost",
+			 buf_str(&text));
+		return buf_text("%s, which is %s old. Later changes are lost", o->file, age);
+	}
+	buf_puts(&text, "; with it, these objects vanish, return or change:");
+	struct row all = add_table(spaces, &text);
+
+	run_note(&r->all, "%s", buf_str(&text));
+	buf_clear(&text);
+	remote_quote(&text, o->file);
+	run_note(&r->all,
+		 "to bring back only some objects, run: hactl etcd export %s --namespace NAME",
+		 buf_str(&text));
+	return buf_text("%s, which is %s old: %lld vanish, %lld return and %lld change", o->file,
+			age, all.vanish, all.returns, all.change);
+}
+
+/* ---- the command ---- */
+
+static int ask(const struct restore_opts *o, const struct inventory *inv, const char *source,
+	       struct err *err)
+{
+	auto_free char *what = buf_text("This stops the API of cluster '%s', and replaces all its "
+					"objects with those of %s.",
+					inv->name, source);
+
+	return o->run.dry_run ? 0 : ask_destroy(o->yes_destroy, inv, what, err);
+}
+
+static int confirm(struct run *r, const json_t *cost, struct err *err)
+{
+	const struct restore_opts *o = r->data;
+	auto_free char *source = cost ? tell_cost(r, cost) : strs_copy(o->from);
+
+	run_flush(r);
+	if (cost && session_is_json(&o->run))
+		term_print_event(stdout, "cost", json_deep_copy(cost));
+	return ask(o, r->inv, source, err);
 }
 
 static int check_member(const char *name, const struct inventory *inv, struct err *err)
@@ -79,62 +194,25 @@ static int check_member(const char *name, const struct inventory *inv, struct er
 	return n ? 0 : -1;
 }
 
+/* Only the question waits for the cost. */
 static int accept(const void *data, const struct inventory *inv, struct err *err)
 {
 	const struct restore_opts *o = data;
-	auto_free char *source = source_of(o), *what = NULL;
 
 	if (o->from && check_member(o->from, inv, err) < 0)
 		return err_wrap(err, "--from-member");
-	if (o->run.dry_run)
+	return o->yes_destroy || !ask_is_possible() ? ask(o, inv, "", err) : 0;
+}
+
+static int complete(struct run *r, struct err *err)
+{
+	const struct restore_opts *o = r->data;
+	auto_free char *next = session_carry_options(&o->run, "apply");
+
+	if (snapshot_complete(r, err) == 0)
 		return 0;
-	what = buf_text("This stops the API of cluster '%s', and replaces all its objects with "
-			"those of %s.",
-			inv->name, source);
-	return ask_destroy(o->yes_destroy, inv, what, err);
-}
-
-static bool is_service_down(const struct problem *p)
-{
-	return !strcmp(p->code, "services-down");
-}
-
-static bool misses_service(struct status *st)
-{
-	status_look(st);
-	problem_filter(st->run, is_service_down);
-	return problem_count(st->run);
-}
-
-/* Only warns: the data is restored, and a repetition would not help. */
-static int look_service(struct node *all, struct err *)
-{
-	struct run *r = all->run;
-	struct clock_poll poll = run_poll(r, SERVICE_MS, PAUSE_MS);
-	auto_status struct status st = { 0 };
-
-	status_init(&st, r);
-	st.without_network = st.with_workloads = true;
-	RUN_AWAIT(r, &poll, !misses_service(&st));
-	for (size_t i = 0; i < r->now->nproblems; i++)
-		run_warn(r->now->problems[i].node, "%s; %s", r->now->problems[i].text,
-			 r->now->problems[i].fix);
-	problem_forget(r);
-	return 0;
-}
-
-static int await_service(struct run *r, struct err *err)
-{
-	static const struct step step = {
-		.name = "api-service",
-		.doing = "waiting until pods reach the API",
-		.check = look_service,
-	};
-
-	if (r->would_change)
-		return 0;
-	run_unlock(r); /* status_look closes slow sessions */
-	return run_step(&r->all, &step, err);
+	run_note(&r->all, "the data is restored; run 'hactl %s' to complete the cluster", next);
+	return -1;
 }
 
 static int restore(struct run *r, struct err *err)
@@ -144,11 +222,12 @@ static int restore(struct run *r, struct err *err)
 
 	if (o->file && snapshot_is_stored(o->file) && snapshot_fetch(r, o->file, &copy, err) < 0)
 		return -1;
-	const struct snapshot_source source = { copy.path ?: o->file, o->from,
-						o->file ? o->skips_hash : o->skips_newest,
-						o->with_hosted, o->skips_release };
+	const struct snapshot_source source = {
+		copy.path ?: o->file, o->from,          o->file ? o->skips_hash : o->skips_newest,
+		o->with_hosted,       o->skips_release, confirm
+	};
 
-	return snapshot_restore(r, &source, err) < 0 ? -1 : await_service(r, err);
+	return snapshot_restore(r, &source, err) < 0 ? -1 : complete(r, err);
 }
 
 static int run(const void *data, char **operands, struct err *err)
@@ -184,21 +263,27 @@ const struct cli_cmd cmd_etcd_restore = {
 	.summary = "restore etcd from a snapshot or from its last member",
 	.description =
 		"With FILE, replaces etcd's data with a snapshot: a file on this machine, or a "
-		"name from 'hactl etcd snapshots'. With --from-member, continues "
-		"with the data of one member after the others are lost for good; refuses while "
-		"etcd has a quorum. Afterwards one control-plane node serves the cluster, and "
-		"'hactl apply' joins the others again. A hosted cluster needs FILE, and gets all "
-		"its replicas back at once. hactl does not restore an external etcd.\n\n"
+		"name from 'hactl etcd snapshots'. It first prints the snapshot's age, and counts "
+		"the objects that vanish, return or change. To bring back only some objects, use "
+		"'hactl etcd export'.\n\n"
+		"If no node has a control plane, hactl builds one with the snapshot's release and "
+		"the keys in FILE.pki.tar. Bare machines need --install or --from.\n\n"
+		"With --from-member, continues with the data of one member after the others are "
+		"lost for good; never replaces the data of a quorum. A hosted cluster needs FILE. "
+		"hactl does not restore an external etcd.\n\n"
 		"Everything is checked and prepared before the control plane stops, also whether "
-		"the API servers have the keys for the snapshot's Secrets. The command succeeds "
-		"when etcd serves the snapshot's data and the API server is ready. It then waits "
-		"up to 90 s until pods reach the API, and warns if they do not. If it "
+		"the API servers have the keys for the snapshot's Secrets. Once etcd serves the "
+		"data, hactl joins every node that answers, as 'hactl apply' does, and tests the "
+		"nodes with pods. A node that does not answer gets only a warning. If the command "
 		"is interrupted, run it again. The old data stays in /var/lib/hactl/etcd-TIME on "
 		"each node; delete it when you no longer need it.\n\n"
 		"FILE needs etcdutl of etcd's minor release on the node, in its PATH or in the "
-		"image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs nothing.",
+		"image of etcd; until etcd 3.5, etcdctl is enough. --from-member needs it only if "
+		"the member cannot start, and its database must take the place of a snapshot.",
 	.examples = "hactl etcd restore prod.db\n"
 		    "hactl etcd restore m2:20270104T120031Z\n"
+		    "# after all machines were replaced by bare ones\n"
+		    "hactl etcd restore --install prod.db\n"
 		    "# after all machines but m1 have died\n"
 		    "hactl etcd restore --from-member m1",
 	.operands = "[FILE]",

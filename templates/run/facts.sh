@@ -300,7 +300,7 @@ for f in /etc/kubernetes/manifests/* /var/lib/hactl/restore/manifests/*; do [ ! 
 	(size += length + 1) < 65536 && (all += length + 1) < 262144 { printf "%s\001", $0 }
 	END { print "" }' "$@"
 # The releases of the three pods whose images have Kubernetes' own version.
-(cd /etc/kubernetes/manifests 2>/dev/null && names kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml etcd.yaml && exec awk '
+({ cd /var/lib/hactl/restore/manifests || cd /etc/kubernetes/manifests; } 2>/dev/null && names kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml etcd.yaml && exec awk '
 	FILENAME == "etcd.yaml" { next }
 	/^ *image:/ { sub(/@.*/, ""); gsub(/.*:|["\047 ]/, ""); sub(/_/, "+"); pods++; if (!seen[$0]++) releases = releases " " $0 }
 	END { print "control_plane=" substr(releases (pods < 3 ? " none" : ""), 2) }' $found)

@@ -1,14 +1,16 @@
-# Gives a control-plane node other etcd data. Each part but check is a job, and can be repeated after an interruption.
+# Gives a control-plane node other etcd data. Each part but check and crash is a job, and can be repeated after an interruption.
 # In: how, with, size (KB), work (only for a hosted cluster), and those of node_script().
 #   check   checks that the node has room for its old data and another $size KB
 #   tool    finds the program that restores snapshots
 #   unpack  restores the snapshot in $work/snapshot/db into a new directory, and raises its revision by $with
+#   salvage does what tool and unpack do, with the database of the node's own member
+#   crash   prints the name of the newest log in which the etcd of start has crashed, and its last words
 #   stop    stops the control plane; start and leave do that, too
 #   leave   stops the control plane for good: the node must join again
 #   start   stops the control plane, and starts only etcd, with the new data: that of unpack if $with is set
 #   finish  starts the whole control plane
 # The old data and manifests stay in /var/lib/hactl/etcd-TIME, or in $work until all is done.
-case $how in check | tool | unpack | stop | leave | start | finish) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
+case $how in check | tool | unpack | salvage | crash | stop | leave | start | finish) ;; *) echo "unknown word '$how'" >&2; exit 2 ;; esac
 umask 077
 dir=/var/lib/hactl work=${work:-/var/lib/hactl/restore} manifests=/etc/kubernetes/manifests
 begun=/etc/kubernetes/pki/.hactl-begun
@@ -79,7 +81,7 @@ check_snapshot() {
 	[ -s "$ca" ] || return 0
 	cat "$ca" "$pki/hactl-retired.pem" 2>/dev/null | awk '/-----END/ { print before } { before = last; last = $0 }' >"$work/snapshot/ca" || exit
 	grep -qaFf "$work/snapshot/ca" "$db" || ! LC_ALL=C grep -qzaE '(ca\.crt|client-ca-file)...-----BEGIN CERT' "$db" ||
-		fail "the snapshot is of another cluster: it does not have the CA in '$ca'; to restore it all the same, unpack its .pki.tar in / first"
+		fail "the snapshot is of another cluster: it does not have the CA in '$ca'; name one of this cluster, or restore it on empty machines"
 }
 
 unpack() {
@@ -96,6 +98,20 @@ unpack() {
 	mv "$work/snapshot/part" "$work/snapshot/data"
 	[ -n "$bump" ] || echo "hactl: its etcdctl is too old to notify clients that the data has changed;" \
 		"run 'hactl restart --all --reboot' when all nodes have joined"
+}
+
+salvage() {
+	tool
+	cp "$work/member/snap/db" "$work/snapshot/db" || exit
+	unpack
+}
+
+crash() {
+	logs=$(sed -n 's/^podLogsDir: *//p' "${kubelet_file:-/var/lib/kubelet/config.yaml}")
+	find "${logs:-/var/log/pods}"/kube-system_etcd-*/etcd -name '*.log' -newer "$manifests/etcd.yaml" | sort -rV | while read -r file; do
+		words=$(sed -n 's/^[^ ]* std[a-z]* F //; /^panic: \| C | \|"level":"\(fatal\|panic\)"/{s/.*"msg"://; s/,"stacktrace".*//; p; q}' "$file")
+		[ -z "$words" ] || { printf '%s %.250s\n' "${file##*/}" "$words" && break; }
+	done
 }
 
 # Without an API, a kubelet does not stop pods whose manifests were removed, and starts them again. An API server

@@ -1,11 +1,11 @@
 # Runs kubeadm with a configuration file, or upgrades the node. This is a job: its output goes to $log.
-# In: verb (init, join, upgrade), part (of a join: prepare, etcd; of an upgrade: apply, node; else
+# In: verb (init, join, upgrade), part (of an init: files; of a join: prepare, etcd; of an upgrade: apply, node; else
 # all), config (path), limit (seconds), version and ignored
 # (checks, separated by commas) and patches (a directory, used if it exists) for an upgrade,
 # external_ca (the user has provided certificates and kubeconfigs),
 # endpoint (its host).
 case $verb-$part in
-init-all | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
+init-all | init-files | join-all | join-prepare | join-etcd | upgrade-apply | upgrade-node) ;;
 *) echo "unknown verb and part '$verb $part'" >&2; exit 2 ;;
 esac
 umask 077
@@ -83,6 +83,24 @@ join() {
 	rc=$?
 	kill $!
 	return $rc
+}
+
+# For a restore on a new machine. No API server may start without the data, or kubelets that have survived would end their
+# pods. So the node is left as after the part stop of etcd-restore.sh.
+init_files() {
+	for phase in preflight 'certs all' 'kubeconfig all' 'etcd local' 'control-plane all'; do
+		# shellcheck disable=SC2086 # a phase and its part are two words
+		in_time kubeadm init phase $phase --config "$config" || return
+	done
+	stopped=$dir/restore/stopped
+	rm -rf "$stopped" && mkdir -p "$stopped" || return
+	for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
+		mv "/etc/kubernetes/manifests/$pod.yaml" "$stopped" || return
+	done
+	in_time kubeadm init phase kubelet-start --config "$config" || return
+	for _ in $(seq 300); do has_logged_in || sleep 0.1; done
+	in_time kubeadm init phase kubelet-finalize all --config "$config" || return
+	sync -f /etc/kubernetes "$stopped" && mv -T "$stopped" "$dir/restore/manifests"
 }
 
 # ---- An upgrade. upgrade-plane.sh has given a control plane its manifests, so kubeadm restarts nothing.
@@ -173,6 +191,7 @@ watch_kubelet &
 watcher=$!
 case $verb-$part in
 init-all) ! has_wrong_certificate && in_time kubeadm init --config "$config" --skip-token-print ;;
+init-files) init_files ;;
 join-all) join ;;
 join-prepare) in_time kubeadm join --config "$config" --skip-phases control-plane-join ;;
 join-etcd) wait_for_its_disk; in_time kubeadm join phase control-plane-join all --config "$config" ;;

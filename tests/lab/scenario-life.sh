@@ -247,9 +247,11 @@ stage_restore() {
   holds "and kubectl finds no difference" kubectl diff -f "$W/life.yaml"
   must "one more object is written" within $PATIENCE write life-3
   must "and one is deleted" kubectl delete configmap life-1
-  must "etcd restore" hactl etcd restore --yes-destroy lab "$W/life.db" "${C[@]}"
-  must "apply joins the other nodes again" hactl apply "${C[@]}"
+  must "etcd restore joins all nodes again" hactl etcd restore --yes-destroy lab "$W/life.db" "${C[@]}"
+  cp "$W/said" "$W/restore"
+  holds "it has counted both objects" grep -E '^ +default +1 +1 +[0-9]+$' "$W/restore"
   stage_ends
+  holds "an apply afterwards changes no file" changes_nothing apply
   holds "the cluster has exactly the snapshot's objects" objects_are "${written[@]}"
   holds "and its Secret" kubectl get secret life
   [ -z "$hardened" ] || holds "all nodes still have the profile" hactl verify --security "${C[@]}"

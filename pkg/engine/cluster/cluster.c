@@ -232,7 +232,8 @@ int cluster_find_on_nodes(struct run *run, struct err *err)
 		return problem_fail(run, ERR_CONNECT, err);
 	if (!holds_cluster(run->now->seed)) {
 		look_at_unfinished(run);
-		run->now->certain = saw_control_plane(run);
+		/* a restore has its own guard against a second cluster */
+		run->now->certain = run->opt.saved_keys || saw_control_plane(run);
 		if (!run->now->api && run->now->certain && !run->opt.file_is_optional &&
 		    inventory_check_new_cluster(run->inv, err) < 0)
 			return -1;

@@ -89,7 +89,8 @@ struct facts {
 	char *kubelet_options;            /* their names: "config max-pods " */
 	char *kubelet_name; /* what its kubelet will call the node at its next start, or "" */
 	bool has_admin_conf, has_kubelet_conf, has_apiserver_manifest, has_etcd_manifest;
-	/* since what it has not passed the test with pods: "join", "plugin", "upgrade" or "" */
+	/* since what it has not passed the test with pods: "join", "plugin", "upgrade",
+	 * "restore" or "" */
 	char *untested;
 	bool has_selinux, selinux_permissive;
 	bool has_etcd_data, drilled; /* drilled: a drill has not restored the node yet */

@@ -57,6 +57,8 @@ struct run_options {
 				  fails; or NULL */
 	int patience_ms;       /* for an API that does not answer; 0 means 30 s */
 	const char *own_files; /* patterns of the shell; the facts have these files' checksums */
+	const struct buf *saved_keys; /* a snapshot's .pki.tar, while new machines get it; or NULL
+				       */
 	const char *log_dir;   /* kubeadm's output goes to DIR/NODE.log */
 	/* Asks whether to reset a node that is already in the cluster. Called on any thread. NULL
 	 * means no. */

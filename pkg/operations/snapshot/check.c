@@ -105,7 +105,7 @@ static bool lack_quorum(void *ctx)
 }
 
 /* Members that hactl cannot stop would continue as a second cluster if they are a quorum. */
-static int check_absent(struct run *r, struct err *err)
+int snapshot_check_absent(struct run *r, struct err *err)
 {
 	struct absent a = { r, STRS_INIT, err };
 	int count = 0;
@@ -133,6 +133,21 @@ static bool has_begun(const struct run *r)
 		if (r->nodes[i].remote && steps_is_restoring(&r->nodes[i]))
 			return true;
 	return false;
+}
+
+static bool awaits_completion(const struct node *n)
+{
+	return node_is_seen(n) && n->inv->control_plane &&
+	       (n->facts.interrupted || !n->facts.has_kubelet_conf || *n->facts.untested);
+}
+
+bool snapshot_is_restored(struct run *r)
+{
+	auto_cluster_etcd struct cluster_etcd e = {};
+	auto_err struct err unknown = ERR_INIT;
+
+	return !has_begun(r) && run_any(r, awaits_completion) && live_etcd(r, &e, &unknown) == 0 &&
+	       e.running;
 }
 
 /* A snapshot can replace data that etcd still serves. The data of one member cannot, because the
@@ -257,9 +272,9 @@ static void tell_skipped(struct run *r, const char *saved, const char *version)
 		PROBLEM(&r->all, "snapshot-too-old",
 			"the snapshot is of Kubernetes %s, and the control plane stays at %s, "
 			"which skips a minor release and may not read all objects\n"
-			"restore a newer snapshot; or create the cluster on bare machines with the "
-			"snapshot's keys and its release as kubernetesVersion, restore it there, "
-			"and upgrade it; or accept the risk with --skip-release-check",
+			"restore a newer snapshot; or restore this one on bare machines with "
+			"--install, "
+			"and upgrade them; or accept the risk with --skip-release-check",
 			saved, version);
 }
 
@@ -352,7 +367,7 @@ STEP(check_problems, .name = "restore-check", .doing = "checking the nodes",
 
 int snapshot_check(struct run *r, struct err *err)
 {
-	if (check_absent(r, err) < 0 || check_state(r, err) < 0 ||
+	if (snapshot_check_absent(r, err) < 0 || check_state(r, err) < 0 ||
 	    check_problems(&r->all, err) < 0 ||
 	    run_each(r, snapshot_has_etcd, 0, check_node, err) < 0)
 		return -1;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "snapshot/bolt.h"
@@ -11,6 +12,9 @@
  * and 't' for a deletion. The value is a KeyValue of mvccpb/kv.proto. */
 enum { REVISION = 8, DELETION = 18 };
 enum { KEY = 1, VALUE = 5, LEASE = 6 };
+
+#define MANAGERS_LEASE "/registry/leases/kube-system/kube-controller-manager"
+#define AUTHORITIES "/registry/configmaps/kube-system/extension-apiserver-authentication"
 
 struct change {
 	struct bolt_bytes key, value;
@@ -179,8 +183,35 @@ static uint32_t find_id(struct bolt_bytes object)
 	return 0;
 }
 
-static void note_object(struct snapshot_content *out, const struct change *c)
+/* Returns a field of a message of protobuf, or nothing. */
+static struct bolt_bytes find_field(struct bolt_bytes message, uint64_t number)
 {
+	while (message.len) {
+		uint64_t tag = take_varint(&message), n = take_varint(&message);
+		struct bolt_bytes bytes = take(&message, tag & 2 ? n : 0);
+
+		if (tag >> 3 == number)
+			return bytes;
+	}
+	return message;
+}
+
+/* Kubelets and managers renew their Leases every few seconds. A file's own time changes with each
+ * copy. */
+static int64_t find_renewal(struct bolt_bytes lease)
+{
+	enum { RAW = 2, SPEC = 2, RENEW_TIME = 4 };
+
+	if (!skip(&lease, "k8s") || !take(&lease, 1).len)
+		return 0;
+	struct bolt_bytes time = find_field(find_field(find_field(lease, RAW), SPEC), RENEW_TIME);
+
+	return skip(&time, "\x08") ? (int64_t)(take_varint(&time) & UINT32_MAX) : 0;
+}
+
+static void note_object(void *ctx, const struct change *c)
+{
+	struct snapshot_content *out = ctx;
 	struct bolt_bytes key = c->key, value = c->value;
 
 	if (skip(&value, "k8s:enc:"))
@@ -191,6 +222,10 @@ static void note_object(struct snapshot_content *out, const struct change *c)
 		out->version = find_version(value);
 	else if (skip(&key, "/registry/namespaces/kube-system") && !key.len)
 		out->id = find_id(value);
+	else if (skip(&key, "/registry/leases/kube-node-lease/") || skip(&key, MANAGERS_LEASE))
+		out->time = MAX(out->time, find_renewal(value));
+	else if (skip(&key, AUTHORITIES) && !key.len)
+		buf_add(&out->authorities, value.at, value.len);
 	if (c->expires || c->revision <= out->witness_revision)
 		return;
 	free(out->witness);
@@ -198,20 +233,46 @@ static void note_object(struct snapshot_content *out, const struct change *c)
 	out->witness_revision = c->revision;
 }
 
-bool snapshot_read(int fd, struct snapshot_content *out)
+/* Returns the revision of the last change, or 0 if the file cannot be read. */
+static uint64_t each_object(int fd, void (*visit)(void *ctx, const struct change *c), void *ctx)
 {
 	auto_unmap struct bolt_bytes file = map(fd);
 	struct changes l = { NULL, 0 };
 	bool whole = bolt_each(file, "key", add_change, &l) && l.n;
+	uint64_t revision = whole ? l.v[l.n - 1].revision : 0;
 
-	*out = (struct snapshot_content){ .revision = whole ? l.v[l.n - 1].revision : 0 };
 	if (whole)
 		qsort(l.v, l.n, sizeof(*l.v), by_key_and_revision);
-	for (size_t i = 0; whole && i < l.n; i++)
+	for (size_t i = 0; revision && i < l.n; i++)
 		if (!l.v[i].deletes && (i + 1 == l.n || compare_keys(l.v[i].key, l.v[i + 1].key)))
-			note_object(out, &l.v[i]);
+			visit(ctx, &l.v[i]);
 	free(l.v);
-	return whole;
+	return revision;
+}
+
+bool snapshot_read(int fd, struct snapshot_content *out)
+{
+	*out = (struct snapshot_content){};
+	out->revision = each_object(fd, note_object, out);
+	return out->revision;
+}
+
+struct key_walk {
+	snapshot_visit *visit;
+	void *ctx;
+};
+
+static void pass_key(void *ctx, const struct change *c)
+{
+	const struct key_walk *w = ctx;
+	auto_free char *key = MUST(strndup((const char *)c->key.at, c->key.len));
+
+	w->visit(w->ctx, key, c->revision);
+}
+
+bool snapshot_each_key(int fd, snapshot_visit *visit, void *ctx)
+{
+	return each_object(fd, pass_key, &(struct key_walk){ visit, ctx });
 }
 
 void snapshot_content_release(struct snapshot_content *c)
@@ -222,6 +283,7 @@ void snapshot_content_release(struct snapshot_content *c)
 		free(c->samples[i].key);
 		buf_release(&c->samples[i].data);
 	}
+	buf_release(&c->authorities);
 	free(c->witness);
 	free(c->version);
 	*c = (struct snapshot_content){ .revision = 0 };

@@ -2,8 +2,8 @@
  * Gives etcd other data: that of its last member, or of a snapshot.
  *
  * One node starts with the data, as the only member. The others stop before that, and give up their
- * own data only once it has started. They keep a mark, which makes the next 'hactl apply' reset
- * them and join them again.
+ * own data only once it has started. They keep a mark, which makes complete.c or a later
+ * 'hactl apply' reset them and join them again.
  */
 #include <fcntl.h>
 #include <inttypes.h>
@@ -33,6 +33,7 @@
 #define START_MS (4 * 60 * 1000)
 #define ENDPOINT_MS 60000 /* for the VIP to move */
 #define READ_MS (2 * 60 * 1000)
+#define SALVAGE_BUMP "1000000" /* for changes that clients saw, and the database lacks */
 #define WORK "/var/lib/hactl/restore/" /* see etcd-restore.sh */
 
 /* ---- before anything stops ---- */
@@ -152,14 +153,23 @@ static int check_data(const struct node *n, struct kube *k, const struct etcd_st
 		       node_plane(n)->etcd_dir);
 }
 
+/* crash has what steps_find_restore_crash() has found first. */
+static bool has_crashed_again(struct node *n, char **crash)
+{
+	auto_free char *now = steps_find_restore_crash(n);
+
+	if (!*crash)
+		*crash = TAKE(now);
+	return now && strcmp(now, *crash) != 0;
+}
+
 /* With the others as members, it could not find a leader. */
-static int start(struct node *n, struct err *err)
+static int start_from(struct node *n, bool is_unpacked, char **crash, struct err *err)
 {
 	struct clock_poll poll = run_poll(n->run, START_MS, 1000);
-	struct err why = ERR_INIT;
+	auto_err struct err why = ERR_INIT;
 
-	if (steps_restore_part(n, "start", n->run->now->restore->source->file ? "snapshot" : NULL,
-			       err) < 0)
+	if (steps_restore_part(n, "start", is_unpacked ? "snapshot" : NULL, err) < 0)
 		return -1;
 	do {
 		struct etcd_state state = { .leader = 0 };
@@ -167,13 +177,34 @@ static int start(struct node *n, struct err *err)
 		err_clear(&why);
 		auto_kube struct kube *k = cluster_open_member(n, &state, &why);
 
-		if (k && state.leader)
+		if (k && state.leader) {
+			free(TAKE(*crash));
 			return check_data(n, k, &state, err);
-	} while (run_pause(n->run, &poll));
+		}
+	} while (!has_crashed_again(n, crash) && run_pause(n->run, &poll));
+	if (*crash)
+		return err_set(err, ERR_UNHEALTHY, "etcd crashes:%s", strchr(*crash, ' '));
 	if (!why.msg)
 		return err_set(err, ERR_UNHEALTHY, "etcd has no leader");
-	*err = why;
-	return err_wrap(err, "etcd does not answer");
+	return err_set(err, why.kind, "etcd does not answer: %s", why.msg);
+}
+
+/* After a power cut, a member's database can be ahead of its log, which ends a forced start. */
+static int start(struct node *n, struct err *err)
+{
+	bool has_file = n->run->now->restore->source->file;
+	auto_free char *crash = nullptr;
+
+	if (start_from(n, has_file, &crash, err) == 0)
+		return 0;
+	if (has_file || !crash || run_stopped(n->run))
+		return -1;
+	run_warn(n, "%s; continuing with its database, without its log", err->msg);
+	err_clear(err);
+	free(TAKE(crash));
+	if (send_tool(n, err) < 0 || steps_restore_part(n, "salvage", SALVAGE_BUMP, err) < 0)
+		return err_wrap(err, "cannot use its database; restore a snapshot, or fix this");
+	return start_from(n, true, &crash, err);
 }
 
 static int wait_until_ready(struct node *n, struct err *err)
@@ -226,17 +257,21 @@ static int replace_data(struct run *r, struct err *err)
 
 /* ---- all of it ---- */
 
-/* Returns the node to begin with, or NULL: the named one, or the first with an etcd. */
+/* Returns the node to begin with, or NULL: the named one, or the first with an etcd. One whose join
+ * was interrupted is the last choice. */
 static struct node *choose(struct run *r, const char *name)
 {
-	for (size_t i = 0; i < r->n; i++) {
-		struct node *n = &r->nodes[i];
+	struct node *half_joined = nullptr;
 
-		if (snapshot_has_etcd(n) && !n->facts.missed_rotation &&
-		    (!name || !strcmp(name, n->name)))
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		if (!snapshot_has_etcd(n) || n->facts.missed_rotation ||
+		    (name && strcmp(name, n->name) != 0))
+			continue;
+		if (n->facts.interrupted != FACTS_JOIN)
 			return n;
+		half_joined = half_joined ?: n;
 	}
-	return NULL;
+	return half_joined;
 }
 
 /* Enough of them would form the old cluster again, beside the new one. */
@@ -283,10 +318,6 @@ static int prepare(struct run *r, const struct snapshot_source *source, struct e
 		.apply = unpack,
 	};
 
-	if (run_plane(r)->external_etcd)
-		return err_set(err, ERR_CONFIG,
-			       "hactl does not restore an external etcd; stop the API servers, and "
-			       "run 'etcdutl snapshot restore' on each member");
 	r->now->seed = choose(r, from);
 	if (!r->now->seed)
 		return err_set(err, ERR_CONNECT,
@@ -311,8 +342,7 @@ static void tell_differences(const struct run *r)
 	}
 	for (size_t i = 0; i < r->n; i++)
 		if (!r->nodes[i].listed)
-			run_note(&r->nodes[i],
-				 "is not in the snapshot; 'hactl apply' adds it again");
+			run_note(&r->nodes[i], "is not in the snapshot");
 }
 
 static int find_restored(struct run *r, struct err *err)
@@ -326,11 +356,6 @@ static int find_restored(struct run *r, struct err *err)
 
 	if (r->now->restore->source->file)
 		tell_differences(r);
-	if (r->inv->ncontrol_plane > 1)
-		run_note(r->now->seed,
-			 "is the only control-plane node now; run 'hactl apply%s' to join the "
-			 "others again",
-			 r->now->restore->ring.stage ? " --reconfigure" : "");
 	return 0;
 }
 
@@ -348,16 +373,53 @@ static int read_snapshot(struct run *r, struct snapshot_work *w, struct err *err
 	return 0;
 }
 
+static bool may_still_join(const struct node *n)
+{
+	return node_is_seen(n) &&
+	       (n->facts.interrupted == FACTS_JOIN || n->facts.interrupted == FACTS_INIT);
+}
+
+static int confirm(struct run *r, struct err *err)
+{
+	const struct snapshot_work *w = r->now->restore;
+
+	if (!w->source->confirm)
+		return 0;
+	auto_json json_t *cost = w->source->file ? snapshot_count_cost(r) : nullptr;
+
+	return w->source->confirm(r, cost, err);
+}
+
+static int replace(struct run *r, struct err *err)
+{
+	run_phase(r, "restore");
+	if (run_list(r, r->now->ops->restore, err) < 0)
+		return -1;
+	return run_live(r, addons_restore_dns, err);
+}
+
 static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 {
 	r->reads_certs = r->reads_sshd = true;
 	if ((w->source->file && read_snapshot(r, w, err) < 0) || node_connect_all(r, err) < 0 ||
 	    run_lock(r, err) < 0 || node_facts_all(r, err) < 0)
 		return -1;
-	run_phase(r, "restore");
-	if (run_list(r, r->now->ops->restore, err) < 0)
+	if (!r->hosted && run_plane(r)->external_etcd)
+		return err_set(err, ERR_CONFIG,
+			       "hactl does not restore an external etcd; stop the API servers, and "
+			       "run 'etcdutl snapshot restore' on each member");
+	if (!w->source->file && snapshot_is_restored(r)) {
+		run_note(&r->all, "etcd has a quorum, so its data stays; completing the cluster");
+		return 0;
+	}
+	if (confirm(r, err) < 0 || run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
 		return -1;
-	return run_live(r, addons_restore_dns, err);
+	if (!w->source->file || !snapshot_is_bare(r))
+		return replace(r, err);
+	if (snapshot_build_seed(r, err) < 0)
+		return -1;
+	run_would(r->now->seed, "start the control plane with the snapshot's data");
+	return run_live(r, replace, err);
 }
 
 int snapshot_restore_nodes(struct run *r, struct err *err)

@@ -19,6 +19,21 @@ struct snapshot_work {
 /* Returns true if the node has an etcd member, or had one before an interrupted restore. */
 bool snapshot_has_etcd(const struct node *n);
 
+/* Returns true if the nodes that answer have no control plane. */
+bool snapshot_is_bare(const struct run *r);
+/* Gives the first of them the snapshot's release, its keys, and a control plane that is stopped. */
+int snapshot_build_seed(struct run *r, struct err *err) MUST_CHECK;
+
+/* Makes the run one in which nodes join. */
+void snapshot_expect_joins(struct run *r);
+
+/* Returns the cost for snapshot_source.confirm. The caller frees it. */
+json_t *snapshot_count_cost(struct run *r);
+
+/* Returns true if etcd has a quorum again, and only snapshot_complete() is left. */
+bool snapshot_is_restored(struct run *r);
+/* Refuses if the members beyond the reach of SSH have a quorum. */
+int snapshot_check_absent(struct run *r, struct err *err) MUST_CHECK;
 /* Finds what would make the restore fail or do harm, while the cluster works as before. */
 int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 

@@ -7,7 +7,6 @@
 #include "snapshot/restore.h"
 #include "steps/repair.h"
 
-#define MAX_TAR (80 << 20)
 #define MAX_MANIFEST (1 << 20)
 #define MANIFEST "/etc/kubernetes/manifests/kube-apiserver.yaml"
 #define STOPPED_MANIFEST "/var/lib/hactl/restore/manifests/kube-apiserver.yaml"
@@ -93,7 +92,7 @@ static void read_saved(const char *snapshot, struct keys_ring *out)
 	auto_wipe struct buf tar = BUF_INIT, text = BUF_INIT;
 	auto_err struct err ignored = ERR_INIT;
 
-	if (file_read(path, MAX_TAR, &tar, &ignored) == 0)
+	if (file_read(path, SNAPSHOT_MAX_KEYS, &tar, &ignored) == 0)
 		tar_read(&tar, "/" PLANE_SECRETS_FILE, &text);
 	if (!keys_parse(&text, out))
 		keys_wipe(out);

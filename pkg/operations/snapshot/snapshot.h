@@ -33,6 +33,7 @@ uint32_t snapshot_cluster_id(const struct snapshot *s);
 int snapshot_save(struct node *from, const struct node *broken, const char *work, struct err *err)
 	MUST_CHECK;
 #define SNAPSHOT_PKI_SUFFIX ".pki.tar"
+#define SNAPSHOT_MAX_KEYS (80 << 20) /* bytes of that file */
 
 /* Opens such a file and checks it. With unchecked, also takes a copy of etcd's database, which has
  * no checksum. The caller closes it. */
@@ -54,14 +55,20 @@ struct snapshot_source {
 	bool unchecked;     /* the file may lack its checksum; another member may be newer */
 	bool with_hosted;   /* the user accepts what it does to hosted clusters */
 	bool skips_release; /* the file may be several minor releases behind */
+	/* Called before anything changes; may be NULL. cost is NULL for a member, and otherwise
+	 * {savedAt, ageSeconds, isFileTime, namespaces}. The last maps each name, and "" for all
+	 * other objects, to {vanish, return, change}. It is null if no member answers. */
+	int (*confirm)(struct run *r, const json_t *cost, struct err *err);
 };
 
 /*
- * Connects, and restores a cluster whose etcd has lost its quorum or its data. One control-plane
- * node is left, and the next apply_cluster() joins the others again. Old data is kept on the nodes.
- * Can be repeated after an interruption.
+ * Connects, and restores a cluster whose etcd has lost its quorum or its data, or all its machines.
+ * One control-plane node is left. Old data is kept on the nodes. Can be repeated after an
+ * interruption.
  */
 int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err);
+/* Then joins the nodes that can join, names the others, and tests the cluster with pods. */
+int snapshot_complete(struct run *r, struct err *err);
 
 /* For pkg/front/kinds. */
 struct node *snapshot_choose_host(struct run *r, struct err *err);

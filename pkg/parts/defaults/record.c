@@ -11,6 +11,7 @@
 #include "inventory/safe.h"
 #include "kube/client.h"
 #include "pki/pki.h"
+#include "remote/tar.h"
 
 #define SERIAL "serial"
 #define RECORD_MAX 4096
@@ -53,16 +54,19 @@ static void take_later(json_t **latest, const char *text)
 	*latest = TAKE(other);
 }
 
-/* From a .pki.tar that was unpacked into kubeadm.files. */
+/* From a .pki.tar: that of a restore, or one that was unpacked into kubeadm.files. */
 static void take_copy(const struct run *r, json_t **latest)
 {
 	auto_free char *path = plane_pki_path(run_plane(r), PLANE_CHOICES_FILE),
-		       *copy = buf_text("%s%s", r->inv->kubeadm.files, path);
+		       *copy = buf_text("%s%s", r->inv->kubeadm.files ?: "", path);
 	auto_err struct err absent = ERR_INIT;
 	auto_buf struct buf text = BUF_INIT;
 
-	if (file_read(copy, RECORD_MAX, &text, &absent) == 0)
-		take_later(latest, buf_str(&text));
+	if (r->opt.saved_keys)
+		tar_read(r->opt.saved_keys, path, &text);
+	else if (!r->inv->kubeadm.files || file_read(copy, RECORD_MAX, &text, &absent) < 0)
+		return;
+	take_later(latest, buf_str(&text));
 }
 
 json_t *defaults_read_record(const struct run *r)
@@ -74,7 +78,7 @@ json_t *defaults_read_record(const struct run *r)
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		if (belongs(n))
 			take_later(&latest, text_of(n));
-	if (r->inv->kubeadm.files && !defaults_has_plane(r))
+	if (!defaults_has_plane(r))
 		take_copy(r, &latest);
 	return latest;
 }

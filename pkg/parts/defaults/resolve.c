@@ -30,7 +30,7 @@ static bool brings_keys(const struct run *r)
 	auto_free char *key = plane_pki_path(run_plane(r), "sa.key"),
 		       *copy = buf_text("%s%s", r->inv->kubeadm.files ?: "", key);
 
-	return r->inv->kubeadm.files && access(copy, F_OK) == 0;
+	return r->opt.saved_keys || (r->inv->kubeadm.files && access(copy, F_OK) == 0);
 }
 
 static bool was_asked(const struct node *n)

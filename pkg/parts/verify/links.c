@@ -10,9 +10,9 @@
 #define LOGS_MAX 16 /* pods whose logs an API server is asked for */
 #define LOG_MS 10000
 #define SLICES "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices"
-/* A client that has lost its API server several times pauses for up to so long before it lists
- * again: client-go's reflector.go. */
-#define RELIST_MS 60000
+/* After a long outage, a client pauses for up to 60 s before it watches again. If its revision has
+ * expired, it pauses once more before it lists: client-go's reflector.go. */
+#define RELIST_MS 120000
 
 int verify_run(struct verify_pod *p, const char *how, const char *addresses, struct err *err)
 {

@@ -6,6 +6,7 @@
 #include "kubeadm/releases.h"
 #include "proxy/proxy.h"
 #include "steps/network.h"
+#include "steps/repair.h"
 #include "groups/groups.h"
 #include "defaults/defaults.h"
 #include "steps/security.h"
@@ -57,9 +58,16 @@ static int count_ready(struct run *r, bool only_schedulable)
 	return count;
 }
 
+static bool was_restored(const struct node *n)
+{
+	return node_is_seen(n) && !strcmp(n->facts.untested, STEPS_RESTORED);
+}
+
 /* Returns whether a network plugin is in the cluster, and so will reach the node. */
 static bool awaits_plugin(struct run *r)
 {
+	if (run_any(r, was_restored) && steps_has_plugin(r))
+		return true;
 	if (inventory_has_plugin(r->inv))
 		return r->addons || count_ready(r, false);
 	return count_ready(r, false) && steps_has_plugin(r);

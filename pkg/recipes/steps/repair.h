@@ -10,10 +10,14 @@ int steps_wait_for_kubeadm(struct node *n, struct err *err);
 int steps_leave_etcd(struct run *r, struct err *err);
 bool steps_would_reset(const struct node *n);
 
+#define STEPS_RESTORED "restore" /* in facts.untested */
 /* Returns true if 'hactl etcd restore' was interrupted on the node. */
 bool steps_is_restoring(const struct node *n);
 /* Checks that the node has room for a copy of etcd's data, and another size bytes. */
 int steps_check_room(struct node *n, int64_t size, struct err *err) MUST_CHECK;
+/* Returns the last words of the etcd that a restore has started, after the name of their log. NULL
+ * if it has not crashed. The caller frees it. */
+char *steps_find_restore_crash(struct node *n);
 /* Runs a part of templates/steps/etcd-restore.sh. with is its argument; may be NULL. */
 int steps_restore_part(struct node *n, const char *how, const char *with, struct err *err)
 	MUST_CHECK;

@@ -23,17 +23,34 @@ static int fail(const struct buf *said, struct err *err)
 	return err_set(err, ERR_FAILED, "%.*s", (int)strcspn(buf_str(said), "\n"), buf_str(said));
 }
 
-int steps_check_room(struct node *n, int64_t size, struct err *err)
+static int ask(struct node *n, const char *how, int64_t size, struct remote_result *res,
+	       struct err *err)
 {
-	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 	auto_free char *kb = buf_text("%lld", (long long)(size / 1024));
-	const struct remote_var vars[] = { { "how", "check" }, { "size", kb }, { NULL, NULL } };
+	const struct remote_var vars[] = { { "how", how }, { "size", kb }, { NULL, NULL } };
 	auto_free char *script = node_script(n, tmpl_text("etcd-restore.sh"));
 	const struct remote_cmd cmd = { .script = script, .name = "etcd-restore.sh", .vars = vars };
 
-	if (remote_run(n->remote, &cmd, &res, err) < 0)
+	if (remote_run(n->remote, &cmd, res, err) < 0)
 		return -1;
-	return res.status ? fail(&res.err, err) : 0;
+	return res->status ? fail(&res->err, err) : 0;
+}
+
+int steps_check_room(struct node *n, int64_t size, struct err *err)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+
+	return ask(n, "check", size, &res, err);
+}
+
+char *steps_find_restore_crash(struct node *n)
+{
+	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	auto_err struct err unknown = ERR_INIT;
+
+	if (ask(n, "crash", 0, &res, &unknown) < 0 || !strchr(buf_str(&res.out), ' '))
+		return nullptr;
+	return MUST(strndup(res.out.data, strcspn(res.out.data, "\n")));
 }
 
 int steps_restore_part(struct node *n, const char *how, const char *with, struct err *err)

@@ -5,7 +5,6 @@
 #include "kube/dns.h"
 #include "kube/object.h"
 
-#define DNS_PODS "/api/v1/namespaces/kube-system/pods"
 
 /* All that kubeadm has written since 1.13, with the API's defaults. A list also holds the choices
  * for a single value, and true stands for a field that is compared elsewhere, or not at all. */
@@ -238,13 +237,6 @@ static const struct kube_pod *find_replaced(const struct kube_pods *pods)
 	return has_successor ? found : NULL;
 }
 
-static int delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)
-{
-	auto_free char *path = kube_path(DNS_PODS "/", p->name);
-
-	return kube_delete(k, path, err) < 0 ? -1 : 0;
-}
-
 int kube_spread_dns(struct kube *k, struct err *err)
 {
 	auto_kube_pods struct kube_pods pods = { NULL, 0 };
@@ -252,8 +244,8 @@ int kube_spread_dns(struct kube *k, struct err *err)
 	if (kube_list_dns_pods(k, &pods, err) < 0)
 		return -1;
 	if (find_replaced(&pods))
-		return delete_pod(k, find_replaced(&pods), err);
+		return kube_replace_pod(k, find_replaced(&pods), err);
 	if (!find_crowded(&pods))
 		return 0;
-	return delete_pod(k, find_crowded(&pods), err) < 0 ? -1 : 1;
+	return kube_replace_pod(k, find_crowded(&pods), err) < 0 ? -1 : 1;
 }

@@ -11,6 +11,7 @@
 #define MAX_MEMBERS 64
 #define MAX_ALARMS 64
 #define MAX_KEY (1 << 20)
+#define KEYS_PAGE 2000 /* etcd loads their values, too */
 #define PAGE 12 /* values of 1.5 MiB fit into an answer */
 
 struct kube *etcd_open(const char *host, int port, const struct buf *ca, const struct buf *cert,
@@ -321,6 +322,35 @@ int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit
 		}
 	}
 	return rc;
+}
+
+int etcd_each_key(struct kube *k, int timeout_ms,
+		  void (*visit)(void *ctx, const char *key, uint64_t revision), void *ctx,
+		  struct err *err)
+{
+	auto_buf struct buf key = BUF_INIT, body = BUF_INIT;
+	size_t count = KEYS_PAGE;
+
+	while (count == KEYS_PAGE) {
+		buf_clear(&body);
+		buf_printf(&body, "{\"limit\":%d,\"key\":\"", KEYS_PAGE);
+		pki_base64_encode(buf_str(&key), key.len + 1, &body); /* with the NUL */
+		buf_puts(&body,
+			 "\",\"range_end\":\"AA==\",\"keys_only\":true,\"serializable\":true}");
+		auto_json json_t *page = ask(k, "/v3/kv/range", buf_str(&body), timeout_ms, NULL,
+					     err);
+		const json_t *pairs = json_object_get(page, "kvs"), *pair;
+
+		if (!page)
+			return -1;
+		count = json_array_size(pairs);
+		JSON_EACH(pair, pairs) {
+			if (decode(pair, "key", MAX_KEY, &key, err) < 0)
+				return -1;
+			visit(ctx, buf_str(&key), number(pair, "mod_revision"));
+		}
+	}
+	return 0;
 }
 
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err)

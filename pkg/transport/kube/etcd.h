@@ -79,6 +79,12 @@ typedef int etcd_visit(void *ctx, const char *key, const char *start, struct err
 int etcd_each(struct kube *k, int timeout_ms, const char *dir, etcd_visit *visit, void *ctx,
 	      struct err *err) MUST_CHECK;
 
+/* Calls visit for each key in this member's copy, with the revision of its last change. Needs no
+ * leader. */
+int etcd_each_key(struct kube *k, int timeout_ms,
+		  void (*visit)(void *ctx, const char *key, uint64_t revision), void *ctx,
+		  struct err *err) MUST_CHECK;
+
 /* Deletes old versions of all keys, up to a revision. Succeeds if they are gone already. */
 int etcd_compact(struct kube *k, int timeout_ms, uint64_t revision, struct err *err) MUST_CHECK;
 /* Returns unused space of this member to its file system. The member does not answer meanwhile. */

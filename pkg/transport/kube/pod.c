@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "kube/client.h"
+#include "kube/object.h"
 
 #define RELEASED "hactl-released" /* a label */
 #define PAGE 500
@@ -196,6 +197,13 @@ static char *pod_path(const struct kube_pod *p, const char *sub)
 		       *name = kube_path("/pods/", p->name);
 
 	return buf_text("%s%s%s", space, name, sub);
+}
+
+int kube_replace_pod(struct kube *k, const struct kube_pod *p, struct err *err)
+{
+	auto_free char *path = pod_path(p, "");
+
+	return kube_delete(k, path, err) < 0 ? -1 : 0;
 }
 
 int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err)

@@ -55,6 +55,8 @@ enum kube_budget {
 /* why is what kube_evict() has appended. */
 enum kube_budget kube_judge_budget(struct kube *k, const struct kube_pod *p, const char *why);
 
+/* Deletes the pod, so that its controller makes another one. */
+int kube_replace_pod(struct kube *k, const struct kube_pod *p, struct err *err) MUST_CHECK;
 /* Deletes the pod without waiting for its kubelet: for nodes that are gone for good. */
 int kube_delete_pod(struct kube *k, const struct kube_pod *p, struct err *err) MUST_CHECK;
 

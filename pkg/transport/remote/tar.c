@@ -84,16 +84,25 @@ void tar_end(struct buf *tar)
 	buf_add(tar, zeros, sizeof(zeros));
 }
 
+#define FIELD(text) (int)sizeof(text), text /* for %.*s */
+
 void tar_read(const struct buf *tar, const char *ending, struct buf *out)
 {
+	auto_free char *long_name = nullptr;
+
 	for (size_t at = 0, len; at + BLOCK <= tar->len; at += member_size(len)) {
 		const struct header *h = (const struct header *)(tar->data + at);
-		size_t name_len = strnlen(h->name, sizeof(h->name)), n = strlen(ending);
+		auto_free char *name = TAKE(long_name) ?:
+							 buf_text("%.*s/%.*s", FIELD(h->prefix),
+								  FIELD(h->name));
+		size_t name_len = strlen(name), n = strlen(ending);
 
 		len = strtoul(h->size, NULL, 8);
 		if (len > tar->len - at - BLOCK)
 			return;
-		if (name_len >= n && !memcmp(h->name + name_len - n, ending, n)) {
+		if (h->type == LONG_NAME) {
+			long_name = buf_text("/%.*s", (int)len, (const char *)(h + 1));
+		} else if (name_len >= n && !strcmp(name + name_len - n, ending)) {
 			buf_add(out, h + 1, len);
 			return;
 		}

@@ -13,7 +13,7 @@ size_t tar_size(size_t name_len, size_t len);
 /* Adds a regular file that belongs to root. */
 void tar_add(struct buf *tar, const char *name, mode_t mode, const void *data, size_t len);
 void tar_end(struct buf *tar);
-/* Appends the first member whose name ends so, if there is one. */
+/* Appends the first member whose name, with a slash before it, ends so. There may be none. */
 void tar_read(const struct buf *tar, const char *ending, struct buf *out);
 
 #endif
