@@ -136,8 +136,7 @@ static char *tell_cost(struct run *r, const json_t *cost)
 		   json_is_true(json_object_get(cost, "isFileTime")) ? "'s file" : "", age,
 		   kube_text(cost, "savedAt"));
 	if (json_is_null(spaces)) {
-		run_note(&r->all, "%s; no etcd member answers, so hactl cannot count what is lost",
-			 buf_str(&text));
+		run_note(&r->all, "%s", buf_str(&text));
 		return buf_text("%s, which is %s old. Later changes are lost", o->file, age);
 	}
 	buf_puts(&text, "; with it, these objects vanish, return or change:");

@@ -183,6 +183,7 @@ finish() {
 	for name in etcd kube-apiserver kube-controller-manager kube-scheduler; do
 		[ ! -s "$work/manifests/$name.yaml" ] || place $name
 	done
+	echo restore >"$dir/untested" && sync -d "$dir/untested" || exit # the same command continues from here
 	store
 	restart_kubelet
 }

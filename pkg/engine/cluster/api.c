@@ -99,6 +99,10 @@ int cluster_knock(const struct node *from, const char *address, int port, struct
 		 address, port);
 	if (remote_run(from->remote, &cmd, &res, err) < 0)
 		return -1;
+	if (!res.out.len && node_is_seen(from) && !from->facts.curl)
+		return err_set(err, ERR_FAILED,
+			       "%s cannot test whether %s answers; install curl there", from->name,
+			       address);
 	return strtod(buf_str(&res.out), NULL) > 0;
 }
 

@@ -32,12 +32,15 @@ int apply_finish(struct run *r, struct err *err)
 	return verify_new_nodes_beside(r, finish_nodes, err);
 }
 
-int apply_cluster(struct run *r, struct err *err)
+int apply_prepared(struct run *r, struct err *err)
 {
-	static run_recipe *const all[] = { apply_prepare, apply_endpoint,
-					   apply_nodes,   steps_settings,
-					   apply_finish,  apply_check_absent,
-					   NULL };
+	static run_recipe *const all[] = { apply_endpoint, apply_nodes,        steps_settings,
+					   apply_finish,   apply_check_absent, NULL };
 
 	return run_list(r, all, err);
+}
+
+int apply_cluster(struct run *r, struct err *err)
+{
+	return apply_prepare(r, err) < 0 ? -1 : apply_prepared(r, err);
 }

@@ -6,7 +6,9 @@
 
 /* Creates or completes the whole cluster. */
 int apply_cluster(struct run *r, struct err *err);
-/* Its parts after apply_prepare(): all that the endpoint needs, and then the nodes and addons. */
+/* All of it after apply_prepare(). */
+int apply_prepared(struct run *r, struct err *err);
+/* Its first parts: all that the endpoint needs, and then the nodes and addons. */
 int apply_endpoint(struct run *r, struct err *err);
 int apply_nodes(struct run *r, struct err *err);
 /* Its last part: installs hactl's units, waits for a new cluster's DNS, and tests new nodes with

@@ -5,7 +5,6 @@
 #include "apply/apply.h"
 #include "base/file.h"
 #include "base/pattern.h"
-#include "inventory/safe.h"
 #include "kit/kit.h"
 #include "kit/tree.h"
 #include "kubeadm/releases.h"
@@ -52,7 +51,7 @@ static int choose_release(struct run *r, struct err *err)
 			       "cannot read the snapshot's release of Kubernetes; set "
 			       "kubernetesVersion in %s to it",
 			       r->inv->path);
-	if (!saved || w->source->skips_release)
+	if (!saved || (w->source->skips_release && run_wanted_version(r, offered)))
 		return 0;
 	const char *chosen = offered && releases_same_minor(offered, saved) ? offered : saved;
 
@@ -62,7 +61,9 @@ static int choose_release(struct run *r, struct err *err)
 		run_note(&r->all,
 			 "the snapshot needs Kubernetes %s, so kubernetesVersion is ignored",
 			 chosen);
-	inventory_set((struct inventory *)r->inv, "kubernetesVersion", chosen);
+	struct inventory *inv = (struct inventory *)r->inv;
+
+	inv->kubernetes_version = inventory_keep(inv, chosen);
 	return 0;
 }
 
@@ -88,11 +89,12 @@ static int unpack(const struct buf *tar, struct tree *keys, struct err *err)
 	for (char *rest = sums.data, *line; (line = strsep(&rest, "\n")) && *line;) {
 		auto_free char *path = buf_text("/%s", line + strnlen(line, SUM + 2));
 
-		if (keys->paths.n == TREE_FILES || pattern_matches("*/?(.)?(.)?(/*)", path, 0))
+		if (keys->paths.n == TREE_FILES || pattern_matches("@(/|*/..?(/*))", path, 0))
 			return err_set(err, ERR_FAILED, "is not a file of keys from hactl");
 		if (!strcmp(path, "/kubeadm.yaml"))
 			continue;
-		struct buf *data = tree_add(keys, path, 0600);
+		auto_free char *clean = plane_clean_path(path);
+		struct buf *data = tree_add(keys, clean, 0600);
 
 		tar_read(tar, path, data);
 		pki_sha256(buf_str(data), data->len, sum);
@@ -240,8 +242,7 @@ static int build(struct run *r, struct tree *keys, struct err *err)
 	while (!is_candidate(seed))
 		seed++;
 	seed->target = true;
-	r->now->seed = seed;
-	if (snapshot_check_absent(r, err) < 0 || apply_prepare(r, err) < 0 ||
+	if (apply_prepare(r, err) < 0 || run_live(r, snapshot_check_absent, err) < 0 ||
 	    steps_settle(r, err) < 0 || run_step_with(seed, &copy, keys, err) < 0 ||
 	    apply_endpoint(r, err) < 0 || steps_files(r, err) < 0 || prepare_plane(seed, err) < 0)
 		return -1;

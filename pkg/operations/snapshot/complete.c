@@ -14,7 +14,7 @@ void snapshot_expect_joins(struct run *r)
 {
 	r->opt.file_is_optional = false;
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		n->may_be_away = !n->remote; /* it has been named */
+		n->dead = !n->remote; /* one that comes up now may have the earlier data */
 }
 
 /* ---- the nodes that stay ---- */
@@ -96,7 +96,9 @@ static char *find_obstacle(const struct run *r)
 static void name_others(struct run *r)
 {
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (!n->remote)
+		if (n->skipped)
+			run_warn(n, "was left out; fix its problem, and run 'hactl apply'");
+		else if (!n->remote)
 			run_warn(n,
 				 "does not answer; when it or a new machine is there, run 'hactl "
 				 "apply --install'");
@@ -132,9 +134,53 @@ static bool lacks_settings(const struct run *r)
 	return problem_count(r);
 }
 
+/* Returns true if only other nodes than the seed have problems. The run continues without them. */
+static bool drop_unfit(struct run *r)
+{
+	const struct problem *end = r->now->problems + r->now->nproblems;
+
+	for (const struct problem *p = r->now->problems; p < end; p++)
+		if (!p->node->name || p->node->run != r || p->node == r->now->seed ||
+		    !p->node->target)
+			return false;
+	for (const struct problem *p = r->now->problems; p < end; p++) {
+		struct node *n = &r->nodes[p->node - r->nodes];
+
+		n->target = false;
+		n->skipped = true;
+	}
+	return problem_count(r);
+}
+
 static int postpone(struct run *r, const char *advice)
 {
 	run_warn(&r->all, "the data is restored, but no node has joined or was tested: %s", advice);
+	return 0;
+}
+
+static bool is_new(const struct node *n)
+{
+	return n->is_new || (node_is_seen(n) && !n->facts.has_kubelet_conf);
+}
+
+static int prepare(struct run *r, struct err *err)
+{
+	if (r->kit && !run_any(r, is_new)) { /* it was only for etcdutl, and may be of any release
+					      */
+		r->kit = nullptr;
+		r->opt.install = false;
+	}
+	snapshot_expect_joins(r);
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		n->target = n->remote && !lacks_programs(n);
+	if (run_each(r, stays, 0, mark, err) < 0)
+		return -1;
+	while (apply_prepare(r, err) < 0) {
+		if (run_stopped(r) || lacks_settings(r) || !drop_unfit(r))
+			return -1;
+		err_clear(err);
+		problem_forget(r);
+	}
 	return 0;
 }
 
@@ -144,18 +190,15 @@ static int join(struct run *r, struct err *err)
 
 	if (obstacle)
 		return postpone(r, obstacle);
-	snapshot_expect_joins(r);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		n->target = n->remote && !lacks_programs(n);
-	if (run_each(r, stays, 0, mark, err) < 0)
-		return -1;
-	if (apply_cluster(r, err) < 0) {
+	if (prepare(r, err) < 0) {
 		if (run_stopped(r) || !lacks_settings(r))
 			return -1;
 		err_clear(err);
 		problem_forget(r);
 		return postpone(r, "run 'hactl " RECONFIGURE "'");
 	}
+	if (apply_prepared(r, err) < 0)
+		return -1;
 	r->unapplied = 0; /* the cluster is meant to have the snapshot's settings */
 	name_others(r);
 	return 0;
@@ -166,7 +209,7 @@ int snapshot_complete(struct run *r, struct err *err)
 	if (r->would_change)
 		return predict(r);
 	r->continues_with = "apply";
-	if (node_facts_all(r, err) < 0 || (r->now->api && r->changed && refresh(&r->all, err) < 0))
+	if (node_facts_all(r, err) < 0 || (r->now->api && refresh(&r->all, err) < 0))
 		return -1;
 	return join(r, err);
 }

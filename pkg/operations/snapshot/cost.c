@@ -76,8 +76,11 @@ static json_t *compare(struct run *r, int fd)
 	json_t *revision;
 
 	if (!etcd || !snapshot_each_key(fd, note_saved, &t) ||
-	    etcd_each_key(etcd, PAGE_MS, note_present, &t, &unknown) < 0)
+	    etcd_each_key(etcd, PAGE_MS, note_present, &t, &unknown) < 0) {
+		run_note(&r->all, "cannot count the objects that would be lost: %s",
+			 unknown.msg ?: "the snapshot is unreadable");
 		return json_null();
+	}
 	json_object_foreach(saved, key, revision) count(&t, key, "return");
 	return TAKE(spaces);
 }

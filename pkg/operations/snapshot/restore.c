@@ -181,9 +181,10 @@ static int start_from(struct node *n, bool is_unpacked, char **crash, struct err
 			free(TAKE(*crash));
 			return check_data(n, k, &state, err);
 		}
-	} while (!has_crashed_again(n, crash) && run_pause(n->run, &poll));
-	if (*crash)
-		return err_set(err, ERR_UNHEALTHY, "etcd crashes:%s", strchr(*crash, ' '));
+		if (has_crashed_again(n, crash))
+			return err_set(err, ERR_UNHEALTHY, "etcd crashes:%s", strchr(*crash, ' '));
+	} while (run_pause(n->run, &poll));
+	free(TAKE(*crash));
 	if (!why.msg)
 		return err_set(err, ERR_UNHEALTHY, "etcd has no leader");
 	return err_set(err, why.kind, "etcd does not answer: %s", why.msg);
@@ -410,7 +411,8 @@ static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 			       "run 'etcdutl snapshot restore' on each member");
 	if (!w->source->file && snapshot_is_restored(r)) {
 		run_note(&r->all, "etcd has a quorum, so its data stays; completing the cluster");
-		return 0;
+		return run_live(r, find_restored, err) < 0 ? -1 :
+							     run_live(r, addons_restore_dns, err);
 	}
 	if (confirm(r, err) < 0 || run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
 		return -1;

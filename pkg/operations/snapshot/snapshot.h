@@ -57,7 +57,7 @@ struct snapshot_source {
 	bool skips_release; /* the file may be several minor releases behind */
 	/* Called before anything changes; may be NULL. cost is NULL for a member, and otherwise
 	 * {savedAt, ageSeconds, isFileTime, namespaces}. The last maps each name, and "" for all
-	 * other objects, to {vanish, return, change}. It is null if no member answers. */
+	 * other objects, to {vanish, return, change}. It is null if that is unknown. */
 	int (*confirm)(struct run *r, const json_t *cost, struct err *err);
 };
 

@@ -82,6 +82,8 @@ static const char *membership_evidence(const struct node *n, bool is_down)
 		return NULL;
 	if (k && !is_down && k->control_plane && n->inv->control_plane)
 		return "the API lists it as a Ready control-plane node";
+	if (run->opt.saved_keys && !run->now->api) /* they have survived the control plane */
+		return NULL;
 	for (size_t i = 0; i < run->n && n->facts.interrupted == FACTS_INIT; i++)
 		if (&run->nodes[i] != n && run->nodes[i].facts.has_kubelet_conf &&
 		    !run->nodes[i].facts.interrupted)

@@ -93,8 +93,8 @@ void tar_read(const struct buf *tar, const char *ending, struct buf *out)
 	for (size_t at = 0, len; at + BLOCK <= tar->len; at += member_size(len)) {
 		const struct header *h = (const struct header *)(tar->data + at);
 		auto_free char *name = TAKE(long_name) ?:
-							 buf_text("%.*s/%.*s", FIELD(h->prefix),
-								  FIELD(h->name));
+					       buf_text("/%.*s%s%.*s", FIELD(h->prefix),
+							*h->prefix ? "/" : "", FIELD(h->name));
 		size_t name_len = strlen(name), n = strlen(ending);
 
 		len = strtoul(h->size, NULL, 8);
