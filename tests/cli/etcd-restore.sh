@@ -41,7 +41,7 @@ fresh() {
 	cp -a kubernetes/manifests before
 	: >calls
 }
-part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki etcd_dir=$work/etcd how=$1 with='' size=${size:-0} timeout "$PATIENCE" sh etcd-restore >told 2>&1; }
+part() { PATH=$work/bin:$PATH pki=$work/kubernetes/pki etcd_dir=$work/etcd how=$1 with=${2:-} size=${size:-0} timeout "$PATIENCE" sh etcd-restore >told 2>&1; }
 begun() {
 	vip='' second_vip='' endpoint_host='' pki_dir=$work/kubernetes/pki pki_files='' keepalived_dir=$work/keepalived \
 		PATH=$work/quiet:$PATH timeout "$PATIENCE" sh facts 2>/dev/null | sed -n 's/^begun=//p'
@@ -115,7 +115,7 @@ fresh
 ca kubernetes/pki/ca.crt
 ca other.crt
 snapshot_of other.crt 3.5
-! part unpack && grep -q "^the snapshot is of another cluster: .* unpack its .pki.tar in / first" told || die "another cluster: $(cat told)"
+! part unpack && grep -q "^the snapshot is of another cluster: .* or restore it on empty machines$" told || die "another cluster: $(cat told)"
 LC_ALL=C sed -i 's/ca\.crt/client-ca-file/g' state/restore/snapshot/db
 ! part unpack && grep -q "^the snapshot is of another cluster" told || die "one without kube-root-ca.crt yet: $(cat told)"
 snapshot_of kubernetes/pki/ca.crt 3.6
@@ -140,6 +140,48 @@ printf '#!/bin/sh\nexec "$1$2" "$3"\n' >bin/chroot
 chmod +x image/usr/local/bin/* bin/ctr bin/chroot
 part tool || die "$(cat told)"
 [ "$(cat state/restore/version)" = 3.5 ] || die "etcd is '$(cat state/restore/version)'"
+
+# ---- a member's database takes the place of a snapshot
+cat >image/usr/local/bin/etcdutl <<'END'
+#!/bin/sh
+case $* in version | *--help) exec echo "etcdutl version: 3.5.21, --data-dir, --bump-revision" ;; esac
+echo "$*" >arguments
+mkdir -p "$6/member/snap" && sed 's/^old/new/' "$4" >"$6/member/snap/db"
+END
+mkdir etcd/member/snap
+printf 'old%508s\n' '' >etcd/member/snap/db # whole pages, and no checksum
+part start || die "$(cat told)"
+echo 'the forced start' >>etcd/member/snap/db
+{ part salvage 1000 && part salvage 1000 && part start snapshot; } || die "$(cat told)"
+grep -q -e '--skip-hash-check .* --name m1 .* --bump-revision 1000 --mark-compacted$' arguments || die "etcdutl got: $(cat arguments)"
+prints new tr -d ' ' <etcd/member/snap/db
+[ ! -e etcd/member/wal ] || die "etcd starts with its log"
+! grep -q force-new kubernetes/manifests/etcd.yaml || die "its start is forced"
+part finish || die "$(cat told)"
+prints data cat state/etcd-*/member/wal/0
+grep -q '^old' state/etcd-*/member/snap/db || die "the old database has changed"
+
+# ---- only a crash of the etcd that start has placed counts
+fresh
+touch -d '2020-01-02' kubernetes/manifests/etcd.yaml
+export kubelet_file="$work/kubelet.yaml"
+echo "podLogsDir: $work/pods" >kubelet.yaml
+logs=pods/kube-system_etcd-m1_7/etcd
+mkdir -p $logs
+logged() { printf '2027-01-04T12:00:31.5Z stderr F %s\n' "$2" >>"$logs/$1"; }
+crashed() { part crash || die "$(cat told)"; prints "$1" cat told; }
+logged 0.log 'panic: before the restore'
+touch -d '2020-01-01' $logs/0.log
+logged 1.log '{"level":"warn","msg":"no panic: all is well"}'
+crashed ''
+logged 1.log '2027-01-04 12:00:31.5 C | etcdmain: walpb: crc mismatch'
+crashed '1.log 2027-01-04 12:00:31.5 C | etcdmain: walpb: crc mismatch'
+logged 9.log '{"level":"fatal","msg":"failed to read WAL","error":"crc mismatch","stacktrace":"main.go:31"}'
+logged 10.log '{"level":"info","msg":"starting etcd"}'
+crashed '9.log "failed to read WAL","error":"crc mismatch"'
+logged 10.log 'panic: tocommit(912) is out of range'
+logged 10.log 'panic: while it ends'
+crashed '10.log panic: tocommit(912) is out of range'
 
 # ---- no room
 fresh

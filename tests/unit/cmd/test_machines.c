@@ -156,7 +156,7 @@ static const struct row rows[] = {
 	{ "remove a dead node", "remove --dead m3 --yes", m3_is_dead, false, 0, NULL },
 	{ "replace", "replace m2 m3 --yes", without_m3, false, 1, NULL },
 	{ "replace without learners", "replace m2 m3 --yes", without_m3, false, 0, SIM_OLD },
-	{ "restore", "etcd restore etcd.db --yes-destroy t", has_snapshot, false, 0, NULL },
+	{ "restore", "etcd restore etcd.db --yes-destroy t", has_snapshot, false, 2, NULL },
 	{ "reset", "reset --yes-destroy t", members_may_go, false, 0, NULL },
 };
 #define ROWS (sizeof(rows) / sizeof(*rows))

@@ -96,12 +96,58 @@ static void a_long_name_is_kept(void **state)
 	assert_memory_equal(line, name, 250);
 }
 
+#define LEVEL "directory-whose-name-has-exactly-sixty-characters-0123456789"
+#define DEEP LEVEL "/" LEVEL
+
+static void assert_reads(const struct buf *tar, const char *ending, const char *text)
+{
+	auto_buf struct buf out = BUF_INIT;
+
+	tar_read(tar, ending, &out);
+	assert_string_equal(buf_str(&out), text);
+}
+
+static void assert_finds_names(const struct buf *tar)
+{
+	assert_reads(tar, "/" DEEP "/ca.crt", "deep\n");
+	assert_reads(tar, "/ca.crt", "deep\n");
+	assert_reads(tar, "/top", "top\n");
+	assert_reads(tar, "/a.crt", "");
+	assert_reads(tar, "/" LEVEL "/top", "");
+	assert_reads(tar, "@LongLink", "");
+}
+
+/* GNU tar gives such a name a member of its own, and ustar splits it. */
+static void a_long_name_is_found_in_each_format(void **)
+{
+	static const char *const formats[] = { "gnu", "ustar" };
+	auto_buf struct buf tar = BUF_INIT;
+	char block[512];
+
+	tar_add(&tar, DEEP "/ca.crt", 0600, "deep\n", 5);
+	tar_add(&tar, "top", 0600, "top\n", 4);
+	tar_end(&tar);
+	assert_finds_names(&tar);
+	assert_reads(&(struct buf){ tar.data, 600, 0 }, "/ca.crt", ""); /* ends within the name */
+	for (size_t i = 0; i < 2; i++) {
+		auto_free char *command = buf_text("d=$(mktemp -d) && cd $d && mkdir -p " DEEP " && echo deep >" DEEP "/ca.crt && echo top >top && "
+						   "tar --format=%s -cf - " DEEP "/ca.crt top && rm -r $d", formats[i]);
+		FILE *p = popen(command, "r");
+
+		for (buf_clear(&tar); fread(block, sizeof(block), 1, p) == 1;)
+			buf_add(&tar, block, sizeof(block));
+		assert_int_equal(pclose(p), 0);
+		assert_finds_names(&tar);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_written_can_be_read),
 		cmocka_unit_test(the_systems_tar_reads_it),
 		cmocka_unit_test(a_long_name_is_kept),
+		cmocka_unit_test(a_long_name_is_found_in_each_format),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

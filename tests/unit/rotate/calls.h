@@ -32,6 +32,7 @@ static struct site {
 	int unready[NODES], most_unready; /* requests that are left; nodes at a time */
 	/* Acts on a script before the model does. true: done. May be NULL. */
 	bool (*ran)(struct machine *n, const struct remote_cmd *cmd, struct buf *out);
+	int (*range)(const struct kube_request *q, struct buf *out); /* lists etcd's keys; may be NULL */
 	const char *stranger;  /* a worker w2 joins once the record has this text; or NULL */
 	bool logs;             /* calls go through pkg/transport/remote, which is slower */
 	const char *tolerated; /* faults with this text, or NULL */
@@ -209,6 +210,36 @@ static inline void restore_etcd(struct machine *n, const char *how)
 	now.leader = INDEX(n);
 }
 
+/* Stands for the reset and the join that follows. */
+static inline void join_again(struct machine *n)
+{
+	if (n->has_left)
+		n->disk = now.nodes->disk;
+	for (int i = 0; paths[i]; i++)
+		if (!plane_matches(paths[i], "@(" ETC "*|/var/lib/kubelet/*)") || !strcmp(paths[i], RECORD))
+			n->disk.text[i] = NULL;
+	make_kubelet(n, &now.nodes->disk);
+	n->has_left = n->was_removed = false;
+	set_file(&n->disk, BEGUN, "");
+	restart_all();
+}
+
+/* For site.ran, where nodes join again and are tested. */
+static inline bool run_rejoin(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
+{
+	const char *name = cmd->name ?: "";
+
+	if (!strcmp(name, "untested"))
+		set_file(&n->disk, "/var/lib/hactl/untested", var(cmd, "since"));
+	else if (!strcmp(name, "verify-pod.sh"))
+		buf_puts(out, "\n"); /* no pause image, so no pod: verify/test_new.c has those */
+	else if (!strcmp(name, "kubeadm-clean.sh") && !strcmp(var(cmd, "how"), "reset"))
+		join_again(n);
+	else
+		return false;
+	return true;
+}
+
 static inline void run_script(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
 {
 	const char *script = cmd->script;
@@ -363,6 +394,8 @@ static inline int ask_etcd(const struct machine *own, const struct kube_request 
 		snapshot_stream(out);
 		return 200;
 	}
+	if (strstr(q->path, "/range") && site.range)
+		return site.range(q, out);
 	if (strstr(q->path, "/range") && strstr(q->body, CODED("/registry/namespaces/")))
 		return reply(q, out, json_pack("{s:[{s:s}]}", "kvs", "mod_revision", "3"));
 	if (strstr(q->path, "/transfer-leadership"))

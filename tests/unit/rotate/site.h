@@ -7,6 +7,8 @@
 #define SERVERS_YAML "apiVersion: hactl/v1\nkind: Cluster\nname: t\nendpoint: " VIP ":6443\ncontrolPlane:\n" \
 		     "- {name: m1, address: 127.0.1.11}\n- {name: m2, address: 127.0.1.12}\n- {name: m3, address: 127.0.1.13}\n"
 #define HACTL_YAML SERVERS_YAML "workers:\n- {name: w1, address: 127.0.1.14}\n"
+/* The model takes no taints, services or keepalived.conf, so apply succeeds only with these. */
+#define APPLIED_YAML HACTL_YAML "vip: {provider: none}\nschedulable: true\nmaintenance: {renewCertificates: false, snapshots: none}\n"
 #define ROTATE(what) "keys rotate " what " --yes-destroy t"
 #define SITE_TEST(name) cmocka_unit_test_setup_teardown(name, site_start, site_stop)
 

@@ -37,19 +37,6 @@ static void change_settings(struct machine *n)
 	}
 }
 
-/* Stands for the reset and the join that follows. */
-static void join_again(struct machine *n)
-{
-	if (n->has_left)
-		n->disk = now.nodes->disk;
-	for (int i = 0; paths[i]; i++)
-		if (!plane_matches(paths[i], "@(" ETC "*|/var/lib/kubelet/*)") || !strcmp(paths[i], RECORD))
-			n->disk.text[i] = NULL;
-	make_kubelet(n, &now.nodes->disk);
-	n->has_left = n->was_removed = false;
-	restart_all();
-}
-
 static bool run_marked(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
 {
 	const char *name = cmd->name ?: "", *how = var(cmd, "how");
@@ -70,16 +57,10 @@ static bool run_marked(struct machine *n, const struct remote_cmd *cmd, struct b
 		buf_puts(out, file(&n->disk, STATE "installing"));
 	else if (strstr(cmd->script, "cat runtime/started"))
 		buf_puts(out, file(&n->disk, STATE "runtime"));
-	else if (!strcmp(name, "untested"))
-		set_file(&n->disk, STATE "untested", var(cmd, "since"));
-	else if (!strcmp(name, "verify-pod.sh"))
-		buf_puts(out, "\n"); /* no pause image, so no pod: verify/test_new.c has those */
-	else if (!strcmp(name, "kubeadm-clean.sh") && !strcmp(how, "reset"))
-		join_again(n);
-	else if (strcmp(how, "finished") != 0 && strcmp(how, "finish") != 0)
-		return false;
-	if (plane_matches(how, "@(reset|finish|finished)"))
+	else if (plane_matches(how, "@(finish|finished)"))
 		set_file(&n->disk, BEGUN, "");
+	else
+		return run_rejoin(n, cmd, out);
 	return true;
 }
 
@@ -170,8 +151,7 @@ static int start(void **state)
 	site_start(state);
 	site.ran = run_marked;
 	site.tolerated = "";
-	write_local("hactl.yaml", HACTL_YAML "vip: {provider: none}\nschedulable: true\nsecurity: {encryptSecrets: true}\n"
-					     "maintenance: {renewCertificates: false, snapshots: none}\n");
+	write_local("hactl.yaml", APPLIED_YAML "security: {encryptSecrets: true}\n");
 	assert_int_equal(keys_start(&ring, &err), 0);
 	EACH_SERVER(n) {
 		set_ring(n, &ring);

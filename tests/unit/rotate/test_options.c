@@ -1,4 +1,4 @@
-/* What --dry-run, --yes and --rejoin do to a cluster. All are whole commands. */
+/* What --dry-run, --yes, --rejoin and --no-verify do to a cluster. All are whole commands. */
 #include "site.h"
 
 #include "drill/client.h"
@@ -84,40 +84,31 @@ static void only_its_name_allows_the_reset_of_a_node(void **state)
 	assert_int_equal(resets, 1);
 }
 
-static _Atomic int losses;
+static _Atomic int pod_scripts;
 
-static bool lose_packets(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
+static bool count_pod_script(struct machine *n, const struct remote_cmd *cmd, struct buf *out)
 {
-	if (strcmp(cmd->name ?: "", "status-links.sh") != 0)
-		return false;
-	buf_puts(out, INDEX(n) == SERVERS && losses-- > 0 ? "from dns\nservice lost\n" : "from dns\n");
-	return true;
+	pod_scripts += !strcmp(cmd->name ?: "", "verify-pod.sh");
+	return run_rejoin(n, cmd, out);
 }
 
-static void a_restore_waits_until_pods_reach_the_api(void **state)
+/* snapshot/test_complete.c has pods that fail. */
+static void no_verify_drops_the_pods_of_a_restore(void **)
 {
-	(void)state;
-	site.has_kube_proxy = true;
-	site.ran = lose_packets;
-	put_object("/api/v1/namespaces/default/services/kubernetes", json_pack("{s:{s:s}}", "spec", "clusterIP", "10.96.0.1"));
+	site.ran = count_pod_script;
+	write_local("hactl.yaml", APPLIED_YAML);
 	hactl(0, "etcd snapshot old.db");
-	const struct state saved = now;
-
-	losses = 6;
+	hactl(0, "etcd restore old.db --yes-destroy t --no-verify");
+	assert_int_equal(pod_scripts, 0);
 	hactl(0, "etcd restore old.db --yes-destroy t");
-	assert_true(losses < 0);
-	assert_null(strstr(site.said.data, "cannot connect to the Service"));
-	now = saved;
-	losses = INT_MAX;
-	hactl(0, "etcd restore old.db --yes-destroy t");
-	assert_said("w1: its pods cannot connect to the Service kubernetes");
+	assert_true(pod_scripts > 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_dry_reset_needs_no_name, start, site_stop),
-		cmocka_unit_test_setup_teardown(a_restore_waits_until_pods_reach_the_api, start, site_stop),
+		cmocka_unit_test_setup_teardown(no_verify_drops_the_pods_of_a_restore, start, site_stop),
 		cmocka_unit_test_setup_teardown(a_dry_taint_shows_the_result, start, site_stop),
 		cmocka_unit_test_setup_teardown(a_dry_drill_has_the_guards, start, site_stop),
 		cmocka_unit_test_setup_teardown(only_its_name_allows_the_reset_of_a_node, start, site_stop),

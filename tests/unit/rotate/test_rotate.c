@@ -812,8 +812,11 @@ static void a_restore_does_not_bring_old_keys_back(void **state)
 	hactl(0, "etcd snapshot --with-pki old.db");
 	now = done;
 	site.tolerated = "an aggregated API";
+	site.ran = run_rejoin;
+	write_local("hactl.yaml", APPLIED_YAML);
 	hactl(0, "etcd restore old.db --yes-destroy t");
 	assert_said("the data is from before a rotation");
+	assert_false(machine("m2")->has_left || machine("m3")->has_left);
 	assert_null(find_fault());
 	assert_settled();
 	assert_dead(&first);
@@ -838,6 +841,7 @@ static void a_rotation_finishes_after_a_restore(void **state)
 		if (!is_between_nodes() || !strstr(file(&now.nodes->disk, RECORD), kill_stride(2, 1) > 1 ? " drop " : " ") || tried++ % kill_stride(MAX_MOMENTS, STRIDE))
 			continue;
 		hactl(0, "etcd restore old.db --yes-destroy t");
+		assert_said("no node has joined or was tested");
 		hactl(0, ALL " --allow-outage");
 		assert_settled();
 		assert_dead(&first);

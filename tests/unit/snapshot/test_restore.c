@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -304,6 +305,85 @@ static void the_same_command_continues_after_an_interruption(void **state)
 		;
 }
 
+/* ---- an etcd that crashes at its start ---- */
+
+#define CRASH " panic: tocommit(912) is out of range"
+
+static struct {
+	int crashes;     /* each look finds the next one, up to so many */
+	bool recovers;   /* after them */
+	bool lacks_tool; /* etcdutl */
+	int looks, salvages;
+} etcd;
+
+static bool crash(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "how='crash'")) {
+		etcd.looks++;
+		n->off &= !etcd.recovers || etcd.looks < 10;
+	} else if (strstr(script, "how='salvage'")) {
+		etcd.salvages++;
+		n->damaged = false;
+	} else if (strstr(script, "how='start'") && etcd.salvages) {
+		assert_non_null(strstr(script, "with='snapshot'"));
+	}
+	auto_free char *log = buf_text("%d.log" CRASH "\n", MIN(etcd.looks, etcd.crashes - 1));
+
+	remote_fake_answer(n->fake, "how='crash'", 0, etcd.crashes ? log : "", "");
+	remote_fake_answer(n->fake, "how='salvage'", etcd.lacks_tool, etcd.lacks_tool ? "needs etcdutl\n" : "", "");
+	return false;
+}
+
+/* error is NULL for a success. */
+static void assert_salvages(run_recipe *recipe, int salvages, const char *error)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	start_cluster(&s);
+	s.nodes[0].damaged = s.nodes[1].off = s.nodes[2].off = true;
+	s.ran = crash;
+	int rc = restore(&s, recipe, &told, &err);
+	bool others_have_data = s.nodes[1].etcd_data && s.nodes[2].etcd_data;
+
+	sim_stop(&s);
+	assert_int_equal(etcd.salvages, salvages);
+	if (error ? rc == 0 || !strstr(err.msg, error) : rc < 0)
+		fail_msg("ended with: %s", err.msg ?: "success");
+	assert_int_equal(others_have_data, rc < 0);
+}
+
+static void after_two_crashes_the_members_database_is_used(void **)
+{
+	etcd = (typeof(etcd)){ .crashes = 2 };
+	assert_salvages(from_m1, 1, NULL);
+	assert_int_equal(etcd.looks, 2);
+	etcd = (typeof(etcd)){ .crashes = 2, .lacks_tool = true };
+	assert_salvages(from_m1, 1, "restore a snapshot, or fix this: needs etcdutl");
+}
+
+static void a_member_that_recovers_or_is_silent_keeps_its_log(void **)
+{
+	etcd = (typeof(etcd)){ .crashes = 1, .recovers = true };
+	assert_salvages(from_m1, 0, NULL);
+	etcd = (typeof(etcd)){};
+	assert_salvages(from_m1, 0, "etcd does not answer");
+}
+
+/* Its second start may only be slow. */
+static void a_member_that_has_crashed_once_keeps_its_log(void **)
+{
+	etcd = (typeof(etcd)){ .crashes = 1 };
+	assert_salvages(from_m1, 0, "etcd ");
+}
+
+static void a_members_database_never_replaces_a_snapshot(void **)
+{
+	etcd = (typeof(etcd)){ .crashes = 2 };
+	assert_salvages(from_file, 0, "etcd crashes:" CRASH);
+}
+
 static int begin(void **state)
 {
 	static unsigned char text[512 + SHA256_DIGEST_LENGTH] = "etcd";
@@ -337,6 +417,10 @@ int main(void)
 		cmocka_unit_test(a_node_that_was_off_during_a_restore_joins_again),
 		cmocka_unit_test(a_dry_run_stops_nothing),
 		cmocka_unit_test(the_same_command_continues_after_an_interruption),
+		cmocka_unit_test(after_two_crashes_the_members_database_is_used),
+		cmocka_unit_test(a_member_that_recovers_or_is_silent_keeps_its_log),
+		cmocka_unit_test(a_member_that_has_crashed_once_keeps_its_log),
+		cmocka_unit_test(a_members_database_never_replaces_a_snapshot),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);

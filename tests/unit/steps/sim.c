@@ -465,6 +465,16 @@ static void sim_read_config(struct sim_node *n, const char *path)
 	n->tainted = !strstr(config, "taints:");
 }
 
+/* With the keys that are there, and without starting anything. */
+static void sim_init_files(struct sim_node *n)
+{
+	assert_true(sim_shared_pki_is_there(n));
+	sim_init(n);
+	n->apiserver = n->etcd = n->etcd_data = false;
+	n->member = SIM_NONE;
+	strcpy(n->interrupted, "restore");
+}
+
 /* What templates/steps/kubeadm-run.sh does; the words are its variables. */
 static int sim_kubeadm(struct sim_node *n, const char *script)
 {
@@ -472,7 +482,10 @@ static int sim_kubeadm(struct sim_node *n, const char *script)
 		return sim_upgrade(n, script);
 	if (strstr(script, "verb='init'")) {
 		sim_read_config(n, STEPS_INIT_CONFIG);
-		sim_init(n);
+		if (strstr(script, "part='files'"))
+			sim_init_files(n);
+		else
+			sim_init(n);
 		return 0;
 	}
 	if (n->sim->m3_is_worker && n->number == 3) {
@@ -841,9 +854,9 @@ static void sim_facts(const struct sim_node *n, struct buf *out)
 		buf_puts(out, "forwarding_off=ipv4/ip_forward \n");
 	if (n->cgroup_v1)
 		buf_puts(out, "cgroup_v1=refused\n");
-	if (!n->sim->bare)
+	if (!n->sim->bare && !n->bare)
 		sim_tell_programs(n, out);
-	if (n->apiserver)
+	if (n->apiserver || !strcmp(n->interrupted, "restore"))
 		buf_printf(out, "control_plane=%s\n", n->sim->releases[n->upgraded]);
 	buf_printf(out, "upgrading=%s\n", n->upgrading);
 	if (n->sim->resolved_m1 && n->number == 1)
@@ -1111,6 +1124,18 @@ void sim_start_node(struct sim *s, int number)
 	sim_kubeconfig(s, &s->client, &new_kubeconfig);
 	remote_fake_answer(n->fake, "kubeconfig user --config", 0, buf_str(&new_kubeconfig), "");
 	buf_release(&new_kubeconfig);
+}
+
+void sim_replace_node(struct sim_node *n)
+{
+	bool listed = n->listed;
+	enum sim_member member = n->member;
+
+	server_stop(&n->gateway);
+	remote_close(n->fake);
+	sim_start_node(n->sim, n->number);
+	n->listed = listed;
+	n->member = member;
 }
 
 static const char *const *sim_releases_from(const char *release)

@@ -70,6 +70,7 @@ struct sim_node {
 	const char *runtime; /* as the API lists it; may be NULL */
 	bool cordoned;
 	bool cgroup_v1, lacks_curl;
+	bool bare;        /* it has no packages, and the run has no --install */
 	bool external_ca; /* it has no ca.key */
 	char upgrading[32]; /* what a kubeadm upgrade that failed was to do */
 	char interrupted[24];
@@ -223,6 +224,8 @@ size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES]);
 int sim_count_snapshots(const struct sim *s);
 
 void sim_start_node(struct sim *s, int number);
+/* Puts a new machine in the place of a node. The API and etcd still list the old one. */
+void sim_replace_node(struct sim_node *n);
 
 /* Starts machines that have the programs of a release of release.h. sim_start() takes the default one. */
 void sim_start_with(struct sim *s, const char *release);

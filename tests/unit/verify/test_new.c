@@ -298,7 +298,7 @@ static void kube_proxy_gets_time_after_a_restart_of_an_api_server(void **state)
 	pods_teach(&sim);
 	sim.tells = tell_restart;
 	assert_in_range(measure_patience(600000), 9, 30);
-	assert_in_range(measure_patience(5000), 64, 85);
+	assert_in_range(measure_patience(5000), 124, 145);
 	sim.tells = NULL;
 }
 
