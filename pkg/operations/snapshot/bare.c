@@ -79,7 +79,7 @@ static const struct buf *find_key(const struct run *r, const struct tree *keys, 
 	return nullptr;
 }
 
-/* The tar of a hosted cluster also has its kubeadm file. */
+/* The tar of a hosted cluster also has its kubeadm file. A path can have a double slash. */
 static int unpack(const struct buf *tar, struct tree *keys, struct err *err)
 {
 	auto_buf struct buf sums = BUF_INIT;
@@ -89,7 +89,8 @@ static int unpack(const struct buf *tar, struct tree *keys, struct err *err)
 	for (char *rest = sums.data, *line; (line = strsep(&rest, "\n")) && *line;) {
 		auto_free char *path = buf_text("/%s", line + strnlen(line, SUM + 2));
 
-		if (keys->paths.n == TREE_FILES || pattern_matches("@(/|*/..?(/*))", path, 0))
+		if (keys->paths.n == TREE_FILES ||
+		    pattern_matches("@(//*|*/|*/.?(.)?(/*))", path, 0))
 			return err_set(err, ERR_FAILED, "is not a file of keys from hactl");
 		if (!strcmp(path, "/kubeadm.yaml"))
 			continue;

@@ -7,7 +7,7 @@
 
 #define DRY "etcd restore old.db --dry-run"
 #define HEAD "NAMESPACE  VANISH  RETURN  CHANGE\n"
-#define SILENT "no etcd member answers, so hactl cannot count what is lost"
+#define SILENT "cannot count the objects that would be lost: no connection"
 #define NEW 99 /* a revision after the snapshot */
 #define SAVED(path) { .key = "/registry/" path, .value = "x" }
 
@@ -155,7 +155,7 @@ static void without_a_member_only_the_age_is_known(void **)
 	save((struct db_change[]){ SAVED("pods/shop/web"), {} });
 	EACH_SERVER(n)
 		n->is_down = true;
-	assert_no_effect(COMMAND_ANY, DRY, "); " SILENT);
+	assert_no_effect(COMMAND_ANY, DRY, SILENT);
 	assert_null(strstr(site.said.data, "VANISH"));
 }
 
@@ -164,7 +164,7 @@ static void an_unreadable_file_is_not_blamed_on_the_members(void **)
 	hactl(0, "etcd snapshot old.db");
 	hactl(ERR_CHANGE, DRY);
 	assert_said("cannot read the objects in old.db");
-	assert_null(strstr(site.said.data, "no etcd member answers"));
+	assert_said("would be lost: the snapshot is unreadable");
 }
 
 /* ---- the age ---- */
