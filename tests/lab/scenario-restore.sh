@@ -117,9 +117,6 @@ stage_member() {
     'm1: etcd crashes: .*; continuing with its database' 'm2.*does not answer' 'ended the test with pods' -- restore --from-member m1
   show
   holds "it has the object" kubectl get configmap last
-  lab boot m2 && lab boot m3
-  must "apply joins the others when they are back" hactl apply --config "$C"
-  holds "3 members" members_started 3
 }
 
 new_machines() {

@@ -99,9 +99,8 @@ static void name_others(struct run *r)
 		if (n->skipped)
 			run_warn(n, "was left out; fix its problem, and run 'hactl apply'");
 		else if (!n->remote)
-			run_warn(n,
-				 "does not answer; when it or a new machine is there, run 'hactl "
-				 "apply --install'");
+			run_warn(n, "does not answer; to join a new machine in its place, run "
+				    "'hactl apply --install'");
 		else if (lacks_programs(n))
 			run_warn(n, "cannot join without Kubernetes' packages; run 'hactl apply "
 				    "--install'");

@@ -40,7 +40,7 @@ static void a_restore_fails_with_its_pods_unless_an_option_drops_them(void **)
 static void a_node_that_is_off_is_named(void **)
 {
 	m3->gone = m3->off = true;
-	assert_restore(ERR_NONE, "m3: does not answer; when it or a new machine is there, run 'hactl apply --install'");
+	assert_restore(ERR_NONE, "m3: does not answer; to join a new machine in its place, run 'hactl apply --install'");
 	assert_int_equal(m2->member, SIM_STARTED);
 	assert_true(pods.made[0] && pods.made[1]);
 }
