@@ -91,7 +91,7 @@ static struct row add_table(json_t *spaces, struct buf *out)
 	{
 		struct row *r = &rows[n++];
 
-		r->name = *name ? name : "(none)";
+		r->name = *name ? name : "(cluster)";
 		json_unpack(counts, "{s:I, s:I, s:I}", "vanish", &r->vanish, "return", &r->returns,
 			    "change", &r->change);
 		add_to(&all, r);
@@ -146,7 +146,8 @@ static char *tell_cost(struct run *r, const json_t *cost)
 	buf_clear(&text);
 	remote_quote(&text, o->file);
 	run_note(&r->all,
-		 "to bring back only some objects, run: hactl etcd export %s --namespace NAME",
+		 "to bring back only some objects, run: hactl etcd export %s --namespace NAME "
+		 "--out FILE && kubectl apply -f FILE",
 		 buf_str(&text));
 	return buf_text("%s, which is %s old: %lld vanish, %lld return and %lld change", o->file,
 			age, all.vanish, all.returns, all.change);
@@ -155,11 +156,14 @@ static char *tell_cost(struct run *r, const json_t *cost)
 /* ---- the command ---- */
 
 static int ask(const struct restore_opts *o, const struct inventory *inv, const char *source,
-	       struct err *err)
+	       bool is_bare, struct err *err)
 {
-	auto_free char *what = buf_text("This stops the API of cluster '%s', and replaces all its "
-					"objects with those of %s.",
-					inv->name, source);
+	auto_free char *what = buf_text(
+		is_bare ?
+			"This builds cluster '%s' again on its machines, with the objects of %s." :
+			"This stops the API of cluster '%s', and replaces all its "
+			"objects with those of %s.",
+		inv->name, source);
 
 	return o->run.dry_run ? 0 : ask_destroy(o->yes_destroy, inv, what, err);
 }
@@ -172,7 +176,7 @@ static int confirm(struct run *r, const json_t *cost, struct err *err)
 	run_flush(r);
 	if (cost && session_is_json(&o->run))
 		term_print_event(stdout, "cost", json_deep_copy(cost));
-	return ask(o, r->inv, source, err);
+	return ask(o, r->inv, source, cost && snapshot_is_bare(r), err);
 }
 
 static int check_member(const char *name, const struct inventory *inv, struct err *err)
@@ -200,7 +204,7 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 
 	if (o->from && check_member(o->from, inv, err) < 0)
 		return err_wrap(err, "--from-member");
-	return o->yes_destroy || !ask_is_possible() ? ask(o, inv, "", err) : 0;
+	return o->yes_destroy || !ask_is_possible() ? ask(o, inv, "", false, err) : 0;
 }
 
 static int complete(struct run *r, struct err *err)

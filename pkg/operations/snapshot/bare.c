@@ -242,6 +242,10 @@ static int build(struct run *r, struct tree *keys, struct err *err)
 
 	while (!is_candidate(seed))
 		seed++;
+	if (!r->opt.install && !*seed->facts.kubeadm_text)
+		return err_set(err, ERR_FAILED,
+			       "%s lacks Kubernetes' packages; add --install, or --from DIR",
+			       seed->name);
 	seed->target = true;
 	if (apply_prepare(r, err) < 0 || run_live(r, snapshot_check_absent, err) < 0 ||
 	    steps_settle(r, err) < 0 || run_step_with(seed, &copy, keys, err) < 0 ||

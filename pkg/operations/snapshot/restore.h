@@ -19,9 +19,8 @@ struct snapshot_work {
 /* Returns true if the node has an etcd member, or had one before an interrupted restore. */
 bool snapshot_has_etcd(const struct node *n);
 
-/* Returns true if the nodes that answer have no control plane. */
-bool snapshot_is_bare(const struct run *r);
-/* Gives the first of them the snapshot's release, its keys, and a control plane that is stopped. */
+/* Gives the first control-plane node the snapshot's release, its keys, and a control plane that is
+ * stopped. */
 int snapshot_build_seed(struct run *r, struct err *err) MUST_CHECK;
 
 /* Makes the run one in which nodes join. */

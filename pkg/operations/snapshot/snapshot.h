@@ -67,7 +67,10 @@ struct snapshot_source {
  * interruption.
  */
 int snapshot_restore(struct run *r, const struct snapshot_source *source, struct err *err);
-/* Then joins the nodes that can join, names the others, and tests the cluster with pods. */
+/* Returns true if the nodes that answer have no control plane. */
+bool snapshot_is_bare(const struct run *r);
+/* After a restore, joins the nodes that can join, names the others, and tests the cluster with
+ * pods. */
 int snapshot_complete(struct run *r, struct err *err);
 
 /* For pkg/front/kinds. */

@@ -99,7 +99,7 @@ static void objects_are_counted_by_namespace(void **)
 	put_key("namespaces/late", NEW);
 	assert_no_effect(ERR_CHANGE, DRY, HEAD "    late            2       0       0\n"
 					       "    shop            1       2       1\n"
-					       "    (none)          1       1       1\n"
+					       "    (cluster)       1       1       1\n"
 					       "    gone            0       2       0\n"
 					       "    (all)           4       5       2\n");
 	assert_said("hactl etcd export ");
