@@ -45,7 +45,7 @@ static int offer_nodes(char **words, const char *begun)
 
 	if (!strcmp(path, "-") || inventory_load(path, &inv, &ignored) < 0)
 		return 0;
-	for (size_t i = 0; i < inv.nnodes; i++)
+	for (size_t i = 0; i < inventory_machines(&inv); i++)
 		if (!strncmp(inv.nodes[i].name, begun, strlen(begun)))
 			printf("%s\t%s\n", inv.nodes[i].name, inv.nodes[i].address);
 	return 0;

@@ -18,7 +18,7 @@
 struct init_opts {
 	const char *vip, *load_balancer, *version, *name, *pod_subnet, *service_subnet;
 	const char *hosted_by, *kubeadm_config;
-	struct strs workers;
+	struct strs workers, etcd;
 	int plugin;
 	bool full, fast_failover;
 };
@@ -32,6 +32,8 @@ static const struct cli_opt opts[] = {
 		"use this external load balancer, and no VIP (default port: 6443)"),
 	OPT_STRS(struct init_opts, workers, 0, "workers", "USER@HOST...",
 		 "the workers, separated by spaces or commas"),
+	OPT_STRS(struct init_opts, etcd, 0, "etcd", "USER@HOST...",
+		 "machines that run only etcd (default: the control-plane nodes run it)"),
 	OPT_STR(struct init_opts, name, 0, "name", "NAME",
 		"name of the cluster (default: kubernetes)"),
 	OPT_STR(struct init_opts, version, 0, "kubernetes-version", "VERSION",
@@ -202,16 +204,24 @@ static int print_file(const struct inventory_init *in, const struct init_kubeadm
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct init_opts *o = data;
-	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT, ranges = STRS_INIT;
+	auto_strs struct strs control_plane = STRS_INIT, workers = STRS_INIT, ranges = STRS_INIT,
+			      etcd = STRS_INIT;
 	auto_init_kubeadm struct init_kubeadm kubeadm = { .note = NULL };
 	auto_free char *endpoint = NULL;
 
-	if (check_hosts(operands, err) < 0 || check_hosts(o->workers.v, err) < 0)
+	if (check_hosts(operands, err) < 0 || check_hosts(o->workers.v, err) < 0 ||
+	    check_hosts(o->etcd.v, err) < 0)
 		return -1;
 	if (o->workers.n && !*operands && !o->hosted_by)
 		return err_set(err, ERR_USAGE,
 			       "all hosts after --workers are workers; name the control-plane "
 			       "nodes first");
+	if (o->etcd.n && !*operands)
+		return err_set(err, ERR_USAGE,
+			       "all hosts after --etcd are etcd machines; name the control-plane "
+			       "nodes first");
+	for (size_t i = 0; i < o->etcd.n; i++)
+		split(o->etcd.v[i], &etcd);
 	for (size_t i = 0; i < o->workers.n; i++)
 		split(o->workers.v[i], &workers);
 	for (char **host = operands; *host; host++)
@@ -233,6 +243,7 @@ static int run(const void *data, char **operands, struct err *err)
 		.plugin = plugins[o->plugin],
 		.control_plane = (const char *const *)control_plane.v,
 		.workers = (const char *const *)workers.v,
+		.etcd = (const char *const *)etcd.v,
 		.hosted_by = o->hosted_by,
 		.full = o->full,
 		.fast_failover = o->fast_failover,

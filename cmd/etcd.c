@@ -54,6 +54,8 @@ static void print_saved(const struct snapshot_opts *o, const struct snapshot_bac
 		return;
 	}
 	term_printf(stdout, "%s: %.1f MB from %s%s\n", b->path, (double)b->size / 1e6,
+		    run_plane(run_owner(n->run))->has_etcd_machines ?
+			    "the etcd machines, through " :
 		    run_plane(run_owner(n->run))->external_etcd ? "the external etcd, through " :
 								  "",
 		    n->name);
@@ -341,7 +343,7 @@ static int defragment(struct run *run, struct err *err)
 	run->opt.allows_outage = o->allow_outage;
 	if (cluster_open(run, err) < 0)
 		return -1;
-	if (run_plane(run)->external_etcd)
+	if (!run_has_members(run))
 		return err_set(err, ERR_CONFIG,
 			       "hactl does not defragment an external etcd; run 'etcdctl defrag' "
 			       "for one member at a time");

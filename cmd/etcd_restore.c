@@ -190,6 +190,11 @@ static int check_member(const char *name, const struct inventory *inv, struct er
 			       "/var/lib/hactl/hosted/%s/etcd/member/snap/db from a host, and use "
 			       "it with --skip-hash-check",
 			       inv->name);
+	if (inv->netcd)
+		return inventory_etcd(inv, name) ?
+			       0 :
+			       err_set(err, ERR_USAGE, "'%s' is not an etcd machine in %s", name,
+				       inv->path);
 	n = inventory_named(inv, name, err);
 	if (n && !n->control_plane)
 		return err_set(err, ERR_USAGE, "'%s' is not a control-plane node in %s", name,

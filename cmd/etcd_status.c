@@ -62,16 +62,17 @@ static void print_endpoints(const struct status_external *x)
 
 static void print_members(const struct status *st)
 {
+	size_t first = st->machines > st->n ? st->n : 0;
 	int width = 4;
 
-	for (size_t i = 0; i < st->n; i++) {
+	for (size_t i = first; i < st->machines; i++) {
 		int len = (int)strlen(st->nodes[i].inv->name);
 
 		width = len > width ? len : width;
 	}
 	printf("%-*s  %-9s  %-7s  %10s  %10s  %10s  %6s  %16s\n", width, "NODE", "ROLE", "VERSION",
 	       "SIZE", "IN USE", "QUOTA", "BEHIND", "CLUSTER ID");
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = first; i < st->machines; i++)
 		print_member(st, &st->nodes[i], width);
 }
 
@@ -79,7 +80,7 @@ static void print_text(const struct status *st)
 {
 	if (st->run->hosts)
 		status_print_replicas(st, stdout);
-	else if (run_plane(st->run)->external_etcd)
+	else if (!run_has_members(st->run))
 		print_endpoints(&st->external);
 	else
 		print_members(st);

@@ -76,10 +76,10 @@ static void add_guard(const struct node *n, struct buf *script)
 {
 	const struct inventory *inv = n->run->inv;
 
-	if (inv->nnodes < 2)
+	if (inventory_machines(inv) < 2)
 		return;
 	buf_printf(script, "case $(uname -n) in %s | %s.*) ;; ", n->name, n->name);
-	for (size_t i = 0, k = 0; i < inv->nnodes; i++)
+	for (size_t i = 0, k = 0; i < inventory_machines(inv); i++)
 		if (&inv->nodes[i] != n->inv)
 			buf_printf(script, "%s%s | %s.*", k++ ? " | " : "", inv->nodes[i].name,
 				   inv->nodes[i].name);

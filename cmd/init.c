@@ -2,6 +2,7 @@
 #include "addons/dns.h"
 #include "cmd.h"
 #include "apply/apply.h"
+#include "members/members.h"
 #include "groups/groups.h"
 #include "proxy/proxy.h"
 #include "session/session.h"
@@ -29,9 +30,9 @@ static int create(struct run *r, struct err *err)
 		return -1;
 	narrow_targets(r);
 	if (proxy_apply(r, err) < 0 || steps_settle(r, err) < 0 || steps_timers(r, err) < 0 ||
-	    groups_apply(r, err) < 0 || vip_apply_haproxy(r, err) < 0 ||
-	    vip_apply_keepalived(r, err) < 0 || steps_files(r, err) < 0 || apply_seed(r, err) < 0 ||
-	    addons_install_plugin(r, err) < 0)
+	    groups_apply(r, err) < 0 || members_apply(r, err) < 0 ||
+	    vip_apply_haproxy(r, err) < 0 || vip_apply_keepalived(r, err) < 0 ||
+	    steps_files(r, err) < 0 || apply_seed(r, err) < 0 || addons_install_plugin(r, err) < 0)
 		return -1;
 	r->opt.skips_verify = true; /* the network plugin comes later */
 	return steps_ready(r, err) < 0 || addons_apply_dns(r, err) < 0 || units_apply(r, err) < 0 ||

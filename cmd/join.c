@@ -9,6 +9,7 @@
 #include "apply/apply.h"
 #include "groups/groups.h"
 #include "hosted/hosted.h"
+#include "members/members.h"
 #include "proxy/proxy.h"
 #include "round/round.h"
 #include "session/session.h"
@@ -150,9 +151,9 @@ static int join(struct run *r, struct err *err)
 	if (apply_prepare(r, err) < 0 || cluster_need(r, err) < 0 || proxy_apply(r, err) < 0 ||
 	    steps_settle(r, err) < 0 || steps_timers(r, err) < 0 || groups_apply(r, err) < 0)
 		return -1;
-	if (w->opts->control_plane &&
-	    (apply_make_room(r, err) < 0 || vip_apply_haproxy(r, err) < 0 ||
-	     vip_apply_keepalived(r, err) < 0 || steps_files(r, err) < 0))
+	if (w->opts->control_plane && (members_apply(r, err) < 0 || apply_make_room(r, err) < 0 ||
+				       vip_apply_haproxy(r, err) < 0 ||
+				       vip_apply_keepalived(r, err) < 0 || steps_files(r, err) < 0))
 		return -1;
 	if (apply_join(r, err) < 0 || steps_ready(r, err) < 0 ||
 	    (w->opts->control_plane &&

@@ -148,6 +148,7 @@ static int run(const void *data, char **operands, struct err *err)
 {
 	const struct session s = {
 		.command = *operands ? operands[0] : "lock",
+		.row = "lock",
 		.not_hosted = true,
 		.part = session_ask_control_plane,
 		.recipe = *operands ? hold : tell,

@@ -52,7 +52,7 @@ static int reset(struct run *r, struct err *err)
 	maintenance_note_guests(r, NULL, "the reset deletes them");
 	if (steps_reset_all(r, err) < 0)
 		return -1;
-	if (run_plane(r)->external_etcd)
+	if (!run_has_members(r))
 		run_note(&r->all, "the external etcd still has the cluster's data; empty it before "
 				  "you create a new cluster");
 	return 0;
@@ -67,7 +67,7 @@ static int accept(const void *data, const struct inventory *inv, struct err *err
 			 inv->hosted.config        ? " and the hosts' snapshots of it" :
 			 inv->maintenance.every_ms ? " and the nodes' snapshots" :
 						     "",
-			 inv->nnodes);
+			 inventory_machines(inv));
 
 	if (o->run.dry_run && !o->yes_destroy)
 		return 0;

@@ -38,8 +38,8 @@ static void tell_left(const struct run *r)
 {
 	auto_buf struct buf left = BUF_INIT;
 
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (n->target && (n->failed || !(n->inv->control_plane ? n->changed : *n->started)))
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
+		if (n->target && (n->failed || !(run_is_core(n) ? n->changed : *n->started)))
 			buf_printf(&left, " %s", n->name);
 	if (r->changed && left.len)
 		run_note(&r->all,
@@ -54,6 +54,7 @@ static int restart(struct run *r, struct err *err)
 		.work = o->reboot ? restart_machine : restart_programs,
 		.drains = o->reboot ? run_target : NULL,
 		.finished = restart_record_node,
+		.takes_etcd = true,
 	};
 
 	r->opt.drain = o->drain;

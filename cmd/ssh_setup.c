@@ -407,8 +407,9 @@ static int begin(const void *ctx, const struct inventory *inv, struct err *)
 {
 	setup = (struct setup){ .o = ctx,
 				.inv = inv,
-				.n = inv->nnodes,
-				.nodes = MUST(calloc(inv->nnodes + 1, sizeof(*setup.nodes))) };
+				.n = inventory_machines(inv),
+				.nodes = MUST(calloc(inventory_machines(inv) + 1,
+						     sizeof(*setup.nodes))) };
 	return 0;
 }
 

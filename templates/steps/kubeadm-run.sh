@@ -95,7 +95,7 @@ init_files() {
 	stopped=$dir/restore/stopped
 	rm -rf "$stopped" && mkdir -p "$stopped" || return
 	for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
-		mv "/etc/kubernetes/manifests/$pod.yaml" "$stopped" || return
+		[ ! -e "/etc/kubernetes/manifests/$pod.yaml" ] || mv "/etc/kubernetes/manifests/$pod.yaml" "$stopped" || return
 	done
 	in_time kubeadm init phase kubelet-start --config "$config" || return
 	for _ in $(seq 300); do has_logged_in || sleep 0.1; done

@@ -46,6 +46,7 @@ remove_proxy() {
 before() {
 	umask 077
 	mkdir -p "$dir" || return
+	[ ! -e /etc/haproxy/hactl-etcd.conf ] || rm -rf "$dir"/pki-before/etcd "$dir"/pki-before/apiserver-etcd-client.* # from the etcd machines
 	remove_first || return
 	leave_vip
 	systemctl -q disable kubelet || : # if it started again, it would register the node

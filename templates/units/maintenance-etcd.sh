@@ -1,9 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # ---- etcd. It has its calls as JSON, too, where all numbers are texts, and keys are in base64.
 
+# Without a member of its own, the node reaches the etcd machines as its API server does.
 etcd_request() {
-	request -f --cacert "$etcd_pki/ca.crt" --cert "$etcd_pki/healthcheck-client.crt" \
-		--key "$etcd_pki/healthcheck-client.key" "$@"
+	local client=$etcd_pki/healthcheck-client
+	[[ $etcd ]] || client=$pki/apiserver-etcd-client
+	request -f --cacert "$etcd_pki/ca.crt" --cert "$client.crt" --key "$client.key" "$@"
 }
 # call PATH BODY [OPTION...]: of the node's own member.
 call() { etcd_request "https://$gateway/v3/$1" -d "$2" "${@:3}"; }
@@ -106,6 +108,7 @@ find_successor() (
 )
 peer_serves() {
 	local peer
+	[[ $api ]] || return 0
 	for peer in "${peers[@]}"; do
 		! is_ready "${peer%:*}:${api##*:}" || return 0
 	done

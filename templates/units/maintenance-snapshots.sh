@@ -107,8 +107,15 @@ is_whole() {
 	(($(stat -c %s "$1") % 512 == 32)) || return
 	[[ $(head -c -32 "$1" | sha256sum) = "$(tail -c 32 "$1" | od -An -vtx1 | tr -d ' \n')  -" ]]
 }
+# A node without etcd's image has no etcdctl.
+stream_data() {
+	call maintenance/snapshot '{}' --max-time 900 | grep -o '"blob":"[^"]*' | cut -c 9- |
+		base64 -d >"$1"
+	is_whole "$1" || fail "the etcd machines send no whole snapshot; check 'hactl status'"
+}
 save_data() {
 	local etcdctl said
+	[[ $etcd ]] || { stream_data "$1"; return; }
 	etcdctl=$(find_etcdctl) ||
 		fail "etcd's image has no etcdctl; install one on the node" || return
 	said=$(ETCDCTL_API=3 timeout 900 "$etcdctl" --endpoints "https://$etcd" \
@@ -141,6 +148,7 @@ check_member() {
 	ask_own || return
 	is_intact || return
 	list_peers || return
+	[[ $etcd ]] || take id cluster_id "$reply" # the proxy leads to any member
 	key=$(encode "$etcd_prefix/namespaces/kube-system")
 	[[ $(call kv/range "{\"key\":\"$key\",\"count_only\":true}") = *'"count"'* ]] ||
 		fail "etcd's member has no quorum, or no data of Kubernetes"

@@ -136,11 +136,11 @@ must_wait() {
 # ---- The tasks
 
 read_clock
-[[ -s /etc/kubernetes/kubelet.conf ]] || exit 0
+[[ ! $api || -s /etc/kubernetes/kubelet.conf ]] || exit 0 # an etcd machine has neither
 [[ -d $state && -d $run ]] || mkdir -p "$state" "$run"
 case $mode in
 copy) copy_snapshots "${@:2}"; exit ;;
-remember) remember_cluster; exit 0 ;;
+remember) [[ ! $api ]] || remember_cluster; exit 0 ;;
 esac
 # A run of hactl takes its own lock first, and then waits for this one.
 exec 9>>"$run.lock"

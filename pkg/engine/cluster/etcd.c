@@ -84,7 +84,7 @@ struct kube *etcd_ask(struct node *n, const struct etcd_keys *keys, int64_t dead
 
 bool cluster_has_member(const struct node *n)
 {
-	return n->remote && n->inv->control_plane && n->facts.has_etcd_manifest && n->address;
+	return n->remote && run_is_core(n) && n->facts.has_etcd_manifest && n->address;
 }
 
 static struct kube *ask(struct node *n, struct etcd_state *state, struct etcd_members *members,
@@ -209,11 +209,11 @@ int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 	struct err why = ERR_INIT;
 
 	*out = (struct cluster_etcd){ .voting = 0 };
-	if (run_plane(run)->external_etcd)
+	if (!run_has_members(run))
 		return err_set(err, ERR_CONFIG, "hactl does not manage an external etcd");
 	if (run->now->seed && cluster_has_member(run->now->seed))
 		ask_node(run->now->seed, out, &why);
-	for (size_t i = 0; i < run->n && !run_stopped(run); i++)
+	for (size_t i = 0; i < run->n + run->netcd && !run_stopped(run); i++)
 		if (&run->nodes[i] != run->now->seed && cluster_has_member(&run->nodes[i]))
 			ask_node(&run->nodes[i], out, &why);
 	if (out->members.n) {
@@ -267,8 +267,8 @@ const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, cons
 
 static bool has_node(const struct run *r, const struct cluster_etcd *e, const struct etcd_member *m)
 {
-	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && cluster_etcd_member(e, &r->nodes[i]) == m)
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
+		if (run_is_core(n) && cluster_etcd_member(e, n) == m)
 			return true;
 	return false;
 }
@@ -334,10 +334,10 @@ int cluster_remove_member(struct run *run, const struct etcd_member *m, struct e
 	struct err why = ERR_INIT;
 	int rc = -1;
 
-	for (size_t i = 0; i < run->n && !m->answers; i++)
+	for (size_t i = 0; i < run->n + run->netcd && !m->answers; i++)
 		if (cluster_has_member(&run->nodes[i]))
 			hang_up(&run->nodes[i], m);
-	for (size_t i = 0; i < run->n && rc < 0; i++) {
+	for (size_t i = 0; i < run->n + run->netcd && rc < 0; i++) {
 		if (!cluster_has_member(&run->nodes[i]))
 			continue;
 		err_clear(&why);
@@ -391,7 +391,7 @@ static void list_missing(struct run *run, const struct cluster_etcd *e, struct b
 
 		if (m->learner || m->answers)
 			continue;
-		for (size_t j = 0; j < run->n; j++)
+		for (size_t j = 0; j < run->n + run->netcd; j++)
 			if (cluster_etcd_member(e, &run->nodes[j]) == m)
 				name = run->nodes[j].name;
 		buf_printf(out, "%s%s%s", out->len ? ", " : "", name,
@@ -405,7 +405,7 @@ int cluster_need_quorum(struct run *run, struct err *err)
 	auto_err struct err ignored = ERR_INIT;
 	auto_buf struct buf missing = BUF_INIT;
 
-	if (run_plane(run)->external_etcd || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
+	if (!run_has_members(run) || cluster_ask_etcd(run, &e, &ignored) < 0 || e.running ||
 	    ha_survives_now(e.voting, e.answering) >= 0)
 		return 0;
 	list_missing(run, &e, &missing);
@@ -470,15 +470,19 @@ static int rank_of(const struct node *n, const struct cluster_etcd *e)
 
 struct node *cluster_choose_member(struct run *r, struct err *err)
 {
+	return run_plane(r)->external_etcd ? external_choose_node(r, err) :
+					     cluster_choose_own_member(r, err);
+}
+
+struct node *cluster_choose_own_member(struct run *r, struct err *err)
+{
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
 	struct node *best = NULL;
 	int rank = 0;
 
-	if (run_plane(r)->external_etcd)
-		return external_choose_node(r, err);
 	if (live_etcd(r, &e, err) < 0)
 		return NULL;
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		if (rank_of(&r->nodes[i], &e) > rank) {
 			best = &r->nodes[i];
 			rank = rank_of(best, &e);

@@ -65,6 +65,8 @@ const struct etcd_member *cluster_unknown_member(const struct run *r, const stru
 /* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible.
  * For an external etcd, see external_choose_node(). */
 struct node *cluster_choose_member(struct run *r, struct err *err) MUST_CHECK;
+/* The same, but it can be an etcd machine, which lacks the cluster's keys. */
+struct node *cluster_choose_own_member(struct run *r, struct err *err) MUST_CHECK;
 
 /* Returns how many bytes the database of the node's member can have. When it has more, etcd accepts
  * no writes. */

@@ -315,7 +315,7 @@ static bool are_settled(struct live_wait *w, const struct cluster_etcd *e)
 {
 	bool is_settled = true;
 
-	for (const struct node *n = w->run->nodes; n < w->run->nodes + w->run->n; n++) {
+	for (const struct node *n = w->run->nodes; n < run_end(w->run); n++) {
 		if (!cluster_has_member(n) || live_is_settled(w, n, "quorum", is_as_it_stays(e, n)))
 			continue;
 		run_saw("the etcd member of %s does not answer, or has no leader", n->name);

@@ -113,10 +113,10 @@ int cluster_wait_healthy(struct run *r, struct node *but, struct err *err)
 /* Counts the members as they would be if a dry run had made its changes. */
 static void count_planned(const struct run *r, const struct node *but, struct cluster_etcd *e)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+	for (const struct node *n = r->nodes; n < run_end(r); n++) {
 		const struct etcd_member *m = cluster_etcd_member(e, n);
 
-		if (n == but || !n->inv->control_plane)
+		if (n == but || !run_holds_member(n))
 			continue;
 		if (n->would_join && !m) {
 			e->voting++;
@@ -135,7 +135,7 @@ static int ask_quorum(const struct node *n, bool lasting, bool *silent, struct e
 	const struct etcd_member *m;
 	bool runs;
 
-	if (run_plane(n->run)->external_etcd)
+	if (!run_holds_member(n))
 		return 0;
 	*silent = true;
 	if (cluster_ask_etcd(n->run, &e, err) < 0)
@@ -180,7 +180,7 @@ int cluster_can_spare(const struct node *n, struct err *err)
 		return err_set(err, ERR_QUORUM,
 			       "%s is the only control-plane node; without it, there is no API",
 			       n->name);
-	return n->inv->control_plane ? check_quorum(n, false, err) : 0;
+	return check_quorum(n, false, err);
 }
 
 /* A member of etcd is no use without an API server. */
@@ -199,9 +199,9 @@ static int check_others(const struct node *n, struct err *err)
 
 int cluster_can_lose(const struct node *n, struct err *err)
 {
-	if (!n->inv->control_plane)
-		return 0;
-	return check_quorum(n, true, err) < 0 ? -1 : check_others(n, err);
+	if (check_quorum(n, true, err) < 0)
+		return -1;
+	return n->inv->control_plane ? check_others(n, err) : 0;
 }
 
 /* If etcd cannot be asked, nodes may still join: etcd itself refuses harmful changes, only later

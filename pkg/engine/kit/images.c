@@ -47,6 +47,9 @@ static bool is_for(const struct node *n, const struct kit *k, const struct kit_f
 {
 	if (f->kind == KIT_IMAGE && n->run->guest && !k->is_loose)
 		return kit_is_of_control_plane(n->run->guest->inv, f->name);
+	if (n->inv->is_etcd)
+		return f->kind == KIT_IMAGE &&
+		       (strstr(f->name, "/etcd:") || strstr(f->name, "/pause:"));
 	return f->kind == KIT_IMAGE && (n->inv->control_plane || !f->is_for_control_plane);
 }
 

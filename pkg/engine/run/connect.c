@@ -157,7 +157,7 @@ int node_connect_all(struct run *r, struct err *err)
 		r->untrusted = r->hosts->untrusted;
 		return -1;
 	}
-	return run_each(r, needs_session, (int)r->n, node_connect, err);
+	return run_each_machine(r, needs_session, (int)(r->n + r->netcd), node_connect, err);
 }
 
 /* Once for each run. */
@@ -181,9 +181,9 @@ int node_facts_all(struct run *r, struct err *err)
 	run_phase(r, "facts");
 	if (r->hosts && node_facts_all(r->hosts, err) < 0)
 		return -1;
-	rc = run_each(r, is_connected, 0, gather_facts, err);
+	rc = run_each_machine(r, is_connected, 0, gather_facts, err);
 	if (run_find_plane(r))
-		rc |= run_each(r, is_connected, 0, gather_facts, err);
+		rc |= run_each_machine(r, is_connected, 0, gather_facts, err);
 	if (!known && r->running.runs)
 		warn_of_file(r);
 	run_find_missed(r);
@@ -330,7 +330,7 @@ bool node_reconnect(struct node *n, struct err *err)
 
 	if (n != &r->all)
 		return restore_node(n, err) > 0;
-	for (size_t i = 0; i < r->n; i++) {
+	for (size_t i = 0; i < r->n + r->netcd; i++) {
 		int rc = restore_node(&r->nodes[i], err);
 
 		if (rc < 0)

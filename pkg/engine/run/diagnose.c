@@ -116,7 +116,7 @@ STEP(report, .name = "report", .doing = "collecting diagnostics", .check = look_
 int node_report_all(struct run *r, struct err *err)
 {
 	run_phase(r, "report");
-	return run_each(r, is_reached, 0, report, err);
+	return run_each_machine(r, is_reached, 0, report, err);
 }
 
 /* ---- the bundle ---- */
@@ -154,7 +154,7 @@ int node_write_bundle(const struct run *run, const char *path, const struct node
 	auto_buf struct buf tar = BUF_INIT;
 
 	*written = false;
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		add_node(&tar, &run->nodes[i], run->opt.log_dir, written);
 	for (size_t i = 0; run->hosts && i < run->hosts->n; i++)
 		add_node(&tar, &run->hosts->nodes[i], run->opt.log_dir, written);

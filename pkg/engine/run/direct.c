@@ -31,9 +31,9 @@ char *run_no_proxy(const struct run *r)
 	add_once(&l, inventory_inside(r->inv).host);
 	add_once(&l, r->inv->vip.address);
 	add_once(&l, r->inv->vip.second);
-	for (size_t i = 0; i < r->inv->nnodes; i++)
+	for (size_t i = 0; i < inventory_machines(r->inv); i++)
 		add_once(&l, r->inv->nodes[i].address);
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		add_once(&l, r->nodes[i].address);
 	add_once(&l, run_plane(r)->service_subnet);
 	add_once(&l, run_plane(r)->pod_subnet);

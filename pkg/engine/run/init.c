@@ -32,6 +32,23 @@ bool run_has_stacked_etcd(const struct run *r)
 	return !r->hosts && !run_plane(r)->external_etcd;
 }
 
+bool run_has_members(const struct run *r)
+{
+	return !run_plane(r)->external_etcd || (run_plane(r)->has_etcd_machines && r->inv->netcd);
+}
+
+bool run_holds_member(const struct node *n)
+{
+	const struct plane *p = run_plane(n->run);
+
+	return n->inv->is_etcd ? p->has_etcd_machines : n->inv->control_plane && !p->external_etcd;
+}
+
+bool run_is_core(const struct node *n)
+{
+	return n->inv->control_plane || n->inv->is_etcd;
+}
+
 bool run_has_vip(const struct run *r)
 {
 	return r->inv->vip.provider == INV_VIP_KEEPALIVED;
@@ -49,7 +66,8 @@ bool run_has_proxies(const struct run *r)
 
 bool run_needs_haproxy(const struct node *n)
 {
-	return run_has_proxies(n->run) || (n->inv->control_plane && run_has_haproxy(n->run));
+	return (run_has_proxies(n->run) && !n->inv->is_etcd) ||
+	       (n->inv->control_plane && (run_has_haproxy(n->run) || n->run->inv->netcd));
 }
 
 const char *run_patches(const struct node *n, bool is_wanted)
@@ -84,7 +102,13 @@ static int load_wanted(struct run *r, struct err *err)
 
 	kubeadm_facts(r->documents, &r->kubeadm);
 	r->kubeadm.service_subnet = r->inv->service_subnet ?: r->kubeadm.service_subnet;
+	r->kubeadm.has_etcd_machines = r->inv->netcd;
 	plane_from_kubeadm(&r->kubeadm, &r->want);
+	if (r->inv->netcd && r->kubeadm.external_etcd)
+		return err_set(
+			err, ERR_CONFIG,
+			"%s has etcd machines, and %s has etcd.external; remove one of the two",
+			r->inv->path, r->inv->kubeadm.config);
 	if (rc == 0 || !r->opt.file_is_optional)
 		return rc;
 	r->file_ignored = MUST(strndup(err->msg, strcspn(err->msg, "\n")));
@@ -111,21 +135,23 @@ int run_init(struct run *r, const struct inventory *inv, const struct run_option
 	pthread_cond_init(&r->engine.left, NULL);
 	if (load_wanted(r, err) < 0)
 		return -1;
-	r->nodes = MUST(calloc(inv->nnodes + 1, sizeof(*r->nodes)));
-	for (size_t i = 0; i < inv->nnodes; i++) {
+	r->nodes = MUST(calloc(inventory_machines(inv) + 1, sizeof(*r->nodes)));
+	for (size_t i = 0; i < inventory_machines(inv); i++) {
 		enum run_part takes = part(ctx, &inv->nodes[i]);
 
 		if (check_ssh_config(inv, inv->nodes[i].ssh.config_file, err) < 0)
 			return -1;
-		if (takes != RUN_ABSENT)
-			r->nodes[r->n++] = (struct node){ .name = inv->nodes[i].name,
-							  .inv = &inv->nodes[i],
-							  .run = r,
-							  .tunnels = PTHREAD_RWLOCK_INITIALIZER,
-							  .stale = true,
-							  .target = takes >= RUN_TARGET,
-							  .bystander = takes == RUN_BYSTANDER,
-							  .dead = takes == RUN_DEAD };
+		if (takes == RUN_ABSENT)
+			continue;
+		*run_end(r) = (struct node){ .name = inv->nodes[i].name,
+					     .inv = &inv->nodes[i],
+					     .run = r,
+					     .tunnels = PTHREAD_RWLOCK_INITIALIZER,
+					     .stale = true,
+					     .target = takes >= RUN_TARGET,
+					     .bystander = takes == RUN_BYSTANDER,
+					     .dead = takes == RUN_DEAD };
+		++*(inv->nodes[i].is_etcd && !opt->has_only_nodes ? &r->netcd : &r->n);
 	}
 	run_update_direct(r);
 	return 0;
@@ -214,8 +240,8 @@ static void release_node(struct node *n)
 void run_release(struct run *r)
 {
 	run_unlock(r);
-	for (size_t i = 0; i < r->n; i++)
-		release_node(&r->nodes[i]);
+	for (struct node *n = r->nodes; n < run_end(r); n++)
+		release_node(n);
 	kubeadm_free(r->documents);
 	plane_release(&r->want);
 	plane_release(&r->running);

@@ -78,7 +78,7 @@ static struct run_lock *lock_new(struct run *run)
 {
 	struct run_lock *l = MUST(calloc(1, sizeof(*l)));
 
-	l->nodes = MUST(calloc(run->n + 1, sizeof(struct node *)));
+	l->nodes = MUST(calloc(run->n + run->netcd + 1, sizeof(struct node *)));
 	l->run = run;
 	pthread_mutex_init(&l->mutex, NULL);
 	pthread_cond_init(&l->end, NULL);
@@ -135,7 +135,7 @@ void run_unlock(struct run *run)
 	pthread_mutex_unlock(&l->mutex);
 	if (l->keeping)
 		pthread_join(l->keeper, NULL);
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		excuse_loss(l, &run->nodes[i]);
 	let_go(l);
 	pthread_mutex_destroy(&l->mutex);
@@ -244,9 +244,9 @@ static int lock_node(struct node *n, struct buf *who, struct err *err)
 /* Locks all nodes or none. Returns 0 if another run (who) holds the lock of *busy. */
 static int lock_all(struct run *run, const struct node **busy, struct buf *who, struct err *err)
 {
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		struct node *n = &run->nodes[i];
-		int rc = n->inv->control_plane && n->remote ? lock_node(n, who, err) : 1;
+		int rc = run_is_core(n) && n->remote ? lock_node(n, who, err) : 1;
 
 		if (rc == 1)
 			continue;
@@ -305,7 +305,7 @@ void run_lock_again(struct node *n)
 	bool locked = false;
 	int rc;
 
-	if (!l || !n->remote || !n->inv->control_plane)
+	if (!l || !n->remote || !run_is_core(n))
 		return;
 	pthread_mutex_lock(&l->mutex);
 	for (size_t i = 0; i < l->n; i++)
@@ -327,7 +327,7 @@ int run_lock_move(struct node *n, struct remote *fresh, struct err *err)
 {
 	struct clock_poll poll = clock_poll_start(MOVE_MS, 500);
 
-	if (!n->run->held || !n->inv->control_plane)
+	if (!n->run->held || !run_is_core(n))
 		return 0;
 	for (;;) { /* a run that waits for the lock holds each node for a moment when it tries */
 		auto_buf struct buf who = BUF_INIT;
@@ -348,7 +348,7 @@ void run_lock_moved(struct node *n)
 {
 	struct run_lock *l = n->run->held;
 
-	if (!l || !n->inv->control_plane)
+	if (!l || !run_is_core(n))
 		return;
 	pthread_mutex_lock(&l->mutex);
 	excuse_loss(l, n);
@@ -365,7 +365,7 @@ int run_lock_confirm(struct node *n, struct err *err)
 	for (size_t i = 0; n->run->hosts && !n->inv && i < n->run->hosts->n; i++)
 		if (run_lock_confirm(&n->run->hosts->nodes[i], err) < 0)
 			return -1;
-	if (!l || !n->inv || !n->inv->control_plane || !n->remote)
+	if (!l || !n->inv || !run_is_core(n) || !n->remote)
 		return 0;
 	pthread_mutex_lock(&l->mutex);
 	locked = any_locked(l);
@@ -402,7 +402,7 @@ int run_lock(struct run *run, struct err *err)
 		return run_lock(run->hosts, err);
 	if (!run->opt.who || run->dry_run)
 		return 0;
-	for (size_t i = 0; run->held && i < run->n; i++)
+	for (size_t i = 0; run->held && i < run->n + run->netcd; i++)
 		run_lock_again(&run->nodes[i]);
 	if (run->held)
 		return 0;

@@ -45,6 +45,7 @@ struct run_options {
 	bool file_is_optional; /* no node joins, so the cluster's settings are enough */
 	bool skips_verify;     /* new nodes lose their mark without the test with pods */
 	bool install;          /* install missing packages */
+	bool has_only_nodes;   /* etcd machines count as nodes: for work that ignores roles */
 	bool reconnects;       /* reconnect after a lost session, and repeat its step */
 	const struct strs *skipped_proofs; /* names of questions, see proof/proof.h; may be NULL */
 	const char *max_unavailable; /* workers of a round: "3" or "10%"; NULL: as in hactl.yaml */

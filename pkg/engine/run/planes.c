@@ -77,7 +77,7 @@ bool run_find_plane(struct run *r)
 		return false;
 	plane_release(&r->running);
 	plane_for_newcomers(&best->plane, &r->want, &r->running);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (node_is_seen(n) && !node_find_plane(n))
 			any = n->stale = true;
 	return any;

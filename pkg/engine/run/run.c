@@ -321,7 +321,7 @@ struct fan_out {
 	run_pick *pick;
 	run_work *work;
 	pthread_mutex_t lock; /* protects the fields below */
-	size_t next;          /* index of the next node to work on */
+	size_t next, end;     /* indexes of the nodes that are left */
 	size_t failures;
 	struct err *err;
 };
@@ -331,7 +331,7 @@ char *run_name_failed(const struct run *r)
 	size_t failed = 0, targets = 0, all = 0;
 	const char *name = NULL;
 
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+	for (const struct node *n = r->nodes; n < run_end(r); n++) {
 		failed += n->failed;
 		targets += n->target;
 		all += n->failed || n->target;
@@ -339,7 +339,7 @@ char *run_name_failed(const struct run *r)
 	}
 	if (!failed)
 		return NULL;
-	all = targets ? all : r->n;
+	all = targets ? all : r->n + r->netcd;
 	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
 }
 
@@ -361,7 +361,7 @@ static struct node *next_node(struct fan_out *c)
 	struct node *found = NULL;
 
 	pthread_mutex_lock(&c->lock);
-	while (!found && c->next < c->run->n) {
+	while (!found && c->next < c->end) {
 		struct node *n = &c->run->nodes[c->next++];
 
 		found = !n->failed && (!c->pick || c->pick(n)) ? n : NULL;
@@ -391,21 +391,22 @@ static void *work(void *data)
 }
 
 /* The calling thread works, too, so it does not matter if others cannot be started. */
-int run_each(struct run *r, run_pick *pick, int at_once, run_work *function, struct err *err)
+static int fan_out(struct run *r, size_t end, run_pick *pick, int at_once, run_work *function,
+		   struct err *err)
 {
 	struct err first = ERR_INIT;
-	struct fan_out c = { .run = r, .pick = pick, .work = function, .err = &first };
+	struct fan_out c = { .run = r, .pick = pick, .work = function, .end = end, .err = &first };
 	size_t wanted = (size_t)(at_once         ? at_once :
 				 r->parallel > 0 ? r->parallel :
 						   run_parallel()),
 	       n = 0;
-	pthread_t *threads = MUST(calloc(r->n + 1, sizeof(*threads)));
+	pthread_t *threads = MUST(calloc(end + 1, sizeof(*threads)));
 	pthread_attr_t attr;
 
 	pthread_mutex_init(&c.lock, NULL);
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, 512 * 1024);
-	while (n + 1 < wanted && n + 1 < r->n && pthread_create(&threads[n], &attr, work, &c) == 0)
+	while (n + 1 < wanted && n + 1 < end && pthread_create(&threads[n], &attr, work, &c) == 0)
 		n++;
 	work(&c);
 	while (n)
@@ -416,6 +417,17 @@ int run_each(struct run *r, run_pick *pick, int at_once, run_work *function, str
 	if (c.failures > 1)
 		err_wrap(&first, "%zu failures, first", c.failures);
 	return first.msg ? keep_first(err, &first) : 0;
+}
+
+int run_each(struct run *r, run_pick *pick, int at_once, run_work *function, struct err *err)
+{
+	return fan_out(r, r->n, pick, at_once, function, err);
+}
+
+int run_each_machine(struct run *r, run_pick *pick, int at_once, run_work *function,
+		     struct err *err)
+{
+	return fan_out(r, r->n + r->netcd, pick, at_once, function, err);
 }
 
 /* ---- the run ---- */

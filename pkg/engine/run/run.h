@@ -21,7 +21,7 @@ struct run {
 	run_recipe *resolve; /* completes inv from what is known by now; may be NULL */
 	void *data;          /* the command's own */
 	struct node *nodes;  /* those that take part, in the order of hactl.yaml */
-	size_t n;
+	size_t n, netcd;     /* the etcd machines follow, and do not count in n */
 	struct node all;
 	int parallel; /* nodes at a time; 0 means run_parallel() */
 	bool dry_run;
@@ -59,6 +59,12 @@ struct run {
 	struct run_engine engine;
 };
 
+/* Returns the end of the nodes and the etcd machines. */
+static inline struct node *run_end(const struct run *r)
+{
+	return r->nodes + r->n + r->netcd;
+}
+
 /* Returns the run of the command: for the hosts of a hosted cluster, that cluster's. */
 struct run *run_owner(struct run *r);
 /* Returns the run whose nodes have the control plane. */
@@ -69,6 +75,12 @@ const char *run_given_version(const struct run *r);
 /* Returns that if it is a version, and the fallback for a label or none. */
 const char *run_wanted_version(const struct run *r, const char *fallback);
 bool run_has_stacked_etcd(const struct run *r); /* on its own control-plane nodes */
+/* Returns true if etcd's members are hactl's own, and hactl.yaml lists their machines. */
+bool run_has_members(const struct run *r);
+/* Returns true if the node is meant to have one of them. */
+bool run_holds_member(const struct node *n);
+/* Returns true for a control-plane node or an etcd machine. */
+bool run_is_core(const struct node *n);
 /* Returns NULL if no node of this name takes part. */
 const struct node *run_node(const struct run *r, const char *name);
 /* Compares the facts of all nodes, and sets missed_rotation in each. */

@@ -63,6 +63,8 @@ typedef int run_work(struct node *n, struct err *err);
  * many at a time; 0 means r->parallel. One failure does not stop the others. Treats err as
  * run_step() does. */
 int run_each(struct run *r, run_pick *pick, int at_once, run_work *work, struct err *err);
+/* The same for the nodes and the etcd machines. */
+int run_each_machine(struct run *r, run_pick *pick, int at_once, run_work *work, struct err *err);
 bool run_any(const struct run *r, run_pick *test);
 
 /* Counts the steps of work that have something to do, without doing or reporting them; or -1. */

@@ -9,6 +9,7 @@
 #include "groups/groups.h"
 #include "hosted/hosted.h"
 #include "keys/keys.h"
+#include "members/members.h"
 #include "proxy/proxy.h"
 #include "renew/renew.h"
 #include "repair/repair.h"
@@ -34,7 +35,7 @@ const struct cluster_ops kinds_machines = {
 	.cures = repair_cures,
 
 	.endpoint = LIST(apply_need_seed, proxy_apply, steps_settle, steps_timers, groups_apply,
-			 apply_make_room, vip_apply_haproxy, vip_apply_keepalived),
+			 members_apply, apply_make_room, vip_apply_haproxy, vip_apply_keepalived),
 	.nodes = LIST(steps_files, apply_seed, addons_install_plugin, apply_join,
 		      addons_start_plugin, steps_ready, round_aim_kubelets, hosted_place,
 		      addons_apply_dns, addons_install_others),

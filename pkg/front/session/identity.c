@@ -42,7 +42,7 @@ int session_take_login(const struct session_opts *o, struct inventory *inv, bool
 								 nullptr;
 	const char *kept = path ? inventory_keep(inv, path) : nullptr;
 
-	for (struct inv_node *n = inv->nodes; n < inv->nodes + inv->nnodes; n++) {
+	for (struct inv_node *n = inv->nodes; n < inv->nodes + inventory_machines(inv); n++) {
 		if (user && !(keeps_user && n->ssh.user))
 			set_user(&n->ssh, user);
 		if (key)

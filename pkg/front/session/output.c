@@ -159,10 +159,10 @@ int output_open_log(struct output *t, const struct inventory *inv, struct err *w
 
 static struct term *open_display(const struct output *t, const struct run *run, bool quiet)
 {
-	const char **rows = MUST(calloc(run->n + 1, sizeof(*rows)));
+	const char **rows = MUST(calloc(run->n + run->netcd + 1, sizeof(*rows)));
 	struct term *display;
 
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		rows[i] = run->nodes[i].name;
 	display = term_new(session_is_json(t->opts) && !quiet ? TERM_JSON :
 			   quiet || log_on_terminal(t->log)   ? TERM_PLAIN :
@@ -179,7 +179,7 @@ static void warn_of_inventory(struct term *t, const struct session *s, const str
 
 	for (size_t i = 0; i < run->n; i++)
 		if (s->removes && run->nodes[i].target && run->nodes[i].inv->control_plane)
-			outdated = ha_advice((int)inv->ncontrol_plane);
+			outdated = inventory_advice(inv);
 	for (size_t i = 0; i < inv->warnings.n; i++)
 		if (!outdated || !strstr(inv->warnings.v[i], outdated))
 			term_event(t, &(struct term_event){ .kind = "warning",
@@ -286,9 +286,12 @@ static char *describe_cluster(const struct run *run)
 	if (inv->hosted.config)
 		return buf_text("\nCluster %s is ready: a hosted control plane, %zu worker%s",
 				inv->name, workers, workers == 1 ? "" : "s");
-	return buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s", inv->name,
-			inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s", workers,
-			workers == 1 ? "" : "s");
+	auto_free char *etcd = buf_text(", %zu etcd machine%s", inv->netcd,
+					inv->netcd == 1 ? "" : "s");
+
+	return buf_text("\nCluster %s is ready: %zu control-plane node%s, %zu worker%s%s",
+			inv->name, inv->ncontrol_plane, inv->ncontrol_plane == 1 ? "" : "s",
+			workers, workers == 1 ? "" : "s", inv->netcd ? etcd : "");
 }
 
 static char *summary_of(const struct output *t, const struct run *run)

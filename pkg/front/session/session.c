@@ -88,7 +88,8 @@ static int check_list(const char *option, const struct strs *names, const struct
 
 		for (char *name = strtok_r(list, ",", &save); name;
 		     name = strtok_r(NULL, ",", &save))
-			if (!(inventory_is_group(inv, name) && !strcmp(option, "--skip")) &&
+			if (!(strcmp(option, "--skip") ? !!inventory_etcd(inv, name) :
+							 inventory_is_group(inv, name)) &&
 			    !inventory_named(inv, name, err))
 				return err_wrap(err, "%s", option);
 	}
@@ -111,6 +112,11 @@ static int check_options(const struct session_opts *o, const struct inventory *i
 	return proof_check_names(&o->skip_proof, err);
 }
 
+static enum kinds_use use_of(const struct session *s)
+{
+	return kinds_use_machines(s->row ?: s->command);
+}
+
 /* One word must not destroy many nodes. */
 static bool needs_each_name(const struct session *s)
 {
@@ -120,6 +126,8 @@ static bool needs_each_name(const struct session *s)
 static bool is_meant(const struct session *s, const struct inventory *inv, const struct inv_node *n,
 		     const char *name)
 {
+	if (n->is_etcd)
+		return use_of(s) >= KINDS_NAMED && inventory_selects(inv, name, n);
 	if (needs_each_name(s))
 		return !strcmp(name, n->name);
 	if (s->takes_groups)
@@ -128,11 +136,28 @@ static bool is_meant(const struct session *s, const struct inventory *inv, const
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
 }
 
+static enum run_part part_of_etcd(const struct session *s, const struct inventory *inv,
+				  const struct inv_node *n)
+{
+	if (use_of(s) < KINDS_NAMED)
+		return use_of(s) == KINDS_TARGETS ? RUN_TARGET :
+		       use_of(s) == KINDS_HELP    ? RUN_HELPER :
+						    RUN_ABSENT;
+	for (char **name = s->names; name && *name; name++)
+		if (is_meant(s, inv, n, *name))
+			return RUN_TARGET;
+	if (s->names && *s->names)
+		return use_of(s) == KINDS_NAMED ? RUN_HELPER : RUN_ABSENT;
+	return s->part && !s->names ? RUN_HELPER : RUN_TARGET;
+}
+
 static enum run_part part(const void *output, const struct inv_node *n)
 {
 	const struct output *out = output;
 	const struct session *s = out->session;
 
+	if (n->is_etcd)
+		return part_of_etcd(s, out->inv, n);
 	if (is_skipped(out->opts, out->inv, n))
 		return RUN_ABSENT;
 
@@ -146,10 +171,15 @@ static enum run_part part(const void *output, const struct inv_node *n)
 
 static int check_names(const struct session *s, const struct inventory *inv, struct err *err)
 {
+	if (inv->netcd && use_of(s) <= KINDS_REFUSED)
+		return err_set(
+			err, ERR_CONFIG,
+			"'hactl %s' does not support etcd machines yet; see docs/etcd-machines.md",
+			s->command);
 	for (char **name = s->names; name && *name; name++) {
 		bool found = false;
 
-		for (size_t i = 0; i < inv->nnodes; i++)
+		for (size_t i = 0; i < inventory_machines(inv); i++)
 			found |= is_meant(s, inv, &inv->nodes[i], *name);
 		if (!found && needs_each_name(s) &&
 		    pattern_matches("@(all|control-plane|workers)", *name, 0))
@@ -192,7 +222,7 @@ static int prepare(struct output *out, const struct inventory *inv, const struct
 	run->dry_run = out->opts->dry_run;
 	run->stop = &stop_asked;
 	run->data = out->session->data;
-	return rc < 0 ? -1 : run_raise_limits(run->n, err);
+	return rc < 0 ? -1 : run_raise_limits(run->n + run->netcd, err);
 }
 
 /* The second run of a hosted cluster. */
@@ -250,6 +280,7 @@ static int run_nodes(struct output *out, const struct inventory *inv, struct con
 		.skips_verify = o->skip_verify,
 		.max_unavailable = o->max_unavailable,
 		.skipped_proofs = &o->skip_proof,
+		.has_only_nodes = use_of(s) == KINDS_AS_NODES,
 		.reconnects = s->changes,
 		.connect = connect_node,
 		.hostname = connect_hostname,
@@ -311,7 +342,7 @@ static void sum_up(const struct session *s, const struct session_opts *o, const 
 
 	if (!failed)
 		return;
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		reached |= run->nodes[i].failed && run->nodes[i].remote;
 	free(err->msg);
 	const char *what = reached ? "failed on" : "cannot connect to";

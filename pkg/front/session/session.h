@@ -9,6 +9,7 @@
 
 struct session {
 	const char *command;
+	const char *row;       /* for kinds_use_machines(), if that is not the command */
 	const char *inventory; /* a text in the place of hactl.yaml; may be NULL */
 	/* [NODE...] as typed: names, 'control-plane' or 'workers', up to a NULL. These nodes are
 	 * the run's targets; an empty list means all nodes. With dead or removes, only names. */

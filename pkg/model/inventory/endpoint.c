@@ -207,7 +207,7 @@ static int check_vip(const struct inv_reader *r, const struct yaml_node *root,
 
 	if (inv->vip.provider == INV_VIP_NONE)
 		return 0;
-	for (size_t i = 0; i < inv->nnodes; i++) {
+	for (size_t i = 0; i < inventory_machines(inv); i++) {
 		const struct inv_node *node = &inv->nodes[i];
 		const struct yaml_node *at = inv_node_at(root, inv, i, "address");
 		int own = inv_address(node->address, bytes);

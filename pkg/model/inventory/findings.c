@@ -25,12 +25,17 @@ int inv_errors_since(const struct inv_reader *r, size_t before, struct err *err)
 const struct yaml_node *inv_node_at(const struct yaml_node *root, const struct inventory *inv,
 				    size_t i, const char *key)
 {
-	bool control_plane = i < inv->ncontrol_plane;
-	const struct yaml_node *y = yaml_find(root, control_plane ? "controlPlane" : "workers")
+	const struct inv_node *n = &inv->nodes[i];
+	const struct yaml_node *y = yaml_find(root, n->is_etcd              ? "etcd" :
+						    i < inv->ncontrol_plane ? "controlPlane" :
+									      "workers")
 					    ->child,
 			       *value;
 
-	for (i -= control_plane ? 0 : inv->ncontrol_plane; i; i--)
+	for (i -= n->is_etcd              ? inv->nnodes :
+		  i < inv->ncontrol_plane ? 0 :
+					    inv->ncontrol_plane;
+	     i; i--)
 		y = y->next;
 	value = yaml_find(y, key);
 	return value ? value : y;

@@ -13,6 +13,8 @@
 
 bool inventory_selects(const struct inventory *inv, const char *name, const struct inv_node *n)
 {
+	if (n->is_etcd)
+		return !strcmp(name, n->name) || !strcmp(name, "etcd");
 	return !strcmp(name, n->name) ||
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers") ||
 	       strs_has(&n->groups, name) || (!strcmp(name, "all") && !inventory_node(inv, name));

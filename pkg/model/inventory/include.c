@@ -38,10 +38,10 @@ static bool is_of_hactl(const struct yaml_node *root)
 
 static int check_shared(const struct inv_reader *r, const struct yaml_node *root, struct err *err)
 {
-	static const char *const own[] = {
-		"name",    "endpoint",    "formerEndpoint",     "controlPlane",
-		"workers", "vip.address", "vip.virtualRouterID"
-	};
+	static const char *const own[] = { "name",           "endpoint",
+					   "formerEndpoint", "controlPlane",
+					   "workers",        "etcd",
+					   "vip.address",    "vip.virtualRouterID" };
 	const struct yaml_node *n = yaml_get(root, "include");
 
 	if (n)

@@ -41,6 +41,7 @@ struct inv_node {
 	const char *name;
 	const char *address; /* IPv4, IPv6 or a host name */
 	bool control_plane;
+	bool is_etcd;             /* an etcd machine, which is no node of Kubernetes */
 	struct inv_ssh ssh;       /* includes the cluster's settings */
 	const char *ssh_address;  /* if SSH does not use address; or NULL */
 	const char *ssh_host_key; /* "TYPE BASE64": the only accepted key; or NULL */
@@ -164,8 +165,10 @@ struct inventory {
 		const char *config; /* resolved path of the management cluster's file, or NULL */
 		const char *balancer_image;
 	} hosted;
-	struct inv_node *nodes; /* control plane first, both in the file's order */
-	size_t nnodes, ncontrol_plane;
+	/* The control plane and the workers, each in the file's order. The etcd machines follow,
+	 * and do not count in nnodes. */
+	struct inv_node *nodes;
+	size_t nnodes, ncontrol_plane, netcd;
 	enum inv_load_balancer load_balancer;
 	struct inv_endpoint local; /* of the proxies; read it with inventory_inside() */
 	struct {
@@ -208,6 +211,11 @@ struct inventory {
 	void *owner;            /* holds the strings */
 };
 
+static inline size_t inventory_machines(const struct inventory *inv)
+{
+	return inv->nnodes + inv->netcd;
+}
+
 /* Reads a file, or standard input if path is "-". */
 int inventory_load(const char *path, struct inventory *inv, struct err *err) MUST_CHECK;
 /* Same from text that was read from path. */
@@ -232,6 +240,9 @@ struct inv_endpoint inventory_inside(const struct inventory *inv);
  * which no other machine reaches. */
 bool inventory_has_outside(const struct inventory *inv);
 
+/* Returns what is wrong with the number of control-plane nodes, or NULL. */
+const char *inventory_advice(const struct inventory *inv);
+
 /* Refuses a hosted cluster. */
 int inventory_need_machines(const struct inventory *inv, struct err *err) MUST_CHECK;
 
@@ -247,7 +258,9 @@ int inventory_check_new_cluster(const struct inventory *inv, struct err *err) MU
 
 /* Returns the node of that name, or NULL. */
 const struct inv_node *inventory_node(const struct inventory *inv, const char *name);
-/* The same for a name that the user typed. The error suggests a similar one. */
+/* The same for an etcd machine. */
+const struct inv_node *inventory_etcd(const struct inventory *inv, const char *name);
+/* Returns the node with a name that the user typed. The error suggests a similar one. */
 const struct inv_node *inventory_named(const struct inventory *inv, const char *name,
 				       struct err *err) MUST_CHECK;
 

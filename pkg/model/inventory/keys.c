@@ -337,6 +337,15 @@ const struct inv_key inv_root_keys[] = {
 	  .like = "controlPlane",
 	  .otherwise = "none",
 	  .help = "The workers, with the same fields as controlPlane." },
+	{ .name = "etcd",
+	  .type = INV_NODES,
+	  .keys = inv_node_keys,
+	  .like = "controlPlane",
+	  .otherwise = "a member on each control-plane node",
+	  .help = "Machines that run only etcd, for a new cluster. They are not nodes of "
+		  "Kubernetes, "
+		  "so they have no labels, taints or groups. Use an odd number; two control-plane "
+		  "nodes then survive a failure, too." },
 	{ .name = "groups",
 	  .type = INV_GROUPS,
 	  .keys = inv_group_keys,

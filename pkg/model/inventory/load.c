@@ -63,18 +63,50 @@ static int read_node(struct inv_reader *r, const struct yaml_node *y, const stru
 	return 0;
 }
 
-/* Reads both lists, the control plane first. */
+static int read_machine(struct inv_reader *r, const struct yaml_node *y, struct inventory *inv,
+			struct err *err)
+{
+	struct inv_node *n = &inv->nodes[inv->nnodes + inv->netcd++];
+
+	n->is_etcd = true;
+	if (read_node(r, y, &inv->ssh, n, err) < 0)
+		return -1;
+	if (n->labels.n || n->ntaints || n->groups.n)
+		return yaml_error(r->stream, y, err,
+				  "an etcd machine is not a node of Kubernetes; remove its labels, "
+				  "taints and groups");
+	return 0;
+}
+
+static int count_machines(struct inv_reader *r, const struct yaml_node *list,
+			  const struct inventory *inv, size_t *n, struct err *err)
+{
+	if (inv_count(r, list, "etcd", "machines: - {name: e1, address: 192.0.2.31}", n, err) < 0)
+		return -1;
+	if (*n && inv->hosted.config)
+		return yaml_error(
+			r->stream, list, err,
+			"a hosted cluster runs its etcd on its hosts; remove etcd or hostedBy");
+	if (*n > HA_PEERS_MAX)
+		return yaml_error(r->stream, list, err,
+				  "etcd has %zu machines; hactl supports at most %d", *n,
+				  HA_PEERS_MAX);
+	return 0;
+}
+
+/* Reads all lists, the control plane first. */
 static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct inventory *inv,
 		      struct err *err)
 {
 	const struct yaml_node *lists[] = { yaml_find(root, "controlPlane"),
-					    yaml_find(root, "workers") };
-	size_t n[2], before;
+					    yaml_find(root, "workers"), yaml_find(root, "etcd") };
+	size_t n[3], before;
 
 	if (inv_count(r, lists[0], "controlPlane", "nodes: - {name: m1, address: 192.0.2.11}",
 		      &n[0], err) < 0 ||
 	    inv_count(r, lists[1], "workers", "nodes: - {name: w1, address: 192.0.2.21}", &n[1],
-		      err) < 0)
+		      err) < 0 ||
+	    count_machines(r, lists[2], inv, &n[2], err) < 0)
 		return -1;
 	if (inv->hosted.config && !yaml_is_null(lists[0]))
 		return yaml_error(
@@ -87,7 +119,7 @@ static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct
 		return yaml_error(r->stream, lists[0], err,
 				  "controlPlane has %zu nodes; hactl supports at most %d", n[0],
 				  HA_PEERS_MAX);
-	inv->nodes = MUST(calloc(n[0] + n[1] + 1, sizeof(*inv->nodes)));
+	inv->nodes = MUST(calloc(n[0] + n[1] + n[2] + 1, sizeof(*inv->nodes)));
 	inv->ncontrol_plane = n[0];
 	before = r->errors.n;
 	for (int l = 0; l < 2; l++)
@@ -99,6 +131,10 @@ static int read_nodes(struct inv_reader *r, const struct yaml_node *root, struct
 			if (read_node(r, y, &inv->ssh, node, err) < 0)
 				inv_keep_error(r, err);
 		}
+	for (const struct yaml_node *y = n[2] ? lists[2]->child : NULL;
+	     y && r->errors.n < INV_ERRORS_MAX; y = y->next)
+		if (read_machine(r, y, inv, err) < 0)
+			inv_keep_error(r, err);
 	return inv_errors_since(r, before, err);
 }
 
@@ -124,10 +160,11 @@ static const char *advise_on_same_address(const struct inv_node *a, const struct
 static int check_unique(const struct inv_reader *r, const struct yaml_node *root,
 			const struct inventory *inv, struct err *err)
 {
-	for (size_t i = 0; i < inv->nnodes; i++) {
+	for (size_t i = 0; i < inventory_machines(inv); i++) {
 		const struct inv_node *a = &inv->nodes[i];
 
-		if (!strcmp(a->name, "control-plane") || !strcmp(a->name, "workers"))
+		if (!strcmp(a->name, "control-plane") || !strcmp(a->name, "workers") ||
+		    (inv->netcd && !strcmp(a->name, "etcd")))
 			return yaml_error(
 				r->stream, inv_node_at(root, inv, i, "name"), err,
 				"in commands, '%s' means several nodes; choose another name",
@@ -236,6 +273,11 @@ static void read_kube_vip(const struct inv_reader *r, const struct yaml_node *ro
 		 "copy its manifest to new control-plane nodes yourself");
 }
 
+const char *inventory_advice(const struct inventory *inv)
+{
+	return inv->netcd && inv->ncontrol_plane > 1 ? NULL : ha_advice((int)inv->ncontrol_plane);
+}
+
 static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err *err)
 {
 	struct yaml_node *root = yaml_root(r->stream, 0);
@@ -274,7 +316,11 @@ static int read_cluster(struct inv_reader *r, struct inventory *inv, struct err 
 	inv->offered_name = inv->is_unnamed ? inv->name : NULL;
 	if (inv->hosted.config && check_hosted(r, root, inv, err) < 0)
 		return -1;
-	if (!inv->hosted.config && (advice = ha_advice((int)inv->ncontrol_plane)))
+	if (inv->netcd && (inv->netcd < 3 || inv->netcd % 2 == 0))
+		inv_warn(r, yaml_find(root, "etcd"), inv,
+			 "etcd needs more than half of its machines; use 3 to survive 1 failure, "
+			 "or 5 to survive 2");
+	if (!inv->hosted.config && (advice = inventory_advice(inv)))
 		inv_warn(r, yaml_find(root, "controlPlane"), inv, advice);
 	return inv_read_endpoint(r, root, inv, err);
 }
@@ -386,7 +432,7 @@ int inventory_load(const char *path, struct inventory *inv, struct err *err)
 
 void inventory_release(struct inventory *inv)
 {
-	for (size_t i = 0; i < inv->nnodes; i++)
+	for (size_t i = 0; i < inventory_machines(inv); i++)
 		inv_release_node(&inv->nodes[i]);
 	strs_release(&inv->groups);
 	strs_release(&inv->included);
@@ -423,6 +469,11 @@ int inventory_load_hosts(const struct inventory *guest, struct inventory *hosts,
 			       "the endpoint in %s has the port of the management cluster; choose "
 			       "another, such as 7443",
 			       guest->path);
+	if (hosts->netcd)
+		return err_set(err, ERR_CONFIG,
+			       "%s has etcd machines, and such a cluster cannot host others; "
+			       "choose other hosts",
+			       hosts->path);
 	for (const struct inv_node *a = guest->nodes; a < guest->nodes + guest->nnodes; a++)
 		for (const struct inv_node *b = hosts->nodes; b < hosts->nodes + hosts->nnodes; b++)
 			if (inv_same_host(a->address, b->address))

@@ -14,6 +14,14 @@ const struct inv_node *inventory_node(const struct inventory *inv, const char *n
 	return NULL;
 }
 
+const struct inv_node *inventory_etcd(const struct inventory *inv, const char *name)
+{
+	for (size_t i = inv->nnodes; i < inventory_machines(inv); i++)
+		if (!strcmp(inv->nodes[i].name, name))
+			return &inv->nodes[i];
+	return NULL;
+}
+
 const struct inv_node *inventory_named(const struct inventory *inv, const char *name,
 				       struct err *err)
 {
@@ -23,6 +31,9 @@ const struct inv_node *inventory_named(const struct inventory *inv, const char *
 
 	if (found)
 		return found;
+	if (inventory_etcd(inv, name))
+		return err_set(err, ERR_USAGE, "'%s' is an etcd machine; here, name a node", name),
+		       NULL;
 	if (inventory_is_group(inv, name))
 		return err_set(err, ERR_USAGE, "'%s' is a group in %s; here, name each node", name,
 			       inv->path),

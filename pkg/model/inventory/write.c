@@ -19,7 +19,7 @@ struct draft {
 	struct inventory_subnets subnets;
 	const char *vip;              /* "" if there is none */
 	struct inventory_host *hosts; /* control plane first */
-	size_t nhosts, ncontrol_plane;
+	size_t nhosts, ncontrol_plane, nnodes; /* the etcd machines come last */
 	char user[USER_MAX]; /* the same for all hosts, or "" */
 	int router_id;       /* 0 for the default */
 	int port;            /* the same for all hosts, or 0 */
@@ -60,8 +60,8 @@ static bool is_taken(const struct inventory_host *hosts, size_t n, const char *n
 static void name_host(struct draft *d, size_t i)
 {
 	struct inventory_host *h = &d->hosts[i];
-	bool worker = i >= d->ncontrol_plane;
-	size_t number = worker ? i - d->ncontrol_plane + 1 : i + 1;
+	char letter = i >= d->nnodes ? 'e' : i >= d->ncontrol_plane ? 'w' : 'm';
+	size_t number = i + 1 - (letter == 'e' ? d->nnodes : letter == 'w' ? d->ncontrol_plane : 0);
 	unsigned char bytes[16];
 
 	if (!i && d->first_name) {
@@ -83,7 +83,7 @@ static void name_host(struct draft *d, size_t i)
 			return;
 	}
 	do
-		snprintf(h->name, sizeof(h->name), "%c%zu", worker ? 'w' : 'm', number++);
+		snprintf(h->name, sizeof(h->name), "%c%zu", letter, number++);
 	while (is_taken(d->hosts, i, h->name));
 }
 
@@ -241,7 +241,13 @@ static void add_fields(struct buf *out, int depth, const char *title, const stru
 
 static void add_nodes(struct buf *out, const struct draft *d, const struct inv_key *k, bool workers)
 {
-	size_t from = workers ? d->ncontrol_plane : 0, to = workers ? d->nhosts : d->ncontrol_plane;
+	bool is_etcd = !strcmp(k->name, "etcd");
+	size_t from = is_etcd ? d->nnodes :
+		      workers ? d->ncontrol_plane :
+				0,
+	       to = is_etcd ? d->nhosts :
+		    workers ? d->nnodes :
+			      d->ncontrol_plane;
 
 	if (from == to && (!d->full || !workers))
 		return;
@@ -451,6 +457,7 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 		.haproxy = o->haproxy,
 		.schedulable = o->schedulable || (!o->hosted_by && !(o->workers && *o->workers)),
 		.ncontrol_plane = SIZE_MAX,
+		.nnodes = SIZE_MAX,
 		.full = o->full,
 		.local_api = o->local_api,
 		.fast_failover = o->fast_failover,
@@ -462,6 +469,9 @@ int inventory_write_new(const struct inventory_init *o, struct buf *out, struct 
 	d.ncontrol_plane = d.nhosts;
 	if (!rc)
 		rc = add_hosts(&d, o->workers, err);
+	d.nnodes = d.nhosts;
+	if (!rc)
+		rc = add_hosts(&d, o->etcd, err);
 	if (!rc) {
 		choose_subnets(&d);
 		share(&d);

@@ -13,7 +13,7 @@ struct inventory_init {
 				      loadBalancer: local */
 	const char *pod_subnet, *service_subnet, *plugin; /* NULL for the defaults */
 	const char *const *control_plane;                 /* ends in NULL */
-	const char *const *workers;                       /* ends in NULL; may be NULL */
+	const char *const *workers, *const *etcd;         /* ends in NULL; may be NULL */
 	const char *hosted_by;                   /* needs endpoint; then it has only workers */
 	const char *endpoint;                    /* NULL for that of vip or load_balancer */
 	const char *kubeadm_config, *first_name; /* may be NULL */

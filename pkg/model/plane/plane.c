@@ -23,14 +23,18 @@ void plane_list_shared(struct plane *p, const char *const external[3])
 	static const char *const always[] = {
 		"ca.crt", "ca.key", "sa.key", "sa.pub", "front-proxy-ca.crt", "front-proxy-ca.key",
 	};
-	static const char *const stacked[3] = { "etcd/ca.crt", "etcd/ca.key" };
-	const char *const *etcd = p->external_etcd ? external : stacked;
+	static const char *const own[3] = { "etcd/ca.crt", "etcd/ca.key" };
+	const char *const *etcd = p->external_etcd && !p->has_etcd_machines ? external : own;
 
 	for (size_t i = 0; i < countof(always); i++)
 		strs_add(&p->shared, always[i]);
 	for (size_t i = 0; i < 3; i++)
 		if (etcd[i])
 			strs_add(&p->shared, etcd[i]);
+	if (p->has_etcd_machines) {
+		strs_add(&p->shared, "apiserver-etcd-client.crt");
+		strs_add(&p->shared, "apiserver-etcd-client.key");
+	}
 	strs_add(&p->shared, PLANE_BRIDGE_FILE);
 	strs_add(&p->shared, PLANE_RETIRED_FILE);
 	strs_add(&p->shared, PLANE_CHOICES_FILE);
@@ -39,7 +43,8 @@ void plane_list_shared(struct plane *p, const char *const external[3])
 void plane_from_kubeadm(const struct kubeadm_facts *k, struct plane *out)
 {
 	*out = (struct plane){
-		.external_etcd = k->external_etcd,
+		.external_etcd = k->external_etcd || k->has_etcd_machines,
+		.has_etcd_machines = k->has_etcd_machines,
 		.api_port = k->bind_port,
 		.peer_port = 2380,
 		.kubelet_port = k->kubelet_port,
@@ -113,14 +118,16 @@ void plane_contradictions(const struct plane *wanted, const struct plane *runnin
 	struct kubeadm_facts usual;
 
 	kubeadm_facts(NULL, &usual);
-	if (wanted->external_etcd && !running->external_etcd)
+	if (wanted->external_etcd && !wanted->has_etcd_machines && !running->external_etcd)
 		strs_add(out, "etcd.external is set, but etcd runs on the control-plane nodes");
 	if (wanted->api_port != usual.bind_port && wanted->api_port != running->api_port)
 		strs_printf(out, "localAPIEndpoint.bindPort is %d, but the cluster uses %d",
 			    wanted->api_port, running->api_port);
 	compare("certificatesDir", wanted->pki_dir, usual.certificates_dir, running->pki_dir, out);
 	compare("etcd.local.dataDir", wanted->etcd_dir, usual.etcd_dir,
-		running->external_etcd ? "an external etcd" : running->etcd_dir, out);
+		running->external_etcd && !running->has_etcd_machines ? "an external etcd" :
+									running->etcd_dir,
+		out);
 	compare("networking.serviceSubnet", wanted->service_subnet, usual.service_subnet,
 		running->service_subnet, out);
 }

@@ -14,6 +14,9 @@
 /* After a rotation, the control-plane nodes share two more. With the bridge, clients that know only
  * an earlier CA verify a server: it is the present CA, signed by the one before. */
 #define PLANE_BRIDGE_FILE "hactl-bridge.pem"
+#define PLANE_ETCD_PROXY "127.0.0.1:2389" /* leads to the etcd machines */
+#define PLANE_ETCD_PROXY_URL "https://" PLANE_ETCD_PROXY
+#define PLANE_ETCD_HEALTH_PORT 2381
 #define PLANE_CHOICES_FILE "hactl-choices.yaml" /* see defaults/record.c */
 #define PLANE_PROTECT_FILE "hactl-protect.yaml" /* becomes part of that */
 #define PLANE_RETIRED_FILE "hactl-retired.pem" /* each earlier ca.crt and sa.pub */
@@ -30,7 +33,8 @@ struct plane_port {
 /* Paths are the node's, and have no final slash. */
 struct plane {
 	bool runs; /* it is from manifests */
-	bool external_etcd;
+	bool external_etcd;     /* it does not run on the control-plane nodes */
+	bool has_etcd_machines; /* that etcd is hactl's own */
 	int api_port, peer_port;
 	int kubelet_port;                     /* always from the kubeadm file */
 	struct plane_port etcd, etcd_gateway; /* gRPC, and the same calls as JSON */

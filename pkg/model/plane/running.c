@@ -160,8 +160,12 @@ static void find_etcd(struct plane *p, const struct plane *base)
 	auto_free char *ca = path_of(api, "etcd-cafile"), *cert = path_of(api, "etcd-certfile"),
 		       *key = path_of(api, "etcd-keyfile");
 
-	p->external_etcd = !etcd->file &&
-			   (base->external_etcd || (api->file && uses_external_etcd(api)));
+	p->has_etcd_machines = api->file ? !strcmp(plane_option(api, "etcd-servers") ?: "",
+						   PLANE_ETCD_PROXY_URL) :
+					   base->has_etcd_machines;
+	p->external_etcd = !etcd->file && (p->has_etcd_machines ||
+					   (base->external_etcd && !base->has_etcd_machines) ||
+					   (api->file && uses_external_etcd(api)));
 	p->etcd_dir = copy_or(data, etcd->file ? "" : base->etcd_dir);
 	p->peer_port = peers ? port_of(peers, base->peer_port) : base->peer_port;
 	p->etcd = choose_port(plane_option(etcd, "listen-client-urls"), &base->etcd);

@@ -83,6 +83,9 @@ int completion_node(struct completion *c, const struct completion_node *n) MUST_
 /* Adds these parts of enum render_security, except the options that the file has. */
 int completion_secure(struct completion *c, unsigned parts, const char *pki_dir) MUST_CHECK;
 
+/* Replaces the settings of etcd by the way to the etcd machines. */
+int completion_use_machines(struct completion *c, const char *pki_dir) MUST_CHECK;
+
 struct render_failover;
 int completion_fail_over(struct completion *c, const struct render_failover *f) MUST_CHECK;
 

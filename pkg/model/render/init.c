@@ -134,6 +134,8 @@ static int complete(struct completion *c, const struct render_init *in,
 	if (set_pre_vote(c) < 0 || completion_change_argument(c, CLUSTER, "etcd.local.extraArgs",
 							      "initial-cluster-state", "new") < 0)
 		return -1;
+	if (in->has_etcd_machines && completion_use_machines(c, in->pki_dir) < 0)
+		return -1;
 	return completion_keep(c, 1u << INIT | 1u << CLUSTER, true);
 }
 

@@ -51,6 +51,7 @@ struct render_init {
 	const char *pod_subnet, *service_subnet;    /* may be NULL */
 	unsigned security;                          /* of enum render_security */
 	const char *pki_dir;                        /* for its files */
+	bool has_etcd_machines;
 	struct render_failover failover;
 	struct render_own own;
 	bool creates;     /* a cluster; single phases keep kubeadm's time limit for the API */
@@ -80,6 +81,16 @@ struct render_init {
  */
 int render_init(const struct kubeadm_config *c, const struct render_init *in, struct buf *out,
 		struct err *err) MUST_CHECK;
+
+struct render_member {
+	const char *kubeadm; /* its version, 1.31 or newer */
+	const char *name, *address, *cri_socket, *pki_dir;
+	const char *peers; /* etcd's option initial-cluster; NULL for the first member */
+};
+/* Writes the file for kubeadm's phases on an etcd machine, with the user's settings for etcd and
+ * for kubelets. c may be NULL. */
+int render_member(const struct kubeadm_config *c, const struct render_member *in, struct buf *out,
+		  struct err *err) MUST_CHECK;
 
 struct render_join {
 	const char *resolv_conf;                /* for this node only; NULL if the cluster's fits */

@@ -7,6 +7,7 @@
 #include "defaults/defaults.h"
 #include "hosted/hosted.h"
 #include "machine/machine.h"
+#include "members/members.h"
 #include "preflight/preflight.h"
 #include "proxy/proxy.h"
 #include "run/connect.h"
@@ -77,7 +78,7 @@ static int look(struct run *r, struct err *err)
 						 defaults_settle, NULL };
 	int rc = despite_workers(r, node_facts_all, err);
 
-	if (admit(r, err) < 0)
+	if (admit(r, err) < 0 || members_check_data(r, err) < 0)
 		return -1;
 	if (rc == 0)
 		rc = run_list(r, starting, err);

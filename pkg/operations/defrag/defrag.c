@@ -24,7 +24,7 @@ STEP(work, .name = "defragment", .doing = "defragmenting etcd", .action = "defra
 
 static struct kube *open_any(struct run *r, struct etcd_state *state, struct err *err)
 {
-	struct node *n = cluster_choose_member(r, err);
+	struct node *n = cluster_choose_own_member(r, err);
 
 	return n ? cluster_open_member(n, state, err) : NULL;
 }
@@ -88,12 +88,12 @@ STEP(drop_history, .name = "compact", .doing = "deleting etcd's history",
 
 static int defragment_member(struct node *n, struct err *err)
 {
-	return n->inv->control_plane ? work(n, err) : 0;
+	return run_holds_member(n) ? work(n, err) : 0;
 }
 
 int defrag_scrub(struct run *r, struct err *err)
 {
-	if (run_plane(r)->external_etcd) {
+	if (!run_has_members(r)) {
 		run_warn(&r->all,
 			 "snapshots of the external etcd still have the Secrets' earlier form; run "
 			 "'etcdctl compact', and then 'etcdctl defrag' on each member");
@@ -101,7 +101,10 @@ int defrag_scrub(struct run *r, struct err *err)
 	}
 	if (drop_history(&r->all, err) < 0)
 		return -1;
-	return round_each(r, &(struct round){ .work = defragment_member, .restarts_nothing = true },
+	return round_each(r,
+			  &(struct round){ .work = defragment_member,
+					   .takes_etcd = true,
+					   .restarts_nothing = true },
 			  err);
 }
 
@@ -111,7 +114,9 @@ STEP(clear_alarm, .name = "disarm", .doing = "clearing the NOSPACE alarm",
 
 int defrag_members(struct run *r, bool disarm, struct err *err)
 {
-	const struct round round = { .work = work, .restarts_nothing = true };
+	const struct round round = { .work = defragment_member,
+				     .takes_etcd = true,
+				     .restarts_nothing = true };
 	int space = check_disarmed(&r->all, err);
 
 	if (space < 0)
@@ -126,7 +131,8 @@ int defrag_members(struct run *r, bool disarm, struct err *err)
 
 int defrag_make_space(struct run *r, struct err *err)
 {
-	if (drop_history(&r->all, err) < 0 || run_each(r, run_target, 1, work, err) < 0)
+	if (drop_history(&r->all, err) < 0 ||
+	    run_each_machine(r, run_target, 1, defragment_member, err) < 0)
 		return -1;
 	return clear_alarm(&r->all, err);
 }

@@ -33,7 +33,7 @@ int restart_programs(struct node *n, struct err *err)
 		.apply = node_restart_kubelet,
 	};
 
-	return run_step(n, n->inv->control_plane ? &pods : &kubelet, err);
+	return run_step(n, run_is_core(n) ? &pods : &kubelet, err);
 }
 
 /* ---- the machine ---- */
@@ -145,7 +145,7 @@ int restart_machine(struct node *n, struct err *err)
 
 int restart_check_reboot(const struct run *r, struct err *err)
 {
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		if (r->nodes[i].target && r->nodes[i].remote && remote_is_local(r->nodes[i].remote))
 			return err_set(err, ERR_USAGE,
 				       "%s: hactl runs on this machine, and would end with its "

@@ -106,7 +106,7 @@ static int unpack(const struct buf *tar, struct tree *keys, struct err *err)
 	return keys->paths.n ? 0 : err_set(err, ERR_FAILED, "is damaged: it has no SHA256SUMS");
 }
 
-static bool has_authority(const struct snapshot_content *c, const struct buf *pem)
+bool snapshot_has_authority(const struct snapshot_content *c, const struct buf *pem)
 {
 	static const char end[] = "\n-----END CERTIFICATE";
 	const size_t signature = 65; /* its last characters */
@@ -127,8 +127,8 @@ static int check_pair(const struct run *r, const struct tree *keys, struct err *
 			       "has no ca.crt and sa.key in %s; set certificatesDir in the kubeadm "
 			       "file as the cluster had it",
 			       run_plane(r)->pki_dir);
-	if (!c->authorities.len || has_authority(c, find_key(r, keys, "ca.crt")) ||
-	    has_authority(c, find_key(r, keys, PLANE_RETIRED_FILE)))
+	if (!c->authorities.len || snapshot_has_authority(c, find_key(r, keys, "ca.crt")) ||
+	    snapshot_has_authority(c, find_key(r, keys, PLANE_RETIRED_FILE)))
 		return 0;
 	return err_set(err, ERR_FAILED,
 		       "does not have the snapshot's CA; use the keys that were saved with it");

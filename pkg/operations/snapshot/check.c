@@ -110,7 +110,7 @@ int snapshot_check_absent(struct run *r, struct err *err)
 	struct absent a = { r, STRS_INIT, err };
 	int count = 0;
 
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n && !r->netcd; i++)
 		count += is_absent(&r->nodes[i]);
 	bool is_safe = ha_survives_now((int)r->inv->ncontrol_plane, count) < 0 ||
 		       live_lasts(r, lack_quorum, &a);
@@ -303,7 +303,7 @@ void snapshot_judge_release(struct run *r, const char *version)
 			 saved, version);
 }
 
-static void check_releases(struct run *r)
+void snapshot_check_releases(struct run *r)
 {
 	const char *version = r->now->seed->facts.control_plane,
 		   *saved = r->now->restore->content.version;
@@ -358,7 +358,7 @@ static int look_problems(struct node *all, struct err *err)
 			preflight_check_copies(n);
 			preflight_check_name(n);
 		}
-	check_releases(r);
+	snapshot_check_releases(r);
 	return problem_stop(r, err);
 }
 

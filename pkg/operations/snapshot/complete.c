@@ -13,7 +13,7 @@
 void snapshot_expect_joins(struct run *r)
 {
 	r->opt.file_is_optional = false;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->dead = !n->remote; /* one that comes up now may have the earlier data */
 }
 
@@ -95,7 +95,7 @@ static char *find_obstacle(const struct run *r)
 
 static void name_others(struct run *r)
 {
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (n->skipped)
 			run_warn(n, "was left out; fix its problem, and run 'hactl apply'");
 		else if (!n->remote)
@@ -109,7 +109,7 @@ static void name_others(struct run *r)
 static bool would_join(const struct node *n)
 {
 	return n->remote && !lacks_programs(n) && n != n->run->now->seed &&
-	       (n->inv->control_plane || !n->facts.has_kubelet_conf);
+	       (run_holds_member(n) || !n->facts.has_kubelet_conf);
 }
 
 static int predict(struct run *r)
@@ -164,13 +164,14 @@ static bool is_new(const struct node *n)
 
 static int prepare(struct run *r, struct err *err)
 {
-	if (r->kit && !run_any(r, is_new)) { /* it was only for etcdutl, and may be of any release
-					      */
+	if (r->kit && !r->netcd && !run_any(r, is_new)) { /* it was only for etcdutl, and may be of
+							   * any release
+							   */
 		r->kit = nullptr;
 		r->opt.install = false;
 	}
 	snapshot_expect_joins(r);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->target = n->remote && !lacks_programs(n);
 	if (run_each(r, stays, 0, mark, err) < 0)
 		return -1;

@@ -12,6 +12,7 @@ struct snapshot_work {
 	const struct snapshot_source *source;
 	struct snapshot_content content; /* empty for a member's data */
 	struct keys_ring ring; /* with the snapshot's keys; empty unless that needs others */
+	struct node *holder;   /* the etcd machine that starts with the data, or NULL */
 	uint64_t seen;         /* the highest revision of a member, before the restore */
 	uint64_t revision;     /* at which etcd is to continue */
 };
@@ -36,6 +37,11 @@ int snapshot_check_absent(struct run *r, struct err *err) MUST_CHECK;
 /* Finds what would make the restore fail or do harm, while the cluster works as before. */
 int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 
+/* Its part that adds problems with releases. */
+void snapshot_check_releases(struct run *r);
+/* Returns true if the snapshot has one of these CAs. pem may be NULL. */
+bool snapshot_has_authority(const struct snapshot_content *c, const struct buf *pem);
+
 /* Warns if the snapshot is of an earlier release than the control plane's version, or may be. Adds
  * a problem if a minor release lies between them. */
 void snapshot_judge_release(struct run *r, const char *version);
@@ -50,6 +56,14 @@ int snapshot_check_keys(struct node *n, struct err *err) MUST_CHECK;
 /* The same for the text of an encryption configuration. path is "" if there is none. */
 int snapshot_compare_keys(const struct run *r, const char *path, const struct buf *text,
 			  struct err *err) MUST_CHECK;
+
+/* Steps. Unpacking changes nothing that runs. The last one waits for the API. */
+int snapshot_unpack(struct node *n, struct err *err);
+int snapshot_stop_plane(struct node *n, struct err *err);
+int snapshot_start_etcd(struct node *n, struct err *err);
+int snapshot_start_plane(struct node *n, struct err *err);
+/* Checks and exchanges the data of etcd machines. */
+int snapshot_restore_machines(struct run *r, struct err *err);
 
 /* Returns the revision at which etcd is to continue. */
 uint64_t snapshot_choose_revision(const struct snapshot_work *w);

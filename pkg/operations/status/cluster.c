@@ -199,7 +199,7 @@ static void find_holders(struct status *st)
 
 static void count_members(struct status *st)
 {
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		if (st->nodes[i].etcd_reply.answer == STATUS_OK && !st->nodes[i].own.is_empty)
 			cluster_etcd_add(&st->etcd, &st->nodes[i].etcd, &st->nodes[i].members);
 	for (size_t i = 0; i < st->etcd.members.n; i++)

@@ -50,7 +50,7 @@ void status_combine_external(struct status *st)
 		x->checked += x->v[i]->answer != EXTERNAL_UNCHECKED;
 		x->running += external_has_leader(x->v[i]);
 	}
-	if (x->n)
+	if (x->n && !run_has_members(st->run))
 		count_members(st);
 }
 

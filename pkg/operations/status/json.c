@@ -247,11 +247,24 @@ static json_t *etcd_endpoint(const struct external_endpoint *e)
 	return o;
 }
 
+static json_t *list_machines(const struct status *st)
+{
+	json_t *all = json_array();
+
+	for (const struct status_node *n = st->nodes + st->n; n < st->nodes + st->machines; n++)
+		json_array_append_new(all, json_pack("{s:s, s:b, s:o}", "name", n->inv->name,
+						     "reachable", n->ssh.answer == STATUS_OK,
+						     "etcd", status_etcd_of(st, n)));
+	return all;
+}
+
 json_t *status_etcd(const struct status *st)
 {
 	json_t *o = quorum(st), *endpoints;
 
-	if (!run_plane(st->run)->external_etcd)
+	if (st->machines > st->n)
+		json_object_set_new(o, "machines", list_machines(st));
+	if (run_has_members(st->run))
 		return o;
 	endpoints = json_array();
 	for (size_t i = 0; i < st->external.n; i++)

@@ -249,7 +249,7 @@ static void judge_etcd_clusters(struct status *st)
 {
 	const struct status_node *first = NULL;
 
-	for (size_t i = 0; i < st->n; i++) {
+	for (size_t i = 0; i < st->machines; i++) {
 		const struct status_node *n = &st->nodes[i];
 
 		if (n->etcd_reply.answer != STATUS_OK)
@@ -281,7 +281,8 @@ static void judge_members(struct status *st)
 			PROBLEM(all, "etcd-learner", "etcd: %s is still a learner and cannot vote",
 				m->name);
 		/* a node in the cluster is only a risk */
-		else if (!inventory_node(st->inv, m->name) && !cluster_member(st->run, m->name))
+		else if (!inventory_node(st->inv, m->name) && !inventory_etcd(st->inv, m->name) &&
+			 !cluster_member(st->run, m->name))
 			PROBLEM(all, "etcd-member-unknown", "etcd: member '%s' is not in %s",
 				m->name, st->inv->path);
 	}
@@ -291,10 +292,10 @@ static void judge_members(struct status *st)
  * answers nothing. */
 static void judge_quorum(struct status *st)
 {
-	int all = (int)st->inv->ncontrol_plane, voting = st->etcd.voting ?:
-								 all > 1 && !st->listed_known ?
-								 all :
-								 0;
+	int all = (int)(st->inv->netcd ?: st->inv->ncontrol_plane),
+	    voting = st->etcd.voting                      ?:
+			     all > 1 && !st->listed_known ? all :
+							    0;
 
 	if (voting && status_survives(st) < 0 && st->endpoint.answer != STATUS_OK)
 		PROBLEM(&st->run->all, "etcd-no-quorum",
@@ -308,7 +309,7 @@ static void judge_alarms(struct status *st)
 {
 	auto_strs struct strs seen = STRS_INIT;
 
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		for (size_t a = 0; a < st->nodes[i].alarms.n; a++) {
 			const char *alarm = st->nodes[i].alarms.v[a];
 
@@ -416,7 +417,8 @@ void status_judge(struct status *st)
 	judge_endpoint(st);
 	judge_managers(st);
 	judge_etcd_clusters(st);
-	if (run_plane(st->run)->external_etcd) {
+	status_judge_machines(st);
+	if (!run_has_members(st->run)) {
 		status_judge_external(st);
 	} else {
 		judge_members(st);

@@ -11,11 +11,13 @@
 
 void status_init(struct status *st, struct run *run)
 {
-	*st = (struct status){ .run = run, .inv = run->inv, .n = run->n };
-	st->nodes = calloc(run->n + 1, sizeof(*st->nodes));
+	*st = (struct status){
+		.run = run, .inv = run->inv, .n = run->n, .machines = run->n + run->netcd
+	};
+	st->nodes = calloc(st->machines + 1, sizeof(*st->nodes));
 	if (!st->nodes)
 		abort();
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < st->machines; i++) {
 		st->nodes[i] = (struct status_node){ .node = &run->nodes[i],
 						     .inv = run->nodes[i].inv,
 						     .all = st };
@@ -25,7 +27,7 @@ void status_init(struct status *st, struct run *run)
 
 static void forget(struct status *st)
 {
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		status_forget(&st->nodes[i]);
 	status_reply_set(&st->endpoint, STATUS_UNASKED, 0, NULL);
 	cluster_etcd_release(&st->etcd);
@@ -52,7 +54,7 @@ static void forget(struct status *st)
 void status_release(struct status *st)
 {
 	forget(st);
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		st->nodes[i].node->status = NULL;
 	free(st->nodes);
 	strs_release(&st->tried);
@@ -97,10 +99,10 @@ static void ask_nodes(struct status *st, int64_t deadline_ms)
 	auto_err struct err none = ERR_INIT;
 	struct status_watchdog w;
 
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		st->nodes[i].deadline_ms = deadline_ms;
 	status_watchdog_start(&w, st->run, deadline_ms);
-	(void)!run_each(st->run, NULL, (int)st->n, status_ask_node, &none);
+	(void)!run_each_machine(st->run, NULL, (int)st->machines, status_ask_node, &none);
 	status_watchdog_stop(&w);
 }
 
@@ -147,7 +149,7 @@ void status_look(struct status *st)
 	else
 		status_ask_endpoint(st, clock_ms() + (int64_t)STATUS_ENDPOINT_MS * nodes_ms /
 							     STATUS_NODES_MS);
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		status_wipe_keys(&st->nodes[i]);
 	status_combine(st);
 	status_judge(st);

@@ -39,6 +39,7 @@ void status_combine(struct status *st);
 void status_combine_external(struct status *st);
 /* Adds problems and risks. */
 void status_judge_external(struct status *st);
+void status_judge_machines(struct status *st);
 void status_judge(struct status *st);
 void status_judge_vip(struct status *st);
 void status_try_vrrp(struct status *st); /* takes over a second, so only if there is a sign */

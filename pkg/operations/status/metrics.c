@@ -241,7 +241,7 @@ static int64_t node_expiry(const struct status_node *n)
 
 static bool has_members(const struct status *st)
 {
-	return st->etcd.voting || !run_plane(st->run)->external_etcd;
+	return st->etcd.voting || run_has_members(st->run);
 }
 
 static bool has_endpoints(const struct status *st)

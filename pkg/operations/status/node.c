@@ -335,7 +335,8 @@ static bool is_empty(const struct status_node *n, struct kube *etcd)
 	auto_err struct err ignored = ERR_INIT;
 	uint64_t map = 1, role = 1;
 
-	if (n->members.n != 1 || !n->etcd.leader || prefix || !status_is_settled(n))
+	if (n->inv->is_etcd || n->members.n != 1 || !n->etcd.leader || prefix ||
+	    !status_is_settled(n))
 		return false;
 	return etcd_key_revision(etcd, REQUEST_MS,
 				 "/registry/configmaps/kube-system/kubeadm-config", &map,
@@ -385,6 +386,10 @@ static void ask_control_plane(struct status_node *n, int64_t deadline_ms)
 {
 	const struct facts *f = &n->node->facts;
 
+	if (n->inv->is_etcd && f->has_etcd_manifest) {
+		ask_etcd(n, deadline_ms);
+		return;
+	}
 	/* hactl.yaml may call it a worker, and etcd still needs its answer */
 	if ((!n->inv->control_plane && !f->has_apiserver_manifest) || !f->has_admin_conf ||
 	    !(f->has_kubelet_conf || status_is_settled(n))) {
@@ -434,6 +439,8 @@ int status_ask_node(struct node *node, struct err *)
 		return 0;
 	}
 	ask_control_plane(n, n->deadline_ms);
+	if (n->inv->is_etcd)
+		return 0;
 	status_ask_cause(n);
 	confirm_check(n);
 	return 0;

@@ -96,8 +96,8 @@ struct status_external {
 struct status {
 	struct run *run;
 	const struct inventory *inv;
-	struct status_node *nodes; /* run->n of them */
-	size_t n;
+	struct status_node *nodes; /* as in the run, with the etcd machines last */
+	size_t n, machines;        /* without them, and with them */
 	struct status_reply endpoint;
 	bool endpoint_tunnelled; /* it answers, but this machine cannot connect to it directly */
 	bool has_cluster;        /* a node is in a cluster, or could not be asked */

@@ -224,7 +224,7 @@ void status_print_etcd(const struct status *st, FILE *out)
 {
 	int survives = status_survives(st);
 
-	if (run_plane(st->run)->external_etcd) {
+	if (!run_has_members(st->run)) {
 		print_external(st, out);
 		return;
 	}

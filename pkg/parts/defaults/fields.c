@@ -116,8 +116,9 @@ static char *rule_out_renewal(struct run *r)
 
 static char *rule_out_etcd(struct run *r)
 {
-	return run_plane(r)->external_etcd ? strs_copy("etcd is external") :
-					     rule_out_script(r, true);
+	return run_plane(r)->external_etcd && !run_plane(r)->has_etcd_machines ?
+		       strs_copy("etcd is external") :
+		       rule_out_script(r, true);
 }
 
 static char *rule_out_shutdown(struct run *r)

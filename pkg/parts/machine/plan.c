@@ -133,9 +133,12 @@ static void plan_vip(struct machine *m)
 
 static void plan_maintenance(struct machine *m)
 {
-	bool is_on = m->node->inv->control_plane && inventory_maintains(m->node->run->inv);
+	bool is_on = run_is_core(m->node) && inventory_maintains(m->node->run->inv);
 
-	add(&m->extras, (is_on || m->node->run->inv->shutdown_ms) && !m->node->facts.curl, "curl");
+	add(&m->extras,
+	    (is_on || m->node->inv->is_etcd || m->node->run->inv->shutdown_ms) &&
+		    !m->node->facts.curl,
+	    "curl");
 	add(&m->extras, is_on && !machine_has_program(m, "openssl"), "openssl");
 }
 

@@ -41,7 +41,7 @@ STEP(choose_version, .name = "version", .doing = "choosing the version of Kubern
 
 static void plan_all(struct run *r, const char *version)
 {
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (is_target(n)) {
 			bool is_pinned = machine_is_known(n->machine) ||
 					 machine_is(n->machine, "own_source");
@@ -69,12 +69,12 @@ static int plan(struct run *r, struct err *err)
 	if (r->kit && machine_check_kit_version(r, version, err) < 0)
 		return -1;
 	plan_all(r, version);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (is_target(n))
 			machine_add_problems(n->machine);
 	if (problem_count(r))
 		return problem_stop(r, err);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (is_target(n) && n->machine->names.n && machine_is_known(n->machine)) {
 			if (choose_version(n, err) < 0)
 				return -1;
@@ -163,7 +163,7 @@ static bool allows_swap(struct run *r)
 
 static void predict_all(struct run *r)
 {
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (is_target(n))
 			machine_predict(n->machine);
 }
@@ -174,13 +174,13 @@ static int check_early(struct run *r, struct err *err)
 	bool installs = false;
 	int rc;
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		installs |= lacks_packages(n);
 	if (!installs)
 		return 0;
 	predict_all(r);
 	rc = preflight_check_early(r, err);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->stale |= is_target(n);
 	return rc;
 }
@@ -189,16 +189,16 @@ static int prepare(struct run *r, struct err *err)
 {
 	bool keeps_swap = allows_swap(r);
 
-	if (run_each(r, is_target, 0, survey, err) < 0)
+	if (run_each_machine(r, is_target, 0, survey, err) < 0)
 		return -1;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->machine->turns_swap_off = is_target(n) && !keeps_swap &&
 					     !machine_has_joined(n) &&
 					     !machine_is(n->machine, "container");
-	if (plan(r, err) < 0 || run_each(r, needs_sources, 0, check_sources, err) < 0)
+	if (plan(r, err) < 0 || run_each_machine(r, needs_sources, 0, check_sources, err) < 0)
 		return -1;
 	if (machine_test_disks(r, err) < 0 || run_live(r, check_early, err) < 0 ||
-	    run_each(r, is_connected, 0, provide, err) < 0)
+	    run_each_machine(r, is_connected, 0, provide, err) < 0)
 		return -1;
 	if (r->would_change)
 		predict_all(r);
@@ -210,7 +210,7 @@ static int ask_for_vip(struct run *r, struct err *err)
 {
 	bool lacks_answer = false;
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (run_has_vip(r) && node_is_seen(n) && !*n->facts.vip_answers)
 			lacks_answer = n->stale = true;
 	return lacks_answer ? node_facts_all(r, err) : 0;
@@ -218,13 +218,13 @@ static int ask_for_vip(struct run *r, struct err *err)
 
 int machine_prepare(struct run *r, struct err *err)
 {
-	auto_free struct machine *all = MUST(calloc(r->n + 1, sizeof(*all)));
+	auto_free struct machine *all = MUST(calloc(r->n + r->netcd + 1, sizeof(*all)));
 	int rc;
 
 	if (!r->opt.install)
 		return 0;
 	run_phase(r, "install");
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+	for (struct node *n = r->nodes; n < run_end(r); n++) {
 		const char *second = node_is_seen(n) ? preflight_second_address(n, n->address) :
 						       NULL;
 
@@ -233,7 +233,7 @@ int machine_prepare(struct run *r, struct err *err)
 						.second = second ? strs_copy(second) : NULL };
 	}
 	rc = prepare(r, err);
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		machine_release(TAKE(r->nodes[i].machine));
 	if (rc < 0)
 		return -1;

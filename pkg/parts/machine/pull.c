@@ -22,7 +22,7 @@ STEP(test_disks, .name = "disks", .doing = "testing the disks", .check = look_di
 
 int machine_test_disks(struct run *r, struct err *err)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (pulls(n))
 			return test_disks(&r->all, err);
 	return 0;
@@ -30,6 +30,8 @@ int machine_test_disks(struct run *r, struct err *err)
 
 static const char *images_of(const struct node *n)
 {
+	if (n->inv->is_etcd)
+		return "etcd|pause";
 	if (!n->inv->control_plane)
 		return "kube-proxy|pause";
 	return run_has_stacked_etcd(n->run) ? "kube-.*|coredns|pause|etcd" :

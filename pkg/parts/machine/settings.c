@@ -71,7 +71,7 @@ static bool list_addresses(const struct run *r, struct strs *out)
 	bool is_dual = strchr(run_plane(r)->service_subnet, ',');
 	bool is_whole = !is_dual || r->n == r->inv->nnodes;
 
-	for (size_t i = 0; i < r->inv->nnodes; i++) {
+	for (size_t i = 0; i < inventory_machines(r->inv); i++) {
 		struct node n = { .inv = &r->inv->nodes[i], .run = (struct run *)r };
 		auto_err struct err ignored = ERR_INIT;
 

@@ -58,15 +58,15 @@ bool machine_is_known(const struct machine *m)
 
 bool machine_has_joined(const struct node *n)
 {
-	return n->facts.has_kubelet_conf;
+	return n->inv->is_etcd ? n->facts.has_etcd_manifest : n->facts.has_kubelet_conf;
 }
 
 bool machine_is_unset(const struct node *n)
 {
 	const struct inventory *inv = n->run->inv;
 
-	return !machine_has_joined(n) ||
-	       (inventory_has_plugin(inv) && inv->plugin.name && !*n->facts.cni);
+	return !machine_has_joined(n) || (!n->inv->is_etcd && inventory_has_plugin(inv) &&
+					  inv->plugin.name && !*n->facts.cni);
 }
 
 void machine_release(struct machine *m)

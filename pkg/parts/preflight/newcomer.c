@@ -31,12 +31,10 @@ static void check_ports(struct node *n)
 	const int ports[] = {
 		p->kubelet_port, p->api_port, 10257, 10259, p->etcd.port, p->peer_port
 	};
-	size_t count = n->inv->control_plane ? 6 : 1;
+	size_t count = run_holds_member(n) ? 6 : n->inv->control_plane ? 4 : 1;
 	char name[32];
 
-	if (run_plane(n->run)->external_etcd && count > 4)
-		count = 4;
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = n->inv->is_etcd ? 4 : 0; i < count; i++) {
 		const char *who = facts_listener(&n->facts, ports[i]);
 
 		snprintf(name, sizeof(name), "Port-%d", ports[i]);
@@ -379,6 +377,17 @@ int preflight_try_tunnel(struct node *n, struct err *err)
 	auto_free char *host = MUST(strndup(sshd + brackets, (size_t)(port - sshd) - 2 * brackets));
 
 	return way.dial(way.ctx, host, atoi(port + 1), &fd, err) < 0 ? -1 : await_greeting(fd, err);
+}
+
+void newcomer_check_machine(struct node *n)
+{
+	check_runtime(n);
+	preflight_check_cgroups(n, n->facts.kubelet);
+	newcomer_check_controllers(n);
+	check_address(n);
+	if (n->facts.swaps && !n->run->kubeadm.swap && !preflight_ignores(n->run, "Swap"))
+		preflight_report_swap(n);
+	check_ports(n);
 }
 
 void newcomer_check(struct node *n)

@@ -6,6 +6,7 @@
 
 /* Adds a problem for each obstacle. */
 void newcomer_check(struct node *n);
+void newcomer_check_machine(struct node *n); /* for etcd */
 /* Adds problems for options that its programs refuse, and for missing files. Thread-safe. */
 int newcomer_try_documents(struct node *n, struct err *err);
 /* Adds problems for volumes that only some control-plane nodes have. all is the run's. */

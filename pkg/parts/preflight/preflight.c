@@ -8,6 +8,7 @@
 #include "cluster/endpoint.h"
 #include "cluster/live.h"
 #include "cluster/net.h"
+#include "members/members.h"
 #include "vip/vip.h"
 #include "preflight/newcomer.h"
 #include "preflight/proxy.h"
@@ -142,7 +143,13 @@ static void check_nodes(struct run *run)
 	for (size_t i = 0; i < run->n; i++)
 		if (node_is_seen(&run->nodes[i]) && run->nodes[i].target)
 			check_node(&run->nodes[i]);
-	for (size_t i = 0; i < run->n; i++)
+	members_check(run);
+	for (struct node *n = run->nodes + run->n; n < run_end(run); n++)
+		if (node_is_seen(n) && n->target && !n->facts.has_etcd_manifest) {
+			preflight_check_programs(n);
+			newcomer_check_machine(n);
+		}
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		if (node_is_seen(&run->nodes[i]))
 			preflight_check_identity(&run->nodes[i]);
 }

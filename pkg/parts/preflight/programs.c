@@ -128,7 +128,9 @@ void preflight_check_programs(struct node *n)
 		{ "kubelet", f->kubelet, true },
 		{ "tar", "",
 		  f->lacks_tar && (maintains || !cluster_has(n)) && !n->run->opt.install },
-		{ "curl", "", (maintains || (n->target && n->run->inv->shutdown_ms)) && !f->curl },
+		{ "curl", "",
+		  (maintains || n->inv->is_etcd || (n->target && n->run->inv->shutdown_ms)) &&
+			  !f->curl },
 		{ "openssl", "", maintains && f->lacks_openssl },
 	};
 

@@ -38,8 +38,13 @@ static bool has_task(const struct node *n, enum maintenance_task task)
 		[MAINTENANCE_COPY] = m->every_ms && m->copy_command,
 	};
 
+	const struct plane *p = run_plane(n->run);
+
+	if (task == MAINTENANCE_ETCD)
+		return wanted[task] && run_holds_member(n);
+	/* a snapshot needs the cluster's keys beside it, which an etcd machine does not have */
 	return n->inv->control_plane && wanted[task] &&
-	       (task == MAINTENANCE_CERTIFICATES || !run_plane(n->run)->external_etcd);
+	       (task == MAINTENANCE_CERTIFICATES || !p->external_etcd || p->has_etcd_machines);
 }
 
 static bool is_wanted(const struct node *n)
@@ -102,9 +107,12 @@ static void put_plane(const struct node *n, struct buf *out)
 	unit_put(out, "etcd_prefix",
 		 plane_option(&p->pods[PLANE_API], "etcd-prefix") ?: "/registry");
 	put_number(out, "quota", cluster_etcd_quota(n));
-	put_server(out, "api", n->address, p->api_port);
+	put_server(out, "api", n->inv->is_etcd ? NULL : n->address, p->api_port);
 	put_server(out, "etcd", p->external_etcd ? NULL : p->etcd.host, p->etcd.port);
-	put_server(out, "gateway", p->etcd_gateway.host, p->etcd_gateway.port);
+	if (p->external_etcd && p->has_etcd_machines)
+		unit_put(out, "gateway", PLANE_ETCD_PROXY);
+	else
+		put_server(out, "gateway", p->etcd_gateway.host, p->etcd_gateway.port);
 	put_pki_file(out, "api_cert", p, p->api_cert);
 	put_pki_file(out, "etcd_cert", p, p->etcd_cert);
 	put_keys(p, out);
@@ -114,7 +122,9 @@ static void write_conf(const struct node *n, struct buf *out)
 {
 	const struct inventory *inv = n->run->inv;
 	/* behind HAProxy, the VIP does not depend on this node's API server */
-	const char *vip = run_has_vip(n->run) && !run_has_haproxy(n->run) ? inv->vip.address : NULL;
+	const char *vip = n->inv->control_plane && run_has_vip(n->run) && !run_has_haproxy(n->run) ?
+				  inv->vip.address :
+				  NULL;
 	auto_buf struct buf tasks = BUF_INIT;
 
 	for (enum maintenance_task t = 0; t < MAINTENANCE_COPY; t++)
@@ -425,7 +435,8 @@ int maintenance_finish(struct run *r, struct err *err)
 {
 	const struct inv_maintenance *m = &r->inv->maintenance;
 
-	if (run_plane(r)->external_etcd && (m->etcd || m->every_ms))
+	if (run_plane(r)->external_etcd && !run_plane(r)->has_etcd_machines &&
+	    (m->etcd || m->every_ms))
 		run_warn(&r->all, "maintenance does not reach an external etcd; remove its fields "
 				  "etcd and snapshots, and run 'hactl etcd snapshot' from a timer");
 	int can_sign = run_any(r, can_extend) ? keys_read_signer(r, err) : 0;

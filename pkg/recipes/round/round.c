@@ -35,6 +35,8 @@ static int rank_of(struct node *n, const struct cluster_etcd *e)
 	const struct etcd_member *m = cluster_etcd_member(e, n);
 	auto_err struct err ignored = ERR_INIT;
 
+	if (n->inv->is_etcd)
+		return m && m->id == e->leader ? -1 : m && m->runs ? -2 : -3;
 	if (!n->inv->control_plane)
 		return 4;
 	if (live_is_down(n, LIVE_API))
@@ -45,17 +47,17 @@ static int rank_of(struct node *n, const struct cluster_etcd *e)
 }
 
 /* Returns the targets in the order of the round. The caller frees the list. */
-static struct place *order(struct run *r, size_t *n)
+static struct place *order(struct run *r, const struct round *round, size_t *n)
 {
 	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	struct place *list = MUST(calloc(r->n + 1, sizeof(*list)));
+	struct place *list = MUST(calloc(r->n + r->netcd + 1, sizeof(*list)));
 	auto_err struct err ignored = ERR_INIT;
 
 	if (r->now->api) {
 		live_settle_servers(r);
 		(void)!live_etcd(r, &e, &ignored);
 	}
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + (round->takes_etcd ? r->netcd : 0); i++)
 		if (r->nodes[i].target && r->nodes[i].remote)
 			list[(*n)++] = (struct place){ &r->nodes[i],
 						       r->now->api ? rank_of(&r->nodes[i], &e) :
@@ -96,8 +98,19 @@ static int wait_until_calm(struct node *n, struct err *err)
 	return remote_check(n->remote, &(struct remote_cmd){ .script = script }, NULL, err);
 }
 
+static int await_member(struct node *n, struct err *err)
+{
+	struct clock_poll poll = run_poll(n->run, n->run->inv->timeouts.ready_ms, 300);
+
+	if (RUN_RETRY(n->run, &poll, cluster_ask_member(n, err) > 0 ? 0 : -1, err) < 0)
+		return node_explain(n, err);
+	return 0;
+}
+
 static int look_all(struct node *n, struct err *err)
 {
+	if (n->inv->is_etcd)
+		return await_member(n, err);
 	if (cluster_wait_healthy(n->run, NULL, err) < 0)
 		return -1;
 	return run_has_haproxy(n->run) && n->rests ? wait_until_calm(n, err) : 0;
@@ -149,6 +162,8 @@ static int prepare(struct node *n, const struct round *round, bool drains, struc
 	 * server */
 	if (drains && (round_drain(n, err) < 0 || check_others(n, err) < 0))
 		return -1;
+	if (n->inv->is_etcd)
+		return round_yield(n, err);
 	if (hosted_make_way(n, err) < 0)
 		return -1;
 	if (!n->inv->control_plane || !has_stand_in(n))
@@ -247,7 +262,8 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 		.check = look_all,
 		.live = true,
 	};
-	bool drains = round->drains && round->drains(n), serves = round->serves && round->serves(n);
+	bool drains = round->drains && !n->inv->is_etcd && round->drains(n),
+	     serves = round->serves && round->serves(n);
 	auto_err struct err later = ERR_INIT;
 	int rc = count_work(n, round, err);
 	bool is_broken;
@@ -269,7 +285,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 		rc = round->work(n, err);
 	if (rc == 0 && round->overlaps && work_on(n, round->next, proof, NULL, err) < 0)
 		rc = -1;
-	if (rc == 0 && n->inv->control_plane)
+	if (rc == 0 && run_is_core(n))
 		rc = run_step(n, &healthy, err) < 0 ? -1 : round_await_ended(n, err);
 	if (rc == 0 && !round->repairs && *n->started && cluster_lists(n)) /* its kubelet */
 		rc = steps_wait_ready(n, err);
@@ -359,7 +375,7 @@ static int visit_workers(struct run *r, struct node **nodes, size_t n, struct tr
 static int go_round(struct run *r, struct trip *t, struct err *err)
 {
 	size_t n = 0, servers = 0;
-	auto_free struct place *list = order(r, &n);
+	auto_free struct place *list = order(r, t->round, &n);
 	auto_free struct node **nodes = MUST(calloc(n + 1, sizeof(struct node *)));
 	int rc;
 
@@ -367,7 +383,7 @@ static int go_round(struct run *r, struct trip *t, struct err *err)
 		return -1;
 	for (size_t i = 0; i < n; i++) {
 		nodes[i] = list[i].node;
-		servers += nodes[i]->inv->control_plane;
+		servers += run_is_core(nodes[i]);
 	}
 	rc = visit_in_turn(nodes, servers, t, err);
 	return rc ? rc : visit_workers(r, nodes + servers, n - servers, t, err);
@@ -400,10 +416,10 @@ int round_kubelets(struct run *r, run_pick *pick, run_work *work, enum steps_pod
 	return visit_workers(r, nodes + servers, n - servers, &t, err);
 }
 
-static void tell_order(struct run *r)
+static void tell_order(struct run *r, const struct round *round)
 {
 	size_t n = 0;
-	auto_free struct place *list = order(r, &n);
+	auto_free struct place *list = order(r, round, &n);
 	auto_strs struct strs names = STRS_INIT;
 
 	for (size_t i = 0; i < n; i++)
@@ -457,7 +473,7 @@ int round_each(struct run *r, const struct round *round, struct err *err)
 	struct probe *p;
 
 	if (r->dry_run) {
-		tell_order(r);
+		tell_order(r, round);
 		return go_rounds(r, &t, err);
 	}
 	run_phase(r, "round");

@@ -22,6 +22,7 @@ struct round {
 	struct proof *proof;   /* that the work asks, too; NULL: the round has its own */
 	enum steps_pods pods;  /* that do not become ready again */
 	run_work *finished;    /* once the node is back and has passed opt.check; or NULL */
+	bool takes_etcd;       /* the etcd machines among the targets, before all nodes */
 	bool restarts_nothing; /* so leases and pods stay where they are */
 	bool repairs; /* a node whose API server is down does not wait for others that are, too */
 	const struct round *next; /* follows once this one is complete, and has the window; or NULL

@@ -159,10 +159,10 @@ int round_yield(struct node *n, struct err *err)
 		.apply = move_leader,
 	};
 
+	if (run_holds_member(n) && run_step(n, &leader, err) < 0)
+		return -1;
 	if (!n->inv->control_plane)
 		return 0;
-	if (!run_plane(n->run)->external_etcd && run_step(n, &leader, err) < 0)
-		return -1;
 	/* HAProxy on this node passes requests on to the others. A move would cost those that are
 	 * under way. */
 	if (!run_has_haproxy(n->run) && vip_yield(n, false, err) < 0)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/live.h"
+#include "members/members.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
 #include "steps/kubeadm.h"
@@ -304,13 +305,14 @@ static int check_bare(struct node *n, struct err *err)
 {
 	const struct facts *f = &n->facts;
 	/* otherwise the data is not the cluster's */
-	bool has_member = n->inv->control_plane && !run_plane(n->run)->external_etcd;
+	bool has_member = run_holds_member(n);
 
 	if (node_facts(n, err) < 0)
 		return -1;
 	return run_done_if(!f->has_kubelet_conf && !f->interrupted &&
 				   !(has_member && f->has_etcd_data) && !*f->manifests &&
-				   !f->proxy.conf.len,
+				   !f->proxy.conf.len && !members_is_ours(n) &&
+				   !unit_is_on(n, &members_proxy_unit),
 			   "the node has %s",
 			   f->has_kubelet_conf ? "kubelet.conf" :
 			   *f->manifests       ? f->manifests :
@@ -350,9 +352,14 @@ static bool is_control_plane(const struct node *n)
 	return n->inv->control_plane;
 }
 
+static bool is_etcd(const struct node *n)
+{
+	return n->inv->is_etcd;
+}
+
 int steps_reset_workers(struct run *r, struct err *err)
 {
-	if (cluster_check_same(r, err) < 0)
+	if (cluster_check_same(r, err) < 0 || members_check_same(r, err) < 0)
 		return -1;
 	run_phase(r, "reset");
 	return run_each(r, is_worker, 0, steps_reset, err);
@@ -360,7 +367,9 @@ int steps_reset_workers(struct run *r, struct err *err)
 
 int steps_reset_control_plane(struct run *r, struct err *err)
 {
-	return run_each(r, is_control_plane, 0, steps_reset, err);
+	if (run_each(r, is_control_plane, 0, steps_reset, err) < 0)
+		return -1;
+	return run_each_machine(r, is_etcd, 0, steps_reset, err);
 }
 
 int steps_reset_all(struct run *r, struct err *err)

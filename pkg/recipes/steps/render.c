@@ -83,6 +83,7 @@ int steps_render_init(const struct run *run, const struct node *n, const char *g
 		.node_ip = node_ip,
 		.cri_socket = n->facts.cri_socket,
 		.schedulable = run->inv->schedulable,
+		.has_etcd_machines = run_plane(run)->has_etcd_machines,
 		.security = choose_security(run, n),
 		.pki_dir = run_plane(run)->pki_dir,
 		.ignore_preflight_errors = (const char *const *)ignored.v,

@@ -1,6 +1,7 @@
 #include "steps/units.h"
 
 #include "groups/groups.h"
+#include "members/members.h"
 #include "proxy/proxy.h"
 #include "steps/timers.h"
 #include "units/maintenance.h"
@@ -15,12 +16,16 @@ static const struct unit no_proxy = {
 
 /* In the order of their removal. */
 static const struct unit *const units[] = {
-	&maintenance_unit,    &shutdown_unit, &groups_kubelet_unit, &groups_unit, &vip_haproxy_unit,
-	&vip_keepalived_unit, &no_proxy,      &steps_timers_unit,   &proxy_unit,
+	&maintenance_unit,   &shutdown_unit,        &groups_kubelet_unit,
+	&groups_unit,        &vip_haproxy_unit,     &vip_keepalived_unit,
+	&no_proxy,           &steps_timers_unit,    &proxy_unit,
+	&members_proxy_unit, &members_kubelet_unit,
 };
 
 static int apply_all(struct node *n, struct err *err)
 {
+	if (n->inv->is_etcd)
+		return unit_apply(n, &maintenance_unit, err);
 	for (size_t i = 0; i < countof(units); i++)
 		if (units[i]->field && unit_apply(n, units[i], err) < 0)
 			return -1;
@@ -30,12 +35,13 @@ static int apply_all(struct node *n, struct err *err)
 static bool is_member(const struct node *n)
 {
 	return n->target && n->remote && !n->skipped &&
-	       (n->would_join || n->is_new || n->facts.has_kubelet_conf);
+	       (n->would_join || n->is_new || n->facts.has_kubelet_conf || n->inv->is_etcd);
 }
 
 int units_apply(struct run *r, struct err *err)
 {
-	return run_each(r, is_member, 0, apply_all, err) < 0 ? -1 : maintenance_finish(r, err);
+	return run_each_machine(r, is_member, 0, apply_all, err) < 0 ? -1 :
+								       maintenance_finish(r, err);
 }
 
 void units_list_lags(const struct node *n, bool only_wanted, struct strs *out)

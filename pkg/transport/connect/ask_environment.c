@@ -39,7 +39,7 @@ static int take(const char *name, struct err *err)
 
 int ask_take_environment(const struct inventory *inv, struct err *err)
 {
-	for (size_t i = 0; i < inv->nnodes; i++)
+	for (size_t i = 0; i < inventory_machines(inv); i++)
 		if (inv->nodes[i].ssh.password_env && take(inv->nodes[i].ssh.password_env, err) < 0)
 			return -1;
 	return 0;

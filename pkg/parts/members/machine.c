@@ -1,0 +1,131 @@
+/* The files of an etcd machine, and the keys that it shares with others. */
+#include <string.h>
+
+#include "members/members.h"
+#include "render/render.h"
+#include "run/job.h"
+#include "run/script.h"
+#include "tmpl/tmpl.h"
+
+#define DROP_IN "/etc/systemd/system/kubelet.service.d/30-hactl-etcd.conf"
+#define CONFIG "/var/lib/hactl/kubeadm-etcd.yaml"
+#define MAX_KEY (64 << 10)
+
+const struct unit members_kubelet_unit = { .paths = DROP_IN " " CONFIG, .goes_last = true };
+
+bool members_is_ours(const struct node *n)
+{
+	return facts_own(&n->facts, "file", DROP_IN);
+}
+
+static int put_config(struct node *n, const char *peers, struct err *err)
+{
+	const struct render_member in = { .kubeadm = n->facts.kubeadm_text,
+					  .name = n->name,
+					  .address = n->address,
+					  .cri_socket = n->facts.cri_socket,
+					  .pki_dir = run_plane(n->run)->pki_dir,
+					  .peers = peers };
+	auto_wipe struct buf text = BUF_INIT;
+
+	if (render_member(n->run->documents, &in, &text, err) < 0)
+		return -1;
+	return remote_put(n->remote, &(struct remote_file){ CONFIG, text.data, text.len, 0600 }, 1,
+			  nullptr, err);
+}
+
+int members_run(struct node *n, const char *how, const char *peers, struct err *err)
+{
+	auto_free char *text = buf_text("%s%s", tmpl_text("render.sh"), tmpl_text("member.sh")),
+		       *script = node_script(n, text),
+		       *health = buf_text("http://127.0.0.1:%d/health", PLANE_ETCD_HEALTH_PORT);
+	const struct remote_var vars[] = {
+		{ "how", how },
+		{ "config", CONFIG },
+		{ "drop_in", DROP_IN },
+		{ "health", health },
+		{},
+	};
+	const struct node_job job = {
+		.name = "member",
+		.what = "setting up etcd",
+		.cmd = { .script = script,
+			 .name = "member.sh",
+			 .vars = vars,
+			 .timeout_ms = n->run->inv->timeouts.kubeadm_ms },
+	};
+
+	n->stale = true;
+	return put_config(n, peers, err) < 0 ? -1 : node_job(n, &job, err);
+}
+
+/* ---- keys ---- */
+
+/* Members need only the first two, and sign their own certificates. */
+static const char *const keys[] = { "etcd/ca.key", "etcd/ca.crt", "apiserver-etcd-client.key",
+				    "apiserver-etcd-client.crt" };
+
+/* One that runs etcd comes first. */
+static const struct node *find_source(const struct node *n)
+{
+	for (const struct node *o = run_end(n->run); o-- > n->run->nodes;)
+		if (o != n && node_is_seen(o) && facts_pki(&o->facts, "etcd/ca.key") &&
+		    facts_pki(&o->facts, "etcd/ca.crt") &&
+		    (o->inv->is_etcd ? members_is_ours(o) : o == n->run->now->seed))
+			return o;
+	return nullptr;
+}
+
+static size_t count_keys(const struct node *n)
+{
+	return n->inv->is_etcd ? 2 : countof(keys);
+}
+
+static int check_keys(struct node *n, struct err *err)
+{
+	if (node_facts(n, err) < 0)
+		return -1;
+	for (size_t i = 0; i < count_keys(n); i++)
+		if (!facts_pki(&n->facts, keys[i]) && (find_source(n) || !n->inv->is_etcd))
+			return run_done_if(false, "the node lacks %s", keys[i]);
+	return 1;
+}
+
+static int copy_keys(struct node *n, struct err *err)
+{
+	const struct node *from = find_source(n);
+	struct remote_file files[countof(keys)];
+	bool found[countof(keys)];
+	auto_tree struct tree t = {};
+
+	if (!from)
+		return err_set(err, ERR_CONNECT, "no etcd machine with etcd's keys answers");
+	for (size_t i = 0; i < count_keys(n); i++) {
+		auto_free char *path = node_pki_path(n, keys[i]);
+
+		buf_reserve(tree_add(&t, path, strstr(path, ".key") ? 0600 : 0644), MAX_KEY);
+	}
+	if (remote_get(from->remote, (const char *const *)t.paths.v, t.paths.n, t.data, found,
+		       MAX_KEY, err) < 0)
+		return err_wrap(err, "%s", from->name);
+	for (size_t i = 0; i < t.paths.n; i++) {
+		if (!found[i])
+			return err_set(err, ERR_FAILED, "%s lacks %s", from->name, t.paths.v[i]);
+		files[i] = (struct remote_file){ t.paths.v[i], t.data[i].data, t.data[i].len,
+						 t.modes[i] };
+	}
+	return remote_put(n->remote, files, t.paths.n, nullptr, err);
+}
+
+int members_copy_keys(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "etcd-keys",
+		.doing = "copying etcd's keys",
+		.action = "copy etcd's keys",
+		.check = check_keys,
+		.apply = copy_keys,
+	};
+
+	return run_step(n, &step, err);
+}

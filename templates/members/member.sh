@@ -1,0 +1,51 @@
+# shellcheck shell=sh disable=SC2154
+# Runs kubeadm's etcd pod under a kubelet that has not joined the cluster. This is a job, and can be repeated.
+# In: how, config (kubeadm's file), drop_in, health (a URL), and those of node_script().
+#   certificates  writes those that are missing, and etcd's CA if there is none
+#   found         starts the first member
+#   join          starts a member that etcd expects, without any earlier data
+umask 077
+manifest=/etc/kubernetes/manifests/etcd.yaml
+phase() { quietly kubeadm init phase "$@" --config "$config"; }
+
+# The drop-in comes first: it shows that all else is hactl's.
+certificates() {
+	mkdir -p "${drop_in%/*}" &&
+		printf '%s\n' '# Written by hactl. This kubelet runs only etcd.' '[Service]' \
+			"Environment=KUBELET_KUBECONFIG_ARGS=--hostname-override=$node" >"$drop_in" &&
+		chmod 644 "$drop_in" && sync -d "$drop_in" || exit
+	for name in etcd-ca etcd-server etcd-peer etcd-healthcheck-client apiserver-etcd-client; do phase certs $name || exit; done
+	sync -f "$pki"
+}
+
+start() {
+	systemctl -q enable kubelet && phase kubelet-start && phase etcd local && sync -f "$manifest" || exit
+}
+
+# With the state 'new', a member whose disk was emptied would start a second cluster.
+found() {
+	start
+	for _ in $(seq 600); do
+		! curl -q -fs --noproxy '*' --max-time 2 -o /dev/null "$health" || {
+			sed 's/--initial-cluster-state=new/--initial-cluster-state=existing/' $manifest >/etc/kubernetes/.hactl-etcd &&
+				sync -d /etc/kubernetes/.hactl-etcd && systemctl stop kubelet && pod_end TERM etcd &&
+				mv /etc/kubernetes/.hactl-etcd $manifest && restart_kubelet
+			exit
+		}
+		sleep 0.5
+	done
+	echo "etcd does not start; check 'journalctl -u kubelet' on the machine"
+	exit 1
+}
+
+join() {
+	systemctl stop kubelet && rm -f $manifest && pod_end TERM etcd || exit
+	if [ -d "$etcd_dir/member" ]; then
+		kept=/var/lib/hactl/etcd-$(date -u +%Y%m%dT%H%M%SZ)
+		mkdir -p "$kept" && mv "$etcd_dir/member" "$kept" || exit
+	fi
+	rm -f /etc/kubernetes/pki/.hactl-begun # a restore has left it
+	start
+}
+
+case $how in certificates | found | join) "$how" ;; *) echo "unknown word '$how'" >&2 && exit 2 ;; esac
