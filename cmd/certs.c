@@ -146,6 +146,7 @@ static int run_renew(const void *data, char **operands, struct err *err)
 	const struct renew_opts *o = data;
 	const struct session s = {
 		.command = "certs renew",
+		.row = o->ca ? "certs renew --ca" : nullptr,
 		.not_hosted = o->ca,
 		.names = operands,
 		.part = session_ask_control_plane,

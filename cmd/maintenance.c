@@ -14,16 +14,17 @@ static const struct cli_opt opts[] = {
 
 static bool has_joined(const struct node *n)
 {
-	return n->remote && n->facts.has_kubelet_conf;
+	return n->remote &&
+	       (n->inv->is_etcd ? n->facts.has_etcd_manifest : n->facts.has_kubelet_conf);
 }
 
 /* Needs no API, and a node that is off does not stop the others. */
 static int maintain(struct run *r, struct err *err)
 {
 	if (node_connect_all(r, err) < 0 || run_lock(r, err) < 0 || node_facts_all(r, err) < 0 ||
-	    run_each(r, has_joined, 1, maintenance_run, err) < 0)
+	    run_each_machine(r, has_joined, 1, maintenance_run, err) < 0)
 		return -1;
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (!has_joined(n))
 			return err_set(err, n->remote ? ERR_FAILED : ERR_CONNECT,
 				       "skipped %s, which %s; check 'hactl status'", n->name,

@@ -266,7 +266,7 @@ static int check(struct run *run, struct err *err)
 		found = (struct err)ERR_INIT;
 		return -1;
 	}
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		run->nodes[i].target = true;
 	run_flush(run); /* the warnings have the reasons */
 	note_unseen(run, w);

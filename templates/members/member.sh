@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Runs kubeadm's etcd pod under a kubelet that has not joined the cluster. This is a job, and can be repeated.
-# In: how, config (kubeadm's file), drop_in, health (a URL), and those of node_script().
+# In: how, config (kubeadm's file), health (a URL), and those of node_script().
 #   certificates  writes those that are missing, and etcd's CA if there is none
 #   found         starts the first member
 #   join          starts a member that etcd expects, without any earlier data
@@ -8,12 +8,7 @@ umask 077
 manifest=/etc/kubernetes/manifests/etcd.yaml
 phase() { quietly kubeadm init phase "$@" --config "$config"; }
 
-# The drop-in comes first: it shows that all else is hactl's.
 certificates() {
-	mkdir -p "${drop_in%/*}" &&
-		printf '%s\n' '# Written by hactl. This kubelet runs only etcd.' '[Service]' \
-			"Environment=KUBELET_KUBECONFIG_ARGS=--hostname-override=$node" >"$drop_in" &&
-		chmod 644 "$drop_in" && sync -d "$drop_in" || exit
 	for name in etcd-ca etcd-server etcd-peer etcd-healthcheck-client apiserver-etcd-client; do phase certs $name || exit; done
 	sync -f "$pki"
 }
@@ -40,10 +35,10 @@ found() {
 
 join() {
 	systemctl stop kubelet && rm -f $manifest && pod_end TERM etcd || exit
-	if [ -d "$etcd_dir/member" ]; then
-		kept=/var/lib/hactl/etcd-$(date -u +%Y%m%dT%H%M%SZ)
-		mkdir -p "$kept" && mv "$etcd_dir/member" "$kept" || exit
-	fi
+	kept=/var/lib/hactl/etcd-$(date -u +%Y%m%dT%H%M%SZ)
+	for old in "$etcd_dir/member" /var/lib/hactl/restore; do
+		[ ! -d "$old" ] || { mkdir -p "$kept" && mv "$old" "$kept"; } || exit
+	done
 	rm -f /etc/kubernetes/pki/.hactl-begun # a restore has left it
 	start
 }

@@ -6,6 +6,7 @@
 #   planned    restarts, a reboot, a defragmentation and snapshots, under a client
 #   plane      a control-plane node loses power
 #   restore    all three machines are lost
+#   last       two of them are lost
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -120,7 +121,15 @@ stage_restore() {
   is_fit
 }
 
-choose_stages 'create silence guards planned plane restore' ${1:+create} "$@"
+stage_last() {
+  must "an object is written" kubectl create configmap last
+  new_machine w1 && new_machine w2
+  must "the last member's data is enough" hactl etcd restore --install --accept-new-host-keys --yes-destroy lab --from-member w3 "${C[@]}"
+  holds "the object is there" kubectl get configmap last
+  is_fit
+}
+
+choose_stages 'create silence guards planned plane restore last' ${1:+create} "$@"
 fresh --bare 2 3
 sed -i 's/^workers:/etcd:/' "$W/hactl.yaml"
 run_stages

@@ -201,7 +201,8 @@ static struct site describe_site(const struct run *r, bool has_cluster, struct s
 
 static int check_site(const struct run *r, bool has_cluster, struct err *err)
 {
-	auto_free struct site_machine *nodes = MUST(calloc(r->inv->nnodes + 1, sizeof(*nodes)));
+	auto_free struct site_machine *nodes = MUST(
+		calloc(inventory_machines(r->inv) + 1, sizeof(*nodes)));
 	const struct site site = describe_site(r, has_cluster, nodes);
 
 	if (site_check(r->documents, &site, err) < 0)
@@ -211,7 +212,8 @@ static int check_site(const struct run *r, bool has_cluster, struct err *err)
 
 void run_list_unfit(const struct run *r, const struct kubeadm_config *c, struct strs *errors)
 {
-	auto_free struct site_machine *nodes = MUST(calloc(r->inv->nnodes + 1, sizeof(*nodes)));
+	auto_free struct site_machine *nodes = MUST(
+		calloc(inventory_machines(r->inv) + 1, sizeof(*nodes)));
 	const struct site site = describe_site(r, true, nodes);
 
 	site_list_unfit(c, &site, errors);

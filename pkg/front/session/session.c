@@ -175,7 +175,7 @@ static int check_names(const struct session *s, const struct inventory *inv, str
 		return err_set(
 			err, ERR_CONFIG,
 			"'hactl %s' does not support etcd machines yet; see docs/etcd-machines.md",
-			s->command);
+			s->row ?: s->command);
 	for (char **name = s->names; name && *name; name++) {
 		bool found = false;
 

@@ -30,7 +30,7 @@ bool restart_skip_recorded(struct run *r, const char *command)
 		run_warn(&r->all, "cannot check for an interrupted restart: %s", why.msg);
 	if (strcmp(begun_restart_command(record), command) != 0)
 		return false;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (n->target && json_object_get(data, n->name)) {
 			n->target = false;
 			strs_add(&done, n->name);
@@ -50,6 +50,14 @@ bool restart_skip_recorded(struct run *r, const char *command)
 static bool is_away(const struct node *n)
 {
 	return n->may_be_away && !n->remote;
+}
+
+static bool is_any_away(const struct run *r)
+{
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
+		if (is_away(n))
+			return true;
+	return false;
 }
 
 static bool was_interrupted(const struct run *r, const char *command)
@@ -83,18 +91,18 @@ static bool has_majority(const struct run *r)
 
 	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
 		up += n->inv->control_plane && n->remote;
-	return !r->inv->ncontrol_plane || 2 * up > r->inv->ncontrol_plane;
+	return !r->inv->ncontrol_plane || (r->netcd && up) || 2 * up > r->inv->ncontrol_plane;
 }
 
 static int await_reboots(struct run *r, const char *command, struct err *err)
 {
 	if (node_connect_all(r, err) < 0)
 		return -1;
-	if (!run_any(r, is_away) || !has_majority(r)) /* the record needs the API */
+	if (!is_any_away(r) || !has_majority(r)) /* the record needs the API */
 		return 0;
 	if (run_lock(r, err) < 0 || node_facts_all(r, err) < 0 || cluster_find(r, err) < 0)
 		return -1;
-	if (was_interrupted(r, command) && run_each(r, is_away, 0, await_return, err) < 0)
+	if (was_interrupted(r, command) && run_each_machine(r, is_away, 0, await_return, err) < 0)
 		return -1;
 	cluster_end_direct(r);
 	return 0;
@@ -104,10 +112,10 @@ int restart_await_reboots(struct run *r, const char *command, struct err *err)
 {
 	int rc;
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->may_be_away = n->target;
 	rc = await_reboots(r, command, err);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->may_be_away = false;
 	return rc;
 }

@@ -247,6 +247,8 @@ static int build(struct run *r, struct tree *keys, struct err *err)
 			       "%s lacks Kubernetes' packages; add --install, or --from DIR",
 			       seed->name);
 	seed->target = true;
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
+		n->target = n->remote; /* kubeadm demands an etcd that answers */
 	if (apply_prepare(r, err) < 0 || run_live(r, snapshot_check_absent, err) < 0 ||
 	    steps_settle(r, err) < 0 || run_step_with(seed, &copy, keys, err) < 0 ||
 	    apply_endpoint(r, err) < 0 || steps_files(r, err) < 0 || prepare_plane(seed, err) < 0)

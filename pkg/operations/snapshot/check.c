@@ -110,7 +110,7 @@ int snapshot_check_absent(struct run *r, struct err *err)
 	struct absent a = { r, STRS_INIT, err };
 	int count = 0;
 
-	for (size_t i = 0; i < r->n && !r->netcd; i++)
+	for (size_t i = 0; i < r->n && !run_plane(r)->has_etcd_machines; i++)
 		count += is_absent(&r->nodes[i]);
 	bool is_safe = ha_survives_now((int)r->inv->ncontrol_plane, count) < 0 ||
 		       live_lasts(r, lack_quorum, &a);
@@ -219,7 +219,14 @@ static int look_way(struct node *n, struct err *err)
 		node_plane(n)->etcd_gateway.port, tunnel.msg);
 }
 
-STEP(check_way, .name = "etcd-way", .doing = "checking the way to etcd", .check = look_way);
+int snapshot_check_way(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "etcd-way",
+					  .doing = "checking the way to etcd",
+					  .check = look_way };
+
+	return run_step(n, &step, err);
+}
 
 /* ---- releases ---- */
 
@@ -332,7 +339,7 @@ static int look_node(struct node *n, struct err *err)
 		return err_set(err, ERR_FAILED,
 			       "etcd's --data-dir is not on a hostPath volume; correct %s",
 			       node_plane(n)->pods[PLANE_ETCD].file);
-	if (n == n->run->now->seed && w->source->file) {
+	if (n == (w->holder ?: n->run->now->seed) && w->source->file) {
 		auto_close int fd = snapshot_open(w->source->file, w->source->unchecked, &size,
 						  err);
 
@@ -341,13 +348,21 @@ static int look_node(struct node *n, struct err *err)
 		/* with two copies of the restored data and its log */
 		size = 3 * size + (128 << 20);
 	}
-	if (w->content.revision && snapshot_check_keys(n, err) < 0)
+	if (w->content.revision && !n->inv->is_etcd && snapshot_check_keys(n, err) < 0)
 		return -1;
 	return steps_check_room(n, size, err);
 }
 
-STEP(check_node, .name = "room", .doing = "checking the room for etcd's data, and the keys",
-     .check = look_node);
+int snapshot_check_room(struct node *n, struct err *err)
+{
+	static const struct step step = {
+		.name = "room",
+		.doing = "checking the room for etcd's data, and the keys",
+		.check = look_node
+	};
+
+	return run_step(n, &step, err);
+}
 
 static int look_problems(struct node *all, struct err *err)
 {
@@ -369,7 +384,7 @@ int snapshot_check(struct run *r, struct err *err)
 {
 	if (snapshot_check_absent(r, err) < 0 || check_state(r, err) < 0 ||
 	    check_problems(&r->all, err) < 0 ||
-	    run_each(r, snapshot_has_etcd, 0, check_node, err) < 0)
+	    run_each(r, snapshot_has_etcd, 0, snapshot_check_room, err) < 0)
 		return -1;
-	return check_way(r->now->seed, err);
+	return snapshot_check_way(r->now->seed, err);
 }

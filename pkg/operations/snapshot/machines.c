@@ -51,12 +51,31 @@ static int check_absent(const struct run *r, struct err *err)
 		absent, r->netcd, r->inv->path);
 }
 
+/* It would keep its cache, and would fill an etcd that is empty for a moment. */
+static int check_unstopped(struct run *r, struct err *err)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		int runs = n->inv->control_plane && n->address && !is_server(n) ?
+				   cluster_knock(r->now->seed, n->address, run_plane(r)->api_port,
+						 err) :
+				   0;
+
+		if (runs)
+			return runs < 0 ? -1 :
+					  err_set(err, ERR_CONNECT,
+						  "hactl cannot stop the API server on %s; turn "
+						  "that machine off, or make it reachable",
+						  n->name);
+	}
+	return 0;
+}
+
 static int check_last_member(struct run *r, const struct node *last, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd e = {};
 	auto_err struct err unknown = ERR_INIT;
 
-	if (run_any(r, steps_is_restoring))
+	if (steps_is_restoring(last))
 		return 0;
 	if (live_etcd(r, &e, &unknown) == 0 && e.running)
 		return err_set(err, ERR_FAILED,
@@ -185,10 +204,14 @@ int snapshot_restore_machines(struct run *r, struct err *err)
 		return err_set(err, ERR_CONNECT, "cannot reach %s, or it has nothing to restore",
 			       r->now->seed ? from : "a control-plane node");
 	if (members_check_same(r, err) < 0 || check_absent(r, err) < 0 ||
+	    check_unstopped(r, err) < 0 ||
 	    (from ? check_last_member(r, w->holder, err) : check_file(r, err)) < 0)
 		return -1;
 	if (!w->holder)
 		return restore_on_new(r, err);
+	if (run_each_machine(r, has_member, 0, snapshot_check_room, err) < 0 ||
+	    snapshot_check_way(w->holder, err) < 0)
+		return -1;
 	if ((!from && snapshot_unpack(w->holder, err) < 0) || stop_servers(r, err) < 0)
 		return -1;
 	return replace_data(r, err);

@@ -37,7 +37,9 @@ int snapshot_check_absent(struct run *r, struct err *err) MUST_CHECK;
 /* Finds what would make the restore fail or do harm, while the cluster works as before. */
 int snapshot_check(struct run *r, struct err *err) MUST_CHECK;
 
-/* Its part that adds problems with releases. */
+/* Three of its parts. The last adds problems. */
+int snapshot_check_room(struct node *n, struct err *err);
+int snapshot_check_way(struct node *n, struct err *err);
 void snapshot_check_releases(struct run *r);
 /* Returns true if the snapshot has one of these CAs. pem may be NULL. */
 bool snapshot_has_authority(const struct snapshot_content *c, const struct buf *pem);

@@ -418,7 +418,7 @@ static void risk_workers(struct status *st)
 
 static void risk_etcd(struct status *st)
 {
-	for (size_t i = 0; i < st->n; i++) {
+	for (size_t i = 0; i < st->machines; i++) {
 		const struct status_node *n = &st->nodes[i];
 		int64_t size = n->etcd.db_size, quota = cluster_etcd_quota(n->node);
 		int64_t unused = n->etcd.db_used ? size - n->etcd.db_used : 0;

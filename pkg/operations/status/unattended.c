@@ -196,6 +196,9 @@ void status_judge_unattended(struct status *st)
 		judge_node(n->node);
 		witness = witness ?: n->node;
 	}
+	for (const struct status_node *n = st->nodes + st->n; n < st->nodes + st->machines; n++)
+		if (n->ssh.answer == STATUS_OK)
+			judge_task(n->node, MAINTENANCE_ETCD);
 	judge_sharing(st);
 	if (witness) {
 		judge_copies(st);

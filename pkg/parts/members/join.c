@@ -173,12 +173,17 @@ static int check_joined(struct node *n, struct err *err)
 
 	if (node_facts(n, err) < 0)
 		return -1;
-	if (!is_founded(n))
+	if (!is_founded(n) || !n->facts.has_etcd_manifest)
 		return run_done_if(false, "the machine has no etcd member");
 	if (live_etcd(n->run, &e, err) < 0)
 		return -1;
 	const struct etcd_member *m = cluster_etcd_member_at(&e, n);
+	auto_err struct err down = ERR_INIT;
 
+	if (!m && e.split && cluster_ask_member(n, &down) > 0)
+		return err_set(err, ERR_UNHEALTHY,
+			       "the etcd machines form two clusters; turn off those with the wrong "
+			       "data, and give new machines their addresses");
 	return run_done_if(!e.leader || (m && !m->learner), "its etcd member %s",
 			   m ? "has no vote" : "was removed");
 }

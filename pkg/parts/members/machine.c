@@ -18,6 +18,18 @@ bool members_is_ours(const struct node *n)
 	return facts_own(&n->facts, "file", DROP_IN);
 }
 
+/* It comes before any other file, because it shows that these are hactl's. */
+static int claim(struct node *n, struct err *err)
+{
+	auto_free char *text =
+		buf_text("# Written by hactl. This kubelet runs only etcd.\n[Service]\n"
+			 "Environment=KUBELET_KUBECONFIG_ARGS=--hostname-override=%s\n",
+			 n->name);
+
+	return remote_put(n->remote, &(struct remote_file){ DROP_IN, text, strlen(text), 0644 }, 1,
+			  nullptr, err);
+}
+
 static int put_config(struct node *n, const char *peers, struct err *err)
 {
 	const struct render_member in = { .kubeadm = n->facts.kubeadm_text,
@@ -28,7 +40,7 @@ static int put_config(struct node *n, const char *peers, struct err *err)
 					  .peers = peers };
 	auto_wipe struct buf text = BUF_INIT;
 
-	if (render_member(n->run->documents, &in, &text, err) < 0)
+	if (render_member(n->run->documents, &in, &text, err) < 0 || claim(n, err) < 0)
 		return -1;
 	return remote_put(n->remote, &(struct remote_file){ CONFIG, text.data, text.len, 0600 }, 1,
 			  nullptr, err);
@@ -42,7 +54,6 @@ int members_run(struct node *n, const char *how, const char *peers, struct err *
 	const struct remote_var vars[] = {
 		{ "how", how },
 		{ "config", CONFIG },
-		{ "drop_in", DROP_IN },
 		{ "health", health },
 		{},
 	};
@@ -65,15 +76,21 @@ int members_run(struct node *n, const char *how, const char *peers, struct err *
 static const char *const keys[] = { "etcd/ca.key", "etcd/ca.crt", "apiserver-etcd-client.key",
 				    "apiserver-etcd-client.crt" };
 
-/* One that runs etcd comes first. */
+/* The etcd machines come first. Facts that a step has outdated are good enough. */
 static const struct node *find_source(const struct node *n)
 {
 	for (const struct node *o = run_end(n->run); o-- > n->run->nodes;)
-		if (o != n && node_is_seen(o) && facts_pki(&o->facts, "etcd/ca.key") &&
+		if (o != n && o->remote && facts_pki(&o->facts, "etcd/ca.key") &&
 		    facts_pki(&o->facts, "etcd/ca.crt") &&
 		    (o->inv->is_etcd ? members_is_ours(o) : o == n->run->now->seed))
 			return o;
 	return nullptr;
+}
+
+/* Only the first machine of a new cluster creates the CA. */
+static bool needs_copy(const struct node *n)
+{
+	return !n->inv->is_etcd || find_source(n) || n->run->running.runs;
 }
 
 static size_t count_keys(const struct node *n)
@@ -86,7 +103,7 @@ static int check_keys(struct node *n, struct err *err)
 	if (node_facts(n, err) < 0)
 		return -1;
 	for (size_t i = 0; i < count_keys(n); i++)
-		if (!facts_pki(&n->facts, keys[i]) && (find_source(n) || !n->inv->is_etcd))
+		if (!facts_pki(&n->facts, keys[i]) && needs_copy(n))
 			return run_done_if(false, "the node lacks %s", keys[i]);
 	return 1;
 }
@@ -99,7 +116,9 @@ static int copy_keys(struct node *n, struct err *err)
 	auto_tree struct tree t = {};
 
 	if (!from)
-		return err_set(err, ERR_CONNECT, "no etcd machine with etcd's keys answers");
+		return err_set(err, ERR_CONNECT, "no machine with the key of etcd's CA answers");
+	if (n->inv->is_etcd && claim(n, err) < 0)
+		return -1;
 	for (size_t i = 0; i < count_keys(n); i++) {
 		auto_free char *path = node_pki_path(n, keys[i]);
 
