@@ -85,14 +85,20 @@ static void the_machines_get_the_keys_and_choices_of_the_tar(void **)
 	assert_applies(&sim, false);
 }
 
-/* ---- the keys ---- */
-
 static void assert_refused(const char *text)
 {
 	assert_restore(ERR_FAILED, text);
 	assert_false(whole.told.changed);
 	assert_null(sim_text(m1, "ca.key", NULL));
 }
+
+static void a_node_without_packages_needs_install(void **)
+{
+	m1->bare = true;
+	assert_refused("m1 lacks Kubernetes' packages; add --install, or --from DIR");
+}
+
+/* ---- the keys ---- */
 
 static void keys_that_are_missing_or_damaged_are_refused(void **)
 {
@@ -282,6 +288,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 	const struct CMUnitTest tests[] = {
 		TEST(the_machines_get_the_keys_and_choices_of_the_tar),
+		TEST(a_node_without_packages_needs_install),
 		TEST(keys_that_are_missing_or_damaged_are_refused),
 		TEST(a_path_must_be_plain),
 		TEST(the_keys_must_be_those_of_the_snapshot),
