@@ -2,7 +2,7 @@
 . "$(dirname "$0")/lib.sh"
 
 # roles ARGUMENT...: prints "controlPlane m1 workers w1"
-roles() { hactl config init "$@" | grep -oE '^controlPlane|^workers|\<[mw][0-9]\>' | uniq | xargs; }
+roles() { hactl config init "$@" | grep -oE '^controlPlane|^workers|^etcd|\<[mwe][0-9]\>' | uniq | xargs; }
 meant='controlPlane m1 m2 m3 workers w1 w2 w3'
 
 prints "$meant" roles --vip 10.0.0.9 m1 m2 m3 --workers w1 w2 w3
@@ -12,6 +12,16 @@ prints "$meant" roles m1 m2 m3 --workers w1 --vip 10.0.0.9 w2 w3
 prints "$meant" roles --vip 10.0.0.9 m1 m2 m3 --workers 'w1 w2 w3'
 fails 2 'hactl: all hosts after --workers are workers; name the control-plane nodes first' \
 	hactl config init --vip 10.0.0.9 --workers w1,w2 m1 m2 m3
+prints "$meant etcd e1 e2 e3" roles --vip 10.0.0.9 m1 m2 m3 --etcd e1,e2 e3 --workers w1 w2 w3
+prints "$meant etcd e1 e2 e3" roles --vip 10.0.0.9 10.0.0.11-13 --workers 10.0.0.21-23 --etcd 10.0.0.31-33
+fails 2 'hactl: all hosts after --etcd are etcd machines; name the control-plane nodes first' \
+	hactl config init --vip 10.0.0.9 --etcd e1,e2,e3 m1 m2
+for full in '' --full; do
+	hactl config init $full --vip 10.0.0.9 root@10.0.0.11-12 --etcd ops@10.0.0.31-33 >hactl.yaml 2>said
+	[ ! -s said ] || die "two control-plane nodes with etcd machines: $(cat said)"
+	fails 0 'standard input: valid' hactl config validate - <hactl.yaml
+	prints 3 grep -c '^ *[^ #].*user: ops' hactl.yaml
+done
 
 # The pods' subnet cannot change later, so it gets the same checks as in a kubeadm file.
 validate() { hactl config init --vip 10.0.0.9 10.0.0.11-13 | sed "s|^podSubnet:.*|podSubnet: $1|" | hactl config validate -; }
@@ -43,6 +53,8 @@ stops 'more than 256 addresses' --vip 10.0.0.9 m1 --workers 10.0.0.11-11.0.0.13
 stops 'more than 1000 nodes' --vip 10.0.0.9 m1 --workers 10.0.1.1-254 10.0.2.1-254 10.0.3.1-254 10.0.4.1-254
 stops 'is the VIP' --vip 10.0.0.9 10.0.0.8-10
 stops 'listed twice' --vip 10.0.0.9 10.0.0.11-13 --workers 10.0.0.13-15
+stops 'listed twice' --vip 10.0.0.9 10.0.0.11-13 --etcd 10.0.0.13-15
+stops 'is the VIP' --vip 10.0.0.9 10.0.0.11-13 --etcd 10.0.0.7-9
 stops 'not both' --vip 10.0.0.9 --load-balancer lb m1
 stops 'is not valid' --load-balancer lb:99999 m1
 stops 'remove --load-balancer' --load-balancer lb --hosted-by x.yaml

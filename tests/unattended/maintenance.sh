@@ -5,7 +5,7 @@ templates=$tests/../templates
 pki=node/etc/kubernetes/pki saved=node/var/lib/hactl/snapshots state=node/var/lib/hactl/maintenance run=node/run/hactl-maintenance
 kubelet=node/kubelet/kubelet-client-current.pem
 export WORK="$work" NOW=1800000000
-unset KEEP VIP PREFIX
+unset KEEP VIP PREFIX API GATEWAY CLUSTER
 cp "$tests/unattended/sign" .
 . ./sign
 

@@ -16,7 +16,7 @@ static struct buf snapshot = BUF_INIT;
 static const struct row {
 	const char *name, *line;
 	void (*prepare)(void); /* on a complete cluster; may be NULL */
-	bool interrupts;       /* a member, so it must refuse while that of m2 is down */
+	bool interrupts;       /* a member, so it must refuse while that of m2 or e2 is down */
 	int learners;          /* that join etcd */
 	const char *release;   /* NULL: the default one */
 } *row;
@@ -83,7 +83,7 @@ static bool stops_no_other(void)
 	struct buf said = BUF_INIT;
 	int status = command_run(COMMAND_ANY, row->line, &said);
 
-	return sweep_ends(status && sweep_changed_only("m2") && !sim.taken_out, last_error(&said));
+	return sweep_ends(status && sweep_changed_only(sim.uses_machines ? "e2" : "m2") && !sim.taken_out, last_error(&said));
 }
 
 /* ---- what the commands find ---- */
@@ -136,6 +136,14 @@ static void has_snapshot(void)
 	assert_line("etcd snapshot etcd.db");
 }
 
+static void etcd_has_machines(void)
+{
+	sim_start_machines(&sim);
+	sim_move_etcd(&sim);
+	sim.fields = SIM_MACHINES;
+	describe(&sim, "hactl.yaml", "kubeadm.yaml");
+}
+
 static const struct row rows[] = {
 	{ "create", "apply", no_cluster, false, 2, NULL },
 	{ "create without learners", "apply", no_cluster, false, 0, SIM_OLD },
@@ -147,9 +155,12 @@ static const struct row rows[] = {
 	{ "restart", "restart --all", NULL, true, 0, NULL },
 	{ "restart the holder", "restart m1", NULL, true, 0, NULL },
 	{ "reboot", "restart --reboot m3", machines_reboot, true, 0, NULL },
+	{ "restart an etcd machine", "restart e1", etcd_has_machines, true, 0, NULL },
+	{ "restart all etcd machines", "restart etcd", etcd_has_machines, true, 0, NULL },
 	{ "upgrade", "upgrade " SIM_RELEASE, next_release, true, 0, SIM_PREVIOUS },
 	{ "renew", "certs renew --all", NULL, true, 0, NULL },
 	{ "defragment", "etcd defrag", NULL, true, 0, NULL },
+	{ "defragment etcd machines", "etcd defrag", etcd_has_machines, true, 0, NULL },
 	{ "disarm", "etcd defrag --disarm", etcd_is_full, true, 0, NULL },
 	{ "remove", "remove m3 --yes", NULL, true, 0, NULL },
 	{ "remove the leader", "remove m1 --yes", NULL, true, 0, NULL },
@@ -169,11 +180,36 @@ static void sweep_row(void **state)
 	sweep_healthy(row->name, succeeds);
 	if (!row->interrupts)
 		return;
-	auto_free char *name = buf_text("%s, while m2 is down", row->name);
+	auto_free char *name = buf_text("%s, while %s is down", row->name, sim.uses_machines ? "e2" : "m2");
 
-	m2->off = true;
-	sim.api.off = "127.0.1.12";
+	if (sim.uses_machines) {
+		sim.machines[1].off = true;
+	} else {
+		m2->off = true;
+		sim.api.off = "127.0.1.12";
+	}
 	sweep_degraded(name, stops_no_other);
+}
+
+/* The rows would also pass if a command left the machines out. */
+static void etcd_machines_take_turns(void **)
+{
+	auto_buf struct buf said = BUF_INIT;
+
+	etcd_has_machines();
+	assert_line("etcd defrag");
+	assert_string_equal(sim.defragmented, "2 3 1 ");
+	sim.leader = 0;
+	assert_line("restart etcd");
+	assert_string_equal(sim.restarted, "e2 e3 e1 ");
+	assert_int_not_equal(sim.leader, 0);
+
+	*sim.restarted = '\0';
+	sim.machines[1].off = true;
+	command_run(ERR_QUORUM, "restart e1", &said);
+	assert_non_null(strstr(buf_str(&said), "2 of 3 etcd members answer, and without e1 etcd would lose its quorum"));
+	assert_line("restart m3"); /* it has no member to lose */
+	assert_string_equal(sim.restarted, "3 ");
 }
 
 static int start(void **state)
@@ -214,7 +250,9 @@ static int leave(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ROWS];
+	struct CMUnitTest tests[ROWS + 1] = {
+		[ROWS] = cmocka_unit_test_prestate_setup_teardown(etcd_machines_take_turns, start, stop, &(struct row){}),
+	};
 
 	for (size_t i = 0; i < ROWS; i++)
 		tests[i] = (struct CMUnitTest){ rows[i].name, sweep_row, start, stop, (void *)&rows[i] };

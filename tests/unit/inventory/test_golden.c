@@ -40,8 +40,8 @@ static void show_node(const struct inv_node *n, struct buf *out)
 {
 	auto_free char *labels = strs_join(&n->labels, " ");
 
-	buf_printf(out, "%s %s at %s, ssh ", n->control_plane ? "control-plane" : "worker", n->name,
-		   n->address);
+	buf_printf(out, "%s %s at %s, ssh ", n->is_etcd ? "etcd" : n->control_plane ? "control-plane" : "worker",
+		   n->name, n->address);
 	show_ssh(&n->ssh, out);
 	show_given("host key", n->ssh_host_key, out);
 	buf_printf(out, ", labels [%s], taints [", labels);
@@ -69,7 +69,7 @@ static void show(const struct inventory *inv, struct buf *out)
 	if (inv->load_balancer)
 		buf_printf(out, "load balancer %d\n", inv->load_balancer);
 	buf_printf(out, "kubeadm config %s ignore [%s]\n", word(inv->kubeadm.config), ignored);
-	for (size_t i = 0; i < inv->nnodes; i++)
+	for (size_t i = 0; i < inventory_machines(inv); i++)
 		show_node(&inv->nodes[i], out);
 	for (size_t i = 0; i < inv->warnings.n; i++)
 		buf_printf(out, "warning %s\n", inv->warnings.v[i]);

@@ -10,6 +10,7 @@
 
 #define PKI "/etc/kubernetes/pki"
 #define LOCAL "'--etcd-servers=https://127.0.0.1:2379', --etcd-certfile=" PKI "/apiserver-etcd-client.crt"
+#define PROXIED "'--etcd-servers=" PLANE_ETCD_PROXY_URL "', --etcd-certfile=" PKI "/apiserver-etcd-client.crt"
 
 struct node {
 	struct plane_manifests manifests;
@@ -110,6 +111,61 @@ static void etcd_is_external_only_if_the_node_shows_that(void **state)
 	assert_true(strs_has(&plane_of(*state)->shared, "etcd/ca.key"));
 }
 
+static void want_machines(struct node *n)
+{
+	struct kubeadm_facts facts;
+
+	kubeadm_facts(NULL, &facts);
+	facts.has_etcd_machines = true;
+	plane_release(&n->usual);
+	plane_from_kubeadm(&facts, &n->usual);
+}
+
+static void assert_machines(const struct plane *p)
+{
+	assert_true(p->external_etcd && p->has_etcd_machines);
+	assert_true(strs_has(&p->shared, "etcd/ca.crt") && strs_has(&p->shared, "etcd/ca.key"));
+	assert_true(strs_has(&p->shared, "apiserver-etcd-client.crt") && strs_has(&p->shared, "apiserver-etcd-client.key"));
+}
+
+/* Its loopback address and its certificate are those of a stacked etcd whose manifest is missing. */
+static void the_proxy_leads_to_machines_whatever_the_file_has(void **state)
+{
+	auto_plane struct plane newcomer = {};
+	struct node *n = *state;
+
+	add_api(n, PROXIED);
+	assert_machines(plane_of(n));
+	plane_for_newcomers(&n->plane, &n->usual, &newcomer);
+	assert_machines(&newcomer);
+	want_machines(n);
+	assert_machines(plane_of(n));
+}
+
+static void the_file_gives_no_machines_to_a_running_cluster(void **state)
+{
+	struct node *n = *state;
+
+	want_machines(n);
+	assert_machines(plane_of(n)); /* nothing runs yet */
+	add_api(n, LOCAL);
+	assert_false(plane_of(n)->external_etcd || n->plane.has_etcd_machines);
+	assert_false(strs_has(&n->plane.shared, "apiserver-etcd-client.key"));
+	add_api(n, "'--etcd-servers=https://10.0.0.1:2379'");
+	assert_true(plane_of(n)->external_etcd && !n->plane.has_etcd_machines);
+	assert_false(strs_has(&n->plane.shared, "etcd/ca.key"));
+}
+
+static void a_machine_has_its_own_member(void **state)
+{
+	struct node *n = *state;
+
+	want_machines(n);
+	add_etcd(n, "--data-dir=/var/lib/etcd", "/data/etcd");
+	assert_true(plane_of(n)->has_etcd_machines && !n->plane.external_etcd);
+	assert_string_equal(n->plane.etcd_dir, "/data/etcd");
+}
+
 static void etcd_is_asked_where_it_listens(void **state)
 {
 	static const struct {
@@ -171,6 +227,9 @@ int main(void)
 		TEST(every_path_follows_its_volume),
 		TEST(data_outside_the_nodes_directories_has_no_path),
 		TEST(etcd_is_external_only_if_the_node_shows_that),
+		TEST(the_proxy_leads_to_machines_whatever_the_file_has),
+		TEST(the_file_gives_no_machines_to_a_running_cluster),
+		TEST(a_machine_has_its_own_member),
 		TEST(etcd_is_asked_where_it_listens),
 		TEST(a_copy_is_found_whatever_its_name),
 		TEST(only_what_the_file_sets_can_contradict),

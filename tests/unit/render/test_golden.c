@@ -1,6 +1,7 @@
 /*
  * Every folder of tests/golden/render: what becomes of the file in.  The file args says how:
- * "init VERSION", "join VERSION" or "join-control-plane VERSION" of kubeadm.
+ * "init VERSION", "join VERSION" or "join-control-plane VERSION" of kubeadm. With etcd machines, it has
+ * "init-machines VERSION", or "member VERSION ADDRESS [PEERS]".
  * Without a file in there are no documents of the user's.
  */
 #include <setjmp.h>
@@ -20,8 +21,8 @@
 static const char *const ignored[] = { "Swap", "NumCPU", NULL };
 static const char *const sans[] = { "10.0.0.9", "m1", "m2", NULL };
 
-static int init(const struct kubeadm_config *c, const char *version, struct buf *out,
-		struct err *err)
+static int init(const struct kubeadm_config *c, const char *version, bool has_machines,
+		struct buf *out, struct err *err)
 {
 	const struct render_init in = {
 		.kubeadm = version,
@@ -34,6 +35,8 @@ static int init(const struct kubeadm_config *c, const char *version, struct buf 
 		.cri_socket = "unix:///run/containerd/containerd.sock",
 		.schedulable = true,
 		.ignore_preflight_errors = ignored,
+		.has_etcd_machines = has_machines,
+		.pki_dir = has_machines ? "/srv/pki" : NULL,
 	};
 
 	return render_init(c, &in, out, err);
@@ -59,21 +62,39 @@ static int join(const struct kubeadm_config *c, const char *version, bool contro
 	return render_join(c, &in, out, err);
 }
 
+static int member(const struct kubeadm_config *c, const char *version, const char *address,
+		  const char *peers, struct buf *out, struct err *err)
+{
+	const struct render_member in = {
+		.kubeadm = version,
+		.name = *peers ? "e2" : "e1",
+		.address = address,
+		.cri_socket = "/run/containerd/containerd.sock",
+		.pki_dir = "/srv/pki",
+		.peers = *peers ? peers : NULL,
+	};
+
+	return render_member(c, &in, out, err);
+}
+
 static int run(const char *args, struct buf *out, struct err *err)
 {
 	auto_kubeadm struct kubeadm_config *c = NULL;
 	auto_buf struct buf text = BUF_INIT;
-	char how[32], version[32];
+	char how[32], version[32], address[32], peers[100] = "";
+	int words = sscanf(args, "%31s %31s %31s %99s", how, version, address, peers);
 
-	assert_int_equal(sscanf(args, "%31s %31s", how, version), 2);
+	assert_true(words >= 2 && (words > 2) == !strcmp(how, "member"));
 	if (access("in", F_OK) == 0) {
 		assert_int_equal(file_read("in", 1 << 16, &text, err), 0);
 		c = kubeadm_load("in", buf_str(&text), text.len, err);
 		if (!c)
 			return -1;
 	}
-	if (!strcmp(how, "init"))
-		return init(c, version, out, err);
+	if (!strcmp(how, "member"))
+		return member(c, version, address, peers, out, err);
+	if (!strcmp(how, "init") || !strcmp(how, "init-machines"))
+		return init(c, version, !strcmp(how, "init-machines"), out, err);
 	return join(c, version, !strcmp(how, "join-control-plane"), out, err);
 }
 
@@ -82,7 +103,7 @@ static void run_case(struct buf *got)
 	auto_err struct err err = ERR_INIT;
 	auto_buf struct buf args = BUF_INIT;
 
-	assert_int_equal(file_read("args", 100, &args, &err), 0);
+	assert_int_equal(file_read("args", 200, &args, &err), 0);
 	if (run(buf_str(&args), got, &err) < 0) {
 		assert_int_equal(err.kind, ERR_CONFIG);
 		assert_int_equal(got->len, 0);

@@ -24,7 +24,20 @@ const char *sim_api_version(const struct sim *s)
 	return kubeadm_api_name(sim_release(s)->api);
 }
 
+static char sim_letter(const struct sim_node *n)
+{
+	return n->is_machine ? 'e' : 'm';
+}
+
+/* Returns the last part of its address. */
+static int sim_host(const struct sim_node *n)
+{
+	return (n->is_machine ? 20 : 10) + n->number;
+}
+
 /* ---- etcd ---- */
+
+#define SIM_HOLDERS(s) ((s)->uses_machines ? (s)->machines : (s)->nodes) /* of its members */
 
 static bool sim_etcd_runs(const struct sim_node *n)
 {
@@ -36,10 +49,11 @@ bool sim_has_quorum(const struct sim *s)
 	int voting = 0, running = 0;
 
 	for (int i = 0; i < SIM_NODES; i++) {
-		bool votes = s->nodes[i].member == SIM_ANNOUNCED || s->nodes[i].member == SIM_STARTED;
+		const struct sim_node *n = &SIM_HOLDERS(s)[i];
+		bool votes = n->member == SIM_ANNOUNCED || n->member == SIM_STARTED;
 
 		voting += votes;
-		running += votes && sim_etcd_runs(&s->nodes[i]);
+		running += votes && sim_etcd_runs(n);
 	}
 	return !s->no_leader && running > voting / 2;
 }
@@ -48,7 +62,8 @@ static void sim_list_members(const struct sim *s, struct buf *body)
 {
 	buf_puts(body, "{\"members\":[");
 	for (int i = 0, n = 0; i < SIM_NODES; i++) {
-		enum sim_member m = s->nodes[i].member;
+		const struct sim_node *holder = &SIM_HOLDERS(s)[i];
+		enum sim_member m = holder->member;
 
 		if (m == SIM_NONE)
 			continue;
@@ -56,10 +71,10 @@ static void sim_list_members(const struct sim *s, struct buf *body)
 		if (i == 2 && s->m3_peer)
 			buf_puts(body, s->m3_peer);
 		else
-			buf_printf(body, "127.0.1.1%d", i + 1);
+			buf_printf(body, "127.0.1.%d", sim_host(holder));
 		buf_printf(body, ":%d\"]%s", sim_layout.peer_port, m == SIM_LEARNER ? ",\"isLearner\":true" : "");
-		if (m == SIM_STARTED || (s->names_learners && sim_etcd_runs(&s->nodes[i])))
-			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : "m", i + 1);
+		if (m == SIM_STARTED || (s->names_learners && sim_etcd_runs(holder)))
+			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : s->uses_machines ? "e" : "m", i + 1);
 		buf_puts(body, "}");
 	}
 	buf_puts(body, "]}");
@@ -86,11 +101,11 @@ void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
 	} else if (strstr(request, "/member/list ")) {
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
-		s->nodes[atoi(id + 7) - 100].member = SIM_NONE;
+		SIM_HOLDERS(s)[atoi(id + 7) - 100].member = SIM_NONE;
 		s->taken_out++;
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/member/promote ") && id && sim_has_quorum(s)) {
-		s->nodes[atoi(id + 7) - 100].member = SIM_STARTED;
+		SIM_HOLDERS(s)[atoi(id + 7) - 100].member = SIM_STARTED;
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/transfer-leadership ")) {
 		s->leader = atoi(strstr(request, "\"targetID\":\"") + 12) - 100;
@@ -140,7 +155,7 @@ void sim_describe(const struct sim *s, int i, struct buf *out)
 	const struct sim_node *n = &s->nodes[i];
 
 	buf_printf(out, "{\"metadata\":{\"name\":\"m%d\",\"labels\":{", i + 1);
-	if (n->etcd && !n->unmarked)
+	if ((s->uses_machines ? n->apiserver : n->etcd) && !n->unmarked)
 		buf_printf(out, "\"" ROLE "control-plane\":\"\",\"%s\":\"\"",
 			   sim_release(s)->master_taint ? ROLE "master" : "node.kubernetes.io/exclude-from-external-load-balancers");
 	buf_printf(out, "},\"annotations\":{%s}},\"spec\":{%s", n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
@@ -597,7 +612,7 @@ static void sim_restart_kubelet(struct sim_node *n)
 
 static void sim_add_number(char list[64], const struct sim_node *n)
 {
-	snprintf(list + strlen(list), 3, "%d ", n->number);
+	snprintf(list + strlen(list), 4, "%s%d ", n->is_machine ? "e" : "", n->number);
 }
 
 /* What templates/renew/certs-renew.sh does, and pods-restart.sh if that follows. */
@@ -756,10 +771,10 @@ static void sim_tell_pods(const struct sim_node *n, struct buf *out)
 	auto_free char *api = buf_text("%s%s--secure-port=%d, --client-ca-file=%s/ca.crt, --etcd-certfile=%s/apiserver-etcd-client.crt, "
 				       "'--etcd-servers=https://127.0.0.1:%d'", n->api_options ? n->api_options : "",
 				       n->sim->encrypts ? "--encryption-provider-config=/etc/kubernetes/enc.yaml, " : "",
-				       n->sim->api.port, l->pki, l->pki, l->etcd_port);
+				       n->sim->api.port, l->pki, l->pki, n->sim->uses_machines ? atoi(strchr(PLANE_ETCD_PROXY, ':') + 1) : l->etcd_port);
 	auto_free char *etcd = buf_text("--data-dir=%s, --trusted-ca-file=%s/etcd/ca.crt, '--listen-client-urls=https://127.0.0.1:%d', "
-					"'--listen-peer-urls=https://127.0.1.1%d:%d'%s", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
-					l->pki, l->etcd_port, n->number, l->peer_port, n->sim->etcd_options ?: "");
+					"'--listen-peer-urls=https://127.0.1.%d:%d'%s", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
+					l->pki, l->etcd_port, sim_host(n), l->peer_port, n->sim->etcd_options ?: "");
 	bool aside = !strcmp(n->interrupted, "restore");
 
 	if (n->apiserver || aside)
@@ -805,6 +820,8 @@ static void sim_tell_certs(const struct sim_node *n, struct buf *out)
 	const struct sim *s = n->sim;
 	const struct cert *const certs[] = { &s->api_cert, &s->ends_soon, &s->ended };
 
+	if (n->is_machine)
+		return;
 	sim_tell_cert("kubelet-client-current.pem", n->kubelet_ended ? &s->ended : &s->api_cert, out);
 	if (!n->apiserver)
 		return;
@@ -828,7 +845,7 @@ static void sim_tell_programs(const struct sim_node *n, struct buf *out)
 static void sim_tell_units(const struct sim_node *n, struct buf *out)
 {
 	buf_printf(out, "kubelet_active=%s\nkeepalived_active=%sactive\n",
-		   n->kubelet_stopped || !n->kubelet_conf ? "inactive" : trouble_kubelet(n->number - 1), n->keepalived ? "" : "in");
+		   n->kubelet_stopped || !(n->is_machine ? n->etcd : n->kubelet_conf) ? "inactive" : trouble_kubelet(n->number - 1), n->keepalived ? "" : "in");
 }
 
 /* What templates/cluster/unit-state.sh would print. Of two lines for a unit, the first one counts. */
@@ -846,10 +863,10 @@ static void sim_facts(const struct sim_node *n, struct buf *out)
 {
 	long long now = clock_wall_ms() + n->ahead_ms;
 
-	buf_printf(out, "clock_begin=%lld.%03d\nhostname=m%d\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\n"
-		   "addr=lo0 127.0.1.1%d/24\nswap=0\ncni=10-net.conflist\n"
-		   "cri_socket=/run/containerd/containerd.sock\nvip_answers=no\n", now / 1000, (int)(now % 1000), n->number,
-		   n->number, n->number);
+	buf_printf(out, "clock_begin=%lld.%03d\nhostname=%c%d\nmachine_id=id%d\nos=Debian GNU/Linux 12\nos_id=debian \nsystemd=yes\n"
+		   "addr=lo0 127.0.1.%d/24\nswap=0\ncni=10-net.conflist\n"
+		   "cri_socket=/run/containerd/containerd.sock\nvip_answers=no\n", now / 1000, (int)(now % 1000), sim_letter(n),
+		   n->number, n->number + (n->is_machine ? SIM_NODES : 0), sim_host(n));
 	if (n->sim->bare || n->forwarding_off)
 		buf_puts(out, "forwarding_off=ipv4/ip_forward \n");
 	if (n->cgroup_v1)
@@ -896,7 +913,7 @@ static bool sim_count(struct sim_node *n)
 	bool fails = ++s->calls == s->fail_at;
 
 	if (fails)
-		snprintf(s->failed, sizeof(s->failed), "m%d", n->number);
+		snprintf(s->failed, sizeof(s->failed), "%c%d", sim_letter(n), n->number);
 	n->gone |= fails && s->fail_for_good;
 	if (s->killed)
 		return true;
@@ -1048,7 +1065,7 @@ struct remote *sim_connect(void *ctx, const struct inv_node *inv, const char *ad
 	(void)contact;
 	if (!r)
 		abort();
-	*r = (struct sim_remote){ .remote = { .ops = s->on_m1 && inv->name[1] == '1' ? &here : &ops, .name = inv->name, .log = s->log }, .node = &s->nodes[inv->name[1] - '1'] };
+	*r = (struct sim_remote){ .remote = { .ops = s->on_m1 && inv->name[1] == '1' ? &here : &ops, .name = inv->name, .log = s->log }, .node = &(inv->is_etcd ? s->machines : s->nodes)[inv->name[1] - '1'] };
 	pthread_mutex_lock(&s->lock);
 	r->node->gone &= !r->node->back_ms || clock_ms() < r->node->back_ms;
 	fails = sim_count(r->node) || r->node->gone;
@@ -1109,9 +1126,8 @@ size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES])
 	return sum;
 }
 
-void sim_start_node(struct sim *s, int number)
+static void sim_boot(struct sim *s, struct sim_node *n, int number)
 {
-	struct sim_node *n = &s->nodes[number - 1];
 	struct buf new_kubeconfig = BUF_INIT;
 
 	*n = (struct sim_node){ .sim = s, .number = number, .fake = remote_fake() };
@@ -1124,6 +1140,33 @@ void sim_start_node(struct sim *s, int number)
 	sim_kubeconfig(s, &s->client, &new_kubeconfig);
 	remote_fake_answer(n->fake, "kubeconfig user --config", 0, buf_str(&new_kubeconfig), "");
 	buf_release(&new_kubeconfig);
+}
+
+void sim_start_node(struct sim *s, int number)
+{
+	sim_boot(s, &s->nodes[number - 1], number);
+}
+
+void sim_start_machines(struct sim *s)
+{
+	for (int i = 0; i < SIM_NODES; i++) {
+		sim_boot(s, &s->machines[i], i + 1);
+		s->machines[i].is_machine = true;
+	}
+}
+
+void sim_move_etcd(struct sim *s)
+{
+	for (struct sim_node *n = s->nodes, *e = s->machines; n < s->nodes + SIM_NODES; n++, e++) {
+		sim_file(e, "etcd/ca.crt", s->etcd_ca.cert_pem, 0644);
+		sim_file(e, "etcd/ca.key", s->etcd_ca.key_pem, 0600);
+		sim_start_etcd(e);
+		e->facts = SIM_DROP_IN;
+		n->etcd = n->etcd_data = false;
+		n->member = SIM_NONE;
+	}
+	s->etcd_options = ", --initial-cluster-state=existing";
+	s->uses_machines = true;
 }
 
 void sim_replace_node(struct sim_node *n)
@@ -1219,6 +1262,10 @@ void sim_stop(struct sim *s)
 	for (int i = 0; i < SIM_NODES; i++) {
 		server_stop(&s->nodes[i].gateway);
 		remote_close(s->nodes[i].fake);
+	}
+	for (int i = 0; i < SIM_NODES && s->machines[i].fake; i++) {
+		server_stop(&s->machines[i].gateway);
+		remote_close(s->machines[i].fake);
 	}
 	for (size_t i = 0; i < sizeof(certs) / sizeof(*certs); i++)
 		cert_release(certs[i]);

@@ -22,6 +22,9 @@
 #define SIM_SCRIPT_MS 30
 #define SIM_LEARNER_MS 3000 /* until it has caught up */
 #define SIM_VIP "127.0.1.9"
+#define SIM_MACHINES /* for sim.fields */ \
+	"etcd: [{name: e1, address: 127.0.1.21}, {name: e2, address: 127.0.1.22}, {name: e3, address: 127.0.1.23}]\n"
+#define SIM_DROP_IN "own=file /etc/systemd/system/kubelet.service.d/30-hactl-etcd.conf 0\n" /* in the facts of hactl's machines */
 
 /* Where the control plane is. A test may set another one before it starts a cluster. */
 struct sim_layout {
@@ -41,6 +44,7 @@ struct sim_node {
 	struct remote *fake; /* its disk and its answers outlive hactl's connections */
 	struct sim *sim;
 	int number;
+	bool is_machine; /* for etcd */
 	bool keepalived, kubelet_conf, apiserver, etcd, etcd_data, listed;
 	enum sim_member member; /* what etcd's list says of it, whether it runs or not */
 	struct server gateway;  /* of its etcd */
@@ -88,6 +92,8 @@ struct sim_node {
 
 struct sim {
 	struct sim_node nodes[SIM_NODES];
+	struct sim_node machines[SIM_NODES]; /* e1 to e3, after sim_start_machines() */
+	bool uses_machines;                  /* they have etcd's members */
 	const char *const *releases; /* the one that the cluster starts with, and the later ones; then NULL */
 	struct server api;
 	struct cert ca, api_cert, client, front, sa;
@@ -133,7 +139,7 @@ struct sim {
 	const char *admission; /* the API's error for a new pod */
 	bool two_budgets;      /* for the same pod: the API does not evict it */
 	int evicted;
-	char restarted[64];    /* numbers of the nodes whose pods were restarted, in their order */
+	char restarted[64];    /* numbers of the nodes whose pods were restarted, in their order; "e1" for a machine */
 	char renewed[64];      /* the same for certificates */
 	const char *configured; /* must be in the configuration that renews them; NULL: anything */
 	const struct buf *snapshot; /* what etcd answers to a request for one; NULL: that it has none */
@@ -224,6 +230,10 @@ size_t sim_count_effects(struct sim *s, const char *scripts[SIM_NODES]);
 int sim_count_snapshots(const struct sim *s);
 
 void sim_start_node(struct sim *s, int number);
+/* Starts three etcd machines that have only the programs. */
+void sim_start_machines(struct sim *s);
+/* Makes a complete cluster one that was created with them. hactl itself cannot set them up here. */
+void sim_move_etcd(struct sim *s);
 /* Puts a new machine in the place of a node. The API and etcd still list the old one. */
 void sim_replace_node(struct sim_node *n);
 
