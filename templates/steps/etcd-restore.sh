@@ -20,7 +20,7 @@ fail() {
 }
 etcd=$work/manifests/etcd.yaml
 [ -s "$etcd" ] || etcd=$manifests/etcd.yaml
-[ -s "$etcd" ] || case $how in stop | finish) etcd=/dev/null ;; *) fail "'$etcd' does not exist" ;; esac # it has machines of its own
+[ -s "$etcd" ] || case $how in stop | finish) etcd=/dev/null ;; *) fail "'$etcd' does not exist" ;; esac # as with etcd machines
 option() { sed -n "s/^ *- [\"']\{0,1\}--$1=\([^\"']*\).*/\1/p" "$etcd" | head -n 1; }
 data=$etcd_dir # --data-dir is a path in the container
 [ -n "$data" ] || fail "'$etcd' has no --data-dir on a hostPath volume"

@@ -147,8 +147,8 @@ check_member() {
 	local key
 	ask_own || return
 	is_intact || return
-	list_peers || return
 	[[ $etcd ]] || take id cluster_id "$reply" # the proxy leads to any member
+	list_peers || return
 	key=$(encode "$etcd_prefix/namespaces/kube-system")
 	[[ $(call kv/range "{\"key\":\"$key\",\"count_only\":true}") = *'"count"'* ]] ||
 		fail "etcd's member has no quorum, or no data of Kubernetes"

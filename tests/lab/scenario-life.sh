@@ -1,10 +1,10 @@
 #!/bin/bash
 # One cluster through its life, from bare hosts and the shortest file: init and join, killed once and continued; status; a hosted cluster; a failover; a reboot; a repair; settings and hardening; an upgrade; new certificates; maintenance;
-# a dead node is replaced; snapshot and restore; reset; a new cluster with proxies and no VIP; a cluster of the last release gets new keys.
+# a dead node is replaced; snapshot and restore; reset; new clusters with etcd machines, and with proxies and no VIP; a cluster of the last release gets new keys.
 # Nothing here depends on how fast the machine is.
 #   scenario-life.sh [STAGE...]            create, and only these others
 #   scenario-life.sh --build [STAGE...]    only builds the images that they need; --names only checks their names
-ALL='create host fail_over reboot shutdown drill repair bad_setting good_setting upgrade renew maintain replace restore reset proxies earlier'
+ALL='create host fail_over reboot shutdown drill repair bad_setting good_setting upgrade renew maintain replace restore reset machines proxies earlier'
 only=
 [[ ${1:-} != --build && ${1:-} != --names ]] || { only=$1 && shift; }
 for name; do
@@ -291,6 +291,18 @@ stage_reset() {
   local n
   must "reset" hactl reset --yes-destroy lab "${C[@]}"
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
+}
+
+# All hosts but m1 run only etcd.
+stage_machines() {
+  local file=(--config "$W/machines.yaml") n
+  [ "$K8S" != 1.20.2 ] || { echo "NOT TESTED: etcd machines, which need Kubernetes 1.31"; return 0; }
+  [[ " ${stages[*]} " = *' reset '* ]] || must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
+  sed -E '/^(workers|groups):/d; /name: m1,/a etcd:' "$W/hactl.yaml" >"$W/machines.yaml"
+  must "apply makes and verifies a cluster with three etcd machines" hactl apply --install "${file[@]}"
+  holds "status finds their members" eval 'hactl status -o json "${file[@]}" | jq -e ".healthy and .etcd.survives == 1 and (.etcd.machines | length) == 3"'
+  must "reset" hactl reset --yes-destroy lab "${file[@]}"
+  for n in m1 w1; do holds "$n is empty again" within $PATIENCE is_empty "$n"; done
 }
 
 # The worker stays empty, which saves time.

@@ -41,7 +41,7 @@ struct inv_node {
 	const char *name;
 	const char *address; /* IPv4, IPv6 or a host name */
 	bool control_plane;
-	bool is_etcd;             /* an etcd machine, which is no node of Kubernetes */
+	bool is_etcd;             /* an etcd machine, which is not a node of Kubernetes */
 	struct inv_ssh ssh;       /* includes the cluster's settings */
 	const char *ssh_address;  /* if SSH does not use address; or NULL */
 	const char *ssh_host_key; /* "TYPE BASE64": the only accepted key; or NULL */
