@@ -15,7 +15,7 @@ import zlib
 
 # Fields in running text that are neither in hactl.yaml nor in a kubeadm file. Options, which have a dash, need no entry.
 FOREIGN = {"hostNetwork", "ipam.mode", "l7Proxy", "envoy.enabled", "kubeProxyReplacement", "k8sServiceHost", "encapsulation",
-           "vip.holders", "trafficDistribution", "toEntities"}
+           "vip.holders", "etcd.survives", "etcd.endpoints", "etcd.yaml.bak", "etcd.machines", "trafficDistribution", "toEntities"}
 BASE = {"apiVersion": "hactl/v1", "kind": "Cluster", "endpoint": "10.0.0.9:8443",
         "controlPlane": "[{name: base, address: 10.0.0.250}]"}
 KINDS = {"ClusterConfiguration": "kubeadm.k8s.io/v1beta4", "InitConfiguration": "kubeadm.k8s.io/v1beta4",

@@ -293,6 +293,7 @@ stage_reset() {
   for n in $(everyone); do holds "$n has no keys, no data, no server and no VIP" within $PATIENCE is_empty "$n"; done
 }
 
+has_machines() { hactl status -o json "$@" | jq -e '.healthy and .etcd.survives == 1 and (.etcd.machines | length) == 3'; }
 # All hosts but m1 run only etcd.
 stage_machines() {
   local file=(--config "$W/machines.yaml") n
@@ -300,7 +301,7 @@ stage_machines() {
   [[ " ${stages[*]} " = *' reset '* ]] || must "the hosts are empty" hactl reset --yes-destroy lab "${C[@]}"
   sed -E '/^(workers|groups):/d; /name: m1,/a etcd:' "$W/hactl.yaml" >"$W/machines.yaml"
   must "apply makes and verifies a cluster with three etcd machines" hactl apply --install "${file[@]}"
-  holds "status finds their members" eval 'hactl status -o json "${file[@]}" | jq -e ".healthy and .etcd.survives == 1 and (.etcd.machines | length) == 3"'
+  holds "status finds their members" has_machines "${file[@]}"
   must "reset" hactl reset --yes-destroy lab "${file[@]}"
   for n in m1 w1; do holds "$n is empty again" within $PATIENCE is_empty "$n"; done
 }

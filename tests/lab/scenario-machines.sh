@@ -7,6 +7,7 @@
 #   plane      a control-plane node loses power
 #   restore    all three machines are lost
 #   last       two of them are lost
+# shellcheck disable=SC2016 # eval or another shell expands it
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 

@@ -60,7 +60,7 @@ struct run_options {
 	const char *own_files; /* patterns of the shell; the facts have these files' checksums */
 	const struct buf *saved_keys; /* a snapshot's .pki.tar, while new machines get it; or NULL
 				       */
-	const char *log_dir;   /* kubeadm's output goes to DIR/NODE.log */
+	const char *log_dir;          /* kubeadm's output goes to DIR/NODE.log */
 	/* Asks whether to reset a node that is already in the cluster. Called on any thread. NULL
 	 * means no. */
 	bool (*confirm_reset)(void *yes_ctx, const char *node, const char *why);

@@ -17,12 +17,12 @@ enum { WIDTH = 88, USER_MAX = 65 };
 struct draft {
 	const char *cluster, *hosted_by, *endpoint, *plugin, *version, *kubeadm_config, *first_name;
 	struct inventory_subnets subnets;
-	const char *vip;              /* "" if there is none */
-	struct inventory_host *hosts; /* control plane first */
+	const char *vip;                       /* "" if there is none */
+	struct inventory_host *hosts;          /* control plane first */
 	size_t nhosts, ncontrol_plane, nnodes; /* the etcd machines come last */
-	char user[USER_MAX]; /* the same for all hosts, or "" */
-	int router_id;       /* 0 for the default */
-	int port;            /* the same for all hosts, or 0 */
+	char user[USER_MAX];                   /* the same for all hosts, or "" */
+	int router_id;                         /* 0 for the default */
+	int port;                              /* the same for all hosts, or 0 */
 	bool full, local_api, fast_failover, haproxy, schedulable;
 };
 

@@ -46,8 +46,8 @@ struct kubeadm_facts {
 	const char *key_algorithm;          /* encryptionAlgorithm; NULL if not set */
 	bool external_etcd;
 	bool has_etcd_machines; /* from hactl.yaml */
-	const char *etcd_dir;  /* "/var/lib/etcd" */
-	const char *etcd_data; /* in its container: that, or a directory below it */
+	const char *etcd_dir;   /* "/var/lib/etcd" */
+	const char *etcd_data;  /* in its container: that, or a directory below it */
 	const char *etcd_clients, *etcd_gateway, *etcd_peers; /* URLs; NULL for kubeadm's */
 	const char *etcd_tag; /* of its image; NULL for kubeadm's default */
 	const char *etcd_ca_file, *etcd_cert_file, *etcd_key_file; /* of external etcd, or NULL */

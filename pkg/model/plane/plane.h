@@ -32,7 +32,7 @@ struct plane_port {
 
 /* Paths are the node's, and have no final slash. */
 struct plane {
-	bool runs; /* it is from manifests */
+	bool runs;              /* it is from manifests */
 	bool external_etcd;     /* it does not run on the control-plane nodes */
 	bool has_etcd_machines; /* that etcd is hactl's own */
 	int api_port, peer_port;

@@ -111,7 +111,7 @@ bool snapshot_has_authority(const struct snapshot_content *c, const struct buf *
 	static const char end[] = "\n-----END CERTIFICATE";
 	const size_t signature = 65; /* its last characters */
 
-	for (const char *at = pem ? buf_str(pem) : ""; (at = strstr(at, end)); at++)
+	for (const char *at = pem ? buf_str(pem) : nullptr; at && (at = strstr(at, end)); at++)
 		if ((size_t)(at - pem->data) > signature &&
 		    memmem(c->authorities.data, c->authorities.len, at - signature, signature))
 			return true;

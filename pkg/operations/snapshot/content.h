@@ -19,9 +19,9 @@ struct snapshot_content {
 	uint64_t revision; /* of its last change; 0 if the file could not be read */
 	char *witness;     /* the newest key that does not expire, or NULL */
 	uint64_t witness_revision;
-	char *version; /* kubernetesVersion in kubeadm's ConfigMap, or NULL */
-	uint32_t id;   /* the start of the UID of the namespace kube-system, or 0 */
-	int64_t time;  /* of the last renewal of a Lease, in seconds since 1970; or 0 */
+	char *version;          /* kubernetesVersion in kubeadm's ConfigMap, or NULL */
+	uint32_t id;            /* the start of the UID of the namespace kube-system, or 0 */
+	int64_t time;           /* of the last renewal of a Lease, in seconds since 1970; or 0 */
 	struct buf authorities; /* a ConfigMap with the cluster's CAs, undecoded; may be empty */
 	bool plain_secrets;
 	struct snapshot_sample samples[SNAPSHOT_MAX_SAMPLES];

@@ -93,7 +93,7 @@ json_t *snapshot_count_cost(struct run *r)
 	char date[CLOCK_TEXT];
 	struct stat st;
 
-	if (!saved && fstat(fd, &st) == 0)
+	if (!saved && stat(w->source->file, &st) == 0)
 		saved = st.st_mtime;
 	return json_pack("{s:s, s:I, s:b, s:o}", "savedAt", clock_date(saved, date), "ageSeconds",
 			 (json_int_t)(clock_wall_ms() / 1000 - saved), "isFileTime",

@@ -5,7 +5,6 @@
 #include "kube/dns.h"
 #include "kube/object.h"
 
-
 /* All that kubeadm has written since 1.13, with the API's defaults. A list also holds the choices
  * for a single value, and true stands for a field that is compared elsewhere, or not at all. */
 static const char known_pod[] =
