@@ -84,16 +84,29 @@ static int hold_ms(const struct drill_opts *o)
 
 static bool breaks_worker(const struct drill_opts *o, const struct inventory *inv)
 {
-	return o->node && !inventory_node(inv, o->node)->control_plane;
+	const struct inv_node *n = o->node ? inventory_node(inv, o->node) : NULL;
+
+	return o->node && !(n && n->control_plane);
+}
+
+static bool breaks_machine(const struct drill_opts *o, const struct inventory *inv)
+{
+	return o->node && inventory_etcd(inv, o->node);
+}
+
+/* Returns true if the node of --node has what the scenario breaks. */
+static bool fits_node(const struct drill_opts *o, const struct inventory *inv, int kind)
+{
+	if (drill_is_of_etcd(kind) && inv->netcd)
+		return !o->workloads && (!o->node || breaks_machine(o, inv));
+	return !breaks_worker(o, inv) || drill_traits[kind].cuts_off;
 }
 
 static bool can_break(const struct drill_opts *o, const struct run *r, int kind)
 {
 	if (drill_traits[kind].needs_vip && !run_has_vip(r))
 		return false;
-	if (breaks_worker(o, r->inv))
-		return drill_traits[kind].cuts_off;
-	return !run_plane(r)->external_etcd || (kind != DRILL_ETCD && kind != DRILL_ETCD_HANG);
+	return fits_node(o, r->inv, kind) && (run_has_members(r) || !drill_is_of_etcd(kind));
 }
 
 static void choose(struct drill_request *w, const struct run *r)
@@ -130,11 +143,18 @@ static int accept_kind(const struct drill_opts *o, const struct inventory *inv, 
 			       "scenario '%s' needs a VIP with keepalived, but %s has none; use "
 			       "--workloads with another scenario, such as 'network'",
 			       t->name, inv->path);
-	if (breaks_worker(o, inv) && !t->cuts_off)
+	if (!fits_node(o, inv, kind) && drill_is_of_etcd(kind) && inv->netcd)
+		return err_set(
+			err, ERR_USAGE,
+			"scenario '%s' breaks an etcd machine; omit --workloads, and name no "
+			"other node",
+			t->name);
+	if (!fits_node(o, inv, kind))
 		return err_set(err, ERR_USAGE,
-			       "scenario '%s' needs a control-plane node, but %s is a worker; use "
+			       "scenario '%s' needs a control-plane node, but %s is %s; use "
 			       "'network', 'power' or 'reboot'",
-			       t->name, o->node);
+			       t->name, o->node,
+			       breaks_machine(o, inv) ? "an etcd machine" : "a worker");
 	if (kind == DRILL_POWER && !o->power && !inv->drill.power_command)
 		return err_set(err, ERR_CONFIG,
 			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
@@ -147,8 +167,13 @@ static int accept_wish(const void *ctx, const struct inventory *inv, struct err 
 {
 	const struct drill_request *w = ctx;
 
-	if (w->opts->node && !inventory_named(inv, w->opts->node, err))
+	if (w->opts->node && !breaks_machine(w->opts, inv) &&
+	    !inventory_named(inv, w->opts->node, err))
 		return -1;
+	if (w->opts->workloads && breaks_machine(w->opts, inv))
+		return err_set(err, ERR_USAGE,
+			       "%s is an etcd machine, and has no pods; omit --workloads",
+			       w->opts->node);
 	for (int kind = 0; kind < DRILL_KINDS; kind++)
 		if (w->opts->scenarios & 1 << (FIRST + kind) &&
 		    accept_kind(w->opts, inv, kind, err) < 0)
@@ -175,6 +200,8 @@ static int confirm(const struct drill_request *w, const struct inventory *inv, s
 		buf_puts(&question, "On the node that leads the controller manager");
 	else
 		buf_printf(&question, "On the node that holds the VIP %s", inv->vip.address);
+	if (!w->opts->node && inv->netcd)
+		buf_puts(&question, " or, for etcd, on the machine of its leader");
 	buf_puts(&question, ", hactl will cause and undo these faults:");
 	for (size_t i = 0; i < w->n; i++)
 		buf_printf(&question, "\n  %-9s  %s", drill_kind_name(w->kinds[i]),

@@ -54,7 +54,7 @@ static void print_row(const struct run *run, const struct node *from, int name_w
 		      const int *width)
 {
 	printf("  %-*s", name_width, from->inv->name);
-	for (size_t j = 0; j < run->n; j++) {
+	for (size_t j = 0; j < run->n + run->netcd; j++) {
 		auto_free char *cell = pair(from, &run->nodes[j]);
 
 		printf("  %-*s", width[j], cell);
@@ -64,31 +64,31 @@ static void print_row(const struct run *run, const struct node *from, int name_w
 
 static void print_matrix(const struct run *run)
 {
-	int name_width = 7, *width = MUST(calloc(run->n + 1, sizeof(*width)));
+	int name_width = 7, *width = MUST(calloc(run->n + run->netcd + 1, sizeof(*width)));
 
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		int len = (int)strlen(run->nodes[i].name);
 
 		name_width = len > name_width ? len : name_width;
 		width[i] = len;
-		for (size_t j = 0; j < run->n; j++) {
+		for (size_t j = 0; j < run->n + run->netcd; j++) {
 			auto_free char *cell = pair(&run->nodes[j], &run->nodes[i]);
 
 			width[i] = (int)strlen(cell) > width[i] ? (int)strlen(cell) : width[i];
 		}
 	}
 	printf("  %-*s", name_width, "from/to");
-	for (size_t j = 0; j < run->n; j++)
+	for (size_t j = 0; j < run->n + run->netcd; j++)
 		printf("  %-*s", width[j], run->nodes[j].name);
 	putchar('\n');
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		print_row(run, &run->nodes[i], name_width, width);
 	free(width);
 }
 
 static void print_disks(const struct run *run)
 {
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		const struct net_test *p = run->nodes[i].net;
 
 		if (p && p->writes)
@@ -195,7 +195,7 @@ static json_t *disks(const struct run *run)
 {
 	json_t *list = json_array();
 
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		const struct net_test *p = run->nodes[i].net;
 
 		if (p && p->writes)
@@ -224,8 +224,8 @@ static void print_json(const struct run *run, const struct warnings *w)
 {
 	json_t *network = json_array(), *o;
 
-	for (size_t i = 0; i < run->n; i++)
-		for (size_t j = 0; j < run->n; j++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
+		for (size_t j = 0; j < run->n + run->netcd; j++)
 			add_pair(network, &run->nodes[i], &run->nodes[j]);
 	o = json_pack("{s:s, s:b, s:i, s:o, s:o, s:o, s:o}", "cluster", run->inv->name, "ok",
 		      !problem_count(run), "exitStatus", (int)verdict(run), "problems",
@@ -239,13 +239,13 @@ static void print_json(const struct run *run, const struct warnings *w)
 /* Unreachable nodes become problems. */
 static void note_unseen(struct run *run, const struct warnings *w)
 {
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		if (!node_is_seen(&run->nodes[i]))
 			PROBLEM(&run->nodes[i], "not-checked",
 				"unreachable, so not checked\n"
 				"%s",
 				why_skipped(w, &run->nodes[i]));
-	if (!run->hosts && ha_advice((int)run->inv->ncontrol_plane))
+	if (!run->hosts && !run->netcd && ha_advice((int)run->inv->ncontrol_plane))
 		run_warn(&run->all, "%s", ha_advice((int)run->inv->ncontrol_plane));
 }
 

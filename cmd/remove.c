@@ -54,7 +54,7 @@ static int confirm(struct run *r, struct err *err)
 	auto_buf struct buf question = BUF_INIT;
 	bool any_left = r->hosts;
 
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		if (r->nodes[i].target)
 			strs_add(&names, r->nodes[i].name);
 		else
@@ -83,7 +83,7 @@ static int confirm(struct run *r, struct err *err)
 
 static void tell_left(const struct run *r)
 {
-	for (size_t i = 0; i < r->n && !r->would_change; i++)
+	for (size_t i = 0; i < r->n + r->netcd && !r->would_change; i++)
 		if (r->nodes[i].leaving)
 			run_note(&r->nodes[i],
 				 "has left the cluster; delete it from %s, or the next 'hactl "
@@ -169,19 +169,26 @@ static const struct cli_opt replace_opts[] = {
 	OPT_END,
 };
 
+static const struct inv_node *find_named(const struct inventory *inv, const char *name,
+					 struct err *err)
+{
+	return inventory_etcd(inv, name) ?: inventory_named(inv, name, err);
+}
+
 /* Both nodes must be known before the first of them is changed. */
 static int accept_exchange(const void *data, const struct inventory *inv, struct err *err)
 {
 	struct remove_opts *o = (struct remove_opts *)data;
-	const struct inv_node *old = inventory_named(inv, *o->names, err),
-			      *new = old ? inventory_named(inv, o->successor, err) : NULL;
+	const struct inv_node *old = find_named(inv, *o->names, err),
+			      *new = old ? find_named(inv, o->successor, err) : NULL;
 
 	if (!new)
 		return err_wrap(err, "both nodes must be listed until the old one has left");
-	if (old->control_plane != new->control_plane)
-		return err_set(err, ERR_USAGE,
-			       "%s cannot replace %s: only one of them is a control-plane node",
-			       new->name, old->name);
+	if (old->control_plane != new->control_plane || old->is_etcd != new->is_etcd)
+		return err_set(err, ERR_USAGE, "%s cannot replace %s: only one of them is %s",
+			       new->name, old->name,
+			       old->is_etcd != new->is_etcd ? "an etcd machine" :
+							      "a control-plane node");
 	o->control_plane = old->control_plane;
 	return session_is_confirmed(&o->run) ? 0 : ask_need_terminal("replace:", err);
 }
@@ -193,7 +200,7 @@ static int forget_host_key(struct run *r, struct err *)
 	auto_err struct err why = ERR_INIT;
 
 	if (r->changed &&
-	    connect_forget_key(r->opt.ctx, inventory_node(r->inv, o->successor), &why) < 0)
+	    connect_forget_key(r->opt.ctx, run_machine(r, o->successor)->inv, &why) < 0)
 		run_warn(&r->all, "%s", why.msg);
 	return 0;
 }
@@ -201,14 +208,12 @@ static int forget_host_key(struct run *r, struct err *)
 static int replace(struct run *r, struct err *err)
 {
 	const struct remove_opts *o = r->data;
-	struct replace_pair x = { .confirm = confirm,
-				  .forget_key = forget_host_key,
-				  .apply = o->apply };
+	const struct replace_pair x = { .old = run_machine(r, *o->names),
+					.new = run_machine(r, o->successor),
+					.confirm = confirm,
+					.forget_key = forget_host_key,
+					.apply = o->apply };
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		x.old = strcmp(n->name, *o->names) ? x.old : n;
-		x.new = strcmp(n->name, o->successor) ? x.new : n;
-	}
 	take_options(r, o);
 	if (replace_node(&x, err) < 0)
 		return -1;

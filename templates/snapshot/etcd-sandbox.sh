@@ -95,6 +95,8 @@ restore() {
 serve() {
 	ip link set lo up && mkdir data && mount --bind data /mnt || exit
 	root=$work/etcd
+	# A node without a member has the image of the etcd machines.
+	[ "$etcd_image" ] || etcd_image=$(ctr -n k8s.io images ls -q 2>/dev/null | grep '/etcd:' | sort -t : -k 2V | tail -n 1)
 	unpack etcd "$etcd_image" || { root=/ && command -v etcd && command -v etcdctl; } >/dev/null ||
 		fail "it has neither ${etcd_image:-an image of etcd} nor the programs etcd, etcdctl and etcdutl; copy these to /usr/local/bin"
 	restore

@@ -10,7 +10,7 @@ PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LC_ALL=C
 . /etc/hactl/shutdown.conf || exit
 [[ $(systemctl is-system-running) = stopping ]] || exit 0
-[[ -s /etc/kubernetes/kubelet.conf ]] || exit 0
+[[ -s /etc/kubernetes/kubelet.conf || -s /etc/kubernetes/manifests/etcd.yaml ]] || exit 0
 
 #{{pods}}
 is_running() { grep -qs '^State:[^Z]*$' "/proc/$1/status"; }
@@ -320,6 +320,10 @@ end_servers() {
 
 since=$(date -u +%Y-%m-%dT%H:%M:%SZ) has_api=yes
 stop_kubelet
+if [[ ! -s /etc/kubernetes/kubelet.conf ]]; then # an etcd machine
+	end_server etcd
+	exit
+fi
 containers=$(list_containers)
 if mark "nodes/$node"; then
 	read_pods || echo "the API does not list the pods, so they end without their hooks"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Gives a control plane another release in one stop. Comes after lib/swap.sh, and has its exit statuses.
+# Gives a control plane another release in one stop. Comes after lib/swap.sh and lib/etcd-release.sh.
 # In: how, version, other_etcds (the other members' images), puller (images-pull.sh) and socket. how is one of:
 #   plane: all four pods, by $new/kubeadm.yaml. With is_first, kubeadm first tries its upgrade, with ignored and patches.
 #   etcd: its image gets tag.
@@ -8,11 +8,6 @@
 # The mark stays until kubeadm has finished the upgrade; that of etcd, until it works.
 # shellcheck disable=SC2317,SC2329 # called by name
 mark=/var/lib/hactl/upgrading stage=$new/stage
-
-image_of() { sed -n '/^ *image:/{s/^ *image: *//; s/["'\'']//g; p; q}' "$1"; }
-# These read images.
-releases() { sed -n 's/@.*//; s/.*:v\{0,1\}\([0-9]*\.[0-9]*\.[0-9]*\)[^:/]*$/\1/p'; }
-minors() { releases | cut -d . -f 1,2; }
 
 # ---- before the stop
 
@@ -49,9 +44,7 @@ leave_old_registry() {
 		sed -i 's/^imageRepository: k8s.gcr.io$/imageRepository: registry.k8s.io/' "$new/kubeadm.yaml"
 }
 keep_newer_etcd() {
-	[ -f "$manifests/etcd.yaml" ] || return 0
-	both=$({ image_of "$manifests/etcd.yaml" && image_of "$new/manifests/etcd.yaml"; } | releases)
-	echo "$both" | sort -CV || cp -p "$manifests/etcd.yaml" "$new/manifests"
+	[ ! -f "$manifests/etcd.yaml" ] || ! runs_newer_etcd || cp -p "$manifests/etcd.yaml" "$new/manifests"
 }
 prepare_plane() {
 	leave_old_registry && mkdir -p "${patches:-$new}" || return
@@ -66,7 +59,7 @@ prepare_plane() {
 prepare_etcd() {
 	mkdir -p "$new/manifests" && cp -p "$manifests/etcd.yaml" "$new/manifests" || return
 	image=$(image_of "$manifests/etcd.yaml" | sed 's/@.*//; s/:[^:/]*$//')
-	sed -i "0,/^\( *image:\).*/s||\1 $image:$tag|" "$new/manifests/etcd.yaml" && pull_images
+	set_etcd_image "$image:$tag" && pull_images
 }
 
 # ---- during it
@@ -102,17 +95,6 @@ hold_kubelet() {
 	rm -f "$state/kubelet" && cp -p "/proc/$own_pid/exe" "$state/kubelet" && mount --bind "$state/kubelet" "$installed" && held=$installed
 }
 is_program() { [ "$(head -c 4 "$1" | tail -c 3)" = ELF ]; }
-
-# ---- going back
-
-# Once all members have a new minor release, etcd converts its data. The earlier release could only lose the writes since.
-before_undo() {
-	earlier=$kept/before$(readlink -m "$manifests/etcd.yaml")
-	[ -f "$earlier" ] && [ -e "$state/answered.etcd" ] || return 0
-	minor=$(image_of "$manifests/etcd.yaml" | minors)
-	[ "$minor" != "$(image_of "$earlier" | minors)" ] && ! echo "$other_etcds" | minors | grep -qvxF "$minor" || return 0
-	rm "$earlier" && echo "hactl: etcd keeps release $minor, because it has converted its data; the earlier API server works with it"
-}
 
 # ---- all of it
 

@@ -40,7 +40,7 @@ unshare() {
 }
 END
 { cat "$tests/../templates/lib/files.sh" "$tests/../templates/lib/render.sh" && echo "manifests=$top/manifests" && cat stand-ins &&
-	cat "$tests/../templates/lib/swap.sh" "$tests/../templates/upgrade/upgrade-plane.sh"; } | sed "s#/etc/kubernetes#$top#g; s#/var/lib/hactl#$top#" >script
+	cat "$tests/../templates/lib/swap.sh" "$tests/../templates/lib/etcd-release.sh" "$tests/../templates/upgrade/upgrade-plane.sh"; } | sed "s#/etc/kubernetes#$top#g; s#/var/lib/hactl#$top#" >script
 
 fresh() { # [CERTIFICATES]
 	rm -rf "$top" && mkdir -p "$top/manifests" "$etcd_pki" "$top/bin" && : >"$kubelet_file"

@@ -35,6 +35,10 @@ static const struct row {
 	[BEGUN_MISSED_ROTATION] = { "missed-rotation",
 				    "has missed a rotation of the keys, and must join again",
 				    WORK_JOIN, ~BIT(WORK_KEYS), ERR_UNHEALTHY, .is_busy = true },
+	/* kubeadm would write manifests for one of the two layouts */
+	[BEGUN_ETCD_MOVE] = { "etcd-move", "etcd is moving to its machines", WORK_SETTINGS,
+			      BIT(WORK_REPAIR), ERR_FAILED, .tasks = "certificates etcd",
+			      .files = PLANE_ETCD_MOVE },
 	[BEGUN_JOIN] = { "join", "its join or reset has not finished", WORK_JOIN, ~BIT(WORK_KEYS),
 			 ERR_UNHEALTHY, "left-behind", .is_busy = true, .tasks = ALL_TASKS,
 			 .files = OWN "resetting /etc/kubernetes/pki/.hactl-begun",

@@ -225,6 +225,8 @@ void begun_read(const struct run *r, struct kube *api, struct begun_list *out)
 		if (has_facts(n))
 			read_node(n, out);
 	read_rotation(r, out);
+	if (run_plane(r)->moves_etcd)
+		begun_add(out, BEGUN_ETCD_MOVE, &r->all, "apply --reconfigure");
 	read_ring(r, out);
 	if (r->now->ops && r->now->ops->read_begun)
 		r->now->ops->read_begun(r, out);

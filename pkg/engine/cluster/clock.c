@@ -44,7 +44,7 @@ static void compare_clocks(struct run *run, bool (*counts)(const struct node *),
 {
 	const struct node *m = median_clock(run);
 
-	for (size_t i = 0; m && i < run->n; i++) {
+	for (size_t i = 0; m && i < run->n + run->netcd; i++) {
 		struct node *n = &run->nodes[i];
 		int64_t ahead = n->facts.clock_early_ms - m->facts.clock_late_ms;
 		int64_t behind = m->facts.clock_early_ms - n->facts.clock_late_ms;

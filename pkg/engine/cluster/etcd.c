@@ -204,6 +204,52 @@ static void ask_node(struct node *n, struct cluster_etcd *out, struct err *why)
 	cluster_etcd_add(out, &state, &members);
 }
 
+/* Opens the member at a peer URL through the session of a node that has one, too. */
+static struct kube *open_peer(struct node *n, const char *url, struct etcd_state *state,
+			      struct etcd_members *members, struct err *err)
+{
+	auto_etcd_keys struct etcd_keys keys = { BUF_INIT, BUF_INIT, BUF_INIT };
+	auto_free char *host = address_of_url(url);
+	const struct kube_dial dial = cluster_dial(n);
+	auto_kube struct kube *k = read_keys(n, &keys, err) < 0 ?
+					   NULL :
+					   etcd_open(host, node_plane(n)->etcd_gateway.port,
+						     &keys.ca, &keys.cert, &keys.key, &dial, err);
+
+	if (!k || etcd_state(k, ASK_MS, state, err) < 0 ||
+	    etcd_list_members(k, ASK_MS, members, err) < 0)
+		return NULL;
+	return TAKE(k);
+}
+
+static struct node *find_node_with_member(struct run *r)
+{
+	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		if (cluster_has_member(n))
+			return n;
+	return NULL;
+}
+
+/* To undo a move, hactl.yaml lacks the machines, whose members still count. */
+static void ask_unlisted(struct run *r, struct cluster_etcd *e)
+{
+	struct node *through = find_node_with_member(r);
+	auto_strs struct strs urls = STRS_INIT;
+
+	for (size_t i = 0; through && i < e->members.n; i++)
+		if (!cluster_has_node(r, e, &e->members.v[i]))
+			strs_add(&urls, e->members.v[i].peer_url);
+	for (size_t i = 0; i < urls.n; i++) {
+		auto_etcd_members struct etcd_members members = { NULL, 0 };
+		auto_err struct err silent = ERR_INIT;
+		struct etcd_state state;
+		auto_kube struct kube *k = open_peer(through, urls.v[i], &state, &members, &silent);
+
+		if (k)
+			cluster_etcd_add(e, &state, &members);
+	}
+}
+
 int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 {
 	struct err why = ERR_INIT;
@@ -216,6 +262,8 @@ int cluster_ask_etcd(struct run *run, struct cluster_etcd *out, struct err *err)
 	for (size_t i = 0; i < run->n + run->netcd && !run_stopped(run); i++)
 		if (&run->nodes[i] != run->now->seed && cluster_has_member(&run->nodes[i]))
 			ask_node(&run->nodes[i], out, &why);
+	if (run_plane(run)->moves_etcd)
+		ask_unlisted(run, out);
 	if (out->members.n) {
 		err_clear(&why);
 		return 0;
@@ -265,7 +313,8 @@ const struct etcd_member *cluster_etcd_member(const struct cluster_etcd *e, cons
 	return m;
 }
 
-static bool has_node(const struct run *r, const struct cluster_etcd *e, const struct etcd_member *m)
+bool cluster_has_node(const struct run *r, const struct cluster_etcd *e,
+		      const struct etcd_member *m)
 {
 	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (run_is_core(n) && cluster_etcd_member(e, n) == m)
@@ -276,7 +325,7 @@ static bool has_node(const struct run *r, const struct cluster_etcd *e, const st
 const struct etcd_member *cluster_unknown_member(const struct run *r, const struct cluster_etcd *e)
 {
 	for (size_t i = 0; i < e->members.n; i++)
-		if (!has_node(r, e, &e->members.v[i]))
+		if (!cluster_has_node(r, e, &e->members.v[i]))
 			return &e->members.v[i];
 	return NULL;
 }
@@ -293,6 +342,16 @@ int cluster_move_leader(struct node *from, uint64_t to, struct err *err)
 {
 	struct etcd_state state;
 	auto_kube struct kube *k = cluster_open_member(from, &state, err);
+
+	return k ? etcd_move_leader(k, REMOVE_MS, to, err) : -1;
+}
+
+int cluster_take_leadership(struct node *n, const struct etcd_member *leader, uint64_t to,
+			    struct err *err)
+{
+	auto_etcd_members struct etcd_members members = { NULL, 0 };
+	struct etcd_state state;
+	auto_kube struct kube *k = open_peer(n, leader->peer_url, &state, &members, err);
 
 	return k ? etcd_move_leader(k, REMOVE_MS, to, err) : -1;
 }
@@ -470,6 +529,9 @@ static int rank_of(const struct node *n, const struct cluster_etcd *e)
 
 struct node *cluster_choose_member(struct run *r, struct err *err)
 {
+	if (run_plane(r)->moves_etcd && find_node_with_member(r) &&
+	    !find_node_with_member(r)->plane.has_etcd_machines)
+		return find_node_with_member(r);
 	return run_plane(r)->external_etcd ? external_choose_node(r, err) :
 					     cluster_choose_own_member(r, err);
 }

@@ -61,6 +61,8 @@ const struct etcd_member *cluster_etcd_member_at(const struct cluster_etcd *e,
 /* Returns a member that matches no node, or NULL. It may belong to a node whose etcd does not
  * answer, under another name and address. */
 const struct etcd_member *cluster_unknown_member(const struct run *r, const struct cluster_etcd *e);
+bool cluster_has_node(const struct run *r, const struct cluster_etcd *e,
+		      const struct etcd_member *m);
 
 /* Returns the node whose etcd member can best be copied: it runs and does not lead, if possible.
  * For an external etcd, see external_choose_node(). */
@@ -74,6 +76,9 @@ int64_t cluster_etcd_quota(const struct node *n);
 
 /* Hands the leadership from the node's member to another one. */
 int cluster_move_leader(struct node *from, uint64_t to, struct err *err) MUST_CHECK;
+/* The same for a leader whose machine is not in the run. n has a member. */
+int cluster_take_leadership(struct node *n, const struct etcd_member *leader, uint64_t to,
+			    struct err *err) MUST_CHECK;
 
 /* Removes a member, through another that has a leader. The caller checks the quorum first. */
 int cluster_remove_member(struct run *run, const struct etcd_member *m, struct err *err) MUST_CHECK;

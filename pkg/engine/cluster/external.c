@@ -215,7 +215,8 @@ static void ask_all(struct node *n, struct login *l, int64_t deadline_ms, struct
 	auto_strs struct strs urls = STRS_INIT, silent = STRS_INIT;
 	auto_err struct err no_login = ERR_INIT;
 
-	if (!n->remote || !n->address || !n->plane.external_etcd || !api_of(n)->file)
+	if (!n->remote || !n->address || !api_of(n)->file ||
+	    !(n->plane.external_etcd || n->plane.has_etcd_machines))
 		return;
 	list_urls(n, &urls);
 	if (read_login(n, l, &no_login) == 0)

@@ -38,21 +38,32 @@ void net_free(struct net_test *p)
 	free(p);
 }
 
+static bool gets_member(const struct node *n)
+{
+	return n->inv->is_etcd || run_holds_member(n);
+}
+
 size_t net_ports(const struct node *from, const struct node *to, int ports[NET_PORTS])
 {
 	const struct plane *p = run_plane(from->run);
+	bool is_proxied = from->inv->control_plane && to->inv->is_etcd,
+	     are_peers = gets_member(from) && gets_member(to);
 	size_t n = 0;
 
 	if (from == to)
 		return 0;
-	if (to->inv->control_plane)
+	if (to->inv->control_plane && !from->inv->is_etcd)
 		ports[n++] = p->api_port;
-	if (to->inv->control_plane && from->inv->control_plane && !p->external_etcd) {
+	if (are_peers || is_proxied)
 		ports[n++] = p->etcd.port;
+	if (are_peers)
 		ports[n++] = p->peer_port;
-	}
+	if (is_proxied)
+		ports[n++] = PLANE_ETCD_HEALTH_PORT;
+	if (from->inv->is_etcd || to->inv->is_etcd)
+		return n;
 	if (from->inv->control_plane)
-		ports[n++] = run_plane(from->run)->kubelet_port;
+		ports[n++] = p->kubelet_port;
 	/* the VIP leads to this port on its holder */
 	if (to->inv->control_plane && run_has_haproxy(from->run) &&
 	    from->run->inv->endpoint_port != p->api_port)
@@ -65,7 +76,7 @@ size_t net_ports(const struct node *from, const struct node *to, int ports[NET_P
 /* Lists the ports that the node must offer to any other node. */
 static void list_own_ports(const struct node *n, struct strs *out)
 {
-	for (size_t i = 0; i < n->run->n; i++) {
+	for (size_t i = 0; i < n->run->n + n->run->netcd; i++) {
 		int ports[NET_PORTS];
 		size_t count = net_ports(&n->run->nodes[i], n, ports);
 
@@ -94,7 +105,7 @@ static void list_targets(const struct node *n, struct strs *out)
 {
 	const struct run *run = n->run;
 
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		int ports[NET_PORTS];
 		size_t count = node_is_seen(&run->nodes[i]) ? net_ports(n, &run->nodes[i], ports) :
 							      0;
@@ -102,7 +113,7 @@ static void list_targets(const struct node *n, struct strs *out)
 		for (size_t p = 0; p < count; p++)
 			strs_printf(out, "%s/%d", run->nodes[i].address, ports[p]);
 	}
-	if (endpoint_address(run))
+	if (endpoint_address(run) && !n->inv->is_etcd)
 		strs_printf(out, "%s/%d", endpoint_address(run), run->inv->endpoint_port);
 }
 
@@ -233,7 +244,7 @@ static struct net_test *try_node(const struct attempt *a, struct err *err)
 
 bool net_tests_disk(const struct node *n)
 {
-	return n->inv->control_plane && !run_plane(n->run)->external_etcd && !cluster_has(n);
+	return gets_member(n) && !(n->inv->is_etcd ? n->facts.has_etcd_manifest : cluster_has(n));
 }
 
 /* Tests the disk only in the first round, and keeps the result. */
@@ -276,15 +287,15 @@ static bool takes_part(const struct attempt *a)
 
 static void try_all(struct run *run, struct attempt how)
 {
-	struct attempt *all = MUST(calloc(run->n + 1, sizeof(*all)));
+	struct attempt *all = MUST(calloc(run->n + run->netcd + 1, sizeof(*all)));
 
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		all[i] = how;
 		all[i].node = &run->nodes[i];
 		if (takes_part(&all[i]))
 			start(&all[i]);
 	}
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		if (all[i].started)
 			pthread_join(all[i].thread, NULL);
 	free(all);
@@ -293,7 +304,7 @@ static void try_all(struct run *run, struct attempt how)
 void net_try_disks(struct run *run)
 {
 	try_all(run, (struct attempt){ .word = "", FIRST_MS });
-	for (struct node *n = run->nodes; n < run->nodes + run->n; n++)
+	for (struct node *n = run->nodes; n < run_end(run); n++)
 		if (n->net && !n->net->writes)
 			net_free(TAKE(n->net));
 }
@@ -311,8 +322,8 @@ static bool pair_failed(const struct node *from, const struct node *to)
 
 static bool some_pair_failed(const struct run *run)
 {
-	for (size_t i = 0; i < run->n; i++)
-		for (size_t j = 0; j < run->n; j++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
+		for (size_t j = 0; j < run->n + run->netcd; j++)
 			if (pair_failed(&run->nodes[i], &run->nodes[j]))
 				return true;
 	return false;

@@ -30,7 +30,7 @@ struct net_test {
 	double write_ms, write_p99_ms; /* median, 99th percentile */
 };
 
-#define NET_PORTS 5
+#define NET_PORTS 6
 
 /* Tests all nodes whose facts are known. Repeats the test if any pair fails. */
 void net_try(struct run *run);

@@ -104,7 +104,7 @@ static char *failing(const struct run *run, const struct node *to, int port, enu
 {
 	auto_strs struct strs from = STRS_INIT;
 
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		int ports[NET_PORTS];
 		size_t n = net_ports(&run->nodes[i], to, ports);
 
@@ -137,11 +137,12 @@ static void judge_port(struct run *run, const struct node *to, int port)
 static void judge_ports(struct run *run)
 {
 	const struct plane *plane = run_plane(run);
-	const int ports[NET_PORTS] = { plane->api_port, plane->etcd.port, plane->peer_port,
+	const int ports[NET_PORTS] = { plane->api_port,     plane->etcd.port,
+				       plane->peer_port,    PLANE_ETCD_HEALTH_PORT,
 				       plane->kubelet_port, run->inv->endpoint_port };
 	size_t n = NET_PORTS - (run->inv->endpoint_port == run_plane(run)->api_port);
 
-	for (size_t i = 0; i < run->n; i++)
+	for (size_t i = 0; i < run->n + run->netcd; i++)
 		for (size_t p = 0; p < n; p++)
 			judge_port(run, &run->nodes[i], ports[p]);
 }
@@ -153,7 +154,7 @@ static void judge_size(const struct run *run, const struct node *n)
 	auto_strs struct strs others = STRS_INIT;
 	int size = 0;
 
-	for (const struct node *o = run->nodes; o < run->nodes + run->n; o++) {
+	for (const struct node *o = run->nodes; o < run_end(run); o++) {
 		if (!net_lost_size(n, o) || (o > n && net_lost_size(o, n))) /* each pair once */
 			continue;
 		size = net_lost_size(n, o);
@@ -176,7 +177,7 @@ static void judge_forwarding(const struct node *n)
 {
 	const struct inventory *inv = n->run->inv;
 
-	if (!n->net || !n->net->forward || !n->target || cluster_has(n) ||
+	if (!n->net || !n->net->forward || !n->target || cluster_has(n) || n->inv->is_etcd ||
 	    !strcmp(inv->plugin.name ?: "", "cilium"))
 		return;
 	if (inv->plugin.name && inv->nnodes > 1)
@@ -324,7 +325,7 @@ static void judge_disk(struct node *n)
 
 void net_judge_disks(struct run *run)
 {
-	for (struct node *n = run->nodes; n < run->nodes + run->n; n++)
+	for (struct node *n = run->nodes; n < run_end(run); n++)
 		if (is_too_slow(n->net))
 			judge_disk(n);
 }
@@ -343,7 +344,7 @@ static void judge_missing(struct node *n)
 
 void net_judge(struct run *run)
 {
-	for (size_t i = 0; i < run->n; i++) {
+	for (size_t i = 0; i < run->n + run->netcd; i++) {
 		judge_missing(&run->nodes[i]);
 		judge_disk(&run->nodes[i]);
 		judge_size(run, &run->nodes[i]);

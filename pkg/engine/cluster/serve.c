@@ -201,7 +201,10 @@ int cluster_can_lose(const struct node *n, struct err *err)
 {
 	if (check_quorum(n, true, err) < 0)
 		return -1;
-	return n->inv->control_plane ? check_others(n, err) : 0;
+	/* while etcd moves, a member leaves without its API server */
+	bool stays = run_plane(n->run)->moves_etcd && !n->leaving;
+
+	return n->inv->control_plane && !stays ? check_others(n, err) : 0;
 }
 
 /* If etcd cannot be asked, nodes may still join: etcd itself refuses harmful changes, only later

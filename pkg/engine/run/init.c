@@ -34,14 +34,22 @@ bool run_has_stacked_etcd(const struct run *r)
 
 bool run_has_members(const struct run *r)
 {
-	return !run_plane(r)->external_etcd || (run_plane(r)->has_etcd_machines && r->inv->netcd);
+	const struct plane *p = run_plane(r);
+
+	return !p->external_etcd || p->moves_etcd || (p->has_etcd_machines && r->inv->netcd);
 }
 
 bool run_holds_member(const struct node *n)
 {
 	const struct plane *p = run_plane(n->run);
 
-	return n->inv->is_etcd ? p->has_etcd_machines : n->inv->control_plane && !p->external_etcd;
+	return n->inv->is_etcd ? p->has_etcd_machines :
+				 n->inv->control_plane && (!p->external_etcd || p->moves_etcd);
+}
+
+size_t run_count_members(const struct run *r)
+{
+	return run_plane(r)->has_etcd_machines ? r->inv->netcd : r->inv->ncontrol_plane;
 }
 
 bool run_is_core(const struct node *n)

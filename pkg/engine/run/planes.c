@@ -65,6 +65,11 @@ static int rank_of(const struct node *n)
 	       (n->plane.pods[PLANE_API].file != NULL);
 }
 
+static bool has_mark_of_move(const struct node *n)
+{
+	return speaks_for_cluster(n) && facts_own(&n->facts, "file", PLANE_ETCD_MOVE);
+}
+
 bool run_find_plane(struct run *r)
 {
 	const struct node *best = NULL;
@@ -77,6 +82,10 @@ bool run_find_plane(struct run *r)
 		return false;
 	plane_release(&r->running);
 	plane_for_newcomers(&best->plane, &r->want, &r->running);
+	/* nothing may then treat a missing member as a fault of its node */
+	if (run_any(r, has_mark_of_move))
+		r->running.moves_etcd = r->running.has_etcd_machines = r->running.external_etcd =
+			true;
 	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (node_is_seen(n) && !node_find_plane(n))
 			any = n->stale = true;

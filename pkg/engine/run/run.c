@@ -343,12 +343,19 @@ char *run_name_failed(const struct run *r)
 	return all == 1 ? strs_copy(name) : buf_text("%zu of %zu nodes", failed, all);
 }
 
+struct node *run_machine(const struct run *r, const char *name)
+{
+	for (struct node *n = r->nodes; n < run_end(r); n++)
+		if (!strcmp(n->name, name))
+			return n;
+	return NULL;
+}
+
 const struct node *run_node(const struct run *r, const char *name)
 {
-	for (size_t i = 0; i < r->n; i++)
-		if (!strcmp(r->nodes[i].name, name))
-			return &r->nodes[i];
-	return NULL;
+	const struct node *n = run_machine(r, name);
+
+	return n && n < r->nodes + r->n ? n : NULL;
 }
 
 bool run_target(const struct node *n)
@@ -484,10 +491,20 @@ int run_start(struct run *r, run_recipe *recipe, struct err *err)
 	return result(r, s.rc, err);
 }
 
-bool run_any(const struct run *r, run_pick *test)
+static bool is_any(const struct run *r, size_t count, run_pick *test)
 {
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < count; i++)
 		if (test(&r->nodes[i]))
 			return true;
 	return false;
+}
+
+bool run_any(const struct run *r, run_pick *test)
+{
+	return is_any(r, r->n, test);
+}
+
+bool run_any_machine(const struct run *r, run_pick *test)
+{
+	return is_any(r, r->n + r->netcd, test);
 }

@@ -79,10 +79,12 @@ bool run_has_stacked_etcd(const struct run *r); /* on its own control-plane node
 bool run_has_members(const struct run *r);
 /* Returns true if the node is meant to have one of them. */
 bool run_holds_member(const struct node *n);
+size_t run_count_members(const struct run *r); /* by hactl.yaml */
 /* Returns true for a control-plane node or an etcd machine. */
 bool run_is_core(const struct node *n);
-/* Returns NULL if no node of this name takes part. */
+/* Returns NULL if no node of this name takes part. The second also finds an etcd machine. */
 const struct node *run_node(const struct run *r, const char *name);
+struct node *run_machine(const struct run *r, const char *name);
 /* Compares the facts of all nodes, and sets missed_rotation in each. */
 void run_find_missed(struct run *r);
 #define RUN_PATCHES "/etc/hactl/patches" /* for those of a reserve, if the user has no directory */

@@ -66,6 +66,7 @@ int run_each(struct run *r, run_pick *pick, int at_once, run_work *work, struct 
 /* The same for the nodes and the etcd machines. */
 int run_each_machine(struct run *r, run_pick *pick, int at_once, run_work *work, struct err *err);
 bool run_any(const struct run *r, run_pick *test);
+bool run_any_machine(const struct run *r, run_pick *test); /* also of the etcd machines */
 
 /* Counts the steps of work that have something to do, without doing or reporting them; or -1. */
 int run_rehearse(struct node *n, run_work *work, struct err *err) MUST_CHECK;

@@ -9,7 +9,6 @@ extern const struct cluster_ops kinds_hosted;   /* see hosted/hosted.h */
 
 enum kinds_use {
 	KINDS_UNKNOWN,
-	KINDS_REFUSED,  /* the command does not work with them */
 	KINDS_ABSENT,   /* it needs none of them */
 	KINDS_HELP,     /* it asks them, as guards do */
 	KINDS_TARGETS,  /* it is about all of them */

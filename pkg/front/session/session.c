@@ -126,11 +126,11 @@ static bool needs_each_name(const struct session *s)
 static bool is_meant(const struct session *s, const struct inventory *inv, const struct inv_node *n,
 		     const char *name)
 {
-	if (n->is_etcd)
-		return use_of(s) >= KINDS_NAMED && inventory_selects(inv, name, n);
+	if (n->is_etcd && use_of(s) < KINDS_NAMED)
+		return false;
 	if (needs_each_name(s))
 		return !strcmp(name, n->name);
-	if (s->takes_groups)
+	if (s->takes_groups || n->is_etcd)
 		return inventory_selects(inv, name, n);
 	return !strcmp(name, n->name) ||
 	       !strcmp(name, n->control_plane ? "control-plane" : "workers");
@@ -145,7 +145,7 @@ static enum run_part part_of_etcd(const struct session *s, const struct inventor
 						    RUN_ABSENT;
 	for (char **name = s->names; name && *name; name++)
 		if (is_meant(s, inv, n, *name))
-			return RUN_TARGET;
+			return s->dead ? RUN_DEAD : RUN_TARGET;
 	if (s->names && *s->names)
 		return use_of(s) == KINDS_NAMED ? RUN_HELPER : RUN_ABSENT;
 	return s->part && !s->names ? RUN_HELPER : RUN_TARGET;
@@ -171,11 +171,9 @@ static enum run_part part(const void *output, const struct inv_node *n)
 
 static int check_names(const struct session *s, const struct inventory *inv, struct err *err)
 {
-	if (inv->netcd && use_of(s) <= KINDS_REFUSED)
-		return err_set(
-			err, ERR_CONFIG,
-			"'hactl %s' does not support etcd machines yet; see docs/etcd-machines.md",
-			s->row ?: s->command);
+	if (inv->netcd && use_of(s) == KINDS_UNKNOWN)
+		return err_set(err, ERR_CONFIG, "'hactl %s' does not support etcd machines",
+			       s->row ?: s->command);
 	for (char **name = s->names; name && *name; name++) {
 		bool found = false;
 

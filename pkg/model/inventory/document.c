@@ -24,7 +24,7 @@ static const char *type_of(const struct inv_key *k)
 	case INV_MAP: return k->has_short_form || k->word ? "word or map" : "map";
 	case INV_LIST: return k->has_short_form ? "list of files" : "list of maps";
 	case INV_TAINTS: return "list";
-	case INV_NODES: return "list of nodes";
+	case INV_NODES: return k->word ? "list of nodes, or none" : "list of nodes";
 	case INV_END: break;
 	}
 	abort();
@@ -143,6 +143,15 @@ static json_t *schema_map(const struct inv_key *k)
 	return json_pack("{s:[o, o]}", "anyOf", schema_value(k->keys), schema_object(k->keys));
 }
 
+static json_t *schema_nodes(const struct inv_key *k)
+{
+	json_t *list = json_pack("{s:s, s:i, s:{s:[o, o]}}", "type", "array", "minItems",
+				 (int)k->required, "items", "anyOf", schema_string(NULL),
+				 schema_object(k->keys));
+
+	return k->word ? json_pack("{s:[o, {s:s}]}", "anyOf", list, "const", k->word) : list;
+}
+
 static json_t *schema_value(const struct inv_key *k)
 {
 	switch (k->type) {
@@ -167,10 +176,7 @@ static json_t *schema_value(const struct inv_key *k)
 				 "type", "string", "pattern",
 				 ":(NoSchedule|PreferNoSchedule|NoExecute)$",
 				 schema_object(k->keys));
-	case INV_NODES:
-		return json_pack("{s:s, s:i, s:{s:[o, o]}}", "type", "array", "minItems",
-				 (int)k->required, "items", "anyOf", schema_string(NULL),
-				 schema_object(k->keys));
+	case INV_NODES: return schema_nodes(k);
 	case INV_GROUPS:
 		return json_pack("{s:[s, s], s:o}", "type", "object", "null",
 				 "additionalProperties", schema_object(k->keys));

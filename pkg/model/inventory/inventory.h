@@ -169,6 +169,7 @@ struct inventory {
 	 * and do not count in nnodes. */
 	struct inv_node *nodes;
 	size_t nnodes, ncontrol_plane, netcd;
+	bool stacks_etcd; /* etcd is none */
 	enum inv_load_balancer load_balancer;
 	struct inv_endpoint local; /* of the proxies; read it with inventory_inside() */
 	struct {
@@ -289,6 +290,7 @@ void inventory_schema(FILE *out);
 
 /* Reads "3", or "10%" of all, rounded down to at least 1. Returns 0 if the text is not valid. */
 int inventory_count_of(const char *text, size_t all);
+#define INVENTORY_ETCD_MAX 10 /* machines */
 #define INVENTORY_COUNT "a number from 1 to 1000, or a share from 1% to 100%"
 
 #endif

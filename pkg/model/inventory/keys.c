@@ -341,11 +341,12 @@ const struct inv_key inv_root_keys[] = {
 	  .type = INV_NODES,
 	  .keys = inv_node_keys,
 	  .like = "controlPlane",
-	  .otherwise = "a member on each control-plane node",
-	  .help = "Machines that run only etcd, for a new cluster. They are not nodes of "
-		  "Kubernetes, "
-		  "so they have no labels, taints or groups. Use an odd number; two control-plane "
-		  "nodes then survive a failure, too." },
+	  .word = "none",
+	  .otherwise = "as the cluster has it; in a new one, a member on each control-plane node",
+	  .help = "Machines that run only etcd. They are not nodes of Kubernetes, so they have no "
+		  "labels, taints or groups. Use an odd number; two control-plane nodes then "
+		  "survive a failure, too. 'hactl apply --reconfigure' moves the etcd of a running "
+		  "cluster there. none undoes a move that has not finished." },
 	{ .name = "groups",
 	  .type = INV_GROUPS,
 	  .keys = inv_group_keys,

@@ -78,19 +78,22 @@ static int read_machine(struct inv_reader *r, const struct yaml_node *y, struct 
 	return 0;
 }
 
-static int count_machines(struct inv_reader *r, const struct yaml_node *list,
-			  const struct inventory *inv, size_t *n, struct err *err)
+static int count_machines(struct inv_reader *r, const struct yaml_node *list, struct inventory *inv,
+			  size_t *n, struct err *err)
 {
+	inv->stacks_etcd = list && list->type == YAML_SCALAR && !strcmp(list->value, "none");
+	if (inv->stacks_etcd)
+		list = NULL;
 	if (inv_count(r, list, "etcd", "machines: - {name: e1, address: 192.0.2.31}", n, err) < 0)
 		return -1;
 	if (*n && inv->hosted.config)
 		return yaml_error(
 			r->stream, list, err,
 			"a hosted cluster runs its etcd on its hosts; remove etcd or hostedBy");
-	if (*n > HA_PEERS_MAX)
+	if (*n > INVENTORY_ETCD_MAX)
 		return yaml_error(r->stream, list, err,
 				  "etcd has %zu machines; hactl supports at most %d", *n,
-				  HA_PEERS_MAX);
+				  INVENTORY_ETCD_MAX);
 	return 0;
 }
 

@@ -17,6 +17,7 @@
 #define PLANE_ETCD_PROXY "127.0.0.1:2389" /* leads to the etcd machines */
 #define PLANE_ETCD_PROXY_URL "https://" PLANE_ETCD_PROXY
 #define PLANE_ETCD_HEALTH_PORT 2381
+#define PLANE_ETCD_MOVE "/var/lib/hactl/etcd-move" /* the mark, on control-plane nodes */
 #define PLANE_CHOICES_FILE "hactl-choices.yaml" /* see defaults/record.c */
 #define PLANE_PROTECT_FILE "hactl-protect.yaml" /* becomes part of that */
 #define PLANE_RETIRED_FILE "hactl-retired.pem" /* each earlier ca.crt and sa.pub */
@@ -35,6 +36,7 @@ struct plane {
 	bool runs;              /* it is from manifests */
 	bool external_etcd;     /* it does not run on the control-plane nodes */
 	bool has_etcd_machines; /* that etcd is hactl's own */
+	bool moves_etcd;        /* to them, so control-plane nodes may have members, too */
 	int api_port, peer_port;
 	int kubelet_port;                     /* always from the kubeadm file */
 	struct plane_port etcd, etcd_gateway; /* gRPC, and the same calls as JSON */

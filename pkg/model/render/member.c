@@ -30,6 +30,18 @@ static int force(struct completion *c, const char *name, const char *value)
 	return completion_argument(c, CLUSTER, ARGUMENTS, name, value);
 }
 
+/* The rest would only be outdated at the next upgrade. */
+static int keep_etcd(struct completion *c)
+{
+	static const char *const rest[] = { "apiServer", "controllerManager", "scheduler",
+					    "featureGates" };
+
+	for (size_t i = 0; i < countof(rest); i++)
+		if (completion_unset(c, CLUSTER, rest[i]) < 0)
+			return -1;
+	return completion_keep(c, 1u << CLUSTER, false);
+}
+
 /* A member has the key of etcd's CA, so shorter certificates would protect nothing. */
 static int complete(struct completion *c, const struct render_member *in)
 {
@@ -43,8 +55,8 @@ static int complete(struct completion *c, const struct render_member *in)
 						  "http://127.0.0.1:%1$d,http://%2$s:%1$d",
 					  PLANE_ETCD_HEALTH_PORT, in->address);
 
-	if (completion_set(c, CLUSTER, "kubernetesVersion", in->kubeadm) < 0 ||
-	    completion_keep(c, 1u << CLUSTER, false) < 0 || completion_node(c, &n) < 0 ||
+	if (completion_set(c, CLUSTER, "kubernetesVersion", in->version ?: in->kubeadm) < 0 ||
+	    keep_etcd(c) < 0 || completion_node(c, &n) < 0 ||
 	    completion_set(c, CLUSTER, "certificateValidityPeriod", "876000h") < 0 ||
 	    completion_default(c, CLUSTER, "caCertificateValidityPeriod", "87600h") < 0 ||
 	    force(c, "listen-metrics-urls", checks) < 0)
@@ -81,6 +93,6 @@ int render_member(const struct kubeadm_config *user, const struct render_member 
 	int rc = complete(&c, in) < 0 ? -1 : completion_finish(&c, out);
 
 	kubeadm_free(c.config);
-	add_kubelet(user, in->pki_dir, out);
+	add_kubelet(in->kubelet, in->pki_dir, out);
 	return rc;
 }

@@ -84,11 +84,13 @@ int render_init(const struct kubeadm_config *c, const struct render_init *in, st
 
 struct render_member {
 	const char *kubeadm; /* its version, 1.31 or newer */
+	const char *version; /* of Kubernetes; NULL for that of kubeadm */
+	const struct kubeadm_config *kubelet; /* has the kubelet's settings; may be NULL */
 	const char *name, *address, *cri_socket, *pki_dir;
 	const char *peers; /* etcd's option initial-cluster; NULL for the first member */
 };
-/* Writes the file for kubeadm's phases on an etcd machine, with the user's settings for etcd and
- * for kubelets. c may be NULL. */
+/* Writes the file for kubeadm's phases on an etcd machine, with the settings for etcd in c.
+ * c may be NULL. */
 int render_member(const struct kubeadm_config *c, const struct render_member *in, struct buf *out,
 		  struct err *err) MUST_CHECK;
 

@@ -8,6 +8,7 @@
  */
 #include "apply/apply.h"
 #include "render/render.h"
+#include "steps/settings.h"
 
 #define MAP "kubeadm-config"
 #define KEY "ClusterConfiguration"
@@ -54,5 +55,7 @@ int apply_keep_etcd(struct run *r, struct err *err)
 		.apply = apply_keep,
 	};
 
-	return r->now->api && r->now->seed->listed ? run_step(r->now->seed, &step, err) : 0;
+	if (!r->now->api || !r->now->seed->listed || run_plane(r)->moves_etcd)
+		return 0;
+	return steps_store_layout(r, err) < 0 ? -1 : run_step(r->now->seed, &step, err);
 }

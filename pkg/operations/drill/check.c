@@ -107,6 +107,10 @@ int drill_check_worker(struct node *n, struct err *err)
 {
 	const struct kube_node *k;
 
+	if (n->inv->is_etcd)
+		return check_intact(n, err) < 0 || live_works(n, LIVE_MEMBER, err) <= 0 ?
+			       err_wrap(err, "the etcd machine %s", n->name) :
+			       0;
 	if (check_intact(n, err) < 0 || cluster_read_members_again(n->run, err) < 0)
 		return -1;
 	k = cluster_member(n->run, n->name);
@@ -172,14 +176,32 @@ int drill_find_leader(struct drill *d, struct err *err)
 		d->run->inv->path);
 }
 
-static int choose_victim(struct drill *d, struct err *err)
+static int choose_member(struct drill *d, struct err *err)
+{
+	auto_cluster_etcd struct cluster_etcd e = {};
+
+	if (live_etcd(d->run, &e, err) < 0)
+		return -1;
+	for (d->victim = (int)d->n; d->nodes[d->victim]; d->victim++) {
+		const struct etcd_member *m = cluster_etcd_member(&e, d->nodes[d->victim]);
+
+		if (m && m->id == e.leader)
+			return 0;
+	}
+	return err_set(err, ERR_UNHEALTHY, "no etcd machine leads; check 'hactl status'");
+}
+
+static int choose_victim(struct drill *d, enum drill_kind kind, struct err *err)
 {
 	for (size_t i = 0; i < d->n; i++)
 		if (check_intact(d->nodes[i], err) < 0)
 			return -1;
-	if (run_has_vip(d->run))
-		return check_holder(d, err);
-	if (!d->opt.node)
+	if (run_has_vip(d->run) && check_holder(d, err) < 0)
+		return -1;
+	if (!d->opt.node && drill_is_of_etcd(kind) && d->run->netcd &&
+	    run_plane(d->run)->has_etcd_machines)
+		return choose_member(d, err);
+	if (!d->opt.node && !run_has_vip(d->run))
 		d->victim = drill_find_leader(d, err);
 	return d->victim < 0 ? -1 : 0;
 }
@@ -216,11 +238,12 @@ static int check_elsewhere(struct drill *d, enum drill_kind kind, struct err *er
 
 int drill_check(struct drill *d, enum drill_kind kind, struct err *err)
 {
+	d->victim = d->opt.node ? d->victim : 0;
 	if (kind == DRILL_POWER && !d->opt.sysrq && !d->run->inv->drill.power_command)
 		return err_set(err, ERR_CONFIG,
 			       "%s: scenario 'power' needs drill.powerCommand, or --power sysrq",
 			       d->run->inv->path);
-	if (check_members(d, kind, err) == 0 && choose_victim(d, err) == 0 &&
+	if (check_members(d, kind, err) == 0 && choose_victim(d, kind, err) == 0 &&
 	    (!drill_worker(d) || drill_check_worker(drill_worker(d), err) == 0) &&
 	    check_quorum(d, kind, err) == 0)
 		return check_elsewhere(d, kind, err);

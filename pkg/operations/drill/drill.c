@@ -56,18 +56,20 @@ static int take_nodes(struct drill *d, struct err *err)
 			return -1;
 		d->nodes[d->n++] = n;
 	}
+	for (size_t i = 0; i < d->run->netcd; i++)
+		d->nodes[d->n + i] = &d->run->nodes[d->run->n + i];
 	return 0;
 }
 
 static int take_victim(struct drill *d, struct err *err)
 {
-	const struct node *n = run_node(d->run, d->opt.node);
+	struct node *n = run_machine(d->run, d->opt.node);
 
 	if (!n)
 		return err_set(err, ERR_USAGE, "'%s' takes no part in this run", d->opt.node);
 	while (d->victim < (int)d->n && d->nodes[d->victim] != n)
 		d->victim++;
-	d->nodes[d->victim] = &d->run->nodes[n - d->run->nodes];
+	d->nodes[d->victim] = n;
 	return 0;
 }
 

@@ -44,6 +44,11 @@ static inline const char *drill_kind_name(enum drill_kind kind)
 	return drill_traits[kind].name;
 }
 
+static inline bool drill_is_of_etcd(enum drill_kind kind)
+{
+	return kind == DRILL_ETCD || kind == DRILL_ETCD_HANG;
+}
+
 /* Special values where the index of a node is expected. */
 enum { DRILL_NOBODY = -1, DRILL_SEVERAL = -2, DRILL_UNKNOWN = -3 };
 

@@ -327,7 +327,7 @@ static int find_victim(struct drill *d, struct drill_result *r, struct err *err)
 			return -1;
 		r->node = d->victim;
 		r->leads_etcd = leads_etcd(d->nodes[r->node]);
-		if (d->opt.node || !has_moved(d))
+		if (d->opt.node || drill_worker(d) || !has_moved(d))
 			return 0;
 	}
 	return err_set(err, ERR_UNHEALTHY,

@@ -7,7 +7,8 @@
 struct drill {
 	struct run *run;
 	struct drill_options opt;
-	struct node *nodes[PROBE_TARGETS_MAX]; /* the control plane; a worker to break is at n */
+	/* The first n are the control plane. The etcd machines follow, or the worker to break. */
+	struct node *nodes[PROBE_TARGETS_MAX + INVENTORY_ETCD_MAX];
 	size_t n;
 	struct probe *probe;
 	struct drill_watch *watch;
@@ -24,10 +25,10 @@ static inline unsigned drill_first_target(const struct drill *d)
 	return inventory_has_outside(d->run->inv) ? 0 : 1;
 }
 
-/* Returns the node to break if it is a worker, or NULL. */
+/* Returns the node to break if it is a worker or an etcd machine, or NULL. */
 static inline struct node *drill_worker(const struct drill *d)
 {
-	return d->nodes[d->n];
+	return d->victim >= (int)d->n ? d->nodes[d->victim] : NULL;
 }
 
 /* Returns a control-plane node other than the victim. Call drill_check() first. */

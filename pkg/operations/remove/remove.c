@@ -1,14 +1,14 @@
 /* Takes a node out of etcd and out of the API. */
 #define FINALIZER_MS 20000
-#include <inttypes.h>
 #include <string.h>
 
-#include "cluster/etcd.h"
 #include "cluster/live.h"
+#include "cluster/member.h"
 #include "cluster/problem.h"
 #include "cluster/serve.h"
 #include "hosted/hosted.h"
 #include "kube/client.h"
+#include "members/members.h"
 #include "proxy/proxy.h"
 #include "remove/copies.h"
 #include "remove/remove.h"
@@ -47,64 +47,6 @@ static int start_kubelet(struct node *n, struct err *err)
 
 STEP(start_server, .name = "api-start", .doing = "starting its API server",
      .action = "start its API server", .apply = start_kubelet, .cleanup = true);
-
-/* ---- etcd ---- */
-
-static int check_member(struct node *n, struct err *err)
-{
-	auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-	const struct etcd_member *m;
-
-	if (live_etcd(n->run, &e, err) < 0)
-		return -1;
-	if (cluster_etcd_member(&e, n))
-		return run_done_if(false, "etcd lists its member");
-	m = n->etcd_id ? NULL : cluster_unknown_member(n->run, &e);
-	if (!m)
-		return 1;
-	if (cluster_can_lose(n, err) < 0)
-		return -1;
-	run_warn(n,
-		 "the etcd member at %s matches no node; if it is this node's, run "
-		 "'etcdctl member remove %" PRIx64 "'",
-		 m->peer_url, m->id);
-	return 1;
-}
-
-/* Each attempt checks the quorum again. */
-static int remove_member(struct node *n, struct err *err)
-{
-	struct clock_poll poll = run_poll(n->run, LIVE_LAST_MS, 1000);
-
-	do {
-		auto_cluster_etcd struct cluster_etcd e = { .voting = 0 };
-		const struct etcd_member *m;
-
-		err_clear(err);
-		if (live_etcd(n->run, &e, err) < 0 || cluster_can_lose(n, err) < 0)
-			return -1;
-		m = cluster_etcd_member(&e, n);
-		if (!m || cluster_remove_member(n->run, m, err) == 0)
-			return 0;
-	} while (run_pause(n->run, &poll));
-	return -1;
-}
-
-static int leave_etcd(struct node *n, struct err *err)
-{
-	static const struct step step = {
-		.name = "etcd-leave",
-		.doing = "removing its etcd member",
-		.action = "remove its etcd member",
-		.done = "removed its etcd member",
-		.check = check_member,
-		.apply = remove_member,
-	};
-
-	if (n->inv->control_plane && !run_plane(n->run)->external_etcd)
-		return run_step(n, &step, err);
-	return 0;
-}
 
 /* ---- the Node object ---- */
 
@@ -312,7 +254,7 @@ static int make_way(struct node *n, bool *ends_pods, struct err *err)
 	    round_yield(n, err) == 0 && round_yield_vip(n, err) == 0 &&
 	    round_yield_leases(n, err) == 0) {
 		*ends_pods = !cluster_lists(n) || drain_can_end_pods(n, &why) > 0;
-		if ((!serves || stop_server(n, err) == 0) && leave_etcd(n, err) == 0)
+		if ((!serves || stop_server(n, err) == 0) && member_leave(n, err) == 0)
 			return 0;
 	}
 	if (!n->facts.has_kubelet_conf)
@@ -345,12 +287,23 @@ static int leave_running(struct node *n, struct err *err)
 /* Its pods and its etcd member go before the Node. */
 static int leave_dead(struct node *n, struct err *err)
 {
-	return remove_free_pods(n, err) < 0 ? -1 : leave_etcd(n, err);
+	return remove_free_pods(n, err) < 0 ? -1 : member_leave(n, err);
+}
+
+static int leave_machine(struct node *n, struct err *err)
+{
+	if (cluster_can_lose(n, err) < 0 || (!n->dead && round_yield(n, err) < 0) ||
+	    members_leave(n, err) < 0)
+		return -1;
+	n->would_leave = true;
+	return n->dead ? 0 : steps_reset(n, err);
 }
 
 static int leave(struct node *n, struct err *err)
 {
 	n->leaving = true;
+	if (n->inv->is_etcd)
+		return leave_machine(n, err);
 	if ((n->dead && remove_check_off(n, err) < 0) || cluster_can_lose(n, err) < 0 ||
 	    (!n->dead && remove_move_copies(n, err) < 0) || hosted_leave(n, err) < 0)
 		return -1;
@@ -388,8 +341,9 @@ int remove_targets(struct run *r, struct err *err)
 						  proxy_update, round_aim_kubelets, NULL };
 	bool peers = false;
 
-	if (cluster_check_same(r, err) < 0 || proxy_update(r, err) < 0 ||
-	    round_redirect_kubelets(r, err) < 0 || run_each(r, run_target, 1, leave, err) < 0)
+	if (cluster_check_same(r, err) < 0 || members_check_same(r, err) < 0 ||
+	    proxy_update(r, err) < 0 || round_redirect_kubelets(r, err) < 0 ||
+	    run_each_machine(r, run_target, 1, leave, err) < 0)
 		return -1;
 	for (size_t i = 0; i < r->n; i++)
 		peers |= r->nodes[i].target && r->nodes[i].inv->control_plane;

@@ -124,7 +124,7 @@ static bool can_apply(const struct status *st, const struct status_node *n)
 const struct cure repair_apply = {
 	.text = "apply hactl.yaml there",
 	.problems = "@(left-behind|proxy-without-server|vip-check-stopped|not-joined|not-listed|"
-		    "local-api-broken|kubelets-refuse-api-server)",
+		    "local-api-broken|kubelets-refuse-api-server|etcd-proxy-fails)",
 	.fallback =
 		"@(proxy-stopped|haproxy-stopped|keepalived-stopped|etcd-learner|vip-no-holder)",
 	.needs = NEEDS_API,

@@ -32,10 +32,10 @@ static void release_votes(struct votes *all)
 static struct votes list_votes(struct node *n)
 {
 	struct run *r = n->run;
-	struct votes all = { .v = MUST(calloc(r->n + 1, sizeof(*all.v))) };
+	struct votes all = { .v = MUST(calloc(r->n + r->netcd + 1, sizeof(*all.v))) };
 
 	all.own = all.v;
-	for (struct node *o = r->nodes; o < r->nodes + r->n; o++)
+	for (struct node *o = r->nodes; o < run_end(r); o++)
 		if (o != n && o->remote && status_member_runs(o->status->all, o->status))
 			all.own++->node = o;
 	all.own->node = n;

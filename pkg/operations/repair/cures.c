@@ -183,8 +183,8 @@ static int run_recipe_of(struct run *r, const struct cure *cure, struct err *err
 	if (cure->all)
 		return cure->all(r, err);
 	if (!cure->stops)
-		return run_each(r, run_target, 1, cure->each, err);
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		return run_each_machine(r, run_target, 1, cure->each, err);
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (n->target && (cure->each(n, err) < 0 || check_back(n, err) < 0))
 			return -1;
 	return 0;
@@ -212,7 +212,8 @@ int repair_run_cure(const struct status *st, const struct cure *cure, bool *has_
 {
 	problem_forget(st->run);
 	*has_begun = begin(st, err) == 0 &&
-		     (!cure->guard || run_each(st->run, run_target, 1, cure->guard, err) == 0);
+		     (!cure->guard ||
+		      run_each_machine(st->run, run_target, 1, cure->guard, err) == 0);
 	int rc = *has_begun ? run_recipe_of(st->run, cure, err) : -1;
 
 	end(st->run);

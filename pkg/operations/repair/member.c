@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/pattern.h"
 #include "cluster/live.h"
+#include "cluster/member.h"
 #include "ha/ha.h"
 #include "preflight/etcd.h"
 #include "repair/parts.h"
@@ -62,7 +63,7 @@ static bool ask_members(const struct node *target, struct view *v, struct live_w
 
 	release_view(v);
 	*v = (struct view){ 0 };
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (n->remote && status_member_runs(n->status->all, n->status) &&
 		    !(n == target && n->status->own.differs))
 			is_settled &= live_is_settled(w, n, "quorum", ask_member(n, v));
@@ -165,7 +166,12 @@ static int save_snapshot(struct node *n, struct err *err)
 {
 	auto_view struct view v = { 0 };
 
-	return read_view(n, &v, err) < 0 ? -1 : snapshot_save(v.through, n, "repair", err);
+	if (read_view(n, &v, err) < 0)
+		return -1;
+	/* an etcd machine lacks the cluster's keys */
+	struct node *from = v.through->inv->is_etcd ? snapshot_choose(n->run, err) : v.through;
+
+	return from ? snapshot_save(from, n, "repair", err) : -1;
 }
 
 STEP(snapshot, .name = "snapshot", .doing = "saving a snapshot of etcd",
@@ -193,12 +199,7 @@ STEP(leave, .name = "etcd-leave", .doing = "removing its etcd member",
 static int try_addition(struct node *n, const struct view *v, const struct etcd_member *m,
 			struct err *err)
 {
-	if (m && !*m->name)
-		return 0;
-	if (etcd_forget_alarms(v->client, ORDER_MS, &v->etcd.members, err) < 0 ||
-	    (!m && etcd_add_learner(v->client, ORDER_MS, peer_url(n), err) < 0))
-		return -1;
-	return err_set(err, ERR_UNHEALTHY, "etcd does not list the new member");
+	return member_try_addition(v->client, &v->etcd, m, peer_url(n), err);
 }
 
 static int start_new(struct node *n, struct err *err)
@@ -220,9 +221,7 @@ STEP(start, .name = "etcd-start", .doing = "starting a new etcd member",
 static int try_promotion(struct node *, const struct view *v, const struct etcd_member *m,
 			 struct err *err)
 {
-	if (!m || !*m->name)
-		return err_set(err, ERR_UNHEALTHY, "the new etcd member has not started");
-	return m->learner ? etcd_promote(v->client, ORDER_MS, m->id, err) : 0;
+	return member_try_promotion(v->client, m, err);
 }
 
 /* An API server cannot use a learner, and has ended meanwhile. */
@@ -270,9 +269,9 @@ static bool can_replace_member(const struct status *st, const struct status_node
 {
 	int others = 0, disks = 0;
 
-	for (const struct status_node *o = st->nodes; o < st->nodes + st->n; o++) {
+	for (const struct status_node *o = st->nodes; o < st->nodes + st->machines; o++) {
 		others += o != n && status_member_runs(st, o);
-		disks += o->inv->control_plane &&
+		disks += run_holds_member(o->node) &&
 			 (o->node->facts.has_etcd_data || o->ssh.answer != STATUS_OK);
 	}
 	return 2 * others > disks && others >= ha_majority(st->etcd.voting) &&
@@ -299,7 +298,7 @@ static size_t count_damaged(const struct status *st)
 {
 	size_t damaged = 0;
 
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		damaged += st->nodes[i].own.is_damaged;
 	return damaged;
 }
@@ -307,11 +306,11 @@ static size_t count_damaged(const struct status *st)
 /* While a node is off, a quorum may return with it. */
 static void advise_restore(const struct status *st, struct problem *p)
 {
-	size_t damaged = count_damaged(st), left = st->inv->ncontrol_plane - damaged;
+	size_t damaged = count_damaged(st), left = run_count_members(st->run) - damaged;
 	const struct status_node *whole = NULL;
 
-	for (const struct status_node *n = st->nodes; n < st->nodes + st->n; n++)
-		if (!n->own.is_damaged && n->inv->control_plane && n->ssh.answer == STATUS_OK &&
+	for (const struct status_node *n = st->nodes; n < st->nodes + st->machines; n++)
+		if (!n->own.is_damaged && run_holds_member(n->node) && n->ssh.answer == STATUS_OK &&
 		    n->node->facts.has_etcd_data &&
 		    (!whole || n->etcd.raft_index > whole->etcd.raft_index))
 			whole = n;

@@ -113,11 +113,11 @@ static bool is_young(const struct repair *w, const struct problem *p)
 
 /* ---- the plan ---- */
 
-/* A control-plane node stands for the cluster, too. */
+/* A control-plane node or an etcd machine stands for the cluster, too. */
 static bool is_meant(const struct repair *w, const struct node *n)
 {
 	for (size_t i = 0; !n->name && i < w->named.n; i++)
-		if (run_node(n->run, w->named.v[i])->inv->control_plane)
+		if (run_is_core(run_machine(n->run, w->named.v[i])))
 			return true;
 	return !w->named.n || (n->name && strs_has(&w->named, n->name));
 }
@@ -206,7 +206,7 @@ static int look(struct node *all, struct err *err)
 	struct run *r = all->run;
 
 	r->nfailed = 0;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+	for (struct node *n = r->nodes; n < run_end(r); n++) {
 		n->target = n->stale = true;
 		n->failed = n->lost = false;
 	}
@@ -230,7 +230,7 @@ static void aim(struct repair *w, const struct problem *first, const struct cure
 {
 	struct run *r = w->st.run;
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->target = !first->node->name && n->inv->control_plane && n->remote &&
 			    cluster_member(r, n->name);
 	EACH_PROBLEM(p, r) {
@@ -357,7 +357,7 @@ static int test_pods(void *ctx, struct err *err)
 	size_t first = r->now->nproblems;
 
 	problem_filter(r, keep_all); /* the list grows, and symptoms point into it */
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->target = is_meant(w, n);
 	if (repair_try_pods(&w->st, err) < 0)
 		return -1;
@@ -423,7 +423,7 @@ static int begin(struct repair *w, struct run *r, struct err *err)
 	status_init(&w->st, r);
 	w->st.nodes_ms = LOOK_MS;
 	w->st.with_guards = w->st.with_causes = w->st.with_workloads = r->reads_certs = true;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+	for (struct node *n = r->nodes; n < run_end(r); n++) {
 		if (n->target && w->wish->has_names)
 			strs_add(&w->named, n->name);
 		n->target = false;

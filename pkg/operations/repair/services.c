@@ -318,7 +318,7 @@ static bool has_failing_pod(const struct status *, const struct status_node *n)
 const struct cure repair_pods = {
 	.text = "start it again now",
 	.problems = "@(manifest-differs|etcd-crashes|etcd-down|api-server-crashes|api-server-down|"
-		    "manager-crashes)",
+		    "manager-crashes|etcd-machine-down)",
 	.needs = NEEDS_SETTLED,
 	.can = has_failing_pod,
 	.is_alone = true,

@@ -159,7 +159,7 @@ static int make_pair(struct run *r, enum rotate_pair p, struct err *err)
 
 	if (x->kind != ROTATE_ALL && (p == ROTATE_ACCOUNTS) != (x->kind == ROTATE_TOKENS))
 		return 0;
-	if (p == ROTATE_ETCD && run_plane(r)->external_etcd) {
+	if (p == ROTATE_ETCD && !run_has_members(r)) {
 		run_warn(&r->all, "the external etcd keeps its CA, and the API servers their "
 				  "certificate for it");
 		return 0;
@@ -195,7 +195,7 @@ int rotate_make_keys(struct run *r, struct err *err)
 	for (int p = 0; p < ROTATE_PAIRS; p++)
 		if (make_pair(r, p, err) < 0)
 			return -1;
-	return x->is_catching_up ? 0 : run_each(r, rotate_takes_part, 0, check_node, err);
+	return x->is_catching_up ? 0 : run_each_machine(r, rotate_takes_part, 0, check_node, err);
 }
 
 /* Its first day also shows since when new pods get the new CA. After an undo, it must let no login

@@ -92,9 +92,10 @@ static int try_doors(struct node *n, struct err *err)
 		{ "etcd", p->etcd_gateway.port == p->etcd.port ? n->address : p->etcd_gateway.host,
 		  p->etcd_gateway.port, ROTATE_ETCD },
 	};
+	const bool has[] = { !n->inv->is_etcd, n->inv->control_plane, run_holds_member(n) };
 
-	for (int i = 0; i < (n->inv->control_plane ? 3 : 1); i++)
-		if (try_door(n, &doors[i], err) < 0)
+	for (size_t i = 0; i < countof(doors); i++)
+		if (has[i] && try_door(n, &doors[i], err) < 0)
 			return -1;
 	if (n->inv->control_plane && rotate_changes(n->run->now->rotation, ROTATE_ACCOUNTS))
 		return check_token_keys(n, err);
@@ -131,7 +132,7 @@ int rotate_prove_dead(struct run *r, struct err *err)
 			return -1;
 	if (rotate_changes(x, ROTATE_CLUSTER)) /* each client has seen it */
 		buf_puts(&logins.old.pairs[ROTATE_CLUSTER].pub, buf_str(&x->old.bridge));
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (rotate_takes_part(n) && run_step_with(n, &step, &logins, err) < 0)
 			return -1;
 	run_note(&r->all, "all nodes refuse the %s keys", x->undoes ? "rotation's" : "old");

@@ -50,6 +50,15 @@ int rotate_choose_members(struct run *r, struct err *err)
 	if (!down || check_listed(r, down, err) < 0)
 		return -1;
 	name_left_out(r);
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++) {
+		n->is_excused = true; /* its kubelet has no login to wait for */
+		n->target = rotate_takes_part(n) && r->now->rotation->wish->kind != ROTATE_TOKENS;
+	}
+	if (run_plane(r)->has_etcd_machines && r->now->rotation->stage &&
+	    rotate_changes(r->now->rotation, ROTATE_ETCD) && !r->netcd)
+		return err_set(err, ERR_CONFIG,
+			       "the etcd machines need the new keys; list them under 'etcd' in %s",
+			       r->inv->path);
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
 		const struct kube_node *k = cluster_member(r, n->name);
 

@@ -295,7 +295,10 @@ static const struct file files[] = {
 
 static bool concerns(const struct node *n, const struct file *f)
 {
-	return (n->inv->control_plane || (f->traits & EVERYWHERE)) &&
+	bool has_it = n->inv->is_etcd ? f->pair == ROTATE_ETCD || f->plan == pending :
+					n->inv->control_plane || (f->traits & EVERYWHERE);
+
+	return has_it &&
 	       (f->pair == ROTATE_PAIRS || rotate_changes(n->run->now->rotation, f->pair));
 }
 
@@ -422,7 +425,7 @@ bool rotate_keeps_serving(const struct node *n)
 static const char *pods_to_restart(const struct node *n)
 {
 	if (!n->inv->control_plane)
-		return "";
+		return n->inv->is_etcd ? "etcd" : "";
 	if (n->run->now->rotation->kind == ROTATE_TOKENS)
 		return "kube-apiserver kube-controller-manager";
 	return rotate_keeps_serving(n) ? ROUND_MANAGERS : ROUND_ALL_PODS;

@@ -1,6 +1,7 @@
 /* The record of a rotation, on the nodes. After its first line come the texts, in base64. */
 #include <stdio.h>
 
+#include "members/members.h"
 #include "rotate/parts.h"
 
 #define RECORD "hactl-rotation" /* in the PKI directory, as facts.sh has it */
@@ -96,6 +97,8 @@ static int progress(const struct rotation *x)
 
 bool rotate_takes_part(const struct node *n)
 {
+	if (n->inv->is_etcd)
+		return members_has_pod(n);
 	return n->remote && n->facts.has_kubelet_conf && !n->facts.interrupted &&
 	       !n->facts.missed_rotation;
 }

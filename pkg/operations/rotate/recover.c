@@ -24,7 +24,7 @@ static int change_at_once(struct run *r, struct err *err)
 {
 	r->opt.patience_ms = r->opt.patience_ms ?: START_MS;
 	if (rotate_save(r, err) < 0 || keys_read_signer(r, err) < 0 ||
-	    run_each(r, rotate_takes_part, 0, rotate_node, err) < 0)
+	    run_each_machine(r, rotate_takes_part, 0, rotate_node, err) < 0)
 		return -1;
 	buf_clear(&r->now->signer.ca);
 	return node_facts_all(r, err);
@@ -70,7 +70,7 @@ int rotate_recover(struct run *r, struct err *err)
 		return 0;
 	if (x->wish->undoes && !x->undoes)
 		turn_back(x);
-	if (run_each(r, rotate_takes_part, 0, await, err) < 0)
+	if (run_each_machine(r, rotate_takes_part, 0, await, err) < 0)
 		return -1;
 	return !has_api(r) && r->opt.allows_outage ? change_at_once(r, err) : 0;
 }

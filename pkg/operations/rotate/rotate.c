@@ -21,7 +21,7 @@ static int admit(struct run *r, struct err *err)
 /* All that the round would refuse only once the rotation is on record. */
 static int check_restarts(struct run *r, struct err *err)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (n->target && !r->opt.allows_outage && round_can_spare(n, err) < 0)
 			return -1;
 	if (cluster_wait_healthy(r, NULL, err) < 0)
@@ -119,6 +119,7 @@ static int roll(struct run *r, struct err *err)
 {
 	const struct rotation *x = r->now->rotation;
 	const struct round round = { .work = rotate_node,
+				     .takes_etcd = true,
 				     .serves = rotate_keeps_serving,
 				     .stops_managers = run_target,
 				     .pods = rotate_patience(x),

@@ -340,7 +340,14 @@ static int reconfigure(struct run *r, struct err *err)
 {
 	if (!r->now->ops->is_created(r))
 		return run_list(r, creating, err);
-	if (plan(r, err) < 0)
+	if (settings_move_etcd(r, err) < 0)
+		return -1;
+	if (r->would_change &&
+	    (run_plane(r)->moves_etcd || (r->netcd && run_has_stacked_etcd(r)))) {
+		run_note(&r->all, "then other settings follow, if they differ");
+		return 0;
+	}
+	if (settings_change_members(r, err) < 0 || plan(r, err) < 0)
 		return -1;
 	if (settings_is_trial(r))
 		return run_list(r, some_workers, err);

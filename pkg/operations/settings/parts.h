@@ -247,6 +247,11 @@ int settings_check_stages(struct run *r, struct err *err);
 /* Once all API servers have the plan's ring, goes through the remaining stages. */
 int settings_finish_stages(struct run *r, struct err *err);
 
+/* ---- move.c, members.c: these do nothing without etcd machines ---- */
+
+int settings_move_etcd(struct run *r, struct err *err);
+int settings_change_members(struct run *r, struct err *err);
+
 /* ---- revive.c ---- */
 
 /* If no API server answers, gives the control-plane nodes the files' settings over SSH. */

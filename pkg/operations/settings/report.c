@@ -3,6 +3,7 @@
 
 #include "vip/vip.h"
 #include "hosted/hosted.h"
+#include "members/members.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "settings/parts.h"
@@ -469,6 +470,63 @@ static int list_proxies(struct settings_report *out, const struct run *r, struct
 	return 0;
 }
 
+static void add_of_member(struct settings_report *out, const struct node *n, const json_t *has,
+			  const json_t *wants, const char *key, enum plane_kind kind,
+			  const char *advice)
+{
+	auto_free char *path = plane_show_key(key);
+	auto d = plain(kind, path, plane_describe(has, wants, key), advice);
+
+	d.has = plane_show_value(has, key);
+	d.wants = plane_show_value(wants, key);
+	add(out, d, n->name);
+}
+
+static int list_member(struct settings_report *out, struct node *n, struct err *err)
+{
+	auto_members struct members_settings s = {};
+
+	if (members_read(n, &s, err) < 0)
+		return err_wrap(err, "%s", n->name);
+	for (size_t i = 0; i < s.lags.n; i++) {
+		const char *why = members_why_fixed(s.lags.v[i]);
+
+		add_of_member(out, n, s.stored, s.wanted, s.lags.v[i],
+			      why ? PLANE_FIXED : PLANE_ROLLING, why ?: STEPS_RECONFIGURE);
+	}
+	for (size_t i = 0; i < s.edits.n; i++)
+		add_of_member(out, n, s.runs, s.written, s.edits.v[i], PLANE_DRIFT, DISCARD);
+	if (s.is_unfinished)
+		add(out,
+		    plain(PLANE_ROLLING, "unfinished", strs_copy("a change has not finished"),
+			  STEPS_RECONFIGURE),
+		    n->name);
+	return 0;
+}
+
+static int list_machines(struct settings_report *out, struct run *r, struct err *err)
+{
+	if (run_plane(r)->moves_etcd || (r->netcd && run_has_stacked_etcd(r))) {
+		add(out,
+		    plain(PLANE_ROLLING, "etcd", strs_copy("control-plane nodes have etcd members"),
+			  STEPS_RECONFIGURE),
+		    NULL);
+		return 0;
+	}
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
+		if (!node_is_seen(n))
+			strs_printf(&out->uncompared, "the files of %s, which was not reached",
+				    n->name);
+		else if (!members_has_pod(n))
+			add(out,
+			    plain(PLANE_COMMAND, "etcd", strs_copy("the machine has no member"),
+				  APPLY),
+			    n->name);
+		else if (list_member(out, n, err) < 0)
+			return -1;
+	return 0;
+}
+
 static int list_all(struct run *r, struct settings_report *out, struct err *err)
 {
 	for (size_t i = 0; i < r->settings->keys.n; i++)
@@ -482,7 +540,7 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 			return -1;
 	}
 	if (list_security(out, r, err) < 0 || settings_list_addons(out, r, err) < 0 ||
-	    list_proxies(out, r, err) < 0)
+	    list_proxies(out, r, err) < 0 || list_machines(out, r, err) < 0)
 		return -1;
 	list_servers(out, r);
 	list_plugin(out, r);

@@ -15,6 +15,7 @@
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "round/round.h"
+#include "members/members.h"
 #include "run/connect.h"
 #include "run/lock.h"
 #include "snapshot/restore.h"
@@ -190,7 +191,8 @@ static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 		return run_live(r, find_restored, err) < 0 ? -1 :
 							     run_live(r, addons_restore_dns, err);
 	}
-	if (confirm(r, err) < 0 || run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
+	if (confirm(r, err) < 0 || members_abandon_move(r, err) < 0 ||
+	    run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
 		return -1;
 	if (!w->source->file || !snapshot_is_bare(r))
 		return replace(r, err);

@@ -157,7 +157,7 @@ struct kube *snapshot_open_hosted(struct node *n, struct etcd_state *state, stru
 
 struct kube *snapshot_open_node(struct node *n, struct etcd_state *state, struct err *err)
 {
-	if (run_plane(n->run)->external_etcd)
+	if (node_plane(n)->external_etcd || node_plane(n)->has_etcd_machines)
 		return external_open(n, state, err);
 	return cluster_open_grpc(n, state, err);
 }

@@ -81,6 +81,8 @@ static const struct cause_row rows[] = {
 	{ "etcd-alarm", .is = PART_MEMBERS },
 	{ "slow", .breaks = API, .may_pass = true },
 	{ "etcd-down", .is = PART_ETCD | PART_CLIENT, .breaks = ETCD, .may_pass = true },
+	{ "etcd-machine-down", .is = PART_ETCD | PART_CLIENT, .breaks = ETCD, .may_pass = true },
+	{ "etcd-proxy-fails", .breaks = API, .may_pass = true },
 	{ "etcd-cut-off", .is = PART_ETCD, .breaks = API, .command = "hactl preflight",
 	  .needs_no_api = true, .may_pass = true },
 	{ "etcd-no-leader", .is = PART_ETCD | PART_CLIENT, .breaks = API, .may_pass = true },

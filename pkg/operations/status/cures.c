@@ -21,8 +21,8 @@ bool status_has_ca(const struct status *st)
 unsigned status_find_met(const struct status *st, const struct status_node *n)
 {
 	return (st->listed_known ? NEEDS_API : 0) |
-	       (st->etcd.leader && !st->etcd.split && status_survives(st) >= 0 &&
-				run_has_stacked_etcd(st->run) ?
+	       (st->etcd.leader && !st->etcd.split && status_survives(st) >= 0 && !st->run->hosts &&
+				run_has_members(st->run) ?
 			NEEDS_QUORUM :
 			0) |
 	       (status_has_ca(st) && !begun_find(&st->unfinished, BEGUN_ROTATION) ? NEEDS_CA : 0) |

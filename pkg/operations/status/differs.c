@@ -60,14 +60,14 @@ static bool is_outvoted(const struct status *st, const struct status_node *peer)
 {
 	int votes = 0;
 
-	for (size_t i = 0; i < st->n; i++)
+	for (size_t i = 0; i < st->machines; i++)
 		votes += status_log_names(&st->nodes[i], peer);
-	return votes >= ha_majority((int)st->inv->ncontrol_plane);
+	return votes >= ha_majority((int)run_count_members(st->run));
 }
 
 char *status_advise_difference(const struct status *st, const struct status_node *n)
 {
-	for (const struct status_node *o = st->nodes; o < st->nodes + st->n; o++) {
+	for (const struct status_node *o = st->nodes; o < st->nodes + st->machines; o++) {
 		if (!status_log_names(n, o) || !is_outvoted(st, o))
 			continue;
 		auto_free char *command = status_discard_command(o->node);

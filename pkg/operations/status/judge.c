@@ -292,10 +292,10 @@ static void judge_members(struct status *st)
  * answers nothing. */
 static void judge_quorum(struct status *st)
 {
-	int all = (int)(st->inv->netcd ?: st->inv->ncontrol_plane),
-	    voting = st->etcd.voting                      ?:
-			     all > 1 && !st->listed_known ? all :
-							    0;
+	int all = (int)run_count_members(st->run), voting = st->etcd.voting ?:
+								    all > 1 && !st->listed_known ?
+								    all :
+								    0;
 
 	if (voting && status_survives(st) < 0 && st->endpoint.answer != STATUS_OK)
 		PROBLEM(&st->run->all, "etcd-no-quorum",

@@ -2,18 +2,14 @@
 #include "members/members.h"
 #include "status/look.h"
 
-static void judge_machine(const struct status *st, const struct status_node *n)
+static void judge_member(const struct status *st, struct status_node *n)
 {
-	if (n->ssh.answer != STATUS_OK)
-		PROBLEM(n->node, "etcd-machine-unreachable",
-			"cannot reach the etcd machine: %s\n"
-			"start it, or give a new machine its name and run 'hactl apply --install'",
-			n->ssh.why ?: "no answer");
-	else if (!n->node->facts.has_etcd_manifest || !n->node->facts.has_etcd_data)
-		PROBLEM(n->node, "etcd-machine-without-member",
-			"has no etcd member\n"
-			"run 'hactl apply'");
-	else if (n->etcd_reply.answer != STATUS_OK)
+	status_judge_own(st, n);
+	if (!n->kubelet_active)
+		PROBLEM(n->node, "kubelet-stopped",
+			"the kubelet is not running, so nothing starts etcd\n"
+			"run 'systemctl start kubelet' on the machine");
+	if (n->etcd_reply.answer != STATUS_OK)
 		PROBLEM(n->node, "etcd-machine-down",
 			"its etcd member does not answer: %s\n"
 			"check its log in /var/log/pods on the machine",
@@ -24,11 +20,31 @@ static void judge_machine(const struct status *st, const struct status_node *n)
 			"check the network between them");
 }
 
-static void judge_proxy(const struct status *st, const struct status_node *n)
+static void judge_machine(const struct status *st, struct status_node *n)
+{
+	bool moves = !st->run->running.has_etcd_machines || st->run->running.moves_etcd;
+
+	if (n->ssh.answer != STATUS_OK)
+		PROBLEM(n->node, "etcd-machine-unreachable",
+			"cannot reach the etcd machine: %s\n"
+			"start it or, if a new machine has its address, run 'hactl replace %s "
+			"--install'",
+			n->ssh.why ?: "no answer", n->inv->name);
+	else if (n->node->facts.has_etcd_manifest)
+		judge_member(st, n);
+	else
+		PROBLEM(n->node, "etcd-machine-without-member",
+			"has no etcd member\n"
+			"run 'hactl apply%s'",
+			moves ? " --reconfigure" : "");
+}
+
+static void judge_proxy(const struct status *st, struct status_node *n)
 {
 	const struct external_endpoint *way = n->external.v;
 
-	if (n->ssh.answer != STATUS_OK || !n->node->facts.has_apiserver_manifest)
+	if (n->ssh.answer != STATUS_OK || !n->node->plane.has_etcd_machines ||
+	    !n->node->facts.has_apiserver_manifest)
 		return;
 	auto_free char *lag = unit_describe_lag(n->node, &members_proxy_unit);
 
@@ -45,6 +61,6 @@ void status_judge_machines(struct status *st)
 {
 	if (st->machines == st->n || !run_has_members(st->run))
 		return;
-	for (const struct status_node *n = st->nodes; n < st->nodes + st->machines; n++)
+	for (struct status_node *n = st->nodes; n < st->nodes + st->machines; n++)
 		(n->inv->is_etcd ? judge_machine : judge_proxy)(st, n);
 }

@@ -224,12 +224,15 @@ void status_judge_own(const struct status *st, struct status_node *n)
 {
 	if (!status_is_settled(n))
 		return;
-	judge_address(n);
-	judge_network(n);
-	judge_plugin(st, n);
+	if (!n->inv->is_etcd) {
+		judge_address(n);
+		judge_network(n);
+		judge_plugin(st, n);
+	}
 	judge_runtime(n);
 	judge_last_words(n);
 	judge_unit(n);
-	status_judge_files(st, n);
+	if (!n->inv->is_etcd)
+		status_judge_files(st, n);
 	status_judge_pods(st, n);
 }

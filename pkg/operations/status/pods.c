@@ -172,7 +172,7 @@ static const char *find_damage(const struct status *st, const struct status_node
 		return "it has started again with an empty database";
 	if (!status_pod_fails(n, PLANE_ETCD))
 		return NULL;
-	if (st->etcd.leader && !st->etcd.split && n->listed &&
+	if (st->etcd.leader && !st->etcd.split && (n->listed || n->inv->is_etcd) &&
 	    (m ? !*m->name : !cluster_unknown_member(st->run, &st->etcd)))
 		return m ? "its new member has not started" : "the other members have removed it";
 	if (status_pod_is_down(n, PLANE_ETCD) && !n->node->facts.has_etcd_data)
@@ -195,7 +195,7 @@ static void judge_member(const struct status *st, struct status_node *n)
 	if (damage)
 		PROBLEM(n->node, "etcd-member-damaged",
 			"etcd cannot use its data: %s\n"
-			"first start the other control-plane nodes",
+			"first start the machines of the other members",
 			damage);
 	else if (m && url && address_same(known, known) && !strstr(url, m->peer_url) &&
 		 !facts_addr(&n->node->facts, known))
@@ -281,10 +281,13 @@ void status_judge_pods(const struct status *st, struct status_node *n)
 	bool is_stacked = run_has_stacked_etcd(st->run);
 
 	judge_others(n);
+	if ((n->inv->is_etcd || (is_stacked && n->inv->control_plane)) &&
+	    n->node->plane.pods[PLANE_ETCD].file)
+		judge_member(st, n);
+	if (n->inv->is_etcd)
+		judge_process(n, PLANE_ETCD);
 	if (!n->inv->control_plane)
 		return;
-	if (is_stacked && n->node->plane.pods[PLANE_ETCD].file)
-		judge_member(st, n);
 	for (enum plane_part part = is_stacked ? PLANE_ETCD : PLANE_API; part < PLANE_PARTS;
 	     part++) {
 		judge_manifest(st, n, part);

@@ -106,6 +106,34 @@ static void check_runtime(const struct node *n, const struct kube_node *k)
 			releases_needed_containerd(n->run->opt.upgrade.last));
 }
 
+static void check_kubeadm(const struct node *n)
+{
+	if (!can_upgrade(n))
+		PROBLEM(n, "kubeadm-release",
+			"kubeadm is %s, not %s\n"
+			"use --install or --binaries, or install that version of kubeadm yourself",
+			*n->facts.kubeadm_text ? n->facts.kubeadm_text : "missing",
+			target_of(n->run));
+}
+
+/* Without them, etcd would fall behind until it had to skip a release. */
+static int check_machines(struct run *r, struct err *err)
+{
+	if (run_plane(r)->has_etcd_machines && !r->netcd)
+		PROBLEM(&r->all, "etcd-machines-unlisted",
+			"the cluster has etcd machines, which an upgrade includes\n"
+			"list them under 'etcd' in %s",
+			r->inv->path);
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++) {
+		if (!n->target)
+			continue;
+		check_kubeadm(n);
+		if (upgrade_check_member(n, err) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static int check_node(struct node *n, struct err *err)
 {
 	const struct kube_node *k = cluster_member(n->run, n->name);
@@ -117,12 +145,7 @@ static int check_node(struct node *n, struct err *err)
 	    check_kubelet(n, k->version, err) < 0)
 		return -1;
 	check_runtime(n, k);
-	if (!can_upgrade(n))
-		PROBLEM(n, "kubeadm-release",
-			"kubeadm is %s, not %s\n"
-			"use --install or --binaries, or install that version of kubeadm yourself",
-			*n->facts.kubeadm_text ? n->facts.kubeadm_text : "missing",
-			target_of(n->run));
+	check_kubeadm(n);
 	return 0;
 }
 
@@ -150,8 +173,8 @@ static int list_sick(struct run *r, struct strs *sick, struct err *err)
 /* Refuses an upgrade during which etcd or the API cannot stay available. */
 static int check_outage(struct run *r, struct err *err)
 {
-	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].target && r->nodes[i].inv->control_plane &&
+	for (size_t i = 0; i < r->n + r->netcd; i++)
+		if (r->nodes[i].target && run_is_core(&r->nodes[i]) &&
 		    round_can_spare(&r->nodes[i], err) < 0)
 			return -1;
 	return 0;
@@ -323,7 +346,7 @@ static int look_plan(struct node *all, struct err *err)
 {
 	struct run *r = all->run;
 
-	if (check_strangers(r, err) < 0)
+	if (check_strangers(r, err) < 0 || check_machines(r, err) < 0)
 		return -1;
 	warn_of_plugin(r);
 	warn_of_flex_volumes(r);

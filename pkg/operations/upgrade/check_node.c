@@ -198,6 +198,12 @@ int upgrade_check_node(struct node *n, struct err *err)
 	return run_step(n, &step, err);
 }
 
+static const char *place_of_pin(const struct run *r)
+{
+	return run_plane(r)->has_etcd_machines ? "the kubeadm file" :
+						 "the ConfigMap kubeadm-config in kube-system";
+}
+
 static void check_etcd_step(const struct node *n, const char *next)
 {
 	const char *image = node_plane(n)->pods[PLANE_ETCD].image;
@@ -207,18 +213,17 @@ static void check_etcd_step(const struct node *n, const char *next)
 	if (colon && releases_etcd_steps(colon + 1, next) > 1)
 		PROBLEM(n, "etcd-skips-release",
 			"etcd would go from %s to %s, but cannot skip a minor release\n"
-			"set etcd.local.imageTag in the ConfigMap kubeadm-config in kube-system to "
-			"the next minor release of etcd",
-			colon + 1, next);
+			"set etcd.local.imageTag in %s to the next minor release of etcd",
+			colon + 1, next, place_of_pin(n->run));
 }
 
 void upgrade_check_etcd_image(struct run *r)
 {
 	struct kubeadm_facts cluster;
 
-	if (run_plane(r)->external_etcd)
+	if (!run_has_members(r))
 		return;
-	kubeadm_facts(r->now->documents, &cluster);
+	kubeadm_facts(upgrade_find_pins(r), &cluster);
 	const char *pin = cluster.etcd_tag && *cluster.etcd_tag ? cluster.etcd_tag : NULL;
 
 	preflight_check_stored_etcd(&r->all);
@@ -226,11 +231,10 @@ void upgrade_check_etcd_image(struct run *r)
 		PROBLEM(&r->all, "etcd-pinned",
 			"etcd is pinned to %s, which does not start with the options that kubeadm "
 			"%s writes\n"
-			"remove etcd.local.imageTag from the ConfigMap kubeadm-config in "
-			"kube-system, or set it to etcd 3.6",
-			pin, r->opt.upgrade.last);
-	for (size_t i = 0; i < r->n; i++)
-		if (r->nodes[i].inv->control_plane && r->nodes[i].remote)
+			"remove etcd.local.imageTag from %s, or set it to etcd 3.6",
+			pin, r->opt.upgrade.last, place_of_pin(r));
+	for (size_t i = 0; i < r->n + r->netcd; i++)
+		if (run_is_core(&r->nodes[i]) && r->nodes[i].remote)
 			check_etcd_step(&r->nodes[i],
 					pin ? pin : releases_get(r->opt.upgrade.version)->etcd);
 }

@@ -92,11 +92,16 @@ static struct kube *open_member(struct run *, struct node *n, struct err *err)
 	return cluster_open_member(n, &state, err);
 }
 
+const struct kubeadm_config *upgrade_find_pins(const struct run *r)
+{
+	return run_plane(r)->has_etcd_machines ? r->documents : r->now->documents;
+}
+
 static const char *find_next(const struct run *r)
 {
 	struct kubeadm_facts cluster;
 
-	kubeadm_facts(r->now->documents, &cluster);
+	kubeadm_facts(upgrade_find_pins(r), &cluster);
 	return cluster.etcd_tag && *cluster.etcd_tag ? cluster.etcd_tag :
 						       releases_get(r->opt.upgrade.version)->etcd;
 }
@@ -105,7 +110,7 @@ static const char *find_next(const struct run *r)
 static void list_members(struct run *r, const struct cluster_etcd *now, struct upgrade_etcd *e)
 {
 	*e = (struct upgrade_etcd){ .next = find_next(r), .open = open_member };
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (cluster_has_member(n))
 			add_node(e, n, now);
 }
@@ -114,7 +119,8 @@ static int read_members(struct run *r, struct upgrade_etcd *e, struct err *err)
 {
 	auto_cluster_etcd struct cluster_etcd now = { .voting = 0 };
 
-	if (run_each(r, cluster_has_member, 0, node_facts, err) < 0 || live_etcd(r, &now, err) < 0)
+	if (run_each_machine(r, cluster_has_member, 0, node_facts, err) < 0 ||
+	    live_etcd(r, &now, err) < 0)
 		return -1;
 	list_members(r, &now, e);
 	return 0;
@@ -127,7 +133,7 @@ int upgrade_check_learners(struct run *r, struct err *err)
 	auto_cluster_etcd struct cluster_etcd now = { .voting = 0 };
 	auto_upgrade_etcd struct upgrade_etcd e = {};
 
-	if (!run_has_stacked_etcd(r))
+	if (r->hosts || !run_has_members(r))
 		return 0;
 	if (live_etcd(r, &now, err) < 0)
 		return -1;
@@ -200,7 +206,7 @@ STEP(pull_image, .name = "etcd-pull", .doing = "pulling etcd's patch release",
 static int replace(struct run *r, const char *tag, struct err *err)
 {
 	run_note(&r->all, "etcd needs %s before %s", tag, r->opt.upgrade.etcd->next);
-	if (run_each(r, lags, 0, pull_image, err) < 0)
+	if (run_each_machine(r, lags, 0, pull_image, err) < 0)
 		return -1;
 	return problem_count(r) ? problem_stop(r, err) : upgrade_replace_etcd(r, lags, tag, err);
 }
@@ -228,7 +234,7 @@ int upgrade_prepare_etcd(struct run *r, struct err *err)
 {
 	auto_upgrade_etcd struct upgrade_etcd e = {};
 
-	if (!run_has_stacked_etcd(r))
+	if (r->hosts || !run_has_members(r))
 		return 0;
 	if (patch(r, err) < 0 || read_members(r, &e, err) < 0)
 		return -1;

@@ -4,7 +4,7 @@
 
 #include "cluster/cluster.h"
 
-/* Gives a stacked etcd the patch release and the log that opt.upgrade.version needs. Call it after
+/* Gives etcd the patch release and the log that opt.upgrade.version needs. Call it after
  * the checks and the import of images, before a control plane changes. Does nothing for an external
  * etcd or a hosted cluster. */
 int upgrade_prepare_etcd(struct run *r, struct err *err) MUST_CHECK;

@@ -192,7 +192,7 @@ static int drop_flags(struct node *n, struct err *err)
 	return orders.len ? remote_check(n->remote, &cmd, NULL, err) : 0;
 }
 
-static int upgrade_kubelet(struct node *n, struct err *err)
+int upgrade_install_kubelet(struct node *n, struct err *err)
 {
 	const struct remote_cmd clean = {
 		.script = "rm -rf /var/lib/hactl/upgrade; systemctl daemon-reload"
@@ -201,9 +201,14 @@ static int upgrade_kubelet(struct node *n, struct err *err)
 	/* kubectl comes first, because a node that has the new kubelet after a power cut is
 	 * complete */
 	if (drop_flags(n, err) < 0 || programs_install(n, "kubectl kubelet", err) < 0 ||
-	    look_installed(n, err) < 0 || remote_check(n->remote, &clean, NULL, err) < 0)
+	    look_installed(n, err) < 0)
 		return -1;
-	if (keys_sign_kubelet(n, false, err) < 0)
+	return remote_check(n->remote, &clean, NULL, err);
+}
+
+static int upgrade_kubelet(struct node *n, struct err *err)
+{
+	if (upgrade_install_kubelet(n, err) < 0 || keys_sign_kubelet(n, false, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {
 		err_wrap(err, "cannot restart the kubelet");

@@ -4,6 +4,7 @@
 
 #include "addons/dns.h"
 #include "kubeadm/releases.h"
+#include "members/members.h"
 #include "render/render.h"
 #include "round/round.h"
 #include "run/job.h"
@@ -39,27 +40,18 @@ static bool is_first(const struct node *n)
 	return true;
 }
 
-/* The caller frees it. */
-static char *list_other_etcds(const struct node *n)
-{
-	auto_strs struct strs images = STRS_INIT;
-
-	for (const struct node *o = n->run->nodes; o < n->run->nodes + n->run->n; o++)
-		if (o != n && o->facts.has_etcd_manifest)
-			strs_add(&images, node_plane(o)->pods[PLANE_ETCD].image ?: "");
-	return strs_join(&images, "\n");
-}
-
 /* ---- the job ---- */
 
 static int run_job(struct node *n, const char *how, struct remote_result *res, struct err *err)
 {
 	const struct run_upgrade *u = &n->run->opt.upgrade;
 	int limit_ms = n->run->kubeadm.patience_ms;
-	auto_free char *text = buf_text("%sstate=" STATE "\n%s%s", tmpl_text("render.sh"),
-					tmpl_text("swap.sh"), tmpl_text("upgrade-plane.sh")),
+	auto_free char *text = buf_text("%sstate=" STATE "\n%s%s%s", tmpl_text("render.sh"),
+					tmpl_text("swap.sh"), tmpl_text("etcd-release.sh"),
+					tmpl_text("upgrade-plane.sh")),
 		       *script = node_script(n, text), *ignored = steps_upgrade_ignores(n),
-		       *others = list_other_etcds(n), *limit = buf_text("%d", limit_ms / 1000);
+		       *others = members_list_other_images(n),
+		       *limit = buf_text("%d", limit_ms / 1000);
 	const struct remote_var vars[] = {
 		{ "how", how },
 		{ "version", u->version ?: "" },
@@ -235,7 +227,7 @@ int upgrade_plane(struct node *n, struct err *err)
 	struct proof *proof = n->run->opt.upgrade.proof;
 
 	if (!n->inv->control_plane)
-		return 0;
+		return upgrade_member(n, err);
 	if (swap_pods(n, err) < 0 ||
 	    (proof && can_go_back(n) && proof_node(proof, n, &reversible, err) < 0))
 		return -1;
@@ -250,6 +242,7 @@ int upgrade_planes(struct run *r, bool with_kubelets, struct err *err)
 		.finished = round_aim_kubelet,
 		.proves = &(struct proof_change){},
 		.proof = proof,
+		.takes_etcd = true,
 		.next = with_kubelets ? &upgrade_kubelets : NULL,
 		.overlaps = with_kubelets && upgrade_can_overlap(r),
 	};
@@ -284,14 +277,16 @@ STEP(patch_etcd, .name = "upgrade-etcd", .doing = "giving etcd a patch release",
 
 int upgrade_replace_etcd(struct run *r, run_pick *lags, const char *tag, struct err *err)
 {
-	static const struct round round = { .work = patch_etcd, .proves = &reversible };
-	size_t count = r->n;
+	static const struct round round = { .work = patch_etcd,
+					    .proves = &reversible,
+					    .takes_etcd = true };
+	size_t count = r->n + r->netcd;
 	auto_free bool *targets = MUST(calloc(count + 1, sizeof(bool)));
 	int pause_after = r->opt.upgrade.pause_after, rc;
 
 	for (size_t i = 0; i < count; i++) {
 		targets[i] = r->nodes[i].target;
-		r->nodes[i].target = r->nodes[i].inv->control_plane && lags(&r->nodes[i]);
+		r->nodes[i].target = run_is_core(&r->nodes[i]) && lags(&r->nodes[i]);
 		r->nodes[i].shown = NULL;
 	}
 	r->opt.upgrade.pause_after = 0;
@@ -351,9 +346,9 @@ int upgrade_settle_plane(struct node *n, struct err *err)
 {
 	if (steps_wait_for_kubeadm(n, err) < 0)
 		return -1;
-	if (!n->inv->control_plane || !*n->facts.upgrading)
+	if (!run_is_core(n) || !*n->facts.upgrading)
 		return 0;
-	return complete_manifests(n, err) < 0 ? -1 : await_pods(n, err);
+	return n->inv->control_plane && complete_manifests(n, err) < 0 ? -1 : await_pods(n, err);
 }
 
 /* No round has checked the quorum. */

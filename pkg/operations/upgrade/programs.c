@@ -177,7 +177,9 @@ static int run_pull(struct node *n, const char *how, struct remote_result *res, 
 		{ "version", r->opt.upgrade.version },
 		{ "repository", cluster.image_repository },
 		{ "socket", n->facts.cri_socket ? n->facts.cri_socket : "" },
-		{ "names", n->inv->control_plane ? "kube-.*|etcd|pause" : "kube-proxy|pause" },
+		{ "names", n->inv->is_etcd       ? "etcd|pause" :
+			   n->inv->control_plane ? "kube-.*|etcd|pause" :
+						   "kube-proxy|pause" },
 		{ NULL, NULL },
 	};
 	const struct remote_cmd cmd = {

@@ -32,8 +32,8 @@ static int tell_absent(struct run *r)
 {
 	bool absent = false;
 
-	for (size_t i = 0; i < r->n; i++) {
-		if (!r->nodes[i].remote && r->nodes[i].inv->control_plane)
+	for (size_t i = 0; i < r->n + r->netcd; i++) {
+		if (!r->nodes[i].remote && run_is_core(&r->nodes[i]))
 			return -1;
 		absent |= !r->nodes[i].remote;
 	}
@@ -48,9 +48,9 @@ static int open_cluster(struct run *r, struct err *err)
 	if (node_connect_all(r, err) < 0)
 		return tell_absent(r);
 	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, upgrade_settle_runtime, err) < 0 ||
-	    run_each(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
+	    run_each_machine(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
 	    begun_admit(r, WORK_REPAIR, err) < 0 ||
-	    run_each(r, upgrade_was_interrupted, 1, upgrade_settle_plane, err) < 0 ||
+	    run_each_machine(r, upgrade_was_interrupted, 1, upgrade_settle_plane, err) < 0 ||
 	    cluster_find(r, err) < 0)
 		return -1;
 	return cluster_need(r, err);
@@ -63,13 +63,12 @@ static int choose_targets(struct run *r, bool kubelets, struct err *err)
 {
 	int left = 0;
 
-	for (size_t i = 0; i < r->n; i++) {
-		struct node *n = &r->nodes[i];
-
+	for (struct node *n = r->nodes; n < run_end(r); n++) {
 		n->settings_upgraded = false; /* to an earlier release */
 		int todo = run_rehearse(n, upgrade_plane, err);
 		int more = todo < 0 ? -1 :
-			   kubelets ? run_rehearse(n, upgrade_kubelets.work, err) :
+			   kubelets && !n->inv->is_etcd ?
+				      run_rehearse(n, upgrade_kubelets.work, err) :
 				      0;
 
 		if (more < 0)
@@ -151,7 +150,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (run_any(r, keys_should_sign) && keys_read_signer(r, err) < 0)
 		return -1;
-	if (run_each(r, upgrade_concerns, INSTALLS, provide, err) < 0)
+	if (run_each_machine(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
 	if (upgrade_prepare_etcd(r, err) < 0 || run_list(r, r->now->ops->upgrade, err) < 0)
 		return -1;
@@ -223,7 +222,7 @@ static int mark_untested(struct node *n, struct err *err)
 /* Also on the nodes that had nothing to upgrade. */
 static int finish(struct run *r, struct err *err)
 {
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (struct node *n = r->nodes; n < run_end(r); n++)
 		n->target = true;
 	if (r->opt.upgrade.has_paused)
 		return update_units(r, err);

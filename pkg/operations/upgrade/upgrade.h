@@ -93,6 +93,14 @@ int programs_pull(struct node *n, struct err *err);
 /* Reports a webhook that keeps the API from creating kubeadm's pods, and then fails. */
 int upgrade_check_webhooks(struct run *r, struct err *err) MUST_CHECK;
 
+/* The step for an etcd machine, and its problems before. The first does nothing for a node. */
+int upgrade_member(struct node *n, struct err *err);
+int upgrade_check_member(struct node *n, struct err *err) MUST_CHECK;
+/* Returns the documents that may pin etcd's image, or NULL. */
+const struct kubeadm_config *upgrade_find_pins(const struct run *r);
+
+/* Installs the new kubelet, but does not restart it. */
+int upgrade_install_kubelet(struct node *n, struct err *err) MUST_CHECK;
 /* The round that follows the control planes. */
 extern const struct round upgrade_kubelets;
 /* Returns whether it can begin before all of them are upgraded. */

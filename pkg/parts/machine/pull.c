@@ -34,8 +34,9 @@ static const char *images_of(const struct node *n)
 		return "etcd|pause";
 	if (!n->inv->control_plane)
 		return "kube-proxy|pause";
-	return run_has_stacked_etcd(n->run) ? "kube-.*|coredns|pause|etcd" :
-					      "kube-.*|coredns|pause";
+	/* an export needs etcd's image beside that of the API server */
+	return !n->run->hosts && run_has_members(n->run) ? "kube-.*|coredns|pause|etcd" :
+							   "kube-.*|coredns|pause";
 }
 
 static int begin_pull(struct node *n, struct err *err)

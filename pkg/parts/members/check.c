@@ -109,30 +109,43 @@ static bool has_no_member(const struct run *r)
 
 int members_check_data(struct run *r, struct err *err)
 {
-	if (!r->netcd || !r->running.runs || !r->running.has_etcd_machines || !has_no_member(r))
+	if (!r->netcd || !r->running.runs || !r->running.has_etcd_machines ||
+	    run_any(r, cluster_has_member) || !has_no_member(r))
 		return 0;
 	return err_set(err, ERR_UNHEALTHY,
 		       "no etcd machine has the cluster's data; correct their addresses, or run "
 		       "'hactl etcd restore' with a snapshot");
 }
 
-void members_check(struct run *r)
+static void check_layout(struct run *r)
 {
-	bool has_machines = run_plane(r)->has_etcd_machines;
+	const struct plane *p = run_plane(r);
 
-	if (r->inv->netcd && !has_machines)
+	if (r->inv->netcd && !p->has_etcd_machines && p->external_etcd)
 		PROBLEM(&r->all, "etcd-is-elsewhere",
-			"the cluster's etcd does not run on the machines under 'etcd', and hactl "
-			"cannot "
-			"move it\n"
-			"remove these lines from %s",
+			"the cluster has an external etcd, which hactl cannot move\n"
+			"remove the lines under 'etcd' from %s",
 			r->inv->path);
-	else if (!r->inv->netcd && has_machines && run_any(r, joins_plane))
+	else if (r->inv->netcd && !p->has_etcd_machines && !r->opt.reconfigures)
+		PROBLEM(&r->all, "etcd-not-moved",
+			"the cluster's etcd does not run on the machines under 'etcd' yet\n"
+			"run 'hactl apply --reconfigure' to move it there");
+	else if (r->inv->stacks_etcd && p->has_etcd_machines && !p->moves_etcd)
+		PROBLEM(&r->all, "etcd-is-elsewhere",
+			"the cluster's etcd has its own machines, and cannot move back\n"
+			"list them under 'etcd' in %s",
+			r->inv->path);
+	else if (!r->inv->netcd && p->has_etcd_machines && run_any(r, joins_plane))
 		PROBLEM(&r->all, "etcd-machines-unlisted",
 			"the cluster has etcd machines, which a new control-plane node must reach\n"
 			"list them under 'etcd' in %s",
 			r->inv->path);
-	for (struct node *n = r->nodes + r->n; has_machines && n < run_end(r); n++)
+}
+
+void members_check(struct run *r)
+{
+	check_layout(r);
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
 		if (node_is_seen(n))
 			check_machine(n);
 }

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "cluster/live.h"
+#include "cluster/member.h"
 #include "ha/ha.h"
 #include "members/members.h"
 
-#define ORDER_MS 8000   /* etcd itself gives up after 7 s */
 #define SETTLE_MS 60000 /* etcd refuses changes for 5 s after a member has connected */
 #define CATCH_UP_MS (15 * 60 * 1000)
 
@@ -36,7 +36,8 @@ static bool is_founded(const struct node *n)
 {
 	const char *state = plane_option(&n->plane.pods[PLANE_ETCD], "initial-cluster-state");
 
-	return node_is_seen(n) && n->facts.has_etcd_data && state && !strcmp(state, "existing");
+	return node_is_seen(n) && n->facts.has_etcd_data &&
+	       (!n->inv->is_etcd || (state && !strcmp(state, "existing")));
 }
 
 static int check_founded(struct node *n, struct err *err)
@@ -70,6 +71,8 @@ static int need_first(struct run *r, struct err *err)
 {
 	struct node *first = r->nodes + r->n;
 
+	if (run_any(r, cluster_has_member)) /* etcd moves */
+		return 0;
 	for (const struct node *n = first; n < run_end(r); n++)
 		if (is_founded(n))
 			return 0;
@@ -121,29 +124,15 @@ static int try_addition(struct node *n, struct cluster_etcd *e, struct err *err)
 	auto_kube struct kube *k = open_other(n, e, err);
 	auto_free char *url = peer_url(n);
 
-	if (!k || (m && m->learner && !*m->name && !strcmp(m->peer_url, url)))
-		return k ? 0 : -1;
-	if (m && !m->learner && ha_can_remove_member(e->voting, e->running, m->runs, err) < 0)
+	if (!k)
 		return -1;
-	if (m ? cluster_remove_member(n->run, m, err) : etcd_add_learner(k, ORDER_MS, url, err))
+	if (!m || (m->learner && !*m->name && !strcmp(m->peer_url, url)))
+		return member_try_addition(k, e, m, url, err);
+	if ((!m->learner && ha_can_remove_member(e->voting, e->running, m->runs, err) < 0) ||
+	    cluster_remove_member(n->run, m, err) < 0)
 		return -1;
 	n->etcd_id = 0;
 	return err_set(err, ERR_UNHEALTHY, "etcd does not list the new member");
-}
-
-/* Returns etcd's option initial-cluster. The caller frees it. */
-static char *list_peers(const struct node *n, const struct cluster_etcd *e)
-{
-	const struct etcd_member *own = cluster_etcd_member_at(e, n);
-	struct buf list = BUF_INIT;
-
-	for (const struct etcd_member *m = e->members.v; m < e->members.v + e->members.n; m++)
-		buf_printf(&list, "%s%s=%s", list.len ? "," : "",
-			   m == own ? n->name :
-			   *m->name ? m->name :
-				      "unstarted",
-			   m->peer_url);
-	return buf_detach(&list);
 }
 
 static int try_promotion(struct node *n, struct err *err)
@@ -154,16 +143,13 @@ static int try_promotion(struct node *n, struct err *err)
 		return -1;
 	const struct etcd_member *m = cluster_etcd_member_at(&e, n);
 
-	if (!m || !*m->name)
-		return err_set(err, ERR_UNHEALTHY, "the new etcd member has not started");
-	if (!m->learner)
-		return m->runs ? 0 :
-				 err_set(err, ERR_UNHEALTHY, "the new etcd member does not answer");
+	if (m && m->runs)
+		return 0;
 	auto_kube struct kube *k = open_other(n, &e, err);
 
-	if (!k || etcd_promote(k, ORDER_MS, m->id, err) < 0)
+	if (!k || member_try_promotion(k, m, err) < 0)
 		return -1;
-	return err_set(err, ERR_UNHEALTHY, "the new etcd member has no vote yet");
+	return err_set(err, ERR_UNHEALTHY, "the new etcd member does not answer with a vote");
 }
 
 /* A voting member that has its data stays, also if it is down. Without its data, it cannot. */
@@ -215,7 +201,7 @@ static int start_other(struct node *n, struct err *err)
 
 	if (RUN_RETRY(n->run, &poll, try_addition(n, &e, err), err) < 0)
 		return -1;
-	auto_free char *peers = list_peers(n, &e);
+	auto_free char *peers = member_list_peers(&e, cluster_etcd_member_at(&e, n), n->name);
 
 	if (members_run(n, "join", peers, err) < 0)
 		return -1;
@@ -226,12 +212,26 @@ static int start_other(struct node *n, struct err *err)
 	return 0;
 }
 
-STEP(join, .name = "etcd-join", .doing = "joining etcd", .action = "join etcd",
-     .done = "joined etcd", .check = check_joined, .apply = start_other);
+int members_join(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "etcd-join",
+					  .doing = "joining etcd",
+					  .action = "join etcd",
+					  .done = "joined etcd",
+					  .check = check_joined,
+					  .apply = start_other };
+
+	return run_step(n, &step, err);
+}
 
 static bool needs_member(const struct node *n)
 {
 	return n->inv->is_etcd && n->target && n->remote && !n->would_join;
+}
+
+static bool needs_certificates(const struct node *n)
+{
+	return needs_member(n) && !(members_has_pod(n) && n->facts.has_etcd_data);
 }
 
 int members_apply(struct run *r, struct err *err)
@@ -241,8 +241,8 @@ int members_apply(struct run *r, struct err *err)
 	run_phase(r, "etcd");
 	if (need_first(r, err) < 0 ||
 	    run_each_machine(r, needs_member, 1, members_copy_keys, err) < 0 ||
-	    run_each_machine(r, needs_member, 0, certify, err) < 0 ||
-	    run_each_machine(r, needs_member, 1, join, err) < 0)
+	    run_each_machine(r, needs_certificates, 0, certify, err) < 0 ||
+	    run_each_machine(r, needs_member, 1, members_join, err) < 0)
 		return -1;
 	return members_connect(r, err);
 }

@@ -1,6 +1,7 @@
 /* The files of an etcd machine, and the keys that it shares with others. */
 #include <string.h>
 
+#include "cluster/etcd.h"
 #include "members/members.h"
 #include "render/render.h"
 #include "run/job.h"
@@ -8,14 +9,21 @@
 #include "tmpl/tmpl.h"
 
 #define DROP_IN "/etc/systemd/system/kubelet.service.d/30-hactl-etcd.conf"
-#define CONFIG "/var/lib/hactl/kubeadm-etcd.yaml"
 #define MAX_KEY (64 << 10)
 
-const struct unit members_kubelet_unit = { .paths = DROP_IN " " CONFIG, .goes_last = true };
+const struct unit members_kubelet_unit = {
+	.paths = DROP_IN " " MEMBERS_CONFIG " " MEMBERS_WRITTEN,
+	.goes_last = true,
+};
 
 bool members_is_ours(const struct node *n)
 {
 	return facts_own(&n->facts, "file", DROP_IN);
+}
+
+bool members_has_pod(const struct node *n)
+{
+	return n->inv->is_etcd && node_is_seen(n) && n->facts.has_etcd_manifest;
 }
 
 /* It comes before any other file, because it shows that these are hactl's. */
@@ -30,19 +38,61 @@ static int claim(struct node *n, struct err *err)
 			  nullptr, err);
 }
 
-static int put_config(struct node *n, const char *peers, struct err *err)
+int members_render(const struct node *n, const struct kubeadm_config *c, const char *version,
+		   const char *peers, struct buf *out, struct err *err)
 {
 	const struct render_member in = { .kubeadm = n->facts.kubeadm_text,
+					  .version = version,
+					  .kubelet = n->run->documents,
 					  .name = n->name,
 					  .address = n->address,
 					  .cri_socket = n->facts.cri_socket,
 					  .pki_dir = run_plane(n->run)->pki_dir,
 					  .peers = peers };
+
+	return render_member(c, &in, out, err);
+}
+
+/* Leaves text empty if no member has started yet. Machines that join ask at the same time. */
+static int read_peers_config(const struct node *n, struct buf *text, struct err *err)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&n->run->lock);
+	for (const struct node *o = n->run->nodes; o < run_end(n->run) && !text->len && !rc; o++)
+		if (o != n && members_has_pod(o) && o->facts.has_etcd_data)
+			rc = remote_get(o->remote, &(const char *){ MEMBERS_CONFIG }, 1, text,
+					&(bool){}, MEMBERS_MAX_FILE, err);
+	pthread_mutex_unlock(&n->run->lock);
+	return rc;
+}
+
+/* A new member gets the settings of those that run. A lower quota, for one, would stop all. */
+static int render_new(const struct node *n, const char *peers, struct buf *out, struct err *err)
+{
+	const struct run *r = n->run;
 	auto_wipe struct buf text = BUF_INIT;
 
-	if (render_member(n->run->documents, &in, &text, err) < 0 || claim(n, err) < 0)
+	if (run_any(r, cluster_has_member) && r->now->documents)
+		return members_render(n, r->now->documents, nullptr, peers, out, err);
+	if (read_peers_config(n, &text, err) < 0)
 		return -1;
-	return remote_put(n->remote, &(struct remote_file){ CONFIG, text.data, text.len, 0600 }, 1,
+	if (!text.len)
+		return members_render(n, r->documents, nullptr, peers, out, err);
+	auto_kubeadm struct kubeadm_config *c = kubeadm_load(MEMBERS_CONFIG, text.data, text.len,
+							     err);
+
+	return c ? members_render(n, c, nullptr, peers, out, err) : -1;
+}
+
+static int put_config(struct node *n, const char *peers, struct err *err)
+{
+	auto_wipe struct buf text = BUF_INIT;
+
+	if (render_new(n, peers, &text, err) < 0 || claim(n, err) < 0)
+		return -1;
+	return remote_put(n->remote,
+			  &(struct remote_file){ MEMBERS_CONFIG, text.data, text.len, 0600 }, 1,
 			  nullptr, err);
 }
 
@@ -53,7 +103,10 @@ int members_run(struct node *n, const char *how, const char *peers, struct err *
 		       *health = buf_text("http://127.0.0.1:%d/health", PLANE_ETCD_HEALTH_PORT);
 	const struct remote_var vars[] = {
 		{ "how", how },
-		{ "config", CONFIG },
+		{ "config", MEMBERS_CONFIG },
+		{ "written", MEMBERS_WRITTEN },
+		{ "left", MEMBERS_MOVE_STATE "/etcd.yaml" },
+		{ "peers", peers ?: "" },
 		{ "health", health },
 		{},
 	};
@@ -67,7 +120,7 @@ int members_run(struct node *n, const char *how, const char *peers, struct err *
 	};
 
 	n->stale = true;
-	return put_config(n, peers, err) < 0 ? -1 : node_job(n, &job, err);
+	return n->inv->is_etcd && put_config(n, peers, err) < 0 ? -1 : node_job(n, &job, err);
 }
 
 /* ---- keys ---- */
@@ -108,7 +161,7 @@ static int check_keys(struct node *n, struct err *err)
 	return 1;
 }
 
-static int copy_keys(struct node *n, struct err *err)
+int members_put_keys(struct node *n, struct err *err)
 {
 	const struct node *from = find_source(n);
 	struct remote_file files[countof(keys)];
@@ -143,7 +196,7 @@ int members_copy_keys(struct node *n, struct err *err)
 		.doing = "copying etcd's keys",
 		.action = "copy etcd's keys",
 		.check = check_keys,
-		.apply = copy_keys,
+		.apply = members_put_keys,
 	};
 
 	return run_step(n, &step, err);

@@ -6,6 +6,7 @@
 #include "tmpl/tmpl.h"
 
 #define CONF "/etc/haproxy/hactl-etcd.conf"
+#define SOCKET "/run/hactl-haproxy-etcd.sock"
 #define SERVICE "hactl-etcd-proxy.service"
 
 static bool is_wanted(const struct node *n)
@@ -13,18 +14,38 @@ static bool is_wanted(const struct node *n)
 	return n->inv->control_plane;
 }
 
-static int list_servers(const struct run *r, struct buf *out, struct err *err)
+static int list_machines(const struct run *r, struct strs *names, struct strs *addresses,
+			 struct err *err)
 {
 	for (size_t i = r->inv->nnodes; i < inventory_machines(r->inv); i++) {
 		struct node n = { .inv = &r->inv->nodes[i], .run = (struct run *)r };
+		const struct node *present = run_machine(r, n.inv->name);
 
+		if (present && present->leaving)
+			continue;
 		if (node_resolve(&n, err) < 0)
 			return -1;
-		buf_printf(out,
-			   strchr(n.address, ':') ? "\tserver %s [%s]:%d\n" : "\tserver %s %s:%d\n",
-			   n.inv->name, n.address, run_plane(r)->etcd.port);
+		strs_add(names, n.inv->name);
+		strs_add(addresses, n.address);
 		free(n.address);
 	}
+	return 0;
+}
+
+static int list_servers(const struct run *r, struct buf *out, struct err *err)
+{
+	auto_strs struct strs names = STRS_INIT, addresses = STRS_INIT;
+	int port = run_plane(r)->etcd.port;
+
+	if (list_machines(r, &names, &addresses, err) < 0)
+		return -1;
+	for (size_t i = 0; i < names.n; i++)
+		buf_printf(out,
+			   strchr(addresses.v[i], ':') ? "\tserver %s [%s]:%d\n" :
+							 "\tserver %s %s:%d\n",
+			   names.v[i], addresses.v[i], port);
+	buf_printf(out, "\tserver-template unused_ %d 192.0.2.1:%d disabled\n", INVENTORY_ETCD_MAX,
+		   port);
 	return 0;
 }
 
@@ -36,6 +57,7 @@ static int render(const struct node *n, struct tree *t, struct err *err)
 	if (list_servers(n->run, &servers, err) < 0)
 		return -1;
 	const struct tmpl_var vars[] = { { "bind", PLANE_ETCD_PROXY },
+					 { "socket", SOCKET },
 					 { "health", health },
 					 { "servers", buf_str(&servers) },
 					 {} };
@@ -63,15 +85,23 @@ static int check_proxy(struct node *n, struct err *err)
 	return run_done_if(!lag, "%s", lag ?: "");
 }
 
+/* The running proxy comes first, because the check sees only the files. */
 static int write_proxy(struct node *n, struct err *err)
 {
-	const struct remote_cmd reload = { .script = "systemctl reload " SERVICE };
-	bool was_on = unit_is_on(n, &members_proxy_unit);
+	auto_strs struct strs names = STRS_INIT, addresses = STRS_INIT;
 	auto_tree struct tree t = {};
 
-	if (render(n, &t, err) < 0 || unit_write(n, &members_proxy_unit, &t, err) < 0)
+	if (list_machines(n->run, &names, &addresses, err) < 0 || render(n, &t, err) < 0)
 		return -1;
-	return was_on ? remote_check(n->remote, &reload, nullptr, err) : 0;
+	auto_free char *list = strs_join(&addresses, " ");
+	const struct remote_var vars[] = { { "addresses", list }, { "socket", SOCKET }, {} };
+	const struct remote_cmd update = { .script = tmpl_text("etcd-proxy.sh"),
+					   .name = "etcd-proxy.sh",
+					   .vars = vars };
+
+	if (remote_check(n->remote, &update, nullptr, err) < 0)
+		return -1;
+	return unit_write(n, &members_proxy_unit, &t, err);
 }
 
 STEP(set_up, .name = "etcd-proxy", .doing = "configuring the proxy to etcd",
@@ -84,10 +114,13 @@ static bool has_proxy(const struct node *n)
 	return n->inv->control_plane && n->remote && (n->target || n->facts.has_apiserver_manifest);
 }
 
+int members_update_proxies(struct run *r, struct err *err)
+{
+	return run_each(r, has_proxy, 0, set_up, err);
+}
+
 /* The others get the keys from the seed when they join. */
 int members_connect(struct run *r, struct err *err)
 {
-	if (run_each(r, has_proxy, 0, set_up, err) < 0)
-		return -1;
-	return members_copy_keys(r->now->seed, err);
+	return members_update_proxies(r, err) < 0 ? -1 : members_copy_keys(r->now->seed, err);
 }

@@ -224,6 +224,12 @@ static bool joins(const struct node *n)
 	return is_newcomer(n) || joins_again(n);
 }
 
+static bool needs_test(const struct node *n)
+{
+	return n->inv->is_etcd ? node_is_seen(n) && n->target && !n->facts.has_etcd_manifest :
+				 joins(n);
+}
+
 static int look_network(struct node *all, struct err *err)
 {
 	struct node *seed = all->run->now->seed;
@@ -264,7 +270,7 @@ int preflight_check(struct run *r, bool always, struct err *err)
 	};
 
 	run_phase(r, "preflight");
-	if ((always || run_any(r, joins)) && run_step(&r->all, &probe, err) < 0)
+	if ((always || run_any_machine(r, needs_test)) && run_step(&r->all, &probe, err) < 0)
 		return -1;
 	if ((r->documents || r->now->documents) &&
 	    run_each(r, is_newcomer, 0, newcomer_try_documents, err) < 0)

@@ -10,7 +10,7 @@
 
 static bool is_wanted(const struct node *n)
 {
-	return n->run->inv->shutdown_ms && !n->inv->is_etcd;
+	return n->run->inv->shutdown_ms;
 }
 
 static int render(const struct node *n, struct tree *f, struct err *err)

@@ -30,7 +30,7 @@ int round_restart_pods(struct node *n, const char *names, bool kubelet, struct e
 
 int round_check_restart(struct run *r, bool reboots, struct err *err)
 {
-	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (run_target(n))
 			preflight_check_member(n);
 	return preflight_check_restarts(r, run_target, reboots, err) < 0 ? -1 :

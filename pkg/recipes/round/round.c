@@ -57,7 +57,8 @@ static struct place *order(struct run *r, const struct round *round, size_t *n)
 		live_settle_servers(r);
 		(void)!live_etcd(r, &e, &ignored);
 	}
-	for (size_t i = 0; i < r->n + (round->takes_etcd ? r->netcd : 0); i++)
+	for (size_t i = round->skips_nodes ? r->n : 0;
+	     i < r->n + (round->takes_etcd ? r->netcd : 0); i++)
 		if (r->nodes[i].target && r->nodes[i].remote)
 			list[(*n)++] = (struct place){ &r->nodes[i],
 						       r->now->api ? rank_of(&r->nodes[i], &e) :
@@ -270,7 +271,7 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 
 	if (rc <= 0)
 		return rc;
-	if (proof)
+	if (proof && !n->inv->is_etcd)
 		proof_baseline(proof, n);
 	n->steady_ms = 0;
 	is_broken = round->repairs && n->inv->control_plane && live_is_down(n, LIVE_API);
@@ -283,7 +284,8 @@ static int work_on(struct node *n, const struct round *round, struct proof *proo
 	rc = serves ? round_drain(n, err) : prepare(n, round, drains, err);
 	if (rc == 0)
 		rc = round->work(n, err);
-	if (rc == 0 && round->overlaps && work_on(n, round->next, proof, NULL, err) < 0)
+	if (rc == 0 && round->overlaps && !n->inv->is_etcd &&
+	    work_on(n, round->next, proof, NULL, err) < 0)
 		rc = -1;
 	if (rc == 0 && run_is_core(n))
 		rc = run_step(n, &healthy, err) < 0 ? -1 : round_await_ended(n, err);
@@ -328,7 +330,7 @@ static int visit(struct node *n, void *trip, struct err *err)
 	t->has_worked |= rc != 0;
 	if (rc <= 0)
 		return rc;
-	if (t->proof && proof_node(t->proof, n, t->change, err) < 0)
+	if (t->proof && !n->inv->is_etcd && proof_node(t->proof, n, t->change, err) < 0)
 		return -1;
 	if (steps_await_pods(n, &ready, t->round->pods, err) < 0)
 		return -1;

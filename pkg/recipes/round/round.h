@@ -23,6 +23,7 @@ struct round {
 	enum steps_pods pods;  /* that do not become ready again */
 	run_work *finished;    /* once the node is back and has passed opt.check; or NULL */
 	bool takes_etcd;       /* the etcd machines among the targets, before all nodes */
+	bool skips_nodes;      /* and only those */
 	bool restarts_nothing; /* so leases and pods stay where they are */
 	bool repairs; /* a node whose API server is down does not wait for others that are, too */
 	const struct round *next; /* follows once this one is complete, and has the window; or NULL
@@ -60,6 +61,7 @@ int round_run_check(struct node *n, struct err *err);
  * HAProxy, too, for a node that will be gone altogether. round_claim() lets the node take the VIP
  * again; a timer on the node does so after half an hour. */
 int round_yield(struct node *n, struct err *err);
+int round_yield_etcd(struct node *n, struct err *err); /* only the leadership */
 int round_yield_vip(struct node *n, struct err *err);
 int round_claim(struct node *n, struct err *err);
 /* Ends the controller manager and the scheduler if they lead. Where the node yields, do that

@@ -13,19 +13,21 @@
 
 /* ---- etcd ---- */
 
-/* Returns a running member to lead instead, or NULL if the node does not lead. */
+/* Returns a running member to lead instead, or NULL if the node does not lead. While etcd moves,
+ * that is one on a machine. */
 static const struct etcd_member *find_successor(struct node *n, struct cluster_etcd *e)
 {
 	auto_err struct err ignored = ERR_INIT;
-	const struct etcd_member *own;
+	const struct etcd_member *own, *next = NULL;
 
 	if (live_etcd(n->run, e, &ignored) < 0)
 		return NULL;
 	own = cluster_etcd_member(e, n);
 	for (size_t i = 0; own && own->id == e->leader && i < e->members.n; i++)
-		if (&e->members.v[i] != own && e->members.v[i].runs)
-			return &e->members.v[i];
-	return NULL;
+		if (&e->members.v[i] != own && e->members.v[i].runs &&
+		    (!next || (n->run->netcd && run_node(n->run, next->name))))
+			next = &e->members.v[i];
+	return next;
 }
 
 static int check_leader(struct node *n, struct err *)
@@ -149,7 +151,7 @@ int round_yield_vip(struct node *n, struct err *err)
 	return vip_yield(n, !run_has_haproxy(n->run) && (n->rests || n->leaving), err);
 }
 
-int round_yield(struct node *n, struct err *err)
+int round_yield_etcd(struct node *n, struct err *err)
 {
 	static const struct step leader = {
 		.name = "yield-etcd",
@@ -159,7 +161,12 @@ int round_yield(struct node *n, struct err *err)
 		.apply = move_leader,
 	};
 
-	if (run_holds_member(n) && run_step(n, &leader, err) < 0)
+	return run_holds_member(n) ? run_step(n, &leader, err) : 0;
+}
+
+int round_yield(struct node *n, struct err *err)
+{
+	if (round_yield_etcd(n, err) < 0)
 		return -1;
 	if (!n->inv->control_plane)
 		return 0;

@@ -6,11 +6,10 @@
  * data: it starts empty, as after kubeadm join, and copies everything from the others. Then the
  * join can be cleaned up and repeated.
  */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/address.h"
-#include "cluster/etcd.h"
+#include "cluster/member.h"
 #include "cluster/live.h"
 #include "ha/ha.h"
 #include "run/job.h"
@@ -86,20 +85,10 @@ static int check_quorum(struct node *all, struct err *)
 static void put_cluster(struct buf *out, const struct cluster_etcd *e, const struct node *n,
 			int indent)
 {
-	buf_printf(out, "%*s- --initial-cluster=", indent, "");
-	for (size_t i = 0; i < e->members.n; i++) {
-		const struct etcd_member *m = &e->members.v[i];
+	auto_free char *peers = member_list_peers(e, cluster_etcd_member_at(e, n), n->name);
 
-		buf_puts(out, i ? "," : "");
-		if (m == cluster_etcd_member_at(e, n))
-			buf_puts(out, n->name);
-		else if (*m->name)
-			buf_puts(out, m->name);
-		else
-			buf_printf(out, "%" PRIx64, m->id);
-		buf_printf(out, "=%s", m->peer_url);
-	}
-	buf_printf(out, "\n%*s- --initial-cluster-state=existing\n", indent, "");
+	buf_printf(out, "%*s- --initial-cluster=%s\n", indent, "", peers);
+	buf_printf(out, "%*s- --initial-cluster-state=existing\n", indent, "");
 }
 
 int steps_render_member(const struct cluster_etcd *e, const struct node *from, const struct node *n,

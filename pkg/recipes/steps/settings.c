@@ -7,6 +7,7 @@
 #include "hosted/hosted.h"
 #include "keys/keys.h"
 #include "kubeadm/releases.h"
+#include "members/members.h"
 #include "steps/kubeadm.h"
 #include "steps/steps.h"
 #include "steps/timers.h"
@@ -153,6 +154,24 @@ enum plane_kind steps_judge_setting(const struct steps_settings *s, const char *
 	return why ? PLANE_FIXED : PLANE_ROLLING;
 }
 
+static int compare_member(struct node *n, struct err *err)
+{
+	auto_members struct members_settings s = {};
+
+	if (members_read(n, &s, err) < 0)
+		return err_wrap(err, "%s", n->name);
+	for (size_t i = 0; i < s.lags.n; i++) {
+		auto_free char *text = plane_describe(s.stored, s.wanted, s.lags.v[i]);
+		const char *why = members_why_fixed(s.lags.v[i]);
+
+		if (!why && n->run->opt.reconfigures)
+			continue;
+		run_warn(n, "not applied: %s; %s", text, why ?: STEPS_RECONFIGURE);
+		n->run->unapplied++;
+	}
+	return 0;
+}
+
 static int compare_all(struct run *r, struct err *err)
 {
 	AUTO(steps_release_settings) struct steps_settings s = { .has = NULL };
@@ -170,6 +189,9 @@ static int compare_all(struct run *r, struct err *err)
 		run_warn(&r->all, "not applied: the cluster's %s; %s", text, advice);
 		r->unapplied++;
 	}
+	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
+		if (members_has_pod(n) && compare_member(n, err) < 0)
+			return -1;
 	return 0;
 }
 
@@ -180,7 +202,7 @@ static void warn_of_unfinished(struct run *r)
 	begun_read(r, r->now->api, &l);
 	for (size_t i = 0; i < l.n; i++) {
 		auto_free char *line = begun_line(&l.v[i]);
-		bool is_unapplied = l.v[i].mark == BEGUN_SETTINGS;
+		bool is_unapplied = l.v[i].mark == BEGUN_SETTINGS || l.v[i].mark == BEGUN_ETCD_MOVE;
 
 		if (l.v[i].mark == BEGUN_UNTESTED && l.v[i].node->target)
 			continue; /* this run ends with the test */
@@ -196,7 +218,7 @@ static int check_settings(struct node *all, struct err *)
 
 	if (!all->run->opt.reconfigures)
 		warn_of_unfinished(all->run);
-	if (compare_all(all->run, &why) < 0)
+	if (!run_plane(all->run)->moves_etcd && compare_all(all->run, &why) < 0)
 		run_warn(all, "cannot compare the cluster's settings with hactl.yaml: %s", why.msg);
 	return 0;
 }

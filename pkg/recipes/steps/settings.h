@@ -23,4 +23,7 @@ const char *steps_settings_key(enum plane_doc doc);
 /* Sets *advice to the next step, or to why there is none. The caller frees it. */
 enum plane_kind steps_judge_setting(const struct steps_settings *s, const char *key, char **advice);
 
+/* A step: makes kubeadm-config agree with the nodes on whether etcd has machines of its own. */
+int steps_store_layout(struct run *r, struct err *err);
+
 #endif

@@ -19,13 +19,15 @@ static const struct unit *const units[] = {
 	&maintenance_unit,   &shutdown_unit,        &groups_kubelet_unit,
 	&groups_unit,        &vip_haproxy_unit,     &vip_keepalived_unit,
 	&no_proxy,           &steps_timers_unit,    &proxy_unit,
-	&members_proxy_unit, &members_kubelet_unit,
+	&members_proxy_unit, &members_kubelet_unit, &members_move_unit,
 };
 
 static int apply_all(struct node *n, struct err *err)
 {
 	if (n->inv->is_etcd)
-		return unit_apply(n, &maintenance_unit, err);
+		return unit_apply(n, &maintenance_unit, err) < 0 ?
+			       -1 :
+			       unit_apply(n, &shutdown_unit, err);
 	for (size_t i = 0; i < countof(units); i++)
 		if (units[i]->field && unit_apply(n, units[i], err) < 0)
 			return -1;
@@ -35,7 +37,7 @@ static int apply_all(struct node *n, struct err *err)
 static bool is_member(const struct node *n)
 {
 	return n->target && n->remote && !n->skipped &&
-	       (n->would_join || n->is_new || n->facts.has_kubelet_conf || n->inv->is_etcd);
+	       (n->would_join || n->is_new || n->facts.has_kubelet_conf || members_is_ours(n));
 }
 
 int units_apply(struct run *r, struct err *err)

@@ -92,7 +92,7 @@ static inline void assert_restore(enum err_kind status, const char *text)
 	enum err_kind kind = whole_run();
 
 	if (kind != status)
-		fail_msg("status %d, not %d: %s", kind, status, buf_str(&heard));
+		fail_msg("status %d, not %d: %s", kind, status, heard_tail());
 	assert_heard(text);
 }
 

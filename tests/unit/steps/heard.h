@@ -39,10 +39,16 @@ static inline int heard_end(const struct run *r, int rc)
 	return rc;
 }
 
+/* cmocka prints only 1 kB, and the error comes last. */
+static inline const char *heard_tail(void)
+{
+	return buf_str(&heard) + (heard.len > 800 ? heard.len - 800 : 0);
+}
+
 static inline void assert_heard(const char *text)
 {
 	if (!strstr(buf_str(&heard), text))
-		fail_msg("'%s' is not in: %s", text, buf_str(&heard));
+		fail_msg("'%s' is not in: %s", text, heard_tail());
 }
 
 /* Appends JSON that is written with single quotes. Returns true, as sim.asked does. */
