@@ -34,6 +34,13 @@ end() {
 		rm -rf "${etcd_dir:?}/member" "$etcd_pki"/server.* "$etcd_pki"/peer.* "$etcd_pki"/healthcheck-client.* || return
 	rm -rf "$state" "$mark" && sync -f "${mark%/*}"
 }
-abandon() { write_server "$(cat "$mark")" && file_replace "$new/manifests/kube-apiserver.yaml" "$api" && end; }
+# By its manifest, the restore finds a node that must join again. That member must not start a cluster meanwhile.
+abandon() {
+	if [ ! -f "$manifests/etcd.yaml" ]; then
+		sed -i '/- --initial-cluster-state=/d; s/^\( *- \)etcd$/&\n\1--initial-cluster-state=existing/' "$state/etcd.yaml" &&
+			mv "$state/etcd.yaml" "$manifests" || return
+	fi
+	write_server "$(cat "$mark")" && file_replace "$new/manifests/kube-apiserver.yaml" "$api" && end
+}
 
 case $how in to_proxy | to_own | leave | end | abandon) "$how" ;; *) echo "unknown word '$how'" && exit 2 ;; esac

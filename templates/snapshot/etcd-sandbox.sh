@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Runs etcd and an API server on a copy of a snapshot. They are a service with limits, have only a loopback interface of their
 # own, and see only their images and the copy. Comes after lib/pods.sh and lib/eviction.sh; the caller appends a function's name.
-# In: work, size (bytes), stored (the snapshot; "" if hactl sends it), etcd_image, api_image, subnet, gates, apis, and
+# In: work, size (bytes), stored (the snapshot; "" if hactl sends it), etcd_image, api_image, subnet, gates, apis, has_machines, and
 # with_api ("" for etcd alone).
 umask 077
 unit=hactl-export user=65521 # of a range that distributions and systemd do not assign
@@ -96,7 +96,8 @@ serve() {
 	ip link set lo up && mkdir data && mount --bind data /mnt || exit
 	root=$work/etcd
 	# A node without a member has the image of the etcd machines.
-	[ "$etcd_image" ] || etcd_image=$(ctr -n k8s.io images ls -q 2>/dev/null | grep '/etcd:' | sort -t : -k 2V | tail -n 1)
+	[ "$etcd_image" ] || [ -z "${has_machines:-}" ] ||
+		etcd_image=$(ctr -n k8s.io images ls -q 2>/dev/null | grep -F "${api_image%/*}/etcd:" | sort -V | tail -n 1)
 	unpack etcd "$etcd_image" || { root=/ && command -v etcd && command -v etcdctl; } >/dev/null ||
 		fail "it has neither ${etcd_image:-an image of etcd} nor the programs etcd, etcdctl and etcdutl; copy these to /usr/local/bin"
 	restore

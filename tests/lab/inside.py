@@ -53,6 +53,8 @@ def ask(question):
 
 failed, rounds = {one: [] for one in [dns, api, service][:len(sys.argv) - 1]}, 0
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+with open("/proc/self/comm", "w") as comm:
+    comm.write("client")
 while not signal.sigtimedwait([signal.SIGTERM], 0.25):
     rounds += 1
     for one in failed:

@@ -73,6 +73,10 @@ stage_move() {
   printf -- '---\napiVersion: kubeadm.k8s.io/v1beta3\nkind: ClusterConfiguration\netcd: {local: {extraArgs: {quota-backend-bytes: "3000000000"}}}\n' >>"$LAB_RUN/kubeadm.yaml"
   must "a cluster with stacked etcd" hactl apply --install "${C[@]}"
   admin >/dev/null
+  move_and_undo
+  move_again
+}
+move_and_undo() {
   list_machines
   refuses 1 "apply does not move it" 'apply --reconfigure' -- hactl apply --install "${C[@]}"
   refuses 6 "a dry run shows the move" 'would join etcd' 'would remove its etcd member' -- hactl apply --reconfigure --install --dry-run "${C[@]}"
@@ -83,6 +87,8 @@ stage_move() {
   beside_writer hactl apply --reconfigure --wait "${C[@]}"
   must "the cluster is stacked again" within 60 etcd_is '.healthy and .etcd.voting == 2 and .unfinished == []'
   holds "diff finds nothing" hactl diff "${C[@]}"
+}
+move_again() {
   list_machines
   beside_writer move_wholly
   is_fit

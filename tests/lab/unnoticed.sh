@@ -19,7 +19,7 @@ beside_client() {
   client=$!
   follow_lease >"$W/lease" 3>&- &
   follower=$!
-  within 60 grep -E "^SigBlk:.*[4-7c-f]...$" /proc/$client/status   # it would end without its report
+  within 60 grep -x client /proc/$client/comm   # it would end without its report
   holds "${title% --config*}" "$@"
   kill $client $follower
   wait $client $follower

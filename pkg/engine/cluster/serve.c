@@ -116,7 +116,7 @@ static void count_planned(const struct run *r, const struct node *but, struct cl
 	for (const struct node *n = r->nodes; n < run_end(r); n++) {
 		const struct etcd_member *m = cluster_etcd_member(e, n);
 
-		if (n == but || !run_holds_member(n))
+		if (n == but || !(n->inv->is_etcd || run_holds_member(n)))
 			continue;
 		if (n->would_join && !m) {
 			e->voting++;

@@ -232,3 +232,23 @@ int node_job(struct node *n, const struct node_job *job, struct err *err)
 	return err_set(err, ERR_REMOTE, "%s failed with status %d%s%s; log on the node: %s.log",
 		       what(job), res.status, res.out.len ? ": " : "", buf_str(&res.out), files);
 }
+
+static int await_job(struct node *n, struct err *err)
+{
+	const struct remote_cmd cmd = {
+		.script = "[ ! -e /var/lib/hactl/lock ] || flock -w 480 /var/lib/hactl/lock true",
+		.timeout_ms = 500 * 1000,
+	};
+
+	return remote_check(n->remote, &cmd, NULL, err);
+}
+
+int node_await_job(struct node *n, struct err *err)
+{
+	static const struct step step = { .name = "job-wait",
+					  .doing = "waiting for the change of an earlier run",
+					  .check = await_job,
+					  .live = true };
+
+	return run_step(n, &step, err);
+}

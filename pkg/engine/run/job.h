@@ -34,4 +34,7 @@ int node_run_job(struct node *n, const struct node_job *job, struct remote_resul
 #define NODE_LOCKED 75
 int node_is_busy(struct err *err); /* sets the error for that, and returns -1 */
 
+/* A step: waits until the job of an earlier run has ended. */
+int node_await_job(struct node *n, struct err *err);
+
 #endif

@@ -70,6 +70,16 @@ static bool has_mark_of_move(const struct node *n)
 	return speaks_for_cluster(n) && facts_own(&n->facts, "file", PLANE_ETCD_MOVE);
 }
 
+/* Nothing may take a missing member for a fault of its node. */
+static void note_move(struct plane *p)
+{
+	if (!p->has_etcd_machines) {
+		strs_add(&p->shared, "apiserver-etcd-client.crt");
+		strs_add(&p->shared, "apiserver-etcd-client.key");
+	}
+	p->moves_etcd = p->has_etcd_machines = p->external_etcd = true;
+}
+
 bool run_find_plane(struct run *r)
 {
 	const struct node *best = NULL;
@@ -82,10 +92,8 @@ bool run_find_plane(struct run *r)
 		return false;
 	plane_release(&r->running);
 	plane_for_newcomers(&best->plane, &r->want, &r->running);
-	/* nothing may then treat a missing member as a fault of its node */
 	if (run_any(r, has_mark_of_move))
-		r->running.moves_etcd = r->running.has_etcd_machines = r->running.external_etcd =
-			true;
+		note_move(&r->running);
 	for (struct node *n = r->nodes; n < run_end(r); n++)
 		if (node_is_seen(n) && !node_find_plane(n))
 			any = n->stale = true;

@@ -41,7 +41,7 @@ const struct cluster_ops kinds_machines = {
 		      addons_apply_dns, addons_install_others),
 	.read_pki = LIST(steps_read_seeds_pki),
 
-	.revive = LIST(settings_revive),
+	.revive = LIST(settings_revive_move, settings_revive),
 	.add_names = LIST(settings_add_names),
 	.move_seed = LIST(settings_move_seed),
 	.check_settings = LIST(settings_check_policies),

@@ -31,8 +31,8 @@ static char *list_peers(const struct node *n)
 {
 	auto_strs struct strs peers = STRS_INIT;
 
-	for (const struct node *x = n->run->nodes; x < n->run->nodes + n->run->n; x++)
-		if (x != n && x->inv->control_plane && x->address)
+	for (const struct node *x = n->run->nodes; x < run_end(n->run); x++)
+		if (x != n && run_is_core(x) && x->address)
 			strs_add(&peers, x->address);
 	return strs_join(&peers, " ");
 }

@@ -50,9 +50,9 @@ struct rotation {
 	const struct rotate_wish *wish;
 	struct rotate_pods pods;
 
-	/* The rest is the record, which the control-plane nodes have until the end. Workers have
-	 * its first line: "ID STAGE COMMAND". A node's own files show whether it has reached the
-	 * stage. */
+	/* The rest is the record, which the control-plane nodes have until the end. Workers and
+	 * etcd machines have its first line: "ID STAGE COMMAND". A node's own files show whether it
+	 * has reached the stage. */
 	char id[17];
 	enum rotate_kind kind;
 	enum rotate_stage stage; /* all nodes have reached the one before it */

@@ -181,7 +181,7 @@ int rotate_save(struct run *r, struct err *err)
 {
 	if (run_each(r, is_server, 0, save, err) < 0)
 		return -1;
-	return run_each(r, is_worker, 0, save, err);
+	return run_each_machine(r, is_worker, 0, save, err);
 }
 
 static int delete_record(struct node *n, struct err *err)
@@ -199,7 +199,7 @@ STEP(end, .name = "keys-end", .doing = "deleting the old keys", .action = "delet
 
 int rotate_end(struct run *r, struct err *err)
 {
-	if (run_each(r, is_worker, 0, end, err) < 0)
+	if (run_each_machine(r, is_worker, 0, end, err) < 0)
 		return -1;
 	/* also those that have failed since their last stage */
 	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)

@@ -5,6 +5,7 @@
 #include "rotate/parts.h"
 #include "round/round.h"
 #include "run/connect.h"
+#include "run/job.h"
 
 #define SILENT_MS 45000
 #define START_MS (4 * 60 * 1000) /* for a whole control plane on a slow machine */
@@ -29,19 +30,6 @@ static int change_at_once(struct run *r, struct err *err)
 	buf_clear(&r->now->signer.ca);
 	return node_facts_all(r, err);
 }
-
-static int await_job(struct node *n, struct err *err)
-{
-	const struct remote_cmd cmd = {
-		.script = "[ ! -e /var/lib/hactl/lock ] || flock -w 480 /var/lib/hactl/lock true",
-		.timeout_ms = 500 * 1000,
-	};
-
-	return remote_check(n->remote, &cmd, NULL, err);
-}
-
-STEP(await, .name = "keys-wait", .doing = "waiting for the change of an earlier run",
-     .check = await_job, .live = true);
 
 /* Gives the API server of the last change time to start, so that the proof includes it. */
 static bool has_api(struct run *r)
@@ -70,7 +58,7 @@ int rotate_recover(struct run *r, struct err *err)
 		return 0;
 	if (x->wish->undoes && !x->undoes)
 		turn_back(x);
-	if (run_each_machine(r, rotate_takes_part, 0, await, err) < 0)
+	if (run_each_machine(r, rotate_takes_part, 0, node_await_job, err) < 0)
 		return -1;
 	return !has_api(r) && r->opt.allows_outage ? change_at_once(r, err) : 0;
 }

@@ -3,6 +3,7 @@
 
 #include "kubeadm/releases.h"
 #include "round/round.h"
+#include "run/job.h"
 #include "settings/parts.h"
 
 static bool has_work(const struct node *n, const struct members_settings *s)
@@ -71,6 +72,8 @@ int settings_change_members(struct run *r, struct err *err)
 	bool any = false;
 
 	problem_forget(r);
+	if (run_each_machine(r, members_has_pod, 0, node_await_job, err) < 0)
+		return -1;
 	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
 		if (n->target && members_has_pod(n) && run_step_with(n, &look, &any, err) < 0)
 			return -1;

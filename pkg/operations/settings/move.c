@@ -10,6 +10,7 @@
 #include "cluster/serve.h"
 #include "ha/ha.h"
 #include "members/members.h"
+#include "plane/edits.h"
 #include "round/round.h"
 #include "run/connect.h"
 #include "settings/parts.h"
@@ -29,12 +30,13 @@ static void check_present(struct run *r)
 {
 	for (const struct node *n = r->nodes; n < run_end(r); n++)
 		if (run_is_core(n) &&
-		    (!n->target || !node_is_seen(n) || (is_server(n) && !cluster_has(n))))
+		    (!n->target || !n->remote || (is_server(n) && !cluster_has(n))))
 			PROBLEM(n, "etcd-move-needs-all",
 				"etcd moves only with all control-plane nodes and etcd machines\n"
-				"start it, and name no nodes; if it is gone or new, delete it from "
-				"%s",
-				r->inv->path);
+				"start it, and name no nodes; if it is gone, run 'hactl remove "
+				"--dead "
+				"%s', and delete it from %s, as you can a new one",
+				n->name, r->inv->path);
 	for (size_t i = 0; i < r->now->members.n; i++)
 		if (r->now->members.v[i].control_plane && !run_node(r, r->now->members.v[i].name))
 			PROBLEM(&r->all, "etcd-move-needs-all",
@@ -50,7 +52,29 @@ static bool has_guests(const struct node *n)
 	return guests.n;
 }
 
-/* kubeadm would bring such an option back. */
+/* The machines get only what kubeadm-config has. With a lower quota, etcd would refuse writes. */
+static void check_edits(const struct node *n)
+{
+	const struct strs *own = &n->plane.pods[PLANE_ETCD].options;
+
+	for (size_t i = 0; i < own->n; i++) {
+		auto_free char *name = MUST(strndup(own->v[i], strcspn(own->v[i], "=")));
+
+		if (!plane_is_kubeadms(PLANE_ETCD, own->v[i]) &&
+		    !kubeadm_sets_etcd(n->run->now->documents, name, strchr(own->v[i], '=') + 1) &&
+		    !plane_matches(own->v[i], "@(data-dir|initial-cluster-state)=*"))
+			PROBLEM(n, "etcd-cannot-move",
+				"the machines would lack etcd's option --%s, which is from a "
+				"patch "
+				"or an edit\n"
+				"add it to etcd.local.extraArgs in the kubeadm file, and roll that "
+				"out "
+				"without the lines under 'etcd' first",
+				name);
+	}
+}
+
+/* kubeadm would bring an option of the API server back. */
 static void check_options(struct run *r)
 {
 	auto_strs struct strs options = STRS_INIT;
@@ -62,6 +86,8 @@ static void check_options(struct run *r)
 				"the cluster has its own way to etcd: %s\n"
 				"remove that option from the kubeadm file, and roll that out first",
 				options.v[i]);
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++)
+		check_edits(n);
 }
 
 static void check_begin(struct run *r, const struct cluster_etcd *e)
@@ -147,14 +173,18 @@ static int end(struct run *r, struct err *err)
 	return run_each(r, is_server, 1, members_end_move, err) < 0 ? -1 : node_facts_all(r, err);
 }
 
-/* Returns the first member that no node or machine of the run has, and that passes the test. */
+/* Returns a member that no node or machine of the run has, or NULL. One that is down comes first,
+ * because the quorum can spare it. */
 static const struct etcd_member *find_stranger(const struct run *r, const struct cluster_etcd *e,
 					       bool only_learners)
 {
+	const struct etcd_member *found = nullptr;
+
 	for (const struct etcd_member *m = e->members.v; m < e->members.v + e->members.n; m++)
-		if (!cluster_has_node(r, e, m) && (m->learner || !only_learners))
-			return m;
-	return nullptr;
+		if (!cluster_has_node(r, e, m) && (m->learner || !only_learners) &&
+		    (!found || !m->runs))
+			found = m;
+	return found;
 }
 
 static int check_strangers(struct node *all, struct err *err)
@@ -229,6 +259,18 @@ STEP(check_machine, .name = "etcd-healthy", .doing = "checking its etcd member",
 
 static int check_machines(struct run *r, struct err *err)
 {
+	auto_cluster_etcd struct cluster_etcd e = {};
+
+	if (live_etcd(r, &e, err) < 0)
+		return -1;
+	const struct etcd_member *m = find_stranger(r, &e, false);
+
+	if (m && !m->learner)
+		return err_set(
+			err, ERR_CONFIG,
+			"etcd has a member at %s; list its machine in %s again and, if it is "
+			"gone, run 'hactl remove --dead'",
+			m->peer_url, r->inv->path);
 	return run_each_machine(r, members_has_pod, 1, check_machine, err);
 }
 
@@ -238,8 +280,15 @@ static int leave(struct node *n, struct err *err)
 									  members_end_own(n, err);
 }
 
+static bool has_stopped_member(const struct node *n)
+{
+	return cluster_has_member(n) && live_is_down(n, LIVE_MEMBER);
+}
+
 static int leave_all(struct run *r, struct err *err)
 {
+	if (run_each(r, has_stopped_member, 1, leave, err) < 0)
+		return -1;
 	return run_each(r, is_server, 1, leave, err);
 }
 
@@ -257,6 +306,26 @@ static int drop_machines(struct run *r, struct err *err)
 	run_warn(&r->all, "the former etcd machines keep etcd's data and the key of its CA; run "
 			  "'kubeadm reset' on each, unless etcd will move there");
 	return 0;
+}
+
+static bool is_stranded(const struct node *n)
+{
+	return cluster_has_member(n) && n->plane.has_etcd_machines;
+}
+
+/* Without a machine that answers, no API server that uses them works. */
+int settings_revive_move(struct run *r, struct err *err)
+{
+	auto_cluster_etcd struct cluster_etcd e = {};
+	auto_err struct err unknown = ERR_INIT;
+
+	if (!r->inv->stacks_etcd || !run_any(r, is_stranded) || live_etcd(r, &e, &unknown) < 0 ||
+	    !e.leader)
+		return 0;
+	for (const struct etcd_member *m = e.members.v; m < e.members.v + e.members.n; m++)
+		if (m->runs && !cluster_has_node(r, &e, m))
+			return 0;
+	return run_each(r, is_stranded, 0, members_use_own, err);
 }
 
 int settings_move_etcd(struct run *r, struct err *err)

@@ -250,6 +250,7 @@ int settings_finish_stages(struct run *r, struct err *err);
 /* ---- move.c, members.c: these do nothing without etcd machines ---- */
 
 int settings_move_etcd(struct run *r, struct err *err);
+int settings_revive_move(struct run *r, struct err *err);
 int settings_change_members(struct run *r, struct err *err);
 
 /* ---- revive.c ---- */

@@ -82,6 +82,8 @@ static void warn_of_absent(struct run *r)
 
 static int replace_all(struct run *r, struct err *err)
 {
+	if (members_abandon_move(r, err) < 0)
+		return -1;
 	warn_of_absent(r);
 	if (run_each(r, is_other, 0, snapshot_stop_plane, err) < 0)
 		return -1;
@@ -191,8 +193,13 @@ static int restore(struct run *r, struct snapshot_work *w, struct err *err)
 		return run_live(r, find_restored, err) < 0 ? -1 :
 							     run_live(r, addons_restore_dns, err);
 	}
-	if (confirm(r, err) < 0 || members_abandon_move(r, err) < 0 ||
-	    run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
+	if (members_can_undo(r) && !r->inv->stacks_etcd)
+		return err_set(
+			err, ERR_CONFIG,
+			"etcd is moving to its machines, and a restore undoes that; set 'etcd: "
+			"none' in %s first",
+			r->inv->path);
+	if (confirm(r, err) < 0 || run_each(r, may_still_join, 0, steps_wait_for_kubeadm, err) < 0)
 		return -1;
 	if (!w->source->file || !snapshot_is_bare(r))
 		return replace(r, err);
@@ -211,7 +218,7 @@ int snapshot_restore_nodes(struct run *r, struct err *err)
 
 	if (hosted_check_loss(r, &loss, err) < 0)
 		return -1;
-	if (run_plane(r)->has_etcd_machines ?
+	if (run_plane(r)->has_etcd_machines && !members_can_undo(r) ?
 		    snapshot_restore_machines(r, err) < 0 :
 		    prepare(r, w->source, err) < 0 || replace_all(r, err) < 0)
 		return -1;

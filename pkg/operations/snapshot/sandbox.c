@@ -60,6 +60,7 @@ static void write_script(struct sandbox *s, const struct snapshot_stored *from, 
 		{ "subnet", run_plane(r)->service_subnet },
 		{ "gates", gates },
 		{ "apis", apis },
+		{ "has_machines", run_plane(r)->has_etcd_machines ? "yes" : "" },
 		{ "with_api", with_api ? "yes" : "" },
 	};
 

@@ -27,9 +27,9 @@ static void judge_machine(const struct status *st, struct status_node *n)
 	if (n->ssh.answer != STATUS_OK)
 		PROBLEM(n->node, "etcd-machine-unreachable",
 			"cannot reach the etcd machine: %s\n"
-			"start it or, if a new machine has its address, run 'hactl replace %s "
-			"--install'",
-			n->ssh.why ?: "no answer", n->inv->name);
+			"start it or, if it is gone, run 'hactl %s %s'",
+			n->ssh.why ?: "no answer", moves ? "remove --dead" : "replace --install",
+			n->inv->name);
 	else if (n->node->facts.has_etcd_manifest)
 		judge_member(st, n);
 	else

@@ -13,7 +13,9 @@
 #include "hosted/hosted.h"
 #include "kubeadm/releases.h"
 #include "machine/containerd.h"
+#include "members/members.h"
 #include "round/round.h"
+#include "run/job.h"
 #include "run/connect.h"
 #include "run/lock.h"
 #include "snapshot/snapshot.h"
@@ -50,6 +52,7 @@ static int open_cluster(struct run *r, struct err *err)
 	if (run_lock(r, err) < 0 || run_each(r, NULL, 0, upgrade_settle_runtime, err) < 0 ||
 	    run_each_machine(r, NULL, 0, programs_finish, err) < 0 || node_facts_all(r, err) < 0 ||
 	    begun_admit(r, WORK_REPAIR, err) < 0 ||
+	    run_each_machine(r, members_has_pod, 0, node_await_job, err) < 0 ||
 	    run_each_machine(r, upgrade_was_interrupted, 1, upgrade_settle_plane, err) < 0 ||
 	    cluster_find(r, err) < 0)
 		return -1;

@@ -42,8 +42,10 @@ static int read_files(struct node *n, struct members_settings *s, struct err *er
 	if (!plane_read_pod(s->runs, PLANE_ETCD, &t.data[RUNS]))
 		return err_set(err, ERR_FAILED, "%s is not the manifest of etcd; correct it",
 			       paths[RUNS]);
-	if (plane_read_pod(s->written, PLANE_ETCD, &t.data[WRITTEN]))
+	if (plane_read_pod(s->written, PLANE_ETCD, &t.data[WRITTEN])) {
+		plane_copy(s->written, s->runs, "etcd/local/container/image"); /* a patch release */
 		plane_list_edits(s->runs, s->written, &s->edits);
+	}
 	return plane_read_cluster(s->stored, &t.data[CONFIG], s->wanted, err);
 }
 

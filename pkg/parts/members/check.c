@@ -21,7 +21,10 @@ static const struct node *find_stranger(const struct node *n)
 	for (const struct node *o = n->run->nodes; o < n && authority_of(n); o++)
 		if ((o->inv->is_etcd ? members_is_ours(o) : o->facts.has_apiserver_manifest) &&
 		    authority_of(o))
-			return strcmp(authority_of(o), authority_of(n)) ? o : nullptr;
+			return strcmp(authority_of(o), authority_of(n)) &&
+					       !facts_share_rotation(&o->facts, &n->facts) ?
+				       o :
+				       nullptr;
 	return nullptr;
 }
 
@@ -80,6 +83,23 @@ static void check_unused(struct node *n)
 			n->run->inv->path);
 }
 
+/* kubeadm chooses etcd's release. During an upgrade, the other machines are ahead. */
+static void check_release(const struct node *n)
+{
+	const char *cluster = n->run->now->api ? cluster_version(n->run) : nullptr,
+		   *own = n->facts.kubeadm_text;
+
+	if (!cluster || !*own || n->facts.has_etcd_data || releases_same_minor(cluster, own))
+		return;
+	for (const struct node *o = n->run->nodes; o < run_end(n->run); o++)
+		if (o != n && members_has_pod(o) && releases_same_minor(o->facts.kubeadm_text, own))
+			return;
+	PROBLEM(n, "etcd-machine-release",
+		"kubeadm %s would start another etcd than that of Kubernetes %s\n"
+		"install kubeadm and kubelet %s on the machine",
+		own, cluster, cluster);
+}
+
 static void check_machine(struct node *n)
 {
 	size_t before = n->run->now->nproblems;
@@ -92,6 +112,8 @@ static void check_machine(struct node *n)
 			"an etcd machine needs Kubernetes 1.31, and has kubeadm %s\n"
 			"use a newer release",
 			n->facts.kubeadm_text);
+	else
+		check_release(n);
 }
 
 static bool joins_plane(const struct node *n)

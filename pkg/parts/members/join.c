@@ -221,7 +221,10 @@ int members_join(struct node *n, struct err *err)
 					  .check = check_joined,
 					  .apply = start_other };
 
-	return run_step(n, &step, err);
+	if (run_step(n, &step, err) < 0)
+		return -1;
+	n->would_join = n->inv->is_etcd && n->run->would_change && !members_has_pod(n);
+	return 0;
 }
 
 static bool needs_member(const struct node *n)

@@ -23,7 +23,7 @@ bool members_is_ours(const struct node *n)
 
 bool members_has_pod(const struct node *n)
 {
-	return n->inv->is_etcd && node_is_seen(n) && n->facts.has_etcd_manifest;
+	return n->inv->is_etcd && n->remote && n->facts.has_etcd_manifest;
 }
 
 /* It comes before any other file, because it shows that these are hactl's. */

@@ -61,6 +61,8 @@ int members_use_own(struct node *n, struct err *err);
 int members_end_own(struct node *n, struct err *err); /* once etcd has removed the member */
 int members_join(struct node *n, struct err *err);
 int members_end_move(struct node *n, struct err *err);
+/* Returns true if a move is under way, and a control-plane node still has its member. */
+bool members_can_undo(const struct run *r);
 /* Before a restore, makes a cluster whose move has not finished a stacked one again. */
 int members_abandon_move(struct run *r, struct err *err) MUST_CHECK;
 

@@ -30,7 +30,7 @@ static const char *server_of(const struct node *n)
 
 static bool is_marked(const struct node *n)
 {
-	return node_is_seen(n) && facts_own(&n->facts, "file", PLANE_ETCD_MOVE);
+	return n->remote && facts_own(&n->facts, "file", PLANE_ETCD_MOVE);
 }
 
 static int check_marked(struct node *n, struct err *err)
@@ -92,17 +92,35 @@ static bool has_own_member(const struct node *n)
 	return is_marked(n) && n->facts.has_etcd_manifest;
 }
 
+bool members_can_undo(const struct run *r)
+{
+	return run_any(r, has_own_member);
+}
+
+/* With the machines, one such node can be a whole second cluster. */
+static int check_absent(struct run *r, struct err *err)
+{
+	for (const struct node *n = r->nodes; n < r->nodes + r->n; n++) {
+		if (!n->inv->control_plane || n->remote)
+			continue;
+		if (cluster_reaches(r->now->seed, n->inv->address, run_plane(r)->api_port))
+			return err_set(err, ERR_CONNECT,
+				       "hactl cannot stop the API server on %s; turn that machine "
+				       "off, or make it reachable",
+				       n->name);
+		run_warn(n, "may return with the old cluster; first run 'kubeadm reset' on the "
+			    "former etcd machines");
+	}
+	return 0;
+}
+
 int members_abandon_move(struct run *r, struct err *err)
 {
-	if (!run_any(r, has_own_member))
+	if (!members_can_undo(r))
 		return 0;
-	if (!r->inv->stacks_etcd)
-		return err_set(
-			err, ERR_CONFIG,
-			"etcd is moving to its machines, and a restore ends that; set 'etcd: "
-			"none' in %s first",
-			r->inv->path);
-	return run_each(r, is_marked, 0, abandon, err) < 0 ? -1 : node_facts_all(r, err);
+	if (check_absent(r, err) < 0 || run_each(r, is_marked, 0, abandon, err) < 0)
+		return -1;
+	return node_facts_all(r, err);
 }
 
 /* ---- the API server ---- */

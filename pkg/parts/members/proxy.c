@@ -122,5 +122,7 @@ int members_update_proxies(struct run *r, struct err *err)
 /* The others get the keys from the seed when they join. */
 int members_connect(struct run *r, struct err *err)
 {
-	return members_update_proxies(r, err) < 0 ? -1 : members_copy_keys(r->now->seed, err);
+	if (members_update_proxies(r, err) < 0)
+		return -1;
+	return r->now->seed->facts.has_etcd_manifest ? 0 : members_copy_keys(r->now->seed, err);
 }
