@@ -83,8 +83,8 @@ int render_init(const struct kubeadm_config *c, const struct render_init *in, st
 		struct err *err) MUST_CHECK;
 
 struct render_member {
-	const char *kubeadm; /* its version, 1.31 or newer */
-	const char *version; /* of Kubernetes; NULL for that of kubeadm */
+	const char *kubeadm;                  /* its version, 1.31 or newer */
+	const char *version;                  /* of Kubernetes; NULL for that of kubeadm */
 	const struct kubeadm_config *kubelet; /* has the kubelet's settings; may be NULL */
 	const char *name, *address, *cri_socket, *pki_dir;
 	const char *peers; /* etcd's option initial-cluster; NULL for the first member */
