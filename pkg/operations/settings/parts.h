@@ -286,13 +286,25 @@ int settings_add_names(struct run *r, struct err *err);
 int settings_change_nodes(struct run *r, struct err *err);
 int settings_undo_nodes(struct run *r, struct err *err);
 
-/* ---- report.c, report_addons.c ---- */
+/* ---- report*.c ---- */
 
+#define SETTINGS_APPLY "run 'hactl apply'"
+#define SETTINGS_DISCARD \
+	"add that to the kubeadm file, or run 'hactl apply --reconfigure --discard-edits'"
+
+/* node may be NULL. */
+void settings_list_text(struct settings_report *out, enum plane_kind kind, const char *path,
+			const char *text, const char *advice, const char *node);
+void settings_list_values(struct settings_report *out, const struct node *n, const json_t *has,
+			  const json_t *wants, const char *key, enum plane_kind kind,
+			  const char *advice);
 /* Adds a difference in a boolean field that 'hactl apply' corrects. */
 void settings_list_switch(struct settings_report *out, const char *field, const char *lag, bool has,
 			  bool wants);
 /* The same for a field of another type. */
 void settings_list_lag(struct settings_report *out, const char *field, const char *lag);
 int settings_list_addons(struct settings_report *out, struct run *r, struct err *err) MUST_CHECK;
+int settings_list_security(struct settings_report *out, struct run *r, struct err *err) MUST_CHECK;
+int settings_list_machines(struct settings_report *out, struct run *r, struct err *err) MUST_CHECK;
 
 #endif

@@ -3,17 +3,12 @@
 
 #include "vip/vip.h"
 #include "hosted/hosted.h"
-#include "members/members.h"
 #include "proxy/proxy.h"
 #include "proxy/service.h"
 #include "settings/parts.h"
 #include "groups/groups.h"
-#include "defaults/defaults.h"
 #include "steps/steps.h"
 #include "steps/units.h"
-
-#define APPLY "run 'hactl apply'"
-#define DISCARD "add that to the kubeadm file, or run 'hactl apply --reconfigure --discard-edits'"
 
 static void release(struct settings_difference *d)
 {
@@ -110,7 +105,7 @@ static int list_node(struct settings_report *out, struct node *n, struct err *er
 			add_of_node(out, n, own->lags.v[i], PLANE_COMMAND,
 				    "sign a certificate where you keep the CA's key");
 	for (size_t i = 0; i < own->edits.n; i++)
-		add_of_node(out, n, own->edits.v[i], PLANE_DRIFT, DISCARD);
+		add_of_node(out, n, own->edits.v[i], PLANE_DRIFT, SETTINGS_DISCARD);
 	if (own->is_unfinished)
 		add(out,
 		    plain(PLANE_ROLLING, "unfinished", strs_copy("a change has not finished"),
@@ -196,7 +191,8 @@ static void add_vip(struct settings_report *out, const struct node *n, const cha
 
 	add(out,
 	    plain(moves ? PLANE_ROLLING : PLANE_COMMAND, "vip",
-		  buf_text("%s %s", text, r->inv->vip.address), moves ? STEPS_RECONFIGURE : APPLY),
+		  buf_text("%s %s", text, r->inv->vip.address),
+		  moves ? STEPS_RECONFIGURE : SETTINGS_APPLY),
 	    n->name);
 }
 
@@ -252,10 +248,12 @@ static void list_marks(struct settings_report *out, const struct node *n)
 	for (size_t i = 0; i < lacks.n; i++)
 		add(out,
 		    plain(PLANE_COMMAND, strstr(lacks.v[i], "taint ") ? "taints" : "labels",
-			  buf_text("the node should have %s", lacks.v[i]), APPLY),
+			  buf_text("the node should have %s", lacks.v[i]), SETTINGS_APPLY),
 		    n->name);
 	if (!k || (n->remote && !settings_is_known(n)))
-		add(out, plain(PLANE_COMMAND, "nodes", strs_copy("the node has not joined"), APPLY),
+		add(out,
+		    plain(PLANE_COMMAND, "nodes", strs_copy("the node has not joined"),
+			  SETTINGS_APPLY),
 		    n->name);
 	else if (!n->remote)
 		list_unreached(out, n);
@@ -267,7 +265,8 @@ static void add_lags(struct settings_report *out, const struct node *n, const st
 	for (size_t i = 0; i < lags->n; i += 2)
 		add(out,
 		    plain(PLANE_COMMAND, lags->v[i], buf_text("%s: %s", lags->v[i], lags->v[i + 1]),
-			  strstr(lags->v[i], "packages") ? "run 'hactl apply --install'" : APPLY),
+			  strstr(lags->v[i], "packages") ? "run 'hactl apply --install'" :
+							   SETTINGS_APPLY),
 		    n->name);
 }
 
@@ -290,7 +289,7 @@ static int list_outfit(struct settings_report *out, const struct node *n, struct
 	for (size_t i = 0; i < marks.n; i++)
 		add(out,
 		    plain(PLANE_COMMAND, *marks.v[i] == 't' ? "taints" : "labels",
-			  buf_text("the %s has left hactl.yaml", marks.v[i]), APPLY),
+			  buf_text("the %s has left hactl.yaml", marks.v[i]), SETTINGS_APPLY),
 		    n->name);
 	add_lags(out, n, &lags);
 	return 0;
@@ -317,7 +316,7 @@ static void list_plugin(struct settings_report *out, const struct run *r)
 	if (inventory_has_plugin(r->inv) && run_any(r, settings_is_known) && !run_any(r, has_cni))
 		add(out,
 		    plain(PLANE_COMMAND, "networkPlugin", strs_copy("no node has a network plugin"),
-			  APPLY),
+			  SETTINGS_APPLY),
 		    NULL);
 }
 
@@ -361,69 +360,27 @@ static int list_hosted(struct settings_report *out, const struct run *r, struct 
 	for (size_t i = 0; i < drift.n; i++)
 		add(out,
 		    plain(PLANE_DRIFT, "kubeadm-config", strs_copy(drift.v[i]),
-			  APPLY " to write it again"),
+			  SETTINGS_APPLY " to write it again"),
 		    NULL);
 	for (size_t i = 0; i < lags.n; i++)
 		add(out, plain(PLANE_ROLLING, "hosted", strs_copy(lags.v[i]), STEPS_RECONFIGURE),
 		    NULL);
 	for (size_t i = 0; i < edits.n; i++)
-		add(out, plain(PLANE_DRIFT, "hosted", strs_copy(edits.v[i]), DISCARD), NULL);
-	return 0;
-}
-
-static int list_secured(struct settings_report *out, struct node *n, struct err *err)
-{
-	const char *why = keys_why_unsigned(n, 0);
-	auto_strs struct strs files = STRS_INIT;
-
-	if (why)
-		add(out,
-		    plain(PLANE_ROLLING, "security.signKubeletCertificates", strs_copy(why),
-			  STEPS_RECONFIGURE),
-		    n->name);
-	if (steps_list_open_files(n, &files, err) < 0)
-		return err_wrap(err, "%s", n->name);
-	for (size_t i = 0; i < files.n; i++)
-		add(out,
-		    plain(PLANE_ROLLING, "security.profile", strs_copy(files.v[i]),
-			  STEPS_RECONFIGURE),
-		    n->name);
-	return 0;
-}
-
-static void list_choices(struct settings_report *out, struct run *r)
-{
-	auto_strs struct strs changes = STRS_INIT;
-
-	defaults_list_changes(r, &changes);
-	if (!changes.n && !defaults_is_recorded(r))
-		strs_add(&changes, "the cluster's record of its choices is missing or outdated");
-	for (size_t i = 0; i < changes.n; i++)
-		add(out, plain(PLANE_COMMAND, "choices", strs_copy(changes.v[i]), APPLY), NULL);
-}
-
-static int list_security(struct settings_report *out, struct run *r, struct err *err)
-{
-	const char *secrets = settings_describe_secrets(r->settings);
-
-	list_choices(out, r);
-	if (secrets)
-		add(out,
-		    plain(PLANE_ROLLING, "security.encryptSecrets", strs_copy(secrets),
-			  STEPS_RECONFIGURE),
+		add(out, plain(PLANE_DRIFT, "hosted", strs_copy(edits.v[i]), SETTINGS_DISCARD),
 		    NULL);
-	if (run_any(r, keys_should_sign) && keys_read_signer(r, err) < 0)
-		return -1;
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++)
-		if (settings_is_known(n) && list_secured(out, n, err) < 0)
-			return -1;
 	return 0;
+}
+
+void settings_list_text(struct settings_report *out, enum plane_kind kind, const char *path,
+			const char *text, const char *advice, const char *node)
+{
+	add(out, plain(kind, path, strs_copy(text), advice), node);
 }
 
 void settings_list_switch(struct settings_report *out, const char *field, const char *lag, bool has,
 			  bool wants)
 {
-	auto d = plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), APPLY);
+	auto d = plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), SETTINGS_APPLY);
 
 	d.has = strs_copy(has ? "true" : "false");
 	d.wants = strs_copy(wants ? "true" : "false");
@@ -432,7 +389,7 @@ void settings_list_switch(struct settings_report *out, const char *field, const 
 
 void settings_list_lag(struct settings_report *out, const char *field, const char *lag)
 {
-	add(out, plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), APPLY), NULL);
+	add(out, plain(PLANE_COMMAND, field, buf_text("%s: %s", field, lag), SETTINGS_APPLY), NULL);
 }
 
 static void list_proxy(struct settings_report *out, const struct node *n,
@@ -449,7 +406,8 @@ static void list_proxy(struct settings_report *out, const struct node *n,
 	if (lag)
 		add(out,
 		    plain(rolls ? PLANE_ROLLING : PLANE_COMMAND, "loadBalancer",
-			  buf_text("the node's proxy %s", lag), rolls ? STEPS_RECONFIGURE : APPLY),
+			  buf_text("the node's proxy %s", lag),
+			  rolls ? STEPS_RECONFIGURE : SETTINGS_APPLY),
 		    n->name);
 }
 
@@ -465,12 +423,14 @@ static int list_proxies(struct settings_report *out, const struct run *r, struct
 	if (proxy_compare_service(r, r->now->api, &service, err) < 0)
 		return -1;
 	if (service.lag)
-		add(out, plain(PLANE_COMMAND, "failover.localAPI", strs_copy(service.lag), APPLY),
+		add(out,
+		    plain(PLANE_COMMAND, "failover.localAPI", strs_copy(service.lag),
+			  SETTINGS_APPLY),
 		    NULL);
 	return 0;
 }
 
-static void add_of_member(struct settings_report *out, const struct node *n, const json_t *has,
+void settings_list_values(struct settings_report *out, const struct node *n, const json_t *has,
 			  const json_t *wants, const char *key, enum plane_kind kind,
 			  const char *advice)
 {
@@ -480,51 +440,6 @@ static void add_of_member(struct settings_report *out, const struct node *n, con
 	d.has = plane_show_value(has, key);
 	d.wants = plane_show_value(wants, key);
 	add(out, d, n->name);
-}
-
-static int list_member(struct settings_report *out, struct node *n, struct err *err)
-{
-	auto_members struct members_settings s = {};
-
-	if (members_read(n, &s, err) < 0)
-		return err_wrap(err, "%s", n->name);
-	for (size_t i = 0; i < s.lags.n; i++) {
-		const char *why = members_why_fixed(s.lags.v[i]);
-
-		add_of_member(out, n, s.stored, s.wanted, s.lags.v[i],
-			      why ? PLANE_FIXED : PLANE_ROLLING, why ?: STEPS_RECONFIGURE);
-	}
-	for (size_t i = 0; i < s.edits.n; i++)
-		add_of_member(out, n, s.runs, s.written, s.edits.v[i], PLANE_DRIFT, DISCARD);
-	if (s.is_unfinished)
-		add(out,
-		    plain(PLANE_ROLLING, "unfinished", strs_copy("a change has not finished"),
-			  STEPS_RECONFIGURE),
-		    n->name);
-	return 0;
-}
-
-static int list_machines(struct settings_report *out, struct run *r, struct err *err)
-{
-	if (run_plane(r)->moves_etcd || (r->netcd && run_has_stacked_etcd(r))) {
-		add(out,
-		    plain(PLANE_ROLLING, "etcd", strs_copy("control-plane nodes have etcd members"),
-			  STEPS_RECONFIGURE),
-		    NULL);
-		return 0;
-	}
-	for (struct node *n = r->nodes + r->n; n < run_end(r); n++)
-		if (!node_is_seen(n))
-			strs_printf(&out->uncompared, "the files of %s, which was not reached",
-				    n->name);
-		else if (!members_has_pod(n))
-			add(out,
-			    plain(PLANE_COMMAND, "etcd", strs_copy("the machine has no member"),
-				  APPLY),
-			    n->name);
-		else if (list_member(out, n, err) < 0)
-			return -1;
-	return 0;
 }
 
 static int list_all(struct run *r, struct settings_report *out, struct err *err)
@@ -539,8 +454,8 @@ static int list_all(struct run *r, struct settings_report *out, struct err *err)
 		     (n->inv->control_plane && list_vip(out, n, err) < 0)))
 			return -1;
 	}
-	if (list_security(out, r, err) < 0 || settings_list_addons(out, r, err) < 0 ||
-	    list_proxies(out, r, err) < 0 || list_machines(out, r, err) < 0)
+	if (settings_list_security(out, r, err) < 0 || settings_list_addons(out, r, err) < 0 ||
+	    list_proxies(out, r, err) < 0 || settings_list_machines(out, r, err) < 0)
 		return -1;
 	list_servers(out, r);
 	list_plugin(out, r);
