@@ -210,6 +210,7 @@ static int diff(struct run *r, struct err *err)
 	auto_settings_report struct settings_report report = { .n = 0 };
 	int rc = settings_compare(r, &report, err);
 
+	run_flush(r);
 	for (size_t i = 0; i < report.n; i++)
 		if (!strcmp(report.v[i].path, "failover.localDNS"))
 			buf_printf(&heard, "%s, not %s", report.v[i].has, report.v[i].wants);

@@ -28,9 +28,11 @@ static inline void heard_begin(struct run *r)
 	r->observer.event = heard_add;
 }
 
-/* Adds the run's problems, and returns rc. */
-static inline int heard_end(const struct run *r, int rc)
+/* Adds the run's problems, and returns rc. The observer writes from another thread, so it must finish first. */
+static inline int heard_end(struct run *r, int rc)
 {
+	if (r->engine.queue)
+		run_flush(r);
 	for (size_t i = 0; i < r->now->nproblems; i++) {
 		auto_free char *line = problem_line(&r->now->problems[i]);
 
