@@ -63,9 +63,9 @@ delete_state() {
 	delete_snapshots "$dir/snapshots" || return
 	for guest in "$dir"/hosted/*; do [ ! -d "$guest/etcd" ] && [ ! -d "$guest/root" ] || delete_guest "$guest" || return; done
 	for job in "$dir"/*.job; do delete_own "${job%job}log" "$job" || return; done
-	for name in begun cni-before cni-files conf-before ended export hosted images installing kubeadm.log kubeadm-init.yaml kubeadm-join.yaml \
-		kubeadm-reset.log kubelet-server lock maintenance member packages pki-before preparing resetting restore run runtime \
-		runtime.tmp runtime-replaced settings shutdown started untested upgrade upgrading; do
+	for name in begun cni-before cni-files conf-before ended etcd-move.d export hosted images installing kubeadm.log kubeadm-init.yaml \
+		kubeadm-join.yaml kubeadm-reset.log kubelet-server lock maintenance member packages pki-before preparing resetting restore run \
+		runtime runtime.tmp runtime-replaced settings shutdown started untested upgrade upgrading; do
 		delete_own "$dir/$name" || return
 	done
 	delete_own "$dir"/.hactl.* "$dir"/maintenance/*.result "$dir"/removed/.new "$dir"/removed/*.tar.gz.*.part || return

@@ -53,5 +53,5 @@ names=$(cd "$tests/.." && {
 	grep -rlE '(^| )dir=/var/lib/hactl( |$)' templates | xargs grep -hoE '[$]dir"?/[a-z][a-z.-]*[a-z]'
 } | sed 's#.*/##' | grep -vxE 'etcd|snapshots' | sort -u)
 # shellcheck disable=SC2086 # words
-make_files $names shutdown/a runtime.tmp/a .hactl.1234/a begun ended run cni-before install.job install.log
+make_files $names shutdown/a etcd-move.d/etcd.yaml etcd-move.d/new/a runtime.tmp/a .hactl.1234/a begun ended run cni-before install.job install.log
 only_stay
