@@ -13,6 +13,7 @@ prints "$meant" roles --vip 10.0.0.9 m1 m2 m3 --workers 'w1 w2 w3'
 fails 2 'hactl: all hosts after --workers are workers; name the control-plane nodes first' \
 	hactl config init --vip 10.0.0.9 --workers w1,w2 m1 m2 m3
 prints "$meant etcd e1 e2 e3" roles --vip 10.0.0.9 m1 m2 m3 --etcd e1,e2 e3 --workers w1 w2 w3
+prints "$meant etcd e1 e2 e3" roles --vip 10.0.0.9 m1 m2 m3 --etcd e1 --workers w1 w2 w3 --etcd e2 e3
 prints "$meant etcd e1 e2 e3" roles --vip 10.0.0.9 10.0.0.11-13 --workers 10.0.0.21-23 --etcd 10.0.0.31-33
 fails 2 'hactl: all hosts after --etcd are etcd machines; name the control-plane nodes first' \
 	hactl config init --vip 10.0.0.9 --etcd e1,e2,e3 m1 m2

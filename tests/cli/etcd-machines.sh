@@ -1,4 +1,4 @@
-# Each command has a row in pkg/front/kinds/machines.c, and those that cannot use etcd machines refuse before they connect.
+# Each command has a row in pkg/front/kinds/machines.c, and what does not fit etcd machines is refused before it connects.
 # shellcheck disable=SC2015,SC2016 # die follows any failure; another shell expands it
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
@@ -61,8 +61,12 @@ refuses() {
 
 ! hactl status >out 2>&1 && rm connected || die "the stand-in does not see connections: $(cat out)"
 prints 'e1 127.0.1.21 e2 127.0.1.22 e3 127.0.1.23' sh -c '"$HACTL" complete -- restart e | xargs'
-refuses 2 "'e1' is an etcd machine; here, name a node" remove e1 --yes
-refuses 2 "'e1' is an etcd machine; here, name a node" remove --dead e1 --yes
+refuses 2 "'e1' is an etcd machine; here, name a node" certs renew e1
+refuses 2 "'etcd' is not a node in hactl.yaml" remove etcd --yes
+refuses 2 "'etcd' is not a node in hactl.yaml" remove --dead etcd --yes
+refuses 2 'm1 cannot replace e1: only one of them is an etcd machine' replace e1 m1 --yes
+refuses 2 'e1 cannot replace m1: only one of them is an etcd machine' replace --dead m1 e1 --yes
+refuses 2 'e1 is an etcd machine, and has no pods; omit --workloads' drill --node e1 --workloads --yes
 refuses 2 "--skip: 'e1' is an etcd machine; here, name a node" restart --all --skip e1
 refuses 2 "--from-member: 'm1' is not an etcd machine in hactl.yaml" etcd restore --from-member m1 --yes-destroy prod
 
@@ -79,11 +83,20 @@ refuses 3 "$BOTH" config validate -c both.yaml
 printf '%s\n' 'apiVersion: hactl/v1' 'kind: Cluster' 'name: guest' 'endpoint: 127.0.1.9:7443' 'hostedBy: hactl.yaml' >guest.yaml
 refuses 3 'hactl.yaml has etcd machines, and such a cluster cannot host others; choose other hosts' apply -c guest.yaml
 
-# docs/etcd-machines.md names these.
-prints 'certs renew --ca,drill,keys rotate all,keys rotate ca,upgrade' sh -c 'sed -n "s/^REFUSED //p" table | sort | paste -sd ,'
-unsupported() { echo "'hactl $1' does not support etcd machines yet; see docs/etcd-machines.md"; }
-refuses 3 "$(unsupported upgrade)" upgrade v1.34.3
-refuses 3 "$(unsupported drill)" drill
-refuses 3 "$(unsupported 'keys rotate ca')" keys rotate ca --yes-destroy prod
-refuses 3 "$(unsupported 'keys rotate all')" keys rotate all --yes-destroy prod
-refuses 3 "$(unsupported 'certs renew --ca')" certs renew --ca
+# ---- commands that change the machines log in to them
+
+# asks MACHINES ARGUMENT...
+asks() {
+	machines=$1 && shift
+	status=0 && hactl "$@" >out 2>&1 || status=$?
+	[ "$status" = 4 ] && [ "$(sed -n 's/.*\(e[1-3]\): .*cannot connect: .*/\1/p' out | sort -u | xargs)" = "$machines" ] ||
+		die "$*: exit $status: $(cat out)"
+}
+asks 'e1 e2 e3' remove e1 --yes
+asks 'e1 e2 e3' repair e1
+asks 'e1 e2 e3' upgrade v1.34.3
+asks 'e1 e2 e3' drill --node e1 --yes
+asks 'e1 e2 e3' keys rotate ca --yes-destroy prod
+asks 'e1 e2 e3' keys rotate all --yes-destroy prod
+asks 'e1 e2 e3' certs renew --ca
+asks 'e2 e3' remove --dead e1 --yes

@@ -31,7 +31,7 @@ check_times() {
 check_repeats() {
 	sed -En 's/^(-., )?(--[a-z-]*)=[A-Z][^ |]* .*/\2/p' options >valued
 	while read -r option; do
-		case $option in --check | --group | --skip | --skip-proof | --rejoin | --workers) continue ;; esac
+		case $option in --check | --etcd | --group | --skip | --skip-proof | --rejoin | --workers) continue ;; esac
 		hactl "$@" "$option" 1s "$option" 2s --help >out 2>&1 || [ "$option" = --config ] || parses "$@" "$option" 1 "$option" 2
 		grep -q -e "$option has several values" out || die "$name $option: the first value is dropped without a word"
 	done <valued
