@@ -33,6 +33,7 @@ await_pod() {
 # then restarts it as usual. Otherwise, it does nothing and fails.
 start_etcd_alone() (
 	set +e
+	[ -f /etc/kubernetes/kubelet.conf ] || exit # the kubelet of an etcd machine has no API
 	[ -f /etc/kubernetes/manifests/etcd.yaml ] && [ -z "$(pod_pids etcd)" ] && ! api_serves_kubelet && [ -z "$(pod_pids etcd)" ] || exit
 	conf=/run/hactl-kubelet.conf
 	umask 077
