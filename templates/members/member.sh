@@ -43,6 +43,7 @@ found() {
 join() {
 	if [ -e /etc/kubernetes/kubelet.conf ]; then begin=come_back && trap 'systemctl start kubelet 9>&-' EXIT; else begin=start; fi
 	[ $begin = start ] || [ ! -f $manifest ] || { mkdir -p "${left%/*}" && cp $manifest "$left" && sync -d "$left"; } || exit
+	[ $begin = start ] || [ -s "$left" ] || { echo "$left is missing, so etcd has no manifest here; replace the node" && exit 1; }
 	systemctl stop kubelet && rm -f $manifest && pod_end TERM etcd || exit
 	kept=/var/lib/hactl/etcd-$(date -u +%Y%m%dT%H%M%SZ)
 	for old in "$etcd_dir/member" /var/lib/hactl/restore; do
