@@ -173,6 +173,17 @@ shut_down "$ALL" KEEPALIVED=yes && never 'apiserver|etcd'
 echo '- --shutdown-delay-duration=5s' >$etc/manifests/kube-apiserver.yaml
 shut_down "$ALL" KEEPALIVED=yes && in_order 'end kube-apiserver' 'end etcd'
 
+# ---- an etcd machine has no Node and no API, and only ends its member
+
+etcd_machine() { begin && rm $etc/*.conf && echo 'kind: Pod' >$etc/manifests/etcd.yaml; }
+etcd_machine && process kubelet / && shut_down STATIC=etcd KUBELET=$pid KEEPALIVED=yes && in_order 'kubelet ends' 'end etcd'
+prints 'stopped etcd' cat said && never 'mark |put |KILL'
+etcd_machine && shut_down STATIC=etcd SYSTEM=running && never .
+shut_down && never .
+! STATIC=etcd FAILS='end etcd' bash script >said && never stopped || die "it hides that etcd has not ended"
+# A node with a member is no such machine.
+begin && pod web && echo 'kind: Pod' >$etc/manifests/etcd.yaml && shut_down "$ALL" && in_order 'mark m1' 'web ends' 'end kube-apiserver' 'end etcd'
+
 # ---- the unit: no other one waits for it at boot, so it can close no cycle
 
 unit=$tests/../templates/units/shutdown.service
