@@ -118,10 +118,10 @@ static void an_old_kubeadm_is_refused(void **)
 
 /* ---- a running cluster ---- */
 
-static void a_stacked_etcd_does_not_move(void **)
+static void plain_apply_does_not_move_a_stacked_etcd(void **)
 {
 	create_cluster();
-	assert_refused("all:etcd-is-elsewhere ");
+	assert_refused("all:etcd-not-moved ");
 }
 
 static int reset(struct run *r, struct err *err)
@@ -187,7 +187,7 @@ static void machines_maintain_etcd_and_nodes_save_it(void **)
 		fail_msg("%s", err.msg);
 	assert_settings(e1, (const char *[]){ "tasks='etcd'", "api=''", "vip=''", "etcd='127.0.0.1:2379'", "gateway='127.0.0.1:2379'", NULL });
 	assert_settings(m3, (const char *[]){ "tasks='certificates snapshots'", "etcd=''", "gateway='" PLANE_ETCD_PROXY "'", NULL });
-	assert_null(sim_text(e1, "/etc/hactl/shutdown.conf", NULL));
+	assert_non_null(sim_text(e1, "/etc/hactl/shutdown.conf", NULL)); /* its member hands the leadership over */
 }
 
 static int start(void **)
@@ -219,7 +219,7 @@ int main(void)
 		TEST(data_pods_and_keys_of_others_are_refused),
 		TEST(the_objects_of_another_cluster_are_refused),
 		TEST(an_old_kubeadm_is_refused),
-		TEST(a_stacked_etcd_does_not_move),
+		TEST(plain_apply_does_not_move_a_stacked_etcd),
 		TEST(a_machine_of_another_etcd_is_neither_used_nor_reset),
 		TEST(only_a_new_control_plane_node_needs_the_list),
 		TEST(empty_machines_get_no_second_etcd),

@@ -67,6 +67,7 @@ static int member(const struct kubeadm_config *c, const char *version, const cha
 {
 	const struct render_member in = {
 		.kubeadm = version,
+		.kubelet = c,
 		.name = *peers ? "e2" : "e1",
 		.address = address,
 		.cri_socket = "/run/containerd/containerd.sock",

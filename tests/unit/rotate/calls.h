@@ -127,6 +127,8 @@ static inline char *describe_file(const struct files *f, const char *path)
 			buf_printf(&out, "status_%s=%.*s\n", strrchr(path, '/') + 1, (int)strcspn(line, "\n"), line);
 	if (!strcmp(name, PLANE_CHOICES_FILE))
 		buf_printf(&out, "own=record choices %s", text);
+	if (!strcmp(path, PLANE_ETCD_MOVE))
+		buf_printf(&out, "own=file %s %s\n", path, sum);
 	if (!strcmp(path, BEGUN))
 		buf_printf(&out, "begun=%s\n", text);
 	if (plane_matches(name, "@(ca.crt|sa.pub|hactl-retired.pem)"))

@@ -45,6 +45,8 @@ static bool run_marked(struct machine *n, const struct remote_cmd *cmd, struct b
 		print_settings(n, out);
 	else if (has_template(cmd->script, "settings-change.sh"))
 		change_settings(n);
+	else if (!strcmp(name, "etcd-move.sh") && plane_matches(how, "@(end|abandon)"))
+		set_file(&n->disk, PLANE_ETCD_MOVE, "");
 	else if (!strcmp(var(cmd, "verb"), "upgrade"))
 		set_file(&n->disk, STATE "upgrading", "");
 	else if (has_template(cmd->script, "machine-install.sh"))
@@ -104,6 +106,7 @@ static void plant(enum begun_mark mark)
 {
 	static const char *const files[BEGUN_MARKS][3] = {
 		[BEGUN_RESTORE] = { "m1", BEGUN, "restore" },
+		[BEGUN_ETCD_MOVE] = { "m2", PLANE_ETCD_MOVE, "https://127.0.0.1:2379" },
 		[BEGUN_JOIN] = { "m3", BEGUN, "join" },
 		[BEGUN_UPGRADE] = { "m2", STATE "upgrading", "node " SIM_RELEASE },
 		[BEGUN_NODE_SETTINGS] = { "m2", STATE "settings/trying", "yes" },
@@ -151,7 +154,8 @@ static int start(void **state)
 	site_start(state);
 	site.ran = run_marked;
 	site.tolerated = "";
-	write_local("hactl.yaml", APPLIED_YAML "security: {encryptSecrets: true}\n");
+	/* The model has no etcd machines, so a move ends by its undoing. */
+	write_local("hactl.yaml", APPLIED_YAML "etcd: none\nsecurity: {encryptSecrets: true}\n");
 	assert_int_equal(keys_start(&ring, &err), 0);
 	EACH_SERVER(n) {
 		set_ring(n, &ring);
