@@ -68,6 +68,8 @@ static void show(const struct inventory *inv, struct buf *out)
 		buf_printf(out, "vip second %s/%d\n", inv->vip.second, inv->vip.second_prefix);
 	if (inv->load_balancer)
 		buf_printf(out, "load balancer %d\n", inv->load_balancer);
+	if (inv->stacks_etcd)
+		buf_puts(out, "etcd is stacked\n");
 	buf_printf(out, "kubeadm config %s ignore [%s]\n", word(inv->kubeadm.config), ignored);
 	for (size_t i = 0; i < inventory_machines(inv); i++)
 		show_node(&inv->nodes[i], out);
