@@ -132,8 +132,9 @@ $(CLOCKED): $(B)/tests/unit/clock.o
 $(CLOCKED): WRAP += -Wl,--wrap=clock_gettime,--wrap=nanosleep
 SWEPT := $(patsubst %.c,$(B)/%,$(shell grep -l 'sweep\.h"' $(UNIT) /dev/null))
 $(SWEPT): WRAP += -Wl,--wrap=run_tell
-$(B)/tests/unit/cmd/test_machines: $(CMD_OBJ)
-$(B)/tests/unit/cmd/test_machines: WRAP += -Wl,--wrap=main,--wrap=connect_node
+COMMANDED := $(addprefix $(B)/tests/unit/,cmd/test_machines members/test_move members/test_members)
+$(COMMANDED): $(CMD_OBJ)
+$(COMMANDED): WRAP += -Wl,--wrap=main,--wrap=connect_node
 $(B)/tests/unit/history/test_history: $(CMD_OBJ)
 $(B)/tests/unit/history/test_history: WRAP += -Wl,--wrap=main
 $(B)/tests/unit/rotate/test_rotate: WRAP += -Wl,--wrap=settings_rotate_secrets

@@ -6,7 +6,7 @@
 #include "plane/settings.h"
 #include "pki/pki.h"
 
-#define OWN_FILES "/etc/@(hactl/*|systemd/system/*hactl-@(maintenance|shutdown|config-dir)*)"
+#define OWN_FILES "@(/etc/@(hactl/*|haproxy/hactl-etcd.conf|systemd/system/*hactl-@(maintenance|shutdown|config-dir|etcd)*)|" PLANE_ETCD_MOVE ")"
 
 static inline const char *own_text(const struct sim_node *n, const char *path)
 {
@@ -60,6 +60,7 @@ static inline void own_tell(const struct sim_node *n, struct buf *out)
 		buf_printf(out, "own=record protect - %s", protect + 1);
 	buf_puts(out, *maintenance ? "own=unit hactl-maintenance.timer active enabled\n" : "");
 	buf_puts(out, *shutdown ? "own=unit hactl-shutdown.service active enabled\n" : "");
+	buf_puts(out, *own_text(n, "/etc/haproxy/hactl-etcd.conf") ? "own=unit hactl-etcd-proxy.service active enabled\n" : "");
 }
 
 /* What scripts delete of them. */
@@ -69,6 +70,8 @@ static inline void own_follow(struct sim_node *n, const char *script)
 		own_delete(n, "/etc/*[/-]maintenance*");
 	if (strstr(script, "remove_unit shutdown "))
 		own_delete(n, "/etc/*[/-]shutdown*");
+	if (strstr(script, "remove_unit etcd-proxy "))
+		own_delete(n, "/etc/*/hactl-etcd*");
 	if (strstr(script, "\nrm -f '/etc/hactl/maintenance.copy'"))
 		own_delete(n, "*/maintenance.copy");
 	if (strstr(script, PLANE_PROTECT_FILE "'") && strstr(script, "rm -f \"$path\""))

@@ -51,7 +51,12 @@ static const struct server *shortcut_find(const struct kube *k)
 		return &sim_running->api;
 	const struct sim_remote *r = k->tunnel_only ? (struct sim_remote *)((const struct node *)k->dial.ctx)->remote : NULL;
 
-	return r && !strcmp(host, "127.0.0.1") && port == sim_layout.etcd_port && sim_etcd_listens(r) ? &r->node->gateway : NULL;
+	if (!r || port != sim_layout.etcd_port)
+		return NULL;
+	bool is_machine = !strncmp(host, "127.0.1.2", 9); /* a node asks it while a move is undone */
+	const struct sim_remote to = { .node = is_machine ? &sim_running->machines[host[9] - '1'] : r->node, .lost = r->lost };
+
+	return (is_machine || !strcmp(host, "127.0.0.1")) && sim_etcd_listens(&to) ? &to.node->gateway : NULL;
 }
 
 static bool shortcut_is_off(const struct kube *k, const struct server *s)

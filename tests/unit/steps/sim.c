@@ -37,7 +37,14 @@ static int sim_host(const struct sim_node *n)
 
 /* ---- etcd ---- */
 
-#define SIM_HOLDERS(s) ((s)->uses_machines ? (s)->machines : (s)->nodes) /* of its members */
+#define SIM_MEMBERS (2 * SIM_NODES) /* while etcd moves */
+/* The node or machine of the member with the ID 100 + i. */
+#define SIM_HOLDER(s, i) (&((s)->uses_machines == ((i) < SIM_NODES) ? (s)->machines : (s)->nodes)[(i) % SIM_NODES])
+
+static int sim_member_id(const struct sim_node *n)
+{
+	return 99 + n->number + (n->is_machine == n->sim->uses_machines ? 0 : SIM_NODES);
+}
 
 static bool sim_etcd_runs(const struct sim_node *n)
 {
@@ -48,8 +55,8 @@ bool sim_has_quorum(const struct sim *s)
 {
 	int voting = 0, running = 0;
 
-	for (int i = 0; i < SIM_NODES; i++) {
-		const struct sim_node *n = &SIM_HOLDERS(s)[i];
+	for (int i = 0; i < SIM_MEMBERS; i++) {
+		const struct sim_node *n = SIM_HOLDER(s, i);
 		bool votes = n->member == SIM_ANNOUNCED || n->member == SIM_STARTED;
 
 		voting += votes;
@@ -61,8 +68,8 @@ bool sim_has_quorum(const struct sim *s)
 static void sim_list_members(const struct sim *s, struct buf *body)
 {
 	buf_puts(body, "{\"members\":[");
-	for (int i = 0, n = 0; i < SIM_NODES; i++) {
-		const struct sim_node *holder = &SIM_HOLDERS(s)[i];
+	for (int i = 0, n = 0; i < SIM_MEMBERS; i++) {
+		const struct sim_node *holder = SIM_HOLDER(s, i);
 		enum sim_member m = holder->member;
 
 		if (m == SIM_NONE)
@@ -74,7 +81,7 @@ static void sim_list_members(const struct sim *s, struct buf *body)
 			buf_printf(body, "127.0.1.%d", sim_host(holder));
 		buf_printf(body, ":%d\"]%s", sim_layout.peer_port, m == SIM_LEARNER ? ",\"isLearner\":true" : "");
 		if (m == SIM_STARTED || (s->names_learners && sim_etcd_runs(holder)))
-			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : s->uses_machines ? "e" : "m", i + 1);
+			buf_printf(body, ",\"name\":\"%s%d\"", s->other_names ? "etcd" : holder->is_machine ? "e" : "m", holder->number);
 		buf_puts(body, "}");
 	}
 	buf_puts(body, "]}");
@@ -101,11 +108,18 @@ void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
 	} else if (strstr(request, "/member/list ")) {
 		sim_list_members(s, &body);
 	} else if (strstr(request, "/member/remove ") && id && sim_has_quorum(s) && !s->keeps_members) {
-		SIM_HOLDERS(s)[atoi(id + 7) - 100].member = SIM_NONE;
+		SIM_HOLDER(s, atoi(id + 7) - 100)->member = SIM_NONE;
 		s->taken_out++;
 		buf_puts(&body, "{}");
+	} else if (strstr(request, "/member/add ") && s->machines->fake && sim_has_quorum(s)) {
+		const char *host = strstr(request, "127.0.1.") + 8;
+		struct sim_node *added = &(*host == '2' ? s->machines : s->nodes)[host[1] - '1'];
+
+		added->member = SIM_LEARNER;
+		added->off = true; /* an earlier member has ended when it was removed */
+		buf_puts(&body, "{}");
 	} else if (strstr(request, "/member/promote ") && id && sim_has_quorum(s)) {
-		SIM_HOLDERS(s)[atoi(id + 7) - 100].member = SIM_STARTED;
+		SIM_HOLDER(s, atoi(id + 7) - 100)->member = SIM_STARTED;
 		buf_puts(&body, "{}");
 	} else if (strstr(request, "/transfer-leadership ")) {
 		s->leader = atoi(strstr(request, "\"targetID\":\"") + 12) - 100;
@@ -131,7 +145,7 @@ void sim_etcd_respond(void *ctx, const char *request, struct buf *answer)
 			 "{\"alarms\":[{\"memberID\":\"100\",\"alarm\":\"NOSPACE\"}]}");
 	} else if (strstr(request, "/maintenance/status ")) {
 		buf_printf(&body, "{\"header\":{\"member_id\":\"%d\",\"cluster_id\":\"%d\",\"revision\":\"%d\"},\"version\":\"%s%s\",\"raftIndex\":\"%d\"",
-			   99 + n->number, n->foreign ? 8 : 7, s->revision, s->etcd ?: sim_release(s)->etcd, s->etcd ? "" : ".23", 8 + n->ahead);
+			   sim_member_id(n), n->foreign ? 8 : 7, s->revision, s->etcd ?: sim_release(s)->etcd, s->etcd ? "" : ".23", 8 + n->ahead);
 		if (sim_has_quorum(s))
 			buf_printf(&body, ",\"leader\":\"%d\"", 100 + s->leader);
 		if (n->member == SIM_LEARNER)
@@ -155,7 +169,7 @@ void sim_describe(const struct sim *s, int i, struct buf *out)
 	const struct sim_node *n = &s->nodes[i];
 
 	buf_printf(out, "{\"metadata\":{\"name\":\"m%d\",\"labels\":{", i + 1);
-	if ((s->uses_machines ? n->apiserver : n->etcd) && !n->unmarked)
+	if ((s->uses_machines || n->uses_proxy ? n->apiserver : n->etcd) && !n->unmarked)
 		buf_printf(out, "\"" ROLE "control-plane\":\"\",\"%s\":\"\"",
 			   sim_release(s)->master_taint ? ROLE "master" : "node.kubernetes.io/exclude-from-external-load-balancers");
 	buf_printf(out, "},\"annotations\":{%s}},\"spec\":{%s", n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
@@ -646,7 +660,7 @@ static void sim_restore(struct sim_node *n, const char *script)
 	} else if (strstr(script, "how='start'")) {
 		for (int i = 0; i < SIM_NODES; i++) {
 			assert_true(&s->nodes[i] == n || !s->nodes[i].etcd || s->nodes[i].gone);
-			s->nodes[i].member = SIM_NONE;
+			s->nodes[i].member = s->machines[i].member = SIM_NONE;
 		}
 		n->apiserver = false;
 		n->etcd = n->etcd_data = true;
@@ -771,7 +785,7 @@ static void sim_tell_pods(const struct sim_node *n, struct buf *out)
 	auto_free char *api = buf_text("%s%s--secure-port=%d, --client-ca-file=%s/ca.crt, --etcd-certfile=%s/apiserver-etcd-client.crt, "
 				       "'--etcd-servers=https://127.0.0.1:%d'", n->api_options ? n->api_options : "",
 				       n->sim->encrypts ? "--encryption-provider-config=/etc/kubernetes/enc.yaml, " : "",
-				       n->sim->api.port, l->pki, l->pki, n->sim->uses_machines ? atoi(strchr(PLANE_ETCD_PROXY, ':') + 1) : l->etcd_port);
+				       n->sim->api.port, l->pki, l->pki, n->sim->uses_machines || n->uses_proxy ? atoi(strchr(PLANE_ETCD_PROXY, ':') + 1) : l->etcd_port);
 	auto_free char *etcd = buf_text("--data-dir=%s, --trusted-ca-file=%s/etcd/ca.crt, '--listen-client-urls=https://127.0.0.1:%d', "
 					"'--listen-peer-urls=https://127.0.1.%d:%d'%s", n->sim->etcd_disks ? "/data/etcd" : l->etcd_dir,
 					l->pki, l->etcd_port, sim_host(n), l->peer_port, n->sim->etcd_options ?: "");
@@ -928,7 +942,12 @@ static void sim_reach(struct sim_node *n, const struct remote_exec *e)
 	const char *url = memmem(e->input, e->input_len, start, sizeof(start) - 1);
 	int port = url ? atoi(url + sizeof(start) + 1) : 0;
 	bool there = port == 10250 ? n->sim->kubelet_port : url && port == sim_layout.peer_port && sim_etcd_runs(&n->sim->nodes[url[sizeof(start) - 1] - '1']);
+	const char *machine = memmem(e->input, e->input_len, "https://127.0.1.2", sizeof(start) - 1);
 
+	if (url && port == n->sim->api.port)
+		there = n->sim->nodes[url[sizeof(start) - 1] - '1'].api_listens;
+	if (machine)
+		there = sim_etcd_runs(&n->sim->machines[machine[sizeof(start) - 1] - '1']);
 	if (memmem(e->input, e->input_len, "https://10.96.0.1:443", 21))
 		there = n->sim->service_ms && clock_ms() >= n->sim->service_ms;
 	remote_fake_answer(n->fake, "time_connect", 0, there ? "0.000312" : "0.000000", "");

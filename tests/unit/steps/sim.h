@@ -45,6 +45,7 @@ struct sim_node {
 	struct sim *sim;
 	int number;
 	bool is_machine; /* for etcd */
+	bool uses_proxy; /* a move has connected its API server to those machines */
 	bool keepalived, kubelet_conf, apiserver, etcd, etcd_data, listed;
 	enum sim_member member; /* what etcd's list says of it, whether it runs or not */
 	struct server gateway;  /* of its etcd */
@@ -52,6 +53,7 @@ struct sim_node {
 	bool unmarked; /* without the label that a join sets last of all */
 	bool gone;    /* nobody connects to it */
 	int64_t back_ms; /* when it is no longer gone; 0: never */
+	bool api_listens; /* other nodes reach the port of its API server */
 	bool boots;   /* comes back after a reboot */
 	bool unready; /* its kubelet does not start again */
 	int ahead;    /* changes that its etcd has and others do not */
