@@ -275,6 +275,12 @@ static void follow_advice(int one, int other)
 	fail_msg("no way out of %s and %s", begun_name(one), begun_name(other));
 }
 
+/* A rotation and a move of etcd refuse each other. With both, the rotation would need the etcd machines, which the model lacks. */
+static bool can_pair(int one, int other)
+{
+	return !(is_ring(one) && is_ring(other)) && !(one == BEGUN_ROTATION && other == BEGUN_ETCD_MOVE);
+}
+
 static void the_named_commands_end_each_mark_and_pair(void **state)
 {
 	int pairs = sample_first(PAIR_STRIDE);
@@ -282,7 +288,7 @@ static void the_named_commands_end_each_mark_and_pair(void **state)
 	(void)state;
 	for (int one = 0; one < BEGUN_MARKS; one++)
 		for (int other = one; other < BEGUN_MARKS; other++)
-			if (one == other || (!(is_ring(one) && is_ring(other)) && pairs++ % sample(PAIR_STRIDE, 1) == 0))
+			if (one == other || (can_pair(one, other) && pairs++ % sample(PAIR_STRIDE, 1) == 0))
 				follow_advice(one, other);
 }
 
