@@ -152,7 +152,7 @@ $(B)/tests/templates.c: templates/tmpl/embed.sh tests/unit/tmpl/odd.cfg
 # The tests that take longest start first. Under sanitizers, 12 at once starve each other.
 SLOW := $(filter %/test_lost %/test_window,$(UNIT_BIN)) \
 	$(filter %/test_round %/test_repair %/test_upgrade %/test_begun %/test_rotate %/test_reconfigure %/test_secrets %/test_hosted %/test_machines,$(UNIT_BIN)) $(filter tests/cli/hostile% %/kubeconfig.sh %/certs.sh \
-	tests/cli/maintenance% %/shutdown.sh %/download.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
+	tests/cli/maintenance% %/member-change.sh %/etcd-move.sh %/shutdown.sh %/download.sh %/passwords.sh %/status.sh %/signals.sh %/diagnose.sh %/upgrade.sh,$(CLI)) \
 	$(filter $(B)/tests/unit/ssh/% $(B)/tests/unit/openssh/%,$(UNIT_BIN))
 # These run the cases of pkg/transport/ssh against pkg/transport/openssh. A sample has only those of host keys.
 REPEATED := $(if $(FULL),,$(addprefix $(B)/tests/unit/openssh/test_,exec login tunnel))

@@ -76,6 +76,10 @@ static int restart(struct run *r, struct err *err)
 		return -1;
 	if (round_each(r, &round, err) == 0)
 		return restart_end_record(r, err);
+	auto_err struct err later = ERR_INIT;
+
+	if (!continues && !r->attempted) /* a refusal leaves no unfinished work */
+		(void)!restart_end_record(r, &later);
 	tell_left(r);
 	return -1;
 }

@@ -142,6 +142,14 @@ bool live_is_settled(struct live_wait *w, const struct node *n, const char *what
 	return !gets_time(w, n, a) && has_lasted;
 }
 
+void live_note_stopped(const struct node *n)
+{
+	struct live_wait w = live_begin(n->run);
+
+	note(&w, n->name, "quorum", LIVE_FINAL);
+	note(&w, n->name, names[LIVE_MEMBER], LIVE_FINAL);
+}
+
 static int cannot_tell(const struct run *r, struct err *err)
 {
 	if (run_stopped(r)) {

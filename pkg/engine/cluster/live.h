@@ -46,6 +46,8 @@ int live_etcd(struct run *r, struct cluster_etcd *out, struct err *err) MUST_CHE
 bool live_lasts(const struct run *r, bool (*is_bad)(void *ctx), void *ctx);
 /* Returns true while a node that has just booted has time to start. */
 bool live_is_starting(const struct node *n);
+/* Spares the wait for an etcd member that the run has stopped. */
+void live_note_stopped(const struct node *n);
 
 /* ---- single answers: only for waits until something works, and for counts ---- */
 

@@ -84,7 +84,8 @@ static int count_machines(struct inv_reader *r, const struct yaml_node *list, st
 	inv->stacks_etcd = list && list->type == YAML_SCALAR && !strcmp(list->value, "none");
 	if (inv->stacks_etcd)
 		list = NULL;
-	if (inv_count(r, list, "etcd", "machines: - {name: e1, address: 192.0.2.31}", n, err) < 0)
+	if (inv_count(r, list, "etcd", "machines, or none: - {name: e1, address: 192.0.2.31}", n,
+		      err) < 0)
 		return -1;
 	if (*n && inv->hosted.config)
 		return yaml_error(

@@ -246,7 +246,7 @@ STEP(cure_kubelet, .name = "kubelet", .doing = "starting the kubelet",
 
 const struct cure repair_kubelet = {
 	.text = "enable and start it",
-	.problems = "@(kubelet-stopped|kubelet-disabled)",
+	.problems = "@(kubelet-stopped|etcd-machine-kubelet-stopped|kubelet-disabled)",
 	.each = cure_kubelet,
 };
 

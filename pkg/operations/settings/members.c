@@ -20,7 +20,7 @@ static int look_member(struct node *n, struct err *err)
 	const char *version = json_find_text(s.stored, "kubernetesVersion");
 
 	if (has_work(n, &s) && !releases_same_minor(n->facts.kubeadm_text, version))
-		PROBLEM(n, "manifests-unknown",
+		PROBLEM(n, "etcd-machine-kubeadm",
 			"kubeadm cannot write its manifests: it runs '%s', and has kubeadm '%s'\n"
 			"install the kubeadm of the release that runs, or finish the upgrade",
 			version, n->facts.kubeadm_text);
@@ -28,7 +28,7 @@ static int look_member(struct node *n, struct err *err)
 		auto_free char *text = plane_describe(s.runs, s.written, s.edits.v[i]);
 
 		if (!settings_discards(n, s.edits.v[i]))
-			PROBLEM(n, "edit-would-be-lost",
+			PROBLEM(n, "etcd-machine-edited",
 				"was edited by hand: %s\n"
 				"add that to the kubeadm file, and use --discard-edits",
 				text);

@@ -39,7 +39,7 @@ static void check_present(struct run *r)
 				n->name, r->inv->path);
 	for (size_t i = 0; i < r->now->members.n; i++)
 		if (r->now->members.v[i].control_plane && !run_node(r, r->now->members.v[i].name))
-			PROBLEM(&r->all, "etcd-move-needs-all",
+			PROBLEM(&r->all, "etcd-move-unlisted-node",
 				"the control-plane node %s is not in %s\nadd it there",
 				r->now->members.v[i].name, r->inv->path);
 }
@@ -63,7 +63,7 @@ static void check_edits(const struct node *n)
 		if (!plane_is_kubeadms(PLANE_ETCD, own->v[i]) &&
 		    !kubeadm_sets_etcd(n->run->now->documents, name, strchr(own->v[i], '=') + 1) &&
 		    !plane_matches(own->v[i], "@(data-dir|initial-cluster-state)=*"))
-			PROBLEM(n, "etcd-cannot-move",
+			PROBLEM(n, "etcd-move-loses-option",
 				"the machines would lack etcd's option --%s, which is from a "
 				"patch "
 				"or an edit\n"
@@ -82,7 +82,7 @@ static void check_options(struct run *r)
 	kubeadm_list_options(r->now->documents, &options);
 	for (size_t i = 0; i < options.n; i++)
 		if (plane_matches(options.v[i], "kube-apiserver --etcd-@(servers*|*file)=*"))
-			PROBLEM(&r->all, "etcd-cannot-move",
+			PROBLEM(&r->all, "etcd-move-server-option",
 				"the cluster has its own way to etcd: %s\n"
 				"remove that option from the kubeadm file, and roll that out first",
 				options.v[i]);
@@ -96,17 +96,17 @@ static void check_begin(struct run *r, const struct cluster_etcd *e)
 
 	check_options(r);
 	if (run_any(r, has_guests))
-		PROBLEM(&r->all, "etcd-cannot-move",
+		PROBLEM(&r->all, "etcd-move-of-hosts",
 			"the cluster hosts others, which needs stacked etcd\n"
 			"remove the lines under 'etcd' from %s",
 			r->inv->path);
 	if (!facts_pki(&r->now->seed->facts, "etcd/ca.key"))
-		PROBLEM(r->now->seed, "etcd-cannot-move",
+		PROBLEM(r->now->seed, "etcd-move-needs-key",
 			"lacks the key of etcd's CA, with which the machines sign\n"
 			"copy etcd/ca.key into %s on the control-plane nodes",
 			run_plane(r)->pki_dir);
 	if (stranger || e->running < e->voting)
-		PROBLEM(&r->all, "etcd-cannot-move",
+		PROBLEM(&r->all, "etcd-move-unhealthy",
 			"etcd has a member that %s\ncheck 'hactl status'",
 			stranger ? "is not in hactl.yaml" : "does not answer");
 }

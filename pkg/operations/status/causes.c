@@ -57,6 +57,7 @@ static const struct cause_row rows[] = {
 	{ "kubelet-standalone", .breaks = KUBELET },
 	{ "resolv-conf-missing", .breaks = ETCD },
 	{ "kubelet-stopped", .is = PART_KUBELET, .breaks = ETCD },
+	{ "etcd-machine-kubelet-stopped", .is = PART_KUBELET, .breaks = ETCD },
 	{ "kubelet-crashes", .is = PART_KUBELET, .breaks = ETCD, .may_pass = true },
 	{ .code = "kubelet-disabled" },
 	{ "kubelet-file-missing", .is = PART_KUBELET },

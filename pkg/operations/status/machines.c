@@ -6,7 +6,7 @@ static void judge_member(const struct status *st, struct status_node *n)
 {
 	status_judge_own(st, n);
 	if (!n->kubelet_active)
-		PROBLEM(n->node, "kubelet-stopped",
+		PROBLEM(n->node, "etcd-machine-kubelet-stopped",
 			"the kubelet is not running, so nothing starts etcd\n"
 			"run 'systemctl start kubelet' on the machine");
 	if (n->etcd_reply.answer != STATUS_OK)

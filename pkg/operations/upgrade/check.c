@@ -120,7 +120,7 @@ static void check_kubeadm(const struct node *n)
 static int check_machines(struct run *r, struct err *err)
 {
 	if (run_plane(r)->has_etcd_machines && !r->netcd)
-		PROBLEM(&r->all, "etcd-machines-unlisted",
+		PROBLEM(&r->all, "etcd-upgrade-needs-machines",
 			"the cluster has etcd machines, which an upgrade includes\n"
 			"list them under 'etcd' in %s",
 			r->inv->path);

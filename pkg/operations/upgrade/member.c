@@ -60,7 +60,7 @@ int upgrade_check_member(struct node *n, struct err *err)
 	for (size_t i = 0; i < s.edits.n && !u->discard_edits; i++) {
 		auto_free char *text = plane_describe(s.runs, s.written, s.edits.v[i]);
 
-		PROBLEM(n, "edit-would-be-lost",
+		PROBLEM(n, "etcd-upgrade-loses-edit",
 			"was edited by hand: %s\n"
 			"add that to the kubeadm file, and run 'hactl apply --reconfigure "
 			"--discard-edits' first",

@@ -144,7 +144,7 @@ static void check_layout(struct run *r)
 	const struct plane *p = run_plane(r);
 
 	if (r->inv->netcd && !p->has_etcd_machines && p->external_etcd)
-		PROBLEM(&r->all, "etcd-is-elsewhere",
+		PROBLEM(&r->all, "etcd-move-of-external",
 			"the cluster has an external etcd, which hactl cannot move\n"
 			"remove the lines under 'etcd' from %s",
 			r->inv->path);
@@ -153,7 +153,7 @@ static void check_layout(struct run *r)
 			"the cluster's etcd does not run on the machines under 'etcd' yet\n"
 			"run 'hactl apply --reconfigure' to move it there");
 	else if (r->inv->stacks_etcd && p->has_etcd_machines && !p->moves_etcd)
-		PROBLEM(&r->all, "etcd-is-elsewhere",
+		PROBLEM(&r->all, "etcd-move-back",
 			"the cluster's etcd has its own machines, and cannot move back\n"
 			"list them under 'etcd' in %s",
 			r->inv->path);

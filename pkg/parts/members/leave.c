@@ -9,9 +9,11 @@ static int end_member(struct node *n, struct err *err)
 {
 	auto_free char *script = node_script(n, "systemctl stop kubelet && pod_end TERM etcd\n");
 
-	return remote_check(n->remote,
-			    &(struct remote_cmd){ .script = script, .name = "stop etcd" }, nullptr,
-			    err);
+	if (remote_check(n->remote, &(struct remote_cmd){ .script = script, .name = "stop etcd" },
+			 nullptr, err) < 0)
+		return -1;
+	live_note_stopped(n);
+	return 0;
 }
 
 STEP(stop, .name = "etcd-stop", .doing = "stopping etcd", .action = "stop etcd",

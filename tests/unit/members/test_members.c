@@ -11,8 +11,11 @@
 
 static void a_machine_stops_leaves_and_is_reset(void **)
 {
+	int64_t began_ms = clock_ms();
+
 	hactl(0, "remove e3 --yes");
 	assert_events("stop:e3 reset:e3 ");
+	assert_in_range(clock_ms() - began_ms, 0, 10000); /* it does not wait for the stopped member */
 	assert_int_equal(e3->member, SIM_NONE);
 	for (const struct sim_node *n = m1; n <= m3; n++) {
 		const char *proxy = sim_text(n, "/etc/haproxy/hactl-etcd.conf", nullptr);

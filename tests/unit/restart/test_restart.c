@@ -52,6 +52,7 @@ static void every_check_must_pass(void **state)
 	hactl(ERR_REMOTE, ALL " --check false --check true");
 	hactl(ERR_REMOTE, ALL " --check true\t#last --check false");
 	assert_string_equal(world.sim.restarted, "");
+	assert_null(json_object_get(world.hosts, RECORD)); /* no work is unfinished */
 	assert_restarts(ALL " --check exit\t0 --check true", "123");
 }
 
