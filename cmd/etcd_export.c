@@ -128,7 +128,8 @@ static int export(struct run *r, struct err *err)
 			       "all that matches was skipped; use both --kind and --name to get "
 			       "such an object");
 	return err_set(err, ERR_FAILED,
-		       "%s has no such objects; check the names, or use an earlier snapshot",
+		       "%s has no such objects; check the names, or use a snapshot from a time "
+		       "when they existed",
 		       o->wish.snapshot);
 }
 

@@ -13,12 +13,13 @@ dir=/var/lib/hactl begun=/etc/kubernetes/pki/.hactl-begun plane=/var/lib/hactl/u
 (umask 022 && mkdir -p /etc/kubernetes/pki) || exit 1
 
 # Keep old PKI files, to restore them when the node is reset: kubeadm deletes them, and a CA may be the only copy.
+# Those of a restore are from the snapshot.
 had=
 [ "$verb" != init ] || [ ! -d "$etcd_dir/member" ] || had=' etcd-data'
 if [ "$verb" = init ] || [ "$external_ca" ]; then
 	rm -rf "$dir/pki-before" "$dir/conf-before"
 	[ ! "$external_ca" ] || { mkdir "$dir/conf-before" && cp -a /etc/kubernetes/*.conf "$dir/conf-before"; } || exit 1
-	[ -z "$(find "$pki" -type f 2>/dev/null | head -n 1)" ] || cp -a "$pki" "$dir/pki-before" || exit 1
+	[ "$part$external_ca" = files ] || [ -z "$(find "$pki" -type f 2>/dev/null | head -n 1)" ] || cp -a "$pki" "$dir/pki-before" || exit 1
 fi
 # The mark is in the PKI directory, so that every 'kubeadm reset' deletes it, too.
 if [ "$verb" = upgrade ]; then

@@ -27,6 +27,7 @@ init_files() {
 		limit=30 breaks=$1 sh kubeadm-run >told 2>&1
 }
 
+mkdir -p kubernetes/pki && touch kubernetes/pki/ca.key # from the snapshot's keys
 for phase in control-plane kubelet-finalize; do
 	! init_files $phase || die "succeeds without $phase"
 	prints $phase tail -n 1 phases
@@ -38,4 +39,5 @@ prints 'preflight certs kubeconfig etcd control-plane kubelet-start kubelet-fina
 prints '' cat started
 prints '' ls kubernetes/manifests
 prints 'etcd.yaml, kube-apiserver.yaml, kube-controller-manager.yaml, kube-scheduler.yaml' ls -mw 0 state/restore/manifests
+[ ! -e state/pki-before ] || die "a reset would put the cluster's keys back"
 [ ! -e kubernetes/pki/.hactl-begun ] || die "the mark of an interrupted init is left"

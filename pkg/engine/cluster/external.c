@@ -273,7 +273,7 @@ static const struct external_endpoint *choose(const struct external_etcd *all, s
 			best->url, best->why);
 	else if (best->answer == EXTERNAL_SILENT || best->state.learner)
 		err_set(err, ERR_CONNECT,
-			"no voting member of the external etcd answers; run 'hactl etcd status'");
+			"no voting member of etcd answers; run 'hactl etcd status'");
 	else if (is_split(all, best))
 		err_set(err, ERR_UNHEALTHY,
 			"the endpoints are in different etcd clusters; run 'hactl etcd status'");

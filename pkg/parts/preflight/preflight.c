@@ -65,6 +65,13 @@ void preflight_check_identity(const struct node *n)
 		preflight_report_address(n, k->internal_ip);
 }
 
+/* Every apply updates the choices, and each node renews its login to the etcd machines. */
+static bool may_differ(const struct run *r, const char *name)
+{
+	return !strcmp(name, PLANE_CHOICES_FILE) ||
+	       (run_plane(r)->has_etcd_machines && plane_matches(name, "apiserver-etcd-client.*"));
+}
+
 /* Nodes get these files when they join. If one is lost, the node fails only later. */
 static void check_member(struct node *n)
 {
@@ -83,7 +90,7 @@ static void check_member(struct node *n)
 		const struct facts_file *its = facts_pki(&n->facts, run_plane(run)->shared.v[i]);
 
 		if (ours && (!its || strcmp(ours->sha256, its->sha256)) &&
-		    strcmp(ours->name, PLANE_CHOICES_FILE) != 0) /* every apply updates it */
+		    !may_differ(run, ours->name))
 			strs_add(&differ, run_plane(run)->shared.v[i]);
 	}
 	list = strs_join(&differ, ", ");

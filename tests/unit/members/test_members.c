@@ -119,6 +119,13 @@ static void an_upgrade_stops_no_second_member(void **)
 
 /* ---- keys ---- */
 
+static void each_node_can_have_its_own_login_to_etcd(void **)
+{
+	sim_file(m2, "apiserver-etcd-client.key", "renewed\n", 0600);
+	hactl(0, "apply");
+	assert_null(strstr(buf_str(&scene.said), "certificates differ"));
+}
+
 static void a_rotation_stops_no_second_member(void **)
 {
 	for (struct sim_node *n = m1; n <= m3; n++)
@@ -158,6 +165,7 @@ int main(void)
 		EARLIER(the_machines_are_upgraded_first),
 		EARLIER(an_upgrade_needs_the_list),
 		EARLIER(an_upgrade_stops_no_second_member),
+		TEST(each_node_can_have_its_own_login_to_etcd),
 		TEST(a_rotation_stops_no_second_member),
 	};
 
