@@ -167,7 +167,8 @@ static inline void tell_all(const struct sim_node *n, struct buf *out)
 		buf_puts(out, "haproxy=2.6.12\n");
 	}
 	if (sim_text(n, "apiserver-etcd-client.crt", nullptr))
-		buf_puts(out, "pki=apiserver-etcd-client.crt 0 644\npki=apiserver-etcd-client.key 0 600\n");
+		buf_printf(out, "pki=apiserver-etcd-client.crt 0 644\npki=apiserver-etcd-client.key %zu 600\n", /* the length as its checksum */
+			   strlen(sim_text(n, "apiserver-etcd-client.key", nullptr) ?: ""));
 	sim.etcd_options = scene.etcd_options;
 }
 
