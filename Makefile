@@ -92,7 +92,7 @@ $(PAGES): $(B)/%: man/%.in $(B)/hactl
 	mv $@.tmp $@ && rm $@.part
 
 # These pages are committed, so that they can be read without a build.
-GENERATED := docs/from-kubeadm.md $(patsubst %,docs/reference/%.md,commands fields metrics problems)
+GENERATED := $(patsubst %,docs/reference/%.md,commands fields from-kubeadm metrics problems)
 docs: $(B)/hactl
 	$(Q)set -e; for page in $(GENERATED); do \
 	$< document "$$(basename $$page .md)" >$(B)/page.md; install -D -m 644 $(B)/page.md $$page; done
@@ -102,7 +102,7 @@ docs: $(B)/hactl
 IS_RECENT = printf '\043if __GNUC__ >= 16 || __clang_major__ >= 22\nrecent\n\043endif\n' | $(CC) -E - | grep -qx recent
 $(B)/flags: FORCE
 	$(Q)mkdir -p $(B); echo '$(SETTINGS)' | cmp -s - $@ || if $(IS_RECENT); then echo '$(SETTINGS)' >$@; else \
-	echo "hactl needs GCC 16 or newer; set CC, or see 'From source' in docs/get.md" >&2; exit 1; fi
+	echo "hactl needs GCC 16 or newer; set CC, or see 'From source' in docs/first-cluster.md" >&2; exit 1; fi
 $(OBJ) $(CMD_OBJ) $(LIB): $(B)/flags
 
 # Optimizing a test takes longer than running it.

@@ -2,7 +2,7 @@
 apiVersion: hactl/v1
 kind: Cluster
 name: prod
-kubernetesVersion: v1.34.3     # so that a restore on new machines gets the same release
+kubernetesVersion: v1.36       # the same file builds the same minor release
 endpoint: 10.0.0.9:6443        # the VIP, for people and CI jobs
 podSubnet: 10.244.0.0/16
 networkPlugin: flannel

@@ -15,7 +15,7 @@ prints 'm1 m2 m3 w1' sh -c 'echo $("$HACTL" complete -- join -c made.yaml "" | c
 
 # The commands that need no machines.
 rm hactl.yaml
-sed -n '/^\*\*Try\*\*/,/^\*\*Run\*\*/s/^    //p' "$readme" >try
+sed -n '/^## Try it/,/^## Describe/s/^    //p' "${readme%/*}/docs/first-cluster.md" >try
 prints 3 grep -c ^hactl try
 . ./try >out 2>notes
-grep -q "Services lead to its pods" out || die "the README's commands explain no failover: $(cat notes)"
+grep -q "Services lead to its pods" out || die "these commands explain no failover: $(cat notes)"

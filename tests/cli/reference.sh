@@ -4,7 +4,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-for page in from-kubeadm reference/commands reference/fields reference/metrics reference/problems; do
+for page in reference/commands reference/fields reference/from-kubeadm reference/metrics reference/problems; do
 	new=${page#*/}.md
 	hactl document "${page#*/}" >"$new"
 	sed 's/\\[|`]//g' "$new" | awk -F '|' '
