@@ -24,29 +24,34 @@ typed() {
   case $status:$1 in 7:'hactl status' | 6:*' --dry-run') ;; *) return $status ;; esac
 }
 
-# commands PAGE [HEADING]: prints the commands below it, except for those that need the internet, and a reboot
-# that the page repeats with --check.
+# commands PAGE HEADING[:N]: prints the commands between it and the next heading, or only the Nth of them. Leaves out
+# those that need the internet.
 commands() {
-  awk -v heading="${2:-}" -v except='apt-get |https://' -f "$TOP/tests/cli/commands.awk" "$TOP/docs/$1" |
+  local heading nth
+  IFS=: read -r heading nth <<<"$2"
+  awk -v heading="$heading" -v except='apt-get |https://' -f "$TOP/tests/cli/commands.awk" "$TOP/docs/$1" | sed -n "${nth}p" |
     sed "\\#config init#s#\$#; echo 'kubeadm: {config: $LAB_RUN/kubeadm.yaml}' >>hactl.yaml#" |   # for the lab's kube-proxy
-    sed "/upgrade --runtime/d; /--all --reboot$/d; s/10\.0\.0\.9/$VIP/; s/config init /&--network-plugin none /; s#--install 1\.[0-9]*#v$LAB_NEXT --binaries $new#"
+    sed "s/10\.0\.0\.9/$VIP/; s/config init /&--network-plugin none /; s#--install 1\.[0-9]*#v$LAB_NEXT --binaries $new#"
 }
 
-# follow PAGE [HEADING]: types them. Their output is in $W/page.
+# follow PAGE HEADING[:N]...: types them, in the order of the arguments. Their output is in $W/page.
 follow() {
-  local command typed=0
+  local heading command typed
   : >"$W/page"
-  while read -r command <&4; do
-    typed=$((typed + 1))
-    holds "$1: $command" typed "$command"
-    tee -a "$W/page" <"$W/said"
-  done 4< <(commands "$@")
-  [ $typed != 0 ] || fail "$1 has commands under '${2:-}'"
+  for heading in "${@:2}"; do
+    typed=0
+    while read -r command <&4; do
+      typed=$((typed + 1))
+      holds "$1: $command" typed "$command"
+      tee -a "$W/page" <"$W/said"
+    done 4< <(commands "$1" "$heading")
+    [ $typed != 0 ] || fail "$1 has commands under '$heading'"
+  done
 }
 works() { at_home hactl status && at_home hactl kubeconfig --out admin.conf && nodes_ready 4 && members_started 3; }
 page_done() { holds "    the cluster is whole" within 120 works; }
 
-# unnoticed MS PAGE [HEADING]: follows it under a client.
+# unnoticed MS PAGE HEADING...: follows it under a client.
 unnoticed() {
   local from
   watch && from=$(now)
@@ -59,7 +64,7 @@ unnoticed() {
 boots() { local n; for n in $(everyone); do echo "$n $(lab ssh "$n" cut -d "' '" -f 22 /proc/1/stat)"; done; }
 stage_reboot() {
   boots >"$W/boots"
-  unnoticed 200 reboot.md
+  unnoticed 200 reboot.md "Patch and reboot" "Several workers"
   holds "    no machine waits for systemd's 90 s" awk -F '[(.]' '/: rebooted/ && $2 >= 60 { exit 1 }' "$W/page"
   holds "    each has booted" [ "$(boots | grep -cvxFf "$W/boots")" = 4 ]
   page_done
@@ -68,7 +73,7 @@ stage_reboot() {
 stage_upgrade() {
   local from asked
   watch_holders && sleep 1 && from=$(now)
-  follow upgrade.md
+  follow upgrade.md "Upgrade Kubernetes:1" "Begin with one node" "Upgrade Kubernetes:2"   # the dry run, one node, the others
   watch_holders_end
   asked=$(grep -c 'handed over the VIP' "$W/page")
   holds "    hactl has asked for $asked of $(takeovers "$from") moves of the VIP" [ "$asked" = "$(takeovers "$from")" ]
@@ -87,12 +92,12 @@ new_machines() {   # new_machines NODE...: with the cluster's release
 stage_dead() {
   new_machines m2
   within 30 answers "$VIP"
-  unnoticed 200 dead-node.md "same name and address"
+  unnoticed 200 troubleshooting.md "same name and address"
   page_done
   lab kill m2
-  follow dead-node.md "No new machine yet"
+  follow troubleshooting.md "No new machine yet"
   new_machines m2
-  follow dead-node.md "The new machine is ready"
+  follow troubleshooting.md "A new machine after that"
   page_done
 }
 
@@ -103,7 +108,7 @@ stage_expired() {
   mark_certificates
   refuses 7 "status says that all certificates have expired" 'm1, m2, m3: expired certificates: .*apiserver.crt.*etcd/peer.crt' \
     'w1: expired certificates: kubelet-client-current.pem' "run 'hactl repair' to renew" -- at_home hactl status
-  follow expired-certificates.md
+  follow troubleshooting.md "The certificates have expired" "They are not valid yet" "Next time"
   page_done
   holds "    every served certificate is a new one" all_serve_new
   refuses 0 "    another certs renew does nothing" 'nothing to change' -- at_home hactl certs renew
@@ -112,10 +117,10 @@ stage_expired() {
 stage_quorum() {
   must "an object is written" kubectl create configmap last
   for n in m2 m3; do lab kill $n; done
-  follow lost-quorum.md "The quorum is lost"
-  follow lost-quorum.md "One control-plane node is left"
+  follow backup.md "The quorum is lost"
+  follow backup.md "One control-plane node is left"
   new_machines m2 m3
-  follow lost-quorum.md "Join new machines"
+  follow backup.md "Join new machines"
   page_done
   holds "    it has the object" kubectl get configmap last
 }
@@ -135,7 +140,7 @@ stage_address() {   # last, because the other pages need m2
   lab kill m2
   new_machines m4
   sed -i "s/^  - {name: m3, .*/&\n  - {name: m4, address: $(address m4)}/" "$W/hactl.yaml"
-  follow dead-node.md "another address"
+  follow troubleshooting.md "with another address"
   sed -i '/name: m2,/d' "$W/hactl.yaml"
   page_done
 }
@@ -144,7 +149,7 @@ fresh 3 1
 install -d -m 700 "$W/home/.ssh"
 install -m 600 "$LAB_RUN/id_ed25519" "$W/home/.ssh/"
 rm "$W/hactl.yaml"
-follow first-cluster.md
+follow first-cluster.md "Describe the cluster" "Log in to the machines" "Create the cluster" "See it survive a failure"
 holds "    the drill ends with its verdict" grep '^passed: the API was unreachable for' "$W/said"
 page_done
 run_stages
