@@ -428,8 +428,8 @@ const struct cli_cmd cmd_kubeconfig = {
 	.name = "kubeconfig",
 	.summary = "create a kubeconfig and merge it into ~/.kube/config",
 	.description =
-		"A control-plane node signs a certificate with your name, which the API "
-		"server's audit log shows. admin.conf stays on the nodes. With --user, "
+		"A control-plane node signs a certificate with your name, which an "
+		"audit log would show. admin.conf stays on the nodes. With --user, "
 		"others get access; grant rights to the user with RBAC, and you can take them "
 		"back. Only 'hactl keys rotate' ends a certificate, so give it a short life.\n\n"
 		"The file gets mode 0600 and is never printed. kubectl merges it: all other "

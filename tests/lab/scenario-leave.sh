@@ -63,7 +63,7 @@ K
   } >"$W/work.yaml"
   must "pods are made" kubectl apply -f "$W/work.yaml"
   must "and run where they should" within 60 eval '[ "$(runs_on db) $(runs_on web)" = "w1 w2" ]'
-  [[ $K8S != 1.20.* ]] || within 20 has_endpoints ||   # see docs/operations.md
+  [[ $K8S != 1.20.* ]] || within 20 has_endpoints ||   # see docs/supported.md
     must "a restart helps a first API server that misses changes" hactl restart m1 "${C[@]}"
   must "the webhook's service has its pod" within 60 has_endpoints
 

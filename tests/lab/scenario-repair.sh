@@ -177,7 +177,7 @@ stage_drain() {
   must "    apply joins it again" eval 'hactl apply "${C[@]}" && works && kubectl delete statefulset db'
 }
 
-# The steps of docs/troubleshooting.md.
+# The steps of docs/operations.md.
 stage_shutdown() {
   local n
   holds "all nodes shut down" eval 'hactl etcd snapshot "$W/last.db" "${C[@]}" &&

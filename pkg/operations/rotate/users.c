@@ -147,7 +147,7 @@ static void list_stale(struct run *r, struct strs *out)
 		if (line && strtod(line + strlen(STALE), NULL) > 0)
 			strs_printf(out,
 				    "a client of %s that reads its token only once ('stale-token' "
-				    "in the audit log)",
+				    "in an audit log)",
 				    n->name);
 	}
 }

@@ -180,7 +180,7 @@ static void risk_restarts(struct status *st)
 		RISK(&st->run->all, "api-server-ends-at-once",
 		     "%s: the API server shuts down without a delay, so a planned restart costs "
 		     "requests\n"
-		     "add shutdown-delay-duration with the value 4s to apiServer.extraArgs in the "
+		     "add shutdown-delay-duration with the value 3s to apiServer.extraArgs in the "
 		     "kubeadm file, and run 'hactl apply --reconfigure'",
 		     names);
 }

@@ -43,14 +43,15 @@ static void tell_api(const struct node *n, const char *api, const char *release,
 	if (n->run->opt.upgrade.allows_removed_apis || upgrade_has_begun(n->run))
 		run_warn(n,
 			 "in the last %d h, clients have used the API %s, which Kubernetes %s does "
-			 "not have; the audit log names them",
+			 "not have; an audit log would name them",
 			 hours, api, release);
 	else
 		PROBLEM(n, "removed-api-used",
 			"in the last %d h, clients have used the API %s, which Kubernetes %s does "
 			"not have\n"
-			"update these clients, which the audit log names, and then use "
-			"--allow-removed-apis: an API server counts each use until it restarts",
+			"update these clients, and then use --allow-removed-apis: an API server "
+			"counts each use until it restarts. To find them, turn on an audit log, "
+			"as security.profile does",
 			hours, api, release);
 }
 
@@ -79,10 +80,11 @@ static void judge(const struct node *n, const char *line)
 		tell_api(n, line + end, name, hours);
 	else if (sscanf(line, "watched %63s %d %n", name, &hours, &end) == 2 && end &&
 		 reaches(n, name))
-		run_warn(n,
-			 "Kubernetes %s does not have the API %s; its requests in the last %d h "
-			 "may all be from Kubernetes' own controllers; the audit log shows that",
-			 name, line + end, hours);
+		run_warn(
+			n,
+			"Kubernetes %s does not have the API %s; its requests in the last %d h "
+			"may all be from Kubernetes' own controllers; an audit log would show that",
+			name, line + end, hours);
 	else if (!strncmp(line, "moved ", 6))
 		PROBLEM(n, "etcd-data-moved",
 			"kubeadm would start etcd with the data in %s, but its manifest names "
