@@ -241,6 +241,7 @@ stage_replace() {
 }
 
 stage_restore() {
+  must "m3 gets a label and a taint by hand" eval 'kubectl label node m3 example.com/rack=r7 && kubectl taint node m3 example.com/old=yes:PreferNoSchedule'
   must "etcd snapshot saves the data and the keys" hactl etcd snapshot "$W/life.db" "${C[@]}"
   holds "the data has the Secret only encrypted" test "$(grep -c in-plain-words "$W/life.db")" = 0
   holds "etcd export decrypts it" hactl etcd export "$W/life.db" --namespace default --kind secret --name life --out "$W/life.yaml" "${C[@]}"
@@ -254,6 +255,7 @@ stage_restore() {
   holds "an apply afterwards changes no file" changes_nothing apply
   holds "the cluster has exactly the snapshot's objects" objects_are "${written[@]}"
   holds "and its Secret" kubectl get secret life
+  holds "m3 has joined again with its label and taint" eval 'kubectl get nodes -l example.com/rack=r7 -o json | grep example.com/old'
   [ -z "$hardened" ] || holds "all nodes still have the profile" hactl verify --security "${C[@]}"
   stays_off
   holds "the Service answers" hello_answers w1

@@ -105,7 +105,7 @@ choose_stages 'worker leader drill update cut all busy without' "$@"
 fresh --bare 3 1
 IMAGE=images.lab/plugin:1
 sed -i '/^schedulable:/d; s/\(name: w1, [^}]*\)/\1, groups: [storage]/' "$W/hactl.yaml"
-sed -n "/^schedulable:/,\$ { ${DEFAULTS:+/^loadBalancer:/d; /^failover:/d;} p; }" "$TOP/docs/examples/production.yaml" >>"$W/hactl.yaml"
+sed -n "/^schedulable:/,\$ { ${DEFAULTS:+/^loadBalancer:/d; s/^failover:.*/failover: \{localDNS: false\}/;} p; }" "$TOP/docs/examples/production.yaml" >>"$W/hactl.yaml"
 must "apply makes the cluster" hactl apply --install "${C[@]}"
 give_etcdctl m1 m2 m3
 must "a Service has a pod on each node" eval 'admin && create_service && kubectl patch deployment hello -p "{\"spec\":{\"replicas\":4,\"strategy\":{\"type\":\"Recreate\",\"rollingUpdate\":null},

@@ -244,7 +244,10 @@ static int forget_predecessor(struct node *n, struct err *err)
 	is_replaced = old && !n->facts.has_kubelet_conf &&
 		      address_same(old->internal_ip, n->address);
 	pthread_mutex_unlock(&n->run->lock);
-	return is_replaced ? kube_delete_node(n->run->now->api, n->name, err) : 0;
+	if (!is_replaced)
+		return 0;
+	return groups_keep_labels(n, err) < 0 ? -1 :
+						kube_delete_node(n->run->now->api, n->name, err);
 }
 
 static int run_join(struct node *n, const char *step, const char *part, struct err *err)

@@ -48,7 +48,9 @@ void groups_list_patches(const struct node *n, struct strs *paths);
 void groups_list_first_labels(const struct inv_node *n, struct buf *labels, struct buf *taints);
 /* Lists the labels and taints that hactl has set, and that have left hactl.yaml: "label KEY". */
 void groups_list_stale_labels(const struct node *n, struct strs *out);
-/* Removes these, and records the present ones on the node. */
+/* Removes these, puts back those that were kept, and records the present ones on the node. */
 int groups_settle_labels(struct node *n, struct err *err);
+/* Keeps those that were set by hand. Call it before deleting the Node of one that joins again. */
+int groups_keep_labels(struct node *n, struct err *err) MUST_CHECK;
 
 #endif

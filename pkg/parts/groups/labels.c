@@ -1,4 +1,5 @@
-/* Labels and taints that hactl takes back when they leave hactl.yaml. The node has their list. */
+/* Labels and taints that hactl takes back when they leave hactl.yaml. The node has their list.
+ * While it joins again, the list also keeps the others of its deleted Node object. */
 #include <string.h>
 
 #include "base/pattern.h"
@@ -9,6 +10,10 @@
 /* A kubelet may not set these itself. */
 #define RESTRICTED "?(*.)@(kubernetes|k8s).io/*"
 #define ALLOWED "@(?(*.)@(kubelet|node).kubernetes.io/*|topology.kubernetes.io/@(region|zone)=*)"
+/* Kubernetes, the network plugin and hactl set these when the node is ready for them. */
+#define AUTOMATIC "@(" RESTRICTED "|*hactl*/*|hactl-*|node.cilium.io/*)"
+#define CHOSEN "@(topology.kubernetes.io/*|node-role.kubernetes.io/!(control-plane|master))"
+#define KEPT "kept "
 
 void groups_list_first_labels(const struct inv_node *n, struct buf *labels, struct buf *taints)
 {
@@ -45,6 +50,66 @@ void groups_list_stale_labels(const struct node *n, struct strs *out)
 		    !is_wanted(n->inv, recorded.v[i]))
 			strs_add(out, recorded.v[i]);
 }
+
+/* ---- a node that joins again ---- */
+
+static bool is_users(const struct node *n, const char *key, const char *effect)
+{
+	auto_free char *mark = effect ? buf_text("taint %s:%s", key, effect) :
+					buf_text("label %s", key);
+
+	return (!pattern_matches(AUTOMATIC, key, 0) || pattern_matches(CHOSEN, key, 0)) &&
+	       !is_wanted(n->inv, mark);
+}
+
+static void list_users(const struct node *n, const struct kube_node *k, struct buf *out)
+{
+	for (size_t i = 0; i < k->labels.n; i++) {
+		auto_free char *key = MUST(strndup(k->labels.v[i], strcspn(k->labels.v[i], "=")));
+
+		if (is_users(n, key, nullptr))
+			buf_printf(out, KEPT "%s\n", k->labels.v[i]);
+	}
+	for (const struct kube_taint *t = k->taints; t < k->taints + k->ntaints; t++)
+		if (is_users(n, t->key, t->effect))
+			buf_printf(out, KEPT "%s=%s:%s\n", t->key, t->value ?: "", t->effect);
+}
+
+int groups_keep_labels(struct node *n, struct err *err)
+{
+	auto_buf struct buf lines = BUF_INIT;
+
+	pthread_mutex_lock(&n->run->lock);
+	const struct kube_node *k = cluster_member(n->run, n->name);
+
+	if (k)
+		list_users(n, k, &lines);
+	pthread_mutex_unlock(&n->run->lock);
+	const struct remote_cmd cmd = {
+		.name = "keep labels and taints",
+		.vars = (const struct remote_var[]){ { "kept", buf_str(&lines) }, {} },
+		.script = "mkdir -p /etc/hactl && printf %s \"$kept\" >>" RECORD
+			  " && sync -d " RECORD,
+	};
+
+	return lines.len ? remote_check(n->remote, &cmd, nullptr, err) : 0;
+}
+
+static int put_back(const struct node *n, char *value, struct err *err)
+{
+	struct kube *api = n->run->now->api;
+	const char *key = strsep(&value, "=");
+	char *effect = value ? strchr(value, ':') : nullptr;
+	bool changed;
+
+	if (!effect)
+		return kube_set_labels(api, n->name, (const char *[]){ key, value ?: "", nullptr },
+				       &changed, err);
+	*effect++ = '\0';
+	return kube_set_taint_value(api, n->name, key, value, effect, true, &changed, err);
+}
+
+/* ---- the list ---- */
 
 static int check_record(struct node *n, struct err *err)
 {
@@ -86,8 +151,13 @@ static int apply_record(struct node *n, struct err *err)
 			  "mkdir -p /etc/hactl && printf '%s\\n' \"$lines\" >" RECORD
 			  ".new && sync -d " RECORD ".new && mv " RECORD ".new " RECORD,
 	};
-	auto_strs struct strs stale = STRS_INIT;
+	auto_strs struct strs recorded = STRS_INIT, stale = STRS_INIT;
 
+	facts_list_own(&n->facts, "mark", &recorded);
+	for (size_t i = 0; i < recorded.n; i++)
+		if (pattern_matches(KEPT "*", recorded.v[i], 0) &&
+		    put_back(n, recorded.v[i] + strlen(KEPT), err) < 0)
+			return -1;
 	groups_list_stale_labels(n, &stale);
 	for (size_t i = 0; i < stale.n; i++)
 		if (remove_mark(n, stale.v[i], err) < 0)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/live.h"
+#include "groups/groups.h"
 #include "members/members.h"
 #include "preflight/preflight.h"
 #include "run/job.h"
@@ -254,6 +255,8 @@ static int reset(struct node *n, struct err *err)
 {
 	bool early = n->left_etcd || !n->facts.has_etcd_manifest;
 
+	if (!n->leaving && n->run->now->api && groups_keep_labels(n, err) < 0)
+		return -1;
 	if ((early && forget_node(n, err) < 0) || run_clean(n, RESET, err) < 0)
 		return -1;
 	return forget_node(n, err);

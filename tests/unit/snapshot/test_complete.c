@@ -37,6 +37,49 @@ static void a_restore_fails_with_its_pods_unless_an_option_drops_them(void **)
 	assert_false(pods.made[0] || pods.made[1] || pods.made[2]);
 }
 
+static struct buf kept, patches; /* of m3 */
+
+static bool follow_marks(struct sim_node *n, const char *script)
+{
+	const char *lines = strstr(script, "kept='");
+
+	if (n == m3 && strstr(script, "/etc/hactl/marks.new"))
+		buf_clear(&kept);
+	if (n == m3 && lines)
+		buf_add(&kept, lines + 6, strcspn(lines + 6, "'"));
+	return whole_follow(n, script);
+}
+
+static void tell_marks(const struct sim_node *n, struct buf *facts)
+{
+	for (const char *line = buf_str(&kept); n == m3 && *line; line = strchr(line, '\n') + 1)
+		buf_printf(facts, "own=mark %.*s \n", (int)strcspn(line, "\n"), line);
+}
+
+static bool note_patches(struct sim *s, const char *request, struct buf *body)
+{
+	if (strstr(request, "PATCH /api/v1/nodes/m3"))
+		buf_puts(&patches, request);
+	return pods_answer(s, request, body);
+}
+
+static void a_node_joins_again_with_the_users_labels_and_taints(void **)
+{
+	m3->labels = ",\"disk\":\"ssd\",\"node-role.kubernetes.io/ingress\":\"\",\"hosted.hactl/a\":\"\",\"kubernetes.io/arch\":\"s390x\"";
+	m3->taints = ",{\"key\":\"team\",\"value\":\"db\",\"effect\":\"NoSchedule\"},{\"key\":\"node.kubernetes.io/unreachable\",\"effect\":\"NoExecute\"}";
+	m3->tainted = true;
+	sim.ran = follow_marks;
+	sim.tells = tell_marks;
+	sim.asked = note_patches;
+	assert_restore(ERR_NONE, "");
+	auto_free char *sent = buf_detach(&patches);
+
+	assert_true(strstr(sent, "\"disk\":\"ssd\"") && strstr(sent, "/ingress") && strstr(sent, "\"db\""));
+	assert_false(strstr(sent, "hosted.hactl") || strstr(sent, "s390x") || strstr(sent, "unreachable"));
+	assert_int_equal(kept.len, 0);
+	buf_release(&kept);
+}
+
 static void a_node_that_is_off_is_named(void **)
 {
 	m3->gone = m3->off = true;
@@ -135,6 +178,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(all_nodes_join_and_are_tested),
 		TEST(a_restore_fails_with_its_pods_unless_an_option_drops_them),
+		TEST(a_node_joins_again_with_the_users_labels_and_taints),
 		TEST(a_node_that_is_off_is_named),
 		TEST(a_bare_node_is_named_and_left_alone),
 		TEST(a_snapshot_from_before_the_encryption_postpones_the_joins),

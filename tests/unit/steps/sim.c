@@ -172,10 +172,11 @@ void sim_describe(const struct sim *s, int i, struct buf *out)
 	if ((s->uses_machines || n->uses_proxy ? n->apiserver : n->etcd) && !n->unmarked)
 		buf_printf(out, "\"" ROLE "control-plane\":\"\",\"%s\":\"\"",
 			   sim_release(s)->master_taint ? ROLE "master" : "node.kubernetes.io/exclude-from-external-load-balancers");
+	buf_puts(out, n->labels ? n->labels + (out->data[out->len - 1] == '{') : "");
 	buf_printf(out, "},\"annotations\":{%s}},\"spec\":{%s", n->cordoned ? "\"hactl-cordoned\":\"\"" : "", n->cordoned ? "\"unschedulable\":true" : "");
 	if (n->tainted)
-		buf_printf(out, "%s\"taints\":[{\"key\":\"" ROLE "%s\",\"effect\":\"NoSchedule\"}]", n->cordoned ? "," : "",
-			   sim_release(s)->control_plane_taint ? "control-plane" : "master");
+		buf_printf(out, "%s\"taints\":[{\"key\":\"" ROLE "%s\",\"effect\":\"NoSchedule\"}%s]", n->cordoned ? "," : "",
+			   sim_release(s)->control_plane_taint ? "control-plane" : "master", n->taints ?: "");
 	buf_puts(out, "},");
 	buf_printf(out, "\"status\":{\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"127.0.1.1%d\"}],"
 		   "\"nodeInfo\":{\"kubeletVersion\":\"%s\",\"containerRuntimeVersion\":\"%s\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
@@ -267,8 +268,10 @@ void sim_respond(void *ctx, const char *request, struct buf *answer)
 		int node;
 
 		s->tokens_ended += !strncmp(request, "DELETE /api/v1/namespaces/kube-system/secrets/bootstrap-token-", 62);
-		if (sscanf(request, "DELETE /api/v1/nodes/m%d", &node) == 1)
+		if (sscanf(request, "DELETE /api/v1/nodes/m%d", &node) == 1) {
 			s->nodes[node - 1].listed = false;
+			s->nodes[node - 1].labels = s->nodes[node - 1].taints = nullptr;
+		}
 		if (sscanf(request, "PATCH /api/v1/nodes/m%d", &node) == 1 && strstr(request, "\"labels\""))
 			s->nodes[node - 1].unmarked = false;
 		if (sscanf(request, "PATCH /api/v1/nodes/m%d", &node) == 1 && strstr(request, "\"taints\""))

@@ -84,6 +84,7 @@ struct sim_node {
 	int kubeadms, followed;
 	int quiet;           /* scripts that the next kubeadm needs; all but the last find it waiting */
 	int busy;            /* tries that the next job needs; all but the last find an earlier one running */
+	const char *labels, *taints; /* more of its Node, as JSON that begins with a comma; may be NULL */
 	const char *facts;   /* more lines of facts.sh; may be NULL */
 	const char *survey;     /* for --install, instead of the usual one */
 	const char *api_options; /* more of its API server: '"--v=2", '; may be NULL */
