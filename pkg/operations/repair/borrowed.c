@@ -71,12 +71,12 @@ const struct cure repair_early = {
 /* A full etcd accepts no writes, so a pause of its members costs nothing more. */
 static int make_space(struct run *r, struct err *err)
 {
-	bool is_whole = r->inv->ncontrol_plane > 2;
+	bool is_whole = run_count_members(r) > 2;
 
-	for (struct node *n = r->nodes; n < r->nodes + r->n; n++) {
-		n->target = n->inv->control_plane && status_member_runs(n->status->all, n->status);
-		is_whole &= !n->inv->control_plane ||
-			    (n->target && n->status->api.answer == STATUS_OK);
+	for (struct node *n = r->nodes; n < run_end(r); n++) {
+		n->target = run_holds_member(n) && status_member_runs(n->status->all, n->status);
+		is_whole &= n->target == run_holds_member(n) &&
+			    (!n->inv->control_plane || n->status->api.answer == STATUS_OK);
 	}
 	return is_whole ? defrag_members(r, true, err) : defrag_make_space(r, err);
 }

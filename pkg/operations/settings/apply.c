@@ -85,7 +85,8 @@ static bool had_outage(const struct run *r)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->settings->nodes[i].stopped_api)
-			return r->inv->ncontrol_plane < 3;
+			return r->inv->ncontrol_plane <
+			       (run_has_stacked_etcd(r) || r->hosts ? 3 : 2);
 	return false;
 }
 

@@ -116,7 +116,8 @@ void status_advise_command(struct problem *p, const char *command, const char *p
 static void advise_people(const struct status *st, struct problem *p)
 {
 	const char *command = p->row->command;
-	bool has_outage = st->inv->ncontrol_plane < 3 && !st->run->hosts &&
+	bool has_outage = st->inv->ncontrol_plane < (run_has_stacked_etcd(st->run) ? 3 : 2) &&
+			  !st->run->hosts &&
 			  pattern_matches("hactl @(restart *|apply --reconfigure)", command, 0);
 	auto_free char *allowed = buf_text("%s --allow-outage", command);
 

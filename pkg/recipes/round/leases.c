@@ -36,7 +36,8 @@ static bool is_on(const struct node *n, const char *holder)
 	       !strncmp(holder, n->facts.hostname, (size_t)(end - holder));
 }
 
-/* Also false if a lease could not tell this node from another one. */
+/* A leader that stays would have outdated leases of the nodes after its API server's restart, and
+ * mark them all NotReady. Also false if a lease could not tell this node from another one. */
 static bool has_successors(const struct node *n)
 {
 	int others = 0;
@@ -48,7 +49,7 @@ static bool has_successors(const struct node *n)
 			return false;
 		others += o->facts.has_apiserver_manifest;
 	}
-	return others >= 2;
+	return others >= (run_has_stacked_etcd(n->run) ? 2 : 1);
 }
 
 /* Fails unless it has found the process, and has seen it end. */

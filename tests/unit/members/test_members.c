@@ -117,6 +117,37 @@ static void an_upgrade_stops_no_second_member(void **)
 	assert_string_equal(sim.swaps, "");
 }
 
+/* ---- two control-plane nodes ---- */
+
+static bool is_released;
+
+static bool answer_lease(struct sim *s, const char *request, struct buf *body)
+{
+	if (!strstr(request, "/leases/kube-controller-manager"))
+		return answer_config(s, request, body);
+	is_released |= strstr(request, "\"holderIdentity\":\"\"") != nullptr;
+	buf_printf(body, "{\"metadata\":{\"resourceVersion\":\"7\"},\"spec\":{\"holderIdentity\":\"m%d_a\"}}", is_released ? 1 : 2);
+	return true;
+}
+
+static void the_controller_manager_moves_to_the_only_other_node(void **)
+{
+	m3->apiserver = m3->listed = m3->kubelet_conf = false;
+	sim.asked = answer_lease;
+	hactl(0, "restart m2 --allow-outage");
+	assert_true(is_released);
+}
+
+/* ---- repair ---- */
+
+static void a_full_etcd_gets_room_on_the_machines(void **)
+{
+	sim.full = true;
+	hactl(0, "repair --yes");
+	assert_said("e3: defragmented");
+	assert_false(sim.full);
+}
+
 /* ---- keys ---- */
 
 static void each_node_can_have_its_own_login_to_etcd(void **)
@@ -166,6 +197,8 @@ int main(void)
 		EARLIER(an_upgrade_needs_the_list),
 		EARLIER(an_upgrade_stops_no_second_member),
 		TEST(each_node_can_have_its_own_login_to_etcd),
+		TEST(the_controller_manager_moves_to_the_only_other_node),
+		TEST(a_full_etcd_gets_room_on_the_machines),
 		TEST(a_rotation_stops_no_second_member),
 	};
 
