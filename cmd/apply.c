@@ -21,7 +21,7 @@ static const struct cli_opt opts[] = {
 	OPT_FLAG(struct apply_opts, discard_edits, 0, "discard-edits",
 		 "with --reconfigure: replace what was edited by hand on the nodes"),
 	OPT_FLAG(struct apply_opts, allow_outage, 0, "allow-outage",
-		 "with --reconfigure: also restart a cluster with one or two control-plane nodes"),
+		 "with --reconfigure: also restart a cluster that survives no failure"),
 	OPT_FLAG(struct apply_opts, ignore_policies, 0, "ignore-network-policies",
 		 "with --reconfigure: switch failover.localAPI although it may break policies"),
 	SESSION_OPT_WINDOW,

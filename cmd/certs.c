@@ -105,7 +105,7 @@ static const struct cli_opt renew_options[] = {
 	OPT_FLAG(struct renew_opts, ca, 0, "ca",
 		 "also extend the CAs to 10 years from now, with the same keys"),
 	OPT_FLAG(struct renew_opts, allow_outage, 0, "allow-outage",
-		 "with --ca: also restart a cluster with one or two control-plane nodes"),
+		 "with --ca: also restart a cluster that survives no failure"),
 	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPT_NEEDLESS_YES,
 	SESSION_OPT_DRY_RUN,

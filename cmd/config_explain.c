@@ -72,10 +72,11 @@ static const char *event_text(const struct proof *p, enum ha_event e)
 	return has_haproxy(p) && e == HA_API_HANGS ? "HAProxy hangs" : ha_event_text(e);
 }
 
-/* With HAProxy, only the failure of a whole node's HAProxy moves the VIP. */
+/* With HAProxy, only the failure of a whole node's HAProxy moves the VIP. An etcd machine never
+ * holds it. */
 static bool is_noticed(const struct proof *p, enum ha_event e)
 {
-	return !has_haproxy(p) || (e != HA_ETCD_STOPS && e != HA_ETCD_HANGS);
+	return (!has_haproxy(p) && !p->inv->netcd) || (e != HA_ETCD_STOPS && e != HA_ETCD_HANGS);
 }
 
 static void print_settings(const struct proof *p)
@@ -158,7 +159,7 @@ static void print_events(const struct proof *p)
 		if (!is_noticed(p, e))
 			continue;
 		print_event(p, event_text(p, e), o);
-		if (ha_stops_etcd(e) && ends(o))
+		if (!p->inv->netcd && ha_stops_etcd(e) && ends(o))
 			print_event(p, "  if it leads etcd", with_election(e, o));
 	}
 	print_notes(p);
@@ -166,7 +167,7 @@ static void print_events(const struct proof *p)
 
 static void print_verdict(const struct proof *p)
 {
-	const char *advice = ha_advice((int)p->n);
+	const char *advice = inventory_advice(p->inv);
 
 	if (p->n > HA_PROOF_MAX)
 		printf("\nCombinations of failures are not checked for more than %d nodes.\n",
@@ -232,7 +233,7 @@ static json_t *json_event(const struct proof *p, enum ha_event e, int holder)
 				name_of(p, holder), "then", json_holder(p, o.holder), "minMs",
 				json_ms(o, o.min_ms), "maxMs", json_ms(o, o.max_ms));
 
-	if (ha_stops_etcd(e) && ends(o))
+	if (!p->inv->netcd && ha_stops_etcd(e) && ends(o))
 		json_object_set_new(one, "etcdLeaderMaxMs",
 				    json_integer(with_election(e, o).max_ms));
 	return one;
@@ -274,7 +275,7 @@ static void add_combination(const struct proof *p, size_t a, enum ha_state x, si
  * as the others. */
 static json_t *json_combinations(const struct proof *p)
 {
-	const enum ha_state mildest = has_haproxy(p) ? HA_API_DOWN : HA_ETCD_DOWN;
+	const enum ha_state mildest = has_haproxy(p) || p->inv->netcd ? HA_API_DOWN : HA_ETCD_DOWN;
 	json_t *list = json_array();
 
 	for (size_t a = 0; a < p->n; a++)
@@ -342,7 +343,7 @@ static void print_combinations(const struct proof *p)
 /* Skips the advice on the number of nodes, which is part of the verdict. */
 static void print_warnings(const struct inventory *inv)
 {
-	const char *advice = ha_advice((int)inv->ncontrol_plane);
+	const char *advice = inventory_advice(inv);
 
 	for (size_t i = 0; i < inv->warnings.n; i++)
 		if (!advice || !strstr(inv->warnings.v[i], advice))

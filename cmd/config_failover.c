@@ -137,7 +137,7 @@ static int read_files(const struct inventory *inv, struct forecast *f, struct er
 	f->has_local_api = fields.local_api;
 	f->check_ms = 1000 * proxy_interval_s(inv);
 	f->is_hosted = inv->hosted.config;
-	f->survives = json_object_get(settings, "etcd/external/endpoints") ?
+	f->survives = inv->netcd || json_object_get(settings, "etcd/external/endpoints") ?
 			      inv->ncontrol_plane > 1 :
 			      ha_survives((int)inv->ncontrol_plane) > 0;
 	return 0;

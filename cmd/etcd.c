@@ -331,7 +331,7 @@ static const struct cli_opt defrag_options[] = {
 	SESSION_OPT_NEEDLESS_YES,
 	SESSION_OPT_DRY_RUN,
 	OPT_FLAG(struct defrag_opts, allow_outage, 0, "allow-outage",
-		 "also defragment a cluster with one or two control-plane nodes"),
+		 "also defragment a cluster that survives no failure"),
 	SESSION_OPTS_LOCK,
 	OPT_END,
 };

@@ -84,7 +84,7 @@ static const struct cli_opt stage_options[] = {
 	OPT_FLAG(struct rotate_opts, wish.is_urgent, 0, "now",
 		 "if the key for tokens changes: do not wait for programs that use it"),
 	OPT_FLAG(struct rotate_opts, allow_outage, 0, "allow-outage",
-		 "also restart a cluster with one or two control-plane nodes"),
+		 "also restart a cluster that survives no failure"),
 	SESSION_OPT_WINDOW,
 	SESSION_OPT_SKIP_PROOF,
 	SESSION_OPT_DRY_RUN,

@@ -18,7 +18,8 @@ struct quorum_opts {
 
 static const struct cli_opt opts[] = {
 	OPT_STR(struct quorum_opts, config, 'c', "config", "FILE",
-		"count the control-plane nodes in FILE (default: ./hactl.yaml if it exists)"),
+		"count the control-plane nodes, or the etcd machines, in FILE (default: "
+		"./hactl.yaml if it exists)"),
 	OPT_CHOICE(struct quorum_opts, output, 'o', "output", session_outputs,
 		   "output format (default: text)"),
 	OPT_END,
@@ -37,7 +38,8 @@ static int parse_count(const char *text, int *n, struct err *err)
 }
 
 /* Sets *n to 0 if there is neither an argument nor a hactl.yaml. */
-static int count(const struct quorum_opts *o, char **operands, int *n, struct err *err)
+static int count(const struct quorum_opts *o, char **operands, int *n, bool *are_machines,
+		 struct err *err)
 {
 	auto_inventory struct inventory inv = { 0 };
 
@@ -49,16 +51,18 @@ static int count(const struct quorum_opts *o, char **operands, int *n, struct er
 	if (inventory_load(o->config ? o->config : "hactl.yaml", &inv, err) < 0 ||
 	    inventory_need_machines(&inv, err) < 0)
 		return -1;
-	*n = (int)inv.ncontrol_plane;
+	*are_machines = inv.netcd;
+	*n = (int)(inv.netcd ?: inv.ncontrol_plane);
 	return 0;
 }
 
-static void print_table(int n)
+static void print_table(int n, bool are_machines)
 {
 	int rows = n > TABLE_ROWS ? n : TABLE_ROWS;
 
 	if (n)
-		printf("%d control-plane node%s %d failure%s\n\n", n,
+		printf("%d %s%s %d failure%s\n\n", n,
+		       are_machines ? "etcd machine" : "control-plane node",
 		       n == 1 ? " survives" : "s survive", ha_survives(n),
 		       ha_survives(n) == 1 ? "" : "s");
 	puts("  NODES  MAJORITY  SURVIVES");
@@ -70,7 +74,7 @@ static void print_table(int n)
 		puts("\nuse 3 nodes to survive 1 failure, or 5 to survive 2");
 		return;
 	}
-	if (ha_advice(n))
+	if (ha_advice(n) && !are_machines)
 		printf("\n%s\n", ha_advice(n));
 }
 
@@ -83,9 +87,13 @@ static json_t *row(int n)
 	return o;
 }
 
-static void print_json(int n)
+static void print_json(int n, bool are_machines)
 {
-	json_t *o = n ? row(n) : json_object(), *table = json_array();
+	json_t *o = are_machines ? json_pack("{s:i, s:i, s:i}", "etcdMachines", n, "majority",
+					     ha_majority(n), "survives", ha_survives(n)) :
+		    n            ? row(n) :
+				   json_object(),
+	       *table = json_array();
 
 	for (int i = 1; i <= TABLE_ROWS; i++)
 		json_array_append_new(table, row(i));
@@ -96,14 +104,15 @@ static void print_json(int n)
 static int run(const void *data, char **operands, struct err *err)
 {
 	const struct quorum_opts *o = data;
+	bool are_machines = false;
 	int n;
 
-	if (count(o, operands, &n, err) < 0)
+	if (count(o, operands, &n, &are_machines, err) < 0)
 		return -1;
 	if (o->output == SESSION_JSON)
-		print_json(n);
+		print_json(n, are_machines);
 	else
-		print_table(n);
+		print_table(n, are_machines);
 	return 0;
 }
 

@@ -23,7 +23,7 @@ static const struct cli_opt opts[] = {
 		   "run COMMAND on this machine first and after each node, and stop if it fails; "
 		   "can be repeated"),
 	OPT_FLAG(struct restart_opts, allow_outage, 0, "allow-outage",
-		 "also restart a cluster with one or two control-plane nodes"),
+		 "also restart a cluster that survives no failure"),
 	SESSION_OPTS_DRAIN(struct restart_opts),
 	SESSION_OPT_WINDOW,
 	SESSION_OPT_SKIP,

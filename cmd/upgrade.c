@@ -36,7 +36,7 @@ static const struct cli_opt opts[] = {
 		 "let kubeadm remove edits of manifests, of the kubelets' settings and of the "
 		 "Deployment coredns"),
 	OPT_FLAG(struct upgrade_opts, allow_outage, 0, "allow-outage",
-		 "upgrade a cluster with one or two control-plane nodes"),
+		 "upgrade a cluster that survives no failure"),
 	OPT_FLAG(struct upgrade_opts, allow_unknown, 0, "allow-unknown",
 		 "upgrade to a release that is newer than this version of hactl supports"),
 	OPT_FLAG(struct upgrade_opts, upgrade.allows_removed_apis, 0, "allow-removed-apis",

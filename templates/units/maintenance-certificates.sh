@@ -280,11 +280,15 @@ all_peers_ready() {
 	done
 }
 take_turn() {
-	[[ $etcd ]] || return 0
+	[[ $gateway ]] || return 0
 	ask_member "$gateway" || return
 	claim turn 600
 }
-stop_own_api() { pod_end TERM kube-apiserver; }
+# A controller manager that kept leading would miss the nodes' heartbeats for a while afterwards.
+stop_own_api() {
+	pod_end TERM kube-controller-manager
+	pod_end TERM kube-apiserver
+}
 restart_api() {
 	"${stop_api:-stop_own_api}" || fail "cannot stop the API server" || return
 	await 180 is_ready "$api" || fail "the API server is not ready after its restart" || return

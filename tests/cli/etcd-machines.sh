@@ -100,3 +100,10 @@ asks 'e1 e2 e3' keys rotate ca --yes-destroy prod
 asks 'e1 e2 e3' keys rotate all --yes-destroy prod
 asks 'e1 e2 e3' certs renew --ca
 asks 'e2 e3' remove --dead e1 --yes
+
+# ---- two control-plane nodes are enough
+
+hactl config init --vip 10.0.0.9 10.0.0.11-12 --etcd 10.0.0.21-23 >two.yaml 2>errors
+{ hactl quorum -c two.yaml && hactl config explain vip -c two.yaml && hactl config explain failover -c two.yaml; } >out
+grep -q '^3 etcd machines survive 1 failure' out || die "quorum does not count the machines: $(cat out)"
+! grep -E 'worse than|leads etcd|etcd (stops|hangs)|until it returns' out || die "this assumes stacked etcd"

@@ -7,7 +7,7 @@
 #   planned    restarts, a reboot, a defragmentation and snapshots, under a client
 #   settings   the members get another option; one that stops etcd is taken back
 #   replace    a machine leaves and joins again; a dead one is replaced
-#   repair     a stopped kubelet and a damaged database
+#   repair     a stopped kubelet, a frozen member and a damaged database
 #   drill      a frozen leader, and a machine that shuts down
 #   upgrade    to LAB_NEXT, killed after the first member
 #   ca         a new CA, killed on a machine
@@ -214,6 +214,9 @@ stage_replace() {
 stage_repair() {
   lab ssh w1 'systemctl stop kubelet; pkill -KILL -x etcd'
   holds "repair starts a kubelet" hactl repair --yes "${C[@]}"
+  show
+  lab ssh w2 pkill -STOP -x etcd
+  holds "repair ends a frozen member" hactl repair --yes "${C[@]}"
   show
   lab ssh w3 'truncate -s 8K /var/lib/etcd/member/snap/db; pkill -KILL -x etcd; systemctl restart kubelet'
   holds "status names a damaged database" within 60 etcd_is 'any(.findings[]; .code == "etcd-member-damaged" and .node == "w3")'

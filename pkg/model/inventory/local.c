@@ -168,7 +168,8 @@ int inv_read_local(struct inv_reader *r, const struct yaml_node *root, struct in
 				  "%s must be whole seconds", field);
 	if (inv->load_balancer != INV_LB_LOCAL)
 		return check_without_proxy(r, root, inv, err);
-	if (timeout_ms && timeout_ms < INV_LEAST_TIMEOUT_MS && inv->ncontrol_plane == 2)
+	if (timeout_ms && timeout_ms < INV_LEAST_TIMEOUT_MS && inv->ncontrol_plane == 2 &&
+	    !inv->netcd)
 		inv_warn(r, yaml_find(root, "failover.nodeTimeout"), inv,
 			 "with 2 control-plane nodes, each can become NotReady while its API "
 			 "server restarts; add a third one");

@@ -166,7 +166,7 @@ static void judge_grace(const struct run *r, const struct render_failover *f, st
 			    "loadBalancer: local, healthy nodes can become NotReady when an API "
 			    "server fails; " FAST,
 			    path);
-	else if (is_short && r->inv->ncontrol_plane == 2 && !f->node_timeout_s)
+	else if (is_short && r->inv->ncontrol_plane == 2 && !r->inv->netcd && !f->node_timeout_s)
 		verdict_add(v, false,
 			    "%s: with this node-monitor-grace-period, each of 2 control-plane "
 			    "nodes can become "

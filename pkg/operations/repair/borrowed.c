@@ -85,7 +85,7 @@ static void advise_quota(const struct status *st, struct problem *p)
 {
 	if (status_can_cure(st, NULL, p->cure))
 		problem_set_fix(p, strs_copy("raise --quota-backend-bytes in " PLANE_MANIFESTS
-					     "etcd.yaml on one control-plane node after the other, "
+					     "etcd.yaml for one member after the other, "
 					     "then run 'hactl repair'"));
 }
 

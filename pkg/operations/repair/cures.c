@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster/live.h"
+#include "cluster/live.h"
 #include "cluster/serve.h"
 #include "kube/kube.h"
 #include "preflight/preflight.h"
@@ -82,9 +83,16 @@ int repair_call(struct node *n, struct repair_call call, struct err *err)
 	return node_job(n, &job, err);
 }
 
+static bool stays_silent(struct node *n)
+{
+	if (n->inv->is_etcd)
+		return n->status->etcd_reply.answer == STATUS_BAD && live_is_down(n, LIVE_MEMBER);
+	return n->status->api.answer == STATUS_BAD && !cluster_is_only_slow(n);
+}
+
 int repair_wake(struct node *n, struct err *err)
 {
-	bool fails = n->status->api.answer == STATUS_BAD && !cluster_is_only_slow(n);
+	bool fails = stays_silent(n);
 	auto_buf struct buf pods = BUF_INIT;
 
 	for (enum plane_part part = PLANE_ETCD; part <= PLANE_API; part++)

@@ -8,7 +8,8 @@
 
 static bool lacks_quorum(const struct status *st)
 {
-	return run_has_stacked_etcd(st->run) && !st->listed_known && status_survives(st) < 0;
+	return !st->run->hosts && run_has_members(st->run) && !st->listed_known &&
+	       status_survives(st) < 0;
 }
 
 static bool explains(const struct status *st, const struct problem *cause, const struct problem *p)
@@ -23,7 +24,7 @@ static bool explains(const struct status *st, const struct problem *cause, const
 		return false;
 	if (cause->node == p->node)
 		return breaks & is;
-	if (cause->risk || (cause->node->name && !cause->node->inv->control_plane))
+	if (cause->risk || (cause->node->name && !run_is_core(cause->node)))
 		return false;
 	if (!cause->node->name &&
 	    breaks & is & (PART_START | PART_NETWORK | PART_SERVICES | PART_DNS))

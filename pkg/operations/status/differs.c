@@ -52,7 +52,7 @@ void status_judge_difference(struct status_node *n, const char *words, bool has_
 	if (n->own.differs)
 		PROBLEM(n->node, "etcd-data-differs",
 			"etcd's data differs from that of %s, and either may be the intact one\n"
-			"keep this node's data, and start all other control-plane nodes",
+			"keep this node's data, and start the machines of all other members",
 			peers ?: "another member");
 }
 

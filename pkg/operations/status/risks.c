@@ -363,14 +363,20 @@ static bool same_host(const struct status_node *a, const struct status_node *b)
 	return false;
 }
 
-/* Counts the control-plane nodes on the same machine as node number first, and adds their names.
+static bool is_server(const struct node *n)
+{
+	return n->inv->control_plane;
+}
+
+/* Counts the picked nodes on the same machine as node number first, and adds their names.
  * Returns 0 if an earlier node is on that machine, too. */
-static int count_neighbours(const struct status *st, size_t first, struct strs *names)
+static int count_neighbours(const struct status *st, run_pick *pick, size_t first,
+			    struct strs *names)
 {
 	int n = 0;
 
-	for (size_t i = 0; i < st->n; i++) {
-		if (!st->nodes[i].inv->control_plane ||
+	for (size_t i = 0; i < st->machines; i++) {
+		if (!pick(st->nodes[i].node) ||
 		    (i != first && !same_host(&st->nodes[first], &st->nodes[i])))
 			continue;
 		if (i < first)
@@ -381,21 +387,29 @@ static int count_neighbours(const struct status *st, size_t first, struct strs *
 	return n;
 }
 
-static void risk_hosts(struct status *st)
+/* The cluster survives the loss of so many of the picked nodes. */
+static void risk_shared(struct status *st, run_pick *pick, int survives)
 {
-	int all = (int)st->inv->ncontrol_plane;
-
-	for (size_t i = 0; i < st->n; i++) {
+	for (size_t i = 0; i < st->machines; i++) {
 		auto_strs struct strs names = STRS_INIT;
-		int n = st->nodes[i].inv->control_plane ? count_neighbours(st, i, &names) : 0;
+		int n = pick(st->nodes[i].node) ? count_neighbours(st, pick, i, &names) : 0;
 		auto_free char *list = strs_join(&names, ", ");
 
-		if (n > 1 && n > ha_survives(all))
+		if (n > 1 && n > survives)
 			RISK(&st->run->all, "same-machine",
 			     "hardware: %s run on the same machine; if it fails, so does the "
 			     "cluster (they share a kernel, a serial number or a Hyper-V host)",
 			     list);
 	}
+}
+
+static void risk_hosts(struct status *st)
+{
+	int servers = (int)st->inv->ncontrol_plane;
+
+	risk_shared(st, is_server, st->inv->netcd ? servers - 1 : ha_survives(servers));
+	if (st->inv->netcd)
+		risk_shared(st, run_holds_member, ha_survives((int)run_count_members(st->run)));
 }
 
 /* ---- workers and etcd ---- */

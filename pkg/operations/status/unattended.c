@@ -174,7 +174,7 @@ static void judge_copies(const struct status *st)
 	const struct inv_maintenance *m = &st->inv->maintenance;
 
 	if (m->every_ms && !m->copy_command && st->inv->ncontrol_plane &&
-	    run_has_stacked_etcd(st->run))
+	    (run_has_stacked_etcd(st->run) || run_plane(st->run)->has_etcd_machines))
 		RISK(&st->run->all, "snapshots-not-copied",
 		     "the snapshots never leave the nodes, and would be lost with them\n"
 		     "set maintenance.snapshots.copyCommand in %s, and run 'hactl apply'",

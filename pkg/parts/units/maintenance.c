@@ -109,8 +109,8 @@ static void put_plane(const struct node *n, struct buf *out)
 	put_number(out, "quota", cluster_etcd_quota(n));
 	put_server(out, "api", n->inv->is_etcd ? NULL : n->address, p->api_port);
 	put_server(out, "etcd", p->external_etcd ? NULL : p->etcd.host, p->etcd.port);
-	if (p->external_etcd && p->has_etcd_machines)
-		unit_put(out, "gateway", PLANE_ETCD_PROXY);
+	if (p->external_etcd)
+		unit_put(out, "gateway", p->has_etcd_machines ? PLANE_ETCD_PROXY : "");
 	else
 		put_server(out, "gateway", p->etcd_gateway.host, p->etcd_gateway.port);
 	put_pki_file(out, "api_cert", p, p->api_cert);

@@ -30,7 +30,7 @@ static bool serves_release(const struct node *n, const char *kubelet)
 	return !strchr(runs, ' ') && releases_minor(runs) >= releases_minor(kubelet);
 }
 
-/* With fewer than three members, no other server works without this node's etcd. */
+/* With fewer than three stacked members, no other server works without this node's etcd. */
 static bool can_use_proxy(const struct node *n)
 {
 	const struct run *r = n->run;
@@ -41,7 +41,8 @@ static bool can_use_proxy(const struct node *n)
 			return false;
 		members += is_member(o);
 	}
-	return run_has_proxies(r) && members >= 3;
+	return run_has_proxies(r) &&
+	       members >= (run_plane(r)->has_etcd_machines && !run_plane(r)->moves_etcd ? 2 : 3);
 }
 
 /* Returns a URL. The caller frees it. */

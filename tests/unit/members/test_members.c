@@ -138,7 +138,13 @@ static void the_controller_manager_moves_to_the_only_other_node(void **)
 	assert_true(is_released);
 }
 
-/* ---- repair ---- */
+/* ---- status and repair ---- */
+
+static void status_names_snapshots_without_a_copy(void **)
+{
+	hactl(0, "status -o json");
+	assert_said("snapshots-not-copied");
+}
 
 static void a_full_etcd_gets_room_on_the_machines(void **)
 {
@@ -198,6 +204,7 @@ int main(void)
 		EARLIER(an_upgrade_stops_no_second_member),
 		TEST(each_node_can_have_its_own_login_to_etcd),
 		TEST(the_controller_manager_moves_to_the_only_other_node),
+		TEST(status_names_snapshots_without_a_copy),
 		TEST(a_full_etcd_gets_room_on_the_machines),
 		TEST(a_rotation_stops_no_second_member),
 	};
