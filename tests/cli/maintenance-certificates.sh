@@ -130,7 +130,7 @@ due 80 && does '' '' 'FAILS=serve*'
 # loopback DAYS: this server is the second, so its day is the 59th before the end.
 loopback() { due 80 && sign localhost-loopback "$1" node/loopback.crt; }
 RESTARTED='did: restarted the API server, *;'
-STEPS='arm vip;stop keepalived;end kube-apiserver;start keepalived;disarm vip;'
+STEPS='arm vip;stop keepalived;end kube-controller-manager;end kube-apiserver;start keepalived;disarm vip;'
 loopback 59 && does '' ''
 loopback 59 && does "$RESTARTED" "claim;$STEPS" SERVERS='a2 a3'
 loopback 58 && does '' '' UNREADY=a1
@@ -142,7 +142,7 @@ loopback 58 && does '' '' DOWN=2
 loopback 9 && does '' 'claim;release;' FAILS=claim
 loopback 8 && does "$RESTARTED" "$STEPS" DOWN=2
 loopback 58 && does "$RESTARTED" "$STEPS" ETCD=
-loopback 58 && does "$RESTARTED" 'claim;end kube-apiserver;' SERVERS=a2
+loopback 58 && does "$RESTARTED" 'claim;end kube-controller-manager;end kube-apiserver;' SERVERS=a2
 loopback 58 && does "$RESTARTED" "claim;$STEPS" UNREADY=vip
 loopback 58 && does 'failed: *not ready after its restart;' "claim;$STEPS" UNREADY=a2
 loopback 58 && does 'failed: *cannot stop the API server;' "claim;$STEPS" 'FAILS=end*'
