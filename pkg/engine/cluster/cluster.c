@@ -394,7 +394,7 @@ void cluster_free(struct run *r)
 		free(c->pki[i].name);
 		buf_wipe(&c->pki[i].data);
 	}
-	for (size_t i = 0; i < r->n; i++)
+	for (size_t i = 0; i < r->n + r->netcd; i++)
 		net_free(TAKE(r->nodes[i].net));
 	buf_wipe(&c->admin_conf);
 	kubeadm_free(c->documents);
