@@ -83,10 +83,21 @@ int repair_call(struct node *n, struct repair_call call, struct err *err)
 	return node_job(n, &job, err);
 }
 
+/* live_is_down() cannot tell for a member that hangs, because it still listens. */
+static bool has_silent_member(void *node)
+{
+	auto_err struct err ignored = ERR_INIT;
+	struct etcd_state state;
+	auto_kube struct kube *k = cluster_open_member(node, &state, &ignored);
+
+	return !k;
+}
+
 static bool stays_silent(struct node *n)
 {
 	if (n->inv->is_etcd)
-		return n->status->etcd_reply.answer == STATUS_BAD && live_is_down(n, LIVE_MEMBER);
+		return n->status->etcd_reply.answer == STATUS_BAD &&
+		       live_lasts(n->run, has_silent_member, n);
 	return n->status->api.answer == STATUS_BAD && !cluster_is_only_slow(n);
 }
 
