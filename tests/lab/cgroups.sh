@@ -68,9 +68,11 @@ slow() {   # slow NODE PERCENT
   fi
 }
 
-remove_cgroup() {   # remove_cgroup DIR: waits for processes that are ending
-  for _ in $(seq 50); do
-    [ -d "$1" ] || break
+# remove_cgroup DIR: waits for processes that are ending. A node's init first flushes its disk, and nspawn cannot start in what is left.
+remove_cgroup() {
+  local until=$((SECONDS + 120))
+  while [ -d "$1" ]; do
+    [ $SECONDS -lt $until ] || die "processes in $1 do not end"
     find "$1" -depth -type d -exec rmdir {} + 2>/dev/null || sleep 0.1
   done
 }
