@@ -18,6 +18,7 @@ static const struct {
 	{ "pods that wait", status_check_waiting },
 	{ "the nodes' pressure", status_check_taints },
 	{ "aggregated APIs", status_check_apis },
+	{ "the charts' certificates", status_check_charts },
 	/* a fault lets these wait for timeouts */
 	{ "webhooks", status_check_webhooks },
 	{ "the addons' rights", status_check_rights },

@@ -21,6 +21,7 @@ typedef int status_check(struct status_work *w, struct err *err);
 status_check status_check_daemons, status_check_deployments, status_check_addons; /* system.c */
 status_check status_check_waiting, status_check_taints;                           /* waiting.c */
 status_check status_check_webhooks, status_check_apis;                            /* apis.c */
+status_check status_check_charts;                                                 /* charts.c */
 status_check status_check_links;                                                  /* links.c */
 status_check status_check_rights;                                                 /* rights.c */
 status_check status_check_policies;                                               /* policies.c */

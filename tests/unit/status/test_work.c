@@ -304,6 +304,40 @@ static void a_clone_is_named_before_it_is_taken_for_a_node(void **state)
 	assert_false(told.changed);
 }
 
+static int chart_days;
+
+static bool answer_secrets(struct sim *, const char *request, struct buf *body)
+{
+	if (!strstr(request, "/secrets?"))
+		return false;
+	struct cert c = cert_make(&(struct cert_spec){ .cn = "hook", .to_s = chart_days * 86400 });
+	auto_buf struct buf text = BUF_INIT;
+
+	pki_base64_encode(c.cert_pem, strlen(c.cert_pem), &text);
+	cert_release(&c);
+	for (int i = 0; i < 2; i++)
+		buf_printf(body, "%s{\"metadata\":{\"namespace\":\"shop\",\"name\":\"tls\",\"annotations\":{\"meta.helm.sh/release-name\":\"%s\"}},"
+			   "\"data\":{\"tls.crt\":\"%s\"}}%s", i ? "," : "{\"items\":[", i ? "shop" : "foreign", text.data, i ? "]}" : "");
+	return true;
+}
+
+static void the_certificate_of_a_chart_is_reported_before_it_ends(void **state)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+
+	row = rows;
+	heal(state);
+	sim.asked = answer_secrets;
+	sim.fields = "addons: [{name: shop, chart: shop, repository: 'https://charts.invalid', version: 1.0.0}]\n";
+	for (chart_days = 10; chart_days <= 20; chart_days += 10) {
+		assert_int_equal(run_recipe_on(&sim, look, &told, &err), 0);
+		assert_string_equal(roots, chart_days == 10 ? " certificate-ends" : "");
+		assert_true(chart_days > 10 || strstr(lines, "Secret shop/tls expires"));
+	}
+	sim.fields = NULL;
+}
+
 static void judge_row(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -343,9 +377,10 @@ static void judge_row(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[1 + sizeof(rows) / sizeof(*rows)] = { cmocka_unit_test(a_clone_is_named_before_it_is_taken_for_a_node) };
+	struct CMUnitTest tests[2 + sizeof(rows) / sizeof(*rows)] = { cmocka_unit_test(a_clone_is_named_before_it_is_taken_for_a_node),
+		cmocka_unit_test(the_certificate_of_a_chart_is_reported_before_it_ends) };
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
-		tests[1 + i] = (struct CMUnitTest){ rows[i].name, judge_row, NULL, NULL, (void *)&rows[i] };
+		tests[2 + i] = (struct CMUnitTest){ rows[i].name, judge_row, NULL, NULL, (void *)&rows[i] };
 	return cmocka_run_group_tests(tests, start_cluster, stop_cluster);
 }
