@@ -40,16 +40,16 @@ static bool is_on(const struct node *n, const char *holder)
  * mark them all NotReady. Also false if a lease could not tell this node from another one. */
 static bool has_successors(const struct node *n)
 {
-	int others = 0;
+	bool has_one = false;
 
 	for (const struct node *o = n->run->nodes; o < n->run->nodes + n->run->n; o++) {
 		if (o == n || !o->inv->control_plane)
 			continue;
 		if (!o->facts.hostname || !strcmp(o->facts.hostname, n->facts.hostname))
 			return false;
-		others += o->facts.has_apiserver_manifest;
+		has_one |= o->facts.has_apiserver_manifest;
 	}
-	return others >= (run_has_stacked_etcd(n->run) ? 2 : 1);
+	return has_one;
 }
 
 /* Fails unless it has found the process, and has seen it end. */

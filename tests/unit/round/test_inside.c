@@ -186,6 +186,20 @@ static void and_before_those_of_a_node_that_leaves(void **state)
 	assert_string_equal(w.events, "ver");
 }
 
+static int yield_m3(struct run *r, struct err *err)
+{
+	if (cluster_open(r, err) < 0)
+		return -1;
+	r->nodes[1].facts.has_apiserver_manifest = false;
+	return round_yield_leases(&r->nodes[2], err);
+}
+
+static void one_successor_is_enough(void **)
+{
+	play(yield_m3, (struct scene){ .holder = "m3_a" });
+	assert_string_equal(w.events, "er");
+}
+
 static void a_lease_is_released_only_after_its_process_has_ended(void **state)
 {
 	(void)state;
@@ -230,6 +244,7 @@ int main(void)
 		cmocka_unit_test(a_leader_that_was_ended_runs_again_afterwards),
 		cmocka_unit_test(a_round_leaves_dns_on_two_nodes),
 		cmocka_unit_test(the_vip_leaves_before_the_leaders_restart),
+		cmocka_unit_test(one_successor_is_enough),
 		cmocka_unit_test(a_lease_is_released_only_after_its_process_has_ended),
 		cmocka_unit_test(and_before_those_of_a_node_that_leaves),
 	};
