@@ -137,6 +137,7 @@ const struct cli_cmd cmd_restart = {
 	.synonym = "reboot",
 	.summary = "restart nodes one by one, without an outage",
 	.description =
+		"NODE can also be a group, or 'control-plane', 'workers' or 'etcd'. "
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "
 		"drains each node, reboots its machine and waits until it is healthy: for kernel "
 		"updates. --exec first runs a shell command there, within timeouts.install. If it "

@@ -11,7 +11,7 @@ bool kubeadm_skips(const struct kubeadm_config *c, const char *addon);
 bool kubeadm_omits(const struct kubeadm_config *c, const char *addon); /* in either way */
 
 /* Returns whether kubeadm gives CoreDNS this image, by default or with this configuration. version
- * is the newest release that may have done so. */
+ * is the newest release that may have done so; with NULL, only tags that hactl knows count. */
 bool kubeadm_writes_dns_image(const struct kubeadm_config *c, const char *version,
 			      const char *image);
 

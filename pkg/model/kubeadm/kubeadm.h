@@ -108,6 +108,8 @@ const char *kubeadm_lost_audit_log(const struct kubeadm_config *c);
 
 /* Returns true if etcd.local.extraArgs has this option with this value. c may be NULL. */
 bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const char *value);
+/* The same for a variable of etcd.local.extraEnvs, with any value. */
+bool kubeadm_gives_etcd(const struct kubeadm_config *c, const char *variable);
 
 /* Parses a duration like Go's time.ParseDuration, into nanoseconds. Returns -1 on error. */
 int kubeadm_duration(const char *text, long long *ns);

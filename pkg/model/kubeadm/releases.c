@@ -440,8 +440,8 @@ bool releases_has_dns(const char *version, const char *tag)
 	for (size_t i = 0; i < countof(tags); i++)
 		if (!strcmp(tag, tags[i]))
 			return true;
-	return releases_get(version) - releases > 34 && !tag[strspn(tag, "v.0123456789")] &&
-	       parse(tag, &dns) && dns.minor >= 12;
+	return version && releases_get(version) - releases > 34 &&
+	       !tag[strspn(tag, "v.0123456789")] && parse(tag, &dns) && dns.minor >= 12;
 }
 
 char *releases_text(const char *version, struct err *err)

@@ -135,3 +135,10 @@ bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const
 
 	return set && !strcmp(set, value);
 }
+
+bool kubeadm_gives_etcd(const struct kubeadm_config *c, const char *variable)
+{
+	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : nullptr;
+
+	return d && args_value(yaml_find(d->root, "etcd.local.extraEnvs"), variable);
+}

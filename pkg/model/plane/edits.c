@@ -1,5 +1,7 @@
 #include "plane/edits.h"
 
+#include <string.h>
+
 bool plane_is_edit(const json_t *runs, const json_t *expected, const char *key)
 {
 	if (plane_agree(runs, expected, key) || plane_is(key, PLANE_VARIES))
@@ -49,4 +51,24 @@ static const char *const by_kubeadm[PLANE_PARTS] = {
 bool plane_is_kubeadms(enum plane_part part, const char *option)
 {
 	return plane_matches(option, by_kubeadm[part]);
+}
+
+/* See kubeadm's util/staticpod/utils.go. */
+static const char fields_by_kubeadm[] =
+	"@(extraVolumes/@(etcd-data|etcd-certs|k8s-certs|kubeconfig|flexvolume-dir)=*|"
+	"container/@(@(name|image|command|ports)=*|imagePullPolicy=IfNotPresent|"
+	"resources/requests/@(cpu=@(100|200|250)m|@(memory|ephemeral-storage)=100Mi)|"
+	"*Probe/@(@(httpGet|exec)/*|initialDelaySeconds=1[05]|periodSeconds=1?(0)|"
+	"timeoutSeconds=15))|"
+	"pod/@(@(apiVersion|kind|status)=*|"
+	"metadata/@(name|namespace|annotations|labels/@(component|tier))=*|"
+	"spec/@(hostNetwork=true|priority=2000001000|priorityClassName=system-*-critical|"
+	"securityContext/seccompProfile/type=RuntimeDefault)))";
+
+bool plane_is_kubeadms_field(enum plane_part part, const json_t *runs, const char *key)
+{
+	auto_free char *value = plane_show_value(runs, key),
+		       *field = buf_text("%s=%s", key + strlen(plane_prefix(part)), value ?: "");
+
+	return plane_matches(field, fields_by_kubeadm);
 }

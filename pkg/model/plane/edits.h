@@ -11,5 +11,7 @@ void plane_list_edits(const json_t *runs, const json_t *expected, struct strs *k
 /* Stands in for a manifest that no kubeadm has rendered. Returns true if any release writes this
  * option ("name=value") without being asked. */
 bool plane_is_kubeadms(enum plane_part part, const char *option);
+/* The same for a key of runs that is no option. */
+bool plane_is_kubeadms_field(enum plane_part part, const json_t *runs, const char *key);
 
 #endif

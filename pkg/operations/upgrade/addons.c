@@ -62,7 +62,7 @@ static int check_addon(struct run *r, const struct addon *a, struct buf *image, 
 	return exists ? exists : check_removed(r, a, err);
 }
 
-static bool is_own_image(const struct run *r, const struct buf *image)
+static bool is_own_image(const struct run *r, const struct buf *image, bool was_set)
 {
 	struct kubeadm_facts cluster;
 
@@ -70,7 +70,8 @@ static bool is_own_image(const struct run *r, const struct buf *image)
 	const char *newest = upgrade_has_begun(r) ? r->opt.upgrade.version :
 						    cluster.kubernetes_version;
 
-	return image->len && !kubeadm_writes_dns_image(r->now->documents, newest, buf_str(image));
+	return image->len && !kubeadm_writes_dns_image(r->now->documents,
+						       was_set ? nullptr : newest, buf_str(image));
 }
 
 /* Of its Deployment, kubeadm keeps only the number of replicas. */
@@ -78,9 +79,11 @@ static int check_dns_edits(struct run *r, const struct buf *image, struct err *e
 {
 	auto_strs struct strs edits = STRS_INIT;
 	auto_free char *list = NULL;
-	bool own_image = is_own_image(r, image);
-	int rc;
+	int rc = kube_dns_image_was_set(r->now->api, err);
+	bool own_image = is_own_image(r, image, rc > 0);
 
+	if (rc < 0)
+		return -1;
 	if (own_image)
 		strs_printf(&edits, "image: %.200s", buf_str(image));
 	rc = kube_dns_edits(r->now->api, &edits, err);

@@ -83,7 +83,10 @@ static void tell_edit(const struct node *n, const char *component, const char *e
 /* Returns "--v=3" or "maxPods: 200", with secrets masked. The caller frees it. */
 static char *describe(const json_t *runs, const char *key)
 {
-	auto_free char *name = plane_show_key(strchr(key, '/') + 1),
+	const char *etcd = plane_prefix(PLANE_ETCD);
+	auto_free char *name = plane_show_key(strncmp(key, etcd, strlen(etcd)) ?
+						      strchr(key, '/') + 1 :
+						      key + strlen(etcd)),
 		       *value = plane_show_value(runs, key);
 
 	if (strstr(key, "/extraArgs/"))
@@ -199,21 +202,41 @@ static bool loses_option(const struct manifest *m, const char *name, const char 
 	return !releases_gone(to, plane_part_name(m->part), name, value);
 }
 
-/* kubeadm's diff applies no patches, and works out proxies and time limits each time. */
-static bool loses_field(const struct manifest *m, const char *key)
+/* Returns true if the patches have each word of the key, and the name of each item of a list. */
+static bool is_patched(const struct manifest *m, const json_t *runs, const char *key)
 {
-	return m->part != PLANE_ETCD && !m->files->is_newer &&
-	       !strstr(buf_str(&m->files->patch_names), plane_part_name(m->part)) &&
-	       !plane_matches(key, "*/@(extraEnvs/*_@(proxy|PROXY)|failureThreshold)");
+	auto_free char *words = strs_copy(key + strlen(plane_prefix(m->part)));
+	const char *patches = buf_str(&m->files->patches);
+	bool has_all = strstr(buf_str(&m->files->patch_names), plane_part_name(m->part));
+	const json_t *item;
+
+	for (char *rest = words, *word; (word = strsep(&rest, "/"));)
+		has_all &= plane_matches(word, "@(container|pod|extra*)") || strstr(patches, word);
+	JSON_EACH(item, json_object_get(runs, key))
+		has_all &= !!strstr(patches, json_find_text(item, "name"));
+	return has_all;
 }
 
-static bool loses(const struct manifest *m, const char *key)
+/* kubeadm's diff applies no patches, lacks etcd, and works out proxies and time limits each time.
+ */
+static bool loses_field(const struct manifest *m, const json_t *runs, const char *key)
+{
+	if (plane_matches(key, "*/@(extraEnvs/*_@(proxy|PROXY)|failureThreshold)") ||
+	    is_patched(m, runs, key))
+		return false;
+	if (m->part == PLANE_ETCD && strstr(key, "/extraEnvs/"))
+		return !kubeadm_gives_etcd(m->node->run->now->documents, strrchr(key, '/') + 1);
+	return (m->part != PLANE_ETCD && !m->files->is_newer) ||
+	       !plane_is_kubeadms_field(m->part, runs, key);
+}
+
+static bool loses(const struct manifest *m, const json_t *runs, const char *key)
 {
 	const char *name = strrchr(key, '/') + 1;
 	size_t len = strlen(name);
 
 	if (!strstr(key, "/extraArgs/"))
-		return loses_field(m, key);
+		return loses_field(m, runs, key);
 	for (size_t i = 0; i < m->runs.options.n; i++) {
 		const char *option = m->runs.options.v[i];
 
@@ -250,7 +273,7 @@ static void judge_manifest(const struct manifest *m)
 		auto_free char *text = describe(runs, keys.v[i]);
 
 		if (!plane_value(runs, keys.v[i]) || is_extended(runs, expected, keys.v[i]) ||
-		    !loses(m, keys.v[i]))
+		    !loses(m, runs, keys.v[i]))
 			continue;
 		tell_edit(m->node, plane_part_name(m->part), text);
 		is_edited = true;

@@ -179,6 +179,21 @@ int kube_addon_image(struct kube *k, const char *kind, const char *name, struct 
 	return !items || json_array_size(items);
 }
 
+int kube_dns_image_was_set(struct kube *k, struct err *err)
+{
+	auto_json json_t *list = get_workload(k, "deployments", "coredns", err);
+	const json_t *deployment = json_array_get(json_object_get(list, "items"), 0), *owner;
+
+	JSON_EACH(owner, json_find(deployment, "metadata.managedFields")) {
+		auto_free char *fields = json_dumps(owner, JSON_COMPACT);
+
+		if (strstr(fields ?: "", "\"f:image\"") &&
+		    !strstr(kube_text(owner, "manager"), "kubeadm"))
+			return 1;
+	}
+	return list ? 0 : -1;
+}
+
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err)
 {
 	auto_json json_t *list = get_workload(k, "deployments", "coredns", err);

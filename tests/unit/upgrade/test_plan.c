@@ -45,6 +45,7 @@ static struct scene {
 	const char *addons_to;       /* checks only the addons, for this release */
 	const char *etcd_image;      /* in the manifest of m1 */
 	const char *plugin;
+	const char *release, *manager; /* of the cluster, and of the image's field */
 	bool no_dns, no_proxy, no_maps, discards, allows_apis;
 } scene;
 
@@ -71,7 +72,9 @@ static bool put_deployment(struct buf *body)
 
 	json_object_set_new(pod, "containers",
 			    json_pack("[o]", edited(container_1_34, scene.container)));
-	auto_json json_t *list = json_pack("{s:[{s:{s:{s:o,s:o}}}]}", "items", "spec", "template",
+	auto_free char *owners = buf_text("{'managedFields':[{'manager':'kubectl-rollout','fieldsV1':{'f:annotations':{}}},"
+					  "{'manager':'%s','fieldsV1':{'f:spec':{'k:coredns':{'f:image':{}}}}}]}", scene.manager ?: "kubeadm");
+	auto_json json_t *list = json_pack("{s:[{s:o,s:{s:{s:o,s:o}}}]}", "items", "metadata", parse(owners), "spec", "template",
 					   "metadata", parse(scene.metadata), "spec", pod);
 	auto_free char *text = json_dumps(list, 0);
 
@@ -82,8 +85,8 @@ static bool asked(struct sim *sim, const char *request, struct buf *body)
 {
 	auto_free char *settings = buf_text(
 		"{'data':{'ClusterConfiguration':'apiVersion: kubeadm.k8s.io/v1beta4\\n"
-		"kind: ClusterConfiguration\\nkubernetesVersion: " SIM_OLD "\\n%s\\n'}}",
-		scene.settings ? scene.settings : "");
+		"kind: ClusterConfiguration\\nkubernetesVersion: %s\\n%s\\n'}}",
+		scene.release ?: SIM_OLD, scene.settings ? scene.settings : "");
 
 	(void)sim;
 	if (strstr(request, "/configmaps/kubeadm-config "))
@@ -163,6 +166,10 @@ static void edits_of_coredns_are_named(void **state)
 	(void)state;
 	EXPECT("edited: image: r.io/coredns:v1.12.1", .container = "{'image':'r.io/coredns:v1.12.1'}");
 	EXPECT("edited: image: ", .container = "{'image':'registry.k8s.io/coredns/coredns:v1.12.4'}");
+#define LATER .release = "v1.36.2", .addons_to = "v1.36.3", .container = "{'image':'registry.k8s.io/coredns/coredns:v1.15.9'}"
+	EXPECT(NULL, LATER);
+	EXPECT("edited: image: ", LATER, .manager = "kubectl-set");
+	EXPECT(NULL, LATER, .manager = "kubectl-set", .settings = "dns: {imageTag: v1.15.9}");
 	EXPECT("edited: nodeSelector", .pod = "{'nodeSelector':{'dns':''}}");
 	EXPECT("edited: volumes", .pod = "{'volumes':[{'name':'zones','emptyDir':{}}]}");
 	EXPECT("edited: hostNetwork", .pod = "{'hostNetwork':true}");

@@ -327,6 +327,17 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 	"diff    volumes: [{name: v, hostPath: {path: /v}}]\n"
 #define ETCD(options) "etcd {kind: Pod, spec: {containers: [{name: etcd, command: [etcd, --data-dir=/data/, --name=m1, " \
 	"--initial-cluster-state=existing, '--listen-metrics-urls=http://[::1]:2381', '--listen-client-urls=a,b'" options "]}]}}"
+/* As kubeadm 1.34 writes it, with more fields of its container and its pod. */
+#define WHOLE_ETCD(requests, container, pod) "etcd {apiVersion: v1, kind: Pod, metadata: {annotations: {a.io/urls: u}, creationTimestamp: null, " \
+	"labels: {component: etcd, tier: control-plane}, name: etcd, namespace: kube-system}, status: {}, spec: {hostNetwork: true, " \
+	"priority: 2000001000, priorityClassName: system-node-critical, securityContext: {seccompProfile: {type: RuntimeDefault}}, " \
+	"volumes: [{name: etcd-data, hostPath: {path: /data}}, {name: etcd-certs, hostPath: {path: /pki}}], containers: [{name: etcd, " \
+	"command: [etcd], image: 'r.io/etcd:3.6.5-0', imagePullPolicy: IfNotPresent, ports: [{containerPort: 2381, name: probe-port}], " \
+	"livenessProbe: {failureThreshold: 8, httpGet: {host: 127.0.0.1, path: /livez, port: probe-port, scheme: HTTP}, " \
+	"initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 15}, readinessProbe: {periodSeconds: 1}, resources: {requests: " requests "}, " \
+	"volumeMounts: [{name: etcd-data, mountPath: /data}, {name: etcd-certs, mountPath: /pki}]" container "}" pod "]}}"
+#define USUAL "{cpu: 100m, memory: 100Mi}"
+#define RESERVE(name) "patch " name "#hactl.yaml\npatched spec: {containers: [{name: " name ", resources: {requests: {cpu: 1, memory: 1Gi}}}]}\n"
 #define KUBELET(fields) "kubelet {kind: KubeletConfiguration, clusterDNS: [x, y], syncFrequency: 5m0s, " fields "}"
 
 static int look_at_edits(struct run *r, struct err *err)
@@ -346,7 +357,21 @@ static int look_at_edits(struct run *r, struct err *err)
 		{ "patched value: --v=4\n" DIFF("diff -    - --v=4\n"), NULL },
 		{ DIFF("diff -    workingDir: /\n"), "workingDir: /" },
 		{ DIFF("diff -    env: [{name: NO_PROXY, value: x}]\n"), NULL },
-		{ "newer\n" DIFF("diff -    - --port=0\ndiff +    - --new=1\ndiff -    workingDir: /\n"), NULL },
+		{ "newer\n" DIFF("diff -    - --port=0\ndiff +    - --new=1\ndiff -    livenessProbe: {httpGet: {path: /healthz}}\n"), NULL },
+		{ "newer\n" DIFF("diff -    workingDir: /\n"), "workingDir: /" },
+		{ "newer\n" DIFF("diff -    env: [{name: GOGC, value: '50'}]\n"), "GOGC" },
+		{ RESERVE("kube-scheduler") DIFF("diff -    resources: {requests: {cpu: 1}}\n"), NULL },
+		{ RESERVE("kube-scheduler") DIFF("diff -    resources: {limits: {memory: 1Gi}}\n"), "limits.memory: 1Gi" },
+		{ RESERVE("etcd") DIFF("diff -    resources: {requests: {cpu: 1}}\n"), "requests.cpu: 1" },
+		{ WHOLE_ETCD(USUAL, "", ""), NULL },
+		{ WHOLE_ETCD("{cpu: 1}", "", ""), "requests.cpu: 1" },
+		{ RESERVE("etcd") WHOLE_ETCD("{cpu: 1, memory: 1Gi}", "", ""), NULL },
+		{ RESERVE("etcd") WHOLE_ETCD(USUAL ", limits: {memory: 2Gi}", "", ""), "limits.memory: 2Gi" },
+		{ RESERVE("etcd") WHOLE_ETCD(USUAL, "", ", {name: backup}"), "spec.containers" },
+		{ "patch etcd.yaml\npatched {spec: {containers: [{name: backup}]}}\n" WHOLE_ETCD(USUAL, "", ", {name: backup}"), NULL },
+		{ WHOLE_ETCD(USUAL, ", startupProbe: {timeoutSeconds: 60}", ""), "timeoutSeconds: 60" },
+		{ WHOLE_ETCD(USUAL, ", env: [{name: GOGC, value: '50'}]", ""), "GOGC" },
+		{ WHOLE_ETCD(USUAL, ", env: [{name: STORED, value: x}]", ""), NULL },
 		{ MOUNT("+"), NULL },
 		{ MOUNT("-"), "readOnly" },
 		{ ETCD(""), NULL },
@@ -355,6 +380,10 @@ static int look_at_edits(struct run *r, struct err *err)
 
 	r->opt.upgrade.last = options.version;
 	assert_int_equal(cluster_open(r, err), 0);
+	static const char stored[] = "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, etcd: {local: {extraEnvs: [{name: STORED, value: x}]}}}";
+
+	kubeadm_free(r->now->documents);
+	assert_non_null(r->now->documents = kubeadm_load("stored", stored, strlen(stored), err));
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		AUTO(upgrade_release_files) struct upgrade_files files = { .part = PLANE_ETCD };
 		auto_free char *text = strs_copy(cases[i][0]);
