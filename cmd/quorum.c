@@ -119,7 +119,9 @@ static int run(const void *data, char **operands, struct err *err)
 const struct cli_cmd cmd_quorum = {
 	.name = "quorum",
 	.summary = "show how many control-plane nodes can fail",
-	.description = "N is the number of control-plane nodes (default: those in hactl.yaml). "
+	.description = "N is the number of control-plane nodes (default: those in hactl.yaml). If "
+		       "that file has etcd machines, they count instead, and the JSON has "
+		       "etcdMachines in place of controlPlaneNodes and advice. "
 		       "Contacts no node; 'hactl status' shows how many more failures the running "
 		       "cluster survives.",
 	.examples = "hactl quorum 5\nhactl quorum -o json",
