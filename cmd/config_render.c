@@ -80,7 +80,7 @@ static int write_out(struct render_request *w, const struct node *n, const char 
 	if (file_mkdirs(dir, 0700, err) < 0)
 		return -1;
 	fprintf(stderr, "%s\n", path);
-	if (file_write(path, buf_str(text), text->len, 0600, err) < 0)
+	if (file_write_scratch(path, text, err) < 0)
 		return -1;
 	if (session_is_json(&w->opts->run))
 		term_print_json(stdout, json_pack("{s:s, s:s, s:o}", "node", n->name, "name", name,

@@ -25,7 +25,8 @@ delete) named delete --ignore-not-found --timeout 60s; exit ;;
 apply) ;;
 *) echo "unknown word '$how'" >&2 && exit 2 ;;
 esac
-apply() { [ ! -s "$1" ] || k apply --server-side --field-manager "$manager" --force-conflicts -o name -f "$1"; }
+# The API refuses unknown fields itself. kubectl would parse its whole schema again for each object.
+apply() { [ ! -s "$1" ] || k apply --server-side --validate=false --field-manager "$manager" --force-conflicts -o name -f "$1"; }
 made=$(apply "$first")
 status=$?
 [ -z "$made" ] || echo "$made"

@@ -88,6 +88,7 @@ static int sync_dir_of(const char *path)
 struct looks {
 	mode_t mode;
 	const struct stat *owner;
+	bool is_scratch;
 };
 
 /* Does not fail if the owner cannot be set, as only root can do that. Then group and others get no
@@ -156,10 +157,10 @@ int file_add(struct file_new *f, const void *data, size_t len, struct err *err)
 
 int file_finish(struct file_new *f, struct err *err)
 {
-	if (fsync(f->fd) < 0 || give_name(f) < 0 || rename(f->tmp, f->path) < 0)
+	if ((!f->is_scratch && fsync(f->fd) < 0) || give_name(f) < 0 || rename(f->tmp, f->path) < 0)
 		return err_errno(err, "%s", f->path);
 	free(TAKE(f->tmp));
-	return sync_dir_of(f->path) < 0 ? err_errno(err, "%s", f->path) : 0;
+	return !f->is_scratch && sync_dir_of(f->path) < 0 ? err_errno(err, "%s", f->path) : 0;
 }
 
 void file_release(struct file_new *f)
@@ -180,6 +181,7 @@ static int write_renamed(const char *path, const struct looks *looks, const void
 
 	if (file_begin(&f, path, err) < 0 || file_add(&f, data, len, err) < 0)
 		return -1;
+	f.is_scratch = looks->is_scratch;
 	return dress(f.fd, looks) < 0 ? err_errno(err, "%s", path) : file_finish(&f, err);
 }
 
@@ -194,14 +196,22 @@ int file_write(const char *path, const void *data, size_t len, mode_t mode, stru
 {
 	if (is_special(path))
 		return write_direct(path, data, len, err);
-	return write_renamed(path, &(struct looks){ mode, NULL }, data, len, err);
+	return write_renamed(path, &(struct looks){ .mode = mode }, data, len, err);
+}
+
+int file_write_scratch(const char *path, const struct buf *text, struct err *err)
+{
+	if (is_special(path))
+		return write_direct(path, buf_str(text), text->len, err);
+	return write_renamed(path, &(struct looks){ .mode = 0600, .is_scratch = true },
+			     buf_str(text), text->len, err);
 }
 
 int file_replace(const char *path, const char *like, const void *data, size_t len, struct err *err)
 {
 	auto_free char *real = NULL;
 	struct stat st;
-	struct looks looks = { 0600, NULL };
+	struct looks looks = { .mode = 0600 };
 	bool there = stat(path, &st) == 0;
 
 	/* Do not use realpath() here: that of /dev/stdout may be "pipe:[4711]". */
@@ -210,7 +220,7 @@ int file_replace(const char *path, const char *like, const void *data, size_t le
 	if (there && !(real = realpath(path, NULL)))
 		return err_errno(err, "%s", path);
 	if (there || (like && stat(like, &st) == 0 && S_ISREG(st.st_mode)))
-		looks = (struct looks){ st.st_mode & 07777, &st };
+		looks = (struct looks){ .mode = st.st_mode & 07777, .owner = &st };
 	if (!there && lstat(path, &(struct stat){ 0 }) == 0)
 		return err_set(err, ERR_FAILED, "%s: symbolic link to a file that does not exist",
 			       path);

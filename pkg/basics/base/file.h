@@ -14,6 +14,8 @@ int file_read(const char *path, size_t max, struct buf *b, struct err *err) MUST
  * file is unchanged and no temporary file remains. Devices and pipes are written directly. */
 int file_write(const char *path, const void *data, size_t len, mode_t mode, struct err *err)
 	MUST_CHECK;
+/* The same with mode 0600, for what can be made again: it does not wait for the disk. */
+int file_write_scratch(const char *path, const struct buf *text, struct err *err) MUST_CHECK;
 
 /*
  * Writes a file piece by piece. It has mode 0600, and no name until file_finish(), so that not even
@@ -24,6 +26,7 @@ int file_write(const char *path, const void *data, size_t len, mode_t mode, stru
 struct file_new {
 	char *path, *tmp;
 	int fd; /* for reading and writing */
+	bool is_scratch;
 };
 int file_begin(struct file_new *f, const char *path, struct err *err) MUST_CHECK;
 int file_add(struct file_new *f, const void *data, size_t len, struct err *err) MUST_CHECK;

@@ -62,7 +62,9 @@ void safe_add(struct buf *out, const char *text, size_t len, const char *keep)
 	bool harmful;
 
 	for (size_t n; len; text += n, len -= n) {
-		n = safe_character(text, len, keep, &harmful);
+		for (n = 0, harmful = false; n < len && text[n] >= ' ' && text[n] <= '~';)
+			n++;
+		n = n ?: safe_character(text, len, keep, &harmful);
 		buf_add(out, harmful ? "?" : text, harmful ? 1 : n);
 	}
 }

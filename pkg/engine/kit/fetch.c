@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -67,9 +68,8 @@ static void log_in(CURL *c, const char *login)
 	curl_easy_setopt(c, CURLOPT_PASSWORD, login + len + 1);
 }
 
-static CURLcode get(struct download *d)
+static CURLcode get_with(CURL *c, struct download *d)
 {
-	CURL *c = MUST(curl_easy_init());
 	CURLcode code;
 
 	curl_easy_setopt(c, CURLOPT_URL, d->f->url);
@@ -95,7 +95,21 @@ static CURLcode get(struct download *d)
 	code = curl_easy_perform(c);
 	curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &d->status);
 	curl_easy_getinfo(c, CURLINFO_RETRY_AFTER, &d->retry_s);
-	curl_easy_cleanup(c);
+	return code;
+}
+
+/* One handle keeps the connections open for all files, of which most are small. */
+static CURLcode get(struct download *d)
+{
+	static pthread_mutex_t in_use = PTHREAD_MUTEX_INITIALIZER;
+	static CURL *c;
+
+	pthread_mutex_lock(&in_use);
+	c = c ?: MUST(curl_easy_init());
+	CURLcode code = get_with(c, d);
+
+	curl_easy_reset(c);
+	pthread_mutex_unlock(&in_use);
 	return code;
 }
 

@@ -141,7 +141,7 @@ static void add_node(struct buf *tar, const struct node *n, const char *log_dir,
 	name = buf_text("%.60s/kubeadm.log", n->name);
 	path = buf_text("%s/%s.log", log_dir, n->name);
 	if (n->report.len) {
-		add_file(tar, report, n->report.data, n->report.len);
+		tar_add(tar, report, 0600, n->report.data, n->report.len);
 		*any = true;
 	}
 	if (file_read(path, MAX_LOG, &log, &none) == 0)

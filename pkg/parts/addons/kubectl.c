@@ -1,4 +1,5 @@
 /* Reads and applies the objects of the current addon, with kubectl on a node. */
+#include <ctype.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -85,26 +86,32 @@ static int run_kubectl(struct node *n, const char *how, const char *names,
 	return remote_run(n->remote, &cmd, res, err) < 0 ? err_wrap(err, "%s", n->name) : 0;
 }
 
-/* Returns whether kubectl has printed the object, as "deployment.apps/coredns". */
-static bool is_named(const struct buf *out, const json_t *object)
+static char *to_lower(char *text)
 {
-	const char *version = json_find_text(object, "apiVersion"), *slash = strchr(version, '/');
-	auto_free char *all = buf_text("\n%s", buf_str(out)),
-		       *line = buf_text("\n%s%s%.*s/%s\n", json_find_text(object, "kind"),
-					slash ? "." : "", slash ? (int)(slash - version) : 0,
-					version, json_find_text(object, "metadata.name"));
-
-	return strcasestr(all, line);
+	for (char *c = text; *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+	return text;
 }
 
-/* Returns those objects that kubectl has not printed. */
+/* Returns those objects that kubectl has not printed, as "deployment.apps/coredns". */
 static json_t *unnamed(const json_t *objects, const struct buf *out)
 {
+	auto_free char *lines = to_lower(strs_copy(buf_str(out)));
+	auto_json json_t *printed = MUST(json_object());
 	json_t *left = MUST(json_array()), *object;
 
-	JSON_EACH(object, objects)
-		if (!is_named(out, object))
+	for (char *rest = lines, *line; (line = strsep(&rest, "\n"));)
+		json_object_set_new_nocheck(printed, line, json_true());
+	JSON_EACH(object, objects) {
+		auto_free char *group = addon_group(object),
+			       *name = to_lower(buf_text("%s%s%s/%s",
+							 json_find_text(object, "kind"),
+							 *group ? "." : "", group,
+							 json_find_text(object, "metadata.name")));
+
+		if (!json_object_get(printed, name))
 			json_array_append(left, object);
+	}
 	return left;
 }
 

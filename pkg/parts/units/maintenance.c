@@ -344,6 +344,8 @@ static int look_due(struct node *n, struct err *err)
 	const struct remote_cmd cmd = { .script = "bash " SCRIPT " dry", .timeout_ms = RUN_MS };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
 
+	if (!n->run->dry_run) /* the tasks find that out themselves */
+		return 0;
 	if (remote_check(n->remote, &cmd, &res, err) < 0)
 		return -1;
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
@@ -360,7 +362,6 @@ static int look_tasks(struct node *n, struct err *err)
 				      .on_line = hear,
 				      .ctx = h };
 
-	strs_release(&h->failures); /* those that the listing has predicted */
 	return node_job(n, &job, err);
 }
 
