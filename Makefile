@@ -1,12 +1,12 @@
 # Targets: make, make demo, make test, make check, make docs, make dist, make install or uninstall DESTDIR=... PREFIX=...
 # V=1 shows commands, WERROR=1 stops at warnings. SAN=1 adds sanitizers, TSAN=1 ThreadSanitizer.
 # Needs GCC 16 or newer. The caller can set CC, CFLAGS, CPPFLAGS and LDFLAGS.
-VERSION := 0.4.0
+VERSION := 0.5.0
 PREFIX ?= /usr/local
 CC ?= cc
 CFLAGS ?= -O2 -g
 PKGS := yaml-0.1 libssh2 openssl libcurl jansson
-NEEDS_DEPS := deps demo test bench bench-failover bench-limits bench-upgrade check-lab check-vm check-packages check-all dist check-dist
+NEEDS_DEPS := deps demo test bench bench-commands bench-failover bench-limits bench-upgrade check-lab check-vm check-packages check-all dist check-dist
 ifneq ($(filter-out $(NEEDS_DEPS) dist-source uninstall,$(or $(MAKECMDGOALS),all)),)
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS := $(shell pkg-config --libs $(PKGS)) -lpthread
@@ -256,14 +256,18 @@ bench:
 	$(Q).ci/deps check lab
 	$(Q)$(MAKE) $(B)/hactl
 	$(Q)HACTL=$(B)/hactl tests/bench/migrate
-	$(Q)HACTL=$(B)/hactl tests/bench/validate
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/fanout
 	$(Q)LIB=$(abspath $(LIB)) tests/bench/ssh
 	$(Q)HACTL=$(B)/hactl tests/bench/bootstrap
-	$(Q)HACTL=$(B)/hactl tests/bench/status
 	$(Q)HACTL=$(B)/hactl tests/bench/hosted
 	$(Q)HACTL=$(B)/hactl tests/bench/pods
 	$(Q)HACTL=$(B)/hactl LIB=$(abspath $(LIB)) tests/bench/copy
+
+# Takes 40 minutes on a quiet machine, needs helm, and writes its tables to docs/reference/times.md.
+bench-commands:
+	$(Q).ci/deps check lab
+	$(Q)$(MAKE) $(B)/hactl
+	$(Q)HACTL=$(B)/hactl tests/bench/commands --write docs/reference/times.md
 
 # Takes half an hour on a quiet machine.
 bench-upgrade:
@@ -385,6 +389,6 @@ check-packages:
 clean:
 	rm -rf build build-san build-tsan build-fuzz
 
-.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-threaded check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
+.PHONY: all docs deb rpm dist dist-source check-dist uninstall check-packages check-scale deps demo test bench bench-commands bench-failover bench-limits bench-upgrade check check-all check-lab check-vm check-tsan check-valgrind check-source check-simulated check-threaded check-libssh2-1.11 check-kills check-sweep check-san sanitized fuzz format check-format lint lint-all install clean FORCE
 .DELETE_ON_ERROR:
 -include $(OBJ:.o=.d) $(CMD_OBJ:.o=.d) $(wildcard $(B)/tests/unit/*.d $(B)/tests/unit/*/*.d)

@@ -18,7 +18,12 @@ def get_file(path):
 
 def answer(script):
     if "put end 1" in script:
-        return read(f"{address}.facts").replace("NOW", f"{time.time():.3f}")
+        facts = read(f"{address}.facts").replace("NOW", f"{time.time():.3f}")
+        return facts + read(f"{address}.status") if "status_%s" in script else facts
+    if "journal missing" in script:
+        return f"now {time.time()}\nbegins 1\n" + "".join(f"event {time.time() - 3600 * i} boot booted\n" for i in range(20))
+    if "section disk" in script:
+        return "== kubelet\n" + "".join(f'I0101 10:00:00.000000 {i} kubelet.go:1] "SyncLoop" pod="a/p{i}" uid="{i:032}"\n' for i in range(2000))
     if "cache=/run/hactl-manifests" in script:
         return read(f"{address}.settings")
     if "is not a regular file" in script:
