@@ -21,18 +21,22 @@ def take_fault(path):
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
     def answer(self, status, body=b"", length=None, headers=()):
         self.send_response(status)
         for name, value in [("Content-Length", len(body) if length is None else length), *headers]:
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body)
+        self.close_connection |= length not in (None, len(body))
 
     def do_GET(self):
         path = urllib.parse.unquote(self.path)
         start = int(self.headers.get("Range", "bytes=0-")[6:].split("-")[0])
         with open("requests", "a") as log:
-            print(path, start, file=log)
+            print(path, start, self.client_address[1], file=log)
         fault, file = take_fault(path), pathlib.Path("www" + path)
         wanted, given = pathlib.Path("authorization"), self.headers["Authorization"]
         if path.startswith("/elsewhere/"):

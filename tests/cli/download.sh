@@ -54,6 +54,7 @@ fi
 # ---- the patch release of etcd that an upgrade to 1.34 needs, which a mirror may lack
 export LACKED_IMAGE=etcd:3.5.32-0
 downloads step
+[ "$(grep '\.deb ' requests | cut -d ' ' -f 3 | sort -u | wc -l)" -le 2 ] || die "each package has its own connection: $(cat requests)"
 grep -q 'a new cluster does not need it' said && ! grep etcd:3.5.32 step/index.json || die "$(cat said)"
 unset LACKED_IMAGE
 downloads step

@@ -135,7 +135,9 @@ spec:
 {apiVersion: v1, kind: Service, metadata: {name: wrong}, spec: {ports: [{port: 70000}]}}
 K
   refuses 5 "a document that the API refuses is named" 'applied 3 of its 4 objects, but not: Service wrong' 70000 -- with "$with_addon" apply
-  sed -i s/70000/80/ "$W/addon.yaml"
+  sed -i 's/70000/80/; s/^metadata: {name: one}/&\ntypo: 1/' "$W/addon.yaml"
+  refuses 5 "and so is an unknown field" 'not: Thing one' typo -- with "$with_addon" apply
+  sed -i /^typo/d "$W/addon.yaml"
   holds "the corrected addon is installed" eval 'with "$with_addon" apply && kubectl -n extra get thing/one service/wrong'
   holds "a second apply changes nothing" with "$with_addon" apply --install --dry-run
   kubectl -n extra delete thing one >/dev/null
