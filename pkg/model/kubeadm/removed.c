@@ -139,6 +139,11 @@ bool kubeadm_sets_etcd(const struct kubeadm_config *c, const char *option, const
 bool kubeadm_gives_etcd(const struct kubeadm_config *c, const char *variable)
 {
 	const struct kubeadm_doc *d = c ? kubeadm_doc(c, CLUSTER) : nullptr;
+	const struct yaml_node *list = d ? yaml_find(d->root, "etcd.local.extraEnvs") : nullptr;
 
-	return d && args_value(yaml_find(d->root, "etcd.local.extraEnvs"), variable);
+	for (const struct yaml_node *n = list ? list->child : nullptr; n; n = n->next)
+		if (yaml_is_string(yaml_find(n, "name")) &&
+		    !strcmp(yaml_find(n, "name")->value, variable))
+			return true;
+	return false;
 }

@@ -61,7 +61,7 @@ static const char fields_by_kubeadm[] =
 	"*Probe/@(@(httpGet|exec)/*|initialDelaySeconds=1[05]|periodSeconds=1?(0)|"
 	"timeoutSeconds=15))|"
 	"pod/@(@(apiVersion|kind|status)=*|"
-	"metadata/@(name|namespace|annotations|labels/@(component|tier))=*|"
+	"metadata/@(name|namespace|labels/@(component|tier))=*|"
 	"spec/@(hostNetwork=true|priority=2000001000|priorityClassName=system-*-critical|"
 	"securityContext/seccompProfile/type=RuntimeDefault)))";
 
@@ -69,6 +69,12 @@ bool plane_is_kubeadms_field(enum plane_part part, const json_t *runs, const cha
 {
 	auto_free char *value = plane_show_value(runs, key),
 		       *field = buf_text("%s=%s", key + strlen(plane_prefix(part)), value ?: "");
+	const char *name;
 
-	return plane_matches(field, fields_by_kubeadm);
+	if (!plane_matches(key, "*/pod/metadata/annotations"))
+		return plane_matches(field, fields_by_kubeadm);
+	PLANE_EACH(name, json_object_get(runs, key))
+		if (!plane_matches(name, "@(kubeadm|scheduler.alpha).kubernetes.io/*"))
+			return false;
+	return true;
 }

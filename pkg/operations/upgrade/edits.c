@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "kube/object.h"
 #include "kubeadm/releases.h"
 #include "plane/edits.h"
 #include "plane/masked.h"
@@ -33,17 +34,28 @@ static bool take_labeled(struct buf *text, const char *label, const char *line)
 	return true;
 }
 
+static void take_patch(struct upgrade_files *f, const char *name)
+{
+	buf_printf(&f->patch_names, "%s\n", name);
+	f->patched = nullptr;
+	for (enum plane_part part = 0; part < PLANE_PARTS; part++)
+		if (strstr(name, plane_part_name(part)) == name)
+			f->patched = &f->patches[part];
+}
+
 bool upgrade_take_line(struct upgrade_files *f, const char *line)
 {
 	if (!strncmp(line, "diff ", 5))
 		take_diff(f, line + 5);
+	else if (!strncmp(line, "patch ", 6))
+		take_patch(f, line + 6);
+	else if (!strncmp(line, "patched ", 8))
+		return !f->patched || take_labeled(f->patched, "patched ", line);
 	else if (!strcmp(line, "newer"))
 		f->is_newer = true;
 	else
 		return take_labeled(&f->kubelet, "kubelet ", line) ||
-		       take_labeled(&f->runs[PLANE_ETCD], "etcd ", line) ||
-		       take_labeled(&f->patch_names, "patch ", line) ||
-		       take_labeled(&f->patches, "patched ", line);
+		       take_labeled(&f->runs[PLANE_ETCD], "etcd ", line);
 	return true;
 }
 
@@ -51,8 +63,8 @@ void upgrade_release_files(struct upgrade_files *f)
 {
 	buf_wipe(&f->kubelet);
 	buf_wipe(&f->patch_names);
-	buf_wipe(&f->patches);
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
+		buf_wipe(&f->patches[part]);
 		buf_wipe(&f->runs[part]);
 		buf_wipe(&f->expected[part]);
 	}
@@ -193,7 +205,8 @@ static bool loses_option(const struct manifest *m, const char *name, const char 
 	const char *value = option + strlen(name) + 1;
 	auto_free char *word = buf_text("--%s", strcmp(value, "true") ? option : name);
 
-	if (strs_has(&m->expected.options, option) || strstr(buf_str(&m->files->patches), word))
+	if (strs_has(&m->expected.options, option) ||
+	    strstr(buf_str(&m->files->patches[m->part]), word))
 		return false;
 	if (m->part == PLANE_ETCD)
 		return !plane_is_kubeadms(PLANE_ETCD, option) && !etcd_gets(m, name, value);
@@ -202,12 +215,23 @@ static bool loses_option(const struct manifest *m, const char *name, const char 
 	return !releases_gone(to, plane_part_name(m->part), name, value);
 }
 
+/* kubeadm writes 1024Mi as 1Gi. */
+static bool has_quantity(const char *patches, const json_t *runs, const char *key)
+{
+	auto_free char *value = plane_show_value(runs, key), *words = strs_copy(patches);
+
+	for (char *rest = words, *word; (word = strsep(&rest, " \n:,{}\"'"));)
+		if (kube_quantity(word) == kube_quantity(value ?: ""))
+			return true;
+	return false;
+}
+
 /* Returns true if the patches have each word of the key, and the name of each item of a list. */
 static bool is_patched(const struct manifest *m, const json_t *runs, const char *key)
 {
 	auto_free char *words = strs_copy(key + strlen(plane_prefix(m->part)));
-	const char *patches = buf_str(&m->files->patches);
-	bool has_all = strstr(buf_str(&m->files->patch_names), plane_part_name(m->part));
+	const char *patches = buf_str(&m->files->patches[m->part]);
+	bool has_all = !strstr(key, "/resources/") || has_quantity(patches, runs, key);
 	const json_t *item;
 
 	for (char *rest = words, *word; (word = strsep(&rest, "/"));)
@@ -252,8 +276,7 @@ static void show_diff(const struct manifest *m)
 	auto_free char *path = buf_text(PLANE_MANIFESTS "%s.yaml", plane_part_name(m->part));
 	auto_buf struct buf old = BUF_INIT, new = BUF_INIT;
 
-	if (m->expected.file &&
-	    !strstr(buf_str(&m->files->patch_names), plane_part_name(m->part)) &&
+	if (m->expected.file && !m->files->patches[m->part].len &&
 	    plane_mask(&m->files->runs[m->part], &old) &&
 	    plane_mask(&m->files->expected[m->part], &new))
 		run_todo_file(m->node, path, &old, &new);

@@ -183,15 +183,18 @@ int kube_dns_image_was_set(struct kube *k, struct err *err)
 {
 	auto_json json_t *list = get_workload(k, "deployments", "coredns", err);
 	const json_t *deployment = json_array_get(json_object_get(list, "items"), 0), *owner;
+	bool has_owner = false;
 
 	JSON_EACH(owner, json_find(deployment, "metadata.managedFields")) {
 		auto_free char *fields = json_dumps(owner, JSON_COMPACT);
 
-		if (strstr(fields ?: "", "\"f:image\"") &&
-		    !strstr(kube_text(owner, "manager"), "kubeadm"))
-			return 1;
+		if (!strstr(fields ?: "", "\"f:image\""))
+			continue;
+		if (strstr(kube_text(owner, "manager"), "kubeadm")) /* others may share it */
+			return 0;
+		has_owner = true;
 	}
-	return list ? 0 : -1;
+	return list ? has_owner : -1;
 }
 
 int kube_dns_edits(struct kube *k, struct strs *out, struct err *err)

@@ -72,7 +72,7 @@ static bool put_deployment(struct buf *body)
 
 	json_object_set_new(pod, "containers",
 			    json_pack("[o]", edited(container_1_34, scene.container)));
-	auto_free char *owners = buf_text("{'managedFields':[{'manager':'kubectl-rollout','fieldsV1':{'f:annotations':{}}},"
+	auto_free char *owners = buf_text("{'managedFields':[{'manager':'flux','fieldsV1':{'f:image':{}}},"
 					  "{'manager':'%s','fieldsV1':{'f:spec':{'k:coredns':{'f:image':{}}}}}]}", scene.manager ?: "kubeadm");
 	auto_json json_t *list = json_pack("{s:[{s:o,s:{s:{s:o,s:o}}}]}", "items", "metadata", parse(owners), "spec", "template",
 					   "metadata", parse(scene.metadata), "spec", pod);

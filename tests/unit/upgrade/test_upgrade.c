@@ -328,7 +328,7 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 #define ETCD(options) "etcd {kind: Pod, spec: {containers: [{name: etcd, command: [etcd, --data-dir=/data/, --name=m1, " \
 	"--initial-cluster-state=existing, '--listen-metrics-urls=http://[::1]:2381', '--listen-client-urls=a,b'" options "]}]}}"
 /* As kubeadm 1.34 writes it, with more fields of its container and its pod. */
-#define WHOLE_ETCD(requests, container, pod) "etcd {apiVersion: v1, kind: Pod, metadata: {annotations: {a.io/urls: u}, creationTimestamp: null, " \
+#define WHOLE_ETCD(requests, container, pod) "etcd {apiVersion: v1, kind: Pod, metadata: {annotations: {kubeadm.kubernetes.io/urls: u}, creationTimestamp: null, " \
 	"labels: {component: etcd, tier: control-plane}, name: etcd, namespace: kube-system}, status: {}, spec: {hostNetwork: true, " \
 	"priority: 2000001000, priorityClassName: system-node-critical, securityContext: {seccompProfile: {type: RuntimeDefault}}, " \
 	"volumes: [{name: etcd-data, hostPath: {path: /data}}, {name: etcd-certs, hostPath: {path: /pki}}], containers: [{name: etcd, " \
@@ -337,7 +337,7 @@ static void cgroup_v1_is_refused_where_the_new_release_needs_v2(void **state)
 	"initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 15}, readinessProbe: {periodSeconds: 1}, resources: {requests: " requests "}, " \
 	"volumeMounts: [{name: etcd-data, mountPath: /data}, {name: etcd-certs, mountPath: /pki}]" container "}" pod "]}}"
 #define USUAL "{cpu: 100m, memory: 100Mi}"
-#define RESERVE(name) "patch " name "#hactl.yaml\npatched spec: {containers: [{name: " name ", resources: {requests: {cpu: 1, memory: 1Gi}}}]}\n"
+#define RESERVE(name) "patch " name "#hactl.yaml\npatched spec: {containers: [{name: " name ", resources: {requests: {cpu: 1000m, memory: 1024Mi}}}]}\n"
 #define KUBELET(fields) "kubelet {kind: KubeletConfiguration, clusterDNS: [x, y], syncFrequency: 5m0s, " fields "}"
 
 static int look_at_edits(struct run *r, struct err *err)
@@ -354,7 +354,8 @@ static int look_at_edits(struct run *r, struct err *err)
 		{ DIFF("diff -    - \"--v=4\" # loud\ndiff +    - --v=4\n"), NULL },
 		{ DIFF("diff -    - \"--v=4\"\n"), "'--v=4'" },
 		{ DIFF("diff -    - --client-secret=abc\n"), "'--client-secret=***'" },
-		{ "patched value: --v=4\n" DIFF("diff -    - --v=4\n"), NULL },
+		{ "patch kube-scheduler.json\npatched value: --v=4\n" DIFF("diff -    - --v=4\n"), NULL },
+		{ "patch etcd.json\npatched value: --v=4\n" DIFF("diff -    - --v=4\n"), "--v=4" },
 		{ DIFF("diff -    workingDir: /\n"), "workingDir: /" },
 		{ DIFF("diff -    env: [{name: NO_PROXY, value: x}]\n"), NULL },
 		{ "newer\n" DIFF("diff -    - --port=0\ndiff +    - --new=1\ndiff -    livenessProbe: {httpGet: {path: /healthz}}\n"), NULL },
@@ -364,6 +365,8 @@ static int look_at_edits(struct run *r, struct err *err)
 		{ RESERVE("kube-scheduler") DIFF("diff -    resources: {limits: {memory: 1Gi}}\n"), "limits.memory: 1Gi" },
 		{ RESERVE("etcd") DIFF("diff -    resources: {requests: {cpu: 1}}\n"), "requests.cpu: 1" },
 		{ WHOLE_ETCD(USUAL, "", ""), NULL },
+		{ RESERVE("etcd") WHOLE_ETCD("{cpu: 1, memory: 3Gi}", "", ""), "requests.memory: 3Gi" },
+		{ "etcd {metadata: {annotations: {prometheus.io/scrape: 'true'}}, spec: {containers: [{name: etcd}]}}", "annotations" },
 		{ WHOLE_ETCD("{cpu: 1}", "", ""), "requests.cpu: 1" },
 		{ RESERVE("etcd") WHOLE_ETCD("{cpu: 1, memory: 1Gi}", "", ""), NULL },
 		{ RESERVE("etcd") WHOLE_ETCD(USUAL ", limits: {memory: 2Gi}", "", ""), "limits.memory: 2Gi" },
@@ -380,7 +383,7 @@ static int look_at_edits(struct run *r, struct err *err)
 
 	r->opt.upgrade.last = options.version;
 	assert_int_equal(cluster_open(r, err), 0);
-	static const char stored[] = "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, etcd: {local: {extraEnvs: [{name: STORED, value: x}]}}}";
+	static const char stored[] = "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, etcd: {local: {extraEnvs: [{name: STORED, valueFrom: {}}]}}}";
 
 	kubeadm_free(r->now->documents);
 	assert_non_null(r->now->documents = kubeadm_load("stored", stored, strlen(stored), err));
