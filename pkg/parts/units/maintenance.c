@@ -323,6 +323,7 @@ void maintenance_note_guests(const struct run *r, run_pick *pick, const char *fa
 struct hearing {
 	struct node *node;
 	struct strs failures;
+	struct err *err; /* of list_due() */
 };
 
 static void hear(void *ctx, const char *line)
@@ -339,18 +340,26 @@ static void hear(void *ctx, const char *line)
 	}
 }
 
-static int look_due(struct node *n, struct err *err)
+static void list_due(struct node *n)
 {
 	const struct remote_cmd cmd = { .script = "bash " SCRIPT " dry", .timeout_ms = RUN_MS };
 	auto_remote_result struct remote_result res = REMOTE_RESULT_INIT;
+	struct hearing *h = n->ctx;
 
-	if (!n->run->dry_run) /* the tasks find that out themselves */
-		return 0;
-	if (remote_check(n->remote, &cmd, &res, err) < 0)
-		return -1;
+	if (remote_check(n->remote, &cmd, &res, h->err) < 0)
+		return;
 	for (char *rest = res.out.data, *line; (line = strsep(&rest, "\n"));)
-		hear(n->ctx, line);
-	return 0;
+		hear(h, line);
+}
+
+/* In a real run, the tasks find that out themselves. */
+static int look_due(struct node *n, struct err *err)
+{
+	struct hearing *h = n->ctx;
+
+	h->err = err;
+	run_show(n, list_due);
+	return err->msg ? -1 : 0;
 }
 
 static int look_tasks(struct node *n, struct err *err)
