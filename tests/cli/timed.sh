@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2015
 # The benchmark has a row for each command, and fails for one that is slow without a reason or grows too fast.
 times=$(cd "$(dirname "$0")/../bench/times" && pwd)
 # shellcheck source-path=SCRIPTDIR source=lib.sh

@@ -2,7 +2,8 @@
 # Runs rows, and appends 'PART, command, baseline, SIZE, who, ms' to RESULTS. Exits with 1 if a command has not had its status.
 set -uo pipefail
 failed=0
-trap 'exit $(($? || failed))' EXIT
+finish() { exit $(($? || failed)); }
+trap finish EXIT
 fail() { tail -n 12 said | cut -c -200; echo "FAIL  $*"; failed=1; return 1; }
 prepare() { eval "$1" </dev/null >said 2>&1 || fail "$1"; }
 
