@@ -36,7 +36,7 @@ static bool take_labeled(struct buf *text, const char *label, const char *line)
 
 static void take_patch(struct upgrade_files *f, const char *name)
 {
-	buf_printf(&f->patch_names, "%s\n", name);
+	f->patches_kubelet |= strstr(name, "kubeletconfiguration") == name;
 	f->patched = nullptr;
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++)
 		if (strstr(name, plane_part_name(part)) == name)
@@ -62,7 +62,6 @@ bool upgrade_take_line(struct upgrade_files *f, const char *line)
 void upgrade_release_files(struct upgrade_files *f)
 {
 	buf_wipe(&f->kubelet);
-	buf_wipe(&f->patch_names);
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
 		buf_wipe(&f->patches[part]);
 		buf_wipe(&f->runs[part]);
@@ -308,8 +307,7 @@ static void judge_manifest(const struct manifest *m)
 void upgrade_judge_edits(const struct node *n, const struct upgrade_files *f, const char *settings,
 			 const char *etcd_dir)
 {
-	if (f->kubelet.len && *settings &&
-	    !strstr(buf_str(&f->patch_names), "kubeletconfiguration"))
+	if (f->kubelet.len && *settings && !f->patches_kubelet)
 		judge_kubelet(n, &f->kubelet, settings);
 	for (enum plane_part part = 0; part < PLANE_PARTS; part++) {
 		struct manifest m = { .node = n, .files = f, .etcd_dir = etcd_dir, .part = part };

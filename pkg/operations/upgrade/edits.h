@@ -6,7 +6,8 @@
 
 /* What templates/upgrade/upgrade-check.sh has printed. */
 struct upgrade_files {
-	struct buf kubelet, patch_names, patches[PLANE_PARTS];
+	struct buf kubelet, patches[PLANE_PARTS];
+	bool patches_kubelet;
 	struct buf *patched;                                 /* that of the last patch; or NULL */
 	struct buf runs[PLANE_PARTS], expected[PLANE_PARTS]; /* manifests */
 	enum plane_part part; /* of kubeadm's diff; PLANE_ETCD, which that lacks, for none */
