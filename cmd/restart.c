@@ -137,11 +137,11 @@ const struct cli_cmd cmd_restart = {
 	.synonym = "reboot",
 	.summary = "restart nodes one by one, without an outage",
 	.description =
-		"NODE can also be a group, or 'control-plane', 'workers' or 'etcd'. "
 		"Restarts the control plane's pods and, on workers, the kubelet. With --reboot, "
 		"drains each node, reboots its machine and waits until it is healthy: for kernel "
 		"updates. --exec first runs a shell command there, within timeouts.install. If it "
-		"fails, or changes the version of Kubernetes, hactl stops before the reboot.\n\n"
+		"fails, or changes the version of Kubernetes, hactl stops before the reboot. "
+		"NODE can also be a group, or 'control-plane', 'workers' or 'etcd'.\n\n"
 		"Workers go last, up to --max-unavailable at a time. Control-plane nodes go one at "
 		"a time, the one with the VIP last. Before each, hactl waits until all "
 		"other "
