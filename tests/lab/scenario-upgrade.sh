@@ -96,8 +96,8 @@ stage_refusals() {
   stops 7 "an etcd member that is a learner" "10\.230\.255\.99:2380 is still a learner"
   etcd member remove "$learner" >/dev/null
 
-  lab ssh m3 "cp -a /etc/kubernetes /run/k && mount -t tmpfs -o size=8m,mode=755 full /etc/kubernetes && cp -a /run/k/. /etc/kubernetes/"
-  stops 1 "a full disk" "m3: the disk of /etc/kubernetes has . MB left"
+  lab ssh m3 "cp -a /etc/kubernetes /run/k && mount -t tmpfs -o size=1m,mode=755 full /etc/kubernetes && cp -a /run/k/. /etc/kubernetes/"
+  stops 1 "a full disk" "m3: the disk of /etc/kubernetes has 0 MB left, and the upgrade needs 1 MB"
   lab ssh m3 "umount -l /etc/kubernetes; rm -rf /run/k"
 
   cat >"$W/work.yaml" <<K

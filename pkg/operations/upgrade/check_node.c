@@ -75,7 +75,7 @@ static void judge(const struct node *n, const char *line)
 			"the disk of %s has %d MB left, and the upgrade needs %d MB there\n"
 			"free some space; earlier upgrades may have left copies of etcd's data in "
 			"/etc/kubernetes/tmp",
-			name, left, needed);
+			name, left, needed + 1); /* both are rounded down */
 	else if (sscanf(line, "api %63s %d %n", name, &hours, &end) == 2 && end && reaches(n, name))
 		tell_api(n, line + end, name, hours);
 	else if (sscanf(line, "watched %63s %d %n", name, &hours, &end) == 2 && end &&

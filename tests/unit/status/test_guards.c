@@ -158,6 +158,9 @@ static void guards_of_restarts_and_upgrades_are_risks(void **state)
 	assert_risk("m2: before a restart or reboot: the kubelet does not start at boot");
 	assert_risk("m3: before an upgrade to " SIM_MINOR ": the disk of /etc/kubernetes has 80 MB left");
 	assert_risk("before an upgrade: the API cannot create pods");
+	remote_fake_answer(s.nodes[2].fake, "show kubelet", 0, "room 0 0 /etc/kubernetes\n", NULL);
+	assert_int_equal(run(look), 0);
+	assert_risk("has 0 MB left, and the upgrade needs 1 MB there");
 }
 
 int main(void)
