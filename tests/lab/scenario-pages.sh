@@ -102,7 +102,7 @@ stage_dead() {
 }
 
 stage_expired() {
-  sed -i 's/renewCertificates: true/renewCertificates: false/' "$W/hactl.yaml"   # or the nodes would renew them when they boot
+  echo 'maintenance: {renewCertificates: false}' >>"$W/hactl.yaml"   # or the nodes would renew them when they boot
   must "maintenance leaves the certificates alone" at_home hactl apply
   expire_all
   mark_certificates
