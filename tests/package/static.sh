@@ -28,7 +28,7 @@ echo 'nameserver 127.0.0.1' >etc/resolv.conf
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mirror -keyout tls.key -out tls.crt \
 	-addext subjectAltName=DNS:in-hosts.test,DNS:in-dns.test 2>/dev/null
 /usr/bin/python3 "$tests/package/servers.py" &
-server="$server $!"
+servers="$servers $!"
 curl -fsko /dev/null --retry 30 --retry-delay 1 --retry-connrefused https://127.0.0.1/addon.yaml
 
 # traced ARGUMENT...: runs hactl with that /etc, and fails the test if it looks for a shared library.
