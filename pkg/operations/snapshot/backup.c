@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "base/pattern.h"
 
 /* ---- names ---- */
@@ -39,7 +40,7 @@ static bool has_content(const char *path)
  */
 static char *name_keys(const char *path, const char *dir)
 {
-	return dir ? buf_text("%s/%s" SNAPSHOT_PKI_SUFFIX, dir, basename(path)) :
+	return dir ? buf_text("%s/%s" SNAPSHOT_PKI_SUFFIX, dir, path_name(path)) :
 		     buf_text("%s" SNAPSHOT_PKI_SUFFIX, path);
 }
 

@@ -159,6 +159,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (with_kubelets)
 		round_tell_window(r);
+	r->told_outage = false; /* what it has said was about etcd's patch release */
 	paused = upgrade_planes(r, with_kubelets, err);
 	if (!paused && !r->would_change)
 		tell_end(r, n, clock_ms() - since_ms);

@@ -53,9 +53,8 @@ void newcomer_check_name_servers(const struct node *n)
 	if (strstr(n->facts.resolv_loops, word))
 		run_warn(n,
 			 "all name servers in %s are loopback addresses, so CoreDNS would ask "
-			 "itself "
-			 "and exit; use another name server, or set resolvConf in the "
-			 "KubeletConfiguration",
+			 "itself and exit; use another name server, or set resolvConf in the "
+			 "KubeletConfiguration of your kubeadm file",
 			 file);
 	if (strstr(n->facts.resolv_empty, word) && !kubeadm_omits(n->run->documents, "dns"))
 		report_no_server(n, file);

@@ -423,13 +423,17 @@ static void tell_order(struct run *r, const struct round *round)
 	size_t n = 0;
 	auto_free struct place *list = order(r, round, &n);
 	auto_strs struct strs names = STRS_INIT;
+	int servers = 0;
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		strs_add(&names, list[i].node->name);
+		servers += list[i].node->inv->control_plane;
+	}
 	auto_free char *text = strs_join(&names, ", ");
 
 	if (n > 1)
-		run_note(&r->all, "in this order: %s", text);
+		run_note(&r->all, "in this order: %s%s", text,
+			 servers > 1 ? "; it changes if the VIP or etcd's leader moves" : "");
 	if (r->opt.upgrade.pause_after)
 		run_note(&r->all,
 			 "would pause after %d of them; these are the steps of the whole upgrade",
